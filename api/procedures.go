@@ -54,6 +54,8 @@ var (
 	overseers = []string{token.RoleAuditor, token.RoleAdmin}
 	invited   = []string{token.RoleJoin}
 	readers   = []string{token.RoleStudio, token.RoleAdmin, token.RoleAuditor}
+
+	backOffice = []string{token.RoleAdmin, token.RoleOperator, token.RoleAuditor}
 )
 
 var procedures = []Procedure{
@@ -84,6 +86,10 @@ var procedures = []Procedure{
 	{edgereelv1connect.OperatorServiceSetGameProcedure, admins, Changes, 0},
 	{edgereelv1connect.OperatorServiceSetOperatorProcedure, admins, Changes, 0},
 	{edgereelv1connect.OperatorServiceConfirmClocksProcedure, admins, Changes, 0},
+
+	{edgereelv1connect.BrandServiceSetBrandProcedure, managers, Changes, 0},
+	{edgereelv1connect.BrandServiceGetBrandProcedure, backOffice, Reads, 0},
+	{edgereelv1connect.BrandServiceListBrandsProcedure, backOffice, Reads, 0},
 
 	{edgereelv1connect.AccessServiceGetAccessProcedure, managers, Reads, 0},
 	{edgereelv1connect.AccessServiceUpdateAccessProcedure, managers, Changes, 0},

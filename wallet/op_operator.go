@@ -9,6 +9,8 @@ type Operator struct {
 	MinCycleMS int64
 	// SecondApprover requires dual approval for withdrawals and reversals.
 	SecondApprover bool
+	// Settings is nil unless the registry manages the operator. It needs ledger version 6.
+	Settings *OperatorSettings
 }
 
 // Kind implements Op.
@@ -20,12 +22,21 @@ func (o *Operator) encode(w *writer) {
 	w.string(o.Jurisdiction)
 	w.int(o.MinCycleMS)
 	w.bool(o.SecondApprover)
+	if o.Settings != nil {
+		o.Settings.encode(w)
+	}
 }
 
 func (o *Operator) decode(r *reader) {
 	o.Meta.decode(r)
 	o.Operator, o.Jurisdiction, o.MinCycleMS, o.SecondApprover = r.string(), r.string(), r.int(), r.bool()
+	if o.Settings = nil; r.more() {
+		o.Settings = &OperatorSettings{}
+		o.Settings.decode(r)
+	}
 }
+
+func (o *Operator) fieldsVersion() uint8 { return versionActorsIf(o.Settings != nil) }
 
 func (o *Operator) apply(s *Shard) (*Result, error) {
 	if !validName(o.Operator) || len(o.Jurisdiction) > maxNameBytes || o.MinCycleMS < 0 || o.MinCycleMS > maxCycleMS {

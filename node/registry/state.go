@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // rememberedOps is the number of recent operation IDs kept to deduplicate retries.
@@ -24,6 +26,8 @@ type State struct {
 	trust   *Trust
 	log     auditLog
 	byToken bool
+	// operators is shared between states, so a change replaces the map.
+	operators map[string]*wallet.Operator
 	// recent are the last applied operations, oldest first.
 	recent []applied
 	known  map[string]applied

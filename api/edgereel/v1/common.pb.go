@@ -404,7 +404,9 @@ type Session struct {
 	OpenRound *Round `protobuf:"bytes,7,opt,name=open_round,json=openRound,proto3" json:"open_round,omitempty"`
 	// Set if OpenSession is retried after its session has closed. The session accepts no
 	// steps, and next_step is 0. Use a new idempotency key to open another.
-	Closed        bool `protobuf:"varint,8,opt,name=closed,proto3" json:"closed,omitempty"`
+	Closed bool `protobuf:"varint,8,opt,name=closed,proto3" json:"closed,omitempty"`
+	// What a new round may be at the time of the response.
+	Rules         *GameRules `protobuf:"bytes,9,opt,name=rules,proto3" json:"rules,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -495,6 +497,207 @@ func (x *Session) GetClosed() bool {
 	return false
 }
 
+func (x *Session) GetRules() *GameRules {
+	if x != nil {
+		return x.Rules
+	}
+	return nil
+}
+
+// GameRules combines the limits of a game, an operator and a jurisdiction for one wallet.
+type GameRules struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The only stakes allowed, in ascending order. If empty, any stake in the range is.
+	BetLevelsMinor []int64 `protobuf:"varint,1,rep,packed,name=bet_levels_minor,json=betLevelsMinor,proto3" json:"bet_levels_minor,omitempty"`
+	// 0 if the operator has no bet levels.
+	DefaultBetMinor int64 `protobuf:"varint,2,opt,name=default_bet_minor,json=defaultBetMinor,proto3" json:"default_bet_minor,omitempty"`
+	MinStakeMinor   int64 `protobuf:"varint,3,opt,name=min_stake_minor,json=minStakeMinor,proto3" json:"min_stake_minor,omitempty"`
+	MaxStakeMinor   int64 `protobuf:"varint,4,opt,name=max_stake_minor,json=maxStakeMinor,proto3" json:"max_stake_minor,omitempty"`
+	// The most that a round may cost, including a feature buy. 0 means no limit.
+	MaxRoundCostMinor int64 `protobuf:"varint,5,opt,name=max_round_cost_minor,json=maxRoundCostMinor,proto3" json:"max_round_cost_minor,omitempty"`
+	// The allowed modes. If empty, no new round can start, but an open one can finish.
+	Modes []string `protobuf:"bytes,6,rep,name=modes,proto3" json:"modes,omitempty"`
+	// The shortest time between the starts of two rounds.
+	MinCycleMs int64 `protobuf:"varint,7,opt,name=min_cycle_ms,json=minCycleMs,proto3" json:"min_cycle_ms,omitempty"`
+	// 0 means no reality checks.
+	RealityCheckIntervalMs int64              `protobuf:"varint,8,opt,name=reality_check_interval_ms,json=realityCheckIntervalMs,proto3" json:"reality_check_interval_ms,omitempty"`
+	Presentation           *PresentationRules `protobuf:"bytes,9,opt,name=presentation,proto3" json:"presentation,omitempty"`
+	unknownFields          protoimpl.UnknownFields
+	sizeCache              protoimpl.SizeCache
+}
+
+func (x *GameRules) Reset() {
+	*x = GameRules{}
+	mi := &file_edgereel_v1_common_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GameRules) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GameRules) ProtoMessage() {}
+
+func (x *GameRules) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_common_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GameRules.ProtoReflect.Descriptor instead.
+func (*GameRules) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *GameRules) GetBetLevelsMinor() []int64 {
+	if x != nil {
+		return x.BetLevelsMinor
+	}
+	return nil
+}
+
+func (x *GameRules) GetDefaultBetMinor() int64 {
+	if x != nil {
+		return x.DefaultBetMinor
+	}
+	return 0
+}
+
+func (x *GameRules) GetMinStakeMinor() int64 {
+	if x != nil {
+		return x.MinStakeMinor
+	}
+	return 0
+}
+
+func (x *GameRules) GetMaxStakeMinor() int64 {
+	if x != nil {
+		return x.MaxStakeMinor
+	}
+	return 0
+}
+
+func (x *GameRules) GetMaxRoundCostMinor() int64 {
+	if x != nil {
+		return x.MaxRoundCostMinor
+	}
+	return 0
+}
+
+func (x *GameRules) GetModes() []string {
+	if x != nil {
+		return x.Modes
+	}
+	return nil
+}
+
+func (x *GameRules) GetMinCycleMs() int64 {
+	if x != nil {
+		return x.MinCycleMs
+	}
+	return 0
+}
+
+func (x *GameRules) GetRealityCheckIntervalMs() int64 {
+	if x != nil {
+		return x.RealityCheckIntervalMs
+	}
+	return 0
+}
+
+func (x *GameRules) GetPresentation() *PresentationRules {
+	if x != nil {
+		return x.Presentation
+	}
+	return nil
+}
+
+// PresentationRules are the rules of a jurisdiction that only a front end can follow.
+type PresentationRules struct {
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	NoAutoplay bool                   `protobuf:"varint,1,opt,name=no_autoplay,json=noAutoplay,proto3" json:"no_autoplay,omitempty"`
+	// No turbo, quick spin or slam stop.
+	NoTurbo bool `protobuf:"varint,2,opt,name=no_turbo,json=noTurbo,proto3" json:"no_turbo,omitempty"`
+	// Do not celebrate a win that is at most the round's cost.
+	NoLossCelebration bool `protobuf:"varint,3,opt,name=no_loss_celebration,json=noLossCelebration,proto3" json:"no_loss_celebration,omitempty"`
+	ShowNetPosition   bool `protobuf:"varint,4,opt,name=show_net_position,json=showNetPosition,proto3" json:"show_net_position,omitempty"`
+	ShowElapsedTime   bool `protobuf:"varint,5,opt,name=show_elapsed_time,json=showElapsedTime,proto3" json:"show_elapsed_time,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *PresentationRules) Reset() {
+	*x = PresentationRules{}
+	mi := &file_edgereel_v1_common_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PresentationRules) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PresentationRules) ProtoMessage() {}
+
+func (x *PresentationRules) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_common_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PresentationRules.ProtoReflect.Descriptor instead.
+func (*PresentationRules) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *PresentationRules) GetNoAutoplay() bool {
+	if x != nil {
+		return x.NoAutoplay
+	}
+	return false
+}
+
+func (x *PresentationRules) GetNoTurbo() bool {
+	if x != nil {
+		return x.NoTurbo
+	}
+	return false
+}
+
+func (x *PresentationRules) GetNoLossCelebration() bool {
+	if x != nil {
+		return x.NoLossCelebration
+	}
+	return false
+}
+
+func (x *PresentationRules) GetShowNetPosition() bool {
+	if x != nil {
+		return x.ShowNetPosition
+	}
+	return false
+}
+
+func (x *PresentationRules) GetShowElapsedTime() bool {
+	if x != nil {
+		return x.ShowElapsedTime
+	}
+	return false
+}
+
 // Round is one paid game cycle that is still open.
 type Round struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -514,7 +717,7 @@ type Round struct {
 
 func (x *Round) Reset() {
 	*x = Round{}
-	mi := &file_edgereel_v1_common_proto_msgTypes[4]
+	mi := &file_edgereel_v1_common_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -526,7 +729,7 @@ func (x *Round) String() string {
 func (*Round) ProtoMessage() {}
 
 func (x *Round) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_common_proto_msgTypes[4]
+	mi := &file_edgereel_v1_common_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -539,7 +742,7 @@ func (x *Round) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Round.ProtoReflect.Descriptor instead.
 func (*Round) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{4}
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Round) GetRound() string {
@@ -622,7 +825,7 @@ type FreeRounds struct {
 
 func (x *FreeRounds) Reset() {
 	*x = FreeRounds{}
-	mi := &file_edgereel_v1_common_proto_msgTypes[5]
+	mi := &file_edgereel_v1_common_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -634,7 +837,7 @@ func (x *FreeRounds) String() string {
 func (*FreeRounds) ProtoMessage() {}
 
 func (x *FreeRounds) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_common_proto_msgTypes[5]
+	mi := &file_edgereel_v1_common_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -647,7 +850,7 @@ func (x *FreeRounds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FreeRounds.ProtoReflect.Descriptor instead.
 func (*FreeRounds) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{5}
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *FreeRounds) GetGrantId() string {
@@ -756,7 +959,7 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\x0fnext_commitment\x18\t \x01(\tR\x0enextCommitment\x128\n" +
 	"\vfree_rounds\x18\n" +
 	" \x03(\v2\x17.edgereel.v1.FreeRoundsR\n" +
-	"freeRounds\"\xf8\x01\n" +
+	"freeRounds\"\xa6\x02\n" +
 	"\aSession\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04game\x18\x02 \x01(\tR\x04game\x12\x1e\n" +
@@ -769,7 +972,26 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\x06rounds\x18\x06 \x01(\x04R\x06rounds\x121\n" +
 	"\n" +
 	"open_round\x18\a \x01(\v2\x12.edgereel.v1.RoundR\topenRound\x12\x16\n" +
-	"\x06closed\x18\b \x01(\bR\x06closed\"\xf6\x01\n" +
+	"\x06closed\x18\b \x01(\bR\x06closed\x12,\n" +
+	"\x05rules\x18\t \x01(\v2\x16.edgereel.v1.GameRulesR\x05rules\"\x99\x03\n" +
+	"\tGameRules\x12(\n" +
+	"\x10bet_levels_minor\x18\x01 \x03(\x03R\x0ebetLevelsMinor\x12*\n" +
+	"\x11default_bet_minor\x18\x02 \x01(\x03R\x0fdefaultBetMinor\x12&\n" +
+	"\x0fmin_stake_minor\x18\x03 \x01(\x03R\rminStakeMinor\x12&\n" +
+	"\x0fmax_stake_minor\x18\x04 \x01(\x03R\rmaxStakeMinor\x12/\n" +
+	"\x14max_round_cost_minor\x18\x05 \x01(\x03R\x11maxRoundCostMinor\x12\x14\n" +
+	"\x05modes\x18\x06 \x03(\tR\x05modes\x12 \n" +
+	"\fmin_cycle_ms\x18\a \x01(\x03R\n" +
+	"minCycleMs\x129\n" +
+	"\x19reality_check_interval_ms\x18\b \x01(\x03R\x16realityCheckIntervalMs\x12B\n" +
+	"\fpresentation\x18\t \x01(\v2\x1e.edgereel.v1.PresentationRulesR\fpresentation\"\xd7\x01\n" +
+	"\x11PresentationRules\x12\x1f\n" +
+	"\vno_autoplay\x18\x01 \x01(\bR\n" +
+	"noAutoplay\x12\x19\n" +
+	"\bno_turbo\x18\x02 \x01(\bR\anoTurbo\x12.\n" +
+	"\x13no_loss_celebration\x18\x03 \x01(\bR\x11noLossCelebration\x12*\n" +
+	"\x11show_net_position\x18\x04 \x01(\bR\x0fshowNetPosition\x12*\n" +
+	"\x11show_elapsed_time\x18\x05 \x01(\bR\x0fshowElapsedTime\"\xf6\x01\n" +
 	"\x05Round\x12\x14\n" +
 	"\x05round\x18\x01 \x01(\tR\x05round\x12#\n" +
 	"\rmodule_digest\x18\x02 \x01(\tR\fmoduleDigest\x12\x12\n" +
@@ -814,26 +1036,30 @@ func file_edgereel_v1_common_proto_rawDescGZIP() []byte {
 }
 
 var file_edgereel_v1_common_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_edgereel_v1_common_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_edgereel_v1_common_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_edgereel_v1_common_proto_goTypes = []any{
-	(Effect)(0),         // 0: edgereel.v1.Effect
-	(*ErrorDetail)(nil), // 1: edgereel.v1.ErrorDetail
-	(*Position)(nil),    // 2: edgereel.v1.Position
-	(*Wallet)(nil),      // 3: edgereel.v1.Wallet
-	(*Session)(nil),     // 4: edgereel.v1.Session
-	(*Round)(nil),       // 5: edgereel.v1.Round
-	(*FreeRounds)(nil),  // 6: edgereel.v1.FreeRounds
+	(Effect)(0),               // 0: edgereel.v1.Effect
+	(*ErrorDetail)(nil),       // 1: edgereel.v1.ErrorDetail
+	(*Position)(nil),          // 2: edgereel.v1.Position
+	(*Wallet)(nil),            // 3: edgereel.v1.Wallet
+	(*Session)(nil),           // 4: edgereel.v1.Session
+	(*GameRules)(nil),         // 5: edgereel.v1.GameRules
+	(*PresentationRules)(nil), // 6: edgereel.v1.PresentationRules
+	(*Round)(nil),             // 7: edgereel.v1.Round
+	(*FreeRounds)(nil),        // 8: edgereel.v1.FreeRounds
 }
 var file_edgereel_v1_common_proto_depIdxs = []int32{
 	0, // 0: edgereel.v1.ErrorDetail.effect:type_name -> edgereel.v1.Effect
 	4, // 1: edgereel.v1.Wallet.sessions:type_name -> edgereel.v1.Session
-	6, // 2: edgereel.v1.Wallet.free_rounds:type_name -> edgereel.v1.FreeRounds
-	5, // 3: edgereel.v1.Session.open_round:type_name -> edgereel.v1.Round
-	4, // [4:4] is the sub-list for method output_type
-	4, // [4:4] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	8, // 2: edgereel.v1.Wallet.free_rounds:type_name -> edgereel.v1.FreeRounds
+	7, // 3: edgereel.v1.Session.open_round:type_name -> edgereel.v1.Round
+	5, // 4: edgereel.v1.Session.rules:type_name -> edgereel.v1.GameRules
+	6, // 5: edgereel.v1.GameRules.presentation:type_name -> edgereel.v1.PresentationRules
+	6, // [6:6] is the sub-list for method output_type
+	6, // [6:6] is the sub-list for method input_type
+	6, // [6:6] is the sub-list for extension type_name
+	6, // [6:6] is the sub-list for extension extendee
+	0, // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_common_proto_init() }
@@ -847,7 +1073,7 @@ func file_edgereel_v1_common_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_common_proto_rawDesc), len(file_edgereel_v1_common_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   6,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -2268,6 +2268,113 @@ func (x *EvaluationTimes) GetP99Ns() uint64 {
 	return 0
 }
 
+// SyncOperatorRequest asks a shard's leader for its copy of an operator's profile.
+type SyncOperatorRequest struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Operator string                 `protobuf:"bytes,1,opt,name=operator,proto3" json:"operator,omitempty"`
+	// If set, the leader first commits this encoded ledger operation.
+	Profile       []byte `protobuf:"bytes,2,opt,name=profile,proto3" json:"profile,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SyncOperatorRequest) Reset() {
+	*x = SyncOperatorRequest{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SyncOperatorRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SyncOperatorRequest) ProtoMessage() {}
+
+func (x *SyncOperatorRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SyncOperatorRequest.ProtoReflect.Descriptor instead.
+func (*SyncOperatorRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *SyncOperatorRequest) GetOperator() string {
+	if x != nil {
+		return x.Operator
+	}
+	return ""
+}
+
+func (x *SyncOperatorRequest) GetProfile() []byte {
+	if x != nil {
+		return x.Profile
+	}
+	return nil
+}
+
+type SyncOperatorResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty if the shard does not know the operator.
+	Profile       []byte    `protobuf:"bytes,1,opt,name=profile,proto3" json:"profile,omitempty"`
+	Position      *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SyncOperatorResponse) Reset() {
+	*x = SyncOperatorResponse{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SyncOperatorResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SyncOperatorResponse) ProtoMessage() {}
+
+func (x *SyncOperatorResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SyncOperatorResponse.ProtoReflect.Descriptor instead.
+func (*SyncOperatorResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *SyncOperatorResponse) GetProfile() []byte {
+	if x != nil {
+		return x.Profile
+	}
+	return nil
+}
+
+func (x *SyncOperatorResponse) GetPosition() *Position {
+	if x != nil {
+		return x.Position
+	}
+	return nil
+}
+
 var File_edgereel_v1_mesh_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_mesh_proto_rawDesc = "" +
@@ -2443,7 +2550,13 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\rmodule_digest\x18\x01 \x01(\tR\fmoduleDigest\x12\x14\n" +
 	"\x05steps\x18\x02 \x01(\x04R\x05steps\x12\x15\n" +
 	"\x06p50_ns\x18\x03 \x01(\x04R\x05p50Ns\x12\x15\n" +
-	"\x06p99_ns\x18\x04 \x01(\x04R\x05p99NsB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
+	"\x06p99_ns\x18\x04 \x01(\x04R\x05p99Ns\"K\n" +
+	"\x13SyncOperatorRequest\x12\x1a\n" +
+	"\boperator\x18\x01 \x01(\tR\boperator\x12\x18\n" +
+	"\aprofile\x18\x02 \x01(\fR\aprofile\"c\n" +
+	"\x14SyncOperatorResponse\x12\x18\n" +
+	"\aprofile\x18\x01 \x01(\fR\aprofile\x121\n" +
+	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bpositionB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
 
 var (
 	file_edgereel_v1_mesh_proto_rawDescOnce sync.Once
@@ -2457,7 +2570,7 @@ func file_edgereel_v1_mesh_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_mesh_proto_rawDescData
 }
 
-var file_edgereel_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_edgereel_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_edgereel_v1_mesh_proto_goTypes = []any{
 	(*Forwarded)(nil),            // 0: edgereel.v1.Forwarded
 	(*Credentials)(nil),          // 1: edgereel.v1.Credentials
@@ -2490,8 +2603,11 @@ var file_edgereel_v1_mesh_proto_goTypes = []any{
 	(*ShardTallies)(nil),         // 28: edgereel.v1.ShardTallies
 	(*BucketTally)(nil),          // 29: edgereel.v1.BucketTally
 	(*EvaluationTimes)(nil),      // 30: edgereel.v1.EvaluationTimes
-	(*ErrorDetail)(nil),          // 31: edgereel.v1.ErrorDetail
-	(*ShardRelease)(nil),         // 32: edgereel.v1.ShardRelease
+	(*SyncOperatorRequest)(nil),  // 31: edgereel.v1.SyncOperatorRequest
+	(*SyncOperatorResponse)(nil), // 32: edgereel.v1.SyncOperatorResponse
+	(*ErrorDetail)(nil),          // 33: edgereel.v1.ErrorDetail
+	(*ShardRelease)(nil),         // 34: edgereel.v1.ShardRelease
+	(*Position)(nil),             // 35: edgereel.v1.Position
 }
 var file_edgereel_v1_mesh_proto_depIdxs = []int32{
 	10, // 0: edgereel.v1.Forwarded.principal:type_name -> edgereel.v1.Principal
@@ -2499,19 +2615,20 @@ var file_edgereel_v1_mesh_proto_depIdxs = []int32{
 	8,  // 2: edgereel.v1.FindPlayerRequest.order:type_name -> edgereel.v1.PlayerOrder
 	8,  // 3: edgereel.v1.BlockWalletRequest.order:type_name -> edgereel.v1.PlayerOrder
 	12, // 4: edgereel.v1.ForwardedReply.error:type_name -> edgereel.v1.ForwardedError
-	31, // 5: edgereel.v1.ForwardedError.detail:type_name -> edgereel.v1.ErrorDetail
+	33, // 5: edgereel.v1.ForwardedError.detail:type_name -> edgereel.v1.ErrorDetail
 	17, // 6: edgereel.v1.MarkRequest.marks:type_name -> edgereel.v1.MemberMark
 	17, // 7: edgereel.v1.MarkReply.marks:type_name -> edgereel.v1.MemberMark
-	31, // 8: edgereel.v1.RegistryReply.refusal:type_name -> edgereel.v1.ErrorDetail
+	33, // 8: edgereel.v1.RegistryReply.refusal:type_name -> edgereel.v1.ErrorDetail
 	28, // 9: edgereel.v1.TalliesReply.shards:type_name -> edgereel.v1.ShardTallies
 	30, // 10: edgereel.v1.TalliesReply.times:type_name -> edgereel.v1.EvaluationTimes
-	32, // 11: edgereel.v1.ShardTallies.release:type_name -> edgereel.v1.ShardRelease
+	34, // 11: edgereel.v1.ShardTallies.release:type_name -> edgereel.v1.ShardRelease
 	29, // 12: edgereel.v1.ShardTallies.buckets:type_name -> edgereel.v1.BucketTally
-	13, // [13:13] is the sub-list for method output_type
-	13, // [13:13] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	35, // 13: edgereel.v1.SyncOperatorResponse.position:type_name -> edgereel.v1.Position
+	14, // [14:14] is the sub-list for method output_type
+	14, // [14:14] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_mesh_proto_init() }
@@ -2527,7 +2644,7 @@ func file_edgereel_v1_mesh_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_mesh_proto_rawDesc), len(file_edgereel_v1_mesh_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   31,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -2,7 +2,9 @@
 
 export interface OperatorGetWalletRequest { wallet: string; stale: boolean }
 export interface Round { round: string; moduleDigest: string; mode: string; stakeMinor: string; winSoFarMinor: string; nextActions: number; frozen: boolean; grantId: string }
-export interface Session { session: string; game: string; commitment: string; clientSeed: string; nextStep: string; rounds: string; openRound: Round; closed: boolean }
+export interface PresentationRules { noAutoplay: boolean; noTurbo: boolean; noLossCelebration: boolean; showNetPosition: boolean; showElapsedTime: boolean }
+export interface GameRules { betLevelsMinor: string[]; defaultBetMinor: string; minStakeMinor: string; maxStakeMinor: string; maxRoundCostMinor: string; modes: string[]; minCycleMs: string; realityCheckIntervalMs: string; presentation: PresentationRules }
+export interface Session { session: string; game: string; commitment: string; clientSeed: string; nextStep: string; rounds: string; openRound: Round; closed: boolean; rules: GameRules }
 export interface FreeRounds { grantId: string; games: string[]; stakeMinor: string; rounds: number; roundsLeft: number; expiresAtMs: string; maxWinMinor: string; wonMinor: string; state: string; roundsPlayed: number }
 export interface Wallet { wallet: string; currency: string; exponent: number; balanceMinor: string; heldMinor: string; walletSeq: string; sessions: Session[]; debtMinor: string; nextCommitment: string; freeRounds: FreeRounds[] }
 export interface Position { shard: number; epoch: number; shardSeq: string; shardHash: string; walletSeq: string; shardTimeMs: string; receiptSalt: string; node: string }
@@ -16,6 +18,16 @@ export interface GetStatementResponse { wallet: string; currency: string; expone
 export interface ListOpenRoundsRequest { minAgeSeconds: string; limit: number }
 export interface OpenRound { wallet: string; currency: string; exponent: number; session: string; game: string; round: Round; heldMinor: string; sessionOpenedAtMs: string; abandoned: boolean; approver: string }
 export interface ListOpenRoundsResponse { rounds: OpenRound[]; total: string; positions: Position[] }
+export interface GetBrandRequest { operator: string }
+export interface RoundCostLimit { currency: string; maxRoundCostMinor: string }
+export interface JurisdictionProfile { name: string; minCycleMs: string; roundCostLimits: RoundCostLimit[]; noFeatureBuy: boolean; realityCheckIntervalMs: string; presentation: PresentationRules }
+export interface Bets { currency: string; levelsMinor: string[]; defaultMinor: string; maxRoundCostMinor: string }
+export interface CatalogueGame { game: string; modes: string[]; bets: Bets[] }
+export interface Catalogue { bets: Bets[]; games: CatalogueGame[] }
+export interface Brand { operator: string; revision: string; jurisdiction: string; profile: JurisdictionProfile; minCycleMs: string; secondApprover: boolean; frameOrigins: string[]; timeZone: string; abandonedAfterMs: string; realityCheckIntervalMs: string; catalogue: Catalogue; hasCatalogue: boolean; changedAtMs: string }
+export interface GetBrandResponse { brand: Brand }
+export interface ListBrandsRequest {  }
+export interface ListBrandsResponse { brands: Brand[] }
 export interface GetAccessRequest { operator: string }
 export interface SigningKey { keyId: string; addedAtMs: string }
 export interface AccessPolicy { operator: string; revision: string; keys: SigningKey[]; requireSignatures: boolean; networks: string[] }
@@ -90,6 +102,8 @@ export interface Procedures {
   "OperatorService/LookUpTransaction": [LookUpTransactionRequest, LookUpTransactionResponse];
   "OperatorService/GetStatement": [GetStatementRequest, GetStatementResponse];
   "OperatorService/ListOpenRounds": [ListOpenRoundsRequest, ListOpenRoundsResponse];
+  "BrandService/GetBrand": [GetBrandRequest, GetBrandResponse];
+  "BrandService/ListBrands": [ListBrandsRequest, ListBrandsResponse];
   "AccessService/GetAccess": [GetAccessRequest, GetAccessResponse];
   "PromotionService/ListFreeRounds": [ListFreeRoundsRequest, ListFreeRoundsResponse];
   "AuditService/GetShards": [GetShardsRequest, GetShardsResponse];

@@ -17,6 +17,26 @@ export interface Round {
   readonly grantId: string;
 }
 
+export interface PresentationRules {
+  readonly noAutoplay: boolean;
+  readonly noTurbo: boolean;
+  readonly noLossCelebration: boolean;
+  readonly showNetPosition: boolean;
+  readonly showElapsedTime: boolean;
+}
+
+export interface GameRules {
+  readonly betLevelsMinor: bigint[];
+  readonly defaultBetMinor: bigint;
+  readonly minStakeMinor: bigint;
+  readonly maxStakeMinor: bigint;
+  readonly maxRoundCostMinor: bigint;
+  readonly modes: string[];
+  readonly minCycleMs: bigint;
+  readonly realityCheckIntervalMs: bigint;
+  readonly presentation?: PresentationRules;
+}
+
 export interface Session {
   readonly session: string;
   readonly game: string;
@@ -26,6 +46,7 @@ export interface Session {
   readonly rounds: bigint;
   readonly openRound?: Round;
   readonly closed: boolean;
+  readonly rules?: GameRules;
 }
 
 export interface FreeRounds {
@@ -246,6 +267,24 @@ export const fields: Record<string, Record<string, string>> = {
     frozen: "boolean",
     grantId: "string",
   },
+  PresentationRules: {
+    noAutoplay: "boolean",
+    noTurbo: "boolean",
+    noLossCelebration: "boolean",
+    showNetPosition: "boolean",
+    showElapsedTime: "boolean",
+  },
+  GameRules: {
+    betLevelsMinor: "bigint[]",
+    defaultBetMinor: "bigint",
+    minStakeMinor: "bigint",
+    maxStakeMinor: "bigint",
+    maxRoundCostMinor: "bigint",
+    modes: "string[]",
+    minCycleMs: "bigint",
+    realityCheckIntervalMs: "bigint",
+    presentation: "PresentationRules?",
+  },
   Session: {
     session: "string",
     game: "string",
@@ -255,6 +294,7 @@ export const fields: Record<string, Record<string, string>> = {
     rounds: "bigint",
     openRound: "Round?",
     closed: "boolean",
+    rules: "GameRules?",
   },
   FreeRounds: {
     grantId: "string",

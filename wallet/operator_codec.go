@@ -1,0 +1,84 @@
+package wallet
+
+func (o *OperatorSettings) encode(w *writer) {
+	w.uint(o.Revision)
+	w.int(o.ChangedAtMS)
+	encodeEach(w, o.FrameOrigins, (*writer).string)
+	w.string(o.TimeZone)
+	w.int(o.AbandonedAfterMS)
+	w.int(o.RealityCheckIntervalMS)
+	o.Rules.encode(w)
+	w.bool(o.Catalogue != nil)
+	if c := o.Catalogue; c != nil {
+		encodeEach(w, c.Bets, encodeBets)
+		encodeEach(w, c.Games, encodeOfferedGame)
+	}
+}
+
+func (o *OperatorSettings) decode(r *reader) {
+	o.Revision, o.ChangedAtMS, o.FrameOrigins = r.uint(), r.int(), decodeEach(r, (*reader).string)
+	o.TimeZone, o.AbandonedAfterMS, o.RealityCheckIntervalMS = r.string(), r.int(), r.int()
+	o.Rules.decode(r)
+	if r.bool() {
+		o.Catalogue = &OperatorCatalogue{Bets: decodeEach(r, decodeBets), Games: decodeEach(r, decodeOfferedGame)}
+	}
+}
+
+func (o *JurisdictionRules) encode(w *writer) {
+	w.string(o.Name)
+	w.int(o.MinCycleMS)
+	encodeEach(w, o.CostLimits, func(w *writer, l CostLimit) { w.string(l.Currency); w.int(l.MaxRoundCostMinor) })
+	w.int(o.RealityCheckIntervalMS)
+	for _, flag := range o.flags() {
+		w.bool(*flag)
+	}
+}
+
+func (o *JurisdictionRules) decode(r *reader) {
+	o.Name, o.MinCycleMS = r.string(), r.int()
+	o.CostLimits = decodeEach(r, func(r *reader) CostLimit { return CostLimit{Currency: r.string(), MaxRoundCostMinor: r.int()} })
+	o.RealityCheckIntervalMS = r.int()
+	for _, flag := range o.flags() {
+		*flag = r.bool()
+	}
+}
+
+func (o *JurisdictionRules) flags() []*bool {
+	p := &o.Presentation
+	return []*bool{&o.NoFeatureBuy, &p.NoAutoplay, &p.NoTurbo, &p.NoLossCelebration, &p.ShowNetPosition, &p.ShowElapsedTime}
+}
+
+func encodeOfferedGame(w *writer, g OfferedGame) {
+	w.string(g.Game)
+	encodeEach(w, g.Modes, (*writer).string)
+	encodeEach(w, g.Bets, encodeBets)
+}
+
+func decodeOfferedGame(r *reader) OfferedGame {
+	return OfferedGame{Game: r.string(), Modes: decodeEach(r, (*reader).string), Bets: decodeEach(r, decodeBets)}
+}
+
+func encodeBets(w *writer, b Bets) {
+	w.string(b.Currency)
+	encodeEach(w, b.LevelsMinor, (*writer).int)
+	w.int(b.DefaultMinor)
+	w.int(b.MaxRoundCostMinor)
+}
+
+func decodeBets(r *reader) Bets {
+	return Bets{Currency: r.string(), LevelsMinor: decodeEach(r, (*reader).int), DefaultMinor: r.int(), MaxRoundCostMinor: r.int()}
+}
+
+func encodeEach[T any](w *writer, list []T, encode func(*writer, T)) {
+	w.uint(uint64(len(list)))
+	for _, item := range list {
+		encode(w, item)
+	}
+}
+
+func decodeEach[T any](r *reader, decode func(*reader) T) (list []T) {
+	for range r.items() {
+		list = append(list, decode(r))
+	}
+	return list
+}

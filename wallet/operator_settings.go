@@ -1,0 +1,109 @@
+package wallet
+
+// OperatorSettings is the part of an operator's profile that ledger version 6 added. The
+// registry holds the original, and every shard a complete copy. It must not be modified
+// once it is part of an operation.
+type OperatorSettings struct {
+	// Revision increases with each change. A shard never goes back to a lower one.
+	Revision    uint64
+	ChangedAtMS int64
+	// FrameOrigins lists the origins that may show the operator's games in a frame.
+	FrameOrigins []string
+	// TimeZone is the IANA time zone of the business day, or "" for UTC.
+	TimeZone string
+	// AbandonedAfterMS is how long a round may stay untouched before it is played out,
+	// or 0 for never.
+	AbandonedAfterMS int64
+	// RealityCheckIntervalMS is the operator's own choice, which Rules may shorten.
+	RealityCheckIntervalMS int64
+	Rules                  JurisdictionRules
+	// Catalogue is nil if the operator offers everything.
+	Catalogue *OperatorCatalogue
+}
+
+// JurisdictionRules holds the rules of a licence. The zero value restricts nothing.
+type JurisdictionRules struct {
+	Name string
+	// MinCycleMS is the lowest value that Operator.MinCycleMS may have.
+	MinCycleMS int64
+	// CostLimits is sorted by currency. If it has any entries, rounds in other currencies
+	// are refused.
+	CostLimits []CostLimit
+	// NoFeatureBuy refuses every mode that costs more than the stake.
+	NoFeatureBuy           bool
+	RealityCheckIntervalMS int64
+	Presentation           PresentationRules
+}
+
+// CostLimit is the most that a round may cost in one currency.
+type CostLimit struct {
+	Currency          string
+	MaxRoundCostMinor int64
+}
+
+// PresentationRules are the rules that only a front end can follow.
+type PresentationRules struct {
+	NoAutoplay        bool
+	NoTurbo           bool
+	NoLossCelebration bool
+	ShowNetPosition   bool
+	ShowElapsedTime   bool
+}
+
+// OperatorCatalogue lists what an operator offers.
+type OperatorCatalogue struct {
+	// Bets is sorted by currency, and Games by game.
+	Bets  []Bets
+	Games []OfferedGame
+}
+
+// OfferedGame is one game of an [OperatorCatalogue].
+type OfferedGame struct {
+	Game string
+	// Modes is empty if every mode is offered.
+	Modes []string
+	// Bets replaces the catalogue's bets in the same currency. It is sorted by currency.
+	Bets []Bets
+}
+
+// Bets holds the stakes of one currency. A field with the zero value restricts nothing.
+type Bets struct {
+	Currency string
+	// LevelsMinor lists the allowed stakes in ascending order.
+	LevelsMinor       []int64
+	DefaultMinor      int64
+	MaxRoundCostMinor int64
+}
+
+var noSettings OperatorSettings
+
+func (o *Operator) settings() *OperatorSettings {
+	if o == nil || o.Settings == nil {
+		return &noSettings
+	}
+	return o.Settings
+}
+
+// Revision returns the revision of the settings, or 0 if there are none. o may be nil.
+func (o *Operator) Revision() uint64 { return o.settings().Revision }
+
+// FrameOrigins returns the origins that may frame the operator's games. o may be nil.
+func (o *Operator) FrameOrigins() []string { return o.settings().FrameOrigins }
+
+// AbandonedAfterMS returns how long a round may stay untouched before it is played out,
+// or 0 for never. o may be nil.
+func (o *Operator) AbandonedAfterMS() int64 { return o.settings().AbandonedAfterMS }
+
+// RealityCheckIntervalMS returns the shorter of the operator's and the jurisdiction's
+// intervals, or 0 if neither has one. o may be nil.
+func (o *Operator) RealityCheckIntervalMS() int64 {
+	return stricterLimit(o.settings().RealityCheckIntervalMS, o.settings().Rules.RealityCheckIntervalMS)
+}
+
+// stricterLimit returns the lower of two limits, where 0 means no limit.
+func stricterLimit(a, b int64) int64 {
+	if a == 0 || b == 0 {
+		return max(a, b)
+	}
+	return min(a, b)
+}
