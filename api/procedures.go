@@ -98,6 +98,9 @@ var procedures = []Procedure{
 	{edgereelv1connect.PromotionServiceListFreeRoundsProcedure, operators, Reads, 0},
 	{edgereelv1connect.PromotionServiceCancelFreeRoundsProcedure, operators, Keyed, 0},
 
+	{edgereelv1connect.ProtectionServiceListBlocksProcedure, operators, Reads, 0},
+	{edgereelv1connect.ProtectionServiceSetLimitsProcedure, operators, Changes, 0},
+
 	{edgereelv1connect.AuditServiceGetShardsProcedure, auditors, Reads, 0},
 	{edgereelv1connect.AuditServiceHashAtProcedure, overseers, Reads, 0},
 	{edgereelv1connect.AuditServiceReadJournalProcedure, auditors, Reads, 0},

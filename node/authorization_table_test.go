@@ -38,6 +38,9 @@ var permissions = map[string]struct{ allowed, request string }{
 	"PromotionService/ListFreeRounds":   {owningOperator, `"wallet":"$wallet"`},
 	"PromotionService/CancelFreeRounds": {owningOperator, `"wallet":"$wallet","grant_id":"g"`},
 
+	"ProtectionService/ListBlocks": {anyOperator, `"player":"cleo"`},
+	"ProtectionService/SetLimits":  {owningOperator, `"wallet":"$wallet","key":"l","session_time_ms":3600000`},
+
 	"AuditService/GetShards":   {"auditor limited-auditor", ``},
 	"AuditService/HashAt":      {"auditor limited-auditor admin", `"shard":1`},
 	"AuditService/ReadJournal": {"auditor limited-auditor", `"shard":1`},

@@ -95,7 +95,12 @@ type ErrorDetail struct {
 	// What the caller can do next, in one sentence.
 	Hint string `protobuf:"bytes,3,opt,name=hint,proto3" json:"hint,omitempty"`
 	// Minimum delay before a retry, or 0 if there is none.
-	RetryAfterMs  int64 `protobuf:"varint,4,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
+	RetryAfterMs int64 `protobuf:"varint,4,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
+	// With loss_limit and time_limit: the kind of the PlayerLimit that was reached.
+	Limit string `protobuf:"bytes,5,opt,name=limit,proto3" json:"limit,omitempty"`
+	// When the limit or block stops refusing this request, in milliseconds since 1970. It
+	// is 0 if waiting does not help.
+	ResumeAtMs    int64 `protobuf:"varint,6,opt,name=resume_at_ms,json=resumeAtMs,proto3" json:"resume_at_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -154,6 +159,20 @@ func (x *ErrorDetail) GetHint() string {
 func (x *ErrorDetail) GetRetryAfterMs() int64 {
 	if x != nil {
 		return x.RetryAfterMs
+	}
+	return 0
+}
+
+func (x *ErrorDetail) GetLimit() string {
+	if x != nil {
+		return x.Limit
+	}
+	return ""
+}
+
+func (x *ErrorDetail) GetResumeAtMs() int64 {
+	if x != nil {
+		return x.ResumeAtMs
 	}
 	return 0
 }
@@ -284,7 +303,10 @@ type Wallet struct {
 	// not been generated yet.
 	NextCommitment string `protobuf:"bytes,9,opt,name=next_commitment,json=nextCommitment,proto3" json:"next_commitment,omitempty"`
 	// The grants of free rounds that can be played now, oldest first.
-	FreeRounds    []*FreeRounds `protobuf:"bytes,10,rep,name=free_rounds,json=freeRounds,proto3" json:"free_rounds,omitempty"`
+	FreeRounds []*FreeRounds `protobuf:"bytes,10,rep,name=free_rounds,json=freeRounds,proto3" json:"free_rounds,omitempty"`
+	// Absent if the player has not played in the last 30 minutes.
+	RealityCheck  *RealityCheck  `protobuf:"bytes,11,opt,name=reality_check,json=realityCheck,proto3" json:"reality_check,omitempty"`
+	Limits        []*PlayerLimit `protobuf:"bytes,12,rep,name=limits,proto3" json:"limits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -389,6 +411,165 @@ func (x *Wallet) GetFreeRounds() []*FreeRounds {
 	return nil
 }
 
+func (x *Wallet) GetRealityCheck() *RealityCheck {
+	if x != nil {
+		return x.RealityCheck
+	}
+	return nil
+}
+
+func (x *Wallet) GetLimits() []*PlayerLimit {
+	if x != nil {
+		return x.Limits
+	}
+	return nil
+}
+
+// RealityCheck describes a wallet's play, in all games, since its last break of 30
+// minutes. It is absent before ledger version 6.
+type RealityCheck struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The wins of finished rounds less the costs of all rounds. A loss is negative.
+	NetMinor      int64 `protobuf:"varint,1,opt,name=net_minor,json=netMinor,proto3" json:"net_minor,omitempty"`
+	ElapsedMs     int64 `protobuf:"varint,2,opt,name=elapsed_ms,json=elapsedMs,proto3" json:"elapsed_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RealityCheck) Reset() {
+	*x = RealityCheck{}
+	mi := &file_edgereel_v1_common_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RealityCheck) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RealityCheck) ProtoMessage() {}
+
+func (x *RealityCheck) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_common_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RealityCheck.ProtoReflect.Descriptor instead.
+func (*RealityCheck) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *RealityCheck) GetNetMinor() int64 {
+	if x != nil {
+		return x.NetMinor
+	}
+	return 0
+}
+
+func (x *RealityCheck) GetElapsedMs() int64 {
+	if x != nil {
+		return x.ElapsedMs
+	}
+	return 0
+}
+
+// PlayerLimit is a loss limit in minor units, or a time limit in milliseconds.
+type PlayerLimit struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// "daily_loss", "weekly_loss", "monthly_loss" or "session_time".
+	Kind  string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Value int64  `protobuf:"varint,2,opt,name=value,proto3" json:"value,omitempty"`
+	// The loss, including the cost of open rounds, or the elapsed time.
+	Used int64 `protobuf:"varint,3,opt,name=used,proto3" json:"used,omitempty"`
+	// When the period ends, or when a break since the last step would be complete.
+	ResetsAtMs int64 `protobuf:"varint,4,opt,name=resets_at_ms,json=resetsAtMs,proto3" json:"resets_at_ms,omitempty"`
+	// If pending_at_ms is set, the limit rises to pending_value at that time, or ends if
+	// pending_value is 0.
+	PendingValue  int64 `protobuf:"varint,5,opt,name=pending_value,json=pendingValue,proto3" json:"pending_value,omitempty"`
+	PendingAtMs   int64 `protobuf:"varint,6,opt,name=pending_at_ms,json=pendingAtMs,proto3" json:"pending_at_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlayerLimit) Reset() {
+	*x = PlayerLimit{}
+	mi := &file_edgereel_v1_common_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlayerLimit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlayerLimit) ProtoMessage() {}
+
+func (x *PlayerLimit) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_common_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlayerLimit.ProtoReflect.Descriptor instead.
+func (*PlayerLimit) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *PlayerLimit) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *PlayerLimit) GetValue() int64 {
+	if x != nil {
+		return x.Value
+	}
+	return 0
+}
+
+func (x *PlayerLimit) GetUsed() int64 {
+	if x != nil {
+		return x.Used
+	}
+	return 0
+}
+
+func (x *PlayerLimit) GetResetsAtMs() int64 {
+	if x != nil {
+		return x.ResetsAtMs
+	}
+	return 0
+}
+
+func (x *PlayerLimit) GetPendingValue() int64 {
+	if x != nil {
+		return x.PendingValue
+	}
+	return 0
+}
+
+func (x *PlayerLimit) GetPendingAtMs() int64 {
+	if x != nil {
+		return x.PendingAtMs
+	}
+	return 0
+}
+
 // Session is a series of rounds of one game that use one committed seed.
 type Session struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -413,7 +594,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_edgereel_v1_common_proto_msgTypes[3]
+	mi := &file_edgereel_v1_common_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -425,7 +606,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_common_proto_msgTypes[3]
+	mi := &file_edgereel_v1_common_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -438,7 +619,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{3}
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Session) GetSession() string {
@@ -528,7 +709,7 @@ type GameRules struct {
 
 func (x *GameRules) Reset() {
 	*x = GameRules{}
-	mi := &file_edgereel_v1_common_proto_msgTypes[4]
+	mi := &file_edgereel_v1_common_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -540,7 +721,7 @@ func (x *GameRules) String() string {
 func (*GameRules) ProtoMessage() {}
 
 func (x *GameRules) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_common_proto_msgTypes[4]
+	mi := &file_edgereel_v1_common_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -553,7 +734,7 @@ func (x *GameRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GameRules.ProtoReflect.Descriptor instead.
 func (*GameRules) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{4}
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GameRules) GetBetLevelsMinor() []int64 {
@@ -635,7 +816,7 @@ type PresentationRules struct {
 
 func (x *PresentationRules) Reset() {
 	*x = PresentationRules{}
-	mi := &file_edgereel_v1_common_proto_msgTypes[5]
+	mi := &file_edgereel_v1_common_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -647,7 +828,7 @@ func (x *PresentationRules) String() string {
 func (*PresentationRules) ProtoMessage() {}
 
 func (x *PresentationRules) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_common_proto_msgTypes[5]
+	mi := &file_edgereel_v1_common_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -660,7 +841,7 @@ func (x *PresentationRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PresentationRules.ProtoReflect.Descriptor instead.
 func (*PresentationRules) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{5}
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PresentationRules) GetNoAutoplay() bool {
@@ -717,7 +898,7 @@ type Round struct {
 
 func (x *Round) Reset() {
 	*x = Round{}
-	mi := &file_edgereel_v1_common_proto_msgTypes[6]
+	mi := &file_edgereel_v1_common_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -729,7 +910,7 @@ func (x *Round) String() string {
 func (*Round) ProtoMessage() {}
 
 func (x *Round) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_common_proto_msgTypes[6]
+	mi := &file_edgereel_v1_common_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -742,7 +923,7 @@ func (x *Round) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Round.ProtoReflect.Descriptor instead.
 func (*Round) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{6}
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Round) GetRound() string {
@@ -825,7 +1006,7 @@ type FreeRounds struct {
 
 func (x *FreeRounds) Reset() {
 	*x = FreeRounds{}
-	mi := &file_edgereel_v1_common_proto_msgTypes[7]
+	mi := &file_edgereel_v1_common_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -837,7 +1018,7 @@ func (x *FreeRounds) String() string {
 func (*FreeRounds) ProtoMessage() {}
 
 func (x *FreeRounds) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_common_proto_msgTypes[7]
+	mi := &file_edgereel_v1_common_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -850,7 +1031,7 @@ func (x *FreeRounds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FreeRounds.ProtoReflect.Descriptor instead.
 func (*FreeRounds) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{7}
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *FreeRounds) GetGrantId() string {
@@ -927,12 +1108,15 @@ var File_edgereel_v1_common_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\n" +
-	"\x18edgereel/v1/common.proto\x12\vedgereel.v1\"\x88\x01\n" +
+	"\x18edgereel/v1/common.proto\x12\vedgereel.v1\"\xc0\x01\n" +
 	"\vErrorDetail\x12+\n" +
 	"\x06effect\x18\x01 \x01(\x0e2\x13.edgereel.v1.EffectR\x06effect\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x12\n" +
 	"\x04hint\x18\x03 \x01(\tR\x04hint\x12$\n" +
-	"\x0eretry_after_ms\x18\x04 \x01(\x03R\fretryAfterMs\"\xec\x01\n" +
+	"\x0eretry_after_ms\x18\x04 \x01(\x03R\fretryAfterMs\x12\x14\n" +
+	"\x05limit\x18\x05 \x01(\tR\x05limit\x12 \n" +
+	"\fresume_at_ms\x18\x06 \x01(\x03R\n" +
+	"resumeAtMs\"\xec\x01\n" +
 	"\bPosition\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\rR\x05epoch\x12\x1b\n" +
@@ -943,7 +1127,7 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"wallet_seq\x18\x05 \x01(\x04R\twalletSeq\x12\"\n" +
 	"\rshard_time_ms\x18\x06 \x01(\x03R\vshardTimeMs\x12!\n" +
 	"\freceipt_salt\x18\a \x01(\tR\vreceiptSalt\x12\x12\n" +
-	"\x04node\x18\b \x01(\tR\x04node\"\xef\x02\n" +
+	"\x04node\x18\b \x01(\tR\x04node\"\xe1\x03\n" +
 	"\x06Wallet\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1a\n" +
@@ -959,7 +1143,21 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\x0fnext_commitment\x18\t \x01(\tR\x0enextCommitment\x128\n" +
 	"\vfree_rounds\x18\n" +
 	" \x03(\v2\x17.edgereel.v1.FreeRoundsR\n" +
-	"freeRounds\"\xa6\x02\n" +
+	"freeRounds\x12>\n" +
+	"\rreality_check\x18\v \x01(\v2\x19.edgereel.v1.RealityCheckR\frealityCheck\x120\n" +
+	"\x06limits\x18\f \x03(\v2\x18.edgereel.v1.PlayerLimitR\x06limits\"J\n" +
+	"\fRealityCheck\x12\x1b\n" +
+	"\tnet_minor\x18\x01 \x01(\x03R\bnetMinor\x12\x1d\n" +
+	"\n" +
+	"elapsed_ms\x18\x02 \x01(\x03R\telapsedMs\"\xb6\x01\n" +
+	"\vPlayerLimit\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value\x12\x12\n" +
+	"\x04used\x18\x03 \x01(\x03R\x04used\x12 \n" +
+	"\fresets_at_ms\x18\x04 \x01(\x03R\n" +
+	"resetsAtMs\x12#\n" +
+	"\rpending_value\x18\x05 \x01(\x03R\fpendingValue\x12\"\n" +
+	"\rpending_at_ms\x18\x06 \x01(\x03R\vpendingAtMs\"\xa6\x02\n" +
 	"\aSession\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04game\x18\x02 \x01(\tR\x04game\x12\x1e\n" +
@@ -1036,30 +1234,34 @@ func file_edgereel_v1_common_proto_rawDescGZIP() []byte {
 }
 
 var file_edgereel_v1_common_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_edgereel_v1_common_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_edgereel_v1_common_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_edgereel_v1_common_proto_goTypes = []any{
 	(Effect)(0),               // 0: edgereel.v1.Effect
 	(*ErrorDetail)(nil),       // 1: edgereel.v1.ErrorDetail
 	(*Position)(nil),          // 2: edgereel.v1.Position
 	(*Wallet)(nil),            // 3: edgereel.v1.Wallet
-	(*Session)(nil),           // 4: edgereel.v1.Session
-	(*GameRules)(nil),         // 5: edgereel.v1.GameRules
-	(*PresentationRules)(nil), // 6: edgereel.v1.PresentationRules
-	(*Round)(nil),             // 7: edgereel.v1.Round
-	(*FreeRounds)(nil),        // 8: edgereel.v1.FreeRounds
+	(*RealityCheck)(nil),      // 4: edgereel.v1.RealityCheck
+	(*PlayerLimit)(nil),       // 5: edgereel.v1.PlayerLimit
+	(*Session)(nil),           // 6: edgereel.v1.Session
+	(*GameRules)(nil),         // 7: edgereel.v1.GameRules
+	(*PresentationRules)(nil), // 8: edgereel.v1.PresentationRules
+	(*Round)(nil),             // 9: edgereel.v1.Round
+	(*FreeRounds)(nil),        // 10: edgereel.v1.FreeRounds
 }
 var file_edgereel_v1_common_proto_depIdxs = []int32{
-	0, // 0: edgereel.v1.ErrorDetail.effect:type_name -> edgereel.v1.Effect
-	4, // 1: edgereel.v1.Wallet.sessions:type_name -> edgereel.v1.Session
-	8, // 2: edgereel.v1.Wallet.free_rounds:type_name -> edgereel.v1.FreeRounds
-	7, // 3: edgereel.v1.Session.open_round:type_name -> edgereel.v1.Round
-	5, // 4: edgereel.v1.Session.rules:type_name -> edgereel.v1.GameRules
-	6, // 5: edgereel.v1.GameRules.presentation:type_name -> edgereel.v1.PresentationRules
-	6, // [6:6] is the sub-list for method output_type
-	6, // [6:6] is the sub-list for method input_type
-	6, // [6:6] is the sub-list for extension type_name
-	6, // [6:6] is the sub-list for extension extendee
-	0, // [0:6] is the sub-list for field type_name
+	0,  // 0: edgereel.v1.ErrorDetail.effect:type_name -> edgereel.v1.Effect
+	6,  // 1: edgereel.v1.Wallet.sessions:type_name -> edgereel.v1.Session
+	10, // 2: edgereel.v1.Wallet.free_rounds:type_name -> edgereel.v1.FreeRounds
+	4,  // 3: edgereel.v1.Wallet.reality_check:type_name -> edgereel.v1.RealityCheck
+	5,  // 4: edgereel.v1.Wallet.limits:type_name -> edgereel.v1.PlayerLimit
+	9,  // 5: edgereel.v1.Session.open_round:type_name -> edgereel.v1.Round
+	7,  // 6: edgereel.v1.Session.rules:type_name -> edgereel.v1.GameRules
+	8,  // 7: edgereel.v1.GameRules.presentation:type_name -> edgereel.v1.PresentationRules
+	8,  // [8:8] is the sub-list for method output_type
+	8,  // [8:8] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_common_proto_init() }
@@ -1073,7 +1275,7 @@ func file_edgereel_v1_common_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_common_proto_rawDesc), len(file_edgereel_v1_common_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   8,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -493,9 +493,15 @@ type FindPlayerResponse struct {
 	// The sequence number assigned to the order, if it had none.
 	Number uint64 `protobuf:"varint,3,opt,name=number,proto3" json:"number,omitempty"`
 	// The slot of the directory that assigns sequence numbers to this player's orders.
-	Slot          uint32 `protobuf:"varint,4,opt,name=slot,proto3" json:"slot,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Slot uint32 `protobuf:"varint,4,opt,name=slot,proto3" json:"slot,omitempty"`
+	// The shard's copy of the player's blocks.
+	Blocks *BlockRecords `protobuf:"bytes,5,opt,name=blocks,proto3" json:"blocks,omitempty"`
+	// The sequence number of the last order in that copy.
+	BlocksNumber uint64 `protobuf:"varint,6,opt,name=blocks_number,json=blocksNumber,proto3" json:"blocks_number,omitempty"`
+	// The shard's ledger version supports independent blocks.
+	IndependentBlocks bool `protobuf:"varint,7,opt,name=independent_blocks,json=independentBlocks,proto3" json:"independent_blocks,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *FindPlayerResponse) Reset() {
@@ -556,6 +562,27 @@ func (x *FindPlayerResponse) GetSlot() uint32 {
 	return 0
 }
 
+func (x *FindPlayerResponse) GetBlocks() *BlockRecords {
+	if x != nil {
+		return x.Blocks
+	}
+	return nil
+}
+
+func (x *FindPlayerResponse) GetBlocksNumber() uint64 {
+	if x != nil {
+		return x.BlocksNumber
+	}
+	return 0
+}
+
+func (x *FindPlayerResponse) GetIndependentBlocks() bool {
+	if x != nil {
+		return x.IndependentBlocks
+	}
+	return false
+}
+
 // PlayerOrder blocks a player, or unblocks them if no restriction is set.
 type PlayerOrder struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -567,7 +594,11 @@ type PlayerOrder struct {
 	Withdrawals bool                   `protobuf:"varint,6,opt,name=withdrawals,proto3" json:"withdrawals,omitempty"`
 	// The sequence number among this player's orders. 0 until the first directory assigns
 	// it.
-	Number        uint64 `protobuf:"varint,7,opt,name=number,proto3" json:"number,omitempty"`
+	Number uint64 `protobuf:"varint,7,opt,name=number,proto3" json:"number,omitempty"`
+	// Add or lift one block, in the directory that assigns sequence numbers.
+	Change *BlockChange `protobuf:"bytes,8,opt,name=change,proto3" json:"change,omitempty"`
+	// Store the result of such a change, in another directory or in a wallet.
+	Copy          *BlockRecords `protobuf:"bytes,9,opt,name=copy,proto3" json:"copy,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -651,6 +682,126 @@ func (x *PlayerOrder) GetNumber() uint64 {
 	return 0
 }
 
+func (x *PlayerOrder) GetChange() *BlockChange {
+	if x != nil {
+		return x.Change
+	}
+	return nil
+}
+
+func (x *PlayerOrder) GetCopy() *BlockRecords {
+	if x != nil {
+		return x.Copy
+	}
+	return nil
+}
+
+// BlockChange has the fields of BlockPlayerRequest that need ledger version 6.
+type BlockChange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	BlockId       string                 `protobuf:"bytes,1,opt,name=block_id,json=blockId,proto3" json:"block_id,omitempty"`
+	UntilMs       int64                  `protobuf:"varint,2,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
+	SelfExclusion bool                   `protobuf:"varint,3,opt,name=self_exclusion,json=selfExclusion,proto3" json:"self_exclusion,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BlockChange) Reset() {
+	*x = BlockChange{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BlockChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BlockChange) ProtoMessage() {}
+
+func (x *BlockChange) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BlockChange.ProtoReflect.Descriptor instead.
+func (*BlockChange) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *BlockChange) GetBlockId() string {
+	if x != nil {
+		return x.BlockId
+	}
+	return ""
+}
+
+func (x *BlockChange) GetUntilMs() int64 {
+	if x != nil {
+		return x.UntilMs
+	}
+	return 0
+}
+
+func (x *BlockChange) GetSelfExclusion() bool {
+	if x != nil {
+		return x.SelfExclusion
+	}
+	return false
+}
+
+// BlockRecords is all that a shard stores of a player's blocks, including ended ones.
+type BlockRecords struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Records       []*BlockRecord         `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BlockRecords) Reset() {
+	*x = BlockRecords{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BlockRecords) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BlockRecords) ProtoMessage() {}
+
+func (x *BlockRecords) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BlockRecords.ProtoReflect.Descriptor instead.
+func (*BlockRecords) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *BlockRecords) GetRecords() []*BlockRecord {
+	if x != nil {
+		return x.Records
+	}
+	return nil
+}
+
 // BlockWalletRequest applies a PlayerOrder to one wallet.
 type BlockWalletRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -662,7 +813,7 @@ type BlockWalletRequest struct {
 
 func (x *BlockWalletRequest) Reset() {
 	*x = BlockWalletRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[9]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -674,7 +825,7 @@ func (x *BlockWalletRequest) String() string {
 func (*BlockWalletRequest) ProtoMessage() {}
 
 func (x *BlockWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[9]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -687,7 +838,7 @@ func (x *BlockWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockWalletRequest.ProtoReflect.Descriptor instead.
 func (*BlockWalletRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{9}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *BlockWalletRequest) GetWallet() string {
@@ -721,7 +872,7 @@ type Principal struct {
 
 func (x *Principal) Reset() {
 	*x = Principal{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[10]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -733,7 +884,7 @@ func (x *Principal) String() string {
 func (*Principal) ProtoMessage() {}
 
 func (x *Principal) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[10]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -746,7 +897,7 @@ func (x *Principal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Principal.ProtoReflect.Descriptor instead.
 func (*Principal) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{10}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Principal) GetOperator() string {
@@ -803,7 +954,7 @@ type ForwardedReply struct {
 
 func (x *ForwardedReply) Reset() {
 	*x = ForwardedReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[11]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -815,7 +966,7 @@ func (x *ForwardedReply) String() string {
 func (*ForwardedReply) ProtoMessage() {}
 
 func (x *ForwardedReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[11]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -828,7 +979,7 @@ func (x *ForwardedReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedReply.ProtoReflect.Descriptor instead.
 func (*ForwardedReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{11}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ForwardedReply) GetVersion() uint32 {
@@ -866,7 +1017,7 @@ type ForwardedError struct {
 
 func (x *ForwardedError) Reset() {
 	*x = ForwardedError{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[12]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -878,7 +1029,7 @@ func (x *ForwardedError) String() string {
 func (*ForwardedError) ProtoMessage() {}
 
 func (x *ForwardedError) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[12]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -891,7 +1042,7 @@ func (x *ForwardedError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedError.ProtoReflect.Descriptor instead.
 func (*ForwardedError) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{12}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ForwardedError) GetStatus() string {
@@ -932,7 +1083,7 @@ type ClockRequest struct {
 
 func (x *ClockRequest) Reset() {
 	*x = ClockRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[13]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -944,7 +1095,7 @@ func (x *ClockRequest) String() string {
 func (*ClockRequest) ProtoMessage() {}
 
 func (x *ClockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[13]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -957,7 +1108,7 @@ func (x *ClockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockRequest.ProtoReflect.Descriptor instead.
 func (*ClockRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{13}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ClockRequest) GetVersion() uint32 {
@@ -979,7 +1130,7 @@ type ClockReply struct {
 
 func (x *ClockReply) Reset() {
 	*x = ClockReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -991,7 +1142,7 @@ func (x *ClockReply) String() string {
 func (*ClockReply) ProtoMessage() {}
 
 func (x *ClockReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1004,7 +1155,7 @@ func (x *ClockReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockReply.ProtoReflect.Descriptor instead.
 func (*ClockReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{14}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ClockReply) GetVersion() uint32 {
@@ -1053,7 +1204,7 @@ type MarkRequest struct {
 
 func (x *MarkRequest) Reset() {
 	*x = MarkRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1065,7 +1216,7 @@ func (x *MarkRequest) String() string {
 func (*MarkRequest) ProtoMessage() {}
 
 func (x *MarkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1078,7 +1229,7 @@ func (x *MarkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkRequest.ProtoReflect.Descriptor instead.
 func (*MarkRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{15}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *MarkRequest) GetVersion() uint32 {
@@ -1167,7 +1318,7 @@ type MarkReply struct {
 
 func (x *MarkReply) Reset() {
 	*x = MarkReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1179,7 +1330,7 @@ func (x *MarkReply) String() string {
 func (*MarkReply) ProtoMessage() {}
 
 func (x *MarkReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1192,7 +1343,7 @@ func (x *MarkReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkReply.ProtoReflect.Descriptor instead.
 func (*MarkReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{16}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *MarkReply) GetVersion() uint32 {
@@ -1270,7 +1421,7 @@ type MemberMark struct {
 
 func (x *MemberMark) Reset() {
 	*x = MemberMark{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1282,7 +1433,7 @@ func (x *MemberMark) String() string {
 func (*MemberMark) ProtoMessage() {}
 
 func (x *MemberMark) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1295,7 +1446,7 @@ func (x *MemberMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberMark.ProtoReflect.Descriptor instead.
 func (*MemberMark) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{17}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *MemberMark) GetNode() string {
@@ -1370,7 +1521,7 @@ type HasRequest struct {
 
 func (x *HasRequest) Reset() {
 	*x = HasRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1382,7 +1533,7 @@ func (x *HasRequest) String() string {
 func (*HasRequest) ProtoMessage() {}
 
 func (x *HasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1395,7 +1546,7 @@ func (x *HasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HasRequest.ProtoReflect.Descriptor instead.
 func (*HasRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{18}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *HasRequest) GetVersion() uint32 {
@@ -1443,7 +1594,7 @@ type HasReply struct {
 
 func (x *HasReply) Reset() {
 	*x = HasReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1455,7 +1606,7 @@ func (x *HasReply) String() string {
 func (*HasReply) ProtoMessage() {}
 
 func (x *HasReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1468,7 +1619,7 @@ func (x *HasReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HasReply.ProtoReflect.Descriptor instead.
 func (*HasReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{19}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *HasReply) GetVersion() uint32 {
@@ -1499,7 +1650,7 @@ type SegmentRequest struct {
 
 func (x *SegmentRequest) Reset() {
 	*x = SegmentRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1511,7 +1662,7 @@ func (x *SegmentRequest) String() string {
 func (*SegmentRequest) ProtoMessage() {}
 
 func (x *SegmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1524,7 +1675,7 @@ func (x *SegmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SegmentRequest.ProtoReflect.Descriptor instead.
 func (*SegmentRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{20}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SegmentRequest) GetVersion() uint32 {
@@ -1573,7 +1724,7 @@ type SegmentReply struct {
 
 func (x *SegmentReply) Reset() {
 	*x = SegmentReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1585,7 +1736,7 @@ func (x *SegmentReply) String() string {
 func (*SegmentReply) ProtoMessage() {}
 
 func (x *SegmentReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1598,7 +1749,7 @@ func (x *SegmentReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SegmentReply.ProtoReflect.Descriptor instead.
 func (*SegmentReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{21}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SegmentReply) GetVersion() uint32 {
@@ -1634,7 +1785,7 @@ type RegistryCommand struct {
 
 func (x *RegistryCommand) Reset() {
 	*x = RegistryCommand{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1646,7 +1797,7 @@ func (x *RegistryCommand) String() string {
 func (*RegistryCommand) ProtoMessage() {}
 
 func (x *RegistryCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1659,7 +1810,7 @@ func (x *RegistryCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryCommand.ProtoReflect.Descriptor instead.
 func (*RegistryCommand) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{22}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RegistryCommand) GetVersion() uint32 {
@@ -1692,7 +1843,7 @@ type RegistryReply struct {
 
 func (x *RegistryReply) Reset() {
 	*x = RegistryReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1704,7 +1855,7 @@ func (x *RegistryReply) String() string {
 func (*RegistryReply) ProtoMessage() {}
 
 func (x *RegistryReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1717,7 +1868,7 @@ func (x *RegistryReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryReply.ProtoReflect.Descriptor instead.
 func (*RegistryReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{23}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RegistryReply) GetVersion() uint32 {
@@ -1777,7 +1928,7 @@ type RegistryStateRequest struct {
 
 func (x *RegistryStateRequest) Reset() {
 	*x = RegistryStateRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1789,7 +1940,7 @@ func (x *RegistryStateRequest) String() string {
 func (*RegistryStateRequest) ProtoMessage() {}
 
 func (x *RegistryStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1802,7 +1953,7 @@ func (x *RegistryStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryStateRequest.ProtoReflect.Descriptor instead.
 func (*RegistryStateRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{24}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RegistryStateRequest) GetVersion() uint32 {
@@ -1838,7 +1989,7 @@ type RegistryStateReply struct {
 
 func (x *RegistryStateReply) Reset() {
 	*x = RegistryStateReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1850,7 +2001,7 @@ func (x *RegistryStateReply) String() string {
 func (*RegistryStateReply) ProtoMessage() {}
 
 func (x *RegistryStateReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1863,7 +2014,7 @@ func (x *RegistryStateReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryStateReply.ProtoReflect.Descriptor instead.
 func (*RegistryStateReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{25}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RegistryStateReply) GetVersion() uint32 {
@@ -1901,7 +2052,7 @@ type TalliesRequest struct {
 
 func (x *TalliesRequest) Reset() {
 	*x = TalliesRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1913,7 +2064,7 @@ func (x *TalliesRequest) String() string {
 func (*TalliesRequest) ProtoMessage() {}
 
 func (x *TalliesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1926,7 +2077,7 @@ func (x *TalliesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TalliesRequest.ProtoReflect.Descriptor instead.
 func (*TalliesRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{26}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *TalliesRequest) GetVersion() uint32 {
@@ -1965,7 +2116,7 @@ type TalliesReply struct {
 
 func (x *TalliesReply) Reset() {
 	*x = TalliesReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1977,7 +2128,7 @@ func (x *TalliesReply) String() string {
 func (*TalliesReply) ProtoMessage() {}
 
 func (x *TalliesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1990,7 +2141,7 @@ func (x *TalliesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TalliesReply.ProtoReflect.Descriptor instead.
 func (*TalliesReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{27}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *TalliesReply) GetVersion() uint32 {
@@ -2044,7 +2195,7 @@ type ShardTallies struct {
 
 func (x *ShardTallies) Reset() {
 	*x = ShardTallies{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2056,7 +2207,7 @@ func (x *ShardTallies) String() string {
 func (*ShardTallies) ProtoMessage() {}
 
 func (x *ShardTallies) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2069,7 +2220,7 @@ func (x *ShardTallies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardTallies.ProtoReflect.Descriptor instead.
 func (*ShardTallies) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{28}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ShardTallies) GetShard() uint32 {
@@ -2130,7 +2281,7 @@ type BucketTally struct {
 
 func (x *BucketTally) Reset() {
 	*x = BucketTally{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[29]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2142,7 +2293,7 @@ func (x *BucketTally) String() string {
 func (*BucketTally) ProtoMessage() {}
 
 func (x *BucketTally) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[29]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2155,7 +2306,7 @@ func (x *BucketTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketTally.ProtoReflect.Descriptor instead.
 func (*BucketTally) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{29}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *BucketTally) GetModuleDigest() string {
@@ -2212,7 +2363,7 @@ type EvaluationTimes struct {
 
 func (x *EvaluationTimes) Reset() {
 	*x = EvaluationTimes{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[30]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2224,7 +2375,7 @@ func (x *EvaluationTimes) String() string {
 func (*EvaluationTimes) ProtoMessage() {}
 
 func (x *EvaluationTimes) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[30]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2237,7 +2388,7 @@ func (x *EvaluationTimes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvaluationTimes.ProtoReflect.Descriptor instead.
 func (*EvaluationTimes) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{30}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *EvaluationTimes) GetModuleDigest() string {
@@ -2280,7 +2431,7 @@ type SyncOperatorRequest struct {
 
 func (x *SyncOperatorRequest) Reset() {
 	*x = SyncOperatorRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[31]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2292,7 +2443,7 @@ func (x *SyncOperatorRequest) String() string {
 func (*SyncOperatorRequest) ProtoMessage() {}
 
 func (x *SyncOperatorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[31]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2305,7 +2456,7 @@ func (x *SyncOperatorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncOperatorRequest.ProtoReflect.Descriptor instead.
 func (*SyncOperatorRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{31}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *SyncOperatorRequest) GetOperator() string {
@@ -2333,7 +2484,7 @@ type SyncOperatorResponse struct {
 
 func (x *SyncOperatorResponse) Reset() {
 	*x = SyncOperatorResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[32]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2345,7 +2496,7 @@ func (x *SyncOperatorResponse) String() string {
 func (*SyncOperatorResponse) ProtoMessage() {}
 
 func (x *SyncOperatorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[32]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2358,7 +2509,7 @@ func (x *SyncOperatorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncOperatorResponse.ProtoReflect.Descriptor instead.
 func (*SyncOperatorResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{32}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SyncOperatorResponse) GetProfile() []byte {
@@ -2379,7 +2530,7 @@ var File_edgereel_v1_mesh_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\n" +
-	"\x16edgereel/v1/mesh.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\x1a\x18edgereel/v1/studio.proto\"\xe1\x02\n" +
+	"\x16edgereel/v1/mesh.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\x1a\x1cedgereel/v1/protection.proto\x1a\x18edgereel/v1/studio.proto\"\xe1\x02\n" +
 	"\tForwarded\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1c\n" +
 	"\tprocedure\x18\x02 \x01(\tR\tprocedure\x124\n" +
@@ -2410,14 +2561,17 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\"[\n" +
 	"\x11FindPlayerRequest\x12\x16\n" +
 	"\x06player\x18\x01 \x01(\tR\x06player\x12.\n" +
-	"\x05order\x18\x02 \x01(\v2\x18.edgereel.v1.PlayerOrderR\x05order\"z\n" +
+	"\x05order\x18\x02 \x01(\v2\x18.edgereel.v1.PlayerOrderR\x05order\"\x81\x02\n" +
 	"\x12FindPlayerResponse\x12\x18\n" +
 	"\awallets\x18\x01 \x03(\tR\awallets\x12\x1e\n" +
 	"\n" +
 	"currencies\x18\x02 \x03(\tR\n" +
 	"currencies\x12\x16\n" +
 	"\x06number\x18\x03 \x01(\x04R\x06number\x12\x12\n" +
-	"\x04slot\x18\x04 \x01(\rR\x04slot\"\xb9\x01\n" +
+	"\x04slot\x18\x04 \x01(\rR\x04slot\x121\n" +
+	"\x06blocks\x18\x05 \x01(\v2\x19.edgereel.v1.BlockRecordsR\x06blocks\x12#\n" +
+	"\rblocks_number\x18\x06 \x01(\x04R\fblocksNumber\x12-\n" +
+	"\x12independent_blocks\x18\a \x01(\bR\x11independentBlocks\"\x9a\x02\n" +
 	"\vPlayerOrder\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x16\n" +
 	"\x06person\x18\x02 \x01(\tR\x06person\x12\x16\n" +
@@ -2425,7 +2579,15 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\x04play\x18\x04 \x01(\bR\x04play\x12\x1a\n" +
 	"\bdeposits\x18\x05 \x01(\bR\bdeposits\x12 \n" +
 	"\vwithdrawals\x18\x06 \x01(\bR\vwithdrawals\x12\x16\n" +
-	"\x06number\x18\a \x01(\x04R\x06number\"\\\n" +
+	"\x06number\x18\a \x01(\x04R\x06number\x120\n" +
+	"\x06change\x18\b \x01(\v2\x18.edgereel.v1.BlockChangeR\x06change\x12-\n" +
+	"\x04copy\x18\t \x01(\v2\x19.edgereel.v1.BlockRecordsR\x04copy\"j\n" +
+	"\vBlockChange\x12\x19\n" +
+	"\bblock_id\x18\x01 \x01(\tR\ablockId\x12\x19\n" +
+	"\buntil_ms\x18\x02 \x01(\x03R\auntilMs\x12%\n" +
+	"\x0eself_exclusion\x18\x03 \x01(\bR\rselfExclusion\"B\n" +
+	"\fBlockRecords\x122\n" +
+	"\arecords\x18\x01 \x03(\v2\x18.edgereel.v1.BlockRecordR\arecords\"\\\n" +
 	"\x12BlockWalletRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12.\n" +
 	"\x05order\x18\x02 \x01(\v2\x18.edgereel.v1.PlayerOrderR\x05order\"\xb2\x01\n" +
@@ -2570,7 +2732,7 @@ func file_edgereel_v1_mesh_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_mesh_proto_rawDescData
 }
 
-var file_edgereel_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
+var file_edgereel_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_edgereel_v1_mesh_proto_goTypes = []any{
 	(*Forwarded)(nil),            // 0: edgereel.v1.Forwarded
 	(*Credentials)(nil),          // 1: edgereel.v1.Credentials
@@ -2581,54 +2743,61 @@ var file_edgereel_v1_mesh_proto_goTypes = []any{
 	(*FindPlayerRequest)(nil),    // 6: edgereel.v1.FindPlayerRequest
 	(*FindPlayerResponse)(nil),   // 7: edgereel.v1.FindPlayerResponse
 	(*PlayerOrder)(nil),          // 8: edgereel.v1.PlayerOrder
-	(*BlockWalletRequest)(nil),   // 9: edgereel.v1.BlockWalletRequest
-	(*Principal)(nil),            // 10: edgereel.v1.Principal
-	(*ForwardedReply)(nil),       // 11: edgereel.v1.ForwardedReply
-	(*ForwardedError)(nil),       // 12: edgereel.v1.ForwardedError
-	(*ClockRequest)(nil),         // 13: edgereel.v1.ClockRequest
-	(*ClockReply)(nil),           // 14: edgereel.v1.ClockReply
-	(*MarkRequest)(nil),          // 15: edgereel.v1.MarkRequest
-	(*MarkReply)(nil),            // 16: edgereel.v1.MarkReply
-	(*MemberMark)(nil),           // 17: edgereel.v1.MemberMark
-	(*HasRequest)(nil),           // 18: edgereel.v1.HasRequest
-	(*HasReply)(nil),             // 19: edgereel.v1.HasReply
-	(*SegmentRequest)(nil),       // 20: edgereel.v1.SegmentRequest
-	(*SegmentReply)(nil),         // 21: edgereel.v1.SegmentReply
-	(*RegistryCommand)(nil),      // 22: edgereel.v1.RegistryCommand
-	(*RegistryReply)(nil),        // 23: edgereel.v1.RegistryReply
-	(*RegistryStateRequest)(nil), // 24: edgereel.v1.RegistryStateRequest
-	(*RegistryStateReply)(nil),   // 25: edgereel.v1.RegistryStateReply
-	(*TalliesRequest)(nil),       // 26: edgereel.v1.TalliesRequest
-	(*TalliesReply)(nil),         // 27: edgereel.v1.TalliesReply
-	(*ShardTallies)(nil),         // 28: edgereel.v1.ShardTallies
-	(*BucketTally)(nil),          // 29: edgereel.v1.BucketTally
-	(*EvaluationTimes)(nil),      // 30: edgereel.v1.EvaluationTimes
-	(*SyncOperatorRequest)(nil),  // 31: edgereel.v1.SyncOperatorRequest
-	(*SyncOperatorResponse)(nil), // 32: edgereel.v1.SyncOperatorResponse
-	(*ErrorDetail)(nil),          // 33: edgereel.v1.ErrorDetail
-	(*ShardRelease)(nil),         // 34: edgereel.v1.ShardRelease
-	(*Position)(nil),             // 35: edgereel.v1.Position
+	(*BlockChange)(nil),          // 9: edgereel.v1.BlockChange
+	(*BlockRecords)(nil),         // 10: edgereel.v1.BlockRecords
+	(*BlockWalletRequest)(nil),   // 11: edgereel.v1.BlockWalletRequest
+	(*Principal)(nil),            // 12: edgereel.v1.Principal
+	(*ForwardedReply)(nil),       // 13: edgereel.v1.ForwardedReply
+	(*ForwardedError)(nil),       // 14: edgereel.v1.ForwardedError
+	(*ClockRequest)(nil),         // 15: edgereel.v1.ClockRequest
+	(*ClockReply)(nil),           // 16: edgereel.v1.ClockReply
+	(*MarkRequest)(nil),          // 17: edgereel.v1.MarkRequest
+	(*MarkReply)(nil),            // 18: edgereel.v1.MarkReply
+	(*MemberMark)(nil),           // 19: edgereel.v1.MemberMark
+	(*HasRequest)(nil),           // 20: edgereel.v1.HasRequest
+	(*HasReply)(nil),             // 21: edgereel.v1.HasReply
+	(*SegmentRequest)(nil),       // 22: edgereel.v1.SegmentRequest
+	(*SegmentReply)(nil),         // 23: edgereel.v1.SegmentReply
+	(*RegistryCommand)(nil),      // 24: edgereel.v1.RegistryCommand
+	(*RegistryReply)(nil),        // 25: edgereel.v1.RegistryReply
+	(*RegistryStateRequest)(nil), // 26: edgereel.v1.RegistryStateRequest
+	(*RegistryStateReply)(nil),   // 27: edgereel.v1.RegistryStateReply
+	(*TalliesRequest)(nil),       // 28: edgereel.v1.TalliesRequest
+	(*TalliesReply)(nil),         // 29: edgereel.v1.TalliesReply
+	(*ShardTallies)(nil),         // 30: edgereel.v1.ShardTallies
+	(*BucketTally)(nil),          // 31: edgereel.v1.BucketTally
+	(*EvaluationTimes)(nil),      // 32: edgereel.v1.EvaluationTimes
+	(*SyncOperatorRequest)(nil),  // 33: edgereel.v1.SyncOperatorRequest
+	(*SyncOperatorResponse)(nil), // 34: edgereel.v1.SyncOperatorResponse
+	(*BlockRecord)(nil),          // 35: edgereel.v1.BlockRecord
+	(*ErrorDetail)(nil),          // 36: edgereel.v1.ErrorDetail
+	(*ShardRelease)(nil),         // 37: edgereel.v1.ShardRelease
+	(*Position)(nil),             // 38: edgereel.v1.Position
 }
 var file_edgereel_v1_mesh_proto_depIdxs = []int32{
-	10, // 0: edgereel.v1.Forwarded.principal:type_name -> edgereel.v1.Principal
+	12, // 0: edgereel.v1.Forwarded.principal:type_name -> edgereel.v1.Principal
 	1,  // 1: edgereel.v1.Forwarded.credentials:type_name -> edgereel.v1.Credentials
 	8,  // 2: edgereel.v1.FindPlayerRequest.order:type_name -> edgereel.v1.PlayerOrder
-	8,  // 3: edgereel.v1.BlockWalletRequest.order:type_name -> edgereel.v1.PlayerOrder
-	12, // 4: edgereel.v1.ForwardedReply.error:type_name -> edgereel.v1.ForwardedError
-	33, // 5: edgereel.v1.ForwardedError.detail:type_name -> edgereel.v1.ErrorDetail
-	17, // 6: edgereel.v1.MarkRequest.marks:type_name -> edgereel.v1.MemberMark
-	17, // 7: edgereel.v1.MarkReply.marks:type_name -> edgereel.v1.MemberMark
-	33, // 8: edgereel.v1.RegistryReply.refusal:type_name -> edgereel.v1.ErrorDetail
-	28, // 9: edgereel.v1.TalliesReply.shards:type_name -> edgereel.v1.ShardTallies
-	30, // 10: edgereel.v1.TalliesReply.times:type_name -> edgereel.v1.EvaluationTimes
-	34, // 11: edgereel.v1.ShardTallies.release:type_name -> edgereel.v1.ShardRelease
-	29, // 12: edgereel.v1.ShardTallies.buckets:type_name -> edgereel.v1.BucketTally
-	35, // 13: edgereel.v1.SyncOperatorResponse.position:type_name -> edgereel.v1.Position
-	14, // [14:14] is the sub-list for method output_type
-	14, // [14:14] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	10, // 3: edgereel.v1.FindPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecords
+	9,  // 4: edgereel.v1.PlayerOrder.change:type_name -> edgereel.v1.BlockChange
+	10, // 5: edgereel.v1.PlayerOrder.copy:type_name -> edgereel.v1.BlockRecords
+	35, // 6: edgereel.v1.BlockRecords.records:type_name -> edgereel.v1.BlockRecord
+	8,  // 7: edgereel.v1.BlockWalletRequest.order:type_name -> edgereel.v1.PlayerOrder
+	14, // 8: edgereel.v1.ForwardedReply.error:type_name -> edgereel.v1.ForwardedError
+	36, // 9: edgereel.v1.ForwardedError.detail:type_name -> edgereel.v1.ErrorDetail
+	19, // 10: edgereel.v1.MarkRequest.marks:type_name -> edgereel.v1.MemberMark
+	19, // 11: edgereel.v1.MarkReply.marks:type_name -> edgereel.v1.MemberMark
+	36, // 12: edgereel.v1.RegistryReply.refusal:type_name -> edgereel.v1.ErrorDetail
+	30, // 13: edgereel.v1.TalliesReply.shards:type_name -> edgereel.v1.ShardTallies
+	32, // 14: edgereel.v1.TalliesReply.times:type_name -> edgereel.v1.EvaluationTimes
+	37, // 15: edgereel.v1.ShardTallies.release:type_name -> edgereel.v1.ShardRelease
+	31, // 16: edgereel.v1.ShardTallies.buckets:type_name -> edgereel.v1.BucketTally
+	38, // 17: edgereel.v1.SyncOperatorResponse.position:type_name -> edgereel.v1.Position
+	18, // [18:18] is the sub-list for method output_type
+	18, // [18:18] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_mesh_proto_init() }
@@ -2637,6 +2806,7 @@ func file_edgereel_v1_mesh_proto_init() {
 		return
 	}
 	file_edgereel_v1_common_proto_init()
+	file_edgereel_v1_protection_proto_init()
 	file_edgereel_v1_studio_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -2644,7 +2814,7 @@ func file_edgereel_v1_mesh_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_mesh_proto_rawDesc), len(file_edgereel_v1_mesh_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   33,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1803,9 +1803,18 @@ type BlockPlayerRequest struct {
 	// Keep accepting deposits, e.g. to repay a debt.
 	AllowDeposits bool `protobuf:"varint,5,opt,name=allow_deposits,json=allowDeposits,proto3" json:"allow_deposits,omitempty"`
 	// Also reject withdrawals, including the operator's own.
-	FreezeMoney   bool `protobuf:"varint,6,opt,name=freeze_money,json=freezeMoney,proto3" json:"freeze_money,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	FreezeMoney bool `protobuf:"varint,6,opt,name=freeze_money,json=freezeMoney,proto3" json:"freeze_money,omitempty"`
+	// Identifies the block among the player's, in at most 64 bytes. It defaults to key.
+	BlockId string `protobuf:"bytes,7,opt,name=block_id,json=blockId,proto3" json:"block_id,omitempty"`
+	// The end of the term in milliseconds since 1970, or 0 for no end.
+	UntilMs int64 `protobuf:"varint,8,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
+	// A self-exclusion cannot be lifted before until_ms, and lasts until it is lifted.
+	// Without a term it is permanent. It excludes allow_deposits and freeze_money.
+	SelfExclusion bool `protobuf:"varint,9,opt,name=self_exclusion,json=selfExclusion,proto3" json:"self_exclusion,omitempty"`
+	// Accept a player who has no wallet. self_exclusion implies this.
+	AllowUnknownPlayer bool `protobuf:"varint,10,opt,name=allow_unknown_player,json=allowUnknownPlayer,proto3" json:"allow_unknown_player,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *BlockPlayerRequest) Reset() {
@@ -1880,9 +1889,39 @@ func (x *BlockPlayerRequest) GetFreezeMoney() bool {
 	return false
 }
 
+func (x *BlockPlayerRequest) GetBlockId() string {
+	if x != nil {
+		return x.BlockId
+	}
+	return ""
+}
+
+func (x *BlockPlayerRequest) GetUntilMs() int64 {
+	if x != nil {
+		return x.UntilMs
+	}
+	return 0
+}
+
+func (x *BlockPlayerRequest) GetSelfExclusion() bool {
+	if x != nil {
+		return x.SelfExclusion
+	}
+	return false
+}
+
+func (x *BlockPlayerRequest) GetAllowUnknownPlayer() bool {
+	if x != nil {
+		return x.AllowUnknownPlayer
+	}
+	return false
+}
+
 type BlockPlayerResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Wallets       []*BlockedWallet       `protobuf:"bytes,1,rep,name=wallets,proto3" json:"wallets,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Wallets []*BlockedWallet       `protobuf:"bytes,1,rep,name=wallets,proto3" json:"wallets,omitempty"`
+	// The player's blocks that are now in force.
+	Blocks        []*BlockRecord `protobuf:"bytes,2,rep,name=blocks,proto3" json:"blocks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1924,13 +1963,23 @@ func (x *BlockPlayerResponse) GetWallets() []*BlockedWallet {
 	return nil
 }
 
+func (x *BlockPlayerResponse) GetBlocks() []*BlockRecord {
+	if x != nil {
+		return x.Blocks
+	}
+	return nil
+}
+
 type UnblockPlayerRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Player string                 `protobuf:"bytes,1,opt,name=player,proto3" json:"player,omitempty"`
 	// Idempotency key. It must differ from the key of the block.
-	Key           string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
-	Person        string `protobuf:"bytes,3,opt,name=person,proto3" json:"person,omitempty"`
-	Reason        string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	Key    string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	Person string `protobuf:"bytes,3,opt,name=person,proto3" json:"person,omitempty"`
+	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The block to lift. If empty, all blocks are lifted that were placed without
+	// block_id, until_ms and self_exclusion.
+	BlockId       string `protobuf:"bytes,5,opt,name=block_id,json=blockId,proto3" json:"block_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1993,9 +2042,18 @@ func (x *UnblockPlayerRequest) GetReason() string {
 	return ""
 }
 
+func (x *UnblockPlayerRequest) GetBlockId() string {
+	if x != nil {
+		return x.BlockId
+	}
+	return ""
+}
+
 type UnblockPlayerResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Wallets       []*BlockedWallet       `protobuf:"bytes,1,rep,name=wallets,proto3" json:"wallets,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Wallets []*BlockedWallet       `protobuf:"bytes,1,rep,name=wallets,proto3" json:"wallets,omitempty"`
+	// The player's blocks that are now in force.
+	Blocks        []*BlockRecord `protobuf:"bytes,2,rep,name=blocks,proto3" json:"blocks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2033,6 +2091,13 @@ func (*UnblockPlayerResponse) Descriptor() ([]byte, []int) {
 func (x *UnblockPlayerResponse) GetWallets() []*BlockedWallet {
 	if x != nil {
 		return x.Wallets
+	}
+	return nil
+}
+
+func (x *UnblockPlayerResponse) GetBlocks() []*BlockRecord {
+	if x != nil {
+		return x.Blocks
 	}
 	return nil
 }
@@ -2824,7 +2889,7 @@ var File_edgereel_v1_operator_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\n" +
-	"\x1aedgereel/v1/operator.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\"h\n" +
+	"\x1aedgereel/v1/operator.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\x1a\x1cedgereel/v1/protection.proto\"h\n" +
 	"\x11OpenWalletRequest\x12\x16\n" +
 	"\x06player\x18\x01 \x01(\tR\x06player\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1f\n" +
@@ -2958,23 +3023,31 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\vwithdrawals\x18\x03 \x01(\bR\vwithdrawals\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x16\n" +
 	"\x06person\x18\x05 \x01(\tR\x06person\x12\x17\n" +
-	"\atime_ms\x18\x06 \x01(\x03R\x06timeMs\"\xb8\x01\n" +
+	"\atime_ms\x18\x06 \x01(\x03R\x06timeMs\"\xc7\x02\n" +
 	"\x12BlockPlayerRequest\x12\x16\n" +
 	"\x06player\x18\x01 \x01(\tR\x06player\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
 	"\x06person\x18\x03 \x01(\tR\x06person\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12%\n" +
 	"\x0eallow_deposits\x18\x05 \x01(\bR\rallowDeposits\x12!\n" +
-	"\ffreeze_money\x18\x06 \x01(\bR\vfreezeMoney\"K\n" +
+	"\ffreeze_money\x18\x06 \x01(\bR\vfreezeMoney\x12\x19\n" +
+	"\bblock_id\x18\a \x01(\tR\ablockId\x12\x19\n" +
+	"\buntil_ms\x18\b \x01(\x03R\auntilMs\x12%\n" +
+	"\x0eself_exclusion\x18\t \x01(\bR\rselfExclusion\x120\n" +
+	"\x14allow_unknown_player\x18\n" +
+	" \x01(\bR\x12allowUnknownPlayer\"}\n" +
 	"\x13BlockPlayerResponse\x124\n" +
-	"\awallets\x18\x01 \x03(\v2\x1a.edgereel.v1.BlockedWalletR\awallets\"p\n" +
+	"\awallets\x18\x01 \x03(\v2\x1a.edgereel.v1.BlockedWalletR\awallets\x120\n" +
+	"\x06blocks\x18\x02 \x03(\v2\x18.edgereel.v1.BlockRecordR\x06blocks\"\x8b\x01\n" +
 	"\x14UnblockPlayerRequest\x12\x16\n" +
 	"\x06player\x18\x01 \x01(\tR\x06player\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
 	"\x06person\x18\x03 \x01(\tR\x06person\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\"M\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x19\n" +
+	"\bblock_id\x18\x05 \x01(\tR\ablockId\"\x7f\n" +
 	"\x15UnblockPlayerResponse\x124\n" +
-	"\awallets\x18\x01 \x03(\v2\x1a.edgereel.v1.BlockedWalletR\awallets\"\xc6\x01\n" +
+	"\awallets\x18\x01 \x03(\v2\x1a.edgereel.v1.BlockedWalletR\awallets\x120\n" +
+	"\x06blocks\x18\x02 \x03(\v2\x18.edgereel.v1.BlockRecordR\x06blocks\"\xc6\x01\n" +
 	"\rBlockedWallet\x12+\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x13.edgereel.v1.WalletR\x06wallet\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12.\n" +
@@ -3137,6 +3210,7 @@ var file_edgereel_v1_operator_proto_goTypes = []any{
 	(*Wallet)(nil),                    // 37: edgereel.v1.Wallet
 	(*Position)(nil),                  // 38: edgereel.v1.Position
 	(*Round)(nil),                     // 39: edgereel.v1.Round
+	(*BlockRecord)(nil),               // 40: edgereel.v1.BlockRecord
 }
 var file_edgereel_v1_operator_proto_depIdxs = []int32{
 	37, // 0: edgereel.v1.OpenWalletResponse.wallet:type_name -> edgereel.v1.Wallet
@@ -3154,56 +3228,58 @@ var file_edgereel_v1_operator_proto_depIdxs = []int32{
 	38, // 12: edgereel.v1.ResolveRoundResponse.position:type_name -> edgereel.v1.Position
 	38, // 13: edgereel.v1.FreezeRoundResponse.position:type_name -> edgereel.v1.Position
 	29, // 14: edgereel.v1.BlockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
-	29, // 15: edgereel.v1.UnblockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
-	37, // 16: edgereel.v1.BlockedWallet.wallet:type_name -> edgereel.v1.Wallet
-	38, // 17: edgereel.v1.BlockedWallet.position:type_name -> edgereel.v1.Position
-	24, // 18: edgereel.v1.BlockedWallet.block:type_name -> edgereel.v1.PlayerBlock
-	1,  // 19: edgereel.v1.LookUpTransactionResponse.state:type_name -> edgereel.v1.TransactionState
-	34, // 20: edgereel.v1.LookUpTransactionResponse.transaction:type_name -> edgereel.v1.StatementLine
-	34, // 21: edgereel.v1.LookUpTransactionResponse.reversal:type_name -> edgereel.v1.StatementLine
-	38, // 22: edgereel.v1.LookUpTransactionResponse.position:type_name -> edgereel.v1.Position
-	34, // 23: edgereel.v1.GetStatementResponse.lines:type_name -> edgereel.v1.StatementLine
-	38, // 24: edgereel.v1.GetStatementResponse.position:type_name -> edgereel.v1.Position
-	38, // 25: edgereel.v1.ConfirmClocksResponse.positions:type_name -> edgereel.v1.Position
-	2,  // 26: edgereel.v1.OperatorService.OpenWallet:input_type -> edgereel.v1.OpenWalletRequest
-	4,  // 27: edgereel.v1.OperatorService.GetWallet:input_type -> edgereel.v1.OperatorGetWalletRequest
-	6,  // 28: edgereel.v1.OperatorService.Deposit:input_type -> edgereel.v1.DepositRequest
-	7,  // 29: edgereel.v1.OperatorService.Withdraw:input_type -> edgereel.v1.WithdrawRequest
-	8,  // 30: edgereel.v1.OperatorService.Reverse:input_type -> edgereel.v1.ReverseRequest
-	9,  // 31: edgereel.v1.OperatorService.Chargeback:input_type -> edgereel.v1.ChargebackRequest
-	11, // 32: edgereel.v1.OperatorService.IssuePlayerToken:input_type -> edgereel.v1.IssuePlayerTokenRequest
-	13, // 33: edgereel.v1.OperatorService.SetGame:input_type -> edgereel.v1.SetGameRequest
-	17, // 34: edgereel.v1.OperatorService.ListOpenRounds:input_type -> edgereel.v1.ListOpenRoundsRequest
-	20, // 35: edgereel.v1.OperatorService.ResolveRound:input_type -> edgereel.v1.ResolveRoundRequest
-	22, // 36: edgereel.v1.OperatorService.FreezeRound:input_type -> edgereel.v1.FreezeRoundRequest
-	15, // 37: edgereel.v1.OperatorService.SetOperator:input_type -> edgereel.v1.SetOperatorRequest
-	30, // 38: edgereel.v1.OperatorService.LookUpTransaction:input_type -> edgereel.v1.LookUpTransactionRequest
-	32, // 39: edgereel.v1.OperatorService.GetStatement:input_type -> edgereel.v1.GetStatementRequest
-	25, // 40: edgereel.v1.OperatorService.BlockPlayer:input_type -> edgereel.v1.BlockPlayerRequest
-	27, // 41: edgereel.v1.OperatorService.UnblockPlayer:input_type -> edgereel.v1.UnblockPlayerRequest
-	35, // 42: edgereel.v1.OperatorService.ConfirmClocks:input_type -> edgereel.v1.ConfirmClocksRequest
-	3,  // 43: edgereel.v1.OperatorService.OpenWallet:output_type -> edgereel.v1.OpenWalletResponse
-	5,  // 44: edgereel.v1.OperatorService.GetWallet:output_type -> edgereel.v1.OperatorGetWalletResponse
-	10, // 45: edgereel.v1.OperatorService.Deposit:output_type -> edgereel.v1.CashResponse
-	10, // 46: edgereel.v1.OperatorService.Withdraw:output_type -> edgereel.v1.CashResponse
-	10, // 47: edgereel.v1.OperatorService.Reverse:output_type -> edgereel.v1.CashResponse
-	10, // 48: edgereel.v1.OperatorService.Chargeback:output_type -> edgereel.v1.CashResponse
-	12, // 49: edgereel.v1.OperatorService.IssuePlayerToken:output_type -> edgereel.v1.IssuePlayerTokenResponse
-	14, // 50: edgereel.v1.OperatorService.SetGame:output_type -> edgereel.v1.SetGameResponse
-	18, // 51: edgereel.v1.OperatorService.ListOpenRounds:output_type -> edgereel.v1.ListOpenRoundsResponse
-	21, // 52: edgereel.v1.OperatorService.ResolveRound:output_type -> edgereel.v1.ResolveRoundResponse
-	23, // 53: edgereel.v1.OperatorService.FreezeRound:output_type -> edgereel.v1.FreezeRoundResponse
-	16, // 54: edgereel.v1.OperatorService.SetOperator:output_type -> edgereel.v1.SetOperatorResponse
-	31, // 55: edgereel.v1.OperatorService.LookUpTransaction:output_type -> edgereel.v1.LookUpTransactionResponse
-	33, // 56: edgereel.v1.OperatorService.GetStatement:output_type -> edgereel.v1.GetStatementResponse
-	26, // 57: edgereel.v1.OperatorService.BlockPlayer:output_type -> edgereel.v1.BlockPlayerResponse
-	28, // 58: edgereel.v1.OperatorService.UnblockPlayer:output_type -> edgereel.v1.UnblockPlayerResponse
-	36, // 59: edgereel.v1.OperatorService.ConfirmClocks:output_type -> edgereel.v1.ConfirmClocksResponse
-	43, // [43:60] is the sub-list for method output_type
-	26, // [26:43] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	40, // 15: edgereel.v1.BlockPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
+	29, // 16: edgereel.v1.UnblockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
+	40, // 17: edgereel.v1.UnblockPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
+	37, // 18: edgereel.v1.BlockedWallet.wallet:type_name -> edgereel.v1.Wallet
+	38, // 19: edgereel.v1.BlockedWallet.position:type_name -> edgereel.v1.Position
+	24, // 20: edgereel.v1.BlockedWallet.block:type_name -> edgereel.v1.PlayerBlock
+	1,  // 21: edgereel.v1.LookUpTransactionResponse.state:type_name -> edgereel.v1.TransactionState
+	34, // 22: edgereel.v1.LookUpTransactionResponse.transaction:type_name -> edgereel.v1.StatementLine
+	34, // 23: edgereel.v1.LookUpTransactionResponse.reversal:type_name -> edgereel.v1.StatementLine
+	38, // 24: edgereel.v1.LookUpTransactionResponse.position:type_name -> edgereel.v1.Position
+	34, // 25: edgereel.v1.GetStatementResponse.lines:type_name -> edgereel.v1.StatementLine
+	38, // 26: edgereel.v1.GetStatementResponse.position:type_name -> edgereel.v1.Position
+	38, // 27: edgereel.v1.ConfirmClocksResponse.positions:type_name -> edgereel.v1.Position
+	2,  // 28: edgereel.v1.OperatorService.OpenWallet:input_type -> edgereel.v1.OpenWalletRequest
+	4,  // 29: edgereel.v1.OperatorService.GetWallet:input_type -> edgereel.v1.OperatorGetWalletRequest
+	6,  // 30: edgereel.v1.OperatorService.Deposit:input_type -> edgereel.v1.DepositRequest
+	7,  // 31: edgereel.v1.OperatorService.Withdraw:input_type -> edgereel.v1.WithdrawRequest
+	8,  // 32: edgereel.v1.OperatorService.Reverse:input_type -> edgereel.v1.ReverseRequest
+	9,  // 33: edgereel.v1.OperatorService.Chargeback:input_type -> edgereel.v1.ChargebackRequest
+	11, // 34: edgereel.v1.OperatorService.IssuePlayerToken:input_type -> edgereel.v1.IssuePlayerTokenRequest
+	13, // 35: edgereel.v1.OperatorService.SetGame:input_type -> edgereel.v1.SetGameRequest
+	17, // 36: edgereel.v1.OperatorService.ListOpenRounds:input_type -> edgereel.v1.ListOpenRoundsRequest
+	20, // 37: edgereel.v1.OperatorService.ResolveRound:input_type -> edgereel.v1.ResolveRoundRequest
+	22, // 38: edgereel.v1.OperatorService.FreezeRound:input_type -> edgereel.v1.FreezeRoundRequest
+	15, // 39: edgereel.v1.OperatorService.SetOperator:input_type -> edgereel.v1.SetOperatorRequest
+	30, // 40: edgereel.v1.OperatorService.LookUpTransaction:input_type -> edgereel.v1.LookUpTransactionRequest
+	32, // 41: edgereel.v1.OperatorService.GetStatement:input_type -> edgereel.v1.GetStatementRequest
+	25, // 42: edgereel.v1.OperatorService.BlockPlayer:input_type -> edgereel.v1.BlockPlayerRequest
+	27, // 43: edgereel.v1.OperatorService.UnblockPlayer:input_type -> edgereel.v1.UnblockPlayerRequest
+	35, // 44: edgereel.v1.OperatorService.ConfirmClocks:input_type -> edgereel.v1.ConfirmClocksRequest
+	3,  // 45: edgereel.v1.OperatorService.OpenWallet:output_type -> edgereel.v1.OpenWalletResponse
+	5,  // 46: edgereel.v1.OperatorService.GetWallet:output_type -> edgereel.v1.OperatorGetWalletResponse
+	10, // 47: edgereel.v1.OperatorService.Deposit:output_type -> edgereel.v1.CashResponse
+	10, // 48: edgereel.v1.OperatorService.Withdraw:output_type -> edgereel.v1.CashResponse
+	10, // 49: edgereel.v1.OperatorService.Reverse:output_type -> edgereel.v1.CashResponse
+	10, // 50: edgereel.v1.OperatorService.Chargeback:output_type -> edgereel.v1.CashResponse
+	12, // 51: edgereel.v1.OperatorService.IssuePlayerToken:output_type -> edgereel.v1.IssuePlayerTokenResponse
+	14, // 52: edgereel.v1.OperatorService.SetGame:output_type -> edgereel.v1.SetGameResponse
+	18, // 53: edgereel.v1.OperatorService.ListOpenRounds:output_type -> edgereel.v1.ListOpenRoundsResponse
+	21, // 54: edgereel.v1.OperatorService.ResolveRound:output_type -> edgereel.v1.ResolveRoundResponse
+	23, // 55: edgereel.v1.OperatorService.FreezeRound:output_type -> edgereel.v1.FreezeRoundResponse
+	16, // 56: edgereel.v1.OperatorService.SetOperator:output_type -> edgereel.v1.SetOperatorResponse
+	31, // 57: edgereel.v1.OperatorService.LookUpTransaction:output_type -> edgereel.v1.LookUpTransactionResponse
+	33, // 58: edgereel.v1.OperatorService.GetStatement:output_type -> edgereel.v1.GetStatementResponse
+	26, // 59: edgereel.v1.OperatorService.BlockPlayer:output_type -> edgereel.v1.BlockPlayerResponse
+	28, // 60: edgereel.v1.OperatorService.UnblockPlayer:output_type -> edgereel.v1.UnblockPlayerResponse
+	36, // 61: edgereel.v1.OperatorService.ConfirmClocks:output_type -> edgereel.v1.ConfirmClocksResponse
+	45, // [45:62] is the sub-list for method output_type
+	28, // [28:45] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_operator_proto_init() }
@@ -3212,6 +3288,7 @@ func file_edgereel_v1_operator_proto_init() {
 		return
 	}
 	file_edgereel_v1_common_proto_init()
+	file_edgereel_v1_protection_proto_init()
 	file_edgereel_v1_operator_proto_msgTypes[8].OneofWrappers = []any{}
 	file_edgereel_v1_operator_proto_msgTypes[13].OneofWrappers = []any{}
 	type x struct{}

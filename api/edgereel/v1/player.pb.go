@@ -548,9 +548,11 @@ func (x *OpenSessionRequest) GetCommitment() string {
 }
 
 type OpenSessionResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Session       *Session               `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
-	Position      *Position              `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Session  *Session               `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
+	Position *Position              `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
+	// The figures when this operation was committed. A retry returns the same ones.
+	RealityCheck  *RealityCheck `protobuf:"bytes,3,opt,name=reality_check,json=realityCheck,proto3" json:"reality_check,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -595,6 +597,13 @@ func (x *OpenSessionResponse) GetSession() *Session {
 func (x *OpenSessionResponse) GetPosition() *Position {
 	if x != nil {
 		return x.Position
+	}
+	return nil
+}
+
+func (x *OpenSessionResponse) GetRealityCheck() *RealityCheck {
+	if x != nil {
+		return x.RealityCheck
 	}
 	return nil
 }
@@ -723,7 +732,9 @@ type PlayResponse struct {
 	// Debited by this step, all cost multipliers included.
 	CostMinor int64 `protobuf:"varint,13,opt,name=cost_minor,json=costMinor,proto3" json:"cost_minor,omitempty"`
 	// Set in every step of a free round.
-	FreeRound     *FreeRoundStep `protobuf:"bytes,14,opt,name=free_round,json=freeRound,proto3" json:"free_round,omitempty"`
+	FreeRound *FreeRoundStep `protobuf:"bytes,14,opt,name=free_round,json=freeRound,proto3" json:"free_round,omitempty"`
+	// The figures when this operation was committed. A retry returns the same ones.
+	RealityCheck  *RealityCheck `protobuf:"bytes,15,opt,name=reality_check,json=realityCheck,proto3" json:"reality_check,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -852,6 +863,13 @@ func (x *PlayResponse) GetCostMinor() int64 {
 func (x *PlayResponse) GetFreeRound() *FreeRoundStep {
 	if x != nil {
 		return x.FreeRound
+	}
+	return nil
+}
+
+func (x *PlayResponse) GetRealityCheck() *RealityCheck {
+	if x != nil {
+		return x.RealityCheck
 	}
 	return nil
 }
@@ -1154,10 +1172,11 @@ const file_edgereel_v1_player_proto_rawDesc = "" +
 	"clientSeed\x12\x1e\n" +
 	"\n" +
 	"commitment\x18\x05 \x01(\tR\n" +
-	"commitment\"x\n" +
+	"commitment\"\xb8\x01\n" +
 	"\x13OpenSessionResponse\x12.\n" +
 	"\asession\x18\x01 \x01(\v2\x14.edgereel.v1.SessionR\asession\x121\n" +
-	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\"\xd3\x01\n" +
+	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12>\n" +
+	"\rreality_check\x18\x03 \x01(\v2\x19.edgereel.v1.RealityCheckR\frealityCheck\"\xd3\x01\n" +
 	"\vPlayRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x18\n" +
 	"\asession\x18\x02 \x01(\tR\asession\x12\x12\n" +
@@ -1167,7 +1186,7 @@ const file_edgereel_v1_player_proto_rawDesc = "" +
 	"stakeMinor\x12\x16\n" +
 	"\x06action\x18\x06 \x01(\rR\x06action\x12\x16\n" +
 	"\x06choice\x18\a \x01(\rR\x06choice\x12\x19\n" +
-	"\bgrant_id\x18\b \x01(\tR\agrantId\"\xf9\x03\n" +
+	"\bgrant_id\x18\b \x01(\tR\agrantId\"\xb9\x04\n" +
 	"\fPlayResponse\x12\x1b\n" +
 	"\twin_minor\x18\x01 \x01(\x03R\bwinMinor\x12#\n" +
 	"\rbalance_minor\x18\x02 \x01(\x03R\fbalanceMinor\x121\n" +
@@ -1186,7 +1205,8 @@ const file_edgereel_v1_player_proto_rawDesc = "" +
 	"\n" +
 	"cost_minor\x18\r \x01(\x03R\tcostMinor\x129\n" +
 	"\n" +
-	"free_round\x18\x0e \x01(\v2\x1a.edgereel.v1.FreeRoundStepR\tfreeRound\"\xbd\x01\n" +
+	"free_round\x18\x0e \x01(\v2\x1a.edgereel.v1.FreeRoundStepR\tfreeRound\x12>\n" +
+	"\rreality_check\x18\x0f \x01(\v2\x19.edgereel.v1.RealityCheckR\frealityCheck\"\xbd\x01\n" +
 	"\rFreeRoundStep\x12\x19\n" +
 	"\bgrant_id\x18\x01 \x01(\tR\agrantId\x12\x1f\n" +
 	"\vrounds_left\x18\x02 \x01(\rR\n" +
@@ -1249,6 +1269,7 @@ var file_edgereel_v1_player_proto_goTypes = []any{
 	(*Wallet)(nil),               // 15: edgereel.v1.Wallet
 	(*Position)(nil),             // 16: edgereel.v1.Position
 	(*Session)(nil),              // 17: edgereel.v1.Session
+	(*RealityCheck)(nil),         // 18: edgereel.v1.RealityCheck
 }
 var file_edgereel_v1_player_proto_depIdxs = []int32{
 	15, // 0: edgereel.v1.GetWalletResponse.wallet:type_name -> edgereel.v1.Wallet
@@ -1258,26 +1279,28 @@ var file_edgereel_v1_player_proto_depIdxs = []int32{
 	5,  // 4: edgereel.v1.Game.actions:type_name -> edgereel.v1.Action
 	17, // 5: edgereel.v1.OpenSessionResponse.session:type_name -> edgereel.v1.Session
 	16, // 6: edgereel.v1.OpenSessionResponse.position:type_name -> edgereel.v1.Position
-	16, // 7: edgereel.v1.PlayResponse.position:type_name -> edgereel.v1.Position
-	11, // 8: edgereel.v1.PlayResponse.free_round:type_name -> edgereel.v1.FreeRoundStep
-	16, // 9: edgereel.v1.CloseSessionResponse.position:type_name -> edgereel.v1.Position
-	0,  // 10: edgereel.v1.PlayerService.GetWallet:input_type -> edgereel.v1.GetWalletRequest
-	2,  // 11: edgereel.v1.PlayerService.ListGames:input_type -> edgereel.v1.ListGamesRequest
-	7,  // 12: edgereel.v1.PlayerService.OpenSession:input_type -> edgereel.v1.OpenSessionRequest
-	9,  // 13: edgereel.v1.PlayerService.Play:input_type -> edgereel.v1.PlayRequest
-	12, // 14: edgereel.v1.PlayerService.LookUpStep:input_type -> edgereel.v1.LookUpStepRequest
-	13, // 15: edgereel.v1.PlayerService.CloseSession:input_type -> edgereel.v1.CloseSessionRequest
-	1,  // 16: edgereel.v1.PlayerService.GetWallet:output_type -> edgereel.v1.GetWalletResponse
-	3,  // 17: edgereel.v1.PlayerService.ListGames:output_type -> edgereel.v1.ListGamesResponse
-	8,  // 18: edgereel.v1.PlayerService.OpenSession:output_type -> edgereel.v1.OpenSessionResponse
-	10, // 19: edgereel.v1.PlayerService.Play:output_type -> edgereel.v1.PlayResponse
-	10, // 20: edgereel.v1.PlayerService.LookUpStep:output_type -> edgereel.v1.PlayResponse
-	14, // 21: edgereel.v1.PlayerService.CloseSession:output_type -> edgereel.v1.CloseSessionResponse
-	16, // [16:22] is the sub-list for method output_type
-	10, // [10:16] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	18, // 7: edgereel.v1.OpenSessionResponse.reality_check:type_name -> edgereel.v1.RealityCheck
+	16, // 8: edgereel.v1.PlayResponse.position:type_name -> edgereel.v1.Position
+	11, // 9: edgereel.v1.PlayResponse.free_round:type_name -> edgereel.v1.FreeRoundStep
+	18, // 10: edgereel.v1.PlayResponse.reality_check:type_name -> edgereel.v1.RealityCheck
+	16, // 11: edgereel.v1.CloseSessionResponse.position:type_name -> edgereel.v1.Position
+	0,  // 12: edgereel.v1.PlayerService.GetWallet:input_type -> edgereel.v1.GetWalletRequest
+	2,  // 13: edgereel.v1.PlayerService.ListGames:input_type -> edgereel.v1.ListGamesRequest
+	7,  // 14: edgereel.v1.PlayerService.OpenSession:input_type -> edgereel.v1.OpenSessionRequest
+	9,  // 15: edgereel.v1.PlayerService.Play:input_type -> edgereel.v1.PlayRequest
+	12, // 16: edgereel.v1.PlayerService.LookUpStep:input_type -> edgereel.v1.LookUpStepRequest
+	13, // 17: edgereel.v1.PlayerService.CloseSession:input_type -> edgereel.v1.CloseSessionRequest
+	1,  // 18: edgereel.v1.PlayerService.GetWallet:output_type -> edgereel.v1.GetWalletResponse
+	3,  // 19: edgereel.v1.PlayerService.ListGames:output_type -> edgereel.v1.ListGamesResponse
+	8,  // 20: edgereel.v1.PlayerService.OpenSession:output_type -> edgereel.v1.OpenSessionResponse
+	10, // 21: edgereel.v1.PlayerService.Play:output_type -> edgereel.v1.PlayResponse
+	10, // 22: edgereel.v1.PlayerService.LookUpStep:output_type -> edgereel.v1.PlayResponse
+	14, // 23: edgereel.v1.PlayerService.CloseSession:output_type -> edgereel.v1.CloseSessionResponse
+	18, // [18:24] is the sub-list for method output_type
+	12, // [12:18] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_player_proto_init() }

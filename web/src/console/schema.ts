@@ -6,7 +6,9 @@ export interface PresentationRules { noAutoplay: boolean; noTurbo: boolean; noLo
 export interface GameRules { betLevelsMinor: string[]; defaultBetMinor: string; minStakeMinor: string; maxStakeMinor: string; maxRoundCostMinor: string; modes: string[]; minCycleMs: string; realityCheckIntervalMs: string; presentation: PresentationRules }
 export interface Session { session: string; game: string; commitment: string; clientSeed: string; nextStep: string; rounds: string; openRound: Round; closed: boolean; rules: GameRules }
 export interface FreeRounds { grantId: string; games: string[]; stakeMinor: string; rounds: number; roundsLeft: number; expiresAtMs: string; maxWinMinor: string; wonMinor: string; state: string; roundsPlayed: number }
-export interface Wallet { wallet: string; currency: string; exponent: number; balanceMinor: string; heldMinor: string; walletSeq: string; sessions: Session[]; debtMinor: string; nextCommitment: string; freeRounds: FreeRounds[] }
+export interface RealityCheck { netMinor: string; elapsedMs: string }
+export interface PlayerLimit { kind: string; value: string; used: string; resetsAtMs: string; pendingValue: string; pendingAtMs: string }
+export interface Wallet { wallet: string; currency: string; exponent: number; balanceMinor: string; heldMinor: string; walletSeq: string; sessions: Session[]; debtMinor: string; nextCommitment: string; freeRounds: FreeRounds[]; realityCheck: RealityCheck; limits: PlayerLimit[] }
 export interface Position { shard: number; epoch: number; shardSeq: string; shardHash: string; walletSeq: string; shardTimeMs: string; receiptSalt: string; node: string }
 export interface PlayerBlock { play: boolean; deposits: boolean; withdrawals: boolean; reason: string; person: string; timeMs: string }
 export interface OperatorGetWalletResponse { wallet: Wallet; position: Position; stale: boolean; block: PlayerBlock; tokenGeneration: string }
@@ -34,6 +36,9 @@ export interface AccessPolicy { operator: string; revision: string; keys: Signin
 export interface GetAccessResponse { policy: AccessPolicy }
 export interface ListFreeRoundsRequest { wallet: string }
 export interface ListFreeRoundsResponse { grants: FreeRounds[]; currency: string; exponent: number; position: Position }
+export interface ListBlocksRequest { player: string }
+export interface BlockRecord { blockId: string; deposits: boolean; withdrawals: boolean; selfExclusion: boolean; untilMs: string; reason: string; person: string; timeMs: string; needsId: boolean; expires: boolean; active: boolean }
+export interface ListBlocksResponse { blocks: BlockRecord[]; wallets: string[] }
 export interface GetShardsRequest {  }
 export interface CurrencySum { currency: string; sumMinor: string }
 export interface SequenceRange { fromSeq: string; toSeq: string }
@@ -106,6 +111,7 @@ export interface Procedures {
   "BrandService/ListBrands": [ListBrandsRequest, ListBrandsResponse];
   "AccessService/GetAccess": [GetAccessRequest, GetAccessResponse];
   "PromotionService/ListFreeRounds": [ListFreeRoundsRequest, ListFreeRoundsResponse];
+  "ProtectionService/ListBlocks": [ListBlocksRequest, ListBlocksResponse];
   "AuditService/GetShards": [GetShardsRequest, GetShardsResponse];
   "AuditService/HashAt": [HashAtRequest, HashAtResponse];
   "AuditService/Replay": [ReplayRequest, ReplayResponse];

@@ -62,6 +62,20 @@ export interface FreeRounds {
   readonly roundsPlayed: number;
 }
 
+export interface RealityCheck {
+  readonly netMinor: bigint;
+  readonly elapsedMs: bigint;
+}
+
+export interface PlayerLimit {
+  readonly kind: string;
+  readonly value: bigint;
+  readonly used: bigint;
+  readonly resetsAtMs: bigint;
+  readonly pendingValue: bigint;
+  readonly pendingAtMs: bigint;
+}
+
 export interface Wallet {
   readonly wallet: string;
   readonly currency: string;
@@ -73,6 +87,8 @@ export interface Wallet {
   readonly debtMinor: bigint;
   readonly nextCommitment: string;
   readonly freeRounds: FreeRounds[];
+  readonly realityCheck?: RealityCheck;
+  readonly limits: PlayerLimit[];
 }
 
 export interface Position {
@@ -135,6 +151,7 @@ export interface OpenSessionRequest {
 export interface OpenSessionResponse {
   readonly session: Session;
   readonly position: Position;
+  readonly realityCheck?: RealityCheck;
 }
 
 export interface PlayRequest {
@@ -171,6 +188,7 @@ export interface PlayResponse {
   readonly incident: string;
   readonly costMinor: bigint;
   readonly freeRound?: FreeRoundStep;
+  readonly realityCheck?: RealityCheck;
 }
 
 export interface LookUpStepRequest {
@@ -220,6 +238,8 @@ export interface ErrorDetail {
   readonly code: string;
   readonly hint: string;
   readonly retryAfterMs: bigint;
+  readonly limit: string;
+  readonly resumeAtMs: bigint;
 }
 
 export interface ForwardedError {
@@ -308,6 +328,18 @@ export const fields: Record<string, Record<string, string>> = {
     state: "string",
     roundsPlayed: "number",
   },
+  RealityCheck: {
+    netMinor: "bigint",
+    elapsedMs: "bigint",
+  },
+  PlayerLimit: {
+    kind: "string",
+    value: "bigint",
+    used: "bigint",
+    resetsAtMs: "bigint",
+    pendingValue: "bigint",
+    pendingAtMs: "bigint",
+  },
   Wallet: {
     wallet: "string",
     currency: "string",
@@ -319,6 +351,8 @@ export const fields: Record<string, Record<string, string>> = {
     debtMinor: "bigint",
     nextCommitment: "string",
     freeRounds: "FreeRounds[]",
+    realityCheck: "RealityCheck?",
+    limits: "PlayerLimit[]",
   },
   Position: {
     shard: "number",
@@ -372,6 +406,7 @@ export const fields: Record<string, Record<string, string>> = {
   OpenSessionResponse: {
     session: "Session",
     position: "Position",
+    realityCheck: "RealityCheck?",
   },
   PlayRequest: {
     wallet: "string",
@@ -405,6 +440,7 @@ export const fields: Record<string, Record<string, string>> = {
     incident: "string",
     costMinor: "bigint",
     freeRound: "FreeRoundStep?",
+    realityCheck: "RealityCheck?",
   },
   LookUpStepRequest: {
     wallet: "string",
@@ -445,6 +481,8 @@ export const fields: Record<string, Record<string, string>> = {
     code: "string",
     hint: "string",
     retryAfterMs: "bigint",
+    limit: "string",
+    resumeAtMs: "bigint",
   },
   ForwardedError: {
     status: "string",
