@@ -7,8 +7,6 @@ import (
 	"crypto/tls"
 	"fmt"
 	"io"
-	mathrand "math/rand/v2"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -27,6 +25,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/provision"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
@@ -59,44 +58,14 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// given are the addresses of all tests, of which some run at the same time.
-var given = struct {
-	sync.Mutex
-	addrs map[string]bool
-}{addrs: map[string]bool{}}
-
-// freeAddrs finds ports that are free for UDP and TCP and differ from each
-// other. They lie below the range outgoing connections take theirs from, so
-// that nothing takes one before the node does.
+// freeAddrs reserves loopback addresses for UDP and TCP.
 func freeAddrs(t *testing.T, n int) []string {
 	t.Helper()
-	given.Lock()
-	defer given.Unlock()
-	var addrs []string
-	for range 50 * n {
-		if len(addrs) == n {
-			break
-		}
-		addr := fmt.Sprintf("127.0.0.1:%d", 11_000+mathrand.IntN(8_000))
-		if given.addrs[addr] {
-			continue
-		}
-		tcp, err := net.Listen("tcp", addr)
-		if err != nil {
-			continue
-		}
-		// Held to the end, so that no port is found twice.
-		defer func() { must(t, tcp.Close()) }()
-		udp, err := transport.ListenUDP(addr)
-		if err != nil {
-			continue
-		}
-		must(t, udp.Close())
-		addrs = append(addrs, addr)
-		given.addrs[addr] = true
-	}
-	if len(addrs) < n {
-		t.Fatalf("only %d of %d ports are free", len(addrs), n)
+	first, err := provision.FreePorts(n)
+	must(t, err)
+	addrs := make([]string, n)
+	for i := range addrs {
+		addrs[i] = fmt.Sprintf("127.0.0.1:%d", first+i)
 	}
 	return addrs
 }

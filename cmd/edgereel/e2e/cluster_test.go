@@ -347,7 +347,8 @@ func (c *cluster) awaitCaughtUp(name string) {
 	var heads map[uint32]uint64
 	eventually(c.t, time.Minute, func() string { return fmt.Sprintf("%s has reached %v of %v", name, heads, goal) }, func() bool {
 		if p := c.hand[name]; p != nil && p.ended() {
-			c.t.Fatalf("%s has ended with code %d", name, p.code())
+			log, _ := os.ReadFile(c.logFile(name))
+			c.t.Fatalf("%s has ended with code %d:\n%s", name, p.code(), log[max(0, len(log)-1000):])
 		}
 		heads = c.heads(name)
 		for shard, seq := range goal {
