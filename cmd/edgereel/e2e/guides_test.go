@@ -35,6 +35,10 @@ func TestGuideCommands(t *testing.T) {
 			if err != nil || len(blocks) < 3 || strings.Count(string(content), "```sh") != len(blocks) {
 				t.Fatalf("%d blocks to run, %v: every ```sh block of a guide is run", len(blocks), err)
 			}
+			// The guides differ only in their compiler, and TestInitAndBuild runs all four.
+			if filepath.Base(page) != "rust.md" {
+				tier.Long(t)
+			}
 			script := ""
 			for _, b := range blocks {
 				script += b.script

@@ -62,7 +62,13 @@ func TestReadmeCommands(t *testing.T) {
 			}
 			continue
 		}
-		t.Run(name, func(t *testing.T) { newReader(t, bin).runAll(blocks) })
+		t.Run(name, func(t *testing.T) {
+			// This guide runs the publish gate several times. TestRelease covers a release.
+			if name == "studio-guide.md" {
+				tier.Long(t)
+			}
+			newReader(t, bin).runAll(blocks)
+		})
 	}
 }
 
