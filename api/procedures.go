@@ -52,6 +52,7 @@ var (
 	pushers   = []string{token.RoleStudio, token.RoleAdmin}
 	holders   = []string{token.RoleOperator, token.RoleAuditor, token.RoleAdmin, token.RoleStudio}
 	overseers = []string{token.RoleAuditor, token.RoleAdmin}
+	launching = []string{token.RoleLaunch}
 	invited   = []string{token.RoleJoin}
 	readers   = []string{token.RoleStudio, token.RoleAdmin, token.RoleAuditor}
 
@@ -68,6 +69,10 @@ var procedures = []Procedure{
 
 	{edgereelv1connect.LobbyServiceWatchWalletProcedure, players, Reads, 7},
 	{edgereelv1connect.LobbyServiceGetModuleProcedure, players, Reads, 0},
+
+	{edgereelv1connect.LaunchServiceLaunchProcedure, operators, Reads, 0},
+	{edgereelv1connect.LaunchServiceRedeemProcedure, launching, Keyed, 0},
+	{edgereelv1connect.LaunchServiceRenewProcedure, players, Reads, 0},
 
 	{edgereelv1connect.OperatorServiceOpenWalletProcedure, operators, Changes, 0},
 	{edgereelv1connect.OperatorServiceGetWalletProcedure, operators, Reads, 16},

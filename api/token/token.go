@@ -73,6 +73,8 @@ const (
 	RoleStudio = "studio"
 	// RoleJoin may redeem the invitation of the node named in the token.
 	RoleJoin = "join"
+	// RoleLaunch is the role of a launch code, which can only be redeemed.
+	RoleLaunch = "launch"
 )
 
 // Claims holds the contents of a verified token. Player and Wallet are empty in an

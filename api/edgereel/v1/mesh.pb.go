@@ -855,6 +855,145 @@ func (x *BlockWalletRequest) GetOrder() *PlayerOrder {
 	return nil
 }
 
+// CheckLaunchRequest asks a wallet's shard whether the wallet may play a game, and with
+// which release. If code is set, it also redeems that launch code.
+type CheckLaunchRequest struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Wallet          string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Game            string                 `protobuf:"bytes,2,opt,name=game,proto3" json:"game,omitempty"`
+	Code            uint64                 `protobuf:"fixed64,3,opt,name=code,proto3" json:"code,omitempty"`
+	CodeExpiresAtMs int64                  `protobuf:"varint,4,opt,name=code_expires_at_ms,json=codeExpiresAtMs,proto3" json:"code_expires_at_ms,omitempty"`
+	// The idempotency key of the redemption.
+	Key           string `protobuf:"bytes,5,opt,name=key,proto3" json:"key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckLaunchRequest) Reset() {
+	*x = CheckLaunchRequest{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckLaunchRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckLaunchRequest) ProtoMessage() {}
+
+func (x *CheckLaunchRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckLaunchRequest.ProtoReflect.Descriptor instead.
+func (*CheckLaunchRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *CheckLaunchRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *CheckLaunchRequest) GetGame() string {
+	if x != nil {
+		return x.Game
+	}
+	return ""
+}
+
+func (x *CheckLaunchRequest) GetCode() uint64 {
+	if x != nil {
+		return x.Code
+	}
+	return 0
+}
+
+func (x *CheckLaunchRequest) GetCodeExpiresAtMs() int64 {
+	if x != nil {
+		return x.CodeExpiresAtMs
+	}
+	return 0
+}
+
+func (x *CheckLaunchRequest) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+type CheckLaunchResponse struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	ModuleDigest    string                 `protobuf:"bytes,1,opt,name=module_digest,json=moduleDigest,proto3" json:"module_digest,omitempty"`
+	TokenGeneration uint64                 `protobuf:"varint,2,opt,name=token_generation,json=tokenGeneration,proto3" json:"token_generation,omitempty"`
+	Position        *Position              `protobuf:"bytes,3,opt,name=position,proto3" json:"position,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *CheckLaunchResponse) Reset() {
+	*x = CheckLaunchResponse{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckLaunchResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckLaunchResponse) ProtoMessage() {}
+
+func (x *CheckLaunchResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckLaunchResponse.ProtoReflect.Descriptor instead.
+func (*CheckLaunchResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *CheckLaunchResponse) GetModuleDigest() string {
+	if x != nil {
+		return x.ModuleDigest
+	}
+	return ""
+}
+
+func (x *CheckLaunchResponse) GetTokenGeneration() uint64 {
+	if x != nil {
+		return x.TokenGeneration
+	}
+	return 0
+}
+
+func (x *CheckLaunchResponse) GetPosition() *Position {
+	if x != nil {
+		return x.Position
+	}
+	return nil
+}
+
 // Principal is the caller's identity, as verified by the gateway.
 type Principal struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -865,14 +1004,18 @@ type Principal struct {
 	// The generation in a player's token. See OperatorGetWalletResponse.
 	TokenGeneration uint64 `protobuf:"varint,5,opt,name=token_generation,json=tokenGeneration,proto3" json:"token_generation,omitempty"`
 	// The person that a personal token was issued to. Empty in other tokens.
-	Subject       string `protobuf:"bytes,6,opt,name=subject,proto3" json:"subject,omitempty"`
+	Subject string `protobuf:"bytes,6,opt,name=subject,proto3" json:"subject,omitempty"`
+	// The only game that a launched player may play. Empty in other tokens.
+	Game string `protobuf:"bytes,7,opt,name=game,proto3" json:"game,omitempty"`
+	// Set if the wallet is a demo wallet, which exists only in the leader's memory.
+	DemoCurrency  string `protobuf:"bytes,8,opt,name=demo_currency,json=demoCurrency,proto3" json:"demo_currency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Principal) Reset() {
 	*x = Principal{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[12]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -884,7 +1027,7 @@ func (x *Principal) String() string {
 func (*Principal) ProtoMessage() {}
 
 func (x *Principal) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[12]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -897,7 +1040,7 @@ func (x *Principal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Principal.ProtoReflect.Descriptor instead.
 func (*Principal) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{12}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Principal) GetOperator() string {
@@ -942,6 +1085,20 @@ func (x *Principal) GetSubject() string {
 	return ""
 }
 
+func (x *Principal) GetGame() string {
+	if x != nil {
+		return x.Game
+	}
+	return ""
+}
+
+func (x *Principal) GetDemoCurrency() string {
+	if x != nil {
+		return x.DemoCurrency
+	}
+	return ""
+}
+
 // ForwardedReply answers a Forwarded call: a response or an error, never both.
 type ForwardedReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -954,7 +1111,7 @@ type ForwardedReply struct {
 
 func (x *ForwardedReply) Reset() {
 	*x = ForwardedReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[13]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -966,7 +1123,7 @@ func (x *ForwardedReply) String() string {
 func (*ForwardedReply) ProtoMessage() {}
 
 func (x *ForwardedReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[13]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -979,7 +1136,7 @@ func (x *ForwardedReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedReply.ProtoReflect.Descriptor instead.
 func (*ForwardedReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{13}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ForwardedReply) GetVersion() uint32 {
@@ -1017,7 +1174,7 @@ type ForwardedError struct {
 
 func (x *ForwardedError) Reset() {
 	*x = ForwardedError{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1029,7 +1186,7 @@ func (x *ForwardedError) String() string {
 func (*ForwardedError) ProtoMessage() {}
 
 func (x *ForwardedError) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1042,7 +1199,7 @@ func (x *ForwardedError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedError.ProtoReflect.Descriptor instead.
 func (*ForwardedError) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{14}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ForwardedError) GetStatus() string {
@@ -1083,7 +1240,7 @@ type ClockRequest struct {
 
 func (x *ClockRequest) Reset() {
 	*x = ClockRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1095,7 +1252,7 @@ func (x *ClockRequest) String() string {
 func (*ClockRequest) ProtoMessage() {}
 
 func (x *ClockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1108,7 +1265,7 @@ func (x *ClockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockRequest.ProtoReflect.Descriptor instead.
 func (*ClockRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{15}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ClockRequest) GetVersion() uint32 {
@@ -1130,7 +1287,7 @@ type ClockReply struct {
 
 func (x *ClockReply) Reset() {
 	*x = ClockReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1142,7 +1299,7 @@ func (x *ClockReply) String() string {
 func (*ClockReply) ProtoMessage() {}
 
 func (x *ClockReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1155,7 +1312,7 @@ func (x *ClockReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockReply.ProtoReflect.Descriptor instead.
 func (*ClockReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{16}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ClockReply) GetVersion() uint32 {
@@ -1204,7 +1361,7 @@ type MarkRequest struct {
 
 func (x *MarkRequest) Reset() {
 	*x = MarkRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1216,7 +1373,7 @@ func (x *MarkRequest) String() string {
 func (*MarkRequest) ProtoMessage() {}
 
 func (x *MarkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1229,7 +1386,7 @@ func (x *MarkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkRequest.ProtoReflect.Descriptor instead.
 func (*MarkRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{17}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *MarkRequest) GetVersion() uint32 {
@@ -1318,7 +1475,7 @@ type MarkReply struct {
 
 func (x *MarkReply) Reset() {
 	*x = MarkReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1330,7 +1487,7 @@ func (x *MarkReply) String() string {
 func (*MarkReply) ProtoMessage() {}
 
 func (x *MarkReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1343,7 +1500,7 @@ func (x *MarkReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkReply.ProtoReflect.Descriptor instead.
 func (*MarkReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{18}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *MarkReply) GetVersion() uint32 {
@@ -1421,7 +1578,7 @@ type MemberMark struct {
 
 func (x *MemberMark) Reset() {
 	*x = MemberMark{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1433,7 +1590,7 @@ func (x *MemberMark) String() string {
 func (*MemberMark) ProtoMessage() {}
 
 func (x *MemberMark) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1446,7 +1603,7 @@ func (x *MemberMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberMark.ProtoReflect.Descriptor instead.
 func (*MemberMark) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{19}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *MemberMark) GetNode() string {
@@ -1521,7 +1678,7 @@ type HasRequest struct {
 
 func (x *HasRequest) Reset() {
 	*x = HasRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1533,7 +1690,7 @@ func (x *HasRequest) String() string {
 func (*HasRequest) ProtoMessage() {}
 
 func (x *HasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1546,7 +1703,7 @@ func (x *HasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HasRequest.ProtoReflect.Descriptor instead.
 func (*HasRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{20}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *HasRequest) GetVersion() uint32 {
@@ -1594,7 +1751,7 @@ type HasReply struct {
 
 func (x *HasReply) Reset() {
 	*x = HasReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1606,7 +1763,7 @@ func (x *HasReply) String() string {
 func (*HasReply) ProtoMessage() {}
 
 func (x *HasReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1619,7 +1776,7 @@ func (x *HasReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HasReply.ProtoReflect.Descriptor instead.
 func (*HasReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{21}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *HasReply) GetVersion() uint32 {
@@ -1650,7 +1807,7 @@ type SegmentRequest struct {
 
 func (x *SegmentRequest) Reset() {
 	*x = SegmentRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1662,7 +1819,7 @@ func (x *SegmentRequest) String() string {
 func (*SegmentRequest) ProtoMessage() {}
 
 func (x *SegmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1675,7 +1832,7 @@ func (x *SegmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SegmentRequest.ProtoReflect.Descriptor instead.
 func (*SegmentRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{22}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SegmentRequest) GetVersion() uint32 {
@@ -1724,7 +1881,7 @@ type SegmentReply struct {
 
 func (x *SegmentReply) Reset() {
 	*x = SegmentReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1736,7 +1893,7 @@ func (x *SegmentReply) String() string {
 func (*SegmentReply) ProtoMessage() {}
 
 func (x *SegmentReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1749,7 +1906,7 @@ func (x *SegmentReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SegmentReply.ProtoReflect.Descriptor instead.
 func (*SegmentReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{23}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SegmentReply) GetVersion() uint32 {
@@ -1785,7 +1942,7 @@ type RegistryCommand struct {
 
 func (x *RegistryCommand) Reset() {
 	*x = RegistryCommand{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1797,7 +1954,7 @@ func (x *RegistryCommand) String() string {
 func (*RegistryCommand) ProtoMessage() {}
 
 func (x *RegistryCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1810,7 +1967,7 @@ func (x *RegistryCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryCommand.ProtoReflect.Descriptor instead.
 func (*RegistryCommand) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{24}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RegistryCommand) GetVersion() uint32 {
@@ -1843,7 +2000,7 @@ type RegistryReply struct {
 
 func (x *RegistryReply) Reset() {
 	*x = RegistryReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1855,7 +2012,7 @@ func (x *RegistryReply) String() string {
 func (*RegistryReply) ProtoMessage() {}
 
 func (x *RegistryReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1868,7 +2025,7 @@ func (x *RegistryReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryReply.ProtoReflect.Descriptor instead.
 func (*RegistryReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{25}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RegistryReply) GetVersion() uint32 {
@@ -1928,7 +2085,7 @@ type RegistryStateRequest struct {
 
 func (x *RegistryStateRequest) Reset() {
 	*x = RegistryStateRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1940,7 +2097,7 @@ func (x *RegistryStateRequest) String() string {
 func (*RegistryStateRequest) ProtoMessage() {}
 
 func (x *RegistryStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1953,7 +2110,7 @@ func (x *RegistryStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryStateRequest.ProtoReflect.Descriptor instead.
 func (*RegistryStateRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{26}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RegistryStateRequest) GetVersion() uint32 {
@@ -1989,7 +2146,7 @@ type RegistryStateReply struct {
 
 func (x *RegistryStateReply) Reset() {
 	*x = RegistryStateReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2001,7 +2158,7 @@ func (x *RegistryStateReply) String() string {
 func (*RegistryStateReply) ProtoMessage() {}
 
 func (x *RegistryStateReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2014,7 +2171,7 @@ func (x *RegistryStateReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryStateReply.ProtoReflect.Descriptor instead.
 func (*RegistryStateReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{27}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RegistryStateReply) GetVersion() uint32 {
@@ -2052,7 +2209,7 @@ type TalliesRequest struct {
 
 func (x *TalliesRequest) Reset() {
 	*x = TalliesRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2064,7 +2221,7 @@ func (x *TalliesRequest) String() string {
 func (*TalliesRequest) ProtoMessage() {}
 
 func (x *TalliesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2077,7 +2234,7 @@ func (x *TalliesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TalliesRequest.ProtoReflect.Descriptor instead.
 func (*TalliesRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{28}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *TalliesRequest) GetVersion() uint32 {
@@ -2116,7 +2273,7 @@ type TalliesReply struct {
 
 func (x *TalliesReply) Reset() {
 	*x = TalliesReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[29]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2128,7 +2285,7 @@ func (x *TalliesReply) String() string {
 func (*TalliesReply) ProtoMessage() {}
 
 func (x *TalliesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[29]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2141,7 +2298,7 @@ func (x *TalliesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TalliesReply.ProtoReflect.Descriptor instead.
 func (*TalliesReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{29}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *TalliesReply) GetVersion() uint32 {
@@ -2195,7 +2352,7 @@ type ShardTallies struct {
 
 func (x *ShardTallies) Reset() {
 	*x = ShardTallies{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[30]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2207,7 +2364,7 @@ func (x *ShardTallies) String() string {
 func (*ShardTallies) ProtoMessage() {}
 
 func (x *ShardTallies) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[30]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2220,7 +2377,7 @@ func (x *ShardTallies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardTallies.ProtoReflect.Descriptor instead.
 func (*ShardTallies) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{30}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ShardTallies) GetShard() uint32 {
@@ -2281,7 +2438,7 @@ type BucketTally struct {
 
 func (x *BucketTally) Reset() {
 	*x = BucketTally{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[31]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2293,7 +2450,7 @@ func (x *BucketTally) String() string {
 func (*BucketTally) ProtoMessage() {}
 
 func (x *BucketTally) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[31]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2306,7 +2463,7 @@ func (x *BucketTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketTally.ProtoReflect.Descriptor instead.
 func (*BucketTally) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{31}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *BucketTally) GetModuleDigest() string {
@@ -2363,7 +2520,7 @@ type EvaluationTimes struct {
 
 func (x *EvaluationTimes) Reset() {
 	*x = EvaluationTimes{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[32]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2375,7 +2532,7 @@ func (x *EvaluationTimes) String() string {
 func (*EvaluationTimes) ProtoMessage() {}
 
 func (x *EvaluationTimes) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[32]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2388,7 +2545,7 @@ func (x *EvaluationTimes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvaluationTimes.ProtoReflect.Descriptor instead.
 func (*EvaluationTimes) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{32}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *EvaluationTimes) GetModuleDigest() string {
@@ -2431,7 +2588,7 @@ type SyncOperatorRequest struct {
 
 func (x *SyncOperatorRequest) Reset() {
 	*x = SyncOperatorRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[33]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2443,7 +2600,7 @@ func (x *SyncOperatorRequest) String() string {
 func (*SyncOperatorRequest) ProtoMessage() {}
 
 func (x *SyncOperatorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[33]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2456,7 +2613,7 @@ func (x *SyncOperatorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncOperatorRequest.ProtoReflect.Descriptor instead.
 func (*SyncOperatorRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{33}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *SyncOperatorRequest) GetOperator() string {
@@ -2484,7 +2641,7 @@ type SyncOperatorResponse struct {
 
 func (x *SyncOperatorResponse) Reset() {
 	*x = SyncOperatorResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[34]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2496,7 +2653,7 @@ func (x *SyncOperatorResponse) String() string {
 func (*SyncOperatorResponse) ProtoMessage() {}
 
 func (x *SyncOperatorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[34]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2509,7 +2666,7 @@ func (x *SyncOperatorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncOperatorResponse.ProtoReflect.Descriptor instead.
 func (*SyncOperatorResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{34}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SyncOperatorResponse) GetProfile() []byte {
@@ -2590,14 +2747,26 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\arecords\x18\x01 \x03(\v2\x18.edgereel.v1.BlockRecordR\arecords\"\\\n" +
 	"\x12BlockWalletRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12.\n" +
-	"\x05order\x18\x02 \x01(\v2\x18.edgereel.v1.PlayerOrderR\x05order\"\xb2\x01\n" +
+	"\x05order\x18\x02 \x01(\v2\x18.edgereel.v1.PlayerOrderR\x05order\"\x93\x01\n" +
+	"\x12CheckLaunchRequest\x12\x16\n" +
+	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x12\n" +
+	"\x04game\x18\x02 \x01(\tR\x04game\x12\x12\n" +
+	"\x04code\x18\x03 \x01(\x06R\x04code\x12+\n" +
+	"\x12code_expires_at_ms\x18\x04 \x01(\x03R\x0fcodeExpiresAtMs\x12\x10\n" +
+	"\x03key\x18\x05 \x01(\tR\x03key\"\x98\x01\n" +
+	"\x13CheckLaunchResponse\x12#\n" +
+	"\rmodule_digest\x18\x01 \x01(\tR\fmoduleDigest\x12)\n" +
+	"\x10token_generation\x18\x02 \x01(\x04R\x0ftokenGeneration\x121\n" +
+	"\bposition\x18\x03 \x01(\v2\x15.edgereel.v1.PositionR\bposition\"\xeb\x01\n" +
 	"\tPrincipal\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x16\n" +
 	"\x06player\x18\x02 \x01(\tR\x06player\x12\x16\n" +
 	"\x06wallet\x18\x03 \x01(\tR\x06wallet\x12\x14\n" +
 	"\x05roles\x18\x04 \x03(\tR\x05roles\x12)\n" +
 	"\x10token_generation\x18\x05 \x01(\x04R\x0ftokenGeneration\x12\x18\n" +
-	"\asubject\x18\x06 \x01(\tR\asubject\"y\n" +
+	"\asubject\x18\x06 \x01(\tR\asubject\x12\x12\n" +
+	"\x04game\x18\a \x01(\tR\x04game\x12#\n" +
+	"\rdemo_currency\x18\b \x01(\tR\fdemoCurrency\"y\n" +
 	"\x0eForwardedReply\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1a\n" +
 	"\bresponse\x18\x02 \x01(\fR\bresponse\x121\n" +
@@ -2732,7 +2901,7 @@ func file_edgereel_v1_mesh_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_mesh_proto_rawDescData
 }
 
-var file_edgereel_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_edgereel_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_edgereel_v1_mesh_proto_goTypes = []any{
 	(*Forwarded)(nil),            // 0: edgereel.v1.Forwarded
 	(*Credentials)(nil),          // 1: edgereel.v1.Credentials
@@ -2746,58 +2915,61 @@ var file_edgereel_v1_mesh_proto_goTypes = []any{
 	(*BlockChange)(nil),          // 9: edgereel.v1.BlockChange
 	(*BlockRecords)(nil),         // 10: edgereel.v1.BlockRecords
 	(*BlockWalletRequest)(nil),   // 11: edgereel.v1.BlockWalletRequest
-	(*Principal)(nil),            // 12: edgereel.v1.Principal
-	(*ForwardedReply)(nil),       // 13: edgereel.v1.ForwardedReply
-	(*ForwardedError)(nil),       // 14: edgereel.v1.ForwardedError
-	(*ClockRequest)(nil),         // 15: edgereel.v1.ClockRequest
-	(*ClockReply)(nil),           // 16: edgereel.v1.ClockReply
-	(*MarkRequest)(nil),          // 17: edgereel.v1.MarkRequest
-	(*MarkReply)(nil),            // 18: edgereel.v1.MarkReply
-	(*MemberMark)(nil),           // 19: edgereel.v1.MemberMark
-	(*HasRequest)(nil),           // 20: edgereel.v1.HasRequest
-	(*HasReply)(nil),             // 21: edgereel.v1.HasReply
-	(*SegmentRequest)(nil),       // 22: edgereel.v1.SegmentRequest
-	(*SegmentReply)(nil),         // 23: edgereel.v1.SegmentReply
-	(*RegistryCommand)(nil),      // 24: edgereel.v1.RegistryCommand
-	(*RegistryReply)(nil),        // 25: edgereel.v1.RegistryReply
-	(*RegistryStateRequest)(nil), // 26: edgereel.v1.RegistryStateRequest
-	(*RegistryStateReply)(nil),   // 27: edgereel.v1.RegistryStateReply
-	(*TalliesRequest)(nil),       // 28: edgereel.v1.TalliesRequest
-	(*TalliesReply)(nil),         // 29: edgereel.v1.TalliesReply
-	(*ShardTallies)(nil),         // 30: edgereel.v1.ShardTallies
-	(*BucketTally)(nil),          // 31: edgereel.v1.BucketTally
-	(*EvaluationTimes)(nil),      // 32: edgereel.v1.EvaluationTimes
-	(*SyncOperatorRequest)(nil),  // 33: edgereel.v1.SyncOperatorRequest
-	(*SyncOperatorResponse)(nil), // 34: edgereel.v1.SyncOperatorResponse
-	(*BlockRecord)(nil),          // 35: edgereel.v1.BlockRecord
-	(*ErrorDetail)(nil),          // 36: edgereel.v1.ErrorDetail
-	(*ShardRelease)(nil),         // 37: edgereel.v1.ShardRelease
+	(*CheckLaunchRequest)(nil),   // 12: edgereel.v1.CheckLaunchRequest
+	(*CheckLaunchResponse)(nil),  // 13: edgereel.v1.CheckLaunchResponse
+	(*Principal)(nil),            // 14: edgereel.v1.Principal
+	(*ForwardedReply)(nil),       // 15: edgereel.v1.ForwardedReply
+	(*ForwardedError)(nil),       // 16: edgereel.v1.ForwardedError
+	(*ClockRequest)(nil),         // 17: edgereel.v1.ClockRequest
+	(*ClockReply)(nil),           // 18: edgereel.v1.ClockReply
+	(*MarkRequest)(nil),          // 19: edgereel.v1.MarkRequest
+	(*MarkReply)(nil),            // 20: edgereel.v1.MarkReply
+	(*MemberMark)(nil),           // 21: edgereel.v1.MemberMark
+	(*HasRequest)(nil),           // 22: edgereel.v1.HasRequest
+	(*HasReply)(nil),             // 23: edgereel.v1.HasReply
+	(*SegmentRequest)(nil),       // 24: edgereel.v1.SegmentRequest
+	(*SegmentReply)(nil),         // 25: edgereel.v1.SegmentReply
+	(*RegistryCommand)(nil),      // 26: edgereel.v1.RegistryCommand
+	(*RegistryReply)(nil),        // 27: edgereel.v1.RegistryReply
+	(*RegistryStateRequest)(nil), // 28: edgereel.v1.RegistryStateRequest
+	(*RegistryStateReply)(nil),   // 29: edgereel.v1.RegistryStateReply
+	(*TalliesRequest)(nil),       // 30: edgereel.v1.TalliesRequest
+	(*TalliesReply)(nil),         // 31: edgereel.v1.TalliesReply
+	(*ShardTallies)(nil),         // 32: edgereel.v1.ShardTallies
+	(*BucketTally)(nil),          // 33: edgereel.v1.BucketTally
+	(*EvaluationTimes)(nil),      // 34: edgereel.v1.EvaluationTimes
+	(*SyncOperatorRequest)(nil),  // 35: edgereel.v1.SyncOperatorRequest
+	(*SyncOperatorResponse)(nil), // 36: edgereel.v1.SyncOperatorResponse
+	(*BlockRecord)(nil),          // 37: edgereel.v1.BlockRecord
 	(*Position)(nil),             // 38: edgereel.v1.Position
+	(*ErrorDetail)(nil),          // 39: edgereel.v1.ErrorDetail
+	(*ShardRelease)(nil),         // 40: edgereel.v1.ShardRelease
 }
 var file_edgereel_v1_mesh_proto_depIdxs = []int32{
-	12, // 0: edgereel.v1.Forwarded.principal:type_name -> edgereel.v1.Principal
+	14, // 0: edgereel.v1.Forwarded.principal:type_name -> edgereel.v1.Principal
 	1,  // 1: edgereel.v1.Forwarded.credentials:type_name -> edgereel.v1.Credentials
 	8,  // 2: edgereel.v1.FindPlayerRequest.order:type_name -> edgereel.v1.PlayerOrder
 	10, // 3: edgereel.v1.FindPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecords
 	9,  // 4: edgereel.v1.PlayerOrder.change:type_name -> edgereel.v1.BlockChange
 	10, // 5: edgereel.v1.PlayerOrder.copy:type_name -> edgereel.v1.BlockRecords
-	35, // 6: edgereel.v1.BlockRecords.records:type_name -> edgereel.v1.BlockRecord
+	37, // 6: edgereel.v1.BlockRecords.records:type_name -> edgereel.v1.BlockRecord
 	8,  // 7: edgereel.v1.BlockWalletRequest.order:type_name -> edgereel.v1.PlayerOrder
-	14, // 8: edgereel.v1.ForwardedReply.error:type_name -> edgereel.v1.ForwardedError
-	36, // 9: edgereel.v1.ForwardedError.detail:type_name -> edgereel.v1.ErrorDetail
-	19, // 10: edgereel.v1.MarkRequest.marks:type_name -> edgereel.v1.MemberMark
-	19, // 11: edgereel.v1.MarkReply.marks:type_name -> edgereel.v1.MemberMark
-	36, // 12: edgereel.v1.RegistryReply.refusal:type_name -> edgereel.v1.ErrorDetail
-	30, // 13: edgereel.v1.TalliesReply.shards:type_name -> edgereel.v1.ShardTallies
-	32, // 14: edgereel.v1.TalliesReply.times:type_name -> edgereel.v1.EvaluationTimes
-	37, // 15: edgereel.v1.ShardTallies.release:type_name -> edgereel.v1.ShardRelease
-	31, // 16: edgereel.v1.ShardTallies.buckets:type_name -> edgereel.v1.BucketTally
-	38, // 17: edgereel.v1.SyncOperatorResponse.position:type_name -> edgereel.v1.Position
-	18, // [18:18] is the sub-list for method output_type
-	18, // [18:18] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	38, // 8: edgereel.v1.CheckLaunchResponse.position:type_name -> edgereel.v1.Position
+	16, // 9: edgereel.v1.ForwardedReply.error:type_name -> edgereel.v1.ForwardedError
+	39, // 10: edgereel.v1.ForwardedError.detail:type_name -> edgereel.v1.ErrorDetail
+	21, // 11: edgereel.v1.MarkRequest.marks:type_name -> edgereel.v1.MemberMark
+	21, // 12: edgereel.v1.MarkReply.marks:type_name -> edgereel.v1.MemberMark
+	39, // 13: edgereel.v1.RegistryReply.refusal:type_name -> edgereel.v1.ErrorDetail
+	32, // 14: edgereel.v1.TalliesReply.shards:type_name -> edgereel.v1.ShardTallies
+	34, // 15: edgereel.v1.TalliesReply.times:type_name -> edgereel.v1.EvaluationTimes
+	40, // 16: edgereel.v1.ShardTallies.release:type_name -> edgereel.v1.ShardRelease
+	33, // 17: edgereel.v1.ShardTallies.buckets:type_name -> edgereel.v1.BucketTally
+	38, // 18: edgereel.v1.SyncOperatorResponse.position:type_name -> edgereel.v1.Position
+	19, // [19:19] is the sub-list for method output_type
+	19, // [19:19] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_mesh_proto_init() }
@@ -2814,7 +2986,7 @@ func file_edgereel_v1_mesh_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_mesh_proto_rawDesc), len(file_edgereel_v1_mesh_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   35,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

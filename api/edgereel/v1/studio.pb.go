@@ -596,7 +596,10 @@ type PushRequest struct {
 	// Rounds to simulate per mode. Used only if it exceeds the cluster's setting.
 	Rounds uint64 `protobuf:"varint,4,opt,name=rounds,proto3" json:"rounds,omitempty"`
 	// The person who pushes; the same person cannot approve.
-	Person        string `protobuf:"bytes,5,opt,name=person,proto3" json:"person,omitempty"`
+	Person string `protobuf:"bytes,5,opt,name=person,proto3" json:"person,omitempty"`
+	// Digest of an uploaded zip with the game's front end, which the envelope must cover.
+	// It is optional.
+	FrontEnd      string `protobuf:"bytes,6,opt,name=front_end,json=frontEnd,proto3" json:"front_end,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -662,6 +665,13 @@ func (x *PushRequest) GetRounds() uint64 {
 func (x *PushRequest) GetPerson() string {
 	if x != nil {
 		return x.Person
+	}
+	return ""
+}
+
+func (x *PushRequest) GetFrontEnd() string {
+	if x != nil {
+		return x.FrontEnd
 	}
 	return ""
 }
@@ -871,7 +881,9 @@ type Release struct {
 	Modes       []*Mode        `protobuf:"bytes,14,rep,name=modes,proto3" json:"modes,omitempty"`
 	History     []*ReleaseStep `protobuf:"bytes,15,rep,name=history,proto3" json:"history,omitempty"`
 	// The registry sequence number at which the release was read.
-	RegistrySeq   uint64 `protobuf:"varint,16,opt,name=registry_seq,json=registrySeq,proto3" json:"registry_seq,omitempty"`
+	RegistrySeq uint64 `protobuf:"varint,16,opt,name=registry_seq,json=registrySeq,proto3" json:"registry_seq,omitempty"`
+	// SHA-256 of the front end's zip. Empty if the release uses the reference page.
+	FrontEnd      string `protobuf:"bytes,17,opt,name=front_end,json=frontEnd,proto3" json:"front_end,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1016,6 +1028,13 @@ func (x *Release) GetRegistrySeq() uint64 {
 		return x.RegistrySeq
 	}
 	return 0
+}
+
+func (x *Release) GetFrontEnd() string {
+	if x != nil {
+		return x.FrontEnd
+	}
+	return ""
 }
 
 type ListReleasesRequest struct {
@@ -1675,13 +1694,14 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\x13UploadChunkResponse\x12\x1f\n" +
 	"\vnext_offset\x18\x01 \x01(\x04R\n" +
 	"nextOffset\x12\x16\n" +
-	"\x06stored\x18\x02 \x01(\bR\x06stored\"\x8e\x01\n" +
+	"\x06stored\x18\x02 \x01(\bR\x06stored\"\xab\x01\n" +
 	"\vPushRequest\x12\x16\n" +
 	"\x06module\x18\x01 \x01(\tR\x06module\x12\x1a\n" +
 	"\benvelope\x18\x02 \x01(\tR\benvelope\x12\x1b\n" +
 	"\tpar_sheet\x18\x03 \x01(\tR\bparSheet\x12\x16\n" +
 	"\x06rounds\x18\x04 \x01(\x04R\x06rounds\x12\x16\n" +
-	"\x06person\x18\x05 \x01(\tR\x06person\"\xb2\x01\n" +
+	"\x06person\x18\x05 \x01(\tR\x06person\x12\x1b\n" +
+	"\tfront_end\x18\x06 \x01(\tR\bfrontEnd\"\xb2\x01\n" +
 	"\fPushResponse\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\tR\x05stage\x12\x12\n" +
 	"\x04done\x18\x02 \x01(\x04R\x04done\x12\x14\n" +
@@ -1696,7 +1716,7 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\x05at_ms\x18\x04 \x01(\x03R\x04atMs\x12!\n" +
 	"\fshare_x10000\x18\x05 \x01(\rR\vshareX10000\x12\x14\n" +
 	"\x05actor\x18\x06 \x01(\tR\x05actor\x12'\n" +
-	"\x0fperson_verified\x18\a \x01(\bR\x0epersonVerified\"\xea\x03\n" +
+	"\x0fperson_verified\x18\a \x01(\bR\x0epersonVerified\"\x87\x04\n" +
 	"\aRelease\x12\x12\n" +
 	"\x04game\x18\x01 \x01(\tR\x04game\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +
@@ -1714,7 +1734,8 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\fmodule_bytes\x18\r \x01(\x04R\vmoduleBytes\x12'\n" +
 	"\x05modes\x18\x0e \x03(\v2\x11.edgereel.v1.ModeR\x05modes\x122\n" +
 	"\ahistory\x18\x0f \x03(\v2\x18.edgereel.v1.ReleaseStepR\ahistory\x12!\n" +
-	"\fregistry_seq\x18\x10 \x01(\x04R\vregistrySeq\")\n" +
+	"\fregistry_seq\x18\x10 \x01(\x04R\vregistrySeq\x12\x1b\n" +
+	"\tfront_end\x18\x11 \x01(\tR\bfrontEnd\")\n" +
 	"\x13ListReleasesRequest\x12\x12\n" +
 	"\x04game\x18\x01 \x01(\tR\x04game\"k\n" +
 	"\x14ListReleasesResponse\x120\n" +
