@@ -12,6 +12,8 @@ const (
 	houseGame houseKind = 2
 	// houseEscrow holds stakes and wins of open rounds.
 	houseEscrow houseKind = 3
+	// housePromotion pays the stakes of free rounds.
+	housePromotion houseKind = 4
 )
 
 type houseAccount struct {
@@ -23,11 +25,11 @@ type houseAccount struct {
 // brand is an operator in one currency.
 type brand struct{ operator, currency string }
 
-// books holds the house accounts (cash, game and escrow) of one operator in one
+// books holds the house accounts of one operator in one
 // currency. Every posting to one of that operator's wallets is balanced by postings to
 // these accounts.
 type books struct {
-	accounts [houseEscrow + 1]houseBalance
+	accounts [housePromotion + 1]houseBalance
 	// winnable is the most that the brand's open rounds can still win. It is derived
 	// from the wallets and is not part of a snapshot.
 	winnable wide
@@ -76,7 +78,7 @@ func (s *Shard) booksFor(of brand) *books {
 
 // house returns the balances of all house accounts that have had a posting.
 func (s *Shard) house() map[houseAccount]int64 {
-	balances := make(map[houseAccount]int64, len(s.books)*int(houseEscrow))
+	balances := make(map[houseAccount]int64, len(s.books)*int(housePromotion))
 	for of, b := range s.books {
 		for kind, account := range b.accounts {
 			if account.booked {
@@ -98,7 +100,7 @@ type posting struct {
 // bug, and the returned error stops the replica.
 func (s *Shard) post(postings ...posting) error {
 	var sum int64
-	var buf [4]int64
+	var buf [5]int64
 	after := buf[:len(postings)]
 	for i, p := range postings {
 		total, err := Add(sum, p.delta)
@@ -134,17 +136,21 @@ func (s *Shard) post(postings ...posting) error {
 
 // payOut settles a round. It releases held from escrow, credits pay to the wallet, and
 // posts the difference to the game account. If the wallet has a debt, the credit
-// repays it first.
-func (s *Shard) payOut(a *account, held, pay int64) error {
+// repays it first. freeStake moves from the promotion account to the game account.
+func (s *Shard) payOut(a *account, held, pay, freeStake int64) error {
 	moved, owed := a.credit(pay)
 	b := s.booksOf(a)
-	escrow := posting{house: b.of(houseEscrow), delta: -held}
-	wallet := posting{account: a, delta: moved}
-	game := posting{house: b.of(houseGame), delta: held - pay}
-	if owed == 0 {
-		return s.post(escrow, wallet, game)
+	postings := append(make([]posting, 0, 5),
+		posting{house: b.of(houseEscrow), delta: -held},
+		posting{account: a, delta: moved},
+		posting{house: b.of(houseGame), delta: held - pay + freeStake})
+	if owed != 0 {
+		postings = append(postings, posting{house: b.of(houseCash), delta: owed})
 	}
-	if err := s.post(escrow, wallet, game, posting{house: b.of(houseCash), delta: owed}); err != nil {
+	if freeStake != 0 {
+		postings = append(postings, posting{house: b.of(housePromotion), delta: -freeStake})
+	}
+	if err := s.post(postings...); err != nil {
 		return err
 	}
 	a.debt -= owed

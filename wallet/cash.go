@@ -129,7 +129,7 @@ func (a *account) credit(amount int64) (moved, owed int64) {
 	return amount - owed, owed
 }
 
-// DecidedCash looks up the transaction id of a deposit, withdrawal or reversal. It returns the
+// DecidedCash looks up the idempotency key of a payment, a grant or its cancellation. It returns the
 // committed result, or the refusal that the id causes, or neither if the id is new.
 func (s *Shard) DecidedCash(op Op) (*Result, error) {
 	if c, ok := op.(cashOp); ok {

@@ -67,6 +67,10 @@ const (
 	KindCommitSeed    Kind = 20
 	KindBlock         Kind = 21
 	KindRequireTokens Kind = 22
+
+	KindChargeback       Kind = 23
+	KindGrantFreeRounds  Kind = 24
+	KindCancelFreeRounds Kind = 25
 )
 
 // kinds is the table of ledger operations. Everything else about an operation is in its
@@ -94,6 +98,10 @@ var kinds = [math.MaxUint8 + 1]kindInfo{
 	KindCommitSeed:    {"commit_seed", typeOf[CommitSeed](), versionFair, unkeyed},
 	KindBlock:         {"block", typeOf[Block](), versionFair, keyed},
 	KindRequireTokens: {"require_tokens", typeOf[RequireTokens](), versionActors, unkeyed},
+
+	KindChargeback:       {"chargeback", typeOf[Chargeback](), versionPromotions, keyed},
+	KindGrantFreeRounds:  {"grant_free_rounds", typeOf[GrantFreeRounds](), versionPromotions, keyed},
+	KindCancelFreeRounds: {"cancel_free_rounds", typeOf[CancelFreeRounds](), versionPromotions, keyed},
 }
 
 type kindInfo struct {

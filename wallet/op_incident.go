@@ -22,7 +22,7 @@ func (o *Incident) encode(w *writer) {
 	w.string(o.Trap)
 	w.hash(o.DrawsDigest)
 	w.uint(uint64(o.Draws))
-	encodeLater(w, &o.Basis, o.Person)
+	encodeLater(w, &o.Basis, &o.PlayRequest)
 }
 
 func (o *Incident) decode(r *reader) {
@@ -30,11 +30,11 @@ func (o *Incident) decode(r *reader) {
 	o.PlayRequest.decode(r)
 	o.Basis.decode(r)
 	o.Trap, o.DrawsDigest, o.Draws = r.string(), r.hash(), r.uint32()
-	decodeLater(r, &o.Basis, &o.Person)
+	decodeLater(r, &o.Basis, &o.PlayRequest)
 }
 
 func (o *Incident) fieldsVersion() uint8 {
-	return versionFairIf(o.Meter != 0 || o.Fuel != 0 || o.Person != "")
+	return stepVersion(&o.Basis, &o.PlayRequest)
 }
 
 // apply records the failed step, consumes its nonce and quarantines (disables) the
@@ -63,9 +63,9 @@ func (o *Incident) apply(s *Shard) (*Result, error) {
 	res := s.walletResult(a)
 	if r := ses.round; r != nil {
 		r.frozen = true
-		res.RoundWinMinor = r.winMinor
+		res.RoundWinMinor, res.Free = r.winMinor, s.freeResult(a, r.grantID, r.cappedMinor)
 	} else {
-		a.lastRound = ev.Round
+		a.lastRound, res.Free = ev.Round, s.freeResult(a, o.GrantID, 0)
 	}
 	res.Game, res.Session, res.Round, res.Step, res.Nonce = ses.game, ses.number, ev.Round, o.Step, ev.Nonce
 	res.Digest, res.DrawsDigest, res.Incident, res.RoundOpen = ev.Digest, o.DrawsDigest, o.Trap, ses.round != nil

@@ -29,7 +29,7 @@ func (o *Play) encode(w *writer) {
 	w.hash(o.DrawsDigest)
 	w.uint(uint64(o.Draws))
 	w.bytes(o.Presentation)
-	encodeLater(w, &o.Basis, o.Person)
+	encodeLater(w, &o.Basis, &o.PlayRequest)
 }
 
 func (o *Play) decode(r *reader) {
@@ -38,11 +38,11 @@ func (o *Play) decode(r *reader) {
 	o.Basis.decode(r)
 	o.WinMinor, o.Closed, o.NextActions, o.State = r.int(), r.bool(), r.uint32(), r.bytes()
 	o.DrawsDigest, o.Draws, o.Presentation = r.hash(), r.uint32(), r.bytes()
-	decodeLater(r, &o.Basis, &o.Person)
+	decodeLater(r, &o.Basis, &o.PlayRequest)
 }
 
 func (o *Play) fieldsVersion() uint8 {
-	return versionFairIf(o.Meter != 0 || o.Fuel != 0 || o.Person != "")
+	return stepVersion(&o.Basis, &o.PlayRequest)
 }
 
 // apply settles one evaluated step.
@@ -79,10 +79,13 @@ func (o *Play) apply(s *Shard) (*Result, error) {
 		r = ses.scratch
 		*r = round{
 			number: ev.Round, digest: ev.Digest, mode: ev.mode, stakeMinor: o.StakeMinor, costMinor: ev.CostMinor,
-			meter: ev.MeterVersion, fuel: ev.FuelPerStep,
+			meter: ev.MeterVersion, fuel: ev.FuelPerStep, grantID: o.GrantID,
 		}
 	}
+	var free FreeResult
 	switch {
+	case r.grantID != "":
+		free, err = s.postFreeStep(a, r, o)
 	case opens && o.Closed:
 		net := o.WinMinor - ev.CostMinor
 		err = s.post(posting{account: a, delta: net}, posting{house: game, delta: -net})
@@ -91,14 +94,15 @@ func (o *Play) apply(s *Shard) (*Result, error) {
 			posting{house: game, delta: -o.WinMinor})
 	case o.Closed:
 		held := r.costMinor + r.winMinor
-		err = s.payOut(a, held, r.winMinor+o.WinMinor)
+		err = s.payOut(a, held, r.winMinor+o.WinMinor, 0)
 	default:
 		err = s.post(posting{house: escrow, delta: o.WinMinor}, posting{house: game, delta: -o.WinMinor})
 	}
 	if err != nil {
 		return nil, err
 	}
-	s.moveRound(a, ses, r, o, opens)
+	win := o.WinMinor - free.CappedMinor
+	s.moveRound(a, ses, r, o, win, opens)
 	if o.Closed {
 		s.countRound(r)
 		if o.Person != "" {
@@ -108,7 +112,8 @@ func (o *Play) apply(s *Shard) (*Result, error) {
 	ses.decided, ses.nonce = o.Step, ev.Nonce
 	a.seq++
 	res := s.walletResult(a)
-	res.BalanceBeforeMinor, res.CostMinor, res.WinMinor, res.RoundWinMinor = before, ev.CostMinor, o.WinMinor, r.winMinor
+	res.BalanceBeforeMinor, res.CostMinor, res.WinMinor, res.RoundWinMinor = before, ev.CostMinor, win, r.winMinor
+	res.Free = free
 	res.Game, res.Session, res.Round, res.Step, res.Nonce = ses.game, ses.number, r.number, o.Step, ev.Nonce
 	res.RoundOpen, res.NextActions, res.Digest, res.DrawsDigest = !o.Closed, r.nextActions, ev.Digest, o.DrawsDigest
 	return res, nil
@@ -131,7 +136,7 @@ func checkOutcome(o *Play, ev *Evaluation) error {
 }
 
 // moveRound opens, continues or ends the round of a session.
-func (s *Shard) moveRound(a *account, ses *session, r *round, o *Play, opens bool) {
+func (s *Shard) moveRound(a *account, ses *session, r *round, o *Play, winMinor int64, opens bool) {
 	heldBefore := int64(0)
 	if opens {
 		a.lastRound, a.lastRoundMS = r.number, s.nowMS
@@ -140,7 +145,7 @@ func (s *Shard) moveRound(a *account, ses *session, r *round, o *Play, opens boo
 		heldBefore = r.costMinor + r.winMinor
 		s.dropRound(a, r)
 	}
-	r.winMinor += o.WinMinor
+	r.winMinor += winMinor
 	r.nextActions, r.state = o.NextActions, o.State
 	if o.Closed {
 		r.nextActions, ses.round = 0, nil

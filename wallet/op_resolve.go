@@ -90,6 +90,7 @@ func (o *Resolve) apply(s *Shard) (*Result, error) {
 	}
 	res := s.walletResult(a)
 	res.Game, res.Session, res.Round = ses.game, ses.number, r.number
+	res.Free = s.freeResult(a, r.grantID, r.cappedMinor)
 	given := s.approvalOf(o)
 	if first := r.firstApprover(s.byTokenSeq); first == "" || first == o.Approver {
 		// The first approver may change their mind. That never counts as a second
@@ -106,7 +107,13 @@ func (o *Resolve) apply(s *Shard) (*Result, error) {
 		return nil, refuse(CodeResolutionMismatch, "the first person asked for another resolution")
 	}
 	held := r.costMinor + r.winMinor
-	if err := s.payOut(a, held, pay); err != nil {
+	var err error
+	if r.grantID != "" && o.Resolution == Refund {
+		res.Free, err = s.refundFreeRound(a, r)
+	} else {
+		err = s.payOut(a, held, pay, 0)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("resolve round: %w", err)
 	}
 	a.held -= held

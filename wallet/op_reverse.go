@@ -5,7 +5,7 @@ import (
 	"math"
 )
 
-// Reverse undoes a deposit or withdrawal of the same wallet. If part of a reversed
+// Reverse undoes a deposit, withdrawal or chargeback of the same wallet. If part of a reversed
 // deposit has already been spent, that part is reported as the shortfall.
 type Reverse struct {
 	Meta
@@ -90,6 +90,8 @@ func (o *Reverse) apply(s *Shard) (*Result, error) {
 		return nil, refuse(CodeReversalOfReversal, "transaction %q is itself a reversal", o.Original)
 	case !s.cashFrom(&original, a):
 		return nil, refuse(CodeWalletMismatch, "transaction %q belongs to another wallet", o.Original)
+	case s.chargedBack(a.id, o.Original):
+		return nil, refuse(CodeChargedBack, "deposit %q has a chargeback", o.Original)
 	}
 	delta, short := original.amount, int64(0)
 	if original.kind == KindDeposit {

@@ -59,6 +59,8 @@ type Result struct {
 	// record or it predates version 5.
 	Back    uint64
 	BackFar uint64
+	// Free is set for a free round, a grant and its cancellation, since version 6.
+	Free FreeResult
 
 	// The remaining fields are not encoded. Hash is the chain hash after the
 	// operation, Salt is the salt of its leaf, Detail explains a refusal, and View is

@@ -86,6 +86,10 @@ func (r *Result) encodeBrief(w *writer) {
 	s.uint(r.Back)
 	s.uint(r.BackFar)
 	binary.BigEndian.PutUint32(w.b[at:], s.set)
+	if r.Free.GrantID != "" {
+		w.byte(tagFreeRounds)
+		r.Free.encode(w)
+	}
 }
 
 // sparseReader decodes the output of sparse. It rejects a field that is present but
@@ -168,4 +172,7 @@ func (r *Result) decodeBrief(rd *reader) {
 	r.Commitment, r.Seed, r.Resolved = s.hash(), s.hash(), s.has()
 	r.DebtMinor, r.Back, r.BackFar = s.int(), s.uint(), s.uint()
 	s.check(s.set == 0)
+	if rd.tagged(tagFreeRounds) {
+		r.Free.decode(rd)
+	}
 }

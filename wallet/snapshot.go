@@ -190,7 +190,7 @@ func (s *Shard) decodeSection(kind byte, r *reader) (key string) {
 		s.directory[c.Lookup], key = c, string(c.Lookup[:])
 	case sectionHouse:
 		h := houseAccount{operator: r.string(), currency: r.string(), kind: houseKind(r.byte())}
-		if h.kind < houseCash || h.kind > houseEscrow {
+		if h.kind < houseCash || h.kind > housePromotion || h.kind == housePromotion && s.version < versionPromotions {
 			r.fail(fmt.Errorf("house account of kind %d: %w", h.kind, ErrDamaged))
 			break
 		}

@@ -288,6 +288,9 @@ func (s *Shard) restoreWallet(a *account, value []byte) error {
 			s.rejoin(r)
 		}
 	}
+	if err := s.checkGrants(a); err != nil {
+		return err
+	}
 	r := &reader{b: a.packedClosed}
 	for range r.items() {
 		skipClosed(r, a.names)

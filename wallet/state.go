@@ -89,7 +89,7 @@ type account struct {
 	books   *books
 	balance int64
 	held    int64
-	// debt is the part of reversed deposits that had already been spent. Credits repay
+	// debt is what reversals and chargebacks could not recover. Credits repay
 	// it first, so a wallet never has both a balance and a debt.
 	debt int64
 	// next is the committed seed for the next session, or nil.
@@ -103,6 +103,9 @@ type account struct {
 	// approvals holds the latest staff decisions on the wallet's rounds, since version
 	// 5.
 	approvals []approval
+
+	// packedGrants holds the grants of free rounds; see grantsOf.
+	packedGrants []byte
 
 	lastSession uint64
 	lastRound   uint64
@@ -192,6 +195,10 @@ type round struct {
 	nextActions uint32
 	state       []byte
 	frozen      bool
+	// grantID is set in a free round, whose costMinor is 0. cappedMinor is what the game has
+	// won beyond the grant's maximum, which winMinor excludes.
+	grantID     string
+	cappedMinor int64
 	// stopped is true if staff froze the round with Freeze. steppedMS is the time of
 	// the last step, or 0 if that step predates version 5.
 	stopped   bool

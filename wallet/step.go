@@ -15,6 +15,8 @@ type PlayRequest struct {
 	StakeMinor int64
 	Action     uint32
 	Choice     uint32
+	// GrantID asks for a free round of that grant, since version 6.
+	GrantID string
 	// Person is empty if the player takes the step. Since version 5, staff can finish
 	// a round on the player's behalf with the game's declared strategy, and Person
 	// then names the staff member. A retry need not repeat this field.
@@ -40,6 +42,9 @@ func (o *PlayRequest) decode(r *reader) {
 func (o *PlayRequest) digest(buf []byte) Hash {
 	w := writer{b: append(buf[:0], domainRequest)}
 	o.encode(&w)
+	if o.GrantID != "" {
+		w.string(o.GrantID)
+	}
 	return sha256.Sum256(w.b)
 }
 
@@ -95,27 +100,42 @@ func (o *Basis) decode(r *reader) {
 	o.Epoch, o.Round, o.Nonce, o.StateHash, o.Digest = r.uint32(), r.uint(), r.uint(), r.hash(), r.hash()
 }
 
-// encodeLater writes the trailing fields that version 5 added to a step. It omits them
+// hasTags reports whether the request uses a field that version 6 added.
+func (o *PlayRequest) hasTags() bool { return o.GrantID != "" }
+
+// stepVersion returns the ledger version that a step's trailing fields need, or 0 if it has none.
+func stepVersion(o *Basis, req *PlayRequest) uint8 {
+	return max(versionFairIf(o.Meter != 0 || o.Fuel != 0 || req.Person != ""), versionActorsIf(req.hasTags()))
+}
+
+// encodeLater writes the trailing fields that versions 5 and 6 added to a step. It omits them
 // if they are unset, so that older steps keep their encoding.
-func encodeLater(w *writer, o *Basis, person string) {
-	if o.Meter != 0 || o.Fuel != 0 || person != "" {
+func encodeLater(w *writer, o *Basis, req *PlayRequest) {
+	if stepVersion(o, req) != 0 {
 		w.uint(uint64(o.Meter))
 		w.uint(o.Fuel)
 	}
-	if person != "" {
-		w.string(person)
+	if req.Person != "" || req.hasTags() {
+		w.string(req.Person)
+	}
+	if req.GrantID != "" {
+		w.byte(tagFreeRounds)
+		w.string(req.GrantID)
 	}
 }
 
-func decodeLater(r *reader, o *Basis, person *string) {
-	if o.Meter, o.Fuel, *person = 0, 0, ""; !r.more() {
+func decodeLater(r *reader, o *Basis, req *PlayRequest) {
+	if o.Meter, o.Fuel, req.Person, req.GrantID = 0, 0, "", ""; !r.more() {
 		return
 	}
-	o.Meter, o.Fuel = r.uint16(), r.uint()
-	if r.more() {
-		*person = r.string()
-		r.set(*person != "")
+	if o.Meter, o.Fuel = r.uint16(), r.uint(); !r.more() {
+		r.set(o.Meter != 0 || o.Fuel != 0)
 		return
 	}
-	r.set(o.Meter != 0 || o.Fuel != 0)
+	req.Person = r.string()
+	if r.tagged(tagFreeRounds) {
+		req.GrantID = r.string()
+		r.set(req.GrantID != "")
+	}
+	r.set(req.Person != "" || req.hasTags())
 }

@@ -115,6 +115,8 @@ func (s *Shard) prepareStep(ev *Evaluation, r *round, req *PlayRequest) error {
 		return refuse(CodeRoundFrozen, "round %s waits for its resolution", Ref{req.Wallet, r.number})
 	case req.StakeMinor != 0:
 		return refuse(CodeBadStake, "a further step of a round takes no stake")
+	case req.GrantID != "" && req.GrantID != r.grantID:
+		return refuse(CodeNoFreeRounds, "the open round does not belong to that grant")
 	case req.Mode != "" && req.Mode != r.mode.Name:
 		return refuse(CodeUnknownMode, "the open round is in mode %q", r.mode.Name)
 	case req.Action >= 32 || r.nextActions&(1<<req.Action) == 0:
@@ -125,7 +127,7 @@ func (s *Shard) prepareStep(ev *Evaluation, r *round, req *PlayRequest) error {
 		return refuse(CodeOverflow, "the maximum win would overflow 64 bits")
 	}
 	ev.Round, ev.Digest, ev.ModeID, ev.StakeMinor = r.number, r.digest, r.mode.ID, r.stakeMinor
-	ev.MaxWinMinor, ev.WonMinor, ev.Offered = limit-r.winMinor, r.winMinor, r.nextActions
+	ev.MaxWinMinor, ev.WonMinor, ev.Offered = limit-r.gameWinMinor(), r.gameWinMinor(), r.nextActions
 	ev.MeterVersion, ev.FuelPerStep, ev.mode = r.meter, r.fuel, r.mode
 	if mutantModuleSwap {
 		ev.Digest = s.games[ev.Game].release.Live.Digest
@@ -164,6 +166,12 @@ func (s *Shard) prepareRound(ev *Evaluation, a *account, ses *session, req *Play
 	}
 	if err != nil {
 		return refuse(CodeBadStake, "%v", err)
+	}
+	if req.GrantID != "" {
+		if err := s.checkFreeRound(a, ses.game, mode, req); err != nil {
+			return err
+		}
+		cost = 0
 	}
 	if cost > a.balance {
 		return refuse(CodeInsufficientFunds, "the round costs %d, the balance is %d", cost, a.balance)

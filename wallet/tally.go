@@ -83,7 +83,7 @@ func (s *Shard) countRound(r *round) {
 	if s.version < versionReleases {
 		return
 	}
-	class, returned := ClassOf(r.winMinor, r.costMinor)
+	class, returned := ClassOf(r.gameWinMinor(), r.gameCostMinor())
 	t := s.tally(r.digest, r.mode.Name)
 	t.end(r, class, returned, s.nowMS, s.age(t.sinceMS))
 }

@@ -14,11 +14,12 @@ type View struct {
 	Currency     Currency
 	BalanceMinor int64
 	HeldMinor    int64
-	// DebtMinor is the part of reversed deposits that had already been spent. Credits
+	// DebtMinor is what reversals and chargebacks could not recover. Credits
 	// repay it first.
 	DebtMinor int64
 	Seq       uint64
 	Sessions  []SessionView
+	Grants    []GrantView
 	// NextCommitment is the commitment to the next session's seed, or zero if no seed
 	// is committed.
 	NextCommitment Hash
@@ -53,6 +54,7 @@ type RoundView struct {
 	WinMinor    int64
 	NextActions uint32
 	Frozen      bool
+	GrantID     string
 }
 
 // Head summarises a shard's identity, ledger position and size.
@@ -176,6 +178,7 @@ func (s *Shard) View(id ID) (View, bool) {
 	}
 	v := View{Wallet: a.id, Operator: a.operator, Currency: a.currency, BalanceMinor: a.balance, HeldMinor: a.held, DebtMinor: a.debt, Seq: a.seq}
 	v.LastSeq = a.links.last
+	v.Grants = s.grantViews(a)
 	if b := a.block; b != nil {
 		v.Blocked, v.BlockedSeq, v.Tokens = b.now, b.seq, b.tokens
 	}
@@ -198,6 +201,6 @@ func (s *Shard) View(id ID) (View, bool) {
 func (o *round) view() *RoundView {
 	return &RoundView{
 		Round: o.number, Digest: o.digest, Mode: o.mode.Name, StakeMinor: o.stakeMinor, WinMinor: o.winMinor,
-		NextActions: o.nextActions, Frozen: o.frozen,
+		NextActions: o.nextActions, Frozen: o.frozen, GrantID: o.grantID,
 	}
 }

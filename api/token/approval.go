@@ -8,16 +8,18 @@ import (
 	"time"
 )
 
-// Payment identifies a withdrawal or a reversal for its approval.
+// Payment identifies a withdrawal, reversal or chargeback for its approval.
 type Payment struct {
 	Wallet, TransactionID string
 	// AmountMinor and Currency are set for a withdrawal, and Original for a reversal.
 	AmountMinor        int64
 	Currency, Original string
+	// Chargeback is set for a chargeback, which may have all three.
+	Chargeback bool
 }
 
 func (p Payment) digest() string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%x %x %d %x %x", p.Wallet, p.TransactionID, p.AmountMinor, p.Currency, p.Original))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%x %x %d %x %x %t", p.Wallet, p.TransactionID, p.AmountMinor, p.Currency, p.Original, p.Chargeback))
 	return base64.RawURLEncoding.EncodeToString(sum[:])
 }
 

@@ -32,6 +32,8 @@ func (a *approvals) follow(op wallet.Op, res *wallet.Result) string {
 		return a.payment(o.Operator, o.Actor, o.Approver, o.ApproverVerified)
 	case *wallet.Reverse:
 		return a.payment(o.Operator, o.Actor, o.Approver, o.ApproverVerified)
+	case *wallet.Chargeback:
+		return a.payment(o.Operator, o.Actor, o.Approver, o.ApproverVerified)
 	case *wallet.Resolve:
 		if a.ByToken && o.Resolution != wallet.Freeze {
 			return a.resolution(o, res.Resolved)

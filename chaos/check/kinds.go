@@ -66,6 +66,14 @@ var rules = map[wallet.Kind]rule{
 			f.Class, f.Key, f.Operator = classCash, o.TransactionID, o.Operator
 		}),
 	},
+	wallet.KindChargeback: {
+		delta: func(f *Fact) int64 { return -f.AmountMinor },
+		describe: from(func(f *Fact, o *wallet.Chargeback) {
+			f.Class, f.Key, f.Operator, f.AmountMinor = classCash, o.TransactionID, o.Operator, o.AmountMinor
+		}),
+	},
+	wallet.KindGrantFreeRounds:  {delta: noMoney},
+	wallet.KindCancelFreeRounds: {delta: noMoney},
 	wallet.KindOpenSession: {
 		history: history.KindOpenSession,
 		delta:   noMoney,

@@ -57,7 +57,7 @@ func (p prices) judge(op wallet.Op, res *wallet.Result) string {
 	if asked.StakeMinor == 0 || res.Incident != "" || !known {
 		return ""
 	}
-	if whole, part := res.CostMinor, asked.StakeMinor*int64(costX100)-100*res.CostMinor; part != 0 {
+	if whole := res.CostMinor + res.Free.StakeMinor; asked.StakeMinor*int64(costX100) != 100*whole {
 		return fmt.Sprintf("a stake of %d in a mode that costs %d hundredths of it was debited as %d", asked.StakeMinor, costX100, whole)
 	}
 	return ""

@@ -33,9 +33,9 @@ type Amounts struct {
 
 // Of returns the amounts of an applied operation of any ledger version.
 func Of(op wallet.Op, res *wallet.Result) Amounts {
-	var a Amounts
+	a := Amounts{GrantID: res.Free.GrantID, FreeStakeMinor: res.Free.StakeMinor}
 	switch o := op.(type) {
-	case *wallet.Deposit, *wallet.Withdraw, *wallet.Reverse:
+	case *wallet.Deposit, *wallet.Withdraw, *wallet.Reverse, *wallet.Chargeback:
 		a.PaymentMinor = res.WinMinor - res.CostMinor - res.ShortfallMinor
 	case *wallet.Play:
 		a.StakeMinor, a.StepWinMinor = res.CostMinor, res.WinMinor
@@ -50,6 +50,9 @@ func Of(op wallet.Op, res *wallet.Result) Amounts {
 		} else {
 			a.PaidMinor = res.WinMinor
 		}
+	}
+	if a.EndsRound {
+		a.CappedMinor = res.Free.RoundCappedMinor
 	}
 	return a
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/edgereel/edgereel/internal/amounts"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -67,16 +68,17 @@ func cashRow(record storage.Record) ([]string, error) {
 		cash = op.Cash
 	case *wallet.Withdraw:
 		cash = op.Cash
-		cash.AmountMinor = -op.AmountMinor
+	case *wallet.Chargeback:
+		cash, original = op.Cash, op.Original
 	case *wallet.Reverse:
 		cash = wallet.Cash{Operator: op.Operator, Wallet: op.Wallet, TransactionID: op.TransactionID, Currency: result.Currency}
-		cash.AmountMinor, original = result.WinMinor-result.CostMinor-result.ShortfallMinor, op.Original
+		original = op.Original
 	default:
 		return nil, nil
 	}
 	return []string{
 		TimeText(result.TimeMS), asText(cash.Operator), op.Kind().String(), asText(cash.TransactionID), cash.Wallet.String(),
-		cash.Currency, fmt.Sprint(cash.AmountMinor), asText(original),
+		cash.Currency, fmt.Sprint(amounts.Of(op, result).PaymentMinor), asText(original),
 	}, nil
 }
 

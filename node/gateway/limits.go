@@ -150,6 +150,7 @@ func costly(path string) bool {
 func urgent(p *api.Procedure) bool {
 	switch p.Path {
 	case edgereelv1connect.OperatorServiceWithdrawProcedure, edgereelv1connect.OperatorServiceReverseProcedure,
+		edgereelv1connect.OperatorServiceChargebackProcedure, edgereelv1connect.PromotionServiceCancelFreeRoundsProcedure,
 		edgereelv1connect.OperatorServiceBlockPlayerProcedure:
 		return true
 	}

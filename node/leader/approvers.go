@@ -26,13 +26,13 @@ func (s *Service) awaitPolicy(sh *wallet.Shard) error {
 	return &wallet.Refusal{Effect: wallet.NotAppliedRetryable, Code: "not_activated", Detail: "the shard has not switched to approvals by token yet"}
 }
 
-// approvedRequest is a withdrawal or a reversal.
+// approvedRequest is a withdrawal, reversal or chargeback.
 type approvedRequest interface {
 	GetApprover() string
 	GetApproval() string
 }
 
-// setApprover fills in the second approver of a new withdrawal or reversal. It must not run
+// setApprover fills in the second approver of a new payment. It must not run
 // for a retry, which gets its result even if the approval has expired since.
 func (s *Service) setApprover(call *Call, op wallet.Op) (err error) {
 	req, ok := call.Request.(approvedRequest)
@@ -42,6 +42,11 @@ func (s *Service) setApprover(call *Call, op wallet.Op) (err error) {
 	switch o := op.(type) {
 	case *wallet.Withdraw:
 		payment := token.Payment{Wallet: o.Wallet.String(), TransactionID: o.TransactionID, AmountMinor: o.AmountMinor, Currency: o.Currency}
+		o.Approver, o.ApproverVerified, err = s.secondApprover(call, req, payment)
+	case *wallet.Chargeback:
+		payment := token.Payment{
+			Wallet: o.Wallet.String(), TransactionID: o.TransactionID, AmountMinor: o.AmountMinor, Currency: o.Currency, Original: o.Original, Chargeback: true,
+		}
 		o.Approver, o.ApproverVerified, err = s.secondApprover(call, req, payment)
 	case *wallet.Reverse:
 		payment := token.Payment{Wallet: o.Wallet.String(), TransactionID: o.TransactionID, Original: o.Original}

@@ -151,7 +151,16 @@ func (s *Service) reverse(ctx context.Context, call *Call, req *edgereelv1.Rever
 	})
 }
 
-// cash commits a deposit, withdrawal or reversal.
+func (s *Service) chargeback(ctx context.Context, call *Call, req *edgereelv1.ChargebackRequest) (proto.Message, error) {
+	return s.cash(ctx, call, req.GetWallet(), func(id wallet.ID) wallet.Op {
+		return &wallet.Chargeback{Original: req.GetOriginalTransactionId(), Cash: wallet.Cash{
+			Meta: meta(call, req.GetReason()), Operator: call.Principal.GetOperator(), Wallet: id,
+			TransactionID: req.GetTransactionId(), AmountMinor: req.GetAmountMinor(), Currency: req.GetCurrency(),
+		}}
+	})
+}
+
+// cash commits a payment.
 func (s *Service) cash(ctx context.Context, call *Call, text string, build func(wallet.ID) wallet.Op) (proto.Message, error) {
 	id, err := wallet.ParseID(text)
 	if err != nil {

@@ -48,7 +48,7 @@ func (s *Service) play(ctx context.Context, call *Call, req *edgereelv1.PlayRequ
 	}
 	p := &spin{service: s, call: call, step: wallet.PlayRequest{
 		Wallet: sess.Wallet, Session: sess.Number, Step: req.GetStep(), Mode: req.GetMode(), StakeMinor: req.GetStakeMinor(),
-		Action: req.GetAction(), Choice: req.GetChoice(),
+		Action: req.GetAction(), Choice: req.GetChoice(), GrantID: req.GetGrantId(),
 	}}
 	res, err := s.propose(ctx, call, sess.Wallet, p)
 	if isCode(err, wallet.CodeAlreadyDecided) {
@@ -211,7 +211,7 @@ func (s *Service) countStep(r *wallet.Result, mode string, minCycleMS int64) {
 		s.cfg.Metrics.Incident(r.Game)
 		return
 	}
-	opened := r.CostMinor > 0
+	opened := r.CostMinor > 0 || r.Free.StakeMinor > 0
 	if opened && minCycleMS > 0 {
 		now := s.cfg.Now()
 		s.cycles.set(r.Wallet, now, now.Add(time.Duration(minCycleMS)*time.Millisecond))

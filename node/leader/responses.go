@@ -24,7 +24,7 @@ func (s *Service) position(r *wallet.Result) *edgereelv1.Position {
 func WalletMessage(v *wallet.View) *edgereelv1.Wallet {
 	w := &edgereelv1.Wallet{
 		Wallet: v.Wallet.String(), Currency: v.Currency.Code, Exponent: uint32(v.Currency.Exponent),
-		BalanceMinor: v.BalanceMinor, HeldMinor: v.HeldMinor, DebtMinor: v.DebtMinor, WalletSeq: v.Seq,
+		BalanceMinor: v.BalanceMinor, HeldMinor: v.HeldMinor, DebtMinor: v.DebtMinor, WalletSeq: v.Seq, FreeRounds: activeGrants(v),
 	}
 	if !v.NextCommitment.IsZero() {
 		w.NextCommitment = v.NextCommitment.String()
@@ -45,7 +45,7 @@ func WalletMessage(v *wallet.View) *edgereelv1.Wallet {
 func roundMessage(id wallet.ID, r *wallet.RoundView) *edgereelv1.Round {
 	return &edgereelv1.Round{
 		Round: ref(id, r.Round), ModuleDigest: r.Digest.String(), Mode: r.Mode, StakeMinor: r.StakeMinor,
-		WinSoFarMinor: r.WinMinor, NextActions: r.NextActions, Frozen: r.Frozen,
+		WinSoFarMinor: r.WinMinor, NextActions: r.NextActions, Frozen: r.Frozen, GrantId: r.GrantID,
 	}
 }
 
@@ -58,7 +58,7 @@ func (s *Service) playResponse(r *wallet.Result, presentation []byte) *edgereelv
 		WinMinor: r.WinMinor, CostMinor: r.CostMinor, BalanceMinor: r.BalanceMinor, Position: s.position(r),
 		Round: ref(r.Wallet, r.Round), Step: r.Step, RoundOpen: r.RoundOpen, RoundWinMinor: r.RoundWinMinor,
 		NextActions: r.NextActions, ModuleDigest: r.Digest.String(), DrawsDigest: r.DrawsDigest.String(),
-		Presentation: presentation, Incident: r.Incident,
+		Presentation: presentation, Incident: r.Incident, FreeRound: freeRoundMessage(&r.Free),
 	}
 }
 

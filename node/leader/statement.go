@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/amounts"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -156,12 +157,29 @@ func (p *pager) fill(res *edgereelv1.GetStatementResponse, lines []*wallet.Resul
 		if err != nil {
 			return err
 		}
+		if err := p.voidWins(line, r); err != nil {
+			return err
+		}
 		res.Lines = append(res.Lines, line)
 	}
 	if !newestFirst {
 		slices.Reverse(res.Lines)
 	}
 	return nil
+}
+
+// voidWins makes a refund's line take back the wins that the round's steps showed. They are
+// what left escrow besides the cost. If the previous record predates ledger version 5, no
+// statement lists those steps.
+func (p *pager) voidWins(line *edgereelv1.StatementLine, r *wallet.Result) error {
+	if line.GetCostMinor() >= 0 && line.GetFreeStakeMinor() >= 0 {
+		return nil
+	}
+	previous, err := p.before(r)
+	if previous != nil {
+		line.WinMinor = r.HeldMinor - previous.HeldMinor - line.GetCostMinor()
+	}
+	return err
 }
 
 // line reads a wallet's operation from the journal and returns it as a statement line.
@@ -183,7 +201,10 @@ func lineOf(rec *wallet.Record) (*edgereelv1.StatementLine, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read record %d: %w", rec.Seq, err)
 	}
+	money := amounts.Of(op, r)
 	l := &edgereelv1.StatementLine{
+		AmountMinor: money.PaymentMinor, CostMinor: money.StakeMinor, WinMinor: money.StepWinMinor, PaidMinor: money.PaidMinor,
+		GrantId: money.GrantID, FreeStakeMinor: money.FreeStakeMinor, CappedMinor: money.CappedMinor,
 		WalletSeq: r.WalletSeq, TimeMs: r.TimeMS, Kind: r.Kind.String(), ChangeMinor: r.BalanceMinor - r.BalanceBeforeMinor, BalanceMinor: r.BalanceMinor,
 		HeldMinor: r.HeldMinor, DebtMinor: r.DebtMinor, Game: r.Game, Step: r.Step, ShardSeq: r.Seq, ShardHash: r.Hash.String(),
 	}
@@ -202,8 +223,13 @@ func lineOf(rec *wallet.Record) (*edgereelv1.StatementLine, error) {
 	case *wallet.Reverse:
 		l.TransactionId, l.OriginalTransactionId, l.Reason, l.Person = o.TransactionID, o.Original, o.Reason, o.Approver
 		l.PersonVerified = o.ApproverVerified
+	case *wallet.Chargeback:
+		l.TransactionId, l.OriginalTransactionId, l.Reason, l.Person = o.TransactionID, o.Original, o.Reason, o.Approver
+		l.PersonVerified = o.ApproverVerified
+	case *wallet.GrantFreeRounds, *wallet.CancelFreeRounds:
+		l.Reason = wallet.MetaOf(op).Reason
 	case *wallet.Resolve:
-		if l.Reason, l.Person, l.WinMinor = o.Reason, o.Approver, r.WinMinor; o.Resolution == wallet.Freeze {
+		if l.Reason, l.Person = o.Reason, o.Approver; o.Resolution == wallet.Freeze {
 			l.Kind = "freeze"
 		}
 	case *wallet.Block:
@@ -211,7 +237,7 @@ func lineOf(rec *wallet.Record) (*edgereelv1.StatementLine, error) {
 			l.Kind = "unblock"
 		}
 	case *wallet.Play:
-		l.CostMinor, l.WinMinor, l.Reason, l.Person = r.CostMinor, r.WinMinor, o.Reason, o.Person
+		l.Reason, l.Person = o.Reason, o.Person
 	case *wallet.Incident:
 		l.Reason, l.Person = o.Reason, o.Person
 	}

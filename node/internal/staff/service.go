@@ -43,13 +43,14 @@ func (s *Service) ApprovePayment(ctx context.Context, req *edgereelv1.ApprovePay
 	id, err := wallet.ParseID(req.GetWallet())
 	p := token.Payment{
 		Wallet: id.String(), TransactionID: req.GetTransactionId(), AmountMinor: req.GetAmountMinor(), Currency: req.GetCurrency(), Original: req.GetOriginalTransactionId(),
+		Chargeback: req.GetChargeback(),
 	}
-	withdrawal := p.Original == "" && p.AmountMinor > 0 && p.Currency != ""
-	reversal := p.Original != "" && p.AmountMinor == 0 && p.Currency == ""
+	debit := (p.Original == "" || p.Chargeback) && p.AmountMinor > 0 && p.Currency != ""
+	reversal := !p.Chargeback && p.Original != "" && p.AmountMinor == 0 && p.Currency == ""
 	switch {
 	case err != nil:
 		return nil, api.Refuse("invalid", "%s", err)
-	case p.TransactionID == "" || !withdrawal && !reversal:
+	case p.TransactionID == "" || !debit && !reversal:
 		return nil, api.Refuse("invalid", "an approval needs a transaction id, and either an amount and a currency or the id of the transaction to reverse")
 	case claims.Subject == "":
 		return nil, api.RefuseWithHint("second_approver_required", "Use a token from edgereel cluster token NAME --operator ID --role operator.", "only a personal token can approve a payment")

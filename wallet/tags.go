@@ -1,0 +1,18 @@
+package wallet
+
+// Since version 6, an optional field starts with a tag, because the older flags and masks have
+// no bits left. Tagged fields appear in ascending order: at the end of a step or a result, and
+// before a wallet's closed sessions, whose count is less than any tag.
+const (
+	tagFreeRounds = 0x40
+)
+
+// tagged consumes the tag if it comes next, and reports whether it did. As with more, the
+// caller must reject a zero value.
+func (r *reader) tagged(tag byte) bool {
+	if len(r.b) == 0 || r.b[0] != tag {
+		return false
+	}
+	r.b = r.b[1:]
+	return true
+}
