@@ -126,6 +126,10 @@ var codes = []Code{
 	{"no_strategy", notApplied, connect.CodeFailedPrecondition, plain, "Have two approvers resolve the round with a refund or with its win so far."},
 	{"resolution_mismatch", notApplied, connect.CodeFailedPrecondition, plain, "Both approvers must choose the same resolution."},
 
+	// Reports.
+	{"reports_not_configured", notApplied, connect.CodeFailedPrecondition, plain, "Start edgereel analytics run, and set analytics.url and analytics.secret_file on every voter."},
+	{"reports_unavailable", retryable, connect.CodeUnavailable, plain, "Retry later. An administrator should check the analytics service and its database."},
+
 	// Nodes and shards.
 	{"not_leader", retryable, connect.CodeUnavailable, transient, "Retry the same request. Another node is now the leader."},
 	{"not_ready", retryable, connect.CodeUnavailable, transient, retrySoon},

@@ -53,6 +53,8 @@ var (
 	holders   = []string{token.RoleOperator, token.RoleAuditor, token.RoleAdmin, token.RoleStudio}
 	overseers = []string{token.RoleAuditor, token.RoleAdmin}
 	launching = []string{token.RoleLaunch}
+	analysts  = []string{token.RoleAuditor, token.RoleOperator}
+	partners  = []string{token.RoleAuditor, token.RoleOperator, token.RoleStudio}
 	invited   = []string{token.RoleJoin}
 	readers   = []string{token.RoleStudio, token.RoleAdmin, token.RoleAuditor}
 
@@ -123,6 +125,15 @@ var procedures = []Procedure{
 	{edgereelv1connect.UpgradeServiceHoldProcedure, admins, Changes, 0},
 
 	{edgereelv1connect.TelemetryServiceGetTelemetryProcedure, overseers, Reads, 0},
+
+	{edgereelv1connect.ReportServiceGetRevenueProcedure, partners, Reads, 0},
+	{edgereelv1connect.ReportServiceGetReturnsProcedure, partners, Reads, 0},
+	{edgereelv1connect.ReportServiceGetLiabilityProcedure, analysts, Reads, 0},
+	{edgereelv1connect.ReportServiceListLargeWinsProcedure, analysts, Reads, 0},
+	{edgereelv1connect.ReportServiceGetReconciliationProcedure, analysts, Reads, 0},
+	{edgereelv1connect.ReportServiceListTransactionsProcedure, analysts, Reads, 0},
+	{edgereelv1connect.ReportServiceListRoundsProcedure, analysts, Reads, 0},
+	{edgereelv1connect.ReportServiceGetRoundProcedure, analysts, Reads, 0},
 
 	{edgereelv1connect.TrafficServiceListTrafficBlocksProcedure, admins, Reads, 0},
 	{edgereelv1connect.TrafficServiceLiftTrafficBlocksProcedure, admins, Changes, 0},

@@ -70,6 +70,7 @@ type node struct {
 	edgereelv1connect.StaffServiceClient
 	edgereelv1connect.UpgradeServiceClient
 	edgereelv1connect.TelemetryServiceClient
+	edgereelv1connect.ReportServiceClient
 	edgereelv1connect.StudioServiceClient
 
 	index int
@@ -135,6 +136,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 			StaffServiceClient:     edgereelv1connect.NewStaffServiceClient(caller),
 			UpgradeServiceClient:   edgereelv1connect.NewUpgradeServiceClient(caller),
 			TelemetryServiceClient: edgereelv1connect.NewTelemetryServiceClient(caller),
+			ReportServiceClient:    edgereelv1connect.NewReportServiceClient(caller),
 			StudioServiceClient:    edgereelv1connect.NewStudioServiceClient(caller),
 			waiting:                map[*hedge]struct{}{}, late: map[*hedge]func(){},
 		})

@@ -54,6 +54,15 @@ var permissions = map[string]struct{ allowed, request string }{
 	"UpgradeService/Hold":           {"admin", ``},
 	"TelemetryService/GetTelemetry": {"auditor admin", ``},
 
+	"ReportService/GetRevenue":        {"auditor limited-auditor studio " + anyOperator, ``},
+	"ReportService/GetReturns":        {"auditor limited-auditor studio " + anyOperator, ``},
+	"ReportService/GetLiability":      {"auditor limited-auditor " + anyOperator, ``},
+	"ReportService/ListLargeWins":     {"auditor limited-auditor " + anyOperator, ``},
+	"ReportService/GetReconciliation": {"auditor limited-auditor " + anyOperator, ``},
+	"ReportService/ListTransactions":  {"auditor limited-auditor " + anyOperator, ``},
+	"ReportService/ListRounds":        {"auditor limited-auditor " + anyOperator, ``},
+	"ReportService/GetRound":          {"auditor limited-auditor " + anyOperator, ``},
+
 	"TrafficService/ListTrafficBlocks": {"admin", ``},
 	"TrafficService/LiftTrafficBlocks": {"admin", ``},
 	"BackupService/GetBackup":          {"auditor admin", ``},

@@ -16,6 +16,7 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/internal/members"
+	"github.com/edgereel/edgereel/node/internal/reporting"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/play"
 )
@@ -47,6 +48,12 @@ func (n *Node) startPublic() error {
 	if n.keys.Issuer() == nil {
 		n.log.Info("this node can verify tokens but cannot issue them")
 	}
+	reports := &reporting.Relay{Registry: n.games.Registry.State, Blobs: n.games.Blobs, Replicas: n.replicas, Log: n.log}
+	if err := reports.Open(n.cfg.Analytics); err != nil {
+		return err
+	}
+	n.onClose("reports", reports.Close)
+	cfg.Reports = reports
 	n.startStaff(&cfg)
 	g := gateway.New(cfg)
 	n.gateway = g

@@ -38,6 +38,7 @@ type Config struct {
 	Data      string     `koanf:"data" yaml:"data"`
 	Storage   Storage    `koanf:"storage" yaml:"storage,omitempty"`
 	Backup    Backup     `koanf:"backup" yaml:"backup,omitempty"`
+	Analytics Analytics  `koanf:"analytics" yaml:"analytics,omitempty"`
 	Addresses Addresses  `koanf:"addresses" yaml:"addresses"`
 	Identity  Identity   `koanf:"identity" yaml:"identity"`
 	Keys      Keys       `koanf:"keys" yaml:"keys"`

@@ -216,6 +216,7 @@ func (c *Config) paths() map[string]*string {
 		"identity.ca": &c.Identity.CA, "identity.cert": &c.Identity.Cert, "identity.key": &c.Identity.Key,
 		"browser.cert": &c.Browser.Cert, "browser.key": &c.Browser.Key,
 		"keys.seeds": &c.Keys.Seeds, "keys.tokens": &c.Keys.Tokens, "keys.directory": &c.Keys.Directory, "keys.authority": &c.Keys.Authority,
+		"analytics.secret_file": &c.Analytics.SecretFile,
 	}
 }
 

@@ -95,6 +95,8 @@ type Config struct {
 	History edgereelv1connect.HistoryServiceHandler
 	// Backup may be nil.
 	Backup edgereelv1connect.BackupServiceHandler
+	// Reports may be nil.
+	Reports edgereelv1connect.ReportServiceHandler
 	// Audit and Cluster handle the calls about this node itself.
 	Audit   edgereelv1connect.AuditServiceHandler
 	Cluster edgereelv1connect.ClusterServiceHandler
@@ -178,6 +180,9 @@ func (g *Gateway) serve() *connect.Server {
 	}
 	if g.cfg.Staff != nil {
 		edgereelv1connect.RegisterStaffServiceHandler(server, g.cfg.Staff)
+	}
+	if g.cfg.Reports != nil {
+		edgereelv1connect.RegisterReportServiceHandler(server, g.cfg.Reports)
 	}
 	if g.cfg.Upgrade != nil {
 		edgereelv1connect.RegisterUpgradeServiceHandler(server, g.cfg.Upgrade)

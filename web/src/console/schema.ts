@@ -67,6 +67,31 @@ export interface Metric { name: string; labels: Record<string, string>; value: s
 export interface Event { timeMs: string; level: string; message: string; about: string }
 export interface Span { trace: string; name: string; startUs: string; durationUs: string }
 export interface GetTelemetryResponse { node: string; timeMs: string; metrics: Metric[]; events: Event[]; spans: Span[] }
+export interface ReportFilter { fromDay: string; toDay: string; operator: string; game: string; currency: string }
+export interface GetRevenueRequest { filter: ReportFilter; groupBy: string[] }
+export interface ReportCoverage { fromDay: string; toDay: string; provisional: boolean; watermarkMs: string; missingRecords: string }
+export interface RevenueRow { day: string; hourMs: string; operator: string; game: string; currency: string; exponent: number; players: string; rounds: string; turnoverMinor: string; winsMinor: string; ggrMinor: string; freeRounds: string; freeStakesMinor: string; freeWinsMinor: string; netMinor: string; refundedRounds: string; refundsMinor: string }
+export interface GetRevenueResponse { coverage: ReportCoverage; rows: RevenueRow[]; totals: RevenueRow[] }
+export interface GetReturnsRequest { filter: ReportFilter }
+export interface ReturnRow { game: string; version: string; moduleDigest: string; mode: string; currency: string; exponent: number; rounds: string; turnoverMinor: string; winsMinor: string; actualRtp: string; meanRtp: string; declaredRtp: string; bandLow: string; bandHigh: string; verdict: string }
+export interface GetReturnsResponse { coverage: ReportCoverage; rows: ReturnRow[] }
+export interface GetLiabilityRequest { filter: ReportFilter }
+export interface LiabilityRow { operator: string; game: string; currency: string; exponent: number; openRounds: string; stakesMinor: string; winsMinor: string; liabilityMinor: string; oldestOpenedAtMs: string }
+export interface GetLiabilityResponse { coverage: ReportCoverage; rows: LiabilityRow[] }
+export interface ListLargeWinsRequest { filter: ReportFilter; minWinMinor: string; limit: number }
+export interface ReportedRound { round: string; operator: string; wallet: string; session: string; game: string; moduleDigest: string; mode: string; currency: string; exponent: number; betMinor: string; costMinor: string; winMinor: string; balanceMinor: string; grant: string; status: string; resolution: string; openedAtMs: string; closedAtMs: string; day: string; shard: number }
+export interface ListLargeWinsResponse { coverage: ReportCoverage; rounds: ReportedRound[] }
+export interface GetReconciliationRequest { filter: ReportFilter }
+export interface ReconciliationRow { day: string; operator: string; currency: string; exponent: number; openingMinor: string; depositsMinor: string; withdrawalsMinor: string; correctionsMinor: string; stakesMinor: string; winsMinor: string; debtChangeMinor: string; closingMinor: string; transactions: string }
+export interface GetReconciliationResponse { coverage: ReportCoverage; rows: ReconciliationRow[] }
+export interface ListTransactionsRequest { filter: ReportFilter; transactionId: string; limit: number; pageToken: string }
+export interface ReportedTransaction { transactionId: string; originalTransactionId: string; kind: string; operator: string; wallet: string; currency: string; exponent: number; amountMinor: string; balanceMinor: string; actor: string; timeMs: string; day: string; shard: number; seq: string }
+export interface ListTransactionsResponse { coverage: ReportCoverage; transactions: ReportedTransaction[]; nextPageToken: string }
+export interface ListRoundsRequest { wallet: string; limit: number; pageToken: string }
+export interface ListRoundsResponse { coverage: ReportCoverage; rounds: ReportedRound[]; nextPageToken: string }
+export interface GetRoundRequest { round: string; pageToken: string }
+export interface ReportedStep { epoch: number; seq: string; kind: string; timeMs: string; roundWinMinor: string; balanceMinor: string; step: string; action: number; choice: number; output: string }
+export interface GetRoundResponse { coverage: ReportCoverage; round: ReportedRound; steps: ReportedStep[]; nextPageToken: string }
 export interface ListTrafficBlocksRequest {  }
 export interface TrafficBlock { target: string; cause: string; expiresMs: string; calls: string }
 export interface ListTrafficBlocksResponse { blocks: TrafficBlock[] }
@@ -125,6 +150,14 @@ export interface Procedures {
   "FeedService/DescribeFeed": [DescribeFeedRequest, DescribeFeedResponse];
   "ClusterService/Status": [StatusRequest, StatusResponse];
   "TelemetryService/GetTelemetry": [GetTelemetryRequest, GetTelemetryResponse];
+  "ReportService/GetRevenue": [GetRevenueRequest, GetRevenueResponse];
+  "ReportService/GetReturns": [GetReturnsRequest, GetReturnsResponse];
+  "ReportService/GetLiability": [GetLiabilityRequest, GetLiabilityResponse];
+  "ReportService/ListLargeWins": [ListLargeWinsRequest, ListLargeWinsResponse];
+  "ReportService/GetReconciliation": [GetReconciliationRequest, GetReconciliationResponse];
+  "ReportService/ListTransactions": [ListTransactionsRequest, ListTransactionsResponse];
+  "ReportService/ListRounds": [ListRoundsRequest, ListRoundsResponse];
+  "ReportService/GetRound": [GetRoundRequest, GetRoundResponse];
   "TrafficService/ListTrafficBlocks": [ListTrafficBlocksRequest, ListTrafficBlocksResponse];
   "BackupService/GetBackup": [GetBackupRequest, GetBackupResponse];
   "StudioService/ListStudios": [ListStudiosRequest, ListStudiosResponse];
