@@ -26,7 +26,7 @@ var scalars = map[protoreflect.Kind]string{
 
 // requiredMessages are the message types that nodes of every version send. The client
 // rejects a response without them. A field of any other message type is optional.
-var requiredMessages = map[protoreflect.Name]bool{"Wallet": true, "Session": true, "Position": true, "ErrorDetail": true}
+var requiredMessages = map[protoreflect.Name]bool{"Wallet": true, "Session": true, "Position": true, "ErrorDetail": true, "GameAccess": true}
 
 // add writes a message and those in it, and gives its name.
 func (ts *typeScript) add(m protoreflect.MessageDescriptor) string {
@@ -62,10 +62,13 @@ func (ts *typeScript) add(m protoreflect.MessageDescriptor) string {
 func TestReference_TypeScript(t *testing.T) {
 	ts := &typeScript{t: t, seen: map[protoreflect.Name]bool{}}
 	var types, procedures string
-	for _, file := range []protoreflect.FileDescriptor{edgereelv1.File_edgereel_v1_player_proto, edgereelv1.File_edgereel_v1_lobby_proto} {
+	for _, file := range []protoreflect.FileDescriptor{edgereelv1.File_edgereel_v1_player_proto, edgereelv1.File_edgereel_v1_lobby_proto, edgereelv1.File_edgereel_v1_launch_proto} {
 		service := file.Services().Get(0)
 		for i := range service.Methods().Len() {
 			m := service.Methods().Get(i)
+			if m.Name() == "Launch" { // only an operator's server calls it
+				continue
+			}
 			types += fmt.Sprintf("  %s: { request: %s; response: %s };\n", m.Name(), ts.add(m.Input()), ts.add(m.Output()))
 			procedures += fmt.Sprintf("  %s: { service: %q, frame: %d, response: %q, reads: %t },\n", m.Name(), service.Name(),
 				api.FrameMethod(fmt.Sprintf("/%s/%s", service.FullName(), m.Name())), m.Output().Name(), api.AccessOf(dynamicpb.NewMessage(m.Input())) == api.Reads)

@@ -233,6 +233,34 @@ export interface GetModuleResponse {
   readonly wasm: Uint8Array;
 }
 
+export interface RedeemRequest {
+  readonly key: string;
+}
+
+export interface GameAccess {
+  readonly token: string;
+  readonly expiresInMs: bigint;
+  readonly endsInMs: bigint;
+  readonly wallet: string;
+  readonly game: string;
+  readonly language: string;
+  readonly lobbyUrl: string;
+  readonly demo: boolean;
+  readonly pageUrl: string;
+  readonly moduleDigest: string;
+}
+
+export interface RedeemResponse {
+  readonly access: GameAccess;
+}
+
+export interface RenewRequest {
+}
+
+export interface RenewResponse {
+  readonly access: GameAccess;
+}
+
 export interface ErrorDetail {
   readonly effect: number;
   readonly code: string;
@@ -258,6 +286,8 @@ export interface Procedures {
   CloseSession: { request: CloseSessionRequest; response: CloseSessionResponse };
   WatchWallet: { request: WatchWalletRequest; response: WatchWalletResponse };
   GetModule: { request: GetModuleRequest; response: GetModuleResponse };
+  Redeem: { request: RedeemRequest; response: RedeemResponse };
+  Renew: { request: RenewRequest; response: RenewResponse };
 }
 
 export const procedures = {
@@ -269,6 +299,8 @@ export const procedures = {
   CloseSession: { service: "PlayerService", frame: 6, response: "CloseSessionResponse", reads: false },
   WatchWallet: { service: "LobbyService", frame: 7, response: "WatchWalletResponse", reads: true },
   GetModule: { service: "LobbyService", frame: 0, response: "GetModuleResponse", reads: true },
+  Redeem: { service: "LaunchService", frame: 0, response: "RedeemResponse", reads: false },
+  Renew: { service: "LaunchService", frame: 0, response: "RenewResponse", reads: true },
 } as const;
 
 export const fields: Record<string, Record<string, string>> = {
@@ -475,6 +507,29 @@ export const fields: Record<string, Record<string, string>> = {
   },
   GetModuleResponse: {
     wasm: "Uint8Array",
+  },
+  RedeemRequest: {
+    key: "string",
+  },
+  GameAccess: {
+    token: "string",
+    expiresInMs: "bigint",
+    endsInMs: "bigint",
+    wallet: "string",
+    game: "string",
+    language: "string",
+    lobbyUrl: "string",
+    demo: "boolean",
+    pageUrl: "string",
+    moduleDigest: "string",
+  },
+  RedeemResponse: {
+    access: "GameAccess",
+  },
+  RenewRequest: {
+  },
+  RenewResponse: {
+    access: "GameAccess",
   },
   ErrorDetail: {
     effect: "number",
