@@ -34,3 +34,19 @@ func ParseCursor(text string) (*edgereelv1.Cursor, error) {
 	}
 	return c, nil
 }
+
+// FeedVersion is the version of the change feed's events.
+const FeedVersion = 1
+
+// SameEpoch reports whether a and b can be the same epoch of the same cluster.
+func SameEpoch(a, b *edgereelv1.EpochStart) bool {
+	return a.GetEpoch() == b.GetEpoch() && (a.GetCluster() == b.GetCluster() || a.GetCluster() == "" || b.GetCluster() == "")
+}
+
+// EpochsUpTo returns those of a cursor's epochs that begin at or before seq.
+func EpochsUpTo(epochs []*edgereelv1.EpochStart, seq uint64) []*edgereelv1.EpochStart {
+	for len(epochs) > 0 && epochs[len(epochs)-1].GetFirstSeq() > seq {
+		epochs = epochs[:len(epochs)-1]
+	}
+	return epochs
+}

@@ -64,6 +64,7 @@ type node struct {
 	edgereelv1connect.AuditServiceClient
 	edgereelv1connect.BackupServiceClient
 	edgereelv1connect.HistoryServiceClient
+	edgereelv1connect.FeedServiceClient
 	edgereelv1connect.ClusterServiceClient
 	edgereelv1connect.TrustServiceClient
 	edgereelv1connect.TrafficServiceClient
@@ -130,6 +131,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 			AuditServiceClient:     edgereelv1connect.NewAuditServiceClient(caller),
 			BackupServiceClient:    edgereelv1connect.NewBackupServiceClient(caller),
 			HistoryServiceClient:   edgereelv1connect.NewHistoryServiceClient(caller),
+			FeedServiceClient:      edgereelv1connect.NewFeedServiceClient(caller),
 			ClusterServiceClient:   edgereelv1connect.NewClusterServiceClient(caller),
 			TrustServiceClient:     edgereelv1connect.NewTrustServiceClient(caller),
 			TrafficServiceClient:   edgereelv1connect.NewTrafficServiceClient(caller),

@@ -68,6 +68,9 @@ var permissions = map[string]struct{ allowed, request string }{
 	"BackupService/GetBackup":          {"auditor admin", ``},
 	"BackupService/BackUpNow":          {"admin", ``},
 
+	"FeedService/DescribeFeed": {"auditor limited-auditor " + anyOperator, ``},
+	"FeedService/Follow":       {"auditor limited-auditor " + anyOperator, ``},
+
 	"StudioService/AddStudioKey":    {"admin", ``},
 	"StudioService/RevokeStudioKey": {"admin", ``},
 	"StudioService/MoveRelease":     {"admin", ``},

@@ -45,6 +45,9 @@ func (n *Node) startPublic() error {
 	}
 	cfg.Backup = n.backup
 	cfg.History = n.history
+	feed := n.newFeed()
+	cfg.Feed = feed
+	defer n.onClose("change feed", func() error { feed.Drain(); return nil }) // so that it closes before the servers
 	if n.keys.Issuer() == nil {
 		n.log.Info("this node can verify tokens but cannot issue them")
 	}

@@ -254,7 +254,7 @@ func (j *Journal) scanSegment(p place, from, to uint64, fn func(Record) error) e
 	if err != nil {
 		return j.markCorrupt(from, err)
 	}
-	r := bufio.NewReaderSize(io.NewSectionReader(f, start, end-start), 1<<18)
+	r := bufio.NewReaderSize(io.NewSectionReader(f, start, end-start), int(min(end-start, 1<<18)))
 	for seq := from; seq <= to; seq++ {
 		rec, size, err := j.readRecord(r)
 		if err == nil && rec.Seq != seq {

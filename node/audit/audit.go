@@ -124,7 +124,7 @@ func (s *Service) HashAt(_ context.Context, req *edgereelv1.HashAtRequest) (*edg
 		return nil, api.Refuse("unknown_seq", "the journal of shard %d ends at %d", req.GetShard(), last)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read sequence %d: %w", req.GetShardSeq(), readError(req.GetShardSeq(), err))
+		return nil, fmt.Errorf("read sequence %d: %w", req.GetShardSeq(), ReadError(req.GetShardSeq(), err))
 	}
 	return &edgereelv1.HashAtResponse{ShardHash: wallet.ChainHash(rec.Prev, rec.Leaf).String()}, nil
 }
@@ -169,12 +169,12 @@ func scan(j Journal, from, to uint64, visit func(storage.Record) error) error {
 	if visitErr != nil {
 		return err
 	}
-	return readError(next, err)
+	return ReadError(next, err)
 }
 
-// readError adds an error code to a failure to read the record at seq. The gateway hides
+// ReadError adds an error code to a failure to read the record at seq. The gateway hides
 // the text of an error that has no code.
-func readError(seq uint64, err error) error {
+func ReadError(seq uint64, err error) error {
 	var missing *storage.MissingError
 	switch {
 	case errors.As(err, &missing):

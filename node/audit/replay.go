@@ -85,7 +85,7 @@ func (p *Replayer) readContext(ctx context.Context, j Journal, seqs []uint64, la
 		previous = seq
 		rec, err := j.Get(seq)
 		if err != nil {
-			return readError(seq, err)
+			return ReadError(seq, err)
 		}
 		if _, err := p.Next(seq, rec.Input, rec.Result); err != nil {
 			return err

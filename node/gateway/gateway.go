@@ -93,6 +93,8 @@ type Config struct {
 	Replica func(shard uint32) Replica
 	// History may be nil.
 	History edgereelv1connect.HistoryServiceHandler
+	// Feed may be nil.
+	Feed edgereelv1connect.FeedServiceHandler
 	// Backup may be nil.
 	Backup edgereelv1connect.BackupServiceHandler
 	// Reports may be nil.
@@ -168,6 +170,9 @@ func (g *Gateway) serve() *connect.Server {
 	}
 	if g.cfg.History != nil {
 		edgereelv1connect.RegisterHistoryServiceHandler(server, g.cfg.History)
+	}
+	if g.cfg.Feed != nil {
+		edgereelv1connect.RegisterFeedServiceHandler(server, g.cfg.Feed)
 	}
 	if g.cfg.Backup != nil {
 		edgereelv1connect.RegisterBackupServiceHandler(server, g.cfg.Backup)

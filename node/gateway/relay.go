@@ -43,6 +43,7 @@ var localProcedures = []string{
 	edgereelv1connect.AccessServiceName, // an edge refuses changes, because the voter must see the client's address
 	edgereelv1connect.LobbyServiceName,
 	edgereelv1connect.AuditServiceName,
+	edgereelv1connect.FeedServiceName,
 	edgereelv1connect.TelemetryServiceName,
 	edgereelv1connect.TrafficServiceName,
 	edgereelv1connect.UpgradeServiceName,

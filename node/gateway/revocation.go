@@ -22,7 +22,7 @@ const recheckInterval = time.Second
 // such check, because each of its requests is authorized separately.
 func (g *Gateway) endRevoked(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
-		live := spec.Procedure == edgereelv1connect.LobbyServiceWatchWalletProcedure
+		live := spec.Procedure == edgereelv1connect.LobbyServiceWatchWalletProcedure || spec.Procedure == edgereelv1connect.FeedServiceFollowProcedure
 		if spec.StreamType == connect.StreamTypeUnary && !live {
 			return next(ctx, spec, stream)
 		}

@@ -27,6 +27,8 @@ var forLimitedAuditors = []string{
 	edgereelv1connect.ReportServiceListTransactionsProcedure,
 	edgereelv1connect.ReportServiceListRoundsProcedure,
 	edgereelv1connect.ReportServiceGetRoundProcedure,
+	edgereelv1connect.FeedServiceDescribeFeedProcedure,
+	edgereelv1connect.FeedServiceFollowProcedure,
 	edgereelv1connect.StaffServiceListTokensProcedure,
 	edgereelv1connect.StaffServiceReadAuditLogProcedure,
 	edgereelv1connect.TrustServiceLoginProcedure,

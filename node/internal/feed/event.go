@@ -1,0 +1,129 @@
+package feed
+
+import (
+	"strconv"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/amounts"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// audience says who gets the events of a kind. An auditor of the whole cluster is in every
+// audience except nobody.
+type audience int
+
+const (
+	// nobody marks internal operations, and those of the player directory.
+	nobody audience = iota + 1
+	// walletOwner is the operator of the result's wallet. Without a wallet there is no event.
+	walletOwner
+	// namedOperator is the operator that addDetails sets, if any.
+	namedOperator
+	everyone
+)
+
+// audiences needs a row for every kind. A released row must not change, because all voters
+// must derive the same events from a journal.
+var audiences = map[wallet.Kind]audience{
+	wallet.KindGenesis:       nobody,
+	wallet.KindClock:         nobody,
+	wallet.KindActivate:      nobody,
+	wallet.KindOperator:      namedOperator,
+	wallet.KindCatalogue:     namedOperator,
+	wallet.KindClaim:         nobody,
+	wallet.KindErase:         nobody,
+	wallet.KindOpenWallet:    walletOwner,
+	wallet.KindDeposit:       walletOwner,
+	wallet.KindWithdraw:      walletOwner,
+	wallet.KindReverse:       walletOwner,
+	wallet.KindOpenSession:   walletOwner,
+	wallet.KindPlay:          walletOwner,
+	wallet.KindIncident:      walletOwner,
+	wallet.KindCloseSession:  walletOwner,
+	wallet.KindResolve:       walletOwner,
+	wallet.KindRead:          nobody,
+	wallet.KindRelease:       namedOperator,
+	wallet.KindNewEpoch:      everyone,
+	wallet.KindCommitSeed:    nobody,
+	wallet.KindBlock:         walletOwner,
+	wallet.KindRequireTokens: nobody,
+}
+
+var resolutions = map[wallet.Resolution]string{wallet.Refund: "refund", wallet.PayWinSoFar: "pay_win_so_far", wallet.PlayOn: "play_on"}
+
+// eventOf converts an applied operation. operator owns its wallet, if it has one.
+func eventOf(op wallet.Op, res *wallet.Result, operator string) *edgereelv1.FeedEvent {
+	a := amounts.Of(op, res)
+	e := &edgereelv1.FeedEvent{
+		Version: api.FeedVersion, Id: res.Hash.String(), Epoch: res.Epoch, Seq: res.Seq, TimeMs: res.TimeMS,
+		Kind: res.Kind.String(), Actor: wallet.MetaOf(op).Actor, Operator: operator,
+		WalletSeq: res.WalletSeq, Currency: res.Currency, Jurisdiction: res.Jurisdiction,
+		ChangeMinor: res.BalanceMinor - res.BalanceBeforeMinor, BalanceMinor: res.BalanceMinor, HeldMinor: res.HeldMinor, DebtMinor: res.DebtMinor,
+		AmountMinor: a.PaymentMinor, CostMinor: a.StakeMinor, WinMinor: a.PaidMinor, RoundWinMinor: res.RoundWinMinor,
+		Game: res.Game, Step: res.Step, OpensRound: a.OpensRound, ClosesRound: a.EndsRound,
+		Grant: a.GrantID, PromotionMinor: a.FreeStakeMinor, CappedMinor: a.CappedMinor,
+	}
+	if res.Wallet != (wallet.ID{}) {
+		e.Wallet = res.Wallet.String()
+	}
+	if res.Digest != (wallet.Hash{}) {
+		e.ModuleDigest = res.Digest.String()
+	}
+	if res.Session != 0 {
+		e.Session = wallet.Ref{Wallet: res.Wallet, Number: res.Session}.String()
+	}
+	if res.Round != 0 {
+		e.Round = wallet.Ref{Wallet: res.Wallet, Number: res.Round}.String()
+	}
+	addDetails(e, op)
+	return e
+}
+
+// addDetails copies the fields that only some kinds have. Reasons, names of approvers and
+// client seeds are free text that may be personal, and must stay out.
+func addDetails(e *edgereelv1.FeedEvent, op wallet.Op) {
+	switch o := op.(type) {
+	case *wallet.Deposit:
+		e.TransactionId = o.TransactionID
+	case *wallet.Withdraw:
+		e.TransactionId = o.TransactionID
+	case *wallet.Reverse:
+		e.TransactionId, e.OriginalTransactionId = o.TransactionID, o.Original
+	case *wallet.Play:
+		if e.Output = o.Presentation; e.GetOpensRound() {
+			e.Mode, e.BetMinor = o.Mode, o.StakeMinor
+		}
+		if o.Person != "" {
+			e.Resolution = resolutions[wallet.PlayOn]
+		}
+	case *wallet.Incident:
+		e.Details = map[string]string{"failure": o.Trap}
+	case *wallet.Resolve:
+		if e.Resolution = resolutions[o.Resolution]; o.Resolution == wallet.Freeze {
+			e.Kind = "freeze"
+		}
+	case *wallet.Block:
+		if e.Details = blockedActions(o.Blocked); o.Blocked == 0 {
+			e.Kind = "unblock"
+		}
+	case *wallet.Operator:
+		e.Operator = o.Operator
+	case *wallet.Catalogue:
+		e.Game, e.ModuleDigest = o.Game, o.Digest.String()
+		e.Details = map[string]string{"version": o.Version, "enabled": strconv.FormatBool(o.Enabled)}
+	case *wallet.Release:
+		e.Game, e.ModuleDigest = o.Game, o.Live.Digest.String()
+		e.Details = map[string]string{"version": o.Live.Version, "enabled": strconv.FormatBool(o.Enabled)}
+	case *wallet.NewEpoch:
+		e.Details = map[string]string{"cluster": o.Cluster}
+	}
+}
+
+func blockedActions(blocked wallet.Blocked) map[string]string {
+	return map[string]string{
+		"blocks_play":     strconv.FormatBool(blocked&wallet.BlockedPlay != 0),
+		"blocks_deposit":  strconv.FormatBool(blocked&wallet.BlockedDeposit != 0),
+		"blocks_withdraw": strconv.FormatBool(blocked&wallet.BlockedWithdraw != 0),
+	}
+}
