@@ -59,6 +59,7 @@ type Client struct {
 type node struct {
 	Node
 	edgereelv1connect.PlayerServiceClient
+	edgereelv1connect.LaunchServiceClient
 	edgereelv1connect.OperatorServiceClient
 	edgereelv1connect.AccessServiceClient
 	edgereelv1connect.AuditServiceClient
@@ -126,6 +127,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 		c.nodes = append(c.nodes, &node{
 			Node: at, index: i, lane: carried.lane,
 			PlayerServiceClient:    edgereelv1connect.NewPlayerServiceClient(caller),
+			LaunchServiceClient:    edgereelv1connect.NewLaunchServiceClient(caller),
 			OperatorServiceClient:  edgereelv1connect.NewOperatorServiceClient(caller),
 			AccessServiceClient:    edgereelv1connect.NewAccessServiceClient(caller),
 			AuditServiceClient:     edgereelv1connect.NewAuditServiceClient(caller),

@@ -108,6 +108,8 @@ type Pushed struct {
 	// is used.
 	Rounds uint64
 	Person string
+	// FrontEnd is the zip of the game's front end, or nil.
+	FrontEnd []byte
 }
 
 // Push uploads the documents to one node, has that node check them, and returns the
@@ -158,12 +160,15 @@ func pauseFor(ctx context.Context, ms int64) bool {
 // pushHere makes one attempt on the current node.
 func (s *Studio) pushHere(ctx context.Context, p Pushed, tell func(*edgereelv1.PushResponse)) (*edgereelv1.PushResponse, error) {
 	request := &edgereelv1.PushRequest{Rounds: p.Rounds, Person: p.Person}
-	total := uint64(len(p.Module) + len(p.Envelope) + len(p.ParSheet))
+	total := uint64(len(p.Module) + len(p.Envelope) + len(p.ParSheet) + len(p.FrontEnd))
 	var done uint64
 	for _, b := range []struct {
 		bytes  []byte
 		digest *string
-	}{{p.Module, &request.Module}, {p.Envelope, &request.Envelope}, {p.ParSheet, &request.ParSheet}} {
+	}{{p.Module, &request.Module}, {p.Envelope, &request.Envelope}, {p.ParSheet, &request.ParSheet}, {p.FrontEnd, &request.FrontEnd}} {
+		if b.digest == &request.FrontEnd && len(b.bytes) == 0 {
+			continue
+		}
 		var err error
 		*b.digest, err = s.upload(ctx, b.bytes, func(n uint64) {
 			tell(&edgereelv1.PushResponse{Stage: "upload", Done: done + n, Total: total})

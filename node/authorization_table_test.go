@@ -13,6 +13,10 @@ var permissions = map[string]struct{ allowed, request string }{
 	"LobbyService/WatchWallet":   {"player", `"wallet":"$wallet"`},
 	"LobbyService/GetModule":     {"player other-player", ``},
 
+	"LaunchService/Launch": {anyOperator, ``},
+	"LaunchService/Redeem": {"launch-code", ``},
+	"LaunchService/Renew":  {"player other-player", ``},
+
 	"OperatorService/OpenWallet":        {anyOperator, `"player":"new","currency":"EUR","home_region":"eu-west"`},
 	"OperatorService/GetWallet":         {owningOperator, `"wallet":"$wallet"`},
 	"OperatorService/Deposit":           {owningOperator, `"wallet":"$wallet","transaction_id":"d","amount_minor":1,"currency":"EUR"`},

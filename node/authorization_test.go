@@ -134,6 +134,7 @@ func (c *cluster) publicCallers(t *testing.T, ann, bob player) map[string]public
 		"limited-auditor": {personal("dora", "auditor"), nil, "wrong_role"},
 		"studio":          {holder("north", "studio"), nil, "wrong_role"},
 		"admin":           {holder("sre", "admin"), nil, "wrong_role"},
+		"launch-code":     {holder("acme", "launch"), nil, "wrong_role"},
 		"invited":         {holder("absent", "join"), nil, "wrong_role"},
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/node/audit"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/node/internal/gamesite"
 	"github.com/edgereel/edgereel/node/internal/members"
 	"github.com/edgereel/edgereel/node/internal/reporting"
 	"github.com/edgereel/edgereel/transport"
@@ -42,6 +43,9 @@ func (n *Node) startPublic() error {
 	}
 	if n.keys.View().Directory != nil {
 		cfg.Directory = n.keys
+	}
+	if n.cfg.Browser.GamesURL != "" {
+		cfg.PageURL = n.newGameSite().PageURL
 	}
 	cfg.Backup = n.backup
 	cfg.History = n.history
@@ -116,7 +120,7 @@ func (n *Node) startBrowsers(g *gateway.Gateway, calls http.Handler) error {
 	}
 	mux := http.NewServeMux()
 	mux.Handle("/", calls)
-	mux.Handle("GET /", pages.Handler(regionMap(&n.cfg)))
+	mux.Handle("GET /", n.newGameSite().Handler(pages.Handler(regionMap(&n.cfg))))
 	server, err := transport.ServeBrowsers(transport.BrowserConfig{
 		Public: transport.PublicConfig{
 			Endpoint: n.endpoints.browser, Listener: n.opts.Sockets.BrowserTCP, Handler: mux, MaxBodyBytes: n.cfg.Limits.MaxBodyBytes, Logger: n.log,
@@ -130,6 +134,10 @@ func (n *Node) startBrowsers(g *gateway.Gateway, calls http.Handler) error {
 	n.onClose("browser address", func() error { return shutDown(server) })
 	n.runEndpoint(n.endpoints.browser)
 	return nil
+}
+
+func (n *Node) newGameSite() *gamesite.Site {
+	return &gamesite.Site{Browser: n.cfg.Browser, Nodes: regionMap(&n.cfg), Registry: n.registry.State, Blobs: n.blobs, Fetch: n.releases.Ensure, Log: n.log}
 }
 
 // regionMap lists the nodes that have a browser URL, starting with this node.
@@ -148,12 +156,15 @@ func regionMap(cfg *config.Config) pages.RegionMap {
 	return m
 }
 
-// allowedOrigins returns the configured CORS origins and the browser URLs of all
-// nodes.
+// allowedOrigins returns the configured CORS origins, the origin of games and the browser
+// URLs of all nodes.
 func allowedOrigins(cfg *config.Config) []string {
 	origins := slices.Clone(cfg.CORS.AllowedOrigins)
 	for _, node := range regionMap(cfg).Nodes {
 		origins = append(origins, node.URL)
+	}
+	if cfg.Browser.GamesURL != "" {
+		origins = append(origins, cfg.Browser.GamesURL)
 	}
 	return origins
 }

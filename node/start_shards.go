@@ -13,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/catalog"
+	"github.com/edgereel/edgereel/node/internal/demo"
 	"github.com/edgereel/edgereel/node/internal/members"
 	"github.com/edgereel/edgereel/node/internal/monitor"
 	"github.com/edgereel/edgereel/node/internal/peers"
@@ -61,9 +62,10 @@ func (n *Node) startShards() error {
 		return err
 	}
 	n.onClose("archive", n.archive.Close)
+	demos := demo.New(demo.Config{Node: n.cfg.Node, Modules: n.releases, Now: n.now, Rand: n.opts.Rand})
 	journals := map[uint32]*storage.Journal{}
 	for _, s := range n.cfg.Votes() {
-		r, err := n.openReplica(s, n.archive.Shard(s.ID))
+		r, err := n.openReplica(s, n.archive.Shard(s.ID), demos)
 		if err != nil {
 			return err
 		}
@@ -107,7 +109,7 @@ func (n *Node) startShards() error {
 }
 
 // openReplica opens a shard's replica, starts its background tasks and routes calls to it.
-func (n *Node) openReplica(shard config.Shard, archived storage.SegmentArchive) (*replica.Replica, error) {
+func (n *Node) openReplica(shard config.Shard, archived storage.SegmentArchive, demos *demo.Service) (*replica.Replica, error) {
 	var comparer *repair.Comparer
 	r, err := n.manager.OpenShard(replica.ShardConfig{
 		Shard: shard.ID, Voters: shard.Voters, Join: shard.Join,
@@ -134,7 +136,7 @@ func (n *Node) openReplica(shard config.Shard, archived storage.SegmentArchive) 
 		a := repair.Archiver{Journal: r.Journal, After: n.cfg.Storage.Archive.After(), Now: n.now, Log: n.log.With("shard", shard.ID)}
 		n.wg.Go(func() { a.Run(n.ctx) })
 	}
-	n.router.Attach(shard.ID, n.newLeaderService(r), r.Group)
+	n.router.Attach(shard.ID, demos.Wrap(n.newLeaderService(r), r.Group), r.Group)
 	if d := r.AtStart.Differs; d != nil {
 		comparer.Diverged(*d)
 	}

@@ -71,6 +71,8 @@ const (
 	KindChargeback       Kind = 23
 	KindGrantFreeRounds  Kind = 24
 	KindCancelFreeRounds Kind = 25
+
+	KindRedeem Kind = 26
 )
 
 // kinds is the table of ledger operations. Everything else about an operation is in its
@@ -102,6 +104,8 @@ var kinds = [math.MaxUint8 + 1]kindInfo{
 	KindChargeback:       {"chargeback", typeOf[Chargeback](), versionPromotions, keyed},
 	KindGrantFreeRounds:  {"grant_free_rounds", typeOf[GrantFreeRounds](), versionPromotions, keyed},
 	KindCancelFreeRounds: {"cancel_free_rounds", typeOf[CancelFreeRounds](), versionPromotions, keyed},
+
+	KindRedeem: {"redeem", typeOf[Redeem](), versionActors, keyed},
 }
 
 type kindInfo struct {

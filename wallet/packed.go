@@ -187,6 +187,10 @@ func (a *account) pack(w *writer, n *names) {
 		w.byte(tagFreeRounds)
 		w.bytes(a.packedGrants)
 	}
+	if len(a.packedRedemptions) != 0 {
+		w.byte(tagRedemptions)
+		w.bytes(a.packedRedemptions)
+	}
 	if a.packedClosed != nil {
 		w.b = append(w.b, a.packedClosed...)
 		return
@@ -244,6 +248,10 @@ func (a *account) unpack(b []byte, list []string) error {
 	if r.tagged(tagFreeRounds) {
 		a.packedGrants = r.limited()
 		r.set(len(a.packedGrants) != 0)
+	}
+	if r.tagged(tagRedemptions) {
+		a.packedRedemptions = r.limited()
+		r.set(len(a.packedRedemptions) != 0)
 	}
 	if r.err != nil {
 		return r.err

@@ -291,6 +291,9 @@ func (s *Shard) restoreWallet(a *account, value []byte) error {
 	if err := s.checkGrants(a); err != nil {
 		return err
 	}
+	if _, err := unpackRedemptions(a.packedRedemptions); err != nil {
+		return err
+	}
 	r := &reader{b: a.packedClosed}
 	for range r.items() {
 		skipClosed(r, a.names)

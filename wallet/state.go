@@ -106,6 +106,8 @@ type account struct {
 
 	// packedGrants holds the grants of free rounds; see grantsOf.
 	packedGrants []byte
+	// packedRedemptions holds the used launch codes; see redemptionsOf.
+	packedRedemptions []byte
 
 	lastSession uint64
 	lastRound   uint64

@@ -50,6 +50,8 @@ var (
 	ErrWrongModule = errors.New("the statement is about another module")
 	// ErrWrongSheet means the statement is about another PAR sheet.
 	ErrWrongSheet = errors.New("the statement is about another PAR sheet")
+	// ErrWrongFrontEnd means the statement names another front end, or only one side has one.
+	ErrWrongFrontEnd = errors.New("the signature is for a different front end")
 	// ErrWrongStudio means the key does not belong to the studio in the statement.
 	ErrWrongStudio = errors.New("the key does not belong to the studio in the statement")
 )
@@ -78,6 +80,8 @@ type KeyFunc func(keyID string) (Key, bool)
 type Subject struct {
 	// Module and ParSheet are the SHA-256 of the two files.
 	Module, ParSheet [32]byte
+	// FrontEnd is the SHA-256 of the front end's zip, or zero if there is none.
+	FrontEnd [32]byte
 }
 
 // envelope is DSSE's JSON form.
@@ -142,6 +146,9 @@ func Verify(text []byte, about Subject, keys KeyFunc) (*Verified, error) {
 	}
 	if got, want := s.Predicate.ParSheet.SHA256, hexOf(about.ParSheet); got != want {
 		return nil, fmt.Errorf("%w: it names SHA-256 %s, the sheet has %s", ErrWrongSheet, got, want)
+	}
+	if got, want := s.Predicate.FrontEnd, about.frontEnd(); got != want {
+		return nil, fmt.Errorf("%w: it names SHA-256 %q, the push has %q", ErrWrongFrontEnd, got.SHA256, want.SHA256)
 	}
 	if s.Predicate.Studio != key.Studio {
 		return nil, fmt.Errorf("%w: it names %q, key %s belongs to %q", ErrWrongStudio, s.Predicate.Studio, v.KeyID, key.Studio)

@@ -47,13 +47,22 @@ type Release struct {
 	// MeterVersion is the fuel metering version that the studio's tools used to verify
 	// the module.
 	MeterVersion int `json:"meter_version"`
+	// FrontEnd is filled in by Sign, if the release has one.
+	FrontEnd Digests `json:"front_end,omitzero"`
 }
 
 // Name returns "game@version", the name of the statement's subject.
 func (r Release) Name() string { return r.Game + "@" + r.Version }
 
+func (s Subject) frontEnd() Digests {
+	if s.FrontEnd == [32]byte{} {
+		return Digests{}
+	}
+	return Digests{SHA256: hexOf(s.FrontEnd)}
+}
+
 func newStatement(r Release, s Subject) ([]byte, error) {
-	r.ParSheet.SHA256 = hexOf(s.ParSheet)
+	r.ParSheet.SHA256, r.FrontEnd = hexOf(s.ParSheet), s.frontEnd()
 	st := &Statement{
 		Type: StatementType, PredicateType: PredicateType, Predicate: r,
 		Subject: []SubjectDigests{{Name: r.Name(), Digest: Digests{SHA256: hexOf(s.Module)}}},

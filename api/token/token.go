@@ -19,6 +19,7 @@
 package token
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"errors"
 	"fmt"
@@ -96,6 +97,8 @@ type Claims struct {
 	Subject string
 	// PaymentDigest is set only in an approval; see [Issuer.Approval].
 	PaymentDigest string
+	// Launch is set in a launch code, and in a player's token that is bound to one game.
+	Launch *Launch
 }
 
 // HasRole reports whether the token carries the role.
@@ -110,6 +113,8 @@ type privateClaims struct {
 	Generation uint64 `json:"generation,omitempty"`
 	// Personal is set in a personal token, whose Roles are then only rolePersonal.
 	Personal *personalClaims `json:"personal,omitempty"`
+	// Launch is set if Roles is only roleLaunched.
+	Launch *Launch `json:"launch,omitempty"`
 }
 
 // Issuer signs tokens. All fields but Now are required.
@@ -253,7 +258,7 @@ func (v Verifier) accept(private privateClaims, public jwt.Claims, keyID string)
 		Generation: private.Generation,
 		KeyID:      keyID,
 	}
-	if err := private.Personal.addTo(&claims); err != nil {
+	if err := cmp.Or(private.Personal.addTo(&claims), private.Launch.addTo(&claims)); err != nil {
 		return Claims{}, err
 	}
 	now := clock(v.Now)
@@ -279,7 +284,7 @@ func Peek(text string) (Claims, error) {
 		return Claims{}, ErrMalformed
 	}
 	claims := Claims{Operator: private.Operator, Player: private.Player, Wallet: private.Wallet, Roles: private.Roles, Expires: public.Expiry.Time()}
-	if err := private.Personal.addTo(&claims); err != nil {
+	if err := cmp.Or(private.Personal.addTo(&claims), private.Launch.addTo(&claims)); err != nil {
 		return Claims{}, err
 	}
 	return claims, nil

@@ -35,6 +35,7 @@ var rules = map[wallet.Kind]rule{
 	wallet.KindRelease:    {},
 	wallet.KindNewEpoch:   {},
 	wallet.KindCommitSeed: {},
+	wallet.KindRedeem:     {},
 
 	wallet.KindRequireTokens: {},
 

@@ -7,6 +7,7 @@
 package pages
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"embed"
 	"encoding/json"
@@ -45,12 +46,20 @@ const workerPolicy = "default-src 'none'; script-src 'wasm-unsafe-eval'"
 
 // Handler serves the pages of a cluster.
 func Handler(m RegionMap) http.Handler {
-	mux, policy := http.NewServeMux(), m.policy()
+	mux, policy := m.playFiles(), m.policy(nil)
 	mux.Handle("GET /{$}", file("play.html", policy))
 	mux.Handle("GET /console", file("console.html", policy))
 	mux.Handle("GET /console/{$}", http.RedirectHandler("/console", http.StatusMovedPermanently))
+	mux.Handle("GET /console.js", file("console.js", policy))
+	mux.Handle("GET /console.css", file("console.css", policy))
+	return gzhttp.GzipHandler(mux)
+}
+
+// playFiles serves what the play page loads.
+func (m RegionMap) playFiles() *http.ServeMux {
+	mux, policy := http.NewServeMux(), m.policy(nil)
 	mux.Handle("GET /worker.js", file("worker.js", workerPolicy))
-	for _, name := range []string{"play.js", "play.css", "console.js", "console.css", "icon.svg", "licences.txt"} {
+	for _, name := range []string{"play.js", "play.css", "icon.svg", "licences.txt"} {
 		mux.Handle("GET /"+name, file(name, policy))
 	}
 	mux.HandleFunc("GET /nodes.json", func(w http.ResponseWriter, _ *http.Request) {
@@ -59,11 +68,16 @@ func Handler(m RegionMap) http.Handler {
 		w.Header().Set("Access-Control-Allow-Origin", "*")
 		_ = json.NewEncoder(w).Encode(m) // fails only if the browser disconnected
 	})
-	return gzhttp.GzipHandler(mux)
+	return mux
 }
 
 // policy is the content security policy of the pages.
-func (m RegionMap) policy() string {
+func (m RegionMap) policy(frameOrigins []string) string {
+	return "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; " + m.originRules(frameOrigins)
+}
+
+// originRules returns the directives for who may frame a page and where it may connect.
+func (m RegionMap) originRules(frameOrigins []string) string {
 	origins := []string{"'self'"}
 	for _, n := range m.Nodes {
 		for _, text := range []string{n.URL, n.StreamURL} {
@@ -73,16 +87,26 @@ func (m RegionMap) policy() string {
 		}
 	}
 	slices.Sort(origins)
-	return "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; " +
-		"connect-src " + strings.Join(slices.Compact(origins), " ")
+	return "frame-ancestors " + cmp.Or(strings.Join(frameOrigins, " "), "'none'") + "; connect-src " + strings.Join(slices.Compact(origins), " ")
 }
 
-func file(name, policy string) http.Handler {
+func file(name, policy string) http.Handler { return embedded(name).withPolicy(policy) }
+
+type embeddedFile struct {
+	name   string
+	digest [sha256.Size]byte
+}
+
+func embedded(name string) embeddedFile {
 	content, err := files.ReadFile("dist/" + name)
 	if err != nil {
 		panic("pages: " + err.Error()) // the file is embedded at compile time
 	}
-	tag := fmt.Sprintf(`W/"%.12x"`, sha256.Sum256(content))
+	return embeddedFile{name, sha256.Sum256(content)}
+}
+
+func (f embeddedFile) withPolicy(policy string) http.Handler {
+	tag := fmt.Sprintf(`W/"%.12x"`, sha256.Sum256(append(f.digest[:], policy...)))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
 		h.Set("Content-Security-Policy", policy)
@@ -90,6 +114,6 @@ func file(name, policy string) http.Handler {
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("Cache-Control", "no-cache")
 		h.Set("Etag", tag)
-		http.ServeFileFS(w, r, files, "dist/"+name)
+		http.ServeFileFS(w, r, files, "dist/"+f.name)
 	})
 }

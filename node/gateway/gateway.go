@@ -109,6 +109,8 @@ type Config struct {
 	// download. Both may be nil.
 	Telemetry  edgereelv1connect.TelemetryServiceHandler
 	OpenModule func(digest string) ([]byte, error)
+	// PageURL returns the page that plays a module. If it is nil, games cannot be launched.
+	PageURL func(operator, game, moduleDigest string) string
 	// AllowedOrigins lists the origins of the web pages that may call the API.
 	AllowedOrigins []string
 	RatePerSecond  float64
@@ -129,6 +131,8 @@ type Gateway struct {
 	limits  limits
 	watches *watches
 	tokens  tokenCache
+	// demoCalls and demoWatches count the calls of demos that are in progress.
+	demoCalls, demoWatches atomic.Int64
 	// gameDetails maps module digests to the *edgereelv1.Game that a voter has listed.
 	gameDetails sync.Map
 	// origins is nil if no cross-origin calls are allowed.
@@ -163,6 +167,7 @@ func (g *Gateway) serve() *connect.Server {
 	edgereelv1connect.RegisterPromotionServiceHandler(server, promotions{g})
 	edgereelv1connect.RegisterAuditServiceHandler(server, g.cfg.Audit)
 	edgereelv1connect.RegisterClusterServiceHandler(server, g.cfg.Cluster)
+	edgereelv1connect.RegisterLaunchServiceHandler(server, launches{g})
 	edgereelv1connect.RegisterLobbyServiceHandler(server, &lobby{g})
 	edgereelv1connect.RegisterTrafficServiceHandler(server, trafficBlocks{g})
 	if g.cfg.Telemetry != nil {
@@ -267,6 +272,9 @@ func (g *Gateway) routeTo(ctx context.Context, shard router.Shard, req, res prot
 	}
 	if g.isEdge() {
 		call.Credentials = a.caller.credentials
+	}
+	if a.demo {
+		return g.callDemo(ctx, shard, call, res)
 	}
 	return g.callShard(ctx, shard, call, res)
 }

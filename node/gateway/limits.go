@@ -123,8 +123,12 @@ func (a *admission) charge(expired bool) *traffic.Refusal {
 	if claims.Player == "" && !expired && !login {
 		a.gateway.limits.rates.Establish(a.address, a.caller.credentials.GetToken())
 	}
+	operator := claims.Operator
+	if a.demo {
+		operator += demoAllowance
+	}
 	return a.gateway.limits.rates.Allow(traffic.Call{
-		Operator: claims.Operator, Player: claims.Player, Wallet: claims.Wallet, Address: a.address, Expired: expired,
+		Operator: operator, Player: claims.Player, Wallet: claims.Wallet, Address: a.address, Expired: expired,
 		Subject: claims.Subject, Login: login, Costly: costly(path), Urgent: urgent(a.procedure),
 	})
 }

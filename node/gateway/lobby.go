@@ -84,6 +84,9 @@ func (l *lobby) WatchWallet(ctx context.Context, req *edgereelv1.WatchWalletRequ
 	if req.GetAfterSeq() > math.MaxInt64 {
 		return nil, invalid("after_seq is not a valid wallet sequence")
 	}
+	if admitted(ctx).demo {
+		return &edgereelv1.WatchWalletResponse{}, l.watchDemo(ctx)
+	}
 	// If the call cannot be registered as a waiter, check once for existing changes
 	// before returning the error.
 	noPlace := l.watches.enter(req.GetWallet())

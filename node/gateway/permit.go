@@ -23,6 +23,8 @@ type grant struct {
 	// signed the request, or "".
 	policy     signing.Policy
 	signingKey string
+	// demo is true if the call launches or plays a demo.
+	demo bool
 }
 
 // permit decides whether a caller may make a public request. The node that receives the
@@ -52,6 +54,10 @@ func (g *Gateway) permit(c *caller, procedure *api.Procedure, request any) (gran
 		return grant{}, err
 	}
 	granted := grant{principal: principalOf(claims), expired: expiryOf(c, signature, now), policy: policy, signingKey: signature.KeyID}
+	if launch := claims.Launch; launch != nil {
+		granted.principal.Game, granted.principal.DemoCurrency = launch.Game, launch.DemoCurrency
+	}
+	granted.demo = granted.principal.GetDemoCurrency() != "" || isDemoLaunch(request)
 	if e := granted.expired; e != nil {
 		if procedure.Access != api.Keyed || now.Sub(e.at) >= retryGrace {
 			return grant{}, e.refusal

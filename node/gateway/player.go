@@ -36,10 +36,13 @@ func (p *players) GetWallet(ctx context.Context, req *edgereelv1.GetWalletReques
 	res := &edgereelv1.GetWalletResponse{}
 	if req.GetStale() {
 		if w, pos := p.stale(admitted(ctx).principal, req.GetWallet()); w != nil {
+			hideOtherGames(admitted(ctx).principal, w)
 			return &edgereelv1.GetWalletResponse{Wallet: w, Position: pos, Stale: true}, nil
 		}
 	}
-	return res, p.route(ctx, req, res)
+	err := p.route(ctx, req, res)
+	hideOtherGames(admitted(ctx).principal, res.GetWallet())
+	return res, err
 }
 
 // stale reads a wallet from the local replica and returns it with the replica's
@@ -74,6 +77,9 @@ func (p *players) ListGames(ctx context.Context, req *edgereelv1.ListGamesReques
 	res := &edgereelv1.ListGamesResponse{}
 	var unloaded []*edgereelv1.Game
 	for _, g := range p.cfg.Games() {
+		if bound := admitted(ctx).principal.GetGame(); bound != "" && g.ID != bound {
+			continue
+		}
 		m := &edgereelv1.Game{Id: g.ID, Version: g.Version, Digest: g.Digest, Enabled: g.Enabled}
 		for i, mode := range g.Modes {
 			if i == 0 {

@@ -76,7 +76,7 @@ func (s *Service) submit(ctx context.Context, call *Call, id wallet.ID, p propos
 	}
 	record(ctx, &ans)
 	if ans.Recall {
-		return s.recall(ctx, id, ans.Seq)
+		return s.recallFor(ctx, call, id, ans.Seq)
 	}
 	return ans.Result, nil
 }

@@ -50,7 +50,7 @@ func (s *Service) findStep(ctx context.Context, call *Call, sess wallet.Ref, ste
 	if err != nil {
 		return nil, err
 	}
-	res, err := s.recall(ctx, sess.Wallet, at.Seq)
+	res, err := s.recallFor(ctx, call, sess.Wallet, at.Seq)
 	if err != nil {
 		return nil, err
 	}

@@ -32,6 +32,7 @@ var procedures = byName(
 	answers((*Service).getWallet, ordinary),
 	answers((*Service).operatorGetWallet, ordinary),
 	answers((*Service).openSession, begins),
+	answers((*Service).checkLaunch, ordinary),
 	answers((*Service).play, begins|ends),
 	answers((*Service).lookUpStep, searches),
 	answers((*Service).closeSession, ends),

@@ -206,7 +206,7 @@ func (s *Service) closeSession(ctx context.Context, call *Call, req *edgereelv1.
 		return &wallet.CloseSession{Meta: meta(call, ""), Wallet: sess.Wallet, Session: sess.Number, Seed: seed}, nil
 	})
 	if isCode(err, wallet.CodeAlreadyDecided) {
-		res, err = s.closedLongAgo(ctx, sess)
+		res, err = s.closedLongAgo(ctx, call, sess)
 	}
 	if err != nil {
 		return nil, err
@@ -219,7 +219,7 @@ func (s *Service) closeSession(ctx context.Context, call *Call, req *edgereelv1.
 // closedLongAgo returns the result of closing a session that is no longer in memory.
 // It searches the journal, so that the player still gets the server seed that they
 // need to verify their rounds.
-func (s *Service) closedLongAgo(ctx context.Context, sess wallet.Ref) (wallet.Result, error) {
+func (s *Service) closedLongAgo(ctx context.Context, call *Call, sess wallet.Ref) (wallet.Result, error) {
 	at, err := s.search(ctx, sess, math.MaxUint64)
 	if isCode(err, wallet.CodeUnknownStep) {
 		return wallet.Result{}, refuse(wallet.CodeSessionExpired, "session %s ended with its epoch", sess)
@@ -227,5 +227,5 @@ func (s *Service) closedLongAgo(ctx context.Context, sess wallet.Ref) (wallet.Re
 	if err != nil {
 		return wallet.Result{}, err
 	}
-	return s.recall(ctx, sess.Wallet, at.Seq)
+	return s.recallFor(ctx, call, sess.Wallet, at.Seq)
 }

@@ -41,6 +41,7 @@ func envelopeError(err error) error {
 		{dsse.ErrSignature, "signature_invalid"},
 		{dsse.ErrWrongModule, "module_mismatch"},
 		{dsse.ErrWrongSheet, "sheet_mismatch"},
+		{dsse.ErrWrongFrontEnd, "signature_invalid"},
 		{dsse.ErrWrongStudio, "wrong_studio"},
 	} {
 		if errors.Is(err, c.sentinel) {

@@ -124,6 +124,7 @@ func referenced(s *registry.State) map[blobs.Digest]bool {
 		kept[blobs.Digest(r.Report)] = true
 		if r.Phase != registry.Draft && r.Phase != registry.Rejected {
 			kept[blobs.Digest(r.Module)], kept[blobs.Digest(r.Envelope)], kept[blobs.Digest(r.ParSheet)] = true, true, true
+			kept[blobs.Digest(r.FrontEnd)] = true
 		}
 	}
 	return kept

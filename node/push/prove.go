@@ -81,6 +81,7 @@ func (p *pushed) draft(ctx context.Context) (string, error) {
 	r := registry.Declared(p.admission.Manifest)
 	r.Studio, r.KeyID, r.Kind = p.verified.Statement.Predicate.Studio, p.verified.KeyID, p.admission.Kind
 	r.Module, r.ModuleBytes, r.Envelope, r.ParSheet = registry.Digest(p.module), p.size, registry.Digest(p.envelope), registry.Digest(p.sheet)
+	r.FrontEnd = registry.Digest(p.frontEnd)
 	r.Profile, r.MeterVersion, r.FuelPerStep = p.admission.Profile, p.admission.MeterVersion, uint64(p.admission.FuelPerStep)
 	_, err = p.s.cfg.Registry.Submit(ctx, registry.Op{ID: id, Actor: p.caller.Holder, Person: p.req.GetPerson(), Draft: &registry.DraftOp{Release: r}})
 	if err != nil {

@@ -43,6 +43,7 @@ type pushed struct {
 	caller Caller
 
 	module, envelope, sheet blobs.Digest
+	frontEnd                blobs.Digest // zero if there is none
 	path                    string
 	size                    int64
 	par                     []byte
@@ -64,8 +65,8 @@ func (s *Service) PushAs(ctx context.Context, caller Caller, req *edgereelv1.Pus
 	if err := p.parse(); err != nil {
 		return err
 	}
-	documents := []blobs.Digest{p.module, p.envelope, p.sheet}
-	for i, what := range []string{"module", "envelope", "PAR sheet"} {
+	documents := p.documents()
+	for i, what := range []string{"module", "envelope", "PAR sheet", "front end"}[:len(documents)] {
 		if !s.mayUse(caller, documents[i]) {
 			return blobError(what, blobs.ErrNotFound)
 		}
@@ -94,6 +95,15 @@ func (s *Service) PushAs(ctx context.Context, caller Caller, req *edgereelv1.Pus
 	return err
 }
 
+// documents returns the uploaded blobs.
+func (p *pushed) documents() []blobs.Digest {
+	documents := []blobs.Digest{p.module, p.envelope, p.sheet}
+	if p.frontEnd != (blobs.Digest{}) {
+		documents = append(documents, p.frontEnd)
+	}
+	return documents
+}
+
 func (p *pushed) run(ctx context.Context) error {
 	if err := p.verify(ctx); err != nil {
 		return err
@@ -109,6 +119,9 @@ func (p *pushed) run(ctx context.Context) error {
 		defer func() { <-p.s.running }()
 	default:
 		return api.RefuseFor(retryAfter, "gate_busy", "this node is checking another module")
+	}
+	if err := p.checkFrontEnd(); err != nil {
+		return err
 	}
 	seed, err := p.seed()
 	if err != nil {
@@ -151,6 +164,12 @@ func (p *pushed) parse() error {
 		var err error
 		if *d.into, err = blobs.ParseDigest(d.text); err != nil {
 			return invalid("%s: %s", d.name, err)
+		}
+	}
+	if text := p.req.GetFrontEnd(); text != "" {
+		var err error
+		if p.frontEnd, err = blobs.ParseDigest(text); err != nil {
+			return invalid("front_end: %s", err)
 		}
 	}
 	if strings.TrimSpace(p.req.GetPerson()) == "" {
@@ -219,7 +238,7 @@ func (p *pushed) signed(envelope []byte) (*dsse.Verified, error) {
 			keys = append(keys, dsse.Key{Studio: studio.Name, Public: k.PublicKey, Revoked: k.Revoked})
 		}
 	}
-	return dsse.VerifyAmong(envelope, dsse.Subject{Module: p.module, ParSheet: p.sheet}, keys)
+	return dsse.VerifyAmong(envelope, dsse.Subject{Module: p.module, ParSheet: p.sheet, FrontEnd: p.frontEnd}, keys)
 }
 
 func (p *pushed) read(what string, d blobs.Digest, most int64) ([]byte, error) {
@@ -276,7 +295,7 @@ func (p *pushed) known() (*registry.Release, error) {
 	switch {
 	case r == nil || r.Phase == registry.Draft || r.Phase == registry.Rejected:
 		return nil, nil
-	case blobs.Digest(r.Module) == p.module && blobs.Digest(r.ParSheet) == p.sheet:
+	case blobs.Digest(r.Module) == p.module && blobs.Digest(r.ParSheet) == p.sheet && blobs.Digest(r.FrontEnd) == p.frontEnd:
 		return r, nil
 	}
 	return nil, api.Refuse("version_exists", "version %s of game %s already exists (%s) with different contents", st.Version, st.Game, r.Phase)

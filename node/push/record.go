@@ -24,7 +24,7 @@ func (p *pushed) record(ctx context.Context, attempt string, report *gate.Report
 	if err := p.s.cfg.Blobs.Put(digest, int64(len(text)), strings.NewReader(string(text))); err != nil {
 		return fault("storage_failed", err)
 	}
-	for _, d := range []blobs.Digest{p.module, p.envelope, p.sheet} {
+	for _, d := range p.documents() {
 		if _, err := p.s.cfg.Blobs.Stat(d); err != nil {
 			return blobError("checked document", err)
 		}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/internal/frontend"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage/blobs"
@@ -34,10 +35,10 @@ type Quota struct {
 
 // QuotaOf returns a quarter of a node's limits, but at least enough for one push.
 func QuotaOf(limits config.Limits) Quota {
-	const shares, blobsPerPush = 4, 3
+	const shares, blobsPerPush = 4, 4
 	return Quota{
 		Unfinished: max(limits.MaxUploads/shares, 1), Blobs: max(limits.MaxUploads, blobsPerPush),
-		Bytes: max(limits.MaxUploadBytes/shares, min(limits.MaxBlobBytes, MaxTableBytes)+2*maxSheetBytes),
+		Bytes: max(limits.MaxUploadBytes/shares, min(limits.MaxBlobBytes, MaxTableBytes)+min(limits.MaxBlobBytes, frontend.MaxZipBytes)+2*maxSheetBytes),
 	}
 }
 
@@ -181,6 +182,6 @@ func (u *upload) append(store *blobs.Store, d blobs.Digest, offset int64, data [
 func (s *Service) mayUse(caller Caller, d blobs.Digest) bool {
 	return caller.Tenant == "" || s.tenants.uploaded(caller.Tenant, d) ||
 		slices.ContainsFunc(s.cfg.Registry.State().Releases(""), func(r *registry.Release) bool {
-			return r.Studio == caller.Studio && slices.Contains([]registry.Digest{r.Module, r.Envelope, r.ParSheet}, registry.Digest(d))
+			return r.Studio == caller.Studio && slices.Contains([]registry.Digest{r.Module, r.Envelope, r.ParSheet, r.FrontEnd}, registry.Digest(d))
 		})
 }

@@ -104,6 +104,8 @@ type Release struct {
 	Envelope    Digest `json:"envelope"`
 	ParSheet    Digest `json:"par_sheet"`
 	Report      Digest `json:"report"`
+	// FrontEnd is the zip of the static front end, or zero if there is none.
+	FrontEnd Digest `json:"front_end,omitzero"`
 
 	// Profile is the module's execution profile. MeterVersion and FuelPerStep fix how
 	// a step's computation is measured and limited, so that the same steps hit the
@@ -124,6 +126,12 @@ type Release struct {
 	// release goes live again, or is explicitly retired or rolled back.
 	Replaced bool   `json:"replaced,omitempty"`
 	History  []Step `json:"history"`
+}
+
+// ServesFrontEnd reports whether the release has a front end that browsers may load. It stays
+// available after a rollback, for the release's open rounds.
+func (r *Release) ServesFrontEnd() bool {
+	return !r.FrontEnd.IsZero() && (r.Played || r.Phase == Approved)
 }
 
 // clone returns a copy that Apply may modify. Modes is shared because it never

@@ -197,7 +197,7 @@ func (s *State) Hold() Hold {
 		if r.Phase == Approved || r.Played {
 			h.Modules = append(h.Modules, r.Module)
 		}
-		for _, d := range []Digest{r.Module, r.Envelope, r.ParSheet, r.Report} {
+		for _, d := range []Digest{r.Module, r.Envelope, r.ParSheet, r.Report, r.FrontEnd} {
 			if !d.IsZero() {
 				h.Blobs = append(h.Blobs, d)
 			}

@@ -22,7 +22,7 @@ const (
 var table = map[string]Rule{
 	transport.ALPNRaft:   Voters,
 	transport.ALPNGossip: Nodes,   // the roster ignores an edge's claim to store or lead a shard
-	transport.ALPNBulk:   Limited, // the modules of browser.open_games
+	transport.ALPNBulk:   Limited, // front ends, and the modules of browser.open_games
 	transport.ALPNRPC:    Nodes,   // each method has its own row
 	transport.ALPNTrunk:  Nodes,   // likewise
 

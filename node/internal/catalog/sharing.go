@@ -8,7 +8,7 @@ import (
 )
 
 // Sharing decides which release files a node gets (PROTOCOL 34). An edge runs no games, so
-// it gets only the modules that any player may download.
+// it gets only the modules and front ends that any player may download.
 type Sharing struct {
 	Config   *config.Config
 	Registry *registry.Service
@@ -18,7 +18,8 @@ type Sharing struct {
 
 // AllowBlob reports whether a node may download a file from this one.
 func (s Sharing) AllowBlob(node string, digest [32]byte) bool {
-	return s.Trusts(node) || slices.Contains(s.openModules(s.Registry.State()), digest)
+	state := s.Registry.State()
+	return s.Trusts(node) || slices.Contains(s.openModules(state), digest) || slices.Contains(frontEnds(state), digest)
 }
 
 // Hold returns the files that this node must fetch.
@@ -27,7 +28,19 @@ func (s Sharing) Hold(state *registry.State) registry.Hold {
 		return state.Hold()
 	}
 	open := s.openModules(state)
-	return registry.Hold{Modules: open, Blobs: open}
+	if s.Config.Browser.Address == "" {
+		return registry.Hold{Modules: open, Blobs: open}
+	}
+	return registry.Hold{Modules: open, Blobs: append(frontEnds(state), open...)}
+}
+
+func frontEnds(state *registry.State) (zips []registry.Digest) {
+	for _, r := range state.Releases("") {
+		if r.ServesFrontEnd() {
+			zips = append(zips, r.FrontEnd)
+		}
+	}
+	return zips
 }
 
 func (s Sharing) openModules(state *registry.State) (modules []registry.Digest) {

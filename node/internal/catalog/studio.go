@@ -208,7 +208,7 @@ func releasesIn(replies []*edgereelv1.TalliesReply, game string, shards []config
 	return list, silent
 }
 
-// GetBlob returns a chunk of a release's signature envelope, PAR sheet or release
+// GetBlob returns a chunk of a release's signature envelope, PAR sheet, front end or
 // check report. It does not serve modules, which are the studio's property.
 func (s *StudioService) GetBlob(ctx context.Context, req *edgereelv1.GetBlobRequest) (*edgereelv1.GetBlobResponse, error) {
 	digest, err := blobs.ParseDigest(req.GetDigest())
@@ -252,7 +252,7 @@ func readChunk(store *blobs.Store, digest blobs.Digest, offset uint64) (data []b
 
 func isDocument(ctx context.Context, state *registry.State, d registry.Digest) bool {
 	return slices.ContainsFunc(visibleReleases(ctx, state, ""), func(r *registry.Release) bool {
-		return d == r.Envelope || d == r.ParSheet || d == r.Report
+		return d == r.Envelope || d == r.ParSheet || d == r.Report || d == r.FrontEnd && !d.IsZero()
 	})
 }
 

@@ -43,6 +43,7 @@ var audiences = map[wallet.Kind]audience{
 	wallet.KindCloseSession:  walletOwner,
 	wallet.KindResolve:       walletOwner,
 	wallet.KindRead:          nobody,
+	wallet.KindRedeem:        nobody,
 	wallet.KindRelease:       namedOperator,
 	wallet.KindNewEpoch:      everyone,
 	wallet.KindCommitSeed:    nobody,

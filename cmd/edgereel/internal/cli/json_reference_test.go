@@ -45,6 +45,7 @@ func jsonOutputs() []jsonOutput {
 		{"wallet-reverse", "`edgereel wallet reverse`, `deposit` and `withdraw` with `--json`.", cli, "cashReport"},
 		{"wallet transaction", "The exit code is 10 if the transaction was never seen.", cli, "transactionReport"},
 		{"wallet statement", "", cli, "statementReport"},
+		{"player launch", "", cli, "launchReport"},
 		{"player block", "`player unblock` prints the same.", cli, "playerReport"},
 		{"cluster confirm-clocks", "", cli, "clocksReport"},
 		{"cluster blocks", "The exit code is 1 if `failed` is not empty, and 10 if the target of `--lift` is not blocked.", cli, "trafficBlocksReport"},

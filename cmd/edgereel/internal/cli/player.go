@@ -15,6 +15,7 @@ import (
 
 // playerGroup is `edgereel player`.
 type playerGroup struct {
+	Launch  playerLaunch  `cmd:"" help:"Get a single-use URL that opens a game."`
 	Block   playerBlock   `cmd:"" help:"Block a player in all their wallets, immediately."`
 	Unblock playerUnblock `cmd:"" help:"Unblock a player."`
 }

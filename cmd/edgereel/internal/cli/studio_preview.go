@@ -10,18 +10,21 @@ import (
 )
 
 type studioPreview struct {
-	Module  string `arg:"" help:"The module or table." placeholder:"GAME.wasm" type:"existingfile"`
-	WebPort int    `help:"Port of the play page (default: a free port)." placeholder:"N"`
+	Module   string `arg:"" help:"The module or table." placeholder:"GAME.wasm" type:"existingfile"`
+	FrontEnd string `help:"The static front end: a directory or a zip with an index.html." placeholder:"PATH" type:"path"`
+	WebPort  int    `help:"Port of the play page (default: a free port)." placeholder:"N"`
 }
 
 // Help is shown by --help.
 func (*studioPreview) Help() string {
 	return `Runs a single node with only this game, and prints the address of the play page. It
 uses play money and keeps no data. It does not run the release checks; use edgereel
-studio check for those.
+studio check for those. With --front-end, the address launches your own front end,
+whose files are read again whenever you reload the page.
 
-Example:
-  edgereel studio preview game.wasm`
+Examples:
+  edgereel studio preview game.wasm
+  edgereel studio preview game.wasm --front-end dist`
 }
 
 // Run serves the play page until the process receives a signal.
@@ -32,5 +35,5 @@ func (p *studioPreview) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return studioFailure(err)
 	}
-	return dev.Preview(ctx, game, p.WebPort, std.out, std.err)
+	return dev.Preview(ctx, game, p.FrontEnd, p.WebPort, std.out, std.err)
 }

@@ -69,17 +69,18 @@ func (r reachFlags) openStudio(ctx context.Context) (*clusterfile.File, *client.
 
 type studioPush struct {
 	reachFlags
-	Module string       `arg:"" help:"The module." placeholder:"M.wasm" type:"existingfile"`
-	Par    string       `help:"The module's PAR sheet." required:"" placeholder:"par.json" type:"existingfile"`
-	Key    string       `help:"The studio's private key (default: studio_key in the cluster file)." placeholder:"FILE" type:"path"`
-	Studio string       `help:"Name of the studio (default: studio in the cluster file)." placeholder:"NAME"`
-	Rounds studio.Count `help:"Rounds to simulate in each mode, unless the cluster requires more." placeholder:"N"`
-	Person string       `help:"Who pushes the release. Someone else must approve it (default: your user name)." placeholder:"NAME"`
+	Module   string       `arg:"" help:"The module." placeholder:"M.wasm" type:"existingfile"`
+	Par      string       `help:"The module's PAR sheet." required:"" placeholder:"par.json" type:"existingfile"`
+	FrontEnd string       `help:"The static front end: a directory or a zip with an index.html." placeholder:"PATH" type:"path"`
+	Key      string       `help:"The studio's private key (default: studio_key in the cluster file)." placeholder:"FILE" type:"path"`
+	Studio   string       `help:"Name of the studio (default: studio in the cluster file)." placeholder:"NAME"`
+	Rounds   studio.Count `help:"Rounds to simulate in each mode, unless the cluster requires more." placeholder:"N"`
+	Person   string       `help:"Who pushes the release. Someone else must approve it (default: your user name)." placeholder:"NAME"`
 }
 
 // Help is shown by --help.
 func (*studioPush) Help() string {
-	return `Signs the module and its PAR sheet with the studio's key and uploads both to the
+	return `Signs the module, its PAR sheet and its front end, if any, and uploads them to the
 nearest node. The node runs the same checks as edgereel studio check, and this
 command shows their progress. The game and version come from the module's manifest.
 Pushing the same files again is safe; changed files need a new version.
@@ -88,6 +89,7 @@ Exit codes: 0 the checks passed, 10 a check failed, 1 any other error.
 
 Examples:
   edgereel studio push game.wasm --par par.json
+  edgereel studio push game.wasm --par par.json --front-end dist
   edgereel studio push game.wasm --par par.json --key acme.key --studio acme --person Ann --rounds 1e7`
 }
 
@@ -150,5 +152,5 @@ func (p *studioPush) pack(ctx context.Context, file *clusterfile.File) (*studio.
 	if err != nil {
 		return nil, err
 	}
-	return studio.Pack(ctx, p.Module, p.Par, name, key)
+	return studio.Pack(ctx, p.Module, p.Par, p.FrontEnd, name, key)
 }

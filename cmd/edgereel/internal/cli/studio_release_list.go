@@ -44,6 +44,7 @@ type releaseReport struct {
 	ModuleBytes       uint64         `json:"module_bytes"`
 	Envelope          string         `json:"envelope"`
 	ParSheet          string         `json:"par_sheet"`
+	FrontEnd          string         `json:"front_end"` // empty if the release uses the reference page
 	Report            string         `json:"report"`
 	Modes             []modeReport   `json:"modes"`
 	History           []stepReport   `json:"history"`                 // every state change
@@ -87,7 +88,7 @@ func newReleaseReport(m *edgereelv1.Release, shards []*edgereelv1.ShardRelease) 
 	r := &releaseReport{
 		Schema: 1, Game: m.GetGame(), Version: m.GetVersion(), Family: m.GetFamily(), Variant: m.GetVariant(), Studio: m.GetStudio(),
 		KeyID: m.GetKeyId(), State: m.GetState(), CanaryShareX10000: m.GetCanaryShareX10000(), Module: m.GetModule(), ModuleBytes: m.GetModuleBytes(),
-		Envelope: m.GetEnvelope(), ParSheet: m.GetParSheet(), Report: m.GetReport(), RegistrySeq: m.GetRegistrySeq(),
+		Envelope: m.GetEnvelope(), ParSheet: m.GetParSheet(), FrontEnd: m.GetFrontEnd(), Report: m.GetReport(), RegistrySeq: m.GetRegistrySeq(),
 		Modes: []modeReport{}, History: []stepReport{}, Shards: []shardRelease{}, Failures: []string{},
 	}
 	for _, x := range m.GetModes() {

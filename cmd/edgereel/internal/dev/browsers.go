@@ -22,6 +22,7 @@ func openToBrowsers(n *provision.Node, port int) {
 	n.Browser = "https://" + address(port)
 	n.Config.Browser = config.Browser{
 		Address: address(port), Cert: filepath.Join("browser", transport.CertFile), Key: filepath.Join("browser", transport.KeyFile), OpenGames: []string{"*"},
+		GamesURL: n.Config.Browser.GamesURL,
 	}
 }
 

@@ -74,8 +74,14 @@ func Run(ctx context.Context, o Options) error {
 // because its logs explain the error.
 func runIn(ctx context.Context, dir string, o Options, rtt []roundTrip) (keep bool, err error) {
 	began := time.Now()
+	w, err := listenWeb(ctx, o.WebPort)
+	if err != nil {
+		return false, err
+	}
+	defer w.close()
 	l, err := prepare(dir, o.BasePort, began, network{rtt: rtt, front: o.Front}, func(node *config.Config) {
 		node.Storage.Log = o.Store
+		node.Browser.GamesURL = w.gamesOrigin()
 		if o.NoBackup {
 			node.Backup = config.Backup{}
 		}
@@ -89,13 +95,9 @@ func runIn(ctx context.Context, dir string, o Options, rtt []roundTrip) (keep bo
 	if err := checkPorts(l.state.Ports); err != nil {
 		return false, fmt.Errorf("%w\nstop the process that uses the port, or choose other ports with --base-port", err)
 	}
-	w, err := listenWeb(ctx, o.WebPort)
-	if err != nil {
-		return false, err
-	}
 	c := newCluster(o, l)
 	defer c.close()
-	defer w.close()
+	defer w.close() // the pages must stop before the cluster does
 	if err := c.getReady(ctx); err != nil {
 		if ctx.Err() != nil {
 			return false, nil // interrupted by the user during startup

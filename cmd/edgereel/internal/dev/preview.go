@@ -21,7 +21,8 @@ var previewSite = site{"preview-1", "local", "studio"}
 
 // Preview serves one game in the play page until ctx ends. One ordinary node runs in
 // this process, with play money. The game does not have to pass the release checks.
-func Preview(ctx context.Context, game games.Game, webPort int, out, logs io.Writer) (err error) {
+// frontEnd is the path of the game's own front end, or empty.
+func Preview(ctx context.Context, game games.Game, frontEnd string, webPort int, out, logs io.Writer) (err error) {
 	w, err := listenWeb(ctx, webPort)
 	if err != nil {
 		return err
@@ -39,6 +40,7 @@ func Preview(ctx context.Context, game games.Game, webPort int, out, logs io.Wri
 	}
 	plan := provision.Plan{Cluster: "preview", Shards: 1, Nodes: []provision.Node{previewSite.plan(address(port), address(port), address(port+1))}}
 	openToBrowsers(&plan.Nodes[0], port+2)
+	plan.Nodes[0].Config.Browser.GamesURL = w.gamesOrigin()
 	made, err := provision.Prepare(provision.Folder(folder.dir), plan, now)
 	if err != nil {
 		return err
@@ -47,17 +49,33 @@ func Preview(ctx context.Context, game games.Game, webPort int, out, logs io.Wri
 	if err != nil {
 		return err
 	}
+	if frontEnd != "" {
+		local := &localFrontEnd{path: frontEnd, policy: regions.FrontEndPolicy(localOrigins)}
+		if err := local.load(); err != nil {
+			return err
+		}
+		w.games.Handle("GET /play/{operator}/{file...}", local)
+	}
 	n, err := openPreview(ctx, made.Config(previewSite.node), game, logs)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, n.Close()) }()
-	d, err := fundPreview(ctx, made, address(port))
+	c, err := client.New(ctx, client.Config{Nodes: []client.Node{{Name: previewSite.node, Region: previewSite.region, Address: address(port)}}, CA: made.Roots()})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, c.Close()) }()
+	d, err := fundPreview(ctx, made, c)
 	if err != nil {
 		return err
 	}
 	w.serve(regions, made.Roots(), d, nil)
-	fmt.Fprintf(out, "Play %s with play money:\n\n  %s\n\n", game.ID, w.link())
+	link := w.link()
+	if frontEnd != "" {
+		link = w.launchLink(c, d.Token, game.ID)
+	}
+	fmt.Fprintf(out, "Play %s with play money:\n\n  %s\n\n", game.ID, link)
 	w.showClientConfig(out, d.Players[0])
 	fmt.Fprintln(out, "Press Ctrl-C to stop.")
 	select {
@@ -85,7 +103,7 @@ func openPreview(ctx context.Context, path string, game games.Game, logs io.Writ
 	return node.New(ctx, node.Options{Config: cfg, Telemetry: tel, Sockets: sockets, Games: []games.Game{game}})
 }
 
-func fundPreview(ctx context.Context, made *provision.Cluster, public string) (d demo, err error) {
+func fundPreview(ctx context.Context, made *provision.Cluster, c *client.Client) (d demo, err error) {
 	issuer, err := made.Tokens()
 	if err == nil {
 		d.Token, err = issuer.Operator(operatorID, gateway.AllRoles(), tokenLife)
@@ -93,11 +111,6 @@ func fundPreview(ctx context.Context, made *provision.Cluster, public string) (d
 	if err != nil {
 		return d, err
 	}
-	c, err := client.New(ctx, client.Config{Nodes: []client.Node{{Name: previewSite.node, Region: previewSite.region, Address: public}}, CA: made.Roots()})
-	if err != nil {
-		return d, err
-	}
-	defer func() { err = errors.Join(err, c.Close()) }()
 	p := clusterfile.Player{Player: previewSite.player}
 	if p.Wallet, err = fundOne(ctx, c.Operator(d.Token), previewSite); err == nil {
 		p.Token, err = issuer.Player(operatorID, p.Player, p.Wallet, tokenLife)

@@ -43,6 +43,10 @@ type web struct {
 	server *http.Server
 	toNode *http.Transport
 	work   sync.WaitGroup
+
+	gamesListener net.Listener
+	gamesServer   *http.Server
+	games         *http.ServeMux
 }
 
 func listenWeb(ctx context.Context, port int) (*web, error) {
@@ -50,7 +54,15 @@ func listenWeb(ctx context.Context, port int) (*web, error) {
 	if err != nil {
 		return nil, fmt.Errorf("serve the pages: %w; choose another --web-port", err)
 	}
-	return &web{listener: listener, key: rand.Text(), server: &http.Server{ReadHeaderTimeout: 5 * time.Second}, toNode: &http.Transport{ForceAttemptHTTP2: true}}, nil
+	gamesListener, err := new(net.ListenConfig).Listen(ctx, "tcp", address(0))
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("serve the games: %w", err), listener.Close())
+	}
+	games := http.NewServeMux()
+	return &web{
+		listener: listener, key: rand.Text(), server: &http.Server{ReadHeaderTimeout: 5 * time.Second}, toNode: &http.Transport{ForceAttemptHTTP2: true},
+		gamesListener: gamesListener, gamesServer: &http.Server{ReadHeaderTimeout: 5 * time.Second, Handler: games}, games: games,
+	}, nil
 }
 
 func (w *web) origin() string { return "http://" + w.listener.Addr().String() }
@@ -68,13 +80,8 @@ func (w *web) showClientConfig(out io.Writer, p clusterfile.Player) {
 func (w *web) serve(m pages.RegionMap, roots *x509.CertPool, d demo, c *cluster) {
 	w.toNode.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: roots}
 	mux := http.NewServeMux()
-	for i, n := range m.Nodes {
-		prefix := "/nodes/" + n.Name
-		toNode := http.StripPrefix(prefix, w.proxy(n.URL))
-		mux.Handle("POST "+prefix+"/", toNode)
-		mux.Handle("OPTIONS "+prefix+"/", toNode) // the node's CORS settings decide a preflight request
-		m.Nodes[i].URL = w.origin() + prefix
-	}
+	w.serveGames(m)
+	m = w.proxyNodes(mux, m, w.origin())
 	m.Dev, d.Kills = true, c != nil
 	mux.Handle("GET /", pages.Handler(m))
 	mux.Handle("POST /dev/demo", w.keyed(func(*http.Request) (any, error) { return d, nil }))
@@ -114,7 +121,7 @@ func (w *web) keyed(answer func(*http.Request) (any, error)) http.HandlerFunc {
 }
 
 func (w *web) close() {
-	_ = errors.Join(w.server.Close(), w.listener.Close())
+	_ = errors.Join(w.server.Close(), w.listener.Close(), w.gamesServer.Close(), w.gamesListener.Close())
 	w.work.Wait()
 	w.toNode.CloseIdleConnections()
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/meter"
 	"github.com/edgereel/edgereel/gamelogic/table"
+	"github.com/edgereel/edgereel/internal/frontend"
 )
 
 // Parcel is a signed module and PAR sheet with their release metadata, ready to push.
@@ -27,7 +28,8 @@ type Parcel struct {
 
 // Pack reads a module and its PAR sheet, takes the release metadata from the manifest,
 // and signs them. It fails early on input that a cluster is certain to reject.
-func Pack(ctx context.Context, modulePath, sheetPath, studio string, key ed25519.PrivateKey) (*Parcel, error) {
+// frontEndPath may be empty.
+func Pack(ctx context.Context, modulePath, sheetPath, frontEndPath, studio string, key ed25519.PrivateKey) (*Parcel, error) {
 	wasm, err := read(modulePath)
 	if err != nil {
 		return nil, err
@@ -55,13 +57,21 @@ func Pack(ctx context.Context, modulePath, sheetPath, studio string, key ed25519
 	if !table.Is(wasm) {
 		r.MeterVersion = meter.Version
 	}
-	envelope, err := dsse.Sign(r, dsse.Subject{Module: sha256.Sum256(wasm), ParSheet: sha256.Sum256(sheet)}, key)
+	subject := dsse.Subject{Module: sha256.Sum256(wasm), ParSheet: sha256.Sum256(sheet)}
+	var frontEnd []byte
+	if frontEndPath != "" {
+		if frontEnd, err = frontend.Load(frontEndPath); err != nil {
+			return nil, err
+		}
+		subject.FrontEnd = sha256.Sum256(frontEnd)
+	}
+	envelope, err := dsse.Sign(r, subject, key)
 	if err != nil {
 		return nil, err
 	}
 	public, _ := key.Public().(ed25519.PublicKey)
 	return &Parcel{
-		Pushed: client.Pushed{Module: wasm, Envelope: envelope, ParSheet: sheet}, Release: r, KeyID: dsse.KeyID(public),
+		Pushed: client.Pushed{Module: wasm, Envelope: envelope, ParSheet: sheet, FrontEnd: frontEnd}, Release: r, KeyID: dsse.KeyID(public),
 	}, nil
 }
 

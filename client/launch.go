@@ -1,0 +1,25 @@
+package client
+
+import (
+	"context"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+)
+
+// Launch returns the URL of a game for one player. The URL works once, within 60 seconds.
+func (o *Operator) Launch(ctx context.Context, request *edgereelv1.LaunchRequest) (*edgereelv1.LaunchResponse, error) {
+	return invoke(ctx, &o.handle, operation{kind: "launch"}, (*node).Launch, request)
+}
+
+// Redeem exchanges the code in a launch URL for a player's token. key is a random, secret
+// idempotency key of 16 to 64 bytes. Reuse it when retrying a call whose outcome is unknown.
+func (c *Client) Redeem(ctx context.Context, code, key string) (*edgereelv1.GameAccess, error) {
+	res, err := invoke(ctx, &handle{c: c, token: code}, operation{kind: "redeem"}, (*node).Redeem, &edgereelv1.RedeemRequest{Key: key})
+	return res.GetAccess(), err
+}
+
+// Renew returns a replacement for a token from Redeem or Renew that has not expired yet.
+func (c *Client) Renew(ctx context.Context, token string) (*edgereelv1.GameAccess, error) {
+	res, err := invoke(ctx, &handle{c: c, token: token}, operation{kind: "renew"}, (*node).Renew, &edgereelv1.RenewRequest{})
+	return res.GetAccess(), err
+}

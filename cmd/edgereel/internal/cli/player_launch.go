@@ -1,0 +1,61 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+)
+
+type playerLaunch struct {
+	reachFlags
+	Player   string `arg:"" optional:"" help:"Player id, as passed to OpenWallet. A demo needs none."`
+	Game     string `help:"The game to launch." required:"" placeholder:"ID"`
+	Currency string `help:"Currency of the player's wallet, or of the play money." required:"" placeholder:"CODE"`
+	Language string `help:"Language tag for the front end, such as pt-BR (default: en)." placeholder:"TAG"`
+	LobbyURL string `help:"The http or https URL that takes the player back to the lobby." placeholder:"URL"`
+	Demo     bool   `help:"Use play money."`
+}
+
+// launchReport is the --json output of player launch.
+type launchReport struct {
+	Schema      int    `json:"schema"`
+	URL         string `json:"url"`
+	ExpiresAtMS int64  `json:"expires_at_ms"`
+}
+
+// Help is shown by --help.
+func (*playerLaunch) Help() string {
+	return `Prints a URL to open in a browser or an iframe. It works once, within 60 seconds, and
+only for this game.
+
+Exit codes: 0 launched, 1 rejected or failed, 2 usage.
+
+Examples:
+  edgereel player launch anna --game harbor-lines --currency EUR --lobby-url https://casino.example
+  edgereel player launch --demo --game harbor-lines --currency EUR --json`
+}
+
+// Run prints a launch URL.
+func (p *playerLaunch) Run(ctx context.Context, std *streams) error {
+	req := &edgereelv1.LaunchRequest{Player: p.Player, Currency: p.Currency, Game: p.Game, Language: p.Language, LobbyUrl: p.LobbyURL, Mode: "real"}
+	if p.Demo {
+		req.Mode = "demo"
+	} else if p.Player == "" {
+		return usage("name a player, or pass --demo")
+	}
+	file, c, err := p.openAsOperator(ctx)
+	if err != nil {
+		return err
+	}
+	defer closeClient(c)
+	res, err := c.Operator(file.OperatorToken).Launch(ctx, req)
+	if err != nil {
+		return err
+	}
+	if p.JSON {
+		return printJSON(std.out, launchReport{Schema: 1, URL: res.GetUrl(), ExpiresAtMS: res.GetExpiresAtMs()})
+	}
+	_, err = fmt.Fprintln(std.out, res.GetUrl())
+	return err
+}

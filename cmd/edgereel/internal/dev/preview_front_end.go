@@ -1,0 +1,57 @@
+package dev
+
+import (
+	"bytes"
+	"crypto/rand"
+	"net/http"
+	"sync/atomic"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/frontend"
+)
+
+// localFrontEnd serves a front end from disk in place of the reference page. It reads the
+// files again whenever the page is loaded.
+type localFrontEnd struct {
+	path, policy string
+	bundle       atomic.Pointer[frontend.Bundle]
+}
+
+func (f *localFrontEnd) load() error {
+	archive, err := frontend.Load(f.path)
+	if err != nil {
+		return err
+	}
+	bundle := &frontend.Bundle{Archive: bytes.NewReader(archive), Policy: f.policy, Seeks: make(chan struct{}, 1)}
+	if bundle.Index, err = frontend.ReadIndex(bundle.Archive, int64(len(archive))); err == nil {
+		f.bundle.Store(bundle)
+	}
+	return err
+}
+
+func (f *localFrontEnd) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.PathValue("file") == "" {
+		if err := f.load(); err != nil {
+			http.Error(w, err.Error(), http.StatusInternalServerError)
+			return
+		}
+	}
+	f.bundle.Load().Serve(w, r, r.PathValue("file"))
+}
+
+// launchLink returns a secret URL that launches the game anew each time it is opened.
+func (w *web) launchLink(c *client.Client, token, game string) string {
+	path := "/launch/" + rand.Text()
+	w.games.HandleFunc("GET "+path, func(out http.ResponseWriter, r *http.Request) {
+		launched, err := c.Operator(token).Launch(r.Context(), &edgereelv1.LaunchRequest{
+			Player: previewSite.player, Currency: currency, Game: game, Language: r.URL.Query().Get("language"), Mode: "real",
+		})
+		if err != nil {
+			http.Error(out, err.Error(), http.StatusConflict)
+			return
+		}
+		http.Redirect(out, r, launched.GetUrl(), http.StatusSeeOther)
+	})
+	return w.gamesOrigin() + path
+}

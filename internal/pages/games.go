@@ -1,0 +1,23 @@
+package pages
+
+import (
+	"net/http"
+
+	"github.com/klauspost/compress/gzhttp"
+)
+
+// GamesHandler serves the play page at /play/OPERATOR/ on the origin for games. It never
+// serves the console. frameOrigins returns the origins that may frame an operator's games.
+func GamesHandler(m RegionMap, frameOrigins func(operator string) []string) http.Handler {
+	mux, page := m.playFiles(), embedded("play.html")
+	mux.HandleFunc("GET /play/{operator}/{$}", func(w http.ResponseWriter, r *http.Request) {
+		page.withPolicy(m.policy(frameOrigins(r.PathValue("operator")))).ServeHTTP(w, r)
+	})
+	return gzhttp.GzipHandler(mux)
+}
+
+// FrontEndPolicy returns the content security policy of a studio's front end. It allows what
+// game engines need, but loads nothing from outside the cluster.
+func (m RegionMap) FrontEndPolicy(frameOrigins []string) string {
+	return "default-src 'self' data: blob: 'unsafe-inline' 'unsafe-eval'; object-src 'none'; form-action 'none'; " + m.originRules(frameOrigins) + " data: blob:"
+}

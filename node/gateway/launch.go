@@ -1,0 +1,184 @@
+package gateway
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"fmt"
+	"net/url"
+	"slices"
+	"time"
+
+	"golang.org/x/text/language"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+const (
+	launchCodeTTL = time.Minute
+	// A launched player's token lasts launchedTokenTTL, and can be renewed until launchTTL
+	// has passed since the launch.
+	launchedTokenTTL = 30 * time.Minute
+	launchTTL        = 12 * time.Hour
+
+	maxLobbyURLBytes = 1024
+	maxLanguageBytes = 35
+)
+
+// launches implements LaunchService.
+type launches struct{ *Gateway }
+
+func (l launches) Launch(ctx context.Context, req *edgereelv1.LaunchRequest) (*edgereelv1.LaunchResponse, error) {
+	issuer, err := l.issuer()
+	if err != nil {
+		return nil, err
+	}
+	launch, err := parseLaunch(req)
+	if err != nil {
+		return nil, err
+	}
+	if launch.DemoCurrency != "" {
+		admitted(ctx).principal.Game, admitted(ctx).principal.DemoCurrency = launch.Game, launch.DemoCurrency
+		launch.Wallet, err = l.demoWallet(req.GetDemoRegion())
+	} else {
+		launch.Wallet, err = l.findWallet(ctx, req.GetPlayer(), req.GetCurrency())
+	}
+	if err != nil {
+		return nil, err
+	}
+	checked := &edgereelv1.CheckLaunchResponse{}
+	if err := l.route(ctx, &edgereelv1.CheckLaunchRequest{Wallet: launch.Wallet, Game: launch.Game}, checked); err != nil {
+		return nil, err
+	}
+	if err := binary.Read(l.cfg.Rand, binary.BigEndian, &launch.Code); err != nil {
+		return nil, fmt.Errorf("generate a launch code: %w", err)
+	}
+	by, now := ClaimsOf(ctx), l.cfg.Now().Truncate(time.Second) // tokens count whole seconds
+	launch.Code, launch.EndsAtMS = max(launch.Code, 1), now.Add(launchTTL).UnixMilli()
+	launch.BySubject, launch.ByNumber, launch.ByKeyID = by.Subject, by.Generation, by.KeyID
+	issuer.Now = func() time.Time { return now }
+	code, err := issuer.Launched(by.Operator, launch, checked.GetTokenGeneration(), launchCodeTTL)
+	if err != nil {
+		return nil, fmt.Errorf("sign a launch code: %w", err)
+	}
+	return &edgereelv1.LaunchResponse{
+		Url: l.cfg.PageURL(by.Operator, launch.Game, checked.GetModuleDigest()) + "#code=" + code, ExpiresAtMs: now.Add(launchCodeTTL).UnixMilli(),
+	}, nil
+}
+
+func (l launches) issuer() (token.Issuer, error) {
+	issuer := l.cfg.Keys.Issuer()
+	switch {
+	case issuer == nil:
+		return token.Issuer{}, absent("sign tokens")
+	case l.cfg.PageURL == nil:
+		return token.Issuer{}, api.Refuse("no_games_url", "node %s does not know where games are served", l.cfg.Node)
+	}
+	return *issuer, nil
+}
+
+func parseLaunch(req *edgereelv1.LaunchRequest) (token.Launch, error) {
+	launch := token.Launch{Game: req.GetGame(), LobbyURL: []byte(req.GetLobbyUrl())}
+	switch {
+	case req.GetMode() != "real" && !isDemoLaunch(req):
+		return launch, invalid(`mode must be "real" or "demo"`)
+	case launch.Game == "" || len(launch.Game) > 64:
+		return launch, invalid("game must have 1 to 64 bytes")
+	case len(launch.LobbyURL) > maxLobbyURLBytes:
+		return launch, invalid("lobby_url may have at most %d bytes", maxLobbyURLBytes)
+	case len(req.GetLanguage()) > maxLanguageBytes:
+		return launch, invalid("language may have at most %d bytes", maxLanguageBytes)
+	}
+	if _, ok := wallet.LookUpCurrency(req.GetCurrency()); !ok {
+		return launch, api.Refuse("unknown_currency", "currency %.16q is not in the table", req.GetCurrency())
+	}
+	if u, err := url.Parse(req.GetLobbyUrl()); req.GetLobbyUrl() != "" && (err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http") {
+		return launch, invalid("lobby_url must be a complete http or https URL")
+	}
+	tag, err := language.Raw.Parse(cmp.Or(req.GetLanguage(), "en"))
+	if err != nil {
+		return launch, invalid("language %q is not a tag such as en or pt-BR", req.GetLanguage())
+	}
+	if launch.Language = tag.String(); isDemoLaunch(req) {
+		launch.DemoCurrency = req.GetCurrency()
+	}
+	return launch, nil
+}
+
+func (l launches) findWallet(ctx context.Context, player, currency string) (string, error) {
+	if l.cfg.Directory == nil {
+		return "", absent("the directory of players")
+	}
+	if err := checkPlayer(player); err != nil {
+		return "", err
+	}
+	lookup, found := l.cfg.Directory.Lookup(ClaimsOf(ctx).Operator, player, currency), &edgereelv1.ClaimResponse{}
+	err := l.routeTo(ctx, l.cfg.Router.Slots().Of(int(lookup[0])), &edgereelv1.ClaimRequest{Player: player, Currency: currency}, found)
+	if err == nil && found.GetWallet() == "" {
+		err = api.RefuseWithHint("unknown_wallet", "Open the player's wallet first, or launch a demo.", "player %q has no wallet in %s", player, currency)
+	}
+	return found.GetWallet(), err
+}
+
+func (l launches) Redeem(ctx context.Context, req *edgereelv1.RedeemRequest) (*edgereelv1.RedeemResponse, error) {
+	if n := len(req.GetKey()); n < 16 || n > 64 {
+		return nil, invalid("key must have 16 to 64 random bytes")
+	}
+	access, err := l.grantAccess(ctx, req.GetKey())
+	return &edgereelv1.RedeemResponse{Access: access}, err
+}
+
+func (l launches) Renew(ctx context.Context, _ *edgereelv1.RenewRequest) (*edgereelv1.RenewResponse, error) {
+	access, err := l.grantAccess(ctx, "")
+	return &edgereelv1.RenewResponse{Access: access}, err
+}
+
+// grantAccess exchanges the caller's launch code or token for a new token.
+func (l launches) grantAccess(ctx context.Context, key string) (*edgereelv1.GameAccess, error) {
+	claims, now := ClaimsOf(ctx), l.cfg.Now()
+	switch {
+	case claims.Launch == nil:
+		return nil, invalid("the token does not come from a launch")
+	case l.cfg.Keys.Revoked(claims.Launch.Launcher(claims.Operator)):
+		return nil, api.Refuse("token_revoked", "an administrator has revoked the token that launched this game")
+	case now.Sub(claims.Expires).Milliseconds() >= wallet.RedeemRetryMS, now.UnixMilli() >= claims.Launch.EndsAtMS:
+		return nil, tokenError(token.ErrExpired)
+	}
+	issuer, err := l.issuer()
+	if err != nil {
+		return nil, err
+	}
+	launch, checked := *claims.Launch, &edgereelv1.CheckLaunchResponse{}
+	check := &edgereelv1.CheckLaunchRequest{Wallet: launch.Wallet, Game: launch.Game, Code: launch.Code, CodeExpiresAtMs: claims.Expires.UnixMilli(), Key: key}
+	if err := l.route(ctx, check, checked); err != nil {
+		return nil, err
+	}
+	start := now.Truncate(time.Second)
+	ttl := min(launchedTokenTTL, time.UnixMilli(launch.EndsAtMS).Sub(start))
+	launch.Code, issuer.Now = 0, func() time.Time { return start }
+	text, err := issuer.Launched(claims.Operator, launch, claims.Generation, ttl)
+	if err != nil {
+		return nil, fmt.Errorf("sign a player token: %w", err)
+	}
+	return &edgereelv1.GameAccess{
+		Token: text, ExpiresInMs: start.Add(ttl).UnixMilli() - now.UnixMilli(), EndsInMs: launch.EndsAtMS - now.UnixMilli(),
+		Wallet: launch.Wallet, Game: launch.Game, Language: launch.Language, LobbyUrl: string(launch.LobbyURL), Demo: launch.DemoCurrency != "",
+		PageUrl: l.cfg.PageURL(claims.Operator, launch.Game, checked.GetModuleDigest()), ModuleDigest: checked.GetModuleDigest(),
+	}, nil
+}
+
+// hideOtherGames removes from w what a token that is bound to one game must not see.
+func hideOtherGames(by *edgereelv1.Principal, w *edgereelv1.Wallet) {
+	game := by.GetGame()
+	if game == "" || w == nil {
+		return
+	}
+	w.Sessions = slices.DeleteFunc(w.Sessions, func(s *edgereelv1.Session) bool { return s.GetGame() != game })
+	w.FreeRounds = slices.DeleteFunc(w.FreeRounds, func(f *edgereelv1.FreeRounds) bool { return !slices.Contains(f.GetGames(), game) })
+	for _, grant := range w.GetFreeRounds() {
+		grant.Games = []string{game}
+	}
+}

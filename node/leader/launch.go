@@ -1,0 +1,103 @@
+package leader
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+
+	"google.golang.org/protobuf/proto"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// checkLaunch returns the module that a wallet plays in a game, after redeeming the launch
+// code if the request has one.
+func (s *Service) checkLaunch(ctx context.Context, call *Call, req *edgereelv1.CheckLaunchRequest) (proto.Message, error) {
+	id, err := wallet.ParseID(req.GetWallet())
+	if err != nil {
+		return nil, refuse(wallet.CodeInvalid, "%v", err)
+	}
+	key := sha256.Sum256([]byte(req.GetKey()))
+	redeem := &wallet.Redeem{
+		Meta: meta(call, ""), Wallet: id, Game: req.GetGame(),
+		Code: req.GetCode(), KeyDigest: binary.BigEndian.Uint64(key[:]), ExpiresMS: req.GetCodeExpiresAtMs(),
+	}
+	res, err := s.commit(ctx, call, id, func(sh *wallet.Shard) (*wallet.Result, error) {
+		if err := CheckLaunchVersion(sh); err != nil {
+			return nil, err
+		}
+		if err := call.own(sh, id); err != nil || redeem.Code == 0 {
+			return nil, err
+		}
+		return sh.PrepareRedeem(redeem)
+	}, func() (wallet.Op, error) {
+		if redeem.Code == 0 {
+			return &wallet.Read{Wallet: id}, nil
+		}
+		return redeem, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	// A retry gets a new token, so it must pass these checks too.
+	var module wallet.Hash
+	var view wallet.View
+	s.cfg.Group.View(func(sh *wallet.Shard) {
+		view, _ = sh.View(id)
+		module, err = sh.LaunchModule(id, req.GetGame())
+	})
+	switch {
+	case Ended(call.Principal, &view):
+		return nil, endedToken()
+	case err != nil:
+		return nil, err
+	}
+	return &edgereelv1.CheckLaunchResponse{ModuleDigest: module.String(), TokenGeneration: view.Tokens, Position: s.position(&res)}, nil
+}
+
+// CheckLaunchVersion refuses a launch while the shard could elect a leader that ignores the
+// game in a token.
+func CheckLaunchVersion(sh *wallet.Shard) error {
+	if sh.Head().Version < wallet.VersionOf(&wallet.Redeem{}) {
+		return &wallet.Refusal{Effect: wallet.NotAppliedRetryable, Code: "not_activated", Detail: "games cannot be launched until the upgrade is activated"}
+	}
+	return nil
+}
+
+// checkGame refuses a caller whose token is bound to another game.
+func (c *Call) checkGame(game string) error {
+	if bound := c.Principal.GetGame(); bound != "" && game != "" && game != bound {
+		return refuse("wrong_game", "the token is only for the game %s", bound)
+	}
+	return nil
+}
+
+// checkRequestedGame applies checkGame to the game or open session that the request names. A
+// closed session cannot change, so it is enough to check the results that it returns.
+func (c *Call) checkRequestedGame(v *wallet.View) error {
+	if c.Principal.GetGame() == "" {
+		return nil
+	}
+	switch req := c.Request.(type) {
+	case interface{ GetGame() string }:
+		return c.checkGame(req.GetGame())
+	case interface{ GetSession() string }:
+		named, _ := wallet.ParseRef(req.GetSession()) // the handler has validated it
+		for i := range v.Sessions {
+			if v.Sessions[i].Session == named.Number {
+				return c.checkGame(v.Sessions[i].Game)
+			}
+		}
+	}
+	return nil
+}
+
+// recallFor is like recall, but refuses the result of a game that the caller may not play.
+func (s *Service) recallFor(ctx context.Context, call *Call, id wallet.ID, seq uint64) (wallet.Result, error) {
+	res, err := s.recall(ctx, id, seq)
+	if err != nil {
+		return res, err
+	}
+	return res, call.checkGame(res.Game)
+}
