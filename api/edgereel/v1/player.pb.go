@@ -622,7 +622,12 @@ type PlayRequest struct {
 	Choice     uint32 `protobuf:"varint,7,opt,name=choice,proto3" json:"choice,omitempty"`
 	// Set in the first step of a round to play one of the wallet's free_rounds, at that
 	// grant's stake. The round is then either free or rejected.
-	GrantId       string `protobuf:"bytes,8,opt,name=grant_id,json=grantId,proto3" json:"grant_id,omitempty"`
+	GrantId string `protobuf:"bytes,8,opt,name=grant_id,json=grantId,proto3" json:"grant_id,omitempty"`
+	// Optional. A random value of at most 64 bytes that is new for each click and that only
+	// a retry repeats. If the step was played with another request id, the call fails with
+	// key_reused instead of returning that result. It has no effect on the outcome, and is
+	// ignored before ledger version 6. After unknown_field, resend the step without it.
+	RequestId     string `protobuf:"bytes,9,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -709,6 +714,13 @@ func (x *PlayRequest) GetChoice() uint32 {
 func (x *PlayRequest) GetGrantId() string {
 	if x != nil {
 		return x.GrantId
+	}
+	return ""
+}
+
+func (x *PlayRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
 	}
 	return ""
 }
@@ -1176,7 +1188,7 @@ const file_edgereel_v1_player_proto_rawDesc = "" +
 	"\x13OpenSessionResponse\x12.\n" +
 	"\asession\x18\x01 \x01(\v2\x14.edgereel.v1.SessionR\asession\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12>\n" +
-	"\rreality_check\x18\x03 \x01(\v2\x19.edgereel.v1.RealityCheckR\frealityCheck\"\xd3\x01\n" +
+	"\rreality_check\x18\x03 \x01(\v2\x19.edgereel.v1.RealityCheckR\frealityCheck\"\xf2\x01\n" +
 	"\vPlayRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x18\n" +
 	"\asession\x18\x02 \x01(\tR\asession\x12\x12\n" +
@@ -1186,7 +1198,9 @@ const file_edgereel_v1_player_proto_rawDesc = "" +
 	"stakeMinor\x12\x16\n" +
 	"\x06action\x18\x06 \x01(\rR\x06action\x12\x16\n" +
 	"\x06choice\x18\a \x01(\rR\x06choice\x12\x19\n" +
-	"\bgrant_id\x18\b \x01(\tR\agrantId\"\xb9\x04\n" +
+	"\bgrant_id\x18\b \x01(\tR\agrantId\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\t \x01(\tR\trequestId\"\xb9\x04\n" +
 	"\fPlayResponse\x12\x1b\n" +
 	"\twin_minor\x18\x01 \x01(\x03R\bwinMinor\x12#\n" +
 	"\rbalance_minor\x18\x02 \x01(\x03R\fbalanceMinor\x121\n" +

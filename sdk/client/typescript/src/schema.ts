@@ -163,6 +163,7 @@ export interface PlayRequest {
   readonly action: number;
   readonly choice: number;
   readonly grantId: string;
+  readonly requestId: string;
 }
 
 export interface FreeRoundStep {
@@ -449,6 +450,7 @@ export const fields: Record<string, Record<string, string>> = {
     action: "number",
     choice: "number",
     grantId: "string",
+    requestId: "string",
   },
   FreeRoundStep: {
     grantId: "string",
