@@ -9,9 +9,10 @@ import (
 	// only if the system has none.
 	_ "golang.org/x/crypto/x509roots/fallback"
 
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/analyticscmd"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/cli"
 )
 
 func main() {
-	os.Exit(cli.Main(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
+	os.Exit(cli.Main(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr, cli.WithAnalytics(analyticscmd.Commands{})))
 }

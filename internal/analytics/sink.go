@@ -37,3 +37,10 @@ type Sink interface {
 	// batch.From, it stores nothing and returns ErrCursorMoved.
 	Write(ctx context.Context, batch Batch) error
 }
+
+// Buffering is a Sink that collects batches before it stores them. Its Cursor method discards
+// what it has collected for that shard.
+type Buffering interface {
+	// OldestBufferedMS returns the time of the first event that is not stored yet, or 0.
+	OldestBufferedMS(shard uint32) int64
+}

@@ -1,6 +1,8 @@
 package objectstore
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,6 +30,25 @@ const (
 
 // Put implements [Store].
 func (d Dir) Put(ctx context.Context, name string, r io.Reader) error {
+	return d.write(ctx, name, r, durable.Rename)
+}
+
+// Create implements [Exclusive]. The file system must support hard links.
+func (d Dir) Create(ctx context.Context, name string, data []byte) error {
+	return d.write(ctx, name, bytes.NewReader(data), func(from, to string, _ durable.SyncFunc) error {
+		err := os.Link(from, to)
+		if errors.Is(err, fs.ErrExist) {
+			err = ErrExists
+		} else if err != nil {
+			return err
+		}
+		// An existing file is synced too, because its writer may have been killed first.
+		return cmp.Or(durable.SyncDir(filepath.Dir(to)), err)
+	})
+}
+
+// write fills a temporary file, and calls publish to give it its name.
+func (d Dir) write(ctx context.Context, name string, r io.Reader, publish func(from, to string, sync durable.SyncFunc) error) error {
 	file, err := d.path(ctx, name)
 	if err != nil {
 		return err
@@ -57,7 +78,7 @@ func (d Dir) Put(ctx context.Context, name string, r io.Reader) error {
 	}
 	for range publishAttempts {
 		if err = d.makeParents(name, dirMode); err == nil {
-			err = durable.Rename(temporary.Name(), file, d.Sync)
+			err = publish(temporary.Name(), file, d.Sync)
 		}
 		if !errors.Is(err, fs.ErrNotExist) {
 			break

@@ -55,3 +55,24 @@ func CheckName(name string) error {
 	}
 	return nil
 }
+
+// ErrExists means that Create found the name in use.
+var ErrExists = errors.New("the object exists")
+
+// Exclusive is a Store in which writers can compete for a name.
+type Exclusive interface {
+	Store
+	// Create is like Put, but returns ErrExists instead of replacing an object. After an
+	// internal retry, that object may be the caller's own.
+	Create(ctx context.Context, name string, data []byte) error
+}
+
+// ReadAll returns the content of an object.
+func ReadAll(ctx context.Context, store Store, name string) ([]byte, error) {
+	r, err := store.Get(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	return io.ReadAll(r)
+}

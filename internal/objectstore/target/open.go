@@ -24,7 +24,10 @@ const (
 
 // Open returns the store of a target. It does not contact the target, so a node can
 // start while the target is down.
-func Open(cfg config.Target) (objectstore.Store, error) {
+func Open(cfg config.Target) (objectstore.Store, error) { return OpenExclusive(cfg) }
+
+// OpenExclusive is like Open, for a caller that needs conditional writes.
+func OpenExclusive(cfg config.Target) (objectstore.Exclusive, error) {
 	if err := cfg.Validate("target"); err != nil {
 		return nil, err
 	}

@@ -41,6 +41,20 @@ func (s *s3) Put(ctx context.Context, name string, r io.Reader) error {
 	return s.explain("write", name, err)
 }
 
+// Create sends the object in one conditional request.
+func (s *s3) Create(ctx context.Context, name string, data []byte) error {
+	if err := objectstore.CheckName(name); err != nil {
+		return err
+	}
+	opts := minio.PutObjectOptions{SendContentMd5: true, DisableContentSha256: true, DisableMultipart: true}
+	opts.SetMatchETagExcept("*")
+	_, err := s.client.PutObject(ctx, s.bucket, s.prefix+name, bytes.NewReader(data), int64(len(data)), opts)
+	if minio.ToErrorResponse(err).Code == minio.PreconditionFailed {
+		err = objectstore.ErrExists
+	}
+	return s.explain("create", name, err)
+}
+
 // putParts uploads part, followed by rest. minio-go's own multipart upload outlasts its
 // context by up to a minute, and takes [io.ErrUnexpectedEOF] for the end of the data.
 func (s *s3) putParts(ctx context.Context, key string, part *bytes.Buffer, rest io.Reader) (err error) {

@@ -61,11 +61,12 @@ type commands struct {
 
 	Studio studioGroup `cmd:"" role:"Studios" help:"Build, test and release games."`
 
-	Node          nodeGroup     `cmd:"" role:"SREs" help:"Run and configure a node on this host."`
-	Cluster       clusterGroup  `cmd:"" role:"SREs" help:"Manage members, upgrades, keys and tokens."`
-	Backup        backupGroup   `cmd:"" role:"SREs" help:"List, verify and restore backups."`
-	Doctor        doctorCommand `cmd:"" role:"SREs" help:"Diagnose problems in the cluster."`
-	SupportBundle supportBundle `cmd:"" role:"SREs" help:"Collect diagnostics into an archive."`
+	Node          nodeGroup      `cmd:"" role:"SREs" help:"Run and configure a node on this host."`
+	Cluster       clusterGroup   `cmd:"" role:"SREs" help:"Manage members, upgrades, keys and tokens."`
+	Backup        backupGroup    `cmd:"" role:"SREs" help:"List, verify and restore backups."`
+	Analytics     analyticsGroup `cmd:"" role:"SREs" help:"Export events to databases and webhooks."`
+	Doctor        doctorCommand  `cmd:"" role:"SREs" help:"Diagnose problems in the cluster."`
+	SupportBundle supportBundle  `cmd:"" role:"SREs" help:"Collect diagnostics into an archive."`
 
 	Bench      benchGroup        `cmd:"" role:"Offline" help:"Run benchmarks on this machine."`
 	Completion completionCommand `cmd:"" role:"Offline" help:"Print a shell completion script."`
@@ -99,7 +100,7 @@ var errUnproved = &failure{ExitUnproved, errors.New("not proved")}
 type kongExit int
 
 // Main runs one command line and returns its exit code.
-func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) (code int) {
+func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer, options ...kong.Option) (code int) {
 	defer func() {
 		if at := recover(); at != nil {
 			asked, ok := at.(kongExit)
@@ -112,7 +113,7 @@ func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io
 	std := &streams{stdin, stdout, stderr}
 	ctx, changed := withChanged(ctx)
 	tree := &commands{}
-	parser, err := kong.New(tree,
+	parser, err := kong.New(tree, append(options,
 		kong.Name("edgereel"),
 		kong.Description("Edgereel is a slot-game backend with wallets replicated across regions."),
 		kong.Writers(stdout, stderr),
@@ -122,7 +123,7 @@ func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io
 		kong.ShortUsageOnError(),
 		kong.BindTo(ctx, (*context.Context)(nil)),
 		kong.Bind(std),
-	)
+	)...)
 	if err != nil {
 		panic(err) // a struct tag in the command tree is invalid
 	}

@@ -22,6 +22,7 @@ import (
 type ledgerGroup struct {
 	Verify ledgerVerify `cmd:"" help:"Verify the ledger on every node."`
 	Round  ledgerRound  `cmd:"" help:"Export one round from the journal, for replay."`
+	Follow ledgerFollow `cmd:"" help:"Print the ledger's events as JSON lines."`
 
 	WriteOff ledgerWriteOff `cmd:"" help:"Declare journal segments permanently lost."`
 }

@@ -1,0 +1,139 @@
+package webhook
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/analytics"
+	"github.com/edgereel/edgereel/internal/analytics/settings"
+)
+
+const (
+	requestTimeout = 15 * time.Second
+	// minSecretBytes is the minimum of the Standard Webhooks specification.
+	minSecretBytes = 24
+)
+
+// receiver sends signed requests to one URL. Its errors omit the URL, which may hold a secret.
+type receiver struct {
+	url    string
+	secret settings.Secret
+	client *http.Client
+}
+
+func newReceiver(cfg settings.Webhook) (*receiver, error) {
+	address, err := cfg.URL.Read()
+	if err != nil {
+		return nil, fmt.Errorf("url: %w", err)
+	}
+	u, err := url.Parse(address)
+	if err != nil || u.Host == "" || u.Scheme != "https" && (u.Scheme != "http" || !isLoopback(u.Hostname())) {
+		return nil, errors.New("url must begin with https://, or with http:// for a loopback address")
+	}
+	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 64, IdleConnTimeout: time.Minute}
+	if cfg.CAFile != "" {
+		text, err := os.ReadFile(cfg.CAFile)
+		if err != nil {
+			return nil, fmt.Errorf("ca_file: %w", err)
+		}
+		transport.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}
+		if !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(text) {
+			return nil, fmt.Errorf("ca_file %s contains no PEM certificate", cfg.CAFile)
+		}
+	}
+	r := &receiver{url: address, secret: cfg.Secret, client: &http.Client{
+		Transport: transport, Timeout: requestTimeout,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}}
+	_, err = r.sign("", time.Now(), nil)
+	return r, err
+}
+
+func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
+
+// sign returns one signature for each secret. It reads them every time, so that they can be
+// rotated without a restart.
+func (r *receiver) sign(id string, now time.Time, body []byte) (string, error) {
+	secrets, err := r.secret.Read()
+	if err != nil {
+		return "", fmt.Errorf("secret: %w", err)
+	}
+	var signatures []string
+	for secret := range strings.FieldsSeq(secrets) {
+		key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(secret, "whsec_"))
+		if err != nil || len(key) < minSecretBytes {
+			return "", fmt.Errorf("secret must be whsec_ followed by at least %d random bytes in base64", minSecretBytes)
+		}
+		signer, err := standardwebhooks.NewWebhookRaw(key)
+		if err != nil {
+			return "", err
+		}
+		signature, err := signer.Sign(id, now, body)
+		if err != nil {
+			return "", err
+		}
+		signatures = append(signatures, signature)
+	}
+	return strings.Join(signatures, " "), nil
+}
+
+type payload struct {
+	Type      string          `json:"type"`
+	Timestamp time.Time       `json:"timestamp"`
+	Cursor    string          `json:"cursor"`
+	Data      json.RawMessage `json:"data"`
+}
+
+func (r *receiver) send(ctx context.Context, e *edgereelv1.FeedEvent, cursor string) error {
+	data, err := analytics.EventJSON(e)
+	if err != nil {
+		return err
+	}
+	body, err := json.Marshal(payload{"ledger." + e.GetKind(), time.UnixMilli(e.GetTimeMs()).UTC(), cursor, data})
+	if err != nil {
+		return err
+	}
+	now := time.Now()
+	signature, err := r.sign(e.GetId(), now, body)
+	if err != nil {
+		return err
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, r.url, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	req.Header.Set("Content-Type", "application/json")
+	req.Header.Set(standardwebhooks.HeaderWebhookID, e.GetId())
+	req.Header.Set(standardwebhooks.HeaderWebhookTimestamp, strconv.FormatInt(now.Unix(), 10))
+	req.Header.Set(standardwebhooks.HeaderWebhookSignature, signature)
+	res, err := r.client.Do(req)
+	if err != nil {
+		if withURL, ok := errors.AsType[*url.Error](err); ok {
+			return withURL.Err
+		}
+		return err
+	}
+	defer res.Body.Close()
+	_, _ = io.CopyN(io.Discard, res.Body, 64<<10) // so that the connection can be reused
+	if res.StatusCode/100 != 2 {
+		return fmt.Errorf("the receiver responded with status %d", res.StatusCode)
+	}
+	return nil
+}
