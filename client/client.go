@@ -61,6 +61,7 @@ type node struct {
 	edgereelv1connect.PlayerServiceClient
 	edgereelv1connect.LaunchServiceClient
 	edgereelv1connect.OperatorServiceClient
+	edgereelv1connect.BrandServiceClient
 	edgereelv1connect.AccessServiceClient
 	edgereelv1connect.AuditServiceClient
 	edgereelv1connect.BackupServiceClient
@@ -129,6 +130,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 			PlayerServiceClient:    edgereelv1connect.NewPlayerServiceClient(caller),
 			LaunchServiceClient:    edgereelv1connect.NewLaunchServiceClient(caller),
 			OperatorServiceClient:  edgereelv1connect.NewOperatorServiceClient(caller),
+			BrandServiceClient:     edgereelv1connect.NewBrandServiceClient(caller),
 			AccessServiceClient:    edgereelv1connect.NewAccessServiceClient(caller),
 			AuditServiceClient:     edgereelv1connect.NewAuditServiceClient(caller),
 			BackupServiceClient:    edgereelv1connect.NewBackupServiceClient(caller),

@@ -35,6 +35,10 @@ var permissions = map[string]struct{ allowed, request string }{
 	"OperatorService/SetOperator":       {"admin", ``},
 	"OperatorService/ConfirmClocks":     {"admin", ``},
 
+	"BrandService/SetBrand":   {"admin " + owningOperator, `"operator":"acme","time_zone":"none"`},
+	"BrandService/GetBrand":   {"admin auditor limited-auditor " + owningOperator, `"operator":"acme"`},
+	"BrandService/ListBrands": {"admin auditor limited-auditor " + anyOperator, ``},
+
 	"AccessService/GetAccess":    {"admin " + owningOperator, `"operator":"acme"`},
 	"AccessService/UpdateAccess": {"admin " + owningOperator, `"operator":"acme","networks":["none"]`},
 

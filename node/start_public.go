@@ -61,6 +61,7 @@ func (n *Node) startPublic() error {
 	}
 	n.onClose("reports", reports.Close)
 	cfg.Reports = reports
+	cfg.Brands = n.startBrands()
 	n.startStaff(&cfg)
 	g := gateway.New(cfg)
 	n.gateway = g

@@ -93,6 +93,10 @@ func (s *Shard) PrepareSession(wallet ID, key, game string) (SessionBasis, *Resu
 				Ref{a.id, ses.number}, game)
 		}
 	}
+	// This comes after CodeSessionExists, which leads a client back to its open round.
+	if err := s.operators[a.operator].CheckOffered(game, a.currency.Code); err != nil {
+		return SessionBasis{}, nil, err
+	}
 	if living >= maxSessions {
 		return SessionBasis{}, nil, refuse(CodeTooManySessions, "the wallet has %d open sessions", living)
 	}

@@ -1,5 +1,10 @@
 package wallet
 
+import "fmt"
+
+// CodeStaleProfile means that the shard has the same or a later revision of a profile.
+const CodeStaleProfile Code = "stale_profile"
+
 // Operator sets the profile of an operator (a casino brand).
 type Operator struct {
 	Meta
@@ -39,10 +44,29 @@ func (o *Operator) decode(r *reader) {
 func (o *Operator) fieldsVersion() uint8 { return versionActorsIf(o.Settings != nil) }
 
 func (o *Operator) apply(s *Shard) (*Result, error) {
-	if !validName(o.Operator) || len(o.Jurisdiction) > maxNameBytes || o.MinCycleMS < 0 || o.MinCycleMS > maxCycleMS {
-		return nil, refuse(CodeInvalid, "an operator needs a name of 1 to %d bytes and a cycle time of 0 to %d ms", maxNameBytes, maxCycleMS)
+	if o.Settings != nil && s.version < versionActors {
+		return nil, refuseRetryable(CodeUnsupportedVersion, "an operator's settings need ledger version %d, but version %d is active", versionActors, s.version)
+	}
+	if err := o.Check(); err != nil {
+		return nil, err
+	}
+	if held := s.operators[o.Operator].Revision(); held > 0 && o.Revision() <= held {
+		return nil, refuseRetryable(CodeStaleProfile, "the registry manages operator %q, which is at revision %d", o.Operator, held)
 	}
 	profile := *o
 	s.operators[o.Operator] = &profile
 	return &Result{Jurisdiction: o.Jurisdiction}, nil
+}
+
+// DecodeOperator is like [DecodeOp], for an operation that must be an Operator.
+func DecodeOperator(b []byte) (*Operator, error) {
+	op, err := DecodeOp(b)
+	if err != nil {
+		return nil, err
+	}
+	profile, ok := op.(*Operator)
+	if !ok {
+		return nil, fmt.Errorf("operation %s in place of a profile: %w", op.Kind(), ErrDamaged)
+	}
+	return profile, nil
 }

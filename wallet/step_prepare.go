@@ -167,6 +167,9 @@ func (s *Shard) prepareRound(ev *Evaluation, a *account, ses *session, req *Play
 	if err != nil {
 		return refuse(CodeBadStake, "%v", err)
 	}
+	if err := s.checkOffer(a, ses.game, mode, req, cost); err != nil {
+		return err
+	}
 	if req.GrantID != "" {
 		if err := s.checkFreeRound(a, ses.game, mode, req); err != nil {
 			return err

@@ -75,14 +75,16 @@ func (r *run) activate(s *shard, version uint8) error {
 	return r.apply(s, &wallet.Activate{Meta: r.meta(), Version: version})
 }
 
-// carryOperators applies the shard's newest profiles, and adds the operators that only
-// other shards know.
+// carryOperators applies the highest revision that any shard has of each profile. Among
+// profiles without a revision, it prefers the shard's own newest one.
 func (r *run) carryOperators(s *shard, all []wallet.Operator) error {
 	for _, want := range all {
 		have, known := s.state.Shard.OperatorProfile(want.Operator)
-		if own, ok := s.newest.OperatorProfile(want.Operator); ok {
+		switch own, ok := s.newest.OperatorProfile(want.Operator); {
+		case want.Revision() > have.Revision():
+		case ok && have.Revision() == 0:
 			want = own
-		} else if known {
+		case known:
 			continue
 		}
 		have.Meta, want.Meta = r.meta(), r.meta()

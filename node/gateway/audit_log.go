@@ -44,6 +44,7 @@ var notNoted = []string{
 	edgereelv1connect.StudioServiceRevokeStudioKeyProcedure,
 	edgereelv1connect.StudioServicePushProcedure,
 	edgereelv1connect.StudioServiceMoveReleaseProcedure,
+	edgereelv1connect.BrandServiceSetBrandProcedure,
 	edgereelv1connect.AccessServiceUpdateAccessProcedure,
 	edgereelv1connect.TrustServiceIssueTokenProcedure,
 	edgereelv1connect.TrustServiceInviteProcedure,

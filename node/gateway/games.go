@@ -31,6 +31,9 @@ func (o *operators) SetGame(ctx context.Context, req *edgereelv1.SetGameRequest)
 
 // SetOperator changes an operator's profile in every shard.
 func (o *operators) SetOperator(ctx context.Context, req *edgereelv1.SetOperatorRequest) (*edgereelv1.SetOperatorResponse, error) {
+	if res, err := (brandService{o.Gateway}).setOperator(ctx, req); res != nil || err != nil {
+		return res, err
+	}
 	answers, err := everywhere[edgereelv1.SetOperatorResponse](ctx, o, "operator "+strconv.Quote(req.GetOperator()), req)
 	if err != nil {
 		return nil, err

@@ -32,6 +32,7 @@ import (
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/internal/signing"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/internal/brands"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/router"
 	"github.com/edgereel/edgereel/wallet"
@@ -87,6 +88,8 @@ type Config struct {
 	// Policy, if set, returns an operator's access policy. Signatures must name ClusterID.
 	Policy    func(operator string) signing.Policy
 	ClusterID string
+	// Brands holds the profiles of operators. It may be nil.
+	Brands *brands.Store
 	// Games lists the games that this node offers.
 	Games func() []Game
 	// Replica returns this node's replica of a shard, or nil.
@@ -184,6 +187,9 @@ func (g *Gateway) serve() *connect.Server {
 	}
 	if g.cfg.Trust != nil {
 		edgereelv1connect.RegisterTrustServiceHandler(server, g.cfg.Trust)
+	}
+	if g.cfg.Brands != nil {
+		edgereelv1connect.RegisterBrandServiceHandler(server, brandService{g})
 	}
 	if g.cfg.Access != nil {
 		edgereelv1connect.RegisterAccessServiceHandler(server, g.cfg.Access)

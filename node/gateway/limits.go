@@ -140,6 +140,7 @@ func costly(path string) bool {
 	case edgereelv1connect.PlayerServiceLookUpStepProcedure, edgereelv1connect.LobbyServiceGetModuleProcedure,
 		edgereelv1connect.OperatorServiceLookUpTransactionProcedure, edgereelv1connect.OperatorServiceGetStatementProcedure,
 		edgereelv1connect.OperatorServiceListOpenRoundsProcedure,
+		edgereelv1connect.BrandServiceSetBrandProcedure,
 		edgereelv1connect.AccessServiceGetAccessProcedure, edgereelv1connect.AccessServiceUpdateAccessProcedure,
 		edgereelv1connect.AuditServiceReadJournalProcedure, edgereelv1connect.AuditServiceReplayProcedure,
 		edgereelv1connect.StaffServiceReadAuditLogProcedure, edgereelv1connect.StaffServiceListTokensProcedure,

@@ -6,6 +6,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/node/internal/brands"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -67,15 +68,16 @@ func (g *Gateway) stale(by *edgereelv1.Principal, text string) (*edgereelv1.Wall
 	if !ok || v.Operator != by.GetOperator() || leader.Ended(by, &v) {
 		return nil, nil
 	}
-	return leader.WalletMessage(&v), &edgereelv1.Position{
+	message := leader.WalletMessage(&v)
+	replica.View(func(sh *wallet.Shard) { brands.AddRules(sh, id, message.GetSessions()) })
+	return message, &edgereelv1.Position{
 		Shard: shard.ID, Epoch: head.Epoch, ShardSeq: head.Seq, ShardHash: head.Hash.String(), WalletSeq: v.Seq,
 		ShardTimeMs: head.TimeMS, Node: g.cfg.Node,
 	}
 }
 
-func (p *players) ListGames(ctx context.Context, req *edgereelv1.ListGamesRequest) (*edgereelv1.ListGamesResponse, error) {
+func (p *players) ListGames(ctx context.Context, _ *edgereelv1.ListGamesRequest) (*edgereelv1.ListGamesResponse, error) {
 	res := &edgereelv1.ListGamesResponse{}
-	var unloaded []*edgereelv1.Game
 	for _, g := range p.cfg.Games() {
 		if bound := admitted(ctx).principal.GetGame(); bound != "" && g.ID != bound {
 			continue
@@ -87,9 +89,7 @@ func (p *players) ListGames(ctx context.Context, req *edgereelv1.ListGamesReques
 			}
 			m.Modes = append(m.Modes, &edgereelv1.Mode{Name: mode.Name, CostX100: mode.CostX100, Rtp: mode.RTP, MaxWinX: mode.MaxWinX})
 		}
-		if g.Manifest == nil {
-			unloaded = append(unloaded, m)
-		} else {
+		if g.Manifest != nil {
 			m.Name, m.StakeMultipleMinor = g.Manifest.Name, g.Manifest.StakeMultipleMinor
 			for _, a := range g.Manifest.Actions {
 				m.Actions = append(m.Actions, &edgereelv1.Action{Id: a.ID, Name: a.Name, Choices: a.Choices})
@@ -97,8 +97,9 @@ func (p *players) ListGames(ctx context.Context, req *edgereelv1.ListGamesReques
 		}
 		res.Games = append(res.Games, m)
 	}
+	res.Games = p.offeredGames(ctx, res.GetGames())
 	if p.isEdge() {
-		p.addDetails(ctx, req, unloaded)
+		p.addDetails(ctx, res.GetGames())
 	}
 	return res, nil
 }

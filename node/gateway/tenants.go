@@ -18,6 +18,8 @@ var forLimitedAuditors = []string{
 	edgereelv1connect.AuditServiceHashAtProcedure,
 	edgereelv1connect.AuditServiceReadJournalProcedure,
 	edgereelv1connect.AuditServiceReplayProcedure,
+	edgereelv1connect.BrandServiceGetBrandProcedure,
+	edgereelv1connect.BrandServiceListBrandsProcedure,
 	edgereelv1connect.ClusterServiceStatusProcedure,
 	edgereelv1connect.ReportServiceGetRevenueProcedure,
 	edgereelv1connect.ReportServiceGetReturnsProcedure,

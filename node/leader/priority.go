@@ -22,7 +22,7 @@ func PriorityOf(request proto.Message) consensus.Priority {
 		return consensus.PriorityHigh
 	case *edgereelv1.WithdrawRequest, *edgereelv1.ReverseRequest, *edgereelv1.FindPlayerRequest, *edgereelv1.BlockWalletRequest,
 		*edgereelv1.ResolveRoundRequest, *edgereelv1.FreezeRoundRequest, *edgereelv1.ChargebackRequest, *edgereelv1.CancelFreeRoundsRequest,
-		*edgereelv1.SetGameRequest, *edgereelv1.SetOperatorRequest, *edgereelv1.ConfirmClocksRequest:
+		*edgereelv1.SetGameRequest, *edgereelv1.SetOperatorRequest, *edgereelv1.SyncOperatorRequest, *edgereelv1.ConfirmClocksRequest:
 		return consensus.PriorityHigh
 	case *edgereelv1.DepositRequest, *edgereelv1.CloseSessionRequest, *edgereelv1.ClaimRequest, *edgereelv1.OpenClaimedRequest:
 		return consensus.PriorityNormal

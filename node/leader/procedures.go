@@ -47,6 +47,7 @@ var procedures = byName(
 	answers((*Service).cancelFreeRounds, ordinary),
 	answers((*Service).setGame, begins),
 	answers((*Service).setOperator, ordinary),
+	answers((*Service).syncOperator, ordinary),
 	answers((*Service).listOpenRounds, ordinary),
 	answers((*Service).resolveRound, ends),
 	answers((*Service).freezeRound, ordinary),

@@ -23,7 +23,9 @@ func (s *Service) getWallet(ctx context.Context, call *Call, req *edgereelv1.Get
 	if err != nil {
 		return nil, err
 	}
-	return &edgereelv1.GetWalletResponse{Wallet: WalletMessage(res.View), Position: s.position(res)}, nil
+	message := WalletMessage(res.View)
+	s.addRules(res.View.Wallet, message.GetSessions()...)
+	return &edgereelv1.GetWalletResponse{Wallet: message, Position: s.position(res)}, nil
 }
 
 // read reads a wallet through the Raft log, so the result includes every acknowledged
@@ -111,6 +113,7 @@ func (s *Service) openSession(ctx context.Context, call *Call, req *edgereelv1.O
 			return nil, err
 		}
 	}
+	s.addRules(id, session)
 	return &edgereelv1.OpenSessionResponse{Session: session, Position: s.position(&res)}, nil
 }
 

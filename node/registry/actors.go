@@ -47,7 +47,7 @@ func unnamedActor() *Refusal {
 // withoutActors returns the state as v0.2.0 can decode it.
 func (s *State) withoutActors() *State {
 	e := &editing{State: s.copy()}
-	e.rules, e.byToken = firstRules, false
+	e.rules, e.byToken, e.operators = firstRules, false, nil
 	for id := range s.games {
 		for _, r := range e.editGame(id).Releases {
 			for i := range r.History {

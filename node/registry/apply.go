@@ -71,6 +71,8 @@ func (e *editing) apply() *Refusal {
 		return e.verdict(op.Verdict)
 	case op.Trust != nil:
 		return e.setTrust(op.Trust)
+	case op.PutOperator != nil:
+		return e.putOperator(op.PutOperator)
 	case op.Note != nil:
 		return nil // it changes only the audit log
 	case op.RequireTokens != nil:
@@ -249,6 +251,7 @@ func (e *editing) draft(op *DraftOp) *Refusal {
 func (e *editing) checkSize() *Refusal {
 	sent := *e.State
 	sent.log = auditLog{} // it is never sent in one message
+	sent.operators = nil  // they have their own limit
 	b, err := sent.Snapshot()
 	if err != nil || len(b) > maxBytes {
 		return refuse(CodeTooMany, "Use a separate cluster for further games.", "the registry holds %d bytes; the limit is %d", len(b), maxBytes)

@@ -31,6 +31,8 @@ func (e *editing) record(before *State) {
 		e.note(op.Note)
 	case op.Trust != nil:
 		e.log = e.log.with(op.Trust.eventsSince(before.trust)...)
+	case op.PutOperator != nil:
+		op.PutOperator.describe(&event)
 	case op.AddKey != nil:
 		event.Action, event.About = actionKeyAdded, op.AddKey.Studio+" "+KeyID(op.AddKey.PublicKey)
 	case op.RevokeKey != nil:

@@ -2,11 +2,27 @@ package registry
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/edgereel/edgereel/wallet"
 )
+
+// maxOperatorsBytes limits the encoded profiles of all operators. Together with maxBytes,
+// it keeps the registry small enough to send in one message.
+const maxOperatorsBytes = 1 << 20
+
+// PutOperator creates or replaces an operator's profile.
+type PutOperator struct {
+	// Profile is the encoded ledger operation that every shard will apply.
+	Profile []byte `json:"profile"`
+	// Replaces must be the current revision, which is 0 if there is none.
+	Replaces uint64 `json:"replaces"`
+	// Summary describes the change in the audit log.
+	Summary string `json:"summary"`
+}
 
 // Operator returns an operator's profile, or nil if the operator is unknown or only
 // node.yaml defines it. Callers must not modify it.
@@ -15,4 +31,57 @@ func (s *State) Operator(name string) *wallet.Operator { return s.operators[name
 // Operators lists the profiles by name. Callers must not modify them.
 func (s *State) Operators() []*wallet.Operator {
 	return slices.SortedFunc(maps.Values(s.operators), func(a, b *wallet.Operator) int { return cmp.Compare(a.Operator, b.Operator) })
+}
+
+func (e *editing) putOperator(op *PutOperator) *Refusal {
+	profile, err := wallet.DecodeOperator(op.Profile)
+	if err != nil || profile.Check() != nil || profile.Revision() <= op.Replaces {
+		return invalid("the operation needs a valid profile with a new revision")
+	}
+	name := profile.Operator
+	if current := e.operators[name].Revision(); current != op.Replaces {
+		return refuse(CodeStale, "Read the operator again.", "operator %s is at revision %d", name, current)
+	}
+	e.operators = maps.Collect(maps.All(e.operators))
+	e.operators[name] = profile
+	size := 0
+	for _, encoded := range e.encodeOperators() {
+		size += len(encoded)
+	}
+	if size > maxOperatorsBytes {
+		return refuse(CodeTooMany, "Shorten a catalogue, or use a separate cluster.", "the settings of all operators would take %d bytes; the limit is %d", size, maxOperatorsBytes)
+	}
+	return checkText("the summary", op.Summary, MaxNoteBytes, true)
+}
+
+// describe completes the audit event of an applied operation.
+func (op *PutOperator) describe(event *Event) {
+	if profile, err := wallet.DecodeOperator(op.Profile); err == nil {
+		event.Action, event.Operator = "operator changed", profile.Operator
+		event.About = fmt.Sprintf("%s revision %d: %s", profile.Operator, profile.Revision(), op.Summary)
+	}
+}
+
+func (s *State) encodeOperators() (encoded [][]byte) {
+	for _, profile := range s.Operators() {
+		encoded = append(encoded, wallet.EncodeOp(profile))
+	}
+	return encoded
+}
+
+func (s *State) restoreOperators(encoded [][]byte) error {
+	if len(encoded) > 0 {
+		s.operators = map[string]*wallet.Operator{}
+	}
+	for _, b := range encoded {
+		profile, err := wallet.DecodeOperator(b)
+		if err != nil {
+			return err
+		}
+		if profile.Settings == nil || s.operators[profile.Operator] != nil {
+			return errors.New("an operator has no revision or is listed twice")
+		}
+		s.operators[profile.Operator] = profile
+	}
+	return nil
 }

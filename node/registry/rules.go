@@ -22,7 +22,7 @@ import (
 //   - Nobody who has ever pushed a release may approve it.
 //   - The history limit does not block a rollback or a retirement.
 //
-// Rules 3 added actors, the audit log and approvals by token.
+// Rules 3 added actors, the audit log, approvals by token and the profiles of operators.
 const (
 	firstRules  = 1
 	actorRules  = 3

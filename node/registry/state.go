@@ -213,7 +213,7 @@ func ordered(list []Digest) []Digest {
 }
 
 // newestDoc is the newest version of the snapshot format. Version 2 added Rules, and
-// version 3 added Log and ByToken.
+// version 3 added Log, ByToken and Operators.
 const newestDoc = 3
 
 // document is the snapshot format. It uses ordered lists so that encoding is
@@ -231,6 +231,8 @@ type document struct {
 	Trust   *Trust    `json:"trust,omitempty"`
 	Log     []Event   `json:"log,omitempty"`
 	ByToken bool      `json:"by_token,omitempty"`
+	// Operators holds the encoded profiles, sorted by name.
+	Operators [][]byte `json:"operators,omitempty"`
 }
 
 // Snapshot encodes the state. Equal states produce identical bytes.
@@ -239,7 +241,7 @@ func (s *State) Snapshot() ([]byte, error) {
 	if s.rules > firstRules {
 		doc.Version, doc.Rules = min(s.rules, newestDoc), s.rules
 	}
-	doc.Log, doc.ByToken = slices.Collect(s.Events(0)), s.byToken
+	doc.Log, doc.ByToken, doc.Operators = slices.Collect(s.Events(0)), s.byToken, s.encodeOperators()
 	b, err := json.Marshal(doc)
 	if err != nil {
 		return nil, fmt.Errorf("encode registry: %w", err)
@@ -270,6 +272,9 @@ func Restore(b []byte) (*State, error) {
 	s := NewState()
 	s.rules, s.seq, s.atMS, s.recent = max(doc.Rules, firstRules), doc.Seq, doc.AtMS, doc.Recent
 	s.trust, s.log, s.byToken = doc.Trust, s.log.with(doc.Log...), doc.ByToken
+	if err := s.restoreOperators(doc.Operators); err != nil {
+		return nil, fmt.Errorf("read registry: %w", err)
+	}
 	for _, st := range doc.Studios {
 		if st == nil || s.studios[st.Name] != nil {
 			return nil, errors.New("read registry: a studio is missing or listed twice")

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/edgereel/edgereel/api"
@@ -13,7 +12,6 @@ import (
 	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/internal/signing"
 	"github.com/edgereel/edgereel/internal/wait"
-	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/internal/clientaddr"
 )
@@ -70,8 +68,8 @@ func (s *Service) managedOperator(ctx context.Context, named string) (string, er
 	switch {
 	case operator != claims.Operator && !claims.HasRole(token.RoleAdmin):
 		return "", api.RefuseWithHint("wrong_operator", "Use that operator's token, or an administrator's.", "the token belongs to operator %s", claims.Operator)
-	case !slices.ContainsFunc(s.Store.Config().Operators, func(o config.Operator) bool { return o.ID == operator }):
-		return "", api.Refuse("invalid", "there is no operator %.64q: name one from \"operators\" in node.yaml", operator)
+	case !s.hasOperator(ctx, operator):
+		return "", api.Refuse("invalid", "there is no operator %.64q: name one from `edgereel operator list`", operator)
 	}
 	return operator, nil
 }

@@ -92,12 +92,12 @@ func (s *Service) IssueToken(ctx context.Context, req *edgereelv1.IssueTokenRequ
 		return nil, api.Refuse("invalid", "a token needs a holder of 1 to 128 printable characters, and a time to live")
 	case len(roles) == 0 || slices.ContainsFunc(roles, func(r string) bool { return !slices.Contains(gateway.AllRoles(), r) }):
 		return nil, api.Refuse("invalid", "roles must be one or more of %s", strings.Join(gateway.AllRoles(), ", "))
-	case slices.Contains(roles, token.RoleOperator) && !s.hasOperator(holder):
-		return nil, api.Refuse("invalid", "there is no operator %q: correct the id, or add it to \"operators\" of every node; for one of its staff, pass --operator", holder)
+	case slices.Contains(roles, token.RoleOperator) && !s.hasOperator(ctx, holder):
+		return nil, api.Refuse("invalid", "there is no operator %q: correct the id, or add it with `edgereel operator create`; for one of its staff, pass --operator", holder)
 	}
 	return s.issue(ctx, req, token.Claims{Operator: holder, Roles: roles}, life, func(v *keystore.View, number uint64) (string, error) {
 		// Such a token would be listed and recorded like a personal one, without its limits.
-		if tenant, _, found := strings.Cut(holder, "/"); found && (s.hasOperator(tenant) || s.Registry.State().Studio(tenant) != nil) {
+		if tenant, _, found := strings.Cut(holder, "/"); found && (s.knowsOperator(tenant) || s.Registry.State().Studio(tenant) != nil) {
 			return "", api.Refuse("invalid", "%q names a person at %s: issue a personal token, with --operator or --studio", holder, tenant)
 		}
 		return v.IssueToken(holder, roles, number, life)

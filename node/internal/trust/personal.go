@@ -29,8 +29,8 @@ func (s *Service) IssuePersonalToken(ctx context.Context, req *edgereelv1.IssueP
 		return nil, api.Refuse("invalid", "%s", err)
 	case life == 0 || atStudio == (req.GetOperator() != "") || atStudio != claims.HasRole(token.RoleStudio):
 		return nil, api.Refuse("invalid", "a personal token needs a time to live, and either a studio with the studio role or an operator")
-	case !atStudio && !s.hasOperator(claims.Operator):
-		return nil, api.Refuse("invalid", "there is no operator %q: correct the id, or add it to \"operators\" of every node", claims.Operator)
+	case !atStudio && !s.hasOperator(ctx, claims.Operator):
+		return nil, api.Refuse("invalid", "there is no operator %q: correct the id, or add it with `edgereel operator create`", claims.Operator)
 	}
 	return s.issue(ctx, req, claims, life, func(v *keystore.View, number uint64) (string, error) {
 		switch state := s.Registry.State(); {
@@ -45,8 +45,16 @@ func (s *Service) IssuePersonalToken(ctx context.Context, req *edgereelv1.IssueP
 	})
 }
 
-func (s *Service) hasOperator(id string) bool {
-	return slices.ContainsFunc(s.Store.Config().Operators, func(o config.Operator) bool { return o.ID == id })
+// hasOperator is like knowsOperator, but also finds one that another node has just created.
+func (s *Service) hasOperator(ctx context.Context, id string) bool {
+	if !s.knowsOperator(id) {
+		s.Registry.CatchUp(ctx)
+	}
+	return s.knowsOperator(id)
+}
+
+func (s *Service) knowsOperator(id string) bool {
+	return s.Registry.State().Operator(id) != nil || slices.ContainsFunc(s.Store.Config().Operators, func(o config.Operator) bool { return o.ID == id })
 }
 
 // ListTokens returns one page of the unexpired tokens.
@@ -84,7 +92,7 @@ func (s *Service) knowsHolder(v *keystore.View, holder string) bool {
 			return true
 		}
 	}
-	return s.hasOperator(holder) || v.NumberOf(holder) > 0
+	return s.knowsOperator(holder) || v.NumberOf(holder) > 0
 }
 
 // events returns every change to the trust record. Until the audit log is active, only the

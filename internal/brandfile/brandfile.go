@@ -1,0 +1,78 @@
+// Package brandfile reads and writes catalogues and jurisdiction profiles as YAML or JSON,
+// and contains the built-in profiles. It checks the syntax, and nodes check the values.
+package brandfile
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+)
+
+const maxFileBytes = 1 << 20
+
+// Integer is a number that must be written in decimal digits. YAML would read an amount of
+// 2.50 as 2, and 010 as 8.
+type Integer int64
+
+// UnmarshalYAML implements yaml.Unmarshaler.
+func (i *Integer) UnmarshalYAML(node *yaml.Node) error {
+	value, err := strconv.ParseInt(node.Value, 10, 64)
+	if err != nil {
+		return fmt.Errorf("line %d: %.32q is not a whole number: write amounts in minor units (250 for 2.50 EUR) and times in milliseconds", node.Line, node.Value)
+	}
+	*i = Integer(value)
+	return nil
+}
+
+var (
+	unknownKey = regexp.MustCompile(`field (.*) not found in type .*`)
+	wrongShape = regexp.MustCompile(`cannot unmarshal .*`)
+)
+
+func decode(r io.Reader, into any) error {
+	text, err := io.ReadAll(io.LimitReader(r, maxFileBytes+1))
+	if err != nil {
+		return err
+	}
+	if len(text) > maxFileBytes {
+		return fmt.Errorf("the file is larger than the limit of %d bytes", maxFileBytes)
+	}
+	decoder := yaml.NewDecoder(bytes.NewReader(text))
+	decoder.KnownFields(true)
+	err = decoder.Decode(into)
+	if wrong, ok := errors.AsType[*yaml.TypeError](err); ok {
+		message := unknownKey.ReplaceAllString(wrong.Errors[0], `unknown key "$1"`)
+		return errors.New(wrongShape.ReplaceAllString(message, "the value has the wrong form: see the example in docs/brands.md"))
+	}
+	var rest any
+	switch {
+	case errors.Is(err, io.EOF):
+		return errors.New("the file is empty")
+	case err != nil:
+		return errors.New(strings.TrimPrefix(err.Error(), "yaml: "))
+	case !errors.Is(decoder.Decode(&rest), io.EOF):
+		return errors.New("the file has more than one document")
+	}
+	return nil
+}
+
+// WriteYAML writes a value of this package in the form in which it is read.
+func WriteYAML(w io.Writer, value any) error {
+	encoder := yaml.NewEncoder(w)
+	encoder.SetIndent(2)
+	return errors.Join(encoder.Encode(value), encoder.Close())
+}
+
+func convert[From, To any](list []From, one func(From) To) []To {
+	converted := make([]To, len(list))
+	for i, item := range list {
+		converted[i] = one(item)
+	}
+	return converted
+}

@@ -1,0 +1,202 @@
+// Package brands manages the profiles of operators: their jurisdiction's rules, their
+// catalogue and their other settings.
+//
+// The registry is the source of truth. A change commits there with the next revision, and
+// each shard's leader copies it into the ledger, which enforces it. An operator from
+// node.yaml exists only in the shards until its first change.
+package brands
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+const commitTimeout = 3 * time.Second
+
+// Registry is the part of [registry.Service] that a Store uses.
+type Registry interface {
+	State() *registry.State
+	CatchUp(ctx context.Context)
+	Submit(ctx context.Context, op registry.Op) (registry.Result, error)
+}
+
+// Shard is this node's replica of a shard.
+type Shard interface {
+	Leads() bool
+	View(fn func(*wallet.Shard))
+	Submit(ctx context.Context, task consensus.Task) (consensus.Answer, error)
+}
+
+// Store reads and changes profiles. It is safe for concurrent use.
+type Store struct {
+	Node     string
+	Registry Registry
+	Shards   []Shard
+	// Configured lists the operators in node.yaml.
+	Configured []config.Operator
+	Now        func() time.Time
+	Log        *slog.Logger
+}
+
+// Registered returns this node's copy of a profile in the registry, or nil. s may be nil.
+func (s *Store) Registered(operator string) *wallet.Operator {
+	if s == nil {
+		return nil
+	}
+	return s.Registry.State().Operator(operator)
+}
+
+// List returns all operators by name. Without a quorum, the list may be out of date.
+func (s *Store) List(ctx context.Context) []*wallet.Operator {
+	s.Registry.CatchUp(ctx)
+	all := map[string]*wallet.Operator{}
+	for _, shard := range s.Shards {
+		shard.View(func(sh *wallet.Shard) {
+			for _, held := range sh.OperatorProfiles() {
+				all[held.Operator] = Merge(all[held.Operator], &held)
+			}
+		})
+	}
+	for _, o := range s.Configured {
+		all[o.ID] = cmp.Or(all[o.ID], &wallet.Operator{Operator: o.ID, Jurisdiction: o.Jurisdiction, MinCycleMS: o.MinCycleMS, SecondApprover: o.SecondApprover})
+	}
+	for _, o := range s.Registry.State().Operators() {
+		all[o.Operator] = o
+	}
+	return slices.SortedFunc(maps.Values(all), func(a, b *wallet.Operator) int { return cmp.Compare(a.Operator, b.Operator) })
+}
+
+// Merge combines two shards' copies of a profile. Without revisions nothing says which is
+// newer, so the stricter values win. a may be nil.
+func Merge(a, b *wallet.Operator) *wallet.Operator {
+	switch {
+	case a == nil || a.Revision() < b.Revision():
+		return b
+	case a.Revision() > 0:
+		return a
+	}
+	merged := *a
+	merged.MinCycleMS, merged.SecondApprover = max(a.MinCycleMS, b.MinCycleMS), a.SecondApprover || b.SecondApprover
+	return &merged
+}
+
+// Change is an authorized request to create or change an operator.
+type Change struct {
+	Operator string
+	Request  *edgereelv1.SetBrandRequest
+	// Holder names the caller in the audit log, and Actor in the ledger.
+	Holder, Actor string
+	// ReadShards returns the profile that the shards have, or nil.
+	ReadShards func(context.Context) (*wallet.Operator, error)
+}
+
+// Commit stores a change in the registry and returns the resulting profile. A request that
+// changes nothing succeeds at any revision, so it is safe to retry.
+func (s *Store) Commit(ctx context.Context, c Change) (_ *wallet.Operator, err error) {
+	if s.Registry.CatchUp(ctx); !s.Registry.State().AtLedger6() {
+		return nil, api.Refuse("not_activated", "managing operators needs ledger version 6")
+	}
+	var inShards *wallet.Operator
+	if s.Registered(c.Operator) == nil {
+		if inShards, err = c.ReadShards(ctx); err != nil {
+			return nil, err
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
+	defer cancel()
+	for {
+		stored := s.Registered(c.Operator)
+		next, err := s.next(cmp.Or(stored, inShards), c)
+		if err != nil || next == stored {
+			return next, err
+		}
+		_, err = s.Registry.Submit(ctx, registry.Op{
+			Person: c.Holder, Actor: c.Holder, Reason: printable(next.Reason),
+			PutOperator: &registry.PutOperator{Profile: wallet.EncodeOp(next), Replaces: stored.Revision(), Summary: summary(c.Request)},
+		})
+		if refusal, ok := errors.AsType[*registry.Refusal](err); !ok || refusal.Code != registry.CodeStale {
+			return next, registryError(err)
+		}
+		if s.Registry.CatchUp(ctx); ctx.Err() != nil {
+			return nil, api.Refuse("registry_unavailable", "other changes to the operator kept committing first")
+		}
+	}
+}
+
+// next returns the next revision of a profile, or current itself if nothing changes.
+// current is nil for an unknown operator.
+func (s *Store) next(current *wallet.Operator, c Change) (*wallet.Operator, error) {
+	req := c.Request
+	if current == nil && !req.GetCreate() {
+		return nil, Unknown(c.Operator)
+	}
+	next, err := changed(cmp.Or(current, &wallet.Operator{Operator: c.Operator}), req, s.Registry.State())
+	switch {
+	case err != nil:
+		return nil, invalid(err)
+	case current != nil && same(next, current):
+		return current, nil
+	case current != nil && req.GetCreate():
+		return nil, api.RefuseWithHint("invalid", "Change it with `edgereel operator set`, or choose another id.", "operator %s already exists", c.Operator)
+	case req.IfRevision != nil && req.GetIfRevision() != current.Revision():
+		return nil, api.RefuseWithHint("stale", "Read the operator again before you change it.", "operator %s is at revision %d", c.Operator, current.Revision())
+	}
+	next.Meta = wallet.Meta{Actor: c.Actor, Reason: req.GetReason()}
+	next.Settings.Revision++
+	next.Settings.ChangedAtMS = max(s.Now().UnixMilli(), next.Settings.ChangedAtMS+1)
+	if err := next.Check(); err != nil {
+		return nil, invalid(err)
+	}
+	return next, nil
+}
+
+// Unknown returns the error for an operator that does not exist.
+func Unknown(operator string) error {
+	return api.Refuse("unknown_operator", "operator %.64q is not set up", operator)
+}
+
+// same reports whether two profiles differ at most in their actor and reason.
+func same(a, b *wallet.Operator) bool {
+	renamed := *a
+	renamed.Meta = b.Meta
+	return bytes.Equal(wallet.EncodeOp(&renamed), wallet.EncodeOp(b))
+}
+
+func printable(text string) string {
+	return strings.Join(strings.FieldsFunc(text, unicode.IsControl), " ")
+}
+
+func invalid(err error) error {
+	if refusal, ok := errors.AsType[*wallet.Refusal](err); ok {
+		return api.Refuse("invalid", "%s", refusal.Detail)
+	}
+	return api.Refuse("invalid", "%s", err)
+}
+
+func registryError(err error) error {
+	if err == nil {
+		return nil
+	}
+	if refusal, ok := errors.AsType[*registry.Refusal](err); ok {
+		return api.RefuseByRegistry(string(refusal.Code), refusal.Hint, refusal.Text)
+	}
+	if failed, ok := errors.AsType[*registry.Error](err); ok && failed.Effect == wallet.NotAppliedRetryable {
+		return api.Refuse("registry_unavailable", "the registry has no leader that this node can reach")
+	}
+	return api.RefuseWithHint("registry_undecided", "Retry the same request.", "the registry did not confirm the change")
+}
