@@ -457,3 +457,22 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="EdgereelBackupMissing", alertstate="firing", cluster="never", severity="page"}', value: 1}
           - {labels: 'ALERTS{alertname="EdgereelBackupFailing", alertstate="firing", cluster="current", node="b", severity="ticket"}', value: 1}
+
+  - name: a sink falls behind, and then the last analytics instance stops
+    interval: 1m
+    input_series:
+      - {series: 'edgereel_analytics_lag_seconds{cluster="prod", instance="a", sink="redis", shard="1"}', values: '0+60x30'}
+      - {series: 'edgereel_analytics_lag_seconds{cluster="prod", instance="a", sink="parquet", shard="1"}', values: '0+60x30'}
+      - {series: 'edgereel_analytics_lag_seconds{cluster="prod", instance="b", sink="parquet", shard="1"}', values: '300x30'}
+      - {series: 'up{job="edgereel-analytics", cluster="prod", instance="a"}', values: '1x30 0x15'}
+      - {series: 'up{job="edgereel-analytics", cluster="prod", instance="c"}', values: '0x45'}
+    promql_expr_test:
+      - {eval_time: 15m, expr: 'ALERTS{alertname=~"EdgereelAnalytics.*", alertstate="firing"}'}
+      - eval_time: 25m
+        expr: 'ALERTS{alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelAnalyticsLagging", alertstate="firing", cluster="prod", sink="redis", severity="ticket"}', value: 1}
+      - eval_time: 40m
+        expr: 'ALERTS{alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelAnalyticsDown", alertstate="firing", cluster="prod", severity="ticket"}', value: 1}

@@ -404,3 +404,21 @@ groups:
         annotations:
           summary: "{{ $labels.node }} cannot load {{ $value }} games."
           action: "Run `edgereel cluster status` to see which games are affected and why."
+
+  - name: edgereel-analytics
+    rules:
+      - alert: EdgereelAnalyticsLagging
+        expr: max by (cluster, sink) (min by (cluster, sink, shard) (edgereel_analytics_lag_seconds)) > 900
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The sink {{ $labels.sink }} of {{ $labels.cluster }} is more than 15 minutes behind."
+          action: "Run `edgereel analytics status` to see the cause. The sink catches up by itself once that is fixed."
+
+      - alert: EdgereelAnalyticsDown
+        expr: max by (cluster) (up{job="edgereel-analytics"}) == 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "No analytics service of {{ $labels.cluster }} is running."
+          action: "Start `edgereel analytics run`. It continues where it stopped, and play is not affected."

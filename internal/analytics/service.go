@@ -24,6 +24,8 @@ const (
 	sinkTimeout = 10 * time.Minute
 )
 
+var errFeed = errors.New("cannot follow the feed")
+
 // Feed is the cluster's change feed; see client.Feed.
 type Feed interface {
 	Shards(ctx context.Context) ([]uint32, error)
@@ -119,7 +121,7 @@ func (s *Service) copyShard(ctx context.Context, p Pipeline, key progressKey) er
 	s.update(key, func(p *progress) { p.resume(from.GetSeq()) })
 	for res, err := range p.Feed.Follow(ctx, &edgereelv1.FollowRequest{After: from, Operator: p.Operator, FromHead: p.FromHead}) {
 		if err != nil {
-			return fmt.Errorf("follow the feed: %w", err)
+			return fmt.Errorf("%w: %w", errFeed, err)
 		}
 		if err := s.write(ctx, p.Sink, key, Batch{from, res}); err != nil {
 			return err

@@ -2,6 +2,7 @@ package analytics
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"time"
 )
@@ -45,12 +46,15 @@ type progress struct {
 	// completeTo is the time before which the sink has every event.
 	completeTo time.Time
 	backoff    time.Duration
+	// feedFailed is true if Error is from the feed, and not from the sink.
+	feedFailed bool
 }
 
 func (p *progress) succeed() { p.Error, p.backoff = "", 0 }
 
 func (p *progress) fail(err error) (backoff time.Duration) {
 	p.Failures++
+	p.feedFailed = errors.Is(err, errFeed)
 	p.Error, p.backoff = err.Error(), min(max(2*p.backoff, firstBackoff), maxBackoff)
 	return p.backoff
 }
@@ -79,6 +83,8 @@ func (p *progress) wrote(batch Batch, pendingMS int64) {
 	p.measureLag(batch, pendingMS)
 	if pendingMS == 0 {
 		p.Seq = batch.GetCursor().GetSeq()
+	}
+	if pendingMS == 0 || p.feedFailed { // buffering does not show that a sink works again
 		p.succeed()
 	}
 	p.Events += uint64(len(batch.GetEvents()))

@@ -117,6 +117,11 @@ func TestAlerts_KnowTheirMetrics(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	analyticsPage, err := os.ReadFile("../../docs/change-feed.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	page = append(page, analyticsPage...)
 	// These two are Prometheus' own.
 	known := map[string]bool{"up": true, "ALERTS": true}
 	for _, row := range regexp.MustCompile("(?m)^\\| `(\\w+)` \\| (\\w*)").FindAllStringSubmatch(string(page), -1) {

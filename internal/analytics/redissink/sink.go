@@ -9,11 +9,15 @@ import (
 	"strings"
 
 	"github.com/redis/go-redis/v9"
+	"github.com/redis/go-redis/v9/logging"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/analytics"
 )
+
+// The library would print failures to standard error, which the service already logs.
+func init() { logging.Disable() }
 
 // Sink implements analytics.Sink.
 type Sink struct {

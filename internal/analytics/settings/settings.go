@@ -7,14 +7,17 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"time"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // DefaultAdmin is the default of File.Admin.
@@ -118,6 +121,15 @@ func (f *File) complete(dir string) {
 
 var webhookName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
+func isEventKind(name string) bool {
+	for kind := range wallet.Kind(math.MaxUint8) {
+		if kind.String() == name {
+			return true
+		}
+	}
+	return slices.Contains([]string{"freeze", "unblock", "clock_set_back", "rewind", "gap"}, name)
+}
+
 func (f *File) validate() error {
 	var problems []error
 	want := func(ok bool, format string, args ...any) {
@@ -143,6 +155,9 @@ func (f *File) validate() error {
 		want(f.Operator == "" || w.Operator == f.Operator, "webhook %d must be for operator %s, like the whole service", i+1, f.Operator)
 		want(webhookName.MatchString(w.Name) && !names[w.Name], "webhook %d needs a unique name of at most 64 letters, digits, dots, dashes and underscores", i+1)
 		names[w.Name] = true
+		for _, kind := range w.Kinds {
+			want(isEventKind(kind), "webhook %d selects the unknown kind %q; see docs/change-feed.md", i+1, kind)
+		}
 	}
 	return errors.Join(problems...)
 }

@@ -17,7 +17,7 @@ func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
 		return kong.DefaultHelpPrinter(options, ctx)
 	}
 	table := tabwriter.NewWriter(ctx.Stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(table, "Usage: %s <command> [flags]\n%s\n\n", ctx.Model.Name, ctx.Model.Help)
+	fmt.Fprintf(table, "Usage: %s <command> [flags]\n%s\n", ctx.Model.Name, ctx.Model.Help)
 	previous := ""
 	for _, command := range overviewCommands(ctx.Model.Node) {
 		heading := ""
