@@ -41,3 +41,19 @@ func TestPlay_WaitsForABusyNodeWithoutFailingOver(t *testing.T) {
 		})
 	}
 }
+
+func TestPlay_WaitsOutTheGameCycleAtOneNode(t *testing.T) {
+	script := func(s *seen) action {
+		if s.number <= 4 {
+			return action{err: api.RefuseFor(time.Second, "too_fast", "wait")}
+		}
+		return action{applied: true}
+	}
+	inBubble(t, script, func(t *testing.T, c *client.Client, _ *bank, _ network) {
+		p, began := c.Player("token", "w"), time.Now()
+		_, err := p.Play(t.Context(), step(1))
+		if stats := p.Stats(); err != nil || stats.Failovers != 0 || stats.Attempts != 5 || time.Since(began) < 4*time.Second {
+			t.Errorf("%v, %+v after %s", err, stats, time.Since(began))
+		}
+	})
+}

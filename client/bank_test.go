@@ -157,6 +157,9 @@ func (n *branch) position() *edgereelv1.Position {
 }
 
 func (n *branch) Play(ctx context.Context, request *edgereelv1.PlayRequest) (*edgereelv1.PlayResponse, error) {
+	if (n.bank.older || n.bank.rolling && n.node != "eu") && request.GetRequestId() != "" {
+		return nil, refusal(edgereelv1.Effect_EFFECT_NOT_APPLIED, "unknown_field")
+	}
 	key := fmt.Sprintf("%s/%d", request.GetSession(), request.GetStep())
 	response, err := n.bank.serve(ctx, n.node, "play", key, request, func() proto.Message {
 		n.bank.balance -= request.GetStakeMinor()

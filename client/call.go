@@ -227,6 +227,8 @@ func (h *handle) judge(op operation, p *progress) *Error {
 	}
 	p.refusals++
 	switch {
+	case code == codeTooFast: // a rule of the jurisdiction, which every node applies
+		p.refusals, p.since = 0, h.c.cfg.Now().Add(time.Duration(p.last.detail.GetRetryAfterMs())*time.Millisecond)
 	case (code == codeOverloaded || code == codeRateLimited) && p.last.detail.GetRetryAfterMs() > 0:
 		// The node is healthy and asks the caller to slow down. If that persists, the load
 		// may be local to it, so try another node, but do not count a failure.
@@ -406,6 +408,9 @@ func (h *handle) wait(ctx context.Context, p *progress) {
 	// return together.
 	asked := time.Duration(p.last.detail.GetRetryAfterMs()) * time.Millisecond
 	jitter := rand.N(max(limit/2, asked/4) + 1) //nolint:gosec // jitter is not security sensitive
+	if p.last.detail.GetCode() == codeTooFast {
+		jitter = 0 // each wallet has its own cycle
+	}
 	wait.For(ctx, max(limit/2, asked)+jitter)
 }
 

@@ -89,6 +89,8 @@ type node struct {
 	// late holds the cancel functions of the slow attempts on this node whose calls
 	// have moved on to other nodes.
 	late map[*hedge]func()
+	// noRequestIDUntil is set if the node has rejected a request id; see sendStep.
+	noRequestIDUntil atomic.Pointer[time.Time]
 }
 
 // playerWallet calls the player service's GetWallet. The method cannot be called on n

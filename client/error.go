@@ -49,6 +49,8 @@ const (
 	codeUnknownSession   = "unknown_session"
 	codeUnknownStep      = "unknown_step"
 	codeUnknownField     = "unknown_field"
+	codeKeyReused        = "key_reused"
+	codeTooFast          = "too_fast"
 	codeRoundOpen        = "round_open"
 	codeBadStake         = "bad_stake"
 	codeUnknownMode      = "unknown_mode"

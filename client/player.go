@@ -3,9 +3,11 @@ package client
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
@@ -98,7 +100,7 @@ func (p *Player) play(ctx context.Context, request *edgereelv1.PlayRequest, yiel
 	played, err := invoke(ctx, &p.handle, operation{
 		kind: "play", yields: yields,
 		lookUp: func(ctx context.Context, n *node) (proto.Message, error) { return n.LookUpStep(ctx, ask) },
-	}, (*node).Play, request)
+	}, p.c.sendStep, request)
 	if err == nil {
 		p.inRound = played.GetRoundOpen()
 		p.c.rememberPlayer(p.token, p.wallet)
@@ -107,6 +109,24 @@ func (p *Player) play(ctx context.Context, request *edgereelv1.PlayRequest, yiel
 		}
 	}
 	return played, err
+}
+
+// sendStep makes one attempt of a step. Nodes up to v0.2.0 reject the request id, so such a
+// node gets steps without one for the next ten seconds.
+func (c *Client) sendStep(n *node, ctx context.Context, request *edgereelv1.PlayRequest) (*edgereelv1.PlayResponse, error) { //nolint:revive // invoke expects this order
+	if request.GetRequestId() == "" {
+		return n.Play(ctx, request)
+	}
+	if until := n.noRequestIDUntil.Load(); until == nil || c.cfg.Now().After(*until) {
+		played, err := n.Play(ctx, request)
+		if err == nil || api.DetailOf(err).GetCode() != codeUnknownField {
+			return played, err
+		}
+		n.noRequestIDUntil.Store(new(c.cfg.Now().Add(10 * time.Second)))
+	}
+	request = proto.CloneOf(request)
+	request.RequestId = ""
+	return n.Play(ctx, request)
 }
 
 // LookUpStep returns the result of a committed step.

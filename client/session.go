@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
@@ -139,6 +141,10 @@ func (s *Session) Pending() bool { return s.pending != nil }
 // due for rotation or another client closed it, Play starts a new round in a new
 // session. A step that continues a round of the old session is rejected.
 //
+// If another device has played in the session, Play catches up and starts a new round. If
+// the bet continues a round, or that device has left one open, Play fails with key_reused,
+// and OpenRound shows the current state.
+//
 // After an error with the effect unknown, Play fails until Settle has determined the
 // outcome.
 func (s *Session) Play(ctx context.Context, bet Bet) (*edgereelv1.PlayResponse, error) {
@@ -153,7 +159,11 @@ func (s *Session) Play(ctx context.Context, bet Bet) (*edgereelv1.PlayResponse, 
 			return nil, err
 		}
 	}
-	for first := true; ; first = false {
+	requestID, err := s.player.c.NewKey()
+	if err != nil {
+		return nil, &Error{Effect: NotApplied, Code: "no_key", Err: err}
+	}
+	for rotated, caughtUp := false, false; ; {
 		if s.expired {
 			if err := s.rotate(ctx); err != nil {
 				return nil, err
@@ -161,11 +171,37 @@ func (s *Session) Play(ctx context.Context, bet Bet) (*edgereelv1.PlayResponse, 
 		}
 		further := s.OpenRound() != nil
 		s.pending = s.request(bet)
+		s.pending.RequestId = requestID[:freshBytes]
 		played, err := s.Settle(ctx)
-		if !first || further || !ended(err) {
+		switch {
+		case !further && !rotated && ended(err):
+			rotated = true
+		case !further && !caughtUp && taken(err) && s.OpenRound() == nil:
+			caughtUp = true
+		default:
 			return played, err
 		}
 	}
+}
+
+// taken reports whether another request has used a step's number, which proves that no
+// attempt of this step was or will be applied.
+func taken(err error) bool { return EffectOf(err) == NotApplied && CodeOf(err) == codeKeyReused }
+
+// catchUp reads the session's current state. If the read fails, the next step is rejected
+// like the last one, which leads here again.
+func (s *Session) catchUp(ctx context.Context) {
+	found, err := s.player.GetWallet(ctx, false)
+	if err != nil {
+		return
+	}
+	for _, open := range found.GetWallet().GetSessions() {
+		if open.GetGame() == s.game {
+			s.take(proto.CloneOf(open))
+			return
+		}
+	}
+	s.expired, s.state.OpenRound, s.player.inRound = true, nil, false
 }
 
 // refuseStake is called if a bet has a stake although a round is open. It confirms
@@ -219,6 +255,9 @@ func (s *Session) Settle(ctx context.Context) (*edgereelv1.PlayResponse, error) 
 		played, err = s.fence(ctx, failed)
 	}
 	if err != nil {
+		if taken(err) {
+			s.catchUp(ctx)
+		}
 		if ended(err) {
 			// A session cannot close while a round is open, so the round is over too.
 			s.expired, s.state.OpenRound, s.player.inRound = true, nil, false

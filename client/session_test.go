@@ -334,3 +334,19 @@ func TestSession_WrongBetInARoundLocksNobodyOut(t *testing.T) {
 		})
 	}
 }
+
+func TestSession_RetryAtAnOlderNodeStakesOnce(t *testing.T) {
+	script := func(s *seen) action { return action{applied: true, silent: s.kind == "play" && s.node == "eu"} }
+	inBubble(t, script, func(t *testing.T, c *client.Client, b *bank, _ network) {
+		b.rolling = true
+		before := b.balance
+		session, err := c.Player("token", "w").Sit(t.Context(), "comet-spins", "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		played, err := session.Play(t.Context(), client.Bet{Mode: "base", StakeMinor: 100})
+		if err != nil || played.GetBalanceMinor() != before-100 || len(b.attempts("play")) != 2 {
+			t.Errorf("played %v, %v in %d attempts", played, err, len(b.attempts("play")))
+		}
+	})
+}

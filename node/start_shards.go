@@ -69,7 +69,6 @@ func (n *Node) startShards() error {
 		if err != nil {
 			return err
 		}
-		n.onClose(fmt.Sprintf("shard %d", s.ID), r.Close)
 		n.replicas[s.ID] = r
 		journals[s.ID] = r.Journal
 	}
@@ -136,7 +135,10 @@ func (n *Node) openReplica(shard config.Shard, archived storage.SegmentArchive, 
 		a := repair.Archiver{Journal: r.Journal, After: n.cfg.Storage.Archive.After(), Now: n.now, Log: n.log.With("shard", shard.ID)}
 		n.wg.Go(func() { a.Run(n.ctx) })
 	}
-	n.router.Attach(shard.ID, demos.Wrap(n.newLeaderService(r), r.Group), r.Group)
+	service := n.newLeaderService(r)
+	n.onClose(fmt.Sprintf("shard %d", shard.ID), r.Close)
+	n.runUntilClose(fmt.Sprintf("sweep of shard %d", shard.ID), func(ctx context.Context) { service.Sweep(ctx, r.Group.Leads, n.tel.Metrics) })
+	n.router.Attach(shard.ID, demos.Wrap(service, r.Group), r.Group)
 	if d := r.AtStart.Differs; d != nil {
 		comparer.Diverged(*d)
 	}

@@ -98,6 +98,8 @@ type Refusal struct {
 	Code   Code
 	// Detail is one human-readable sentence. It never contains a secret.
 	Detail string
+	// RetryAfterMS is how long a retryable refusal will last, or 0 if that is unknown.
+	RetryAfterMS int64
 }
 
 func (r *Refusal) Error() string {

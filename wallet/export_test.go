@@ -11,13 +11,13 @@ func (s *Shard) FillStateBudget() { s.stateBytes = maxStateBudget }
 
 // Derived is what no snapshot carries but follows from the accounts.
 type Derived struct {
-	OpenRounds, StateBytes int
-	winnable               wide
+	OpenRounds, StateBytes, WalletsInRound int
+	winnable                               wide
 }
 
 // Derived gives it, winnable for all brands together.
 func (s *Shard) Derived() Derived {
-	d := Derived{OpenRounds: s.openRounds, StateBytes: s.stateBytes}
+	d := Derived{OpenRounds: s.openRounds, StateBytes: s.stateBytes, WalletsInRound: s.inRound.count}
 	for _, b := range s.books {
 		d.winnable = d.winnable.plus(b.winnable)
 	}

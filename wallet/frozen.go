@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 )
 
 // ErrReleased is returned if a Frozen is read after Release.
@@ -27,11 +28,13 @@ type Frozen struct {
 	sums    []Sum
 	sumsErr error
 
-	house    map[houseAccount]int64
-	names    []string
-	wallets  tree
-	persons  tree
-	cashKeys keyLog
+	house     map[houseAccount]int64
+	names     []string
+	wallets   tree
+	persons   tree
+	cashKeys  keyLog
+	inRound   tree
+	operators map[string]*Operator
 
 	released bool
 }
@@ -45,7 +48,7 @@ func (s *Shard) Freeze() *Frozen {
 		f.sums, f.sumsErr = s.Sums()
 		return f
 	}
-	f.house = s.house()
+	f.house, f.inRound, f.operators = s.house(), s.inRound, maps.Clone(s.operators)
 	s.generations.frozen = s.generations.now
 	s.generations.now++
 	return f

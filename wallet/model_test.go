@@ -326,6 +326,9 @@ func (m *model) play(req wallet.PlayRequest, basis wallet.Basis, outcome *wallet
 	}
 	s.decided, s.nonce = req.Step, s.nonce+1
 	s.steps[req.Step] = req
+	if s.round != nil {
+		s.round.approver = ""
+	}
 	w.seq++
 	if outcome == nil {
 		m.quarantine[basis.Digest] = true
@@ -462,8 +465,10 @@ func (m *model) resolve(o *wallet.Resolve) answer {
 		return answer{code: wallet.CodeRoundNotFrozen}
 	case s.round.approver == o.Approver && s.round.how == o.Resolution:
 		return answer{repeat: true, key: key}
+	case m.version >= 6 && (!s.round.frozen || !s.dead && !m.quarantine[s.round.digest]) && paysLess(o.Resolution, s.round.cost, s.round.win):
+		return answer{code: wallet.CodeInvalid}
 	case s.round.approver == "" || s.round.approver == o.Approver:
-		s.round.approver, s.round.how, s.round.frozen = o.Approver, o.Resolution, true
+		s.round.approver, s.round.how, s.round.frozen = o.Approver, o.Resolution, s.round.frozen || m.version < 6
 		w.words[key] = m.version >= 5
 		w.seq++
 		return answer{key: key}

@@ -153,7 +153,7 @@ func (l *life) play(i int, s *place, at *seat) {
 		p.balance, p.beganShardMS = p.balance-cost, l.w.s.Head().TimeMS
 	}
 	if at.round != nil && l.n.version >= 5 {
-		at.round.steppedMS = l.n.ms
+		at.round.steppedMS, at.round.approver = l.n.ms, ""
 	}
 	switch {
 	case fails && r != nil:

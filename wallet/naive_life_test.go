@@ -308,7 +308,7 @@ func (l *life) newEpoch() {
 		l.n.purses[s.id].next = wallet.Hash{}
 		for _, at := range s.seats {
 			if at.round != nil {
-				at.round.frozen = true
+				at.round.frozen, at.round.seedLost = true, true
 			}
 			at.session, at.round = 0, nil
 		}

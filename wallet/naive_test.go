@@ -46,6 +46,8 @@ type cycle struct {
 	// person froze it.
 	steppedMS int64
 	stopped   bool
+	// seedLost is true if the round is from an earlier epoch.
+	seedLost bool
 	// approver is the first person who spoke about it, and how what they want.
 	approver string
 	how      wallet.Resolution

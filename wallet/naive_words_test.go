@@ -54,7 +54,7 @@ func (l *life) speak(i int, s *place) {
 		return
 	}
 	want := l.comesTo(p, &now, r)
-	if got == "round_not_frozen" && (want == "ok" || want == "second_approver_required") && !r.frozen && !p.blocked && l.backMS >= r.openedMS {
+	if got == "round_not_frozen" && r != nil && !r.frozen && !p.blocked && l.backMS >= r.openedMS {
 		return // its age counts from when the clocks were set back
 	}
 	if sure || got != want && !(want == "unknown_round" && got == "already_decided" && len(p.words) > surelyKept) {
@@ -69,7 +69,7 @@ func (l *life) speak(i int, s *place) {
 		if !r.frozen {
 			l.met["abandoned"]++
 		}
-		r.approver, r.how, r.frozen = now.person, now.how, true
+		r.approver, r.how, r.frozen = now.person, now.how, r.frozen || l.n.version < 6
 		return
 	}
 	l.met["resolved"]++
@@ -119,12 +119,16 @@ func (l *life) comesTo(p *purse, now *said, r *cycle) string {
 		return "round_not_frozen"
 	case l.n.byTokenSeq != 0 && now.unverified:
 		return "second_approver_required"
-	case r.stopped && (now.how == wallet.Refund && r.cost < r.win || now.how == wallet.PayWinSoFar && r.win < r.cost):
+	case (r.stopped || l.n.version >= 6 && !r.seedLost) && paysLess(now.how, r.cost, r.win): // no quarantine lasts here
 		return "invalid"
 	case r.approver != "" && r.approver != now.person && r.how != now.how:
 		return "resolution_mismatch"
 	}
 	return "ok"
+}
+
+func paysLess(how wallet.Resolution, cost, win int64) bool {
+	return how == wallet.Refund && cost < win || how == wallet.PayWinSoFar && win < cost
 }
 
 // playOn has the declared strategy take the next step of a round.
@@ -138,7 +142,7 @@ func (l *life) playOn(i int, s *place) {
 	asked := said{round: r.number, person: "eve", reason: "left", how: wallet.PlayOn, version: l.n.version}
 	req, _, repeat, err := l.w.s.PreparePlayOn(wallet.Ref{Wallet: s.id, Number: r.number}, asked.person)
 	want, got := l.comesTo(p, &said{person: r.approver}, r), "ok"
-	if r.frozen {
+	if r.frozen && (!r.stopped || r.seedLost || l.n.version < 6) {
 		want = "round_frozen"
 	}
 	var refused *wallet.Refusal
@@ -166,7 +170,9 @@ func (l *life) playOn(i int, s *place) {
 	}
 	l.met["played on"]++
 	s.seats[slices.IndexFunc(s.seats, func(at *seat) bool { return at.round == r })].step++
-	r.steppedMS = l.n.ms
+	if r.approver = ""; l.n.version < 6 {
+		r.steppedMS = l.n.ms
+	}
 	if r.win += o.win; o.next == 0 {
 		l.over(s, r, r.win)
 		asked.seq = res.Seq

@@ -62,7 +62,8 @@ func (o *Incident) apply(s *Shard) (*Result, error) {
 	a.seq++
 	res := s.walletResult(a)
 	if r := ses.round; r != nil {
-		r.frozen = true
+		r.frozen, r.stopped = true, false // the failed step must never be played again
+		r.voidApproval()
 		res.RoundWinMinor, res.Free = r.winMinor, s.freeResult(a, r.grantID, r.cappedMinor)
 	} else {
 		a.lastRound, res.Free = ev.Round, s.freeResult(a, o.GrantID, 0)

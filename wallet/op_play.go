@@ -153,7 +153,9 @@ func (s *Shard) moveRound(a *account, ses *session, r *round, o *Play, winMinor 
 		return
 	}
 	ses.round = r
-	if s.version >= versionFair {
+	r.voidApproval()
+	// Since version 6, a round stays abandoned while the strategy plays it.
+	if s.version >= versionFair && (o.Person == "" || s.version < versionExpiry) {
 		r.steppedMS = s.nowMS
 	}
 	a.held += r.costMinor + r.winMinor - heldBefore

@@ -51,8 +51,9 @@ func (o *Resolve) decode(r *reader) {
 func (o *Resolve) fieldsVersion() uint8 { return versionFairIf(o.Resolution == Freeze) }
 
 // apply ends a round once two approvers have asked for the same resolution. The round
-// must be frozen, be abandoned, or belong to a blocked player. The first approval
-// freezes the round, so that both approvers see the same state.
+// must be frozen, be abandoned, or belong to a blocked player. Both approvers must see
+// the same state: up to version 5 the first approval freezes the round, and since version 6
+// a further step voids that approval.
 func (o *Resolve) apply(s *Shard) (*Result, error) {
 	a := s.account(o.Wallet)
 	if a == nil {
@@ -85,8 +86,8 @@ func (o *Resolve) apply(s *Shard) (*Result, error) {
 	if o.Resolution == PayWinSoFar {
 		pay, other = other, pay
 	}
-	if r.stopped && pay < other {
-		return nil, refuse(CodeInvalid, "round %s was frozen manually, so it must pay the greater of its cost and its win, %d", Ref{o.Wallet, o.Round}, other)
+	if s.isSound(ses) && pay < other {
+		return nil, refuse(CodeInvalid, "round %s must pay the greater of its cost and its win, %d: choose the other resolution, or play it on", Ref{o.Wallet, o.Round}, other)
 	}
 	res := s.walletResult(a)
 	res.Game, res.Session, res.Round = ses.game, ses.number, r.number
@@ -95,7 +96,7 @@ func (o *Resolve) apply(s *Shard) (*Result, error) {
 	if first := r.firstApprover(s.byTokenSeq); first == "" || first == o.Approver {
 		// The first approver may change their mind. That never counts as a second
 		// approval.
-		r.approver, r.resolution, r.frozen = o.Approver, o.Resolution, true
+		r.approver, r.resolution, r.frozen = o.Approver, o.Resolution, r.frozen || s.version < versionExpiry
 		a.seq++
 		if s.version >= versionFair {
 			a.keepApproval(given)
@@ -134,6 +135,21 @@ func (o *Resolve) apply(s *Shard) (*Result, error) {
 	res.WinMinor, res.Resolved = pay, true
 	return res, nil
 }
+
+// isSound reports whether a resolution must pay the session's round the greater of its cost
+// and its win. Up to version 5, that applies only after Freeze. Since version 6, the only
+// exceptions are frozen rounds whose module is quarantined or whose seed was discarded.
+func (s *Shard) isSound(ses *session) bool {
+	r := ses.round
+	if r.stopped || s.version < versionExpiry {
+		return r.stopped
+	}
+	_, quarantined := s.quarantined[r.digest]
+	return !r.frozen || !quarantined && !ses.dead
+}
+
+// voidApproval discards the first approval of a pending resolution.
+func (o *round) voidApproval() { o.approver, o.resolution, o.approval = "", 0, savedResult{} }
 
 func (o *Resolve) remember(s *Shard, res *Result) {
 	ses, _ := s.account(o.Wallet).find(res.Session)
@@ -219,9 +235,9 @@ func (s *Shard) decidedResolve(a *account, o *Resolve) *Result {
 
 // abandoned reports whether the session's open round is old enough to count as
 // abandoned. Rounds open only during a session's first day, so the session's age
-// approximates the round's.
-func (s *Shard) abandoned(ses *session) bool {
-	return s.version >= versionFair && s.age(ses.openedMS) >= abandonedMS
+// approximates the round's. An operator can set a shorter term.
+func (s *Shard) abandoned(a *account, ses *session) bool {
+	return s.version >= versionFair && s.age(ses.openedMS) >= abandonedMS || s.pastTerm(a, ses)
 }
 
 func (a *account) sessionOfRound(number uint64) *session {

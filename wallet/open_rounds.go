@@ -23,9 +23,18 @@ type OpenRound struct {
 	RoundView
 }
 
+// indexRounds records whether a wallet has an open round.
+func (s *Shard) indexRounds(a *account) {
+	if slices.ContainsFunc(a.sessions, func(ses *session) bool { return ses.round != nil }) {
+		s.inRound.put(a.id, []byte{1})
+	} else {
+		s.inRound.drop(a.id)
+	}
+}
+
 // OpenRounds lists an operator's open rounds in sessions that are at least minAgeMS
 // old. It returns up to limit rounds, oldest first, and the total number that match.
-// It reads every wallet.
+// It reads only the wallets that have an open round.
 func (f *Frozen) OpenRounds(operator string, minAgeMS int64, limit int) (oldest []OpenRound, total int, err error) {
 	switch {
 	case f.released:
@@ -33,12 +42,9 @@ func (f *Frozen) OpenRounds(operator string, minAgeMS int64, limit int) (oldest 
 	case f.whole:
 		return nil, 0, refuseRetryable(CodeUnsupportedVersion, "listing open rounds needs ledger version %d, but version %d is active", versionPacked, f.head.Version)
 	}
-	err = f.wallets.ascend(func(id ID, packed []byte) error {
-		if openSessions(packed) == 0 {
-			return nil
-		}
+	err = f.inRound.ascend(func(id ID, _ []byte) error {
 		a := account{id: id}
-		if err := a.unpack(packed, f.names); err != nil {
+		if err := a.unpack(f.wallets.get(id), f.names); err != nil {
 			return fmt.Errorf("list the open rounds of wallet %s: %w: %w", id, err, ErrDamaged)
 		}
 		if a.operator != operator {
@@ -58,6 +64,7 @@ func (f *Frozen) OpenRounds(operator string, minAgeMS int64, limit int) (oldest 
 
 func (f *Frozen) openRound(a *account, ses *session) OpenRound {
 	r, old := ses.round, age(ses.openedMS, f.head.TimeMS, f.setBackMS) >= abandonedMS || a.blocked(BlockedPlay) != nil
+	old = old || ses.pastTerm(f.operators[a.operator], f.head.TimeMS, f.setBackMS)
 	return OpenRound{
 		Wallet: a.id, Currency: a.currency, Session: ses.number, Game: ses.game, HeldMinor: r.costMinor + r.winMinor, OpenedMS: ses.openedMS,
 		Abandoned: f.head.Version >= versionFair && old && !r.frozen, Approver: r.firstApprover(f.byTokenSeq), RoundView: *r.view(),

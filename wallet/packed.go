@@ -105,6 +105,7 @@ func (s *Shard) save() {
 	s.pack.b = s.pack.b[:0]
 	s.work.pack(&s.pack, &s.names)
 	s.wallets.put(s.work.id, s.pack.b)
+	s.indexRounds(s.work)
 }
 
 // eachAccount calls fn for every wallet. Wallets are sorted by id since version 3, and

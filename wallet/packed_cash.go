@@ -14,6 +14,8 @@ type packedState struct {
 	wallets     tree
 	persons     tree
 	cashKeys    keyLog
+	// inRound is the set of wallets that have an open round. It is derived from wallets.
+	inRound tree
 	// cashSinceMS caches the timestamp of the oldest live key. It is 0 if nothing is
 	// cached.
 	cashSinceMS int64
@@ -21,6 +23,7 @@ type packedState struct {
 
 func (p *packedState) init() {
 	p.generations = generations{now: 1}
+	p.inRound.generations = &p.generations
 	p.wallets.generations, p.persons.generations, p.cashKeys.generations = &p.generations, &p.generations, &p.generations
 }
 
@@ -47,6 +50,7 @@ func (s *Shard) packAll() {
 		w := &writer{}
 		a.pack(w, &s.names)
 		s.wallets.put(id, w.b)
+		s.indexRounds(a)
 	}
 	for _, old := range slices.SortedFunc(maps.Keys(s.expired), compareHash) {
 		s.cashKeys.add(ID(old[:16]), nil)

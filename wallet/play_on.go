@@ -21,7 +21,7 @@ func (s *Shard) PreparePlayOn(r Ref, person string) (PlayRequest, Evaluation, *R
 		return PlayRequest{}, Evaluation{}, nil, a.notOpenError(r.Number)
 	}
 	switch {
-	case ses.round.frozen: // checked here because a new epoch may have ended the session
+	case ses.dead || !s.canPlayOn(ses.round): // checked here because a new epoch may have ended the session
 		return PlayRequest{}, Evaluation{}, nil, refuse(CodeRoundFrozen, "round %s is frozen and cannot be played on: two approvers must resolve it", r)
 	case person == "": // without a person the step would count as the player's own
 		return PlayRequest{}, Evaluation{}, nil, refuse(CodeInvalid, "playing a round on needs the name of an approver")
@@ -32,6 +32,12 @@ func (s *Shard) PreparePlayOn(r Ref, person string) (PlayRequest, Evaluation, *R
 	}
 	ev, repeat, err := s.PreparePlay(req)
 	return req, ev, repeat, err
+}
+
+// canPlayOn reports whether the declared strategy may continue r. Since version 6, that
+// includes a round that staff have frozen, so that one person cannot void its remaining steps.
+func (s *Shard) canPlayOn(r *round) bool {
+	return !r.frozen || r.stopped && s.version >= versionExpiry
 }
 
 // mayDecide returns a refusal if the requester may not take a step. An empty person
@@ -51,7 +57,7 @@ func (s *Shard) mayDecide(a *account, ses *session, person string) error {
 
 // mayEnd refuses to let staff end a round that its player can still play.
 func (s *Shard) mayEnd(a *account, ses *session) error {
-	if !ses.round.frozen && !s.abandoned(ses) && a.blocked(BlockedPlay) == nil {
+	if !ses.round.frozen && !s.abandoned(a, ses) && a.blocked(BlockedPlay) == nil {
 		return refuse(CodeRoundNotFrozen, "round %s can still be played", Ref{a.id, ses.round.number})
 	}
 	return nil

@@ -286,6 +286,7 @@ func (s *Shard) restoreWallet(a *account, value []byte) error {
 			}
 			s.holdRound(a, r)
 			s.rejoin(r)
+			s.indexRounds(a)
 		}
 	}
 	if err := s.checkGrants(a); err != nil {

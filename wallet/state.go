@@ -202,7 +202,8 @@ type round struct {
 	grantID     string
 	cappedMinor int64
 	// stopped is true if staff froze the round with Freeze. steppedMS is the time of
-	// the last step, or 0 if that step predates version 5.
+	// the last step, or 0 if that step predates version 5. Since version 6, only the
+	// player's own steps count.
 	stopped   bool
 	steppedMS int64
 	// meter and fuel are the meter version and fuel budget that the round opened with.

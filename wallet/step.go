@@ -21,6 +21,9 @@ type PlayRequest struct {
 	// a round on the player's behalf with the game's declared strategy, and Person
 	// then names the staff member. A retry need not repeat this field.
 	Person string
+	// RequestID is a digest of the client's request id, or 0, since version 6. The shard only
+	// journals it. The leader compares it when it reads the journal to respond to a retry.
+	RequestID uint64
 }
 
 func (o *PlayRequest) encode(w *writer) {
@@ -101,7 +104,7 @@ func (o *Basis) decode(r *reader) {
 }
 
 // hasTags reports whether the request uses a field that version 6 added.
-func (o *PlayRequest) hasTags() bool { return o.GrantID != "" }
+func (o *PlayRequest) hasTags() bool { return o.GrantID != "" || o.RequestID != 0 }
 
 // stepVersion returns the ledger version that a step's trailing fields need, or 0 if it has none.
 func stepVersion(o *Basis, req *PlayRequest) uint8 {
@@ -122,10 +125,14 @@ func encodeLater(w *writer, o *Basis, req *PlayRequest) {
 		w.byte(tagFreeRounds)
 		w.string(req.GrantID)
 	}
+	if req.RequestID != 0 {
+		w.byte(tagRequestID)
+		w.uint(req.RequestID)
+	}
 }
 
 func decodeLater(r *reader, o *Basis, req *PlayRequest) {
-	if o.Meter, o.Fuel, req.Person, req.GrantID = 0, 0, "", ""; !r.more() {
+	if o.Meter, o.Fuel, req.Person, req.GrantID, req.RequestID = 0, 0, "", "", 0; !r.more() {
 		return
 	}
 	if o.Meter, o.Fuel = r.uint16(), r.uint(); !r.more() {
@@ -136,6 +143,10 @@ func decodeLater(r *reader, o *Basis, req *PlayRequest) {
 	if r.tagged(tagFreeRounds) {
 		req.GrantID = r.string()
 		r.set(req.GrantID != "")
+	}
+	if r.tagged(tagRequestID) {
+		req.RequestID = r.uint()
+		r.set(req.RequestID != 0)
 	}
 	r.set(req.Person != "" || req.hasTags())
 }

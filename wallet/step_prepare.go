@@ -111,7 +111,7 @@ func (s *Shard) lookUpStep(a *account, req *PlayRequest) (*session, *Result, err
 // prepareStep validates a step that continues an open round, and fills in ev.
 func (s *Shard) prepareStep(ev *Evaluation, r *round, req *PlayRequest) error {
 	switch {
-	case r.frozen:
+	case r.frozen && (req.Person == "" || !s.canPlayOn(r)):
 		return refuse(CodeRoundFrozen, "round %s waits for its resolution", Ref{req.Wallet, r.number})
 	case req.StakeMinor != 0:
 		return refuse(CodeBadStake, "a further step of a round takes no stake")
@@ -186,7 +186,9 @@ func (s *Shard) prepareRound(ev *Evaluation, a *account, ses *session, req *Play
 	if p := s.operators[a.operator]; p != nil && p.MinCycleMS > 0 {
 		ev.MinCycleMS = p.MinCycleMS
 		if a.lastRoundMS != 0 && s.age(a.lastRoundMS) < p.MinCycleMS {
-			return refuseRetryable(CodeTooFast, "a game cycle lasts at least %d ms", p.MinCycleMS)
+			refusal := refuseRetryable(CodeTooFast, "a game cycle lasts at least %d ms", p.MinCycleMS)
+			refusal.RetryAfterMS = p.MinCycleMS - s.age(a.lastRoundMS)
+			return refusal
 		}
 	}
 	ev.Round, ev.Digest, ev.ModeID, ev.StakeMinor = a.lastRound+1, build.Digest, mode.ID, req.StakeMinor

@@ -6,6 +6,7 @@ package wallet
 const (
 	tagFreeRounds  = 0x40
 	tagRedemptions = 0x50
+	tagRequestID   = 0x48
 )
 
 // tagged consumes the tag if it comes next, and reports whether it did. As with more, the

@@ -361,3 +361,24 @@ func (n *node) ascend(fn func(id ID, value []byte) error) error {
 	}
 	return nil
 }
+
+// ascendFrom is like ascend, but skips the keys before from. depth is the number of key
+// bytes that lead to n.
+func (n *node) ascendFrom(from *ID, depth int, fn func(id ID, value []byte) error) error {
+	if n.children == nil {
+		return n.ascend(func(id ID, value []byte) error {
+			if id.compare(from) < 0 {
+				return nil
+			}
+			return fn(id, value)
+		})
+	}
+	rest := n.children[from[depth]:]
+	err := rest[0].ascendFrom(from, depth+1, fn)
+	for i := 1; err == nil && i < len(rest); i++ {
+		if rest[i] != rest[i-1] {
+			err = rest[i].ascend(fn)
+		}
+	}
+	return err
+}

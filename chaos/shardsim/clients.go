@@ -240,6 +240,9 @@ func (c *Cluster) play(q wallet.PlayRequest, staleEvaluation *staleEvaluation) c
 			drawn.Nonce = c.cfg.Break.nonce(basis.Nonce)
 			step := draw(q.Wallet, q.Session, drawn)
 			played := &wallet.Play{PlayRequest: q, Basis: basis, WinMinor: min(step.win, ev.MaxWinMinor), Closed: step.closed, DrawsDigest: step.digest, Draws: 1}
+			if s.Head().Version >= wallet.Version {
+				played.RequestID = q.Step % 3 // some steps have none
+			}
 			if !step.closed {
 				played.NextActions, played.State = 1, step.digest[:8]
 			}

@@ -38,3 +38,5 @@ func (c *cycles) set(id wallet.ID, now, until time.Time) {
 	}
 	c.until[id] = until
 }
+
+func ceilMS(d time.Duration) int64 { return (d + time.Millisecond - 1).Milliseconds() }

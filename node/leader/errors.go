@@ -51,7 +51,7 @@ func APIError(err error) error {
 	case errors.As(err, &refusal):
 		var wait time.Duration
 		if refusal.Effect == wallet.NotAppliedRetryable {
-			wait = 20 * time.Millisecond
+			wait = time.Duration(max(refusal.RetryAfterMS, 20)) * time.Millisecond
 		}
 		return api.CodeFor(string(refusal.Code), effect(refusal.Effect)).WaitErrorf(wait, "%s", refusal.Detail)
 	case errors.As(err, &group):

@@ -11,7 +11,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// listOpenRounds scans a frozen view of all wallets while the shard keeps running.
+// listOpenRounds scans a frozen view of the open rounds while the shard keeps running.
 // Only one search runs at a time, because each uses memory and a CPU core.
 func (s *Service) listOpenRounds(ctx context.Context, call *Call, req *edgereelv1.ListOpenRoundsRequest) (proto.Message, error) {
 	if s.cfg.Freeze == nil {

@@ -53,7 +53,7 @@ func TestListOpenRounds(t *testing.T) {
 			t.Fatalf("%s's word came to %v, %v", person, res, err)
 		}
 		if person == "ann" {
-			if rounds := list(); !rounds[0].GetRound().GetFrozen() || rounds[0].GetApprover() != "ann" {
+			if rounds := list(); rounds[0].GetRound().GetFrozen() || rounds[0].GetApprover() != "ann" {
 				t.Errorf("after ann's word it is %v", rounds[0])
 			}
 		}

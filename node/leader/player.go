@@ -46,7 +46,7 @@ func (s *Service) play(ctx context.Context, call *Call, req *edgereelv1.PlayRequ
 	if err != nil {
 		return nil, err
 	}
-	p := &spin{service: s, call: call, step: wallet.PlayRequest{
+	p := &spin{service: s, call: call, requestID: req.GetRequestId(), step: wallet.PlayRequest{
 		Wallet: sess.Wallet, Session: sess.Number, Step: req.GetStep(), Mode: req.GetMode(), StakeMinor: req.GetStakeMinor(),
 		Action: req.GetAction(), Choice: req.GetChoice(), GrantID: req.GetGrantId(),
 	}}
@@ -54,24 +54,25 @@ func (s *Service) play(ctx context.Context, call *Call, req *edgereelv1.PlayRequ
 	if isCode(err, wallet.CodeAlreadyDecided) {
 		return s.playedLongAgo(ctx, *call, &p.step)
 	}
+	if isCode(err, wallet.CodeUnknownSession) && s.closedByExpiry(ctx, sess) {
+		return nil, refuse(wallet.CodeSessionExpired, "session %s has expired: open a new one", sess)
+	}
 	if err != nil {
 		return nil, err
 	}
 	if res.Repeat {
-		if p.presentation, err = s.presentation(ctx, res.Seq); err != nil {
-			return nil, err
-		}
-	} else {
-		s.countStep(&res, p.step.Mode, p.evaluation.MinCycleMS)
+		return s.repeatStep(ctx, &res, p.step)
 	}
+	s.countStep(&res, p.step.Mode, p.evaluation.MinCycleMS)
 	return s.playResponse(&res, p.presentation), nil
 }
 
 // spin is the proposal for one step of a round.
 type spin struct {
-	service *Service
-	call    *Call
-	step    wallet.PlayRequest
+	service   *Service
+	call      *Call
+	step      wallet.PlayRequest
+	requestID string
 
 	evaluation   wallet.Evaluation // set by lookUp
 	presentation []byte            // set by evaluate; nil after an incident
@@ -82,12 +83,21 @@ func (p *spin) lookUp(sh *wallet.Shard) (committed *wallet.Result, err error) {
 	if err := p.call.own(sh, p.step.Wallet); err != nil {
 		return nil, err
 	}
+	p.step.RequestID = requestDigest(sh, p.requestID)
 	p.evaluation, committed, err = sh.PreparePlay(p.step)
+	if refusal, ok := errors.AsType[*wallet.Refusal](err); ok && refusal.Code == wallet.CodeTooFast {
+		if until, seen := p.service.cycles.get(p.step.Wallet); seen { // one wait must satisfy checkCycle too
+			refusal.RetryAfterMS = max(refusal.RetryAfterMS, ceilMS(until.Sub(p.service.cfg.Now())))
+		}
+	}
 	return committed, err
 }
 
 // evaluate decrypts the session's seed and runs the module.
 func (p *spin) evaluate(ctx context.Context) (wallet.Op, error) {
+	if len(p.requestID) > maxRequestIDBytes {
+		return nil, refuse(wallet.CodeInvalid, "a request id may have at most %d bytes", maxRequestIDBytes)
+	}
 	op, err := p.service.evaluate(ctx, meta(p.call, ""), p.step, p.evaluation)
 	p.presentation = nil
 	if play, ok := op.(*wallet.Play); ok {
@@ -114,22 +124,7 @@ func (s *Service) playedLongAgo(ctx context.Context, call Call, step *wallet.Pla
 	case err != nil:
 		return nil, err
 	}
-	op, err := s.decidedOp(ctx, res.Seq)
-	if err != nil {
-		return nil, err
-	}
-	var asked wallet.PlayRequest
-	var presentation []byte
-	switch o := op.(type) {
-	case *wallet.Play:
-		asked, presentation = o.PlayRequest, o.Presentation
-	case *wallet.Incident:
-		asked = o.PlayRequest
-	}
-	if asked.Person = ""; asked != *step {
-		return nil, refuse(wallet.CodeKeyReused, "step %d was asked with another body", step.Step)
-	}
-	return s.playResponse(res, presentation), nil
+	return s.repeatStep(ctx, res, *step)
 }
 
 // evaluate runs the game module on the proposer goroutine, using the state that the
@@ -200,8 +195,11 @@ func (s *Service) checkCycle(id wallet.ID, minMS int64) error {
 	if !seen {
 		until = s.started.Add(cycle)
 	}
-	if s.cfg.Now().Before(until) {
-		return &wallet.Refusal{Effect: wallet.NotAppliedRetryable, Code: wallet.CodeTooFast, Detail: fmt.Sprintf("a game cycle lasts at least %d ms", minMS)}
+	if left := until.Sub(s.cfg.Now()); left > 0 {
+		return &wallet.Refusal{
+			Effect: wallet.NotAppliedRetryable, Code: wallet.CodeTooFast, RetryAfterMS: ceilMS(left),
+			Detail: fmt.Sprintf("a game cycle lasts at least %d ms", minMS),
+		}
 	}
 	return nil
 }

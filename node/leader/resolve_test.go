@@ -169,7 +169,7 @@ func TestResolveRound_PlayOnCutShort(t *testing.T) {
 		t.Errorf("the next leader is %q", leader.Leader(err))
 	}
 	frozen := func() error {
-		_, err := b.Apply(&wallet.Resolve{Wallet: b.wallet, Round: 1, Approver: "ben", Resolution: wallet.Refund})
+		_, err := b.Apply(&wallet.NewEpoch{Cluster: "recovered", Epoch: 2})
 		return err
 	}
 	refused(t, playOn(frozen), unknown, "round_frozen")

@@ -93,7 +93,7 @@ func (s *Service) openSession(ctx context.Context, call *Call, req *edgereelv1.O
 		return nil, refuse(wallet.CodeInvalid, "%v", err)
 	}
 	var basis wallet.SessionBasis
-	res, err := s.commit(ctx, call, id, func(sh *wallet.Shard) (repeat *wallet.Result, err error) {
+	res, err := s.commitWithRoom(ctx, call, id, func(sh *wallet.Shard) (repeat *wallet.Result, err error) {
 		if err = call.own(sh, id); err == nil {
 			basis, repeat, err = sh.PrepareSession(id, req.GetKey(), req.GetGame())
 		}

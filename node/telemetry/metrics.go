@@ -41,6 +41,7 @@ type Metrics struct {
 	browserEnd, browserLife  *prometheus.GaugeVec
 
 	backup backupMetrics
+	sweep  sweepMetrics
 }
 
 func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
@@ -97,6 +98,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 	all := append(runtimeCollectors(), m.rounds, m.steps, m.incidents, m.stakes, m.wins, m.refusals, m.limited, m.leaderChanges,
 		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, damaged, segments, free, m.journal, m.missing, m.lost, trust, clock, build,
 		m.canaryRounds, m.canaryReturn, m.canaryRollbacks, m.liveAlarms, m.keyProviders, m.authorityEnd, m.browserEnd, m.browserLife, m.tokenEnds, m.addressFailures)
+	all = append(all, m.sweep.create()...)
 	for _, collector := range append(all, m.backup.create()...) {
 		if err := registry.Register(collector); err != nil {
 			return nil, fmt.Errorf("register metric: %w", err)

@@ -1,0 +1,52 @@
+package leader
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/edgereel/edgereel/wallet"
+)
+
+const maxRequestIDBytes = 64
+
+var versionRequestIDs = wallet.VersionOf(&wallet.Play{PlayRequest: wallet.PlayRequest{RequestID: 1}})
+
+// requestDigest returns what the journal stores of a request id. It is 0 if there is no id,
+// or if the shard's ledger version cannot store one.
+func requestDigest(sh *wallet.Shard, id string) uint64 {
+	if id == "" || sh.Head().Version < versionRequestIDs {
+		return 0
+	}
+	sum := sha256.Sum256([]byte(id))
+	return max(binary.BigEndian.Uint64(sum[:])>>1, 1) // 63 bits fit a varint of 9 bytes
+}
+
+// repeatStep responds to a request for a step that is already committed with the result res.
+//
+// A client stakes again after key_reused, so that code needs proof that the step was not the
+// client's own. A missing id proves nothing, because any attempt may have lost its id at a
+// node or shard of an older version (PROTOCOL 7).
+func (s *Service) repeatStep(ctx context.Context, res *wallet.Result, retry wallet.PlayRequest) (proto.Message, error) {
+	op, err := s.decidedOp(ctx, res.Seq)
+	if err != nil {
+		return nil, err
+	}
+	var first wallet.PlayRequest
+	var presentation []byte
+	switch o := op.(type) {
+	case *wallet.Play:
+		first, presentation = o.PlayRequest, o.Presentation
+	case *wallet.Incident:
+		first = o.PlayRequest
+	}
+	if retry.RequestID != 0 && (first.Person != "" || first.RequestID != 0 && first.RequestID != retry.RequestID) {
+		return nil, refuse(wallet.CodeKeyReused, "step %d was played by another request: read the wallet for the next step", retry.Step)
+	}
+	if first.Person, first.RequestID = "", retry.RequestID; first != retry {
+		return nil, refuse(wallet.CodeKeyReused, "step %d was asked with another body", retry.Step)
+	}
+	return s.playResponse(res, presentation), nil
+}
