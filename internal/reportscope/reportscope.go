@@ -58,8 +58,16 @@ func ReadSecret(path string) (string, error) {
 		return "", fmt.Errorf("read the report secret: %w", err)
 	}
 	secret := strings.TrimSpace(strings.TrimPrefix(string(content), "\ufeff"))
-	if len(secret) < minSecretBytes || strings.ContainsFunc(secret, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return "", fmt.Errorf("%s must contain one word of at least %d ASCII characters; create it with: openssl rand -hex 32", path, minSecretBytes)
+	if err := CheckSecret(secret); err != nil {
+		return "", fmt.Errorf("%s: %w", path, err)
 	}
 	return secret, nil
+}
+
+// CheckSecret refuses a secret that is short or does not fit into a header.
+func CheckSecret(secret string) error {
+	if len(secret) < minSecretBytes || strings.ContainsFunc(secret, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		return fmt.Errorf("the secret must be one word of at least %d ASCII characters; create it with: openssl rand -hex 32", minSecretBytes)
+	}
+	return nil
 }

@@ -1,0 +1,87 @@
+package reports
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/analytics/sqlstore"
+	"github.com/edgereel/edgereel/internal/reportscope"
+)
+
+const (
+	defaultDays   = 30
+	maxDays       = 366
+	maxHourlyDays = 7
+
+	defaultWins = 20
+	defaultPage = 100
+	maxLimit    = 1000
+)
+
+// query holds a request's common fields, and what its procedure allows.
+type query struct {
+	filter *edgereelv1.ReportFilter
+	limit  uint32
+	// maxDays is 0 if the report has no period.
+	maxDays int
+	// forStudios marks a report that names no wallet, and cumulative one that depends on
+	// the days before its period.
+	forStudios, cumulative, withoutGames bool
+}
+
+// filterFor narrows the request's filter to a scope. It does not set the days.
+func (q query) filterFor(scope reportscope.Scope) (sqlstore.Filter, error) {
+	f := sqlstore.Filter{
+		Operator: cmp.Or(scope.Operator, q.filter.GetOperator()), Game: q.filter.GetGame(), Currency: strings.ToUpper(q.filter.GetCurrency()),
+		LimitGames: scope.IsStudio(), Games: scope.Games,
+	}
+	switch {
+	case scope.IsStudio() && !q.forStudios:
+		return f, api.Refuse("wrong_role", "a studio may read only the revenue and the returns of its games")
+	case q.filter.GetOperator() != "" && q.filter.GetOperator() != f.Operator:
+		return f, api.RefuseWithHint("wrong_operator", "Omit the operator, or use the token of an auditor of the whole cluster.", "the token is limited to operator %s", scope.Operator)
+	case q.withoutGames && f.Game != "":
+		return f, api.Refuse("invalid", "payments belong to no game, so this report cannot be filtered by one")
+	case q.limit > maxLimit:
+		return f, api.Refuse("invalid", "the limit must be at most %d", maxLimit)
+	}
+	return f, nil
+}
+
+// period returns the first and last day. The arguments differ if it is not the same day for
+// all operators. "yesterday" is then the last day that has ended for all of them.
+func (q query) period(earliestToday, latestToday string) (from, to string, err error) {
+	if q.maxDays == 0 {
+		if q.filter.GetFromDay() != "" || q.filter.GetToDay() != "" {
+			err = api.Refuse("invalid", "this report has no period, so omit the days")
+		}
+		return "", "", err
+	}
+	resolve := func(day, today string) (string, error) {
+		switch day {
+		case "today":
+			return today, nil
+		case "yesterday":
+			return sqlstore.AddDays(earliestToday, -1), nil
+		}
+		if t, err := time.Parse(time.DateOnly, day); err != nil || t.Year() < 1900 || t.Year() > 2999 {
+			return "", api.Refuse("invalid", "%.40q is not a day; write YYYY-MM-DD, today or yesterday", day)
+		}
+		return day, nil
+	}
+	if to, err = resolve(cmp.Or(q.filter.GetToDay(), "today"), latestToday); err != nil {
+		return "", "", err
+	}
+	from, err = resolve(cmp.Or(q.filter.GetFromDay(), sqlstore.AddDays(to, 1-min(defaultDays, q.maxDays))), earliestToday)
+	switch {
+	case err != nil:
+	case from > to:
+		err = api.Refuse("invalid", "the first day, %s, is after the last, %s", from, to)
+	case sqlstore.AddDays(from, q.maxDays) <= to:
+		err = api.Refuse("invalid", "this report covers at most %d days; split the period from %s to %s", q.maxDays, from, to)
+	}
+	return from, to, err
+}

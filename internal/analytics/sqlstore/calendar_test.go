@@ -1,0 +1,84 @@
+package sqlstore
+
+import (
+	"context"
+	"fmt"
+	"testing"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+)
+
+func (f *fixture) turnoverByDay(operator string) map[string]int64 {
+	days := map[string]int64{}
+	f.view(func(ctx context.Context, v *View) {
+		for _, row := range must(v.Revenue(ctx, Filter{Operator: operator}, Grouping{Day: true})).GetRows() {
+			days[row.GetDay()] = row.GetTurnoverMinor()
+		}
+	})
+	return days
+}
+
+func testBusinessDays(t *testing.T, database newDatabase) {
+	f := openFixture(t, database(t), 1)
+	for i, test := range []struct{ zone, day, startUTC, endUTC string }{
+		{"Europe/Malta", "2026-03-29", "2026-03-28 23:00:00", "2026-03-29 22:00:00"},
+		{"Europe/Malta", "2026-10-25", "2026-10-24 22:00:00", "2026-10-25 23:00:00"},
+		{"Asia/Kolkata", "2026-03-10", "2026-03-09 18:30:00", "2026-03-10 18:30:00"},
+		{"Asia/Kathmandu", "2026-03-10", "2026-03-09 18:15:00", "2026-03-10 18:15:00"},
+		{"Australia/Lord_Howe", "2025-10-05", "2025-10-04 13:30:00", "2025-10-05 13:00:00"},
+		{"America/Santiago", "2025-09-07", "2025-09-07 04:00:00", "2025-09-08 03:00:00"}, // a day without a midnight
+	} {
+		operator, seq := fmt.Sprint("brand", i), uint64(10*i)
+		f.zones = map[string]string{operator: test.zone}
+		before, last := spin(seq+2, operator, test.startUTC, 1, 0), spin(seq+4, operator, test.endUTC, 100, 0)
+		before.TimeMs--
+		last.TimeMs--
+		f.deliver(&event{Shard: 1, Seq: seq + 1, Kind: "operator", Operator: operator},
+			before, spin(seq+3, operator, test.startUTC, 10, 0), last, spin(seq+5, operator, test.endUTC, 1000, 0))
+		equal(t, test.zone, f.turnoverByDay(operator), map[string]int64{AddDays(test.day, -1): 1, test.day: 110, AddDays(test.day, 1): 1000})
+	}
+}
+
+func testChangedZone(t *testing.T, database newDatabase) {
+	f := openFixture(t, database(t), 1, 2)
+	f.zones = map[string]string{"acme": "Asia/Tokyo"}
+	f.deliver(spin(1, "acme", "2026-03-10 14:00:00", 1, 0), spin(2, "acme", "2026-03-10 16:00:00", 10, 0))
+	// It is still 10 March in New York, but that day has already ended for the brand.
+	f.zones, f.nowMS = map[string]string{"acme": "America/New_York"}, at("2026-03-10 17:00:00")
+	f.deliver(spin(3, "acme", "2026-03-10 18:00:00", 100, 0), spin(4, "acme", "2026-03-12 03:59:59", 1000, 0), spin(5, "acme", "2026-03-12 04:00:00", 10000, 0))
+	// A shard that lags uses the zone of the event's own time.
+	late := spin(6, "acme", "2026-03-09 16:00:00", 2, 0)
+	late.Shard = 2
+	f.deliver(late)
+	equal(t, "turnover", f.turnoverByDay("acme"), map[string]int64{"2026-03-10": 3, "2026-03-11": 1110, "2026-03-12": 10000})
+}
+
+func testCoverage(t *testing.T, database newDatabase) {
+	f := openFixture(t, database(t), 1, 2)
+	f.zones = map[string]string{"east": "Asia/Kathmandu", "west": "America/New_York"}
+	coverage := func(operator, day string) (c *edgereelv1.ReportCoverage) {
+		f.view(func(ctx context.Context, v *View) {
+			c = must(v.Coverage(ctx, Filter{Operator: operator, FromDay: day, ToDay: day}, false))
+		})
+		return c
+	}
+	for _, test := range []struct {
+		shard         uint32
+		watermark     string
+		east, overall bool
+	}{
+		{1, "2026-03-20 00:00:00", true, true},
+		{2, "2026-03-10 18:14:59", true, true},
+		{2, "2026-03-10 18:15:00", false, true},
+		{2, "2026-03-11 04:00:00", false, false},
+	} {
+		f.respond(test.shard, 1, &edgereelv1.FollowResponse{WatermarkMs: at(test.watermark)})
+		equal(t, "provisional at "+test.watermark,
+			[]bool{coverage("east", "2026-03-10").GetProvisional(), coverage("", "2026-03-10").GetProvisional()}, []bool{test.east, test.overall})
+	}
+	f.respond(2, 8, &edgereelv1.FollowResponse{Gap: &edgereelv1.SequenceRange{FromSeq: 2, ToSeq: 8}})
+	f.respond(2, 9, &edgereelv1.FollowResponse{WatermarkMs: at("2026-03-12 12:00:00")})
+	for day, want := range map[string]uint64{"2026-03-10": 0, "2026-03-11": 7, "2026-03-12": 7, "2026-03-13": 0} {
+		equal(t, "missing records on "+day, coverage("east", day).GetMissingRecords(), want)
+	}
+}

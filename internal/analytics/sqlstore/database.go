@@ -1,0 +1,73 @@
+package sqlstore
+
+import (
+	"context"
+	"strconv"
+	"strings"
+)
+
+// database hides the differences between PostgreSQL and SQLite. Statements are written for
+// PostgreSQL.
+type database interface {
+	// write runs fn in a transaction, and commits it if fn returns nil.
+	write(ctx context.Context, fn func(dbTx) error) error
+	// read runs fn on a consistent snapshot.
+	read(ctx context.Context, fn func(dbTx) error) error
+	close() error
+}
+
+// dbTx is a database transaction. The callbacks of its queries must not use it.
+type dbTx interface {
+	exec(ctx context.Context, statement string, args ...any) error
+	// execEach runs a statement once for each list of arguments.
+	execEach(ctx context.Context, statement string, args [][]any) error
+	// query scans each row into the pointers, and then calls row.
+	query(ctx context.Context, statement string, args, into []any, row func()) error
+	// queryEach runs a query once for each list of arguments, and passes its index to row.
+	queryEach(ctx context.Context, statement string, args [][]any, into []any, row func(i int)) error
+	insert(ctx context.Context, table, columns string, rows [][]any) error
+	// lockSchema waits until no other instance is migrating.
+	lockSchema(ctx context.Context) error
+}
+
+// scan runs a query that returns at most one row.
+func scan(ctx context.Context, tx dbTx, statement string, args []any, into ...any) error {
+	return tx.query(ctx, statement, args, into, func() {})
+}
+
+func placeholders(n int) string {
+	list := make([]string, n)
+	for i := range list {
+		list[i] = "$" + strconv.Itoa(i+1)
+	}
+	return strings.Join(list, ", ")
+}
+
+// storable replaces NUL, which an id may contain but a PostgreSQL text may not.
+func storable(text string) string { return strings.ReplaceAll(text, "\x00", "\ufffd") }
+
+// conditions builds a WHERE clause.
+type conditions struct {
+	terms []string
+	args  []any
+}
+
+// and adds a term, which has a question mark for each argument.
+func (c *conditions) and(term string, args ...any) *conditions {
+	for _, arg := range args {
+		if text, ok := arg.(string); ok {
+			arg = storable(text)
+		}
+		c.args = append(c.args, arg)
+		term = strings.Replace(term, "?", "$"+strconv.Itoa(len(c.args)), 1)
+	}
+	c.terms = append(c.terms, term)
+	return c
+}
+
+func (c *conditions) clause() string {
+	if len(c.terms) == 0 {
+		return ""
+	}
+	return " WHERE " + strings.Join(c.terms, " AND ")
+}

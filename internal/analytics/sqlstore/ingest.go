@@ -1,0 +1,120 @@
+package sqlstore
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+)
+
+// changes holds the rows that a batch adds or a rewind removes.
+type changes struct {
+	rounds       []round
+	steps        []step
+	transactions []transaction
+}
+
+func ingest(ctx context.Context, tx dbTx, events []*edgereelv1.FeedEvent) error {
+	calendars, err := readCalendars(ctx, tx)
+	if err != nil {
+		return err
+	}
+	open, err := takeOpenRounds(ctx, tx, events)
+	if err != nil {
+		return err
+	}
+	c := changes{rounds: make([]round, 0, len(events))}
+	for _, e := range events {
+		op := operation{
+			shard: int64(e.GetShard()), epoch: int64(e.GetEpoch()), seq: int64(e.GetSeq()), timeMS: e.GetTimeMs(),
+			day: calendars[e.GetOperator()].day(e.GetTimeMs()), kind: e.GetKind(), operator: storable(e.GetOperator()), wallet: e.GetWallet(),
+			currency: storable(e.GetCurrency()), exponent: int64(e.GetExponent()), changeMinor: e.GetChangeMinor(), balanceMinor: e.GetBalanceMinor(),
+		}
+		switch {
+		case e.GetRound() != "":
+			c.addStep(open, e, op)
+		case e.GetTransactionId() != "", e.GetChangeMinor() != 0:
+			c.transactions = append(c.transactions, transaction{op, e.GetAmountMinor(), e.GetTransactionId(), e.GetOriginalTransactionId(), e.GetActor()})
+		}
+	}
+	if err := insertRows(ctx, tx, "open_rounds", roundColumns, slices.Collect(maps.Values(open))); err != nil {
+		return err
+	}
+	if err := insertRows(ctx, tx, "rounds", roundColumns, c.rounds); err != nil {
+		return err
+	}
+	if err := insertRows(ctx, tx, "steps", stepColumns, c.steps); err != nil {
+		return err
+	}
+	if err := insertRows(ctx, tx, "transactions", transactionColumns, c.transactions); err != nil {
+		return err
+	}
+	return c.updateTotals(ctx, tx, add, c.rounds)
+}
+
+// takeOpenRounds deletes and returns the open rounds that the events continue.
+func takeOpenRounds(ctx context.Context, tx dbTx, events []*edgereelv1.FeedEvent) (map[string]round, error) {
+	var ids []string
+	for _, e := range events {
+		if e.GetRound() != "" && !(e.GetOpensRound() && e.GetClosesRound()) {
+			ids = append(ids, e.GetRound())
+		}
+	}
+	open := map[string]round{}
+	if len(ids) == 0 {
+		return open, nil
+	}
+	var r round
+	err := tx.query(ctx, "DELETE FROM open_rounds WHERE round = ANY($1) RETURNING "+roundColumns, []any{ids}, r.fields(), func() { open[r.id] = r })
+	return open, err
+}
+
+func (c *changes) addStep(open map[string]round, e *edgereelv1.FeedEvent, op operation) {
+	r, known := open[e.GetRound()]
+	played := e.GetKind() == "play"
+	if !known {
+		if !played && !e.GetClosesRound() {
+			return // such as an incident on the first step, which opens no round
+		}
+		r = newRound(e)
+	}
+	r.operation, r.resolution = op, ""
+	if played {
+		r.winMinor = e.GetRoundWinMinor()
+	}
+	s := step{op, r.id, e.GetCostMinor(), e.GetWinMinor(), r.winMinor}
+	if e.GetClosesRound() {
+		r.status, r.winMinor, r.resolution = statusClosed, e.GetWinMinor(), e.GetResolution()
+		if r.resolution == "refund" {
+			r.status, r.costMinor = statusRefunded, cmp.Or(r.costMinor, -e.GetCostMinor())
+		}
+		delete(open, r.id)
+		c.rounds = append(c.rounds, r)
+	} else {
+		open[r.id] = r
+	}
+	if _, only := r.onlyStep(); !only {
+		c.steps = append(c.steps, s)
+	}
+}
+
+// newRound starts a round from its first event. After a gap, that need not be its opening.
+func newRound(e *edgereelv1.FeedEvent) round {
+	_, number := splitRoundID(e.GetRound())
+	return round{
+		id: e.GetRound(), number: number, openedSeq: int64(e.GetSeq()), openedMS: e.GetTimeMs(), status: statusOpen,
+		betMinor: e.GetBetMinor(), costMinor: max(0, e.GetCostMinor()), freeStakeMinor: max(0, e.GetPromotionMinor()),
+		session: e.GetSession(), game: storable(e.GetGame()), moduleDigest: e.GetModuleDigest(), mode: storable(e.GetMode()),
+		jurisdiction: e.GetJurisdiction(), grant: e.GetGrant(),
+	}
+}
+
+func splitRoundID(id string) (wallet string, number int64) {
+	wallet, digits, _ := strings.Cut(id, "-")
+	number, _ = strconv.ParseInt(digits, 10, 64) // a malformed id matches no round
+	return wallet, number
+}

@@ -1,0 +1,45 @@
+package sqlstore
+
+import (
+	"context"
+	"embed"
+	"fmt"
+)
+
+// migrations run in the order of their names. A released file must never change.
+//
+//go:embed migrations/*.sql
+var migrations embed.FS
+
+func migrate(ctx context.Context, tx dbTx) error {
+	files, err := migrations.ReadDir("migrations")
+	if err != nil {
+		return err
+	}
+	if err := tx.lockSchema(ctx); err != nil {
+		return err
+	}
+	if err := tx.exec(ctx, "CREATE TABLE IF NOT EXISTS applied_migrations (name TEXT PRIMARY KEY)"); err != nil {
+		return err
+	}
+	var version int
+	if err := scan(ctx, tx, "SELECT COUNT(*) FROM applied_migrations", nil, &version); err != nil {
+		return err
+	}
+	if version > len(files) {
+		return fmt.Errorf("the database has schema version %d, but this release knows only %d; upgrade edgereel or use an empty database", version, len(files))
+	}
+	for _, file := range files[version:] {
+		script, err := migrations.ReadFile("migrations/" + file.Name())
+		if err != nil {
+			return err
+		}
+		if err := tx.exec(ctx, string(script)); err != nil {
+			return fmt.Errorf("apply migration %s: %w", file.Name(), err)
+		}
+		if err := tx.exec(ctx, "INSERT INTO applied_migrations VALUES ($1)", file.Name()); err != nil {
+			return err
+		}
+	}
+	return nil
+}

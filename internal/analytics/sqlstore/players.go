@@ -1,0 +1,149 @@
+package sqlstore
+
+import (
+	"context"
+	"encoding/binary"
+	"maps"
+	"slices"
+)
+
+// Distinct players cannot be summed over days or games, so each cell stores its set of
+// wallets. Wallets are numbered consecutively, and a set is the list of differences between
+// its sorted numbers, as varints. That takes one or two bytes for each player. Sets are
+// split into chunks of numbers, which bounds what a batch rewrites and what a report holds.
+const chunkWallets = 1 << 18
+
+const unnumbered = -1
+
+func encodeSet(members []uint32) []byte {
+	encoded := make([]byte, 0, 2*len(members))
+	var last uint32
+	for _, member := range members {
+		encoded, last = binary.AppendUvarint(encoded, uint64(member-last)), member
+	}
+	return encoded
+}
+
+// appendSet appends the members of an encoded set.
+func appendSet(members []uint32, encoded []byte) []uint32 {
+	var member, shift uint32
+	for _, b := range encoded {
+		member, shift = member+uint32(b&0x7f)<<shift, shift+7
+		if b < 0x80 {
+			members, shift = append(members, member%chunkWallets), 0
+		}
+	}
+	return members
+}
+
+// readWalletNumbers needs no lock but the cursor's, because a wallet belongs to one shard.
+func readWalletNumbers(ctx context.Context, tx dbTx, rounds []round) (map[string]int64, error) {
+	numbers := map[string]int64{}
+	for i := range rounds {
+		numbers[rounds[i].wallet] = unnumbered
+	}
+	var wallet string
+	var number int64
+	err := tx.query(ctx, "SELECT wallet, number FROM wallet_numbers WHERE wallet = ANY($1)",
+		[]any{slices.Collect(maps.Keys(numbers))}, []any{&wallet, &number}, func() { numbers[wallet] = number })
+	return numbers, err
+}
+
+func numberNewWallets(ctx context.Context, tx dbTx, numbers map[string]int64, next int64) error {
+	var rows [][]any
+	for wallet, number := range numbers {
+		if number == unnumbered {
+			numbers[wallet], rows = next, append(rows, []any{wallet, next})
+			next++
+		}
+	}
+	if len(rows) == 0 {
+		return nil
+	}
+	if err := tx.insert(ctx, "wallet_numbers", "wallet, number", rows); err != nil {
+		return err
+	}
+	return tx.exec(ctx, "UPDATE store_state SET wallets = $1", next)
+}
+
+func updatePlayers(ctx context.Context, tx dbTx, sign int64, rounds []round, numbers map[string]int64) error {
+	type setKey struct {
+		cell
+
+		chunk int64
+	}
+	bySet := map[setKey][]uint32{}
+	for i := range rounds {
+		number := numbers[rounds[i].wallet]
+		key := setKey{rounds[i].cell(), number / chunkWallets}
+		bySet[key] = append(bySet[key], uint32(number%chunkWallets))
+	}
+	keys := slices.Collect(maps.Keys(bySet))
+	args := make([][]any, len(keys))
+	for i, k := range keys {
+		args[i] = []any{k.chunk, k.day, k.operator, k.game, k.currency}
+	}
+	const keyColumns = "(chunk, day, operator, game, currency)"
+	var encoded []byte
+	stored := make([][]byte, len(keys))
+	err := tx.queryEach(ctx, "SELECT members FROM daily_players WHERE "+keyColumns+" = ($1, $2, $3, $4, $5)", args, []any{&encoded}, func(i int) { stored[i] = encoded })
+	if err != nil {
+		return err
+	}
+	var changed [][]any
+	var members []uint32
+	for i, key := range keys {
+		members = appendSet(members[:0], stored[i])
+		size := len(members)
+		for _, member := range bySet[key] {
+			switch at, found := slices.BinarySearch(members, member); {
+			case sign == add && !found:
+				members = slices.Insert(members, at, member)
+			case sign == subtract && found:
+				members = slices.Delete(members, at, at+1)
+			}
+		}
+		if len(members) != size {
+			changed = append(changed, append(args[i], encodeSet(members)))
+		}
+	}
+	return tx.execEach(ctx, "INSERT INTO daily_players VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT "+keyColumns+" DO UPDATE SET members = excluded.members", changed)
+}
+
+// countPlayers returns the number of distinct wallets in each group and in each currency.
+func (v *View) countPlayers(ctx context.Context, f Filter, by Grouping) (map[cell]int64, map[string]int64, error) {
+	inGroup, inCurrency := map[cell]int64{}, map[string]int64{}
+	var members []uint32
+	lastGroup := make([]uint32, chunkWallets) // the last group in which each wallet was counted
+	for chunk := int64(0); chunk*chunkWallets < v.wallets; chunk++ {
+		var c cell
+		var encoded []byte
+		sets, where := map[cell][][]byte{}, f.conditions().and("chunk = ?", chunk)
+		err := v.tx.query(ctx, "SELECT day, operator, game, currency, members FROM daily_players"+where.clause(), where.args,
+			[]any{&c.day, &c.operator, &c.game, &c.currency, &encoded}, func() { sets[by.group(c)] = append(sets[by.group(c)], encoded) })
+		if err != nil {
+			return nil, nil, err
+		}
+		clear(lastGroup)
+		var groupNumber uint32
+		for group, list := range sets {
+			groupNumber++
+			var players, unseen int64
+			for _, set := range list {
+				members = appendSet(members[:0], set)
+				for _, member := range members {
+					if lastGroup[member] == 0 {
+						unseen++
+					}
+					if lastGroup[member] != groupNumber {
+						players++
+					}
+					lastGroup[member] = groupNumber
+				}
+			}
+			inGroup[group] += players
+			inCurrency[group.currency] += unseen // a wallet has one currency
+		}
+	}
+	return inGroup, inCurrency, nil
+}

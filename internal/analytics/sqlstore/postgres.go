@@ -1,0 +1,98 @@
+package sqlstore
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+)
+
+// postgresSettings apply to every transaction. The tables can grow much faster than their
+// statistics, so the planner must prefer indexes. The timeout frees the locks of a frozen
+// instance.
+const postgresSettings = "; SET LOCAL enable_seqscan = off; SET LOCAL jit = off; SET LOCAL idle_in_transaction_session_timeout = '30s'"
+
+// postgres has two pools, so that reports and writes never wait for each other's connections.
+type postgres struct{ writers, readers *pgxpool.Pool }
+
+func openPostgres(url string) (*postgres, error) {
+	cfg, err := pgxpool.ParseConfig(url)
+	if err != nil {
+		// pgx cannot always remove the password from a malformed URL, so its error is dropped.
+		return nil, errors.New("the PostgreSQL URL, or a file that it names, is not valid; write postgres://USER:PASSWORD@HOST:PORT/DATABASE and percent-encode special characters")
+	}
+	p := &postgres{}
+	if p.writers, err = pgxpool.NewWithConfig(context.Background(), cfg.Copy()); err != nil {
+		return nil, err
+	}
+	if p.readers, err = pgxpool.NewWithConfig(context.Background(), cfg); err != nil {
+		p.writers.Close()
+		return nil, err
+	}
+	return p, nil
+}
+
+func (p *postgres) write(ctx context.Context, fn func(dbTx) error) error {
+	return inPostgres(ctx, p.writers, "BEGIN ISOLATION LEVEL READ COMMITTED", fn)
+}
+
+func (p *postgres) read(ctx context.Context, fn func(dbTx) error) error {
+	return inPostgres(ctx, p.readers, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY", fn)
+}
+
+func inPostgres(ctx context.Context, pool *pgxpool.Pool, begin string, fn func(dbTx) error) error {
+	return pgx.BeginTxFunc(ctx, pool, pgx.TxOptions{BeginQuery: begin + postgresSettings}, func(tx pgx.Tx) error { return fn(postgresTx{tx}) })
+}
+
+func (p *postgres) close() error {
+	p.writers.Close()
+	p.readers.Close()
+	return nil
+}
+
+type postgresTx struct{ tx pgx.Tx }
+
+func (p postgresTx) exec(ctx context.Context, statement string, args ...any) error {
+	// Bytewise order is faster than a locale's, and is the same as SQLite's.
+	_, err := p.tx.Exec(ctx, strings.ReplaceAll(statement, " TEXT ", ` TEXT COLLATE "C" `), args...)
+	return err
+}
+
+func (p postgresTx) execEach(ctx context.Context, statement string, args [][]any) error {
+	return p.queryEach(ctx, statement, args, nil, func(int) {})
+}
+
+func (p postgresTx) query(ctx context.Context, statement string, args, into []any, row func()) error {
+	return p.queryEach(ctx, statement, [][]any{args}, into, func(int) { row() })
+}
+
+func (p postgresTx) queryEach(ctx context.Context, statement string, args [][]any, into []any, row func(int)) error {
+	if len(args) == 0 {
+		return nil
+	}
+	var batch pgx.Batch
+	for i := range args {
+		batch.Queue(statement, args[i]...).Query(func(rows pgx.Rows) error {
+			_, err := pgx.ForEachRow(rows, into, func() error {
+				row(i)
+				return nil
+			})
+			return err
+		})
+	}
+	return p.tx.SendBatch(ctx, &batch).Close()
+}
+
+func (p postgresTx) insert(ctx context.Context, table, columns string, rows [][]any) error {
+	if len(rows) == 0 {
+		return nil
+	}
+	_, err := p.tx.CopyFrom(ctx, pgx.Identifier{table}, strings.Split(columns, ", "), pgx.CopyFromRows(rows))
+	return err
+}
+
+func (p postgresTx) lockSchema(ctx context.Context) error {
+	return p.exec(ctx, "SELECT pg_advisory_xact_lock(hashtext('edgereel schema'))")
+}

@@ -1,0 +1,157 @@
+package sqlstore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+)
+
+const (
+	stepsPerPage = 100
+	// maxLargeWins keeps a response within the size that a node accepts.
+	maxLargeWins = 10_000
+)
+
+// ErrUnknownRound is also returned for a round that the filter hides.
+var ErrUnknownRound = errors.New("the reports have no such round")
+
+func (r *round) reported() *edgereelv1.ReportedRound {
+	out := &edgereelv1.ReportedRound{
+		Round: r.id, Operator: r.operator, Wallet: r.wallet, Session: r.session, Game: r.game, ModuleDigest: r.moduleDigest, Mode: r.mode,
+		Currency: r.currency, Exponent: uint32(r.exponent), BetMinor: r.betMinor, CostMinor: r.costMinor, WinMinor: r.winMinor, BalanceMinor: r.balanceMinor,
+		Grant: r.grant, Status: r.status, Resolution: r.resolution, OpenedAtMs: r.openedMS, Shard: uint32(r.shard),
+	}
+	if r.status != statusOpen {
+		out.ClosedAtMs, out.Day = r.timeMS, r.day
+	}
+	return out
+}
+
+// newestRounds reads both open and closed rounds.
+func (v *View) newestRounds(ctx context.Context, where *conditions, limit int) ([]round, error) {
+	newest := fmt.Sprintf(" ORDER BY round_number DESC LIMIT %d", limit)
+	from := func(table string) string {
+		return "SELECT * FROM (SELECT " + roundColumns + " FROM " + table + where.clause() + newest + ") AS " + table
+	}
+	return selectRows[round](ctx, v.tx, from("rounds")+" UNION ALL "+from("open_rounds")+newest, where.args...)
+}
+
+func parsePageToken(token string, ifEmpty int64) (int64, error) {
+	if token == "" {
+		return ifEmpty, nil
+	}
+	n, err := strconv.ParseInt(token, 10, 64)
+	if err != nil {
+		return 0, ErrPageToken
+	}
+	return n, nil
+}
+
+// Rounds returns a page of a wallet's rounds, newest first.
+func (v *View) Rounds(ctx context.Context, f Filter, wallet, pageToken string, limit int) (*edgereelv1.ListRoundsResponse, error) {
+	before, err := parsePageToken(pageToken, math.MaxInt64)
+	if err != nil {
+		return nil, err
+	}
+	rounds, err := v.newestRounds(ctx, f.conditions().and("wallet = ? AND round_number < ?", wallet, before), limit+1)
+	res := &edgereelv1.ListRoundsResponse{}
+	if len(rounds) > limit {
+		rounds, res.NextPageToken = rounds[:limit], strconv.FormatInt(rounds[limit-1].number, 10)
+	}
+	for _, r := range rounds {
+		res.Rounds = append(res.Rounds, r.reported())
+	}
+	return res, err
+}
+
+// Round returns a round and a page of its steps.
+func (v *View) Round(ctx context.Context, f Filter, id, pageToken string) (*edgereelv1.GetRoundResponse, error) {
+	afterSeq, err := parsePageToken(pageToken, 0)
+	if err != nil {
+		return nil, err
+	}
+	wallet, number := splitRoundID(id)
+	rounds, err := v.newestRounds(ctx, f.conditions().and("wallet = ? AND round_number = ? AND round = ?", wallet, number, id), 1)
+	if err != nil || len(rounds) == 0 {
+		return nil, cmp.Or(err, ErrUnknownRound)
+	}
+	first, only := rounds[0].onlyStep()
+	steps := []step{first}
+	if !only {
+		steps, err = selectRows[step](ctx, v.tx, "SELECT "+stepColumns+" FROM steps WHERE round = $1 AND seq > $2 ORDER BY seq LIMIT $3", id, afterSeq, stepsPerPage+1)
+	}
+	res := &edgereelv1.GetRoundResponse{Round: rounds[0].reported()}
+	if len(steps) > stepsPerPage {
+		steps, res.NextPageToken = steps[:stepsPerPage], strconv.FormatInt(steps[stepsPerPage-1].seq, 10)
+	}
+	for _, s := range steps {
+		res.Steps = append(res.Steps, &edgereelv1.ReportedStep{
+			Epoch: uint32(s.epoch), Seq: uint64(s.seq), Kind: s.kind, TimeMs: s.timeMS, RoundWinMinor: s.roundWinMinor, BalanceMinor: s.balanceMinor,
+		})
+	}
+	return res, err
+}
+
+type largestWin struct {
+	cell
+
+	winMinor int64
+}
+
+// LargeWins returns the largest wins of each currency. It looks up the largest win of each
+// cell in the index, and then reads only the cells that can make the list.
+func (v *View) LargeWins(ctx context.Context, f Filter, minWinMinor int64, limit int) (*edgereelv1.ListLargeWinsResponse, error) {
+	var c largestWin
+	cells, where := map[string][]largestWin{}, f.conditions()
+	err := v.tx.query(ctx, `SELECT day, operator, game, currency, COALESCE((
+			SELECT win_minor FROM rounds r WHERE (r.day, r.operator, r.game, r.currency) = (t.day, t.operator, t.game, t.currency) AND win_minor > 0
+			ORDER BY win_minor DESC LIMIT 1
+		), 0) FROM daily_totals t`+where.clause()+" ORDER BY day, operator, game, currency",
+		where.args, []any{&c.day, &c.operator, &c.game, &c.currency, &c.winMinor}, func() { cells[c.currency] = append(cells[c.currency], c) })
+	if err != nil {
+		return nil, err
+	}
+	res := &edgereelv1.ListLargeWinsResponse{}
+	for _, currency := range slices.Sorted(maps.Keys(cells)) {
+		wins, err := v.largestIn(ctx, cells[currency], max(1, minWinMinor), limit)
+		if err != nil {
+			return nil, err
+		}
+		if res.Rounds = append(res.Rounds, wins...); len(res.GetRounds()) > maxLargeWins {
+			return nil, ErrTooLarge
+		}
+	}
+	return res, nil
+}
+
+func (v *View) largestIn(ctx context.Context, cells []largestWin, minWinMinor int64, limit int) ([]*edgereelv1.ReportedRound, error) {
+	slices.SortStableFunc(cells, func(a, b largestWin) int { return cmp.Compare(b.winMinor, a.winMinor) })
+	if len(cells) >= limit {
+		minWinMinor = max(minWinMinor, cells[limit-1].winMinor)
+	}
+	var wins []*edgereelv1.ReportedRound
+	var r round
+	for _, c := range cells {
+		if c.winMinor < minWinMinor {
+			break
+		}
+		err := v.tx.query(ctx, "SELECT "+roundColumns+` FROM rounds WHERE (day, operator, game, currency) = ($1, $2, $3, $4)
+			AND win_minor >= $5 AND win_minor > 0 ORDER BY win_minor DESC LIMIT $6`,
+			[]any{c.day, c.operator, c.game, c.currency, minWinMinor, limit}, r.fields(), func() { wins = append(wins, r.reported()) })
+		if err != nil {
+			return nil, err
+		}
+		slices.SortStableFunc(wins, func(a, b *edgereelv1.ReportedRound) int { return cmp.Compare(b.GetWinMinor(), a.GetWinMinor()) })
+		if len(wins) >= limit {
+			wins, minWinMinor = wins[:limit], wins[limit-1].GetWinMinor()+1
+		}
+	}
+	return wins, nil
+}

@@ -1,0 +1,148 @@
+package sqlstore
+
+import (
+	"context"
+	"errors"
+	"math"
+	"strings"
+	"testing"
+
+	"golang.org/x/sync/errgroup"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/analytics"
+	"github.com/edgereel/edgereel/internal/testkit/servers"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
+)
+
+func TestSQLite(t *testing.T) { testStore(t, newSQLite) }
+
+func TestPostgres(t *testing.T) {
+	tier.CI(t)
+	server := servers.Postgres(t)
+	testStore(t, schemasOf(server))
+	t.Run("server crash", func(t *testing.T) {
+		f := openFixture(t, server.URL, 1)
+		f.deliver(spin(1, "acme", "2026-03-01 12:00:00", 10, 0))
+		next := batchOf(must(f.Cursor(t.Context(), 1)), []*event{spin(2, "acme", "2026-03-01 12:00:00", 10, 0)})
+		server.Stop()
+		if f.Write(t.Context(), next) == nil {
+			t.Fatal("a write succeeded without a server")
+		}
+		server.Start()
+		f.ok(f.Write(t.Context(), next))
+		equal(t, "rounds", openFixture(t, server.URL, 1).count("rounds"), 2)
+	})
+}
+
+func testStore(t *testing.T, database newDatabase) {
+	for name, test := range map[string]func(*testing.T, newDatabase){
+		"reports": testReports, "returns": testReturns, "business days": testBusinessDays, "changed zone": testChangedZone, "coverage": testCoverage,
+		"two instances": testTwoInstances, "failed batch": testFailedBatch, "rewind": testRewind, "extreme values": testExtremeValues,
+	} {
+		t.Run(name, func(t *testing.T) { test(t, database) })
+	}
+}
+
+func testTwoInstances(t *testing.T, database newDatabase) {
+	shared, alone := database(t), openFixture(t, newSQLite(t), 1, 2)
+	instances := []*fixture{openFixture(t, shared, 1, 2), openFixture(t, shared, 1, 2)}
+	var work errgroup.Group
+	for _, shard := range []uint32{1, 2} {
+		events := new(history).extend(shard, 120)
+		alone.deliver(events...)
+		for i, f := range instances {
+			work.Go(func() error {
+				for {
+					from := must(f.Cursor(t.Context(), shard))
+					left := events[from.GetSeq()/events[0].GetSeq():]
+					if len(left) == 0 {
+						return nil
+					}
+					if err := f.Write(t.Context(), batchOf(from, left[:min(len(left), 11+6*i)])); err != nil && !errors.Is(err, analytics.ErrCursorMoved) {
+						return err
+					}
+				}
+			})
+		}
+	}
+	alone.ok(work.Wait())
+	stale := batchOf(&edgereelv1.Cursor{Shard: 1}, new(history).extend(1, 5))
+	if err := instances[0].Write(t.Context(), stale); !errors.Is(err, analytics.ErrCursorMoved) {
+		t.Errorf("a batch from an old cursor returned %v", err)
+	}
+	equal(t, "contents", instances[1].everything(), alone.everything())
+}
+
+func (f *fixture) execute(statement string) {
+	f.ok(f.db.write(f.t.Context(), func(tx dbTx) error { return tx.exec(f.t.Context(), statement) }))
+}
+
+func testFailedBatch(t *testing.T, database newDatabase) {
+	f, events := openFixture(t, database(t), 1), new(history).extend(1, 60)
+	f.deliver(events[:30]...)
+	contents, cursor := f.everything(), must(f.Cursor(t.Context(), 1))
+	f.execute("ALTER TABLE daily_players RENAME TO hidden") // the last table that a batch writes
+	if f.Write(t.Context(), batchOf(cursor, events[30:])) == nil {
+		t.Fatal("the batch did not fail")
+	}
+	f.execute("ALTER TABLE hidden RENAME TO daily_players")
+	equal(t, "cursor", must(f.Cursor(t.Context(), 1)), cursor)
+	equal(t, "contents", f.everything(), contents)
+
+	f.execute("INSERT INTO applied_migrations VALUES ('from a later release')")
+	if err := f.Prepare(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "upgrade edgereel") {
+		t.Errorf("a newer schema returned %v", err)
+	}
+}
+
+func testRewind(t *testing.T, database newDatabase) {
+	events, other := new(history).extend(1, 300), new(history).extend(2, 60)
+	f, clean := openFixture(t, database(t), 1, 2), openFixture(t, newSQLite(t), 1, 2)
+	f.deliver(other...)
+	f.deliver(events...)
+	clean.deliver(other...)
+	clean.deliver(events[:130]...)
+	whole, lost := f.everything(), map[string]int{}
+	for _, table := range []string{"rounds", "steps", "transactions"} {
+		lost[table] = f.count(table) - clean.count(table)
+	}
+	kept := events[129].GetSeq()
+	f.respond(1, kept, &edgereelv1.FollowResponse{Rewind: &edgereelv1.Rewind{KeptSeq: kept, LostToSeq: events[299].GetSeq(), Epoch: 2}})
+	equal(t, "contents after the rewind", f.everything(), clean.everything())
+	for table, want := range lost {
+		equal(t, "void "+table, f.count("void_"+table+" WHERE voided_by_epoch = 2"), max(1, want))
+	}
+	f.deliver(events[130:]...)
+	equal(t, "contents after the sequences and round ids were used again", f.everything(), whole)
+}
+
+// One brand's input must not stop the sink for the others.
+func testExtremeValues(t *testing.T, database newDatabase) {
+	f := openFixture(t, database(t), 1)
+	var events []*event
+	for i := range 4 {
+		amount := []int64{math.MaxInt64 - 1, 1 - math.MaxInt64}[i%2]
+		events = append(events, &event{
+			Shard: 1, Seq: uint64(i + 1), TimeMs: at("2026-03-01 12:00:00"), Kind: []string{"deposit", "withdraw"}[i%2], Operator: "whale", Wallet: "w",
+			Currency: "EUR", AmountMinor: amount, ChangeMinor: amount, TransactionId: "a\x00'; --\n" + strings.Repeat("?", i),
+		})
+	}
+	f.deliver(append(events, spin(5, "acme", "2026-03-01 12:00:00", 10, 3))...)
+	f.view(func(ctx context.Context, v *View) {
+		equal(t, "matches", len(must(v.Transactions(ctx, Filter{}, events[1].GetTransactionId(), "", 10)).GetTransactions()), 1)
+		equal(t, "balance", must(v.Reconciliation(ctx, Filter{FromDay: "2026-03-01", ToDay: "2026-03-01", Operator: "acme"})).GetRows()[0].GetClosingMinor(), -7)
+		if res, err := v.Reconciliation(ctx, march); err == nil {
+			t.Errorf("a sum above 64 bits was reported: %v", res.GetRows()[1])
+		}
+	})
+}
+
+func TestOpen_KeepsPasswordsOutOfErrors(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, database := range []string{"", "mysql://u:hunter2@127.0.0.1/d", "postgres://u:hunter2@127.0.0.1:port/d", "host=127.0.0.1 password=hunter2"} {
+		if _, err := Open(Config{Database: database}); err == nil || strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("%q returned %v", database, err)
+		}
+	}
+}
