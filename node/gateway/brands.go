@@ -71,7 +71,7 @@ func (b brandService) install(ctx context.Context, profile *wallet.Operator) (*e
 	defer cancel()
 	sync := &edgereelv1.SyncOperatorRequest{Operator: profile.Operator, Profile: wallet.EncodeOp(profile)}
 	responses, shards, errs := eachShard[edgereelv1.SyncOperatorResponse](ctx, &operators{b.Gateway}, sync)
-	res := &edgereelv1.SetBrandResponse{Brand: brands.Message(profile)}
+	res := &edgereelv1.SetBrandResponse{Brand: b.cfg.Brands.Message(profile)}
 	var left []string
 	for i, response := range responses {
 		if held, err := wallet.DecodeOperator(response.GetProfile()); errs[i] != nil || err != nil || !brands.Includes(held, profile) {
@@ -114,7 +114,7 @@ func (b brandService) GetBrand(ctx context.Context, req *edgereelv1.GetBrandRequ
 	}
 	for _, profile := range b.cfg.Brands.List(ctx) {
 		if profile.Operator == operator {
-			return &edgereelv1.GetBrandResponse{Brand: brands.Message(profile)}, nil
+			return &edgereelv1.GetBrandResponse{Brand: b.cfg.Brands.Message(profile)}, nil
 		}
 	}
 	return nil, brands.Unknown(operator)

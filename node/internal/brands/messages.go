@@ -31,14 +31,22 @@ func Summary(o *wallet.Operator) *edgereelv1.Brand {
 	}
 }
 
-// Message converts a profile to its API message.
-func Message(o *wallet.Operator) *edgereelv1.Brand {
+// Message converts a profile to its API message. If the operator has no catalogue, the
+// message has one with every released game.
+func (s *Store) Message(o *wallet.Operator) *edgereelv1.Brand {
 	m := Summary(o)
-	if m.GetHasCatalogue() {
-		m.Catalogue = &edgereelv1.Catalogue{Bets: betsMessages(o.Settings.Catalogue.Bets)}
-		for _, g := range o.Settings.Catalogue.Games {
-			m.Catalogue.Games = append(m.Catalogue.Games, &edgereelv1.CatalogueGame{Game: g.Game, Modes: g.Modes, Bets: betsMessages(g.Bets)})
+	m.Catalogue = &edgereelv1.Catalogue{}
+	if !m.GetHasCatalogue() {
+		for _, released := range s.Registry.State().AllDesired() {
+			if released.Enabled {
+				m.Catalogue.Games = append(m.Catalogue.Games, &edgereelv1.CatalogueGame{Game: released.Game})
+			}
 		}
+		return m
+	}
+	m.Catalogue.Bets = betsMessages(o.Settings.Catalogue.Bets)
+	for _, g := range o.Settings.Catalogue.Games {
+		m.Catalogue.Games = append(m.Catalogue.Games, &edgereelv1.CatalogueGame{Game: g.Game, Modes: g.Modes, Bets: betsMessages(g.Bets)})
 	}
 	return m
 }

@@ -18,7 +18,8 @@ func (*clusterEnv) Help() string {
 first node, and CA is the path of the CA certificate. If the cluster file has them,
 it also prints OPERATOR_TOKEN, and the TOKEN and WALLET of the first player. The
 tokens are secrets. OPERATOR_TOKEN is the file's own token, which has every role after
-cluster init or dev: never give that one to a brand.
+cluster init or dev: never give that one to a brand. dev also writes operator.json, a
+cluster file whose token has only the operator role.
 
 Examples:
   eval "$(edgereel cluster env)"

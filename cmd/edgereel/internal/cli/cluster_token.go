@@ -19,7 +19,7 @@ import (
 
 // clusterToken is `edgereel cluster token`.
 type clusterToken struct {
-	Holder string `arg:"" help:"Holder of the token: a person, a studio, or an operator id from node.yaml."`
+	Holder string `arg:"" help:"Holder of the token: a person, a studio, or an operator id."`
 	trustFlags
 	Operator string        `help:"Issue a personal token that is limited to this operator." placeholder:"ID" xor:"tenant"`
 	Studio   string        `help:"Issue a personal token that is limited to this studio." placeholder:"NAME" xor:"tenant"`
@@ -134,7 +134,7 @@ func (c *clusterToken) sign(report *tokenReport, life time.Duration) error {
 		return err
 	}
 	if slices.Contains(c.Role, gateway.RoleOperator) && !slices.ContainsFunc(cfg.Operators, func(o config.Operator) bool { return o.ID == c.Holder }) {
-		return fmt.Errorf("%s has no operator %q: correct the id, or add it to \"operators\" of every node", c.Config, c.Holder)
+		return fmt.Errorf("%s has no operator %q: correct the id, or leave out --config if `edgereel operator create` added it", c.Config, c.Holder)
 	}
 	keys, err := keystore.Open(&cfg, time.Now, nil)
 	if err != nil {

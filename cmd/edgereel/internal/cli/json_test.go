@@ -155,6 +155,7 @@ func TestJSON_Golden(t *testing.T) {
 	maps.Copy(all, roundOutputs())
 	maps.Copy(all, resolveOutputs())
 	maps.Copy(all, cashOutputs())
+	maps.Copy(all, brandOutputs())
 	maps.Copy(all, operatorOutputs())
 	maps.Copy(all, releaseOutputs())
 	maps.Copy(all, tryOutputs())

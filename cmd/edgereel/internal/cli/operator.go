@@ -3,45 +3,66 @@ package cli
 import (
 	"context"
 	"fmt"
+	"io"
+	"os"
 	"strconv"
 	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/brandfile"
 )
 
 // operatorGroup is `edgereel operator`.
 type operatorGroup struct {
-	Set    operatorSet    `cmd:"" help:"Change an operator's profile in every shard."`
-	Access operatorAccess `cmd:"" help:"Show or change an operator's signing keys and allowed networks."`
+	Create    operatorCreate `cmd:"" help:"Add an operator (a casino brand)."`
+	Set       operatorSet    `cmd:"" help:"Change an operator's settings."`
+	Show      operatorShow   `cmd:"" help:"Show an operator's settings."`
+	List      operatorList   `cmd:"" help:"List the operators."`
+	Catalogue catalogueGroup `cmd:"" help:"Show or change the games and bets that an operator offers."`
+	Access    operatorAccess `cmd:"" help:"Show or change an operator's signing keys and allowed networks."`
 }
 
 type operatorSet struct {
 	reachFlags
-	Operator       string  `arg:"" help:"Operator id from node.yaml."`
-	SecondApprover string  `help:"Whether withdrawals and reversals need a second approver: true or false." enum:",true,false" default:"" placeholder:"BOOL"`
-	MinCycleMS     *int64  `name:"min-cycle-ms" help:"Minimum time between two rounds of a wallet." placeholder:"MS"`
-	Jurisdiction   *string `help:"Jurisdiction to record in the ledger." placeholder:"CODE"`
-	Reason         string  `help:"Reason to record in the ledger." required:"" placeholder:"TEXT"`
+	Operator       string         `arg:"" help:"Operator id."`
+	Profile        string         `help:"Built-in jurisdiction profile to enforce: GB, or none." placeholder:"NAME" xor:"profile"`
+	ProfileFile    string         `help:"Jurisdiction profile to enforce, in YAML or JSON." placeholder:"FILE" type:"path" xor:"profile"`
+	Jurisdiction   *string        `help:"Jurisdiction to record in the ledger." placeholder:"CODE"`
+	MinCycleMS     *int64         `name:"min-cycle-ms" help:"Minimum time between two rounds of a wallet." placeholder:"MS"`
+	SecondApprover string         `help:"Whether withdrawals and reversals need a second approver: true or false." enum:",true,false" default:"" placeholder:"BOOL"`
+	FrameOrigin    []string       `help:"All the origins that may frame the games, or none." placeholder:"URL"`
+	TimeZone       *string        `help:"IANA time zone of the business day." placeholder:"ZONE"`
+	AbandonedAfter *time.Duration `help:"Play out a round that is untouched for this long (0: never)." placeholder:"DURATION"`
+	RealityCheck   *time.Duration `help:"Time between reality checks (0: as the profile requires)." placeholder:"DURATION"`
+	Reason         string         `help:"Reason to record in the ledger." required:"" placeholder:"TEXT"`
 }
 
-// operatorReport is the --json output of operator set.
+// operatorReport is the --json output of the commands that change an operator.
 type operatorReport struct {
 	Schema   int    `json:"schema"`
 	Operator string `json:"operator"`
 	Shards   int    `json:"shards"` // the number of shards that have the new profile, which is all of them
 }
 
+const brandExitCodes = `Exit codes: 0 all shards updated, 1 rejected or some shards remain (run it again), 2
+usage.`
+
 // Help is shown by --help.
 func (*operatorSet) Help() string {
-	return `Changes only the settings that you pass. node.yaml provides an operator's initial
-profile; later changes must use this command. It requires the admin role.
+	return `Changes only the settings that you pass, without a restart. The profile, jurisdiction,
+minimum cycle and second approver need the admin role. An operator may change its own
+other settings.
 
-Exit codes: 0 all shards updated, 1 rejected or some shards remain (run it again), 2
-usage.
+` + brandExitCodes + `
 
 Examples:
   edgereel operator set demo --second-approver true --reason "policy 4"
-  edgereel operator set demo --min-cycle-ms 2500 --reason "new licence" --json`
+  edgereel operator set demo --min-cycle-ms 2500 --reason "new licence" --json
+  edgereel operator set demo --frame-origin https://casino.example --time-zone Europe/Malta --reason "new site"`
 }
 
 // Run changes the operator's profile in every shard.
@@ -50,33 +71,108 @@ func (o *operatorSet) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	file, c, err := o.openAsOperator(ctx)
+	return o.setBrand(ctx, std, req, "updated the profile of")
+}
+
+func (o *operatorSet) request() (req *edgereelv1.SetBrandRequest, err error) {
+	req = &edgereelv1.SetBrandRequest{
+		ProfileName: o.Profile, Jurisdiction: o.Jurisdiction, MinCycleMs: o.MinCycleMS, FrameOrigins: o.FrameOrigin, TimeZone: o.TimeZone,
+	}
+	if yes, err := strconv.ParseBool(o.SecondApprover); err == nil {
+		req.SecondApprover = &yes
+	}
+	if o.AbandonedAfter != nil {
+		req.AbandonedAfterMs = new(o.AbandonedAfter.Milliseconds())
+	}
+	if o.RealityCheck != nil {
+		req.RealityCheckIntervalMs = new(o.RealityCheck.Milliseconds())
+	}
+	if o.ProfileFile != "" {
+		if req.Profile, err = readBrandFile(o.ProfileFile, brandfile.ReadProfile); err != nil {
+			return nil, err
+		}
+	}
+	if proto.Size(req) == 0 {
+		return nil, usage("pass at least one setting: --help lists them")
+	}
+	req.Operator, req.Reason = o.Operator, o.Reason
+	return req, nil
+}
+
+type operatorCreate struct{ operatorSet }
+
+// Help is shown by --help.
+func (*operatorCreate) Help() string {
+	return `Needs the admin role, and a jurisdiction or a profile. The operator can open wallets as
+soon as you issue its token with edgereel cluster token. It offers every game until it
+has a catalogue. An operator cannot be deleted.
+
+` + brandExitCodes + `
+
+Examples:
+  edgereel operator create acme-uk --profile GB --time-zone Europe/London --reason "contract 12"
+  edgereel operator create acme-mt --jurisdiction MT --reason "contract 13" --json`
+}
+
+// Run creates the operator.
+func (o *operatorCreate) Run(ctx context.Context, std *streams) error {
+	if o.Jurisdiction == nil && o.Profile == "" && o.ProfileFile == "" {
+		return usage("pass --jurisdiction, --profile or --profile-file")
+	}
+	req, err := o.request()
+	if err != nil {
+		return err
+	}
+	req.Create = true
+	return o.setBrand(ctx, std, req, "created operator")
+}
+
+// setBrand sends a change and reports it. done is the start of the message.
+func (r reachFlags) setBrand(ctx context.Context, std *streams, req *edgereelv1.SetBrandRequest, done string) error {
+	if strings.TrimSpace(req.GetReason()) == "" {
+		return usage("--reason must not be empty")
+	}
+	file, c, err := r.openAsOperator(ctx)
 	if err != nil {
 		return err
 	}
 	defer closeClient(c)
-	res, err := c.Operator(file.OperatorToken).SetOperator(ctx, req)
+	positions, err := sendBrandChange(ctx, c.Operator(file.OperatorToken), req)
 	if err != nil {
 		return err
 	}
-	report := &operatorReport{Schema: 1, Operator: o.Operator, Shards: len(res.GetPositions())}
-	if o.JSON {
+	report := &operatorReport{Schema: 1, Operator: req.GetOperator(), Shards: len(positions)}
+	if r.JSON {
 		return printJSON(std.out, report)
 	}
-	_, err = fmt.Fprintf(std.out, "updated the profile of %s in %d shards\n", report.Operator, report.Shards)
+	_, err = fmt.Fprintf(std.out, "%s %s in %d shards\n", done, report.Operator, report.Shards)
 	return err
 }
 
-func (o *operatorSet) request() (*edgereelv1.SetOperatorRequest, error) {
-	req := &edgereelv1.SetOperatorRequest{Operator: o.Operator, Jurisdiction: o.Jurisdiction, MinCycleMs: o.MinCycleMS, Reason: o.Reason}
-	if yes, err := strconv.ParseBool(o.SecondApprover); err == nil {
-		req.SecondApprover = &yes
+// sendBrandChange uses SetOperator if that can express the change, because nodes of v0.2.0
+// serve it too.
+func sendBrandChange(ctx context.Context, as *client.Operator, req *edgereelv1.SetBrandRequest) ([]*edgereelv1.Position, error) {
+	rest := proto.CloneOf(req)
+	rest.Operator, rest.Reason, rest.Jurisdiction, rest.MinCycleMs, rest.SecondApprover = "", "", nil, nil, nil
+	if proto.Size(rest) > 0 {
+		res, err := as.SetBrand(ctx, req)
+		return res.GetPositions(), err
 	}
-	if req.Jurisdiction == nil && req.MinCycleMs == nil && req.SecondApprover == nil {
-		return nil, usage("pass at least one of --second-approver, --min-cycle-ms and --jurisdiction")
+	res, err := as.SetOperator(ctx, &edgereelv1.SetOperatorRequest{
+		Operator: req.GetOperator(), Reason: req.GetReason(), Jurisdiction: req.Jurisdiction, MinCycleMs: req.MinCycleMs, SecondApprover: req.SecondApprover,
+	})
+	return res.GetPositions(), err
+}
+
+func readBrandFile[T any](path string, read func(io.Reader) (*T, error)) (*T, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
 	}
-	if strings.TrimSpace(o.Reason) == "" {
-		return nil, usage("--reason must not be empty")
+	defer func() { _ = file.Close() }()
+	content, err := read(file)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	return req, nil
+	return content, nil
 }

@@ -31,9 +31,11 @@ type cluster struct {
 	ended  chan exit
 	orders chan func()
 	file   clusterfile.File
-	client *client.Client
-	admin  *http.Client
-	games  []string
+	// operatorOnlyToken has the rights of a real brand. The token in file has every role.
+	operatorOnlyToken string
+	client            *client.Client
+	admin             *http.Client
+	games             []string
 }
 
 // nodeState is the last displayed state of one node.
@@ -147,6 +149,10 @@ func (c *cluster) writeFile() error {
 		c.file.Nodes = append(c.file.Nodes, clusterfile.Node{
 			Node: s.node, Region: s.region, PID: c.nodes[i].pid, API: c.l.network.reach[i], Admin: c.l.admin(i),
 		})
+	}
+	asOperator := clusterfile.File{CA: c.file.CA, Nodes: c.file.Nodes, Players: c.file.Players, OperatorToken: c.operatorOnlyToken}
+	if err := clusterfile.Write(c.l.operatorFile(), &asOperator); err != nil {
+		return err
 	}
 	return clusterfile.Write(c.l.clusterFile(), &c.file)
 }
@@ -266,6 +272,7 @@ func (c *cluster) close() {
 	}
 	c.admin.CloseIdleConnections()
 	_ = os.Remove(c.l.clusterFile())
+	_ = os.Remove(c.l.operatorFile())
 	for i := range c.nodes {
 		if n := &c.nodes[i]; n.running {
 			_ = n.process.Signal(syscall.SIGTERM)

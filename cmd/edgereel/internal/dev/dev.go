@@ -160,7 +160,7 @@ func takeLock(dir string) (*os.File, error) {
 // other files alone.
 func empty(dir string) error {
 	err := errors.Join(os.RemoveAll(filepath.Join(dir, stateFile)), os.RemoveAll(filepath.Join(dir, "cluster.json")),
-		os.RemoveAll(filepath.Join(dir, backupDir)), provision.Folder(dir).Remove())
+		os.RemoveAll(filepath.Join(dir, "operator.json")), os.RemoveAll(filepath.Join(dir, backupDir)), provision.Folder(dir).Remove())
 	if err != nil {
 		return fmt.Errorf("empty data directory: %w", err)
 	}

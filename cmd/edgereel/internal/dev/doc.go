@@ -12,6 +12,7 @@
 //
 //	dev.json          cluster ID and ports
 //	cluster.json      client configuration, while the cluster is ready
+//	operator.json     the same, with a token that has only the operator role
 //	ca/               the CA certificate and key
 //	keys/             seed, token and directory keys
 //	nodes/NAME/       node.yaml, certificate, data/, node.log

@@ -41,6 +41,9 @@ func (c *cluster) fund(ctx context.Context) error {
 	if c.file.OperatorToken, err = issuer.Operator(operatorID, gateway.AllRoles(), tokenLife); err != nil {
 		return fmt.Errorf("issue operator token: %w", err)
 	}
+	if c.operatorOnlyToken, err = issuer.Operator(operatorID, []string{gateway.RoleOperator}, tokenLife); err != nil {
+		return fmt.Errorf("issue operator token: %w", err)
+	}
 	if err := c.openClient(ctx); err != nil {
 		return err
 	}

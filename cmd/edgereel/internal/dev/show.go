@@ -33,6 +33,7 @@ func (c *cluster) showGuide(took time.Duration, site *web) {
 		fmt.Fprintf(w, "\n  round trips   %s, emulated by the nodes", describeRTT(rtt))
 	}
 	fmt.Fprintf(w, "\n  cluster file  %s\n  logs          %s/nodes/*/node.log\n", c.l.clusterFile(), c.l.dir)
+	fmt.Fprintf(w, "  as a brand    --cluster %s\n", c.l.operatorFile())
 	fmt.Fprintf(w, "  backup        %s\n  backup key    %s\n", c.l.backupDir(), c.l.backupKey())
 	var players []string
 	for _, p := range c.file.Players {

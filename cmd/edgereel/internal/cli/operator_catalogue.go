@@ -1,0 +1,119 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/brandfile"
+)
+
+// catalogueGroup is `edgereel operator catalogue`.
+type catalogueGroup struct {
+	Show   catalogueShow   `cmd:"" help:"Print the catalogue as a file to edit."`
+	Set    catalogueSet    `cmd:"" help:"Replace the catalogue with a file."`
+	Remove catalogueRemove `cmd:"" help:"Offer every game, mode and stake again."`
+}
+
+type catalogueShow struct {
+	reachFlags
+	Operator string `arg:"" optional:"" help:"Operator id (default: that of your token)."`
+}
+
+// Help is shown by --help.
+func (*catalogueShow) Help() string {
+	return `Prints YAML or JSON that edgereel operator catalogue set accepts. If the operator has
+no catalogue, it prints one with all the released games.
+
+Exit codes: 0 shown, 1 rejected, 2 usage.
+
+Examples:
+  edgereel operator catalogue show demo > catalogue.yaml
+  edgereel operator catalogue show --json`
+}
+
+// Run prints the catalogue.
+func (s *catalogueShow) Run(ctx context.Context, std *streams) error {
+	file, c, err := s.openAsOperator(ctx)
+	if err != nil {
+		return err
+	}
+	defer closeClient(c)
+	brand, err := c.Operator(file.OperatorToken).Brand(ctx, s.Operator)
+	if err != nil {
+		return err
+	}
+	catalogue := brandfile.CatalogueOf(brand.GetCatalogue())
+	if s.JSON {
+		return printJSON(std.out, catalogue)
+	}
+	fmt.Fprintf(std.out, "# Operator %s at revision %d.\n", brand.GetOperator(), brand.GetRevision())
+	if !brand.GetHasCatalogue() {
+		fmt.Fprintln(std.out, "# It has no catalogue, so these are all the released games.")
+	}
+	return brandfile.WriteYAML(std.out, catalogue)
+}
+
+type catalogueSet struct {
+	reachFlags
+	Operator   string  `arg:"" help:"Operator id."`
+	File       string  `arg:"" help:"Catalogue in YAML or JSON, or - for standard input." type:"path"`
+	IfRevision *uint64 `help:"Refuse the change unless the operator is still at this revision." placeholder:"N"`
+	Reason     string  `help:"Reason to record in the ledger." required:"" placeholder:"TEXT"`
+}
+
+// Help is shown by --help.
+func (*catalogueSet) Help() string {
+	return `The catalogue applies to new rounds. An open round can always finish. It may have 1,000
+games and 100 bet levels per currency. Amounts are in minor units:
+
+  bets:
+    - currency: EUR
+      levels_minor: [20, 100, 200]
+      default_minor: 100
+      max_round_cost_minor: 5000
+  games:
+    - game: lantern-ways-94
+    - game: comet-spins
+      modes: [base]
+
+` + brandExitCodes + `
+
+Examples:
+  edgereel operator catalogue set demo catalogue.yaml --reason "spring games"`
+}
+
+// Run replaces the catalogue.
+func (s *catalogueSet) Run(ctx context.Context, std *streams) (err error) {
+	req := &edgereelv1.SetBrandRequest{Operator: s.Operator, IfRevision: s.IfRevision, Reason: s.Reason}
+	if s.File == "-" {
+		req.Catalogue, err = brandfile.ReadCatalogue(std.in)
+	} else {
+		req.Catalogue, err = readBrandFile(s.File, brandfile.ReadCatalogue)
+	}
+	if err != nil {
+		return err
+	}
+	return s.setBrand(ctx, std, req, "updated the catalogue of")
+}
+
+type catalogueRemove struct {
+	reachFlags
+	Operator string `arg:"" help:"Operator id."`
+	Reason   string `help:"Reason to record in the ledger." required:"" placeholder:"TEXT"`
+}
+
+// Help is shown by --help.
+func (*catalogueRemove) Help() string {
+	return `The operator's jurisdiction profile and the cluster's stake limits still apply.
+
+` + brandExitCodes + `
+
+Examples:
+  edgereel operator catalogue remove demo --reason "test every game"`
+}
+
+// Run removes the catalogue.
+func (r *catalogueRemove) Run(ctx context.Context, std *streams) error {
+	return r.setBrand(ctx, std, &edgereelv1.SetBrandRequest{Operator: r.Operator, Reason: r.Reason, RemoveCatalogue: true}, "removed the catalogue of")
+}
