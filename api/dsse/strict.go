@@ -73,7 +73,7 @@ func object(d *json.Decoder, t reflect.Type, at string) error {
 	fields, open, optional := map[string]reflect.Type{}, slices.Contains(extensible, t), map[string]bool{}
 	for i := range t.NumField() {
 		key, options, _ := strings.Cut(t.Field(i).Tag.Get("json"), ",")
-		fields[key], optional[key] = t.Field(i).Type, options == "omitempty"
+		fields[key], optional[key] = t.Field(i).Type, options == "omitempty" || options == "omitzero"
 	}
 	seen := map[string]bool{}
 	for d.More() {
