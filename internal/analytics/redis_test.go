@@ -1,0 +1,65 @@
+package analytics_test
+
+import (
+	"errors"
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/edgereel/edgereel/internal/analytics"
+	"github.com/edgereel/edgereel/internal/analytics/redissink"
+	"github.com/edgereel/edgereel/internal/testkit/servers"
+)
+
+func TestRedis(t *testing.T) {
+	server, err := redissink.Connect(servers.Redis(t).URL)
+	check(t, err)
+	defer server.Close()
+	ctx, sink := t.Context(), &redissink.Sink{Client: server, Stream: "events", MaxLength: 1000}
+	// fill runs two instances, and returns the stream's ids with "rewind" for a rewind.
+	fill := func(h history) (ids []string) {
+		var instances sync.WaitGroup
+		for _, h.batchSize = range []uint64{3, 7} {
+			own := h
+			instances.Go(func() {
+				for err := own.copyTo(ctx, sink); err != nil; err = own.copyTo(ctx, sink) {
+					if !errors.Is(err, analytics.ErrCursorMoved) {
+						t.Error(err)
+						return
+					}
+				}
+			})
+		}
+		instances.Wait()
+		for _, entry := range server.XRange(ctx, "events", "-", "+").Val() {
+			if entry.Values["kind"] == "rewind" {
+				entry.Values["id"] = "rewind"
+			}
+			ids = append(ids, entry.Values["id"].(string))
+		}
+		return ids
+	}
+	a := newHistory(100)
+	wantIDs(t, "the stream", fill(a), a.ids())
+	for _, loss := range [][]any{{"FLUSHALL"}, {"DEL", "events"}, {"DEL", "{events}:cursors"}} {
+		check(t, server.Do(ctx, loss...).Err())
+		wantIDs(t, "the refilled stream", fill(a), a.ids())
+	}
+	b := a.restored(90, "b", 95)
+	wantIDs(t, "the stream after a restore", fill(b), slices.Concat(a.ids(), []string{"rewind"}, b.ids()[90:]))
+
+	large := newHistory(4096)
+	large.batchSize, sink.Stream = 4096, "large"
+	check(t, large.copyTo(ctx, sink))
+	if n := server.XLen(ctx, "large").Val(); n < 1000 || n > 1200 {
+		t.Errorf("the stream has %d entries, want about 1000", n)
+	}
+
+	sink.Stream = "orders"
+	check(t, server.XAdd(ctx, &redis.XAddArgs{Stream: "orders", Values: []string{"order", "1"}}).Err())
+	if err := a.copyTo(ctx, sink); err == nil || server.XLen(ctx, "orders").Val() != 1 {
+		t.Errorf("the sink changed another program's stream: %v", err)
+	}
+}
