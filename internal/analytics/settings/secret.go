@@ -25,6 +25,17 @@ func (s *Secret) UnmarshalYAML(node *yaml.Node) error {
 	return nil
 }
 
+// MarshalYAML implements yaml.Marshaler.
+func (s Secret) MarshalYAML() (any, error) {
+	switch {
+	case s.File != "":
+		return map[string]string{"file": s.File}, nil
+	case s.Env != "":
+		return map[string]string{"env": s.Env}, nil
+	}
+	return s.Value, nil
+}
+
 // IsSet reports whether the setting is present.
 func (s *Secret) IsSet() bool { return *s != Secret{} }
 

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"go.yaml.in/yaml/v3"
@@ -22,6 +23,9 @@ import (
 
 // DefaultAdmin is the default of File.Admin.
 const DefaultAdmin = "127.0.0.1:9481"
+
+// DefaultDatabase is the SQLite file that is used if reports are served or no sink is configured.
+const DefaultDatabase = "analytics.db"
 
 // File is the content of analytics.yaml, which docs/change-feed.md describes.
 type File struct {
@@ -36,9 +40,13 @@ type File struct {
 	// Listen is the address of the report API.
 	Listen string `yaml:"listen"`
 	TLS    TLS    `yaml:"tls"`
+	// ReportSecret authenticates the nodes that call Listen.
+	ReportSecret Secret `yaml:"report_secret"`
 
-	Parquet *Parquet `yaml:"parquet"`
-	Redis   *Redis   `yaml:"redis"`
+	// Database is a postgres:// URL or the path of a SQLite file.
+	Database Secret   `yaml:"database"`
+	Parquet  *Parquet `yaml:"parquet"`
+	Redis    *Redis   `yaml:"redis"`
 	// WebhookState holds the cursors of the webhooks.
 	WebhookState config.Target `yaml:"webhook_state"`
 	Webhooks     []Webhook     `yaml:"webhooks"`
@@ -101,7 +109,13 @@ func Load(path string) (*File, error) {
 
 func (f *File) complete(dir string) {
 	f.Admin, f.WebhookState = cmp.Or(f.Admin, DefaultAdmin), f.WebhookState.Resolved(dir)
-	paths := []*string{&f.Cluster, &f.Token.File, &f.TLS.CertFile, &f.TLS.KeyFile}
+	paths := []*string{&f.Cluster, &f.Token.File, &f.TLS.CertFile, &f.TLS.KeyFile, &f.ReportSecret.File, &f.Database.File}
+	if otherSinks := f.Parquet != nil || f.Redis != nil && f.Redis.Stream != "" || len(f.Webhooks) > 0; f.Listen != "" || !otherSinks {
+		f.Database = cmp.Or(f.Database, Secret{Value: DefaultDatabase})
+	}
+	if !strings.Contains(f.Database.Value, "://") {
+		paths = append(paths, &f.Database.Value)
+	}
 	if p := f.Parquet; p != nil {
 		p.Target, p.FlushInterval = p.Resolved(dir), cmp.Or(p.FlushInterval, 5*time.Minute)
 	}
@@ -138,6 +152,8 @@ func (f *File) validate() error {
 		}
 	}
 	want((f.TLS.CertFile == "") == (f.TLS.KeyFile == ""), "tls needs both cert_file and key_file")
+	want((f.Listen != "") == f.ReportSecret.IsSet(), "reports need both listen and report_secret")
+	want(f.Listen == "" || f.Operator == "", "a service that is limited to one operator cannot serve the cluster's reports; remove listen or operator")
 	if p := f.Parquet; p != nil {
 		problems = append(problems, p.Validate("parquet"))
 		want(p.FlushInterval > 0, "parquet.flush_interval must be positive, such as 5m")

@@ -44,7 +44,7 @@ func (Commands) Run(ctx context.Context, cfg *settings.File, log *slog.Logger) (
 	if _, err := in.token(); err != nil {
 		return err
 	}
-	if err := in.openSinks(); err != nil {
+	if err := in.openSinks(ctx); err != nil {
 		return err
 	}
 	if err := in.connectPipelines(ctx); err != nil {

@@ -1,6 +1,7 @@
 package analyticscmd
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
@@ -12,12 +13,8 @@ import (
 )
 
 // openSinks creates the configured sinks without contacting their servers.
-func (in *instance) openSinks() error {
-	err := errors.Join(in.openParquet(), in.openRedis(), in.openWebhooks())
-	if err == nil && len(in.pipelines) == 0 {
-		return errors.New("the configuration has no sink; see docs/change-feed.md")
-	}
-	return err
+func (in *instance) openSinks(ctx context.Context) error {
+	return errors.Join(in.openSQL(ctx), in.openParquet(), in.openRedis(), in.openWebhooks())
 }
 
 func (in *instance) addSink(name string, sink analytics.Sink) {

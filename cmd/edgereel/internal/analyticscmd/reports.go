@@ -1,0 +1,88 @@
+package analyticscmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/analytics/reports"
+	"github.com/edgereel/edgereel/internal/analytics/sqlstore"
+	"github.com/edgereel/edgereel/internal/reportscope"
+)
+
+// openSQL adds the SQL sink, and the report API if it has an address.
+func (in *instance) openSQL(ctx context.Context) error {
+	if !in.cfg.Database.IsSet() {
+		return nil
+	}
+	database, err := in.cfg.Database.Read()
+	if err != nil {
+		return fmt.Errorf("database: %w", err)
+	}
+	cluster, err := in.connect(ctx)
+	if err != nil {
+		return err
+	}
+	in.closers = append(in.closers, cluster)
+	store, err := sqlstore.Open(sqlstore.Config{Database: database, TimeZones: func(ctx context.Context) (map[string]string, error) {
+		return in.timeZones(ctx, cluster)
+	}})
+	if err != nil {
+		return fmt.Errorf("database: %w", err)
+	}
+	in.closers = append(in.closers, store)
+	in.addSink("sql", store)
+	if in.cfg.Listen == "" {
+		return nil
+	}
+	return in.serveReports(store)
+}
+
+func (in *instance) timeZones(ctx context.Context, cluster *client.Client) (map[string]string, error) {
+	token, err := in.token()
+	if err != nil {
+		return nil, err
+	}
+	brands, err := cluster.Operator(token).Brands(ctx)
+	if refusal, ok := errors.AsType[*client.Error](err); ok && refusal.Code == "unknown_procedure" {
+		return nil, nil // no time zone can be set while a voter runs v0.2.0
+	}
+	zones := map[string]string{}
+	for _, brand := range brands {
+		zones[brand.GetOperator()] = brand.GetTimeZone()
+	}
+	return zones, err
+}
+
+func (in *instance) serveReports(store *sqlstore.Store) error {
+	secret, err := in.cfg.ReportSecret.Read()
+	if err == nil {
+		err = reportscope.CheckSecret(secret)
+	}
+	if err != nil {
+		return fmt.Errorf("report_secret: %w", err)
+	}
+	cache, err := in.openCache(secret)
+	if err != nil {
+		return fmt.Errorf("redis.url: %w", err)
+	}
+	in.api.Handle(reports.Path, (&reports.Service{Store: store, Cache: cache, Secret: secret, Logger: in.log}).Handler())
+	return nil
+}
+
+func (in *instance) openCache(secret string) (reports.Cache, error) {
+	if in.cfg.Redis == nil {
+		return reports.NewMemoryCache(), nil
+	}
+	url, err := in.cfg.Redis.URL.Read()
+	if err != nil {
+		return nil, err
+	}
+	cache, err := reports.NewRedisCache(url, secret, in.log)
+	if err != nil {
+		return nil, err
+	}
+	in.closers = append(in.closers, cache)
+	return cache, nil
+}
