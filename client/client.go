@@ -64,6 +64,7 @@ type node struct {
 	edgereelv1connect.BrandServiceClient
 	edgereelv1connect.AccessServiceClient
 	edgereelv1connect.AuditServiceClient
+	edgereelv1connect.PromotionServiceClient
 	edgereelv1connect.BackupServiceClient
 	edgereelv1connect.HistoryServiceClient
 	edgereelv1connect.FeedServiceClient
@@ -135,6 +136,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 			BrandServiceClient:     edgereelv1connect.NewBrandServiceClient(caller),
 			AccessServiceClient:    edgereelv1connect.NewAccessServiceClient(caller),
 			AuditServiceClient:     edgereelv1connect.NewAuditServiceClient(caller),
+			PromotionServiceClient: edgereelv1connect.NewPromotionServiceClient(caller),
 			BackupServiceClient:    edgereelv1connect.NewBackupServiceClient(caller),
 			HistoryServiceClient:   edgereelv1connect.NewHistoryServiceClient(caller),
 			FeedServiceClient:      edgereelv1connect.NewFeedServiceClient(caller),

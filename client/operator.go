@@ -37,10 +37,15 @@ func (o *Operator) Withdraw(ctx context.Context, request *edgereelv1.WithdrawReq
 	return invoke(ctx, &o.handle, operation{kind: "withdraw"}, (*node).Withdraw, request)
 }
 
-// Reverse undoes a deposit or withdrawal. If the original has not arrived, it leaves a
+// Reverse undoes a deposit, withdrawal or chargeback. If the original has not arrived, it leaves a
 // tombstone that rejects the original later.
 func (o *Operator) Reverse(ctx context.Context, request *edgereelv1.ReverseRequest) (*edgereelv1.CashResponse, error) {
 	return invoke(ctx, &o.handle, operation{kind: "reverse"}, (*node).Reverse, request)
+}
+
+// Chargeback debits an amount that the payment provider has taken back. It may leave a debt.
+func (o *Operator) Chargeback(ctx context.Context, request *edgereelv1.ChargebackRequest) (*edgereelv1.CashResponse, error) {
+	return invoke(ctx, &o.handle, operation{kind: "chargeback"}, (*node).Chargeback, request)
 }
 
 // IssuePlayerToken issues a token for one wallet. It does not change the ledger.

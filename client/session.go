@@ -35,6 +35,8 @@ type Bet struct {
 	Mode           string
 	StakeMinor     int64
 	Action, Choice uint32
+	// GrantID asks for a free round of that grant. StakeMinor must be the grant's stake.
+	GrantID string
 }
 
 // Sit resumes the player's open session of a game, or opens one. For each new session
@@ -237,7 +239,7 @@ func ended(err error) bool {
 func (s *Session) request(bet Bet) *edgereelv1.PlayRequest {
 	return &edgereelv1.PlayRequest{
 		Wallet: s.player.wallet, Session: s.state.GetSession(), Step: s.state.GetNextStep(),
-		Mode: bet.Mode, StakeMinor: bet.StakeMinor, Action: bet.Action, Choice: bet.Choice,
+		Mode: bet.Mode, StakeMinor: bet.StakeMinor, Action: bet.Action, Choice: bet.Choice, GrantId: bet.GrantID,
 	}
 }
 
@@ -311,6 +313,7 @@ func (s *Session) after(request *edgereelv1.PlayRequest, played *edgereelv1.Play
 	if round == nil {
 		round = &edgereelv1.Round{
 			Round: played.GetRound(), ModuleDigest: played.GetModuleDigest(), Mode: request.GetMode(), StakeMinor: request.GetStakeMinor(),
+			GrantId: request.GetGrantId(),
 		}
 		s.state.OpenRound = round
 		s.state.Rounds++

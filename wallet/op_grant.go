@@ -125,6 +125,12 @@ func (o *GrantFreeRounds) checkPlayable(s *Shard, a *account) error {
 		if g == nil {
 			return refuse(CodeUnknownGame, "no game %q", name)
 		}
+		switch offer, offered := s.operators[a.operator].Offer(name, a.currency.Code); {
+		case !offered:
+			return notOffered(name, a.currency.Code)
+		case !offer.allowsCost(o.StakeMinor):
+			return refuse(CodeStakeLimit, "the stake is %d; a round of game %q may cost at most %d", o.StakeMinor, name, offer.Bets.MaxRoundCostMinor)
+		}
 		if least, greatest := g.release.stakes(a); o.StakeMinor < least || o.StakeMinor > greatest {
 			return refuse(CodeStakeLimit, "the stake is %d; game %q takes %d to %d", o.StakeMinor, name, least, greatest)
 		}

@@ -3,6 +3,9 @@ package gateway
 import (
 	"context"
 
+	"google.golang.org/protobuf/proto"
+
+	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
@@ -10,8 +13,13 @@ import (
 type promotions struct{ *Gateway }
 
 func (p promotions) GrantFreeRounds(ctx context.Context, req *edgereelv1.GrantFreeRoundsRequest) (*edgereelv1.GrantFreeRoundsResponse, error) {
-	res := &edgereelv1.GrantFreeRoundsResponse{}
-	return res, p.route(ctx, req, res)
+	id, err := p.recipient(ctx, req.GetWallet(), req.GetPlayer(), req.GetCurrency())
+	if err != nil {
+		return nil, err
+	}
+	routed, res := proto.CloneOf(req), &edgereelv1.GrantFreeRoundsResponse{}
+	routed.Wallet, routed.Player = id, ""
+	return res, p.route(ctx, routed, res)
 }
 
 func (p promotions) ListFreeRounds(ctx context.Context, req *edgereelv1.ListFreeRoundsRequest) (*edgereelv1.ListFreeRoundsResponse, error) {
@@ -20,6 +28,30 @@ func (p promotions) ListFreeRounds(ctx context.Context, req *edgereelv1.ListFree
 }
 
 func (p promotions) CancelFreeRounds(ctx context.Context, req *edgereelv1.CancelFreeRoundsRequest) (*edgereelv1.CancelFreeRoundsResponse, error) {
-	res := &edgereelv1.CancelFreeRoundsResponse{}
-	return res, p.route(ctx, req, res)
+	id, err := p.recipient(ctx, req.GetWallet(), req.GetPlayer(), req.GetCurrency())
+	if err != nil {
+		return nil, err
+	}
+	routed, res := proto.CloneOf(req), &edgereelv1.CancelFreeRoundsResponse{}
+	routed.Wallet, routed.Player = id, ""
+	return res, p.route(ctx, routed, res)
+}
+
+// recipient returns the wallet that a request names, either directly or by its player.
+func (p promotions) recipient(ctx context.Context, wallet, player, currency string) (string, error) {
+	switch {
+	case (wallet == "") == (player == ""):
+		return "", invalid("set either wallet or player")
+	case wallet != "":
+		return wallet, nil
+	case p.cfg.Directory == nil:
+		return "", absent("the directory of players")
+	}
+	lookup := p.cfg.Directory.Lookup(admitted(ctx).principal.GetOperator(), player, currency)
+	claimed := &edgereelv1.ClaimResponse{}
+	err := p.routeTo(ctx, p.cfg.Router.Slots().Of(int(lookup[0])), &edgereelv1.ClaimRequest{Player: player, Currency: currency}, claimed)
+	if err == nil && claimed.GetWallet() == "" {
+		err = api.Refuse("unknown_player", "player %.128q has no wallet in %.8q", player, currency)
+	}
+	return claimed.GetWallet(), err
 }

@@ -30,7 +30,7 @@ func (s *Service) grantFreeRounds(ctx context.Context, call *Call, req *edgereel
 	if err != nil {
 		return nil, err
 	}
-	return &edgereelv1.GrantFreeRoundsResponse{Position: s.position(&res), Repeat: res.Repeat}, nil
+	return &edgereelv1.GrantFreeRoundsResponse{Position: s.position(&res), Repeat: res.Repeat, Wallet: id.String()}, nil
 }
 
 // checkStakeMultiple refuses a stake that one of the grant's games would reject. The ledger
@@ -60,7 +60,7 @@ func (s *Service) cancelFreeRounds(ctx context.Context, call *Call, req *edgeree
 	if err != nil {
 		return nil, err
 	}
-	return &edgereelv1.CancelFreeRoundsResponse{RoundsCancelled: res.Free.RoundsCancelled, Position: s.position(&res), Repeat: res.Repeat}, nil
+	return &edgereelv1.CancelFreeRoundsResponse{RoundsCancelled: res.Free.RoundsCancelled, Position: s.position(&res), Repeat: res.Repeat, Wallet: id.String()}, nil
 }
 
 func (s *Service) listFreeRounds(ctx context.Context, call *Call, req *edgereelv1.ListFreeRoundsRequest) (proto.Message, error) {
@@ -99,5 +99,18 @@ func freeRoundMessage(f *wallet.FreeResult) *edgereelv1.FreeRoundStep {
 	}
 	return &edgereelv1.FreeRoundStep{
 		GrantId: f.GrantID, RoundsLeft: f.RoundsLeft, StakeMinor: f.StakeMinor, CappedMinor: f.CappedMinor, RoundCappedMinor: f.RoundCappedMinor,
+	}
+}
+
+// freeRoundMetrics is an optional extension of Metrics.
+type freeRoundMetrics interface {
+	FreeStep(currency string, stakeMinor, winMinor int64)
+}
+
+// countFreeStep counts a free round's money separately, so that wins over stakes is still the RTP.
+func (s *Service) countFreeStep(r *wallet.Result, mode string, opened bool) {
+	s.cfg.Metrics.Step(r.Game, mode, r.Currency, opened, 0, 0)
+	if m, ok := s.cfg.Metrics.(freeRoundMetrics); ok {
+		m.FreeStep(r.Currency, r.Free.StakeMinor, r.WinMinor)
 	}
 }

@@ -214,6 +214,10 @@ func (s *Service) countStep(r *wallet.Result, mode string, minCycleMS int64) {
 		now := s.cfg.Now()
 		s.cycles.set(r.Wallet, now, now.Add(time.Duration(minCycleMS)*time.Millisecond))
 	}
+	if r.Free.GrantID != "" {
+		s.countFreeStep(r, mode, opened)
+		return
+	}
 	s.cfg.Metrics.Step(r.Game, mode, r.Currency, opened, r.CostMinor, r.WinMinor)
 }
 

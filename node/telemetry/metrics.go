@@ -16,6 +16,7 @@ type Metrics struct {
 
 	rounds, steps, incidents *prometheus.CounterVec
 	stakes, wins             *prometheus.CounterVec
+	freeStakes, freeWins     *prometheus.CounterVec
 	refusals, limited        *prometheus.CounterVec
 	addressFailures          *prometheus.CounterVec
 	leaderChanges            *prometheus.CounterVec
@@ -51,6 +52,8 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 		incidents:     counter("incidents_total", "Game steps whose module failed.", "game"),
 		stakes:        counter("stake_minor_total", "Stakes debited, in minor units.", "currency"),
 		wins:          counter("win_minor_total", "Wins of settled steps, in minor units.", "currency"),
+		freeStakes:    counter("free_stake_minor_total", "Stakes of free rounds, which the promotion account paid, in minor units.", "currency"),
+		freeWins:      counter("free_win_minor_total", "Wins of free rounds, in minor units. They are not part of win_minor_total.", "currency"),
 		refusals:      counter("refusals_total", "Refused calls by code and effect.", "code", "effect"),
 		limited:       counter("limited_total", "Calls and connections refused by a traffic limit, by its key in node.yaml, or `blocked`.", "limit"),
 		leaderChanges: counter("leader_changes_total", "Changes of a shard's leader seen by this node.", "shard"),
@@ -95,7 +98,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 		Namespace: namespace, Name: "clock_seconds", Help: "This node's clock at scrape time, in Unix seconds.",
 	}, m.clockSeconds)
 	build := gauge("build_info", "Constant 1, labelled with the node's build and identity.", "build", "cluster", "node", "region")
-	all := append(runtimeCollectors(), m.rounds, m.steps, m.incidents, m.stakes, m.wins, m.refusals, m.limited, m.leaderChanges,
+	all := append(runtimeCollectors(), m.rounds, m.steps, m.incidents, m.stakes, m.wins, m.freeStakes, m.freeWins, m.refusals, m.limited, m.leaderChanges,
 		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, damaged, segments, free, m.journal, m.missing, m.lost, trust, clock, build,
 		m.canaryRounds, m.canaryReturn, m.canaryRollbacks, m.liveAlarms, m.keyProviders, m.authorityEnd, m.browserEnd, m.browserLife, m.tokenEnds, m.addressFailures)
 	all = append(all, m.sweep.create()...)
@@ -148,6 +151,12 @@ func (m *Metrics) Step(game, mode, currency string, opened bool, stakeMinor, win
 	}
 	m.stakes.WithLabelValues(currency).Add(float64(max(0, stakeMinor)))
 	m.wins.WithLabelValues(currency).Add(float64(max(0, winMinor)))
+}
+
+// FreeStep counts the money of one step of a free round.
+func (m *Metrics) FreeStep(currency string, stakeMinor, winMinor int64) {
+	m.freeStakes.WithLabelValues(currency).Add(float64(max(0, stakeMinor)))
+	m.freeWins.WithLabelValues(currency).Add(float64(max(0, winMinor)))
 }
 
 // Incident counts a step whose module failed.

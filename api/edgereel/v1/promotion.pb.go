@@ -37,8 +37,10 @@ type GrantFreeRoundsRequest struct {
 	// Unix milliseconds, at most 366 days from now.
 	ExpiresAtMs int64 `protobuf:"varint,7,opt,name=expires_at_ms,json=expiresAtMs,proto3" json:"expires_at_ms,omitempty"`
 	// The most that all the rounds together pay. 0 means no limit.
-	MaxWinMinor   int64  `protobuf:"varint,8,opt,name=max_win_minor,json=maxWinMinor,proto3" json:"max_win_minor,omitempty"`
-	Reason        string `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`
+	MaxWinMinor int64  `protobuf:"varint,8,opt,name=max_win_minor,json=maxWinMinor,proto3" json:"max_win_minor,omitempty"`
+	Reason      string `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Instead of wallet: the player whose wallet in this currency gets the rounds.
+	Player        string `protobuf:"bytes,10,opt,name=player,proto3" json:"player,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -136,11 +138,19 @@ func (x *GrantFreeRoundsRequest) GetReason() string {
 	return ""
 }
 
+func (x *GrantFreeRoundsRequest) GetPlayer() string {
+	if x != nil {
+		return x.Player
+	}
+	return ""
+}
+
 type GrantFreeRoundsResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Position *Position              `protobuf:"bytes,1,opt,name=position,proto3" json:"position,omitempty"`
 	// Set if the grant was already committed.
-	Repeat        bool `protobuf:"varint,2,opt,name=repeat,proto3" json:"repeat,omitempty"`
+	Repeat        bool   `protobuf:"varint,2,opt,name=repeat,proto3" json:"repeat,omitempty"`
+	Wallet        string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -187,6 +197,13 @@ func (x *GrantFreeRoundsResponse) GetRepeat() bool {
 		return x.Repeat
 	}
 	return false
+}
+
+func (x *GrantFreeRoundsResponse) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
 }
 
 type ListFreeRoundsRequest struct {
@@ -303,10 +320,13 @@ func (x *ListFreeRoundsResponse) GetPosition() *Position {
 }
 
 type CancelFreeRoundsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Wallet        string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	GrantId       string                 `protobuf:"bytes,2,opt,name=grant_id,json=grantId,proto3" json:"grant_id,omitempty"`
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Wallet  string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	GrantId string                 `protobuf:"bytes,2,opt,name=grant_id,json=grantId,proto3" json:"grant_id,omitempty"`
+	Reason  string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Instead of wallet: its player and currency.
+	Player        string `protobuf:"bytes,4,opt,name=player,proto3" json:"player,omitempty"`
+	Currency      string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -362,6 +382,20 @@ func (x *CancelFreeRoundsRequest) GetReason() string {
 	return ""
 }
 
+func (x *CancelFreeRoundsRequest) GetPlayer() string {
+	if x != nil {
+		return x.Player
+	}
+	return ""
+}
+
+func (x *CancelFreeRoundsRequest) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
 type CancelFreeRoundsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The number of rounds that could still have been played.
@@ -369,7 +403,8 @@ type CancelFreeRoundsResponse struct {
 	Position        *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
 	// Set if the grant was already cancelled. The other fields are then those of the
 	// original response.
-	Repeat        bool `protobuf:"varint,3,opt,name=repeat,proto3" json:"repeat,omitempty"`
+	Repeat        bool   `protobuf:"varint,3,opt,name=repeat,proto3" json:"repeat,omitempty"`
+	Wallet        string `protobuf:"bytes,4,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -425,11 +460,18 @@ func (x *CancelFreeRoundsResponse) GetRepeat() bool {
 	return false
 }
 
+func (x *CancelFreeRoundsResponse) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
 var File_edgereel_v1_promotion_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_promotion_proto_rawDesc = "" +
 	"\n" +
-	"\x1bedgereel/v1/promotion.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\"\x96\x02\n" +
+	"\x1bedgereel/v1/promotion.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\"\xae\x02\n" +
 	"\x16GrantFreeRoundsRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x19\n" +
 	"\bgrant_id\x18\x02 \x01(\tR\agrantId\x12\x14\n" +
@@ -440,25 +482,31 @@ const file_edgereel_v1_promotion_proto_rawDesc = "" +
 	"\x06rounds\x18\x06 \x01(\rR\x06rounds\x12\"\n" +
 	"\rexpires_at_ms\x18\a \x01(\x03R\vexpiresAtMs\x12\"\n" +
 	"\rmax_win_minor\x18\b \x01(\x03R\vmaxWinMinor\x12\x16\n" +
-	"\x06reason\x18\t \x01(\tR\x06reason\"d\n" +
+	"\x06reason\x18\t \x01(\tR\x06reason\x12\x16\n" +
+	"\x06player\x18\n" +
+	" \x01(\tR\x06player\"|\n" +
 	"\x17GrantFreeRoundsResponse\x121\n" +
 	"\bposition\x18\x01 \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12\x16\n" +
-	"\x06repeat\x18\x02 \x01(\bR\x06repeat\"/\n" +
+	"\x06repeat\x18\x02 \x01(\bR\x06repeat\x12\x16\n" +
+	"\x06wallet\x18\x03 \x01(\tR\x06wallet\"/\n" +
 	"\x15ListFreeRoundsRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\"\xb4\x01\n" +
 	"\x16ListFreeRoundsResponse\x12/\n" +
 	"\x06grants\x18\x01 \x03(\v2\x17.edgereel.v1.FreeRoundsR\x06grants\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1a\n" +
 	"\bexponent\x18\x03 \x01(\rR\bexponent\x121\n" +
-	"\bposition\x18\x04 \x01(\v2\x15.edgereel.v1.PositionR\bposition\"d\n" +
+	"\bposition\x18\x04 \x01(\v2\x15.edgereel.v1.PositionR\bposition\"\x98\x01\n" +
 	"\x17CancelFreeRoundsRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x19\n" +
 	"\bgrant_id\x18\x02 \x01(\tR\agrantId\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"\x90\x01\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x16\n" +
+	"\x06player\x18\x04 \x01(\tR\x06player\x12\x1a\n" +
+	"\bcurrency\x18\x05 \x01(\tR\bcurrency\"\xa8\x01\n" +
 	"\x18CancelFreeRoundsResponse\x12)\n" +
 	"\x10rounds_cancelled\x18\x01 \x01(\rR\x0froundsCancelled\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12\x16\n" +
-	"\x06repeat\x18\x03 \x01(\bR\x06repeat2\xac\x02\n" +
+	"\x06repeat\x18\x03 \x01(\bR\x06repeat\x12\x16\n" +
+	"\x06wallet\x18\x04 \x01(\tR\x06wallet2\xac\x02\n" +
 	"\x10PromotionService\x12\\\n" +
 	"\x0fGrantFreeRounds\x12#.edgereel.v1.GrantFreeRoundsRequest\x1a$.edgereel.v1.GrantFreeRoundsResponse\x12Y\n" +
 	"\x0eListFreeRounds\x12\".edgereel.v1.ListFreeRoundsRequest\x1a#.edgereel.v1.ListFreeRoundsResponse\x12_\n" +

@@ -2,6 +2,7 @@ package feed
 
 import (
 	"strconv"
+	"strings"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -49,6 +50,10 @@ var audiences = map[wallet.Kind]audience{
 	wallet.KindCommitSeed:    nobody,
 	wallet.KindBlock:         walletOwner,
 	wallet.KindRequireTokens: nobody,
+
+	wallet.KindChargeback:       walletOwner,
+	wallet.KindGrantFreeRounds:  walletOwner,
+	wallet.KindCancelFreeRounds: walletOwner,
 }
 
 var resolutions = map[wallet.Resolution]string{wallet.Refund: "refund", wallet.PayWinSoFar: "pay_win_so_far", wallet.PlayOn: "play_on"}
@@ -91,6 +96,14 @@ func addDetails(e *edgereelv1.FeedEvent, op wallet.Op) {
 		e.TransactionId = o.TransactionID
 	case *wallet.Reverse:
 		e.TransactionId, e.OriginalTransactionId = o.TransactionID, o.Original
+	case *wallet.Chargeback:
+		e.TransactionId, e.OriginalTransactionId = o.TransactionID, o.Original
+	case *wallet.GrantFreeRounds:
+		e.BetMinor = o.StakeMinor
+		e.Details = map[string]string{
+			"games": strings.Join(o.Games, ","), "rounds": strconv.FormatUint(uint64(o.Rounds), 10),
+			"expires_at_ms": strconv.FormatInt(o.ExpiresAtMS, 10), "max_win_minor": strconv.FormatInt(o.MaxWinMinor, 10),
+		}
 	case *wallet.Play:
 		if e.Output = o.Presentation; e.GetOpensRound() {
 			e.Mode, e.BetMinor = o.Mode, o.StakeMinor

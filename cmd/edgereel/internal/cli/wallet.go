@@ -12,14 +12,16 @@ import (
 
 // walletGroup is `edgereel wallet`.
 type walletGroup struct {
-	Show     walletShow     `cmd:"" help:"Show a wallet with its open sessions."`
-	Deposit  walletDeposit  `cmd:"" help:"Deposit money into a wallet."`
-	Withdraw walletWithdraw `cmd:"" help:"Withdraw money from a wallet."`
-	Reverse  walletReverse  `cmd:"" help:"Reverse a deposit or a withdrawal."`
-	Approve  walletApprove  `cmd:"" help:"Approve a withdrawal or a reversal."`
+	Show       walletShow       `cmd:"" help:"Show a wallet with its open sessions."`
+	Deposit    walletDeposit    `cmd:"" help:"Deposit money into a wallet."`
+	Withdraw   walletWithdraw   `cmd:"" help:"Withdraw money from a wallet."`
+	Reverse    walletReverse    `cmd:"" help:"Reverse a deposit, withdrawal or chargeback."`
+	Chargeback walletChargeback `cmd:"" help:"Record a chargeback, which may leave a debt."`
+	Approve    walletApprove    `cmd:"" help:"Approve a withdrawal, reversal or chargeback."`
 
 	Transaction walletTransaction `cmd:"" help:"Look up the state of a transaction."`
 	Statement   walletStatement   `cmd:"" help:"List a wallet's operations and balances."`
+	FreeRounds  freeRoundsGroup   `cmd:"" help:"Grant, list and cancel free rounds."`
 }
 
 type walletShow struct {

@@ -11,10 +11,11 @@ import (
 type walletApprove struct {
 	reachFlags
 	Wallet      string `arg:"" help:"Wallet id, or the name of a player in the cluster file."`
-	Transaction string `help:"Id that the withdrawal or reversal will have." required:"" placeholder:"ID"`
+	Transaction string `help:"Id that the payment will have." required:"" placeholder:"ID"`
 	Amount      int64  `help:"For a withdrawal: its amount in minor units." placeholder:"MINOR"`
 	Currency    string `help:"For a withdrawal: its currency (default ${default})." default:"EUR" placeholder:"CODE"`
 	Original    string `help:"For a reversal: the id of the transaction to undo." placeholder:"ID"`
+	Chargeback  bool   `help:"Approve a chargeback with this --amount, --currency and --original."`
 }
 
 // approvalReport is the --json output of wallet approve.
@@ -26,8 +27,8 @@ type approvalReport struct {
 
 // Help is shown by --help.
 func (*walletApprove) Help() string {
-	return `Prints your approval of one withdrawal or reversal. Somebody else passes it to wallet
-withdraw or wallet reverse with --approval. It is valid for 24 hours and for no other
+	return `Prints your approval of one withdrawal, reversal or chargeback. Somebody else passes
+it to that command with --approval. It is valid for 24 hours and for no other
 payment. The command needs a personal token and moves no money.
 
 Exit codes: 0 approved, 1 rejected or cluster unreachable, 2 usage.
@@ -39,7 +40,10 @@ Examples:
 
 // Run prints the approval.
 func (w *walletApprove) Run(ctx context.Context, std *streams) error {
-	if (w.Amount == 0) == (w.Original == "") {
+	if w.Chargeback && w.Amount == 0 {
+		return usage("--chargeback needs --amount")
+	}
+	if !w.Chargeback && (w.Amount == 0) == (w.Original == "") {
 		return usage("pass either --amount for a withdrawal or --original for a reversal")
 	}
 	file, c, err := w.openAsOperator(ctx)
@@ -47,8 +51,8 @@ func (w *walletApprove) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	defer closeClient(c)
-	req := &edgereelv1.ApprovePaymentRequest{Wallet: file.Wallet(w.Wallet), TransactionId: w.Transaction, OriginalTransactionId: w.Original}
-	if w.Original == "" {
+	req := &edgereelv1.ApprovePaymentRequest{Wallet: file.Wallet(w.Wallet), TransactionId: w.Transaction, OriginalTransactionId: w.Original, Chargeback: w.Chargeback}
+	if w.Amount != 0 {
 		req.AmountMinor, req.Currency = w.Amount, w.Currency
 	}
 	res, err := c.Operator(file.OperatorToken).ApprovePayment(ctx, req)

@@ -9,7 +9,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 )
 
-// cashFlags are the flags shared by wallet deposit, withdraw and reverse.
+// cashFlags are the flags shared by wallet deposit, withdraw, reverse and chargeback.
 type cashFlags struct {
 	reachFlags
 	Wallet      string `arg:"" help:"Wallet id, or the name of a player in the cluster file."`
@@ -42,17 +42,17 @@ type walletWithdraw struct {
 
 type walletReverse struct {
 	cashFlags
-	Original string `help:"Id of the deposit or withdrawal to undo." required:"" placeholder:"ID"`
+	Original string `help:"Id of the payment to undo." required:"" placeholder:"ID"`
 	approverFlags
 }
 
-// cashReport is the --json output of wallet deposit, withdraw and reverse.
+// cashReport is the --json output of wallet deposit, withdraw, reverse and chargeback.
 type cashReport struct {
 	Schema       int    `json:"schema"`
 	Wallet       string `json:"wallet"`
 	Transaction  string `json:"transaction"`
 	BalanceMinor int64  `json:"balance_minor"` // the balance after the transaction
-	// ShortfallMinor is the amount that a reversal could not recover because it was
+	// ShortfallMinor is the amount that a reversal or chargeback could not recover because it was
 	// already spent. The wallet owes it.
 	ShortfallMinor int64  `json:"shortfall_minor"`
 	Tombstone      bool   `json:"tombstone"` // true if the original transaction has not arrived; it will be rejected if it does
@@ -86,9 +86,9 @@ func (*walletWithdraw) Help() string {
 
 // Help is shown by --help.
 func (*walletReverse) Help() string {
-	return `Reverses one deposit or withdrawal. If the original transaction has not arrived yet,
+	return `Reverses one deposit, withdrawal or chargeback. If it has not arrived yet,
 it will be rejected when it does.` + cashExits +
-		`  edgereel wallet reverse 00f3a1… --original bank-771 --transaction back-771 --reason "chargeback" --approver ben`
+		`  edgereel wallet reverse 00f3a1… --original bank-771 --transaction back-771 --reason "wrong wallet" --approver ben`
 }
 
 // Run sends the deposit.

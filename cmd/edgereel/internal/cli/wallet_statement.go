@@ -18,12 +18,13 @@ import (
 // walletStatement is `edgereel wallet statement`.
 type walletStatement struct {
 	reachFlags
-	Wallet string `arg:"" help:"Wallet id, or the name of a player in the cluster file."`
-	From   string `help:"Start time, inclusive: 2026-11-01 or 2026-11-01T08:30:00Z." placeholder:"TIME"`
-	To     string `help:"End time, exclusive." placeholder:"TIME"`
-	Last   int    `help:"List only the newest N operations (default 50 if neither --from nor --to is given)." placeholder:"N"`
-	CSV    bool   `help:"Print CSV for a spreadsheet." xor:"format"`
-	Actors bool   `help:"Add the columns actor and person_verified to CSV output."`
+	Wallet  string `arg:"" help:"Wallet id, or the name of a player in the cluster file."`
+	From    string `help:"Start time, inclusive: 2026-11-01 or 2026-11-01T08:30:00Z." placeholder:"TIME"`
+	To      string `help:"End time, exclusive." placeholder:"TIME"`
+	Last    int    `help:"List only the newest N operations (default 50 if neither --from nor --to is given)." placeholder:"N"`
+	CSV     bool   `help:"Print CSV for a spreadsheet." xor:"format"`
+	Actors  bool   `help:"Add the columns actor and person_verified to CSV output."`
+	Amounts bool   `help:"Add the columns amount, stake, win, paid, debt, grant, free_stake and capped to CSV output."`
 }
 
 // Help is shown by --help.
@@ -37,7 +38,7 @@ Exit codes: 0 listed, 1 shard unreachable, 2 usage.
 
 Examples:
   edgereel wallet statement 00f3a1…
-  edgereel wallet statement 00f3a1… --from 2026-11-01 --to 2026-12-01 --csv > november.csv
+  edgereel wallet statement 00f3a1… --from 2026-11-01 --to 2026-12-01 --csv --amounts > november.csv
   edgereel wallet statement 00f3a1… --last 5 --json | jq .closing_minor`
 }
 
@@ -64,10 +65,15 @@ type operationReport struct {
 	BalanceMinor        int64  `json:"balance_minor"`
 	HeldMinor           int64  `json:"held_minor"`
 	DebtMinor           int64  `json:"debt_minor"`
-	CostMinor           int64  `json:"cost_minor"`
-	WinMinor            int64  `json:"win_minor"`
+	CostMinor           int64  `json:"cost_minor"`       // the player's stake; negative for a refund
+	WinMinor            int64  `json:"win_minor"`        // the step's win; negative if a refund voids wins
+	AmountMinor         int64  `json:"amount_minor"`     // a payment's full amount; negative for a debit
+	PaidMinor           int64  `json:"paid_minor"`       // a round's whole win, on the line that ends it
+	GrantID             string `json:"grant_id"`         // set for a free round, its grant and its cancellation
+	FreeStakeMinor      int64  `json:"free_stake_minor"` // the stake that the promotion account paid
+	CappedMinor         int64  `json:"capped_minor"`     // what a free round won beyond its grant's maximum
 	Transaction         string `json:"transaction"`
-	OriginalTransaction string `json:"original_transaction"` // for a reversal, the id of the reversed transaction
+	OriginalTransaction string `json:"original_transaction"` // the transaction that a reversal or chargeback names
 	Game                string `json:"game"`
 	Session             string `json:"session"`
 	Round               string `json:"round"`
@@ -85,7 +91,12 @@ func newOperationReport(l *edgereelv1.StatementLine) *operationReport {
 	if l == nil {
 		return nil
 	}
+	amountMinor := l.GetAmountMinor()
+	if amountMinor == 0 && l.GetTransactionId() != "" {
+		amountMinor = l.GetChangeMinor() // nodes up to v0.2.0 report only the change
+	}
 	return &operationReport{
+		AmountMinor: amountMinor, PaidMinor: l.GetPaidMinor(), GrantID: l.GetGrantId(), FreeStakeMinor: l.GetFreeStakeMinor(), CappedMinor: l.GetCappedMinor(),
 		WalletSeq: l.GetWalletSeq(), TimeMS: l.GetTimeMs(), Kind: l.GetKind(), ChangeMinor: l.GetChangeMinor(), BalanceMinor: l.GetBalanceMinor(),
 		HeldMinor: l.GetHeldMinor(), DebtMinor: l.GetDebtMinor(), CostMinor: l.GetCostMinor(), WinMinor: l.GetWinMinor(),
 		Transaction: l.GetTransactionId(), OriginalTransaction: l.GetOriginalTransactionId(), Game: l.GetGame(), Session: l.GetSession(),
@@ -113,7 +124,7 @@ func (w *walletStatement) Run(ctx context.Context, std *streams) error {
 	case w.JSON:
 		return printJSON(std.out, report)
 	case w.CSV:
-		return report.csv(std.out, w.Actors)
+		return report.csv(std.out, w.Actors, w.Amounts)
 	}
 	return report.print(std.out)
 }
@@ -195,7 +206,7 @@ func (r *statementReport) print(out io.Writer) error {
 		if l.ChangeMinor != 0 {
 			change = money(l.ChangeMinor)
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", clockTime(l.TimeMS), l.Kind, change, money(l.BalanceMinor), l.details())
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", clockTime(l.TimeMS), l.Kind, change, money(l.BalanceMinor), l.details()+l.amounts(money))
 	}
 	fmt.Fprintf(table, "\tclosing balance\t\t%s\n", money(r.ClosingMinor))
 	if r.Earlier > 0 {
@@ -210,7 +221,7 @@ func clockTime(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.Da
 func (o *operationReport) details() string {
 	var parts []string
 	for _, p := range []struct{ name, value string }{
-		{"", o.Transaction}, {"undoes ", o.OriginalTransaction}, {"", o.Game}, {"round ", o.Round}, {"by ", o.Person}, {"", o.Reason},
+		{"", o.Transaction}, {"undoes ", o.OriginalTransaction}, {"", o.Game}, {"round ", o.Round}, {"free rounds ", o.GrantID}, {"by ", o.Person}, {"", o.Reason},
 	} {
 		if p.value != "" {
 			parts = append(parts, p.name+printable(p.value))
@@ -225,6 +236,28 @@ func (o *operationReport) details() string {
 	return strings.Join(parts, ", ")
 }
 
+// amounts returns the amounts that the change in the balance does not show, to follow details.
+func (o *operationReport) amounts(money func(int64) string) string {
+	var parts []string
+	add := func(name string, minor int64) {
+		if minor != 0 {
+			parts = append(parts, name+" "+money(minor))
+		}
+	}
+	if o.AmountMinor != o.ChangeMinor {
+		add("amount", o.AmountMinor)
+	}
+	add("stake", o.CostMinor)
+	add("free stake", o.FreeStakeMinor)
+	add("win", o.WinMinor)
+	add("capped", o.CappedMinor)
+	add("debt", o.DebtMinor)
+	if len(parts) == 0 {
+		return ""
+	}
+	return " (" + strings.Join(parts, ", ") + ")"
+}
+
 // printable quotes text if it contains characters that need escaping, so that user
 // input cannot control the terminal or break a table.
 func printable(text string) string {
@@ -236,7 +269,7 @@ func printable(text string) string {
 
 // csv prints the statement as CSV. Amounts are plain numbers. User input is escaped so
 // that a spreadsheet does not treat it as a formula.
-func (r *statementReport) csv(out io.Writer, actors bool) error {
+func (r *statementReport) csv(out io.Writer, actors, amounts bool) error {
 	number := func(minor int64) string {
 		text, _, _ := strings.Cut(amount(minor, r.Exponent, ""), " ")
 		return text
@@ -257,6 +290,17 @@ func (r *statementReport) csv(out io.Writer, actors bool) error {
 	if !actors {
 		for i, row := range rows {
 			rows[i] = row[:len(row)-2]
+		}
+	}
+	if amounts { // optional, so that the default columns stay those of v0.2.0
+		header := []string{"amount", "stake", "win", "paid", "debt", "grant", "free_stake", "capped"}
+		rows[0] = append(rows[0], header...)
+		for _, balance := range []int{1, len(rows) - 1} {
+			rows[balance] = append(rows[balance], make([]string, len(header))...)
+		}
+		for i, l := range r.Lines {
+			rows[i+2] = append(rows[i+2], number(l.AmountMinor), number(l.CostMinor), number(l.WinMinor), number(l.PaidMinor),
+				number(l.DebtMinor), cell(l.GrantID), number(l.FreeStakeMinor), number(l.CappedMinor))
 		}
 	}
 	if err := w.WriteAll(rows); err != nil {

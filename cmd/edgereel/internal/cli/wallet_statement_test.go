@@ -26,6 +26,11 @@ func operatorOutputs() map[string]any {
 			State: edgereelv1.TransactionState_TRANSACTION_STATE_APPLIED, Meaning: "It is in the ledger.", Wallet: exampleWallet, Currency: "EUR",
 			Exponent: 2, Transaction: exampleLine(),
 		}),
+		"wallet-free-rounds-grant": &campaignReport{Schema: 1, GrantID: "spring", Recipients: []recipientReport{{Player: "anna", Wallet: exampleWallet, Rounds: 10}}},
+		"wallet-free-rounds-list": newGrantsReport(&edgereelv1.ListFreeRoundsResponse{Currency: "EUR", Exponent: 2, Grants: []*edgereelv1.FreeRounds{{
+			GrantId: "spring", State: "active", Games: []string{"harbor-lines"}, StakeMinor: 20, Rounds: 10, RoundsPlayed: 3, RoundsLeft: 7,
+			WonMinor: 44, MaxWinMinor: 5000, ExpiresAtMs: 1_796_083_200_000,
+		}}}),
 		"wallet-statement": &statementReport{
 			Schema: 1, Wallet: exampleWallet, Currency: "EUR", Exponent: 2, OpeningMinor: 104410, ClosingMinor: 109410, Lines: []*operationReport{newOperationReport(exampleLine())},
 		},
@@ -43,7 +48,7 @@ func TestStatement_CSV(t *testing.T) {
 	line.ChangeMinor, line.Reason, line.Transaction, line.Person = -5000, `=HYPERLINK("http://x","y"),"z"`, "-1+2", " @SUM(A1)"
 	report := &statementReport{Exponent: 2, Currency: "EUR", OpeningMinor: 9000, ClosingMinor: 4000, Lines: []*operationReport{line}}
 	var out bytes.Buffer
-	if err := report.csv(&out, false); err != nil {
+	if err := report.csv(&out, false, false); err != nil {
 		t.Fatal(err)
 	}
 	rows, err := csv.NewReader(&out).ReadAll()
@@ -55,6 +60,25 @@ func TestStatement_CSV(t *testing.T) {
 	}
 	if rows[1][3] != "90.00" || rows[3][3] != "40.00" {
 		t.Errorf("balances %v %v", rows[1], rows[3])
+	}
+}
+
+func TestStatement_CSVAmounts(t *testing.T) {
+	line := newOperationReport(&edgereelv1.StatementLine{
+		AmountMinor: -100, CostMinor: 2, WinMinor: 3, PaidMinor: 4, DebtMinor: 5, GrantId: "=spring", FreeStakeMinor: 6, CappedMinor: 7,
+	})
+	var out bytes.Buffer
+	if err := (&statementReport{Exponent: 2, Lines: []*operationReport{line}}).csv(&out, false, true); err != nil {
+		t.Fatal(err)
+	}
+	rows, err := csv.NewReader(&out).ReadAll()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for row, want := range map[int]string{0: "amount stake win paid debt grant free_stake capped", 2: "-1.00 0.02 0.03 0.04 0.05 '=spring 0.06 0.07"} {
+		if got := strings.Join(rows[row][12:], " "); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
 	}
 }
 

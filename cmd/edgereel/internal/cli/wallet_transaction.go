@@ -19,7 +19,7 @@ type walletTransaction struct {
 
 // Help is shown by --help.
 func (*walletTransaction) Help() string {
-	return `Looks up a deposit, withdrawal or reversal without resending it. The state is
+	return `Looks up a payment or reversal without resending it. The state is
 applied, reversed, cancelled, expired or never_seen. A transaction that was never
 seen may still be in flight. To make sure that it is never applied, cancel its id
 with "edgereel wallet reverse".
@@ -85,8 +85,11 @@ func (r *transactionReport) print(out io.Writer) error {
 		if o == nil {
 			continue
 		}
-		fmt.Fprintf(table, "%s\t%s at %s (UTC)\n", o.Kind, amount(o.ChangeMinor, r.Exponent, r.Currency), clockTime(o.TimeMS))
+		fmt.Fprintf(table, "%s\t%s at %s (UTC)\n", o.Kind, amount(o.AmountMinor, r.Exponent, r.Currency), clockTime(o.TimeMS))
 		fmt.Fprintf(table, "\tof %s\n\tbalance after it %s\n\tsequence %d, hash %.16s…\n", o.details(), amount(o.BalanceMinor, r.Exponent, r.Currency), o.ShardSeq, o.ShardHash)
+		if o.DebtMinor != 0 {
+			fmt.Fprintf(table, "\tdebt after it %s\n", amount(o.DebtMinor, r.Exponent, r.Currency))
+		}
 	}
 	return table.Flush()
 }

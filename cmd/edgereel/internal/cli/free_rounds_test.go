@@ -1,0 +1,41 @@
+package cli
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/edgereel/edgereel/client"
+)
+
+func TestReadPlayerList(t *testing.T) {
+	for text, want := range map[string]string{
+		"\ufeffanna\r\n\r\n# spring\r\n #7 \r\nanna": "anna,#7",
+		"\xff\xfea\x00\r\x00\n\x00b\x00":             "a,b",
+		"anna\nj\xfcrgen":                            "line 2 is not UTF-8: save the file in that encoding",
+		strings.Repeat("anna,", 30):                  "line 1 has more than 128 bytes: put one player id on each line",
+		"#\n":                                        "the list has no players",
+	} {
+		players, err := readPlayerList("-", strings.NewReader(text))
+		if err != nil {
+			players = []string{err.Error()}
+		}
+		if got := strings.Join(players, ","); got != want {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestCampaign_StopsOnlyIfEverybodyWouldFail(t *testing.T) {
+	players := slices.Repeat([]string{"anna"}, 100)
+	for code, stops := range map[string]bool{"player_blocked": false, "unknown_game": true} {
+		var r campaignReport
+		r.sendAll(t.Context(), players, func(string) (recipientReport, error) {
+			return recipientReport{}, &client.Error{Effect: client.NotApplied, Code: code, Err: errors.New("refused")}
+		})
+		if (r.NotSent > 0) != stops || r.Failed+r.NotSent != len(players) || !strings.Contains(r.Recipients[r.Failed-1].Error, code) {
+			t.Errorf("%s: %+v", code, r)
+		}
+	}
+}
