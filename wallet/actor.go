@@ -24,8 +24,11 @@ func MetaOf(op Op) Meta { return op.meta() }
 func (m *Meta) meta() Meta { return *m }
 
 // Holder returns the holder of the token that requested the operation, or "" if Actor
-// names none.
+// names none. For the leader's own expiry operations, it returns ExpiryActor.
 func (m Meta) Holder() string {
+	if m.Actor == ExpiryActor {
+		return ExpiryActor
+	}
 	for _, prefix := range []string{sharedTokenPrefix, personalTokenPrefix} {
 		if holder, ok := strings.CutPrefix(m.Actor, prefix); ok {
 			return holder

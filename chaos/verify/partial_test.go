@@ -45,9 +45,8 @@ func interleaved(t *testing.T) *world {
 	vault := w.module
 	w.apply(w.buy(1))
 	w.block("1", wallet.BlockedPlay)
-	w.refund("ann")
+	w.refund("ann", "ben")
 	w.block("2", 0)
-	w.refund("ben")
 	w.apply(w.buy(2))
 	w.apply(&wallet.CommitSeed{Wallet: w.id, Session: 2, Epoch: 1, Commitment: wallet.SeedCommitment([32]byte{7, 2}), Sealed: []byte{1}, KeyID: "k"})
 	w.openSession()

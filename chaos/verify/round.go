@@ -150,7 +150,7 @@ func (x *extract) next(seq uint64, input, result []byte) error {
 		}
 	case *wallet.Play:
 		if o.Wallet == x.want.Wallet && o.Round == x.want.Number {
-			x.play(seq, o)
+			return x.play(seq, o, result)
 		}
 	case *wallet.Incident:
 		if o.Wallet == x.want.Wallet && o.Round == x.want.Number {
@@ -162,8 +162,11 @@ func (x *extract) next(seq uint64, input, result []byte) error {
 			return fmt.Errorf("record %d: %w", seq, err)
 		}
 		if o.Wallet == x.want.Wallet && o.Round == x.want.Number && res.Resolved {
-			x.round.Resolution = fmt.Sprint(o.Resolution)
+			x.round.Resolution = resolutionNames[o.Resolution]
+			x.paid(res.WinMinor)
 		}
+	case *wallet.NewEpoch:
+		x.round.SeedDiscarded = x.round.Seed == "" // the round's first step resets this
 	case *wallet.CloseSession:
 		if o.Wallet == x.want.Wallet && o.Session == x.session && len(x.round.Steps) > 0 {
 			x.round.Seed = hex.EncodeToString(o.Seed[:])
@@ -172,13 +175,32 @@ func (x *extract) next(seq uint64, input, result []byte) error {
 	return nil
 }
 
-func (x *extract) play(seq uint64, o *wallet.Play) {
+var resolutionNames = map[wallet.Resolution]string{wallet.Refund: "refund", wallet.PayWinSoFar: "pay_win_so_far", wallet.PlayOn: "play_on"}
+
+func (x *extract) paid(amountMinor int64) {
+	if amountMinor != x.round.WinMinor {
+		x.round.PaidMinor = &amountMinor
+	}
+}
+
+func (x *extract) play(seq uint64, o *wallet.Play, result []byte) error {
 	x.step(seq, o.PlayRequest, o.Basis, record.Step{
 		WinMinor: o.WinMinor, Closed: o.Closed, NextActions: o.NextActions, State: hex.EncodeToString(o.State),
 		Draws: o.Draws, DrawsDigest: o.DrawsDigest.String(), Presentation: o.Presentation,
 	})
 	x.round.WinMinor += o.WinMinor
-	x.round.Closed = o.Closed
+	if x.round.Closed = o.Closed; !o.Closed {
+		return nil
+	}
+	if o.Person != "" {
+		x.round.Resolution = resolutionNames[wallet.PlayOn]
+	}
+	res, err := wallet.DecodeResult(result)
+	if err != nil {
+		return fmt.Errorf("record %d: %w", seq, err)
+	}
+	x.paid(res.RoundWinMinor)
+	return nil
 }
 
 // step appends a step. The first step also fills in the round's header.

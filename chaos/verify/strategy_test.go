@@ -125,7 +125,7 @@ func TestRound_Strategy(t *testing.T) {
 			t.Errorf("with a choice that is %d off there are %d faults: %+v", shift, faults, report.Problems)
 		}
 		r, err := w.export(1)
-		if err != nil || r.Steps[0].Person != "" || r.Steps[1].Person != "ann" {
+		if err != nil || r.Steps[0].Person != "" || r.Steps[1].Person != "ann" || r.Resolution != "play_on" || r.Paid() != r.WinMinor {
 			t.Fatalf("exported %+v, %v", r, err)
 		}
 		_, err = record.Replay(t.Context(), w.module, r)
@@ -137,15 +137,14 @@ func TestRound_Strategy(t *testing.T) {
 }
 
 // TestLedger_SessionGoesOnAfterAResolution: the next round begins with nothing of one that two
-// persons ended. The session stays open where a block is lifted between their words.
+// persons ended. The session stays open if the block is lifted before the leader closes it.
 func TestLedger_SessionGoesOnAfterAResolution(t *testing.T) {
 	w := newWorld(t)
 	w.sitAtVault()
 	w.apply(w.buy(1))
 	w.block("on", wallet.BlockedPlay)
-	w.refund("ann")
+	w.refund("ann", "ben")
 	w.block("off", 0)
-	w.refund("ben")
 	w.apply(w.buy(2))
 	w.block("again", wallet.BlockedPlay)
 	w.playOn(2, 0)
@@ -210,4 +209,15 @@ func TestLedger_OtherOffer(t *testing.T) {
 	w.refund("ann", "ben")
 	w.closeSession()
 	w.foundInCopies("the offered actions")
+}
+
+func TestRound_ShowsResolutionAndPayment(t *testing.T) {
+	w := newWorld(t)
+	w.sitAtVault()
+	bought := w.apply(w.buy(1))
+	w.apply(&wallet.NewEpoch{Cluster: "recovered", Epoch: 2})
+	w.refund("ann", "ben")
+	if r, err := w.export(1); err != nil || r.Resolution != "refund" || r.Paid() != bought.CostMinor || !r.SeedDiscarded {
+		t.Errorf("exported %+v, %v", r, err)
+	}
 }

@@ -40,10 +40,26 @@ type Round struct {
 	LedgerVersion uint8  `json:"ledger_version,omitempty"`
 	OpenedSeq     uint64 `json:"opened_seq,omitempty"`
 	CommittedSeq  uint64 `json:"committed_seq,omitempty"`
-	// Resolution is how a frozen round was resolved manually. It is empty for all
-	// other rounds.
+	// Resolution is refund, pay_win_so_far or play_on. It is empty if the round is open
+	// or its player finished it.
 	Resolution string `json:"resolution,omitempty"`
-	Steps      []Step `json:"steps"`
+	// PaidMinor is what the ledger paid for a finished round. It is omitted if that equals
+	// the total of all steps.
+	PaidMinor *int64 `json:"paid_minor,omitempty"`
+	// SeedDiscarded is true if a recovery ended the session without revealing its seed.
+	SeedDiscarded bool   `json:"seed_discarded,omitempty"`
+	Steps         []Step `json:"steps"`
+}
+
+// Paid returns what the record says that the ledger paid, which is 0 while the round is open.
+func (r *Round) Paid() int64 {
+	switch {
+	case r.PaidMinor != nil:
+		return *r.PaidMinor
+	case r.Closed || r.Resolution != "":
+		return r.WinMinor
+	}
+	return 0
 }
 
 // Step is one player action and its outcome.
@@ -75,7 +91,7 @@ var (
 	// ErrRecord means the record is malformed or has an unsupported version.
 	ErrRecord = errors.New("record: cannot be read")
 	// ErrSealed means the session is still open, so its seed is not revealed.
-	ErrSealed = errors.New("record: the seed is still sealed: close the session, then export the round again")
+	ErrSealed = errors.New("record: the seed is still sealed: close the session or wait until it expires, then export the round again")
 	// ErrSeed means the seed is not the one that the session committed to.
 	ErrSeed = errors.New("record: the seed does not match the commitment")
 	// ErrModule means the round was played with a different game.

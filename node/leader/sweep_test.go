@@ -134,7 +134,7 @@ func TestSweep_PlaysOutAbandonedRounds(t *testing.T) {
 			want += line.GetWinMinor()
 		}
 	}
-	if last := lines[len(lines)-1]; last.GetBalanceMinor() != want || lines[len(lines)-2].GetPerson() != wallet.ExpiryActor {
+	if last := lines[len(lines)-1]; last.GetBalanceMinor() != want || last.GetActor() != wallet.ExpiryActor {
 		t.Errorf("the statement ends with %v, want the balance %d", last, want)
 	}
 	if c := b.sweep(t, alwaysLeads, nil); c.rounds.Load() != 1 || c.stuck.Load() != 0 {

@@ -36,6 +36,8 @@ const (
 	ExitVerdict = 10
 	// ExitUnproved means that a check ran and was inconclusive.
 	ExitUnproved = 11
+	// ExitNotYet means that a round cannot be verified until its seed is revealed.
+	ExitNotYet = 12
 )
 
 // streams are a command's standard input, output and error.
@@ -94,6 +96,9 @@ var errVerdict = &failure{ExitVerdict, errors.New("the verdict is no")}
 
 // errUnproved is like errVerdict, for an inconclusive result.
 var errUnproved = &failure{ExitUnproved, errors.New("not proved")}
+
+// errNotYet is like errVerdict, for a round whose seed is still sealed.
+var errNotYet = &failure{ExitNotYet, errors.New("cannot be verified yet")}
 
 // kongExit is the panic value that Main uses in place of os.Exit when kong wants to
 // exit, as it does after --help.
@@ -192,7 +197,7 @@ func report(stderr io.Writer, err error, help string, changed bool) int {
 	}
 	failed := &failure{code: ExitFailed, err: err}
 	_ = errors.As(err, &failed)
-	if errors.Is(err, errVerdict) || errors.Is(err, errUnproved) {
+	if errors.Is(err, errVerdict) || errors.Is(err, errUnproved) || errors.Is(err, errNotYet) {
 		return failed.code
 	}
 	text, hint := err.Error(), help

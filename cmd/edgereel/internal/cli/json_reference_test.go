@@ -27,6 +27,7 @@ Each heading names a command or a format. The fields of a nested object are inde
 | 2 | Usage error. Nothing was done. |
 | 10 | A check ran and its result is negative, for example when ` + "`ok`" + ` is false. |
 | 11 | ` + "`studio check`, `round verify`, `ledger verify`" + `: the check found no error, but is inconclusive. |
+| 12 | ` + "`round verify`, `studio replay`" + `: the round cannot be verified yet, because its seed is still sealed. |
 
 The effect is one of ` + "`not_applied`, `not_applied_retryable` and `unknown`" + `; the [operator guide](operator-guide.md#what-to-do-when-a-call-fails) explains how to handle each. If a command fails after it has changed the cluster or a node's files (for example, a deposit that cannot print its result), the effect is ` + "`unknown`" + `. A session that ` + "`play`" + ` opened but never played does not count as a change.
 `
@@ -106,7 +107,7 @@ func jsonOutputs() []jsonOutput {
 		{"studio exact", "The exit code is 10 when `countable` is false.", studio, "ExactReport"},
 		{"studio check", "The exit code is 10 when `verdict` is `fail`, 11 when it is `unproved`. `edgereel studio report GAME@VERSION --json` prints what a push stored. The report contains no timestamp or host name, so the same module, PAR sheet and flags produce the same bytes.", "gamelogic/gate", "Report"},
 		{"studio import stake-engine", "", studio, "ImportReport"},
-		{"studio replay", "The exit code is 10 when `same` is false. `edgereel round verify` prints the same; its exit code is 0 only when `seed_first` is true as well, and 11 if there is no proof that the server committed to its seed first.", studio, "ReplayReport"},
+		{"studio replay", "The exit code is 11 when `seed_discarded` is true, or else 12 when `sealed` is true, or else 10 when `same` is false. `edgereel round verify` prints the same; its exit code is 0 only when `seed_first` is true as well, and 11 if there is no proof that the server committed to its seed first.", studio, "ReplayReport"},
 		{"studio push", "Printed when the checks finish. The exit code is 10 if they failed. `approve`, `canary`, `promote`, `rollback` and `retire` print the same.", cli, "releaseReport"},
 		{"studio release", "As [studio push](#studio-push), with `shards`.", "", ""},
 		{"studio releases", "An array of what [studio push](#studio-push) prints, without `shards`.", "", ""},

@@ -61,7 +61,10 @@ func (r reachFlags) export(ctx context.Context, ref string) (*record.Round, erro
 }
 
 func printRound(out io.Writer, r *record.Round) error {
-	seed := cmp.Or(r.Seed, "still sealed: it is revealed when the session is closed")
+	seed := cmp.Or(r.Seed, "still sealed: it is revealed when the session is closed or expires")
+	if r.SeedDiscarded {
+		seed = "discarded when the cluster was recovered"
+	}
 	fmt.Fprintf(out, "round        %s of session %s, game %s\nmodule       %s\nmode         %s, stake %d\ncommitment   %s\nclient seed  %q\nseed         %s\n",
 		r.Round, r.Session, r.Game, r.ModuleDigest, r.Mode, r.StakeMinor, r.Commitment, r.ClientSeed, seed)
 	order := fmt.Sprintf("committed at sequence %d, before the client seed was known at %d", r.CommittedSeq, r.OpenedSeq)
@@ -79,7 +82,10 @@ func printRound(out io.Writer, r *record.Round) error {
 		}
 		fmt.Fprintf(out, "step %-7d action %d, choice %d: %s, %d draws, at sequence %d\n", i+1, s.Action, s.Choice, what, s.Draws, s.ShardSeq)
 	}
-	_, err := fmt.Fprintf(out, "win          %d, closed %t\n", r.WinMinor, r.Closed)
+	if r.Resolution != "" {
+		fmt.Fprintf(out, "resolution   %s\n", r.Resolution)
+	}
+	_, err := fmt.Fprintf(out, "win          %d, closed %t\npaid         %d\n", r.WinMinor, r.Closed, r.Paid())
 	return err
 }
 

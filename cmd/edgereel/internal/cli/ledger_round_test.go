@@ -20,7 +20,7 @@ func roundOutputs() map[string]any {
 		"ledger-round": &record.Round{
 			Schema: record.Version, Kind: record.Kind, Round: exampleWallet + "-41", RoundID: 41, Session: exampleWallet + "-3", Game: "comet-spins",
 			ModuleDigest: exampleDigest, Algorithm: 1, Commitment: exampleHash, ClientSeed: "mine", Seed: exampleHash, Mode: "base", StakeMinor: 100,
-			WinMinor: 250, Closed: true, LedgerVersion: 5, OpenedSeq: 90, CommittedSeq: 89, Resolution: "refund", Steps: []record.Step{{
+			WinMinor: 250, Closed: true, LedgerVersion: 5, OpenedSeq: 90, CommittedSeq: 89, Resolution: "refund", PaidMinor: new(int64(100)), SeedDiscarded: true, Steps: []record.Step{{
 				ShardSeq: 97, Step: 7, Nonce: 44, Action: 1, StateHash: strings.Repeat("0", 64), WinMinor: 250, Closed: true, Draws: 5, DrawsDigest: exampleHash,
 				Presentation: []byte("shown"), Incident: "trap", Person: "ann",
 			}},
@@ -137,7 +137,7 @@ func TestStudio_Replay(t *testing.T) {
 		{"--module " + choice + " --record " + path, ExitOK, "draw 0    1 of 2"},
 		{"--module " + choice + " --record " + path + " --json", ExitOK, `"same":true,"problem":""`},
 		{"--module " + sizzling + " --record " + path, ExitVerdict, "another module"},
-		{"--module " + choice + " --record " + sealed, ExitVerdict, "still sealed"},
+		{"--module " + choice + " --record " + sealed, ExitNotYet, "still sealed"},
 		{"--module " + choice + " --record " + sealed + " --seed " + r.Seed, ExitOK, "the same"},
 		{"--module " + choice + " --record " + path + " --seed " + strings.Repeat("00", 32), ExitVerdict, "does not match the commitment"},
 		{"--module " + choice + " --record " + changed("win", `"win_minor": 5,
@@ -173,6 +173,9 @@ func TestRound_Verify(t *testing.T) {
 		"committed when it was known":   {func(r *record.Round) { r.CommittedSeq = r.OpenedSeq + 1 }, "", ExitVerdict, ExitOK, "committed to the seed at sequence 9, but the client seed was already known at 8"},
 		"a session of ledger version 4": {func(r *record.Round) { r.CommittedSeq, r.LedgerVersion = 0, 4 }, "", ExitUnproved, ExitOK, "opened under ledger version 4"},
 		"a record of the first release": {func(r *record.Round) { r.CommittedSeq, r.LedgerVersion, r.OpenedSeq = 0, 0, 0 }, "", ExitUnproved, ExitOK, "export the round again"},
+		"a sealed seed":                 {func(r *record.Round) { r.Seed = "" }, "", ExitNotYet, ExitNotYet, "cannot be verified yet"},
+		"a discarded seed":              {func(r *record.Round) { r.Seed, r.SeedDiscarded = "", true }, "", ExitUnproved, ExitUnproved, "a recovery"},
+		"a refund":                      {func(r *record.Round) { r.Resolution, r.PaidMinor = "refund", new(int64(75)) }, "", ExitOK, ExitOK, "won 5, and the ledger paid 75"},
 		"another win":                   {func(r *record.Round) { r.WinMinor++ }, "", ExitVerdict, ExitVerdict, "NOT the same"},
 	} {
 		t.Run(name, func(t *testing.T) {

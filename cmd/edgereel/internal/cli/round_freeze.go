@@ -28,7 +28,7 @@ type freezeReport struct {
 // Help is shown by --help.
 func (*roundFreeze) Help() string {
 	return `Use this if a player cannot continue a round although its module did not fail. The
-round can no longer be played. Two approvers then settle it with round resolve, as
+player can no longer play it. Settle it with round resolve: as play-on, or as
 refund or pay-win-so-far, whichever pays the player more. To protect active players,
 a round that was played within the last day cannot be frozen. The command is safe to
 retry.

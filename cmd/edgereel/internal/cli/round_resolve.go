@@ -39,7 +39,8 @@ type resolveReport struct {
 
 // Help is shown by --help.
 func (*roundResolve) Help() string {
-	return `A round is abandoned if its session is 30 days old or its player is blocked. One
+	return `A round is abandoned if its session is 30 days old, its player is blocked, or the
+operator's term has passed, in which case the cluster plays it out by itself. One
 approver can settle it with play-on: the game's declared strategy makes the
 remaining choices, and the player receives the resulting win.
 
@@ -47,8 +48,9 @@ A round is frozen if its module failed during the round, or after round freeze. 
 stake and wins are held and it cannot be played. It is settled once two approvers
 request the same resolution, either refund or pay-win-so-far. Until then, the first
 approver may change their request. An abandoned round can also be settled this way;
-the first request freezes it. With approvals: by-token, each approver runs the command
-with their personal token.
+a further step voids the first request. A round whose module did not fail must get
+the resolution that pays more. With approvals: by-token, each approver runs the
+command with their personal token.
 
 The command is safe to retry. A long round may need several runs, and each continues
 where the last one stopped.

@@ -18,7 +18,8 @@ the player saw. The Go client makes that check automatically when it opens a
 session.
 
 Exit codes: 0 fair, 10 not fair, 11 there is no proof that the server committed
-first (as in sessions of ledger versions before 5), 1 any other error.
+first (as in sessions of ledger versions before 5) or a recovery discarded the seed,
+12 the round cannot be verified yet because its seed is still sealed, 1 any other error.
 
 Examples:
   edgereel round verify --module game.wasm --round 0cb30b8a8b7d663d33639ba1b41011ae-41

@@ -80,6 +80,8 @@ func studioFailure(err error) error {
 		return errVerdict
 	case errors.Is(err, studio.ErrUnproved):
 		return errUnproved
+	case errors.Is(err, studio.ErrNotYet):
+		return errNotYet
 	case errors.Is(err, gamelogic.ErrUnknownMode), errors.Is(err, gamelogic.ErrBadStake), errors.Is(err, studio.ErrFlag), errors.Is(err, gate.ErrConfig):
 		return &failure{ExitUsage, err}
 	case errors.Is(err, context.Canceled):

@@ -26,17 +26,21 @@ type Replay struct {
 
 // ReplayReport is what --json prints.
 type ReplayReport struct {
-	Schema       int          `json:"schema"`
-	Round        string       `json:"round"`
-	ModuleDigest string       `json:"module_digest"`
-	Mode         string       `json:"mode"`
-	StakeMinor   int64        `json:"stake_minor"`
-	WinMinor     int64        `json:"win_minor"`
-	Same         bool         `json:"same"`         // whether the replay matches the record bit for bit
-	Problem      string       `json:"problem"`      // the first difference, with step, field and both values
-	SeedFirst    bool         `json:"seed_first"`   // whether the house committed to its seed before the player's was known
-	SeedProblem  string       `json:"seed_problem"` // why seed_first is false
-	Steps        []ReplayStep `json:"steps"`
+	Schema        int          `json:"schema"`
+	Round         string       `json:"round"`
+	ModuleDigest  string       `json:"module_digest"`
+	Mode          string       `json:"mode"`
+	StakeMinor    int64        `json:"stake_minor"`
+	WinMinor      int64        `json:"win_minor"`
+	Same          bool         `json:"same"`           // whether the replay matches the record bit for bit
+	Problem       string       `json:"problem"`        // the first difference, with step, field and both values
+	SeedFirst     bool         `json:"seed_first"`     // whether the house committed to its seed before the player's was known
+	SeedProblem   string       `json:"seed_problem"`   // why seed_first is false
+	Sealed        bool         `json:"sealed"`         // the seed is not revealed, so nothing was compared and same is false
+	SeedDiscarded bool         `json:"seed_discarded"` // a recovery ended the session, so it stays sealed
+	Resolution    string       `json:"resolution"`     // refund, pay_win_so_far, play_on or empty
+	PaidMinor     int64        `json:"paid_minor"`     // what the ledger paid, according to the record
+	Steps         []ReplayStep `json:"steps"`
 }
 
 // ReplayStep is the result of replaying one step.
@@ -67,9 +71,10 @@ win, state and presentation of every step bit for bit. On a mismatch, it prints
 the first step and field that differ, with both values.
 
 Export the record with ledger round --json, or fetch it from the cluster with
---round. A seed is revealed when its session is closed.
+--round. A seed is revealed when its session is closed or expires.
 
-Exit codes: 0 identical, 10 different, 1 any other error.
+Exit codes: 0 identical, 10 different, 11 a recovery discarded the seed, 12 the seed
+is still sealed, 1 any other error.
 
 Examples:
   edgereel ledger round 0cb30b8a8b7d663d33639ba1b41011ae-41 --json > round.json
@@ -119,6 +124,10 @@ func (p *Replay) Do(ctx context.Context, out io.Writer, r *record.Round) error {
 	if report.Same = differs == nil; differs != nil {
 		report.Problem = strings.TrimPrefix(differs.Error(), "record: ")
 	}
+	report.Sealed = errors.Is(differs, record.ErrSealed)
+	if report.SeedDiscarded = report.Sealed && r.SeedDiscarded; report.SeedDiscarded {
+		report.Problem = "a recovery of the cluster ended its session without revealing the seed"
+	}
 	order := p.order(r)
 	if report.SeedFirst = order == nil; order != nil {
 		report.SeedProblem = strings.TrimPrefix(order.Error(), "record: ")
@@ -131,9 +140,11 @@ func (p *Replay) Do(ctx context.Context, out io.Writer, r *record.Round) error {
 	switch {
 	case err != nil:
 		return err
-	case !report.Same, p.Fair && errors.Is(order, record.ErrChosen):
+	case !report.Same && !report.Sealed, p.Fair && errors.Is(order, record.ErrChosen):
 		return ErrNo
-	case p.Fair && order != nil:
+	case report.Sealed && !report.SeedDiscarded:
+		return ErrNotYet
+	case report.SeedDiscarded, p.Fair && order != nil:
 		return ErrUnproved
 	}
 	return nil
@@ -150,6 +161,7 @@ func (p *Replay) order(r *record.Round) error {
 
 func newReplayReport(digest [32]byte, r *record.Round, list []record.Replayed) *ReplayReport {
 	report := &ReplayReport{Schema: 1, Round: r.Round, ModuleDigest: digestText(digest), Mode: r.Mode, StakeMinor: r.StakeMinor, Steps: []ReplayStep{}}
+	report.Resolution, report.PaidMinor = r.Resolution, r.Paid()
 	for _, x := range list {
 		s := ReplayStep{
 			Action: x.Action, WinMinor: x.WinMinor, Closed: x.Closed, State: hex.EncodeToString(x.State), Fuel: x.Fuel,
@@ -182,14 +194,27 @@ func (r *ReplayReport) print(out io.Writer) error {
 			fmt.Fprintf(out, "  state     %s\n", s.State)
 		}
 	}
-	verdict := fmt.Sprintf("The round is the same, bit for bit: it pays %d.", r.WinMinor)
-	if !r.Same {
-		verdict = "The round is NOT the same: " + r.Problem
+	if r.Resolution != "" {
+		fmt.Fprintf(out, "resolution %s, paid %d\n", r.Resolution, r.PaidMinor)
 	}
 	order := "The house committed to its seed before the player's was known."
 	if !r.SeedFirst {
 		order = "The order of the seeds: " + r.SeedProblem + "."
 	}
-	_, err := fmt.Fprintf(out, "%s\n%s\n", verdict, order)
+	_, err := fmt.Fprintf(out, "%s\n%s\n", r.verdict(), order)
 	return err
+}
+
+func (r *ReplayReport) verdict() string {
+	switch {
+	case r.SeedDiscarded:
+		return "The round cannot be verified: " + r.Problem + "."
+	case r.Sealed:
+		return "The round cannot be verified yet: " + r.Problem + "."
+	case !r.Same:
+		return "The round is NOT the same: " + r.Problem
+	case r.PaidMinor != r.WinMinor:
+		return fmt.Sprintf("The round is the same, bit for bit: its steps won %d, and the ledger paid %d.", r.WinMinor, r.PaidMinor)
+	}
+	return fmt.Sprintf("The round is the same, bit for bit: it pays %d.", r.WinMinor)
 }

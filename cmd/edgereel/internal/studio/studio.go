@@ -28,6 +28,9 @@ import (
 // example a failed check.
 var ErrNo = errors.New("the answer is no")
 
+// ErrNotYet means that a check printed its report, but needs a seed that is still sealed.
+var ErrNotYet = errors.New("cannot be verified yet")
+
 // ErrUnproved means that a check printed its report and found no fault, but lacks the
 // evidence to pass.
 var ErrUnproved = errors.New("not enough evidence to pass")
