@@ -124,3 +124,18 @@ func carriesCall(contentType string) (call, unary bool) {
 	stream := strings.HasPrefix(media, "application/grpc") || strings.HasPrefix(media, "application/connect+")
 	return stream || unaryTypes[media], unaryTypes[media]
 }
+
+// HTTPStatus returns the HTTP status of a unary JSON call that fails with c.
+func (c Code) HTTPStatus() int {
+	probe := &statusProbe{}
+	request := &http.Request{Method: http.MethodPost, Header: http.Header{"Content-Type": {"application/json"}}}
+	(&statusWriter{ResponseWriter: probe}).refuse(request, connecthttp.NewErrorWriter(), c, "")
+	return probe.status
+}
+
+// statusProbe is a response writer that keeps only the status.
+type statusProbe struct{ status int }
+
+func (*statusProbe) Header() http.Header         { return http.Header{} }
+func (*statusProbe) Write(p []byte) (int, error) { return len(p), nil }
+func (p *statusProbe) WriteHeader(status int)    { p.status = status }

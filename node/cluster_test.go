@@ -20,6 +20,7 @@ func TestCluster(t *testing.T) {
 	t.Run("block", c.testBlock)
 	t.Run("metrics", c.testMetrics)
 	t.Run("one trace", c.testTrace)
+	t.Run("OpenAPI", c.testOpenAPI)
 	c.verify(t)
 	t.Run("planned stop", c.testPlannedStop)
 	t.Run("catching up", c.testCatchUp)

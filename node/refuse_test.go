@@ -43,6 +43,7 @@ func (c *cluster) post(t *testing.T, over http.RoundTripper, node int, procedure
 	defer func() { must(t, res.Body.Close()) }()
 	raw, err := io.ReadAll(res.Body)
 	must(t, err)
+	checkDocumented(t, r.URL.Path, res, raw)
 	out := reply{proto: res.Proto, status: res.StatusCode, body: string(raw)}
 	if res.StatusCode == http.StatusOK {
 		return out

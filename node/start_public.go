@@ -11,6 +11,7 @@ import (
 	"go.opentelemetry.io/otel/metric/noop"
 
 	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/internal/openapi"
 	"github.com/edgereel/edgereel/internal/pages"
 	"github.com/edgereel/edgereel/node/audit"
 	"github.com/edgereel/edgereel/node/config"
@@ -70,7 +71,7 @@ func (n *Node) startPublic() error {
 		otelhttp.WithPropagators(n.tel.Propagator), otelhttp.WithSpanNameFormatter(func(operation string, _ *http.Request) string { return operation }),
 		otelhttp.WithMeterProvider(noop.NewMeterProvider()))
 	public, err := transport.ServePublic(transport.PublicConfig{
-		Endpoint: n.endpoints.public, Listener: n.opts.Sockets.PublicTCP, Handler: handler, MaxBodyBytes: n.cfg.Limits.MaxBodyBytes, Logger: n.log,
+		Endpoint: n.endpoints.public, Listener: n.opts.Sockets.PublicTCP, Handler: openapi.Handler("/", handler), MaxBodyBytes: n.cfg.Limits.MaxBodyBytes, Logger: n.log,
 		Connections: g.HTTPConnections(),
 	})
 	if err != nil {
@@ -124,7 +125,7 @@ func (n *Node) startBrowsers(g *gateway.Gateway, calls http.Handler) error {
 	mux.Handle("GET /", n.newGameSite().Handler(pages.Handler(regionMap(&n.cfg))))
 	server, err := transport.ServeBrowsers(transport.BrowserConfig{
 		Public: transport.PublicConfig{
-			Endpoint: n.endpoints.browser, Listener: n.opts.Sockets.BrowserTCP, Handler: mux, MaxBodyBytes: n.cfg.Limits.MaxBodyBytes, Logger: n.log,
+			Endpoint: n.endpoints.browser, Listener: n.opts.Sockets.BrowserTCP, Handler: openapi.Handler("/", mux), MaxBodyBytes: n.cfg.Limits.MaxBodyBytes, Logger: n.log,
 			Connections: g.HTTPConnections(),
 		},
 		AllowsOrigin: g.AllowsOrigin, Serve: n.streams.ServeSession,

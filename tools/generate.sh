@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Writes the Go code of the wire schema; with --check only compares.
+# Writes the Go code and the OpenAPI document of the wire schema; with --check only compares.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 case "${1:-}" in

@@ -68,7 +68,7 @@ func run(root string, check bool) error {
 	}
 	want := map[string][]byte{lockFile: lock}
 	for _, plugin := range []string{"protoc-gen-go", "protoc-gen-connect-go"} {
-		if err := runPlugin(root, plugin, files, want); err != nil {
+		if err := runPlugin(root, files, want, "tool", "-modfile=tools/go.mod", plugin); err != nil {
 			return fmt.Errorf("run %s: %w", plugin, err)
 		}
 	}
@@ -76,10 +76,19 @@ func run(root string, check bool) error {
 	if err != nil {
 		return err
 	}
+	finish := write
 	if check {
-		return compare(root, want, stale)
+		finish = compare
 	}
-	return write(root, want, stale)
+	if err := finish(root, want, stale); err != nil {
+		return err
+	}
+	// This plugin imports package api, so it needs the code that was just generated.
+	clear(want)
+	if err := runPlugin(root, files, want, "run", "./internal/openapi/gen"); err != nil {
+		return fmt.Errorf("generate the OpenAPI document: %w", err)
+	}
+	return finish(root, want, nil)
 }
 
 // compile compiles all .proto files under dir, in path order.
@@ -103,8 +112,8 @@ func compile(dir string) (linker.Files, error) {
 }
 
 // runPlugin runs a protoc plugin and adds the generated files to the given map. The
-// keys are paths relative to the repository root.
-func runPlugin(root, plugin string, files linker.Files, out map[string][]byte) error {
+// keys are paths relative to the repository root. goArgs is the go command that starts the plugin.
+func runPlugin(root string, files linker.Files, out map[string][]byte, goArgs ...string) error {
 	request := &pluginpb.CodeGeneratorRequest{Parameter: proto.String("module=" + module)}
 	// A protoc plugin requires each file to be listed after the files that it imports.
 	added := map[string]bool{}
@@ -127,7 +136,7 @@ func runPlugin(root, plugin string, files linker.Files, out map[string][]byte) e
 	if err != nil {
 		return err
 	}
-	command := exec.Command("go", "tool", "-modfile=tools/go.mod", plugin)
+	command := exec.Command("go", goArgs...)
 	command.Dir = root
 	command.Stdin = bytes.NewReader(input)
 	command.Stderr = os.Stderr

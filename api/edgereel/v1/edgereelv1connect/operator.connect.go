@@ -215,11 +215,12 @@ type OperatorServiceClient interface {
 	// ResolveRound settles a round that is frozen, whose player is blocked, or whose
 	// session is 30 days old. Two different approvers must request the same resolution.
 	// The first call records it, and the second executes it. RESOLUTION_PLAY_ON needs only
-	// one approver.
+	// one approver. Unless the module failed or a recovery froze the round, the other two
+	// resolutions must pay the greater of its cost and its win.
 	ResolveRound(context.Context, *v1.ResolveRoundRequest) (*v1.ResolveRoundResponse, error)
 	// FreezeRound freezes a round that the player cannot continue, until ResolveRound
-	// settles it. The round must have been idle for a day. It pays the greater of its cost
-	// and its win.
+	// settles it. The round must have been idle for a day. It is then played on, or pays the
+	// greater of its cost and its win.
 	FreezeRound(context.Context, *v1.FreezeRoundRequest) (*v1.FreezeRoundResponse, error)
 	// SetOperator changes an operator's profile in every shard. It requires the admin role
 	// and is safe to retry.
@@ -268,11 +269,12 @@ type OperatorServiceHandler interface {
 	// ResolveRound settles a round that is frozen, whose player is blocked, or whose
 	// session is 30 days old. Two different approvers must request the same resolution.
 	// The first call records it, and the second executes it. RESOLUTION_PLAY_ON needs only
-	// one approver.
+	// one approver. Unless the module failed or a recovery froze the round, the other two
+	// resolutions must pay the greater of its cost and its win.
 	ResolveRound(context.Context, *v1.ResolveRoundRequest) (*v1.ResolveRoundResponse, error)
 	// FreezeRound freezes a round that the player cannot continue, until ResolveRound
-	// settles it. The round must have been idle for a day. It pays the greater of its cost
-	// and its win.
+	// settles it. The round must have been idle for a day. It is then played on, or pays the
+	// greater of its cost and its win.
 	FreezeRound(context.Context, *v1.FreezeRoundRequest) (*v1.FreezeRoundResponse, error)
 	// SetOperator changes an operator's profile in every shard. It requires the admin role
 	// and is safe to retry.

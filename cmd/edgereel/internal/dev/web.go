@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/openapi"
 	"github.com/edgereel/edgereel/internal/pages"
 )
 
@@ -93,7 +94,7 @@ func (w *web) serve(m pages.RegionMap, roots *x509.CertPool, d demo, c *cluster)
 			}))
 		}
 	}
-	w.server.Handler = mux
+	w.server.Handler = openapi.Handler(m.Nodes[0].URL, mux)
 	w.work.Go(func() { _ = w.server.Serve(w.listener) }) // Serve returns when close is called
 }
 
