@@ -91,7 +91,7 @@ for architecture; do
 	mkdir -p "$folder/systemd" "$folder/image"
 	build "$architecture" "$folder/edgereel"
 	chmod 755 "$folder/edgereel"
-	install -m 644 "$work/source/LICENSE" "$work/NOTICES" "$work"/source/deploy/compose*.yaml "$folder/"
+	install -m 644 "$work/source/LICENSE" "$work/NOTICES" "$work"/source/deploy/compose*.yaml "$work/source/deploy/games.haproxy.cfg" "$folder/"
 	install -m 644 "$work"/source/deploy/systemd/* "$folder/systemd/"
 	install -m 644 "$work/source/deploy/image/Containerfile" "$folder/image/"
 	(cd "$work/source/deploy" && find helm/edgereel -type f -exec install -D -m 644 {} "$folder/{}" \;)

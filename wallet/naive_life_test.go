@@ -69,7 +69,7 @@ func naiveRuns(t *testing.T, runs uint64, ops int) {
 	for _, word := range []string{
 		"ok", "repeat", "key_expired", "reversed", "already_reversed", "insufficient_funds", "invalid", "debt", "played", "player_blocked",
 		"second_approver_required", "stake_limit", "session_expired", "too_fast", "round_frozen", "resolved", "played on", "stopped", "round_not_still", "resolution_mismatch", "abandoned",
-		"committed", "another seed", "late", "clock denied", "clock back", "new epoch", "resolved by token", "paid by token", "unsupported_version",
+		"committed", "another seed", "code_used", "late", "clock denied", "clock back", "new epoch", "resolved by token", "paid by token", "unsupported_version",
 	} {
 		if met[word] == 0 {
 			t.Errorf("nothing ever led to %q: the test has lost its teeth", word)
@@ -181,6 +181,8 @@ func (l *life) live(i, ops int) {
 		l.freeze(i, s)
 	case k < 60:
 		l.cash(i, l.order(s))
+	case k == 60 || k == 61:
+		l.redeem(i, s)
 	default:
 		l.play(i, s, s.seats[l.r.IntN(len(s.seats))])
 	}

@@ -30,6 +30,7 @@ type purse struct {
 	// next is the seed committed for the next session, zero for none.
 	next        wallet.Hash
 	committedMS int64
+	redeemed    []redeemed
 	// blocked keeps the player from everything but reversals.
 	blocked bool
 	// beganMS is when the last round began, beganShardMS the shard's time then.

@@ -99,6 +99,9 @@ func (s *Shard) LaunchModule(wallet ID, game string) (Hash, error) {
 			return ses.round.digest, nil
 		}
 	}
+	if err := s.operators[a.operator].CheckOffered(game, a.currency.Code); err != nil {
+		return Hash{}, err
+	}
 	build := s.buildFor(wallet, g)
 	if build == nil {
 		return Hash{}, s.disabledError(g)

@@ -74,6 +74,7 @@ func newWorkload(c *Cluster, cfg Config) (*workload, error) {
 // work starts all clients. They run until w.rest is called.
 func (w *workload) work() {
 	w.all.Go(func() { (&studio{w.client(1, 1)}).run() })
+	w.all.Go(func() { (&redeemer{w.client(20, 0), w.seats[0]}).run() })
 	for i := range w.c.members {
 		for j, writes := range []bool{false, true} {
 			w.all.Go(func() {

@@ -46,6 +46,7 @@ func Joining(member config.Config, alive []config.Peer, self config.Peer, votes 
 		Shards:   slices.Clone(member.Shards), Registry: config.Registry{Voters: member.Registry.Voters, Join: votes},
 		Operators: member.Operators, Approvals: member.Approvals, CORS: member.CORS, Limits: member.Limits, Raft: member.Raft,
 	}
+	cfg.Browser.GamesURL = member.Browser.GamesURL
 	if votes {
 		cfg.Roles = append(cfg.Roles, config.RoleVoter)
 		cfg.Backup = member.Backup

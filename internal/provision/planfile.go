@@ -24,6 +24,7 @@ type planFile struct {
 	Nodes     []planNode        `yaml:"nodes"`
 	Voters    []string          `yaml:"voters"`
 	Backup    config.Backup     `yaml:"backup"`
+	Browser   planBrowser       `yaml:"browser"`
 }
 
 type planNode struct {
@@ -33,6 +34,9 @@ type planNode struct {
 	Address string `yaml:"address"`
 	Listen  string `yaml:"listen"`
 	Admin   string `yaml:"admin"`
+
+	Browser       string `yaml:"browser"`
+	BrowserListen string `yaml:"browser_listen"`
 }
 
 // ReadPlan reads the plan for a multi-host cluster. If the plan is invalid, it returns
@@ -79,6 +83,9 @@ func (f planFile) plan() (p Plan, problems []config.Problem) {
 	if len(f.Operators) == 0 {
 		wrong("operators", "is empty; name the brand whose players will play, such as {id: acme, jurisdiction: MT}")
 	}
+	if f.Browser.GamesURL != "" && !slices.ContainsFunc(f.Nodes, func(n planNode) bool { return n.Browser != "" }) {
+		wrong("browser.games_url", "is set, but no node serves browsers; add `browser: https://HOST:PORT` to the nodes")
+	}
 	owners := map[string]string{}
 	for i, n := range f.Nodes {
 		key := fmt.Sprintf("nodes[%d].address", i)
@@ -91,9 +98,9 @@ func (f planFile) plan() (p Plan, problems []config.Problem) {
 		}
 		owners[n.Address] = n.Node
 		p.Nodes = append(p.Nodes, Node{
-			Peer: config.Peer{Node: n.Node, Region: n.Region, Mesh: n.Address, Public: n.Address},
+			Peer: config.Peer{Node: n.Node, Region: n.Region, Mesh: n.Address, Public: n.Address, Browser: n.Browser},
 			Zone: n.Zone,
-			Config: config.Config{Operators: f.Operators, Approvals: f.Approvals, Backup: f.Backup, Addresses: config.Addresses{
+			Config: config.Config{Operators: f.Operators, Approvals: f.Approvals, Backup: f.Backup, Browser: f.Browser.of(n), Addresses: config.Addresses{
 				Public: cmp.Or(n.Listen, usual.Public), Admin: cmp.Or(n.Admin, usual.Admin),
 			}},
 		})
@@ -149,7 +156,7 @@ func (p Plan) configProblems(node int) (problems []config.Problem) {
 		return nil
 	}
 	here := fmt.Sprintf("nodes[%d].", node)
-	words := strings.NewReplacer("peers[", "nodes[", "addresses.public", here+"listen", "addresses.admin", here+"admin")
+	words := strings.NewReplacer("peers[", "nodes[", "addresses.public", here+"listen", "addresses.admin", here+"admin", "browser.address", here+"browser_listen")
 	for _, err := range joined.Unwrap() {
 		// Skip the node's name and region, whose problems its peer entry already
 		// reports.

@@ -111,7 +111,7 @@ func (d *day) releaseGame() {
 	d.studio("keys", "add", "--studio", "edgereel", "--public", "studio.key.pub", "--person", "admin", "--reason", "new signing key")
 	d.ok(d.runAny("cluster", "login", d.ok(d.run("cluster", "token", "developer", "--studio", "edgereel", "--role", "studio", "--login")), "--name", "studio"))
 	d.ok(d.runAny("studio", "push", releaseFile(d.t, newVersion, ".wasm"), "--par", releaseFile(d.t, newVersion, ".json"),
-		"--cluster", "studio", "--studio", "edgereel", "--key", "studio.key", "--rounds", checkRounds))
+		"--cluster", "studio", "--studio", "edgereel", "--key", "studio.key", "--rounds", checkRounds, "--front-end", d.frontEnd()))
 	module := d.show(newVersion).Module
 	expectPlayers := func(want int) error {
 		got := 0

@@ -33,7 +33,7 @@ func (d *day) enableBackup() {
 	d.must(err)
 	for _, node := range d.voters {
 		config := d.path(node, "node.yaml")
-		d.must(os.WriteFile(config, fmt.Appendf(readFile(d.t, config), "backup: %s\n", settings), 0o600))
+		d.must(os.WriteFile(config, fmt.Appendf(readFile(d.t, config), dayGamesSetting+"backup: %s\n", settings), 0o600))
 		d.stopNode(node, syscall.SIGTERM)
 		d.startNode(node)
 		d.awaitHealthy()

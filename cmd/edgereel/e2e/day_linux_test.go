@@ -42,6 +42,7 @@ var dayActs = []struct {
 	{"forwarder drops", (*day).muteForwarder},
 	{"corrupt each kind of file", (*day).corruptFiles},
 	{"kill a region", (*day).killRegion},
+	{"launch games", (*day).launchGames},
 	{"replace signing keys", (*day).replaceSigningKeys},
 	{"retry old deposits", (*day).retryDeposits},
 	{"drill the backup", (*day).drill},

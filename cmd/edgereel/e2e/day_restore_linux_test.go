@@ -21,6 +21,7 @@ func (d *day) restoreLatest(last *disaster) {
 	last.overpaid.netMinor.Add(dayMistakeMinor)
 	d.checkRestored(last, last.quiet)
 	last.overpaid.netMinor.Add(-dayMistakeMinor)
+	d.launchGames()
 }
 
 func (d *day) restoreBeforeMistake(last *disaster) {

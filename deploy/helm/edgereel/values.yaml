@@ -45,6 +45,11 @@ service:
   # Additional annotations by node name: {eu-west-1: {KEY: VALUE}}.
   nodeAnnotations: {}
 
+# These apply if the plan gives the region's nodes a browser URL; see docs/launch.md.
+browser:
+  # Additional annotations for the Service RELEASE-games, to which games_url must resolve.
+  gamesAnnotations: {}
+
 # The target and the recipients come from the plan; see docs/backup-schedule.md.
 backup:
   # A Secret with the target's credentials_file and ca_file. Voters and the drill mount it at

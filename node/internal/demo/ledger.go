@@ -15,6 +15,9 @@ import (
 )
 
 const (
+	// A wallet starts with startingBets times the default bet, clamped to these limits.
+	startingBets             = 1000
+	minBetMinor, maxBetMinor = 100, 1_000_000_000
 	// keptRecords is the number of a wallet's operations that can be retried or looked up.
 	keptRecords = 16
 	// baseBytes is an upper estimate of a ledger's memory without the contents of its records.
@@ -33,7 +36,10 @@ func newLedger(cfg *Config, source *wallet.Shard, id wallet.ID, by *edgereelv1.P
 	if err := leader.CheckLaunchVersion(source); err != nil {
 		return nil, err
 	}
-	state, err := source.NewDemo(&wallet.OpenWallet{Operator: by.GetOperator(), Currency: by.GetDemoCurrency(), Wallet: id}, by.GetGame(), 100_000)
+	brand, _ := source.OperatorProfile(by.GetOperator())
+	offer, _ := brand.Offer(by.GetGame(), by.GetDemoCurrency())
+	balanceMinor := startingBets * min(max(offer.Bets.DefaultMinor, minBetMinor), maxBetMinor)
+	state, err := source.NewDemo(&wallet.OpenWallet{Operator: by.GetOperator(), Currency: by.GetDemoCurrency(), Wallet: id}, by.GetGame(), balanceMinor)
 	if err != nil {
 		return nil, err
 	}

@@ -3,7 +3,6 @@ package gamesite
 import (
 	"context"
 	"errors"
-	"os"
 	"sync"
 
 	"golang.org/x/sync/singleflight"
@@ -47,19 +46,29 @@ func (c *indexCache) put(digest blobs.Digest, index frontend.Index) {
 	}
 }
 
-// open returns a front end's zip, which the caller must close, and its index.
-func (s *Site) open(ctx context.Context, digest blobs.Digest) (*os.File, frontend.Index, error) {
-	if index := s.indexes.get(digest); index != nil {
-		if archive, err := s.Blobs.Open(digest); err == nil {
-			return archive, index, nil
-		}
+// archive opens its blob for each read, so that slow downloads cannot use up the file
+// descriptors that the ledger needs.
+type archive struct {
+	store  *blobs.Store
+	digest blobs.Digest
+}
+
+func (a archive) ReadAt(p []byte, offset int64) (int, error) {
+	file, err := a.store.Open(a.digest)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { _ = file.Close() }() // nothing was written
+	return file.ReadAt(p, offset)
+}
+
+// index returns the index of a front end, once its zip is stored on this node.
+func (s *Site) index(ctx context.Context, digest blobs.Digest) (frontend.Index, error) {
+	if index := s.indexes.get(digest); index != nil && s.Blobs.Has(digest) {
+		return index, nil
 	}
 	index, err, _ := s.indexes.loading.Do(digest.String(), func() (any, error) { return s.load(ctx, digest) })
-	if err != nil {
-		return nil, nil, err
-	}
-	archive, err := s.Blobs.Open(digest)
-	return archive, index.(frontend.Index), err
+	return index.(frontend.Index), err
 }
 
 // load indexes a zip, after replacing it from another node if it is missing or corrupt.
@@ -73,12 +82,8 @@ func (s *Site) load(ctx context.Context, digest blobs.Digest) (frontend.Index, e
 	if err != nil {
 		return nil, err
 	}
-	archive, err := s.Blobs.Open(digest)
-	if err != nil {
-		return nil, err
-	}
-	index, err := frontend.ReadIndex(archive, sizeBytes)
-	if err = errors.Join(err, archive.Close()); err == nil {
+	index, err := frontend.ReadIndex(archive{s.Blobs, digest}, sizeBytes)
+	if err == nil {
 		s.indexes.put(digest, index)
 	}
 	return index, err

@@ -14,6 +14,7 @@ import (
 	"net/url"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/edgereel/edgereel/internal/frontend"
 	"github.com/edgereel/edgereel/internal/pages"
@@ -21,6 +22,12 @@ import (
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
 	"github.com/edgereel/edgereel/storage/blobs"
+)
+
+// These limit the memory that anonymous downloads hold.
+const (
+	maxDownloads    = 4096
+	downloadTimeout = 10 * time.Minute
 )
 
 // Site serves the pages of games. All its exported fields are required.
@@ -35,6 +42,7 @@ type Site struct {
 
 	published atomic.Pointer[published]
 	indexes   indexCache
+	downloads atomic.Int64
 }
 
 // published is the set of front ends that one state of the registry allows the site to serve.
@@ -70,6 +78,7 @@ func (s *Site) Handler(next http.Handler) http.Handler {
 	mux.HandleFunc("GET /games/{operator}/{digest}/{file...}", func(w http.ResponseWriter, r *http.Request) { s.serveFrontEnd(w, r, seeks) })
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if s.Browser.IsGamesHost(hostOf(r)) {
+			w.Header().Del("Alt-Svc") // it names this node's port, not the load balancer's
 			mux.ServeHTTP(w, r)
 		} else {
 			next.ServeHTTP(w, r)
@@ -89,16 +98,18 @@ func (s *Site) serveFrontEnd(w http.ResponseWriter, r *http.Request, seeks chan 
 		http.NotFound(w, r)
 		return
 	}
-	archive, index, err := s.open(r.Context(), digest)
-	if err != nil {
-		s.Log.DebugContext(r.Context(), "cannot serve a front end", "digest", digest.String(), "error", err)
+	defer s.downloads.Add(-1)
+	busy := s.downloads.Add(1) > maxDownloads
+	index, err := s.index(r.Context(), digest)
+	if busy || err != nil {
+		s.Log.DebugContext(r.Context(), "cannot serve a front end", "digest", digest.String(), "busy", busy, "error", err)
 		w.Header().Set("Retry-After", "1")
 		http.Error(w, "The game is temporarily unavailable. Please try again.", http.StatusServiceUnavailable)
 		return
 	}
-	defer func() { _ = archive.Close() }() // nothing was written
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(downloadTimeout)) // fails only on a closed connection
 	policy := s.Nodes.FrontEndPolicy(s.frameOrigins(r.PathValue("operator")))
-	frontend.Bundle{Archive: archive, Index: index, Policy: policy, Immutable: true, Seeks: seeks}.Serve(w, r, r.PathValue("file"))
+	frontend.Bundle{Archive: archive{s.Blobs, digest}, Index: index, Policy: policy, Immutable: true, Seeks: seeks}.Serve(w, r, r.PathValue("file"))
 }
 
 // isPublished reports whether a blob is an approved front end of the host's studio.

@@ -10,6 +10,7 @@ even if the plan lists that voter as an edge.
 {{- end -}}
 {{- $found := dict "voter" list "edge" list -}}
 {{- $ports := list 7443 -}}
+{{- $browsers := false -}}
 {{- range $plan.nodes -}}
   {{- $node := toString .node -}}
   {{- $port := regexFind ":[0-9]+$" (toString .address) -}}
@@ -29,6 +30,12 @@ even if the plan lists that voter as an edge.
       "host" (trimSuffix $port .address | trimAll "[]")
       "zone" (ternary "" (toString .zone) (kindIs "invalid" .zone))
       "pod" (ternary (printf "%s-0" $name) (printf "%s-edge-%d" $.Release.Name (len $found.edge)) $votes) -}}
+    {{- with .browser -}}
+      {{- $browsers = true -}}
+      {{- $_ := set $one "browserPort" (include "edgereel.httpsPort" .) -}}
+      {{- /* An edge must not hold the certificate of a voter's console. */ -}}
+      {{- $_ := set $one "browserSecret" (printf "%s-browser-%s" $.Release.Name (ternary (printf "voter-%s" $node) "edges" $votes)) -}}
+    {{- end -}}
     {{- $_ := set $found $role (append (get $found $role) $one) -}}
   {{- end -}}
 {{- end -}}
@@ -38,7 +45,12 @@ even if the plan lists that voter as an edge.
 {{- if gt (len $found.voter) 2 -}}
   {{- fail (printf "%d nodes vote in %s, so losing that region would lose the quorum; set voters in the plan" (len $found.voter) .Values.region) -}}
 {{- end -}}
-{{- toJson (dict "voters" $found.voter "edges" $found.edge "ports" (uniq $ports)) -}}
+{{- toJson (dict "voters" $found.voter "edges" $found.edge "ports" (uniq $ports) "browsers" $browsers) -}}
+{{- end -}}
+
+{{/* The port of an HTTPS origin. */}}
+{{- define "edgereel.httpsPort" -}}
+{{- regexFind ":[0-9]+$" . | trimPrefix ":" | default "443" -}}
 {{- end -}}
 
 {{/* The labels of all objects in the release. Selectors use them, so they must never change. */}}

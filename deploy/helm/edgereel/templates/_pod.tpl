@@ -29,6 +29,7 @@ The pod specification that voters and edges share. Besides "root" and "values", 
 "nodes", which lists the nodes that the pod may run, and for a voter "backupSecret".
 */}}
 {{- define "edgereel.pod" -}}
+{{- $browsers := (first .nodes).browserPort -}}
 {{ include "edgereel.podSettings" . }}
 containers:
   - name: node
@@ -40,6 +41,9 @@ containers:
       {{- /* The address in the plan is the Service's, not the pod's. */}}
       - {name: EDGEREEL_ADDRESSES_PUBLIC, value: "0.0.0.0:7443"}
       - {name: EDGEREEL_ADDRESSES_ADMIN, value: "0.0.0.0:7444"}
+      {{- if $browsers }}
+      - {name: EDGEREEL_BROWSER_ADDRESS, value: "0.0.0.0:8443"}
+      {{- end }}
       {{- range .values.env }}
       {{- if has .name (list "POD_NAME" "EDGEREEL_DATA" "EDGEREEL_ADDRESSES_PUBLIC" "EDGEREEL_ADDRESSES_ADMIN") }}
         {{- fail (printf "env: the chart sets %s itself; remove it from env" .name) }}
@@ -50,6 +54,10 @@ containers:
       - {name: quic, containerPort: 7443, protocol: UDP}
       - {name: https, containerPort: 7443, protocol: TCP}
       - {name: admin, containerPort: 7444, protocol: TCP}
+      {{- if $browsers }}
+      - {name: browser-quic, containerPort: 8443, protocol: UDP}
+      - {name: browser, containerPort: 8443, protocol: TCP}
+      {{- end }}
     {{- /* Allow an hour to replay a long log. Only readiness depends on other nodes. */}}
     startupProbe: {httpGet: {path: /healthz/startup, port: admin}, periodSeconds: 2, failureThreshold: 1800}
     livenessProbe: {httpGet: {path: /healthz/live, port: admin}, periodSeconds: 10, timeoutSeconds: 5}
@@ -65,6 +73,9 @@ containers:
     volumeMounts:
       - {name: data, mountPath: /var/lib/edgereel}
       - {name: tmp, mountPath: /tmp}
+      {{- if $browsers }}
+      - {name: browser, mountPath: /etc/edgereel-browser, readOnly: true}
+      {{- end }}
       {{- range .nodes }}
       - {name: {{ .name }}, mountPath: /etc/edgereel/{{ .pod }}, readOnly: true}
       {{- end }}
@@ -77,6 +88,9 @@ volumes:
   - {name: backup, secret: {secretName: {{ quote . }}, defaultMode: 288, optional: true}}
   {{- end }}
   - {name: tmp, emptyDir: {}}
+  {{- if $browsers }}
+  - {name: browser, secret: {secretName: {{ (first .nodes).browserSecret }}, defaultMode: 288}}
+  {{- end }}
   {{- /* Mount every file of each Secret. 288 is the mode 0440. */}}
   {{- range .nodes }}
   - {name: {{ .name }}, secret: {secretName: {{ .name }}, defaultMode: 288}}

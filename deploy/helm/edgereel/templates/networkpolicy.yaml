@@ -9,6 +9,9 @@ spec:
   policyTypes: [Ingress, Egress]
   ingress:
     - ports: [{port: 7443, protocol: UDP}, {port: 7443, protocol: TCP}]
+    {{- if (include "edgereel.region" . | fromJson).browsers }}
+    - ports: [{port: 8443, protocol: UDP}, {port: 8443, protocol: TCP}]
+    {{- end }}
     {{- /* A rule with an empty `from` would let everybody in. */}}
     {{- with .Values.networkPolicy.adminFrom }}
     - ports: [{port: 7444, protocol: TCP}]

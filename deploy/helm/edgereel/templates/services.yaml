@@ -44,4 +44,8 @@ spec:
   ports:
     - {name: quic, port: {{ .port }}, targetPort: quic, protocol: UDP}
     - {name: https, port: {{ .port }}, targetPort: https, protocol: TCP}
+    {{- with .browserPort }}
+    - {name: browser-quic, port: {{ . }}, targetPort: browser-quic, protocol: UDP}
+    - {name: browser, port: {{ . }}, targetPort: browser, protocol: TCP}
+    {{- end }}
 {{- end }}

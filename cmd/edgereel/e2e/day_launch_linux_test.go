@@ -1,0 +1,58 @@
+package e2e
+
+import (
+	"bytes"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/frontend"
+)
+
+const dayGamesSetting = "browser: {games_url: 'https://*.games.example'}\n"
+
+// frontEnd returns the directory of the released game's front end.
+func (d *day) frontEnd() string {
+	dir := filepath.Join(d.home, "front-end")
+	d.must(os.MkdirAll(dir, 0o700))
+	d.must(os.WriteFile(filepath.Join(dir, "index.html"), []byte("<h1>Comet Spins</h1>"), 0o600))
+	return dir
+}
+
+// launchGames launches the released game through every node, and retries each redemption
+// at another one. It moves no money.
+func (d *day) launchGames() {
+	want, err := frontend.Load(d.frontEnd())
+	d.must(err)
+	for i, node := range d.members() {
+		here, elsewhere, a := d.signingClient(nil, node), d.signingClient(nil, d.voters[(i+1)%len(d.voters)]), d.accounts[i]
+		for _, mode := range []string{"real", "demo"} {
+			launched, err := here.Operator(d.brands[a.brand].Token).Launch(d.ctx,
+				&edgereelv1.LaunchRequest{Player: a.player, Currency: a.currency, Game: releasedGame, Mode: mode})
+			d.must(err)
+			page, code, _ := strings.Cut(launched.GetUrl(), "#code=")
+			stored, err := here.Studio(d.file.OperatorToken).Blob(d.ctx, filepath.Base(page))
+			if err != nil || !bytes.Equal(stored, want) {
+				d.t.Fatalf("%s: %s lacks the front end of %s: %v", d.act, node, page, err)
+			}
+			key := rand.Text()
+			_, first := here.Redeem(d.ctx, code, key)
+			access, retry := elsewhere.Redeem(d.ctx, code, key)
+			d.must(errors.Join(first, retry))
+			if _, err := elsewhere.Redeem(d.ctx, code, rand.Text()); mode == "real" && client.CodeOf(err) != "code_used" {
+				d.t.Fatalf("%s: a second use of a launch code returned %v", d.act, err)
+			}
+			access, err = here.Renew(d.ctx, access.GetToken())
+			d.must(err)
+			if _, err = here.Player(access.GetToken(), access.GetWallet()).GetWallet(d.ctx, false); (access.GetWallet() == a.wallet) != (mode == "real") {
+				err = fmt.Errorf("a %s launch has the wallet %s", mode, access.GetWallet())
+			}
+			d.must(err)
+		}
+	}
+}
