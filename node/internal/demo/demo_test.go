@@ -71,7 +71,7 @@ func TestDemo(t *testing.T) {
 		t.Errorf("the wallets use %d bytes, but count as %d", used, demos.bytes)
 	}
 	expect("", 0, &edgereelv1.LookUpStepRequest{Wallet: walletOf(0), Session: walletOf(0) + "-1", Step: steps})
-	spin("unknown_step", 0, 1)
+	expect("unknown_step", 0, &edgereelv1.LookUpStepRequest{Wallet: walletOf(0), Session: walletOf(0) + "-1", Step: 1})
 
 	for visitor := range maxBytes / baseBytes {
 		open(players + visitor)
