@@ -178,6 +178,9 @@ func (l *life) allowed(s *place, at *seat, req *wallet.PlayRequest, cost int64, 
 	// Shard time stands still where the clocks were behind it, and until they agree in a new
 	// epoch. From version 5 on it is set back, and counts from then on.
 	since := l.w.s.Head().TimeMS - p.beganShardMS
+	if since < 0 && l.n.version >= 5 {
+		since = l.w.s.Head().TimeMS - l.backShardMS
+	}
 	clocksBack := since >= 0 && since < cycleMS || l.n.ms-l.backMS < cycleMS
 	tooFast := s.operator == "beta" && l.n.ms-p.beganMS < cycleMS
 	switch {

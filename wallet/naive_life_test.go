@@ -90,8 +90,9 @@ type life struct {
 	next   int
 	met    map[string]int
 	// backMS is when the clocks last jumped back; anchored says that they agreed in this epoch.
-	backMS   int64
-	anchored bool
+	backMS      int64
+	backShardMS int64 // shard time at backMS
+	anchored    bool
 }
 
 // place is a wallet, and where it sits.
@@ -246,7 +247,7 @@ func (l *life) pass(i int) {
 	res := l.do(&wallet.Clock{ReadingsMS: readings})
 	l.w.sinceMS, l.anchored = 0, true
 	if back || l.w.s.Head().TimeMS < before {
-		l.backMS = l.n.ms
+		l.backMS, l.backShardMS = l.n.ms, l.w.s.Head().TimeMS
 	}
 	if l.n.version < 5 {
 		return // time never comes back

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -18,9 +17,8 @@ const dayGamesSetting = "browser: {games_url: 'https://*.games.example'}\n"
 
 // frontEnd returns the directory of the released game's front end.
 func (d *day) frontEnd() string {
-	dir := filepath.Join(d.home, "front-end")
-	d.must(os.MkdirAll(dir, 0o700))
-	d.must(os.WriteFile(filepath.Join(dir, "index.html"), []byte("<h1>Comet Spins</h1>"), 0o600))
+	dir, err := filepath.Abs(filepath.Join("testdata", "release", "front-end"))
+	d.must(err)
 	return dir
 }
 
