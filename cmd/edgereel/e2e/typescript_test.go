@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -49,13 +50,14 @@ func runIn(t *testing.T, dir string, env []string, name string, args ...string) 
 	}
 }
 
-// typeScriptProject is a fresh project with the packed client, its tests, and the example of
+// typeScriptProject is a fresh project with the packed client, its tests, and the examples of
 // its README compiled with strict types.
 func typeScriptProject(t *testing.T) string {
 	t.Helper()
 	npm, tsc, dir := clientTool(t, "npm"), clientTool(t, typeScriptClient+"/node_modules/.bin/tsc"), t.TempDir()
-	sources, _ := filepath.Glob(typeScriptClient + "/src/*")
-	for _, path := range sources {
+	sources, _ := filepath.Glob(typeScriptClient + "/src/*.ts")
+	pageSources, _ := filepath.Glob(typeScriptClient + "/src/page/*.ts")
+	for _, path := range append(sources, pageSources...) {
 		readFile(t, path) // Go's test cache has to know of them
 	}
 	if err := os.CopyFS(dir, os.DirFS(typeScriptClient+"/test")); err != nil {
@@ -66,8 +68,10 @@ func typeScriptProject(t *testing.T) string {
 	write(t, filepath.Join(dir, "package.json"), []byte(`{"type": "module"}`))
 	runIn(t, dir, nil, npm, append([]string{"install", "--offline", "--no-audit"}, packed...)...)
 
-	_, example, _ := strings.Cut(string(readFile(t, typeScriptClient+"/README.md")), "```ts\n")
-	example, _, _ = strings.Cut(example, "```")
+	blocks := strings.Split(string(readFile(t, typeScriptClient+"/README.md")), "```ts\n")
+	launched, _, _ := strings.Cut(blocks[1], "```")
+	example, _, _ := strings.Cut(blocks[2], "```")
+	write(t, filepath.Join(dir, "launched.ts"), []byte(launched))
 	write(t, filepath.Join(dir, "example.ts"), []byte(example+`
 export async function careless(session: Session) {
   // @ts-expect-error: amounts are bigints
@@ -76,7 +80,7 @@ export async function careless(session: Session) {
   // @ts-expect-error: the effect may be unknown
   return result.value;
 }`))
-	runIn(t, dir, nil, tsc, "--strict", "--exactOptionalPropertyTypes", "--target", "es2022", "--module", "nodenext", "example.ts")
+	runIn(t, dir, nil, tsc, "--strict", "--exactOptionalPropertyTypes", "--target", "es2022", "--module", "nodenext", "example.ts", "launched.ts")
 	return dir
 }
 
@@ -95,6 +99,15 @@ func TestTypeScriptClient(t *testing.T) {
 	if r := c.run("ledger", "verify"); r.code != 0 {
 		t.Errorf("the ledger is not right: %s%s", r.stdout, r.stderr)
 	}
+}
+
+func TestLong_TypeScriptClientWithV020Nodes(t *testing.T) {
+	tier.Long(t)
+	project := typeScriptProject(t)
+	c := startClusterOf(t, released.V020.Program(t), t.TempDir(), nil)
+	eventually(t, time.Minute, text("seeds are not committed ahead"), func() bool { return c.risen() >= len(c.file.Nodes) })
+	env := []string{"EDGEREEL_CLUSTER=" + c.file.Path, "NODE_EXTRA_CA_CERTS=" + filepath.Join(c.dir, "ca", "ca.pem")}
+	runIn(t, project, env, clientTool(t, "node"), "--test", "cluster.test.js")
 }
 
 // pageReport is what test/page.html saw.

@@ -25,6 +25,9 @@ const attemptLimitMS = 8000;
 const busyCodes = ["overloaded", "rate_limited"];
 const busyAttempts = 3;
 
+/** How long to wait after "too_fast" if the node does not say, as nodes of v0.2.0 do not. */
+const tooFastWaitMS = 500;
+
 /**
  * Retries until a node applies or rejects the request, or the signal aborts. A failed write is reported as
  * "unknown" if any attempt may have taken effect or still could.
@@ -60,7 +63,7 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
     const [node, result] = answer;
     waiting.delete(node);
     if (result.effect === "applied" || result.effect === "not_applied") {
-      // Do not blame another node for being busy, or for an error that this node also returned, such as "too_fast".
+      // Do not blame another node for being busy, or for an error that this node also returned, such as "no_leader".
       const atFault = (other: Ranked) =>
         !busyCodes.includes(failedWith.get(other) ?? "") &&
         (!failedWith.has(node) || failedWith.get(other) !== failedWith.get(node));
@@ -80,11 +83,15 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
     }
     unsure ||= result.effect === "unknown";
     if (refusal && waiting.size === 0) break;
-    if (busyCodes.includes(result.code) && result.retryAfterMS && ++busy % busyAttempts !== 0) {
+    // The minimum time between rounds is a rule that every node enforces, so it is no reason to fail over.
+    const tooFast = result.code === "too_fast";
+    if (tooFast || (busyCodes.includes(result.code) && result.retryAfterMS && ++busy % busyAttempts !== 0)) {
       turns.unshift(...turns.splice(turns.indexOf(node), 1));
     }
     // After a rejection, send no more attempts, but wait for the responses to those in flight.
-    waitMS = refusal ? request.patienceMS : pauseMS(result, Math.floor(++failures / order.length));
+    if (refusal) waitMS = request.patienceMS;
+    else if (tooFast) waitMS = result.retryAfterMS || tooFastWaitMS;
+    else waitMS = pauseMS(result, Math.floor(++failures / order.length));
   }
 
   if (request.reads || (!unsure && waiting.size === 0)) return refusal ?? asNotApplied(last);

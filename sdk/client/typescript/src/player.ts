@@ -135,14 +135,20 @@ export class Player {
     const { reads } = procedures[procedure];
     // Only the first attempt uses the stream, so a network that drops UDP causes only one timeout.
     let attempts = 0;
-    const send = async (node: Node, limit: AbortSignal) => {
+    const attempt = async (node: Node, body: typeof request, limit: AbortSignal) => {
       const stream = attempts++ === 0 && procedures[procedure].frame ? this.#streamTo(node) : undefined;
-      if (!stream) return this.#post(node, procedure, request, limit);
+      if (!stream) return this.#post(node, procedure, body, limit);
       const answer = await within(Math.max(streamLimitMS, patienceMS), [limit], (soon) =>
-        this.#send(node, procedure, request, soon),
+        this.#send(node, procedure, body, soon),
       );
       if (answer.effect === "unknown" && answer.code === "no_answer" && !signal?.aborted) stream.close();
       return answer;
+    };
+    const send = async (node: Node, limit: AbortSignal) => {
+      const result = await attempt(node, request, limit);
+      // Nodes of v0.2.0 reject a request id. The step number alone still makes the request idempotent.
+      const tooOld = result.effect === "not_applied" && result.code === "unknown_field" && "requestId" in request;
+      return tooOld ? attempt(node, { ...request, requestId: undefined }, limit) : result;
     };
     this.#openStream();
     void this.#nodes.tend();

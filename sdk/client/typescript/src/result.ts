@@ -15,6 +15,10 @@ interface Reason {
   readonly hint: string;
   /** How long the node asked the client to wait before a retry. */
   readonly retryAfterMS?: number;
+  /** With "loss_limit" and "time_limit", the kind of limit that was reached, such as "daily_loss". */
+  readonly limit?: string;
+  /** When a limit or block ends, in milliseconds since 1970. It is absent if waiting does not help. */
+  readonly resumeAtMS?: number;
 }
 
 /** No money has moved. With "not_applied_retryable" the same call may succeed later. */
@@ -39,6 +43,12 @@ export function applied<T>(value: T): Applied<T> {
 }
 
 /** Converts the failure of a call that moves no money. Such a call is safe to retry even if its effect is unknown. */
-export function asNotApplied({ effect, code, message, hint }: Failure): NotApplied {
-  return { effect: effect === "unknown" ? "not_applied_retryable" : effect, code, message, hint };
+export function asNotApplied(failure: Failure): NotApplied {
+  if (failure.effect !== "unknown") return failure;
+  const { refused: _, ...reason } = failure;
+  return { ...reason, effect: "not_applied_retryable" };
+}
+
+export function refusal(code: string, message: string, hint: string): NotApplied {
+  return { effect: "not_applied", code, message, hint };
 }

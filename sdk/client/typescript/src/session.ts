@@ -1,5 +1,24 @@
-import { applied, asNotApplied, type NotApplied, type Options, type Result, type Unknown } from "./result.js";
-import { decidedCodes, finalCodes, type PlayResponse, type Round, type Session as State } from "./schema.js";
+import { RealityCheck } from "./reality.js";
+import {
+  type Applied,
+  applied,
+  asNotApplied,
+  type NotApplied,
+  type Options,
+  type Result,
+  refusal,
+  type Unknown,
+} from "./result.js";
+import {
+  decidedCodes,
+  type FreeRounds,
+  finalCodes,
+  type GameRules,
+  type PlayerLimit,
+  type PlayResponse,
+  type Round,
+  type Session as State,
+} from "./schema.js";
 import { commitmentOf, randomHex } from "./seed.js";
 import type { Procedure, RequestOf, ResponseOf } from "./wire.js";
 
@@ -9,8 +28,11 @@ export type Ask = <P extends Procedure>(
   options: Options & { unsure?: boolean; inRound?: boolean },
 ) => Promise<Result<ResponseOf<P>>>;
 
-/** Either a stake, which starts a round, or an action, which continues the open round. */
-export type Bet = { mode: string; stakeMinor: bigint } | { action: number; choice?: number };
+/**
+ * Either a stake, which starts a round, or an action, which continues the open round. A stake with the `grantId` of
+ * one of the session's `freeRounds` is either free or rejected.
+ */
+export type Bet = { mode: string; stakeMinor: bigint; grantId?: string } | { action: number; choice?: number };
 
 /** The seed of a closed session. */
 export interface Reveal {
@@ -28,6 +50,10 @@ export interface Reveal {
 
 /** The error codes that mean that the session accepts no more steps. */
 const endedCodes = ["session_expired", "unknown_session"];
+/** The error codes that mean that this client's copy of the session is stale, and that the step can never apply. */
+const staleCodes = [...endedCodes, "key_reused"];
+/** How many step numbers one click may try. */
+const clickAttempts = 3;
 
 /**
  * A player's session in one game. It numbers the steps, and opens a new session with new seeds if the current
@@ -36,6 +62,7 @@ const endedCodes = ["session_expired", "unknown_session"];
 export class Session {
   /** The seeds that were revealed so far, the oldest first. */
   readonly reveals: Reveal[] = [];
+  readonly realityCheck = new RealityCheck(() => Number(this.rules?.realityCheckIntervalMs ?? 0n));
 
   readonly #ask: Ask;
   readonly #wallet: string;
@@ -48,6 +75,13 @@ export class Session {
   /** The step whose outcome is unknown, and whether an earlier attempt may still reach the cluster. */
   #pending: { step: RequestOf<"Play">; unsure: boolean } | undefined;
   #busy = false;
+  #last: PlayResponse | undefined;
+  #rules: GameRules | undefined;
+  #limits: PlayerLimit[] = [];
+  #freeRounds: FreeRounds[] = [];
+  #roundBeganMS = -Infinity;
+  /** Whether the ledger is known to compare request ids. Until then, the session is read again before each round. */
+  #clicksCompared = false;
 
   constructor(ask: Ask, wallet: string, game: string) {
     this.#ask = ask;
@@ -65,6 +99,35 @@ export class Session {
     return this.#state?.openRound;
   }
 
+  /**
+   * The response to the latest step. `sit` and `refresh` fetch it if a round is open, so that a reloaded page can
+   * draw that round. It is undefined if they could not.
+   */
+  get last(): PlayResponse | undefined {
+    return this.#last;
+  }
+
+  /** The bet levels, modes, minimum spin time and presentation rules. Nodes of v0.2.0 report none. */
+  get rules(): GameRules | undefined {
+    return this.#rules;
+  }
+
+  /** The player's loss and time limits. Call `refresh` to update how much of them is used. */
+  get limits(): readonly PlayerLimit[] {
+    return this.#limits;
+  }
+
+  /** The grants that have free rounds left in this game, oldest first. Call `refresh` to find new ones. */
+  get freeRounds(): readonly FreeRounds[] {
+    return this.#freeRounds.filter(({ games, roundsLeft }) => roundsLeft > 0 && games.includes(this.#game));
+  }
+
+  /** How much of the minimum spin time is left. If `play` is called sooner, it takes that much longer. */
+  get waitMS(): number {
+    if (this.openRound) return 0;
+    return Math.max(0, this.#roundBeganMS + Number(this.rules?.minCycleMs ?? 0n) - performance.now());
+  }
+
   /** Whether the outcome of the last step is still unknown. */
   get pending(): boolean {
     return this.#pending !== undefined;
@@ -74,15 +137,22 @@ export class Session {
   async play(bet: Bet, options: Options = {}): Promise<Result<PlayResponse>> {
     if (this.#busy || this.#pending) return stepPending;
     const fields =
-      "action" in bet ? { action: bet.action, choice: bet.choice } : { mode: bet.mode, stakeMinor: bet.stakeMinor };
+      "action" in bet
+        ? { action: bet.action, choice: bet.choice }
+        : { mode: bet.mode, stakeMinor: bet.stakeMinor, grantId: bet.grantId || undefined };
     return this.#exclusively(async () => {
-      for (let again = !("action" in bet); ; again = false) {
+      const opens = !("action" in bet);
+      if (opens && !this.#clicksCompared && this.#due === "step") this.#due = "read";
+      for (let attempt = 1; ; attempt++) {
         const failed = (await this.#prepare(options)) ?? this.#notOffered(bet);
         if (failed) return failed;
         const step = { ...fields, wallet: this.#wallet, session: this.#state?.session, step: this.#state?.nextStep };
-        this.#pending = { step, unsure: false };
+        // Only a retry repeats the request id. A leader that reports no rules is too old to know it.
+        this.#pending = { step: this.#state?.rules ? { ...step, requestId: randomHex() } : step, unsure: false };
         const played = await this.#decide(this.#pending, options);
-        if (!again || played.effect !== "not_applied" || !endedCodes.includes(played.code)) return played;
+        // An action is not repeated, because the player chose it on a screen that is now out of date.
+        const stale = played.effect === "not_applied" && staleCodes.includes(played.code);
+        if (!opens || !stale || attempt === clickAttempts) return played;
       }
     });
   }
@@ -109,7 +179,25 @@ export class Session {
     if (this.#pending) return undefined;
     if (this.#busy) return { ...stepPending, effect: "not_applied_retryable" };
     if (this.#due === "step") this.#due = "read";
-    return this.#exclusively(() => this.#prepare(options));
+    return this.#exclusively(async () => {
+      const failed = await this.#prepare(options);
+      if (!failed) await this.#restoreLast(options);
+      return failed;
+    });
+  }
+
+  /** Returns the response to an earlier step of the current session. Steps are numbered from 1. */
+  async lookUp(step: bigint, options: Options = {}): Promise<Applied<PlayResponse> | NotApplied> {
+    const read = await this.#ask("LookUpStep", { wallet: this.#wallet, session: this.id, step }, options);
+    return read.effect === "applied" ? read : asNotApplied(read);
+  }
+
+  /** A failure is ignored, because the player must be able to finish a round even without its screen. */
+  async #restoreLast(options: Options): Promise<void> {
+    const [round, step] = [this.openRound?.round, (this.#state?.nextStep ?? 1n) - 1n];
+    if (this.#last?.step === step && (this.#last.roundOpen ? this.#last.round : undefined) === round) return;
+    const read = round ? await this.lookUp(step, options) : undefined;
+    this.#last = read?.effect === "applied" && read.value.round === round ? read.value : undefined;
   }
 
   async #exclusively<T>(work: () => Promise<T>): Promise<T> {
@@ -145,6 +233,7 @@ export class Session {
       if (found.value.closed) continue;
       const shown = this.#shown.get(found.value.clientSeed);
       this.#state = found.value;
+      this.#rules = found.value.rules ?? this.#rules;
       if (shown && shown !== found.value.commitment) {
         this.#due = "close";
         await this.#end(options); // otherwise a page reload would resume this session
@@ -175,14 +264,19 @@ export class Session {
   async #findOrOpen(options: Options): Promise<Result<State>> {
     const read = await this.#ask("GetWallet", { wallet: this.#wallet, commitNext: true }, options);
     if (read.effect !== "applied") return read;
-    const { sessions, nextCommitment: commitment } = read.value.wallet;
+    const { sessions, nextCommitment: commitment, limits, freeRounds, realityCheck } = read.value.wallet;
+    this.#limits = limits;
+    this.#freeRounds = freeRounds;
+    this.realityCheck.update(realityCheck);
     const open = sessions.find((session) => session.game === this.#game);
     if (open) return applied(open);
     const clientSeed = randomHex();
     this.#shown.set(clientSeed, commitment);
     const request = { wallet: this.#wallet, game: this.#game, key: randomHex(), clientSeed, commitment };
     const opened = await this.#ask("OpenSession", request, options);
-    return opened.effect === "applied" ? applied({ ...opened.value.session, clientSeed }) : opened;
+    if (opened.effect !== "applied") return opened;
+    this.realityCheck.update(opened.value.realityCheck);
+    return applied({ ...opened.value.session, clientSeed });
   }
 
   async #decide(
@@ -213,7 +307,7 @@ export class Session {
    * so that the cluster also rejects the earlier attempt, and then retries to learn the final outcome.
    */
   async #resolveRejected(step: RequestOf<"Play">, refused: Unknown, options: Options): Promise<Result<PlayResponse>> {
-    const final = refusal(refused.code, refused.message, refused.hint);
+    const final: NotApplied = { ...asNotApplied(refused), effect: "not_applied" };
     if (!step.stakeMinor && refused.code === "action_not_allowed") return final; // a step's actions never change
     const closed = await this.#end(options);
     if (closed.effect !== "applied" && closed.code !== "round_open") return refused; // the step may have opened a round
@@ -223,9 +317,32 @@ export class Session {
 
   /** Updates the local state to match the cluster's state after a step. */
   #advance(step: RequestOf<"Play">, played: PlayResponse): void {
-    const { mode = "", stakeMinor = 0n } = this.openRound ?? step;
+    const { mode = "", stakeMinor = 0n, grantId = "" } = this.openRound ?? step;
+    if (!this.openRound) this.#roundBeganMS = performance.now();
+    this.#last = played;
+    this.#clicksCompared = played.realityCheck !== undefined; // both came with ledger version 6
+    if (played.realityCheck) this.realityCheck.update(played.realityCheck);
+    this.#freeRounds = this.#freeRounds.map((grant) =>
+      grant.grantId === played.freeRound?.grantId
+        ? {
+            ...grant,
+            roundsLeft: played.freeRound.roundsLeft,
+            roundsPlayed: grant.roundsPlayed + (this.openRound ? 0 : 1),
+            wonMinor: grant.wonMinor + played.winMinor,
+          }
+        : grant,
+    );
     const { round, moduleDigest, nextActions, roundWinMinor: winSoFarMinor } = played;
-    const open = { round, moduleDigest, mode, stakeMinor, winSoFarMinor, nextActions, frozen: played.incident !== "" };
+    const open = {
+      round,
+      moduleDigest,
+      mode,
+      stakeMinor,
+      grantId,
+      winSoFarMinor,
+      nextActions,
+      frozen: played.incident !== "",
+    };
     this.#state &&= { ...this.#state, nextStep: played.step + 1n, openRound: played.roundOpen ? open : undefined };
   }
 
@@ -252,10 +369,6 @@ export class Session {
     this.#due = "read";
     return applied(undefined);
   }
-}
-
-function refusal(code: string, message: string, hint: string): NotApplied {
-  return { effect: "not_applied", code, message, hint };
 }
 
 const stepPending = refusal(

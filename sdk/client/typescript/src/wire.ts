@@ -104,12 +104,14 @@ function failure(json: unknown): Failure {
 }
 
 function failureOf({ message, detail }: { message: string; detail: ErrorDetail }): Failure {
-  const { effect, code, hint, retryAfterMs } = detail;
+  const { effect, code, hint, retryAfterMs, limit, resumeAtMs } = detail;
   return {
     effect: effect === 1 ? "not_applied" : effect === 2 ? "not_applied_retryable" : "unknown",
     code,
     message: message.replace(/^\w+: \w+: /, ""), // strip the prefix, which describes only this attempt
     hint,
     retryAfterMS: Number(retryAfterMs),
+    ...(limit && { limit }),
+    ...(resumeAtMs > 0n && { resumeAtMS: Number(resumeAtMs) }),
   };
 }

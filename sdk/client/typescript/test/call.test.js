@@ -7,6 +7,7 @@ import { within } from "../dist/time.js";
 const ok = { effect: "applied" };
 const lost = { effect: "unknown", code: "no_answer" };
 const busy = { effect: "not_applied_retryable", code: "overloaded" };
+const tooFast = { effect: "not_applied_retryable", code: "too_fast" };
 const poor = { effect: "not_applied", code: "insufficient_funds" };
 const final = { effect: "not_applied", code: "session_expired" };
 const late = (result) => ({ ...result, afterMS: 700 });
@@ -28,6 +29,13 @@ for (const [name, answers, effect, asked, options] of [
   ["the wait that a node asks for is kept", [{ ...busy, retryAfterMS: 1500 }], "not_applied_retryable", "aa"],
   ["a busy node is left only after three attempts", [{ ...busy, retryAfterMS: 500 }], "not_applied_retryable", "aaab"],
   ["one lost copy leaves the call unknown", [lost, { ...busy, retryAfterMS: 5000 }], "unknown", "ab"],
+  [
+    "the minimum spin time is waited out at one node",
+    [{ ...tooFast, retryAfterMS: 1500 }],
+    "not_applied_retryable",
+    "aa",
+  ],
+  ["even if that node does not say how long", [tooFast], "not_applied_retryable", "aaaa"],
   ["a read is never unknown", [silent], "not_applied_retryable", "abc", { reads: true }],
 ]) {
   test(name, async (t) => {

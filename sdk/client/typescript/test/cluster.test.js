@@ -157,3 +157,36 @@ test("another seed than the one committed to is noticed", async (t) => {
   g.once.OpenSession = forge("commitment");
   assert.equal((await session.play(spin)).code, "commitment_broken");
 });
+
+test("a page that was left open does not show another device's rounds as new ones", async (t) => {
+  const g = await guest(t, 1000);
+  const [desk, phone] = [must(await g.player.sit("harbor-lines")), must(await g.page().sit("harbor-lines"))];
+  const rounds = new Set();
+  for (const device of [desk, phone, phone, phone, desk, desk, phone]) rounds.add(must(await device.play(spin)).round);
+  assert.equal(rounds.size, 7);
+  assert.equal(must(await g.player.wallet()).sessions[0].rounds, 7n);
+});
+
+test("a reloaded page can draw the open round", async (t) => {
+  const g = await guest(t, 10_000);
+  const bought = must(await must(await g.player.sit("ember-vault")).play({ ...spin, mode: "buy" }));
+  const { last } = must(await g.page().sit("ember-vault"));
+  assert.deepEqual([last.roundOpen, last.presentation], [true, bought.presentation]);
+});
+
+test("the minimum spin time is waited out at one node", async (t) => {
+  const cycle = (minCycleMs) => operate("SetOperator", { operator: "demo", minCycleMs, reason: "a test" });
+  await cycle(700);
+  t.after(() => cycle(0));
+  const g = await guest(t, 1000);
+  const session = must(await g.player.sit("harbor-lines"));
+  must(await session.play(spin));
+  const asked = [];
+  g.always = async (deliver) => {
+    const response = await deliver();
+    if (response.url.endsWith("/Play")) asked.push(response.url);
+    return response;
+  };
+  must(await session.play(spin));
+  assert.ok(new Set(asked).size === 1 && asked.length <= 3, String(asked));
+});

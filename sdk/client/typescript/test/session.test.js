@@ -79,9 +79,11 @@ test("a seed is revealed although the answer to close was lost", async (t) => {
 });
 
 const tooFast = () => refuse("too_fast", 2);
+const noLeader = () => refuse("no_leader", 2);
 for (const [name, fates, node] of [
-  ["a node is not left for what the other said too", [tooFast, tooFast, tooFast], "a"],
-  ["a dead node is left all the same", [lose, tooFast, lose], "b"],
+  ["a node is not left for what the other said too", [noLeader, noLeader, noLeader], "a"],
+  ["nor for the minimum spin time", [tooFast], "a"],
+  ["a dead node is left all the same", [lose, noLeader, lose], "b"],
 ]) {
   test(name, async (t) => {
     const s = scripted(t);
@@ -133,4 +135,18 @@ test("a watch at a silent node follows play at once", async (t) => {
 test("a page that cannot check seeds is told so before it plays", (t) => {
   t.mock.getter(Crypto.prototype, "subtle", () => undefined);
   assert.throws(() => scripted(t), /secure context/);
+});
+
+test("only a retry repeats a request id, and an older node gets the step without it", async (t) => {
+  const s = scripted(t);
+  s.next.OpenSession = [(deliver) => deliver({ rules: {} })];
+  const session = await s.sit();
+  const ids = [];
+  s.next.Play = [lose, () => refuse("unknown_field"), undefined, undefined].map((fate) => (_, { body }) => {
+    ids.push(JSON.parse(body).requestId);
+    return fate?.();
+  });
+  for (let i = 0; i < 2; i++) assert.equal((await session.play(spin)).effect, "applied");
+  assert.deepEqual(ids.slice(1, 3), [ids[0], undefined]);
+  assert.equal(new Set(ids).size, 3);
 });

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
+import { parse } from "../dist/protobuf.js";
 import { post } from "../dist/wire.js";
 
 const answer = (body, status) =>
@@ -37,10 +38,19 @@ test("an effect of a newer node is unknown", async () => {
   }
 });
 
-test("the modules take at most 15 KB, each gzipped as it is", (t) => {
-  const dist = new URL("../dist/", import.meta.url);
-  const modules = readdirSync(dist).filter((name) => name.endsWith(".js"));
-  const bytes = modules.reduce((sum, name) => sum + gzipSync(readFileSync(new URL(name, dist))).length, 0);
-  t.diagnostic(`${bytes} bytes`);
-  assert.ok(bytes > 0 && bytes <= 15_000);
+for (const [directory, limitKB] of [
+  ["dist", 15],
+  ["dist/page", 6],
+]) {
+  test(`the modules in ${directory} take at most ${limitKB} KB, each gzipped as it is`, (t) => {
+    const dist = new URL(`../${directory}/`, import.meta.url);
+    const modules = readdirSync(dist).filter((name) => name.endsWith(".js"));
+    const bytes = modules.reduce((sum, name) => sum + gzipSync(readFileSync(new URL(name, dist))).length, 0);
+    t.diagnostic(`${bytes} bytes`);
+    assert.ok(bytes > 0 && bytes <= limitKB * 1000);
+  });
+}
+
+test("packed and unpacked lists are read alike", () => {
+  assert.deepEqual(parse("GameRules", Uint8Array.of(10, 3, 20, 172, 2, 8, 7)).betLevelsMinor, [20n, 300n, 7n]);
 });

@@ -1,0 +1,61 @@
+import type { Action, Game, GameRules, Mode, Round } from "../schema.js";
+import type { Session } from "../session.js";
+
+/** The most stakes to offer if the operator has set no bet levels, with and without a known maximum stake. */
+const longLadder = 24;
+const shortLadder = 6;
+
+/** Returns what a round costs. A feature buy costs a multiple of the stake. */
+export function costOf(game: Game, bet: { mode: string; stakeMinor: bigint }): bigint {
+  return (bet.stakeMinor * BigInt(game.modes.find(({ name }) => name === bet.mode)?.costX100 ?? 100)) / 100n;
+}
+
+/** Returns the modes that the rules allow at a stake. */
+export function modesAt(game: Game, rules: GameRules | undefined, stakeMinor: bigint): Mode[] {
+  return game.modes.filter(({ name, costX100 }) => {
+    const hundredths = stakeMinor * BigInt(costX100);
+    if (hundredths % 100n !== 0n || (rules && !rules.modes.includes(name))) return false;
+    return !rules?.maxRoundCostMinor || hundredths / 100n <= rules.maxRoundCostMinor;
+  });
+}
+
+/**
+ * Returns the stakes to offer in ascending order, and the one to preselect. They are the operator's bet levels, or
+ * else steps of 1, 2 and 5 across the allowed range. The list is empty if no round can start.
+ */
+export function stakesOf(game: Game, rules: GameRules | undefined): { levelsMinor: bigint[]; defaultMinor: bigint } {
+  const all = rules?.betLevelsMinor.length ? rules.betLevelsMinor : ladder(game, rules);
+  const levelsMinor = all.filter((stake) => modesAt(game, rules, stake).length > 0);
+  const defaultMinor = levelsMinor.find((stake) => stake === rules?.defaultBetMinor) ?? levelsMinor[0] ?? 0n;
+  return { levelsMinor, defaultMinor };
+}
+
+function ladder(game: Game, rules: GameRules | undefined): bigint[] {
+  const { minStakeMinor = 0n, maxStakeMinor = 0n } = rules ?? {};
+  const multiple = game.stakeMultipleMinor || 100n;
+  const roundUp = (stake: bigint) => ((stake + multiple - 1n) / multiple) * multiple;
+  let least = roundUp(minStakeMinor > 10n ? minStakeMinor : 10n);
+  while (game.modes.some((mode) => (least * BigInt(mode.costX100)) % 100n !== 0n)) least += multiple;
+  if (maxStakeMinor && least > maxStakeMinor) least = roundUp(minStakeMinor || 1n);
+  return Array.from(
+    { length: maxStakeMinor ? longLadder : shortLadder },
+    (_, i) => least * ([1n, 2n, 5n][i % 3] ?? 1n) * 10n ** BigInt(Math.floor(i / 3)),
+  ).filter((stake) => !maxStakeMinor || stake <= maxStakeMinor);
+}
+
+/** Returns the bet that plays the next free round, or undefined if the player has none that the rules allow. */
+export function freeBet(
+  game: Game,
+  { freeRounds, rules }: Session,
+): { mode: string; stakeMinor: bigint; grantId: string } | undefined {
+  const mode = game.modes.find(({ name, costX100 }) => costX100 === 100 && (!rules || rules.modes.includes(name)));
+  const [grant] = freeRounds;
+  return grant && mode && { mode: mode.name, stakeMinor: grant.stakeMinor, grantId: grant.grantId };
+}
+
+/** Returns the actions that an open round offers. A canary release may offer one that `game` does not declare. */
+export function actionsOf(game: Game, round: Round | undefined): Action[] {
+  return [...Array(32).keys()]
+    .filter((id) => (round?.nextActions ?? 0) & (1 << id))
+    .map((id) => game.actions.find((action) => action.id === id) ?? { id, name: `action ${id}`, choices: 0 });
+}

@@ -1,0 +1,66 @@
+import type { Failure } from "../result.js";
+import { localesOf } from "./money.js";
+import { needsRelaunch } from "./play.js";
+
+/** What players read, by error code. The first six entries are general. */
+export const english = {
+  ended: "Your session has ended. Any unfinished round is saved. Open the game again from the lobby.",
+  ended_unknown:
+    "Your session has ended. If your last bet was placed, its round is saved and any win is yours. Open the game again from the lobby.",
+  unknown: "Reconnecting. You will not be charged twice.",
+  unavailable: "The game is not available right now. You were not charged. Please try again.",
+  resume: "You can play again on {time}.",
+  cost: "This round costs {cost}, and you have {balance}.",
+
+  action_not_allowed: "That choice is no longer available. The game now shows your current round.",
+  bad_stake: "This bet is not available right now. You were not charged.",
+  code_used: "This link has already been used. Open the game again from the lobby.",
+  commitment_broken: "A fairness check failed, so no bet was placed. Please contact support.",
+  game_disabled: "This game is closed at the moment. Please choose another one.",
+  insufficient_funds: "Your balance is too low for this bet.",
+  key_reused: "This game was played in another window. You were not charged here.",
+  loss_limit: "This bet could take you over your loss limit.",
+  no_answer: "There is no connection. You were not charged. Check your network and try again.",
+  no_free_rounds: "These free rounds are no longer available. You were not charged.",
+  no_launch: "Open this game from your casino's lobby.",
+  not_offered: "This game or bet is not offered by your casino.",
+  player_blocked: "Your account cannot play at the moment. Please contact support.",
+  round_frozen: "This round is on hold. Your stake and wins are saved. Please contact support.",
+  round_open: "Finish your current round first.",
+  stake_limit: "This stake is not allowed. Please choose another one.",
+  step_pending: "Please wait for the current spin to finish.",
+  time_limit: "You have reached your time limit.",
+  too_fast: "Please wait a moment before the next spin.",
+  too_many_sessions: "You have too many games open. Finish one of them first.",
+  unknown_game: "This game is not available. Please choose another one.",
+};
+
+export type Sentences = typeof english;
+
+export interface ExplainOptions {
+  /** The language in which times are formatted. */
+  readonly language?: string | undefined;
+  /** Translations that replace the English sentences. */
+  readonly sentences?: Partial<Sentences>;
+  /** The round's cost and the balance as formatted money, to explain "insufficient_funds". */
+  readonly amounts?: { readonly cost: string; readonly balance: string };
+}
+
+/** Describes a failure to a player. It never includes the node's message, which is written for developers. */
+export function explain(failure: Failure, { language, sentences, amounts }: ExplainOptions = {}): string {
+  const text = { ...english, ...sentences };
+  const { code, resumeAtMS } = failure;
+  // The sentences for error codes say that no money has moved, which is not known here.
+  if (failure.effect === "unknown") return needsRelaunch(failure) ? text.ended_unknown : text.unknown;
+  const general = needsRelaunch(failure) ? text.ended : text.unavailable;
+  const parts = [Object.hasOwn(text, code) ? text[code as keyof Sentences] : general];
+  if (code === "insufficient_funds" && amounts) {
+    parts.push(text.cost.replace("{cost}", () => amounts.cost).replace("{balance}", () => amounts.balance));
+  }
+  if (resumeAtMS) {
+    const minute = new Date(Math.ceil(resumeAtMS / 60_000) * 60_000);
+    const time = minute.toLocaleString(localesOf(language), { dateStyle: "medium", timeStyle: "short" });
+    parts.push(text.resume.replace("{time}", time));
+  }
+  return parts.join(" ");
+}
