@@ -1,5 +1,7 @@
 // What the tests of the pages share. cmd/edgereel/e2e/pages_test.go starts the cluster and sets the variables.
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
 import { after } from "node:test";
 import axe from "axe-core";
 import { chromium } from "playwright-core";
@@ -27,8 +29,9 @@ after(() => browser.close());
 
 /** Makes an operator's call at whichever node takes it. */
 export async function operate(procedure, request) {
+  const path = procedure.includes("/") ? procedure : `OperatorService/${procedure}`;
   for (let tries = 0; ; tries++) {
-    const response = await fetch(`${nodes[tries % nodes.length].url}/edgereel.v1.OperatorService/${procedure}`, {
+    const response = await fetch(`${nodes[tries % nodes.length].url}/edgereel.v1.${path}`, {
       method: "POST",
       headers: { "Content-Type": "application/json", Authorization: `Bearer ${demo.token}` },
       body: JSON.stringify(request),
@@ -105,7 +108,7 @@ export async function spin(page, press = () => page.locator(".spin").first().cli
   await press();
   await page.evaluate("spun.then(() => {})");
   await page.waitForFunction(() => document.querySelector(".spin[aria-disabled=false]"));
-  const [node, way, took] = (await page.locator(".connection").innerText()).split(" · ");
+  const [node, way, took] = String(await page.locator(".connection").allInnerTexts()).split(" · ");
   return { node, way, tookMS: Number.parseInt(took, 10) };
 }
 
@@ -117,4 +120,35 @@ export async function playRound(page) {
 export async function verifyNewest(page) {
   await rows(page, "Your rounds").first().getByRole("button").click();
   return page.locator(".verdict .state").innerText();
+}
+
+export const reloadFrame = (frame) =>
+  Promise.all([frame.waitForNavigation(), frame.evaluate("setTimeout(() => location.reload())")]);
+
+/** Checks that elements of a page or frame are visible without scrolling, on a phone held both ways and a desktop. */
+export async function fitsDevices(page, name, frame, selectors) {
+  for (const [device, width, height] of [
+    ["portrait", 390, 664],
+    ["landscape", 844, 340],
+    ["desktop", 1280, 800],
+  ]) {
+    await page.setViewportSize({ width, height });
+    await frame.waitForFunction((width) => innerWidth === width, width);
+    await frame.evaluate("new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn)))");
+    if (EDGEREEL_SCREENSHOTS)
+      await page.screenshot({ path: `${EDGEREEL_SCREENSHOTS}/${name}-${device}.png`, caret: "initial" });
+    for (const selector of selectors) {
+      const box = await frame.locator(selector).boundingBox();
+      const fits = box.x >= 0 && box.y >= 0 && box.x + box.width <= width && box.y + box.height <= height;
+      assert.ok(fits, `${name}, ${device}: ${selector} is at ${JSON.stringify(box)}`);
+    }
+  }
+}
+
+/** Serves a page on a free port, as a casino or a studio's development server does. */
+export async function serve(t, html) {
+  const server = createServer((_, response) => response.setHeader("Content-Type", "text/html").end(html));
+  await once(server.listen(0, "127.0.0.1").unref(), "listening");
+  t.after(() => server.close());
+  return `http://127.0.0.1:${server.address().port}/`;
 }

@@ -77,8 +77,8 @@ test("each result is spoken, and only a return above the stake is a win", async 
   assert.deepEqual(await page.evaluate("spoken"), [
     ["No win", false],
     ["No win", false],
-    [`0.01 EUR of ${stake} EUR returned`, false],
-    ["Won 25.00 EUR", true],
+    [`€0.01 of ${stake} returned`, false],
+    ["Won €25.00", true],
   ]);
   await page.unrouteAll({ behavior: "ignoreErrors" });
 });
@@ -105,6 +105,7 @@ async function sitAtRecord(page, game, reports) {
         costMinor: report.step === 1 ? report.stake_minor : 0,
         winMinor: report.win_minor,
         roundWinMinor: report.won_minor,
+        realityCheck: {},
         roundOpen: !report.closed,
         nextActions: report.closed ? 0 : 1 << 1,
         presentation: btoa(JSON.stringify(report.presentation)),
@@ -146,14 +147,14 @@ test("free spins are counted down aloud, and the lines that paid are drawn", asy
   const reports = readFileSync("test/comet-spins.jsonl", "utf8").trim().split("\n").map(JSON.parse);
   const steps = [
     // Line 5, three long, returns less than the stake.
-    ["0.06 EUR of 0.10 EUR returned", false, ". . # . .|   -     |. # . . .| -       |# . . . ."],
+    ["€0.06 of €0.10 returned", false, ". . # . .|   -     |. # . . .| -       |# . . . ."],
     // Line 3, two long, and line 7, four long.
-    ["1.72 EUR so far · 10 free spins left", true, ". . . # .|     -   |. . # . .|   -     |#-# . . ."],
+    ["€1.72 so far · 10 free spins left", true, ". . . # .|     -   |. . # . .|   -     |#-# . . ."],
     // Line 2, four long, and line 8, three long. Both have wilds.
-    ["7.12 EUR so far · 4 free spins left", true, "#-#-#-# .| -       |# . . . .|         |. . . . ."],
-    ["7.12 EUR so far · 1 free spin left", true, ". . . . .|         |. . . . .|         |. . . . ."],
+    ["€7.12 so far · 4 free spins left", true, "#-#-#-# .| -       |# . . . .|         |. . . . ."],
+    ["€7.12 so far · 1 free spin left", true, ". . . . .|         |. . . . .|         |. . . . ."],
     // Line 9, two long.
-    ["Won 7.18 EUR", true, ". . . . .|         |# . . . .| -       |. # . . ."],
+    ["Won €7.18", true, ". . . . .|         |# . . . .| -       |. # . . ."],
   ];
   const page = await tab(t, { reducedMotion: "reduce" });
   await sitAtRecord(page, "Comet Spins", reports);
@@ -175,10 +176,10 @@ test("free spins are counted down aloud, and the lines that paid are drawn", asy
     steps.map(([text, won]) => [text, won]),
   );
   assert.deepEqual(await rows(page, "Your rounds").locator(".figure").allInnerTexts(), [
-    "0.10",
-    "7.18",
-    "0.10",
-    "0.06",
+    "€0.10",
+    "€7.18",
+    "€0.10",
+    "€0.06",
   ]);
   await page.unrouteAll({ behavior: "ignoreErrors" });
 });
@@ -403,9 +404,9 @@ test("play goes on when the player's region is killed", async (t) => {
   const paidMS = Date.now();
   await deposit(303);
 
-  await rows(page, "Payments").getByText("3.03").waitFor();
+  await rows(page, "Payments").getByText("€3.03").waitFor();
   isUTC(await rows(page, "Payments").locator("td").first().innerText(), paidMS);
-  assert.deepEqual(await rows(page, "Payments").locator(".figure").allInnerTexts(), ["3.03", "2.02", "1.01"]);
+  assert.deepEqual(await rows(page, "Payments").locator(".figure").allInnerTexts(), ["€3.03", "€2.02", "€1.01"]);
   isUTC(await rows(page, "Failovers and slow spins").locator("td").first().innerText(), beganMS);
   const { sessions } = (await operate("GetWallet", { wallet })).wallet;
   assert.equal(

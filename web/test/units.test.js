@@ -32,9 +32,10 @@ test("draws are those of the published vectors", async () => {
 });
 
 test("a return up to the cost is not celebrated", async () => {
+  const { money } = await load("common/format");
   const { outcomeOf } = await load("play/outcome");
   assert.deepEqual(
-    [0n, 4n, 10n, 11n].map((roundWinMinor) => outcomeOf({ roundWinMinor }, 10n, euro)),
+    [0n, 4n, 10n, 11n].map((roundWinMinor) => outcomeOf({ roundWinMinor }, 10n, (minor) => money(minor, euro))),
     [
       { won: false, text: "No win" },
       { won: false, text: "0.04 EUR of 0.10 EUR returned" },
@@ -72,7 +73,7 @@ test("amounts keep every digit", async () => {
 });
 
 test("a presentation may be anything", async () => {
-  const { readPresentation } = await load("play/presentation");
+  const { readPresentation } = await load("screen/presentation");
   const read = (text) => readPresentation("harbor-lines", Buffer.from(text)).screens;
   for (const text of ["", "null", "7", '{"grid":7,"lines":[null],"falls":[null]}', '{"grid":[[]]}'])
     assert.deepEqual(read(text), []);

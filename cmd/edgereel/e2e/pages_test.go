@@ -18,8 +18,9 @@ import (
 const webFolder = "../../../web"
 
 var (
-	printedLink = regexp.MustCompile(`http://127\.0\.0\.1:\d+/#key=\w+`)
-	pageFigure  = regexp.MustCompile(`(?m)^# .* ms$`)
+	printedLink   = regexp.MustCompile(`http://127\.0\.0\.1:\d+/#key=\w+`)
+	printedClient = regexp.MustCompile(`new Player\(.*\)\n`)
+	pageFigure    = regexp.MustCompile(`(?m)^# .* ms$`)
 )
 
 // pageTests gives a function that runs a file of web/test against the address that a program has printed.
@@ -56,6 +57,15 @@ func TestLong_Pages(t *testing.T) {
 	pages(t, "10000")
 }
 
+// TestLong_PagesPlayers covers launches, reloads, rules and rejections on the reference page.
+func TestLong_PagesPlayers(t *testing.T) {
+	tier.Long(t)
+	run := pageTests(t)
+	c := startCluster(t, t.TempDir())
+	eventually(t, time.Minute, text("the ledger version is not active"), func() bool { return c.risen() >= len(c.file.Nodes) })
+	run(c.dev, "players.test.js", "EDGEREEL_TRUSTED_KEYS="+c.trustedKeys(t, "browser"))
+}
+
 func pages(t *testing.T, rounds string) {
 	run := pageTests(t)
 	c := startCluster(t, t.TempDir())
@@ -84,7 +94,8 @@ func TestPages_Preview(t *testing.T) {
 	}
 	c := &cluster{t: t, bin: program(t), home: t.TempDir()}
 	p := launch(t, c.command("studio", "preview", module), syscall.SIGTERM)
-	run(p, "preview.test.js")
+	eventually(t, 2*time.Minute, p.stderr.String, func() bool { return printedClient.MatchString(p.stdout.String()) })
+	run(p, "preview.test.js", "EDGEREEL_PRINTED_CLIENT="+printedClient.FindString(p.stdout.String()))
 	signalPID(t, p.pid(), syscall.SIGINT)
 	if !p.await(time.Minute) || p.code() != 0 {
 		t.Errorf("Ctrl-C does not end it with 0: %s", p.stderr.String())

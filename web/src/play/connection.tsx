@@ -1,10 +1,13 @@
 import type { Node } from "@edgereel/client";
+import { english } from "@edgereel/client/page";
 import { useEffect, useState } from "preact/hooks";
 import { clock, count } from "../common/format";
 import { KillButton, State, Table } from "../common/parts";
 import { usePoll } from "../common/poll";
 import { askDev } from "../common/site";
 import { gapMS, type PlayState } from "./state";
+
+const overdueMS = 3000;
 
 /** Shows the current node, or the elapsed time while a step waits for its response. */
 export function Connection({ state: { player, waitingSinceMS, tookMS } }: { state: PlayState }) {
@@ -26,6 +29,20 @@ export function Connection({ state: { player, waitingSinceMS, tookMS } }: { stat
         </State>
       )}
     </code>
+  );
+}
+
+/** Shows why a step was not played, or that its response is overdue. */
+export function Trouble({ state: { trouble, waitingSinceMS } }: { state: PlayState }) {
+  const [overdue, setOverdue] = useState<number>();
+  useEffect(() => {
+    const timer = setTimeout(setOverdue, overdueMS, waitingSinceMS);
+    return () => clearTimeout(timer);
+  }, [waitingSinceMS]);
+  return (
+    <p role="alert" class="trouble">
+      {(waitingSinceMS && overdue === waitingSinceMS ? english.unknown : trouble) || null}
+    </p>
   );
 }
 

@@ -1,6 +1,6 @@
 import type { Game } from "@edgereel/client";
 import { count, percent } from "../common/format";
-import { lookOf, symbolsOf } from "./symbols";
+import { lookOf, symbolsOf } from "../screen/symbols";
 
 export function Lobby({ games }: { games: Game[] }) {
   return (

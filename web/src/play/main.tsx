@@ -1,13 +1,15 @@
 import { type Applied, type Game, type NotApplied, Player, type Session } from "@edgereel/client";
+import { explain } from "@edgereel/client/page";
 import { useEffect, useState } from "preact/hooks";
-import { money } from "../common/format";
 import { Header } from "../common/parts";
 import { type Site, start, useRoute } from "../common/site";
-import { Gaps, Regions } from "./connection";
+import { Connection, Gaps, Regions } from "./connection";
+import { startLaunched } from "./launched";
 import { Lobby } from "./lobby";
 import { Payments, Rounds } from "./rounds";
 import { Slot } from "./slot";
-import { explain, PlayState } from "./state";
+import { PlayState } from "./state";
+import { loadVerifier } from "./verify";
 import "./play.css";
 
 function Page({ site, state, games }: { site: Site; state: PlayState; games: Game[] }) {
@@ -30,7 +32,7 @@ function Page({ site, state, games }: { site: Site; state: PlayState; games: Gam
         </nav>
         <span class="quiet">
           {site.demo && "Play money "}
-          {!game && <code>{money(state.balanceMinor, state.wallet)}</code>}
+          {!game && <code>{state.money(state.balanceMinor)}</code>}
         </span>
       </Header>
       {game ? <Room key={game.id} site={site} state={state} game={game} /> : <Lobby games={games} />}
@@ -45,7 +47,10 @@ function Room({ site, state, game }: { site: Site; state: PlayState; game: Game 
   return (
     <main class="room">
       {sat?.effect === "applied" ? (
-        <Slot state={state} game={game} session={sat.value} />
+        <Slot state={state} game={game} session={sat.value}>
+          <h1>{game.name || game.id}</h1>
+          <Connection state={state} />
+        </Slot>
       ) : (
         <section class="stage" aria-label="Game">
           <h1>{game.name || game.id}</h1>
@@ -67,7 +72,8 @@ function Room({ site, state, game }: { site: Site; state: PlayState; game: Game 
   );
 }
 
-void start(async (site) => {
+/** Builds the page for a token that is not bound to a game. */
+async function withLobby(site: Site) {
   const wallet = sessionStorage.getItem("wallet") ?? site.demo?.players[0]?.wallet;
   const token = sessionStorage.getItem("token") ?? site.demo?.players[0]?.token;
   if (!wallet || !token)
@@ -81,4 +87,7 @@ void start(async (site) => {
     ({ id, enabled }) => enabled || read.value.sessions.some((s) => s.game === id && s.openRound),
   );
   return <Page site={site} state={new PlayState(player, read.value)} games={playable} />;
-});
+}
+
+loadVerifier();
+void (location.pathname.startsWith("/play/") ? startLaunched() : start(withLobby));

@@ -1,12 +1,17 @@
 import type { PlayResponse } from "@edgereel/client";
-import { type Currency, money } from "../common/format";
 
 /** Describes the outcome of a step. A round counts as a win only if it returns more than it cost. */
-export function outcomeOf(played: PlayResponse, costMinor: bigint, of: Currency): { text: string; won: boolean } {
+export function outcomeOf(
+  played: PlayResponse,
+  costMinor: bigint,
+  money: (minor: bigint) => string,
+): { text: string; won: boolean } {
   if (played.incident)
     return { won: false, text: "The game failed in this step. The operator has a record of the failure." };
-  const [sum, won] = [money(played.roundWinMinor, of), played.roundWinMinor > costMinor];
+  const [sum, won] = [money(played.roundWinMinor), played.roundWinMinor > costMinor];
+  if (played.freeRound?.roundCappedMinor)
+    return { won, text: `${sum}: your free rounds have reached their maximum win` };
   if (played.roundOpen) return { won, text: `${sum} so far` };
   if (won) return { won, text: `Won ${sum}` };
-  return { won, text: played.roundWinMinor > 0n ? `${sum} of ${money(costMinor, of)} returned` : "No win" };
+  return { won, text: played.roundWinMinor > 0n ? `${sum} of ${money(costMinor)} returned` : "No win" };
 }

@@ -1,5 +1,5 @@
-import { useState } from "preact/hooks";
-import { amount, clock } from "../common/format";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { clock } from "../common/format";
 import { State, Table } from "../common/parts";
 import type { PlayState, Round } from "./state";
 
@@ -11,6 +11,10 @@ export function Rounds({ state }: { state: PlayState }) {
     void state.verify(round);
   };
   const named = asked ?? state.rounds[0];
+  const verdict = useRef<HTMLParagraphElement>(null);
+  useLayoutEffect(() => {
+    if (asked?.verdict) verdict.current?.scrollIntoView({ block: "nearest" });
+  }, [asked?.verdict]);
   return (
     <>
       <h2>Your rounds</h2>
@@ -33,8 +37,8 @@ export function Rounds({ state }: { state: PlayState }) {
           return [
             round.id,
             number,
-            amount(round.costMinor, state.wallet),
-            amount(round.winMinor, state.wallet),
+            round.costMinor > 0n ? state.money(round.costMinor) : "free",
+            state.money(round.winMinor),
             round.open ? "open" : button,
           ];
         })}
@@ -44,7 +48,7 @@ export function Rounds({ state }: { state: PlayState }) {
           Round <code>{named.id}</code>
         </p>
       )}
-      <p aria-live="polite" class="verdict">
+      <p ref={verdict} aria-live="polite" class="verdict">
         {asked?.verdict && <State tone={asked.verdict.tone}>{asked.verdict.text}</State>}
       </p>
       {asked?.verdict?.seed && (
@@ -64,12 +68,7 @@ export function Payments({ state }: { state: PlayState }) {
       <Table
         label="Payments"
         head={["UTC", "Kind", "#Amount"]}
-        rows={state.payments.map((p) => [
-          String(p.walletSeq),
-          clock(p.timeMs),
-          p.kind,
-          amount(p.changeMinor, state.wallet),
-        ])}
+        rows={state.payments.map((p) => [String(p.walletSeq), clock(p.timeMs), p.kind, state.money(p.changeMinor)])}
       />
     </>
   );

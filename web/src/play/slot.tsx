@@ -1,92 +1,103 @@
-import type { Bet, Game, PlayResponse, Session } from "@edgereel/client";
+import type { Bet, Game, Session } from "@edgereel/client";
+import { actionsOf, costOf, freeBet, stakesOf } from "@edgereel/client/page";
+import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { amount, money } from "../common/format";
-import { Connection } from "./connection";
-import { outcomeOf } from "./outcome";
-import { type Presentation, readPresentation } from "./presentation";
-import { Reels } from "./reels";
+import { plural } from "../common/format";
+import { ScreenView } from "../screen/view";
+import { Trouble } from "./connection";
+import { Dialog } from "./dialog";
+import { useDisplay } from "./display";
+import { Position, RealityCheck, useSeconds } from "./protection";
 import type { PlayState } from "./state";
-import { symbolsOf } from "./symbols";
+import { allowedWager, WagerFields } from "./wager";
 
 /** Autoplay stops after autoRounds rounds, and shows each result for autoPauseMS. */
 const autoRounds = 50;
 const autoPauseMS = 500;
 
-/** Returns the stakes to offer. At each of them, every mode costs a whole number of minor units. */
-function stakesOf(game: Game): bigint[] {
-  const multiple = game.stakeMultipleMinor || 100n;
-  let least = multiple;
-  while (least < 10n || game.modes.some((mode) => (least * BigInt(mode.costX100)) % 100n !== 0n)) least += multiple;
-  return [1n, 2n, 5n, 10n, 20n, 50n].map((times) => times * least);
+interface Props {
+  state: PlayState;
+  game: Game;
+  session: Session;
+  /** The content of the bar above the reels. */
+  children: ComponentChildren;
+  /** Whether a dialog of the caller hides the game. */
+  covered?: boolean;
 }
 
-export function Slot({ state, game, session }: { state: PlayState; game: Game; session: Session }) {
-  const canvas = useRef<HTMLCanvasElement>(null);
-  const reels = useRef<Reels | null>(null);
-  const clicked = useRef(false);
-  const [wager, setWager] = useState({ mode: game.modes[0]?.name ?? "", stakeMinor: stakesOf(game)[0] ?? 0n });
-  const [choice, setChoice] = useState(0);
-  const [autoLeft, setAutoLeft] = useState(0);
-  // The session learns of free spins before the reels stop. The controls use this delayed copy of the round, so that
-  // they do not reveal the outcome early.
-  const [round, setRound] = useState(session.openRound);
-  const [outcome, setOutcome] = useState({
-    text: round ? "Continue your open round" : "Press Spin or the space bar",
-    won: false,
-  });
-  const [shown, setShown] = useState<Presentation>();
-
-  const costOf = (bet: typeof wager) =>
-    (bet.stakeMinor * BigInt(game.modes.find(({ name }) => name === bet.mode)?.costX100 ?? 100)) / 100n;
-  // A canary release may offer an action that the live version does not declare.
-  const offered = [...Array(32).keys()]
-    .filter((id) => (round?.nextActions ?? 0) & (1 << id))
-    .map((id) => game.actions.find((action) => action.id === id) ?? { id, name: `action ${id}`, choices: 0 });
-  const choices = Math.max(0, ...offered.map((action) => action.choices));
-  const bets: [string, Bet][] = round
-    ? offered.map((action) => [action.name, { action: action.id, choice: action.choices ? choice : 0 }])
-    : [["Spin", wager]];
-  /** The bet for the next step, or undefined if the player has to make a choice. */
-  const plain = bets.length === 1 && choices === 0 ? bets[0]?.[1] : undefined;
-
-  const show = async (played: PlayResponse | undefined, costMinor: bigint) => {
-    const presentation = played && readPresentation(game.id, played.presentation);
-    const next = played ? outcomeOf(played, costMinor, state.wallet) : { text: "Not played", won: false };
-    await reels.current?.stop(presentation?.screens ?? [], next.won);
-    if (!played) await session.refresh();
-    setShown(presentation ?? shown);
-    setOutcome(next);
-    setChoice(0);
+/** The session knows a step's outcome before the reels stop. This delayed copy does not reveal it early. */
+function useSettled({ state, game, session }: Props) {
+  const current = {
+    round: session.openRound,
+    free: freeBet(game, session),
+    freeLeft: session.freeRounds.reduce((sum, grant) => sum + grant.roundsLeft, 0),
+    netMinor: session.realityCheck.netMinor,
   };
-  const step = async (bet: Bet | undefined) => {
-    if (state.busy || !bet) return;
-    reels.current?.spin();
-    setOutcome({ text: "", won: false });
-    const played = await state.step(session, bet, costOf(round ?? wager), show);
-    setAutoLeft((left) => (played ? Math.max(0, left - Number(!session.openRound)) : 0));
-  };
+  const settled = useRef(current);
+  if (!state.busy) settled.current = current;
+  return settled.current;
+}
 
+function useSpaceBar(onPress: () => void): void {
   useLayoutEffect(() => {
-    reels.current = canvas.current && new Reels(canvas.current, symbolsOf(game.id));
-    return () => reels.current?.close();
-  }, []);
-  useLayoutEffect(() => {
-    if (!state.busy) setRound(session.openRound);
     const press = (event: KeyboardEvent) => {
       if (event.key === "Enter" && event.repeat) event.preventDefault(); // a held key would keep clicking
-      if (event.code !== "Space" || (event.target as Element).closest("a, button, select, .table")) return;
+      if (event.code !== "Space" || (event.target as Element).closest("a, button, select, dialog, .table")) return;
       if (event.ctrlKey || event.altKey || event.metaKey || event.shiftKey) return;
       event.preventDefault();
-      if (!event.repeat) void step(plain);
+      if (!event.repeat) onPress();
     };
     addEventListener("keydown", press);
     return () => removeEventListener("keydown", press);
+  });
+}
+
+export function Slot(props: Props) {
+  const { state, game, session, children, covered } = props;
+  const { rules } = session;
+  const { round, free, freeLeft, netMinor } = useSettled(props);
+  const display = useDisplay(state, game, session);
+  const clicked = useRef(false);
+  const [selected, select] = useState({ mode: "", stakeMinor: stakesOf(game, rules).defaultMinor });
+  const [choice, setChoice] = useState(0);
+  const [autoLeft, setAutoLeft] = useState(0);
+  // The player confirms the change from free rounds to their own money.
+  const [wasFree, setWasFree] = useState(false);
+  useSeconds();
+  state.session = session;
+
+  const wager = round ?? free ?? allowedWager(game, rules, selected);
+  const offered = actionsOf(game, round);
+  const choices = Math.max(0, ...offered.map((action) => action.choices));
+  const bets: [string, Bet][] = round
+    ? offered.map((action) => [action.name, { action: action.id, choice: action.choices ? choice : 0 }])
+    : [[free ? "Free round" : "Spin", wager]];
+  /** The bet for the next step, or undefined if the player has to make a choice. */
+  const plain = bets.length === 1 && choices === 0 ? bets[0]?.[1] : undefined;
+
+  const betweenRounds = !state.busy && !round && !state.ended;
+  const freeEnded = betweenRounds && wasFree && !free;
+  const checkDue = betweenRounds && !freeEnded && session.realityCheck.due;
+  const paused = Boolean(covered || state.ended || freeEnded || checkDue);
+  const noAutoplay = rules?.presentation?.noAutoplay;
+
+  const step = async (bet: Bet | undefined) => {
+    if (state.busy || paused || !bet) return;
+    display.spin();
+    const played = await state.step(session, bet, wager.grantId ? 0n : costOf(game, wager), display.stop);
+    setChoice(0);
+    setAutoLeft((left) => (played ? Math.max(0, left - Number(!session.openRound)) : 0));
+  };
+  useSpaceBar(() => step(plain));
+  useLayoutEffect(() => {
+    if (wager.grantId) setWasFree(true);
+    if (paused || noAutoplay) setAutoLeft(0);
   });
   // useEffect would clear the timer one frame after Stop is pressed, which could let another spin start.
   useLayoutEffect(() => {
     const timer = autoLeft > 0 && !state.busy ? setTimeout(() => step(plain), autoPauseMS) : 0;
     return () => clearTimeout(timer);
-  }, [autoLeft, state.busy, round]);
+  }, [autoLeft, state.busy, round, free?.grantId]);
 
   /** Ignores the second half of a double click in the lobby, which can land on a button that has just appeared. */
   const dropStrayClick = (event: MouseEvent) => {
@@ -94,58 +105,32 @@ export function Slot({ state, game, session }: { state: PlayState; game: Game; s
     if (!clicked.current) event.stopPropagation();
   };
 
-  const grid = shown?.screens.at(-1)?.grid;
-  const fixed = round !== undefined || autoLeft > 0;
   return (
     <section class="stage" aria-label="Game">
-      <div class="top">
-        <h1>{game.name || game.id}</h1>
-        <Connection state={state} />
-      </div>
-      <canvas
-        ref={canvas}
-        hidden={shown && !grid}
-        role="img"
-        aria-label={grid?.map((reel, i) => `Reel ${i + 1}: ${reel.join(", ")}.`).join(" ") ?? "Reels"}
-      />
-      {shown && !grid && <pre>{shown.text.slice(0, 1000)}</pre>}
-      <p role="status" class={outcome.won ? "outcome won" : "outcome"}>
-        {outcome.text}
+      <div class="top">{children}</div>
+      <ScreenView game={game.id} shown={display.shown} won={display.won} reels={display.reels} />
+      <p role="status" class={display.won ? "outcome won" : "outcome"}>
+        {display.text}
         {/* Preact recreates empty text nodes on each render, which can make a screen reader repeat the result. */}
-        {outcome.text && shown?.feature ? <small> · {shown.feature}</small> : null}
+        {display.text && display.shown?.feature ? <small> · {display.shown.feature}</small> : null}
+      </p>
+      <p class="facts">
+        {state.launched?.demo && <span class="badge">Demo: play money</span>}
+        {free && <span class="badge">{plural(freeLeft, "free round")} left</span>}
+        <Position state={state} session={session} netMinor={netMinor} />
       </p>
       <div class="controls" onClickCapture={dropStrayClick}>
         <p class="balance">
-          Balance <b class="figure">{money(state.balanceMinor, state.wallet)}</b>
+          Balance <b class="figure">{state.money(state.balanceMinor)}</b>
         </p>
-        <label>
-          Stake
-          <select
-            disabled={fixed}
-            value={String((round ?? wager).stakeMinor)}
-            onChange={(e) => setWager({ ...wager, stakeMinor: BigInt(e.currentTarget.value) })}
-          >
-            {stakesOf(game).map((stake) => (
-              <option key={stake} value={String(stake)}>
-                {amount(stake, state.wallet)}
-              </option>
-            ))}
-          </select>
-        </label>
-        <label>
-          Mode and cost
-          <select
-            disabled={fixed}
-            value={(round ?? wager).mode}
-            onChange={(e) => setWager({ ...wager, mode: e.currentTarget.value })}
-          >
-            {game.modes.map(({ name }) => (
-              <option key={name} value={name}>
-                {name}, {amount(costOf({ ...(round ?? wager), mode: name }), state.wallet)}
-              </option>
-            ))}
-          </select>
-        </label>
+        <WagerFields
+          game={game}
+          rules={rules}
+          wager={wager}
+          fixed={Boolean(round || free || autoLeft)}
+          money={state.money}
+          onChange={select}
+        />
         {choices > 0 && (
           <label>
             Choice
@@ -158,18 +143,36 @@ export function Slot({ state, game, session }: { state: PlayState; game: Game; s
             </select>
           </label>
         )}
-        <button type="button" class="auto" onClick={() => setAutoLeft(autoLeft > 0 ? 0 : autoRounds)}>
-          {autoLeft > 0 ? `Stop (${autoLeft})` : "Autoplay"}
-        </button>
-        {bets.map(([name, bet], i) => (
-          <button key={i} type="button" class="spin" aria-disabled={state.busy} onClick={() => step(bet)}>
-            {name}
-          </button>
-        ))}
+        <div class="actions">
+          {!noAutoplay && (
+            <button type="button" class="auto" onClick={() => setAutoLeft(autoLeft > 0 ? 0 : autoRounds)}>
+              {autoLeft > 0 ? `Stop (${autoLeft})` : "Autoplay"}
+            </button>
+          )}
+          {bets.map(([name, bet], i) => (
+            <button key={i} type="button" class="spin" aria-disabled={state.busy} onClick={() => step(bet)}>
+              {name}
+            </button>
+          ))}
+        </div>
       </div>
-      <p role="alert" class="held">
-        {state.trouble}
-      </p>
+      <Trouble state={state} />
+      {checkDue && <RealityCheck state={state} session={session} />}
+      {freeEnded && (
+        <Dialog
+          title="Your free rounds are over"
+          lobbyURL={state.launched?.lobbyURL}
+          close={["Continue", () => setWasFree(false)]}
+        >
+          {display.text && <p>Last round: {display.text}.</p>}
+          <p>From now on, each spin is paid from your balance of {state.money(state.balanceMinor)}.</p>
+        </Dialog>
+      )}
+      {state.ended && (
+        <Dialog title="The game has stopped" lobbyURL={state.launched?.lobbyURL}>
+          <p>{state.ended}</p>
+        </Dialog>
+      )}
     </section>
   );
 }

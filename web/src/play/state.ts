@@ -1,4 +1,5 @@
 import type { Bet, Failure, Player, PlayResponse, Session, Wallet, WalletChange } from "@edgereel/client";
+import { explain, formatMoney, type LaunchedGame, needsRelaunch, playUntilKnown } from "@edgereel/client/page";
 import type { Step } from "../verify/replay";
 import { type Verdict, verify } from "./verify";
 
@@ -25,8 +26,6 @@ export interface Gap {
   to: string | undefined;
 }
 
-export const explain = ({ message, hint }: Failure) => `${message}. ${hint}`;
-
 /** The state of one player on this page. Lists are ordered newest first. */
 export class PlayState {
   balanceMinor: bigint;
@@ -38,21 +37,36 @@ export class PlayState {
   /** When the pending step was sent, and how long the previous step took. */
   waitingSinceMS: number | undefined;
   tookMS: number | undefined;
+  /** Why the last step was not played. */
   trouble = "";
+  /** Why this page cannot continue, or "" if it can. */
+  ended = "";
+  /** The session of the game on the screen. */
+  session: Session | undefined;
   onChange = () => {};
 
   #newest: { walletSeq: bigint; balanceMinor: bigint };
-  /** The walletSeq of the wallet's last step, and of this page's last step in each session. */
-  #stepSeq = 0n;
-  readonly #ownSeq = new Map<Session, bigint>();
+  /** Settles when no refresh is running. A session accepts one call at a time. */
+  #refreshed: Promise<unknown> = Promise.resolve();
+  /** Whether the operator has changed the wallet since the session was last read. */
+  #stale = false;
 
   constructor(
     readonly player: Player,
     readonly wallet: Wallet,
+    readonly launched?: LaunchedGame,
   ) {
     this.#newest = wallet;
     this.balanceMinor = wallet.balanceMinor;
-    void this.#follow();
+    if (!launched?.demo) void this.#follow();
+  }
+
+  readonly money = (minor: bigint) => formatMoney(minor, this.wallet, this.launched?.language);
+
+  /** Reads the session's rules, limits and free rounds again, as soon as no step is in progress. */
+  refresh(): void {
+    this.#stale = true;
+    this.#set({});
   }
 
   /**
@@ -68,16 +82,8 @@ export class PlayState {
   ): Promise<boolean> {
     const [from, beganMS] = [this.player.node, performance.now()];
     this.#set({ busy: true, trouble: "", waitingSinceMS: beganMS });
-    // If another tab has played, our step number is already used and the node would return that tab's round.
-    if ("mode" in bet && this.#stepSeq > (this.#ownSeq.get(session) ?? 0n)) await session.refresh();
-    let result = await session.play(bet);
-    while (result.effect === "unknown") {
-      this.#set({
-        trouble: `The outcome is not known yet: ${result.message}. Retrying. You will not be charged twice.`,
-      });
-      await new Promise((resolve) => setTimeout(resolve, 1000));
-      result = await session.settle();
-    }
+    await this.#refreshed;
+    const result = await playUntilKnown(session, bet);
     const tookMS = performance.now() - beganMS;
     // Publish the duration to developer tools and observers, then clear it so that entries do not accumulate.
     performance.measure("step", { start: beganMS, duration: tookMS });
@@ -85,23 +91,31 @@ export class PlayState {
     if (tookMS > gapMS || from !== this.player.node) {
       this.gaps = [{ atMS: Date.now(), tookMS, from, to: this.player.node }, ...this.gaps].slice(0, historyLimit);
     }
-    this.#set({
-      tookMS,
-      waitingSinceMS: undefined,
-      trouble: result.effect === "applied" ? "" : `Nothing was staked: ${explain(result)}`,
-    });
+    this.#set({ tookMS, waitingSinceMS: undefined });
+    if (result.effect !== "applied") this.#fail(result, listedCostMinor);
+    // After a rejection, the rules or the open round may differ from what the page shows.
+    if (result.effect === "not_applied" && !this.ended) await session.refresh();
     const played = result.effect === "applied" ? result.value : undefined;
     const round = played && this.#roundOf(session, played, listedCostMinor);
     await show(played, round?.costMinor ?? 0n);
     if (round) this.#record(round, { bet, played });
+    while (session.waitMS > 0) await new Promise((resolve) => setTimeout(resolve, session.waitMS));
+    await this.launched?.followRelease();
     this.#set({ busy: false });
     return played !== undefined && !played.incident;
   }
 
   async verify(round: Round): Promise<void> {
     this.#set({ busy: true });
+    await this.#refreshed;
     round.verdict = await verify(this.player, round);
     this.#set({ busy: false });
+  }
+
+  #fail(failure: Failure, costMinor = 0n): void {
+    const amounts = { cost: this.money(costMinor), balance: this.money(this.#newest.balanceMinor) };
+    const text = explain(failure, { language: this.launched?.language, amounts });
+    this.#set(needsRelaunch(failure) ? { ended: text } : { trouble: text });
   }
 
   #roundOf(session: Session, played: PlayResponse, listedCostMinor: bigint): Round {
@@ -121,25 +135,31 @@ export class PlayState {
   #record(round: Round, step: Step): void {
     const { played } = step;
     if (!this.rounds.includes(round)) this.rounds = [round, ...this.rounds].slice(0, historyLimit);
-    this.#ownSeq.set(round.session, played.position.walletSeq);
     round.steps.push(step);
     round.winMinor = played.roundWinMinor;
     round.open = played.roundOpen;
     this.#saw({ walletSeq: played.position.walletSeq, balanceMinor: played.balanceMinor });
+    this.#set({ balanceMinor: this.#newest.balanceMinor });
   }
 
   #saw(state: { walletSeq: bigint; balanceMinor: bigint }): void {
-    if (state.walletSeq > this.#newest.walletSeq) this.#newest = state;
+    // A demo wallet starts again from its first operation after a failover.
+    if (this.launched?.demo || state.walletSeq > this.#newest.walletSeq) this.#newest = state;
   }
 
   /** Watches the wallet for changes made elsewhere, such as a deposit. */
   async #follow(): Promise<void> {
     for await (const change of this.player.changes(this.wallet.walletSeq)) {
-      if (change.effect !== "applied") return this.#set({ trouble: explain(change) });
+      if (change.effect !== "applied") {
+        if (needsRelaunch(change) && !this.ended) this.#fail(change);
+        return;
+      }
       const { value } = change;
-      if (value.kind !== "play" && value.changeMinor !== 0n)
+      if (value.kind !== "play" && value.changeMinor !== 0n) {
         this.payments = [value, ...this.payments].slice(0, historyLimit);
-      if (value.kind === "play" || value.kind === "incident") this.#stepSeq = value.walletSeq;
+        this.trouble = ""; // it may name the old balance
+      }
+      this.#stale ||= value.kind.endsWith("free_rounds");
       this.#saw(value);
       if (!this.busy) this.#set({});
     }
@@ -148,6 +168,10 @@ export class PlayState {
   #set(change: Partial<PlayState>): void {
     Object.assign(this, change);
     if (!this.busy) this.balanceMinor = this.#newest.balanceMinor;
+    if (!this.busy && this.#stale) {
+      this.#stale = false;
+      this.#refreshed = this.#refreshed.then(() => this.session?.refresh()).then(() => this.onChange());
+    }
     this.onChange();
   }
 }

@@ -17,7 +17,7 @@ export async function verify(player: Player, { session, sessionID, steps }: Roun
   if (!revealed()) {
     if (session.openRound) return { tone: "none", text: "Finish the open round first: it uses the same seed." };
     const closed = await session.close();
-    if (closed.effect !== "applied") return { tone: "held", text: `The seed is not revealed yet: ${closed.message}.` };
+    if (closed.effect !== "applied") return { tone: "held", text: "The seed is not revealed yet. Please try again." };
   }
   const reveal = revealed();
   if (!reveal) return { tone: "held", text: "The session was closed elsewhere. Ask the operator for its seed." };
@@ -26,7 +26,9 @@ export async function verify(player: Player, { session, sessionID, steps }: Roun
 
   const wasm = await player.module(steps[0]?.played.moduleDigest ?? "");
   const { difference, error } =
-    wasm.effect === "applied" ? await inWorker({ wasm: wasm.value, seed, clientSeed, steps }) : { error: wasm.message };
+    wasm.effect === "applied"
+      ? await inWorker({ wasm: wasm.value, seed, clientSeed, steps })
+      : { error: "the game's code is not available" };
   if (difference === undefined)
     return { tone: "none", seed, text: `The seed matches its commitment. The round could not be replayed: ${error}.` };
   if (difference) return { tone: "act", seed, text: `Verification failed: ${difference}. Report this round.` };
@@ -47,12 +49,31 @@ interface Computed {
   error?: string;
 }
 
+let worker: Worker | undefined;
+
+/** Loads the verifier. The page calls it at startup, because the node that served the page may be down later. */
+export function loadVerifier(): Worker {
+  worker ??= Object.assign(new Worker("/worker.js"), { onerror: discardVerifier });
+  return worker;
+}
+
+function discardVerifier(): void {
+  worker?.terminate();
+  worker = undefined;
+}
+
+/** Runs one job at a time. */
 function inWorker(job: Job): Promise<Computed> {
-  const worker = new Worker("/worker.js");
+  const verifier = loadVerifier();
+  let timer = 0;
   return new Promise<Computed>((resolve) => {
-    worker.onmessage = ({ data }) => resolve(data);
-    worker.onerror = () => resolve({ error: "the verifier did not load" });
-    setTimeout(resolve, workerLimitMS, { error: "the verifier timed out" });
-    worker.postMessage(job);
-  }).finally(() => worker.terminate());
+    const fail = (error: string) => {
+      discardVerifier();
+      resolve({ error });
+    };
+    verifier.onmessage = ({ data }) => resolve(data);
+    verifier.onerror = () => fail("the verifier did not load");
+    timer = setTimeout(fail, workerLimitMS, "the verifier timed out");
+    verifier.postMessage(job);
+  }).finally(() => clearTimeout(timer));
 }

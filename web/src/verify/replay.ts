@@ -59,10 +59,12 @@ export async function replay({ wasm, seed, clientSeed, steps }: Job): Promise<st
     const out = play(await instantiate(module, digest, draws), [action, mode.id, choice], opening.stakeMinor, state);
     if (!out) return `the module rejected step ${i + 1}`;
     wonMinor += out.winMinor;
+    // In a free round the operator pays the stake, and wins above the grant's maximum are not paid.
+    const { stakeMinor: freeMinor = 0n, cappedMinor = 0n, roundCappedMinor = 0n } = played.freeRound ?? {};
     const same = {
       draws: (await draws.digest()) === played.drawsDigest,
-      cost: played.costMinor * 100n === (i === 0 ? opening.stakeMinor * BigInt(mode.cost_x100) : 0n),
-      win: out.winMinor === played.winMinor && wonMinor === played.roundWinMinor,
+      cost: (played.costMinor + freeMinor) * 100n === (i === 0 ? opening.stakeMinor * BigInt(mode.cost_x100) : 0n),
+      win: out.winMinor === played.winMinor + cappedMinor && wonMinor === played.roundWinMinor + roundCappedMinor,
       screen: equalBytes(out.presentation, played.presentation),
       offer: out.nextActions === played.nextActions && out.closed !== played.roundOpen,
     };

@@ -97,14 +97,13 @@ const colours = [coral, sky, mint, violet, pink, teal, sand, steel];
 const looks = new Map([...themes.values()].flatMap((theme) => Object.entries(theme)));
 looks.set("empty", ["", steel]).set("", ["", steel]).set("?", [mdi.mdiHelp, steel]);
 
-/** Returns a symbol's icon and colour. A symbol that is in no reference game is assigned the next generic shape. */
+/**
+ * Returns a symbol's icon and colour. A symbol that is in no reference game gets a generic look that depends only
+ * on its name, so that it is the same after a reload and in the console.
+ */
 export function lookOf(symbol: string): Look {
-  const look = looks.get(symbol) ?? [
-    shapes[looks.size % shapes.length] ?? "",
-    colours[looks.size % colours.length] ?? steel,
-  ];
-  looks.set(symbol, look);
-  return look;
+  const hash = [...symbol].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) >>> 0, 0);
+  return looks.get(symbol) ?? [shapes[hash % shapes.length] ?? "", colours[hash % colours.length] ?? steel];
 }
 
 /** Returns the symbols to display before the first spin of a game. */

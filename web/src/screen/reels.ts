@@ -32,8 +32,17 @@ export class Reels {
     this.#resized.observe(canvas);
   }
 
+  /** Shows a screen without animation. */
+  show(screen: Screen, gold: boolean): void {
+    this.#screen = screen;
+    this.#gold = gold;
+    this.#stopMS = -Infinity;
+    this.#strip = [...new Set(screen.grid.flat())];
+    this.#redraw();
+  }
+
   spin(): void {
-    this.#screen = { grid: this.#screen.grid, wins: [] };
+    this.#screen = { ...this.#screen, wins: [] };
     this.#beganMS = performance.now();
     if (!this.#still.matches) this.#stopMS = Infinity;
     this.#redraw();
@@ -86,7 +95,7 @@ export class Reels {
       Object.assign(canvas, { width, height });
       this.#sprites.clear();
     }
-    const { grid, wins } = this.#screen;
+    const { grid, wins, captions } = this.#screen;
     const rows = Math.max(...grid.map((reel) => reel.length));
     const size = Math.floor(Math.min(width / grid.length, height / rows));
     const moving = nowMS < this.#stopMS + nextReelMS * (grid.length - 1);
@@ -106,7 +115,8 @@ export class Reels {
       const shift = landing ? (-cellsPerMS * leftMS ** 2) / (2 * landMS) : nowMS * cellsPerMS + reel * 2.4;
       for (let at = Math.floor(-shift); at + shift < (leftMS > 0 ? rows : symbols.length); at++) {
         const symbol = (landing ? symbols[at] : undefined) ?? this.#passing(at);
-        pen.drawImage(this.#sprite(symbol, size), reel * size, Math.round((at + shift) * size));
+        const caption = landing ? captions?.get(String([reel, at])) : undefined;
+        pen.drawImage(this.#sprite(symbol, caption, size), reel * size, Math.round((at + shift) * size));
       }
     }
     pen.restore();
@@ -132,22 +142,23 @@ export class Reels {
     }
   }
 
-  #sprite(symbol: string, size: number): HTMLCanvasElement {
-    const known = this.#sprites.get(symbol);
+  #sprite(symbol: string, caption: string | undefined, size: number): HTMLCanvasElement {
+    const key = String([symbol, caption]);
+    const known = this.#sprites.get(key);
     if (known?.width === size) return known;
     const sprite = Object.assign(document.createElement("canvas"), { width: size, height: size });
     const pen = sprite.getContext("2d");
     const [path, colour] = lookOf(symbol);
     if (pen && path) {
-      pen.fillStyle = "#aab5d1";
-      pen.font = `${Math.max(size / 11, 9 * devicePixelRatio)}px system-ui, sans-serif`;
+      pen.fillStyle = caption ? "#eef1fa" : "#aab5d1";
+      pen.font = `${Math.max(size / (caption ? 7 : 11), 9 * devicePixelRatio)}px system-ui, sans-serif`;
       pen.textAlign = "center";
-      if (symbol !== "?") pen.fillText(symbol, size / 2, size * 0.85, size * 0.74);
+      if (symbol !== "?") pen.fillText(caption ?? symbol, size / 2, size * 0.85, size * 0.74);
       pen.setTransform(size / 44, 0, 0, size / 44, (size * 10) / 44, size * 0.15);
       pen.fillStyle = colour;
       pen.fill(new Path2D(path));
     }
-    this.#sprites.set(symbol, sprite);
+    this.#sprites.set(key, sprite);
     return sprite;
   }
 }

@@ -13,12 +13,16 @@ export interface Screen {
   grid: Grid;
   /** The winning cells. If `line` is true, they are drawn as a connected payline. */
   wins: { cells: Cell[]; line: boolean }[];
+  /** Text to show instead of a symbol's name, keyed by "reel,row". */
+  captions?: Map<string, string>;
 }
 
 export interface Presentation {
   screens: Screen[];
   /** The status of a bonus feature, such as "7 free spins left". */
   feature: string;
+  /** Whether the screen holds symbols whose values were won in earlier steps. */
+  holds: boolean;
   /** The raw record, which is shown if the game has no grid. */
   text: string;
 }
@@ -42,7 +46,7 @@ export function readPresentation(game: string, bytes: Uint8Array): Presentation 
   try {
     record = fieldsOf(JSON.parse(text));
   } catch {
-    return { screens: [], feature: "", text };
+    return { screens: [], feature: "", holds: false, text };
   }
   const wins = listOf(record.wins ?? record.lines, 100).map(fieldsOf);
   const screens = [record, ...listOf(record.falls, 30).map(fieldsOf)].map((screen, i) => {
@@ -53,7 +57,42 @@ export function readPresentation(game: string, bytes: Uint8Array): Presentation 
     typeof n === "number" && n > 0 ? `${n} ${what}${n > 1 ? "s" : ""} left` : "";
   const feature =
     left(record.free_spins_left, "free spin") || left(record.respins_left, "respin") || wordOf(record.feature);
-  return { screens: screens.filter(({ grid }) => grid.flat().length > 0), feature, text };
+  return {
+    screens: screens.filter(({ grid }) => grid.flat().length > 0),
+    feature,
+    holds: record.feature === "vault",
+    text,
+  };
+}
+
+/** The part of a step's response that is needed to draw it. */
+export interface ShownStep {
+  readonly presentation: Uint8Array;
+  readonly winMinor: bigint;
+}
+
+/**
+ * Returns the presentation of the last of a round's steps. Ember Vault pays each ember once, when it lands, so the
+ * values of held embers come from the earlier steps. Pass `format` only if `steps` begins with the first one.
+ */
+export function readRound(game: string, steps: readonly ShownStep[], format?: (minor: bigint) => string): Presentation {
+  const shown = readPresentation(game, steps.at(-1)?.presentation ?? new Uint8Array());
+  const [screen] = shown.screens;
+  if (!screen || !shown.holds || !format) return shown;
+  const captions = new Map<string, string>();
+  for (const { presentation, winMinor } of steps) {
+    const grid = readPresentation(game, presentation).screens[0]?.grid ?? [];
+    const landed = place(game, grid, { symbol: "ember" }).cells.filter((cell) => !captions.has(String(cell)));
+    for (const cell of landed) captions.set(String(cell), format(winMinor / BigInt(landed.length)));
+  }
+  screen.captions = captions;
+  return shown;
+}
+
+/** Describes a screen for screen readers. */
+export function describe({ grid, captions }: Screen): string {
+  const cell = (symbol: string, at: Cell) => `${symbol} ${captions?.get(String(at)) ?? ""}`.trim();
+  return grid.map((reel, i) => `Reel ${i + 1}: ${reel.map((s, row) => cell(s, [i, row])).join(", ")}.`).join(" ");
 }
 
 function place(game: string, grid: Grid, win: Fields): Screen["wins"][number] {
