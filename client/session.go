@@ -171,14 +171,14 @@ func (s *Session) Play(ctx context.Context, bet Bet) (*edgereelv1.PlayResponse, 
 				return nil, err
 			}
 		}
-		further := s.OpenRound() != nil
+		opens := s.OpenRound() == nil || bet.StakeMinor != 0
 		s.pending = s.request(bet)
 		s.pending.RequestId = requestID[:freshBytes]
 		played, err := s.Settle(ctx)
 		switch {
-		case !further && !rotated && ended(err):
+		case opens && !rotated && ended(err):
 			rotated = true
-		case !further && !caughtUp && taken(err) && s.OpenRound() == nil:
+		case opens && !caughtUp && taken(err) && s.OpenRound() == nil:
 			caughtUp = true
 		default:
 			return played, err

@@ -209,6 +209,9 @@ func newFact(shard uint32, r *wallet.Record, op wallet.Op, res *wallet.Result, h
 	if !res.Digest.IsZero() {
 		f.ModuleDigest, f.DrawsDigest = res.Digest, res.DrawsDigest
 	}
+	if wallet.MetaOf(op).Actor == wallet.ExpiryActor {
+		f.Actor = wallet.ExpiryActor
+	}
 	if rule.describe != nil {
 		rule.describe(f, op)
 	}

@@ -44,7 +44,7 @@ func (e *Evidence) Settle() []*history.Record {
 	if e.ledger == nil {
 		return settled
 	}
-	return slices.DeleteFunc(settled, func(r *history.Record) bool {
+	settled = slices.DeleteFunc(settled, func(r *history.Record) bool {
 		if r.Effect != history.Unknown {
 			return false
 		}
@@ -54,6 +54,7 @@ func (e *Evidence) Settle() []*history.Record {
 		}
 		return len(facts) == 0
 	})
+	return e.withExpiry(settled)
 }
 
 // merge combines two history records that share an idempotency key. The result has the

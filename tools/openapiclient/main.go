@@ -11,6 +11,8 @@ import (
 	"log"
 	"net/http"
 	"os"
+
+	_ "github.com/oapi-codegen/runtime" // pins what the generated client.go imports
 )
 
 func bearer(token string) RequestEditorFn {

@@ -35,6 +35,7 @@ var dayActs = []struct {
 	{"isolate the brands", (*day).checkBrandIsolation},
 	{"bulk credit", (*day).bulkCredit},
 	{"release a game", (*day).releaseGame},
+	{"abandon a bonus", (*day).abandonBonus},
 	{"rotate keys again", (*day).rotateKeys},
 	{"replace a voter", (*day).replaceVoter},
 	{"chargebacks", (*day).chargebacks},

@@ -1,0 +1,96 @@
+//go:build unix
+
+package e2e
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
+)
+
+func TestLongPlayersComeAndGo(t *testing.T) {
+	tier.Long(t)
+	c := startCluster(t, t.TempDir())
+	p := c.openPurse("traveller")
+	c.deposit(c.client, p, 100_000)
+	c.changeBrand(&edgereelv1.SetBrandRequest{AbandonedAfterMs: new(time.Hour.Milliseconds())}) // waits for ledger version 6
+	c.playOnTwoDevices(p)
+	c.abandonBeforeFailover(p)
+}
+
+func (c *cluster) changeBrand(change *edgereelv1.SetBrandRequest) {
+	c.t.Helper()
+	change.Reason = "test"
+	var err error
+	eventually(c.t, time.Minute, func() string { return err.Error() }, func() bool {
+		_, err = c.client.Operator(c.file.OperatorToken).SetBrand(c.t.Context(), change)
+		return err == nil
+	})
+}
+
+func (c *cluster) newDevice(p purse, game string) *client.Session {
+	c.t.Helper()
+	session, err := c.client.Player(p.token, p.wallet).Sit(c.t.Context(), game, "")
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return session
+}
+
+func (c *cluster) playOnTwoDevices(p purse) {
+	phone, laptop := c.newDevice(p, "harbor-lines"), c.newDevice(p, "harbor-lines")
+	bet := client.Bet{Mode: "base", StakeMinor: 100}
+	for i, device := range []*client.Session{phone, phone, phone, phone, phone, phone, laptop, phone} {
+		if played, err := device.Play(c.t.Context(), bet); err != nil || played.GetStep() != uint64(i+1) {
+			c.t.Fatalf("click %d returned %v, %v", i+1, played, err)
+		}
+	}
+	c.empty(p)
+	if played, err := laptop.Play(c.t.Context(), bet); client.CodeOf(err) != "insufficient_funds" {
+		c.t.Errorf("a click on an empty wallet returned %v, %v", played, err)
+	}
+	c.deposit(c.client, p, 100_000)
+}
+
+func (c *cluster) abandonBeforeFailover(p purse) {
+	session, module := c.newDevice(p, "ember-vault"), filepath.Join(c.t.TempDir(), "game.wasm")
+	for _, game := range games.All() {
+		if game.ID == "ember-vault" {
+			write(c.t, module, game.Wasm)
+		}
+	}
+	bought, err := session.Play(c.t.Context(), client.Bet{Mode: "buy", StakeMinor: 10})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	verify := []string{"round", "verify", "--module", module, "--round", bought.GetRound()}
+	if r := c.run(verify...); r.code != 12 || !strings.Contains(r.stdout, "cannot be verified yet") {
+		c.t.Errorf("an open round: exit code %d\n%s%s", r.code, r.stdout, r.stderr)
+	}
+	kill(c.t, c.pidOf(bought.GetPosition().GetNode()))
+	c.changeBrand(&edgereelv1.SetBrandRequest{AbandonedAfterMs: new(int64(1000))})
+	eventually(c.t, 2*time.Minute, func() string { return "the session is still open" }, func() bool {
+		found, err := c.client.Player(p.token, p.wallet).GetWallet(c.t.Context(), false)
+		return err == nil && len(found.GetWallet().GetSessions()) == 1
+	})
+	var report struct {
+		Resolution string
+		PaidMinor  int64 `json:"paid_minor"`
+	}
+	c.ask(&report, verify...)
+	if _, balance := c.read(p); report.Resolution != "play_on" || balance != bought.GetBalanceMinor()+report.PaidMinor {
+		c.t.Errorf("the balance went from %d to %d after %+v", bought.GetBalanceMinor(), balance, report)
+	}
+	if _, err := session.Play(c.t.Context(), client.Bet{Mode: "base", StakeMinor: 10}); err != nil {
+		c.t.Errorf("the returning player cannot start a round: %v", err)
+	}
+	if r := c.run("ledger", "verify"); r.code != 0 {
+		c.t.Errorf("ledger verify: exit code %d\n%s%s", r.code, r.stdout, r.stderr)
+	}
+}
