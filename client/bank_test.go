@@ -261,6 +261,7 @@ func (n *branch) serve() (*connect.Server, http.Handler) {
 	edgereelv1connect.RegisterPlayerServiceHandler(server, n)
 	edgereelv1connect.RegisterOperatorServiceHandler(server, operatorBranch{n})
 	edgereelv1connect.RegisterAuditServiceHandler(server, n)
+	edgereelv1connect.RegisterFeedServiceHandler(server, scriptedFeed{node: n.node})
 	return server, api.Handler(server)
 }
 

@@ -203,3 +203,18 @@ func TestParquet_DuckDB(t *testing.T) {
 		t.Errorf("the gap is recorded as %q: %v", note, err)
 	}
 }
+
+func BenchmarkParquet(b *testing.B) {
+	h := newHistory(200_000)
+	h.batchSize = 4096
+	for _, e := range h.events {
+		e.TimeMs = 1
+	}
+	b.ReportAllocs()
+	for b.Loop() {
+		if err := copyToParquet(b.Context(), h, objectstore.Dir{Root: b.TempDir()}, time.Hour); err != nil {
+			b.Fatal(err)
+		}
+	}
+	b.ReportMetric(float64(b.N*len(h.events))/b.Elapsed().Seconds(), "events/s")
+}
