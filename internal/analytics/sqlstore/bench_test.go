@@ -13,7 +13,7 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/servers"
 )
 
-var benchRounds = flag.Int("rounds", 100_000, "rounds in the month that the benchmarks store")
+var benchRounds = flag.Int("rounds", 1_000_000, "rounds in the month that the benchmarks store")
 
 func BenchmarkSQLite(b *testing.B)   { benchmarkMonth(b, newSQLite(b)) }
 func BenchmarkPostgres(b *testing.B) { benchmarkMonth(b, servers.Postgres(b).URL) }

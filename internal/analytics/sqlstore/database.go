@@ -26,6 +26,8 @@ type dbTx interface {
 	// queryEach runs a query once for each list of arguments, and passes its index to row.
 	queryEach(ctx context.Context, statement string, args [][]any, into []any, row func(i int)) error
 	insert(ctx context.Context, table, columns string, rows [][]any) error
+	// upsert inserts rows with distinct keys, or applies the assignments to the stored row, t.
+	upsert(ctx context.Context, table, keys, values, assignments string, rows [][]any) error
 	// lockSchema waits until no other instance is migrating.
 	lockSchema(ctx context.Context) error
 }
@@ -41,6 +43,11 @@ func placeholders(n int) string {
 		list[i] = "$" + strconv.Itoa(i+1)
 	}
 	return strings.Join(list, ", ")
+}
+
+// upsertStatement takes its rows from source. The key columns come first.
+func upsertStatement(table, keys, values, assignments, source string) string {
+	return "INSERT INTO " + table + " AS t (" + keys + ", " + values + ") " + source + " ON CONFLICT (" + keys + ") DO UPDATE SET " + assignments
 }
 
 // storable replaces NUL, which an id may contain but a PostgreSQL text may not.

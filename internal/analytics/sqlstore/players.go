@@ -83,10 +83,10 @@ func updatePlayers(ctx context.Context, tx dbTx, sign int64, rounds []round, num
 	for i, k := range keys {
 		args[i] = []any{k.chunk, k.day, k.operator, k.game, k.currency}
 	}
-	const keyColumns = "(chunk, day, operator, game, currency)"
+	const keyColumns = "chunk, day, operator, game, currency"
 	var encoded []byte
 	stored := make([][]byte, len(keys))
-	err := tx.queryEach(ctx, "SELECT members FROM daily_players WHERE "+keyColumns+" = ($1, $2, $3, $4, $5)", args, []any{&encoded}, func(i int) { stored[i] = encoded })
+	err := tx.queryEach(ctx, "SELECT members FROM daily_players WHERE ("+keyColumns+") = ($1, $2, $3, $4, $5)", args, []any{&encoded}, func(i int) { stored[i] = encoded })
 	if err != nil {
 		return err
 	}
@@ -107,7 +107,7 @@ func updatePlayers(ctx context.Context, tx dbTx, sign int64, rounds []round, num
 			changed = append(changed, append(args[i], encodeSet(members)))
 		}
 	}
-	return tx.execEach(ctx, "INSERT INTO daily_players VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT "+keyColumns+" DO UPDATE SET members = excluded.members", changed)
+	return tx.upsert(ctx, "daily_players", keyColumns, "members", "members = excluded.members", changed)
 }
 
 // countPlayers returns the number of distinct wallets in each group and in each currency.

@@ -3,6 +3,7 @@ package sqlstore
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -91,6 +92,35 @@ func (p postgresTx) insert(ctx context.Context, table, columns string, rows [][]
 	}
 	_, err := p.tx.CopyFrom(ctx, pgx.Identifier{table}, strings.Split(columns, ", "), pgx.CopyFromRows(rows))
 	return err
+}
+
+// upsert sends one statement with an array for each column.
+func (p postgresTx) upsert(ctx context.Context, table, keys, values, assignments string, rows [][]any) error {
+	if len(rows) == 0 {
+		return nil
+	}
+	arrays, parameters := make([]any, len(rows[0])), make([]string, len(rows[0]))
+	for i, value := range rows[0] {
+		var sqlType string
+		switch value.(type) {
+		case string:
+			arrays[i], sqlType = columnOf[string](rows, i), "text"
+		case []byte:
+			arrays[i], sqlType = columnOf[[]byte](rows, i), "bytea"
+		default:
+			arrays[i], sqlType = columnOf[int64](rows, i), "bigint"
+		}
+		parameters[i] = fmt.Sprintf("unnest($%d::%s[])", i+1, sqlType)
+	}
+	return p.exec(ctx, upsertStatement(table, keys, values, assignments, "SELECT "+strings.Join(parameters, ", ")), arrays...)
+}
+
+func columnOf[T any](rows [][]any, index int) []T {
+	column := make([]T, len(rows))
+	for i, row := range rows {
+		column[i] = row[index].(T)
+	}
+	return column
 }
 
 func (p postgresTx) lockSchema(ctx context.Context) error {

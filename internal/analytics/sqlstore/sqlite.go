@@ -141,7 +141,16 @@ func (s sqliteTx) repeat(ctx context.Context, statement string, times int, run f
 }
 
 func (s sqliteTx) insert(ctx context.Context, table, columns string, rows [][]any) error {
-	return s.execEach(ctx, "INSERT INTO "+table+" ("+columns+") VALUES (?"+strings.Repeat(", ?", strings.Count(columns, ","))+")", rows)
+	return s.execEach(ctx, "INSERT INTO "+table+" ("+columns+") "+sqliteValues(columns), rows)
+}
+
+func (s sqliteTx) upsert(ctx context.Context, table, keys, values, assignments string, rows [][]any) error {
+	return s.execEach(ctx, upsertStatement(table, keys, values, assignments, sqliteValues(keys+", "+values)), rows)
+}
+
+// sqliteValues has unnumbered parameters, which the driver binds faster.
+func sqliteValues(columns string) string {
+	return "VALUES (?" + strings.Repeat(", ?", strings.Count(columns, ",")) + ")"
 }
 
 func (sqliteTx) lockSchema(context.Context) error { return nil }

@@ -170,22 +170,25 @@ func (t *totalsTable) update(ctx context.Context, tx dbTx, sign int64, rows map[
 	for column := range strings.SplitSeq(t.sums, ", ") {
 		assignments = append(assignments, column+" = t."+column+" + excluded."+column)
 	}
-	var values, keys [][]any
+	var keys [][]any
+	passes := map[int][][]any{}
 	for key, parts := range rows {
-		for _, part := range parts {
+		for pass, part := range parts {
 			row := t.keyValues(key)
 			keys = append(keys, row)
 			for i := range assignments {
 				row = append(row, sign*part[i])
 			}
-			values = append(values, row)
+			passes[pass] = append(passes[pass], row)
 		}
 	}
-	keyCount := strings.Count(t.keys, ",") + 1
-	err := tx.execEach(ctx, "INSERT INTO "+t.name+" AS t ("+t.keys+", "+t.sums+") VALUES ("+placeholders(keyCount+len(assignments))+
-		") ON CONFLICT ("+t.keys+") DO UPDATE SET "+strings.Join(assignments, ", "), values)
-	if err != nil || sign == add {
-		return err
+	for pass := range len(passes) {
+		if err := tx.upsert(ctx, t.name, t.keys, t.sums, strings.Join(assignments, ", "), passes[pass]); err != nil {
+			return err
+		}
 	}
-	return tx.execEach(ctx, "DELETE FROM "+t.name+" WHERE ("+t.keys+") = ("+placeholders(keyCount)+") AND "+t.count+" = 0", keys)
+	if sign == add || len(keys) == 0 {
+		return nil
+	}
+	return tx.execEach(ctx, "DELETE FROM "+t.name+" WHERE ("+t.keys+") = ("+placeholders(len(keys[0]))+") AND "+t.count+" = 0", keys)
 }
