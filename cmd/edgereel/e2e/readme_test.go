@@ -67,6 +67,10 @@ func TestReadmeCommands(t *testing.T) {
 			if name == "studio-guide.md" {
 				tier.Long(t)
 			}
+			if name == "reports.md" {
+				newReader(t, bin).runReportGuide(blocks)
+				return
+			}
 			newReader(t, bin).runAll(blocks)
 		})
 	}

@@ -39,7 +39,7 @@ func NewRedisCache(url, secret string, logger *slog.Logger) (*RedisCache, error)
 		return nil, errors.New("the cache's URL is not valid; write redis://[USER:PASSWORD@]HOST:PORT, or rediss:// for TLS")
 	}
 	options.ContextTimeoutEnabled, options.MaxRetries, options.DialerRetries = true, -1, 1
-	key, err := hkdf.Key(sha256.New, []byte(secret), nil, "edgereel report cache", 32)
+	key, err := hkdf.Key(sha256.New, []byte(secret), nil, "edgereel-report-cache", 32)
 	if err != nil {
 		return nil, err
 	}

@@ -27,7 +27,7 @@ func migrate(ctx context.Context, tx dbTx) error {
 		return err
 	}
 	if version > len(files) {
-		return fmt.Errorf("the database has schema version %d, but this release knows only %d; upgrade edgereel or use an empty database", version, len(files))
+		return fmt.Errorf("the database has schema version %d, but this release knows only %d; upgrade the service or use an empty database", version, len(files))
 	}
 	for _, file := range files[version:] {
 		script, err := migrations.ReadFile("migrations/" + file.Name())

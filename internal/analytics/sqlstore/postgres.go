@@ -124,5 +124,5 @@ func columnOf[T any](rows [][]any, index int) []T {
 }
 
 func (p postgresTx) lockSchema(ctx context.Context) error {
-	return p.exec(ctx, "SELECT pg_advisory_xact_lock(hashtext('edgereel schema'))")
+	return p.exec(ctx, "SELECT pg_advisory_xact_lock(hashtext('edgereel-schema'))")
 }

@@ -91,7 +91,7 @@ func testFailedBatch(t *testing.T, database newDatabase) {
 	equal(t, "contents", f.everything(), contents)
 
 	f.execute("INSERT INTO applied_migrations VALUES ('from a later release')")
-	if err := f.Prepare(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "upgrade edgereel") {
+	if err := f.Prepare(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "upgrade the service") {
 		t.Errorf("a newer schema returned %v", err)
 	}
 }

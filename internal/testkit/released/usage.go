@@ -53,7 +53,7 @@ func commandsUnder(name string, help Help) (names []string) {
 	}
 	lines := verbLine.FindAllStringSubmatch(list, -1)
 	if lines == nil {
-		lines = roleLine.FindAllStringSubmatch(list, -1)
+		lines = roleLine.FindAllStringSubmatch(usage+"\n"+list, -1) // the overview has no blank line
 	}
 	for _, line := range lines {
 		names = append(names, commandsUnder(line[1], help)...)

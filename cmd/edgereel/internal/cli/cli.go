@@ -57,6 +57,7 @@ type commands struct {
 	Wallet   walletGroup   `cmd:"" role:"Operators" help:"Show wallets, deposit and withdraw."`
 	Player   playerGroup   `cmd:"" role:"Operators" help:"Block and unblock players."`
 	Round    roundGroup    `cmd:"" role:"Operators" help:"List, verify, freeze and resolve rounds."`
+	Report   reportGroup   `cmd:"" role:"Operators" help:"Show revenue, RTP and reconciliation."`
 	Operator operatorGroup `cmd:"" role:"Operators" help:"Manage brands and their catalogues."`
 
 	Ledger ledgerGroup `cmd:"" role:"Auditors" help:"Verify the ledger and export rounds."`

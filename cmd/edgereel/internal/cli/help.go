@@ -7,8 +7,7 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-const overviewFooter = "Run `edgereel dev`, then `edgereel play --game comet-spins` in another terminal.\n" +
-	"Add --help to any command to see its subcommands, flags and examples.\n"
+const overviewFooter = "Start with `edgereel dev`. Add --help to any command for its flags and examples.\n"
 
 // printHelp prints a one-screen overview for `edgereel --help`, and kong's usual help for
 // a command.

@@ -96,6 +96,7 @@ func jsonOutputs() []jsonOutput {
 		{"ledger follow", "One line for each event, with or without `--json`.", cli, "followLine"},
 		{"analytics status", "The exit code is 10 when `ok` is false.", "internal/analytics", "Status"},
 		{"analytics replay", "", cli, "webhookReplayReport"},
+		{"report", "Each `edgereel report` command prints [its response](reports.md#the-reports) with all fields, and with integers as numbers. `transactions` and `round` print a line for each page. With `--final`, the exit code is 11 if the report is provisional or incomplete.", "", ""},
 		{"ledger write-off", "", cli, "writeOffReport"},
 		{"ledger verify", "Without `--history`, the fields that depend on it are 0.", "chaos/verify", "Report"},
 		{"ledger round", "One round as recorded in the journal, for `studio replay`. The exit code is 10 when no journal has it.", "gamelogic/record", "Round"},

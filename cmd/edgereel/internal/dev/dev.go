@@ -18,12 +18,14 @@ import (
 
 // Options holds the flags of the dev command, and settings for tests and benchmarks.
 type Options struct {
-	Data     string `help:"Store the cluster in DIR and reuse it on later runs. By default, a temporary directory is used and removed on exit." placeholder:"DIR" type:"path"`
-	Fresh    bool   `help:"Delete the cluster in the --data directory and create a new one. All balances are lost."`
-	BasePort int    `help:"First of six consecutive ports. By default, free ports are chosen and saved in the --data directory." placeholder:"N"`
-	WebPort  int    `help:"Port of the play page and the console. By default, a free port is chosen." placeholder:"N"`
-	Restart  bool   `help:"Restart a node automatically if it exits, instead of printing the command to restart it."`
-	RTT      string `help:"Emulated round-trip times between regions, such as eu-west/us-east=80ms,eu-west/ap-south=120ms. Only traffic between nodes is delayed. Pairs that are not listed get no delay." placeholder:"PAIR=TIME,..."`
+	Data      string `help:"Store the cluster in DIR and reuse it on later runs. By default, a temporary directory is used and removed on exit." placeholder:"DIR" type:"path"`
+	Fresh     bool   `help:"Delete the cluster in the --data directory and create a new one. All balances are lost."`
+	BasePort  int    `help:"First of six consecutive ports. By default, free ports are chosen and saved in the --data directory." placeholder:"N"`
+	WebPort   int    `help:"Port of the play page and the console. By default, a free port is chosen." placeholder:"N"`
+	Restart   bool   `help:"Restart a node automatically if it exits, instead of printing the command to restart it."`
+	RTT       string `help:"Emulated round-trip times between regions, such as eu-west/us-east=80ms,eu-west/ap-south=120ms. Only traffic between nodes is delayed. Pairs that are not listed get no delay." placeholder:"PAIR=TIME,..."`
+	Reports   bool   `help:"Run the analytics service, with SQLite." default:"true" negatable:""`
+	Analytics string `help:"Add the sinks in this configuration file to the analytics service." placeholder:"FILE" type:"path"`
 	// Front, if not nil, puts a proxy in front of each node. Peers and clients then
 	// use the proxy's address.
 	Front Front `kong:"-"`
@@ -79,8 +81,13 @@ func runIn(ctx context.Context, dir string, o Options, rtt []roundTrip) (keep bo
 		return false, err
 	}
 	defer w.close()
+	analytics, err := layout{dir: dir}.prepareAnalytics(o)
+	if err != nil {
+		return false, err
+	}
 	l, err := prepare(dir, o.BasePort, began, network{rtt: rtt, front: o.Front}, func(node *config.Config) {
 		node.Storage.Log = o.Store
+		node.Analytics = analytics
 		node.Browser.GamesURL = w.gamesOrigin()
 		if o.NoBackup {
 			node.Backup = config.Backup{}
@@ -105,6 +112,8 @@ func runIn(ctx context.Context, dir string, o Options, rtt []roundTrip) (keep bo
 		return true, fmt.Errorf("the cluster did not become ready: %w\nlogs: %s", err, filepath.Join(dir, "nodes", "*", "node.log"))
 	}
 	w.serve(l.regions, l.Roots(), demo{Players: c.file.Players, Token: c.file.OperatorToken}, c)
+	stopAnalytics := c.startAnalytics(ctx)
+	defer stopAnalytics()
 	c.showGuide(time.Since(began), w)
 	c.watch(ctx)
 	return false, nil
@@ -160,7 +169,8 @@ func takeLock(dir string) (*os.File, error) {
 // other files alone.
 func empty(dir string) error {
 	err := errors.Join(os.RemoveAll(filepath.Join(dir, stateFile)), os.RemoveAll(filepath.Join(dir, "cluster.json")),
-		os.RemoveAll(filepath.Join(dir, "operator.json")), os.RemoveAll(filepath.Join(dir, backupDir)), provision.Folder(dir).Remove())
+		os.RemoveAll(filepath.Join(dir, "operator.json")), os.RemoveAll(filepath.Join(dir, backupDir)),
+		os.RemoveAll(filepath.Join(dir, analyticsDir)), provision.Folder(dir).Remove())
 	if err != nil {
 		return fmt.Errorf("empty data directory: %w", err)
 	}

@@ -20,13 +20,21 @@ type exit struct {
 // start launches a node's process. When the process exits, an event is sent on the
 // ended channel.
 func start(executable string, l layout, i int, ended chan<- exit) (*os.Process, error) {
-	out, err := os.OpenFile(l.logFile(i), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
-	if err != nil {
-		return nil, fmt.Errorf("open log of %s: %w", sites[i].node, err)
-	}
 	cmd := exec.Command(executable, "node", "--config", l.configFile(i)) //nolint:noctx // it outlives the call and is stopped by signals
-	cmd.Stdout, cmd.Stderr = out, out
 	cmd.Env = nodeEnvironment(os.Environ())
+	if err := startChild(cmd, l.logFile(i), func(reason string) { ended <- exit{site: i, pid: cmd.Process.Pid, reason: reason} }); err != nil {
+		return nil, fmt.Errorf("start %s: %w", sites[i].node, err)
+	}
+	return cmd.Process, nil
+}
+
+// startChild starts a process that appends its output to a file, and calls ended when it exits.
+func startChild(cmd *exec.Cmd, logFile string, ended func(reason string)) error {
+	out, err := os.OpenFile(logFile, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	cmd.Stdout, cmd.Stderr = out, out
 	detach(cmd)
 	started := make(chan error)
 	go func() {
@@ -44,13 +52,13 @@ func start(executable string, l layout, i int, ended chan<- exit) (*os.Process, 
 			reason = describe(cmd.ProcessState, err)
 		}
 		_ = out.Close()
-		ended <- exit{site: i, pid: cmd.Process.Pid, reason: reason}
+		ended(reason)
 	}()
 	if err := <-started; err != nil {
 		_ = out.Close()
-		return nil, fmt.Errorf("start %s: %w", sites[i].node, err)
+		return err
 	}
-	return cmd.Process, nil
+	return nil
 }
 
 func describe(s *os.ProcessState, err error) string {

@@ -46,6 +46,9 @@ func (c *cluster) showGuide(took time.Duration, site *web) {
 	fmt.Fprintf(w, "\nTry next, in a second terminal:\n\n  %s play --game %s --rounds 200\n", c.self(), game)
 	fmt.Fprintf(w, "  kill -9 %d    # take down %s during play\n", c.nodes[0].pid, sites[0].region)
 	fmt.Fprintf(w, "  %s ledger verify\n", c.self())
+	if c.o.Reports {
+		fmt.Fprintf(w, "  %s report revenue --by game\n", c.self())
+	}
 	fmt.Fprintf(w, "  curl --cacert %s -H 'Content-Type: application/json' -H 'Authorization: Bearer %s' -d '{}' https://%s/edgereel.v1.PlayerService/ListGames\n",
 		c.l.CA(), c.file.Players[1].Token, c.l.public(1))
 	fmt.Fprintf(w, "  curl http://%s/metrics\n\n", c.l.admin(1))

@@ -1,0 +1,172 @@
+//go:build unix
+
+package e2e
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/testkit/servers"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
+)
+
+// reportedPlay is the part of `play --json` that the reports must reproduce.
+type reportedPlay struct {
+	Rounds     int64  `json:"rounds"`
+	StakeMinor int64  `json:"stake_total_minor"`
+	WinMinor   int64  `json:"win_total_minor"`
+	LastRound  string `json:"last_round"`
+}
+
+func (c *cluster) awaitRevenue(want reportedPlay) {
+	c.t.Helper()
+	var last result
+	eventually(c.t, time.Minute, func() string { return fmt.Sprintf("the revenue is %+v, want %+v", last, want) }, func() bool {
+		var res edgereelv1.GetRevenueResponse
+		last = c.run("report", "revenue", "--json")
+		return json.Unmarshal([]byte(last.stdout), &res) == nil && slices.ContainsFunc(res.GetTotals(), func(r *edgereelv1.RevenueRow) bool {
+			return r.GetRounds() == want.Rounds && r.GetTurnoverMinor() == want.StakeMinor && r.GetGgrMinor() == want.StakeMinor-want.WinMinor
+		})
+	})
+}
+
+// reportsAs issues a token and returns a function that runs `edgereel report` with it.
+func (c *cluster) reportsAs(tokenArgs string) func(args string) result {
+	c.t.Helper()
+	var issued struct{ Token string }
+	c.ask(&issued, strings.Fields("cluster token "+tokenArgs)...)
+	file, path := c.readFile(), filepath.Join(c.dir, rand.Text()+".json")
+	file.OperatorToken = issued.Token
+	if err := clusterfile.Write(path, file); err != nil {
+		c.t.Fatal(err)
+	}
+	return func(args string) result {
+		return c.runAny(append(strings.Fields("report "+args), "--cluster", path)...)
+	}
+}
+
+func wantReport(t *testing.T, got result, code int, part string) {
+	t.Helper()
+	if got.code != code || !strings.Contains(got.stdout+got.stderr, part) {
+		t.Errorf("want exit code %d and %q, got %+v", code, part, got)
+	}
+}
+
+func TestReports(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
+	c := startCluster(t, t.TempDir())
+	var played reportedPlay
+	c.ask(new(any), "operator", "create", "zenith", "--jurisdiction", "demo", "--time-zone", "Pacific/Kiritimati", "--reason", "test")
+	c.ask(new(any), "wallet", "deposit", "demo-eu", "--transaction", "=1+1", "--amount", "150", "--reason", "test")
+	c.ask(&played, "play", "--game", "comet-spins", "--rounds", "60")
+	c.awaitRevenue(played)
+
+	var round edgereelv1.GetRoundResponse
+	c.ask(&round, "report", "round", played.LastRound)
+	if len(round.GetSteps()) == 0 || len(round.GetSteps()[0].GetOutput()) == 0 || round.GetRound().GetMode() != "base" {
+		t.Errorf("the round lacks its mode or its screens: %v", &round)
+	}
+	var returns edgereelv1.GetReturnsResponse
+	c.ask(&returns, "report", "rtp")
+	if rows := returns.GetRows(); len(rows) != 1 || rows[0].GetBandLow() >= rows[0].GetDeclaredRtp() || rows[0].GetBandHigh() <= rows[0].GetDeclaredRtp() {
+		t.Errorf("the band does not contain the declared return: %v", rows)
+	}
+
+	brand := c.reportsAs("carla --operator demo --role operator")
+	wantReport(t, brand("transactions --id =1+1 --csv"), 0, "\n'=1+1,,deposit,demo,")
+	wantReport(t, brand("rounds "+round.GetRound().GetWallet()), 0, played.LastRound)
+	wantReport(t, brand("large-wins"), 0, "comet-spins")
+	wantReport(t, brand("free-rounds --by hour,brand"), 0, "FREE WINS")
+	wantReport(t, brand("liability"), 0, "No activity")
+	wantReport(t, brand("reconciliation --day today"), 0, "CLOSING")
+	wantReport(t, brand("reconciliation --day today --final"), 11, "Provisional")
+
+	other := c.reportsAs("omar --operator zenith --role auditor")
+	wantReport(t, other("revenue"), 0, "No activity")
+	wantReport(t, other("round "+played.LastRound), 1, "unknown_round")
+
+	studio := c.reportsAs("paul --studio edgereel --role studio")
+	wantReport(t, studio("revenue --by game"), 0, "comet-spins")
+	wantReport(t, studio("large-wins"), 1, "wrong_role")
+	wantReport(t, c.reportsAs("ci --role studio")("revenue --by game"), 0, "No activity")
+}
+
+// Two instances copy the same cluster into one database during play, and are killed in turn.
+func TestLong_ReportsSurviveKills(t *testing.T) {
+	tier.Long(t)
+	c, postgres := startCluster(t, t.TempDir()), servers.Postgres(t)
+	config := filepath.Join(c.dir, "second.yaml")
+	if err := os.WriteFile(config, fmt.Appendf(nil, "cluster: cluster.json\nadmin: 127.0.0.1:0\ndatabase: %q\n", postgres.URL), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	start := func() *process { return launch(t, c.command("analytics", "run", "--config", config), syscall.SIGKILL) }
+	shell := newReader(t, c.bin)
+	stored := func() string {
+		out, _ := shell.command(block{script: `psql "$URL" -Atc "SELECT count(*), sum(cost_minor), sum(win_minor) FROM rounds
+			UNION SELECT sum(rounds), sum(turnover_minor), sum(wins_minor) FROM daily_totals"`}, "URL="+postgres.URL).Output() // it fails until the tables exist
+		return string(out)
+	}
+	instances := [2]*process{start(), start()}
+	var total reportedPlay
+	for i := range 6 {
+		before := stored()
+		play := launch(t, c.command("play", "--game", "comet-spins", "--rounds", "400", "--json"), syscall.SIGKILL)
+		eventually(t, time.Minute, text("nothing is stored"), func() bool { return stored() != before })
+		instances[i%2].end(t, syscall.SIGKILL)
+		instances[i%2] = start()
+		var played reportedPlay
+		if !play.await(commandLimit) || json.Unmarshal([]byte(play.stdout.String()), &played) != nil {
+			t.Fatalf("play failed: %s", play.stderr.String())
+		}
+		total = reportedPlay{Rounds: total.Rounds + played.Rounds, StakeMinor: total.StakeMinor + played.StakeMinor, WinMinor: total.WinMinor + played.WinMinor}
+	}
+	want := fmt.Sprintf("%d|%d|%d\n", total.Rounds, total.StakeMinor, total.WinMinor)
+	eventually(t, time.Minute, func() string { return "the database has " + stored() + "want " + want }, func() bool { return stored() == want })
+	c.awaitRevenue(total)
+}
+
+// runReportGuide runs docs/reports.md, and checks that every tool shows the revenue of the
+// rounds that were played.
+func (r *reader) runReportGuide(blocks []block) {
+	tier.Long(r.t)
+	r.env = append(r.env, "DATABASE_URL="+servers.Postgres(r.t).URL, "DUCKDB="+servers.DuckDB(r.t))
+	await := func(b block, figure string) {
+		var out []byte
+		b.script = strings.Replace(b.script, "duckdb ", `"$DUCKDB" `, 1)
+		eventually(r.t, time.Minute, func() string { return fmt.Sprintf("line %d does not show %q:\n%s", b.line, figure, out) }, func() bool {
+			var err error
+			out, err = r.command(b).CombinedOutput()
+			return err == nil && (figure == "" || slices.Contains(strings.Fields(string(out)), figure))
+		})
+	}
+	var played reportedPlay
+	for _, b := range blocks {
+		switch ggrMinor := played.StakeMinor - played.WinMinor; {
+		case b.kind == "dev":
+			r.startDev(b)
+		case strings.HasPrefix(b.script, "edgereel play"):
+			out, err := r.command(block{script: strings.TrimSpace(b.script) + " --json"}).Output()
+			if err != nil || json.Unmarshal(out, &played) != nil {
+				r.t.Fatalf("line %d: %v\n%s", b.line, err, out)
+			}
+		case strings.Contains(b.script, "report revenue"):
+			await(b, fmt.Sprintf("%.2f", float64(ggrMinor)/100))
+		case strings.Contains(b.script, "ggr_minor"):
+			await(b, fmt.Sprint(ggrMinor))
+		default:
+			await(b, "")
+		}
+	}
+	r.stopDev()
+}

@@ -1,0 +1,281 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+)
+
+// reportGroup is `edgereel report`.
+type reportGroup struct {
+	Revenue        reportRevenue        `cmd:"" help:"Show turnover, wins, GGR, rounds and players."`
+	FreeRounds     reportFreeRounds     `cmd:"" help:"Show the cost of free rounds."`
+	RTP            reportRTP            `cmd:"" help:"Compare the actual and the declared return to player."`
+	Liability      reportLiability      `cmd:"" help:"Show the money in open rounds."`
+	LargeWins      reportLargeWins      `cmd:"" help:"List the largest wins."`
+	Reconciliation reportReconciliation `cmd:"" help:"Explain each day's change in the players' balances."`
+	Transactions   reportTransactions   `cmd:"" help:"List payments, or find one by its id."`
+	Rounds         reportRounds         `cmd:"" help:"List a wallet's newest rounds."`
+	Round          reportRound          `cmd:"" help:"Show a round and its steps."`
+}
+
+type reportFlags struct {
+	reachFlags
+	CSV bool `help:"Print CSV with all fields."`
+}
+
+type filterFlags struct {
+	Operator string `help:"Only this brand." placeholder:"ID"`
+	Currency string `help:"Only this currency." placeholder:"CODE"`
+}
+
+type gameFilterFlag struct {
+	Game string `help:"Only this game." placeholder:"ID"`
+}
+
+type periodFlags struct {
+	reportFlags
+	Day   string `help:"One business day: 2026-11-01, today or yesterday." placeholder:"DAY" xor:"from,to"`
+	From  string `help:"First day (default: 29 days before the last)." placeholder:"DAY" xor:"from"`
+	To    string `help:"Last day, inclusive (default: today)." placeholder:"DAY" xor:"to"`
+	Final bool   `help:"Print nothing and exit with code 11 if the report is provisional or incomplete."`
+	filterFlags
+}
+
+func (p *periodFlags) filter(game string) *edgereelv1.ReportFilter {
+	return &edgereelv1.ReportFilter{FromDay: cmp.Or(p.Day, p.From), ToDay: cmp.Or(p.Day, p.To), Operator: p.Operator, Currency: p.Currency, Game: game}
+}
+
+// reportRun is a connection to the cluster, and the printer for its responses.
+type reportRun struct {
+	*client.Reports
+	reportPrinter
+
+	file *clusterfile.File
+}
+
+func (f *reportFlags) run(ctx context.Context, std *streams, final bool, layout reportLayout, fetch func(*reportRun) error) error {
+	if f.JSON && f.CSV {
+		return usage("--json and --csv cannot be combined")
+	}
+	file, c, err := f.openAsOperator(ctx)
+	if err != nil {
+		return err
+	}
+	defer closeClient(c)
+	r := &reportRun{c.Reports(file.OperatorToken), reportPrinter{std: std, layout: layout, asJSON: f.JSON, asCSV: f.CSV, onlyFinal: final}, file}
+	if err := fetch(r); err != nil {
+		return err
+	}
+	r.printCoverage()
+	return nil
+}
+
+func reportHelp(text, examples string) string {
+	return text + "\n\nExit codes: 0 printed, 1 failed, 2 usage, 11 final figures are not available.\n\nExamples:\n\n" + examples
+}
+
+type reportRevenue struct {
+	periodFlags
+	gameFilterFlag
+	By []string `help:"Split the rows by day, hour, brand or game. They are always split by currency." default:"day" enum:"day,hour,brand,operator,game,currency"`
+}
+
+// Help is shown by --help.
+func (*reportRevenue) Help() string {
+	return reportHelp(`Gross gaming revenue (GGR) is turnover less wins, without free and refunded rounds.
+A round counts on the day on which it closes, in its brand's time zone.`,
+		`  edgereel report revenue --day yesterday --by game
+  edgereel report revenue --from 2026-11-01 --to 2026-11-30 --by brand --csv`)
+}
+
+// Run prints the report.
+func (c *reportRevenue) Run(ctx context.Context, std *streams) error {
+	return c.show(ctx, std, "currency players rounds turnover_minor wins_minor ggr_minor")
+}
+
+func (c *reportRevenue) show(ctx context.Context, std *streams, columns string) error {
+	req := &edgereelv1.GetRevenueRequest{Filter: c.filter(c.Game)}
+	layout := reportLayout{list: "rows", columns: "day hour_ms operator game " + columns}
+	if slices.Contains(c.By, "brand") {
+		c.By = append(c.By, "operator")
+	}
+	for _, group := range []struct{ name, field string }{{"day", "day"}, {"hour", "hour_ms"}, {"operator", "operator"}, {"game", "game"}} {
+		if slices.Contains(c.By, group.name) {
+			req.GroupBy = append(req.GroupBy, group.name)
+		} else {
+			layout.omitted = append(layout.omitted, group.field)
+		}
+	}
+	if slices.Contains(c.By, "hour") {
+		layout.omitted = append(layout.omitted, "players")
+	}
+	layout.withTotals = len(req.GetGroupBy()) > 0
+	return c.run(ctx, std, c.Final, layout, func(r *reportRun) error { return r.printPage(r.GetRevenue(ctx, req)) })
+}
+
+type reportFreeRounds struct{ reportRevenue }
+
+// Help is shown by --help.
+func (*reportFreeRounds) Help() string {
+	return reportHelp(`Free stakes are the rounds' face value, and free wins are what they cost the brand.
+Net is GGR less the free wins.`, "  edgereel report free-rounds --by game")
+}
+
+// Run prints the report.
+func (c *reportFreeRounds) Run(ctx context.Context, std *streams) error {
+	return c.show(ctx, std, "currency free_rounds free_stakes_minor free_wins_minor ggr_minor net_minor")
+}
+
+type reportRTP struct {
+	periodFlags
+	gameFilterFlag
+}
+
+// Help is shown by --help.
+func (*reportRTP) Help() string {
+	return reportHelp(`The actual RTP is wins divided by turnover. The mean RTP gives every round the same
+weight, and a correct game's is within the band at least 99% of the time.`, "  edgereel report rtp --game comet-spins")
+}
+
+// Run prints the report.
+func (c *reportRTP) Run(ctx context.Context, std *streams) error {
+	layout := reportLayout{list: "rows", columns: "game version mode currency rounds actual_rtp mean_rtp declared_rtp band_low band_high verdict"}
+	return c.run(ctx, std, c.Final, layout, func(r *reportRun) error {
+		return r.printPage(r.GetReturns(ctx, &edgereelv1.GetReturnsRequest{Filter: c.filter(c.Game)}))
+	})
+}
+
+type reportLiability struct {
+	reportFlags
+	filterFlags
+	gameFilterFlag
+}
+
+// Help is shown by --help.
+func (*reportLiability) Help() string {
+	return reportHelp("Liability is the stakes of the rounds that are open now, plus their wins so far.", "  edgereel report liability --currency EUR")
+}
+
+// Run prints the report.
+func (c *reportLiability) Run(ctx context.Context, std *streams) error {
+	layout := reportLayout{list: "rows", columns: "operator game currency open_rounds stakes_minor wins_minor liability_minor oldest_opened_at_ms"}
+	req := &edgereelv1.GetLiabilityRequest{Filter: &edgereelv1.ReportFilter{Operator: c.Operator, Currency: c.Currency, Game: c.Game}}
+	return c.run(ctx, std, false, layout, func(r *reportRun) error { return r.printPage(r.GetLiability(ctx, req)) })
+}
+
+type reportLargeWins struct {
+	periodFlags
+	gameFilterFlag
+	MinWinMinor int64  `help:"Only wins of at least N minor units. It needs --currency." placeholder:"N"`
+	Limit       uint32 `help:"Wins to list for each currency, at most 1000." default:"20"`
+}
+
+// Help is shown by --help.
+func (*reportLargeWins) Help() string {
+	return reportHelp("Lists the rounds with the largest wins in each currency, including free rounds.",
+		"  edgereel report large-wins --currency EUR --min-win-minor 100000 --limit 1000")
+}
+
+// Run prints the report.
+func (c *reportLargeWins) Run(ctx context.Context, std *streams) error {
+	layout := reportLayout{list: "rounds", columns: "closed_at_ms operator game round currency bet_minor win_minor"}
+	req := &edgereelv1.ListLargeWinsRequest{Filter: c.filter(c.Game), MinWinMinor: c.MinWinMinor, Limit: c.Limit}
+	return c.run(ctx, std, c.Final, layout, func(r *reportRun) error { return r.printPage(r.ListLargeWins(ctx, req)) })
+}
+
+type reportReconciliation struct{ periodFlags }
+
+// Help is shown by --help.
+func (*reportReconciliation) Help() string {
+	return reportHelp(`The sum of the players' opening balances, plus the signed amounts, is the closing sum.
+Money counts on the day on which it moves, even if its round is still open.`,
+		"  edgereel report reconciliation --day yesterday --final --csv > balances.csv")
+}
+
+// Run prints the report.
+func (c *reportReconciliation) Run(ctx context.Context, std *streams) error {
+	layout := reportLayout{
+		list:    "rows",
+		columns: "day operator currency opening_minor deposits_minor withdrawals_minor corrections_minor stakes_minor wins_minor debt_change_minor closing_minor",
+	}
+	return c.run(ctx, std, c.Final, layout, func(r *reportRun) error {
+		return r.printPage(r.GetReconciliation(ctx, &edgereelv1.GetReconciliationRequest{Filter: c.filter("")}))
+	})
+}
+
+type reportTransactions struct {
+	periodFlags
+	ID string `help:"Find this transaction and its reversals, on any day." placeholder:"ID"`
+}
+
+// Help is shown by --help.
+func (*reportTransactions) Help() string {
+	return reportHelp("Lists deposits, withdrawals, reversals and chargebacks.",
+		`  edgereel report transactions --day yesterday --final --csv > payments.csv
+  edgereel report transactions --id dep-1001`)
+}
+
+// Run prints the payments page by page.
+func (c *reportTransactions) Run(ctx context.Context, std *streams) error {
+	layout := reportLayout{list: "transactions", columns: "time_ms operator kind transaction_id wallet currency amount_minor balance_minor"}
+	req := &edgereelv1.ListTransactionsRequest{Filter: c.filter(""), TransactionId: c.ID, Limit: 1000}
+	return c.run(ctx, std, c.Final, layout, func(r *reportRun) error {
+		for {
+			page, err := r.ListTransactions(ctx, req)
+			if err := r.printPage(page, err); err != nil || page.GetNextPageToken() == "" {
+				return err
+			}
+			req.PageToken = page.GetNextPageToken()
+			req.Filter.FromDay, req.Filter.ToDay = page.GetCoverage().GetFromDay(), page.GetCoverage().GetToDay() // midnight may pass
+		}
+	})
+}
+
+type reportRounds struct {
+	reportFlags
+	Wallet string `arg:"" help:"Wallet id, or the name of a player in the cluster file."`
+	Limit  uint32 `help:"Rounds to list, at most 1000." default:"20"`
+}
+
+// Help is shown by --help.
+func (*reportRounds) Help() string {
+	return reportHelp("Lists open and closed rounds, newest first.", "  edgereel report rounds demo-eu --limit 5")
+}
+
+// Run prints the rounds.
+func (c *reportRounds) Run(ctx context.Context, std *streams) error {
+	layout := reportLayout{list: "rounds", columns: "opened_at_ms round game mode status currency cost_minor win_minor balance_minor"}
+	return c.run(ctx, std, false, layout, func(r *reportRun) error {
+		return r.printPage(r.ListRounds(ctx, &edgereelv1.ListRoundsRequest{Wallet: r.file.Wallet(c.Wallet), Limit: c.Limit}))
+	})
+}
+
+type reportRound struct {
+	reportFlags
+	Round string `arg:"" help:"Round id."`
+}
+
+// Help is shown by --help.
+func (*reportRound) Help() string {
+	return reportHelp("JSON and CSV include the game's output for each step, in base64.", "  edgereel report round 00f3a1…-17")
+}
+
+// Run prints the round.
+func (c *reportRound) Run(ctx context.Context, std *streams) error {
+	layout := reportLayout{list: "steps", columns: "time_ms kind step action choice round_win_minor balance_minor"}
+	req := &edgereelv1.GetRoundRequest{Round: c.Round}
+	return c.run(ctx, std, false, layout, func(r *reportRun) error {
+		for {
+			page, err := r.GetRound(ctx, req)
+			if err := r.printPage(page, err); err != nil || page.GetNextPageToken() == "" {
+				return err
+			}
+			req.PageToken = page.GetNextPageToken()
+		}
+	})
+}

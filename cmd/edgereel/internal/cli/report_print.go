@@ -1,0 +1,214 @@
+package cli
+
+import (
+	"encoding/base64"
+	"encoding/csv"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+)
+
+// reportPage is any response of ReportService.
+type reportPage interface {
+	proto.Message
+	GetCoverage() *edgereelv1.ReportCoverage
+}
+
+// reportLayout selects fields by their names in report.proto.
+type reportLayout struct {
+	// list is the response's field with the rows.
+	list protoreflect.Name
+	// columns lists the fields of the table, separated by spaces. CSV has all fields.
+	columns    string
+	omitted    []string
+	withTotals bool
+}
+
+// reportPrinter prints the pages of a report as they arrive.
+type reportPrinter struct {
+	std                      *streams
+	layout                   reportLayout
+	asJSON, asCSV, onlyFinal bool
+
+	// coverage is that of the first page.
+	coverage *edgereelv1.ReportCoverage
+	rows     int
+	// exponent applies to rows that have none of their own.
+	exponent uint32
+}
+
+// printPage takes the results of a call.
+func (p *reportPrinter) printPage(page reportPage, err error) error {
+	if err != nil {
+		return err
+	}
+	first := p.coverage == nil
+	if first {
+		p.coverage = page.GetCoverage()
+	}
+	if c := page.GetCoverage(); p.onlyFinal && (c.GetProvisional() || c.GetMissingRecords() > 0) {
+		fmt.Fprintln(p.std.err, describeCoverage(c))
+		return errUnproved
+	}
+	if one, ok := page.(*edgereelv1.GetRoundResponse); ok {
+		if p.exponent = one.GetRound().GetExponent(); first && !p.asJSON && !p.asCSV {
+			fmt.Fprintf(p.std.out, "%s\n\n", describeReportedRound(one.GetRound()))
+		}
+	}
+	switch message := page.ProtoReflect(); {
+	case p.asJSON:
+		object := plainObject(message)
+		object["schema"] = 1
+		return printJSON(p.std.out, object)
+	case p.asCSV:
+		return p.printCSV(message, first)
+	default:
+		return p.printTable(message)
+	}
+}
+
+func (p *reportPrinter) printCSV(page protoreflect.Message, withHeader bool) error {
+	var names []string
+	fields := page.Descriptor().Fields().ByName(p.layout.list).Message().Fields()
+	for i := range fields.Len() {
+		names = append(names, string(fields.Get(i).Name()))
+	}
+	header, rows := p.cells(page, p.layout.list, names)
+	for i := range rows {
+		rows[i] = append(rows[i], strconv.FormatBool(p.coverage.GetProvisional()))
+	}
+	if withHeader {
+		rows = slices.Insert(rows, 0, append(header, "provisional"))
+	}
+	return csv.NewWriter(p.std.out).WriteAll(rows)
+}
+
+func (p *reportPrinter) printTable(page protoreflect.Message) error {
+	header, rows := p.cells(page, p.layout.list, strings.Fields(p.layout.columns))
+	if p.layout.withTotals {
+		_, totals := p.cells(page, "totals", strings.Fields(p.layout.columns))
+		for _, total := range totals {
+			total[0] = "total"
+		}
+		rows = append(rows, totals...)
+	}
+	if len(rows) == 0 {
+		return nil
+	}
+	table := tabwriter.NewWriter(p.std.out, 0, 0, 2, ' ', tabwriter.AlignRight)
+	fmt.Fprintln(table, strings.ToUpper(strings.ReplaceAll(strings.Join(header, "\t"), "_", " "))+"\t")
+	for _, row := range rows {
+		fmt.Fprintln(table, strings.Join(row, "\t")+"\t")
+	}
+	return table.Flush()
+}
+
+// cells formats the named fields of each message in a list.
+func (p *reportPrinter) cells(page protoreflect.Message, list protoreflect.Name, names []string) (header []string, rows [][]string) {
+	messages := page.Get(page.Descriptor().Fields().ByName(list)).List()
+	rows = make([][]string, messages.Len())
+	p.rows += len(rows)
+	for _, name := range names {
+		if name == "exponent" || slices.Contains(p.layout.omitted, name) {
+			continue
+		}
+		header = append(header, strings.TrimSuffix(strings.TrimSuffix(name, "_minor"), "_ms"))
+		for i := range rows {
+			rows[i] = append(rows[i], p.format(messages.Get(i).Message(), name))
+		}
+	}
+	return header, rows
+}
+
+// format returns a field as text, according to its type and the unit in its name.
+func (p *reportPrinter) format(row protoreflect.Message, name string) string {
+	field := row.Descriptor().Fields().ByName(protoreflect.Name(name))
+	switch value, isTime := row.Get(field), strings.HasSuffix(name, "_ms"); {
+	case strings.HasSuffix(name, "_minor"):
+		exponent := p.exponent
+		if own, ok := row.Interface().(interface{ GetExponent() uint32 }); ok {
+			exponent = own.GetExponent()
+		}
+		return strings.TrimSpace(amount(value.Int(), exponent, ""))
+	case isTime && value.Int() == 0:
+		return ""
+	case isTime && p.asCSV:
+		return time.UnixMilli(value.Int()).UTC().Format("2006-01-02T15:04:05.000Z")
+	case isTime:
+		return clockTime(value.Int())
+	case field.Kind() == protoreflect.BytesKind:
+		return cell(base64.StdEncoding.EncodeToString(value.Bytes()))
+	case p.asCSV:
+		return cell(value.String())
+	default:
+		return printable(value.String())
+	}
+}
+
+// plainObject converts a message for printJSON. Unlike protojson, it keeps 64-bit integers
+// as numbers, as all commands do.
+func plainObject(message protoreflect.Message) map[string]any {
+	object, fields := map[string]any{}, message.Descriptor().Fields()
+	for i := range fields.Len() {
+		field := fields.Get(i)
+		switch name, value := string(field.Name()), message.Get(field); {
+		case field.IsList():
+			list := make([]any, value.List().Len())
+			for j := range list {
+				list[j] = plainObject(value.List().Get(j).Message())
+			}
+			object[name] = list
+		case field.Message() != nil:
+			object[name] = plainObject(value.Message())
+		default:
+			object[name] = value.Interface()
+		}
+	}
+	return object
+}
+
+func (p *reportPrinter) printCoverage() {
+	out, text := p.std.out, describeCoverage(p.coverage)
+	if p.asCSV {
+		out = p.std.err
+	}
+	if p.rows == 0 {
+		text = "No activity. " + text
+	}
+	if !p.asJSON {
+		fmt.Fprintln(out, text)
+	}
+}
+
+func describeCoverage(c *edgereelv1.ReportCoverage) string {
+	text := "All shards have been read up to " + clockTime(c.GetWatermarkMs()) + " UTC."
+	if c.GetWatermarkMs() == 0 {
+		text = "Some shards have not been read yet."
+	}
+	period := strings.Join(slices.Compact([]string{c.GetFromDay(), c.GetToDay()}), " to ")
+	switch {
+	case period == "":
+	case c.GetProvisional():
+		text = "Provisional for " + period + ". " + text
+	default:
+		text = "Final for " + period + "."
+	}
+	if n := c.GetMissingRecords(); n > 0 {
+		text += fmt.Sprintf(" The report may be incomplete, because %d journal records were written off.", n)
+	}
+	return text
+}
+
+func describeReportedRound(r *edgereelv1.ReportedRound) string {
+	money := func(minor int64) string { return amount(minor, r.GetExponent(), printable(r.GetCurrency())) }
+	return fmt.Sprintf("Round %s of %s at %s is %s.\nMode %s, bet %s, cost %s, win %s.", r.GetRound(), printable(r.GetGame()), printable(r.GetOperator()),
+		r.GetStatus(), printable(r.GetMode()), money(r.GetBetMinor()), money(r.GetCostMinor()), money(r.GetWinMinor()))
+}
