@@ -46,7 +46,7 @@ func TestAuthorize_EveryProcedure(t *testing.T) {
 			t.Errorf("%s by nobody: %s", p.Path, text)
 		}
 		tokens := map[string]string{token.RolePlayer: d.player(t)}
-		for _, role := range append(gateway.AllRoles(), token.RoleJoin) {
+		for _, role := range append(gateway.AllRoles(), token.RoleJoin, token.RoleLaunch) {
 			text, err := d.issuer.Operator("acme", []string{role}, time.Hour)
 			if err != nil {
 				t.Fatal(err)
@@ -60,7 +60,7 @@ func TestAuthorize_EveryProcedure(t *testing.T) {
 		}
 		d.now = d.now.Add(2 * time.Hour)
 		switch text := d.ask(t, p.Path, tokens[p.Roles[0]]); {
-		case p.Roles[0] == token.RolePlayer && p.Path != edgereelv1connect.LobbyServiceGetModuleProcedure: // it names no wallet
+		case p.Roles[0] == token.RolePlayer && p.Path != edgereelv1connect.LobbyServiceGetModuleProcedure && p.Path != edgereelv1connect.LaunchServiceRenewProcedure: // they name no wallet
 			if !strings.Contains(text, "wrong_wallet") {
 				t.Errorf("%s for no wallet: %s", p.Path, text)
 			}

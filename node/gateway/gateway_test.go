@@ -89,6 +89,7 @@ func newDoor(t *testing.T, change func(*gateway.Config)) *door {
 		Node: "n", Router: d.shards, Tokens: keys.Verifier("test", clock), Issuer: &d.issuer, Directory: directory,
 		Games: func() []gateway.Game { return []gateway.Game{{ID: "g", Enabled: true}} }, Replica: func(uint32) gateway.Replica { return nil },
 		Audit: edgereelv1connect.UnimplementedAuditServiceHandler{}, Cluster: edgereelv1connect.UnimplementedClusterServiceHandler{},
+		PageURL:       func(_, _, _ string) string { return "https://games.example/" },
 		RatePerSecond: 1, Burst: 2, Now: clock, Rand: rand.Reader, Metrics: &d.refusals, Logger: slog.New(slog.NewTextHandler(&d.log, nil)),
 	}
 	if change != nil {

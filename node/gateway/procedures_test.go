@@ -35,6 +35,9 @@ func TestProcedures_AgreeWithTheShards(t *testing.T) {
 				t.Errorf("%s is said to read, and sends %s, which begins or ends work", p.Path, name)
 			}
 		}
+		if request == "edgereel.v1.RedeemRequest" { // the gateway adds the contents of the code
+			request = "edgereel.v1.CheckLaunchRequest"
+		}
 		// Only a shard refuses a keyed call whose token has expired.
 		if p.Access == api.Keyed && !slices.ContainsFunc(routed, func(r proto.Message) bool { return proto.MessageName(r) == request }) {
 			t.Errorf("%s is keyed, and its request reaches no shard", p.Path)
@@ -57,6 +60,7 @@ func onlyAsks(request proto.Message) bool {
 // goodFields are enough for every request to pass the gateway's checks.
 var goodFields = map[protoreflect.Name]any{
 	"wallet": euWallet, "player": "ann", "currency": "EUR", "home_region": "eu", "transaction_id": "t", "reason": "r", "ttl_seconds": int64(60),
+	"key": "a key of 16 bytes", "game": "g", "mode": "real",
 }
 
 // callWell calls a procedure with a good token and request. It gives the name of the request's
@@ -92,6 +96,12 @@ func callWell(t *testing.T, p api.Procedure) (request protoreflect.FullName, rou
 	bearer := d.player(t)
 	if p.Roles[0] != token.RolePlayer {
 		if bearer, err = d.issuer.Operator("acme", p.Roles[:1], time.Hour); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if p.Roles[0] == token.RoleLaunch {
+		launch := token.Launch{Wallet: euWallet, Game: "g", Code: 1, EndsAtMS: d.now.Add(time.Hour).UnixMilli()}
+		if bearer, err = d.issuer.Launched("acme", launch, 0, time.Minute); err != nil {
 			t.Fatal(err)
 		}
 	}
