@@ -27,8 +27,24 @@ func samplesV6() []wallet.Op {
 	c := wallet.Cash{Meta: meta, Operator: operator, Wallet: walletID(7), TransactionID: "txn-1", AmountMinor: 12_345, Currency: "EUR", Approver: "ann", ApproverVerified: true}
 	return []wallet.Op{
 		&wallet.Deposit{Cash: c}, &wallet.Withdraw{Cash: c}, &wallet.RequireTokens{Meta: meta},
+		&wallet.Chargeback{Cash: c, Original: "txn-0"},
+		&wallet.GrantFreeRounds{Meta: meta, Operator: operator, Wallet: walletID(7), Currency: "EUR", GrantTerms: wallet.GrantTerms{
+			GrantID: "spring", Games: []string{"lines", "spins"}, StakeMinor: 20, Rounds: 10, ExpiresAtMS: startMS, MaxWinMinor: 5000,
+		}},
+		&wallet.CancelFreeRounds{Meta: meta, Operator: operator, Wallet: walletID(7), GrantID: "spring"},
+		playV6(), &wallet.Incident{Meta: meta, PlayRequest: playV6().PlayRequest, Basis: playV6().Basis, Trap: "trap", DrawsDigest: wallet.Hash{5}, Draws: 2},
 		&wallet.Reverse{Meta: meta, Operator: operator, Wallet: walletID(7), TransactionID: "txn-2", Original: "txn-1", Approver: "ann", ApproverVerified: true},
 	}
+}
+
+func playV6() *wallet.Play {
+	for _, op := range samplesV5() {
+		if play, ok := op.(*wallet.Play); ok {
+			play.GrantID, play.RequestID = "spring", 7
+			return play
+		}
+	}
+	return nil
 }
 
 // samplesV5 are operations with the parts that version 5 added.

@@ -40,14 +40,18 @@ type Fact struct {
 	fault string
 	// unapproved describes a violation of dual approval.
 	unapproved string
+	free       *freeFact
 	// operatorWide is true if the transaction ID must be unique per operator and
 	// shard, rather than per wallet.
 	operatorWide bool
 }
 
-// TransactionKeys returns the transaction ID of a cash operation, qualified by each scope
+// TransactionKeys returns the ID of a cash operation or a grant, qualified by each scope
 // in which it must be unique. No two operations of a shard may share one of these.
 func (f *Fact) TransactionKeys() []string {
+	if f.Class == classGrant {
+		return []string{"grant " + f.Wallet + f.Key}
+	}
 	if f.Class != classCash {
 		return nil
 	}
@@ -65,6 +69,8 @@ const (
 	classOpen   = "open_session"
 	classStep   = "step"
 	classClose  = "close_session"
+	classGrant  = "grant"
+	classCancel = "cancel_grant"
 )
 
 // walletKeysVersion is the first ledger version that scopes transaction IDs to a
@@ -212,6 +218,7 @@ func newFact(shard uint32, r *wallet.Record, op wallet.Op, res *wallet.Result, h
 	if wallet.MetaOf(op).Actor == wallet.ExpiryActor {
 		f.Actor = wallet.ExpiryActor
 	}
+	f.free = newFreeFact(op, res)
 	if rule.describe != nil {
 		rule.describe(f, op)
 	}
@@ -225,8 +232,12 @@ func classOf(kind string) string {
 	switch kind {
 	case history.KindOpenWallet:
 		return classWallet
-	case history.KindDeposit, history.KindWithdraw, history.KindReverse:
+	case history.KindDeposit, history.KindWithdraw, history.KindReverse, history.KindChargeback:
 		return classCash
+	case history.KindGrantFreeRounds:
+		return classGrant
+	case history.KindCancelFreeRounds:
+		return classCancel
 	case history.KindOpenSession:
 		return classOpen
 	case history.KindPlay:

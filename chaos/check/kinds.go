@@ -68,13 +68,26 @@ var rules = map[wallet.Kind]rule{
 		}),
 	},
 	wallet.KindChargeback: {
-		delta: func(f *Fact) int64 { return -f.AmountMinor },
+		history: history.KindChargeback,
+		delta:   func(f *Fact) int64 { return -f.AmountMinor },
 		describe: from(func(f *Fact, o *wallet.Chargeback) {
 			f.Class, f.Key, f.Operator, f.AmountMinor = classCash, o.TransactionID, o.Operator, o.AmountMinor
 		}),
 	},
-	wallet.KindGrantFreeRounds:  {delta: noMoney},
-	wallet.KindCancelFreeRounds: {delta: noMoney},
+	wallet.KindGrantFreeRounds: {
+		history: history.KindGrantFreeRounds,
+		delta:   noMoney,
+		describe: from(func(f *Fact, o *wallet.GrantFreeRounds) {
+			f.Class, f.Key = classGrant, o.GrantID
+		}),
+	},
+	wallet.KindCancelFreeRounds: {
+		history: history.KindCancelFreeRounds,
+		delta:   noMoney,
+		describe: from(func(f *Fact, o *wallet.CancelFreeRounds) {
+			f.Class, f.Key = classCancel, o.GrantID
+		}),
+	},
 	wallet.KindOpenSession: {
 		history: history.KindOpenSession,
 		delta:   noMoney,

@@ -33,6 +33,7 @@ type (
 		BalanceMinor, DebtMinor    int64
 		RoundsKnown, RoundsPartial bool
 		OpenRounds                 map[uint64]wallet.Hash
+		Grants                     grants
 	}
 )
 
@@ -66,7 +67,7 @@ func (l *Ledger) Save(to *gob.Encoder) error {
 	}
 	for id, w := range l.last {
 		err := to.Encode(savedWallet{
-			ID: id, Shard: w.shard, Seq: w.seq, BalanceMinor: w.balance, DebtMinor: w.debt,
+			ID: id, Shard: w.shard, Seq: w.seq, BalanceMinor: w.balance, DebtMinor: w.debt, Grants: w.grants,
 			LastRound: w.rounds.last, RoundsKnown: w.rounds.known, RoundsPartial: w.rounds.partial, OpenRounds: w.rounds.open,
 		})
 		if err != nil {
@@ -89,7 +90,7 @@ func (l *Ledger) Load(from *gob.Decoder) error {
 			return err
 		}
 		l.last[w.ID] = &walletState{
-			shard: w.Shard, seq: w.Seq, balance: w.BalanceMinor, debt: w.DebtMinor,
+			shard: w.Shard, seq: w.Seq, balance: w.BalanceMinor, debt: w.DebtMinor, grants: w.Grants,
 			rounds: rounds{last: w.LastRound, known: w.RoundsKnown, partial: w.RoundsPartial, open: w.OpenRounds},
 		}
 	}

@@ -34,6 +34,10 @@ const (
 	KindOpenSession  = "open_session"
 	KindPlay         = "play"
 	KindCloseSession = "close_session"
+
+	KindChargeback       = "chargeback"
+	KindGrantFreeRounds  = "grant_free_rounds"
+	KindCancelFreeRounds = "cancel_free_rounds"
 )
 
 // Effects of an operation.
@@ -107,6 +111,7 @@ func (r *Record) check() error {
 	}
 	switch r.Kind {
 	case KindRead, KindOpenWallet, KindDeposit, KindWithdraw, KindReverse, KindOpenSession, KindPlay, KindCloseSession:
+	case KindChargeback, KindGrantFreeRounds, KindCancelFreeRounds:
 	default:
 		return fmt.Errorf("kind %q is not known", r.Kind)
 	}

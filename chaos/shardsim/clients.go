@@ -126,6 +126,7 @@ type player struct {
 	// mode and stake stay fixed across retries of the current step.
 	mode            string
 	stake           int64
+	grantID         string
 	staleEvaluation *staleEvaluation
 }
 
@@ -212,7 +213,7 @@ func (p *player) play() {
 				p.mode = modeAnte
 			}
 		}
-		q.Mode, q.StakeMinor = p.mode, p.stake
+		q.Mode, q.StakeMinor, q.GrantID = p.mode, p.stake, p.grantID
 	}
 	p.staleEvaluation.due.Store(p.rng.IntN(8) == 0)
 	ref := wallet.Ref{Wallet: p.seat.id, Number: p.session}.String()

@@ -204,7 +204,7 @@ func lineOf(rec *wallet.Record) (*edgereelv1.StatementLine, error) {
 	money := amounts.Of(op, r)
 	l := &edgereelv1.StatementLine{
 		AmountMinor: money.PaymentMinor, CostMinor: money.StakeMinor, WinMinor: money.StepWinMinor, PaidMinor: money.PaidMinor,
-		GrantId: money.GrantID, FreeStakeMinor: money.FreeStakeMinor, CappedMinor: money.CappedMinor,
+		GrantId: money.GrantID, FreeStakeMinor: money.FreeStakeMinor, CappedMinor: money.CappedMinor, Resolution: resolutionOf(op, money),
 		WalletSeq: r.WalletSeq, TimeMs: r.TimeMS, Kind: r.Kind.String(), ChangeMinor: r.BalanceMinor - r.BalanceBeforeMinor, BalanceMinor: r.BalanceMinor,
 		HeldMinor: r.HeldMinor, DebtMinor: r.DebtMinor, Game: r.Game, Step: r.Step, ShardSeq: r.Seq, ShardHash: r.Hash.String(),
 	}
@@ -244,4 +244,17 @@ func lineOf(rec *wallet.Record) (*edgereelv1.StatementLine, error) {
 	from := wallet.MetaOf(op)
 	l.Actor, l.PersonVerified = from.Holder(), l.GetPersonVerified() || from.RequestedBy(l.GetPerson())
 	return l, nil
+}
+
+// resolutionOf returns how an operation ended a round without its player, or "".
+func resolutionOf(op wallet.Op, money amounts.Amounts) string {
+	switch play, isPlay := op.(*wallet.Play); {
+	case !money.EndsRound, isPlay && play.Person == "":
+		return ""
+	case isPlay:
+		return "play_on"
+	case money.Refunded:
+		return "refund"
+	}
+	return "pay_win_so_far"
 }

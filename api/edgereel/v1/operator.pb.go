@@ -2580,7 +2580,9 @@ type StatementLine struct {
 	// The stake that the operator paid for a free round. It is negative for a refund.
 	FreeStakeMinor int64 `protobuf:"varint,25,opt,name=free_stake_minor,json=freeStakeMinor,proto3" json:"free_stake_minor,omitempty"`
 	// What a free round won beyond the grant's maximum win, on the line that ends it.
-	CappedMinor   int64 `protobuf:"varint,26,opt,name=capped_minor,json=cappedMinor,proto3" json:"capped_minor,omitempty"`
+	CappedMinor int64 `protobuf:"varint,26,opt,name=capped_minor,json=cappedMinor,proto3" json:"capped_minor,omitempty"`
+	// How a round ended without its player: "refund", "pay_win_so_far" or "play_on".
+	Resolution    string `protobuf:"bytes,27,opt,name=resolution,proto3" json:"resolution,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2795,6 +2797,13 @@ func (x *StatementLine) GetCappedMinor() int64 {
 		return x.CappedMinor
 	}
 	return 0
+}
+
+func (x *StatementLine) GetResolution() string {
+	if x != nil {
+		return x.Resolution
+	}
+	return ""
 }
 
 type ConfirmClocksRequest struct {
@@ -3082,7 +3091,7 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\vnext_cursor\x18\a \x01(\tR\n" +
 	"nextCursor\x12\x18\n" +
 	"\aearlier\x18\b \x01(\x04R\aearlier\x121\n" +
-	"\bposition\x18\t \x01(\v2\x15.edgereel.v1.PositionR\bposition\"\xa9\x06\n" +
+	"\bposition\x18\t \x01(\v2\x15.edgereel.v1.PositionR\bposition\"\xc9\x06\n" +
 	"\rStatementLine\x12\x1d\n" +
 	"\n" +
 	"wallet_seq\x18\x01 \x01(\x04R\twalletSeq\x12\x17\n" +
@@ -3116,7 +3125,10 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"paid_minor\x18\x17 \x01(\x03R\tpaidMinor\x12\x19\n" +
 	"\bgrant_id\x18\x18 \x01(\tR\agrantId\x12(\n" +
 	"\x10free_stake_minor\x18\x19 \x01(\x03R\x0efreeStakeMinor\x12!\n" +
-	"\fcapped_minor\x18\x1a \x01(\x03R\vcappedMinor\".\n" +
+	"\fcapped_minor\x18\x1a \x01(\x03R\vcappedMinor\x12\x1e\n" +
+	"\n" +
+	"resolution\x18\x1b \x01(\tR\n" +
+	"resolution\".\n" +
 	"\x14ConfirmClocksRequest\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\"L\n" +
 	"\x15ConfirmClocksResponse\x123\n" +

@@ -39,6 +39,7 @@ var dayActs = []struct {
 	{"rotate keys again", (*day).rotateKeys},
 	{"replace a voter", (*day).replaceVoter},
 	{"chargebacks", (*day).chargebacks},
+	{"free rounds and disputes", (*day).runPromotion},
 	{"forwarder refuses", (*day).closeForwarder},
 	{"forwarder drops", (*day).muteForwarder},
 	{"corrupt each kind of file", (*day).corruptFiles},
@@ -46,6 +47,7 @@ var dayActs = []struct {
 	{"launch games", (*day).launchGames},
 	{"replace signing keys", (*day).replaceSigningKeys},
 	{"retry old deposits", (*day).retryDeposits},
+	{"retry the promotion", (*day).retryPromotion},
 	{"drill the backup", (*day).drill},
 	{"read the audit log", (*day).checkAuditLog},
 }

@@ -105,6 +105,7 @@ func (d *day) checkRestored(last *disaster, accounts []*account) {
 		return err
 	})
 	d.retryDeposits()
+	d.retryPromotion()
 	d.checkAuditLog()
 
 	session, err := d.sit(last.inBonus)

@@ -55,7 +55,7 @@ export function Round({ api, wallet, line }: { api: Api; wallet: string; line: S
           s.step,
           moment(s.timeMs),
           s.kind,
-          amount(s.costMinor, page),
+          s.grantId ? "free" : amount(s.costMinor, page),
           amount(s.winMinor, page),
           count(s.shardSeq),
           <code title={s.shardHash}>{s.shardHash.slice(0, 16)}</code>,

@@ -72,6 +72,7 @@ type operationReport struct {
 	GrantID             string `json:"grant_id"`         // set for a free round, its grant and its cancellation
 	FreeStakeMinor      int64  `json:"free_stake_minor"` // the stake that the promotion account paid
 	CappedMinor         int64  `json:"capped_minor"`     // what a free round won beyond its grant's maximum
+	Resolution          string `json:"resolution"`       // refund, pay_win_so_far or play_on, if the line ends a round without its player
 	Transaction         string `json:"transaction"`
 	OriginalTransaction string `json:"original_transaction"` // the transaction that a reversal or chargeback names
 	Game                string `json:"game"`
@@ -101,7 +102,7 @@ func newOperationReport(l *edgereelv1.StatementLine) *operationReport {
 		HeldMinor: l.GetHeldMinor(), DebtMinor: l.GetDebtMinor(), CostMinor: l.GetCostMinor(), WinMinor: l.GetWinMinor(),
 		Transaction: l.GetTransactionId(), OriginalTransaction: l.GetOriginalTransactionId(), Game: l.GetGame(), Session: l.GetSession(),
 		Round: l.GetRound(), Step: l.GetStep(), Reason: l.GetReason(), Person: l.GetPerson(), ShardSeq: l.GetShardSeq(), ShardHash: l.GetShardHash(),
-		Actor: l.GetActor(), PersonVerified: l.GetPersonVerified(),
+		Actor: l.GetActor(), PersonVerified: l.GetPersonVerified(), Resolution: l.GetResolution(),
 	}
 }
 
@@ -221,7 +222,7 @@ func clockTime(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.Da
 func (o *operationReport) details() string {
 	var parts []string
 	for _, p := range []struct{ name, value string }{
-		{"", o.Transaction}, {"undoes ", o.OriginalTransaction}, {"", o.Game}, {"round ", o.Round}, {"free rounds ", o.GrantID}, {"by ", o.Person}, {"", o.Reason},
+		{"", o.Transaction}, {"undoes ", o.OriginalTransaction}, {"", o.Game}, {"round ", o.Round}, {"free rounds ", o.GrantID}, {"", o.Resolution}, {"by ", o.Person}, {"", o.Reason},
 	} {
 		if p.value != "" {
 			parts = append(parts, p.name+printable(p.value))
@@ -250,6 +251,9 @@ func (o *operationReport) amounts(money func(int64) string) string {
 	add("stake", o.CostMinor)
 	add("free stake", o.FreeStakeMinor)
 	add("win", o.WinMinor)
+	if o.PaidMinor != o.WinMinor {
+		add("paid", o.PaidMinor)
+	}
 	add("capped", o.CappedMinor)
 	add("debt", o.DebtMinor)
 	if len(parts) == 0 {
