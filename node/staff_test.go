@@ -159,6 +159,14 @@ func (o *office) payment(t *testing.T) {
 	returns(t, needsSecond, o.as(o.operator).Reverse, undo)
 	returns(t, "", ann.Reverse, undo)
 	o.wantLastLine(t, id, "reverse by acme/ann, approver bob, verified true")
+
+	dispute := &edgereelv1.ChargebackRequest{Wallet: id, TransactionId: "c", AmountMinor: 100, Currency: "EUR", Approval: approve(o.bob, "c", 100)}
+	returns(t, needsSecond, ann.Chargeback, dispute) // that approves a withdrawal
+	ask = &edgereelv1.ApprovePaymentRequest{Wallet: id, TransactionId: "c", AmountMinor: 100, Currency: "EUR", Chargeback: true}
+	dispute.Approval = returns(t, "", o.staff(o.bob).ApprovePayment, ask).GetApproval()
+	returns(t, needsSecond, ann.Withdraw, &edgereelv1.WithdrawRequest{Wallet: id, TransactionId: "c", AmountMinor: 100, Currency: "EUR", Approval: dispute.GetApproval()})
+	returns(t, "", ann.Chargeback, dispute)
+	o.wantLastLine(t, id, "chargeback by acme/ann, approver bob, verified true")
 }
 
 func (o *office) revocation(t *testing.T) {

@@ -28,14 +28,15 @@ export function Wallet({ api, wallet }: { api: Api; wallet: string }) {
       </p>
       <Table
         label="Ledger entries"
-        head={["#Entry", "Kind", "#Change", "#Balance", "#Held", "UTC", "Game", "Reference", "By"]}
+        head={["#Entry", "Kind", "#Change", "#Balance", "#Held", "#Debt", "UTC", "Game", "Reference", "By"]}
         rows={page.lines.map((line) => [
           line.walletSeq,
           count(line.walletSeq),
-          line.kind,
+          line.grantId && line.round ? `${line.kind} (free)` : line.kind,
           amount(line.changeMinor, page),
           amount(line.balanceMinor, page),
           amount(line.heldMinor, page),
+          amount(line.debtMinor, page),
           moment(line.timeMs),
           line.game,
           line.round ? (
