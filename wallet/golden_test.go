@@ -33,7 +33,21 @@ func samplesV6() []wallet.Op {
 		}},
 		&wallet.CancelFreeRounds{Meta: meta, Operator: operator, Wallet: walletID(7), GrantID: "spring"},
 		playV6(), &wallet.Incident{Meta: meta, PlayRequest: playV6().PlayRequest, Basis: playV6().Basis, Trap: "trap", DrawsDigest: wallet.Hash{5}, Draws: 2},
+		&wallet.Redeem{Meta: meta, Wallet: walletID(7), Game: "lines", Code: 1, KeyDigest: 2, ExpiresMS: startMS},
+		&wallet.Operator{Meta: meta, Operator: operator, Jurisdiction: "gb", MinCycleMS: 2500, SecondApprover: true, Settings: settingsV6()},
 		&wallet.Reverse{Meta: meta, Operator: operator, Wallet: walletID(7), TransactionID: "txn-2", Original: "txn-1", Approver: "ann", ApproverVerified: true},
+	}
+}
+
+func settingsV6() *wallet.OperatorSettings {
+	bets := []wallet.Bets{{Currency: "GBP", LevelsMinor: []int64{10, 20}, DefaultMinor: 20, MaxRoundCostMinor: 200}}
+	return &wallet.OperatorSettings{
+		Revision: 1, ChangedAtMS: startMS, FrameOrigins: []string{"https://casino.example"}, TimeZone: "UTC", AbandonedAfterMS: dayMS, RealityCheckIntervalMS: hourMS,
+		Catalogue: &wallet.OperatorCatalogue{Bets: bets, Games: []wallet.OfferedGame{{Game: "lines", Modes: []string{"base"}, Bets: bets}}},
+		Rules: wallet.JurisdictionRules{
+			Name: "GB", MinCycleMS: 2500, CostLimits: []wallet.CostLimit{{Currency: "GBP", MaxRoundCostMinor: 500}}, NoFeatureBuy: true, RealityCheckIntervalMS: hourMS,
+			Presentation: wallet.PresentationRules{NoAutoplay: true, NoTurbo: true, NoLossCelebration: true, ShowNetPosition: true, ShowElapsedTime: true},
+		},
 	}
 }
 
