@@ -163,7 +163,9 @@ func sampleEntry() *wallet.Entry {
 func unset(v reflect.Value, path string) []string {
 	switch v.Kind() {
 	case reflect.Pointer:
-		return unset(v.Elem(), path)
+		if !v.IsNil() {
+			return unset(v.Elem(), path)
+		}
 	case reflect.Struct:
 		var names []string
 		for i := range v.NumField() {
