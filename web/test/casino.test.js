@@ -14,7 +14,7 @@ test("a player's visit to the example casino", async (t) => {
   const opened = await operate("OpenWallet", { player: "casino-guest", currency: "EUR", homeRegion: home.region });
   const { wallet } = opened.wallet;
   const ledger = async () => (await operate("GetWallet", { wallet })).wallet;
-  const statement = async () => (await operate("GetStatement", { wallet, limit: 1000 })).lines;
+  const statement = async () => (await operate("GetStatement", { wallet, limit: 500 })).lines;
 
   let game;
   let clicks = 0;
