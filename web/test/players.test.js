@@ -155,12 +155,17 @@ test("if the token expires while a spin waits, the reels stop and the page says 
   await audit(page, "launched-ended");
 });
 
-test("the page with a lobby fits a phone", async (t) => {
+test("the page with a lobby fits a phone, and scrolls to a verdict", async (t) => {
   const page = await tab(t);
   await page.goto(link);
-  await page.getByRole("link", { name: "Comet Spins" }).click();
+  await page.getByRole("link", { name: "Harbor Lines" }).click();
   await button(page, "Spin").waitFor();
   await fitsDevices(page, "room", page, essentials);
+  await spin(page);
+  await page.setViewportSize({ width: 1280, height: 500 });
+  await verifyNewest(page);
+  const { y, height } = await page.locator(".verdict .state").boundingBox();
+  assert.ok(y + height <= 500);
 });
 
 test("a node's own page verifies a round after that node has died", async (t) => {

@@ -44,7 +44,7 @@ function run({ session, game, wallet, money, language, demo, followRelease }) {
 
   /** Draws the round that was open before a reload, or that another window has started. */
   function resume() {
-    Object.assign(ui.outcome, { textContent: "Press Spin to play", className: "" });
+    Object.assign(ui.outcome, { textContent: "Ready to play", className: "" });
     if (session.openRound && session.last) showStep(session.last, chargeFor(session.openRound));
   }
 
