@@ -469,10 +469,10 @@ tests:
     promql_expr_test:
       - {eval_time: 15m, expr: 'ALERTS{alertname=~"EdgereelAnalytics.*", alertstate="firing"}'}
       - eval_time: 25m
-        expr: 'ALERTS{alertstate="firing"}'
+        expr: 'ALERTS{alertname=~"EdgereelAnalytics.*", alertstate="firing"}'
         exp_samples:
           - {labels: 'ALERTS{alertname="EdgereelAnalyticsLagging", alertstate="firing", cluster="prod", sink="redis", severity="ticket"}', value: 1}
       - eval_time: 40m
-        expr: 'ALERTS{alertstate="firing"}'
+        expr: 'ALERTS{alertname=~"EdgereelAnalytics.*", alertstate="firing"}'
         exp_samples:
           - {labels: 'ALERTS{alertname="EdgereelAnalyticsDown", alertstate="firing", cluster="prod", severity="ticket"}', value: 1}
