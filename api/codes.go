@@ -72,6 +72,12 @@ func usual(name string) Code { return CodeFor(name, codeByName[name].Effect) }
 // Errorf is like [Error], but takes the effect, status and hint from c.
 func (c Code) Errorf(format string, args ...any) error { return c.WaitErrorf(0, format, args...) }
 
+// LimitErrorf is like [Code.Errorf], and also says which player limit was reached and when
+// play can resume.
+func (c Code) LimitErrorf(limit string, resumeAtMS int64, format string, args ...any) error {
+	return DetailedError(&edgereelv1.ErrorDetail{Effect: c.Effect, Code: c.Name, Hint: c.Hint, Limit: limit, ResumeAtMs: resumeAtMS}, c.Status, format, args...)
+}
+
 // WaitErrorf is like [Code.Errorf], and also sets how long the caller should wait
 // before retrying.
 func (c Code) WaitErrorf(wait time.Duration, format string, args ...any) error {

@@ -61,6 +61,7 @@ type node struct {
 	edgereelv1connect.PlayerServiceClient
 	edgereelv1connect.LaunchServiceClient
 	edgereelv1connect.OperatorServiceClient
+	edgereelv1connect.ProtectionServiceClient
 	edgereelv1connect.BrandServiceClient
 	edgereelv1connect.AccessServiceClient
 	edgereelv1connect.AuditServiceClient
@@ -130,25 +131,26 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 		caller := connect.NewClient(signer{carried, cfg.SigningKey, cfg.Now})
 		c.nodes = append(c.nodes, &node{
 			Node: at, index: i, lane: carried.lane,
-			PlayerServiceClient:    edgereelv1connect.NewPlayerServiceClient(caller),
-			LaunchServiceClient:    edgereelv1connect.NewLaunchServiceClient(caller),
-			OperatorServiceClient:  edgereelv1connect.NewOperatorServiceClient(caller),
-			BrandServiceClient:     edgereelv1connect.NewBrandServiceClient(caller),
-			AccessServiceClient:    edgereelv1connect.NewAccessServiceClient(caller),
-			AuditServiceClient:     edgereelv1connect.NewAuditServiceClient(caller),
-			PromotionServiceClient: edgereelv1connect.NewPromotionServiceClient(caller),
-			BackupServiceClient:    edgereelv1connect.NewBackupServiceClient(caller),
-			HistoryServiceClient:   edgereelv1connect.NewHistoryServiceClient(caller),
-			FeedServiceClient:      edgereelv1connect.NewFeedServiceClient(caller),
-			ClusterServiceClient:   edgereelv1connect.NewClusterServiceClient(caller),
-			TrustServiceClient:     edgereelv1connect.NewTrustServiceClient(caller),
-			TrafficServiceClient:   edgereelv1connect.NewTrafficServiceClient(caller),
-			StaffServiceClient:     edgereelv1connect.NewStaffServiceClient(caller),
-			UpgradeServiceClient:   edgereelv1connect.NewUpgradeServiceClient(caller),
-			TelemetryServiceClient: edgereelv1connect.NewTelemetryServiceClient(caller),
-			ReportServiceClient:    edgereelv1connect.NewReportServiceClient(caller),
-			StudioServiceClient:    edgereelv1connect.NewStudioServiceClient(caller),
-			waiting:                map[*hedge]struct{}{}, late: map[*hedge]func(){},
+			PlayerServiceClient:     edgereelv1connect.NewPlayerServiceClient(caller),
+			LaunchServiceClient:     edgereelv1connect.NewLaunchServiceClient(caller),
+			OperatorServiceClient:   edgereelv1connect.NewOperatorServiceClient(caller),
+			ProtectionServiceClient: edgereelv1connect.NewProtectionServiceClient(caller),
+			BrandServiceClient:      edgereelv1connect.NewBrandServiceClient(caller),
+			AccessServiceClient:     edgereelv1connect.NewAccessServiceClient(caller),
+			AuditServiceClient:      edgereelv1connect.NewAuditServiceClient(caller),
+			PromotionServiceClient:  edgereelv1connect.NewPromotionServiceClient(caller),
+			BackupServiceClient:     edgereelv1connect.NewBackupServiceClient(caller),
+			HistoryServiceClient:    edgereelv1connect.NewHistoryServiceClient(caller),
+			FeedServiceClient:       edgereelv1connect.NewFeedServiceClient(caller),
+			ClusterServiceClient:    edgereelv1connect.NewClusterServiceClient(caller),
+			TrustServiceClient:      edgereelv1connect.NewTrustServiceClient(caller),
+			TrafficServiceClient:    edgereelv1connect.NewTrafficServiceClient(caller),
+			StaffServiceClient:      edgereelv1connect.NewStaffServiceClient(caller),
+			UpgradeServiceClient:    edgereelv1connect.NewUpgradeServiceClient(caller),
+			TelemetryServiceClient:  edgereelv1connect.NewTelemetryServiceClient(caller),
+			ReportServiceClient:     edgereelv1connect.NewReportServiceClient(caller),
+			StudioServiceClient:     edgereelv1connect.NewStudioServiceClient(caller),
+			waiting:                 map[*hedge]struct{}{}, late: map[*hedge]func(){},
 		})
 		if carried.lane != nil {
 			carried.lane.full = c.nodes[i]

@@ -55,7 +55,7 @@ func (s *Shard) ApplyIn(m *Memory, data []byte) (Outcome, error) {
 			if !errors.As(err, &refusal) {
 				return Outcome{}, fmt.Errorf("apply %s: %w", op.Kind(), err)
 			}
-			*slot = Result{Kind: op.Kind(), Effect: refusal.Effect, Code: refusal.Code, Detail: refusal.Detail}
+			*slot = Result{Kind: op.Kind(), Effect: refusal.Effect, Code: refusal.Code, Detail: refusal.Detail, Resume: refusal.Resume}
 			continue
 		}
 		if !res.Repeat && op.Kind() != KindRead {

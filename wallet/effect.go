@@ -100,6 +100,8 @@ type Refusal struct {
 	Detail string
 	// RetryAfterMS is how long a retryable refusal will last, or 0 if that is unknown.
 	RetryAfterMS int64
+	// Resume is set if a player limit or a block with a term caused the refusal.
+	Resume *Resume
 }
 
 func (r *Refusal) Error() string {

@@ -72,7 +72,8 @@ const (
 	KindGrantFreeRounds  Kind = 24
 	KindCancelFreeRounds Kind = 25
 
-	KindRedeem Kind = 26
+	KindRedeem    Kind = 26
+	KindSetLimits Kind = 27
 )
 
 // kinds is the table of ledger operations. Everything else about an operation is in its
@@ -105,7 +106,8 @@ var kinds = [math.MaxUint8 + 1]kindInfo{
 	KindGrantFreeRounds:  {"grant_free_rounds", typeOf[GrantFreeRounds](), versionPromotions, keyed},
 	KindCancelFreeRounds: {"cancel_free_rounds", typeOf[CancelFreeRounds](), versionPromotions, keyed},
 
-	KindRedeem: {"redeem", typeOf[Redeem](), versionActors, keyed},
+	KindRedeem:    {"redeem", typeOf[Redeem](), versionActors, keyed},
+	KindSetLimits: {"set_limits", typeOf[SetLimits](), versionProtection, keyed},
 }
 
 type kindInfo struct {

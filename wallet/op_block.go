@@ -3,6 +3,7 @@ package wallet
 import (
 	"crypto/sha256"
 	"fmt"
+	"slices"
 )
 
 // Blocked is a bit set of the actions that a player may not take.
@@ -34,7 +35,8 @@ type Block struct {
 	Key string
 	// Person is the staff member who gave the order.
 	Person string
-	// Blocked replaces the set of blocked actions. 0 unblocks the player.
+	// Blocked is the set of actions to block, or 0 to unblock. Without Change and Copy, it
+	// replaces the block of the previous such operation and affects no other.
 	Blocked Blocked
 	// Number determines which of a player's Block operations is the newest, because
 	// they can reach the player's wallets and directory shards out of order. An
@@ -43,6 +45,33 @@ type Block struct {
 	// shard. It passes the position of the result to OrderNumber, and uses the
 	// returned value for all other shards.
 	Number uint64
+	// Change makes the operation place or lift an independent block, since version 6. The
+	// first directory shard decides it. Other shards and the wallets get the resulting
+	// records in Copy, and Change then only documents the request.
+	Change *BlockChange
+	Copy   *BlockRecords
+}
+
+// BlockChange describes the block to place or lift.
+type BlockChange struct {
+	// If ID is empty, a block takes its ID from the idempotency key, and an unblock lifts
+	// all blocks that need no ID.
+	ID            string
+	UntilMS       int64
+	SelfExclusion bool
+	// Legacy is the origin of the player's block from version 5, which only the journal has.
+	Legacy BlockOrigin
+}
+
+// isSpecific reports whether the request has a field that version 5 lacks.
+func (c *BlockChange) isSpecific() bool {
+	return c != nil && (c.ID != "" || c.UntilMS != 0 || c.SelfExclusion)
+}
+
+func (c *BlockChange) encodeRequest(w *writer) {
+	w.string(c.ID)
+	w.int(c.UntilMS)
+	w.bool(c.SelfExclusion)
 }
 
 // Kind implements Op.
@@ -56,12 +85,38 @@ func (o *Block) encode(w *writer) {
 	w.string(o.Person)
 	w.byte(byte(o.Blocked))
 	w.uint(o.Number)
+	if o.fieldsVersion() == 0 {
+		return
+	}
+	if w.bool(o.Change != nil); o.Change != nil {
+		o.Change.encodeRequest(w)
+		o.Change.Legacy.encode(w)
+	}
+	if o.Copy != nil {
+		o.Copy.encode(w)
+	}
 }
 
 func (o *Block) decode(r *reader) {
 	o.Meta.decode(r)
 	o.Wallet, o.Lookup, o.Key, o.Person, o.Blocked = r.id(), r.hash(), r.string(), r.string(), Blocked(r.byte())
 	o.Number = r.uint()
+	if !r.more() {
+		return
+	}
+	if r.bool() {
+		o.Change = &BlockChange{r.string(), r.int(), r.bool(), r.blockOrigin()}
+	}
+	if o.Change == nil || r.more() {
+		o.Copy = new(r.blockRecords())
+	}
+}
+
+func (o *Block) fieldsVersion() uint8 {
+	if o.Change != nil || o.Copy != nil {
+		return versionProtection
+	}
+	return 0
 }
 
 func (o *Block) redacted() Op {
@@ -79,22 +134,45 @@ func (o *Block) apply(s *Shard) (*Result, error) {
 	if a == nil {
 		return nil, refuse(CodeUnknownWallet, "no wallet %s", o.Wallet)
 	}
-	if res, err := s.decidedOrder(o); res != nil || err != nil {
-		return res, err
+	b, repeat, err := s.nextBlock(a.block, o)
+	if b == nil {
+		return repeat, err
 	}
-	if err := o.check(); err != nil {
-		return nil, err
-	}
-	if a.block.late(o) {
-		return s.repeatResult(savedResult{seq: a.block.seq}), nil
-	}
-	if a.block == nil {
-		a.block = &block{}
-	}
-	a.block.carryOut(o, s.seq+1)
-	s.keepOrder(o)
+	a.block = b
 	a.seq++
 	return s.walletResult(a), nil
+}
+
+// nextBlock returns the block state after o, and stores the idempotency key. It returns a
+// result or a refusal instead if o changes nothing.
+func (s *Shard) nextBlock(old *block, o *Block) (*block, *Result, error) {
+	if s.version < o.fieldsVersion() {
+		return nil, nil, refuseRetryable(CodeUnsupportedVersion, "independent blocks need ledger version %d, but version %d is active", versionProtection, s.version)
+	}
+	repeat, err := s.decidedKey(o.key(), o.Key, o.digest())
+	usedKey := repeat != nil || err != nil
+	// A copy is identified by its number, because a retried request copies the newest records.
+	if usedKey && o.Copy == nil {
+		return nil, repeat, err
+	}
+	if err := o.check(); err != nil {
+		return nil, nil, err
+	}
+	if old.late(o) {
+		return nil, s.repeatResult(savedResult{seq: old.seq}), nil
+	}
+	b := &block{}
+	if old != nil {
+		*b = *old
+	}
+	if err := b.carryOut(o, s.nowMS); err != nil {
+		return nil, nil, err
+	}
+	b.seq, b.number = s.seq+1, max(b.number, o.Number)
+	if !usedKey {
+		s.keepCash(o.key(), &cashRecord{request: s.cashDigest(o.digest()), kind: KindBlock})
+	}
+	return b, nil, nil
 }
 
 // OrderNumber derives a Block.Number from the ledger position at which a Block
@@ -105,7 +183,10 @@ func OrderNumber(epoch uint32, seq uint64) uint64 { return uint64(epoch)<<40 | s
 // block is a player's current block state. It is nil if the player has never had a
 // Block operation.
 type block struct {
-	now Blocked
+	// legacy is the block of an operation without Change and Copy. The next operation with
+	// one of them turns it into a record.
+	legacy  Blocked
+	records BlockRecords
 	// tokens counts the Block operations that revoked the player's tokens.
 	tokens uint64
 	// seq is the journal sequence of the last Block operation. number is the highest
@@ -113,63 +194,113 @@ type block struct {
 	seq, number uint64
 }
 
-// late reports whether a Block operation newer than o has already been applied.
-func (b *block) late(o *Block) bool { return b != nil && o.Number != 0 && o.Number < b.number }
-
-// orderKey returns the idempotency key of a Block operation, scoped to its wallet or
-// player. The key is stored in the same table as transaction ids and expires like
-// them. The "order" suffix in the hashed input prevents a collision with a transaction
-// id.
-func (s *Shard) orderKey(o *Block) (key cashKey) {
-	about := string(o.Wallet[:])
-	if o.Wallet.IsZero() {
-		about = string(o.Lookup[:])
+// late reports whether the state is newer than o, or already equals its copy.
+func (b *block) late(o *Block) bool {
+	if b == nil || o.Number == 0 {
+		return false
 	}
-	b := appendString(appendString(make([]byte, 0, 160), about), o.Key)
-	sum := sha256.Sum256(append(b, "order"...))
-	key.packed = ID(sum[:16])
-	return key
+	return o.Number < b.number || o.Number == b.number && o.Copy != nil && b.legacy == 0 && slices.Equal(b.records, b.records.replacedBy(*o.Copy))
 }
 
+// all returns a copy of the records, with the legacy block as the last one.
+func (b *block) all(legacy BlockOrigin) BlockRecords {
+	if b == nil {
+		return nil
+	}
+	list := slices.Clone(b.records)
+	if b.legacy != 0 {
+		list = append(list, BlockRecord{BlockOrigin: legacy, ID: LegacyBlockID, Blocked: b.legacy})
+	}
+	return list
+}
+
+// at returns the actions that are blocked at a shard time.
+func (b *block) at(nowMS int64) Blocked {
+	if b == nil {
+		return 0
+	}
+	return b.legacy | b.records.Blocked(nowMS)
+}
+
+func (o *Block) key() cashKey {
+	if o.Wallet.IsZero() {
+		return scopedKey(o.Lookup[:], o.Key, "order")
+	}
+	return scopedKey(o.Wallet[:], o.Key, "order")
+}
+
+// scopedKey returns the stored form of an idempotency key of a wallet or player. It is in
+// the same table as transaction ids and expires like them. The suffix prevents a collision
+// with a transaction id.
+func scopedKey(owner []byte, key, suffix string) cashKey {
+	b := appendString(appendString(make([]byte, 0, 160), string(owner)), key)
+	sum := sha256.Sum256(append(b, suffix...))
+	return cashKey{packed: ID(sum[:16])}
+}
+
+// digest is the same for a request and for its retry after the upgrade to version 6.
 func (o *Block) digest() Hash {
-	return sha256.Sum256([]byte{domainRequest, byte(KindBlock), byte(o.Blocked)})
+	w := &writer{b: []byte{domainRequest, byte(KindBlock), byte(o.Blocked)}}
+	if o.Change.isSpecific() {
+		o.Change.encodeRequest(w)
+	}
+	return sha256.Sum256(w.b)
 }
 
-// decidedOrder looks up the idempotency key of a Block operation. It returns nil, nil
-// if the key is new.
-func (s *Shard) decidedOrder(o *Block) (*Result, error) {
-	switch rec, found, old := s.cashOf(s.orderKey(o)); {
+// decidedKey looks up a scopedKey. It returns nil, nil if the key is new.
+func (s *Shard) decidedKey(key cashKey, text string, request Hash) (*Result, error) {
+	switch rec, found, old := s.cashOf(key); {
 	case old:
 		return nil, &Refusal{
 			Effect: Unknown, Code: CodeKeyExpired,
-			Detail: fmt.Sprintf("idempotency key %q was used before and has expired: read the wallet to see whether it is blocked", o.Key),
+			Detail: fmt.Sprintf("idempotency key %q was used before and has expired: read the wallet to see its blocks and limits", text),
 		}
 	case !found:
 		return nil, nil
-	case rec.request != s.cashDigest(o.digest()):
-		return nil, refuse(CodeKeyReused, "idempotency key %q was used for a different block or unblock", o.Key)
+	case rec.request != s.cashDigest(request):
+		return nil, refuse(CodeKeyReused, "idempotency key %q was used for a different request", text)
 	default:
 		return s.repeatResult(rec.saved), nil
 	}
 }
 
-func (s *Shard) keepOrder(o *Block) {
-	s.keepCash(s.orderKey(o), &cashRecord{request: s.cashDigest(o.digest()), kind: KindBlock})
-}
-
 // blocked returns a refusal if the action is blocked for the wallet's player.
-func (a *account) blocked(what Blocked) error {
-	if a.block == nil || a.block.now&what == 0 {
+func (a *account) blocked(what Blocked, nowMS int64) error {
+	if a.block.at(nowMS)&what == 0 {
 		return nil
 	}
-	return refuse(CodePlayerBlocked, "the operator has blocked the player of this wallet")
+	refusal := refuse(CodePlayerBlocked, "the operator has blocked the player of this wallet")
+	if ms := a.block.all(BlockOrigin{}).resumeAtMS(what); ms != 0 {
+		refusal.Detail += " until " + formatTime(ms)
+		refusal.Resume = &Resume{AtMS: ms}
+	}
+	return refusal
 }
 
-func (b *block) carryOut(o *Block, seq uint64) {
-	b.now, b.seq, b.number = o.Blocked, seq, max(b.number, o.Number)
-	if o.Blocked&BlockedPlay != 0 {
+// carryOut updates the blocks, and revokes the player's tokens if there is a new one.
+func (b *block) carryOut(o *Block, nowMS int64) (err error) {
+	var next BlockRecords
+	switch {
+	case o.Copy != nil:
+		next = b.records.replacedBy(*o.Copy)
+	case o.Change == nil:
+		if b.legacy = o.Blocked; o.Blocked != 0 {
+			b.tokens++
+		}
+		return nil
+	case o.Blocked == 0:
+		next, err = b.all(o.Change.Legacy).lift(o.Change.ID, nowMS)
+	default:
+		next, err = b.all(o.Change.Legacy).place(o, nowMS)
+	}
+	if err != nil {
+		return err
+	}
+	if next.AddsTo(b.records) {
 		b.tokens++
 	}
+	b.legacy, b.records = 0, next
+	return nil
 }
 
 // check validates the operation's fields.
@@ -181,6 +312,10 @@ func (o *Block) check() error {
 		return refuse(CodeInvalid, "a block or unblock needs a reason")
 	case o.Blocked&^blockedAll != 0 || o.Blocked != 0 && o.Blocked&BlockedPlay == 0:
 		return refuse(CodeInvalid, "a block must include play, and may add only deposits and withdrawals")
+	case o.Change != nil && (len(o.Change.ID) > maxNameBytes || !o.Change.Legacy.valid()):
+		return refuse(CodeInvalid, "a block's id may have at most %d bytes", maxNameBytes)
+	case o.Copy != nil && (o.Number == 0 || !o.Copy.valid()):
+		return refuse(CodeInvalid, "a copy of a player's blocks needs a number and valid records")
 	}
 	return o.checkOrigin()
 }
@@ -194,26 +329,20 @@ func (s *Shard) blockPerson(o *Block) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if res, err := s.decidedOrder(o); res != nil || err != nil {
-		return res, err
-	}
-	if err := o.check(); err != nil {
-		return nil, err
-	}
-	if b.late(o) {
-		return s.repeatResult(savedResult{seq: b.seq}), nil
-	}
+	b, repeat, err := s.nextBlock(b, o)
 	if b == nil {
-		b = &block{}
+		return repeat, err
 	}
-	b.carryOut(o, s.seq+1)
-	if o.Number == 0 {
-		b.number = OrderNumber(s.epoch, b.seq)
+	switch number := OrderNumber(s.epoch, b.seq); {
+	case o.Number != 0:
+	case o.Change != nil:
+		b.number = max(number, b.number+1)
+	default:
+		b.number = number
 	}
 	w := &writer{}
 	b.pack(w)
 	s.keepClaim(&Claim{Lookup: o.Lookup, Identity: w.b})
-	s.keepOrder(o)
 	return &Result{}, nil
 }
 
@@ -241,20 +370,35 @@ func (s *Shard) mayClaim(o *Claim) error {
 		return nil
 	}
 	b, err := s.personBlock(o.Person)
-	if b != nil && b.now != 0 {
+	if b.at(s.nowMS) != 0 {
 		err = refuse(CodePlayerBlocked, "the operator has blocked this player")
 	}
 	return err
 }
 
+// blockHasRecords is the flag in a packed block's first byte that says that records follow.
+const blockHasRecords = 0x80
+
 func (b *block) pack(w *writer) {
-	w.byte(byte(b.now))
+	first := byte(b.legacy)
+	if len(b.records) != 0 {
+		first |= blockHasRecords
+	}
+	w.byte(first)
 	w.uint(b.tokens)
 	w.uint(b.seq)
 	w.uint(b.number)
+	if len(b.records) != 0 {
+		b.records.encode(w)
+	}
 }
 
 func (b *block) unpack(r *reader) {
-	b.now, b.tokens, b.seq, b.number = Blocked(r.byte()), r.uint(), r.uint(), r.uint()
+	first := r.byte()
+	b.legacy, b.tokens, b.seq, b.number = Blocked(first&^blockHasRecords), r.uint(), r.uint(), r.uint()
 	r.set(b.seq != 0)
+	if first&blockHasRecords != 0 {
+		b.records = r.blockRecords()
+		r.set(len(b.records) != 0)
+	}
 }

@@ -90,7 +90,7 @@ func (o *Deposit) apply(s *Shard) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := a.blocked(BlockedDeposit); err != nil {
+	if err := a.blocked(BlockedDeposit, s.nowMS); err != nil {
 		return nil, err
 	}
 	if o.AmountMinor > math.MaxInt64-a.balance-a.exposure() {
@@ -118,7 +118,7 @@ func (o *Withdraw) apply(s *Shard) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := a.blocked(BlockedWithdraw); err != nil {
+	if err := a.blocked(BlockedWithdraw, s.nowMS); err != nil {
 		return nil, err
 	}
 	if err := s.needsSecond(o.Operator, o.Meta, o.Approver, o.ApproverVerified); err != nil {

@@ -135,7 +135,7 @@ func (o *GrantFreeRounds) checkPlayable(s *Shard, a *account) error {
 			return refuse(CodeStakeLimit, "the stake is %d; game %q takes %d to %d", o.StakeMinor, name, least, greatest)
 		}
 	}
-	return a.blocked(BlockedPlay)
+	return a.blocked(BlockedPlay, s.nowMS)
 }
 
 // grantsToKeep returns the grants that are active or have an open round, which inUse counts,

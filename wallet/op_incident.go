@@ -61,6 +61,7 @@ func (o *Incident) apply(s *Shard) (*Result, error) {
 	s.countIncident(o.Digest, ev.mode.Name)
 	a.seq++
 	res := s.walletResult(a)
+	res.Reality = s.realityCheck(a)
 	if r := ses.round; r != nil {
 		r.frozen, r.stopped = true, false // the failed step must never be played again
 		r.voidApproval()

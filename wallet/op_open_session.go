@@ -72,7 +72,7 @@ func (s *Shard) PrepareSession(wallet ID, key, game string) (SessionBasis, *Resu
 		res.Wallet, res.Session = wallet, ses.number
 		return SessionBasis{}, res, nil
 	}
-	if err := a.blocked(BlockedPlay); err != nil {
+	if err := a.blocked(BlockedPlay, s.nowMS); err != nil {
 		return SessionBasis{}, nil, err
 	}
 	g := s.games[game]
@@ -135,6 +135,7 @@ func (o *OpenSession) apply(s *Shard) (*Result, error) {
 		},
 	})
 	res := s.walletResult(a)
+	res.Reality = s.startSitting(a)
 	res.Game, res.Session, res.Commitment = o.Game, o.Session, o.Commitment
 	return res, nil
 }

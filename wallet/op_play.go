@@ -103,7 +103,9 @@ func (o *Play) apply(s *Shard) (*Result, error) {
 	}
 	win := o.WinMinor - free.CappedMinor
 	s.moveRound(a, ses, r, o, win, opens)
+	s.countStep(a, &o.PlayRequest, ev.CostMinor)
 	if o.Closed {
+		s.countPayout(a, r, r.winMinor)
 		s.countRound(r)
 		if o.Person != "" {
 			a.keepApproval(s.approvalOf(&Resolve{Meta: o.Meta, Round: r.number, Approver: o.Person, Resolution: PlayOn}))
@@ -113,7 +115,7 @@ func (o *Play) apply(s *Shard) (*Result, error) {
 	a.seq++
 	res := s.walletResult(a)
 	res.BalanceBeforeMinor, res.CostMinor, res.WinMinor, res.RoundWinMinor = before, ev.CostMinor, win, r.winMinor
-	res.Free = free
+	res.Free, res.Reality = free, s.realityCheck(a)
 	res.Game, res.Session, res.Round, res.Step, res.Nonce = ses.game, ses.number, r.number, o.Step, ev.Nonce
 	res.RoundOpen, res.NextActions, res.Digest, res.DrawsDigest = !o.Closed, r.nextActions, ev.Digest, o.DrawsDigest
 	return res, nil

@@ -91,7 +91,7 @@ func (s *Shard) LaunchModule(wallet ID, game string) (Hash, error) {
 	case g == nil:
 		return Hash{}, refuse(CodeUnknownGame, "no game %.64q", game)
 	}
-	if err := a.blocked(BlockedPlay); err != nil {
+	if err := a.blocked(BlockedPlay, s.nowMS); err != nil {
 		return Hash{}, err
 	}
 	for _, ses := range a.sessions {

@@ -118,6 +118,7 @@ func (o *Resolve) apply(s *Shard) (*Result, error) {
 		return nil, fmt.Errorf("resolve round: %w", err)
 	}
 	a.held -= held
+	s.countPayout(a, r, pay)
 	s.dropRound(a, r)
 	s.leave(r)
 	ses.round = nil

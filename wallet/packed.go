@@ -192,6 +192,7 @@ func (a *account) pack(w *writer, n *names) {
 		w.byte(tagRedemptions)
 		w.bytes(a.packedRedemptions)
 	}
+	a.packProtection(w)
 	if a.packedClosed != nil {
 		w.b = append(w.b, a.packedClosed...)
 		return
@@ -254,6 +255,7 @@ func (a *account) unpack(b []byte, list []string) error {
 		a.packedRedemptions = r.limited()
 		r.set(len(a.packedRedemptions) != 0)
 	}
+	a.unpackProtection(r)
 	if r.err != nil {
 		return r.err
 	}

@@ -61,6 +61,8 @@ type Result struct {
 	BackFar uint64
 	// Free is set for a free round, a grant and its cancellation, since version 6.
 	Free FreeResult
+	// Reality is set for a step and for a new session, since version 6.
+	Reality RealityCheck
 
 	// The remaining fields are not encoded. Hash is the chain hash after the
 	// operation, Salt is the salt of its leaf, Detail explains a refusal, and View is
@@ -69,6 +71,8 @@ type Result struct {
 	Salt   Hash
 	Detail string
 	View   *View
+	// Resume is that of the Refusal.
+	Resume *Resume
 	// Repeat is true if the idempotency key was already committed.
 	Repeat bool
 	// Recall is true if this is only a reference to the first result, which the caller
@@ -82,7 +86,7 @@ func (r *Result) Refusal() *Refusal {
 	if r.Effect == Applied {
 		return nil
 	}
-	return &Refusal{Effect: r.Effect, Code: r.Code, Detail: r.Detail}
+	return &Refusal{Effect: r.Effect, Code: r.Code, Detail: r.Detail, Resume: r.Resume}
 }
 
 func (r *Result) encode(w *writer) {

@@ -90,6 +90,11 @@ func (r *Result) encodeBrief(w *writer) {
 		w.byte(tagFreeRounds)
 		r.Free.encode(w)
 	}
+	if r.Reality.Valid {
+		w.byte(tagRealityCheck)
+		w.int(r.Reality.NetMinor)
+		w.int(r.Reality.ElapsedMS)
+	}
 }
 
 // sparseReader decodes the output of sparse. It rejects a field that is present but
@@ -174,5 +179,8 @@ func (r *Result) decodeBrief(rd *reader) {
 	s.check(s.set == 0)
 	if rd.tagged(tagFreeRounds) {
 		r.Free.decode(rd)
+	}
+	if rd.tagged(tagRealityCheck) {
+		r.Reality = RealityCheck{true, rd.int(), rd.int()}
 	}
 }

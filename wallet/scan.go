@@ -12,7 +12,9 @@ import (
 
 // BlockState is the result of all Block operations on a wallet or player.
 type BlockState struct {
+	// Blocked is the legacy block, which applies in addition to Records.
 	Blocked Blocked
+	Records BlockRecords
 	// Tokens counts the revocations of the player's tokens.
 	Tokens uint64
 	// Seq is the sequence of the last Block operation, and Number the highest Block.Number.
@@ -23,7 +25,7 @@ func (b *block) state() BlockState {
 	if b == nil {
 		return BlockState{}
 	}
-	return BlockState{Blocked: b.now, Tokens: b.tokens, Seq: b.seq, Number: b.number}
+	return BlockState{Blocked: b.legacy, Records: b.records, Tokens: b.tokens, Seq: b.seq, Number: b.number}
 }
 
 // WalletBlock returns a wallet's block state, and reports whether the wallet exists.
@@ -33,6 +35,25 @@ func (s *Shard) WalletBlock(id ID) (BlockState, bool) {
 		return BlockState{}, false
 	}
 	return a.block.state(), true
+}
+
+// All returns the records, followed by the legacy block with the given origin.
+func (b BlockState) All(legacy BlockOrigin) BlockRecords {
+	return (&block{legacy: b.Blocked, records: b.Records}).all(legacy)
+}
+
+// WalletLimits returns a wallet's limits and losses, or the zero value.
+func (s *Shard) WalletLimits(id ID) LimitState {
+	if a := s.account(id); a != nil && a.limits != nil {
+		return *a.limits
+	}
+	return LimitState{}
+}
+
+// PlayerBlock returns one block state of the player directory.
+func (s *Shard) PlayerBlock(lookup Hash) (BlockState, error) {
+	b, err := s.personBlock(lookup)
+	return b.state(), err
 }
 
 // PlayerBlocks returns the block states in the player directory, by Block.Lookup.

@@ -108,6 +108,9 @@ type account struct {
 	packedGrants []byte
 	// packedRedemptions holds the used launch codes; see redemptionsOf.
 	packedRedemptions []byte
+	// limits is nil until the wallet gets its first limit.
+	limits  *LimitState
+	sitting sitting
 
 	lastSession uint64
 	lastRound   uint64

@@ -176,6 +176,9 @@ func (s *Shard) prepareRound(ev *Evaluation, a *account, ses *session, req *Play
 		}
 		cost = 0
 	}
+	if err := s.checkPlayerLimits(a, cost); err != nil {
+		return err
+	}
 	if cost > a.balance {
 		return refuse(CodeInsufficientFunds, "the round costs %d, the balance is %d", cost, a.balance)
 	}

@@ -4,9 +4,11 @@ package wallet
 // no bits left. Tagged fields appear in ascending order: at the end of a step or a result, and
 // before a wallet's closed sessions, whose count is less than any tag.
 const (
-	tagFreeRounds  = 0x40
-	tagRedemptions = 0x50
-	tagRequestID   = 0x48
+	tagFreeRounds   = 0x40
+	tagRedemptions  = 0x50
+	tagRequestID    = 0x48
+	tagRealityCheck = 0x51
+	tagLimits       = 0x52
 )
 
 // tagged consumes the tag if it comes next, and reports whether it did. As with more, the

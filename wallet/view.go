@@ -32,6 +32,10 @@ type View struct {
 	Blocked    Blocked
 	BlockedSeq uint64
 	Tokens     uint64
+	// Strictest is the origin of the independent block that refuses the most, if one is in force.
+	Strictest BlockOrigin
+	Limits    []LimitView
+	Reality   RealityCheck
 }
 
 // SessionView is an open session of a View.
@@ -180,8 +184,10 @@ func (s *Shard) View(id ID) (View, bool) {
 	v.LastSeq = a.links.last
 	v.Grants = s.grantViews(a)
 	if b := a.block; b != nil {
-		v.Blocked, v.BlockedSeq, v.Tokens = b.now, b.seq, b.tokens
+		v.Blocked, v.BlockedSeq, v.Tokens = b.at(s.nowMS), b.seq, b.tokens
+		v.Strictest = b.records.strictest(s.nowMS).BlockOrigin
 	}
+	v.Limits, v.Reality = s.appendLimits(nil, a), s.realityCheck(a)
 	if next := s.committedNext(a); next != nil {
 		v.NextCommitment = next.Commitment
 	}

@@ -3,6 +3,7 @@ package restore
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
@@ -44,12 +45,16 @@ func (r *run) newestBlocks(ctx context.Context) (*newestBlocks, error) {
 			return nil, err
 		}
 	}
+	r.relatedLimits = map[wallet.ID][]wallet.LimitState{}
 	for _, from := range r.related {
 		other := &newestBlocks{players: map[wallet.Hash]*block{}}
 		for _, id := range from.Keys.Shards {
 			state, err := r.loadShard(ctx, from, id, nil, 0)
 			if err == nil {
 				err = other.add(state.Shard, nil, from.Cluster)
+			}
+			if err == nil {
+				err = r.addRelatedLimits(state.Shard)
 			}
 			if err := r.tolerate(err); err != nil {
 				return nil, fmt.Errorf("read the player blocks of cluster %s: %w", from.Cluster, err)
@@ -71,11 +76,28 @@ func (b *newestBlocks) tighten(other *newestBlocks) {
 		}
 		// Tokens counts blocks, so a higher count proves a block that this cluster never saw.
 		unseen := theirs.Number > ours.Number || theirs.Tokens > ours.Tokens
-		if unseen && theirs.Blocked&^ours.Blocked != 0 {
+		added := slices.DeleteFunc(theirs.Records, func(r wallet.BlockRecord) bool {
+			// A self-exclusion counts whatever the numbers say, since lifting one keeps its record.
+			return !unseen && !r.SelfExclusion || slices.ContainsFunc(ours.Records, func(own wallet.BlockRecord) bool { return covers(own, r) })
+		})
+		if !unseen {
+			theirs.Blocked = 0
+		}
+		if theirs.Blocked&^ours.Blocked != 0 || len(added) != 0 {
+			theirs.Records = slices.Concat(ours.Records, added)
 			theirs.Blocked, theirs.Number = theirs.Blocked|ours.Blocked, max(theirs.Number, ours.Number+1)
 			b.players[player] = theirs
 		}
 	}
+}
+
+// covers reports whether one record makes another redundant.
+func covers(a, b wallet.BlockRecord) bool {
+	return a == b || a.SelfExclusion && b.SelfExclusion && (a.UntilMS == 0 || b.UntilMS != 0 && a.UntilMS >= b.UntilMS)
+}
+
+func sameBlocks(a, b wallet.BlockState) bool {
+	return a.Blocked == b.Blocked && slices.Equal(a.Records, b.Records)
 }
 
 func (r *run) carryPlayerBlocks(s *shard, players map[wallet.Hash]*block) error {
@@ -84,7 +106,7 @@ func (r *run) carryPlayerBlocks(s *shard, players map[wallet.Hash]*block) error 
 		return err
 	}
 	for player, want := range players {
-		if have[player].Number == want.Number && have[player].Blocked == want.Blocked {
+		if have[player].Number == want.Number && sameBlocks(have[player], want.BlockState) {
 			continue
 		}
 		if err := r.setBlock(s, wallet.Block{Lookup: player}, have[player], *want); err != nil {
@@ -97,17 +119,17 @@ func (r *run) carryPlayerBlocks(s *shard, players map[wallet.Hash]*block) error 
 // setBlock brings the wallet or player that op names from one block state to another.
 // The last operation repeats the original's idempotency key, person and reason.
 func (r *run) setBlock(s *shard, op wallet.Block, have wallet.BlockState, want block) error {
-	if have.Blocked == want.Blocked && have.Number >= want.Number && have.Tokens >= want.Tokens {
+	if sameBlocks(have, want.BlockState) && have.Number >= want.Number && have.Tokens >= want.Tokens {
 		return nil
 	}
 	if err := r.activate(s, wallet.VersionOf(&op)); err != nil {
 		return err
 	}
 	op.Meta, op.Person, op.Number = r.meta(), actor, max(want.Number, have.Number)
-	newKey := func() string { return fmt.Sprintf("restore-%d-%d", r.result.Epoch, s.state.Shard.Head().Seq) }
+	newKey := func() string { return r.newKey(s) }
 	// Each block of play revokes one generation of tokens, including the final block.
 	generation := have.Tokens
-	if want.Blocked != 0 {
+	if want.Blocked != 0 || want.Records.AddsTo(have.Records) {
 		generation++
 	}
 	for ; generation < want.Tokens; generation++ {
@@ -117,6 +139,10 @@ func (r *run) setBlock(s *shard, op wallet.Block, have wallet.BlockState, want b
 		}
 	}
 	op.Key, op.Blocked, op.Reason = newKey(), want.Blocked, want.reason
+	records := want.All(wallet.BlockOrigin{Reason: want.reason, Person: actor})
+	if len(have.Records)+len(want.Records) != 0 {
+		op.Copy, op.Blocked = &records, records.Blocked(s.newest.Head().TimeMS)
+	}
 	if want.journal != nil {
 		recorded, err := readOp(want.journal, want.Seq)
 		if err != nil {
@@ -126,6 +152,9 @@ func (r *run) setBlock(s *shard, op wallet.Block, have wallet.BlockState, want b
 			op.Person, op.Reason = original.Person, original.Reason
 			retry := op
 			retry.Key = original.Key
+			if original.Change != nil {
+				retry.Copy, retry.Change, retry.Blocked = &records, original.Change, original.Blocked
+			}
 			if r.applyBlock(s, &retry) == nil {
 				return nil
 			} // otherwise this shard has used the key, and the new one takes its place
@@ -141,6 +170,9 @@ func (r *run) applyBlock(s *shard, op *wallet.Block) error {
 		return err
 	}
 	if s.state.Shard.Head().Seq == before {
+		if op.Copy != nil {
+			return nil // the shard has these records, and a self-exclusion that they lack
+		}
 		return fmt.Errorf("the ledger ignored the block with the idempotency key %q", op.Key)
 	}
 	s.AddedBlocks++

@@ -14,6 +14,7 @@ import (
 	"github.com/edgereel/edgereel/internal/provision"
 	"github.com/edgereel/edgereel/node/seeds"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // stagingDir holds all files until the restore is complete.
@@ -33,6 +34,8 @@ type run struct {
 	shards           []*shard
 	result           Result
 	checkedManifests atomic.Int64
+	// relatedLimits holds the wallets' limits in the related clusters.
+	relatedLimits map[wallet.ID][]wallet.LimitState
 }
 
 // CheckOutput returns an error unless dir is empty or does not exist.

@@ -82,13 +82,16 @@ func (r *run) carryClaimed(s *shard, c claim) error {
 			return err
 		}
 	}
+	if err := r.carryLimits(s, c.wallet); err != nil {
+		return err
+	}
 	newest := have
 	if s.Undone > 0 {
 		newest, _ = s.newest.WalletBlock(c.wallet)
 	}
 	want := block{newest, s.newestJournal, "ordered before the restore"}
 	// The backup may end after a block reached the directory and before it reached the wallet.
-	if c.block != nil && c.block.Number > newest.Number && c.block.Blocked != newest.Blocked {
+	if c.block != nil && c.block.Number > newest.Number && !sameBlocks(c.block.BlockState, newest) {
 		want = *c.block
 		want.Tokens = newest.Tokens
 	}

@@ -37,6 +37,7 @@ var notNoted = []string{
 	// An operator can repeat these without limit. The ledger records their actor.
 	edgereelv1connect.OperatorServiceResolveRoundProcedure,
 	edgereelv1connect.OperatorServiceFreezeRoundProcedure,
+	edgereelv1connect.ProtectionServiceSetLimitsProcedure,
 	// An upload has no effect until it is pushed.
 	edgereelv1connect.StudioServiceUploadChunkProcedure,
 	// The registry logs these together with the change.

@@ -4,7 +4,11 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
+	"unicode"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -15,41 +19,113 @@ import (
 
 // BlockPlayer blocks a player in all their wallets.
 func (o *operators) BlockPlayer(ctx context.Context, req *edgereelv1.BlockPlayerRequest) (*edgereelv1.BlockPlayerResponse, error) {
-	wallets, err := o.order(ctx, req.GetPlayer(), &edgereelv1.PlayerOrder{
+	return o.order(ctx, req.GetPlayer(), req.GetAllowUnknownPlayer() || req.GetSelfExclusion(), &edgereelv1.PlayerOrder{
 		Key: req.GetKey(), Person: req.GetPerson(), Reason: req.GetReason(),
 		Play: true, Deposits: !req.GetAllowDeposits(), Withdrawals: req.GetFreezeMoney(),
+		Change: &edgereelv1.BlockChange{BlockId: req.GetBlockId(), UntilMs: req.GetUntilMs(), SelfExclusion: req.GetSelfExclusion()},
 	})
-	return &edgereelv1.BlockPlayerResponse{Wallets: wallets}, err
 }
 
 // UnblockPlayer lifts a player's block.
 func (o *operators) UnblockPlayer(ctx context.Context, req *edgereelv1.UnblockPlayerRequest) (*edgereelv1.UnblockPlayerResponse, error) {
-	wallets, err := o.order(ctx, req.GetPlayer(), &edgereelv1.PlayerOrder{Key: req.GetKey(), Person: req.GetPerson(), Reason: req.GetReason()})
-	return &edgereelv1.UnblockPlayerResponse{Wallets: wallets}, err
+	res, err := o.order(ctx, req.GetPlayer(), false, &edgereelv1.PlayerOrder{
+		Key: req.GetKey(), Person: req.GetPerson(), Reason: req.GetReason(), Change: &edgereelv1.BlockChange{BlockId: req.GetBlockId()},
+	})
+	return &edgereelv1.UnblockPlayerResponse{Wallets: res.GetWallets(), Blocks: res.GetBlocks()}, err
 }
 
-// order blocks or unblocks a player. It records the request in every shard's player
-// directory, and then applies it to each of the player's wallets. If some shards are
-// unreachable, it still updates the rest, and returns an error so that the caller
-// retries.
-func (o *operators) order(ctx context.Context, player string, order *edgereelv1.PlayerOrder) ([]*edgereelv1.BlockedWallet, error) {
-	err := checkPlayer(player)
-	if err != nil {
+// order places or lifts a block. One shard decides and numbers all such requests for a
+// player, so that a delayed request cannot undo a later one. The others get a copy.
+func (o *operators) order(ctx context.Context, player string, allowUnknown bool, order *edgereelv1.PlayerOrder) (*edgereelv1.BlockPlayerResponse, error) {
+	if err := checkPlayer(player); err != nil {
 		return nil, err
 	}
-	// Reject an unknown player. Otherwise, blocking a mistyped player ID would appear
-	// to succeed.
 	found, shards, errs := eachShard[edgereelv1.FindPlayerResponse](ctx, o, &edgereelv1.FindPlayerRequest{Player: player})
-	if err := partialFailure("", shards, errs); err == nil && len(walletsOf(found, errs)) == 0 {
-		return nil, leader.APIError(&wallet.Refusal{
-			Effect: wallet.NotApplied, Code: leader.CodeUnknownPlayer, Detail: "player " + strconv.Quote(player) + " has no wallet",
-		})
+	newest, incomplete := newestCopy(found, errs), partialFailure("", shards, errs)
+	if newest == nil {
+		return nil, incomplete
 	}
-	what := "the order about player " + strconv.Quote(player)
-	if order.Number, err = o.number(ctx, found, shards, errs, &edgereelv1.FindPlayerRequest{Player: player, Order: order}); err != nil {
+	if incomplete == nil && len(walletsOf(found, errs)) == 0 && newest.GetBlocksNumber() == 0 {
+		if err := checkUnknownPlayer(player, allowUnknown); err != nil {
+			return nil, err
+		}
+	}
+	home := o.cfg.Router.Slots().Of(int(newest.GetSlot()))
+	at := slices.IndexFunc(shards, func(s router.Shard) bool { return s.ID == home.ID })
+	switch {
+	case errs[at] != nil:
+		return nil, errs[at]
+	case !found[at].GetIndependentBlocks():
+		if proto.Size(order.GetChange()) != 0 {
+			return nil, needsIndependentBlocks("a block with an id or a term, or a self-exclusion,")
+		}
+		order.Change = nil
+	case newest.GetBlocksNumber() > found[at].GetBlocksNumber(): // a disaster recovery has cost the deciding shard its last changes
+		ask := &edgereelv1.FindPlayerRequest{Player: player, Order: repairOrder(order, newest)}
+		if err := o.routeTo(ctx, home, ask, &edgereelv1.FindPlayerResponse{}); err != nil {
+			return nil, err
+		}
+	}
+	decided := &edgereelv1.FindPlayerResponse{}
+	if err := o.routeTo(ctx, home, &edgereelv1.FindPlayerRequest{Player: player, Order: order}, decided); err != nil {
+		// An interrupted call with another key may have lifted the block in only some shards.
+		if code := wallet.Code(api.DetailOf(err).GetCode()); newest.GetBlocksNumber() != 0 && (code == wallet.CodeUnknownBlock || code == wallet.CodeSelfExcluded) {
+			if _, left := o.spread(ctx, player, repairOrder(order, newest)); left != nil {
+				return nil, left
+			}
+		}
 		return nil, err
 	}
-	found, shards, errs = eachShard[edgereelv1.FindPlayerResponse](ctx, o, &edgereelv1.FindPlayerRequest{Player: player, Order: order})
+	if order.Number = decided.GetNumber(); order.GetChange() != nil {
+		order.Number, order.Copy = decided.GetBlocksNumber(), decided.GetBlocks()
+	}
+	wallets, err := o.spread(ctx, player, order)
+	return &edgereelv1.BlockPlayerResponse{Wallets: wallets, Blocks: activeBlocks(decided)}, err
+}
+
+// checkUnknownPlayer keeps the block of a mistyped player ID from appearing to succeed.
+func checkUnknownPlayer(player string, allowed bool) error {
+	switch {
+	case !allowed:
+		return api.Refuse(string(leader.CodeUnknownPlayer), "player %q has no wallet; to block such a player, set allow_unknown_player (--allow-unknown-player)", player)
+	case strings.TrimSpace(player) != player || strings.ContainsFunc(player, func(r rune) bool { return !unicode.IsPrint(r) }):
+		return invalid("the player %q has leading or trailing whitespace, or a non-printable character", player)
+	}
+	return nil
+}
+
+func needsIndependentBlocks(what string) error {
+	return api.Refuse("unsupported_version", "%s needs ledger version 6", what)
+}
+
+// repairOrder copies a shard's records without using the request's idempotency key.
+func repairOrder(request *edgereelv1.PlayerOrder, from *edgereelv1.FindPlayerResponse) *edgereelv1.PlayerOrder {
+	return &edgereelv1.PlayerOrder{
+		Key: "copy-" + strconv.FormatUint(from.GetBlocksNumber(), 10), Person: request.GetPerson(), Reason: "copied from another shard",
+		Play: len(activeBlocks(from)) != 0, Number: from.GetBlocksNumber(), Copy: from.GetBlocks(),
+	}
+}
+
+// newestCopy returns the response with the newest blocks, or nil if no shard responded.
+func newestCopy(found []*edgereelv1.FindPlayerResponse, errs []error) (newest *edgereelv1.FindPlayerResponse) {
+	for i, f := range found {
+		if errs[i] == nil && (newest == nil || f.GetBlocksNumber() > newest.GetBlocksNumber()) {
+			newest = f
+		}
+	}
+	return newest
+}
+
+func activeBlocks(found *edgereelv1.FindPlayerResponse) []*edgereelv1.BlockRecord {
+	return slices.DeleteFunc(slices.Clone(found.GetBlocks().GetRecords()), func(b *edgereelv1.BlockRecord) bool { return !b.GetActive() })
+}
+
+// spread records a numbered order in every shard's player directory, and then applies it
+// to each of the player's wallets. If some shards are unreachable, it still updates the
+// rest, and returns an error so that the caller retries.
+func (o *operators) spread(ctx context.Context, player string, order *edgereelv1.PlayerOrder) ([]*edgereelv1.BlockedWallet, error) {
+	what := "the order about player " + strconv.Quote(player)
+	found, shards, errs := eachShard[edgereelv1.FindPlayerResponse](ctx, o, &edgereelv1.FindPlayerRequest{Player: player, Order: order})
 	list := walletsOf(found, errs)
 	left := partialFailure(what, shards, errs)
 	if len(list) == 0 {
@@ -68,20 +144,6 @@ func (o *operators) order(ctx context.Context, player string, order *edgereelv1.
 		return nil, err
 	}
 	return blocked, left
-}
-
-// number obtains a sequence number for a block or unblock request, so that a delayed
-// request cannot undo a later one. All such requests for a player are numbered by one
-// shard. Every FindPlayer response identifies that shard, so the first successful
-// response is used.
-func (o *operators) number(ctx context.Context, found []*edgereelv1.FindPlayerResponse, shards []router.Shard, errs []error, ask *edgereelv1.FindPlayerRequest) (uint64, error) {
-	k := slices.Index(errs, nil)
-	if k < 0 {
-		return 0, partialFailure("", shards, errs)
-	}
-	noted := &edgereelv1.FindPlayerResponse{}
-	err := o.routeTo(ctx, o.cfg.Router.Slots().Of(int(found[k].GetSlot())), ask, noted)
-	return noted.GetNumber(), err
 }
 
 // claimed is a wallet ID that the player directory has assigned.

@@ -167,6 +167,7 @@ func (g *Gateway) serve() *connect.Server {
 	server := connect.NewServer(g.count, api.Effects(), g.recoverPanic, g.authorize(), g.endRevoked, g.relayToVoter, g.noteCalls)
 	edgereelv1connect.RegisterPlayerServiceHandler(server, &players{g})
 	edgereelv1connect.RegisterOperatorServiceHandler(server, &operators{g})
+	edgereelv1connect.RegisterProtectionServiceHandler(server, protection{g})
 	edgereelv1connect.RegisterPromotionServiceHandler(server, promotions{g})
 	edgereelv1connect.RegisterAuditServiceHandler(server, g.cfg.Audit)
 	edgereelv1connect.RegisterClusterServiceHandler(server, g.cfg.Cluster)

@@ -156,7 +156,7 @@ func urgent(p *api.Procedure) bool {
 	switch p.Path {
 	case edgereelv1connect.OperatorServiceWithdrawProcedure, edgereelv1connect.OperatorServiceReverseProcedure,
 		edgereelv1connect.OperatorServiceChargebackProcedure, edgereelv1connect.PromotionServiceCancelFreeRoundsProcedure,
-		edgereelv1connect.OperatorServiceBlockPlayerProcedure:
+		edgereelv1connect.OperatorServiceBlockPlayerProcedure, edgereelv1connect.ProtectionServiceSetLimitsProcedure:
 		return true
 	}
 	return len(p.Roles) == 1 && p.Roles[0] == token.RoleAdmin

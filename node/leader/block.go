@@ -13,14 +13,38 @@ import (
 // order converts an operator's block or unblock order to a ledger operation.
 func order(call *Call, o *edgereelv1.PlayerOrder) *wallet.Block {
 	b := &wallet.Block{Meta: meta(call, o.GetReason()), Key: o.GetKey(), Person: call.person(o.GetPerson()), Number: o.GetNumber()}
-	for bit, set := range map[wallet.Blocked]bool{
-		wallet.BlockedPlay: o.GetPlay(), wallet.BlockedDeposit: o.GetDeposits(), wallet.BlockedWithdraw: o.GetWithdrawals(),
-	} {
-		if set {
-			b.Blocked |= bit
-		}
+	b.Blocked = blockedActions(o.GetPlay(), o.GetDeposits(), o.GetWithdrawals())
+	if c := o.GetChange(); c != nil {
+		b.Change = &wallet.BlockChange{ID: c.GetBlockId(), UntilMS: c.GetUntilMs(), SelfExclusion: c.GetSelfExclusion()}
+	}
+	if o.GetCopy() != nil {
+		b.Copy = new(blockRecords(o.GetCopy()))
 	}
 	return b
+}
+
+func blockedActions(play, deposits, withdrawals bool) (all wallet.Blocked) {
+	for bit, set := range map[wallet.Blocked]bool{wallet.BlockedPlay: play, wallet.BlockedDeposit: deposits, wallet.BlockedWithdraw: withdrawals} {
+		if set {
+			all |= bit
+		}
+	}
+	return all
+}
+
+// directoryBlocks returns a player's block state, and the origin of its legacy block.
+func (s *Service) directoryBlocks(ctx context.Context, person wallet.Hash) (state wallet.BlockState, legacy wallet.BlockOrigin, err error) {
+	s.cfg.Group.View(func(sh *wallet.Shard) { state, err = sh.PlayerBlock(person) })
+	if state.Blocked != 0 {
+		// An unreadable journal costs only the reason, and must not prevent a new block.
+		line, _ := s.line(ctx, wallet.ID(person[:16]), state.Seq)
+		legacy = originOf(line)
+	}
+	return state, legacy, err
+}
+
+func originOf(line *edgereelv1.StatementLine) wallet.BlockOrigin {
+	return wallet.BlockOrigin{Reason: line.GetReason(), Person: line.GetPerson(), TimeMS: line.GetTimeMs()}
 }
 
 // findPlayer looks up a player's wallets, one per currency, in this shard's player
@@ -36,6 +60,12 @@ func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.Fi
 	if req.GetOrder() != nil {
 		b := order(call, req.GetOrder())
 		b.Lookup, op = person, b
+		if b.Change != nil && b.Copy == nil {
+			var err error
+			if _, b.Change.Legacy, err = s.directoryBlocks(ctx, person); err != nil {
+				return nil, err
+			}
+		}
 	}
 	noted, err := s.commit(ctx, call, wallet.ID(person[:16]), undecided, func() (wallet.Op, error) { return op, nil })
 	if err != nil && (req.GetOrder() != nil || !isCode(err, wallet.CodeUnknownWallet)) { // the empty read is only a barrier, and always fails with this code
@@ -45,7 +75,13 @@ func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.Fi
 	if req.GetOrder() != nil {
 		res.Number = wallet.OrderNumber(noted.Epoch, noted.Seq)
 	}
+	state, legacy, err := s.directoryBlocks(ctx, person)
+	if err != nil {
+		return nil, err
+	}
 	s.cfg.Group.View(func(sh *wallet.Shard) {
+		res.Blocks, res.BlocksNumber = blockMessages(state.All(legacy), sh.Head().TimeMS), state.Number
+		res.IndependentBlocks = sh.Head().Version >= wallet.VersionOf(&wallet.Block{Change: &wallet.BlockChange{}})
 		for _, currency := range wallet.CurrencyCodes() {
 			if id, ok := sh.Claimed(wallet.Hash(s.cfg.Directory.Lookup(operator, req.GetPlayer(), currency))); ok {
 				res.Wallets, res.Currencies = append(res.Wallets, id.String()), append(res.Currencies, currency)
@@ -108,13 +144,17 @@ func (s *Service) playerBlock(ctx context.Context, v *wallet.View) (*edgereelv1.
 	if v.Blocked == 0 {
 		return nil, nil //nolint:nilnil // most players are not blocked
 	}
-	line, err := s.line(ctx, v.Wallet, v.BlockedSeq)
-	if refusal, ok := errors.AsType[*wallet.Refusal](err); err != nil && !isGap(err) && (!ok || refusal.Code != codeWrittenOff) {
-		return nil, err
+	origin := v.Strictest
+	if origin == (wallet.BlockOrigin{}) {
+		line, err := s.line(ctx, v.Wallet, v.BlockedSeq)
+		if refusal, ok := errors.AsType[*wallet.Refusal](err); err != nil && !isGap(err) && (!ok || refusal.Code != codeWrittenOff) {
+			return nil, err
+		}
+		origin = originOf(line)
 	}
 	return &edgereelv1.PlayerBlock{
 		Play: v.Blocked&wallet.BlockedPlay != 0, Deposits: v.Blocked&wallet.BlockedDeposit != 0, Withdrawals: v.Blocked&wallet.BlockedWithdraw != 0,
-		Reason: line.GetReason(), Person: line.GetPerson(), TimeMs: line.GetTimeMs(),
+		Reason: origin.Reason, Person: origin.Person, TimeMs: origin.TimeMS,
 	}, nil
 }
 

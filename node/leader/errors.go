@@ -48,6 +48,8 @@ func APIError(err error) error {
 	var refusal *wallet.Refusal
 	var group *consensus.Error
 	switch {
+	case errors.As(err, &refusal) && refusal.Resume != nil:
+		return api.CodeFor(string(refusal.Code), effect(refusal.Effect)).LimitErrorf(refusal.Resume.Limit, refusal.Resume.AtMS, "%s", refusal.Detail)
 	case errors.As(err, &refusal):
 		var wait time.Duration
 		if refusal.Effect == wallet.NotAppliedRetryable {

@@ -55,6 +55,7 @@ var procedures = byName(
 	answers((*Service).getStatement, searches),
 	answers((*Service).findPlayer, ends),
 	answers((*Service).blockWallet, ends),
+	answers((*Service).setLimits, ends),
 	answers((*Service).confirmClocks, ordinary),
 )
 

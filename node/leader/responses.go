@@ -26,6 +26,7 @@ func WalletMessage(v *wallet.View) *edgereelv1.Wallet {
 		Wallet: v.Wallet.String(), Currency: v.Currency.Code, Exponent: uint32(v.Currency.Exponent),
 		BalanceMinor: v.BalanceMinor, HeldMinor: v.HeldMinor, DebtMinor: v.DebtMinor, WalletSeq: v.Seq, FreeRounds: activeGrants(v),
 	}
+	w.Limits, w.RealityCheck = limitMessages(v.Limits), realityMessage(v.Reality)
 	if !v.NextCommitment.IsZero() {
 		w.NextCommitment = v.NextCommitment.String()
 	}
@@ -54,12 +55,22 @@ func ref(id wallet.ID, number uint64) string { return wallet.Ref{Wallet: id, Num
 // playResponse builds the response to a step. It is identical for the first execution
 // and every retry.
 func (s *Service) playResponse(r *wallet.Result, presentation []byte) *edgereelv1.PlayResponse {
-	return &edgereelv1.PlayResponse{
+	// One allocation holds both messages.
+	both := &struct {
+		response edgereelv1.PlayResponse
+		reality  edgereelv1.RealityCheck
+	}{}
+	both.response = edgereelv1.PlayResponse{
 		WinMinor: r.WinMinor, CostMinor: r.CostMinor, BalanceMinor: r.BalanceMinor, Position: s.position(r),
 		Round: ref(r.Wallet, r.Round), Step: r.Step, RoundOpen: r.RoundOpen, RoundWinMinor: r.RoundWinMinor,
 		NextActions: r.NextActions, ModuleDigest: r.Digest.String(), DrawsDigest: r.DrawsDigest.String(),
 		Presentation: presentation, Incident: r.Incident, FreeRound: freeRoundMessage(&r.Free),
 	}
+	if r.Reality.Valid {
+		both.reality.NetMinor, both.reality.ElapsedMs = r.Reality.NetMinor, r.Reality.ElapsedMS
+		both.response.RealityCheck = &both.reality
+	}
+	return &both.response
 }
 
 // record adds two trace spans for an operation: "commit", from its proposal to its

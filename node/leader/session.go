@@ -114,7 +114,7 @@ func (s *Service) openSession(ctx context.Context, call *Call, req *edgereelv1.O
 		}
 	}
 	s.addRules(id, session)
-	return &edgereelv1.OpenSessionResponse{Session: session, Position: s.position(&res)}, nil
+	return &edgereelv1.OpenSessionResponse{Session: session, RealityCheck: realityMessage(res.Reality), Position: s.position(&res)}, nil
 }
 
 // checkCommitment rejects a request whose seed commitment does not match the server

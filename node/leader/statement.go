@@ -232,6 +232,8 @@ func lineOf(rec *wallet.Record) (*edgereelv1.StatementLine, error) {
 		if l.Reason, l.Person = o.Reason, o.Approver; o.Resolution == wallet.Freeze {
 			l.Kind = "freeze"
 		}
+	case *wallet.SetLimits:
+		l.Reason = o.Reason
 	case *wallet.Block:
 		if l.Reason, l.Person = o.Reason, o.Person; o.Blocked == 0 {
 			l.Kind = "unblock"

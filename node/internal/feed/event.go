@@ -49,6 +49,7 @@ var audiences = map[wallet.Kind]audience{
 	wallet.KindNewEpoch:      everyone,
 	wallet.KindCommitSeed:    nobody,
 	wallet.KindBlock:         walletOwner,
+	wallet.KindSetLimits:     walletOwner,
 	wallet.KindRequireTokens: nobody,
 
 	wallet.KindChargeback:       walletOwner,
@@ -120,6 +121,14 @@ func addDetails(e *edgereelv1.FeedEvent, op wallet.Op) {
 	case *wallet.Block:
 		if e.Details = blockedActions(o.Blocked); o.Blocked == 0 {
 			e.Kind = "unblock"
+		}
+		if o.Copy != nil { // other blocks may remain in force
+			e.Details = blockedActions(o.Copy.Blocked(e.GetTimeMs()))
+		}
+	case *wallet.SetLimits:
+		e.Details = map[string]string{}
+		for _, c := range o.Changes {
+			e.Details[c.Kind.String()] = strconv.FormatInt(c.Value, 10)
 		}
 	case *wallet.Operator:
 		e.Operator = o.Operator

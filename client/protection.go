@@ -1,0 +1,30 @@
+package client
+
+import (
+	"context"
+	"time"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+)
+
+// ListBlocks returns a player's wallets and the blocks that are in force.
+func (o *Operator) ListBlocks(ctx context.Context, player string) (*edgereelv1.ListBlocksResponse, error) {
+	return invoke(ctx, &o.handle, operation{kind: "list_blocks", timeout: operateCall}, (*node).ListBlocks, &edgereelv1.ListBlocksRequest{Player: player})
+}
+
+// SetLimits changes a wallet's loss and time limits. A stricter limit applies at once, and
+// a looser one after 24 hours. GetWallet lists them.
+func (o *Operator) SetLimits(ctx context.Context, request *edgereelv1.SetLimitsRequest) (*edgereelv1.SetLimitsResponse, error) {
+	return invoke(ctx, &o.handle, operation{kind: "set_limits"}, (*node).SetLimits, request)
+}
+
+// Limit returns the kind of player limit that refused a round, such as "daily_loss", and
+// when play can resume. The time is zero if waiting does not help.
+func (e *Error) Limit() (kind string, resumeAt time.Time) {
+	detail := api.DetailOf(e.Err)
+	if ms := detail.GetResumeAtMs(); ms != 0 {
+		resumeAt = time.UnixMilli(ms)
+	}
+	return detail.GetLimit(), resumeAt
+}

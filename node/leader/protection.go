@@ -1,0 +1,73 @@
+package leader
+
+import (
+	"context"
+
+	"google.golang.org/protobuf/proto"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+func (s *Service) setLimits(ctx context.Context, call *Call, req *edgereelv1.SetLimitsRequest) (proto.Message, error) {
+	id, err := wallet.ParseID(req.GetWallet())
+	if err != nil {
+		return nil, refuse(wallet.CodeInvalid, "%v", err)
+	}
+	op := &wallet.SetLimits{Meta: meta(call, req.GetReason()), Wallet: id, Key: req.GetKey(), Currency: req.GetCurrency()}
+	for kind, value := range []*int64{
+		wallet.DailyLoss: req.DailyLossMinor, wallet.WeeklyLoss: req.WeeklyLossMinor, wallet.MonthlyLoss: req.MonthlyLossMinor, wallet.SessionTime: req.SessionTimeMs,
+	} {
+		if value != nil {
+			op.Changes = append(op.Changes, wallet.LimitChange{Kind: wallet.LimitKind(kind), Value: *value})
+		}
+	}
+	if _, err := s.commit(ctx, call, id, func(sh *wallet.Shard) (*wallet.Result, error) { return nil, call.own(sh, id) },
+		func() (wallet.Op, error) { return op, nil }); err != nil {
+		return nil, err
+	}
+	res, err := s.read(ctx, call, req.GetWallet())
+	if err != nil {
+		return nil, &wallet.Refusal{Effect: wallet.Unknown, Code: "unresolved", Detail: "the limits were committed, but the wallet could not be read"}
+	}
+	return &edgereelv1.SetLimitsResponse{Wallet: WalletMessage(res.View), Position: s.position(res)}, nil
+}
+
+func limitMessages(views []wallet.LimitView) (list []*edgereelv1.PlayerLimit) {
+	for _, v := range views {
+		list = append(list, &edgereelv1.PlayerLimit{
+			Kind: v.Kind.String(), Value: v.Value, Used: v.Used, ResetsAtMs: v.ResetsAtMS, PendingValue: v.Pending, PendingAtMs: v.PendingAtMS,
+		})
+	}
+	return list
+}
+
+func realityMessage(c wallet.RealityCheck) *edgereelv1.RealityCheck {
+	if !c.Valid {
+		return nil
+	}
+	return &edgereelv1.RealityCheck{NetMinor: c.NetMinor, ElapsedMs: c.ElapsedMS}
+}
+
+func blockMessages(records wallet.BlockRecords, nowMS int64) *edgereelv1.BlockRecords {
+	m := &edgereelv1.BlockRecords{}
+	for _, b := range records {
+		m.Records = append(m.Records, &edgereelv1.BlockRecord{
+			BlockId: b.ID, Deposits: b.Blocked&wallet.BlockedDeposit != 0, Withdrawals: b.Blocked&wallet.BlockedWithdraw != 0,
+			SelfExclusion: b.SelfExclusion, UntilMs: b.UntilMS, Reason: b.Reason, Person: b.Person, TimeMs: b.TimeMS,
+			NeedsId: b.NeedsID, Expires: b.Expires, Active: b.Active(nowMS),
+		})
+	}
+	return m
+}
+
+func blockRecords(m *edgereelv1.BlockRecords) (list wallet.BlockRecords) {
+	for _, b := range m.GetRecords() {
+		list = append(list, wallet.BlockRecord{
+			BlockOrigin: wallet.BlockOrigin{Reason: b.GetReason(), Person: b.GetPerson(), TimeMS: b.GetTimeMs()},
+			ID:          b.GetBlockId(), Blocked: blockedActions(true, b.GetDeposits(), b.GetWithdrawals()), UntilMS: b.GetUntilMs(),
+			SelfExclusion: b.GetSelfExclusion(), NeedsID: b.GetNeedsId(), Expires: b.GetExpires(),
+		})
+	}
+	return list
+}

@@ -1,0 +1,96 @@
+package wallet
+
+import "math"
+
+// breakMS is the pause that ends a sitting.
+const breakMS = 30 * 60 * 1000
+
+// RealityCheck describes a wallet's play, in all games, since its last break of 30 minutes.
+type RealityCheck struct {
+	// Valid is false during such a break, and before version 6.
+	Valid bool
+	// NetMinor is the payouts of finished rounds less the costs of all rounds.
+	NetMinor  int64
+	ElapsedMS int64
+}
+
+// sitting is a wallet's play since its last break. Sessions have no effect on it, except
+// that opening one can start it.
+type sitting struct {
+	// lastMS is the time of the player's last step, and elapsedMS the length up to then.
+	lastMS, elapsedMS int64
+	netMinor          int64
+}
+
+func (a *account) packProtection(w *writer) {
+	if t := &a.sitting; t.lastMS != 0 {
+		w.byte(tagRealityCheck)
+		w.int(t.lastMS - a.lastRoundMS) // usually 0
+		w.int(t.elapsedMS)
+		w.int(t.netMinor)
+	}
+	if a.limits != nil {
+		w.byte(tagLimits)
+		a.limits.pack(w)
+	}
+}
+
+func (a *account) unpackProtection(r *reader) {
+	if r.tagged(tagRealityCheck) {
+		a.sitting = sitting{a.lastRoundMS + r.int(), r.int(), r.int()}
+		r.set(a.sitting.lastMS != 0)
+	}
+	if r.tagged(tagLimits) {
+		a.limits = r.limitState()
+	}
+}
+
+func (s *Shard) realityCheck(a *account) RealityCheck {
+	idleMS := s.age(a.sitting.lastMS)
+	if a.sitting.lastMS == 0 || idleMS >= breakMS {
+		return RealityCheck{}
+	}
+	return RealityCheck{Valid: true, NetMinor: a.sitting.netMinor, ElapsedMS: a.sitting.elapsedMS + idleMS}
+}
+
+// startSitting starts a sitting unless there is one. It does not interrupt a break that is
+// under way, so reloading the page costs a waiting player nothing.
+func (s *Shard) startSitting(a *account) RealityCheck {
+	if s.version >= versionProtection && !s.realityCheck(a).Valid {
+		a.sitting = sitting{lastMS: s.nowMS}
+	}
+	return s.realityCheck(a)
+}
+
+// countStep adds a step to the sitting. Steps taken on the player's behalf do not prolong it.
+func (s *Shard) countStep(a *account, req *PlayRequest, costMinor int64) {
+	if s.version >= versionProtection && req.Person == "" {
+		c := s.realityCheck(a)
+		a.sitting = sitting{lastMS: s.nowMS, elapsedMS: c.ElapsedMS, netMinor: saturatingAdd(c.NetMinor, -costMinor)}
+	}
+}
+
+// countPayout adds the end of a round to the sitting and to the loss.
+func (s *Shard) countPayout(a *account, r *round, paidMinor int64) {
+	if s.realityCheck(a).Valid {
+		a.sitting.netMinor = saturatingAdd(a.sitting.netMinor, paidMinor)
+	}
+	// The win of a free round must not make room for more losses.
+	if a.limits != nil && r.costMinor != 0 {
+		l := a.limits
+		l.LossMinor, l.CountedMS = s.losses(l), s.nowMS
+		for period, loss := range l.LossMinor {
+			l.LossMinor[period] = saturatingAdd(loss, r.costMinor-paidMinor)
+		}
+	}
+}
+
+func saturatingAdd(a, b int64) int64 {
+	switch sum, err := Add(a, b); {
+	case err == nil:
+		return sum
+	case b > 0:
+		return math.MaxInt64
+	}
+	return math.MinInt64
+}
