@@ -123,7 +123,7 @@ func (f *fixture) everything() (all []any) {
 	f.view(func(ctx context.Context, v *View) {
 		all = []any{
 			must(v.Revenue(ctx, march, Grouping{Day: true, Operator: true, Game: true})), must(v.Revenue(ctx, march, Grouping{Hour: true})),
-			must(v.Returns(ctx, march)), must(v.Reconciliation(ctx, march)),
+			must(v.Returns(ctx, march)), must(v.Reconciliation(ctx, march)), must(v.LargeWins(ctx, march, 0, 2)),
 			fmt.Sprint(must(selectRows[transaction](ctx, v.tx, "SELECT * FROM transactions ORDER BY shard, seq"))),
 			fmt.Sprint(must(selectRows[step](ctx, v.tx, "SELECT * FROM steps ORDER BY shard, seq"))),
 			fmt.Sprint(must(selectRows[round](ctx, v.tx, "SELECT * FROM rounds UNION ALL SELECT * FROM open_rounds ORDER BY shard, seq"))),

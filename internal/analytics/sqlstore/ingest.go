@@ -53,7 +53,10 @@ func ingest(ctx context.Context, tx dbTx, events []*edgereelv1.FeedEvent) error 
 	if err := insertRows(ctx, tx, "transactions", transactionColumns, c.transactions); err != nil {
 		return err
 	}
-	return c.updateTotals(ctx, tx, add, c.rounds)
+	if err := c.updateTotals(ctx, tx, add, c.rounds); err != nil {
+		return err
+	}
+	return raiseWinBounds(ctx, tx, c.rounds)
 }
 
 // takeOpenRounds deletes and returns the open rounds that the events continue.

@@ -5,19 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
-	"slices"
 	"strconv"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-const (
-	stepsPerPage = 100
-	// maxLargeWins keeps a response within the size that a node accepts.
-	maxLargeWins = 10_000
-)
+const stepsPerPage = 100
 
 // ErrUnknownRound is also returned for a round that the filter hides.
 var ErrUnknownRound = errors.New("the reports have no such round")
@@ -97,61 +91,4 @@ func (v *View) Round(ctx context.Context, f Filter, id, pageToken string) (*edge
 		})
 	}
 	return res, err
-}
-
-type largestWin struct {
-	cell
-
-	winMinor int64
-}
-
-// LargeWins returns the largest wins of each currency. It looks up the largest win of each
-// cell in the index, and then reads only the cells that can make the list.
-func (v *View) LargeWins(ctx context.Context, f Filter, minWinMinor int64, limit int) (*edgereelv1.ListLargeWinsResponse, error) {
-	var c largestWin
-	cells, where := map[string][]largestWin{}, f.conditions()
-	err := v.tx.query(ctx, `SELECT day, operator, game, currency, COALESCE((
-			SELECT win_minor FROM rounds r WHERE (r.day, r.operator, r.game, r.currency) = (t.day, t.operator, t.game, t.currency) AND win_minor > 0
-			ORDER BY win_minor DESC LIMIT 1
-		), 0) FROM daily_totals t`+where.clause()+" ORDER BY day, operator, game, currency",
-		where.args, []any{&c.day, &c.operator, &c.game, &c.currency, &c.winMinor}, func() { cells[c.currency] = append(cells[c.currency], c) })
-	if err != nil {
-		return nil, err
-	}
-	res := &edgereelv1.ListLargeWinsResponse{}
-	for _, currency := range slices.Sorted(maps.Keys(cells)) {
-		wins, err := v.largestIn(ctx, cells[currency], max(1, minWinMinor), limit)
-		if err != nil {
-			return nil, err
-		}
-		if res.Rounds = append(res.Rounds, wins...); len(res.GetRounds()) > maxLargeWins {
-			return nil, ErrTooLarge
-		}
-	}
-	return res, nil
-}
-
-func (v *View) largestIn(ctx context.Context, cells []largestWin, minWinMinor int64, limit int) ([]*edgereelv1.ReportedRound, error) {
-	slices.SortStableFunc(cells, func(a, b largestWin) int { return cmp.Compare(b.winMinor, a.winMinor) })
-	if len(cells) >= limit {
-		minWinMinor = max(minWinMinor, cells[limit-1].winMinor)
-	}
-	var wins []*edgereelv1.ReportedRound
-	var r round
-	for _, c := range cells {
-		if c.winMinor < minWinMinor {
-			break
-		}
-		err := v.tx.query(ctx, "SELECT "+roundColumns+` FROM rounds WHERE (day, operator, game, currency) = ($1, $2, $3, $4)
-			AND win_minor >= $5 AND win_minor > 0 ORDER BY win_minor DESC LIMIT $6`,
-			[]any{c.day, c.operator, c.game, c.currency, minWinMinor, limit}, r.fields(), func() { wins = append(wins, r.reported()) })
-		if err != nil {
-			return nil, err
-		}
-		slices.SortStableFunc(wins, func(a, b *edgereelv1.ReportedRound) int { return cmp.Compare(b.GetWinMinor(), a.GetWinMinor()) })
-		if len(wins) >= limit {
-			wins, minWinMinor = wins[:limit], wins[limit-1].GetWinMinor()+1
-		}
-	}
-	return wins, nil
 }

@@ -22,6 +22,7 @@ func TestPostgres(t *testing.T) {
 	server := servers.Postgres(t)
 	testStore(t, schemasOf(server))
 	t.Run("server crash", func(t *testing.T) {
+		tier.Long(t)
 		f := openFixture(t, server.URL, 1)
 		f.deliver(spin(1, "acme", "2026-03-01 12:00:00", 10, 0))
 		next := batchOf(must(f.Cursor(t.Context(), 1)), []*event{spin(2, "acme", "2026-03-01 12:00:00", 10, 0)})
@@ -82,11 +83,11 @@ func testFailedBatch(t *testing.T, database newDatabase) {
 	f, events := openFixture(t, database(t), 1), new(history).extend(1, 60)
 	f.deliver(events[:30]...)
 	contents, cursor := f.everything(), must(f.Cursor(t.Context(), 1))
-	f.execute("ALTER TABLE daily_players RENAME TO hidden") // the last table that a batch writes
+	f.execute("ALTER TABLE win_bounds RENAME TO hidden") // the last table that a batch writes
 	if f.Write(t.Context(), batchOf(cursor, events[30:])) == nil {
 		t.Fatal("the batch did not fail")
 	}
-	f.execute("ALTER TABLE hidden RENAME TO daily_players")
+	f.execute("ALTER TABLE hidden RENAME TO win_bounds")
 	equal(t, "cursor", must(f.Cursor(t.Context(), 1)), cursor)
 	equal(t, "contents", f.everything(), contents)
 

@@ -12,6 +12,7 @@ import (
 
 	"connectrpc.com/connect/v2"
 	"connectrpc.com/connect/v2/connecthttp"
+	"golang.org/x/time/rate"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -39,15 +40,17 @@ type Relay struct {
 	Replicas replica.Set
 	Log      *slog.Logger
 
-	secret    string
-	transport *http.Transport
-	service   edgereelv1connect.ReportServiceClient
+	secret     string
+	transport  *http.Transport
+	service    edgereelv1connect.ReportServiceClient
+	logFailure rate.Sometimes
 	// distributions maps a release's report and module digests to its distributions by mode.
 	distributions sync.Map
 }
 
 // Open reads the secret. It does not connect to the service.
 func (r *Relay) Open(cfg config.Analytics) (err error) {
+	r.logFailure.Interval = 10 * time.Second
 	r.transport = &http.Transport{MaxConnsPerHost: maxConnections, IdleConnTimeout: 20 * time.Second, TLSHandshakeTimeout: callTimeout}
 	client := &http.Client{Transport: r.transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	r.service = edgereelv1connect.NewReportServiceClient(connect.NewClient(
@@ -97,7 +100,7 @@ func relay[Request, Response any](ctx context.Context, r *Relay, call func(conte
 	case api.DetailOf(err).GetEffect() != edgereelv1.Effect_EFFECT_UNKNOWN:
 		return nil, api.FromForwarded(api.ToForwarded(err, ""))
 	}
-	r.Log.WarnContext(ctx, "the analytics service did not return a report", "error", err)
+	r.logFailure.Do(func() { r.Log.WarnContext(ctx, "the analytics service did not return a report", "error", err) })
 	return nil, api.Refuse("reports_unavailable", "the analytics service did not respond")
 }
 

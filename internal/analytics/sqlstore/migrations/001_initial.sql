@@ -166,6 +166,16 @@ CREATE TABLE daily_balances (
     PRIMARY KEY (day, operator, currency, exponent)
 );
 
+-- No round of a cell has won more. A rewind does not lower the bound.
+CREATE TABLE win_bounds (
+    day TEXT NOT NULL,
+    operator TEXT NOT NULL,
+    game TEXT NOT NULL,
+    currency TEXT NOT NULL,
+    win_minor BIGINT NOT NULL,
+    PRIMARY KEY (day, operator, game, currency)
+);
+
 CREATE TABLE wallet_numbers (
     wallet TEXT PRIMARY KEY,
     number BIGINT NOT NULL
