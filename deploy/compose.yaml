@@ -29,3 +29,10 @@ services:
   ap-south-1:
     <<: *node
     volumes: ["./prod/nodes/ap-south-1:/var/lib/edgereel:Z"]
+
+  # `docker compose --profile analytics up` starts it; see docs/analytics-deployment.md.
+  analytics:
+    <<: *node
+    profiles: [analytics]
+    command: [analytics, run, --config, /var/lib/edgereel/analytics.yaml]
+    volumes: ["./analytics:/var/lib/edgereel:Z"]

@@ -15,3 +15,8 @@ scrape_configs:
       - {targets: ["10.0.1.5:7444"], labels: {cluster: prod, region: eu-west, node: eu-west-1}}
       - {targets: ["10.0.2.5:7444"], labels: {cluster: prod, region: us-east, node: us-east-1}}
       - {targets: ["10.0.3.5:7444"], labels: {cluster: prod, region: ap-south, node: ap-south-1}}
+
+  # Add this job if you run the analytics service. Each target is an instance's `admin`.
+  # - job_name: edgereel-analytics
+  #   static_configs:
+  #     - {targets: ["10.0.4.5:9481"], labels: {cluster: prod}}

@@ -44,6 +44,7 @@ func TestChart(t *testing.T) {
 		kubectl create serviceaccount edgereel`)
 	t.Run("values", k.testValues)
 	t.Run("backup", k.testBackup)
+	t.Run("analytics", k.testAnalytics)
 	t.Run("browser", k.testBrowser)
 	t.Run("defects", k.testDefects)
 	t.Run("play", func(t *testing.T) { playOnPods(t, bin, filepath.Join(k.home, "prod"), installed) })

@@ -153,7 +153,7 @@ const drillPassed = "edgereel doctor | grep '^fine *restore drill'"
 func TestLong_Compose(t *testing.T) {
 	s := newSite(t, func(_ *site, _, planned string) string { return planned })
 	s.write(filepath.Join(s.admin.home, "limits.yaml"), `x-limits: &limits {ulimits: {nofile: 20000, nproc: 1024, core: 0}}
-services: {eu-west-1: *limits, us-east-1: *limits, ap-south-1: *limits}
+services: {eu-west-1: *limits, us-east-1: *limits, ap-south-1: *limits, analytics: *limits}
 `)
 	// Compose speaks to podman as it does to Docker, but cannot have it build.
 	socket := filepath.Join(s.podman, "socket")
@@ -178,6 +178,11 @@ services: {eu-west-1: *limits, us-east-1: *limits, ap-south-1: *limits}
 	s.sh("cp backup-key.txt edgereel-1.0.0-linux-amd64; " + again + " -f ../drill.yaml run --detach --name drill drill")
 	s.sh(`code=$(podman wait drill); podman logs drill; exit "$code"`)
 	s.await(drillPassed, "edgereel doctor")
+
+	s.sh("cd edgereel-1.0.0-linux-amd64\n" + analyticsBlock(t, 0) + "for node in prod/nodes/*; do\n" + relayReports("$node", "") + "\ndone")
+	s.sh(again + " down")
+	s.sh(strings.NewReplacer("docker compose", again, "--detach", "--detach --no-build --pull never").Replace(analyticsBlock(t, 2)))
+	s.await(revenueIsReported, "podman logs edgereel-analytics-1; edgereel report revenue")
 }
 
 // The Debian package runs three hosts under a real systemd, with all that the unit forbids.
@@ -228,5 +233,12 @@ func TestLong_Service(t *testing.T) {
 	s.sh(on(nodes[0], `trap "journalctl --unit edgereel-drill" EXIT; cp /admin/backup-key.txt .`+"\n"+guide+
 		"systemctl start edgereel-drill; systemctl is-active edgereel-drill.timer; grep schema /var/lib/edgereel-drill/report.json"))
 	s.await(drillPassed, "edgereel doctor")
+
+	s.sh(analyticsBlock(t, 0))
+	for _, node := range nodes {
+		s.sh(on(node, "cp -r /admin/analytics .\n"+strings.ReplaceAll(analyticsBlock(t, 1), "sudo ", "")+
+			relayReports("/var/lib/edgereel", "--owner=edgereel")+"\nsystemctl restart edgereel"))
+	}
+	s.await(revenueIsReported, on(nodes[0], "journalctl --unit edgereel-analytics")+"; edgereel report revenue")
 	s.sh(on(nodes[0], "apt-get -y purge edgereel; test -s /var/lib/edgereel/data/node.db; test -z \"$(pidof edgereel)\""))
 }

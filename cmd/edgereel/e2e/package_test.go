@@ -104,6 +104,7 @@ func TestPackages(t *testing.T) {
 	for _, name := range []string{
 		"usr/bin/edgereel", "usr/lib/systemd/system/edgereel.service", "usr/share/doc/edgereel/copyright",
 		"usr/lib/systemd/system/edgereel-drill.service", "usr/lib/systemd/system/edgereel-drill.timer",
+		"usr/lib/systemd/system/edgereel-analytics.service",
 	} {
 		if _, err := os.Stat(filepath.Join(unpacked, name)); err != nil {
 			t.Errorf("the package: %v", err)

@@ -73,9 +73,32 @@ backup:
     tolerations: []
     env: []
 
+# See docs/analytics-deployment.md.
+analytics:
+  # A Secret with cluster.json, its CA, and the files that config names. It is mounted at
+  # /etc/edgereel-analytics and starts the service in this release.
+  secret: ""
+  # The keys of analytics.yaml. The chart sets cluster, admin, listen and report_secret.
+  # Without a database, each new pod fills a temporary SQLite file from the whole feed.
+  config: {}
+  # More than one replica needs PostgreSQL as config.database.
+  replicas: 1
+  resources: {cpu: "1", memory: 1Gi}
+  nodeSelector: {}
+  tolerations: []
+  env: []
+  # NetworkPolicy `egress` rules for the sinks. DNS and the plan's ports are always allowed.
+  egress: []
+  # A Secret with report.secret, which the voters and the service share. It enables reports.
+  reportSecret: ""
+  # Where this region's voters find the service. The default is this release's Service.
+  url: ""
+  # NetworkPolicy `from` entries for the report port, besides this release's voters.
+  reportsFrom: []
+
 networkPolicy:
-  # NetworkPolicy `from` entries for port 7444, which serves metrics without authentication.
-  # An empty list denies all access.
+  # NetworkPolicy `from` entries for ports 7444 and 9481, which serve metrics without
+  # authentication. An empty list denies all access.
   adminFrom: []
   # Additional NetworkPolicy `egress` rules, such as for a key provider or a trace
   # collector. DNS and the plan's ports are always allowed.

@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"io"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -81,6 +82,7 @@ type clusterLogin struct {
 	reachFlags
 	Token string `arg:"" optional:"" help:"A login token, or - to read it from standard input."`
 	Name  string `help:"Local name for the cluster (default: the cluster's own name)." placeholder:"NAME"`
+	Out   string `help:"Write cluster.json and its CA to this directory, for a service, and keep your default cluster." placeholder:"DIR" type:"path"`
 }
 
 // loginReport is the --json output of cluster login.
@@ -102,6 +104,7 @@ refreshes the nodes and CAs in the current cluster file.
 Examples:
   edgereel cluster login - < token.txt
   edgereel cluster login - --name prod-audit < token.txt
+  edgereel cluster login - --out analytics < token.txt
   edgereel cluster login --cluster prod/cluster.json`
 }
 
@@ -111,6 +114,8 @@ func (c *clusterLogin) Run(ctx context.Context, std *streams) error {
 	switch {
 	case c.Token == "" && c.Name != "", c.Token != "" && c.Cluster != "":
 		return usage("--name requires a token, and --cluster cannot be used with a token")
+	case c.Out != "" && (c.Token == "" || c.Name != ""):
+		return usage("--out requires a token, and cannot be used with --name")
 	case c.Token == "":
 		return c.within(ctx, std, readTime, store)
 	}
@@ -129,7 +134,9 @@ func (c *clusterLogin) store(ctx context.Context, std *streams, h *changer) erro
 	if err == nil {
 		err = h.markEdges(ctx, t.Nodes)
 	}
-	if err == nil && c.Token != "" {
+	if c.Out != "" {
+		h.file.Path = filepath.Join(c.Out, "cluster.json")
+	} else if err == nil && c.Token != "" {
 		h.file.Path, err = clusterfile.Named(cmp.Or(c.Name, t.Cluster))
 	}
 	if err == nil {
@@ -139,7 +146,7 @@ func (c *clusterLogin) store(ctx context.Context, std *streams, h *changer) erro
 		return err
 	}
 	noteChange(ctx)
-	if c.Token != "" {
+	if c.Token != "" && c.Out == "" {
 		if err := choose(std, h.file.Path); err != nil {
 			return err
 		}

@@ -26,7 +26,8 @@ securityContext:
 
 {{/*
 The pod specification that voters and edges share. Besides "root" and "values", it takes
-"nodes", which lists the nodes that the pod may run, and for a voter "backupSecret".
+"nodes", which lists the nodes that the pod may run, and for a voter "backupSecret"
+and "reports".
 */}}
 {{- define "edgereel.pod" -}}
 {{- $browsers := (first .nodes).browserPort -}}
@@ -43,6 +44,10 @@ containers:
       - {name: EDGEREEL_ADDRESSES_ADMIN, value: "0.0.0.0:7444"}
       {{- if $browsers }}
       - {name: EDGEREEL_BROWSER_ADDRESS, value: "0.0.0.0:8443"}
+      {{- end }}
+      {{- with .reports }}
+      - {name: EDGEREEL_ANALYTICS_URL, value: {{ quote .url }}}
+      - {name: EDGEREEL_ANALYTICS_SECRET_FILE, value: /etc/edgereel-reports/report.secret}
       {{- end }}
       {{- range .values.env }}
       {{- if has .name (list "POD_NAME" "EDGEREEL_DATA" "EDGEREEL_ADDRESSES_PUBLIC" "EDGEREEL_ADDRESSES_ADMIN") }}
@@ -82,8 +87,14 @@ containers:
       {{- if .backupSecret }}
       - {name: backup, mountPath: /etc/edgereel-backup, readOnly: true}
       {{- end }}
+      {{- if .reports }}
+      - {name: reports, mountPath: /etc/edgereel-reports, readOnly: true}
+      {{- end }}
 volumes:
-  {{- /* A voter must start even if this Secret is missing. */}}
+  {{- /* A voter must start even if these two Secrets are missing. */}}
+  {{- with .reports }}
+  - {name: reports, secret: {secretName: {{ quote .secret }}, defaultMode: 288, optional: true}}
+  {{- end }}
   {{- with .backupSecret }}
   - {name: backup, secret: {secretName: {{ quote . }}, defaultMode: 288, optional: true}}
   {{- end }}

@@ -41,3 +41,18 @@ spec:
   policyTypes: [Egress]
   egress: {{- include "edgereel.backupEgress" $backup | nindent 4 }}
 {{- end }}
+{{- with include "edgereel.reports" . | fromJson }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ $.Release.Name }}-reports
+  labels: {{- include "edgereel.labels" $ | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels: {{- include "edgereel.labels" $ | nindent 6 }}
+      app.kubernetes.io/component: voter
+  policyTypes: [Egress]
+  egress:
+    - ports: [{port: {{ .port }}, protocol: TCP}]
+{{- end }}
