@@ -104,6 +104,7 @@ type pods struct {
 	nodes   [3]*node.Node
 	ready   [3]http.Handler
 	logs    [3]*logBuffer
+	games   []games.Game // built in; the default is none
 }
 
 // withPods makes the first nodes voters and the others edges. It starts none.
@@ -140,7 +141,7 @@ func (p *pods) start(t *testing.T, nodes ...int) {
 		must(t, err)
 		socket, err := p.network.ListenPacket(cfg.Node, 7443)
 		must(t, err)
-		n, err := node.New(t.Context(), node.Options{Config: cfg, Telemetry: tel, Sockets: node.Sockets{Mesh: socket}, Games: []games.Game{}})
+		n, err := node.New(t.Context(), node.Options{Config: cfg, Telemetry: tel, Sockets: node.Sockets{Mesh: socket}, Games: append([]games.Game{}, p.games...)})
 		must(t, err)
 		p.nodes[i], p.ready[i] = n, tel.AdminMux()
 		t.Cleanup(func() {

@@ -2,6 +2,7 @@ package shardsim
 
 import (
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -31,8 +32,22 @@ func onOffer(game string, build byte) *wallet.Catalogue {
 	}
 }
 
+// operatorRevision returns the operator's profile. Each revision withdraws modeAnte from
+// another game, and every other one refuses the most expensive rounds.
+func operatorRevision(revision byte) *wallet.Operator {
+	catalogue := &wallet.OperatorCatalogue{}
+	for _, currency := range slices.Sorted(slices.Values(currencies)) {
+		catalogue.Bets = append(catalogue.Bets, wallet.Bets{Currency: currency, MaxRoundCostMinor: 18 * int64(revision%2)})
+	}
+	for _, game := range slices.Sorted(slices.Values(games)) {
+		catalogue.Games = append(catalogue.Games, wallet.OfferedGame{Game: game})
+	}
+	catalogue.Games[int(revision)%len(games)].Modes = []string{modeBase}
+	return &wallet.Operator{Operator: operator, Jurisdiction: "test", Settings: &wallet.OperatorSettings{Revision: uint64(revision), Catalogue: catalogue}}
+}
+
 // studio is a client that acts as a game studio. It releases new builds of the games
-// while rounds are still open on older builds.
+// while rounds are still open on older builds, and changes the operator's catalogue.
 type studio struct{ *client }
 
 func (s *studio) run() {
@@ -45,6 +60,7 @@ func (s *studio) run() {
 				m = leader
 			}
 			_, _ = s.w.c.submit(m, shard, consensus.Propose(wallet.ID{}, onOffer(name, build)), time.Second)
+			_, _ = s.w.c.submit(m, shard, consensus.Propose(wallet.ID{}, operatorRevision(build)), time.Second)
 		}
 	}
 }

@@ -110,3 +110,26 @@ func TestRehome_ReplacesOnlyLostRegions(t *testing.T) {
 		t.Error(shards)
 	}
 }
+
+func TestStartEpoch_GivesEveryShardTheHighestRevisionOfAnOperator(t *testing.T) {
+	at := func(revision uint64) *shard {
+		if revision == 0 {
+			return shardWith(t, wallet.Version)
+		}
+		return shardWith(t, wallet.Version, &wallet.Operator{Operator: "acme", Settings: &wallet.OperatorSettings{Revision: revision}})
+	}
+	r := testRun()
+	for _, revisions := range [][2]uint64{{0, 0}, {1, 3}, {2, 2}, {0, 0}} {
+		s := at(revisions[0])
+		s.newest = at(revisions[1]).state.Shard
+		r.shards = append(r.shards, s)
+	}
+	if err := r.startEpoch(t.Context(), &newestBlocks{epoch: 1, version: wallet.Version}); err != nil {
+		t.Fatal(err)
+	}
+	for i, s := range r.shards {
+		if profile, _ := s.state.Shard.OperatorProfile("acme"); profile.Revision() != 3 {
+			t.Errorf("shard %d is at revision %d", i, profile.Revision())
+		}
+	}
+}

@@ -32,14 +32,14 @@ func (b brandService) SetBrand(ctx context.Context, req *edgereelv1.SetBrandRequ
 			return nil, api.Refuse("wrong_role", "only an administrator may set %s", strings.Join(fields, ", "))
 		}
 	}
-	profile, err := b.cfg.Brands.Commit(ctx, brands.Change{
+	committed, err := b.cfg.Brands.Commit(ctx, brands.Change{
 		Operator: operator, Request: req, Holder: claims.Holder(), Actor: wallet.TokenActor(claims.Operator, claims.Subject),
 		ReadShards: func(ctx context.Context) (*wallet.Operator, error) { return b.readShards(ctx, operator) },
 	})
 	if err != nil {
 		return nil, err
 	}
-	return b.install(ctx, profile)
+	return b.install(ctx, committed)
 }
 
 // readShards returns an operator's profile from the shards that respond, or nil if they do
@@ -66,21 +66,22 @@ func (b brandService) readShards(ctx context.Context, operator string) (profile 
 
 // install sends a committed profile to every shard. Their leaders would fetch it anyway,
 // but the caller needs to know when it is enforced.
-func (b brandService) install(ctx context.Context, profile *wallet.Operator) (*edgereelv1.SetBrandResponse, error) {
+func (b brandService) install(ctx context.Context, committed brands.Committed) (*edgereelv1.SetBrandResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
+	profile := committed.Profile
 	sync := &edgereelv1.SyncOperatorRequest{Operator: profile.Operator, Profile: wallet.EncodeOp(profile)}
 	responses, shards, errs := eachShard[edgereelv1.SyncOperatorResponse](ctx, &operators{b.Gateway}, sync)
 	res := &edgereelv1.SetBrandResponse{Brand: b.cfg.Brands.Message(profile)}
 	var left []string
 	for i, response := range responses {
-		if held, err := wallet.DecodeOperator(response.GetProfile()); errs[i] != nil || err != nil || !brands.Includes(held, profile) {
+		if held, err := wallet.DecodeOperator(response.GetProfile()); errs[i] != nil || err != nil || !committed.EnforcedBy(held) {
 			left = append(left, fmt.Sprintf("%d (%s)", shards[i].ID, cmp.Or(api.DetailOf(errs[i]).GetCode(), "stale")))
 		}
 		res.Positions = append(res.Positions, response.GetPosition())
 	}
 	if len(left) > 0 {
-		return nil, api.RefuseWithHint("shards_left", "They will apply it by themselves. Retry the same request to confirm that.",
+		return nil, api.RefuseWithHint("shards_left", "Retry the same request. A shard without a leader applies the change as soon as it has one.",
 			"revision %d of operator %s is stored, but these shards have not confirmed it: %s", profile.Revision(), profile.Operator, strings.Join(left, ", "))
 	}
 	return res, nil

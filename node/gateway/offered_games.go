@@ -22,7 +22,7 @@ func (g *Gateway) offeredGames(ctx context.Context, games []*edgereelv1.Game) []
 			return listed.GetGames()
 		}
 	}
-	own, _ := g.stale(caller, caller.GetWallet())
+	own := g.callersWallet(ctx)
 	openModes := map[string]string{}
 	for _, session := range own.GetSessions() {
 		if round := session.GetOpenRound(); round != nil {
@@ -49,4 +49,16 @@ func allowedModes(profile *wallet.Operator, game *edgereelv1.Game, currency stri
 		}
 	}
 	return names
+}
+
+// callersWallet returns a player's wallet, or nil if the caller has none or it cannot be read.
+func (g *Gateway) callersWallet(ctx context.Context) *edgereelv1.Wallet {
+	id := admitted(ctx).principal.GetWallet()
+	if id == "" || g.isEdge() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, gameDetailsTimeout/2)
+	defer cancel()
+	res, _ := (&players{g}).GetWallet(ctx, &edgereelv1.GetWalletRequest{Wallet: id, Stale: true})
+	return res.GetWallet()
 }

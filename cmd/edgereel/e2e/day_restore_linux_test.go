@@ -96,6 +96,7 @@ func (d *day) checkRestored(last *disaster, accounts []*account) {
 		}
 	}
 	d.checkTokensAloneFail()
+	d.checkAddedBrandIsEnforced()
 	d.refundOpenRound(last.inBonus)
 	d.forEach(append([]*account{last.inBonus}, accounts...), func(op *client.Operator, a *account) error {
 		res, err := op.OpenWallet(d.ctx, &edgereelv1.OpenWalletRequest{Player: a.player, Currency: a.currency, HomeRegion: a.region})

@@ -62,11 +62,6 @@ func isAhead(held, stored *wallet.Operator) bool {
 	return held.Revision() > stored.Revision() || stored != nil && held.Revision() == stored.Revision() && !same(held, stored)
 }
 
-// Includes reports whether a shard's profile is want, or a later change of it.
-func Includes(held, want *wallet.Operator) bool {
-	return same(held, want) || held.Revision() > want.Revision() && held.Settings.ChangedAtMS >= want.Settings.ChangedAtMS
-}
-
 // overtake repairs a registry that has lost changes, which happens if it was restored from
 // an older backup than a shard. The profile that was changed last gets a revision above
 // both. If this node's copy of the registry is only lagging, the registry refuses that.

@@ -105,16 +105,30 @@ type Change struct {
 	ReadShards func(context.Context) (*wallet.Operator, error)
 }
 
+// Committed is the result of a change in the registry.
+type Committed struct {
+	Profile *wallet.Operator
+	// unchanged is true if this node's copy of the registry already had the profile.
+	unchanged bool
+}
+
+// EnforcedBy reports whether a shard's profile is the committed one, or a later change of
+// it. If nothing was written, a later revision only shows that this node is lagging.
+func (c Committed) EnforcedBy(held *wallet.Operator) bool {
+	later := held.Revision() > c.Profile.Revision() && held.Settings.ChangedAtMS >= c.Profile.Settings.ChangedAtMS
+	return same(held, c.Profile) || later && !c.unchanged
+}
+
 // Commit stores a change in the registry and returns the resulting profile. A request that
 // changes nothing succeeds at any revision, so it is safe to retry.
-func (s *Store) Commit(ctx context.Context, c Change) (_ *wallet.Operator, err error) {
+func (s *Store) Commit(ctx context.Context, c Change) (_ Committed, err error) {
 	if s.Registry.CatchUp(ctx); !s.Registry.State().AtLedger6() {
-		return nil, api.Refuse("not_activated", "managing operators needs ledger version 6")
+		return Committed{}, api.Refuse("not_activated", "managing operators needs ledger version 6")
 	}
 	var inShards *wallet.Operator
 	if s.Registered(c.Operator) == nil {
 		if inShards, err = c.ReadShards(ctx); err != nil {
-			return nil, err
+			return Committed{}, err
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
@@ -123,17 +137,17 @@ func (s *Store) Commit(ctx context.Context, c Change) (_ *wallet.Operator, err e
 		stored := s.Registered(c.Operator)
 		next, err := s.next(cmp.Or(stored, inShards), c)
 		if err != nil || next == stored {
-			return next, err
+			return Committed{Profile: next, unchanged: true}, err
 		}
 		_, err = s.Registry.Submit(ctx, registry.Op{
 			Person: c.Holder, Actor: c.Holder, Reason: printable(next.Reason),
 			PutOperator: &registry.PutOperator{Profile: wallet.EncodeOp(next), Replaces: stored.Revision(), Summary: summary(c.Request)},
 		})
 		if refusal, ok := errors.AsType[*registry.Refusal](err); !ok || refusal.Code != registry.CodeStale {
-			return next, registryError(err)
+			return Committed{Profile: next}, registryError(err)
 		}
 		if s.Registry.CatchUp(ctx); ctx.Err() != nil {
-			return nil, api.Refuse("registry_unavailable", "other changes to the operator kept committing first")
+			return Committed{}, api.Refuse("registry_unavailable", "other changes to the operator kept committing first")
 		}
 	}
 }

@@ -1,0 +1,63 @@
+package brandfile
+
+import (
+	"bytes"
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+)
+
+// savedForms returns a value as the CLI prints it and as editors save it.
+func savedForms(t *testing.T, value any) []string {
+	t.Helper()
+	var asYAML bytes.Buffer
+	if err := WriteYAML(&asYAML, value); err != nil {
+		t.Fatal(err)
+	}
+	compact, _ := json.Marshal(value)
+	indented, _ := json.MarshalIndent(value, "", "\t")
+	windows := func(text string) string { return "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n") }
+	return []string{asYAML.String(), string(compact), windows(string(indented)), windows("# comment\n\n" + asYAML.String())}
+}
+
+func TestRead_AcceptsWhatIsShown(t *testing.T) {
+	bets := []*edgereelv1.Bets{{Currency: "IDR", LevelsMinor: []int64{20, 1<<53 + 1}, DefaultMinor: 20, MaxRoundCostMinor: 500}}
+	for _, want := range []*edgereelv1.Catalogue{{}, {Bets: bets, Games: []*edgereelv1.CatalogueGame{{Game: "777"}, {Game: "null", Modes: []string{"no"}, Bets: bets}}}} {
+		for _, text := range savedForms(t, CatalogueOf(want)) {
+			if got, err := ReadCatalogue(strings.NewReader(text)); err != nil || !proto.Equal(got, want) {
+				t.Errorf("%q was read as {%v}: %v", text, got, err)
+			}
+		}
+	}
+	want, err := BuiltInProfile("GB")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, text := range savedForms(t, ProfileOf(want)) {
+		if got, err := ReadProfile(strings.NewReader(text)); err != nil || !proto.Equal(got, want) {
+			t.Errorf("%q was read as {%v}: %v", text, got, err)
+		}
+	}
+}
+
+func TestReadCatalogue_NamesTheCause(t *testing.T) {
+	for _, test := range [][2]string{
+		{"# nothing\n", "empty"},
+		{"games:\n", "lists no games"},
+		{"games: []\nbets:\n- levels_minor: [1.00]", `line 3: "1.00" is not a whole number`},
+		{"games:\n- game: a\n  mode: [base]", `line 3: unknown key "mode"`},
+		{"games: [a]", "line 1: the value has the wrong form"},
+		{"games: []\ngames: []", "already defined"},
+		{"games: []\n---\ngames: []", "more than one document"},
+		{"schema: 2\ngames: []", "schema 2"},
+		{strings.Repeat(" ", maxFileBytes+1), "larger than the limit"},
+	} {
+		if _, err := ReadCatalogue(strings.NewReader(test[0])); err == nil || !strings.Contains(err.Error(), test[1]) {
+			t.Errorf("%.50q returned %v, want %q", test[0], err, test[1])
+		}
+	}
+}

@@ -1,0 +1,115 @@
+package brands
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/encoding/protojson"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+type fixedRegistry struct {
+	Registry
+	state *registry.State
+}
+
+func (r fixedRegistry) State() *registry.State { return r.state }
+
+func change(t *testing.T, current *wallet.Operator, fields string) (*wallet.Operator, error) {
+	t.Helper()
+	state, res := registry.NewState().Apply(&registry.Op{ID: "1", Person: "test", Found: &registry.Found{Releases: []registry.Release{{
+		Game: "lines", Version: "1.0.0", Studio: "reels", Kind: "wasm", Profile: "pure", MeterVersion: 1, FuelPerStep: 1, StakeMultipleMinor: 10,
+		Module: registry.Digest{1}, ModuleBytes: 1, ParSheet: registry.Digest{2}, Modes: []registry.Mode{{Name: "base", CostX100: 100, RTP: "0.96", MaxWinX: 100}},
+	}}}})
+	req := &edgereelv1.SetBrandRequest{}
+	if err := protojson.Unmarshal([]byte("{"+fields+"}"), req); err != nil || res.Refusal != nil {
+		t.Fatal(err, res.Refusal)
+	}
+	return (&Store{Registry: fixedRegistry{state: state}, Now: time.Now}).next(current, Change{Operator: "acme", Request: req})
+}
+
+func TestChange_NamesWhatIsWrong(t *testing.T) {
+	british, err := change(t, nil, `"create":true,"profile_name":"gb"`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	bets := func(fields string) string {
+		return `"catalogue":{"games":[{"game":"lines"}],"bets":[{"currency":"EUR",` + fields + `}]}`
+	}
+	for _, test := range [][2]string{
+		{`"min_cycle_ms":2499`, "requires at least 2500"},
+		{`"reality_check_interval_ms":3600001`, "at least every 3600000 ms"},
+		{`"abandoned_after_ms":30`, "abandoned_after_ms is 30"},
+		{`"profile_name":"UK"`, "use GB"},
+		{`"profile":{}`, "needs a name"},
+		{`"profile":{"name":"x","round_cost_limits":[{"currency":"EUR"}]}`, "positive round cost limit"},
+		{`"time_zone":"Local"`, "IANA"},
+		{`"time_zone":"Europe/Lodnon"`, "IANA"},
+		{`"frame_origins":["https://casino.example/lobby"]`, "not an origin"},
+		{`"frame_origins":["https://a.example; https://b.example"]`, "not an origin"},
+		{`"frame_origins":["https://*.com"]`, "not an origin"},
+		{`"frame_origins":["*"]`, "not an origin"},
+		{`"catalogue":{},"remove_catalogue":true`, "either"},
+		{`"catalogue":{"games":[{"game":"line"}]}`, `no released game "line"`},
+		{`"catalogue":{"games":[{"game":"lines"},{"game":"lines"}]}`, "listed twice"},
+		{`"catalogue":{"games":[{"game":"lines","modes":["buy"]}]}`, `no mode "buy": use base`},
+		{`"catalogue":{"bets":[{"currency":"eur"}]}`, "ISO 4217"},
+		{`"catalogue":{"games":[{}` + strings.Repeat(`,{}`, 1000) + `]}`, "1001 games; the limit is 1000"},
+		{`"catalogue":{"games":[{"game":"` + strings.Repeat("x", 32<<10) + `"}]}`, "the limit is 32768"},
+		{bets(`"levels_minor":[10,15]`), "only multiples of 10"},
+		{bets(`"levels_minor":[20,10]`), "ascending"},
+		{bets(`"levels_minor":[10],"default_minor":20`), "not one of the levels"},
+		{bets(`"levels_minor":[1` + strings.Repeat(",1", 100) + `]`), "101 levels"},
+	} {
+		if _, err := change(t, british, test[0]); api.DetailOf(err).GetCode() != "invalid" || !strings.Contains(err.Error(), test[1]) {
+			t.Errorf("%.80s returned %v, want %q", test[0], err, test[1])
+		}
+	}
+}
+
+func TestChange_KeepsStricterSettingsOfTheOperator(t *testing.T) {
+	var profile *wallet.Operator
+	for _, step := range [][2]string{
+		{`"create":true,"profile_name":"GB"`, "GB 2500 3600000"},
+		{`"profile_name":"none"`, "GB 0 0"},
+		{`"min_cycle_ms":3000,"reality_check_interval_ms":7200000`, "GB 3000 7200000"},
+		{`"profile_name":"GB"`, "GB 3000 3600000"},
+		{`"reality_check_interval_ms":60000`, "GB 3000 60000"},
+		{`"reality_check_interval_ms":0`, "GB 3000 3600000"},
+		{`"profile":{"name":"DE","min_cycle_ms":5000}`, "DE 5000 0"},
+	} {
+		var err error
+		if profile, err = change(t, profile, step[0]); err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprintf("%s %d %d", profile.Jurisdiction, profile.MinCycleMS, profile.RealityCheckIntervalMS()); got != step[1] {
+			t.Errorf("%s led to %q, want %q", step[0], got, step[1])
+		}
+	}
+}
+
+func TestEnforces_AcceptsALaterRevisionOnlyAfterACommit(t *testing.T) {
+	revision := func(number uint64, atMS int64) *wallet.Operator {
+		return &wallet.Operator{Settings: &wallet.OperatorSettings{Revision: number, ChangedAtMS: atMS}}
+	}
+	for name, test := range map[string]struct {
+		held            *wallet.Operator
+		unchanged, want bool
+	}{
+		"the same":                      {revision(5, 50), true, true},
+		"earlier":                       {revision(4, 40), false, false},
+		"a concurrent change":           {revision(6, 60), false, true},
+		"the local registry is lagging": {revision(6, 60), true, false},
+		"lost by a restored registry":   {revision(6, 40), false, false},
+	} {
+		if got := (Committed{Profile: revision(5, 50), unchanged: test.unchanged}).EnforcedBy(test.held); got != test.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
