@@ -34,13 +34,13 @@ const brandEdge = 2
 
 func withBrandCluster(t *testing.T, builtIn []games.Game, test func(*testing.T, *brandCluster)) {
 	t.Helper()
-	withPods(t, 2, func(t *testing.T, p *pods) {
+	withPods(t, 3, func(t *testing.T, p *pods) {
 		first, second := []string{p.configs[0].Node}, []string{p.configs[1].Node}
 		for i := range 3 {
 			p.configs[i].Registry.Voters = first
 			p.configs[i].Shards = []config.Shard{{ID: 1, Home: "eu-west", Voters: first}, {ID: 2, Home: "us-east", Voters: second}}
 		}
-		p.games = builtIn
+		p.configs[brandEdge].Roles, p.games = []config.Role{config.RoleEdge}, builtIn
 		p.start(t, 0, 1, brandEdge)
 		p.await(t, brandEdge, http.StatusOK, "")
 		sre, err := p.issuer(t, cluster1, 0).Operator("sre", []string{token.RoleAdmin}, time.Hour)
@@ -120,7 +120,11 @@ func TestBrands_CatalogueThroughAnEdge(t *testing.T) {
 		}
 		play := func(code, mode string, stakeMinor int64) (roundOpen bool) {
 			t.Helper()
-			res := returns(t, code, ann.Play, &edgereelv1.PlayRequest{Wallet: id, Session: session.GetSession(), Step: step, Mode: mode, StakeMinor: stakeMinor})
+			req := &edgereelv1.PlayRequest{Wallet: id, Session: session.GetSession(), Step: step, Mode: mode, StakeMinor: stakeMinor}
+			if stakeMinor == 0 {
+				req.Action = 1 // the next free spin
+			}
+			res := returns(t, code, ann.Play, req)
 			step = max(step, res.GetStep()+1)
 			return res.GetRoundOpen()
 		}

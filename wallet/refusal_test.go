@@ -293,6 +293,8 @@ var refusals = []struct {
 // elsewhere lists the codes no refusal of Apply carries, and who gives them.
 var elsewhere = map[wallet.Code]string{
 	wallet.CodeOK:                  "no refusal",
+	wallet.CodeNotOffered:          "TestShard_NaiveOffers",
+	wallet.CodeStaleProfile:        "TestShard_NaiveOffers",
 	wallet.CodeNotInitialised:      "TestShard_NotInitialised",
 	wallet.CodeUnsupportedVersion:  "CheckOp, TestRelease_NeedsVersion2",
 	wallet.CodeUnknownStep:         "Shard.FindStep, which reads",
@@ -403,7 +405,7 @@ func TestCodes_AllProduced(t *testing.T) {
 		}
 		ast.Inspect(file, visit)
 	}
-	if found != 46 {
-		t.Errorf("%d codes in the source; this test knows 46", found)
+	if found != 60 {
+		t.Errorf("%d codes in the source; this test knows 60", found)
 	}
 }
