@@ -164,7 +164,7 @@ func (w *sweeper) settle(ctx context.Context, job sweepJob) {
 	cfg := &w.service.cfg
 	if _, known := w.stuck[job.Session]; !known {
 		cfg.Logger.WarnContext(ctx, "cannot end an overdue session; if it has a round, resolve that with `edgereel round resolve`",
-			"shard", cfg.Shard, "session", job.Session.String(), "round", job.Round, "error", job.err)
+			"shard", cfg.Shard, "session", job.Session.String(), "has_round", job.Round != 0, "error", job.err)
 	}
 	w.stuck[job.Session], w.seen[job.Session] = cfg.Now(), true
 }
