@@ -300,6 +300,12 @@ var elsewhere = map[wallet.Code]string{
 	wallet.CodeUnknownStep:         "Shard.FindStep, which reads",
 	wallet.CodeStaleStep:           "reserved for the gateway",
 	wallet.CodeUnknownModuleDigest: "reserved for the catalogue service",
+
+	wallet.CodeNoFreeRounds:   "TestFreeRound_NeverTakesMoney",
+	wallet.CodeUnknownGrant:   "TestShard_NaivePromotions",
+	wallet.CodeTooManyGrants:  "TestGrant_IsBoundedAndNeverRepeated",
+	wallet.CodeUnknownDeposit: "TestChargeback_AndReversalsNeverTakeTwice",
+	wallet.CodeChargedBack:    "TestChargeback_AndReversalsNeverTakeTwice",
 }
 
 func one(f func(*world, wallet.ID) wallet.Op) func(*world, wallet.ID) []wallet.Op {
