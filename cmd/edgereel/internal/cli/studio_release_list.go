@@ -5,12 +5,14 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
 )
 
 // releaseName is game@version.
@@ -161,7 +163,8 @@ func (l *studioReleases) Run(ctx context.Context, std *streams) error {
 
 type studioRelease struct {
 	reachFlags
-	Name releaseName `arg:"" name:"release" help:"The release." placeholder:"GAME@VERSION"`
+	Name         releaseName `arg:"" name:"release" help:"The release." placeholder:"GAME@VERSION"`
+	SaveFrontEnd string      `help:"Download the zip of the release's front end, for review." placeholder:"FILE" type:"path"`
 }
 
 // Help is shown by --help.
@@ -187,10 +190,26 @@ func (l *studioRelease) Run(ctx context.Context, std *streams) error {
 	}
 	r := newReleaseReport(found.GetRelease(), found.GetShards())
 	r.SilentShards = found.GetSilentShards()
+	if l.SaveFrontEnd != "" {
+		if err := l.saveFrontEnd(ctx, s, r.FrontEnd); err != nil {
+			return err
+		}
+	}
 	if l.JSON {
 		return printJSON(std.out, r)
 	}
 	return r.print(std.out)
+}
+
+func (l *studioRelease) saveFrontEnd(ctx context.Context, s *client.Studio, digest string) error {
+	if digest == "" {
+		return usage("the release has no front end: omit --save-front-end")
+	}
+	archive, err := s.Blob(ctx, digest)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(l.SaveFrontEnd, archive, 0o600)
 }
 
 func (r *releaseReport) lastStep() stepReport {
@@ -215,6 +234,9 @@ func (r *releaseReport) print(out io.Writer) error {
 		fmt.Fprintf(table, "family\t%s, variant %s\n", r.Family, r.Variant)
 	}
 	fmt.Fprintf(table, "studio\t%s, key %s\nmodule\t%s, %d bytes\nreport\t%s\n", r.Studio, r.KeyID, r.Module, r.ModuleBytes, r.Report)
+	if r.FrontEnd != "" {
+		fmt.Fprintf(table, "front end\t%s\n", r.FrontEnd)
+	}
 	for _, m := range r.Modes {
 		fmt.Fprintf(table, "mode\t%s: cost %d.%02d×, RTP %s, at most %d×\n", m.Name, m.CostX100/100, m.CostX100%100, m.RTP, m.MaxWinX)
 	}
