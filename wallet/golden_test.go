@@ -26,7 +26,7 @@ func samplesV6() []wallet.Op {
 	meta := personal("bob")
 	c := wallet.Cash{Meta: meta, Operator: operator, Wallet: walletID(7), TransactionID: "txn-1", AmountMinor: 12_345, Currency: "EUR", Approver: "ann", ApproverVerified: true}
 	return []wallet.Op{
-		&wallet.Deposit{Cash: c}, &wallet.Withdraw{Cash: c}, &wallet.RequireTokens{Meta: meta},
+		&wallet.Deposit{Cash: c}, &wallet.Withdraw{Cash: c}, sampleBlockCopy(), sampleLimits(), &wallet.RequireTokens{Meta: meta},
 		&wallet.Chargeback{Cash: c, Original: "txn-0"},
 		&wallet.GrantFreeRounds{Meta: meta, Operator: operator, Wallet: walletID(7), Currency: "EUR", GrantTerms: wallet.GrantTerms{
 			GrantID: "spring", Games: []string{"lines", "spins"}, StakeMinor: 20, Rounds: 10, ExpiresAtMS: startMS, MaxWinMinor: 5000,
@@ -440,5 +440,19 @@ func TestGolden_V6(t *testing.T) {
 	}
 	if !s.RequiresTokens() || !bytes.Equal(s.Snapshot(), b) || !bytes.Equal(w.s.Snapshot(), b) {
 		t.Error("the snapshot's encoding has changed")
+	}
+}
+
+func sampleBlockCopy() wallet.Op {
+	o, origin := blockOrder(walletID(7), "k", 3), wallet.BlockOrigin{Reason: "ticket 43", Person: "ann", TimeMS: startMS}
+	o.Lookup, o.Number, o.Change = wallet.Hash{12}, 7, &wallet.BlockChange{ID: "case", UntilMS: startMS + 9, SelfExclusion: true, Legacy: origin}
+	o.Copy = &wallet.BlockRecords{{BlockOrigin: origin, ID: "case", Blocked: 3, UntilMS: startMS + 9, SelfExclusion: true, NeedsID: true, Expires: true}}
+	return o
+}
+
+func sampleLimits() wallet.Op {
+	return &wallet.SetLimits{
+		Meta: wallet.Meta{Actor: "ann", Reason: "asked"}, Wallet: walletID(7), Key: "k", Currency: "EUR", Changes: []wallet.LimitChange{{Kind: wallet.WeeklyLoss, Value: 900}},
+		Restored: &wallet.LimitState{Limits: [4]wallet.Limit{{Value: 1, Pending: 2, RequestedMS: startMS}}, LossMinor: [3]int64{3, -4, 5}, CountedMS: startMS},
 	}
 }

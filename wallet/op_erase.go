@@ -1,6 +1,7 @@
 package wallet
 
-// Erase deletes the directory entry that links a player to a wallet.
+// Erase deletes the directory entry that links a player to a wallet. Since version 6 it
+// refuses the entry without a wallet, which holds the blocks.
 type Erase struct {
 	Meta
 	Wallet ID
@@ -22,7 +23,7 @@ func (o *Erase) redacted() Op {
 
 func (o *Erase) apply(s *Shard) (*Result, error) {
 	held, err := s.claimed(o.Lookup)
-	if err != nil || held == nil || held.Wallet != o.Wallet {
+	if err != nil || held == nil || held.Wallet != o.Wallet || o.Wallet.IsZero() && s.version >= versionProtection {
 		return nil, refuse(CodeUnknownWallet, "no player is recorded for this wallet")
 	}
 	s.dropClaim(o.Lookup)

@@ -17,7 +17,9 @@ import (
 type playerGroup struct {
 	Launch  playerLaunch  `cmd:"" help:"Get a single-use URL that opens a game."`
 	Block   playerBlock   `cmd:"" help:"Block a player in all their wallets, immediately."`
-	Unblock playerUnblock `cmd:"" help:"Unblock a player."`
+	Unblock playerUnblock `cmd:"" help:"Lift a player's block."`
+	Blocks  playerBlocks  `cmd:"" help:"List a player's blocks."`
+	Exclude playerExclude `cmd:"" help:"Load a list of self-excluded players."`
 }
 
 // orderFlags are the flags shared by player block and player unblock.
@@ -33,15 +35,30 @@ type playerBlock struct {
 	orderFlags
 	AllowDeposits bool `help:"Continue to accept deposits."`
 	FreezeMoney   bool `help:"Also reject withdrawals, including the operator's."`
+
+	ID                 string `help:"Id of the block. Only an unblock with this id lifts it." placeholder:"ID"`
+	Until              string `help:"End of the term: a date in UTC, an RFC 3339 time, or forever." placeholder:"TIME"`
+	SelfExclusion      bool   `help:"Let nobody lift the block before --until."`
+	AllowUnknownPlayer bool   `help:"Accept a player who has no wallet."`
 }
 
-type playerUnblock struct{ orderFlags }
+type playerUnblock struct {
+	orderFlags
+	ID string `help:"Block to lift (default: all that were placed without --id, a term or --self-exclusion)." placeholder:"ID"`
+}
+
+// blockResponse is the response of BlockPlayer or UnblockPlayer.
+type blockResponse interface {
+	GetWallets() []*edgereelv1.BlockedWallet
+	GetBlocks() []*edgereelv1.BlockRecord
+}
 
 // playerReport is the --json output of player block and player unblock.
 type playerReport struct {
 	Schema  int                    `json:"schema"`
 	Player  string                 `json:"player"`
 	Wallets []*blockedWalletReport `json:"wallets"`
+	Blocks  []blockRecordReport    `json:"blocks"` // the blocks in force
 }
 
 type blockedWalletReport struct {
@@ -86,19 +103,20 @@ Exit codes: 0 blocked in all wallets, 1 rejected or incomplete (run it again), 2
 usage.
 
 Examples:
-  edgereel player block anna --person ben --reason "self-exclusion, case 812"
-  edgereel player block anna --person ben --reason "court order 12" --freeze-money --json`
+  edgereel player block anna --person ben --reason "case 812" --self-exclusion --until 2035-01-01
+  edgereel player block anna --person ben --reason "court order 12" --freeze-money --id court-12`
 }
 
 // Help is shown by --help.
 func (*playerUnblock) Help() string {
 	return `The player needs a new token. Their earlier tokens and sessions stay invalid.
+Other blocks stay in force, and a self-exclusion cannot be lifted early.
 
-Exit codes: 0 unblocked in all wallets, 1 rejected or incomplete (run it again), 2
+Exit codes: 0 lifted in all wallets, 1 rejected or incomplete (run it again), 2
 usage.
 
 Examples:
-  edgereel player unblock anna --person ben --reason "case 812 is closed"`
+  edgereel player unblock anna --person ben --reason "the order has ended" --id court-12`
 }
 
 func (o *orderFlags) check() error {
@@ -112,24 +130,27 @@ func (o *orderFlags) check() error {
 
 // Run blocks the player.
 func (p *playerBlock) Run(ctx context.Context, std *streams) error {
-	return p.submit(ctx, std, func(o *client.Operator) ([]*edgereelv1.BlockedWallet, error) {
-		res, err := o.BlockPlayer(ctx, &edgereelv1.BlockPlayerRequest{
+	untilMS, err := parseTermMS(p.Until, p.SelfExclusion)
+	if err != nil {
+		return err
+	}
+	return p.submit(ctx, std, func(o *client.Operator) (blockResponse, error) {
+		return o.BlockPlayer(ctx, &edgereelv1.BlockPlayerRequest{
 			Player: p.Player, Key: p.Key, Person: p.Person, Reason: p.Reason, AllowDeposits: p.AllowDeposits, FreezeMoney: p.FreezeMoney,
+			BlockId: p.ID, UntilMs: untilMS, SelfExclusion: p.SelfExclusion, AllowUnknownPlayer: p.AllowUnknownPlayer,
 		})
-		return res.GetWallets(), err
 	})
 }
 
 // Run unblocks the player.
 func (p *playerUnblock) Run(ctx context.Context, std *streams) error {
-	return p.submit(ctx, std, func(o *client.Operator) ([]*edgereelv1.BlockedWallet, error) {
-		res, err := o.UnblockPlayer(ctx, &edgereelv1.UnblockPlayerRequest{Player: p.Player, Key: p.Key, Person: p.Person, Reason: p.Reason})
-		return res.GetWallets(), err
+	return p.submit(ctx, std, func(o *client.Operator) (blockResponse, error) {
+		return o.UnblockPlayer(ctx, &edgereelv1.UnblockPlayerRequest{Player: p.Player, Key: p.Key, Person: p.Person, Reason: p.Reason, BlockId: p.ID})
 	})
 }
 
 // submit validates the flags, calls send, and prints the player's wallets.
-func (o *orderFlags) submit(ctx context.Context, std *streams, send func(*client.Operator) ([]*edgereelv1.BlockedWallet, error)) error {
+func (o *orderFlags) submit(ctx context.Context, std *streams, send func(*client.Operator) (blockResponse, error)) error {
 	if err := o.check(); err != nil {
 		return err
 	}
@@ -138,19 +159,19 @@ func (o *orderFlags) submit(ctx context.Context, std *streams, send func(*client
 		return err
 	}
 	defer closeClient(c)
-	wallets, err := send(c.Operator(file.OperatorToken))
+	res, err := send(c.Operator(file.OperatorToken))
 	if err != nil {
 		return err
 	}
-	report := newPlayerReport(o.Player, wallets)
+	report := newPlayerReport(o.Player, res.GetWallets(), res.GetBlocks()...)
 	if o.JSON {
 		return printJSON(std.out, report)
 	}
 	return report.print(std.out)
 }
 
-func newPlayerReport(player string, wallets []*edgereelv1.BlockedWallet) *playerReport {
-	report := &playerReport{Schema: 1, Player: player, Wallets: []*blockedWalletReport{}}
+func newPlayerReport(player string, wallets []*edgereelv1.BlockedWallet, blocks ...*edgereelv1.BlockRecord) *playerReport {
+	report := &playerReport{Schema: 1, Player: player, Wallets: []*blockedWalletReport{}, Blocks: newBlockRecordReports(blocks)}
 	for _, b := range wallets {
 		w := b.GetWallet()
 		one := &blockedWalletReport{
@@ -183,11 +204,18 @@ func (b *blockReport) from() string {
 }
 
 func (r *playerReport) print(out io.Writer) error {
+	if len(r.Wallets) == 0 {
+		return printBlocks(out, r.Blocks, 0)
+	}
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "WALLET\tBALANCE\tHELD\tBLOCKED FROM\tSESSIONS ENDED\tOPEN ROUNDS")
 	for _, w := range r.Wallets {
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%d\t%s\n", w.Wallet, amount(w.BalanceMinor, w.Exponent, w.Currency), amount(w.HeldMinor, w.Exponent, w.Currency),
 			w.Blocked.from(), w.SessionsEnded, strings.Join(w.OpenRounds, " "))
 	}
-	return table.Flush()
+	if err := table.Flush(); err != nil || len(r.Blocks) == 0 {
+		return err
+	}
+	fmt.Fprintln(out)
+	return printBlocks(out, r.Blocks, len(r.Wallets))
 }

@@ -21,6 +21,7 @@ type walletGroup struct {
 
 	Transaction walletTransaction `cmd:"" help:"Look up the state of a transaction."`
 	Statement   walletStatement   `cmd:"" help:"List a wallet's operations and balances."`
+	Limits      walletLimits      `cmd:"" help:"Set or list loss and time limits."`
 	FreeRounds  freeRoundsGroup   `cmd:"" help:"Grant, list and cancel free rounds."`
 }
 

@@ -21,6 +21,7 @@ func exampleLine() *edgereelv1.StatementLine {
 }
 
 func operatorOutputs() map[string]any {
+	block := &edgereelv1.BlockRecord{BlockId: "case-812", Deposits: true, SelfExclusion: true, Reason: "her request", Person: "ben", TimeMs: 1_795_362_368_986}
 	return map[string]any{
 		"wallet-transaction": newTransactionReport("bank-771", &edgereelv1.LookUpTransactionResponse{
 			State: edgereelv1.TransactionState_TRANSACTION_STATE_APPLIED, Meaning: "It is in the ledger.", Wallet: exampleWallet, Currency: "EUR",
@@ -37,7 +38,10 @@ func operatorOutputs() map[string]any {
 		"player-block": newPlayerReport("anna", []*edgereelv1.BlockedWallet{{
 			Wallet: &edgereelv1.Wallet{Wallet: exampleWallet, Currency: "EUR", Exponent: 2, BalanceMinor: 109410, HeldMinor: 350, Sessions: []*edgereelv1.Session{exampleSession()}},
 			Block:  exampleBlock(), SessionsEnded: 1,
-		}}),
+		}}, block),
+		"player-blocks":          &blocksReport{1, "anna", []string{exampleWallet}, newBlockRecordReports([]*edgereelv1.BlockRecord{block})},
+		"player-exclude":         &exclusionReport{1, 1200, 950},
+		"wallet-limits":          &playerLimitsReport{1, exampleWallet, "EUR", 2, []playerLimitReport{{Kind: "daily_loss", Value: 5000, Used: 350, ResetsAtMS: 1_796_083_200_000}}},
 		"cluster-confirm-clocks": newClocksReport(&edgereelv1.ConfirmClocksResponse{Positions: []*edgereelv1.Position{{Shard: 1, ShardTimeMs: 1_795_362_368_986}}}),
 	}
 }

@@ -1,0 +1,125 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"io"
+	"text/tabwriter"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+)
+
+type walletLimits struct {
+	reachFlags
+	Wallet      string         `arg:"" help:"Wallet id, or the name of a player in the cluster file."`
+	DailyLoss   *int64         `help:"Loss limit per day, in minor units." placeholder:"MINOR"`
+	WeeklyLoss  *int64         `help:"Loss limit per week." placeholder:"MINOR"`
+	MonthlyLoss *int64         `help:"Loss limit per month." placeholder:"MINOR"`
+	SessionTime *time.Duration `help:"Longest play without a break of 30 minutes." placeholder:"DURATION"`
+	Currency    string         `help:"Currency of the loss limits (default ${default})." default:"EUR" placeholder:"CODE"`
+	Reason      string         `help:"Reason to record in the ledger." placeholder:"TEXT"`
+	Key         string         `help:"Idempotency key (default: a new key)." placeholder:"ID"`
+}
+
+// Help is shown by --help.
+func (*walletLimits) Help() string {
+	return `Changes the limits that you pass, and lists all of them. A stricter limit applies at
+once. A looser one, or 0 for no limit, applies after 24 hours.
+
+Exit codes: 0 done, 1 failed, 2 usage.
+
+Examples:
+  edgereel wallet limits demo-eu
+  edgereel wallet limits demo-eu --daily-loss 5000 --session-time 2h`
+}
+
+// playerLimitsReport is the --json output of wallet limits.
+type playerLimitsReport struct {
+	Schema   int                 `json:"schema"`
+	Wallet   string              `json:"wallet"`
+	Currency string              `json:"currency"`
+	Exponent uint32              `json:"exponent"`
+	Limits   []playerLimitReport `json:"limits"`
+}
+
+type playerLimitReport struct {
+	Kind         string `json:"kind"`  // daily_loss, weekly_loss, monthly_loss or session_time
+	Value        int64  `json:"value"` // in minor units, or in milliseconds for session_time
+	Used         int64  `json:"used"`
+	ResetsAtMS   int64  `json:"resets_at_ms"`
+	PendingValue int64  `json:"pending_value"` // 0 if the limit ends
+	PendingAtMS  int64  `json:"pending_at_ms"` // 0 if no change is pending
+}
+
+// Run sets and lists the limits.
+func (w *walletLimits) Run(ctx context.Context, std *streams) error {
+	if t := w.SessionTime; t != nil && *t != 0 && *t < time.Second {
+		return usage("--session-time must be at least 1s, or 0 for no limit")
+	}
+	file, c, err := w.openAsOperator(ctx)
+	if err != nil {
+		return err
+	}
+	defer closeClient(c)
+	found, err := w.send(ctx, c.Operator(file.OperatorToken), file.Wallet(w.Wallet))
+	if err != nil {
+		return err
+	}
+	report := &playerLimitsReport{1, found.GetWallet(), found.GetCurrency(), found.GetExponent(), []playerLimitReport{}}
+	for _, l := range found.GetLimits() {
+		report.Limits = append(report.Limits, playerLimitReport{l.GetKind(), l.GetValue(), l.GetUsed(), l.GetResetsAtMs(), l.GetPendingValue(), l.GetPendingAtMs()})
+	}
+	if w.JSON {
+		return printJSON(std.out, report)
+	}
+	return report.print(std.out)
+}
+
+func (w *walletLimits) send(ctx context.Context, o *client.Operator, wallet string) (*edgereelv1.Wallet, error) {
+	req := &edgereelv1.SetLimitsRequest{
+		Wallet: wallet, Key: cmp.Or(w.Key, rand.Text()), Reason: w.Reason, DailyLossMinor: w.DailyLoss, WeeklyLossMinor: w.WeeklyLoss, MonthlyLossMinor: w.MonthlyLoss,
+	}
+	if cmp.Or(w.DailyLoss, w.WeeklyLoss, w.MonthlyLoss) != nil {
+		req.Currency = w.Currency
+	} else if w.SessionTime == nil {
+		res, err := o.GetWallet(ctx, wallet, false)
+		return res.GetWallet(), err
+	}
+	if w.SessionTime != nil {
+		req.SessionTimeMs = new(w.SessionTime.Milliseconds())
+	}
+	res, err := o.SetLimits(ctx, req)
+	return res.GetWallet(), err
+}
+
+func (r *playerLimitsReport) print(out io.Writer) error {
+	if len(r.Limits) == 0 {
+		_, err := fmt.Fprintln(out, "The wallet has no limits.")
+		return err
+	}
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "LIMIT\tVALUE\tUSED\tRESETS (UTC)\tPENDING")
+	for _, l := range r.Limits {
+		format := func(value int64) string {
+			if l.Kind == "session_time" {
+				return (time.Duration(value) * time.Millisecond).Round(time.Second).String()
+			}
+			return amount(value, r.Exponent, r.Currency)
+		}
+		resets, pending := "-", "-"
+		if l.ResetsAtMS != 0 {
+			resets = clockTime(l.ResetsAtMS)
+		}
+		if l.PendingValue != 0 {
+			pending = format(l.PendingValue) + " from " + clockTime(l.PendingAtMS)
+		} else if l.PendingAtMS != 0 {
+			pending = "ends " + clockTime(l.PendingAtMS)
+		}
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", l.Kind, format(l.Value), format(l.Used), resets, pending)
+	}
+	return table.Flush()
+}
