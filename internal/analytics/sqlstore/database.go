@@ -28,6 +28,8 @@ type dbTx interface {
 	insert(ctx context.Context, table, columns string, rows [][]any) error
 	// upsert inserts rows with distinct keys, or applies the assignments to the stored row, t.
 	upsert(ctx context.Context, table, keys, values, assignments string, rows [][]any) error
+	// commitAsynchronously lets the commit return before it is on disk.
+	commitAsynchronously(ctx context.Context) error
 	// lockSchema waits until no other instance is migrating.
 	lockSchema(ctx context.Context) error
 }

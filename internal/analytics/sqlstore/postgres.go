@@ -126,3 +126,7 @@ func columnOf[T any](rows [][]any, index int) []T {
 func (p postgresTx) lockSchema(ctx context.Context) error {
 	return p.exec(ctx, "SELECT pg_advisory_xact_lock(hashtext('edgereel-schema'))")
 }
+
+func (p postgresTx) commitAsynchronously(ctx context.Context) error {
+	return p.exec(ctx, "SET LOCAL synchronous_commit = off")
+}

@@ -154,3 +154,5 @@ func sqliteValues(columns string) string {
 }
 
 func (sqliteTx) lockSchema(context.Context) error { return nil }
+
+func (sqliteTx) commitAsynchronously(context.Context) error { return nil }

@@ -101,6 +101,10 @@ func (s *Store) Write(ctx context.Context, batch analytics.Batch) error {
 		return err
 	}
 	return s.db.write(ctx, func(tx dbTx) error {
+		// A crash of the database loses a batch together with its cursor, so it is copied again.
+		if err := tx.commitAsynchronously(ctx); err != nil {
+			return err
+		}
 		shard := batch.From.GetShard()
 		var cursor string
 		var watermarkMS int64

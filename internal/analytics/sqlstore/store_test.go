@@ -24,15 +24,21 @@ func TestPostgres(t *testing.T) {
 	t.Run("server crash", func(t *testing.T) {
 		tier.Long(t)
 		f := openFixture(t, server.URL, 1)
-		f.deliver(spin(1, "acme", "2026-03-01 12:00:00", 10, 0))
-		next := batchOf(must(f.Cursor(t.Context(), 1)), []*event{spin(2, "acme", "2026-03-01 12:00:00", 10, 0)})
+		events := []*event{spin(1, "acme", "2026-03-01 12:00:00", 10, 0), spin(2, "acme", "2026-03-01 12:00:00", 10, 0)}
+		f.deliver(events[0])
+		next := batchOf(must(f.Cursor(t.Context(), 1)), events[1:])
 		server.Stop()
 		if f.Write(t.Context(), next) == nil {
 			t.Fatal("a write succeeded without a server")
 		}
 		server.Start()
-		f.ok(f.Write(t.Context(), next))
-		equal(t, "rounds", openFixture(t, server.URL, 1).count("rounds"), 2)
+		from, err := f.Cursor(t.Context(), 1)
+		if err != nil { // the pool still had its old connection
+			from = must(f.Cursor(t.Context(), 1))
+		}
+		f.deliver(events[from.GetSeq():]...)
+		equal(t, "rounds", f.count("rounds"), 2)
+		equal(t, "turnover", f.turnoverByDay("acme"), map[string]int64{"2026-03-01": 20})
 	})
 }
 
