@@ -98,8 +98,13 @@ func misfits(all []manifest) (err error) {
 		switch m["kind"] {
 		case "Service":
 			behind := selectedBy(m.part("spec.selector"), pods)
-			want(len(behind) == 1 || len(behind) > 1 && m.text("spec.clusterIP") == "None", "selects no pod of its own")
-			want(valueAt[bool](m, "spec.publishNotReadyAddresses"), "hides a node that waits for others")
+			if m.name() == "edgereel-games" { // it serves only files, and no peer calls it
+				want(len(behind) == len(pods), "leaves pods out")
+				want(!valueAt[bool](m, "spec.publishNotReadyAddresses"), "sends browsers to a node that is not ready")
+			} else {
+				want(len(behind) == 1 || len(behind) > 1 && m.text("spec.clusterIP") == "None", "selects no pod of its own")
+				want(valueAt[bool](m, "spec.publishNotReadyAddresses"), "hides a node that waits for others")
+			}
 			for _, pod := range behind {
 				for _, port := range m.list("spec.ports") {
 					named := having(pod.container().list("ports"), "name", port.text("targetPort"))
