@@ -313,6 +313,13 @@ func (r *reader) variables(b block) []string {
 		"CA=" + r.file.CA, "NODE=" + r.file.Nodes[0].API, "ADMIN=" + r.file.Nodes[0].Admin,
 		"TOKEN=" + player.Token, "WALLET=" + player.Wallet, "OPERATOR_TOKEN=" + r.file.OperatorToken,
 	}
+	if b.kind == "python" || b.kind == "go" { // a brand's program has no administrator's token
+		brand, err := clusterfile.Read(filepath.Join(filepath.Dir(r.file.Path), "operator.json"))
+		if err != nil {
+			r.t.Fatal(err)
+		}
+		env = append(env, "OPERATOR_TOKEN="+brand.OperatorToken)
+	}
 	if strings.Contains(b.script, "EDGEREEL_CLUSTER") {
 		env = append(env, "EDGEREEL_CLUSTER="+r.file.Path)
 	}
