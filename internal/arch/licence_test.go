@@ -17,6 +17,7 @@ var permissive = map[string][]string{
 	"MIT":        {"permission is hereby granted, free of charge"},
 	"BSD":        {"redistribution and use in source and binary forms"},
 	"ISC":        {"permission to use, copy, modify, and", "distribute this software for any purpose"},
+	"SQLite":     {"code and documentation in sqlite has been dedicated to the public domain"},
 	"Unlicense":  {"this is free and unencumbered software released into the public domain"},
 }
 
@@ -110,6 +111,9 @@ func checkLicences(t *testing.T, module, dir string) {
 		t.Fatal(err)
 	}
 	for _, file := range files {
+		if module == "modernc.org/memory" && filepath.Base(file) == "LICENSE-LOGO" {
+			continue // a link to the source of an image, which is not part of a build
+		}
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
