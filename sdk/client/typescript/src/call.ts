@@ -25,7 +25,7 @@ const attemptLimitMS = 8000;
 const busyCodes = ["overloaded", "rate_limited"];
 const busyAttempts = 3;
 
-/** How long to wait after "too_fast" if the node does not say, as nodes of v0.2.0 do not. */
+/** The shortest wait after a repeated "too_fast". Nodes of v0.2.0 do not report the time that is really left. */
 const tooFastWaitMS = 500;
 
 /**
@@ -42,6 +42,7 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
   let refusal: NotApplied | undefined;
   let failures = 0;
   let busy = 0;
+  let early = 0;
   let waitMS = 0;
 
   while (!signal.aborted) {
@@ -90,7 +91,7 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
     }
     // After a rejection, send no more attempts, but wait for the responses to those in flight.
     if (refusal) waitMS = request.patienceMS;
-    else if (tooFast) waitMS = result.retryAfterMS || tooFastWaitMS;
+    else if (tooFast) waitMS = Math.max(result.retryAfterMS ?? 0, early++ > 0 ? tooFastWaitMS : 0);
     else waitMS = pauseMS(result, Math.floor(++failures / order.length));
   }
 

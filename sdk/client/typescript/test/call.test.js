@@ -35,7 +35,7 @@ for (const [name, answers, effect, asked, options] of [
     "not_applied_retryable",
     "aa",
   ],
-  ["even if that node does not say how long", [tooFast], "not_applied_retryable", "aaaa"],
+  ["even if that node asks for too short a wait", [{ ...tooFast, retryAfterMS: 50 }], "not_applied_retryable", "aaaaa"],
   ["a read is never unknown", [silent], "not_applied_retryable", "abc", { reads: true }],
 ]) {
   test(name, async (t) => {

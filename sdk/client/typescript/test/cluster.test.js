@@ -188,5 +188,5 @@ test("the minimum spin time is waited out at one node", async (t) => {
     return response;
   };
   must(await session.play(spin));
-  assert.ok(new Set(asked).size === 1 && asked.length <= 3, String(asked));
+  assert.ok(new Set(asked).size === 1 && asked.length <= (session.rules ? 3 : 4), String(asked));
 });
