@@ -19,6 +19,7 @@ export function notify(text, final = false) {
   ui.continue.hidden = final;
   ui.continue.onclick = () => dialog.close();
   dialog.showModal();
+  ui.notice.focus(); // a key press meant for Spin must not dismiss the message
   return new Promise((resolve) => {
     dialog.onclose = final ? () => dialog.showModal() : resolve;
   });
