@@ -41,6 +41,9 @@ func TestAuthorize_EveryProcedure(t *testing.T) {
 			cfg.Access = edgereelv1connect.UnimplementedAccessServiceHandler{}
 			cfg.Staff = edgereelv1connect.UnimplementedStaffServiceHandler{}
 			cfg.Trust = edgereelv1connect.UnimplementedTrustServiceHandler{}
+			cfg.Feed = edgereelv1connect.UnimplementedFeedServiceHandler{}
+			cfg.Reports = edgereelv1connect.UnimplementedReportServiceHandler{}
+			withBrands(cfg)
 		})
 		if text := d.ask(t, p.Path, ""); !strings.Contains(text, "not_applied: token_") || len(d.shards.calls) > 0 {
 			t.Errorf("%s by nobody: %s", p.Path, text)

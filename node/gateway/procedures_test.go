@@ -51,10 +51,10 @@ func TestProcedures_AgreeWithTheShards(t *testing.T) {
 	})
 }
 
-// onlyAsks is true of a claim that offers no wallet.
+// onlyAsks is true of a claim that offers no wallet, and of a search that names only a player.
 func onlyAsks(request proto.Message) bool {
 	claim, ok := request.(*edgereelv1.ClaimRequest)
-	return ok && claim.GetCandidate() == ""
+	return ok && claim.GetCandidate() == "" || proto.Equal(request, &edgereelv1.FindPlayerRequest{Player: "ann"})
 }
 
 // goodFields are enough for every request to pass the gateway's checks.
@@ -77,11 +77,14 @@ func callWell(t *testing.T, p api.Procedure) (request protoreflect.FullName, rou
 			req.Set(field, protoreflect.ValueOf(value))
 		}
 	}
+	if player := req.Descriptor().Fields().ByName("player"); player != nil && strings.Contains(p.Path, ".PromotionService/") {
+		req.Clear(player) // these requests name a wallet or a player, but not both
+	}
 	body, err := protojson.Marshal(req)
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := newDoor(t, nil)
+	d := newDoor(t, withBrands)
 	d.shards.answer = func(res proto.Message) error {
 		switch res := res.(type) {
 		case *edgereelv1.ClaimResponse:
