@@ -18,6 +18,7 @@ func TestCluster(t *testing.T) {
 	t.Run("refusals", c.testRefusals)
 	t.Run("a decided key answers first", c.testDecidedKeyAnswersFirst)
 	t.Run("block", c.testBlock)
+	t.Run("protection", c.testProtection)
 	t.Run("metrics", c.testMetrics)
 	t.Run("one trace", c.testTrace)
 	t.Run("OpenAPI", c.testOpenAPI)

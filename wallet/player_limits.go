@@ -133,13 +133,21 @@ func (s *Shard) checkPlayerLimits(a *account, costMinor int64) error {
 	var views [limitKinds]LimitView
 	var hit LimitView
 	resumeMS := s.nowMS
-	for _, v := range s.appendLimits(views[:0], a) {
-		if ms := v.allowsFromMS(s.nowMS, costMinor, a.atStake()); ms > resumeMS {
+	limits := s.appendLimits(views[:0], a)
+	for _, v := range limits {
+		if ms := v.allowsFromMS(s.nowMS, s.nowMS, costMinor, a.atStake()); ms > resumeMS {
 			hit, resumeMS = v, ms
 		}
 	}
 	if resumeMS == s.nowMS {
 		return nil
+	}
+	// Another limit may be reached during the wait: time runs on, and wins end with their period.
+	for checkedMS := s.nowMS; checkedMS != resumeMS; {
+		checkedMS = resumeMS
+		for _, v := range limits {
+			resumeMS = v.allowsFromMS(s.nowMS, resumeMS, costMinor, a.atStake())
+		}
 	}
 	refusal := refuse(CodeLossLimit, "the round costs %d, and %d of the %s limit of %d is used", costMinor, hit.Used, hit.Kind, hit.Value)
 	if hit.Kind == SessionTime {
@@ -153,11 +161,11 @@ func (s *Shard) checkPlayerLimits(a *account, costMinor int64) error {
 	return refusal
 }
 
-// allowsFromMS returns the first time at which the limit allows a round if the player
-// waits, or math.MaxInt64.
-func (v *LimitView) allowsFromMS(nowMS, costMinor, atStakeMinor int64) int64 {
-	for _, ms := range [...]int64{nowMS, min(v.ResetsAtMS, v.PendingAtMS), max(v.ResetsAtMS, v.PendingAtMS)} {
-		if ms >= nowMS && v.allowsAt(ms, ms-nowMS, costMinor, atStakeMinor) {
+// allowsFromMS returns the first time from fromMS at which the limit allows a round if the
+// player waits, or math.MaxInt64.
+func (v *LimitView) allowsFromMS(nowMS, fromMS, costMinor, atStakeMinor int64) int64 {
+	for _, ms := range [...]int64{fromMS, min(v.ResetsAtMS, v.PendingAtMS), max(v.ResetsAtMS, v.PendingAtMS)} {
+		if ms >= fromMS && v.allowsAt(ms, ms-nowMS, costMinor, atStakeMinor) {
 			return ms
 		}
 	}

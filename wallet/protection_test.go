@@ -148,6 +148,9 @@ func (n *naiveLimits) step(w *world, game string, o outcome) string {
 			w.t.Fatalf("wrong time in %v with %+v", res.Refusal(), n)
 		}
 		w.must(closing(id, req.Session))
+		if (r.Limit == "session_time") != (res.Code == wallet.CodeTimeLimit) {
+			w.t.Fatalf("wrong code in %v", res.Refusal())
+		}
 		return r.Limit
 	}
 	n.lastMS, n.net, n.open[game] = ms, n.net+o.win-cost, n.open[game]+cost

@@ -293,6 +293,13 @@ var refusals = []struct {
 // elsewhere lists the codes no refusal of Apply carries, and who gives them.
 var elsewhere = map[wallet.Code]string{
 	wallet.CodeOK:                  "no refusal",
+	wallet.CodeUsed:                "TestRedeem_ForgottenCodesStayUsed",
+	wallet.CodeSelfExcluded:        "TestSelfExclusion_CannotEndEarly",
+	wallet.CodeUnknownBlock:        "TestBlocks_AreIndependent",
+	wallet.CodeBlockExists:         "TestBlocks_AreIndependent",
+	wallet.CodeTooManyBlocks:       "TestBlocks_AreIndependent",
+	wallet.CodeLossLimit:           "TestLimits_NaiveModel",
+	wallet.CodeTimeLimit:           "TestLimits_NaiveModel",
 	wallet.CodeNotOffered:          "TestShard_NaiveOffers",
 	wallet.CodeStaleProfile:        "TestShard_NaiveOffers",
 	wallet.CodeNotInitialised:      "TestShard_NotInitialised",

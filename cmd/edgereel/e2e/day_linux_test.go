@@ -41,6 +41,7 @@ var dayActs = []struct {
 	{"replace a voter", (*day).replaceVoter},
 	{"chargebacks", (*day).chargebacks},
 	{"free rounds and disputes", (*day).runPromotion},
+	{"limits and exclusions", (*day).protectPlayers},
 	{"forwarder refuses", (*day).closeForwarder},
 	{"forwarder drops", (*day).muteForwarder},
 	{"corrupt each kind of file", (*day).corruptFiles},
@@ -50,6 +51,7 @@ var dayActs = []struct {
 	{"check the added brand", (*day).checkAddedBrand},
 	{"retry old deposits", (*day).retryDeposits},
 	{"retry the promotion", (*day).retryPromotion},
+	{"check limits and exclusions", (*day).checkProtection},
 	{"drill the backup", (*day).drill},
 	{"read the audit log", (*day).checkAuditLog},
 }

@@ -107,6 +107,7 @@ func (d *day) checkRestored(last *disaster, accounts []*account) {
 	})
 	d.retryDeposits()
 	d.retryPromotion()
+	d.checkProtection()
 	d.checkAuditLog()
 
 	session, err := d.sit(last.inBonus)
