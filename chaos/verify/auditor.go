@@ -25,6 +25,7 @@ type auditor struct {
 	ledger *check.Ledger
 	seeds  seedOrder
 	keys   keySet
+	totals totals
 	steps  stepLog
 	local  *evaluator // nil until a seed is revealed
 	remote nodeReplay
@@ -60,7 +61,7 @@ func newAuditor(x *inspection, node Node, chain *check.ChainReader) *auditor {
 			Sessions: map[wallet.Ref]*session{}, LastSession: map[wallet.ID]uint64{}, FirstSession: map[wallet.ID]uint64{},
 		},
 		shard: x.result.Shard, modules: x.cfg.Modules, replayFrom: x.replayFrom(), chain: chain, ledger: check.NewLedger(x.keep),
-		steps: stepLog{spool: spool{dir: x.cfg.TempDir}},
+		steps: stepLog{spool: spool{dir: x.cfg.TempDir}}, totals: totals{},
 	}
 	a.keys = keySet{dir: x.cfg.TempDir, duplicate: func(firstSeq, seq uint64) {
 		a.fault(check.Duplicated, seq, fmt.Sprintf("the same transaction id is at sequence %d", firstSeq))
@@ -116,6 +117,7 @@ func (a *auditor) add(ctx context.Context, entry *edgereelv1.JournalEntry, f *ch
 		a.faultIn(f, check.ReplayMismatch, opened.fault)
 	}
 	a.ledger.Add(f)
+	a.totals.add(f, op)
 	if f.AmountMinor != 0 && a.FirstMoved[f.Currency] == 0 {
 		a.FirstMoved[f.Currency] = seq
 	}

@@ -132,6 +132,8 @@ type Report struct {
 	Coverage        []Coverage `json:"coverage"`         // one for each shard, including those that were not selected
 	CheckpointSaved bool       `json:"checkpoint_saved"` // the checkpoint file was written
 
+	Totals []Total `json:"totals"` // the money in the operations that this run read, by currency; a sum can exceed 64 bits
+
 	Acknowledged int `json:"acknowledged"` // acknowledged operations in the history, counting each idempotency key once
 	Missing      int `json:"missing"`      // of those, how many are not in the journal
 	Duplicated   int `json:"duplicated"`   // keys that are in the journal more than once
@@ -242,6 +244,7 @@ func Ledger(ctx context.Context, cfg Config) (*Report, error) {
 	}
 	report.conclude(shards, report.compareHistory(cfg, shards))
 	report.cover(shards, goal)
+	report.Totals = sumTotals(shards)
 	if cfg.Checkpoint != "" && report.balanced() && check.Count(report.Found, check.WrittenOff) == len(report.Found) {
 		if err := saved.replace(cfg.Checkpoint, shards); err != nil {
 			return nil, fmt.Errorf("the verification found nothing wrong, but its checkpoint was not saved: %w", err)

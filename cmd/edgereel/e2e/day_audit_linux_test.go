@@ -43,7 +43,8 @@ func (d *day) reconcile() {
 	d.t.Logf("%d wallets match the books, %d of them in debt", len(d.accounts), debtors.Load())
 }
 
-// verifyLedger checks all replicas, and the archive, against the day's history.
+// verifyLedger checks all replicas, and the archive, against the day's history and
+// the analytics sinks.
 func (d *day) verifyLedger() {
 	d.closeHistory()
 	var v verdict
@@ -59,6 +60,7 @@ func (d *day) verifyLedger() {
 		}
 	}
 	d.t.Logf("ledger verify confirmed %d operations, including %d game steps", v.Acknowledged, steps)
+	d.sinks.awaitLedger(v, d.analytics)
 }
 
 // checkDoctor expects one complaint about each node, because doctor wants 1 GiB free and

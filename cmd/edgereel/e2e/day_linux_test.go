@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/servers"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/internal/wait"
 )
@@ -29,12 +30,14 @@ var dayActs = []struct {
 	{"rolling upgrade", (*day).rollingUpgrade},
 
 	{"enable the backup", (*day).enableBackup},
+	{"start the analytics service", (*day).startAnalytics},
 	{"require signatures", (*day).requireSignatures},
 	{"open the other wallets", (*day).openRemainingWallets},
 	{"personal tokens", (*day).hireStaff},
 	{"isolate the brands", (*day).checkBrandIsolation},
 	{"add a brand", (*day).addBrand},
 	{"bulk credit", (*day).bulkCredit},
+	{"kill the analytics service", (*day).killAnalytics},
 	{"release a game", (*day).releaseGame},
 	{"abandon a bonus", (*day).abandonBonus},
 	{"rotate keys again", (*day).rotateKeys},
@@ -59,7 +62,7 @@ var dayActs = []struct {
 // TestLongDay takes one realistic cluster through dayActs while players play, using only
 // the CLI and the public client. No player may see an error, and at the end every wallet
 // must match an account that the test keeps for itself. Then the cluster is destroyed and
-// restored from its backup.
+// restored from its backup. The analytics sinks must match the ledger before and after that.
 //
 // Set EDGEREEL_DAY_WALLETS to use fewer than 50,000 wallets.
 func TestLongDay(t *testing.T) {
@@ -69,6 +72,8 @@ func TestLongDay(t *testing.T) {
 		t.Fatal("EDGEREEL_DAY_WALLETS must be a number of at least 500")
 	}
 	if os.Getenv(dayNewBinaryEnv) == "" {
+		servers.DuckDB(t) // skips the test now if it is missing
+		t.Setenv(dayDatabaseEnv, servers.Postgres(t).URL)
 		rerunInMountNamespace(t)
 		return
 	}
@@ -118,6 +123,9 @@ type day struct {
 	revokedTokens []string
 	// backupFlags name the backup's target and key.
 	backupFlags []string
+
+	sinks     *feedSinks
+	analytics *process
 
 	players     []*dayPlayer
 	stopPlayers func()

@@ -53,6 +53,7 @@ func (d *day) restore(cluster string, flags ...string) {
 	d.login()
 	d.awaitHealthy()
 	d.t.Logf("%-26s %5.1f s until it is healthy", d.act, time.Since(began).Seconds())
+	d.restartAnalytics(syscall.SIGTERM)
 
 	for i, operator := range []string{"acme", "rival"} {
 		d.ask(&d.brands[i], "cluster", "token", operator, "--role", "operator")
@@ -117,6 +118,7 @@ func (d *day) checkRestored(last *disaster, accounts []*account) {
 	if d.ask(&v, "ledger", "verify", "--module", releaseFile(d.t, newVersion, ".wasm")); !v.OK || len(v.Shards) != dayShards {
 		d.t.Errorf("%s: ledger verify reports %+v", d.act, v)
 	}
+	d.sinks.awaitLedger(v, d.analytics)
 	for _, node := range d.voters {
 		d.stopNode(node, syscall.SIGKILL)
 	}

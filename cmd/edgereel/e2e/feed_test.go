@@ -5,15 +5,12 @@ package e2e
 import (
 	"encoding/json"
 	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -23,120 +20,6 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
-type feedEvent struct {
-	ID, Kind, Operator string
-	Shard              uint32
-	Seq                uint64 `json:"seq,string"`
-	ClosesRound        bool   `json:"closes_round"`
-}
-
-func printedEvents(t *testing.T, lines string) (events []feedEvent) {
-	t.Helper()
-	for line := range strings.Lines(lines) {
-		var printed struct{ Event feedEvent }
-		if err := json.Unmarshal([]byte(line), &printed); err != nil {
-			t.Fatalf("%s: %v", line, err)
-		}
-		events = append(events, printed.Event)
-	}
-	return events
-}
-
-// validIDs applies the rewinds, and returns the sorted ids of the remaining events.
-func validIDs(events []feedEvent) (ids []string) {
-	var valid []feedEvent
-	for _, e := range events {
-		if e.Kind == "rewind" {
-			valid = slices.DeleteFunc(valid, func(old feedEvent) bool { return old.Shard == e.Shard && old.Seq > e.Seq })
-		} else {
-			valid = append(valid, e)
-		}
-	}
-	for _, e := range valid {
-		ids = append(ids, e.ID)
-	}
-	slices.Sort(ids)
-	return ids
-}
-
-// feedSinks is a cluster with a Parquet directory, a Redis stream and a webhook.
-type feedSinks struct {
-	*hosts
-
-	redis *servers.Server
-
-	mu         sync.Mutex
-	received   []feedEvent
-	duplicates int
-}
-
-func (s *feedSinks) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
-	var message struct{ Data feedEvent }
-	if json.NewDecoder(r.Body).Decode(&message) != nil {
-		return // the sender was killed
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if slices.Contains(s.received, message.Data) {
-		s.duplicates++
-	} else {
-		s.received = append(s.received, message.Data)
-	}
-}
-
-func (s *feedSinks) deliveries() (ids []string, duplicates int) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return validIDs(s.received), s.duplicates
-}
-
-// tool returns the words that a program prints. A failure shows as missing events.
-func (s *feedSinks) tool(program string, args ...string) []string {
-	command := exec.CommandContext(s.t.Context(), program, args...)
-	command.Dir = s.home
-	out, _ := command.Output()
-	return strings.Fields(string(out))
-}
-
-func (s *feedSinks) parquetIDs(dir string) []string {
-	return s.tool(servers.DuckDB(s.t), "-csv", "-noheader", "-c", "SELECT id FROM 'lake/"+dir+"/*/*.parquet' ORDER BY id")
-}
-
-func (s *feedSinks) redisIDs() []string {
-	var events []feedEvent
-	for _, word := range s.tool("redis-cli", "-u", s.redis.URL, "XRANGE", "events", "-", "+") {
-		if e := (feedEvent{}); json.Unmarshal([]byte(word), &e) == nil {
-			events = append(events, e)
-		}
-	}
-	return validIDs(events)
-}
-
-func (s *feedSinks) follow(flags ...string) []feedEvent {
-	return printedEvents(s.t, s.ok(s.run(append([]string{"ledger", "follow", "--until-head"}, flags...)...)))
-}
-
-func (s *feedSinks) startService() *process {
-	return launch(s.t, s.command("analytics", "run", "--config", "analytics.yaml"), syscall.SIGTERM)
-}
-
-// awaitComplete waits until the ledger has the given rounds, and every sink has its events once.
-func (s *feedSinks) awaitComplete(rounds int, service *process) (ids []string) {
-	s.t.Helper()
-	var state string
-	eventually(s.t, 2*time.Minute, func() string { return state + service.stderr.String() }, func() bool {
-		events := s.follow()
-		ids = validIDs(events)
-		closed := len(slices.DeleteFunc(events, func(e feedEvent) bool { return !e.ClosesRound }))
-		parquet, redis, own := s.parquetIDs("events"), s.redisIDs(), validIDs(s.follow("--operator", "acme"))
-		delivered, _ := s.deliveries()
-		state = fmt.Sprintf("%d rounds and %d events; Parquet has %d, Redis %d, the webhook %d of %d\n", closed, len(ids), len(parquet), len(redis), len(delivered), len(own))
-		return closed == rounds && slices.Equal(parquet, ids) && slices.Equal(redis, ids) && slices.Equal(delivered, own)
-	})
-	s.t.Log(state)
-	return ids
-}
-
 func TestLong_ChangeFeed(t *testing.T) {
 	tier.Long(t)
 	target, key := t.TempDir(), filepath.Join(t.TempDir(), "key.txt")
@@ -144,55 +27,46 @@ func TestLong_ChangeFeed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &feedSinks{redis: servers.Redis(t)}
-	s.hosts = startHostsOf(t, program(t), fmt.Sprintf("backup: {target: {url: %q}, recipients: [%s]}\n", target, strings.TrimSpace(string(recipient))))
-	receiver := httptest.NewServer(s)
-	t.Cleanup(receiver.Close)
-	s.must(os.Mkdir(filepath.Join(s.home, "lake"), 0o700))
-	s.must(os.WriteFile(filepath.Join(s.home, "analytics.yaml"), fmt.Appendf(nil, `
-cluster: %q
-token: {file: token}
-admin: 127.0.0.1:0
-parquet: {url: lake, flush_interval: 500ms}
-redis: {url: %q, stream: events}
-webhook_state: {url: lake}
-webhooks: [{operator: acme, url: %q, secret: whsec_%s}]
-`, filepath.Join(s.dir, "cluster.json"), s.redis.URL, receiver.URL, strings.Repeat("A", 32)), 0o600))
-	issue := func(flags ...string) {
-		token := s.ok(s.run(append([]string{"cluster", "token", "analytics", "--role", "auditor"}, flags...)...))
-		s.must(os.WriteFile(filepath.Join(s.home, "token"), []byte(token), 0o600))
-	}
+	postgres := servers.Postgres(t)
+	s := newFeedSinks(startHostsOf(t, program(t), fmt.Sprintf("backup: {target: {url: %q}, recipients: [%s]}\n", target, strings.TrimSpace(string(recipient)))), postgres.URL)
 	play := func() {
 		s.ok(s.run("play", "--game", "comet-spins", "--rounds", "60", "--players", "3", "--pause", "50ms"))
 	}
-	issue("--operator", "acme")
+	s.configure("--operator", "acme")
 	s.refused(s.runAny("analytics", "run", "--config", "analytics.yaml"), "limited to operator acme")
 
-	issue("--for", "10s")
+	s.configure("--for", "10s")
 	first := s.startService()
 	eventually(t, 2*time.Minute, first.stderr.String, func() bool { return strings.Contains(first.stderr.String(), "token_expired") })
-	issue()
+	s.configure()
 	play()
 	s.awaitComplete(60, first)
 
 	second := s.startService()
 	live := launch(t, s.command("ledger", "follow", "--cluster", filepath.Join(s.dir, "cluster.json"), "--cursor-file", "cursors"), syscall.SIGTERM)
-	for _, node := range founders {
-		s.hand[node].end(t, syscall.SIGKILL)
-		play()
-		first.end(t, syscall.SIGKILL)
-		first, second = second, s.startService()
-		s.start(node)
-		s.awaitLog(node, "node started")
-		s.awaitVoters(founders...)
-	}
-	s.redis.Stop()
-	s.redis.Start()
+	rounds := 60 + s.underPlay(live, func(awaitRounds func()) {
+		for _, node := range founders {
+			s.hand[node].end(t, syscall.SIGKILL)
+			awaitRounds()
+			first.end(t, syscall.SIGKILL)
+			first, second = second, s.startService()
+			s.start(node)
+			s.awaitLog(node, "node started")
+			s.awaitVoters(founders...)
+		}
+		s.interrupt(postgres, s.redisIDs, awaitRounds)
+		s.awaitGrowth(s.sqlPositions)
+		s.interrupt(s.redis, s.sqlPositions, awaitRounds)
+		s.awaitGrowth(s.redisIDs)
+		if out := s.tool("redis-cli", "-u", s.redis.URL, "FLUSHALL"); !slices.Equal(out, []string{"OK"}) {
+			t.Fatalf("FLUSHALL returned %v", out)
+		}
+	})
 	s.ok(s.run("backup", "now"))
 	earlier := filepath.Join(t.TempDir(), "backup")
 	eventually(t, time.Minute, text("the backup cannot be copied"), func() bool { return os.RemoveAll(earlier) == nil && os.CopyFS(earlier, os.DirFS(target)) == nil })
 	play()
-	before := s.awaitComplete(300, first)
+	before := s.awaitComplete(rounds+60, first)
 	for _, p := range []*process{first, second, live} {
 		if p.end(t, syscall.SIGTERM); p.code() != 0 {
 			t.Errorf("exit code %d: %s", p.code(), &p.stderr)
@@ -200,9 +74,9 @@ webhooks: [{operator: acme, url: %q, secret: whsec_%s}]
 	}
 
 	s.restore(earlier, key)
-	issue()
+	s.configure()
 	first = s.startService()
-	after := s.awaitComplete(240, first)
+	after := s.awaitComplete(rounds, first)
 	lost := slices.DeleteFunc(before, func(id string) bool { return slices.Contains(after, id) })
 	if void := s.parquetIDs("void"); len(lost) < 60 || !slices.Equal(void, lost) {
 		t.Errorf("%d events were lost, and %d are void", len(lost), len(void))
@@ -220,6 +94,51 @@ webhooks: [{operator: acme, url: %q, secret: whsec_%s}]
 	eventually(t, time.Minute, first.stderr.String, func() bool { return strings.Contains(first.stderr.String(), "token_revoked") })
 
 	s.followAsSigningOperator()
+}
+
+// awaitComplete checks that the ledger has the given rounds, and waits until the sinks match it.
+func (s *feedSinks) awaitComplete(rounds int64, service *process) (ids []string) {
+	s.t.Helper()
+	var v verdict
+	if s.ask(&v, "ledger", "verify"); !v.OK || len(v.Totals) != 1 || v.Totals[0].Rounds != rounds {
+		s.t.Fatalf("after %d rounds, ledger verify reports %+v", rounds, v)
+	}
+	return s.awaitLedger(v, service)
+}
+
+// underPlay has players on every shard play until faults returns, and returns their rounds.
+// live is a running `ledger follow`.
+func (s *feedSinks) underPlay(live *process, faults func(awaitRounds func())) int64 {
+	players := launch(s.t, s.command("play", "--game", "comet-spins", "--rounds", "1000000", "--players", "6", "--pause", "100ms", "--json",
+		"--cluster", filepath.Join(s.dir, "cluster.json")), syscall.SIGTERM)
+	awaitRounds := func() {
+		printed := func() int { return strings.Count(live.stdout.String(), `"closes_round"`) }
+		want := printed() + 100
+		eventually(s.t, 2*time.Minute, players.stderr.String, func() bool { return printed() >= want })
+	}
+	awaitRounds()
+	faults(awaitRounds)
+	awaitRounds()
+	players.end(s.t, syscall.SIGTERM)
+	var result struct{ Rounds, Refused, Unknown int64 }
+	if err := json.Unmarshal([]byte(players.stdout.String()), &result); err != nil || result.Refused+result.Unknown > 0 {
+		s.t.Fatalf("the players report %s%s", &players.stdout, &players.stderr)
+	}
+	return result.Rounds
+}
+
+// interrupt crashes a server, and starts it again once play and another sink have advanced.
+func (s *feedSinks) interrupt(server *servers.Server, otherSink func() []string, awaitRounds func()) {
+	server.Stop()
+	awaitRounds()
+	s.awaitGrowth(otherSink)
+	server.Start()
+}
+
+func (s *feedSinks) awaitGrowth(sink func() []string) {
+	s.t.Helper()
+	before := len(sink())
+	eventually(s.t, 2*time.Minute, text("a sink gets no events"), func() bool { return len(sink()) > before })
 }
 
 func (s *feedSinks) followAsSigningOperator() {

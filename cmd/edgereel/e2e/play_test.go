@@ -191,6 +191,7 @@ type verdict struct {
 	Replayed           int               `json:"replayed"`
 	Other              int               `json:"other"`
 	Problems           []json.RawMessage `json:"problems"`
+	Totals             []ledgerTotal     `json:"totals"`
 }
 
 // verify checks the ledger of three replicas against a finished play.
