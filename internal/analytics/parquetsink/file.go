@@ -52,8 +52,14 @@ func (d *draft) fitting(rows []row) (n int) {
 
 func (d *draft) add(rows []row) error {
 	d.last, d.rows = rows[len(rows)-1], d.rows+len(rows)
-	_, err := d.writer.Write(rows)
-	return err
+	// If parquet-go v0.32 gets several rows at once, it stores some empty strings as values
+	// instead of NULL, depending on the rows before them.
+	for i := range rows {
+		if _, err := d.writer.Write(rows[i : i+1]); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // finish completes d.data and returns its cursor. epochs must lead to the last row or beyond.
