@@ -18,12 +18,14 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/bench"
 	"github.com/edgereel/edgereel/internal/analytics"
 	"github.com/edgereel/edgereel/internal/analytics/settings"
 )
 
 // Analytics is the part of `edgereel analytics` that needs the sinks' libraries.
 type Analytics interface {
+	bench.Postgres
 	Run(ctx context.Context, cfg *settings.File, log *slog.Logger) error
 	Replay(ctx context.Context, cfg *settings.File, webhook string, after *edgereelv1.Cursor) error
 }

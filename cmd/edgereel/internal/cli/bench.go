@@ -19,6 +19,7 @@ type benchGroup struct {
 	Failover  benchFailover  `cmd:"" help:"Measure how long players wait when a leader fails."`
 	Wallets   benchWallets   `cmd:"" help:"Measure a shard with millions of wallets."`
 	Backup    benchBackup    `cmd:"" help:"Measure the cost of the backup, and a restore."`
+	Analytics benchAnalytics `cmd:"" help:"Measure the analytics service with PostgreSQL."`
 }
 
 type benchWasm struct {

@@ -120,6 +120,7 @@ func jsonOutputs() []jsonOutput {
 		{"bench consensus", "Each cluster benchmark fails and prints no JSON if the ledger does not match the acknowledged operations.", "chaos/trio", "ConsensusReport"},
 		{"bench wallets", "", "chaos/trio", "WalletsReport"},
 		{"bench backup", "", bench, "BackupReport"},
+		{"bench analytics", "", bench, "AnalyticsReport"},
 		{"bench spins", "", bench, "SpinsReport"},
 		{"bench overload", "", bench, "OverloadReport"},
 		{"bench failover", "", bench, "FailoverReport"},
