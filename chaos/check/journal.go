@@ -71,6 +71,7 @@ const (
 	classClose  = "close_session"
 	classGrant  = "grant"
 	classCancel = "cancel_grant"
+	classLimits = "limits"
 )
 
 // walletKeysVersion is the first ledger version that scopes transaction IDs to a
@@ -238,6 +239,8 @@ func classOf(kind string) string {
 		return classGrant
 	case history.KindCancelFreeRounds:
 		return classCancel
+	case history.KindSetLimits:
+		return classLimits
 	case history.KindOpenSession:
 		return classOpen
 	case history.KindPlay:

@@ -116,9 +116,15 @@ var rules = map[wallet.Kind]rule{
 			f.Class, f.Key = classClose, f.Session
 		}),
 	},
-	wallet.KindResolve:   {delta: func(f *Fact) int64 { return f.WinMinor }},
-	wallet.KindSetLimits: {delta: noMoney},
-	wallet.KindBlock:     {delta: noMoney},
+	wallet.KindResolve: {delta: func(f *Fact) int64 { return f.WinMinor }},
+	wallet.KindSetLimits: {
+		history: history.KindSetLimits,
+		delta:   noMoney,
+		describe: from(func(f *Fact, o *wallet.SetLimits) {
+			f.Class, f.Key = classLimits, o.Key
+		}),
+	},
+	wallet.KindBlock: {delta: noMoney},
 }
 
 // inWallet reports whether this kind of operation advances a wallet's sequence number.

@@ -38,6 +38,7 @@ const (
 	KindChargeback       = "chargeback"
 	KindGrantFreeRounds  = "grant_free_rounds"
 	KindCancelFreeRounds = "cancel_free_rounds"
+	KindSetLimits        = "set_limits"
 )
 
 // Effects of an operation.
@@ -111,7 +112,7 @@ func (r *Record) check() error {
 	}
 	switch r.Kind {
 	case KindRead, KindOpenWallet, KindDeposit, KindWithdraw, KindReverse, KindOpenSession, KindPlay, KindCloseSession:
-	case KindChargeback, KindGrantFreeRounds, KindCancelFreeRounds:
+	case KindChargeback, KindGrantFreeRounds, KindCancelFreeRounds, KindSetLimits:
 	default:
 		return fmt.Errorf("kind %q is not known", r.Kind)
 	}

@@ -75,6 +75,7 @@ func newWorkload(c *Cluster, cfg Config) (*workload, error) {
 func (w *workload) work() {
 	w.all.Go(func() { (&studio{w.client(1, 1)}).run() })
 	w.all.Go(func() { (&redeemer{w.client(20, 0), w.seats[0]}).run() })
+	w.all.Go(func() { (&limiter{w.client(45, 0), w.seats[0]}).run() })
 	w.all.Go(func() { (&promoter{player{client: w.client(36, 0), seat: w.seats[0], game: games[1]}}).run() })
 	for i := range w.c.members {
 		for j, writes := range []bool{false, true} {

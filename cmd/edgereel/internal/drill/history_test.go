@@ -25,8 +25,8 @@ func testHistoryLater(t *testing.T, l lost) {
 	}
 	c := startCluster(t, r.dir)
 	c.wantExcluded(elena, l.wallets[elena])
-	if reason := c.show(l.wallets[elena]).GetBlock().GetReason(); reason != "" {
-		t.Errorf("the block's record was not omitted: it has the reason %q", reason)
+	if reason := c.show(l.wallets[elena]).GetBlock().GetReason(); reason != "self-exclusion" {
+		t.Errorf("without its journal record, the block has the reason %q", reason)
 	}
 	if got := c.deposit(l.wallets["late-player-0"], "new", 1); got.GetBalanceMinor() != 15 {
 		t.Errorf("a deposit without the history: %v", got)
