@@ -218,6 +218,9 @@ func (s *StudioService) GetBlob(ctx context.Context, req *edgereelv1.GetBlobRequ
 	if !isDocument(ctx, s.Registry.State(), registry.Digest(digest)) && !isDocument(ctx, s.latest(ctx), registry.Digest(digest)) {
 		return nil, api.Refuse("unknown_blob", "no release has a document %s", digest)
 	}
+	if req.GetOffset() == 0 {
+		_ = s.Blobs.Verify(digest) // moves a corrupt file aside, so that Ensure replaces it
+	}
 	if err := s.Releases.Ensure(ctx, digest); err != nil {
 		s.Log.WarnContext(ctx, "could not fetch a release document", "digest", digest.String(), "error", err)
 		return nil, api.Refuse("blob_unavailable", "no node that is up has the document %s", digest)
