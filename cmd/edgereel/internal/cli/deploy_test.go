@@ -124,19 +124,20 @@ type composeFile struct {
 }
 
 type composeService struct {
-	Image   string `yaml:"image"`
-	Build   struct{ Context, Dockerfile string }
-	User    string         `yaml:"user"`
-	Network string         `yaml:"network_mode"`
-	Command []string       `yaml:"command"`
-	Restart string         `yaml:"restart"`
-	Grace   string         `yaml:"stop_grace_period"`
-	Fixed   bool           `yaml:"read_only"`
-	Tmpfs   []string       `yaml:"tmpfs"`
-	Drop    []string       `yaml:"cap_drop"`
-	Options []string       `yaml:"security_opt"`
-	Limits  map[string]int `yaml:"ulimits"`
-	Volumes []string       `yaml:"volumes"`
+	Image    string `yaml:"image"`
+	Build    struct{ Context, Dockerfile string }
+	User     string         `yaml:"user"`
+	Network  string         `yaml:"network_mode"`
+	Command  []string       `yaml:"command"`
+	Restart  string         `yaml:"restart"`
+	Grace    string         `yaml:"stop_grace_period"`
+	Fixed    bool           `yaml:"read_only"`
+	Tmpfs    []string       `yaml:"tmpfs"`
+	Drop     []string       `yaml:"cap_drop"`
+	Options  []string       `yaml:"security_opt"`
+	Limits   map[string]int `yaml:"ulimits"`
+	Volumes  []string       `yaml:"volumes"`
+	Profiles []string       `yaml:"profiles"`
 }
 
 var planInPage = regexp.MustCompile(`(?s)cat > plan\.yaml <<'END'\n(.*?)\nEND\nedgereel (cluster init [^\n]*)`)
@@ -161,6 +162,10 @@ func TestDeploy_Compose(t *testing.T) {
 	if code := Main(t.Context(), strings.Fields(page[2]+" --offline"), strings.NewReader(""), io.Discard, &stderr); code != ExitOK {
 		t.Fatalf("%s: %d, %s", page[2], code, stderr.String())
 	}
+	if len(file.Services["analytics"].Profiles) == 0 {
+		t.Error("the analytics service must start only on request")
+	}
+	delete(file.Services, "analytics") // TestLong_Compose runs it
 	made, err := filepath.Glob("prod/nodes/*")
 	if err != nil || len(made) != len(file.Services) {
 		t.Errorf("%d services for the nodes %q, %v", len(file.Services), made, err)
