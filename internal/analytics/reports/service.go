@@ -56,6 +56,10 @@ func serve[T any, R interface {
 	}
 	res := R(new(T))
 	err = s.Store.Read(ctx, func(v *sqlstore.View) (err error) {
+		// A misspelled brand must not get a final report without activity.
+		if scope.All && filter.Operator != "" && v.LacksOperator(filter.Operator) {
+			return api.RefuseWithHint("unknown_operator", "Check the id. A new operator can take a few seconds to appear.", "the reports have no operator %.64q", filter.Operator)
+		}
 		if filter.FromDay, filter.ToDay, err = q.period(v.Today(filter.Operator)); err != nil {
 			return err
 		}
@@ -93,7 +97,9 @@ func cacheKey(req proto.Message, filter sqlstore.Filter, version string) (string
 
 func (s *Service) apiError(ctx context.Context, err error) error {
 	switch {
-	case errors.Is(err, sqlstore.ErrTooLarge), errors.Is(err, sqlstore.ErrPageToken):
+	case errors.Is(err, sqlstore.ErrTooLarge):
+		return api.Refuse("invalid", "%s", sqlstore.ErrTooLarge) // without the driver's text
+	case errors.Is(err, sqlstore.ErrPageToken):
 		return api.Refuse("invalid", "%s", err)
 	case errors.Is(err, sqlstore.ErrUnknownRound):
 		return api.RefuseWithHint("unknown_round", "Check the id. A new round can take a few seconds to appear.", "%s", err)

@@ -57,7 +57,10 @@ type fixture struct {
 }
 
 func newFixture(t *testing.T, cache Cache) *fixture {
-	store, err := sqlstore.Open(sqlstore.Config{Database: filepath.Join(t.TempDir(), "reports.db"), Now: func() time.Time { return today }})
+	store, err := sqlstore.Open(sqlstore.Config{
+		Database: filepath.Join(t.TempDir(), "reports.db"), Now: func() time.Time { return today },
+		TimeZones: func(context.Context) (map[string]string, error) { return map[string]string{"acme": "UTC"}, nil },
+	})
 	if err == nil {
 		err = store.Prepare(t.Context(), []uint32{1})
 	}
@@ -177,6 +180,7 @@ func TestRefusals(t *testing.T) {
 	for code, errs := range map[string][]error{
 		"reports_not_configured": {revenue(t.Context(), nil), revenue(wrongSecret, nil)},
 		"wrong_operator":         {revenue(f.as(zenith), &edgereelv1.ReportFilter{Operator: "acme"})},
+		"unknown_operator":       {revenue(f.as(everyone), &edgereelv1.ReportFilter{Operator: "acne"})},
 		"unknown_round":          {errorOf(f.GetRound(f.as(zenith), round))},
 		"wrong_role":             {errorOf(f.GetRound(f.as(studio), round)), errorOf(f.ListLargeWins(f.as(studio), &edgereelv1.ListLargeWinsRequest{}))},
 		"invalid": {

@@ -89,6 +89,7 @@ func (s *Store) refreshZones(ctx context.Context, events []*edgereelv1.FeedEvent
 		stored, err = readCalendars(ctx, tx)
 		return err
 	})
+	zones = s.knownZones(ctx, stored, zones)
 	if err == nil && len(changedZones(stored, zones)) > 0 {
 		err = s.db.write(ctx, func(tx dbTx) error { return storeZones(ctx, tx, zones, now.UnixMilli()) })
 	}
@@ -96,6 +97,24 @@ func (s *Store) refreshZones(ctx context.Context, events []*edgereelv1.FeedEvent
 		s.zonesReadAt.Store(&now)
 	}
 	return err
+}
+
+// knownZones keeps an operator's previous zone if only the voters know the new one. An error
+// would let one operator's setting stop the reports of all.
+func (s *Store) knownZones(ctx context.Context, stored map[string]calendar, zones map[string]string) map[string]string {
+	known := map[string]string{}
+	for operator, name := range zones {
+		_, err := loadLocation(name)
+		if err == nil {
+			known[operator] = name
+			continue
+		}
+		s.cfg.Logger.WarnContext(ctx, "reports ignore an operator's new time zone", "operator", operator, "error", err)
+		if stored[operator] == nil {
+			known[operator] = "UTC"
+		}
+	}
+	return known
 }
 
 func changedZones(stored map[string]calendar, zones map[string]string) map[string]string {
@@ -120,9 +139,6 @@ func storeZones(ctx context.Context, tx dbTx, zones map[string]string, nowMS int
 		return err
 	}
 	for operator, name := range changedZones(stored, zones) {
-		if _, err := loadLocation(name); err != nil {
-			return err
-		}
 		var sinceMS int64
 		if err := tx.query(ctx, "SELECT day FROM daily_balances WHERE operator = $1 LIMIT 1", []any{operator}, []any{new(string)}, func() { sinceMS = nowMS }); err != nil {
 			return err

@@ -53,6 +53,16 @@ func testChangedZone(t *testing.T, database newDatabase) {
 	equal(t, "turnover", f.turnoverByDay("acme"), map[string]int64{"2026-03-10": 3, "2026-03-11": 1110, "2026-03-12": 10000})
 }
 
+// A voter may know a zone that the service does not. That must not stop every brand's reports.
+func testUnknownZone(t *testing.T, database newDatabase) {
+	f := openFixture(t, database(t), 1)
+	f.zones = map[string]string{"acme": "Asia/Tokyo"}
+	f.deliver(spin(1, "acme", "2026-03-10 16:00:00", 1, 0))
+	f.zones, f.nowMS = map[string]string{"acme": "Asia/Newer", "zenith": "Asia/Newer"}, at("2026-03-10 17:00:00")
+	f.deliver(spin(2, "acme", "2026-03-11 16:00:00", 10, 0), spin(3, "zenith", "2026-03-11 16:00:00", 100, 0))
+	equal(t, "turnover", f.turnoverByDay(""), map[string]int64{"2026-03-11": 101, "2026-03-12": 10})
+}
+
 func testCoverage(t *testing.T, database newDatabase) {
 	f := openFixture(t, database(t), 1, 2)
 	f.zones = map[string]string{"east": "Asia/Kathmandu", "west": "America/New_York"}

@@ -28,6 +28,10 @@ type dbTx interface {
 	insert(ctx context.Context, table, columns string, rows [][]any) error
 	// upsert inserts rows with distinct keys, or applies the assignments to the stored row, t.
 	upsert(ctx context.Context, table, keys, values, assignments string, rows [][]any) error
+	// plus returns the expression that adds two integers of any size.
+	plus(a, b string) string
+	// exactSum returns the name of the aggregate function for integers of any size.
+	exactSum() string
 	// commitAsynchronously lets the commit return before it is on disk.
 	commitAsynchronously(ctx context.Context) error
 	// lockSchema waits until no other instance is migrating.

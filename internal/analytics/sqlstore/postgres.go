@@ -1,10 +1,12 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -15,6 +17,13 @@ import (
 // instance.
 const postgresSettings = "; SET LOCAL enable_seqscan = off; SET LOCAL jit = off; SET LOCAL idle_in_transaction_session_timeout = '30s'"
 
+// Unless the URL sets them, these replace the defaults of pgx, which waits for minutes before
+// it gives up on a silent host.
+const (
+	connectTimeout = 5 * time.Second
+	pingTimeout    = 2 * time.Second
+)
+
 // postgres has two pools, so that reports and writes never wait for each other's connections.
 type postgres struct{ writers, readers *pgxpool.Pool }
 
@@ -24,6 +33,7 @@ func openPostgres(url string) (*postgres, error) {
 		// pgx cannot always remove the password from a malformed URL, so its error is dropped.
 		return nil, errors.New("the PostgreSQL URL, or a file that it names, is not valid; write postgres://USER:PASSWORD@HOST:PORT/DATABASE and percent-encode special characters")
 	}
+	cfg.ConnConfig.ConnectTimeout, cfg.PingTimeout = cmp.Or(cfg.ConnConfig.ConnectTimeout, connectTimeout), cmp.Or(cfg.PingTimeout, pingTimeout)
 	p := &postgres{}
 	if p.writers, err = pgxpool.NewWithConfig(context.Background(), cfg.Copy()); err != nil {
 		return nil, err
@@ -130,3 +140,7 @@ func (p postgresTx) lockSchema(ctx context.Context) error {
 func (p postgresTx) commitAsynchronously(ctx context.Context) error {
 	return p.exec(ctx, "SET LOCAL synchronous_commit = off")
 }
+
+func (postgresTx) plus(a, b string) string { return a + " + " + b }
+
+func (postgresTx) exactSum() string { return "SUM" }

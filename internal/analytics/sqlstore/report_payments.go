@@ -28,7 +28,7 @@ func (v *View) Reconciliation(ctx context.Context, f Filter) (*edgereelv1.GetRec
 	earlier := f
 	earlier.FromDay, earlier.ToDay = "", AddDays(f.FromDay, -1)
 	keys := []any{&account.operator, &account.currency, &account.exponent}
-	balanceChanges := &totalsTable{name: dailyBalances.name, sums: "change_minor"}
+	balanceChanges := &totalsTable{name: dailyBalances.name, sums: "change_minor", exact: true}
 	if err := v.sumBy(ctx, balanceChanges, earlier, "operator, currency, exponent", keys, func(s sums) { balances[account] = s[0] }); err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math/big"
 	"slices"
+	"strconv"
 	"strings"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -27,12 +28,32 @@ func (g Grouping) group(c cell) cell {
 	return c
 }
 
+// checkedSum is the result of a sum in SQL, which may be above 64 bits.
+type checkedSum int64
+
+// Scan implements sql.Scanner.
+func (c *checkedSum) Scan(value any) error {
+	n, fits := value.(int64)
+	if digits, ok := value.(string); ok { // PostgreSQL's NUMERIC
+		var err error
+		n, err = strconv.ParseInt(digits, 10, 64)
+		fits = err == nil
+	}
+	if *c = checkedSum(n); !fits {
+		return ErrTooLarge
+	}
+	return nil
+}
+
 // sumBy adds up a table's sums for each value of the key columns, which it scans into keys.
 func (v *View) sumBy(ctx context.Context, table *totalsTable, f Filter, columns string, keys []any, row func(sums)) error {
 	var s sums
-	selected := columns
+	selected, function := columns, "SUM"
+	if table.exact {
+		function = v.tx.exactSum()
+	}
 	for i, column := range strings.Split(table.sums, ", ") {
-		selected, keys = selected+", SUM("+column+")", append(keys, &s[i])
+		selected, keys = selected+", "+function+"("+column+")", append(keys, (*checkedSum)(&s[i]))
 	}
 	where, rows := f.conditions(), 0
 	statement := fmt.Sprintf("SELECT %s FROM %s%s GROUP BY %s ORDER BY %[4]s LIMIT %d", selected, table.name, where.clause(), columns, maxRows+1)
@@ -116,7 +137,7 @@ func (v *View) Liability(ctx context.Context, f Filter) (*edgereelv1.GetLiabilit
 	var count int64
 	res, where := &edgereelv1.GetLiabilityResponse{}, f.conditions()
 	return res, v.tx.query(ctx, "SELECT "+columns+", COUNT(*), SUM(cost_minor), SUM(win_minor), MIN(opened_ms) FROM open_rounds"+where.clause()+" GROUP BY "+columns+" ORDER BY "+columns,
-		where.args, []any{&r.operator, &r.game, &r.currency, &r.exponent, &count, &r.costMinor, &r.winMinor, &r.openedMS}, func() {
+		where.args, []any{&r.operator, &r.game, &r.currency, &r.exponent, &count, (*checkedSum)(&r.costMinor), (*checkedSum)(&r.winMinor), &r.openedMS}, func() {
 			res.Rows = append(res.Rows, &edgereelv1.LiabilityRow{
 				Operator: r.operator, Game: r.game, Currency: r.currency, Exponent: uint32(r.exponent), OpenRounds: count,
 				StakesMinor: r.costMinor, WinsMinor: r.winMinor, LiabilityMinor: r.costMinor + r.winMinor, OldestOpenedAtMs: r.openedMS,

@@ -11,15 +11,13 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	_ "modernc.org/sqlite" // registers the driver
 )
 
 // sqlite has one connection for writes, whose transactions lock the whole file.
 type sqlite struct{ writer, readers *sql.DB }
 
 func openSQLite(path string) (*sqlite, error) {
-	if err := createPrivate(path); err != nil {
+	if err := errors.Join(registerExactSums(), createPrivate(path)); err != nil {
 		return nil, err
 	}
 	// A power failure may undo the last commits, but their cursors go with them.
@@ -108,7 +106,11 @@ func (s sqliteTx) execEach(ctx context.Context, statement string, args [][]any) 
 }
 
 func (s sqliteTx) query(ctx context.Context, statement string, args, into []any, row func()) error {
-	return s.queryEach(ctx, statement, [][]any{args}, into, func(int) { row() })
+	err := s.queryEach(ctx, statement, [][]any{args}, into, func(int) { row() })
+	if err != nil && strings.Contains(err.Error(), "integer overflow") { // SUM has no error code for it
+		return ErrTooLarge
+	}
+	return err
 }
 
 func (s sqliteTx) queryEach(ctx context.Context, statement string, args [][]any, into []any, row func(int)) error {

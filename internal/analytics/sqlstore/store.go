@@ -10,6 +10,8 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
+	"log/slog"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -19,15 +21,22 @@ import (
 	"github.com/edgereel/edgereel/internal/analytics"
 )
 
+// batchTimeout ends a write to a host that has failed without closing its connections.
+const batchTimeout = time.Minute
+
 // Config configures a Store.
 type Config struct {
 	// Database is a postgres:// URL or the path of a SQLite file.
 	Database string
+	// Operator is the only operator in the feed, or "" if the feed has all.
+	Operator string
 	// TimeZones returns the current IANA time zone of each operator. Operators that it
 	// omits use UTC, as do all if it is nil.
 	TimeZones func(context.Context) (map[string]string, error)
 	// Now defaults to time.Now.
 	Now func() time.Time
+	// Logger may be nil.
+	Logger *slog.Logger
 }
 
 // Store is an [analytics.Sink]. It is safe for concurrent use.
@@ -41,6 +50,9 @@ type Store struct {
 func Open(cfg Config) (*Store, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
+	}
+	if cfg.Logger == nil {
+		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	s := &Store{cfg: cfg}
 	var err error
@@ -67,6 +79,9 @@ func (s *Store) Prepare(ctx context.Context, shards []uint32) error {
 		if err := migrate(ctx, tx); err != nil {
 			return err
 		}
+		if err := s.claim(ctx, tx); err != nil {
+			return err
+		}
 		var rows [][]any
 		for _, shard := range shards {
 			rows = append(rows, []any{shard, api.FormatCursor(&edgereelv1.Cursor{Shard: shard})})
@@ -76,6 +91,27 @@ func (s *Store) Prepare(ctx context.Context, shards []uint32) error {
 		}
 		return revise(ctx, tx)
 	})
+}
+
+// claim records whose events a new database holds, and checks it for any other.
+func (s *Store) claim(ctx context.Context, tx dbTx) error {
+	if err := tx.exec(ctx, "UPDATE store_state SET only_operator = $1 WHERE revision = ''", s.cfg.Operator); err != nil {
+		return err
+	}
+	var stored string
+	if err := scan(ctx, tx, "SELECT only_operator FROM store_state", nil, &stored); err != nil {
+		return err
+	}
+	return s.checkOperator(stored)
+}
+
+// checkOperator refuses a database that was filled for other operators. The cursors of a feed
+// for one operator pass the events of all others, so the totals would silently lack them.
+func (s *Store) checkOperator(stored string) error {
+	if stored != s.cfg.Operator {
+		return fmt.Errorf("the database was created with operator: %q, but the setting is now %q; change it back, or use an empty database", stored, s.cfg.Operator)
+	}
+	return nil
 }
 
 // revise invalidates every cached report, including the final ones.
@@ -97,6 +133,11 @@ func (s *Store) Cursor(ctx context.Context, shard uint32) (*edgereelv1.Cursor, e
 
 // Write implements [analytics.Sink].
 func (s *Store) Write(ctx context.Context, batch analytics.Batch) error {
+	if batch.GetRewind() == nil { // a rewind can have any size
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, batchTimeout)
+		defer cancel()
+	}
 	if err := s.refreshZones(ctx, batch.GetEvents()); err != nil {
 		return err
 	}
@@ -136,12 +177,13 @@ func (s *Store) Write(ctx context.Context, batch analytics.Batch) error {
 	})
 }
 
-// changesPast reports whether a batch can change a report that was final.
+// changesPast reports whether a batch can change a report that was final. A new epoch or a gap
+// can, if it replaces commits that the database has lost.
 func changesPast(batch analytics.Batch, watermarkMS int64) bool {
 	for _, e := range batch.GetEvents() {
 		if e.GetTimeMs() < watermarkMS {
 			return true
 		}
 	}
-	return batch.GetRewind() != nil || batch.GetWatermarkMs() < watermarkMS
+	return batch.GetRewind() != nil || batch.GetGap() != nil || batch.GetCursor().GetEpoch() != batch.From.GetEpoch() || batch.GetWatermarkMs() < watermarkMS
 }

@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"math"
+	"net"
+	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -46,6 +49,7 @@ func testStore(t *testing.T, database newDatabase) {
 	for name, test := range map[string]func(*testing.T, newDatabase){
 		"reports": testReports, "returns": testReturns, "business days": testBusinessDays, "changed zone": testChangedZone, "coverage": testCoverage,
 		"two instances": testTwoInstances, "failed batch": testFailedBatch, "rewind": testRewind, "extreme values": testExtremeValues,
+		"overflow": testOverflow, "other operators": testOtherOperators, "unknown zone": testUnknownZone, "lost commits": testLostCommits,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, database) })
 	}
@@ -139,10 +143,80 @@ func testExtremeValues(t *testing.T, database newDatabase) {
 	f.view(func(ctx context.Context, v *View) {
 		equal(t, "matches", len(must(v.Transactions(ctx, Filter{}, events[1].GetTransactionId(), "", 10)).GetTransactions()), 1)
 		equal(t, "balance", must(v.Reconciliation(ctx, Filter{FromDay: "2026-03-01", ToDay: "2026-03-01", Operator: "acme"})).GetRows()[0].GetClosingMinor(), -7)
-		if res, err := v.Reconciliation(ctx, march); err == nil {
-			t.Errorf("a sum above 64 bits was reported: %v", res.GetRows()[1])
+		if res, err := v.Reconciliation(ctx, march); !errors.Is(err, ErrTooLarge) {
+			t.Errorf("a sum above 64 bits returned %v, %v", res, err)
 		}
 	})
+}
+
+// A total that was above 64 bits for a while must still be exact afterwards.
+func testOverflow(t *testing.T, database newDatabase) {
+	const huge = math.MaxInt64 - 1000
+	f, seq := openFixture(t, database(t), 1), uint64(0)
+	pay := func(day string, amounts ...int64) (res *edgereelv1.GetReconciliationResponse, err error) {
+		for _, amount := range amounts {
+			seq++
+			f.deliver(&event{Shard: 1, Seq: seq, TimeMs: at(day + " 12:00:00"), Kind: "reverse", Operator: "acme", AmountMinor: amount, ChangeMinor: amount})
+		}
+		f.view(func(ctx context.Context, v *View) { res, err = v.Reconciliation(ctx, march) })
+		return res, err
+	}
+	equal(t, "opening balance", must(pay("2026-02-01", 123, huge, huge, -huge, -huge)).GetRows()[0].GetOpeningMinor(), 123)
+	must(pay("2026-02-02", huge))
+	if _, err := pay("2026-02-03", huge); !errors.Is(err, ErrTooLarge) {
+		t.Errorf("a sum of days above 64 bits returned %v", err)
+	}
+	equal(t, "opening balance", must(pay("2026-02-04", -huge, -huge)).GetRows()[0].GetOpeningMinor(), 123)
+}
+
+// The cursors of a feed for one operator have passed the events of all others.
+func testOtherOperators(t *testing.T, database newDatabase) {
+	location := database(t)
+	for _, operator := range []string{"acme", "", "zenith", "acme"} {
+		store := must(Open(Config{Database: location, Operator: operator}))
+		for _, err := range []error{store.Prepare(t.Context(), []uint32{1}), store.Read(t.Context(), func(*View) error { return nil })} {
+			if (err == nil) != (operator == "acme") {
+				t.Errorf("a service for %q returned %v", operator, err)
+			}
+		}
+		store.Close()
+	}
+}
+
+// If the database has lost its newest commits, a restore or a write-off can change a final
+// report without a rewind.
+func testLostCommits(t *testing.T, database newDatabase) {
+	f := openFixture(t, database(t), 1)
+	version := func() (text string) {
+		f.view(func(_ context.Context, v *View) { text = v.Version(&edgereelv1.ReportCoverage{}) })
+		return text
+	}
+	for _, res := range []*edgereelv1.FollowResponse{
+		{Cursor: &edgereelv1.Cursor{Shard: 1, Epoch: 2, Seq: 1}},
+		{Cursor: &edgereelv1.Cursor{Shard: 1, Epoch: 2, Seq: 5}, Gap: &edgereelv1.SequenceRange{FromSeq: 2, ToSeq: 5}},
+	} {
+		before := version()
+		f.ok(f.Write(t.Context(), analytics.Batch{From: must(f.Cursor(t.Context(), 1)), FollowResponse: res}))
+		if version() == before {
+			t.Errorf("cached reports survive %v", res)
+		}
+	}
+}
+
+// A host that has lost its power does not refuse connections.
+func TestLong_PostgresSkipsASilentHost(t *testing.T) {
+	tier.Long(t)
+	silent := must(new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0"))
+	defer silent.Close()
+	location := must(url.Parse(servers.Postgres(t).URL))
+	location.Host = silent.Addr().String() + "," + location.Host
+	store := must(Open(Config{Database: location.String()}))
+	defer store.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	if err := store.Prepare(ctx, []uint32{1}); err != nil {
+		t.Error(err)
+	}
 }
 
 func TestOpen_KeepsPasswordsOutOfErrors(t *testing.T) {

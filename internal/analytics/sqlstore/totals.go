@@ -33,6 +33,8 @@ type totalsTable struct {
 	keyValues        func(totalKey) []any
 	// count is the number of rounds or operations behind a row.
 	count string
+	// exact is set if a sum may fit into 64 bits although its parts do not. That is slower.
+	exact bool
 }
 
 const (
@@ -168,7 +170,7 @@ func (c *changes) updateTotals(ctx context.Context, tx dbTx, sign int64, players
 func (t *totalsTable) update(ctx context.Context, tx dbTx, sign int64, rows map[totalKey][]sums) error {
 	var assignments []string
 	for column := range strings.SplitSeq(t.sums, ", ") {
-		assignments = append(assignments, column+" = t."+column+" + excluded."+column)
+		assignments = append(assignments, column+" = "+tx.plus("t."+column, "excluded."+column))
 	}
 	var keys [][]any
 	passes := map[int][][]any{}

@@ -52,13 +52,16 @@ type View struct {
 func (s *Store) Read(ctx context.Context, fn func(*View) error) error {
 	return s.db.read(ctx, func(tx dbTx) error {
 		v := &View{tx: tx, nowMS: s.cfg.Now().UnixMilli(), watermarkMS: math.MaxInt64}
-		var cursor string
+		var operator, cursor string
 		var watermarkMS int64
-		err := tx.query(ctx, "SELECT revision, wallets, cursor, watermark_ms FROM store_state, cursors ORDER BY shard", nil,
-			[]any{&v.revision, &v.wallets, &cursor, &watermarkMS}, func() {
+		err := tx.query(ctx, "SELECT revision, wallets, only_operator, cursor, watermark_ms FROM store_state, cursors ORDER BY shard", nil,
+			[]any{&v.revision, &v.wallets, &operator, &cursor, &watermarkMS}, func() {
 				v.cursors, v.watermarkMS = v.cursors+" "+cursor, min(v.watermarkMS, watermarkMS)
 			})
 		if err != nil {
+			return err
+		}
+		if err := s.checkOperator(operator); err != nil {
 			return err
 		}
 		if v.calendars, err = readCalendars(ctx, tx); err != nil {
@@ -74,6 +77,11 @@ func (v *View) Version(coverage *edgereelv1.ReportCoverage) string {
 		return v.revision + v.cursors
 	}
 	return v.revision
+}
+
+// LacksOperator reports whether the cluster's operators have been read and do not include one.
+func (v *View) LacksOperator(operator string) bool {
+	return len(v.calendars) > 0 && v.calendars[operator] == nil
 }
 
 // Today returns the current business day of an operator. If operator is empty, it returns

@@ -25,7 +25,7 @@ func (in *instance) openSQL(ctx context.Context) error {
 		return err
 	}
 	in.closers = append(in.closers, cluster)
-	store, err := sqlstore.Open(sqlstore.Config{Database: database, TimeZones: func(ctx context.Context) (map[string]string, error) {
+	store, err := sqlstore.Open(sqlstore.Config{Database: database, Operator: in.cfg.Operator, Logger: in.log, TimeZones: func(ctx context.Context) (map[string]string, error) {
 		return in.timeZones(ctx, cluster)
 	}})
 	if err != nil {

@@ -3,9 +3,10 @@
 
 CREATE TABLE store_state (
     revision TEXT NOT NULL,
-    wallets BIGINT NOT NULL
+    wallets BIGINT NOT NULL,
+    only_operator TEXT NOT NULL
 );
-INSERT INTO store_state VALUES ('', 0);
+INSERT INTO store_state VALUES ('', 0, '');
 
 CREATE TABLE cursors (
     shard BIGINT PRIMARY KEY,
