@@ -87,6 +87,7 @@ func TestReports(t *testing.T) {
 	wantReport(t, brand("transactions --id =1+1 --csv"), 0, "\n'=1+1,,deposit,demo,")
 	wantReport(t, brand("rounds "+round.GetRound().GetWallet()), 0, played.LastRound)
 	wantReport(t, brand("large-wins"), 0, "comet-spins")
+	wantReport(t, brand("large-wins --currency EUR --min-win-minor 1 --limit 1"), 0, "Raise --limit")
 	wantReport(t, brand("free-rounds --by hour,brand"), 0, "FREE WINS")
 	wantReport(t, brand("liability"), 0, "No activity")
 	wantReport(t, brand("reconciliation --day today"), 0, "CLOSING")

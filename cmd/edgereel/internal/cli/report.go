@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -185,7 +186,14 @@ func (*reportLargeWins) Help() string {
 func (c *reportLargeWins) Run(ctx context.Context, std *streams) error {
 	layout := reportLayout{list: "rounds", columns: "closed_at_ms operator game round currency bet_minor win_minor"}
 	req := &edgereelv1.ListLargeWinsRequest{Filter: c.filter(c.Game), MinWinMinor: c.MinWinMinor, Limit: c.Limit}
-	return c.run(ctx, std, c.Final, layout, func(r *reportRun) error { return r.printPage(r.ListLargeWins(ctx, req)) })
+	return c.run(ctx, std, c.Final, layout, func(r *reportRun) error {
+		res, err := r.ListLargeWins(ctx, req)
+		if err := r.printPage(res, err); err != nil || c.MinWinMinor == 0 || len(res.GetRounds()) != int(c.Limit) {
+			return err
+		}
+		fmt.Fprintln(std.err, "More wins may reach the minimum. Raise --limit, or choose fewer days.")
+		return nil
+	})
 }
 
 type reportReconciliation struct{ periodFlags }

@@ -120,7 +120,11 @@ func (p *reportPrinter) cells(page protoreflect.Message, list protoreflect.Name,
 		if name == "exponent" || slices.Contains(p.layout.omitted, name) {
 			continue
 		}
-		header = append(header, strings.TrimSuffix(strings.TrimSuffix(name, "_minor"), "_ms"))
+		title, isTime := strings.CutSuffix(strings.TrimSuffix(name, "_minor"), "_ms")
+		if isTime && !p.asCSV {
+			title += " (UTC)" // unlike the business day
+		}
+		header = append(header, title)
 		for i := range rows {
 			rows[i] = append(rows[i], p.format(messages.Get(i).Message(), name))
 		}
