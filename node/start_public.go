@@ -57,9 +57,7 @@ func (n *Node) startPublic() error {
 		n.log.Info("this node can verify tokens but cannot issue them")
 	}
 	reports := &reporting.Relay{Registry: n.games.Registry.State, Blobs: n.games.Blobs, Replicas: n.replicas, Log: n.log}
-	if err := reports.Open(n.cfg.Analytics); err != nil {
-		return err
-	}
+	reports.Open(n.cfg.Analytics)
 	n.onClose("reports", reports.Close)
 	cfg.Reports = reports
 	cfg.Brands = n.startBrands()

@@ -50,6 +50,7 @@ func Joining(member config.Config, alive []config.Peer, self config.Peer, votes 
 	if votes {
 		cfg.Roles = append(cfg.Roles, config.RoleVoter)
 		cfg.Backup = member.Backup
+		cfg.Analytics = member.Analytics.Inherited()
 		cfg.Storage.Archive = member.Storage.Archive
 	}
 	founders := slices.Clone(cfg.Registry.Voters)

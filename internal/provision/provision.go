@@ -288,7 +288,7 @@ func (p Plan) config(n Node) config.Config {
 	if votes {
 		cfg.Roles = append(cfg.Roles, config.RoleVoter)
 	} else {
-		cfg.Backup = config.Backup{}
+		cfg.Backup, cfg.Analytics = config.Backup{}, config.Analytics{}
 	}
 	return cfg
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/provision"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/wallet"
@@ -99,6 +100,17 @@ func TestIsAfter_UsesLedgerTime(t *testing.T) {
 		entry := &wallet.Entry{Proposer: actor, StampMS: stampMS, SinceAnchorMS: 100}
 		if isAfter(s, entry, wantMS) || !isAfter(s, entry, wantMS-1) {
 			t.Errorf("an entry stamped %d does not count as %d", stampMS, wantMS)
+		}
+	}
+}
+
+func TestFit_KeepsTheAnalyticsServiceUnlessThePlanNamesOne(t *testing.T) {
+	job := &Job{newest: &source{Reader: &backup.Reader{Keys: backup.Keys{Settings: []byte(`analytics: {url: "https://old.example"}`)}}}}
+	for planned, want := range map[string]string{"": "https://old.example", "https://new.example": "https://new.example"} {
+		nodes := []provision.Node{{Config: config.Config{Analytics: config.Analytics{URL: planned}}}}
+		plan, err := job.Fit(provision.Plan{Nodes: nodes, Voters: func(int) []string { return nil }})
+		if got := plan.Nodes[0].Config.Analytics.URL; err != nil || got != want {
+			t.Errorf("got %q, want %q: %v", got, want, err)
 		}
 	}
 }

@@ -46,6 +46,7 @@ func (j *Job) Fit(plan provision.Plan) (provision.Plan, error) {
 		}
 		inherit(&cfg.Limits, old.Limits)
 		inherit(&cfg.Browser.GamesURL, old.Browser.GamesURL)
+		inherit(&cfg.Analytics, old.Analytics)
 		inherit(&cfg.CORS, old.CORS)
 		inherit(&cfg.Traffic, old.Traffic)
 	}

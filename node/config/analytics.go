@@ -7,8 +7,18 @@ type Analytics struct {
 	// URL is the address of `edgereel analytics run`. Use https, unless the network is
 	// private. If it is empty, the node serves no reports.
 	URL string `koanf:"url" yaml:"url,omitempty"`
-	// SecretFile is the path of the secret that the node shares with the service.
+	// SecretFile is the path of the secret that the node shares with the service. The
+	// node reads it for each report, and starts without it.
 	SecretFile string `koanf:"secret_file" yaml:"secret_file,omitempty"`
+}
+
+// Inherited returns the settings for a voter on another host, which expects the secret next
+// to its node.yaml.
+func (a Analytics) Inherited() Analytics {
+	if a.URL != "" {
+		a.SecretFile = "report.secret"
+	}
+	return a
 }
 
 func (a Analytics) validate(v *checks) {

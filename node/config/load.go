@@ -216,14 +216,13 @@ func (c *Config) paths() map[string]*string {
 		"identity.ca": &c.Identity.CA, "identity.cert": &c.Identity.Cert, "identity.key": &c.Identity.Key,
 		"browser.cert": &c.Browser.Cert, "browser.key": &c.Browser.Key,
 		"keys.seeds": &c.Keys.Seeds, "keys.tokens": &c.Keys.Tokens, "keys.directory": &c.Keys.Directory, "keys.authority": &c.Keys.Authority,
-		"analytics.secret_file": &c.Analytics.SecretFile,
 	}
 }
 
 func (c *Config) resolvePaths(folder string) {
 	c.Backup.Target = c.Backup.Target.Resolved(folder)
 	c.Storage.Archive.Target = c.Storage.Archive.Target.Resolved(folder)
-	paths := append(slices.Collect(maps.Values(c.paths())), &c.Storage.Archive.Folder)
+	paths := append(slices.Collect(maps.Values(c.paths())), &c.Storage.Archive.Folder, &c.Analytics.SecretFile)
 	for _, path := range paths {
 		if *path != "" && !filepath.IsAbs(*path) {
 			*path = filepath.Join(folder, *path)

@@ -252,7 +252,7 @@ func (c Config) checkFiles() error {
 		path := *paths[key]
 		voterOnly := key == "keys.seeds" || key == "keys.directory"
 		switch {
-		case key == "data", path == "" && (strings.HasPrefix(key, "browser.") || key == "keys.authority" || key == "analytics.secret_file"), path == "" && voterOnly && !c.HasRole(RoleVoter):
+		case key == "data", path == "" && (strings.HasPrefix(key, "browser.") || key == "keys.authority"), path == "" && voterOnly && !c.HasRole(RoleVoter):
 		case path == "":
 			v.want(false, key, "is missing; set it to the path of the file")
 		default:

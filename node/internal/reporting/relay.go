@@ -40,7 +40,7 @@ type Relay struct {
 	Replicas replica.Set
 	Log      *slog.Logger
 
-	secret     string
+	cfg        config.Analytics
 	transport  *http.Transport
 	service    edgereelv1connect.ReportServiceClient
 	logFailure rate.Sometimes
@@ -48,17 +48,17 @@ type Relay struct {
 	distributions sync.Map
 }
 
-// Open reads the secret. It does not connect to the service.
-func (r *Relay) Open(cfg config.Analytics) (err error) {
-	r.logFailure.Interval = 10 * time.Second
+// Open needs neither the service nor its secret, so that reports cannot keep a voter from starting.
+func (r *Relay) Open(cfg config.Analytics) {
+	r.cfg, r.logFailure.Interval = cfg, 10*time.Second
 	r.transport = &http.Transport{MaxConnsPerHost: maxConnections, IdleConnTimeout: 20 * time.Second, TLSHandshakeTimeout: callTimeout}
+	// With HTTP/2, maxConnections would not limit the calls, and they would all share a dead
+	// connection, because a timeout does not close it.
+	r.transport.Protocols = new(http.Protocols)
+	r.transport.Protocols.SetHTTP1(true)
 	client := &http.Client{Transport: r.transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	r.service = edgereelv1connect.NewReportServiceClient(connect.NewClient(
 		connecthttp.NewTransport(client, cfg.URL, connecthttp.WithReadMaxBytes(maxResponseBytes))))
-	if cfg.URL != "" {
-		r.secret, err = reportscope.ReadSecret(cfg.SecretFile)
-	}
-	return err
 }
 
 // Close closes the connections to the service.
@@ -86,13 +86,19 @@ func (r *Relay) scopeOf(claims token.Claims) (scope reportscope.Scope) {
 }
 
 func relay[Request, Response any](ctx context.Context, r *Relay, call func(context.Context, *Request) (*Response, error), req *Request) (*Response, error) {
-	if r.secret == "" {
+	if r.cfg.URL == "" {
 		return nil, api.Refuse("reports_not_configured", "this node knows no analytics service")
+	}
+	secret, err := reportscope.ReadSecret(r.cfg.SecretFile)
+	if err != nil {
+		r.logFailure.Do(func() { r.Log.WarnContext(ctx, "this node serves no reports", "error", err) })
+		return nil, api.RefuseWithHint("not_here", "Try another node. An administrator should copy the report secret to every voter.",
+			"this node cannot use its analytics.secret_file; its log has the cause")
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	ctx, info := connect.NewClientContext(ctx)
-	r.scopeOf(gateway.ClaimsOf(ctx)).AddTo(info.RequestHeader(), r.secret)
+	r.scopeOf(gateway.ClaimsOf(ctx)).AddTo(info.RequestHeader(), secret)
 	res, err := call(ctx, req)
 	switch {
 	case err == nil:
@@ -101,7 +107,7 @@ func relay[Request, Response any](ctx context.Context, r *Relay, call func(conte
 		return nil, api.FromForwarded(api.ToForwarded(err, ""))
 	}
 	r.logFailure.Do(func() { r.Log.WarnContext(ctx, "the analytics service did not return a report", "error", err) })
-	return nil, api.Refuse("reports_unavailable", "the analytics service did not respond")
+	return nil, api.Refuse("reports_unavailable", "the node cannot reach the analytics service; the node's log has the cause")
 }
 
 // GetRevenue implements ReportService.

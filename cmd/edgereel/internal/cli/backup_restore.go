@@ -174,6 +174,9 @@ func (b *backupRestore) printOutline(out io.Writer, o restore.Outline, plan prov
 	if !plan.Nodes[0].Config.Backup.Enabled() {
 		fmt.Fprintln(table, "The plan has no backup section, so the new cluster will not be backed up.")
 	}
+	if a := plan.Nodes[0].Config.Analytics; a.URL != "" {
+		fmt.Fprintf(table, "For reports, give each voter %s, and log the service at %s in to the new cluster.\n", a.SecretFile, a.URL)
+	}
 	printMissing(table, o)
 	if b.DryRun {
 		fmt.Fprintln(table, "Nothing was written.")

@@ -85,6 +85,10 @@ To back the cluster up, add a target and a key from edgereel backup keygen:
     target: {url: /mnt/backup}
     recipients: [age1...]
 
+For reports, name the analytics service, and copy its secret to each voter:
+
+  analytics: {url: "https://analytics.example:9480", secret_file: report.secret}
+
 Exit codes: 0 done, 1 rejected (nothing was written), 2 usage.
 
 Examples:

@@ -137,6 +137,9 @@ func (j *nodeJoin) Run(ctx context.Context, std *streams) error {
 		if cfg.Backup.Enabled() {
 			fmt.Fprintf(std.err, "This node backs up to %s. Give it access before you start it, and check the paths under backup.target in node.yaml.\n", cfg.Backup.Target.URL)
 		}
+		if a := cfg.Analytics; a.URL != "" {
+			fmt.Fprintf(std.err, "This node gets reports from %s. Copy the report secret to %s.\n", a.URL, a.SecretFile)
+		}
 		if j.JSON {
 			return printJSON(std.out, nodeJoinReport{1, cfg.Cluster, cfg.Node, cfg.HasRole(config.RoleVoter), host.Config()})
 		}
