@@ -155,6 +155,7 @@ func (o *round) voidApproval() { o.approver, o.resolution, o.approval = "", 0, s
 func (o *Resolve) remember(s *Shard, res *Result) {
 	ses, _ := s.account(o.Wallet).find(res.Session)
 	switch {
+	case o.Resolution == Freeze && ses.round.approver != "": // the pending approval keeps its own position
 	case !res.Resolved:
 		ses.round.approval = s.saveResult(res)
 	case s.version < versionFair: // later versions store the result with the approval

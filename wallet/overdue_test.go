@@ -140,3 +140,14 @@ func TestFindOverdue_PagesCoverEveryWalletOnce(t *testing.T) {
 		t.Errorf("found %d wallets, want these %d in order", len(got), len(want))
 	}
 }
+
+func TestFreeze_DoesNotReviveAnUnverifiedApproval(t *testing.T) {
+	w, id := inBonus(t, 6, 100, 0)
+	w.pass(30 * dayMS)
+	w.must(resolve(id, 1, "ann", wallet.Refund), &wallet.RequireTokens{}, because("stuck", resolve(id, 1, "ben", wallet.Freeze)))
+	second := resolve(id, 1, "ben", wallet.Refund)
+	second.Actor = wallet.TokenActor(operator, "ben")
+	if w.one(second).Resolved {
+		t.Error("one personal token resolved the round")
+	}
+}

@@ -48,9 +48,9 @@ A round is frozen if its module failed during the round, or after round freeze. 
 stake and wins are held and it cannot be played. It is settled once two approvers
 request the same resolution, either refund or pay-win-so-far. Until then, the first
 approver may change their request. An abandoned round can also be settled this way;
-a further step voids the first request. A round whose module did not fail must get
-the resolution that pays more. With approvals: by-token, each approver runs the
-command with their personal token.
+a further step voids the first request, and renewing it needs a new --reason. A round
+whose module did not fail must get the resolution that pays more. With approvals:
+by-token, each approver runs the command with their personal token.
 
 The command is safe to retry. A long round may need several runs, and each continues
 where the last one stopped.
