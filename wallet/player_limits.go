@@ -186,16 +186,28 @@ func (v *LimitView) allowsAt(ms, waitedMS, costMinor, atStakeMinor int64) bool {
 	return costMinor == 0 || saturatingAdd(used, costMinor) <= value
 }
 
+// final returns the value that applies once nothing is pending.
+func (l Limit) final() int64 {
+	if l.RequestedMS != 0 {
+		return l.Pending
+	}
+	return l.Value
+}
+
+// tightenedBy returns a limit that is at no time looser than l or other.
+func (l Limit) tightenedBy(other Limit) Limit {
+	both := Limit{Value: stricterLimit(l.Value, other.Value)}
+	if final := stricterLimit(l.final(), other.final()); final != both.Value {
+		both.Pending, both.RequestedMS = final, max(l.RequestedMS, other.RequestedMS)
+	}
+	return both
+}
+
 // Tighten adds the limits of other that are stricter, and its losses where they are greater
 // or belong to a later period.
 func (l *LimitState) Tighten(other *LimitState) {
 	for kind, theirs := range other.Limits {
-		if ceiling(theirs.Value) < ceiling(l.Limits[kind].Value) {
-			if ours := l.Limits[kind].Value; theirs.RequestedMS != 0 && ceiling(ours) < ceiling(theirs.Pending) {
-				theirs.Pending = ours
-			}
-			l.Limits[kind] = theirs
-		}
+		l.Limits[kind] = l.Limits[kind].tightenedBy(theirs)
 	}
 	later := Shard{nowMS: max(l.CountedMS, other.CountedMS)}
 	ours, theirs := later.losses(l), later.losses(other)

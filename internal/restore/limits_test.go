@@ -32,3 +32,27 @@ func TestCarryClaimed_TakesTheNewestProtection(t *testing.T) {
 		t.Errorf("the limits are %+v", got)
 	}
 }
+
+func TestCarryLimits_PendingValueCannotShedARelatedLimit(t *testing.T) {
+	id := wallet.ID{1}
+	state := func(l wallet.Limit) *wallet.LimitState { return &wallet.LimitState{Limits: [4]wallet.Limit{l}} }
+	removal := wallet.Limit{Value: 100, RequestedMS: 5}
+	for theirs, want := range map[wallet.Limit]wallet.Limit{
+		{}:           removal,
+		{Value: 50}:  {Value: 50},
+		{Value: 100}: {Value: 100},
+		{Value: 500}: {Value: 100, Pending: 500, RequestedMS: 5},
+		{Value: 200, Pending: 300, RequestedMS: 9}: {Value: 100, Pending: 300, RequestedMS: 9},
+	} {
+		s := shardWith(t, wallet.Version, &wallet.OpenWallet{Operator: "acme", Currency: "EUR", Wallet: id},
+			&wallet.SetLimits{Wallet: id, Key: "l", Restored: state(removal)})
+		r := testRun()
+		s.newest, r.relatedLimits = s.state.Shard, map[wallet.ID][]wallet.LimitState{id: {*state(theirs)}}
+		if err := r.carryLimits(s, id); err != nil {
+			t.Fatal(err)
+		}
+		if got := s.state.Shard.WalletLimits(id).Limits[0]; got != want {
+			t.Errorf("with %+v in a related cluster, the limit is %+v, want %+v", theirs, got, want)
+		}
+	}
+}
