@@ -39,3 +39,15 @@ func TestCampaign_StopsOnlyIfEverybodyWouldFail(t *testing.T) {
 		}
 	}
 }
+
+func TestReadPlayerList_RefusesWhatWouldNameAnotherPlayer(t *testing.T) {
+	for line, want := range map[string]string{
+		"erik # by phone": "comment", "erik;2027": "columns", `"erik"`: "quotes", "1.23457E+11": "rounded",
+		"j\xfcrgen": "UTF-8", "erik\u200b": "invisible", "erik\rfrida": "line endings",
+	} {
+		players, err := readPlayerList("-", strings.NewReader("\ufeffauth0|7e12\n"+line))
+		if err == nil || !strings.HasPrefix(err.Error(), "line 2 ") || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %q, %v; want an error about %s", line, players, err, want)
+		}
+	}
+}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strings"
 	"sync/atomic"
-	"unicode"
 
 	"golang.org/x/sync/errgroup"
 
@@ -91,7 +90,6 @@ func (p *playerExclude) Run(ctx context.Context, std *streams) error {
 	return err
 }
 
-// read refuses a table, whose rows would be accepted as players without wallets.
 func (p *playerExclude) read(std *streams) ([]string, error) {
 	if p.Person = p.orSubject(p.Person); strings.TrimSpace(p.Person) == "" || strings.TrimSpace(p.Reason) == "" {
 		return nil, usage("--person and --reason must not be empty")
@@ -99,11 +97,6 @@ func (p *playerExclude) read(std *streams) ([]string, error) {
 	players, err := readPlayerList(p.Players, std.in)
 	if err != nil {
 		return nil, usage("%w", err)
-	}
-	for _, player := range players {
-		if strings.ContainsAny(player, `,;"`) || strings.ContainsFunc(player, func(r rune) bool { return !unicode.IsPrint(r) }) {
-			return nil, usage("%q looks like a row of a table: list one player id per line, or use player block for this id", player)
-		}
 	}
 	return players, nil
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -16,7 +18,7 @@ import (
 // readPlayerList reads one player id per line from a file, or from stdin if path is "-". It
 // skips blank lines, duplicates, and comments that start with "# ".
 func readPlayerList(path string, stdin io.Reader) ([]string, error) {
-	const maxPlayers, maxIDBytes = 1_000_000, 128
+	const maxPlayers = 1_000_000
 	in := stdin
 	if path != "-" {
 		file, err := os.Open(path)
@@ -30,17 +32,17 @@ func readPlayerList(path string, stdin io.Reader) ([]string, error) {
 	seen := map[string]bool{}
 	lines := bufio.NewScanner(transform.NewReader(in, unicode.BOMOverride(transform.Nop)))
 	for number := 1; lines.Scan(); number++ {
-		switch id := strings.TrimSpace(lines.Text()); {
-		case id == "" || strings.HasPrefix(id+" ", "# ") || seen[id]:
-		case !utf8.ValidString(id):
-			return nil, fmt.Errorf("line %d is not UTF-8: save the file in that encoding", number)
-		case len(id) > maxIDBytes:
-			return nil, fmt.Errorf("line %d has more than %d bytes: put one player id on each line", number, maxIDBytes)
-		case len(players) == maxPlayers:
-			return nil, fmt.Errorf("the list has more than %d players: split it", maxPlayers)
-		default:
-			players, seen[id] = append(players, id), true
+		id := strings.TrimSpace(lines.Text())
+		if id == "" || strings.HasPrefix(id+" ", "# ") || seen[id] {
+			continue
 		}
+		if problem := playerLineProblem(id); problem != "" {
+			return nil, fmt.Errorf("line %d %s", number, problem)
+		}
+		if len(players) == maxPlayers {
+			return nil, fmt.Errorf("the list has more than %d players: split it", maxPlayers)
+		}
+		players, seen[id] = append(players, id), true
 	}
 	if err := lines.Err(); err != nil {
 		return nil, fmt.Errorf("read one player id per line: %w", err)
@@ -49,4 +51,27 @@ func readPlayerList(path string, stdin io.Reader) ([]string, error) {
 		return nil, errors.New("the list has no players")
 	}
 	return players, nil
+}
+
+var roundedNumber = regexp.MustCompile(`^\d([.,]\d+)?[Ee]\+\d+$`)
+
+// playerLineProblem explains why a line is probably not just a player id, or returns "". An
+// exclusion needs no wallet, so a misread line would succeed and leave its player free to play.
+func playerLineProblem(id string) string {
+	const maxIDBytes = 128
+	switch {
+	case strings.ContainsRune(id, utf8.RuneError), strings.ContainsRune(id, 0):
+		return "is not UTF-8: save the file in that encoding"
+	case strings.Contains(id, "\r"):
+		return "ends in a carriage return alone: save the file with LF or CRLF line endings"
+	case len(id) > maxIDBytes:
+		return fmt.Sprintf("has more than %d bytes: put one player id on each line", maxIDBytes)
+	case roundedNumber.MatchString(id):
+		return fmt.Sprintf("is %s, which a spreadsheet has rounded: export the ids as text", id)
+	case strings.ContainsAny(id, ",;\t\""), strings.Contains(id, " #"):
+		return fmt.Sprintf("has columns, quotes or a comment: %q; list only ids, and handle such an id without a list", id)
+	case strings.ContainsFunc(id, func(r rune) bool { return !strconv.IsPrint(r) }):
+		return fmt.Sprintf("has an invisible character: %q", id)
+	}
+	return ""
 }
