@@ -116,3 +116,15 @@ func TestFreeRound_TheGameDoesNotSeeTheCap(t *testing.T) {
 		t.Errorf("two concurrent rounds did not share the maximum: %+v", last)
 	}
 }
+
+func TestFreeRound_IsNoLoss(t *testing.T) {
+	w, id := fundedWallet(t)
+	w.must(w.grantOp(id, "g"), &wallet.SetLimits{Wallet: id, Key: "l", Currency: "EUR", Changes: []wallet.LimitChange{{Kind: wallet.DailyLoss, Value: 20}}})
+	lines, spins := w.session(id, "a", "lines"), w.session(id, "b", "spins")
+	w.must(w.play(freeSpin(id, spins, "g"), outcome{next: 1}))
+	w.must(w.play(freeSpin(id, lines, "g"), outcome{}))
+	w.must(w.play(spin(id, lines, 2, 20), outcome{}))
+	if v := w.view(id); v.Limits[0].Used != 20 || v.Reality.NetMinor != -20 {
+		t.Errorf("only the paid round should count: %+v, %+v", v.Limits, v.Reality)
+	}
+}

@@ -16,6 +16,7 @@ type seat struct {
 	session, step uint64
 	seed          [32]byte
 	openedMS      int64
+	openedShardMS int64
 	round         *cycle
 }
 
@@ -95,6 +96,7 @@ func (l *life) sit(i int, s *place, at *seat) {
 		l.t.Fatalf("operation %d: a session opens with %s, committed was %s", i, res.Commitment, p.next)
 	}
 	at.session, at.step, at.seed, at.openedMS, at.round, p.next = res.Session, 1, seed, l.n.ms, nil, wallet.Hash{}
+	at.openedShardMS = res.TimeMS
 	l.did(op, &res)
 }
 
@@ -148,12 +150,15 @@ func (l *life) play(i int, s *place, at *seat) {
 	l.met["played"]++
 	at.step++
 	if r == nil && !fails {
-		r = &cycle{number: res.Round, stake: req.StakeMinor, cost: cost, openedMS: at.openedMS}
+		r = &cycle{number: res.Round, stake: req.StakeMinor, cost: cost, openedShardMS: at.openedShardMS}
 		at.round, p.rounds, p.beganMS = r, append(p.rounds, r), l.n.ms
 		p.balance, p.beganShardMS = p.balance-cost, l.w.s.Head().TimeMS
 	}
 	if at.round != nil && l.n.version >= 5 {
 		at.round.steppedMS, at.round.approver = l.n.ms, ""
+		if !fails {
+			at.round.steppedShardMS = l.w.s.Head().TimeMS
+		}
 	}
 	switch {
 	case fails && r != nil:

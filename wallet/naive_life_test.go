@@ -70,6 +70,7 @@ func naiveRuns(t *testing.T, runs uint64, ops int) {
 		"ok", "repeat", "key_expired", "reversed", "already_reversed", "insufficient_funds", "invalid", "debt", "played", "player_blocked",
 		"second_approver_required", "stake_limit", "session_expired", "too_fast", "round_frozen", "resolved", "played on", "stopped", "round_not_still", "resolution_mismatch", "abandoned",
 		"committed", "another seed", "code_used", "late", "clock denied", "clock back", "new epoch", "resolved by token", "paid by token", "unsupported_version",
+		"session swept", "round swept",
 	} {
 		if met[word] == 0 {
 			t.Errorf("nothing ever led to %q: the test has lost its teeth", word)
@@ -92,6 +93,7 @@ type life struct {
 	// backMS is when the clocks last jumped back; anchored says that they agreed in this epoch.
 	backMS      int64
 	backShardMS int64 // shard time at backMS
+	setBackMS   int64 // the time that the shard was last set back to
 	anchored    bool
 }
 
@@ -184,6 +186,8 @@ func (l *life) live(i, ops int) {
 		l.cash(i, l.order(s))
 	case k == 60 || k == 61:
 		l.redeem(i, s)
+	case k < 66 && l.n.version >= 6:
+		l.sweep(i, s)
 	default:
 		l.play(i, s, s.seats[l.r.IntN(len(s.seats))])
 	}
@@ -246,6 +250,9 @@ func (l *life) pass(i int) {
 	before := l.w.s.Head().TimeMS
 	res := l.do(&wallet.Clock{ReadingsMS: readings})
 	l.w.sinceMS, l.anchored = 0, true
+	if now := l.w.s.Head().TimeMS; now < before {
+		l.setBackMS = now
+	}
 	if back || l.w.s.Head().TimeMS < before {
 		l.backMS, l.backShardMS = l.n.ms, l.w.s.Head().TimeMS
 	}
@@ -272,6 +279,7 @@ func (l *life) order5(i int, s *place) {
 		if s.operator == "beta" {
 			profile.MinCycleMS = cycleMS
 		}
+		l.drawTerm(profile)
 		l.do(profile)
 	case 1:
 		limits := []wallet.StakeLimit{{Currency: s.currency, MinStakeMinor: 20, MaxStakeMinor: 60}, {Operator: s.operator, Currency: s.currency, MinStakeMinor: 40, MaxStakeMinor: 100}}[l.r.IntN(2):]

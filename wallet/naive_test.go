@@ -21,6 +21,8 @@ type naive struct {
 	limits []wallet.StakeLimit
 	// byTokenSeq is the operation from which approvers need tokens, or 0.
 	byTokenSeq uint64
+	// revision counts the changes of operators' settings.
+	revision uint64
 }
 
 type purse struct {
@@ -35,18 +37,22 @@ type purse struct {
 	blocked bool
 	// beganMS is when the last round began, beganShardMS the shard's time then.
 	beganMS, beganShardMS int64
+	// termMS is the operator's term for abandoned rounds, or 0.
+	termMS int64
 }
 
-// cycle is an open round. openedMS is when its session was opened.
+// cycle is an open round. openedShardMS is when its session was opened.
 type cycle struct {
 	number           uint64
 	stake, cost, win int64
-	openedMS         int64
+	openedShardMS    int64
 	frozen           bool
 	// steppedMS is when its last step was decided, 0 for before version 5; stopped says that a
 	// person froze it.
 	steppedMS int64
 	stopped   bool
+	// steppedShardMS is the shard time at steppedMS.
+	steppedShardMS int64
 	// seedLost is true if the round is from an earlier epoch.
 	seedLost bool
 	// approver is the first person who spoke about it, and how what they want.

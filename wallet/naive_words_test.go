@@ -54,9 +54,6 @@ func (l *life) speak(i int, s *place) {
 		return
 	}
 	want := l.comesTo(p, &now, r)
-	if got == "round_not_frozen" && r != nil && !r.frozen && !p.blocked && l.backMS >= r.openedMS {
-		return // its age counts from when the clocks were set back
-	}
 	if sure || got != want && !(want == "unknown_round" && got == "already_decided" && len(p.words) > surelyKept) {
 		l.t.Fatalf("operation %d: %+v comes to %s at %d (%s), want %s, or a repeat of %v; round %+v", i, now, got, res.Seq, res.Detail, want, seq, r)
 	}
@@ -115,7 +112,7 @@ func (l *life) comesTo(p *purse, now *said, r *cycle) string {
 		return "unknown_round"
 	case now.how == wallet.Freeze: // said before, and forgotten
 		return "round_frozen"
-	case !r.frozen && !p.blocked && (l.n.version < 5 || l.w.s.Head().TimeMS-l.w.nowMS > hourMS || l.n.ms-r.openedMS < 30*dayMS):
+	case !r.frozen && !p.blocked && !l.pastTerm(p, r) && (l.n.version < 5 || l.shardAge(r.openedShardMS) < 30*dayMS):
 		return "round_not_frozen"
 	case l.n.byTokenSeq != 0 && now.unverified:
 		return "second_approver_required"
@@ -149,15 +146,18 @@ func (l *life) playOn(i int, s *place) {
 	if errors.As(err, &refused) {
 		got = string(refused.Code)
 	}
-	if got == "round_not_frozen" && want == "ok" && !p.blocked && l.backMS >= r.openedMS {
-		return // its age counts from when the clocks were set back
-	}
 	if repeat != nil || got != want {
 		l.t.Fatalf("operation %d: round %+v is played on: %s (%v), want %s; repeat %v", i, r, got, err, want, repeat)
 	}
 	if got != "ok" {
 		return
 	}
+	l.strategyStep(i, s, r, req, asked)
+}
+
+// strategyStep commits a step that was prepared on the player's behalf.
+func (l *life) strategyStep(i int, s *place, r *cycle, req wallet.PlayRequest, asked said) {
+	p := l.n.purses[s.id]
 	o := outcome{win: min(l.r.Int64N(400), r.stake*500-r.win)}
 	if l.r.IntN(3) == 0 {
 		o.next, o.state = 1, []byte{byte(i)}
@@ -171,7 +171,7 @@ func (l *life) playOn(i int, s *place) {
 	l.met["played on"]++
 	s.seats[slices.IndexFunc(s.seats, func(at *seat) bool { return at.round == r })].step++
 	if r.approver = ""; l.n.version < 6 {
-		r.steppedMS = l.n.ms
+		r.steppedMS, r.steppedShardMS = l.n.ms, res.TimeMS
 	}
 	if r.win += o.win; o.next == 0 {
 		l.over(s, r, r.win)

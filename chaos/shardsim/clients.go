@@ -244,6 +244,7 @@ func (c *Cluster) play(q wallet.PlayRequest, staleEvaluation *staleEvaluation) c
 			if s.Head().Version >= wallet.Version {
 				played.RequestID = q.Step % 3 // some steps have none
 			}
+			played.Actor = q.Person
 			if !step.closed {
 				played.NextActions, played.State = 1, step.digest[:8]
 			}

@@ -43,7 +43,9 @@ func operatorRevision(revision byte) *wallet.Operator {
 		catalogue.Games = append(catalogue.Games, wallet.OfferedGame{Game: game})
 	}
 	catalogue.Games[int(revision)%len(games)].Modes = []string{modeBase}
-	return &wallet.Operator{Operator: operator, Jurisdiction: "test", Settings: &wallet.OperatorSettings{Revision: uint64(revision), Catalogue: catalogue}}
+	return &wallet.Operator{Operator: operator, Jurisdiction: "test", Settings: &wallet.OperatorSettings{
+		Revision: uint64(revision), Catalogue: catalogue, AbandonedAfterMS: 1000 * int64(revision%3),
+	}}
 }
 
 // studio is a client that acts as a game studio. It releases new builds of the games

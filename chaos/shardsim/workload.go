@@ -84,6 +84,8 @@ func (w *workload) work() {
 			})
 		}
 	}
+	w.all.Go(func() { (&abandoner{player{client: w.client(51, 0), seat: w.seats[0], game: games[2]}}).run() })
+	w.all.Go(func() { (&blocker{w.client(52, 0), w.seats[0].shard}).run() })
 	for i, s := range w.seats {
 		w.all.Go(func() { (&player{client: w.client(2, i), seat: s, game: games[i%len(games)]}).run() })
 		w.all.Go(func() { (&reader{client: w.client(3, i)}).run() })

@@ -1,0 +1,100 @@
+package wallet_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/edgereel/edgereel/wallet"
+)
+
+type naiveBlock struct {
+	what    wallet.Blocked
+	untilMS int64
+	self    bool
+}
+
+// naiveBlocks holds the blocks in force by id. Those without an id share the key "".
+type naiveBlocks map[string]naiveBlock
+
+// at drops the expired blocks, and returns what the others refuse.
+func (n naiveBlocks) at(ms int64) (all wallet.Blocked) {
+	for id, b := range n {
+		if !b.self && b.untilMS != 0 && ms >= b.untilMS {
+			delete(n, id)
+		}
+		all |= n[id].what
+	}
+	return all
+}
+
+// place and lift report whether the request is accepted.
+func (n naiveBlocks) place(id string, b naiveBlock) bool {
+	old, found := n[id]
+	if found && id != "" && !b.self {
+		return old == b
+	}
+	n[id] = naiveBlock{old.what | b.what, max(old.untilMS, b.untilMS), b.self}
+	return true
+}
+
+func (n naiveBlocks) lift(id string, ms int64) bool {
+	if b, found := n[id]; !found || b.self && ms < b.untilMS {
+		return id == "" && len(n) == 0
+	}
+	delete(n, id)
+	return true
+}
+
+func drawBlock(r *rand.Rand, id string, ms int64) naiveBlock {
+	b := naiveBlock{what: []wallet.Blocked{wallet.BlockedPlay, noPlay, noAccess}[r.IntN(3)]}
+	if b.self = id == "request" || id == "register"; b.self {
+		b.what = noPlay
+	}
+	if b.self || id != "" && r.IntN(2) == 0 {
+		b.untilMS = ms + hourMS*(1+r.Int64N(20))
+	}
+	return b
+}
+
+func TestShard_NaiveBlocks(t *testing.T) {
+	w, id := fundedWallet(t)
+	r, n, met := rand.New(rand.NewPCG(5, 6)), naiveBlocks{}, map[wallet.Code]int{}
+	var applied []wallet.Op
+	for i := range 1500 {
+		w.pass(hourMS)
+		blocked := n.at(w.nowMS)
+		paid := w.apply(deposit(id, fmt.Sprint("in", i), 9), withdraw(id, fmt.Sprint("out", i), 1))
+		if (paid[0].Code == wallet.CodeOK) != (blocked&wallet.BlockedDeposit == 0) || (paid[1].Code == wallet.CodeOK) != (blocked&wallet.BlockedWithdraw == 0) {
+			t.Fatalf("operation %d: payments returned %q and %q with %+v", i, paid[0].Code, paid[1].Code, n)
+		}
+		name := []string{"", "aml", "court", "request", "register"}[r.IntN(5)]
+		var b naiveBlock
+		var want bool
+		if r.IntN(4) == 0 {
+			b = drawBlock(r, name, w.nowMS)
+			want = n.place(name, b)
+		} else {
+			want = n.lift(name, w.nowMS)
+		}
+		op := w.blockChange(b.what, wallet.BlockChange{ID: name, UntilMS: b.untilMS, SelfExclusion: b.self})
+		code := w.apply(op)[0].Code
+		if met[code]++; (code == wallet.CodeOK) != want {
+			t.Fatalf("operation %d: %q %+v returned %q with %+v", i, name, b, code, n)
+		}
+		if want {
+			applied = append(applied, op)
+			w.must(applied[r.IntN(len(applied))]) // a late retry
+		}
+		if i%100 == 0 {
+			w.must(&wallet.NewEpoch{Cluster: fmt.Sprint(i), Epoch: w.s.Head().Epoch + 1})
+			w.s = restored(t, w.s)
+		}
+		if got := w.view(id).Blocked; got != n.at(w.nowMS) {
+			t.Fatalf("operation %d: blocked from %d with %+v", i, got, n)
+		}
+	}
+	if min(met[wallet.CodeBlockExists], met[wallet.CodeSelfExcluded], met[wallet.CodeUnknownBlock]) == 0 {
+		t.Errorf("a refusal never occurred: %v", met)
+	}
+}
