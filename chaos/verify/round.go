@@ -162,8 +162,8 @@ func (x *extract) next(seq uint64, input, result []byte) error {
 			return fmt.Errorf("record %d: %w", seq, err)
 		}
 		if o.Wallet == x.want.Wallet && o.Round == x.want.Number && res.Resolved {
-			x.round.Resolution = resolutionNames[o.Resolution]
-			x.paid(res.WinMinor)
+			x.round.Resolution = fmt.Sprint(uint8(o.Resolution))
+			x.paid(res, res.WinMinor)
 		}
 	case *wallet.NewEpoch:
 		x.round.SeedDiscarded = x.round.Seed == "" // the round's first step resets this
@@ -175,10 +175,10 @@ func (x *extract) next(seq uint64, input, result []byte) error {
 	return nil
 }
 
-var resolutionNames = map[wallet.Resolution]string{wallet.Refund: "refund", wallet.PayWinSoFar: "pay_win_so_far", wallet.PlayOn: "play_on"}
-
-func (x *extract) paid(amountMinor int64) {
-	if amountMinor != x.round.WinMinor {
+// paid records a payout that does not follow from the rest of the record. It leaves paid rounds
+// alone, because the verifier of v0.2.0 rejects unknown fields.
+func (x *extract) paid(res *wallet.Result, amountMinor int64) {
+	if res.Free.GrantID != "" && (amountMinor != x.round.WinMinor || x.round.Refunded()) {
 		x.round.PaidMinor = &amountMinor
 	}
 }
@@ -192,14 +192,11 @@ func (x *extract) play(seq uint64, o *wallet.Play, result []byte) error {
 	if x.round.Closed = o.Closed; !o.Closed {
 		return nil
 	}
-	if o.Person != "" {
-		x.round.Resolution = resolutionNames[wallet.PlayOn]
-	}
 	res, err := wallet.DecodeResult(result)
 	if err != nil {
 		return fmt.Errorf("record %d: %w", seq, err)
 	}
-	x.paid(res.RoundWinMinor)
+	x.paid(res, res.RoundWinMinor)
 	return nil
 }
 

@@ -125,7 +125,7 @@ func TestRound_Strategy(t *testing.T) {
 			t.Errorf("with a choice that is %d off there are %d faults: %+v", shift, faults, report.Problems)
 		}
 		r, err := w.export(1)
-		if err != nil || r.Steps[0].Person != "" || r.Steps[1].Person != "ann" || r.Resolution != "play_on" || r.Paid() != r.WinMinor {
+		if err != nil || r.Steps[0].Person != "" || r.Steps[1].Person != "ann" || r.Resolution != "" || r.ResolutionName() != "play_on" || r.Paid(0) != r.WinMinor {
 			t.Fatalf("exported %+v, %v", r, err)
 		}
 		_, err = record.Replay(t.Context(), w.module, r)
@@ -217,7 +217,7 @@ func TestRound_ShowsResolutionAndPayment(t *testing.T) {
 	bought := w.apply(w.buy(1))
 	w.apply(&wallet.NewEpoch{Cluster: "recovered", Epoch: 2})
 	w.refund("ann", "ben")
-	if r, err := w.export(1); err != nil || r.Resolution != "refund" || r.Paid() != bought.CostMinor || !r.SeedDiscarded {
+	if r, err := w.export(1); err != nil || r.Resolution != "1" || r.PaidMinor != nil || r.Paid(bought.CostMinor) != bought.CostMinor || !r.SeedDiscarded {
 		t.Errorf("exported %+v, %v", r, err)
 	}
 }

@@ -40,22 +40,42 @@ type Round struct {
 	LedgerVersion uint8  `json:"ledger_version,omitempty"`
 	OpenedSeq     uint64 `json:"opened_seq,omitempty"`
 	CommittedSeq  uint64 `json:"committed_seq,omitempty"`
-	// Resolution is refund, pay_win_so_far or play_on. It is empty if the round is open
-	// or its player finished it.
+	// Resolution is "1" if staff refunded the round, "2" if they paid its win so far, and
+	// otherwise empty.
 	Resolution string `json:"resolution,omitempty"`
-	// PaidMinor is what the ledger paid for a finished round. It is omitted if that equals
-	// the total of all steps.
+	// PaidMinor is what the ledger paid for a free round that was capped or refunded. It is
+	// omitted for all other rounds.
 	PaidMinor *int64 `json:"paid_minor,omitempty"`
 	// SeedDiscarded is true if a recovery ended the session without revealing its seed.
 	SeedDiscarded bool   `json:"seed_discarded,omitempty"`
 	Steps         []Step `json:"steps"`
 }
 
-// Paid returns what the record says that the ledger paid, which is 0 while the round is open.
-func (r *Round) Paid() int64 {
+// Refunded reports whether staff returned the round's cost and voided its wins.
+func (r *Round) Refunded() bool { return r.Resolution == "1" }
+
+// ResolutionName returns refund, pay_win_so_far or play_on. It returns "" if the round is open
+// or its player finished it.
+func (r *Round) ResolutionName() string {
+	switch {
+	case r.Refunded():
+		return "refund"
+	case r.Resolution == "2":
+		return "pay_win_so_far"
+	case r.Closed && len(r.Steps) > 0 && r.Steps[len(r.Steps)-1].Person != "":
+		return "play_on"
+	}
+	return r.Resolution
+}
+
+// Paid returns what the ledger paid according to the record, which is 0 while the round is
+// open. Only a refund needs costMinor, which follows from the module's manifest.
+func (r *Round) Paid(costMinor int64) int64 {
 	switch {
 	case r.PaidMinor != nil:
 		return *r.PaidMinor
+	case r.Refunded():
+		return costMinor
 	case r.Closed || r.Resolution != "":
 		return r.WinMinor
 	}

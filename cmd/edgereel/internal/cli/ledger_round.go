@@ -82,10 +82,14 @@ func printRound(out io.Writer, r *record.Round) error {
 		}
 		fmt.Fprintf(out, "step %-7d action %d, choice %d: %s, %d draws, at sequence %d\n", i+1, s.Action, s.Choice, what, s.Draws, s.ShardSeq)
 	}
-	if r.Resolution != "" {
-		fmt.Fprintf(out, "resolution   %s\n", r.Resolution)
+	if name := r.ResolutionName(); name != "" {
+		fmt.Fprintf(out, "resolution   %s\n", name)
 	}
-	_, err := fmt.Fprintf(out, "win          %d, closed %t\npaid         %d\n", r.WinMinor, r.Closed, r.Paid())
+	paid := fmt.Sprint(r.Paid(0))
+	if r.Refunded() && r.PaidMinor == nil {
+		paid = "the round's cost"
+	}
+	_, err := fmt.Fprintf(out, "win          %d, closed %t\npaid         %s\n", r.WinMinor, r.Closed, paid)
 	return err
 }
 

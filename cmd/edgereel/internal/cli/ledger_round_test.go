@@ -20,7 +20,7 @@ func roundOutputs() map[string]any {
 		"ledger-round": &record.Round{
 			Schema: record.Version, Kind: record.Kind, Round: exampleWallet + "-41", RoundID: 41, Session: exampleWallet + "-3", Game: "comet-spins",
 			ModuleDigest: exampleDigest, Algorithm: 1, Commitment: exampleHash, ClientSeed: "mine", Seed: exampleHash, Mode: "base", StakeMinor: 100,
-			WinMinor: 250, Closed: true, LedgerVersion: 5, OpenedSeq: 90, CommittedSeq: 89, Resolution: "refund", PaidMinor: new(int64(100)), SeedDiscarded: true, Steps: []record.Step{{
+			WinMinor: 250, Closed: true, LedgerVersion: 5, OpenedSeq: 90, CommittedSeq: 89, Resolution: "1", PaidMinor: new(int64(100)), SeedDiscarded: true, Steps: []record.Step{{
 				ShardSeq: 97, Step: 7, Nonce: 44, Action: 1, StateHash: strings.Repeat("0", 64), WinMinor: 250, Closed: true, Draws: 5, DrawsDigest: exampleHash,
 				Presentation: []byte("shown"), Incident: "trap", Person: "ann",
 			}},
@@ -175,7 +175,8 @@ func TestRound_Verify(t *testing.T) {
 		"a record of the first release": {func(r *record.Round) { r.CommittedSeq, r.LedgerVersion, r.OpenedSeq = 0, 0, 0 }, "", ExitUnproved, ExitOK, "export the round again"},
 		"a sealed seed":                 {func(r *record.Round) { r.Seed = "" }, "", ExitNotYet, ExitNotYet, "cannot be verified yet"},
 		"a discarded seed":              {func(r *record.Round) { r.Seed, r.SeedDiscarded = "", true }, "", ExitUnproved, ExitUnproved, "a recovery"},
-		"a refund":                      {func(r *record.Round) { r.Resolution, r.PaidMinor = "refund", new(int64(75)) }, "", ExitOK, ExitOK, "won 5, and the ledger paid 75"},
+		"a refund as v0.2.0 exports it": {func(r *record.Round) { r.Resolution, r.Steps, r.Closed, r.WinMinor = "1", r.Steps[:1], false, 0 }, "", ExitOK, ExitOK, "resolution refund, paid 5"},
+		"a capped free round":           {func(r *record.Round) { r.PaidMinor = new(int64(3)) }, "", ExitOK, ExitOK, "won 5, and the ledger paid 3"},
 		"another win":                   {func(r *record.Round) { r.WinMinor++ }, "", ExitVerdict, ExitVerdict, "NOT the same"},
 	} {
 		t.Run(name, func(t *testing.T) {

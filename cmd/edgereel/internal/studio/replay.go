@@ -121,6 +121,9 @@ func (p *Replay) Do(ctx context.Context, out io.Writer, r *record.Round) error {
 		return differs
 	}
 	report := newReplayReport(m.Digest(), r, list)
+	mode, _ := m.Manifest().Mode(r.Mode)
+	costMinor, _ := mode.CostMinor(r.StakeMinor) // the replay reports a wrong mode or stake
+	report.Resolution, report.PaidMinor = r.ResolutionName(), r.Paid(costMinor)
 	if report.Same = differs == nil; differs != nil {
 		report.Problem = strings.TrimPrefix(differs.Error(), "record: ")
 	}
@@ -161,7 +164,6 @@ func (p *Replay) order(r *record.Round) error {
 
 func newReplayReport(digest [32]byte, r *record.Round, list []record.Replayed) *ReplayReport {
 	report := &ReplayReport{Schema: 1, Round: r.Round, ModuleDigest: digestText(digest), Mode: r.Mode, StakeMinor: r.StakeMinor, Steps: []ReplayStep{}}
-	report.Resolution, report.PaidMinor = r.Resolution, r.Paid()
 	for _, x := range list {
 		s := ReplayStep{
 			Action: x.Action, WinMinor: x.WinMinor, Closed: x.Closed, State: hex.EncodeToString(x.State), Fuel: x.Fuel,
