@@ -3,6 +3,8 @@
 package e2e
 
 import (
+	"fmt"
+	"math/bits"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -21,7 +23,43 @@ func TestLongPlayersComeAndGo(t *testing.T) {
 	c.deposit(c.client, p, 100_000)
 	c.changeBrand(&edgereelv1.SetBrandRequest{AbandonedAfterMs: new(time.Hour.Milliseconds())}) // waits for ledger version 6
 	c.playOnTwoDevices(p)
+	c.verifyCappedFreeRound(p)
 	c.abandonBeforeFailover(p)
+}
+
+func (c *cluster) moduleFile(id string) string {
+	path := filepath.Join(c.t.TempDir(), "game.wasm")
+	for _, game := range games.All() {
+		if game.ID == id {
+			write(c.t, path, game.Wasm)
+		}
+	}
+	return path
+}
+
+func (c *cluster) verifyCappedFreeRound(p purse) {
+	const game = "comet-spins"
+	c.ask(&struct{}{}, "wallet", "free-rounds", "grant", p.wallet, "--id", "capped", "--game", game, "--rounds", "1000", "--stake", "100",
+		"--max-win", "1", "--expires", time.Now().AddDate(0, 0, 7).Format(time.DateOnly), "--reason", "test")
+	session := c.newDevice(p, game)
+	var last *edgereelv1.PlayResponse
+	for last.GetRoundWinMinor() == 0 || last.GetRoundOpen() {
+		bet := client.Bet{Mode: "base", StakeMinor: 100, GrantID: "capped"}
+		if last.GetRoundOpen() {
+			bet = client.Bet{Action: uint32(bits.TrailingZeros32(last.GetNextActions()))}
+		}
+		var err error
+		if last, err = session.Play(c.t.Context(), bet); err != nil {
+			c.t.Fatal(err)
+		}
+	}
+	if _, err := session.Close(c.t.Context()); err != nil {
+		c.t.Fatal(err)
+	}
+	want := fmt.Sprintf("its steps won %d, and the ledger paid 1.", 1+last.GetFreeRound().GetRoundCappedMinor())
+	if r := c.run("round", "verify", "--module", c.moduleFile(game), "--round", last.GetRound()); r.code != 0 || !strings.Contains(r.stdout, want) {
+		c.t.Errorf("exit code %d, want 0 and %q\n%s%s", r.code, want, r.stdout, r.stderr)
+	}
 }
 
 func (c *cluster) changeBrand(change *edgereelv1.SetBrandRequest) {
@@ -59,12 +97,7 @@ func (c *cluster) playOnTwoDevices(p purse) {
 }
 
 func (c *cluster) abandonBeforeFailover(p purse) {
-	session, module := c.newDevice(p, "ember-vault"), filepath.Join(c.t.TempDir(), "game.wasm")
-	for _, game := range games.All() {
-		if game.ID == "ember-vault" {
-			write(c.t, module, game.Wasm)
-		}
-	}
+	session, module := c.newDevice(p, "ember-vault"), c.moduleFile("ember-vault")
 	bought, err := session.Play(c.t.Context(), client.Bet{Mode: "buy", StakeMinor: 10})
 	if err != nil {
 		c.t.Fatal(err)
