@@ -47,11 +47,11 @@ func startClusterWith(t *testing.T, dir string, env []string) *cluster {
 	return startClusterOf(t, program(t), dir, env)
 }
 
-func startClusterOf(t *testing.T, bin, dir string, env []string) *cluster {
+func startClusterOf(t *testing.T, bin, dir string, env []string, devFlags ...string) *cluster {
 	t.Helper()
 	c := &cluster{t: t, bin: bin, dir: dir, home: t.TempDir(), hand: map[string]*process{}}
 	t.Cleanup(c.showLogs) // after dev has ended
-	dev := c.command("dev", "--data", dir)
+	dev := c.command(append([]string{"dev", "--data", dir}, devFlags...)...)
 	dev.Env = append(dev.Env, env...)
 	c.nodeEnv, c.dev = env, launch(t, dev, syscall.SIGINT)
 	path := filepath.Join(dir, "cluster.json")
