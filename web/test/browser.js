@@ -28,12 +28,12 @@ const browser = await chromium.launch({
 after(() => browser.close());
 
 /** Makes an operator's call at whichever node takes it. */
-export async function operate(procedure, request) {
+export async function operate(procedure, request, token = demo.token) {
   const path = procedure.includes("/") ? procedure : `OperatorService/${procedure}`;
   for (let tries = 0; ; tries++) {
     const response = await fetch(`${nodes[tries % nodes.length].url}/edgereel.v1.${path}`, {
       method: "POST",
-      headers: { "Content-Type": "application/json", Authorization: `Bearer ${demo.token}` },
+      headers: { "Content-Type": "application/json", Authorization: `Bearer ${token}` },
       body: JSON.stringify(request),
     });
     if (response.ok) return response.json();
@@ -96,6 +96,33 @@ export function isUTC(shown, fromMS, toMS = Date.now()) {
 export const button = (page, name) => page.getByRole("button", { name, exact: true });
 export const sees = (page, text) => page.getByText(text).first().waitFor();
 export const rows = (page, name) => page.getByRole("region", { name, exact: true }).locator("tbody tr");
+
+export const go = (page, name) => page.getByRole("link", { name, exact: true }).click();
+
+/** Waits for a table, and returns the texts of its cells. */
+export async function cells(page, name) {
+  await rows(page, name).first().waitFor();
+  return rows(page, name).evaluateAll((all) => all.map((row) => [...row.cells].map((cell) => cell.textContent)));
+}
+
+export async function signIn(page, token) {
+  await page.getByLabel("Token").fill(token);
+  await button(page, "Sign in").click();
+}
+
+export async function search(page, id) {
+  await page.getByRole("searchbox").fill(id);
+  await button(page, "Search").click();
+}
+
+/** Opens a node's console at a fragment in a new tab, and signs in with the token that the Go test issued to `who`. */
+export async function consoleAs(t, who, fragment = "") {
+  const page = await tab(t, { permissions: ["clipboard-read", "clipboard-write"] });
+  await page.goto(new URL(`/console${fragment}`, nodes[0].streamURL).href);
+  await signIn(page, process.env[`EDGEREEL_${who}_TOKEN`]);
+  await button(page, "Sign out").waitFor();
+  return page;
+}
 
 /** Plays one step, and gives what the page then says of its connection. */
 export async function spin(page, press = () => page.locator(".spin").first().click()) {

@@ -1,6 +1,22 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { audit, button, demo, hash, isUTC, nodes, operate, origin, rows, sees, tab } from "./browser.js";
+import {
+  audit,
+  button,
+  cells,
+  demo,
+  go,
+  hash,
+  isUTC,
+  nodes,
+  operate,
+  origin,
+  rows,
+  search,
+  sees,
+  signIn,
+  tab,
+} from "./browser.js";
 
 const evidence = {
   Regions: /3 of 3 shards have a leader/,
@@ -8,25 +24,14 @@ const evidence = {
   Games: /^[1-9][\d,]* rounds so far/,
   Money: /3 shards sum to 0.*same chain/,
 };
-const go = (page, name) => page.getByRole("link", { name, exact: true }).click();
-
-/** Waits for a table, and gives the texts of its cells. */
-async function cells(page, name) {
-  await rows(page, name).first().waitFor();
-  return rows(page, name).evaluateAll((all) => all.map((row) => [...row.cells].map((cell) => cell.textContent)));
-}
 
 test("a node's console needs a token, and shows what its roles allow", async (t) => {
   const page = await tab(t);
   await page.goto(new URL("/console", nodes[0].streamURL).href);
-  const signIn = async (token) => {
-    await page.getByLabel("Token").fill(token);
-    await button(page, "Sign in").click();
-  };
-  await signIn(demo.players[0].token);
+  await signIn(page, demo.players[0].token);
   await sees(page, "Not signed in: the token has no role");
   await audit(page, "login");
-  await signIn(process.env.EDGEREEL_AUDITOR_TOKEN);
+  await signIn(page, process.env.EDGEREEL_AUDITOR_TOKEN);
   await sees(page, /3 of 3 nodes are up.*keeps its quorum/);
   assert.equal(await page.locator(".kill").count(), 0);
   await go(page, "Money");
@@ -212,14 +217,19 @@ test("every page shows its evidence, also after a kill", async (t) => {
           currency: "EUR",
         });
       }
-      if (name === "Money") {
-        await sees(page, /^Reconciled/);
-        await timed("a round", () => rows(page, "Ledger entries").getByRole("button").first().click(), "its steps");
-        await timed("its replay", () => button(page, "Replay").click(), "with the same result");
-      }
       assert.equal(await page.locator(".act").count(), 0, "nobody has to act");
       await audit(page, `${name}-${when}`);
     }
+    await timed("a player", () => search(page, demo.players[0].player), /^Reconciled/);
+    assert.equal(await page.locator(".act").count(), 0, "nobody has to act");
+    await timed("a round", () => rows(page, "Ledger entries").getByRole("link").first().click(), "Step 1");
+    await page
+      .getByRole("img", { name: /^Reel 1: / })
+      .first()
+      .waitFor();
+    await timed("its replay", () => button(page, "Replay").click(), "with the same result");
+    await audit(page, `Round-${when}`);
+    await timed("Reports", () => go(page, "Reports"), "GGR by day, EUR");
     t.diagnostic(`${process.env.EDGEREEL_ROUNDS} rounds, ${when}, from click to evidence: ${took.join(", ")}`);
     await go(page, "Regions");
   };

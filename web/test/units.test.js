@@ -290,3 +290,26 @@ test("an action shows its token, and marks an unverified name", async () => {
   assert.equal(actedBy({ actor: "acme", person: "" }), "token acme");
   assert.equal(actedBy({ person: "Ben" }), "Ben (unverified)"); // a v0.2.0 node sends no actor
 });
+
+test("CSV keeps text as text and amounts exact", async () => {
+  const { toCSV, text, decimal } = await load("console/reports/columns");
+  const columns = [text("Id", (r) => r.id), decimal("Amount", (r) => r.minor)];
+  for (const [id, minor, exponent, line] of [
+    ["=1+1", "-9007199254740993", 2, `"'=1+1",-90071992547409.93`],
+    [' @a,"b"\n', "1000", 0, `"' @a,""b""\n",1000`],
+    ["－1", "5", 3, `"'－1",0.005`],
+    ["a-b", "0", 2, `"a-b",0.00`],
+  ]) {
+    assert.equal(toCSV(columns, [{ id, minor, exponent }]), `"Id","Amount"\r\n${line}\r\n`);
+  }
+});
+
+test("a console link carries any id, and no id is mistaken for a credential", async () => {
+  const { parseRoute, walletLink } = await load("console/route");
+  for (const player of ["a/b?c#d", "100%", "a&token=b", " 玩家+ "]) {
+    const fragment = walletLink("w", { player }).slice(1);
+    assert.deepEqual(parseRoute(fragment), { page: "support", view: "wallet", query: { id: "w", player } });
+    assert.equal(new URLSearchParams(fragment).has("token"), false);
+  }
+  assert.deepEqual(parseRoute("money/w"), parseRoute(walletLink("w").slice(1)));
+});

@@ -16,7 +16,11 @@ const patienceMS = 10_000;
  * Calls `read` periodically while the component is mounted. An error replaces the last value, so that stale
  * data never looks current.
  */
-export function usePoll<T>(key: string, everyMS: number | typeof sparingly, read: () => Promise<T>): Polled<T> {
+export function usePoll<T>(
+  key: string,
+  everyMS: number | ((tookMS: number, value: NoInfer<T> | undefined) => number),
+  read: () => Promise<T>,
+): Polled<T> {
   const [polled, setPolled] = useState<Polled<T> & { key: string }>({ key });
   useEffect(() => {
     let timer = 0;
@@ -24,14 +28,17 @@ export function usePoll<T>(key: string, everyMS: number | typeof sparingly, read
     const again = async () => {
       const beganMS = performance.now();
       timer = setTimeout(() => setPolled({ key, error: "The nodes are slow to respond." }), patienceMS);
-      const next = await read().then(
+      const next: Polled<T> = await read().then(
         (value) => ({ value }),
         (error) => ({ error: messageOf(error) }),
       );
       clearTimeout(timer);
       if (!shown) return;
       setPolled({ key, ...next });
-      timer = setTimeout(again, typeof everyMS === "number" ? everyMS : everyMS(performance.now() - beganMS));
+      timer = setTimeout(
+        again,
+        typeof everyMS === "number" ? everyMS : everyMS(performance.now() - beganMS, next.value),
+      );
     };
     void again();
     return () => {

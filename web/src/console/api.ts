@@ -5,7 +5,14 @@ import type { Procedures } from "./schema";
 type Name = keyof Procedures;
 
 /** A rejection that every node would return, so the call is not retried. */
-export class Refusal extends Error {}
+export class Refusal extends Error {
+  constructor(
+    message: string,
+    readonly code: string,
+  ) {
+    super(message);
+  }
+}
 
 /** A read-only client for the public API that uses one token. */
 export class Api {
@@ -17,13 +24,18 @@ export class Api {
     readonly token: string,
   ) {}
 
-  /** The roles that the token claims. Only the nodes verify them. */
-  get roles(): string[] {
+  /** What the token claims. Only the nodes verify it. A personal token is limited to one brand or studio. */
+  get claims(): { roles: string[]; personal: boolean } {
     try {
-      return [...JSON.parse(atob((this.token.split(".")[1] ?? "").replaceAll("-", "+").replaceAll("_", "/"))).roles];
+      const payload = JSON.parse(atob((this.token.split(".")[1] ?? "").replaceAll("-", "+").replaceAll("_", "/")));
+      return { roles: [...(payload.personal ?? payload).roles], personal: Boolean(payload.personal) };
     } catch {
-      return [];
+      return { roles: [], personal: false };
     }
+  }
+
+  get roles(): string[] {
+    return this.claims.roles;
   }
 
   async at<P extends Name>(
@@ -42,15 +54,18 @@ export class Api {
     this.#silent[answer ? "delete" : "add"](node);
     if (answer && response?.ok) return answer;
     const message = String(answer?.message ?? `${node.name} did not respond`);
-    throw new (message.startsWith("not_applied: ") ? Refusal : Error)(message.replace(/^\w+: \w+: /, ""));
+    const [, effect, code = "", text = message] = /^(\w+): (\w+): (.*)/s.exec(message) ?? [];
+    throw effect === "not_applied" ? new Refusal(text, code) : new Error(text);
   }
 
   /** Tries the nodes in turn until one returns a result or a Refusal. */
   async any<P extends Name>(procedure: P, request: Partial<Procedures[P][0]>): Promise<Procedures[P][1]> {
+    // A node waits up to 10 s for the analytics service.
+    const limitMS = procedure.startsWith("ReportService/") ? 12_000 : 6000;
     let last: unknown;
     for (const node of this.site.nodes.toSorted((a, b) => Number(this.#silent.has(a)) - Number(this.#silent.has(b)))) {
       try {
-        return await this.at(node, procedure, request, 6000);
+        return await this.at(node, procedure, request, limitMS);
       } catch (error) {
         if (error instanceof Refusal) throw error;
         last = error;

@@ -8,6 +8,9 @@ import { Login } from "./login";
 import { Money } from "./money";
 import { Operations } from "./operations";
 import { Regions } from "./regions";
+import { Reports } from "./reports";
+import { parseRoute } from "./route";
+import { Support } from "./support";
 import "./console.css";
 
 /** A page is shown if the token has one of its roles. The nodes enforce the roles on every call. */
@@ -15,25 +18,29 @@ const pages = [
   { name: "Regions", roles: ["auditor"], View: Regions },
   { name: "Operations", roles: ["auditor"], View: Operations },
   { name: "Games", roles: ["studio", "admin", "auditor"], View: Games },
+  { name: "Support", roles: ["operator", "auditor"], View: Support },
+  { name: "Reports", roles: ["operator", "auditor", "studio"], View: Reports },
   { name: "Money", roles: ["auditor", "operator"], View: Money },
 ] as const;
 
 function Console({ site }: { site: Site }) {
   const [token, setToken] = useState(sessionStorage.getItem("console") ?? site.demo?.token ?? "");
   const api = useMemo(() => new Api(site, token), [token]);
-  const [asked, subject] = useRoute();
+  const route = parseRoute(useRoute().join("/"));
   const keep = (next: string) => {
     sessionStorage.setItem("console", next);
     setToken(next);
   };
   if (!token) return <Login site={site} onToken={keep} />;
   const allowed = pages.filter(({ roles }) => roles.some((role) => api.roles.includes(role)));
+  const isBrandStaff = api.claims.personal && !api.roles.includes("studio");
+  const asked = route.page || (isBrandStaff ? "support" : "");
   const page = pages.find(({ name }) => name.toLowerCase() === asked) ?? allowed[0] ?? pages[0];
   return (
     <>
       <Header>
         <nav>
-          {pages.map(({ name }) => (
+          {allowed.map(({ name }) => (
             <a key={name} href={`#${name.toLowerCase()}`} aria-current={name === page.name && "page"}>
               {name}
             </a>
@@ -49,7 +56,7 @@ function Console({ site }: { site: Site }) {
       </Header>
       <main>
         {allowed.includes(page) ? (
-          <page.View api={api} subject={subject} />
+          <page.View api={api} route={route} />
         ) : (
           <Claim promise={page.name} tone="none">
             This page needs a token with the role {page.roles.join(" or ")}.

@@ -4,7 +4,8 @@ import { sparingly, usePoll } from "../common/poll";
 import { type Api, groupBy, sum } from "./api";
 import { Claim, Unproved } from "./claim";
 import { leftOut } from "./coverage";
-import { Wallet } from "./wallet";
+import { roundLink } from "./route";
+import { SearchBox } from "./search";
 
 const promise = "No cent is created or lost";
 
@@ -82,7 +83,7 @@ function OpenRounds({ api }: { api: Api }) {
         empty={error ?? (value ? "There are no open rounds." : "…")}
         rows={(value?.rounds ?? []).map((r) => [
           r.round.round,
-          <a href={`#money/${r.wallet}`}>
+          <a href={roundLink(r.round.round)}>
             <code>{r.round.round}</code>
           </a>,
           r.game,
@@ -97,18 +98,7 @@ function OpenRounds({ api }: { api: Api }) {
   );
 }
 
-export function Money({ api, subject }: { api: Api; subject?: string }) {
-  const players = api.site.demo?.players ?? [];
-  const wallet = subject ?? players[0]?.wallet;
-  const find = (event: SubmitEvent) => {
-    event.preventDefault();
-    location.hash = `money/${
-      String(new FormData(event.target as HTMLFormElement).get("id"))
-        .trim()
-        .toLowerCase()
-        .split("-")[0]
-    }`;
-  };
+export function Money({ api }: { api: Api }) {
   return (
     <>
       {api.roles.includes("auditor") ? (
@@ -118,28 +108,10 @@ export function Money({ api, subject }: { api: Api; subject?: string }) {
           The ledger check needs a token with the role auditor.
         </Claim>
       )}
-      <h2>Wallet</h2>
+      <h2>Wallets</h2>
       {api.roles.includes("operator") ? (
         <>
-          <form class="row" onSubmit={find}>
-            <input
-              key={wallet}
-              name="id"
-              aria-label="Wallet id"
-              placeholder="Wallet id"
-              class="figure"
-              size={34}
-              defaultValue={wallet}
-              required
-            />
-            <button type="submit">Show</button>
-            {players.map((p) => (
-              <a key={p.wallet} href={`#money/${p.wallet}`}>
-                {p.player}
-              </a>
-            ))}
-          </form>
-          {wallet && <Wallet key={wallet} api={api} wallet={wallet} />}
+          <SearchBox api={api} text="" />
           <OpenRounds api={api} />
         </>
       ) : (

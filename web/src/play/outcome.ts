@@ -1,8 +1,12 @@
 import type { PlayResponse } from "@edgereel/client";
 
+type Played = Pick<PlayResponse, "incident" | "roundWinMinor" | "roundOpen"> & {
+  freeRound?: { roundCappedMinor: bigint } | undefined;
+};
+
 /** Describes the outcome of a step. A round counts as a win only if it returns more than it cost. */
 export function outcomeOf(
-  played: PlayResponse,
+  played: Played,
   costMinor: bigint,
   money: (minor: bigint) => string,
 ): { text: string; won: boolean } {

@@ -1,0 +1,58 @@
+//go:build unix
+
+package e2e
+
+import (
+	"database/sql"
+	"errors"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	_ "modernc.org/sqlite" // registers the driver
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
+)
+
+// TestLong_PagesBackOffice covers the console's Support and Reports pages with two brands.
+func TestLong_PagesBackOffice(t *testing.T) {
+	tier.Long(t)
+	run := pageTests(t)
+	c := startCluster(t, t.TempDir())
+	eventually(t, time.Minute, text("the ledger version is not active"), func() bool { return c.risen() >= len(c.file.Nodes) })
+	c.ask(new(any), "operator", "create", "zenith", "--jurisdiction", "demo", "--reason", "test")
+	env := []string{"EDGEREEL_TRUSTED_KEYS=" + c.trustedKeys(t, "browser")}
+	for name, args := range map[string]string{
+		"OPERATOR": "support --operator demo --role operator",
+		"AUDITOR":  "compliance --operator demo --role auditor",
+		"ZENITH":   "zenith --role operator",
+		"STUDIO":   "finance --studio edgereel --role studio",
+		"CLUSTER":  "regulator --role auditor",
+	} {
+		issued := c.runAny(strings.Fields("cluster token " + args)...)
+		if issued.code != 0 {
+			t.Fatalf("cluster token %s: %s", args, issued.stderr)
+		}
+		env = append(env, "EDGEREEL_"+name+"_TOKEN="+strings.TrimSpace(issued.stdout))
+	}
+	run(c.dev, "support.test.js", env...)
+
+	db, err := sql.Open("sqlite", filepath.Join(c.dir, "dev-analytics", "analytics.db")+"?_pragma=busy_timeout(30000)")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = db.ExecContext(t.Context(), string(readFile(t, webFolder+"/test/history.sql")))
+	if err := errors.Join(err, db.Close()); err != nil {
+		t.Fatal(err)
+	}
+	run(c.dev, "reports.test.js", env...)
+}
+
+func TestLong_PagesWithoutReports(t *testing.T) {
+	tier.Long(t)
+	run := pageTests(t)
+	c := startClusterOf(t, program(t), t.TempDir(), nil, "--no-reports")
+	eventually(t, time.Minute, text("the ledger version is not active"), func() bool { return c.risen() >= len(c.file.Nodes) })
+	run(c.dev, "no-reports.test.js")
+}

@@ -1,0 +1,57 @@
+// The lookups behind the search box. Any text can be a player's or a transaction's id, even if it looks like a
+// wallet's, so a search runs all of them. None of them writes to the ledger.
+
+import { moment, money, plural } from "../common/format";
+import { type Api, Refusal } from "./api";
+import { roundLink, walletLink } from "./route";
+
+export interface Match {
+  kind: string;
+  id: string;
+  detail: string;
+  link: string;
+}
+
+const maxPlayerBytes = 128;
+
+export async function findPlayer(api: Api, text: string): Promise<Match[]> {
+  const player = text.trim();
+  if (!player || new Blob([player]).size > maxPlayerBytes) return [];
+  if (!api.roles.includes("operator")) throw new Error("the token has no role operator");
+  const { wallets, blocks } = await api.any("ProtectionService/ListBlocks", { player });
+  if (wallets.length + blocks.length === 0) return [];
+  const detail = `${plural(wallets.length, "wallet")}, ${plural(blocks.length, "block")}`;
+  return [{ kind: "Player", id: player, detail, link: walletLink(wallets[0] ?? "", { player }) }];
+}
+
+async function walletExists(api: Api, wallet: string): Promise<boolean> {
+  try {
+    if (api.roles.includes("operator")) return Boolean(await api.any("OperatorService/GetWallet", { wallet }));
+  } catch (error) {
+    if (!(error instanceof Refusal && ["unknown_wallet", "wrong_operator"].includes(error.code))) throw error;
+  }
+  if (!api.roles.includes("auditor")) return false;
+  return (await api.any("ReportService/ListRounds", { wallet, limit: 1 })).rounds.length > 0;
+}
+
+/** A round's id is its wallet's id and a number. The round's own page says if the wallet has no such round. */
+export async function findWalletOrRound(api: Api, text: string): Promise<Match[]> {
+  const id = text.trim().toLowerCase();
+  const [, wallet, round] = /^([0-9a-f]{32})(-[1-9]\d*)?$/.exec(id) ?? [];
+  if (!wallet || !(await walletExists(api, wallet))) return [];
+  return [{ kind: round ? "Round" : "Wallet", id, detail: "", link: round ? roundLink(id) : walletLink(id) }];
+}
+
+export async function findTransactions(api: Api, text: string): Promise<Match[]> {
+  // Surrounding spaces usually come from pasting, but they can be part of the id.
+  const found = [...new Set([text, text.trim() || text])].map(async (transaction) => {
+    const { transactions } = await api.any("ReportService/ListTransactions", { transactionId: transaction });
+    return transactions.map((t) => ({
+      kind: "Transaction",
+      id: t.transactionId,
+      detail: `${t.operator}: ${t.kind}, ${money(t.amountMinor, t)}, ${moment(t.timeMs)} UTC`,
+      link: walletLink(t.wallet, { transaction }),
+    }));
+  });
+  return (await Promise.all(found)).flat();
+}

@@ -1,0 +1,61 @@
+import { moment, money } from "../common/format";
+import { State, Table } from "../common/parts";
+import { usePoll } from "../common/poll";
+import type { Api } from "./api";
+import { Missing } from "./missing";
+import { walletLink } from "./route";
+import type { BlockRecord } from "./schema";
+
+export const blockedActions = ({ deposits, withdrawals }: { deposits: boolean; withdrawals: boolean }) =>
+  ["play", deposits && "deposits", withdrawals && "withdrawals"].filter(Boolean).join(", ");
+
+function endOf({ untilMs, expires, selfExclusion }: BlockRecord): string {
+  if (untilMs === "0") return selfExclusion ? "never" : "when lifted";
+  return expires ? moment(untilMs) : `when lifted, after ${moment(untilMs)}`;
+}
+
+/** A player's wallets and blocks. The name comes from the link, so it is checked against `wallet`. */
+export function Player({ api, player, wallet }: { api: Api; player: string; wallet: string }) {
+  const polled = usePoll(player, 10_000, async () => {
+    const { blocks, wallets } = await api.any("ProtectionService/ListBlocks", { player });
+    if (wallet && !wallets.includes(wallet)) throw new Error("the wallet does not belong to the player in the link");
+    const balances = wallets.map((id) =>
+      api.any("OperatorService/GetWallet", { wallet: id }).then(
+        (found) => money(found.wallet.balanceMinor, found.wallet),
+        () => id,
+      ),
+    );
+    return { blocks, wallets, balances: await Promise.all(balances) };
+  });
+  if (!polled.value) return <Missing from={polled} what="The player is not shown" />;
+  const { blocks, wallets, balances } = polled.value;
+  return (
+    <>
+      <h2>
+        Player <bdi>{player}</bdi>
+      </h2>
+      <nav class="tabs" aria-label="The player's wallets">
+        {wallets.map((id, i) => (
+          <a key={id} href={walletLink(id, { player })} aria-current={id === wallet && "page"}>
+            Wallet with {balances[i]}
+          </a>
+        ))}
+      </nav>
+      <Table
+        label="Blocks"
+        head={["Block", "Refuses", "Since (UTC)", "Ends (UTC)", "Reason", "By", "Id"]}
+        empty="The player has no blocks."
+        rows={blocks.map((block) => [
+          block.blockId,
+          <State tone="held">{block.selfExclusion ? "self-exclusion" : "block"}</State>,
+          blockedActions(block),
+          moment(block.timeMs),
+          endOf(block),
+          <span class="prose">{block.reason}</span>,
+          block.person,
+          block.blockId,
+        ])}
+      />
+    </>
+  );
+}

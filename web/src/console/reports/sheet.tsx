@@ -1,0 +1,70 @@
+import { count, moment } from "../../common/format";
+import { State, Table } from "../../common/parts";
+import type { ReportCoverage } from "../schema";
+import { type Column, toCSV } from "./columns";
+
+const maxShownRows = 500;
+
+/** Says which days a report covers, and whether it can still change. */
+export function Coverage({ of }: { of: ReportCoverage }) {
+  const progress =
+    of.watermarkMs === "0" ? "A shard has not been read yet." : `Complete up to ${moment(of.watermarkMs)} UTC.`;
+  return (
+    <p>
+      <State tone={of.provisional ? "held" : "good"}>{of.provisional ? "Provisional." : "Final."}</State>{" "}
+      {of.fromDay && `Business days ${of.fromDay} to ${of.toDay}.`} {of.provisional && progress}{" "}
+      {of.missingRecords !== "0" && (
+        <State tone="act">
+          Written-off journal records that may be missing from this report: {count(of.missingRecords)}.
+        </State>
+      )}
+    </p>
+  );
+}
+
+interface Props<Row> {
+  title: string;
+  coverage: ReportCoverage;
+  rows: Row[];
+  columns: Column<Row>[];
+  note?: string;
+}
+
+/** A report's table, with a button that downloads it. */
+export function Sheet<Row>({ title, coverage, rows, columns, note }: Props<Row>) {
+  const download = () => {
+    const { fromDay, toDay, provisional, missingRecords } = coverage;
+    const name = [
+      title.toLowerCase().replace(/\W+/g, "-"),
+      fromDay,
+      toDay,
+      provisional && "provisional",
+      missingRecords !== "0" && "incomplete",
+    ];
+    const href = URL.createObjectURL(new Blob([toCSV(columns, rows)], { type: "text/csv" }));
+    Object.assign(document.createElement("a"), { href, download: `${name.filter(Boolean).join("_")}.csv` }).click();
+    URL.revokeObjectURL(href);
+  };
+  return (
+    <>
+      <div class="row titled">
+        <h2>{title}</h2>
+        <button type="button" aria-label={`Download CSV: ${title}`} onClick={download}>
+          Download CSV
+        </button>
+      </div>
+      <Table
+        label={title}
+        head={columns.map(({ name, numeric }) => (numeric ? `#${name}` : name))}
+        empty="Nothing matches these filters."
+        rows={rows.slice(0, maxShownRows).map((row, i) => [i, ...columns.map(({ show }) => show(row))])}
+      />
+      {rows.length > maxShownRows && (
+        <p>
+          The table shows {maxShownRows} of {count(rows.length)} rows. The CSV file has all of them.
+        </p>
+      )}
+      {note && <p class="quiet">{note}</p>}
+    </>
+  );
+}

@@ -1,0 +1,123 @@
+// The reports that consist of one table.
+
+import { moment } from "../../common/format";
+import { State } from "../../common/parts";
+import type { Api } from "../api";
+import { roundLink } from "../route";
+import type { LiabilityRow, ReconciliationRow, ReportedRound, ReportFilter, ReturnRow } from "../schema";
+import { decimal, fraction, integer, text } from "./columns";
+import { Coverage, Sheet } from "./sheet";
+
+const winsPerCurrency = 50;
+
+const SingleSheet: typeof Sheet = (props) => (
+  <>
+    <Coverage of={props.coverage} />
+    <Sheet {...props} />
+  </>
+);
+
+export async function returns(api: Api, filter: ReportFilter) {
+  return (
+    <SingleSheet<ReturnRow>
+      title="Return to player"
+      note="Actual is wins divided by turnover. Mean gives each round the same weight. A correct game's mean is within the band with a probability of at least 99%."
+      {...(await api.any("ReportService/GetReturns", { filter }))}
+      columns={[
+        text("Game", (r) => r.game),
+        text(
+          "Verdict",
+          (r) => r.verdict,
+          ({ verdict }) => (
+            <State tone={verdict === "within" ? "good" : verdict === "unknown" ? "none" : "held"}>{verdict}</State>
+          ),
+        ),
+        text("Version", (r) => r.version || r.moduleDigest.slice(0, 12)),
+        text("Mode", (r) => r.mode),
+        text("Currency", (r) => r.currency),
+        integer("Rounds", (r) => r.rounds),
+        fraction("Declared", (r) => r.declaredRtp),
+        fraction("Actual", (r) => r.actualRtp),
+        fraction("Mean", (r) => r.meanRtp),
+        fraction("Band from", (r) => r.bandLow),
+        fraction("Band to", (r) => r.bandHigh),
+      ]}
+    />
+  );
+}
+
+export async function liability(api: Api, filter: ReportFilter) {
+  return (
+    <SingleSheet<LiabilityRow>
+      title="Liability"
+      note="These rounds are open now, so the period does not apply."
+      {...(await api.any("ReportService/GetLiability", { filter }))}
+      columns={[
+        text("Brand", (r) => r.operator),
+        text("Game", (r) => r.game),
+        text("Currency", (r) => r.currency),
+        decimal("Liability", (r) => r.liabilityMinor),
+        decimal("Stakes", (r) => r.stakesMinor),
+        decimal("Wins so far", (r) => r.winsMinor),
+        integer("Open rounds", (r) => r.openRounds),
+        text("Oldest (UTC)", (r) => moment(r.oldestOpenedAtMs)),
+      ]}
+    />
+  );
+}
+
+export async function largeWins(api: Api, filter: ReportFilter) {
+  const { coverage, rounds } = await api.any("ReportService/ListLargeWins", { filter, limit: winsPerCurrency });
+  return (
+    <SingleSheet<ReportedRound>
+      title="Large wins"
+      note={`The table has up to ${winsPerCurrency} wins in each currency.`}
+      coverage={coverage}
+      rows={rounds}
+      columns={[
+        text(
+          "Round",
+          (r) => r.round,
+          ({ round }) => (
+            <a href={roundLink(round)} class="figure">
+              …{round.slice(26)}
+            </a>
+          ),
+        ),
+        text("Currency", (r) => r.currency),
+        decimal("Win", (r) => r.winMinor),
+        decimal("Cost", (r) => r.costMinor),
+        text("Game", (r) => r.game),
+        text("Mode", (r) => r.mode),
+        text("Brand", (r) => r.operator),
+        text("Closed (UTC)", (r) => moment(r.closedAtMs)),
+        text("Free-round grant", (r) => r.grant),
+      ]}
+    />
+  );
+}
+
+export async function reconciliation(api: Api, filter: ReportFilter) {
+  const { coverage, rows } = await api.any("ReportService/GetReconciliation", { filter });
+  return (
+    <SingleSheet<ReconciliationRow>
+      title="Reconciliation"
+      note="The players' opening balance plus the six amounts after it is their closing balance. It covers all games."
+      coverage={coverage}
+      rows={rows.toSorted((a, b) => b.day.localeCompare(a.day))}
+      columns={[
+        text("Day", (r) => r.day),
+        text("Brand", (r) => r.operator),
+        text("Currency", (r) => r.currency),
+        decimal("Opening", (r) => r.openingMinor),
+        decimal("Deposits", (r) => r.depositsMinor),
+        decimal("Withdrawals", (r) => r.withdrawalsMinor),
+        decimal("Corrections", (r) => r.correctionsMinor),
+        decimal("Stakes", (r) => r.stakesMinor),
+        decimal("Wins", (r) => r.winsMinor),
+        decimal("Debt change", (r) => r.debtChangeMinor),
+        decimal("Closing", (r) => r.closingMinor),
+      ]}
+    />
+  );
+}

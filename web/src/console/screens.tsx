@@ -1,0 +1,69 @@
+import { useState } from "preact/hooks";
+import { clock, money } from "../common/format";
+import { outcomeOf } from "../play/outcome";
+import { readRound } from "../screen/presentation";
+import { ScreenView } from "../screen/view";
+import type { GetRoundResponse, StatementLine } from "./schema";
+
+const stepsPerPage = 24;
+
+/** Draws each screen of a round. The ledger's `lines`, if any, add what the reports lack: capped wins and who played. */
+export function Screens({ report: { round, steps }, lines }: { report: GetRoundResponse; lines: StatementLine[] }) {
+  const [first, setFirst] = useState(0);
+  const end = first + stepsPerPage;
+  const format = (minor: bigint) => money(minor, round);
+  const lineAt = new Map(lines.map((line) => [line.shardSeq, line]));
+  const played = steps
+    .filter(({ kind }) => kind === "play")
+    .map((step, i, all) => {
+      const line = lineAt.get(step.seq);
+      const winMinor = BigInt(line?.winMinor ?? BigInt(step.roundWinMinor) - BigInt(all[i - 1]?.roundWinMinor ?? 0));
+      return { step, line, winMinor, presentation: Uint8Array.from(atob(step.output), (c) => c.charCodeAt(0)) };
+    });
+  const figures = played.slice(first, end).flatMap(({ step, line }, i) => {
+    const number = first + i + 1;
+    const shown = readRound(round.game, played.slice(0, number), format);
+    const result = {
+      incident: "",
+      roundWinMinor: BigInt(step.roundWinMinor),
+      roundOpen: round.status === "open" || step !== steps.at(-1),
+      freeRound: { roundCappedMinor: BigInt(line?.cappedMinor ?? 0) },
+    };
+    const { text, won } = outcomeOf(result, BigInt(round.costMinor), format);
+    const notes = [text, shown.feature, line?.person && "played without the player"].filter(Boolean).join(" · ");
+    const count = Math.max(1, shown.screens.length);
+    return Array.from({ length: count }, (_, n) => (
+      <figure key={`${step.seq}/${n}`}>
+        {step.output ? (
+          <ScreenView game={round.game} shown={{ ...shown, screens: shown.screens.slice(n, n + 1) }} won={won} />
+        ) : (
+          <p class="held">The node has no game output for this step.</p>
+        )}
+        <figcaption>
+          <b>
+            Step {number}
+            {count > 1 && `, screen ${n + 1} of ${count}`}
+          </b>{" "}
+          <span class="quiet">{clock(step.timeMs)} UTC</span>
+          {n === count - 1 && <div>{notes}</div>}
+        </figcaption>
+      </figure>
+    ));
+  });
+  return (
+    <>
+      <h2>Screens</h2>
+      <div class="screens">{figures}</div>
+      {played.length > stepsPerPage && (
+        <p class="row">
+          <button type="button" disabled={first === 0} onClick={() => setFirst(first - stepsPerPage)}>
+            Earlier steps
+          </button>
+          <button type="button" disabled={end >= played.length} onClick={() => setFirst(end)}>
+            Later steps
+          </button>
+        </p>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,72 @@
+import { useEffect } from "preact/hooks";
+import { Table } from "../common/parts";
+import { usePoll } from "../common/poll";
+import type { Api } from "./api";
+import { findPlayer, findTransactions, findWalletOrRound } from "./find";
+import { Missing } from "./missing";
+import { linkTo, walletLink } from "./route";
+
+const label = "Player, wallet, round or transaction id";
+const refreshMS = 5000;
+
+export function SearchBox({ api, text }: { api: Api; text: string }) {
+  const submit = (event: SubmitEvent) => {
+    event.preventDefault();
+    location.hash = linkTo("support/search", { id: String(new FormData(event.target as HTMLFormElement).get("text")) });
+  };
+  return (
+    <form class="row search" onSubmit={submit}>
+      <input
+        key={text}
+        type="search"
+        name="text"
+        aria-label={label}
+        placeholder={label}
+        defaultValue={text}
+        autocomplete="off"
+        required
+      />
+      <button type="submit">Search</button>
+      {api.site.demo?.players.map(({ player, wallet }) => (
+        <a key={wallet} href={walletLink(wallet, { player })}>
+          {player}
+        </a>
+      ))}
+    </form>
+  );
+}
+
+/** Lists what has the id, or opens it if there is no doubt. A lookup that is slow or fails does not hide the others. */
+export function SearchResults({ api, text }: { api: Api; text: string }) {
+  const players = usePoll(text, refreshMS, () => findPlayer(api, text));
+  const wallets = usePoll(text, refreshMS, () => findWalletOrRound(api, text));
+  const transactions = usePoll(text, refreshMS, () => findTransactions(api, text));
+  const lookups = [players, wallets, transactions];
+  const matches = lookups.flatMap(({ value }) => value ?? []);
+  const finished = lookups.every(({ value, error }) => value || error);
+  const complete = lookups.every(({ value }) => value);
+  // Wallet ids are random, so a failed lookup is unlikely to hide a second match for one.
+  const certain = complete || (finished && Boolean(wallets.value?.length));
+  const only = certain && new Set(matches.map(({ link }) => link)).size === 1 && matches[0]?.link;
+  useEffect(() => {
+    if (only) location.replace(only);
+  }, [only]);
+  return (
+    <>
+      <h1>Search results</h1>
+      <Table
+        label="Search results"
+        head={["Kind", "Id", "Details"]}
+        empty={
+          complete
+            ? "Nothing that this token may see has that id. Enter the whole id, in its exact case."
+            : "No match so far."
+        }
+        rows={matches.map((match, i) => [i, match.kind, <a href={match.link}>{match.id}</a>, match.detail])}
+      />
+      <Missing from={players} what="Players were not searched" />
+      <Missing from={wallets} what="Wallets and rounds were not searched" />
+      <Missing from={transactions} what="Transactions were not searched" />
+    </>
+  );
+}

@@ -1,0 +1,89 @@
+import { amount, type Currency, count, moment, money } from "../common/format";
+import { State, Table } from "../common/parts";
+import { usePoll } from "../common/poll";
+import { actedBy } from "./actor";
+import type { Api } from "./api";
+import { Missing } from "./missing";
+import { usePager } from "./pager";
+import { roundLink } from "./route";
+import type { StatementLine } from "./schema";
+
+function Reference({ line }: { line: StatementLine }) {
+  if (line.round)
+    return (
+      <a href={roundLink(line.round, line.walletSeq)}>
+        {line.game} round {line.round.split("-")[1]}
+      </a>
+    );
+  return (
+    <span class="prose">
+      {line.transactionId || line.grantId || line.game}
+      {line.originalTransactionId && ` (for ${line.originalTransactionId})`}
+    </span>
+  );
+}
+
+function Entries({ label, lines, currency }: { label: string; lines: StatementLine[]; currency: Currency }) {
+  return (
+    <Table
+      label={label}
+      head={["#Entry", "Kind", "#Change", "#Balance", "#Held", "#Debt", "UTC", "Reference", "Reason", "By"]}
+      rows={lines.map((line) => [
+        line.walletSeq,
+        count(line.walletSeq),
+        line.grantId && line.round ? `${line.kind} (free)` : line.kind,
+        ...[line.changeMinor, line.balanceMinor, line.heldMinor, line.debtMinor].map((minor) =>
+          amount(minor, currency),
+        ),
+        moment(line.timeMs),
+        <Reference line={line} />,
+        <span class="prose">{line.reason}</span>,
+        <span class="prose">{actedBy(line)}</span>,
+      ])}
+    />
+  );
+}
+
+/** A payment and its reversal, however old they are. */
+export function Transaction({ api, wallet, id }: { api: Api; wallet: string; id: string }) {
+  const polled = usePoll(id, 10_000, () => api.any("OperatorService/LookUpTransaction", { wallet, transactionId: id }));
+  const found = polled.value;
+  return (
+    <>
+      <h2>
+        Transaction <code>{id}</code>
+      </h2>
+      <Missing from={polled} what="The transaction is not available" />
+      {found && (
+        <>
+          <p>{found.meaning}</p>
+          <Entries label="Transaction" lines={[found.transaction, found.reversal].filter(Boolean)} currency={found} />
+        </>
+      )}
+    </>
+  );
+}
+
+/** A wallet's ledger entries, a page at a time. */
+export function Statement({ api, wallet }: { api: Api; wallet: string }) {
+  const [cursor, buttons] = usePager("entries");
+  const polled = usePoll(cursor, 3000, () =>
+    api.any("OperatorService/GetStatement", { wallet, cursor, limit: 50, newestFirst: true }),
+  );
+  const page = polled.value;
+  if (!page) return <Missing from={polled} what="The entries are not available" />;
+  const changeMinor = page.lines.reduce((total, line) => total + BigInt(line.changeMinor), 0n);
+  const right = BigInt(page.openingMinor) + changeMinor === BigInt(page.closingMinor);
+  return (
+    <>
+      <p>
+        <State tone={right ? "good" : "act"}>
+          {right ? "Reconciled" : "Not reconciled"}: opening balance {amount(page.openingMinor, page)}, net change{" "}
+          {amount(changeMinor, page)}, closing balance <b>{money(page.closingMinor, page)}</b>.
+        </State>
+      </p>
+      <Entries label="Ledger entries" lines={page.lines} currency={page} />
+      {buttons(page.nextCursor)}
+    </>
+  );
+}
