@@ -15,7 +15,7 @@ func TestVerdict_HonestHistory(t *testing.T) {
 	for seed := range uint64(5) {
 		w := newWorld(t, seed, 6).run(1500)
 		l := w.ledger()
-		if problems := verdict(w.records, l, true); len(problems) != 0 {
+		if problems := verdict(w.records, l); len(problems) != 0 {
 			t.Fatalf("seed %d: %d problems, first %s", seed, len(problems), problems[0])
 		}
 		// Without the journal the unknown stay open, and the rest must still fit.
@@ -113,7 +113,7 @@ func TestVerdict_FindsPlanted(t *testing.T) {
 			w := newWorld(t, 7, 4).run(600)
 			l := w.ledger()
 			test.mutate(t, w, l)
-			if problems := verdict(w.records, l, true); Count(problems, test.want) == 0 {
+			if problems := verdict(w.records, l); Count(problems, test.want) == 0 {
 				t.Errorf("no %s among %v", test.want, problems)
 			}
 		})
@@ -139,7 +139,7 @@ func TestVerdict_RefusalBesideUnknown(t *testing.T) {
 				attempt.CallNS, attempt.ReturnNS = r.ReturnNS+1, r.ReturnNS+2
 			}
 			w.records = append(slices.Delete(w.records, i, i+1), attempt, lost)
-			if problems := verdict(w.records, w.ledger(), true); len(problems) != 0 {
+			if problems := verdict(w.records, w.ledger()); len(problems) != 0 {
 				t.Errorf("%s, refused first %t: %v", refusal, refusedFirst, problems)
 			}
 		}

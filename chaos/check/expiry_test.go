@@ -27,7 +27,7 @@ func TestVerdict_AcceptsOnlyTheLeadersExpiry(t *testing.T) {
 		w.apply(&wallet.CloseSession{Meta: from, Wallet: s.id, Session: s.session, Seed: seedOf(s.session)})
 		w.deposit(s, 5)
 		w.reopen(s) // fetches the result of the closing
-		if problems := verdict(w.records, w.ledger(), true); tc.honest != (len(problems) == 0) {
+		if problems := verdict(w.records, w.ledger()); tc.honest != (len(problems) == 0) {
 			t.Errorf("%+v: %v", tc, problems)
 		}
 	}

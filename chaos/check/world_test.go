@@ -212,14 +212,12 @@ func (w *world) ledger() *Ledger {
 }
 
 // verdict runs every checker, as the ledger's verification does.
-func verdict(records []history.Record, l *Ledger, complete bool) []Problem {
+func verdict(records []history.Record, l *Ledger) []Problem {
 	e := Compare(records, l)
 	problems := append(e.Durable(), e.SameResults()...)
 	problems = append(problems, l.Problems()...)
-	if complete {
-		problems = append(problems, e.NoInvention()...)
-	}
+	problems = append(problems, e.NoInvention()...)
 	settled := e.Settle()
 	problems = append(problems, InOrder(settled)...)
-	return append(problems, Linearizable(settled, LinearConfig{Complete: complete})...)
+	return append(problems, Linearizable(settled, LinearConfig{Complete: true})...)
 }

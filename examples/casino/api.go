@@ -34,7 +34,7 @@ type operatorAPI struct {
 }
 
 func newOperatorAPI(clusterFile string) (*operatorAPI, error) {
-	text, err := os.ReadFile(clusterFile)
+	text, err := os.ReadFile(clusterFile) //nolint:gosec // whoever starts the lobby names the file
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func newOperatorAPI(clusterFile string) (*operatorAPI, error) {
 	if !filepath.IsAbs(a.CA) {
 		a.CA = filepath.Join(filepath.Dir(clusterFile), a.CA)
 	}
-	ca, err := os.ReadFile(a.CA)
+	ca, err := os.ReadFile(a.CA) //nolint:gosec // the cluster file names it
 	if err != nil {
 		return nil, err
 	}

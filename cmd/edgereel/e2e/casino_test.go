@@ -42,7 +42,7 @@ func TestLong_PagesCasino(t *testing.T) {
 		t.Fatal(err)
 	}
 	runIn(t, typeScriptClient, nil, clientTool(t, "npm"), "run", "build", "--", "--outDir", filepath.Join(frontEnd, "client"))
-	c.push(newVersion, "--front-end", frontEnd)
+	c.push("--front-end", frontEnd)
 	c.studio("approve", releasedGame+"@"+newVersion, "--person", "ben", "--reason", "a test")
 	c.studio("promote", releasedGame+"@"+newVersion, "--wait", "--person", "ben", "--reason", "a test")
 
@@ -52,7 +52,7 @@ func TestLong_PagesCasino(t *testing.T) {
 	eventually(t, time.Minute, lobby.stderr.String, func() bool { return lobbyURL.MatchString(lobby.stdout.String()) })
 
 	run(c.dev, "casino.test.js", "EDGEREEL_TRUSTED_KEYS="+c.trustedKeys(t, "browser"),
-"EDGEREEL_BINARY="+c.bin, "EDGEREEL_CLUSTER="+c.file.Path, "EDGEREEL_LOBBY="+lobbyURL.FindString(lobby.stdout.String()))
+		"EDGEREEL_BINARY="+c.bin, "EDGEREEL_CLUSTER="+c.file.Path, "EDGEREEL_LOBBY="+lobbyURL.FindString(lobby.stdout.String()))
 	for _, n := range c.file.Nodes {
 		c.awaitCaughtUp(n.Node)
 	}

@@ -160,7 +160,7 @@ func TestWriteFolder(t *testing.T) {
 
 	// A canary for half of the wallets, so that rounds stay open on two builds.
 	name := releasedGame + "@" + newVersion
-	c.push(newVersion)
+	c.push()
 	c.studio("approve", name, "--person", "ben", "--reason", "read the report")
 	c.studio("canary", name, "--share", "50%", "--wait", "--person", "ben", "--reason", "look")
 	c.play(150, 3, "--keep-sessions").finish(0)

@@ -102,11 +102,11 @@ func (c *cluster) show(version string) release {
 }
 
 // push pushes a version as ann.
-func (c *cluster) push(version string, flags ...string) release {
+func (c *cluster) push(flags ...string) release {
 	c.t.Helper()
 	var r release
 	c.ask(&r, append([]string{
-		"studio", "push", releaseFile(c.t, version, ".wasm"), "--par", releaseFile(c.t, version, ".json"), "--person", "ann", "--rounds", checkRounds,
+		"studio", "push", releaseFile(c.t, newVersion, ".wasm"), "--par", releaseFile(c.t, newVersion, ".json"), "--person", "ann", "--rounds", checkRounds,
 	}, flags...)...)
 	return r
 }
@@ -233,12 +233,12 @@ func TestRelease(t *testing.T) {
 	c.refusePushes()
 
 	c.say("push, and a second person")
-	pushed := c.push(newVersion)
+	pushed := c.push()
 	name := releasedGame + "@" + newVersion
 	if pushed.State != "checked" || pushed.Report == "" {
 		t.Fatalf("%+v", pushed)
 	}
-	if again := c.push(newVersion); again.State != "checked" || len(again.History) != len(pushed.History) {
+	if again := c.push(); again.State != "checked" || len(again.History) != len(pushed.History) {
 		t.Errorf("the same again: %+v", again)
 	}
 	c.refusedStudio("wrong_state", "promote", name, "--person", "ben")

@@ -71,7 +71,7 @@ func (c *RedisCache) Get(ctx context.Context, key string) ([]byte, bool) {
 // Set implements Cache.
 func (c *RedisCache) Set(ctx context.Context, key string, value []byte, useful time.Duration) {
 	c.try(ctx, func(ctx context.Context) error {
-		return c.client.Set(ctx, redisPrefix+key, c.aead.Seal(nil, nil, value, []byte(key)), useful).Err()
+		return c.client.Set(ctx, redisPrefix+key, c.aead.Seal(nil, nil, value, []byte(key)), useful).Err() //nolint:gosec // this AEAD generates its own nonces
 	})
 }
 

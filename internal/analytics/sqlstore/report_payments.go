@@ -68,11 +68,11 @@ func (v *View) Reconciliation(ctx context.Context, f Filter) (*edgereelv1.GetRec
 
 // Transactions returns a page of payments. id may be empty.
 func (v *View) Transactions(ctx context.Context, f Filter, id, pageToken string, limit int) (*edgereelv1.ListTransactionsResponse, error) {
-	const tokenFormat = "%d.%d.%s"
+	const pageFormat = "%d.%d.%s"
 	where := f.conditions()
 	if pageToken != "" {
 		var after operation
-		if _, err := fmt.Sscanf(pageToken, tokenFormat, &after.shard, &after.seq, &after.day); err != nil || after.day < f.FromDay {
+		if _, err := fmt.Sscanf(pageToken, pageFormat, &after.shard, &after.seq, &after.day); err != nil || after.day < f.FromDay {
 			return nil, ErrPageToken
 		}
 		f.FromDay = "" // so that the index scan starts at the token
@@ -88,7 +88,7 @@ func (v *View) Transactions(ctx context.Context, f Filter, id, pageToken string,
 	res := &edgereelv1.ListTransactionsResponse{}
 	if len(rows) > limit {
 		last := rows[limit-1]
-		rows, res.NextPageToken = rows[:limit], fmt.Sprintf(tokenFormat, last.shard, last.seq, last.day)
+		rows, res.NextPageToken = rows[:limit], fmt.Sprintf(pageFormat, last.shard, last.seq, last.day)
 	}
 	for _, t := range rows {
 		res.Transactions = append(res.Transactions, &edgereelv1.ReportedTransaction{

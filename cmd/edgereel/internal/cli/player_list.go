@@ -25,7 +25,7 @@ func readPlayerList(path string, stdin io.Reader) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		defer file.Close()
+		defer func() { _ = file.Close() }() // it was only read
 		in = file
 	}
 	var players []string
