@@ -121,7 +121,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 	buffers := &sync.Pool{New: func() any { return new(frameBuffer) }}
 	for i, at := range cfg.Nodes {
 		carried := &carrier{
-			http: connecthttp.NewTransport(doer, "https://"+at.Address, connecthttp.WithReadMaxBytes(maxResponseBytes)),
+			http: connecthttp.NewTransport(doer, "https://"+at.Address, connecthttp.WithReadMaxBytes(maxResponseBytes), connecthttp.WithConditionalOptions(feedOptions)),
 			mode: cfg.Stream, leaving: func() { c.leaving(i) }, busy: func() { signal(c.busy) }, buffers: buffers,
 		}
 		if streams, ok := cfg.HTTP.(Streams); ok && cfg.Stream != StreamOff {

@@ -9,10 +9,12 @@ import (
 	"time"
 
 	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
@@ -22,6 +24,15 @@ const (
 	// feedPause is the delay after every node has failed once.
 	feedPause = 250 * time.Millisecond
 )
+
+// feedOptions declines gzip for the feed, because compressing an event would cost the voter
+// more CPU time than reading and sending it.
+func feedOptions(spec connect.Spec) []connecthttp.Option {
+	if spec.Procedure != edgereelv1connect.FeedServiceFollowProcedure {
+		return nil
+	}
+	return []connecthttp.Option{connecthttp.WithCompressors()}
+}
 
 // Feed reads the change feed. It is safe for concurrent use.
 type Feed struct {

@@ -20,7 +20,8 @@ import (
 )
 
 const (
-	pollInterval      = 100 * time.Millisecond
+	// pollInterval trades delay for the voters' CPU time: each poll that finds records asks a quorum.
+	pollInterval      = 250 * time.Millisecond
 	heartbeatInterval = 2 * time.Second
 	// streamLifetime makes a consumer call again, so that a change to its operator's
 	// networks or signing keys takes effect.
