@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"testing"
 
+	"github.com/edgereel/edgereel/internal/testkit/servers"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -81,5 +82,37 @@ func TestBench_Backup(t *testing.T) {
 		if value <= 0 && runtime.GOOS == "linux" {
 			t.Errorf("%s was not measured", name)
 		}
+	}
+}
+
+func TestBench_Analytics(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	database := servers.Postgres(t).URL
+	psql := func(query string) string {
+		out, err := exec.CommandContext(t.Context(), "psql", "--no-psqlrc", "--csv", "--tuples-only", "-c", query, database).Output()
+		if err != nil {
+			t.Fatalf("%s: %v", query, err)
+		}
+		return string(out)
+	}
+	psql("CREATE TABLE rounds AS SELECT 'existing' AS round")
+	const content = "SELECT round, (SELECT count(*) FROM pg_class), (SELECT count(*) FROM pg_namespace) FROM rounds"
+	before := psql(content)
+	var r struct {
+		CatchUps         []map[string]float64 `json:"catch_ups"`
+		Cost, Visibility map[string]float64
+		Months           []struct{ Reports []any }
+	}
+	bench(t, &r, "analytics", "--database", database+"&search_path=public&options=-c%20search_path%3Dpublic",
+		"--players", "32", "--history-rounds", "1000", "--pairs", "1", "--run-rounds", "500", "--samples", "2", "--month-rounds", "5000")
+	if len(r.CatchUps) != 1 || r.CatchUps[0]["events"] < 1000 || r.Visibility["median_ms"] <= 0 || len(r.Months) != 1 || len(r.Months[0].Reports) == 0 {
+		t.Fatalf("%+v", r)
+	}
+	if runtime.GOOS == "linux" && (r.Cost["ratio"] <= 0 || r.CatchUps[0]["peak_bytes"] <= 0) {
+		t.Errorf("CPU time or memory was not measured: %+v", r)
+	}
+	if after := psql(content); after != before {
+		t.Errorf("the database had %q, and now has %q", before, after)
 	}
 }
