@@ -2,6 +2,7 @@ package restore
 
 import (
 	"crypto/rand"
+	"errors"
 	"slices"
 	"testing"
 
@@ -142,6 +143,39 @@ func TestStartEpoch_GivesEveryShardTheHighestRevisionOfAnOperator(t *testing.T) 
 	for i, s := range r.shards {
 		if profile, _ := s.state.Shard.OperatorProfile("acme"); profile.Revision() != 3 {
 			t.Errorf("shard %d is at revision %d", i, profile.Revision())
+		}
+	}
+}
+
+// The successor has lifted a money freeze, and added a self-exclusion.
+func TestCarry_UnitesTheBlockRecordsOfASuccessor(t *testing.T) {
+	id, player := wallet.ID{1}, wallet.Hash{1}
+	freeze := wallet.BlockRecord{ID: "aml", Blocked: wallet.BlockedPlay | wallet.BlockedWithdraw, NeedsID: true}
+	exclusion := wallet.BlockRecord{ID: "self", Blocked: wallet.BlockedPlay | wallet.BlockedDeposit, NeedsID: true, SelfExclusion: true}
+	cluster := func(number uint64, record wallet.BlockRecord) (*shard, *newestBlocks) {
+		ofPlayer := wallet.Block{Meta: wallet.Meta{Reason: "r"}, Key: "k", Person: "ann", Number: number, Copy: &wallet.BlockRecords{record}}
+		ofWallet := ofPlayer
+		ofPlayer.Lookup, ofWallet.Wallet = player, id
+		s := shardWith(t, wallet.Version, &wallet.OpenWallet{Operator: "acme", Currency: "EUR", Wallet: id}, &ofPlayer, &ofWallet)
+		s.newest = s.state.Shard
+		blocks := &newestBlocks{players: map[wallet.Hash]*block{}}
+		if err := blocks.add(s.newest, nil, "c"); err != nil {
+			t.Fatal(err)
+		}
+		return s, blocks
+	}
+	for _, number := range []uint64{3, 5, 9} {
+		s, ours := cluster(5, freeze)
+		_, theirs := cluster(number, exclusion)
+		ours.tighten(theirs)
+		r := testRun()
+		if err := errors.Join(r.carryPlayerBlocks(s, ours.players), r.carryClaimed(s, claim{wallet: id, block: ours.players[player]})); err != nil {
+			t.Fatal(err)
+		}
+		ofWallet, _ := s.state.Shard.WalletBlock(id)
+		ofPlayer, _ := s.state.Shard.PlayerBlock(player)
+		if !slices.Equal(ofWallet.Records, wallet.BlockRecords{freeze, exclusion}) || !sameBlocks(ofPlayer, ofWallet) || ofWallet.Tokens != 2 {
+			t.Errorf("number %d: the wallet has %+v, and the player %+v", number, ofWallet, ofPlayer)
 		}
 	}
 }

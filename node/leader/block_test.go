@@ -5,6 +5,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/internal/oneshard"
+	"github.com/edgereel/edgereel/storage"
 )
 
 // TestBlockWallet: the tokens of a blocked player end with his sessions; what he was
@@ -108,5 +109,29 @@ func TestFindPlayer(t *testing.T) {
 	}
 	if res, err := serve[*edgereelv1.FindPlayerResponse](b, &edgereelv1.FindPlayerRequest{Player: "nobody"}, ""); err != nil || len(res.GetWallets()) != 0 {
 		t.Errorf("nobody: %v, %v", res, err)
+	}
+}
+
+// Only the journal has the reason of a block from v0.2.0.
+func TestLegacyBlock_WorksWithoutItsJournalRecord(t *testing.T) {
+	b := newBench(t, oneshard.Operator, nil)
+	b.backOffice()
+	order := &edgereelv1.PlayerOrder{Key: "old", Person: "ann", Reason: "case 7", Play: true, Withdrawals: true}
+	if _, err := serve[*edgereelv1.BlockedWallet](b, &edgereelv1.BlockWalletRequest{Wallet: b.wallet.String(), Order: order}, ""); err != nil {
+		t.Fatal(err)
+	}
+	request := &edgereelv1.FindPlayerRequest{Player: "anna", Order: order}
+	if _, err := serve[*edgereelv1.FindPlayerResponse](b, request, ""); err != nil {
+		t.Fatal(err)
+	}
+	b.Break(storage.ErrArchived)
+	shown, err := serve[*edgereelv1.OperatorGetWalletResponse](b, &edgereelv1.OperatorGetWalletRequest{Wallet: b.wallet.String()}, "")
+	if block := shown.GetBlock(); !block.GetWithdrawals() || block.GetReason() != "" {
+		t.Errorf("the wallet's block is {%v}, %v", block, err)
+	}
+	order.Key, order.Withdrawals, order.Change = "new", false, &edgereelv1.BlockChange{BlockId: "aml"}
+	found, err := serve[*edgereelv1.FindPlayerResponse](b, request, "")
+	if list := found.GetBlocks().GetRecords(); len(list) != 2 || list[0].GetBlockId() != "legacy" || !list[0].GetWithdrawals() {
+		t.Errorf("after a further block, the player has %v, %v", list, err)
 	}
 }
