@@ -119,17 +119,9 @@ func addDetails(e *edgereelv1.FeedEvent, op wallet.Op) {
 			e.Kind = "freeze"
 		}
 	case *wallet.Block:
-		if e.Details = blockedActions(o.Blocked); o.Blocked == 0 {
-			e.Kind = "unblock"
-		}
-		if o.Copy != nil { // other blocks may remain in force
-			e.Details = blockedActions(o.Copy.Blocked(e.GetTimeMs()))
-		}
+		addBlocks(e, o)
 	case *wallet.SetLimits:
-		e.Details = map[string]string{}
-		for _, c := range o.Changes {
-			e.Details[c.Kind.String()] = strconv.FormatInt(c.Value, 10)
-		}
+		e.Details = limitDetails(o)
 	case *wallet.Operator:
 		e.Operator = o.Operator
 	case *wallet.Catalogue:
@@ -143,10 +135,48 @@ func addDetails(e *edgereelv1.FeedEvent, op wallet.Op) {
 	}
 }
 
-func blockedActions(blocked wallet.Blocked) map[string]string {
-	return map[string]string{
+// addBlocks describes the blocks that are in force after the operation. Lifting one of several
+// is not an "unblock", because a consumer would take that to mean that the player may play.
+func addBlocks(e *edgereelv1.FeedEvent, o *wallet.Block) {
+	blocked, untilMS := o.Blocked, int64(0)
+	if o.Copy != nil {
+		blocked, untilMS = o.Copy.Blocked(e.GetTimeMs()), expiryMS(*o.Copy)
+	}
+	e.Details = map[string]string{
 		"blocks_play":     strconv.FormatBool(blocked&wallet.BlockedPlay != 0),
 		"blocks_deposit":  strconv.FormatBool(blocked&wallet.BlockedDeposit != 0),
 		"blocks_withdraw": strconv.FormatBool(blocked&wallet.BlockedWithdraw != 0),
 	}
+	if blocked == 0 {
+		e.Kind = "unblock"
+	} else if untilMS != 0 {
+		e.Details["until_ms"] = strconv.FormatInt(untilMS, 10)
+	}
+}
+
+func limitDetails(o *wallet.SetLimits) map[string]string {
+	details := map[string]string{}
+	if o.Restored != nil { // the events that requested these limits may be void
+		for kind, limit := range o.Restored.Limits {
+			if limit.RequestedMS != 0 {
+				limit.Value = limit.Pending
+			}
+			details[wallet.LimitKind(kind).String()] = strconv.FormatInt(limit.Value, 10)
+		}
+	}
+	for _, c := range o.Changes {
+		details[c.Kind.String()] = strconv.FormatInt(c.Value, 10)
+	}
+	return details
+}
+
+// expiryMS returns when the last of the blocks expires, or 0 if one has to be lifted.
+func expiryMS(blocks wallet.BlockRecords) (ms int64) {
+	for _, b := range blocks {
+		if !b.Expires {
+			return 0
+		}
+		ms = max(ms, b.UntilMS)
+	}
+	return ms
 }

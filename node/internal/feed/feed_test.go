@@ -22,7 +22,7 @@ func codeOf(err error) string { return api.DetailOf(err).GetCode() }
 func TestEveryKindHasAnAudience(t *testing.T) {
 	for kind := range wallet.Kind(math.MaxUint8) {
 		if exists := !strings.HasPrefix(kind.String(), "kind("); exists != (audiences[kind] != 0) {
-			t.Errorf("%s: decide in audiences who gets its events, and in addDetails what they contain", kind)
+			t.Errorf("%s: decide in audiences who gets its events, in addDetails what they contain, and in webhookKinds whether a webhook can select them", kind)
 		}
 	}
 }
@@ -99,6 +99,10 @@ func TestFollow_TokenLimitsEvents(t *testing.T) {
 	if got := l.read(auditor, request).kinds(); got != rivals {
 		t.Errorf("the auditor selected %s", got)
 	}
+	request.Operator = "rivall"
+	if got := l.read(auditor, request).outline(); got != "unknown_operator" {
+		t.Errorf("a misspelled operator: %s", got)
+	}
 }
 
 func TestFollow_Cursors(t *testing.T) {
@@ -138,6 +142,12 @@ func TestFollow_Cursors(t *testing.T) {
 		"written-off cursor":           {&edgereelv1.Cursor{Shard: 1, Seq: 12}, without(a, 11, 15, true), "gap 13-15, 16-30"},
 		"written-off first epoch":      {head(a), without(b, 1, 10, true), "rewind 21-30, 21-40"},
 		"written-off before a restore": {head(a), without(b, 11, 20, true), "rewind 21-30, 21-40"},
+		"after missing records":        {&edgereelv1.Cursor{Shard: 1, Seq: 15}, without(a, 11, 15, false), "16-30"},
+		"wrong hash of a missing one":  {&edgereelv1.Cursor{Shard: 1, Seq: 15, Hash: head(a).GetHash()}, without(a, 11, 15, false), "cursor_mismatch"},
+		"missing earlier epoch":        {head(b), without(a.restored(20, "b").depositUpTo(45), 1, 32, false), "41-45"},
+		"missing before a restore":     {head(a), without(a.restored(30, "c"), 1, 20, false), "31-31"},
+		"missing before a rewind":      {head(a), without(a.restored(25, "c"), 2, 18, false), "rewind 26-30, 26-26"},
+		"missing start of an epoch":    {head(a), without(b, 19, 22, false), "history_missing"},
 		"full batches":                 {head(a), newLedger(t, "a", wallet.Version).depositUpTo(5000), "31-4126, 4127-5000"},
 	} {
 		if got := c.served.read(auditor, &edgereelv1.FollowRequest{After: c.after}).outline(); got != c.want {
@@ -195,4 +205,27 @@ func TestFollow_StreamLimitAndDrain(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestEvent_PlayerProtection(t *testing.T) {
+	timeOut := wallet.BlockRecord{Blocked: wallet.BlockedPlay, Expires: true, UntilMS: 2000}
+	ended := wallet.BlockRecord{Blocked: wallet.BlockedPlay, Expires: true, UntilMS: 500}
+	exclusion := wallet.BlockRecord{Blocked: wallet.BlockedPlay | wallet.BlockedDeposit, UntilMS: 3000, SelfExclusion: true}
+	limits := &wallet.LimitState{}
+	limits.Limits[wallet.DailyLoss].Value = 700
+	for name, c := range map[string]struct {
+		op                  wallet.Op
+		kind, detail, value string
+	}{
+		"a time-out":                  {&wallet.Block{Blocked: wallet.BlockedPlay, Copy: &wallet.BlockRecords{timeOut}}, "block", "until_ms", "2000"},
+		"a block that must be lifted": {&wallet.Block{Blocked: wallet.BlockedPlay, Copy: &wallet.BlockRecords{exclusion, timeOut}}, "block", "until_ms", ""},
+		"a self-exclusion remains":    {&wallet.Block{Copy: &wallet.BlockRecords{exclusion}}, "block", "blocks_deposit", "true"},
+		"no block remains":            {&wallet.Block{Copy: &wallet.BlockRecords{ended}}, "unblock", "until_ms", ""},
+		"an unblock of version 5":     {&wallet.Block{}, "unblock", "blocks_play", "false"},
+		"limits that a restore keeps": {&wallet.SetLimits{Restored: limits}, "set_limits", "daily_loss", "700"},
+	} {
+		if e := eventOf(c.op, &wallet.Result{Kind: c.op.Kind(), TimeMS: 1000}, "acme"); e.GetKind() != c.kind || e.GetDetails()[c.detail] != c.value {
+			t.Errorf("%s: got %v, want %s with %s=%q", name, e, c.kind, c.detail, c.value)
+		}
+	}
 }

@@ -18,8 +18,10 @@ func (l lineage) newest() *edgereelv1.EpochStart {
 	return l[len(l)-1]
 }
 
-// lineage returns the epochs of the journal, which has at least last records.
-func (r *Replica) lineage(last uint64) (lineage, error) {
+// lineage returns the epochs of the journal, which has at least last records. If the cursor
+// is in this history, no record before it is read, so that a consumer does not depend on the
+// archive or on segments that this replica lacks.
+func (r *Replica) lineage(after *edgereelv1.Cursor, last uint64) (lineage, error) {
 	var head wallet.Head
 	r.Group.View(func(s *wallet.Shard) { head = s.Head() })
 	if head.Epoch == 1 {
@@ -28,19 +30,41 @@ func (r *Replica) lineage(last uint64) (lineage, error) {
 	if known := r.epochs.Load(); known != nil && known.newest().GetEpoch() == head.Epoch {
 		return *known, nil
 	}
-	var epochs lineage
-	for seq := uint64(1); seq <= last; {
+	if r.contains(after) {
+		return r.extend(slices.Clone(after.GetEpochs()), after.GetSeq(), last, head) // a caller's epochs are never cached
+	}
+	epochs, err := r.extend(nil, 1, last, head)
+	if err == nil {
+		r.epochs.Store(&epochs)
+	}
+	return epochs, err
+}
+
+// contains reports whether the journal has the cursor's record, in the cursor's newest epoch.
+func (r *Replica) contains(c *edgereelv1.Cursor) bool {
+	if last, _ := r.Journal.Last(); c.GetSeq() == 0 || c.GetSeq() > last {
+		return false
+	}
+	rec, err := r.Journal.Get(c.GetSeq())
+	return err == nil && wallet.Hash(rec.Hash()).String() == c.GetHash() && rec.Epoch == lineage(c.GetEpochs()).newest().GetEpoch()
+}
+
+// extend appends the epochs that begin in [seq, last].
+func (r *Replica) extend(epochs lineage, seq, last uint64, head wallet.Head) (lineage, error) {
+	for seq <= last {
 		rec, err := r.recordFrom(seq)
 		if err != nil {
 			return nil, err
 		}
 		start := &edgereelv1.EpochStart{Epoch: rec.Epoch, FirstSeq: seq, Cluster: clusterOf(rec.Input)}
-		if epochs = append(epochs, start); start.GetCluster() != "" {
+		if start.GetCluster() != "" {
 			start.FirstSeq = rec.Seq
+		}
+		if rec.Epoch != epochs.newest().GetEpoch() {
+			epochs = append(epochs, start)
 		}
 		if rec.Epoch == head.Epoch {
 			start.Cluster = head.Cluster
-			r.epochs.Store(&epochs)
 			return epochs, nil
 		}
 		if seq, err = r.endOfEpoch(rec.Epoch, rec.Seq, last+1); err != nil {
@@ -54,10 +78,12 @@ func errCatchingUp() error {
 	return api.Refuse("unavailable", "this node's replica is still catching up")
 }
 
-// endOfEpoch returns the first sequence in [low, high) that is in a later epoch, or high.
+// endOfEpoch returns the first sequence in [low, high) that is in a later epoch, or high. It
+// searches backwards in growing steps, because old records may be archived or missing.
 func (r *Replica) endOfEpoch(epoch uint32, low, high uint64) (uint64, error) {
-	for low < high {
-		middle := low + (high-low)/2
+	for step := uint64(1); low < high; step *= 2 {
+		step = min(step, (high-low+1)/2)
+		middle := high - step
 		rec, err := r.recordFrom(middle)
 		if err != nil {
 			return 0, err

@@ -45,12 +45,16 @@ func (r *reader) cursor() *edgereelv1.Cursor {
 // the histories part, and returns the rewind.
 func (r *reader) seek(req *edgereelv1.FollowRequest, confirmed uint64) (rewind *edgereelv1.Rewind, err error) {
 	after := req.GetAfter()
+	// A later cursor is served, because a recovery may have lost its operator.
+	if name := req.GetOperator(); name != "" && after.GetSeq() == 0 && !r.replica.hasOperator(name) {
+		return nil, api.Refuse("unknown_operator", "shard %d has no operator %.64q", r.shard, name)
+	}
 	if after.GetHash() != "" {
 		if r.hash, err = wallet.ParseHash(after.GetHash()); err != nil {
 			return nil, api.Refuse("invalid", "the cursor's hash must be 64 hexadecimal digits")
 		}
 	}
-	if r.epochs, err = r.replica.lineage(confirmed); err != nil {
+	if r.epochs, err = r.replica.lineage(after, confirmed); err != nil {
 		return nil, err
 	}
 	if r.seq, err = r.epochs.sharedSeq(after); err != nil {
@@ -69,8 +73,8 @@ func (r *reader) seek(req *edgereelv1.FollowRequest, confirmed uint64) (rewind *
 		return rewind, nil
 	}
 	rec, err := r.replica.Journal.Get(r.seq)
-	if _, ok := writtenOff(err); ok {
-		return rewind, nil
+	if _, missing := errors.AsType[*storage.MissingError](err); missing {
+		return rewind, nil // visit checks the hash against the next record
 	} else if err != nil {
 		return nil, audit.ReadError(r.seq, err)
 	}

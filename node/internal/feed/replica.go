@@ -64,6 +64,11 @@ func (r *Replica) confirmedSeq(ctx context.Context) (uint64, error) {
 	return min(seq.(uint64), last), nil
 }
 
+func (r *Replica) hasOperator(name string) (ok bool) {
+	r.Group.View(func(s *wallet.Shard) { _, ok = s.OperatorProfile(name) })
+	return ok
+}
+
 // writtenOff returns the end of the written-off range that caused a read error.
 func writtenOff(err error) (lastSeq uint64, ok bool) {
 	if missing, ok := errors.AsType[*storage.MissingError](err); ok && missing.WrittenOff {
