@@ -41,6 +41,11 @@ func TestRedis(t *testing.T) {
 		}
 		return ids
 	}
+	for _, scope := range []string{"first", "second"} {
+		if stored, err := analytics.Scoped(sink).ClaimScope(ctx, scope); stored != "first" {
+			t.Errorf("the stream's scope is %q: %v", stored, err)
+		}
+	}
 	a := newHistory(100)
 	wantIDs(t, "the stream", fill(a), a.ids())
 	for _, loss := range [][]any{{"FLUSHALL"}, {"DEL", "events"}, {"DEL", "{events}:cursors"}} {

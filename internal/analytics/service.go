@@ -44,6 +44,24 @@ type Pipeline struct {
 	FromHead bool
 }
 
+func (p Pipeline) claimScope(ctx context.Context) error {
+	sink, ok := p.Sink.(Scoped)
+	if !ok {
+		return nil
+	}
+	scope := "all operators"
+	if p.Operator != "" {
+		scope = "operator " + p.Operator
+	}
+	ctx, cancel := context.WithTimeout(ctx, sinkTimeout)
+	defer cancel()
+	stored, err := sink.ClaimScope(ctx, scope)
+	if err == nil && stored != scope {
+		return fmt.Errorf("the sink holds the events of %s, not of %s; use another directory, stream or webhook name", stored, scope)
+	}
+	return err
+}
+
 // Service runs pipelines.
 type Service struct {
 	pipelines []Pipeline
@@ -119,9 +137,13 @@ func (s *Service) copyShard(ctx context.Context, p Pipeline, key progressKey) er
 		return fmt.Errorf("read the cursor: %w", err)
 	}
 	s.update(key, func(p *progress) { p.resume(from.GetSeq()) })
+	claim := sync.OnceValue(func() error { return p.claimScope(ctx) })
 	for res, err := range p.Feed.Follow(ctx, &edgereelv1.FollowRequest{After: from, Operator: p.Operator, FromHead: p.FromHead}) {
 		if err != nil {
 			return fmt.Errorf("%w: %w", errFeed, err)
+		}
+		if err := claim(); err != nil { // only now has the cluster accepted the operator's name
+			return err
 		}
 		if err := s.write(ctx, p.Sink, key, Batch{from, res}); err != nil {
 			return err

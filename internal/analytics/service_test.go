@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -24,8 +25,17 @@ func guide(t *testing.T) string {
 	return string(text)
 }
 
+// inVirtualTime runs a test in a bubble. Two collections then empty parquet-go's global pools,
+// because a codec that was created in the bubble would crash a later test.
+func inVirtualTime(t *testing.T, test func(*testing.T)) {
+	t.Helper()
+	defer runtime.GC()
+	defer runtime.GC()
+	synctest.Test(t, test)
+}
+
 func TestService_ASinkDelaysOnlyItself(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		h, absent, full, working := newHistory(10), newDir(t), newDir(t), newDir(t)
 		for _, e := range h.events {
 			e.TimeMs = time.Now().UnixMilli()
@@ -68,6 +78,26 @@ func TestService_ASinkDelaysOnlyItself(t *testing.T) {
 	})
 }
 
+func TestService_OperatorsCannotShareASink(t *testing.T) {
+	r := newReceiver(t, nil)
+	inVirtualTime(t, func(t *testing.T) {
+		store := newDir(t)
+		for i, operator := range []string{"acme", "rival", "", "acme"} {
+			h := newHistory(i + 1)
+			service, stop := start(t,
+				analytics.Pipeline{Name: "parquet", Feed: h, Operator: operator, Sink: parquetsink.New(store, 0)},
+				analytics.Pipeline{Name: "webhook", Feed: h, Operator: operator, Sink: r.sink(t, store, "withdraw")})
+			wait.For(t.Context(), time.Minute)
+			stop()
+			for _, s := range service.Status().Sinks {
+				if own := operator == "acme"; (s.Seq == uint64(i+1)) != own || strings.Contains(s.Error, "events of operator acme") == own {
+					t.Errorf("operator %q: %+v", operator, s)
+				}
+			}
+		}
+	})
+}
+
 func TestSettings(t *testing.T) {
 	dir := t.TempDir()
 	load := func(text string) (*settings.File, error) {
@@ -89,6 +119,8 @@ func TestSettings(t *testing.T) {
 		{"max_length", "maxlen", "maxlen"},
 		{"{env:", "{environment:", "{env: NAME}"},
 		{"withdraw]", "withdrawal]", `"withdrawal"`},
+		{"withdraw]", "release]", `"release"`},
+		{"withdraw]", "erase]", `"erase"`},
 		{"name: acme", "name: ../acme", "unique name"},
 		{"webhook_state", "#", "webhook_state.url"},
 		{"cluster:", "operator: rival\ncluster:", "operator rival"},

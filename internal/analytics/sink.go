@@ -44,3 +44,10 @@ type Buffering interface {
 	// OldestBufferedMS returns the time of the first event that is not stored yet, or 0.
 	OldestBufferedMS(shard uint32) int64
 }
+
+// Scoped is a Sink that remembers whose events it holds. Its cursors pass the events of all
+// other operators, so a service with another selection would skip or mix events.
+type Scoped interface {
+	// ClaimScope stores scope unless the sink already has one, and returns the stored scope.
+	ClaimScope(ctx context.Context, scope string) (string, error)
+}

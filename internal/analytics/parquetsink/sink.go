@@ -58,6 +58,16 @@ func (s *Sink) Prepare(ctx context.Context, shards []uint32) error {
 	return fmt.Errorf("%s ignores If-None-Match, so events could be stored twice; use a server with conditional writes", s.store)
 }
 
+// ClaimScope implements analytics.Scoped.
+func (s *Sink) ClaimScope(ctx context.Context, scope string) (string, error) {
+	const name = "cursors/scope"
+	if err := s.store.Create(ctx, name, []byte(scope)); !errors.Is(err, objectstore.ErrExists) {
+		return scope, err
+	}
+	stored, err := objectstore.ReadAll(ctx, s.store, name)
+	return string(stored), err
+}
+
 func bookmarkName(shard uint32) string { return fmt.Sprintf("cursors/%d", shard) }
 
 func (s *Sink) readBookmark(ctx context.Context, shard uint32) (string, error) {

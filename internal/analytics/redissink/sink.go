@@ -48,6 +48,14 @@ func (s *Sink) cursorsKey() string {
 // Prepare implements analytics.Sink.
 func (s *Sink) Prepare(ctx context.Context, _ []uint32) error { return s.Client.Ping(ctx).Err() }
 
+// ClaimScope implements analytics.Scoped.
+func (s *Sink) ClaimScope(ctx context.Context, scope string) (string, error) {
+	if claimed, err := s.Client.HSetNX(ctx, s.cursorsKey(), "scope", scope).Result(); claimed || err != nil {
+		return scope, err
+	}
+	return s.Client.HGet(ctx, s.cursorsKey(), "scope").Result()
+}
+
 // Cursor implements analytics.Sink.
 func (s *Sink) Cursor(ctx context.Context, shard uint32) (*edgereelv1.Cursor, error) {
 	text, err := s.Client.HGet(ctx, s.cursorsKey(), strconv.Itoa(int(shard))).Result()

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -18,7 +17,6 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/wallet"
 )
 
 // DefaultAdmin is the default of File.Admin.
@@ -135,13 +133,10 @@ func (f *File) complete(dir string) {
 
 var webhookName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
-func isEventKind(name string) bool {
-	for kind := range wallet.Kind(math.MaxUint8) {
-		if kind.String() == name {
-			return true
-		}
-	}
-	return slices.Contains([]string{"freeze", "unblock", "clock_set_back", "rewind", "gap"}, name)
+// webhookKinds lists the kinds of events that an operator can get.
+var webhookKinds = []string{
+	"deposit", "withdraw", "reverse", "chargeback", "play", "incident", "freeze", "resolve", "grant_free_rounds", "cancel_free_rounds",
+	"open_wallet", "open_session", "close_session", "block", "unblock", "set_limits", "operator", "new_epoch", "clock_set_back", "rewind", "gap",
 }
 
 func (f *File) validate() error {
@@ -172,7 +167,7 @@ func (f *File) validate() error {
 		want(webhookName.MatchString(w.Name) && !names[w.Name], "webhook %d needs a unique name of at most 64 letters, digits, dots, dashes and underscores", i+1)
 		names[w.Name] = true
 		for _, kind := range w.Kinds {
-			want(isEventKind(kind), "webhook %d selects the unknown kind %q; see docs/change-feed.md", i+1, kind)
+			want(slices.Contains(webhookKinds, kind), "webhook %d would never get the kind %q; choose from %s", i+1, kind, strings.Join(webhookKinds, ", "))
 		}
 	}
 	return errors.Join(problems...)

@@ -27,7 +27,7 @@ const (
 )
 
 // alwaysSent lists the kinds without which a receiver could not trust the others.
-var alwaysSent = []string{"rewind", "gap", "new_epoch"}
+var alwaysSent = []string{"rewind", "gap", "new_epoch", "clock_set_back"}
 
 // Sink implements analytics.Sink.
 type Sink struct {

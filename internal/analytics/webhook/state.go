@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/edgereel/edgereel/api"
@@ -58,6 +59,16 @@ func (s state) save(ctx context.Context, store objectstore.Store, name string) e
 		return err
 	}
 	return store.Put(ctx, name, bytes.NewReader(text))
+}
+
+// ClaimScope implements analytics.Scoped.
+func (s *Sink) ClaimScope(ctx context.Context, scope string) (string, error) {
+	name := "webhooks/" + s.cfg.Name + "/scope"
+	stored, err := objectstore.ReadAll(ctx, s.store, name)
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return scope, s.store.Put(ctx, name, strings.NewReader(scope))
+	}
+	return string(stored), err
 }
 
 // Replay makes a webhook continue after a cursor. The service may be running.
