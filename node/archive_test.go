@@ -37,6 +37,12 @@ func TestNode_Archives(t *testing.T) {
 	if api.DetailOf(err).GetCode() != "archived" {
 		t.Errorf("an archived record: %v", err)
 	}
+	eventually(t, "the feed stops at an archived record", func(ctx context.Context) (any, error) {
+		if _, _, err := c.followToHead(ctx, 2, &edgereelv1.Cursor{Shard: 2}); api.DetailOf(err).GetCode() != "archived" {
+			return nil, fmt.Errorf("got %w", err)
+		}
+		return nil, nil
+	})
 	must(t, os.Rename(away, archive))
 	c.verify(t)
 	for i, n := range c.nodes {
@@ -68,6 +74,7 @@ func (c *cluster) depositUntilArchived(t *testing.T, wallet string, from int) {
 		return struct{}{}, nil
 	})
 	c.verify(t)
+	c.awaitFeed(0, &edgereelv1.Cursor{Shard: 2}, map[string]int{"deposit": from + 101})
 	eventually(t, "a repeat", deposit(1))
 }
 

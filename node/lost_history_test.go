@@ -151,6 +151,8 @@ func TestLostHistory_CostsOnlyItsRecords(t *testing.T) {
 	}
 	h.restartWithoutJournal(2)
 	h.checkWrittenOff(t)
+	h.awaitFeed(2, &edgereelv1.Cursor{Shard: 2}, map[string]int{"gap 1-32": 1})
+	cursor := h.awaitFeed(0, &edgereelv1.Cursor{Shard: 2}, map[string]int{"gap 1-32": 1})
 
 	for _, n := range h.nodes {
 		must(t, n.Close())
@@ -161,6 +163,7 @@ func TestLostHistory_CostsOnlyItsRecords(t *testing.T) {
 	h.start(0)
 	h.depositMore(1)
 	h.awaitError("unknown: written_off", "1 to 32", h.retryFirst)
+	h.awaitFeed(0, cursor, map[string]int{"new_epoch": 1, "rewind": 0})
 	must(t, os.WriteFile(filepath.Join(h.journalDir(0), fmt.Sprintf("%020d.seg", 1)), intact, 0o600))
 	must(t, h.nodes[0].Close())
 	h.start(0)

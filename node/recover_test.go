@@ -94,8 +94,14 @@ func recoverLast(t *testing.T, damaged bool) {
 		}
 		return found, err
 	})
-	for i := range c.nodes {
-		must(t, c.nodes[i].Close())
+	keptCursor := c.awaitFeed(0, &edgereelv1.Cursor{Shard: 2}, map[string]int{"deposit": 151})
+	must(t, c.nodes[0].Close())
+	eventually(t, "a deposit that will be lost", func(ctx context.Context) (any, error) {
+		return ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: "lost", AmountMinor: 1, Currency: "EUR"})
+	})
+	lostCursor := c.awaitFeed(2, keptCursor, map[string]int{"deposit": 1})
+	for _, n := range c.nodes[1:] {
+		must(t, n.Close())
 	}
 	cfg := c.configs[0]
 	segments, err := filepath.Glob(filepath.Join(cfg.Data, "journal", "00000002", "*.seg"))
@@ -147,6 +153,8 @@ func recoverLast(t *testing.T, damaged bool) {
 	if found.GetWallet().GetBalanceMinor() != 5150 || found.GetPosition().GetEpoch() != 2 || len(found.GetWallet().GetSessions()) != 0 {
 		t.Errorf("wallet %+v at %+v", found.GetWallet(), found.GetPosition())
 	}
+	c.awaitFeed(0, keptCursor, map[string]int{"rewind": 0, "new_epoch": 1, "deposit": 0})
+	c.awaitFeed(0, lostCursor, map[string]int{"rewind": 1, "new_epoch": 1, "deposit": 0})
 	_, err = ops.Deposit(t.Context(), &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: "fund-ann", AmountMinor: 5000, Currency: "EUR"})
 	if !damaged { // its first answer lies in the damaged segment
 		must(t, err)
