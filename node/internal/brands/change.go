@@ -93,7 +93,7 @@ func changed(current *wallet.Operator, req *edgereelv1.SetBrandRequest, games *r
 	case req.GetCreate() && next.Jurisdiction == "":
 		return nil, errors.New("a new operator needs a jurisdiction or a profile")
 	}
-	return next, cmp.Or(checkTimeZone(req.GetTimeZone()), checkCatalogue(catalogue, games))
+	return next, cmp.Or(checkTimeZone(req.GetTimeZone()), checkCatalogue(catalogue, set.Rules, games))
 }
 
 func assign[T any](field, value *T) {

@@ -25,7 +25,8 @@ func change(t *testing.T, current *wallet.Operator, fields string) (*wallet.Oper
 	t.Helper()
 	state, res := registry.NewState().Apply(&registry.Op{ID: "1", Person: "test", Found: &registry.Found{Releases: []registry.Release{{
 		Game: "lines", Version: "1.0.0", Studio: "reels", Kind: "wasm", Profile: "pure", MeterVersion: 1, FuelPerStep: 1, StakeMultipleMinor: 10,
-		Module: registry.Digest{1}, ModuleBytes: 1, ParSheet: registry.Digest{2}, Modes: []registry.Mode{{Name: "base", CostX100: 100, RTP: "0.96", MaxWinX: 100}},
+		Module: registry.Digest{1}, ModuleBytes: 1, ParSheet: registry.Digest{2},
+		Modes: []registry.Mode{{Name: "base", CostX100: 100, RTP: "0.96", MaxWinX: 100}, {ID: 1, Name: "ante", CostX100: 150, RTP: "0.96", MaxWinX: 100}},
 	}}}})
 	req := &edgereelv1.SetBrandRequest{}
 	if err := protojson.Unmarshal([]byte("{"+fields+"}"), req); err != nil || res.Refusal != nil {
@@ -63,6 +64,9 @@ func TestChange_NamesWhatIsWrong(t *testing.T) {
 		{`"catalogue":{"games":[{}` + strings.Repeat(`,{}`, 1000) + `]}`, "1001 games; the limit is 1000"},
 		{`"catalogue":{"games":[{"game":"` + strings.Repeat("x", 32<<10) + `"}]}`, "the limit is 32768"},
 		{bets(`"levels_minor":[10,15]`), "only multiples of 10"},
+		{bets(`"levels_minor":[10]`), "profile GB allows none of its currencies"},
+		{`"catalogue":{"games":[{"game":"lines"}],"bets":[{"currency":"GBP","levels_minor":[210]}]}`, "may cost at most 200"},
+		{`"catalogue":{"games":[{"game":"lines","modes":["ante"]}]}`, "profile GB allows none of its modes"},
 		{bets(`"levels_minor":[20,10]`), "ascending"},
 		{bets(`"levels_minor":[10],"default_minor":20`), "not one of the levels"},
 		{bets(`"levels_minor":[1` + strings.Repeat(",1", 100) + `]`), "101 levels"},

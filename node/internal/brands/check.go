@@ -77,9 +77,9 @@ func checkCurrency(code string) error {
 	return nil
 }
 
-// checkCatalogue compares a catalogue with the released games, so that a typing error does
-// not silently withdraw a game. c may be nil.
-func checkCatalogue(c *wallet.OperatorCatalogue, games *registry.State) error {
+// checkCatalogue compares a catalogue with the released games and the jurisdiction's rules, so
+// that a mistake does not silently withdraw a game. c may be nil.
+func checkCatalogue(c *wallet.OperatorCatalogue, rules wallet.JurisdictionRules, games *registry.State) error {
 	if c == nil {
 		return nil
 	}
@@ -88,6 +88,7 @@ func checkCatalogue(c *wallet.OperatorCatalogue, games *registry.State) error {
 	if err := cmp.Or(alone.Check(), checkCurrencies(c.Bets)); err != nil {
 		return err
 	}
+	licensed := &wallet.Operator{Settings: &wallet.OperatorSettings{Rules: rules, Catalogue: c}}
 	for _, g := range c.Games {
 		released, _ := games.Desired(g.Game)
 		build := cmp.Or(released.Live, released.Canary)
@@ -105,8 +106,35 @@ func checkCatalogue(c *wallet.OperatorCatalogue, games *registry.State) error {
 				}
 			}
 		}
+		if err := checkPlayable(licensed, g, slices.Concat(build.Modes, cmp.Or(released.Canary, build).Modes)); err != nil {
+			return err
+		}
 	}
 	return nil
+}
+
+// checkPlayable returns an error if no round of a game could start in any currency.
+func checkPlayable(o *wallet.Operator, g wallet.OfferedGame, modes []registry.Mode) error {
+	bets, profile := slices.Concat(g.Bets, o.Settings.Catalogue.Bets), o.Settings.Rules.Name
+	if len(bets) == 0 {
+		bets = []wallet.Bets{{}} // any currency
+	}
+	cause := fmt.Sprintf("profile %s allows none of its currencies", profile)
+	for _, b := range bets {
+		offer, offered := o.Offer(g.Game, b.Currency)
+		allowed := slices.DeleteFunc(slices.Clone(modes), func(m registry.Mode) bool { return !offer.AllowsMode(m.Name, uint32(m.CostX100)) })
+		belowStake := slices.ContainsFunc(allowed, func(m registry.Mode) bool { return m.CostX100 < 100 })
+		switch levels, limitMinor := offer.Bets.LevelsMinor, offer.Bets.MaxRoundCostMinor; {
+		case !offered:
+		case len(allowed) == 0:
+			cause = fmt.Sprintf("profile %s allows none of its modes", profile)
+		case len(levels) > 0 && limitMinor > 0 && levels[0] > limitMinor && !belowStake:
+			cause = fmt.Sprintf("its lowest level in %s is %d, and a round may cost at most %d", b.Currency, levels[0], limitMinor)
+		default:
+			return nil
+		}
+	}
+	return fmt.Errorf("nobody could play game %s: %s", g.Game, cause)
 }
 
 func checkCurrencies(list []wallet.Bets) error {
