@@ -48,18 +48,37 @@ func decode(r io.Reader, into any) error {
 	err = decoder.Decode(into)
 	if wrong, ok := errors.AsType[*yaml.TypeError](err); ok {
 		message := unknownKey.ReplaceAllString(wrong.Errors[0], `unknown key "$1"`)
-		return errors.New(wrongShape.ReplaceAllString(message, "the value has the wrong form: see the example in docs/brands.md"))
+		return errors.New(wrongShape.ReplaceAllString(message, "the value has the wrong form: see the example in docs/brands.md") + likelyCause(text))
 	}
 	var rest any
 	switch {
 	case errors.Is(err, io.EOF):
 		return errors.New("the file is empty")
 	case err != nil:
-		return errors.New(strings.TrimPrefix(err.Error(), "yaml: "))
+		return errors.New(strings.TrimPrefix(err.Error(), "yaml: ") + likelyCause(text))
 	case !errors.Is(decoder.Decode(&rest), io.EOF):
 		return errors.New("the file has more than one document")
 	}
 	return nil
+}
+
+// likelyCause names a common mistake in a file that could not be parsed, or returns "".
+func likelyCause(text []byte) string {
+	isJSON := bytes.HasSuffix(bytes.TrimSpace(text), []byte("}"))
+	for i, line := range strings.Split(string(text), "\n") {
+		switch line = strings.TrimLeft(line, " \ufeff"); {
+		case strings.HasPrefix(line, "#"):
+		case strings.HasPrefix(line, "```"):
+			return fmt.Sprintf(" (line %d is a Markdown fence: remove it)", i+1)
+		case strings.HasPrefix(strings.TrimSpace(line), "//"):
+			return fmt.Sprintf(" (line %d starts with //: use # for comments)", i+1)
+		case strings.HasPrefix(line, "\t") && !isJSON:
+			return fmt.Sprintf(" (line %d is indented with a tab: use spaces)", i+1)
+		case strings.Contains(line, "\u00a0"):
+			return fmt.Sprintf(" (line %d has a non-breaking space: use an ordinary one)", i+1)
+		}
+	}
+	return ""
 }
 
 // WriteYAML writes a value of this package in the form in which it is read.

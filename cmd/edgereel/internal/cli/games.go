@@ -31,7 +31,9 @@ type modeReport struct {
 
 // Help is shown by --help.
 func (*gamesCommand) Help() string {
-	return `Examples:
+	return `A game that your operator's catalogue does not offer is shown as disabled.
+
+Examples:
   edgereel games
   edgereel games --json | jq -r '.[].id'`
 }
@@ -63,7 +65,7 @@ func (g *gamesCommand) Run(ctx context.Context, std *streams) error {
 				mode.CostX100/100, mode.CostX100%100, mode.RTP, mode.MaxWinX, game.Digest)
 		}
 		if !game.Enabled {
-			fmt.Fprintf(table, "%s\t\tdisabled\n", game.ID)
+			fmt.Fprintf(table, "%s\t\tdisabled\t\t\t\t\n", game.ID)
 		}
 	}
 	return table.Flush()
