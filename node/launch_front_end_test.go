@@ -89,10 +89,14 @@ func (c launchCluster) testFrontEnds(t *testing.T) {
 			must(t, os.WriteFile(stored.Name(), archive[1:], 0o600))
 		}
 		for url, want := range map[string]string{own: content, reference: "/play.js"} {
-			if body, policy := c.getPage(t, node, url, http.StatusOK); !strings.Contains(body, want) || !strings.Contains(policy, "frame-ancestors https://casino.example;") {
+			withOrigins, without := "https://casino.example;", "'none';"
+			if url == own { // it may frame its own pages, such as the game's rules
+				withOrigins, without = "'self' "+withOrigins, "'self';"
+			}
+			if body, policy := c.getPage(t, node, url, http.StatusOK); !strings.Contains(body, want) || !strings.Contains(policy, "frame-ancestors "+withOrigins) {
 				t.Errorf("node %d serves %s as %q with the policy %q", node, url, body, policy)
 			}
-			if _, policy := c.getPage(t, node, strings.Replace(url, "/acme/", "/rival/", 1), http.StatusOK); !strings.Contains(policy, "frame-ancestors 'none';") {
+			if _, policy := c.getPage(t, node, strings.Replace(url, "/acme/", "/rival/", 1), http.StatusOK); !strings.Contains(policy, "frame-ancestors "+without) {
 				t.Errorf("a brand without origins has the policy %q", policy)
 			}
 		}

@@ -19,5 +19,7 @@ func GamesHandler(m RegionMap, frameOrigins func(operator string) []string) http
 // FrontEndPolicy returns the content security policy of a studio's front end. It allows what
 // game engines need, but loads nothing from outside the cluster.
 func (m RegionMap) FrontEndPolicy(frameOrigins []string) string {
+	// A game may frame its own pages. Browsers check every ancestor, so this admits no other site.
+	frameOrigins = append([]string{"'self'"}, frameOrigins...)
 	return "default-src 'self' data: blob: 'unsafe-inline' 'unsafe-eval'; object-src 'none'; form-action 'none'; " + m.originRules(frameOrigins) + " data: blob:"
 }

@@ -52,6 +52,14 @@ test("a player's visit to the example casino", async (t) => {
   await enter("Play Comet Spins");
   assert.match(game.url(), /^https:\/\/[^/]+\/games\/demo\/\w+\/$/);
   await fitsDevices(page, "casino-free-rounds", game, ["#reels", "#balance", "#spin", "#badge"]);
+  const framesOwnFile = await game.evaluate(async () => {
+    const frame = Object.assign(document.createElement("iframe"), { src: "style.css" });
+    await new Promise((onload) => document.body.append(Object.assign(frame, { onload })));
+    const loaded = frame.contentDocument !== null;
+    frame.remove();
+    return loaded;
+  });
+  assert.ok(framesOwnFile, "a front end cannot show its own pages in a frame");
   for (const left of [3, 2, 1]) {
     await sees(game, `${left} free`);
     await press("Free round");

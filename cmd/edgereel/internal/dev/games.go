@@ -20,13 +20,15 @@ func (w *web) gamesOrigin() string { return "http://" + w.gamesListener.Addr().S
 
 // serveGames acts as the load balancer in front of all nodes.
 func (w *web) serveGames(m pages.RegionMap) {
+	local := "frame-ancestors " + strings.Join(localOrigins, " ") + ";"
+	allowLocal := strings.NewReplacer("frame-ancestors 'none';", local, "frame-ancestors 'self';", local)
 	w.games.Handle("GET /", &httputil.ReverseProxy{
 		Rewrite:   func(r *httputil.ProxyRequest) { r.Out.Host = w.gamesListener.Addr().String() },
 		Transport: firstLiveNode{m.Nodes, w.toNode}, ErrorLog: log.New(io.Discard, "", 0),
 		ModifyResponse: func(res *http.Response) error {
 			policies := res.Header["Content-Security-Policy"]
 			for i, policy := range policies {
-				policies[i] = strings.Replace(policy, "frame-ancestors 'none'", "frame-ancestors "+strings.Join(localOrigins, " "), 1)
+				policies[i] = allowLocal.Replace(policy)
 			}
 			return nil
 		},
