@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -66,10 +67,21 @@ func (a *operatorAPI) call(ctx context.Context, procedure string, request object
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	for attempt := 0; ; attempt++ {
+	for attempt, unsure := 0, false; ; attempt++ {
 		err := a.post(ctx, "https://"+a.Nodes[attempt%len(a.Nodes)].API+"/edgereel.v1."+procedure, body, response)
-		if err == nil || strings.HasPrefix(err.Error(), "not_applied:") {
+		if err == nil {
+			return nil
+		}
+		effect, rest, _ := strings.Cut(err.Error(), ": ")
+		switch code, _, _ := strings.Cut(rest, ": "); {
+		case effect != "not_applied":
+			network, _ := errors.AsType[*net.OpError](err)
+			sent := network == nil || network.Op != "dial"
+			unsure = unsure || sent && effect != "not_applied_retryable"
+		case !unsure || code == "key_reused" || code == "reversed":
 			return err
+		default: // a rejection says nothing about an earlier attempt that is still in flight
+			return fmt.Errorf("unknown: an earlier attempt of %s may still apply, so send the same request again: %w", procedure, err)
 		}
 		select {
 		case <-ctx.Done():
