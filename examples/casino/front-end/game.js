@@ -61,7 +61,8 @@ function run({ session, game, wallet, money, language, demo, followRelease }) {
     ui.buy.textContent = `Buy bonus ${money(costOf(game, { mode: "buy", stakeMinor }))}`;
     ui.spin.textContent = openRound ? "Bonus spin" : free ? "Free round" : "Spin";
     ui.spin.disabled = ui.buy.disabled = false;
-    ui.badge.textContent = demo ? "Demo" : free ? `${session.freeRounds[0].roundsLeft} free` : "";
+    const grant = session.freeRounds.find(({ grantId }) => grantId === free?.grantId);
+    ui.badge.textContent = demo ? "Demo" : grant ? `${grant.roundsLeft} free` : "";
   }
 
   function showMoney() {

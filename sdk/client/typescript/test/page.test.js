@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { english, explain, formatMoney, launch, modesAt, stakesOf } from "../dist/page/index.js";
+import { english, explain, formatMoney, freeBet, launch, modesAt, stakesOf } from "../dist/page/index.js";
 import { RealityCheck } from "../dist/reality.js";
 
 test("money is exact in every locale and currency", () => {
@@ -38,6 +38,15 @@ test("sentences can be translated, and say when a limit ends", () => {
   const failure = { effect: "not_applied", code: "time_limit", resumeAtMS: new Date(2030, 0, 2, 3, 4, 5).getTime() };
   const sentences = { time_limit: "Zeit um.", resume: "Weiter am {time}." };
   assert.equal(explain(failure, { language: "de", sentences }), "Zeit um. Weiter am 02.01.2030, 03:05.");
+});
+
+test("a grant that can no longer be played does not hold up other rounds", () => {
+  const game = { stakeMultipleMinor: 10n, modes: [{ name: "base", costX100: 100 }] };
+  const rules = { modes: ["base"], maxRoundCostMinor: 200n };
+  const next = (...stakes) => freeBet(game, { rules, freeRounds: stakes.map((stakeMinor) => ({ stakeMinor })) });
+  assert.equal(next(500n), undefined, "the operator has lowered the maximum cost");
+  assert.equal(next(25n), undefined, "the game does not take this stake");
+  assert.equal(next(500n, 200n, 20n).stakeMinor, 200n);
 });
 
 test("only bets that the rules allow are offered", () => {

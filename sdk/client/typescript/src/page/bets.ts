@@ -48,9 +48,12 @@ export function freeBet(
   game: Game,
   { freeRounds, rules }: Session,
 ): { mode: string; stakeMinor: bigint; grantId: string } | undefined {
-  const mode = game.modes.find(({ name, costX100 }) => costX100 === 100 && (!rules || rules.modes.includes(name)));
-  const [grant] = freeRounds;
-  return grant && mode && { mode: mode.name, stakeMinor: grant.stakeMinor, grantId: grant.grantId };
+  for (const { stakeMinor, grantId } of freeRounds) {
+    // The catalogue or the game's release may have changed since the grant.
+    const mode = modesAt(game, rules, stakeMinor).find(({ costX100 }) => costX100 === 100);
+    if (mode && stakeMinor % (game.stakeMultipleMinor || 1n) === 0n) return { mode: mode.name, stakeMinor, grantId };
+  }
+  return undefined;
 }
 
 /** Returns the actions that an open round offers. A canary release may offer one that `game` does not declare. */
