@@ -16,6 +16,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/testkit/openapitest"
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/seeds"
 )
@@ -43,7 +44,7 @@ func (c *cluster) post(t *testing.T, over http.RoundTripper, node int, procedure
 	defer func() { must(t, res.Body.Close()) }()
 	raw, err := io.ReadAll(res.Body)
 	must(t, err)
-	checkDocumented(t, r.URL.Path, res, raw)
+	openapitest.Check(t, r.URL.Path, res, raw)
 	out := reply{proto: res.Proto, status: res.StatusCode, body: string(raw)}
 	if res.StatusCode == http.StatusOK {
 		return out

@@ -35,6 +35,9 @@ func TestProcedures_AgreeWithTheShards(t *testing.T) {
 				t.Errorf("%s is said to read, and sends %s, which begins or ends work", p.Path, name)
 			}
 		}
+		if request == "edgereel.v1.RenewRequest" && len(routed) == 0 {
+			t.Error("Renew does not ask the shard whether the player is blocked")
+		}
 		if request == "edgereel.v1.RedeemRequest" { // the gateway adds the contents of the code
 			request = "edgereel.v1.CheckLaunchRequest"
 		}
@@ -102,8 +105,11 @@ func callWell(t *testing.T, p api.Procedure) (request protoreflect.FullName, rou
 			t.Fatal(err)
 		}
 	}
-	if p.Roles[0] == token.RoleLaunch {
-		launch := token.Launch{Wallet: euWallet, Game: "g", Code: 1, EndsAtMS: d.now.Add(time.Hour).UnixMilli()}
+	if renews := req.Descriptor().Name() == "RenewRequest"; renews || p.Roles[0] == token.RoleLaunch {
+		launch := token.Launch{Wallet: euWallet, Game: "g", EndsAtMS: d.now.Add(time.Hour).UnixMilli()}
+		if !renews {
+			launch.Code = 1
+		}
 		if bearer, err = d.issuer.Launched("acme", launch, 0, time.Minute); err != nil {
 			t.Fatal(err)
 		}

@@ -83,6 +83,8 @@ func TestReports(t *testing.T) {
 		t.Errorf("the band does not contain the declared return: %v", rows)
 	}
 
+	c.checkDocumentedResponses(round.GetRound())
+
 	brand := c.reportsAs("carla --operator demo --role operator")
 	wantReport(t, brand("transactions --id =1+1 --csv"), 0, "\n'=1+1,,deposit,demo,")
 	wantReport(t, brand("rounds "+round.GetRound().GetWallet()), 0, played.LastRound)
