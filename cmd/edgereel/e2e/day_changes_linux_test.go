@@ -39,6 +39,9 @@ func (d *day) checkRevocations() {
 
 func (d *day) expectLogin(node, token, wantCode string) error {
 	_, err := d.caller(node, token).Login(d.ctx, &edgereelv1.LoginRequest{})
+	if client.CodeOf(err) == client.CodeNoAnswer { // a call to one node makes only one short attempt
+		_, err = d.caller(node, token).Login(d.ctx, &edgereelv1.LoginRequest{})
+	}
 	if code := client.CodeOf(err); code != wantCode {
 		return errors.Join(fmt.Errorf("%s: login at %s returned code %q, want %q", d.act, node, code, wantCode), err)
 	}

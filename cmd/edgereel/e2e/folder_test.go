@@ -10,12 +10,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
-	"net"
 	"os"
 	"path/filepath"
 	"reflect"
-	"strconv"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -25,6 +23,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/provision"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
@@ -297,6 +296,7 @@ func TestOpensEarlierFolders(t *testing.T) {
 	}
 	for _, archive := range archives {
 		t.Run(strings.TrimSuffix(filepath.Base(archive), ".tar.gz"), func(t *testing.T) {
+			t.Parallel()
 			dir := t.TempDir()
 			unpack(t, archive, dir)
 			movePorts(t, dir)
@@ -308,6 +308,7 @@ func TestOpensEarlierFolders(t *testing.T) {
 			c.keeps(&k)
 			if filepath.Base(archive) != fmt.Sprintf("ledger-%d.tar.gz", wallet.Version) {
 				eventually(t, time.Minute, text("the newest version is not active"), func() bool { return c.risen() == len(c.file.Nodes) })
+				c.awaitExpiry(&k)
 				c.keeps(&k)
 			}
 			goOn(c, &k)
@@ -334,7 +335,7 @@ func (c *cluster) keeps(k *kept) {
 		wallets = append(wallets, v.Wallet)
 	}
 	for i, now := range c.views(wallets) {
-		if !reflect.DeepEqual(now, k.Wallets[i]) {
+		if !reflect.DeepEqual(now, c.afterExpiry(k, k.Wallets[i], now.WalletSeq)) {
 			c.t.Errorf("wallet is  %+v\nit was %+v", now, k.Wallets[i])
 		}
 	}
@@ -347,6 +348,46 @@ func (c *cluster) keeps(k *kept) {
 		if !has(a.ask(key), key.Answer) {
 			c.t.Errorf("%s %s is answered %s\nfirst it was %s", key.Kind, key.Asked, a.ask(key), key.Answer)
 		}
+	}
+}
+
+// afterExpiry returns a stored wallet as it should be at walletSeq. The only change allowed is
+// that the leader has closed an old session without a round, as the statement must show.
+func (c *cluster) afterExpiry(k *kept, stored walletView, walletSeq uint64) walletView {
+	c.t.Helper()
+	if walletSeq == stored.WalletSeq {
+		return stored
+	}
+	statement, err := c.client.Operator(c.file.OperatorToken).GetStatement(c.t.Context(), &edgereelv1.GetStatementRequest{Wallet: stored.Wallet, NewestFirst: true, Limit: 8})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	want := stored
+	want.Sessions = stored.Sessions[:0:0]
+	for _, s := range stored.Sessions {
+		closed := slices.ContainsFunc(statement.GetLines(), func(l *edgereelv1.StatementLine) bool {
+			return l.GetKind() == "close_session" && l.GetActor() == "system:expiry" && l.GetSession() == s.Session && l.GetWalletSeq() <= walletSeq
+		})
+		if closed && s.OpenRound == nil && slices.Contains(k.agedSessions(), s.Session) {
+			want.WalletSeq++
+		} else {
+			want.Sessions = append(want.Sessions, s)
+		}
+	}
+	return want
+}
+
+// awaitExpiry waits until the leaders have closed the old sessions without a round.
+func (c *cluster) awaitExpiry(k *kept) {
+	c.t.Helper()
+	if k.age() < 25*time.Hour {
+		return
+	}
+	for _, stored := range k.Wallets {
+		eventually(c.t, time.Minute, text("an expired session of "+stored.Wallet+" is still open"), func() bool {
+			now, err := c.client.Operator(c.file.OperatorToken).GetWallet(c.t.Context(), stored.Wallet, false)
+			return err == nil && !slices.ContainsFunc(now.GetWallet().GetSessions(), func(s *edgereelv1.Session) bool { return s.GetOpenRound() == nil })
+		})
 	}
 }
 
@@ -459,34 +500,14 @@ func movePorts(t *testing.T, dir string) {
 	if err := json.Unmarshal(readFile(t, path), &state); err != nil {
 		t.Fatal(err)
 	}
-	base := 0
-	eventually(t, time.Minute, text("no free ports"), func() bool {
-		base = 20_000 + rand.IntN(12_000)
-		for port := base; port < base+6; port++ {
-			if !free(port) {
-				return false
-			}
-		}
-		return true
-	})
+	base, err := provision.FreePorts(6)
+	if err != nil {
+		t.Fatal(err)
+	}
 	state["ports"] = []ports{{base, base + 1}, {base + 2, base + 3}, {base + 4, base + 5}}
 	out, err := json.Marshal(state)
 	if err != nil {
 		t.Fatal(err)
 	}
 	write(t, path, out)
-}
-
-func free(port int) bool {
-	address := net.JoinHostPort("127.0.0.1", strconv.Itoa(port))
-	tcp, err := net.Listen("tcp", address)
-	if err != nil {
-		return false
-	}
-	defer tcp.Close()
-	udp, err := net.ListenPacket("udp", address)
-	if err != nil {
-		return false
-	}
-	return udp.Close() == nil
 }

@@ -63,8 +63,9 @@ func TestReadmeCommands(t *testing.T) {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
-			// This guide runs the publish gate several times. TestRelease covers a release.
-			if name == "studio-guide.md" {
+			// The studio guide runs the publish gate several times, and TestRelease covers a
+			// release. The operator guide covers the main commands of the other three.
+			if slices.Contains([]string{"studio-guide.md", "launch.md", "free-rounds.md", "player-protection.md"}, name) {
 				tier.Long(t)
 			}
 			if name == "reports.md" {
