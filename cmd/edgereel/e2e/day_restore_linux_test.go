@@ -18,10 +18,10 @@ import (
 func (d *day) restoreLatest(last *disaster) {
 	d.restore("prod-2")
 	d.checkAcknowledged(last)
+	d.launchGames()
 	last.overpaid.netMinor.Add(dayMistakeMinor)
 	d.checkRestored(last, last.quiet)
 	last.overpaid.netMinor.Add(-dayMistakeMinor)
-	d.launchGames()
 }
 
 func (d *day) restoreBeforeMistake(last *disaster) {
