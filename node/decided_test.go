@@ -91,7 +91,7 @@ func (c *cluster) testDecidedKeyAnswersFirst(t *testing.T) {
 			}
 			body := fmt.Sprintf(`{"wallet":%q,"transactionId":"carl-2","amountMinor":"5","currency":"EUR"}`, p.wallet)
 			c.post(t, c.http, tc.node, "OperatorService/Deposit", "Bearer "+tc.operator, body).check(t, tc.status, tc.effect, tc.code)
-			if after := wallet(); !proto.Equal(after, before) {
+			if after := wallet(); !sameWallet(after, before) {
 				t.Errorf("the wallet is %v, was %v", after, before)
 			}
 		})

@@ -258,6 +258,9 @@ func TestEdge_HasNoMoreRightsThanItsCallers(t *testing.T) {
 			if procedure.Path == edgereelv1connect.PlayerServiceListGamesProcedure {
 				refusals[anna] = "" // it names no wallet
 			}
+			if procedure.Path == edgereelv1connect.LaunchServiceRenewProcedure {
+				refusals[anna] = "invalid" // only a token from a launch can be renewed
+			}
 			for text, want := range refusals {
 				if got := call(relay.Method, procedure.Path, text, relay.NewRequest(procedure.Path), &edgereelv1.RelayedMessage{}); got != want && got != "not_here" {
 					t.Errorf("relayed %s: got %q, want %q", procedure.Path, got, want)

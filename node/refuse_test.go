@@ -329,7 +329,7 @@ func (c *cluster) testRefusals(t *testing.T) {
 				}
 				h3.check(t, r.status, r.effect, r.code)
 				h2.check(t, r.status, r.effect, r.code)
-				if after := owner(); !proto.Equal(after, before) {
+				if after := owner(); !sameWallet(after, before) {
 					t.Fatalf("the wallet is %v, was %v", after, before)
 				}
 			})
@@ -379,4 +379,13 @@ func (c *cluster) testNotRPC(t *testing.T) {
 			t.Errorf("%s answers %d %s", method, res.StatusCode, raw)
 		}
 	}
+}
+
+// sameWallet compares two reads of a wallet, except for the time that the player has played.
+func sameWallet(after, before *edgereelv1.Wallet) bool {
+	after = proto.CloneOf(after)
+	if check := after.GetRealityCheck(); check != nil {
+		check.ElapsedMs = before.GetRealityCheck().GetElapsedMs()
+	}
+	return proto.Equal(after, before)
 }

@@ -217,14 +217,14 @@ func (o *office) auditLog(t *testing.T) {
 	for _, want := range []string{
 		"acme, token issued, applied, acme/ann as operator", "acme, tokens revoked, applied, acme/bob", "acme, approvals changed", "acme, studio key added",
 		`acme, SetGame, not_applied unknown_game, game="none" enabled=false`, "acme, Hold, applied, held=false",
-		`acme, AddVoter, applied, shard=1 node="us-east-1"`,
+		`acme, AddVoter, applied, shard=1 node="us-east-1"`, "acme, operator changed, applied, rival revision 1",
 	} {
 		if !slices.ContainsFunc(all, func(line string) bool { return strings.HasPrefix(line, want) }) {
 			t.Errorf("no event %q in\n%s", want, strings.Join(all, "\n"))
 		}
 	}
 	for filter, want := range map[*edgereelv1.ReadAuditLogRequest]int{
-		{Actor: "acme/ann"}: 0, {Actor: "acme", Action: "hold"}: 2, {Action: "setoper"}: 2, {Operator: "rival"}: 2, {ToMs: 1}: 0, {FromMs: 1 << 60}: 0, {AfterSeq: 4}: len(all) - 4,
+		{Actor: "acme/ann"}: 0, {Actor: "acme", Action: "hold"}: 2, {Action: "setoper"}: 2, {Operator: "rival"}: 3, {ToMs: 1}: 0, {FromMs: 1 << 60}: 0, {AfterSeq: 4}: len(all) - 4,
 	} {
 		if got := o.events(t, o.operator, filter); len(got) != want {
 			t.Errorf("{%v} selects %q, want %d events", filter, got, want)
