@@ -22,15 +22,16 @@ func (s *Service) setLimits(ctx context.Context, call *Call, req *edgereelv1.Set
 			op.Changes = append(op.Changes, wallet.LimitChange{Kind: wallet.LimitKind(kind), Value: *value})
 		}
 	}
-	if _, err := s.commit(ctx, call, id, func(sh *wallet.Shard) (*wallet.Result, error) { return nil, call.own(sh, id) },
-		func() (wallet.Op, error) { return op, nil }); err != nil {
+	committed, err := s.commit(ctx, call, id, func(sh *wallet.Shard) (*wallet.Result, error) { return nil, call.own(sh, id) },
+		func() (wallet.Op, error) { return op, nil })
+	if err != nil {
 		return nil, err
 	}
 	res, err := s.read(ctx, call, req.GetWallet())
 	if err != nil {
 		return nil, &wallet.Refusal{Effect: wallet.Unknown, Code: "unresolved", Detail: "the limits were committed, but the wallet could not be read"}
 	}
-	return &edgereelv1.SetLimitsResponse{Wallet: WalletMessage(res.View), Position: s.position(res)}, nil
+	return &edgereelv1.SetLimitsResponse{Wallet: WalletMessage(res.View), Position: s.position(&committed)}, nil
 }
 
 func limitMessages(views []wallet.LimitView) (list []*edgereelv1.PlayerLimit) {
