@@ -106,11 +106,9 @@ func numbersDiffer(r *history.Record, f *Fact) string {
 		{"step", int64(r.Step), int64(f.Step)},
 	}
 	told := places[:]
-	switch r.Kind {
-	case history.KindOpenSession, history.KindCloseSession:
+	if omitsBalance(r) {
 		told = places[:4]
-	case history.KindPlay:
-	default:
+	} else if r.Kind != history.KindPlay {
 		told = places[:6]
 	}
 	for _, p := range told {

@@ -158,7 +158,11 @@ func (a account) unknown(r *history.Record) []account {
 
 // omitsBalance reports whether the response to r carries no balance.
 func omitsBalance(r *history.Record) bool {
-	return r.Kind == history.KindOpenSession || r.Kind == history.KindCloseSession
+	switch r.Kind {
+	case history.KindOpenSession, history.KindCloseSession, history.KindGrantFreeRounds, history.KindCancelFreeRounds, history.KindSetLimits:
+		return true
+	}
+	return false
 }
 
 // delta returns the amount by which the operation changes the balance. The second

@@ -119,6 +119,16 @@ func request(r *history.Record, call client.Call) bool {
 		r.Wallet, r.Key, r.AmountMinor = q.GetWallet(), q.GetTransactionId(), q.GetAmountMinor()
 	case *edgereelv1.ReverseRequest:
 		r.Wallet, r.Key = q.GetWallet(), q.GetTransactionId()
+	case *edgereelv1.ChargebackRequest:
+		r.Wallet, r.Key, r.AmountMinor = q.GetWallet(), q.GetTransactionId(), q.GetAmountMinor()
+	case *edgereelv1.GrantFreeRoundsRequest:
+		r.Wallet, r.Key = q.GetWallet(), q.GetGrantId()
+		return r.Wallet != "" || call.Err == nil // if it names a player, only the response has the wallet
+	case *edgereelv1.CancelFreeRoundsRequest:
+		r.Wallet, r.Key = q.GetWallet(), q.GetGrantId()
+		return r.Wallet != "" || call.Err == nil
+	case *edgereelv1.SetLimitsRequest:
+		r.Wallet, r.Key = q.GetWallet(), q.GetKey()
 	default:
 		return false
 	}
@@ -137,6 +147,14 @@ func response(r *history.Record, call client.Call) bool {
 		r.Session = a.GetSession().GetSession()
 		place(r, a.GetPosition())
 	case *edgereelv1.CloseSessionResponse:
+		place(r, a.GetPosition())
+	case *edgereelv1.GrantFreeRoundsResponse:
+		r.Wallet = a.GetWallet()
+		place(r, a.GetPosition())
+	case *edgereelv1.CancelFreeRoundsResponse:
+		r.Wallet = a.GetWallet()
+		place(r, a.GetPosition())
+	case *edgereelv1.SetLimitsResponse:
 		place(r, a.GetPosition())
 	case *edgereelv1.CashResponse:
 		r.BalanceMinor = a.GetBalanceMinor()
