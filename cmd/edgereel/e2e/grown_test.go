@@ -38,7 +38,7 @@ func wantOutput(t *testing.T, output string, patterns ...string) {
 }
 
 func TestChecks_CoverNodesThatJoinedLater(t *testing.T) {
-	tier.CI(t)
+	tier.Long(t)
 	t.Parallel()
 	h, run := grownCluster(t)
 	wantOutput(t, h.ok(run("ledger", "verify")), `\n1 +\d+ +4 +equal`, "The ledger is right")

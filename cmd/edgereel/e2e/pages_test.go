@@ -85,7 +85,7 @@ func pages(t *testing.T, rounds string) {
 // The Go kit's example brings a runtime, so the page needs its constant system too. This
 // browser trusts no key of ours, as a newcomer's does not.
 func TestPages_Preview(t *testing.T) {
-	tier.CI(t)
+	tier.Long(t)
 	t.Parallel()
 	run := pageTests(t)
 	module, err := filepath.Abs("../../../sdk/go/example/example.wasm")

@@ -63,9 +63,8 @@ func TestReadmeCommands(t *testing.T) {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
-			// The studio guide runs the publish gate several times, and TestRelease covers a
-			// release. The operator guide covers the main commands of the other three.
-			if slices.Contains([]string{"studio-guide.md", "launch.md", "free-rounds.md", "player-protection.md"}, name) {
+			// Other end-to-end tests cover the features of the remaining guides.
+			if !slices.Contains([]string{"README.md", "operator-guide.md", "backup.md", "signed-requests.md"}, name) {
 				tier.Long(t)
 			}
 			if name == "reports.md" {

@@ -182,7 +182,7 @@ func TestStudio_SimulateJSON(t *testing.T) {
 // repository. Blocks that need a cluster have a marker above them and are run
 // by the end-to-end tests.
 func TestStudio_Guide(t *testing.T) {
-	tier.CI(t)
+	tier.Long(t)
 	t.Chdir(filepath.Join("..", "..", "..", ".."))
 	page, err := os.ReadFile(filepath.Join("docs", "studio-guide.md"))
 	if err != nil {
