@@ -3,6 +3,8 @@ package gate
 import (
 	"context"
 	"errors"
+	"math"
+	"time"
 )
 
 // ErrConfig means that the Config is invalid.
@@ -35,10 +37,13 @@ const DefaultMarginRTP = "0.005"
 // DefaultRounds is the default number of rounds simulated per mode.
 const DefaultRounds = 1_000_000
 
-// DefaultMaxRounds is a suitable MaxRounds for checking a game release. Simulating
-// that many rounds takes minutes. It proves the RTP to half a percentage point if the
-// standard deviation of a round's win is at most 17 times its cost.
+// DefaultMaxRounds proves the RTP to half a percentage point if the standard deviation
+// of a round's win is at most 17 times its cost. To check any game, use
+// UnlimitedRounds and a Budget instead.
 const DefaultMaxRounds = 400_000_000
+
+// UnlimitedRounds is the MaxRounds that lets a check play as many rounds as it needs.
+const UnlimitedRounds uint64 = math.MaxUint64
 
 // Config specifies what to check and how thoroughly.
 type Config struct {
@@ -70,6 +75,40 @@ type Config struct {
 	// Progress, if not nil, is called with the progress of the current stage. Calls
 	// are serialized. The unit depends on the stage, and total may grow.
 	Progress func(stage Stage, done, total uint64)
+	// Budget limits the CPU time of the check, including the time recorded in Resume;
+	// 0 means no limit. When it runs out, Check returns a report in which whatever
+	// lacks evidence is Unproved. The stages before enumeration and a first sample of
+	// each mode always run, so a check can take somewhat longer.
+	Budget time.Duration
+	// CPUTime returns the CPU time that the process has used. If it is nil, the elapsed
+	// time multiplied by Workers is used.
+	CPUTime func() time.Duration
+	// Estimate, if not nil, is called before enumeration starts and again as the work
+	// proceeds. Calls are serialized with those of Progress and Checkpoint.
+	Estimate func(Estimate)
+	// Checkpoint, if not nil, is called with the state of the check after about every
+	// ten seconds of CPU time, and when ctx is canceled. An unfinished enumeration is
+	// not part of the state. The callback may keep the slice.
+	Checkpoint func(state []byte)
+	// Resume is a state that Checkpoint received. The check continues from it and
+	// produces the same report as without the interruption. A state that is corrupt, or
+	// is for another module, sheet, seed or other settings, is ignored; Budget and
+	// Workers may change. The state is trusted, so never accept one from a studio.
+	Resume []byte
+}
+
+// Estimate predicts the duration of a check from the rounds that it needs and the
+// speed measured so far.
+type Estimate struct {
+	// Spent is the CPU time used so far, including the time recorded in Config.Resume.
+	Spent time.Duration `json:"spent_ns"`
+	// Needed is the CPU time of the complete check, including Spent.
+	Needed time.Duration `json:"needed_ns"`
+	// Remaining is the time until the report if each worker has a core to itself.
+	Remaining time.Duration `json:"remaining_ns"`
+	// OverBudget is set if Needed exceeds Config.Budget. The game is then likely to
+	// need review.
+	OverBudget bool `json:"over_budget"`
 }
 
 // DefaultMaxLeaves limits the enumeration of a mode to about a minute.

@@ -22,7 +22,7 @@ const (
 	Pass Verdict = "pass"
 	Fail Verdict = "fail"
 	// Unproved means that no fault was found, but there is too little evidence to rule
-	// one out.
+	// one out. It is shown to people as "needs review".
 	Unproved Verdict = "unproved"
 	Warn     Verdict = "warn" // should be reviewed, but does not block a release
 	Skip     Verdict = "skip" // not run; the detail gives the reason
@@ -189,6 +189,37 @@ func (r *Report) Failures() []Result { return r.with(Fail) }
 
 // Open returns the checks whose verdict is Unproved, in order.
 func (r *Report) Open() []Result { return r.with(Unproved) }
+
+// Counts holds the number of checks with each verdict.
+type Counts struct {
+	Passed  int `json:"passed"`
+	Warned  int `json:"warned"`
+	Skipped int `json:"skipped"`
+	Open    int `json:"open"`
+	Failed  int `json:"failed"`
+}
+
+// Counts counts the checks by verdict.
+func (r *Report) Counts() Counts {
+	return Counts{Passed: len(r.with(Pass)), Warned: len(r.with(Warn)), Skipped: len(r.with(Skip)), Open: len(r.Open()), Failed: len(r.Failures())}
+}
+
+// Summary gives the counts and the margin in one line, such as "20 checks passed, 2
+// warned, 4 skipped; RTP margin 0.005".
+func (r *Report) Summary() string {
+	n := r.Counts()
+	text := fmt.Sprintf("%d checks passed, %d warned, %d skipped", n.Passed, n.Warned, n.Skipped)
+	if n.Open > 0 {
+		text += fmt.Sprintf(", %d open", n.Open)
+	}
+	if n.Failed > 0 {
+		text += fmt.Sprintf(", %d failed", n.Failed)
+	}
+	if r.Asked.MarginRTP != "" {
+		text += "; RTP margin " + r.Asked.MarginRTP
+	}
+	return text
+}
 
 func (r *Report) with(v Verdict) []Result {
 	var list []Result
