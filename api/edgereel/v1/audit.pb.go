@@ -58,9 +58,12 @@ func (*GetShardsRequest) Descriptor() ([]byte, []int) {
 }
 
 type GetShardsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	Shards        []*ShardHead           `protobuf:"bytes,2,rep,name=shards,proto3" json:"shards,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Node  string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	// The shards of which this node has a replica.
+	Shards []*ShardHead `protobuf:"bytes,2,rep,name=shards,proto3" json:"shards,omitempty"`
+	// The cluster's other shards. Ask the other voters for their heads.
+	OtherShards   []uint32 `protobuf:"varint,3,rep,packed,name=other_shards,json=otherShards,proto3" json:"other_shards,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -105,6 +108,13 @@ func (x *GetShardsResponse) GetNode() string {
 func (x *GetShardsResponse) GetShards() []*ShardHead {
 	if x != nil {
 		return x.Shards
+	}
+	return nil
+}
+
+func (x *GetShardsResponse) GetOtherShards() []uint32 {
+	if x != nil {
+		return x.OtherShards
 	}
 	return nil
 }
@@ -1600,7 +1610,9 @@ type ShardStatus struct {
 	// The missing operations that no other voter has either.
 	Lost []*SequenceRange `protobuf:"bytes,12,rep,name=lost,proto3" json:"lost,omitempty"`
 	// Lost operations that an administrator has written off. They do not count as missing.
-	WrittenOff    []*SequenceRange `protobuf:"bytes,13,rep,name=written_off,json=writtenOff,proto3" json:"written_off,omitempty"`
+	WrittenOff []*SequenceRange `protobuf:"bytes,13,rep,name=written_off,json=writtenOff,proto3" json:"written_off,omitempty"`
+	// Absent if the responding node runs v0.2.0 or older, or has just opened the replica.
+	Load          *ShardLoad `protobuf:"bytes,20,opt,name=load,proto3" json:"load,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1726,15 +1738,86 @@ func (x *ShardStatus) GetWrittenOff() []*SequenceRange {
 	return nil
 }
 
+func (x *ShardStatus) GetLoad() *ShardLoad {
+	if x != nil {
+		return x.Load
+	}
+	return nil
+}
+
+// ShardLoad is measured on one replica every two seconds.
+type ShardLoad struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Ledger operations applied, averaged over the last ten seconds and rounded.
+	OperationsPerSecond uint32 `protobuf:"varint,1,opt,name=operations_per_second,json=operationsPerSecond,proto3" json:"operations_per_second,omitempty"`
+	Wallets             uint64 `protobuf:"varint,2,opt,name=wallets,proto3" json:"wallets,omitempty"`
+	// The size of the journal on the node's disk.
+	JournalBytes  uint64 `protobuf:"varint,3,opt,name=journal_bytes,json=journalBytes,proto3" json:"journal_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShardLoad) Reset() {
+	*x = ShardLoad{}
+	mi := &file_edgereel_v1_audit_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShardLoad) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShardLoad) ProtoMessage() {}
+
+func (x *ShardLoad) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_audit_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShardLoad.ProtoReflect.Descriptor instead.
+func (*ShardLoad) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *ShardLoad) GetOperationsPerSecond() uint32 {
+	if x != nil {
+		return x.OperationsPerSecond
+	}
+	return 0
+}
+
+func (x *ShardLoad) GetWallets() uint64 {
+	if x != nil {
+		return x.Wallets
+	}
+	return 0
+}
+
+func (x *ShardLoad) GetJournalBytes() uint64 {
+	if x != nil {
+		return x.JournalBytes
+	}
+	return 0
+}
+
 var File_edgereel_v1_audit_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\n" +
 	"\x17edgereel/v1/audit.proto\x12\vedgereel.v1\"\x12\n" +
-	"\x10GetShardsRequest\"W\n" +
+	"\x10GetShardsRequest\"z\n" +
 	"\x11GetShardsResponse\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12.\n" +
-	"\x06shards\x18\x02 \x03(\v2\x16.edgereel.v1.ShardHeadR\x06shards\"\xb6\x02\n" +
+	"\x06shards\x18\x02 \x03(\v2\x16.edgereel.v1.ShardHeadR\x06shards\x12!\n" +
+	"\fother_shards\x18\x03 \x03(\rR\votherShards\"\xb6\x02\n" +
 	"\tShardHead\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\rR\x05epoch\x12\x1b\n" +
@@ -1852,7 +1935,7 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\aversion\x18\n" +
 	" \x01(\tR\aversion\x12\x1f\n" +
 	"\bdraining\x18\v \x01(\bH\x00R\bdraining\x88\x01\x01B\v\n" +
-	"\t_draining\"\xb8\x03\n" +
+	"\t_draining\"\xe4\x03\n" +
 	"\vShardStatus\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x1f\n" +
 	"\vhome_region\x18\x02 \x01(\tR\n" +
@@ -1870,7 +1953,12 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\amissing\x18\v \x03(\v2\x1a.edgereel.v1.SequenceRangeR\amissing\x12.\n" +
 	"\x04lost\x18\f \x03(\v2\x1a.edgereel.v1.SequenceRangeR\x04lost\x12;\n" +
 	"\vwritten_off\x18\r \x03(\v2\x1a.edgereel.v1.SequenceRangeR\n" +
-	"writtenOff2\xb4\x02\n" +
+	"writtenOff\x12*\n" +
+	"\x04load\x18\x14 \x01(\v2\x16.edgereel.v1.ShardLoadR\x04load\"~\n" +
+	"\tShardLoad\x122\n" +
+	"\x15operations_per_second\x18\x01 \x01(\rR\x13operationsPerSecond\x12\x18\n" +
+	"\awallets\x18\x02 \x01(\x04R\awallets\x12#\n" +
+	"\rjournal_bytes\x18\x03 \x01(\x04R\fjournalBytes2\xb4\x02\n" +
 	"\fAuditService\x12J\n" +
 	"\tGetShards\x12\x1d.edgereel.v1.GetShardsRequest\x1a\x1e.edgereel.v1.GetShardsResponse\x12A\n" +
 	"\x06HashAt\x12\x1a.edgereel.v1.HashAtRequest\x1a\x1b.edgereel.v1.HashAtResponse\x12R\n" +
@@ -1894,7 +1982,7 @@ func file_edgereel_v1_audit_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_audit_proto_rawDescData
 }
 
-var file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_edgereel_v1_audit_proto_goTypes = []any{
 	(*GetShardsRequest)(nil),    // 0: edgereel.v1.GetShardsRequest
 	(*GetShardsResponse)(nil),   // 1: edgereel.v1.GetShardsResponse
@@ -1921,6 +2009,7 @@ var file_edgereel_v1_audit_proto_goTypes = []any{
 	(*RegistryStatus)(nil),      // 22: edgereel.v1.RegistryStatus
 	(*Member)(nil),              // 23: edgereel.v1.Member
 	(*ShardStatus)(nil),         // 24: edgereel.v1.ShardStatus
+	(*ShardLoad)(nil),           // 25: edgereel.v1.ShardLoad
 }
 var file_edgereel_v1_audit_proto_depIdxs = []int32{
 	2,  // 0: edgereel.v1.GetShardsResponse.shards:type_name -> edgereel.v1.ShardHead
@@ -1935,27 +2024,28 @@ var file_edgereel_v1_audit_proto_depIdxs = []int32{
 	3,  // 9: edgereel.v1.ShardStatus.missing:type_name -> edgereel.v1.SequenceRange
 	3,  // 10: edgereel.v1.ShardStatus.lost:type_name -> edgereel.v1.SequenceRange
 	3,  // 11: edgereel.v1.ShardStatus.written_off:type_name -> edgereel.v1.SequenceRange
-	0,  // 12: edgereel.v1.AuditService.GetShards:input_type -> edgereel.v1.GetShardsRequest
-	5,  // 13: edgereel.v1.AuditService.HashAt:input_type -> edgereel.v1.HashAtRequest
-	7,  // 14: edgereel.v1.AuditService.ReadJournal:input_type -> edgereel.v1.ReadJournalRequest
-	10, // 15: edgereel.v1.AuditService.Replay:input_type -> edgereel.v1.ReplayRequest
-	19, // 16: edgereel.v1.ClusterService.Status:input_type -> edgereel.v1.StatusRequest
-	13, // 17: edgereel.v1.ClusterService.AddVoter:input_type -> edgereel.v1.AddVoterRequest
-	15, // 18: edgereel.v1.ClusterService.RemoveVoter:input_type -> edgereel.v1.RemoveVoterRequest
-	17, // 19: edgereel.v1.ClusterService.Drain:input_type -> edgereel.v1.DrainRequest
-	1,  // 20: edgereel.v1.AuditService.GetShards:output_type -> edgereel.v1.GetShardsResponse
-	6,  // 21: edgereel.v1.AuditService.HashAt:output_type -> edgereel.v1.HashAtResponse
-	8,  // 22: edgereel.v1.AuditService.ReadJournal:output_type -> edgereel.v1.ReadJournalResponse
-	11, // 23: edgereel.v1.AuditService.Replay:output_type -> edgereel.v1.ReplayResponse
-	20, // 24: edgereel.v1.ClusterService.Status:output_type -> edgereel.v1.StatusResponse
-	14, // 25: edgereel.v1.ClusterService.AddVoter:output_type -> edgereel.v1.AddVoterResponse
-	16, // 26: edgereel.v1.ClusterService.RemoveVoter:output_type -> edgereel.v1.RemoveVoterResponse
-	18, // 27: edgereel.v1.ClusterService.Drain:output_type -> edgereel.v1.DrainResponse
-	20, // [20:28] is the sub-list for method output_type
-	12, // [12:20] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	25, // 12: edgereel.v1.ShardStatus.load:type_name -> edgereel.v1.ShardLoad
+	0,  // 13: edgereel.v1.AuditService.GetShards:input_type -> edgereel.v1.GetShardsRequest
+	5,  // 14: edgereel.v1.AuditService.HashAt:input_type -> edgereel.v1.HashAtRequest
+	7,  // 15: edgereel.v1.AuditService.ReadJournal:input_type -> edgereel.v1.ReadJournalRequest
+	10, // 16: edgereel.v1.AuditService.Replay:input_type -> edgereel.v1.ReplayRequest
+	19, // 17: edgereel.v1.ClusterService.Status:input_type -> edgereel.v1.StatusRequest
+	13, // 18: edgereel.v1.ClusterService.AddVoter:input_type -> edgereel.v1.AddVoterRequest
+	15, // 19: edgereel.v1.ClusterService.RemoveVoter:input_type -> edgereel.v1.RemoveVoterRequest
+	17, // 20: edgereel.v1.ClusterService.Drain:input_type -> edgereel.v1.DrainRequest
+	1,  // 21: edgereel.v1.AuditService.GetShards:output_type -> edgereel.v1.GetShardsResponse
+	6,  // 22: edgereel.v1.AuditService.HashAt:output_type -> edgereel.v1.HashAtResponse
+	8,  // 23: edgereel.v1.AuditService.ReadJournal:output_type -> edgereel.v1.ReadJournalResponse
+	11, // 24: edgereel.v1.AuditService.Replay:output_type -> edgereel.v1.ReplayResponse
+	20, // 25: edgereel.v1.ClusterService.Status:output_type -> edgereel.v1.StatusResponse
+	14, // 26: edgereel.v1.ClusterService.AddVoter:output_type -> edgereel.v1.AddVoterResponse
+	16, // 27: edgereel.v1.ClusterService.RemoveVoter:output_type -> edgereel.v1.RemoveVoterResponse
+	18, // 28: edgereel.v1.ClusterService.Drain:output_type -> edgereel.v1.DrainResponse
+	21, // [21:29] is the sub-list for method output_type
+	13, // [13:21] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_audit_proto_init() }
@@ -1970,7 +2060,7 @@ func file_edgereel_v1_audit_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_audit_proto_rawDesc), len(file_edgereel_v1_audit_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   25,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

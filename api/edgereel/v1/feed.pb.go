@@ -199,7 +199,10 @@ type FollowResponse struct {
 	// minute. It is 0 if the record at the cursor was written off.
 	WatermarkMs int64 `protobuf:"varint,5,opt,name=watermark_ms,json=watermarkMs,proto3" json:"watermark_ms,omitempty"`
 	// The last sequence that the voter has. The caller has caught up if the cursor is there.
-	HeadSeq       uint64 `protobuf:"varint,6,opt,name=head_seq,json=headSeq,proto3" json:"head_seq,omitempty"`
+	HeadSeq uint64 `protobuf:"varint,6,opt,name=head_seq,json=headSeq,proto3" json:"head_seq,omitempty"`
+	// The number of shards in the cluster. If it exceeds the number that DescribeFeed returned,
+	// call that again, and follow the added shards from their beginning.
+	ShardCount    uint32 `protobuf:"varint,7,opt,name=shard_count,json=shardCount,proto3" json:"shard_count,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -272,6 +275,13 @@ func (x *FollowResponse) GetWatermarkMs() int64 {
 func (x *FollowResponse) GetHeadSeq() uint64 {
 	if x != nil {
 		return x.HeadSeq
+	}
+	return 0
+}
+
+func (x *FollowResponse) GetShardCount() uint32 {
+	if x != nil {
+		return x.ShardCount
 	}
 	return 0
 }
@@ -877,14 +887,16 @@ const file_edgereel_v1_feed_proto_rawDesc = "" +
 	"\tfrom_head\x18\x02 \x01(\bR\bfromHead\x12\x1a\n" +
 	"\boperator\x18\x03 \x01(\tR\boperator\x12\x1f\n" +
 	"\vwith_output\x18\x04 \x01(\bR\n" +
-	"withOutput\"\x86\x02\n" +
+	"withOutput\"\xa7\x02\n" +
 	"\x0eFollowResponse\x12.\n" +
 	"\x06events\x18\x01 \x03(\v2\x16.edgereel.v1.FeedEventR\x06events\x12+\n" +
 	"\x06rewind\x18\x02 \x01(\v2\x13.edgereel.v1.RewindR\x06rewind\x12,\n" +
 	"\x03gap\x18\x03 \x01(\v2\x1a.edgereel.v1.SequenceRangeR\x03gap\x12+\n" +
 	"\x06cursor\x18\x04 \x01(\v2\x13.edgereel.v1.CursorR\x06cursor\x12!\n" +
 	"\fwatermark_ms\x18\x05 \x01(\x03R\vwatermarkMs\x12\x19\n" +
-	"\bhead_seq\x18\x06 \x01(\x04R\aheadSeq\"\x8b\x01\n" +
+	"\bhead_seq\x18\x06 \x01(\x04R\aheadSeq\x12\x1f\n" +
+	"\vshard_count\x18\a \x01(\rR\n" +
+	"shardCount\"\x8b\x01\n" +
 	"\x06Cursor\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\rR\x05epoch\x12\x10\n" +

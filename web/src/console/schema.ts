@@ -48,7 +48,7 @@ export interface GetShardsRequest {  }
 export interface CurrencySum { currency: string; sumMinor: string }
 export interface SequenceRange { fromSeq: string; toSeq: string }
 export interface ShardHead { shard: number; epoch: number; shardSeq: string; shardHash: string; sums: CurrencySum[]; wallets: string; openRounds: string; firstSeq: string; writtenOff: SequenceRange[] }
-export interface GetShardsResponse { node: string; shards: ShardHead[] }
+export interface GetShardsResponse { node: string; shards: ShardHead[]; otherShards: number[] }
 export interface HashAtRequest { shard: number; shardSeq: string }
 export interface HashAtResponse { shardHash: string }
 export interface ReplayRequest { shard: number; fromSeq: string; toSeq: string; rangeOnly: boolean; contextSeqs: string[] }
@@ -58,7 +58,8 @@ export interface DescribeFeedRequest {  }
 export interface DescribeFeedResponse { shards: number[]; operator: string }
 export interface StatusRequest { withMetrics: boolean }
 export interface Member { node: string; region: string; roles: string[]; state: string; apiAddress: string; meshAddress: string; leads: number[]; loadPercent: number; roundTripUs: number; version: string; draining: boolean }
-export interface ShardStatus { shard: number; homeRegion: string; leader: string; term: string; appliedIndex: string; lastIndex: string; shardSeq: string; lag: string; voters: string[]; trouble: string; missing: SequenceRange[]; lost: SequenceRange[]; writtenOff: SequenceRange[] }
+export interface ShardLoad { operationsPerSecond: number; wallets: string; journalBytes: string }
+export interface ShardStatus { shard: number; homeRegion: string; leader: string; term: string; appliedIndex: string; lastIndex: string; shardSeq: string; lag: string; voters: string[]; trouble: string; missing: SequenceRange[]; lost: SequenceRange[]; writtenOff: SequenceRange[]; load: ShardLoad }
 export interface ModuleStatus { digest: string; loaded: boolean; trouble: string; verifiedAtMs: string }
 export interface RegistryStatus { voters: string[]; leader: string; registrySeq: string }
 export interface StatusResponse { cluster: string; node: string; region: string; version: string; members: Member[]; shards: ShardStatus[]; modules: ModuleStatus[]; registry: RegistryStatus; held: boolean; shardIds: number[]; revokedNodes: string[]; metrics: string; approvals: string }
