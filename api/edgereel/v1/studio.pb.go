@@ -685,10 +685,12 @@ type PushResponse struct {
 	Total uint64 `protobuf:"varint,3,opt,name=total,proto3" json:"total,omitempty"`
 	// Set in the last message.
 	Release *Release `protobuf:"bytes,4,opt,name=release,proto3" json:"release,omitempty"`
-	// The verdict, set in the last message. False if the release was rejected.
+	// The verdict, set in the last message. False if the release was rejected or needs review.
 	Passed bool `protobuf:"varint,5,opt,name=passed,proto3" json:"passed,omitempty"`
-	// One sentence for each failed check, in the last message.
-	Failures      []string `protobuf:"bytes,6,rep,name=failures,proto3" json:"failures,omitempty"`
+	// One sentence for each failed or unproved check, in the last message.
+	Failures []string `protobuf:"bytes,6,rep,name=failures,proto3" json:"failures,omitempty"`
+	// Set while a check runs that does not depend on this call.
+	Check         *CheckProgress `protobuf:"bytes,7,opt,name=check,proto3" json:"check,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -765,6 +767,184 @@ func (x *PushResponse) GetFailures() []string {
 	return nil
 }
 
+func (x *PushResponse) GetCheck() *CheckProgress {
+	if x != nil {
+		return x.Check
+	}
+	return nil
+}
+
+// CheckProgress describes the running check of a draft.
+type CheckProgress struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The voter that runs the check.
+	Node string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	// A stage of the check, "queued" while other checks have their turn, or "interrupted"
+	// until the node recovers or another voter takes over.
+	Stage string `protobuf:"bytes,2,opt,name=stage,proto3" json:"stage,omitempty"`
+	Done  uint64 `protobuf:"varint,3,opt,name=done,proto3" json:"done,omitempty"`
+	Total uint64 `protobuf:"varint,4,opt,name=total,proto3" json:"total,omitempty"`
+	// The estimated running time that is left. 0 until the speed has been measured.
+	RemainingMs int64 `protobuf:"varint,5,opt,name=remaining_ms,json=remainingMs,proto3" json:"remaining_ms,omitempty"`
+	// The budget is expected to run out, in which case the release will need review.
+	ExceedsBudget bool `protobuf:"varint,6,opt,name=exceeds_budget,json=exceedsBudget,proto3" json:"exceeds_budget,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckProgress) Reset() {
+	*x = CheckProgress{}
+	mi := &file_edgereel_v1_studio_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckProgress) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckProgress) ProtoMessage() {}
+
+func (x *CheckProgress) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_studio_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckProgress.ProtoReflect.Descriptor instead.
+func (*CheckProgress) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *CheckProgress) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *CheckProgress) GetStage() string {
+	if x != nil {
+		return x.Stage
+	}
+	return ""
+}
+
+func (x *CheckProgress) GetDone() uint64 {
+	if x != nil {
+		return x.Done
+	}
+	return 0
+}
+
+func (x *CheckProgress) GetTotal() uint64 {
+	if x != nil {
+		return x.Total
+	}
+	return 0
+}
+
+func (x *CheckProgress) GetRemainingMs() int64 {
+	if x != nil {
+		return x.RemainingMs
+	}
+	return 0
+}
+
+func (x *CheckProgress) GetExceedsBudget() bool {
+	if x != nil {
+		return x.ExceedsBudget
+	}
+	return false
+}
+
+// ReleaseReview is what an approver needs to know about a release's check.
+type ReleaseReview struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The counts of the checks by result, and the margin.
+	Summary string `protobuf:"bytes,1,opt,name=summary,proto3" json:"summary,omitempty"`
+	// One sentence for each mode: its exact RTP, or the interval that was reached.
+	Shown []string `protobuf:"bytes,2,rep,name=shown,proto3" json:"shown,omitempty"`
+	// One sentence for each check that could not be proved.
+	Open     []string `protobuf:"bytes,3,rep,name=open,proto3" json:"open,omitempty"`
+	Warnings []string `protobuf:"bytes,4,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// The game's other pushes that did not pass, newest first.
+	Earlier       []string `protobuf:"bytes,5,rep,name=earlier,proto3" json:"earlier,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReleaseReview) Reset() {
+	*x = ReleaseReview{}
+	mi := &file_edgereel_v1_studio_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReleaseReview) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReleaseReview) ProtoMessage() {}
+
+func (x *ReleaseReview) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_studio_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReleaseReview.ProtoReflect.Descriptor instead.
+func (*ReleaseReview) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *ReleaseReview) GetSummary() string {
+	if x != nil {
+		return x.Summary
+	}
+	return ""
+}
+
+func (x *ReleaseReview) GetShown() []string {
+	if x != nil {
+		return x.Shown
+	}
+	return nil
+}
+
+func (x *ReleaseReview) GetOpen() []string {
+	if x != nil {
+		return x.Open
+	}
+	return nil
+}
+
+func (x *ReleaseReview) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+func (x *ReleaseReview) GetEarlier() []string {
+	if x != nil {
+		return x.Earlier
+	}
+	return nil
+}
+
 type ReleaseStep struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	State       string                 `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
@@ -777,13 +957,15 @@ type ReleaseStep struct {
 	Actor string `protobuf:"bytes,6,opt,name=actor,proto3" json:"actor,omitempty"`
 	// Whether person was authenticated by a token. Otherwise it is unverified text.
 	PersonVerified bool `protobuf:"varint,7,opt,name=person_verified,json=personVerified,proto3" json:"person_verified,omitempty"`
+	// The report whose open points the approver accepted in this step, if any.
+	AcceptedReport string `protobuf:"bytes,8,opt,name=accepted_report,json=acceptedReport,proto3" json:"accepted_report,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ReleaseStep) Reset() {
 	*x = ReleaseStep{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[12]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -795,7 +977,7 @@ func (x *ReleaseStep) String() string {
 func (*ReleaseStep) ProtoMessage() {}
 
 func (x *ReleaseStep) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[12]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -808,7 +990,7 @@ func (x *ReleaseStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseStep.ProtoReflect.Descriptor instead.
 func (*ReleaseStep) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{12}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ReleaseStep) GetState() string {
@@ -860,6 +1042,13 @@ func (x *ReleaseStep) GetPersonVerified() bool {
 	return false
 }
 
+func (x *ReleaseStep) GetAcceptedReport() string {
+	if x != nil {
+		return x.AcceptedReport
+	}
+	return ""
+}
+
 type Release struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Game    string                 `protobuf:"bytes,1,opt,name=game,proto3" json:"game,omitempty"`
@@ -868,7 +1057,7 @@ type Release struct {
 	Variant string                 `protobuf:"bytes,4,opt,name=variant,proto3" json:"variant,omitempty"`
 	Studio  string                 `protobuf:"bytes,5,opt,name=studio,proto3" json:"studio,omitempty"`
 	KeyId   string                 `protobuf:"bytes,6,opt,name=key_id,json=keyId,proto3" json:"key_id,omitempty"`
-	// "draft", "checked", "rejected", "approved", "canary", "live",
+	// "draft", "checked", "needs_review", "rejected", "approved", "canary", "live",
 	// "rolled_back" or "retired".
 	State             string `protobuf:"bytes,7,opt,name=state,proto3" json:"state,omitempty"`
 	CanaryShareX10000 uint32 `protobuf:"varint,8,opt,name=canary_share_x10000,json=canaryShareX10000,proto3" json:"canary_share_x10000,omitempty"`
@@ -883,14 +1072,20 @@ type Release struct {
 	// The registry sequence number at which the release was read.
 	RegistrySeq uint64 `protobuf:"varint,16,opt,name=registry_seq,json=registrySeq,proto3" json:"registry_seq,omitempty"`
 	// SHA-256 of the front end's zip. Empty if the release uses the reference page.
-	FrontEnd      string `protobuf:"bytes,17,opt,name=front_end,json=frontEnd,proto3" json:"front_end,omitempty"`
+	FrontEnd string `protobuf:"bytes,17,opt,name=front_end,json=frontEnd,proto3" json:"front_end,omitempty"`
+	// The check left open points, so every approval needs accept_report.
+	Unproved bool `protobuf:"varint,18,opt,name=unproved,proto3" json:"unproved,omitempty"`
+	// Set while a draft is being checked.
+	Check *CheckProgress `protobuf:"bytes,19,opt,name=check,proto3" json:"check,omitempty"`
+	// Set by GetRelease and Push if the report is available.
+	Review        *ReleaseReview `protobuf:"bytes,20,opt,name=review,proto3" json:"review,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Release) Reset() {
 	*x = Release{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[13]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -902,7 +1097,7 @@ func (x *Release) String() string {
 func (*Release) ProtoMessage() {}
 
 func (x *Release) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[13]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -915,7 +1110,7 @@ func (x *Release) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Release.ProtoReflect.Descriptor instead.
 func (*Release) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{13}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Release) GetGame() string {
@@ -1037,6 +1232,27 @@ func (x *Release) GetFrontEnd() string {
 	return ""
 }
 
+func (x *Release) GetUnproved() bool {
+	if x != nil {
+		return x.Unproved
+	}
+	return false
+}
+
+func (x *Release) GetCheck() *CheckProgress {
+	if x != nil {
+		return x.Check
+	}
+	return nil
+}
+
+func (x *Release) GetReview() *ReleaseReview {
+	if x != nil {
+		return x.Review
+	}
+	return nil
+}
+
 type ListReleasesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Empty lists all games.
@@ -1047,7 +1263,7 @@ type ListReleasesRequest struct {
 
 func (x *ListReleasesRequest) Reset() {
 	*x = ListReleasesRequest{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[14]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1059,7 +1275,7 @@ func (x *ListReleasesRequest) String() string {
 func (*ListReleasesRequest) ProtoMessage() {}
 
 func (x *ListReleasesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[14]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1072,7 +1288,7 @@ func (x *ListReleasesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReleasesRequest.ProtoReflect.Descriptor instead.
 func (*ListReleasesRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{14}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListReleasesRequest) GetGame() string {
@@ -1092,7 +1308,7 @@ type ListReleasesResponse struct {
 
 func (x *ListReleasesResponse) Reset() {
 	*x = ListReleasesResponse{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[15]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1104,7 +1320,7 @@ func (x *ListReleasesResponse) String() string {
 func (*ListReleasesResponse) ProtoMessage() {}
 
 func (x *ListReleasesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[15]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1117,7 +1333,7 @@ func (x *ListReleasesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReleasesResponse.ProtoReflect.Descriptor instead.
 func (*ListReleasesResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{15}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListReleasesResponse) GetReleases() []*Release {
@@ -1144,7 +1360,7 @@ type GetReleaseRequest struct {
 
 func (x *GetReleaseRequest) Reset() {
 	*x = GetReleaseRequest{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[16]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1156,7 +1372,7 @@ func (x *GetReleaseRequest) String() string {
 func (*GetReleaseRequest) ProtoMessage() {}
 
 func (x *GetReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[16]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1169,7 +1385,7 @@ func (x *GetReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReleaseRequest.ProtoReflect.Descriptor instead.
 func (*GetReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{16}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *GetReleaseRequest) GetGame() string {
@@ -1199,7 +1415,7 @@ type GetReleaseResponse struct {
 
 func (x *GetReleaseResponse) Reset() {
 	*x = GetReleaseResponse{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[17]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1211,7 +1427,7 @@ func (x *GetReleaseResponse) String() string {
 func (*GetReleaseResponse) ProtoMessage() {}
 
 func (x *GetReleaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[17]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1224,7 +1440,7 @@ func (x *GetReleaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReleaseResponse.ProtoReflect.Descriptor instead.
 func (*GetReleaseResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{17}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *GetReleaseResponse) GetRelease() *Release {
@@ -1264,7 +1480,7 @@ type ShardRelease struct {
 
 func (x *ShardRelease) Reset() {
 	*x = ShardRelease{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[18]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1276,7 +1492,7 @@ func (x *ShardRelease) String() string {
 func (*ShardRelease) ProtoMessage() {}
 
 func (x *ShardRelease) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[18]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1289,7 +1505,7 @@ func (x *ShardRelease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardRelease.ProtoReflect.Descriptor instead.
 func (*ShardRelease) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{18}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ShardRelease) GetShard() uint32 {
@@ -1355,7 +1571,7 @@ type ModeTally struct {
 
 func (x *ModeTally) Reset() {
 	*x = ModeTally{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[19]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1367,7 +1583,7 @@ func (x *ModeTally) String() string {
 func (*ModeTally) ProtoMessage() {}
 
 func (x *ModeTally) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[19]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1380,7 +1596,7 @@ func (x *ModeTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModeTally.ProtoReflect.Descriptor instead.
 func (*ModeTally) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{19}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ModeTally) GetVersion() string {
@@ -1428,7 +1644,7 @@ type GetBlobRequest struct {
 
 func (x *GetBlobRequest) Reset() {
 	*x = GetBlobRequest{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[20]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1440,7 +1656,7 @@ func (x *GetBlobRequest) String() string {
 func (*GetBlobRequest) ProtoMessage() {}
 
 func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[20]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1453,7 +1669,7 @@ func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{20}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *GetBlobRequest) GetDigest() string {
@@ -1480,7 +1696,7 @@ type GetBlobResponse struct {
 
 func (x *GetBlobResponse) Reset() {
 	*x = GetBlobResponse{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[21]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1492,7 +1708,7 @@ func (x *GetBlobResponse) String() string {
 func (*GetBlobResponse) ProtoMessage() {}
 
 func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[21]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1505,7 +1721,7 @@ func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobResponse.ProtoReflect.Descriptor instead.
 func (*GetBlobResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{21}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *GetBlobResponse) GetData() []byte {
@@ -1526,19 +1742,23 @@ type MoveReleaseRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Game    string                 `protobuf:"bytes,1,opt,name=game,proto3" json:"game,omitempty"`
 	Version string                 `protobuf:"bytes,2,opt,name=version,proto3" json:"version,omitempty"`
-	// "approved", "canary", "live", "rolled_back" or "retired".
+	// "approved", "canary", "live", "rolled_back" or "retired". "rejected" stops the check
+	// of a draft, or declines a release that needs review.
 	To string `protobuf:"bytes,3,opt,name=to,proto3" json:"to,omitempty"`
 	// Share of the wallets that play a canary.
-	ShareX10000   uint32 `protobuf:"varint,4,opt,name=share_x10000,json=shareX10000,proto3" json:"share_x10000,omitempty"`
-	Person        string `protobuf:"bytes,5,opt,name=person,proto3" json:"person,omitempty"`
-	Reason        string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
+	ShareX10000 uint32 `protobuf:"varint,4,opt,name=share_x10000,json=shareX10000,proto3" json:"share_x10000,omitempty"`
+	Person      string `protobuf:"bytes,5,opt,name=person,proto3" json:"person,omitempty"`
+	Reason      string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
+	// To approve an unproved release: the digest of the report whose open points the
+	// approver accepts. It requires a reason.
+	AcceptReport  string `protobuf:"bytes,7,opt,name=accept_report,json=acceptReport,proto3" json:"accept_report,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MoveReleaseRequest) Reset() {
 	*x = MoveReleaseRequest{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[22]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1550,7 +1770,7 @@ func (x *MoveReleaseRequest) String() string {
 func (*MoveReleaseRequest) ProtoMessage() {}
 
 func (x *MoveReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[22]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1563,7 +1783,7 @@ func (x *MoveReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveReleaseRequest.ProtoReflect.Descriptor instead.
 func (*MoveReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{22}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *MoveReleaseRequest) GetGame() string {
@@ -1608,6 +1828,13 @@ func (x *MoveReleaseRequest) GetReason() string {
 	return ""
 }
 
+func (x *MoveReleaseRequest) GetAcceptReport() string {
+	if x != nil {
+		return x.AcceptReport
+	}
+	return ""
+}
+
 type MoveReleaseResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Release       *Release               `protobuf:"bytes,1,opt,name=release,proto3" json:"release,omitempty"`
@@ -1617,7 +1844,7 @@ type MoveReleaseResponse struct {
 
 func (x *MoveReleaseResponse) Reset() {
 	*x = MoveReleaseResponse{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[23]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1629,7 +1856,7 @@ func (x *MoveReleaseResponse) String() string {
 func (*MoveReleaseResponse) ProtoMessage() {}
 
 func (x *MoveReleaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[23]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1642,7 +1869,7 @@ func (x *MoveReleaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveReleaseResponse.ProtoReflect.Descriptor instead.
 func (*MoveReleaseResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{23}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *MoveReleaseResponse) GetRelease() *Release {
@@ -1701,14 +1928,28 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\tpar_sheet\x18\x03 \x01(\tR\bparSheet\x12\x16\n" +
 	"\x06rounds\x18\x04 \x01(\x04R\x06rounds\x12\x16\n" +
 	"\x06person\x18\x05 \x01(\tR\x06person\x12\x1b\n" +
-	"\tfront_end\x18\x06 \x01(\tR\bfrontEnd\"\xb2\x01\n" +
+	"\tfront_end\x18\x06 \x01(\tR\bfrontEnd\"\xe4\x01\n" +
 	"\fPushResponse\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\tR\x05stage\x12\x12\n" +
 	"\x04done\x18\x02 \x01(\x04R\x04done\x12\x14\n" +
 	"\x05total\x18\x03 \x01(\x04R\x05total\x12.\n" +
 	"\arelease\x18\x04 \x01(\v2\x14.edgereel.v1.ReleaseR\arelease\x12\x16\n" +
 	"\x06passed\x18\x05 \x01(\bR\x06passed\x12\x1a\n" +
-	"\bfailures\x18\x06 \x03(\tR\bfailures\"\xca\x01\n" +
+	"\bfailures\x18\x06 \x03(\tR\bfailures\x120\n" +
+	"\x05check\x18\a \x01(\v2\x1a.edgereel.v1.CheckProgressR\x05check\"\xad\x01\n" +
+	"\rCheckProgress\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
+	"\x05stage\x18\x02 \x01(\tR\x05stage\x12\x12\n" +
+	"\x04done\x18\x03 \x01(\x04R\x04done\x12\x14\n" +
+	"\x05total\x18\x04 \x01(\x04R\x05total\x12!\n" +
+	"\fremaining_ms\x18\x05 \x01(\x03R\vremainingMs\x12%\n" +
+	"\x0eexceeds_budget\x18\x06 \x01(\bR\rexceedsBudget\"\x89\x01\n" +
+	"\rReleaseReview\x12\x18\n" +
+	"\asummary\x18\x01 \x01(\tR\asummary\x12\x14\n" +
+	"\x05shown\x18\x02 \x03(\tR\x05shown\x12\x12\n" +
+	"\x04open\x18\x03 \x03(\tR\x04open\x12\x1a\n" +
+	"\bwarnings\x18\x04 \x03(\tR\bwarnings\x12\x18\n" +
+	"\aearlier\x18\x05 \x03(\tR\aearlier\"\xf3\x01\n" +
 	"\vReleaseStep\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\tR\x05state\x12\x16\n" +
 	"\x06person\x18\x02 \x01(\tR\x06person\x12\x16\n" +
@@ -1716,7 +1957,8 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\x05at_ms\x18\x04 \x01(\x03R\x04atMs\x12!\n" +
 	"\fshare_x10000\x18\x05 \x01(\rR\vshareX10000\x12\x14\n" +
 	"\x05actor\x18\x06 \x01(\tR\x05actor\x12'\n" +
-	"\x0fperson_verified\x18\a \x01(\bR\x0epersonVerified\"\x87\x04\n" +
+	"\x0fperson_verified\x18\a \x01(\bR\x0epersonVerified\x12'\n" +
+	"\x0faccepted_report\x18\b \x01(\tR\x0eacceptedReport\"\x89\x05\n" +
 	"\aRelease\x12\x12\n" +
 	"\x04game\x18\x01 \x01(\tR\x04game\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +
@@ -1735,7 +1977,10 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\x05modes\x18\x0e \x03(\v2\x11.edgereel.v1.ModeR\x05modes\x122\n" +
 	"\ahistory\x18\x0f \x03(\v2\x18.edgereel.v1.ReleaseStepR\ahistory\x12!\n" +
 	"\fregistry_seq\x18\x10 \x01(\x04R\vregistrySeq\x12\x1b\n" +
-	"\tfront_end\x18\x11 \x01(\tR\bfrontEnd\")\n" +
+	"\tfront_end\x18\x11 \x01(\tR\bfrontEnd\x12\x1a\n" +
+	"\bunproved\x18\x12 \x01(\bR\bunproved\x120\n" +
+	"\x05check\x18\x13 \x01(\v2\x1a.edgereel.v1.CheckProgressR\x05check\x122\n" +
+	"\x06review\x18\x14 \x01(\v2\x1a.edgereel.v1.ReleaseReviewR\x06review\")\n" +
 	"\x13ListReleasesRequest\x12\x12\n" +
 	"\x04game\x18\x01 \x01(\tR\x04game\"k\n" +
 	"\x14ListReleasesResponse\x120\n" +
@@ -1767,14 +2012,15 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\x06offset\x18\x02 \x01(\x04R\x06offset\"9\n" +
 	"\x0fGetBlobResponse\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\x12\x12\n" +
-	"\x04size\x18\x02 \x01(\x04R\x04size\"\xa5\x01\n" +
+	"\x04size\x18\x02 \x01(\x04R\x04size\"\xca\x01\n" +
 	"\x12MoveReleaseRequest\x12\x12\n" +
 	"\x04game\x18\x01 \x01(\tR\x04game\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x0e\n" +
 	"\x02to\x18\x03 \x01(\tR\x02to\x12!\n" +
 	"\fshare_x10000\x18\x04 \x01(\rR\vshareX10000\x12\x16\n" +
 	"\x06person\x18\x05 \x01(\tR\x06person\x12\x16\n" +
-	"\x06reason\x18\x06 \x01(\tR\x06reason\"E\n" +
+	"\x06reason\x18\x06 \x01(\tR\x06reason\x12#\n" +
+	"\raccept_report\x18\a \x01(\tR\facceptReport\"E\n" +
 	"\x13MoveReleaseResponse\x12.\n" +
 	"\arelease\x18\x01 \x01(\v2\x14.edgereel.v1.ReleaseR\arelease2\xe1\x05\n" +
 	"\rStudioService\x12S\n" +
@@ -1801,7 +2047,7 @@ func file_edgereel_v1_studio_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_studio_proto_rawDescData
 }
 
-var file_edgereel_v1_studio_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_edgereel_v1_studio_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_edgereel_v1_studio_proto_goTypes = []any{
 	(*StudioKey)(nil),               // 0: edgereel.v1.StudioKey
 	(*Studio)(nil),                  // 1: edgereel.v1.Studio
@@ -1815,56 +2061,61 @@ var file_edgereel_v1_studio_proto_goTypes = []any{
 	(*UploadChunkResponse)(nil),     // 9: edgereel.v1.UploadChunkResponse
 	(*PushRequest)(nil),             // 10: edgereel.v1.PushRequest
 	(*PushResponse)(nil),            // 11: edgereel.v1.PushResponse
-	(*ReleaseStep)(nil),             // 12: edgereel.v1.ReleaseStep
-	(*Release)(nil),                 // 13: edgereel.v1.Release
-	(*ListReleasesRequest)(nil),     // 14: edgereel.v1.ListReleasesRequest
-	(*ListReleasesResponse)(nil),    // 15: edgereel.v1.ListReleasesResponse
-	(*GetReleaseRequest)(nil),       // 16: edgereel.v1.GetReleaseRequest
-	(*GetReleaseResponse)(nil),      // 17: edgereel.v1.GetReleaseResponse
-	(*ShardRelease)(nil),            // 18: edgereel.v1.ShardRelease
-	(*ModeTally)(nil),               // 19: edgereel.v1.ModeTally
-	(*GetBlobRequest)(nil),          // 20: edgereel.v1.GetBlobRequest
-	(*GetBlobResponse)(nil),         // 21: edgereel.v1.GetBlobResponse
-	(*MoveReleaseRequest)(nil),      // 22: edgereel.v1.MoveReleaseRequest
-	(*MoveReleaseResponse)(nil),     // 23: edgereel.v1.MoveReleaseResponse
-	(*Mode)(nil),                    // 24: edgereel.v1.Mode
+	(*CheckProgress)(nil),           // 12: edgereel.v1.CheckProgress
+	(*ReleaseReview)(nil),           // 13: edgereel.v1.ReleaseReview
+	(*ReleaseStep)(nil),             // 14: edgereel.v1.ReleaseStep
+	(*Release)(nil),                 // 15: edgereel.v1.Release
+	(*ListReleasesRequest)(nil),     // 16: edgereel.v1.ListReleasesRequest
+	(*ListReleasesResponse)(nil),    // 17: edgereel.v1.ListReleasesResponse
+	(*GetReleaseRequest)(nil),       // 18: edgereel.v1.GetReleaseRequest
+	(*GetReleaseResponse)(nil),      // 19: edgereel.v1.GetReleaseResponse
+	(*ShardRelease)(nil),            // 20: edgereel.v1.ShardRelease
+	(*ModeTally)(nil),               // 21: edgereel.v1.ModeTally
+	(*GetBlobRequest)(nil),          // 22: edgereel.v1.GetBlobRequest
+	(*GetBlobResponse)(nil),         // 23: edgereel.v1.GetBlobResponse
+	(*MoveReleaseRequest)(nil),      // 24: edgereel.v1.MoveReleaseRequest
+	(*MoveReleaseResponse)(nil),     // 25: edgereel.v1.MoveReleaseResponse
+	(*Mode)(nil),                    // 26: edgereel.v1.Mode
 }
 var file_edgereel_v1_studio_proto_depIdxs = []int32{
 	0,  // 0: edgereel.v1.Studio.keys:type_name -> edgereel.v1.StudioKey
 	1,  // 1: edgereel.v1.AddStudioKeyResponse.studio:type_name -> edgereel.v1.Studio
 	1,  // 2: edgereel.v1.RevokeStudioKeyResponse.studio:type_name -> edgereel.v1.Studio
 	1,  // 3: edgereel.v1.ListStudiosResponse.studios:type_name -> edgereel.v1.Studio
-	13, // 4: edgereel.v1.PushResponse.release:type_name -> edgereel.v1.Release
-	24, // 5: edgereel.v1.Release.modes:type_name -> edgereel.v1.Mode
-	12, // 6: edgereel.v1.Release.history:type_name -> edgereel.v1.ReleaseStep
-	13, // 7: edgereel.v1.ListReleasesResponse.releases:type_name -> edgereel.v1.Release
-	13, // 8: edgereel.v1.GetReleaseResponse.release:type_name -> edgereel.v1.Release
-	18, // 9: edgereel.v1.GetReleaseResponse.shards:type_name -> edgereel.v1.ShardRelease
-	19, // 10: edgereel.v1.ShardRelease.tallies:type_name -> edgereel.v1.ModeTally
-	13, // 11: edgereel.v1.MoveReleaseResponse.release:type_name -> edgereel.v1.Release
-	2,  // 12: edgereel.v1.StudioService.AddStudioKey:input_type -> edgereel.v1.AddStudioKeyRequest
-	4,  // 13: edgereel.v1.StudioService.RevokeStudioKey:input_type -> edgereel.v1.RevokeStudioKeyRequest
-	6,  // 14: edgereel.v1.StudioService.ListStudios:input_type -> edgereel.v1.ListStudiosRequest
-	8,  // 15: edgereel.v1.StudioService.UploadChunk:input_type -> edgereel.v1.UploadChunkRequest
-	10, // 16: edgereel.v1.StudioService.Push:input_type -> edgereel.v1.PushRequest
-	14, // 17: edgereel.v1.StudioService.ListReleases:input_type -> edgereel.v1.ListReleasesRequest
-	16, // 18: edgereel.v1.StudioService.GetRelease:input_type -> edgereel.v1.GetReleaseRequest
-	20, // 19: edgereel.v1.StudioService.GetBlob:input_type -> edgereel.v1.GetBlobRequest
-	22, // 20: edgereel.v1.StudioService.MoveRelease:input_type -> edgereel.v1.MoveReleaseRequest
-	3,  // 21: edgereel.v1.StudioService.AddStudioKey:output_type -> edgereel.v1.AddStudioKeyResponse
-	5,  // 22: edgereel.v1.StudioService.RevokeStudioKey:output_type -> edgereel.v1.RevokeStudioKeyResponse
-	7,  // 23: edgereel.v1.StudioService.ListStudios:output_type -> edgereel.v1.ListStudiosResponse
-	9,  // 24: edgereel.v1.StudioService.UploadChunk:output_type -> edgereel.v1.UploadChunkResponse
-	11, // 25: edgereel.v1.StudioService.Push:output_type -> edgereel.v1.PushResponse
-	15, // 26: edgereel.v1.StudioService.ListReleases:output_type -> edgereel.v1.ListReleasesResponse
-	17, // 27: edgereel.v1.StudioService.GetRelease:output_type -> edgereel.v1.GetReleaseResponse
-	21, // 28: edgereel.v1.StudioService.GetBlob:output_type -> edgereel.v1.GetBlobResponse
-	23, // 29: edgereel.v1.StudioService.MoveRelease:output_type -> edgereel.v1.MoveReleaseResponse
-	21, // [21:30] is the sub-list for method output_type
-	12, // [12:21] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	15, // 4: edgereel.v1.PushResponse.release:type_name -> edgereel.v1.Release
+	12, // 5: edgereel.v1.PushResponse.check:type_name -> edgereel.v1.CheckProgress
+	26, // 6: edgereel.v1.Release.modes:type_name -> edgereel.v1.Mode
+	14, // 7: edgereel.v1.Release.history:type_name -> edgereel.v1.ReleaseStep
+	12, // 8: edgereel.v1.Release.check:type_name -> edgereel.v1.CheckProgress
+	13, // 9: edgereel.v1.Release.review:type_name -> edgereel.v1.ReleaseReview
+	15, // 10: edgereel.v1.ListReleasesResponse.releases:type_name -> edgereel.v1.Release
+	15, // 11: edgereel.v1.GetReleaseResponse.release:type_name -> edgereel.v1.Release
+	20, // 12: edgereel.v1.GetReleaseResponse.shards:type_name -> edgereel.v1.ShardRelease
+	21, // 13: edgereel.v1.ShardRelease.tallies:type_name -> edgereel.v1.ModeTally
+	15, // 14: edgereel.v1.MoveReleaseResponse.release:type_name -> edgereel.v1.Release
+	2,  // 15: edgereel.v1.StudioService.AddStudioKey:input_type -> edgereel.v1.AddStudioKeyRequest
+	4,  // 16: edgereel.v1.StudioService.RevokeStudioKey:input_type -> edgereel.v1.RevokeStudioKeyRequest
+	6,  // 17: edgereel.v1.StudioService.ListStudios:input_type -> edgereel.v1.ListStudiosRequest
+	8,  // 18: edgereel.v1.StudioService.UploadChunk:input_type -> edgereel.v1.UploadChunkRequest
+	10, // 19: edgereel.v1.StudioService.Push:input_type -> edgereel.v1.PushRequest
+	16, // 20: edgereel.v1.StudioService.ListReleases:input_type -> edgereel.v1.ListReleasesRequest
+	18, // 21: edgereel.v1.StudioService.GetRelease:input_type -> edgereel.v1.GetReleaseRequest
+	22, // 22: edgereel.v1.StudioService.GetBlob:input_type -> edgereel.v1.GetBlobRequest
+	24, // 23: edgereel.v1.StudioService.MoveRelease:input_type -> edgereel.v1.MoveReleaseRequest
+	3,  // 24: edgereel.v1.StudioService.AddStudioKey:output_type -> edgereel.v1.AddStudioKeyResponse
+	5,  // 25: edgereel.v1.StudioService.RevokeStudioKey:output_type -> edgereel.v1.RevokeStudioKeyResponse
+	7,  // 26: edgereel.v1.StudioService.ListStudios:output_type -> edgereel.v1.ListStudiosResponse
+	9,  // 27: edgereel.v1.StudioService.UploadChunk:output_type -> edgereel.v1.UploadChunkResponse
+	11, // 28: edgereel.v1.StudioService.Push:output_type -> edgereel.v1.PushResponse
+	17, // 29: edgereel.v1.StudioService.ListReleases:output_type -> edgereel.v1.ListReleasesResponse
+	19, // 30: edgereel.v1.StudioService.GetRelease:output_type -> edgereel.v1.GetReleaseResponse
+	23, // 31: edgereel.v1.StudioService.GetBlob:output_type -> edgereel.v1.GetBlobResponse
+	25, // 32: edgereel.v1.StudioService.MoveRelease:output_type -> edgereel.v1.MoveReleaseResponse
+	24, // [24:33] is the sub-list for method output_type
+	15, // [15:24] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_studio_proto_init() }
@@ -1879,7 +2130,7 @@ func file_edgereel_v1_studio_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_studio_proto_rawDesc), len(file_edgereel_v1_studio_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   24,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

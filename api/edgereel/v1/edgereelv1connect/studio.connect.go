@@ -125,13 +125,14 @@ type StudioServiceClient interface {
 	// interrupted upload can resume.
 	UploadChunk(context.Context, *v1.UploadChunkRequest) (*v1.UploadChunkResponse, error)
 	// Push checks the uploaded blobs and records the release. It streams the check's
-	// progress, and the last message contains the release.
+	// progress, and the last message contains the release. The check continues if the
+	// caller disconnects, and pushing the same files to any node reattaches to it.
 	Push(context.Context, *v1.PushRequest) (StudioServicePushClientStream, error)
 	ListReleases(context.Context, *v1.ListReleasesRequest) (*v1.ListReleasesResponse, error)
 	GetRelease(context.Context, *v1.GetReleaseRequest) (*v1.GetReleaseResponse, error)
 	// GetBlob reads a chunk of a stored report, envelope or PAR sheet.
 	GetBlob(context.Context, *v1.GetBlobRequest) (*v1.GetBlobResponse, error)
-	// MoveRelease promotes, rolls back or retires a release.
+	// MoveRelease approves, rejects, promotes, rolls back or retires a release.
 	MoveRelease(context.Context, *v1.MoveReleaseRequest) (*v1.MoveReleaseResponse, error)
 }
 
@@ -175,13 +176,14 @@ type StudioServiceHandler interface {
 	// interrupted upload can resume.
 	UploadChunk(context.Context, *v1.UploadChunkRequest) (*v1.UploadChunkResponse, error)
 	// Push checks the uploaded blobs and records the release. It streams the check's
-	// progress, and the last message contains the release.
+	// progress, and the last message contains the release. The check continues if the
+	// caller disconnects, and pushing the same files to any node reattaches to it.
 	Push(context.Context, *v1.PushRequest, StudioServicePushServerStream) error
 	ListReleases(context.Context, *v1.ListReleasesRequest) (*v1.ListReleasesResponse, error)
 	GetRelease(context.Context, *v1.GetReleaseRequest) (*v1.GetReleaseResponse, error)
 	// GetBlob reads a chunk of a stored report, envelope or PAR sheet.
 	GetBlob(context.Context, *v1.GetBlobRequest) (*v1.GetBlobResponse, error)
-	// MoveRelease promotes, rolls back or retires a release.
+	// MoveRelease approves, rejects, promotes, rolls back or retires a release.
 	MoveRelease(context.Context, *v1.MoveReleaseRequest) (*v1.MoveReleaseResponse, error)
 }
 
