@@ -33,6 +33,9 @@ type Manifest struct {
 	StakeMultipleMinor int64    `json:"stake_multiple_minor"`
 	Modes              []Mode   `json:"modes"`
 	Actions            []Action `json:"actions"`
+	// UnitStake, if not 0, is the stake that the module receives in every round. The host scales
+	// its wins to the real stake, and StakeMultipleMinor is 1.
+	UnitStake int64 `json:"unit_stake,omitempty"`
 }
 
 // Mode is one bet mode: base game, ante, feature buy.
@@ -195,6 +198,9 @@ func readManifest(b []byte) (*Manifest, error) {
 	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
 		return nil, refuse("manifest: more than one JSON value")
 	}
+	if m.UnitStake != 0 && m.StakeMultipleMinor == 0 {
+		m.StakeMultipleMinor = 1
+	}
 	if err := m.check(); err != nil {
 		return nil, err
 	}
@@ -231,6 +237,9 @@ func (m *Manifest) check() error {
 		return refuse("manifest: %d modes: must have 1 to 32", len(m.Modes))
 	case len(m.Actions) == 0 || len(m.Actions) > 32:
 		return refuse("manifest: %d actions: must have 1 to 32", len(m.Actions))
+	}
+	if err := m.checkUnitStake(); err != nil {
+		return err
 	}
 	if err := m.checkModes(); err != nil {
 		return err

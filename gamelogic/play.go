@@ -1,6 +1,7 @@
 package gamelogic
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -45,6 +46,8 @@ type Step struct {
 	// step of a round.
 	State []byte
 	Draws *Draws
+	// WonFraction is what the earlier steps won beyond WonMinor. AddWin maintains both.
+	WonFraction int64
 }
 
 // Outcome is the result of a step.
@@ -60,6 +63,9 @@ type Outcome struct {
 	// every node. After KindExhausted it is the whole budget. After any other trap it
 	// may omit the last few charges.
 	Fuel int64
+	// WinFraction is what the step won beyond WinMinor, in [0, FractionsPerMinor). It is 0
+	// unless the game has a unit stake that does not divide the stake.
+	WinFraction int64
 }
 
 // Play evaluates one step in a pooled instance. If it returns a *TrapError, the
@@ -143,7 +149,10 @@ type wager struct {
 // plan is a validated step, with its mode and action resolved to IDs.
 type plan struct {
 	mode, action uint32
-	leftMinor    int64 // maximum that this step may pay
+	leftMinor    int64 // less wonFraction, the maximum that this step may pay
+	wonFraction  int64
+	stakeMinor   int64
+	moduleStake  int64 // the stake that the module receives
 }
 
 // prepare validates a step before any draw is made.
@@ -164,7 +173,7 @@ func (m *Module) wager(name string, stakeMinor int64) (wager, error) {
 	if err := m.manifest.CheckStake(stakeMinor); err != nil {
 		return wager{}, err
 	}
-	if _, err := mode.CostMinor(stakeMinor); err != nil {
+	if _, _, err := m.manifest.Cost(mode, stakeMinor); err != nil {
 		return wager{}, err
 	}
 	most, err := mode.MaxWinMinor(stakeMinor)
@@ -198,13 +207,16 @@ func (m *Module) plan(w *wager, s *Step) (plan, error) {
 
 // position validates the round's winnings so far and the size of its state.
 func (m *Module) position(w *wager, s *Step) (plan, error) {
-	if s.WonMinor < 0 || s.WonMinor > w.mostMinor {
+	if s.WonMinor < 0 || s.WonFraction < 0 || s.WonFraction >= FractionsPerMinor || s.WonMinor > w.mostMinor-min(s.WonFraction, 1) {
 		return plan{}, fmt.Errorf("%w: the round has won %d of at most %d", ErrBadInput, s.WonMinor, w.mostMinor)
 	}
 	if len(s.State) > m.manifest.MaxState {
 		return plan{}, fmt.Errorf("%w: %d bytes, at most %d", ErrBadState, len(s.State), m.manifest.MaxState)
 	}
-	return plan{mode: w.modeID, leftMinor: w.mostMinor - s.WonMinor}, nil
+	return plan{
+		mode: w.modeID, leftMinor: w.mostMinor - s.WonMinor, wonFraction: s.WonFraction,
+		stakeMinor: w.stakeMinor, moduleStake: cmp.Or(m.manifest.UnitStake, w.stakeMinor),
+	}, nil
 }
 
 // run plays the step on an instance that the caller owns, and stores the result in
@@ -273,7 +285,7 @@ func writeInput(b []byte, s *Step, p plan) {
 	le.PutUint32(b[4:], p.action)
 	le.PutUint32(b[8:], p.mode)
 	le.PutUint32(b[12:], s.Choice)
-	le.PutUint64(b[16:], uint64(s.StakeMinor))
+	le.PutUint64(b[16:], uint64(p.moduleStake))
 	le.PutUint32(b[24:], uint32(len(s.State)))
 	le.PutUint32(b[28:], 0)
 	copy(b[headerSize:], s.State)
@@ -308,13 +320,13 @@ func (m *Module) readOutput(in *instance, b []byte, length int32, p plan, out *O
 		return fmt.Sprintf("length %d", length)
 	}
 	le := binary.LittleEndian
-	win := int64(le.Uint64(b[0:]))
+	if detail := p.scaleWin(int64(le.Uint64(b[0:])), out); detail != "" {
+		return detail
+	}
 	flags, mask := le.Uint32(b[8:]), le.Uint32(b[12:])
 	state, presentation := le.Uint32(b[16:]), le.Uint32(b[20:])
 	closed := flags&flagClosed != 0
 	switch {
-	case win < 0 || win > p.leftMinor:
-		return fmt.Sprintf("win %d, at most %d is left of the declared maximum", win, p.leftMinor)
 	case flags&^flagClosed != 0 || le.Uint64(b[24:]) != 0:
 		return "reserved fields are set"
 	case int64(state) > int64(m.manifest.MaxState):
@@ -328,7 +340,7 @@ func (m *Module) readOutput(in *instance, b []byte, length int32, p plan, out *O
 	case !closed && (state == 0 || mask == 0):
 		return "an open round without state or next actions"
 	}
-	out.WinMinor, out.Closed = win, closed
+	out.Closed = closed
 	out.Presentation = b[headerSize+state : length]
 	if closed {
 		return ""

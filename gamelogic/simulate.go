@@ -157,7 +157,7 @@ func (s *Simulator) PlayInto(st *Step, out *Outcome) error {
 }
 
 // Round plays a whole round with the declared strategy (Advise) and returns its
-// win and its number of steps.
+// win, without any fraction of a minor unit, and its number of steps.
 func (s *Simulator) Round(draws *Stream, mode string, stakeMinor int64) (winMinor int64, steps int, err error) {
 	st := Step{Mode: mode, Action: s.m.manifest.Actions[0].Name, StakeMinor: stakeMinor}
 	var out Outcome
@@ -166,7 +166,7 @@ func (s *Simulator) Round(draws *Stream, mode string, stakeMinor int64) (winMino
 		if err := s.PlayInto(&st, &out); err != nil {
 			return 0, steps, fmt.Errorf("simulate step %d: %w", steps, err)
 		}
-		st.WonMinor += out.WinMinor
+		st.AddWin(out.WinMinor, out.WinFraction)
 		if out.Closed {
 			return st.WonMinor, steps, nil
 		}

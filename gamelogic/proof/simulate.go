@@ -145,6 +145,9 @@ func checkMode(g gamelogic.Game, name string, stakeMinor int64) (int64, error) {
 	if err := g.Manifest().CheckStake(stakeMinor); err != nil {
 		return 0, err
 	}
+	if m := g.Manifest(); m.UnitStake != 0 && stakeMinor%m.UnitStake != 0 {
+		return 0, fmt.Errorf("%w: wins at %d are not whole amounts; use %d, which gives the figures for every stake", gamelogic.ErrBadStake, stakeMinor, m.WholeStakeMinor())
+	}
 	return mode.CostMinor(stakeMinor)
 }
 

@@ -2,6 +2,7 @@ package table
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -152,7 +153,7 @@ func (m *mode) total() uint64 { return m.upto[len(m.upto)-1] }
 
 // readMode loads a mode's rows and checks their consistency.
 func readMode(r io.ReaderAt, size int64, manifest *gamelogic.Manifest, at int, x modeIndex) (*mode, error) {
-	of, unit := manifest.Modes[at], uint64(manifest.StakeMultipleMinor)
+	of, unit := manifest.Modes[at], uint64(cmp.Or(manifest.UnitStake, manifest.StakeMultipleMinor))
 	if x.Rows == 0 || x.Rows > MaxRows {
 		return nil, damaged("mode %s has %d rows", x.Mode, x.Rows)
 	}

@@ -152,10 +152,10 @@ func (g *Game) Play(_ context.Context, s gamelogic.Step) (gamelogic.Outcome, err
 		out.State, out.NextActions = encodeState(at, shown+1), []string{ActionNext}
 		return out, nil
 	}
-	// The division has no remainder. Open verified that every payout is a whole amount
-	// at the minimum stake, and this stake is a multiple of the minimum. Game.check
-	// has ruled out overflow.
-	out.Closed, out.WinMinor = true, int64(drawn.payoutX100)*s.StakeMinor/100
+	// Game.check has ruled out overflow. Only a table with a unit stake can have a remainder:
+	// for the others, Open verified that every payout is whole at the minimum stake.
+	winX100 := int64(drawn.payoutX100) * s.StakeMinor
+	out.Closed, out.WinMinor, out.WinFraction = true, winX100/100, winX100%100*(gamelogic.FractionsPerMinor/100)
 	return out, nil
 }
 
@@ -185,7 +185,7 @@ func (g *Game) check(s *gamelogic.Step) (*mode, error) {
 	if err := g.manifest.CheckStake(s.StakeMinor); err != nil {
 		return nil, err
 	}
-	if _, err := m.CostMinor(s.StakeMinor); err != nil {
+	if _, _, err := g.manifest.Cost(m.Mode, s.StakeMinor); err != nil {
 		return nil, err
 	}
 	// Payouts are computed in hundredths, so 100 times the maximum win must not
@@ -193,7 +193,7 @@ func (g *Game) check(s *gamelogic.Step) (*mode, error) {
 	if _, err := (gamelogic.Mode{Name: m.Name, MaxWinX: m.MaxWinX * 100}).MaxWinMinor(s.StakeMinor); err != nil {
 		return nil, err
 	}
-	if s.WonMinor != 0 {
+	if s.WonMinor != 0 || s.WonFraction != 0 {
 		return nil, fmt.Errorf("%w: a table pays at the end of a round only", gamelogic.ErrBadInput)
 	}
 	return m, nil
