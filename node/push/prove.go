@@ -74,6 +74,9 @@ func gateError(ctx context.Context, err error) error {
 
 // draft records the release as a draft and returns the ID of this attempt.
 func (p *pushed) draft(ctx context.Context) (string, error) {
+	if p.admission.Manifest.UnitStake != 0 && !p.s.cfg.Registry.State().AtLedger6() {
+		return "", api.Refuse("not_activated", "a game cannot have a unit_stake until the upgrade is activated")
+	}
 	id, err := p.s.cfg.Registry.NewID()
 	if err != nil {
 		return "", fault("no_randomness", err)

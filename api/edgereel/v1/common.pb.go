@@ -305,8 +305,11 @@ type Wallet struct {
 	// The grants of free rounds that can be played now, oldest first.
 	FreeRounds []*FreeRounds `protobuf:"bytes,10,rep,name=free_rounds,json=freeRounds,proto3" json:"free_rounds,omitempty"`
 	// Absent if the player has not played in the last 30 minutes.
-	RealityCheck  *RealityCheck  `protobuf:"bytes,11,opt,name=reality_check,json=realityCheck,proto3" json:"reality_check,omitempty"`
-	Limits        []*PlayerLimit `protobuf:"bytes,12,rep,name=limits,proto3" json:"limits,omitempty"`
+	RealityCheck *RealityCheck  `protobuf:"bytes,11,opt,name=reality_check,json=realityCheck,proto3" json:"reality_check,omitempty"`
+	Limits       []*PlayerLimit `protobuf:"bytes,12,rep,name=limits,proto3" json:"limits,omitempty"`
+	// The part of a minor unit that the player owns beyond balance_minor, until it is whole.
+	// Every field named *_fraction is a numerator over 8,799,558,768,000,000.
+	CarryFraction int64 `protobuf:"varint,13,opt,name=carry_fraction,json=carryFraction,proto3" json:"carry_fraction,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -423,6 +426,13 @@ func (x *Wallet) GetLimits() []*PlayerLimit {
 		return x.Limits
 	}
 	return nil
+}
+
+func (x *Wallet) GetCarryFraction() int64 {
+	if x != nil {
+		return x.CarryFraction
+	}
+	return 0
 }
 
 // RealityCheck describes a wallet's play, in all games, since its last break of 30
@@ -891,9 +901,11 @@ type Round struct {
 	NextActions uint32 `protobuf:"varint,6,opt,name=next_actions,json=nextActions,proto3" json:"next_actions,omitempty"`
 	Frozen      bool   `protobuf:"varint,7,opt,name=frozen,proto3" json:"frozen,omitempty"`
 	// The grant that paid the stake, if this is a free round.
-	GrantId       string `protobuf:"bytes,8,opt,name=grant_id,json=grantId,proto3" json:"grant_id,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	GrantId string `protobuf:"bytes,8,opt,name=grant_id,json=grantId,proto3" json:"grant_id,omitempty"`
+	// What the round has won beyond win_so_far_minor. See Wallet.carry_fraction.
+	WinSoFarFraction int64 `protobuf:"varint,9,opt,name=win_so_far_fraction,json=winSoFarFraction,proto3" json:"win_so_far_fraction,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Round) Reset() {
@@ -980,6 +992,13 @@ func (x *Round) GetGrantId() string {
 		return x.GrantId
 	}
 	return ""
+}
+
+func (x *Round) GetWinSoFarFraction() int64 {
+	if x != nil {
+		return x.WinSoFarFraction
+	}
+	return 0
 }
 
 // FreeRounds is a grant of rounds whose stake the operator pays.
@@ -1127,7 +1146,7 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"wallet_seq\x18\x05 \x01(\x04R\twalletSeq\x12\"\n" +
 	"\rshard_time_ms\x18\x06 \x01(\x03R\vshardTimeMs\x12!\n" +
 	"\freceipt_salt\x18\a \x01(\tR\vreceiptSalt\x12\x12\n" +
-	"\x04node\x18\b \x01(\tR\x04node\"\xe1\x03\n" +
+	"\x04node\x18\b \x01(\tR\x04node\"\x88\x04\n" +
 	"\x06Wallet\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1a\n" +
@@ -1145,7 +1164,8 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	" \x03(\v2\x17.edgereel.v1.FreeRoundsR\n" +
 	"freeRounds\x12>\n" +
 	"\rreality_check\x18\v \x01(\v2\x19.edgereel.v1.RealityCheckR\frealityCheck\x120\n" +
-	"\x06limits\x18\f \x03(\v2\x18.edgereel.v1.PlayerLimitR\x06limits\"J\n" +
+	"\x06limits\x18\f \x03(\v2\x18.edgereel.v1.PlayerLimitR\x06limits\x12%\n" +
+	"\x0ecarry_fraction\x18\r \x01(\x03R\rcarryFraction\"J\n" +
 	"\fRealityCheck\x12\x1b\n" +
 	"\tnet_minor\x18\x01 \x01(\x03R\bnetMinor\x12\x1d\n" +
 	"\n" +
@@ -1189,7 +1209,7 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\bno_turbo\x18\x02 \x01(\bR\anoTurbo\x12.\n" +
 	"\x13no_loss_celebration\x18\x03 \x01(\bR\x11noLossCelebration\x12*\n" +
 	"\x11show_net_position\x18\x04 \x01(\bR\x0fshowNetPosition\x12*\n" +
-	"\x11show_elapsed_time\x18\x05 \x01(\bR\x0fshowElapsedTime\"\xf6\x01\n" +
+	"\x11show_elapsed_time\x18\x05 \x01(\bR\x0fshowElapsedTime\"\xa5\x02\n" +
 	"\x05Round\x12\x14\n" +
 	"\x05round\x18\x01 \x01(\tR\x05round\x12#\n" +
 	"\rmodule_digest\x18\x02 \x01(\tR\fmoduleDigest\x12\x12\n" +
@@ -1199,7 +1219,8 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\x10win_so_far_minor\x18\x05 \x01(\x03R\rwinSoFarMinor\x12!\n" +
 	"\fnext_actions\x18\x06 \x01(\rR\vnextActions\x12\x16\n" +
 	"\x06frozen\x18\a \x01(\bR\x06frozen\x12\x19\n" +
-	"\bgrant_id\x18\b \x01(\tR\agrantId\"\xb7\x02\n" +
+	"\bgrant_id\x18\b \x01(\tR\agrantId\x12-\n" +
+	"\x13win_so_far_fraction\x18\t \x01(\x03R\x10winSoFarFraction\"\xb7\x02\n" +
 	"\n" +
 	"FreeRounds\x12\x19\n" +
 	"\bgrant_id\x18\x01 \x01(\tR\agrantId\x12\x14\n" +

@@ -565,9 +565,11 @@ type FeedEvent struct {
 	// Further facts about some kinds; see docs/change-feed.md.
 	Details map[string]string `protobuf:"bytes,38,rep,name=details,proto3" json:"details,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// The part of a free round's win that exceeded the grant's maximum and was not paid.
-	CappedMinor   int64 `protobuf:"varint,39,opt,name=capped_minor,json=cappedMinor,proto3" json:"capped_minor,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	CappedMinor int64 `protobuf:"varint,39,opt,name=capped_minor,json=cappedMinor,proto3" json:"capped_minor,omitempty"`
+	// The change in Wallet.carry_fraction. The other amounts are the whole units that moved.
+	CarryChangeFraction int64 `protobuf:"varint,40,opt,name=carry_change_fraction,json=carryChangeFraction,proto3" json:"carry_change_fraction,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *FeedEvent) Reset() {
@@ -873,6 +875,13 @@ func (x *FeedEvent) GetCappedMinor() int64 {
 	return 0
 }
 
+func (x *FeedEvent) GetCarryChangeFraction() int64 {
+	if x != nil {
+		return x.CarryChangeFraction
+	}
+	return 0
+}
+
 var File_edgereel_v1_feed_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_feed_proto_rawDesc = "" +
@@ -912,7 +921,8 @@ const file_edgereel_v1_feed_proto_rawDesc = "" +
 	"\bkept_seq\x18\x01 \x01(\x04R\akeptSeq\x12\x1e\n" +
 	"\vlost_to_seq\x18\x02 \x01(\x04R\tlostToSeq\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\rR\x05epoch\x12\x18\n" +
-	"\acluster\x18\x04 \x01(\tR\acluster\"\xd8\t\n" +
+	"\acluster\x18\x04 \x01(\tR\acluster\"\x8c\n" +
+	"\n" +
 	"\tFeedEvent\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x14\n" +
@@ -960,7 +970,8 @@ const file_edgereel_v1_feed_proto_rawDesc = "" +
 	"\x0fpromotion_minor\x18$ \x01(\x03R\x0epromotionMinor\x12\x16\n" +
 	"\x06output\x18% \x01(\fR\x06output\x12=\n" +
 	"\adetails\x18& \x03(\v2#.edgereel.v1.FeedEvent.DetailsEntryR\adetails\x12!\n" +
-	"\fcapped_minor\x18' \x01(\x03R\vcappedMinor\x1a:\n" +
+	"\fcapped_minor\x18' \x01(\x03R\vcappedMinor\x122\n" +
+	"\x15carry_change_fraction\x18( \x01(\x03R\x13carryChangeFraction\x1a:\n" +
 	"\fDetailsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x012\xa7\x01\n" +

@@ -2582,9 +2582,11 @@ type StatementLine struct {
 	// What a free round won beyond the grant's maximum win, on the line that ends it.
 	CappedMinor int64 `protobuf:"varint,26,opt,name=capped_minor,json=cappedMinor,proto3" json:"capped_minor,omitempty"`
 	// How a round ended without its player: "refund", "pay_win_so_far" or "play_on".
-	Resolution    string `protobuf:"bytes,27,opt,name=resolution,proto3" json:"resolution,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Resolution string `protobuf:"bytes,27,opt,name=resolution,proto3" json:"resolution,omitempty"`
+	// The change in Wallet.carry_fraction. The other amounts are the whole units that moved.
+	CarryChangeFraction int64 `protobuf:"varint,28,opt,name=carry_change_fraction,json=carryChangeFraction,proto3" json:"carry_change_fraction,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *StatementLine) Reset() {
@@ -2804,6 +2806,13 @@ func (x *StatementLine) GetResolution() string {
 		return x.Resolution
 	}
 	return ""
+}
+
+func (x *StatementLine) GetCarryChangeFraction() int64 {
+	if x != nil {
+		return x.CarryChangeFraction
+	}
+	return 0
 }
 
 type ConfirmClocksRequest struct {
@@ -3091,7 +3100,7 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\vnext_cursor\x18\a \x01(\tR\n" +
 	"nextCursor\x12\x18\n" +
 	"\aearlier\x18\b \x01(\x04R\aearlier\x121\n" +
-	"\bposition\x18\t \x01(\v2\x15.edgereel.v1.PositionR\bposition\"\xc9\x06\n" +
+	"\bposition\x18\t \x01(\v2\x15.edgereel.v1.PositionR\bposition\"\xfd\x06\n" +
 	"\rStatementLine\x12\x1d\n" +
 	"\n" +
 	"wallet_seq\x18\x01 \x01(\x04R\twalletSeq\x12\x17\n" +
@@ -3128,7 +3137,8 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\fcapped_minor\x18\x1a \x01(\x03R\vcappedMinor\x12\x1e\n" +
 	"\n" +
 	"resolution\x18\x1b \x01(\tR\n" +
-	"resolution\".\n" +
+	"resolution\x122\n" +
+	"\x15carry_change_fraction\x18\x1c \x01(\x03R\x13carryChangeFraction\".\n" +
 	"\x14ConfirmClocksRequest\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\"L\n" +
 	"\x15ConfirmClocksResponse\x123\n" +

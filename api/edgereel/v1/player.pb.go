@@ -746,7 +746,20 @@ type PlayResponse struct {
 	// Set in every step of a free round.
 	FreeRound *FreeRoundStep `protobuf:"bytes,14,opt,name=free_round,json=freeRound,proto3" json:"free_round,omitempty"`
 	// The figures when this operation was committed. A retry returns the same ones.
-	RealityCheck  *RealityCheck `protobuf:"bytes,15,opt,name=reality_check,json=realityCheck,proto3" json:"reality_check,omitempty"`
+	RealityCheck *RealityCheck `protobuf:"bytes,15,opt,name=reality_check,json=realityCheck,proto3" json:"reality_check,omitempty"`
+	// The remaining fields are set only if the module has a unit stake. Multiply the amounts
+	// in its presentation by stake_minor / unit_stake to get minor units.
+	UnitStake int64 `protobuf:"varint,16,opt,name=unit_stake,json=unitStake,proto3" json:"unit_stake,omitempty"`
+	// The round's stake, in every step.
+	StakeMinor int64 `protobuf:"varint,17,opt,name=stake_minor,json=stakeMinor,proto3" json:"stake_minor,omitempty"`
+	// The round's exact win so far is round_win_minor - carried_minor, plus this fraction of
+	// a minor unit. See Wallet.carry_fraction.
+	RoundWinFraction int64 `protobuf:"varint,18,opt,name=round_win_fraction,json=roundWinFraction,proto3" json:"round_win_fraction,omitempty"`
+	// 1 if the round's fraction completed a minor unit in the wallet. That unit is part of
+	// win_minor and round_win_minor in the step that closes the round.
+	CarriedMinor int64 `protobuf:"varint,19,opt,name=carried_minor,json=carriedMinor,proto3" json:"carried_minor,omitempty"`
+	// Wallet.carry_fraction after this step.
+	CarryFraction int64 `protobuf:"varint,20,opt,name=carry_fraction,json=carryFraction,proto3" json:"carry_fraction,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -884,6 +897,41 @@ func (x *PlayResponse) GetRealityCheck() *RealityCheck {
 		return x.RealityCheck
 	}
 	return nil
+}
+
+func (x *PlayResponse) GetUnitStake() int64 {
+	if x != nil {
+		return x.UnitStake
+	}
+	return 0
+}
+
+func (x *PlayResponse) GetStakeMinor() int64 {
+	if x != nil {
+		return x.StakeMinor
+	}
+	return 0
+}
+
+func (x *PlayResponse) GetRoundWinFraction() int64 {
+	if x != nil {
+		return x.RoundWinFraction
+	}
+	return 0
+}
+
+func (x *PlayResponse) GetCarriedMinor() int64 {
+	if x != nil {
+		return x.CarriedMinor
+	}
+	return 0
+}
+
+func (x *PlayResponse) GetCarryFraction() int64 {
+	if x != nil {
+		return x.CarryFraction
+	}
+	return 0
 }
 
 // FreeRoundStep describes a step of a free round.
@@ -1200,7 +1248,7 @@ const file_edgereel_v1_player_proto_rawDesc = "" +
 	"\x06choice\x18\a \x01(\rR\x06choice\x12\x19\n" +
 	"\bgrant_id\x18\b \x01(\tR\agrantId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\t \x01(\tR\trequestId\"\xb9\x04\n" +
+	"request_id\x18\t \x01(\tR\trequestId\"\xf3\x05\n" +
 	"\fPlayResponse\x12\x1b\n" +
 	"\twin_minor\x18\x01 \x01(\x03R\bwinMinor\x12#\n" +
 	"\rbalance_minor\x18\x02 \x01(\x03R\fbalanceMinor\x121\n" +
@@ -1220,7 +1268,14 @@ const file_edgereel_v1_player_proto_rawDesc = "" +
 	"cost_minor\x18\r \x01(\x03R\tcostMinor\x129\n" +
 	"\n" +
 	"free_round\x18\x0e \x01(\v2\x1a.edgereel.v1.FreeRoundStepR\tfreeRound\x12>\n" +
-	"\rreality_check\x18\x0f \x01(\v2\x19.edgereel.v1.RealityCheckR\frealityCheck\"\xbd\x01\n" +
+	"\rreality_check\x18\x0f \x01(\v2\x19.edgereel.v1.RealityCheckR\frealityCheck\x12\x1d\n" +
+	"\n" +
+	"unit_stake\x18\x10 \x01(\x03R\tunitStake\x12\x1f\n" +
+	"\vstake_minor\x18\x11 \x01(\x03R\n" +
+	"stakeMinor\x12,\n" +
+	"\x12round_win_fraction\x18\x12 \x01(\x03R\x10roundWinFraction\x12#\n" +
+	"\rcarried_minor\x18\x13 \x01(\x03R\fcarriedMinor\x12%\n" +
+	"\x0ecarry_fraction\x18\x14 \x01(\x03R\rcarryFraction\"\xbd\x01\n" +
 	"\rFreeRoundStep\x12\x19\n" +
 	"\bgrant_id\x18\x01 \x01(\tR\agrantId\x12\x1f\n" +
 	"\vrounds_left\x18\x02 \x01(\rR\n" +
