@@ -25,7 +25,7 @@ func (n *Node) startStore() error {
 	if n.opts.Storage != nil {
 		n.opts.Storage(&cfg)
 	}
-	if n.store, err = repair.OpenStore(&n.cfg, cfg, datadir.PlacementOf(n.cfg.Shards, n.keys.View().Directory), n.log); err != nil {
+	if n.store, err = repair.OpenStore(&n.cfg, cfg, datadir.PlacementOf(&n.cfg, n.keys.View().Directory), n.log); err != nil {
 		return fmt.Errorf("open data directory: %w", err)
 	}
 	if got := n.store.LogKind(); got != kind {
@@ -51,5 +51,5 @@ func (f fsyncs) FsyncDone(d time.Duration, _, _ int) { f.metrics.Fsynced(d) }
 // The check must run before the node joins gossip. It runs as late as possible, so
 // that a misconfigured first start is likely to fail before it records wrong values.
 func (n *Node) startPlacement() error {
-	return datadir.EnsurePlacement(n.cfg.Data, datadir.PlacementOf(n.cfg.Shards, n.keys.View().Directory), n.log)
+	return datadir.EnsurePlacement(n.cfg.Data, datadir.PlacementOf(&n.cfg, n.keys.View().Directory), n.log)
 }

@@ -23,6 +23,7 @@ type planFile struct {
 	Approvals string            `yaml:"approvals"`
 	Nodes     []planNode        `yaml:"nodes"`
 	Voters    []string          `yaml:"voters"`
+	Shards    *int              `yaml:"shards"`
 	Backup    config.Backup     `yaml:"backup"`
 	Analytics config.Analytics  `yaml:"analytics"`
 	Browser   planBrowser       `yaml:"browser"`
@@ -115,9 +116,11 @@ func (f planFile) plan() (p Plan, problems []config.Problem) {
 	if len(voters) == 0 {
 		voters = p.voters(0)
 	}
-	p.Cluster, p.Apart, p.Voters, p.Shards = f.Cluster, true, func(int) []string { return voters }, len(p.regions(voters))
+	p.Cluster, p.Apart, p.Voters = f.Cluster, true, func(int) []string { return voters }
 	if text := p.checkVoters(voters); text != "" {
 		wrong("voters", "%s", text)
+	} else if text := p.setShards(f.Shards, len(p.regions(voters))); text != "" {
+		wrong("shards", "%s", text)
 	}
 	return p, append(problems, p.zoneProblems(voters)...)
 }

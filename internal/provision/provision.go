@@ -49,6 +49,8 @@ type Plan struct {
 	// Shards is the number of shards. Home regions are assigned round-robin among the
 	// voters' regions.
 	Shards int
+	// SlotsPerShard is the setting of that name in node.yaml.
+	SlotsPerShard int
 	// Voters returns the initial voters of a shard, or of the registry for shard 0. If
 	// nil, all nodes vote.
 	Voters func(shard int) []string
@@ -276,7 +278,7 @@ func (p Plan) config(n Node) config.Config {
 	for _, other := range p.Nodes {
 		cfg.Peers = append(cfg.Peers, other.Peer)
 	}
-	cfg.Registry.Voters = p.voters(0)
+	cfg.Registry.Voters, cfg.SlotsPerShard = p.voters(0), p.SlotsPerShard
 	votes := slices.Contains(cfg.Registry.Voters, n.Node)
 	for i := 1; i <= p.Shards; i++ {
 		voters := p.voters(i)

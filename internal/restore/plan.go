@@ -31,7 +31,7 @@ func (j *Job) Fit(plan provision.Plan) (provision.Plan, error) {
 	rehome(old.Shards, regions)
 	// With Join set, voters that were deployed without their data directories wait
 	// instead of starting an empty ledger.
-	plan.Shards, plan.Nodes = 0, slices.Clone(plan.Nodes)
+	plan.Shards, plan.SlotsPerShard, plan.Nodes = 0, old.SlotsPerShard, slices.Clone(plan.Nodes)
 	for i, n := range plan.Nodes {
 		cfg := &plan.Nodes[i].Config
 		cfg.Registry.Join = slices.Contains(voters, n.Node)

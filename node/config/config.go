@@ -55,6 +55,11 @@ type Config struct {
 	Emulation Emulation  `koanf:"emulation" yaml:"emulation,omitempty"`
 	Faults    Faults     `koanf:"faults" yaml:"faults,omitempty"`
 
+	// SlotsPerShard is how many of the 256 slots each initial shard uses for wallets. The
+	// rest stay free for shards that are added later, and 0 leaves none free. It is fixed
+	// when the cluster is created and must be the same on every node.
+	SlotsPerShard int `koanf:"slots_per_shard" yaml:"slots_per_shard,omitempty"`
+
 	// Approvals is `by-name` (the default) or `by-token`. With `by-token`, dual approval
 	// needs the tokens of two different people. A voter that starts with `by-token` switches
 	// the whole cluster permanently, and `by-name` does not switch it back.

@@ -165,6 +165,8 @@ func (c Config) validatePeers(v *checks) {
 
 func (c Config) validateShards(v *checks) {
 	v.want(len(c.Shards) > 0, "shards", "is empty; a cluster has at least one wallet shard")
+	most := 256 / max(1, len(c.Shards))
+	v.want(c.SlotsPerShard >= 0 && c.SlotsPerShard <= most, "slots_per_shard", "must be 0 to %d; copy it from another node", most)
 	ids := map[uint32]bool{}
 	for i, s := range c.Shards {
 		key := fmt.Sprintf("shards[%d]", i)

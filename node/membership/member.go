@@ -3,6 +3,7 @@ package membership
 import (
 	"encoding/json"
 	"fmt"
+	"math/big"
 	"slices"
 	"time"
 )
@@ -93,11 +94,20 @@ type meta struct {
 	Draining bool     `json:"d,omitempty"`
 	Short    bool     `json:"f,omitempty"`
 	Leaving  bool     `json:"x,omitempty"`
+	// LeadsBitmap and KeepsBitmap replace the lists if those do not fit. v0.2.0 reads
+	// only the lists.
+	LeadsBitmap []byte `json:"sb,omitempty"`
+	KeepsBitmap []byte `json:"kb,omitempty"`
 }
 
 func (m meta) encode() ([]byte, error) {
 	m.Version = metaVersion
 	b, err := json.Marshal(m)
+	if len(b) > maxMetaBytes {
+		m.LeadsBitmap, m.Leads = toBitmap(m.Leads)
+		m.KeepsBitmap, m.Keeps = toBitmap(m.Keeps)
+		b, err = json.Marshal(m)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("encode metadata: %w", err)
 	}
@@ -112,7 +122,32 @@ func decodeMeta(b []byte) (meta, error) {
 	if err := json.Unmarshal(b, &m); err != nil {
 		return meta{}, fmt.Errorf("decode metadata: %w", err)
 	}
+	m.Leads, m.LeadsBitmap = append(fromBitmap(m.LeadsBitmap), m.Leads...), nil
+	m.Keeps, m.KeepsBitmap = append(fromBitmap(m.KeepsBitmap), m.Keeps...), nil
 	return m, nil
+}
+
+// toBitmap returns a bitmap of the IDs up to 256, and a list of the larger ones.
+func toBitmap(ids []uint32) (bitmap []byte, larger []uint32) {
+	var bits big.Int
+	for _, id := range ids {
+		if id <= 256 {
+			bits.SetBit(&bits, int(id), 1)
+		} else {
+			larger = append(larger, id)
+		}
+	}
+	return bits.Bytes(), larger
+}
+
+func fromBitmap(bitmap []byte) (ids []uint32) {
+	bits := new(big.Int).SetBytes(bitmap)
+	for id := range bits.BitLen() {
+		if bits.Bit(id) == 1 {
+			ids = append(ids, uint32(id))
+		}
+	}
+	return ids
 }
 
 func (m meta) fill(member *Member) {

@@ -152,7 +152,7 @@ func TestMembership_SlowListenerStopsNobody(t *testing.T) {
 
 func TestUpdateMeta_TooLong(t *testing.T) {
 	nodes, _ := loopback(t)
-	err := nodes[0].members.UpdateMeta(func(s *membership.Status) { s.Leads = make([]uint32, 400) })
+	err := nodes[0].members.UpdateMeta(func(s *membership.Status) { s.Leads = slices.Repeat([]uint32{1000}, 400) })
 	if err == nil || !strings.Contains(err.Error(), "at most 512") {
 		t.Fatalf("%v, want the limit named", err)
 	}

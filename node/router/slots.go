@@ -26,7 +26,9 @@ type Shard struct {
 type SlotMap struct {
 	shards []Shard
 	owner  [wallet.Slots]int
-	// checksum is a nonzero checksum of the shard IDs.
+	// free marks the slots that get no wallets. They do hold player directory entries.
+	free [wallet.Slots]bool
+	// checksum is a nonzero checksum of the shard IDs and the slots per shard.
 	checksum uint32
 }
 
@@ -47,17 +49,43 @@ func NewSlotMap(shards []Shard) (*SlotMap, error) {
 	return m, nil
 }
 
+// WithSlotsPerShard returns a map in which wallets use only the first n slots of each
+// shard's range. The others stay free for shards that are added later. If n is 0,
+// wallets use all slots.
+func (m *SlotMap) WithSlotsPerShard(n int) *SlotMap {
+	if n == 0 {
+		return m
+	}
+	limited := *m
+	for slot, owner := range m.owner {
+		limited.free[slot] = slot >= n && m.owner[slot-n] == owner
+	}
+	limited.checksum = max(1, crc32.Update(m.checksum, crc32.IEEETable, binary.BigEndian.AppendUint32(nil, uint32(n))))
+	return &limited
+}
+
+// Free returns the slots that no wallet uses.
+func (m *SlotMap) Free() []int {
+	var slots []int
+	for slot, free := range m.free {
+		if free {
+			slots = append(slots, slot)
+		}
+	}
+	return slots
+}
+
 // Shards lists the shards in order of number.
 func (m *SlotMap) Shards() []Shard { return slices.Clone(m.shards) }
 
 // Of returns the shard of a slot.
 func (m *SlotMap) Of(slot int) Shard { return m.shards[m.owner[slot%wallet.Slots]] }
 
-// Home returns the slots of all shards that have the given home region.
+// Home returns the slots for new wallets that have the given home region.
 func (m *SlotMap) Home(region string) []int {
 	var slots []int
 	for slot, i := range m.owner {
-		if m.shards[i].Home == region {
+		if m.shards[i].Home == region && !m.free[slot] {
 			slots = append(slots, slot)
 		}
 	}

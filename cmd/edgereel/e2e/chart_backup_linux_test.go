@@ -82,6 +82,7 @@ func TestLong_ChartDrill(t *testing.T) {
 	k.run(t, fmt.Sprintf(`edgereel backup keygen --out backup-key.txt; cp %s credentials
 cat >plan.yaml <<END
 cluster: prod
+shards: 3
 operators: [{id: acme, jurisdiction: MT}]
 nodes:
   - {node: a, region: eu-west, address: "127.0.0.1:%d"}

@@ -46,6 +46,9 @@ func startHostsOf(t *testing.T, bin, more string) *hosts {
 	for _, node := range founders {
 		plan += fmt.Sprintf("  - {node: %s, region: %s, address: %q}\n", node, regionOf(node), h.address(node))
 	}
+	if help := h.ok(h.runAny("cluster", "init", "--help")); strings.Contains(help, `"shards"`) {
+		plan += "shards: 3\n" // as in v0.2.0, which has no such key
+	}
 	h.must(os.WriteFile(filepath.Join(home, "plan.yaml"), []byte(plan), 0o600))
 	h.ok(h.runAny("cluster", "init", "--plan", "plan.yaml", "--out", "prod"))
 	for _, node := range founders {

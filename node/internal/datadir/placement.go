@@ -32,6 +32,8 @@ type Placement struct {
 	Version int `json:"v"`
 	// Shards lists all shard IDs in ascending order. They determine the slot map.
 	Shards []uint32 `json:"shards"`
+	// SlotsPerShard is 0 if wallets use all slots.
+	SlotsPerShard int `json:"slots_per_shard,omitempty"`
 	// Directory is a fingerprint of the player directory's lookup key, or empty if the
 	// node has no such key.
 	Directory string `json:"directory"`
@@ -39,9 +41,9 @@ type Placement struct {
 }
 
 // PlacementOf returns the placement for a configuration. directory may be nil.
-func PlacementOf(shards []config.Shard, directory *seeds.Directory) Placement {
-	p := Placement{Version: placementVersion}
-	for _, s := range shards {
+func PlacementOf(cfg *config.Config, directory *seeds.Directory) Placement {
+	p := Placement{Version: placementVersion, SlotsPerShard: cfg.SlotsPerShard}
+	for _, s := range cfg.Shards {
 		p.Shards = append(p.Shards, s.ID)
 	}
 	slices.Sort(p.Shards)
@@ -53,7 +55,11 @@ func PlacementOf(shards []config.Shard, directory *seeds.Directory) Placement {
 }
 
 func (p Placement) checksum() uint32 {
-	return crc32.Checksum(fmt.Appendf(nil, "%d %d %s", p.Version, p.Shards, p.Directory), crc32.MakeTable(crc32.Castagnoli))
+	text := fmt.Appendf(nil, "%d %d %s", p.Version, p.Shards, p.Directory)
+	if p.SlotsPerShard != 0 {
+		text = fmt.Appendf(text, " %d", p.SlotsPerShard)
+	}
+	return crc32.Checksum(text, crc32.MakeTable(crc32.Castagnoli))
 }
 
 // CheckPlacement returns an error if the configured placement conflicts with the
@@ -71,6 +77,9 @@ func CheckPlacement(data string, configured Placement, log *slog.Logger) (lacks 
 	case !slices.Equal(stored.Shards, configured.Shards):
 		return false, &config.Problem{Key: "shards", Text: fmt.Sprintf(
 			"the ids are %d, but the data directory was created with %d: restore that list, because wallets cannot move between shards. %s", configured.Shards, stored.Shards, hint)}
+	case stored.SlotsPerShard != configured.SlotsPerShard:
+		return false, &config.Problem{Key: "slots_per_shard", Text: fmt.Sprintf(
+			"is %d, but the data directory was created with %d: restore that number. %s", configured.SlotsPerShard, stored.SlotsPerShard, hint)}
 	case stored.Directory == configured.Directory || configured.Directory == "":
 		return false, nil
 	case stored.Directory != "":

@@ -58,7 +58,7 @@ func (n *NodeKeys) build(v *keystore.View) (*backup.Keys, error) {
 	settings := config.Config{
 		Version: cfg.Version, Cluster: cfg.Cluster, Registry: config.Registry{Voters: cfg.Registry.Voters},
 		Operators: cfg.Operators, Limits: cfg.Limits, CORS: cfg.CORS, Traffic: cfg.Traffic, Raft: cfg.Raft,
-		Browser: config.Browser{GamesURL: cfg.Browser.GamesURL}, Analytics: cfg.Analytics.Inherited(),
+		Browser: config.Browser{GamesURL: cfg.Browser.GamesURL}, Analytics: cfg.Analytics.Inherited(), SlotsPerShard: cfg.SlotsPerShard,
 	}
 	for _, s := range cfg.Shards {
 		s.Join = false

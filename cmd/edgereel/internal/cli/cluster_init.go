@@ -79,6 +79,9 @@ All nodes vote, unless "voters" lists a subset. Use three voters in three region
 or five as 2+2+1. A node may have a "zone"; two voters in one region must not share
 a zone.
 
+"shards" is the number of wallet shards: at least one for each voting region, at
+most 48, and by default four for each. A cluster grows by moving whole shards.
+
 To back the cluster up, add a target and a key from edgereel backup keygen:
 
   backup:

@@ -80,7 +80,7 @@ func eventually(t *testing.T, what string, condition func() bool) {
 func writePlan(t *testing.T, id, extra string) string {
 	t.Helper()
 	port := must(provision.FreePorts(6))(t)
-	plan := fmt.Sprintf("cluster: %s\n%soperators: [{id: acme, jurisdiction: MT}]\nnodes:\n", id, extra)
+	plan := fmt.Sprintf("cluster: %s\nshards: 3\n%soperators: [{id: acme, jurisdiction: MT}]\nnodes:\n", id, extra)
 	for i, name := range regions {
 		plan += fmt.Sprintf("  - {node: %s, region: %[1]s, address: \"127.0.0.1:%d\"}\n", name, port+2*i)
 	}

@@ -1,4 +1,5 @@
 cluster: prod
+shards: 3
 operators: [{id: acme, jurisdiction: MT}]
 nodes:
   - {node: eu-1, region: eu-west, zone: eu-west-1a, address: "192.0.2.11:7443"}

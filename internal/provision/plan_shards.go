@@ -1,0 +1,31 @@
+package provision
+
+import (
+	"fmt"
+
+	"github.com/edgereel/edgereel/wallet"
+)
+
+const (
+	defaultShardsPerRegion = 4
+	// MaxShards is the most shards that a new cluster can have.
+	MaxShards = 48
+)
+
+// SlotsPerShard returns the largest share of slots for each of a new cluster's shards
+// that leaves half of all slots free.
+func SlotsPerShard(shards int) int { return wallet.Slots / 2 / shards }
+
+// setShards applies a plan file's number of shards, or the default if it has none. It
+// returns a problem, or "".
+func (p *Plan) setShards(asked *int, regions int) string {
+	p.Shards = defaultShardsPerRegion * regions
+	if asked != nil {
+		if *asked < regions || *asked > MaxShards {
+			return fmt.Sprintf("is %d; use %d (one for each voting region) to %d, or remove it to get %d", *asked, regions, MaxShards, p.Shards)
+		}
+		p.Shards = *asked
+	}
+	p.SlotsPerShard = SlotsPerShard(p.Shards)
+	return ""
+}
