@@ -44,7 +44,7 @@ type Feed struct {
 // operator can be replaced before it expires.
 func (c *Client) Feed(token func() (string, error)) *Feed { return &Feed{c, token} }
 
-// Shards lists the shards to follow.
+// Shards lists the shards to follow. Call it again when a response has a higher ShardCount.
 func (f *Feed) Shards(ctx context.Context) (shards []uint32, err error) {
 	err = f.onAnyNode(ctx, func(ctx context.Context, n *node) error {
 		ctx, cancel := context.WithTimeout(ctx, operateCall)

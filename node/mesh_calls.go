@@ -18,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/history"
 	"github.com/edgereel/edgereel/node/internal/members"
 	"github.com/edgereel/edgereel/node/internal/peers"
+	"github.com/edgereel/edgereel/node/internal/regionmap"
 	"github.com/edgereel/edgereel/node/internal/relay"
 	"github.com/edgereel/edgereel/node/internal/repair"
 	"github.com/edgereel/edgereel/node/internal/trust"
@@ -51,6 +52,7 @@ var meshMethods = map[string]func(*Node, meshCall) ([]byte, error){
 	registry.MethodState:   func(n *Node, c meshCall) ([]byte, error) { return n.registry.ServeState(c.body) },
 	catalog.MethodTallies:  func(n *Node, c meshCall) ([]byte, error) { return n.tallies.Serve(c.body) },
 	history.Method:         func(n *Node, c meshCall) ([]byte, error) { return n.history.Serve(c.ctx, c.body) },
+	regionmap.Method:       func(n *Node, _ meshCall) ([]byte, error) { return []byte(n.cfg.Self().Browser), nil },
 	peers.MethodSegment:    func(n *Node, c meshCall) ([]byte, error) { return peers.ServeSegment(n.replicas, c.body) },
 	peers.MethodSegmentIndex: func(n *Node, c meshCall) ([]byte, error) {
 		return peers.ServeSegmentIndex(n.replicas, c.body)
@@ -99,6 +101,9 @@ func (n *Node) serveRelayed(c meshCall) ([]byte, error) {
 	return n.relay.Serve(c.ctx, c.peer, c.body, func(ctx context.Context, head *edgereelv1.Forwarded, req proto.Message, send func(any) error) error {
 		if !n.gatewayStarted.Load() || n.relay.IsEdge() {
 			return api.Refuse("unavailable", "node %s is starting or does not vote", n.cfg.Node)
+		}
+		if head.GetShard() != 0 && n.policy.Trusts(c.peer) {
+			return n.gateway.ServeForVoter(ctx, head, req, send)
 		}
 		return n.gateway.ServeRelayed(ctx, head, req, send)
 	})

@@ -106,6 +106,7 @@ type Node struct {
 	timing    *peers.Timing
 	gateway   *gateway.Gateway
 	maxWait   atomic.Int64 // traffic.max_wait_ms as a time.Duration
+	origins   origins
 	streams   *play.Server
 	endpoints endpoints
 	// gatewayStarted is set after gateway. Mesh calls can arrive earlier.

@@ -10,7 +10,7 @@ func (n *Node) Reconfigure(next config.Config) error {
 	}
 	n.gateway.SetLimits(next.Limits.RatePerSecond, next.Limits.Burst, next.Traffic.WithDefaults(n.cfg.Limits.Queue))
 	n.maxWait.Store(int64(next.Traffic.MaxWait()))
-	n.gateway.SetOrigins(allowedOrigins(&next))
+	n.origins.configure(n.gateway, &next)
 	return nil
 }
 

@@ -12,13 +12,12 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/internal/openapi"
-	"github.com/edgereel/edgereel/internal/pages"
 	"github.com/edgereel/edgereel/node/audit"
-	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
-	"github.com/edgereel/edgereel/node/internal/gamesite"
 	"github.com/edgereel/edgereel/node/internal/members"
+	"github.com/edgereel/edgereel/node/internal/regionmap"
 	"github.com/edgereel/edgereel/node/internal/reporting"
+	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/play"
 )
@@ -37,7 +36,7 @@ func (n *Node) startPublic() error {
 		Studio: studio, Telemetry: n.tel, OpenModule: n.games.OpenModule,
 		Node: n.cfg.Node, Router: n.router, Relay: n.relay, Keys: n.keys, Trust: n.trust, Upgrade: members.UpgradeService{Versions: n.hold, Roster: n.roster, RestrictEdges: n.trust.RestrictEdges, Log: n.log},
 		Games: n.games.List, Replica: n.readableReplica, Audit: auditor, Cluster: n.cluster,
-		AllowedOrigins: allowedOrigins(&n.cfg), RatePerSecond: n.cfg.Limits.RatePerSecond, Burst: n.cfg.Limits.Burst, Now: n.now, Rand: n.opts.Rand,
+		RatePerSecond: n.cfg.Limits.RatePerSecond, Burst: n.cfg.Limits.Burst, Now: n.now, Rand: n.opts.Rand,
 		Access: n.trust, Policy: n.keys.Policy, ClusterID: n.cfg.Cluster,
 		Metrics: n.tel.Metrics, Logger: n.log,
 		Traffic: n.cfg.Traffic.WithDefaults(n.cfg.Limits.Queue), Limited: n.tel.Metrics.Limited,
@@ -46,8 +45,9 @@ func (n *Node) startPublic() error {
 		cfg.Directory = n.keys
 	}
 	if n.cfg.Browser.GamesURL != "" {
-		cfg.PageURL = n.newGameSite().PageURL
+		cfg.PageURL = n.newGameSite(regionmap.Of(&n.cfg)).PageURL
 	}
+	n.relay.Holders, cfg.ReplicaRelay = n.holders, n.relay.CallReplica
 	cfg.Backup = n.backup
 	cfg.History = n.history
 	feed := n.newFeed()
@@ -64,6 +64,7 @@ func (n *Node) startPublic() error {
 	n.startStaff(&cfg)
 	g := gateway.New(cfg)
 	n.gateway = g
+	n.origins.configure(g, &n.cfg)
 	n.gatewayStarted.Store(true)
 	handler := otelhttp.NewHandler(g.Handler(), "gateway", otelhttp.WithTracerProvider(n.tel.TracerProvider),
 		otelhttp.WithPropagators(n.tel.Propagator), otelhttp.WithSpanNameFormatter(func(operation string, _ *http.Request) string { return operation }),
@@ -112,59 +113,24 @@ func (n *Node) startStreams(g *gateway.Gateway, calls http.Handler) error {
 	return err
 }
 
-// startBrowsers serves the pages, the API and play streams on browser.address, if it
-// is set.
-func (n *Node) startBrowsers(g *gateway.Gateway, calls http.Handler) error {
-	if n.endpoints.browser == nil {
-		return nil
+// holders returns the other voters of a shard. Live ones come first, and then those in this
+// node's region.
+func (n *Node) holders(shard uint32) (voters []string, exists bool) {
+	rank := func(node string) int {
+		switch m, _ := n.gossip.Member(node); {
+		case m.State != membership.StateAlive:
+			return 2
+		case m.Region != n.cfg.Region:
+			return 1
+		}
+		return 0
 	}
-	mux := http.NewServeMux()
-	mux.Handle("/", calls)
-	mux.Handle("GET /", n.newGameSite().Handler(pages.Handler(regionMap(&n.cfg))))
-	server, err := transport.ServeBrowsers(transport.BrowserConfig{
-		Public: transport.PublicConfig{
-			Endpoint: n.endpoints.browser, Listener: n.opts.Sockets.BrowserTCP, Handler: openapi.Handler("/", mux), MaxBodyBytes: n.cfg.Limits.MaxBodyBytes, Logger: n.log,
-			Connections: g.HTTPConnections(),
-		},
-		AllowsOrigin: g.AllowsOrigin, Serve: n.streams.ServeSession,
-	})
-	if err != nil {
-		return err
-	}
-	n.onClose("browser address", func() error { return shutDown(server) })
-	n.runEndpoint(n.endpoints.browser)
-	return nil
-}
-
-func (n *Node) newGameSite() *gamesite.Site {
-	return &gamesite.Site{Browser: n.cfg.Browser, Nodes: regionMap(&n.cfg), Registry: n.registry.State, Blobs: n.blobs, Fetch: n.releases.Ensure, Log: n.log}
-}
-
-// regionMap lists the nodes that have a browser URL, starting with this node.
-func regionMap(cfg *config.Config) pages.RegionMap {
-	m := pages.RegionMap{Cluster: cfg.Cluster}
-	for _, p := range cfg.Peers {
-		node := pages.Node{Name: p.Node, Region: p.Region, URL: p.Browser, StreamURL: p.Browser + transport.WebTransportPath}
-		switch {
-		case p.Browser == "":
-		case p.Node == cfg.Node:
-			m.Nodes = slices.Insert(m.Nodes, 0, node)
-		default:
-			m.Nodes = append(m.Nodes, node)
+	for _, s := range n.router.Slots().Shards() {
+		if s.ID == shard {
+			voters = slices.DeleteFunc(slices.Clone(n.roster.VotersOf(s.ID, s.Voters)), func(node string) bool { return node == n.cfg.Node })
+			slices.SortStableFunc(voters, func(a, b string) int { return rank(a) - rank(b) })
+			return voters, true
 		}
 	}
-	return m
-}
-
-// allowedOrigins returns the configured CORS origins, the origin of games and the browser
-// URLs of all nodes.
-func allowedOrigins(cfg *config.Config) []string {
-	origins := slices.Clone(cfg.CORS.AllowedOrigins)
-	for _, node := range regionMap(cfg).Nodes {
-		origins = append(origins, node.URL)
-	}
-	if cfg.Browser.GamesURL != "" {
-		origins = append(origins, cfg.Browser.GamesURL)
-	}
-	return origins
+	return nil, false
 }

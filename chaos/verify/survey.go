@@ -22,6 +22,8 @@ const meetTime = 5 * time.Second
 type replica struct {
 	node  Node
 	heads map[uint32]*edgereelv1.ShardHead
+	// others lists the shards of which the node has no replica.
+	others []uint32
 }
 
 // barrier returns, for each shard in the history, the sequence number that a replica
@@ -111,6 +113,11 @@ func survey(ctx context.Context, cfg Config, nodes []Node, goal map[uint32]uint6
 		for shard, head := range r.heads {
 			goal[shard] = max(goal[shard], head.GetShardSeq())
 		}
+		for _, shard := range r.others {
+			if _, known := goal[shard]; !known {
+				goal[shard] = 0
+			}
+		}
 	}
 	if cfg.Copies != nil {
 		return replicas, nil // offline copies cannot catch up
@@ -135,7 +142,7 @@ func (r *replica) refresh(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.heads = map[uint32]*edgereelv1.ShardHead{}
+	r.heads, r.others = map[uint32]*edgereelv1.ShardHead{}, shards.GetOtherShards()
 	for _, head := range shards.GetShards() {
 		r.heads[head.GetShard()] = head
 	}

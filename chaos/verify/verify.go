@@ -65,8 +65,8 @@ type Config struct {
 	// Nodes are the names of all nodes of the cluster.
 	Nodes []string
 	// Heads maps each shard that must be verified to the minimum sequence number to
-	// read. Other shards are discovered from the nodes, so they are silently skipped
-	// if none of their replicas responds.
+	// read. Other shards are discovered from the nodes, but a node of v0.2.0 or older
+	// reports only those of which it has a replica.
 	Heads map[uint32]uint64
 	// Token is an operator token.
 	Token string

@@ -8,6 +8,7 @@ import (
 	"iter"
 	"log/slog"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -66,7 +67,6 @@ func (p Pipeline) claimScope(ctx context.Context) error {
 type Service struct {
 	pipelines []Pipeline
 	log       *slog.Logger
-	started   time.Time
 
 	mu       sync.Mutex
 	progress map[progressKey]*progress
@@ -74,9 +74,9 @@ type Service struct {
 
 // New returns a service for pipelines with distinct names.
 func New(log *slog.Logger, pipelines ...Pipeline) *Service {
-	s := &Service{pipelines: pipelines, log: log, started: time.Now(), progress: map[progressKey]*progress{}}
+	s := &Service{pipelines: pipelines, log: log, progress: map[progressKey]*progress{}}
 	for _, p := range pipelines {
-		s.progress[progressKey{sink: p.Name}] = &progress{completeTo: s.started}
+		s.progress[progressKey{sink: p.Name}] = &progress{completeTo: time.Now()}
 	}
 	return s
 }
@@ -86,29 +86,77 @@ func (s *Service) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	for _, p := range s.pipelines {
 		work.Go(func() {
-			for _, shard := range s.prepare(ctx, p) {
-				key := progressKey{p.Name, shard}
-				work.Go(func() { s.retry(ctx, key, func() error { return s.copyShard(ctx, p, key) }) })
+			for ctx.Err() == nil {
+				s.copyShards(ctx, p)
+				wait.For(ctx, firstBackoff) // the node that lists the shards may not know the new one yet
 			}
 		})
 	}
 	work.Wait()
 }
 
-func (s *Service) prepare(ctx context.Context, p Pipeline) (shards []uint32) {
-	s.retry(ctx, progressKey{sink: p.Name}, func() (err error) {
+// copyShards runs a pipeline until ctx is done or a shard is added to the cluster.
+func (s *Service) copyShards(ctx context.Context, p Pipeline) {
+	shards, started := s.prepare(ctx, p)
+	ctx, restart := context.WithCancel(ctx)
+	defer restart()
+	var work sync.WaitGroup
+	for _, shard := range shards {
+		key, own := progressKey{p.Name, shard}, p
+		own.FromHead = p.FromHead && !AddedLater(shard, started)
+		work.Go(func() {
+			defer restart()
+			s.retry(ctx, key, func() error { return s.copyShard(ctx, own, key, len(shards)) })
+		})
+	}
+	work.Wait()
+}
+
+// AddedLater reports whether a shard is newer than all for which a consumer has a cursor. The
+// consumer must read such a shard from its beginning, even if it started the others at the head.
+func AddedLater(shard uint32, started []uint32) bool {
+	return len(started) > 0 && shard > slices.Max(started)
+}
+
+// prepare returns all shards. With FromHead, it also returns those that have a cursor.
+func (s *Service) prepare(ctx context.Context, p Pipeline) (shards, started []uint32) {
+	starting := progressKey{sink: p.Name}
+	s.mu.Lock()
+	s.progress[starting] = cmp.Or(s.progress[starting], &progress{completeTo: time.Now()})
+	s.mu.Unlock()
+	s.retry(ctx, starting, func() (err error) {
 		if shards, err = p.Feed.Shards(ctx); err != nil {
 			return fmt.Errorf("list the shards: %w", err)
 		}
-		return p.Sink.Prepare(ctx, shards)
+		if err = p.Sink.Prepare(ctx, shards); err == nil && p.FromHead {
+			started, err = shardsWithCursor(ctx, p.Sink, shards)
+		}
+		return err
 	})
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	since := s.progress[starting].completeTo
 	for _, shard := range shards {
-		delete(s.progress, progressKey{sink: p.Name})
-		s.progress[progressKey{p.Name, shard}] = &progress{completeTo: s.started}
+		delete(s.progress, starting)
+		key := progressKey{p.Name, shard}
+		s.progress[key] = cmp.Or(s.progress[key], &progress{completeTo: since})
 	}
-	return shards
+	return shards, started
+}
+
+func shardsWithCursor(ctx context.Context, sink Sink, shards []uint32) (started []uint32, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, sinkTimeout)
+	defer cancel()
+	for _, shard := range shards {
+		cursor, err := sink.Cursor(ctx, shard)
+		if err != nil {
+			return nil, fmt.Errorf("read the cursor of shard %d: %w", shard, err)
+		}
+		if cursor.GetSeq() > 0 {
+			started = append(started, shard)
+		}
+	}
+	return started, nil
 }
 
 // retry repeats attempt until it succeeds or ctx is done.
@@ -129,7 +177,9 @@ func (s *Service) retry(ctx context.Context, key progressKey, attempt func() err
 }
 
 // copyShard follows a shard from the sink's cursor until something fails. It holds one batch at a time.
-func (s *Service) copyShard(ctx context.Context, p Pipeline, key progressKey) error {
+// It returns nil once the cluster has more than knownShards shards. It does not write that batch,
+// so that no report counts a period as complete that lacks the new shard.
+func (s *Service) copyShard(ctx context.Context, p Pipeline, key progressKey, knownShards int) error {
 	call, cancel := context.WithTimeout(ctx, sinkTimeout)
 	from, err := p.Sink.Cursor(call, key.shard)
 	cancel()
@@ -141,6 +191,9 @@ func (s *Service) copyShard(ctx context.Context, p Pipeline, key progressKey) er
 	for res, err := range p.Feed.Follow(ctx, &edgereelv1.FollowRequest{After: from, Operator: p.Operator, FromHead: p.FromHead}) {
 		if err != nil {
 			return fmt.Errorf("%w: %w", errFeed, err)
+		}
+		if int(res.GetShardCount()) > knownShards {
+			return nil
 		}
 		if err := claim(); err != nil { // only now has the cluster accepted the operator's name
 			return err

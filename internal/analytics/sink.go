@@ -28,7 +28,8 @@ type Batch struct {
 type Sink interface {
 	// Prepare is called with all shards of the cluster before any other method, and is
 	// retried until it succeeds. A sink connects and migrates here and not in its
-	// constructor, so that its outage delays no other sink.
+	// constructor, so that its outage delays no other sink. When a shard is added, Prepare is
+	// called again while no other call runs.
 	Prepare(ctx context.Context, shards []uint32) error
 	// Cursor returns the stored cursor of a shard. If there is none, it returns a cursor
 	// that has only the shard.

@@ -16,6 +16,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/node/internal/relay"
 	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
@@ -62,22 +63,34 @@ type Service struct {
 	// Operator returns the only operator that a call may audit, or "" if it may audit all.
 	// It may be nil.
 	Operator func(context.Context) string
+	// Shards, if set, replaces Replicas on a node whose shards can change. It returns the
+	// present replicas, and the cluster's other shards.
+	Shards func() (local []Replica, others []uint32)
 }
 
 var _ edgereelv1connect.AuditServiceHandler = (*Service)(nil)
 
-func (s *Service) replica(shard uint32) (Replica, error) {
-	i := slices.IndexFunc(s.Replicas, func(r Replica) bool { return r.Shard == shard })
-	if i < 0 {
-		return Replica{}, api.Refuse("unknown_shard", "node %s has no replica of shard %d", s.Node, shard)
+func (s *Service) shards() (local []Replica, others []uint32) {
+	if s.Shards == nil {
+		return s.Replicas, nil
 	}
-	return s.Replicas[i], nil
+	return s.Shards()
+}
+
+func (s *Service) replica(shard uint32) (Replica, error) {
+	local, _ := s.shards()
+	i := slices.IndexFunc(local, func(r Replica) bool { return r.Shard == shard })
+	if i < 0 {
+		return Replica{}, &relay.NoReplicaError{Shard: shard}
+	}
+	return local[i], nil
 }
 
 // GetShards returns the head and the account totals of each local replica.
 func (s *Service) GetShards(ctx context.Context, _ *edgereelv1.GetShardsRequest) (*edgereelv1.GetShardsResponse, error) {
-	res := &edgereelv1.GetShardsResponse{Node: s.Node}
-	for _, r := range s.Replicas {
+	local, others := s.shards()
+	res := &edgereelv1.GetShardsResponse{Node: s.Node, OtherShards: others}
+	for _, r := range local {
 		head, sums, err := r.State.Sums()
 		if err != nil {
 			return nil, fmt.Errorf("sum shard %d: %w", r.Shard, err)

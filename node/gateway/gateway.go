@@ -70,6 +70,8 @@ type Config struct {
 	// Relay may be nil on a voter.
 	Relay  Relay
 	Tokens token.Verifier
+	// ReplicaRelay may be nil on a node that has a replica of every shard.
+	ReplicaRelay ReplicaRelay
 	// Issuer is nil on a node without a token signing key, which cannot issue access
 	// tokens. Directory is nil on a node without the player directory's key, which
 	// cannot open wallets.
@@ -136,6 +138,7 @@ type Gateway struct {
 	tokens  tokenCache
 	// demoCalls and demoWatches count the calls of demos that are in progress.
 	demoCalls, demoWatches atomic.Int64
+	replicaCalls           replicaCalls
 	// gameDetails maps module digests to the *edgereelv1.Game that a voter has listed.
 	gameDetails sync.Map
 	// origins is nil if no cross-origin calls are allowed.
@@ -164,7 +167,7 @@ func (g *Gateway) Handler() http.Handler { return g.handler }
 
 // serve registers the public services.
 func (g *Gateway) serve() *connect.Server {
-	server := connect.NewServer(g.count, api.Effects(), g.recoverPanic, g.authorize(), g.endRevoked, g.relayToVoter, g.noteCalls)
+	server := connect.NewServer(g.count, api.Effects(), g.recoverPanic, g.authorize(), g.endRevoked, g.relayToVoter, g.relayToReplica, g.noteCalls)
 	edgereelv1connect.RegisterPlayerServiceHandler(server, &players{g})
 	edgereelv1connect.RegisterOperatorServiceHandler(server, &operators{g})
 	edgereelv1connect.RegisterProtectionServiceHandler(server, protection{g})

@@ -59,7 +59,9 @@ func New(cfg settings.Webhook, store objectstore.Store) (*Sink, error) {
 // Prepare implements analytics.Sink.
 func (s *Sink) Prepare(_ context.Context, shards []uint32) error {
 	for _, shard := range shards {
-		s.shards[shard] = &position{shard: shard}
+		if s.shards[shard] == nil {
+			s.shards[shard] = &position{shard: shard}
+		}
 	}
 	return nil
 }

@@ -26,6 +26,7 @@ var table = map[string]Rule{
 	transport.ALPNRPC:    Nodes,   // each method has its own row
 	transport.ALPNTrunk:  Nodes,   // likewise
 
+	"browser-url":    Nodes,
 	"clock":          Nodes,
 	"reach":          Nodes,
 	"registry-state": Nodes,

@@ -17,6 +17,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/internal/relay"
 )
 
 const (
@@ -98,7 +99,7 @@ func (s *Service) follow(ctx context.Context, req *edgereelv1.FollowRequest, sen
 	shard := req.GetAfter().GetShard()
 	replica := s.cfg.Replicas[shard]
 	if replica == nil {
-		return api.Refuse("unknown_shard", "this node has no replica of shard %d", shard)
+		return &relay.NoReplicaError{Shard: shard}
 	}
 	key := streamKey{s.cfg.Claims(ctx).Operator, shard}
 	defer s.count(key, -1)

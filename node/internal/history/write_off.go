@@ -7,6 +7,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/node/internal/relay"
 	"github.com/edgereel/edgereel/storage"
 )
 
@@ -20,7 +21,7 @@ func (s *Service) WriteOff(ctx context.Context, req *edgereelv1.WriteOffRequest)
 	case len(voters) == 0:
 		return nil, api.Refuse("unknown_shard", "there is no shard %d", req.GetShard())
 	case s.Journals[req.GetShard()] == nil: // its list of voters could be out of date
-		return nil, api.Refuse("not_here", "node %s has no replica of shard %d", s.Node, req.GetShard())
+		return nil, &relay.NoReplicaError{Shard: req.GetShard()}
 	}
 	var digest [32]byte
 	var refusal error

@@ -1,5 +1,6 @@
 // Package relay carries a public call and its caller's credentials from an edge to a
-// voter, which serves the call as if it had received it itself.
+// voter, or from a voter to one that has a replica of the requested shard. That voter serves
+// the call as if it had received it itself.
 package relay
 
 import (
@@ -41,6 +42,8 @@ type Relay struct {
 	Edge func() bool
 	// Voters returns a new list of the voters to try, healthiest first.
 	Voters func() []string
+	// Holders returns the other voters of a shard, nearest first.
+	Holders func(shard uint32) (voters []string, exists bool)
 	// NewID returns a random identifier.
 	NewID func() (string, error)
 	Log   *slog.Logger
@@ -61,13 +64,18 @@ func (r *Relay) IsEdge() bool { return r.Edge() }
 // Call has a voter serve a public call, and passes each response message to send. It
 // returns false if the voter runs a release without relayed calls.
 func (r *Relay) Call(ctx context.Context, head *edgereelv1.Forwarded, request proto.Message, send func(any) error) (served bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
 	path, voters := head.GetProcedure(), r.Voters()
 	if path == edgereelv1connect.StudioServiceUploadChunkProcedure || path == edgereelv1connect.StudioServicePushProcedure {
 		slices.Sort(voters) // the chunks of an upload and their push must reach the same voter
 	}
-	method, begun := methodOf(path), false
+	return r.callAny(ctx, voters, api.Refuse("unreachable", "this edge reaches no voter"), head, request, send)
+}
+
+// callAny tries voters in order. It returns refusal if none responds.
+func (r *Relay) callAny(ctx context.Context, voters []string, refusal error, head *edgereelv1.Forwarded, request proto.Message, send func(any) error) (served bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	method, begun := methodOf(head.GetProcedure()), false
 	deliver := func(encoded []byte) error {
 		begun = true
 		message := newMessage(method.Output())
@@ -80,7 +88,6 @@ func (r *Relay) Call(ctx context.Context, head *edgereelv1.Forwarded, request pr
 	if method.IsStreamingServer() {
 		attempt = r.callStream
 	}
-	refusal := api.Refuse("unreachable", "this edge reaches no voter")
 	for _, voter := range voters {
 		err := attempt(ctx, voter, head, request, deliver)
 		failed, _ := errors.AsType[*transport.CallError](err)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	meshrelay "github.com/edgereel/edgereel/node/internal/relay"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -18,7 +19,7 @@ func (r *Relay) GetRound(ctx context.Context, req *edgereelv1.GetRoundRequest) (
 	shard := res.GetRound().GetShard()
 	local := r.Replicas[shard]
 	if local == nil {
-		return nil, api.Refuse("not_here", "this node has no journal of shard %d", shard)
+		return nil, &meshrelay.NoReplicaError{Shard: shard}
 	}
 	last, _ := local.Journal.Last()
 	for _, step := range res.GetSteps() {

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -24,6 +25,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/internal/analytics"
 	"github.com/edgereel/edgereel/internal/durable"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 type ledgerFollow struct {
@@ -76,6 +78,23 @@ func (c *ledgerFollow) Run(ctx context.Context, std *streams) error {
 		}
 		return file.OperatorToken, nil
 	})
+	for {
+		if err := c.follow(ctx, std.out, feed, cursors); !errors.Is(err, errShardAdded) {
+			return err
+		}
+		wait.For(ctx, shardListPause)
+	}
+}
+
+// shardListPause gives the node that lists the shards time to learn of a new one.
+const shardListPause = 250 * time.Millisecond
+
+var errShardAdded = errors.New("a shard was added")
+
+// follow prints the events of the present shards, and advances cursors.
+func (c *ledgerFollow) follow(ctx context.Context, out io.Writer, feed *client.Feed, cursors map[uint32]*edgereelv1.Cursor) (err error) {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
 	shards := slices.Compact(slices.Sorted(slices.Values(c.Shard)))
 	if len(shards) == 0 {
 		if shards, err = feed.Shards(ctx); err != nil {
@@ -85,8 +104,11 @@ func (c *ledgerFollow) Run(ctx context.Context, std *streams) error {
 	batches := make(chan analytics.Batch)
 	readers, ctx := errgroup.WithContext(ctx)
 	for _, shard := range shards {
-		after := cmp.Or(cursors[shard], &edgereelv1.Cursor{Shard: shard})
-		readers.Go(func() error { return c.readShard(ctx, feed, after, batches) })
+		req := &edgereelv1.FollowRequest{
+			After: cmp.Or(cursors[shard], &edgereelv1.Cursor{Shard: shard}), Operator: c.Operator, WithOutput: c.WithOutput,
+			FromHead: c.FromHead && (len(c.Shard) > 0 || !analytics.AddedLater(shard, slices.Collect(maps.Keys(cursors)))),
+		}
+		readers.Go(func() error { return c.readShard(ctx, feed, req, len(shards), batches) })
 	}
 	go func() {
 		_ = readers.Wait() // the error is returned below
@@ -94,7 +116,7 @@ func (c *ledgerFollow) Run(ctx context.Context, std *streams) error {
 	}()
 	for batch := range batches {
 		if err == nil {
-			err = c.printBatch(std.out, batch, cursors)
+			err = c.printBatch(out, batch, cursors)
 		}
 		if err != nil {
 			stop()
@@ -103,11 +125,15 @@ func (c *ledgerFollow) Run(ctx context.Context, std *streams) error {
 	return cmp.Or(err, readers.Wait())
 }
 
-func (c *ledgerFollow) readShard(ctx context.Context, feed *client.Feed, after *edgereelv1.Cursor, batches chan<- analytics.Batch) error {
+func (c *ledgerFollow) readShard(ctx context.Context, feed *client.Feed, req *edgereelv1.FollowRequest, knownShards int, batches chan<- analytics.Batch) error {
 	var head uint64
-	for res, err := range feed.Follow(ctx, &edgereelv1.FollowRequest{After: after, FromHead: c.FromHead, Operator: c.Operator, WithOutput: c.WithOutput}) {
+	after := req.GetAfter()
+	for res, err := range feed.Follow(ctx, req) {
 		if err != nil {
 			return fmt.Errorf("follow shard %d: %w", after.GetShard(), err)
+		}
+		if len(c.Shard) == 0 && int(res.GetShardCount()) > knownShards {
+			return errShardAdded
 		}
 		if res.GetCursor().GetSeq() != after.GetSeq() {
 			batches <- analytics.Batch{From: after, FollowResponse: res}
@@ -131,13 +157,13 @@ func (c *ledgerFollow) printBatch(out io.Writer, batch analytics.Batch, cursors 
 			return err
 		}
 	}
+	cursors[batch.From.GetShard()] = batch.GetCursor()
 	if _, err := lines.WriteTo(out); err != nil || c.CursorFile == "" {
 		return err
 	}
 	if file, ok := out.(*os.File); ok {
 		_ = file.Sync() // fails for a pipe or a terminal
 	}
-	cursors[batch.From.GetShard()] = batch.GetCursor()
 	for _, shard := range slices.Sorted(maps.Keys(cursors)) {
 		fmt.Fprintln(&lines, api.FormatCursor(cursors[shard]))
 	}
