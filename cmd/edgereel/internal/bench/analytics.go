@@ -179,8 +179,8 @@ func (r *AnalyticsReport) measureCost(ctx context.Context, c *followed, cfg Anal
 		return nil
 	}
 	r.Cost = &AnalyticsCost{
-		Pairs: len(all), USPerRound: median(costs[true]), BaselineUSPerRound: median(costs[false]),
-		Ratio: median(all), MinRatio: slices.Min(all), MaxRatio: slices.Max(all),
+		Pairs: len(all), USPerRound: Median(costs[true]), BaselineUSPerRound: Median(costs[false]),
+		Ratio: Median(all), MinRatio: slices.Min(all), MaxRatio: slices.Max(all),
 	}
 	return nil
 }
@@ -209,6 +209,6 @@ func (r *AnalyticsReport) measureVisibility(ctx context.Context, c *followed, sa
 		}
 		delays = append(delays, trio.Milliseconds(time.Since(acknowledged)))
 	}
-	r.Visibility = &AnalyticsVisibility{Samples: samples, MedianMS: median(delays), MaxMS: slices.Max(delays)}
+	r.Visibility = &AnalyticsVisibility{Samples: samples, MedianMS: Median(delays), MaxMS: slices.Max(delays)}
 	return nil
 }

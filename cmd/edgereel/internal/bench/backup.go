@@ -140,9 +140,9 @@ func (s *BackupSize) compare(ctx context.Context, cfg BackupConfig, clusters [2]
 		}
 	}
 	all := ratios(rates[0], rates[1])
-	s.OpsPerS, s.BaselineOpsPerS = median(rates[0]), median(rates[1])
-	s.Ratio, s.MinRatio, s.MaxRatio = median(all), slices.Min(all), slices.Max(all)
-	s.CPUUSPerOp, s.BaselineCPUUSPerOp, s.CPURatio = median(cpu[0]), median(cpu[1]), median(ratios(cpu[0], cpu[1]))
+	s.OpsPerS, s.BaselineOpsPerS = Median(rates[0]), Median(rates[1])
+	s.Ratio, s.MinRatio, s.MaxRatio = Median(all), slices.Min(all), slices.Max(all)
+	s.CPUUSPerOp, s.BaselineCPUUSPerOp, s.CPURatio = Median(cpu[0]), Median(cpu[1]), Median(ratios(cpu[0], cpu[1]))
 	for _, c := range clusters {
 		n, err := c.Verify(ctx)
 		if err != nil {

@@ -12,7 +12,7 @@ func (r *Report) Print(out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "MEASUREMENT\tSUBJECT\tVALUE")
 	for _, f := range r.Figures {
-		fmt.Fprintf(table, "%s\t%s\t%s %s\n", f.Name, f.Subject, number(f.Value), f.Unit)
+		fmt.Fprintf(table, "%s\t%s\t%s %s\n", f.Name, f.Subject, Number(f.Value), f.Unit)
 	}
 	if err := table.Flush(); err != nil {
 		return fmt.Errorf("print the figures: %w", err)
@@ -21,9 +21,9 @@ func (r *Report) Print(out io.Writer) error {
 	return err
 }
 
-// number formats v with three significant digits, or as an integer if it is 100 or
+// Number formats v with three significant digits, or as an integer if it is 100 or
 // more.
-func number(v float64) string {
+func Number(v float64) string {
 	if v >= 100 {
 		return strconv.FormatFloat(v, 'f', 0, 64)
 	}

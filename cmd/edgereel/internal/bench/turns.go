@@ -88,7 +88,8 @@ func takeTurns(ctx context.Context, sides []*side, now clock, until time.Time) (
 	return turns, nil
 }
 
-func median(values []float64) float64 {
+// Median returns the median of the values, or 0 if there are none.
+func Median(values []float64) float64 {
 	if len(values) == 0 {
 		return 0
 	}
@@ -103,5 +104,5 @@ func (s *side) over(base *side) float64 {
 	for i := range ratios {
 		ratios[i] = s.times[i] / base.times[i]
 	}
-	return median(ratios)
+	return Median(ratios)
 }

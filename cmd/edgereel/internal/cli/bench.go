@@ -12,6 +12,7 @@ import (
 
 // benchGroup is `edgereel bench`.
 type benchGroup struct {
+	Suite     benchSuite     `cmd:"" default:"withargs" help:"Run the main benchmarks and compare them with a saved run (the default)."`
 	Wasm      benchWasm      `cmd:"" help:"Measure the overhead of the game sandbox."`
 	Consensus benchConsensus `cmd:"" help:"Measure durable wallet operations on three in-process nodes."`
 	Spins     benchSpins     `cmd:"" help:"Measure complete rounds against three node processes."`

@@ -104,6 +104,7 @@ func TestBench_RefusesNonsense(t *testing.T) {
 		"consensus --store paper", "consensus --rtt -1", "consensus --rtt 9999",
 		"spins --players 0", "spins --seconds 0", "spins --rtt -1", "failover --how flood", "failover --kills 0", "failover --players 0", "wallets --wallets 10", "wallets --wallets 20000 --clients 9999",
 		"backup --wallets 100,000", "backup --wallets=", "backup --pairs 0", "backup --clients 0",
+		"--runs 0", "--only spin", "--compare bench.go", "--against bench.go", "--save missing/run.json", "spin",
 	} {
 		var out, errs strings.Builder
 		if code := Main(t.Context(), append([]string{"bench"}, strings.Fields(args)...), nil, &out, &errs); code != ExitUsage {

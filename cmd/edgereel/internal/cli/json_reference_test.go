@@ -117,6 +117,7 @@ func jsonOutputs() []jsonOutput {
 		{"studio releases", "An array of what [studio push](#studio-push) prints, without `shards`.", "", ""},
 		{"studio-keys", "`edgereel studio keys list --json`: an array. `keys add` and `keys revoke` print one element of it.", cli, "studioReport"},
 		{"studio keys new", "", studio, "KeysNewReport"},
+		{"bench suite", "`--save` writes the same JSON.", "cmd/edgereel/internal/benchsuite", "Report"},
 		{"bench consensus", "Each cluster benchmark fails and prints no JSON if the ledger does not match the acknowledged operations.", "chaos/trio", "ConsensusReport"},
 		{"bench wallets", "", "chaos/trio", "WalletsReport"},
 		{"bench backup", "", bench, "BackupReport"},

@@ -1,0 +1,31 @@
+//go:build unix
+
+package e2e
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/benchsuite"
+	"github.com/edgereel/edgereel/internal/testkit/released"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
+)
+
+func TestBench_Suite(t *testing.T) {
+	tier.Long(t)
+	saved := filepath.Join(t.TempDir(), "run.json")
+	var first, second benchsuite.Report
+	bench(t, &first, "suite", "--runs", "1", "--save", saved, "--against", released.V020.Program(t))
+	if len(first.Results) != 8 {
+		t.Fatalf("want 8 results: %+v", first)
+	}
+	for _, r := range first.Results {
+		if r.Median <= 0 || r.Baseline == nil || r.Baseline.Median <= 0 {
+			t.Errorf("not measured for both binaries: %+v", r)
+		}
+	}
+	bench(t, &second, "--runs=1", "--only", "spins", "--compare", saved)
+	if len(second.Results) != 3 || second.Results[0].Baseline.Median != first.Results[0].Median {
+		t.Errorf("not compared with the saved run: %+v", second)
+	}
+}
