@@ -121,6 +121,10 @@ var procedures = []Procedure{
 	{edgereelv1connect.ClusterServiceRemoveVoterProcedure, admins, Changes, 0},
 	{edgereelv1connect.ClusterServiceDrainProcedure, admins, Changes, 0},
 	{edgereelv1connect.HistoryServiceWriteOffProcedure, admins, Changes, 0},
+	{edgereelv1connect.PlacementServiceGetPlacementProcedure, overseers, Reads, 0},
+	{edgereelv1connect.PlacementServicePlanRebalanceProcedure, admins, Reads, 0},
+	{edgereelv1connect.PlacementServiceRebalanceProcedure, admins, Changes, 0},
+	{edgereelv1connect.PlacementServiceCancelRebalanceProcedure, admins, Changes, 0},
 
 	{edgereelv1connect.UpgradeServiceHoldProcedure, admins, Changes, 0},
 

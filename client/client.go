@@ -68,6 +68,7 @@ type node struct {
 	edgereelv1connect.PromotionServiceClient
 	edgereelv1connect.BackupServiceClient
 	edgereelv1connect.HistoryServiceClient
+	edgereelv1connect.PlacementServiceClient
 	edgereelv1connect.FeedServiceClient
 	edgereelv1connect.ClusterServiceClient
 	edgereelv1connect.TrustServiceClient
@@ -140,6 +141,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 			AuditServiceClient:      edgereelv1connect.NewAuditServiceClient(caller),
 			PromotionServiceClient:  edgereelv1connect.NewPromotionServiceClient(caller),
 			BackupServiceClient:     edgereelv1connect.NewBackupServiceClient(caller),
+			PlacementServiceClient:  edgereelv1connect.NewPlacementServiceClient(caller),
 			HistoryServiceClient:    edgereelv1connect.NewHistoryServiceClient(caller),
 			FeedServiceClient:       edgereelv1connect.NewFeedServiceClient(caller),
 			ClusterServiceClient:    edgereelv1connect.NewClusterServiceClient(caller),

@@ -25,7 +25,7 @@ func (n *Node) Blobs() *blobs.Store { return n.blobs }
 
 // Builds is what this node's replica of a shard runs of a game.
 func (n *Node) Builds(shard uint32, game string) (b wallet.GameBuilds) {
-	n.replicas[shard].Group.View(func(sh *wallet.Shard) { b, _ = sh.BuildsOf(game) })
+	n.replicas.Get(shard).Group.View(func(sh *wallet.Shard) { b, _ = sh.BuildsOf(game) })
 	return b
 }
 
@@ -36,7 +36,7 @@ func (n *Node) AwaitMeter(ctx context.Context, version uint16) error {
 
 // Pins reports whether this node's replica of a shard needs a module.
 func (n *Node) Pins(shard uint32, digest wallet.Hash) (yes bool) {
-	n.replicas[shard].Group.View(func(sh *wallet.Shard) { yes = slices.Contains(sh.Pinned(), digest) })
+	n.replicas.Get(shard).Group.View(func(sh *wallet.Shard) { yes = slices.Contains(sh.Pinned(), digest) })
 	return yes
 }
 

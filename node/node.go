@@ -18,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/internal/archive"
 	"github.com/edgereel/edgereel/internal/keystore"
+	"github.com/edgereel/edgereel/internal/placement"
 	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
@@ -100,7 +101,8 @@ type Node struct {
 	trust           *trust.Service
 	backup          shipper.Service
 	router          *router.Router
-	replicas        replica.Set
+	replicas        *replica.Set
+	placement       *placement.View
 	// groups lists the shards' Raft groups. It is nil until all replicas are open.
 	groups    atomic.Pointer[[]*consensus.Group]
 	timing    *peers.Timing
@@ -152,8 +154,9 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	}
 	n := &Node{
 		opts: opts, cfg: opts.Config, tel: opts.Telemetry, log: opts.Telemetry.Log, now: opts.Now,
-		replicas: replica.Set{}, times: leader.NewTimes(), restarting: make(chan struct{}),
+		replicas: replica.NewSet(), times: leader.NewTimes(), restarting: make(chan struct{}),
 	}
+	n.placement = placement.NewView(placement.Resolve(&n.cfg, nil))
 	n.maxWait.Store(int64(n.cfg.Traffic.MaxWait()))
 	n.tel.Metrics.UseClock(n.now)
 	n.restart = sync.OnceFunc(func() { close(n.restarting) })
@@ -203,7 +206,7 @@ func (n *Node) Err() error { return context.Cause(n.ctx) }
 // Group returns this node's replica of a shard, or nil if it has none. It is meant for
 // benchmarks and simulations that run nodes in their own process.
 func (n *Node) Group(shard uint32) *consensus.Group {
-	if r := n.replicas[shard]; r != nil {
+	if r := n.replicas.Get(shard); r != nil {
 		return r.Group
 	}
 	return nil
@@ -242,12 +245,12 @@ func (n *Node) drainNode(ctx context.Context) error {
 	err := n.gossip.UpdateMeta(func(s *membership.Status) { s.Draining = true })
 	// Drain the groups in parallel, so that one without a transfer target does not
 	// delay the others.
-	drained := make(chan error, len(n.replicas)+1)
+	drained := make(chan error, len(n.replicas.All())+1)
 	n.wg.Go(func() { drained <- n.resignRegistry(ctx) })
-	for _, r := range n.replicas {
+	for _, r := range n.replicas.All() {
 		n.wg.Go(func() { drained <- r.Group.Drain(ctx) })
 	}
-	for range len(n.replicas) + 1 {
+	for range len(n.replicas.All()) + 1 {
 		err = errors.Join(err, <-drained)
 	}
 	return err

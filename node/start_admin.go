@@ -35,7 +35,8 @@ func (n *Node) startAdmin() error {
 // stopped making progress. Such a replica still takes part in Raft heartbeats, so no
 // other node would notice the stall.
 func (n *Node) watchLiveness() {
-	for id, r := range n.replicas {
+	for _, r := range n.replicas.All() {
+		id := r.Shard
 		n.tel.Health.Live.Check(fmt.Sprintf("shard %d", id), r.Group.Stalled)
 	}
 	if n.registryLog != nil {
@@ -48,10 +49,10 @@ func (n *Node) watchLiveness() {
 // liveness, readiness depends on a quorum.
 func (n *Node) watchReadiness() {
 	for _, s := range n.cfg.Votes() {
-		r := n.replicas[s.ID]
+		r := n.replicas.Get(s.ID)
 		n.tel.Health.Ready.Check(fmt.Sprintf("shard %d", s.ID), func() error { return monitor.Ready(r, n.roster) })
 	}
-	if len(n.replicas) == 0 {
+	if len(n.replicas.All()) == 0 {
 		u := &monitor.Upstream{
 			Shards: n.cfg.Shards, Roster: n.roster, Witness: peers.Witness{Mesh: n.mesh, RPC: n.rpc}, Ready: n.tel.Health.Ready, Log: n.log,
 		}

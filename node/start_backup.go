@@ -31,7 +31,7 @@ func (n *Node) startBackup() error {
 	}
 	for _, s := range n.cfg.Shards {
 		cfg.Groups = append(cfg.Groups, s.ID)
-		if r := n.replicas[s.ID]; r != nil {
+		if r := n.replicas.Get(s.ID); r != nil {
 			cfg.Sources[s.ID] = shipper.Shard{Group: r.Group, ID: s.ID, Journal: r.Journal, Now: n.now}
 		}
 	}

@@ -9,7 +9,7 @@ func (n *Node) newFeed() *feed.Service {
 	cfg := feed.Config{Replicas: map[uint32]*feed.Replica{}, Trouble: n.roster.Trouble, Claims: gateway.ClaimsOf}
 	for _, s := range n.cfg.Shards {
 		cfg.Shards = append(cfg.Shards, s.ID)
-		if r := n.replicas[s.ID]; r != nil {
+		if r := n.replicas.Get(s.ID); r != nil {
 			cfg.Replicas[s.ID] = &feed.Replica{Group: r.Group, Journal: r.Journal}
 		}
 	}

@@ -150,7 +150,7 @@ func (n *Node) startGames() error {
 func (n *Node) startReleases() {
 	var shards []releases.Shard
 	for _, s := range n.cfg.Votes() {
-		shards = append(shards, n.replicas[s.ID].Group)
+		shards = append(shards, n.replicas.Get(s.ID).Group)
 	}
 	n.releases.Start(shards)
 	// Components close in reverse order of registration. Register n.releases a second

@@ -15,7 +15,7 @@ func (n *Node) startHistory(journals map[uint32]*storage.Journal) {
 			return known && (m.State == membership.StateAlive || m.State == membership.StateSuspect)
 		},
 		Voters: func(shard uint32) []string {
-			if r := n.replicas[shard]; r != nil && len(r.Group.Voters()) > 0 {
+			if r := n.replicas.Get(shard); r != nil && len(r.Group.Voters()) > 0 {
 				return r.Group.Voters()
 			}
 			for _, s := range n.cfg.Shards {

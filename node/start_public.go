@@ -25,7 +25,7 @@ import (
 func (n *Node) startPublic() error {
 	auditor := &audit.Service{Node: n.cfg.Node, Modules: n.releases, Seeds: n.keys, Operator: gateway.AuditedOperator}
 	for _, s := range n.cfg.Votes() {
-		r := n.replicas[s.ID]
+		r := n.replicas.Get(s.ID)
 		auditor.Replicas = append(auditor.Replicas, audit.Replica{Shard: s.ID, State: r.Group, Journal: r.Journal})
 	}
 	studio, err := n.newStudioService()
@@ -83,7 +83,7 @@ func (n *Node) startPublic() error {
 // readableReplica returns this node's replica of a shard for stale reads. It returns nil if
 // there is none, or if it has diverged or stalled.
 func (n *Node) readableReplica(shard uint32) gateway.Replica {
-	if r := n.replicas[shard]; r != nil && n.roster.Trouble(shard) == "" {
+	if r := n.replicas.Get(shard); r != nil && n.roster.Trouble(shard) == "" {
 		return r.Group
 	}
 	return nil

@@ -40,7 +40,7 @@ func (n *Node) startReplicaManager() error {
 
 func (n *Node) startRoster() error {
 	n.roster = members.NewRoster(members.RosterConfig{
-		Config: &n.cfg, Gossip: n.gossip, Replicas: n.replicas, Registry: n.registry, RegistryLog: n.registryLog, Trusts: n.policy.Trusts, Log: n.log,
+		Config: &n.cfg, Placement: n.placement, Gossip: n.gossip, Replicas: n.replicas, Registry: n.registry, RegistryLog: n.registryLog, Trusts: n.policy.Trusts, Log: n.log,
 	})
 	n.relay = &relay.Relay{
 		Mesh: n.rpc, Edge: func() bool { return !n.policy.IsVoter(n.cfg.Node) }, Voters: n.roster.RelayTargets, NewID: n.registry.NewID, Log: n.log,
@@ -70,7 +70,7 @@ func (n *Node) startShards() error {
 		if err != nil {
 			return err
 		}
-		n.replicas[s.ID] = r
+		n.replicas.Add(r)
 		journals[s.ID] = r.Journal
 	}
 	n.roster.GossipReplicas()
@@ -96,7 +96,8 @@ func (n *Node) startShards() error {
 		n.wg.Go(func() { c.AwaitVerdict(n.ctx) })
 	}
 	rejoin := replica.Rejoiner{Node: n.cfg.Node, Manager: n.manager, Cluster: n.cluster}
-	for id, r := range n.replicas {
+	for _, r := range n.replicas.All() {
+		id := r.Shard
 		if r.AtStart.Joins {
 			n.wg.Go(func() { rejoin.Run(n.ctx, id, r.AtStart) })
 		}
@@ -186,8 +187,8 @@ func (n *Node) startTiming() {
 	n.timing = peers.NewTiming(peers.TimingConfig{
 		Config: &n.cfg, Replicas: n.replicas, Mesh: n.mesh, RPC: n.rpc, Store: n.store, Now: n.now, Log: n.log,
 	})
-	groups := make([]*consensus.Group, 0, len(n.replicas))
-	for _, r := range n.replicas {
+	groups := make([]*consensus.Group, 0, len(n.replicas.All()))
+	for _, r := range n.replicas.All() {
 		groups = append(groups, r.Group)
 	}
 	n.groups.Store(&groups)
@@ -209,7 +210,7 @@ const raftTimeout = 2 * time.Second
 func (n *Node) startEligibility() error {
 	e := &members.Eligibility{Node: n.cfg.Node, Log: n.log}
 	for _, s := range n.cfg.Votes() {
-		g := n.replicas[s.ID].Group
+		g := n.replicas.Get(s.ID).Group
 		e.Groups = append(e.Groups, &members.Candidacy{Group: s.ID, Members: g.Members(), Voters: g.Voters, Resign: g.GiveAway})
 	}
 	if g := n.registryLog; g != nil {

@@ -28,7 +28,7 @@ type incarnation struct {
 	dead   chan struct{} // closed when the process has exited
 
 	manager  *replica.Manager
-	replicas replica.Set
+	replicas map[uint32]*replica.Replica
 	store    *storage.Store
 	unwatch  func()
 	journals map[uint32]*storage.Journal
@@ -42,7 +42,7 @@ type incarnation struct {
 func (c *Cluster) start(m *member) error {
 	l := &incarnation{
 		c: c, member: m, since: time.Now(), dead: make(chan struct{}),
-		replicas: replica.Set{}, journals: map[uint32]*storage.Journal{}, groups: map[uint32]*consensus.Group{},
+		replicas: map[uint32]*replica.Replica{}, journals: map[uint32]*storage.Journal{}, groups: map[uint32]*consensus.Group{},
 	}
 	m.starts++
 	m.disk.replaced()

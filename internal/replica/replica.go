@@ -1,40 +1,50 @@
 package replica
 
 import (
-	"encoding/binary"
+	"context"
 	"errors"
-	"fmt"
+	"sync"
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/storage"
 )
 
-// Replica is a node's open replica of one shard.
+// Replica is a node's open replica of one shard. mu guards closed and cancels.
 type Replica struct {
 	Shard uint32
 	// AtStart is the state that the replica was opened with.
 	AtStart State
 	Journal *storage.Journal
 	Group   *consensus.Group
+
+	mu      sync.Mutex
+	closed  bool
+	cancels []context.CancelFunc
+	tasks   sync.WaitGroup
 }
 
-// Close closes the Raft group and then the journal that it writes to.
+// Go starts a long-running task that uses the replica. Close cancels the task's context
+// and waits for it. Go returns false, and starts nothing, if Close has been called.
+func (r *Replica) Go(ctx context.Context, task func(context.Context)) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.closed {
+		return false
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	r.cancels = append(r.cancels, cancel)
+	r.tasks.Go(func() { task(ctx) })
+	return true
+}
+
+// Close stops the tasks, then the Raft group, and then the journal that it writes to.
 func (r *Replica) Close() error {
+	r.mu.Lock()
+	r.closed = true
+	for _, cancel := range r.cancels {
+		cancel()
+	}
+	r.mu.Unlock()
+	r.tasks.Wait()
 	return errors.Join(r.Group.Close(), r.Journal.Close())
-}
-
-// Set holds a node's replicas by shard. It is filled during startup and read-only afterwards.
-type Set map[uint32]*Replica
-
-// Route splits a mesh call that starts with a four-byte shard ID. It returns the shard's
-// replica and the rest of the body.
-func (s Set) Route(body []byte) (r *Replica, request []byte, err error) {
-	if len(body) < 4 {
-		return nil, nil, errors.New("the request is truncated")
-	}
-	shard := binary.BigEndian.Uint32(body)
-	if r = s[shard]; r == nil {
-		return nil, nil, fmt.Errorf("no replica of shard %d", shard)
-	}
-	return r, body[4:], nil
 }

@@ -35,6 +35,7 @@ func TestAuthorize_EveryProcedure(t *testing.T) {
 		d := newDoor(t, func(cfg *gateway.Config) {
 			cfg.Studio, cfg.RatePerSecond, cfg.Burst = edgereelv1connect.UnimplementedStudioServiceHandler{}, 1e6, 1e6
 			cfg.Telemetry = edgereelv1connect.UnimplementedTelemetryServiceHandler{}
+			cfg.Placement = edgereelv1connect.UnimplementedPlacementServiceHandler{}
 			cfg.History = edgereelv1connect.UnimplementedHistoryServiceHandler{}
 			cfg.Backup = edgereelv1connect.UnimplementedBackupServiceHandler{}
 			cfg.Upgrade = edgereelv1connect.UnimplementedUpgradeServiceHandler{}

@@ -98,6 +98,8 @@ type Config struct {
 	Replica func(shard uint32) Replica
 	// History may be nil.
 	History edgereelv1connect.HistoryServiceHandler
+	// Placement may be nil.
+	Placement edgereelv1connect.PlacementServiceHandler
 	// Feed may be nil.
 	Feed edgereelv1connect.FeedServiceHandler
 	// Backup may be nil.
@@ -182,6 +184,9 @@ func (g *Gateway) serve() *connect.Server {
 	}
 	if g.cfg.History != nil {
 		edgereelv1connect.RegisterHistoryServiceHandler(server, g.cfg.History)
+	}
+	if g.cfg.Placement != nil {
+		edgereelv1connect.RegisterPlacementServiceHandler(server, g.cfg.Placement)
 	}
 	if g.cfg.Feed != nil {
 		edgereelv1connect.RegisterFeedServiceHandler(server, g.cfg.Feed)

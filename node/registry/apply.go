@@ -71,6 +71,8 @@ func (e *editing) apply() *Refusal {
 		return e.verdict(op.Verdict)
 	case op.Trust != nil:
 		return e.setTrust(op.Trust)
+	case op.Place != nil:
+		return e.place(op.Place)
 	case op.PutOperator != nil:
 		return e.putOperator(op.PutOperator)
 	case op.Note != nil:

@@ -31,6 +31,8 @@ func (e *editing) record(before *State) {
 		e.note(op.Note)
 	case op.Trust != nil:
 		e.log = e.log.with(op.Trust.eventsSince(before.trust)...)
+	case op.Place != nil:
+		event.Action, event.About = op.Place.Action, op.Place.About
 	case op.PutOperator != nil:
 		op.PutOperator.describe(&event)
 	case op.AddKey != nil:

@@ -40,7 +40,8 @@ type Op struct {
 	// cannot decode them.
 	Overtake *Overtake `json:"overtake,omitempty"`
 	Trust    *Trust    `json:"trust,omitempty"`
-	// PutOperator, Note and RequireTokens require version 3.
+	// Place, PutOperator, Note and RequireTokens require version 3.
+	Place         *Place         `json:"place,omitempty"`
 	PutOperator   *PutOperator   `json:"put_operator,omitempty"`
 	Note          *Note          `json:"note,omitempty"`
 	RequireTokens *RequireTokens `json:"require_tokens,omitempty"`
@@ -107,7 +108,7 @@ func (op *Op) Encode() ([]byte, error) {
 // rulesNeeded returns the first version of the rules that has all the fields in use.
 func (op *Op) rulesNeeded() int {
 	switch {
-	case op.Actor != "" || op.Note != nil || op.RequireTokens != nil || op.PutOperator != nil:
+	case op.Actor != "" || op.Note != nil || op.RequireTokens != nil || op.PutOperator != nil || op.Place != nil:
 		return actorRules
 	case op.Overtake != nil || op.Trust != nil:
 		return 2

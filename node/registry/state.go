@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/edgereel/edgereel/internal/placement"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -28,6 +29,7 @@ type State struct {
 	byToken bool
 	// operators is shared between states, so a change replaces the map.
 	operators map[string]*wallet.Operator
+	placement *placement.Placement
 	// recent are the last applied operations, oldest first.
 	recent []applied
 	known  map[string]applied
@@ -232,12 +234,13 @@ type document struct {
 	Log     []Event   `json:"log,omitempty"`
 	ByToken bool      `json:"by_token,omitempty"`
 	// Operators holds the encoded profiles, sorted by name.
-	Operators [][]byte `json:"operators,omitempty"`
+	Operators [][]byte             `json:"operators,omitempty"`
+	Placement *placement.Placement `json:"placement,omitempty"`
 }
 
 // Snapshot encodes the state. Equal states produce identical bytes.
 func (s *State) Snapshot() ([]byte, error) {
-	doc := document{Version: docVersion, Seq: s.seq, AtMS: s.atMS, Studios: s.Studios(), Games: s.Games(), Recent: s.recent, Trust: s.trust}
+	doc := document{Version: docVersion, Seq: s.seq, AtMS: s.atMS, Studios: s.Studios(), Games: s.Games(), Recent: s.recent, Trust: s.trust, Placement: s.placement}
 	if s.rules > firstRules {
 		doc.Version, doc.Rules = min(s.rules, newestDoc), s.rules
 	}
@@ -255,6 +258,7 @@ func (s *State) forLearner(rules uint32) ([]byte, error) {
 	c := *s
 	c.trust, c.log = nil, auditLog{}
 	if rules < actorRules || !s.AtLedger6() {
+		c.placement = nil
 		return c.withoutActors().Snapshot()
 	}
 	return c.Snapshot()
@@ -272,6 +276,7 @@ func Restore(b []byte) (*State, error) {
 	s := NewState()
 	s.rules, s.seq, s.atMS, s.recent = max(doc.Rules, firstRules), doc.Seq, doc.AtMS, doc.Recent
 	s.trust, s.log, s.byToken = doc.Trust, s.log.with(doc.Log...), doc.ByToken
+	s.placement = doc.Placement
 	if err := s.restoreOperators(doc.Operators); err != nil {
 		return nil, fmt.Errorf("read registry: %w", err)
 	}

@@ -26,7 +26,7 @@ const (
 // Distribution checks that enough nodes can run a module.
 type Distribution struct {
 	Config   *config.Config
-	Replicas replica.Set
+	Replicas *replica.Set
 	Roster   Roster
 	Peers    Peers
 	Releases *releases.Service

@@ -30,7 +30,7 @@ func (d Distribution) AwaitMeter(ctx context.Context, version uint16) error {
 	}
 	var ask []string
 	for _, s := range d.Config.Shards {
-		if r := d.Replicas[s.ID]; r != nil && !d.Roster.IsStopped(s.ID) {
+		if r := d.Replicas.Get(s.ID); r != nil && !d.Roster.IsStopped(s.ID) {
 			known := false
 			r.Group.View(func(sh *wallet.Shard) { known = sh.Head().Version >= meterLedgerVersion })
 			if known { // a shard activates a ledger version only once all its voters support it

@@ -30,7 +30,7 @@ const talliesTimeout = 3 * time.Second
 // studios.
 type Tallies struct {
 	Config   *config.Config
-	Replicas replica.Set
+	Replicas *replica.Set
 	Roster   Roster
 	Mesh     meshcall.Mesh
 	Times    *leader.Times
@@ -86,7 +86,7 @@ func (ta *Tallies) Serve(body []byte) ([]byte, error) {
 func (ta *Tallies) local(game string, shards []uint32) *edgereelv1.TalliesReply {
 	reply := &edgereelv1.TalliesReply{Version: peers.WireVersion, Node: ta.Config.Node}
 	for _, s := range ta.Config.Votes() {
-		r := ta.Replicas[s.ID]
+		r := ta.Replicas.Get(s.ID)
 		if r == nil || !r.Group.Leads() || len(shards) > 0 && !slices.Contains(shards, s.ID) {
 			continue
 		}

@@ -14,7 +14,7 @@ func (ro *Roster) QuorumWithoutSelf() bool {
 		voters[0] = ro.RegistryLog.Voters()
 	}
 	for _, shard := range ro.healthyShards() {
-		voters[shard] = ro.Replicas[shard].Group.Voters()
+		voters[shard] = ro.Replicas.Get(shard).Group.Voters()
 	}
 	return othersHaveQuorum(voters, ro.Gossip.Members())
 }

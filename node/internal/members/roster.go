@@ -8,6 +8,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/consensus/plain"
+	"github.com/edgereel/edgereel/internal/placement"
 	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/membership"
@@ -17,8 +18,9 @@ import (
 // RosterConfig lists the sources of a Roster.
 type RosterConfig struct {
 	Config      *config.Config
+	Placement   *placement.View
 	Gossip      *membership.Membership
-	Replicas    replica.Set
+	Replicas    *replica.Set
 	Registry    *registry.Service
 	RegistryLog *plain.Group // nil if this node has no replica of the registry
 	// Trusts reports whether a node has the rights of a voter.
@@ -57,7 +59,7 @@ func (ro *Roster) RaftVoters() (voters []string) {
 	if ro.RegistryLog != nil {
 		voters = ro.RegistryLog.Voters()
 	}
-	for _, r := range ro.Replicas {
+	for _, r := range ro.Replicas.All() {
 		voters = append(voters, r.Group.Voters()...)
 	}
 	slices.Sort(voters)
@@ -85,7 +87,7 @@ func (ro *Roster) LeaderOf(shard uint32) string {
 	if shard == 0 {
 		return ro.Registry.Leader()
 	}
-	if r := ro.Replicas[shard]; r != nil {
+	if r := ro.Replicas.Get(shard); r != nil {
 		if at := r.Group.Leader(); at != "" {
 			return at
 		}
@@ -111,7 +113,7 @@ func (ro *Roster) GossipedLeader(shard uint32) string {
 //     first;
 //   - the configured list that the caller passes.
 func (ro *Roster) VotersOf(shard uint32, configured []string) []string {
-	if r := ro.Replicas[shard]; r != nil && !ro.IsStopped(shard) {
+	if r := ro.Replicas.Get(shard); r != nil && !ro.IsStopped(shard) {
 		if voters := r.Group.Voters(); len(voters) > 0 {
 			return voters
 		}
@@ -140,7 +142,7 @@ func (ro *Roster) RegistryVoters() []string {
 }
 
 func (ro *Roster) membersOf(shard uint32) (*consensus.Members, func() []string, error) {
-	switch r := ro.Replicas[shard]; {
+	switch r := ro.Replicas.Get(shard); {
 	case shard == 0 && ro.RegistryLog != nil:
 		return ro.RegistryLog.Members(), ro.RegistryLog.Voters, nil
 	case r != nil:

@@ -24,7 +24,7 @@ func (s *Service) Status(_ context.Context, req *edgereelv1.StatusRequest) (*edg
 		})
 	}
 	for _, shard := range s.Config.Votes() {
-		st := s.Roster.Replicas[shard.ID].Group.Status()
+		st := s.Roster.Replicas.Get(shard.ID).Group.Status()
 		res.Shards = append(res.Shards, &edgereelv1.ShardStatus{
 			Shard: st.Shard, HomeRegion: shard.Home, Leader: st.Leader, Term: st.Term, AppliedIndex: st.AppliedIndex,
 			LastIndex: st.LastIndex, ShardSeq: st.Head.Seq, Lag: st.CommitIndex - min(st.AppliedIndex, st.CommitIndex), Voters: st.Voters,

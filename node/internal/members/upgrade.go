@@ -81,7 +81,7 @@ func (u UpgradeService) Hold(ctx context.Context, req *edgereelv1.HoldRequest) (
 	}
 	res := &edgereelv1.HoldResponse{}
 	for _, s := range u.Roster.Config.Votes() {
-		if st := u.Roster.Replicas[s.ID].Group.Status(); st.Head.Version < wallet.Version {
+		if st := u.Roster.Replicas.Get(s.ID).Group.Status(); st.Head.Version < wallet.Version {
 			res.Pending = append(res.Pending, s.ID)
 		}
 	}

@@ -33,7 +33,7 @@ const watchEvery = 2 * time.Second
 // Monitor publishes the node's replica positions, queue lengths, member counts, load
 // and free disk space.
 type Monitor struct {
-	Replicas replica.Set
+	Replicas *replica.Set
 	Roster   Roster
 	// TransferTargets returns the voters that could take over from this node.
 	TransferTargets func(voters []string) []string
@@ -77,7 +77,8 @@ func (m *Monitor) Run(ctx context.Context) {
 // utilization of its fullest proposal queue, and the shards that have no leader.
 func (m *Monitor) UpdateMetrics() (loadPercent uint32, noLeader []uint32) {
 	load := 0
-	for id, r := range m.Replicas {
+	for _, r := range m.Replicas.All() {
+		id := r.Shard
 		st := r.Group.Status()
 		if st.Leader == "" && !m.Roster.IsStopped(id) {
 			noLeader = append(noLeader, id)
@@ -104,7 +105,8 @@ func (m *Monitor) gossipLoad(load uint32) bool {
 func (m *Monitor) checkDisk(ctx context.Context) {
 	free, changed := m.Disk.Check()
 	m.Metrics.Disk(free)
-	for id, r := range m.Replicas {
+	for _, r := range m.Replicas.All() {
+		id := r.Shard
 		m.Metrics.Journal(id, r.Journal.Bytes())
 	}
 	short := m.Disk.Low()
@@ -116,7 +118,7 @@ func (m *Monitor) checkDisk(ctx context.Context) {
 	if !short || time.Since(m.lastTransfer) < peers.TransferRetryInterval {
 		return
 	}
-	for _, r := range m.Replicas {
+	for _, r := range m.Replicas.All() {
 		// Skip nodes that are also low on space, which would only pass leadership on
 		// again.
 		targets := m.TransferTargets(r.Group.Voters())

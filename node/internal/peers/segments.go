@@ -65,12 +65,12 @@ func (p *Client) segmentFrom(ctx context.Context, node string, shard uint32, ref
 }
 
 // ServeSegment handles MethodSegment.
-func ServeSegment(replicas replica.Set, body []byte) ([]byte, error) {
+func ServeSegment(replicas *replica.Set, body []byte) ([]byte, error) {
 	var req edgereelv1.SegmentRequest
 	if err := proto.Unmarshal(body, &req); err != nil {
 		return nil, fmt.Errorf("read segment request: %w", err)
 	}
-	r := replicas[req.GetShard()]
+	r := replicas.Get(req.GetShard())
 	if r == nil {
 		return nil, fmt.Errorf("no replica of shard %d", req.GetShard())
 	}
@@ -120,13 +120,13 @@ func (p *Client) SegmentIndex(ctx context.Context, shard uint32, voter string, r
 }
 
 // ServeSegmentIndex handles MethodSegmentIndex.
-func ServeSegmentIndex(replicas replica.Set, body []byte) ([]byte, error) {
+func ServeSegmentIndex(replicas *replica.Set, body []byte) ([]byte, error) {
 	if len(body) < 4 {
 		return nil, errors.New("the request is truncated")
 	}
 	shard := binary.BigEndian.Uint32(body)
-	if replicas[shard] == nil {
+	if replicas.Get(shard) == nil {
 		return nil, fmt.Errorf("no replica of shard %d", shard)
 	}
-	return replicas[shard].Journal.ServeIndex(body[4:])
+	return replicas.Get(shard).Journal.ServeIndex(body[4:])
 }

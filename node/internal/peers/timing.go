@@ -47,7 +47,7 @@ type timingReport struct {
 // TimingConfig holds the dependencies of a Timing.
 type TimingConfig struct {
 	Config   *config.Config
-	Replicas replica.Set
+	Replicas *replica.Set
 	Mesh     *transport.Mesh
 	RPC      *transport.RPC
 	Store    *storage.Store
@@ -95,7 +95,7 @@ func (t *Timing) Run(ctx context.Context) {
 // otherVoters returns the nodes that share a shard with this node.
 func (t *Timing) otherVoters() []string {
 	var all []string
-	for _, r := range t.Replicas {
+	for _, r := range t.Replicas.All() {
 		all = append(all, r.Group.Voters()...)
 	}
 	slices.Sort(all)
@@ -130,7 +130,8 @@ func (t *Timing) localReport() timingReport {
 		}
 	}
 	t.mu.Unlock()
-	for id, shard := range t.Replicas {
+	for _, shard := range t.Replicas.All() {
+		id := shard.Shard
 		r.HeartbeatUS[id] = shard.Group.Heartbeat().Microseconds()
 	}
 	return r
@@ -202,7 +203,8 @@ func (t *Timing) apply() {
 		return time.Duration(micros) * time.Microsecond, micros > 0
 	}
 	var farthest time.Duration
-	for id, r := range t.Replicas {
+	for _, r := range t.Replicas.All() {
+		id := r.Shard
 		var voters []consensus.Place
 		for _, v := range r.Group.Voters() {
 			p, _ := t.Config.Peer(v)

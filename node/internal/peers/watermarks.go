@@ -43,7 +43,7 @@ func (p *Client) Hello(ctx context.Context, node string, group uint32, hello con
 
 // ServeHello handles MethodHello. The peer argument is the node name from the caller's
 // certificate. It is used instead of the unverified name in the request.
-func ServeHello(replicas replica.Set, registryLog *plain.Group, peer string, body []byte) ([]byte, error) {
+func ServeHello(replicas *replica.Set, registryLog *plain.Group, peer string, body []byte) ([]byte, error) {
 	var req edgereelv1.MarkRequest
 	if err := proto.Unmarshal(body, &req); err != nil {
 		return nil, fmt.Errorf("read watermarks: %w", err)
@@ -53,7 +53,7 @@ func ServeHello(replicas replica.Set, registryLog *plain.Group, peer string, bod
 		Founded: req.GetFounded(), Marks: marksFromWire(req.GetMarks()), Voters: req.GetVoters(), Config: req.GetConfig(),
 	}
 	var answer consensus.Hello
-	r := replicas[req.GetGroup()]
+	r := replicas.Get(req.GetGroup())
 	switch {
 	case req.GetGroup() == replica.RegistryGroup && registryLog != nil:
 		answer = registryLog.Hello(from)

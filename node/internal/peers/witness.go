@@ -31,7 +31,7 @@ func (w Witness) Testify(ctx context.Context, node string, shard uint32, questio
 }
 
 // ServeTestify handles MethodTestify.
-func ServeTestify(ctx context.Context, replicas replica.Set, body []byte) ([]byte, error) {
+func ServeTestify(ctx context.Context, replicas *replica.Set, body []byte) ([]byte, error) {
 	r, question, err := replicas.Route(body)
 	if err != nil {
 		return nil, err

@@ -69,7 +69,7 @@ func (c *Comparer) Init() *consensus.CompareConfig {
 }
 
 // ServeCompare handles MethodCompare.
-func ServeCompare(replicas replica.Set, body []byte) ([]byte, error) {
+func ServeCompare(replicas *replica.Set, body []byte) ([]byte, error) {
 	r, question, err := replicas.Route(body)
 	if err != nil {
 		return nil, err

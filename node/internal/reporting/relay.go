@@ -37,7 +37,7 @@ const (
 type Relay struct {
 	Registry func() *registry.State
 	Blobs    *blobs.Store
-	Replicas replica.Set
+	Replicas *replica.Set
 	Log      *slog.Logger
 
 	cfg        config.Analytics

@@ -28,7 +28,7 @@ const (
 type Policy struct {
 	Config   *config.Config
 	Registry *registry.Service
-	Replicas replica.Set
+	Replicas *replica.Set
 	Log      *slog.Logger
 }
 
@@ -69,7 +69,7 @@ func (p Policy) advance(ctx context.Context) (err error) {
 
 // pending returns this node's replicas that have not recorded the switch.
 func (p Policy) pending() (groups []*consensus.Group) {
-	for _, r := range p.Replicas {
+	for _, r := range p.Replicas.All() {
 		r.Group.View(func(s *wallet.Shard) {
 			if !s.RequiresTokens() {
 				groups = append(groups, r.Group)

@@ -63,6 +63,16 @@ export interface ShardStatus { shard: number; homeRegion: string; leader: string
 export interface ModuleStatus { digest: string; loaded: boolean; trouble: string; verifiedAtMs: string }
 export interface RegistryStatus { voters: string[]; leader: string; registrySeq: string }
 export interface StatusResponse { cluster: string; node: string; region: string; version: string; members: Member[]; shards: ShardStatus[]; modules: ModuleStatus[]; registry: RegistryStatus; held: boolean; shardIds: number[]; revokedNodes: string[]; metrics: string; approvals: string }
+export interface GetPlacementRequest {  }
+export interface ShardPlacement { shard: number; homeRegion: string; voters: string[]; joining: string[] }
+export interface PlacementHost { node: string; region: string; drained: boolean }
+export interface Placement { seq: string; shards: ShardPlacement[]; registryVoters: string[]; hosts: PlacementHost[] }
+export interface ShardMove { shard: number; from: string; to: string; homeRegion: string; createOn: string[] }
+export interface GetPlacementResponse { placement: Placement; planId: string; moves: ShardMove[]; movesDone: number; canceled: boolean; waitingFor: string }
+export interface ShardHome { shard: number; region: string }
+export interface RebalanceGoal { drain: string[]; undrain: string[]; homes: ShardHome[]; addShards: string[]; replicas: number }
+export interface PlanRebalanceRequest { goal: RebalanceGoal }
+export interface PlanRebalanceResponse { planId: string; moves: ShardMove[]; before: Placement; after: Placement }
 export interface GetTelemetryRequest {  }
 export interface Metric { name: string; labels: Record<string, string>; value: string; boundsX1000000: string[]; counts: string[] }
 export interface Event { timeMs: string; level: string; message: string; about: string }
@@ -150,6 +160,8 @@ export interface Procedures {
   "AuditService/Replay": [ReplayRequest, ReplayResponse];
   "FeedService/DescribeFeed": [DescribeFeedRequest, DescribeFeedResponse];
   "ClusterService/Status": [StatusRequest, StatusResponse];
+  "PlacementService/GetPlacement": [GetPlacementRequest, GetPlacementResponse];
+  "PlacementService/PlanRebalance": [PlanRebalanceRequest, PlanRebalanceResponse];
   "TelemetryService/GetTelemetry": [GetTelemetryRequest, GetTelemetryResponse];
   "ReportService/GetRevenue": [GetRevenueRequest, GetRevenueResponse];
   "ReportService/GetReturns": [GetReturnsRequest, GetReturnsResponse];
