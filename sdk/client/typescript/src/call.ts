@@ -2,7 +2,7 @@
 
 import type { Nodes, Ranked } from "./nodes.js";
 import { asNotApplied, type Failure, type NotApplied, type Result } from "./result.js";
-import { decidedCodes, finalCodes } from "./schema.js";
+import { decidedCodes, finalCodes, type Position } from "./schema.js";
 import { first, within } from "./time.js";
 import { noAnswer } from "./wire.js";
 
@@ -70,7 +70,11 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
         (!failedWith.has(node) || failedWith.get(other) !== failedWith.get(node));
       nodes.answered(node, order.slice(0, order.indexOf(node)).filter(atFault));
     }
-    if (result.effect === "applied") return result;
+    if (result.effect === "applied") {
+      const leader = (result.value as { position?: Position } | undefined)?.position?.node;
+      if (leader && !request.reads) nodes.ledBy(leader);
+      return result;
+    }
     last = result;
     failedWith.set(node, result.code);
     if (decidedCodes.includes(result.code)) {

@@ -39,6 +39,8 @@ export interface Ranked extends Node {
 const surveyEveryMS = 300_000;
 const warmEveryMS = 20_000;
 const probesEach = 3;
+/** Nodes whose round-trip times differ by less than this count as equally near. */
+const minGainMS = 10;
 
 /** Selects the node for each request. It uses no timers, so an idle player sends no traffic. */
 export class Nodes {
@@ -52,6 +54,7 @@ export class Nodes {
   #home: Ranked | undefined;
   /** The node that was clearly faster than the preferred node, #home, in the last measurement. */
   #rival: Ranked | undefined;
+  #leader: Ranked | undefined;
   #surveyAtMS = 0;
   #warmAtMS = 0;
 
@@ -73,7 +76,8 @@ export class Nodes {
    */
   order(inRound: boolean): Ranked[] {
     const left = (node: Ranked) => Number(node.leftUntilMS > this.#now());
-    const other = (node: Ranked) => Number(node !== (inRound ? this.inUse : this.#home));
+    const preferred = inRound ? this.inUse : (this.#nearLeader() ?? this.#home);
+    const other = (node: Ranked) => Number(node !== preferred);
     const [head, ...rest] = this.#nearestFirst().sort((a, b) => left(a) - left(b) || other(a) - other(b));
     const beside = (node: Ranked) => Number(node.region === head?.region);
     return head ? [head, ...rest.sort((a, b) => left(a) - left(b) || beside(a) - beside(b))] : [];
@@ -92,6 +96,18 @@ export class Nodes {
     this.inUse = node;
     this.#stay.abort();
     this.#stay = new AbortController();
+  }
+
+  /** Records the node that committed the player's last operation. */
+  ledBy(name: string): void {
+    this.#leader = this.#all.find((node) => node.name === name);
+  }
+
+  /** Returns the wallet's leader if it is in the preferred node's region and as near, which saves forwarding. */
+  #nearLeader(): Ranked | undefined {
+    const [leader, home] = [this.#leader, this.#home];
+    if (!leader || !home || leader.region !== home.region || leader.leftUntilMS > this.#now()) return undefined;
+    return leader.roundTripMS - home.roundTripMS < minGainMS ? leader : undefined;
   }
 
   /** Runs the periodic work that is due: measuring all nodes, or keeping the standby's connection open. */
@@ -127,7 +143,7 @@ export class Nodes {
       return;
     }
     const homeMS = this.#home?.roundTripMS ?? Infinity;
-    const better = best.roundTripMS < (homeMS * 2) / 3 && best.roundTripMS <= homeMS - 10;
+    const better = best.roundTripMS < (homeMS * 2) / 3 && best.roundTripMS <= homeMS - minGainMS;
     if (!this.#home || (better && this.#rival === best)) this.#home = best;
     this.#rival = better ? best : undefined;
   }

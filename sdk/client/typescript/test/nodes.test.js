@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { test } from "node:test";
+import { call } from "../dist/call.js";
 import { regionMap } from "../dist/index.js";
 import { Nodes } from "../dist/nodes.js";
 
@@ -38,6 +39,26 @@ test("the nearest node comes first, and its standby is in another region", async
   assert.deepEqual(w.probed, []);
   await w.after(20_000);
   assert.deepEqual(w.probed, ["b"]);
+});
+
+test("a player moves to the wallet's leader in the same region, after the round", async () => {
+  const w = await measured({ a1: 10, a2: 12, a3: 40, b: 15 });
+  const committedBy = (node, reads = false) => {
+    const send = async () => ({ effect: "applied", value: { position: { node } } });
+    return call(w.nodes, { send, reads, patienceMS: 1000 }, new AbortController().signal);
+  };
+  await committedBy("a2", true);
+  assert.match(w.order(), /^a1/);
+  await committedBy("a2");
+  assert.match(w.order(true), /^a1/);
+  assert.match(w.order(), /^a2/);
+  const [leader, standby] = w.nodes.order();
+  w.nodes.answered(standby, [leader]);
+  assert.match(w.order(), /^a1/);
+  for (const elsewhere of ["a3", "b", "unlisted"]) {
+    await committedBy(elsewhere);
+    assert.match(w.order(), /^a1/);
+  }
 });
 
 test("a player moves to a node that is clearly nearer twice in a row, after the round", async () => {
