@@ -32,8 +32,8 @@ type Law struct {
 	Worst, Best float64
 	Choice      bool
 
-	// greatest is the maximum win per unit of cost that the game declares. It is set
-	// only for a simulated distribution, which may lack very rare prizes.
+	// greatest is the maximum win per unit of cost that the game declares. The
+	// distribution may lack it if it was simulated, or if another strategy reaches it.
 	greatest float64
 	// atoms lists the possible wins per unit of cost in ascending order, each with its
 	// probability. Nearby values are merged at their mean.
@@ -82,8 +82,8 @@ func lawOf(r *gate.Report, m *gate.Mode) (*Law, error) {
 			return nil, fmt.Errorf("mode %s: the simulated distribution has no rounds or no cost", m.Mode)
 		}
 		law.Rounds = m.Simulated.Rounds
-		law.greatest = float64(m.Declared.MaxWinX) * float64(m.StakeMinor) / float64(m.CostMinor)
 	}
+	law.greatest = float64(m.Declared.MaxWinX) * float64(m.StakeMinor) / float64(max(m.CostMinor, 1))
 	switch {
 	case m.Exact != nil && m.Exact.RTPOptimal != "":
 		best, ok1 := new(big.Rat).SetString(m.Exact.RTPOptimal)

@@ -37,6 +37,9 @@
 //
 // If the report's distribution was simulated, the tests allow for its sampling error.
 //
+// In a mode with player choices, only the return is tested, with a bound that holds under
+// every strategy. A shortfall then takes about 40 * maximum win / shortfall rounds to detect.
+//
 // # Limits
 //
 // The watcher sees only rounds that have been played. It cannot detect a module that

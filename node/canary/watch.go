@@ -201,11 +201,12 @@ func (l *Law) look(t *wallet.Tally, number int, spends float64) Look {
 		Mode: t.Mode, Number: number, Rounds: t.Rounds, Spends: spends,
 		Return: float64(t.ReturnX1000000) / 1e6 / float64(t.Rounds), ClassTail: 1,
 	}
-	seed := [2]uint64{binary.BigEndian.Uint64(t.Digest[:8]), binary.BigEndian.Uint64(t.Digest[8:16]) + uint64(number)}
-	look.ReturnTail = l.returnTail(t.Rounds, look.Return, seed)
 	if l.Choice {
+		look.ReturnTail = l.choiceTail(t, look.Return)
 		return look
 	}
+	seed := [2]uint64{binary.BigEndian.Uint64(t.Digest[:8]), binary.BigEndian.Uint64(t.Digest[8:16]) + uint64(number)}
+	look.ReturnTail = l.returnTail(t.Rounds, look.Return, seed)
 	for class, count := range t.Counts {
 		if tail := l.classTail(class, count, t.Rounds); tail < look.ClassTail {
 			look.Class, look.ClassTail = class, tail
