@@ -318,6 +318,7 @@ func (s *Session) after(request *edgereelv1.PlayRequest, played *edgereelv1.Play
 		s.state.OpenRound = round
 		s.state.Rounds++
 	}
+	round.WinSoFarFraction = played.GetRoundWinFraction()
 	round.WinSoFarMinor, round.NextActions = played.GetRoundWinMinor(), played.GetNextActions()
 	round.Frozen = played.GetIncident() != ""
 }

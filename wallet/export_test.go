@@ -43,7 +43,7 @@ func (s *Shard) SkipTo(seq uint64) { s.seq = seq - 1 }
 
 // CountRound counts one round that ended.
 func (s *Shard) CountRound(digest Hash, mode string, winMinor, costMinor int64) {
-	s.countRound(&round{digest: digest, mode: Mode{Name: mode}, winMinor: winMinor, costMinor: costMinor})
+	s.countRound(&round{digest: digest, mode: Mode{Name: mode}, win: exact{minor: winMinor}, costMinor: costMinor})
 }
 
 // Counted gives what the rounds that ended came to, those of unfinished cohorts too.

@@ -34,8 +34,8 @@ func (f *FreeResult) decode(r *reader) {
 	r.set(f.GrantID != "")
 }
 
-// gameWinMinor and gameCostMinor are the round's amounts as the game sees them.
-func (o *round) gameWinMinor() int64 { return o.winMinor + o.cappedMinor }
+// gameWin and gameCostMinor are the round's amounts as the game sees them.
+func (o *round) gameWin() exact { return o.win.plus(o.capped) }
 
 func (o *round) gameCostMinor() int64 {
 	if o.grantID != "" {
@@ -64,7 +64,7 @@ func (s *Shard) checkFreeRound(a *account, game string, mode Mode, req *PlayRequ
 	}
 	b := s.readBooks(a)
 	limit, limitErr := Mul(g.StakeMinor, mode.MaxWinX)
-	_, wonErr := wide{}.add(g.wonMinor).add(a.exposure()).add(limit).narrow()
+	_, wonErr := wide{}.add(g.won.roundedUp()).add(a.exposure()).add(limit).narrow()
 	_, promotionErr := Add(b.of(housePromotion).minor, -g.StakeMinor)
 	_, gameErr := Add(b.of(houseGame).minor, g.StakeMinor)
 	if limitErr != nil || wonErr != nil || promotionErr != nil || gameErr != nil {
@@ -73,16 +73,25 @@ func (s *Shard) checkFreeRound(a *account, game string, mode Mode, req *PlayRequ
 	return nil
 }
 
+// payableWin limits the win of a free round to what is left of its grant's maximum.
+func (s *Shard) payableWin(a *account, r *round, win exact) exact {
+	if r.grantID == "" {
+		return win
+	}
+	g := s.grantsOf(a).find(r.grantID)
+	if left := (exact{minor: g.MaxWinMinor}).minus(g.won); g.MaxWinMinor != 0 && left.less(win) {
+		return left
+	}
+	return win
+}
+
 // postFreeStep posts a step of a free round and charges it to the grant. Because every step is
 // charged at once, concurrent rounds share one maximum win.
-func (s *Shard) postFreeStep(a *account, r *round, o *Play) (free FreeResult, err error) {
+func (s *Shard) postFreeStep(a *account, r *round, o *Play, credit *stepCredit) (free FreeResult, err error) {
 	list := s.grantsOf(a)
-	g, win := list.find(r.grantID), o.WinMinor
-	if g.MaxWinMinor != 0 {
-		win = min(win, g.MaxWinMinor-g.wonMinor)
-	}
+	g, win := list.find(r.grantID), credit.postedMinor
 	if o.Closed {
-		err = s.payOut(a, r.winMinor, r.winMinor+win, o.StakeMinor)
+		err = s.payOut(a, r.win.minor, r.win.minor+win, o.StakeMinor)
 	} else {
 		b := s.booksOf(a)
 		err = s.post(posting{house: b.of(houseEscrow), delta: win}, posting{house: b.of(houseGame), delta: o.StakeMinor - win},
@@ -94,11 +103,12 @@ func (s *Shard) postFreeStep(a *account, r *round, o *Play) (free FreeResult, er
 	if o.StakeMinor != 0 {
 		g.played++
 	}
-	g.wonMinor += win
-	r.cappedMinor += o.WinMinor - win
+	cappedBeforeMinor := r.capped.minor
+	g.won, r.capped = g.won.plus(credit.win), r.capped.plus(o.win().minus(credit.win))
 	s.setGrants(a, list)
 	return FreeResult{
-		GrantID: g.GrantID, RoundsLeft: g.roundsLeft(s.nowMS), StakeMinor: o.StakeMinor, CappedMinor: o.WinMinor - win, RoundCappedMinor: r.cappedMinor,
+		GrantID: g.GrantID, RoundsLeft: g.roundsLeft(s.nowMS), StakeMinor: o.StakeMinor,
+		CappedMinor: r.capped.minor - cappedBeforeMinor, RoundCappedMinor: r.capped.minor,
 	}, nil
 }
 
@@ -113,13 +123,13 @@ func (s *Shard) freeResult(a *account, grantID string, roundCappedMinor int64) F
 // refundFreeRound voids the round's wins, and returns its stake to the promotion account and
 // the round to its grant.
 func (s *Shard) refundFreeRound(a *account, r *round) (FreeResult, error) {
-	if err := s.payOut(a, r.winMinor, 0, -r.stakeMinor); err != nil {
+	if err := s.payOut(a, r.win.minor, 0, -r.stakeMinor); err != nil {
 		return FreeResult{}, err
 	}
 	list := s.grantsOf(a)
 	g := list.find(r.grantID)
 	g.played--
-	g.wonMinor -= r.winMinor
+	g.won = g.won.minus(r.win)
 	s.setGrants(a, list)
 	return FreeResult{GrantID: g.GrantID, RoundsLeft: g.roundsLeft(s.nowMS), StakeMinor: -r.stakeMinor}, nil
 }

@@ -55,6 +55,7 @@ func playV6() *wallet.Play {
 	for _, op := range samplesV5() {
 		if play, ok := op.(*wallet.Play); ok {
 			play.GrantID, play.RequestID = "spring", 7
+			play.UnitStake, play.WinFraction = 9, wallet.FractionsPerMinor/9
 			return play
 		}
 	}

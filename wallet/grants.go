@@ -64,7 +64,7 @@ type GrantView struct {
 type grant struct {
 	GrantTerms
 	played    uint32
-	wonMinor  int64
+	won       exact
 	cancelled bool
 }
 
@@ -72,7 +72,7 @@ func (g *grant) state(nowMS int64) GrantState {
 	switch {
 	case g.played == g.Rounds:
 		return GrantUsed
-	case g.MaxWinMinor != 0 && g.wonMinor == g.MaxWinMinor:
+	case g.MaxWinMinor != 0 && g.won.minor == g.MaxWinMinor:
 		return GrantMaxWin
 	case g.cancelled:
 		return GrantCancelled
@@ -122,7 +122,8 @@ func (s *Shard) setGrants(a *account, list grants) {
 		w.int(g.ExpiresAtMS)
 		w.int(g.MaxWinMinor)
 		w.uint(uint64(g.played))
-		w.int(g.wonMinor)
+		w.int(g.won.minor)
+		w.fraction(g.won.fraction)
 		w.bool(g.cancelled)
 	}
 	a.packedGrants = w.b
@@ -137,7 +138,7 @@ func unpackGrants(b []byte, names []string) (list grants, err error) {
 			g.Games = append(g.Games, r.name(names))
 		}
 		g.StakeMinor, g.Rounds, g.ExpiresAtMS, g.MaxWinMinor = r.int(), r.uint32(), r.int(), r.int()
-		g.played, g.wonMinor, g.cancelled = r.uint32(), r.int(), r.bool()
+		g.played, g.won, g.cancelled = r.uint32(), exact{r.int(), r.fraction()}, r.bool()
 		list = append(list, g)
 	}
 	return list, r.done()
@@ -163,7 +164,7 @@ func (s *Shard) checkGrants(a *account) error {
 func (s *Shard) grantViews(a *account) (views []GrantView) {
 	for _, g := range s.grantsOf(a) {
 		views = append(views, GrantView{
-			GrantTerms: g.GrantTerms, State: g.state(s.nowMS), RoundsPlayed: g.played, RoundsLeft: g.roundsLeft(s.nowMS), WonMinor: g.wonMinor,
+			GrantTerms: g.GrantTerms, State: g.state(s.nowMS), RoundsPlayed: g.played, RoundsLeft: g.roundsLeft(s.nowMS), WonMinor: g.won.minor,
 		})
 	}
 	return views

@@ -324,6 +324,9 @@ func (m *model) play(req wallet.PlayRequest, basis wallet.Basis, outcome *wallet
 	if code := m.mayPlay(w, s, &req, basis); code != "" {
 		return answer{code: code}
 	}
+	if outcome != nil && req.Mode == "ante" && req.StakeMinor*125%100 != 0 {
+		return answer{code: wallet.CodeBadStake} // these modules have no unit stake
+	}
 	s.decided, s.nonce = req.Step, s.nonce+1
 	s.steps[req.Step] = req
 	if s.round != nil {
@@ -380,7 +383,7 @@ func (m *model) mayPlay(w *modelWallet, s *modelSession, req *wallet.PlayRequest
 	} else {
 		cost := req.StakeMinor
 		if req.Mode == "ante" {
-			cost = req.StakeMinor * 125 / 100
+			cost = (req.StakeMinor*125 + 99) / 100
 		}
 		switch {
 		case digest.IsZero():
@@ -391,7 +394,7 @@ func (m *model) mayPlay(w *modelWallet, s *modelSession, req *wallet.PlayRequest
 			return wallet.CodeBadStake
 		case req.StakeMinor < 10:
 			return wallet.CodeStakeLimit
-		case req.Mode == "ante" && req.StakeMinor*125%100 != 0:
+		case m.version < 6 && req.Mode == "ante" && req.StakeMinor*125%100 != 0:
 			return wallet.CodeBadStake
 		case cost > w.balance:
 			return wallet.CodeInsufficientFunds

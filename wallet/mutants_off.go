@@ -13,6 +13,7 @@ const (
 	mutantMapOrder            = false
 	mutantLocalClock          = false
 	mutantModuleSwap          = false
+	mutantLostFraction        = false
 	mutantRounding            = false
 	mutantStaleEvaluation     = false
 	mutantLeaderRoundID       = false

@@ -11,6 +11,7 @@ var (
 	mutantMapOrder            bool
 	mutantLocalClock          bool
 	mutantModuleSwap          bool
+	mutantLostFraction        bool
 	mutantRounding            bool
 	mutantStaleEvaluation     bool
 	mutantLeaderRoundID       bool
@@ -31,6 +32,7 @@ func Mutants(nowMS func() int64, roll func(n int64) int64) map[string]*bool {
 		"map-order":             &mutantMapOrder,
 		"local-clock":           &mutantLocalClock,
 		"module-swap":           &mutantModuleSwap,
+		"lost-fraction":         &mutantLostFraction,
 		"rounding":              &mutantRounding,
 		"stale-evaluation":      &mutantStaleEvaluation,
 		"leader-round-id":       &mutantLeaderRoundID,

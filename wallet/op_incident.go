@@ -22,7 +22,7 @@ func (o *Incident) encode(w *writer) {
 	w.string(o.Trap)
 	w.hash(o.DrawsDigest)
 	w.uint(uint64(o.Draws))
-	encodeLater(w, &o.Basis, &o.PlayRequest)
+	encodeLater(w, &o.Basis, &o.PlayRequest, false)
 }
 
 func (o *Incident) decode(r *reader) {
@@ -61,11 +61,12 @@ func (o *Incident) apply(s *Shard) (*Result, error) {
 	s.countIncident(o.Digest, ev.mode.Name)
 	a.seq++
 	res := s.walletResult(a)
-	res.Reality = s.realityCheck(a)
+	res.Reality, res.Carry = s.realityCheck(a), CarryResult{BeforeFraction: a.carryFraction, Fraction: a.carryFraction}
 	if r := ses.round; r != nil {
 		r.frozen, r.stopped = true, false // the failed step must never be played again
 		r.voidApproval()
-		res.RoundWinMinor, res.Free = r.winMinor, s.freeResult(a, r.grantID, r.cappedMinor)
+		res.Carry.RoundWinFraction = r.win.fraction
+		res.RoundWinMinor, res.Free = r.win.minor, s.freeResult(a, r.grantID, r.capped.minor)
 	} else {
 		a.lastRound, res.Free = ev.Round, s.freeResult(a, o.GrantID, 0)
 	}

@@ -13,6 +13,10 @@ type Play struct {
 	DrawsDigest  Hash
 	Draws        uint32
 	Presentation []byte
+	// UnitStake is the module's unit stake, or 0. Only such a module can win WinFraction beyond
+	// WinMinor. Both require version 6.
+	UnitStake   int64
+	WinFraction int64
 }
 
 // Kind implements Op.
@@ -29,8 +33,17 @@ func (o *Play) encode(w *writer) {
 	w.hash(o.DrawsDigest)
 	w.uint(uint64(o.Draws))
 	w.bytes(o.Presentation)
-	encodeLater(w, &o.Basis, &o.PlayRequest)
+	encodeLater(w, &o.Basis, &o.PlayRequest, o.scaled())
+	if o.scaled() {
+		w.byte(tagCarry)
+		w.int(o.UnitStake)
+		w.fraction(o.WinFraction)
+	}
 }
+
+func (o *Play) scaled() bool { return o.UnitStake != 0 || o.WinFraction != 0 }
+
+func (o *Play) win() exact { return exact{o.WinMinor, o.WinFraction} }
 
 func (o *Play) decode(r *reader) {
 	o.Meta.decode(r)
@@ -39,9 +52,16 @@ func (o *Play) decode(r *reader) {
 	o.WinMinor, o.Closed, o.NextActions, o.State = r.int(), r.bool(), r.uint32(), r.bytes()
 	o.DrawsDigest, o.Draws, o.Presentation = r.hash(), r.uint32(), r.bytes()
 	decodeLater(r, &o.Basis, &o.PlayRequest)
+	if o.UnitStake, o.WinFraction = 0, 0; r.tagged(tagCarry) {
+		o.UnitStake, o.WinFraction = r.int(), r.uncheckedFraction()
+		r.set(o.scaled())
+	}
 }
 
 func (o *Play) fieldsVersion() uint8 {
+	if o.scaled() {
+		return versionCarry
+	}
 	return stepVersion(&o.Basis, &o.PlayRequest)
 }
 
@@ -60,6 +80,9 @@ func (o *Play) apply(s *Shard) (*Result, error) {
 	if err := o.checkOrigin(); err != nil {
 		return nil, err
 	}
+	if err := s.checkFractions(o, &ev); err != nil {
+		return nil, err
+	}
 	if err := checkOutcome(o, &ev); err != nil {
 		return nil, err
 	}
@@ -68,9 +91,7 @@ func (o *Play) apply(s *Shard) (*Result, error) {
 	}
 	a := s.account(o.Wallet)
 	ses, _ := a.find(o.Session)
-	before, b := a.balance, s.booksOf(a)
-	game, escrow := b.of(houseGame), b.of(houseEscrow)
-	r := ses.round
+	before, r := a.balance, ses.round
 	opens := r == nil
 	if opens {
 		if ses.scratch == nil {
@@ -83,29 +104,25 @@ func (o *Play) apply(s *Shard) (*Result, error) {
 		}
 	}
 	var free FreeResult
-	switch {
-	case r.grantID != "":
-		free, err = s.postFreeStep(a, r, o)
-	case opens && o.Closed:
-		net := o.WinMinor - ev.CostMinor
-		err = s.post(posting{account: a, delta: net}, posting{house: game, delta: -net})
-	case opens:
-		err = s.post(posting{account: a, delta: -ev.CostMinor}, posting{house: escrow, delta: ev.CostMinor + o.WinMinor},
-			posting{house: game, delta: -o.WinMinor})
-	case o.Closed:
-		held := r.costMinor + r.winMinor
-		err = s.payOut(a, held, r.winMinor+o.WinMinor, 0)
-	default:
-		err = s.post(posting{house: escrow, delta: o.WinMinor}, posting{house: game, delta: -o.WinMinor})
+	credit := r.credit(s.payableWin(a, r, o.win()), o.Closed, ev.carryFraction)
+	if r.grantID != "" {
+		free, err = s.postFreeStep(a, r, o, &credit)
+	} else {
+		err = s.postPaidStep(a, r, credit.postedMinor, opens, o.Closed)
 	}
 	if err != nil {
 		return nil, err
 	}
-	win := o.WinMinor - free.CappedMinor
-	s.moveRound(a, ses, r, o, win, opens)
+	carry := CarryResult{BeforeFraction: a.carryFraction, Fraction: credit.carryFraction, RoundWinFraction: credit.roundWin.fraction, CarriedMinor: credit.carriedMinor}
+	if o.UnitStake != 0 {
+		carry.UnitStake, carry.StakeMinor = o.UnitStake, r.stakeMinor
+	}
+	a.carryFraction = credit.carryFraction
+	roundWinMinor := r.win.minor + credit.postedMinor
+	s.moveRound(a, ses, r, o, credit.roundWin, opens)
 	s.countStep(a, &o.PlayRequest, ev.CostMinor)
 	if o.Closed {
-		s.countPayout(a, r, r.winMinor)
+		s.countPayout(a, r, roundWinMinor)
 		s.countRound(r)
 		if o.Person != "" {
 			a.keepApproval(s.approvalOf(&Resolve{Meta: o.Meta, Round: r.number, Approver: o.Person, Resolution: PlayOn}))
@@ -114,18 +131,36 @@ func (o *Play) apply(s *Shard) (*Result, error) {
 	ses.decided, ses.nonce = o.Step, ev.Nonce
 	a.seq++
 	res := s.walletResult(a)
-	res.BalanceBeforeMinor, res.CostMinor, res.WinMinor, res.RoundWinMinor = before, ev.CostMinor, win, r.winMinor
-	res.Free, res.Reality = free, s.realityCheck(a)
+	res.BalanceBeforeMinor, res.CostMinor, res.WinMinor, res.RoundWinMinor = before, ev.CostMinor, credit.postedMinor, roundWinMinor
+	res.Free, res.Reality, res.Carry = free, s.realityCheck(a), carry
 	res.Game, res.Session, res.Round, res.Step, res.Nonce = ses.game, ses.number, r.number, o.Step, ev.Nonce
 	res.RoundOpen, res.NextActions, res.Digest, res.DrawsDigest = !o.Closed, r.nextActions, ev.Digest, o.DrawsDigest
 	return res, nil
 }
 
+// postPaidStep posts a step of a round that the player pays for.
+func (s *Shard) postPaidStep(a *account, r *round, winMinor int64, opens, closes bool) error {
+	b := s.booksOf(a)
+	game, escrow := b.of(houseGame), b.of(houseEscrow)
+	switch {
+	case opens && closes:
+		net := winMinor - r.costMinor
+		return s.post(posting{account: a, delta: net}, posting{house: game, delta: -net})
+	case opens:
+		return s.post(posting{account: a, delta: -r.costMinor}, posting{house: escrow, delta: r.costMinor + winMinor},
+			posting{house: game, delta: -winMinor})
+	case closes:
+		return s.payOut(a, r.costMinor+r.win.minor, r.win.minor+winMinor, 0)
+	}
+	return s.post(posting{house: escrow, delta: winMinor}, posting{house: game, delta: -winMinor})
+}
+
 // checkOutcome checks a module's output against the ledger's limits. The leader has
 // already checked it, so a failure here indicates a bug, not a bad request.
 func checkOutcome(o *Play, ev *Evaluation) error {
+	left := exact{minor: ev.MaxWinMinor}.minus(exact{fraction: ev.WonFraction})
 	switch {
-	case o.WinMinor < 0 || o.WinMinor > ev.MaxWinMinor:
+	case o.WinMinor < 0 || left.less(o.win()):
 		return refuse(CodeInvalid, "a win of %d is outside 0 to %d", o.WinMinor, ev.MaxWinMinor)
 	case len(o.State) > maxRoundState || o.Closed && len(o.State) != 0:
 		return refuse(CodeInvalid, "a round's state may have at most %d bytes, and must be empty once the round is closed", maxRoundState)
@@ -138,16 +173,16 @@ func checkOutcome(o *Play, ev *Evaluation) error {
 }
 
 // moveRound opens, continues or ends the round of a session.
-func (s *Shard) moveRound(a *account, ses *session, r *round, o *Play, winMinor int64, opens bool) {
+func (s *Shard) moveRound(a *account, ses *session, r *round, o *Play, roundWin exact, opens bool) {
 	heldBefore := int64(0)
 	if opens {
 		a.lastRound, a.lastRoundMS = r.number, s.nowMS
 		ses.rounds++
 	} else {
-		heldBefore = r.costMinor + r.winMinor
+		heldBefore = r.costMinor + r.win.minor
 		s.dropRound(a, r)
 	}
-	r.winMinor += winMinor
+	r.win = roundWin
 	r.nextActions, r.state = o.NextActions, o.State
 	if o.Closed {
 		r.nextActions, ses.round = 0, nil
@@ -160,7 +195,7 @@ func (s *Shard) moveRound(a *account, ses *session, r *round, o *Play, winMinor 
 	if s.version >= versionFair && (o.Person == "" || s.version < versionExpiry) {
 		r.steppedMS = s.nowMS
 	}
-	a.held += r.costMinor + r.winMinor - heldBefore
+	a.held += r.costMinor + r.win.minor - heldBefore
 	if opens {
 		s.join(r)
 	}
@@ -171,7 +206,7 @@ func (s *Shard) moveRound(a *account, ses *session, r *round, o *Play, winMinor 
 func (o *round) winnable() int64 {
 	// Overflow was ruled out when the round opened.
 	limit, _ := Mul(o.stakeMinor, o.mode.MaxWinX)
-	return limit - o.winMinor
+	return limit - o.win.minor
 }
 
 // holdRound adds an open round to the shard's running totals: the number of open

@@ -82,16 +82,16 @@ func (o *Resolve) apply(s *Shard) (*Result, error) {
 		return nil, refuse(CodeSecondApprover, "each approver must use their own personal token")
 	}
 	r := ses.round
-	pay, other := r.costMinor, r.winMinor
+	due, other, postedMinor := r.cost(), r.win, r.costMinor
 	if o.Resolution == PayWinSoFar {
-		pay, other = other, pay
+		due, other, postedMinor = other, due, r.win.minor
 	}
-	if s.isSound(ses) && pay < other {
-		return nil, refuse(CodeInvalid, "round %s must pay the greater of its cost and its win, %d: choose the other resolution, or play it on", Ref{o.Wallet, o.Round}, other)
+	if s.isSound(ses) && due.less(other) {
+		return nil, refuse(CodeInvalid, "round %s must pay the greater of its cost and its win, %d: choose the other resolution, or play it on", Ref{o.Wallet, o.Round}, other.minor)
 	}
 	res := s.walletResult(a)
 	res.Game, res.Session, res.Round = ses.game, ses.number, r.number
-	res.Free = s.freeResult(a, r.grantID, r.cappedMinor)
+	res.Free = s.freeResult(a, r.grantID, r.capped.minor)
 	given := s.approvalOf(o)
 	if first := r.firstApprover(s.byTokenSeq); first == "" || first == o.Approver {
 		// The first approver may change their mind. That never counts as a second
@@ -107,7 +107,9 @@ func (o *Resolve) apply(s *Shard) (*Result, error) {
 	if r.resolution != o.Resolution {
 		return nil, refuse(CodeResolutionMismatch, "the first person asked for another resolution")
 	}
-	held := r.costMinor + r.winMinor
+	held := r.costMinor + r.win.minor
+	total := due.plus(exact{fraction: a.carryFraction})
+	pay := total.minor
 	var err error
 	if r.grantID != "" && o.Resolution == Refund {
 		res.Free, err = s.refundFreeRound(a, r)
@@ -117,7 +119,8 @@ func (o *Resolve) apply(s *Shard) (*Result, error) {
 	if err != nil {
 		return nil, fmt.Errorf("resolve round: %w", err)
 	}
-	a.held -= held
+	res.Carry = CarryResult{BeforeFraction: a.carryFraction, Fraction: total.fraction, RoundWinFraction: r.win.fraction, CarriedMinor: pay - postedMinor}
+	a.held, a.carryFraction = a.held-held, total.fraction
 	s.countPayout(a, r, pay)
 	s.dropRound(a, r)
 	s.leave(r)

@@ -193,6 +193,10 @@ func (a *account) pack(w *writer, n *names) {
 		w.bytes(a.packedRedemptions)
 	}
 	a.packProtection(w)
+	if a.carryFraction != 0 {
+		w.byte(tagCarry)
+		w.fraction(a.carryFraction)
+	}
 	if a.packedClosed != nil {
 		w.b = append(w.b, a.packedClosed...)
 		return
@@ -256,6 +260,10 @@ func (a *account) unpack(b []byte, list []string) error {
 		r.set(len(a.packedRedemptions) != 0)
 	}
 	a.unpackProtection(r)
+	if r.tagged(tagCarry) {
+		a.carryFraction = r.fraction()
+		r.set(a.carryFraction != 0)
+	}
 	if r.err != nil {
 		return r.err
 	}

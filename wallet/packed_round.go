@@ -9,7 +9,7 @@ func (o *round) pack(w *writer, n *names) {
 	w.uint(o.mode.MaxWinX)
 	w.int(o.stakeMinor)
 	w.int(o.costMinor)
-	w.int(o.winMinor)
+	w.int(o.win.minor)
 	w.uint(uint64(o.nextActions))
 	w.bytes(o.state)
 	w.byte(o.flags())
@@ -21,7 +21,11 @@ func (o *round) pack(w *writer, n *names) {
 	}
 	if o.grantID != "" {
 		w.string(o.grantID)
-		w.int(o.cappedMinor)
+		w.int(o.capped.minor)
+	}
+	if o.flags()&roundFractions != 0 {
+		w.fraction(o.win.fraction)
+		w.fraction(o.capped.fraction)
 	}
 	w.uint(uint64(o.meter))
 	w.uint(o.fuel)
@@ -42,6 +46,8 @@ const (
 	roundStopped = 0x08
 	// roundFree means that the grant id and the capped win follow.
 	roundFree = 0x10
+	// roundFractions means that the fractions of the win and of the capped win follow.
+	roundFractions = 0x20
 )
 
 func (o *round) flags() (bits byte) {
@@ -60,13 +66,16 @@ func (o *round) flags() (bits byte) {
 	if o.stopped {
 		bits |= roundStopped
 	}
+	if o.win.fraction != 0 || o.capped.fraction != 0 {
+		bits |= roundFractions
+	}
 	return bits
 }
 
 func (o *round) unpack(r *reader, list []string) {
 	o.number, o.digest = r.uint(), r.hash()
 	o.mode = Mode{ID: r.uint32(), Name: r.name(list), CostX100: r.uint32(), MaxWinX: r.uint()}
-	o.stakeMinor, o.costMinor, o.winMinor = r.int(), r.int(), r.int()
+	o.stakeMinor, o.costMinor, o.win.minor = r.int(), r.int(), r.int()
 	o.nextActions, o.state = r.uint32(), r.take(r.uint())
 	bits := r.byte()
 	o.frozen = bits&roundFrozen != 0
@@ -77,7 +86,10 @@ func (o *round) unpack(r *reader, list []string) {
 		o.steppedMS = r.int()
 	}
 	if bits&roundFree != 0 {
-		o.grantID, o.cappedMinor = r.string(), r.int()
+		o.grantID, o.capped.minor = r.string(), r.int()
+	}
+	if bits&roundFractions != 0 {
+		o.win.fraction, o.capped.fraction = r.fraction(), r.fraction()
 	}
 	o.stopped = bits&roundStopped != 0
 	if o.flags() != bits {

@@ -63,6 +63,8 @@ type Result struct {
 	Free FreeResult
 	// Reality is set for a step and for a new session, since version 6.
 	Reality RealityCheck
+	// Carry is set for a step and for the end of a round by resolution, since version 6.
+	Carry CarryResult
 
 	// The remaining fields are not encoded. Hash is the chain hash after the
 	// operation, Salt is the salt of its leaf, Detail explains a refusal, and View is

@@ -95,6 +95,10 @@ func (r *Result) encodeBrief(w *writer) {
 		w.int(r.Reality.NetMinor)
 		w.int(r.Reality.ElapsedMS)
 	}
+	if r.Carry != (CarryResult{}) {
+		w.byte(tagCarry)
+		r.Carry.encode(w)
+	}
 }
 
 // sparseReader decodes the output of sparse. It rejects a field that is present but
@@ -182,5 +186,8 @@ func (r *Result) decodeBrief(rd *reader) {
 	}
 	if rd.tagged(tagRealityCheck) {
 		r.Reality = RealityCheck{true, rd.int(), rd.int()}
+	}
+	if rd.tagged(tagCarry) {
+		r.Carry.decode(rd)
 	}
 }

@@ -159,7 +159,7 @@ func (o *round) encode(w *writer) {
 	w.uint(o.mode.MaxWinX)
 	w.int(o.stakeMinor)
 	w.int(o.costMinor)
-	w.int(o.winMinor)
+	w.int(o.win.minor)
 	w.uint(uint64(o.nextActions))
 	w.bytes(o.state)
 	w.bool(o.frozen)
@@ -177,7 +177,7 @@ func (o *round) encode(w *writer) {
 func (o *round) decode(r *reader) {
 	o.number, o.digest = r.uint(), r.hash()
 	o.mode = Mode{ID: r.uint32(), Name: r.string(), CostX100: r.uint32(), MaxWinX: r.uint()}
-	o.stakeMinor, o.costMinor, o.winMinor = r.int(), r.int(), r.int()
+	o.stakeMinor, o.costMinor, o.win.minor = r.int(), r.int(), r.int()
 	o.nextActions, o.state, o.frozen = r.uint32(), r.bytes(), r.bool()
 	o.approver, o.resolution = r.string(), Resolution(r.byte())
 	if o.approver != "" {

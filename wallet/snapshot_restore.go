@@ -289,7 +289,7 @@ func (s *Shard) restoreWallet(a *account, value []byte) error {
 			s.indexRounds(a)
 		}
 	}
-	if err := s.checkGrants(a); err != nil {
+	if err := errors.Join(s.checkGrants(a), s.checkCarry(a)); err != nil {
 		return err
 	}
 	if _, err := unpackRedemptions(a.packedRedemptions); err != nil {

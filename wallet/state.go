@@ -92,6 +92,8 @@ type account struct {
 	// debt is what reversals and chargebacks could not recover. Credits repay
 	// it first, so a wallet never has both a balance and a debt.
 	debt int64
+	// carryFraction is what the player owns beyond the balance; see carry.go.
+	carryFraction int64
 	// next is the committed seed for the next session, or nil.
 	next *Committed
 	seq  uint64
@@ -196,14 +198,14 @@ type round struct {
 	mode        Mode
 	stakeMinor  int64
 	costMinor   int64
-	winMinor    int64
+	win         exact
 	nextActions uint32
 	state       []byte
 	frozen      bool
-	// grantID is set in a free round, whose costMinor is 0. cappedMinor is what the game has
-	// won beyond the grant's maximum, which winMinor excludes.
-	grantID     string
-	cappedMinor int64
+	// grantID is set in a free round, whose costMinor is 0. capped is what the game has
+	// won beyond the grant's maximum, which win excludes.
+	grantID string
+	capped  exact
 	// stopped is true if staff froze the round with Freeze. steppedMS is the time of
 	// the last step, or 0 if that step predates version 5. Since version 6, only the
 	// player's own steps count.

@@ -112,13 +112,14 @@ func stepVersion(o *Basis, req *PlayRequest) uint8 {
 }
 
 // encodeLater writes the trailing fields that versions 5 and 6 added to a step. It omits them
-// if they are unset, so that older steps keep their encoding.
-func encodeLater(w *writer, o *Basis, req *PlayRequest) {
-	if stepVersion(o, req) != 0 {
+// if they are unset, so that older steps keep their encoding. moreTags says that the caller
+// appends a tagged field of its own.
+func encodeLater(w *writer, o *Basis, req *PlayRequest, moreTags bool) {
+	if stepVersion(o, req) != 0 || moreTags {
 		w.uint(uint64(o.Meter))
 		w.uint(o.Fuel)
 	}
-	if req.Person != "" || req.hasTags() {
+	if req.Person != "" || req.hasTags() || moreTags {
 		w.string(req.Person)
 	}
 	if req.GrantID != "" {
@@ -148,5 +149,5 @@ func decodeLater(r *reader, o *Basis, req *PlayRequest) {
 		req.RequestID = r.uint()
 		r.set(req.RequestID != 0)
 	}
-	r.set(req.Person != "" || req.hasTags())
+	r.set(req.Person != "" || req.hasTags() || r.more())
 }

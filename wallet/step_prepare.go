@@ -1,7 +1,6 @@
 package wallet
 
 import (
-	"errors"
 	"math"
 	"slices"
 )
@@ -17,7 +16,7 @@ type Evaluation struct {
 	// CostMinor is the amount that this step debits. It is 0 after a round's first
 	// step.
 	CostMinor int64
-	// MaxWinMinor is the most that this step may win.
+	// MaxWinMinor, less WonFraction, is the most that this step may win.
 	MaxWinMinor int64
 	// WonMinor is the total win of the round's earlier steps.
 	WonMinor int64
@@ -37,8 +36,13 @@ type Evaluation struct {
 	// node uses its defaults.
 	MeterVersion uint16
 	FuelPerStep  uint64
+	// WonFraction is what the round's earlier steps won beyond WonMinor.
+	WonFraction int64
 
 	mode Mode
+	// carryFraction is the wallet's carry once the step's cost is paid.
+	carryFraction  int64
+	fractionalCost bool
 }
 
 // PreparePlay returns the state on which a step must be evaluated. It returns a result
@@ -57,9 +61,10 @@ func (s *Shard) PreparePlay(req PlayRequest) (Evaluation, *Result, error) {
 		return Evaluation{}, nil, err
 	}
 	ev := Evaluation{
-		Basis:      Basis{Epoch: s.epoch, Nonce: ses.nonce + 1},
-		Game:       ses.game,
-		SessionRef: Ref{a.id, ses.number},
+		Basis:         Basis{Epoch: s.epoch, Nonce: ses.nonce + 1},
+		Game:          ses.game,
+		SessionRef:    Ref{a.id, ses.number},
+		carryFraction: a.carryFraction,
 	}
 	if ses.round != nil {
 		err = s.prepareStep(&ev, ses.round, &req)
@@ -127,7 +132,8 @@ func (s *Shard) prepareStep(ev *Evaluation, r *round, req *PlayRequest) error {
 		return refuse(CodeOverflow, "the maximum win would overflow 64 bits")
 	}
 	ev.Round, ev.Digest, ev.ModeID, ev.StakeMinor = r.number, r.digest, r.mode.ID, r.stakeMinor
-	ev.MaxWinMinor, ev.WonMinor, ev.Offered = limit-r.gameWinMinor(), r.gameWinMinor(), r.nextActions
+	won := r.gameWin()
+	ev.MaxWinMinor, ev.WonMinor, ev.WonFraction, ev.Offered = limit-won.minor, won.minor, won.fraction, r.nextActions
 	ev.MeterVersion, ev.FuelPerStep, ev.mode = r.meter, r.fuel, r.mode
 	if mutantModuleSwap {
 		ev.Digest = s.games[ev.Game].release.Live.Digest
@@ -160,22 +166,23 @@ func (s *Shard) prepareRound(ev *Evaluation, a *account, ses *session, req *Play
 	case s.stateBytes+maxRoundState > maxStateBudget:
 		return refuseRetryable(CodeStateBudget, "the shard holds too many open rounds")
 	}
-	cost, err := Cost(req.StakeMinor, mode.CostX100)
-	if errors.Is(err, ErrOverflow) {
-		return refuse(CodeOverflow, "the cost would overflow 64 bits")
-	}
+	price, err := s.roundCost(req.StakeMinor, mode)
 	if err != nil {
-		return refuse(CodeBadStake, "%v", err)
+		return err
 	}
-	if err := s.checkOffer(a, ses.game, mode, req, cost); err != nil {
+	if err := s.checkOffer(a, ses.game, mode, req, price.roundedUp()); err != nil {
 		return err
 	}
 	if req.GrantID != "" {
 		if err := s.checkFreeRound(a, ses.game, mode, req); err != nil {
 			return err
 		}
-		cost = 0
+		price = exact{}
 	}
+	// The carry pays the price's fraction if it can. Otherwise it gets the change from one more unit.
+	after := exact{fraction: a.carryFraction}.minus(price)
+	cost := -after.minor
+	ev.carryFraction, ev.fractionalCost = after.fraction, price.fraction != 0
 	if err := s.checkPlayerLimits(a, cost); err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ const (
 	tagRequestID    = 0x48
 	tagRealityCheck = 0x51
 	tagLimits       = 0x52
+	tagCarry        = 0x58
 )
 
 // tagged consumes the tag if it comes next, and reports whether it did. As with more, the

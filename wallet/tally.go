@@ -33,9 +33,27 @@ func ClassOf(winMinor, costMinor int64) (class int, returnX1000000 uint64) {
 		return 0, 0
 	}
 	hi, lo := bits.Mul64(uint64(winMinor), 1_000_000)
+	return classOfQuotient(wide{hi, lo}, uint64(costMinor))
+}
+
+// class is like ClassOf, for the round's exact win and cost.
+func (o *round) class() (class int, returnX1000000 uint64) {
+	win := o.gameWin()
+	if win == (exact{}) || win.fraction == 0 && o.cost().fraction == 0 {
+		return ClassOf(win.minor, o.gameCostMinor())
+	}
+	const scale = 100 * 1_000_000 // the divisor is in hundredths
+	hi, lo := bits.Mul64(uint64(win.fraction), scale)
+	part, _ := bits.Div64(hi, lo, FractionsPerMinor)
+	hi, lo = bits.Mul64(uint64(win.minor), scale)
+	return classOfQuotient(wide{hi, lo}.add(int64(part)), uint64(o.stakeMinor)*uint64(o.mode.CostX100))
+}
+
+// classOfQuotient classifies a round that won something.
+func classOfQuotient(winX1000000 wide, cost uint64) (class int, returnX1000000 uint64) {
 	returnX1000000 = math.MaxUint64
-	if hi < uint64(costMinor) {
-		returnX1000000, _ = bits.Div64(hi, lo, uint64(costMinor))
+	if winX1000000.hi < cost {
+		returnX1000000, _ = bits.Div64(winX1000000.hi, winX1000000.lo, cost)
 	}
 	for class = 1; class < Classes-1 && returnX1000000 >= classFromX1000000[class+1]; class++ {
 	}
@@ -83,7 +101,7 @@ func (s *Shard) countRound(r *round) {
 	if s.version < versionReleases {
 		return
 	}
-	class, returned := ClassOf(r.gameWinMinor(), r.gameCostMinor())
+	class, returned := r.class()
 	t := s.tally(r.digest, r.mode.Name)
 	t.end(r, class, returned, s.nowMS, s.age(t.sinceMS))
 }

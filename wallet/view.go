@@ -36,6 +36,8 @@ type View struct {
 	Strictest BlockOrigin
 	Limits    []LimitView
 	Reality   RealityCheck
+	// CarryFraction is what the player owns beyond the balance, over FractionsPerMinor.
+	CarryFraction int64
 }
 
 // SessionView is an open session of a View.
@@ -59,6 +61,7 @@ type RoundView struct {
 	NextActions uint32
 	Frozen      bool
 	GrantID     string
+	WinFraction int64
 }
 
 // Head summarises a shard's identity, ledger position and size.
@@ -181,7 +184,7 @@ func (s *Shard) View(id ID) (View, bool) {
 		return View{}, false
 	}
 	v := View{Wallet: a.id, Operator: a.operator, Currency: a.currency, BalanceMinor: a.balance, HeldMinor: a.held, DebtMinor: a.debt, Seq: a.seq}
-	v.LastSeq = a.links.last
+	v.LastSeq, v.CarryFraction = a.links.last, a.carryFraction
 	v.Grants = s.grantViews(a)
 	if b := a.block; b != nil {
 		v.Blocked, v.BlockedSeq, v.Tokens = b.at(s.nowMS), b.seq, b.tokens
@@ -206,7 +209,7 @@ func (s *Shard) View(id ID) (View, bool) {
 
 func (o *round) view() *RoundView {
 	return &RoundView{
-		Round: o.number, Digest: o.digest, Mode: o.mode.Name, StakeMinor: o.stakeMinor, WinMinor: o.winMinor,
-		NextActions: o.nextActions, Frozen: o.frozen, GrantID: o.grantID,
+		Round: o.number, Digest: o.digest, Mode: o.mode.Name, StakeMinor: o.stakeMinor, WinMinor: o.win.minor,
+		NextActions: o.nextActions, Frozen: o.frozen, GrantID: o.grantID, WinFraction: o.win.fraction,
 	}
 }

@@ -104,6 +104,7 @@ func numbersDiffer(r *history.Record, f *Fact) string {
 		{"cost", r.CostMinor, f.CostMinor},
 		{"round win", r.RoundWinMinor, f.RoundWinMinor},
 		{"step", int64(r.Step), int64(f.Step)},
+		{"carry", cmp.Or(r.CarryFraction, f.fractions().Fraction), f.fractions().Fraction}, // older clients do not record it
 	}
 	told := places[:]
 	if omitsBalance(r) {

@@ -21,10 +21,10 @@ type grants struct {
 type grant struct {
 	Terms     wallet.GrantTerms
 	Played    uint32
-	WonMinor  int64
+	Won       amount
 	Cancelled bool
-	// OpenMinor has the win so far of each open round.
-	OpenMinor map[uint64]int64
+	// Open has the win so far of each open round.
+	Open map[uint64]amount
 }
 
 // freeFact is the part of a Fact that concerns a grant.
@@ -75,7 +75,7 @@ func (w *grants) follow(f *Fact) string {
 // add also drops expired grants, to bound the memory of a wallet.
 func (w *grants) add(terms wallet.GrantTerms, nowMS int64) {
 	for id, g := range w.ByID {
-		if g.Terms.ExpiresAtMS <= nowMS && len(g.OpenMinor) == 0 {
+		if g.Terms.ExpiresAtMS <= nowMS && len(g.Open) == 0 {
 			w.ForgottenMS = max(w.ForgottenMS, g.Terms.ExpiresAtMS)
 			delete(w.ByID, id)
 		}
@@ -83,18 +83,18 @@ func (w *grants) add(terms wallet.GrantTerms, nowMS int64) {
 	if w.ByID == nil {
 		w.ByID = map[string]*grant{}
 	}
-	w.ByID[terms.GrantID] = &grant{Terms: terms, OpenMinor: map[uint64]int64{}}
+	w.ByID[terms.GrantID] = &grant{Terms: terms, Open: map[uint64]amount{}}
 }
 
 func (g *grant) play(f *Fact, o *wallet.Play) string {
-	t, due := &g.Terms, o.WinMinor
-	if t.MaxWinMinor != 0 {
-		due = min(due, t.MaxWinMinor-g.WonMinor)
+	t, due := &g.Terms, amount{o.WinMinor, o.WinFraction}
+	if t.MaxWinMinor != 0 && g.Won.plus(due).Minor >= t.MaxWinMinor {
+		due = amount{Minor: t.MaxWinMinor}.minus(g.Won)
 	}
-	roundDue := g.OpenMinor[f.round] + due
-	g.WonMinor += due
-	if g.OpenMinor[f.round] = roundDue; !f.RoundOpen {
-		delete(g.OpenMinor, f.round)
+	before := g.Open[f.round]
+	g.Won = g.Won.plus(due)
+	if g.Open[f.round] = before.plus(due); !f.RoundOpen {
+		delete(g.Open, f.round)
 	}
 	if o.StakeMinor != 0 {
 		g.Played++
@@ -102,20 +102,20 @@ func (g *grant) play(f *Fact, o *wallet.Play) string {
 			return fmt.Sprintf("grant %q does not cover round %d", t.GrantID, f.round)
 		}
 	}
-	if f.WinMinor != due || f.RoundWinMinor != roundDue {
-		return fmt.Sprintf("a free step won %d and its round %d, want %d and %d", f.WinMinor, f.RoundWinMinor, due, roundDue)
+	if wrong := f.checkWin(before, due); wrong != "" {
+		return "a free " + wrong
 	}
 	return ""
 }
 
 func (g *grant) resolve(f *Fact, how wallet.Resolution) string {
-	due := g.OpenMinor[f.round]
-	delete(g.OpenMinor, f.round)
+	due := g.Open[f.round]
+	delete(g.Open, f.round)
 	if how == wallet.Refund {
-		g.Played, g.WonMinor, due = g.Played-1, g.WonMinor-due, 0
+		g.Played, g.Won, due = g.Played-1, g.Won.minus(due), amount{}
 	}
-	if f.WinMinor != due {
-		return fmt.Sprintf("the resolution of a free round paid %d, want %d", f.WinMinor, due)
+	if f.payout() != due {
+		return fmt.Sprintf("the resolution of a free round paid %s, want %s", f.payout(), due)
 	}
 	return ""
 }

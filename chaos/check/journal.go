@@ -41,6 +41,7 @@ type Fact struct {
 	// unapproved describes a violation of dual approval.
 	unapproved string
 	free       *freeFact
+	carry      *carryFact
 	// operatorWide is true if the transaction ID must be unique per operator and
 	// shard, rather than per wallet.
 	operatorWide bool
@@ -219,7 +220,7 @@ func newFact(shard uint32, r *wallet.Record, op wallet.Op, res *wallet.Result, h
 	if wallet.MetaOf(op).Actor == wallet.ExpiryActor {
 		f.Actor = wallet.ExpiryActor
 	}
-	f.free = newFreeFact(op, res)
+	f.free, f.carry = newFreeFact(op, res), newCarryFact(op, res)
 	if rule.describe != nil {
 		rule.describe(f, op)
 	}

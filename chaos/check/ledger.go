@@ -36,6 +36,7 @@ type walletState struct {
 	shard   uint32
 	rounds  rounds
 	grants  grants
+	carry   carry
 }
 
 // NewLedger returns an empty Ledger. The filter selects the wallets whose operations
@@ -127,7 +128,7 @@ func (l *Ledger) follow(f *Fact) {
 	if f.unapproved != "" {
 		l.problems = append(l.problems, Problem{Check: Approval, Wallet: f.Wallet, Key: f.Key, Shard: f.Shard, Seq: f.Seq, Detail: f.unapproved})
 	}
-	for _, wrong := range []string{f.fault, before.rounds.follow(f), before.grants.follow(f)} {
+	for _, wrong := range []string{f.fault, before.rounds.follow(f), before.grants.follow(f), before.carry.follow(f)} {
 		if wrong != "" {
 			l.problems = append(l.problems, Problem{Check: Round, Wallet: f.Wallet, Key: f.Key, Shard: f.Shard, Seq: f.Seq, Detail: wrong})
 		}

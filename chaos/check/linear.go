@@ -156,11 +156,11 @@ func (a account) unknown(r *history.Record) []account {
 	return []account{a, applied}
 }
 
-// omitsBalance reports whether the response to r carries no balance.
+// omitsBalance reports whether r was recorded without a balance.
 func omitsBalance(r *history.Record) bool {
 	switch r.Kind {
 	case history.KindOpenSession, history.KindCloseSession, history.KindGrantFreeRounds, history.KindCancelFreeRounds, history.KindSetLimits:
-		return true
+		return !r.HasBalance
 	}
 	return false
 }

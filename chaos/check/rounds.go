@@ -36,8 +36,8 @@ func (p prices) learn(op wallet.Op) {
 
 // judge checks one game step and describes the violation, or returns "". The step's
 // result must have the same epoch, round, nonce and module as its evaluation. The
-// amount debited must match the price of the game mode. That comparison uses no
-// division, so that it cannot repeat a rounding error of the ledger.
+// amount debited must match the price of the game mode. That comparison never divides
+// the price, so that it cannot repeat a rounding error of the ledger.
 func (p prices) judge(op wallet.Op, res *wallet.Result) string {
 	var basis wallet.Basis
 	var asked wallet.PlayRequest
@@ -54,11 +54,16 @@ func (p prices) judge(op wallet.Op, res *wallet.Result) string {
 			basis.Round, basis.Nonce, basis.Epoch, basis.Digest, res.Round, res.Nonce, res.Epoch, res.Digest)
 	}
 	costX100, known := p[price{res.Game, res.Digest, asked.Mode}]
-	if asked.StakeMinor == 0 || res.Incident != "" || !known {
+	charge := chargeOf(res)
+	if asked.StakeMinor == 0 || res.Incident != "" {
+		if charge != (amount{}) {
+			return fmt.Sprintf("a step that opens no round took %s from the wallet", charge)
+		}
 		return ""
 	}
-	if whole := res.CostMinor + res.Free.StakeMinor; asked.StakeMinor*int64(costX100) != 100*whole {
-		return fmt.Sprintf("a stake of %d in a mode that costs %d hundredths of it was debited as %d", asked.StakeMinor, costX100, whole)
+	charge.Minor += res.Free.StakeMinor
+	if known && newAmount(100*charge.Minor, 100*charge.Fraction) != (amount{Minor: asked.StakeMinor * int64(costX100)}) {
+		return fmt.Sprintf("a stake of %d in a mode that costs %d hundredths of it was debited as %s", asked.StakeMinor, costX100, charge)
 	}
 	return ""
 }

@@ -34,6 +34,7 @@ type (
 		RoundsKnown, RoundsPartial bool
 		OpenRounds                 map[uint64]wallet.Hash
 		Grants                     grants
+		Carry                      carry
 	}
 )
 
@@ -67,7 +68,7 @@ func (l *Ledger) Save(to *gob.Encoder) error {
 	}
 	for id, w := range l.last {
 		err := to.Encode(savedWallet{
-			ID: id, Shard: w.shard, Seq: w.seq, BalanceMinor: w.balance, DebtMinor: w.debt, Grants: w.grants,
+			ID: id, Shard: w.shard, Seq: w.seq, BalanceMinor: w.balance, DebtMinor: w.debt, Grants: w.grants, Carry: w.carry,
 			LastRound: w.rounds.last, RoundsKnown: w.rounds.known, RoundsPartial: w.rounds.partial, OpenRounds: w.rounds.open,
 		})
 		if err != nil {
@@ -90,7 +91,7 @@ func (l *Ledger) Load(from *gob.Decoder) error {
 			return err
 		}
 		l.last[w.ID] = &walletState{
-			shard: w.Shard, seq: w.Seq, balance: w.BalanceMinor, debt: w.DebtMinor, grants: w.Grants,
+			shard: w.Shard, seq: w.Seq, balance: w.BalanceMinor, debt: w.DebtMinor, grants: w.Grants, carry: w.Carry,
 			rounds: rounds{last: w.LastRound, known: w.RoundsKnown, partial: w.RoundsPartial, open: w.OpenRounds},
 		}
 	}

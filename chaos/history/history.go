@@ -94,6 +94,10 @@ type Record struct {
 
 	Node     string `json:"node,omitempty"` // the node that responded
 	Attempts int    `json:"attempts"`       // how many times the request was sent
+
+	// HasBalance is true if BalanceMinor is set although the API's response to this kind omits it.
+	HasBalance    bool  `json:"has_balance,omitempty"`
+	CarryFraction int64 `json:"carry_fraction,omitempty"` // the wallet's carry after a step
 }
 
 // Mutating reports whether the operation can change the ledger.

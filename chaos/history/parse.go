@@ -159,6 +159,10 @@ func (r *Record) number(name, value string) bool {
 		r.RoundOpen = value == "true"
 		return r.RoundOpen || value == "false"
 	}
+	if name == "has_balance" {
+		r.HasBalance = value == "true"
+		return r.HasBalance || value == "false"
+	}
 	v, ok := whole(value)
 	if !ok {
 		return false
@@ -182,6 +186,8 @@ func (r *Record) number(name, value string) bool {
 		r.RoundWinMinor = v
 	case "balance_minor":
 		r.BalanceMinor = v
+	case "carry_fraction":
+		r.CarryFraction = v
 	case "attempts":
 		r.Attempts = int(v)
 	default:

@@ -140,7 +140,7 @@ func response(r *history.Record, call client.Call) bool {
 	switch a := call.Response.(type) {
 	case *edgereelv1.PlayResponse:
 		r.CostMinor, r.WinMinor, r.RoundWinMinor, r.RoundOpen = a.GetCostMinor(), a.GetWinMinor(), a.GetRoundWinMinor(), a.GetRoundOpen()
-		r.BalanceMinor, r.Round, r.Step = a.GetBalanceMinor(), a.GetRound(), a.GetStep()
+		r.BalanceMinor, r.Round, r.Step, r.CarryFraction = a.GetBalanceMinor(), a.GetRound(), a.GetStep(), a.GetCarryFraction()
 		r.ModuleDigest, r.DrawsDigest, r.Incident = a.GetModuleDigest(), a.GetDrawsDigest(), a.GetIncident()
 		place(r, a.GetPosition())
 	case *edgereelv1.OpenSessionResponse:

@@ -89,6 +89,7 @@ func All() []Mutant {
 		{"map-order", "an upgrade numbers names in map iteration order", upgrade, shardsBudget, []Invariant{Equal}},
 		{"double-settlement", "a payment whose response was lost is retried with a new idempotency key", whole, wholeBudget, []Invariant{Once}},
 		{"module-swap", "an open round continues on the game's newest module", shards, shardsBudget, []Invariant{Rounds}},
+		{"lost-fraction", "the fraction of a win never reaches the wallet", shards, shardsBudget, []Invariant{Rounds}},
 		{"rounding", "a fractional price is truncated", shards, shardsBudget, []Invariant{Rounds}},
 		{"stale-evaluation", "a step is recorded although the state changed after its evaluation", shards, shardsBudget, []Invariant{Rounds}},
 		{"restore-without-epoch", "a restored cluster reuses the epoch of the lost cluster", shards, shardsBudget, []Invariant{Restored}},

@@ -243,6 +243,7 @@ func (c *Cluster) play(q wallet.PlayRequest, staleEvaluation *staleEvaluation) c
 			played := &wallet.Play{PlayRequest: q, Basis: basis, WinMinor: min(step.win, ev.MaxWinMinor), Closed: step.closed, DrawsDigest: step.digest, Draws: 1}
 			if s.Head().Version >= wallet.Version {
 				played.RequestID = q.Step % 3 // some steps have none
+				step.scale(played, &ev)
 			}
 			played.Actor = q.Person
 			if !step.closed {
@@ -259,6 +260,19 @@ type step struct {
 	win    int64
 	closed bool
 	digest wallet.Hash
+}
+
+// scale gives most builds a unit stake, and their wins a fraction of a minor unit.
+func (s *step) scale(played *wallet.Play, ev *wallet.Evaluation) {
+	units := [...]int64{0, 100, 88, 243}
+	if played.UnitStake = units[int(ev.Digest[1])%len(units)]; played.UnitStake == 0 {
+		return
+	}
+	if played.WinMinor+1 >= ev.MaxWinMinor {
+		played.WinMinor = 0
+		return
+	}
+	played.WinFraction = int64(s.digest[2]) % played.UnitStake * (wallet.FractionsPerMinor / played.UnitStake)
 }
 
 // draw stands in for a game module. It derives a game step's outcome from a hash of

@@ -229,7 +229,7 @@ func (w *workload) violation(format string, args ...any) {
 func fill(r *history.Record, res *wallet.Result) {
 	r.Epoch, r.ShardSeq, r.ShardHash, r.WalletSeq = res.Epoch, res.Seq, res.Hash.String(), res.WalletSeq
 	r.BalanceMinor, r.CostMinor, r.WinMinor, r.RoundWinMinor, r.RoundOpen = res.BalanceMinor, res.CostMinor, res.WinMinor, res.RoundWinMinor, res.RoundOpen
-	r.Incident = res.Incident
+	r.Incident, r.HasBalance, r.CarryFraction = res.Incident, true, res.Carry.Fraction
 	if res.Session != 0 {
 		r.Session = wallet.Ref{Wallet: res.Wallet, Number: res.Session}.String()
 	}

@@ -104,7 +104,8 @@ func (e *evaluator) replay(ctx context.Context, s *session, steps []recorded, se
 			e.step(ctx, s, step.seq, round, offered, op.PlayRequest, op.Basis, seed, func(out gamelogic.Outcome, err error) string {
 				return compare(e.loaded[op.Digest].Manifest(), op, out, err)
 			})
-			round.State, round.WonMinor, offered = op.State, round.WonMinor+op.WinMinor, op.NextActions
+			round.State, offered = op.State, op.NextActions
+			round.AddWin(op.WinMinor, op.WinFraction)
 		case *wallet.Incident:
 			enter(&op.PlayRequest)
 			e.step(ctx, s, step.seq, round, offered, op.PlayRequest, op.Basis, seed, func(out gamelogic.Outcome, err error) string {
@@ -179,6 +180,8 @@ func compare(m *gamelogic.Manifest, op *wallet.Play, out gamelogic.Outcome, err 
 		return "the draws differ"
 	case out.WinMinor != op.WinMinor:
 		return fmt.Sprintf("the win is %d, recorded %d", out.WinMinor, op.WinMinor)
+	case out.WinFraction != op.WinFraction || m.UnitStake != op.UnitStake:
+		return "the fraction of the win or the unit stake differs"
 	case out.Closed != op.Closed || !bytes.Equal(out.State, op.State):
 		return "the round's state differs"
 	case offered != op.NextActions:

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/record"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -175,20 +176,23 @@ func (x *extract) next(seq uint64, input, result []byte) error {
 	return nil
 }
 
-// paid records a payout that does not follow from the rest of the record. It leaves paid rounds
+// paid records a payout that does not follow from the rest of the record. It leaves other rounds
 // alone, because the verifier of v0.2.0 rejects unknown fields.
 func (x *extract) paid(res *wallet.Result, amountMinor int64) {
-	if res.Free.GrantID != "" && (amountMinor != x.round.WinMinor || x.round.Refunded()) {
+	carried := res.Carry.CarriedMinor != 0 || res.Carry.Fraction != res.Carry.BeforeFraction
+	if (res.Free.GrantID != "" || carried) && (amountMinor != x.round.WinMinor || x.round.Refunded()) {
 		x.round.PaidMinor = &amountMinor
 	}
 }
 
 func (x *extract) play(seq uint64, o *wallet.Play, result []byte) error {
 	x.step(seq, o.PlayRequest, o.Basis, record.Step{
-		WinMinor: o.WinMinor, Closed: o.Closed, NextActions: o.NextActions, State: hex.EncodeToString(o.State),
+		WinMinor: o.WinMinor, WinFraction: o.WinFraction, Closed: o.Closed, NextActions: o.NextActions, State: hex.EncodeToString(o.State),
 		Draws: o.Draws, DrawsDigest: o.DrawsDigest.String(), Presentation: o.Presentation,
 	})
-	x.round.WinMinor += o.WinMinor
+	total := gamelogic.Step{WonMinor: x.round.WinMinor, WonFraction: x.round.WinFraction}
+	total.AddWin(o.WinMinor, o.WinFraction)
+	x.round.WinMinor, x.round.WinFraction = total.WonMinor, total.WonFraction
 	if x.round.Closed = o.Closed; !o.Closed {
 		return nil
 	}

@@ -43,12 +43,14 @@ type Round struct {
 	// Resolution is "1" if staff refunded the round, "2" if they paid its win so far, and
 	// otherwise empty.
 	Resolution string `json:"resolution,omitempty"`
-	// PaidMinor is what the ledger paid for a free round that was capped or refunded. It is
-	// omitted for all other rounds.
+	// PaidMinor is what the ledger paid for a free round that was capped or refunded, or for a
+	// round whose payout the wallet's carry changed. It is omitted for all other rounds.
 	PaidMinor *int64 `json:"paid_minor,omitempty"`
 	// SeedDiscarded is true if a recovery ended the session without revealing its seed.
 	SeedDiscarded bool   `json:"seed_discarded,omitempty"`
 	Steps         []Step `json:"steps"`
+	// WinFraction is the win beyond WinMinor, over gamelogic.FractionsPerMinor.
+	WinFraction int64 `json:"win_fraction,omitempty"`
 }
 
 // Refunded reports whether staff returned the round's cost and voided its wins.
@@ -105,6 +107,8 @@ type Step struct {
 	// Incident is the kind of module fault, if any. If it is set, the outcome contains
 	// only the draws.
 	Incident string `json:"incident,omitempty"`
+	// WinFraction is the win beyond WinMinor, over gamelogic.FractionsPerMinor.
+	WinFraction int64 `json:"win_fraction,omitempty"`
 }
 
 var (

@@ -65,10 +65,14 @@ func (r *Round) replay(ctx context.Context, g gamelogic.Game) ([]Replayed, error
 		if err != nil {
 			return list, err
 		}
-		at.State, at.WonMinor = again.State, at.WonMinor+again.WinMinor
+		at.State = again.State
+		at.AddWin(again.WinMinor, again.WinFraction)
 	}
 	if at.WonMinor != r.WinMinor {
 		return list, &MismatchError{len(r.Steps), "the win of the round", fmt.Sprint(r.WinMinor), fmt.Sprint(at.WonMinor)}
+	}
+	if at.WonFraction != r.WinFraction {
+		return list, &MismatchError{len(r.Steps), "the fraction of the round's win", fmt.Sprint(r.WinFraction), fmt.Sprint(at.WonFraction)}
 	}
 	return list, nil
 }
@@ -199,6 +203,7 @@ func (s *Step) compare(step int, again *Replayed, m *gamelogic.Manifest) error {
 		{"the number of draws", fmt.Sprint(s.Draws), fmt.Sprint(len(again.Draws))},
 		{"the digest of the draws", s.DrawsDigest, hex.EncodeToString(again.DrawsDigest[:])},
 		{"the win", fmt.Sprint(s.WinMinor), fmt.Sprint(again.WinMinor)},
+		{"the fraction of the win", fmt.Sprint(s.WinFraction), fmt.Sprint(again.WinFraction)},
 		{"closed", fmt.Sprint(s.Closed), fmt.Sprint(again.Closed)},
 		{"the mask of next actions", fmt.Sprintf("%#x", s.NextActions), fmt.Sprintf("%#x", mask)},
 		{"the state", none(s.State), none(hex.EncodeToString(again.State))},

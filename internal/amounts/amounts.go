@@ -17,6 +17,9 @@ type Amounts struct {
 	PaidMinor int64
 	// StepWinMinor is the win of one step, which a refund may still void.
 	StepWinMinor int64
+	// CarryChangeFraction is the change in the part of a minor unit that the wallet carries. The
+	// other amounts are the whole units that moved.
+	CarryChangeFraction int64
 
 	// GrantID is the grant of free rounds that the operation belongs to, if any.
 	GrantID string
@@ -33,7 +36,7 @@ type Amounts struct {
 
 // Of returns the amounts of an applied operation of any ledger version.
 func Of(op wallet.Op, res *wallet.Result) Amounts {
-	a := Amounts{GrantID: res.Free.GrantID, FreeStakeMinor: res.Free.StakeMinor}
+	a := Amounts{GrantID: res.Free.GrantID, FreeStakeMinor: res.Free.StakeMinor, CarryChangeFraction: res.Carry.Fraction - res.Carry.BeforeFraction}
 	switch o := op.(type) {
 	case *wallet.Deposit, *wallet.Withdraw, *wallet.Reverse, *wallet.Chargeback:
 		a.PaymentMinor = res.WinMinor - res.CostMinor - res.ShortfallMinor

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
@@ -131,12 +132,13 @@ type session struct {
 }
 
 type round struct {
-	budget budget
-	mode   wallet.Mode
-	stake  int64
-	won    int64
-	next   uint32
-	state  []byte
+	budget      budget
+	mode        wallet.Mode
+	stake       int64
+	won         int64
+	wonFraction int64
+	next        uint32
+	state       []byte
 }
 
 // NewReplayer returns a Replayer that expects the journal's first record next.
@@ -227,14 +229,16 @@ func (p *Replayer) step(seq uint64, req wallet.PlayRequest, basis wallet.Basis, 
 		}
 	}
 	ev := wallet.Evaluation{
-		Basis: basis, ModeID: r.mode.ID, StakeMinor: r.stake, WonMinor: r.won, Offered: r.next, State: r.state, ClientSeed: s.clientSeed,
+		Basis: basis, ModeID: r.mode.ID, StakeMinor: r.stake, WonMinor: r.won, WonFraction: r.wonFraction, Offered: r.next, State: r.state, ClientSeed: s.clientSeed,
 		Sealed: s.sealed, KeyID: s.keyID, Algorithm: s.algorithm, SessionRef: ref,
 		MeterVersion: r.budget.meter, FuelPerStep: r.budget.fuel,
 	}
 	if play != nil {
 		s.round = nil
 		if !play.Closed {
-			s.round = &round{budget: r.budget, mode: r.mode, stake: r.stake, won: r.won + play.WinMinor, next: play.NextActions, state: play.State}
+			total := gamelogic.Step{WonMinor: r.won, WonFraction: r.wonFraction}
+			total.AddWin(play.WinMinor, play.WinFraction)
+			s.round = &round{budget: r.budget, mode: r.mode, stake: r.stake, won: total.WonMinor, wonFraction: total.WonFraction, next: play.NextActions, state: play.State}
 		}
 	}
 	return func(ctx context.Context) string { return p.check(ctx, s.epoch, req, ev, recorded) }, nil
@@ -277,6 +281,8 @@ func difference(recorded, again wallet.Op) string {
 		return "the draws differ"
 	case a.WinMinor != b.WinMinor:
 		return fmt.Sprintf("the win is %d, recorded %d", b.WinMinor, a.WinMinor)
+	case a.WinFraction != b.WinFraction || a.UnitStake != b.UnitStake:
+		return "the fraction of the win or the unit stake differs"
 	case !bytes.Equal(a.State, b.State) || a.Closed != b.Closed || a.NextActions != b.NextActions:
 		return "the round's state differs"
 	}

@@ -19,6 +19,7 @@ func (g *Gateway) addDetails(ctx context.Context, games []*edgereelv1.Game) {
 		cached, _ := g.gameDetails.Load(game.GetDigest())
 		known, found := cached.(*edgereelv1.Game)
 		game.Name, game.StakeMultipleMinor, game.Actions = known.GetName(), known.GetStakeMultipleMinor(), known.GetActions()
+		game.UnitStake = known.GetUnitStake()
 		return found
 	}
 	games = slices.DeleteFunc(slices.Clone(games), hasDetails)

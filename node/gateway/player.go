@@ -90,7 +90,7 @@ func (p *players) ListGames(ctx context.Context, _ *edgereelv1.ListGamesRequest)
 			m.Modes = append(m.Modes, &edgereelv1.Mode{Name: mode.Name, CostX100: mode.CostX100, Rtp: mode.RTP, MaxWinX: mode.MaxWinX})
 		}
 		if g.Manifest != nil {
-			m.Name, m.StakeMultipleMinor = g.Manifest.Name, g.Manifest.StakeMultipleMinor
+			m.Name, m.StakeMultipleMinor, m.UnitStake = g.Manifest.Name, g.Manifest.StakeMultipleMinor, g.Manifest.UnitStake
 			for _, a := range g.Manifest.Actions {
 				m.Actions = append(m.Actions, &edgereelv1.Action{Id: a.ID, Name: a.Name, Choices: a.Choices})
 			}

@@ -26,6 +26,7 @@ func WalletMessage(v *wallet.View) *edgereelv1.Wallet {
 		Wallet: v.Wallet.String(), Currency: v.Currency.Code, Exponent: uint32(v.Currency.Exponent),
 		BalanceMinor: v.BalanceMinor, HeldMinor: v.HeldMinor, DebtMinor: v.DebtMinor, WalletSeq: v.Seq, FreeRounds: activeGrants(v),
 	}
+	w.CarryFraction = v.CarryFraction
 	w.Limits, w.RealityCheck = limitMessages(v.Limits), realityMessage(v.Reality)
 	if !v.NextCommitment.IsZero() {
 		w.NextCommitment = v.NextCommitment.String()
@@ -46,7 +47,7 @@ func WalletMessage(v *wallet.View) *edgereelv1.Wallet {
 func roundMessage(id wallet.ID, r *wallet.RoundView) *edgereelv1.Round {
 	return &edgereelv1.Round{
 		Round: ref(id, r.Round), ModuleDigest: r.Digest.String(), Mode: r.Mode, StakeMinor: r.StakeMinor,
-		WinSoFarMinor: r.WinMinor, NextActions: r.NextActions, Frozen: r.Frozen, GrantId: r.GrantID,
+		WinSoFarMinor: r.WinMinor, WinSoFarFraction: r.WinFraction, NextActions: r.NextActions, Frozen: r.Frozen, GrantId: r.GrantID,
 	}
 }
 
@@ -65,6 +66,8 @@ func (s *Service) playResponse(r *wallet.Result, presentation []byte) *edgereelv
 		Round: ref(r.Wallet, r.Round), Step: r.Step, RoundOpen: r.RoundOpen, RoundWinMinor: r.RoundWinMinor,
 		NextActions: r.NextActions, ModuleDigest: r.Digest.String(), DrawsDigest: r.DrawsDigest.String(),
 		Presentation: presentation, Incident: r.Incident, FreeRound: freeRoundMessage(&r.Free),
+		UnitStake: r.Carry.UnitStake, StakeMinor: r.Carry.StakeMinor, RoundWinFraction: r.Carry.RoundWinFraction,
+		CarriedMinor: r.Carry.CarriedMinor, CarryFraction: r.Carry.Fraction,
 	}
 	if r.Reality.Valid {
 		both.reality.NetMinor, both.reality.ElapsedMs = r.Reality.NetMinor, r.Reality.ElapsedMS

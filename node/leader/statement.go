@@ -177,7 +177,7 @@ func (p *pager) voidWins(line *edgereelv1.StatementLine, r *wallet.Result) error
 	}
 	previous, err := p.before(r)
 	if previous != nil {
-		line.WinMinor = r.HeldMinor - previous.HeldMinor - line.GetCostMinor()
+		line.WinMinor = r.HeldMinor - previous.HeldMinor - line.GetCostMinor() - r.Carry.CarriedMinor
 	}
 	return err
 }
@@ -207,6 +207,7 @@ func lineOf(rec *wallet.Record) (*edgereelv1.StatementLine, error) {
 		GrantId: money.GrantID, FreeStakeMinor: money.FreeStakeMinor, CappedMinor: money.CappedMinor, Resolution: resolutionOf(op, money),
 		WalletSeq: r.WalletSeq, TimeMs: r.TimeMS, Kind: r.Kind.String(), ChangeMinor: r.BalanceMinor - r.BalanceBeforeMinor, BalanceMinor: r.BalanceMinor,
 		HeldMinor: r.HeldMinor, DebtMinor: r.DebtMinor, Game: r.Game, Step: r.Step, ShardSeq: r.Seq, ShardHash: r.Hash.String(),
+		CarryChangeFraction: money.CarryChangeFraction,
 	}
 	if r.Session != 0 {
 		l.Session = ref(r.Wallet, r.Session)

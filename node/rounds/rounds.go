@@ -138,7 +138,7 @@ func decide(ctx context.Context, module gamelogic.Game, req *wallet.PlayRequest,
 
 // position returns the round's current state as input for the game.
 func position(module gamelogic.Game, ev *wallet.Evaluation) gamelogic.Step {
-	step := gamelogic.Step{StakeMinor: ev.StakeMinor, WonMinor: ev.WonMinor, State: ev.State}
+	step := gamelogic.Step{StakeMinor: ev.StakeMinor, WonMinor: ev.WonMinor, WonFraction: ev.WonFraction, State: ev.State}
 	for _, m := range module.Manifest().Modes {
 		if m.ID == ev.ModeID {
 			step.Mode = m.Name
@@ -235,6 +235,7 @@ func evaluate(ctx context.Context, module gamelogic.Game, play Player, meta wall
 		Meta: meta, PlayRequest: req, Basis: ev.Basis,
 		WinMinor: out.WinMinor, Closed: out.Closed, NextActions: maskOf(module, out.NextActions), State: out.State,
 		DrawsDigest: out.DrawsDigest, Draws: uint32(out.DrawCount), Presentation: out.Presentation,
+		UnitStake: module.Manifest().UnitStake, WinFraction: out.WinFraction,
 	}, nil
 }
 

@@ -568,8 +568,10 @@ type FeedEvent struct {
 	CappedMinor int64 `protobuf:"varint,39,opt,name=capped_minor,json=cappedMinor,proto3" json:"capped_minor,omitempty"`
 	// The change in Wallet.carry_fraction. The other amounts are the whole units that moved.
 	CarryChangeFraction int64 `protobuf:"varint,40,opt,name=carry_change_fraction,json=carryChangeFraction,proto3" json:"carry_change_fraction,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// If set, the amounts in output are for this stake instead of the round's bet_minor.
+	UnitStake     int64 `protobuf:"varint,41,opt,name=unit_stake,json=unitStake,proto3" json:"unit_stake,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FeedEvent) Reset() {
@@ -882,6 +884,13 @@ func (x *FeedEvent) GetCarryChangeFraction() int64 {
 	return 0
 }
 
+func (x *FeedEvent) GetUnitStake() int64 {
+	if x != nil {
+		return x.UnitStake
+	}
+	return 0
+}
+
 var File_edgereel_v1_feed_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_feed_proto_rawDesc = "" +
@@ -921,7 +930,7 @@ const file_edgereel_v1_feed_proto_rawDesc = "" +
 	"\bkept_seq\x18\x01 \x01(\x04R\akeptSeq\x12\x1e\n" +
 	"\vlost_to_seq\x18\x02 \x01(\x04R\tlostToSeq\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\rR\x05epoch\x12\x18\n" +
-	"\acluster\x18\x04 \x01(\tR\acluster\"\x8c\n" +
+	"\acluster\x18\x04 \x01(\tR\acluster\"\xab\n" +
 	"\n" +
 	"\tFeedEvent\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x0e\n" +
@@ -971,7 +980,9 @@ const file_edgereel_v1_feed_proto_rawDesc = "" +
 	"\x06output\x18% \x01(\fR\x06output\x12=\n" +
 	"\adetails\x18& \x03(\v2#.edgereel.v1.FeedEvent.DetailsEntryR\adetails\x12!\n" +
 	"\fcapped_minor\x18' \x01(\x03R\vcappedMinor\x122\n" +
-	"\x15carry_change_fraction\x18( \x01(\x03R\x13carryChangeFraction\x1a:\n" +
+	"\x15carry_change_fraction\x18( \x01(\x03R\x13carryChangeFraction\x12\x1d\n" +
+	"\n" +
+	"unit_stake\x18) \x01(\x03R\tunitStake\x1a:\n" +
 	"\fDetailsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x012\xa7\x01\n" +

@@ -238,8 +238,11 @@ type Game struct {
 	Name               string    `protobuf:"bytes,7,opt,name=name,proto3" json:"name,omitempty"`
 	StakeMultipleMinor int64     `protobuf:"varint,8,opt,name=stake_multiple_minor,json=stakeMultipleMinor,proto3" json:"stake_multiple_minor,omitempty"`
 	Actions            []*Action `protobuf:"bytes,9,rep,name=actions,proto3" json:"actions,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// If set, the game takes any stake, even if a mode then costs a fraction of a minor unit.
+	// Scale a presentation by PlayResponse.unit_stake, because a round may use another release.
+	UnitStake     int64 `protobuf:"varint,10,opt,name=unit_stake,json=unitStake,proto3" json:"unit_stake,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Game) Reset() {
@@ -333,6 +336,13 @@ func (x *Game) GetActions() []*Action {
 		return x.Actions
 	}
 	return nil
+}
+
+func (x *Game) GetUnitStake() int64 {
+	if x != nil {
+		return x.UnitStake
+	}
+	return 0
 }
 
 type Action struct {
@@ -747,7 +757,7 @@ type PlayResponse struct {
 	FreeRound *FreeRoundStep `protobuf:"bytes,14,opt,name=free_round,json=freeRound,proto3" json:"free_round,omitempty"`
 	// The figures when this operation was committed. A retry returns the same ones.
 	RealityCheck *RealityCheck `protobuf:"bytes,15,opt,name=reality_check,json=realityCheck,proto3" json:"reality_check,omitempty"`
-	// The remaining fields are set only if the module has a unit stake. Multiply the amounts
+	// This and the next field are set only if the module has a unit stake. Multiply the amounts
 	// in its presentation by stake_minor / unit_stake to get minor units.
 	UnitStake int64 `protobuf:"varint,16,opt,name=unit_stake,json=unitStake,proto3" json:"unit_stake,omitempty"`
 	// The round's stake, in every step.
@@ -1204,7 +1214,7 @@ const file_edgereel_v1_player_proto_rawDesc = "" +
 	"\x05stale\x18\x03 \x01(\bR\x05stale\"\x12\n" +
 	"\x10ListGamesRequest\"<\n" +
 	"\x11ListGamesResponse\x12'\n" +
-	"\x05games\x18\x01 \x03(\v2\x11.edgereel.v1.GameR\x05games\"\x92\x02\n" +
+	"\x05games\x18\x01 \x03(\v2\x11.edgereel.v1.GameR\x05games\"\xb1\x02\n" +
 	"\x04Game\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +
@@ -1214,7 +1224,10 @@ const file_edgereel_v1_player_proto_rawDesc = "" +
 	"\aenabled\x18\x06 \x01(\bR\aenabled\x12\x12\n" +
 	"\x04name\x18\a \x01(\tR\x04name\x120\n" +
 	"\x14stake_multiple_minor\x18\b \x01(\x03R\x12stakeMultipleMinor\x12-\n" +
-	"\aactions\x18\t \x03(\v2\x13.edgereel.v1.ActionR\aactions\"F\n" +
+	"\aactions\x18\t \x03(\v2\x13.edgereel.v1.ActionR\aactions\x12\x1d\n" +
+	"\n" +
+	"unit_stake\x18\n" +
+	" \x01(\x03R\tunitStake\"F\n" +
 	"\x06Action\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +

@@ -2037,12 +2037,16 @@ type ReportedStep struct {
 	BalanceMinor  int64  `protobuf:"varint,6,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
 	// The node reads the remaining fields from its journal. They are empty if the operation
 	// is not a game step, or if the record is lost.
-	Step          uint64 `protobuf:"varint,7,opt,name=step,proto3" json:"step,omitempty"`
-	Action        uint32 `protobuf:"varint,8,opt,name=action,proto3" json:"action,omitempty"`
-	Choice        uint32 `protobuf:"varint,9,opt,name=choice,proto3" json:"choice,omitempty"`
-	Output        []byte `protobuf:"bytes,10,opt,name=output,proto3" json:"output,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Step   uint64 `protobuf:"varint,7,opt,name=step,proto3" json:"step,omitempty"`
+	Action uint32 `protobuf:"varint,8,opt,name=action,proto3" json:"action,omitempty"`
+	Choice uint32 `protobuf:"varint,9,opt,name=choice,proto3" json:"choice,omitempty"`
+	Output []byte `protobuf:"bytes,10,opt,name=output,proto3" json:"output,omitempty"`
+	// As in PlayResponse.
+	UnitStake        int64 `protobuf:"varint,11,opt,name=unit_stake,json=unitStake,proto3" json:"unit_stake,omitempty"`
+	RoundWinFraction int64 `protobuf:"varint,12,opt,name=round_win_fraction,json=roundWinFraction,proto3" json:"round_win_fraction,omitempty"`
+	CarriedMinor     int64 `protobuf:"varint,13,opt,name=carried_minor,json=carriedMinor,proto3" json:"carried_minor,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *ReportedStep) Reset() {
@@ -2143,6 +2147,27 @@ func (x *ReportedStep) GetOutput() []byte {
 		return x.Output
 	}
 	return nil
+}
+
+func (x *ReportedStep) GetUnitStake() int64 {
+	if x != nil {
+		return x.UnitStake
+	}
+	return 0
+}
+
+func (x *ReportedStep) GetRoundWinFraction() int64 {
+	if x != nil {
+		return x.RoundWinFraction
+	}
+	return 0
+}
+
+func (x *ReportedStep) GetCarriedMinor() int64 {
+	if x != nil {
+		return x.CarriedMinor
+	}
+	return 0
 }
 
 var File_edgereel_v1_report_proto protoreflect.FileDescriptor
@@ -2330,7 +2355,7 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\bcoverage\x18\x01 \x01(\v2\x1b.edgereel.v1.ReportCoverageR\bcoverage\x120\n" +
 	"\x05round\x18\x02 \x01(\v2\x1a.edgereel.v1.ReportedRoundR\x05round\x12/\n" +
 	"\x05steps\x18\x03 \x03(\v2\x19.edgereel.v1.ReportedStepR\x05steps\x12&\n" +
-	"\x0fnext_page_token\x18\x04 \x01(\tR\rnextPageToken\"\x8c\x02\n" +
+	"\x0fnext_page_token\x18\x04 \x01(\tR\rnextPageToken\"\xfe\x02\n" +
 	"\fReportedStep\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\rR\x05epoch\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x12\n" +
@@ -2342,7 +2367,11 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\x06action\x18\b \x01(\rR\x06action\x12\x16\n" +
 	"\x06choice\x18\t \x01(\rR\x06choice\x12\x16\n" +
 	"\x06output\x18\n" +
-	" \x01(\fR\x06output2\xb7\x05\n" +
+	" \x01(\fR\x06output\x12\x1d\n" +
+	"\n" +
+	"unit_stake\x18\v \x01(\x03R\tunitStake\x12,\n" +
+	"\x12round_win_fraction\x18\f \x01(\x03R\x10roundWinFraction\x12#\n" +
+	"\rcarried_minor\x18\r \x01(\x03R\fcarriedMinor2\xb7\x05\n" +
 	"\rReportService\x12M\n" +
 	"\n" +
 	"GetRevenue\x12\x1e.edgereel.v1.GetRevenueRequest\x1a\x1f.edgereel.v1.GetRevenueResponse\x12M\n" +

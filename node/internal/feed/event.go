@@ -69,7 +69,7 @@ func eventOf(op wallet.Op, res *wallet.Result, operator string) *edgereelv1.Feed
 		ChangeMinor: res.BalanceMinor - res.BalanceBeforeMinor, BalanceMinor: res.BalanceMinor, HeldMinor: res.HeldMinor, DebtMinor: res.DebtMinor,
 		AmountMinor: a.PaymentMinor, CostMinor: a.StakeMinor, WinMinor: a.PaidMinor, RoundWinMinor: res.RoundWinMinor,
 		Game: res.Game, Step: res.Step, OpensRound: a.OpensRound, ClosesRound: a.EndsRound,
-		Grant: a.GrantID, PromotionMinor: a.FreeStakeMinor, CappedMinor: a.CappedMinor,
+		Grant: a.GrantID, PromotionMinor: a.FreeStakeMinor, CappedMinor: a.CappedMinor, CarryChangeFraction: a.CarryChangeFraction,
 	}
 	if res.Wallet != (wallet.ID{}) {
 		e.Wallet = res.Wallet.String()
@@ -106,7 +106,7 @@ func addDetails(e *edgereelv1.FeedEvent, op wallet.Op) {
 			"expires_at_ms": strconv.FormatInt(o.ExpiresAtMS, 10), "max_win_minor": strconv.FormatInt(o.MaxWinMinor, 10),
 		}
 	case *wallet.Play:
-		if e.Output = o.Presentation; e.GetOpensRound() {
+		if e.Output, e.UnitStake = o.Presentation, o.UnitStake; e.GetOpensRound() {
 			e.Mode, e.BetMinor = o.Mode, o.StakeMinor
 		}
 		if o.Person != "" {

@@ -50,6 +50,7 @@ func addOutput(journal *storage.Journal, round string, step *edgereelv1.Reported
 	play, ok := op.(*wallet.Play)
 	if ok && result.Epoch == step.GetEpoch() && (wallet.Ref{Wallet: result.Wallet, Number: result.Round}).String() == round {
 		step.Step, step.Action, step.Choice, step.Output = play.Step, play.Action, play.Choice, play.Presentation
+		step.UnitStake, step.RoundWinFraction, step.CarriedMinor = play.UnitStake, result.Carry.RoundWinFraction, result.Carry.CarriedMinor
 	}
 	return nil
 }

@@ -6,19 +6,19 @@ export interface RenewRequest {  }
 export interface GameAccess { token: string; expiresInMs: string; endsInMs: string; wallet: string; game: string; language: string; lobbyUrl: string; demo: boolean; pageUrl: string; moduleDigest: string }
 export interface RenewResponse { access: GameAccess }
 export interface OperatorGetWalletRequest { wallet: string; stale: boolean }
-export interface Round { round: string; moduleDigest: string; mode: string; stakeMinor: string; winSoFarMinor: string; nextActions: number; frozen: boolean; grantId: string }
+export interface Round { round: string; moduleDigest: string; mode: string; stakeMinor: string; winSoFarMinor: string; nextActions: number; frozen: boolean; grantId: string; winSoFarFraction: string }
 export interface PresentationRules { noAutoplay: boolean; noTurbo: boolean; noLossCelebration: boolean; showNetPosition: boolean; showElapsedTime: boolean }
 export interface GameRules { betLevelsMinor: string[]; defaultBetMinor: string; minStakeMinor: string; maxStakeMinor: string; maxRoundCostMinor: string; modes: string[]; minCycleMs: string; realityCheckIntervalMs: string; presentation: PresentationRules }
 export interface Session { session: string; game: string; commitment: string; clientSeed: string; nextStep: string; rounds: string; openRound: Round; closed: boolean; rules: GameRules }
 export interface FreeRounds { grantId: string; games: string[]; stakeMinor: string; rounds: number; roundsLeft: number; expiresAtMs: string; maxWinMinor: string; wonMinor: string; state: string; roundsPlayed: number }
 export interface RealityCheck { netMinor: string; elapsedMs: string }
 export interface PlayerLimit { kind: string; value: string; used: string; resetsAtMs: string; pendingValue: string; pendingAtMs: string }
-export interface Wallet { wallet: string; currency: string; exponent: number; balanceMinor: string; heldMinor: string; walletSeq: string; sessions: Session[]; debtMinor: string; nextCommitment: string; freeRounds: FreeRounds[]; realityCheck: RealityCheck; limits: PlayerLimit[] }
+export interface Wallet { wallet: string; currency: string; exponent: number; balanceMinor: string; heldMinor: string; walletSeq: string; sessions: Session[]; debtMinor: string; nextCommitment: string; freeRounds: FreeRounds[]; realityCheck: RealityCheck; limits: PlayerLimit[]; carryFraction: string }
 export interface Position { shard: number; epoch: number; shardSeq: string; shardHash: string; walletSeq: string; shardTimeMs: string; receiptSalt: string; node: string }
 export interface PlayerBlock { play: boolean; deposits: boolean; withdrawals: boolean; reason: string; person: string; timeMs: string }
 export interface OperatorGetWalletResponse { wallet: Wallet; position: Position; stale: boolean; block: PlayerBlock; tokenGeneration: string }
 export interface LookUpTransactionRequest { wallet: string; transactionId: string }
-export interface StatementLine { walletSeq: string; timeMs: string; kind: string; changeMinor: string; balanceMinor: string; heldMinor: string; debtMinor: string; costMinor: string; winMinor: string; transactionId: string; originalTransactionId: string; game: string; session: string; round: string; step: string; reason: string; person: string; shardSeq: string; shardHash: string; actor: string; personVerified: boolean; amountMinor: string; paidMinor: string; grantId: string; freeStakeMinor: string; cappedMinor: string; resolution: string }
+export interface StatementLine { walletSeq: string; timeMs: string; kind: string; changeMinor: string; balanceMinor: string; heldMinor: string; debtMinor: string; costMinor: string; winMinor: string; transactionId: string; originalTransactionId: string; game: string; session: string; round: string; step: string; reason: string; person: string; shardSeq: string; shardHash: string; actor: string; personVerified: boolean; amountMinor: string; paidMinor: string; grantId: string; freeStakeMinor: string; cappedMinor: string; resolution: string; carryChangeFraction: string }
 export interface LookUpTransactionResponse { state: string; meaning: string; wallet: string; currency: string; exponent: number; transaction: StatementLine; reversal: StatementLine; position: Position }
 export interface GetStatementRequest { wallet: string; fromMs: string; toMs: string; limit: number; cursor: string; newestFirst: boolean }
 export interface GetStatementResponse { wallet: string; currency: string; exponent: number; openingMinor: string; closingMinor: string; lines: StatementLine[]; nextCursor: string; earlier: string; position: Position }
@@ -101,7 +101,7 @@ export interface ListTransactionsResponse { coverage: ReportCoverage; transactio
 export interface ListRoundsRequest { wallet: string; limit: number; pageToken: string }
 export interface ListRoundsResponse { coverage: ReportCoverage; rounds: ReportedRound[]; nextPageToken: string }
 export interface GetRoundRequest { round: string; pageToken: string }
-export interface ReportedStep { epoch: number; seq: string; kind: string; timeMs: string; roundWinMinor: string; balanceMinor: string; step: string; action: number; choice: number; output: string }
+export interface ReportedStep { epoch: number; seq: string; kind: string; timeMs: string; roundWinMinor: string; balanceMinor: string; step: string; action: number; choice: number; output: string; unitStake: string; roundWinFraction: string; carriedMinor: string }
 export interface GetRoundResponse { coverage: ReportCoverage; round: ReportedRound; steps: ReportedStep[]; nextPageToken: string }
 export interface ListTrafficBlocksRequest {  }
 export interface TrafficBlock { target: string; cause: string; expiresMs: string; calls: string }
@@ -116,8 +116,10 @@ export interface Studio { studio: string; keys: StudioKey[] }
 export interface ListStudiosResponse { studios: Studio[] }
 export interface ListReleasesRequest { game: string }
 export interface Mode { name: string; costX100: number; rtp: string; maxWinX: string }
-export interface ReleaseStep { state: string; person: string; reason: string; atMs: string; shareX10000: number; actor: string; personVerified: boolean }
-export interface Release { game: string; version: string; family: string; variant: string; studio: string; keyId: string; state: string; canaryShareX10000: number; module: string; envelope: string; parSheet: string; report: string; moduleBytes: string; modes: Mode[]; history: ReleaseStep[]; registrySeq: string; frontEnd: string }
+export interface ReleaseStep { state: string; person: string; reason: string; atMs: string; shareX10000: number; actor: string; personVerified: boolean; acceptedReport: string }
+export interface CheckProgress { node: string; stage: string; done: string; total: string; remainingMs: string; exceedsBudget: boolean }
+export interface ReleaseReview { summary: string; shown: string[]; open: string[]; warnings: string[]; earlier: string[] }
+export interface Release { game: string; version: string; family: string; variant: string; studio: string; keyId: string; state: string; canaryShareX10000: number; module: string; envelope: string; parSheet: string; report: string; moduleBytes: string; modes: Mode[]; history: ReleaseStep[]; registrySeq: string; frontEnd: string; unproved: boolean; check: CheckProgress; review: ReleaseReview }
 export interface ListReleasesResponse { releases: Release[]; registrySeq: string }
 export interface GetReleaseRequest { game: string; version: string }
 export interface ModeTally { version: string; mode: string; rounds: string; incidents: string; returnX1000000: string }

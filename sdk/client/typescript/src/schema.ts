@@ -15,6 +15,7 @@ export interface Round {
   readonly nextActions: number;
   readonly frozen: boolean;
   readonly grantId: string;
+  readonly winSoFarFraction: bigint;
 }
 
 export interface PresentationRules {
@@ -89,6 +90,7 @@ export interface Wallet {
   readonly freeRounds: FreeRounds[];
   readonly realityCheck?: RealityCheck;
   readonly limits: PlayerLimit[];
+  readonly carryFraction: bigint;
 }
 
 export interface Position {
@@ -134,6 +136,7 @@ export interface Game {
   readonly name: string;
   readonly stakeMultipleMinor: bigint;
   readonly actions: Action[];
+  readonly unitStake: bigint;
 }
 
 export interface ListGamesResponse {
@@ -190,6 +193,11 @@ export interface PlayResponse {
   readonly costMinor: bigint;
   readonly freeRound?: FreeRoundStep;
   readonly realityCheck?: RealityCheck;
+  readonly unitStake: bigint;
+  readonly stakeMinor: bigint;
+  readonly roundWinFraction: bigint;
+  readonly carriedMinor: bigint;
+  readonly carryFraction: bigint;
 }
 
 export interface LookUpStepRequest {
@@ -319,6 +327,7 @@ export const fields: Record<string, Record<string, string>> = {
     nextActions: "number",
     frozen: "boolean",
     grantId: "string",
+    winSoFarFraction: "bigint",
   },
   PresentationRules: {
     noAutoplay: "boolean",
@@ -386,6 +395,7 @@ export const fields: Record<string, Record<string, string>> = {
     freeRounds: "FreeRounds[]",
     realityCheck: "RealityCheck?",
     limits: "PlayerLimit[]",
+    carryFraction: "bigint",
   },
   Position: {
     shard: "number",
@@ -425,6 +435,7 @@ export const fields: Record<string, Record<string, string>> = {
     name: "string",
     stakeMultipleMinor: "bigint",
     actions: "Action[]",
+    unitStake: "bigint",
   },
   ListGamesResponse: {
     games: "Game[]",
@@ -475,6 +486,11 @@ export const fields: Record<string, Record<string, string>> = {
     costMinor: "bigint",
     freeRound: "FreeRoundStep?",
     realityCheck: "RealityCheck?",
+    unitStake: "bigint",
+    stakeMinor: "bigint",
+    roundWinFraction: "bigint",
+    carriedMinor: "bigint",
+    carryFraction: "bigint",
   },
   LookUpStepRequest: {
     wallet: "string",

@@ -340,6 +340,7 @@ export class Session {
       stakeMinor,
       grantId,
       winSoFarMinor,
+      winSoFarFraction: played.roundWinFraction,
       nextActions,
       frozen: played.incident !== "",
     };
