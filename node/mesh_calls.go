@@ -21,6 +21,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/regionmap"
 	"github.com/edgereel/edgereel/node/internal/relay"
 	"github.com/edgereel/edgereel/node/internal/repair"
+	"github.com/edgereel/edgereel/node/internal/shardsettings"
 	"github.com/edgereel/edgereel/node/internal/trust"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/router"
@@ -56,6 +57,9 @@ var meshMethods = map[string]func(*Node, meshCall) ([]byte, error){
 	peers.MethodSegment:    func(n *Node, c meshCall) ([]byte, error) { return peers.ServeSegment(n.replicas, c.body) },
 	peers.MethodSegmentIndex: func(n *Node, c meshCall) ([]byte, error) {
 		return peers.ServeSegmentIndex(n.replicas, c.body)
+	},
+	shardsettings.Method: func(n *Node, c meshCall) ([]byte, error) {
+		return n.shardSettings().Serve(c.ctx, c.body)
 	},
 	peers.MethodHello: func(n *Node, c meshCall) ([]byte, error) {
 		return peers.ServeHello(n.replicas, n.registryLog, c.peer, c.body)

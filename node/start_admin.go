@@ -1,13 +1,17 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/node/internal/monitor"
 	"github.com/edgereel/edgereel/node/internal/peers"
+	"github.com/edgereel/edgereel/node/telemetry"
 )
 
 func (n *Node) startAdmin() error {
@@ -35,10 +39,7 @@ func (n *Node) startAdmin() error {
 // stopped making progress. Such a replica still takes part in Raft heartbeats, so no
 // other node would notice the stall.
 func (n *Node) watchLiveness() {
-	for _, r := range n.replicas.All() {
-		id := r.Shard
-		n.tel.Health.Live.Check(fmt.Sprintf("shard %d", id), r.Group.Stalled)
-	}
+	n.checkReplicas(n.tel.Health.Live, func(r *replica.Replica) error { return r.Group.Stalled() })
 	if n.registryLog != nil {
 		n.tel.Health.Live.Check("registry", n.registryLog.Stalled)
 	}
@@ -48,16 +49,37 @@ func (n *Node) watchLiveness() {
 // are ready. A node without replicas is ready if it can reach a shard's leader. Unlike
 // liveness, readiness depends on a quorum.
 func (n *Node) watchReadiness() {
-	for _, s := range n.cfg.Votes() {
-		r := n.replicas.Get(s.ID)
-		n.tel.Health.Ready.Check(fmt.Sprintf("shard %d", s.ID), func() error { return monitor.Ready(r, n.roster) })
+	// A replica that is arriving or leaving must not take its host out of service.
+	counts := func(r *replica.Replica) bool {
+		return n.roster.InService(r.Shard) && !n.placement.Now().MovingAway(r.Shard, n.cfg.Node)
 	}
-	if len(n.replicas.All()) == 0 {
-		u := &monitor.Upstream{
-			Shards: n.cfg.Shards, Roster: n.roster, Witness: peers.Witness{Mesh: n.mesh, RPC: n.rpc}, Ready: n.tel.Health.Ready, Log: n.log,
+	n.checkReplicas(n.tel.Health.Ready, func(r *replica.Replica) error {
+		if !counts(r) {
+			return nil
 		}
-		u.Register()
-		n.runUntilClose("readiness of the edge", u.Run)
+		return monitor.Ready(r, n.roster)
+	})
+	u := &monitor.Upstream{
+		Shards: n.roster.Shards, HasReplicas: func() bool { return slices.ContainsFunc(n.replicas.All(), counts) },
+		Roster: n.roster, Witness: peers.Witness{Mesh: n.mesh, RPC: n.rpc}, Ready: n.tel.Health.Ready, Log: n.log,
 	}
+	u.Register()
+	n.runUntilClose("readiness without replicas", u.Run)
 	n.tel.Health.Started()
+}
+
+// checkReplicas adds a condition to a probe for each present and future replica.
+func (n *Node) checkReplicas(probe *telemetry.Probe, check func(*replica.Replica) error) {
+	register := func(shard uint32) {
+		probe.Check(fmt.Sprintf("shard %d", shard), func() error {
+			if r := n.replicas.Get(shard); r != nil {
+				return check(r)
+			}
+			return nil
+		})
+	}
+	for _, r := range n.replicas.All() { // before the probe can first pass
+		register(r.Shard)
+	}
+	n.forEachReplica("probes of replicas", func(_ context.Context, r *replica.Replica) { register(r.Shard) })
 }

@@ -1,11 +1,14 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/objectstore/target"
+	"github.com/edgereel/edgereel/internal/placement"
+	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/shipper"
 )
@@ -23,22 +26,31 @@ func (n *Node) startBackup() error {
 	}
 	cfg := shipper.Config{
 		Node: n.cfg.Node, Writer: writer, Recipients: n.cfg.Backup.Recipients, Retention: n.cfg.Backup.Retention(),
-		Groups: []uint32{backup.Registry}, Sources: map[uint32]shipper.Source{}, Keys: &shipper.NodeKeys{Store: n.keys, SegmentRecords: n.opts.SegmentRecords},
+		Groups:   func() []uint32 { return append([]uint32{backup.Registry}, n.shardIDs()...) },
+		Keys:     &shipper.NodeKeys{Store: n.keys, SegmentRecords: n.opts.SegmentRecords, Placement: n.newestPlacement},
 		Interval: n.opts.BackupInterval, Metrics: n.tel.Metrics, Now: n.now, Log: n.log,
 	}
-	if n.registryLog != nil {
-		cfg.Sources[backup.Registry] = shipper.Registry{Group: n.registryLog, State: n.registry.State, Blobs: n.blobs, Now: n.now}
-	}
-	for _, s := range n.cfg.Shards {
-		cfg.Groups = append(cfg.Groups, s.ID)
-		if r := n.replicas.Get(s.ID); r != nil {
-			cfg.Sources[s.ID] = shipper.Shard{Group: r.Group, ID: s.ID, Journal: r.Journal, Now: n.now}
-		}
-	}
 	n.backup.Shipper = shipper.New(cfg)
+	if n.registryLog != nil {
+		n.runUntilClose("backup of the registry", func(ctx context.Context) {
+			n.backup.Shipper.Offer(ctx, backup.Registry, shipper.Registry{Group: n.registryLog, State: n.registry.State, Blobs: n.blobs, Now: n.now})
+		})
+	}
+	n.forEachReplica("backup of the shards", func(ctx context.Context, r *replica.Replica) {
+		n.backup.Shipper.Offer(ctx, r.Shard, shipper.Shard{Group: r.Group, ID: r.Shard, Journal: r.Journal, Now: n.now})
+	})
 	n.runUntilClose("backup", n.backup.Shipper.Run)
 	n.log.Info("backup started", "target", writer.Store.String(), "signer", writer.Signer())
 	return nil
+}
+
+// newestPlacement includes a change that the registry has applied and the node has not followed yet.
+func (n *Node) newestPlacement() *placement.Placement {
+	followed := n.placement.Now()
+	if recorded := n.registry.State().Placement(); recorded != nil && recorded.Seq > followed.Seq {
+		return placement.Resolve(&n.cfg, recorded)
+	}
+	return followed
 }
 
 func (n *Node) openBackup() (*backup.Writer, error) {

@@ -1,13 +1,45 @@
 package node
 
-import "github.com/edgereel/edgereel/node/internal/brands"
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/edgereel/edgereel/internal/replica"
+	"github.com/edgereel/edgereel/node/internal/brands"
+	"github.com/edgereel/edgereel/node/internal/shardsettings"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+const profilesTimeout = time.Second
 
 // startBrands starts copying the profiles of operators from the registry to the shards.
 func (n *Node) startBrands() *brands.Store {
-	store := &brands.Store{Node: n.cfg.Node, Registry: n.registry, Configured: n.cfg.Operators, Now: n.now, Log: n.log}
-	for _, s := range n.cfg.Votes() {
-		store.Shards = append(store.Shards, n.replicas.Get(s.ID).Group)
-	}
-	n.runUntilClose("operator profiles", store.Run)
+	store := &brands.Store{Node: n.cfg.Node, Registry: n.registry, InShards: n.profilesInShards, Configured: n.cfg.Operators, Now: n.now, Log: n.log}
+	n.forEachReplica("operator profiles", func(ctx context.Context, r *replica.Replica) { store.Run(ctx, r.Group) })
 	return store
+}
+
+// profilesInShards reads the local replicas. A voter without any asks the leaders.
+func (n *Node) profilesInShards(ctx context.Context) (profiles []wallet.Operator) {
+	local := n.servingReplicas()
+	for _, r := range local {
+		r.Group.View(func(sh *wallet.Shard) { profiles = append(profiles, sh.OperatorProfiles()...) })
+	}
+	if len(local) > 0 || n.relay.IsEdge() {
+		return profiles
+	}
+	ctx, cancel := context.WithTimeout(ctx, profilesTimeout)
+	defer cancel()
+	all, _ := n.shardSettings().Read(ctx) // every shard has every operator, so one response is enough
+	for _, op := range slices.Concat(all...) {
+		if profile, ok := op.(*wallet.Operator); ok {
+			profiles = append(profiles, *profile)
+		}
+	}
+	return profiles
+}
+
+func (n *Node) shardSettings() shardsettings.Service {
+	return shardsettings.Service{Node: n.cfg.Node, Replicas: n.replicas, Shards: n.shardIDs, LeaderOf: n.roster.LeaderOf, Mesh: n.rpc}
 }

@@ -140,7 +140,7 @@ func (n *Node) startGames() error {
 	n.onClose("releases", n.releases.Close)
 	_ = writeChecksums() // keeps the built-in games cached if the node crashes
 	n.games = catalog.Games{
-		Config: &n.cfg, Replicas: n.replicas, Registry: n.registry, Releases: n.releases, Blobs: n.blobs, Modules: n.releases.Builtins(),
+		Config: &n.cfg, Replicas: n.servingReplicas, Registry: n.registry, Releases: n.releases, Blobs: n.blobs, Modules: n.releases.Builtins(),
 	}
 	return nil
 }
@@ -148,11 +148,8 @@ func (n *Node) startGames() error {
 // startReleases starts installing modules and applying the registry's releases to the
 // shards.
 func (n *Node) startReleases() {
-	var shards []releases.Shard
-	for _, s := range n.cfg.Votes() {
-		shards = append(shards, n.replicas.Get(s.ID).Group)
-	}
-	n.releases.Start(shards)
+	n.releases.Start(nil)
+	n.forEachReplica("releases in the shards", func(ctx context.Context, r *replica.Replica) { n.releases.Reconcile(ctx, r.Group) })
 	// Components close in reverse order of registration. Register n.releases a second
 	// time, so that it stops before the shard replicas that it writes to.
 	n.onClose("releases of the shards", n.releases.Close)

@@ -1,15 +1,24 @@
 package node
 
 import (
+	"context"
+
+	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/node/internal/history"
 	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/storage"
 )
 
-func (n *Node) startHistory(journals map[uint32]*storage.Journal) {
+func (n *Node) startHistory() {
 	n.history = &history.Service{
-		Node: n.cfg.Node, Journals: journals, Mesh: n.rpc, Record: n.trust.RecordWriteOff, WriteOffs: n.writeOffs,
+		Node: n.cfg.Node, Mesh: n.rpc, Record: n.trust.RecordWriteOff, WriteOffs: n.writeOffs,
 		Report: n.tel.Metrics.History, Log: n.log,
+		Journal: func(shard uint32) *storage.Journal {
+			if r := n.replicas.Get(shard); r != nil {
+				return r.Journal
+			}
+			return nil
+		},
 		Up: func(node string) bool { // includes a node that is drained before its removal
 			m, known := n.gossip.Member(node)
 			return known && (m.State == membership.StateAlive || m.State == membership.StateSuspect)
@@ -18,7 +27,7 @@ func (n *Node) startHistory(journals map[uint32]*storage.Journal) {
 			if r := n.replicas.Get(shard); r != nil && len(r.Group.Voters()) > 0 {
 				return r.Group.Voters()
 			}
-			for _, s := range n.cfg.Shards {
+			for _, s := range n.placement.Now().Shards {
 				if s.ID == shard {
 					return n.roster.VotersOf(s.ID, s.Voters)
 				}
@@ -27,9 +36,7 @@ func (n *Node) startHistory(journals map[uint32]*storage.Journal) {
 		},
 	}
 	n.cluster.History = n.history
-	for shard := range journals {
-		n.wg.Go(func() { n.history.Run(n.ctx, shard) })
-	}
+	n.forEachReplica("history", func(ctx context.Context, r *replica.Replica) { n.history.Run(ctx, r.Shard, r.Journal) })
 }
 
 func (n *Node) writeOffs(shard uint32) []storage.WriteOff {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 
 	"go.opentelemetry.io/contrib/instrumentation/net/http/otelhttp"
 	"go.opentelemetry.io/otel/metric/noop"
@@ -17,17 +16,13 @@ import (
 	"github.com/edgereel/edgereel/node/internal/members"
 	"github.com/edgereel/edgereel/node/internal/regionmap"
 	"github.com/edgereel/edgereel/node/internal/reporting"
-	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/play"
 )
 
 func (n *Node) startPublic() error {
-	auditor := &audit.Service{Node: n.cfg.Node, Modules: n.releases, Seeds: n.keys, Operator: gateway.AuditedOperator}
-	for _, s := range n.cfg.Votes() {
-		r := n.replicas.Get(s.ID)
-		auditor.Replicas = append(auditor.Replicas, audit.Replica{Shard: s.ID, State: r.Group, Journal: r.Journal})
-	}
+	auditor := &audit.Service{Node: n.cfg.Node, Modules: n.releases, Seeds: n.keys, Operator: gateway.AuditedOperator, Shards: n.auditedShards}
+	n.cluster.Load = n.monitor.Load
 	studio, err := n.newStudioService()
 	if err != nil {
 		return fmt.Errorf("serve studios: %w", err)
@@ -56,7 +51,7 @@ func (n *Node) startPublic() error {
 	if n.keys.Issuer() == nil {
 		n.log.Info("this node can verify tokens but cannot issue them")
 	}
-	reports := &reporting.Relay{Registry: n.games.Registry.State, Blobs: n.games.Blobs, Replicas: n.replicas, Log: n.log}
+	reports := &reporting.Relay{Registry: n.games.Registry.State, Blobs: n.games.Blobs, Replica: n.servingReplica, Log: n.log}
 	reports.Open(n.cfg.Analytics)
 	n.onClose("reports", reports.Close)
 	cfg.Reports = reports
@@ -78,15 +73,6 @@ func (n *Node) startPublic() error {
 	}
 	n.onClose("public address", func() error { return shutDown(public) })
 	return n.startStreams(g, handler)
-}
-
-// readableReplica returns this node's replica of a shard for stale reads. It returns nil if
-// there is none, or if it has diverged or stalled.
-func (n *Node) readableReplica(shard uint32) gateway.Replica {
-	if r := n.replicas.Get(shard); r != nil && n.roster.Trouble(shard) == "" {
-		return r.Group
-	}
-	return nil
 }
 
 // startStreams serves play streams on the public port and to browsers.
@@ -111,26 +97,4 @@ func (n *Node) startStreams(g *gateway.Gateway, calls http.Handler) error {
 		return nil
 	})
 	return err
-}
-
-// holders returns the other voters of a shard. Live ones come first, and then those in this
-// node's region.
-func (n *Node) holders(shard uint32) (voters []string, exists bool) {
-	rank := func(node string) int {
-		switch m, _ := n.gossip.Member(node); {
-		case m.State != membership.StateAlive:
-			return 2
-		case m.Region != n.cfg.Region:
-			return 1
-		}
-		return 0
-	}
-	for _, s := range n.router.Slots().Shards() {
-		if s.ID == shard {
-			voters = slices.DeleteFunc(slices.Clone(n.roster.VotersOf(s.ID, s.Voters)), func(node string) bool { return node == n.cfg.Node })
-			slices.SortStableFunc(voters, func(a, b string) int { return rank(a) - rank(b) })
-			return voters, true
-		}
-	}
-	return nil, false
 }

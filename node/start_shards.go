@@ -87,7 +87,7 @@ func (n *Node) startShards() error {
 		QueueSize: n.cfg.Limits.Queue, Metrics: n.tel.Metrics, Now: n.now, Log: n.log,
 	}
 	n.trust = n.newTrust()
-	n.startHistory(journals)
+	n.startHistory()
 	n.startTiming()
 	n.runEndpoints()
 	// Start these goroutines only after all replicas are open. AwaitVerdict can

@@ -40,7 +40,7 @@ type Archive struct {
 // the target.
 func Open(cfg *config.Config, now func() time.Time) (*Archive, error) {
 	settings := cfg.Storage.Archive
-	if settings.Target.URL == "" || len(cfg.Votes()) == 0 {
+	if settings.Target.URL == "" || len(cfg.Votes()) == 0 && !cfg.HasRole(config.RoleVoter) {
 		return nil, nil
 	}
 	directory, err := seeds.LoadDirectory(cfg.Keys.Directory, nil)

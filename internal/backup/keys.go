@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"crypto/sha256"
@@ -28,11 +29,25 @@ type Keys struct {
 	TrustSeq    uint64 `json:"trust_seq"`
 	// Shards lists the shard IDs. With the directory key, they determine the placement.
 	Shards []uint32 `json:"shards"`
+	// Added describes those of the shards that the cluster was not founded with.
+	Added []AddedShard `json:"added,omitempty"`
 	// SegmentRecords is the journal's segment size, or 0 for the default.
 	SegmentRecords uint32 `json:"segment_records"`
 	// Settings is a node.yaml with only the cluster-wide keys: cluster, shards,
 	// registry, operators, limits, traffic, cors and raft.
 	Settings []byte `json:"settings"`
+}
+
+// AddedShard is a shard that was added to a running cluster.
+type AddedShard struct {
+	ID    uint32 `json:"id"`
+	Home  string `json:"home"`
+	Slots []int  `json:"slots"`
+}
+
+// IsAdded reports whether a shard was added to the running cluster.
+func (k Keys) IsAdded(shard uint32) bool {
+	return slices.ContainsFunc(k.Added, func(s AddedShard) bool { return s.ID == shard })
 }
 
 // Format implements fmt.Formatter so that no verb prints the keys.
@@ -90,7 +105,7 @@ func (w *Writer) isIntact(ctx context.Context, o Object) (bool, error) {
 }
 
 // NewestKeys returns the manifest of the key bundle with the newest trust record. If
-// the nodes' files differed, it prefers the bundle with most keys, and then the latest.
+// the nodes' files differed, it prefers the bundle with most shards, then most keys, and then the latest.
 func (s Series) NewestKeys(ctx context.Context) (best Manifest, err error) {
 	var newest []string
 	for name, err := range s.names(ctx, KindKeys, Registry, 0) {
@@ -110,7 +125,7 @@ func (s Series) NewestKeys(ctx context.Context) (best Manifest, err error) {
 		if err != nil {
 			return best, err
 		}
-		if len(m.KeyIDs) > len(best.KeyIDs) || len(m.KeyIDs) == len(best.KeyIDs) && m.ToMS >= best.ToMS {
+		if cmp.Or(len(m.Shards)-len(best.Shards), len(m.KeyIDs)-len(best.KeyIDs), cmp.Compare(m.ToMS, best.ToMS)) >= 0 {
 			best = m
 		}
 	}

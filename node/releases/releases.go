@@ -284,7 +284,7 @@ func (s *Service) troubled(d blobs.Digest, text string) {
 	}
 }
 
-// replicas returns the shards that were passed to Start.
+// replicas returns the shards that were passed to Start or Reconcile.
 func (s *Service) replicas() []Shard {
 	s.mu.Lock()
 	defer s.mu.Unlock()

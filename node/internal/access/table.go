@@ -46,6 +46,7 @@ var table = map[string]Rule{
 	"relay-message":    Voters,
 	"segment":          Voters,
 	"segment-index":    Voters,
+	"shard-settings":   Voters,
 	"tallies":          Voters,
 	"timing":           Voters,
 }

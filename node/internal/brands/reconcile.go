@@ -3,7 +3,6 @@ package brands
 import (
 	"context"
 	"errors"
-	"sync"
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
@@ -14,20 +13,14 @@ import (
 
 const reconcileEvery = time.Second
 
-// Run keeps the shards that this node leads in step with the registry, until ctx is done.
+// Run keeps a shard in step with the registry while this node leads it, until ctx is done.
 // It completes the changes whose calls did not reach every shard.
-func (s *Store) Run(ctx context.Context) {
-	var running sync.WaitGroup
-	for _, shard := range s.Shards {
-		running.Go(func() {
-			for wait.For(ctx, reconcileEvery) {
-				if err := s.reconcile(ctx, shard); err != nil && ctx.Err() == nil {
-					s.Log.WarnContext(ctx, "an operator's profile differs between a shard and the registry; retrying", "error", err)
-				}
-			}
-		})
+func (s *Store) Run(ctx context.Context, shard Shard) {
+	for wait.For(ctx, reconcileEvery) {
+		if err := s.reconcile(ctx, shard); err != nil && ctx.Err() == nil {
+			s.Log.WarnContext(ctx, "an operator's profile differs between a shard and the registry; retrying", "error", err)
+		}
 	}
-	running.Wait()
 }
 
 func (s *Store) reconcile(ctx context.Context, shard Shard) (err error) {

@@ -46,7 +46,8 @@ type Shard interface {
 type Store struct {
 	Node     string
 	Registry Registry
-	Shards   []Shard
+	// InShards returns the shards' copies of the profiles. It may be nil.
+	InShards func(context.Context) []wallet.Operator
 	// Configured lists the operators in node.yaml.
 	Configured []config.Operator
 	Now        func() time.Time
@@ -65,12 +66,10 @@ func (s *Store) Registered(operator string) *wallet.Operator {
 func (s *Store) List(ctx context.Context) []*wallet.Operator {
 	s.Registry.CatchUp(ctx)
 	all := map[string]*wallet.Operator{}
-	for _, shard := range s.Shards {
-		shard.View(func(sh *wallet.Shard) {
-			for _, held := range sh.OperatorProfiles() {
-				all[held.Operator] = Merge(all[held.Operator], &held)
-			}
-		})
+	if s.InShards != nil {
+		for _, held := range s.InShards(ctx) {
+			all[held.Operator] = Merge(all[held.Operator], &held)
+		}
 	}
 	for _, o := range s.Configured {
 		all[o.ID] = cmp.Or(all[o.ID], &wallet.Operator{Operator: o.ID, Jurisdiction: o.Jurisdiction, MinCycleMS: o.MinCycleMS, SecondApprover: o.SecondApprover})

@@ -3,11 +3,13 @@ package catalog
 import (
 	"context"
 
+	"github.com/edgereel/edgereel/internal/placement"
 	"github.com/edgereel/edgereel/node/leader"
 )
 
 // Roster reports which nodes vote and which are alive.
 type Roster interface {
+	Shards() []placement.Shard
 	VotersOf(shard uint32, configured []string) []string
 	RegistryVoters() []string
 	AlivePeers() []string

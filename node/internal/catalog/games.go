@@ -16,7 +16,7 @@ import (
 // Games provides the games that this node offers, both released and built-in.
 type Games struct {
 	Config   *config.Config
-	Replicas *replica.Set
+	Replicas func() []*replica.Replica // those that are in service
 	Registry *registry.Service
 	Releases *releases.Service
 	Blobs    *blobs.Store
@@ -30,9 +30,10 @@ func (c Games) List() []gateway.Game {
 	// A node without replicas cannot see which games the shards have enabled. Listing
 	// a disabled game as enabled is safe, because the shard checks again on every game
 	// round.
-	unknown := len(c.Replicas.All()) == 0
-	for _, s := range c.Config.Votes() {
-		c.Replicas.Get(s.ID).Group.View(func(sh *wallet.Shard) {
+	replicas := c.Replicas()
+	unknown := len(replicas) == 0
+	for _, r := range replicas {
+		r.Group.View(func(sh *wallet.Shard) {
 			for _, g := range sh.Games() {
 				enabled[g.Game] = enabled[g.Game] || g.Enabled
 			}

@@ -29,7 +29,7 @@ func (d Distribution) AwaitMeter(ctx context.Context, version uint16) error {
 		return nil
 	}
 	var ask []string
-	for _, s := range d.Config.Shards {
+	for _, s := range d.Roster.Shards() {
 		if r := d.Replicas.Get(s.ID); r != nil && !d.Roster.IsStopped(s.ID) {
 			known := false
 			r.Group.View(func(sh *wallet.Shard) { known = sh.Head().Version >= meterLedgerVersion })

@@ -12,7 +12,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
-	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/internal/placement"
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/internal/tally"
 	"github.com/edgereel/edgereel/node/push"
@@ -176,7 +176,7 @@ func (s *StudioService) GetRelease(ctx context.Context, req *edgereelv1.GetRelea
 	if r == nil || !visibleStudios(ctx, state)(r.Studio) {
 		return nil, unknownRelease(req.GetGame(), req.GetVersion())
 	}
-	shards, silent := releasesIn(s.Tallies.Tallies(ctx, req.GetGame()), req.GetGame(), s.Tallies.Config.Shards)
+	shards, silent := releasesIn(s.Tallies.Tallies(ctx, req.GetGame()), req.GetGame(), s.Tallies.Roster.Shards())
 	return &edgereelv1.GetReleaseResponse{Release: push.Message(r, state.Seq()), Shards: shards, SilentShards: silent}, nil
 }
 
@@ -184,7 +184,7 @@ func (s *StudioService) GetRelease(ctx context.Context, req *edgereelv1.GetRelea
 // the game and others do not yet, the others get an empty entry, so that `promote
 // --wait` waits for them. The second result lists the shards whose leader did not
 // respond.
-func releasesIn(replies []*edgereelv1.TalliesReply, game string, shards []config.Shard) (list []*edgereelv1.ShardRelease, silent []uint32) {
+func releasesIn(replies []*edgereelv1.TalliesReply, game string, shards []placement.Shard) (list []*edgereelv1.ShardRelease, silent []uint32) {
 	newest := tally.Newest{}
 	var answered []uint32
 	for _, reply := range replies {

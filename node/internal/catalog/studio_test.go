@@ -4,13 +4,13 @@ import (
 	"testing"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/internal/placement"
 )
 
 // A game's first version comes to one shard after the other. `promote --wait` returned with
 // the first, because the others were not listed.
 func TestReleasesIn_FirstVersion(t *testing.T) {
-	shards := []config.Shard{{ID: 1}, {ID: 2}, {ID: 3}}
+	shards := []placement.Shard{{ID: 1}, {ID: 2}, {ID: 3}}
 	// b leads shard 2 by now, but did not when it answered.
 	replies := []*edgereelv1.TalliesReply{{Node: "a", LedShards: []uint32{1}}, {Node: "c", LedShards: []uint32{3}}, {Node: "b"}}
 	if list, _ := releasesIn(replies, "lines", shards); len(list) != 0 {

@@ -85,7 +85,7 @@ func (ta *Tallies) Serve(body []byte) ([]byte, error) {
 // shards argument restricts the result to that game or those shards.
 func (ta *Tallies) local(game string, shards []uint32) *edgereelv1.TalliesReply {
 	reply := &edgereelv1.TalliesReply{Version: peers.WireVersion, Node: ta.Config.Node}
-	for _, s := range ta.Config.Votes() {
+	for _, s := range ta.Roster.Shards() {
 		r := ta.Replicas.Get(s.ID)
 		if r == nil || !r.Group.Leads() || len(shards) > 0 && !slices.Contains(shards, s.ID) {
 			continue

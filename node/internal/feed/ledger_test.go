@@ -133,9 +133,10 @@ func (l *ledger) Scan(from, to uint64, visit func(storage.Record) error) (err er
 }
 
 func (l *ledger) service(claims token.Claims) *Service {
+	replicas := map[uint32]*Replica{1: {Group: l, Journal: l}}
 	return New(Config{
-		Replicas: map[uint32]*Replica{1: {Group: l, Journal: l}},
-		Trouble:  func(uint32) string { return "" }, Claims: func(context.Context) token.Claims { return claims },
+		Shards: func() []uint32 { return []uint32{1} }, Replica: func(shard uint32) *Replica { return replicas[shard] },
+		Trouble: func(uint32) string { return "" }, Claims: func(context.Context) token.Claims { return claims },
 	})
 }
 

@@ -33,9 +33,9 @@ const (
 
 // Config configures a Service.
 type Config struct {
-	// Shards lists all shards of the cluster, and Replicas those on this node.
-	Shards   []uint32
-	Replicas map[uint32]*Replica
+	// Shards lists all shards of the cluster. Replica returns this node's replica, or nil.
+	Shards  func() []uint32
+	Replica func(shard uint32) *Replica
 	// Trouble describes why a replica is out of service, or returns "".
 	Trouble func(shard uint32) string
 	Claims  func(context.Context) token.Claims
@@ -71,7 +71,7 @@ func (s *Service) Drain() { s.drain() }
 // DescribeFeed lists the shards.
 func (s *Service) DescribeFeed(ctx context.Context, _ *edgereelv1.DescribeFeedRequest) (*edgereelv1.DescribeFeedResponse, error) {
 	operator, err := s.scope(ctx, "")
-	return &edgereelv1.DescribeFeedResponse{Shards: s.cfg.Shards, Operator: operator}, err
+	return &edgereelv1.DescribeFeedResponse{Shards: s.cfg.Shards(), Operator: operator}, err
 }
 
 // scope returns the operator whose events the caller gets, or "" for all.
@@ -97,7 +97,7 @@ func (s *Service) follow(ctx context.Context, req *edgereelv1.FollowRequest, sen
 		return err
 	}
 	shard := req.GetAfter().GetShard()
-	replica := s.cfg.Replicas[shard]
+	replica := s.cfg.Replica(shard)
 	if replica == nil {
 		return &relay.NoReplicaError{Shard: shard}
 	}
@@ -112,6 +112,9 @@ func (s *Service) follow(ctx context.Context, req *edgereelv1.FollowRequest, sen
 	err = s.stream(ctx, &reader{replica: replica, shard: shard, operator: operator, withOutput: req.GetWithOutput()}, req, send)
 	if errors.Is(err, context.Canceled) && s.draining.Err() != nil {
 		return api.Refuse("draining", "the node is shutting down")
+	}
+	if err != nil && s.cfg.Replica(shard) != replica {
+		return api.Refuse("not_here", "shard %d has moved to another node", shard)
 	}
 	return err
 }
@@ -128,6 +131,9 @@ func (s *Service) count(key streamKey, change int) int {
 func (s *Service) stream(ctx context.Context, r *reader, req *edgereelv1.FollowRequest, send func(*edgereelv1.FollowResponse) error) error {
 	var sent time.Time
 	for began := time.Now(); time.Since(began) < streamLifetime && ctx.Err() == nil; {
+		if s.cfg.Replica(r.shard) != r.replica {
+			return errors.New("the replica is closed")
+		}
 		if s.cfg.Trouble(r.shard) != "" {
 			return api.Refuse("unavailable", "this node's replica of shard %d has diverged or stalled", r.shard)
 		}
@@ -150,6 +156,7 @@ func (s *Service) stream(ctx context.Context, r *reader, req *edgereelv1.FollowR
 		if r.seq != before || time.Since(sent) >= heartbeatInterval {
 			res.Cursor, res.WatermarkMs = r.cursor(), r.timeMS
 			res.HeadSeq, _ = r.replica.Journal.Last()
+			res.ShardCount = uint32(len(s.cfg.Shards()))
 			if err := send(res); err != nil {
 				return err
 			}

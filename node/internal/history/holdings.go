@@ -60,7 +60,7 @@ func (s *Service) Serve(ctx context.Context, body []byte) ([]byte, error) {
 }
 
 func (s *Service) respond(ctx context.Context, q question) (holdings, error) {
-	journal := s.Journals[q.Shard]
+	journal := s.Journal(q.Shard)
 	if journal == nil {
 		return holdings{}, fmt.Errorf("no replica of shard %d", q.Shard)
 	}

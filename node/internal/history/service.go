@@ -24,8 +24,9 @@ const (
 
 // Service implements HistoryService. All exported fields are required.
 type Service struct {
-	Node     string
-	Journals map[uint32]*storage.Journal
+	Node string
+	// Journal returns this node's journal of a shard, or nil.
+	Journal func(shard uint32) *storage.Journal
 	// Voters returns a shard's voters, or none if there is no such shard.
 	Voters func(shard uint32) []string
 	// Up reports whether another node is running.
@@ -43,14 +44,14 @@ type Service struct {
 }
 
 // Run keeps a shard's status and metrics up to date until ctx is done.
-func (s *Service) Run(ctx context.Context, shard uint32) {
+func (s *Service) Run(ctx context.Context, shard uint32, journal *storage.Journal) {
 	var checked storage.Ranges
 	for surveys := 1; ; surveys++ {
-		s.survey(ctx, shard)
+		s.survey(ctx, shard, journal)
 		if surveys%surveysPerSearch == 0 {
-			s.searchWrittenOff(ctx, shard)
+			s.searchWrittenOff(ctx, shard, journal)
 		}
-		checked = s.checkWrittenOff(ctx, shard, checked)
+		checked = s.checkWrittenOff(ctx, shard, journal, checked)
 		if !wait.For(ctx, surveyEvery) {
 			return
 		}
@@ -58,8 +59,7 @@ func (s *Service) Run(ctx context.Context, shard uint32) {
 }
 
 // searchWrittenOff has the journal fetch written-off segments that were put back on another voter.
-func (s *Service) searchWrittenOff(ctx context.Context, shard uint32) {
-	journal := s.Journals[shard]
+func (s *Service) searchWrittenOff(ctx context.Context, shard uint32, journal *storage.Journal) {
 	writtenOff := journal.WrittenOff()
 	if len(writtenOff) == 0 {
 		return
@@ -75,8 +75,7 @@ func (s *Service) searchWrittenOff(ctx context.Context, shard uint32) {
 // checkWrittenOff reads the written-off segments that are not in checked and seem to be
 // available. A new voter trusts the file names in a shared archive, so it would otherwise
 // take a corrupt file for an intact one.
-func (s *Service) checkWrittenOff(ctx context.Context, shard uint32, checked storage.Ranges) storage.Ranges {
-	journal := s.Journals[shard]
+func (s *Service) checkWrittenOff(ctx context.Context, shard uint32, journal *storage.Journal, checked storage.Ranges) storage.Ranges {
 	for _, w := range s.WriteOffs(shard) {
 		unchecked := holdingsOf(journal).held().Within(w.Range).Without(checked...)
 		_ = journal.VerifyRanges(ctx, unchecked, context.Context.Err) // the journal marks what is corrupt
@@ -87,8 +86,7 @@ func (s *Service) checkWrittenOff(ctx context.Context, shard uint32, checked sto
 
 // survey finds out which of this node's missing segments no other voter has. While a
 // voter does not respond, no further segment is called lost.
-func (s *Service) survey(ctx context.Context, shard uint32) {
-	journal := s.Journals[shard]
+func (s *Service) survey(ctx context.Context, shard uint32, journal *storage.Journal) {
 	missing := journal.Unavailable().Without(journal.WrittenOff()...)
 	lost, earlier := missing, s.lostIn(shard)
 	for _, voter := range s.Voters(shard) {
@@ -120,8 +118,7 @@ func (s *Service) lostIn(shard uint32) storage.Ranges {
 }
 
 // Describe adds the missing, lost and written-off ranges to the status of a local replica.
-func (s *Service) Describe(status *edgereelv1.ShardStatus) {
-	journal := s.Journals[status.GetShard()]
+func (s *Service) Describe(status *edgereelv1.ShardStatus, journal *storage.Journal) {
 	writtenOff := journal.WrittenOff()
 	missing := journal.Unavailable().Without(writtenOff...)
 	status.Missing, status.WrittenOff = audit.SequenceRanges(missing), audit.SequenceRanges(writtenOff)

@@ -20,7 +20,7 @@ func (s *Service) WriteOff(ctx context.Context, req *edgereelv1.WriteOffRequest)
 		return nil, api.Refuse("invalid", "a write-off needs a reason")
 	case len(voters) == 0:
 		return nil, api.Refuse("unknown_shard", "there is no shard %d", req.GetShard())
-	case s.Journals[req.GetShard()] == nil: // its list of voters could be out of date
+	case s.Journal(req.GetShard()) == nil: // its list of voters could be out of date
 		return nil, &relay.NoReplicaError{Shard: req.GetShard()}
 	}
 	var digest [32]byte

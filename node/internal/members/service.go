@@ -39,6 +39,8 @@ type Service struct {
 	Keys  *keystore.Store
 	// Metrics returns this node's metrics in the Prometheus text format.
 	Metrics func() (string, error)
+	// Load returns the load on a local replica, or nil if it has not been measured.
+	Load func(shard uint32) *edgereelv1.ShardLoad
 	// DrainSelf transfers all of this node's leaderships.
 	DrainSelf func(context.Context) error
 	Log       *slog.Logger

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/placement"
 	"github.com/edgereel/edgereel/node/config"
 )
 
@@ -23,14 +24,19 @@ func (s *Service) Status(_ context.Context, req *edgereelv1.StatusRequest) (*edg
 			Leads: m.Leads, LoadPercent: m.LoadPercent, RoundTripUs: uint32(m.RTT.Microseconds()), Version: m.Build, Draining: &m.Draining,
 		})
 	}
-	for _, shard := range s.Config.Votes() {
-		st := s.Roster.Replicas.Get(shard.ID).Group.Status()
+	shards := s.Roster.Placement.Now()
+	for _, shard := range shards.Serving() {
+		r := s.Roster.Replicas.Get(shard.ID)
+		if r == nil {
+			continue
+		}
+		st := r.Group.Status()
 		res.Shards = append(res.Shards, &edgereelv1.ShardStatus{
 			Shard: st.Shard, HomeRegion: shard.Home, Leader: st.Leader, Term: st.Term, AppliedIndex: st.AppliedIndex,
 			LastIndex: st.LastIndex, ShardSeq: st.Head.Seq, Lag: st.CommitIndex - min(st.AppliedIndex, st.CommitIndex), Voters: st.Voters,
-			Trouble: s.Roster.Trouble(shard.ID),
+			Trouble: s.Roster.Trouble(shard.ID), Load: s.Load(shard.ID),
 		})
-		s.History.Describe(res.Shards[len(res.Shards)-1])
+		s.History.Describe(res.Shards[len(res.Shards)-1], r.Journal)
 	}
 	for _, m := range s.Releases.Status() {
 		status := &edgereelv1.ModuleStatus{Digest: m.Digest.String(), Loaded: m.Loaded, Trouble: m.Trouble}
@@ -42,9 +48,7 @@ func (s *Service) Status(_ context.Context, req *edgereelv1.StatusRequest) (*edg
 	res.Registry = &edgereelv1.RegistryStatus{
 		Voters: s.Roster.RegistryVoters(), Leader: s.Roster.Registry.Leader(), RegistrySeq: s.Roster.Registry.State().Seq(),
 	}
-	for _, shard := range s.Config.Shards {
-		res.ShardIds = append(res.ShardIds, shard.ID)
-	}
+	res.ShardIds = shards.ServingIDs()
 	res.RevokedNodes = s.Keys.View().RevokedNodes()
 	if req.GetWithMetrics() {
 		var err error
@@ -54,3 +58,11 @@ func (s *Service) Status(_ context.Context, req *edgereelv1.StatusRequest) (*edg
 	}
 	return res, nil
 }
+
+// InService reports whether this node's replica of a shard should be complete.
+func (ro *Roster) InService(shard uint32) bool {
+	return ro.Placement.Now().InService(shard, ro.Config.Node)
+}
+
+// Shards returns the shards that can have wallets.
+func (ro *Roster) Shards() []placement.Shard { return ro.Placement.Now().Serving() }

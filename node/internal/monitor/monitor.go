@@ -4,8 +4,10 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/node/internal/peers"
 	"github.com/edgereel/edgereel/node/membership"
@@ -15,6 +17,8 @@ import (
 // Roster reports the voters of each shard and the condition of this node's replicas.
 type Roster interface {
 	VotersOf(shard uint32, configured []string) []string
+	// InService is false while the replica is being copied.
+	InService(shard uint32) bool
 	// IsStopped reports whether the replica has diverged, and Trouble describes the problem.
 	IsStopped(shard uint32) bool
 	Trouble(shard uint32) string
@@ -44,6 +48,8 @@ type Monitor struct {
 	Now             func() time.Time
 	Log             *slog.Logger
 
+	loads atomic.Pointer[map[uint32]*edgereelv1.ShardLoad]
+
 	// Only Run uses these fields.
 	transfers    sync.WaitGroup
 	lastTransfer time.Time
@@ -56,7 +62,9 @@ func (m *Monitor) Run(ctx context.Context) {
 	defer tick.Stop()
 	gossiped := uint32(0)
 	leaders := leaderlessLog{log: m.Log}
+	samples := map[uint32][]sample{}
 	for {
+		m.measureLoad(samples)
 		load, noLeader := m.UpdateMetrics()
 		leaders.observe(m.Now(), noLeader)
 		m.checkDisk(ctx)
@@ -79,6 +87,9 @@ func (m *Monitor) UpdateMetrics() (loadPercent uint32, noLeader []uint32) {
 	load := 0
 	for _, r := range m.Replicas.All() {
 		id := r.Shard
+		if !m.Roster.InService(id) { // alerts must count it neither as healthy nor as behind
+			continue
+		}
 		st := r.Group.Status()
 		if st.Leader == "" && !m.Roster.IsStopped(id) {
 			noLeader = append(noLeader, id)

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/placement"
 	"github.com/edgereel/edgereel/internal/wait"
-	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/telemetry"
 )
 
@@ -26,18 +26,20 @@ const (
 	upstreamWarnEvery = time.Minute
 )
 
-var errNoUpstream = errors.New("this edge reaches no shard's leader, so it can serve nobody")
+var errNoUpstream = errors.New("this node reaches no shard's leader, so it can serve nobody")
 
-// Upstream is the readiness check of an edge node. The check passes while the node can
+// Upstream is the readiness check of a node without replicas. It passes while the node can
 // call the leader of at least one shard. Upstream makes its own calls instead of
 // observing client traffic, because a load balancer may send nothing to a node that is
 // not ready. It is not safe for concurrent use.
 type Upstream struct {
-	Shards  []config.Shard
-	Roster  Roster
-	Witness consensus.Witness
-	Ready   *telemetry.Probe
-	Log     *slog.Logger
+	Shards func() []placement.Shard
+	// HasReplicas reports whether the checks of replicas make this one unnecessary.
+	HasReplicas func() bool
+	Roster      Roster
+	Witness     consensus.Witness
+	Ready       *telemetry.Probe
+	Log         *slog.Logger
 	// leader is the node that most recently responded as a shard's leader. The next
 	// check asks it first.
 	leader shardVoter
@@ -49,7 +51,11 @@ type shardVoter struct {
 }
 
 // Register adds the readiness check, which fails until Run reaches a leader.
-func (u *Upstream) Register() { u.Ready.Set(upstreamCheck, errNoUpstream) }
+func (u *Upstream) Register() {
+	if !u.HasReplicas() {
+		u.Ready.Set(upstreamCheck, errNoUpstream)
+	}
+}
 
 // Run updates the readiness check until ctx is done.
 func (u *Upstream) Run(ctx context.Context) {
@@ -58,14 +64,14 @@ func (u *Upstream) Run(ctx context.Context) {
 		switch err := u.findLeader(ctx); {
 		case err == nil:
 			if !warned.IsZero() {
-				u.Log.Info("this edge reaches a leader and is ready")
+				u.Log.Info("this node reaches a leader and is ready")
 			}
 			reached, warned = time.Now(), time.Time{}
 			u.Ready.Set(upstreamCheck, nil)
 		case ctx.Err() == nil && time.Since(reached) >= upstreamGrace:
 			if time.Since(warned) >= upstreamWarnEvery {
 				warned = time.Now()
-				u.Log.Warn("this edge reaches no shard's leader and is not ready: check the voters and the network, and join it again if it missed a CA rotation", "error", err)
+				u.Log.Warn("this node reaches no shard's leader and is not ready: check the voters and the network, and join it again if it missed a CA rotation", "error", err)
 			}
 			u.Ready.Set(upstreamCheck, fmt.Errorf("%w: %w", errNoUpstream, err))
 		}
@@ -75,11 +81,11 @@ func (u *Upstream) Run(ctx context.Context) {
 // findLeader tries to reach the leader of any shard. It asks the last known leader,
 // and then all voters in parallel. On failure, the error lists one cause per node.
 func (u *Upstream) findLeader(ctx context.Context) error {
-	if u.leader.node != "" && u.ask(ctx, u.leader) == nil {
+	if u.HasReplicas() || u.leader.node != "" && u.ask(ctx, u.leader) == nil {
 		return nil
 	}
 	var voters []shardVoter
-	for _, s := range u.Shards {
+	for _, s := range u.Shards() {
 		nodes := slices.Concat(s.Voters, u.Roster.VotersOf(s.ID, nil))
 		slices.Sort(nodes)
 		for _, node := range slices.Compact(nodes) {

@@ -37,7 +37,7 @@ const (
 type Relay struct {
 	Registry func() *registry.State
 	Blobs    *blobs.Store
-	Replicas *replica.Set
+	Replica  func(shard uint32) *replica.Replica
 	Log      *slog.Logger
 
 	cfg        config.Analytics

@@ -17,7 +17,7 @@ func (r *Relay) GetRound(ctx context.Context, req *edgereelv1.GetRoundRequest) (
 		return nil, err
 	}
 	shard := res.GetRound().GetShard()
-	local := r.Replicas.Get(shard)
+	local := r.Replica(shard)
 	if local == nil {
 		return nil, &meshrelay.NoReplicaError{Shard: shard}
 	}

@@ -188,7 +188,7 @@ func (t *task) prune(ctx context.Context) error {
 	cutoffMS := t.Now().Add(-t.Retention).UnixMilli()
 	err := t.Writer.Prune(ctx, t.id, min(cutoffMS, t.head.Snapshot.RestorePointMS))
 	if err == nil && t.id == backup.Registry {
-		err = t.Writer.PruneShared(ctx, t.Groups, cutoffMS)
+		err = t.Writer.PruneShared(ctx, t.Groups(), cutoffMS)
 	}
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return nil // the next task continues

@@ -18,13 +18,14 @@ const logEvery = time.Minute
 // a snapshot before another takes over.
 const snapshotTakeoverIntervals = 15
 
-// group backs up one Raft group. The run goroutine owns all fields except status.
+// group backs up one Raft group. The run goroutine owns all fields except status and sources.
 type group struct {
 	*Config
 
-	id     uint32
-	source Source // nil if this node only observes the group
-	status atomic.Pointer[status]
+	id      uint32
+	source  Source // nil if this node only observes the group
+	sources chan attachment
+	status  atomic.Pointer[status]
 
 	// head is the last head that was read or written, and changed is when it last changed.
 	head    backup.Head
@@ -51,28 +52,55 @@ type status struct {
 	err  error
 }
 
+// attachment lends a replica to a group, which closes released when it has stopped using it.
+type attachment struct {
+	source    Source
+	withdrawn context.Context
+	released  chan struct{}
+}
+
 func (g *group) run(ctx context.Context) {
-	defer g.background.stop()
 	g.changed = time.Now()
-	for {
-		began := time.Now()
-		err := g.step(ctx)
-		if ctx.Err() != nil {
-			return
-		}
-		pause := g.Interval / 2
-		if err == nil && g.head.Node == g.Node {
-			pause, err = max(g.Interval-time.Since(began), g.Interval/4), g.background.done.err
-			g.ownSnapshotMS = snapshotMS(g.head)
-		} else if err == nil && g.ownSnapshotMS == snapshotMS(g.head) {
-			// Keep the alert pending while the upload moves between nodes that all fail.
-			err = g.background.done.snapshotErr
-		}
-		g.publish(err)
-		if !wait.For(ctx, pause) {
-			return
+	g.publish(nil)
+	for ctx.Err() == nil {
+		select {
+		case a := <-g.sources:
+			g.runWith(ctx, a)
+		case <-time.After(g.poll(ctx)):
+		case <-ctx.Done():
 		}
 	}
+}
+
+func (g *group) runWith(ctx context.Context, a attachment) {
+	defer close(a.released)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(a.withdrawn, cancel)()
+	for g.source = a.source; ctx.Err() == nil; {
+		wait.For(ctx, g.poll(ctx))
+	}
+	g.background.stop()
+	g.source, g.background = nil, background{}
+}
+
+// poll takes one step, and returns the time until the next.
+func (g *group) poll(ctx context.Context) (pause time.Duration) {
+	began := time.Now()
+	err := g.step(ctx)
+	if ctx.Err() != nil {
+		return 0
+	}
+	pause = g.Interval / 2
+	if err == nil && g.head.Node == g.Node {
+		pause, err = max(g.Interval-time.Since(began), g.Interval/4), g.background.done.err
+		g.ownSnapshotMS = snapshotMS(g.head)
+	} else if err == nil && g.ownSnapshotMS == snapshotMS(g.head) {
+		// Keep the alert pending while the upload moves between nodes that all fail.
+		err = g.background.done.snapshotErr
+	}
+	g.publish(err)
+	return pause
 }
 
 func (g *group) step(ctx context.Context) error {

@@ -88,11 +88,12 @@ func (c *cluster) start(name string, dir objectstore.Dir) {
 	})
 	must(c.t, err)
 	v.service = Service{Voter: true, Shipper: New(Config{
-		Node: name, Writer: w, Retention: c.retention, Groups: []uint32{0}, Sources: map[uint32]Source{0: v}, Keys: c, Metrics: c, Now: time.Now, Log: slog.New(slog.DiscardHandler),
+		Node: name, Writer: w, Retention: c.retention, Groups: func() []uint32 { return []uint32{0} }, Keys: c, Metrics: c, Now: time.Now, Log: slog.New(slog.DiscardHandler),
 	})}
 	ctx, cancel := context.WithCancel(c.t.Context())
 	var running sync.WaitGroup
 	running.Go(func() { v.service.Shipper.Run(ctx) })
+	running.Go(func() { v.service.Shipper.Offer(ctx, 0, v) })
 	v.stop = func() { cancel(); running.Wait() }
 	c.t.Cleanup(v.stop)
 	c.voters[name] = v

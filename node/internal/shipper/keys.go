@@ -11,6 +11,7 @@ import (
 
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/keystore"
+	"github.com/edgereel/edgereel/internal/placement"
 	"github.com/edgereel/edgereel/node/config"
 )
 
@@ -18,25 +19,28 @@ import (
 type NodeKeys struct {
 	Store          *keystore.Store
 	SegmentRecords uint32
+	// Placement must not lag behind the local replica of the registry.
+	Placement func() *placement.Placement
 
-	mu     sync.Mutex
-	view   *keystore.View
-	bundle *backup.Keys
-	err    error
+	mu           sync.Mutex
+	view         *keystore.View
+	placementSeq uint64
+	bundle       *backup.Keys
+	err          error
 }
 
 // Bundle implements [Keys]. It fails while this node lacks a key that is in use.
 func (n *NodeKeys) Bundle() (*backup.Keys, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if v := n.Store.View(); v != n.view {
-		n.view = v
-		n.bundle, n.err = n.build(v)
+	if v, p := n.Store.View(), n.Placement(); v != n.view || p.Seq != n.placementSeq {
+		n.view, n.placementSeq = v, p.Seq
+		n.bundle, n.err = n.build(v, p)
 	}
 	return n.bundle, n.err
 }
 
-func (n *NodeKeys) build(v *keystore.View) (*backup.Keys, error) {
+func (n *NodeKeys) build(v *keystore.View, p *placement.Placement) (*backup.Keys, error) {
 	files, record, secrets := v.SharedKeys(), v.Record(), v.NeededSecrets()
 	k := &backup.Keys{Rotated: map[string][]byte{}, KeyIDs: files.Ring.KeyIDs(), TrustSeq: record.Seq, SegmentRecords: n.SegmentRecords}
 	for _, key := range record.Keys {
@@ -60,11 +64,19 @@ func (n *NodeKeys) build(v *keystore.View) (*backup.Keys, error) {
 		Operators: cfg.Operators, Limits: cfg.Limits, CORS: cfg.CORS, Traffic: cfg.Traffic, Raft: cfg.Raft,
 		Browser: config.Browser{GamesURL: cfg.Browser.GamesURL}, Analytics: cfg.Analytics.Inherited(), SlotsPerShard: cfg.SlotsPerShard,
 	}
+	// The bundle ignores the current voters, so that a move does not change it.
 	for _, s := range cfg.Shards {
-		s.Join = false
-		settings.Shards, k.Shards = append(settings.Shards, s), append(k.Shards, s.ID)
+		if s.Join = false; p.Group(s.ID) != nil {
+			s.Home = p.Group(s.ID).Home
+		}
+		settings.Shards = append(settings.Shards, s)
 	}
-	slices.Sort(k.Shards)
+	for _, s := range p.Serving() {
+		if s.Added() {
+			k.Added = append(k.Added, backup.AddedShard{ID: s.ID, Home: s.Home, Slots: s.Slots})
+		}
+	}
+	k.Shards = slices.Sorted(slices.Values(p.ServingIDs()))
 	var errs [5]error
 	k.Seeds, errs[0] = files.Ring.Encode()
 	k.Directory, errs[1] = files.Directory.Encode()

@@ -29,10 +29,10 @@ func (s Service) GetBackup(context.Context, *edgereelv1.GetBackupRequest) (*edge
 		Configured: true, Target: cfg.Writer.Store.String(), Signer: cfg.Writer.Signer(), Recipients: cfg.Recipients, RestorePointMs: backup.Latest,
 		LastDrill: drillMessage(drills.last), LastPassedDrill: drillMessage(drills.passed), NowMs: cfg.Now().UnixMilli(),
 	}
-	for _, g := range s.Shipper.groups {
-		st := g.status.Load()
+	for _, id := range cfg.Groups() {
+		st := s.Shipper.group(id).status.Load()
 		group := &edgereelv1.BackupGroup{
-			Group: g.id, Node: st.head.Node, RestorePointMs: st.head.RestorableMS(), Index: st.head.Index, Seq: st.head.Seq,
+			Group: id, Node: st.head.Node, RestorePointMs: st.head.RestorableMS(), Index: st.head.Index, Seq: st.head.Seq,
 			SnapshotMs: snapshotMS(st.head), HistoryComplete: st.head.HistoryComplete,
 		}
 		if st.err != nil {

@@ -66,10 +66,9 @@ type Config struct {
 	Writer     *backup.Writer
 	Recipients []string
 	Retention  time.Duration
-	// Groups lists all groups of the cluster. Sources has those with a local replica.
-	Groups  []uint32
-	Sources map[uint32]Source
-	Keys    Keys
+	// Groups lists all groups of the cluster. The list can grow.
+	Groups func() []uint32
+	Keys   Keys
 	// Interval is the time between two uploads of a group.
 	Interval time.Duration
 	Metrics  Metrics
@@ -80,8 +79,10 @@ type Config struct {
 // Shipper runs one node's part of the backup. It is safe for concurrent use.
 type Shipper struct {
 	cfg    Config
-	groups []*group
 	drills atomic.Pointer[drills]
+
+	mu   sync.Mutex
+	byID map[uint32]*group
 }
 
 type drills struct{ last, passed backup.Drill }
@@ -89,23 +90,48 @@ type drills struct{ last, passed backup.Drill }
 // New returns a shipper. It does not contact the target.
 func New(cfg Config) *Shipper {
 	cfg.Interval = cmp.Or(cfg.Interval, defaultInterval)
-	s := &Shipper{cfg: cfg}
+	s := &Shipper{cfg: cfg, byID: map[uint32]*group{}}
 	s.setDrills(drills{})
-	for _, id := range cfg.Groups {
-		g := &group{Config: &s.cfg, id: id, source: cfg.Sources[id]}
-		g.publish(nil)
-		s.groups = append(s.groups, g)
-	}
 	return s
 }
 
-// Run uploads until ctx is done.
+func (s *Shipper) group(id uint32) *group {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.byID[id] == nil {
+		s.byID[id] = &group{Config: &s.cfg, id: id, sources: make(chan attachment)}
+		s.byID[id].status.Store(&status{})
+	}
+	return s.byID[id]
+}
+
+// Offer lets Run upload from a local replica until ctx is done. When it returns, the
+// source is no longer in use.
+func (s *Shipper) Offer(ctx context.Context, group uint32, source Source) {
+	a := attachment{source: source, withdrawn: ctx, released: make(chan struct{})}
+	select {
+	case s.group(group).sources <- a:
+		<-a.released
+	case <-ctx.Done():
+	}
+}
+
+// Run watches all groups, and uploads those that are offered, until ctx is done.
 func (s *Shipper) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
-	for _, g := range s.groups {
-		running.Go(func() { g.run(ctx) })
+	running.Go(func() { s.watchDrills(ctx) })
+	for started := map[uint32]bool{}; ctx.Err() == nil; wait.For(ctx, s.cfg.Interval/2) {
+		for _, id := range s.cfg.Groups() {
+			if !started[id] {
+				started[id] = true
+				running.Go(func() { s.group(id).run(ctx) })
+			}
+		}
 	}
+}
+
+func (s *Shipper) watchDrills(ctx context.Context) {
 	for {
 		// The groups report an unavailable target.
 		if last, passed, err := s.cfg.Writer.Drills(ctx); err == nil {

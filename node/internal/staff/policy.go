@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/edgereel/edgereel/api"
@@ -29,6 +30,8 @@ type Policy struct {
 	Config   *config.Config
 	Registry *registry.Service
 	Replicas *replica.Set
+	// Settings returns the settings of every shard in the cluster.
+	Settings func(context.Context) ([][]wallet.Op, error)
 	Log      *slog.Logger
 }
 
@@ -79,7 +82,7 @@ func (p Policy) pending() (groups []*consensus.Group) {
 	return groups
 }
 
-// RequireTokenApprovals records the switch in the registry, and waits until this node's
+// RequireTokenApprovals records the switch in the registry, and waits until all
 // shards have followed.
 func (p Policy) RequireTokenApprovals(ctx context.Context, req *edgereelv1.RequireTokenApprovalsRequest) (*edgereelv1.RequireTokenApprovalsResponse, error) {
 	if req.GetReason() == "" {
@@ -98,10 +101,17 @@ func (p Policy) RequireTokenApprovals(ctx context.Context, req *edgereelv1.Requi
 	if err != nil {
 		return nil, api.RefuseWithHint("registry_undecided", "Retry the same request.", "the registry did not confirm the switch")
 	}
-	for len(p.pending()) > 0 {
+	for !p.allSwitched(ctx) {
 		if !wait.For(ctx, checkEvery/5) {
 			return nil, api.Refuse("shards_left", "the registry has switched, and each remaining shard will once it has a leader")
 		}
 	}
 	return &edgereelv1.RequireTokenApprovalsResponse{}, nil
+}
+
+func (p Policy) allSwitched(ctx context.Context) bool {
+	all, err := p.Settings(ctx)
+	return err == nil && !slices.ContainsFunc(all, func(ops []wallet.Op) bool {
+		return !slices.ContainsFunc(ops, func(op wallet.Op) bool { return op.Kind() == wallet.KindRequireTokens })
+	})
 }
