@@ -73,7 +73,7 @@ type Observer interface {
 }
 
 // Config configures a Group. All fields except Join, Home, HomeOf, Up, RecoveredFrom,
-// Guard, Compare, Bootstrap, LedgerVersion, Witness and Observer are required.
+// Guard, Compare, Bootstrap, LedgerVersion, Witness, Observer and Cores are required.
 type Config struct {
 	Cluster string
 	Shard   uint32
@@ -142,6 +142,8 @@ type Config struct {
 	OnFatal func(error)
 	// QueueSize limits the number of queued requests. The default is 4096.
 	QueueSize int
+	// Cores is shared by the groups of a node. If nil, tasks are evaluated one at a time.
+	Cores *Cores
 }
 
 func (cfg *Config) validate() error {

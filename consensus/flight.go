@@ -27,6 +27,8 @@ type flight struct {
 	alone    bool
 	proposed time.Time
 	start    time.Time
+	// queueDelay is the longest time that one of the tasks was queued.
+	queueDelay time.Duration
 
 	future    raft.ApplyFuture
 	outcome   *applied

@@ -48,6 +48,10 @@ type proposer struct {
 	lent   []*pending
 	// draft is the entry being prepared, and is empty at other times.
 	draft wallet.Draft
+	// view is Group.View, bound once so that passing it to a task does not allocate.
+	view func(func(*wallet.Shard))
+	// evaluationCost is the moving average of the time that concurrent tasks take.
+	evaluationCost time.Duration
 
 	// sent passes proposed entries to the goroutine that waits for their outcomes (see
 	// complete). landed passes them back in order once they have committed or failed.
@@ -63,7 +67,7 @@ type proposer struct {
 
 func newProposer(g *Group, observations chan raft.Observation) *proposer {
 	p := &proposer{
-		group: g, cfg: &g.cfg, observations: observations, queues: newWalletQueues(),
+		group: g, cfg: &g.cfg, observations: observations, queues: newWalletQueues(), view: g.View,
 		sent: make(chan *flight, maxInFlight), landed: make(chan *flight, maxInFlight),
 	}
 	p.term.readings = make(chan readings, 1)
@@ -168,21 +172,25 @@ func (p *proposer) prepare() *flight {
 	defer p.group.machine.preparing.Stop()
 	f := &flight{term: p.term.number, waiting: make([]waiting, 0, min(p.queues.readyCount(), maxEntryOps))}
 	active, start := p.version(), time.Now()
-	var delay time.Duration
-	for p.draft.Ops() < maxEntryOps && p.draft.Size() <= maxEntryBytes && len(f.waiting) < 2*maxEntryOps {
+	for p.hasRoom(f) {
 		t := p.queues.peek()
 		if t == nil || t.shardWide() && (len(p.flying) > 0 || len(f.waiting) > 0) {
 			break
 		}
-		p.queues.pop()
 		f.alone = t.shardWide()
-		delay = max(delay, now.Sub(t.queued))
-		p.prepareOne(f, t, active, now)
-		if f.alone || len(f.waiting)%16 == 0 && time.Since(start) > prepareSpan {
+		parallel := t.task.Concurrent && !f.alone && p.worthParallel()
+		if parallel {
+			p.prepareParallel(f, active, now)
+		} else if p.take(f, t, now) {
+			e := evaluation{task: t}
+			p.evaluate(&e)
+			p.add(f, &e, active)
+		}
+		if f.alone || (parallel || len(f.waiting)%16 == 0) && time.Since(start) > prepareSpan {
 			break
 		}
 	}
-	p.group.queueDelay.Store(int64(delay))
+	p.group.queueDelay.Store(int64(f.queueDelay))
 	if p.draft.Ops() == 0 && len(f.waiting) > 0 {
 		// All tasks were rejected. Commit a no-op entry to prove that this node is
 		// still the leader before returning the rejections.
@@ -193,16 +201,40 @@ func (p *proposer) prepare() *flight {
 	return f
 }
 
-// prepareOne adds a task's operation to the draft, or completes the task. A completed
-// task belongs to Submit again and must not be touched.
-func (p *proposer) prepareOne(f *flight, t *pending, active uint8, now time.Time) {
-	id := t.task.Wallet
-	if t.stale(now) || !t.again && !t.claim() {
+// hasRoom reports whether the entry being prepared can take another task.
+func (p *proposer) hasRoom(f *flight) bool {
+	return p.draft.Ops() < maxEntryOps && p.draft.Size() <= maxEntryBytes && len(f.waiting) < 2*maxEntryOps
+}
+
+// take removes the next task, t, from the queue and claims it. It returns false if the task
+// has expired, and t must then not be touched.
+func (p *proposer) take(f *flight, t *pending, now time.Time) bool {
+	p.queues.pop()
+	f.queueDelay = max(f.queueDelay, now.Sub(t.queued))
+	if id := t.task.Wallet; t.stale(now) || !t.hold() {
 		p.expire(t)
 		p.queues.free(id)
-		return
+		return false
 	}
-	op, repeat, err := p.ask(t)
+	return true
+}
+
+// evaluation holds the results of a task's Prepare.
+type evaluation struct {
+	task   *pending
+	op     wallet.Op
+	repeat *wallet.Result
+	err    error
+	took   time.Duration // only measured for concurrent tasks
+}
+
+// add adds an evaluated task's operation to the draft, or completes the task. A completed
+// task belongs to Submit again and must not be touched.
+func (p *proposer) add(f *flight, e *evaluation, active uint8) {
+	t, id, op, repeat, err := e.task, e.task.task.Wallet, e.op, e.repeat, e.err
+	if t.task.Concurrent {
+		p.evaluationCost += (e.took - p.evaluationCost) / 32
+	}
 	if mutantStaleRead && repeat == nil {
 		repeat = mutantRead(p.group, op)
 	}
@@ -228,17 +260,21 @@ func (p *proposer) prepareOne(f *flight, t *pending, active uint8, now time.Time
 	f.waiting = append(f.waiting, waiting{task: t, wallet: id, position: position, prepared: p.cfg.Now()})
 }
 
-// ask calls Task.Prepare and converts a panic to an error. Recovering is safe because
+// evaluate calls Task.Prepare and converts a panic to an error. Recovering is safe because
 // the task has not been proposed yet. If the panic crashed this node instead, the
-// client's retry would crash the next leader too.
-func (p *proposer) ask(t *pending) (op wallet.Op, repeat *wallet.Result, err error) {
+// client's retry would crash the next leader too. It is safe for concurrent use.
+func (p *proposer) evaluate(e *evaluation) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			p.cfg.Logger.Error("preparing a request panicked", "shard", p.cfg.Shard, "cause", cause, "stack", string(debug.Stack()))
-			err = fmt.Errorf("prepare: panic: %v", cause)
+			e.err = fmt.Errorf("prepare: panic: %v", cause)
 		}
 	}()
-	return t.task.Prepare(t.ctx, p.group.View)
+	t := e.task
+	if t.task.Concurrent {
+		defer func(start time.Time) { e.took = time.Since(start) }(time.Now())
+	}
+	e.op, e.repeat, e.err = t.task.Prepare(t.ctx, p.view)
 }
 
 // check rejects an operation that needs a newer ledger version than the active one,
@@ -278,7 +314,7 @@ func (p *proposer) refuseAll() {
 // abandoned.
 func failAll(tasks []*pending, err error) {
 	for _, t := range tasks {
-		if t.again || t.claim() {
+		if t.hold() {
 			t.fail(err)
 		}
 	}

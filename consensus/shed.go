@@ -43,13 +43,13 @@ func (p *proposer) shedStale() {
 
 // stale reports whether the caller has given up or the task has exceeded Task.MaxWait.
 func (p *pending) stale(now time.Time) bool {
-	return p.ctx.Err() != nil || p.task.MaxWait > 0 && !p.again && now.Sub(p.queued) > p.task.MaxWait
+	return p.ctx.Err() != nil || p.task.MaxWait > 0 && !p.held && now.Sub(p.queued) > p.task.MaxWait
 }
 
 // expire fails a stale task without evaluating it.
 func (p *proposer) expire(t *pending) {
 	switch {
-	case !t.again && !t.claim(): // Submit has abandoned it
+	case !t.hold(): // Submit has abandoned it
 	case t.ctx.Err() != nil:
 		t.fail(p.group.retryable(CodeDeadline, t.ctx.Err()))
 	default:

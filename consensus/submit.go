@@ -30,6 +30,9 @@ type Task struct {
 	// or do I/O. After a retryable rejection, or if its operation was stale when
 	// applied, it is called once more on the newer state.
 	Prepare func(ctx context.Context, view func(func(*wallet.Shard))) (wallet.Op, *wallet.Result, error)
+	// Concurrent lets Prepare run on another goroutine, at the same time as the concurrent
+	// tasks of other wallets. It is called again if its operation did not fit into the entry.
+	Concurrent bool
 	// Tenant names whom the task is for. Tenants are served in turn, and a full queue drops
 	// tasks of the tenant that has the most. Priority orders the tasks of one tenant, except
 	// that those of one wallet always keep their order.
@@ -74,9 +77,9 @@ type pending struct {
 	// done signals that reply is set.
 	done  chan struct{}
 	reply reply
-	// again is set when the task is queued for its second and last Prepare. The
-	// proposer owns it.
-	again bool
+	// again is set when the task is queued for its second and last attempt, and held once
+	// the proposer has claimed it. The proposer owns both.
+	again, held bool
 	// inReady and inAll link the task into the proposer's walletQueues.
 	inReady, inAll queueLink
 }
@@ -141,7 +144,7 @@ func (g *Group) pending(ctx context.Context, task Task) *pending {
 // done returns a completed task's result and puts p back into the pool.
 func (g *Group) done(p *pending) (answer Answer, err error) {
 	answer, err = p.reply.answer, p.reply.err
-	p.ctx, p.task, p.reply, p.again = nil, Task{}, reply{}, false
+	p.ctx, p.task, p.reply, p.again, p.held = nil, Task{}, reply{}, false, false
 	p.claimed.Store(false)
 	g.spare.Put(p)
 	return answer, err
@@ -153,6 +156,12 @@ func (g *Group) retryable(code wallet.Code, cause error) *Error {
 }
 
 func (p *pending) claim() bool { return p.claimed.CompareAndSwap(false, true) }
+
+// hold claims the task for the proposer. It returns false if Submit has abandoned it.
+func (p *pending) hold() bool {
+	p.held = p.held || p.claim()
+	return p.held
+}
 
 func (p *pending) shardWide() bool { return p.task.Wallet.IsZero() }
 

@@ -113,6 +113,12 @@ func (q *walletQueues) again(t *pending) {
 	q.count++
 }
 
+// putBack is like again, but makes the task the next one.
+func (q *walletQueues) putBack(t *pending) {
+	q.first = slices.Insert(q.first, 0, t)
+	q.count++
+}
+
 // readyCount returns how many tasks could go into an entry now.
 func (q *walletQueues) readyCount() int { return len(q.first) + q.ready.count }
 

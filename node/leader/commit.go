@@ -14,7 +14,7 @@ type proposal interface {
 	// the stored result. If the request is not allowed, it returns a refusal.
 	// Otherwise it copies the state that evaluate needs and returns nil, nil.
 	lookUp(sh *wallet.Shard) (*wallet.Result, error)
-	// evaluate builds the operation. It runs on the proposer goroutine.
+	// evaluate builds the operation. The proposer waits for it.
 	evaluate(ctx context.Context) (wallet.Op, error)
 }
 

@@ -8,8 +8,8 @@
 //
 // # Concurrency
 //
-// A Service is safe for concurrent use. Evaluation runs on the group's proposer
-// goroutine.
+// A Service is safe for concurrent use. The steps of different wallets may be evaluated
+// concurrently. Other operations are built on the group's proposer goroutine.
 package leader
 
 import (
@@ -87,11 +87,11 @@ type Config struct {
 	Logger    *slog.Logger
 	// MaxStakeMinor bounds the stakes of games enabled here.
 	MaxStakeMinor int64
-	// Fetch requests a module that a round needs and this node lacks. It runs on the
-	// proposer goroutine and must not block.
+	// Fetch requests a module that a round needs and this node lacks. The proposer
+	// waits for it, so it must not block.
 	Fetch func(digest wallet.Hash)
 	// GiveAway requests a leadership transfer to a node that has the modules or keys
-	// listed by Service.Overdue. It runs on the proposer goroutine and must not block.
+	// listed by Service.Overdue. The proposer waits for it, so it must not block.
 	GiveAway func()
 	// ModuleWait is how long a module or key may be missing before GiveAway is first
 	// called. Further calls back off. The default is 5 s.

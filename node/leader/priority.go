@@ -33,6 +33,7 @@ func PriorityOf(request proto.Message) consensus.Priority {
 // schedule returns the task for the shard's queue.
 func (s *Service) schedule(t task, id wallet.ID) consensus.Task {
 	queued := consensus.Task{Wallet: id, Prepare: t.prepare, Tenant: t.call.Principal.GetOperator(), Priority: s.priority(t)}
+	_, queued.Concurrent = t.proposal.(*spin)
 	// Players cannot expedite, or a retry would move their next spin to the front.
 	queued.Expedite = queued.Priority == consensus.PriorityHigh && t.call.Principal.GetWallet() == ""
 	if queued.Priority == consensus.PriorityLow && s.cfg.MaxWait != nil {
