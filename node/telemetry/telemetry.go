@@ -10,7 +10,6 @@ import (
 	"net/url"
 	"os"
 	"strings"
-	"time"
 
 	gometrics "github.com/hashicorp/go-metrics"
 	gometricsprom "github.com/hashicorp/go-metrics/prometheus"
@@ -156,12 +155,16 @@ func (t *Telemetry) AdminMux() *http.ServeMux {
 // registry. Those libraries use only the process-wide sink, so the main function must
 // install it once with go-metrics' NewGlobal.
 func (t *Telemetry) GoMetricsSink() (gometrics.MetricSink, error) {
-	sink, err := gometricsprom.NewPrometheusSinkFrom(gometricsprom.PrometheusOpts{
+	wrapped, err := gometricsprom.NewPrometheusSinkFrom(gometricsprom.PrometheusOpts{
 		Registerer: t.Registry,
-		Expiration: 10 * time.Minute,
+		Expiration: libraryExpiry,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("make metrics sink: %w", err)
+	}
+	sink := &librarySink{PrometheusSink: wrapped, summaries: map[string]*librarySummary{}}
+	if err := t.Registry.Register(sink); err != nil {
+		return nil, fmt.Errorf("register metrics sink: %w", err)
 	}
 	return sink, nil
 }
