@@ -152,7 +152,7 @@ func (h *handle) run(ctx context.Context, op operation) (proto.Message, error) {
 	defer cancel()
 	h.c.wake(began)
 	h.settle(op)
-	p := &progress{visited: map[*node]bool{}, uncertain: ctx.Value(repeatKey{}) != nil, since: began}
+	p := &progress{uncertain: ctx.Value(repeatKey{}) != nil, since: began}
 	response, failed := h.attempts(ctx, op, p)
 	h.finish(op, p, began, response, failed)
 	if failed != nil {
@@ -371,8 +371,8 @@ func (h *handle) move(op operation, p *progress) {
 	if op.pinned || len(h.c.nodes) == 1 {
 		return
 	}
-	if len(p.visited) >= len(h.c.nodes)-1 {
-		clear(p.visited)
+	if p.visited == nil || len(p.visited) >= len(h.c.nodes)-1 {
+		p.visited = map[*node]bool{}
 	}
 	p.visited[h.at] = true
 	gone := func(n *node) bool { return h.c.cfg.Now().Sub(time.Unix(0, n.goneAt.Load())) < h.c.cfg.SuspectTime }

@@ -18,7 +18,7 @@ type ID [16]byte
 // Slot returns the wallet's slot, from 0 to Slots-1.
 func (id ID) Slot() int { return int(id[0]) }
 
-func (id ID) String() string { return hex.EncodeToString(id[:]) }
+func (id ID) String() string { return string(hex.AppendEncode(make([]byte, 0, 2*len(id)), id[:])) }
 
 // IsZero reports whether the id is unset.
 func (id ID) IsZero() bool { return id == ID{} }
@@ -42,7 +42,10 @@ type Ref struct {
 	Number uint64
 }
 
-func (r Ref) String() string { return r.Wallet.String() + "-" + strconv.FormatUint(r.Number, 10) }
+func (r Ref) String() string {
+	b := hex.AppendEncode(make([]byte, 0, 64), r.Wallet[:])
+	return string(strconv.AppendUint(append(b, '-'), r.Number, 10))
+}
 
 // ParseRef reads the text form of a session or round.
 func ParseRef(s string) (Ref, error) {
@@ -64,7 +67,7 @@ func ParseRef(s string) (Ref, error) {
 // Hash is a SHA-256 digest.
 type Hash [32]byte
 
-func (h Hash) String() string { return hex.EncodeToString(h[:]) }
+func (h Hash) String() string { return string(hex.AppendEncode(make([]byte, 0, 2*len(h)), h[:])) }
 
 // IsZero reports whether the digest is unset.
 func (h Hash) IsZero() bool { return h == Hash{} }

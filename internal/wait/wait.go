@@ -1,4 +1,4 @@
-// Package wait provides a sleep that a context can cancel.
+// Package wait provides sleeps and timeouts that follow a context.
 package wait
 
 import (
@@ -13,4 +13,13 @@ func For(ctx context.Context, d time.Duration) bool {
 	case <-ctx.Done():
 	}
 	return ctx.Err() == nil
+}
+
+// AtMost is like context.WithTimeout, but returns ctx itself if that expires first, which
+// saves a context for each request. Calling release therefore need not cancel the result.
+func AtMost(ctx context.Context, d time.Duration) (limited context.Context, release func()) {
+	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) <= d {
+		return ctx, func() {}
+	}
+	return context.WithTimeout(ctx, d)
 }

@@ -22,3 +22,19 @@ func TestFor(t *testing.T) {
 		}
 	})
 }
+
+func TestAtMost_EndsAtTheEarlierDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		parent, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+		defer cancel()
+		for _, want := range []time.Duration{2 * time.Second, time.Second} {
+			began := time.Now()
+			ctx, release := AtMost(parent, 2*time.Second)
+			<-ctx.Done()
+			release()
+			if took := time.Since(began); took != want {
+				t.Errorf("ended after %s, want %s", took, want)
+			}
+		}
+	})
+}

@@ -127,8 +127,7 @@ func (s *Service) playedLongAgo(ctx context.Context, call Call, step *wallet.Pla
 	return s.repeatStep(ctx, res, *step)
 }
 
-// evaluate runs the game module on the proposer goroutine, using the state that the
-// step will be applied to.
+// evaluate runs the game module on the state that the step will be applied to.
 func (s *Service) evaluate(ctx context.Context, from wallet.Meta, step wallet.PlayRequest, ev wallet.Evaluation) (wallet.Op, error) {
 	if err := s.checkCycle(step.Wallet, ev.MinCycleMS); err != nil {
 		return nil, err
@@ -137,13 +136,15 @@ func (s *Service) evaluate(ctx context.Context, from wallet.Meta, step wallet.Pl
 	if err != nil {
 		return nil, err
 	}
-	_, span := trace.SpanFromContext(ctx).TracerProvider().Tracer("edgereel/leader").Start(ctx, "evaluate")
-	defer span.End()
+	if parent := trace.SpanFromContext(ctx); parent.IsRecording() {
+		_, span := parent.TracerProvider().Tracer("edgereel/leader").Start(ctx, "evaluate")
+		defer span.End()
+	}
 	// Ignore cancellation, so that a caller cannot discard an outcome by
 	// disconnecting.
 	start := time.Now()
 	op, err := rounds.Evaluate(context.WithoutCancel(ctx), s.cfg.Modules, gamelogic.Game.Play, from, step, ev, seed)
-	if refusal := (*wallet.Refusal)(nil); err != nil && !errors.As(err, &refusal) {
+	if _, refused := errors.AsType[*wallet.Refusal](err); err != nil && !refused {
 		if lack, ok := lackedBy(err, &ev, ""); ok {
 			s.missed(lack, err)
 		}

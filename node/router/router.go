@@ -23,6 +23,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/internal/forward"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/transport"
@@ -152,8 +153,8 @@ func (r *Router) target(shard Shard, hint string, s *search) (node string, local
 
 // Call sends a call to the leader of a shard and stores the response in res.
 func (r *Router) Call(ctx context.Context, shard Shard, procedure string, call leader.Call, res proto.Message) error {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
+	ctx, release := wait.AtMost(ctx, callTimeout)
+	defer release()
 	var unknown error
 	var search search
 	hint, pause := "", firstPause

@@ -53,7 +53,8 @@ func open(key, sealed, associated []byte) ([]byte, error) {
 // fields joins parts with length prefixes, so that different lists never produce the
 // same bytes.
 func fields(domain string, parts ...[]byte) []byte {
-	b := append([]byte(domain), 0, sealVersion)
+	b := append(make([]byte, 0, 128), domain...)
+	b = append(b, 0, sealVersion)
 	for _, p := range parts {
 		b = binary.BigEndian.AppendUint32(b, uint32(len(p)))
 		b = append(b, p...)

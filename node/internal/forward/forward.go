@@ -12,6 +12,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/internal/meshcall"
 )
 
@@ -108,9 +109,9 @@ func (s Server) answer(ctx context.Context, head *edgereelv1.Forwarded) (proto.M
 		return nil, api.Refuse("invalid", "read the request: %w", err)
 	}
 	if head.GetBudgetMs() > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, time.Duration(head.GetBudgetMs())*time.Millisecond)
-		defer cancel()
+		var release func()
+		ctx, release = wait.AtMost(ctx, time.Duration(head.GetBudgetMs())*time.Millisecond)
+		defer release()
 	}
 	return s.Answer(ctx, head, req)
 }
