@@ -31,7 +31,9 @@ type librarySummary struct {
 	updated time.Time
 }
 
-func (s *librarySink) AddSample(name []string, value float32) { s.AddSampleWithLabels(name, value, nil) }
+func (s *librarySink) AddSample(name []string, value float32) {
+	s.AddSampleWithLabels(name, value, nil)
+}
 
 func (s *librarySink) AddSampleWithLabels(name []string, value float32, labels []gometrics.Label) {
 	key := make([]byte, 0, 192)
