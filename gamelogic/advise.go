@@ -82,7 +82,7 @@ func (s *Simulator) Advise(st Step, offered []string) (action string, choice uin
 }
 
 // open validates the arguments of Advise.
-func (m *Module) open(s *Step, offered []string) (plan, error) {
+func (m *Module) open(s *Step, offered []string) (p plan, err error) {
 	if len(s.State) == 0 {
 		return plan{}, fmt.Errorf("%w: advice requires the state of an open round", ErrBadState)
 	}
@@ -98,7 +98,8 @@ func (m *Module) open(s *Step, offered []string) (plan, error) {
 	if err != nil {
 		return plan{}, err
 	}
-	return m.position(&w, s)
+	err = m.position(&w, s, &p)
+	return p, err
 }
 
 // decides reports whether the module's strategy must be consulted to pick among the
@@ -122,11 +123,11 @@ func (m *Module) advise(in *instance, s *Step, p plan, offered []string) (string
 	}
 	asked := *s
 	asked.Choice = 0
-	block, ok := in.mem.Read(in.io, ioSize)
+	block, ok := in.mem.Writable(in.io, uint32(headerSize+len(s.State)))
 	if !ok {
 		return "", 0, m.trap(KindTrap, "the I/O block is out of bounds", nil)
 	}
-	writeInput(block, &asked, p)
+	writeInput(block, &asked, &p)
 	code, err := in.call(in.advise, headerSize+len(s.State), m.fuelPerStep)
 	if err != nil {
 		return "", 0, m.fault(in, err)

@@ -25,7 +25,7 @@ func BenchmarkPlay(b *testing.B) {
 	}
 }
 
-// One step of a simulation: no restore, no key, no digest.
+// One step of a simulation: a restore, but no key and no digest.
 func BenchmarkSimulator(b *testing.B) {
 	for _, g := range games.All() {
 		b.Run(g.ID, func(b *testing.B) {

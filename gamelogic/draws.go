@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 )
 
 // Algorithm identifies how draws are derived from a seed. It is stored in every
@@ -118,27 +119,29 @@ func (d *Draws) take(bound uint32) (uint32, error) {
 	return e.Value, nil
 }
 
-// takeMany is a batched version of take. It makes one draw per entry of bounds and
-// writes the results to values, stopping at a zero bound. It returns the parts of both
-// slices that it did not process. Batching matters because call overhead dominates the
-// cost of draws in a simulation.
+// takeMany is a batched take for unscripted draws. It makes one draw per bound and
+// writes the results to values. Call overhead dominates the cost of a draw, so its loop
+// makes no calls: it stops at a zero bound, a rejected word or the end of the buffered
+// words, and returns the parts of both slices that it did not process.
 func (d *Draws) takeMany(bounds, values []byte) (_, _ []byte) {
-	if d.stream == nil {
-		return bounds, values
-	}
-	log := d.log
-	for len(bounds) >= 4 && len(values) >= 4 {
-		bound := binary.LittleEndian.Uint32(bounds)
+	n := min(len(bounds), len(values)) / 4
+	log, s := slices.Grow(d.log, n), d.stream
+	at, i := s.at, 0
+	for ; i < n && at < uint(len(s.words)); i, at = i+1, at+1 {
+		bound := binary.LittleEndian.Uint32(bounds[4*i:])
 		if bound == 0 {
 			break
 		}
-		v, rejects := d.stream.next(bound)
-		log = append(log, Draw{uint32(len(log)), bound, v, rejects})
-		binary.LittleEndian.PutUint32(values, v)
-		bounds, values = bounds[4:], values[4:]
+		v, ok := scale(uint64(s.words[at]), uint64(bound), 32)
+		if !ok {
+			break
+		}
+		log = log[:len(log)+1]
+		log[len(log)-1] = Draw{Index: uint32(len(log) - 1), Bound: bound, Value: v}
+		binary.LittleEndian.PutUint32(values[4*i:], v)
 	}
-	d.log = log
-	return bounds, values
+	d.log, s.at = log, at
+	return bounds[4*i:], values[4*i:]
 }
 
 // Log returns the draws made so far. The slice is valid only until the next draw.

@@ -15,6 +15,7 @@ import (
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
 
+	"github.com/edgereel/edgereel/gamelogic/internal/dirty"
 	"github.com/edgereel/edgereel/gamelogic/meter"
 )
 
@@ -136,7 +137,7 @@ func (h *Host) engine(ctx context.Context, p Profile) (wazero.Runtime, error) {
 	if h.cfg.Interpreter {
 		rc = wazero.NewRuntimeConfigInterpreter()
 	}
-	rc = rc.WithMemoryLimitPages(uint32(p.limits().MemoryPages)).WithCoreFeatures(p.features())
+	rc = rc.WithMemoryLimitPages(uint32(p.limits().MemoryPages) + dirty.TablePages).WithCoreFeatures(p.features())
 	if h.cache != nil {
 		rc = rc.WithCompilationCache(h.cache)
 	}
@@ -157,10 +158,10 @@ func exportDraws(ctx context.Context, engine wazero.Runtime) error {
 	i32 := api.ValueTypeI32
 	_, err := engine.NewHostModuleBuilder("edgereel").
 		NewFunctionBuilder().
-		WithGoModuleFunction(api.GoModuleFunc(hostDraw), []api.ValueType{i32}, []api.ValueType{i32}).
+		WithGoFunction(api.GoFunc(hostDraw), []api.ValueType{i32}, []api.ValueType{i32}).
 		Export("draw").
 		NewFunctionBuilder().
-		WithGoModuleFunction(api.GoModuleFunc(hostDrawMany), []api.ValueType{i32, i32, i32}, nil).
+		WithGoFunction(api.GoFunc(hostDrawMany), []api.ValueType{i32, i32, i32}, nil).
 		Export("draw_many").
 		Instantiate(ctx)
 	if err != nil {

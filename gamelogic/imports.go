@@ -4,8 +4,6 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
-
-	"github.com/tetratelabs/wazero/api"
 )
 
 // guestContext is the context of every call into a guest. The engine passes it
@@ -24,31 +22,31 @@ func instanceOf(ctx context.Context) *instance { return ctx.(*guestContext).in }
 
 // hostDraw implements edgereel.draw(bound), which returns a uniform value in [0,
 // bound).
-func hostDraw(ctx context.Context, _ api.Module, stack []uint64) {
+func hostDraw(ctx context.Context, stack []uint64) {
 	stack[0] = uint64(instanceOf(ctx).take(uint32(stack[0])))
 }
 
 // hostDrawMany implements edgereel.draw_many(bounds, values, n), which makes n draws
 // in order. Both pointers refer to arrays of u32, and are bounds-checked before the
 // first draw.
-func hostDrawMany(ctx context.Context, _ api.Module, stack []uint64) {
+func hostDrawMany(ctx context.Context, stack []uint64) {
 	in := instanceOf(ctx)
 	n := uint32(stack[2])
 	if n > MaxDraws {
 		in.stop(KindTooManyDraws, fmt.Sprintf("draw_many of %d", n), nil)
 	}
 	bounds, ok := in.mem.Read(uint32(stack[0]), 4*n)
-	values, ok2 := bounds, ok
-	if stack[1] != stack[0] {
-		values, ok2 = in.mem.Read(uint32(stack[1]), 4*n)
-	}
+	values, ok2 := in.mem.Writable(uint32(stack[1]), 4*n)
 	if !ok || !ok2 {
 		in.stop(KindBadDraw, "draw_many outside the memory", nil)
 	}
-	if d := in.draws; d != nil && len(d.log)+int(n) <= in.limit {
-		bounds, values = d.takeMany(bounds, values)
-	}
-	for ; len(bounds) >= 4 && len(values) >= 4; bounds, values = bounds[4:], values[4:] {
+	batched := in.draws != nil && in.draws.stream != nil && len(in.draws.log)+int(n) <= in.limit
+	for ; len(bounds) > 0; bounds, values = bounds[4:], values[4:] {
+		if batched {
+			if bounds, values = in.draws.takeMany(bounds, values); len(bounds) == 0 {
+				return
+			}
+		}
 		binary.LittleEndian.PutUint32(values, in.take(binary.LittleEndian.Uint32(bounds)))
 	}
 }
@@ -57,6 +55,14 @@ func (in *instance) take(bound uint32) uint32 {
 	d := in.draws
 	if d == nil || bound == 0 || len(d.log) >= in.limit {
 		in.refuseDraw(bound)
+	}
+	// The common case of Draws.take, inlined: many games make dozens of single draws.
+	if s := d.stream; s != nil && s.at < uint(len(s.words)) {
+		if v, ok := scale(uint64(s.words[s.at]), uint64(bound), 32); ok {
+			s.at++
+			d.log = append(d.log, Draw{Index: uint32(len(d.log)), Bound: bound, Value: v})
+			return v
+		}
 	}
 	v, err := d.take(bound)
 	if err != nil {

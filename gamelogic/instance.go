@@ -1,24 +1,21 @@
 package gamelogic
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
 
+	"github.com/edgereel/edgereel/gamelogic/internal/dirty"
 	"github.com/edgereel/edgereel/gamelogic/meter"
 )
 
-// snapshot is a copy of all instance state that a step can change.
+// snapshot is a copy of all instance state that a step can change. Tables and data
+// segments are not part of it, because the meter rejects instructions that change them.
 type snapshot struct {
-	size uint32 // memory size in bytes
-	// blocks holds the memory in pieces of restoreBlock bytes. Most blocks are all
-	// zeros and share one slice, so comparisons touch little memory.
-	blocks  [][]byte
+	memory  []byte
 	globals []uint64
 }
 
@@ -35,12 +32,11 @@ func (m *Module) Fuel() (perStep, perInit int64) { return m.fuelPerStep, m.fuelP
 // use it.
 type instance struct {
 	mod     api.Module
-	mem     api.Memory
+	mem     dirty.Memory
 	play    api.Function
 	advise  api.Function // nil if the module does not export edgereel_advise
 	globals []api.MutableGlobal
 	io      uint32
-	pages   uint32 // memory size; if it changes, the instance cannot be restored
 
 	fuel  api.MutableGlobal // remaining fuel; negative if the call ran out
 	depth api.MutableGlobal // remaining stack slots; negative if calls nested too deeply
@@ -93,12 +89,11 @@ var errNoEntropy = errors.New("gamelogic: an instance has no source of entropy")
 func (m *Module) build(ctx context.Context) (*instance, error) {
 	in := &instance{init: m.fuelPerInit, random: m.random}
 	in.ctx = &guestContext{context.Background(), in}
-	mod, err := m.engine.InstantiateModule(ctx, m.code, instanceConfig())
+	mod, err := m.engine.InstantiateModule(in.mem.Attach(ctx, len(m.pristine.memory)), m.code, instanceConfig())
 	if err != nil {
 		return nil, fmt.Errorf("%w: instantiate: %w", ErrRefusedModule, err)
 	}
-	in.mod, in.mem, in.play = mod, mod.Memory(), mod.ExportedFunction("edgereel_play")
-	in.pages = in.mem.Size() / pageSize
+	in.mod, in.play = mod, mod.ExportedFunction("edgereel_play")
 	in.advise = mod.ExportedFunction("edgereel_advise")
 	for _, name := range m.globals {
 		g, ok := mod.ExportedGlobal(name).(api.MutableGlobal)
@@ -109,6 +104,7 @@ func (m *Module) build(ctx context.Context) (*instance, error) {
 		in.globals = append(in.globals, g)
 	}
 	in.fuel, in.depth = in.globals[len(in.globals)-2], in.globals[len(in.globals)-1]
+	in.globals = in.globals[:len(in.globals)-2] // refuel resets the other two
 	return in, nil
 }
 
@@ -153,95 +149,29 @@ func (in *instance) spent() TrapKind {
 }
 
 func (in *instance) snapshot() snapshot {
-	mem, _ := in.mem.Read(0, in.mem.Size())
-	s := snapshot{size: uint32(len(mem)), globals: make([]uint64, len(in.globals))}
-	for at := 0; at < len(mem); at += restoreBlock {
-		block := zeros
-		if b := mem[at : at+restoreBlock]; !bytes.Equal(b, zeros) {
-			block = bytes.Clone(b)
-		}
-		s.blocks = append(s.blocks, block)
-	}
+	s := snapshot{memory: in.mem.Snapshot(), globals: make([]uint64, len(in.globals))}
 	for i, g := range in.globals {
 		s.globals[i] = g.Get()
 	}
 	return s
 }
 
-// restore resets the instance to the snapshot s. It copies only the memory blocks that
-// changed, because a small game never writes most of its memory. It returns false if
-// the memory has grown.
+// restore resets the instance to the snapshot s. It returns false if the memory has
+// grown.
 func (in *instance) restore(s *snapshot) bool {
-	mem, ok := in.mem.Read(0, s.size)
-	if !ok || in.mem.Size()/pageSize != in.pages {
-		return false
-	}
-	for i, block := range s.blocks {
-		if b := mem[i*restoreBlock : (i+1)*restoreBlock]; !same(b, block) {
-			copy(b, block)
-		}
-	}
-	in.restoreGlobals(s)
-	return true
-}
-
-// restoreBlocks is like restore, but resets only the listed blocks.
-func (in *instance) restoreBlocks(s *snapshot, list []int) bool {
-	mem, ok := in.mem.Read(0, s.size)
-	if !ok || in.mem.Size()/pageSize != in.pages {
-		return false
-	}
-	for _, i := range list {
-		copy(mem[i*restoreBlock:], s.blocks[i])
-	}
-	in.restoreGlobals(s)
-	return true
-}
-
-// written finds the memory blocks that differ from the snapshot s and are not listed
-// yet. It restores them and returns the list with their indexes appended.
-func (in *instance) written(s *snapshot, list []int) []int {
-	mem, ok := in.mem.Read(0, s.size)
-	if !ok {
-		return list
-	}
-	for i, block := range s.blocks {
-		if b := mem[i*restoreBlock : (i+1)*restoreBlock]; !same(b, block) && !slices.Contains(list, i) {
-			copy(b, block)
-			list = append(list, i)
-		}
-	}
-	return list
-}
-
-func (in *instance) restoreGlobals(s *snapshot) {
 	for i, g := range in.globals {
 		g.Set(s.globals[i])
 	}
-	in.level = false
-}
-
-// zeros is the all-zero block that snapshots share.
-var zeros = make([]byte, restoreBlock)
-
-// same reports whether the memory block b equals a snapshot block. If the snapshot
-// block is all zeros, it just checks b for zeros, which halves the memory reads.
-func same(b, block []byte) bool {
-	if &block[0] == &zeros[0] {
-		return unwritten((*[restoreBlock]byte)(b))
-	}
-	return bytes.Equal(b, block)
+	return in.mem.Restore(s.memory)
 }
 
 // adopt copies another instance's snapshot into a new instance, growing its memory if
 // necessary. It reports whether it succeeded.
 func (in *instance) adopt(s *snapshot) bool {
-	if n := s.size / pageSize; n > in.pages {
-		if _, ok := in.mem.Grow(n - in.pages); !ok {
-			return false
-		}
-		in.pages = n
+	if _, ok := in.mod.Memory().Grow((uint32(len(s.memory)) - in.mem.Size()) / pageSize); !ok {
+		return false
 	}
+	in.mem.Load(s.memory)
 	return in.restore(s)
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/tetratelabs/wazero"
 
+	"github.com/edgereel/edgereel/gamelogic/internal/dirty"
 	"github.com/edgereel/edgereel/gamelogic/meter"
 )
 
@@ -78,7 +79,12 @@ func newModule(ctx context.Context, h *Host, digest [32]byte, wasm []byte, versi
 	if m.engine, err = h.engine(ctx, m.profile); err != nil {
 		return nil, err
 	}
-	if m.code, err = m.engine.CompileModule(ctx, code); err != nil {
+	// The cache holds code without write tracking, so that all releases can share it.
+	tracked, err := dirty.Instrument(code, uint32(m.profile.limits().MemoryPages))
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrRefusedModule, err)
+	}
+	if m.code, err = m.engine.CompileModule(ctx, tracked); err != nil {
 		return nil, fmt.Errorf("%w: compile: %w", ErrRefusedModule, err)
 	}
 	defer func() {
@@ -108,7 +114,7 @@ func (m *Module) initialize(ctx context.Context) error {
 	}
 	defer in.close(ctx)
 	for _, d := range m.data {
-		if !in.mod.Memory().Write(d.Offset, d.Bytes) {
+		if !in.mem.Write(d.Offset, d.Bytes) {
 			return refuse("a data segment of %d bytes at %d lies outside the memory", len(d.Bytes), d.Offset)
 		}
 	}
@@ -117,10 +123,6 @@ func (m *Module) initialize(ctx context.Context) error {
 		if _, err := in.ask("_initialize"); err != nil {
 			return err
 		}
-		in.pages = in.mem.Size() / pageSize
-		in.fuel.Set(0)
-		in.depth.Set(0)
-		in.level = false
 	}
 	m.pristine = in.snapshot()
 	if m.io, err = in.ask("edgereel_io"); err != nil {

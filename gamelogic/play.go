@@ -21,7 +21,6 @@ const (
 	headerSize   = 32 // size of the input header, and of the output header
 	flagClosed   = 1
 	pageSize     = 64 << 10
-	restoreBlock = 4 << 10
 )
 
 // Error codes that a module returns in place of the length of its output.
@@ -81,7 +80,7 @@ func (m *Module) Play(ctx context.Context, s Step) (Outcome, error) {
 		return Outcome{}, err
 	}
 	var out Outcome
-	err = m.run(in, &s, p, &out)
+	err = m.run(in, &s, &p, &out)
 	out.keep()
 	m.release(ctx, in, reusable(err))
 	return seal(out, s.Draws, err), err
@@ -113,7 +112,7 @@ func (m *Module) Replay(ctx context.Context, s Step) (Outcome, error) {
 	}
 	defer in.close(ctx)
 	var out Outcome
-	err = m.run(in, &s, p, &out)
+	err = m.run(in, &s, &p, &out)
 	out.keep()
 	return seal(out, s.Draws, err), err
 }
@@ -156,12 +155,13 @@ type plan struct {
 }
 
 // prepare validates a step before any draw is made.
-func (m *Module) prepare(s *Step) (plan, error) {
+func (m *Module) prepare(s *Step) (p plan, err error) {
 	w, err := m.wager(s.Mode, s.StakeMinor)
 	if err != nil {
 		return plan{}, err
 	}
-	return m.plan(&w, s)
+	err = m.plan(&w, s, &p)
+	return p, err
 }
 
 // wager validates the mode and stake, which are the same in every step of a round.
@@ -183,49 +183,47 @@ func (m *Module) wager(name string, stakeMinor int64) (wager, error) {
 	return wager{mode: name, stakeMinor: stakeMinor, modeID: mode.ID, mostMinor: most}, nil
 }
 
-// plan validates the fields that vary from step to step.
-func (m *Module) plan(w *wager, s *Step) (plan, error) {
-	p, err := m.position(w, s)
-	if err != nil {
-		return plan{}, err
+// plan validates the fields that vary from step to step, and fills in *p.
+func (m *Module) plan(w *wager, s *Step, p *plan) error {
+	if err := m.position(w, s, p); err != nil {
+		return err
 	}
 	action := m.manifest.find(s.Action)
 	if action == nil {
-		return plan{}, fmt.Errorf("%w: %q", ErrUnknownAction, s.Action)
+		return fmt.Errorf("%w: %q", ErrUnknownAction, s.Action)
 	}
 	if s.Choice != 0 {
 		if err := action.CheckChoice(s.Choice); err != nil {
-			return plan{}, err
+			return err
 		}
 	}
 	if err := s.Draws.serves(&m.digest); err != nil {
-		return plan{}, err
+		return err
 	}
 	p.action = action.ID
-	return p, nil
+	return nil
 }
 
 // position validates the round's winnings so far and the size of its state.
-func (m *Module) position(w *wager, s *Step) (plan, error) {
+func (m *Module) position(w *wager, s *Step, p *plan) error {
 	if s.WonMinor < 0 || s.WonFraction < 0 || s.WonFraction >= FractionsPerMinor || s.WonMinor > w.mostMinor-min(s.WonFraction, 1) {
-		return plan{}, fmt.Errorf("%w: the round has won %d of at most %d", ErrBadInput, s.WonMinor, w.mostMinor)
+		return fmt.Errorf("%w: the round has won %d of at most %d", ErrBadInput, s.WonMinor, w.mostMinor)
 	}
 	if len(s.State) > m.manifest.MaxState {
-		return plan{}, fmt.Errorf("%w: %d bytes, at most %d", ErrBadState, len(s.State), m.manifest.MaxState)
+		return fmt.Errorf("%w: %d bytes, at most %d", ErrBadState, len(s.State), m.manifest.MaxState)
 	}
-	return plan{
-		mode: w.modeID, leftMinor: w.mostMinor - s.WonMinor, wonFraction: s.WonFraction,
-		stakeMinor: w.stakeMinor, moduleStake: cmp.Or(m.manifest.UnitStake, w.stakeMinor),
-	}, nil
+	p.mode, p.leftMinor, p.wonFraction = w.modeID, w.mostMinor-s.WonMinor, s.WonFraction
+	p.stakeMinor, p.moduleStake = w.stakeMinor, cmp.Or(m.manifest.UnitStake, w.stakeMinor)
+	return nil
 }
 
 // run plays the step on an instance that the caller owns, and stores the result in
 // *out. The result's State and Presentation point into the instance's memory, so they
 // are valid only until the instance is used again. run neither resets the instance nor
 // sets DrawsDigest.
-func (m *Module) run(in *instance, s *Step, p plan, out *Outcome) error {
+func (m *Module) run(in *instance, s *Step, p *plan, out *Outcome) error {
 	*out = Outcome{}
-	block, ok := in.mem.Read(in.io, ioSize)
+	block, ok := in.mem.Writable(in.io, uint32(headerSize+len(s.State)))
 	if !ok {
 		return m.trap(KindTrap, "the I/O block is out of bounds", nil)
 	}
@@ -245,12 +243,10 @@ func (m *Module) run(in *instance, s *Step, p plan, out *Outcome) error {
 		}
 		return err
 	}
-	if in.mem.Size()/pageSize != in.pages { // growing the memory may have moved the block
-		if block, ok = in.mem.Read(in.io, ioSize); !ok {
-			return m.trap(KindBadOutput, "the output lies outside the memory", nil)
-		}
+	if block, ok = in.mem.Read(in.io+outputOffset, outputSize); !ok {
+		return m.trap(KindBadOutput, "the output lies outside the memory", nil)
 	}
-	if detail := m.readOutput(in, block[outputOffset:], length, p, out); detail != "" {
+	if detail := m.readOutput(in, block, length, p, out); detail != "" {
 		*out = Outcome{DrawCount: out.DrawCount, Fuel: out.Fuel}
 		return m.trap(KindBadOutput, detail, nil)
 	}
@@ -277,7 +273,7 @@ func (m *Module) fault(in *instance, err error) error {
 	return m.trap(in.spent(), "", err)
 }
 
-func writeInput(b []byte, s *Step, p plan) {
+func writeInput(b []byte, s *Step, p *plan) {
 	le := binary.LittleEndian
 	_ = b[headerSize-1]
 	le.PutUint16(b[0:], abiMajor)
@@ -315,7 +311,7 @@ func (m *Module) refusal(code int32, draws int) error {
 // readOutput validates a step's output b and decodes it into *out, whose byte slices
 // then point into b. If the output is invalid, it returns a description of the
 // problem.
-func (m *Module) readOutput(in *instance, b []byte, length int32, p plan, out *Outcome) (detail string) {
+func (m *Module) readOutput(in *instance, b []byte, length int32, p *plan, out *Outcome) (detail string) {
 	if length < headerSize || int(length) > len(b) {
 		return fmt.Sprintf("length %d", length)
 	}

@@ -22,38 +22,23 @@ type Simulator struct {
 	wager wager // cached from the previous step, because it rarely changes
 	// states holds two buffers that take turns storing Outcome.State, so that a step's
 	// output does not overwrite its own input state.
-	states [2][]byte
-	way    restoring
-	used   bool
-	warm   []int // memory blocks that steps are known to write; see Guess
+	states   [2][]byte
+	restores bool // false for NewUnrestored
 }
-
-// restoring selects how much memory a Simulator restores before each step.
-type restoring int
-
-const (
-	restoreAll  restoring = iota
-	restoreWarm           // only the blocks that steps are known to write
-	restoreNone
-)
-
-// largeMemory is the memory size above which scanning for changed blocks would take
-// most of a step's time. Modules that include a language runtime exceed it.
-const largeMemory = 256 << 10
 
 // NewSimulator returns a Simulator with its own module instance, separate from the
 // pool. The caller must close the Simulator before closing the Host.
 func (m *Module) NewSimulator(ctx context.Context) (*Simulator, error) {
-	return m.newSimulator(ctx, restoreAll)
+	return m.newSimulator(ctx, true)
 }
 
 // NewUnrestored returns a Simulator that does not restore its instance between steps.
 // It is used to detect modules that read data left by an earlier step.
 func (m *Module) NewUnrestored(ctx context.Context) (*Simulator, error) {
-	return m.newSimulator(ctx, restoreNone)
+	return m.newSimulator(ctx, false)
 }
 
-func (m *Module) newSimulator(ctx context.Context, way restoring) (*Simulator, error) {
+func (m *Module) newSimulator(ctx context.Context, restores bool) (*Simulator, error) {
 	if err := m.host.addSimulator(m); err != nil {
 		return nil, err
 	}
@@ -62,52 +47,22 @@ func (m *Module) newSimulator(ctx context.Context, way restoring) (*Simulator, e
 		m.host.removeSimulator(m)
 		return nil, err
 	}
-	return &Simulator{m: m, in: in, way: way}, nil
+	return &Simulator{m: m, in: in, restores: restores}, nil
 }
 
-// Guess switches to a faster, partial memory reset if the memory is large enough to
-// benefit, and reports whether that mode is on. The Simulator then resets just the
-// memory blocks that steps are known to write, instead of scanning for changes. A step
-// may write elsewhere, so the caller must confirm results with Settled before using
-// them.
-func (s *Simulator) Guess() bool {
-	if s.way == restoreAll && s.m.pristine.size > largeMemory {
-		s.way = restoreWarm
-	}
-	return s.way == restoreWarm
-}
+// Guess returns false.
+//
+// Deprecated: Every restore is complete, so there is no partial mode to switch to.
+func (*Simulator) Guess() bool { return false }
 
-// Settled scans all memory for writes that the partial reset (see Guess) missed, and
-// reports whether there were none. If it returns false, a step may have seen data left
-// by another, so the caller must discard and replay all steps since the previous call.
-// Later resets include the newly found blocks. The module must not be able to predict
-// when Settled is called.
-func (s *Simulator) Settled() bool {
-	if s.way != restoreWarm {
-		return true
-	}
-	before := len(s.warm)
-	s.warm = s.in.written(&s.m.pristine, s.warm)
-	return len(s.warm) == before
-}
+// Settled returns true.
+//
+// Deprecated: Every restore is complete, so results need no confirmation.
+func (*Simulator) Settled() bool { return true }
 
-// putBack resets the instance's memory and globals before a step, as far as s.way
-// requires.
+// putBack prepares the instance for the next call.
 func (s *Simulator) putBack() error {
-	if !s.used {
-		s.used = true
-		return nil
-	}
-	whole := true
-	switch s.way {
-	case restoreNone:
-		whole = s.in.mem.Size()/pageSize == s.in.pages
-	case restoreAll:
-		whole = s.in.restore(&s.m.pristine)
-	case restoreWarm:
-		whole = s.in.restoreBlocks(&s.m.pristine, s.warm)
-	}
-	if whole {
+	if s.restores && s.in.restore(&s.m.pristine) || !s.restores && int(s.in.mem.Size()) == len(s.m.pristine.memory) {
 		return nil
 	}
 	// The memory has grown. Replace the instance, as production would.
@@ -139,7 +94,8 @@ func (s *Simulator) PlayInto(st *Step, out *Outcome) error {
 			return err
 		}
 	}
-	p, err := s.m.plan(&s.wager, st)
+	var p plan
+	err := s.m.plan(&s.wager, st, &p)
 	if err != nil {
 		*out = Outcome{}
 		return err
@@ -148,7 +104,7 @@ func (s *Simulator) PlayInto(st *Step, out *Outcome) error {
 		*out = Outcome{}
 		return err
 	}
-	err = s.m.run(s.in, st, p, out)
+	err = s.m.run(s.in, st, &p, out)
 	if len(out.State) > 0 { // copy the state, because Advise could overwrite the instance's memory
 		s.states[0], s.states[1] = s.states[1], append(s.states[0][:0], out.State...)
 		out.State = s.states[1]

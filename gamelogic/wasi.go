@@ -32,14 +32,14 @@ const (
 // and the module's digest.
 type wasiFunction struct {
 	name, signature string // signature as in meter.Limits
-	call            func(in *instance, mem api.Memory, args []uint64) uint32
+	call            func(in *instance, args []uint64) uint32
 }
 
 // wasiFunctions returns the stubs that a Go or TinyGo program needs to start and to
 // print. Functions that open or read files are not provided.
 func wasiFunctions() []wasiFunction {
-	answer := func(errno uint32) func(*instance, api.Memory, []uint64) uint32 {
-		return func(*instance, api.Memory, []uint64) uint32 { return errno }
+	answer := func(errno uint32) func(*instance, []uint64) uint32 {
+		return func(*instance, []uint64) uint32 { return errno }
 	}
 	return []wasiFunction{
 		{"args_get", "ii>i", answer(wasiOK)},
@@ -63,25 +63,25 @@ func wasiFunctions() []wasiFunction {
 }
 
 // wasiEmpty reports an empty list of arguments or environment variables.
-func wasiEmpty(_ *instance, mem api.Memory, args []uint64) uint32 {
-	return written(mem.WriteUint32Le(uint32(args[0]), 0) && mem.WriteUint32Le(uint32(args[1]), 0))
+func wasiEmpty(in *instance, args []uint64) uint32 {
+	return written(in.writeUint32(uint32(args[0]), 0) && in.writeUint32(uint32(args[1]), 0))
 }
 
-func wasiTime(_ *instance, mem api.Memory, args []uint64) uint32 {
-	return written(mem.WriteUint64Le(uint32(args[2]), wasiClock))
+func wasiTime(in *instance, args []uint64) uint32 {
+	return written(in.writeUint64(uint32(args[2]), wasiClock))
 }
 
-func wasiResolution(_ *instance, mem api.Memory, args []uint64) uint32 {
-	return written(mem.WriteUint64Le(uint32(args[1]), 1))
+func wasiResolution(in *instance, args []uint64) uint32 {
+	return written(in.writeUint64(uint32(args[1]), 1))
 }
 
 // wasiWrite implements fd_write by discarding the output.
-func wasiWrite(_ *instance, mem api.Memory, args []uint64) uint32 {
+func wasiWrite(in *instance, args []uint64) uint32 {
 	n := uint32(args[2])
 	if n > maxWASIVectors {
 		return wasiInvalid
 	}
-	vectors, ok := mem.Read(uint32(args[1]), 8*n)
+	vectors, ok := in.mem.Read(uint32(args[1]), 8*n)
 	if !ok {
 		return wasiInvalid
 	}
@@ -89,37 +89,45 @@ func wasiWrite(_ *instance, mem api.Memory, args []uint64) uint32 {
 	for ; len(vectors) > 0; vectors = vectors[8:] {
 		total += binary.LittleEndian.Uint32(vectors[4:])
 	}
-	return written(mem.WriteUint32Le(uint32(args[3]), total))
+	return written(in.writeUint32(uint32(args[3]), total))
 }
 
 // wasiRandom returns the same bytes on every call, so that it carries no state between
 // calls. Games get their randomness from edgereel.draw.
-func wasiRandom(in *instance, mem api.Memory, args []uint64) uint32 {
+func wasiRandom(in *instance, args []uint64) uint32 {
 	n := uint32(args[1])
 	if n > maxWASIRandom {
 		return wasiInvalid
 	}
-	return written(mem.Write(uint32(args[0]), in.random[:n]))
+	return written(in.mem.Write(uint32(args[0]), in.random[:n]))
 }
 
 // wasiPoll implements poll_oneoff by reporting the first subscription as ready
 // immediately.
-func wasiPoll(_ *instance, mem api.Memory, args []uint64) uint32 {
+func wasiPoll(in *instance, args []uint64) uint32 {
 	if uint32(args[2]) == 0 {
 		return wasiInvalid
 	}
-	user, ok := mem.ReadUint64Le(uint32(args[0]))
+	user, ok := in.mem.Read(uint32(args[0]), 8)
 	if !ok {
 		return wasiInvalid
 	}
 	var event [32]byte // all zeros means a clock event with no error
-	binary.LittleEndian.PutUint64(event[:], user)
-	return written(mem.Write(uint32(args[1]), event[:]) && mem.WriteUint32Le(uint32(args[3]), 1))
+	copy(event[:], user)
+	return written(in.mem.Write(uint32(args[1]), event[:]) && in.writeUint32(uint32(args[3]), 1))
 }
 
-func wasiExit(in *instance, _ api.Memory, args []uint64) uint32 {
+func wasiExit(in *instance, args []uint64) uint32 {
 	in.stop(KindTrap, fmt.Sprintf("the program exited with code %d", uint32(args[0])), nil)
 	return 0
+}
+
+func (in *instance) writeUint32(at, v uint32) bool {
+	return in.mem.Write(at, binary.LittleEndian.AppendUint32(make([]byte, 0, 4), v))
+}
+
+func (in *instance) writeUint64(at uint32, v uint64) bool {
+	return in.mem.Write(at, binary.LittleEndian.AppendUint64(make([]byte, 0, 8), v))
 }
 
 func written(ok bool) uint32 {
@@ -148,8 +156,8 @@ func exportWASI(ctx context.Context, engine wazero.Runtime) error {
 	b := engine.NewHostModuleBuilder(wasiModule)
 	for _, f := range wasiFunctions() {
 		params, results := valueTypes(f.signature)
-		b = b.NewFunctionBuilder().WithGoModuleFunction(api.GoModuleFunc(func(ctx context.Context, mod api.Module, stack []uint64) {
-			errno := f.call(instanceOf(ctx), mod.Memory(), stack)
+		b = b.NewFunctionBuilder().WithGoFunction(api.GoFunc(func(ctx context.Context, stack []uint64) {
+			errno := f.call(instanceOf(ctx), stack)
 			if len(results) > 0 {
 				stack[0] = uint64(errno)
 			}

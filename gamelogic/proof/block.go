@@ -72,7 +72,7 @@ func (r *run) block(ctx context.Context, sim player, index int) (*block, error) 
 	h := sha256.New()
 	buffer := make([]byte, 0, 12*1024)
 	s := &blockRunner{
-		g: r.g, player: sim, stream: gamelogic.NewStream(r.seed, r.g.Digest(), uint64(index)), guesses: sim.Guess(), costX: float64(r.costMinor) / float64(r.cfg.StakeMinor),
+		g: r.g, player: sim, stream: gamelogic.NewStream(r.seed, r.g.Digest(), uint64(index)),
 		opening: gamelogic.Step{Mode: r.cfg.Mode, Action: r.g.Manifest().Actions[0].Name, StakeMinor: r.cfg.StakeMinor},
 	}
 	if r.cfg.Strata {
@@ -82,7 +82,7 @@ func (r *run) block(ctx context.Context, sim player, index int) (*block, error) 
 		random := rand.New(rand.NewPCG(r.cfg.Seed, uint64(index))) //nolint:gosec // it picks test inputs and never affects a payout
 		s.stakes = func() int64 { return r.cfg.Stakes(random) }
 	}
-	s.restake = newRestake(ctx, r, index, s.guesses)
+	s.restake = newRestake(r, index)
 	if index == 0 {
 		var err error
 		if s.leakChecker, err = newLeakChecker(ctx, r.g); err != nil {
@@ -104,7 +104,7 @@ func (r *run) block(ctx context.Context, sim player, index int) (*block, error) 
 			s.leakChecker = nil
 		}
 		s.done = b.Rounds
-		rounds, err := s.stretch(ctx, n-b.Rounds)
+		rounds, err := s.rounds(min(n-b.Rounds, batchRounds))
 		if err != nil {
 			return nil, fmt.Errorf("round %d: %w", b.Rounds+uint64(len(rounds)), err)
 		}
@@ -112,7 +112,8 @@ func (r *run) block(ctx context.Context, sim player, index int) (*block, error) 
 		if seen != nil {
 			seen = append(seen, rounds...)
 		}
-		for _, played := range rounds {
+		for i := range rounds {
+			played := &rounds[i]
 			if err := b.observe(played); err != nil {
 				return nil, err
 			}
@@ -138,7 +139,7 @@ func (r *run) size(index int) uint64 {
 	return min(BlockRounds, r.cfg.Rounds-uint64(index)*BlockRounds)
 }
 
-func (b *block) observe(played Round) error {
+func (b *block) observe(played *Round) error {
 	b.Rounds++
 	if b.Nets != nil {
 		if err := b.Nets.observe(uint64(played.WinMinor)); err != nil {

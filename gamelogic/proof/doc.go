@@ -21,11 +21,7 @@
 // # Hidden state
 //
 // Memory and globals are restored before every step, so a module cannot distinguish a
-// simulation from real play. For guests that include a language runtime, a full
-// restore would take most of the time. Simulate then restores only the blocks that
-// steps are known to write, scans all memory at unpredictable moments, and replays any
-// rounds that may have seen leftover data. It also replays large wins through the
-// production path, along with a sample of whole rounds weighted by their win.
+// simulation from real play.
 //
 // The first rounds are also played in an instance that is never restored. If their
 // outcomes differ there, the module keeps state between steps and the call returns

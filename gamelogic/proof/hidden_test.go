@@ -88,7 +88,9 @@ func TestSimulate_MarkWithinARound(t *testing.T) {
 		res, err := proof.Simulate(t.Context(), loadTiny(t, g), proof.SimulateConfig{Mode: "base", StakeMinor: 1, Rounds: 40_000, Seed: seed, Workers: 1})
 		if errors.Is(err, proof.ErrHiddenState) {
 			found++
-		} else if err != nil || res.MaxWinX > 1 {
+			err = nil
+		}
+		if err != nil || res.MaxWinX > 1 {
 			t.Errorf("seed %d: the simulation counts a win of %v that no player gets, %v", seed, res.MaxWinX, err)
 		}
 	}

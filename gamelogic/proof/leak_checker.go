@@ -49,8 +49,8 @@ func (d *leakChecker) again(st gamelogic.Step, want *gamelogic.Outcome) error {
 		d.values = append(d.values, x.Value)
 	}
 	st.Draws = d.script.Step(d.values)
-	got, err := d.sim.Play(st)
-	if err != nil {
+	var got gamelogic.Outcome
+	if err := d.sim.PlayInto(&st, &got); err != nil {
 		return fmt.Errorf("%w: after other steps it fails with: %w", ErrHiddenState, err)
 	}
 	bounds := true

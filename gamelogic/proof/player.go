@@ -14,9 +14,6 @@ type player interface {
 	PlayInto(st *gamelogic.Step, out *gamelogic.Outcome) error
 	// Advise returns the declared strategy's pick among the offered actions.
 	Advise(st gamelogic.Step, offered []string) (action string, choice uint32, err error)
-	// Guess and Settled behave as in gamelogic.Simulator.
-	Guess() bool
-	Settled() bool
 	Close()
 }
 
@@ -46,6 +43,4 @@ func (p hostPlayer) Advise(_ gamelogic.Step, offered []string) (action string, c
 	return offered[0], 0, nil
 }
 
-func (hostPlayer) Guess() bool   { return false }
-func (hostPlayer) Settled() bool { return true }
-func (hostPlayer) Close()        {}
+func (hostPlayer) Close() {}

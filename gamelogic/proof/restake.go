@@ -1,8 +1,6 @@
 package proof
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"math/bits"
 	"math/rand/v2"
@@ -24,12 +22,10 @@ const (
 // replayed. The check therefore covers rare, large prizes as thoroughly as their share
 // of the RTP warrants.
 //
-// If only part of the memory is reset between steps (Simulator.Guess), restake also
-// replays those rounds as production would. It is not safe for concurrent use.
+// It is not safe for concurrent use.
 type restake struct {
 	seed, block uint64
-	stakes      func(*rand.Rand) int64 // nil: all rounds have one stake
-	money       *hostPlayer            // replays as production would; nil unless memory is only partly reset
+	stakes      func(*rand.Rand) int64
 	// A round that wins at least certainMinor is always replayed. The win is first
 	// scaled to SimulateConfig.StakeMinor.
 	certainMinor float64
@@ -54,16 +50,13 @@ type restep struct {
 }
 
 // newRestake returns nil if no replays are needed or the game is not a module.
-func newRestake(ctx context.Context, r *run, block int, guesses bool) *restake {
-	if _, ok := r.g.(*gamelogic.Module); !ok || r.cfg.Stakes == nil && !guesses {
+func newRestake(r *run, block int) *restake {
+	if _, ok := r.g.(*gamelogic.Module); !ok || r.cfg.Stakes == nil {
 		return nil
 	}
 	costs := min(max(float64(r.cfg.Rounds)/restaked, 1), restakeMost)
 	x := &restake{
 		seed: r.cfg.Seed, block: uint64(block), stakes: r.cfg.Stakes, certainMinor: costs * float64(r.costMinor), script: gamelogic.NewScript(),
-	}
-	if guesses {
-		x.money = &hostPlayer{ctx, r.g}
 	}
 	x.random = rand.New(&x.source) //nolint:gosec // it picks test inputs and never affects a payout
 	return x
@@ -90,42 +83,17 @@ func (x *restake) took(st *gamelogic.Step, out *gamelogic.Outcome) {
 // the replay. number is the round's index in its block, and wonMinor is its win scaled
 // to SimulateConfig.StakeMinor.
 func (x *restake) again(p player, opening *gamelogic.Step, number uint64, stakeMinor, wonMinor int64) error {
-	if x == nil || wonMinor == 0 {
+	if wonMinor == 0 {
 		return nil
 	}
 	x.source.Seed(x.seed, ^(x.block*BlockRounds + number))
 	if x.random.Float64()*x.certainMinor >= float64(wonMinor) {
 		return nil
 	}
-	if err := x.asPlayer(opening, stakeMinor); err != nil {
-		return err
-	}
-	if x.stakes == nil {
-		return nil
-	}
 	if otherMinor := x.stakes(x.random); otherMinor != stakeMinor {
 		return x.replay(p, opening, stakeMinor, otherMinor)
 	}
 	return nil
-}
-
-// asPlayer replays the last round as production would, with all memory reset between
-// steps. The simulator resets only part of the memory and scans the rest occasionally.
-// A module could hide data there, use it in a later step and erase it before the scan.
-// Only replaying the whole round detects that.
-func (x *restake) asPlayer(opening *gamelogic.Step, stakeMinor int64) error {
-	if x.money == nil {
-		return nil
-	}
-	switch err := x.replay(x.money, opening, stakeMinor, stakeMinor); {
-	case err == nil:
-		return nil
-	case x.money.ctx.Err() != nil:
-		return context.Cause(x.money.ctx)
-	case errors.Is(err, gamelogic.ErrClosed):
-		return gamelogic.ErrClosed
-	}
-	return fmt.Errorf("%w: a round of %d steps that wins in the simulation has a different outcome in real play", ErrHiddenState, len(x.steps))
 }
 
 // replay replays the last round at the stake otherMinor and checks that it pays

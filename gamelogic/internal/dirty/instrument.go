@@ -1,0 +1,144 @@
+package dirty
+
+import "fmt"
+
+const (
+	headerBytes = 8
+
+	sectionType, sectionImport, sectionFunction = 1, 2, 3
+	sectionMemory, sectionCode, sectionData     = 5, 10, 11
+)
+
+// Instrument returns the module with write tracking added, and its memory limited to
+// limitPages. The module must come from meter.Rewrite, which has validated it, and must
+// define a memory and a function. An unknown instruction is an error, because it might
+// write to memory.
+func Instrument(wasm []byte, limitPages uint32) ([]byte, error) {
+	if limitPages > maxPages {
+		return nil, fmt.Errorf("track writes: a memory of %d pages, at most %d", limitPages, maxPages)
+	}
+	m, r, out := &module{limitPages: limitPages}, &reader{rest: wasm}, make(writer, 0, 2*len(wasm))
+	out.bytes(r.bytes(headerBytes)...)
+	for len(r.rest) > 0 {
+		id, section := r.byte(), &reader{rest: r.sized()}
+		out.bytes(id)
+		out.sized(m.section(id, section))
+		if section.err != nil {
+			r.fail(fmt.Errorf("section %d: %w", id, section.err))
+		}
+	}
+	if r.err != nil {
+		return nil, fmt.Errorf("track writes: %w", r.err)
+	}
+	return out, nil
+}
+
+// module holds what the code section needs to know from the sections before it.
+type module struct {
+	limitPages     uint32
+	imports        uint32   // all imports are functions
+	typeParams     []uint32 // number of parameters of each type
+	functionParams []uint32 // number of parameters of each function that the module defines
+}
+
+// section returns a rewritten section. The type, function and code sections each gain
+// an entry for the function markRange.
+func (m *module) section(id byte, r *reader) (out writer) {
+	original := r.rest
+	count := r.unsigned()
+	switch id {
+	case sectionType:
+		out.unsigned(count + 1)
+		out.bytes(r.rest...)
+		out.bytes(typeFunction, 2, typeI32, typeI32, 0)
+		for range count {
+			r.byte()
+			m.typeParams = append(m.typeParams, uint32(len(r.sized())))
+			r.sized()
+		}
+	case sectionImport:
+		m.imports = count
+		return original
+	case sectionFunction:
+		out.unsigned(count + 1)
+		out.bytes(r.rest...)
+		out.unsigned(uint32(len(m.typeParams)))
+		for range count {
+			m.functionParams = append(m.functionParams, m.typeParams[r.unsigned()])
+		}
+	case sectionMemory:
+		hasMaximum, minimum, maximum := r.byte() == 1, r.unsigned(), m.limitPages
+		if hasMaximum {
+			maximum = min(maximum, r.unsigned())
+		}
+		out.bytes(1, 1) // one memory, with a maximum
+		out.unsigned(minimum + TablePages)
+		out.unsigned(maximum + TablePages)
+	case sectionCode:
+		out.unsigned(count + 1)
+		f := &function{markRange: m.imports + count}
+		for _, params := range m.functionParams {
+			out.sized(f.rewrite(r.sized(), params))
+			if f.in.err != nil {
+				r.fail(f.in.err)
+			}
+		}
+		out.sized(markRange())
+	case sectionData:
+		out.unsigned(count)
+		for range count {
+			moveSegment(r, &out)
+		}
+	default:
+		return original
+	}
+	return out
+}
+
+// moveSegment copies a data segment and moves its address past the card table.
+func moveSegment(r *reader, out *writer) {
+	const active, passive, activeWithIndex = 0, 1, 2
+	kind := r.unsigned()
+	if kind == passive {
+		out.bytes(passive)
+		out.sized(r.sized())
+		return
+	}
+	if kind == activeWithIndex {
+		r.unsigned()
+	}
+	op, address, end := r.byte(), r.signed(), r.byte()
+	if op != opI32Const || end != opEnd {
+		r.fail(errMalformed)
+	}
+	out.bytes(active)
+	out.constant(min(address, outOfBounds) + tableBytes)
+	out.bytes(opEnd)
+	out.sized(r.sized())
+}
+
+// outOfBounds is beyond the end of every memory. A larger address or offset is reduced
+// to it before tableBytes is added, so that the sum cannot wrap into the card table.
+const outOfBounds = 1 << 30
+
+// markRange returns the body of the added function that marks every card of a range. It
+// is called after the range was written, so the range is within bounds.
+func markRange() (w writer) {
+	const at, length, end = 0, 1, 2
+	w.bytes(1, 1, typeI32)
+	w.bytes(opLocalGet, length, opI32Eqz, opBrIf, 0)
+	w.bytes(opLocalGet, at, opLocalGet, length, opI32Add, opLocalSet, end)
+	w.bytes(opLoop, typeEmpty, opLocalGet, at)
+	w.mark()
+	w.bytes(opLocalGet, at) // advance to the start of the next card
+	w.constant(cardBytes)
+	w.bytes(opI32Add)
+	w.constant(outOfBounds - cardBytes)
+	w.bytes(opI32And, opLocalTee, at, opLocalGet, end, opI32LtU, opBrIf, 0, opEnd, opEnd)
+	return w
+}
+
+// mark writes code that pops an address and marks its card.
+func (w *writer) mark() {
+	w.bytes(opI32Const, cardShift, opI32ShrU, opI32Const, marked, opI32Store8, 0, 0)
+}
