@@ -30,7 +30,8 @@ func jsonType(f protoreflect.FieldDescriptor, message func(protoreflect.MessageD
 	return kind
 }
 
-// TestReference_Console gives the console the types of the calls that it makes. All only read.
+// TestReference_Console gives the console the types of the calls that it makes. All only read,
+// except the approval of a release.
 func TestReference_Console(t *testing.T) {
 	var types, procedures strings.Builder
 	seen := map[protoreflect.Name]bool{}
@@ -47,7 +48,7 @@ func TestReference_Console(t *testing.T) {
 		return string(m.Name())
 	}
 	for _, p := range api.Procedures() {
-		if p.Access != api.Reads || strings.Contains(p.Path, "Player") || strings.Contains(p.Path, "Lobby") {
+		if p.Access != api.Reads && !strings.HasSuffix(p.Path, "/MoveRelease") || strings.Contains(p.Path, "Player") || strings.Contains(p.Path, "Lobby") {
 			continue
 		}
 		found, err := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(strings.Replace(p.Path[1:], "/", ".", 1)))

@@ -115,14 +115,21 @@ type Pushed struct {
 // Push uploads the documents to one node, has that node check them, and returns the
 // final message. It calls tell with the progress of the upload (stage "upload", in
 // bytes) and of the check, and with the stage "waiting" while the nodes are busy with
-// other checks. If the node fails, Push starts over on another node. It is safe to
-// retry.
+// other checks. If the node fails, Push uploads to another node and follows the same
+// check there. It is safe to retry. From ledger version 6, canceling ctx does not stop the
+// check.
 func (s *Studio) Push(ctx context.Context, p Pushed, tell func(*edgereelv1.PushResponse)) (*edgereelv1.PushResponse, error) {
 	s.settle(operation{})
 	state := &progress{visited: map[*node]bool{}}
 	for silences := 0; ; {
 		state.attempts++
-		last, err := s.pushHere(ctx, p, tell)
+		began := time.Now()
+		last, err := s.pushHere(ctx, p, func(m *edgereelv1.PushResponse) {
+			if m.GetCheck() != nil && time.Since(began) > streamStall {
+				silences = 0 // a check of several hours may outlast many connections
+			}
+			tell(m)
+		})
 		if err == nil {
 			return last, nil
 		}

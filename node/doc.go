@@ -18,8 +18,8 @@
 //
 // # The path of a game release
 //
-//  1. Package push receives the module, verifies its signature and checks it in a
-//     child process.
+//  1. Package push receives the module and verifies its signature. Package checks
+//     then checks it in a child process.
 //  2. Package registry records the release, the result of the check and each approval
 //     in its own Raft group. Nodes that do not vote there fetch its state.
 //  3. Package releases downloads, verifies and loads the module on each voter. Each

@@ -24,6 +24,7 @@ import (
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/internal/access"
 	"github.com/edgereel/edgereel/node/internal/catalog"
+	"github.com/edgereel/edgereel/node/internal/checks"
 	"github.com/edgereel/edgereel/node/internal/history"
 	"github.com/edgereel/edgereel/node/internal/identity"
 	"github.com/edgereel/edgereel/node/internal/members"
@@ -113,6 +114,7 @@ type Node struct {
 	endpoints endpoints
 	// gatewayStarted is set after gateway. Mesh calls can arrive earlier.
 	gatewayStarted atomic.Bool
+	checks         atomic.Pointer[checks.Runner]
 
 	ctx    context.Context
 	cancel context.CancelCauseFunc

@@ -12,6 +12,7 @@ import (
 	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/node/canary"
 	"github.com/edgereel/edgereel/node/internal/catalog"
+	"github.com/edgereel/edgereel/node/internal/checks"
 	"github.com/edgereel/edgereel/node/internal/datadir"
 	"github.com/edgereel/edgereel/node/internal/members"
 	"github.com/edgereel/edgereel/node/internal/peers"
@@ -178,18 +179,26 @@ func (n *Node) distribution() catalog.Distribution {
 func (n *Node) newStudioService() (*catalog.StudioService, error) {
 	gate := n.opts.Gate
 	if gate == nil {
-		gate = &push.Child{}
+		gate = &push.Child{Workers: n.cfg.ReleaseChecks.Workers}
+	}
+	runner := &checks.Runner{
+		Node: n.cfg.Node, IsVoter: func() bool { return n.policy.Trusts(n.cfg.Node) }, Registry: n.registry, Gate: gate, Mesh: n.rpc,
+		Blobs: n.blobs, Fetch: n.releases.Ensure, Dir: filepath.Join(n.cfg.Data, datadir.ChecksDir), Log: n.log,
 	}
 	p, err := push.New(push.Config{
 		Blobs: n.blobs, Registry: n.registry, Gate: gate, FloorRTP: n.cfg.Limits.FloorRTP, MarginRTP: n.cfg.Limits.RTPMargin, AwaitMeter: n.distribution().AwaitMeter,
-		Quota: push.QuotaOf(n.cfg.Limits),
-		Rand:  n.opts.Rand, Now: n.now, Logger: n.log,
+		Quota: push.QuotaOf(n.cfg.Limits), Fetch: n.releases.Ensure,
+		Background: &push.Background{Node: n.cfg.Node, Budget: n.cfg.ReleaseChecks.Budget(), Progress: runner.Progress},
+		Rand:       n.opts.Rand, Now: n.now, Logger: n.log,
 	})
 	if err != nil {
 		return nil, err
 	}
+	runner.Expire = p.Expire
+	n.checks.Store(runner)
+	n.runUntilClose("release checks", runner.Run)
 	return &catalog.StudioService{
-		ByToken: n.approvals().ByToken,
+		ByToken: n.approvals().ByToken, Progress: runner.Progress,
 		Service: p, Registry: n.registry, Releases: n.releases, Blobs: n.blobs, Tallies: n.tallies, Distribution: n.distribution(), Log: n.log,
 	}, nil
 }

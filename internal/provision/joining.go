@@ -44,7 +44,7 @@ func Joining(member config.Config, alive []config.Peer, self config.Peer, votes 
 		Version: config.Version, Cluster: member.Cluster, Node: self.Node, Region: self.Region, Roles: []config.Role{config.RoleEdge}, Data: "data", Addresses: addresses,
 		Identity: config.Identity{CA: transport.CAFile, Cert: transport.CertFile, Key: transport.KeyFile},
 		Shards:   slices.Clone(member.Shards), SlotsPerShard: member.SlotsPerShard, Registry: config.Registry{Voters: member.Registry.Voters, Join: votes},
-		Operators: member.Operators, Approvals: member.Approvals, CORS: member.CORS, Limits: member.Limits, Raft: member.Raft,
+		Operators: member.Operators, Approvals: member.Approvals, CORS: member.CORS, Limits: member.Limits, ReleaseChecks: member.ReleaseChecks, Raft: member.Raft,
 	}
 	cfg.Browser.GamesURL = member.Browser.GamesURL
 	if votes {

@@ -27,6 +27,8 @@ type planFile struct {
 	Backup    config.Backup     `yaml:"backup"`
 	Analytics config.Analytics  `yaml:"analytics"`
 	Browser   planBrowser       `yaml:"browser"`
+
+	ReleaseChecks config.ReleaseChecks `yaml:"checks"`
 }
 
 type planNode struct {
@@ -102,7 +104,7 @@ func (f planFile) plan() (p Plan, problems []config.Problem) {
 		p.Nodes = append(p.Nodes, Node{
 			Peer: config.Peer{Node: n.Node, Region: n.Region, Mesh: n.Address, Public: n.Address, Browser: n.Browser},
 			Zone: n.Zone,
-			Config: config.Config{Operators: f.Operators, Approvals: f.Approvals, Backup: f.Backup, Analytics: f.Analytics, Browser: f.Browser.of(n), Addresses: config.Addresses{
+			Config: config.Config{Operators: f.Operators, Approvals: f.Approvals, Backup: f.Backup, Analytics: f.Analytics, ReleaseChecks: f.ReleaseChecks, Browser: f.Browser.of(n), Addresses: config.Addresses{
 				Public: cmp.Or(n.Listen, usual.Public), Admin: cmp.Or(n.Admin, usual.Admin),
 			}},
 		})

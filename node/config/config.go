@@ -49,11 +49,14 @@ type Config struct {
 	Browser   Browser    `koanf:"browser" yaml:"browser,omitempty"`
 	CORS      CORS       `koanf:"cors" yaml:"cors,omitempty"`
 	Limits    Limits     `koanf:"limits" yaml:"limits,omitempty"`
-	Traffic   Traffic    `koanf:"traffic" yaml:"traffic,omitempty"`
-	Raft      Raft       `koanf:"raft" yaml:"raft,omitempty"`
-	Telemetry Telemetry  `koanf:"telemetry" yaml:"telemetry,omitempty"`
-	Emulation Emulation  `koanf:"emulation" yaml:"emulation,omitempty"`
-	Faults    Faults     `koanf:"faults" yaml:"faults,omitempty"`
+
+	ReleaseChecks ReleaseChecks `koanf:"checks" yaml:"checks,omitempty"`
+
+	Traffic   Traffic   `koanf:"traffic" yaml:"traffic,omitempty"`
+	Raft      Raft      `koanf:"raft" yaml:"raft,omitempty"`
+	Telemetry Telemetry `koanf:"telemetry" yaml:"telemetry,omitempty"`
+	Emulation Emulation `koanf:"emulation" yaml:"emulation,omitempty"`
+	Faults    Faults    `koanf:"faults" yaml:"faults,omitempty"`
 
 	// SlotsPerShard is how many of the 256 slots each initial shard uses for wallets. The
 	// rest stay free for shards that are added later, and 0 leaves none free. It is fixed

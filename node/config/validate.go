@@ -117,6 +117,7 @@ func (c Config) Validate() error {
 	c.validateBrowser(v)
 	c.validateNumbers(v)
 	c.Analytics.validate(v)
+	c.ReleaseChecks.validate(v)
 	c.validateEmulation(v)
 	c.validateFaults(v)
 	return errors.Join(v.problems...)

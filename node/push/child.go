@@ -28,7 +28,8 @@ type Limits struct {
 	CPU time.Duration
 	// MemoryBytes limits the writable memory that the child may map.
 	MemoryBytes int64
-	// Wall is a wall-clock timeout, for a child that hangs without using CPU.
+	// Wall is a wall-clock timeout, for a child that hangs without using CPU. If the job has
+	// a budget, the timeout restarts whenever the child reports progress.
 	Wall time.Duration
 }
 
@@ -39,7 +40,7 @@ func AdmitLimits() Limits {
 }
 
 // ProveLimits returns the default limits of the proof phase, which runs the full
-// release check.
+// release check. A job's budget is added to the CPU limit.
 func ProveLimits() Limits {
 	return Limits{CPU: 30 * time.Minute, MemoryBytes: 3 << 30, Wall: 2 * time.Hour}
 }
@@ -53,6 +54,11 @@ const (
 	// The kernel may kill a process slightly before its reported CPU time reaches the
 	// limit.
 	cpuGrain = time.Second
+	// idleAfter is the CPU time after which a check gets only cores that nothing else wants.
+	// Until then it has a low priority, so that even a busy node produces an estimate.
+	idleAfter = 30 * time.Second
+	// maxWorkers limits the default number of workers, which share one memory limit.
+	maxWorkers = 32
 )
 
 // Child is a [Gate] that runs each phase in a child process under limits that the
@@ -66,8 +72,8 @@ type Child struct {
 	// Admission and Proof are the limits of the two phases. Zero fields take their
 	// values from AdmitLimits and ProveLimits.
 	Admission, Proof Limits
-	// Workers is the number of concurrent simulation workers. Zero means half of the
-	// CPUs, which leaves the rest for serving players.
+	// Workers is the number of concurrent simulation workers. Zero means all CPUs, up to
+	// 32, or half of them if priorities cannot protect the node.
 	Workers int
 }
 
@@ -87,7 +93,9 @@ func (c *Child) Admit(ctx context.Context, job Job) (*Admission, error) {
 
 // Prove runs the full release check in a child process.
 func (c *Child) Prove(ctx context.Context, job Job, tell func(string, uint64, uint64)) (*gate.Report, error) {
-	last, err := c.run(ctx, PhaseProve, c.Proof.or(ProveLimits()), job, tell)
+	limits := ProveLimits()
+	limits.CPU += job.Budget
+	last, err := c.run(ctx, PhaseProve, c.Proof.or(limits), job, tell)
 	if err != nil {
 		return nil, err
 	}
@@ -104,8 +112,10 @@ func (l Limits) or(d Limits) Limits {
 
 // run runs one phase and returns the child's final output line.
 func (c *Child) run(ctx context.Context, phase string, l Limits, job Job, tell func(string, uint64, uint64)) (*ChildLine, error) {
-	timed, cancel := context.WithTimeout(ctx, l.Wall)
+	timed, cancel := context.WithCancel(ctx)
 	defer cancel()
+	timeout := time.AfterFunc(l.Wall, cancel)
+	defer timeout.Stop()
 	dir, err := os.MkdirTemp("", "edgereel-gate-*")
 	if err != nil {
 		return nil, fmt.Errorf("check a module: create a temporary directory: %w", err)
@@ -114,6 +124,7 @@ func (c *Child) run(ctx context.Context, phase string, l Limits, job Job, tell f
 	input, err := json.Marshal(ChildJob{
 		Version: ChildVersion, Phase: phase, Module: job.Module, Digest: hex.EncodeToString(job.Digest[:]), PAR: job.PAR,
 		Rounds: job.Rounds, MaxRounds: job.MaxRounds, MarginRTP: job.MarginRTP, Seed: job.Seed, FloorRTP: job.FloorRTP, Workers: c.workers(), MemoryBytes: l.MemoryBytes / 4 * 3,
+		Budget: job.Budget, Resume: job.Resume,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("check a module: %w", err)
@@ -125,7 +136,7 @@ func (c *Child) run(ctx context.Context, phase string, l Limits, job Job, tell f
 	stderr := &head{}
 	cmd.Dir, cmd.Env, cmd.Stdin, cmd.Stderr = dir, []string{}, bytes.NewReader(input), stderr
 	cmd.WaitDelay = 5 * time.Second
-	p := &phaseRun{phase: phase, limits: l, tell: tell, stage: string(gate.StageDecode)}
+	p := &phaseRun{phase: phase, limits: l, job: job, timeout: timeout, tell: tell, stage: string(gate.StageDecode)}
 	err = p.start(cmd)
 	if err != nil {
 		return nil, fmt.Errorf("check a module: start %s: %w", cmd.Path, err)
@@ -137,7 +148,12 @@ func (c *Child) workers() int {
 	if c.Workers > 0 {
 		return c.Workers
 	}
-	return max(1, runtime.GOMAXPROCS(0)/2)
+	cores := runtime.GOMAXPROCS(0)
+	if runtime.GOOS != "linux" || cores < runtime.NumCPU() {
+		// A container's CPU limit counts time of any priority, and throttles the node too.
+		cores /= 2
+	}
+	return min(max(1, cores), maxWorkers)
 }
 
 func (c *Child) command(ctx context.Context, l Limits) (*exec.Cmd, error) {
@@ -158,11 +174,14 @@ func (c *Child) command(ctx context.Context, l Limits) (*exec.Cmd, error) {
 // phaseRun tracks one child process. Its start method launches a goroutine, which has
 // exclusive access to the fields until the method returns.
 type phaseRun struct {
-	phase  string
-	limits Limits
-	tell   func(string, uint64, uint64)
+	phase   string
+	limits  Limits
+	job     Job
+	timeout *time.Timer
+	tell    func(string, uint64, uint64)
 
 	stage   string // the last stage that the child reported
+	idle    bool   // the child has idle priority
 	last    *ChildLine
 	garbled error
 	waited  error
@@ -185,7 +204,7 @@ func (p *phaseRun) start(cmd *exec.Cmd) error {
 			done <- err
 			return
 		}
-		p.garbled = p.listen(out)
+		p.garbled = p.listen(out, cmd.Process.Pid)
 		if p.garbled != nil {
 			_ = cmd.Process.Kill() // its output is no longer being read
 		}
@@ -196,7 +215,7 @@ func (p *phaseRun) start(cmd *exec.Cmd) error {
 }
 
 // listen reads the child's lines until it closes its output.
-func (p *phaseRun) listen(out io.Reader) error {
+func (p *phaseRun) listen(out io.Reader, pid int) error {
 	lines := bufio.NewScanner(out)
 	lines.Buffer(nil, maxLine)
 	for lines.Scan() {
@@ -207,14 +226,31 @@ func (p *phaseRun) listen(out io.Reader) error {
 		if line.Version != ChildVersion {
 			return fmt.Errorf("the child uses protocol version %d, but this node uses %d: the binary was replaced while the node was running; restart the node", line.Version, ChildVersion)
 		}
-		if line.Stage != "" {
-			p.stage = line.Stage
-			p.tell(line.Stage, line.Done, line.Total)
-			continue
+		if p.job.Budget > 0 {
+			p.timeout.Reset(p.limits.Wall)
 		}
-		p.last = &line
+		p.idle = p.idle || cpuTimeOf(pid) >= idleAfter && setIdlePriority(pid)
+		p.handle(&line)
 	}
 	return lines.Err()
+}
+
+func (p *phaseRun) handle(line *ChildLine) {
+	switch {
+	case line.Stage != "":
+		p.stage = line.Stage
+		p.tell(line.Stage, line.Done, line.Total)
+	case line.Estimate != nil:
+		if p.job.Estimate != nil {
+			p.job.Estimate(*line.Estimate)
+		}
+	case line.Checkpoint != nil:
+		if p.job.Checkpoint != nil {
+			p.job.Checkpoint(line.Checkpoint)
+		}
+	default:
+		p.last = line
+	}
 }
 
 // ended interprets the child's exit. On success, it returns the final output line. If

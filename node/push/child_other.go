@@ -5,8 +5,13 @@ package push
 import (
 	"os"
 	"os/exec"
+	"time"
 )
 
 func confine(*exec.Cmd) {}
 
 func maxRSS(*os.ProcessState) int64 { return 0 }
+
+func cpuTimeOf(int) time.Duration { return 0 }
+
+func setIdlePriority(int) bool { return true }

@@ -10,9 +10,10 @@
 //
 // # Concurrency
 //
-// A [Service] is safe for concurrent use. It runs one check at a time and tells other
-// pushes to retry later. Checks can take half an hour, so queueing them would only tie
-// up connections.
+// A [Service] is safe for concurrent use. It admits one module at a time and tells other
+// pushes to retry later. With [Background], a push then only follows the check, which
+// continues if the caller disconnects. Otherwise, and before ledger version 6, the push runs
+// the check itself and an unproved release is rejected.
 //
 // # Durability
 //

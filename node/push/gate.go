@@ -2,6 +2,7 @@ package push
 
 import (
 	"context"
+	"time"
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/gate"
@@ -51,6 +52,11 @@ type Job struct {
 	Seed              uint64
 	// FloorRTP is the minimum RTP of every mode, as a decimal. Empty means no minimum.
 	FloorRTP string
+	// Budget, Resume, Estimate and Checkpoint are optional, and are those of [gate.Config].
+	Budget     time.Duration
+	Resume     []byte
+	Estimate   func(gate.Estimate)
+	Checkpoint func(state []byte)
 }
 
 // Refusal is the error for a check that stopped because the module is invalid or

@@ -49,6 +49,22 @@ func (k *keeper) uploaded(d blobs.Digest) {
 	k.arrived[d] = k.now()
 }
 
+// Expire schedules the files of a finished check for deletion, unless a release needs them.
+// They stay for ten more minutes, because a starting node replays old verdicts before it
+// learns of later pushes of the same files.
+func (s *Service) Expire(digests ...blobs.Digest) {
+	const grace = 10 * time.Minute
+	k := s.keep
+	k.mu.Lock()
+	for _, d := range digests {
+		k.arrived[d] = k.now().Add(grace - forgetAfter)
+	}
+	k.mu.Unlock()
+	if err := k.sweep(); err != nil {
+		s.cfg.Logger.Warn("cannot delete expired uploads", "error", err)
+	}
+}
+
 // use keeps blobs from being deleted until the returned function is called.
 func (k *keeper) use(digests ...blobs.Digest) func() {
 	k.deleting.Lock()
@@ -116,13 +132,13 @@ func (k *keeper) sweep() error {
 }
 
 // referenced returns the blobs that recorded releases need. A rejected release needs
-// only its report, and a draft needs nothing, because the next push uploads everything
-// again.
+// only its report, and a draft that no voter checks needs nothing, because the next push
+// uploads everything again.
 func referenced(s *registry.State) map[blobs.Digest]bool {
 	kept := map[blobs.Digest]bool{}
 	for _, r := range s.Releases("") {
 		kept[blobs.Digest(r.Report)] = true
-		if r.Phase != registry.Draft && r.Phase != registry.Rejected {
+		if r.Checking() || r.Phase != registry.Draft && r.Phase != registry.Rejected {
 			kept[blobs.Digest(r.Module)], kept[blobs.Digest(r.Envelope)], kept[blobs.Digest(r.ParSheet)] = true, true, true
 			kept[blobs.Digest(r.FrontEnd)] = true
 		}

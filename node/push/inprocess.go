@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/gate"
@@ -23,6 +24,8 @@ type InProcess struct {
 	Workers int
 	// Loaded, if not nil, is called after the module's bytes have been read.
 	Loaded func() error
+	// CPUTime is that of [gate.Config].
+	CPUTime func() time.Duration
 }
 
 var _ Gate = (*InProcess)(nil)
@@ -78,6 +81,7 @@ func (g *InProcess) Prove(ctx context.Context, job Job, tell func(stage string, 
 	}
 	return gate.Check(ctx, gate.Config{
 		Wasm: wasm, PAR: job.PAR, Rounds: job.Rounds, MaxRounds: job.MaxRounds, MarginRTP: job.MarginRTP, Seed: job.Seed, FloorRTP: job.FloorRTP, Workers: g.Workers,
+		Budget: job.Budget, CPUTime: g.CPUTime, Resume: job.Resume, Estimate: job.Estimate, Checkpoint: job.Checkpoint,
 		Progress: func(stage gate.Stage, done, total uint64) { tell(string(stage), done, total) },
 	})
 }

@@ -2,19 +2,17 @@ package push
 
 import (
 	"context"
-	"crypto/sha256"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"time"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic/gate"
+	"github.com/edgereel/edgereel/node/internal/review"
 	"github.com/edgereel/edgereel/node/registry"
-	"github.com/edgereel/edgereel/storage/blobs"
 )
 
 func (p *pushed) seed() (uint64, error) {
@@ -72,25 +70,26 @@ func gateError(ctx context.Context, err error) error {
 	return fault("check_failed", err)
 }
 
-// draft records the release as a draft and returns the ID of this attempt.
-func (p *pushed) draft(ctx context.Context) (string, error) {
+// draft records the release as a draft and returns it with the registry's sequence number.
+func (p *pushed) draft(ctx context.Context, check *registry.Check) (*registry.Release, uint64, error) {
 	if p.admission.Manifest.UnitStake != 0 && !p.s.cfg.Registry.State().AtLedger6() {
-		return "", api.Refuse("not_activated", "a game cannot have a unit_stake until the upgrade is activated")
+		return nil, 0, api.Refuse("not_activated", "a game cannot have a unit_stake until the upgrade is activated")
 	}
 	id, err := p.s.cfg.Registry.NewID()
 	if err != nil {
-		return "", fault("no_randomness", err)
+		return nil, 0, fault("no_randomness", err)
 	}
 	r := registry.Declared(p.admission.Manifest)
 	r.Studio, r.KeyID, r.Kind = p.verified.Statement.Predicate.Studio, p.verified.KeyID, p.admission.Kind
 	r.Module, r.ModuleBytes, r.Envelope, r.ParSheet = registry.Digest(p.module), p.size, registry.Digest(p.envelope), registry.Digest(p.sheet)
-	r.FrontEnd = registry.Digest(p.frontEnd)
+	r.FrontEnd, r.Check = registry.Digest(p.frontEnd), check
 	r.Profile, r.MeterVersion, r.FuelPerStep = p.admission.Profile, p.admission.MeterVersion, uint64(p.admission.FuelPerStep)
-	_, err = p.s.cfg.Registry.Submit(ctx, registry.Op{ID: id, Actor: p.caller.Holder, Person: p.req.GetPerson(), Draft: &registry.DraftOp{Release: r}})
+	res, err := p.s.cfg.Registry.Submit(ctx, registry.Op{ID: id, Actor: p.caller.Holder, Person: p.req.GetPerson(), Draft: &registry.DraftOp{Release: r}})
 	if err != nil {
-		return "", registryError(err)
+		return nil, 0, registryError(err)
 	}
-	return id, nil
+	r.Attempt, r.Pusher = id, p.req.GetPerson()
+	return &r, res.Seq, nil
 }
 
 // progress is one progress update from a check.
@@ -133,7 +132,7 @@ func (p *pushed) withProgress(ctx context.Context, stage string, work func(conte
 }
 
 // prove runs the full check and streams its progress.
-func (p *pushed) prove(ctx context.Context, job Job) (*gate.Report, error) {
+func (p *pushed) prove(ctx context.Context, draft *registry.Release, job Job) (*gate.Report, error) {
 	var report *gate.Report
 	var err error
 	p.withProgress(ctx, "check", func(ctx context.Context, tell func(string, uint64, uint64)) {
@@ -146,24 +145,9 @@ func (p *pushed) prove(ctx context.Context, job Job) (*gate.Report, error) {
 	case err == nil:
 		return report, nil
 	case errors.As(err, &refusal):
-		return p.ended(job, refusal), nil
+		report = review.Stopped(draft, gate.Asked{Rounds: job.Rounds, Seed: job.Seed, FloorRTP: job.FloorRTP}, gate.Stage(refusal.Stage), refusal.Reason)
+		report.Manifest = p.admission.Manifest
+		return report, nil
 	}
 	return nil, gateError(ctx, err)
-}
-
-// ended builds the failure report for a release check that stopped early because the
-// module is invalid or exceeded a resource limit.
-func (p *pushed) ended(job Job, r *Refusal) *gate.Report {
-	sheet := sha256.Sum256(p.par)
-	stage := gate.Stage(r.Stage)
-	if !slices.Contains(gate.Stages(), stage) {
-		stage = gate.StageDecode
-	}
-	return &gate.Report{
-		Schema: gate.ReportVersion, Kind: gate.ReportKind, Verdict: gate.Fail,
-		ModuleDigest: p.module.String(), ModuleBytes: int(p.size), PARDigest: blobs.Digest(sheet).String(), Meter: int(p.admission.MeterVersion),
-		Profile: p.admission.Profile, Manifest: p.admission.Manifest, Modes: []gate.Mode{},
-		Asked:  gate.Asked{Rounds: job.Rounds, Seed: job.Seed, FloorRTP: job.FloorRTP},
-		Checks: []gate.Result{{Stage: stage, Name: "limits", Verdict: gate.Fail, Detail: r.Reason}},
-	}
 }

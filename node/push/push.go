@@ -50,6 +50,7 @@ type pushed struct {
 	verified                *dsse.Verified
 	admission               *Admission
 	rejected                bool
+	detached                bool // the caller left a check that continues
 }
 
 // Push checks the uploaded blobs and records the release. It streams progress,
@@ -79,6 +80,8 @@ func (s *Service) PushAs(ctx context.Context, caller Caller, req *edgereelv1.Pus
 	case err == nil && !p.rejected:
 		return nil
 	case err == nil:
+	case p.detached:
+		return err
 	case d.GetEffect() == edgereelv1.Effect_EFFECT_NOT_APPLIED:
 		s.cfg.Logger.Info("a push was refused", "code", d.GetCode(), "module", req.GetModule(), "person", req.GetPerson())
 	default:
@@ -108,50 +111,62 @@ func (p *pushed) run(ctx context.Context) error {
 	if err := p.verify(ctx); err != nil {
 		return err
 	}
-	if known, err := p.known(); known != nil || err != nil {
-		if err != nil {
-			return err
-		}
-		return p.finish(known, nil)
+	r, err := p.known()
+	if r == nil && err == nil {
+		r, err = p.begin(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	return p.follow(ctx, r)
+}
+
+// begin admits a new module and returns its recorded release. Unless the voters check it in
+// the background, begin also runs the check.
+func (p *pushed) begin(ctx context.Context) (*registry.Release, error) {
+	if err := p.checkBacklog(); err != nil {
+		return nil, err
 	}
 	select {
 	case p.s.running <- struct{}{}:
 		defer func() { <-p.s.running }()
 	default:
-		return api.RefuseFor(retryAfter, "gate_busy", "this node is checking another module")
+		return nil, api.RefuseFor(retryAfter, "gate_busy", "this node is checking another module")
 	}
 	if err := p.checkFrontEnd(); err != nil {
-		return err
+		return nil, err
 	}
 	seed, err := p.seed()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	job := Job{Module: p.path, Digest: p.module, PAR: p.par, Rounds: p.s.cfg.roundsFor(p.req.GetRounds()), MaxRounds: p.s.cfg.MaxRounds, MarginRTP: p.s.cfg.MarginRTP, Seed: seed, FloorRTP: p.s.cfg.FloorRTP}
 	if err := p.admit(ctx, job); err != nil {
-		return err
+		return nil, err
 	}
 	if await := p.s.cfg.AwaitMeter; await != nil {
 		if err := await(ctx, p.admission.MeterVersion); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	attempt, err := p.draft(ctx)
+	draft, seq, err := p.draft(ctx, p.backgroundCheck(seed))
 	if api.DetailOf(err).GetCode() == string(registry.CodeVersionExists) {
 		// Another node may have accepted the same module, and its record may not have
 		// replicated here yet.
 		if known := p.awaitKnown(ctx); known != nil {
-			return p.finish(known, nil)
+			return known, nil
 		}
 	}
-	if err != nil {
-		return err
+	if err == nil && draft.Check == nil {
+		seq, err = p.check(ctx, draft, job)
 	}
-	report, err := p.prove(ctx, job)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return p.record(ctx, attempt, report)
+	if p.s.cfg.Registry.State().Seq() < seq {
+		return nil, registryError(errors.New("the recorded release has not replicated to this node yet"))
+	}
+	return p.reread(draft)
 }
 
 // parse validates the request and parses its digests.
@@ -277,8 +292,8 @@ func (p *pushed) awaitKnown(ctx context.Context) *registry.Release {
 	return nil
 }
 
-// known returns the existing release if this module and PAR sheet have already been
-// accepted, or nil for a new push. It returns an error if another studio owns the
+// known returns the existing release if this module and PAR sheet need no new
+// check, or nil for a new push. It returns an error if another studio owns the
 // game, or if the version exists with different contents. The registry would reject
 // those too, but only after the module had been compiled.
 func (p *pushed) known() (*registry.Release, error) {
@@ -293,9 +308,9 @@ func (p *pushed) known() (*registry.Release, error) {
 	}
 	r := g.Release(st.Version)
 	switch {
-	case r == nil || r.Phase == registry.Draft || r.Phase == registry.Rejected:
+	case r == nil || r.Replaceable() && !p.repeats(r):
 		return nil, nil
-	case blobs.Digest(r.Module) == p.module && blobs.Digest(r.ParSheet) == p.sheet && blobs.Digest(r.FrontEnd) == p.frontEnd:
+	case p.sameFiles(r):
 		return r, nil
 	}
 	return nil, api.Refuse("version_exists", "version %s of game %s already exists (%s) with different contents", st.Version, st.Game, r.Phase)

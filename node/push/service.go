@@ -47,6 +47,11 @@ type Config struct {
 	// AwaitMeter returns an error if the cluster cannot yet accept modules that use
 	// the given meter version. If it is nil, all versions are accepted.
 	AwaitMeter func(ctx context.Context, version uint16) error
+	// Background, if set, leaves checks to the voters from ledger version 6 on. They play as
+	// many rounds as a game needs, so MaxRounds then limits only what a push may ask for.
+	Background *Background
+	// Fetch, if set, downloads a report that another node wrote.
+	Fetch func(context.Context, blobs.Digest) error
 	// Rand generates the seeds of checks, which a module must not be able to predict.
 	Rand io.Reader
 	// Now is the clock used to expire uploads. If it is nil, time.Now is used.
@@ -70,7 +75,7 @@ const (
 )
 
 // Service handles uploads and pushes on one node. Its two channels are semaphores that
-// limit concurrent release checks and chunk writes.
+// limit concurrent child processes and chunk writes.
 type Service struct {
 	cfg     Config
 	running chan struct{}

@@ -1,6 +1,11 @@
 package push
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"time"
+
+	"github.com/edgereel/edgereel/gamelogic/gate"
+)
 
 // ChildVersion is the version of the protocol between a node and the child process
 // that checks a module. Their versions can differ only if the binary was replaced on
@@ -36,15 +41,22 @@ type ChildJob struct {
 	Workers   int    `json:"workers,omitempty"`
 	// MemoryBytes is the soft memory limit for the child's garbage collector.
 	MemoryBytes int64 `json:"memory_bytes,omitempty"`
+	// Budget and Resume are those of [gate.Config]. A child writes estimates and checkpoints
+	// only if it has a budget, because a node that sets none may not know those lines.
+	Budget time.Duration `json:"budget_ns,omitempty"`
+	Resume []byte        `json:"resume,omitempty"`
 }
 
-// ChildLine is one line of a child's standard output. It is either a progress update
-// or the final result, which sets one of Admission, Report, Refused and Failed.
+// ChildLine is one line of a child's standard output. It is a progress update, an estimate,
+// a checkpoint or the final result, which sets one of Admission, Report, Refused and Failed.
 type ChildLine struct {
 	Version int    `json:"version"`
 	Stage   string `json:"stage,omitempty"`
 	Done    uint64 `json:"done,omitempty"`
 	Total   uint64 `json:"total,omitempty"`
+
+	Estimate   *gate.Estimate `json:"estimate,omitempty"`
+	Checkpoint []byte         `json:"checkpoint,omitempty"`
 
 	// Admission is the result of the admission phase.
 	Admission *Admission `json:"admission,omitempty"`

@@ -50,6 +50,7 @@ func (s *State) withoutActors() *State {
 	e.rules, e.byToken, e.operators = firstRules, false, nil
 	for id := range s.games {
 		for _, r := range e.editGame(id).Releases {
+			r.removeReview()
 			for i := range r.History {
 				r.History[i].Actor = ""
 			}

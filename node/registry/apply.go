@@ -59,6 +59,8 @@ func (e *editing) apply() *Refusal {
 		return r
 	}
 	switch op := e.op; {
+	case op.usesReview() && !e.AtLedger6():
+		return invalid("reviews of releases need ledger version 6")
 	case op.Found != nil:
 		return e.found(op.Found)
 	case op.AddKey != nil:
@@ -69,6 +71,8 @@ func (e *editing) apply() *Refusal {
 		return e.draft(op.Draft)
 	case op.Verdict != nil:
 		return e.verdict(op.Verdict)
+	case op.TakeOver != nil:
+		return e.takeOver(op.TakeOver)
 	case op.Trust != nil:
 		return e.setTrust(op.Trust)
 	case op.Place != nil:
@@ -226,22 +230,26 @@ func (e *editing) draft(op *DraftOp) *Refusal {
 	g = e.editGame(in.Game)
 	r := in.clone()
 	r.Pusher, r.Attempt, r.Report, r.Played, r.LiveSeq, r.ShareX10000, r.History = e.op.Person, e.op.ID, Digest{}, false, 0, 0, nil
+	r.Unproved, r.Wrong, r.Earlier = false, false, nil
 	old := g.Release(in.Version)
 	switch {
 	case old == nil && len(g.Releases) >= maxReleases:
 		return refuse(CodeTooMany, "Continue under a new game id.", "game %s has %d releases", in.Game, maxReleases)
 	case old == nil:
 		g.Releases = append(g.Releases, r)
-	case old.Phase == Draft || old.Phase == Rejected:
+	case old.Replaceable():
 		// Players never saw this version, so a corrected or retried push may replace
 		// it.
-		r.History = old.History
+		if refusal := r.succeed(old); refusal != nil {
+			return refusal
+		}
 		g.Releases[slices.Index(g.Releases, old)] = r
 	default:
 		return refuse(CodeVersionExists, "Raise the version in the manifest and push again.",
 			"version %s of game %s exists and is %s", in.Version, in.Game, old.Phase)
 	}
-	if len(r.History) >= maxSteps {
+	// A background check must have room for its verdict, or it would never end.
+	if len(r.History) >= maxSteps || r.Check != nil && len(r.History) == maxSteps-1 {
 		return tooManySteps(r)
 	}
 	e.step(r, Draft)
@@ -309,8 +317,10 @@ func (e *editing) verdict(op *Verdict) *Refusal {
 	phase := Rejected
 	if op.Passed {
 		phase = Checked
+	} else if op.Unproved {
+		phase = NeedsReview
 	}
-	r.Report = op.Report
+	r.Report, r.Unproved, r.Wrong = op.Report, op.Unproved, op.Wrong
 	e.step(r, phase)
 	return nil
 }

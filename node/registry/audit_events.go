@@ -87,6 +87,9 @@ func (s *State) stepsSince(before *State) (events []Event) {
 				if step.Phase == Canary {
 					about += fmt.Sprint(" share_x10000=", step.ShareX10000)
 				}
+				if !step.Accepted.IsZero() {
+					about += " accepted_report=" + step.Accepted.String()
+				}
 				events = append(events, Event{
 					AtMS: step.AtMS, Actor: step.Actor, Person: step.Person, Reason: step.Reason,
 					Action: "release " + string(step.Phase), About: about, Outcome: OutcomeApplied,

@@ -41,7 +41,7 @@ func (op *Op) check() *Refusal {
 		return r
 	}
 	set := 0
-	for _, there := range []bool{op.Found != nil, op.AddKey != nil, op.RevokeKey != nil, op.Draft != nil, op.Verdict != nil, op.Move != nil, op.Overtake != nil, op.Trust != nil, op.Note != nil, op.RequireTokens != nil, op.PutOperator != nil, op.Place != nil} {
+	for _, there := range []bool{op.Found != nil, op.AddKey != nil, op.RevokeKey != nil, op.Draft != nil, op.Verdict != nil, op.Move != nil, op.Overtake != nil, op.Trust != nil, op.Note != nil, op.RequireTokens != nil, op.PutOperator != nil, op.Place != nil, op.TakeOver != nil} {
 		if there {
 			set++
 		}
@@ -108,15 +108,20 @@ func (op *Verdict) check() *Refusal {
 	if op.Report.IsZero() {
 		return invalid("a verdict must name its report")
 	}
+	if op.Passed && (op.Unproved || op.Wrong) || op.Unproved && op.Wrong {
+		return invalid("a verdict can be only one of passed, unproved and wrong")
+	}
 	return nil
 }
 
 func (op *Move) check() *Refusal {
 	switch {
 	case len(movesFrom(op.To)) == 0:
-		return invalid("%q is not a valid target state: use approved, canary, live, rolled_back or retired", op.To)
+		return invalid("%q is not a valid target state: use approved, rejected, canary, live, rolled_back or retired", op.To)
 	case op.To == Canary && (op.ShareX10000 == 0 || op.ShareX10000 > 10_000):
 		return invalid("the share of a canary is %d ten-thousandths; it must be 1 to 10000", op.ShareX10000)
+	case op.To != Approved && !op.Accept.IsZero():
+		return invalid("only an approval can accept a report")
 	case op.To != Canary && op.ShareX10000 != 0:
 		return invalid("a share applies only to a canary, not to %s", op.To)
 	}

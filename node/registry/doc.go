@@ -15,11 +15,13 @@
 //
 // # Phases
 //
-// The release check moves a draft to checked or rejected. All later transitions are
-// requested with [Move]:
+// The release check moves a draft to checked, needs_review or rejected. All other
+// transitions are requested with [Move]:
 //
-//   - to approved, from checked, rolled_back or retired; the approver must not be the
-//     person who pushed the release
+//   - to approved, from checked, needs_review, rolled_back or retired; the approver must
+//     not be the person who pushed the release, and must accept an unproved release's
+//     report with a reason
+//   - to rejected, from draft or needs_review
 //   - to canary, from approved, or from canary to change the share
 //   - to live, from approved or canary
 //   - to rolled_back, from canary or live
@@ -30,7 +32,8 @@
 // previous version, the live version can be retired but not rolled back, so that a
 // rollback never disables a game.
 //
-// A draft or rejected version may be pushed again; any other version is permanent. A
+// A version that is a draft, is rejected or needs review may be pushed again, but not with
+// a module and PAR sheet that were shown wrong. Any other version is permanent. A
 // release cannot become approved, canary or live if its signing key was revoked, or if
 // it changes the theoretical return of a mode that has been played under the same game
 // ID, or the same family and variant.

@@ -9,7 +9,7 @@ import (
 func movesFrom(to Phase) []Phase {
 	switch to {
 	case Approved:
-		return []Phase{Checked, RolledBack, Retired}
+		return []Phase{Checked, NeedsReview, RolledBack, Retired}
 	case Canary:
 		return []Phase{Approved, Canary}
 	case Live:
@@ -18,7 +18,9 @@ func movesFrom(to Phase) []Phase {
 		return []Phase{Canary, Live}
 	case Retired:
 		return []Phase{Checked, Approved, Live}
-	case Draft, Checked, Rejected:
+	case Rejected:
+		return []Phase{Draft, NeedsReview}
+	case Draft, Checked, NeedsReview:
 		return nil
 	}
 	return nil
@@ -44,6 +46,9 @@ func (e *editing) move(op *Move) *Refusal {
 	switch op.To {
 	case Approved:
 		return e.approve(r)
+	case Rejected:
+		e.step(r, Rejected)
+		return nil
 	case Canary:
 		return e.canary(g, r, op.ShareX10000)
 	case Live:
@@ -58,7 +63,9 @@ func (e *editing) move(op *Move) *Refusal {
 func wrongStateHint(to Phase) string {
 	switch to {
 	case Approved:
-		return "A release can be approved only after its check has passed."
+		return "A release can be approved only if its check has passed or needs review."
+	case Rejected:
+		return "Only a draft or a release that needs review can be rejected. Retire any other."
 	case Canary, Live:
 		return "A second person has to approve it first."
 	case RolledBack:
@@ -87,8 +94,14 @@ func (e *editing) approve(r *Release) *Refusal {
 	} else if samePerson(r.Pusher, e.op.Person) || e.rules >= 2 && pushed(r, e.op.Person) {
 		return refuse(CodeSamePerson, "Let somebody else approve it.", "%s pushed %s %s and cannot approve it", e.op.Person, r.Game, r.Version)
 	}
+	if refusal := e.checkAcceptance(r); refusal != nil {
+		return refusal
+	}
 	r.ShareX10000 = 0
 	e.step(r, Approved)
+	if r.Unproved {
+		r.History[len(r.History)-1].Accepted = r.Report
+	}
 	return nil
 }
 

@@ -36,6 +36,8 @@ type Op struct {
 	Draft     *DraftOp   `json:"draft,omitempty"`
 	Verdict   *Verdict   `json:"verdict,omitempty"`
 	Move      *Move      `json:"move,omitempty"`
+	// TakeOver requires version 3 of the rules.
+	TakeOver *TakeOver `json:"take_over,omitempty"`
 	// Overtake and Trust require version 2 of the registry's rules. Older builds
 	// cannot decode them.
 	Overtake *Overtake `json:"overtake,omitempty"`
@@ -81,18 +83,25 @@ type Verdict struct {
 	Attempt string `json:"attempt"`
 	Passed  bool   `json:"passed"`
 	Report  Digest `json:"report"`
+	// Unproved means that the release needs review. Wrong means that the module and its PAR
+	// sheet were shown to be wrong, so they cannot be pushed again. Both require version 3 of
+	// the rules.
+	Unproved bool `json:"unproved,omitempty"`
+	Wrong    bool `json:"wrong,omitempty"`
 }
 
 // Move changes the phase of a release.
 type Move struct {
 	Game    string `json:"game"`
 	Version string `json:"version"`
-	// To is approved, canary, live, rolled_back or retired.
+	// To is approved, rejected, canary, live, rolled_back or retired.
 	To          Phase  `json:"to"`
 	ShareX10000 uint32 `json:"share_x10000,omitempty"`
 	// IfModule, if set, must match the release's module. The canary watcher uses it to
 	// roll back only the module that it observed.
 	IfModule Digest `json:"if_module"`
+	// Accept is the report whose open points the approver of an unproved release accepts.
+	Accept Digest `json:"accept,omitzero"`
 }
 
 // Encode returns the operation as JSON.
@@ -109,6 +118,8 @@ func (op *Op) Encode() ([]byte, error) {
 func (op *Op) rulesNeeded() int {
 	switch {
 	case op.Actor != "" || op.Note != nil || op.RequireTokens != nil || op.PutOperator != nil || op.Place != nil:
+		return actorRules
+	case op.usesReview():
 		return actorRules
 	case op.Overtake != nil || op.Trust != nil:
 		return 2

@@ -52,6 +52,9 @@ const (
 	Live       Phase = "live"        // the default version for all wallets
 	RolledBack Phase = "rolled_back" // rolled back from canary or live
 	Retired    Phase = "retired"     // replaced or withdrawn
+
+	// NeedsReview means that the check found no fault, but could not prove everything.
+	NeedsReview Phase = "needs_review"
 )
 
 // Mode describes a bet mode as declared in the module's manifest.
@@ -75,6 +78,8 @@ type Step struct {
 	ShareX10000 uint32 `json:"share_x10000,omitempty"`
 	// Actor is the holder of the token that requested the step, if it was recorded.
 	Actor string `json:"actor,omitempty"`
+	// Accepted is the report whose open points an approval accepted.
+	Accepted Digest `json:"accepted,omitzero"`
 }
 
 // Release is one version of one game.
@@ -117,6 +122,13 @@ type Release struct {
 	StakeMultipleMinor int64  `json:"stake_multiple_minor"`
 	Modes              []Mode `json:"modes"`
 
+	// Check is nil if the call that pushed the release ran its check.
+	Check *Check `json:"check,omitempty"`
+	// Unproved and Wrong are those of the release's [Verdict].
+	Unproved bool          `json:"unproved,omitempty"`
+	Wrong    bool          `json:"wrong,omitempty"`
+	Earlier  []EarlierPush `json:"earlier,omitempty"`
+
 	// Played is set permanently once the release has been a canary or live.
 	Played bool `json:"played,omitempty"`
 	// LiveSeq is the registry sequence number at which this release last became live.
@@ -134,8 +146,8 @@ func (r *Release) ServesFrontEnd() bool {
 	return !r.FrontEnd.IsZero() && (r.Played || r.Phase == Approved)
 }
 
-// clone returns a copy that Apply may modify. Modes is shared because it never
-// changes.
+// clone returns a copy that Apply may modify. Modes, Check and Earlier are shared, so
+// a change replaces them.
 func (r *Release) clone() *Release {
 	c := *r
 	c.History = slices.Clone(r.History)

@@ -22,7 +22,8 @@ import (
 //   - Nobody who has ever pushed a release may approve it.
 //   - The history limit does not block a rollback or a retirement.
 //
-// Rules 3 added actors, the audit log, approvals by token and the profiles of operators.
+// Rules 3 added actors, the audit log, approvals by token, reviews of releases and the
+// profiles of operators.
 const (
 	firstRules  = 1
 	actorRules  = 3

@@ -185,7 +185,7 @@ type Hold struct {
 	// open round.
 	Modules []Digest
 	// Blobs are kept on disk: the modules and documents of every release that
-	// passed its check.
+	// passed its check or needs review.
 	Blobs []Digest
 }
 

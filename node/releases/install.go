@@ -93,11 +93,15 @@ func (in *installer) missing(state *registry.State) (load, keep []blobs.Digest) 
 			load = append(load, d)
 		}
 	}
+	held := make(map[blobs.Digest]bool, len(hold.Blobs))
 	for _, d := range hold.Blobs {
+		held[blobs.Digest(d)] = true
 		if !in.have[blobs.Digest(d)] && !slices.Contains(load, blobs.Digest(d)) {
 			keep = append(keep, blobs.Digest(d))
 		}
 	}
+	// A blob that no release needs may be deleted, and needed again after a later push.
+	maps.DeleteFunc(in.have, func(d blobs.Digest, _ bool) bool { return !held[d] })
 	return load, keep
 }
 

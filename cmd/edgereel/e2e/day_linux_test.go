@@ -48,6 +48,7 @@ var dayActs = []struct {
 	{"forwarder refuses", (*day).closeForwarder},
 	{"forwarder drops", (*day).muteForwarder},
 	{"corrupt each kind of file", (*day).corruptFiles},
+	{"review a release", (*day).reviewRelease},
 	{"kill a region", (*day).killRegion},
 	{"launch games", (*day).launchGames},
 	{"replace signing keys", (*day).replaceSigningKeys},

@@ -109,6 +109,7 @@ func (d *day) checkRestored(last *disaster, accounts []*account) {
 	d.retryDeposits()
 	d.retryPromotion()
 	d.checkProtection()
+	d.checkAccepted()
 	d.checkAuditLog()
 
 	session, err := d.sit(last.inBonus)

@@ -44,6 +44,7 @@ var table = map[string]Rule{
 	"operate":          Voters,
 	"registry-command": Voters,
 	"relay-message":    Voters,
+	"release-check":    Voters,
 	"segment":          Voters,
 	"segment-index":    Voters,
 	"shard-settings":   Voters,

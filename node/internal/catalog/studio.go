@@ -14,6 +14,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/placement"
 	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/node/internal/review"
 	"github.com/edgereel/edgereel/node/internal/tally"
 	"github.com/edgereel/edgereel/node/push"
 	"github.com/edgereel/edgereel/node/registry"
@@ -33,6 +34,8 @@ type StudioService struct {
 	Tallies      *Tallies
 	Distribution Distribution
 	Log          *slog.Logger
+	// Progress returns the progress of a release's check, or nil if none is running.
+	Progress func(*registry.Release) *edgereelv1.CheckProgress
 	// ByToken reports whether the cluster is meant to require approvals by token.
 	ByToken func() bool
 }
@@ -156,7 +159,9 @@ func (s *StudioService) ListReleases(ctx context.Context, req *edgereelv1.ListRe
 		return nil, unknownRelease(game, "")
 	}
 	for _, r := range list {
-		res.Releases = append(res.Releases, push.Message(r, state.Seq()))
+		m := push.Message(r, state.Seq())
+		m.Check = s.Progress(r)
+		res.Releases = append(res.Releases, m)
 	}
 	return res, nil
 }
@@ -177,7 +182,15 @@ func (s *StudioService) GetRelease(ctx context.Context, req *edgereelv1.GetRelea
 		return nil, unknownRelease(req.GetGame(), req.GetVersion())
 	}
 	shards, silent := releasesIn(s.Tallies.Tallies(ctx, req.GetGame()), req.GetGame(), s.Tallies.Roster.Shards())
-	return &edgereelv1.GetReleaseResponse{Release: push.Message(r, state.Seq()), Shards: shards, SilentShards: silent}, nil
+	m := push.Message(r, state.Seq())
+	m.Check = s.Progress(r)
+	// Releases in play are polled often and need no approval, so their reports are not parsed.
+	if r.Phase != registry.Live && r.Phase != registry.Canary {
+		if report := s.Report(ctx, r); report != nil {
+			m.Review = review.Of(state.Game(r.Game), r, report)
+		}
+	}
+	return &edgereelv1.GetReleaseResponse{Release: m, Shards: shards, SilentShards: silent}, nil
 }
 
 // releasesIn returns the versions of a game that each shard runs. If some shards have
@@ -270,11 +283,14 @@ func (s *StudioService) MoveRelease(ctx context.Context, req *edgereelv1.MoveRel
 	if err := s.awaitPolicy(); err != nil && to == registry.Approved {
 		return nil, err
 	}
-	err := s.submit(ctx, registry.Op{
-		Person: req.GetPerson(), Reason: req.GetReason(),
-		Move: &registry.Move{Game: req.GetGame(), Version: req.GetVersion(), To: to, ShareX10000: req.GetShareX10000()},
-	})
-	if err != nil {
+	move := &registry.Move{Game: req.GetGame(), Version: req.GetVersion(), To: to, ShareX10000: req.GetShareX10000()}
+	if err := move.Accept.UnmarshalText([]byte(req.GetAcceptReport())); err != nil {
+		return nil, api.Refuse("invalid", "accept_report: %s", err)
+	}
+	if (to == registry.Rejected || !move.Accept.IsZero()) && !s.Registry.State().AtLedger6() {
+		return nil, api.Refuse("not_activated", "reviews of releases need ledger version 6")
+	}
+	if err := s.submit(ctx, registry.Op{Person: req.GetPerson(), Reason: req.GetReason(), Move: move}); err != nil {
 		return nil, err
 	}
 	state := s.Registry.State()

@@ -7,5 +7,6 @@ const NodeFile = "node.db"
 const (
 	AuditDir    = "audit"
 	BlobsDir    = "blobs"
+	ChecksDir   = "checks"
 	CompiledDir = "compiled"
 )

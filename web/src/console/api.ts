@@ -14,7 +14,7 @@ export class Refusal extends Error {
   }
 }
 
-/** A read-only client for the public API that uses one token. */
+/** A client for the public API that uses one token. */
 export class Api {
   /** The nodes that did not respond to their last call. They are tried last. */
   readonly #silent = new Set<Node>();

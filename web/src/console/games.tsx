@@ -5,6 +5,8 @@ import { actedBy } from "./actor";
 import { type Api, sum } from "./api";
 import { Claim, Unproved } from "./claim";
 import { leftOut } from "./coverage";
+import { ReleaseState, ReleaseView } from "./release";
+import { linkTo, type Route } from "./route";
 import type { Release } from "./schema";
 
 const promise = "Each game pays its declared RTP";
@@ -55,7 +57,12 @@ async function returnsOf(api: Api, { game, version, modes, parSheet }: Release) 
   });
 }
 
-export function Games({ api }: { api: Api }) {
+export function Games({ api, route: { view, query } }: { api: Api; route: Route }) {
+  if (view === "release") return <ReleaseView api={api} game={query.game ?? ""} version={query.version ?? ""} />;
+  return <Overview api={api} />;
+}
+
+function Overview({ api }: { api: Api }) {
   const auditor = api.roles.includes("auditor");
   const { value, error } = usePoll("releases", 5000, async () => {
     const { releases } = await api.any("StudioService/ListReleases", {});
@@ -123,8 +130,8 @@ export function Games({ api }: { api: Api }) {
           return [
             `${r.game} ${r.version}`,
             r.game,
-            r.version,
-            r.state === "canary" ? `canary for ${r.canaryShareX10000 / 100} %` : r.state,
+            <a href={linkTo("games/release", { game: r.game, version: r.version })}>{r.version}</a>,
+            <ReleaseState release={r} />,
             r.studio,
             <code title={r.module}>{r.module.slice(0, 12)}</code>,
             last && moment(last.atMs),

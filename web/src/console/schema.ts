@@ -127,6 +127,8 @@ export interface ShardRelease { shard: number; liveVersion: string; canaryVersio
 export interface GetReleaseResponse { release: Release; shards: ShardRelease[]; silentShards: number[] }
 export interface GetBlobRequest { digest: string; offset: string }
 export interface GetBlobResponse { data: string; size: string }
+export interface MoveReleaseRequest { game: string; version: string; to: string; shareX10000: number; person: string; reason: string; acceptReport: string }
+export interface MoveReleaseResponse { release: Release }
 export interface GetTrustRequest {  }
 export interface TrustedNode { node: string; certificateExpiresAtMs: string; behind: string }
 export interface TrustKey { keyId: string; kind: string; state: string; sinceMs: string; expiresAtMs: string }
@@ -179,6 +181,7 @@ export interface Procedures {
   "StudioService/ListReleases": [ListReleasesRequest, ListReleasesResponse];
   "StudioService/GetRelease": [GetReleaseRequest, GetReleaseResponse];
   "StudioService/GetBlob": [GetBlobRequest, GetBlobResponse];
+  "StudioService/MoveRelease": [MoveReleaseRequest, MoveReleaseResponse];
   "TrustService/GetTrust": [GetTrustRequest, GetTrustResponse];
   "TrustService/Login": [LoginRequest, LoginResponse];
   "StaffService/ListTokens": [ListTokensRequest, ListTokensResponse];

@@ -24,6 +24,7 @@ type releaseCommands struct {
 	Release  studioRelease       `cmd:"" group:"Release to a cluster:" help:"Show a release, its history and where it runs."`
 	Report   studioReportCommand `cmd:"" group:"Release to a cluster:" help:"Show the report of a release's checks."`
 	Approve  studioApprove       `cmd:"" group:"Release to a cluster:" help:"Approve a release that someone else pushed."`
+	Reject   studioReject        `cmd:"" group:"Release to a cluster:" help:"Decline a release, or stop its check."`
 	Canary   studioCanary        `cmd:"" group:"Release to a cluster:" help:"Roll a release out to a percentage of wallets."`
 	Promote  studioPromote       `cmd:"" group:"Release to a cluster:" help:"Make a release live for all players."`
 	Rollback studioRollback      `cmd:"" group:"Release to a cluster:" help:"Roll back a canary or a live release."`
@@ -85,7 +86,11 @@ nearest node. The node runs the same checks as edgereel studio check, and this
 command shows their progress. The game and version come from the module's manifest.
 Pushing the same files again is safe; changed files need a new version.
 
-Exit codes: 0 the checks passed, 10 a check failed, 1 any other error.
+The check continues if you interrupt this command. To reattach, run it again, or run
+edgereel studio release GAME@VERSION --wait.
+
+Exit codes: 0 the checks passed, 10 a check failed or the release needs review (see
+"state" in --json), 1 any other error.
 
 Examples:
   edgereel studio push game.wasm --par par.json
@@ -109,14 +114,17 @@ func (p *studioPush) Run(ctx context.Context, std *streams) error {
 		return studioFailure(err)
 	}
 	parcel.Pushed.Person, parcel.Pushed.Rounds = person, uint64(p.Rounds)
-	// Cancel the call on a signal. Otherwise the node would keep checking the module
-	// until the connection times out.
+	// Cancel the call on a signal. Otherwise a node before ledger version 6 would keep
+	// checking the module until the connection times out.
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	show := &studio.PushProgress{Out: std.err, Live: isTerminal(std.err), Now: time.Now}
 	last, err := s.Push(ctx, parcel.Pushed, show.Tell)
 	show.End()
-	if err == nil || client.EffectOf(err) == client.Unknown {
+	if err != nil && show.Detachable && client.EffectOf(err) != client.NotApplied {
+		fmt.Fprintf(std.err, "The check continues in the cluster. To reattach: edgereel studio release %s@%s --wait\n", parcel.Release.Game, parcel.Release.Version)
+	}
+	if err == nil || show.Detachable || client.EffectOf(err) == client.Unknown {
 		noteChange(ctx)
 	}
 	if err != nil {

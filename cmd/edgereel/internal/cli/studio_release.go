@@ -48,6 +48,9 @@ type moveFlags struct {
 	reachFlags
 	Name releaseName `arg:"" name:"release" help:"The release." placeholder:"GAME@VERSION"`
 	personFlags
+
+	// prepare, if set, completes the request before it is sent.
+	prepare func(*client.Studio, *edgereelv1.MoveReleaseRequest) error
 }
 
 // waitFlags let a command wait until every shard has applied a release's new state.
@@ -57,8 +60,7 @@ type waitFlags struct {
 }
 
 type (
-	studioApprove struct{ moveFlags }
-	studioCanary  struct {
+	studioCanary struct {
 		moveFlags
 		waitFlags
 		Share Share `help:"Percentage of wallets, like 5%. The same wallets stay selected for the life of the canary." required:"" placeholder:"SHARE"`
@@ -76,14 +78,6 @@ type (
 		waitFlags
 	}
 )
-
-// Help is shown by --help.
-func (*studioApprove) Help() string {
-	return `Requires the admin role. The approver must not be the person who pushed the release.
-
-Example:
-  edgereel studio approve comet-spins@1.1.0 --person Ben --reason "read the report"`
-}
 
 // Help is shown by --help.
 func (*studioCanary) Help() string {
@@ -125,11 +119,6 @@ Example:
   edgereel studio retire comet-spins@1.1.0 --person Ben --reason "end of contract"`
 }
 
-// Run approves a release.
-func (m *studioApprove) Run(ctx context.Context, std *streams) error {
-	return m.move(ctx, std, "approved", 0, waitFlags{})
-}
-
 // Run starts a canary or changes its share.
 func (m *studioCanary) Run(ctx context.Context, std *streams) error {
 	return m.move(ctx, std, "canary", m.Share, m.waitFlags)
@@ -162,6 +151,11 @@ func (m *moveFlags) move(ctx context.Context, std *streams, to string, share Sha
 	defer done()
 	request := &edgereelv1.MoveReleaseRequest{
 		Game: m.Name.game, Version: m.Name.version, To: to, ShareX10000: uint32(share), Person: person, Reason: m.Reason,
+	}
+	if m.prepare != nil {
+		if err := m.prepare(s, request); err != nil {
+			return fmt.Errorf("move %s to %s: %w", m.Name, to, err)
+		}
 	}
 	began := time.Now()
 	moved, err := s.Move(ctx, request)

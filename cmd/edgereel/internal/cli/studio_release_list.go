@@ -39,7 +39,7 @@ type releaseReport struct {
 	Variant string `json:"variant"`
 	Studio  string `json:"studio"` // the studio that signed the release
 	KeyID   string `json:"key_id"` // the signing key; empty for a built-in game
-	// State: draft, checked, rejected, approved, canary, live, rolled_back or retired.
+	// State: draft, checked, needs_review, rejected, approved, canary, live, rolled_back or retired.
 	State             string         `json:"state"`
 	CanaryShareX10000 uint32         `json:"canary_share_x10000"` // the share of wallets that play the canary, in ten-thousandths
 	Module            string         `json:"module"`              // a SHA-256 digest, like envelope, par_sheet and report; each is empty if there is no such document
@@ -54,6 +54,10 @@ type releaseReport struct {
 	SilentShards      []uint32       `json:"silent_shards,omitempty"` // the shards whose leader did not respond; only in studio release, and only if there are any
 	Failures          []string       `json:"failures"`                // a sentence for each failed check of this push
 	RegistrySeq       uint64         `json:"registry_seq"`            // the registry's sequence at the time of the read
+
+	Unproved bool           `json:"unproved,omitempty"` // true if the check left open points, so that an approval needs --accept
+	Check    *checkProgress `json:"check,omitempty"`    // only while a draft is being checked
+	Review   *releaseReview `json:"review,omitempty"`   // only in studio push, and in studio release unless the release is in play
 }
 
 type stepReport struct {
@@ -65,6 +69,7 @@ type stepReport struct {
 
 	Actor          string `json:"actor,omitempty"`           // the holder of the token that requested it, if that was recorded
 	PersonVerified bool   `json:"person_verified,omitempty"` // true if a token authenticated person
+	AcceptedReport string `json:"accepted_report,omitempty"` // the report whose open points this approval accepted
 }
 
 // shardRelease describes which versions of the game one shard runs.
@@ -93,13 +98,14 @@ func newReleaseReport(m *edgereelv1.Release, shards []*edgereelv1.ShardRelease) 
 		Envelope: m.GetEnvelope(), ParSheet: m.GetParSheet(), FrontEnd: m.GetFrontEnd(), Report: m.GetReport(), RegistrySeq: m.GetRegistrySeq(),
 		Modes: []modeReport{}, History: []stepReport{}, Shards: []shardRelease{}, Failures: []string{},
 	}
+	r.addCheck(m)
 	for _, x := range m.GetModes() {
 		r.Modes = append(r.Modes, modeReport{Name: x.GetName(), CostX100: x.GetCostX100(), RTP: x.GetRtp(), MaxWinX: x.GetMaxWinX()})
 	}
 	for _, h := range m.GetHistory() {
 		r.History = append(r.History, stepReport{
 			State: h.GetState(), Person: h.GetPerson(), Reason: h.GetReason(), AtMS: h.GetAtMs(), ShareX10000: h.GetShareX10000(),
-			Actor: h.GetActor(), PersonVerified: h.GetPersonVerified(),
+			Actor: h.GetActor(), PersonVerified: h.GetPersonVerified(), AcceptedReport: h.GetAcceptedReport(),
 		})
 	}
 	for _, s := range shards {
@@ -164,13 +170,14 @@ func (l *studioReleases) Run(ctx context.Context, std *streams) error {
 type studioRelease struct {
 	reachFlags
 	Name         releaseName `arg:"" name:"release" help:"The release." placeholder:"GAME@VERSION"`
+	Wait         bool        `help:"Follow a running check until its verdict."`
 	SaveFrontEnd string      `help:"Download the zip of the release's front end, for review." placeholder:"FILE" type:"path"`
 }
 
 // Help is shown by --help.
 func (*studioRelease) Help() string {
-	return `Shows a release's digests and history, the version that each shard runs, and each
-shard's round and incident counts.
+	return `Shows a release's digests, the progress or result of its check, its history, the
+version that each shard runs, and each shard's round and incident counts.
 
 Examples:
   edgereel studio release comet-spins@1.1.0
@@ -184,7 +191,7 @@ func (l *studioRelease) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	defer done()
-	found, err := s.Release(ctx, l.Name.game, l.Name.version)
+	found, err := l.read(ctx, std, s)
 	if err != nil {
 		return err
 	}
@@ -219,8 +226,11 @@ func (r *releaseReport) lastStep() stepReport {
 	return r.History[len(r.History)-1]
 }
 
-// stateText returns the state, followed by the share if the release is a canary.
+// stateText returns the state, followed by a canary's share or the progress of a check.
 func (r *releaseReport) stateText() string {
+	if r.Check != nil {
+		return fmt.Sprintf("%s (%s)", r.State, r.Check)
+	}
 	if r.CanaryShareX10000 > 0 {
 		return r.State + " " + Share(r.CanaryShareX10000).String()
 	}
@@ -240,9 +250,16 @@ func (r *releaseReport) print(out io.Writer) error {
 	for _, m := range r.Modes {
 		fmt.Fprintf(table, "mode\t%s: cost %d.%02d×, RTP %s, at most %d×\n", m.Name, m.CostX100/100, m.CostX100%100, m.RTP, m.MaxWinX)
 	}
+	r.Review.print(table, "%s\t%s\n")
+	if r.State == "needs_review" {
+		fmt.Fprintf(table, "next\t%s\n", r.acceptCommand())
+	}
 	fmt.Fprintln(table, "\nWHEN\tSTATE\tBY\tWHY")
 	for _, h := range r.History {
 		state := h.State
+		if h.AcceptedReport != "" {
+			state += " with open points"
+		}
 		if h.ShareX10000 > 0 {
 			state += " " + Share(h.ShareX10000).String()
 		}
@@ -287,14 +304,21 @@ func (s *shardRelease) print(table io.Writer, version string) {
 // printPushed prints the result of a push and the next step.
 func (r *releaseReport) printPushed(out io.Writer) error {
 	name := r.Game + "@" + r.Version
-	fmt.Fprintf(out, "%s is %s\nmodule  %s\nreport  %s\n", name, r.State, r.Module, r.Report)
-	for _, f := range r.Failures {
+	verdict, failures := "is "+r.State, r.Failures
+	if r.State == "needs_review" {
+		verdict, failures = "needs review", nil // the review lists them as open
+	}
+	fmt.Fprintf(out, "%s %s\nmodule  %s\nreport  %s\n", name, verdict, r.Module, r.Report)
+	r.Review.print(out, "%-8s%s\n")
+	for _, f := range failures {
 		fmt.Fprintf(out, "failed  %s\n", f)
 	}
 	next := "edgereel studio release " + name
 	switch r.State {
 	case "checked":
 		next = "someone else reviews the report (edgereel studio report " + name + ") and approves it:\n        edgereel studio approve " + name + " --person NAME --reason TEXT"
+	case "needs_review":
+		next = "someone else reads the report (edgereel studio report " + name + ") and may accept what is open:\n        " + r.acceptCommand()
 	case "rejected":
 		next = "fix the failures and push again; edgereel studio report " + name + " --html report.html writes the full report"
 	}

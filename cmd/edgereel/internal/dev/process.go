@@ -70,13 +70,14 @@ func describe(s *os.ProcessState, err error) string {
 
 // nodeEnvironment returns the environment for a node process. It drops EDGEREEL_*
 // variables, which could give all three nodes the same name or port. The exceptions
-// are the telemetry, limits and raft settings and browser.games_url, which the nodes can share.
+// are the telemetry, limits, checks and raft settings and browser.games_url, which
+// the nodes can share.
 func nodeEnvironment(environ []string) []string {
 	var kept []string
 	for _, variable := range environ {
 		rest, ours := strings.CutPrefix(variable, "EDGEREEL_")
 		section, _, _ := strings.Cut(rest, "_")
-		if !ours || section == "TELEMETRY" || section == "LIMITS" || section == "RAFT" || strings.HasPrefix(rest, "BROWSER_GAMES_URL=") {
+		if !ours || section == "TELEMETRY" || section == "LIMITS" || section == "CHECKS" || section == "RAFT" || strings.HasPrefix(rest, "BROWSER_GAMES_URL=") {
 			kept = append(kept, variable)
 		}
 	}

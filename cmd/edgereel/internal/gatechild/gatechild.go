@@ -99,6 +99,10 @@ func (w *writer) do(ctx context.Context, c *push.ChildJob) error {
 		return fmt.Errorf("the job has the invalid digest %q", c.Digest)
 	}
 	job := push.Job{Module: c.Module, Digest: [32]byte(digest), PAR: c.PAR, Rounds: c.Rounds, MaxRounds: c.MaxRounds, MarginRTP: c.MarginRTP, Seed: c.Seed, FloorRTP: c.FloorRTP}
+	if job.Budget, job.Resume = c.Budget, c.Resume; c.Budget > 0 {
+		job.Estimate = func(e gate.Estimate) { w.err = errors.Join(w.err, w.line(push.ChildLine{Estimate: &e})) }
+		job.Checkpoint = func(state []byte) { w.err = errors.Join(w.err, w.line(push.ChildLine{Checkpoint: state})) }
+	}
 	w.tell(string(gate.StageDecode), 0, 1)
 	last, err := phase(ctx, c, job, w.tell)
 	if refusal := (*push.Refusal)(nil); errors.As(err, &refusal) {
@@ -113,7 +117,7 @@ func (w *writer) do(ctx context.Context, c *push.ChildJob) error {
 // phase runs one phase of a module's release checks and returns the output line that
 // holds the result.
 func phase(ctx context.Context, c *push.ChildJob, job push.Job, tell func(string, uint64, uint64)) (push.ChildLine, error) {
-	in := &push.InProcess{Workers: c.Workers, Loaded: forbidNewFiles}
+	in := &push.InProcess{Workers: c.Workers, Loaded: forbidNewFiles, CPUTime: cpuTime}
 	switch c.Phase {
 	case push.PhaseAdmit:
 		a, err := in.Admit(ctx, job)

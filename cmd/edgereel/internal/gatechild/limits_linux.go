@@ -73,3 +73,10 @@ func forbidNewFiles() error {
 	}
 	return nil
 }
+
+// cpuTime returns the CPU time that this process has used.
+func cpuTime() time.Duration {
+	var usage syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // it fails only for invalid arguments
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+}

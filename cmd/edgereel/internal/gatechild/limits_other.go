@@ -2,7 +2,10 @@
 
 package gatechild
 
-import "errors"
+import (
+	"errors"
+	"time"
+)
 
 // limitAndStartAgain always fails, because the sandbox requires Linux.
 func limitAndStartAgain(Options, []string) error {
@@ -10,3 +13,5 @@ func limitAndStartAgain(Options, []string) error {
 }
 
 func forbidNewFiles() error { return nil }
+
+func cpuTime() time.Duration { return 0 }

@@ -78,40 +78,84 @@ func Pack(ctx context.Context, modulePath, sheetPath, frontEndPath, studio strin
 // PushProgress prints the progress of a push. It is not safe for concurrent use.
 type PushProgress struct {
 	Out io.Writer
-	// Live redraws a single line. Otherwise PushProgress prints one line per stage.
+	// Live redraws a single line. Otherwise PushProgress prints one line per stage,
+	// and one a minute during a long check.
 	Live bool
 	Now  func() time.Time
+	// Detachable is set once the check is known to continue without this command.
+	Detachable bool
 
-	stage string
-	told  time.Time
-	open  bool
+	estimated, overBudget bool
+	stage                 string
+	told                  time.Time
+	open                  bool
 }
 
 // Tell handles one progress message from the cluster.
 func (p *PushProgress) Tell(m *edgereelv1.PushResponse) {
 	now := p.Now()
-	fresh := m.GetStage() != p.stage
-	if !fresh && (!p.Live || now.Sub(p.told) < 100*time.Millisecond) {
+	p.announce(m.GetCheck())
+	every := time.Minute
+	if p.Live {
+		every = 100 * time.Millisecond
+	}
+	if m.GetStage() == p.stage && now.Sub(p.told) < every {
 		return
 	}
 	p.stage, p.told = m.GetStage(), now
 	words := map[string]string{
 		"upload": "upload", "waiting": "all nodes are busy checking other modules; waiting", "admission": "decode, compile, start", "check": "check",
+		"interrupted": "check: will resume",
 	}
 	text, ok := words[p.stage]
 	if !ok {
 		text = "check: " + p.stage
 	}
+	left := TimeLeft(m.GetCheck().GetRemainingMs())
 	if !p.Live {
-		fmt.Fprintln(p.Out, text)
+		fmt.Fprintln(p.Out, text+left)
 		return
 	}
 	if total := m.GetTotal(); total > 0 {
 		share := min(float64(m.GetDone())/float64(total), 1)
-		text = fmt.Sprintf("%-34s %s%s %5.1f %%", text, strings.Repeat("=", int(share*20)), strings.Repeat(".", 20-int(share*20)), 100*share)
+		text = fmt.Sprintf("%-22s %s%s %5.1f %%", text, strings.Repeat("=", int(share*20)), strings.Repeat(".", 20-int(share*20)), 100*share)
 	}
-	fmt.Fprintf(p.Out, "\r\x1b[K%s", text)
+	fmt.Fprintf(p.Out, "\r\x1b[K%s%s", text, left)
 	p.open = true
+}
+
+// announce prints the first estimate of a check, and a warning if its budget is too small.
+func (p *PushProgress) announce(c *edgereelv1.CheckProgress) {
+	p.Detachable = p.Detachable || c != nil
+	if c.GetRemainingMs() > 0 && !p.estimated {
+		p.estimated = true
+		p.End()
+		fmt.Fprintf(p.Out, "The check will take about %s on %s, or longer if that node is busy. It continues if you interrupt this command.\n", roundedTime(c.GetRemainingMs()), c.GetNode())
+	}
+	if c.GetExceedsBudget() && !p.overBudget {
+		p.overBudget = true
+		p.End()
+		fmt.Fprintln(p.Out, "A complete check needs more than the cluster's checks.budget_cpu_seconds, so the release will probably need review.")
+	}
+}
+
+// TimeLeft returns a suffix such as ", 12 min left", or "" if there is no estimate.
+func TimeLeft(remainingMS int64) string {
+	if remainingMS <= 0 {
+		return ""
+	}
+	return ", " + roundedTime(remainingMS) + " left"
+}
+
+func roundedTime(ms int64) string {
+	switch d := time.Duration(ms) * time.Millisecond; {
+	case d < 2*time.Minute:
+		return fmt.Sprintf("%.0f s", max(d.Seconds(), 1))
+	case d < 2*time.Hour:
+		return fmt.Sprintf("%.0f min", d.Minutes())
+	default:
+		return fmt.Sprintf("%.1f h", d.Hours())
+	}
 }
 
 // End erases the progress line, if one is being redrawn on the terminal.

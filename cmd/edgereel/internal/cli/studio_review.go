@@ -1,0 +1,154 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/studio"
+	"github.com/edgereel/edgereel/internal/wait"
+)
+
+// reportDigits is the shortest prefix of a report's digest that --accept takes.
+const reportDigits = 12
+
+// checkProgress describes the running check of a draft.
+type checkProgress struct {
+	Node          string `json:"node"`  // the voter that runs it
+	Stage         string `json:"stage"` // a stage of the check, queued or interrupted
+	Done          uint64 `json:"done"`
+	Total         uint64 `json:"total"`
+	RemainingMS   int64  `json:"remaining_ms"`   // an estimate; 0 until the speed has been measured
+	ExceedsBudget bool   `json:"exceeds_budget"` // true if the release is expected to need review
+}
+
+// releaseReview is what an approver needs to know about a check.
+type releaseReview struct {
+	Summary  string   `json:"summary"` // the counts of the checks by result, and the margin
+	Shown    []string `json:"shown"`   // each mode's exact RTP, or the interval that was reached
+	Open     []string `json:"open"`    // what could not be proved
+	Warnings []string `json:"warnings"`
+	Earlier  []string `json:"earlier"` // the game's other pushes that did not pass
+}
+
+func (r *releaseReport) addCheck(m *edgereelv1.Release) {
+	r.Unproved = m.GetUnproved()
+	if c := m.GetCheck(); c != nil {
+		r.Check = &checkProgress{c.GetNode(), c.GetStage(), c.GetDone(), c.GetTotal(), c.GetRemainingMs(), c.GetExceedsBudget()}
+	}
+	if v := m.GetReview(); v != nil {
+		r.Review = &releaseReview{v.GetSummary(), notNil(v.GetShown()), notNil(v.GetOpen()), notNil(v.GetWarnings()), notNil(v.GetEarlier())}
+	}
+}
+
+func (c *checkProgress) String() string {
+	return fmt.Sprintf("%s on %s%s", c.Stage, c.Node, studio.TimeLeft(c.RemainingMS))
+}
+
+// print writes one line for each sentence. The format takes a label and a sentence.
+func (v *releaseReview) print(out io.Writer, format string) {
+	if v == nil {
+		return
+	}
+	lines := func(label string, sentences ...string) {
+		for _, sentence := range sentences {
+			fmt.Fprintf(out, format, label, sentence)
+		}
+	}
+	lines("checks", v.Summary)
+	lines("shown", v.Shown...)
+	lines("warning", v.Warnings...)
+	lines("open", v.Open...)
+	lines("earlier", v.Earlier...)
+}
+
+func (r *releaseReport) acceptCommand() string {
+	return fmt.Sprintf("edgereel studio approve %s@%s --accept %.*s --reason TEXT", r.Game, r.Version, reportDigits, r.Report)
+}
+
+type studioApprove struct {
+	moveFlags
+	Accept string `help:"Accept the open points of this report: its digest, or the first 12 digits. Requires --reason." placeholder:"REPORT"`
+}
+
+// Help is shown by --help.
+func (*studioApprove) Help() string {
+	return `Requires the admin role. The approver must not be the person who pushed the release.
+
+If the release needs review, the command lists what is open and approves nothing.
+Run it again with --accept and a reason, which stays in the release's history and
+in the audit log. A rejected release cannot be approved.
+
+Examples:
+  edgereel studio approve comet-spins@1.1.0 --person Ben --reason "read the report"
+  edgereel studio approve comet-spins@1.2.0 --accept 4be1c0a97d35 --reason "lab certificate 2291"`
+}
+
+// Run approves a release.
+func (m *studioApprove) Run(ctx context.Context, std *streams) error {
+	switch {
+	case m.Accept == "":
+	case len(m.Accept) < reportDigits:
+		return usage("--accept needs at least %d digits of the report's digest: edgereel studio release %s shows it", reportDigits, m.Name)
+	case strings.TrimSpace(m.Reason) == "":
+		return usage("--accept needs --reason: say why the open points are acceptable")
+	}
+	m.prepare = func(s *client.Studio, request *edgereelv1.MoveReleaseRequest) error {
+		found, err := s.Release(ctx, m.Name.game, m.Name.version)
+		if err != nil {
+			return err
+		}
+		r := newReleaseReport(found.GetRelease(), nil)
+		if !m.JSON && r.Review != nil && (r.Unproved || len(r.Review.Earlier) > 0) {
+			r.Review.print(std.err, "%-8s%s\n")
+		}
+		switch {
+		case m.Accept == "" && r.State == "needs_review" && !m.JSON:
+			fmt.Fprintf(std.err, "next    %s\n", r.acceptCommand()) // the cluster refuses this request
+		case m.Accept == "":
+		case !strings.HasPrefix(r.Report, strings.ToLower(m.Accept)):
+			return fmt.Errorf("%s is not its current report: review it again with edgereel studio release %s", m.Accept, m.Name)
+		default:
+			request.AcceptReport = r.Report
+		}
+		return nil
+	}
+	return m.move(ctx, std, "approved", 0, waitFlags{})
+}
+
+type studioReject struct{ moveFlags }
+
+// Help is shown by --help.
+func (*studioReject) Help() string {
+	return `Requires the admin role. Declines a release that needs review, or stops the running
+check of a draft. The studio can push the version again.
+
+Example:
+  edgereel studio reject comet-spins@1.2.0 --person Ben --reason "the interval is too wide"`
+}
+
+// Run rejects a release.
+func (m *studioReject) Run(ctx context.Context, std *streams) error {
+	return m.move(ctx, std, "rejected", 0, waitFlags{})
+}
+
+// read returns the release. With --wait, it first shows the progress of a running check.
+func (l *studioRelease) read(ctx context.Context, std *streams, s releaseReader) (*edgereelv1.GetReleaseResponse, error) {
+	show := &studio.PushProgress{Out: std.err, Live: isTerminal(std.err), Now: time.Now}
+	defer show.End()
+	for {
+		found, err := s.Release(ctx, l.Name.game, l.Name.version)
+		c := found.GetRelease().GetCheck()
+		if !l.Wait || c == nil {
+			return found, err
+		}
+		show.Tell(&edgereelv1.PushResponse{Stage: c.GetStage(), Done: c.GetDone(), Total: c.GetTotal(), Check: c})
+		if !wait.For(ctx, time.Second) {
+			return nil, ctx.Err()
+		}
+	}
+}

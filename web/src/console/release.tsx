@@ -1,0 +1,124 @@
+import { useState } from "preact/hooks";
+import { moment, plural } from "../common/format";
+import { State, Table } from "../common/parts";
+import { usePoll } from "../common/poll";
+import { messageOf } from "../common/site";
+import { actedBy } from "./actor";
+import { type Api, Refusal } from "./api";
+import type { Release } from "./schema";
+
+export function ReleaseState({ release: { state, check, canaryShareX10000 } }: { release: Release }) {
+  if (state === "needs_review") return <State tone="held">needs review</State>;
+  if (!check) return <>{state === "canary" ? `canary for ${canaryShareX10000 / 100} %` : state}</>;
+  const minutes = Math.ceil(Number(check.remainingMs) / 60_000);
+  return (
+    <>
+      checking on {check.node}: {check.stage}
+      {minutes > 0 && `, about ${plural(minutes, "minute")} left`}
+    </>
+  );
+}
+
+function Sentences({ title, list }: { title: string; list: string[] }) {
+  if (list.length === 0) return null;
+  return (
+    <>
+      <h2>{title}</h2>
+      <ul>
+        {list.map((sentence) => (
+          <li key={sentence}>{sentence}</li>
+        ))}
+      </ul>
+    </>
+  );
+}
+
+function Acceptance({ api, release: { game, version, report } }: { api: Api; release: Release }) {
+  const [busy, setBusy] = useState(false);
+  const [error, setError] = useState("");
+  const submit = (event: SubmitEvent) => {
+    event.preventDefault();
+    const form = new FormData(event.target as HTMLFormElement);
+    const [person, reason] = [String(form.get("person")), String(form.get("reason"))];
+    setBusy(true);
+    setError("");
+    api
+      .any("StudioService/MoveRelease", { game, version, to: "approved", acceptReport: report, person, reason })
+      .catch((cause) => {
+        setBusy(false);
+        setError(
+          `${cause instanceof Refusal ? "Refused" : "Not confirmed, so check the history"}: ${messageOf(cause)}`,
+        );
+      });
+  };
+  return (
+    <>
+      <p class="quiet">Your reason stays in the release's history and in the audit log.</p>
+      <form class="row" onSubmit={submit}>
+        <label>
+          Your name <input name="person" size={14} maxLength={128} required />
+        </label>
+        <label>
+          Reason <input name="reason" size={30} maxLength={512} autocomplete="off" required />
+        </label>
+        <button type="submit" disabled={busy}>
+          Accept the open points and approve
+        </button>
+      </form>
+      <p role="alert" class="held">
+        {error}
+      </p>
+    </>
+  );
+}
+
+/** One release: the result of its check, its history and, if it needs review, its approval. */
+export function ReleaseView({ api, game, version }: { api: Api; game: string; version: string }) {
+  const { value, error } = usePoll(`release ${game} ${version}`, 2000, () =>
+    api.any("StudioService/GetRelease", { game, version }),
+  );
+  const release = value?.release;
+  const review = release?.review;
+  return (
+    <>
+      <h1>
+        {game} {version}
+      </h1>
+      <p>{release ? <ReleaseState release={release} /> : (error ?? "…")}</p>
+      {review && (
+        <>
+          <p>
+            Report <code title={release.report}>{release.report.slice(0, 12)}</code>: {review.summary}
+          </p>
+          <Sentences title="What was shown" list={review.shown} />
+          <Sentences title="What is open" list={review.open} />
+          <Sentences title="Warnings" list={review.warnings} />
+          <Sentences title="Other pushes that did not pass" list={review.earlier} />
+        </>
+      )}
+      {review && release.state === "needs_review" && (
+        <>
+          <h2>Approval</h2>
+          {api.roles.includes("admin") ? (
+            // A new report clears the form, so that a reason is never sent for a report that was not read.
+            <Acceptance key={release.report} api={api} release={release} />
+          ) : (
+            <p class="quiet">Accepting the open points needs a token with the role admin.</p>
+          )}
+        </>
+      )}
+      <h2>History</h2>
+      <Table
+        label="History"
+        head={["Time (UTC)", "State", "By", "Reason"]}
+        rows={(release?.history ?? []).map((step, i) => [
+          i,
+          moment(step.atMs),
+          step.acceptedReport ? "approved with open points" : step.state.replace("_", " "),
+          actedBy(step),
+          <div class="reason">{step.reason}</div>,
+        ])}
+      />
+    </>
+  );
+}
