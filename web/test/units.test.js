@@ -45,12 +45,23 @@ test("a return up to the cost is not celebrated", async () => {
   );
 });
 
+test("a carried minor unit is not celebrated", async () => {
+  const { money } = await load("common/format");
+  const { outcomeOf } = await load("play/outcome");
+  const tenth = 879_955_876_800_000n;
+  const played = { roundWinMinor: 13n, carriedMinor: 1n, roundWinFraction: tenth };
+  assert.deepEqual(
+    outcomeOf(played, { fractions: 125n * tenth }, (minor) => money(minor, euro)),
+    { won: false, text: "0.121 EUR of 0.125 EUR returned" },
+  );
+});
+
 test("a round keeps its own cost and session", async () => {
   const { PlayState } = await load("play/state");
   const seat = new PlayState({ changes: () => [] }, { walletSeq: 0n });
   const shown = [];
   const step = (round, costMinor) => {
-    const value = { round, costMinor, position: {} };
+    const value = { round, costMinor, roundWinMinor: 0n, position: {} };
     const session = { id: "s", play: () => ({ effect: "applied", value }) };
     return seat.step(session, {}, 10n, (_, roundCostMinor) => {
       shown.push(roundCostMinor);

@@ -1,12 +1,14 @@
 import {
-  costOf,
   english,
+  exactCostOf,
   explain,
+  fractionsOf,
   freeBet,
   launch,
   modesAt,
   needsRelaunch,
   playUntilKnown,
+  roundWinOf,
   stakesOf,
 } from "@edgereel/client/page";
 import { drawReels, notify, pause, ui } from "./view.js";
@@ -29,17 +31,18 @@ function run({ session, game, wallet, money, language, demo, followRelease }) {
   let { balanceMinor } = wallet;
   let { netMinor } = realityCheck;
   let stakeMinor = stakesOf(game, session.rules).defaultMinor;
-  const chargeFor = (bet) => (bet.grantId ? 0n : costOf(game, bet));
+  const chargeFor = (bet) => (bet.grantId ? 0n : exactCostOf(game, bet));
 
   function showStep(played, costMinor) {
     const screen = JSON.parse(new TextDecoder().decode(played.presentation) || "{}");
-    const [sum, won] = [money(played.roundWinMinor), played.roundWinMinor > costMinor];
+    const win = roundWinOf(played);
+    const [sum, won] = [money(win), fractionsOf(win) > fractionsOf(costMinor)];
     drawReels(screen.grid);
     // A return that does not exceed the cost is not celebrated.
     ui.outcome.className = won ? "won" : "";
     if (played.incident) ui.outcome.textContent = "The game failed in this round. Please contact support.";
     else if (played.roundOpen) ui.outcome.textContent = `${sum} so far · Bonus spins left: ${screen.free_spins_left}`;
-    else ui.outcome.textContent = won ? `Won ${sum}` : played.roundWinMinor ? `${sum} returned` : "No win";
+    else ui.outcome.textContent = won ? `Won ${sum}` : win ? `${sum} returned` : "No win";
   }
 
   /** Draws the round that was open before a reload, or that another window has started. */
@@ -58,7 +61,7 @@ function run({ session, game, wallet, money, language, demo, followRelease }) {
     ui.stake.replaceChildren(...stakes.map((level) => new Option(money(level), level, false, level === stakeMinor)));
     ui.stake.disabled = Boolean(fixed);
     ui.buy.hidden = Boolean(fixed) || !modesAt(game, rules, stakeMinor).some(({ name }) => name === "buy");
-    ui.buy.textContent = `Buy bonus ${money(costOf(game, { mode: "buy", stakeMinor }))}`;
+    ui.buy.textContent = `Buy bonus ${money(exactCostOf(game, { mode: "buy", stakeMinor }))}`;
     ui.spin.textContent = openRound ? "Bonus spin" : free ? "Free round" : "Spin";
     ui.spin.disabled = ui.buy.disabled = false;
     const grant = session.freeRounds.find(({ grantId }) => grantId === free?.grantId);

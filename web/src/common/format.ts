@@ -1,3 +1,5 @@
+import { type Amount, fractionsPerMinor } from "@edgereel/client/page";
+
 export interface Currency {
   readonly currency: string;
   readonly exponent: number;
@@ -7,15 +9,17 @@ export function count(value: bigint | number | string): string {
   return (typeof value === "string" ? BigInt(value) : value).toLocaleString("en-US", { maximumFractionDigits: 1 });
 }
 
-/** Formats minor units as an exact decimal amount, without the currency code. */
-export function amount(minor: bigint | string, { exponent }: Currency): string {
+/** Formats minor units as a decimal amount, without the currency code. A fraction adds up to two digits. */
+export function amount(minor: Amount | string, { currency, exponent }: Currency): string {
+  if (typeof minor === "object")
+    return amount((minor.fractions * 100n) / fractionsPerMinor, { currency, exponent: exponent + 2 }).replace(/0$/, "");
   const value = BigInt(minor);
   const [size, unit] = [value < 0n ? -value : value, 10n ** BigInt(exponent)];
   const fraction = exponent > 0 ? `.${String(size % unit).padStart(exponent, "0")}` : "";
   return `${value < 0n ? "−" : ""}${count(size / unit)}${fraction}`;
 }
 
-export function money(minor: bigint | string, of: Currency): string {
+export function money(minor: Amount | string, of: Currency): string {
   return `${amount(minor, of)} ${of.currency}`;
 }
 

@@ -1,3 +1,4 @@
+import type { Amount } from "@edgereel/client/page";
 import { useState } from "preact/hooks";
 import { clock, money } from "../common/format";
 import { outcomeOf } from "../play/outcome";
@@ -11,21 +12,31 @@ const stepsPerPage = 24;
 export function Screens({ report: { round, steps }, lines }: { report: GetRoundResponse; lines: StatementLine[] }) {
   const [first, setFirst] = useState(0);
   const end = first + stepsPerPage;
-  const format = (minor: bigint) => money(minor, round);
+  const format = (minor: Amount) => money(minor, round);
   const lineAt = new Map(lines.map((line) => [line.shardSeq, line]));
   const played = steps
     .filter(({ kind }) => kind === "play")
     .map((step, i, all) => {
       const line = lineAt.get(step.seq);
       const winMinor = BigInt(line?.winMinor ?? BigInt(step.roundWinMinor) - BigInt(all[i - 1]?.roundWinMinor ?? 0));
-      return { step, line, winMinor, presentation: Uint8Array.from(atob(step.output), (c) => c.charCodeAt(0)) };
+      return {
+        step,
+        line,
+        winMinor,
+        unitStake: BigInt(step.unitStake ?? 0),
+        roundWinFraction: BigInt(step.roundWinFraction ?? 0),
+        carriedMinor: BigInt(step.carriedMinor ?? 0),
+        presentation: Uint8Array.from(atob(step.output), (c) => c.charCodeAt(0)),
+      };
     });
-  const figures = played.slice(first, end).flatMap(({ step, line }, i) => {
+  const figures = played.slice(first, end).flatMap(({ step, line, roundWinFraction, carriedMinor }, i) => {
     const number = first + i + 1;
     const shown = readRound(round.game, played.slice(0, number), format);
     const result = {
       incident: "",
       roundWinMinor: BigInt(step.roundWinMinor),
+      roundWinFraction,
+      carriedMinor,
       roundOpen: round.status === "open" || step !== steps.at(-1),
       freeRound: { roundCappedMinor: BigInt(line?.cappedMinor ?? 0) },
     };

@@ -1,5 +1,5 @@
 import type { Game, PlayResponse, Session } from "@edgereel/client";
-import { costOf } from "@edgereel/client/page";
+import { type Amount, amountOf, exactCostOf } from "@edgereel/client/page";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type Presentation, readRound } from "../screen/presentation";
 import type { Reels } from "../screen/reels";
@@ -17,7 +17,7 @@ interface Display {
 /** Keeps the reels and the outcome line in step with the session, including after a reload. */
 export function useDisplay(state: PlayState, game: Game, session: Session) {
   const reels = useRef<Reels | null>(null);
-  const displayOf = (steps: PlayResponse[], played: PlayResponse, costMinor: bigint): Display => ({
+  const displayOf = (steps: PlayResponse[], played: PlayResponse, costMinor: Amount): Display => ({
     steps,
     shown: readRound(game.id, steps, isWhole(steps) ? state.money : undefined),
     ...outcomeOf(played, costMinor, state.money),
@@ -25,8 +25,9 @@ export function useDisplay(state: PlayState, game: Game, session: Session) {
   const resumed = (): Display | undefined => {
     const { openRound, last } = session;
     if (!openRound) return undefined;
-    if (last) return displayOf([last], last, openRound.grantId ? 0n : costOf(game, openRound));
-    return { steps: [], won: false, text: `Continue your open round: ${state.money(openRound.winSoFarMinor)} so far` };
+    if (last) return displayOf([last], last, openRound.grantId ? 0n : exactCostOf(game, openRound));
+    const win = amountOf(openRound.winSoFarMinor, openRound.winSoFarFraction);
+    return { steps: [], won: false, text: `Continue your open round: ${state.money(win)} so far` };
   };
   const [display, setDisplay] = useState<Display>(
     () => resumed() ?? { steps: [], won: false, text: "Press Spin or the space bar" },
@@ -57,7 +58,7 @@ export function useDisplay(state: PlayState, game: Game, session: Session) {
       reels.current?.spin();
       setDisplay({ ...display, text: "", won: false });
     },
-    async stop(played: PlayResponse | undefined, costMinor: bigint) {
+    async stop(played: PlayResponse | undefined, costMinor: Amount) {
       const earlier = display.steps.filter(({ round }) => round === played?.round);
       const unchanged = session.openRound ? display : { ...display, text: "", won: false };
       const next = played ? displayOf([...earlier, played], played, costMinor) : unchanged;

@@ -37,7 +37,7 @@ export function Rounds({ state }: { state: PlayState }) {
           return [
             round.id,
             number,
-            round.costMinor > 0n ? state.money(round.costMinor) : "free",
+            round.costMinor ? state.money(round.costMinor) : "free",
             state.money(round.winMinor),
             round.open ? "open" : button,
           ];

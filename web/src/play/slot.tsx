@@ -1,5 +1,5 @@
 import type { Bet, Game, Session } from "@edgereel/client";
-import { actionsOf, costOf, freeBet, stakesOf } from "@edgereel/client/page";
+import { actionsOf, exactCostOf, freeBet, stakesOf } from "@edgereel/client/page";
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { plural } from "../common/format";
@@ -84,7 +84,7 @@ export function Slot(props: Props) {
   const step = async (bet: Bet | undefined) => {
     if (state.busy || paused || !bet) return;
     display.spin();
-    const played = await state.step(session, bet, wager.grantId ? 0n : costOf(game, wager), display.stop);
+    const played = await state.step(session, bet, wager.grantId ? 0n : exactCostOf(game, wager), display.stop);
     setChoice(0);
     setAutoLeft((left) => (played ? Math.max(0, left - Number(!session.openRound)) : 0));
   };

@@ -1,5 +1,15 @@
 import type { Bet, Failure, Player, PlayResponse, Session, Wallet, WalletChange } from "@edgereel/client";
-import { explain, formatMoney, type LaunchedGame, needsRelaunch, playUntilKnown } from "@edgereel/client/page";
+import {
+  type Amount,
+  explain,
+  formatMoney,
+  fractionsOf,
+  fractionsPerMinor,
+  type LaunchedGame,
+  needsRelaunch,
+  playUntilKnown,
+  roundWinOf,
+} from "@edgereel/client/page";
 import type { Step } from "../verify/replay";
 import { type Verdict, verify } from "./verify";
 
@@ -13,10 +23,16 @@ export interface Round {
   session: Session;
   sessionID: string | undefined;
   steps: Step[];
-  costMinor: bigint;
-  winMinor: bigint;
+  costMinor: Amount;
+  winMinor: Amount;
   open: boolean;
   verdict?: Verdict;
+}
+
+/** Returns the listed cost, unless the debit differs from it by more than the wallet's carry explains. */
+function roundCost(debitMinor: bigint, listed: Amount): Amount {
+  const wholeDifference = (fractionsOf(debitMinor) - fractionsOf(listed)) / fractionsPerMinor;
+  return debitMinor && wholeDifference ? debitMinor : listed;
 }
 
 export interface Gap {
@@ -61,7 +77,7 @@ export class PlayState {
     if (!launched?.demo) void this.#follow();
   }
 
-  readonly money = (minor: bigint) => formatMoney(minor, this.wallet, this.launched?.language);
+  readonly money = (minor: Amount) => formatMoney(minor, this.wallet, this.launched?.language);
 
   /** Reads the session's rules, limits and free rounds again, as soon as no step is in progress. */
   refresh(): void {
@@ -77,8 +93,8 @@ export class PlayState {
   async step(
     session: Session,
     bet: Bet,
-    listedCostMinor: bigint,
-    show: (played: PlayResponse | undefined, roundCostMinor: bigint) => Promise<void>,
+    listedCostMinor: Amount,
+    show: (played: PlayResponse | undefined, roundCostMinor: Amount) => Promise<void>,
   ): Promise<boolean> {
     const [from, beganMS] = [this.player.node, performance.now()];
     this.#set({ busy: true, trouble: "", waitingSinceMS: beganMS });
@@ -112,20 +128,20 @@ export class PlayState {
     this.#set({ busy: false });
   }
 
-  #fail(failure: Failure, costMinor = 0n): void {
+  #fail(failure: Failure, costMinor: Amount = 0n): void {
     const amounts = { cost: this.money(costMinor), balance: this.money(this.#newest.balanceMinor) };
     const text = explain(failure, { language: this.launched?.language, amounts });
     this.#set(needsRelaunch(failure) ? { ended: text } : { trouble: text });
   }
 
-  #roundOf(session: Session, played: PlayResponse, listedCostMinor: bigint): Round {
+  #roundOf(session: Session, played: PlayResponse, listedCostMinor: Amount): Round {
     return (
       this.rounds.find(({ id }) => id === played.round) ?? {
         id: played.round,
         session,
         sessionID: session.id,
         steps: [],
-        costMinor: played.costMinor || listedCostMinor,
+        costMinor: roundCost(played.costMinor, listedCostMinor),
         winMinor: 0n,
         open: true,
       }
@@ -136,7 +152,7 @@ export class PlayState {
     const { played } = step;
     if (!this.rounds.includes(round)) this.rounds = [round, ...this.rounds].slice(0, historyLimit);
     round.steps.push(step);
-    round.winMinor = played.roundWinMinor;
+    round.winMinor = roundWinOf(played);
     round.open = played.roundOpen;
     this.#saw({ walletSeq: played.position.walletSeq, balanceMinor: played.balanceMinor });
     this.#set({ balanceMinor: this.#newest.balanceMinor });

@@ -1,5 +1,5 @@
 import type { Game, GameRules } from "@edgereel/client";
-import { costOf, modesAt, stakesOf } from "@edgereel/client/page";
+import { type Amount, exactCostOf, modesAt, stakesOf } from "@edgereel/client/page";
 
 export interface Wager {
   mode: string;
@@ -26,7 +26,7 @@ interface Props {
   wager: Wager;
   /** Whether the wager cannot be changed. It may then be one that the rules do not list. */
   fixed: boolean;
-  money: (minor: bigint) => string;
+  money: (minor: Amount) => string;
   onChange: (wager: Wager) => void;
 }
 
@@ -58,7 +58,7 @@ export function WagerFields({ game, rules, wager, fixed, money, onChange }: Prop
         >
           {modes.map((mode) => (
             <option key={mode} value={mode}>
-              {mode}, {wager.grantId ? "free" : money(costOf(game, { ...wager, mode }))}
+              {mode}, {wager.grantId ? "free" : money(exactCostOf(game, { ...wager, mode }))}
             </option>
           ))}
         </select>

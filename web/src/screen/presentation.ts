@@ -1,6 +1,7 @@
 // Parses a presentation record (games/README.md). The record comes from a studio's module, so no field can be trusted
 // to have the expected type.
 
+import { type Amount, amountOf, fractionsOf } from "@edgereel/client/page";
 import { lines as cometLines } from "../../../games/comet-spins/design.json";
 import { lines as emberLines } from "../../../games/ember-vault/design.json";
 import { lines as harborLines } from "../../../games/harbor-lines/design.json";
@@ -69,21 +70,27 @@ export function readPresentation(game: string, bytes: Uint8Array): Presentation 
 export interface ShownStep {
   readonly presentation: Uint8Array;
   readonly winMinor: bigint;
+  readonly unitStake?: bigint;
+  readonly roundWinFraction?: bigint;
+  readonly carriedMinor?: bigint;
 }
 
 /**
  * Returns the presentation of the last of a round's steps. Ember Vault pays each ember once, when it lands, so the
  * values of held embers come from the earlier steps. Pass `format` only if `steps` begins with the first one.
  */
-export function readRound(game: string, steps: readonly ShownStep[], format?: (minor: bigint) => string): Presentation {
+export function readRound(game: string, steps: readonly ShownStep[], format?: (minor: Amount) => string): Presentation {
   const shown = readPresentation(game, steps.at(-1)?.presentation ?? new Uint8Array());
+  const unitStake = steps.at(-1)?.unitStake;
+  if (unitStake && shown.text) shown.text = `Amounts are for a bet of ${unitStake}.\n${shown.text}`;
   const [screen] = shown.screens;
   if (!screen || !shown.holds || !format) return shown;
   const captions = new Map<string, string>();
-  for (const { presentation, winMinor } of steps) {
+  for (const [i, { presentation, winMinor, carriedMinor = 0n, roundWinFraction = 0n }] of steps.entries()) {
+    const win = fractionsOf(winMinor - carriedMinor) + roundWinFraction - (steps[i - 1]?.roundWinFraction ?? 0n);
     const grid = readPresentation(game, presentation).screens[0]?.grid ?? [];
     const landed = place(game, grid, { symbol: "ember" }).cells.filter((cell) => !captions.has(String(cell)));
-    for (const cell of landed) captions.set(String(cell), format(winMinor / BigInt(landed.length)));
+    for (const cell of landed) captions.set(String(cell), format(amountOf(0n, win / BigInt(landed.length))));
   }
   screen.captions = captions;
   return shown;

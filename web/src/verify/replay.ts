@@ -1,6 +1,7 @@
 // Replays a round by running the game's module with the revealed seed.
 
 import type { Bet, PlayResponse } from "@edgereel/client";
+import { fractionsOf, fractionsPerMinor, roundWinOf, scaleAmount } from "@edgereel/client/page";
 import { bytesToHex, equalBytes, hexToBytes } from "@noble/ciphers/utils.js";
 import { Draws, sha256 } from "./draws";
 import { wasi } from "./wasi";
@@ -18,6 +19,7 @@ export interface Job {
 }
 
 interface Manifest {
+  unit_stake?: number;
   modes: { id: number; name: string; cost_x100: number }[];
   actions: { id: number }[];
 }
@@ -47,24 +49,25 @@ export async function replay({ wasm, seed, clientSeed, steps }: Job): Promise<st
   if (!opening || "action" in opening) throw new Error("this page did not see the round begin");
   const mode = manifest.modes.find(({ name }) => name === opening.mode);
   if (!mode) return "the module has no such mode";
+  const scale = { unitStake: BigInt(manifest.unit_stake ?? 0), stakeMinor: opening.stakeMinor };
+  const moduleStake = scale.unitStake || scale.stakeMinor;
 
   let state: Uint8Array = new Uint8Array();
-  let wonMinor = 0n;
+  let wonUnits = 0n;
   for (const [i, { bet, played }] of steps.entries()) {
     if (played.incident) throw new Error("the game failed in this round");
     if (i > 0 && played.step - 1n !== steps[i - 1]?.played.step) throw new Error("this page did not see every step");
     const round = BigInt(played.round.split("-")[1] ?? "");
     const draws = await Draws.of({ seed: hexToBytes(seed), clientSeed, module: digest, round, nonce: played.step });
     const { action, choice = 0 } = "action" in bet ? bet : { action: manifest.actions[0]?.id ?? 0 };
-    const out = play(await instantiate(module, digest, draws), [action, mode.id, choice], opening.stakeMinor, state);
+    const out = play(await instantiate(module, digest, draws), [action, mode.id, choice], moduleStake, state);
     if (!out) return `the module rejected step ${i + 1}`;
-    wonMinor += out.winMinor;
-    // In a free round the operator pays the stake, and wins above the grant's maximum are not paid.
-    const { stakeMinor: freeMinor = 0n, cappedMinor = 0n, roundCappedMinor = 0n } = played.freeRound ?? {};
+    wonUnits += out.winUnits;
     const same = {
       draws: (await draws.digest()) === played.drawsDigest,
-      cost: (played.costMinor + freeMinor) * 100n === (i === 0 ? opening.stakeMinor * BigInt(mode.cost_x100) : 0n),
-      win: out.winMinor === played.winMinor + cappedMinor && wonMinor === played.roundWinMinor + roundCappedMinor,
+      stake: played.unitStake === scale.unitStake && (!scale.unitStake || played.stakeMinor === scale.stakeMinor),
+      cost: charged(played, i === 0 ? (fractionsOf(scale.stakeMinor) * BigInt(mode.cost_x100)) / 100n : 0n),
+      win: paid(played, steps[i - 1]?.played, fractionsOf(scaleAmount(wonUnits, scale))),
       screen: equalBytes(out.presentation, played.presentation),
       offer: out.nextActions === played.nextActions && out.closed !== played.roundOpen,
     };
@@ -73,6 +76,27 @@ export async function replay({ wasm, seed, clientSeed, steps }: Job): Promise<st
     state = out.state;
   }
   return "";
+}
+
+/** Reports whether the debit fits the cost. The carry that this implies for before the step must be a fraction. */
+function charged(played: PlayResponse, costFractions: bigint): boolean {
+  const added = played.roundOpen ? 0n : played.roundWinFraction;
+  const afterCost = (played.carryFraction - added + fractionsPerMinor) % fractionsPerMinor;
+  // In a free round the operator pays the stake.
+  const before = afterCost + costFractions - fractionsOf(played.costMinor + (played.freeRound?.stakeMinor ?? 0n));
+  return before >= 0n && before < fractionsPerMinor;
+}
+
+/** Reports whether a step accounts for all that the round has won. Only a grant's maximum can reduce the payout. */
+function paid(played: PlayResponse, previous: PlayResponse | undefined, wonFractions: bigint): boolean {
+  const { cappedMinor = 0n, roundCappedMinor = 0n } = played.freeRound ?? {};
+  const capped = wonFractions - fractionsOf(roundWinOf(played));
+  return (
+    (played.freeRound ? capped >= 0n && capped / fractionsPerMinor === roundCappedMinor : capped === 0n) &&
+    cappedMinor === roundCappedMinor - (previous?.freeRound?.roundCappedMinor ?? 0n) &&
+    played.winMinor === played.roundWinMinor - (previous?.roundWinMinor ?? 0n) &&
+    played.carriedMinor === BigInt(!played.roundOpen && played.carryFraction < played.roundWinFraction)
+  );
 }
 
 async function instantiate(module: WebAssembly.Module, digest: Uint8Array, draws?: Draws): Promise<Guest> {
@@ -113,7 +137,7 @@ function play(
   const output = new DataView(bytes.buffer);
   const stateEnd = headBytes + output.getUint32(16, true);
   return {
-    winMinor: output.getBigInt64(0, true),
+    winUnits: output.getBigInt64(0, true),
     closed: output.getUint32(8, true) === 1,
     nextActions: output.getUint32(12, true),
     state: bytes.subarray(headBytes, stateEnd),

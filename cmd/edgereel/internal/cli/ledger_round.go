@@ -73,7 +73,7 @@ func printRound(out io.Writer, r *record.Round) error {
 	}
 	fmt.Fprintf(out, "order        %s\n", order)
 	for i, s := range r.Steps {
-		what := fmt.Sprintf("win %d, closed %t", s.WinMinor, s.Closed)
+		what := fmt.Sprintf("win %s, closed %t", studio.AmountText(s.WinMinor, s.WinFraction), s.Closed)
 		if s.Incident != "" {
 			what = "the incident " + s.Incident
 		}
@@ -89,7 +89,7 @@ func printRound(out io.Writer, r *record.Round) error {
 	if r.Refunded() && r.PaidMinor == nil {
 		paid = "the round's cost"
 	}
-	_, err := fmt.Fprintf(out, "win          %d, closed %t\npaid         %s\n", r.WinMinor, r.Closed, paid)
+	_, err := fmt.Fprintf(out, "win          %s, closed %t\npaid         %s\n", studio.AmountText(r.WinMinor, r.WinFraction), r.Closed, paid)
 	return err
 }
 

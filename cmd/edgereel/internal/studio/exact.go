@@ -14,7 +14,7 @@ import (
 type Exact struct {
 	Module    string `arg:"" help:"The module." placeholder:"M.wasm" type:"existingfile"`
 	Mode      string `help:"The bet mode." required:""`
-	Stake     int64  `help:"Stake in minor units; default is the smallest." placeholder:"MINOR"`
+	Stake     int64  `help:"Stake in minor units; default is the smallest with whole wins." placeholder:"MINOR"`
 	MaxLeaves Count  `help:"Give up if there are more draw sequences than this." default:"4e9"`
 	Wins      bool   `help:"Also print the probability of each total round win."`
 	JSON      bool   `help:"Print JSON, see docs/cli-json.md."`
@@ -102,7 +102,7 @@ func (e *Exact) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	if err != nil {
 		return err
 	}
-	stakeMinor, err := stake(m, e.Mode, e.Stake)
+	stakeMinor, err := analysisStake(m, e.Mode, e.Stake, p)
 	var res proof.ExactResult
 	if err == nil {
 		res, err = proof.Exact(ctx, m, proof.ExactConfig{

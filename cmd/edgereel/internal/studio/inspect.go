@@ -166,7 +166,11 @@ func (r *InspectReport) print(out io.Writer) {
 		fmt.Fprintf(out, "export     %s %q\n", x.Kind, x.Name)
 	}
 	if m := r.Manifest; m != nil {
-		fmt.Fprintf(out, "game       %s %s, %q, stakes in multiples of %d\n", m.ID, m.Release, m.Name, m.StakeMultipleMinor)
+		stakes := fmt.Sprintf("stakes in multiples of %d", m.StakeMultipleMinor)
+		if m.UnitStake != 0 {
+			stakes = fmt.Sprintf("any stake, played at a unit stake of %d", m.UnitStake)
+		}
+		fmt.Fprintf(out, "game       %s %s, %q, %s\n", m.ID, m.Release, m.Name, stakes)
 		if m.Family != "" {
 			fmt.Fprintf(out, "family     %s, variant %s\n", m.Family, m.Variant)
 		}

@@ -9,6 +9,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/record"
 )
 
@@ -41,6 +42,7 @@ type ReplayReport struct {
 	Resolution    string       `json:"resolution"`     // refund, pay_win_so_far, play_on or empty
 	PaidMinor     int64        `json:"paid_minor"`     // what the ledger paid, according to the record
 	Steps         []ReplayStep `json:"steps"`
+	WinFraction   int64        `json:"win_fraction,omitempty"` // win beyond win_minor, over 8799558768000000
 }
 
 // ReplayStep is the result of replaying one step.
@@ -54,6 +56,7 @@ type ReplayStep struct {
 	Draws        []ReplayDraw `json:"draws"`
 	Presentation []byte       `json:"presentation"` // base64
 	Incident     string       `json:"incident,omitempty"`
+	WinFraction  int64        `json:"win_fraction,omitempty"` // win beyond win_minor, over 8799558768000000
 }
 
 // ReplayDraw is one random draw: a value below a bound, and how many random words were
@@ -164,24 +167,27 @@ func (p *Replay) order(r *record.Round) error {
 
 func newReplayReport(digest [32]byte, r *record.Round, list []record.Replayed) *ReplayReport {
 	report := &ReplayReport{Schema: 1, Round: r.Round, ModuleDigest: digestText(digest), Mode: r.Mode, StakeMinor: r.StakeMinor, Steps: []ReplayStep{}}
+	var total gamelogic.Step
 	for _, x := range list {
 		s := ReplayStep{
-			Action: x.Action, WinMinor: x.WinMinor, Closed: x.Closed, State: hex.EncodeToString(x.State), Fuel: x.Fuel,
+			Action: x.Action, WinMinor: x.WinMinor, WinFraction: x.WinFraction, Closed: x.Closed, State: hex.EncodeToString(x.State), Fuel: x.Fuel,
 			DrawsDigest: digestText(x.DrawsDigest), Draws: []ReplayDraw{}, Presentation: x.Presentation, Incident: string(x.Incident),
 		}
 		for _, d := range x.Draws {
 			s.Draws = append(s.Draws, ReplayDraw{d.Bound, d.Value, d.Rejects})
 		}
-		report.WinMinor += x.WinMinor
+		total.AddWin(x.WinMinor, x.WinFraction)
 		report.Steps = append(report.Steps, s)
 	}
+	report.WinMinor, report.WinFraction = total.WonMinor, total.WonFraction
 	return report
 }
 
 func (r *ReplayReport) print(out io.Writer) error {
 	fmt.Fprintf(out, "round      %s, mode %s, stake %d\nmodule     %s\n", r.Round, r.Mode, r.StakeMinor, r.ModuleDigest)
 	for i, s := range r.Steps {
-		fmt.Fprintf(out, "step %-5d %s: win %d, closed %t, %d fuel, presentation of %d bytes\n", i+1, s.Action, s.WinMinor, s.Closed, s.Fuel, len(s.Presentation))
+		fmt.Fprintf(out, "step %-5d %s: win %s, closed %t, %d fuel, presentation of %d bytes\n",
+			i+1, s.Action, AmountText(s.WinMinor, s.WinFraction), s.Closed, s.Fuel, len(s.Presentation))
 		if s.Incident != "" {
 			fmt.Fprintf(out, "           the incident %s\n", s.Incident)
 		}
@@ -215,6 +221,9 @@ func (r *ReplayReport) verdict() string {
 		return "The round cannot be verified yet: " + r.Problem + "."
 	case !r.Same:
 		return "The round is NOT the same: " + r.Problem
+	case r.WinFraction != 0:
+		return fmt.Sprintf("The round is the same, bit for bit: its steps won %s, and the ledger paid %d. The wallet carries fractions until they are whole.",
+			AmountText(r.WinMinor, r.WinFraction), r.PaidMinor)
 	case r.PaidMinor != r.WinMinor:
 		return fmt.Sprintf("The round is the same, bit for bit: its steps won %d, and the ledger paid %d.", r.WinMinor, r.PaidMinor)
 	}

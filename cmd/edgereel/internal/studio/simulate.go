@@ -16,7 +16,7 @@ type Simulate struct {
 	Mode   string `help:"The bet mode." required:""`
 	Rounds Count  `help:"Number of rounds, such as 50000 or 1e8." default:"1e6"`
 	Seed   uint64 `help:"The same seed gives the same rounds on any machine." default:"1"`
-	Stake  int64  `help:"Stake in minor units; default is the smallest." placeholder:"MINOR"`
+	Stake  int64  `help:"Stake in minor units; default is the smallest with whole wins." placeholder:"MINOR"`
 	Resume string `help:"Save progress to this file, and resume from it if it exists." placeholder:"FILE" type:"path"`
 	JSON   bool   `help:"Print JSON, see docs/cli-json.md."`
 }
@@ -59,7 +59,7 @@ func (s *Simulate) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	if err != nil {
 		return err
 	}
-	stakeMinor, err := stake(m, s.Mode, s.Stake)
+	stakeMinor, err := analysisStake(m, s.Mode, s.Stake, p)
 	var res proof.SimulateResult
 	if err == nil {
 		res, err = proof.Simulate(ctx, m, proof.SimulateConfig{

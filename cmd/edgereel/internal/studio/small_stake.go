@@ -14,7 +14,7 @@ import (
 // division, which costs proportionally more at small stakes.
 func smallStake(ctx context.Context, g gamelogic.Game, mode string, stakeMinor int64, rtp float64) string {
 	x, _ := g.Manifest().Mode(mode)
-	if declared, err := strconv.ParseFloat(x.RTP, 64); err != nil || rtp >= declared {
+	if declared, err := strconv.ParseFloat(x.RTP, 64); err != nil || rtp >= declared || g.Manifest().UnitStake != 0 {
 		return ""
 	}
 	const rounds, larger = 10_000, 10_000

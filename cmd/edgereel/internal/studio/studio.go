@@ -103,8 +103,8 @@ func read(path string) ([]byte, error) {
 	return file, nil
 }
 
-// stake returns the requested stake. A request for 0 selects the bet mode's minimum
-// stake.
+// stake returns the requested stake. A request for 0 selects the smallest stake at
+// which the mode's amounts are whole.
 func stake(m gamelogic.Game, mode string, asked int64) (int64, error) {
 	x, ok := m.Manifest().Mode(mode)
 	if !ok {
@@ -117,7 +117,7 @@ func stake(m gamelogic.Game, mode string, asked int64) (int64, error) {
 	if asked != 0 {
 		return asked, nil
 	}
-	unit := m.Manifest().StakeMultipleMinor
+	unit := m.Manifest().WholeStakeMinor()
 	for k := int64(1); k <= 100; k++ {
 		if _, err := x.CostMinor(k * unit); err == nil {
 			return k * unit, nil

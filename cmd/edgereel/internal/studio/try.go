@@ -17,7 +17,7 @@ import (
 type Try struct {
 	Module string   `arg:"" help:"The module, or a project that is built first." placeholder:"M.wasm" type:"path"`
 	Mode   string   `help:"The bet mode; default is the module's first." placeholder:"M"`
-	Stake  int64    `help:"Stake in minor units; default is the smallest." placeholder:"MINOR"`
+	Stake  int64    `help:"Stake in minor units; default is the smallest with whole wins." placeholder:"MINOR"`
 	Seed   uint64   `help:"The same module, seed and round number give the same round." default:"1"`
 	Round  uint64   `help:"Number of the first round to play (default ${default})." default:"1" placeholder:"N"`
 	Rounds Count    `help:"Number of rounds to play, or with --until the most to search (default 1, with --until 1e6)." placeholder:"N"`
@@ -48,6 +48,10 @@ type TryReport struct {
 	Presentation tryPresentable `json:"presentation"` // verbatim if it is JSON, otherwise hexadecimal; null if empty
 	Fuel         int64          `json:"fuel"`         // fuel used by the step
 	Incident     string         `json:"incident"`     // why the step failed; empty when it did not
+
+	UnitStake   int64 `json:"unit_stake,omitempty"`   // the stake that amounts in the presentation are for
+	WinFraction int64 `json:"win_fraction,omitempty"` // win beyond win_minor, over 8799558768000000
+	WonFraction int64 `json:"won_fraction,omitempty"` // likewise for won_minor
 }
 
 // TryDraw is one draw of a step.

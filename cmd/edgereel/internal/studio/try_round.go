@@ -45,6 +45,13 @@ type played struct {
 	err  error
 }
 
+// won returns the round's win, including this step.
+func (p *played) won() (minor, fraction int64) {
+	next := p.st
+	next.AddWin(p.out.WinMinor, p.out.WinFraction)
+	return next.WonMinor, next.WonFraction
+}
+
 // stream returns a round's draws, which depend only on the module, the seed and the
 // round number.
 func (g *tryGame) stream(round uint64) *gamelogic.Stream {
@@ -68,7 +75,7 @@ func (g *tryGame) round(ctx context.Context, round uint64, decide decider, tell 
 		if step == gamelogic.MaxRoundSteps {
 			return fmt.Errorf("round %d does not close within %d steps", round, step)
 		}
-		st.WonMinor += out.WinMinor
+		st.AddWin(out.WinMinor, out.WinFraction)
 		st.State = out.State
 		if st.Action, st.Choice, err = decide(ctx, st, out.NextActions); err != nil {
 			return fmt.Errorf("round %d, after step %d: %w", round, step, err)
@@ -122,17 +129,16 @@ func (g *tryGame) declared(ctx context.Context, st gamelogic.Step, offered []str
 // find plays silently and returns the number of the first round that matches --until.
 func (g *tryGame) find(ctx context.Context, first, many uint64) (uint64, error) {
 	for round := first; round < first+many; round++ {
-		won, steps, shown := int64(0), 0, false
+		last, shown := played{}, false
 		err := g.quiet().round(ctx, round, g.declared, func(p played) error {
-			won += p.out.WinMinor
-			steps = p.step
+			last = p
 			shown = shown || g.x.until.shown(p.out.Presentation)
 			return ctx.Err()
 		})
 		if err != nil {
 			return 0, err
 		}
-		if shown || g.x.until.round(won, g.stakeMinor, steps) {
+		if shown || g.x.until.round(gamelogic.ExactAmount(last.won()), g.stakeMinor, last.step) {
 			return round, nil
 		}
 		g.x.p.tell(round-first+1, many)
@@ -184,12 +190,12 @@ func parseUntil(s string) (c condition, err error) {
 
 func (c condition) search() bool { return c.win || c.atLeast != nil || c.steps > 0 || c.feature != "" }
 
-func (c condition) round(wonMinor, stakeMinor int64, steps int) bool {
+func (c condition) round(won *big.Rat, stakeMinor int64, steps int) bool {
 	switch {
 	case c.win:
-		return wonMinor > 0
+		return won.Sign() > 0
 	case c.atLeast != nil:
-		return big.NewRat(wonMinor, stakeMinor).Cmp(c.atLeast) >= 0
+		return new(big.Rat).Quo(won, big.NewRat(stakeMinor, 1)).Cmp(c.atLeast) >= 0
 	case c.steps > 0:
 		return steps >= c.steps
 	}

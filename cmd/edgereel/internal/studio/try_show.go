@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/big"
 	"slices"
 	"strconv"
 	"strings"
@@ -66,25 +67,28 @@ func (g *tryGame) show(ctx context.Context, round uint64) error {
 		return g.round(ctx, round, g.decide, func(p played) error { return printJSON(g.x.c.Out, g.report(round, p)) })
 	}
 	mode, _ := g.m.Manifest().Mode(g.mode)
-	cost, err := mode.CostMinor(g.stakeMinor)
+	costMinor, costFraction, err := g.m.Manifest().Cost(mode, g.stakeMinor)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(g.x.c.Out, "round %d of seed %d: %s %s, mode %s, stake %d, cost %d\n",
-		round, g.x.Seed, g.m.Manifest().ID, g.m.Manifest().Release, g.mode, g.stakeMinor, cost)
-	won := int64(0)
+	fmt.Fprintf(g.x.c.Out, "round %d of seed %d: %s %s, mode %s, stake %d, cost %s\n",
+		round, g.x.Seed, g.m.Manifest().ID, g.m.Manifest().Release, g.mode, g.stakeMinor, AmountText(costMinor, costFraction))
+	if unit := g.m.Manifest().UnitStake; unit != 0 && unit != g.stakeMinor {
+		fmt.Fprintf(g.x.c.Out, "amounts in the presentation are for the unit stake of %d\n", unit)
+	}
+	var last played
 	err = g.round(ctx, round, g.decide, func(p played) error {
-		won += p.out.WinMinor
+		last = p
 		return g.print(p)
 	})
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(g.x.c.Out, "closed: won %d, %s × the stake, %s × the cost\n", won, times(won, g.stakeMinor), times(won, cost))
+	won := gamelogic.ExactAmount(last.won())
+	_, err = fmt.Fprintf(g.x.c.Out, "closed: won %s, %s × the stake, %s × the cost\n",
+		AmountText(last.won()), times(won, big.NewRat(g.stakeMinor, 1)), times(won, gamelogic.ExactAmount(costMinor, costFraction)))
 	return err
 }
-
-func times(won, of int64) string { return strconv.FormatFloat(float64(won)/float64(of), 'f', 2, 64) }
 
 // decide prompts the user in an interactive session, and otherwise follows --choice or
 // the declared strategy.
@@ -163,7 +167,8 @@ func (g *tryGame) print(p played) error {
 		return err
 	}
 	present(&b, p.out.Presentation)
-	fmt.Fprintf(&b, "  win    %d (%s × the stake)\n", p.out.WinMinor, times(p.out.WinMinor, g.stakeMinor))
+	fmt.Fprintf(&b, "  win    %s (%s × the stake)\n", AmountText(p.out.WinMinor, p.out.WinFraction),
+		times(gamelogic.ExactAmount(p.out.WinMinor, p.out.WinFraction), big.NewRat(g.stakeMinor, 1)))
 	if len(p.out.NextActions) > 0 {
 		fmt.Fprintf(&b, "  next   %s\n", g.offers(p.out.NextActions))
 	}
@@ -277,9 +282,10 @@ func (g *tryGame) report(round uint64, p played) *TryReport {
 	r := &TryReport{
 		Schema: 1, ModuleDigest: digestText(g.m.Digest()), Mode: g.mode, StakeMinor: g.stakeMinor, Seed: g.x.Seed, Round: round,
 		Step: p.step, Action: p.st.Action, Choice: p.st.Choice, Draws: []TryDraw{}, WinMinor: p.out.WinMinor,
-		WonMinor: p.st.WonMinor + p.out.WinMinor, Closed: p.out.Closed, Next: []TryAction{}, State: hex.EncodeToString(p.out.State),
-		Presentation: p.out.Presentation, Fuel: p.out.Fuel,
+		WinFraction: p.out.WinFraction, Closed: p.out.Closed, Next: []TryAction{}, State: hex.EncodeToString(p.out.State),
+		Presentation: p.out.Presentation, Fuel: p.out.Fuel, UnitStake: g.m.Manifest().UnitStake,
 	}
+	r.WonMinor, r.WonFraction = p.won()
 	if p.err != nil {
 		r.Incident = p.err.Error()
 	}

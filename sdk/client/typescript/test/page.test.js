@@ -1,7 +1,18 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { english, explain, formatMoney, freeBet, launch, modesAt, stakesOf } from "../dist/page/index.js";
+import {
+  costOf,
+  english,
+  exactCostOf,
+  explain,
+  formatMoney,
+  freeBet,
+  launch,
+  modesAt,
+  scaleAmount,
+  stakesOf,
+} from "../dist/page/index.js";
 import { RealityCheck } from "../dist/reality.js";
 
 test("money is exact in every locale and currency", () => {
@@ -64,6 +75,19 @@ test("only bets that the rules allow are offered", () => {
   assert.deepEqual(stakesOf(game, brand), { levelsMinor: [20n, 40n], defaultMinor: 40n });
   assert.deepEqual([modesAt(game, brand, 20n).length, modesAt(game, brand, 40n).length], [2, 1]);
   assert.deepEqual(stakesOf(game, { ...brand, modes: [] }).levelsMinor, []);
+});
+
+test("a game with a unit stake offers every mode at every stake", () => {
+  const game = { unitStake: 100n, stakeMultipleMinor: 1n, modes: [{ name: "ante", costX100: 125 }] };
+  const bet = { mode: "ante", stakeMinor: 10n };
+  const euros = (amount) => formatMoney(amount, { currency: "EUR", exponent: 2 }, "en");
+  assert.equal(String(stakesOf(game, undefined).levelsMinor), "10,20,50,100,200,500");
+  assert.deepEqual(modesAt(game, { modes: ["ante"], maxRoundCostMinor: 12n }, 10n), []);
+  assert.deepEqual([euros(exactCostOf(game, bet)), costOf(game, bet)], ["€0.125", 13n]);
+  assert.deepEqual(
+    [100n, 9n, 10n, 0n].map((unitStake) => euros(scaleAmount("51", { unitStake, stakeMinor: 10n }))),
+    ["€0.051", "€0.5666", "€0.51", "€0.51"],
+  );
 });
 
 test("a reality check is due once in each interval, and again after a break", (t) => {

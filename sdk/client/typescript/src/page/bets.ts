@@ -1,21 +1,28 @@
 import type { Action, Game, GameRules, Mode, Round } from "../schema.js";
 import type { Session } from "../session.js";
+import { type Amount, fractionsOf, fractionsPerMinor, scaleAmount } from "./amount.js";
 
 /** The most stakes to offer if the operator has set no bet levels, with and without a known maximum stake. */
 const longLadder = 24;
 const shortLadder = 6;
 
 /** Returns what a round costs. A feature buy costs a multiple of the stake. */
+export function exactCostOf(game: Game, { mode, stakeMinor }: { mode: string; stakeMinor: bigint }): Amount {
+  return scaleAmount(game.modes.find(({ name }) => name === mode)?.costX100 ?? 100, { unitStake: 100n, stakeMinor });
+}
+
+/** Returns the most that a round takes from the balance, which is its cost rounded up. */
 export function costOf(game: Game, bet: { mode: string; stakeMinor: bigint }): bigint {
-  return (bet.stakeMinor * BigInt(game.modes.find(({ name }) => name === bet.mode)?.costX100 ?? 100)) / 100n;
+  return (fractionsOf(exactCostOf(game, bet)) + fractionsPerMinor - 1n) / fractionsPerMinor;
 }
 
 /** Returns the modes that the rules allow at a stake. */
 export function modesAt(game: Game, rules: GameRules | undefined, stakeMinor: bigint): Mode[] {
   return game.modes.filter(({ name, costX100 }) => {
     const hundredths = stakeMinor * BigInt(costX100);
-    if (hundredths % 100n !== 0n || (rules && !rules.modes.includes(name))) return false;
-    return !rules?.maxRoundCostMinor || hundredths / 100n <= rules.maxRoundCostMinor;
+    const payable = game.unitStake ? hundredths >= 100n : hundredths % 100n === 0n;
+    if (!payable || (rules && !rules.modes.includes(name))) return false;
+    return !rules?.maxRoundCostMinor || hundredths <= rules.maxRoundCostMinor * 100n;
   });
 }
 
@@ -35,7 +42,7 @@ function ladder(game: Game, rules: GameRules | undefined): bigint[] {
   const multiple = game.stakeMultipleMinor || 100n;
   const roundUp = (stake: bigint) => ((stake + multiple - 1n) / multiple) * multiple;
   let least = roundUp(minStakeMinor > 10n ? minStakeMinor : 10n);
-  while (game.modes.some((mode) => (least * BigInt(mode.costX100)) % 100n !== 0n)) least += multiple;
+  while (!game.unitStake && game.modes.some((mode) => (least * BigInt(mode.costX100)) % 100n !== 0n)) least += multiple;
   if (maxStakeMinor && least > maxStakeMinor) least = roundUp(minStakeMinor || 1n);
   return Array.from(
     { length: maxStakeMinor ? longLadder : shortLadder },

@@ -5,6 +5,7 @@ import type { Game, GameAccess, Wallet } from "../schema.js";
 import type { Session } from "../session.js";
 import { noAnswer } from "../wire.js";
 import { Access } from "./access.js";
+import type { Amount } from "./amount.js";
 import { formatMoney } from "./money.js";
 import { codeOf, load, save } from "./saved.js";
 
@@ -25,7 +26,7 @@ export interface LaunchedGame {
   /** Whether the balance is play money. The page must say so. */
   readonly demo: boolean;
   /** Formats an amount in the wallet's currency and the player's language. */
-  money(minor: bigint): string;
+  money(minor: Amount): string;
   /**
    * Reloads the page if a rollout has moved the player to a release with another front end. Call it after the
    * player has seen a step's result. It sends nothing unless that step was played by another module.
