@@ -3,6 +3,7 @@ package e2e
 import (
 	"context"
 	"fmt"
+	"math/big"
 	"os"
 	"path/filepath"
 	"sync"
@@ -47,6 +48,8 @@ type account struct {
 	// netMinor is the balance, or the debt if it is negative. It is the sum of the amounts
 	// sent and the wins shown, and is never copied from a balance that the cluster reports.
 	netMinor atomic.Int64
+	// carry is the fraction of a minor unit beyond netMinor, or nil.
+	carry *big.Rat
 }
 
 // Amounts differ between wallets, so a payment applied to the wrong wallet is detected.

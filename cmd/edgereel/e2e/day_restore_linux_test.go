@@ -108,6 +108,7 @@ func (d *day) checkRestored(last *disaster, accounts []*account) {
 	})
 	d.retryDeposits()
 	d.retryPromotion()
+	d.checkCarries()
 	d.checkProtection()
 	d.checkAccepted()
 	d.checkAuditLog()

@@ -43,6 +43,8 @@ type row struct {
 	PromotionMinor        int64             `parquet:"promotion_minor"`
 	Details               map[string]string `parquet:"details"`
 	CappedMinor           int64             `parquet:"capped_minor"`
+	CarryChangeFraction   int64             `parquet:"carry_change_fraction"`
+	UnitStake             int64             `parquet:"unit_stake"`
 }
 
 func rowOf(e *edgereelv1.FeedEvent) row {
@@ -59,6 +61,6 @@ func rowOf(e *edgereelv1.FeedEvent) row {
 		Round: e.GetRound(), Step: int64(e.GetStep()), OpensRound: e.GetOpensRound(),
 		ClosesRound: e.GetClosesRound(), Mode: e.GetMode(), BetMinor: e.GetBetMinor(),
 		Resolution: e.GetResolution(), Grant: e.GetGrant(), PromotionMinor: e.GetPromotionMinor(),
-		Details: e.GetDetails(), CappedMinor: e.GetCappedMinor(),
+		Details: e.GetDetails(), CappedMinor: e.GetCappedMinor(), CarryChangeFraction: e.GetCarryChangeFraction(), UnitStake: e.GetUnitStake(),
 	}
 }

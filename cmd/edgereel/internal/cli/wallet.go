@@ -8,6 +8,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/studio"
 )
 
 // walletGroup is `edgereel wallet`.
@@ -62,6 +63,8 @@ type walletReport struct {
 	Sessions  []sessionReport `json:"sessions"`   // the open sessions
 	LastRound string          `json:"last_round"` // the id of the last round, for ledger round; empty with --stale, or if the last 100 operations include no round
 	Blocked   *blockReport    `json:"blocked"`
+
+	CarryFraction int64 `json:"carry_fraction,omitempty"` // the part of a minor unit beyond the balance, over 8799558768000000
 }
 
 type sessionReport struct {
@@ -126,6 +129,7 @@ func newWalletReport(found *edgereelv1.OperatorGetWalletResponse) walletReport {
 		Schema: 1, Wallet: w.GetWallet(), Currency: w.GetCurrency(), Exponent: w.GetExponent(), BalanceMinor: w.GetBalanceMinor(),
 		HeldMinor: w.GetHeldMinor(), DebtMinor: w.GetDebtMinor(), WalletSeq: w.GetWalletSeq(), Shard: p.GetShard(), Epoch: p.GetEpoch(), ShardSeq: p.GetShardSeq(),
 		ShardHash: p.GetShardHash(), Node: p.GetNode(), Stale: found.GetStale(), Sessions: []sessionReport{}, Blocked: newBlockReport(found.GetBlock()),
+		CarryFraction: w.GetCarryFraction(),
 	}
 	for _, s := range w.GetSessions() {
 		session := sessionReport{
@@ -148,6 +152,9 @@ func (r *walletReport) print(out io.Writer) error {
 	fmt.Fprintf(table, "wallet\t%s\n", r.Wallet)
 	fmt.Fprintf(table, "balance\t%s\n", amount(r.BalanceMinor, r.Exponent, r.Currency))
 	fmt.Fprintf(table, "held\t%s\n", amount(r.HeldMinor, r.Exponent, r.Currency))
+	if r.CarryFraction != 0 {
+		fmt.Fprintf(table, "carry\t%s of a minor unit\n", studio.AmountText(0, r.CarryFraction))
+	}
 	if r.DebtMinor != 0 {
 		fmt.Fprintf(table, "debt\t%s\n", amount(r.DebtMinor, r.Exponent, r.Currency))
 	}

@@ -58,21 +58,24 @@ type statementReport struct {
 
 // operationReport is one operation of a wallet.
 type operationReport struct {
-	WalletSeq           uint64 `json:"wallet_seq"` // the operation's sequence number within the wallet
-	TimeMS              int64  `json:"time_ms"`
-	Kind                string `json:"kind"`         // deposit, withdraw, reverse, open_session, play, ...
-	ChangeMinor         int64  `json:"change_minor"` // the change in the balance
-	BalanceMinor        int64  `json:"balance_minor"`
-	HeldMinor           int64  `json:"held_minor"`
-	DebtMinor           int64  `json:"debt_minor"`
-	CostMinor           int64  `json:"cost_minor"`       // the player's stake; negative for a refund
-	WinMinor            int64  `json:"win_minor"`        // the step's win; negative if a refund voids wins
-	AmountMinor         int64  `json:"amount_minor"`     // a payment's full amount; negative for a debit
-	PaidMinor           int64  `json:"paid_minor"`       // a round's whole win, on the line that ends it
-	GrantID             string `json:"grant_id"`         // set for a free round, its grant and its cancellation
-	FreeStakeMinor      int64  `json:"free_stake_minor"` // the stake that the promotion account paid
-	CappedMinor         int64  `json:"capped_minor"`     // what a free round won beyond its grant's maximum
-	Resolution          string `json:"resolution"`       // refund, pay_win_so_far or play_on, if the line ends a round without its player
+	WalletSeq      uint64 `json:"wallet_seq"` // the operation's sequence number within the wallet
+	TimeMS         int64  `json:"time_ms"`
+	Kind           string `json:"kind"`         // deposit, withdraw, reverse, open_session, play, ...
+	ChangeMinor    int64  `json:"change_minor"` // the change in the balance
+	BalanceMinor   int64  `json:"balance_minor"`
+	HeldMinor      int64  `json:"held_minor"`
+	DebtMinor      int64  `json:"debt_minor"`
+	CostMinor      int64  `json:"cost_minor"`       // the player's stake; negative for a refund
+	WinMinor       int64  `json:"win_minor"`        // the step's win; negative if a refund voids wins
+	AmountMinor    int64  `json:"amount_minor"`     // a payment's full amount; negative for a debit
+	PaidMinor      int64  `json:"paid_minor"`       // a round's whole win, on the line that ends it
+	GrantID        string `json:"grant_id"`         // set for a free round, its grant and its cancellation
+	FreeStakeMinor int64  `json:"free_stake_minor"` // the stake that the promotion account paid
+	CappedMinor    int64  `json:"capped_minor"`     // what a free round won beyond its grant's maximum
+
+	CarryChangeFraction int64 `json:"carry_change_fraction,omitempty"` // the change in the wallet's carry_fraction
+
+	Resolution          string `json:"resolution"` // refund, pay_win_so_far or play_on, if the line ends a round without its player
 	Transaction         string `json:"transaction"`
 	OriginalTransaction string `json:"original_transaction"` // the transaction that a reversal or chargeback names
 	Game                string `json:"game"`
@@ -97,7 +100,8 @@ func newOperationReport(l *edgereelv1.StatementLine) *operationReport {
 		amountMinor = l.GetChangeMinor() // nodes up to v0.2.0 report only the change
 	}
 	return &operationReport{
-		AmountMinor: amountMinor, PaidMinor: l.GetPaidMinor(), GrantID: l.GetGrantId(), FreeStakeMinor: l.GetFreeStakeMinor(), CappedMinor: l.GetCappedMinor(),
+		CarryChangeFraction: l.GetCarryChangeFraction(),
+		AmountMinor:         amountMinor, PaidMinor: l.GetPaidMinor(), GrantID: l.GetGrantId(), FreeStakeMinor: l.GetFreeStakeMinor(), CappedMinor: l.GetCappedMinor(),
 		WalletSeq: l.GetWalletSeq(), TimeMS: l.GetTimeMs(), Kind: l.GetKind(), ChangeMinor: l.GetChangeMinor(), BalanceMinor: l.GetBalanceMinor(),
 		HeldMinor: l.GetHeldMinor(), DebtMinor: l.GetDebtMinor(), CostMinor: l.GetCostMinor(), WinMinor: l.GetWinMinor(),
 		Transaction: l.GetTransactionId(), OriginalTransaction: l.GetOriginalTransactionId(), Game: l.GetGame(), Session: l.GetSession(),
