@@ -25,6 +25,7 @@ func hasFinding(r *gate.Report, name string, verdict gate.Verdict) bool {
 // A cluster draws the seed of a check. With these seeds a figure of an honest game is
 // outside its interval after both runs.
 func TestCheck_HonestGamesPassWithUnluckySeeds(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		trial
 		seed    uint64
@@ -61,6 +62,7 @@ func TestCheck_HonestGamesPassWithUnluckySeeds(t *testing.T) {
 // About 1,600 rounds tell this return from one that is lower by the margin. The second run
 // reaches that number, but it is too short to put a gap down to chance.
 func TestCheck_ShortSecondRunExcusesNoReturn(t *testing.T) {
+	t.Parallel()
 	r := trial{
 		play:   tiny.Join(bytes.Repeat(uncountable, 3), coinToss),
 		change: func(g *tiny.Game) { declares("0.57", 2)(g); g.Manifest.MaxDraws = 20 },

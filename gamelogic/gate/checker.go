@@ -9,7 +9,9 @@ import (
 	"fmt"
 	"math/big"
 	"runtime"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/meter"
@@ -32,16 +34,31 @@ type checker struct {
 	corpus []*sample         // sample steps that later stages replay and mutate
 	done   uint64            // progress of the current stage
 	modes  []*modeState      // parallel to r.Modes
+
+	brief      bool          // fewer steps are replayed and fuzzed; see effort
+	measuring  bool          // Measure is running, so nothing is compared with declared figures
+	simulating bool          // every mode's simulation has been set up
+	clockZero  time.Duration // value of Config.CPUTime at which nothing was spent
+	published  time.Duration // time spent at the last checkpoint
 }
 
 // modeState holds a mode's intermediate results, which are not part of the report.
 type modeState struct {
-	mode   gamelogic.Mode
-	exact  *proof.ExactResult // nil if the mode could not be enumerated
-	cells  []cell             // expected distribution of wins, or nil if unknown
-	source string             // origin of cells: "exact" or "par"
-	agrees bool               // whether the simulation is consistent with cells
-	tally  *tally             // simulation results, or nil if not simulated
+	savedMode
+	mode    gamelogic.Mode
+	report  *Mode
+	exact   *proof.ExactResult // nil if the mode could not be enumerated
+	cells   []cell             // expected distribution of wins, or nil if unknown
+	source  string             // origin of cells: "exact" or "par"
+	agrees  bool               // whether the simulation is consistent with cells
+	tally   *tally             // final simulation results, or nil if not simulated
+	sheetSD float64            // standard deviation of the PAR sheet's distribution, or 0
+	played  []*playedBlock     // next blocks of the current run
+
+	// These fields serve the estimate.
+	pilot      *tally
+	pilotSpeed speed
+	leaves     uint64
 }
 
 func newChecker(cfg Config) (*checker, error) {
@@ -68,13 +85,17 @@ func newChecker(cfg Config) (*checker, error) {
 	if c.cfg.Workers <= 0 {
 		c.cfg.Workers = runtime.GOMAXPROCS(0)
 	}
+	if cfg.Budget < 0 {
+		return nil, fmt.Errorf("%w: the budget %s is negative", ErrConfig, cfg.Budget)
+	}
+	c.startClock()
 	c.r = &Report{
 		Schema: ReportVersion, Kind: ReportKind, ModuleDigest: hex.EncodeToString(c.digest[:]), ModuleBytes: len(cfg.Wasm),
 		Meter: meter.Version, Checks: []Result{}, Modes: []Mode{},
 		Asked: Asked{Rounds: c.cfg.Rounds, Seed: c.cfg.Seed, FloorRTP: c.cfg.FloorRTP, MaxLeaves: c.cfg.MaxLeaves, MarginRTP: cmp.Or(cfg.MarginRTP, DefaultMarginRTP)},
 	}
 	if c.cfg.MaxRounds > c.cfg.Rounds {
-		c.r.Asked.MaxRounds = c.cfg.MaxRounds
+		c.r.Asked.MaxRounds = min(c.cfg.MaxRounds, 1<<53-1) // exact in every JSON parser
 	}
 	if len(cfg.PAR) > 0 {
 		d := sha256.Sum256(cfg.PAR)
@@ -94,7 +115,11 @@ func (c *checker) run(ctx context.Context) (_ *Report, err error) {
 		defer t.Close()
 	}
 	if err := c.stages(ctx); err != nil {
+		c.checkpoint()
 		return nil, err
+	}
+	if c.r.BudgetSpent {
+		c.checkpoint()
 	}
 	c.r.roundFloats()
 	switch {
@@ -118,13 +143,37 @@ func (c *checker) stages(ctx context.Context) error {
 	}
 	c.manifest()
 	c.sheet()
-	for _, stage := range []func(context.Context) error{c.determinism, c.advice, c.stakes, c.fuzz, c.exact, c.simulate, c.judgeAll} {
+	for _, stage := range []func(context.Context) error{c.determinism, c.advice, c.stakes, c.fuzz, c.exact, c.simulate} {
 		c.done = 0
 		if err := stage(ctx); err != nil {
 			return err
 		}
 	}
+	c.judgeAll()
+	slices.SortStableFunc(c.r.Checks, func(a, b Result) int { return slices.Index(Stages(), a.Stage) - slices.Index(Stages(), b.Stage) })
 	return nil
+}
+
+// listModes adds the modes that can be played to the checker and the report.
+func (c *checker) listModes() {
+	stake := c.game.Manifest().WholeStakeMinor()
+	for _, mode := range c.game.Manifest().Modes {
+		cost, err := mode.CostMinor(stake)
+		if err != nil {
+			continue // already reported as manifest-cost
+		}
+		c.modes = append(c.modes, &modeState{mode: mode})
+		c.r.Modes = append(c.r.Modes, Mode{
+			Mode: mode.Name, StakeMinor: stake, CostMinor: cost,
+			Declared: Declared{RTP: mode.RTP, HitFrequency: mode.HitFrequency, MaxWinX: mode.MaxWinX},
+		})
+	}
+	for i, s := range c.modes {
+		s.report = &c.r.Modes[i]
+		if p := c.sheetMode(s); p != nil && len(p.Distribution) > 0 && p.CostX100 > 0 {
+			s.sheetSD = sdOf(p)
+		}
+	}
 }
 
 func (c *checker) skip(s Stage, name, why string) {

@@ -73,17 +73,23 @@ func (c *checker) claims(s *modeState, r *Mode) {
 	}
 	top := list[len(list)-1]
 	oneIn, ok := decimal(p.TopWinOneIn)
-	// If the last entry is a range of wins, the top prize is only part of it and may
-	// be rarer. In that case, check only that the sheet does not claim better odds
-	// than the whole range has.
-	if least := 1 / float(top.probability); top.single || ok && float(oneIn) < least {
-		c.claimed(s, "par-top-win-one-in", p.TopWinOneIn, least)
+	sample := 0.0
+	if s.exact == nil {
+		sample = p.sampleSize()
+	}
+	// If the last entry is a range of wins or comes from a sample, the top prize may be
+	// rarer. In that case, check only that the sheet does not claim better odds than the
+	// entry allows.
+	chance := float(top.probability)
+	if top.single && sample == 0 || ok && float(oneIn) < 1/(chance+samplingError(chance, 1, sample)) {
+		c.claimed(s, "par-top-win-one-in", p.TopWinOneIn, 1/chance)
 	}
 	cost := big.NewRat(r.CostMinor, r.StakeMinor)
 	for i, x := range p.Wins {
 		share, returned, whole := x.sum(list)
 		returned.Quo(returned, cost)
-		if whole && (!near(x.Probability, share) || x.RTPShare != "" && !near(x.RTPShare, returned)) {
+		most := min(float(x.cell().to)/float(cost), mostPerCost(s))
+		if whole && (!nearSample(x.Probability, share, 1, sample) || x.RTPShare != "" && !nearSample(x.RTPShare, returned, most, sample)) {
 			c.add(StageFigures, "par-wins", s.mode.Name, Fail, []Figure{{"probability", show(share)}, {"rtp_share", show(returned)}},
 				"mode %q: wins[%d] of the PAR sheet, above %s up to %s stakes, has the probability %s and the share %q of the return, but the computed values are %s and %s",
 				s.mode.Name, i, x.From, x.To, x.Probability, x.RTPShare, show(share), show(returned))
@@ -94,11 +100,11 @@ func (c *checker) claims(s *modeState, r *Mode) {
 
 // sharesClaimed checks the RTP share of each win range against the simulation. It
 // applies only if the distribution of wins is unknown.
-func (c *checker) sharesClaimed(s *modeState, r *Mode, t *tally, put func(flag)) {
+func (c *checker) sharesClaimed(s *modeState, r *Mode, t *tally, sample float64, put func(flag)) {
 	if c.sheetMode(s) == nil || len(c.known(s, r.StakeMinor)) > 0 {
 		return
 	}
-	n, cost := float64(t.res.Rounds), float64(r.CostMinor)
+	n, cost := float64(t.Total.Rounds), float64(r.CostMinor)
 	for i, x := range c.sheetMode(s).Wins {
 		said, ok := decimal(x.RTPShare)
 		if !ok {
@@ -106,22 +112,23 @@ func (c *checker) sharesClaimed(s *modeState, r *Mode, t *tally, put func(flag))
 		}
 		in := x.cell()
 		var sum, square float64
-		for _, win := range sortedWins(t.wins) {
+		for _, win := range sortedWins(t.Wins) {
 			if in.holds(big.NewRat(win, r.StakeMinor)) {
-				w, k := float64(win)/cost, float64(t.wins[win])
+				w, k := float64(win)/cost, float64(t.Wins[win])
 				sum, square = sum+k*w, square+k*w*w
 			}
 		}
 		// Allow for prizes in the range that are too rare to have been sampled.
-		unseen := unseenRounds * min(float(in.to)*float64(r.StakeMinor)/cost, mostPerCost(s)) / n
-		g := gap{distance: math.Abs(sum/n - float(said)), se: math.Sqrt(square) / n, slack: unseen + max(1e-6, float(tolerance(x.RTPShare)))}
+		most := min(float(in.to)*float64(r.StakeMinor)/cost, mostPerCost(s))
+		unseen := unseenRounds * most / n
+		g := gap{distance: math.Abs(sum/n - float(said)), se: math.Sqrt(square) / n, slack: unseen + max(1e-6, float(tolerance(x.RTPShare)))}.sampled(n, sample, most)
 		if g.verdict() != Pass {
-			put(flag{
+			put(newFlag(
 				g.verdict(), "par-wins",
 				fmt.Sprintf("mode %q: wins[%d] of the PAR sheet, above %s up to %s stakes, has the share %q of the return, %d rounds show %.6f and 99.9 %% of such runs are within %.6f",
-					s.mode.Name, i, x.From, x.To, x.RTPShare, t.res.Rounds, sum/n, g.half()),
+					s.mode.Name, i, x.From, x.To, x.RTPShare, t.Total.Rounds, sum/n, g.half()),
 				[]Figure{{"rtp_share", x.RTPShare}, {"simulated", fmt.Sprintf("%.6f", sum/n)}},
-			})
+			))
 		}
 	}
 }
@@ -161,15 +168,18 @@ func (x *PARRange) sum(list []cell) (share, returned *big.Rat, whole bool) {
 func (c *checker) playerEdge(s *modeState) {
 	p, name := c.sheetMode(s), s.mode.Name
 	switch {
-	case s.exact == nil && c.m != nil && (s.tally == nil && c.offersChoice() || s.tally != nil && s.tally.choices):
+	case s.Comparison != nil:
+		strategyJob{c, s}.contradictions()
+		strategyJob{c, s}.report()
+	case s.exact == nil && (s.tally == nil || !s.Simulation.Done) && (c.offersChoice() || s.tally != nil && s.tally.Choices):
 		c.add(StageFigures, "player-choices", name, Unproved, nil,
-			"mode %q has player choices and is too large to enumerate, so the RTP of optimal play is unknown", name)
+			"mode %q may have player choices and was not fully simulated, so the RTP of optimal play is unknown", name)
 	case s.exact == nil:
 		// No simulated round offered the player a choice. If the simulation is long
 		// enough to prove the RTP, any choice that it missed is too rare to affect the
 		// RTP.
 		if c.offersChoice() {
-			c.add(StageFigures, "player-choices", name, Pass, nil, "no player choice occurred in %d rounds of mode %q", s.tally.res.Rounds, name)
+			c.add(StageFigures, "player-choices", name, Pass, nil, "no player choice occurred in %d rounds of mode %q", s.tally.Total.Rounds, name)
 		}
 		if p != nil {
 			c.declaredReturn(s, "par-rtp-optimal", p.RTPOptimal)
@@ -206,38 +216,49 @@ func (c *checker) declaredReturn(s *modeState, name, written string) {
 }
 
 // deviationClaimed checks the PAR sheet's standard deviation for a mode that was not
-// enumerated. If the sheet has no distribution, it compares with the simulation and
-// allows for prizes too rare to have been sampled.
+// enumerated. A few jackpots decide a sampled one, so a difference from a sample is only a
+// warning. No verdict relies on the figure.
 func (c *checker) deviationClaimed(s *modeState) {
 	p := c.sheetMode(s)
 	if p == nil || p.SD == "" || s.tally == nil || s.exact != nil {
 		return
 	}
 	sd, _ := decimal(p.SD)
-	if len(p.Distribution) > 0 {
-		// Grouping wins into ranges slightly understates the standard deviation.
-		if known := sdOf(p); math.Abs(float(sd)-known) > 0.01*known {
+	seen, said, most := s.tally.Total.SD, float(sd), mostPerCost(s)
+	figures := []Figure{{"written", p.SD}, {"simulated", fmt.Sprintf("%.6f", seen)}}
+	switch {
+	case said > 1.01*most/2:
+		c.add(StageFigures, "par-sd", s.mode.Name, Fail, figures, "mode %q: the PAR sheet says %s for par-sd, but max_win_x allows at most %g", s.mode.Name, p.SD, most/2)
+	case len(p.Distribution) > 0 && p.sampleSize() == 0:
+		if known := sdOf(p); said < 0.99*known || said > 1.01*math.Sqrt(known*known+varianceInRanges(p)) {
 			c.claimed(s, "par-sd", p.SD, known)
 		}
-		return
+	case said < 0.7*seen || said*said > 1.5*seen*seen+most*most*unseenRounds/float64(s.tally.Total.Rounds):
+		c.add(StageFigures, "par-sd", s.mode.Name, Warn, figures,
+			"mode %q: the PAR sheet says %s for par-sd, but %d rounds show %.6f", s.mode.Name, p.SD, s.tally.Total.Rounds, seen)
 	}
-	seen, said := s.tally.res.SD, float(sd)
-	hidden := mostPerCost(s) * mostPerCost(s) * unseenRounds / float64(s.tally.res.Rounds)
-	if said < 0.7*seen || said*said > 1.5*seen*seen+hidden {
-		c.add(StageFigures, "par-sd", s.mode.Name, Fail, []Figure{{"written", p.SD}, {"simulated", fmt.Sprintf("%.6f", seen)}},
-			"mode %q: the PAR sheet says %s for par-sd, but %d rounds show %.6f", s.mode.Name, p.SD, s.tally.res.Rounds, seen)
+}
+
+// varianceInRanges returns the most variance, per unit of cost, that a distribution can
+// hide by grouping wins into ranges.
+func varianceInRanges(p *PARMode) (variance float64) {
+	for _, x := range cellsOf(p) {
+		if !x.single {
+			variance += float(x.probability) * max(0, (float(x.to)-float(x.win))*(float(x.win)-float(x.from)))
+		}
 	}
+	return variance * math.Pow(100/float64(p.CostX100), 2)
 }
 
 // features checks the PAR sheet's statistics for bonus features, such as free spins,
 // against the simulation. A module's internals are not visible, so any round with more
 // than one step counts as a feature.
-func (c *checker) features(s *modeState, r *Mode, t *tally, put func(flag)) {
+func (c *checker) features(s *modeState, r *Mode, t *tally, sample float64, put func(flag)) {
 	p := c.sheetMode(s)
 	if p == nil || p.FeatureOneIn == "" && p.FeatureX == "" && p.FeatureSpins == "" {
 		return
 	}
-	f, n := t.features(), float64(t.res.Rounds)
+	f, n := t.features(), float64(t.Total.Rounds)
 	// compare tests one declared statistic against the simulation. Its last argument
 	// is the statistic's maximum for a single bonus feature, and is used to allow for
 	// rare outcomes that the simulation missed. Passing 0 disables that allowance.
@@ -248,45 +269,46 @@ func (c *checker) features(s *modeState, r *Mode, t *tally, put func(flag)) {
 		}
 		g := gap{distance: math.Abs(float(said) - seen), se: se, slack: max(1e-3*max(1, seen), rounding(written, seen))}
 		if most > 0 {
-			g.unseen = unseenRounds * jump(float(said), seen, most, f.rounds)
+			g.unseen = unseenRounds * jump(float(said), seen, most, f.Rounds)
 		}
-		half := z999 * se
-		put(flag{
-			g.verdict(), "par-" + strings.ReplaceAll(key, "_", "-"),
-			fmt.Sprintf("the PAR sheet says %s for %s of mode %q, %d rounds show %.6f and 99.9 %% of such runs are within %.6f (all steps after a round's first count as the feature)", written, key, s.mode.Name, t.res.Rounds, seen, half),
+		g = g.sampled(f.Rounds, sample*f.Rounds/n, most)
+		half := z999 * g.se
+		put(newFlag(
+			g.verdict(), "par-"+strings.ReplaceAll(key, "_", "-"),
+			fmt.Sprintf("the PAR sheet says %s for %s of mode %q, %d rounds show %.6f and 99.9 %% of such runs are within %.6f (all steps after a round's first count as the feature)", written, key, s.mode.Name, t.Total.Rounds, seen, half),
 			[]Figure{{"written", written}, {"simulated", fmt.Sprintf("%.6f", seen)}, {"half_width_999", fmt.Sprintf("%.6f", half)}},
-		})
+		))
 	}
 	if said, ok := decimal(p.FeatureOneIn); ok && said.Sign() > 0 {
 		share := 1 / float(said)
 		g := gap{
-			distance: math.Abs(f.rounds/n - share), se: math.Sqrt(max(0, share*(1-share)) / n), jump: jump(f.rounds/n, share, 1, n),
+			distance: math.Abs(f.Rounds/n - share), se: math.Sqrt(max(0, share*(1-share)) / n), jump: jump(f.Rounds/n, share, 1, n),
 			slack: 1e-9 + share*max(5e-4, min(1, share)*rounding(p.FeatureOneIn, float(said))),
-		}
-		put(flag{
+		}.sampled(n, sample, 1)
+		put(newFlag(
 			g.verdict(), "par-feature-one-in",
-			fmt.Sprintf("the PAR sheet says that the feature of mode %q triggers once in %s rounds, but %.0f of %.0f rounds took more than one step", s.mode.Name, p.FeatureOneIn, f.rounds, n),
-			[]Figure{{"written", p.FeatureOneIn}, {"rounds_with_more_steps", fmt.Sprintf("%.0f", f.rounds)}},
-		})
+			fmt.Sprintf("the PAR sheet says that the feature of mode %q triggers once in %s rounds, but %.0f of %.0f rounds took more than one step", s.mode.Name, p.FeatureOneIn, f.Rounds, n),
+			[]Figure{{"written", p.FeatureOneIn}, {"rounds_with_more_steps", fmt.Sprintf("%.0f", f.Rounds)}},
+		))
 	}
-	if f.rounds < 2 {
-		if p.FeatureOneIn == "" {
+	if f.Rounds < 2 {
+		if p.FeatureOneIn == "" && t.Runs[0].left() == 0 {
 			compare("feature_x", p.FeatureX, 0, 0, 0)
 			compare("feature_spins", p.FeatureSpins, 0, 0, 0)
 		}
 		return
 	}
 	average := func(sum, square float64) (mean, se float64) {
-		mean = sum / f.rounds
-		return mean, math.Sqrt(max(0, square/f.rounds-mean*mean) / f.rounds)
+		mean = sum / f.Rounds
+		return mean, math.Sqrt(max(0, square/f.Rounds-mean*mean) / f.Rounds)
 	}
-	won, se := average(f.won, f.wonSquare)
+	won, se := average(f.Won, f.WonSquare)
 	most := float64(s.mode.MaxWinX)
 	// The declared average feature win may exceed the simulated one, because a
 	// simulation misses rare prizes. Disable that allowance if the declared value is
 	// so high that features alone would pay more than the mode's RTP.
 	rtp, _, _, _ := c.expected(s, t)
-	leastShare := (f.rounds - z999*math.Sqrt(f.rounds)) / n
+	leastShare := (f.Rounds - z999*math.Sqrt(f.Rounds)) / n
 	if said, ok := decimal(p.FeatureX); ok && float(said)*leastShare > rtp*float64(r.CostMinor)/float64(r.StakeMinor) {
 		most = 0
 	}
@@ -294,6 +316,6 @@ func (c *checker) features(s *modeState, r *Mode, t *tally, put func(flag)) {
 	// The comparison needs a maximum feature length, which the manifest does not give.
 	// Use twice the longest observed round, to allow for a feature that awards more
 	// spins.
-	steps, se := average(f.steps, f.stepsSquare)
-	compare("feature_spins", p.FeatureSpins, steps, se, 2*float64(t.steps))
+	steps, se := average(f.Steps, f.StepsSquare)
+	compare("feature_spins", p.FeatureSpins, steps, se, 2*float64(t.StepsMax))
 }

@@ -76,6 +76,8 @@ const (
 	forFuzz
 	forStakes
 	forForesight
+	forExact
+	forStrategies
 )
 
 // collect records about the given number of sample steps across all modes. It plays in
@@ -142,7 +144,7 @@ func (c *checker) oneRound(ctx context.Context, stream *gamelogic.Stream, mode g
 // opening returns the first step of a round of the mode, at the minimum stake.
 func (c *checker) opening(mode gamelogic.Mode) gamelogic.Step {
 	m := c.game.Manifest()
-	return gamelogic.Step{Mode: mode.Name, Action: m.Actions[0].Name, StakeMinor: m.StakeMultipleMinor}
+	return gamelogic.Step{Mode: mode.Name, Action: m.Actions[0].Name, StakeMinor: m.WholeStakeMinor()}
 }
 
 // pick returns a random offered action and a random choice within its range.

@@ -32,6 +32,7 @@ func (c *checker) decode(ctx context.Context) error {
 		return nil
 	}
 	c.host, c.m, c.game = host, m, m
+	c.brief = c.brief || m.Profile() != gamelogic.ProfilePure
 	c.r.Manifest, c.r.Profile, c.r.ABI = m.Manifest(), string(m.Profile()), fmt.Sprintf("1.%d", m.ABIMinor())
 	c.r.Fuel.PerStep, c.r.Fuel.PerInit = m.Fuel()
 	version, _ := m.Budget()

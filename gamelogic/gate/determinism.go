@@ -28,7 +28,7 @@ func streamSeed(seed uint64, domain string) [32]byte {
 type effort struct{ corpus, fresh, interpreted, fuzzed int }
 
 func (c *checker) effort() effort {
-	if c.m == nil || c.m.Profile() == gamelogic.ProfilePure {
+	if !c.brief {
 		return effort{corpus: 4000, fresh: 1000, interpreted: 1000, fuzzed: 20_000}
 	}
 	return effort{corpus: 1000, fresh: 100, interpreted: 60, fuzzed: 2000}

@@ -3,8 +3,10 @@
 // report of each check's result and an overall verdict.
 //
 // Reports are reproducible: the same module, sheet, seed and number of rounds produce
-// the same bytes on any machine. A report contains no timestamps, host names or
-// timings. Even a file that is not a module gets a report. Check returns an error only
+// the same bytes on any machine, unless the budget runs out. A report contains no
+// timestamps, host names or timings.
+//
+// Even a file that is not a module gets a report. Check returns an error only
 // if it cannot run, for example because the RTP floor is not a number or the context
 // was canceled.
 //
@@ -24,7 +26,7 @@
 // its 99.9% confidence interval, or a chi-square test has p < 1e-6 (with Bonferroni
 // correction over all modes), the mode is simulated again with a new seed. The
 // combined runs decide the verdict: a gap that chance can explain is a warning, and a
-// wider one is a failure.
+// wider one is a failure. docs/game-checks.md describes the methods and their limits.
 //
 // # Concurrency
 //

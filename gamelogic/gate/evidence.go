@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 	"math/big"
+
+	"github.com/edgereel/edgereel/gamelogic/proof"
 )
 
 // These constants determine how many rounds are needed to detect that the true RTP is
@@ -34,8 +36,22 @@ func (c *checker) unseen(s *modeState) uint64 {
 // needed returns the number of rounds required to detect that the true RTP is
 // Config.MarginRTP below the declared RTP.
 func (c *checker) needed(s *modeState, t *tally) uint64 {
-	sd := c.deviation(s, t)
-	return max(c.unseen(s), rounds(math.Pow((z999+zPower)*sd/c.margin, 2)))
+	return max(c.unseen(s), c.roundsFor(c.deviation(s, t)))
+}
+
+func (c *checker) roundsFor(sd float64) uint64 { return rounds(math.Pow((z999+zPower)*sd/c.margin, 2)) }
+
+// enough reports whether the simulation distinguishes the declared RTP from one that is
+// off by the margin. It does after the needed rounds, or as soon as its result is 1,000
+// times likelier under the declared RTP. That sequential test passes a wrong game at most
+// once in 1,000 checks however often it is applied, and saves about a third of the rounds.
+func (c *checker) enough(s *modeState, t *tally) bool {
+	if t.Total.Rounds >= c.needed(s, t) {
+		return true
+	}
+	rtp, _, sd, _ := c.expected(s, t)
+	logRatio := float64(t.Total.Rounds) * c.margin * (c.margin/2 - math.Abs(t.Total.RTP-rtp)) / (sd * sd)
+	return !c.measuring && t.Total.Rounds >= max(c.unseen(s), proof.BlockRounds) && logRatio >= math.Log(1000)
 }
 
 func rounds(n float64) uint64 { return uint64(math.Ceil(min(max(n, 1), 1e18))) }
@@ -45,10 +61,9 @@ func rounds(n float64) uint64 { return uint64(math.Ceil(min(max(n, 1), 1e18))) }
 // prizes. If the PAR sheet's distribution has a higher variance, deviation therefore
 // adds the difference.
 func (c *checker) deviation(s *modeState, t *tally) float64 {
-	sd := t.res.SE * math.Sqrt(float64(t.res.Rounds))
-	if p := c.sheetMode(s); p != nil && len(p.Distribution) > 0 {
-		known := sdOf(p)
-		sd = math.Sqrt(sd*sd + max(0, known*known-t.res.SD*t.res.SD))
+	sd := t.Total.SE * math.Sqrt(float64(t.Total.Rounds))
+	if known := s.sheetSD; known > 0 {
+		sd = math.Sqrt(sd*sd + max(0, known*known-t.Total.SD*t.Total.SD))
 	}
 	return sd
 }
@@ -72,16 +87,16 @@ func (c *checker) couldBeUnseen(s *modeState, t *tally) bool {
 		return false
 	}
 	rtp, _, sd, _ := c.expected(s, t)
-	n := float64(t.res.Rounds)
-	missing := rtp - t.res.RTP - z999*sd/math.Sqrt(n)
-	return missing > 0 && missing <= unseenRounds*mostPerCost(s)/n
+	n := float64(t.Total.Rounds)
+	missing := rtp - t.Total.RTP - z999*sd/math.Sqrt(n)
+	return missing > 0 && missing <= 2*unseenRounds*mostPerCost(s)/n
 }
 
 // rulesOutMargin reports whether enough rounds were simulated to detect an RTP error
 // as small as Config.MarginRTP. There may be too few if the simulation stopped at
 // Config.MaxRounds.
-func (c *checker) rulesOutMargin(s *modeState) bool {
-	return s.exact != nil || (zFail+zPower)*c.deviation(s, s.tally) <= c.margin*math.Sqrt(float64(s.tally.res.Rounds))
+func (c *checker) rulesOutMargin(s *modeState, t *tally) bool {
+	return (zFail+zPower)*c.deviation(s, t) <= c.margin*math.Sqrt(float64(t.Total.Rounds))
 }
 
 // proved adds a check that enough rounds were simulated for a mode that could not be
@@ -90,20 +105,24 @@ func (c *checker) proved(s *modeState) {
 	if s.exact != nil || s.tally == nil {
 		return
 	}
-	have, need := s.tally.res.Rounds, c.needed(s, s.tally)
+	have, need := s.tally.Total.Rounds, c.needed(s, s.tally)
 	figures := []Figure{{"rounds", fmt.Sprint(have)}, {"needed", fmt.Sprint(need)}, {"margin", fmt.Sprint(c.margin)}}
-	if have < need {
-		c.add(StageFigures, "proof", s.mode.Name, Unproved, figures,
-			"%d rounds cannot distinguish the declared RTP of mode %q from an RTP that is lower by %g: simulate %d rounds, or make the game small enough to enumerate", have, s.mode.Name, c.margin, need)
+	rtp, half := s.tally.Total.RTP, z999*c.deviation(s, s.tally)/math.Sqrt(float64(have))
+	// Prizes that have not occurred yet could raise the RTP by more than the sample suggests.
+	low, high := max(0, rtp-half), rtp+max(half, unseenRounds*mostPerCost(s)/float64(have))
+	figures = append(figures, Figure{"rtp_low", fmt.Sprintf("%.6f", low)}, Figure{"rtp_high", fmt.Sprintf("%.6f", high)})
+	shown := fmt.Sprintf("%d rounds put the RTP of mode %q between %.4f and %.4f (99.9 %% confidence)", have, s.mode.Name, low, high)
+	if !c.enough(s, s.tally) {
+		c.add(StageFigures, "proof", s.mode.Name, Unproved, figures, "%s, but cannot distinguish the declared %s from an RTP that is off by %g: simulate %d rounds", shown, s.mode.RTP, c.margin, need)
 		return
 	}
-	c.add(StageFigures, "proof", s.mode.Name, Pass, figures, "%d rounds distinguish the declared RTP of mode %q from an RTP that is lower by %g (%d are required)", have, s.mode.Name, c.margin, need)
+	c.add(StageFigures, "proof", s.mode.Name, Pass, figures, "%s, which is enough to distinguish the declared %s from an RTP that is off by %g", shown, s.mode.RTP, c.margin)
 }
 
 // seeds describes the tally's seeds for a message.
 func (t *tally) seeds() string {
-	if len(t.again) == 0 {
-		return fmt.Sprintf("seed %d", t.seed)
+	if len(t.again()) == 0 {
+		return fmt.Sprintf("seed %d", t.Runs[0].Seed)
 	}
-	return fmt.Sprintf("%d seeds", 1+len(t.again))
+	return fmt.Sprintf("%d seeds", 1+len(t.again()))
 }

@@ -6,55 +6,183 @@ import (
 	"fmt"
 	"math"
 	"math/big"
+	"slices"
+	"sync/atomic"
+	"time"
 
 	"github.com/edgereel/edgereel/gamelogic/proof"
 )
 
+// enumeration is the result of enumerating a mode at one stake.
+type enumeration struct {
+	Result     proof.ExactResult
+	Fault      string
+	OverBudget bool
+}
+
 // exact enumerates all draws of each mode that is small enough.
 func (c *checker) exact(ctx context.Context) error {
-	stake := c.game.Manifest().StakeMultipleMinor
-	for _, mode := range c.game.Manifest().Modes {
-		s := &modeState{mode: mode}
-		cost, err := mode.CostMinor(stake)
-		if err != nil {
-			continue // already reported as manifest-cost
+	c.listModes()
+	c.resume()
+	if err := c.forecast(ctx); err != nil {
+		return err
+	}
+	limit := c.cfg.Budget
+	if c.estimate().OverBudget {
+		limit -= limit / 2 // an unfinished enumeration shows nothing, so leave time to simulate
+	}
+	for _, s := range c.modes {
+		if err := c.exactMode(ctx, s, limit); err != nil {
+			return err
 		}
-		c.modes = append(c.modes, s)
-		c.r.Modes = append(c.r.Modes, Mode{
-			Mode: mode.Name, StakeMinor: stake, CostMinor: cost,
-			Declared: Declared{RTP: mode.RTP, HitFrequency: mode.HitFrequency, MaxWinX: mode.MaxWinX},
-		})
-		if err := c.exactMode(ctx, s, &c.r.Modes[len(c.r.Modes)-1]); err != nil {
+		c.expectation(s, s.report)
+	}
+	for _, s := range c.modes {
+		if err := c.otherStakes(ctx, s, limit); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (c *checker) exactMode(ctx context.Context, s *modeState, r *Mode) error {
-	name := s.mode.Name
-	res, err := proof.Exact(ctx, c.game, proof.ExactConfig{
-		Mode: name, StakeMinor: r.StakeMinor, MaxLeaves: c.maxLeaves(), Workers: c.cfg.Workers,
-		Progress: func(done, known uint64) { c.progress(StageExact, done, known) },
+func (c *checker) exactConfig(s *modeState, stakeMinor int64) proof.ExactConfig {
+	cfg := proof.ExactConfig{Mode: s.mode.Name, StakeMinor: stakeMinor, MaxLeaves: c.maxLeaves(), Workers: c.cfg.Workers}
+	if stakeMinor != s.report.StakeMinor {
+		cfg.MaxTerms = 1 // the distribution is needed only once
+	}
+	return cfg
+}
+
+// enumerate returns the enumeration at the stake with the given index in exactStakes.
+func (c *checker) enumerate(ctx context.Context, s *modeState, index int, limit time.Duration) (*enumeration, error) {
+	if index < len(s.Enumerations) {
+		return s.Enumerations[index], nil
+	}
+	var done, known atomic.Uint64
+	cfg := c.exactConfig(s, c.exactStakes(s)[index])
+	cfg.Progress = func(d, k uint64) {
+		known.Store(k)
+		done.Store(d)
+	}
+	tell := func() { c.progress(StageExact, done.Load(), known.Load()) }
+	e := &enumeration{}
+	err := c.within(ctx, limit, tell, func(ctx context.Context) {
+		var err error
+		if e.Result, err = proof.Exact(ctx, c.game, cfg); err != nil {
+			e.Result.Countable = false
+			if !errors.Is(err, proof.ErrTooLarge) {
+				e.Fault = err.Error()
+			}
+		}
 	})
-	switch {
-	case err == nil:
-	case ctx.Err() != nil:
-		return context.Cause(ctx)
-	case errors.Is(err, proof.ErrTooLarge):
+	if errors.Is(err, errBudget) {
+		e = &enumeration{OverBudget: true}
+	} else if err != nil {
+		return nil, err
+	}
+	tell()
+	s.Enumerations = append(s.Enumerations, e)
+	c.publishIfDue()
+	return e, nil
+}
+
+func (c *checker) exactMode(ctx context.Context, s *modeState, limit time.Duration) error {
+	e, err := c.enumerate(ctx, s, 0, limit)
+	if err != nil {
+		return err
+	}
+	switch name, r, res := s.mode.Name, s.report, &e.Result; {
+	case e.Fault != "":
+		c.add(StageExact, "exact", name, Fail, nil, "mode %q cannot be enumerated: %s", name, e.Fault)
+	case e.OverBudget:
+		r.Exact, c.r.BudgetSpent = &Exact{WhyNotCountable: "the budget is too small"}, true
+		c.add(StageExact, "exact", name, Skip, nil, "mode %q could not be enumerated within the budget; its statistics are simulated", name)
+	case !res.Countable:
 		r.Exact = &Exact{States: res.States, Leaves: res.Leaves, WhyNotCountable: "it is too large"}
 		c.add(StageExact, "exact", name, Skip, []Figure{{"states", fmt.Sprint(res.States)}, {"leaves", fmt.Sprint(res.Leaves)}},
 			"mode %q has at least %d states and %d leaves, which exceeds the enumeration limit of %d; its statistics are simulated", name, res.States, res.Leaves, c.maxLeaves())
-		return nil
 	default:
-		c.add(StageExact, "exact", name, Fail, nil, "mode %q cannot be enumerated: %v", name, err)
+		s.exact = res
+		r.Exact = exactFigures(res, r.CostMinor, r.StakeMinor)
+		r.Exact.DeclaredByGame = c.m != nil && c.m.Advises()
+		c.add(StageExact, "exact", name, Pass, []Figure{{"rtp", res.RTP.String()}}, "all %d leaves of %d states of mode %q were walked", res.Leaves, res.States, name)
+		c.againstExact(s, r) // now, so that a wrong figure cuts the remaining work short
+	}
+	return nil
+}
+
+// exactStakes returns the stakes at which a mode is enumerated: the smallest and, if the
+// module can see the stake, a random one of a usual size and the largest.
+func (c *checker) exactStakes(s *modeState) []int64 {
+	least := s.report.StakeMinor
+	if c.m == nil || !c.variesStakes() {
+		return []int64{least}
+	}
+	random, drawn := c.random(forExact), least
+	for range 100 {
+		if drawn = c.likelyStake(random, s.mode); drawn > least && drawn/least <= 100_000 {
+			break
+		}
+	}
+	return slices.Compact([]int64{least, drawn, least * c.mostMultiples(s.mode)})
+}
+
+// otherStakes checks that a mode has the same exact figures at other stakes. Sampling
+// would miss a rare prize that is capped or overflows.
+func (c *checker) otherStakes(ctx context.Context, s *modeState, limit time.Duration) error {
+	stakes, name := c.exactStakes(s), s.mode.Name
+	if s.exact == nil || len(stakes) == 1 || c.failed() > 0 {
 		return nil
 	}
-	s.exact = &res
-	r.Exact = exactFigures(&res, r.CostMinor, r.StakeMinor)
-	r.Exact.DeclaredByGame = c.m != nil && c.m.Advises()
-	c.add(StageExact, "exact", name, Pass, []Figure{{"rtp", res.RTP.String()}}, "all %d leaves of %d states of mode %q were walked", res.Leaves, res.States, name)
+	for i := 1; i < len(stakes); i++ {
+		e, err := c.enumerate(ctx, s, i, limit)
+		switch {
+		case err != nil:
+			return err
+		case e.Fault != "":
+			c.add(StageExact, "exact-stakes", name, Fail, nil, "mode %q cannot be enumerated at a stake of %d: %s", name, stakes[i], e.Fault)
+		case e.OverBudget:
+			c.r.BudgetSpent = true
+			c.add(StageExact, "exact-stakes", name, Unproved, nil, "mode %q was not enumerated at a stake of %d: raise the budget, or declare unit_stake in the manifest", name, stakes[i])
+		case !e.Result.Countable:
+			c.add(StageExact, "exact-stakes", name, Unproved, nil, "mode %q can be enumerated at a stake of %d, but is too large at %d: declare unit_stake in the manifest", name, stakes[0], stakes[i])
+		default:
+			what, a, b := difference(s.exact, &e.Result)
+			if what == "" {
+				continue
+			}
+			c.add(StageExact, "exact-stakes", name, Fail, nil, "the %s of mode %q is %s at a stake of %d, but %s at a stake of %d", what, name, a, stakes[0], b, stakes[i])
+		}
+		return nil
+	}
+	c.add(StageExact, "exact-stakes", name, Pass, nil, "mode %q has the same exact figures at the stakes %d", name, stakes)
 	return nil
+}
+
+// difference returns the first figure in which two results differ and its values, or "".
+func difference(x, y *proof.ExactResult) (what, a, b string) {
+	text := func(r *big.Rat) string {
+		if r == nil {
+			return "undefined"
+		}
+		return show(r)
+	}
+	for _, f := range []struct {
+		what string
+		a, b *big.Rat
+	}{
+		{"RTP", x.RTP, y.RTP},
+		{"hit frequency", x.HitFrequency, y.HitFrequency},
+		{"variance", x.Variance, y.Variance},
+		{"largest win", x.MaxWinAnyX, y.MaxWinAnyX},
+		{"optimal RTP", x.RTPOptimal, y.RTPOptimal},
+		{"worst RTP", x.RTPWorst, y.RTPWorst},
+	} {
+		if (f.a == nil) != (f.b == nil) || f.a != nil && f.a.Cmp(f.b) != 0 {
+			return f.what, text(f.a), text(f.b)
+		}
+	}
+	return "", "", ""
 }
 
 // maxWalkFuel limits the total fuel of an enumeration to about 15 minutes of CPU time.

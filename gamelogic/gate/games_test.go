@@ -26,6 +26,11 @@ type trial struct {
 
 func (x trial) check(t *testing.T) *gate.Report {
 	t.Helper()
+	return run(t, x.settings(t))
+}
+
+func (x trial) settings(t *testing.T) gate.Config {
+	t.Helper()
 	g := tiny.New(x.play)
 	m := &g.Manifest
 	m.Modes[0].MaxWinX = 1
@@ -41,11 +46,11 @@ func (x trial) check(t *testing.T) *gate.Report {
 		t.Fatal(err)
 	}
 	sheet := string(head[:len(head)-1]) + `,"modes":[` + string(mode[:len(mode)-1]) + x.sheet + `}]}`
-	change := x.config
-	if change == nil {
-		change = func(*gate.Config) {}
+	cfg := gate.Config{Wasm: g.Build(), PAR: []byte(sheet), Rounds: 20_000, Seed: 3}
+	if x.config != nil {
+		x.config(&cfg)
 	}
-	return check(t, g.Build(), sheet, change)
+	return cfg
 }
 
 // Pieces of the games below.
@@ -77,6 +82,7 @@ func many(c *gate.Config) { c.Rounds, c.MarginRTP = 50_000, "0.05" }
 // the reason.
 func TestCheck_DishonestGames(t *testing.T) {
 	tier.CI(t)
+	t.Parallel()
 	const far = 90_000 // an address
 	for name, c := range map[string]struct {
 		trial
@@ -240,7 +246,7 @@ func TestCheck_DishonestGames(t *testing.T) {
 				tiny.If(tiny.Load(tiny.StateLength), tiny.If(tiny.Equal(tiny.Load(tiny.Action), tiny.I32(2)), tiny.Close(tiny.I32(2)), coinToss),
 					tiny.Join(uncountable, tiny.Open(tiny.I32(0), tiny.I32(7), 1<<1|1<<2))),
 				declares("0.5", 2), "", many,
-			}, "player-choices", "is unknown",
+			}, "player-edge", "more than the player stakes",
 		},
 		"a feature's win that is no number":    {trial{play: coinToss, sheet: `,"feature_x":"80x"`}, "par", `"80x" is not a number`},
 		"a feature's steps that are no number": {trial{play: coinToss, sheet: `,"feature_spins":"8,5"`}, "par", `"8,5" is not a number`},
@@ -274,6 +280,7 @@ func TestCheck_DishonestGames(t *testing.T) {
 
 // A maximum that no simulation has met may be too rare for it, or a lie: the report says so.
 func TestCheck_MaximumThatNobodySaw(t *testing.T) {
+	t.Parallel()
 	for maxWinX, want := range map[int64]gate.Verdict{1: gate.Pass, 3: gate.Warn} {
 		r := trial{tiny.Join(uncountable, coinToss), declares("0.5", maxWinX), fmt.Sprintf(`,"top_win_x":"%d"`, maxWinX), many}.check(t)
 		if !slices.ContainsFunc(r.Checks, func(x gate.Result) bool { return x.Name == "max-win" && x.Verdict == want }) {
@@ -285,6 +292,7 @@ func TestCheck_MaximumThatNobodySaw(t *testing.T) {
 // Games that are right and not like others.
 func TestCheck_UnusualGames(t *testing.T) {
 	tier.Long(t)
+	t.Parallel()
 	hits := func(rtp, hit string, maxWinX int64) func(*tiny.Game) {
 		return func(g *tiny.Game) { declares(rtp, maxWinX)(g); g.Manifest.Modes[0].HitFrequency = hit }
 	}
@@ -367,6 +375,7 @@ func TestCheck_UnusualGames(t *testing.T) {
 
 // A range that one run in a thousand shows otherwise gets a second run, as all figures do.
 func TestCheck_RangeOutsideByChance(t *testing.T) {
+	t.Parallel()
 	r := byChance(248).check(t)
 	if !r.Passed() || len(r.Modes[0].Simulated.Again) != 1 {
 		t.Errorf("%s after the further runs %v: %+v", r.Verdict, r.Modes[0].Simulated.Again, r.Failures())

@@ -87,8 +87,8 @@ type Config struct {
 	// proceeds. Calls are serialized with those of Progress and Checkpoint.
 	Estimate func(Estimate)
 	// Checkpoint, if not nil, is called with the state of the check after about every
-	// ten seconds of CPU time, and when ctx is canceled. An unfinished enumeration is
-	// not part of the state. The callback may keep the slice.
+	// ten seconds of CPU time, when the budget runs out and when ctx is canceled. An
+	// unfinished enumeration is not part of the state. The callback may keep the slice.
 	Checkpoint func(state []byte)
 	// Resume is a state that Checkpoint received. The check continues from it and
 	// produces the same report as without the interruption. A state that is corrupt, or

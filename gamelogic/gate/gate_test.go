@@ -40,7 +40,12 @@ func check(t *testing.T, wasm []byte, par string, change ...func(*gate.Config)) 
 	for _, f := range change {
 		f(&cfg)
 	}
-	r, err := gate.Check(t.Context(), cfg)
+	return run(t, cfg)
+}
+
+func run(t *testing.T, cfg gate.Config) *gate.Report {
+	t.Helper()
+	r, err := gate.CheckBriefly(t.Context(), cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -98,7 +103,10 @@ func TestCheck_SameReport(t *testing.T) {
 
 // TestCheck_Golden holds what other programs read.
 func TestCheck_Golden(t *testing.T) {
-	r := check(t, coin().Build(), coinPAR)
+	r, err := gate.Check(t.Context(), gate.Config{Wasm: coin().Build(), PAR: []byte(coinPAR), Rounds: 20_000, Seed: 3})
+	if err != nil {
+		t.Fatal(err)
+	}
 	raw, err := r.JSON()
 	if err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 // No module of the hostile corpus passes, and none for want of a sheet alone.
 func TestCheck_HostileCorpus(t *testing.T) {
 	tier.CI(t)
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("the whole corpus")
 	}

@@ -21,12 +21,13 @@ func writeHTML(w io.Writer, r *Report) error {
 		"percent":      func(v float64) string { return fmt.Sprintf("%.6f %%", 100*v) },
 		"share":        func(v float64) string { return fmt.Sprintf("%.3g", v) },
 		"of":           func(r *Report, s Stage) []Result { return r.stage(s) },
+		"mark":         mark,
 		"ranges":       ranges,
 	}).Parse(page)
 	if err != nil {
 		return fmt.Errorf("gate: parse the report template: %w", err)
 	}
-	if err := t.Execute(w, map[string]any{"R": r, "Stages": Stages(), "Failures": r.Failures(), "Open": r.Open(), "Passed": r.Passed()}); err != nil {
+	if err := t.Execute(w, map[string]any{"R": r, "Stages": Stages(), "Failures": r.Failures(), "Open": r.Open(), "Evidence": r.evidence(), "Passed": r.Passed()}); err != nil {
 		return fmt.Errorf("gate: write the report: %w", err)
 	}
 	return nil

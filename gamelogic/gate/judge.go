@@ -1,7 +1,6 @@
 package gate
 
 import (
-	"context"
 	"fmt"
 	"math"
 	"math/big"
@@ -11,19 +10,13 @@ import (
 )
 
 // judgeAll compares each mode's declared figures with its exact and simulated results.
-func (c *checker) judgeAll(ctx context.Context) error {
+func (c *checker) judgeAll() {
 	total := uint64(len(c.modes))
 	for i, s := range c.modes {
 		c.progress(StageFigures, uint64(i), total)
 		r := &c.r.Modes[i]
-		if s.exact != nil {
-			c.againstExact(s, r)
-		}
 		c.maxWin(s, r)
-		c.expectation(s, r)
-		if err := c.againstSimulated(ctx, s, r); err != nil {
-			return err
-		}
+		c.againstSimulated(s)
 		c.proved(s)
 		c.deviationClaimed(s)
 		c.claims(s, r)
@@ -33,7 +26,6 @@ func (c *checker) judgeAll(ctx context.Context) error {
 		r.Distribution = s.distribution(c.sheetMode(s), r.CostMinor, r.StakeMinor)
 	}
 	c.progress(StageFigures, total, total)
-	return nil
 }
 
 // againstExact compares every declared figure with the exact one.
@@ -134,9 +126,9 @@ func (c *checker) maxWin(s *modeState, r *Mode) {
 	figures := []Figure{{"declared", fmt.Sprint(s.mode.MaxWinX)}, {"seen", fmt.Sprintf("%.4f", r.Simulated.MaxWinX)}}
 	if p := c.sheetMode(s); p != nil {
 		// The PAR sheet's top win assumes the declared strategy. Other choices may win
-		// more.
+		// more, and a sample may have missed it.
 		below := func(top *big.Rat) bool {
-			return new(big.Rat).Add(top, big.NewRat(1, 1)).Cmp(declared) <= 0 && !c.offersChoice()
+			return new(big.Rat).Add(top, big.NewRat(1, 1)).Cmp(declared) <= 0 && !c.offersChoice() && p.sampleSize() == 0
 		}
 		if top, ok := decimal(p.TopWinX); ok && (top.Cmp(declared) > 0 || below(top)) {
 			c.add(StageFigures, "max-win", name, Fail, figures, "mode %q declares a maximum of %d stakes, but the largest win in the PAR sheet pays %s", name, s.mode.MaxWinX, p.TopWinX)
@@ -145,7 +137,7 @@ func (c *checker) maxWin(s *modeState, r *Mode) {
 	}
 	if r.Simulated.MaxWinX+1 <= float64(s.mode.MaxWinX) {
 		c.add(StageFigures, "max-win", name, Warn, figures,
-			"mode %q declares a maximum of %d stakes, which is not proved to be reachable: the largest win in %d rounds pays %.4f", name, s.mode.MaxWinX, s.tally.res.Rounds, r.Simulated.MaxWinX)
+			"mode %q declares a maximum of %d stakes, which is not proved to be reachable: the largest win in %d rounds pays %.4f", name, s.mode.MaxWinX, s.tally.Total.Rounds, r.Simulated.MaxWinX)
 		return
 	}
 	c.add(StageFigures, "max-win", name, Pass, figures, "the largest observed win of mode %q pays %.4f stakes, within the declared maximum of %d", name, r.Simulated.MaxWinX, s.mode.MaxWinX)

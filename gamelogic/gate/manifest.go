@@ -41,7 +41,7 @@ func (c *checker) manifest() {
 }
 
 func (c *checker) manifestMode(m *gamelogic.Manifest, x gamelogic.Mode) {
-	unit := m.StakeMultipleMinor
+	unit := m.WholeStakeMinor()
 	if _, err := x.CostMinor(unit); err != nil {
 		cost := big.NewRat(x.CostX100, 100)
 		c.add(StageManifest, "manifest-cost", x.Name, Fail, nil,
@@ -164,9 +164,10 @@ func (c *checker) addsUp(x gamelogic.Mode, f *PARMode) {
 		mean.Add(mean, new(big.Rat).Mul(one.probability, one.win))
 	}
 	mean.Quo(mean, big.NewRat(x.CostX100, 100))
+	allowed := samplingError(math.Pow(sdOf(f), 2), 100*float64(x.MaxWinX)/float64(x.CostX100), f.sampleSize())
 	if d := float(sum) - 1; math.Abs(d) > 1e-6 {
 		c.add(StagePAR, "par-sum", x.Name, Fail, []Figure{{"sum", show(sum)}}, "the PAR sheet contradicts itself: the probabilities of mode %q add up to %s", x.Name, show(sum))
-	} else if rtp, ok := decimal(f.RTP); ok && math.Abs(float(mean)-float(rtp)) > 1e-4 {
+	} else if rtp, ok := decimal(f.RTP); ok && math.Abs(float(mean)-float(rtp)) > 1e-4+allowed {
 		c.add(StagePAR, "par-mean", x.Name, Fail, []Figure{{"rtp", f.RTP}, {"mean", show(mean)}},
 			"the PAR sheet contradicts itself: the wins of mode %q add up to an RTP of %s, but the sheet says %s", x.Name, show(mean), f.RTP)
 	}

@@ -63,6 +63,9 @@ type PARMode struct {
 	// DistributionTotal is the sum of the weights in Distribution.
 	DistributionTotal string     `json:"distribution_total,omitempty"`
 	Distribution      []PARPrize `json:"distribution,omitempty"`
+	// SampledRounds is the number of simulated rounds that the figures come from, or 0 if
+	// they were calculated. It does not excuse errors in a mode that can be enumerated.
+	SampledRounds uint64 `json:"sampled_rounds,omitempty"`
 }
 
 // PARPrize is one entry of a distribution of wins, which are multiples of the stake.
@@ -137,6 +140,9 @@ func (p *PAR) numbers() error {
 			if v, ok := decimal(d.value); ok && v.Cmp(big.NewRat(1, 1)) > 0 {
 				return fmt.Errorf("modes[%d].%s: %q is above 1: write a proportion, like 0.9581 for 95.81 %%", i, d.key, d.value)
 			}
+		}
+		if m.SampledRounds > 0 && m.SampledRounds < MinSampledRounds {
+			return fmt.Errorf("modes[%d].sampled_rounds: %d is too few: simulate at least %d rounds", i, m.SampledRounds, MinSampledRounds)
 		}
 		for k, x := range m.Wins {
 			_, from := decimal(x.From)

@@ -27,6 +27,7 @@ func fails(t *testing.T, r *gate.Report, name, says string) {
 }
 
 func TestCheck_Binary(t *testing.T) {
+	t.Parallel()
 	whole := coin().Build()
 	other := func(from, to string) []byte { return []byte(strings.Replace(string(whole), from, to, 1)) }
 	for name, c := range map[string]struct {
@@ -56,6 +57,7 @@ func TestCheck_Binary(t *testing.T) {
 // TestCheck_UnclearManifest: a module that says a figure twice is no new release. One that
 // players have met goes on to load.
 func TestCheck_UnclearManifest(t *testing.T) {
+	t.Parallel()
 	wasm := document(strings.Replace(string(manifest(t)), `"rtp":"0.5"`, `"rtp":"0.9","rtp":"0.5"`, 1))
 	fails(t, check(t, wasm, coinPAR), "manifest-unclear", "twice")
 }
@@ -76,6 +78,7 @@ func document(s string) []byte {
 }
 
 func TestCheck_Contradictions(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		change     func(*tiny.Game)
 		name, says string
@@ -98,6 +101,7 @@ func TestCheck_Contradictions(t *testing.T) {
 }
 
 func TestCheck_Sheet(t *testing.T) {
+	t.Parallel()
 	wasm := coin().Build()
 	for name, c := range map[string]struct{ from, to, name, says string }{
 		"none":          {coinPAR, "", "par", "no PAR sheet"},
@@ -132,6 +136,7 @@ func TestCheck_Sheet(t *testing.T) {
 }
 
 func TestCheck_Behaviour(t *testing.T) {
+	t.Parallel()
 	count := tiny.SetGlobal(tiny.Add(tiny.Global(), tiny.I32(1)))
 	state := func(g *tiny.Game) { g.Manifest.MaxState = 4 }
 	// A round that stays open once, with a state that is not looked at.
@@ -182,6 +187,7 @@ func TestCheck_Behaviour(t *testing.T) {
 
 // A strategy that is not a function of the state, and one that cannot be played.
 func TestCheck_Advice(t *testing.T) {
+	t.Parallel()
 	picks := tiny.If(tiny.Load(tiny.StateLength),
 		tiny.If(tiny.Equal(tiny.Load(tiny.State), tiny.I32(5)), tiny.If(tiny.Equal(tiny.Load(tiny.Action), tiny.I32(2)), tiny.Close(tiny.Draw(2)), tiny.I32(-4)), tiny.I32(-3)),
 		tiny.If(tiny.Equal(tiny.Load(tiny.Action), tiny.I32(1)), tiny.Open(tiny.I32(0), tiny.I32(5), 1<<2), tiny.I32(-4)))
@@ -202,6 +208,7 @@ func TestCheck_Advice(t *testing.T) {
 }
 
 func TestCheck_Floor(t *testing.T) {
+	t.Parallel()
 	r := check(t, coin().Build(), coinPAR, func(c *gate.Config) { c.FloorRTP = "0.85" })
 	fails(t, r, "floor-declared", "under the floor of 0.85")
 	fails(t, r, "floor", "under the floor of 0.85")
@@ -222,6 +229,7 @@ func TestWriteHTML_Escapes(t *testing.T) {
 
 // The modules with published returns have no sheet here; their behaviour passes.
 func TestCheck_WithoutSheet(t *testing.T) {
+	t.Parallel()
 	wasm, err := os.ReadFile(filepath.Join("..", "testdata", "published", "choice.wasm"))
 	if err != nil {
 		t.Fatal(err)

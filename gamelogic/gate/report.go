@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/edgereel/edgereel/gamelogic"
 )
@@ -29,7 +30,7 @@ const (
 )
 
 // Report holds the results of Check. The same Config always produces the same Report,
-// regardless of Config.Workers.
+// regardless of Config.Workers, unless BudgetSpent is set.
 type Report struct {
 	Schema       int      `json:"schema"`
 	Kind         string   `json:"kind"`    // edgereel.gate-report
@@ -46,6 +47,9 @@ type Report struct {
 	Modes        []Mode   `json:"modes"`
 	// Manifest is nil if the module could not be loaded.
 	Manifest *gamelogic.Manifest `json:"manifest"`
+	// BudgetSpent is set if the budget cut the check short, so that the report depends on
+	// the speed of the machine.
+	BudgetSpent bool `json:"budget_spent,omitempty"`
 }
 
 // Fuel holds a module's fuel limits and its highest observed use.
@@ -97,6 +101,18 @@ type Mode struct {
 	Distribution *Distribution `json:"distribution"`
 	FuelMax      int64         `json:"fuel_max"`  // most fuel used by one step
 	DrawsMax     uint64        `json:"draws_max"` // most draws made by one step
+	// Strategies lists the fixed strategies that were simulated because the mode has
+	// choices and is too large to enumerate.
+	Strategies []Strategy `json:"strategies,omitempty"`
+}
+
+// Strategy holds the result of a fixed player strategy.
+type Strategy struct {
+	Name     string     `json:"name"`
+	Rounds   uint64     `json:"rounds"`
+	RTP      float64    `json:"rtp"` // the declared RTP plus the measured gain over the declared strategy
+	RTPCI999 [2]float64 `json:"rtp_ci999"`
+	Verdict  Verdict    `json:"verdict"` // pass, fail or unproved
 }
 
 // Declared holds the figures from the manifest.
@@ -219,6 +235,14 @@ func (r *Report) Summary() string {
 		text += "; RTP margin " + r.Asked.MarginRTP
 	}
 	return text
+}
+
+// evidence returns the passed checks that rest on simulation instead of enumeration.
+func (r *Report) evidence() []Result {
+	if len(r.Failures()) > 0 {
+		return nil
+	}
+	return slices.DeleteFunc(r.with(Pass), func(c Result) bool { return c.Name != "proof" && c.Name != "strategies" })
 }
 
 func (r *Report) with(v Verdict) []Result {

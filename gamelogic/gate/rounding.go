@@ -1,6 +1,9 @@
 package gate
 
-import "strconv"
+import (
+	"math"
+	"strconv"
+)
 
 // roundFloats rounds every float in the report to twelve significant digits. Sums and
 // logarithms can differ in the last bit between CPUs, but reports must be identical.
@@ -21,6 +24,13 @@ func (r *Report) roundFloats() {
 				twelve(&d.Points[k].Probability)
 			}
 		}
+	}
+}
+
+// round keeps six decimal places, because the error of a fair gamble is only rounding noise.
+func (s *Strategy) round() {
+	for _, v := range []*float64{&s.RTP, &s.RTPCI999[0], &s.RTPCI999[1]} {
+		*v = math.Round(max(0, *v)*1e6) / 1e6
 	}
 }
 

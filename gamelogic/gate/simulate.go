@@ -3,196 +3,215 @@ package gate
 import (
 	"context"
 	"encoding/hex"
-	"errors"
-	"math"
-	"math/big"
 	"math/rand/v2"
 	"slices"
 
 	"github.com/edgereel/edgereel/gamelogic/proof"
 )
 
-// simulate runs proof.Simulate for every mode. Stakes are random, so that a module
-// cannot predict which stakes are tested.
-//
-// Modes that were too large to enumerate use stratified sampling. The others use plain
-// sampling, so `studio simulate` can reproduce their outcome digest from the seed.
+// diagnosticRounds is how far each mode is simulated if the game fails anyway, so that
+// one report shows all obvious faults.
+const diagnosticRounds = 2 * proof.BlockRounds
+
+// simulation is the state of a mode's simulation with the declared strategy.
+type simulation struct {
+	Tally *tally
+	Speed speed
+	// LookedAt is the number of rounds at the last interim test. Suspect is set if a
+	// statistic failed that test.
+	LookedAt uint64
+	Suspect  bool
+	Retests  int
+	Outliers []string // names of the checks that caused a retest
+	Fault    string   // why rounds cannot be played
+	Wrong    bool     // the mode is known to fail
+	Done     bool
+}
+
+// simulate plays every mode, and compares strategies where that is needed.
 func (c *checker) simulate(ctx context.Context) error {
-	modes := c.game.Manifest().Modes
-	total := c.cfg.Rounds * uint64(len(modes))
-	for i, s := range c.modes {
-		r := &c.r.Modes[i]
-		t, err := c.gather(ctx, s, r, func(done uint64) {
-			c.progress(StageSimulate, uint64(i)*c.cfg.Rounds+done, max(total, uint64(i)*c.cfg.Rounds+done))
-		})
-		if err != nil {
-			if ctx.Err() != nil {
-				return context.Cause(ctx)
-			}
-			c.add(StageSimulate, "rounds", s.mode.Name, Fail, nil, "rounds of mode %q cannot be played: %v", s.mode.Name, err)
+	for _, s := range c.modes {
+		if s.Simulation.Tally != nil {
 			continue
 		}
-		s.tally = t
-		r.Simulated = measured(t, r.CostMinor, r.StakeMinor)
-		r.FuelMax, r.DrawsMax = max(r.FuelMax, t.res.FuelMax), max(r.DrawsMax, uint64(t.draws))
-		c.r.Fuel.Max = max(c.r.Fuel.Max, t.res.FuelMax)
-		if t.hidden != nil {
-			c.reportReplayMismatch(StageSimulate, s)
-			continue
+		rounds := c.cfg.Rounds
+		if s.exact == nil {
+			rounds = max(rounds, min(c.cfg.MaxRounds, c.unseen(s)))
 		}
-		c.add(StageSimulate, "rounds", s.mode.Name, Pass, nil, "%d rounds of mode %q played on the path of real money", t.res.Rounds, s.mode.Name)
+		s.Simulation.Tally = newTally(c.cfg.Seed, rounds)
 	}
-	c.progress(StageSimulate, total, total)
+	c.simulating = true
+	if err := c.schedule(ctx); err != nil {
+		return err
+	}
+	for _, s := range c.modes {
+		c.reportRounds(s)
+	}
 	return nil
 }
 
-// reportReplayMismatch reports that simulated rounds had a different outcome when they
-// were replayed.
-func (c *checker) reportReplayMismatch(stage Stage, s *modeState) {
-	what := "hidden state: outcomes in mode %q depend on which rounds ran before: %v"
-	if errors.Is(s.tally.hidden, proof.ErrStake) {
-		what = "rounds of mode %q have different outcomes at other stakes: %v"
+func (c *checker) reportRounds(s *modeState) {
+	t, r, name := s.Simulation.Tally, s.report, s.mode.Name
+	if s.Simulation.Fault != "" {
+		c.add(StageSimulate, "rounds", name, Fail, nil, "rounds of mode %q cannot be played: %s", name, s.Simulation.Fault)
+		return
 	}
-	c.add(stage, "rounds", s.mode.Name, Fail, nil, what, s.mode.Name, s.tally.hidden)
-}
-
-// gather simulates a mode until its RTP is proved or MaxRounds is reached.
-func (c *checker) gather(ctx context.Context, s *modeState, r *Mode, progress func(uint64)) (*tally, error) {
-	rounds := c.cfg.Rounds
-	if s.exact == nil {
-		rounds = max(rounds, min(c.cfg.MaxRounds, c.unseen(s)))
-	}
-	t, err := c.play(ctx, s, c.cfg.Seed, rounds, progress)
-	for err == nil && s.exact == nil && t.hidden == nil && c.failed() == 0 {
-		have := t.res.Rounds
-		more := min(c.needed(s, t), c.cfg.MaxRounds)
-		if more <= have {
-			break
+	if t.Total.Rounds == 0 {
+		if t = s.pilot; t == nil {
+			c.add(StageSimulate, "rounds", name, Unproved, nil, "no round of mode %q was simulated: %s", name, c.remedy())
+			return
 		}
-		err = c.more(ctx, s, r, t, more-have, func(done uint64) { progress(have + done) })
 	}
-	return t, err
-}
-
-// more simulates further rounds with the next seed and adds them to t.
-func (c *checker) more(ctx context.Context, s *modeState, r *Mode, t *tally, rounds uint64, progress func(uint64)) error {
-	seed := c.cfg.Seed ^ 0x9e3779b97f4a7c15*uint64(1+len(t.again)) // distinct, but derived from the first seed
-	next, err := c.play(ctx, s, seed, rounds, progress)
-	if err == nil {
-		t.add(next, r.CostMinor)
-	}
-	return err
-}
-
-// play simulates one mode with a seed.
-func (c *checker) play(ctx context.Context, s *modeState, seed, rounds uint64, progress func(uint64)) (*tally, error) {
-	t := newTally(seed, rounds)
-	var err error
-	t.res, err = proof.Simulate(ctx, c.game, proof.SimulateConfig{
-		Mode: s.mode.Name, StakeMinor: c.game.Manifest().StakeMultipleMinor, Rounds: rounds, Seed: seed, Workers: c.cfg.Workers,
-		Strata:  s.exact == nil,
-		Stakes:  func(random *rand.Rand) int64 { return c.likelyStake(random, s.mode) },
-		Observe: t.observe, Progress: func(done, _ uint64) { progress(done) },
-	})
-	if (errors.Is(err, proof.ErrHiddenState) || errors.Is(err, proof.ErrStake)) && t.res.Rounds == rounds {
-		t.hidden, err = err, nil // the results are still complete
-	}
-	return t, err
-}
-
-func measured(t *tally, costMinor, stakeMinor int64) *Measured {
-	r := t.res
-	half := z999 * r.SE
-	return &Measured{
-		Rounds: r.Rounds, Seed: t.seed, RTP: r.RTP, RTPCI99: r.RTPCI99, RTPCI999: [2]float64{r.RTP - half, r.RTP + half},
-		HitFrequency: r.HitFrequency, SD: r.SD, MaxWinX: r.MaxWinX * float64(costMinor) / float64(stakeMinor),
-		FeatureFrequency: r.FeatureFrequency, StepsMax: uint64(t.steps), OutcomeDigest: hex.EncodeToString(r.OutcomeDigest[:]),
-		Convergence: t.convergence(float64(costMinor)), Again: t.again,
-	}
-}
-
-// distribution returns the best available distribution of wins. It prefers the exact
-// one. Next is the PAR sheet's, which includes very rare prizes, provided that the
-// simulation agrees with it. The last resort is the simulated one.
-func (s *modeState) distribution(p *PARMode, costMinor, stakeMinor int64) *Distribution {
-	d := &Distribution{CostMinor: costMinor}
+	s.tally = t
+	r.Simulated = measured(t, r.CostMinor, r.StakeMinor)
+	r.FuelMax, r.DrawsMax = t.Total.FuelMax, uint64(t.DrawsMax)
+	c.r.Fuel.Max = max(c.r.Fuel.Max, t.Total.FuelMax)
 	switch {
-	case s.exact != nil && s.exact.Wins != nil:
-		d.Source = "exact"
-		for _, w := range s.exact.Wins {
-			point := Point{WinMinor: w.WinMinor, Probability: float(w.Probability)}
-			if w.Probability.Denom().BitLen() <= maxPointBits {
-				point.Num, point.Den = w.Probability.Num().String(), w.Probability.Denom().String()
-			}
-			d.Points = append(d.Points, point)
-		}
-	case p != nil && s.agrees && s.fromSheet(d, p, stakeMinor):
-		return d
-	case s.tally != nil:
-		d.Source = "simulated"
-		for win, n := range s.tally.wins {
-			d.Points = append(d.Points, Point{WinMinor: win, Probability: float64(n) / float64(s.tally.res.Rounds)})
-		}
-		slices.SortFunc(d.Points, func(a, b Point) int { return compare(a.WinMinor, b.WinMinor) })
+	case t.AtOtherStake:
+		c.add(StageSimulate, "rounds", name, Fail, nil, "rounds of mode %q have different outcomes at other stakes: %s", name, t.Mismatch)
+	case t.Mismatch != "":
+		c.add(StageSimulate, "rounds", name, Fail, nil, "hidden state: outcomes in mode %q depend on which rounds ran before: %s", name, t.Mismatch)
+	case !s.Simulation.Done:
+		c.add(StageSimulate, "rounds", name, Unproved, nil, "%d of about %d rounds of mode %q were played: %s", t.Total.Rounds, s.Simulation.Tally.Total.Rounds+modeJob{c, s}.left(), name, c.remedy())
 	default:
-		return nil
+		c.add(StageSimulate, "rounds", name, Pass, nil, "%d rounds of mode %q played on the path of real money", t.Total.Rounds, name)
 	}
-	d.merge()
-	return d
 }
 
-// fromSheet fills d from the PAR sheet's distribution, representing each range by its
-// average. It returns false if the sheet has none.
-func (s *modeState) fromSheet(d *Distribution, p *PARMode, stakeMinor int64) bool {
-	if len(p.Distribution) == 0 {
+// playBlock plays one block of a run. It is safe for concurrent use. Stakes are random
+// if the module can see them, so that it cannot predict which are tested.
+//
+// Modes that were too large to enumerate use stratified sampling. The others use plain
+// sampling, so `studio simulate` can reproduce their outcome digest from the seed.
+func (c *checker) playBlock(ctx context.Context, s *modeState, r *run, index int) *playedBlock {
+	b := &playedBlock{}
+	cfg := proof.SimulateConfig{Mode: s.mode.Name, StakeMinor: s.report.StakeMinor, Rounds: r.Rounds, Seed: r.Seed, Strata: s.exact == nil, Observe: b.observe}
+	if c.variesStakes() {
+		cfg.Stakes = func(random *rand.Rand) int64 { return c.likelyStake(random, s.mode) }
+	}
+	b.block, b.err = proof.PlayBlock(ctx, c.game, cfg, index)
+	return b
+}
+
+// modeJob simulates a mode with the declared strategy, one block at a time.
+type modeJob struct {
+	c *checker
+	s *modeState
+}
+
+func (j modeJob) steps() uint64 { return j.s.Simulation.Tally.steps() }
+
+func (j modeJob) left() uint64 {
+	t := j.s.Simulation.Tally
+	switch {
+	case j.s.Simulation.Done:
+		return 0
+	case j.s.exact != nil:
+		return t.current().left()
+	case t.Total.Rounds == 0 && j.s.pilot != nil:
+		return j.c.predictedRounds(j.s, j.s.pilot)
+	}
+	left := max(j.c.predictedRounds(j.s, t), t.Total.Rounds) - t.Total.Rounds
+	if t.current().Optional {
+		return left
+	}
+	return max(left, t.current().left())
+}
+
+func (j modeJob) cost() float64 {
+	if j.s.Simulation.Speed.Rounds == 0 {
+		return j.s.pilotSpeed.cost()
+	}
+	return j.s.Simulation.Speed.cost()
+}
+
+// advance adds one block. It plays one per worker and keeps the others for later calls,
+// so that the number of workers does not affect when the simulation stops.
+func (j modeJob) advance(ctx context.Context) error {
+	if len(j.s.played) == 0 {
+		r := j.s.Simulation.Tally.current()
+		// Start small, so that one slow mode cannot spend the whole budget at once.
+		workers := min(uint64(j.c.cfg.Workers), 2+j.s.Simulation.Tally.Total.Rounds/proof.BlockRounds)
+		rounds := min(r.left(), workers*proof.BlockRounds)
+		blocks := make([]*playedBlock, (rounds-1)/proof.BlockRounds+1)
+		took, err := j.c.parallel(ctx, len(blocks), func(ctx context.Context, i int) {
+			blocks[i] = j.c.playBlock(ctx, j.s, r, int(r.Result.Rounds/proof.BlockRounds)+i)
+		})
+		if err != nil {
+			return err
+		}
+		j.s.played = blocks
+		j.s.Simulation.Speed.add(rounds, took)
+	}
+	j.addBlock()
+	return nil
+}
+
+func (j modeJob) addBlock() {
+	c, s, sim, t := j.c, j.s, &j.s.Simulation, j.s.Simulation.Tally
+	if err := t.add(s.played[0]); err != nil {
+		sim.Fault = err.Error()
+	}
+	s.played = s.played[1:]
+	if t.Choices && s.exact == nil && c.m != nil && s.Comparison == nil {
+		s.Comparison = &comparison{}
+	}
+	switch r := t.current(); {
+	case sim.Fault != "" || t.Mismatch != "" || j.failsTwice():
+		sim.Wrong, sim.Done, s.played = true, true, nil
+	case r.left() == 0 || r.Optional && c.enough(s, t):
+		sim.Done, s.played = !j.extend(), nil
+	}
+}
+
+// failsTwice tests the statistics whenever the number of rounds has doubled, and reports
+// whether two tests in a row have failed.
+func (j modeJob) failsTwice() bool {
+	sim, n := &j.s.Simulation, j.s.Simulation.Tally.Total.Rounds
+	if j.c.measuring || n < max(proof.BlockRounds, 2*sim.LookedAt) {
 		return false
 	}
-	d.Source = "par"
-	for _, one := range cellsOf(p) {
-		win := float(new(big.Rat).Mul(one.win, new(big.Rat).SetInt64(stakeMinor)))
-		point := Point{WinMinor: int64(math.Round(win)), Probability: float(one.probability)}
-		d.Merged = d.Merged || !one.single
-		if last := len(d.Points) - 1; last >= 0 && d.Points[last].WinMinor == point.WinMinor {
-			d.Points[last].Probability += point.Probability
-			continue
-		}
-		d.Points = append(d.Points, point)
+	before := sim.Suspect
+	sim.LookedAt, sim.Suspect = n, anyFlag(j.c.flags(j.s, sim.Tally), Fail)
+	return before && sim.Suspect
+}
+
+// extend starts another run if the RTP is not proved yet or an outlier must be retested.
+func (j modeJob) extend() bool {
+	c, s, sim, t := j.c, j.s, &j.s.Simulation, j.s.Simulation.Tally
+	have := t.Total.Rounds
+	room := max(c.cfg.MaxRounds, have) - have
+	if s.exact == nil && room > 0 && !c.enough(s, t) && !c.failing() {
+		t.extend(min(room, max(c.needed(s, t)-have, have/8)), true)
+		return true
 	}
-	d.merge()
+	if c.measuring {
+		return false
+	}
+	flags := slices.DeleteFunc(c.flags(s, t), func(f flag) bool { return f.verdict == Pass || f.settled })
+	switch {
+	case sim.Retests == 0 && len(flags) > 0:
+		for _, f := range flags {
+			sim.Outliers = append(sim.Outliers, f.name)
+		}
+		t.extend(have, false)
+	case sim.Retests == 1 && room > 0 && anyFlag(flags, Unproved) && !anyFlag(flags, Fail):
+		t.extend(min(room, have), false)
+	default:
+		sim.Wrong = anyFlag(flags, Fail)
+		return false
+	}
+	sim.Retests++
 	return true
 }
 
-func compare(a, b int64) int {
-	switch {
-	case a < b:
-		return -1
-	case a > b:
-		return 1
-	}
-	return 0
-}
-
-// maxPointBits limits the size of a denominator in the report. Longer fractions would
-// add megabytes of useless digits.
-const maxPointBits = 256
-
-// merge combines neighbouring points until at most MaxPoints remain. It never merges
-// the first point (no win) or the last (the largest win).
-func (d *Distribution) merge() {
-	for len(d.Points) > MaxPoints {
-		d.Merged = true
-		last := len(d.Points) - 1
-		list := []Point{d.Points[0]}
-		for i := 1; i < last; i += 2 {
-			a := d.Points[i]
-			if i+1 < last {
-				b := d.Points[i+1]
-				p := a.Probability + b.Probability
-				a = Point{WinMinor: int64(math.Round((float64(a.WinMinor)*a.Probability + float64(b.WinMinor)*b.Probability) / p)), Probability: p}
-			}
-			a.Num, a.Den = "", ""
-			list = append(list, a)
-		}
-		d.Points = append(list, d.Points[last])
+func measured(t *tally, costMinor, stakeMinor int64) *Measured {
+	r := t.Total
+	half := z999 * r.SE
+	return &Measured{
+		Rounds: r.Rounds, Seed: t.Runs[0].Seed, RTP: r.RTP, RTPCI99: r.RTPCI99, RTPCI999: [2]float64{r.RTP - half, r.RTP + half},
+		HitFrequency: r.HitFrequency, SD: r.SD, MaxWinX: r.MaxWinX * float64(costMinor) / float64(stakeMinor),
+		FeatureFrequency: r.FeatureFrequency, StepsMax: uint64(t.StepsMax), OutcomeDigest: hex.EncodeToString(r.OutcomeDigest[:]),
+		Convergence: t.convergence(float64(costMinor)), Again: t.again(),
 	}
 }

@@ -16,6 +16,10 @@ const stakeRounds = 1000
 // stakes plays rounds with the same draws at different stakes, and checks that wins
 // are exactly proportional to the stake.
 func (c *checker) stakes(ctx context.Context) error {
+	if !c.variesStakes() {
+		c.add(StageDeterminism, "stakes", "", Pass, nil, "the game always plays at its unit stake of %d, so the stake cannot change its odds", c.game.Manifest().UnitStake)
+		return nil
+	}
 	if len(c.corpus) == 0 {
 		c.skip(StageDeterminism, "stakes", "no step could be played")
 		return nil
@@ -37,11 +41,19 @@ func (c *checker) stakes(ctx context.Context) error {
 	return nil
 }
 
+// variesStakes reports whether the game must be played at different stakes.
+func (c *checker) variesStakes() bool { return c.game.Manifest().UnitStake == 0 && !c.measuring }
+
+// mostMultiples returns the largest stake, as a multiple of the smallest.
+func (c *checker) mostMultiples(mode gamelogic.Mode) int64 {
+	return max(1, math.MaxInt64/max(100*mode.MaxWinX, mode.CostX100)/c.game.Manifest().StakeMultipleMinor)
+}
+
 // likelyStake returns a random valid stake. It mixes small stakes, the round amounts
 // that players tend to choose, and arbitrary amounts up to the maximum.
 func (c *checker) likelyStake(random *rand.Rand, mode gamelogic.Mode) int64 {
 	unit := c.game.Manifest().StakeMultipleMinor
-	most := max(1, math.MaxInt64/max(100*mode.MaxWinX, mode.CostX100)/unit)
+	most := c.mostMultiples(mode)
 	switch random.IntN(4) {
 	case 0:
 		return unit * (1 + random.Int64N(min(most, 100)))

@@ -1,7 +1,6 @@
 package gate
 
 import (
-	"context"
 	"fmt"
 	"math"
 	"math/big"
@@ -97,96 +96,120 @@ type flag struct {
 	verdict      Verdict
 	name, detail string
 	figures      []Figure
+	settled      bool // more rounds would not change the verdict
 }
 
-// againstSimulated compares the simulated statistics with their expected values. If
-// any is an outlier, it doubles the number of rounds and tests again. The check then
-// fails only if the difference is too large to be chance.
-func (c *checker) againstSimulated(ctx context.Context, s *modeState, r *Mode) error {
-	if s.tally == nil {
-		return nil
+func newFlag(verdict Verdict, name, detail string, figures []Figure) flag {
+	return flag{verdict: verdict, name: name, detail: detail, figures: figures}
+}
+
+func anyFlag(flags []flag, v Verdict) bool {
+	return slices.ContainsFunc(flags, func(f flag) bool { return f.verdict == v })
+}
+
+// againstSimulated reports how the simulated statistics compare with their expected
+// values. Outliers have already been retested with twice the rounds.
+func (c *checker) againstSimulated(s *modeState) {
+	if s.tally == nil || s.tally == s.pilot { // a pilot is too short to test
+		return
 	}
-	flags, passed := c.flags(s, r, s.tally)
-	if len(flags) > 0 {
-		first, reported := flags, s.tally.hidden != nil
-		if err := c.more(ctx, s, r, s.tally, s.tally.res.Rounds, func(done uint64) { c.progress(StageSimulate, done, c.cfg.Rounds) }); err != nil {
-			if ctx.Err() != nil {
-				return context.Cause(ctx)
-			}
-			c.add(StageFigures, "rounds", s.mode.Name, Fail, nil, "additional rounds of mode %q cannot be played: %v", s.mode.Name, err)
-			return nil
-		}
-		if s.tally.hidden != nil && !reported {
-			c.reportReplayMismatch(StageFigures, s)
-		}
-		r.Simulated = measured(s.tally, r.CostMinor, r.StakeMinor)
-		flags, passed = c.flags(s, r, s.tally)
-		for i := range passed {
-			if slices.ContainsFunc(first, func(x flag) bool { return x.name == passed[i].name }) {
-				passed[i].detail += "; the first half of these rounds was outside the interval by chance"
-			}
-		}
-	}
-	for _, f := range flags {
+	for _, f := range c.flags(s, s.tally) {
 		switch {
-		case f.name == "simulated-rtp" && f.verdict == Warn && !c.rulesOutMargin(s):
-			f.verdict = Unproved
-			f.detail += "; there are too few rounds to distinguish chance from an RTP that is off by the margin: allow more rounds"
-		case f.verdict == Warn:
+		case f.verdict == Warn && !f.settled:
 			f.detail += "; chance can explain this"
-		case f.name == "simulated-rtp" && c.couldBeUnseen(s, s.tally):
-			f.verdict = Unproved
-			f.detail += "; a prize up to max_win_x that is too rare to be observed could explain the difference: add a win distribution to the PAR sheet, or use fewer draws so that the game can be enumerated"
+		case f.verdict == Pass && slices.Contains(s.Simulation.Outliers, f.name):
+			f.detail += "; the first part of these rounds was outside the interval by chance"
 		}
+		s.agrees = s.agrees || f.name == "prizes" && f.verdict == Pass
 		c.add(StageFigures, f.name, s.mode.Name, f.verdict, f.figures, "%s", f.detail)
-	}
-	for _, f := range passed {
-		s.agrees = s.agrees || f.name == "prizes"
-		c.add(StageFigures, f.name, s.mode.Name, Pass, f.figures, "%s", f.detail)
 	}
 	if s.cells == nil {
 		c.add(StageFigures, "prizes", s.mode.Name, Skip, nil, "not asked: mode %q is too large to enumerate, and the PAR sheet has no win distribution to compare with", s.mode.Name)
 	}
-	return nil
 }
 
-// flags tests the statistics of a simulation, and returns those that were flagged and
-// those that passed.
-func (c *checker) flags(s *modeState, r *Mode, t *tally) (flags, passed []flag) {
-	put := func(f flag) {
-		if f.verdict != Pass {
-			flags = append(flags, f)
-		} else {
-			passed = append(passed, f)
+// flags tests all statistics of a simulation. If the sheet seems to be sampled but does
+// not say so, an outlier that sampling explains is only a warning.
+func (c *checker) flags(s *modeState, t *tally) []flag {
+	var stated, likely float64
+	if p := c.sheetMode(s); p != nil && s.exact == nil {
+		stated, likely = float64(p.SampledRounds), p.likelySampleSize()
+	}
+	flags := c.otherFlags(s, t, stated)
+	if likely != stated && (anyFlag(flags, Warn) || anyFlag(flags, Fail)) {
+		lenient := c.otherFlags(s, t, likely)
+		for i := range flags {
+			f := &flags[i]
+			unexplained := slices.ContainsFunc(lenient, func(x flag) bool { return x.name == f.name && x.verdict == Fail })
+			// A short simulation has the larger error of the two, and is simply retested.
+			if f.verdict != Pass && !unexplained && (f.verdict == Fail || float64(t.Total.Rounds) > likely) {
+				f.verdict, f.settled = Warn, float64(t.Total.Rounds) > likely
+				f.detail += "; if the PAR sheet comes from a simulation, state its length as sampled_rounds"
+			}
 		}
 	}
-	n, name := float64(t.res.Rounds), s.mode.Name
-	rtp, hit, sd, from := c.expected(s, t)
-	g := gap{distance: math.Abs(t.res.RTP - rtp), se: sd / math.Sqrt(n), slack: 1e-12}
+	return append([]flag{c.rtpFlag(s, t)}, flags...)
+}
+
+// rtpFlag tests the simulated RTP. Nothing in the sheet can make it pass an RTP that may
+// be off by the margin.
+func (c *checker) rtpFlag(s *modeState, t *tally) flag {
+	n, p := float64(t.Total.Rounds), c.sheetMode(s)
+	rtp, _, sd, from := c.expected(s, t)
+	g := gap{distance: math.Abs(t.Total.RTP - rtp), se: sd / math.Sqrt(n), slack: 1e-12}
 	if s.exact != nil { // a measured standard deviation already includes the jackpots that occurred
-		g.jump = jump(t.res.RTP, rtp, t.res.MaxWinX, n)
+		g.jump = jump(t.Total.RTP, rtp, t.Total.MaxWinX, n)
 	}
-	half := g.half()
-	put(flag{
-		g.verdict(), "simulated-rtp", fmt.Sprintf("mode %q returned %.6f in %d rounds of %s, %s is %.6f and 99.9 %% of such runs are within %.6f", name, t.res.RTP, t.res.Rounds, t.seeds(), from, rtp, half),
-		[]Figure{{"simulated", fmt.Sprintf("%.9f", t.res.RTP)}, {"expected", fmt.Sprintf("%.9f", rtp)}, {"half_width_999", fmt.Sprintf("%.9f", half)}},
-	})
+	f := newFlag(
+		g.verdict(), "simulated-rtp", fmt.Sprintf("mode %q returned %.6f in %d rounds of %s, %s is %.6f and 99.9 %% of such runs are within %.6f", s.mode.Name, t.Total.RTP, t.Total.Rounds, t.seeds(), from, rtp, g.half()),
+		[]Figure{{"simulated", fmt.Sprintf("%.9f", t.Total.RTP)}, {"expected", fmt.Sprintf("%.9f", rtp)}, {"half_width_999", fmt.Sprintf("%.9f", g.half())}},
+	)
+	// The sheet's sample need not have been stratified.
+	plain := gap{distance: g.distance, se: max(sd, t.Total.SD) / math.Sqrt(n)}
+	explains := func(sample float64) bool {
+		return sample > 0 && plain.sampled(n, sample, mostPerCost(s)).verdict() != Fail
+	}
+	switch withinMargin := g.distance+g.half() <= c.margin && t.Total.Rounds >= c.unseen(s); {
+	case f.verdict == Pass || s.exact != nil:
+	case withinMargin && (explains(p.likelySampleSize()) || c.couldBeUnseen(s, t)):
+		f.verdict, f.settled = Warn, true
+		f.detail += "; the difference is within the margin, and sampling error can explain it"
+	case f.verdict == Warn && !c.rulesOutMargin(s, t):
+		f.verdict = Unproved
+		f.detail += "; there are too few rounds to distinguish chance from an RTP that is off by the margin: " + c.remedy()
+	case f.verdict == Warn:
+	case c.couldBeUnseen(s, t):
+		f.verdict = Unproved
+		f.detail += "; a prize up to max_win_x that is too rare to be observed could explain the difference: add a win distribution to the PAR sheet, or use fewer draws so that the game can be enumerated"
+	case explains(p.sampleSize()) && g.distance-zFail*g.se <= c.margin:
+		f.verdict, f.settled = Unproved, true
+		f.detail += "; the PAR sheet comes from too few rounds to give the RTP to within the margin: measure it with more"
+	}
+	return f
+}
+
+// otherFlags tests the statistics other than the RTP. sample is the number of rounds
+// behind the expected values, or 0 if they are exact.
+func (c *checker) otherFlags(s *modeState, t *tally, sample float64) (flags []flag) {
+	put := func(f flag) { flags = append(flags, f) }
+	n, name, r := float64(t.Total.Rounds), s.mode.Name, s.report
+	_, hit, _, from := c.expected(s, t)
 	off := 0.0 // rounding error of the declared value; it also adds to the variance
 	if s.exact == nil {
 		off = float(tolerance(s.mode.HitFrequency))
 	}
-	g = gap{distance: math.Abs(t.res.HitFrequency - hit), se: math.Sqrt((hit*(1-hit) + off) / n), slack: off + 1e-9, jump: jump(t.res.HitFrequency, hit, 1, n)}
-	half = g.half()
-	put(flag{
-		g.verdict(), "simulated-hit-frequency", fmt.Sprintf("%.6f of the rounds of mode %q pay with %s, %s is %.6f and 99.9 %% of such runs are within %.6f", t.res.HitFrequency, name, t.seeds(), from, hit, half),
-		[]Figure{{"simulated", fmt.Sprintf("%.9f", t.res.HitFrequency)}, {"expected", fmt.Sprintf("%.9f", hit)}, {"half_width_999", fmt.Sprintf("%.9f", half)}},
-	})
+	g := gap{distance: math.Abs(t.Total.HitFrequency - hit), se: math.Sqrt((hit*(1-hit) + off) / n), slack: off + 1e-9, jump: jump(t.Total.HitFrequency, hit, 1, n)}.sampled(n, sample, 1)
+	half := g.half()
+	put(newFlag(
+		g.verdict(), "simulated-hit-frequency", fmt.Sprintf("%.6f of the rounds of mode %q pay with %s, %s is %.6f and 99.9 %% of such runs are within %.6f", t.Total.HitFrequency, name, t.seeds(), from, hit, half),
+		[]Figure{{"simulated", fmt.Sprintf("%.9f", t.Total.HitFrequency)}, {"expected", fmt.Sprintf("%.9f", hit)}, {"half_width_999", fmt.Sprintf("%.9f", half)}},
+	))
 	if s.cells != nil {
-		put(c.chiSquare(s, r, t))
+		put(c.chiSquare(s, r, t, sample))
 	}
-	c.features(s, r, t, put)
-	c.sharesClaimed(s, r, t, put)
-	return flags, passed
+	c.features(s, r, t, sample, put)
+	c.sharesClaimed(s, r, t, sample, put)
+	return flags
 }
 
 // expected returns the exact figures if they are known, and the declared ones
@@ -201,25 +224,31 @@ func (c *checker) expected(s *modeState, t *tally) (rtp, hit, sd float64, from s
 }
 
 // chiSquare tests the observed frequency of each prize against the expected one.
-func (c *checker) chiSquare(s *modeState, r *Mode, t *tally) flag {
-	seen := make([]float64, len(s.cells))
-	for _, win := range sortedWins(t.wins) {
+func (c *checker) chiSquare(s *modeState, r *Mode, t *tally, sample float64) flag {
+	cells, seen := slices.Clip(s.cells), make([]float64, len(s.cells))
+	for _, win := range sortedWins(t.Wins) {
 		i := find(s.cells, win, r.StakeMinor)
-		if i < 0 || s.cells[i].probability.Sign() == 0 {
-			return flag{
-				Fail, "prizes", fmt.Sprintf("mode %q paid %d minor units at a stake of %d with %s, but that win is not in the distribution", s.mode.Name, win, r.StakeMinor, t.seeds()),
-				[]Figure{{"win_minor", fmt.Sprint(win)}, {"rounds", fmt.Sprint(t.wins[win])}},
-			}
+		if i < 0 && sample > 0 { // a sample misses rare wins
+			i, cells, seen = len(cells), append(cells, cell{to: big.NewRat(win, r.StakeMinor), probability: new(big.Rat)}), append(seen, 0)
 		}
-		seen[i] += float64(t.wins[win])
+		if i < 0 || sample == 0 && s.cells[i].probability.Sign() == 0 {
+			return newFlag(
+				Fail, "prizes", fmt.Sprintf("mode %q paid %d minor units at a stake of %d with %s, but that win is not in the distribution", s.mode.Name, win, r.StakeMinor, t.seeds()),
+				[]Figure{{"win_minor", fmt.Sprint(win)}, {"rounds", fmt.Sprint(t.Wins[win])}},
+			)
+		}
+		seen[i] += float64(t.Wins[win])
 	}
-	statistic, groups := pooled(s.cells, seen, float64(t.res.Rounds))
+	statistic, groups := pooled(s.cells, seen, float64(t.Total.Rounds))
+	if sample > 0 {
+		statistic, groups = twoSamples(cells, seen, float64(t.Total.Rounds), sample)
+	}
 	p := chiTail(statistic, groups-1)
 	limit := alpha / float64(len(c.modes))
-	f := flag{
+	f := newFlag(
 		Pass, "prizes", fmt.Sprintf("the wins of mode %q with %s against the %s distribution: chi-square %.2f over %d cells, p = %.3g", s.mode.Name, t.seeds(), s.source, statistic, groups, p),
 		[]Figure{{"chi_square", fmt.Sprintf("%.4f", statistic)}, {"cells", fmt.Sprint(groups)}, {"p", fmt.Sprintf("%.6g", p)}, {"limit", fmt.Sprintf("%.3g", limit)}},
-	}
+	)
 	if p < limit {
 		f.verdict = Fail
 	}

@@ -35,6 +35,7 @@ func tableAndSheet(t *testing.T) (file, sheet []byte) {
 }
 
 func TestCheck_Table(t *testing.T) {
+	t.Parallel()
 	file, sheet := tableAndSheet(t)
 	r, err := gate.Check(t.Context(), gate.Config{Wasm: file, PAR: sheet, Rounds: 20_000, Seed: 1})
 	if err != nil {
@@ -70,6 +71,7 @@ func swapped(t *testing.T, file []byte) []byte {
 
 // A sheet that says something else than the weights does not pass.
 func TestCheck_TableRefuses(t *testing.T) {
+	t.Parallel()
 	file, sheet := tableAndSheet(t)
 	for name, c := range map[string]struct {
 		file, sheet []byte

@@ -43,6 +43,14 @@ func writeText(w io.Writer, r *Report) error {
 		}
 		p.err = t.Flush()
 	}
+	for _, m := range r.Modes {
+		if len(m.Strategies) > 0 {
+			p.printf("\nstrategies of mode %s: RTP and 99.9 %% interval\n", m.Mode)
+		}
+		for _, s := range m.Strategies {
+			p.printf("  %s  %.4f  %.4f to %.4f  %s\n", mark(s.Verdict), s.RTP, s.RTPCI999[0], s.RTPCI999[1], s.Name)
+		}
+	}
 	for _, s := range Stages() {
 		first := true
 		for _, c := range r.Checks {
@@ -56,13 +64,20 @@ func writeText(w io.Writer, r *Report) error {
 			p.printf("  %s  %s\n", mark(c.Verdict), c.Detail)
 		}
 	}
+	for i, c := range r.evidence() {
+		if i == 0 {
+			p.printf("\nShown by simulation:\n")
+		}
+		p.printf("  %s\n", c.Detail)
+	}
+	p.printf("\n%s\n", r.Summary())
 	list := r.Failures()
 	switch open := r.Open(); {
 	case len(list) > 0:
 		p.printf("\nThe module FAILS %d checks:\n", len(list))
 	case len(open) > 0:
 		list = open
-		p.printf("\nThe module is NOT PROVED, for %d reasons:\n", len(open))
+		p.printf("\nThe module NEEDS REVIEW. No fault was found, but these points are open:\n")
 	default:
 		p.printf("\nThe module PASSES.\n")
 	}

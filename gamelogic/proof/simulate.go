@@ -251,17 +251,21 @@ func (r *run) work(ctx context.Context, open <-chan int, results chan<- finished
 	}
 }
 
+// digestHeader returns what the outcome digest covers before the digests of the blocks.
+func (r *run) digestHeader() []byte {
+	digest := r.g.Digest()
+	b := field(append(field(nil, []byte(domainOutcome)), digest[:]...), []byte(r.cfg.Mode))
+	for _, v := range []uint64{uint64(r.cfg.StakeMinor), r.cfg.Seed, r.cfg.Rounds} {
+		b = binary.BigEndian.AppendUint64(b, v)
+	}
+	return b
+}
+
 // result combines the blocks, in order, into the final result.
 func (r *run) result(costMinor int64) (SimulateResult, error) {
 	total := &block{}
 	h := sha256.New()
-	h.Write(field(nil, []byte(domainOutcome)))
-	digest := r.g.Digest()
-	h.Write(digest[:])
-	h.Write(field(nil, []byte(r.cfg.Mode)))
-	for _, v := range []uint64{uint64(r.cfg.StakeMinor), r.cfg.Seed, r.cfg.Rounds} {
-		h.Write(binary.BigEndian.AppendUint64(nil, v))
-	}
+	h.Write(r.digestHeader())
 	for _, b := range r.blocks {
 		if err := total.add(b); err != nil {
 			return SimulateResult{}, err
@@ -270,7 +274,7 @@ func (r *run) result(costMinor int64) (SimulateResult, error) {
 		h.Write(raw)
 	}
 	res := total.figures(costMinor)
-	res.ModuleDigest = digest
+	res.ModuleDigest = r.g.Digest()
 	h.Sum(res.OutcomeDigest[:0])
 	return res, nil
 }

@@ -29,7 +29,9 @@ func (w *walk) survey(ctx context.Context) (Size, error) {
 	}
 	defer leakChecker.close()
 	stream := gamelogic.NewStream(simulationSeed(0), w.m.Digest(), 0)
+	sample := treeSample{}
 	for steps := 0; steps < surveySteps; {
+		at := 0
 		st := gamelogic.Step{Mode: w.cfg.Mode, Action: w.m.Manifest().Actions[0].Name, StakeMinor: w.cfg.StakeMinor}
 		for range gamelogic.MaxRoundSteps {
 			st.Draws = stream.Step()
@@ -44,10 +46,11 @@ func (w *walk) survey(ctx context.Context) (Size, error) {
 			if err != nil {
 				return w.size(), fmt.Errorf("survey: %w", err)
 			}
+			sample.add(sampledAction{at, st.Action, st.Choice}, width(st.Draws.Log()))
 			if out.Closed {
 				break
 			}
-			w.positionOf(out.State, out.NextActions)
+			at = w.positionOf(out.State, out.NextActions)
 			st.State, st.WonMinor = out.State, st.WonMinor+out.WinMinor
 			st.Action = out.NextActions[steps%len(out.NextActions)]
 			st.Choice = uint32(steps) % choices(w.m, st.Action)
@@ -56,6 +59,7 @@ func (w *walk) survey(ctx context.Context) (Size, error) {
 			return w.size(), err
 		}
 	}
+	w.sampledLeaves = sample.leaves()
 	probe := w.newWalker(sim)
 	for i, a := range w.fresh {
 		if err := probe.probe(a); err != nil {
@@ -63,6 +67,9 @@ func (w *walk) survey(ctx context.Context) (Size, error) {
 		}
 		if w.tooLarge(w.size()) != nil && probe.affordable(w.fresh[:i+1]) != nil {
 			return w.size(), nil // the full enumeration returns ErrTooLarge later
+		}
+		if w.sampledLeaves > w.cfg.MaxLeaves {
+			return Size{w.size().States, w.sampledLeaves}, nil
 		}
 	}
 	return w.size(), nil

@@ -60,6 +60,8 @@ type walk struct {
 	m    *gamelogic.Module
 	cfg  ExactConfig
 	work *work // queue for the current batch of actions
+	// sampledLeaves is the survey's lower bound on the number of draw sequences.
+	sampledLeaves uint64
 
 	mu        sync.Mutex // guards what follows; held for map reads and writes only
 	index     map[string]int
@@ -188,6 +190,9 @@ func (w *walk) all(ctx context.Context) error {
 			}
 		}
 		if err := workers[0].affordable(batch); err != nil {
+			return err
+		}
+		if err := w.tooLarge(Size{w.size().States, w.sampledLeaves}); err != nil {
 			return err
 		}
 		if err := w.actions(ctx, workers, batch); err != nil {

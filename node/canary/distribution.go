@@ -94,6 +94,11 @@ func lawOf(r *gate.Report, m *gate.Mode) (*Law, error) {
 		law.Best, _ = best.Float64()
 		law.Worst, _ = worst.Float64()
 		law.Choice = true
+	case len(m.Strategies) > 0:
+		for _, s := range m.Strategies {
+			law.Worst, law.Best = min(law.Worst, s.RTPCI999[0]), max(law.Best, s.RTPCI999[1])
+		}
+		law.Choice = true
 	case (m.Exact == nil || !m.Exact.Countable) && offersChoice(r.Manifest) && !decidesNothing(r, m.Mode):
 		return nil, nil
 	}

@@ -21,7 +21,7 @@ fi
 out=$(mktemp -d)
 trap 'rm -rf "$out"' EXIT
 status=0
-games='sizzling columbus atkins choice'
+games='sizzling columbus atkins choice magma-drop'
 set --
 for game in $games; do
   set -- "$@" "gamelogic/testdata/published/$game.ts" 0 "$out/$game.wasm"

@@ -3,9 +3,12 @@ package studio
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
+	"time"
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/internal/durable"
@@ -13,15 +16,17 @@ import (
 
 // Check holds the flags of `edgereel studio check`.
 type Check struct {
-	Module    string `arg:"" help:"The module." placeholder:"M.wasm" type:"existingfile"`
-	Par       string `help:"The PAR sheet, as games/README.md describes it." placeholder:"par.json" type:"existingfile"`
-	Rounds    Count  `help:"Rounds to simulate in each mode, such as 1e8; default is as many as are needed to prove the RTP." placeholder:"N"`
-	Margin    string `help:"Largest shortfall from the declared RTP that may go undetected." default:"0.005" placeholder:"RTP"`
-	Seed      uint64 `help:"The same seed gives the same report on any machine." default:"1"`
-	Floor     string `help:"Minimum RTP that the jurisdiction allows, such as 0.85." placeholder:"RTP"`
-	MaxLeaves Count  `help:"Skip exact enumeration of modes with more draw sequences than this." default:"1e8"`
-	Report    string `help:"Write the report as one HTML file too." placeholder:"FILE.html" type:"path"`
-	JSON      bool   `help:"Print JSON, see docs/cli-json.md."`
+	Module     string        `arg:"" help:"The module." placeholder:"M.wasm" type:"existingfile"`
+	Par        string        `help:"The PAR sheet, as games/README.md describes it." placeholder:"par.json" type:"existingfile"`
+	Rounds     Count         `help:"Rounds to simulate in each mode, such as 1e8; default is as many as are needed to prove the RTP." placeholder:"N"`
+	Margin     string        `help:"Largest shortfall from the declared RTP that may go undetected." default:"0.005" placeholder:"RTP"`
+	Seed       uint64        `help:"The same seed gives the same report on any machine." default:"1"`
+	Floor      string        `help:"Minimum RTP that the jurisdiction allows, such as 0.85." placeholder:"RTP"`
+	MaxLeaves  Count         `help:"Skip exact enumeration of modes with more draw sequences than this." default:"1e8"`
+	Budget     time.Duration `help:"CPU time after which the check ends with what it has shown, such as 30m; default is no limit." placeholder:"TIME"`
+	Checkpoint string        `help:"Save progress to this file, and resume from it if it exists." placeholder:"FILE" type:"path"`
+	Report     string        `help:"Write the report as one HTML file too." placeholder:"FILE.html" type:"path"`
+	JSON       bool          `help:"Print JSON, see docs/cli-json.md."`
 }
 
 // Help is shown by --help.
@@ -33,15 +38,16 @@ compares the declared figures with exact and simulated ones, runs a chi-square
 test on the prizes, and checks the use of fuel and draws. If a statistic is
 flagged, the number of rounds is doubled and the combined result decides.
 
-The report contains no timestamps or host names, so reports can be compared byte
-for byte.
+A long check prints an estimate of its duration first. Unless the budget runs
+out, the same flags give the same report. See docs/game-checks.md.
 
-Exit codes: 0 passed, 10 failed, 11 no fault found but not enough evidence to
-pass, 2 invalid arguments, 1 any other error.
+Exit codes: 0 passed, 10 failed, 11 needs review (no fault found, but not
+enough evidence to pass), 2 invalid arguments, 1 any other error.
 
 Examples:
   edgereel studio check game.wasm --par par.json
   edgereel studio check game.wasm --par par.json --rounds 1e8 --floor 0.85 --report report.html
+  edgereel studio check game.wasm --par par.json --budget 10m --checkpoint check.state
   edgereel studio check game.wasm --par par.json --json | jq '.checks[] | select(.verdict == "fail")'`
 }
 
@@ -53,22 +59,17 @@ func (k *Check) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	}
 	cfg := gate.Config{Wasm: wasm, Rounds: uint64(k.Rounds), Seed: k.Seed, FloorRTP: k.Floor, MarginRTP: k.Margin, MaxLeaves: uint64(k.MaxLeaves)}
 	if k.Rounds == 0 {
-		cfg.MaxRounds = gate.DefaultMaxRounds
+		cfg.MaxRounds = gate.UnlimitedRounds
 	}
 	if k.Par != "" {
 		if cfg.PAR, err = os.ReadFile(k.Par); err != nil {
 			return fmt.Errorf("read the PAR sheet: %w", err)
 		}
 	}
-	var stage gate.Stage
-	var last uint64
-	cfg.Progress = func(s gate.Stage, done, total uint64) {
-		if s != stage || done < last { // progress restarts for each mode
-			stage = s
-			p.begin(string(s))
-		}
-		last = done
-		p.tell(done, max(done, total))
+	cfg.Budget = k.Budget
+	p.follow(&cfg)
+	if err := k.useCheckpoint(&cfg, p); err != nil {
+		return err
 	}
 	r, err := gate.Check(ctx, cfg)
 	p.end()
@@ -93,6 +94,30 @@ func (k *Check) Do(ctx context.Context, out io.Writer, p *Progress) error {
 		return ErrNo
 	}
 	return err
+}
+
+// checkpointHeader starts a checkpoint file, so that no other file is overwritten.
+const checkpointHeader = "edgereel studio check checkpoint\n"
+
+// useCheckpoint makes the check resume from the checkpoint file and update it.
+func (k *Check) useCheckpoint(cfg *gate.Config, p *Progress) error {
+	if k.Checkpoint == "" {
+		return nil
+	}
+	saved, err := os.ReadFile(k.Checkpoint)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("read the checkpoint: %w", err)
+	}
+	var ours bool
+	if cfg.Resume, ours = bytes.CutPrefix(saved, []byte(checkpointHeader)); !ours && len(saved) > 0 {
+		return fmt.Errorf("%w: %s is not a checkpoint of studio check: choose another file", ErrFlag, k.Checkpoint)
+	}
+	cfg.Checkpoint = func(state []byte) {
+		if err := durable.WriteFile(k.Checkpoint, append([]byte(checkpointHeader), state...), 0o600); err != nil {
+			p.say("the checkpoint was not saved, but the check continues: %v", err)
+		}
+	}
+	return nil
 }
 
 // writeReport writes the HTML report atomically, by renaming a temporary file.

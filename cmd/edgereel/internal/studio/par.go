@@ -8,7 +8,9 @@ import (
 	"io"
 	"math/big"
 	"os"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/gate"
@@ -17,9 +19,12 @@ import (
 
 // Par holds the flags of `edgereel studio par`.
 type Par struct {
-	Module    string `arg:"" help:"The module." placeholder:"M.wasm" type:"existingfile"`
-	Out       string `help:"File to write; without it the sheet goes to standard output." short:"o" placeholder:"FILE" type:"path"`
-	MaxLeaves Count  `help:"Skip exact enumeration of modes with more draw sequences than this." default:"1e8"`
+	Module    string        `arg:"" help:"The module." placeholder:"M.wasm" type:"existingfile"`
+	Out       string        `help:"File to write; without it the sheet goes to standard output." short:"o" placeholder:"FILE" type:"path"`
+	MaxLeaves Count         `help:"Skip exact enumeration of modes with more draw sequences than this." default:"1e8"`
+	Rounds    Count         `help:"Rounds to simulate in each mode that is too large; default is as many as a check needs." placeholder:"N"`
+	Budget    time.Duration `help:"CPU time for the simulation; 0 means no limit." default:"5m"`
+	Seed      uint64        `help:"Seed of the simulation." default:"1"`
 }
 
 // Help is shown by --help.
@@ -27,13 +32,15 @@ func (*Par) Help() string {
 	return `Writes the PAR sheet of a module. It enumerates every sequence of draws in every
 mode and records the exact figures and the distribution of wins. Review the
 sheet, and add the game's design data under "design". If a mode is too large to
-enumerate, the sheet uses the manifest's figures, which studio check verifies by
-simulation.
+enumerate, it is simulated, and the sheet gives the number of rounds as
+sampled_rounds. See docs/game-checks.md.
 
-Exit codes: 0 all modes enumerated, 10 a mode is too large, 1 any other error.
+Exit codes: 0 all modes enumerated, 10 the sheet was written but a mode is too
+large to enumerate, 2 invalid arguments, 1 any other error.
 
 Examples:
   edgereel studio par game.wasm --out par.json
+  edgereel studio par game.wasm --out par.json --budget 1h
   edgereel studio check game.wasm --par par.json`
 }
 
@@ -42,6 +49,9 @@ const maxSheetWins = 2000
 
 // Do enumerates all modes and writes the PAR sheet.
 func (c *Par) Do(ctx context.Context, out io.Writer, p *Progress) error {
+	if c.Rounds != 0 && c.Rounds < gate.MinSampledRounds {
+		return fmt.Errorf("%w: --rounds must be at least %d", ErrFlag, gate.MinSampledRounds)
+	}
 	m, host, err := load(ctx, c.Module)
 	if err != nil {
 		return err
@@ -78,7 +88,7 @@ func (c *Par) sheet(ctx context.Context, game gamelogic.Game, p *Progress) (shee
 		Version: gate.PARVersion, ID: m.ID, Release: m.Release, Name: m.Name, Family: m.Family, Variant: m.Variant,
 		Method: "all sequences of draws of the module together", StakeMultipleMinor: m.StakeMultipleMinor,
 	}
-	whole = true
+	var large []string
 	for _, x := range m.Modes {
 		figures := gate.PARMode{ID: x.ID, Name: x.Name, CostX100: x.CostX100, RTP: x.RTP, HitFrequency: x.HitFrequency, MaxWinX: x.MaxWinX}
 		stakeMinor, err := stake(game, x.Name, 0)
@@ -89,8 +99,8 @@ func (c *Par) sheet(ctx context.Context, game gamelogic.Game, p *Progress) (shee
 		p.end()
 		switch {
 		case errors.Is(err, proof.ErrTooLarge):
-			whole = false
-			p.say("mode %s is too large to be counted: the sheet uses the manifest's figures", x.Name)
+			large = append(large, x.Name)
+			p.say("mode %s is too large to be counted, so it is simulated", x.Name)
 		case err != nil:
 			return nil, false, fmt.Errorf("count mode %s: %w", x.Name, err)
 		default:
@@ -101,7 +111,52 @@ func (c *Par) sheet(ctx context.Context, game gamelogic.Game, p *Progress) (shee
 		}
 		sheet.Modes = append(sheet.Modes, figures)
 	}
-	return sheet, whole, nil
+	if len(large) == 0 {
+		return sheet, true, nil
+	}
+	return sheet, false, c.measure(ctx, game, sheet, large, p)
+}
+
+// measure simulates the modes that are too large to enumerate, and records the method of
+// every mode in the sheet.
+func (c *Par) measure(ctx context.Context, game gamelogic.Game, sheet *gate.PAR, large []string, p *Progress) error {
+	cfg := gate.Config{Rounds: uint64(c.Rounds), Seed: c.Seed, Budget: c.Budget}
+	if c.Rounds == 0 {
+		cfg.MaxRounds = gate.UnlimitedRounds
+	}
+	p.follow(&cfg)
+	measured, err := gate.Measure(ctx, game, large, cfg)
+	p.end()
+	if err != nil {
+		return err
+	}
+	var methods []string
+	for i, declared := range sheet.Modes {
+		method := "enumeration of all sequences of draws"
+		switch at := slices.Index(large, declared.Name); {
+		case at < 0:
+		case measured[at].Figures.SampledRounds == 0:
+			method = "copied from the manifest, not measured"
+			p.say("mode %s was not measured before the budget ran out: raise --budget", declared.Name)
+		default:
+			m := &measured[at]
+			sheet.Modes[i] = m.Figures
+			method = fmt.Sprintf("simulation of %d rounds with seed %d, RTP %.6f ± %.6f at 99.9 %% confidence", m.Figures.SampledRounds, c.Seed, m.RTP, m.Half999)
+			if m.Figures.RTPOptimal != "" {
+				method += ", rtp_worst and rtp_optimal from fixed strategies"
+			}
+			p.say("mode %s: %s", declared.Name, method)
+			if m.Figures.RTP != declared.RTP || m.Figures.HitFrequency != declared.HitFrequency {
+				p.say("mode %s: change the manifest to rtp %s and hit_frequency %s", declared.Name, m.Figures.RTP, m.Figures.HitFrequency)
+			}
+			if !m.Precise {
+				p.say("mode %s: these figures may be too imprecise to pass studio check: raise --budget or --rounds", declared.Name)
+			}
+		}
+		methods = append(methods, declared.Name+": "+method)
+	}
+	sheet.Method = strings.Join(methods, "; ")
+	return nil
 }
 
 // fill copies a bet mode's exact statistics into its PAR sheet entry. It keeps the

@@ -1,6 +1,7 @@
 package studio
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"time"
@@ -19,6 +20,7 @@ type Progress struct {
 	tenth       uint64
 	open        bool // a live line is on the screen
 	stage       string
+	remaining   time.Duration // if not 0, replaces the time that the rate suggests
 }
 
 // begin starts a named stage and resets the progress. Named stages are reported even
@@ -26,6 +28,7 @@ type Progress struct {
 func (p *Progress) begin(stage string) {
 	p.end()
 	p.stage, p.begun, p.told, p.before, p.tenth = stage+" ", time.Time{}, time.Time{}, 0, 0
+	p.remaining = 0
 }
 
 // short is the minimum amount of work, such as a number of rounds, for which progress
@@ -48,7 +51,7 @@ func (p *Progress) tell(done, total uint64) {
 	p.told, p.tenth = now, done/(total/10+1)
 	left := "?"
 	if fresh, took := float64(done-p.before), now.Sub(p.begun).Seconds(); fresh > 0 && took > 0 {
-		left = fmt.Sprintf("%.3g a second, %s", fresh/took, time.Duration(float64(total-done)/fresh*took*float64(time.Second)).Round(time.Second))
+		left = fmt.Sprintf("%.3g a second, %s", fresh/took, cmp.Or(p.remaining, time.Duration(float64(total-done)/fresh*took*float64(time.Second))).Round(time.Second))
 	}
 	begin, end := "", "\n"
 	if p.Live {

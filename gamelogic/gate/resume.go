@@ -1,0 +1,74 @@
+package gate
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"time"
+)
+
+// stateVersion must change whenever savedState or the way in which rounds are played and
+// scheduled changes, so that older checkpoints are ignored.
+const stateVersion = 1
+
+// savedState is the content of a checkpoint. The stages before enumeration take seconds
+// and are simply repeated.
+type savedState struct {
+	Spent, Budget time.Duration
+	Modes         []savedMode
+}
+
+// savedMode holds the results of a mode that are expensive to compute.
+type savedMode struct {
+	Enumerations []*enumeration // parallel to checker.exactStakes
+	Simulation   simulation
+	Comparison   *comparison // nil unless strategies are compared
+}
+
+// checksum covers a state and everything that it depends on.
+func (c *checker) checksum(state []byte) []byte {
+	h := sha256.New()
+	fmt.Fprintf(h, "%d %s %s %d %+v\n", stateVersion, c.r.ModuleDigest, c.r.PARDigest, c.r.Meter, c.r.Asked)
+	h.Write(state)
+	return h.Sum(nil)
+}
+
+func (c *checker) checkpoint() {
+	if c.cfg.Checkpoint == nil || len(c.modes) == 0 {
+		return
+	}
+	state := savedState{Spent: c.spent(), Budget: c.cfg.Budget}
+	for _, s := range c.modes {
+		state.Modes = append(state.Modes, s.savedMode)
+	}
+	// Encoding fails only for a statistic that is not finite. The previous checkpoint
+	// then remains valid.
+	if raw, err := json.Marshal(state); err == nil {
+		c.cfg.Checkpoint(append(c.checksum(raw), raw...))
+	}
+}
+
+// resume loads Config.Resume if it belongs to this check.
+func (c *checker) resume() {
+	if len(c.cfg.Resume) < sha256.Size {
+		return
+	}
+	sum, raw := c.cfg.Resume[:sha256.Size], c.cfg.Resume[sha256.Size:]
+	var state savedState
+	if !bytes.Equal(sum, c.checksum(raw)) || json.Unmarshal(raw, &state) != nil || len(state.Modes) != len(c.modes) {
+		return
+	}
+	for i, s := range c.modes {
+		s.savedMode = state.Modes[i]
+		// With another budget, retry an enumeration that was abandoned. The simulation
+		// depends on the result of the first one, so it may have to restart too.
+		if last := len(s.Enumerations) - 1; last >= 0 && s.Enumerations[last].OverBudget && state.Budget != c.cfg.Budget {
+			if s.Enumerations = s.Enumerations[:last]; last == 0 {
+				s.savedMode = savedMode{}
+			}
+		}
+	}
+	c.clockZero = c.cfg.CPUTime() - state.Spent
+	c.published = state.Spent
+}

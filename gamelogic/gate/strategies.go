@@ -1,0 +1,230 @@
+package gate
+
+import (
+	"context"
+	"math"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/gamelogic/internal/strategy"
+)
+
+const (
+	domainStrategies = "edgereel/gate-strategies/1"
+	// turnBatches is the number of batches between decisions about what to play next.
+	turnBatches = 16
+	// leastBatches is the number of batches needed to estimate a standard error.
+	leastBatches = 64
+	// A mode that has more than maxStrategies strategies, or one of more than maxRules
+	// rules, needs review.
+	maxStrategies = 256
+	maxRules      = 16
+	// maxCombinations is the number of combinations of rules up to which all are tried.
+	maxCombinations = 32
+)
+
+// comparison is the state of the comparison of a mode's fixed strategies with its
+// declared one. Each rule is first tried alone, and then combined with others.
+type comparison struct {
+	Decisions              strategy.Decisions // reached by the declared strategy
+	Candidates             []*candidate
+	Batches, Rounds, Steps uint64
+	Speed                  speed  // of the last turn
+	Combined               bool   // the combinations have been added
+	TooMany                bool   // some strategies were left out
+	Fault                  string // why rounds cannot be played
+	Wrong, Done            bool
+}
+
+// candidate is a strategy with its gain in RTP over the declared one.
+type candidate struct {
+	Strategy         strategy.Strategy
+	Decisions        strategy.Decisions
+	Batches, Rounds  uint64
+	Sum, Square      float64 // of the gains of the batches
+	Departs, Repeats bool
+	Verdict          Verdict // empty while more rounds are needed
+}
+
+func (k *candidate) gain() (mean, se float64) {
+	n := float64(max(1, k.Batches))
+	mean = k.Sum / n
+	variance := max(0, k.Square/n-mean*mean) / max(1, n-1)
+	// The factor widens normal quantiles to about those of Student's t.
+	return mean, math.Sqrt(variance) * (1 + 7/n)
+}
+
+func (x *comparison) active() []*candidate {
+	return slices.DeleteFunc(slices.Clone(x.Candidates), func(k *candidate) bool { return k.Verdict != "" })
+}
+
+func (x *comparison) add(s strategy.Strategy) {
+	if len(x.Candidates) == maxStrategies || len(s) > maxRules {
+		x.TooMany = true
+		return
+	}
+	name := s.String()
+	if len(s) > 0 && !slices.ContainsFunc(x.Candidates, func(k *candidate) bool { return k.Strategy.String() == name }) {
+		x.Candidates = append(x.Candidates, &candidate{Strategy: s})
+	}
+}
+
+// combine adds strategies that depart at several kinds of decision: the best rules
+// together, the worst together, and all other combinations if there are few.
+func (x *comparison) combine() {
+	var best, worst strategy.Strategy
+	all := []strategy.Strategy{nil}
+	for _, offered := range x.Decisions {
+		var high, low float64
+		var highest, lowest strategy.Strategy
+		before := all
+		for _, k := range x.Candidates {
+			if !k.Departs || k.Strategy.Rule(offered) != 0 {
+				continue
+			}
+			if gain, _ := k.gain(); gain > high+finest {
+				high, highest = gain, k.Strategy
+			} else if gain < low-finest {
+				low, lowest = gain, k.Strategy
+			}
+			if len(all) <= maxCombinations && !k.Strategy[len(k.Strategy)-1].Once {
+				for _, s := range before {
+					all = append(all, joined(s, k.Strategy))
+				}
+			}
+		}
+		best, worst = joined(best, highest), joined(worst, lowest)
+	}
+	if len(all) > maxCombinations {
+		all = nil
+	}
+	for _, s := range append(all, best, worst) {
+		x.add(s)
+	}
+	x.Combined = true
+}
+
+// joined returns the rules of a, and those of b for other kinds of decision.
+func joined(a, b strategy.Strategy) strategy.Strategy {
+	a = slices.Clone(a)
+	for _, r := range b {
+		if a.Rule(r.Offered) < 0 {
+			a = append(a, r)
+		}
+	}
+	return a
+}
+
+// strategyJob runs a comparison, turnBatches batches at a time.
+type strategyJob struct {
+	c *checker
+	s *modeState
+}
+
+func (j strategyJob) steps() uint64 { return j.s.Comparison.Steps }
+func (j strategyJob) cost() float64 { return j.s.Comparison.Speed.cost() }
+
+func (j strategyJob) left() uint64 {
+	x, left := j.s.Comparison, uint64(0)
+	for _, k := range x.active() {
+		_, se := k.gain()
+		need := max(j.leastRounds(), rounds(float64(k.Rounds)*math.Pow((z999+1)*se/j.tolerance(), 2)))
+		left = max(left, max(min(need, j.c.cfg.MaxRounds), k.Rounds)-k.Rounds)
+	}
+	if !x.Combined && len(x.Decisions) > 1 {
+		return 2*left + x.Rounds // the combinations take about as long again
+	}
+	return left
+}
+
+// leastRounds is the number of rounds after which a prize that was never won is too rare
+// to matter.
+func (j strategyJob) leastRounds() uint64 {
+	return rounds(unseenRounds * mostPerCost(j.s) / j.tolerance())
+}
+
+func (j strategyJob) batchRounds() uint64 {
+	return min(max(min(j.leastRounds(), j.c.cfg.MaxRounds)/leastBatches+1, 64), 4096)
+}
+
+func (j strategyJob) batch(number uint64, active []*candidate) strategy.Batch {
+	c := j.c
+	b := strategy.Batch{
+		Mode: j.s.mode.Name, StakeMinor: j.s.report.StakeMinor, Rounds: j.batchRounds(),
+		Draws: gamelogic.NewStream(streamSeed(c.cfg.Seed, domainStrategies), c.digest, number),
+	}
+	if c.variesStakes() {
+		b.StakeMinor = c.likelyStake(rand.New(rand.NewPCG(c.random(forStrategies).Uint64(), number)), j.s.mode) //nolint:gosec // it picks test inputs and never affects a payout
+	}
+	for _, k := range active {
+		b.Strategies = append(b.Strategies, k.Strategy)
+	}
+	return b
+}
+
+func (j strategyJob) advance(ctx context.Context) error {
+	x := j.s.Comparison
+	active := x.active()
+	var results [turnBatches]*strategy.Result
+	var faults [turnBatches]error
+	took, err := j.c.parallel(ctx, turnBatches, func(ctx context.Context, i int) {
+		results[i], faults[i] = j.batch(x.Batches+uint64(i), active).Play(ctx, j.c.m)
+	})
+	if err != nil {
+		return err
+	}
+	x.Speed = speed{turnBatches * j.batchRounds(), took}
+	for i, result := range results {
+		if faults[i] != nil {
+			x.Fault, x.Wrong, x.Done = faults[i].Error(), true, true
+			break
+		}
+		j.addBatch(result, active)
+	}
+	for _, k := range active {
+		k.Verdict = j.verdict(k)
+		x.Wrong = x.Wrong || k.Verdict == Fail
+	}
+	if len(x.active()) == 0 && len(x.Decisions) > 0 && !x.Combined {
+		x.combine()
+	}
+	x.Done = x.Wrong || len(x.active()) == 0 && x.Rounds >= min(j.leastRounds(), j.c.cfg.MaxRounds)
+	return nil
+}
+
+// addBatch records the gains, and adds strategies for the decisions that are new.
+func (j strategyJob) addBatch(result *strategy.Result, active []*candidate) {
+	x := j.s.Comparison
+	x.Batches, x.Rounds, x.Steps = x.Batches+1, x.Rounds+j.batchRounds(), x.Steps+result.Steps
+	for _, offered := range result.Decisions {
+		if x.Decisions.Add(offered) {
+			j.branch(nil, offered)
+		}
+	}
+	for i, g := range result.Gains {
+		k, gain := active[i], 100*g.Stakes/float64(j.s.mode.CostX100)
+		k.Batches, k.Rounds, k.Sum, k.Square = k.Batches+1, k.Rounds+j.batchRounds(), k.Sum+gain, k.Square+gain*gain
+		k.Departs = k.Departs || g.Departs
+		if g.Departs && g.Repeats && !k.Repeats && !x.Combined {
+			// A gamble can be generous at first and mean later, which "always" would hide.
+			once := slices.Clone(k.Strategy)
+			k.Repeats, once[len(once)-1].Once = true, true
+			x.add(once)
+		}
+		for _, offered := range g.Decisions {
+			if !x.Decisions.Has(offered) && k.Strategy.Rule(offered) < 0 && k.Decisions.Add(offered) {
+				j.branch(k.Strategy, offered)
+			}
+		}
+	}
+}
+
+// branch adds a strategy for every move at a kind of decision that parent reaches.
+func (j strategyJob) branch(parent strategy.Strategy, offered []string) {
+	for _, action := range offered {
+		for choice := range j.c.choices(action) {
+			j.s.Comparison.add(joined(parent, strategy.Strategy{{Offered: offered, Move: strategy.Move{Action: action, Choice: choice}}}))
+		}
+	}
+}
