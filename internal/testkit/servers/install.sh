@@ -1,6 +1,6 @@
 #!/bin/sh
-# Installs the programs that the analytics tests run: PostgreSQL and Redis from Debian,
-# and DuckDB from conda-forge. The tests start their own servers.
+# Installs the programs that the analytics and backup tests run: PostgreSQL and Redis from Debian,
+# and DuckDB and SeaweedFS from conda-forge. The tests start their own servers.
 set -eu
 
 missing=
@@ -14,4 +14,5 @@ if [ -n "$missing" ]; then
   $sudo env DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends $missing >/dev/null
   echo "installed: $missing"
 fi
+PROGRAM=weed "$(dirname "$0")/../../../tools/conda-run.sh" seaweedfs=4.18 version
 PROGRAM=duckdb exec "$(dirname "$0")/../../../tools/conda-run.sh" duckdb-cli=1.5.1 --version

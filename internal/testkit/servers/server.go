@@ -1,4 +1,4 @@
-// Package servers runs real database servers on loopback for tests. A test that needs a
+// Package servers runs real database and storage servers on loopback for tests. A test that needs a
 // program which is not installed is skipped, or fails in CI.
 package servers
 
@@ -25,8 +25,9 @@ type Server struct {
 	t   testing.TB
 	dir string
 	// command starts the server, and probe succeeds once the server accepts requests.
-	command, probe []string
-	attributes     *syscall.SysProcAttr
+	command    []string
+	probe      func(context.Context) error
+	attributes *syscall.SysProcAttr
 	// crash is the signal that ends the server and its children without a clean shutdown.
 	crash   os.Signal
 	process *os.Process
@@ -50,10 +51,10 @@ func (s *Server) Start() {
 		defer cancel()
 		_ = cmd.Wait() // the output says why it ended
 	}()
-	for s.prepare(s.probe...).Run() != nil {
+	for err := s.probe(starting); err != nil; err = s.probe(starting) {
 		if !wait.For(starting, 20*time.Millisecond) {
 			s.Stop()
-			s.t.Fatalf("%s did not start:\n%s", s.command[0], &output)
+			s.t.Fatalf("%s did not start: %v\n%s", s.command[0], err, &output)
 		}
 	}
 }
@@ -73,6 +74,19 @@ func (s *Server) prepare(args ...string) *exec.Cmd {
 	return cmd
 }
 
+// succeeds returns a probe that runs a command.
+func succeeds(name string, args ...string) func(context.Context) error {
+	return func(ctx context.Context) error { return exec.CommandContext(ctx, name, args...).Run() }
+}
+
+// Run starts a server in dir, and waits until probe succeeds.
+func Run(t testing.TB, dir string, command []string, probe func(context.Context) error) {
+	t.Helper()
+	s := &Server{t: t, dir: dir, crash: os.Kill, command: command, probe: probe}
+	t.Cleanup(s.Stop)
+	s.Start()
+}
+
 // Postgres starts PostgreSQL with an empty database. Its user may create more databases,
 // so subtests can share a server. The data survives Stop.
 func Postgres(t testing.TB) *Server {
@@ -90,7 +104,7 @@ func Postgres(t testing.TB) *Server {
 	s := &Server{
 		URL: url, t: t, dir: dir, attributes: unprivileged(t, dir), crash: syscall.SIGQUIT,
 		command: []string{postgres, "-D", "data", "-h", provision.Loopback, "-p", port, "-k", ""},
-		probe:   []string{filepath.Join(bin, "pg_isready"), "-d", url},
+		probe:   succeeds(filepath.Join(bin, "pg_isready"), "-d", url),
 	}
 	initdb := s.prepare(filepath.Join(bin, "initdb"), "--username=edgereel", "--auth=trust", "--encoding=UTF8", "--no-locale", "--no-sync", "data")
 	if output, err := initdb.CombinedOutput(); err != nil {
@@ -108,7 +122,7 @@ func Redis(t testing.TB) *Server {
 	s := &Server{
 		URL: "redis://127.0.0.1:" + port, t: t, dir: t.TempDir(), crash: os.Kill,
 		command: []string{program(t, "redis-server"), "--bind", provision.Loopback, "--port", port, "--save", ""},
-		probe:   []string{program(t, "redis-cli"), "-h", provision.Loopback, "-p", port, "ping"},
+		probe:   succeeds(program(t, "redis-cli"), "-h", provision.Loopback, "-p", port, "ping"),
 	}
 	t.Cleanup(s.Stop)
 	s.Start()
@@ -118,11 +132,17 @@ func Redis(t testing.TB) *Server {
 // DuckDB returns the path of the duckdb program.
 func DuckDB(t testing.TB) string {
 	t.Helper()
+	return FromConda(t, "duckdb-cli-1.5.1", "duckdb")
+}
+
+// FromConda returns the path of a program that install.sh installs from conda-forge.
+func FromConda(t testing.TB, installation, name string) string {
+	t.Helper()
 	cache := os.Getenv("XDG_CACHE_HOME")
 	if cache == "" {
 		cache = filepath.Join(os.Getenv("HOME"), ".cache")
 	}
-	return program(t, filepath.Join(cache, "edgereel/duckdb-cli-1.5.1/bin/duckdb"), "duckdb")
+	return program(t, filepath.Join(cache, "edgereel", installation, "bin", name), name)
 }
 
 // program returns the path of the first candidate that is installed.
