@@ -2,7 +2,8 @@
 # the function run_step, and then calls main.
 
 # in_memory puts the tests' temporary files in /dev/shm until the step ends, if the
-# machine has plenty of memory. The tests then do not wait for a disk.
+# machine has plenty of memory. The tests then do not wait for a disk. The compiler, the
+# linker and the tests also collect garbage less often.
 in_memory() {
 	local room limit dir
 	room=$(df -k --output=avail /dev/shm 2>/dev/null | tail -n 1) || return 0
@@ -11,6 +12,7 @@ in_memory() {
 		{ [ "$limit" != max ] && [ "$limit" -lt $((16 << 30)) ]; }; then
 		return 0
 	fi
+	export GOGC=300
 	dir=$(mktemp -d /dev/shm/edgereel.XXXXXX)
 	trap "rm -rf '$dir'" EXIT
 	# Tests that run as root start PostgreSQL as another user.

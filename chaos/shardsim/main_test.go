@@ -7,4 +7,4 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
-func TestMain(m *testing.M) { os.Exit(tier.InMemory(m).Run()) }
+func TestMain(m *testing.M) { os.Exit(tier.Simulations(m).Run()) }
