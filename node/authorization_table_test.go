@@ -62,6 +62,11 @@ var permissions = map[string]struct{ allowed, request string }{
 	"UpgradeService/Hold":           {"admin", ``},
 	"TelemetryService/GetTelemetry": {"auditor admin", ``},
 
+	"PlacementService/GetPlacement":    {"auditor limited-auditor admin", ``},
+	"PlacementService/PlanRebalance":   {"admin", ``},
+	"PlacementService/Rebalance":       {"admin", ``},
+	"PlacementService/CancelRebalance": {"admin", ``},
+
 	"ReportService/GetRevenue":        {"auditor limited-auditor studio " + anyOperator, ``},
 	"ReportService/GetReturns":        {"auditor limited-auditor studio " + anyOperator, ``},
 	"ReportService/GetLiability":      {"auditor limited-auditor " + anyOperator, ``},

@@ -19,6 +19,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/history"
 	"github.com/edgereel/edgereel/node/internal/members"
 	"github.com/edgereel/edgereel/node/internal/peers"
+	"github.com/edgereel/edgereel/node/internal/rebalance"
 	"github.com/edgereel/edgereel/node/internal/regionmap"
 	"github.com/edgereel/edgereel/node/internal/relay"
 	"github.com/edgereel/edgereel/node/internal/repair"
@@ -54,6 +55,7 @@ var meshMethods = map[string]func(*Node, meshCall) ([]byte, error){
 	registry.MethodState:   func(n *Node, c meshCall) ([]byte, error) { return n.registry.ServeState(c.body) },
 	catalog.MethodTallies:  func(n *Node, c meshCall) ([]byte, error) { return n.tallies.Serve(c.body) },
 	checks.Method:          func(n *Node, c meshCall) ([]byte, error) { return n.checks.Load().Serve(c.body) },
+	rebalance.Method:       func(n *Node, c meshCall) ([]byte, error) { return n.rebalance.Serve(c.ctx, c.body) },
 	history.Method:         func(n *Node, c meshCall) ([]byte, error) { return n.history.Serve(c.ctx, c.body) },
 	regionmap.Method:       func(n *Node, _ meshCall) ([]byte, error) { return []byte(n.cfg.Self().Browser), nil },
 	peers.MethodSegment:    func(n *Node, c meshCall) ([]byte, error) { return peers.ServeSegment(n.replicas, c.body) },

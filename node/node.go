@@ -30,6 +30,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/members"
 	"github.com/edgereel/edgereel/node/internal/monitor"
 	"github.com/edgereel/edgereel/node/internal/peers"
+	"github.com/edgereel/edgereel/node/internal/rebalance"
 	"github.com/edgereel/edgereel/node/internal/relay"
 	"github.com/edgereel/edgereel/node/internal/repair"
 	"github.com/edgereel/edgereel/node/internal/shipper"
@@ -80,7 +81,7 @@ type Node struct {
 	cluster      *members.Service
 	history      *history.Service
 	tallies      *catalog.Tallies
-	comparers    []*repair.Comparer
+	rebalance    *rebalance.Service
 	monitor      *monitor.Monitor
 	gossip       *membership.Membership
 	store        *storage.Store
@@ -104,6 +105,8 @@ type Node struct {
 	router          *router.Router
 	replicas        *replica.Set
 	placement       *placement.View
+	// cachedPlacement is the record that the data directory had at the start, or nil.
+	cachedPlacement *placement.Placement
 	// groups lists the shards' Raft groups. It is nil until all replicas are open.
 	groups    atomic.Pointer[[]*consensus.Group]
 	timing    *peers.Timing
@@ -247,12 +250,13 @@ func (n *Node) drainNode(ctx context.Context) error {
 	err := n.gossip.UpdateMeta(func(s *membership.Status) { s.Draining = true })
 	// Drain the groups in parallel, so that one without a transfer target does not
 	// delay the others.
-	drained := make(chan error, len(n.replicas.All())+1)
+	replicas := n.replicas.All()
+	drained := make(chan error, len(replicas)+1)
 	n.wg.Go(func() { drained <- n.resignRegistry(ctx) })
-	for _, r := range n.replicas.All() {
+	for _, r := range replicas {
 		n.wg.Go(func() { drained <- r.Group.Drain(ctx) })
 	}
-	for range len(n.replicas.All()) + 1 {
+	for range len(replicas) + 1 {
 		err = errors.Join(err, <-drained)
 	}
 	return err

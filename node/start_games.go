@@ -41,7 +41,7 @@ func (n *Node) startRegistry() error {
 		if err := n.openRegistryLog(machine); err != nil {
 			return err
 		}
-		cfg.Group, cfg.Members, cfg.LedgerVersion = n.registryLog, n.registryLog.Voters, n.peers.LedgerVersion
+		cfg.Group, cfg.Members, cfg.LedgerVersion = n.registryLog, n.registryMembers, n.peers.LedgerVersion
 	}
 	var err error
 	if n.registry, err = registry.New(cfg); err != nil {
@@ -72,6 +72,18 @@ func (n *Node) openRegistryLog(machine *registry.Machine) (err error) {
 	}
 	n.onClose("registry log", n.registryLog.Close)
 	return nil
+}
+
+// registryMembers returns the nodes that apply the registry's log. All of them must support
+// new rules before those are activated.
+func (n *Node) registryMembers() []string {
+	nodes := n.registryLog.Voters()
+	for _, h := range n.placement.Now().Hosts {
+		if !slices.Contains(nodes, h.Node) {
+			nodes = append(nodes, h.Node)
+		}
+	}
+	return nodes
 }
 
 func (n *Node) presumedVoters() []string {

@@ -44,7 +44,7 @@ func (n *Node) startPublic() error {
 	}
 	n.relay.Holders, cfg.ReplicaRelay = n.holders, n.relay.CallReplica
 	cfg.Backup = n.backup
-	cfg.History = n.history
+	cfg.History, cfg.Placement = n.history, n.rebalance
 	feed := n.newFeed()
 	cfg.Feed = feed
 	defer n.onClose("change feed", func() error { feed.Drain(); return nil }) // so that it closes before the servers

@@ -1,24 +1,21 @@
 package node
 
 import (
-	"context"
-	"fmt"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/archive"
+	"github.com/edgereel/edgereel/internal/placement"
 	"github.com/edgereel/edgereel/internal/reach"
 	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/catalog"
-	"github.com/edgereel/edgereel/node/internal/demo"
 	"github.com/edgereel/edgereel/node/internal/members"
 	"github.com/edgereel/edgereel/node/internal/monitor"
 	"github.com/edgereel/edgereel/node/internal/peers"
 	"github.com/edgereel/edgereel/node/internal/relay"
-	"github.com/edgereel/edgereel/node/internal/repair"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/router"
 	"github.com/edgereel/edgereel/node/telemetry"
@@ -58,28 +55,20 @@ func (n *Node) startShards() error {
 		return err
 	}
 	slots = slots.WithSlotsPerShard(n.cfg.SlotsPerShard)
-	n.router = router.New(router.Config{Node: n.cfg.Node, Slots: slots, Mesh: n.trunk, Logger: n.log, Tracer: n.tel.Tracer, Hint: n.roster.GossipedLeader, Voters: n.roster.VotersOf})
+	n.router = router.New(router.Config{
+		Node: n.cfg.Node, Slots: slots, Mesh: n.trunk, Logger: n.log, Tracer: n.tel.Tracer, Hint: n.roster.GossipedLeader, Voters: n.roster.VotersOf, Votes: n.roster.Votes,
+	})
 	if n.archive, err = archive.Open(&n.cfg, n.now); err != nil {
 		return err
 	}
 	n.onClose("archive", n.archive.Close)
-	demos := demo.New(demo.Config{Node: n.cfg.Node, Modules: n.releases, Now: n.now, Rand: n.opts.Rand})
-	journals := map[uint32]*storage.Journal{}
-	for _, s := range n.cfg.Votes() {
-		r, err := n.openReplica(s, n.archive.Shard(s.ID), demos)
-		if err != nil {
-			return err
-		}
-		n.replicas.Add(r)
-		journals[s.ID] = r.Journal
-	}
-	n.roster.GossipReplicas()
-	if n.opts.OnStore != nil {
-		n.opts.OnStore(n.store, journals)
-	}
 	n.cluster = &members.Service{
 		Config: &n.cfg, Roster: n.roster, Mesh: n.rpc, Releases: n.releases, DrainSelf: n.drainNode, Hold: n.hold, Log: n.log,
 		Build: Build(), Keys: n.keys, Metrics: n.tel.MetricsText,
+	}
+	followPlacement, err := n.openReplicas(slots.Free())
+	if err != nil {
+		return err
 	}
 	n.tallies = &catalog.Tallies{Config: &n.cfg, Replicas: n.replicas, Roster: n.roster, Mesh: n.rpc, Times: n.times, Now: n.now, Log: n.log}
 	n.monitor = &monitor.Monitor{
@@ -90,66 +79,14 @@ func (n *Node) startShards() error {
 	n.startHistory()
 	n.startTiming()
 	n.runEndpoints()
-	// Start these goroutines only after all replicas are open. AwaitVerdict can
-	// schedule a restart of the node, which reads n.replicas.
-	for _, c := range n.comparers {
-		n.wg.Go(func() { c.AwaitVerdict(n.ctx) })
-	}
-	rejoin := replica.Rejoiner{Node: n.cfg.Node, Manager: n.manager, Cluster: n.cluster}
-	for _, r := range n.replicas.All() {
-		id := r.Shard
-		if r.AtStart.Joins {
-			n.wg.Go(func() { rejoin.Run(n.ctx, id, r.AtStart) })
-		}
-	}
-	if n.registryAtStart.Joins {
-		n.wg.Go(func() { rejoin.Run(n.ctx, replica.RegistryGroup, n.registryAtStart) })
-	}
+	followPlacement()
 	n.startReleases()
 	return n.startCanary()
 }
 
-// openReplica opens a shard's replica, starts its background tasks and routes calls to it.
-func (n *Node) openReplica(shard config.Shard, archived storage.SegmentArchive, demos *demo.Service) (*replica.Replica, error) {
-	var comparer *repair.Comparer
-	r, err := n.manager.OpenShard(replica.ShardConfig{
-		Shard: shard.ID, Voters: shard.Voters, Join: shard.Join,
-		Journal: storage.JournalConfig{
-			SegmentRecords: n.opts.SegmentRecords, Archive: repair.ArchiveDir(n.cfg.Storage.Archive.Folder, shard.ID), ArchiveStore: archived,
-			Room:      n.disk.AllowSegment,
-			OnDamage:  func(storage.SegmentRef) { n.tel.Metrics.SegmentDamaged() },
-			WriteOffs: func() []storage.WriteOff { return n.writeOffs(shard.ID) },
-		},
-		Group: func(r *replica.Replica) consensus.Config {
-			comparer = &repair.Comparer{
-				Replica: r, Manager: n.manager, Mesh: n.rpc, SetTrouble: n.roster.SetTrouble, StopServing: n.stopServing,
-				Restart: n.scheduleRestart, RestartAfter: n.opts.RenewAfter, Metrics: n.tel.Metrics, Log: n.log,
-			}
-			return n.groupConfig(shard, comparer.Init())
-		},
-	})
-	if err != nil {
-		return nil, err
-	}
-	n.comparers = append(n.comparers, comparer)
-	n.wg.Go(func() { repair.Scrub(n.ctx, r.Journal) })
-	if n.cfg.Storage.Archive.Enabled() {
-		a := repair.Archiver{Journal: r.Journal, After: n.cfg.Storage.Archive.After(), Now: n.now, Log: n.log.With("shard", shard.ID)}
-		n.wg.Go(func() { a.Run(n.ctx) })
-	}
-	service := n.newLeaderService(r)
-	n.onClose(fmt.Sprintf("shard %d", shard.ID), r.Close)
-	n.runUntilClose(fmt.Sprintf("sweep of shard %d", shard.ID), func(ctx context.Context) { service.Sweep(ctx, r.Group.Leads, n.tel.Metrics) })
-	n.router.Attach(shard.ID, demos.Wrap(service, r.Group), r.Group)
-	if d := r.AtStart.Differs; d != nil {
-		comparer.Diverged(*d)
-	}
-	return r, nil
-}
-
-func (n *Node) groupConfig(shard config.Shard, compare *consensus.CompareConfig) consensus.Config {
+func (n *Node) groupConfig(shard placement.Shard, compare *consensus.CompareConfig) consensus.Config {
 	return consensus.Config{
-		Cluster: n.cfg.Cluster, RecoveredFrom: n.recovered, Node: n.cfg.Node, HomeOf: n.roster.HomeOf(shard.Home),
+		Cluster: n.cfg.Cluster, RecoveredFrom: n.recovered, Node: n.cfg.Node, HomeOf: n.roster.HomeOf(shard.ID),
 		Timers: peers.Timers(&n.cfg, n.store), Transport: n.raftTransport(shard.ID), QueueSize: n.cfg.Limits.Queue,
 		Peers: n.peers, Up: n.peers.Up, Witness: peers.Witness{Mesh: n.mesh, RPC: n.rpc}, LedgerVersion: n.peers.LedgerVersion,
 		Compare: compare, Bootstrap: n.games.Bootstrap, Observer: observer{n.cfg.Node, n.tel.Metrics, n.router, n.roster},
@@ -166,15 +103,16 @@ func (n *Node) newLeaderService(r *replica.Replica) (service *leader.Service) {
 		Tokens: n.keys, ByToken: n.approvals().ByToken,
 		Backlogged: r.Group.Backlogged, MaxWait: func() time.Duration { return time.Duration(n.maxWait.Load()) },
 		Fetch: n.releases.Want, Times: n.times,
-		GiveAway: func() { n.wg.Go(func() { n.peers.TransferIfMissing(n.ctx, r, service.Overdue(), n.log) }) },
-		Owns:     func(slot int) bool { return n.router.Slots().Of(slot).ID == r.Shard },
+		GiveAway:      func() { n.wg.Go(func() { n.peers.TransferIfMissing(n.ctx, r, service.Overdue(), n.log) }) },
+		Owns:          func(slot int) bool { return n.router.Slots().Of(slot).ID == r.Shard },
+		OwnsDirectory: func(slot int) bool { return n.router.Slots().OfDirectory(slot).ID == r.Shard },
 		// A follower must redirect the call to the leader, however full its own disk is.
 		Admit: func(request proto.Message) bool { return n.disk.Admits(request) || !r.Group.Leads() },
 	})
 	return service
 }
 
-// stopServing removes a diverged replica from routing and gossip.
+// stopServing removes a diverged or closing replica from routing and gossip.
 func (n *Node) stopServing(shard uint32) {
 	n.roster.MarkStopped(shard)
 	n.router.Attach(shard, nil, nil)
@@ -185,18 +123,10 @@ func (n *Node) stopServing(shard uint32) {
 
 func (n *Node) startTiming() {
 	n.timing = peers.NewTiming(peers.TimingConfig{
-		Config: &n.cfg, Replicas: n.replicas, Mesh: n.mesh, RPC: n.rpc, Store: n.store, Now: n.now, Log: n.log,
+		Config: &n.cfg, Replicas: n.replicas, RegionOf: n.roster.RegionOf, Mesh: n.mesh, RPC: n.rpc, Store: n.store, Now: n.now, Log: n.log,
 	})
-	groups := make([]*consensus.Group, 0, len(n.replicas.All()))
-	for _, r := range n.replicas.All() {
-		groups = append(groups, r.Group)
-	}
-	n.groups.Store(&groups)
-	if len(groups) > 0 {
+	if n.cfg.HasRole(config.RoleVoter) {
 		n.wg.Go(func() { n.timing.Run(n.ctx) })
-		n.runUntilClose("disk watchdog", func(ctx context.Context) { // stops before the shards are closed
-			consensus.Watch(ctx, consensus.WatchdogConfig{Lag: n.store.Lag, Groups: groups, Logger: n.log, OnFatal: n.fatal})
-		})
 	}
 }
 
@@ -208,20 +138,28 @@ func (n *Node) raftTransport(group uint32) *raftnet.Transport {
 const raftTimeout = 2 * time.Second
 
 func (n *Node) startEligibility() error {
+	if !n.cfg.HasRole(config.RoleVoter) && n.registryLog == nil {
+		return nil
+	}
 	e := &members.Eligibility{Node: n.cfg.Node, Log: n.log}
-	for _, s := range n.cfg.Votes() {
-		g := n.replicas.Get(s.ID).Group
-		e.Groups = append(e.Groups, &members.Candidacy{Group: s.ID, Members: g.Members(), Voters: g.Voters, Resign: g.GiveAway})
+	otherVoters := func() []string {
+		e.SetGroups(n.candidacies())
+		return e.OtherVoters()
+	}
+	n.runUntilClose("reachability monitor", reach.Monitor{
+		Calls: n.rpc, Peers: otherVoters, InboundPackets: n.mesh.InboundPackets, Interval: n.opts.MeshIdle / 4, Report: e.Update,
+	}.Run)
+	return nil
+}
+
+func (n *Node) candidacies() (all []*members.Candidacy) {
+	for _, r := range n.replicas.All() {
+		all = append(all, &members.Candidacy{Group: r.Shard, Members: r.Group.Members(), Voters: r.Group.Voters, Resign: r.Group.GiveAway})
 	}
 	if g := n.registryLog; g != nil {
-		e.Groups = append(e.Groups, &members.Candidacy{Group: replica.RegistryGroup, Members: g.Members(), Voters: g.Voters, Resign: n.resignRegistry})
+		all = append(all, &members.Candidacy{Group: replica.RegistryGroup, Members: g.Members(), Voters: g.Voters, Resign: n.resignRegistry})
 	}
-	if len(e.Groups) > 0 {
-		n.runUntilClose("reachability monitor", reach.Monitor{
-			Calls: n.rpc, Peers: e.OtherVoters, InboundPackets: n.mesh.InboundPackets, Interval: n.opts.MeshIdle / 4, Report: e.Update,
-		}.Run)
-	}
-	return nil
+	return all
 }
 
 // observer passes a group's events to the metrics, the router and gossip.

@@ -18,7 +18,7 @@ func (n *Node) approvals() staff.Policy {
 func (n *Node) startStaff(cfg *gateway.Config) {
 	cfg.Staff = &staff.Service{
 		Tokens: n.trust, Policy: n.approvals(), Keys: n.keys,
-		HasLog: func() bool { return n.registryLog != nil && slices.Contains(n.registryLog.Voters(), n.cfg.Node) },
+		HasLog: func() bool { return n.registryLog != nil && n.registryLog.Members().Lists(n.cfg.Node) },
 	}
 	// An edge relays administrative calls to a voter, which logs them.
 	if slices.Contains(n.cfg.Roles, config.RoleVoter) {

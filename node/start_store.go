@@ -2,9 +2,11 @@ package node
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/placement"
 	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/datadir"
@@ -46,10 +48,16 @@ func (f fsyncs) FsyncDone(d time.Duration, _, _ int) { f.metrics.Fsynced(d) }
 
 // startPlacement checks the settings that determine where wallets are stored: the
 // shard IDs and the player directory key. The first start records them on disk, and
-// later starts must match.
+// later starts must match. It also loads the cached voters of the shards.
 //
 // The check must run before the node joins gossip. It runs as late as possible, so
 // that a misconfigured first start is likely to fail before it records wrong values.
-func (n *Node) startPlacement() error {
+func (n *Node) startPlacement() (err error) {
+	if n.cachedPlacement, err = placement.ReadCache(n.cfg.Data); errors.Is(err, placement.ErrCorrupt) {
+		n.log.Error("ignoring the cached placement: this node will learn it from the registry", "error", err)
+	} else if err != nil {
+		return err
+	}
+	n.placement.Set(placement.Resolve(&n.cfg, n.cachedPlacement))
 	return datadir.EnsurePlacement(n.cfg.Data, datadir.PlacementOf(&n.cfg, n.keys.View().Directory), n.log)
 }

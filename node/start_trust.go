@@ -1,8 +1,6 @@
 package node
 
 import (
-	"slices"
-
 	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/node/internal/identity"
 	"github.com/edgereel/edgereel/node/internal/members"
@@ -19,9 +17,7 @@ func (n *Node) newTrust() *trust.Service {
 	return &trust.Service{
 		Store: n.keys, Registry: n.registry, Members: members.AllGroups{Service: n.cluster}, Mesh: n.rpc, Apply: n.certificates.Apply, Fatal: n.fatal, Rand: n.opts.Rand, Logger: n.log,
 		Trusts: n.policy.Trusts, RaftVoters: n.roster.RaftVoters,
-		Follows: func() bool {
-			return n.registryLog != nil && n.registryLog.Leader() != "" && slices.Contains(n.registryLog.Voters(), n.cfg.Node)
-		},
+		Follows: n.roster.FollowsRegistry,
 	}
 }
 

@@ -25,6 +25,8 @@ type Placement struct {
 	Registry Shard `json:"registry"`
 	// Hosts is sorted by name. It is empty until the placement is recorded.
 	Hosts []Host `json:"hosts"`
+	// LastShard is the highest ID of an added shard, even if its creation was canceled.
+	LastShard uint32 `json:"last_shard,omitempty"`
 	// Plan is the latest rebalance.
 	Plan Plan `json:"plan,omitzero"`
 }
@@ -76,9 +78,13 @@ type Move struct {
 func (p Plan) Running() bool { return p.Done < len(p.Moves) }
 
 // Holds reports whether a node should have a replica of the shard.
-func (s Shard) Holds(node string) bool {
-	return slices.Contains(s.Voters, node) || slices.Contains(s.Joining, node)
-}
+func (s Shard) Holds(node string) bool { return s.Votes(node) || s.Joins(node) }
+
+// Joins reports whether a node is listed in Joining.
+func (s Shard) Joins(node string) bool { return slices.Contains(s.Joining, node) }
+
+// Votes reports whether a node is a voter of the shard.
+func (s Shard) Votes(node string) bool { return slices.Contains(s.Voters, node) }
 
 // Added reports whether the shard was added after the cluster was founded.
 func (s Shard) Added() bool { return len(s.Slots) > 0 }
@@ -123,6 +129,14 @@ func (p *Placement) Host(node string) *Host {
 	return nil
 }
 
+// RegionOf returns a host's region, or "" if the node is not a host.
+func (p *Placement) RegionOf(node string) string {
+	if h := p.Host(node); h != nil {
+		return h.Region
+	}
+	return ""
+}
+
 // Clone returns a copy that may be edited.
 func (p *Placement) Clone() *Placement {
 	c := *p
@@ -163,7 +177,7 @@ func Resolve(cfg *config.Config, recorded *Placement) *Placement {
 	if recorded == nil {
 		return p
 	}
-	p.Seq = recorded.Seq
+	p.Seq, p.LastShard = recorded.Seq, recorded.LastShard
 	for _, s := range recorded.Shards {
 		if !s.Added() || s.Creating || p.Group(s.ID) != nil {
 			continue

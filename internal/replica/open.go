@@ -27,6 +27,9 @@ type ShardConfig struct {
 	// Voters are the shard's initial voters. Join is set if this node was added later.
 	Voters []string
 	Join   bool
+	// Founded means that the shard is known to exist and Voters are its current voters. An
+	// empty replica then waits to be added, as with Join.
+	Founded bool
 	// Journal supplies the segment size, the archive and the callbacks. OpenShard sets the rest.
 	Journal storage.JournalConfig
 	// Group returns the Raft group's configuration with a new transport. It is called
@@ -53,7 +56,7 @@ func (m *Manager) OpenShard(cfg ShardConfig) (r *Replica, err error) {
 }
 
 func (m *Manager) openShard(cfg ShardConfig, st State) (_ *Replica, err error) {
-	r, id, join := &Replica{Shard: cfg.Shard, AtStart: st}, st.StoreID(cfg.Shard), cfg.Join || st.Joins
+	r, id, join := &Replica{Shard: cfg.Shard, AtStart: st}, st.StoreID(cfg.Shard), cfg.Join || cfg.Founded || st.Joins || st.Copy > 0
 	j := cfg.Journal
 	j.Dir, j.Shard, j.Logger, j.OnFatal = m.Store.JournalDir(id), cfg.Shard, m.Log, m.Fatal
 	j.VerifySegments, j.SetAside = VerifiedSegments, true

@@ -19,7 +19,7 @@ const RegistryGroup = 0xFFFF_FF00
 // state.
 type State struct {
 	Version int `json:"v"`
-	// Copy counts how often this node's replica has been replaced.
+	// Copy counts how often this node's replica has been replaced or discarded.
 	Copy uint32 `json:"copy"`
 	// Renews is set until the previous replica has been removed from the group. Joins
 	// is set until this replica is a voter.
@@ -29,6 +29,8 @@ type State struct {
 	// group. While Renews is set, the confirmed member is the node's previous replica.
 	// Afterwards it is this replica.
 	Member bool `json:"member,omitempty"`
+	// Deletes is set until the files of the previous replica, which was discarded, are deleted.
+	Deletes bool `json:"deletes,omitempty"`
 	// Differs is a confirmed or suspected divergence. AtMS is when it was last stored.
 	Differs *consensus.Difference `json:"differs,omitempty"`
 	AtMS    int64                 `json:"at_ms,omitempty"`

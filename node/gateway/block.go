@@ -50,7 +50,7 @@ func (o *operators) order(ctx context.Context, player string, allowUnknown bool,
 			return nil, err
 		}
 	}
-	home := o.cfg.Router.Slots().Of(int(newest.GetSlot()))
+	home := o.cfg.Router.Slots().OfDirectory(int(newest.GetSlot()))
 	at := slices.IndexFunc(shards, func(s router.Shard) bool { return s.ID == home.ID })
 	switch {
 	case errs[at] != nil:

@@ -116,7 +116,7 @@ func (l launches) findWallet(ctx context.Context, player, currency string) (stri
 		return "", err
 	}
 	lookup, found := l.cfg.Directory.Lookup(ClaimsOf(ctx).Operator, player, currency), &edgereelv1.ClaimResponse{}
-	err := l.routeTo(ctx, l.cfg.Router.Slots().Of(int(lookup[0])), &edgereelv1.ClaimRequest{Player: player, Currency: currency}, found)
+	err := l.routeTo(ctx, l.cfg.Router.Slots().OfDirectory(int(lookup[0])), &edgereelv1.ClaimRequest{Player: player, Currency: currency}, found)
 	if err == nil && found.GetWallet() == "" {
 		err = api.RefuseWithHint("unknown_wallet", "Open the player's wallet first, or launch a demo.", "player %q has no wallet in %s", player, currency)
 	}

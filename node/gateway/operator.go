@@ -49,7 +49,7 @@ func (o *operators) OpenWallet(ctx context.Context, req *edgereelv1.OpenWalletRe
 	lookup := o.cfg.Directory.Lookup(admitted(ctx).principal.GetOperator(), req.GetPlayer(), req.GetCurrency())
 	claimed := &edgereelv1.ClaimResponse{}
 	claim := &edgereelv1.ClaimRequest{Player: req.GetPlayer(), Currency: req.GetCurrency(), Candidate: candidate.String()}
-	if err := o.routeTo(ctx, slots.Of(int(lookup[0])), claim, claimed); err != nil {
+	if err := o.routeTo(ctx, slots.OfDirectory(int(lookup[0])), claim, claimed); err != nil {
 		return nil, err
 	}
 	id, err := wallet.ParseID(claimed.GetWallet())
@@ -158,7 +158,7 @@ func (o *operators) belongs(ctx context.Context, held *edgereelv1.Wallet, player
 	shard := slots.Shards()[0]
 	if o.cfg.Directory != nil {
 		lookup := o.cfg.Directory.Lookup(admitted(ctx).principal.GetOperator(), player, held.GetCurrency())
-		shard = slots.Of(int(lookup[0]))
+		shard = slots.OfDirectory(int(lookup[0]))
 	}
 	for range 2 { // the first shard may only redirect
 		claimed := &edgereelv1.ClaimResponse{}
@@ -169,7 +169,7 @@ func (o *operators) belongs(ctx context.Context, held *edgereelv1.Wallet, player
 		if err != nil {
 			return err
 		}
-		if keeps := slots.Of(int(claimed.GetSlot())); keeps.ID != shard.ID {
+		if keeps := slots.OfDirectory(int(claimed.GetSlot())); keeps.ID != shard.ID {
 			shard = keeps
 			continue
 		}

@@ -49,7 +49,7 @@ func (p promotions) recipient(ctx context.Context, wallet, player, currency stri
 	}
 	lookup := p.cfg.Directory.Lookup(admitted(ctx).principal.GetOperator(), player, currency)
 	claimed := &edgereelv1.ClaimResponse{}
-	err := p.routeTo(ctx, p.cfg.Router.Slots().Of(int(lookup[0])), &edgereelv1.ClaimRequest{Player: player, Currency: currency}, claimed)
+	err := p.routeTo(ctx, p.cfg.Router.Slots().OfDirectory(int(lookup[0])), &edgereelv1.ClaimRequest{Player: player, Currency: currency}, claimed)
 	if err == nil && claimed.GetWallet() == "" {
 		err = api.Refuse("unknown_player", "player %.128q has no wallet in %.8q", player, currency)
 	}

@@ -114,6 +114,8 @@ type Config struct {
 	// Owns reports whether a slot (a partition of the wallet IDs) belongs to this
 	// shard. If Owns is nil, all slots do.
 	Owns func(slot int) bool
+	// OwnsDirectory is like Owns for the slots of the player directory. The default is Owns.
+	OwnsDirectory func(slot int) bool
 	// Admit reports whether there is enough disk space for a request. If there is not, a
 	// retry of a committed operation still gets its stored result, and any other call fails
 	// with CodeDiskFull. If Admit is nil, all requests are admitted.

@@ -40,7 +40,7 @@ func (s *Service) claim(ctx context.Context, call *Call, req *edgereelv1.ClaimRe
 	// A request without a candidate wallet ID only looks the player up, so it is
 	// allowed on the wrong shard. The response names the slot of the player's
 	// directory entry, which lets the caller find the right shard.
-	if err := s.checkSlot(wallet.ID(lookup[:16])); err != nil && !candidate.IsZero() {
+	if err := s.checkSlot(s.cfg.OwnsDirectory, wallet.ID(lookup[:16])); err != nil && !candidate.IsZero() {
 		return nil, err
 	}
 	namesPersons := false
@@ -84,8 +84,11 @@ func (s *Service) claim(ctx context.Context, call *Call, req *edgereelv1.ClaimRe
 // The router already rejects calls from a node with a different shard list. However,
 // it cannot detect misrouting by a node that runs v0.1.0 or hashes player IDs with a
 // different key (PROTOCOL 1).
-func (s *Service) checkSlot(id wallet.ID) error {
-	if s.cfg.Owns == nil || s.cfg.Owns(id.Slot()) {
+func (s *Service) checkSlot(owns func(slot int) bool, id wallet.ID) error {
+	if owns == nil {
+		owns = s.cfg.Owns
+	}
+	if owns == nil || owns(id.Slot()) {
 		return nil
 	}
 	return &wallet.Refusal{
@@ -110,7 +113,7 @@ func (s *Service) openClaimed(ctx context.Context, call *Call, req *edgereelv1.O
 	if err != nil {
 		return nil, refuse(wallet.CodeInvalid, "%v", err)
 	}
-	if err := s.checkSlot(id); err != nil {
+	if err := s.checkSlot(s.cfg.Owns, id); err != nil {
 		return nil, err
 	}
 	op := &wallet.OpenWallet{Meta: meta(call, ""), Operator: call.Principal.GetOperator(), Currency: req.GetCurrency(), Wallet: id}

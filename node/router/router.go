@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.opentelemetry.io/otel/trace"
@@ -73,11 +74,15 @@ type Config struct {
 	// Voters returns a shard's current voters, healthiest first. If nil, the
 	// configured voters are used.
 	Voters func(shard uint32, configured []string) []string
+	// Votes reports whether this node's replica of a shard is a voter. Any other replica may
+	// never hear of a leader, so the router does not wait for it. If nil, all are voters.
+	Votes func(shard uint32) bool
 }
 
 // Router routes calls. The mutex guards shards.
 type Router struct {
-	cfg Config
+	cfg   Config
+	slots atomic.Pointer[SlotMap]
 
 	mu     sync.Mutex
 	shards map[uint32]*state
@@ -106,6 +111,7 @@ func newState() *state {
 // New returns a Router. Use Attach to register this node's replicas with it.
 func New(cfg Config) *Router {
 	r := &Router{cfg: cfg, shards: map[uint32]*state{}}
+	r.slots.Store(cfg.Slots)
 	for _, s := range cfg.Slots.Shards() {
 		r.shards[s.ID] = newState()
 	}
@@ -113,7 +119,7 @@ func New(cfg Config) *Router {
 }
 
 // Slots returns the map wallets are routed by.
-func (r *Router) Slots() *SlotMap { return r.cfg.Slots }
+func (r *Router) Slots() *SlotMap { return r.slots.Load() }
 
 // Attach registers this node's replica of a shard.
 func (r *Router) Attach(shard uint32, local Local, replica Replica) {
@@ -143,7 +149,7 @@ func (r *Router) target(shard Shard, hint string, s *search) (node string, local
 	replica, answered := st.replica, st.answered
 	r.mu.Unlock()
 	switch {
-	case replica == nil:
+	case replica == nil, replica.Leader() == "" && r.cfg.Votes != nil && !r.cfg.Votes(shard.ID):
 		return s.next(r.candidates(shard, hint, answered, s)), local, leaderCtx
 	case hint != "":
 		return hint, local, leaderCtx

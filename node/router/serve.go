@@ -65,6 +65,9 @@ func (r *Router) answer(ctx context.Context, head *edgereelv1.Forwarded, req pro
 	if sent := head.GetSlotMap(); sent != 0 && sent != r.cfg.Slots.checksum {
 		return nil, r.otherShards(replica.Leader())
 	}
+	if r.Slots().givenAway(head.GetShard(), req) {
+		return nil, api.Refuse("not_here", "the node that was asked does not know the wallet's shard yet")
+	}
 	return authorize(ctx, head, req, local)
 }
 

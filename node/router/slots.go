@@ -25,7 +25,11 @@ type Shard struct {
 // contiguous range of slots in order of shard number.
 type SlotMap struct {
 	shards []Shard
-	owner  [wallet.Slots]int
+	// owner and founder index shards. They differ for the slots of added shards.
+	owner, founder [wallet.Slots]int
+	added          bool
+	// creating lists the added shards that are not ready for wallets.
+	creating []uint32
 	// free marks the slots that get no wallets. They do hold player directory entries.
 	free [wallet.Slots]bool
 	// checksum is a nonzero checksum of the shard IDs and the slots per shard.
@@ -41,6 +45,7 @@ func NewSlotMap(shards []Shard) (*SlotMap, error) {
 	for slot := range m.owner {
 		m.owner[slot] = slot * len(shards) / wallet.Slots
 	}
+	m.founder = m.owner
 	var ids []byte
 	for _, s := range m.shards {
 		ids = binary.BigEndian.AppendUint32(ids, s.ID)
@@ -76,9 +81,11 @@ func (m *SlotMap) Free() []int {
 }
 
 // Shards lists the shards in order of number.
-func (m *SlotMap) Shards() []Shard { return slices.Clone(m.shards) }
+func (m *SlotMap) Shards() []Shard {
+	return slices.DeleteFunc(slices.Clone(m.shards), func(s Shard) bool { return slices.Contains(m.creating, s.ID) })
+}
 
-// Of returns the shard of a slot.
+// Of returns the shard that holds the wallets of a slot.
 func (m *SlotMap) Of(slot int) Shard { return m.shards[m.owner[slot%wallet.Slots]] }
 
 // Home returns the slots for new wallets that have the given home region.

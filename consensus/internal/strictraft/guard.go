@@ -336,9 +336,23 @@ func (g *Guard) others() (others []string, votes bool) {
 	if len(voters) == 0 {
 		voters = g.presumed()
 	} else {
+		voters = g.newest(voters)
 		votes = slices.Contains(voters, g.node)
 	}
 	return slices.DeleteFunc(slices.Clone(voters), func(v string) bool { return v == g.node }), votes
+}
+
+// newest returns the voters of this replica's configuration, unless a peer has reported a
+// committed one beyond the end of this replica's log. The shard may have moved since, so
+// that the earlier voters no longer have replicas that could respond.
+func (g *Guard) newest(own []string) []string {
+	last := g.raft.Load().LastIndex()
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.told.config > last {
+		return g.told.voters
+	}
+	return own
 }
 
 // presumed returns the voters to poll while a joining replica has no Raft

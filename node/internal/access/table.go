@@ -42,6 +42,7 @@ var table = map[string]Rule{
 	"marks":            Voters,
 	"member":           Voters,
 	"operate":          Voters,
+	"placement":        Voters,
 	"registry-command": Voters,
 	"relay-message":    Voters,
 	"release-check":    Voters,

@@ -39,6 +39,16 @@ type Candidacy struct {
 	retryAt time.Time
 }
 
+// SetGroups replaces the groups. Those that stay keep the time of their next transfer.
+func (e *Eligibility) SetGroups(groups []*Candidacy) {
+	for _, old := range e.Groups {
+		if i := slices.IndexFunc(groups, func(g *Candidacy) bool { return g.Members == old.Members }); i >= 0 {
+			groups[i] = old
+		}
+	}
+	e.Groups = groups
+}
+
 // OtherVoters returns the nodes that share a group with this node.
 func (e *Eligibility) OtherVoters() []string {
 	var all []string

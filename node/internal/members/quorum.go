@@ -14,7 +14,9 @@ func (ro *Roster) QuorumWithoutSelf() bool {
 		voters[0] = ro.RegistryLog.Voters()
 	}
 	for _, shard := range ro.healthyShards() {
-		voters[shard] = ro.Replicas.Get(shard).Group.Voters()
+		if r := ro.Replicas.Get(shard); r != nil {
+			voters[shard] = r.Group.Voters()
+		}
 	}
 	return othersHaveQuorum(voters, ro.Gossip.Members())
 }

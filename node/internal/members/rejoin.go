@@ -23,7 +23,7 @@ func (ro *Roster) ServeMember(peer string, body []byte) ([]byte, error) {
 	if len(body) < 4 {
 		return nil, errors.New("the request is truncated")
 	}
-	members, _, err := ro.membersOf(binary.BigEndian.Uint32(body))
+	members, _, err := ro.MembersOf(binary.BigEndian.Uint32(body))
 	if err != nil {
 		return nil, err
 	}

@@ -108,18 +108,22 @@ func (ro *Roster) GossipedLeader(shard uint32) string {
 
 // VotersOf returns the voters of a shard from the first of these sources that lists
 // some:
-//   - the local replica, unless it has diverged;
+//   - the local replica, unless it has diverged or is placed elsewhere;
+//   - the recorded placement, sorted with the healthiest first;
 //   - the live nodes that announce a replica in gossip, sorted with the healthiest
 //     first;
 //   - the configured list that the caller passes.
 func (ro *Roster) VotersOf(shard uint32, configured []string) []string {
-	if r := ro.Replicas.Get(shard); r != nil && !ro.IsStopped(shard) {
+	if r := ro.Replicas.Get(shard); r != nil && !ro.IsStopped(shard) && ro.placedHere(shard) {
 		if voters := r.Group.Voters(); len(voters) > 0 {
 			return voters
 		}
 	}
-	var keepers []string
 	members := TrustedMembers(ro.Gossip, ro.Trusts)
+	var keepers []string
+	if p := ro.Placement.Now(); p.Recorded() && p.Group(shard) != nil {
+		return healthiestFirst(slices.Clone(p.Group(shard).Voters), members)
+	}
 	for _, m := range members {
 		if m.State == membership.StateAlive && slices.Contains(m.Keeps, shard) {
 			keepers = append(keepers, m.Node)
@@ -141,7 +145,28 @@ func (ro *Roster) RegistryVoters() []string {
 	return ro.Registry.Presumed()
 }
 
-func (ro *Roster) membersOf(shard uint32) (*consensus.Members, func() []string, error) {
+// FollowsRegistry reports whether this node's replica of the registry is a member of its
+// group and knows the leader.
+func (ro *Roster) FollowsRegistry() bool {
+	return ro.RegistryLog != nil && ro.RegistryLog.Leader() != "" && ro.RegistryLog.Members().Lists(ro.Config.Node)
+}
+
+// Votes reports whether this node's replica of a shard votes. Otherwise the shard is moving
+// to or from this node, and the replica may not know the current voters and leader.
+func (ro *Roster) Votes(shard uint32) bool {
+	r := ro.Replicas.Get(shard)
+	return r != nil && ro.placedHere(shard) && slices.Contains(r.Group.Voters(), ro.Config.Node)
+}
+
+// placedHere returns false if a recorded placement gives this node no vote in a shard.
+func (ro *Roster) placedHere(shard uint32) bool {
+	p := ro.Placement.Now()
+	s := p.Group(shard)
+	return !p.Recorded() || s != nil && s.Votes(ro.Config.Node)
+}
+
+// MembersOf returns the handle that changes a local group's members, and its voters.
+func (ro *Roster) MembersOf(shard uint32) (*consensus.Members, func() []string, error) {
 	switch r := ro.Replicas.Get(shard); {
 	case shard == 0 && ro.RegistryLog != nil:
 		return ro.RegistryLog.Members(), ro.RegistryLog.Voters, nil
@@ -167,12 +192,12 @@ func (ro *Roster) AlivePeers() []string {
 // HomeOf returns a function that picks a shard's preferred leader from its voters in
 // the home region. It prefers this node, so that leadership does not move within the
 // region.
-func (ro *Roster) HomeOf(region string) func(voters []string) string {
+func (ro *Roster) HomeOf(shard uint32) func(voters []string) string {
 	return func(voters []string) string {
-		home := ""
+		home, s := "", ro.Placement.Now().Group(shard)
 		for _, v := range voters {
 			switch {
-			case ro.regionOf(v) != region:
+			case s == nil || ro.RegionOf(v) != s.Home:
 			case v == ro.Config.Node:
 				return v
 			case home == "":
@@ -183,8 +208,11 @@ func (ro *Roster) HomeOf(region string) func(voters []string) string {
 	}
 }
 
-// regionOf returns a node's region from the configuration, or else from gossip.
-func (ro *Roster) regionOf(node string) string {
+// RegionOf returns a node's region from the placement, the configuration or gossip.
+func (ro *Roster) RegionOf(node string) string {
+	if region := ro.Placement.Now().RegionOf(node); region != "" {
+		return region
+	}
 	if p, ok := ro.Config.Peer(node); ok {
 		return p.Region
 	}
@@ -209,14 +237,13 @@ func (ro *Roster) SetLeading(shard uint32, leads bool) {
 	}
 }
 
-// healthyShards returns the shards whose local replica has not diverged.
+// healthyShards returns the shards that are placed on this node, unless the replica has diverged.
 func (ro *Roster) healthyShards() (shards []uint32) {
-	for _, s := range ro.Config.Votes() {
-		if !ro.IsStopped(s.ID) {
-			shards = append(shards, s.ID)
+	for _, s := range ro.Replicas.All() {
+		if !ro.IsStopped(s.Shard) && ro.placedHere(s.Shard) {
+			shards = append(shards, s.Shard)
 		}
 	}
-	slices.Sort(shards)
 	return shards
 }
 
@@ -249,6 +276,14 @@ func (ro *Roster) MarkStopped(shard uint32) {
 	ro.mu.Lock()
 	defer ro.mu.Unlock()
 	ro.stopped[shard] = true
+}
+
+// Forget clears what was recorded about a replica that has been closed.
+func (ro *Roster) Forget(shard uint32) {
+	ro.mu.Lock()
+	defer ro.mu.Unlock()
+	delete(ro.stopped, shard)
+	delete(ro.troubles, shard)
 }
 
 // GossipReplicas announces the shards of which this node has a healthy replica.

@@ -34,6 +34,7 @@ type Service struct {
 	Releases *releases.Service
 	Hold     Hold
 	History  *history.Service
+	Placer   Placer
 	// Build is the version of this binary.
 	Build string
 	Keys  *keystore.Store
@@ -49,7 +50,14 @@ type Service struct {
 // AddVoter adds a node to a group as a non-voter, and promotes it once it has caught
 // up. The caller repeats the call until the response reports a voter.
 func (s *Service) AddVoter(ctx context.Context, req *edgereelv1.AddVoterRequest) (*edgereelv1.AddVoterResponse, error) {
-	return s.At(s.Roster.LeaderOf(req.GetShard())).AddVoter(ctx, req)
+	if err := s.place(ctx, s.Placer.Joining, req.GetShard(), req.GetNode()); err != nil {
+		return nil, err
+	}
+	res, err := s.At(s.Roster.LeaderOf(req.GetShard())).AddVoter(ctx, req)
+	if err == nil && res.GetVoter() {
+		err = s.place(ctx, s.Placer.Joined, req.GetShard(), req.GetNode())
+	}
+	return res, err
 }
 
 // RemoveVoter removes a node from a group, unless it has the last copy of a journal segment.
@@ -57,7 +65,11 @@ func (s *Service) RemoveVoter(ctx context.Context, req *edgereelv1.RemoveVoterRe
 	if err := s.History.AllowRemoval(ctx, req.GetShard(), req.GetNode()); err != nil {
 		return nil, err
 	}
-	return s.At(s.Roster.LeaderOf(req.GetShard())).RemoveVoter(ctx, req)
+	res, err := s.At(s.Roster.LeaderOf(req.GetShard())).RemoveVoter(ctx, req)
+	if err == nil {
+		err = s.place(ctx, s.Placer.Left, req.GetShard(), req.GetNode())
+	}
+	return res, err
 }
 
 // Drain asks a node to transfer its leaderships and accept no new players.
@@ -107,13 +119,10 @@ func (s *Service) ServeOperate(ctx context.Context, body []byte) ([]byte, error)
 func (s *Service) operate(ctx context.Context, req proto.Message) (proto.Message, error) {
 	switch req := req.(type) {
 	case *edgereelv1.AddVoterRequest:
-		if _, known := s.Roster.Gossip.Member(req.GetNode()); !known {
-			return nil, api.Refuse("unknown_node", "no node %q is known", req.GetNode())
+		if err := s.CheckVoter(req.GetNode()); err != nil {
+			return nil, err
 		}
-		if votes, known := s.Keys.View().Votes(req.GetNode()); known && !votes {
-			return nil, api.Refuse("invalid", "%s joined as an edge or is revoked: use `edgereel cluster invite --role voter`", req.GetNode())
-		}
-		members, voters, err := s.Roster.membersOf(req.GetShard())
+		members, voters, err := s.Roster.MembersOf(req.GetShard())
 		if err != nil {
 			return nil, err
 		}
@@ -123,7 +132,7 @@ func (s *Service) operate(ctx context.Context, req proto.Message) (proto.Message
 		}
 		return &edgereelv1.AddVoterResponse{Voter: p.Voter, AckedIndex: p.AckedIndex, LastIndex: p.LastIndex, Voters: voters()}, nil
 	case *edgereelv1.RemoveVoterRequest:
-		members, voters, err := s.Roster.membersOf(req.GetShard())
+		members, voters, err := s.Roster.MembersOf(req.GetShard())
 		if err != nil {
 			return nil, err
 		}

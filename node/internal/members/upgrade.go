@@ -80,9 +80,9 @@ func (u UpgradeService) Hold(ctx context.Context, req *edgereelv1.HoldRequest) (
 		u.Log.InfoContext(ctx, "the hold on new versions changed", "holds", req.GetHeld())
 	}
 	res := &edgereelv1.HoldResponse{}
-	for _, s := range u.Roster.Config.Votes() {
-		if st := u.Roster.Replicas.Get(s.ID).Group.Status(); st.Head.Version < wallet.Version {
-			res.Pending = append(res.Pending, s.ID)
+	for _, r := range u.Roster.Replicas.All() {
+		if st := r.Group.Status(); st.Head.Version < wallet.Version {
+			res.Pending = append(res.Pending, r.Shard)
 		}
 	}
 	if u.Roster.RegistryLog != nil && (!u.Roster.Registry.State().Activated() || !req.GetHeld() && !u.edgesRestricted(ctx)) {

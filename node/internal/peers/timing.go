@@ -48,6 +48,7 @@ type timingReport struct {
 type TimingConfig struct {
 	Config   *config.Config
 	Replicas *replica.Set
+	RegionOf func(node string) string
 	Mesh     *transport.Mesh
 	RPC      *transport.RPC
 	Store    *storage.Store
@@ -207,8 +208,7 @@ func (t *Timing) apply() {
 		id := r.Shard
 		var voters []consensus.Place
 		for _, v := range r.Group.Voters() {
-			p, _ := t.Config.Peer(v)
-			voters = append(voters, consensus.Place{Node: v, Region: p.Region})
+			voters = append(voters, consensus.Place{Node: v, Region: t.RegionOf(v)})
 		}
 		needed, ok := consensus.FarthestNeeded(voters, rtt)
 		if !ok {

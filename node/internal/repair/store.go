@@ -5,6 +5,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/edgereel/edgereel/internal/placement"
 	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/datadir"
@@ -15,7 +16,7 @@ import (
 // OpenStore opens the store in the data directory. If the store is corrupt and every
 // group can form a quorum without this node, OpenStore moves the corrupt files aside
 // and creates a new store. The node then rejoins its groups as a new member.
-func OpenStore(node *config.Config, cfg storage.Config, placement datadir.Placement, log *slog.Logger) (*storage.Store, error) {
+func OpenStore(node *config.Config, cfg storage.Config, founding datadir.Placement, log *slog.Logger) (*storage.Store, error) {
 	unlock, err := rebuild.Lock(cfg.Dir, false)
 	if err != nil {
 		return nil, err
@@ -33,7 +34,7 @@ func OpenStore(node *config.Config, cfg storage.Config, placement datadir.Placem
 	}
 	// The new store is set up for the configured shards, so first check that they
 	// match the shards that this data directory was created with.
-	if _, err := datadir.CheckPlacement(cfg.Dir, placement, log); err != nil {
+	if _, err := datadir.CheckPlacement(cfg.Dir, founding, log); err != nil {
 		return nil, err
 	}
 	store, kept, err := storage.OpenAnew(cfg, func(store *storage.Store) error { return markForRejoin(node, store) })
@@ -46,6 +47,9 @@ func OpenStore(node *config.Config, cfg storage.Config, placement datadir.Placem
 // nodeReplaceable reports whether each of the node's groups can form a quorum without
 // it.
 func nodeReplaceable(cfg *config.Config) bool {
+	if p, _ := placement.Load(cfg); p.Recorded() {
+		return !slices.ContainsFunc(p.Groups(), func(g placement.Shard) bool { return !replica.Replaceable(!g.Votes(cfg.Node), g.Voters) })
+	}
 	for _, s := range cfg.Votes() {
 		if !replica.Replaceable(s.Join, s.Voters) {
 			return false
@@ -61,12 +65,16 @@ func nodeReplaceable(cfg *config.Config) bool {
 // that the new replica reuses that journal.
 func markForRejoin(cfg *config.Config, store *storage.Store) error {
 	st := replica.Rejoining(0)
-	for _, s := range cfg.Votes() {
-		mine := st
-		for c := uint32(1); c <= replica.MaxCopy; c++ {
+	p, _ := placement.Load(cfg) // if the cache is corrupt too, node.yaml applies
+	for _, s := range p.Shards {
+		mine, held := st, s.Holds(cfg.Node)
+		for c := uint32(0); c <= replica.MaxCopy; c++ {
 			if _, err := os.Stat(store.JournalDir(replica.Rejoining(c).StoreID(s.ID))); err == nil {
-				mine.Copy = c
+				mine.Copy, held = c, true
 			}
+		}
+		if !held {
+			continue
 		}
 		if err := mine.Save(store, s.ID); err != nil {
 			return err

@@ -32,6 +32,11 @@ func (s *Service) Invite(ctx context.Context, req *edgereelv1.InviteRequest) (*e
 	node, i := asked.GetNode(), keystore.Invitation{
 		Region: asked.GetRegion(), Role: asked.GetRole(), Address: asked.GetAddress(), Replaces: asked.GetReplaces(), ExpiresAtMS: s.Store.Now().Add(life).UnixMilli(),
 	}
+	if req.GetEmpty() {
+		if err := s.prepareEmpty(ctx, node, i); err != nil {
+			return nil, err
+		}
+	}
 	e, res := eventOf(ctx, req), &edgereelv1.InviteResponse{ExpiresAtMs: i.ExpiresAtMS}
 	e.Action, e.About = "node invited", fmt.Sprintf("%s as %s in %s at %s", node, i.Role, i.Region, i.Address)
 	err := s.changeAsked(ctx, e, func(v *keystore.View, next *keystore.Record) (err error) {
@@ -51,6 +56,17 @@ func (s *Service) Invite(ctx context.Context, req *edgereelv1.InviteRequest) (*e
 		return nil, err
 	}
 	return res, nil
+}
+
+// prepareEmpty makes sure that an invited voter joins without shards.
+func (s *Service) prepareEmpty(ctx context.Context, node string, i keystore.Invitation) error {
+	if !i.Votes() || i.Replaces != "" {
+		return api.Refuse("invalid", "only a voter that replaces no other can join without shards")
+	}
+	if err := s.checkInvitation(node, i); err != nil {
+		return err
+	}
+	return s.Members.RecordPlacement(ctx)
 }
 
 func (s *Service) checkInvitation(node string, i keystore.Invitation) error {

@@ -32,9 +32,11 @@ type Members interface {
 	// nodes, including this one.
 	Voters() []string
 	Alive() []config.Peer
-	// Admit takes one step toward making a node a voter in every Raft group. The last
+	// Admit takes one step toward making a node a voter in its Raft groups. The last
 	// argument optionally names an existing voter to remove.
 	Admit(ctx context.Context, node, replaces string) (done bool, err error)
+	// RecordPlacement makes voters that join from now on start without shards.
+	RecordPlacement(ctx context.Context) error
 	// Expel takes a node out of every group that it votes in.
 	Expel(ctx context.Context, node string) error
 }
@@ -44,7 +46,7 @@ type Members interface {
 type Service struct {
 	Store    *keystore.Store
 	Registry *registry.Service
-	// Follows reports whether this node votes in the registry and knows its leader.
+	// Follows reports whether this node is a member of the registry and knows its leader.
 	Follows func() bool
 	// Trusts reports whether a node has the rights of a voter. RaftVoters returns a new
 	// list of the voters in the configurations of this node's replicas.

@@ -1,0 +1,39 @@
+package members
+
+import (
+	"context"
+
+	"github.com/edgereel/edgereel/api"
+)
+
+// Placer keeps the recorded placement in step with membership changes.
+type Placer interface {
+	// Record stores the current voters as the placement, unless there is one already.
+	Record(ctx context.Context) error
+	// Joining is called before a node is added to a group, Joined once it votes, and Left
+	// after its removal.
+	Joining(ctx context.Context, group uint32, node string) error
+	Joined(ctx context.Context, group uint32, node string) error
+	Left(ctx context.Context, group uint32, node string) error
+	// AddHost records an invited voter, and returns the groups in which it should vote.
+	AddHost(ctx context.Context, node, replaces string) ([]uint32, error)
+}
+
+// CheckVoter returns an error unless a node may have replicas.
+func (s *Service) CheckVoter(node string) error {
+	if _, known := s.Roster.Gossip.Member(node); !known {
+		return api.Refuse("unknown_node", "no node %q is known", node)
+	}
+	if votes, known := s.Keys.View().Votes(node); known && !votes {
+		return api.Refuse("invalid", "%s joined as an edge or is revoked: use `edgereel cluster invite --role voter`", node)
+	}
+	return nil
+}
+
+// place reports a membership change to the Placer, if a placement is recorded.
+func (s *Service) place(ctx context.Context, report func(context.Context, uint32, string) error, group uint32, node string) error {
+	if !s.Roster.Placement.Now().Recorded() {
+		return nil
+	}
+	return report(ctx, group, node)
+}

@@ -1,0 +1,170 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/placement"
+	"github.com/edgereel/edgereel/internal/replica"
+	"github.com/edgereel/edgereel/node/internal/demo"
+	"github.com/edgereel/edgereel/node/internal/rebalance"
+	"github.com/edgereel/edgereel/node/internal/repair"
+	"github.com/edgereel/edgereel/storage"
+)
+
+// replicaHost connects replicas to the rest of the node as they open and close. It is used
+// by New, then by the keeper's goroutine, and finally by Close.
+type replicaHost struct {
+	*Node
+	demos *demo.Service
+	// started is closed once the node can make and serve mesh calls.
+	started      chan struct{}
+	stopWatchdog func()
+}
+
+// openReplicas opens the replicas that the node starts with. The returned function makes
+// them follow the placement, and must be called once the mesh is running.
+func (n *Node) openReplicas(freeSlots []int) (follow func(), err error) {
+	n.rebalance = rebalance.New(rebalance.Config{
+		Cluster: n.cluster, Route: n.router.Place, Log: n.log,
+		Planner: placement.Planner{Founders: len(n.cfg.Shards[0].Voters), FreeSlots: freeSlots, SlotsPerShard: n.cfg.SlotsPerShard},
+		Inherit: func(ctx context.Context, shard uint32) error { return n.shardSettings().Inherit(ctx, shard) },
+	}, n.cachedPlacement)
+	n.cluster.Placer = n.rebalance
+	h := &replicaHost{
+		Node: n, started: make(chan struct{}), stopWatchdog: func() {},
+		demos: demo.New(demo.Config{Node: n.cfg.Node, Modules: n.releases, Now: n.now, Rand: n.opts.Rand}),
+	}
+	n.onClose("replicas", h.closeAll)
+	keeper := rebalance.Keeper{Service: n.rebalance, Manager: n.manager, Open: h.open, Close: h.close}
+	if err := keeper.OpenAtStart(); err != nil {
+		return nil, err
+	}
+	h.publish()
+	if n.opts.OnStore != nil {
+		journals := map[uint32]*storage.Journal{}
+		for _, r := range n.replicas.All() {
+			journals[r.Shard] = r.Journal
+		}
+		n.opts.OnStore(n.store, journals)
+	}
+	return func() {
+		close(h.started)
+		if n.registryAtStart.Joins {
+			n.wg.Go(func() { h.rejoin(n.ctx, replica.RegistryGroup, n.registryAtStart) })
+		}
+		n.runUntilClose("placement", n.rebalance.Follow)
+		n.runUntilClose("keeper of the replicas", keeper.Run)
+		n.runUntilClose("shard moves", n.rebalance.RunMoves)
+	}, nil
+}
+
+// open opens a shard's replica, starts its background tasks and routes calls to it.
+func (h *replicaHost) open(shard placement.Shard) error {
+	var comparer *repair.Comparer
+	r, err := h.manager.OpenShard(replica.ShardConfig{
+		Shard: shard.ID, Voters: shard.Voters, Join: !shard.Votes(h.cfg.Node) || shard.Joins(h.cfg.Node),
+		Founded: !shard.Creating && (shard.Added() || h.placement.Now().Recorded()),
+		Journal: storage.JournalConfig{
+			SegmentRecords: h.opts.SegmentRecords, Archive: repair.ArchiveDir(h.cfg.Storage.Archive.Folder, shard.ID), ArchiveStore: h.archive.Shard(shard.ID),
+			Room:      h.disk.AllowSegment,
+			OnDamage:  func(storage.SegmentRef) { h.tel.Metrics.SegmentDamaged() },
+			WriteOffs: func() []storage.WriteOff { return h.writeOffs(shard.ID) },
+		},
+		Group: func(r *replica.Replica) consensus.Config {
+			comparer = &repair.Comparer{
+				Replica: r, Manager: h.manager, Mesh: h.rpc, SetTrouble: h.roster.SetTrouble, StopServing: h.stopServing,
+				Restart: h.scheduleRestart, RestartAfter: h.opts.RenewAfter, Metrics: h.tel.Metrics, Log: h.log,
+			}
+			return h.groupConfig(shard, comparer.Init())
+		},
+	})
+	if err != nil {
+		return err
+	}
+	service := h.newLeaderService(r)
+	h.run(r, func(ctx context.Context) { service.Sweep(ctx, r.Group.Leads, h.tel.Metrics) })
+	h.run(r, func(ctx context.Context) { repair.Scrub(ctx, r.Journal) })
+	h.run(r, comparer.AwaitVerdict)
+	if h.cfg.Storage.Archive.Enabled() {
+		a := repair.Archiver{Journal: r.Journal, After: h.cfg.Storage.Archive.After(), Now: h.now, Log: h.log.With("shard", shard.ID)}
+		h.run(r, a.Run)
+	}
+	if r.AtStart.Joins {
+		h.run(r, func(ctx context.Context) { h.rejoin(ctx, shard.ID, r.AtStart) })
+	}
+	h.router.Attach(shard.ID, h.demos.Wrap(service, r.Group), r.Group)
+	if d := r.AtStart.Differs; d != nil {
+		comparer.Diverged(*d)
+	}
+	h.replicas.Add(r)
+	if h.groups.Load() != nil { // a starting node publishes its replicas together
+		h.publish()
+	}
+	return nil
+}
+
+// run starts a replica's background task once the node has started.
+func (h *replicaHost) run(r *replica.Replica, task func(context.Context)) {
+	r.Go(h.ctx, func(ctx context.Context) {
+		select {
+		case <-h.started:
+			task(ctx)
+		case <-ctx.Done():
+		}
+	})
+}
+
+func (h *replicaHost) rejoin(ctx context.Context, group uint32, st replica.State) {
+	replica.Rejoiner{Node: h.cfg.Node, Manager: h.manager, Cluster: h.rebalance.Rejoins()}.Run(ctx, group, st)
+}
+
+// close closes one replica of a running node.
+func (h *replicaHost) close(r *replica.Replica) error {
+	h.replicas.Remove(r.Shard)
+	h.stopServing(r.Shard)
+	h.publish()
+	defer h.roster.Forget(r.Shard)
+	return r.Close()
+}
+
+func (h *replicaHost) closeAll() (errs error) {
+	h.stopWatchdog()
+	for _, r := range h.replicas.All() {
+		if err := r.Close(); err != nil {
+			errs = errors.Join(errs, fmt.Errorf("shard %d: %w", r.Shard, err))
+		}
+	}
+	return errs
+}
+
+// publish passes the open replicas to gossip, the mesh and the disk watchdog.
+func (h *replicaHost) publish() {
+	var groups []*consensus.Group
+	for _, r := range h.replicas.All() {
+		groups = append(groups, r.Group)
+	}
+	h.groups.Store(&groups)
+	h.roster.GossipReplicas()
+	if h.stopWatchdog(); len(groups) == 0 && h.registryLog == nil {
+		return
+	}
+	ctx, cancel := context.WithCancel(h.ctx)
+	var running sync.WaitGroup
+	running.Go(func() {
+		consensus.Watch(ctx, consensus.WatchdogConfig{Lag: h.store.Lag, Groups: groups, Logger: h.log, OnFatal: h.fatal})
+	})
+	h.stopWatchdog = func() { cancel(); running.Wait() }
+}
+
+// Journal returns the journal of this node's replica of a shard, or nil if it has none. Like
+// [Node.Group], it is meant for simulations.
+func (n *Node) Journal(shard uint32) *storage.Journal {
+	if r := n.replicas.Get(shard); r != nil {
+		return r.Journal
+	}
+	return nil
+}
