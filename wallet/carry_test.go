@@ -84,3 +84,16 @@ func TestCarry_EveryScaledStepNeedsVersion6(t *testing.T) {
 	id := w.open(1, 100)
 	w.refused(wallet.NotAppliedRetryable, wallet.CodeUnsupportedVersion, w.scaledPlay(spin(id, w.session(id, "k", "lines"), 1, 10), 510, 0))
 }
+
+func TestCarry_Demo(t *testing.T) {
+	w, id := fundedWallet(t)
+	shard, err := w.s.NewDemo(&wallet.OpenWallet{Operator: operator, Currency: "EUR", Wallet: id}, "lines", 100)
+	if err != nil {
+		t.Fatal(err)
+	}
+	demo := &world{t: t, s: shard, nowMS: w.nowMS, seq: shard.Head().Seq, chain: shard.Head().Hash}
+	demo.must(demo.scaledPlay(anteSpin(id, demo.session(id, "k", "lines"), 1), 510, 0))
+	if v := demo.view(id); v.BalanceMinor != 92 || v.CarryFraction != 60*hundredth || w.view(id).CarryFraction != 0 {
+		t.Errorf("the demo wallet is %+v, and the real one %+v", v, w.view(id))
+	}
+}

@@ -212,3 +212,14 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestReplay_ComparesFractions(t *testing.T) {
+	m := load(t, ladder())
+	inStep, inTotal := played(t, m), played(t, m)
+	inStep.Steps[1].WinFraction, inTotal.WinFraction = 1, 1
+	for _, r := range []*record.Round{inStep, inTotal} {
+		if _, err := record.Replay(t.Context(), m, r); err == nil || !strings.Contains(err.Error(), "the fraction of") {
+			t.Errorf("a wrong fraction returned %v", err)
+		}
+	}
+}
