@@ -60,8 +60,8 @@ func (g *Group) tuneTrailingLogs() {
 	}
 	most := g.cfg.Timers.TrailingEntries
 	keep := min(max(g.cfg.Timers.SnapshotBytes/max(bytes/entries, 1), minTrailing), most)
-	g.reloading.Lock()
-	defer g.reloading.Unlock()
+	g.transport.Settings.Lock()
+	defer g.transport.Settings.Unlock()
 	rc := g.raft.ReloadableConfig()
 	rc.TrailingLogs = keep
 	if err := g.raft.ReloadConfig(rc); err != nil {

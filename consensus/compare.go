@@ -96,7 +96,8 @@ type comparison struct {
 	// when this replica reaches that position. It is zero if there is none.
 	expected point
 	agreed   point
-	asked    time.Time
+	// quietUntil is when to compare again if nothing is applied.
+	quietUntil time.Time
 	// head is this replica's ledger position and hash at the last check, and moved is
 	// when they last changed. still is true while the replica is reported as stalled.
 	head  point
@@ -163,7 +164,7 @@ func (c *comparison) doubt(own point) {
 }
 
 func (c *comparison) run(ctx context.Context) {
-	tick := time.NewTicker(compareEvery)
+	tick := time.NewTimer(wait.UntilNext(compareEvery))
 	defer tick.Stop()
 	for {
 		var differs *Difference
@@ -173,6 +174,7 @@ func (c *comparison) run(ctx context.Context) {
 		case p := <-c.doubted:
 			differs = c.decide(ctx, p)
 		case <-tick.C:
+			tick.Reset(wait.UntilNext(compareEvery))
 			if own, doubtful := c.look(ctx); doubtful {
 				differs = c.decide(ctx, own)
 			}
@@ -198,15 +200,16 @@ func (c *comparison) look(ctx context.Context) (own point, doubtful bool) {
 		return point{}, false
 	}
 	if c.expected.Seq == 0 {
-		if head == c.agreed && time.Since(c.asked) < quietCompare {
+		if head == c.agreed && time.Now().Before(c.quietUntil) {
 			return point{}, false
 		}
-		c.asked = time.Now()
+		asked := time.Now()
+		c.quietUntil = asked.Add(wait.UntilNext(quietCompare) - wait.Tick/2)
 		answer, err := c.ask(ctx, leader, compareMessage{})
 		if err != nil || !answer.Known {
 			return point{}, false
 		}
-		c.expected, c.moved = answer.point, c.asked // earlier idle time does not count as a stall
+		c.expected, c.moved = answer.point, asked // earlier idle time does not count as a stall
 	}
 	own, reached := c.hashes.at(c.expected)
 	if reached == notYet {

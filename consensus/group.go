@@ -49,8 +49,6 @@ type Group struct {
 	closing  sync.Once
 	closeErr error
 	draining chan struct{}
-	// reloading is held while raft's settings are read and changed.
-	reloading sync.Mutex
 	// usual saves the normal heartbeat timeout, in nanoseconds, while leaderMonitor
 	// has temporarily raised Raft's timeout. It is 0 at other times.
 	usual     atomic.Int64

@@ -6,10 +6,12 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // leaderMonitor is the goroutine that reacts to a silent leader. It owns all its
-// fields except the channels, and is the only goroutine that changes Raft's timeouts.
+// fields except the channels, and is the only goroutine that chooses Raft's timeouts.
 //
 // A Raft follower checks for silence at random times, so it needs one to three
 // heartbeat timeouts to notice, and denies votes until then. The monitor instead
@@ -55,6 +57,8 @@ func (g *Group) heartbeat() time.Duration {
 	if usual := g.usual.Load(); usual != 0 {
 		return time.Duration(usual)
 	}
+	g.transport.Settings.Lock()
+	defer g.transport.Settings.Unlock()
 	return g.raft.ReloadableConfig().HeartbeatTimeout
 }
 
@@ -98,7 +102,7 @@ func (l *leaderMonitor) look(ctx context.Context) time.Duration {
 	s, follows := g.viewLeader()
 	if !follows {
 		l.restoreTimeout()
-		return timeout / 2
+		return wait.UntilNext(timeout / 2)
 	}
 	patience := g.maxHealthySilence()
 	due := timeout + time.Duration(l.rank(s.leader))*turnOf(timeout)
@@ -174,8 +178,8 @@ func (l *leaderMonitor) extendTimeout(timeout time.Duration) {
 	if l.group.usual.Load() != 0 {
 		return
 	}
-	l.group.reloading.Lock()
-	defer l.group.reloading.Unlock()
+	l.group.transport.Settings.Lock()
+	defer l.group.transport.Settings.Unlock()
 	rc := l.group.raft.ReloadableConfig()
 	if timeout <= rc.HeartbeatTimeout {
 		return
@@ -192,8 +196,8 @@ func (l *leaderMonitor) restoreTimeout() {
 	if usual == 0 {
 		return
 	}
-	l.group.reloading.Lock()
-	defer l.group.reloading.Unlock()
+	l.group.transport.Settings.Lock()
+	defer l.group.transport.Settings.Unlock()
 	rc := l.group.raft.ReloadableConfig()
 	rc.HeartbeatTimeout, rc.ElectionTimeout = usual, l.election
 	l.reload(rc)

@@ -180,8 +180,8 @@ func (l *leaderMonitor) follow() {
 	if l.timing.Needed == 0 || l.group.usual.Load() != 0 {
 		return
 	}
-	l.group.reloading.Lock()
-	defer l.group.reloading.Unlock()
+	l.group.transport.Settings.Lock()
+	defer l.group.transport.Settings.Unlock()
 	rc := l.group.raft.ReloadableConfig()
 	before := rc.HeartbeatTimeout
 	wanted := l.timing.wanted(l.group.isRaftLeader(), l.group.cfg.Timers.Lease)

@@ -45,6 +45,7 @@ import (
 	"github.com/edgereel/edgereel/storage/blobs"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/play"
+	"github.com/edgereel/edgereel/transport/raftnet"
 	"github.com/edgereel/edgereel/transport/trunk"
 )
 
@@ -69,6 +70,7 @@ type Node struct {
 	now  func() time.Time
 
 	mesh         *transport.Mesh
+	heartbeats   *raftnet.Heartbeats
 	rpc          *transport.RPC
 	trunk        *trunk.Trunk
 	policy       *access.Policy

@@ -9,11 +9,13 @@ import (
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/reach"
+	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/access"
 	"github.com/edgereel/edgereel/node/internal/identity"
 	"github.com/edgereel/edgereel/node/internal/peers"
 	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/transport"
+	"github.com/edgereel/edgereel/transport/raftnet"
 	"github.com/edgereel/edgereel/transport/trunk"
 )
 
@@ -64,6 +66,10 @@ func (n *Node) startTransport() error {
 		return err
 	}
 	n.onClose("mesh", n.mesh.Close)
+	if n.cfg.HasRole(config.RoleVoter) {
+		n.heartbeats = raftnet.NewHeartbeats(n.mesh.RaftLayer(raftnet.HeartbeatGroup), raftTimeout)
+		n.onClose("heartbeats", n.heartbeats.Close)
+	}
 	n.wg.Go(func() { identity.WatchKeyProviders(n.ctx, n.cfg.SecretFiles, n.tel.Metrics, n.log) })
 	if n.rpc, err = transport.NewRPC(transport.RPCConfig{Mesh: n.mesh, Handler: n.servePeer, Logger: n.log}); err != nil {
 		return err

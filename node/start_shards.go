@@ -131,7 +131,7 @@ func (n *Node) startTiming() {
 }
 
 func (n *Node) raftTransport(group uint32) *raftnet.Transport {
-	return raftnet.New(raftnet.Config{Stream: n.mesh.RaftLayer(group), Timeout: raftTimeout, MaxInFlight: 4})
+	return raftnet.New(raftnet.Config{Stream: n.mesh.RaftLayer(group), Timeout: raftTimeout, MaxInFlight: 4, Heartbeats: n.heartbeats, Group: group})
 }
 
 // raftTimeout limits one Raft RPC.

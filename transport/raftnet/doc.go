@@ -19,6 +19,9 @@
 // and byte strings are length-prefixed. An InstallSnapshot request is followed by the
 // raw snapshot, whose size is in the request.
 //
+// The streams of [Heartbeats] use the same framing. Each request frame holds a batch of
+// heartbeats, and its response frame holds their responses in the same order.
+//
 // # Concurrency
 //
 // A Transport is safe for concurrent use. Close closes every stream and waits for all

@@ -18,7 +18,7 @@ const (
 )
 
 // accept serves the streams of other replicas until the transport is closed.
-func (t *Transport) accept() {
+func (t *Transport) accept(serve func(net.Conn)) {
 	pause := acceptPause
 	for {
 		conn, err := t.cfg.Stream.Accept()
@@ -40,7 +40,7 @@ func (t *Transport) accept() {
 			continue
 		}
 		pause = acceptPause
-		if !t.own(conn) || !t.start(func() { t.serve(conn) }) {
+		if !t.own(conn) || !t.start(func() { serve(conn) }) {
 			_ = conn.Close()
 		}
 	}
@@ -78,14 +78,21 @@ func (t *Transport) serve(conn net.Conn) {
 	}
 }
 
-func (s *serving) read() error {
-	r := bufio.NewReaderSize(s.conn, readBuffer)
+func readPreface(r io.Reader) error {
 	var preface [2]byte
 	if _, err := io.ReadFull(r, preface[:]); err != nil {
 		return fmt.Errorf("read stream preface: %w", err)
 	}
 	if preface != [2]byte{prefaceMagic, wireVersion} {
 		return fmt.Errorf("read stream preface: %x is not version %d of this protocol", preface, wireVersion)
+	}
+	return nil
+}
+
+func (s *serving) read() error {
+	r := bufio.NewReaderSize(s.conn, readBuffer)
+	if err := readPreface(r); err != nil {
+		return err
 	}
 	for {
 		kind, b, err := readFrame(r)

@@ -29,6 +29,9 @@ type Config struct {
 	// is 2.
 	MaxInFlight int
 	Logger      *slog.Logger
+	// Heartbeats, if set, is shared by the node's groups, and Group is this group's number.
+	Heartbeats *Heartbeats
+	Group      uint32
 }
 
 const (
@@ -69,16 +72,20 @@ var (
 // New creates a transport and immediately starts accepting connections from
 // cfg.Stream.
 func New(cfg Config) *Transport {
+	t := newTransport(cfg)
+	t.work.Go(func() { t.accept(t.serve) })
+	return t
+}
+
+func newTransport(cfg Config) *Transport {
 	cfg.MaxInFlight = max(cfg.MaxInFlight, 2)
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	t := &Transport{
+	return &Transport{
 		cfg: cfg, consumer: make(chan raft.RPC), closed: make(chan struct{}),
 		spares: map[raft.ServerAddress][]*stream{},
 	}
-	t.work.Go(t.accept)
-	return t
 }
 
 // Consumer returns the requests of other replicas.
@@ -128,6 +135,7 @@ func (t *Transport) Close() error {
 	conns := t.streams.All()
 	t.spares = nil
 	t.mu.Unlock()
+	t.AcceptBatchedHeartbeats(nil)
 	close(t.closed)
 	err := t.cfg.Stream.Close()
 	for _, c := range conns {
@@ -186,7 +194,7 @@ func (t *Transport) dial(target raft.ServerAddress) (*stream, error) {
 		_ = conn.Close()
 		return nil, ErrClosed
 	}
-	s := &stream{conn: conn, r: bufio.NewReaderSize(conn, readBuffer)}
+	s := &stream{conn: conn, r: bufio.NewReader(conn)}
 	t.setDeadline(conn.SetWriteDeadline, t.cfg.Timeout)
 	if _, err := conn.Write([]byte{prefaceMagic, wireVersion}); err != nil {
 		t.drop(conn)

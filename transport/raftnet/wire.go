@@ -30,6 +30,9 @@ const (
 	kindSnapshot = 4
 	kindTimeout  = 5
 	kindAnswer   = 6
+
+	kindHeartbeats         = 7
+	kindHeartbeatResponses = 8
 )
 
 var (

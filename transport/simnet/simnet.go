@@ -204,6 +204,13 @@ func (n *Network) setDown(name string, down bool) {
 	}
 }
 
+// Sent counts the packets that have entered the network.
+func (n *Network) Sent() uint64 {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.sent
+}
+
 // Lost counts packets that did not arrive.
 func (n *Network) Lost() uint64 {
 	n.mu.Lock()

@@ -51,11 +51,12 @@ func (g *Guard) run() {
 			return
 		}
 	}
-	tick := time.NewTicker(storeEvery)
+	tick := time.NewTimer(wait.UntilNext(storeEvery))
 	defer tick.Stop()
 	for {
 		select {
 		case <-tick.C:
+			tick.Reset(wait.UntilNext(storeEvery))
 			g.store()
 			if err := g.hear(false); g.final(err) {
 				g.opened.Store(false)
@@ -279,13 +280,13 @@ func (g *Guard) judge(term uint64, last logPosition) error {
 // retried, because the store rejects all writes after a failed one.
 func (g *Guard) store() {
 	g.mu.Lock()
-	dirty := g.dirty
+	if !g.dirty {
+		g.mu.Unlock()
+		return
+	}
 	g.dirty = false
 	value, err := g.progress.encode()
 	g.mu.Unlock()
-	if !dirty {
-		return
-	}
 	if err == nil {
 		err = g.cfg.Store.SetMarks(map[string][]byte{g.cfg.Key: value})
 	}

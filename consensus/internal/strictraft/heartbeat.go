@@ -35,20 +35,30 @@ func (t *Transport) SetHeartbeatHandler(fast func(raft.RPC)) {
 
 // beat handles a heartbeat on a goroutine of the underlying transport.
 func (t *Transport) beat(rpc raft.RPC) {
-	if !t.admit(rpc) {
-		return
+	if request, ok := rpc.Command.(*raft.AppendEntriesRequest); ok {
+		if response := t.acknowledgeHeartbeat(request); response != nil {
+			rpc.Respond(response, nil)
+			return
+		}
 	}
-	request, ok := rpc.Command.(*raft.AppendEntriesRequest)
-	if !ok || !follows(t.raft.Load(), request) {
+	if t.admit(rpc) {
 		t.pass(rpc)
-		return
+	}
+}
+
+// acknowledgeHeartbeat responds to a heartbeat that changes no state, and queues it for
+// the main loop. It returns nil for any other heartbeat, and never blocks.
+func (t *Transport) acknowledgeHeartbeat(request *raft.AppendEntriesRequest) *raft.AppendEntriesResponse {
+	rpc := unanswered(request)
+	if !t.admit(rpc) || !follows(t.raft.Load(), request) {
+		return nil
 	}
 	t.heard.Store(&heartbeat{string(request.ID), request.Term, time.Now()})
-	rpc.Respond(&raft.AppendEntriesResponse{RPCHeader: t.header, Term: request.Term, LastLog: t.raft.Load().LastIndex(), Success: true}, nil)
 	select {
-	case t.beats <- unanswered(request):
+	case t.beats <- rpc:
 	default: // an equivalent heartbeat is already queued
 	}
+	return &raft.AppendEntriesResponse{RPCHeader: t.header, Term: request.Term, LastLog: t.raft.Load().LastIndex(), Success: true}
 }
 
 // tell forwards an already acknowledged heartbeat to Raft's main loop. If the loop

@@ -23,30 +23,6 @@ func IsHeartbeat(args *raft.AppendEntriesRequest) bool {
 	return args.PrevLogEntry == 0 && args.PrevLogTerm == 0 && len(args.Entries) == 0 && args.LeaderCommitIndex == 0
 }
 
-// longestBeat is the longest delay that alignHeartbeat adds.
-const longestBeat = 20 * time.Millisecond
-
-// alignHeartbeat delays a heartbeat to the next tick that all groups on this node
-// share. Sending their heartbeats together saves wake-ups, which are most of an idle
-// node's CPU cost. The delay is at most a tenth of the heartbeat timeout, so
-// heartbeats are still less than a third of the timeout apart.
-func (t *Transport) alignHeartbeat() {
-	r := t.raft.Load()
-	if r == nil {
-		return
-	}
-	beat := min(r.ReloadableConfig().HeartbeatTimeout/10, longestBeat)
-	if beat <= 0 {
-		return
-	}
-	next := time.NewTimer(beat - time.Duration(time.Now().UnixNano())%beat)
-	defer next.Stop()
-	select {
-	case <-next.C:
-	case <-t.stopped:
-	}
-}
-
 // errDeposed fails a request from a term in which this replica no longer leads.
 var errDeposed = errors.New("this replica is no longer the leader in the request's term")
 

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // silentVoter is a transport whose voter may be gone. The mutex guards all.
@@ -165,26 +167,29 @@ func TestTransport_RemovedVoter(t *testing.T) {
 	})
 }
 
-// TestTransport_HeartbeatsLeaveTogether: what a node sends at any time for its groups and
-// their followers wakes it up once.
+// Groups that started at different times send their heartbeats on the same ticks, and
+// skip none.
 func TestTransport_HeartbeatsLeaveTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		groups := []*library{newLibrary(t, "a", "a"), newLibrary(t, "b", "b")}
-		sent := make(chan time.Time, 6)
-		settle(time.Second + time.Millisecond)
+		var replicas []*library
 		for range 3 {
-			for _, g := range groups {
-				go func() {
-					_ = g.held.AppendEntries("x", "x", &raft.AppendEntriesRequest{Term: 1}, &raft.AppendEntriesResponse{})
-					sent <- time.Now()
-				}()
-				settle(time.Millisecond)
-			}
+			a, b := newLibrary(t, "a", "a", "b"), newLibrary(t, "b", "a", "b")
+			connect(a, b)
+			replicas = append(replicas, a, b)
+			settle(7 * time.Millisecond)
 		}
-		first := <-sent
-		for range 5 {
-			if at := <-sent; !at.Equal(first) {
-				t.Errorf("one leaves %s after another", at.Sub(first))
+		settle(5 * time.Second)
+		for range 20 {
+			tick := wait.LastTickWithin(wait.Tick)
+			settle(time.Until(tick) + time.Millisecond)
+			contacted := 0
+			for _, r := range replicas {
+				if r.State() == raft.Follower && !r.LastContact().Before(tick) {
+					contacted++
+				}
+			}
+			if contacted != 3 {
+				t.Fatalf("%d of 3 followers got a heartbeat on the tick", contacted)
 			}
 		}
 	})

@@ -15,8 +15,8 @@ import (
 // responses until the log is durable (async_log.go), and keeps a starting replica out
 // of the group until a majority confirms that it has lost no state (guard.go).
 //
-// mu guards silent and acked. feeding tracks the receive goroutine, and wg tracks all
-// other goroutines.
+// mu guards the maps. feeding tracks the receive goroutine, and wg tracks all other
+// goroutines.
 type Transport struct {
 	raft.Transport
 	preVote raft.WithPreVote
@@ -39,6 +39,9 @@ type Transport struct {
 	beats chan raft.RPC
 	rpcs  chan raft.RPC
 
+	// Settings is held while Raft's reloadable settings are read and changed.
+	Settings sync.Mutex
+
 	portions portions
 	// campaign is the latest pre-vote round, or nil.
 	campaign atomic.Pointer[campaign]
@@ -58,6 +61,8 @@ type Transport struct {
 	// the next success.
 	silent map[raft.ServerID]chan struct{}
 	acked  map[raft.ServerID]acknowledgement
+
+	nextHeartbeats map[raft.ServerID]nextHeartbeat
 }
 
 // acknowledgement is the last index that a follower has acknowledged as durable, with
@@ -95,6 +100,7 @@ func New(c Config, refuse func(error)) (*Transport, error) {
 		},
 		beats: make(chan raft.RPC, 1), rpcs: make(chan raft.RPC), stopped: make(chan struct{}),
 		silent: map[raft.ServerID]chan struct{}{}, acked: map[raft.ServerID]acknowledgement{},
+		nextHeartbeats: map[raft.ServerID]nextHeartbeat{},
 	}
 	if c.Guard != nil {
 		var err error
@@ -122,6 +128,9 @@ func (t *Transport) Start(r *raft.Raft, snaps raft.SnapshotStore) {
 	}
 	if !BesideLoop {
 		t.Transport.SetHeartbeatHandler(t.beat)
+		if b, ok := t.Transport.(batcher); ok {
+			b.AcceptBatchedHeartbeats(t.acknowledgeHeartbeat)
+		}
 	}
 	t.feeding.Go(t.receive)
 }
@@ -193,15 +202,15 @@ func (t *Transport) pass(rpc raft.RPC) bool {
 
 // AppendEntries sends entries or a heartbeat to a follower and waits for the response.
 func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	beat := IsHeartbeat(args)
-	if beat {
-		t.alignHeartbeat()
-	} else if err := t.prepare(id, args); err != nil {
+	if IsHeartbeat(args) {
+		return t.sendHeartbeat(id, target, args, resp)
+	}
+	if err := t.prepare(id, args); err != nil {
 		return err
 	}
 	ticket := t.ticket()
 	err := t.Transport.AppendEntries(id, target, args, resp)
-	t.note(id, beat, err)
+	t.note(id, false, err)
 	if err != nil {
 		return err //nolint:wrapcheck // the library's own error goes back to it
 	}

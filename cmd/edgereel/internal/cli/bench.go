@@ -18,6 +18,7 @@ type benchGroup struct {
 	Spins     benchSpins     `cmd:"" help:"Measure complete rounds against three node processes."`
 	Overload  benchOverload  `cmd:"" help:"Measure goodput and fairness under a flood."`
 	Failover  benchFailover  `cmd:"" help:"Measure how long players wait when a leader fails."`
+	Idle      benchIdle      `cmd:"" help:"Measure what a node uses without requests."`
 	Wallets   benchWallets   `cmd:"" help:"Measure a shard with millions of wallets."`
 	Backup    benchBackup    `cmd:"" help:"Measure the cost of the backup, and a restore."`
 	Analytics benchAnalytics `cmd:"" help:"Measure the analytics service with PostgreSQL."`

@@ -125,6 +125,7 @@ func jsonOutputs() []jsonOutput {
 		{"bench spins", "", bench, "SpinsReport"},
 		{"bench overload", "", bench, "OverloadReport"},
 		{"bench failover", "", bench, "FailoverReport"},
+		{"bench idle", "", bench, "IdleReport"},
 		{"bench wasm", "Times are CPU time.", bench, "Report"},
 		{"chaos-run", "`edgereel-chaos run`, `live` and `verify` with `--json` print `result.json` from the run's directory. [Each verdict has its `exit_code`](chaos-guide.md#kill-the-leader-five-times).", "chaos/experiment", "Result"},
 		{"chaos-live", "`edgereel-chaos live SCENARIO --json` without `--confirm` prints the planned actions.", "chaos/experiment", "Rehearsal"},
