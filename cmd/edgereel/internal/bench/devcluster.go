@@ -31,6 +31,8 @@ type ClusterConfig struct {
 	Parent string
 	// Store is the Raft log backend. Empty selects the default.
 	Store string
+	// Shards is the number of shards. Zero means one per region.
+	Shards int
 	// RTT is the emulated round-trip time between nodes. Zero adds no delay.
 	RTT time.Duration
 	// Progress receives progress messages, and Log receives the output of the dev
@@ -65,6 +67,7 @@ func startProcesses(ctx context.Context, cfg ClusterConfig, o dev.Options, cuts 
 		return nil, fmt.Errorf("create a directory for the nodes: %w", err)
 	}
 	o.Data, o.Out, o.Quiet, o.Store = p.dir, cfg.Log, true, cfg.Store
+	o.Shards = cfg.Shards
 	o.NoBackup = true // `bench backup` measures its cost
 	if cuts {
 		p.links = openLinks(&o)

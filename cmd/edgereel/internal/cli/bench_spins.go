@@ -19,6 +19,7 @@ type benchSpins struct {
 	Players int     `help:"Concurrent players. Each has their own wallet and plays one step at a time (default ${default})." default:"64" placeholder:"N"`
 	Store   string  `help:"Raft log store: bolt or segments (default: the same as for a new node)." placeholder:"STORE" enum:",bolt,segments" default:""`
 	Seconds float64 `help:"How long to measure (default ${default})." default:"10" placeholder:"N"`
+	Shards  int     `help:"Number of shards (default 3)." placeholder:"N"`
 	Replay  bool    `help:"Re-evaluate every outcome at the end."`
 }
 
@@ -53,6 +54,7 @@ func (b *benchSpins) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
+	cluster.Shards = b.Shards
 	r, err := bench.Spins(ctx, bench.SpinsConfig{
 		ClusterConfig: cluster, Players: b.Players, Duration: seconds(b.Seconds), Replay: b.Replay,
 	})

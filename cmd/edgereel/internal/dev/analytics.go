@@ -39,7 +39,7 @@ func (l layout) prepareAnalytics(o Options) (node config.Analytics, err error) {
 			cfg.Database = settings.Secret{} // the default database must be removed with the cluster
 		}
 	}
-	if err := l.loadState(o.BasePort); err != nil {
+	if err := l.loadState(o.BasePort, o.Shards); err != nil {
 		return node, err
 	}
 	port, err := browserPorts(l.state.Ports) // any free ports that the nodes will not need

@@ -19,6 +19,7 @@ import (
 // Options holds the flags of the dev command, and settings for tests and benchmarks.
 type Options struct {
 	Data      string `help:"Store the cluster in DIR and reuse it on later runs. By default, a temporary directory is used and removed on exit." placeholder:"DIR" type:"path"`
+	Shards    int    `help:"Number of shards in a new cluster (default 3)." placeholder:"N"`
 	Fresh     bool   `help:"Delete the cluster in the --data directory and create a new one. All balances are lost."`
 	BasePort  int    `help:"First of six consecutive ports. By default, free ports are chosen and saved in the --data directory." placeholder:"N"`
 	WebPort   int    `help:"Port of the play page and the console. By default, a free port is chosen." placeholder:"N"`
@@ -85,7 +86,7 @@ func runIn(ctx context.Context, dir string, o Options, rtt []roundTrip) (keep bo
 	if err != nil {
 		return false, err
 	}
-	l, err := prepare(dir, o.BasePort, began, network{rtt: rtt, front: o.Front}, func(node *config.Config) {
+	l, err := prepare(dir, o.BasePort, o.Shards, began, network{rtt: rtt, front: o.Front}, func(node *config.Config) {
 		node.Storage.Log = o.Store
 		node.Analytics = analytics
 		node.Browser.GamesURL = w.gamesOrigin()

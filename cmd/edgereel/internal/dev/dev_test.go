@@ -299,7 +299,7 @@ func TestRun_TimesOut(t *testing.T) {
 func TestPrepare_KeepsWhatIsThere(t *testing.T) {
 	dir := t.TempDir()
 	now := time.Now()
-	first, err := prepare(dir, 0, now, network{}, nil)
+	first, err := prepare(dir, 0, 0, now, network{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -324,14 +324,14 @@ func TestPrepare_KeepsWhatIsThere(t *testing.T) {
 		return strings.Join(all, "\n")
 	}
 	before := secrets()
-	second, err := prepare(dir, 0, now, network{}, nil)
+	second, err := prepare(dir, 0, 0, now, network{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if second.state.Cluster != first.state.Cluster || !slices.Equal(second.state.Ports, first.state.Ports) || secrets() != before {
 		t.Error("a second start makes another cluster")
 	}
-	moved, err := prepare(dir, 23450, now, network{}, nil)
+	moved, err := prepare(dir, 23450, 0, now, network{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -341,14 +341,14 @@ func TestPrepare_KeepsWhatIsThere(t *testing.T) {
 	if err := empty(dir); err != nil {
 		t.Fatal(err)
 	}
-	fresh, err := prepare(dir, 0, now, network{}, nil)
+	fresh, err := prepare(dir, 0, 0, now, network{}, nil)
 	if err != nil || fresh.state.Cluster == first.state.Cluster {
 		t.Errorf("--fresh keeps the cluster: %v", err)
 	}
 	if err := os.Remove(filepath.Join(dir, stateFile)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := prepare(dir, 0, now, network{}, nil); err == nil || !strings.Contains(err.Error(), "has nodes but no") {
+	if _, err := prepare(dir, 0, 0, now, network{}, nil); err == nil || !strings.Contains(err.Error(), "has nodes but no") {
 		t.Errorf("a foreign folder: %v", err)
 	}
 }

@@ -49,6 +49,8 @@ type state struct {
 	Version int     `json:"version"`
 	Cluster string  `json:"cluster"`
 	Ports   []ports `json:"ports"`
+	// Shards is 0 for one shard per region.
+	Shards int `json:"shards,omitempty"`
 }
 
 // ports holds one node's public port (UDP and TCP) and admin port (TCP).
@@ -113,10 +115,11 @@ func (l layout) admin(i int) string  { return address(l.state.Ports[i].Admin) }
 func address(port int) string { return provision.Loopback + ":" + strconv.Itoa(port) }
 
 // prepare creates any missing files in dir and keeps the existing ones. If basePort is
-// 0, it reuses the saved ports, or chooses free ones on the first run.
-func prepare(dir string, basePort int, now time.Time, network network, configure func(*config.Config)) (layout, error) {
+// 0, it reuses the saved ports, or chooses free ones on the first run. shards is the
+// value of --shards.
+func prepare(dir string, basePort, shards int, now time.Time, network network, configure func(*config.Config)) (layout, error) {
 	l := layout{dir: dir, network: network, configure: configure}
-	if err := l.loadState(basePort); err != nil {
+	if err := l.loadState(basePort, shards); err != nil {
 		return l, err
 	}
 	// A leftover cluster.json would make scripts think that the cluster is ready.
@@ -144,12 +147,15 @@ func prepare(dir string, basePort int, now time.Time, network network, configure
 	return l, l.makeStudioKey()
 }
 
-func (l *layout) loadState(basePort int) error {
+func (l *layout) loadState(basePort, shards int) error {
+	if shards != 0 && (shards < len(sites) || shards > provision.MaxShards) {
+		return fmt.Errorf("--shards must be between %d and %d", len(sites), provision.MaxShards)
+	}
 	path := filepath.Join(l.dir, stateFile)
 	text, err := os.ReadFile(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return l.newState(path, basePort)
+		return l.newState(path, basePort, shards)
 	case err != nil:
 		return fmt.Errorf("read %s: %w", stateFile, err)
 	}
@@ -159,6 +165,9 @@ func (l *layout) loadState(basePort int) error {
 	if l.state.Version != 1 || len(l.state.Ports) != len(sites) {
 		return fmt.Errorf("%s is not compatible with this build; use --fresh to create a new cluster, which deletes all balances", path)
 	}
+	if has := max(l.state.Shards, len(sites)); shards != 0 && shards != has {
+		return fmt.Errorf("this cluster was created with %d shards; remove --shards, or use --fresh to create a new cluster, which deletes all balances", has)
+	}
 	if basePort != 0 {
 		l.state.Ports = portsFrom(basePort)
 		return l.saveState(path)
@@ -166,14 +175,14 @@ func (l *layout) loadState(basePort int) error {
 	return nil
 }
 
-func (l *layout) newState(path string, basePort int) error {
+func (l *layout) newState(path string, basePort, shards int) error {
 	entries, err := os.ReadDir(filepath.Join(l.dir, "nodes"))
 	if err == nil && len(entries) > 0 {
 		return fmt.Errorf("%s has nodes but no %s; use an empty directory or that of an earlier dev cluster", l.dir, stateFile)
 	}
 	var id [4]byte
 	_, _ = rand.Read(id[:]) // it never fails
-	l.state = state{Version: 1, Cluster: "dev-" + hex.EncodeToString(id[:])}
+	l.state = state{Version: 1, Cluster: "dev-" + hex.EncodeToString(id[:]), Shards: shards}
 	if basePort == 0 {
 		if basePort, err = provision.FreePorts(2 * len(sites)); err != nil {
 			return fmt.Errorf("%w; choose some with --base-port", err)
@@ -219,6 +228,9 @@ func (l *layout) makeStudioKey() error {
 // plan returns the provisioning plan for three voters.
 func (l *layout) plan(browserPort int, backup config.Backup) provision.Plan {
 	p := provision.Plan{Cluster: l.state.Cluster, Shards: len(sites)}
+	if shards := l.state.Shards; shards != 0 {
+		p.Shards, p.SlotsPerShard = shards, provision.SlotsPerShard(shards)
+	}
 	for i, s := range sites {
 		n := s.plan(l.network.reach[i], l.public(i), l.admin(i))
 		n.Config.Backup = backup
