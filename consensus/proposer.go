@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -78,15 +79,14 @@ func newProposer(g *Group, observations chan raft.Observation) *proposer {
 func (p *proposer) run(ctx context.Context) {
 	p.group.wg.Go(p.complete)
 	defer p.refuseAll()
-	tick := time.NewTicker(homeCheckEvery)
+	tick := time.NewTimer(wait.UntilNext(homeCheckEvery))
 	defer tick.Stop()
-	retry := time.NewTicker(p.cfg.Timers.Heartbeat)
+	retry := time.NewTimer(wait.UntilNext(p.cfg.Timers.Heartbeat))
 	defer retry.Stop()
 	hurry := time.NewTimer(time.Hour)
 	defer hurry.Stop()
 	for ctx.Err() == nil {
-		wait := p.dispatch(ctx)
-		hurry.Reset(wait)
+		hurry.Reset(p.dispatch(ctx))
 		select {
 		case <-ctx.Done():
 		case f := <-p.landed:
@@ -105,10 +105,12 @@ func (p *proposer) run(ctx context.Context) {
 		case version := <-p.term.builds:
 			p.activate(version)
 		case <-retry.C:
+			retry.Reset(wait.UntilNext(p.cfg.Timers.Heartbeat))
 			p.release()
 			p.shedStale()
 			p.tend(ctx)
 		case <-tick.C:
+			tick.Reset(wait.UntilNext(homeCheckEvery))
 			p.goHome()
 		}
 	}
@@ -125,9 +127,9 @@ func (p *proposer) dispatch(ctx context.Context) time.Duration {
 				p.admit() // new tasks may rank above the backlog
 			}
 		}
-		wait, wakeAt := p.nextWake()
+		pause, wakeAt := p.nextWake()
 		if p.group.inbox.rest(p.queues.count, wakeAt) {
-			return wait
+			return pause
 		}
 	}
 }

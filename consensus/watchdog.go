@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edgereel/edgereel/consensus/internal/strictraft"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // Disk latency limits (PROTOCOL 24). Heartbeats do not touch the disk, so without a
@@ -20,10 +21,10 @@ const (
 	// faster than this, so uniformly slow disks cause no transfers.
 	diskSlow  = 250 * time.Millisecond
 	diskDead  = 2 * time.Second
-	lookEvery = 100 * time.Millisecond
+	lookEvery = wait.Tick
 	// processPaused detects a pause of the whole process. If two checks are further
 	// apart than this, the time between them does not count as disk latency.
-	processPaused = 5 * lookEvery
+	processPaused = 500 * time.Millisecond
 	// ledFor is how long a replica must have led before it gives up leadership because
 	// of a slow disk. It keeps leadership from circulating if all disks are slow at
 	// once, for example on one machine.
@@ -56,7 +57,7 @@ type tenure struct {
 // leadership to other nodes. If the disk hangs, it calls OnFatal, because the node's
 // votes and acknowledged entries are no longer accessible.
 func Watch(ctx context.Context, cfg WatchdogConfig) {
-	tick := time.NewTicker(lookEvery)
+	tick := time.NewTimer(wait.UntilNext(lookEvery))
 	defer tick.Stop()
 	tenures := make([]tenure, len(cfg.Groups))
 	last := time.Now()
@@ -66,6 +67,7 @@ func Watch(ctx context.Context, cfg WatchdogConfig) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
+			tick.Reset(wait.UntilNext(lookEvery))
 		}
 		oldest, normal := cfg.Lag()
 		if time.Since(last) > processPaused {

@@ -1,6 +1,7 @@
 package strictraft
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -25,6 +26,8 @@ type batcher interface {
 type nextHeartbeat struct {
 	term uint64
 	due  time.Time
+	// steadySince is since when every heartbeat has succeeded in a batch, or zero.
+	steadySince time.Time
 }
 
 // sendHeartbeat sends a heartbeat when it is due, and waits for the response. The first
@@ -51,10 +54,10 @@ func (t *Transport) sendHeartbeat(id raft.ServerID, target raft.ServerAddress, a
 		err = t.Transport.AppendEntries(id, target, args, resp)
 	}
 	t.note(id, true, err)
+	t.scheduleHeartbeat(id, args.Term, sent, err)
 	if err != nil {
 		return err //nolint:wrapcheck // the library's own error goes back to it
 	}
-	t.scheduleHeartbeat(id, args.Term)
 	return t.answered(id, args, resp, 0)
 }
 
@@ -68,26 +71,35 @@ func (t *Transport) sleepUntil(due time.Time) bool {
 	}
 }
 
-// scheduleHeartbeat sets the time of the next heartbeat, and ends the library's pause.
-// A leader ends it whenever the timeout is shortened, so the timeout is raised by a
-// nanosecond and lowered again. If the main loop is busy, the pause just runs out.
-func (t *Transport) scheduleHeartbeat(id raft.ServerID, term uint64) {
-	if t.checkLeads(term) != nil {
-		return
-	}
+// scheduleHeartbeat records the result of a heartbeat. After an error, the library's
+// backoff decides when the next one leaves.
+func (t *Transport) scheduleHeartbeat(id raft.ServerID, term uint64, batched bool, err error) {
 	r := t.raft.Load()
-	if r == nil {
+	if r == nil || t.checkLeads(term) != nil {
 		return
 	}
+	next := nextHeartbeat{term: term}
+	if err == nil {
+		next.due = wait.LastTickWithin(t.endPause(r) / 5)
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if batched && err == nil {
+		next.steadySince = cmp.Or(t.nextHeartbeats[id].steadySince, time.Now())
+	}
+	t.nextHeartbeats[id] = next
+}
+
+// endPause ends the library's pause between heartbeats, and returns the heartbeat timeout.
+// A leader ends the pause whenever the timeout is shortened, so the timeout is raised by a
+// nanosecond and lowered again. If the main loop is busy, the pause just runs out.
+func (t *Transport) endPause(r *raft.Raft) time.Duration {
 	t.Settings.Lock()
+	defer t.Settings.Unlock()
 	usual := r.ReloadableConfig()
 	raised := usual
 	raised.HeartbeatTimeout++
 	raised.ElectionTimeout++
 	_, _ = r.ReloadConfig(raised), r.ReloadConfig(usual) // both are valid
-	t.Settings.Unlock()
-
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.nextHeartbeats[id] = nextHeartbeat{term, wait.LastTickWithin(usual.HeartbeatTimeout / 5)}
+	return usual.HeartbeatTimeout
 }

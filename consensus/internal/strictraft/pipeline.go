@@ -2,6 +2,7 @@ package strictraft
 
 import (
 	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -23,6 +24,9 @@ type pipeline struct {
 	out       chan raft.AppendFuture
 	done      chan struct{}
 	closing   sync.Once
+	// notice is the last request without entries. Only AppendEntries uses these fields.
+	notice     commitNotice
+	noticeSent time.Time
 
 	mu      sync.Mutex
 	tickets []uint64
@@ -49,6 +53,9 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAd
 func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	if err := p.transport.prepare(p.id, args); err != nil {
 		return nil, err
+	}
+	if p.redundant(args) {
+		return nil, nil //nolint:nilnil // the library takes futures only from Consumer
 	}
 	p.mu.Lock()
 	p.tickets = append(p.tickets, p.transport.ticket())

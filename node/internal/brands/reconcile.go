@@ -16,7 +16,7 @@ const reconcileEvery = time.Second
 // Run keeps a shard in step with the registry while this node leads it, until ctx is done.
 // It completes the changes whose calls did not reach every shard.
 func (s *Store) Run(ctx context.Context, shard Shard) {
-	for wait.For(ctx, reconcileEvery) {
+	for wait.Next(ctx, reconcileEvery) {
 		if err := s.reconcile(ctx, shard); err != nil && ctx.Err() == nil {
 			s.Log.WarnContext(ctx, "an operator's profile differs between a shard and the registry; retrying", "error", err)
 		}

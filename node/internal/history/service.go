@@ -52,7 +52,7 @@ func (s *Service) Run(ctx context.Context, shard uint32, journal *storage.Journa
 			s.searchWrittenOff(ctx, shard, journal)
 		}
 		checked = s.checkWrittenOff(ctx, shard, journal, checked)
-		if !wait.For(ctx, surveyEvery) {
+		if !wait.Next(ctx, surveyEvery) {
 			return
 		}
 	}

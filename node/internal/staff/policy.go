@@ -43,7 +43,7 @@ func (p Policy) ByToken() bool {
 // Run records the switch in the registry and in the shards that this node leads, once it is
 // asked for and they support it.
 func (p Policy) Run(ctx context.Context) {
-	for wait.For(ctx, checkEvery) {
+	for wait.Next(ctx, checkEvery) {
 		if !p.ByToken() {
 			continue
 		}

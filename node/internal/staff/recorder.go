@@ -61,7 +61,7 @@ func (r *Recorder) Note(ctx context.Context, actor string, note registry.Note) e
 
 // Run commits the waiting events until ctx is done.
 func (r *Recorder) Run(ctx context.Context) {
-	for wait.For(ctx, checkEvery) {
+	for wait.Next(ctx, checkEvery) {
 		if !r.Registry.State().AtLedger6() {
 			continue
 		}

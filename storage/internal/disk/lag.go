@@ -20,6 +20,8 @@ type LagMeter struct {
 	full    time.Time   // time of the last disk-full error
 	took    []time.Duration
 	next    int // slot of the next sample
+	// p99 is computed from took. It is 0 after a new sample.
+	p99 time.Duration
 }
 
 // Begin records the start of a request. Callers must call it in queue order.
@@ -35,7 +37,7 @@ func (m *LagMeter) End(n int) {
 	now := m.Now()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	n = min(n, len(m.waiting))
+	n, m.p99 = min(n, len(m.waiting)), 0
 	for _, at := range m.waiting[:n] {
 		if len(m.took) < lagSamples {
 			m.took = append(m.took, 0)
@@ -66,11 +68,20 @@ func (m *LagMeter) Lag() (oldest, p99 time.Duration) {
 			oldest = now.Sub(m.full)
 		}
 	}
-	took := slices.Clone(m.took)
+	if p99 = m.p99; p99 != 0 {
+		m.mu.Unlock()
+		return oldest, p99
+	}
+	took, next := slices.Clone(m.took), m.next
 	m.mu.Unlock()
 	if len(took) > 0 {
 		slices.Sort(took)
 		p99 = took[len(took)*99/100]
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.next == next {
+		m.p99 = p99
 	}
 	return oldest, p99
 }
