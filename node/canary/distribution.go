@@ -94,7 +94,7 @@ func lawOf(r *gate.Report, m *gate.Mode) (*Law, error) {
 		law.Best, _ = best.Float64()
 		law.Worst, _ = worst.Float64()
 		law.Choice = true
-	case len(m.Strategies) > 0:
+	case passed(r, "strategies", m.Mode):
 		for _, s := range m.Strategies {
 			law.Worst, law.Best = min(law.Worst, s.RTPCI999[0]), max(law.Best, s.RTPCI999[1])
 		}
@@ -108,9 +108,11 @@ func lawOf(r *gate.Report, m *gate.Mode) (*Law, error) {
 // decidesNothing reports whether the release check found that players never get a
 // choice in this bet mode. That can be true even if the game's manifest declares
 // choices.
-func decidesNothing(r *gate.Report, mode string) bool {
+func decidesNothing(r *gate.Report, mode string) bool { return passed(r, "player-choices", mode) }
+
+func passed(r *gate.Report, check, mode string) bool {
 	return slices.ContainsFunc(r.Checks, func(c gate.Result) bool {
-		return c.Name == "player-choices" && c.Mode == mode && c.Verdict == gate.Pass
+		return c.Name == check && c.Mode == mode && c.Verdict == gate.Pass
 	})
 }
 
