@@ -23,6 +23,11 @@ type Offline struct {
 	records []storage.Record
 }
 
+// NewOffline returns an empty shard. The journal must be empty or nil.
+func NewOffline(journal *storage.Journal) *Offline {
+	return &Offline{Shard: wallet.New(), journal: journal}
+}
+
 // OpenOffline loads a shard's snapshot and resets the journal to it. Sealed segments can be
 // installed before or afterwards. If journal is nil, records are discarded.
 func OpenOffline(snapshot io.Reader, journal *storage.Journal) (*Offline, error) {

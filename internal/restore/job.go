@@ -12,6 +12,7 @@ import (
 
 	"github.com/edgereel/edgereel/consensus/plain"
 	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/placement"
 )
 
 // Defects that only a restore or a verification detects.
@@ -31,6 +32,9 @@ type Registry interface {
 	TrustRecord() []byte
 	// Modules returns the digests of the game modules that nodes must load.
 	Modules() [][32]byte
+	// Placement returns nil if none is recorded. Place records the next version.
+	Placement() *placement.Placement
+	Place(next *placement.Placement) error
 }
 
 // Config selects a backup and a point in it.
@@ -54,7 +58,8 @@ type Config struct {
 	Rand     io.Reader
 }
 
-// source is one state of a cluster in the backup: a chain for each group.
+// source is one state of a cluster in the backup: a chain for each group, except for the
+// added shards that had no snapshot yet.
 type source struct {
 	*backup.Reader
 
@@ -121,6 +126,9 @@ func (j *Job) locate(ctx context.Context, r *backup.Reader, atMS int64) (*source
 	chains := make([]backup.Chain, len(groups))
 	err := parallel(ctx, len(groups), func(ctx context.Context, i int) error {
 		c, err := r.Chain(ctx, groups[i], atMS)
+		if r.Keys.IsAdded(groups[i]) && errors.Is(err, backup.ErrNoBackup) {
+			return nil // see emptyShard
+		}
 		if atMS != backup.Latest && (errors.Is(err, backup.ErrNoBackup) || errors.Is(err, backup.ErrGap)) {
 			return fmt.Errorf("%w (%w); `edgereel backup list` shows the restorable ranges", ErrOutOfRange, err)
 		}
@@ -137,7 +145,9 @@ func (j *Job) locate(ctx context.Context, r *backup.Reader, atMS int64) (*source
 	})
 	s := &source{Reader: r, atMS: atMS, chains: map[uint32]backup.Chain{}}
 	for i, group := range groups {
-		s.chains[group] = chains[i]
+		if chains[i].Snapshot.Name != "" {
+			s.chains[group] = chains[i]
+		}
 	}
 	return s, err
 }

@@ -24,6 +24,9 @@ var errReachedTime = errors.New("reached the requested time")
 // loadShard replays a shard of a source. If journal is not nil, it receives the records
 // from fromSeq on.
 func (r *run) loadShard(ctx context.Context, from *source, id uint32, journal *storage.Journal, fromSeq uint64) (state *consensus.Offline, err error) {
+	if _, found := from.chains[id]; !found {
+		return r.emptyShard(from, id, journal)
+	}
 	chain, err := r.readSnapshot(ctx, from, id, func(content io.Reader) (err error) {
 		state, err = consensus.OpenOffline(content, journal)
 		return err

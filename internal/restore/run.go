@@ -77,7 +77,7 @@ func (j *Job) Run(ctx context.Context, plan provision.Plan, dir string) (_ *Resu
 		}
 	}()
 	for _, phase := range []func(context.Context) error{
-		r.loadRegistry, r.provision, r.loadShards, r.checkClusterID, r.loadBlobs, r.listUndoneCash, r.carryForward, r.writeSnapshots, r.fillVoters,
+		r.loadRegistry, r.reconcilePlacement, r.provision, r.loadShards, r.checkClusterID, r.loadBlobs, r.listUndoneCash, r.carryForward, r.writeSnapshots, r.fillVoters,
 	} {
 		if err := phase(ctx); err != nil {
 			return nil, err
@@ -167,5 +167,8 @@ func (r *run) loadNewest(ctx context.Context, s *shard) (err error) {
 		return errors.New("the newest readable state is older than the requested one: omit --time")
 	}
 	s.newest, s.Undone = newest.Shard, newest.Shard.Head().Seq-s.ShardSeq
+	if _, found := r.wanted.chains[s.Shard]; !found {
+		return r.checkUnused(s)
+	}
 	return s.checkStop()
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/consensus/plain"
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/clone"
+	"github.com/edgereel/edgereel/internal/placement"
 	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/storage"
@@ -130,6 +131,11 @@ func (r *run) fillVoter(ctx context.Context, node string) (err error) {
 			clone.Journal(ctx, r.groupDir(workJournal, group), store.JournalDir(group), clone.LinkOrCopy),
 		)
 		if err != nil {
+			return err
+		}
+	}
+	if recorded := r.registry.Placement(); recorded != nil {
+		if err := placement.WriteCache(cfg.Data, recorded); err != nil {
 			return err
 		}
 	}

@@ -25,7 +25,7 @@ type claim struct {
 // readClaims returns all claims, by the shard of their wallet. Only the player's name
 // connects a claim with a block, so the names are decrypted.
 func (r *run) readClaims(ctx context.Context, blocks map[wallet.Hash]*block) (map[uint32][]claim, error) {
-	owners, err := r.cfg.SlotOwners(r.newest.Keys.Shards)
+	owners, err := r.walletOwners()
 	if err != nil {
 		return nil, err
 	}

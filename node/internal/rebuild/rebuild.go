@@ -19,6 +19,7 @@ import (
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/clone"
+	"github.com/edgereel/edgereel/internal/placement"
 	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/datadir"
@@ -56,6 +57,8 @@ type Config struct {
 	Node    config.Config
 	Cluster string
 	Sources []Source
+	// Placement is the newest one that the survivors have cached, or nil.
+	Placement *placement.Placement
 	// OtherDirs are further data directories that supply blobs and rotated keys.
 	OtherDirs []string
 	// AllowMissing lets the rebuild succeed even if a game module or a rotated key
@@ -97,6 +100,9 @@ func Prepare(ctx context.Context, cfg Config) (err error) {
 	if err != nil {
 		return err
 	}
+	if err := cfg.keepPlacement(dir, releases.Placement(), lastSeq); err != nil {
+		return err
+	}
 	missing, err := cfg.mergeBlobsAndKeys(ctx, dir, releases)
 	if err != nil {
 		return err
@@ -106,6 +112,22 @@ func Prepare(ctx context.Context, cfg Config) (err error) {
 		return err
 	}
 	return commit(cfg.Node.Data, plan{Cluster: cfg.Cluster, Kept: kept}, cfg.Report(lastSeq, append(missing, gaps...)))
+}
+
+// keepPlacement caches the placement, from which the new cluster learns of added shards.
+func (cfg *Config) keepPlacement(dir string, newest *placement.Placement, lastSeq map[uint32]uint64) error {
+	if newest == nil || cfg.Placement != nil && cfg.Placement.Seq > newest.Seq {
+		newest = cfg.Placement
+	}
+	if newest == nil {
+		return nil
+	}
+	for _, s := range newest.Serving() {
+		if _, recovered := lastSeq[s.ID]; s.Added() && !recovered {
+			return fmt.Errorf("the registry lists shard %d, which was not recovered: add one of its voters %v with --from; if that is done, remove the outdated %s from the data directories", s.ID, s.Voters, placement.CacheFile)
+		}
+	}
+	return placement.WriteCache(dir, newest)
 }
 
 func (cfg *Config) buildStore(ctx context.Context, dir string) (lastSeq map[uint32]uint64, releases *registry.State, gaps []string, err error) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/internal/keystore"
+	"github.com/edgereel/edgereel/internal/placement"
 	"github.com/edgereel/edgereel/node/internal/datadir"
 	"github.com/edgereel/edgereel/storage"
 )
@@ -23,7 +24,7 @@ const (
 
 // replaced lists the entries of a data directory that a rebuild replaces. It omits
 // node.db, which commit handles separately.
-var replaced = []string{storage.LogDir, "snapshots", "journal", datadir.BlobsDir, keystore.Folder, datadir.PlacementFile, "upgrade.held", "anew"}
+var replaced = []string{storage.LogDir, "snapshots", "journal", datadir.BlobsDir, keystore.Folder, datadir.PlacementFile, placement.CacheFile, "upgrade.held", "anew"}
 
 // ErrInterrupted means that a data directory may mix files of the old and the new cluster.
 var ErrInterrupted = errors.New("a recovery was interrupted")

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/archive"
+	"github.com/edgereel/edgereel/internal/placement"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/rebuild"
 	"github.com/edgereel/edgereel/storage"
@@ -108,13 +109,18 @@ func prepare(ctx context.Context, cfg config.Config, cluster string, opts Recove
 	if err != nil {
 		return err
 	}
-	return withBest(cfg, store, opts, func(own, best []candidate) error {
+	return withBest(cfg, store, opts, func(recorded *placement.Placement, own, best []candidate) error {
+		for _, c := range best {
+			if recorded != nil && c.Shard != 0 && c.LastIndex == 0 {
+				return fmt.Errorf("no given data directory has shard %d, whose voters were %s: add one of theirs with --from, or use `edgereel backup restore`", c.Shard, votersOf(recorded, c.Shard))
+			}
+		}
 		sources, taken, err := sourcesOf(cfg, archived, own, best)
 		if err != nil {
 			return err
 		}
 		return rebuild.Prepare(ctx, rebuild.Config{
-			Node: cfg, Cluster: cluster, Sources: sources, OtherDirs: opts.From,
+			Node: cfg, Cluster: cluster, Sources: sources, Placement: recorded, OtherDirs: opts.From,
 			// Earlier Edgereel versions recovered from a single node even if modules
 			// or keys were missing, and that must keep working.
 			AllowMissing: opts.AllowMissing || len(opts.From) == 0,

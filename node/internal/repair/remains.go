@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/placement"
 	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/rebuild"
@@ -47,7 +48,7 @@ func Remains(cfg config.Config, opts RecoverOptions) (remains []GroupRemains, er
 	if err != nil {
 		return nil, err
 	}
-	err = withBest(cfg, store, opts, func(_, best []candidate) error {
+	err = withBest(cfg, store, opts, func(_ *placement.Placement, _, best []candidate) error {
 		remains = remainsOf(best)
 		return nil
 	})
@@ -100,26 +101,26 @@ func explainDamage(err error) error {
 
 // groupIDs returns the IDs of the node's Raft groups. ids[:votes] are the groups in
 // which the node is configured to vote. The rest are other groups found in the store.
-func groupIDs(cfg config.Config, store *storage.Store) (ids []uint32, votes int, err error) {
-	for _, s := range cfg.Votes() {
-		ids = append(ids, s.ID)
+func groupIDs(cfg config.Config, recorded *placement.Placement, store *storage.Store) (ids []uint32, votes int, err error) {
+	if ids, err = shardsAfterRecovery(cfg, recorded); err != nil {
+		return nil, 0, err
 	}
-	if cfg.Registry.Join || slices.Contains(cfg.Registry.Voters, cfg.Node) {
+	if recorded != nil || cfg.Registry.Join || slices.Contains(cfg.Registry.Voters, cfg.Node) {
 		ids = append(ids, replica.RegistryGroup)
 	}
 	votes = len(ids)
 	known, err := store.Groups()
 	for _, id := range known {
 		id = replica.GroupOf(id)
-		if !slices.Contains(ids, id) {
+		if recorded == nil && !slices.Contains(ids, id) { // otherwise its creation was not finished
 			ids = append(ids, id)
 		}
 	}
 	return ids, votes, err
 }
 
-func candidatesOf(cfg config.Config, store *storage.Store, segmentRecords uint32) (all []candidate, err error) {
-	ids, votes, err := groupIDs(cfg, store)
+func candidatesOf(cfg config.Config, recorded *placement.Placement, store *storage.Store, segmentRecords uint32) (all []candidate, err error) {
+	ids, votes, err := groupIDs(cfg, recorded, store)
 	if err != nil {
 		return nil, fmt.Errorf("list groups: %w", err)
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/edgereel/edgereel/internal/placement"
 	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/datadir"
@@ -49,14 +50,18 @@ func (c candidate) beats(other candidate) bool {
 // withBest opens the stores of the other surviving nodes and runs the callback. For
 // each Raft group i, own[i] is this node's replica and best[i] is the best replica
 // among all survivors. withBest then closes all stores, including the one passed in.
-func withBest(cfg config.Config, store *storage.Store, opts RecoverOptions, use func(own, best []candidate) error) (err error) {
+func withBest(cfg config.Config, store *storage.Store, opts RecoverOptions, use func(recorded *placement.Placement, own, best []candidate) error) (err error) {
 	stores := []*storage.Store{store}
 	defer func() {
 		for _, s := range stores {
 			err = errors.Join(err, s.Close())
 		}
 	}()
-	own, err := candidatesOf(cfg, store, opts.SegmentRecords)
+	recorded, err := newestPlacement(cfg, opts)
+	if err != nil {
+		return err
+	}
+	own, err := candidatesOf(cfg, recorded, store, opts.SegmentRecords)
 	if err != nil {
 		return err
 	}
@@ -67,7 +72,7 @@ func withBest(cfg config.Config, store *storage.Store, opts RecoverOptions, use 
 			return fmt.Errorf("--from %s: %w", dir, err)
 		}
 		stores = append(stores, other)
-		theirs, err := candidatesOf(cfg, other, opts.SegmentRecords)
+		theirs, err := candidatesOf(cfg, recorded, other, opts.SegmentRecords)
 		if err == nil {
 			err = takeBetter(best, theirs)
 		}
@@ -75,7 +80,7 @@ func withBest(cfg config.Config, store *storage.Store, opts RecoverOptions, use 
 			return fmt.Errorf("--from %s: %w", dir, err)
 		}
 	}
-	return use(own, best)
+	return use(recorded, own, best)
 }
 
 // takeBetter compares another node's replicas with the best ones found so far, and

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -156,7 +157,7 @@ func (b *backupRestore) printOutline(out io.Writer, o restore.Outline, plan prov
 		homes[s.ID] = s.Home
 	}
 	for _, s := range o.Shards {
-		fmt.Fprintf(table, "%d\t%s\t%s\t%.1f MB\t%d\t%d\n", s.Shard, homes[s.Shard], timeOf(s.SnapshotTimeMS), float64(s.ReplayBytes)/1e6, s.Segments, s.NewestSeq)
+		fmt.Fprintf(table, "%d\t%s\t%s\t%.1f MB\t%d\t%d\n", s.Shard, cmp.Or(homes[s.Shard], "(added)"), timeOf(s.SnapshotTimeMS), float64(s.ReplayBytes)/1e6, s.Segments, s.NewestSeq)
 	}
 	fmt.Fprintln(table)
 	if b.Segments == 0 && slices.ContainsFunc(o.Shards, func(s restore.ShardOutline) bool { return s.Segments > manySegments }) {

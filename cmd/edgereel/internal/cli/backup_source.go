@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/placement"
 	"github.com/edgereel/edgereel/internal/restore"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/router"
@@ -60,4 +61,19 @@ func (r restoredRegistry) Modules() (digests [][32]byte) {
 		digests = append(digests, digest)
 	}
 	return digests
+}
+
+func (r restoredRegistry) Placement() *placement.Placement { return r.State().Placement() }
+
+func (r restoredRegistry) Place(next *placement.Placement) error {
+	const firstRulesWithPlacement = 3
+	state, result := r.State().Apply(&registry.Op{Version: firstRulesWithPlacement, ID: rand.Text(), Person: "restore", Place: &registry.Place{Next: *next}})
+	if result.Refusal != nil {
+		return result.Refusal
+	}
+	snapshot, err := state.Snapshot()
+	if err != nil {
+		return err
+	}
+	return r.Restore(snapshot)
 }
