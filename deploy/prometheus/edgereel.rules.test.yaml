@@ -49,6 +49,18 @@ tests:
       - {eval_time: 1h16m, expr: 'ALERTS'} # the leader has changed
       - {eval_time: 2h, expr: 'ALERTS'}
 
+  - name: one shard moves, and all voters of another stop
+    interval: 30s
+    input_series:
+      - {series: 'edgereel_shard_sequence{cluster="prod", node="a", shard="1"}', values: '0+10x20 stale'}
+      - {series: 'edgereel_shard_sequence{cluster="prod", node="b", shard="1"}', values: '_x20 200+10x40'}
+      - {series: 'edgereel_shard_sequence{cluster="prod", node="c", shard="2"}', values: '0+10x40 stale'}
+    promql_expr_test:
+      - {eval_time: 19m, expr: 'ALERTS{alertname=~"EdgereelNoLeader|EdgereelReplicaBehind"}'}
+      - eval_time: 25m
+        expr: 'ALERTS{alertname="EdgereelNoLeader"}'
+        exp_samples: [{labels: 'ALERTS{alertname="EdgereelNoLeader", alertstate="firing", cluster="prod", shard="2", severity="page"}', value: 1}]
+
   - name: a tenth of all calls fails from the first hour on, then none
     interval: 30s
     input_series:

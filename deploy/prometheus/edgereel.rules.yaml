@@ -67,9 +67,10 @@ groups:
     rules:
       - alert: EdgereelNoLeader
         # If replicas still apply operations, there is a leader that Prometheus cannot
-        # scrape.
+        # scrape. The range keeps a shard whose voters are all down while other shards run.
         expr: |
-          max by (cluster, shard) (edgereel_shard_sequence)
+          max by (cluster, shard) (last_over_time(edgereel_shard_sequence[1d]))
+            and on (cluster) edgereel_shard_sequence
             unless on (cluster, shard) edgereel_shard_leads == 1
             unless on (cluster, shard) changes(edgereel_shard_sequence[1m]) > 0
         for: 30s
