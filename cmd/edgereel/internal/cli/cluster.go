@@ -60,6 +60,9 @@ and lists those that do not respond. VOTES shows the shards in which a node vote
 and "registry" if it votes in the release registry. A drained node is "draining"
 until it is restarted.
 
+LED/S and APPLIED/S are the ledger operations per second in the shards that a node
+leads, and in all of its replicas. A running rebalance is shown below the tables.
+
 Examples:
   edgereel cluster status
   edgereel cluster status --json | jq -r '.shards[] | "\(.shard) \(.leader)"'`
@@ -74,6 +77,10 @@ type statusReport struct {
 	Registry    registryReport `json:"registry"`
 	Nodes       []nodeReport   `json:"nodes"`       // the nodes that responded
 	Unreachable []string       `json:"unreachable"` // the nodes that did not respond
+	// UnseenShards lists the shards of which no replica responded.
+	UnseenShards []uint32 `json:"unseen_shards,omitempty"`
+	// Rebalance is absent unless shards are being moved.
+	Rebalance *movingReport `json:"rebalance,omitempty"`
 }
 
 // registryReport is the state of the release registry on the most up-to-date node.
@@ -105,6 +112,8 @@ type shardReport struct {
 	Term       uint64   `json:"term"`
 	ShardSeq   uint64   `json:"shard_seq"`
 	Voters     []string `json:"voters"`
+	// Load is absent unless the leader has reported it.
+	Load *loadReport `json:"load,omitempty"`
 }
 
 // nodeReport is one node's own status.
@@ -136,6 +145,8 @@ type lagReport struct {
 	Lag          uint64 `json:"lag"` // the number of entries by which the replica is behind
 	// Trouble is the problem that keeps this replica from working, or empty.
 	Trouble string `json:"trouble"`
+	// Load is absent on nodes of v0.2.0 and older.
+	Load *loadReport `json:"load,omitempty"`
 }
 
 // Run prints the cluster's status.
@@ -149,6 +160,7 @@ func (s *clusterStatus) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
+	report.Rebalance = readMoving(ctx, cluster)
 	if s.JSON {
 		return printJSON(std.out, report)
 	}
@@ -198,6 +210,7 @@ func newStatusReport(nodes []discovery.Node) (*statusReport, error) {
 	if len(view) == 0 {
 		return nil, fmt.Errorf("no node responded: %w", errors.Join(errs...))
 	}
+	report.completeShards(view)
 	registry := view.Registry()
 	report.Registry = registryReport{Leader: registry.GetLeader(), RegistrySeq: registry.GetRegistrySeq(), Voters: notNil(registry.GetVoters())}
 	for _, m := range view[0].GetMembers() {
@@ -243,9 +256,9 @@ func (r *statusReport) add(m *edgereelv1.StatusResponse) {
 		node.Modules = append(node.Modules, moduleReport{x.GetDigest(), x.GetLoaded(), x.GetTrouble(), x.GetVerifiedAtMs()})
 	}
 	for _, x := range m.GetShards() {
-		node.Lag = append(node.Lag, lagReport{x.GetShard(), x.GetAppliedIndex(), x.GetLastIndex(), x.GetLag(), x.GetTrouble()})
+		node.Lag = append(node.Lag, lagReport{x.GetShard(), x.GetAppliedIndex(), x.GetLastIndex(), x.GetLag(), x.GetTrouble(), newLoadReport(x.GetLoad())})
 		node.Gaps = append(node.Gaps, gapsOf(x)...)
-		r.addShard(shardReport{x.GetShard(), x.GetHomeRegion(), x.GetLeader(), x.GetTerm(), x.GetShardSeq(), notNil(x.GetVoters())})
+		r.addShard(shardReport{x.GetShard(), x.GetHomeRegion(), x.GetLeader(), x.GetTerm(), x.GetShardSeq(), notNil(x.GetVoters()), nil})
 	}
 	r.Nodes = append(r.Nodes, node)
 }
@@ -282,29 +295,31 @@ func (m memberReport) state() string {
 // votes returns the text of the VOTES column: the Raft groups in which the member
 // votes.
 func (m memberReport) votes() string {
-	var groups []string
-	for _, shard := range m.Votes {
-		if shard == 0 {
-			groups = append(groups, "registry")
-		} else {
-			groups = append(groups, fmt.Sprint(shard))
-		}
+	text := shardList(slices.DeleteFunc(slices.Clone(m.Votes), func(shard uint32) bool { return shard == 0 }), ",")
+	if slices.Contains(m.Votes, 0) {
+		text = strings.TrimPrefix(text+",registry", ",")
 	}
-	return cmp.Or(strings.Join(groups, ","), "none")
+	return cmp.Or(text, "none")
 }
 
 func (r *statusReport) print(out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(table, "cluster %s\n\nNODE\tREGION\tSTATE\tLEADS\tAPI\tVOTES\tVERSION\n", r.Cluster)
+	fmt.Fprintf(table, "cluster %s\n\nNODE\tREGION\tSTATE\tLEADS\tAPI\tVOTES\tVERSION\tLED/S\tAPPLIED/S\n", r.Cluster)
 	for _, m := range r.Members {
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", m.Node, m.Region, m.state(), strings.Trim(fmt.Sprint(m.Leads), "[]"), m.API, m.votes(), cmp.Or(m.Version, "unknown"))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", m.Node, m.Region, m.state(), shardList(m.Leads, " "), m.API, m.votes(), cmp.Or(m.Version, "unknown"), r.loadColumns(m.Node))
 	}
-	fmt.Fprintln(table, "\nSHARD\tHOME\tLEADER\tTERM\tSEQUENCE\tLAG\tVOTERS")
+	fmt.Fprintln(table, "\nSHARD\tHOME\tLEADER\tTERM\tSEQUENCE\tLAG\tVOTERS\tOPS/S\tWALLETS\tJOURNAL")
 	for _, s := range r.Shards {
-		fmt.Fprintf(table, "%d\t%s\t%s\t%d\t%d\t%s\t%s\n", s.Shard, s.HomeRegion, s.Leader, s.Term, s.ShardSeq, r.lag(s.Shard), strings.Join(s.Voters, ","))
+		fmt.Fprintf(table, "%d\t%s\t%s\t%d\t%d\t%s\t%s\t%s\n", s.Shard, s.HomeRegion, s.Leader, s.Term, s.ShardSeq, r.lag(s.Shard), strings.Join(s.Voters, ","), s.Load.columns())
 	}
 	leader := cmp.Or(r.Registry.Leader, "none")
 	fmt.Fprintf(table, "\nrelease registry: leader %s, sequence %d\n", leader, r.Registry.RegistrySeq)
+	if r.Rebalance != nil {
+		r.Rebalance.print(table)
+	}
+	for _, shard := range r.UnseenShards {
+		fmt.Fprintf(table, "shard %d: no replica responded\n", shard)
+	}
 	for _, n := range r.Nodes {
 		if strings.HasSuffix(n.Version, faultsMark) {
 			fmt.Fprintf(table, "%s runs a test build that accepts injected faults (%s)\n", n.Node, n.Version)

@@ -50,21 +50,26 @@ func nodesToCall(ctx context.Context, file *clusterfile.File, roots *x509.CertPo
 	return file.Nodes, nil
 }
 
-// markEdges marks the nodes that do not vote. An edge can lie about its roles, so these count
+// markEdges marks the nodes that cannot vote. An edge can lie about its roles, so these count
 // only if the responding node does not know the voters of every shard.
 func (h *changer) markEdges(ctx context.Context, nodes []clusterfile.Node) error {
 	if !isAdminToken(h.file.OperatorToken) {
 		return nil
 	}
+	var hosts []*edgereelv1.PlacementHost
 	var status *edgereelv1.StatusResponse
 	err := h.step(ctx, func(n *client.NodeCaller) (err error) {
-		status, err = n.Status(ctx)
+		if status, err = n.Status(ctx); err == nil {
+			placed, _ := n.GetPlacement(ctx, &edgereelv1.GetPlacementRequest{}) // v0.2.0 has no placement
+			hosts = placed.GetPlacement().GetHosts()
+		}
 		return err
 	})
 	view := discovery.View{status}
-	complete := len(view.Shards()) == len(view.Heads())
+	complete := len(hosts) > 0 || len(view.Shards()) == len(view.Heads())
 	for i, n := range nodes {
-		nodes[i].Edge = !view.Votes(n.Node) && (complete || !slices.Contains(view.Member(n.Node).GetRoles(), "voter"))
+		host := slices.ContainsFunc(hosts, func(h *edgereelv1.PlacementHost) bool { return h.GetNode() == n.Node })
+		nodes[i].Edge = !host && !view.Votes(n.Node) && (complete || !slices.Contains(view.Member(n.Node).GetRoles(), "voter"))
 	}
 	return err
 }

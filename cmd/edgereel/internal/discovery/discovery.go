@@ -96,6 +96,20 @@ func (c *Cluster) View() (v View) {
 	return v
 }
 
+// Rebalance returns the plan of a running rebalance. It returns nil if there is none, or if
+// the node that knows most about the registry cannot tell.
+func (c *Cluster) Rebalance(ctx context.Context) *edgereelv1.GetPlacementResponse {
+	caller, err := c.Client.Node(c.View().registrySource().GetNode(), c.Token)
+	if err != nil {
+		return nil
+	}
+	plan, err := caller.GetPlacement(ctx, &edgereelv1.GetPlacementRequest{})
+	if err != nil || int(plan.GetMovesDone()) >= len(plan.GetMoves()) {
+		return nil
+	}
+	return plan
+}
+
 // addresses returns the nodes that have responded or have not been asked yet.
 func (c *Cluster) addresses() (nodes []client.Node) {
 	for _, n := range c.Nodes {

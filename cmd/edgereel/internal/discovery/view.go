@@ -53,6 +53,15 @@ func (v View) Heads() map[uint32]uint64 {
 	return heads
 }
 
+// Unseen returns the shards of which no replica responded, sorted by id.
+func (v View) Unseen() []uint32 {
+	unseen := v.Heads()
+	for _, s := range v.Shards() {
+		delete(unseen, s.GetShard())
+	}
+	return slices.Sorted(maps.Keys(unseen))
+}
+
 // Registry returns the state of the release registry, or nil if no node responded.
 func (v View) Registry() *edgereelv1.RegistryStatus { return v.registrySource().GetRegistry() }
 

@@ -31,6 +31,8 @@ type Node struct {
 	// Both are nil for an edge.
 	Backup    *edgereelv1.GetBackupResponse
 	BackupErr error
+	// Rebalance is set on one node while a rebalance is running.
+	Rebalance *edgereelv1.GetPlacementResponse
 }
 
 const (
@@ -47,7 +49,7 @@ func Look(ctx context.Context, c *discovery.Cluster) []Node {
 	for i, n := range c.Nodes {
 		nodes[i].Node = n
 		work.Go(func() { nodes[i].Metrics, nodes[i].MetricsErr = readMetrics(ctx, c, n) })
-		if len(n.Status.GetShards()) > 0 {
+		if len(n.Status.GetShards()) > 0 || n.Status != nil && slices.Contains(c.View().Member(n.Name).GetRoles(), "voter") {
 			work.Go(func() { nodes[i].Backup, nodes[i].BackupErr = readBackup(ctx, c, n.Name) })
 		}
 		if n.Err != nil {
@@ -56,6 +58,9 @@ func Look(ctx context.Context, c *discovery.Cluster) []Node {
 	}
 	if i := slices.IndexFunc(c.Nodes, func(n discovery.Node) bool { return n.Status != nil }); i >= 0 {
 		nodes[i].Keys, nodes[i].KeysErr = readKeys(ctx, c, c.Nodes[i].Name)
+		within, cancel := context.WithTimeout(ctx, responseTimeout)
+		defer cancel()
+		nodes[i].Rebalance = c.Rebalance(within)
 	}
 	work.Wait()
 	return nodes

@@ -3,8 +3,6 @@ package doctor
 import (
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
@@ -40,12 +38,18 @@ func (c *cluster) silence() {
 
 // unseenShards reports the shards for which no replica responded.
 func (c *cluster) unseenShards() {
-	unseen := c.view.Heads()
-	for _, s := range c.view.Shards() {
-		delete(unseen, s.GetShard())
+	if unseen := c.view.Unseen(); len(unseen) > 0 {
+		c.fail(shards(unseen), "not checked: no replica responded", "start the voters, or check the network path to them")
 	}
-	if len(unseen) > 0 {
-		c.fail(shards(slices.Sorted(maps.Keys(unseen))), "not checked: no replica responded", "start the voters, or check the network path to them")
+}
+
+// rebalance reports a running rebalance, which explains extra voters and lagging replicas.
+func (c *cluster) rebalance() {
+	for _, n := range c.nodes {
+		if plan := n.Rebalance; plan != nil {
+			says := strings.TrimSuffix(fmt.Sprintf("%d of %d moves are done: %s", plan.GetMovesDone(), len(plan.GetMoves()), plan.GetWaitingFor()), ": ")
+			c.warn("rebalance", says, "follow it with `edgereel cluster status`; if it makes no progress, see `edgereel cluster rebalance --help`")
+		}
 	}
 }
 
@@ -59,7 +63,7 @@ func (c *cluster) voterCounts() {
 			c.warn(group, fmt.Sprintf("it has %d voters, so one failure would cost it its quorum", n), "add a voter with `edgereel cluster invite`")
 		case n%2 == 0:
 			c.warn(group, fmt.Sprintf("it has %d voters (%s): an even number needs a larger quorum and survives no more failures than %d", n, strings.Join(voters, ", "), n-1),
-				"unless a replacement is in progress, add a voter with `edgereel cluster invite` or remove one with `edgereel cluster decommission`")
+				"unless a replacement or a rebalance is in progress, add a voter with `edgereel cluster invite` or remove one with `edgereel cluster decommission`")
 		}
 	}
 	for _, s := range c.view.Shards() {
