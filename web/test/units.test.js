@@ -133,7 +133,17 @@ async function open(t, page, names, answer, roles = ["auditor"]) {
 }
 
 /** What nodes answer. Each shard is its voters' letters; the first that is alive leads. */
-function cluster({ names = "abc", shards = ["abc"], silent = "", dead = "", untold, tally, replica = () => ({}) }) {
+function cluster({
+  names = "abc",
+  shards = ["abc"],
+  silent = "",
+  dead = "",
+  untold,
+  tally,
+  shardIds,
+  moves = [],
+  replica = () => ({}),
+}) {
   const all = shards.map((letters, i) => ({
     shard: i + 1,
     voters: [...letters],
@@ -171,11 +181,12 @@ function cluster({ names = "abc", shards = ["abc"], silent = "", dead = "", unto
     if ((silent + dead).includes(node)) return undefined;
     if (procedure === "ListReleases") return { releases: [release] };
     if (procedure === "GetBlob") return { data: btoa('{"modes":[{"name":"m","sd":"3"}]}'), size: "33" };
+    if (procedure === "GetPlacement") return { moves, movesDone: moves.length > 0 ? 1 : 0 };
     if (procedure === "HashAt") return { shardHash: replica(node).earlierHash };
     if (procedure === "GetRelease")
       return { shards: all.filter((s) => s.leader && s.shard !== untold).map(({ shard }) => ({ shard, tallies })) };
     const own = all.filter((s) => s.voters.includes(node)).map((s) => ({ ...head, ...s, ...replica(node, s.shard) }));
-    return { node, region: node, members, shards: own };
+    return { node, region: node, members, shardIds, shards: own };
   };
   return [names, answer];
 }
@@ -194,6 +205,18 @@ for (const [page, when, setup, tone, text = /./] of [
     [page, "all keepers of a shard are dead", { ...apart, dead: "def" }, "held"],
   ]),
   ["Regions", "all keepers of a shard are silent", { ...apart, silent: "def" }, "held"],
+  ["Money", "only the list of shards names one", { shardIds: [1, 2] }, "held", /Shard 2 is missing/],
+  [
+    "Regions",
+    "shards are moving under load",
+    {
+      ...two,
+      replica: (_, shard) => ({ load: { operationsPerSecond: 700 * shard, wallets: "5", journalBytes: "0" } }),
+      moves: [1, 2].map((shard) => ({ shard, from: "a", to: "d", createOn: [] })),
+    },
+    "good",
+    /1 of 2 moves done.*shard 2from a to d.*1,4002,100/,
+  ],
   ["Regions", "two of three are silent", { silent: "bc" }, "held"],
   ["Regions", "two of three are dead", { dead: "bc" }, "act"],
   ["Regions", "there is one node", { names: "a", shards: ["a"] }, "held"],

@@ -2,14 +2,20 @@ import { count, plural } from "../common/format";
 import { KillButton, State, Table, type Tone } from "../common/parts";
 import { usePoll } from "../common/poll";
 import { askDev } from "../common/site";
-import { type Api, groupBy } from "./api";
+import { type Api, groupBy, sum } from "./api";
 import { Claim, Unproved } from "./claim";
 import { leftOut } from "./coverage";
-import type { StatusResponse } from "./schema";
+import { Moves } from "./moves";
+import type { ShardLoad, StatusResponse } from "./schema";
 
 const promise = "The cluster survives the loss of any one region";
 /** The number of nodes that fit on the page without scrolling. */
 const visibleNodes = 10;
+
+/** Adds up one measure of load. Nodes of v0.2.0 report none. */
+function total(shards: { load?: ShardLoad | undefined }[], measure: keyof ShardLoad, unit = 1): string {
+  return shards.every((s) => s.load) ? count(sum(shards.map((s) => Number(s.load?.[measure]))) / unit) : "–";
+}
 
 function nodesOf(api: Api, answers: StatusResponse[]) {
   const members = answers.flatMap((answer) => answer.members);
@@ -48,11 +54,14 @@ function shardsOf(answers: StatusResponse[], nodes: ReturnType<typeof nodesOf>) 
         ...newest,
         term,
         leader: leader?.name,
+        // A replica that is catching up applies operations faster than they arrive.
+        load: (all.find((r) => r.node === leader?.name) ?? newest).load,
+        copying: all.map((r) => r.node).filter((node) => !newest.voters.includes(node)),
         // Gossip shows that such a node is alive, but not whether its replica is healthy.
         unheard: healthy.some((n) => !n.own),
         troubled,
         healthy,
-        lag: Math.max(...all.map((r) => Number(r.lag))),
+        lag: Math.max(0, ...all.filter((r) => newest.voters.includes(r.node)).map((r) => Number(r.lag))),
         stopped: !majorityWithout(),
         spare: healthy.every((n) => majorityWithout(n.region)),
       };
@@ -65,6 +74,7 @@ export function Regions({ api }: { api: Api }) {
   const running = usePoll("running", 500, async () =>
     api.site.demo?.kills ? askDev<string[]>("running") : undefined,
   ).value;
+  const plan = usePoll("placement", 2000, () => api.any("PlacementService/GetPlacement", {})).value;
   if (answers.length === 0 && !error) return <Unproved promise={promise} error={error} />;
   const nodes = nodesOf(api, answers);
   const shards = shardsOf(answers, nodes);
@@ -112,10 +122,21 @@ export function Regions({ api }: { api: Api }) {
             </State>
           </p>
         ))}
+      <Moves plan={plan} />
       <h2>Nodes</h2>
       <Table
         label="Nodes"
-        head={["Node", "State", ...(running ? ["Process"] : []), "Region", "Leads", "Version"]}
+        head={[
+          "Node",
+          "State",
+          ...(running ? ["Process"] : []),
+          "Region",
+          "Leads",
+          "#Replicas",
+          "#Led (ops/s)",
+          "#Applied (ops/s)",
+          "Version",
+        ]}
         rows={listed.map(({ name, region, own, up, version }) => [
           name,
           name,
@@ -128,21 +149,45 @@ export function Regions({ api }: { api: Api }) {
             .filter((s) => s.leader === name)
             .map((s, i) => (i === 0 ? `shard ${s.shard}` : s.shard))
             .join(", ") || "–",
+          shards.filter((s) => s.voters.includes(name)).length,
+          total(
+            led.filter((s) => s.leader === name),
+            "operationsPerSecond",
+          ),
+          own ? total(own.shards, "operationsPerSecond") : "–",
           version ?? "–",
         ])}
       />
       <h2>Shards</h2>
       <Table
         label="Shards"
-        head={["Shard", "Leader", "Healthy voters", "Home", "#Term", "#Sequence", "#Max lag"]}
+        head={[
+          "Shard",
+          "Leader",
+          "Followers",
+          "Healthy voters",
+          "Home",
+          "#Ops/s",
+          "#Wallets",
+          "#Journal (MiB)",
+          "#Term",
+          "#Sequence",
+          "#Max lag",
+        ]}
         rows={shards.map((s) => [
           s.shard,
           s.shard,
           s.leader || "none",
+          [...s.voters.filter((v) => v !== s.leader).sort(), ...s.copying.map((node) => `${node} (no vote)`)].join(
+            ", ",
+          ),
           <State tone={s.stopped ? "act" : s.spare && !s.unheard ? "good" : "held"}>
             {s.healthy.length} of {s.voters.length}
           </State>,
           s.homeRegion,
+          total([s], "operationsPerSecond"),
+          total([s], "wallets"),
+          total([s], "journalBytes", 2 ** 20),
           s.term,
           count(s.shardSeq),
           count(s.lag),
