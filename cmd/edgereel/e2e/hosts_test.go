@@ -36,6 +36,11 @@ func startHosts(t *testing.T) *hosts {
 // startHostsOf adds more to each node.yaml.
 func startHostsOf(t *testing.T, bin, more string) *hosts {
 	t.Helper()
+	return startShardedHosts(t, bin, more, 3) // as in v0.2.0, whose plan has no key for shards
+}
+
+func startShardedHosts(t *testing.T, bin, more string, shards int) *hosts {
+	t.Helper()
 	home := t.TempDir()
 	h := &hosts{cluster: &cluster{t: t, bin: bin, home: home, dir: filepath.Join(home, "prod"), hand: map[string]*process{}}, addresses: map[string]string{}}
 	t.Cleanup(h.showLogs)
@@ -47,7 +52,7 @@ func startHostsOf(t *testing.T, bin, more string) *hosts {
 		plan += fmt.Sprintf("  - {node: %s, region: %s, address: %q}\n", node, regionOf(node), h.address(node))
 	}
 	if help := h.ok(h.runAny("cluster", "init", "--help")); strings.Contains(help, `"shards"`) {
-		plan += "shards: 3\n" // as in v0.2.0, which has no such key
+		plan += fmt.Sprintf("shards: %d\n", shards)
 	}
 	h.must(os.WriteFile(filepath.Join(home, "plan.yaml"), []byte(plan), 0o600))
 	h.ok(h.runAny("cluster", "init", "--plan", "plan.yaml", "--out", "prod"))
