@@ -168,8 +168,9 @@ type Peer struct {
 	Browser string `koanf:"browser" yaml:"browser,omitempty"`
 }
 
-// Shard is one of at most 256 wallet shards. Shard IDs are fixed when the cluster is
-// created and must be the same on every node. A node refuses to start if they differ
+// Shard is one of at most 256 wallet shards that the cluster was founded with.
+// `edgereel cluster rebalance` moves and adds shards without changing this list. The
+// IDs must be the same on every node. A node refuses to start if they differ
 // from the IDs recorded in its data directory.
 type Shard struct {
 	// ID is the shard number, starting at 1.

@@ -33,7 +33,7 @@ func (d *day) awaitArchived(shard uint32, firstSeq uint64, voters []string) stri
 			return fmt.Errorf("shard %d has %d archived files %s", shard, len(archived), name)
 		}
 		for _, node := range voters {
-			journal := d.path(node, "data", "journal", shardDir(shard))
+			journal := d.path(node, "data", "journal", "??"+shardDir(shard)[2:]) // the first byte numbers the node's replicas
 			if len(d.glob(journal, "archived")) == 0 || len(d.glob(journal, name)) > 0 {
 				return fmt.Errorf("%s still has %v", node, d.glob(journal, "*"))
 			}

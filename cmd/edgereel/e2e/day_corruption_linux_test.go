@@ -41,6 +41,7 @@ var dataFileKinds = []dataFileKind{
 	{name: "renewed private key copy", pattern: `trust/node-\w+-\w+\.copy\.key`},
 	{name: "rotated key", pattern: `trust/\w+\.key`},
 	{name: "placement", pattern: `placement\.json`},
+	{name: "cached placement", pattern: `shards\.json`},
 	{name: "blob", pattern: `blobs/\w+/\w+( sealed)?`},
 	{name: "compiled module", pattern: `compiled/.+`},
 	{name: "snapshot", pattern: `snapshots/\w+/[\d-]+\.snap( sealed)?`},

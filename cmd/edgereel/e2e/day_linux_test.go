@@ -46,6 +46,7 @@ var dayActs = []struct {
 	{"chargebacks", (*day).chargebacks},
 	{"free rounds and disputes", (*day).runPromotion},
 	{"limits and exclusions", (*day).protectPlayers},
+	{"move the shards", (*day).moveShards},
 	{"forwarder refuses", (*day).closeForwarder},
 	{"forwarder drops", (*day).muteForwarder},
 	{"corrupt each kind of file", (*day).corruptFiles},

@@ -29,6 +29,7 @@ type clusterGroup struct {
 	Status       clusterStatus       `cmd:"" group:"Members and upgrades:" help:"Show members, voters, versions, leaders and lag."`
 	Invite       clusterInvite       `cmd:"" group:"Members and upgrades:" help:"Create a join token for a new or rebuilt node."`
 	Join         clusterJoin         `cmd:"" group:"Members and upgrades:" help:"Add a manually configured node as a voter."`
+	Rebalance    clusterRebalance    `cmd:"" group:"Members and upgrades:" help:"Spread shards over the voters, or drain voters."`
 	Drain        clusterDrain        `cmd:"" group:"Members and upgrades:" help:"Move leadership off a node before stopping it."`
 	Decommission clusterDecommission `cmd:"" group:"Members and upgrades:" help:"Remove a node from all Raft groups."`
 	Upgrade      clusterUpgrade      `cmd:"" group:"Members and upgrades:" help:"Upgrade or roll back the nodes one at a time."`

@@ -21,6 +21,7 @@ type clusterInvite struct {
 	Role    string        `help:"voter (stores wallets) or edge (only serves players)." required:"" enum:"voter,edge" placeholder:"ROLE"`
 	Address string        `help:"Address at which players and other nodes reach it." required:"" placeholder:"HOST:PORT"`
 	Replace string        `help:"Revoke this voter once the new one votes." placeholder:"NODE"`
+	Empty   bool          `help:"The voter joins without shards; cluster rebalance gives it some."`
 	For     time.Duration `help:"Validity period of the token, at most 15m." default:"15m" placeholder:"DURATION"`
 }
 
@@ -36,6 +37,10 @@ type inviteReport struct {
 func (*clusterInvite) Help() string {
 	return `Prints a single-use join token. Redeem it on the new host with edgereel node join.
 Treat the token like a password, because a voter receives the cluster's keys.
+
+A voter joins every shard. To add capacity instead, use --empty and then edgereel
+cluster rebalance. After the first use of either, a voter joins only the shards of
+the voter that it replaces, or those that have lost a voter.
 
 You can invite an existing node again if it lost its disk, or if its certificate
 expired while it was down. Joining revokes its earlier certificates.
@@ -55,7 +60,7 @@ func (c *clusterInvite) Run(ctx context.Context, std *streams) error {
 	return c.with(ctx, std, func(ctx context.Context, h *changer) error {
 		res, err := askAny(ctx, h, (*client.NodeCaller).Invite, &edgereelv1.InviteRequest{
 			Invitation: &edgereelv1.Invitation{Node: c.Node, Region: c.Region, Role: c.Role, Address: c.Address, Replaces: c.Replace},
-			TtlSeconds: uint32(c.For / time.Second), Person: c.Person, Reason: c.Reason,
+			TtlSeconds: uint32(c.For / time.Second), Person: c.Person, Reason: c.Reason, Empty: c.Empty,
 		})
 		if err != nil {
 			return err

@@ -391,6 +391,9 @@ type clusterJoin struct {
 	Config  string   `help:"Configuration file of the joining node, on this machine." required:"" placeholder:"FILE" type:"path"`
 	Shards  []uint32 `help:"Shards to join (default: all shards in the configuration)." placeholder:"SHARD"`
 	Replace string   `help:"Remove this node from each shard once the new node votes there." placeholder:"NODE"`
+
+	// placed is the recorded placement, or nil.
+	placed *edgereelv1.Placement
 }
 
 // Help is shown by --help.
@@ -405,6 +408,9 @@ The node needs a certificate, the cluster's keys, an empty data directory, and a
 configuration like that of the other nodes with its own name and addresses. It
 announces its address to the other nodes itself. To reuse the name of an earlier
 voter, decommission that voter first.
+
+After the first cluster rebalance, the default is to join only the shards of the
+replaced node, or else those that have lost a voter.
 
 Exit codes: 0 the node is a voter, 1 rejected or timed out (run it again), 2 usage.
 
@@ -427,6 +433,9 @@ func (j *clusterJoin) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	h.warnOfGaps(status, j.Replace)
+	if j.placed, err = h.recordedPlacement(ctx); err != nil {
+		return err
+	}
 	node, groups, err := j.mark(status)
 	if err != nil {
 		return err
@@ -468,7 +477,7 @@ func (j *clusterJoin) mark(status *statusReport) (node string, groups []uint32, 
 		// Ignore a shard that never ran. A node reports such a shard if its own
 		// configuration lists it by mistake.
 		ran := s.Leader != "" || s.ShardSeq > 0
-		if ran && !slices.ContainsFunc(before.Shards, func(listed config.Shard) bool { return listed.ID == s.Shard }) {
+		if ran && j.placed == nil && !slices.ContainsFunc(before.Shards, func(listed config.Shard) bool { return listed.ID == s.Shard }) {
 			return "", nil, fmt.Errorf("%s lacks shard %d: copy the list of shards from a running node", j.Config, s.Shard)
 		}
 	}
@@ -478,6 +487,12 @@ func (j *clusterJoin) mark(status *statusReport) (node string, groups []uint32, 
 	if votes := status.groupsOf(node); len(votes) > 0 && ended {
 		return "", nil, fmt.Errorf("%s still votes (%s) but is down: start it with its existing data, or run `edgereel cluster decommission %s` first",
 			node, groupName(votes[0]), node)
+	}
+	if j.placed != nil {
+		if groups, err = j.placedGroups(node); err == nil {
+			_, err = config.Join(j.Config, nil, true)
+		}
+		return node, groups, err
 	}
 	registry := slices.Contains(before.Registry.Voters, node) || slices.Contains(status.Registry.Voters, j.Replace)
 	after, err := config.Join(j.Config, j.Shards, registry)

@@ -62,6 +62,7 @@ func jsonOutputs() []jsonOutput {
 		{"cluster init", "", cli, "initReport"},
 		{"cluster certificate", "", cli, "certificateReport"},
 		{"cluster invite", "", cli, "inviteReport"},
+		{"cluster rebalance", "", cli, "rebalanceReport"},
 		{"node join", "", cli, "nodeJoinReport"},
 		{"cluster login", "", cli, "loginReport"},
 		{"cluster use", "", cli, "useReport"},

@@ -1,0 +1,28 @@
+package e2e
+
+import (
+	"syscall"
+)
+
+// moveShards adds a second voter to a region, moves every shard and the registry's vote to
+// it and back, and removes it. Later acts run with the placement in the registry.
+func (d *day) moveShards() {
+	const old, added = "ap-1", "ap-2"
+	d.addNode(added, "voter", "--empty")
+	for _, nodes := range [][2]string{{old, added}, {added, old}} {
+		from, to := nodes[0], nodes[1]
+		var report rebalanced
+		d.ask(&report, "cluster", "rebalance", "--drain", from, "--undrain", to, "--yes", "--pause", "0s")
+		for _, host := range report.Hosts {
+			if report.State != "finished" || (len(host.Shards) == 0) != (host.Node == from) {
+				d.t.Fatalf("%s: after draining %s, the report is %+v", d.act, from, report)
+			}
+		}
+		d.awaitPlay()
+	}
+	d.stopNode(added, syscall.SIGTERM)
+	d.forwarders[added].Close()
+	d.ok(d.run("cluster", "revoke", "node", added))
+	d.login()
+	d.awaitHealthy()
+}
