@@ -29,7 +29,7 @@ func withIdleCluster(t *testing.T, shards int, delay time.Duration, test func(*t
 func TestIdle_Packets(t *testing.T) {
 	tier.CI(t)
 	withIdleCluster(t, 12, 5*time.Millisecond, func(t *testing.T, c *sim.Cluster) {
-		const seconds, limit = 5, 250
+		const seconds, limit = 3, 200
 		before := c.Network().Sent()
 		<-time.After(seconds * time.Second)
 		perSecond := (c.Network().Sent() - before) / seconds / 3
