@@ -122,13 +122,15 @@ func (er *entryReader) entry(b []byte) (*Entry, [][]byte, error) {
 		er.spare.reverses.used, er.spare.plays.used = 0, 0
 		body.spare = &er.spare
 		e.Ops, inputs = er.ops[:0], er.inputs[:0]
-		whole = string(r.b)
 	}
 	e.Ops, inputs = slices.Grow(e.Ops, n), slices.Grow(inputs, n)
 	for i := range n {
 		input := r.limited()
 		body.b, body.err = input, nil
-		if er.alias {
+		if er.alias && whole == "" && len(input) > 0 && Kind(input[0]) != KindPlay {
+			whole = string(b) // steps have no unique strings, so most entries need no copy
+		}
+		if whole != "" {
 			body.whole = whole[:len(whole)-len(r.b)]
 		}
 		op, err := decodeOp(body)

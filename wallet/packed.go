@@ -72,13 +72,15 @@ func (s *Shard) account(id ID) *account {
 	if b == nil {
 		return nil
 	}
-	var a *account
 	if s.applying {
-		a = &s.scratch
-		s.work = a
-	} else {
-		a = &account{}
+		s.work = s.unpackInto(&s.scratch, id, b)
+		return s.work
 	}
+	return s.unpackInto(&account{}, id, b)
+}
+
+// unpackInto replaces a with the packed wallet b, reusing its memory, and returns a.
+func (s *Shard) unpackInto(a *account, id ID, b []byte) *account {
 	*a = account{id: id, sessions: a.sessions[:0]}
 	if err := a.unpack(b, s.names.list); err != nil {
 		// This cannot happen: every wallet was either validated by Restore or packed

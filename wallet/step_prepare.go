@@ -53,6 +53,10 @@ func (s *Shard) PreparePlay(req PlayRequest) (Evaluation, *Result, error) {
 	if a == nil {
 		return Evaluation{}, nil, refuse(CodeUnknownWallet, "no wallet %s", req.Wallet)
 	}
+	return s.preparePlay(a, req)
+}
+
+func (s *Shard) preparePlay(a *account, req PlayRequest) (Evaluation, *Result, error) {
 	ses, repeat, err := s.lookUpStep(a, &req)
 	if repeat != nil || err != nil {
 		return Evaluation{}, repeat, err

@@ -75,7 +75,7 @@ func (c *Call) checkGame(game string) error {
 
 // checkRequestedGame applies checkGame to the game or open session that the request names. A
 // closed session cannot change, so it is enough to check the results that it returns.
-func (c *Call) checkRequestedGame(v *wallet.View) error {
+func (c *Call) checkRequestedGame(in *wallet.Inspector) error {
 	if c.Principal.GetGame() == "" {
 		return nil
 	}
@@ -84,11 +84,7 @@ func (c *Call) checkRequestedGame(v *wallet.View) error {
 		return c.checkGame(req.GetGame())
 	case interface{ GetSession() string }:
 		named, _ := wallet.ParseRef(req.GetSession()) // the handler has validated it
-		for i := range v.Sessions {
-			if v.Sessions[i].Session == named.Number {
-				return c.checkGame(v.Sessions[i].Game)
-			}
-		}
+		return c.checkGame(in.Game(named.Number))
 	}
 	return nil
 }

@@ -183,20 +183,6 @@ func (s *Service) Serve(ctx context.Context, call Call) (proto.Message, error) {
 	return nil, answer
 }
 
-// own checks that a wallet belongs to the caller's operator, and that the caller may play
-// the game. It also records in c.ended whether the caller's access token has been revoked.
-func (c *Call) own(sh *wallet.Shard, id wallet.ID) error {
-	v, ok := sh.View(id)
-	if !ok {
-		return refuse(wallet.CodeUnknownWallet, "no wallet %s", id)
-	}
-	if v.Operator != c.Principal.GetOperator() {
-		return refuse(wallet.CodeWrongOperator, "the wallet belongs to another operator")
-	}
-	c.ended = Ended(c.Principal, &v)
-	return c.checkRequestedGame(&v)
-}
-
 // Ended reports whether a player's access token was revoked because the player was
 // blocked.
 func Ended(p *edgereelv1.Principal, v *wallet.View) bool {

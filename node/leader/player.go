@@ -80,11 +80,13 @@ type spin struct {
 
 // lookUp checks the owner, the idempotency key and the limits.
 func (p *spin) lookUp(sh *wallet.Shard) (committed *wallet.Result, err error) {
-	if err := p.call.own(sh, p.step.Wallet); err != nil {
+	in := inspectors.Get().(*wallet.Inspector)
+	defer inspectors.Put(in)
+	if err := p.call.loadOwn(in, sh, p.step.Wallet); err != nil {
 		return nil, err
 	}
 	p.step.RequestID = requestDigest(sh, p.requestID)
-	p.evaluation, committed, err = sh.PreparePlay(p.step)
+	p.evaluation, committed, err = in.PreparePlay(p.step)
 	if refusal, ok := errors.AsType[*wallet.Refusal](err); ok && refusal.Code == wallet.CodeTooFast {
 		if until, seen := p.service.cycles.get(p.step.Wallet); seen { // one wait must satisfy checkCycle too
 			refusal.RetryAfterMS = max(refusal.RetryAfterMS, ceilMS(until.Sub(p.service.cfg.Now())))

@@ -209,10 +209,10 @@ func evaluate(ctx context.Context, module gamelogic.Game, play Player, meta wall
 		return nil, err
 	}
 	out, err := play(module, ctx, step)
-	trap := (*gamelogic.TrapError)(nil)
+	trap, trapped := errors.AsType[*gamelogic.TrapError](err)
 	switch {
 	case err == nil:
-	case errors.As(err, &trap):
+	case trapped:
 		return incident(meta, req, ev, trap.Kind, out), nil
 	case errors.Is(err, gamelogic.ErrBadState):
 		// The module rejected a state that it produced itself. Record an incident,
