@@ -93,7 +93,6 @@ func (p *proposer) send(f *flight) {
 	f.future = future
 	p.flying = append(p.flying, f)
 	p.alone = f.alone
-	p.pace.sent = f.start
 	p.sent <- f
 }
 
@@ -135,7 +134,7 @@ func (p *proposer) land(f *flight) {
 		return
 	}
 	took := time.Since(f.start)
-	p.pace.learn(took)
+	p.pace.learn(took, f.ops)
 	p.group.typical.Store(int64(p.pace.typical))
 	if p.cfg.Observer != nil {
 		p.cfg.Observer.Committed(p.cfg.Shard, f.ops, took)

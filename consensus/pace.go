@@ -1,6 +1,9 @@
 package consensus
 
-import "time"
+import (
+	"math/bits"
+	"time"
+)
 
 // Parameters for pacing entries.
 const (
@@ -10,6 +13,10 @@ const (
 	fillOps = 192
 	// minPace is the shortest time between two entries that are not full.
 	minPace = 500 * time.Microsecond
+	// busyOps is the average number of operations per entry from which a shard is busy.
+	busyOps = 2
+	// maxSlot limits how long a busy shard collects operations for one entry.
+	maxSlot = 32 * time.Millisecond
 	// idleCheck is how long the proposer sleeps if it has no deadline.
 	idleCheck = time.Hour
 )
@@ -18,54 +25,92 @@ const (
 // entries are in flight, the next one is sent when fillOps operations are ready, or
 // after 1/maxInFlight of the typical commit latency. A slow quorum thus gets evenly
 // spaced entries, and a fast one gets few, large ones.
+//
+// If commits take longer than they can, CPUs or disks are congested. A busy shard then sends
+// only at the end of a time slot, which is at most as long as that extra latency. Slots are
+// aligned to the wall clock, so the entries of different shards leave together and share
+// packets, syncs and wake-ups.
 type pace struct {
-	sent    time.Time
+	// began is when the preparation of the last entry started. Evaluation counts toward the gap.
+	began time.Time
+	// typical and ops are moving averages of an entry's commit latency and operations.
 	typical time.Duration
+	ops     float64
+	// fastest is the lowest recent latency. It rises slowly, in case the quorum has changed.
+	fastest time.Duration
+	// slotEnd is when the ready tasks are due. It is zero if they are not waiting for a slot.
+	slotEnd time.Time
 }
 
-// learn adds one commit latency to the moving average.
-func (c *pace) learn(took time.Duration) {
+// learn adds a committed entry to the moving averages.
+func (c *pace) learn(took time.Duration, ops int) {
+	c.ops += (float64(min(ops, 4*busyOps)) - c.ops) / 8
 	if c.typical == 0 {
-		c.typical = took
+		c.typical, c.fastest = took, took
 		return
 	}
 	c.typical += (took - c.typical) / 8
+	c.fastest = min(took, c.typical, c.fastest+(took-c.fastest)/256)
 }
 
 func (c *pace) gap() time.Duration { return max(c.typical/maxInFlight, minPace) }
 
+// slot returns the length of a time slot, or 0 if the shard does not use slots. It is a power
+// of two milliseconds, so that the slots of shards with different latencies end together.
+func (c *pace) slot() time.Duration {
+	ms := uint64(min(c.typical-c.fastest, maxSlot).Milliseconds())
+	if c.ops < busyOps || ms == 0 {
+		return 0
+	}
+	return time.Millisecond << (bits.Len64(ms) - 1)
+}
+
+// delay returns how much longer the ready tasks should wait for others to join them.
+func (c *pace) delay(inFlight int) time.Duration {
+	now, slot := time.Now(), c.slot()
+	if slot > 0 && c.slotEnd.IsZero() {
+		// Add keeps the monotonic reading, so a step of the wall clock cannot extend the wait.
+		c.slotEnd = now.Add(slot - time.Duration(now.UnixNano())%slot)
+	}
+	var delay time.Duration
+	if !c.slotEnd.IsZero() {
+		delay = c.slotEnd.Sub(now)
+	}
+	// Without the gap, slots that are short for a distant quorum would fill the pipeline.
+	if inFlight > 0 && c.gap() > slot {
+		delay = max(delay, c.gap()-now.Sub(c.began))
+	}
+	return max(delay, 0)
+}
+
+// span limits the time spent preparing one entry. It grows with the commit latency, or a full
+// pipeline to a distant quorum would leave the cores idle most of the time.
+func (c *pace) span() time.Duration { return min(max(c.gap(), prepareSpan), maxSlot) }
+
 // mayGo reports whether the proposer may prepare and send the next entry now.
 func (p *proposer) mayGo() bool {
-	next := p.queues.peek()
-	switch {
-	case next == nil:
+	ready := p.queues.readyCount()
+	if ready == 0 {
+		p.pace.slotEnd = time.Time{}
 		return false
-	case len(p.flying) == 0:
-		return true
-	case p.blocked():
-		return false
-	case p.queues.readyCount() >= fillOps:
-		return true
 	}
-	return time.Since(p.pace.sent) >= p.pace.gap()
+	return !p.blocked() && (ready >= fillOps || p.pace.delay(len(p.flying)) == 0)
 }
 
 // nextWake returns how long the proposer may sleep, and the number of tasks in the
 // inbox that should wake it earlier.
 func (p *proposer) nextWake() (wait time.Duration, wakeAt int) {
-	next, missing := p.queues.peek(), fillOps-p.queues.readyCount()
+	ready := p.queues.readyCount()
 	switch {
-	case len(p.flying) == 0:
-		return idleCheck, 1
 	case p.blocked():
 		// Nothing can be sent until an entry completes. Wake only to empty a full
 		// inbox.
 		return idleCheck, p.cfg.QueueSize
-	case next == nil:
+	case ready == 0:
 		// The first task to arrive starts the pacing timer.
 		return idleCheck, 1
 	}
-	return max(p.pace.gap()-time.Since(p.pace.sent), 0), missing
+	return p.pace.delay(len(p.flying)), fillOps - ready
 }
 
 // blocked reports whether an entry must complete before the next can be sent. That is

@@ -21,7 +21,7 @@ const (
 )
 
 // prepareSpan limits the time spent preparing one entry, so that finished operations
-// replicate while further ones are evaluated.
+// replicate while further ones are evaluated. See also pace.span.
 const prepareSpan = 2 * time.Millisecond
 
 // proposeTimeout limits the time to enqueue an entry, not to commit it.
@@ -122,6 +122,9 @@ func (p *proposer) dispatch(ctx context.Context) time.Duration {
 	for {
 		p.admit()
 		for p.mayGo() {
+			if len(p.landed) > 0 {
+				return idleCheck // respond to committed requests before evaluating more
+			}
 			p.batch(ctx)
 			if p.queues.readyCount() >= fillOps {
 				p.admit() // new tasks may rank above the backlog
@@ -160,8 +163,10 @@ func (p *proposer) batch(ctx context.Context) {
 		failAll(p.queues.clear(), p.group.retryable(CodeNotReady, err))
 		return
 	}
+	start := time.Now()
 	f := p.prepare()
 	if p.draft.Ops() > 0 {
+		p.pace.began = start
 		p.send(f)
 	}
 }
@@ -188,7 +193,7 @@ func (p *proposer) prepare() *flight {
 			p.evaluate(&e)
 			p.add(f, &e, active)
 		}
-		if f.alone || (parallel || len(f.waiting)%16 == 0) && time.Since(start) > prepareSpan {
+		if f.alone || (parallel || len(f.waiting)%16 == 0) && time.Since(start) > p.pace.span() {
 			break
 		}
 	}
