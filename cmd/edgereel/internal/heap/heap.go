@@ -1,4 +1,5 @@
-// Package heap provides a memory ballast that makes garbage collection less frequent.
+// Package heap provides a memory ballast that makes garbage collection less frequent,
+// and requests huge pages for the heap.
 package heap
 
 import "runtime"
@@ -14,5 +15,6 @@ const RoomBytes = 96 << 20
 // whereas a higher GOGC would cost gigabytes on a node with ten million wallets.
 func Room() (release func()) {
 	room := make([]byte, RoomBytes)
+	useHugePages()
 	return func() { runtime.KeepAlive(room) }
 }
