@@ -303,7 +303,7 @@ func (c *Client) post(ctx context.Context, p *pending, method uint32, token stri
 	p.sent = o.queued + uint64(len(o.buf)-before)
 	c.pending[id] = p
 	o.buf = appendRequest(o.buf, &requestFrame{id: id, method: method, credential: credential, budgetMS: budget, trace: trace, body: body})
-	o.added(len(o.buf) - before)
+	o.addedAmong(len(o.buf)-before, len(c.pending))
 	return id, nil
 }
 

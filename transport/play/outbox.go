@@ -2,6 +2,7 @@ package play
 
 import (
 	"io"
+	"runtime"
 	"sync"
 	"time"
 )
@@ -13,6 +14,8 @@ const (
 	// turns is the number of batches that one caller writes on behalf of others before
 	// a background goroutine takes over.
 	turns = 4
+	// crowdedCalls is the number of calls in flight from which frames tend to come in bursts.
+	crowdedCalls = 16
 )
 
 // sink is the sending half of a stream.
@@ -69,6 +72,22 @@ func (o *outbox) added(n int) {
 		return
 	}
 	o.writing = true
+	o.flush(turns)
+}
+
+// addedAmong is like added, on a stream with the given number of calls in flight. If there are
+// many, it first lets other goroutines add their frames. One commit completes many calls at
+// once, and each response would otherwise get its own packet.
+func (o *outbox) addedAmong(n, calls int) {
+	if calls < crowdedCalls || o.writing || o.err != nil {
+		o.added(n)
+		return
+	}
+	o.queued += uint64(n)
+	o.writing = true
+	o.mu.Unlock()
+	runtime.Gosched()
+	o.mu.Lock()
 	o.flush(turns)
 }
 

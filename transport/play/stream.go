@@ -296,7 +296,7 @@ func (c *call) finish(status Status, body []byte) {
 		st.proven = st.proven || status == StatusOK
 		before := len(st.out.buf)
 		st.out.buf = appendAnswer(st.out.buf, c.id, status, body)
-		st.out.added(len(st.out.buf) - before)
+		st.out.addedAmong(len(st.out.buf)-before, len(st.calls))
 	}
 	st.work.Done()
 	if cap(body) > cap(c.request.Out) && cap(body) <= keptBytes {
