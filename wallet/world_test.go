@@ -27,6 +27,8 @@ type world struct {
 	chain   wallet.Hash
 	seq     uint64
 	records []wallet.Record
+
+	inspector wallet.Inspector
 }
 
 const (
@@ -217,7 +219,7 @@ func further(id wallet.ID, session, step uint64) wallet.PlayRequest {
 // play builds an evaluated step; where it cannot be prepared, the basis is
 // empty and apply has to find out by itself.
 func (w *world) play(req wallet.PlayRequest, o outcome) *wallet.Play {
-	ev, _, _ := w.s.PreparePlay(req)
+	ev := w.inspect(req)
 	return &wallet.Play{
 		PlayRequest: req, Basis: ev.Basis, WinMinor: o.win, Closed: o.next == 0, NextActions: o.next, State: o.state,
 		DrawsDigest: wallet.Hash{byte(req.Step)}, Draws: 5, Presentation: []byte("reels"),
@@ -225,7 +227,7 @@ func (w *world) play(req wallet.PlayRequest, o outcome) *wallet.Play {
 }
 
 func (w *world) incident(req wallet.PlayRequest) *wallet.Incident {
-	ev, _, _ := w.s.PreparePlay(req)
+	ev := w.inspect(req)
 	return &wallet.Incident{PlayRequest: req, Basis: ev.Basis, Trap: "trap", Draws: 2}
 }
 
