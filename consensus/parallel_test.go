@@ -39,15 +39,23 @@ func (o *overlap) costing(cost time.Duration, task Task) Task {
 	return task
 }
 
-// submitInOrder queues the tasks behind a shard-wide one, so that they become ready together.
+// submitInOrder holds up the proposer while it queues the tasks, so that they become ready together.
 func (n *simNode) submitInOrder(tasks []Task) []answered {
+	holding, queued := make(chan struct{}), make(chan struct{})
+	hold := func(context.Context, func(func(*wallet.Shard))) (wallet.Op, *wallet.Result, error) {
+		close(holding)
+		<-queued
+		return nil, &wallet.Result{}, nil
+	}
 	var callers sync.WaitGroup
-	callers.Go(func() { _, _ = n.submit(Propose(wallet.ID{}, &wallet.Read{})) })
+	callers.Go(func() { _, _ = n.submit(Task{Prepare: hold}) })
+	<-holding
 	results := make([]answered, len(tasks))
 	for i, task := range tasks {
-		synctest.Wait()
 		callers.Go(func() { results[i].a, results[i].err = n.submit(task) })
+		synctest.Wait()
 	}
+	close(queued)
 	callers.Wait()
 	return results
 }
