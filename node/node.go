@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -93,6 +94,8 @@ type Node struct {
 	// recovered is the ID of the cluster from which the data was recovered, or empty.
 	recovered string
 	games     catalog.Games
+	// cores limits how many steps the shards evaluate at once.
+	cores *consensus.Cores
 	// times records how long game modules take to run on this node.
 	times       *leader.Times
 	blobs       *blobs.Store
@@ -161,7 +164,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	}
 	n := &Node{
 		opts: opts, cfg: opts.Config, tel: opts.Telemetry, log: opts.Telemetry.Log, now: opts.Now,
-		replicas: replica.NewSet(), times: leader.NewTimes(), restarting: make(chan struct{}),
+		replicas: replica.NewSet(), cores: consensus.NewCores(runtime.GOMAXPROCS(0)), times: leader.NewTimes(), restarting: make(chan struct{}),
 	}
 	n.placement = placement.NewView(placement.Resolve(&n.cfg, nil))
 	n.maxWait.Store(int64(n.cfg.Traffic.MaxWait()))
