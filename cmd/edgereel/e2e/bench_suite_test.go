@@ -4,8 +4,10 @@ package e2e
 
 import (
 	"path/filepath"
+	"runtime"
 	"testing"
 
+	benchmarks "github.com/edgereel/edgereel/cmd/edgereel/internal/bench"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/benchsuite"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
@@ -27,5 +29,19 @@ func TestBench_Suite(t *testing.T) {
 	bench(t, &second, "--runs=1", "--only", "spins", "--compare", saved)
 	if len(second.Results) != 3 || second.Results[0].Baseline.Median != first.Results[0].Median {
 		t.Errorf("not compared with the saved run: %+v", second)
+	}
+}
+
+func TestBench_Capacity(t *testing.T) {
+	tier.Long(t)
+	if runtime.GOOS != "linux" {
+		t.Skip("the benchmark reads /proc")
+	}
+	var r benchmarks.CapacityReport
+	bench(t, &r, "capacity", "--rate", "200", "--pairs", "1", "--seconds", "2")
+	for _, c := range []benchmarks.RoundCost{r.Three[0], r.Six[0]} {
+		if c.BusiestCPUUS <= 0 || c.TotalCPUUS <= c.BusiestCPUUS || c.JournalBytes <= 0 || c.NetworkBytes <= 0 || float64(r.Verified) < c.RoundsPerS {
+			t.Errorf("%+v", r)
+		}
 	}
 }

@@ -51,6 +51,8 @@ type processes struct {
 	links  *links.Links   // nil unless the benchmark partitions nodes
 	stop   context.CancelFunc
 	ended  chan error
+	// If turns is not nil, a player receives from it after each round.
+	turns chan struct{}
 }
 
 // startProcesses starts three nodes and waits until players can play. If cuts is true,
@@ -195,11 +197,20 @@ func (p *processes) play(ctx context.Context, players int) (*playing, error) {
 	}
 	var rounds atomic.Int64
 	ctx, g.cancel = context.WithCancel(ctx)
+	played := func(n int) {
+		rounds.Add(int64(n))
+		if p.turns != nil {
+			select {
+			case <-p.turns:
+			case <-ctx.Done():
+			}
+		}
+	}
 	go func() {
 		var err error
 		g.result, err = load.Run(ctx, load.Config{
 			Client: cfg, Seats: seats, Game: benchGame, StakeMinor: benchStake, Rounds: math.MaxInt32, Seed: 1,
-			Currency: benchCurrency, History: out, Progress: func(n int) { rounds.Add(int64(n)) },
+			Currency: benchCurrency, History: out, Progress: played,
 		})
 		g.done <- errors.Join(err, out.Close())
 	}()
@@ -218,7 +229,8 @@ func (g *playing) awaitRounds(ctx context.Context, rounds *atomic.Int64, want in
 		case err := <-g.done:
 			return fmt.Errorf("the players stopped before first round: %w", err)
 		case <-late:
-			return fmt.Errorf("no first round within %s", limit)
+			g.cancel()
+			return errors.Join(fmt.Errorf("only %d of %d first rounds ended within %s", rounds.Load(), want, limit), <-g.done)
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-time.After(10 * time.Millisecond):

@@ -1,6 +1,5 @@
-// Package bench implements four benchmarks: sandbox overhead (Wasm), complete rounds
-// over the network (Spins), the delay that players see when a leader fails (Failover),
-// and the cost of a backup and its restore (Backup).
+// Package bench implements the benchmarks of `edgereel bench` that run game modules or
+// node processes. Package benchsuite repeats the main ones and compares their results.
 //
 // Wasm's ratios are more reliable than its absolute times. It alternates between
 // workloads every few milliseconds and reports medians, so that a busy machine affects

@@ -161,7 +161,7 @@ func (p *processes) awaitStable(ctx context.Context, shard uint32) (leader strin
 // lagging.
 func (p *processes) leaders(ctx context.Context) (map[uint32]string, error) {
 	agreed := map[uint32]string{}
-	for i, n := range p.file.Nodes {
+	for _, n := range p.file.Nodes {
 		caller, err := p.client.Node(n.Node, p.file.OperatorToken)
 		if err != nil {
 			return nil, err
@@ -173,7 +173,7 @@ func (p *processes) leaders(ctx context.Context) (map[uint32]string, error) {
 			return nil, err
 		}
 		for _, s := range status.GetShards() {
-			if s.GetLeader() == "" || i > 0 && agreed[s.GetShard()] != s.GetLeader() {
+			if other, known := agreed[s.GetShard()]; s.GetLeader() == "" || known && other != s.GetLeader() {
 				return nil, fmt.Errorf("%s reports %q as the leader of shard %d", n.Node, s.GetLeader(), s.GetShard())
 			}
 			if s.GetLag() > stableLag {

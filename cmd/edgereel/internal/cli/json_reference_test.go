@@ -120,6 +120,7 @@ func jsonOutputs() []jsonOutput {
 		{"studio keys new", "", studio, "KeysNewReport"},
 		{"bench suite", "`--save` writes the same JSON.", "cmd/edgereel/internal/benchsuite", "Report"},
 		{"bench consensus", "Each cluster benchmark fails and prints no JSON if the ledger does not match the acknowledged operations.", "chaos/trio", "ConsensusReport"},
+		{"bench capacity", "", bench, "CapacityReport"},
 		{"bench wallets", "", "chaos/trio", "WalletsReport"},
 		{"bench backup", "", bench, "BackupReport"},
 		{"bench analytics", "", bench, "AnalyticsReport"},
