@@ -50,7 +50,7 @@ type RoundCost struct {
 const (
 	capacityShards = 12
 	// capacityPlayers is large enough to spread the wallets evenly over the shards.
-	capacityPlayers = 960
+	capacityPlayers = 480
 	// balanceTimeout bounds the wait for leaders to move to their preferred voters.
 	balanceTimeout = 3 * time.Minute
 )
