@@ -5,10 +5,10 @@ package inject
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/storage"
 )
 
 // crash simulates a power failure by discarding unsynced writes and killing the
@@ -18,8 +18,16 @@ import (
 func (s *Set) crash() {
 	s.disk.hang(true)
 	s.mu.Lock()
-	journals := s.journals
+	journals, running := s.journals, s.node
 	s.mu.Unlock()
+	if running != nil { // shards may have moved since the start
+		journals = map[uint32]*storage.Journal{}
+		for _, id := range running.Shards() {
+			if j := running.Journal(id); j != nil {
+				journals[id] = j
+			}
+		}
+	}
 	for _, j := range journals {
 		j.Abandon(0)
 	}
@@ -43,10 +51,10 @@ func (s *Set) eachGroup(what string, do func(*consensus.Group) error) error {
 	if s.node == nil {
 		return errNotOpen
 	}
-	for _, id := range s.shards {
+	for _, id := range s.node.Shards() {
 		group := s.node.Group(id)
 		if group == nil {
-			return fmt.Errorf("shard %d: %w", id, errNotOpen)
+			continue // it has just moved away
 		}
 		go func() {
 			if err := do(group); err != nil {

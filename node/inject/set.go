@@ -41,7 +41,6 @@ type Set struct {
 	mu       sync.Mutex
 	active   map[string]*lease
 	node     *node.Node
-	shards   []uint32
 	journals map[uint32]*storage.Journal
 }
 
@@ -86,9 +85,6 @@ func (s *Set) Arm(o *node.Options) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.journals = journals
-	}
-	for _, shard := range o.Config.Votes() {
-		s.shards = append(s.shards, shard.ID)
 	}
 }
 
