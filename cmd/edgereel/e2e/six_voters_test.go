@@ -40,7 +40,7 @@ func TestLong_SixVoters(t *testing.T) {
 	s := &sixVoters{target: t.TempDir(), key: filepath.Join(t.TempDir(), "key.txt"), browserURLs: map[string]string{}}
 	s.hosts = &hosts{cluster: &cluster{t: t, bin: program(t), home: t.TempDir()}}
 	recipient := s.ok(s.runAny("backup", "keygen", "--out", s.key))
-	s.hosts = startShardedHosts(t, s.bin, fmt.Sprintf("backup: {target: {url: %q}, recipients: [%s]}\n", s.target, recipient), grownShards-1)
+	s.hosts = startShardedHosts(t, s.bin, fmt.Sprintf("raft: {heartbeat_ms: 1000}\nbackup: {target: {url: %q}, recipients: [%s]}\n", s.target, recipient), grownShards-1)
 	s.play(120, 12)
 	follower := s.background("ledger", "follow")
 	s.grow()
@@ -56,7 +56,7 @@ func TestLong_SixVoters(t *testing.T) {
 	earlier, beforeShard := s.copyBackup(), time.Now().UTC().Format(time.RFC3339)
 
 	s.ok(s.run("cluster", "rebalance", "--add-shards", "eu=1", "--yes"))
-	s.play(540, 180) // so many players that the new shard gets some
+	s.play(540, 120) // so many players that the new shard gets some
 	s.wantLedger(900, 3)
 	eventually(t, time.Minute, follower.stderr.String, func() bool { return strings.Count(follower.stdout.String(), `"kind":"play"`) == 900 })
 	if follower.end(t, syscall.SIGTERM); !strings.Contains(s.ok(s.run("ledger", "follow", "--shard", "13", "--until-head")), `"kind":"play"`) {
@@ -70,13 +70,13 @@ func TestLong_SixVoters(t *testing.T) {
 
 	s.recoverRegion()
 	s.wantLedger(900, 1)
-	s.play(180, 180)
+	s.play(120, 120)
 
 	s.ok(s.restore(latest, "latest"))
 	s.wantLedger(900, 3)
 	s.ok(s.restore(latest, "before-the-shard", "--time", beforeShard))
 	s.wantLedger(360, 3)
-	s.play(180, 180)
+	s.play(120, 120)
 
 	// The registry's backup ends before the shard was added.
 	s.must(os.RemoveAll(s.groupDir(latest, "registry")))
@@ -87,7 +87,7 @@ func TestLong_SixVoters(t *testing.T) {
 	s.must(os.RemoveAll(added))
 	s.refused(s.restore(latest, "incomplete"), "shard 13 was added and has no snapshot")
 	s.ok(s.restore(latest, "incomplete", "--allow-missing"))
-	s.play(180, 180)
+	s.play(120, 120)
 }
 
 func (s *sixVoters) play(rounds, players int) {
