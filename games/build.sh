@@ -39,6 +39,19 @@ $modules
 EOF
 (cd "$here/.." && node games/build.mjs "$asc" "$@")
 
+# Storm Peak is written in C. Only the same version of clang builds the same bytes.
+clang=$(command -v clang-14 || echo clang)
+if "$clang" --version 2>/dev/null | grep -q '^Debian clang version 14.0.6'; then
+  mkdir "$out/storm-peak"
+  "$clang" --target=wasm32 -std=c11 -Wall -Wextra -Werror -O2 -nostdlib -ffreestanding -mbulk-memory -Wl,--no-entry \
+    -Wl,-z,stack-size=16384 -Wl,--stack-first -Wl,--strip-all -o "$out/storm-peak/storm-peak.wasm" "$here/storm-peak/game.c"
+  modules="$modules
+storm-peak 0 storm-peak/storm-peak.wasm"
+else
+  echo "storm-peak: skipped, needs Debian's clang 14.0.6: run sdk/install.sh c" >&2
+  [ "${EDGEREEL_TOOLCHAINS-}" != required ] || status=1
+fi
+
 while read -r game variant module; do
   target=$here/$module
   if [ -z "$check" ]; then

@@ -24,7 +24,8 @@ type Game struct {
 	Par  []byte // PAR sheet, JSON of par.Sheet
 }
 
-// All returns the reference games, always in the same order.
+// All returns the reference games that are built into every node, always in the same
+// order. Storm Peak is not among them: it is pushed like a studio's game.
 func All() []Game {
 	folders := []string{"harbor-lines", "comet-spins", "lantern-ways", "lantern-ways/94", "lantern-ways/92", "ember-vault", "quarry-falls"}
 	out := make([]Game, 0, len(folders))

@@ -27,7 +27,7 @@ func TestModulesAreWhatTheirSourceBuilds(t *testing.T) {
 		}
 		t.Skipf("no AssemblyScript compiler, run games/build.sh once to install it: %v", missing)
 	}
-	for _, pattern := range []string{"build.sh", "build.mjs", "*/*.wasm", "*/*/*.wasm", "*/assembly/*.ts", "kit/*.ts", "../sdk/assemblyscript/package-lock.json", "../sdk/assemblyscript/assembly/*.ts"} {
+	for _, pattern := range []string{"build.sh", "build.mjs", "*/*.wasm", "*/*/*.wasm", "*/assembly/*.ts", "kit/*.ts", "*/*.[ch]", "../sdk/c/edgereel.h", "../sdk/assemblyscript/package-lock.json", "../sdk/assemblyscript/assembly/*.ts"} {
 		readAll(t, pattern)
 	}
 	out, err := exec.CommandContext(t.Context(), "sh", "build.sh", "--check").CombinedOutput()
@@ -46,6 +46,9 @@ func TestSheetsFollowFromDesigns(t *testing.T) {
 	for _, path := range designs {
 		folder := filepath.Dir(path)
 		t.Run(folder, func(t *testing.T) {
+			if folder == "storm-peak" {
+				tier.Long(t) // its convolutions take seconds
+			}
 			b, err := os.ReadFile(path)
 			if err != nil {
 				t.Fatal(err)

@@ -24,7 +24,7 @@ func TestREADME_Figures(t *testing.T) {
 	table, _, _ := strings.Cut(rest, "\n\n")
 	rows := strings.Split(table, "\n")[2:] // behind the head
 	n := 0
-	for _, g := range games.All() {
+	for _, g := range append(games.All(), stormPeak(t)) {
 		var s par.Sheet
 		if err := json.Unmarshal(g.Par, &s); err != nil {
 			t.Fatal(err)

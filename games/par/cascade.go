@@ -45,27 +45,35 @@ func ParseCascade(b []byte) (*Cascade, error) {
 	if d.Version != 1 || d.Kind != "cascade" || d.UnitsPerStake < 1 || len(d.Counts) == 0 || !slices.IsSorted(d.Counts) || len(d.Strips) != Reels || len(d.Modes) == 0 || len(d.Ladders) != len(d.Modes) {
 		return nil, fmt.Errorf("%w: version, kind, units, counts, five strips, modes and their ladders are needed", errDesign)
 	}
+	if err := d.validateTables(len(d.Symbols)); err != nil {
+		return nil, err
+	}
+	return d, nil
+}
+
+// validateTables checks the pays, the ladders, and strips of the given number of symbols.
+func (d *Cascade) validateTables(symbols int) error {
 	for _, s := range d.Symbols {
 		if len(s.Pays) != len(d.Counts) || s.Name == "" || len(s.Name) > 15 {
-			return nil, fmt.Errorf("%w: symbol %q", errDesign, s.Name)
+			return fmt.Errorf("%w: symbol %q", errDesign, s.Name)
 		}
 	}
 	for reel, s := range d.Strips {
 		for _, x := range s {
-			if x < 0 || x >= len(d.Symbols) {
-				return nil, fmt.Errorf("%w: reel %d has symbol %d", errDesign, reel+1, x)
+			if x < 0 || x >= symbols {
+				return fmt.Errorf("%w: reel %d has symbol %d", errDesign, reel+1, x)
 			}
 		}
 		if len(s) < tumbleRows || len(s) > 28 {
-			return nil, fmt.Errorf("%w: reel %d has %d stops", errDesign, reel+1, len(s))
+			return fmt.Errorf("%w: reel %d has %d stops", errDesign, reel+1, len(s))
 		}
 	}
 	for _, l := range d.Ladders {
 		if len(l) == 0 || slices.Min(l) < 1 {
-			return nil, fmt.Errorf("%w: ladder %v", errDesign, l)
+			return fmt.Errorf("%w: ladder %v", errDesign, l)
 		}
 	}
-	return d, nil
+	return nil
 }
 
 // Tumbling is a screen of a cascade game, with the position of each strip.
@@ -260,17 +268,21 @@ func (d *Cascade) markdown(s *Sheet, tumbles map[int]uint64) []byte {
 			fmt.Fprintf(&b, "| %d | %s |\n", n, decimal(float64(s.BaseCombinations)/float64(k), 2))
 		}
 	}
-	fmt.Fprintf(&b, "\nPays in %dths of the stake:\n\n| symbol |", d.UnitsPerStake)
+	d.payTable(&b)
+	return []byte(b.String())
+}
+
+func (d *Cascade) payTable(b *strings.Builder) {
+	fmt.Fprintf(b, "\nPays in %dths of the stake:\n\n| symbol |", d.UnitsPerStake)
 	for _, n := range d.Counts {
-		fmt.Fprintf(&b, " %d or more |", n)
+		fmt.Fprintf(b, " %d or more |", n)
 	}
 	b.WriteString("\n|---|" + strings.Repeat("---|", len(d.Counts)) + "\n")
 	for _, x := range d.Symbols {
-		fmt.Fprintf(&b, "| %s |", x.Name)
+		fmt.Fprintf(b, "| %s |", x.Name)
 		for _, p := range x.Pays {
-			fmt.Fprintf(&b, " %d |", p)
+			fmt.Fprintf(b, " %d |", p)
 		}
 		b.WriteByte('\n')
 	}
-	return []byte(b.String())
 }

@@ -33,6 +33,12 @@ func Generate(design []byte) (map[string][]byte, error) {
 			return nil, err
 		}
 		return d.Files()
+	case "storm":
+		d, err := parseStorm(design)
+		if err != nil {
+			return nil, err
+		}
+		return d.files()
 	case "hold":
 		d, err := ParseHold(design)
 		if err != nil {
@@ -84,6 +90,7 @@ const generated = "// Generated from design.json by games/parsheet. Do not edit.
 type shape struct {
 	draws, state int
 	actions      []string
+	unitStake    int64 // 0 if the module receives the real stake
 }
 
 // manifest returns the module's manifest as JSON.
@@ -93,7 +100,11 @@ func (s *Sheet) manifest(sh shape) string {
 	if s.Family != "" {
 		fmt.Fprintf(&b, `"family":%q,"variant":%q,`, s.Family, s.Variant)
 	}
-	fmt.Fprintf(&b, `"max_draws":%d,"max_state":%d,"stake_multiple_minor":%d,"modes":[`, sh.draws, sh.state, s.StakeMultipleMinor)
+	stakeKey, stake := "stake_multiple_minor", s.StakeMultipleMinor
+	if sh.unitStake != 0 {
+		stakeKey, stake = "unit_stake", sh.unitStake
+	}
+	fmt.Fprintf(&b, `"max_draws":%d,"max_state":%d,%q:%d,"modes":[`, sh.draws, sh.state, stakeKey, stake)
 	for i, m := range s.Modes {
 		if i > 0 {
 			b.WriteByte(',')
@@ -128,7 +139,7 @@ func (s *Sheet) guest() []byte {
 	if d.Feature != nil {
 		state = 24
 	}
-	fmt.Fprintf(&b, "export const MANIFEST: string = '%s';\n\n", s.manifest(shape{Reels, state, []string{"spin"}}))
+	fmt.Fprintf(&b, "export const MANIFEST: string = '%s';\n\n", s.manifest(shape{draws: Reels, state: state, actions: []string{"spin"}}))
 	var lines, pays, names []int64
 	for _, l := range d.Lines {
 		for _, row := range l {

@@ -258,7 +258,7 @@ func (d *Hold) guest(s *Sheet) []byte {
 	var b strings.Builder
 	b.WriteString(generated)
 	choose := fmt.Sprintf("choose/%d", len(d.Plans))
-	fmt.Fprintf(&b, "export const MANIFEST: string = '%s';\n\n", s.manifest(shape{side, 6, []string{"spin", choose, "respin"}}))
+	fmt.Fprintf(&b, "export const MANIFEST: string = '%s';\n\n", s.manifest(shape{draws: side, state: 6, actions: []string{"spin", choose, "respin"}}))
 	var lines, pays, names, plans, values, planNames []int64
 	for _, l := range d.Lines {
 		for _, row := range l {

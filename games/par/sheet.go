@@ -33,6 +33,7 @@ type Rules struct {
 	Ways    *Ways
 	Hold    *Hold
 	Cascade *Cascade
+	storm   *storm
 }
 
 // MarshalJSON encodes whichever design is set.
@@ -44,6 +45,8 @@ func (r Rules) MarshalJSON() ([]byte, error) {
 		return json.Marshal(r.Hold)
 	case r.Cascade != nil:
 		return json.Marshal(r.Cascade)
+	case r.storm != nil:
+		return json.Marshal(r.storm)
 	}
 	return json.Marshal(r.Design)
 }
@@ -64,6 +67,8 @@ func (r *Rules) UnmarshalJSON(b []byte) error {
 		return json.Unmarshal(b, &r.Hold)
 	case "cascade":
 		return json.Unmarshal(b, &r.Cascade)
+	case "storm":
+		return json.Unmarshal(b, &r.storm)
 	}
 	return fmt.Errorf("%w: kind %q", errDesign, kind)
 }

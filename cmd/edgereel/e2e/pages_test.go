@@ -82,6 +82,18 @@ func pages(t *testing.T, rounds string) {
 	c.ask(new(any), "ledger", "verify")
 }
 
+// Storm Peak has a unit stake, and offers four actions at once.
+func TestLong_PagesStormPeak(t *testing.T) {
+	tier.Long(t)
+	run := pageTests(t)
+	module, err := filepath.Abs("../../../games/storm-peak/storm-peak.wasm")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := &cluster{t: t, bin: program(t), home: t.TempDir()}
+	run(launch(t, c.command("studio", "preview", module), syscall.SIGTERM), "storm-peak.test.js")
+}
+
 // The Go kit's example brings a runtime, so the page needs its constant system too. This
 // browser trusts no key of ours, as a newcomer's does not.
 func TestPages_Preview(t *testing.T) {

@@ -27,6 +27,7 @@ import (
 //	<!-- run -->        has to end with 0, while that dev is ready
 //	<!-- run: curl -->  the same, skipped where there is no curl; an HTTP error
 //	                    fails
+//	<!-- run: clang --> as run, skipped where there is no clang
 //	<!-- run: python --> a block of ```python, skipped where there is no python3
 //	<!-- run: go -->    a block of ```go, a whole program
 //	<!-- run: node -->  each line runs in the background, as on a host of its own
@@ -95,7 +96,7 @@ func markedBlocks(content []byte) ([]block, error) {
 		case current == nil && strings.HasPrefix(line, "<!-- run"):
 			kind := strings.TrimSuffix(strings.TrimPrefix(line, "<!-- run"), "-->")
 			current, marked = &block{kind: strings.Trim(kind, ": "), line: number}, true
-			if !slices.Contains([]string{"", "dev", "curl", "python", "go", "node", "stopped"}, current.kind) {
+			if !slices.Contains([]string{"", "dev", "curl", "clang", "python", "go", "node", "stopped"}, current.kind) {
 				return nil, fmt.Errorf("line %d: unknown marker %q", number, line)
 			}
 		case marked && line != "```"+language(current.kind):
@@ -172,7 +173,7 @@ func (r *reader) runAll(blocks []block) {
 			r.run(b)
 		case "dev":
 			r.startDev(b)
-		case "curl", "python":
+		case "curl", "clang", "python":
 			program := strings.Replace(b.kind, "python", "python3", 1)
 			if _, err := exec.LookPath(program); err != nil && os.Getenv("EDGEREEL_TOOLCHAINS") != "required" {
 				r.t.Logf("line %d is skipped: there is no %s", b.line, program)

@@ -82,6 +82,19 @@ const themes = new Map<string, Record<string, Look>>([
       clay: [mdi.mdiPentagon, sand],
     },
   ],
+  [
+    "storm-peak",
+    {
+      bolt: [mdi.mdiLightningBolt, violet],
+      summit: [mdi.mdiSummit, coral],
+      eagle: [mdi.mdiBird, sand],
+      tent: [mdi.mdiTent, pink],
+      pine: [mdi.mdiPineTree, mint],
+      cloud: [mdi.mdiCloud, steel],
+      wind: [mdi.mdiWeatherWindy, teal],
+      rain: [mdi.mdiWater, sky],
+    },
+  ],
 ]);
 
 const shapes = [
