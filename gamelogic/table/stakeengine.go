@@ -51,6 +51,9 @@ type ImportConfig struct {
 	ID, Release, Name string
 	// Family and Variant must be both set or both empty.
 	Family, Variant string
+	// UnitStake lets the table be played at any stake, from ledger version 6. Without it,
+	// only stakes at which every cost and payout is a whole amount are accepted.
+	UnitStake bool
 	// Progress, if not nil, is called with how many of a mode's precomputed rounds
 	// have been read, and their total.
 	Progress func(mode string, done, total uint64)
@@ -115,6 +118,9 @@ func importTo(file *os.File, cfg ImportConfig) error {
 		}
 	}
 	manifest.StakeMultipleMinor = int64(100 / common)
+	if cfg.UnitStake {
+		manifest.UnitStake, manifest.StakeMultipleMinor = 100, 1
+	}
 	header, err := w.finish(manifest, sourceStakeEngine)
 	if err != nil {
 		return err

@@ -137,6 +137,25 @@ func TestImport_ThePublicationOfTheGuide(t *testing.T) {
 	}
 }
 
+func TestImport_UnitStakePaysHundredthsAtSmallStakes(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "game.table")
+	err := table.Import(path, table.ImportConfig{ID: "h", Release: "1.0.0", Name: "H", UnitStake: true, Content: fstest.MapFS{
+		"index.json":  {Data: []byte(`{"modes":[{"name":"ante","cost":1.25,"events":"books.jsonl","weights":"lookup.csv"}]}`)},
+		"lookup.csv":  {Data: []byte("1,2,51\n")},
+		"books.jsonl": {Data: []byte(`{"id":1,"payoutMultiplier":51,"events":[]}`)},
+	}})
+	file, readErr := os.ReadFile(path)
+	if err := errors.Join(err, readErr); err != nil {
+		t.Fatal(err)
+	}
+	out, err := open(t, file).Play(t.Context(), gamelogic.Step{
+		Mode: "ante", Action: table.ActionPlay, StakeMinor: 10, Draws: gamelogic.NewScriptedDraws([]uint32{0}),
+	})
+	if err != nil || out.WinMinor != 5 || out.WinFraction != gamelogic.FractionsPerMinor/10 {
+		t.Errorf("0.51 times a stake of 10 is %d and %d fractions (%v), want 5.1", out.WinMinor, out.WinFraction, err)
+	}
+}
+
 func TestImport_SameContentSameFile(t *testing.T) {
 	one, err := imported(t, content(t))
 	if err != nil {

@@ -58,7 +58,7 @@ func TestStudio_ImportsStakeEngine(t *testing.T) {
 	if err := json.Unmarshal([]byte(out), &r); err != nil {
 		t.Fatal(err)
 	}
-	if len(r.Modes) != 1 || r.Modes[0].RTPNum != "3" || r.Modes[0].RTPDen != "8" || r.Modes[0].TotalWeight != 12 || r.StakeStep != 2 {
+	if len(r.Modes) != 1 || r.Modes[0].RTPNum != "3" || r.Modes[0].RTPDen != "8" || r.Modes[0].TotalWeight != 12 || r.StakeStep != 1 {
 		t.Errorf("report %+v", r)
 	}
 	if code, out, errs = studioRun(t, "import", "stake-engine", published(t, "1,9,0\n2,3,150\n"), "--id", "copper-well", "--out", file); code != ExitOK ||
@@ -73,6 +73,8 @@ func TestStudio_ImportsStakeEngine(t *testing.T) {
 		{"exact " + file + " --mode base", "37.5000000000 %"},
 		{"check " + file + " --par " + sheet + " --rounds 2000", "copper-well"},
 		{"try " + file, "copper-well"},
+		{"try " + file + " --stake 3 --until x=1", "4.5"},
+		{"import stake-engine " + published(t, "1,9,0\n2,3,150\n") + " --id copper-well --no-unit-stake --out " + file, "stakes in multiples of 2"},
 	} {
 		if code, out, errs := studioRun(t, strings.Fields(c.args)...); code != ExitOK || !strings.Contains(out, c.says) {
 			t.Errorf("studio %s ends with %d and does not say %q:\n%s%s", c.args, code, c.says, out, errs)

@@ -28,6 +28,8 @@ type ImportTable struct {
 	Out     string `help:"File to write; default is ID.table." short:"o" placeholder:"FILE" type:"path"`
 	Par     string `help:"PAR sheet to write, computed from the weights; default is ID.par.json beside the table." placeholder:"FILE" type:"path"`
 	JSON    bool   `help:"Print JSON, see docs/cli-json.md."`
+
+	NoUnitStake bool `help:"Accept only stakes at which every payout is whole, as v0.2.0 does."`
 }
 
 // ImportReport is what --json prints.
@@ -40,7 +42,7 @@ type ImportReport struct {
 	ID           string         `json:"id"`
 	Version      string         `json:"version"`
 	Source       string         `json:"source"`
-	StakeStep    int64          `json:"stake_multiple_minor"` // stakes are multiples of it, so that all payouts are whole minor units
+	StakeStep    int64          `json:"stake_multiple_minor"` // stakes are multiples of it; 1 with a unit stake
 	Modes        []ImportedMode `json:"modes"`
 }
 
@@ -69,6 +71,10 @@ same file.
 A book that is too large for one step becomes a round of several steps. A PAR
 sheet, computed from the weights, is written next to the table.
 
+The table has a unit stake of 100, so it can be played at any stake. Use
+--no-unit-stake for a cluster that still runs v0.2.0, or to reproduce a file that
+v0.2.0 imported.
+
 Exit codes: 0 written, 1 invalid content. In that case nothing is written, and
 the message names the file and line.
 
@@ -82,7 +88,8 @@ func (i *ImportTable) Do(ctx context.Context, out io.Writer, p *Progress) error 
 	name, path := cmp.Or(i.Name, i.ID), cmp.Or(i.Out, i.ID+".table")
 	err := table.Import(path, table.ImportConfig{
 		Content: os.DirFS(i.Dir), ID: i.ID, Release: i.Version, Name: name, Family: i.Family, Variant: i.Variant,
-		Progress: func(_ string, done, total uint64) { p.tell(done, total) },
+		UnitStake: !i.NoUnitStake,
+		Progress:  func(_ string, done, total uint64) { p.tell(done, total) },
 	})
 	p.end()
 	if err != nil {
@@ -171,8 +178,12 @@ func newImportReport(path, sheet string, size int64, g *table.Game) (*ImportRepo
 }
 
 func (r *ImportReport) print(out io.Writer) error {
-	_, err := fmt.Fprintf(out, "table      %s, %d bytes\nPAR sheet  %s\nmodule     %s\ngame       %s %s from %s, stakes in multiples of %d\n",
-		r.File, r.Bytes, r.ParSheet, r.ModuleDigest, r.ID, r.Version, r.Source, r.StakeStep)
+	stakes := "any stake"
+	if r.StakeStep > 1 {
+		stakes = fmt.Sprintf("stakes in multiples of %d", r.StakeStep)
+	}
+	_, err := fmt.Fprintf(out, "table      %s, %d bytes\nPAR sheet  %s\nmodule     %s\ngame       %s %s from %s, %s\n",
+		r.File, r.Bytes, r.ParSheet, r.ModuleDigest, r.ID, r.Version, r.Source, stakes)
 	if r.Bytes > push.MaxTableBytes {
 		fmt.Fprintf(out, "too large  a cluster accepts tables of at most %d MiB: publish fewer or shorter books\n", push.MaxTableBytes>>20)
 	}
