@@ -68,6 +68,21 @@ func TestHost(t *testing.T) {
 	t.Run("vectors", func(t *testing.T) { hostPlaysVectors(t, modules) })
 	t.Run("same game", func(t *testing.T) { kitsPlayTheSameGame(t, modules) })
 	t.Run("fuel", func(t *testing.T) { kitsNeedLittleFuel(t, modules) })
+	t.Run("advice", func(t *testing.T) { adviceKeepsTheInstance(t, modules["go"]) })
+}
+
+// A call that grows the memory makes the host build a new instance, which allocates.
+func adviceKeepsTheInstance(t *testing.T, m *gamelogic.Module) {
+	sim, err := m.NewSimulator(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer sim.Close()
+	step, offered := gamelogic.Step{Mode: "base", StakeMinor: 10, State: []byte(state(1, 0, 0, 0))}, []string{"pick"}
+	allocations := testing.AllocsPerRun(20, func() { _, _, err = sim.Advise(step, offered) })
+	if err != nil || allocations > 2 {
+		t.Errorf("advice takes %v allocations (%v), want at most 2", allocations, err)
+	}
 }
 
 // The host reads the same outcomes out of the same bytes, and gives refusals

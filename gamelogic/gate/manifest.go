@@ -87,6 +87,9 @@ func (c *checker) sheet() {
 	}
 	c.par = p
 	m := c.game.Manifest()
+	if m.UnitStake != 0 && p.StakeMultipleMinor == 0 {
+		p.StakeMultipleMinor = 1 // as in the manifest
+	}
 	before := len(c.r.Checks)
 	for _, x := range []struct{ key, sheet, module string }{
 		{"id", p.ID, m.ID},

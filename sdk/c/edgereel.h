@@ -13,6 +13,8 @@
  * the result of edgereel_advice, or an error code. The kit does not allocate and
  * keeps no state between steps. Validate the input before the first draw, because
  * an error code after a draw is an incident.
+ * Amounts are integers in the units of the input's stake. Declare unit_stake in the
+ * manifest, and the host scales each win to the player's stake.
  * The ABI itself is specified in docs/abi.md. */
 #ifndef EDGEREEL_H
 #define EDGEREEL_H
@@ -40,7 +42,7 @@ typedef struct edgereel_input {
   uint32_t action;
   uint32_t mode;
   uint32_t choice;       /* for actions that pick something, else 0 */
-  int64_t stake_minor;   /* base stake of the round */
+  int64_t stake_minor;   /* the manifest's unit_stake, or without one, the round's base stake */
   uint32_t state_length; /* 0 opens a round */
   const uint8_t *state;
 } edgereel_input;
@@ -229,7 +231,7 @@ __attribute__((always_inline)) static inline uint8_t *edgereel_put_amount(uint8_
   return at + 1;
 }
 
-/* Appends an amount in minor units as a JSON string. */
+/* Appends an amount as a JSON string. */
 static inline void edgereel_amount(edgereel_output *out, int64_t minor) {
   out->at = edgereel_within(out, edgereel_put_amount(out->at, minor));
 }

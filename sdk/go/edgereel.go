@@ -11,9 +11,10 @@
 //	func main() {}
 //
 // Validate the input before the first draw, because an error after a draw is an
-// incident. Amounts are integers in minor units. The host restores the module's memory
-// after every step, so changes to variables do not persist. The ABI is specified in
-// docs/abi.md.
+// incident. Amounts are integers in the units of Input.StakeMinor. Declare unit_stake in
+// the manifest, and the host scales each win to the player's stake. The host restores the
+// module's memory after every step, so changes to variables do not persist. The ABI is
+// specified in docs/abi.md.
 package edgereel
 
 import "encoding/binary"
@@ -79,7 +80,7 @@ type Input struct {
 	Action     uint32
 	Mode       uint32
 	Choice     uint32 // the player's choice, or 0 if the action has no choices
-	StakeMinor int64  // the round's base stake, which is the same in every step
+	StakeMinor int64  // the manifest's unit_stake, or without one, the round's base stake
 	State      []byte // the state saved by the previous step; empty in a new round
 }
 
@@ -141,7 +142,7 @@ func (o *Output) Quoted(s string) {
 	o.Text(`"`)
 }
 
-// Amount appends an amount in minor units as a JSON string.
+// Amount appends an amount as a JSON string.
 func (o *Output) Amount(minor int64) {
 	o.Text(`"`)
 	o.Number(uint64(minor))
@@ -190,10 +191,15 @@ func (b *Block) PlayStep(g Game, draws Draws, length int32) Code {
 // AskAdvice implements edgereel_advise for the input in the block. It returns Internal
 // if g is not an Adviser, so such a game must not offer the player a choice.
 func (b *Block) AskAdvice(g Game, length int32) Code {
+	a, _ := g.(Adviser)
+	return b.advise(a, length)
+}
+
+func (b *Block) advise(a Adviser, length int32) Code {
 	if !b.read(length) {
 		return BadInput
 	}
-	if a, ok := g.(Adviser); ok {
+	if a != nil {
 		return a.Advise(&b.in)
 	}
 	return Internal

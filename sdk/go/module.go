@@ -20,15 +20,21 @@ func (hostDraws) DrawMany(bounds []uint32) {
 }
 
 // A module contains a single game, so the kit keeps its state in package variables.
-// exported and draws do not change after initialisation.
+// Only block changes after initialisation.
 var (
 	block    Block
 	exported Game
+	adviser  Adviser
 	draws    Draws = hostDraws{}
 )
 
 // Export registers g as this module's game. Call it once, from init.
-func Export(g Game) { exported = g }
+func Export(g Game) {
+	exported = g
+	// The first assertion to an interface type makes the runtime grow the memory. In a
+	// step, it would be the first one every time, and would cost the host a new instance.
+	adviser, _ = g.(Adviser)
+}
 
 //go:wasmexport edgereel_abi_1
 func edgereelABI1() int32 { return 1 }
@@ -43,4 +49,4 @@ func edgereelManifest() int32 { return block.WriteManifest(exported) }
 func edgereelPlay(length int32) int32 { return int32(block.PlayStep(exported, draws, length)) }
 
 //go:wasmexport edgereel_advise
-func edgereelAdvise(length int32) int32 { return int32(block.AskAdvice(exported, length)) }
+func edgereelAdvise(length int32) int32 { return int32(block.advise(adviser, length)) }

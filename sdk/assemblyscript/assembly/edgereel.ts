@@ -48,7 +48,7 @@ export function edgereel_io(): usize {
 @inline export function mode(): u32 { return load<u32>(IO, 8); }
 // @ts-ignore: decorator
 @inline export function choice(): u32 { return load<u32>(IO, 12); }
-/** The base stake of the round, minor units. */
+/** The manifest's unit_stake, or without one, the round's base stake in minor units. */
 // @ts-ignore: decorator
 @inline export function stakeMinor(): i64 { return load<i64>(IO, 16); }
 // @ts-ignore: decorator

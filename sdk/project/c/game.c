@@ -9,7 +9,7 @@ enum { PEARL = 5 };             /* the side that pays most */
 
 const char *game_manifest(void) {
   return "{\"manifest\":1,\"id\":\"my-game\",\"version\":\"0.1.0\",\"name\":\"My Game\","
-         "\"max_draws\":3,\"max_state\":0,\"stake_multiple_minor\":1,"
+         "\"max_draws\":3,\"max_state\":0,\"unit_stake\":100,"
          "\"modes\":[{\"id\":0,\"name\":\"base\",\"cost_x100\":100,\"rtp\":\"0.925925925926\",\"hit_frequency\":\"0.444444444444\",\"max_win_x\":50}],"
          "\"actions\":[{\"id\":1,\"name\":\"spin\"}]}";
 }
@@ -28,6 +28,7 @@ int32_t game_play(const edgereel_input *in, edgereel_output *out) {
 
   uint32_t shells[SHELLS] = {SIDES, SIDES, SIDES};
   edgereel_draw_many(shells, shells, SHELLS);
+  /* The stake is always the manifest's unit_stake. The host scales the win. */
   int64_t win = in->stake_minor * pays(shells);
 
   /* The preview page draws "grid": here, three reels with one symbol each. */

@@ -25,7 +25,7 @@
 //! ```
 //!
 //! Validate the input before drawing, because a refusal after a draw is an incident.
-//! Amounts are integers in minor units. The ABI is specified in docs/abi.md.
+//! Amounts are integers in the units of [`Input::stake_minor`]. The ABI is specified in docs/abi.md.
 
 #![no_std]
 #![deny(missing_docs)]
@@ -75,7 +75,7 @@ pub struct Input<'a> {
     pub mode: u32,
     /// The option that the player picked, or 0 if the action has no choices.
     pub choice: u32,
-    /// Base stake of the round in minor units, the same in each of its steps.
+    /// The manifest's `unit_stake`, or without one, the round's base stake in minor units.
     pub stake_minor: i64,
     /// The state that the previous step wrote. It is empty in a round's first step.
     pub state: &'a [u8],

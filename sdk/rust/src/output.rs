@@ -222,7 +222,7 @@ impl<'a> Output<'a> {
         self.advance(at + 1 - self.at);
     }
 
-    /// Appends an amount in minor units as a JSON string.
+    /// Appends an amount as a JSON string.
     #[inline(always)]
     pub fn amount(&mut self, minor: i64) {
         self.amount_field("", minor);

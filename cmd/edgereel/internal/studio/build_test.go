@@ -79,6 +79,9 @@ func playsItsSheet(t *testing.T, module, sheet string) {
 			t.Error(err)
 		}
 	}()
+	if unit := m.Manifest().UnitStake; unit != 100 {
+		t.Errorf("the unit stake is %d, want 100", unit)
+	}
 	wins := map[int64]int{}
 	for n := range uint32(216) {
 		draws := gamelogic.NewScriptedDraws([]uint32{n / 36, n / 6 % 6, n % 6})

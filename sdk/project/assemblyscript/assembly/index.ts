@@ -5,7 +5,7 @@ import { BAD_INPUT, BAD_STATE, UNKNOWN_ACTION, action, ascii, choice, closeRound
 
 export { edgereel_abi_1, edgereel_io } from "../edgereel/edgereel";
 
-const MANIFEST: string = '{"manifest":1,"id":"my-game","version":"0.1.0","name":"My Game","max_draws":3,"max_state":0,"stake_multiple_minor":1,"modes":[{"id":0,"name":"base","cost_x100":100,"rtp":"0.925925925926","hit_frequency":"0.444444444444","max_win_x":50}],"actions":[{"id":1,"name":"spin"}]}';
+const MANIFEST: string = '{"manifest":1,"id":"my-game","version":"0.1.0","name":"My Game","max_draws":3,"max_state":0,"unit_stake":100,"modes":[{"id":0,"name":"base","cost_x100":100,"rtp":"0.925925925926","hit_frequency":"0.444444444444","max_win_x":50}],"actions":[{"id":1,"name":"spin"}]}';
 
 const SPIN: u32 = 1; // the action
 const SHELLS: u32 = 3;
@@ -27,6 +27,7 @@ export function edgereel_play(length: i32): i32 {
   if (stateLength() != 0) return BAD_STATE;
 
   drawMany(SIDES, THROWN, SHELLS);
+  // The stake is always the manifest's unit_stake. The host scales the win.
   const win = stake * pays(side(0), side(1), side(2));
 
   // The preview page draws "grid": here, three reels with one symbol each.

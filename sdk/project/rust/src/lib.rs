@@ -16,7 +16,7 @@ const PEARL: u32 = 5; // the side that pays most
 impl Game for Shells {
     const MANIFEST: &'static str = concat!(
         r#"{"manifest":1,"id":"my-game","version":"0.1.0","name":"My Game","#,
-        r#""max_draws":3,"max_state":0,"stake_multiple_minor":1,"#,
+        r#""max_draws":3,"max_state":0,"unit_stake":100,"#,
         r#""modes":[{"id":0,"name":"base","cost_x100":100,"rtp":"0.925925925926","hit_frequency":"0.444444444444","max_win_x":50}],"#,
         r#""actions":[{"id":1,"name":"spin"}]}"#,
     );
@@ -35,6 +35,7 @@ impl Game for Shells {
 
         let mut shells = [SIDES; 3];
         draws.draw_many(&mut shells);
+        // The stake is always the manifest's unit_stake. The host scales the win.
         let win = input.stake_minor * pays(shells);
 
         // The preview page draws "grid": here, three reels with one symbol each.
