@@ -69,6 +69,10 @@ func TestLong_ScalingCommands(t *testing.T) {
 		t.Fatalf("the second command reports %+v", report)
 	}
 	h.awaitVoters("eu-1", "us-2", "ap-1")
+
+	h.ok(h.run("cluster", "join", "--config", h.path("ap-2", "node.yaml"), "--replace", "ap-1"))
+	h.ok(h.run("cluster", "decommission", "sa-1"))
+	h.awaitVoters("eu-1", "us-2", "ap-2")
 	play()
 	h.ok(h.run("ledger", "verify"))
 }

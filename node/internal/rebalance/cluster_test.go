@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -45,6 +46,8 @@ type cluster struct {
 	nodes   map[string]*node.Node
 	client  *client.Client
 	token   string
+	// disksLow leaves the nodes too little space to fetch journal segments.
+	disksLow atomic.Bool
 }
 
 // run founds a cluster on eu1, us1 and ap1, and passes it to a test.
@@ -73,7 +76,7 @@ func (c *cluster) must(err error) {
 
 func (c *cluster) eventually(what string, check func() error) {
 	c.Helper()
-	for end := time.Now().Add(60 * time.Second); ; <-time.After(100 * time.Millisecond) {
+	for end := time.Now().Add(2 * time.Minute); ; <-time.After(100 * time.Millisecond) {
 		err := check()
 		if err == nil {
 			return
@@ -132,10 +135,19 @@ func (c *cluster) start(names ...string) {
 		socket, err := c.network.ListenPacket(name, port)
 		c.must(err)
 		c.network.Up(name)
-		n, err := node.New(c.Context(), node.Options{Config: cfg, Telemetry: tel, Sockets: node.Sockets{Mesh: socket}, Games: []games.Game{}, SegmentRecords: 16})
+		n, err := node.New(c.Context(), node.Options{
+			Config: cfg, Telemetry: tel, Sockets: node.Sockets{Mesh: socket}, Games: []games.Game{}, SegmentRecords: 16, FreeBytes: c.freeBytes,
+		})
 		c.must(err)
 		c.nodes[name] = n
 	}
+}
+
+func (c *cluster) freeBytes(string) (free, size uint64, err error) {
+	if c.disksLow.Load() {
+		return 3 << 29, 100 << 30, nil
+	}
+	return 50 << 30, 100 << 30, nil
 }
 
 // stop cuts nodes off without warning, and closes them.

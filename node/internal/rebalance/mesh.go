@@ -121,7 +121,7 @@ func (s *Service) askLeader(ctx context.Context, req request) (response, error) 
 			return res, err
 		}
 	}
-	return response{}, fmt.Errorf("%s has no leader", placement.GroupName(req.Group))
+	return response{}, fmt.Errorf("%s is changing its leader, or has none", placement.GroupName(req.Group))
 }
 
 func (s *Service) respond(ctx context.Context, req request) (res response, err error) {

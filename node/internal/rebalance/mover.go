@@ -106,7 +106,7 @@ func (m *mover) move(ctx context.Context, p *placement.Placement) error {
 		return err
 	}
 	if p.Plan.Canceled && !group.votes(m.To) {
-		return m.end(ctx, group, false)
+		return m.end(ctx, false)
 	}
 	switch {
 	case m.To == "":
@@ -115,12 +115,12 @@ func (m *mover) move(ctx context.Context, p *placement.Placement) error {
 		err = m.copyReplica(ctx, group)
 	}
 	if err == nil {
-		group, err = m.askLeader(ctx, request{Op: opMoveVote, Group: m.Shard, From: m.From, Node: m.To})
+		_, err = m.askLeader(ctx, request{Op: opMoveVote, Group: m.Shard, From: m.From, Node: m.To})
 	}
 	if err != nil {
 		return err
 	}
-	return m.end(ctx, group, true)
+	return m.end(ctx, true)
 }
 
 // copyReplica makes the target a non-voter, and returns nil once it has the shard's state
@@ -144,17 +144,23 @@ func (m *mover) copyReplica(ctx context.Context, group response) error {
 }
 
 // end records the voters after a finished or abandoned move.
-func (m *mover) end(ctx context.Context, group response, finished bool) error {
+func (m *mover) end(ctx context.Context, finished bool) error {
 	leaving, action := m.To, "move canceled"
 	if finished {
 		leaving, action = m.From, "move finished"
 	}
-	if m.Shard != 0 && group.lists(leaving) {
-		if _, err := m.askLeader(ctx, request{Op: opRemoveNonVoter, Group: m.Shard, Node: leaving}); err != nil {
-			return err
-		}
+	req := request{Op: opRemoveNonVoter, Group: m.Shard, Node: leaving}
+	if m.Shard == 0 { // a host stays a member of the registry
+		req.Op = opMembers
 	}
-	err := m.update(ctx, action, func(p *placement.Placement) {
+	group, err := m.askLeader(ctx, req)
+	if err != nil {
+		return err
+	}
+	if group.votes(leaving) { // a request that had timed out took effect meanwhile
+		return fmt.Errorf("%s has a vote", leaving)
+	}
+	err = m.update(ctx, action, func(p *placement.Placement) {
 		g := p.Group(m.Shard)
 		for _, node := range []string{m.To, m.From} {
 			if group.votes(node) {

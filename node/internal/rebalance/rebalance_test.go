@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -17,8 +18,70 @@ import (
 
 func drain(nodes ...string) *edgereelv1.RebalanceGoal { return &edgereelv1.RebalanceGoal{Drain: nodes} }
 
-func TestGrowAndShrink(t *testing.T) {
+func TestMoveAwayAndBack(t *testing.T) {
 	tier.CI(t)
+	run(t, 1, func(c *cluster) {
+		defer c.pay("eu")()
+		c.join("", "eu2")
+		c.rebalance(drain("eu1"))
+		c.wantHeld(map[string]int{"eu2": 1, "us1": 1, "ap1": 1})
+		c.rebalance(&edgereelv1.RebalanceGoal{Drain: []string{"eu2"}, Undrain: []string{"eu1"}})
+		c.wantHeld(map[string]int{"eu1": 1, "us1": 1, "ap1": 1})
+	})
+}
+
+// The leaving voter has the only copy of a segment, and nobody has room to fetch it.
+func TestLongMoveKeepsTheLastCopy(t *testing.T) {
+	tier.Long(t)
+	run(t, 1, func(c *cluster) {
+		defer c.pay("eu")()
+		c.join("", "eu2")
+		c.settle()
+		c.disksLow.Store(true)
+		for _, name := range []string{"us1", "ap1"} {
+			c.stop(name)
+			c.must(os.Remove(filepath.Join(c.configs[name].Data, "journal", "00000001", fmt.Sprintf("%020d.seg", 1))))
+			c.start(name)
+			c.settle()
+		}
+		c.rebalance(drain("eu1"))
+		c.eventually("the move waits for the history", func() error {
+			if now := c.placement(); !strings.Contains(now.GetWaitingFor(), "eu2 is fetching sequences") {
+				return fmt.Errorf("the progress is %v", now)
+			}
+			return nil
+		})
+
+		// A voter that was removed while it was down keeps its files too.
+		c.stop("eu1")
+		c.disksLow.Store(false)
+		c.eventually("the move ends without eu1", func() error {
+			if now := c.placement(); now.GetMovesDone() < 2 {
+				return fmt.Errorf("the progress is %v", now)
+			}
+			return nil
+		})
+		c.disksLow.Store(true)
+		<-time.After(20 * time.Second) // downloads that have already begun time out
+		c.start("eu1")
+		<-time.After(10 * time.Second)
+		if j := c.nodes["eu1"].Journal(1); j == nil || len(j.Unavailable()) > 0 {
+			c.Fatal("eu1 has discarded the last copy")
+		}
+		c.disksLow.Store(false)
+		c.rebalance(&edgereelv1.RebalanceGoal{Drain: []string{"eu2"}, Undrain: []string{"eu1"}})
+		c.wantHeld(map[string]int{"eu1": 1, "us1": 1, "ap1": 1})
+		c.eventually("the segment spreads", func() error {
+			if len(c.nodes["us1"].Journal(1).Unavailable())+len(c.nodes["ap1"].Journal(1).Unavailable()) > 0 {
+				return errors.New("a voter lacks it")
+			}
+			return nil
+		})
+	})
+}
+
+func TestLongGrowAndShrink(t *testing.T) {
+	tier.Long(t)
 	run(t, 2, func(c *cluster) {
 		defer c.pay("eu")()
 		defer c.pay("us")()
