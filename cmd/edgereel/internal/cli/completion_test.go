@@ -11,7 +11,7 @@ func TestCompletion_Candidates(t *testing.T) {
 	for typed, want := range map[string]string{
 		"ga":                                  "words games", // gate-child is hidden
 		"studio keys ":                        "words new add revoke list",
-		"help cluster re":                     "words revoke recover",
+		"help cluster re":                     "words rebalance revoke recover",
 		"nonsense ":                           "words",
 		"games --":                            "words --help --cluster --json",
 		"games --nonsense=":                   "words",
