@@ -222,7 +222,7 @@ func TestStormPeak_FollowsItsPublishedRules(t *testing.T) {
 func TestLong_StormPeakPassesTheGate(t *testing.T) {
 	tier.Long(t)
 	game := stormPeak(t)
-	report, err := gate.Check(t.Context(), gate.Config{Wasm: game.Wasm, PAR: game.Par, MarginRTP: "0.03", Seed: 1})
+	report, err := gate.Check(t.Context(), gate.Config{Wasm: game.Wasm, PAR: game.Par, MarginRTP: "0.03", Rounds: 50_000, MaxRounds: gate.UnlimitedRounds, Seed: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
