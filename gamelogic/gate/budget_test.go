@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 
@@ -55,6 +56,9 @@ func TestCheck_SpentBudgetNeedsReview(t *testing.T) {
 		}
 	}
 	reportsSay(t, r, "needs review", "the budget ran out", "between 0.", "cannot distinguish")
+	// An approver's summary gives RTPCI999, so it must be the interval of the verdict.
+	limits := r.Modes[0].Simulated.RTPCI999
+	reportsSay(t, r, fmt.Sprintf("between %.4f and %.4f", limits[0], limits[1]), fmt.Sprintf("%.4f to %.4f", limits[0], limits[1]))
 }
 
 // The volatile mode needs about 730 million rounds, which no machine plays in a millisecond.

@@ -13,8 +13,9 @@ import (
 // sheet's sd field, because an inflated standard deviation would let any RTP pass.
 
 const (
-	// zPower is the one-sided 99% normal quantile. It gives a 99% chance of detecting
-	// an RTP that is Config.MarginRTP too low.
+	// zPower is the one-sided 99% normal quantile. The planned rounds detect an RTP that
+	// is off by Config.MarginRTP in 99 of 100 checks. Most of the others are undecided,
+	// and continue.
 	zPower = 2.3263478740408408
 	// unseenRounds is ln(1000). A prize that is expected this many times in a
 	// simulation appears at least once with probability 99.9%.
@@ -92,11 +93,31 @@ func (c *checker) couldBeUnseen(s *modeState, t *tally) bool {
 	return missing > 0 && missing <= 2*unseenRounds*mostPerCost(s)/n
 }
 
-// rulesOutMargin reports whether enough rounds were simulated to detect an RTP error
-// as small as Config.MarginRTP. There may be too few if the simulation stopped at
-// Config.MaxRounds.
-func (c *checker) rulesOutMargin(s *modeState, t *tally) bool {
-	return (zFail+zPower)*c.deviation(s, t) <= c.margin*math.Sqrt(float64(t.Total.Rounds))
+// interval returns the 99.9% confidence interval of a mode that was not enumerated.
+//
+// A sample that has too few jackpots understates both the RTP and the variance. The upper
+// limit therefore uses the variance that the game would have if maximum wins made up the
+// difference, which is close to the Poisson limit if only a few have occurred.
+func (c *checker) interval(s *modeState, t *tally) (low, high float64) {
+	n := float64(t.Total.Rounds)
+	half, unseen := z999*c.deviation(s, t)/math.Sqrt(n), unseenRounds*mostPerCost(s)/n
+	return max(0, t.Total.RTP-half), t.Total.RTP + unseen/2 + math.Hypot(unseen/2, half)
+}
+
+// withinMargin reports whether the whole interval is within the margin of the declared RTP.
+// No simulated mode passes otherwise.
+func (c *checker) withinMargin(s *modeState, t *tally) bool {
+	rtp, _, _, _ := c.expected(s, t)
+	low, high := c.interval(s, t)
+	return t.Total.Rounds >= c.unseen(s) && low >= rtp-c.margin && high <= rtp+c.margin
+}
+
+// undecided reports whether a simulation of the planned length is consistent both with the
+// declared RTP and with one that is off by the margin.
+func (c *checker) undecided(s *modeState, t *tally) bool {
+	rtp, _, sd, _ := c.expected(s, t)
+	agrees := math.Abs(t.Total.RTP-rtp) <= z999*sd/math.Sqrt(float64(t.Total.Rounds))
+	return agrees && !c.measuring && !c.withinMargin(s, t)
 }
 
 // proved adds a check that enough rounds were simulated for a mode that could not be
@@ -106,17 +127,21 @@ func (c *checker) proved(s *modeState) {
 		return
 	}
 	have, need := s.tally.Total.Rounds, c.needed(s, s.tally)
+	if have < c.unseen(s) { // so short a sample understates the standard deviation
+		need = max(need, c.predictedRounds(s, s.tally))
+	}
 	figures := []Figure{{"rounds", fmt.Sprint(have)}, {"needed", fmt.Sprint(need)}, {"margin", fmt.Sprint(c.margin)}}
-	rtp, half := s.tally.Total.RTP, z999*c.deviation(s, s.tally)/math.Sqrt(float64(have))
-	// Prizes that have not occurred yet could raise the RTP by more than the sample suggests.
-	low, high := max(0, rtp-half), rtp+max(half, unseenRounds*mostPerCost(s)/float64(have))
+	low, high := c.interval(s, s.tally)
 	figures = append(figures, Figure{"rtp_low", fmt.Sprintf("%.6f", low)}, Figure{"rtp_high", fmt.Sprintf("%.6f", high)})
 	shown := fmt.Sprintf("%d rounds put the RTP of mode %q between %.4f and %.4f (99.9 %% confidence)", have, s.mode.Name, low, high)
 	if !c.enough(s, s.tally) {
 		c.add(StageFigures, "proof", s.mode.Name, Unproved, figures, "%s, but cannot distinguish the declared %s from an RTP that is off by %g: simulate %d rounds", shown, s.mode.RTP, c.margin, need)
 		return
 	}
-	c.add(StageFigures, "proof", s.mode.Name, Pass, figures, "%s, which is enough to distinguish the declared %s from an RTP that is off by %g", shown, s.mode.RTP, c.margin)
+	if c.withinMargin(s, s.tally) { // otherwise simulated-rtp is open or has failed
+		shown += fmt.Sprintf(", which is within %g of the declared %s", c.margin, s.mode.RTP)
+	}
+	c.add(StageFigures, "proof", s.mode.Name, Pass, figures, "%s", shown)
 }
 
 // seeds describes the tally's seeds for a message.

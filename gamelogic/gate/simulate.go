@@ -64,6 +64,9 @@ func (c *checker) reportRounds(s *modeState) {
 	}
 	s.tally = t
 	r.Simulated = measured(t, r.CostMinor, r.StakeMinor)
+	if s.exact == nil {
+		r.Simulated.RTPCI999[0], r.Simulated.RTPCI999[1] = c.interval(s, t)
+	}
 	r.FuelMax, r.DrawsMax = t.Total.FuelMax, uint64(t.DrawsMax)
 	c.r.Fuel.Max = max(c.r.Fuel.Max, t.Total.FuelMax)
 	switch {
@@ -72,7 +75,7 @@ func (c *checker) reportRounds(s *modeState) {
 	case t.Mismatch != "":
 		c.add(StageSimulate, "rounds", name, Fail, nil, "hidden state: outcomes in mode %q depend on which rounds ran before: %s", name, t.Mismatch)
 	case !s.Simulation.Done:
-		c.add(StageSimulate, "rounds", name, Unproved, nil, "%d of about %d rounds of mode %q were played: %s", t.Total.Rounds, s.Simulation.Tally.Total.Rounds+modeJob{c, s}.left(), name, c.remedy())
+		c.add(StageSimulate, "rounds", name, Unproved, nil, "only %d rounds of mode %q were played: %s", t.Total.Rounds, name, c.remedy())
 	default:
 		c.add(StageSimulate, "rounds", name, Pass, nil, "%d rounds of mode %q played on the path of real money", t.Total.Rounds, name)
 	}
@@ -156,6 +159,12 @@ func (j modeJob) addBlock() {
 	if t.Choices && s.exact == nil && c.m != nil && s.Comparison == nil {
 		s.Comparison = &comparison{}
 	}
+	j.decide()
+}
+
+// decide ends the simulation, starts another run, or lets the current one continue.
+func (j modeJob) decide() {
+	c, s, sim, t := j.c, j.s, &j.s.Simulation, j.s.Simulation.Tally
 	switch r := t.current(); {
 	case sim.Fault != "" || t.Mismatch != "" || j.failsTwice():
 		sim.Wrong, sim.Done, s.played = true, true, nil
@@ -181,9 +190,11 @@ func (j modeJob) extend() bool {
 	c, s, sim, t := j.c, j.s, &j.s.Simulation, j.s.Simulation.Tally
 	have := t.Total.Rounds
 	room := max(c.cfg.MaxRounds, have) - have
-	if s.exact == nil && room > 0 && !c.enough(s, t) && !c.failing() {
-		t.extend(min(room, max(c.needed(s, t)-have, have/8)), true)
-		return true
+	if s.exact == nil && room > 0 && !c.failing() {
+		if short := !c.enough(s, t); short || c.undecided(s, t) {
+			t.extend(min(room, max(c.needed(s, t), have+have/8+1)-have), short)
+			return true
+		}
 	}
 	if c.measuring {
 		return false

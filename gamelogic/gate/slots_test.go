@@ -127,9 +127,9 @@ func TestLongCheck_VerdictsHoldOverManySeeds(t *testing.T) {
 		"medium volatility":         {slot("0.9000", "0.0900", 10, medium, ""), 100, 98, 100},
 		"a pick and a gamble":       {choices(offerPick, volatilityPick, doubles(percent(48)), `,"rtp_worst":"0.6763","rtp_optimal":"0.9"`), 100, 98, 100},
 		"a sampled sheet":           {sampledCoin(5100, `,"sampled_rounds":10000`), 100, 98, 100},
-		// An error of exactly the margin is detected in 99 of 100 checks.
-		"short by the margin":     {slot("0.9500", "0.0900", 11, medium, ""), 25, 0, 1},
-		"over by the margin":      {slot("0.8500", "0.0900", 10, medium, ""), 25, 0, 1},
+		// An error of exactly the margin passes about 1 of 1,000 checks; see power_test.go.
+		"short by the margin":     {slot("0.9500", "0.0900", 11, medium, ""), 25, 0, 0},
+		"over by the margin":      {slot("0.8500", "0.0900", 10, medium, ""), 25, 0, 0},
 		"a gamble returning 1.03": {choices(offerGamble, pays(0), doubles(percent(51)), ""), 10, 0, 0},
 	} {
 		t.Run(name, func(t *testing.T) {

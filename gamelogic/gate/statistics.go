@@ -118,7 +118,7 @@ func (c *checker) againstSimulated(s *modeState) {
 		case f.verdict == Warn && !f.settled:
 			f.detail += "; chance can explain this"
 		case f.verdict == Pass && slices.Contains(s.Simulation.Outliers, f.name):
-			f.detail += "; the first part of these rounds was outside the interval by chance"
+			f.detail += "; the first part of these rounds was inconclusive or outside the interval by chance"
 		}
 		s.agrees = s.agrees || f.name == "prizes" && f.verdict == Pass
 		c.add(StageFigures, f.name, s.mode.Name, f.verdict, f.figures, "%s", f.detail)
@@ -169,12 +169,13 @@ func (c *checker) rtpFlag(s *modeState, t *tally) flag {
 	explains := func(sample float64) bool {
 		return sample > 0 && plain.sampled(n, sample, mostPerCost(s)).verdict() != Fail
 	}
-	switch withinMargin := g.distance+g.half() <= c.margin && t.Total.Rounds >= c.unseen(s); {
-	case f.verdict == Pass || s.exact != nil:
+	switch withinMargin := c.withinMargin(s, t); {
+	case s.exact != nil:
+	case f.verdict == Pass && (withinMargin || !c.enough(s, t)): // "proof" reports a lack of rounds
 	case withinMargin && (explains(p.likelySampleSize()) || c.couldBeUnseen(s, t)):
 		f.verdict, f.settled = Warn, true
 		f.detail += "; the difference is within the margin, and sampling error can explain it"
-	case f.verdict == Warn && !c.rulesOutMargin(s, t):
+	case f.verdict != Fail && !withinMargin:
 		f.verdict = Unproved
 		f.detail += "; there are too few rounds to distinguish chance from an RTP that is off by the margin: " + c.remedy()
 	case f.verdict == Warn:

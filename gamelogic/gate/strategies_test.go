@@ -134,6 +134,13 @@ func TestCheck_UnfairChoicesFail(t *testing.T) {
 	}
 }
 
+// Only "always pick 0" exceeds rtp_optimal, and it is the same as the declared strategy.
+func TestCheck_DeclaredStrategyOutsideTheSheetFails(t *testing.T) {
+	t.Parallel()
+	x := choices(offerPick, picked(pays(2), pays(1)), pays(0), `,"rtp_worst":"0.45","rtp_optimal":"0.75"`)
+	fails(t, x.check(t), "par-rtp-optimal", "says 0.75")
+}
+
 // A gamble that keeps 96% on each of seven rungs has a known RTP.
 func TestCheck_StrategyEstimateIsUnbiased(t *testing.T) {
 	t.Parallel()

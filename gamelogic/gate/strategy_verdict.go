@@ -109,7 +109,7 @@ func (j strategyJob) report() {
 	declared, _, optimal := j.claims()
 	low, high := declared, declared
 	for _, k := range x.Candidates {
-		if !k.Departs {
+		if !k.Departs && k.Verdict != Fail { // the same as the declared strategy
 			continue
 		}
 		gain, se := k.gain()

@@ -28,7 +28,7 @@ func writeText(w io.Writer, r *Report) error {
 			game += fmt.Sprintf(", family %s variant %s", m.Family, m.Variant)
 		}
 	}
-	p.printf("game      %s\nmodule    %s\nPAR       %s\nprofile   %s, %d bytes, meter %d\nfuel      %d of %d at most in a step\nasked     %d rounds a mode, seed %d",
+	p.printf("game      %s\nmodule    %s\nPAR       %s\nprofile   %s, %d bytes, meter %d\nfuel      %d of %d at most in a step\nasked     %d or more rounds per mode, seed %d",
 		game, r.ModuleDigest, or(r.PARDigest, "none"), or(r.Profile, "none"), r.ModuleBytes, r.Meter, r.Fuel.Max, r.Fuel.PerStep, r.Asked.Rounds, r.Asked.Seed)
 	if r.Asked.FloorRTP != "" {
 		p.printf(", floor %s", r.Asked.FloorRTP)
@@ -37,7 +37,7 @@ func writeText(w io.Writer, r *Report) error {
 	if len(r.Modes) > 0 && p.err == nil {
 		p.printf("\n")
 		t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-		fmt.Fprintln(t, "MODE\tCOST\tRTP DECLARED\tEXACT\tSIMULATED\t99 % WITHIN\tHITS\tSD\tLARGEST")
+		fmt.Fprintln(t, "MODE\tCOST\tRTP DECLARED\tEXACT\tSIMULATED\t99.9 % INTERVAL\tHITS\tSD\tLARGEST")
 		for _, m := range r.Modes {
 			fmt.Fprintln(t, strings.Join(modeRow(&m), "\t"))
 		}
@@ -115,7 +115,7 @@ func modeRow(m *Mode) []string {
 		}
 	}
 	if x := m.Simulated; x != nil {
-		simulated, within = fmt.Sprintf("%.6f", x.RTP), fmt.Sprintf("±%.6f", (x.RTPCI99[1]-x.RTPCI99[0])/2)
+		simulated, within = fmt.Sprintf("%.6f", x.RTP), fmt.Sprintf("%.4f to %.4f", x.RTPCI999[0], x.RTPCI999[1])
 		if hits == "-" {
 			hits, sd = fmt.Sprintf("%.6f", x.HitFrequency), fmt.Sprintf("%.4f", x.SD)
 		}
