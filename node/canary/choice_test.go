@@ -3,6 +3,7 @@ package canary_test
 import (
 	"testing"
 
+	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/node/canary"
 )
@@ -31,6 +32,35 @@ func TestWatch_FairGamble(t *testing.T) {
 	}
 	if over, under := rollbacks(game{{400, 0.265}}, 100_000), rollbacks(game{{400, 0.215}}, 4_000_000); over != 20 || under != 20 {
 		t.Errorf("of 20 canaries each, %d were rolled back for ten points too much and %d for ten too little", over, under)
+	}
+}
+
+func TestOuterBand_AllowsForGamblers(t *testing.T) {
+	laws, err := canary.Laws(report(func(_ *gate.Report, m *gate.Mode) {
+		m.Distribution, m.Exact.RTPOptimal, m.Exact.RTPWorst = game{{400, 0.24}}.distribution(), "24/25", "24/25"
+		m.Declared.MaxWinX = 4096
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const rounds, standardError = 100_000_000, 0.00627 // of players who gamble to the maximum
+	low, high := laws["base"].OuterBand(rounds, 0.005)
+	for _, width := range []float64{0.96 - low, high - 0.96} {
+		if !(width > 2.58*standardError && width < 4*standardError) {
+			t.Errorf("the band is %v to %v", low, high)
+		}
+	}
+}
+
+// A module can offer its opening action again, so two actions are enough for a choice.
+func TestLaws_UnprovedStrategiesHaveNoLaw(t *testing.T) {
+	laws, err := canary.Laws(report(func(r *gate.Report, m *gate.Mode) {
+		r.Manifest = &gamelogic.Manifest{Actions: []gamelogic.Action{{Name: "spin"}, {Name: "gamble"}}}
+		r.Checks = []gate.Result{{Name: "strategies", Mode: "base", Verdict: gate.Unproved}}
+		m.Exact, m.Strategies = nil, []gate.Strategy{{Name: "always gamble", Verdict: gate.Unproved}}
+	}))
+	if err != nil || len(laws) != 0 {
+		t.Errorf("%+v, %v", laws["base"], err)
 	}
 }
 

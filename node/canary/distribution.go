@@ -99,7 +99,7 @@ func lawOf(r *gate.Report, m *gate.Mode) (*Law, error) {
 			law.Worst, law.Best = min(law.Worst, s.RTPCI999[0]), max(law.Best, s.RTPCI999[1])
 		}
 		law.Choice = true
-	case (m.Exact == nil || !m.Exact.Countable) && offersChoice(r.Manifest) && !decidesNothing(r, m.Mode):
+	case len(m.Strategies) > 0, (m.Exact == nil || !m.Exact.Countable) && offersChoice(r.Manifest) && !decidesNothing(r, m.Mode):
 		return nil, nil
 	}
 	return law, nil
