@@ -121,11 +121,12 @@ func (v *View) Returns(ctx context.Context, f Filter) (*edgereelv1.GetReturnsRes
 	res := &edgereelv1.GetReturnsResponse{}
 	keys := []any{&key.game, &key.moduleDigest, &key.mode, &key.currency, &key.exponent}
 	return res, v.sumBy(ctx, dailyReturns, f, "game, module_digest, mode, currency, exponent", keys, func(s sums) {
-		rounds, turnover, wins, returned := s[0], s[1], s[2], s[3]
+		rounds, turnover, wins, returned, bets := s[0], s[1], s[2], s[3], s[4]
+		mean := new(big.Rat).Mul(big.NewRat(returned, rounds*1e6), big.NewRat(bets, turnover))
 		res.Rows = append(res.Rows, &edgereelv1.ReturnRow{
 			Game: key.game, ModuleDigest: key.moduleDigest, Mode: key.mode, Currency: key.currency, Exponent: uint32(key.exponent),
 			Rounds: rounds, TurnoverMinor: turnover, WinsMinor: wins,
-			ActualRtp: big.NewRat(wins, turnover).FloatString(6), MeanRtp: big.NewRat(returned, rounds*1e6).FloatString(6),
+			ActualRtp: big.NewRat(wins, turnover).FloatString(6), MeanRtp: mean.FloatString(6),
 		})
 	})
 }

@@ -181,4 +181,13 @@ func testReturns(t *testing.T, database newDatabase) {
 			{Game: "g0", Currency: "EUR", Rounds: 2, TurnoverMinor: 100, WinsMinor: 30, ActualRtp: "0.300000", MeanRtp: "1.500000"},
 		})
 	})
+	// A mode that costs 1.25 bets debits 3 and 2 in turn for a bet of 2.
+	up, down := spin(3, "ante", "2026-03-02 13:00:00", 3, 2), spin(4, "ante", "2026-03-02 14:00:00", 2, 2)
+	up.BetMinor, down.BetMinor = 2, 2
+	f.deliver(up, down)
+	f.view(func(ctx context.Context, v *View) {
+		brand := march
+		brand.Operator = "ante"
+		equal(t, "mean RTP at a fractional cost", must(v.Returns(ctx, brand)).GetRows()[0].GetMeanRtp(), "0.800000")
+	})
 }

@@ -1,6 +1,7 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"strings"
@@ -52,7 +53,7 @@ var (
 		keyValues: func(k totalKey) []any { return append(gameValues(k), k.hourMS) },
 	}
 	dailyReturns = &totalsTable{
-		name: "daily_returns", keys: gameKeys + ", module_digest, mode", sums: "rounds, turnover_minor, wins_minor, return_x1000000", count: "rounds",
+		name: "daily_returns", keys: gameKeys + ", module_digest, mode", sums: "rounds, turnover_minor, wins_minor, return_x1000000, bets_minor", count: "rounds",
 		keyValues: func(k totalKey) []any { return append(gameValues(k), k.moduleDigest, k.mode) },
 	}
 	dailyBalances = &totalsTable{
@@ -101,8 +102,10 @@ func (in increments) addRound(r *round) {
 	default:
 		revenue = sums{1, r.costMinor, r.winMinor}
 		if r.costMinor > 0 {
-			returned := min(math.Round(1e6*float64(r.winMinor)/float64(r.costMinor)), 1<<62)
-			in.add(dailyReturns, totalKey{cell: key.cell, exponent: r.exponent, moduleDigest: r.moduleDigest, mode: r.mode}, sums{1, r.costMinor, r.winMinor, int64(returned)})
+			// A fractional cost is debited now rounded up and now down, so dividing by it would be biased.
+			betMinor := cmp.Or(r.betMinor, r.costMinor)
+			returned := min(math.Round(1e6*float64(r.winMinor)/float64(betMinor)), 1<<62)
+			in.add(dailyReturns, totalKey{cell: key.cell, exponent: r.exponent, moduleDigest: r.moduleDigest, mode: r.mode}, sums{1, r.costMinor, r.winMinor, int64(returned), betMinor})
 		}
 	}
 	in.add(dailyTotals, key, revenue)

@@ -148,6 +148,7 @@ CREATE TABLE daily_returns (
     turnover_minor NUMERIC NOT NULL,
     wins_minor NUMERIC NOT NULL,
     return_x1000000 NUMERIC NOT NULL,
+    bets_minor NUMERIC NOT NULL,
     PRIMARY KEY (day, operator, game, currency, exponent, module_digest, mode)
 );
 
