@@ -136,6 +136,7 @@ async function open(t, page, names, answer, roles = ["auditor"]) {
 function cluster({
   names = "abc",
   shards = ["abc"],
+  sheet = '{"modes":[{"name":"m","sd":"3"}]}',
   silent = "",
   dead = "",
   untold,
@@ -173,14 +174,14 @@ function cluster({
     version: "1",
     state: "live",
     module: "",
-    parSheet: "p",
+    parSheet: sheet,
     history: [],
     modes: [{ name: "m", rtp: "0.96" }],
   };
   const answer = (node, procedure) => {
     if ((silent + dead).includes(node)) return undefined;
     if (procedure === "ListReleases") return { releases: [release] };
-    if (procedure === "GetBlob") return { data: btoa('{"modes":[{"name":"m","sd":"3"}]}'), size: "33" };
+    if (procedure === "GetBlob") return { data: btoa(sheet), size: String(sheet.length) };
     if (procedure === "GetPlacement") return { moves, movesDone: moves.length > 0 ? 1 : 0 };
     if (procedure === "HashAt") return { shardHash: replica(node).earlierHash };
     if (procedure === "GetRelease")
@@ -264,6 +265,13 @@ for (const [page, when, setup, tone, text = /./] of [
   ]),
   ["Games", "a studio's return is outside", { ...returned(50), roles: ["studio"] }, "held", /\[held\]outside/],
   ["Games", "rounds are too few to judge", returned(50, 9999), "none", /0 outside, 1 not evaluated.*too few rounds/],
+  [
+    "Games",
+    "the return depends on the players' choices",
+    { ...returned(70), sheet: '{"modes":[{"name":"m","sd":"3","rtp_worst":"0.6"}]}' },
+    "none",
+    /0 outside, 1 not evaluated.*depends on choices/,
+  ],
   ["Games", "a tally is missing", { ...two, untold: 2 }, "held", /^(?!.*\[good\])/],
   ["Games", "the token cannot list shards", { ...two, untold: 2, roles: ["studio"] }, "none", /^(?!.*\[good\])/],
 ]) {

@@ -16,7 +16,7 @@ const deviations = 3.29;
 const leastRounds = 10_000;
 
 interface Sheet {
-  modes?: { name: string; sd?: string }[];
+  modes?: { name: string; sd?: string; rtp_worst?: string; rtp_optimal?: string }[];
 }
 
 /** A cache of PAR sheets by digest. The content for a digest never changes. */
@@ -40,7 +40,10 @@ async function returnsOf(api: Api, { game, version, modes, parSheet }: Release) 
     const tallies = shards.flatMap((s) => s.tallies).filter((t) => t.version === version && t.mode === name);
     const rounds = sum(tallies.map((t) => Number(t.rounds)));
     const live = sum(tallies.map((t) => Number(t.returnX1000000))) / 1e6 / rounds;
-    const sd = Number(sheet.modes?.find((mode) => mode.name === name)?.sd);
+    const stated = sheet.modes?.find((mode) => mode.name === name);
+    // If players have choices, the sheet's RTP and deviation describe only one strategy.
+    const choices = Boolean(stated?.rtp_worst ?? stated?.rtp_optimal);
+    const sd = choices ? Number.NaN : Number(stated?.sd);
     const band = rounds >= leastRounds && sd >= 0 ? (deviations * sd) / Math.sqrt(rounds) : undefined;
     const outside = band !== undefined && Math.abs(live - Number(rtp)) > band;
     return {
@@ -51,6 +54,7 @@ async function returnsOf(api: Api, { game, version, modes, parSheet }: Release) 
       rounds,
       live,
       band,
+      whyNoBand: choices ? "depends on choices" : rounds < leastRounds ? "too few rounds" : "variance unknown",
       outside,
       incidents: sum(tallies.map((t) => Number(t.incidents))),
     };
@@ -104,7 +108,7 @@ function Overview({ api }: { api: Api }) {
             m.release,
             m.name,
             m.band === undefined ? (
-              <State tone="none">{m.rounds < leastRounds ? "too few rounds" : "variance unknown"}</State>
+              <State tone="none">{m.whyNoBand}</State>
             ) : (
               <State tone={m.outside ? "held" : auditor && !m.gap ? "good" : "none"}>
                 {m.outside ? "outside" : "inside"}
