@@ -169,13 +169,16 @@ func (c *checker) rtpFlag(s *modeState, t *tally) flag {
 	explains := func(sample float64) bool {
 		return sample > 0 && plain.sampled(n, sample, mostPerCost(s)).verdict() != Fail
 	}
-	switch withinMargin := c.withinMargin(s, t); {
+	withinMargin := c.withinMargin(s, t)
+	excused := withinMargin && (explains(p.likelySampleSize()) || c.couldBeUnseen(s, t))
+	// An RTP that differs from the declared one needs stronger evidence that the error is small.
+	switch clearlyWithin := withinMargin && g.distance+zFail*g.se <= c.margin; {
 	case s.exact != nil:
 	case f.verdict == Pass && (withinMargin || !c.enough(s, t)): // "proof" reports a lack of rounds
-	case withinMargin && (explains(p.likelySampleSize()) || c.couldBeUnseen(s, t)):
+	case excused && clearlyWithin:
 		f.verdict, f.settled = Warn, true
 		f.detail += "; the difference is within the margin, and sampling error can explain it"
-	case f.verdict != Fail && !withinMargin:
+	case excused, f.verdict != Fail && !clearlyWithin:
 		f.verdict = Unproved
 		f.detail += "; there are too few rounds to distinguish chance from an RTP that is off by the margin: " + c.remedy()
 	case f.verdict == Warn:
