@@ -126,9 +126,9 @@ async function open(t, page, names, answer, roles = ["auditor"]) {
   const nodes = [...names].map((name) => ({ name, region: name, url: name }));
   const api = new made.Api({ nodes }, `.${btoa(JSON.stringify({ roles }))}`);
   return async () => {
-    made.draw(made[page], { api });
+    made.draw(made[page], { api, route: {} });
     await new Promise(setImmediate);
-    return made.draw(made[page], { api });
+    return made.draw(made[page], { api, route: {} });
   };
 }
 
