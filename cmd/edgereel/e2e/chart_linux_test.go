@@ -71,6 +71,7 @@ func (k kube) testValues(t *testing.T) {
 		helmOfPlan + "--set region=us-east,service.type=ClusterIP":                                                {`values: ["1"]`, `clusterIP: "192.0.2.21"`},
 		helmTemplate + "--values values.yaml":                                                                     {`hostname":"a.example","pool":"own"`, `loadBalancerIP: "2001:db8::1"`, "{port: 443, protocol: UDP}"},
 		"grep -v ^voters plan.yaml >all.yaml; " + helmTemplate + "--set-file plan=all.yaml --set region=ap-south": {"edgereel-voter-ap-1"},
+		helmTemplate + "--set-file plan=grown.yaml":                                                               {"edgereel-voter-eu-3"},
 	} {
 		rendered := k.run(t, script)
 		if err := k.judge(t, rendered); err != nil {

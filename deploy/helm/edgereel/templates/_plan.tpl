@@ -42,7 +42,8 @@ even if the plan lists that voter as an edge.
 {{- if not (or $found.voter $found.edge) -}}
   {{- fail (printf "the plan has no node in region %s" .Values.region) -}}
 {{- end -}}
-{{- if gt (len $found.voter) 2 -}}
+{{- /* A cluster that has grown has many voters in each region, but each shard uses few of them. */ -}}
+{{- if and (gt (len $found.voter) 2) (ge (mul 2 (len $found.voter)) (len ($plan.voters | default $plan.nodes))) -}}
   {{- fail (printf "%d nodes vote in %s, so losing that region would lose the quorum; set voters in the plan" (len $found.voter) .Values.region) -}}
 {{- end -}}
 {{- toJson (dict "voters" $found.voter "edges" $found.edge "ports" (uniq $ports) "browsers" $browsers) -}}
