@@ -54,7 +54,7 @@ var libraryHelp = map[string]string{
 	"raft_removeOldLogs":                   "Time to remove a log that a snapshot replaced.",
 	"raft_replication_appendEntries_logs":  "Entries sent to a peer.",
 	"raft_replication_appendEntries_rpc":   "Time of an AppendEntries RPC to a peer.",
-	"raft_replication_heartbeat":           "Time of a heartbeat to a peer.",
+	"raft_replication_heartbeat":           "Time of a heartbeat to a peer, including the wait for its batch.",
 	"raft_replication_installSnapshot":     "Time to send a snapshot to a peer.",
 	"raft_restore":                         "Snapshots restored by an operator.",
 	"raft_restoreUserSnapshot":             "Time of a restore by an operator.",
