@@ -70,7 +70,7 @@ func (m *Members) MoveVote(ctx context.Context, from, to string) error {
 	staying := slices.DeleteFunc(voters, func(v string) bool { return v == from })
 	var err error
 	switch {
-	case promote:
+	case promote && !mutantEarlyPromotion:
 		err = m.allKeepUp(ctx, append(staying, to))
 	case demote && to == "" && len(staying) > 0:
 		err = m.allKeepUp(ctx, staying)

@@ -12,6 +12,7 @@ const (
 	mutantBlindTransfer       = false
 	mutantBlindComparison     = false
 	mutantGapAtStop           = false
+	mutantEarlyPromotion      = false
 	mutantHalfLease           = false
 )
 

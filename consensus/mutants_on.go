@@ -15,6 +15,7 @@ var (
 	mutantBlindTransfer       bool
 	mutantBlindComparison     bool
 	mutantGapAtStop           bool
+	mutantEarlyPromotion      bool
 	mutantHalfLease           bool
 )
 
@@ -33,6 +34,9 @@ func Mutants() map[string]*bool {
 		"deaf-pipeline":         &strictraft.DeafPipeline,
 		"blind-comparison":      &mutantBlindComparison,
 		"gap-at-stop":           &mutantGapAtStop,
+		"early-promotion":       &mutantEarlyPromotion,
+		"unknown-voter":         &strictraft.UnknownVoter,
+		"early-demotion":        &strictraft.EarlyDemotion,
 		"half-lease":            &mutantHalfLease,
 	}
 }

@@ -173,6 +173,22 @@ func (g *Guard) admit(rpc raft.RPC) bool {
 	return true
 }
 
+// mayVoteFor reports whether this replica may vote for a candidate with the given log.
+//
+// A joining replica may have the name of an earlier member. A candidate that missed that
+// member's removal still counts its vote, and the new replica's short log would not stop
+// it. No rightful candidate is rejected: it has every committed configuration, and none of
+// its voters is empty.
+func (g *Guard) mayVoteFor(candidate logPosition) bool {
+	if g == nil || !g.joins {
+		return true
+	}
+	empty := g.raft.Load().LastIndex() == 0
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return !empty && candidate.index >= g.told.config
+}
+
 // turnAway rejects a request, after draining its snapshot data if it has any.
 func (g *Guard) turnAway(rpc raft.RPC) {
 	if rpc.Reader == nil {
@@ -312,11 +328,13 @@ func (g *Guard) learnLocked(from Hello) {
 // founding is the index of a group's first configuration.
 const founding = 1
 
-// own returns this replica's term and last log position. It uses the snapshot's
+func (g *Guard) own() (term uint64, last logPosition) { return positionOf(g.raft.Load()) }
+
+// positionOf returns a replica's term and last log position. It uses the snapshot's
 // position if that is later, because after installing a snapshot hashicorp/raft may
 // still report the end of the log that it deleted.
-func (g *Guard) own() (term uint64, last logPosition) {
-	stats := g.raft.Load().Stats()
+func positionOf(r *raft.Raft) (term uint64, last logPosition) {
+	stats := r.Stats()
 	last = logPosition{number(stats, "last_log_term"), number(stats, "last_log_index")}
 	if snapshot := (logPosition{number(stats, "last_snapshot_term"), number(stats, "last_snapshot_index")}); last.before(snapshot) {
 		last = snapshot

@@ -10,5 +10,7 @@ const (
 	BesideLoop           = false
 	KeptLeader           = false
 	GhostTail            = false
+	UnknownVoter         = false
+	EarlyDemotion        = false
 	DeafPipeline         = false
 )

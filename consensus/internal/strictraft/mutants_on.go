@@ -19,4 +19,8 @@ var (
 	// DeafPipeline keeps a pipeline open after the library has stopped reading its
 	// responses.
 	DeafPipeline bool
+	// UnknownVoter lets a voter reject a candidate whose promotion it has missed.
+	UnknownVoter bool
+	// EarlyDemotion sends a voter its demotion before that is committed.
+	EarlyDemotion bool
 )

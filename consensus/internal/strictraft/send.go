@@ -43,8 +43,8 @@ func (t *Transport) prepare(id raft.ServerID, args *raft.AppendEntriesRequest) e
 	if b := t.backlog.Load(); b != nil {
 		b.fill(args)
 	}
-	if MixedCall {
-		return nil
+	if err := t.withholdDemotion(id, args); err != nil || MixedCall {
+		return err
 	}
 	return t.checkLeads(args.Term)
 }

@@ -176,7 +176,7 @@ func (t *Transport) receive() {
 				continue
 			}
 		}
-		if !t.pass(rpc) {
+		if t.screenCandidate(&rpc) && !t.pass(rpc) {
 			return
 		}
 	}
