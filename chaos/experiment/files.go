@@ -67,6 +67,7 @@ const (
 	EventLeader     = "leader"      // a shard's leader changed
 	EventReturned   = "returned"    // a healed node serves again
 	EventTurnedAway = "turned_away" // a healed node does not serve although its disk is intact
+	EventMoves      = "moves"       // the progress of a rebalance was observed
 	EventAbort      = "abort"       // the run was ended early
 )
 
@@ -87,6 +88,8 @@ type Event struct {
 	// LeaderlessNS is how long no node had reported itself as the shard's leader
 	// before this event.
 	LeaderlessNS int64 `json:"leaderless_ns,omitempty"`
+	// Moves is set for EventMoves.
+	Moves *Moves `json:"moves,omitempty"`
 }
 
 // runDir is the results directory of a run.

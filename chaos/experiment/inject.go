@@ -55,7 +55,7 @@ func injectors() map[string]injector {
 		"overload": injectOverload, "lose_disk": injectLoseDisk, "flip_byte": injectFlipByte, "old_disk": injectOldDisk,
 		"certificate_expiry": injectExpiry, "double_submit": injectDouble, "module_swap": injectSwap,
 		"join_twice": injectJoinTwice, "replaced_node": injectReplacedNode, "key_service_down": injectKeyServiceDown,
-		"module_trap": injectBadGame, "module_runaway": injectBadGame,
+		"module_trap": injectBadGame, "module_runaway": injectBadGame, faultGrow: injectGrow, faultShrink: injectShrink,
 	}
 	for name := range linkRules() {
 		m[name] = injectLink

@@ -22,10 +22,12 @@ const (
 // own goroutine, so an unresponsive node does not delay the others.
 func (r *run) look(ctx context.Context) {
 	var asking sync.WaitGroup
-	for _, name := range r.names() {
+	for _, n := range r.access.Nodes {
 		asking.Go(func() {
 			for wait.For(ctx, leaderPollInterval) {
-				r.ask(name)
+				if !r.isAbsent(n.Name) {
+					r.ask(n.Name)
+				}
 			}
 		})
 	}
@@ -108,6 +110,9 @@ func (r *run) members() []scenario.Member {
 	defer r.mu.Unlock()
 	var members []scenario.Member
 	for _, n := range r.access.Nodes {
+		if r.isAbsent(n.Name) {
+			continue
+		}
 		m := scenario.Member{Node: n.Name, Region: n.Region, Votes: votes[n.Name], Answered: answered[n.Name]}
 		for _, old := range r.seen {
 			if old.Node == n.Name && m.Votes == nil {

@@ -41,7 +41,7 @@ func (e *evidence) doubts() []doubt {
 		}
 	}
 	if m.cluster.Own {
-		for _, member := range e.scenario.Target.Members() {
+		for _, member := range slices.Concat(e.scenario.Target.Members(), e.scenario.Target.Spares()) {
 			m.regions[member.Node] = member.Region
 		}
 	}
@@ -52,6 +52,9 @@ func (e *evidence) doubts() []doubt {
 	began, ended := m.steady(plan)
 	for id, i := range plan {
 		m.fault(id+1, i, began, ended)
+		if i.Fault.Name == faultGrow {
+			m.growth(e.scenario.Target, e.records)
+		}
 	}
 	for _, event := range e.timeline.Events {
 		if event.Kind == EventInject && (event.ID < 1 || event.ID > len(plan)) {
@@ -113,6 +116,9 @@ func (m *method) fault(id int, i scenario.Injection, began, ended int64) {
 		m.doubt(Aborted, "%s was injected at %s, not between the two observations of the steady state", name, m.at(made))
 	}
 	m.nodes(name, i, made)
+	if i.DuringMoves {
+		m.duringMoves(name, made)
+	}
 	if !i.Fault.Lasts {
 		return
 	}
@@ -140,11 +146,12 @@ func (m *method) nodes(name string, i scenario.Injection, made Event) {
 	if i.Whom.Count > 0 && len(made.Nodes) > i.Whom.Count {
 		m.doubt(Aborted, "%s hit %d nodes, not %d", name, len(made.Nodes), i.Whom.Count)
 	}
+	grown, _ := m.timeline.grown()
 	chosen := made.AtNS - int64(i.Ahead())
 	for _, node := range made.Nodes {
 		region, known := m.regions[node]
 		switch {
-		case !slices.Contains(m.cluster.Nodes, node):
+		case !slices.Contains(m.cluster.Nodes, node) && !slices.Contains(grown.Nodes, node):
 			m.doubt(Aborted, "%s hit %s, which is not a node of the cluster", name, node)
 		case i.Whom.Node != "" && i.Whom.Node != node, known && i.Whom.Region != "" && i.Whom.Region != region,
 			i.Whom.Leads() && !m.led(node, i.Whom.Shard, chosen):
@@ -195,6 +202,10 @@ func (e *evidence) missingReplicas(r *verify.Report) []string {
 			missing = append(missing, fmt.Sprintf("no replica of shard %d was copied", s.Shard))
 		}
 	}
+	grown, _ := e.timeline.grown()
+	for _, s := range grown.Shards {
+		voters[s.Shard] = slices.Compact(slices.Sorted(slices.Values(slices.Concat(voters[s.Shard], s.Nodes))))
+	}
 	for _, s := range r.Shards {
 		copied := r.Compared[s.Shard]
 		for _, node := range voters[s.Shard] {
@@ -203,7 +214,7 @@ func (e *evidence) missingReplicas(r *verify.Report) []string {
 			}
 		}
 		for i, node := range copied {
-			if !slices.Contains(c.Nodes, node) || slices.Index(copied, node) != i {
+			if !slices.Contains(c.Nodes, node) && !slices.Contains(grown.Nodes, node) || slices.Index(copied, node) != i {
 				missing = append(missing, fmt.Sprintf("the copy of shard %d at %s is a duplicate or comes from an unknown node", s.Shard, node))
 			}
 		}

@@ -27,6 +27,9 @@ func (r *run) back(ctx context.Context, id int, nodes []string) error {
 	limited, cancel := context.WithTimeout(ctx, time.Duration(r.cfg.Scenario.Heal.Within))
 	defer cancel()
 	for _, name := range nodes {
+		if r.isAbsent(name) {
+			continue
+		}
 		began := time.Now()
 		event := Event{ID: id, Kind: EventReturned, Nodes: []string{name}}
 		why := r.awaitNode(limited, name)

@@ -85,6 +85,10 @@ type run struct {
 	written  atomic.Int64
 	// own is true if the cluster was started for this run.
 	own bool
+	// absent has the names of the nodes in access that have not joined yet or have left.
+	absent sync.Map
+	// planID is the latest rebalance. A scenario that has one injects its faults in turn.
+	planID string
 
 	mu       sync.Mutex
 	timeline Timeline
@@ -200,11 +204,13 @@ func (r *run) reach(ctx context.Context) error {
 	return nil
 }
 
-// names lists the nodes.
+// names lists the cluster's current nodes.
 func (r *run) names() []string {
 	names := make([]string, 0, len(r.access.Nodes))
 	for _, n := range r.access.Nodes {
-		names = append(names, n.Name)
+		if !r.isAbsent(n.Name) {
+			names = append(names, n.Name)
+		}
 	}
 	return names
 }

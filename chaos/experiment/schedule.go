@@ -74,9 +74,7 @@ func (r *run) guard(ctx context.Context, abort context.CancelCauseFunc, began ti
 // returns the affected nodes. They are selected at the start of the call, so for a
 // fault that needs preparation they are selected some time before the injection.
 func (r *run) fault(ctx context.Context, id int, i scenario.Injection, at time.Time) (nodes []string) {
-	for _, m := range i.Whom.Choose(r.members()) {
-		nodes = append(nodes, m.Node)
-	}
+	nodes = r.choose(i.Whom)
 	event := Event{ID: id, Fault: i.Fault.Name, Nodes: nodes}
 	trouble := func(err error) {
 		event.Kind, event.Text = EventTrouble, fmt.Sprintf("%s of %s: %v", i.Fault.Name, strings.Join(nodes, ", "), err)
@@ -95,11 +93,18 @@ func (r *run) fault(ctx context.Context, id int, i scenario.Injection, at time.T
 			return nodes
 		}
 	}
-	event.Kind = EventInject
+	if i.DuringMoves {
+		if err := r.awaitMove(ctx, id, nodes); err != nil {
+			trouble(err)
+			return nodes
+		}
+		if i.Whom.Role != "" && i.Ahead() == 0 { // the moves change the leaders
+			nodes = r.choose(i.Whom)
+		}
+	}
+	event.Kind, event.Nodes = EventInject, nodes
 	r.event(event)
-	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), faultLimit)
-	made, err := r.stage.make(limited, i, nodes)
-	cancel()
+	made, err := r.inject(ctx, id, i, nodes)
 	if err != nil {
 		trouble(err)
 	} else {
@@ -108,7 +113,7 @@ func (r *run) fault(ctx context.Context, id int, i scenario.Injection, at time.T
 	if made.heal == nil {
 		return nodes
 	}
-	limited, cancel = context.WithTimeout(context.WithoutCancel(ctx), faultLimit)
+	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), faultLimit)
 	defer cancel()
 	if err := made.heal(limited); err != nil {
 		trouble(fmt.Errorf("not healed: %w", err))
@@ -120,6 +125,29 @@ func (r *run) fault(ctx context.Context, id int, i scenario.Injection, at time.T
 	}
 	r.event(event)
 	return nodes
+}
+
+func (r *run) choose(whom scenario.Selector) (nodes []string) {
+	for _, m := range whom.Choose(r.members()) {
+		nodes = append(nodes, m.Node)
+	}
+	return nodes
+}
+
+// inject starts a fault. An abort does not interrupt that, because a partial fault may be
+// impossible to heal. Growing and shrinking take long and need no healing.
+func (r *run) inject(ctx context.Context, id int, i scenario.Injection, nodes []string) (effect, error) {
+	limit := resizeLimit
+	if i.Fault.Name != faultGrow && i.Fault.Name != faultShrink {
+		ctx, limit = context.WithoutCancel(ctx), faultLimit
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	made, err := r.stage.make(ctx, i, nodes)
+	if err == nil && i.DuringMoves {
+		err = r.observeMoves(ctx, id, nodes)
+	}
+	return made, err
 }
 
 // hold waits for the fault's duration and polls made.watch for violations.

@@ -19,6 +19,8 @@ import (
 	"github.com/edgereel/edgereel/client"
 )
 
+const spawnedName = "chaos"
+
 // spawned implements the stage interface for a cluster of processes that the runner
 // starts itself.
 type spawned struct {
@@ -62,13 +64,16 @@ func (r *run) spawn(ctx context.Context) (err error) {
 		traces = in.collector.url
 	}
 	in.cluster, err = processes.New(processes.Config{
-		Name: "chaos", Dir: filepath.Join(in.scratch, "cluster"), Executable: r.cfg.Executable, Regions: t.Regions, Nodes: t.Nodes, Shards: t.Shards,
+		Name: spawnedName, Dir: filepath.Join(in.scratch, "cluster"), Executable: r.cfg.Executable, Regions: t.Regions, Nodes: t.Nodes, Shards: t.Shards,
 		Faults: NeedsFaults(r.cfg.Scenario), Collector: traces, RTPMargin: margin, Spread: t.Spread, TCP: has("block_udp"),
-		Apart: has("join_twice") || has("replaced_node") || has("key_service_down"),
-		Rand:  rand.New(rand.NewPCG(r.cfg.Seed, 1)), //nolint:gosec // not security-sensitive
+		Apart: has("join_twice") || has("replaced_node") || has("key_service_down") || has(faultGrow), Spares: has(faultGrow),
+		Rand: rand.New(rand.NewPCG(r.cfg.Seed, 1)), //nolint:gosec // not security-sensitive
 	})
 	if err != nil {
 		return fmt.Errorf("start a cluster: %w", err)
+	}
+	for _, s := range in.cluster.Spares() {
+		r.absent.Store(s.Name, nil)
 	}
 	in.linkFaults = newLinkFaults(in.cluster.Links())
 	r.stretch(in)
@@ -116,7 +121,7 @@ func (in *spawned) ended() map[string]string {
 	gone := map[string]string{}
 	for _, name := range in.cluster.Names() {
 		p, err := in.cluster.Node(name)
-		if err != nil {
+		if err != nil || in.run.isAbsent(name) {
 			continue
 		}
 		if ended, how := p.Ended(); ended {
@@ -131,6 +136,9 @@ func (in *spawned) keepLogs() error {
 	dir := runDir(in.run.cfg.Dir).path(logsDir)
 	errs := []error{os.MkdirAll(dir, 0o700)}
 	for _, name := range in.cluster.Names() {
+		if _, err := in.cluster.Node(name); err != nil {
+			continue // a spare host that was never started
+		}
 		path, err := in.cluster.LogFile(name)
 		if err == nil {
 			var text []byte

@@ -69,6 +69,15 @@ func singleFault(kind plan.Kind, persisted bool) campaign.Piece {
 	}}
 }
 
+// interruptedMove returns a simulation in which the leader dies while a follower's replica
+// moves. The low two bits select the move's configuration entry, and the others select the
+// replicas that miss it.
+func interruptedMove(bits int64) campaign.Piece {
+	p := singleFault(shardsim.MoveShard, false)
+	p.Faults[0].Follower, p.Faults[0].KeepUnsynced = true, bits
+	return p
+}
+
 // CPU time budgets.
 const (
 	shardsBudget = 30 * time.Second
@@ -105,6 +114,9 @@ func All() []Mutant {
 		{"near-probe", "a member counts as alive only if it answers within 200 ms", far, wholeBudget, []Invariant{Alive}},
 		{"blind-comparison", "a replica assumes that its history matches the other replicas'", shards, shardsBudget, []Invariant{Told}},
 		{"gap-at-stop", "a stopping replica skips entries and applies later ones", quitting, shardsBudget, []Invariant{Equal}},
+		{"early-promotion", "a moved replica gets its vote before it has the log", interruptedMove(0b010_00), shardsBudget, []Invariant{GoesOn}},
+		{"unknown-voter", "a voter rejects a candidate whose promotion it has missed", interruptedMove(0b100_01), shardsBudget, []Invariant{GoesOn}},
+		{"early-demotion", "a voter learns of its demotion before that is committed", interruptedMove(0b110_10), shardsBudget, []Invariant{GoesOn}},
 	}
 }
 

@@ -44,6 +44,8 @@ type Config struct {
 	// Spread places the voters of different shards on different nodes where possible.
 	// By default all shards have the same voters. See scenario.Target.
 	Spread bool
+	// Spares reserves one more host in each region. See [Cluster.Spares].
+	Spares bool
 	// TCP lets players also connect over TCP. Injected network faults do not affect
 	// TCP connections.
 	TCP bool
@@ -122,7 +124,11 @@ func New(cfg Config) (_ *Cluster, err error) {
 		return nil, err
 	}
 	for _, m := range c.members {
-		if err = c.Start(m.name); err != nil {
+		start := c.Start
+		if m.spare {
+			start = c.links.Shut // its port stays closed until it has joined
+		}
+		if err = start(m.name); err != nil {
 			return nil, err
 		}
 	}

@@ -23,6 +23,7 @@ type member struct {
 	// advertised to peers and players, and admin is the node's admin HTTP address.
 	real, front, admin netip.AddrPort
 	dir                string
+	spare              bool
 }
 
 func (m *member) logFile() string { return filepath.Join(m.dir, "node.log") }
@@ -32,14 +33,19 @@ func plan(cfg Config) ([]*member, error) {
 	if len(cfg.Regions) == 0 || len(cfg.Regions) != len(cfg.Nodes) {
 		return nil, errors.New("a cluster needs regions, and a number of nodes for each")
 	}
-	nodes := scenario.Target{Regions: cfg.Regions, Nodes: cfg.Nodes}.Members()
+	target := scenario.Target{Regions: cfg.Regions, Nodes: cfg.Nodes}
+	nodes := target.Members()
+	founders := len(nodes)
+	if cfg.Spares {
+		nodes = append(nodes, target.Spares()...)
+	}
 	port, err := provision.FreePorts(3 * len(nodes))
 	if err != nil {
 		return nil, err
 	}
 	members := make([]*member, 0, len(nodes))
-	for _, n := range nodes {
-		m := &member{name: n.Node, region: n.Region, dir: provision.Folder(cfg.Dir).Node(n.Node)}
+	for i, n := range nodes {
+		m := &member{name: n.Node, region: n.Region, dir: provision.Folder(cfg.Dir).Node(n.Node), spare: i >= founders}
 		for _, addr := range []*netip.AddrPort{&m.real, &m.front, &m.admin} {
 			*addr = netip.AddrPortFrom(netip.MustParseAddr(provision.Loopback), uint16(port))
 			port++
@@ -69,6 +75,9 @@ func (c *Cluster) files() error {
 		cfg.Telemetry = config.Telemetry{OTLPEndpoint: c.cfg.Collector, TraceRatio: 1}
 	}
 	for _, m := range c.members {
+		if m.spare {
+			continue
+		}
 		cfg.Addresses = config.Addresses{Public: m.real.String(), Admin: m.admin.String()}
 		p.Nodes = append(p.Nodes, provision.Node{
 			Peer: config.Peer{Node: m.name, Region: m.region, Mesh: m.front.String(), Public: m.front.String()}, Config: cfg,

@@ -61,6 +61,7 @@ func (s *Scenario) check() []Problem {
 	}
 	if len(c.problems) == 0 {
 		c.radius()
+		c.growth()
 	}
 	return c.problems
 }

@@ -235,6 +235,8 @@ func lifeFaults() []Fault {
 	return []Fault{
 		{Name: "move_leader", Needs: []Need{NeedFaults}},
 		{Name: "snapshot", Needs: []Need{NeedFaults}},
+		{Name: "grow", Params: map[string]Param{"pause": {SortDuration, "1s"}}},
+		{Name: "shrink"},
 		{Name: "upgrade", Lasts: true, Downs: true},
 		{Name: "module_trap", Lasts: true, Needs: []Need{NeedFaults}},
 		{Name: "module_runaway", Lasts: true, Needs: []Need{NeedFaults}},

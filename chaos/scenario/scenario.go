@@ -80,6 +80,9 @@ type Step struct {
 	Peer Selector `yaml:"peer"`
 	// For is how long the fault lasts before it is healed, at least 100ms.
 	For Duration `yaml:"for"`
+	// DuringMoves delays the fault until the rebalance of a grow step has finished one move
+	// and is in the middle of another.
+	DuringMoves bool `yaml:"during_moves"`
 
 	// line is where the step begins in its file.
 	line int
@@ -142,6 +145,8 @@ type Injection struct {
 	Whom  Selector
 	Peer  Selector
 	Line  int
+
+	DuringMoves bool
 }
 
 // At returns a copy of the scenario that targets an existing cluster with the layout
@@ -173,6 +178,7 @@ func (s *Scenario) Plan() []Injection {
 		for at := step.At; ; at += step.Every {
 			plan = append(plan, Injection{
 				At: time.Duration(at), For: time.Duration(step.For), Fault: fault, With: step.With, Whom: step.Select, Peer: step.Peer, Line: step.line,
+				DuringMoves: step.DuringMoves,
 			})
 			if step.Every <= 0 || at+step.Every > step.Until {
 				break

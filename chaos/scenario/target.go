@@ -20,6 +20,15 @@ func (t Target) Members() []Member {
 	return members
 }
 
+// Spares returns the nodes that the fault "grow" adds, one per region.
+func (t Target) Spares() []Member {
+	var spares []Member
+	for i, region := range t.Regions[:min(len(t.Regions), len(t.Nodes))] {
+		spares = append(spares, Member{Node: NodeName(region, t.Nodes[i]+1), Region: region})
+	}
+	return spares
+}
+
 // ShardVoters returns the voters of a shard. Shards are numbered from 1.
 func (t Target) ShardVoters(shard int) []string {
 	if !t.Spread {

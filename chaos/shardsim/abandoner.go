@@ -26,7 +26,7 @@ func (a *abandoner) run() {
 func (a *abandoner) playOut() {
 	step := wallet.PlayRequest{Wallet: a.seat.id, Session: a.session, Step: a.step, Person: wallet.ExpiryActor}
 	a.staleEvaluation.due.Store(false)
-	answer, err := a.w.c.submit(a.w.c.members[a.target], a.seat.shard, a.w.c.play(step, a.staleEvaluation), time.Second)
+	answer, err := a.w.c.submit(a.w.c.hosts[a.target], a.seat.shard, a.w.c.play(step, a.staleEvaluation), time.Second)
 	if err != nil {
 		a.redirect("")
 		return

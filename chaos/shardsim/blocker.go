@@ -31,7 +31,7 @@ func (b *blocker) run() {
 		} else if n%2 == 0 {
 			op.Blocked = 0
 		}
-		_, err := b.w.c.submit(b.w.c.members[b.target], b.shard, consensus.Propose(queue, op), time.Second)
+		_, err := b.w.c.submit(b.w.c.hosts[b.target], b.shard, consensus.Propose(queue, op), time.Second)
 		if refusal, ok := errors.AsType[*wallet.Refusal](err); ok && refusal.Effect == wallet.NotApplied {
 			b.w.violation("block request %d was refused: %v", n, err)
 		}
@@ -41,7 +41,7 @@ func (b *blocker) run() {
 		}
 		n++
 		claim := &wallet.Claim{Operator: operator, Currency: currencies[0], Wallet: queue, Lookup: wallet.Hash{0xb2}, Person: excludedPlayer}
-		_, err = b.w.c.submit(b.w.c.members[b.target], b.shard, consensus.Propose(queue, claim), time.Second)
+		_, err = b.w.c.submit(b.w.c.hosts[b.target], b.shard, consensus.Propose(queue, claim), time.Second)
 		if refusal, ok := errors.AsType[*wallet.Refusal](err); err == nil || ok && refusal.Effect == wallet.NotApplied && refusal.Code != wallet.CodePlayerBlocked {
 			b.w.violation("a self-excluded player's claim returned %v", err)
 		}

@@ -104,11 +104,13 @@ type Cluster struct {
 	log     *slog.Logger
 	network *network
 	members []*member
-	calls   sync.WaitGroup // client requests in progress
+	// hosts has the members, followed by a spare host that runs only while a shard moves.
+	hosts []*member
+	calls sync.WaitGroup // client requests in progress
 	// restored is the surviving node that the cluster was restored from, or "" before
 	// the restore.
 	restored string
-	// rebuilt is set while a member is replaced by a new one.
+	// rebuilt is set while a member is replaced by a new one, or a shard moves.
 	rebuilt atomic.Bool
 
 	mu       sync.Mutex
@@ -149,13 +151,15 @@ func NewCluster(cfg ClusterConfig) (*Cluster, error) {
 	case cfg.Output != io.Discard:
 		c.log = slog.New(slog.NewTextHandler(cfg.Output, nil))
 	}
-	for i := range cfg.Nodes {
+	for i := range cfg.Nodes + 1 {
 		name := string(rune('a' + i))
-		c.members = append(c.members, &member{
+		c.hosts = append(c.hosts, &member{
 			name: name, number: i, dir: filepath.Join(cfg.Dir, name), build: cfg.Build, began: time.Now().Round(0), c: c,
 			files: memfs.New(), crashes: rand.New(rand.NewPCG(cfg.Seed, uint64(100+i))), //nolint:gosec // not security-sensitive
 		})
 	}
+	c.members = c.hosts[:cfg.Nodes:cfg.Nodes]
+	c.hosts[cfg.Nodes].joins = true
 	for shard := range c.shards() {
 		c.observed[shard] = map[position]observedHead{}
 	}

@@ -336,7 +336,7 @@ func (p peers) others(voters []string) []*incarnation {
 	if p.l.isDead() {
 		return nil
 	}
-	for _, m := range p.l.c.members {
+	for _, m := range p.l.c.hosts {
 		incarnation := p.l.c.incarnationOf(m)
 		if m == p.l.member || incarnation == nil || incarnation.gate.isShut() || p.l.gate.isShut() || !p.l.c.network.reach(p.l.member.name, m.name) {
 			continue

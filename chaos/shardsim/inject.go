@@ -151,6 +151,8 @@ func (c *Cluster) apply(f Fault, m *member) error {
 		return c.oldFolder(f, m)
 	case Move:
 		return c.move(f, m)
+	case MoveShard:
+		return c.moveShard(f, m)
 	case Overtake:
 		return c.overtake(f)
 	case Busy:

@@ -41,6 +41,9 @@ type network struct {
 	logMatching logMatching
 	lost        int
 	copies      int
+	// trap may be nil. lastChange is the highest index of a configuration sent in each shard.
+	trap       *changeTrap
+	lastChange map[uint32]uint64
 }
 
 type address struct {
@@ -51,7 +54,7 @@ type address struct {
 func newNetwork(rng *rand.Rand, usual Link) *network {
 	return &network{
 		course: trace.New(), rng: rng, usual: usual, links: map[[2]string]Link{}, cuts: map[[2]string]bool{}, ports: map[address]*port{},
-		logMatching: logMatching{seed: maphash.MakeSeed(), known: map[entryAt]entry{}},
+		logMatching: logMatching{seed: maphash.MakeSeed(), known: map[entryAt]entry{}}, lastChange: map[uint32]uint64{},
 	}
 }
 
@@ -60,8 +63,10 @@ func newNetwork(rng *rand.Rand, usual Link) *network {
 func (w *network) trip(shard uint32, from, to string, message any) (delay time.Duration, arrives, twice bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	trapped := false
 	if request, ok := message.(*raft.AppendEntriesRequest); ok {
 		w.logMatching.read(shard, from, request)
+		trapped = w.trappedLocked(shard, from, to, request)
 	}
 	link, ok := w.links[[2]string{from, to}]
 	if !ok {
@@ -80,7 +85,7 @@ func (w *network) trip(shard uint32, from, to string, message any) (delay time.D
 		w.overdue = due
 	}
 	w.course.Message(time.Now(), from, to, fingerprint(message))
-	if loss < link.Loss || w.cuts[[2]string{from, to}] {
+	if trapped || loss < link.Loss || w.cuts[[2]string{from, to}] {
 		w.lost++
 		return 0, false, false
 	}

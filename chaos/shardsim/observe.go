@@ -11,7 +11,7 @@ import (
 // incarnations yields each running member together with its current simulated process.
 func (c *Cluster) incarnations() iter.Seq2[*member, *incarnation] {
 	return func(yield func(*member, *incarnation) bool) {
-		for _, m := range c.members {
+		for _, m := range c.hosts {
 			if l := c.incarnationOf(m); l != nil && !yield(m, l) {
 				return
 			}

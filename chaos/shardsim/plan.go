@@ -113,6 +113,10 @@ const (
 	// replaces the replica automatically. Otherwise the simulation replaces it as an
 	// administrator would.
 	Differ Kind = "differ"
+	// MoveShard moves the node's replica to a spare host and back. Another fault interrupts
+	// the first move or, if Fault.Persisted is set, the second. Fault.KeepUnsynced selects
+	// that fault and the step at which it happens.
+	MoveShard Kind = "move_shard"
 )
 
 // deck returns the kinds of faults that Plan chooses from. Plan shuffles the list and
@@ -140,6 +144,8 @@ func Plan(seed uint64, total time.Duration, shards int, dense bool) []Fault {
 		if len(cards) == 0 {
 			cards = deck()
 			rng.Shuffle(len(cards), func(i, j int) { cards[i], cards[j] = cards[j], cards[i] })
+			// Moves come last, so that the seeds in package mutants keep their plans.
+			cards = append(cards, MoveShard, MoveShard, MoveShard, MoveShard)
 		}
 		f := Fault{
 			Kind: cards[0], Shard: uint32(1 + rng.IntN(shards)), Follower: rng.IntN(6) == 0,
@@ -167,7 +173,7 @@ func Brief(seed uint64, total time.Duration) []Fault {
 		Rush: rng.IntN(2) == 0, KeepUnsynced: rng.Int64N(4096), Persisted: rng.IntN(4) > 0,
 	}
 	// Use only the faults that can complete within a few seconds.
-	cards := slices.DeleteFunc(append(deck(), Beat, Beat, Refuse), func(k Kind) bool {
+	cards := slices.DeleteFunc(append(deck(), Beat, Beat, Refuse, MoveShard, MoveShard, MoveShard), func(k Kind) bool {
 		return slices.Contains([]Kind{Overtake, Absence, Install, OldFolder, Rot, Differ, Skew, Drift}, k)
 	})
 	other := Fault{

@@ -24,7 +24,7 @@ func (r *redeemer) run() {
 				return
 			}
 			op := &wallet.Redeem{Wallet: r.seat.id, Game: games[0], Code: code, KeyDigest: 1 + r.rng.Uint64N(2), ExpiresMS: expiresMS}
-			answer, err := r.w.c.submit(r.w.c.members[r.target], r.seat.shard, consensus.Propose(r.seat.id, op), time.Second)
+			answer, err := r.w.c.submit(r.w.c.hosts[r.target], r.seat.shard, consensus.Propose(r.seat.id, op), time.Second)
 			switch got := [2]uint64{op.KeyDigest, answer.Seq}; {
 			case err != nil:
 				r.redirect("")

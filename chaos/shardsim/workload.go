@@ -156,7 +156,7 @@ func (cl *client) decide(s seat, q request, limit time.Duration) history.Record 
 	}
 	unknown := false
 	for began := time.Now(); ; {
-		m := cl.w.c.members[cl.target]
+		m := cl.w.c.hosts[cl.target]
 		answer, err := cl.w.c.submit(m, s.shard, q.task, time.Duration(80+cl.rng.IntN(1500))*time.Millisecond)
 		r.Attempts++
 		r.Node = m.name
@@ -203,7 +203,7 @@ func (cl *client) decide(s seat, q request, limit time.Duration) history.Record 
 // picks that node three times out of four. Otherwise it picks the next node in order.
 func (cl *client) redirect(leader string) {
 	cl.target = (cl.target + 1) % len(cl.w.c.members)
-	for i, m := range cl.w.c.members {
+	for i, m := range cl.w.c.hosts {
 		if m.name == leader && cl.rng.IntN(4) > 0 {
 			cl.target = i
 		}

@@ -97,11 +97,10 @@ type Member struct {
 	// Node is nil while the member is down.
 	Node *node.Node
 
-	config   config.Config
-	store    *storage.Store
-	journals map[uint32]*storage.Journal
-	clock    clock
-	disk     disk
+	config config.Config
+	store  *storage.Store
+	clock  clock
+	disk   disk
 	// logs is the file system that holds the Raft log. crashes randomly decides which
 	// unsynced data survives a power loss.
 	logs    *memfs.FS
@@ -120,6 +119,7 @@ type Cluster struct {
 	made    *provision.Cluster
 	trace   *trace.Trace
 	stopped int // nodes that stopped by themselves, because of their disk
+	added   int // voters that joined after the founding
 	// storm makes all clients send duplicate requests.
 	storm atomic.Bool
 	// forcedGame, if set, is the game that all players must play.
@@ -195,8 +195,10 @@ func (c *Cluster) Start(ctx context.Context, i int) error {
 	if sockets.Mesh, err = c.network.ListenPacket(m.Name, meshPort); err != nil {
 		return fmt.Errorf("start %s: %w", m.Name, err)
 	}
-	if sockets.Public, err = c.network.ListenPacket(m.Name, publicPort); err != nil {
-		return fmt.Errorf("start %s: %w", m.Name, errors.Join(err, sockets.Mesh.Close()))
+	if i < len(c.cfg.Regions) { // an invited voter has only one port
+		if sockets.Public, err = c.network.ListenPacket(m.Name, publicPort); err != nil {
+			return fmt.Errorf("start %s: %w", m.Name, errors.Join(err, sockets.Mesh.Close()))
+		}
 	}
 	c.network.Up(m.Name)
 	m.disk.clearHarmed()
@@ -207,9 +209,7 @@ func (c *Cluster) Start(ctx context.Context, i int) error {
 		SegmentRecords: c.cfg.SegmentRecords, Now: m.clock.now, MeshIdle: 4 * c.cfg.Heartbeat,
 		Storage: func(s *storage.Config) { s.LogFS, s.SegmentBytes, s.Commit = m.logs, segmentBytes, m.disk.commit },
 		Logs:    func(log storage.GroupLog) storage.GroupLog { return fence{log, dead} },
-		OnStore: func(store *storage.Store, journals map[uint32]*storage.Journal) {
-			m.store, m.journals = store, journals
-		},
+		OnStore: func(store *storage.Store, _ map[uint32]*storage.Journal) { m.store = store },
 	})
 	if err != nil {
 		m.Node = nil
@@ -236,8 +236,10 @@ func (c *Cluster) Kill(keepUnsynced int64, members ...int) {
 		m.end()
 		m.logs = m.logs.Crash(m.crashes)
 		m.store.Abandon()
-		for _, journal := range m.journals {
-			journal.Abandon(keepUnsynced)
+		for shard := range c.shards() {
+			if journal := m.Node.Journal(shard); journal != nil {
+				journal.Abandon(keepUnsynced)
+			}
 		}
 	}
 	var ends sync.WaitGroup
@@ -286,7 +288,7 @@ func (c *Cluster) Leader(shard uint32) int {
 		}
 	}
 	for i, m := range c.members {
-		if votes[m.Name] > len(c.members)/2 {
+		if votes[m.Name] > len(c.cfg.Regions)/2 {
 			return i
 		}
 	}

@@ -111,6 +111,8 @@ func (c *Cluster) apply(ctx context.Context, f Fault, target int) error {
 		return c.Start(ctx, target)
 	case Move:
 		return c.move(ctx, f)
+	case MoveShard:
+		return c.moveShard(ctx, f, target)
 	case BadSync:
 		return c.badSync(ctx, f, target)
 	case OldFolder:
@@ -186,7 +188,9 @@ func (c *Cluster) move(ctx context.Context, f Fault) error {
 		if leader := c.Leader(f.Shard); leader >= 0 {
 			// If no voter can take over, the leader stays.
 			asked, cancel := context.WithTimeout(ctx, 5*time.Second)
-			_ = c.members[leader].Node.Group(f.Shard).GiveAway(asked)
+			if g := c.members[leader].Node.Group(f.Shard); g != nil {
+				_ = g.GiveAway(asked)
+			}
 			cancel()
 		}
 		wait.For(ctx, f.Hold/3)

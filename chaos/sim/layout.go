@@ -21,7 +21,7 @@ const (
 
 // layout writes the nodes' configuration, keys and certificates.
 func (c *Cluster) layout() error {
-	p := provision.Plan{Cluster: clusterName, Shards: c.cfg.Shards}
+	p := provision.Plan{Cluster: clusterName, Shards: c.cfg.Shards, Apart: true}
 	for _, m := range c.members {
 		ip := c.network.AddHost(m.Name)
 		c.network.SetForwarder(m.Name, simnet.Forwarding)

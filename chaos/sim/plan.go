@@ -32,6 +32,11 @@ const (
 	Stop Kind = "stop"
 	// Move transfers leadership several times.
 	Move Kind = "move"
+	// MoveShard adds a voter to the node's region, and has the cluster move the node's
+	// replicas there and back. Another fault interrupts the first direction or, if
+	// Fault.Persisted is set, the second. Fault.KeepUnsynced selects that fault, its target
+	// and the step at which it happens.
+	MoveShard Kind = "move_shard"
 	// Freeze drops all packets to and from the node, including the players'. The node
 	// itself keeps running.
 	Freeze Kind = "freeze"
@@ -98,6 +103,7 @@ func cards() []Kind {
 	return []Kind{
 		Kill, Kill, Kill, Freeze, Freeze, Partition, Partition, Stop, Move, Blackout, Mute, Deaf, Bridge, Flap, Swizzle, Slow, Lossy,
 		CrashLoop, Absence, SlowDisk, HungDisk, BadSync, OldFolder, Skew, Drift, Expiry, Storm, Trap, Runaway, Swap, DeadForwarder,
+		MoveShard, MoveShard, MoveShard,
 	}
 }
 

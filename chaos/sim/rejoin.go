@@ -93,7 +93,7 @@ func (c *Cluster) refused(ctx context.Context, target int, empty bool) error {
 			return nil
 		}
 		for shard := range c.shards() {
-			if m.Node.Group(shard).TakesPart() {
+			if g := m.Node.Group(shard); g != nil && g.TakesPart() {
 				return fmt.Errorf("the node participates in shard %d although it has lost acknowledged writes", shard)
 			}
 		}
