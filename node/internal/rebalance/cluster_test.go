@@ -40,6 +40,9 @@ const port = 7443
 // first two letters of its name.
 type cluster struct {
 	*testing.T
+	games     []games.Game // built in; the default is none
+	telemetry map[string]*telemetry.Telemetry
+
 	network *simnet.Network
 	made    *provision.Cluster
 	configs map[string]config.Config
@@ -54,7 +57,7 @@ type cluster struct {
 func run(t *testing.T, shards int, test func(*cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{T: t, configs: map[string]config.Config{}, nodes: map[string]*node.Node{}}
+		c := &cluster{T: t, configs: map[string]config.Config{}, nodes: map[string]*node.Node{}, telemetry: map[string]*telemetry.Telemetry{}}
 		c.network = simnet.New(simnet.Config{Rand: rand.New(rand.NewPCG(1, 1)), Default: simnet.Path{Delay: 5 * time.Millisecond}})
 		defer func() {
 			c.stop(slices.Collect(maps.Keys(c.nodes))...)
@@ -136,10 +139,10 @@ func (c *cluster) start(names ...string) {
 		c.must(err)
 		c.network.Up(name)
 		n, err := node.New(c.Context(), node.Options{
-			Config: cfg, Telemetry: tel, Sockets: node.Sockets{Mesh: socket}, Games: []games.Game{}, SegmentRecords: 16, FreeBytes: c.freeBytes,
+			Config: cfg, Telemetry: tel, Sockets: node.Sockets{Mesh: socket}, Games: append([]games.Game{}, c.games...), SegmentRecords: 16, FreeBytes: c.freeBytes,
 		})
 		c.must(err)
-		c.nodes[name] = n
+		c.nodes[name], c.telemetry[name] = n, tel
 	}
 }
 
