@@ -213,5 +213,6 @@ func (cfg *Config) raftConfig() *raft.Config {
 func (cfg *Config) strict(log *strictraft.Log) strictraft.Config {
 	return strictraft.Config{
 		Node: cfg.Node, Voters: cfg.Voters, Join: cfg.Join, Transport: cfg.Transport, Logs: cfg.Logs, Log: log, Guard: cfg.Guard,
+		Lease: cfg.Timers.Lease,
 	}
 }

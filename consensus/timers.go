@@ -159,9 +159,9 @@ func (g *Group) Retime(t Timing) {
 const timingRatio = 2
 
 // leaseRatio is the largest allowed ratio of the heartbeat timeout to the leader
-// lease. The leader pauses for up to a fifth of the timeout between heartbeats, while
-// the lease is fixed when the group opens. With a larger ratio, the lease could expire
-// before the next heartbeat is acknowledged, and a healthy leader would step down.
+// lease, which is fixed when the group opens. The library pauses for up to a fifth of the
+// timeout before a term's first heartbeat, or if its main loop is busy. With a larger
+// ratio, the lease could expire meanwhile, and a healthy leader would step down.
 const leaseRatio = 3
 
 // wanted returns the heartbeat timeout that a replica should use, depending on whether

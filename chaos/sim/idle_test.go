@@ -89,3 +89,20 @@ func isolateLeader(t *testing.T, c *sim.Cluster, shard uint32) (gaps []time.Dura
 	}
 	return gaps
 }
+
+// A new node's lease is 300 ms, which PROTOCOL 21 accepts for round trips of up to 200 ms.
+// On an idle shard, only heartbeats renew it.
+func TestLongIdle_DistantLeadersKeepTheirLease(t *testing.T) {
+	tier.Long(t)
+	withIdleCluster(t, 3, 99*time.Millisecond, func(t *testing.T, c *sim.Cluster) {
+		<-time.After(40 * time.Second) // the leaders move home, and the timeouts follow the round trip
+		// Without the third region, each lease depends on one follower.
+		c.Network().Isolate(c.Members()[2].Name)
+		for second := range 30 {
+			if leaders := []int{c.Leader(1), c.Leader(2)}; !slices.Equal(leaders, []int{0, 1}) {
+				t.Fatalf("after %d s, the leaders are the nodes %d, want each in its home region", second, leaders)
+			}
+			<-time.After(time.Second)
+		}
+	})
+}

@@ -80,7 +80,7 @@ func (t *Transport) scheduleHeartbeat(id raft.ServerID, term uint64, batched boo
 	}
 	next := nextHeartbeat{term: term}
 	if err == nil {
-		next.due = wait.LastTickWithin(t.endPause(r) / 5)
+		next.due = wait.LastTickWithin(t.longestPause(t.endPause(r)))
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -88,6 +88,12 @@ func (t *Transport) scheduleHeartbeat(id raft.ServerID, term uint64, batched boo
 		next.steadySince = cmp.Or(t.nextHeartbeats[id].steadySince, time.Now())
 	}
 	t.nextHeartbeats[id] = next
+}
+
+// longestPause returns the longest time from a response to the next heartbeat. The lease must
+// cover this pause and a round trip, which may take two thirds of it (PROTOCOL 21).
+func (t *Transport) longestPause(timeout time.Duration) time.Duration {
+	return min(timeout/5, cmp.Or(t.lease, timeout)/4)
 }
 
 // endPause ends the library's pause between heartbeats, and returns the heartbeat timeout.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -25,6 +26,7 @@ type Transport struct {
 	logs   raft.LogStore
 	log    *Log // responses wait for its fsync; nil if writes are synchronous
 	header raft.RPCHeader
+	lease  time.Duration
 
 	// These fields are nil until Start is called. leads reports whether this replica
 	// leads in a term. backlog adds entries to the requests for lagging followers.
@@ -83,6 +85,8 @@ type Config struct {
 	Log *Log
 	// Guard configures the check for lost state. If nil, the check is disabled.
 	Guard *GuardConfig
+	// Lease is the leader lease. If set, it limits the pause between heartbeats.
+	Lease time.Duration
 }
 
 // New wraps a group's transport. refuse is called once if this replica has lost
@@ -93,7 +97,7 @@ func New(c Config, refuse func(error)) (*Transport, error) {
 		return nil, fmt.Errorf("the transport %T has no pre-vote", c.Transport)
 	}
 	t := &Transport{
-		Transport: c.Transport, preVote: preVote, logs: c.Logs, log: c.Log,
+		Transport: c.Transport, preVote: preVote, logs: c.Logs, log: c.Log, lease: c.Lease,
 		header: raft.RPCHeader{
 			ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(c.Node),
 			Addr: c.Transport.EncodePeer(raft.ServerID(c.Node), c.Transport.LocalAddr()),
