@@ -135,7 +135,11 @@ func TestReleases(t *testing.T) {
 	}
 
 	// The registry's leader dies before the release goes live.
-	leader := c.index(c.nodes[0].Registry().Leader())
+	var leader int
+	eventually(t, "the registry has a leader", func(context.Context) (bool, error) {
+		leader = c.index(c.nodes[0].Registry().Leader())
+		return leader >= 0, nil
+	})
 	must(t, c.nodes[leader].Close())
 	other := (leader + 1) % 3
 	c.moveUntil(t, other, "live")

@@ -175,6 +175,10 @@ test("50 nodes stay usable", async (t) => {
   let silent;
   await page.route("**/many/**", async (route) => {
     if (route.request().url().includes(`/many/${silent}/`)) return route.abort();
+    if (route.request().url().endsWith("/GetPlacement")) {
+      const response = await route.fetch({ url: `${nodes[0].url}/edgereel.v1.PlacementService/GetPlacement` });
+      return route.fulfill({ json: await response.json() });
+    }
     real ??= route
       .fetch({ url: `${nodes[0].url}/edgereel.v1.ClusterService/Status` })
       .then((response) => response.json());

@@ -19,7 +19,7 @@ const maxBenchRuns = 100
 type benchSuite struct {
 	Save    string   `help:"Save the results to FILE." placeholder:"FILE" type:"path"`
 	Compare string   `help:"Compare with the results in FILE." placeholder:"FILE" type:"existingfile" xor:"baseline"`
-	Against string   `help:"Compare with another edgereel binary, measuring both in turns." placeholder:"FILE" type:"existingfile" xor:"baseline"`
+	Against string   `help:"Compare with another Edgereel binary, measuring both in turns." placeholder:"FILE" type:"existingfile" xor:"baseline"`
 	Only    []string `help:"Run only these of spins, consensus, failover and wasm." placeholder:"NAME"`
 	Runs    int      `help:"Runs of each benchmark (default ${default})." default:"5" placeholder:"N"`
 	Parent  string   `name:"data" help:"Create the temporary directories in DIR." placeholder:"DIR" type:"existingdir"`
