@@ -25,7 +25,7 @@ var (
 
 // The chart is installed as docs/kubernetes.md says, with a namespace for each region.
 func TestChart(t *testing.T) {
-	tier.CI(t)
+	tier.Long(t)
 	bin, k := program(t), newKube(t)
 	k.serve(t)
 	in(t, k.home, bin, "cluster", "init", "--offline", "--plan", "plan.yaml", "--out", "prod")
