@@ -63,7 +63,7 @@ type resumableHash interface {
 func (s *Series) Add(b *Block) (res SimulateResult, err error) {
 	h, _ := sha256.New().(resumableHash) // guaranteed by package sha256
 	if s.Hash == nil {
-		h.Write(b.run.digestHeader())
+		_, _ = h.Write(b.run.digestHeader()) // writing to a hash never fails
 	} else if err := h.UnmarshalBinary(s.Hash); err != nil {
 		return res, fmt.Errorf("%w: %w", ErrCheckpoint, err)
 	}
@@ -71,7 +71,7 @@ func (s *Series) Add(b *Block) (res SimulateResult, err error) {
 		return res, err
 	}
 	raw, _ := hex.DecodeString(b.totals.Digest) // PlayBlock encoded it
-	h.Write(raw)
+	_, _ = h.Write(raw) // writing to a hash never fails
 	res = s.Totals.figures(b.run.costMinor)
 	res.ModuleDigest = b.run.g.Digest()
 	h.Sum(res.OutcomeDigest[:0])

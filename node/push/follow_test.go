@@ -14,11 +14,16 @@ import (
 )
 
 func TestPush_BackgroundCheck(t *testing.T) {
-	background := &push.Background{Node: "a", Budget: time.Hour, Progress: func(*registry.Release) *edgereelv1.CheckProgress { return nil }}
+	// The first caller disconnects once the background check has begun.
+	first := &stream{}
+	background := &push.Background{Node: "a", Budget: time.Hour, Progress: func(*registry.Release) *edgereelv1.CheckProgress {
+		first.fail = errors.New("gone")
+		return nil
+	}}
 	s := newStand(t, func(cfg *push.Config) { cfg.Background = background })
 	s.submit(registry.Op{Version: 3, Person: "root", Found: &registry.Found{}})
 	envelope := s.sign(s.statement(), studioKey)
-	s.refused(s.push.Push(t.Context(), s.request(envelope), &stream{fail: errors.New("gone")}), edgereelv1.Effect_EFFECT_UNKNOWN, "registry_undecided")
+	s.refused(s.push.Push(t.Context(), s.request(envelope), first), edgereelv1.Effect_EFFECT_UNKNOWN, "registry_undecided")
 
 	// pushAgain ends any running check with the verdict, and counts the history's steps.
 	pushAgain := func(verdict gate.Verdict, wantState string, wantSteps int) *edgereelv1.Release {

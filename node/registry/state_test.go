@@ -532,7 +532,7 @@ func holds(t *rapid.T, s *registry.State) {
 					if !agreed {
 						t.Fatalf("%s met players without a second person: %+v", r.Version, r.History)
 					}
-				case registry.Checked, registry.Rejected, registry.RolledBack, registry.Retired:
+				case registry.Checked, registry.NeedsReview, registry.Rejected, registry.RolledBack, registry.Retired:
 				}
 			}
 		}

@@ -50,6 +50,7 @@ func (b *benchIdle) Run(ctx context.Context, std *streams) (err error) {
 	if err != nil {
 		return stopped(err)
 	}
-	return (&benchFlags{JSON: b.JSON}).print(std.out, r, "SHARDS\tCPU_PERCENT\tPEAK_MEMORY_MIB\tDISK_MIB\tGOROUTINES",
+	flags := benchFlags{JSON: b.JSON}
+	return flags.print(std.out, r, "SHARDS\tCPU_PERCENT\tPEAK_MEMORY_MIB\tDISK_MIB\tGOROUTINES",
 		fmt.Sprintf("%d\t%.2f\t%.0f\t%.0f\t%.0f", r.Shards, r.CPUPercent, r.PeakMemoryMiB, r.DiskMiB, r.Goroutines), "Each figure is the mean of three nodes.")
 }

@@ -316,7 +316,7 @@ func (r *statusReport) print(out io.Writer) error {
 	leader := cmp.Or(r.Registry.Leader, "none")
 	fmt.Fprintf(table, "\nrelease registry: leader %s, sequence %d\n", leader, r.Registry.RegistrySeq)
 	if r.Rebalance != nil {
-		r.Rebalance.print(table)
+		r.Rebalance.printTo(table)
 	}
 	for _, shard := range r.UnseenShards {
 		fmt.Fprintf(table, "shard %d: no replica responded\n", shard)

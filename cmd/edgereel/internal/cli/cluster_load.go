@@ -96,7 +96,7 @@ func readMoving(ctx context.Context, cluster *discovery.Cluster) *movingReport {
 	return &movingReport{len(plan.GetMoves()), int(plan.GetMovesDone()), move.GetShard(), move.GetFrom(), move.GetTo(), plan.GetWaitingFor()}
 }
 
-func (m *movingReport) print(out io.Writer) {
+func (m *movingReport) printTo(out io.Writer) {
 	fmt.Fprintf(out, "rebalance: %d of %d moves done; now %s", m.MovesDone, m.Moves, groupName(m.Shard))
 	for _, part := range [][2]string{{" from ", m.From}, {" to ", m.To}, {": ", m.WaitingFor}} {
 		if part[1] != "" {

@@ -250,7 +250,7 @@ func (r *releaseReport) print(out io.Writer) error {
 	for _, m := range r.Modes {
 		fmt.Fprintf(table, "mode\t%s: cost %d.%02d×, RTP %s, at most %d×\n", m.Name, m.CostX100/100, m.CostX100%100, m.RTP, m.MaxWinX)
 	}
-	r.Review.print(table, "%s\t%s\n")
+	r.Review.printTo(table, "%s\t%s\n")
 	if r.State == "needs_review" {
 		fmt.Fprintf(table, "next\t%s\n", r.acceptCommand())
 	}
@@ -309,7 +309,7 @@ func (r *releaseReport) printPushed(out io.Writer) error {
 		verdict, failures = "needs review", nil // the review lists them as open
 	}
 	fmt.Fprintf(out, "%s %s\nmodule  %s\nreport  %s\n", name, verdict, r.Module, r.Report)
-	r.Review.print(out, "%-8s%s\n")
+	r.Review.printTo(out, "%-8s%s\n")
 	for _, f := range failures {
 		fmt.Fprintf(out, "failed  %s\n", f)
 	}

@@ -49,8 +49,8 @@ func (c *checkProgress) String() string {
 	return fmt.Sprintf("%s on %s%s", c.Stage, c.Node, studio.TimeLeft(c.RemainingMS))
 }
 
-// print writes one line for each sentence. The format takes a label and a sentence.
-func (v *releaseReview) print(out io.Writer, format string) {
+// printTo writes one line for each sentence. The format takes a label and a sentence.
+func (v *releaseReview) printTo(out io.Writer, format string) {
 	if v == nil {
 		return
 	}
@@ -104,7 +104,7 @@ func (m *studioApprove) Run(ctx context.Context, std *streams) error {
 		}
 		r := newReleaseReport(found.GetRelease(), nil)
 		if !m.JSON && r.Review != nil && (r.Unproved || len(r.Review.Earlier) > 0) {
-			r.Review.print(std.err, "%-8s%s\n")
+			r.Review.printTo(std.err, "%-8s%s\n")
 		}
 		switch {
 		case m.Accept == "" && r.State == "needs_review" && !m.JSON:
