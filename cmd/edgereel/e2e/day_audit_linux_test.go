@@ -48,7 +48,8 @@ func (d *day) reconcile() {
 func (d *day) verifyLedger() {
 	d.closeHistory()
 	var v verdict
-	d.ask(&v, "ledger", "verify", "--history", "history.jsonl", "--exclusive", "--module", releaseFile(d.t, newVersion, ".wasm"))
+	unitModule, _ := writeUnitGame(d.t)
+	d.ask(&v, "ledger", "verify", "--history", "history.jsonl", "--exclusive", "--module", releaseFile(d.t, newVersion, ".wasm"), "--module", unitModule)
 	// Every wallet got at least its first deposit and the bonus.
 	steps := int(d.steps.Load())
 	if !v.OK || len(v.Shards) != dayShards || v.Acknowledged < steps+2*len(d.accounts) || v.Replayed < steps || v.Unrevealed != 0 {
