@@ -230,8 +230,8 @@ func TestLong_StormPeakPassesTheGate(t *testing.T) {
 		t.Fatalf("verdict %s: %+v %+v", report.Verdict, report.Failures(), report.Open())
 	}
 	for _, mode := range report.Modes {
-		if len(mode.Strategies) < 8 {
-			t.Errorf("mode %s: %d strategies were compared, want the 8 other ways to play", mode.Mode, len(mode.Strategies))
+		if len(mode.Strategies()) < 8 {
+			t.Errorf("mode %s: %d strategies were compared, want the 8 other ways to play", mode.Mode, len(mode.Strategies()))
 		}
 	}
 }

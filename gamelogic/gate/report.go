@@ -101,9 +101,17 @@ type Mode struct {
 	Distribution *Distribution `json:"distribution"`
 	FuelMax      int64         `json:"fuel_max"`  // most fuel used by one step
 	DrawsMax     uint64        `json:"draws_max"` // most draws made by one step
-	// Strategies lists the fixed strategies that were simulated because the mode has
+	// FixedStrategies lists the fixed strategies that were simulated because the mode has
 	// choices and is too large to enumerate.
-	Strategies []Strategy `json:"strategies,omitempty"`
+	FixedStrategies *[]Strategy `json:"strategies,omitempty"`
+}
+
+// Strategies returns FixedStrategies, which is a pointer so that Mode stays comparable.
+func (m Mode) Strategies() []Strategy {
+	if m.FixedStrategies == nil {
+		return nil
+	}
+	return *m.FixedStrategies
 }
 
 // Strategy holds the result of a fixed player strategy.

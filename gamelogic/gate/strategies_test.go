@@ -70,7 +70,7 @@ func TestCheck_FairChoicesPass(t *testing.T) {
 		t.Fatalf("%s: %+v", r.Verdict, r.Checks)
 	}
 	var names []string
-	for _, s := range r.Modes[0].Strategies {
+	for _, s := range r.Modes[0].Strategies() {
 		names = append(names, s.Name)
 		// Played plainly, a ladder to 256 would be off by about 0.15 after these rounds.
 		if math.Abs(s.RTP-0.9) > 0.01 || s.Rounds > 20_000 {
@@ -145,11 +145,11 @@ func TestCheck_DeclaredStrategyOutsideTheSheetFails(t *testing.T) {
 func TestCheck_StrategyEstimateIsUnbiased(t *testing.T) {
 	t.Parallel()
 	r := choices(offerGamble, pays(0), doubles(percent(48)), `,"rtp_worst":"0.6763"`).check(t)
-	if !r.Passed() || len(r.Modes[0].Strategies) != 2 {
+	if !r.Passed() || len(r.Modes[0].Strategies()) != 2 {
 		t.Fatalf("%s: %+v", r.Verdict, r.Checks)
 	}
 	for i, want := range []float64{0.9 * math.Pow(0.96, 7), 0.9 * 0.96} {
-		if s := r.Modes[0].Strategies[i]; want < s.RTPCI999[0] || want > s.RTPCI999[1] || s.RTPCI999[1]-s.RTPCI999[0] > 0.1 {
+		if s := r.Modes[0].Strategies()[i]; want < s.RTPCI999[0] || want > s.RTPCI999[1] || s.RTPCI999[1]-s.RTPCI999[0] > 0.1 {
 			t.Errorf("%+v, want %.4f", s, want)
 		}
 	}

@@ -116,15 +116,15 @@ func (j strategyJob) report() {
 		rtp := declared + gain
 		row := Strategy{Name: k.Strategy.String(), Rounds: k.Rounds, RTP: rtp, RTPCI999: [2]float64{rtp - z999*se, rtp + z999*se}, Verdict: cmp.Or(k.Verdict, Unproved)}
 		row.round()
-		r.Strategies = append(r.Strategies, row)
+		r.FixedStrategies = new(append(r.Strategies(), row))
 		low, high = min(low, row.RTPCI999[0]), max(high, row.RTPCI999[1])
 		if name, reason := j.violation(k); k.Verdict == Fail {
 			c.add(StageFigures, name, r.Mode, Fail, nil, "the strategy %q has an RTP of %.4f ± %.4f in %d rounds of mode %q, %s", row.Name, rtp, z999*se, k.Rounds, r.Mode, reason)
 		}
 	}
-	shown := fmt.Sprintf("mode %q returns %.4f to %.4f with the fixed strategies that were simulated (%d, at 99.9 %% confidence each)", r.Mode, low, high, len(r.Strategies))
+	shown := fmt.Sprintf("mode %q returns %.4f to %.4f with the fixed strategies that were simulated (%d, at 99.9 %% confidence each)", r.Mode, low, high, len(r.Strategies()))
 	figures := []Figure{{"rtp_low", fmt.Sprintf("%.6f", low)}, {"rtp_high", fmt.Sprintf("%.6f", high)}, {"tolerance", fmt.Sprint(j.tolerance())}}
-	if len(r.Strategies) == 0 {
+	if len(r.Strategies()) == 0 {
 		shown, figures = fmt.Sprintf("no other strategy came into play in %d rounds of mode %q", x.Rounds, r.Mode), nil
 	}
 	switch open := j.openPoint(); {

@@ -44,10 +44,10 @@ func writeText(w io.Writer, r *Report) error {
 		p.err = t.Flush()
 	}
 	for _, m := range r.Modes {
-		if len(m.Strategies) > 0 {
+		if len(m.Strategies()) > 0 {
 			p.printf("\nstrategies of mode %s: RTP and 99.9 %% interval\n", m.Mode)
 		}
-		for _, s := range m.Strategies {
+		for _, s := range m.Strategies() {
 			p.printf("  %s  %.4f  %.4f to %.4f  %s\n", mark(s.Verdict), s.RTP, s.RTPCI999[0], s.RTPCI999[1], s.Name)
 		}
 	}

@@ -71,7 +71,7 @@ func (s *Series) Add(b *Block) (res SimulateResult, err error) {
 		return res, err
 	}
 	raw, _ := hex.DecodeString(b.totals.Digest) // PlayBlock encoded it
-	_, _ = h.Write(raw) // writing to a hash never fails
+	_, _ = h.Write(raw)                         // writing to a hash never fails
 	res = s.Totals.figures(b.run.costMinor)
 	res.ModuleDigest = b.run.g.Digest()
 	h.Sum(res.OutcomeDigest[:0])

@@ -455,7 +455,7 @@ func TestLaws_SimulatedStrategies(t *testing.T) {
 	laws, err := canary.Laws(report(func(r *gate.Report, m *gate.Mode) {
 		r.Checks = []gate.Result{{Name: "strategies", Mode: "base", Verdict: gate.Pass}}
 		m.Exact, m.Simulated, m.Distribution.Source = nil, &gate.Measured{Rounds: 1e6}, "simulated"
-		m.Strategies = []gate.Strategy{{RTPCI999: [2]float64{0.3, 0.32}}, {RTPCI999: [2]float64{0.97, 0.99}}}
+		m.FixedStrategies = &[]gate.Strategy{{RTPCI999: [2]float64{0.3, 0.32}}, {RTPCI999: [2]float64{0.97, 0.99}}}
 	}))
 	if l := laws["base"]; err != nil || l == nil || !l.Choice || l.Worst != 0.3 || l.Best != 0.99 {
 		t.Errorf("law %+v: %v", l, err)

@@ -57,7 +57,7 @@ func TestLaws_UnprovedStrategiesHaveNoLaw(t *testing.T) {
 	laws, err := canary.Laws(report(func(r *gate.Report, m *gate.Mode) {
 		r.Manifest = &gamelogic.Manifest{Actions: []gamelogic.Action{{Name: "spin"}, {Name: "gamble"}}}
 		r.Checks = []gate.Result{{Name: "strategies", Mode: "base", Verdict: gate.Unproved}}
-		m.Exact, m.Strategies = nil, []gate.Strategy{{Name: "always gamble", Verdict: gate.Unproved}}
+		m.Exact, m.FixedStrategies = nil, &[]gate.Strategy{{Name: "always gamble", Verdict: gate.Unproved}}
 	}))
 	if err != nil || len(laws) != 0 {
 		t.Errorf("%+v, %v", laws["base"], err)

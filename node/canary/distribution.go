@@ -95,11 +95,11 @@ func lawOf(r *gate.Report, m *gate.Mode) (*Law, error) {
 		law.Worst, _ = worst.Float64()
 		law.Choice = true
 	case passed(r, "strategies", m.Mode):
-		for _, s := range m.Strategies {
+		for _, s := range m.Strategies() {
 			law.Worst, law.Best = min(law.Worst, s.RTPCI999[0]), max(law.Best, s.RTPCI999[1])
 		}
 		law.Choice = true
-	case len(m.Strategies) > 0, (m.Exact == nil || !m.Exact.Countable) && offersChoice(r.Manifest) && !decidesNothing(r, m.Mode):
+	case len(m.Strategies()) > 0, (m.Exact == nil || !m.Exact.Countable) && offersChoice(r.Manifest) && !decidesNothing(r, m.Mode):
 		return nil, nil
 	}
 	return law, nil
