@@ -21,6 +21,7 @@ var forLimitedAuditors = []string{
 	edgereelv1connect.BrandServiceGetBrandProcedure,
 	edgereelv1connect.BrandServiceListBrandsProcedure,
 	edgereelv1connect.ClusterServiceStatusProcedure,
+	edgereelv1connect.PlacementServiceGetPlacementProcedure,
 	edgereelv1connect.ReportServiceGetRevenueProcedure,
 	edgereelv1connect.ReportServiceGetReturnsProcedure,
 	edgereelv1connect.ReportServiceGetLiabilityProcedure,
