@@ -46,7 +46,9 @@ type Group struct {
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 
-	closing  sync.Once
+	// A second Close waits for closed. Waiting in a sync.Once would stop virtual time.
+	closing  atomic.Bool
+	closed   chan struct{}
 	closeErr error
 	draining chan struct{}
 	// usual saves the normal heartbeat timeout, in nanoseconds, while leaderMonitor
@@ -81,7 +83,7 @@ func Open(cfg Config) (*Group, error) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	g := &Group{
-		cfg: cfg, cancel: cancel,
+		cfg: cfg, cancel: cancel, closed: make(chan struct{}),
 		inbox: newInbox(cfg.QueueSize), moves: make(chan move), confirms: make(chan confirm),
 		stopped: make(chan struct{}), draining: make(chan struct{}),
 	}
@@ -157,7 +159,7 @@ func newRaft(rc *raft.Config, m raft.FSM, cfg *Config, t *strictraft.Transport) 
 	if err = strictraft.CutTail(cfg.Logs, cfg.Snapshots); err != nil {
 		return nil, fmt.Errorf("reconcile the log with the snapshot: %w", err)
 	}
-	return raft.NewRaft(rc, strictraft.Ordered(m), spanning(cfg.Logs, cfg.Snapshots), &strictraft.Votes{StableStore: cfg.Stable}, cfg.Snapshots, t)
+	return raft.NewRaft(rc, strictraft.Ordered(m), spanning(cfg.Logs, cfg.Snapshots), &strictraft.Votes{StableStore: cfg.Stable, Transport: t}, cfg.Snapshots, t)
 }
 
 // bootstrapRaft writes the initial configuration as the first log entry if there is no
@@ -311,22 +313,25 @@ func (g *Group) tryGive(ctx context.Context, voters []string) error {
 // Close stops the replica and waits for its goroutines. Entries in flight are still
 // resolved, and queued requests are rejected. cfg.OnFatal must not call Close.
 func (g *Group) Close() error {
-	g.closing.Do(func() {
-		g.drainOnce.Do(func() { close(g.draining) })
-		g.cancel()
-		if !g.isRaftLeader() {
-			g.transport.Stop() // abort any snapshot installation, which would block Raft
-		}
-		// Wait for the goroutines before shutting Raft down. They may be waiting on
-		// futures, which Raft never resolves if they are still queued at shutdown. A
-		// running Raft resolves every future by the time the leader's lease expires.
-		// Shutting Raft down also closes the transport.
-		g.wg.Wait()
-		g.members.close()
-		g.transport.Stop()
-		if err := g.raft.Shutdown().Error(); err != nil {
-			g.closeErr = fmt.Errorf("stop shard %d: %w", g.cfg.Shard, err)
-		}
-	})
+	if g.closing.Swap(true) {
+		<-g.closed
+		return g.closeErr
+	}
+	defer close(g.closed)
+	g.drainOnce.Do(func() { close(g.draining) })
+	g.cancel()
+	if !g.isRaftLeader() {
+		g.transport.Stop() // abort any snapshot installation, which would block Raft
+	}
+	// Wait for the goroutines before shutting Raft down. They may be waiting on
+	// futures, which Raft never resolves if they are still queued at shutdown. A
+	// running Raft resolves every future by the time the leader's lease expires.
+	// Shutting Raft down also closes the transport.
+	g.wg.Wait()
+	g.members.close()
+	g.transport.Stop()
+	if err := g.raft.Shutdown().Error(); err != nil {
+		g.closeErr = fmt.Errorf("stop shard %d: %w", g.cfg.Shard, err)
+	}
 	return g.closeErr
 }

@@ -1460,15 +1460,18 @@ func (x *MarkRequest) GetConfig() uint64 {
 }
 
 type MarkReply struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Version       uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
-	Boot          uint64                 `protobuf:"varint,2,opt,name=boot,proto3" json:"boot,omitempty"`
-	Folder        string                 `protobuf:"bytes,4,opt,name=folder,proto3" json:"folder,omitempty"`
-	Run           string                 `protobuf:"bytes,5,opt,name=run,proto3" json:"run,omitempty"`
-	Marks         []*MemberMark          `protobuf:"bytes,6,rep,name=marks,proto3" json:"marks,omitempty"`
-	Founded       bool                   `protobuf:"varint,7,opt,name=founded,proto3" json:"founded,omitempty"`
-	Voters        []string               `protobuf:"bytes,8,rep,name=voters,proto3" json:"voters,omitempty"`
-	Config        uint64                 `protobuf:"varint,9,opt,name=config,proto3" json:"config,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Version uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
+	Boot    uint64                 `protobuf:"varint,2,opt,name=boot,proto3" json:"boot,omitempty"`
+	Folder  string                 `protobuf:"bytes,4,opt,name=folder,proto3" json:"folder,omitempty"`
+	Run     string                 `protobuf:"bytes,5,opt,name=run,proto3" json:"run,omitempty"`
+	Marks   []*MemberMark          `protobuf:"bytes,6,rep,name=marks,proto3" json:"marks,omitempty"`
+	Founded bool                   `protobuf:"varint,7,opt,name=founded,proto3" json:"founded,omitempty"`
+	Voters  []string               `protobuf:"bytes,8,rep,name=voters,proto3" json:"voters,omitempty"`
+	Config  uint64                 `protobuf:"varint,9,opt,name=config,proto3" json:"config,omitempty"`
+	// The last entry in the responder's log. An older build sends neither field.
+	LastTerm      uint64 `protobuf:"varint,10,opt,name=last_term,json=lastTerm,proto3" json:"last_term,omitempty"`
+	LastIndex     uint64 `protobuf:"varint,11,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1555,6 +1558,20 @@ func (x *MarkReply) GetVoters() []string {
 func (x *MarkReply) GetConfig() uint64 {
 	if x != nil {
 		return x.Config
+	}
+	return 0
+}
+
+func (x *MarkReply) GetLastTerm() uint64 {
+	if x != nil {
+		return x.LastTerm
+	}
+	return 0
+}
+
+func (x *MarkReply) GetLastIndex() uint64 {
+	if x != nil {
+		return x.LastIndex
 	}
 	return 0
 }
@@ -2794,7 +2811,7 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\afounded\x18\t \x01(\bR\afounded\x12\x16\n" +
 	"\x06voters\x18\n" +
 	" \x03(\tR\x06voters\x12\x16\n" +
-	"\x06config\x18\v \x01(\x04R\x06configJ\x04\b\x04\x10\x05\"\xe2\x01\n" +
+	"\x06config\x18\v \x01(\x04R\x06configJ\x04\b\x04\x10\x05\"\x9e\x02\n" +
 	"\tMarkReply\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04boot\x18\x02 \x01(\x04R\x04boot\x12\x16\n" +
@@ -2803,7 +2820,11 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\x05marks\x18\x06 \x03(\v2\x17.edgereel.v1.MemberMarkR\x05marks\x12\x18\n" +
 	"\afounded\x18\a \x01(\bR\afounded\x12\x16\n" +
 	"\x06voters\x18\b \x03(\tR\x06voters\x12\x16\n" +
-	"\x06config\x18\t \x01(\x04R\x06configJ\x04\b\x03\x10\x04\"\xb9\x01\n" +
+	"\x06config\x18\t \x01(\x04R\x06config\x12\x1b\n" +
+	"\tlast_term\x18\n" +
+	" \x01(\x04R\blastTerm\x12\x1d\n" +
+	"\n" +
+	"last_index\x18\v \x01(\x04R\tlastIndexJ\x04\b\x03\x10\x04\"\xb9\x01\n" +
 	"\n" +
 	"MemberMark\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +

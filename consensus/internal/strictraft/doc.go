@@ -6,8 +6,9 @@
 // deleted once its test passes without it. "Upstream n" refers to issue n of
 // hashicorp/raft.
 //
-// The package also adds two rules. Responses wait until the log is durable
+// The package also adds three rules. Responses wait until the log is durable
 // (async_log.go). A replica may not vote or acknowledge entries if a peer has seen a
 // later start, term or log entry from it than its data directory contains (guard.go,
-// guard_poll.go, progress.go).
+// guard_poll.go, progress.go). A joining replica does not act as an earlier member of
+// the same name (log_floor.go).
 package strictraft

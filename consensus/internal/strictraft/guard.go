@@ -43,6 +43,9 @@ type Hello struct {
 	// knows none or runs an older build.
 	Voters []string
 	Config uint64
+	// LastTerm and LastIndex identify the sender's last log entry. Only responses need
+	// them, and an older build leaves them 0.
+	LastTerm, LastIndex uint64
 }
 
 // GuardConfig configures the Guard, which keeps a replica that has lost durable state
@@ -71,8 +74,8 @@ type GuardConfig struct {
 //
 // A nil *Guard is always open and records nothing.
 //
-// The run goroutine owns heard, evidence and founded. mu guards progress, dirty,
-// greeters and told.
+// The run goroutine owns heard, evidence, founded and latestLog. mu guards progress,
+// dirty, greeters and told.
 type Guard struct {
 	cfg  GuardConfig
 	node string
@@ -113,6 +116,8 @@ type Guard struct {
 	heard    map[string]bool
 	evidence map[string]Mark
 	founded  bool
+	// latestLog is the latest log position of any voter that has responded.
+	latestLog logPosition
 }
 
 // newGuard creates a Guard and loads the members' recorded progress from cfg.Store. If
@@ -166,38 +171,26 @@ func (g *Guard) Open() bool { return g == nil || g.opened.Load() }
 // an error.
 func (g *Guard) admit(rpc raft.RPC) bool {
 	if !g.opened.Load() {
-		g.turnAway(rpc)
+		g.turnAway(rpc, errShut)
+		return false
+	}
+	if g.fromDeposedLeader(rpc) {
+		g.turnAway(rpc, errDeposedLeader)
 		return false
 	}
 	g.overhear(rpc)
 	return true
 }
 
-// mayVoteFor reports whether this replica may vote for a candidate with the given log.
-//
-// A joining replica may have the name of an earlier member. A candidate that missed that
-// member's removal still counts its vote, and the new replica's short log would not stop
-// it. No rightful candidate is rejected: it has every committed configuration, and none of
-// its voters is empty.
-func (g *Guard) mayVoteFor(candidate logPosition) bool {
-	if g == nil || !g.joins {
-		return true
-	}
-	empty := g.raft.Load().LastIndex() == 0
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return !empty && candidate.index >= g.told.config
-}
-
 // turnAway rejects a request, after draining its snapshot data if it has any.
-func (g *Guard) turnAway(rpc raft.RPC) {
+func (g *Guard) turnAway(rpc raft.RPC, reason error) {
 	if rpc.Reader == nil {
-		rpc.Respond(nil, errShut)
+		rpc.Respond(nil, reason)
 		return
 	}
 	g.wg.Go(func() {
 		_, _ = io.Copy(io.Discard, rpc.Reader)
-		rpc.Respond(nil, errShut)
+		rpc.Respond(nil, reason)
 	})
 }
 
@@ -302,7 +295,7 @@ func (g *Guard) helloLocked() Hello {
 	_, last := g.own()
 	return Hello{
 		Node: g.node, Life: g.cfg.Life, Founded: last.index > founding, Marks: maps.Clone(g.progress.Marks),
-		Voters: g.progress.Voters, Config: g.progress.Config,
+		Voters: g.progress.Voters, Config: g.progress.Config, LastTerm: last.term, LastIndex: last.index,
 	}
 }
 

@@ -35,6 +35,9 @@ func (g *Guard) run() {
 	began, noted := time.Now(), time.Now()
 	for pause := firstAsk; !g.opened.Load(); {
 		err := g.hear(true)
+		if err == nil {
+			err = g.storeFloor()
+		}
 		switch {
 		case err == nil:
 			g.opened.Store(true)
@@ -240,6 +243,9 @@ func (g *Guard) take(node string, answer *Hello) {
 		return
 	}
 	g.heard[node] = true
+	if last := (logPosition{answer.LastTerm, answer.LastIndex}); g.latestLog.before(last) {
+		g.latestLog = last
+	}
 	delete(g.evidence, node)
 	if m, ok := answer.Marks[g.node]; ok {
 		g.evidence[node] = m
@@ -279,18 +285,22 @@ func (g *Guard) judge(term uint64, last logPosition) error {
 // store persists the members' progress if it has changed. A failure is logged and not
 // retried, because the store rejects all writes after a failed one.
 func (g *Guard) store() {
+	if err := g.persist(); err != nil && g.ctx.Err() == nil {
+		g.log.Warn("failed to store the voters' progress", "error", err)
+	}
+}
+
+func (g *Guard) persist() error {
 	g.mu.Lock()
 	if !g.dirty {
 		g.mu.Unlock()
-		return
+		return nil
 	}
 	g.dirty = false
 	value, err := g.progress.encode()
 	g.mu.Unlock()
-	if err == nil {
-		err = g.cfg.Store.SetMarks(map[string][]byte{g.cfg.Key: value})
+	if err != nil {
+		return err
 	}
-	if err != nil && g.ctx.Err() == nil {
-		g.log.Warn("failed to store the voters' progress", "error", err)
-	}
+	return g.cfg.Store.SetMarks(map[string][]byte{g.cfg.Key: value}) //nolint:wrapcheck // the store's own error
 }

@@ -1,7 +1,6 @@
 package strictraft
 
 import (
-	"errors"
 	"slices"
 	"time"
 
@@ -21,8 +20,6 @@ import (
 
 // commitCheckEvery is how often a withheld configuration is checked for its commit.
 const commitCheckEvery = 5 * time.Millisecond
-
-var errStaleCandidate = errors.New("this replica has no log yet, or the candidate lacks a committed configuration")
 
 // screenCandidate prepares a vote or pre-vote request for the library. If it returns false,
 // it has rejected the request.
@@ -44,7 +41,7 @@ func (t *Transport) screenCandidate(rpc *raft.RPC) bool {
 		return true
 	}
 	if !t.Guard.mayVoteFor(last) {
-		rpc.Respond(nil, errStaleCandidate)
+		rpc.Respond(nil, errBeforeFloor)
 		return false
 	}
 	if voters := VotersOf(r); len(voters) > 0 && !slices.Contains(voters, string(header.ID)) && !UnknownVoter {

@@ -138,6 +138,10 @@ type progressTable struct {
 	Config uint64          `json:"config"`
 	Voters []string        `json:"voters,omitempty"`
 	Marks  map[string]Mark `json:"marks"`
+	// FloorTerm and FloorIndex are the log position at which this replica joined
+	// (log_floor.go). They are 0 for an initial voter.
+	FloorTerm  uint64 `json:"floor_term,omitempty"`
+	FloorIndex uint64 `json:"floor_index,omitempty"`
 }
 
 // tableVersion numbers the layout of a stored table.

@@ -129,6 +129,7 @@ func (t *Transport) Start(r *raft.Raft, snaps raft.SnapshotStore) {
 	}
 	if t.Guard != nil {
 		t.Guard.start(r, snaps)
+		t.feeding.Go(func() { t.postponeElections(r) })
 	}
 	if !BesideLoop {
 		t.Transport.SetHeartbeatHandler(t.beat)
@@ -309,6 +310,9 @@ func (t *Transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, 
 	}
 	if !t.Eligible() {
 		return errIneligible
+	}
+	if !t.Guard.mayCampaign() {
+		return errBeforeFloor
 	}
 	c := t.campaigns(args)
 	err := t.preVote.RequestPreVote(id, target, args, resp)

@@ -1,6 +1,7 @@
 package strictraft
 
 import (
+	"bytes"
 	"fmt"
 
 	"github.com/hashicorp/raft"
@@ -23,6 +24,8 @@ const (
 // Only Raft's main loop votes, so pending needs no lock.
 type Votes struct {
 	raft.StableStore
+	// Transport is the replica's transport.
+	Transport *Transport
 
 	pending uint64
 }
@@ -37,7 +40,13 @@ func (v *Votes) SetUint64(key []byte, value uint64) error {
 }
 
 // Set stores a value. After a vote's candidate it also stores the deferred term.
+//
+// Set refuses the replica's vote for itself while it may not campaign. The transport
+// cannot stop a sole voter, which elects itself without sending a request.
 func (v *Votes) Set(key, value []byte) error {
+	if t := v.Transport; string(key) == keyVoteCandidate && bytes.Equal(value, t.header.Addr) && !t.Guard.mayCampaign() {
+		return errBeforeFloor
+	}
 	if err := v.StableStore.Set(key, value); err != nil || string(key) != keyVoteCandidate {
 		return err //nolint:wrapcheck // the store's own error
 	}

@@ -38,6 +38,7 @@ func (p *Client) Hello(ctx context.Context, node string, group uint32, hello con
 	return consensus.Hello{
 		Node: node, Life: consensus.Life{Folder: reply.GetFolder(), Boot: reply.GetBoot(), Run: reply.GetRun()},
 		Founded: reply.GetFounded(), Marks: marksFromWire(reply.GetMarks()), Voters: reply.GetVoters(), Config: reply.GetConfig(),
+		LastTerm: reply.GetLastTerm(), LastIndex: reply.GetLastIndex(),
 	}, nil
 }
 
@@ -65,6 +66,7 @@ func ServeHello(replicas *replica.Set, registryLog *plain.Group, peer string, bo
 	return proto.Marshal(&edgereelv1.MarkReply{
 		Version: WireVersion, Boot: answer.Life.Boot, Folder: answer.Life.Folder, Run: answer.Life.Run,
 		Founded: answer.Founded, Marks: marksToWire(answer.Marks), Voters: answer.Voters, Config: answer.Config,
+		LastTerm: answer.LastTerm, LastIndex: answer.LastIndex,
 	})
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/placement"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/storage"
 )
 
 func drain(nodes ...string) *edgereelv1.RebalanceGoal { return &edgereelv1.RebalanceGoal{Drain: nodes} }
@@ -27,6 +28,16 @@ func TestMoveAwayAndBack(t *testing.T) {
 		c.wantHeld(map[string]int{"eu2": 1, "us1": 1, "ap1": 1})
 		c.rebalance(&edgereelv1.RebalanceGoal{Drain: []string{"eu2"}, Undrain: []string{"eu1"}})
 		c.wantHeld(map[string]int{"eu1": 1, "us1": 1, "ap1": 1})
+
+		// The log position at which eu2 joined came over the mesh (PROTOCOL 43).
+		c.stop("eu2")
+		cfg := c.configs["eu2"]
+		store, err := storage.Open(storage.Config{Dir: cfg.Data, Cluster: cfg.Cluster, Node: cfg.Node, OnFatal: c.must, Now: time.Now})
+		c.must(err)
+		defer store.Close()
+		if marks, _ := store.Mark("marks/00000001"); !strings.Contains(string(marks), `"floor_term"`) || !strings.Contains(string(marks), `"floor_index"`) {
+			c.Errorf("the replica stored no floor: %s", marks)
+		}
 	})
 }
 
