@@ -53,7 +53,11 @@ func (n *simNode) ask(_ context.Context, node string, hello Hello) (Hello, error
 	if group == nil {
 		return Hello{}, errors.New("not reached")
 	}
-	return group.Hello(hello), nil
+	answer := group.Hello(hello)
+	if n.c.oldHellos {
+		answer.LastTerm, answer.LastIndex = 0, 0
+	}
+	return answer, nil
 }
 
 // isolate cuts a node off, hellos included.

@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -73,13 +74,14 @@ func (c *cluster) neverLead(nodes ...*simNode) {
 // node, the two are a majority of the old configuration, and must not elect a second leader.
 func TestGuard_ReturnedReplicaElectsNoStaleVoter(t *testing.T) {
 	for name, tc := range map[string]struct {
-		filled bool
+		filled, restarted bool
 		// tail is the number of uncommitted entries in the stale voter's log.
 		tail int
 	}{
 		"empty":                {},
 		"partly filled":        {filled: true},
 		"long uncommitted log": {filled: true, tail: 30},
+		"restarted":            {filled: true, restarted: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			guardedCluster(t, 433, true, func(c *cluster, stale *simNode) {
@@ -103,7 +105,17 @@ func TestGuard_ReturnedReplicaElectsNoStaleVoter(t *testing.T) {
 				if got := stale.group.raft.LastIndex(); tc.tail > 0 && got <= leader.group.raft.LastIndex() {
 					c.t.Fatalf("the stale log ends at %d, before the leader's", got)
 				}
+				if tc.restarted {
+					// The replica polls the voters of its old configuration, and reaches only the stale one.
+					c.crash(returned.name, 0)
+					c.isolate(leader.name)
+					c.setNonVoter(returned.name, true)
+					c.restart(returned.name)
+				}
 				c.neverLead(stale, returned)
+				if !returned.group.TakesPart() {
+					c.t.Errorf("the stale voter's record of the former member excluded the new one: %v", returned.fatals())
+				}
 			})
 		})
 	}
@@ -157,5 +169,65 @@ func TestGuard_ReturnedFounderLeadsOnlyAfterCatchingUp(t *testing.T) {
 		c.expel("b")
 		c.expel("c")
 		founder.must(openWallet(wallet.ID{1}))
+	})
+}
+
+// The voters report no log position, so only the leader's first request can set the floor.
+func TestGuard_ReturnedReplicaAmongOlderBuilds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 436)
+		c.guarded, c.oldHellos, c.founders, c.detour = true, true, []string{"a"}, &detour{}
+		founder := c.start()
+		entries := founder.wholeLog()
+		c.admit("b")
+		c.admit("c")
+		c.founders = c.names
+		c.returnEmpty(founder)
+		c.fillPartly(founder, nil) // This waits for the leader to reconnect.
+
+		// The leader's first request finds the log empty, and its second would fill it.
+		var requests atomic.Int64
+		late := func(_, to string) time.Duration {
+			if to == "a" && requests.Add(1) == 2 {
+				return 5 * time.Second
+			}
+			return 0
+		}
+		c.detour.late.Store(&late)
+		c.setNonVoter("a", true)
+		eventually(t, "the leader starts to send its log", time.Second, func() bool { return requests.Load() == 2 })
+		c.fillPartly(founder, entries)
+		c.crash("a", 0)
+		c.isolate("a")
+		c.restart("a")
+		c.neverLead(founder)
+		c.rejoin("a")
+		c.admit("a")
+	})
+}
+
+// The configured voter has left the group, so its log says nothing about the current term.
+func TestGuard_JoiningReplicaPollsCurrentVoters(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 437)
+		c.guarded, c.founders = true, []string{"a"}
+		c.addHost("d")
+		c.start()
+		c.admit("b")
+		c.admit("c")
+		c.agree()
+		c.expel("a")
+		deposed := c.leader("a")
+		entries, term := deposed.wholeLog(), deposed.group.raft.CurrentTerm()
+		if err := deposed.group.GiveAway(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		c.leader(deposed.name)
+		c.join("d")
+		eventually(t, "the empty replica takes part", 10*time.Second, c.nodes["d"].group.TakesPart)
+		if deposed.sendFirstEntries(c.nodes["d"], term, entries) == nil {
+			t.Fatal("the replica acknowledged the entries of a deposed leader")
+		}
+		c.admit("d")
 	})
 }

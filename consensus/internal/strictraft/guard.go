@@ -101,6 +101,10 @@ type Guard struct {
 	cancel  context.CancelFunc
 	wg      sync.WaitGroup
 
+	// persisting is a lock that orders writes to the store. Waiting for a mutex would stop
+	// virtual time.
+	persisting chan struct{}
+
 	mu       sync.Mutex
 	progress progressTable
 	dirty    bool
@@ -134,7 +138,7 @@ func newGuard(cfg GuardConfig, c *Config, refuse func(error)) (*Guard, error) {
 	}
 	g := &Guard{
 		cfg: cfg, node: c.Node, founders: c.Voters, joins: c.Join, log: cfg.Logger, refuse: refuse,
-		wake: make(chan struct{}, 1), greeted: make(chan struct{}, 1), progress: t,
+		wake: make(chan struct{}, 1), greeted: make(chan struct{}, 1), persisting: make(chan struct{}, 1), progress: t,
 		heard: map[string]bool{}, evidence: map[string]Mark{},
 	}
 	if g.log == nil {

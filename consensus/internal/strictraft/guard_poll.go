@@ -36,7 +36,7 @@ func (g *Guard) run() {
 	for pause := firstAsk; !g.opened.Load(); {
 		err := g.hear(true)
 		if err == nil {
-			err = g.storeFloor()
+			err = g.raiseFloor(g.latestLog)
 		}
 		switch {
 		case err == nil:
@@ -150,6 +150,10 @@ func (g *Guard) hear(all bool) error {
 	if err := g.judge(g.own()); err != nil {
 		return err
 	}
+	if g.raft.Load().LastIndex() == 0 {
+		// The floor must come from the current voters, and a response may have named newer ones.
+		others, votes = g.others()
+	}
 	heard := 0
 	for _, v := range others {
 		if g.heard[v] {
@@ -243,11 +247,12 @@ func (g *Guard) take(node string, answer *Hello) {
 		return
 	}
 	g.heard[node] = true
-	if last := (logPosition{answer.LastTerm, answer.LastIndex}); g.latestLog.before(last) {
+	last := logPosition{answer.LastTerm, answer.LastIndex}
+	if g.latestLog.before(last) {
 		g.latestLog = last
 	}
 	delete(g.evidence, node)
-	if m, ok := answer.Marks[g.node]; ok {
+	if m, ok := answer.Marks[g.node]; ok && !g.predatesFloor(last, m) {
 		g.evidence[node] = m
 		g.founded = g.founded || answer.Founded && m.Folder == g.cfg.Life.Folder
 	}
@@ -291,6 +296,8 @@ func (g *Guard) store() {
 }
 
 func (g *Guard) persist() error {
+	g.persisting <- struct{}{}
+	defer func() { <-g.persisting }()
 	g.mu.Lock()
 	if !g.dirty {
 		g.mu.Unlock()

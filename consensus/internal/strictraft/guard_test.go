@@ -12,7 +12,7 @@ import (
 
 // openGuard is one that takes part and remembers nothing yet.
 func openGuard(node string) *Guard {
-	g := &Guard{node: node, wake: make(chan struct{}, 1), progress: progressTable{Marks: map[string]Mark{}}}
+	g := &Guard{node: node, wake: make(chan struct{}, 1), persisting: make(chan struct{}, 1), progress: progressTable{Marks: map[string]Mark{}}}
 	g.opened.Store(true)
 	return g
 }

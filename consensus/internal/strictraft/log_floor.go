@@ -19,24 +19,45 @@ import (
 // votes for no log that ends before the floor, not even its own, and follows no leader of
 // an earlier term. This blocks no valid election, because the entry that gives the new
 // replica its vote comes after the floor.
+//
+// The poll can yield too early a position, because an older build reports none and former
+// voters may pass for current ones. So the leader's first request raises the floor too.
 
 var (
 	errBeforeFloor   = errors.New("the candidate's log ends before the position at which this replica joined")
 	errDeposedLeader = errors.New("the leader's term ended before this replica joined")
 )
 
-// storeFloor persists the floor if this replica is empty.
-func (g *Guard) storeFloor() error {
+// raiseFloor raises and persists the floor if this replica is empty.
+func (g *Guard) raiseFloor(to logPosition) error {
 	if g.raft.Load().LastIndex() > 0 {
 		return nil
 	}
 	g.mu.Lock()
-	if g.progress.floor().before(g.latestLog) {
-		g.progress.FloorTerm, g.progress.FloorIndex = g.latestLog.term, g.latestLog.index
+	if g.progress.floor().before(to) {
+		g.progress.FloorTerm, g.progress.FloorIndex = to.term, to.index
 	}
 	g.dirty = true
 	g.mu.Unlock()
 	return g.persist()
+}
+
+// raiseFloorToLeader must succeed before Raft responds to a request. A leader starts
+// replication at the end of its log, which includes the entry that added this replica, and
+// sends earlier entries only after this replica has rejected that request.
+func (g *Guard) raiseFloorToLeader(req *raft.AppendEntriesRequest) error {
+	if g == nil || req.PrevLogEntry == 0 {
+		return nil
+	}
+	return g.raiseFloor(logPosition{req.PrevLogTerm, req.PrevLogEntry})
+}
+
+// predatesFloor reports whether a voter's log and its record of this replica both end before
+// the floor. The record then describes an earlier member, or this one before it had a vote.
+// Mark.Since cannot show that while this replica replays old configurations, which reset it.
+func (g *Guard) predatesFloor(voter logPosition, m Mark) bool {
+	floor := g.floor()
+	return voter.before(floor) && logPosition{m.LogTerm, m.Index}.before(floor)
 }
 
 func (t *progressTable) floor() logPosition { return logPosition{t.FloorTerm, t.FloorIndex} }
@@ -51,7 +72,7 @@ func (g *Guard) floor() logPosition {
 }
 
 // mayVoteFor reports whether this replica may vote for a candidate with the given log. An
-// empty replica never votes, because peers with an older build give it no floor.
+// empty replica never votes, because its floor may still be too early.
 func (g *Guard) mayVoteFor(candidate logPosition) bool {
 	return g == nil || g.raft.Load().LastIndex() > 0 && !candidate.before(g.floor())
 }

@@ -166,6 +166,10 @@ func (t *Transport) receive() {
 		}
 		switch req := rpc.Command.(type) {
 		case *raft.AppendEntriesRequest:
+			if err := t.Guard.raiseFloorToLeader(req); err != nil {
+				rpc.Respond(nil, err)
+				continue
+			}
 			rpc.Command = t.afterSnapshot(t.portion(capCommitIndex(req)))
 			rpc = t.intercept(rpc, req)
 		case *raft.InstallSnapshotRequest:
