@@ -6,10 +6,11 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/placement"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/gateway"
 )
 
 // Status returns this node's view of the cluster.
-func (s *Service) Status(_ context.Context, req *edgereelv1.StatusRequest) (*edgereelv1.StatusResponse, error) {
+func (s *Service) Status(ctx context.Context, req *edgereelv1.StatusRequest) (*edgereelv1.StatusResponse, error) {
 	res := &edgereelv1.StatusResponse{Cluster: s.Config.Cluster, Node: s.Config.Node, Region: s.Config.Region, Version: s.Build, Held: s.Hold.held()}
 	res.Approvals = config.ApprovalsByName
 	if s.Roster.Registry.State().RequiresTokens() {
@@ -30,11 +31,15 @@ func (s *Service) Status(_ context.Context, req *edgereelv1.StatusRequest) (*edg
 		if r == nil {
 			continue
 		}
+		var load *edgereelv1.ShardLoad
+		if gateway.AuditedOperator(ctx) == "" { // the load counts the wallets of all operators
+			load = s.Load(shard.ID)
+		}
 		st := r.Group.Status()
 		res.Shards = append(res.Shards, &edgereelv1.ShardStatus{
 			Shard: st.Shard, HomeRegion: shard.Home, Leader: st.Leader, Term: st.Term, AppliedIndex: st.AppliedIndex,
 			LastIndex: st.LastIndex, ShardSeq: st.Head.Seq, Lag: st.CommitIndex - min(st.AppliedIndex, st.CommitIndex), Voters: st.Voters,
-			Trouble: s.Roster.Trouble(shard.ID), Load: s.Load(shard.ID),
+			Trouble: s.Roster.Trouble(shard.ID), Load: load,
 		})
 		s.History.Describe(res.Shards[len(res.Shards)-1], r.Journal)
 	}

@@ -28,6 +28,7 @@ func TestMoveAwayAndBack(t *testing.T) {
 		c.wantHeld(map[string]int{"eu2": 1, "us1": 1, "ap1": 1})
 		c.rebalance(&edgereelv1.RebalanceGoal{Drain: []string{"eu2"}, Undrain: []string{"eu1"}})
 		c.wantHeld(map[string]int{"eu1": 1, "us1": 1, "ap1": 1})
+		c.checkLoadIsHiddenFromBrands()
 
 		// The log position at which eu2 joined came over the mesh (PROTOCOL 43).
 		c.stop("eu2")
@@ -38,6 +39,25 @@ func TestMoveAwayAndBack(t *testing.T) {
 		if marks, _ := store.Mark("marks/00000001"); !strings.Contains(string(marks), `"floor_term"`) || !strings.Contains(string(marks), `"floor_index"`) {
 			c.Errorf("the replica stored no floor: %s", marks)
 		}
+	})
+}
+
+// A shard's load counts the wallets of all operators.
+func (c *cluster) checkLoadIsHiddenFromBrands() {
+	issuer, err := c.made.Tokens()
+	c.must(err)
+	limited, err := issuer.Personal("acme", "kim", []string{"auditor"}, 0, time.Hour)
+	c.must(err)
+	c.eventually("only the cluster's staff see the load", func() error {
+		all, errAll := c.admin().Status(c.Context())
+		own, errOwn := c.as(limited).Status(c.Context())
+		if err := errors.Join(errAll, errOwn); err != nil {
+			return err
+		}
+		if a, b := all.GetShards()[0].GetLoad(), own.GetShards()[0].GetLoad(); a == nil || b != nil {
+			return fmt.Errorf("an administrator sees %v, and a brand's auditor sees %v", a, b)
+		}
+		return nil
 	})
 }
 
