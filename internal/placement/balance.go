@@ -36,6 +36,10 @@ func (p *Placement) compareLoad(g *Shard, a, b string) int {
 func (p *Placement) balance() {
 	for _, improves := range []func(from, to load, leads bool) bool{
 		func(from, to load, leads bool) bool { return leads && from.leaders > to.leaders+1 },
+		// Leading costs more than following, so an extra leader goes to the host with fewer replicas.
+		func(from, to load, leads bool) bool {
+			return leads && from.replicas > to.replicas+1 && from.leaders > to.leaders
+		},
 		func(from, to load, leads bool) bool {
 			return from.replicas > to.replicas+1 && (!leads || from.leaders > to.leaders)
 		},

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // Goal is what an administrator asks of a rebalance. The zero value only spreads the load.
@@ -41,7 +42,7 @@ func (pl Planner) Plan(before *Placement, goal Goal) (*Placement, []Move, error)
 	for _, g := range after.Groups() {
 		like := cmp.Or(before.Group(g.ID), &before.Shards[0])
 		if err := pl.chooseVoters(after, after.Group(g.ID), cmp.Or(goal.Replicas, pl.size(*like)), like.Voters); err != nil {
-			return nil, nil, fmt.Errorf("%s %w", GroupName(g.ID), err)
+			return nil, nil, fmt.Errorf("%s %w%s", GroupName(g.ID), err, earlierDrains(after, goal))
 		}
 	}
 	after.balance()
@@ -50,6 +51,20 @@ func (pl Planner) Plan(before *Placement, goal Goal) (*Placement, []Move, error)
 		moves = append(moves, after.movesOf(before.Group(g.ID), g)...)
 	}
 	return after, moves, nil
+}
+
+// earlierDrains returns a note that names the hosts that are drained but not in the goal, or "".
+func earlierDrains(p *Placement, goal Goal) string {
+	var nodes []string
+	for _, h := range p.Hosts {
+		if h.Drained && !slices.Contains(goal.Drain, h.Node) {
+			nodes = append(nodes, h.Node)
+		}
+	}
+	if len(nodes) == 0 {
+		return ""
+	}
+	return " (you can undrain the voters that were drained earlier: " + strings.Join(nodes, ", ") + ")"
 }
 
 // Lacks reports whether a group is short of a voter that a host in the region could provide.

@@ -133,3 +133,20 @@ func TestPlan_Refusals(t *testing.T) {
 		}
 	}
 }
+
+// A cluster that was founded by v0.2.0 has three shards, which two hosts cannot share evenly.
+func TestPlan_LeaderGetsTheSmallerShare(t *testing.T) {
+	after, moves := carryOut(t, founded(3, "a1 b1 c1", "a2 b2 c2"), Goal{})
+	for _, h := range after.Hosts {
+		if l := after.loadOf(h.Node); l.leaders > 0 && l.replicas > 1 || len(moves) != 3 {
+			t.Errorf("%s has %+v after %q", h.Node, l, moves)
+		}
+	}
+}
+
+func TestPlan_RefusalNamesEarlierDrains(t *testing.T) {
+	drained, _ := carryOut(t, founded(3, "a1 b1 c1", "a2"), Goal{Drain: []string{"a2"}})
+	if _, _, err := planner.Plan(drained, Goal{Drain: []string{"a1"}}); err == nil || !strings.Contains(err.Error(), "drained earlier: a2") {
+		t.Errorf("got %v, want the name of the voter that could be undrained", err)
+	}
+}
