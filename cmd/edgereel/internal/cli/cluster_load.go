@@ -114,3 +114,13 @@ func (r *statusReport) completeShards(view discovery.View) {
 	}
 	r.UnseenShards = view.Unseen()
 }
+
+const findMovedShards = "if shards have moved, update the cluster file with `edgereel cluster login`; otherwise run `edgereel doctor`"
+
+// checkComplete returns an error unless the report has the voters of every shard.
+func (r *statusReport) checkComplete() error {
+	if len(r.UnseenShards) > 0 {
+		return fmt.Errorf("the voters of shard %d are unknown, because no replica responded: %s", r.UnseenShards[0], findMovedShards)
+	}
+	return nil
+}

@@ -143,6 +143,19 @@ type retry struct{ err error }
 func (r *retry) Error() string { return r.err.Error() }
 func (r *retry) Unwrap() error { return r.err }
 
+// timedOut is the error of a wait that ran out of time. last is the last step's error, or nil.
+type timedOut struct{ last error }
+
+func (t *timedOut) Error() string {
+	const text = "timed out; run the command again to continue"
+	if t.last == nil {
+		return text
+	}
+	return text + ": " + t.last.Error()
+}
+
+func (t *timedOut) Unwrap() error { return errors.Join(t.last, context.DeadlineExceeded) }
+
 // until calls h.step repeatedly. It stops when the callback reports completion, a
 // non-retryable error occurs, or ctx expires.
 func (h *changer) until(ctx context.Context, do func(n *client.NodeCaller) (done bool, err error)) error {
@@ -169,12 +182,16 @@ func (h *changer) pause(ctx context.Context, err error) error {
 	case errors.Is(err, voters.ErrCatchingUp):
 		err = nil // AddVoter has printed the progress
 	case errors.As(err, &again):
-		h.tell("waiting: %v", err)
+		hint := ""
+		if call, ok := errors.AsType[*client.Error](err); ok && call.Code == "not_activated" { // waiting alone may never help
+			hint = "\n  " + call.Hint
+		}
+		h.tell("waiting: %v%s", err, hint)
 	case err != nil:
 		return err
 	}
 	if !wait.For(ctx, stepEvery) {
-		return fmt.Errorf("timed out; run the command again to continue: %w", errors.Join(err, context.DeadlineExceeded))
+		return &timedOut{err}
 	}
 	return nil
 }
@@ -295,8 +312,8 @@ removal is rejected if too few of the remaining voters are up to form a quorum. 
 waits while the node is running and has the only copy of a journal segment.
 
 The node does not have to be running, so this also works after a lost disk or an
-abandoned join. If a group in which the node does not vote is unreachable, the
-command prints a warning and continues.
+abandoned join. If a group in which the node does not vote has no leader, the
+command prints a warning and continues. One replica of each shard must respond.
 
 Exit codes: 0 removed, 1 rejected or timed out (run it again), 2 usage.
 
@@ -314,7 +331,14 @@ func (d *clusterDecommission) Run(ctx context.Context, std *streams) error {
 	defer done()
 	ctx, cancel := context.WithTimeout(ctx, d.Within)
 	defer cancel()
+	return d.remove(ctx, std, h)
+}
+
+func (d *clusterDecommission) remove(ctx context.Context, std *streams, h *changer) error {
 	status, err := h.status(ctx)
+	if err == nil {
+		err = status.checkComplete()
+	}
 	if err != nil {
 		return err
 	}
@@ -489,6 +513,9 @@ func (j *clusterJoin) mark(status *statusReport) (node string, groups []uint32, 
 			node, groupName(votes[0]), node)
 	}
 	if j.placed != nil {
+		if err := status.checkComplete(); err != nil { // the check above may have missed a vote
+			return "", nil, err
+		}
 		if groups, err = j.placedGroups(node); err == nil {
 			_, err = config.Join(j.Config, nil, true)
 		}

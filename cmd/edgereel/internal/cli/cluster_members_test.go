@@ -175,3 +175,15 @@ func TestChanger_AsksSilentNodesLast(t *testing.T) {
 		t.Errorf("it asks %v", got)
 	}
 }
+
+// Shard 4 has moved to voters that the cluster file does not list, and c may be one of them.
+func TestDecommission_NeedsTheVotersOfEveryShard(t *testing.T) {
+	(&slowNode{shardIDs: []uint32{1, 2, 3, 4}}).says(t, func(h *changer) error {
+		var out strings.Builder
+		err := (&clusterDecommission{Node: "c"}).remove(t.Context(), &streams{out: &out}, h)
+		if err == nil || !strings.Contains(err.Error(), "edgereel cluster login") {
+			t.Errorf("got the error %v and the output %q", err, &out)
+		}
+		return nil
+	})
+}

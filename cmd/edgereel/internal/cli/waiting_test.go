@@ -28,15 +28,21 @@ type slowNode struct {
 	elected time.Time
 	steps   atomic.Uint64
 	drained atomic.Value
+
+	statusErr error
+	shardIDs  []uint32
 }
 
 func (n *slowNode) Status(ctx context.Context, _ *edgereelv1.StatusRequest) (*edgereelv1.StatusResponse, error) {
+	if n.statusErr != nil {
+		return nil, n.statusErr
+	}
 	if n.mute {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
 	return &edgereelv1.StatusResponse{
-		Node: "a", Registry: &edgereelv1.RegistryStatus{Leader: "b"},
+		Node: "a", ShardIds: n.shardIDs, Registry: &edgereelv1.RegistryStatus{Leader: "b"},
 		Shards: []*edgereelv1.ShardStatus{{Shard: 1, Leader: "b"}, {Shard: 2, Leader: "a"}, {Shard: 3, Leader: "b"}},
 	}, nil
 }
@@ -129,4 +135,19 @@ func TestReplace_SaysWhatItWaitsFor(t *testing.T) {
 			t.Errorf("it says %q", said)
 		}
 	})
+}
+
+func TestPause_SaysHowToActivate(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	var said, final strings.Builder
+	h := &changer{err: &said}
+	err := h.pause(ctx, &retry{&client.Error{Effect: client.NotAppliedRetryable, Code: "not_activated", Hint: "Activate."}})
+	if !strings.Contains(said.String(), "Activate.") {
+		t.Errorf("the progress has no hint: %s", &said)
+	}
+	report(&final, err, "", false)
+	if want := "edgereel: not_applied_retryable: timed out; run the command again to continue: not_activated\n  Activate.\n"; final.String() != want {
+		t.Errorf("the error is %q, want %q", &final, want)
+	}
 }
