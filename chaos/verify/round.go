@@ -18,12 +18,16 @@ import (
 // ErrNoRound means that none of the journals that were read contains the round.
 var ErrNoRound = errors.New("no such round")
 
+// ErrShardUnread means that the round may be in a shard of which no replica responded.
+var ErrShardUnread = errors.New("the search is incomplete")
+
 // Round extracts a game round from the journals, in a form that can be replayed
 // offline. It reads each shard from the most advanced replica that responds. The
 // server seed in the result is empty if the round's session is still open.
 //
 // Round scans entire journals, so it suits a single disputed round, not bulk export.
-// It returns ErrNoRound if the round is not found, and ErrNoNode if no node responds.
+// It returns ErrNoRound if no shard has the round, ErrShardUnread if it could not read them
+// all, and ErrNoNode if no node responds.
 func Round(ctx context.Context, cfg Config, ref string) (*record.Round, error) {
 	want, err := wallet.ParseRef(ref)
 	if err != nil {
@@ -33,7 +37,8 @@ func Round(ctx context.Context, cfg Config, ref string) (*record.Round, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, shard := range shardsOf(replicas) {
+	held := shardsOf(replicas)
+	for _, shard := range held {
 		at := slices.MaxFunc(replicas, func(a, b *replica) int {
 			return cmp.Compare(a.heads[shard].GetShardSeq(), b.heads[shard].GetShardSeq())
 		})
@@ -55,6 +60,13 @@ func Round(ctx context.Context, cfg Config, ref string) (*record.Round, error) {
 		}
 		if len(x.round.Steps) > 0 {
 			return &x.round, nil
+		}
+	}
+	for _, r := range replicas {
+		for _, shard := range r.others {
+			if !slices.Contains(held, shard) {
+				return nil, fmt.Errorf("%w: no replica of shard %d responded", ErrShardUnread, shard)
+			}
 		}
 	}
 	return nil, fmt.Errorf("%w: %s is in no journal of %d nodes", ErrNoRound, ref, len(replicas))

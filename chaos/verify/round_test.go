@@ -1,12 +1,14 @@
 package verify
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"testing"
 	"time"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/record"
@@ -247,5 +249,19 @@ func TestSeedOrder_AnotherSeed(t *testing.T) {
 		if last == nil || last.committed != 0 || (last.fault != "") != tc.fault || seeds.late != 1 {
 			t.Errorf("%s: %+v of %+v", name, last, seeds)
 		}
+	}
+}
+
+// drainedNode has given its shard to another voter.
+type drainedNode struct{ Node }
+
+func (drainedNode) GetShards(context.Context) (*edgereelv1.GetShardsResponse, error) {
+	return &edgereelv1.GetShardsResponse{OtherShards: []uint32{1}}, nil
+}
+
+func TestRound_MovedShardIsNoProofOfAbsence(t *testing.T) {
+	_, err := Round(t.Context(), Config{Copies: []Node{drainedNode{}}}, "0cb30b8a8b7d663d33639ba1b41011ae-41")
+	if !errors.Is(err, ErrShardUnread) {
+		t.Errorf("got %v, want %v", err, ErrShardUnread)
 	}
 }

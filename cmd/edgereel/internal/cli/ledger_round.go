@@ -27,7 +27,7 @@ request and outcome of every step, and the seed if the session is closed. With
 
 The command scans whole journals. Use it for a disputed round, not for bulk export.
 
-Exit codes: 0 found, 10 not in any journal, 1 cluster unreachable.
+Exit codes: 0 found, 10 not in any journal, 1 a shard is unreachable.
 
 Examples:
   edgereel ledger round 0cb30b8a8b7d663d33639ba1b41011ae-41
@@ -57,7 +57,11 @@ func (r reachFlags) export(ctx context.Context, ref string) (*record.Round, erro
 	}
 	defer closeClient(c)
 	cfg := verify.Config{Client: c, Nodes: file.NodeNames(), Token: file.OperatorToken, CatchUp: 10 * time.Second}
-	return verify.Round(ctx, cfg, ref)
+	round, err := verify.Round(ctx, cfg, ref)
+	if errors.Is(err, verify.ErrShardUnread) {
+		return nil, fmt.Errorf("%w: %s", err, findMovedShards)
+	}
+	return round, err
 }
 
 func printRound(out io.Writer, r *record.Round) error {
