@@ -65,6 +65,10 @@ func (h *changer) markEdges(ctx context.Context, nodes []clusterfile.Node) error
 		}
 		return err
 	})
+	if client.CodeOf(err) == "wrong_role" { // v0.2.0 gives its status only to auditors
+		h.tell("warning: this token cannot read which nodes are edges, so commands may send it to one; run `edgereel cluster login` again after the upgrade")
+		return nil
+	}
 	view := discovery.View{status}
 	complete := len(hosts) > 0 || len(view.Shards()) == len(view.Heads())
 	for i, n := range nodes {
