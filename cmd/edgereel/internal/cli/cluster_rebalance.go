@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -92,7 +93,7 @@ func (c *clusterRebalance) start(ctx context.Context, h *changer) (*rebalanceRep
 	defer cancel()
 	now, err := askAny(ctx, h, (*client.NodeCaller).GetPlacement, &edgereelv1.GetPlacementRequest{})
 	if err != nil {
-		return nil, err
+		return nil, withRebalanceHint(err)
 	}
 	report := newProgressReport(now)
 	goal, given := c.goal()
@@ -126,6 +127,20 @@ func (c *clusterRebalance) start(ctx context.Context, h *changer) (*rebalanceRep
 	return report, err
 }
 
+// withRebalanceHint replaces the hint of a rejected GetPlacement call with what the whole
+// command needs.
+func withRebalanceHint(err error) error {
+	if call, ok := errors.AsType[*client.Error](err); ok {
+		switch call.Code {
+		case "unknown_procedure":
+			call.Hint = "Upgrade every node, then run edgereel cluster activate."
+		case "wrong_role":
+			call.Hint = "Planning, starting or canceling a rebalance needs the admin role."
+		}
+	}
+	return err
+}
+
 // follow prints the progress of a plan until it ends.
 func (c *clusterRebalance) follow(ctx context.Context, h *changer, started *rebalanceReport) (report *rebalanceReport, err error) {
 	err = h.until(ctx, func(n *client.NodeCaller) (bool, error) {
@@ -146,6 +161,9 @@ func (c *clusterRebalance) follow(ctx context.Context, h *changer, started *reba
 		}
 		return false, nil
 	})
+	if late, ok := errors.AsType[*timedOut](err); ok { // it advises repeating the command, but a goal would be refused now
+		err = cmp.Or(late.last, errors.New("stopped waiting"))
+	}
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("the moves continue, and `edgereel cluster rebalance` follows them: %w", err)

@@ -100,8 +100,11 @@ func (r *rebalanceReport) print(out io.Writer) error {
 	}
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "NODE\tREGION\tSHARDS\tHOME_SHARDS\tREGISTRY")
-	var empty []string
+	var drained, empty []string
 	for _, h := range r.Hosts {
+		if h.Drained {
+			drained = append(drained, h.Node)
+		}
 		role := "copy"
 		if h.Registry {
 			role = "voter"
@@ -109,6 +112,9 @@ func (r *rebalanceReport) print(out io.Writer) error {
 			empty = append(empty, h.Node)
 		}
 		fmt.Fprintf(table, "%s\t%s\t%d\t%d\t%s\n", h.Node, h.Region, len(h.Shards), len(h.HomeShards), role)
+	}
+	if len(drained) > 0 && r.State != rebalanceFinished {
+		fmt.Fprintf(table, "\nPlans keep shards off drained voters until you name them with --undrain: %s\n", strings.Join(drained, ", "))
 	}
 	fmt.Fprintf(table, "\n%s\n", summary)
 	if len(empty) > 0 {
