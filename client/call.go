@@ -125,6 +125,8 @@ type progress struct {
 	left []int
 	late bool
 	last failure
+	// cause is the latest rejection other than not_here, which only points to other nodes.
+	cause failure
 }
 
 // unsure reports whether an earlier attempt may still commit.
@@ -226,6 +228,9 @@ func (h *handle) judge(op operation, p *progress) *Error {
 		return nil
 	}
 	p.refusals++
+	if code != codeNotHere {
+		p.cause = p.last
+	}
 	switch {
 	case code == codeTooFast: // a rule of the jurisdiction, which every node applies
 		p.refusals, p.since = 0, h.c.cfg.Now().Add(time.Duration(p.last.detail.GetRetryAfterMs())*time.Millisecond)
@@ -419,6 +424,9 @@ func (h *handle) wait(ctx context.Context, p *progress) {
 func (p *progress) giveUp(ctx context.Context, op operation) *Error {
 	if p.last.err == nil {
 		p.last = classify(context.Cause(ctx)) // nothing was sent
+	}
+	if p.last.detail.GetCode() == codeNotHere && p.cause.err != nil {
+		p.last = p.cause
 	}
 	effect := NotAppliedRetryable
 	if p.unsure() && !op.read {

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 )
@@ -335,4 +336,22 @@ func TestSetOperator_IsNotOnItsWayTwice(t *testing.T) {
 		}
 		sameAttempts(t, b.attempts("set_operator"), 1)
 	})
+}
+
+// An edge only points to other nodes, which must not hide the reason that a voter gave.
+func TestCall_ReportsTheCauseRatherThanNotHere(t *testing.T) {
+	for _, first := range []string{"not_activated", "not_here"} {
+		script := func(s *seen) action {
+			if s.number == 1 {
+				return action{err: api.Refuse(first, "the first response")}
+			}
+			return action{err: api.RefuseFor(time.Hour, "not_here", "this node does not vote")}
+		}
+		inBubble(t, script, func(t *testing.T, c *client.Client, _ *bank, _ network) {
+			p := c.Player("token", "w")
+			if _, err := p.Play(t.Context(), step(1)); client.CodeOf(err) != first || p.Stats().Attempts < 2 {
+				t.Errorf("got %v after %d attempts, want %s", err, p.Stats().Attempts, first)
+			}
+		})
+	}
 }
