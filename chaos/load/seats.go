@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"golang.org/x/sync/errgroup"
+
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 )
@@ -18,6 +20,8 @@ type OpenConfig struct {
 	TTLSeconds  int64
 	// Name is the prefix of the player names. The default is "load".
 	Name string
+	// Concurrency is the number of wallets that are opened at once. The default is 1.
+	Concurrency int
 }
 
 // OpenSeats opens and funds wallets for the given number of test players, spread over
@@ -25,40 +29,61 @@ type OpenConfig struct {
 // that an earlier run opened for these names are reused.
 func OpenSeats(ctx context.Context, c *client.Client, operatorToken string, count int, cfg OpenConfig) ([]Seat, error) {
 	operator := c.Operator(operatorToken)
-	name := cmp.Or(cfg.Name, "load")
-	var seats []Seat
-	for len(seats) < count {
-		i := len(seats)
-		home := i % len(cfg.HomeRegions)
-		seat := Seat{Player: fmt.Sprintf("%s-%d", name, i+1)}
-		opened, err := operator.OpenWallet(ctx, &edgereelv1.OpenWalletRequest{
-			Player: seat.Player, Currency: cfg.Currency, HomeRegion: cfg.HomeRegions[home],
-		})
-		if client.CodeOf(err) == "unknown_region" && len(cfg.HomeRegions) > 1 { // the region has nodes but no shard
-			cfg.HomeRegions = slices.Concat(cfg.HomeRegions[:home], cfg.HomeRegions[home+1:])
-			continue
-		}
-		if err != nil {
-			return nil, fmt.Errorf("open a wallet for %s: %w", seat.Player, err)
-		}
-		seat.Wallet = opened.GetWallet().GetWallet()
-		key, err := c.NewKey()
-		if err != nil {
+	seats := make([]Seat, max(count, 0))
+	// The first wallet of each region shows whether the region has a shard.
+	first := 0
+	for first < min(count, len(cfg.HomeRegions)) {
+		var err error
+		switch seats[first], err = openSeat(ctx, c, operator, first, cfg); {
+		case client.CodeOf(err) == "unknown_region" && len(cfg.HomeRegions) > 1:
+			cfg.HomeRegions = slices.Concat(cfg.HomeRegions[:first], cfg.HomeRegions[first+1:])
+		case err != nil:
 			return nil, err
+		default:
+			first++
 		}
-		if err := Deposit(ctx, operator, seat.Wallet, key, cfg.Currency, cfg.AmountMinor); err != nil {
-			return nil, fmt.Errorf("fund the wallet of %s: %w", seat.Player, err)
-		}
-		issued, err := operator.IssuePlayerToken(ctx, &edgereelv1.IssuePlayerTokenRequest{
-			Player: seat.Player, Wallet: seat.Wallet, TtlSeconds: cfg.TTLSeconds,
+	}
+	work, ctx := errgroup.WithContext(ctx)
+	workers := max(cfg.Concurrency, 1)
+	for worker := range workers {
+		work.Go(func() (err error) {
+			operator := c.Operator(operatorToken)
+			for i := first + worker; i < count && err == nil; i += workers {
+				seats[i], err = openSeat(ctx, c, operator, i, cfg)
+			}
+			return err
 		})
-		if err != nil {
-			return nil, fmt.Errorf("issue a token for %s: %w", seat.Player, err)
-		}
-		seat.Token = issued.GetToken()
-		seats = append(seats, seat)
+	}
+	if err := work.Wait(); err != nil {
+		return nil, err
 	}
 	return seats, nil
+}
+
+func openSeat(ctx context.Context, c *client.Client, operator *client.Operator, i int, cfg OpenConfig) (Seat, error) {
+	seat := Seat{Player: fmt.Sprintf("%s-%d", cmp.Or(cfg.Name, "load"), i+1)}
+	opened, err := operator.OpenWallet(ctx, &edgereelv1.OpenWalletRequest{
+		Player: seat.Player, Currency: cfg.Currency, HomeRegion: cfg.HomeRegions[i%len(cfg.HomeRegions)],
+	})
+	if err != nil {
+		return Seat{}, fmt.Errorf("open a wallet for %s: %w", seat.Player, err)
+	}
+	seat.Wallet = opened.GetWallet().GetWallet()
+	key, err := c.NewKey()
+	if err != nil {
+		return Seat{}, err
+	}
+	if err := Deposit(ctx, operator, seat.Wallet, key, cfg.Currency, cfg.AmountMinor); err != nil {
+		return Seat{}, fmt.Errorf("fund the wallet of %s: %w", seat.Player, err)
+	}
+	issued, err := operator.IssuePlayerToken(ctx, &edgereelv1.IssuePlayerTokenRequest{
+		Player: seat.Player, Wallet: seat.Wallet, TtlSeconds: cfg.TTLSeconds,
+	})
+	if err != nil {
+		return Seat{}, fmt.Errorf("issue a token for %s: %w", seat.Player, err)
+	}
+	seat.Token = issued.GetToken()
+	return seat, nil
 }
 
 // Deposit credits a wallet, using key as the idempotency key.

@@ -62,7 +62,7 @@ func seatPlayers(t *testing.T, c *sim.Cluster, name string, nearest *sim.Member)
 	t.Cleanup(func() { _ = conn.Close() })
 	c.Network().SetLink(name, nearest.Name, simnet.Path{Delay: time.Millisecond})
 	seats, err := load.OpenSeats(ctx, conn, c.OperatorToken(), 32, load.OpenConfig{
-		Name: name, Currency: "EUR", HomeRegions: []string{c.Members()[0].Region}, AmountMinor: 1_000_000, TTLSeconds: 3600,
+		Name: name, Currency: "EUR", HomeRegions: []string{c.Members()[0].Region}, AmountMinor: 1_000_000, TTLSeconds: 3600, Concurrency: 4,
 	})
 	noError(t, err)
 	sessions := make([]*client.Session, len(seats))

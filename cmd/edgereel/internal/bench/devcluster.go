@@ -163,7 +163,7 @@ const (
 // seats opens wallets for players, spread over the regions.
 func (p *processes) seats(ctx context.Context, players int) ([]load.Seat, error) {
 	p.cfg.Progress(fmt.Sprintf("opening %d wallets", players))
-	open := load.OpenConfig{Currency: benchCurrency, AmountMinor: benchFunds, TTLSeconds: benchTokenTTL}
+	open := load.OpenConfig{Currency: benchCurrency, AmountMinor: benchFunds, TTLSeconds: benchTokenTTL, Concurrency: 32}
 	for _, n := range p.file.Nodes {
 		open.HomeRegions = append(open.HomeRegions, n.Region)
 	}

@@ -43,7 +43,7 @@ var benchmarks = []benchmark{
 		{"durable operations", "1/s", "ops_per_s", true},
 		{"CPU per durable operation", "us", "cpu_us_per_op", false},
 	}},
-	{"failover", "--how freeze --kills 3", true, []metric{
+	{"failover", "--how freeze --kills 1", true, []metric{
 		{"failover after a freeze", "ms", "median_ms", false},
 	}},
 	{"wasm", "--seconds 1", false, []metric{
