@@ -1611,7 +1611,7 @@ type ShardStatus struct {
 	Lost []*SequenceRange `protobuf:"bytes,12,rep,name=lost,proto3" json:"lost,omitempty"`
 	// Lost operations that an administrator has written off. They do not count as missing.
 	WrittenOff []*SequenceRange `protobuf:"bytes,13,rep,name=written_off,json=writtenOff,proto3" json:"written_off,omitempty"`
-	// Absent if the responding node runs v0.2.0 or older, or has just opened the replica.
+	// Absent for a brand's auditor, or if the node runs v0.2.0 or older or has just opened the replica.
 	Load          *ShardLoad `protobuf:"bytes,20,opt,name=load,proto3" json:"load,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
