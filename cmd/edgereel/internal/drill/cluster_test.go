@@ -185,7 +185,19 @@ func (c *cluster) wantExcluded(player, wallet string) {
 		c.t.Errorf("the wallet of %s has the block %v", player, block)
 	}
 	for _, currency := range []string{"USD", "GBP", "JPY", "CHF", "SEK"} { // their claims are in different shards
-		_, err := c.OpenWallet(c.t.Context(), &edgereelv1.OpenWalletRequest{Player: player, Currency: currency, HomeRegion: "eu"})
+		// After one attempt with an unknown outcome, a call can no longer end with this
+		// refusal, because the block could be lifted. A new call can.
+		var err error
+		for range 12 {
+			ctx, cancel := context.WithTimeout(c.t.Context(), 5*time.Second)
+			_, err = c.OpenWallet(ctx, &edgereelv1.OpenWalletRequest{Player: player, Currency: currency, HomeRegion: "eu"})
+			cancel()
+			failed, ok := errors.AsType[*client.Error](err)
+			if !ok || failed.Effect == client.NotApplied {
+				break
+			}
+			c.t.Logf("calling again after %d attempts: %v", failed.Attempts, err)
+		}
 		if !strings.Contains(fmt.Sprint(err), "player_blocked") {
 			c.t.Errorf("a new %s wallet for %s: %v", currency, player, err)
 		}
