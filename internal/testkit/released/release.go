@@ -28,6 +28,7 @@ type Release struct {
 var (
 	V010 = Release{Version: "0.1.0", Commit: "d713114"}
 	V020 = Release{Version: "0.2.0", Commit: "d6449d9"}
+	V030 = Release{Version: "0.3.0", Commit: "abb33be7"}
 	All  = []Release{V010, V020}
 )
 
