@@ -1,6 +1,16 @@
 # Functions that .ci/run and .ci/long share. Each of them defines the array STEPS and
 # the function run_step, and then calls main.
 
+install_toolchains() {
+	sdk/install.sh all
+	sdk/install.sh newest client
+	deploy/prometheus/install.sh
+	deploy/vault/install.sh
+	internal/testkit/servers/install.sh
+	deploy/helm/install.sh
+	deploy/image/install.sh
+}
+
 # in_memory puts the tests' temporary files in /dev/shm until the step ends, if the
 # machine has plenty of memory. The tests then do not wait for a disk. The compiler, the
 # linker and the tests also collect garbage less often.
@@ -51,44 +61,125 @@ go_test() {
 # false reports in crypto/ecdsa's cache.
 race_test() { go_test -race -cpu 1 -parallel 1 "$@" | grep --line-buffered -vE '^(=== |PASS$| *--- PASS: )'; }
 
-# main runs the named steps, or all of them, and continues after a failure.
+# simulate KIND SECONDS SEED runs simulations of one kind, with seeds derived from SEED,
+# until they have used SECONDS of CPU time. A busy machine therefore tests as much as an
+# idle one. A simulation that fails prints the command that repeats it.
+simulate() (
+	local flags scratch seed=$3 failed=0
+	case $1 in
+	nodes) flags=(--virtual 40m) ;;
+	shards) flags=(--stack shards --virtual 1h) ;;
+	runs) flags=(--stack shards --runs 100 --virtual 8s) ;;
+	esac
+	scratch=$(mktemp -d)
+	trap "rm -rf '$scratch'" EXIT
+	go build -o "$scratch/" ./cmd/edgereel-chaos || return
+	while [ $failed = 0 ]; do
+		"$scratch/edgereel-chaos" sim --json --parallel 1 --seed "$seed" "${flags[@]}" >>"$scratch/results" || failed=1
+		awk -F '"cpu_s":' -v budget="$2" '/"stack":/ {spent += $2} END {exit spent >= budget}' "$scratch/results" || break
+		seed=$((seed + 27)) # the layout of the cluster depends on seed / 8
+	done
+	.ci/simulated "$1" "$scratch/results" && return $failed
+)
+
+# simulations SECONDS SEED runs every kind of simulation at the same time.
+simulations() {
+	local kind pid pids=() failed=0
+	for kind in nodes shards runs; do
+		simulate $kind "$@" &
+		pids+=($!)
+	done
+	for pid in "${pids[@]}"; do
+		wait "$pid" || failed=1
+	done
+	return $failed
+}
+
+# progress_file prints the name of the file that lists the steps which have passed. The
+# name depends on the source, the settings and the arguments, so that a result is never
+# taken for that of another run.
+progress_file() {
+	local key
+	key=$({
+		echo "$@"
+		env | { grep '^EDGEREEL_' || true; } | sort
+		git rev-parse 'HEAD^{tree}'
+		git diff --binary HEAD
+		git ls-files -z --others --exclude-standard | xargs -0 -r sha256sum --
+	} | sha256sum)
+	git rev-parse --git-path "edgereel-steps-${key:0:16}"
+}
+
+# print_results prints a line for each of main's steps.
+print_results() {
+	local name
+	echo "== results"
+	for name in "${chosen[@]}"; do
+		printf '   %-20s %s\n' "$name" "${results[$name]:-not run}"
+	done
+}
+
+# main runs the named steps, or all of them, and continues after a failure. If RESUME is
+# set, it skips the steps that passed in an interrupted or failed run of the same command.
 main() {
-	local chosen=("$@") failed=() name number=0 began status
-	if [ "${1:-}" = --list ]; then
-		printf '%s\n' "${STEPS[@]}"
-		return
-	fi
+	local chosen=() failed=() name number=0 began status seconds fresh= progress=/dev/null
+	local -A results=()
+	for name in "$@"; do
+		case $name in
+		--list) printf '%s\n' "${STEPS[@]}" && return ;;
+		-h | --help) sed -n '1d; /^#/!q; s/^# \?//p' ".ci/${0##*/}" && return ;;
+		--fresh) fresh=1 ;;
+		*)
+			if [[ " ${STEPS[*]} " != *" $name "* ]]; then
+				echo "no step named $name; there are: ${STEPS[*]}" >&2
+				exit 2
+			fi
+			chosen+=("$name")
+			;;
+		esac
+	done
 	if [ ${#chosen[@]} -eq 0 ]; then
 		chosen=("${STEPS[@]}")
 	fi
-	for name in "${chosen[@]}"; do
-		if [[ " ${STEPS[*]} " != *" $name "* ]]; then
-			echo "no step named $name; there are: ${STEPS[*]}" >&2
-			exit 2
-		fi
-	done
+	if [ -n "${RESUME:-}" ]; then
+		progress=$(progress_file "${chosen[@]}")
+		[ -z "$fresh" ] || rm -f "$progress"
+		touch "$progress"
+	fi
+	while read -r name seconds; do
+		results[$name]="ok, $seconds s, in an earlier run"
+	done <"$progress"
+	trap 'print_results; echo "== interrupted${RESUME:+; repeat the command to continue}"; exit 130' INT TERM
 	for name in "${chosen[@]}"; do
 		number=$((number + 1))
 		began=$SECONDS
 		echo "== $number/${#chosen[@]} $name"
-		# Inside a condition, bash would ignore the errors of the step.
-		set +e
-		(
+		if [ -z "${results[$name]:-}" ]; then
+			results[$name]=interrupted
+			# Inside a condition, bash would ignore the errors of the step.
+			set +e
+			(
+				set -e
+				run_step "$name"
+			) 2>&1
+			status=$?
 			set -e
-			run_step "$name"
-		) 2>&1
-		status=$?
-		set -e
-		if [ $status -eq 0 ]; then
-			echo "-- $name: ok, $((SECONDS - began)) s"
-		else
-			echo "-- $name: FAILED with $status, $((SECONDS - began)) s"
-			failed+=("$name")
+			seconds=$((SECONDS - began))
+			if [ $status -eq 0 ]; then
+				results[$name]="ok, $seconds s"
+				echo "$name $seconds" >>"$progress"
+			else
+				results[$name]="FAILED with $status, $seconds s"
+				failed+=("$name")
+			fi
 		fi
+		echo "-- $name: ${results[$name]}"
 	done
+	print_results
 	if [ ${#failed[@]} -gt 0 ]; then
 		echo "== FAILED: ${failed[*]}; $SECONDS s in all"
 		exit 1
 	fi
+	[ -z "${RESUME:-}" ] || rm "$progress"
 	echo "== all ${#chosen[@]} steps passed; $SECONDS s in all"
 }

@@ -16,7 +16,7 @@ concurrency:
 jobs:
   checks:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60 # allows for cold caches
+    timeout-minutes: 90 # allows for cold caches
     container:
       image: golang:1.26-bookworm
       # The tests create network namespaces and mounts, and need an init that reaps

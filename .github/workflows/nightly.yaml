@@ -33,7 +33,7 @@ jobs:
       matrix:
         step: ${{ fromJSON(needs.list.outputs.names) }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 45 # allows for cold caches
+    timeout-minutes: 60 # allows for cold caches
     container:
       image: golang:1.26.8-bookworm # tools/simdet patches this version of Go
       options: --privileged --init --shm-size 8g # see ci.yaml

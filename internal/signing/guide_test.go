@@ -18,7 +18,7 @@ func TestGuideExample_Node(t *testing.T) {
 	runExample(t, "js", "sign.mjs", "node", "--version")
 }
 
-// The step "signing" of .ci/long installs these interpreters.
+// The step "other" of .ci/long installs these interpreters.
 func TestLong_GuideExamples(t *testing.T) {
 	tier.Long(t)
 	t.Run("python", func(t *testing.T) { runExample(t, "python", "sign.py", "python3", "-c", "import jwt, cryptography") })
