@@ -298,7 +298,7 @@ func TestChaos_Pipeline(t *testing.T) { histories(t, distant, 21, 22) }
 // TestChaos_LongHistory is the same with many more seeds.
 func TestChaos_LongHistory(t *testing.T) {
 	tier.Long(t)
-	for s := range uint64(24) {
+	for s := range tier.Soak[uint64](6, 24) {
 		histories(t, hostile, 100+s)
 		histories(t, distant, 200+s)
 	}

@@ -254,7 +254,7 @@ func TestGames_SimulatedReturn(t *testing.T) {
 
 func TestLong_SimulatedReturn(t *testing.T) {
 	tier.Long(t)
-	simulatedReturn(t, 10_000_000)
+	simulatedReturn(t, tier.Soak(2_000_000, 10_000_000))
 }
 
 // simulatedReturn plays rounds of every mode, fewer of those with many steps.

@@ -21,7 +21,7 @@ import (
 // others go on without it for longer than their logs reach back. The node starts, and soon
 // serves the same as they do.
 func TestNode_FlippedByte(t *testing.T) {
-	tier.Long(t)
+	tier.CI(t)
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts a node for each kind of file")

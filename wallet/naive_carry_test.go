@@ -16,7 +16,7 @@ func TestShard_NaiveCarry(t *testing.T) { carryRuns(t, 1, 30, 4000) }
 
 func TestLongNaiveCarry(t *testing.T) {
 	tier.Long(t)
-	carryRuns(t, 4, 600, 60_000)
+	carryRuns(t, tier.Soak[uint64](1, 4), 600, 60_000)
 }
 
 func carryRuns(t *testing.T, runs uint64, wallets, turns int) {

@@ -16,10 +16,10 @@ import (
 
 func TestShard_Naive(t *testing.T) { naiveRuns(t, 12, 2000) }
 
-// TestShard_NaiveLong does so for some minutes.
+// TestShard_NaiveLong does so with more and longer runs.
 func TestShard_NaiveLong(t *testing.T) {
 	tier.Long(t)
-	naiveRuns(t, 100, 8000)
+	naiveRuns(t, tier.Soak[uint64](15, 100), 8000)
 }
 
 // TestShard_NaiveSharedIDs has thousands of wallets of two brands use the same few transaction

@@ -16,7 +16,7 @@ func TestShard_NaivePromotions(t *testing.T) { promotionRuns(t, 6) }
 
 func TestLongNaivePromotions(t *testing.T) {
 	tier.Long(t)
-	promotionRuns(t, 200)
+	promotionRuns(t, tier.Soak[uint64](40, 200))
 }
 
 func promotionRuns(t *testing.T, runs uint64) {

@@ -27,7 +27,7 @@ func TestShards_LeaderDiesDuringMove(t *testing.T) {
 // Each of a move's entries is missed by each set of replicas, before each kind of failure.
 func TestLong_InterruptedMoves(t *testing.T) {
 	tier.Long(t)
-	for _, seed := range seeds(t, 0, 64) {
+	for _, seed := range seeds(t, 0, tier.Soak(40, 64)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			cfg := shardsim.Config{Seed: seed, KeepMajority: seed%8 > 0}
 			if seed >= 32 && seed%3 == 0 {

@@ -85,7 +85,7 @@ func seeds(t *testing.T, first uint64, count int) []uint64 {
 // TestShards_HourOfFaults is an hour of a cluster's life in which it loses its
 // leader at least fifty times.
 func TestShards_HourOfFaults(t *testing.T) {
-	duration, least := tier.Size(5*time.Minute, time.Hour), tier.Size(4, 50)
+	duration, least := tier.Size(5*time.Minute, tier.Soak(20*time.Minute, time.Hour)), tier.Size(4, tier.Soak(16, 50))
 	if raceDetector {
 		duration, least = 5*time.Minute, 4
 	}
@@ -108,7 +108,7 @@ func TestShards_Crowded(t *testing.T) {
 	}
 }
 
-// TestLong_Shards is some virtual hours with three voters and five, one shard and
+// TestLong_Shards runs with three voters and five, one shard and
 // two. Long times are for edgereel-chaos sim --stack shards.
 func TestLong_Shards(t *testing.T) {
 	tier.Long(t)
@@ -117,7 +117,7 @@ func TestLong_Shards(t *testing.T) {
 	kinds := map[shardsim.Kind]int{}
 	for _, seed := range seeds(t, 100, 4) {
 		before := processorTime(t)
-		result := passes(t, shardsim.Config{Seed: seed, Duration: time.Hour, Cluster: variant(seed)})
+		result := passes(t, shardsim.Config{Seed: seed, Duration: tier.Soak(10*time.Minute, time.Hour), Cluster: variant(seed)})
 		spent += processorTime(t) - before
 		whole += result.Virtual
 		acknowledged, unknown, losses = acknowledged+result.Acknowledged, unknown+result.Unknown, losses+result.LeaderLosses()

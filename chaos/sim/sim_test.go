@@ -82,11 +82,25 @@ func TestSim_LosesLeaderUnderLoad(t *testing.T) {
 	}
 }
 
-// TestSim_LongLosesLeaderUnderLoad is the same for 20 virtual minutes. Long times
+// TestSim_DefaultShards injects faults into a cluster of the size that "cluster init" creates.
+func TestSim_DefaultShards(t *testing.T) {
+	tier.CI(t)
+	const shards = 12
+	for _, seed := range seeds(t, 12, 1) {
+		result := passes(t, sim.Config{
+			Seed: seed, Duration: tier.Size(time.Minute, 2*time.Minute), Players: shards, Think: time.Second, Cluster: sim.ClusterConfig{Shards: shards},
+		})
+		if len(result.Faults) < 2 {
+			t.Errorf("seed %d injected %d faults, want at least 2", seed, len(result.Faults))
+		}
+	}
+}
+
+// TestSim_LongLosesLeaderUnderLoad runs for up to 20 virtual minutes. Long times
 // are for edgereel-chaos sim, whose clusters have more patience than these.
 func TestSim_LongLosesLeaderUnderLoad(t *testing.T) {
 	tier.Long(t)
 	for _, seed := range seeds(t, 100, 1) {
-		passes(t, sim.Config{Seed: seed, Duration: 20 * time.Minute})
+		passes(t, sim.Config{Seed: seed, Duration: tier.Soak(4*time.Minute, 20*time.Minute)})
 	}
 }

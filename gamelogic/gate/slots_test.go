@@ -117,20 +117,21 @@ func TestCheck_SampledSheet(t *testing.T) {
 
 func TestLongCheck_VerdictsHoldOverManySeeds(t *testing.T) {
 	tier.Long(t)
+	honest := tier.Soak(20, 100) // seeds for each honest game
 	jackpot := tiny.Join(screen, tiny.If(oneIn(300_000), pays(2000), tiny.If(below(tiny.Draw(17), 8), pays(2), pays(0))))
 	medium := tiny.Join(screen, tiny.If(percent(9), pays(10), pays(0)))
 	for name, c := range map[string]struct {
 		trial
 		seeds, leastPasses, mostPasses int
 	}{
-		"a jackpot and its true sd": {slot("0.947840", "0.470590", 2000, jackpot, `,"sd":"3.7838"`), 100, 98, 100},
-		"medium volatility":         {slot("0.9000", "0.0900", 10, medium, ""), 100, 98, 100},
-		"a pick and a gamble":       {choices(offerPick, volatilityPick, doubles(percent(48)), `,"rtp_worst":"0.6763","rtp_optimal":"0.9"`), 100, 98, 100},
-		"a sampled sheet":           {sampledCoin(5100, `,"sampled_rounds":10000`), 100, 98, 100},
+		"a jackpot and its true sd": {slot("0.947840", "0.470590", 2000, jackpot, `,"sd":"3.7838"`), honest, honest - honest/50, honest},
+		"medium volatility":         {slot("0.9000", "0.0900", 10, medium, ""), honest, honest - honest/50, honest},
+		"a pick and a gamble":       {choices(offerPick, volatilityPick, doubles(percent(48)), `,"rtp_worst":"0.6763","rtp_optimal":"0.9"`), honest, honest - honest/50, honest},
+		"a sampled sheet":           {sampledCoin(5100, `,"sampled_rounds":10000`), honest, honest - honest/50, honest},
 		// An error of exactly the margin passes about 1 of 1,000 checks; see power_test.go.
-		"short by the margin":     {slot("0.9500", "0.0900", 11, medium, ""), 25, 0, 0},
-		"over by the margin":      {slot("0.8500", "0.0900", 10, medium, ""), 25, 0, 0},
-		"a gamble returning 1.03": {choices(offerGamble, pays(0), doubles(percent(51)), ""), 10, 0, 0},
+		"short by the margin":     {slot("0.9500", "0.0900", 11, medium, ""), honest / 4, 0, 0},
+		"over by the margin":      {slot("0.8500", "0.0900", 10, medium, ""), honest / 4, 0, 0},
+		"a gamble returning 1.03": {choices(offerGamble, pays(0), doubles(percent(51)), ""), honest / 10, 0, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg, verdicts := c.settings(t), map[gate.Verdict]int{}

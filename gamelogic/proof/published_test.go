@@ -32,7 +32,7 @@ func TestPublished_Simulated(t *testing.T) {
 
 func TestLong_PublishedSimulated(t *testing.T) {
 	tier.Long(t)
-	simulatePublished(t, 20_000_000)
+	simulatePublished(t, tier.Soak[uint64](4_000_000, 20_000_000))
 }
 
 func simulatePublished(t *testing.T, rounds uint64) {

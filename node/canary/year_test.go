@@ -19,7 +19,7 @@ func TestWatch_Year(t *testing.T) { watchYears(t, 100, 0) }
 
 func TestLong_WatchYear(t *testing.T) {
 	tier.Long(t)
-	watchYears(t, 10_000, 5) // four deviations above one
+	watchYears(t, tier.Soak(1000, 10_000), tier.Soak(1, 5)) // at most four deviations above 1 in 10,000
 }
 
 func watchYears(t *testing.T, releases, most int) {

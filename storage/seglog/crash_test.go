@@ -257,7 +257,7 @@ func TestLog_RandomCrashes(t *testing.T) {
 
 func TestLong_RandomCrashes(t *testing.T) {
 	tier.Long(t)
-	for range 2000 { // the rarest fault found needed tens of thousands of runs
+	for range tier.Soak(400, 2000) { // the rarest fault found needed tens of thousands of runs
 		randomCrashes(t)
 	}
 }

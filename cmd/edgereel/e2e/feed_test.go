@@ -20,8 +20,9 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
-func TestLong_ChangeFeed(t *testing.T) {
-	tier.Long(t)
+func TestChangeFeed(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
 	target, key := t.TempDir(), filepath.Join(t.TempDir(), "key.txt")
 	recipient, err := exec.CommandContext(t.Context(), program(t), "backup", "keygen", "--out", key).Output()
 	if err != nil {

@@ -18,19 +18,11 @@ import (
 // TestFirstYear does under play what the first year brings. The players know only the
 // founders and the first authority, and none of their calls is refused, unknown or lost.
 func TestFirstYear(t *testing.T) {
-	tier.Long(t)
-	t.Parallel()
-	firstYear(t, 0)
-}
-
-// TestLong_FirstYear gives each change a window of its own, for the figures.
-func TestLong_FirstYear(t *testing.T) {
-	tier.Long(t)
-	firstYear(t, time.Minute)
-}
-
-func firstYear(t *testing.T, window time.Duration) {
-	t.Helper()
+	tier.CI(t)
+	window := tier.Soak(0, time.Minute) // the time for which each change's latency is measured
+	if window == 0 {
+		t.Parallel()
+	}
 	h := startHosts(t)
 	p := h.play(100_000_000, 3, "--pause", "20ms")
 	p.awaitSteps(3, 20, time.Time{})

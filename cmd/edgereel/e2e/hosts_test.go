@@ -36,9 +36,10 @@ func startHosts(t *testing.T) *hosts {
 // startHostsOf adds more to each node.yaml.
 func startHostsOf(t *testing.T, bin, more string) *hosts {
 	t.Helper()
-	return startShardedHosts(t, bin, more, 3) // as in v0.2.0, whose plan has no key for shards
+	return startShardedHosts(t, bin, more, 0)
 }
 
+// startShardedHosts uses the binary's default number of shards if shards is 0.
 func startShardedHosts(t *testing.T, bin, more string, shards int) *hosts {
 	t.Helper()
 	home := t.TempDir()
@@ -51,7 +52,7 @@ func startShardedHosts(t *testing.T, bin, more string, shards int) *hosts {
 	for _, node := range founders {
 		plan += fmt.Sprintf("  - {node: %s, region: %s, address: %q}\n", node, regionOf(node), h.address(node))
 	}
-	if help := h.ok(h.runAny("cluster", "init", "--help")); strings.Contains(help, `"shards"`) {
+	if shards != 0 {
 		plan += fmt.Sprintf("shards: %d\n", shards)
 	}
 	h.must(os.WriteFile(filepath.Join(home, "plan.yaml"), []byte(plan), 0o600))

@@ -23,13 +23,22 @@ func Long(tb testing.TB) {
 	}
 }
 
-// Size returns long if EDGEREEL_LONG=1 and -short is not set, and quick otherwise.
+// Size returns long if EDGEREEL_LONG=1 and neither -short nor -race is set, and quick otherwise.
 // Tests use it for their number of seeds or rounds.
 func Size[T any](quick, long T) T {
-	if isLong() && !testing.Short() {
+	if isLong() && !testing.Short() && !race {
 		return long
 	}
 	return quick
+}
+
+// Soak returns soak if EDGEREEL_LONG=all, and long otherwise. Tests use it for a size
+// that would not fit in the time limit of .ci/long.
+func Soak[T any](long, soak T) T {
+	if os.Getenv("EDGEREEL_LONG") == "all" {
+		return soak
+	}
+	return long
 }
 
 // isLong accepts any value, because EDGEREEL_LONG=all includes the long tier.

@@ -28,7 +28,10 @@ func TestEachTierIncludesTheEarlierOnes(t *testing.T) {
 		if ci.skipped == c.runsCI || long.skipped == c.runsLong {
 			t.Errorf("%+v: CI skipped: %t, Long skipped: %t", c, ci.skipped, long.skipped)
 		}
-		if full := Size(false, true); full != (c.runsLong && !testing.Short()) {
+		if soaks := Soak(false, true); soaks != (c.long == "all") {
+			t.Errorf("%+v: soak size: %t", c, soaks)
+		}
+		if full := Size(false, true); full != (c.runsLong && !testing.Short() && !race) {
 			t.Errorf("%+v: full size: %t", c, full)
 		}
 	}
