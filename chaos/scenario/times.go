@@ -1,12 +1,12 @@
 package scenario
 
 import (
-	"bytes"
 	"fmt"
-	"slices"
 	"time"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/edgereel/edgereel/internal/yamledit"
 )
 
 // Times rewrites a scenario so that its repeating steps together inject the given
@@ -21,29 +21,20 @@ func Times(name string, text []byte, times int) (*Scenario, []byte, error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", name, err)
 	}
-	var file yaml.Node
-	if err := yaml.Unmarshal(text, &file); err != nil {
-		return nil, nil, fmt.Errorf("%s: %w", name, err)
-	}
-	root := file.Content[0]
-	for i, step := range value(root, "method").Content {
-		if at, repeats := until[i]; repeats {
-			value(step, "until").SetString(at.String())
+	text, err = yamledit.Rewrite(text, func(root *yaml.Node) {
+		for i, step := range yamledit.Value(root, "method").Content {
+			if at, repeats := until[i]; repeats {
+				yamledit.Set(step, "until", at.String())
+			}
 		}
-	}
-	// Remove the "length" key, because its value was chosen for the original number of
-	// faults.
-	if at := slices.IndexFunc(root.Content, func(n *yaml.Node) bool { return n.Value == "length" }); at >= 0 {
-		root.Content = slices.Delete(root.Content, at, at+2)
-	}
-	var changed bytes.Buffer
-	encoder := yaml.NewEncoder(&changed)
-	encoder.SetIndent(2)
-	if err := encoder.Encode(&file); err != nil {
+		// The length was chosen for the original number of faults.
+		yamledit.Delete(root, "length")
+	})
+	if err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", name, err)
 	}
-	s, err = Parse(name, changed.Bytes())
-	return s, changed.Bytes(), err
+	s, err = Parse(name, text)
+	return s, text, err
 }
 
 // ends returns the time of the last injection of each repeating step, by step index.
@@ -72,14 +63,4 @@ func (s *Scenario) ends(times int) (map[int]time.Duration, error) {
 		return nil, fmt.Errorf("%d times is too few for each of the %d repeating steps to run once", times, len(next))
 	}
 	return until, nil
-}
-
-// value returns the value of key in a YAML mapping.
-func value(mapping *yaml.Node, key string) *yaml.Node {
-	for i := 0; i+1 < len(mapping.Content); i += 2 {
-		if mapping.Content[i].Value == key {
-			return mapping.Content[i+1]
-		}
-	}
-	return &yaml.Node{} // not reached for a validated file
 }

@@ -1,0 +1,30 @@
+package yamledit
+
+import (
+	"testing"
+
+	"go.yaml.in/yaml/v3"
+)
+
+func TestRewrite(t *testing.T) {
+	edit := func(root *yaml.Node) {
+		Set(Value(root, "a"), "b", "12")
+		Delete(root, "old")
+	}
+	for text, want := range map[string]string{
+		"a:\n  b: 1 # why\n  c: 2\n": "a:\n  b: 12 # why\n  c: 2\n",
+		"a: {c: 2}\n":                "a: {c: 2, b: 12}\n",
+		"a:\n":                       "a: {b: 12}\n",
+		"z: old\nold: 1\n":           "z: old\na: {b: 12}\n",
+		"z: &x 1\na: {b: *x}\n":      "z: &x 1\na: {b: 12}\n",
+	} {
+		if got, err := Rewrite([]byte(text), edit); err != nil || string(got) != want {
+			t.Errorf("%q became %q, %v; want %q", text, got, err, want)
+		}
+	}
+	for _, text := range []string{"", "- a\n", "a: {"} {
+		if _, err := Rewrite([]byte(text), edit); err == nil {
+			t.Errorf("%q was accepted", text)
+		}
+	}
+}
