@@ -83,6 +83,10 @@ type run struct {
 	recorder *load.Recorder
 	out      *history.Writer
 	written  atomic.Int64
+	// groups counts the groups of players: the scenario's own, and those that faults add.
+	groups atomic.Uint64
+	// walletShards maps each funded wallet to its shard.
+	walletShards sync.Map
 	// own is true if the cluster was started for this run.
 	own bool
 	// absent has the names of the nodes in access that have not joined yet or have left.
@@ -94,7 +98,6 @@ type run struct {
 	timeline Timeline
 	seen     []scenario.Member
 	leaders  map[uint32]leader
-	crowds   int
 }
 
 type leader struct {
@@ -151,7 +154,7 @@ func (r *run) perform(ctx context.Context, open func(context.Context) error) (er
 	if err != nil {
 		return err
 	}
-	r.recorder = load.NewRecorder(r.record)
+	r.recorder = load.NewRecorder(r.recordSetup)
 	if err := open(ctx); err != nil {
 		return err
 	}
@@ -220,12 +223,11 @@ func (r *run) names() []string {
 func (r *run) play(ctx context.Context) error {
 	playing, rest := context.WithCancel(ctx)
 	defer rest()
-	done := make(chan error, 1)
-	go func() { done <- r.crowd(playing, r.cfg.Scenario.Load.Players, r.game(), usual) }()
 	looking, stopLooking := context.WithCancel(ctx)
 	var watching sync.WaitGroup
 	watching.Go(func() { r.look(looking) })
 	r.members()
+	done := r.startPlayers(playing)
 	if r.steady(ctx, steadyLimit) {
 		r.faults(ctx)
 		r.steady(ctx, time.Duration(r.cfg.Scenario.Heal.Within))
@@ -266,41 +268,6 @@ func (r *run) orphans() {
 	for _, e := range events {
 		r.event(e)
 	}
-}
-
-// crowd opens and funds the given number of wallets, and runs the workload on them
-// until ctx is canceled.
-func (r *run) crowd(ctx context.Context, count int, game string, play workloadFunc) error {
-	r.mu.Lock()
-	r.crowds++
-	number := r.crowds
-	r.mu.Unlock()
-	seats, err := load.OpenSeats(context.WithoutCancel(ctx), r.client, r.token, count, load.OpenConfig{
-		Currency: currency, HomeRegions: r.homes, AmountMinor: fundsMinor, TTLSeconds: tokenSeconds, Name: fmt.Sprintf("%s-%d", r.name, number),
-	})
-	if err != nil {
-		return err
-	}
-	return play(ctx, load.Config{
-		Client: r.access, Seats: seats, Game: game, StakeMinor: r.cfg.StakeMinor, Rounds: 1 << 30, Seed: r.cfg.Seed + uint64(number),
-		OperatorToken: r.token, TopUpMinor: fundsMinor, Currency: currency, Think: time.Duration(r.cfg.Scenario.Load.Think),
-		Record: r.record,
-	})
-}
-
-// workloadFunc runs a workload, such as load.Run or load.Double.
-type workloadFunc func(ctx context.Context, cfg load.Config) error
-
-func usual(ctx context.Context, cfg load.Config) error {
-	_, err := load.Run(ctx, cfg)
-	return err
-}
-
-// record adds a finished operation to the meter and the history.
-func (r *run) record(rec history.Record) {
-	r.meter.record(rec)
-	r.out.Write(rec)
-	r.written.Add(1)
 }
 
 // steady waits for the steady state, records the outcome and reports whether it was

@@ -40,7 +40,7 @@ func (r *run) spawn(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
 	t := r.cfg.Scenario.Target
-	r.cfg.Progress(fmt.Sprintf("starting nodes %v in %s", t.Nodes, strings.Join(t.Regions, ", ")))
+	r.cfg.Progress(fmt.Sprintf("starting nodes %v in %s; shards: %d", t.Nodes, strings.Join(t.Regions, ", "), t.Shards))
 	in := &spawned{run: r}
 	if in.scratch, err = os.MkdirTemp("", "edgereel-chaos-*"); err != nil {
 		return fmt.Errorf("create a directory for the cluster: %w", err)

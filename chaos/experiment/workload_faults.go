@@ -20,7 +20,7 @@ func (r *run) game() string { return cmp.Or(r.cfg.Scenario.Load.Game, r.cfg.Game
 // guests adds the given number of test players. They play until the returned effect's
 // heal function is called.
 func (r *run) guests(ctx context.Context, count int, game string, play workloadFunc) effect {
-	return effect{heal: untilHealed(ctx, func(ctx context.Context) error { return r.crowd(ctx, count, game, play) })}
+	return effect{heal: untilHealed(ctx, func(ctx context.Context) error { return r.addPlayers(ctx, count, game, play) })}
 }
 
 // injectOverload adds test players.

@@ -1,0 +1,97 @@
+package experiment
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/chaos/internal/coverage"
+	"github.com/edgereel/edgereel/chaos/load"
+)
+
+// openAtOnce is how many of the scenario's wallets are opened concurrently. Each takes
+// several round trips between regions.
+const openAtOnce = 12
+
+// workloadFunc runs a workload, such as load.Run or load.Double.
+type workloadFunc func(ctx context.Context, cfg load.Config) error
+
+func usual(ctx context.Context, cfg load.Config) error {
+	_, err := load.Run(ctx, cfg)
+	return err
+}
+
+// startPlayers opens the wallets of the scenario's players, who then play until ctx is
+// canceled. The channel receives the workload's result.
+func (r *run) startPlayers(ctx context.Context) <-chan error {
+	group := r.groups.Add(1)
+	seats, err := r.openPlayers(ctx, group)
+	done := make(chan error, 1)
+	if err != nil {
+		done <- err
+		return done
+	}
+	go func() { done <- usual(ctx, r.workload(group, seats, r.game())) }()
+	return done
+}
+
+// openPlayers spreads the scenario's players over all shards. That needs surplus funded
+// wallets, which a run must not leave behind in an existing cluster.
+func (r *run) openPlayers(ctx context.Context, group uint64) ([]load.Seat, error) {
+	s := r.cfg.Scenario
+	if !r.own {
+		return r.openWallets(ctx, fmt.Sprint(group), s.Load.Players, 1)
+	}
+	open := func(batch, size int) ([]load.Seat, error) {
+		return r.openWallets(ctx, fmt.Sprintf("%d-%d", group, batch), size, openAtOnce)
+	}
+	return coverage.Choose(s.Load.Players, s.Target.Shards, open, func(seat load.Seat) uint32 {
+		value, _ := r.walletShards.Load(seat.Wallet)
+		shard, _ := value.(uint32)
+		return shard
+	})
+}
+
+// addPlayers opens more wallets, and runs the workload on them until ctx is canceled.
+func (r *run) addPlayers(ctx context.Context, count int, game string, play workloadFunc) error {
+	group := r.groups.Add(1)
+	seats, err := r.openWallets(ctx, fmt.Sprint(group), count, 1)
+	if err != nil {
+		return err
+	}
+	return play(ctx, r.workload(group, seats, game))
+}
+
+// openWallets opens and funds wallets. The label makes their players' names unique.
+func (r *run) openWallets(ctx context.Context, label string, count, concurrency int) ([]load.Seat, error) {
+	return load.OpenSeats(context.WithoutCancel(ctx), r.client, r.token, count, load.OpenConfig{
+		Currency: currency, HomeRegions: r.homes, AmountMinor: fundsMinor, TTLSeconds: tokenSeconds, Name: r.name + "-" + label, Concurrency: concurrency,
+	})
+}
+
+func (r *run) workload(group uint64, seats []load.Seat, game string) load.Config {
+	return load.Config{
+		Client: r.access, Seats: seats, Game: game, StakeMinor: r.cfg.StakeMinor, Rounds: 1 << 30, Seed: r.cfg.Seed + group,
+		OperatorToken: r.token, TopUpMinor: fundsMinor, Currency: currency, Think: time.Duration(r.cfg.Scenario.Load.Think),
+		Record: r.recordPlay,
+	}
+}
+
+// recordPlay adds a player's operation to the meter and the history.
+func (r *run) recordPlay(rec history.Record) {
+	r.meter.record(rec)
+	r.record(rec)
+}
+
+// recordSetup adds an operation of the runner, such as funding a wallet, to the history.
+// It bypasses the meter, so that the steady state cannot hold before anyone plays.
+func (r *run) recordSetup(rec history.Record) {
+	r.walletShards.Store(rec.Wallet, rec.Shard)
+	r.record(rec)
+}
+
+func (r *run) record(rec history.Record) {
+	r.out.Write(rec)
+	r.written.Add(1)
+}
