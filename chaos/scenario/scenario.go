@@ -32,7 +32,8 @@ type Target struct {
 	// per region. The default is three regions with one node each.
 	Regions []string `yaml:"regions,flow"`
 	Nodes   []int    `yaml:"nodes,flow"`
-	// Shards is the number of wallet shards. Home regions are assigned round-robin.
+	// Shards is the number of wallet shards, by default 1. Home regions are assigned
+	// round-robin.
 	Shards int `yaml:"shards"`
 	// Spread gives each shard its own voter in each region, if there are enough nodes.
 	// By default all shards have the same voters.

@@ -12,6 +12,9 @@ const (
 	MaxShards = 48
 )
 
+// DefaultShards returns the number of shards of a new cluster whose plan names none.
+func DefaultShards(regions int) int { return defaultShardsPerRegion * regions }
+
 // SlotsPerShard returns the largest share of slots for each of a new cluster's shards
 // that leaves half of all slots free.
 func SlotsPerShard(shards int) int { return wallet.Slots / 2 / shards }
@@ -19,7 +22,7 @@ func SlotsPerShard(shards int) int { return wallet.Slots / 2 / shards }
 // setShards applies a plan file's number of shards, or the default if it has none. It
 // returns a problem, or "".
 func (p *Plan) setShards(asked *int, regions int) string {
-	p.Shards = defaultShardsPerRegion * regions
+	p.Shards = DefaultShards(regions)
 	if asked != nil {
 		if *asked < regions || *asked > MaxShards {
 			return fmt.Sprintf("is %d; use %d (one for each voting region) to %d, or remove it to get %d", *asked, regions, MaxShards, p.Shards)

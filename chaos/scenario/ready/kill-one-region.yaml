@@ -3,7 +3,7 @@ name: kill-one-region
 proves: >-
   The cluster survives the loss of a region that holds two of five voters.
   The other regions serve its players, and no money is lost.
-target: {nodes: [2, 2, 1], rtt: {eu-west/us-east: 80ms, eu-west/ap-south: 100ms, us-east/ap-south: 100ms}}
+target: {nodes: [2, 2, 1], shards: 12, rtt: {eu-west/us-east: 80ms, eu-west/ap-south: 100ms, us-east/ap-south: 100ms}}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}
 method:

@@ -3,7 +3,7 @@ name: silent-region
 proves: >-
   The cluster fails over from a region that goes silent without rejecting any packets.
   The region acknowledges nothing while it is isolated, and rejoins by itself.
-target: {nodes: [2, 2, 1], rtt: {eu-west/us-east: 80ms, eu-west/ap-south: 100ms, us-east/ap-south: 100ms}}
+target: {nodes: [2, 2, 1], shards: 12, rtt: {eu-west/us-east: 80ms, eu-west/ap-south: 100ms, us-east/ap-south: 100ms}}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}
 method:

@@ -3,7 +3,7 @@ name: slow-region
 proves: >-
   A region with twenty times the usual latency slows only its own players.
   The other regions keep their quorum.
-target: {nodes: [1, 1, 1]}
+target: {nodes: [1, 1, 1], shards: 12}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}
 method:
