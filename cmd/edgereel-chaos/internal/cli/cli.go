@@ -76,7 +76,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) (code in
 	parser, err := kong.New(&commands{},
 		kong.Name("edgereel-chaos"),
 		kong.Description("Injects realistic faults into a cluster and reports a verdict that can be recomputed from the run's files."+"\n\n"+
-			"Start with `edgereel-chaos run kill-leader --out first-run`."),
+			"Start with `edgereel-chaos run kill-one-region`."),
 		kong.Writers(stdout, stderr),
 		kong.Exit(func(code int) { panic(exitRequest(code)) }),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true}),

@@ -21,7 +21,7 @@ func TestMain_Looks(t *testing.T) {
 		code int
 		says string
 	}{
-		{[]string{"--help"}, 0, "kill-leader"},
+		{[]string{"--help"}, 0, "kill-one-region"},
 		{[]string{"run", "--help"}, 0, "Examples"},
 		{[]string{"scenarios"}, 0, "kill-one-region"},
 		{[]string{"scenarios", "all-down"}, 0, "allow_quorum_loss: true"},
@@ -29,10 +29,10 @@ func TestMain_Looks(t *testing.T) {
 		{[]string{"faults"}, 0, "black_hole"},
 		{[]string{"check", "kill-leader"}, 0, "5 faults"},
 		{[]string{"check", "none.yaml"}, 2, "no scenario file"},
-		{[]string{"run", "clock-jump", "--out", "x"}, 2, "go build -tags faults"},
+		{[]string{"run", "clock-jump", "--binary", "none"}, 2, "go build -tags faults"},
 		{[]string{"run", "clock-jump", "--out", "x", "--binary", "/bin/true"}, 2, "needs a build with fault injection"},
 		{[]string{"run", "kill-leader", "--out", "x", "--binary", "none"}, 2, "go build"},
-		{[]string{"run", "kill-leader"}, 2, "--out"},
+		{[]string{"run", "kill-leader", "--other", "none"}, 2, "none is not a regular file"},
 		{[]string{"verify", "none"}, 1, "verify none"},
 		{[]string{"mutants", "--list"}, 0, "restore-without-epoch"},
 		{[]string{"mutants", "no-such"}, 2, "valid names: [\"no-dedupe\""},

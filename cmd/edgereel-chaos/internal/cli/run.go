@@ -7,8 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"math/rand/v2"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -19,18 +17,19 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/experiment"
 	"github.com/edgereel/edgereel/chaos/report"
-	"github.com/edgereel/edgereel/chaos/scenario"
+	"github.com/edgereel/edgereel/cmd/edgereel-chaos/internal/binaries"
 )
 
 const reportFile = "report.html"
 
 type runCommand struct {
 	Scenario string `arg:"" help:"A scenario file, or the name of a built-in scenario."`
-	Out      string `required:"" placeholder:"DIR" help:"Directory for the results; it must be new or empty."`
-	Binary   string `placeholder:"FILE" help:"The Edgereel binary to run. Defaults to the one next to this binary, or in PATH."`
+	Out      string `placeholder:"DIR" help:"Directory for the results; it must be new or empty. Defaults to a new one in chaos-results."`
+	Binary   string `placeholder:"FILE" help:"The Edgereel binary to run. By default it is found or built, as described above."`
 	Other    string `placeholder:"FILE" help:"The binary that upgrade faults switch to. Defaults to --binary."`
 	Seed     uint64 `help:"Seed for all random choices; 0 picks a random seed." default:"0"`
 	Times    int    `placeholder:"N" help:"Total number of injections of the repeating faults. Overrides the scenario."`
+	Shards   *int   `placeholder:"N" help:"Number of shards, each with at least one player. Overrides the scenario."`
 	Game     string `help:"The game that the test players play." default:"comet-spins"`
 	Stake    int64  `help:"The stake per round, in minor units." default:"100"`
 	JSON     bool   `name:"json" help:"Print result.json instead of a table."`
@@ -44,25 +43,41 @@ throughout the run. Faults are injected only once the steady state holds, and
 unsupported faults are rejected before any node starts. Ctrl-C heals all faults and
 aborts the run.
 
-Some scenarios need a build with fault injection; see the RUN column of the scenarios
-command. Name that binary edgereel-faults, or pass it with --binary:
-
-    go build -tags faults -o edgereel-faults ./cmd/edgereel
+The nodes run the edgereel binary next to this one. If there is none, it is built from
+the clone that contains the working directory. Outside a clone, or without Go, it is
+taken from PATH. Some scenarios need edgereel-faults, a build with fault injection,
+which is found or built in the same way; see the RUN column of the scenarios command.
 
 Examples:
 
-    edgereel-chaos run kill-leader --out first-run
+    edgereel-chaos run kill-one-region
+    edgereel-chaos run kill-leader --shards 12 --out first-run
     edgereel-chaos run kill-busiest-leader --times 10 --out ten-kills
     edgereel-chaos run ./my-scenario.yaml --out night --seed 7 --json`
 }
 
 func (c *runCommand) Run(ctx context.Context, std *streams) error {
-	cfg, err := c.prepare(ctx, std)
+	if err := checkShards(c.Shards); err != nil {
+		return usage(err)
+	}
+	p, err := prepare(c.Scenario, c.Shards, c.Times)
+	if err == nil && c.Other != "" {
+		c.Other, err = p.variant().Resolve(c.Other)
+	}
 	if err != nil {
 		return usage(err)
 	}
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	finder := &binaries.Finder{Progress: std.err}
+	defer finder.Close()
+	binary, err := c.binary(ctx, finder, p.variant())
+	if err != nil {
+		return binaryFailure(ctx, err)
+	}
+	c.Out = cmp.Or(c.Out, defaultOut(p.Name))
+	cfg := p.config(std, binary, c.Out, c.Seed)
+	cfg.OtherBuild, cfg.Game, cfg.StakeMinor = c.Other, c.Game, c.Stake
 	r, err := experiment.Run(ctx, cfg)
 	switch {
 	case errors.Is(err, context.Canceled):
@@ -73,61 +88,12 @@ func (c *runCommand) Run(ctx context.Context, std *streams) error {
 	return conclude(std, c.Out, r, c.JSON)
 }
 
-// prepare validates the scenario and finds the binaries before any node is started.
-func (c *runCommand) prepare(ctx context.Context, std *streams) (experiment.Config, error) {
-	var none experiment.Config
-	s, text, err := readScenario(c.Scenario)
-	again := fmt.Sprintf("edgereel-chaos run %s", c.Scenario)
-	if err == nil && c.Times != 0 {
-		again += fmt.Sprintf(" --times %d", c.Times)
-		s, text, err = scenario.Times(c.Scenario, text, c.Times)
+// binary returns the binary that --binary names, or the default one.
+func (c *runCommand) binary(ctx context.Context, finder *binaries.Finder, v binaries.Variant) (binaries.Binary, error) {
+	if c.Binary != "" {
+		return v.At(ctx, c.Binary)
 	}
-	if err != nil {
-		return none, err
-	}
-	if err := experiment.Check(s); err != nil {
-		return none, err
-	}
-	program := ordinary
-	if experiment.NeedsFaults(s) {
-		program = faultsBuild
-	}
-	if err := program.find(&c.Binary); err != nil {
-		return none, err
-	}
-	if c.Other != "" {
-		if err := program.find(&c.Other); err != nil {
-			return none, err
-		}
-	}
-	build := buildOf(ctx, c.Binary)
-	if program == faultsBuild && !strings.Contains(build, faultsMark) {
-		return none, fmt.Errorf("%s needs a build with fault injection, but %s is %q; %s", s.Name, c.Binary, build, faultsBuild.advice())
-	}
-	if c.Seed == 0 {
-		c.Seed = 1 + uint64(rand.Uint32()) //nolint:gosec // not security-sensitive
-	}
-	return experiment.Config{
-		Scenario: s, Text: text, Dir: c.Out, Executable: c.Binary, OtherBuild: c.Other, Seed: c.Seed, Build: build,
-		Replay: fmt.Sprintf("%s --seed %d --out NEW", again, c.Seed), Game: c.Game, StakeMinor: c.Stake,
-		Progress: func(text string) { fmt.Fprintln(std.err, text) },
-	}, nil
-}
-
-// readScenario reads a scenario file, or the built-in scenario of that name.
-func readScenario(name string) (*scenario.Scenario, []byte, error) {
-	if !strings.ContainsAny(name, "./\\") {
-		return scenario.Ready(name)
-	}
-	text, err := os.ReadFile(name)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil, fmt.Errorf("no scenario file %s; `edgereel-chaos scenarios` lists the built-in scenarios", name)
-	}
-	if err != nil {
-		return nil, nil, fmt.Errorf("read scenario: %w", err)
-	}
-	s, err := scenario.Parse(name, text)
-	return s, text, err
+	return finder.Find(ctx, v)
 }
 
 // conclude writes the report, prints the verdict and returns an error that carries the

@@ -1,10 +1,12 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -16,12 +18,14 @@ import (
 	"github.com/edgereel/edgereel/chaos/report"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/chaos/suite"
+	"github.com/edgereel/edgereel/cmd/edgereel-chaos/internal/binaries"
 )
 
 type suiteCommand struct {
 	Scenarios []string      `arg:"" optional:"" help:"Scenario files or names of built-in scenarios. Defaults to all built-in scenarios."`
-	Out       string        `required:"" placeholder:"DIR" help:"Directory for the results; it must be new or empty."`
+	Out       string        `placeholder:"DIR" help:"Directory for the results; it must be new or empty. Defaults to a new one in chaos-results."`
 	Least     time.Duration `name:"for" placeholder:"TIME" help:"Cycle through the scenarios for this long, such as 1h. By default each runs once."`
+	Shards    *int          `placeholder:"N" help:"Number of shards, each with at least one player. Overrides every scenario."`
 	JSON      bool          `name:"json" help:"Print suite.json instead of tables."`
 }
 
@@ -32,11 +36,13 @@ a subdirectory. The suite continues after a failure and exits with the code of t
 worst verdict. The summary groups the players' recovery times by fault, by the number
 of affected nodes and by the round-trip time between regions.
 
-All required binaries must exist before the first run starts; see run --help.
+Before the first run, the suite checks every scenario, prints how long it will take,
+and finds or builds the node binaries; see run --help.
 
 Examples:
 
     edgereel-chaos suite --out game-day
+    edgereel-chaos suite kill-leader power-loss --shards 12
     edgereel-chaos suite kill-leader freeze-leader --for 30m --out half-hour --json`
 }
 
@@ -44,27 +50,26 @@ func (c *suiteCommand) Run(ctx context.Context, std *streams) error {
 	if len(c.Scenarios) == 0 {
 		c.Scenarios = scenario.ReadyNames()
 	}
-	one := func(name, dir string) *runCommand {
-		return &runCommand{Scenario: name, Out: dir, Game: "comet-spins", Stake: 100}
+	all, err := c.prepareAll()
+	if err != nil {
+		return usage(err)
 	}
-	var wrong []error
-	for _, name := range c.Scenarios {
-		if _, err := one(name, "").prepare(ctx, std); err != nil {
-			wrong = append(wrong, err)
-		}
-	}
-	if len(wrong) > 0 {
-		return usage(errors.Join(wrong...))
-	}
+	fmt.Fprintf(std.err, "== the suite will take about %.0f min\n", math.Ceil(c.estimate(all).Minutes()))
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	finder := &binaries.Finder{Progress: std.err}
+	defer finder.Close()
+	found, err := c.findBinaries(ctx, finder, all)
+	if err != nil {
+		return binaryFailure(ctx, err)
+	}
+	c.Out = cmp.Or(c.Out, defaultOut("suite"))
 	r, err := suite.Carry(ctx, suite.Config{
 		Dir: c.Out, Scenarios: c.Scenarios, Least: c.Least,
 		Run: func(ctx context.Context, name, dir string) (*experiment.Result, error) {
-			cfg, err := one(name, dir).prepare(ctx, std)
-			if err != nil {
-				return nil, err
-			}
+			p := all[name]
+			cfg := p.config(std, found[p.variant()], dir, 0)
+			cfg.Game, cfg.StakeMinor = "comet-spins", 100
 			r, err := experiment.Run(ctx, cfg)
 			if err != nil {
 				return nil, err
@@ -77,6 +82,46 @@ func (c *suiteCommand) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	return concludeSuite(std, c.Out, r, c.JSON)
+}
+
+// prepareAll returns the scenarios by name, or the problems of all of them.
+func (c *suiteCommand) prepareAll() (map[string]prepared, error) {
+	if err := checkShards(c.Shards); err != nil {
+		return nil, err
+	}
+	all, errs := map[string]prepared{}, make([]error, len(c.Scenarios))
+	for i, name := range c.Scenarios {
+		all[name], errs[i] = prepare(name, c.Shards, 0)
+	}
+	return all, errors.Join(errs...)
+}
+
+// findBinaries looks for each binary once, however many scenarios need it.
+func (c *suiteCommand) findBinaries(ctx context.Context, finder *binaries.Finder, all map[string]prepared) (map[binaries.Variant]binaries.Binary, error) {
+	found, errs := map[binaries.Variant]binaries.Binary{}, make([]error, len(c.Scenarios))
+	for i, name := range c.Scenarios {
+		v := all[name].variant()
+		if _, tried := found[v]; tried {
+			continue
+		}
+		if found[v], errs[i] = finder.Find(ctx, v); errors.Is(errs[i], binaries.ErrBuild) {
+			break // the other build would repeat the compiler's errors
+		}
+	}
+	return found, errors.Join(errs...)
+}
+
+// runOverhead is roughly how long a run needs to start its cluster and verify its ledgers.
+const runOverhead = 8 * time.Second
+
+// estimate returns the expected duration of the runs. A run that starts before the end
+// of --for is completed.
+func (c *suiteCommand) estimate(all map[string]prepared) (total time.Duration) {
+	for i := 0; i < len(c.Scenarios) || total < c.Least; i++ {
+		p := all[c.Scenarios[i%len(c.Scenarios)]]
+		total += time.Duration(p.Hypothesis.For+p.Length) + runOverhead
+	}
+	return total
 }
 
 // concludeSuite writes the report, prints the totals and returns an error that carries
