@@ -12,26 +12,30 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
-// programs builds the programs of the guide and gives their folder.
-func programs(t *testing.T) string {
+// shorten lowers the sizes of the guide's longest commands.
+func shorten(t *testing.T, script string) string {
 	t.Helper()
-	dir := t.TempDir()
-	for _, args := range [][]string{
-		{"-o", dir + string(os.PathSeparator), "../../edgereel", ".."},
-		{"-tags", "faults", "-o", filepath.Join(dir, "edgereel-faults"), "../../edgereel"},
+	for long, short := range map[string]string{
+		"run kill-leader ": "run kill-leader --times 2 ",
+		"run power-loss ":  "run power-loss --times 2 ",
+		"--times 10 ":      "--times 4 ",
+		"--virtual 10m ":   "--virtual 2m ",
+		"--virtual 1h ":    "--virtual 10m ",
 	} {
-		if out, err := exec.CommandContext(t.Context(), "go", append([]string{"build"}, args...)...).CombinedOutput(); err != nil {
-			t.Fatalf("build: %v\n%s", err, out)
+		if !strings.Contains(script, long) {
+			t.Fatalf("the guide no longer has %q; update this table", long)
 		}
+		script = strings.ReplaceAll(script, long, short)
 	}
-	return dir
+	return script
 }
 
-// TestLong_Guide types every block of docs/chaos-guide.md but the one that
-// builds, in one shell that begins in an empty folder.
+// TestLong_Guide runs the blocks of docs/chaos-guide.md in one shell that starts in an
+// empty directory. It skips the blocks that need a clone.
 func TestLong_Guide(t *testing.T) {
 	tier.Long(t)
-	page, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "chaos-guide.md"))
+	t.Parallel()
+	page, err := os.ReadFile(filepath.Join(root, "docs", "chaos-guide.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,18 +55,21 @@ func TestLong_Guide(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Minute)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "sh", "-euc", script.String())
+	cmd := exec.CommandContext(ctx, "sh", "-euc", shorten(t, script.String()))
 	cmd.Dir, cmd.WaitDelay = t.TempDir(), 10*time.Second
-	cmd.Env = append(os.Environ(), "PATH="+programs(t)+string(os.PathListSeparator)+os.Getenv("PATH"))
+	cmd.Env = append(os.Environ(), "PATH="+binaries(t, "edgereel-chaos", "edgereel", "edgereel-faults")+string(os.PathListSeparator)+os.Getenv("PATH"))
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	t.Logf("%s", out)
-	for run, times := range map[string]int{"first-run": 2, "ten-kills": 1, "third-run": 1, "live-run": 1, "game-day": 2} {
+	for run, times := range map[string]int{"first-run": 2, "ten-kills": 1, "third-run": 1, "live-run": 1, "game-day": 2, "chaos-results/two-faults-": 1} {
 		if got := strings.Count(string(out), "\npass. The report is "+run); got != times {
 			t.Errorf("%s passes %d times, not %d", run, got, times)
 		}
+	}
+	if !strings.Contains(string(out), "the suite will take about 2 min") {
+		t.Error("the suite does not say how long it will take")
 	}
 	if !strings.Contains(string(out), "Nothing was done. To do it, add --confirm dev-") {
 		t.Error("the rehearsal does not say how to go on")

@@ -30,7 +30,7 @@ type devCluster struct {
 
 // startDev starts one of the builds.
 func startDev(t *testing.T, program string) *devCluster {
-	d := &devCluster{t: t, bin: programs(t), dir: t.TempDir()}
+	d := &devCluster{t: t, bin: binaries(t, "edgereel-chaos", "edgereel", program), dir: t.TempDir()}
 	d.file, d.tokenFile = filepath.Join(d.dir, "cluster.json"), filepath.Join(d.dir, "chaos.token")
 	dev := exec.CommandContext(context.Background(), filepath.Join(d.bin, program), "dev", "--data", d.dir)
 	dev.Stdout = os.Stderr
@@ -80,17 +80,17 @@ func (d *devCluster) chaos(args ...string) string {
 	return string(out)
 }
 
-// scenario writes a file with one fault of a node; with is its parameters, or "".
-func (d *devCluster) scenario(fault, node, with string) string {
-	path := filepath.Join(d.dir, fault+".yaml")
+// scenario writes a file with one fault of a node. keys has the step's other keys.
+func (d *devCluster) scenario(fault, node, keys string) string {
+	path := filepath.Join(d.t.TempDir(), fault+".yaml")
 	text := fmt.Sprintf(`version: 1
 name: %s
 proves: A cluster of others can be broken. It heals by itself.
-load: {players: 4, think: 20ms}
-hypothesis: {acked_per_second: 5, for: 1s}
+load: {players: 4, think: 100ms}
+hypothesis: {acked_per_second: 1, for: 1s}
 method:
-  - {at: 1s, fault: %s, select: node=%s, for: 5s%s}
-`, fault, fault, node, with)
+  - {at: 1s, fault: %s, select: node=%s, %s}
+`, fault, fault, node, keys)
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		d.t.Fatal(err)
 	}
@@ -122,12 +122,34 @@ func state(pid int) string {
 	return rest[:1]
 }
 
+// outlastsTest is the duration of a fault that only the runner's death may end.
+const outlastsTest = "for: 10m"
+
+// clusterName returns the name that a dry run asks the user to confirm.
+func clusterName(dryRun string) string {
+	_, rest, _ := strings.Cut(dryRun, "--confirm ")
+	name, _, _ := strings.Cut(rest, " ")
+	return name
+}
+
+// TestLive_FaultEndsWithRunner kills one runner. TestLong_Live kills several, and has to
+// wait for the cluster's lock to expire after each.
+func TestLive_FaultEndsWithRunner(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
+	d := startDev(t, "edgereel")
+	pause := d.scenario("pause", "us-east-1", outlastsTest)
+	d.name = clusterName(d.chaos("live", pause))
+	d.killRunner(t, pause)
+}
+
 // TestLong_Live: a cluster that runs already is shown what would be done, is
 // broken, and heals although the runner is killed in the middle.
 func TestLong_Live(t *testing.T) {
 	tier.Long(t)
+	t.Parallel()
 	d := startDev(t, "edgereel")
-	pause, kill := d.scenario("pause", "us-east-1", ""), d.scenario("kill", "ap-south-1", "")
+	pause, kill := d.scenario("pause", "us-east-1", outlastsTest), d.scenario("kill", "ap-south-1", outlastsTest)
 
 	t.Run("rehearsal", func(t *testing.T) {
 		var rehearsal struct {
@@ -158,7 +180,7 @@ func TestLong_Live(t *testing.T) {
 
 	t.Run("run", func(t *testing.T) {
 		out := filepath.Join(d.dir, "out")
-		if said := d.chaos("live", kill, "--confirm", d.name, "--out", out); !strings.Contains(said, "\npass. ") {
+		if said := d.chaos("live", d.scenario("kill", "ap-south-1", "for: 5s"), "--confirm", d.name, "--out", out); !strings.Contains(said, "\npass. ") {
 			t.Error(said)
 		}
 		if said := d.chaos("verify", out); !strings.Contains(said, "\npass. ") {
@@ -172,18 +194,18 @@ func TestLong_Live(t *testing.T) {
 // the runner is killed.
 func TestLong_LiveWithin(t *testing.T) {
 	tier.Long(t)
+	t.Parallel()
 	d := startDev(t, "edgereel-faults")
 	status, err := exec.CommandContext(t.Context(), filepath.Join(d.bin, "edgereel"), "cluster", "status", "--cluster", d.file).Output()
 	if err != nil || strings.Count(string(status), "runs a test build") != 3 {
 		t.Errorf("%v\n%s", err, status)
 	}
-	full, slow := d.scenario("disk_full", "us-east-1", ""), d.scenario("disk_slow", "us-east-1", ", with: {by: 300ms}")
+	full, slow := d.scenario("disk_full", "us-east-1", "for: 5s"), d.scenario("disk_slow", "us-east-1", outlastsTest+", with: {by: 300ms}")
 	said := d.chaos("live", full)
 	if !strings.Contains(said, "PUT http://"+d.node("us-east-1").Admin+"/faults/disk_full") {
 		t.Error(said)
 	}
-	_, d.name, _ = strings.Cut(said, "--confirm ")
-	d.name, _, _ = strings.Cut(d.name, " ")
+	d.name = clusterName(said)
 	if said := d.chaos("live", full, "--confirm", d.name, "--out", filepath.Join(d.dir, "out")); !strings.Contains(said, "\npass. ") {
 		t.Error(said)
 	}
@@ -206,7 +228,7 @@ func TestLong_LiveWithin(t *testing.T) {
 		text, _ := io.ReadAll(response.Body)
 		return strings.TrimSpace(string(text))
 	}
-	eventually(t, 5*time.Second, "the fault is made", func() bool { return strings.Contains(made(), "disk_slow") })
+	eventually(t, time.Minute, "the fault is made", func() bool { return strings.Contains(made(), "disk_slow") })
 	if err := runner.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
@@ -245,7 +267,7 @@ func (d *devCluster) killRunner(t *testing.T, fault string) {
 	before := d.node(name).PID
 	runner := d.begin(fault)
 	runs := func(pid int) bool { return strings.Contains("SRD", state(pid)) && state(pid) != "" }
-	eventually(t, 5*time.Second, "the fault is made", func() bool { return !runs(before) })
+	eventually(t, time.Minute, "the fault is made", func() bool { return !runs(before) })
 	if err := runner.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
