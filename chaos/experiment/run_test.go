@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -16,20 +15,6 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
-
-// binary builds the program, with tags or without.
-func binary(t *testing.T, tags string) string {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
-	path := filepath.Join(t.TempDir(), "edgereel")
-	build := exec.CommandContext(t.Context(), "go", "build", "-tags="+tags, "-o", path, "../../cmd/edgereel")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build: %v\n%s", err, out)
-	}
-	return path
-}
 
 const small = `version: 1
 name: small
@@ -47,6 +32,7 @@ length: 11s
 // verdict from the files.
 func TestRun(t *testing.T) {
 	tier.CI(t)
+	t.Parallel()
 	s, err := scenario.Parse("small.yaml", []byte(small))
 	if err != nil {
 		t.Fatal(err)
@@ -102,6 +88,7 @@ func TestRun(t *testing.T) {
 // each comes back with its own disk before the next dies.
 func TestRun_KillsInTurn(t *testing.T) {
 	tier.Long(t)
+	t.Parallel()
 	_, text, err := scenario.Ready("kill-busiest-leader")
 	if err != nil {
 		t.Fatal(err)
@@ -148,6 +135,7 @@ func TestRun_KillsInTurn(t *testing.T) {
 // under play, while leaders of both are killed. Every shard takes up this one's ledger.
 func TestLong_FromFirstRelease(t *testing.T) {
 	tier.Long(t)
+	t.Parallel()
 	s, text, err := scenario.Ready("upgrade-with-kills")
 	if err != nil {
 		t.Fatal(err)
@@ -213,6 +201,7 @@ heal: {within: 1m}
 // not judged here.
 func TestLong_Within(t *testing.T) {
 	tier.Long(t)
+	t.Parallel()
 	s, err := scenario.Parse("within.yaml", []byte(withinNodes))
 	if err != nil {
 		t.Fatal(err)
