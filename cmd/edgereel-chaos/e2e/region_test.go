@@ -20,7 +20,7 @@ name: small-region-kill
 proves: The cluster survives the loss of a region. No money is lost.
 load: {think: 400ms}
 method:
-  - {at: 1s, fault: kill, select: region=eu-west, for: 20s}
+  - {at: 1s, fault: kill, select: region=eu-west, for: 30s}
 blast_radius: {await_return: true}
 heal: {within: 2m}
 `
