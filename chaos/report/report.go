@@ -127,7 +127,11 @@ func draw(r *experiment.Result) *view {
 func sentence(r *experiment.Result) string {
 	switch r.Verdict {
 	case experiment.Pass:
-		return fmt.Sprintf("%d operations were acknowledged during %d faults; every one of them is in the ledger as acknowledged, and no invariant was violated.", r.Acknowledged, len(r.Faults))
+		faults := fmt.Sprintf("%d faults", len(r.Faults))
+		if len(r.Faults) == 1 {
+			faults = "one fault"
+		}
+		return fmt.Sprintf("%d operations were acknowledged during %s; every one of them is in the ledger as acknowledged, and no invariant was violated.", r.Acknowledged, faults)
 	case experiment.MoneyBroken:
 		return "A money invariant was violated. See the table of invariants; the history and the ledgers in this directory are the evidence."
 	case experiment.SLOMissed:
