@@ -69,7 +69,7 @@ func reviewBackup(nodes []Node) *backupReview {
 			without = append(without, n.Name)
 		}
 	}
-	const configure = "set backup.target and backup.recipients on every voter, which needs a release after v0.2.0; see docs/backup.md"
+	const configure = "set backup.target and backup.recipients on every voter, which needs v0.3.0 or later; see docs/backup.md"
 	if len(r.clocksMS) == 0 {
 		if len(without) > 0 {
 			r.notes = append(r.notes, finding.Warn("backup", "none is configured: if all voters' disks are lost, so is the ledger", configure))
