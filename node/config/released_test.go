@@ -32,6 +32,24 @@ cors: {allowed_origins: ["https://play.example"]}
 emulation:`,
 )
 
+// keysV030 adds the keys that v0.3.0 introduced to a file with those of v0.2.0.
+var keysV030 = strings.NewReplacer(
+	"folder: archive", `folder: archive, target: {url: "s3://history/prod", endpoint: "https://s3.example", region: eu-1, iam_role: true, ca_file: ca.pem}`,
+	"open_games:", `games_url: "https://*.games.example", open_games:`,
+	"emulation:", `slots_per_shard: 16
+approvals: by-token
+backup:
+  target: {url: "s3://backups/prod", endpoint: "https://s3.example", region: eu-2, credentials_file: tokens.json, ca_file: ca.pem}
+  recipients: [age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p]
+  retention_hours: 48
+analytics: {url: "https://analytics.example:9480", secret_file: report.secret}
+checks: {budget_cpu_seconds: 600, workers: 3}
+traffic: {trusted_proxies: [192.0.2.0/24], player_per_second: 21, operator_per_second: 2200, address_per_second: 230, costly_call_weight: 4,
+  expired_per_second: 5, failed_auth_per_second: 6, burst_seconds: 7, block_after_refusals: 80, block_seconds: 90, stream_connections: 1000,
+  stream_connections_per_address: 11, http_connections: 1200, http_connections_per_address: 13, calls_per_shard: 1400, max_wait_ms: 150}
+emulation:`,
+)
+
 // askReleased prints a node.yaml as a release parses it.
 const askReleased = `package main
 
@@ -64,6 +82,9 @@ func checkReleasedFiles(t *testing.T, r released.Release) {
 	}
 	if r != released.V010 {
 		files["all keys"] = keysV020.Replace(files["all keys"])
+	}
+	if !r.Before(released.V030) {
+		files["all keys"] = keysV030.Replace(files["all keys"])
 	}
 	kept := released.Recorded(t, r, r.File("parsed.json"), func() map[string]any {
 		meant := map[string]any{}

@@ -151,3 +151,80 @@ var questionsV020 = []question{
 	{call: "TrustService/Login", as: "auditor", body: `{}`},
 	{call: "UpgradeService/Hold", body: `{"held":false}`},
 }
+
+// questionsV030 are the calls that v0.3.0 added. They run after questionsV020.
+var questionsV030 = []question{
+	// A brand, its catalogue and its access policy.
+	{call: "BrandService/SetBrand", body: `{"operator":"nova","create":true,"profile_name":"GB","time_zone":"Europe/London","frame_origins":["https://nova.example"],"abandoned_after_ms":86400000,"reality_check_interval_ms":600000,"reason":"test"}`},
+	{call: "BrandService/SetBrand", body: `{"operator":"nova","if_revision":1,"catalogue":{"bets":[{"currency":"GBP","levels_minor":[20,100],"default_minor":100,"max_round_cost_minor":100}],"games":[{"game":"harbor-lines","modes":["base"]}]},"reason":"test"}`},
+	{call: "BrandService/SetBrand", body: `{"operator":"nova","if_revision":1,"time_zone":"UTC","reason":"test"}`},
+	{call: "BrandService/GetBrand", body: `{"operator":"nova"}`},
+	{call: "BrandService/GetBrand", body: `{"operator":"no-such"}`},
+	{run: "operator catalogue show nova --json"},
+	{run: "cluster token nova --role operator --json", keep: map[string]string{"nova": "prints.token"}},
+	{call: "BrandService/ListBrands", as: "nova", body: `{}`},
+	{call: "AccessService/UpdateAccess", body: `{"operator":"nova","networks":["127.0.0.0/8"],"require_signatures":false,"person":"ann","reason":"test"}`},
+	{call: "AccessService/GetAccess", body: `{"operator":"nova"}`},
+	{run: "operator access nova --json"},
+
+	// Payments, limits and grants.
+	{call: "OperatorService/OpenWallet", as: "nova", body: `{"player":"nina","currency":"GBP","home_region":"eu-west"}`, keep: map[string]string{"third": "answer.wallet.wallet"}},
+	{call: "OperatorService/Deposit", as: "nova", body: `{"wallet":"$third","transaction_id":"in-1","amount_minor":9000,"currency":"GBP"}`},
+	{call: "OperatorService/Chargeback", as: "nova", body: `{"wallet":"$third","transaction_id":"back-1","original_transaction_id":"in-1","amount_minor":1000,"currency":"GBP","reason":"test"}`},
+	{call: "ProtectionService/SetLimits", as: "nova", body: `{"wallet":"$third","key":"limits-1","currency":"GBP","daily_loss_minor":50,"weekly_loss_minor":1500,"monthly_loss_minor":4000,"session_time_ms":7200000,"reason":"test"}`},
+	{call: "ProtectionService/SetLimits", as: "nova", body: `{"wallet":"$third","key":"limits-2","currency":"GBP","daily_loss_minor":500,"reason":"test"}`},
+	{call: "PromotionService/GrantFreeRounds", as: "nova", body: `{"wallet":"$third","grant_id":"welcome","games":["harbor-lines"],"stake_minor":20,"currency":"GBP","rounds":5,"max_win_minor":500000,"expires_at_ms":$next_year_ms,"reason":"test"}`},
+	{call: "PromotionService/GrantFreeRounds", as: "nova", body: `{"player":"nina","grant_id":"welcome","games":["harbor-lines"],"stake_minor":20,"currency":"GBP","rounds":5,"max_win_minor":500000,"expires_at_ms":$next_year_ms,"reason":"test"}`},
+	{call: "PromotionService/ListFreeRounds", as: "nova", body: `{"wallet":"$third"}`},
+
+	// A launch, and play under the brand's rules.
+	{call: "LaunchService/Launch", as: "nova", body: `{"player":"nina","currency":"GBP","game":"comet-spins","mode":"real"}`},
+	{call: "LaunchService/Launch", as: "nova", body: `{"currency":"GBP","game":"harbor-lines","mode":"demo"}`},
+	{call: "LaunchService/Launch", as: "nova", body: `{"player":"nina","currency":"GBP","game":"harbor-lines","mode":"real","language":"en","lobby_url":"https://nova.example/lobby"}`, keep: map[string]string{"code": "answer.url#code"}},
+	{call: "LaunchService/Redeem", as: "code", body: `{"key":"first-page-0123456789"}`, keep: map[string]string{"nina": "answer.access.token"}},
+	{call: "LaunchService/Redeem", as: "code", body: `{"key":"other-page-0123456789"}`},
+	{call: "LaunchService/Renew", as: "nina", body: `{}`},
+	{call: "PlayerService/OpenSession", as: "nina", body: `{"wallet":"$third","game":"harbor-lines","key":"sit-1","client_seed":"luck"}`, keep: map[string]string{"session": "answer.session.session"}},
+	{call: "PlayerService/Play", as: "nina", body: `{"wallet":"$third","session":"$session","step":1,"mode":"base","stake_minor":40}`},
+	{call: "PlayerService/Play", as: "nina", body: `{"wallet":"$third","session":"$session","step":1,"mode":"base","stake_minor":100}`},
+	{call: "PlayerService/Play", as: "nina", body: `{"wallet":"$third","session":"$session","step":1,"mode":"base","stake_minor":20,"grant_id":"no-such"}`},
+	{call: "PlayerService/Play", as: "nina", body: `{"wallet":"$third","session":"$session","step":1,"mode":"base","stake_minor":20,"grant_id":"welcome","request_id":"click-1"}`, keep: map[string]string{"round": "answer.round"}},
+	{call: "PromotionService/CancelFreeRounds", as: "nova", body: `{"wallet":"$third","grant_id":"welcome","reason":"test"}`},
+
+	// Blocks.
+	{call: "OperatorService/BlockPlayer", as: "nova", body: `{"player":"dora","key":"block-1","block_id":"aml-7","freeze_money":true,"allow_unknown_player":true,"person":"ann","reason":"test"}`},
+	{call: "OperatorService/BlockPlayer", as: "nova", body: `{"player":"dora","key":"block-2","block_id":"case-8","self_exclusion":true,"until_ms":4070908800000,"person":"ann","reason":"test"}`},
+	{call: "OperatorService/UnblockPlayer", as: "nova", body: `{"player":"dora","key":"unblock-1","block_id":"aml-7","person":"ann","reason":"test"}`},
+	{call: "OperatorService/UnblockPlayer", as: "nova", body: `{"player":"dora","key":"unblock-2","block_id":"case-8","person":"ann","reason":"test"}`},
+	{call: "ProtectionService/ListBlocks", as: "nova", body: `{"player":"dora"}`},
+
+	// The feed and the reports. The stored data of a release has every event and report procedure.
+	{call: "FeedService/DescribeFeed", as: "nova", body: `{}`},
+	{call: "FeedService/Follow", as: "nova", kind: "application/connect+json", body: `{"after":{"shard":1},"operator":"demo","with_output":true}`},
+	{run: "report round $round --json", until: "welcome"},
+	{run: "report rounds $third --json"},
+	{run: "report revenue --operator nova --by game --json"},
+	{run: "report transactions --operator nova --json"},
+	{run: "report reconciliation --day 2099-01-01 --final"},
+
+	// Placement, history, traffic and backups.
+	{call: "PlacementService/GetPlacement", body: `{}`},
+	{call: "PlacementService/PlanRebalance", body: `{"goal":{"homes":[{"shard":3,"region":"eu-west"}]}}`},
+	{call: "PlacementService/Rebalance", body: `{"goal":{"drain":["no-such"]},"plan_id":"none","pause_ms":1,"person":"ann","reason":"test"}`},
+	{call: "PlacementService/CancelRebalance", body: `{"person":"ann","reason":"test"}`},
+	{call: "HistoryService/WriteOff", body: `{"shard":1,"person":"ann","reason":"test"}`},
+	{call: "TrafficService/ListTrafficBlocks", body: `{}`},
+	{call: "TrafficService/LiftTrafficBlocks", body: `{"all":true}`},
+	{call: "BackupService/BackUpNow", body: `{}`},
+	{run: "backup now --json"},
+	{call: "BackupService/GetBackup", body: `{}`},
+	{run: "backup list --target $data/dev-backup --json"},
+	{run: "backup verify --target $data/dev-backup --identity $data/keys/backup-key.txt --json"},
+
+	// Staff. The last call changes how every later one would be approved.
+	{call: "StaffService/IssuePersonalToken", body: `{"subject":"kim","operator":"nova","roles":["operator"],"ttl_seconds":3600,"person":"ann","reason":"test"}`, keep: map[string]string{"kim": "answer.token"}},
+	{call: "StaffService/ListTokens", body: `{"holder":"nova"}`},
+	{call: "StaffService/ApprovePayment", as: "kim", body: `{"wallet":"$third","transaction_id":"out-1","amount_minor":100,"currency":"GBP"}`},
+	{call: "StaffService/ReadAuditLog", body: `{"operator":"nova","limit":2}`},
+	{call: "StaffService/RequireTokenApprovals", body: `{"reason":"test"}`},
+}

@@ -3,10 +3,8 @@
 package e2e
 
 import (
-	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/edgereel/edgereel/internal/testkit/released"
@@ -14,11 +12,13 @@ import (
 )
 
 // moving are fields that follow elections and load, and those that another build of a
-// game or another version of the ledger changes. The last line lists prose and credentials.
+// game or another version of the ledger changes. The last two lines list dates, which
+// repeated recordings on one day would not show to vary, and then prose and credentials.
 var moving = []string{
 	"applied_index", "appliedIndex", "lag", "last_index", "lastIndex", "leader", "leads", "load_percent", "loadPercent", "node", "term", "voters",
 	"bytes", "fuel", "fuel_per_init", "input", "leaf", "maxWinX", "max_win_x", "moduleBytes", "module_bytes", "result", "rtp", "version",
 	"committed_first", "drawn_at_opening", "last_round", "ledger_version", "opened_seq", "roundTripUs", "shardSeq", "shard_seq",
+	"day", "from_day", "resetsAtMs", "to_day",
 	"about", "authorities", "meaning", "problem", "seed_problem", "token",
 }
 
@@ -43,7 +43,7 @@ func TestReleased_Answers(t *testing.T) {
 			return
 		}
 	}
-	now := talk(t, program(t), questionsUpTo(released.All[len(released.All)-1]))
+	now := talk(t, program(t), questionsUpTo(released.Latest()))
 	released.Each(t, func(t *testing.T, r released.Release) {
 		recorded := released.Read[map[string]any](t, r.File("answers.json"))
 		var found []string
@@ -61,10 +61,8 @@ func TestReleased_Answers(t *testing.T) {
 
 // questionsUpTo returns the calls that a release supports, oldest first.
 func questionsUpTo(r released.Release) []question {
-	if r == released.V010 {
-		return questionsV010
-	}
-	return slices.Concat(questionsV010, questionsV020)
+	added := [][]question{questionsV010, questionsV020, questionsV030}
+	return slices.Concat(added[:slices.Index(released.All, r)+1]...)
 }
 
 // talk starts a cluster of the given binary and makes the calls in order.
@@ -78,19 +76,7 @@ func talk(t *testing.T, bin string, questions []question) map[string]any {
 		for answers[name] != nil {
 			name += " again"
 		}
-		answer := s.ask(q)
-		for variable, path := range q.keep {
-			value := answer
-			for field := range strings.SplitSeq(path, ".") {
-				fields, _ := value.(map[string]any)
-				value = fields[field]
-			}
-			if value == nil {
-				t.Fatalf("%s has no %s: %v", name, path, answer)
-			}
-			s.names[variable] = fmt.Sprint(value)
-		}
-		answers[name] = answer
+		answers[name] = s.askAndKeep(q)
 	}
 	return answers
 }

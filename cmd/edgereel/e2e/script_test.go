@@ -7,11 +7,13 @@ import (
 	"crypto/tls"
 	"encoding/binary"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -35,7 +37,9 @@ type question struct {
 
 	patient bool // the answer is to try again later, always
 
-	keep map[string]string // by name, where in the answer it is
+	until string // the question is repeated until the response contains this
+
+	keep map[string]string // by name, where in the answer it is; PATH#NAME is a parameter of the URL at PATH
 }
 
 func (q question) String() string {
@@ -71,9 +75,14 @@ func newScript(c *cluster) *script {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	return &script{c: c, http: &http.Client{Transport: transport, Timeout: 30 * time.Second}, names: map[string]string{
-		"operator": c.file.OperatorToken, "nobody": "", "games": games, "release": release, "funded": c.file.Players[0].Wallet,
+	s := &script{c: c, http: &http.Client{Transport: transport, Timeout: 30 * time.Second}, names: map[string]string{
+		"operator": c.file.OperatorToken, "nobody": "", "games": games, "release": release, "data": c.dir,
+		"next_year_ms": strconv.FormatInt(time.Now().Add(365*24*time.Hour).UnixMilli(), 10),
 	}}
+	if len(c.file.Players) > 0 {
+		s.names["funded"] = c.file.Players[0].Wallet
+	}
+	return s
 }
 
 func (s *script) fill(text string) string {
@@ -101,15 +110,38 @@ func (s *script) ask(q question) any {
 		} else {
 			answer, said = s.call(q)
 		}
-		return q.patient || !later.MatchString(said)
+		return q.patient || !later.MatchString(said) && strings.Contains(said, q.until)
 	})
+	return answer
+}
+
+// askAndKeep is ask, and also stores the values that q.keep names for later questions.
+func (s *script) askAndKeep(q question) any {
+	s.c.t.Helper()
+	answer := s.ask(q)
+	for variable, path := range q.keep {
+		path, parameter, inURL := strings.Cut(path, "#")
+		value := answer
+		for field := range strings.SplitSeq(path, ".") {
+			fields, _ := value.(map[string]any)
+			value = fields[field]
+		}
+		if value == nil {
+			s.c.t.Fatalf("%s has no %s: %v", q, path, answer)
+		}
+		s.names[variable] = fmt.Sprint(value)
+		if inURL {
+			_, rest, _ := strings.Cut(s.names[variable], parameter+"=")
+			s.names[variable], _, _ = strings.Cut(rest, "&")
+		}
+	}
 	return answer
 }
 
 func (s *script) run(q question) (answer any, said string) {
 	args := strings.Fields(s.fill(q.run))
 	local := args[0] == "studio" && args[1] != "keys" && !strings.HasPrefix(args[1], "release") || args[0] == "version" || strings.HasPrefix(q.run, "studio keys new")
-	if !local {
+	if !local && !strings.Contains(q.run, "--target") { // a backup is read without its cluster
 		args = append(args, "--cluster", filepath.Join(s.c.dir, "cluster.json"))
 	}
 	r := s.c.runAny(args...)

@@ -15,6 +15,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -54,13 +55,24 @@ func runIn(t *testing.T, dir string, env []string, name string, args ...string) 
 // its README compiled with strict types.
 func typeScriptProject(t *testing.T) string {
 	t.Helper()
+	return typeScriptProjectOf(t, typeScriptClient)
+}
+
+// buildingClient keeps parallel tests from building the client in the same directory at once.
+var buildingClient sync.Mutex
+
+// typeScriptProjectOf is typeScriptProject with the tests and the README in another directory.
+func typeScriptProjectOf(t *testing.T, programs string) string {
+	t.Helper()
+	buildingClient.Lock()
+	defer buildingClient.Unlock()
 	npm, tsc, dir := clientTool(t, "npm"), clientTool(t, typeScriptClient+"/node_modules/.bin/tsc"), t.TempDir()
 	sources, _ := filepath.Glob(typeScriptClient + "/src/*.ts")
 	pageSources, _ := filepath.Glob(typeScriptClient + "/src/page/*.ts")
 	for _, path := range append(sources, pageSources...) {
 		readFile(t, path) // Go's test cache has to know of them
 	}
-	if err := os.CopyFS(dir, os.DirFS(typeScriptClient+"/test")); err != nil {
+	if err := os.CopyFS(dir, os.DirFS(programs+"/test")); err != nil {
 		t.Fatal(err)
 	}
 	runIn(t, typeScriptClient, nil, npm, "pack", "--pack-destination", dir)
@@ -68,7 +80,7 @@ func typeScriptProject(t *testing.T) string {
 	write(t, filepath.Join(dir, "package.json"), []byte(`{"type": "module"}`))
 	runIn(t, dir, nil, npm, append([]string{"install", "--offline", "--no-audit"}, packed...)...)
 
-	blocks := strings.Split(string(readFile(t, typeScriptClient+"/README.md")), "```ts\n")
+	blocks := strings.Split(string(readFile(t, programs+"/README.md")), "```ts\n")
 	launched, _, _ := strings.Cut(blocks[1], "```")
 	example, _, _ := strings.Cut(blocks[2], "```")
 	write(t, filepath.Join(dir, "launched.ts"), []byte(launched))

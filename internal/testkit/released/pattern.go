@@ -222,6 +222,9 @@ func inList(at string, pattern, list []any) []string {
 }
 
 func matches(pattern, said string) bool {
+	if !strings.Contains(pattern, "<") {
+		return pattern == said
+	}
 	var expression strings.Builder
 	last := 0
 	for _, at := range places.FindAllStringIndex(pattern, -1) {

@@ -124,6 +124,16 @@ func (r Release) Run(t *testing.T, program string, args ...string) []byte {
 	return []byte(run(t, "go", append([]string{"-C", source, "run", path}, args...)...))
 }
 
+// RunOn is Run for a program that takes the path of a file and prints JSON.
+func (r Release) RunOn(t *testing.T, program, file string) any {
+	t.Helper()
+	path, err := filepath.Abs(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return Decode(t, r.Run(t, program, path))
+}
+
 // Decode parses JSON into the form that patterns use.
 func Decode(t *testing.T, content []byte) any {
 	t.Helper()

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -21,16 +22,24 @@ type Release struct {
 	// Version is the version that the release's nodes report, such as "0.2.0".
 	Version string
 	Commit  string
+	// LedgerVersion is the newest version of the ledger's rules that the release knows.
+	LedgerVersion int
 }
 
 // The releases that the current build must stay compatible with. tools/exports
 // has a file of declarations for each.
 var (
-	V010 = Release{Version: "0.1.0", Commit: "d713114"}
-	V020 = Release{Version: "0.2.0", Commit: "d6449d9"}
-	V030 = Release{Version: "0.3.0", Commit: "abb33be7"}
-	All  = []Release{V010, V020}
+	V010 = Release{Version: "0.1.0", Commit: "d713114", LedgerVersion: 4}
+	V020 = Release{Version: "0.2.0", Commit: "d6449d9", LedgerVersion: 5}
+	V030 = Release{Version: "0.3.0", Commit: "abb33be7", LedgerVersion: 6}
+	All  = []Release{V010, V020, V030}
 )
+
+// Latest returns the newest release.
+func Latest() Release { return All[len(All)-1] }
+
+// Before reports whether r is older than other.
+func (r Release) Before(other Release) bool { return slices.Index(All, r) < slices.Index(All, other) }
 
 // String returns the release's name, such as "v0.2.0".
 func (r Release) String() string { return "v" + r.Version }
@@ -38,7 +47,13 @@ func (r Release) String() string { return "v" + r.Version }
 // Each runs test as a subtest for every release.
 func Each(t *testing.T, test func(*testing.T, Release)) {
 	t.Helper()
-	for _, r := range All {
+	Since(t, All[0], test)
+}
+
+// Since runs test as a subtest for first and every later release.
+func Since(t *testing.T, first Release, test func(*testing.T, Release)) {
+	t.Helper()
+	for _, r := range All[slices.Index(All, first):] {
 		t.Run(r.String(), func(t *testing.T) { test(t, r) })
 	}
 }
