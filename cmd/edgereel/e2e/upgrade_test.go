@@ -13,34 +13,37 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
+	"github.com/edgereel/edgereel/wallet"
 )
 
-// TestUpgrade rolls a cluster from the latest release to this build under play.
+// TestUpgrade upgrades a cluster of the latest release to this build under play, rolls
+// it back, and upgrades it again.
 func TestUpgrade(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	rollThrough(t, released.V020, []string{programRelease}, "1s", 0)
+	rollThrough(t, released.Latest(), "500ms", 0)
 }
 
-// TestLong_UpgradeAndRollback upgrades a cluster of each release under play, rolls
-// it back, and upgrades it again.
+// TestLong_UpgradeAndRollback is TestUpgrade for each of the older releases.
 func TestLong_UpgradeAndRollback(t *testing.T) {
 	tier.Long(t)
-	released.Each(t, func(t *testing.T, from released.Release) {
-		t.Parallel()
-		rollThrough(t, from, []string{programRelease, from.Version, programRelease}, "2s", 0)
-	})
+	for _, from := range released.All[:len(released.All)-1] {
+		t.Run(from.String(), func(t *testing.T) {
+			t.Parallel()
+			rollThrough(t, from, "1s", 0)
+		})
+	}
 }
 
-// TestLong_Upgrade runs at an operator's pace and logs what players experience.
+// TestLong_Upgrade pauses longer between nodes, and logs what players experience.
 func TestLong_Upgrade(t *testing.T) {
 	tier.Long(t)
-	rollThrough(t, released.V020, []string{programRelease, released.V020.Version, programRelease}, "15s", time.Minute)
+	rollThrough(t, released.Latest(), "3s", 10*time.Second)
 }
 
-// rollThrough starts a cluster of a release, rolls it to each of the versions in turn, and
-// activates the last one.
-func rollThrough(t *testing.T, from released.Release, versions []string, pause string, window time.Duration) {
+// rollThrough starts a cluster of a release, rolls it to this build, back and forward
+// again, and activates this build.
+func rollThrough(t *testing.T, from released.Release, pause string, window time.Duration) {
 	t.Helper()
 	builds := map[string]string{from.Version: from.Program(t), programRelease: program(t)}
 	// Each build has to read the other's snapshots too.
@@ -58,16 +61,20 @@ func rollThrough(t *testing.T, from released.Release, versions []string, pause s
 		h.refused(c.run("cluster", "upgrade", "--to", programRelease, "--restart", "exit 3"), "exit status 3")
 		h.refused(c.run("cluster", "upgrade", "--to", programRelease, "--restart", "true", "--within", "3s"), "runs "+from.Version+", not")
 	})
-	c.expectPersonalAuditor("wrong_role")
+	if from.Before(released.V030) {
+		c.expectPersonalAuditor("wrong_role")
+	}
 	checkpoint := filepath.Join(t.TempDir(), "checkpoint")
-	h.ok(c.run("ledger", "verify", "--checkpoint", checkpoint)) // these nodes cannot replay a range alone
-	for _, to := range versions {
+	h.ok(c.run("ledger", "verify", "--checkpoint", checkpoint)) // nodes before v0.3.0 cannot replay a range alone
+	for _, to := range []string{programRelease, from.Version, programRelease} {
 		figures("to "+to, func() { c.upgrade(to, builds[to], pause, from == released.V010 && to == programRelease) })
 	}
 	if from == released.V010 {
 		h.refused(c.run("cluster", "rotate", "seeds", "--within", "3s"), "not_activated")
 	}
-	h.refused(c.run("cluster", "token", "ann", "--operator", "demo", "--role", "auditor", "--within", "1s"), "not_activated")
+	if from.Before(released.V030) {
+		h.refused(c.run("cluster", "token", "ann", "--operator", "demo", "--role", "auditor", "--within", "1s"), "not_activated")
+	}
 	if r := c.run("doctor"); !strings.Contains(r.stdout, "edgereel cluster activate") {
 		t.Errorf("the doctor does not name the hold:\n%s", r.stdout)
 	}
@@ -80,7 +87,9 @@ func rollThrough(t *testing.T, from released.Release, versions []string, pause s
 	h.ok(c.run("ledger", "verify", "--checkpoint", checkpoint))
 
 	c.restart("eu-west-1", builds[from.Version])
-	if old := c.hand["eu-west-1"]; !old.await(time.Minute) || old.code() == 0 {
+	if from.LedgerVersion == int(wallet.Version) {
+		c.awaitCaughtUp("eu-west-1") // the activation changed no rules
+	} else if old := c.hand["eu-west-1"]; !old.await(time.Minute) || old.code() == 0 {
 		t.Errorf("%s still runs after the activation", from)
 	}
 }
