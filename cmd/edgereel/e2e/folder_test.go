@@ -3,14 +3,8 @@
 package e2e
 
 import (
-	"archive/tar"
-	"bytes"
-	"compress/gzip"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
-	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -36,6 +30,16 @@ type kept struct {
 	Keys    []keptKey    `json:"keys"`
 	// RevokedToken is empty for v0.1.0, which had no revocations.
 	RevokedToken string `json:"revoked_token,omitempty"`
+
+	// The remaining fields are empty before v0.3.0.
+	AddedShards int `json:"added_shards,omitempty"`
+	// Reads also hold in a restored cluster, ClusterReads only in the original one, and
+	// Reports need the analytics service.
+	Reads        []keptRead `json:"reads,omitempty"`
+	ClusterReads []keptRead `json:"cluster_reads,omitempty"`
+	Reports      []keptRead `json:"reports,omitempty"`
+	// Events holds the lines of `ledger follow` by event id.
+	Events map[string]any `json:"events,omitempty"`
 }
 
 // keptKey is a request that has its answer. Who has a player is that player's.
@@ -139,141 +143,6 @@ func covers(now, before any) bool {
 	return true
 }
 
-// TestWriteFolder writes a folder for the next programs to open: see
-// testdata/folders/README.md.
-func TestWriteFolder(t *testing.T) {
-	dir := os.Getenv("EDGEREEL_WRITE_FOLDER")
-	if dir == "" {
-		t.Skip("writes the folder that EDGEREEL_WRITE_FOLDER names")
-	}
-	c := startClusterOf(t, released.All[len(released.All)-1].Program(t), dir, nil)
-	a := &asker{c: c, players: map[string]*client.Player{}}
-	var k kept
-	ask := func(kind, player, wallet string, m proto.Message) json.RawMessage {
-		t.Helper()
-		k.Keys = append(k.Keys, keptKey{Kind: kind, Player: player, Wallet: wallet, Asked: encoded(t, m)})
-		key := &k.Keys[len(k.Keys)-1]
-		key.Answer = a.ask(key)
-		return key.Answer
-	}
-
-	// A canary for half of the wallets, so that rounds stay open on two builds.
-	name := releasedGame + "@" + newVersion
-	c.push()
-	c.studio("approve", name, "--person", "ben", "--reason", "read the report")
-	c.studio("canary", name, "--share", "50%", "--wait", "--person", "ben", "--reason", "look")
-	c.play(150, 3, "--keep-sessions").finish(0)
-
-	// Sessions from here on are sealed with a rotated key.
-	h := &hosts{cluster: c}
-	h.ok(c.run("cluster", "rotate", "seeds"))
-	var issued struct{ Token string }
-	c.ask(&issued, "cluster", "token", "former", "--role", "auditor", "--for", "87600h")
-	h.ok(c.run("cluster", "revoke", "holder", "former"))
-	k.RevokedToken = issued.Token
-
-	// One node writes snapshots, the others keep their whole log.
-	snapshots := func() []string {
-		found, _ := filepath.Glob(filepath.Join(dir, "nodes", "us-east-1", "data", "snapshots", "*", "*"))
-		return found
-	}
-	config := filepath.Join(dir, "nodes", "us-east-1", "node.yaml")
-	write(t, config, append(readFile(t, config), "raft:\n    snapshot_entries: 40\n    snapshot_check_ms: 200\n    trailing_entries: 20\n"...))
-	kill(t, c.pidOf("us-east-1"))
-	c.startNode("us-east-1")
-
-	operator := c.client.Operator(c.file.OperatorToken)
-	var wallets []string
-	for _, p := range c.file.Players {
-		wallets = append(wallets, p.Wallet)
-	}
-	for i := range 9 {
-		player, home := "player-"+string(rune('a'+i)), c.file.Nodes[i%len(c.file.Nodes)].Region
-		opened, err := operator.OpenWallet(t.Context(), &edgereelv1.OpenWalletRequest{Player: player, Currency: "EUR", HomeRegion: home})
-		if err != nil {
-			t.Fatal(err)
-		}
-		wallet := opened.GetWallet().GetWallet()
-		wallets = append(wallets, wallet)
-		cash := func(kind, id string, amount int64) {
-			t.Helper()
-			m := proto.Message(&edgereelv1.DepositRequest{Wallet: wallet, TransactionId: id + player, AmountMinor: amount, Currency: "EUR"})
-			if kind == "withdraw" {
-				m = &edgereelv1.WithdrawRequest{Wallet: wallet, TransactionId: id + player, AmountMinor: amount, Currency: "EUR"}
-			}
-			ask(kind, "", wallet, m)
-		}
-		reverse := func(id, original string) {
-			t.Helper()
-			ask("reverse", "", wallet, &edgereelv1.ReverseRequest{Wallet: wallet, TransactionId: id + player, OriginalTransactionId: original + player})
-		}
-		cash("deposit", "in-", 60_000)
-		cash("withdraw", "out-", 1_000)
-		cash("withdraw", "failed-", 2_000)
-		reverse("back-", "failed-")
-		reverse("never-", "unseen-")
-
-		// A session that is closed, and one that goes on: half of them in a round.
-		for n := range 2 {
-			session, err := a.player(player, wallet).OpenSession(t.Context(), releasedGame, "key-"+string(rune('1'+n)), "luck")
-			if err != nil {
-				t.Fatal(err)
-			}
-			id := session.GetSession().GetSession()
-			bet, step := &edgereelv1.PlayRequest{Mode: "base", StakeMinor: 100}, uint64(1)
-			for round := 0; ; step++ {
-				if n == 1 && round == 3 && i%2 == 0 {
-					bet = &edgereelv1.PlayRequest{Mode: "buy", StakeMinor: 10}
-				}
-				bet.Wallet, bet.Session, bet.Step = wallet, id, step
-				var played edgereelv1.PlayResponse
-				decoded(t, ask("play", player, wallet, bet), &played)
-				if bet = (&edgereelv1.PlayRequest{Action: 1}); !played.GetRoundOpen() {
-					bet, round = &edgereelv1.PlayRequest{Mode: "base", StakeMinor: 100}, round+1
-				}
-				if round >= 3 && (n == 0 || i%2 == 1) || played.GetRoundOpen() && n == 1 && round >= 3 {
-					break
-				}
-			}
-			if n == 0 {
-				ask("close", player, wallet, &edgereelv1.CloseSessionRequest{Wallet: wallet, Session: id})
-			}
-		}
-		if i == 7 {
-			reverse("chargeback-", "in-")
-		}
-	}
-	eventually(t, time.Minute, text("no snapshot"), func() bool { return len(snapshots()) > 0 })
-	k.Wallets = c.views(wallets)
-	k.Keys = answered(k.Keys)
-	out, err := json.MarshalIndent(k, "", " ")
-	if err != nil {
-		t.Fatal(err)
-	}
-	kill(t, c.pidOf("us-east-1"))
-	c.stop()
-	write(t, filepath.Join(dir, "kept.json"), out)
-}
-
-// answered leaves out the steps that left the few their session still answers.
-func answered(keys []keptKey) []keptKey {
-	var list []keptKey
-	after := map[string]int{}
-	for i := len(keys) - 1; i >= 0; i-- {
-		if k := keys[i]; k.Kind == "play" {
-			var step edgereelv1.PlayRequest
-			if protojson.Unmarshal(k.Asked, &step) != nil {
-				continue
-			}
-			if after[step.GetSession()]++; after[step.GetSession()] > 1 {
-				continue
-			}
-		}
-		list = append(list, keys[i])
-	}
-	return list
-}
-
 func (c *cluster) views(wallets []string) []walletView {
 	c.t.Helper()
 	views := make([]walletView, len(wallets))
@@ -290,28 +159,24 @@ func TestOpensEarlierFolders(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
 	program(t)
-	archives, err := filepath.Glob("testdata/folders/*.tar.gz")
+	archives, err := filepath.Glob("testdata/folders/*.tar.*")
 	if err != nil || len(archives) == 0 {
 		t.Fatalf("no folders: %v", err)
 	}
 	for _, archive := range archives {
-		t.Run(strings.TrimSuffix(filepath.Base(archive), ".tar.gz"), func(t *testing.T) {
+		name, _, _ := strings.Cut(filepath.Base(archive), ".")
+		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			dir := t.TempDir()
-			unpack(t, archive, dir)
-			movePorts(t, dir)
-			var k kept
-			if err := json.Unmarshal(readFile(t, filepath.Join(dir, "kept.json")), &k); err != nil || len(k.Wallets) == 0 || len(k.Keys) == 0 {
-				t.Fatalf("%d wallets, %d keys: %v", len(k.Wallets), len(k.Keys), err)
-			}
+			dir, k := unpackFolder(t, archive)
 			c := startCluster(t, dir)
-			c.keeps(&k)
-			if filepath.Base(archive) != fmt.Sprintf("ledger-%d.tar.gz", wallet.Version) {
-				eventually(t, time.Minute, text("the newest version is not active"), func() bool { return c.risen() == len(c.file.Nodes) })
-				c.awaitExpiry(&k)
-				c.keeps(&k)
+			c.addedShards = k.AddedShards
+			c.keeps(k)
+			if name != fmt.Sprintf("ledger-%d", wallet.Version) {
+				eventually(t, time.Minute, text("the newest version is not active"), func() bool { return c.risen() == len(c.file.Nodes)+k.AddedShards })
 			}
-			goOn(c, &k)
+			c.awaitExpiry(k)
+			c.keeps(k)
+			goOn(c, k)
 			resumed := c.play(90, 3)
 			resumed.aged = k.agedSessions()
 			c.verify(resumed, resumed.finish(0))
@@ -320,9 +185,26 @@ func TestOpensEarlierFolders(t *testing.T) {
 	}
 }
 
+// unpackFolder unpacks a data directory, and returns its path and what it must contain.
+func unpackFolder(t *testing.T, tarball string) (dir string, k *kept) {
+	t.Helper()
+	dir = t.TempDir()
+	unpack(t, tarball, dir)
+	movePorts(t, dir)
+	k = released.Read[*kept](t, filepath.Join(dir, "kept.json"))
+	if len(k.Wallets) == 0 || len(k.Keys) == 0 {
+		t.Fatalf("%s records %d wallets and %d keys", tarball, len(k.Wallets), len(k.Keys))
+	}
+	return dir, k
+}
+
 // keeps checks that nothing of what a folder held is lost or otherwise.
 func (c *cluster) keeps(k *kept) {
 	c.t.Helper()
+	if len(k.Reads) > 0 {
+		c.expectReads(slices.Concat(k.Reads, k.ClusterReads))
+		c.expectEvents(k.Events)
+	}
 	if k.RevokedToken != "" {
 		s := newScript(c)
 		s.names["former"] = k.RevokedToken
@@ -452,38 +334,6 @@ func goOn(c *cluster, k *kept) {
 	}
 	if ended == 0 {
 		t.Error("no round was open")
-	}
-}
-
-func unpack(t *testing.T, archive, dir string) {
-	t.Helper()
-	packed, err := gzip.NewReader(bytes.NewReader(readFile(t, archive)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for files := tar.NewReader(packed); ; {
-		file, err := files.Next()
-		if errors.Is(err, io.EOF) {
-			return
-		}
-		if err != nil || !filepath.IsLocal(file.Name) {
-			t.Fatalf("%s: %v", archive, err)
-		}
-		path := filepath.Join(dir, file.Name)
-		switch file.Typeflag {
-		case tar.TypeDir:
-			err = os.MkdirAll(path, 0o700)
-		case tar.TypeLink: // what nodes have alike is packed once
-			write(t, path, readFile(t, filepath.Join(dir, file.Linkname)))
-		default:
-			var content []byte
-			if content, err = io.ReadAll(files); err == nil {
-				write(t, path, content)
-			}
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
 	}
 }
 

@@ -208,7 +208,7 @@ func (c *cluster) verify(p *playing, report played) verdict {
 	if uint64(v.Acknowledged) != report.Acknowledged || uint64(v.Replayed) < report.Steps {
 		c.t.Errorf("verified %d operations and %d steps, played %+v", v.Acknowledged, v.Replayed, report)
 	}
-	if len(v.Shards) != 3 {
+	if len(v.Shards) != 3+c.addedShards {
 		c.t.Errorf("%d shards", len(v.Shards))
 	}
 	for _, s := range v.Shards {

@@ -1,0 +1,123 @@
+//go:build unix
+
+package e2e
+
+import (
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/edgereel/edgereel/internal/testkit/released"
+)
+
+// storedData is the directory with the backup, archives and sinks that a release wrote. The
+// tarball of the same name holds the cluster's data directory.
+type storedData string
+
+func (d storedData) folder() string          { return string(d) + ".tar.zst" }
+func (d storedData) part(name string) string { return filepath.Join(string(d), name+".tar.zst") }
+
+// eachStoredData runs test as a subtest for the data of each release from v0.3.0 on.
+func eachStoredData(t *testing.T, test func(*testing.T, storedData)) {
+	t.Helper()
+	backups, err := filepath.Glob(storedData("testdata/folders/*").part("backup"))
+	if err != nil || len(backups) == 0 {
+		t.Fatalf("found no stored data: %v", err)
+	}
+	for _, backup := range backups {
+		dir := filepath.Dir(backup)
+		t.Run(filepath.Base(dir), func(t *testing.T) { test(t, storedData(dir)) })
+	}
+}
+
+// keptRead is a call that changes nothing, with the response that a release gave.
+type keptRead struct {
+	Call     string `json:"call"`
+	As       string `json:"as,omitempty"`
+	Body     string `json:"body"`
+	Response any    `json:"response"`
+}
+
+// unstable lists, by procedure, the fields that can change although the data does not.
+var unstable = map[string][]string{
+	// Sessions, grants and the periods of limits expire.
+	"OperatorService/GetWallet":       {"sessions", "walletSeq", "nextCommitment", "freeRounds", "realityCheck", "used", "resetsAtMs"},
+	"OperatorService/GetStatement":    {"nextCursor"},
+	"PromotionService/ListFreeRounds": {"state", "roundsLeft"},
+	// Equal wins are listed in any order.
+	"ReportService/ListLargeWins": {"round", "session", "wallet", "shard", "moduleDigest", "balanceMinor", "openedAtMs", "closedAtMs"},
+}
+
+// lasting removes from a response the unstable fields and those that depend on the responding node.
+func lasting(call string, response any) any {
+	switch response := response.(type) {
+	case []any:
+		for _, element := range response {
+			lasting(call, element)
+		}
+	case map[string]any:
+		maps.DeleteFunc(response, func(field string, value any) bool {
+			lasting(call, value)
+			return field == "position" || field == "coverage" || field == "details" || slices.Contains(unstable[call], field)
+		})
+	}
+	return response
+}
+
+// logInBrands issues a token for each brand of the stored data.
+func (s *script) logInBrands() {
+	s.c.t.Helper()
+	for _, brand := range []string{"demo", "nova"} {
+		s.askAndKeep(question{run: "cluster token " + brand + " --role operator --json", keep: map[string]string{brand: "prints.token"}})
+	}
+}
+
+func (s *script) record(questions []question) (reads []keptRead) {
+	s.logInBrands()
+	for _, q := range questions {
+		reads = append(reads, keptRead{Call: q.call, As: q.as, Body: s.fill(q.body), Response: s.ask(q)})
+	}
+	return reads
+}
+
+// expectReads repeats the calls. Each response must have the recorded values, and may have more.
+func (c *cluster) expectReads(reads []keptRead) {
+	c.t.Helper()
+	if len(reads) == 0 {
+		c.t.Fatal("no call is recorded")
+	}
+	s := newScript(c)
+	s.logInBrands()
+	for _, read := range reads {
+		q := question{call: read.Call, as: read.As, body: read.Body}
+		expectNoDifferences(c.t, q.String(), released.Differences(lasting(read.Call, read.Response), s.ask(q)))
+	}
+}
+
+// events returns the lines of the change feed by event id.
+func (c *cluster) events() map[string]any {
+	c.t.Helper()
+	h, events := &hosts{cluster: c}, map[string]any{}
+	for line := range strings.Lines(h.ok(c.run("ledger", "follow", "--until-head", "--with-output"))) {
+		events[printedEvents(c.t, line)[0].ID] = released.Decode(c.t, []byte(line))
+	}
+	return events
+}
+
+// expectEvents checks that the feed still has every recorded event, with the same JSON values.
+func (c *cluster) expectEvents(recorded map[string]any) {
+	c.t.Helper()
+	if len(recorded) == 0 {
+		c.t.Fatal("no event is recorded")
+	}
+	expectNoDifferences(c.t, "the change feed", released.Differences(recorded, c.events()))
+}
+
+func expectNoDifferences(t *testing.T, subject string, found []string) {
+	t.Helper()
+	if len(found) > 0 {
+		t.Errorf("%s differs from the release's in %d places, such as:\n%s", subject, len(found), strings.Join(found[:min(len(found), 5)], "\n"))
+	}
+}

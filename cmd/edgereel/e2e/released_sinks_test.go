@@ -1,0 +1,183 @@
+//go:build unix
+
+package e2e
+
+import (
+	"database/sql"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	_ "github.com/jackc/pgx/v5/stdlib"
+	_ "modernc.org/sqlite"
+
+	"github.com/edgereel/edgereel/internal/testkit/servers"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
+)
+
+// releasedTables are the tables that docs/report-schema.md offers to other programs.
+var releasedTables = []string{
+	"rounds", "open_rounds", "steps", "transactions", "void_rounds", "void_steps", "void_transactions",
+	"daily_totals", "hourly_totals", "daily_returns", "daily_balances", "gaps", "time_zones",
+}
+
+// TestReleased_Sinks runs the analytics service on the report databases and the Parquet
+// directory of a release.
+func TestReleased_Sinks(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
+	eachStoredData(t, func(t *testing.T, stored storedData) {
+		t.Run("PostgreSQL and the stored Parquet files", func(t *testing.T) {
+			sinks, url := t.TempDir(), servers.Postgres(t).URL
+			unpack(t, stored.part("sinks"), sinks)
+			runIn(t, sinks, nil, "psql", "--no-psqlrc", "--single-transaction", "--set", "ON_ERROR_STOP=1", "--file", "postgres.sql", url)
+			continueSinks(t, stored, "pgx", url, filepath.Join(sinks, "lake"))
+		})
+		t.Run("SQLite and new Parquet files", func(t *testing.T) {
+			sinks, lake := t.TempDir(), t.TempDir()
+			unpack(t, stored.part("sinks"), sinks)
+			s := continueSinks(t, stored, "sqlite", filepath.Join(sinks, "analytics.db"), lake)
+			s.expectParquet(filepath.Join(sinks, "lake"), lake)
+		})
+	})
+}
+
+// continueSinks starts the stored cluster with a release's database. The reports, columns and
+// rows must be as before, and new rounds must arrive exactly once.
+func continueSinks(t *testing.T, stored storedData, driver, database, lake string) *feedSinks {
+	t.Helper()
+	db, before := openDatabase(t, driver, database), map[string][]string{}
+	for _, table := range releasedTables {
+		columns, rows := queryDatabase(t, db, "SELECT * FROM "+table)
+		before["SELECT "+strings.Join(columns, ", ")+" FROM "+table] = rows
+	}
+	dir, k := unpackFolder(t, stored.folder())
+	config := filepath.Join(dir, "sinks.yaml")
+	write(t, config, sinkSettings(database, lake))
+	s := &feedSinks{hosts: &hosts{cluster: startClusterOf(t, program(t), dir, nil, "--analytics", config)}}
+	s.expectReads(k.Reports)
+	for query, want := range before {
+		_, rows := queryDatabase(t, db, query)
+		expectNoDifferences(t, query, missingFrom(rows, want))
+	}
+	s.ok(s.run("play", "--game", "harbor-lines", "--rounds", "9", "--players", "3"))
+	s.awaitCopies(lake, db)
+	return s
+}
+
+// writeSinks copies the ledger to PostgreSQL and Parquet, and waits for dev's SQLite database
+// too. It returns a directory with the PostgreSQL dump and the Parquet files.
+func writeSinks(h *hosts) string {
+	s, sinks, url := &feedSinks{hosts: h}, h.t.TempDir(), servers.Postgres(h.t).URL
+	lake := filepath.Join(sinks, "lake")
+	h.must(os.Mkdir(lake, 0o700))
+	write(h.t, filepath.Join(h.home, "analytics.yaml"), fmt.Appendf(sinkSettings(url, lake), "cluster: %q\nadmin: 127.0.0.1:0\n", h.file.Path))
+	service := s.startService()
+	s.awaitCopies(lake, openDatabase(h.t, "pgx", url), openDatabase(h.t, "sqlite", filepath.Join(h.dir, "dev-analytics", "analytics.db")))
+	service.end(h.t, syscall.SIGTERM)
+
+	dump := filepath.Join(sinks, "postgres.sql")
+	runIn(h.t, sinks, nil, "pg_dump", "--no-owner", "--no-privileges", "--file", dump, url)
+	unportable := regexp.MustCompile(`(?m)^(SET|\\restrict|\\unrestrict) .*\n`) // other versions of PostgreSQL may reject these
+	write(h.t, dump, unportable.ReplaceAll(readFile(h.t, dump), nil))
+	return sinks
+}
+
+func sinkSettings(database, lake string) []byte {
+	return fmt.Appendf(nil, "database: %q\nparquet: {url: %q, flush_interval: 500ms}\n", database, lake)
+}
+
+// awaitCopies waits until the Parquet files have each event once, and the databases have the
+// totals of `ledger verify`.
+func (s *feedSinks) awaitCopies(lake string, databases ...*sql.DB) {
+	s.t.Helper()
+	var got, want []string
+	eventually(s.t, time.Minute, func() string { return fmt.Sprintf("Parquet has %d events, want %d", len(got), len(want)) }, func() bool {
+		want, got = validIDs(s.follow()), s.duckDB("SELECT id FROM "+parquetEvents(lake)+" ORDER BY id")
+		return slices.Equal(got, want)
+	})
+	var v verdict
+	s.ask(&v, "ledger", "verify")
+	want = nil
+	for _, total := range v.Totals {
+		want = append(want, fmt.Sprint([]any{total.Currency, total.Rounds, total.Payments, total.StakesMinor, total.WinsMinor, total.ChangeMinor}))
+	}
+	for _, db := range databases {
+		eventually(s.t, time.Minute, func() string { return fmt.Sprintf("the database has the totals %v, want %v", got, want) }, func() bool {
+			_, got = queryDatabase(s.t, db, `SELECT currency, (SELECT count(*) FROM rounds WHERE currency = b.currency),
+				(SELECT count(*) FROM transactions WHERE currency = b.currency), sum(stakes_minor), sum(wins_minor), sum(change_minor)
+				FROM daily_balances b GROUP BY currency ORDER BY currency`)
+			return len(got) > 0 && slices.Equal(got, want)
+		})
+	}
+}
+
+// expectParquet checks that new Parquet files have the columns, types and rows of a release's.
+func (s *feedSinks) expectParquet(releasedLake, lake string) {
+	s.t.Helper()
+	columns := s.duckDB("SELECT column_name FROM (DESCRIBE FROM " + parquetEvents(releasedLake) + ")")
+	if !slices.Contains(columns, "id") {
+		s.t.Fatalf("the release's files have the columns %v", columns)
+	}
+	for _, query := range []string{"DESCRIBE FROM ", `SELECT "` + strings.Join(columns, `", "`) + `" FROM `} {
+		expectNoDifferences(s.t, "Parquet", missingFrom(s.duckDB(query+parquetEvents(lake)), s.duckDB(query+parquetEvents(releasedLake))))
+	}
+}
+
+func parquetEvents(lake string) string { return "'" + lake + "/events/*/*.parquet'" }
+
+// missingFrom returns the wanted rows that got lacks.
+func missingFrom(got, want []string) (missing []string) {
+	sorted := slices.Sorted(slices.Values(got))
+	for _, row := range want {
+		if _, found := slices.BinarySearch(sorted, row); !found {
+			missing = append(missing, "missing: "+row)
+		}
+	}
+	return missing
+}
+
+func openDatabase(t *testing.T, driver, source string) *sql.DB {
+	t.Helper()
+	if driver == "sqlite" {
+		source += "?_pragma=busy_timeout(30000)"
+	}
+	db, err := sql.Open(driver, source)
+	if err != nil {
+		t.Fatal(err)
+	}
+	db.SetMaxIdleConns(0) // an open connection would keep the service from removing SQLite's log
+	t.Cleanup(func() { _ = db.Close() })
+	return db
+}
+
+func queryDatabase(t *testing.T, db *sql.DB, query string) (columns, rows []string) {
+	t.Helper()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatalf("%s: %v", query, err)
+		}
+	}
+	found, err := db.QueryContext(t.Context(), query)
+	must(err)
+	defer found.Close()
+	columns, err = found.Columns()
+	must(err)
+	values, targets := make([]string, len(columns)), make([]any, len(columns))
+	for i := range values {
+		targets[i] = &values[i]
+	}
+	for found.Next() {
+		must(found.Scan(targets...))
+		rows = append(rows, fmt.Sprint(values))
+	}
+	must(found.Err())
+	return columns, rows
+}
