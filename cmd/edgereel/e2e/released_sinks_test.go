@@ -125,8 +125,8 @@ func (s *feedSinks) expectParquet(releasedLake, lake string) {
 	if !slices.Contains(columns, "id") {
 		s.t.Fatalf("the release's files have the columns %v", columns)
 	}
-	for _, query := range []string{"DESCRIBE FROM ", `SELECT "` + strings.Join(columns, `", "`) + `" FROM `} {
-		expectNoDifferences(s.t, "Parquet", missingFrom(s.duckDB(query+parquetEvents(lake)), s.duckDB(query+parquetEvents(releasedLake))))
+	for _, query := range []string{"SELECT column_name, column_type FROM (DESCRIBE FROM %s)", `SELECT "` + strings.Join(columns, `", "`) + `" FROM %s`} {
+		expectNoDifferences(s.t, "Parquet", missingFrom(s.duckDB(fmt.Sprintf(query, parquetEvents(lake))), s.duckDB(fmt.Sprintf(query, parquetEvents(releasedLake)))))
 	}
 }
 
