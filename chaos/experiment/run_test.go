@@ -1,14 +1,12 @@
 package experiment
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/internal/testkit/released"
@@ -38,9 +36,7 @@ func TestRun(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir := filepath.Join(t.TempDir(), "out")
-	ctx, cancel := context.WithTimeout(context.Background(), 4*time.Minute)
-	defer cancel()
-	r, err := Run(ctx, Config{
+	r, err := Run(t.Context(), Config{
 		Scenario: s, Text: []byte(small), Dir: dir, Executable: binary(t, ""), Seed: 7, Game: "comet-spins", StakeMinor: 100,
 		Progress: func(text string) { t.Log(text) },
 	})
@@ -50,7 +46,7 @@ func TestRun(t *testing.T) {
 	if r.Verdict != Pass || r.Acknowledged < 50 || len(r.Faults) != 3 || r.RTO.Count == 0 || r.Revealed == 0 || len(r.Invariants) < 8 {
 		t.Errorf("%+v", r)
 	}
-	again, err := Verify(ctx, dir)
+	again, err := Verify(t.Context(), dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,10 +72,10 @@ func TestRun(t *testing.T) {
 	if err := os.WriteFile(history, []byte(strings.Join(kept, "")), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if again, err = Verify(ctx, dir); err != nil || again.Verdict != MoneyBroken || again.ExitCode != 10 {
+	if again, err = Verify(t.Context(), dir); err != nil || again.Verdict != MoneyBroken || again.ExitCode != 10 {
 		t.Errorf("with a line less: %+v, %v", again, err)
 	}
-	if _, err := Run(ctx, Config{Scenario: s, Dir: dir}); err == nil {
+	if _, err := Run(t.Context(), Config{Scenario: s, Dir: dir}); err == nil {
 		t.Error("a run overwrote the results of another")
 	}
 }
@@ -97,10 +93,8 @@ func TestRun_KillsInTurn(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 4*time.Minute)
-	defer cancel()
 	dir := filepath.Join(t.TempDir(), "out")
-	r, err := Run(ctx, Config{
+	r, err := Run(t.Context(), Config{
 		Scenario: s, Text: text, Dir: dir, Executable: binary(t, ""), Seed: 7, Game: "comet-spins", StakeMinor: 100,
 		Progress: func(text string) { t.Log(text) },
 	})
@@ -140,10 +134,8 @@ func TestLong_FromFirstRelease(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 6*time.Minute)
-	defer cancel()
 	dir := filepath.Join(t.TempDir(), "out")
-	r, err := Run(ctx, Config{
+	r, err := Run(t.Context(), Config{
 		Scenario: s, Text: text, Dir: dir, Executable: released.V010.Program(t), OtherBuild: binary(t, ""), Seed: 7, Game: "comet-spins", StakeMinor: 100,
 		Progress: func(text string) { t.Log(text) },
 	})
@@ -206,9 +198,7 @@ func TestLong_Within(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 8*time.Minute)
-	defer cancel()
-	r, err := Run(ctx, Config{
+	r, err := Run(t.Context(), Config{
 		Scenario: s, Text: []byte(withinNodes), Dir: filepath.Join(t.TempDir(), "out"), Executable: binary(t, "faults"), Seed: 7, Game: "comet-spins", StakeMinor: 100,
 		Progress: func(text string) { t.Log(text) },
 	})
