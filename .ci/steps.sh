@@ -61,32 +61,32 @@ go_test() {
 # false reports in crypto/ecdsa's cache.
 race_test() { go_test -race -cpu 1 -parallel 1 "$@" | grep --line-buffered -vE '^(=== |PASS$| *--- PASS: )'; }
 
-# simulate KIND SECONDS SEED runs simulations of one kind, with seeds derived from SEED,
+# simulate KIND SECONDS SEED DIRECTORY runs simulations of one kind, with seeds derived from SEED,
 # until they have used SECONDS of CPU time. A busy machine therefore tests as much as an
 # idle one. A simulation that fails prints the command that repeats it.
-simulate() (
-	local flags scratch seed=$3 failed=0
+simulate() {
+	local flags scratch=$4 seed=$3 failed=0
 	case $1 in
 	nodes) flags=(--virtual 40m) ;;
 	shards) flags=(--stack shards --virtual 1h) ;;
 	runs) flags=(--stack shards --runs 100 --virtual 8s) ;;
 	esac
-	scratch=$(mktemp -d)
-	trap "rm -rf '$scratch'" EXIT
-	go build -o "$scratch/" ./cmd/edgereel-chaos || return
 	while [ $failed = 0 ]; do
-		"$scratch/edgereel-chaos" sim --json --parallel 1 --seed "$seed" "${flags[@]}" >>"$scratch/results" || failed=1
-		awk -F '"cpu_s":' -v budget="$2" '/"stack":/ {spent += $2} END {exit spent >= budget}' "$scratch/results" || break
+		"$scratch/edgereel-chaos" sim --json --parallel 1 --seed "$seed" "${flags[@]}" >>"$scratch/$1.json" || failed=1
+		awk -F '"cpu_s":' -v budget="$2" '/"stack":/ {spent += $2} END {exit spent >= budget}' "$scratch/$1.json" || break
 		seed=$((seed + 27)) # the layout of the cluster depends on seed / 8
 	done
-	.ci/simulated "$1" "$scratch/results" && return $failed
-)
+	.ci/simulated "$1" "$scratch/$1.json" && return $failed
+}
 
 # simulations SECONDS SEED runs every kind of simulation at the same time.
 simulations() {
-	local kind pid pids=() failed=0
+	local scratch kind pid pids=() failed=0
+	scratch=$(mktemp -d)
+	trap "rm -rf '$scratch'" EXIT
+	go build -o "$scratch/" ./cmd/edgereel-chaos
 	for kind in nodes shards runs; do
-		simulate $kind "$@" &
+		simulate $kind "$@" "$scratch" &
 		pids+=($!)
 	done
 	for pid in "${pids[@]}"; do

@@ -1,0 +1,57 @@
+package arch
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// stepsScript has three steps. The second one runs the command in $SECOND.
+const stepsScript = `set -euo pipefail
+source "$LIBRARY"
+STEPS=(one two three) RESUME=1
+run_step() { echo "ran $1"; [ "$1" != two ] || eval "$SECOND"; true; }
+main "$@"`
+
+func TestSteps_Resume(t *testing.T) {
+	if _, err := exec.LookPath("git"); err != nil {
+		t.Skip(err)
+	}
+	library, err := filepath.Abs("../../.ci/steps.sh")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	const create = "git init -q; touch code; git add code; git -c user.name=test -c user.email=test@example.com commit -qm first"
+	for i, c := range []struct {
+		before, second, ran, prints string
+		code                        int
+	}{
+		{create, "kill $$", "one two", "three not run", 130},
+		{"", "false", "two three", "two FAILED with 1", 1},
+		{"", "true", "two", "in an earlier run", 0},
+		{"", "false", "one two three", "FAILED: two;", 1}, // a finished run is forgotten
+		{"echo change >code", "false", "one two three", "three ok", 1},
+		{"touch new", "false", "one two three", "three ok", 1},
+		{"export EDGEREEL_SIM_SECONDS=7", "false", "one two three", "three ok", 1},
+		{"", "false", "two", "three ok", 1},
+		{"set -- --fresh", "true", "one two three", "all 3 steps passed", 0},
+		{"set -- four", "true", "", "no step named four", 2},
+	} {
+		cmd := exec.CommandContext(t.Context(), "bash", "-c", c.before+"\n"+stepsScript)
+		cmd.Dir, cmd.Env = dir, []string{"PATH=" + os.Getenv("PATH"), "LIBRARY=" + library, "SECOND=" + c.second}
+		out, err := cmd.CombinedOutput()
+		var ran []string
+		for line := range strings.SplitSeq(string(out), "\n") {
+			if step, found := strings.CutPrefix(line, "ran "); found {
+				ran = append(ran, step)
+			}
+		}
+		printed := strings.Join(strings.Fields(string(out)), " ")
+		if cmd.ProcessState.ExitCode() != c.code || strings.Join(ran, " ") != c.ran || !strings.Contains(printed, c.prints) {
+			t.Fatalf("run %d: want %+v, got %v and:\n%s", i+1, c, err, out)
+		}
+	}
+}
