@@ -24,6 +24,8 @@ type cluster struct {
 	bin  string
 	dir  string // the data folder
 	home string // where the program keeps its notes
+	// shards is 0 for the three shards of a dev cluster.
+	shards int
 	// nodeEnv is what all nodes get besides.
 	nodeEnv []string
 	dev     *process

@@ -44,7 +44,7 @@ func TestChecks_CoverNodesThatJoinedLater(t *testing.T) {
 	wantOutput(t, h.ok(run("ledger", "verify")), `\n1 +\d+ +4 +equal`, "The ledger is right")
 
 	h.ok(run("cluster", "drain", "us-1"))
-	wantOutput(t, h.ok(run("cluster", "status")), `us-1 +us +alive, draining `, `sa-1 .* 1,2,3,registry +\S+\n`, `sa-edge .* none +\S+\n`)
+	wantOutput(t, h.ok(run("cluster", "status")), `us-1 +us +alive, draining `, `sa-1 .* 12 shards,registry +1\.2\.3 `, `sa-edge .* none +1\.2\.3 `)
 
 	h.ok(run("support-bundle", "--out", "bundle.tar.gz"))
 	bundle := unpacked(t, filepath.Join(h.home, "bundle.tar.gz"))

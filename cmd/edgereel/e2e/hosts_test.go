@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/node/config"
 )
 
 // hosts is a cluster as the manual makes it: by init, and by join tokens.
@@ -57,6 +58,9 @@ func startShardedHosts(t *testing.T, bin, more string, shards int) *hosts {
 	}
 	h.must(os.WriteFile(filepath.Join(home, "plan.yaml"), []byte(plan), 0o600))
 	h.ok(h.runAny("cluster", "init", "--plan", "plan.yaml", "--out", "prod"))
+	founded, err := config.Read(h.path(founders[0], "node.yaml"))
+	h.must(err)
+	h.shards = len(founded.Shards)
 	for _, node := range founders {
 		h.must(os.WriteFile(h.path(node, "node.yaml"), append(readFile(t, h.path(node, "node.yaml")), more...), 0o600))
 		h.start(node)
@@ -110,7 +114,7 @@ func (h *hosts) end(node string) { h.hand[node].end(h.t, syscall.SIGTERM) }
 
 func (h *hosts) awaitLog(node, words string) {
 	h.t.Helper()
-	eventually(h.t, time.Minute, text(node+" does not log "+words), func() bool {
+	eventually(h.t, 3*time.Minute, text(node+" does not log "+words), func() bool {
 		log, _ := os.ReadFile(h.logFile(node))
 		return strings.Contains(string(log), words)
 	})

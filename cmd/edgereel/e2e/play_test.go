@@ -5,6 +5,7 @@ package e2e
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -208,7 +209,7 @@ func (c *cluster) verify(p *playing, report played) verdict {
 	if uint64(v.Acknowledged) != report.Acknowledged || uint64(v.Replayed) < report.Steps {
 		c.t.Errorf("verified %d operations and %d steps, played %+v", v.Acknowledged, v.Replayed, report)
 	}
-	if len(v.Shards) != 3+c.addedShards {
+	if len(v.Shards) != cmp.Or(c.shards, 3) {
 		c.t.Errorf("%d shards", len(v.Shards))
 	}
 	for _, s := range v.Shards {
