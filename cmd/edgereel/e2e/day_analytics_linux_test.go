@@ -10,7 +10,7 @@ import (
 const dayDatabaseEnv = "EDGEREEL_DAY_DATABASE"
 
 // startAnalytics starts the service on empty sinks. It must first catch up with the
-// history that v0.2.0 wrote and archived.
+// history so far.
 func (d *day) startAnalytics() {
 	d.sinks = newFeedSinks(d.hosts, os.Getenv(dayDatabaseEnv), "withdraw", "reverse", "chargeback", "resolve", "open_session")
 	d.sinks.configure()
@@ -29,4 +29,11 @@ func (d *day) restartAnalytics(signal syscall.Signal) {
 	d.analytics.end(d.t, signal)
 	d.sinks.configure()
 	d.analytics = d.sinks.startService()
+}
+
+// checkSinks compares the sinks, if the day has any, with a verified ledger.
+func (d *day) checkSinks(v verdict) {
+	if d.done.has("analytics") {
+		d.sinks.awaitLedger(v, d.analytics)
+	}
 }

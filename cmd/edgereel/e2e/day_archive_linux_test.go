@@ -10,14 +10,17 @@ import (
 // daySegmentRecords is the number of operations in a sealed journal segment.
 const daySegmentRecords = 4096
 
+// dayArchivedShards is the number of shards that get enough history to archive.
+const dayArchivedShards = 3
+
 func shardDir(shard uint32) string { return fmt.Sprintf("%08x", shard) }
 
-// awaitArchive waits until the archive holds the only copy of each shard's first segment.
+// awaitArchive waits until the archive holds the only copy of some shards' first segments.
 func (d *day) awaitArchive() {
-	for shard := uint32(1); shard <= dayShards; shard++ {
+	for shard := uint32(1); shard <= dayArchivedShards; shard++ {
 		d.growJournal(shard, daySegmentRecords+1)
 	}
-	for shard := uint32(1); shard <= dayShards; shard++ {
+	for shard := uint32(1); shard <= dayArchivedShards; shard++ {
 		d.awaitArchived(shard, 1, d.voters)
 	}
 }
@@ -60,7 +63,7 @@ func (d *day) growJournal(shard uint32, targetSeq uint64) {
 	d.t.Helper()
 	var accounts []*account
 	for i, seq := 0, d.shardSeq(shard); seq < targetSeq; i++ {
-		if a := d.accounts[i%d.opened]; a.shard == shard {
+		if a := d.accounts[i%len(d.accounts)]; a.shard == shard {
 			accounts = append(accounts, a)
 			seq++
 		}

@@ -9,6 +9,13 @@ import (
 	"github.com/edgereel/edgereel/client"
 )
 
+func (d *day) finalAudit() {
+	d.checkEarlierActs()
+	d.stopPlayers()
+	d.reconcile()
+	d.verifyLedger()
+}
+
 // reconcile compares every wallet with its account, and checks that there are no others.
 func (d *day) reconcile() {
 	var debtors atomic.Int64
@@ -26,7 +33,7 @@ func (d *day) reconcile() {
 		}
 		return nil
 	})
-	if debtors.Load() == 0 {
+	if d.done.has("chargebacks") && debtors.Load() == 0 {
 		d.t.Error("no chargeback left a debt")
 	}
 	for _, node := range d.voters {
@@ -50,18 +57,17 @@ func (d *day) verifyLedger() {
 	var v verdict
 	unitModule, _ := writeUnitGame(d.t)
 	d.ask(&v, "ledger", "verify", "--history", "history.jsonl", "--exclusive", "--module", releaseFile(d.t, newVersion, ".wasm"), "--module", unitModule)
-	// Every wallet got at least its first deposit and the bonus.
-	steps := int(d.steps.Load())
-	if !v.OK || len(v.Shards) != dayShards || v.Acknowledged < steps+2*len(d.accounts) || v.Replayed < steps || v.Unrevealed != 0 {
-		d.t.Errorf("after %d steps, ledger verify reports %+v", steps, v)
+	steps, deposits := int(d.steps.distinct.Load()), int(d.deposits.distinct.Load())
+	if !v.OK || len(v.Shards) != d.shards || v.Acknowledged < steps+deposits || v.Replayed != steps || v.Unrevealed != 0 {
+		d.t.Errorf("after %d steps and %d deposits, ledger verify reports %+v", steps, deposits, v)
 	}
 	for _, s := range v.Shards {
 		if s.Replicas != len(d.voters) || !s.HashEqual || s.SumMinor != 0 {
 			d.t.Errorf("ledger verify reports shard %+v", s)
 		}
 	}
-	d.t.Logf("ledger verify confirmed %d operations, including %d game steps", v.Acknowledged, steps)
-	d.sinks.awaitLedger(v, d.analytics)
+	d.t.Logf("ledger verify confirmed %d operations, including %d game steps; %d steps were retried", v.Acknowledged, steps, d.steps.retries.Load())
+	d.checkSinks(v)
 }
 
 // checkDoctor expects one complaint about each node, because doctor wants 1 GiB free and

@@ -6,6 +6,7 @@ import (
 	"math/big"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -20,14 +21,29 @@ type books struct {
 	brands [2]brand
 	// signingKeys maps an operator to its ed25519.PrivateKey.
 	signingKeys sync.Map
-	// accounts lists the players' wallets first. Only accounts[:opened] exist so far.
-	accounts []*account
-	opened   int
+	accounts    []*account
+	// promoted and carrying are reserved for the acts "promotion" and "odd-stakes".
+	promoted, carrying []*account
 
-	office       *client.Client
-	recorder     *load.Recorder
-	steps        atomic.Int64
-	closeHistory func()
+	office          *client.Client
+	recorder        *load.Recorder
+	steps, deposits operationCounter
+	closeHistory    func()
+}
+
+// operationCounter counts operations by their idempotency keys, so that the response to a
+// retry is not taken for another operation.
+type operationCounter struct {
+	keys              sync.Map
+	distinct, retries atomic.Int64
+}
+
+func (c *operationCounter) add(wallet, key string) {
+	if _, retry := c.keys.LoadOrStore([2]string{wallet, key}, nil); retry {
+		c.retries.Add(1)
+	} else {
+		c.distinct.Add(1)
+	}
 }
 
 // brand is an operator-only token, as "cluster token --json" prints it.
@@ -45,6 +61,8 @@ type account struct {
 	wallet                   string
 	shard                    uint32
 	firstDepositID           string
+	// playing is set if a dayPlayer uses the wallet.
+	playing, gotBonus bool
 	// netMinor is the balance, or the debt if it is negative. It is the sum of the amounts
 	// sent and the wins shown, and is never copied from a balance that the cluster reports.
 	netMinor atomic.Int64
@@ -56,26 +74,29 @@ type account struct {
 func (a *account) firstDepositMinor() int64 { return 10_000_000 + int64(a.number) }
 func (a *account) bonusMinor() int64        { return 500 + int64(a.number) }
 
-// openBooks plans the wallets. Both brands use the same player names, and each player
-// has a wallet in every currency.
-func (d *day) openBooks(wallets int) {
+// dayBrands are the operators of books.brands.
+var dayBrands = []string{"acme", "rival"}
+
+func (d *day) issueBrandTokens() {
+	for i, operator := range dayBrands {
+		d.ask(&d.brands[i], "cluster", "token", operator, "--role", "operator")
+	}
+}
+
+// openBooks starts the history, and opens the first players' wallets.
+func (d *day) openBooks() {
 	d.t.Helper()
 	d.books = &books{}
-	for i, name := range []string{"acme", "rival"} {
-		d.ask(&d.brands[i], "cluster", "token", name, "--role", "operator")
-	}
-	currencies := []string{"EUR", "USD", "JPY", "KWD"}
-	for i := range wallets {
-		d.accounts = append(d.accounts, &account{
-			number: i, brand: i % 2, currency: currencies[i/2%4], player: fmt.Sprint("player-", i/8), region: regionOf(founders[i%3]),
-		})
-	}
+	d.issueBrandTokens()
+
 	file, err := os.Create(filepath.Join(d.home, "history.jsonl"))
 	d.must(err)
 	writer := history.NewWriter(file)
 	d.recorder = load.NewRecorder(func(r history.Record) {
 		if r.Effect == history.Applied && r.Kind == history.KindPlay {
-			d.steps.Add(1)
+			d.steps.add(r.Wallet, r.Key)
+		} else if r.Effect == history.Applied && r.Kind == history.KindDeposit {
+			d.deposits.add(r.Wallet, r.Key)
 		}
 		writer.Write(r)
 	})
@@ -86,6 +107,12 @@ func (d *day) openBooks(wallets int) {
 	})
 	d.t.Cleanup(d.closeHistory)
 	d.office = d.recordedClient(d.voters...)
+	for _, a := range d.openWallets(dayPlayerCount, sharedDepositID) {
+		a.playing = true
+	}
+	for shard := uint32(1); int(shard) <= d.shards; shard++ {
+		d.accountsOn(shard, 1)[0].playing = true
+	}
 }
 
 // recordedClient returns a client of the given nodes whose calls go into the history.
@@ -137,16 +164,43 @@ func (d *day) forEach(accounts []*account, job func(*client.Operator, *account) 
 // sample returns every nth open account. A prime n above 3 covers all brands, currencies
 // and regions.
 func (d *day) sample(n int) (accounts []*account) {
-	for i := 0; i < d.opened; i += n {
+	for i := 0; i < len(d.accounts); i += n {
 		accounts = append(accounts, d.accounts[i])
 	}
 	return accounts
 }
 
-// openWallets opens and funds wallets until there are total of them.
-func (d *day) openWallets(total int, depositID func(*account) string) {
+// accountsOn returns the first n accounts on a shard. It opens wallets until there are that many.
+func (d *day) accountsOn(shard uint32, n int) []*account {
 	d.t.Helper()
-	d.forEach(d.accounts[d.opened:total], func(op *client.Operator, a *account) error {
+	for range 200 {
+		if found := d.accountsWhere(func(a *account) bool { return a.shard == shard }); len(found) >= n {
+			return found[:n]
+		}
+		d.openWallets(len(d.accounts)+len(founders), sharedDepositID)
+	}
+	d.t.Fatalf("%s: shard %d gets no new wallets", d.act, shard)
+	return nil
+}
+
+func (d *day) accountsWhere(keep func(*account) bool) []*account {
+	return slices.DeleteFunc(slices.Clone(d.accounts), func(a *account) bool { return !keep(a) })
+}
+
+// inPlay returns the players' accounts, which cover both brands and every shard.
+func (d *day) inPlay() []*account { return d.accountsWhere(func(a *account) bool { return a.playing }) }
+
+// openWallets opens and funds wallets until there are total of them, and returns the new
+// accounts. Both brands use the same player names, and each player has a wallet in every currency.
+func (d *day) openWallets(total int, depositID func(*account) string) (opened []*account) {
+	d.t.Helper()
+	currencies := []string{"EUR", "USD", "JPY", "KWD"}
+	for i := len(d.accounts); i < total; i++ {
+		opened = append(opened, &account{
+			number: i, brand: i % 2, currency: currencies[i/2%4], player: fmt.Sprint("player-", i/8), region: regionOf(founders[i%3]),
+		})
+	}
+	d.forEach(opened, func(op *client.Operator, a *account) error {
 		res, err := op.OpenWallet(d.ctx, &edgereelv1.OpenWalletRequest{Player: a.player, Currency: a.currency, HomeRegion: a.region})
 		if err != nil {
 			return err
@@ -154,7 +208,8 @@ func (d *day) openWallets(total int, depositID func(*account) string) {
 		a.wallet, a.shard, a.firstDepositID = res.GetWallet().GetWallet(), res.GetPosition().GetShard(), depositID(a)
 		return d.credit(op, a, a.firstDepositID, a.firstDepositMinor())
 	})
-	d.opened = total
+	d.accounts = append(d.accounts, opened...)
+	return opened
 }
 
 func (d *day) credit(op *client.Operator, a *account, id string, amountMinor int64) error {

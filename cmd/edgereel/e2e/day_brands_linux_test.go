@@ -37,7 +37,6 @@ func (d *day) checkAddedBrand() {
 // checkAddedBrandIsEnforced opens a wallet that the day's history does not record, so it
 // runs only on a restored cluster.
 func (d *day) checkAddedBrandIsEnforced() {
-	d.checkAddedBrand()
 	nodes := d.reach(d.voters...)
 	nova := nodes.Operator(d.ok(d.run("cluster", "token", "nova", "--role", "operator")))
 	opened, err := nova.OpenWallet(d.ctx, &edgereelv1.OpenWalletRequest{Player: "first", Currency: "GBP", HomeRegion: d.accounts[0].region})

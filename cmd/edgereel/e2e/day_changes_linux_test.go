@@ -11,7 +11,6 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/testkit/released"
 )
 
 // revokeInitialToken revokes the all-powerful token that "cluster init" issued to the
@@ -25,6 +24,7 @@ func (d *day) revokeInitialToken() {
 		d.await("the revocation", func() error { return d.expectLogin(node, d.initialToken, "token_revoked") })
 	}
 	d.revokedTokens = append(d.revokedTokens, d.initialToken)
+	d.expectAudit("sre: tokens revoked")
 }
 
 // checkRevocations does not retry: once a node has refused a token, it must always do so.
@@ -35,13 +35,23 @@ func (d *day) checkRevocations() {
 			d.must(d.expectLogin(node, token, "token_revoked"))
 		}
 	}
+	for _, token := range d.formerTokens {
+		if err := d.tryLogin(d.voters[0], token); !strings.HasPrefix(client.CodeOf(err), "token_") {
+			d.t.Errorf("%s: a token from before a restore returned %v", d.act, err)
+		}
+	}
 }
 
-func (d *day) expectLogin(node, token, wantCode string) error {
+func (d *day) tryLogin(node, token string) error {
 	_, err := d.caller(node, token).Login(d.ctx, &edgereelv1.LoginRequest{})
 	if client.CodeOf(err) == client.CodeNoAnswer { // a call to one node makes only one short attempt
 		_, err = d.caller(node, token).Login(d.ctx, &edgereelv1.LoginRequest{})
 	}
+	return err
+}
+
+func (d *day) expectLogin(node, token, wantCode string) error {
+	err := d.tryLogin(node, token)
 	if code := client.CodeOf(err); code != wantCode {
 		return errors.Join(fmt.Errorf("%s: login at %s returned code %q, want %q", d.act, node, code, wantCode), err)
 	}
@@ -60,6 +70,7 @@ func (d *day) rotateKeys() {
 	}
 	kinds, before := []string{"authority", "seeds", "tokens", "directory"}, activeKeys()
 	d.rotate(kinds...)
+	d.expectAudit("sre: key active")
 	d.login()
 	after := activeKeys()
 	for _, kind := range kinds {
@@ -71,7 +82,7 @@ func (d *day) rotateKeys() {
 
 // rollingUpgrade runs "cluster upgrade" and acts as the hosts' service manager.
 func (d *day) rollingUpgrade() {
-	d.expectVersion(released.V020.Version)
+	d.expectVersion(d.script.from.Version)
 	d.bin = os.Getenv(dayNewBinaryEnv)
 	// The restart command creates a file and returns when the test has removed it.
 	const restart = `touch "restart.$NODE"; while [ -e "restart.$NODE" ]; do sleep 0.1; done`
@@ -94,7 +105,10 @@ func (d *day) rollingUpgrade() {
 		d.must(os.Remove(requests[0]))
 	}
 	succeeds(d.t, upgrade)
-	d.checkPoliciesNeedActivation()
+	if d.foundedOnV020() {
+		d.checkPoliciesNeedActivation()
+	}
+	d.expectAudit("sre: Hold")
 	d.ok(d.run("cluster", "activate"))
 	d.expectVersion(programRelease)
 }
@@ -112,28 +126,43 @@ func (d *day) expectVersion(want string) {
 func (d *day) releaseGame() {
 	d.ok(d.runAny("studio", "keys", "new", "--out", "studio.key"))
 	d.studio("keys", "add", "--studio", "edgereel", "--public", "studio.key.pub", "--person", "admin", "--reason", "new signing key")
-	d.ok(d.runAny("cluster", "login", d.ok(d.run("cluster", "token", "developer", "--studio", "edgereel", "--role", "studio", "--login")), "--name", "studio"))
 	d.ok(d.runAny("studio", "push", releaseFile(d.t, newVersion, ".wasm"), "--par", releaseFile(d.t, newVersion, ".json"),
-		"--cluster", "studio", "--studio", "edgereel", "--key", "studio.key", "--rounds", checkRounds, "--front-end", d.frontEnd()))
-	module := d.show(newVersion).Module
-	expectPlayers := func(want int) error {
-		got := 0
-		for _, p := range d.players {
-			if p.lastModule.Load() == module {
-				got++
-			}
-		}
-		if got != want {
-			return fmt.Errorf("%d players use module %s, want %d", got, module, want)
-		}
-		return nil
-	}
-	d.must(expectPlayers(0))
+		"--cluster", d.loginStudio(), "--studio", "edgereel", "--key", "studio.key", "--rounds", checkRounds, "--front-end", d.frontEnd()))
+	d.must(d.expectPlayersOn(d.show(newVersion).Module, 0))
 	for _, step := range [][]string{{"approve"}, {"canary", "--share", "50%", "--wait"}, {"promote", "--wait"}} {
 		d.studio(append(step, releasedGame+"@"+newVersion, "--person", "approver", "--reason", "scheduled release")...)
 		d.awaitPlay()
 	}
-	d.await("the new version", func() error { return expectPlayers(len(d.players)) })
+	d.checkReleasedVersion()
+	d.expectAudit("edgereel/developer: release draft", "sre: release approved", "sre: release live")
+}
+
+// loginStudio gives the studio a current token, and returns the value for its --cluster flag.
+func (d *day) loginStudio() string {
+	name := fmt.Sprint("studio-", len(d.done))
+	d.ok(d.runAny("cluster", "login", d.ok(d.run("cluster", "token", "developer", "--studio", "edgereel", "--role", "studio", "--login")), "--name", name))
+	return name
+}
+
+func (d *day) checkReleasedVersion() {
+	release := d.show(newVersion)
+	if release.State != "live" {
+		d.t.Fatalf("%s: the release is %s", d.act, release.State)
+	}
+	d.await("the new version", func() error { return d.expectPlayersOn(release.Module, len(d.players)) })
+}
+
+func (d *day) expectPlayersOn(module string, want int) error {
+	got := 0
+	for _, p := range d.players {
+		if p.lastModule.Load() == module {
+			got++
+		}
+	}
+	if got != want {
+		return fmt.Errorf("%d players use module %s, want %d", got, module, want)
+	}
+	return nil
 }
 
 // replaceVoter replaces a dead voter with a new host at another IP address.
@@ -145,5 +174,7 @@ func (d *day) replaceVoter() {
 	d.addNode(replacement, "voter", "--replace", old)
 	d.voters[slices.Index(d.voters, old)] = replacement
 	d.awaitHealthy()
-	d.awaitArchive()
+	if d.done.has("archive") {
+		d.awaitArchive()
+	}
 }

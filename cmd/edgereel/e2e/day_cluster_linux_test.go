@@ -13,61 +13,85 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/internal/testkit/released"
 )
 
 const (
 	dayEdge      = "sa-e1"
-	dayShards    = 3
 	dayOperators = "operators: [{id: acme, jurisdiction: MT}, {id: rival, jurisdiction: GB}]"
-	// dayArchiveAge archives a segment 3.6 seconds after it is sealed.
-	dayArchiveAge = "after_hours: 0.001"
 )
 
-// daySettings compress months into minutes: nodes archive and snapshot early, brands
-// may call quickly, and a game is checked in seconds.
-const daySettings = `
-storage: {archive: {folder: %q, ` + dayArchiveAge + `}}
-raft: {snapshot_entries: 1000, snapshot_check_ms: 2000, trailing_entries: 500}
-limits: {rate_per_second: 20000, rtp_margin: "0.1"}
-`
-
-// foundDayCluster starts three voters and an edge on v0.2.0.
-func foundDayCluster(t *testing.T) *day {
+// foundDayCluster starts three voters and an edge, with the plan of the operations guide.
+func foundDayCluster(t *testing.T, script dayScript) *day {
 	t.Helper()
-	home := t.TempDir()
-	c := &cluster{t: t, bin: os.Getenv(dayOldBinaryEnv), home: home, dir: filepath.Join(home, "prod"), hand: map[string]*process{}}
+	c := &cluster{t: t, bin: os.Getenv(dayOldBinaryEnv), home: t.TempDir(), shards: 12, hand: map[string]*process{}}
 	d := &day{
-		hosts: &hosts{cluster: c, addresses: map[string]string{}}, act: "found the cluster",
-		voters: slices.Clone(founders), edges: []string{dayEdge}, forwarders: map[string]*dayForwarder{}, disks: map[string]*dayDisk{},
+		hosts: &hosts{cluster: c}, script: script, act: "found the cluster",
+		voters: slices.Clone(founders), forwarders: map[string]*dayForwarder{}, disks: map[string]*dayDisk{},
 	}
 	d.ctx, d.abort = context.WithCancelCause(t.Context())
 	t.Cleanup(d.showLogs)
+	approvals := "approvals: by-token\n"
+	if d.foundedOnV020() {
+		d.shards, approvals = 3, ""
+	}
+	d.writePlan("prod", approvals)
+	d.ok(d.runAny("cluster", "init", "--plan", "plan.yaml", "--out", "prod"))
+	d.configureVoters()
+	d.startVoters()
+	d.addEdge()
+	return d
+}
+
+func (d *day) foundedOnV020() bool { return d.script.from == released.V020 }
+
+// writePlan plans a cluster of d.voters on new addresses.
+func (d *day) writePlan(cluster, more string) {
+	d.t.Helper()
+	d.dir, d.edges, d.addresses = filepath.Join(d.home, cluster), nil, map[string]string{}
 	var err error
 	d.port, err = provision.FreePorts(40)
 	d.must(err)
-
-	plan := "cluster: prod\n" + dayOperators + "\nnodes:\n"
-	for _, node := range founders {
+	plan := "cluster: " + cluster + "\n" + more + dayOperators + "\nnodes:\n"
+	for _, node := range d.voters {
 		plan += fmt.Sprintf("  - {node: %s, region: %s, address: %q, listen: %q}\n", node, regionOf(node), d.address(node), d.listenAddress(node))
 	}
-	d.must(os.WriteFile(filepath.Join(home, "plan.yaml"), []byte(plan), 0o600))
-	d.ok(d.runAny("cluster", "init", "--plan", "plan.yaml", "--out", "prod"))
-	d.must(os.Mkdir(d.archiveDir(), 0o700))
-	for _, node := range founders {
-		config := d.path(node, "node.yaml")
-		d.must(os.WriteFile(config, fmt.Appendf(readFile(t, config), daySettings, d.archiveDir()), 0o600))
+	d.must(os.WriteFile(filepath.Join(d.home, "plan.yaml"), []byte(plan), 0o600))
+}
+
+// configureVoters gives the voters of a new or restored cluster the day's settings and disks.
+func (d *day) configureVoters() {
+	settings := append([]string{dayCheckSetting}, d.addedSettings...)
+	if d.script.acts.has("archive") {
+		d.must(os.Mkdir(d.archiveDir(), 0o700))
+		settings = append(settings, fmt.Sprintf(dayAgeingSettings, d.archiveDir()))
+	}
+	for _, node := range d.voters {
+		d.configure(node, settings...)
 		d.mountDisk(node)
+	}
+	d.backupOf = filepath.Base(d.dir)
+}
+
+// startVoters starts a new or restored cluster. From then on, the CLI has a token that
+// cannot touch wallets.
+func (d *day) startVoters() {
+	for _, node := range d.voters {
 		d.startForwarder(node)
 		d.start(node)
 	}
-	d.awaitVoters(founders...)
-
-	// From here on the CLI has a token that cannot touch wallets.
+	d.awaitVoters(d.voters...)
 	d.initialToken = d.readFile().OperatorToken
-	d.ok(d.run("cluster", "token", "sre", "--role", "admin,auditor", "--into", "prod/cluster.json"))
-	d.addNode(dayEdge, "edge")
+	d.ok(d.run("cluster", "token", "sre", "--role", "admin,auditor", "--into", filepath.Join(d.dir, "cluster.json")))
+	d.expectAudit("acme: token issued")
+	d.login()
 	d.awaitHealthy()
-	return d
+}
+
+func (d *day) addEdge() {
+	d.addNode(dayEdge, "edge")
+	d.edges = []string{dayEdge}
+	d.awaitHealthy()
 }
 
 func (d *day) archiveDir() string { return filepath.Join(d.home, "archive") }
@@ -115,6 +139,13 @@ func (d *day) stopNode(node string, signal syscall.Signal) {
 	if signal == syscall.SIGTERM && p.code() != 0 {
 		d.t.Fatalf("%s: node %s exited with code %d on SIGTERM", d.act, node, p.code())
 	}
+}
+
+func (d *day) restartNode(node string, signal syscall.Signal, env ...string) {
+	d.t.Helper()
+	d.stopNode(node, signal)
+	d.startNode(node, env...)
+	d.awaitHealthy()
 }
 
 func (d *day) caller(node, token string) *client.NodeCaller {
@@ -167,7 +198,7 @@ func (d *day) checkHealth(node string, targetSeq map[uint32]uint64) error {
 	if node == dayEdge {
 		return nil
 	}
-	if len(status.GetShards()) != dayShards {
+	if len(status.GetShards()) != d.shards {
 		return fmt.Errorf("it has %d shards", len(status.GetShards()))
 	}
 	for _, group := range raftGroups(status) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -57,7 +58,7 @@ var setAsideFiles = regexp.MustCompile(`damaged|\.new$`)
 func (d *day) corruptFiles() {
 	const node = "us-1"
 	d.corruptArchive(node)
-	for _, kind := range dataFileKinds {
+	for _, kind := range d.kindsToCorrupt(node) {
 		began := time.Now()
 		d.act = "corrupt " + kind.name
 		d.stopNode(node, syscall.SIGTERM)
@@ -81,15 +82,31 @@ func (d *day) corruptFiles() {
 	}
 }
 
+// kindsToCorrupt returns every kind in TestLongDay. On other days, a node's files depend
+// on the earlier acts, and the seed draws four of the kinds that it has.
+func (d *day) kindsToCorrupt(node string) []dataFileKind {
+	if d.foundedOnV020() {
+		return dataFileKinds
+	}
+	d.stopNode(node, syscall.SIGTERM)
+	files := d.dataFiles(node)
+	d.startNode(node)
+	d.awaitHealthy()
+	kinds := slices.DeleteFunc(slices.Clone(dataFileKinds), func(k dataFileKind) bool { return len(files[k.name]) == 0 })
+	for random := rand.New(rand.NewPCG(d.script.seed, 1)); len(kinds) > 4; {
+		i := random.IntN(len(kinds))
+		kinds = slices.Delete(kinds, i, i+1)
+	}
+	return kinds
+}
+
 // corruptArchive flips a bit in an archived segment and waits for its repair. It first
 // raises the keeper's archive age, so that this voter keeps a copy of the segment.
 func (d *day) corruptArchive(keeper string) {
 	const shard = 1
-	config := d.path(keeper, "node.yaml")
-	d.stopNode(keeper, syscall.SIGTERM)
-	d.must(os.WriteFile(config, bytes.Replace(readFile(d.t, config), []byte(dayArchiveAge), []byte("after_hours: 24"), 1), 0o600))
-	d.startNode(keeper)
-	d.awaitHealthy()
+	d.awaitArchive() // a restored cluster has an empty archive at first
+	d.configure(keeper, "storage: {archive: {after_hours: 24}}")
+	d.restartNode(keeper, syscall.SIGTERM)
 
 	firstSeq := d.shardSeq(shard)/daySegmentRecords*daySegmentRecords + 1
 	d.growJournal(shard, firstSeq+daySegmentRecords)

@@ -3,9 +3,7 @@ package e2e
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"sync"
 	"syscall"
@@ -15,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/testkit/s3test"
 	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/config"
 )
 
 const (
@@ -24,25 +23,28 @@ const (
 	dayMistakeMinor = 99_000_000
 )
 
-// enableBackup restarts each voter with an S3 target. The history so far, most of which
-// v0.2.0 wrote and archived, is uploaded in the background.
+// enableBackup restarts each voter with a backup target. The history so far, including
+// the archive, is uploaded in the background.
 func (d *day) enableBackup() {
-	target := s3test.Start(d.t)
-	d.backupFlags = []string{"--target", target.URL, "--endpoint", target.Endpoint, "--credentials-file", target.CredentialsFile, "--identity", "backup.key"}
+	target := config.Target{URL: d.t.TempDir()}
+	d.backupFlags = []string{"--identity", "backup.key"}
+	if d.script.s3 {
+		target = s3test.Start(d.t)
+		d.backupFlags = append(d.backupFlags, "--endpoint", target.Endpoint, "--credentials-file", target.CredentialsFile)
+	}
+	d.backupFlags = append(d.backupFlags, "--target", target.URL)
 	settings, err := json.Marshal(map[string]any{"target": target, "recipients": []string{d.ok(d.runAny("backup", "keygen", "--out", "backup.key"))}})
 	d.must(err)
+	d.addedSettings = append(d.addedSettings, dayGamesSetting, "backup: "+string(settings))
 	for _, node := range d.voters {
-		config := d.path(node, "node.yaml")
-		d.must(os.WriteFile(config, fmt.Appendf(readFile(d.t, config), dayGamesSetting+"backup: %s\n", settings), 0o600))
-		d.stopNode(node, syscall.SIGTERM)
-		d.startNode(node)
-		d.awaitHealthy()
+		d.configure(node, d.addedSettings...)
+		d.restartNode(node, syscall.SIGTERM)
 	}
 	d.ok(d.run("backup", "now"))
 }
 
 func (d *day) drill() {
-	d.t.Log(d.ok(d.runAny(append([]string{"backup", "drill"}, d.backupFlags...)...)))
+	d.t.Log(d.ok(d.runAny(append([]string{"backup", "drill", "--cluster-id", d.backupOf}, d.backupFlags...)...)))
 }
 
 // acknowledgement is the response to one operation, and the time when it arrived.
@@ -66,8 +68,8 @@ type disaster struct {
 // directory under load, and restores the cluster twice.
 func (d *day) loseEverything() {
 	d.office = d.signingClient(nil, d.voters...)
-	rest := d.accounts[dayPlayerCount:]
-	last := &disaster{inBonus: rest[0], overpaid: rest[1], excluded: rest[20], quiet: rest[1:]}
+	last := &disaster{inBonus: d.accounts[360], overpaid: d.accounts[361], excluded: d.accounts[380]}
+	last.quiet = d.accountsWhere(func(a *account) bool { return !a.playing && a != last.inBonus })
 	openedMS := d.leaveRoundOpen(last.inBonus).GetShardTimeMs()
 
 	// Shards' clocks differ slightly, and the deposit must have a later time than the round.
@@ -88,15 +90,9 @@ func (d *day) loseEverything() {
 	last.acknowledged = d.underLoad(func() {
 		wait.For(d.ctx, dayBackupLag+3*time.Second) // the duration of the load
 		last.at = time.Now()
-		for _, node := range d.members() {
-			d.stopNode(node, syscall.SIGKILL)
-		}
+		d.killNodes()
 	})
-	for _, disk := range d.disks {
-		disk.unmount()
-	}
-	d.must(errors.Join(os.RemoveAll(d.dir), os.RemoveAll(d.archiveDir())))
-
+	d.voters = slices.Clone(founders)
 	d.restoreLatest(last)
 	d.restoreBeforeMistake(last)
 }
@@ -129,8 +125,8 @@ func (d *day) underLoad(event func()) []acknowledgement {
 	ctx, stop := context.WithCancel(d.ctx)
 	defer stop()
 	var players sync.WaitGroup
-	byPlayer := make([][]acknowledgement, dayPlayerCount)
-	for i, a := range d.accounts[:dayPlayerCount] {
+	byPlayer := make([][]acknowledgement, len(d.inPlay()))
+	for i, a := range d.inPlay() {
 		session, err := d.sit(a)
 		d.must(err)
 		players.Go(func() {
@@ -141,7 +137,7 @@ func (d *day) underLoad(event func()) []acknowledgement {
 					d.abort(fmt.Errorf("player %d: %w", i, err))
 				}
 			}
-			for n, open := 0, false; wait.For(ctx, dayRoundPause); n++ {
+			for n, open := 0, false; wait.For(ctx, 4*dayRoundPause); n++ {
 				bet := client.Bet{Action: 1}
 				if !open {
 					bet.Mode, bet.StakeMinor = "base", dayStakeMinor

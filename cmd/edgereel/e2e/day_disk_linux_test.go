@@ -1,14 +1,15 @@
 package e2e
 
 import (
+	"errors"
+	"io"
 	"os"
 	"os/exec"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
-
-	"github.com/edgereel/edgereel/internal/testkit/released"
 )
 
 // These variables pass the two binaries to the test process inside the mount namespace.
@@ -21,7 +22,7 @@ const dayDiskUsedPercent = 70
 
 // rerunInMountNamespace runs the test again in a child process with a private mount
 // namespace, so that its file systems disappear even if the test is killed.
-func rerunInMountNamespace(t *testing.T) {
+func rerunInMountNamespace(t *testing.T, founder string) {
 	t.Helper()
 	if out, err := inMountNamespace(t, "mount", "-t", "tmpfs", "tmpfs", t.TempDir()).CombinedOutput(); err != nil {
 		stop := t.Skipf
@@ -31,16 +32,20 @@ func rerunInMountNamespace(t *testing.T) {
 		stop("mounting a tmpfs needs root or unprivileged user namespaces: %v %s", err, out)
 	}
 	cmd := inMountNamespace(t, os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
-	cmd.Env = append(os.Environ(), dayOldBinaryEnv+"="+released.V020.Program(t), dayNewBinaryEnv+"="+program(t), "TMPDIR="+t.TempDir())
+	cmd.Env = append(os.Environ(), dayOldBinaryEnv+"="+founder, dayNewBinaryEnv+"="+program(t), "TMPDIR="+t.TempDir())
 	if deadline, ok := t.Deadline(); ok { // the child's stack trace is the useful one
 		cmd.Args = append(cmd.Args, "-test.timeout="+(time.Until(deadline)-5*time.Second).String())
 	}
-	cmd.Stdout = t.Output()
+	var output strings.Builder
+	cmd.Stdout = io.MultiWriter(t.Output(), &output)
 	cmd.Stderr = cmd.Stdout
 	child := launch(t, cmd, syscall.SIGKILL)
 	<-child.done
 	if child.err != nil {
 		t.Fatalf("the test failed in its mount namespace: %v", child.err)
+	}
+	if !strings.Contains(output.String(), "--- PASS: "+t.Name()+" ") {
+		lacking(t, "the test was skipped in its mount namespace")
 	}
 }
 
@@ -68,7 +73,10 @@ func (d *day) mountDisk(node string) {
 	d.t.Helper()
 	dir := d.path(node, "data")
 	d.must(os.MkdirAll(dir, 0o700))
+	staged := dir + ".staged" // a restore has already written data
+	d.must(errors.Join(os.Rename(dir, staged), os.Mkdir(dir, 0o700)))
 	d.must(syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=512m,mode=0700"))
+	d.must(errors.Join(exec.CommandContext(d.ctx, "cp", "-a", staged+"/.", dir).Run(), os.RemoveAll(staged)))
 	ballast, err := os.Create(d.path(node, "data", "ballast"))
 	d.must(err)
 	d.must(os.Remove(ballast.Name()))

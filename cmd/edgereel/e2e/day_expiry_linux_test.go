@@ -46,6 +46,7 @@ func (d *day) abandonBonus() {
 	for step.GetRoundOpen() {
 		step, err = player.LookUpStep(d.ctx, session.ID(), step.GetStep()+1)
 		d.must(err)
+		d.steps.add(a.wallet, fmt.Sprintf("%s/%d", session.ID(), step.GetStep()))
 	}
 	a.netMinor.Add(step.GetRoundWinMinor())
 	buy.RequestId = "second click"

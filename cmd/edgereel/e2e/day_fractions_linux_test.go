@@ -10,17 +10,14 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/unitgame"
 )
 
-// carrying returns accounts that no other act plays with.
-func (d *day) carrying() []*account { return d.accounts[336:352] }
-
 // playOddStakes releases a game with a unit stake, and leaves a fraction in each wallet that plays it.
 func (d *day) playOddStakes() {
 	module, sheet := writeUnitGame(d.t)
-	d.ok(d.runAny("studio", "push", module, "--par", sheet, "--cluster", "studio", "--studio", "edgereel", "--key", "studio.key", "--rounds", checkRounds))
+	d.ok(d.runAny("studio", "push", module, "--par", sheet, "--cluster", d.loginStudio(), "--studio", "edgereel", "--key", "studio.key", "--rounds", checkRounds))
 	for _, step := range [][]string{{"approve"}, {"canary", "--share", "50%", "--wait"}, {"promote", "--wait"}} {
 		d.studio(append(step, unitgame.ID+"@1.0.0", "--person", "approver", "--reason", "new game")...)
 	}
-	d.forEach(d.carrying(), func(_ *client.Operator, a *account) error {
+	d.forEach(d.carrying, func(_ *client.Operator, a *account) error {
 		token, err := d.clerk(a).IssuePlayerToken(d.ctx, &edgereelv1.IssuePlayerTokenRequest{Player: a.player, Wallet: a.wallet, TtlSeconds: 3600})
 		if err != nil {
 			return err
@@ -38,7 +35,7 @@ func (d *day) playOddStakes() {
 }
 
 func (d *day) checkCarries() {
-	d.forEach(d.carrying(), func(op *client.Operator, a *account) error {
+	d.forEach(d.carrying, func(op *client.Operator, a *account) error {
 		res, err := op.GetWallet(d.ctx, a.wallet, false)
 		if got := gamelogic.ExactAmount(0, res.GetWallet().GetCarryFraction()); err == nil && (got.Sign() == 0 || got.Cmp(a.carry) != 0) {
 			return fmt.Errorf("the wallet carries %s, want %s", got, a.carry)

@@ -52,5 +52,7 @@ func (d *day) launchGames() {
 			}
 			d.must(err)
 		}
+		here.Close()
+		elsewhere.Close()
 	}
 }

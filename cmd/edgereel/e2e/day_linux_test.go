@@ -3,120 +3,172 @@ package e2e
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"math/rand/v2"
 	"os"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/servers"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// dayActs are the events of the working day, in order. To cover a new feature, add an
-// act that uses it and checks that it took effect. An act must leave every node running,
-// and must record the money that it moves in account.netMinor.
-var dayActs = []struct {
-	name string
-	run  func(*day)
-}{
-	// The day starts on v0.2.0, so later acts work on data that this release wrote. It
-	// survives neither a dead forwarder nor many wallets that share a transaction id.
-	{"open wallets on v0.2.0", (*day).openOldWallets},
-	{"revoke a token", (*day).revokeInitialToken},
-	{"rotate keys on v0.2.0", (*day).rotateKeys},
-	{"archive old history", (*day).awaitArchive},
-	{"rolling upgrade", (*day).rollingUpgrade},
+// These variables change the working day; see CONTRIBUTING.md.
+const (
+	dayActsEnv    = "EDGEREEL_DAY_ACTS"
+	daySeedEnv    = "EDGEREEL_DAY_SEED"
+	dayWalletsEnv = "EDGEREEL_DAY_WALLETS"
+)
 
-	{"enable the backup", (*day).enableBackup},
-	{"start the analytics service", (*day).startAnalytics},
-	{"require signatures", (*day).requireSignatures},
-	{"open the other wallets", (*day).openRemainingWallets},
-	{"personal tokens", (*day).hireStaff},
-	{"isolate the brands", (*day).checkBrandIsolation},
-	{"add a brand", (*day).addBrand},
-	{"bulk credit", (*day).bulkCredit},
-	{"kill the analytics service", (*day).killAnalytics},
-	{"release a game", (*day).releaseGame},
-	{"play odd stakes", (*day).playOddStakes},
-	{"abandon a bonus", (*day).abandonBonus},
-	{"rotate keys again", (*day).rotateKeys},
-	{"replace a voter", (*day).replaceVoter},
-	{"chargebacks", (*day).chargebacks},
-	{"free rounds and disputes", (*day).runPromotion},
-	{"limits and exclusions", (*day).protectPlayers},
-	{"move the shards", (*day).moveShards},
-	{"forwarder refuses", (*day).closeForwarder},
-	{"forwarder drops", (*day).muteForwarder},
-	{"corrupt each kind of file", (*day).corruptFiles},
-	{"review a release", (*day).reviewRelease},
-	{"kill a region", (*day).killRegion},
-	{"launch games", (*day).launchGames},
-	{"replace signing keys", (*day).replaceSigningKeys},
-	{"check the added brand", (*day).checkAddedBrand},
-	{"retry old deposits", (*day).retryDeposits},
-	{"retry the promotion", (*day).retryPromotion},
-	{"check carried fractions", (*day).checkCarries},
-	{"check limits and exclusions", (*day).checkProtection},
-	{"drill the backup", (*day).drill},
-	{"read the audit log", (*day).checkAuditLog},
+// dayMinWallets includes the accounts that acts reserve by number.
+const dayMinWallets = 500
+
+// dayScript describes one working day.
+type dayScript struct {
+	acts    actList
+	wallets int
+	// from is the release that founds the cluster if the acts include "upgrade".
+	from released.Release
+	// seed is 0 unless the day is shuffled.
+	seed uint64
+	// s3 sends the backup to an S3 server instead of a directory.
+	s3 bool
 }
 
-// TestLongDay takes one realistic cluster through dayActs while players play, using only
-// the CLI and the public client. No player may see an error, and at the end every wallet
-// must match an account that the test keeps for itself. Then the cluster is destroyed and
-// restored from its backup. The analytics sinks must match the ledger before and after that.
-//
-// Set EDGEREEL_DAY_WALLETS to use fewer than 50,000 wallets.
+// TestDay is a short day on a default cluster. With EDGEREEL_DAY_SEED it is the whole
+// day in that seed's order, and with EDGEREEL_DAY_ACTS it runs only the named acts.
+func TestDay(t *testing.T) {
+	if os.Getenv(dayActsEnv)+os.Getenv(daySeedEnv) == "" {
+		tier.CI(t)
+	}
+	runDay(t, chosenScript(t))
+}
+
+// TestLong_ShuffledDay draws three seeds, unless EDGEREEL_DAY_SEED lists some.
+func TestLong_ShuffledDay(t *testing.T) {
+	tier.Long(t)
+	first := 1 + rand.IntN(1_000_000)
+	for seed := range strings.SplitSeq(cmp.Or(os.Getenv(daySeedEnv), fmt.Sprintf("%d,%d,%d", first, first+1, first+2)), ",") {
+		t.Run(seed, func(t *testing.T) {
+			t.Setenv(daySeedEnv, seed)
+			runDay(t, chosenScript(t))
+		})
+	}
+}
+
+// TestLongDay runs the acts in order on a large cluster that v0.2.0 founded. Such a
+// cluster has three shards and cannot add any.
 func TestLongDay(t *testing.T) {
 	tier.Long(t)
-	wallets, err := strconv.Atoi(cmp.Or(os.Getenv("EDGEREEL_DAY_WALLETS"), "50000"))
-	if err != nil || wallets < 500 {
-		t.Fatal("EDGEREEL_DAY_WALLETS must be a number of at least 500")
+	acts := dayActs.where(func(a dayAct) bool { return a.phase != interlude })
+	runDay(t, dayScript{acts: acts, from: released.V020, s3: true, wallets: dayNumber(t, dayWalletsEnv, tier.Soak(5000, 50_000), dayMinWallets)})
+}
+
+func chosenScript(t *testing.T) dayScript {
+	t.Helper()
+	script := dayScript{
+		acts: dayActs.where(func(a dayAct) bool { return !a.slow }), from: released.V030,
+		wallets: dayNumber(t, dayWalletsEnv, dayMinWallets, dayMinWallets), seed: uint64(dayNumber(t, daySeedEnv, 0, 1)),
 	}
+	if names := os.Getenv(dayActsEnv); names != "" {
+		var err error
+		if script.acts, err = namedActs(names); err != nil {
+			t.Fatalf("%s: %v", dayActsEnv, err)
+		}
+	} else if script.seed != 0 {
+		script.acts = shuffledActs(script.seed)
+	}
+	return script
+}
+
+func dayNumber(t *testing.T, variable string, unset, least int) int {
+	t.Helper()
+	if os.Getenv(variable) == "" {
+		return unset
+	}
+	n, err := strconv.Atoi(os.Getenv(variable))
+	if err != nil || n < least {
+		t.Fatalf("%s must be a number of at least %d", variable, least)
+	}
+	return n
+}
+
+// runDay takes one realistic cluster through a script while players play, using only the
+// CLI and the public client. No player may see an error, and at the end every wallet must
+// match an account that the test keeps for itself.
+func runDay(t *testing.T, script dayScript) {
 	if os.Getenv(dayNewBinaryEnv) == "" {
-		servers.DuckDB(t) // skips the test now if it is missing
-		t.Setenv(dayDatabaseEnv, servers.Postgres(t).URL)
-		rerunInMountNamespace(t)
+		if script.acts.has("analytics") {
+			servers.DuckDB(t) // skips the test now if it is missing
+			t.Setenv(dayDatabaseEnv, servers.Postgres(t).URL)
+		}
+		founder := program(t)
+		if script.acts.has("upgrade") {
+			founder = script.from.Program(t)
+		}
+		rerunInMountNamespace(t, founder)
 		return
 	}
-	d := foundDayCluster(t)
-	d.openBooks(wallets)
+	t.Logf("%s=%s", dayActsEnv, script.acts)
+	d := foundDayCluster(t, script)
+	d.openBooks()
 	d.startPlayers()
-	for _, act := range dayActs {
-		began := time.Now()
-		d.act = act.name
-		d.fillDisks()
-		act.run(d)
+	for _, act := range script.acts.where(func(a dayAct) bool { return a.phase != evening }) {
+		d.perform(act)
+	}
+	d.perform(dayAct{name: "audit", phase: evening, run: (*day).finalAudit})
+	for _, act := range script.acts.in(evening) {
+		d.perform(act)
+	}
+}
+
+func (d *day) perform(act dayAct) {
+	began := time.Now()
+	d.act = fmt.Sprint(len(d.done)+1, " ", act.name) // acts use it as a unique transaction id
+	act.run(d)
+	if act.phase != evening {
 		d.awaitHealthy()
 		d.awaitPlay()
 		d.checkRevocations()
-		t.Logf("%-26s %5.1f s, slowest step %s", act.name, time.Since(began).Seconds(), d.takeSlowestStep())
+		d.fillDisks()
 	}
-	began := time.Now()
-	d.act = "final audit"
-	d.fillDisks()
-	d.stopPlayers()
-	d.reconcile()
-	d.verifyLedger()
-	d.checkDoctor()
-	t.Logf("%-26s %5.1f s", d.act, time.Since(began).Seconds())
-
-	began, d.act = time.Now(), "lose every node"
-	d.loseEverything()
-	t.Logf("%-26s %5.1f s", "disaster and two restores", time.Since(began).Seconds())
+	if act.phase == interlude {
+		d.checkEarlierActs()
+	}
+	d.done = append(d.done, act)
+	d.t.Logf("%2d/%d %-18s %5.1f s, slowest step %s", len(d.done), len(d.script.acts)+1, act.name, time.Since(began).Seconds(), d.takeSlowestStep())
 }
 
-// day is the state of TestLongDay. Its fields belong to the test's goroutine.
+// checkEarlierActs verifies that everything done so far is still in effect.
+func (d *day) checkEarlierActs() {
+	current := d.act
+	for _, act := range d.done {
+		if act.check != nil {
+			d.act = current + ", checking " + act.name
+			act.check(d)
+		}
+	}
+	d.act = current
+	d.checkAuditLog()
+}
+
+// day is the state of a working day. Its fields belong to the test's goroutine.
 type day struct {
 	*hosts
 	*books
-	act string
+	script dayScript
+	done   actList
+	act    string
 	// ctx is cancelled, with the cause, when a player gets an error.
 	ctx   context.Context
 	abort context.CancelCauseFunc
 
+	restores   int
 	voters     []string
 	edges      []string
 	forwarders map[string]*dayForwarder
@@ -125,13 +177,22 @@ type day struct {
 	admin         *client.Client
 	initialToken  string
 	revokedTokens []string
-	// backupFlags name the backup's target and key.
+	// formerTokens were issued before a restore.
+	formerTokens []string
+	// audited lists the events that the audit log must have.
+	audited []string
+	// backupFlags name the backup's target and key, and backupOf the cluster that last wrote to it.
 	backupFlags []string
+	backupOf    string
+	// addedSettings are the node.yaml settings that acts have given the voters.
+	addedSettings []string
 
 	sinks     *feedSinks
 	analytics *process
 
-	players     []*dayPlayer
+	players []*dayPlayer
+	// startPlayer starts a goroutine, and stopPlayers waits for all of them.
+	startPlayer func(*account)
 	stopPlayers func()
 }
 

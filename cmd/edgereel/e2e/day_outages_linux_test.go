@@ -75,3 +75,24 @@ func (d *day) workWithout(node string) {
 	}
 	d.awaitPlay()
 }
+
+// restartNodes restarts the nodes gracefully, one at a time.
+func (d *day) restartNodes() {
+	for _, node := range d.members() {
+		d.restartNode(node, syscall.SIGTERM)
+	}
+}
+
+// crashNodes kills all nodes at once and starts them again, while the players keep retrying.
+func (d *day) crashNodes() {
+	d.killNodes()
+	for _, node := range d.members() {
+		d.startNode(node)
+	}
+}
+
+func (d *day) killNodes() {
+	for _, node := range d.members() {
+		d.stopNode(node, syscall.SIGKILL)
+	}
+}

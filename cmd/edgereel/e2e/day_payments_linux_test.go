@@ -1,8 +1,11 @@
 package e2e
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
@@ -15,21 +18,29 @@ func sharedDepositID(*account) string { return "welcome" }
 // openOldWallets opens a fifth of the wallets. Only 16 share each transaction id, which
 // v0.2.0 can handle.
 func (d *day) openOldWallets() {
-	d.openWallets(len(d.accounts)/5, func(a *account) string { return fmt.Sprint("import-", a.number/16) })
+	d.openWallets(len(d.accounts)+d.script.wallets/5, func(a *account) string { return fmt.Sprint("import-", a.number/16) })
 }
 
-func (d *day) openRemainingWallets() { d.openWallets(len(d.accounts), sharedDepositID) }
+func (d *day) openRemainingWallets() {
+	d.openWallets(d.script.wallets, sharedDepositID)
+	d.promoted, d.carrying = slices.Clone(d.accounts[320:336]), slices.Clone(d.accounts[336:352])
+}
 
 // bulkCredit credits every wallet of both brands under one transaction id.
 func (d *day) bulkCredit() {
-	d.forEach(d.accounts, func(op *client.Operator, a *account) error { return d.credit(op, a, dayBonusID, a.bonusMinor()) })
+	d.forEach(d.accounts, func(op *client.Operator, a *account) error {
+		a.gotBonus = true
+		return d.credit(op, a, dayBonusID, a.bonusMinor())
+	})
 }
 
-// chargebacks reverses deposits, most of which are archived by now.
+// chargebacks reverses deposits, some of which may be archived by now.
 func (d *day) chargebacks() {
 	d.forEach(d.sample(11), func(op *client.Operator, a *account) error {
 		switch {
-		case a.number < dayPlayerCount: // the wallet is in play and must stay funded
+		case !a.gotBonus: // it was opened for an added shard, and has no other funds
+			return nil
+		case a.playing || a.number%5 == 0 && slices.Contains(d.carrying, a): // the wallet is in play and must stay funded
 			return d.reverse(a, dayBonusID, a.bonusMinor())
 		case a.number%5 != 0:
 			return d.reverse(a, a.firstDepositID, a.firstDepositMinor())
@@ -80,14 +91,14 @@ func (d *day) retryDeposits() {
 func (d *day) checkBrandIsolation() {
 	for _, node := range d.members() {
 		c := d.signingClient(nil, node)
-		d.forEach(d.accounts[:dayPlayerCount], func(_ *client.Operator, a *account) error {
+		d.forEach(d.inPlay(), func(_ *client.Operator, a *account) error {
 			other, errs := c.Operator(d.brands[1-a.brand].Token), map[string]error{}
 			_, errs["read"] = other.GetWallet(d.ctx, a.wallet, false)
 			_, errs["stale read"] = other.GetWallet(d.ctx, a.wallet, true)
 			_, errs["statement"] = other.GetStatement(d.ctx, &edgereelv1.GetStatementRequest{Wallet: a.wallet})
 			_, errs["lookup"] = other.LookUpTransaction(d.ctx, &edgereelv1.LookUpTransactionRequest{Wallet: a.wallet, TransactionId: a.firstDepositID})
-			_, errs["retried deposit"] = other.Deposit(d.ctx, &edgereelv1.DepositRequest{Wallet: a.wallet, TransactionId: a.firstDepositID, AmountMinor: a.firstDepositMinor(), Currency: a.currency})
-			_, errs["withdrawal"] = other.Withdraw(d.ctx, &edgereelv1.WithdrawRequest{Wallet: a.wallet, TransactionId: "foreign", AmountMinor: 1, Currency: a.currency})
+			errs["retried deposit"] = refusalOf(d.ctx, other.Deposit, &edgereelv1.DepositRequest{Wallet: a.wallet, TransactionId: a.firstDepositID, AmountMinor: a.firstDepositMinor(), Currency: a.currency})
+			errs["withdrawal"] = refusalOf(d.ctx, other.Withdraw, &edgereelv1.WithdrawRequest{Wallet: a.wallet, TransactionId: "foreign", AmountMinor: 1, Currency: a.currency})
 			for call, err := range errs {
 				if code := client.CodeOf(err); code != "wrong_operator" && code != "unknown_wallet" {
 					return fmt.Errorf("the other brand's %s at %s returned code %q", call, node, code)
@@ -100,5 +111,22 @@ func (d *day) checkBrandIsolation() {
 				d.t.Fatalf("an audit call to %s with a brand's token returned %v", node, err)
 			}
 		}
+		c.Close()
 	}
+}
+
+// refusalOf returns the error of a payment that the cluster must refuse. A refusal covers
+// only its own attempt (PROTOCOL 10), so a call that also lost a response ends as unknown.
+// It is then repeated with the same transaction id, as a brand would do.
+func refusalOf[Request any](ctx context.Context, pay func(context.Context, Request) (*edgereelv1.CashResponse, error), req Request) (err error) {
+	const callTimeout = 5 * time.Second
+	for range dayTimeout / callTimeout {
+		call, cancel := context.WithTimeout(ctx, callTimeout)
+		_, err = pay(call, req)
+		cancel()
+		if err == nil || client.EffectOf(err) == client.NotApplied {
+			break
+		}
+	}
+	return err
 }

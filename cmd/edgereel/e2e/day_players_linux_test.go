@@ -15,7 +15,7 @@ import (
 const (
 	dayPlayerCount      = 12
 	dayRoundPause       = 100 * time.Millisecond
-	dayRoundsPerSession = 200
+	dayRoundsPerSession = 40
 	dayStakeMinor       = 100
 )
 
@@ -25,40 +25,40 @@ type dayPlayer struct {
 	client  *client.Player
 
 	rounds        atomic.Int64
+	hurryUntil    atomic.Int64 // the value of rounds at which the player slows down again
 	slowestStepMS atomic.Int64
 	lastModule    atomic.Value // the digest of the module that played the last step
 }
 
-// startPlayers starts two groups that each cover both brands and every shard. One group
-// knows only the original voters, and the other only the edge.
+// startPlayers starts two groups that each cover both brands. One group knows only the
+// current voters, and the other only the edge.
 func (d *day) startPlayers() {
 	d.t.Helper()
-	d.openWallets(dayPlayerCount, sharedDepositID)
 	clients := []*client.Client{d.recordedClient(d.voters...), d.recordedClient(dayEdge)}
 	playing, stop := context.WithCancel(d.ctx)
 	var players sync.WaitGroup
 	d.stopPlayers = func() {
 		stop()
 		players.Wait()
+		d.players = nil
 	}
 	d.t.Cleanup(d.stopPlayers)
-	shards := map[uint32]bool{}
-	for i, a := range d.accounts[:dayPlayerCount] {
+	d.startPlayer = func(a *account) {
 		token, err := d.office.Operator(d.brands[a.brand].Token).IssuePlayerToken(d.ctx,
 			&edgereelv1.IssuePlayerTokenRequest{Player: a.player, Wallet: a.wallet, TtlSeconds: 3600})
 		d.must(err)
-		p := &dayPlayer{account: a, client: clients[i*len(clients)/dayPlayerCount].Player(token.GetToken(), a.wallet)}
-		d.players, shards[a.shard] = append(d.players, p), true
+		p := &dayPlayer{account: a, client: clients[len(d.players)/2%2].Player(token.GetToken(), a.wallet)}
+		d.players, a.playing = append(d.players, p), true
 		players.Go(func() {
 			for playing.Err() == nil {
 				if err := p.playSession(d.ctx, playing); err != nil {
-					d.abort(fmt.Errorf("player %d: %w", i, err))
+					d.abort(fmt.Errorf("the player of account %d on shard %d: %w", a.number, a.shard, err))
 				}
 			}
 		})
 	}
-	if len(shards) != dayShards {
-		d.t.Fatalf("the players use only shards %v", shards)
+	for _, a := range d.inPlay() {
+		d.startPlayer(a)
 	}
 }
 
@@ -68,13 +68,24 @@ func (p *dayPlayer) playSession(ctx, playing context.Context) error {
 	if err != nil {
 		return err
 	}
-	for round := 0; round < dayRoundsPerSession && wait.For(playing, dayRoundPause); round++ {
+	for round := 0; round < dayRoundsPerSession && p.pause(playing); round++ {
 		if err := p.playRound(ctx, session); err != nil {
 			return err
 		}
 	}
 	_, err = session.Close(ctx)
 	return err
+}
+
+// pause waits for dayRoundPause if the player is in a hurry, and otherwise ten times as
+// long. That leaves CPU time for slow acts, and keeps the final audit short.
+func (p *dayPlayer) pause(playing context.Context) bool {
+	for range 10 {
+		if !wait.For(playing, dayRoundPause) || p.rounds.Load() < p.hurryUntil.Load() {
+			break
+		}
+	}
+	return playing.Err() == nil
 }
 
 func (p *dayPlayer) playRound(ctx context.Context, session *client.Session) error {
@@ -98,11 +109,13 @@ func (p *dayPlayer) playRound(ctx context.Context, session *client.Session) erro
 }
 
 // awaitPlay waits until every player has started and finished at least two more rounds.
+// The players hurry for a little longer, so that the next fault interrupts their calls.
 func (d *day) awaitPlay() {
 	d.t.Helper()
 	var before []int64
 	for _, p := range d.players {
 		before = append(before, p.rounds.Load())
+		p.hurryUntil.Store(p.rounds.Load() + 8)
 	}
 	d.await("play to continue", func() error {
 		for i, p := range d.players {

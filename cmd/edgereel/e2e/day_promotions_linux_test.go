@@ -14,14 +14,11 @@ const (
 	dayDisputeMinor = 1234
 )
 
-// promoted returns accounts that no other act plays with.
-func (d *day) promoted() []*account { return d.accounts[320:336] }
-
 // runPromotion grants three free rounds, plays one, and cancels the others for one brand. Then
 // each player disputes a deposit.
 func (d *day) runPromotion() {
 	expiresAtMS := time.Now().Add(24 * time.Hour).UnixMilli()
-	d.forEach(d.promoted(), func(op *client.Operator, a *account) error {
+	d.forEach(d.promoted, func(op *client.Operator, a *account) error {
 		if _, err := op.GrantFreeRounds(d.ctx, dayGrant(a, expiresAtMS)); err != nil {
 			return err
 		}
@@ -82,7 +79,7 @@ func (d *day) dispute(a *account, retry bool) error {
 
 // retryPromotion checks that the grants and the idempotency keys have survived.
 func (d *day) retryPromotion() {
-	d.forEach(d.promoted(), func(op *client.Operator, a *account) error {
+	d.forEach(d.promoted, func(op *client.Operator, a *account) error {
 		list, err := op.ListFreeRounds(d.ctx, &edgereelv1.ListFreeRoundsRequest{Wallet: a.wallet})
 		if err != nil {
 			return err

@@ -12,55 +12,70 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/provision"
 )
 
+// moveToRestoredCluster destroys the cluster after a complete backup, and continues the
+// day on a restored one. The history continues too, so the restore may lose nothing.
+func (d *day) moveToRestoredCluster() {
+	d.stopPlayers()
+	d.ok(d.run("backup", "now"))
+	d.killNodes()
+	d.restore()
+	d.configureVoters()
+	d.startRestored(d.recorder.Observe)
+	d.addEdge()
+	d.reconcile()
+	d.startPlayers()
+	d.ok(d.run("backup", "now"))
+}
+
 func (d *day) restoreLatest(last *disaster) {
-	d.restore("prod-2")
+	d.restore()
+	d.startRestored(nil)
 	d.checkAcknowledged(last)
-	d.launchGames()
 	last.overpaid.netMinor.Add(dayMistakeMinor)
 	d.checkRestored(last, last.quiet)
 	last.overpaid.netMinor.Add(-dayMistakeMinor)
 }
 
 func (d *day) restoreBeforeMistake(last *disaster) {
-	d.restore("prod-3", "--time", time.UnixMilli(last.mistake.GetShardTimeMs()-1).Format(time.RFC3339Nano))
+	d.restore("--time", time.UnixMilli(last.mistake.GetShardTimeMs()-1).Format(time.RFC3339Nano))
+	d.startRestored(nil)
 	if undone := readFile(d.t, filepath.Join(d.dir, "undone-cash.csv")); !strings.Contains(string(undone), dayMistakeID) {
 		d.t.Errorf("the list of undone payments lacks %s", dayMistakeID)
 	}
 	d.checkRestored(last, last.quiet[:400])
 }
 
-// restore builds a cluster on new addresses from the backup, its key and a plan. It then
-// hands out new tokens.
-func (d *day) restore(cluster string, flags ...string) {
-	began := time.Now()
-	d.act, d.dir, d.voters, d.edges, d.addresses = "restore as "+cluster, filepath.Join(d.home, cluster), founders, nil, map[string]string{}
-	var err error
-	d.port, err = provision.FreePorts(2 * len(founders))
-	d.must(err)
-	plan := "cluster: " + cluster + "\n" + dayOperators + "\nnodes:\n"
-	for _, node := range d.voters {
-		plan += fmt.Sprintf("  - {node: %s, region: %s, address: %q}\n", node, regionOf(node), d.address(node))
+// restore deletes the stopped cluster's disks, its archive and the administrators' directory.
+// It then builds a cluster on new addresses from the backup, its key and a plan.
+func (d *day) restore(flags ...string) {
+	for _, disk := range d.disks {
+		disk.unmount()
 	}
-	d.must(os.WriteFile(filepath.Join(d.home, "plan.yaml"), []byte(plan), 0o600))
-	d.ok(d.runAny(slices.Concat([]string{"backup", "restore", "--plan", "plan.yaml", "--out", cluster, "--yes"}, d.backupFlags, flags)...))
-	for _, node := range d.voters {
-		d.start(node)
+	for _, forwarder := range d.forwarders {
+		forwarder.Close()
 	}
-	d.awaitVoters(d.voters...)
-	d.login()
-	d.awaitHealthy()
-	d.t.Logf("%-26s %5.1f s until it is healthy", d.act, time.Since(began).Seconds())
-	d.restartAnalytics(syscall.SIGTERM)
+	clear(d.disks)
+	d.must(errors.Join(os.RemoveAll(d.dir), os.RemoveAll(d.archiveDir())))
+	d.formerTokens, d.revokedTokens = slices.Concat(d.formerTokens, d.revokedTokens, []string{d.file.OperatorToken}), nil
 
-	for i, operator := range []string{"acme", "rival"} {
-		d.ask(&d.brands[i], "cluster", "token", operator, "--role", "operator")
-		d.brands[i].clerk = d.ok(d.run("cluster", "token", "clerk", "--operator", operator, "--role", "operator"))
-		d.brands[i].approver = d.ok(d.run("cluster", "token", "approver", "--operator", operator, "--role", "operator"))
+	d.restores++
+	cluster := fmt.Sprint("prod-", d.restores+1)
+	d.act = "restore as " + cluster
+	d.writePlan(cluster, "")
+	d.ok(d.runAny(slices.Concat([]string{"backup", "restore", "--cluster-id", d.backupOf, "--plan", "plan.yaml", "--out", cluster, "--yes"}, d.backupFlags, flags)...))
+}
+
+// startRestored starts the restored voters and hands out new tokens.
+func (d *day) startRestored(observe func(client.Call)) {
+	d.startVoters()
+	if d.done.has("analytics") {
+		d.restartAnalytics(syscall.SIGTERM)
 	}
-	d.office = d.signingClient(nil, d.voters...)
+	d.issueBrandTokens()
+	d.issueStaffTokens()
+	d.office = d.signingClient(observe, d.voters...)
 }
 
 // checkAcknowledged looks for the chain hash of every operation from the last seconds.
@@ -80,7 +95,7 @@ func (d *day) checkAcknowledged(last *disaster) {
 			lost, oldestLost = lost+1, max(oldestLost, age)
 		}
 	}
-	if len(required) != dayShards {
+	if len(required) != d.shards {
 		d.t.Errorf("the load was too short to test every shard: %v", required)
 	}
 	d.t.Logf("the restore lost %d of the last %d operations, the oldest from %s before the disaster", lost, len(last.acknowledged), oldestLost.Round(time.Millisecond))
@@ -91,13 +106,10 @@ func (d *day) checkRestored(last *disaster, accounts []*account) {
 	if _, err := d.sit(last.excluded); client.CodeOf(err) != "player_blocked" {
 		d.t.Errorf("%s: a self-excluded player's session returned %v", d.act, err)
 	}
-	for _, token := range d.revokedTokens {
-		if _, err := d.caller(d.voters[0], token).Login(d.ctx, &edgereelv1.LoginRequest{}); !strings.HasPrefix(client.CodeOf(err), "token_") {
-			d.t.Errorf("%s: a revoked token returned %v", d.act, err)
-		}
+	d.checkRevocations()
+	if d.done.has("brand") {
+		d.checkAddedBrandIsEnforced()
 	}
-	d.checkTokensAloneFail()
-	d.checkAddedBrandIsEnforced()
 	d.refundOpenRound(last.inBonus)
 	d.forEach(append([]*account{last.inBonus}, accounts...), func(op *client.Operator, a *account) error {
 		res, err := op.OpenWallet(d.ctx, &edgereelv1.OpenWalletRequest{Player: a.player, Currency: a.currency, HomeRegion: a.region})
@@ -106,24 +118,17 @@ func (d *day) checkRestored(last *disaster, accounts []*account) {
 		}
 		return err
 	})
-	d.retryDeposits()
-	d.retryPromotion()
-	d.checkCarries()
-	d.checkProtection()
-	d.checkAccepted()
-	d.checkAuditLog()
+	d.checkEarlierActs()
 
 	session, err := d.sit(last.inBonus)
 	d.must(err)
 	d.must((&dayPlayer{account: &account{}}).playRound(d.ctx, session)) // the next restore forgets this round
 	var v verdict
-	if d.ask(&v, "ledger", "verify", "--module", releaseFile(d.t, newVersion, ".wasm")); !v.OK || len(v.Shards) != dayShards {
+	if d.ask(&v, "ledger", "verify", "--module", releaseFile(d.t, newVersion, ".wasm")); !v.OK || len(v.Shards) != d.shards {
 		d.t.Errorf("%s: ledger verify reports %+v", d.act, v)
 	}
-	d.sinks.awaitLedger(v, d.analytics)
-	for _, node := range d.voters {
-		d.stopNode(node, syscall.SIGKILL)
-	}
+	d.checkSinks(v)
+	d.killNodes()
 }
 
 // refundOpenRound has the brand's two staff members resolve the round that the restore froze.

@@ -26,3 +26,18 @@ func (d *day) moveShards() {
 	d.login()
 	d.awaitHealthy()
 }
+
+// addShard adds a shard and starts a player on it. Later acts use its wallets too.
+func (d *day) addShard() {
+	region := regionOf(founders[d.shards%len(founders)])
+	d.ok(d.run("cluster", "rebalance", "--add-shards", region+"=1", "--yes", "--pause", "0s"))
+	d.shards++
+	accounts := d.accountsOn(uint32(d.shards), 3)
+	d.startPlayer(accounts[0])
+	if !d.done.has("promotion") {
+		d.promoted = append(d.promoted, accounts[1])
+	}
+	if !d.done.has("odd-stakes") {
+		d.carrying = append(d.carrying, accounts[2])
+	}
+}

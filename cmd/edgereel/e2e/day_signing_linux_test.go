@@ -44,11 +44,12 @@ func (d *day) changeAccess(brand int, name string, flags ...string) {
 
 // requireSignatures makes both brands sign every request for the rest of the day.
 func (d *day) requireSignatures() {
-	for i, operator := range []string{"acme", "rival"} {
+	for i, operator := range dayBrands {
 		d.signingKeys.Store(operator, d.writeKeyPair(operator))
 		d.changeAccess(i, operator, "--add-key", operator+".pub.pem")
 		d.changeAccess(i, operator, "--require-signatures", "true", "--networks", "127.0.0.0/8")
 	}
+	d.expectAudit("acme: access changed")
 	d.checkTokensAloneFail()
 }
 
@@ -62,6 +63,7 @@ func (d *day) replaceSigningKeys() {
 
 	d.signingKeys.Store("rival", d.writeKeyPair("rival-2"))
 	d.ok(d.run("operator", "access", "rival", "--add-key", "rival-2.pub.pem", "--remove-key", "rival.pub.pem", "--reason", "key lost"))
+	d.expectAudit("sre: access changed")
 	d.checkTokensAloneFail()
 }
 
@@ -70,13 +72,14 @@ func (d *day) checkTokensAloneFail() {
 	for _, node := range d.members() {
 		unsigned := d.reach(node)
 		d.forEach(d.accounts[:len(d.brands)], func(_ *client.Operator, a *account) error {
-			_, err := unsigned.Operator(d.brands[a.brand].Token).Deposit(d.ctx,
+			err := refusalOf(d.ctx, unsigned.Operator(d.brands[a.brand].Token).Deposit,
 				&edgereelv1.DepositRequest{Wallet: a.wallet, TransactionId: "unsigned", AmountMinor: 1, Currency: a.currency})
 			if code := client.CodeOf(err); code != "signature_missing" {
 				return fmt.Errorf("an unsigned deposit at %s returned code %q", node, code)
 			}
 			return nil
 		})
+		unsigned.Close()
 	}
 }
 

@@ -3,7 +3,6 @@ package e2e
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
@@ -12,22 +11,33 @@ import (
 // hireStaff gives each brand a clerk and an approver, and makes every payout and chargeback
 // need both of their tokens.
 func (d *day) hireStaff() {
-	hire := func(operator, name string) string {
-		return strings.TrimSpace(d.ok(d.run("cluster", "token", name, "--operator", operator, "--role", "operator")))
-	}
-	for i, operator := range []string{"acme", "rival"} {
-		d.brands[i].clerk, d.brands[i].approver = hire(operator, "clerk"), hire(operator, "approver")
+	d.issueStaffTokens()
+	for _, operator := range dayBrands {
 		d.ok(d.run("operator", "set", operator, "--second-approver", "true", "--reason", "payout policy"))
 	}
-	d.ok(d.run("cluster", "approvals", "by-token", "--reason", "all staff have tokens"))
+	d.expectAudit("sre: SetOperator")
+	if d.foundedOnV020() { // later releases have the policy in their plan
+		d.ok(d.run("cluster", "approvals", "by-token", "--reason", "all staff have tokens"))
+		d.expectAudit("sre: approvals changed")
+	}
 	d.checkNamesDoNotApprove()
 
-	leaver := hire("acme", "leaver")
+	leaver := d.hire("acme", "leaver")
 	d.ok(d.run("cluster", "revoke", "holder", "acme/leaver"))
 	for _, node := range d.members() {
 		d.await("the revocation", func() error { return d.expectLogin(node, leaver, "token_revoked") })
 	}
 	d.revokedTokens = append(d.revokedTokens, leaver)
+}
+
+func (d *day) hire(operator, name string) string {
+	return d.ok(d.run("cluster", "token", name, "--operator", operator, "--role", "operator"))
+}
+
+func (d *day) issueStaffTokens() {
+	for i, operator := range dayBrands {
+		d.brands[i].clerk, d.brands[i].approver = d.hire(operator, "clerk"), d.hire(operator, "approver")
+	}
 }
 
 func (d *day) clerk(a *account) *client.Operator { return d.office.Operator(d.brands[a.brand].clerk) }
@@ -39,8 +49,8 @@ func (d *day) approve(a *account, req *edgereelv1.ApprovePaymentRequest) (string
 }
 
 func (d *day) checkNamesDoNotApprove() {
-	d.forEach(d.accounts[:dayPlayerCount], func(_ *client.Operator, a *account) error {
-		_, err := d.clerk(a).Withdraw(d.ctx, &edgereelv1.WithdrawRequest{Wallet: a.wallet, TransactionId: "alone", AmountMinor: 1, Currency: a.currency, Approver: "approver"})
+	d.forEach(d.inPlay(), func(_ *client.Operator, a *account) error {
+		err := refusalOf(d.ctx, d.clerk(a).Withdraw, &edgereelv1.WithdrawRequest{Wallet: a.wallet, TransactionId: "alone", AmountMinor: 1, Currency: a.currency, Approver: "approver"})
 		if code := client.CodeOf(err); code != "second_approver_required" {
 			return fmt.Errorf("a payout with an unverified approver returned code %q", code)
 		}
@@ -48,8 +58,10 @@ func (d *day) checkNamesDoNotApprove() {
 	})
 }
 
-// checkAuditLog expects the day's actions on every voter, including those taken on v0.2.0
-// and before the voter joined.
+func (d *day) expectAudit(events ...string) { d.audited = append(d.audited, events...) }
+
+// checkAuditLog expects the day's actions on every voter, including those taken before an
+// upgrade or a restore, and before the voter joined.
 func (d *day) checkAuditLog() {
 	for _, node := range d.voters {
 		var events []string
@@ -63,14 +75,10 @@ func (d *day) checkAuditLog() {
 			}
 			req.AfterSeq = page.GetNextAfterSeq()
 		}
-		for _, want := range []string{
-			"acme: token issued", "sre: tokens revoked", "sre: key active", "sre: Hold", "sre: SetOperator", "sre: approvals changed",
-			"edgereel/developer: release draft", "sre: release approved", "sre: release live", "acme: access changed", "sre: access changed",
-		} {
+		for _, want := range d.audited {
 			if !slices.Contains(events, want) {
 				d.t.Errorf("the audit log of %s lacks %q: %q", node, want, events)
 			}
 		}
 	}
-	d.checkNamesDoNotApprove()
 }

@@ -89,7 +89,7 @@ cluster: %q
 token: {file: analytics.token}
 admin: 127.0.0.1:0
 database: %q
-parquet: {url: lake, flush_interval: 500ms}
+parquet: {url: lake, flush_interval: 3s}
 redis: {url: %q, stream: events}
 webhook_state: {url: lake}
 webhooks: [{operator: acme, url: %q, secret: whsec_%s, kinds: [%s]}]
