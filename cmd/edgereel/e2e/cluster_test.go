@@ -35,8 +35,6 @@ type cluster struct {
 	nodes  map[string]*client.NodeCaller
 	// hand are the nodes that were started by startNode.
 	hand map[string]*process
-	// addedShards counts the shards that were added after the cluster was founded.
-	addedShards int
 }
 
 // startCluster runs dev in dir until the test ends, and returns when it is ready.

@@ -72,7 +72,7 @@ func TestLongDay(t *testing.T) {
 func chosenScript(t *testing.T) dayScript {
 	t.Helper()
 	script := dayScript{
-		acts: dayActs.where(func(a dayAct) bool { return !a.slow }), from: released.V030,
+		acts: dayActs.where(func(a dayAct) bool { return !a.slow }), from: released.Latest(),
 		wallets: dayNumber(t, dayWalletsEnv, dayMinWallets, dayMinWallets), seed: uint64(dayNumber(t, daySeedEnv, 0, 1)),
 	}
 	if names := os.Getenv(dayActsEnv); names != "" {

@@ -169,7 +169,7 @@ func TestOpensEarlierFolders(t *testing.T) {
 			t.Parallel()
 			dir, k := unpackFolder(t, archive)
 			c := startCluster(t, dir)
-			c.addedShards = k.AddedShards
+			c.shards = 3 + k.AddedShards
 			c.keeps(k)
 			if name != fmt.Sprintf("ledger-%d", wallet.Version) {
 				eventually(t, time.Minute, text("the newest version is not active"), func() bool { return c.risen() == len(c.file.Nodes)+k.AddedShards })

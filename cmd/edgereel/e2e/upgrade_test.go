@@ -38,7 +38,7 @@ func TestLong_UpgradeAndRollback(t *testing.T) {
 // TestLong_Upgrade pauses longer between nodes, and logs what players experience.
 func TestLong_Upgrade(t *testing.T) {
 	tier.Long(t)
-	rollThrough(t, released.Latest(), "3s", 10*time.Second)
+	rollThrough(t, released.Latest(), tier.Soak("3s", "15s"), tier.Soak(10*time.Second, time.Minute))
 }
 
 // rollThrough starts a cluster of a release, rolls it to this build, back and forward
