@@ -15,7 +15,6 @@ import (
 // verdict must then notice each piece of evidence that is taken away.
 func TestLong_GrowAndShrink(t *testing.T) {
 	tier.Long(t)
-	t.Parallel()
 	s, text, err := scenario.Ready("grow-and-shrink")
 	if err != nil {
 		t.Fatal(err)

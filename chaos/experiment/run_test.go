@@ -84,7 +84,6 @@ func TestRun(t *testing.T) {
 // each comes back with its own disk before the next dies.
 func TestRun_KillsInTurn(t *testing.T) {
 	tier.Long(t)
-	t.Parallel()
 	_, text, err := scenario.Ready("kill-busiest-leader")
 	if err != nil {
 		t.Fatal(err)
@@ -129,7 +128,6 @@ func TestRun_KillsInTurn(t *testing.T) {
 // under play, while leaders of both are killed. Every shard takes up this one's ledger.
 func TestLong_FromFirstRelease(t *testing.T) {
 	tier.Long(t)
-	t.Parallel()
 	s, text, err := scenario.Ready("upgrade-with-kills")
 	if err != nil {
 		t.Fatal(err)
