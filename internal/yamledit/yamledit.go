@@ -11,6 +11,7 @@ import (
 )
 
 // Rewrite calls edit with the document's top-level mapping and returns the changed text.
+// It first expands aliases and merge keys, so that an edit changes exactly one value.
 func Rewrite(text []byte, edit func(root *yaml.Node)) ([]byte, error) {
 	var file yaml.Node
 	if err := yaml.Unmarshal(text, &file); err != nil {
@@ -19,12 +20,50 @@ func Rewrite(text []byte, edit func(root *yaml.Node)) ([]byte, error) {
 	if len(file.Content) == 0 || file.Content[0].Kind != yaml.MappingNode {
 		return nil, errors.New("the document is not a mapping")
 	}
+	// Decoding rejects aliases that contain themselves or that expand excessively.
+	if err := file.Decode(new(any)); err != nil {
+		return nil, err
+	}
+	file.Content[0] = expand(file.Content[0])
 	edit(file.Content[0])
 	var changed bytes.Buffer
 	encoder := yaml.NewEncoder(&changed)
 	encoder.SetIndent(2)
 	err := encoder.Encode(&file)
 	return changed.Bytes(), err
+}
+
+// expand returns a deep copy of node without anchors, aliases and merge keys.
+func expand(node *yaml.Node) *yaml.Node {
+	if node.Kind == yaml.AliasNode {
+		return expand(node.Alias)
+	}
+	clone := *node
+	clone.Anchor, clone.Content = "", nil
+	for _, child := range node.Content {
+		clone.Content = append(clone.Content, expand(child))
+	}
+	if at := index(&clone, "<<"); clone.Kind == yaml.MappingNode && at >= 0 && clone.Content[at].ShortTag() == "!!merge" {
+		source := clone.Content[at+1]
+		Delete(&clone, "<<")
+		merge(&clone, source)
+	}
+	return &clone
+}
+
+// merge adds the keys that mapping lacks from source, which is a mapping or a list of them.
+func merge(mapping, source *yaml.Node) {
+	if source.Kind == yaml.SequenceNode {
+		for _, item := range source.Content {
+			merge(mapping, item)
+		}
+		return
+	}
+	for pair := range slices.Chunk(source.Content, 2) {
+		if index(mapping, pair[0].Value) < 0 {
+			mapping.Content = append(mapping.Content, pair...)
+		}
+	}
 }
 
 // Value returns the value of key in a mapping. It adds the key if it is missing, and
