@@ -101,7 +101,7 @@ simulations() {
 progress_file() {
 	local key
 	key=$({
-		echo "$@"
+		echo "$@" "${GOFLAGS:-}"
 		env | { grep '^EDGEREEL_' || true; } | sort
 		git rev-parse 'HEAD^{tree}'
 		git diff --binary HEAD
@@ -167,7 +167,10 @@ main() {
 			seconds=$((SECONDS - began))
 			if [ $status -eq 0 ]; then
 				results[$name]="ok, $seconds s"
-				echo "$name $seconds" >>"$progress"
+				# After an edit, the result says nothing about the source that the run began with.
+				if [ -n "${RESUME:-}" ] && [ "$(progress_file "${chosen[@]}")" = "$progress" ]; then
+					echo "$name $seconds" >>"$progress"
+				fi
 			else
 				results[$name]="FAILED with $status, $seconds s"
 				failed+=("$name")

@@ -38,6 +38,9 @@ func TestSteps_Resume(t *testing.T) {
 		{"export EDGEREEL_SIM_SECONDS=7", "false", "one two three", "three ok", 1},
 		{"", "false", "two", "three ok", 1},
 		{"set -- --fresh", "true", "one two three", "all 3 steps passed", 0},
+		{"export GOFLAGS=-short", "false", "one two three", "three ok", 1},
+		{"", "touch edit; false", "one two three", "three ok", 1},
+		{"rm edit", "true", "two three", "all 3 steps passed", 0}, // three passed on another source
 		{"set -- four", "true", "", "no step named four", 2},
 	} {
 		cmd := exec.CommandContext(t.Context(), "bash", "-c", c.before+"\n"+stepsScript)
