@@ -66,6 +66,7 @@ race_test() { go_test -race -cpu 1 -parallel 1 "$@" | grep --line-buffered -vE '
 # idle one. A simulation that fails prints the command that repeats it.
 simulate() {
 	local flags scratch=$4 seed=$3 failed=0
+	trap 'exit 130' INT TERM # a background job would otherwise ignore Ctrl-C
 	case $1 in
 	nodes) flags=(--virtual 40m) ;;
 	shards) flags=(--stack shards --virtual 1h) ;;
@@ -84,6 +85,7 @@ simulations() {
 	local scratch kind pid pids=() failed=0
 	scratch=$(mktemp -d)
 	trap "rm -rf '$scratch'" EXIT
+	trap 'wait; exit 130' INT TERM
 	go build -o "$scratch/" ./cmd/edgereel-chaos
 	for kind in nodes shards runs; do
 		simulate $kind "$@" "$scratch" &

@@ -3,8 +3,10 @@ package arch
 import (
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 )
 
@@ -56,5 +58,43 @@ func TestSteps_Resume(t *testing.T) {
 		if cmd.ProcessState.ExitCode() != c.code || strings.Join(ran, " ") != c.ran || !strings.Contains(printed, c.prints) {
 			t.Fatalf("run %d: want %+v, got %v and:\n%s", i+1, c, err, out)
 		}
+	}
+}
+
+// interruptedScript replaces the simulator with a function. When all three simulations
+// have started, one of them signals the process group, as a terminal does on Ctrl-C.
+const interruptedScript = `set -euo pipefail
+source "$LIBRARY"
+go() { :; }
+mktemp() { mkdir scratch && echo scratch; }
+scratch/edgereel-chaos() (
+	trap 'sleep 0.1; echo stopped >&2; exit 13' INT
+	echo >>started
+	if [[ $* == *--runs* ]]; then
+		until [ "$(wc -l <started)" = 3 ]; do sleep 0.01; done
+		kill -INT 0
+	fi
+	for _ in {1..200}; do sleep 0.05; done
+	exit 1
+)
+STEPS=(simulations)
+run_step() { simulations 1 1; }
+main`
+
+func TestSteps_InterruptWaitsForSimulations(t *testing.T) {
+	library, err := filepath.Abs("../../.ci/steps.sh")
+	if err != nil {
+		t.Fatal(err)
+	}
+	// A background job ignores SIGINT, and bash would inherit that unless it is handled here.
+	ctx, stop := signal.NotifyContext(t.Context(), os.Interrupt)
+	defer stop()
+	cmd := exec.CommandContext(ctx, "bash", "-c", interruptedScript)
+	cmd.Dir, cmd.Env = t.TempDir(), []string{"PATH=" + os.Getenv("PATH"), "LIBRARY=" + library}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	out, err := cmd.CombinedOutput()
+	const want = "== 1/1 simulations stopped stopped stopped == results simulations interrupted == interrupted"
+	if cmd.ProcessState.ExitCode() != 130 || strings.Join(strings.Fields(string(out)), " ") != want {
+		t.Errorf("got %v and:\n%s", err, out)
 	}
 }
