@@ -46,6 +46,9 @@ jobs:
       - run: .ci/long "$STEP"
         env:
           STEP: ${{ matrix.step }}
+          # Each step has its own runner here, so the budgets can be larger.
+          EDGEREEL_FUZZ_SECONDS: 900
+          EDGEREEL_SIM_SECONDS: 1500
 
   vulnerabilities:
     runs-on: ubuntu-24.04
