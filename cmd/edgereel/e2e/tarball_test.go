@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"testing/fstest"
 
 	"github.com/klauspost/compress/zstd"
 )
@@ -90,6 +91,28 @@ func unpack(t *testing.T, archive, dir string) {
 		}
 		if err != nil {
 			t.Fatal(err)
+		}
+	}
+}
+
+// TestPack covers the writer, which otherwise runs only after a release.
+func TestPack(t *testing.T) {
+	source, tarball, target := t.TempDir(), filepath.Join(t.TempDir(), "new", "data.tar.zst"), t.TempDir()
+	want := fstest.MapFS{"a/log": {Data: []byte("same")}, "b/log": {Data: []byte("same")}, "b/state": {Data: []byte("other")}, "empty": {}}
+	omitted := fstest.MapFS{"a/compiled/module": {}, "b/node.pid": {}}
+	if err := errors.Join(os.CopyFS(source, want), os.CopyFS(source, omitted)); err != nil {
+		t.Fatal(err)
+	}
+	pack(t, tarball, source, "compiled", "node.pid")
+	unpack(t, tarball, target)
+	for name, file := range want {
+		if got := readFile(t, filepath.Join(target, name)); !bytes.Equal(got, file.Data) {
+			t.Errorf("%s contains %q, want %q", name, got, file.Data)
+		}
+	}
+	for name := range omitted {
+		if _, err := os.Stat(filepath.Join(target, name)); !errors.Is(err, fs.ErrNotExist) {
+			t.Errorf("%s was not omitted: %v", name, err)
 		}
 	}
 }
