@@ -58,6 +58,9 @@ func lasting(call string, response any) any {
 			lasting(call, element)
 		}
 	case map[string]any:
+		if response["state"] == "cancelled" { // such a grant never changes again
+			break
+		}
 		maps.DeleteFunc(response, func(field string, value any) bool {
 			lasting(call, value)
 			return field == "position" || field == "coverage" || field == "details" || slices.Contains(unstable[call], field)
@@ -119,5 +122,15 @@ func expectNoDifferences(t *testing.T, subject string, found []string) {
 	t.Helper()
 	if len(found) > 0 {
 		t.Errorf("%s differs from the release's in %d places, such as:\n%s", subject, len(found), strings.Join(found[:min(len(found), 5)], "\n"))
+	}
+}
+
+func TestLasting_Grants(t *testing.T) {
+	const active, expired, cancelled = `{"state":"active","roundsLeft":4}`, `{"state":"expired","roundsLeft":0}`, `{"state":"cancelled","roundsLeft":0}`
+	for change, allowed := range map[[2]string]bool{{active, expired}: true, {cancelled, cancelled}: true, {cancelled, active}: false} {
+		pattern := lasting("PromotionService/ListFreeRounds", released.Decode(t, []byte(change[0])))
+		if found := released.Differences(pattern, released.Decode(t, []byte(change[1]))); (len(found) == 0) != allowed {
+			t.Errorf("a change from %s to %s gives the differences %q", change[0], change[1], found)
+		}
 	}
 }
