@@ -61,7 +61,7 @@ var dayActs = actList{
 	{name: "move-shards", run: (*day).moveShards, slow: true},
 	{name: "forwarder-refuses", run: (*day).closeForwarder, repeatable: true},
 	{name: "forwarder-drops", run: (*day).muteForwarder, repeatable: true},
-	{name: "corrupt", run: (*day).corruptFiles, needs: "revoke archive", slow: true},
+	{name: "corrupt", run: (*day).corruptFiles, needs: "archive", slow: true},
 	{name: "review", run: (*day).reviewRelease, needs: "release", check: (*day).checkAccepted, slow: true},
 	{name: "kill-region", run: (*day).killRegion, repeatable: true},
 	{name: "launch", run: (*day).launchGames, needs: "backup release", check: (*day).launchGames, repeatable: true},

@@ -35,8 +35,8 @@ var dataFileKinds = []dataFileKind{
 	{name: "archive index", pattern: `journal/\w+/archived`},
 	{name: "archive index copy", pattern: `journal/\w+/archived\.copy`},
 	{name: "journal inventory", pattern: `journal/\w+/inventory`},
-	{name: "trust record", pattern: `trust/record\.json`, target: `"acme":`}, // the revoked holder
-	{name: "trust record copy", pattern: `trust/record\.copy\.json`, target: `"acme":`},
+	{name: "trust record", pattern: `trust/record\.json`, target: `"acme/contractor":`}, // the revoked holder
+	{name: "trust record copy", pattern: `trust/record\.copy\.json`, target: `"acme/contractor":`},
 	{name: "renewed certificate", pattern: `trust/node\.pem`},
 	{name: "renewed private key", pattern: `trust/node-\w+-\w+\.key`},
 	{name: "renewed private key copy", pattern: `trust/node-\w+-\w+\.copy\.key`},
@@ -57,6 +57,7 @@ var setAsideFiles = regexp.MustCompile(`damaged|\.new$`)
 // that kind, and requires the voter to recover without help.
 func (d *day) corruptFiles() {
 	const node = "us-1"
+	d.hireAndRevoke("contractor") // a restore drops the earlier revocations from the trust record
 	d.corruptArchive(node)
 	for _, kind := range d.kindsToCorrupt(node) {
 		began := time.Now()

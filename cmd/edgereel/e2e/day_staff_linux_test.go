@@ -21,9 +21,13 @@ func (d *day) hireStaff() {
 		d.expectAudit("sre: approvals changed")
 	}
 	d.checkNamesDoNotApprove()
+	d.hireAndRevoke("leaver")
+}
 
-	leaver := d.hire("acme", "leaver")
-	d.ok(d.run("cluster", "revoke", "holder", "acme/leaver"))
+// hireAndRevoke issues a personal token of the first brand, and revokes it.
+func (d *day) hireAndRevoke(name string) {
+	leaver := d.hire("acme", name)
+	d.ok(d.run("cluster", "revoke", "holder", "acme/"+name))
 	for _, node := range d.members() {
 		d.await("the revocation", func() error { return d.expectLogin(node, leaver, "token_revoked") })
 	}
