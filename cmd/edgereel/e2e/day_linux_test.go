@@ -114,7 +114,11 @@ func runDay(t *testing.T, script dayScript) {
 		rerunInMountNamespace(t, founder)
 		return
 	}
-	t.Logf("%s=%s", dayActsEnv, script.acts)
+	variables := fmt.Sprintf("%s=%s", dayActsEnv, script.acts)
+	if script.seed != 0 { // the seed also chooses the files to corrupt
+		variables += fmt.Sprintf(" %s=%d", daySeedEnv, script.seed)
+	}
+	t.Log(variables)
 	d := foundDayCluster(t, script)
 	d.openBooks()
 	d.startPlayers()
