@@ -38,7 +38,7 @@ func (d *day) bulkCredit() {
 func (d *day) chargebacks() {
 	d.forEach(d.sample(11), func(op *client.Operator, a *account) error {
 		switch {
-		case !a.gotBonus: // it was opened for an added shard, and has no other funds
+		case !a.gotBonus: // it was opened after the bulk credit, and has no other funds
 			return nil
 		case a.playing || a.number%5 == 0 && slices.Contains(d.carrying, a): // the wallet is in play and must stay funded
 			return d.reverse(a, dayBonusID, a.bonusMinor())

@@ -50,6 +50,7 @@ func (d *day) requireSignatures() {
 		d.changeAccess(i, operator, "--require-signatures", "true", "--networks", "127.0.0.0/8")
 	}
 	d.expectAudit("acme: access changed")
+	d.openWallets(len(d.accounts)+24, sharedDepositID) // one for each brand, currency and region
 	d.checkTokensAloneFail()
 }
 
