@@ -43,7 +43,7 @@ throughout the run. Faults are injected only once the steady state holds, and
 unsupported faults are rejected before any node starts. Ctrl-C heals all faults and
 aborts the run.
 
-The nodes run the edgereel binary next to this one. If there is none, it is built from
+The nodes run the Edgereel binary next to this one. If there is none, it is built from
 the clone that contains the working directory. Outside a clone, or without Go, it is
 taken from PATH. Some scenarios need edgereel-faults, a build with fault injection,
 which is found or built in the same way; see the RUN column of the scenarios command.
