@@ -69,7 +69,7 @@ simulate() {
 	trap 'exit 130' INT TERM # a background job would otherwise ignore Ctrl-C
 	case $1 in
 	nodes) flags=(--virtual 40m) ;;
-	shards) flags=(--stack shards --virtual 1h) ;;
+	shards) flags=(--stack shards --virtual 20m) ;;
 	runs) flags=(--stack shards --runs 100 --virtual 8s) ;;
 	esac
 	while [ $failed = 0 ]; do
