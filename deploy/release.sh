@@ -29,7 +29,7 @@ git archive "$commit" | tar -x -C "$work/source"
 
 # build ARCHITECTURE FILE
 build() {
-	local stamp=github.com/edgereel/edgereel/internal/stamp
+	local stamp=github.com/edgereel/edgereel/internal/util/stamp
 	(cd "$work/source" && CGO_ENABLED=0 GOOS=linux GOARCH=$1 GOAMD64=v1 GOARM64=v8.0 GOEXPERIMENT='' GOFLAGS='' GOWORK=off \
 		go build -trimpath -buildvcs=false -ldflags "-s -w -X $stamp.Release=$version -X $stamp.Revision=${commit:0:12}" -o "$2" ./cmd/edgereel)
 }

@@ -13,7 +13,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/node/internal/datadir"
+	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
 )
 
 // The registry's only voter fails, while the shard keeps its quorum.

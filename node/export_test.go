@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/internal/replica"
+	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
 	"github.com/edgereel/edgereel/storage/blobs"

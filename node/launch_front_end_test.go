@@ -13,7 +13,7 @@ import (
 	"testing/fstest"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/frontend"
+	"github.com/edgereel/edgereel/internal/web/frontend"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -13,12 +13,12 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/internal/openapi"
-	"github.com/edgereel/edgereel/internal/signing"
+	"github.com/edgereel/edgereel/internal/casino/signing"
 	"github.com/edgereel/edgereel/internal/testkit/openapitest"
+	"github.com/edgereel/edgereel/internal/web/openapi"
 )
 
-const openAPIFile = "../internal/openapi/openapi.json"
+const openAPIFile = "../internal/web/openapi/openapi.json"
 
 // testOpenAPI calls every procedure with a request that it builds from the document.
 func (c *cluster) testOpenAPI(t *testing.T) {

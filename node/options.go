@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/games"
-	"github.com/edgereel/edgereel/internal/stamp"
+	"github.com/edgereel/edgereel/internal/util/stamp"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/push"
 	"github.com/edgereel/edgereel/node/telemetry"

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edgereel/edgereel/node/internal/catalog"
-	"github.com/edgereel/edgereel/node/internal/peers"
+	"github.com/edgereel/edgereel/node/internal/games/catalog"
+	"github.com/edgereel/edgereel/node/internal/mesh/peers"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/transport"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/reach"
+	"github.com/edgereel/edgereel/internal/cluster/reach"
 	"github.com/edgereel/edgereel/transport"
 )
 

@@ -6,11 +6,11 @@ import (
 	"fmt"
 
 	"github.com/edgereel/edgereel/internal/backup"
-	"github.com/edgereel/edgereel/internal/objectstore/target"
-	"github.com/edgereel/edgereel/internal/placement"
-	"github.com/edgereel/edgereel/internal/replica"
+	"github.com/edgereel/edgereel/internal/backup/target"
+	"github.com/edgereel/edgereel/internal/cluster/placement"
+	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/internal/shipper"
+	"github.com/edgereel/edgereel/node/internal/backup/shipper"
 )
 
 // startBackup starts the continuous backup on a voter that has a target. The target

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/replica"
-	"github.com/edgereel/edgereel/node/internal/brands"
-	"github.com/edgereel/edgereel/node/internal/shardsettings"
+	"github.com/edgereel/edgereel/internal/cluster/replica"
+	"github.com/edgereel/edgereel/node/internal/casino/brands"
+	"github.com/edgereel/edgereel/node/internal/cluster/shardsettings"
 	"github.com/edgereel/edgereel/wallet"
 )
 

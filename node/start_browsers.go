@@ -6,12 +6,12 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/edgereel/edgereel/internal/openapi"
-	"github.com/edgereel/edgereel/internal/pages"
+	"github.com/edgereel/edgereel/internal/web/openapi"
+	"github.com/edgereel/edgereel/internal/web/pages"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
-	"github.com/edgereel/edgereel/node/internal/gamesite"
-	"github.com/edgereel/edgereel/node/internal/regionmap"
+	"github.com/edgereel/edgereel/node/internal/cluster/regionmap"
+	"github.com/edgereel/edgereel/node/internal/games/gamesite"
 	"github.com/edgereel/edgereel/transport"
 )
 

@@ -4,9 +4,9 @@ import (
 	"context"
 	"sync"
 
-	"github.com/edgereel/edgereel/internal/replica"
+	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/node/gateway"
-	"github.com/edgereel/edgereel/node/internal/feed"
+	"github.com/edgereel/edgereel/node/internal/analytics/feed"
 )
 
 func (n *Node) newFeed() *feed.Service {

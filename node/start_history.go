@@ -3,8 +3,8 @@ package node
 import (
 	"context"
 
-	"github.com/edgereel/edgereel/internal/replica"
-	"github.com/edgereel/edgereel/node/internal/history"
+	"github.com/edgereel/edgereel/internal/cluster/replica"
+	"github.com/edgereel/edgereel/node/internal/recovery/history"
 	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/storage"
 )

@@ -10,12 +10,12 @@ import (
 	"go.opentelemetry.io/otel/metric/noop"
 
 	"github.com/edgereel/edgereel/api"
-	"github.com/edgereel/edgereel/internal/openapi"
+	"github.com/edgereel/edgereel/internal/web/openapi"
 	"github.com/edgereel/edgereel/node/audit"
 	"github.com/edgereel/edgereel/node/gateway"
-	"github.com/edgereel/edgereel/node/internal/members"
-	"github.com/edgereel/edgereel/node/internal/regionmap"
-	"github.com/edgereel/edgereel/node/internal/reporting"
+	"github.com/edgereel/edgereel/node/internal/analytics/reporting"
+	"github.com/edgereel/edgereel/node/internal/cluster/members"
+	"github.com/edgereel/edgereel/node/internal/cluster/regionmap"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/play"
 )

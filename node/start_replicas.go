@@ -7,11 +7,11 @@ import (
 	"sync"
 
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/internal/placement"
-	"github.com/edgereel/edgereel/internal/replica"
-	"github.com/edgereel/edgereel/node/internal/demo"
-	"github.com/edgereel/edgereel/node/internal/rebalance"
-	"github.com/edgereel/edgereel/node/internal/repair"
+	"github.com/edgereel/edgereel/internal/cluster/placement"
+	"github.com/edgereel/edgereel/internal/cluster/replica"
+	"github.com/edgereel/edgereel/node/internal/cluster/rebalance"
+	"github.com/edgereel/edgereel/node/internal/games/demo"
+	"github.com/edgereel/edgereel/node/internal/recovery/repair"
 	"github.com/edgereel/edgereel/storage"
 )
 

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/placement"
-	"github.com/edgereel/edgereel/internal/replica"
+	"github.com/edgereel/edgereel/internal/cluster/placement"
+	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/internal/datadir"
-	"github.com/edgereel/edgereel/node/internal/repair"
+	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
+	"github.com/edgereel/edgereel/node/internal/recovery/repair"
 	"github.com/edgereel/edgereel/node/telemetry"
 	"github.com/edgereel/edgereel/storage"
 )

@@ -1,10 +1,10 @@
 package node
 
 import (
-	"github.com/edgereel/edgereel/internal/keystore"
-	"github.com/edgereel/edgereel/node/internal/identity"
-	"github.com/edgereel/edgereel/node/internal/members"
-	"github.com/edgereel/edgereel/node/internal/trust"
+	"github.com/edgereel/edgereel/internal/cluster/keystore"
+	"github.com/edgereel/edgereel/node/internal/cluster/members"
+	"github.com/edgereel/edgereel/node/internal/security/identity"
+	"github.com/edgereel/edgereel/node/internal/security/trust"
 )
 
 func (n *Node) startSecrets() (err error) {

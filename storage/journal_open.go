@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/edgereel/edgereel/internal/durable"
+	"github.com/edgereel/edgereel/internal/util/durable"
 	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 

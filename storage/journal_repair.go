@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 const (

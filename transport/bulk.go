@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 // Bulk transfers blobs between nodes in ranges that are striped over several

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import { build } from "esbuild";
 
-const dist = "../internal/pages/dist";
+const dist = "../internal/web/pages/dist";
 const { outputFiles } = await build({
   entryPoints: { play: "src/play/main.tsx", console: "src/console/main.tsx", worker: "src/verify/worker.ts" },
   outdir: dist,

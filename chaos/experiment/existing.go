@@ -14,7 +14,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/outside"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 // existing implements the stage interface for a cluster that is already running.

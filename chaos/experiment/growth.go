@@ -11,8 +11,8 @@ import (
 	"github.com/edgereel/edgereel/chaos/internal/scale"
 	"github.com/edgereel/edgereel/chaos/processes"
 	"github.com/edgereel/edgereel/chaos/scenario"
-	"github.com/edgereel/edgereel/internal/keystore"
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/cluster/keystore"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/links"
 	"github.com/edgereel/edgereel/chaos/processes"
 	"github.com/edgereel/edgereel/chaos/scenario"
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 // ErrNotHere means that a fault cannot be injected into a cluster of real processes.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/verify"
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 // copyTries is the number of attempts to copy a node's ledger. A node that has just

@@ -15,7 +15,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
-	"github.com/edgereel/edgereel/internal/yamledit"
+	"github.com/edgereel/edgereel/internal/util/yamledit"
 )
 
 // TestGuarantees_Scenarios runs every scenario that GUARANTEES.md cites, with all of its faults.

@@ -17,7 +17,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 // Config describes a run.

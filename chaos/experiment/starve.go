@@ -8,7 +8,7 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/processes"
 	"github.com/edgereel/edgereel/chaos/scenario"
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 // starvePeriod is the length of one suspend-and-resume cycle. It imitates an

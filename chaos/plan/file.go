@@ -7,7 +7,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/faultcatalog"
+	"github.com/edgereel/edgereel/internal/chaos/faultcatalog"
 )
 
 // Version is the version of the plan file format.

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/faultcatalog"
+	"github.com/edgereel/edgereel/internal/chaos/faultcatalog"
 )
 
 // Kind is the name of a fault. `edgereel-chaos faults` lists the valid names.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/scenario"
-	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/node/config"
 )
 

@@ -6,7 +6,7 @@ import (
 	"net"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/internal/cluster/provision"
 )
 
 // TestPipes: what comes over TCP goes both ways, and close ends connections in use.

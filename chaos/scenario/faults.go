@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/faultcatalog"
+	"github.com/edgereel/edgereel/internal/chaos/faultcatalog"
 )
 
 // Level is an environment in which a fault is available.

@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/internal/replica"
+	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/storage/memfs"
 	"github.com/edgereel/edgereel/wallet"

@@ -8,8 +8,8 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/internal/replica"
-	"github.com/edgereel/edgereel/internal/voters"
+	"github.com/edgereel/edgereel/internal/cluster/replica"
+	"github.com/edgereel/edgereel/internal/cluster/voters"
 	"github.com/edgereel/edgereel/storage/memfs"
 )
 

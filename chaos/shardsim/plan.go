@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/plan"
-	"github.com/edgereel/edgereel/internal/faultcatalog"
+	"github.com/edgereel/edgereel/internal/chaos/faultcatalog"
 )
 
 // stackName identifies this simulation in plans and in the fault catalogue.

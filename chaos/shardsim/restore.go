@@ -10,7 +10,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/check"
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/internal/replica"
+	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/storage/memfs"
 	"github.com/edgereel/edgereel/wallet"

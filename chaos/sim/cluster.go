@@ -18,7 +18,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/trace"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/games/trials"
-	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/push"

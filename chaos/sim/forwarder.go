@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/history"
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/transport/simnet"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/plan"
 	"github.com/edgereel/edgereel/chaos/verify"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/wallet"
 )
 

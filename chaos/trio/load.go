@@ -14,7 +14,7 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/internal/stats"
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/wallet"
 )
 

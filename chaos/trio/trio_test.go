@@ -14,7 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/edgereel/edgereel/internal/testkit/tier"
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(tier.InMemory(m)) }

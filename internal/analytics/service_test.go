@@ -15,7 +15,7 @@ import (
 	"github.com/edgereel/edgereel/internal/analytics"
 	"github.com/edgereel/edgereel/internal/analytics/parquetsink"
 	"github.com/edgereel/edgereel/internal/analytics/settings"
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 func guide(t *testing.T) string {

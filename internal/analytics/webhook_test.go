@@ -19,8 +19,8 @@ import (
 	"github.com/edgereel/edgereel/internal/analytics"
 	"github.com/edgereel/edgereel/internal/analytics/settings"
 	"github.com/edgereel/edgereel/internal/analytics/webhook"
-	"github.com/edgereel/edgereel/internal/objectstore"
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/util/objectstore"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 var oldSecret, newSecret = "whsec_" + strings.Repeat("A", 32), "whsec_" + strings.Repeat("B", 32)

@@ -19,20 +19,22 @@ const module = "github.com/edgereel/edgereel"
 // to the layer with the longest matching path. A directory that is not listed may import
 // nothing from this module.
 var mayImport = map[string][]string{
-	"cmd": {"chaos", "chaos/sim", "chaos/trio", "client", "node", "node/config", "node/seeds", "gamelogic", "games", "sdk", "transport", "api", "internal"},
+	"cmd": {"chaos", "chaos/sim", "chaos/trio", "client", "node", "node/config", "node/seeds", "gamelogic", "games", "sdk", "transport", "api", "internal", "internal/util"},
 	// Only these two run nodes in their own process. The rest of chaos uses the client.
 	"chaos/sim":  slices.Concat(belowNode, []string{"chaos", "client", "node"}),
 	"chaos/trio": slices.Concat(belowNode, []string{"chaos", "client", "node"}),
 	"chaos":      slices.Concat(belowNode, []string{"chaos/sim", "client"}),
-	"client":     {"transport", "api", "internal"},
+	"client":     {"transport", "api", "internal", "internal/util"},
 	"node":       belowNode,
 	// The formats of node.yaml and the key files, which commands share with nodes.
 	"node/config": belowNode,
 	"node/seeds":  belowNode,
-	"consensus":   {"wallet", "storage", "transport", "internal"},
-	"gamelogic":   {"internal"},
-	"storage":     {"internal"},
-	"transport":   {"internal"},
+	"consensus":   {"wallet", "storage", "transport", "internal/util"},
+	"gamelogic":   {"internal/util"},
+	"storage":     {"internal/util"},
+	"transport":   {"internal/util"},
+	// Utilities know no feature, so the core layers above may import them.
+	"internal/util": {},
 	// A layer cannot use an internal package to reach a layer above itself; see wrongImports.
 	"internal": belowNode,
 	// No layer lists the test kit, so only tests can import it.
@@ -43,7 +45,7 @@ var mayImport = map[string][]string{
 	"sdk":              {},
 }
 
-var belowNode = []string{"node/config", "node/seeds", "consensus", "gamelogic", "games", "storage", "transport", "wallet", "api", "internal"}
+var belowNode = []string{"node/config", "node/seeds", "consensus", "gamelogic", "games", "storage", "transport", "wallet", "api", "internal", "internal/util"}
 
 // pureImports is all of the standard library the wallet may use. A package
 // that could tell one replica from another (clock, disk, network, randomness,
@@ -208,13 +210,20 @@ func TestImports_FindsPlanted(t *testing.T) {
 		"unlisted/a.go":         `import _ "github.com/edgereel/edgereel/api"`,
 		"internal/base/a.go":    `import _ "github.com/edgereel/edgereel/storage"`,
 		"transport/b.go":        `import _ "github.com/edgereel/edgereel/internal/base"`,
+		"client/b.go":           `import _ "github.com/edgereel/edgereel/internal/base"`,
+		"storage/b.go":          `import _ "github.com/edgereel/edgereel/internal/feature"`,
+		"consensus/b.go":        `import _ "github.com/edgereel/edgereel/internal/feature"`,
+		"internal/util/u/a.go":  `import _ "github.com/edgereel/edgereel/internal/feature"`,
+		"internal/feature/a.go": ``,
+		"internal/util/v/a.go":  ``,
+		"storage/c.go":          `import _ "github.com/edgereel/edgereel/internal/util/v"`,
 		"internal/upward/a.go":  `import _ "github.com/edgereel/edgereel/node"`,
 		"internal/testkit/a.go": ``,
 		"chaos/sim/a.go":        `import _ "github.com/edgereel/edgereel/node"`,
 		"node/b.go":             `import _ "github.com/edgereel/edgereel/consensus"`,
 		"wallet/c.go":           `import _ "math/bits"`,
 	}
-	allowed := []string{"internal/base/a.go", "internal/testkit/a.go", "chaos/sim/a.go", "node/b.go", "wallet/c.go"}
+	allowed := []string{"internal/feature/a.go", "internal/util/v/a.go", "storage/c.go", "internal/base/a.go", "internal/testkit/a.go", "chaos/sim/a.go", "node/b.go", "wallet/c.go"}
 	dir := t.TempDir()
 	writeFile(t, dir, "go.mod", "module "+module+"\n\ngo 1.26\n")
 	for path, body := range planted {

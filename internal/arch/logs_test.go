@@ -20,7 +20,7 @@ import (
 func TestLogKeys(t *testing.T) {
 	loaded, err := packages.Load(&packages.Config{
 		Dir: root(t), Mode: packages.NeedName | packages.NeedSyntax | packages.NeedTypes | packages.NeedTypesInfo | packages.NeedFiles | packages.NeedImports,
-	}, "./consensus/...", "./gamelogic/...", "./internal/replica", "./node/...", "./storage/...", "./transport/...")
+	}, "./consensus/...", "./gamelogic/...", "./internal/cluster/replica", "./node/...", "./storage/...", "./transport/...")
 	if err != nil {
 		t.Fatal(err)
 	}

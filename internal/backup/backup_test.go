@@ -15,8 +15,8 @@ import (
 	"filippo.io/age"
 	"github.com/hashicorp/raft"
 
-	"github.com/edgereel/edgereel/internal/objectstore"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/internal/util/objectstore"
 )
 
 func TestMain(m *testing.M) { os.Exit(tier.InMemory(m).Run()) }

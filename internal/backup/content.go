@@ -13,7 +13,7 @@ import (
 	"filippo.io/age"
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/edgereel/edgereel/internal/objectstore"
+	"github.com/edgereel/edgereel/internal/util/objectstore"
 )
 
 // ReadAll returns the verified content of a manifest's object.

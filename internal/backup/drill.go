@@ -5,7 +5,7 @@ import (
 	"errors"
 	"regexp"
 
-	"github.com/edgereel/edgereel/internal/objectstore"
+	"github.com/edgereel/edgereel/internal/util/objectstore"
 )
 
 // Drill is the result of a restore drill. It is stored unencrypted.

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
-	"github.com/edgereel/edgereel/internal/durable"
+	"github.com/edgereel/edgereel/internal/util/durable"
 )
 
 // NewIdentity writes a private key to a new file and returns its public key.

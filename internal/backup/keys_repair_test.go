@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/objectstore"
+	"github.com/edgereel/edgereel/internal/util/objectstore"
 )
 
 func TestPutKeys_ReplacesACorruptBundle(t *testing.T) {

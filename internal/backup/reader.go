@@ -11,7 +11,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/edgereel/edgereel/internal/objectstore"
+	"github.com/edgereel/edgereel/internal/util/objectstore"
 )
 
 // ReaderConfig selects a backup.

@@ -12,7 +12,7 @@ import (
 	"io"
 
 	"github.com/edgereel/edgereel/api/dsse"
-	"github.com/edgereel/edgereel/internal/objectstore"
+	"github.com/edgereel/edgereel/internal/util/objectstore"
 )
 
 const (

@@ -16,7 +16,7 @@ import (
 	"filippo.io/age"
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/edgereel/edgereel/internal/objectstore"
+	"github.com/edgereel/edgereel/internal/util/objectstore"
 )
 
 // windowBytes is the zstd window, which bounds the memory of writers and readers.

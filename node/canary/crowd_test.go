@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/internal/testkit/oneshard"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/canary"
-	"github.com/edgereel/edgereel/node/internal/oneshard"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/node/internal/tally"
+	"github.com/edgereel/edgereel/node/internal/games/tally"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/reference"
+	"github.com/edgereel/edgereel/internal/testkit/reference"
 )
 
 var update = flag.Bool("update", false, "write docs/node-yaml.md anew")

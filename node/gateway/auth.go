@@ -11,8 +11,8 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/node/internal/clientaddr"
-	"github.com/edgereel/edgereel/node/internal/traffic"
+	"github.com/edgereel/edgereel/node/internal/security/clientaddr"
+	"github.com/edgereel/edgereel/node/internal/security/traffic"
 	"github.com/edgereel/edgereel/node/router"
 )
 

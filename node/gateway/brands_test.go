@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/edgereel/edgereel/node/gateway"
-	"github.com/edgereel/edgereel/node/internal/brands"
+	"github.com/edgereel/edgereel/node/internal/casino/brands"
 	"github.com/edgereel/edgereel/node/registry"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
-	"github.com/edgereel/edgereel/node/internal/relay"
+	"github.com/edgereel/edgereel/node/internal/mesh/relay"
 	"github.com/edgereel/edgereel/node/leader"
 )
 

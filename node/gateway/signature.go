@@ -16,7 +16,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/internal/signing"
+	"github.com/edgereel/edgereel/internal/casino/signing"
 )
 
 // signatureEnd separates the signature from the request body in Credentials.SignedRequest.

@@ -8,7 +8,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/node/internal/forward"
+	"github.com/edgereel/edgereel/node/internal/mesh/forward"
 	"github.com/edgereel/edgereel/wallet"
 )
 

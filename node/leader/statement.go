@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/amounts"
+	"github.com/edgereel/edgereel/internal/casino/amounts"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic"
-	"github.com/edgereel/edgereel/node/internal/oneshard"
+	"github.com/edgereel/edgereel/internal/testkit/oneshard"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/wallet"

@@ -2,7 +2,7 @@ package push
 
 import (
 	"github.com/edgereel/edgereel/api"
-	"github.com/edgereel/edgereel/internal/frontend"
+	"github.com/edgereel/edgereel/internal/web/frontend"
 	"github.com/edgereel/edgereel/storage/blobs"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing/fstest"
 
 	"github.com/edgereel/edgereel/api/dsse"
-	"github.com/edgereel/edgereel/internal/frontend"
+	"github.com/edgereel/edgereel/internal/web/frontend"
 	"github.com/edgereel/edgereel/node/registry"
 )
 

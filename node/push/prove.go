@@ -11,7 +11,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic/gate"
-	"github.com/edgereel/edgereel/node/internal/review"
+	"github.com/edgereel/edgereel/node/internal/games/review"
 	"github.com/edgereel/edgereel/node/registry"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic/gate"
-	"github.com/edgereel/edgereel/node/internal/review"
+	"github.com/edgereel/edgereel/node/internal/games/review"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage/blobs"
 )

@@ -3,7 +3,7 @@ package registry
 import (
 	"slices"
 
-	"github.com/edgereel/edgereel/internal/placement"
+	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/edgereel/edgereel/internal/person"
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/util/person"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 // The behaviour of Apply is versioned as "rules". New rules take effect only when

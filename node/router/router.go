@@ -24,8 +24,8 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/wait"
-	"github.com/edgereel/edgereel/node/internal/forward"
+	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/node/internal/mesh/forward"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/transport"
 )

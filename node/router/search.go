@@ -6,7 +6,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/node/internal/forward"
+	"github.com/edgereel/edgereel/node/internal/mesh/forward"
 )
 
 // search finds a shard's leader for one call on a node without a replica. It makes

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/internal/cluster/provision"
 )
 
 // kube is a home for the tools of Kubernetes, in which they know no cluster but the test's.

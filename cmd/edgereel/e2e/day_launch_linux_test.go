@@ -10,7 +10,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/frontend"
+	"github.com/edgereel/edgereel/internal/web/frontend"
 )
 
 const dayGamesSetting = "browser: {games_url: 'https://*.games.example'}\n"

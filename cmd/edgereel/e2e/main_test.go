@@ -32,7 +32,7 @@ func TestMain(m *testing.M) {
 	shared.dir = dir
 	shared.build = sync.OnceValues(func() (string, error) {
 		path := filepath.Join(dir, "edgereel")
-		const stamp = "-ldflags=-w -X github.com/edgereel/edgereel/internal/stamp.Release=" + programRelease
+		const stamp = "-ldflags=-w -X github.com/edgereel/edgereel/internal/util/stamp.Release=" + programRelease
 		out, err := exec.Command("go", "build", "-o", path, stamp, "github.com/edgereel/edgereel/cmd/edgereel").CombinedOutput() //nolint:noctx // bounded by the test's own time
 		if err != nil {
 			return "", fmt.Errorf("go build: %w\n%s", err, out)

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 

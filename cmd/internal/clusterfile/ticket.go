@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/edgereel/edgereel/internal/durable"
+	"github.com/edgereel/edgereel/internal/util/durable"
 )
 
 const ticketPrefix = "edgereel1."

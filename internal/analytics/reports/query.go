@@ -7,8 +7,8 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/analytics/reportscope"
 	"github.com/edgereel/edgereel/internal/analytics/sqlstore"
-	"github.com/edgereel/edgereel/internal/reportscope"
 )
 
 const (

@@ -17,8 +17,8 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/analytics/reportscope"
 	"github.com/edgereel/edgereel/internal/analytics/sqlstore"
-	"github.com/edgereel/edgereel/internal/reportscope"
 )
 
 // Path is the prefix of the paths that Handler serves.

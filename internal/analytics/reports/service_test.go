@@ -18,8 +18,8 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/analytics"
+	"github.com/edgereel/edgereel/internal/analytics/reportscope"
 	"github.com/edgereel/edgereel/internal/analytics/sqlstore"
-	"github.com/edgereel/edgereel/internal/reportscope"
 	"github.com/edgereel/edgereel/internal/testkit/servers"
 )
 

@@ -16,7 +16,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/analytics"
 	"github.com/edgereel/edgereel/internal/analytics/settings"
-	"github.com/edgereel/edgereel/internal/objectstore"
+	"github.com/edgereel/edgereel/internal/util/objectstore"
 )
 
 const (

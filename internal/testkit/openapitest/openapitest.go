@@ -13,7 +13,7 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
-	"github.com/edgereel/edgereel/internal/openapi"
+	"github.com/edgereel/edgereel/internal/web/openapi"
 )
 
 // Document is the OpenAPI document with its schemas, which are changed to reject undocumented fields.

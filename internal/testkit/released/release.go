@@ -8,6 +8,7 @@
 package released
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -70,7 +71,8 @@ func (r Release) Program(t *testing.T) string {
 func (r Release) Binary(t *testing.T, name string) string {
 	t.Helper()
 	return r.cached(t, name, func(path string) {
-		stamp := "-ldflags=-X github.com/edgereel/edgereel/internal/stamp.Release=" + r.Version
+		// Up to v0.3.0 the package was internal/stamp. The linker ignores the name that does not exist.
+		stamp := fmt.Sprintf("-ldflags=-X %[1]s/stamp.Release=%[2]s -X %[1]s/util/stamp.Release=%[2]s", "github.com/edgereel/edgereel/internal", r.Version)
 		run(t, "go", "-C", r.Source(t), "build", "-buildvcs=false", stamp, "-o", path, "./cmd/"+name)
 	})
 }

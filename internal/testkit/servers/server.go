@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/provision"
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 // A Server is a process that runs until its test ends.

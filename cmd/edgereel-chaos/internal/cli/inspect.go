@@ -12,7 +12,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/experiment"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/chaos/suite"
-	"github.com/edgereel/edgereel/internal/faultcatalog"
+	"github.com/edgereel/edgereel/internal/chaos/faultcatalog"
 )
 
 type verifyCommand struct {

@@ -7,8 +7,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/edgereel/edgereel/chaos/scenario"
-	"github.com/edgereel/edgereel/internal/provision"
-	"github.com/edgereel/edgereel/internal/yamledit"
+	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/util/yamledit"
 )
 
 // checkShards validates the --shards flag, which is nil if it was not given.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/analytics/reports"
+	"github.com/edgereel/edgereel/internal/analytics/reportscope"
 	"github.com/edgereel/edgereel/internal/analytics/sqlstore"
-	"github.com/edgereel/edgereel/internal/reportscope"
 )
 
 // openSQL adds the SQL sink, and the report API if it has an address.

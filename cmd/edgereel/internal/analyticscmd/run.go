@@ -17,7 +17,7 @@ import (
 	"github.com/edgereel/edgereel/internal/analytics"
 	"github.com/edgereel/edgereel/internal/analytics/settings"
 	"github.com/edgereel/edgereel/internal/analytics/webhook"
-	"github.com/edgereel/edgereel/internal/objectstore/target"
+	"github.com/edgereel/edgereel/internal/backup/target"
 )
 
 // Commands implements cli.Analytics.

@@ -9,7 +9,7 @@ import (
 	"github.com/edgereel/edgereel/internal/analytics/parquetsink"
 	"github.com/edgereel/edgereel/internal/analytics/redissink"
 	"github.com/edgereel/edgereel/internal/analytics/webhook"
-	"github.com/edgereel/edgereel/internal/objectstore/target"
+	"github.com/edgereel/edgereel/internal/backup/target"
 )
 
 // openSinks creates the configured sinks without contacting their servers.

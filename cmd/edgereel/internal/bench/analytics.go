@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/trio"
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 // Postgres is the part of the Analytics benchmark that needs the SQL driver.

@@ -10,7 +10,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/chaos/trio"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/dev"
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 // The faults that Failover can inject into a shard's leader.

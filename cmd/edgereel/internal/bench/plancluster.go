@@ -14,8 +14,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/provision"
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 const nodeReadyTimeout = 2 * time.Minute

@@ -17,8 +17,8 @@ import (
 	"github.com/edgereel/edgereel/chaos/trio"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
-	"github.com/edgereel/edgereel/internal/provision"
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 // servingTimeout limits how long the restored nodes may take to serve.

@@ -11,7 +11,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/trio"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/cputime"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/dev"
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 // SpinsConfig configures the Spins benchmark.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/edgereel/edgereel/internal/objectstore"
-	"github.com/edgereel/edgereel/internal/restore"
+	"github.com/edgereel/edgereel/internal/backup/restore"
+	"github.com/edgereel/edgereel/internal/util/objectstore"
 )
 
 // backupHistory is `edgereel backup history`.

@@ -9,7 +9,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/edgereel/edgereel/internal/backup"
-	"github.com/edgereel/edgereel/internal/objectstore"
+	"github.com/edgereel/edgereel/internal/util/objectstore"
 )
 
 // backupList is `edgereel backup list`.

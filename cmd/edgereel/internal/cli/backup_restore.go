@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/backup"
-	"github.com/edgereel/edgereel/internal/provision"
-	"github.com/edgereel/edgereel/internal/restore"
+	"github.com/edgereel/edgereel/internal/backup/restore"
+	"github.com/edgereel/edgereel/internal/cluster/provision"
 )
 
 // backupRestore is `edgereel backup restore`.

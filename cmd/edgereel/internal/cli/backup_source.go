@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/backup"
-	"github.com/edgereel/edgereel/internal/placement"
-	"github.com/edgereel/edgereel/internal/restore"
+	"github.com/edgereel/edgereel/internal/backup/restore"
+	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/router"
 )

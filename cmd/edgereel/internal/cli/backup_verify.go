@@ -6,7 +6,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/edgereel/edgereel/internal/restore"
+	"github.com/edgereel/edgereel/internal/backup/restore"
 )
 
 // backupVerify is `edgereel backup verify`.

@@ -6,7 +6,7 @@ import (
 	"os"
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/bench"
-	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/internal/cluster/provision"
 )
 
 type benchIdle struct {

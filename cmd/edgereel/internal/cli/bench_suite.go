@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/benchsuite"
-	"github.com/edgereel/edgereel/internal/durable"
+	"github.com/edgereel/edgereel/internal/util/durable"
 )
 
 const maxBenchRuns = 100

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
-	"github.com/edgereel/edgereel/internal/keystore"
-	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/internal/cluster/keystore"
+	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
 )

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/transport"
 )
 

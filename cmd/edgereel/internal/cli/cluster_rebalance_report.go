@@ -8,7 +8,7 @@ import (
 	"text/tabwriter"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/placement"
+	"github.com/edgereel/edgereel/internal/cluster/placement"
 )
 
 const (

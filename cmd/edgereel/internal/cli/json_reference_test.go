@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/reference"
+	"github.com/edgereel/edgereel/internal/testkit/reference"
 )
 
 const (
@@ -86,13 +86,13 @@ func jsonOutputs() []jsonOutput {
 		{"backup list", "", cli, "backupListReport"},
 		{"cluster keep-copy", "", cli, "keepCopyReport"},
 		{"cluster recover", "", cli, "recoverReport"},
-		{"backup verify", "The exit code is 10 when `ok` is false.", "internal/restore", "Verification"},
-		{"backup history", "", "internal/restore", "History"},
+		{"backup verify", "The exit code is 10 when `ok` is false.", "internal/backup/restore", "Verification"},
+		{"backup history", "", "internal/backup/restore", "History"},
 		{"backup restore", "", cli, "restoreReport"},
 		{"backup drill", "The exit code is 10 when `ok` is false.", "cmd/edgereel/internal/drill", "Report"},
 		{"operator set", "`operator create`, `operator catalogue set` and `operator catalogue remove` print the same.", cli, "operatorReport"},
 		{"operator list", "`operator show` prints the same, with one operator.", cli, "brandsReport"},
-		{"operator catalogue show", "`operator catalogue set` accepts this output.", "internal/brandfile", "Catalogue"},
+		{"operator catalogue show", "`operator catalogue set` accepts this output.", "internal/casino/brandfile", "Catalogue"},
 		{"operator access", "", cli, "accessReport"},
 		{"round list", "", cli, "roundListReport"},
 		{"round freeze", "", cli, "freezeReport"},

@@ -24,8 +24,8 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/internal/analytics"
-	"github.com/edgereel/edgereel/internal/durable"
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/util/durable"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 type ledgerFollow struct {

@@ -13,7 +13,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/brandfile"
+	"github.com/edgereel/edgereel/internal/casino/brandfile"
 )
 
 // operatorGroup is `edgereel operator`.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/signing"
+	"github.com/edgereel/edgereel/internal/casino/signing"
 )
 
 // operatorAccess is `edgereel operator access`.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/brandfile"
+	"github.com/edgereel/edgereel/internal/casino/brandfile"
 )
 
 // catalogueGroup is `edgereel operator catalogue`.

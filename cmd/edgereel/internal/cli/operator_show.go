@@ -10,7 +10,7 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/brandfile"
+	"github.com/edgereel/edgereel/internal/casino/brandfile"
 )
 
 type operatorShow struct {

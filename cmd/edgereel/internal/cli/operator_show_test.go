@@ -2,7 +2,7 @@ package cli
 
 import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/brandfile"
+	"github.com/edgereel/edgereel/internal/casino/brandfile"
 )
 
 func brandOutputs() map[string]any {

@@ -5,7 +5,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/edgereel/edgereel/internal/secretfile"
+	"github.com/edgereel/edgereel/internal/util/secretfile"
 )
 
 // warnOfOtherOwner warns if root writes into the directory of a node that runs as another

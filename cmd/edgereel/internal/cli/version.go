@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"runtime/debug"
 
-	"github.com/edgereel/edgereel/internal/stamp"
+	"github.com/edgereel/edgereel/internal/util/stamp"
 	"github.com/edgereel/edgereel/node/config"
 )
 

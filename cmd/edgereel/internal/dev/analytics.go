@@ -14,7 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/edgereel/edgereel/internal/analytics/settings"
-	"github.com/edgereel/edgereel/internal/durable"
+	"github.com/edgereel/edgereel/internal/util/durable"
 	"github.com/edgereel/edgereel/node/config"
 )
 

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/node/config"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/edgereel/edgereel/internal/pages"
+	"github.com/edgereel/edgereel/internal/web/pages"
 )
 
 // localOrigins may frame the games of a brand that has set no origins.

@@ -16,9 +16,9 @@ import (
 
 	"github.com/edgereel/edgereel/api/dsse"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/nodecmd"
-	"github.com/edgereel/edgereel/internal/durable"
-	"github.com/edgereel/edgereel/internal/pages"
-	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/util/durable"
+	"github.com/edgereel/edgereel/internal/web/pages"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/releases"
 )

@@ -10,7 +10,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/games"
-	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"

@@ -8,7 +8,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/frontend"
+	"github.com/edgereel/edgereel/internal/web/frontend"
 )
 
 // localFrontEnd serves a front end from disk in place of the reference page. It reads the

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
-	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/internal/cluster/provision"
 )
 
 // TestAlive_Ended: a process whose parent has not asked for its end does not run.

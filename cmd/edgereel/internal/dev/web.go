@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
-	"github.com/edgereel/edgereel/internal/openapi"
-	"github.com/edgereel/edgereel/internal/pages"
+	"github.com/edgereel/edgereel/internal/web/openapi"
+	"github.com/edgereel/edgereel/internal/web/pages"
 )
 
 // demo holds the credentials that the pages use instead of a login.

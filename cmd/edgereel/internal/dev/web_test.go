@@ -7,7 +7,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/pages"
+	"github.com/edgereel/edgereel/internal/web/pages"
 )
 
 // A studio's page comes from its own development server. Its browser therefore sends a CORS

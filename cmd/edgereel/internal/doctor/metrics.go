@@ -14,7 +14,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 // Metrics holds two readings of a node's metrics, taken a few seconds apart.

@@ -6,7 +6,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
-	"github.com/edgereel/edgereel/internal/keystore"
+	"github.com/edgereel/edgereel/internal/cluster/keystore"
 )
 
 // readKeys returns the keys in a node's trust record.

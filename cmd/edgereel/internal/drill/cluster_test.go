@@ -17,9 +17,9 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/cli"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/games"
-	"github.com/edgereel/edgereel/internal/provision"
-	"github.com/edgereel/edgereel/internal/restore"
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/backup/restore"
+	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/telemetry"
 )

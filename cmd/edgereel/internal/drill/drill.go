@@ -15,7 +15,7 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/verify"
 	"github.com/edgereel/edgereel/internal/backup"
-	"github.com/edgereel/edgereel/internal/restore"
+	"github.com/edgereel/edgereel/internal/backup/restore"
 )
 
 // Defects that only a drill detects.

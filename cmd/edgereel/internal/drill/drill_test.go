@@ -15,7 +15,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/cli"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/drill"
 	"github.com/edgereel/edgereel/internal/backup"
-	"github.com/edgereel/edgereel/internal/restore"
+	"github.com/edgereel/edgereel/internal/backup/restore"
 )
 
 func testDrill(t *testing.T, l lost) {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/cli"
 	"github.com/edgereel/edgereel/internal/backup"
-	"github.com/edgereel/edgereel/internal/restore"
+	"github.com/edgereel/edgereel/internal/backup/restore"
 )
 
 // A later series for another recipient has the newest state, and at first no segments.

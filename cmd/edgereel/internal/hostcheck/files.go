@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
-	"github.com/edgereel/edgereel/internal/keystore"
+	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/transport"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
-	"github.com/edgereel/edgereel/internal/reach"
+	"github.com/edgereel/edgereel/internal/cluster/reach"
 	"github.com/edgereel/edgereel/node/config"
 )
 

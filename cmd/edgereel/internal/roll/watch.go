@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 const (

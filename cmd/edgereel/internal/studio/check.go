@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
-	"github.com/edgereel/edgereel/internal/durable"
+	"github.com/edgereel/edgereel/internal/util/durable"
 )
 
 // Check holds the flags of `edgereel studio check`.

@@ -16,7 +16,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/meter"
 	"github.com/edgereel/edgereel/gamelogic/table"
-	"github.com/edgereel/edgereel/internal/frontend"
+	"github.com/edgereel/edgereel/internal/web/frontend"
 )
 
 // Parcel is a signed module and PAR sheet with their release metadata, ready to push.

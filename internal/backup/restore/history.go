@@ -1,0 +1,167 @@
+package restore
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"path"
+	"strconv"
+	"strings"
+	"sync/atomic"
+
+	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/util/objectstore"
+	"github.com/edgereel/edgereel/storage"
+)
+
+// sampledSegments is how many of a shard's omitted segments CheckOmitted downloads.
+const sampledSegments = 32
+
+// omittedSeq returns the last sequence number that Config.Segments leaves in the backup.
+func (j *Job) omittedSeq(shard uint32) uint64 {
+	records := j.wanted.segmentRecords()
+	sealed := j.wanted.chains[shard].Snapshot.SealedSeq / records
+	if j.cfg.Segments == 0 || j.cfg.Segments >= sealed {
+		return 0
+	}
+	return (sealed - j.cfg.Segments) * records
+}
+
+// fetchOmitted installs the segment with seq if it was omitted and the backup has it.
+func (r *run) fetchOmitted(ctx context.Context, s *shard, seq uint64) error {
+	if seq > s.OmittedSeq || !s.journal.Unavailable().Contains(seq) {
+		return nil
+	}
+	found, err := r.readSegment(ctx, s.Shard, seq-(seq-1)%r.newest.segmentRecords())
+	if errors.Is(err, backup.ErrMissingManifest) {
+		return nil
+	}
+	if err != nil {
+		return r.tolerate(err)
+	}
+	return s.journal.InstallSegment(found.ref, bytes.NewReader(found.content))
+}
+
+// CheckOmitted checks that the backup lists every segment that Run omits, and verifies a
+// random sample of them. It returns the sizes of both sets.
+func (j *Job) CheckOmitted(ctx context.Context) (listed, sampled int, _ error) {
+	for _, shard := range j.newest.Keys.Shards {
+		firsts, err := j.storedSegments(ctx, shard, j.omittedSeq(shard))
+		if err != nil {
+			return 0, 0, err
+		}
+		rand.Shuffle(len(firsts), func(a, b int) { firsts[a], firsts[b] = firsts[b], firsts[a] }) //nolint:gosec // the sample need not be unpredictable
+		count := min(len(firsts), sampledSegments)
+		err = parallel(ctx, count, func(ctx context.Context, i int) error {
+			_, err := j.readSegment(ctx, shard, firsts[i])
+			return err
+		})
+		if err != nil {
+			return 0, 0, err
+		}
+		listed, sampled = listed+len(firsts), sampled+count
+	}
+	return listed, sampled, nil
+}
+
+// storedSegments returns the first sequence number of each segment up to lastSeq, newest
+// first. A segment without a manifest or an object is a defect unless it was written off.
+func (j *Job) storedSegments(ctx context.Context, shard uint32, lastSeq uint64) (firsts []uint64, _ error) {
+	if lastSeq == 0 {
+		return nil, nil
+	}
+	head, err := j.newest.Head(ctx, shard)
+	if j.tolerate(err) != nil {
+		return nil, err
+	}
+	stored, err := j.listSegments(ctx, shard)
+	if err != nil {
+		return nil, err
+	}
+	for _, lost := range (storage.Ranges{{First: 1, Last: lastSeq}}).Without(stored.With(head.WrittenOff...)...) {
+		if err := j.tolerate(missingSegments(shard, lost.First, lost.Last)); err != nil {
+			return nil, err
+		}
+	}
+	for records := j.newest.segmentRecords(); lastSeq >= records; lastSeq -= records {
+		if stored.Contains(lastSeq) {
+			firsts = append(firsts, lastSeq-records+1)
+		}
+	}
+	return firsts, nil
+}
+
+func (j *Job) listSegments(ctx context.Context, shard uint32) (stored storage.Ranges, _ error) {
+	for _, from := range j.series {
+		var manifests, objects storage.Ranges
+		dir, _ := path.Split(from.NameOf(backup.Manifest{Kind: backup.KindSegment, Group: shard}))
+		for o, err := range from.Store.List(ctx, dir, "") {
+			if err != nil {
+				return nil, err
+			}
+			stem, extension, _ := strings.Cut(path.Base(o.Name), ".")
+			first, _ := strconv.ParseUint(stem, 10, 64)
+			switch span := (storage.Range{First: first, Last: first + j.newest.segmentRecords() - 1}); {
+			case first == 0: // not a file of the backup
+			case extension == "json":
+				manifests = manifests.With(span)
+			default:
+				objects = objects.With(span)
+			}
+		}
+		stored = stored.With(manifests.Within(objects...)...)
+	}
+	return stored, nil
+}
+
+// History is the result of CopyHistory.
+type History struct {
+	Schema  int   `json:"schema"`
+	Copied  int64 `json:"copied"`  // segments that were downloaded
+	Present int64 `json:"present"` // segments that the directory already had
+	// Missing describes the defects that --allow-missing let pass.
+	Missing []string `json:"missing"`
+}
+
+// CopyHistory writes the sealed segments to an archive in the layout of
+// storage.archive.folder. The newest go first, which is the order in which voters verify them.
+func (j *Job) CopyHistory(ctx context.Context, archive objectstore.Store) (*History, error) {
+	var copied, present atomic.Int64
+	shards := j.newest.Keys.Shards
+	err := parallel(ctx, len(shards), func(ctx context.Context, n int) error {
+		firsts, err := j.storedSegments(ctx, shards[n], j.newest.chains[shards[n]].Snapshot.SealedSeq)
+		if err != nil {
+			return err
+		}
+		j.total.Add(uint64(len(firsts)))
+		return parallel(ctx, len(firsts), func(ctx context.Context, i int) error {
+			defer j.step()
+			written, err := j.copySegment(ctx, archive, shards[n], firsts[i])
+			if err == nil && written {
+				copied.Add(1)
+			} else if err == nil {
+				present.Add(1)
+			}
+			return j.tolerate(err)
+		})
+	})
+	return &History{Schema: 1, Copied: copied.Load(), Present: present.Load(), Missing: j.Outline().Missing}, err
+}
+
+func (j *Job) copySegment(ctx context.Context, archive objectstore.Store, shard uint32, firstSeq uint64) (written bool, _ error) {
+	from, m, err := j.findSegment(ctx, shard, firstSeq)
+	if err != nil {
+		return false, err
+	}
+	name := fmt.Sprintf("%08x/%s", shard, m.Segment().ArchiveName())
+	if have, err := archive.Stat(ctx, name); err == nil && have.Size == m.Object.PlainBytes {
+		return false, nil
+	}
+	content, err := from.ReadAll(ctx, m)
+	if err != nil {
+		return false, err
+	}
+	return true, archive.Put(ctx, name, bytes.NewReader(content))
+}

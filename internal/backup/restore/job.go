@@ -1,0 +1,260 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/edgereel/edgereel/consensus/plain"
+	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/cluster/placement"
+)
+
+// Defects that only a restore or a verification detects.
+const (
+	ErrMissingSegment backup.Defect = "missing_segment"
+	ErrMissingModule  backup.Defect = "missing_module"
+)
+
+// ErrOutOfRange means that the backup does not cover the requested time.
+var ErrOutOfRange = errors.New("the backup does not cover that time")
+
+// Registry is the state machine of the release registry.
+type Registry interface {
+	plain.Machine
+	Seq() uint64
+	// TrustRecord returns nil if the trust record has never changed.
+	TrustRecord() []byte
+	// Modules returns the digests of the game modules that nodes must load.
+	Modules() [][32]byte
+	// Placement returns nil if none is recorded. Place records the next version.
+	Placement() *placement.Placement
+	Place(next *placement.Placement) error
+}
+
+// Config selects a backup and a point in it.
+type Config struct {
+	backup.ReaderConfig
+
+	// AtMS is the ledger time up to which operations are restored, or backup.Latest.
+	AtMS int64
+	// AllowMissing restores as much as possible from a defective backup.
+	AllowMissing bool
+	// Segments, if not 0, limits each shard's journal to its newest sealed segments.
+	Segments uint64
+	// IgnoreRelated skips the player blocks of other clusters. The result must not serve players.
+	IgnoreRelated bool
+	// NewRegistry returns an empty registry. SlotOwners returns the shard of each slot.
+	NewRegistry func() Registry
+	SlotOwners  func(shards []uint32) ([]uint32, error)
+	// Progress, if set, receives the number of processed objects from several goroutines.
+	Progress func(done, total uint64)
+	Now      func() time.Time
+	Rand     io.Reader
+}
+
+// source is one state of a cluster in the backup: a chain for each group, except for the
+// added shards that had no snapshot yet.
+type source struct {
+	*backup.Reader
+
+	atMS   int64
+	chains map[uint32]backup.Chain
+}
+
+// Job is a restore that has been planned. It runs once.
+type Job struct {
+	cfg Config
+	// series has the cluster's series that the identities decrypt, newest first.
+	series []*backup.Reader
+	// wanted and newest are the same unless the restore stops at a time.
+	wanted, newest *source
+	// related has the clusters with the same keys whose backups end later, such as the
+	// result of an earlier restore. Their player blocks apply too.
+	related  []*source
+	clusters []string
+
+	done, total atomic.Uint64
+	mu          sync.Mutex // guards the fields below
+	missing     []string
+	// pointMS is the earliest restore point at which a defect ended a replay.
+	pointMS int64
+}
+
+// Open plans a restore.
+func Open(ctx context.Context, cfg Config) (*Job, error) {
+	readers, err := backup.OpenAll(ctx, cfg.ReaderConfig)
+	if err != nil {
+		return nil, err
+	}
+	j := &Job{cfg: cfg, series: readers, pointMS: backup.Latest}
+	if j.newest, err = j.locate(ctx, readers[0], backup.Latest); err != nil {
+		return nil, err
+	}
+	if j.wanted = j.newest; cfg.AtMS != backup.Latest {
+		var errs []error
+		for _, r := range readers {
+			if j.wanted, err = j.locate(ctx, r, cfg.AtMS); err == nil {
+				break
+			}
+			errs = append(errs, err)
+		}
+		if err != nil {
+			return nil, errors.Join(errs...)
+		}
+	}
+	// A running cluster may have rotated a key since the bundle was read.
+	if j.newest.Reader, err = backup.OpenSeries(ctx, j.newest.Series, cfg.Identities); err != nil {
+		return nil, err
+	}
+	return j, j.findRelated(ctx)
+}
+
+// Reader returns the series with the newest state.
+func (j *Job) Reader() *backup.Reader { return j.newest.Reader }
+
+func (j *Job) locate(ctx context.Context, r *backup.Reader, atMS int64) (*source, error) {
+	groups := r.Keys.Groups()
+	if atMS != backup.Latest {
+		groups = r.Keys.Shards
+	}
+	chains := make([]backup.Chain, len(groups))
+	err := parallel(ctx, len(groups), func(ctx context.Context, i int) error {
+		c, err := r.Chain(ctx, groups[i], atMS)
+		if r.Keys.IsAdded(groups[i]) && errors.Is(err, backup.ErrNoBackup) {
+			return nil // see emptyShard
+		}
+		if atMS != backup.Latest && (errors.Is(err, backup.ErrNoBackup) || errors.Is(err, backup.ErrGap)) {
+			return fmt.Errorf("%w (%w); `edgereel backup list` shows the restorable ranges", ErrOutOfRange, err)
+		}
+		if c.Snapshot.Name == "" && j.tolerate(err) == nil {
+			c, err = j.earlierChain(ctx, r, groups[i], atMS, "", err)
+		} else {
+			err = j.tolerate(err)
+		}
+		if endMS := max(c.End.RestorePointMS, c.End.ToMS-1); err == nil && atMS != backup.Latest && endMS < atMS {
+			return fmt.Errorf("%w: shard %d ends at %s; choose an earlier time, or omit --time", ErrOutOfRange, groups[i], TimeText(endMS))
+		}
+		chains[i] = c
+		return err
+	})
+	s := &source{Reader: r, atMS: atMS, chains: map[uint32]backup.Chain{}}
+	for i, group := range groups {
+		if chains[i].Snapshot.Name != "" {
+			s.chains[group] = chains[i]
+		}
+	}
+	return s, err
+}
+
+// earlierChain returns the chain from the newest snapshot that has a valid manifest and,
+// if before is set, an earlier name. It returns cause if there is none.
+func (j *Job) earlierChain(ctx context.Context, r *backup.Reader, group uint32, atMS int64, before string, cause error) (backup.Chain, error) {
+	var best backup.Manifest
+	for m, err := range r.Manifests(ctx, backup.KindSnapshot, group) {
+		if err != nil && backup.DefectOf(err) == "" {
+			return backup.Chain{}, err
+		}
+		if err == nil && m.ToMS <= atMS && (before == "" || m.Name < before) {
+			best = m
+		}
+	}
+	if best.Name == "" {
+		return backup.Chain{}, cause
+	}
+	head, err := r.Head(ctx, group)
+	if err := j.tolerate(err); err != nil {
+		return backup.Chain{}, err
+	}
+	c, err := r.ChainFrom(ctx, best, head, atMS)
+	return c, j.tolerate(err)
+}
+
+// findRelated looks for later backups with the same signer. They have the same player
+// directory key, and may hold blocks that the selected backup lacks.
+func (j *Job) findRelated(ctx context.Context) (err error) {
+	if j.clusters, err = backup.Clusters(ctx, j.cfg.Store); err != nil {
+		return err
+	}
+	for _, cluster := range j.clusters {
+		if j.cfg.IgnoreRelated && cluster != j.cfg.Cluster {
+			continue
+		}
+		all, err := backup.ListSeries(ctx, j.cfg.Store, cluster)
+		if err != nil {
+			return err
+		}
+		for _, s := range all {
+			if s.Signer() != j.newest.Signer() || s.Cluster == j.newest.Cluster && s.ID == j.newest.ID {
+				continue
+			}
+			if err := j.addRelated(ctx, s); err != nil {
+				err = fmt.Errorf("%w (a later backup, of cluster %s, which may hold newer player blocks)", err, cluster)
+				if j.tolerate(err) != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}
+
+func (j *Job) addRelated(ctx context.Context, s backup.Series) error {
+	later := false
+	for _, shard := range j.newest.Keys.Shards {
+		head, err := s.Head(ctx, shard)
+		if err != nil && !errors.Is(err, backup.ErrMissingManifest) {
+			return err
+		}
+		later = later || head.RestorableMS() > j.newest.chains[shard].End.RestorePointMS
+	}
+	if !later {
+		return nil
+	}
+	r, err := backup.OpenSeries(ctx, s, j.cfg.Identities)
+	if err != nil {
+		return err
+	}
+	related, err := j.locate(ctx, r, backup.Latest)
+	if err == nil {
+		j.related = append(j.related, related)
+	}
+	return err
+}
+
+// tolerate records a defect and returns nil if AllowMissing is set. An outage of the
+// target and an outdated binary are never tolerated, because the data still exists.
+func (j *Job) tolerate(err error) error {
+	if defect := backup.DefectOf(err); !j.cfg.AllowMissing || defect == "" || defect == backup.ErrNewerFormat {
+		return err
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if !slices.Contains(j.missing, err.Error()) {
+		j.missing = append(j.missing, err.Error())
+	}
+	return nil
+}
+
+// lowerRestorePoint records that a replay ended earlier than its manifests promised.
+func (j *Job) lowerRestorePoint(from *source, end backup.Position) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if from == j.wanted || from == j.newest {
+		j.pointMS = min(j.pointMS, end.RestorePointMS)
+	}
+}
+
+func (j *Job) step() {
+	if done := j.done.Add(1); j.cfg.Progress != nil {
+		j.cfg.Progress(done, j.total.Load())
+	}
+}
+
+// TimeText formats Unix milliseconds as RFC 3339 in UTC.
+func TimeText(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z") }

@@ -1,0 +1,143 @@
+package restore
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"path/filepath"
+	"slices"
+
+	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/consensus/plain"
+	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/backup/clone"
+	"github.com/edgereel/edgereel/internal/cluster/placement"
+	"github.com/edgereel/edgereel/internal/cluster/replica"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/blobs"
+)
+
+const blobsDir = "blobs"
+
+// loadBlobs downloads all blobs, and checks that the required game modules are among them.
+func (r *run) loadBlobs(ctx context.Context) (err error) {
+	var all []backup.Manifest
+	var largest int64
+	for m, err := range r.newest.Manifests(ctx, backup.KindBlob, backup.Registry) {
+		if err == nil {
+			all, largest = append(all, m), max(largest, m.Object.PlainBytes)
+		} else if r.tolerate(err) != nil {
+			return err
+		}
+	}
+	store, err := blobs.Open(blobs.Config{Dir: filepath.Join(r.workDir, blobsDir), MaxBytes: largest, Now: r.cfg.Now, Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, store.Close()) }()
+	r.total.Add(uint64(len(all)))
+	err = parallel(ctx, len(all), func(ctx context.Context, i int) error {
+		defer r.step()
+		digest, err := blobs.ParseDigest(all[i].Digest)
+		if err != nil {
+			return err
+		}
+		content, err := r.newest.ReadAll(ctx, all[i])
+		if err != nil {
+			return r.tolerate(err)
+		}
+		return store.Put(digest, int64(len(content)), bytes.NewReader(content))
+	})
+	if err != nil {
+		return err
+	}
+	required := r.registry.Modules()
+	for _, s := range r.shards {
+		for _, digest := range slices.Concat(s.state.Shard.Pinned(), s.newest.Pinned()) {
+			required = append(required, digest)
+		}
+	}
+	for _, digest := range required {
+		if !store.Has(digest) && err == nil {
+			err = r.tolerate(fmt.Errorf("%w: the backup lacks the game module %x", ErrMissingModule, digest))
+		}
+	}
+	return err
+}
+
+// writeSnapshots writes the first snapshot of each group, and closes the journals.
+func (r *run) writeSnapshots(ctx context.Context) error {
+	err := r.writeSnapshot(replica.RegistryGroup, func(w io.Writer) error {
+		state, err := r.registry.Snapshot()
+		if err == nil {
+			_, err = w.Write(plain.EncodeSnapshot(registryName, state))
+		}
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("write the registry: %w", err)
+	}
+	return r.eachShard(ctx, func(ctx context.Context, s *shard) error {
+		head := s.state.Shard.Head()
+		s.Wallets, s.FrozenRounds = head.Wallets, head.OpenRounds
+		err := r.writeSnapshot(s.Shard, func(w io.Writer) error { return s.state.WriteSnapshot(ctx, w) })
+		return errors.Join(err, s.close())
+	})
+}
+
+func (r *run) writeSnapshot(group uint32, write func(io.Writer) error) error {
+	snapshots, err := storage.OpenSnapshots(storage.SnapshotConfig{Dir: r.groupDir(workSnapshots, group), Keep: replica.KeptSnapshots, Now: r.cfg.Now})
+	if err != nil {
+		return err
+	}
+	return consensus.SeedSnapshot(snapshots, r.plan.Voters(0), write)
+}
+
+// fillVoters creates each voter's data directory. Immutable files are hard links, so the
+// history takes disk space only once.
+func (r *run) fillVoters(ctx context.Context) error {
+	voters := r.plan.Voters(0)
+	return parallel(ctx, len(voters), func(ctx context.Context, i int) error {
+		if err := r.fillVoter(ctx, voters[i]); err != nil {
+			return fmt.Errorf("write the data directory of %s: %w", voters[i], err)
+		}
+		return nil
+	})
+}
+
+func (r *run) fillVoter(ctx context.Context, node string) (err error) {
+	cfg, err := NodeConfig(r.folder, node)
+	if err != nil {
+		return err
+	}
+	kind, err := storage.ParseLogKind(cmp.Or(cfg.Storage.Log, config.DefaultLog))
+	if err != nil {
+		return err
+	}
+	store, err := storage.Open(storage.Config{Dir: cfg.Data, Cluster: cfg.Cluster, Node: node, Log: kind})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, store.Close()) }()
+	for _, group := range append([]uint32{replica.RegistryGroup}, r.newest.Keys.Shards...) {
+		err := errors.Join(
+			consensus.SeedTerm(store.Group(group)),
+			clone.Tree(ctx, r.groupDir(workSnapshots, group), store.SnapshotDir(group), clone.LinkOrCopy),
+			clone.Journal(ctx, r.groupDir(workJournal, group), store.JournalDir(group), clone.LinkOrCopy),
+		)
+		if err != nil {
+			return err
+		}
+	}
+	if recorded := r.registry.Placement(); recorded != nil {
+		if err := placement.WriteCache(cfg.Data, recorded); err != nil {
+			return err
+		}
+	}
+	return clone.Tree(ctx, filepath.Join(r.workDir, blobsDir), filepath.Join(cfg.Data, blobsDir), clone.LinkOrCopy)
+}

@@ -1,0 +1,141 @@
+// Package reporting serves ReportService on a node. It passes calls that the gateway has
+// admitted to the analytics service, and adds what only a node has: the declared returns of
+// games, and their output from the journal.
+package reporting
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"sync"
+	"time"
+
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
+	"golang.org/x/time/rate"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/analytics/reportscope"
+	"github.com/edgereel/edgereel/internal/cluster/replica"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/storage/blobs"
+)
+
+// These limit what a slow or faulty analytics service can cost a voter.
+const (
+	callTimeout      = 10 * time.Second
+	maxConnections   = 16
+	maxResponseBytes = 8 << 20
+)
+
+// Relay implements ReportService. It is safe for concurrent use after Open.
+type Relay struct {
+	Registry func() *registry.State
+	Blobs    *blobs.Store
+	Replica  func(shard uint32) *replica.Replica
+	Log      *slog.Logger
+
+	cfg        config.Analytics
+	transport  *http.Transport
+	service    edgereelv1connect.ReportServiceClient
+	logFailure rate.Sometimes
+	// distributions maps a release's report and module digests to its distributions by mode.
+	distributions sync.Map
+}
+
+// Open needs neither the service nor its secret, so that reports cannot keep a voter from starting.
+func (r *Relay) Open(cfg config.Analytics) {
+	r.cfg, r.logFailure.Interval = cfg, 10*time.Second
+	r.transport = &http.Transport{MaxConnsPerHost: maxConnections, IdleConnTimeout: 20 * time.Second, TLSHandshakeTimeout: callTimeout}
+	// With HTTP/2, maxConnections would not limit the calls, and they would all share a dead
+	// connection, because a timeout does not close it.
+	r.transport.Protocols = new(http.Protocols)
+	r.transport.Protocols.SetHTTP1(true)
+	client := &http.Client{Transport: r.transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	r.service = edgereelv1connect.NewReportServiceClient(connect.NewClient(
+		connecthttp.NewTransport(client, cfg.URL, connecthttp.WithReadMaxBytes(maxResponseBytes))))
+}
+
+// Close closes the connections to the service.
+func (r *Relay) Close() error {
+	r.transport.CloseIdleConnections()
+	return nil
+}
+
+// scopeOf tests the roles in the order of api.Procedures, so the scope is that of the role
+// for which the gateway has checked the call.
+func (r *Relay) scopeOf(claims token.Claims) (scope reportscope.Scope) {
+	switch {
+	case claims.HasRole(token.RoleAuditor) && claims.Subject == "":
+		scope.All = true
+	case claims.HasRole(token.RoleAuditor), claims.HasRole(token.RoleOperator):
+		scope.Operator = claims.Operator
+	case claims.HasRole(token.RoleStudio):
+		for _, game := range r.Registry().Games() {
+			if game.Studio == claims.Operator {
+				scope.Games = append(scope.Games, game.ID)
+			}
+		}
+	}
+	return scope
+}
+
+func relay[Request, Response any](ctx context.Context, r *Relay, call func(context.Context, *Request) (*Response, error), req *Request) (*Response, error) {
+	if r.cfg.URL == "" {
+		return nil, api.Refuse("reports_not_configured", "this node knows no analytics service")
+	}
+	secret, err := reportscope.ReadSecret(r.cfg.SecretFile)
+	if err != nil {
+		r.logFailure.Do(func() { r.Log.WarnContext(ctx, "this node serves no reports", "error", err) })
+		return nil, api.RefuseWithHint("not_here", "Try another node. An administrator should copy the report secret to every voter.",
+			"this node cannot use its analytics.secret_file; its log has the cause")
+	}
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	ctx, info := connect.NewClientContext(ctx)
+	r.scopeOf(gateway.ClaimsOf(ctx)).AddTo(info.RequestHeader(), secret)
+	res, err := call(ctx, req)
+	switch {
+	case err == nil:
+		return res, nil
+	case api.DetailOf(err).GetEffect() != edgereelv1.Effect_EFFECT_UNKNOWN:
+		return nil, api.FromForwarded(api.ToForwarded(err, ""))
+	}
+	r.logFailure.Do(func() { r.Log.WarnContext(ctx, "the analytics service did not return a report", "error", err) })
+	return nil, api.Refuse("reports_unavailable", "the node cannot reach the analytics service; the node's log has the cause")
+}
+
+// GetRevenue implements ReportService.
+func (r *Relay) GetRevenue(ctx context.Context, req *edgereelv1.GetRevenueRequest) (*edgereelv1.GetRevenueResponse, error) {
+	return relay(ctx, r, r.service.GetRevenue, req)
+}
+
+// GetLiability implements ReportService.
+func (r *Relay) GetLiability(ctx context.Context, req *edgereelv1.GetLiabilityRequest) (*edgereelv1.GetLiabilityResponse, error) {
+	return relay(ctx, r, r.service.GetLiability, req)
+}
+
+// ListLargeWins implements ReportService.
+func (r *Relay) ListLargeWins(ctx context.Context, req *edgereelv1.ListLargeWinsRequest) (*edgereelv1.ListLargeWinsResponse, error) {
+	return relay(ctx, r, r.service.ListLargeWins, req)
+}
+
+// GetReconciliation implements ReportService.
+func (r *Relay) GetReconciliation(ctx context.Context, req *edgereelv1.GetReconciliationRequest) (*edgereelv1.GetReconciliationResponse, error) {
+	return relay(ctx, r, r.service.GetReconciliation, req)
+}
+
+// ListTransactions implements ReportService.
+func (r *Relay) ListTransactions(ctx context.Context, req *edgereelv1.ListTransactionsRequest) (*edgereelv1.ListTransactionsResponse, error) {
+	return relay(ctx, r, r.service.ListTransactions, req)
+}
+
+// ListRounds implements ReportService.
+func (r *Relay) ListRounds(ctx context.Context, req *edgereelv1.ListRoundsRequest) (*edgereelv1.ListRoundsResponse, error) {
+	return relay(ctx, r, r.service.ListRounds, req)
+}

@@ -1,0 +1,73 @@
+package members
+
+import (
+	"context"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/cluster/placement"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/gateway"
+)
+
+// Status returns this node's view of the cluster.
+func (s *Service) Status(ctx context.Context, req *edgereelv1.StatusRequest) (*edgereelv1.StatusResponse, error) {
+	res := &edgereelv1.StatusResponse{Cluster: s.Config.Cluster, Node: s.Config.Node, Region: s.Config.Region, Version: s.Build, Held: s.Hold.held()}
+	res.Approvals = config.ApprovalsByName
+	if s.Roster.Registry.State().RequiresTokens() {
+		res.Approvals = config.ApprovalsByToken
+	}
+	for _, m := range s.Roster.Gossip.Members() {
+		if !s.Roster.Trusts(m.Node) {
+			m.Leads = nil
+		}
+		res.Members = append(res.Members, &edgereelv1.Member{
+			Node: m.Node, Region: m.Region, Roles: m.Roles, State: string(m.State), ApiAddress: m.Public, MeshAddress: m.Mesh,
+			Leads: m.Leads, LoadPercent: m.LoadPercent, RoundTripUs: uint32(m.RTT.Microseconds()), Version: m.Build, Draining: &m.Draining,
+		})
+	}
+	shards := s.Roster.Placement.Now()
+	for _, shard := range shards.Serving() {
+		r := s.Roster.Replicas.Get(shard.ID)
+		if r == nil {
+			continue
+		}
+		var load *edgereelv1.ShardLoad
+		if gateway.AuditedOperator(ctx) == "" { // the load counts the wallets of all operators
+			load = s.Load(shard.ID)
+		}
+		st := r.Group.Status()
+		res.Shards = append(res.Shards, &edgereelv1.ShardStatus{
+			Shard: st.Shard, HomeRegion: shard.Home, Leader: st.Leader, Term: st.Term, AppliedIndex: st.AppliedIndex,
+			LastIndex: st.LastIndex, ShardSeq: st.Head.Seq, Lag: st.CommitIndex - min(st.AppliedIndex, st.CommitIndex), Voters: st.Voters,
+			Trouble: s.Roster.Trouble(shard.ID), Load: load,
+		})
+		s.History.Describe(res.Shards[len(res.Shards)-1], r.Journal)
+	}
+	for _, m := range s.Releases.Status() {
+		status := &edgereelv1.ModuleStatus{Digest: m.Digest.String(), Loaded: m.Loaded, Trouble: m.Trouble}
+		if !m.Verified.IsZero() {
+			status.VerifiedAtMs = m.Verified.UnixMilli()
+		}
+		res.Modules = append(res.Modules, status)
+	}
+	res.Registry = &edgereelv1.RegistryStatus{
+		Voters: s.Roster.RegistryVoters(), Leader: s.Roster.Registry.Leader(), RegistrySeq: s.Roster.Registry.State().Seq(),
+	}
+	res.ShardIds = shards.ServingIDs()
+	res.RevokedNodes = s.Keys.View().RevokedNodes()
+	if req.GetWithMetrics() {
+		var err error
+		if res.Metrics, err = s.Metrics(); err != nil {
+			return nil, err
+		}
+	}
+	return res, nil
+}
+
+// InService reports whether this node's replica of a shard should be complete.
+func (ro *Roster) InService(shard uint32) bool {
+	return ro.Placement.Now().InService(shard, ro.Config.Node)
+}
+
+// Shards returns the shards that can have wallets.
+func (ro *Roster) Shards() []placement.Shard { return ro.Placement.Now().Serving() }

@@ -1,0 +1,147 @@
+package monitor
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/cluster/replica"
+	"github.com/edgereel/edgereel/node/internal/mesh/peers"
+	"github.com/edgereel/edgereel/node/membership"
+	"github.com/edgereel/edgereel/node/telemetry"
+)
+
+// Roster reports the voters of each shard and the condition of this node's replicas.
+type Roster interface {
+	VotersOf(shard uint32, configured []string) []string
+	// InService is false while the replica is being copied.
+	InService(shard uint32) bool
+	// IsStopped reports whether the replica has diverged, and Trouble describes the problem.
+	IsStopped(shard uint32) bool
+	Trouble(shard uint32) string
+}
+
+// Disk measures the free space in the data directory.
+type Disk interface {
+	// Check measures again, and reports whether the result of Low has changed.
+	Check() (freeBytes uint64, changed bool)
+	Low() bool
+}
+
+// watchEvery is how often the monitor updates metrics and gossip.
+const watchEvery = 2 * time.Second
+
+// Monitor publishes the node's replica positions, queue lengths, member counts, load
+// and free disk space.
+type Monitor struct {
+	Replicas *replica.Set
+	Roster   Roster
+	// TransferTargets returns the voters that could take over from this node.
+	TransferTargets func(voters []string) []string
+	Gossip          *membership.Membership
+	Disk            Disk
+	QueueSize       int
+	Metrics         *telemetry.Metrics
+	Now             func() time.Time
+	Log             *slog.Logger
+
+	loads atomic.Pointer[map[uint32]*edgereelv1.ShardLoad]
+
+	// Only Run uses these fields.
+	transfers    sync.WaitGroup
+	lastTransfer time.Time
+}
+
+// Run checks the node periodically until ctx is done.
+func (m *Monitor) Run(ctx context.Context) {
+	defer m.transfers.Wait()
+	tick := time.NewTicker(watchEvery)
+	defer tick.Stop()
+	gossiped := uint32(0)
+	leaders := leaderlessLog{log: m.Log}
+	samples := map[uint32][]sample{}
+	for {
+		m.measureLoad(samples)
+		load, noLeader := m.UpdateMetrics()
+		leaders.observe(m.Now(), noLeader)
+		m.checkDisk(ctx)
+		// Gossip the load only if it has changed, because each update is sent to all
+		// members.
+		if load != gossiped && m.gossipLoad(load) {
+			gossiped = load
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+	}
+}
+
+// UpdateMetrics refreshes the gauges. It returns the node's load, which is the
+// utilization of its fullest proposal queue, and the shards that have no leader.
+func (m *Monitor) UpdateMetrics() (loadPercent uint32, noLeader []uint32) {
+	load := 0
+	for _, r := range m.Replicas.All() {
+		id := r.Shard
+		if !m.Roster.InService(id) { // alerts must count it neither as healthy nor as behind
+			continue
+		}
+		st := r.Group.Status()
+		if st.Leader == "" && !m.Roster.IsStopped(id) {
+			noLeader = append(noLeader, id)
+		}
+		m.Metrics.Shard(id, st.Head.Seq, st.CommitIndex-min(st.CommitIndex, st.AppliedIndex))
+		m.Metrics.Voters(id, len(st.Voters))
+		waiting := r.Group.Waiting()
+		m.Metrics.Queue(id, waiting)
+		load = max(load, 100*waiting/max(m.QueueSize, 1))
+	}
+	m.Metrics.Members(m.Gossip.Counts())
+	return uint32(min(load, 100)), noLeader
+}
+
+func (m *Monitor) gossipLoad(load uint32) bool {
+	err := m.Gossip.UpdateMeta(func(s *membership.Status) { s.LoadPercent = load })
+	if err != nil {
+		m.Log.Warn("could not gossip this node's load", "error", err)
+	}
+	return err == nil
+}
+
+// checkDisk publishes the free disk space, and transfers leadership if it is low.
+func (m *Monitor) checkDisk(ctx context.Context) {
+	free, changed := m.Disk.Check()
+	m.Metrics.Disk(free)
+	for _, r := range m.Replicas.All() {
+		id := r.Shard
+		m.Metrics.Journal(id, r.Journal.Bytes())
+	}
+	short := m.Disk.Low()
+	if changed {
+		if err := m.Gossip.UpdateMeta(func(s *membership.Status) { s.Short = short }); err != nil {
+			m.Log.Warn("could not gossip this node's disk state", "error", err)
+		}
+	}
+	if !short || time.Since(m.lastTransfer) < peers.TransferRetryInterval {
+		return
+	}
+	for _, r := range m.Replicas.All() {
+		// Skip nodes that are also low on space, which would only pass leadership on
+		// again.
+		targets := m.TransferTargets(r.Group.Voters())
+		if r.Group.Leads() && len(targets) > 0 {
+			m.lastTransfer = time.Now()
+			m.transfers.Go(func() {
+				ctx, cancel := context.WithTimeout(ctx, peers.TransferTimeout)
+				defer cancel()
+				if err := r.Group.GiveTo(ctx, targets...); err != nil {
+					m.Log.Warn("disk space is low, but leadership could not be transferred", "shard", r.Shard, "error", err)
+				}
+			})
+		}
+	}
+}

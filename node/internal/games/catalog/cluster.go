@@ -1,0 +1,24 @@
+package catalog
+
+import (
+	"context"
+
+	"github.com/edgereel/edgereel/internal/cluster/placement"
+	"github.com/edgereel/edgereel/node/leader"
+)
+
+// Roster reports which nodes vote and which are alive.
+type Roster interface {
+	Shards() []placement.Shard
+	VotersOf(shard uint32, configured []string) []string
+	RegistryVoters() []string
+	AlivePeers() []string
+	// IsStopped reports whether this node's replica of a shard has diverged.
+	IsStopped(shard uint32) bool
+}
+
+// Peers asks other nodes which game modules and ledger versions they support.
+type Peers interface {
+	Has(ctx context.Context, node string, lack leader.Lack) (bool, error)
+	LedgerVersion(ctx context.Context, node string) (uint8, error)
+}

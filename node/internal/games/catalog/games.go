@@ -1,0 +1,129 @@
+package catalog
+
+import (
+	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/internal/cluster/replica"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/node/releases"
+	"github.com/edgereel/edgereel/node/rounds"
+	"github.com/edgereel/edgereel/storage/blobs"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// Games provides the games that this node offers, both released and built-in.
+type Games struct {
+	Config   *config.Config
+	Replicas func() []*replica.Replica // those that are in service
+	Registry *registry.Service
+	Releases *releases.Service
+	Blobs    *blobs.Store
+	Modules  []gamelogic.Game // built into the binary
+}
+
+// List returns the released and built-in games. Each entry says whether the game is
+// enabled for play.
+func (c Games) List() []gateway.Game {
+	enabled := map[string]bool{}
+	// A node without replicas cannot see which games the shards have enabled. Listing
+	// a disabled game as enabled is safe, because the shard checks again on every game
+	// round.
+	replicas := c.Replicas()
+	unknown := len(replicas) == 0
+	for _, r := range replicas {
+		r.Group.View(func(sh *wallet.Shard) {
+			for _, g := range sh.Games() {
+				enabled[g.Game] = enabled[g.Game] || g.Enabled
+			}
+		})
+	}
+	state := c.Registry.State()
+	var list []gateway.Game
+	known := map[string]bool{}
+	for _, want := range state.AllDesired() {
+		b := want.Live
+		if b == nil {
+			b = want.Canary
+		}
+		if b == nil {
+			continue
+		}
+		known[want.Game] = true
+		g := gateway.Game{ID: want.Game, Version: b.Version, Digest: b.Digest.String(), Modes: listedModes(b.Modes), Enabled: enabled[want.Game] || unknown && want.Enabled}
+		if loaded := c.Releases.Game(b.Digest); loaded != nil {
+			g.Manifest = loaded.Manifest()
+		}
+		list = append(list, g)
+	}
+	for _, m := range c.Modules {
+		man := m.Manifest()
+		if known[man.ID] {
+			continue
+		}
+		list = append(list, gateway.Game{
+			ID: man.ID, Version: man.Release, Digest: wallet.Hash(m.Digest()).String(), Modes: listedModes(registry.Declared(man).Modes),
+			Enabled: unknown || enabled[man.ID], Manifest: man,
+		})
+	}
+	return list
+}
+
+func listedModes(modes []registry.Mode) (list []gateway.Mode) {
+	for _, m := range modes {
+		list = append(list, gateway.Mode{Name: m.Name, CostX100: uint32(m.CostX100), RTP: m.RTP, MaxWinX: uint64(m.MaxWinX)})
+	}
+	return list
+}
+
+// StakeLimits converts the configured maximum stakes per currency and brand to the
+// ledger's type.
+func StakeLimits(configured config.Limits) []wallet.StakeLimit {
+	var limits []wallet.StakeLimit
+	for _, s := range configured.StakeLimits() {
+		limits = append(limits, wallet.StakeLimit{Operator: s.Operator, Currency: s.Currency, MaxStakeMinor: s.MaxStakeMinor})
+	}
+	return limits
+}
+
+// Bootstrap returns the operations that add missing operators and built-in games to a
+// shard. It never changes existing ones, so a restart cannot undo an operator's
+// changes.
+func (c Games) Bootstrap(s *wallet.Shard) []wallet.Op {
+	meta := wallet.Meta{Actor: c.Config.Node, Reason: "bootstrap"}
+	var ops []wallet.Op
+	for _, o := range c.Config.Operators {
+		if _, ok := s.OperatorProfile(o.ID); !ok {
+			ops = append(ops, &wallet.Operator{
+				Meta: meta, Operator: o.ID, Jurisdiction: o.Jurisdiction, MinCycleMS: o.MinCycleMS, SecondApprover: o.SecondApprover,
+			})
+		}
+	}
+	present := map[string]bool{}
+	for _, g := range s.Games() {
+		present[g.Game] = true
+	}
+	for _, m := range c.Modules {
+		if !present[m.Manifest().ID] {
+			entry := rounds.Catalogue(m, c.Config.Limits.MaxStakeMinor)
+			entry.Meta = meta
+			ops = append(ops, entry)
+		}
+	}
+	return ops
+}
+
+// OpenModule returns the module with the given digest, if browser.open_games allows
+// players to download it.
+func (c Games) OpenModule(text string) ([]byte, error) {
+	digest, err := blobs.ParseDigest(text)
+	if err != nil {
+		return nil, api.Refuse("invalid", "%s", err)
+	}
+	module, ok := c.Releases.Game(digest).(*gamelogic.Module)
+	if !ok || !isOpen(c.Config, module.Manifest().ID) {
+		return nil, api.Refuse("unknown_blob", "no module %s is open to players", digest)
+	}
+	return c.Blobs.Read(digest)
+}

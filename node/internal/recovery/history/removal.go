@@ -1,0 +1,62 @@
+package history
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/node/internal/mesh/meshcall"
+	"github.com/edgereel/edgereel/storage"
+)
+
+// AllowRemoval returns an error while a running voter may hold the only reachable copy of
+// a segment. A voter that is down can always be removed, because the quorum comes first.
+func (s *Service) AllowRemoval(ctx context.Context, shard uint32, node string) error {
+	voters := s.Voters(shard)
+	staying := slices.DeleteFunc(slices.Clone(voters), func(voter string) bool { return voter == node })
+	if len(staying) == len(voters) || len(staying) == 0 {
+		return nil
+	}
+	lacking, err := s.lackedByAll(ctx, shard, staying)
+	if len(lacking) == 0 {
+		return err
+	}
+	leaving, err := s.ask(ctx, node, question{Shard: shard})
+	switch {
+	case errors.Is(err, errDown):
+		s.Log.WarnContext(ctx, "a stopped voter that is being removed may have the last copy of journal segments; keep its data directory",
+			"shard", shard, "peer", node, "sequences", lacking.String())
+		return nil
+	case err == nil:
+		lacking = lacking.Within(leaving.held()...)
+	}
+	if len(lacking) == 0 {
+		return nil
+	}
+	return api.Refuse("last_copy", "%s may have the only copy of sequences %s of shard %d, which the other voters are still fetching", node, lacking, shard)
+}
+
+// lackedByAll returns the records that are missing on all of the voters that respond. It
+// fails if some are running but none responds.
+func (s *Service) lackedByAll(ctx context.Context, shard uint32, voters []string) (lacking storage.Ranges, err error) {
+	var held storage.Ranges
+	responded := false
+	s.askEach(ctx, voters, question{Shard: shard}, func(r response) bool {
+		switch {
+		case meshcall.OlderBuild(r.err): // such a voter fetches all segments before it applies entries
+			lacking, responded = nil, true
+			return false
+		case r.err == nil:
+			held, responded = held.With(r.held()...), true
+			lacking = lacking.With(r.Unavailable...).Without(held...)
+		case !errors.Is(r.err, errDown):
+			err = api.Refuse("unreachable", "node %s did not say which journal segments it has", r.voter)
+		}
+		return true
+	})
+	if responded {
+		return lacking, nil
+	}
+	return nil, err
+}

@@ -1,0 +1,66 @@
+// Package staff implements StaffService: personal tokens, dual approval by token, and
+// reading the audit log.
+package staff
+
+import (
+	"context"
+	"time"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/cluster/keystore"
+	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// approvalLife is how long an approval of a payment is valid, at most.
+const approvalLife = 24 * time.Hour
+
+// Tokens issues and lists tokens. The trust service implements it.
+type Tokens interface {
+	IssuePersonalToken(context.Context, *edgereelv1.IssuePersonalTokenRequest) (*edgereelv1.IssueTokenResponse, error)
+	ListTokens(context.Context, *edgereelv1.ListTokensRequest) (*edgereelv1.ListTokensResponse, error)
+}
+
+// Service implements StaffService. All fields are required.
+type Service struct {
+	Tokens
+	Policy
+
+	Keys *keystore.Store
+	// HasLog reports whether this node votes in the registry, and so has the audit log.
+	HasLog func() bool
+}
+
+var _ edgereelv1connect.StaffServiceHandler = (*Service)(nil)
+
+// ApprovePayment signs the caller's approval. The cluster stores nothing until the payment
+// is requested, and the payment's idempotency key keeps the approval from being used twice.
+func (s *Service) ApprovePayment(ctx context.Context, req *edgereelv1.ApprovePaymentRequest) (*edgereelv1.ApprovePaymentResponse, error) {
+	claims, issuer, now := gateway.ClaimsOf(ctx), s.Keys.Issuer(), s.Keys.Now()
+	id, err := wallet.ParseID(req.GetWallet())
+	p := token.Payment{
+		Wallet: id.String(), TransactionID: req.GetTransactionId(), AmountMinor: req.GetAmountMinor(), Currency: req.GetCurrency(), Original: req.GetOriginalTransactionId(),
+		Chargeback: req.GetChargeback(),
+	}
+	debit := (p.Original == "" || p.Chargeback) && p.AmountMinor > 0 && p.Currency != ""
+	reversal := !p.Chargeback && p.Original != "" && p.AmountMinor == 0 && p.Currency == ""
+	switch {
+	case err != nil:
+		return nil, api.Refuse("invalid", "%s", err)
+	case p.TransactionID == "" || !debit && !reversal:
+		return nil, api.Refuse("invalid", "an approval needs a transaction id, and either an amount and a currency or the id of the transaction to reverse")
+	case claims.Subject == "":
+		return nil, api.RefuseWithHint("second_approver_required", "Use a token from edgereel cluster token NAME --operator ID --role operator.", "only a personal token can approve a payment")
+	case issuer == nil:
+		return nil, api.Refuse("not_here", "this node holds no key to sign approvals")
+	}
+	life := max(min(approvalLife, claims.Expires.Sub(now)), time.Second)
+	approval, err := issuer.Approval(claims, p, life)
+	if err != nil {
+		return nil, err
+	}
+	return &edgereelv1.ApprovePaymentResponse{Approval: approval, ExpiresAtMs: now.Add(life).UnixMilli()}, nil
+}

@@ -1,0 +1,56 @@
+package traffic
+
+import (
+	"net"
+	"net/netip"
+	"sync"
+
+	"github.com/edgereel/edgereel/node/internal/security/clientaddr"
+)
+
+// Connections caps open connections, in total and by client network. The mutex guards the
+// fields below it.
+type Connections struct {
+	refused func()
+
+	mu                sync.Mutex
+	limit, perNetwork int
+	proxies           clientaddr.Proxies
+	open              int
+	byNetwork         map[netip.Prefix]int
+}
+
+// NewConnections returns a cap that calls refused for each connection that it refuses.
+func NewConnections(refused func()) *Connections {
+	return &Connections{refused: refused, byNetwork: map[netip.Prefix]int{}}
+}
+
+// Configure sets the limits for new connections. perNetwork may be 0 for no limit, and never
+// applies to proxies.
+func (c *Connections) Configure(limit, perNetwork int, proxies clientaddr.Proxies) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.limit, c.perNetwork, c.proxies = limit, perNetwork, proxies
+}
+
+// Admit implements transport.ConnectionLimit.
+func (c *Connections) Admit(peer net.Addr) (release func(), ok bool) {
+	addr := clientaddr.OfPeer(peer)
+	network := clientaddr.Network(addr)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.open >= c.limit || c.perNetwork > 0 && c.byNetwork[network] >= c.perNetwork && !c.proxies.Contains(addr) {
+		c.refused()
+		return nil, false
+	}
+	c.open++
+	c.byNetwork[network]++
+	return func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.open--
+		if c.byNetwork[network]--; c.byNetwork[network] == 0 {
+			delete(c.byNetwork, network)
+		}
+	}, true
+}

@@ -1,0 +1,135 @@
+package trust
+
+import (
+	"context"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/cluster/keystore"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/gateway"
+)
+
+// printable matches the names of token holders and nodes that are safe to show in the
+// audit log.
+var printable = regexp.MustCompile(`^[^\pC]{1,128}$`)
+
+// signed is a request that names the responsible person and a reason.
+type signed interface {
+	GetPerson() string
+	GetReason() string
+}
+
+func eventOf(ctx context.Context, req signed) keystore.Event {
+	return keystore.Event{By: gateway.ClaimsOf(ctx).Holder(), Person: strings.Join(strings.Fields(req.GetPerson()), " "), Reason: req.GetReason()}
+}
+
+// GetTrust returns the trust state known to this node. It works without a quorum.
+func (s *Service) GetTrust(ctx context.Context, _ *edgereelv1.GetTrustRequest) (*edgereelv1.GetTrustResponse, error) {
+	if err := s.Learn(ctx); err != nil {
+		return nil, err
+	}
+	r := s.Store.View().Record()
+	res := &edgereelv1.GetTrustResponse{TrustSeq: r.Seq}
+	for _, st := range s.askLive(ctx) {
+		behind := st.behind(r.RotatedSeq)
+		if behind == "" && st.isOutdatedEdge() {
+			behind = outdatedEdge
+		}
+		res.Nodes = append(res.Nodes, &edgereelv1.TrustedNode{Node: st.node, CertificateExpiresAtMs: st.ExpiresAtMS, Behind: behind})
+	}
+	for _, k := range r.Keys {
+		res.Keys = append(res.Keys, s.keyMessage(k))
+	}
+	for _, node := range slices.Sorted(maps.Keys(r.Invitations)) {
+		if i := r.Invitations[node]; !i.Expired(s.Store.Now()) {
+			res.Invitations = append(res.Invitations, &edgereelv1.Invitation{
+				Node: node, Region: i.Region, Role: i.Role, Address: i.Address, Replaces: i.Replaces, ExpiresAtMs: i.ExpiresAtMS, Used: i.Used() != nil,
+			})
+		}
+	}
+	for _, e := range r.Log {
+		res.Events = append(res.Events, &edgereelv1.TrustEvent{TrustSeq: e.Seq, AtMs: e.AtMS, By: e.By, Person: e.Person, Reason: e.Reason, Action: e.Action, About: e.About})
+	}
+	return res, nil
+}
+
+// Login lists the live voters, the other live nodes, and the voters that are down.
+func (s *Service) Login(ctx context.Context, _ *edgereelv1.LoginRequest) (*edgereelv1.LoginResponse, error) {
+	if err := s.Learn(ctx); err != nil {
+		return nil, err
+	}
+	res := &edgereelv1.LoginResponse{Cluster: s.Store.Config().Cluster, Authorities: string(s.Store.View().Authorities)}
+	nodes := s.live()
+	voters := s.Members.Voters()
+	slices.SortStableFunc(nodes, func(a, b config.Peer) int {
+		return min(slices.Index(voters, b.Node), 0) - min(slices.Index(voters, a.Node), 0)
+	})
+	for _, voter := range voters {
+		if p, listed := s.Store.Config().Peer(voter); listed && !slices.ContainsFunc(nodes, func(n config.Peer) bool { return n.Node == voter }) {
+			nodes = append(nodes, p)
+		}
+	}
+	for _, p := range nodes {
+		res.Nodes = append(res.Nodes, &edgereelv1.PublicNode{Node: p.Node, Region: p.Region, Address: p.Public})
+	}
+	return res, nil
+}
+
+// IssueToken issues an access token for a staff member, and adds an audit event to the
+// trust record. The updated record's sequence number becomes the token's serial
+// number.
+func (s *Service) IssueToken(ctx context.Context, req *edgereelv1.IssueTokenRequest) (*edgereelv1.IssueTokenResponse, error) {
+	holder, roles, life := req.GetHolder(), slices.Compact(slices.Sorted(slices.Values(req.GetRoles()))), time.Duration(req.GetTtlSeconds())*time.Second
+	switch {
+	case !printable.MatchString(holder) || life == 0:
+		return nil, api.Refuse("invalid", "a token needs a holder of 1 to 128 printable characters, and a time to live")
+	case len(roles) == 0 || slices.ContainsFunc(roles, func(r string) bool { return !slices.Contains(gateway.AllRoles(), r) }):
+		return nil, api.Refuse("invalid", "roles must be one or more of %s", strings.Join(gateway.AllRoles(), ", "))
+	case slices.Contains(roles, token.RoleOperator) && !s.hasOperator(ctx, holder):
+		return nil, api.Refuse("invalid", "there is no operator %q: correct the id, or add it with `edgereel operator create`; for one of its staff, pass --operator", holder)
+	}
+	return s.issue(ctx, req, token.Claims{Operator: holder, Roles: roles}, life, func(v *keystore.View, number uint64) (string, error) {
+		// Such a token would be listed and recorded like a personal one, without its limits.
+		if tenant, _, found := strings.Cut(holder, "/"); found && (s.knowsOperator(tenant) || s.Registry.State().Studio(tenant) != nil) {
+			return "", api.Refuse("invalid", "%q names a person at %s: issue a personal token, with --operator or --studio", holder, tenant)
+		}
+		return v.IssueToken(holder, roles, number, life)
+	})
+}
+
+// issue signs a token and records that in the trust record.
+func (s *Service) issue(ctx context.Context, req signed, claims token.Claims, life time.Duration, sign func(v *keystore.View, number uint64) (string, error)) (*edgereelv1.IssueTokenResponse, error) {
+	end, e := s.Store.Now().Add(life), eventOf(ctx, req)
+	e.Action, e.About = keystore.ActionIssued, keystore.DescribeToken(claims.Holder(), claims.Roles, end)
+	res := &edgereelv1.IssueTokenResponse{ExpiresAtMs: end.UnixMilli()}
+	err := s.changeAsked(ctx, e, func(v *keystore.View, next *keystore.Record) (err error) {
+		res.Number = next.Seq
+		res.Token, err = sign(v, next.Seq)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return res, nil
+}
+
+// changeAsked updates the trust record as [Service.change] does, but first checks that
+// the caller's access token has not been revoked. The gateway's own check may have
+// used an outdated trust record. Without this second check, the holder of a revoked
+// token could use it to obtain a new one.
+func (s *Service) changeAsked(ctx context.Context, e keystore.Event, edit func(*keystore.View, *keystore.Record) error) error {
+	claims := gateway.ClaimsOf(ctx)
+	return s.change(ctx, e, func(v *keystore.View, next *keystore.Record) error {
+		if s.Store.Revoked(&claims) {
+			return api.Refuse("token_revoked", "an administrator has revoked the token")
+		}
+		return edit(v, next)
+	})
+}
