@@ -14,7 +14,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// An error that is built with an effect and a status of its own drifts away from docs/errors.md.
+// An error that is built with an effect and a status of its own drifts away from docs/reference/errors.md.
 func TestCodes_NoneIsBuiltPastTheTable(t *testing.T) {
 	own := regexp.MustCompile(`\bapi\.(Detailed)?Error\(`)
 	for _, folder := range []string{"../client", "../node", "../internal/cluster/keystore"} {
@@ -34,7 +34,7 @@ func TestCodes_NoneIsBuiltPastTheTable(t *testing.T) {
 	}
 }
 
-// Callers have met these answers, and docs/errors.md shows only the usual one of each code.
+// Callers have met these answers, and docs/reference/errors.md shows only the usual one of each code.
 func TestCodes_UnusualAnswersStay(t *testing.T) {
 	const notApplied, retryable = edgereelv1.Effect_EFFECT_NOT_APPLIED, edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE
 	for _, c := range []struct {

@@ -63,7 +63,7 @@ func (t *table) rows() (rows string) {
 
 func TestReference_Errors(t *testing.T) {
 	page := "# Errors\n\nEvery error has the form `effect: code: text` and carries a hint. Each code is listed under its usual effect. " +
-		"**Act on the effect in the error you received**; see [what to do](operator-guide.md#what-to-do-when-a-call-fails). " +
+		"**Act on the effect in the error you received**; see [what to do](../casino/guide.md#what-to-do-when-a-call-fails). " +
 		"A *final* rejection also applies to earlier attempts of the request that are still in flight. " +
 		"All rejections by the release registry have HTTP status 400, and an unknown path returns 404. " + written
 	effects := map[string]*table{}
@@ -87,11 +87,11 @@ func TestReference_Errors(t *testing.T) {
 	for _, effect := range slices.Sorted(maps.Keys(effects)) {
 		page += "\n## " + effect + "\n\n| code | HTTP | what to do |\n|---|---|---|\n" + effects[effect].rows()
 	}
-	comparePage(t, "../docs/errors.md", page)
+	comparePage(t, "../docs/reference/errors.md", page)
 }
 
 func TestReference_Procedures(t *testing.T) {
-	page := "# Procedures\n\nEach procedure is a POST to `https://NODE/edgereel.v1.PROCEDURE`; [the schema](../api/proto/edgereel/v1) defines the messages. " +
+	page := "# Procedures\n\nEach procedure is a POST to `https://NODE/edgereel.v1.PROCEDURE`; [the schema](../../api/proto/edgereel/v1) defines the messages. " +
 		"A token needs one of the roles. A *keyed* call has an idempotency key: once it is committed, a retry returns the original result even if the token has expired. " +
 		"A number in parentheses is the method number on the play stream. " + written +
 		"\n| procedures | roles | access |\n|---|---|---|\n"
@@ -103,7 +103,7 @@ func TestReference_Procedures(t *testing.T) {
 		}
 		procedures.add(name, fmt.Sprintf("%s | %s", strings.Join(p.Roles, ", "), p.Access))
 	}
-	comparePage(t, "../docs/procedures.md", page+procedures.rows())
+	comparePage(t, "../docs/reference/procedures.md", page+procedures.rows())
 }
 
 func TestProcedures_AreThoseOfTheSchema(t *testing.T) {

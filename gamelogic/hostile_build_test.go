@@ -10,7 +10,7 @@ import (
 // Exactly one of Refused and Steps is set.
 type attack struct {
 	Name string `json:"name"` // of the file, without .wasm
-	Cell string `json:"cell"` // row of the matrix in docs/threats.md
+	Cell string `json:"cell"` // row of the matrix in docs/design/threats.md
 	// Refused is the rule that a module is not admitted by: one of package
 	// meter, "exhausted", "depth" or "trap" for what it did when it was asked,
 	// or "abi" for a contract it breaks. Says is part of the reason given.

@@ -307,10 +307,10 @@ func TestHostile_HiddenStateIsSeen(t *testing.T) {
 	}
 }
 
-// The matrix in docs/threats.md has a row for each cell of the corpus and no other, and
+// The matrix in docs/design/threats.md has a row for each cell of the corpus and no other, and
 // every test that it names is there.
 func TestHostile_Matrix(t *testing.T) {
-	b, err := os.ReadFile("../docs/threats.md")
+	b, err := os.ReadFile("../docs/design/threats.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/tetratelabs/wazero/api"
 )
 
-// Layout of ABI v1; docs/abi.md is its specification.
+// Layout of ABI v1; docs/reference/abi.md is its specification.
 const (
 	abiMajor     = 1
 	abiMinor     = 1 // highest minor version that this host supports

@@ -1,6 +1,6 @@
 // Package node runs one Edgereel node. It starts the node's components, connects them
 // to each other and stops them in the right order. The logic itself is in wallet,
-// consensus and the packages below node; docs/ARCHITECTURE.md lists them.
+// consensus and the packages below node; docs/design/ARCHITECTURE.md lists them.
 //
 // [New] starts a node, and [Node.Close] stops it and waits for its goroutines.
 // [Node.Run] serves until its context is done, and then drains and closes the node. A

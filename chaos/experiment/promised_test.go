@@ -52,7 +52,7 @@ func TestLong_Promised(t *testing.T) {
 // citedScenarios returns the scenarios that GUARANTEES.md cites, as a command or by name.
 func citedScenarios(t *testing.T) (names []string) {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/GUARANTEES.md")
+	page, err := os.ReadFile("../../docs/design/GUARANTEES.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,5 +3,5 @@
 // and file size limits. It has no code to import.
 //
 // A failure names the file or import that broke a rule. To change a rule, update its
-// table and docs/ARCHITECTURE.md together.
+// table and docs/design/ARCHITECTURE.md together.
 package arch

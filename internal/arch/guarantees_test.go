@@ -20,7 +20,7 @@ func TestGuarantees_CitedTestsRunOnEveryChange(t *testing.T) {
 			}
 		}
 	}
-	cited := testNamed.FindAllStringSubmatch(string(files["docs/GUARANTEES.md"]), -1)
+	cited := testNamed.FindAllStringSubmatch(string(files["docs/design/GUARANTEES.md"]), -1)
 	if len(cited) == 0 || !longOnly["TestLongDay"] {
 		t.Fatalf("found %d citations; TestLongDay is recognized as long: %t", len(cited), longOnly["TestLongDay"])
 	}

@@ -94,7 +94,7 @@ func TestDeadLinks(t *testing.T) {
 // shown by tests that exist, and whoever cites a rule cites one that there is.
 func TestProtocol(t *testing.T) {
 	files := committedFiles(t)
-	const name = "docs/PROTOCOL.md"
+	const name = "docs/design/PROTOCOL.md"
 	page := string(files[name])
 	rules := ruleHeading.FindAllStringSubmatchIndex(page, -1)
 	if len(rules) == 0 {

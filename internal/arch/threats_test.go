@@ -9,7 +9,7 @@ import (
 func TestThreats_EveryClaimNamesATest(t *testing.T) {
 	files := committedFiles(t)
 	tests, claims := definedTests(files), 0
-	for line := range strings.Lines(string(files["docs/threats.md"])) {
+	for line := range strings.Lines(string(files["docs/design/threats.md"])) {
 		if !strings.HasPrefix(line, "- It cannot ") {
 			continue
 		}
@@ -25,6 +25,6 @@ func TestThreats_EveryClaimNamesATest(t *testing.T) {
 		}
 	}
 	if claims == 0 {
-		t.Error("docs/threats.md makes no claims")
+		t.Error("docs/design/threats.md makes no claims")
 	}
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/reference"
 )
 
-var update = flag.Bool("update", false, "write docs/node-yaml.md anew")
+var update = flag.Bool("update", false, "write docs/reference/node-yaml.md anew")
 
-const referencePage = "../../docs/node-yaml.md"
+const referencePage = "../../docs/reference/node-yaml.md"
 
 const referenceHead = `# node.yaml
 
@@ -24,7 +24,7 @@ An unknown key, a value of the wrong type and a conflict between two keys are er
 
 Environment variables override keys. For example, EDGEREEL_LIMITS_QUEUE overrides limits.queue. EDGEREEL_NODE, EDGEREEL_REGION, EDGEREEL_DATA and EDGEREEL_ROLES override the top-level keys with those names. Separate the items of a string list with commas. Lists of sections and storage.archive can be set only in the file.
 
-A key marked *live* takes effect after a [reload](upgrade.md#reload); all other keys need a restart. Each heading after the first is also a key, and ` + "`[]`" + ` marks a list.
+A key marked *live* takes effect after a [reload](../operate/upgrade.md#reload); all other keys need a restart. Each heading after the first is also a key, and ` + "`[]`" + ` marks a list.
 `
 
 // page writes the reference from the types and their comments.
@@ -133,7 +133,7 @@ func defaultOf(key string) (facts string) {
 
 var typeNames = strings.NewReplacer("int64", "integer", "uint64", "integer", "uint32", "integer", "int", "integer", "float64", "number", "bool", "boolean")
 
-// TestReference keeps docs/node-yaml.md with the code.
+// TestReference keeps docs/reference/node-yaml.md with the code.
 func TestReference(t *testing.T) {
 	types, err := reference.Read(".")
 	if err != nil {

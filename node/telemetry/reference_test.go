@@ -15,9 +15,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-var update = flag.Bool("update", false, "write docs/metrics.md anew")
+var update = flag.Bool("update", false, "write docs/reference/metrics.md anew")
 
-const referencePage = "../../docs/metrics.md"
+const referencePage = "../../docs/reference/metrics.md"
 
 const referenceHead = `# Metrics
 
@@ -51,7 +51,7 @@ func (c *collected) Register(one prometheus.Collector) error {
 // described takes a description apart: its text form is all that can be read of it.
 var described = regexp.MustCompile(`^Desc\{fqName: "(\w+)", help: "(.*)", unit: "", constLabels: \{\}, variableLabels: \{(.*)\}\}$`)
 
-// TestReference keeps docs/metrics.md with the code, and no metric without a word.
+// TestReference keeps docs/reference/metrics.md with the code, and no metric without a word.
 func TestReference(t *testing.T) {
 	c := &collected{Registerer: prometheus.NewRegistry()}
 	if _, err := newMetrics(c, Config{}); err != nil {

@@ -15,7 +15,7 @@
  * an error code after a draw is an incident.
  * Amounts are integers in the units of the input's stake. Declare unit_stake in the
  * manifest, and the host scales each win to the player's stake.
- * The ABI itself is specified in docs/abi.md. */
+ * The ABI itself is specified in docs/reference/abi.md. */
 #ifndef EDGEREEL_H
 #define EDGEREEL_H
 

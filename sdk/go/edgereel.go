@@ -14,7 +14,7 @@
 // incident. Amounts are integers in the units of Input.StakeMinor. Declare unit_stake in
 // the manifest, and the host scales each win to the player's stake. The host restores the
 // module's memory after every step, so changes to variables do not persist. The ABI is
-// specified in docs/abi.md.
+// specified in docs/reference/abi.md.
 package edgereel
 
 import "encoding/binary"
@@ -33,7 +33,7 @@ const (
 
 // Game is the interface that a game module implements.
 type Game interface {
-	// Manifest returns the game's manifest as JSON. See docs/abi.md.
+	// Manifest returns the game's manifest as JSON. See docs/reference/abi.md.
 	Manifest() string
 	// Play evaluates one step. The outcome must depend only on the input and the
 	// draws. Play returns the result of Output.Close or Output.KeepOpen, or an error

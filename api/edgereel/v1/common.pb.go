@@ -34,7 +34,7 @@ const (
 	Effect_EFFECT_UNSPECIFIED Effect = 0
 	// This attempt was not applied, and an unchanged retry will be rejected too. An
 	// earlier attempt with an unknown outcome may still commit, unless the error code is
-	// final (see docs/errors.md).
+	// final (see docs/reference/errors.md).
 	Effect_EFFECT_NOT_APPLIED Effect = 1
 	// The attempt was not applied and the same request may succeed later.
 	Effect_EFFECT_NOT_APPLIED_RETRYABLE Effect = 2

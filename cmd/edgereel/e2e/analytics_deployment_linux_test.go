@@ -14,7 +14,7 @@ const revenueIsReported = "edgereel report revenue --by game | grep comet-spins"
 
 func analyticsDeploymentGuide(t *testing.T) string {
 	t.Helper()
-	return string(readFile(t, filepath.Join("..", "..", "..", "docs", "analytics-deployment.md")))
+	return string(readFile(t, filepath.Join("..", "..", "..", "docs", "data", "analytics.md")))
 }
 
 // analyticsBlock returns a shell block of the deployment guide, counted from 0.

@@ -23,13 +23,13 @@ var (
 	secretInNotes = regexp.MustCompile(`kubectl .* create secret .*`)
 )
 
-// The chart is installed as docs/kubernetes.md says, with a namespace for each region.
+// The chart is installed as docs/operate/kubernetes.md says, with a namespace for each region.
 func TestChart(t *testing.T) {
 	tier.Long(t)
 	bin, k := program(t), newKube(t)
 	k.serve(t)
 	in(t, k.home, bin, "cluster", "init", "--offline", "--plan", "plan.yaml", "--out", "prod")
-	install := string(installInPage.Find(readFile(t, filepath.Join("..", "..", "..", "docs", "kubernetes.md"))))
+	install := string(installInPage.Find(readFile(t, filepath.Join("..", "..", "..", "docs", "operate", "kubernetes.md"))))
 	var installed []manifest
 	for _, region := range []string{"eu-west", "us-east", "ap-south"} {
 		notes := k.run(t, strings.NewReplacer("eu-west", region, "--namespace edgereel", "--namespace "+region).Replace(install))

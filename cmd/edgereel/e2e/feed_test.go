@@ -179,7 +179,7 @@ func (s *feedSinks) restore(target, key string) {
 func TestLong_ChangeFeedGuide(t *testing.T) {
 	tier.Long(t)
 	duckdb, h := servers.DuckDB(t), startHosts(t)
-	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(readFile(t, "../../../docs/change-feed.md")), -1)
+	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(readFile(t, "../../../docs/data/change-feed.md")), -1)
 	if len(blocks) != 3 {
 		t.Fatalf("the guide has %d blocks of commands, want 3", len(blocks))
 	}

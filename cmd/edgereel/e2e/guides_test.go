@@ -13,7 +13,7 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
-// TestGuideCommands types the commands of each guide in docs/guides one after
+// TestGuideCommands types the commands of each guide in docs/studio/tutorials one after
 // the other, in one shell that begins in an empty folder. A guide whose
 // compiler is missing is skipped with what the program said, except where all
 // compilers are promised to be there.
@@ -21,7 +21,7 @@ func TestGuideCommands(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
 	bin := program(t)
-	pages, err := filepath.Glob(filepath.Join("..", "..", "..", "docs", "guides", "*.md"))
+	pages, err := filepath.Glob(filepath.Join("..", "..", "..", "docs", "studio", "tutorials", "*.md"))
 	if err != nil || len(pages) != 4 {
 		t.Fatalf("guides %q, %v", pages, err)
 	}

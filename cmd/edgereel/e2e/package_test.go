@@ -78,7 +78,7 @@ func TestPackages(t *testing.T) {
 	if other := in(t, again, "deploy/release.sh", "1.0.0", "amd64"); other != sums {
 		t.Errorf("made twice:\n%s%s", sums, other)
 	}
-	page, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "operate.md"))
+	page, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "operate", "install.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,11 +86,11 @@ func TestPackages(t *testing.T) {
 	for _, match := range packageInPage.FindAllStringSubmatch(string(page), -1) {
 		named[match[1]] = true
 		if _, err := os.Stat(filepath.Join(dir, "dist", match[1])); err != nil {
-			t.Errorf("docs/operate.md names a file that no release has: %v", err)
+			t.Errorf("docs/operate/install.md names a file that no release has: %v", err)
 		}
 	}
 	if len(named) != 2 {
-		t.Errorf("docs/operate.md names %q, want an archive and a package", slices.Sorted(maps.Keys(named)))
+		t.Errorf("docs/operate/install.md names %q, want an archive and a package", slices.Sorted(maps.Keys(named)))
 	}
 	files := in(t, filepath.Join(dir, "dist"), "tar", "-tf", "edgereel-1.0.0-linux-amd64.tar.gz")
 	for _, name := range []string{"edgereel", "LICENSE", "NOTICES", "compose.yaml", "compose.backup.yaml", "image/Containerfile", "systemd/edgereel.service", "helm/edgereel/Chart.yaml"} {

@@ -42,9 +42,9 @@ func TestReadmeCommands(t *testing.T) {
 	t.Parallel()
 	bin := program(t)
 	root := filepath.Join("..", "..", "..")
-	guides, err := filepath.Glob(filepath.Join(root, "docs", "*.md"))
-	if err != nil {
-		t.Fatal(err)
+	guides, err := filepath.Glob(filepath.Join(root, "docs", "*", "*.md"))
+	if err != nil || len(guides) == 0 {
+		t.Fatalf("guides %q, %v", guides, err)
 	}
 	for _, path := range append([]string{filepath.Join(root, "README.md")}, guides...) {
 		content, err := os.ReadFile(path)
@@ -52,6 +52,9 @@ func TestReadmeCommands(t *testing.T) {
 			t.Fatal(err)
 		}
 		name := filepath.Base(path)
+		if name == "guide.md" {
+			name = filepath.Base(filepath.Dir(path)) + "-" + name
+		}
 		blocks, err := markedBlocks(content)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
@@ -65,7 +68,7 @@ func TestReadmeCommands(t *testing.T) {
 		}
 		t.Run(name, func(t *testing.T) {
 			// Other end-to-end tests cover the features of the remaining guides.
-			if !slices.Contains([]string{"README.md", "operator-guide.md", "backup.md", "signed-requests.md"}, name) {
+			if !slices.Contains([]string{"README.md", "casino-guide.md", "backup.md", "signed-requests.md"}, name) {
 				tier.Long(t)
 			}
 			if name == "reports.md" {

@@ -21,7 +21,7 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
-// releasedTables are the tables that docs/report-schema.md offers to other programs.
+// releasedTables are the tables that docs/reference/report-schema.md offers to other programs.
 var releasedTables = []string{
 	"rounds", "open_rounds", "steps", "transactions", "void_rounds", "void_steps", "void_transactions",
 	"daily_totals", "hourly_totals", "daily_returns", "daily_balances", "gaps", "time_zones",

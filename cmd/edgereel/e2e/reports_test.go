@@ -139,7 +139,7 @@ func TestLong_ReportsSurviveKills(t *testing.T) {
 	c.awaitRevenue(total)
 }
 
-// runReportGuide runs docs/reports.md, and checks that every tool shows the revenue of the
+// runReportGuide runs docs/data/reports.md, and checks that every tool shows the revenue of the
 // rounds that were played.
 func (r *reader) runReportGuide(blocks []block) {
 	tier.Long(r.t)

@@ -23,7 +23,7 @@ type rebalanced struct {
 	}
 }
 
-// A cluster that v0.2.0 founded goes through the commands of docs/scaling.md.
+// A cluster that v0.2.0 founded goes through the commands of docs/operate/members.md.
 func TestLong_ScalingCommands(t *testing.T) {
 	tier.Long(t)
 	h := startHostsOf(t, released.V020.Program(t), "raft: {snapshot_entries: 50, snapshot_check_ms: 500, trailing_entries: 50}\n")
@@ -41,7 +41,7 @@ func TestLong_ScalingCommands(t *testing.T) {
 	}
 	h.awaitVoters(founders...)
 
-	guide := string(readFile(t, filepath.Join("..", "..", "..", "docs", "scaling.md")))
+	guide := string(readFile(t, filepath.Join("..", "..", "..", "docs", "operate", "members.md")))
 	commands := regexp.MustCompile(`(?m)^edgereel cluster re.*`).FindAllString(guide, -1)
 	outputs := []string{"Nothing was changed", "Moves made: 3.", "is finished", "is finished", "without free slots", "ap-2, eu-2, us-2", "eu-2"}
 	if len(commands) != len(outputs) {

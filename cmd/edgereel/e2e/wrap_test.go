@@ -39,7 +39,7 @@ func (r *reader) startVault() *process {
 	return p
 }
 
-// TestWrappedKeys types docs/wrapped-keys.md, with all that befalls a key service in between.
+// TestWrappedKeys types docs/operate/wrapped-keys.md, with all that befalls a key service in between.
 func TestWrappedKeys(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
@@ -47,7 +47,7 @@ func TestWrappedKeys(t *testing.T) {
 	vault := r.startVault()
 	r.drawPorts()
 	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```")
-	page := blocks.FindAllStringSubmatch(string(readFile(t, "../../../docs/wrapped-keys.md")), -1)
+	page := blocks.FindAllStringSubmatch(string(readFile(t, "../../../docs/operate/wrapped-keys.md")), -1)
 	if len(page) != 2 {
 		t.Fatalf("the page has %d blocks, and this test runs 2", len(page))
 	}

@@ -15,7 +15,7 @@ voters:
   # Used as both request and limit. Checking a pushed game can use an additional 3 GiB.
   resources: {cpu: "2", memory: 8Gi}
   # An empty class selects the default StorageClass. ReadWriteOncePod needs a CSI driver. To
-  # change the size after installation, see docs/kubernetes.md.
+  # change the size after installation, see docs/operate/kubernetes.md.
   storage: {size: 100Gi, class: "", accessMode: ReadWriteOncePod}
   priorityClassName: ""
   nodeSelector: {}
@@ -45,12 +45,12 @@ service:
   # Additional annotations by node name: {eu-west-1: {KEY: VALUE}}.
   nodeAnnotations: {}
 
-# These apply if the plan gives the region's nodes a browser URL; see docs/launch.md.
+# These apply if the plan gives the region's nodes a browser URL; see docs/casino/launch.md.
 browser:
   # Additional annotations for the Service RELEASE-games, to which games_url must resolve.
   gamesAnnotations: {}
 
-# The target and the recipients come from the plan; see docs/backup-schedule.md.
+# The target and the recipients come from the plan; see docs/operate/backup-schedule.md.
 backup:
   # A Secret with the target's credentials_file and ca_file. Voters and the drill mount it at
   # /etc/edgereel-backup.
@@ -73,7 +73,7 @@ backup:
     tolerations: []
     env: []
 
-# See docs/analytics-deployment.md.
+# See docs/data/analytics.md.
 analytics:
   # A Secret with cluster.json, its CA, and the files that config names. It is mounted at
   # /etc/edgereel-analytics and starts the service in this release.

@@ -1,5 +1,5 @@
 // Package sqlstore copies the change feed into PostgreSQL or SQLite, and reads reports from
-// it. docs/report-schema.md describes the tables.
+// it. docs/reference/report-schema.md describes the tables.
 //
 // A batch is one transaction. It locks its shard's cursor, which excludes other instances,
 // and inserts its rows. It then locks the row of store_state and updates the totals, which

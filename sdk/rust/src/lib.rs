@@ -25,7 +25,7 @@
 //! ```
 //!
 //! Validate the input before drawing, because a refusal after a draw is an incident.
-//! Amounts are integers in the units of [`Input::stake_minor`]. The ABI is specified in docs/abi.md.
+//! Amounts are integers in the units of [`Input::stake_minor`]. The ABI is specified in docs/reference/abi.md.
 
 #![no_std]
 #![deny(missing_docs)]
@@ -43,7 +43,7 @@ pub const MAX_PRESENTATION: usize = 16384;
 
 /// One game module.
 pub trait Game {
-    /// The manifest, JSON; see docs/abi.md.
+    /// The manifest, JSON; see docs/reference/abi.md.
     const MANIFEST: &'static str;
 
     /// Evaluates one step. The result must depend only on the input and the draws.

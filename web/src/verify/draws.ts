@@ -1,4 +1,4 @@
-// An independent implementation of draw algorithm 1, as specified in docs/abi.md.
+// An independent implementation of draw algorithm 1, as specified in docs/reference/abi.md.
 
 import { chacha20 } from "@noble/ciphers/chacha.js";
 import { bytesToHex, concatBytes, numberToBytesBE } from "@noble/ciphers/utils.js";

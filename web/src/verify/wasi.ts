@@ -1,4 +1,4 @@
-// The deterministic WASI functions for modules that include a language runtime (docs/abi.md).
+// The deterministic WASI functions for modules that include a language runtime (docs/reference/abi.md).
 
 import { concatBytes, numberToBytesBE } from "@noble/ciphers/utils.js";
 import { field, sha256 } from "./draws";

@@ -98,7 +98,7 @@ func printDrill(out io.Writer, r *drill.Report, asJSON bool) error {
 	if r.OK {
 		fmt.Fprintf(table, "\nThe drill passed in %.1f s.\n", float64(r.DurationMS)/1000)
 	} else {
-		fmt.Fprintf(table, "\nThe drill FAILED: %s. See docs/backup.md.\n", r.Failure)
+		fmt.Fprintf(table, "\nThe drill FAILED: %s. See docs/operate/backup.md.\n", r.Failure)
 	}
 	if len(skipped) > 0 {
 		fmt.Fprintf(table, "Not checked: %s.\n", strings.Join(skipped, ", "))

@@ -64,7 +64,7 @@ func (b *backupVerify) print(out io.Writer, v *restore.Verification) error {
 	}
 	verdict := "The backup is intact."
 	if !v.OK {
-		verdict = fmt.Sprintf("The backup is NOT intact (defects: %d). See docs/backup.md.", v.Defects)
+		verdict = fmt.Sprintf("The backup is NOT intact (defects: %d). See docs/operate/backup.md.", v.Defects)
 	}
 	_, err := fmt.Fprintln(out, "\n"+verdict)
 	return err

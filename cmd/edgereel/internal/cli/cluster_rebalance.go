@@ -36,7 +36,7 @@ each region. With --yes, the cluster then moves one replica at a time while play
 play. To add voters first, use edgereel cluster invite --empty.
 
 The moves continue if this command or a node stops. Run the command again to follow
-them. See docs/scaling.md.
+them. See docs/operate/members.md.
 
 Exit codes: 0 planned, finished or stopped by --cancel, 1 rejected, canceled by
 someone else or timed out, 2 usage.

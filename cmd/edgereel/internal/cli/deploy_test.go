@@ -150,9 +150,9 @@ func TestDeploy_Compose(t *testing.T) {
 	if err := decoder.Decode(&file); err != nil {
 		t.Fatal(err)
 	}
-	page := planInPage.FindStringSubmatch(readPage(t, deployed, "..", "docs", "operate.md"))
+	page := planInPage.FindStringSubmatch(readPage(t, deployed, "..", "docs", "operate", "install.md"))
 	if page == nil {
-		t.Fatal("docs/operate.md has no plan")
+		t.Fatal("docs/operate/install.md has no plan")
 	}
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("plan.yaml", []byte(page[1]), 0o600); err != nil {

@@ -29,7 +29,7 @@ Each heading names a command or a format. The fields of a nested object are inde
 | 11 | ` + "`studio check`, `round verify`, `ledger verify`" + `: the check found no error, but is inconclusive. |
 | 12 | ` + "`round verify`, `studio replay`" + `: the round cannot be verified yet, because its seed is still sealed. |
 
-The effect is one of ` + "`not_applied`, `not_applied_retryable` and `unknown`" + `; the [operator guide](operator-guide.md#what-to-do-when-a-call-fails) explains how to handle each. If a command fails after it has changed the cluster or a node's files (for example, a deposit that cannot print its result), the effect is ` + "`unknown`" + `. A session that ` + "`play`" + ` opened but never played does not count as a change.
+The effect is one of ` + "`not_applied`, `not_applied_retryable` and `unknown`" + `; the [operator guide](casino/guide.md#what-to-do-when-a-call-fails) explains how to handle each. If a command fails after it has changed the cluster or a node's files (for example, a deposit that cannot print its result), the effect is ` + "`unknown`" + `. A session that ` + "`play`" + ` opened but never played does not count as a change.
 `
 )
 
@@ -100,7 +100,7 @@ func jsonOutputs() []jsonOutput {
 		{"ledger follow", "One line for each event, with or without `--json`.", cli, "followLine"},
 		{"analytics status", "The exit code is 10 when `ok` is false.", "internal/analytics", "Status"},
 		{"analytics replay", "", cli, "webhookReplayReport"},
-		{"report", "Each `edgereel report` command prints [its response](reports.md#the-reports) with all fields, and with integers as numbers. `transactions` and `round` print a line for each page. With `--final`, the exit code is 11 if the report is provisional or incomplete.", "", ""},
+		{"report", "Each `edgereel report` command prints [its response](data/reports.md#the-reports) with all fields, and with integers as numbers. `transactions` and `round` print a line for each page. With `--final`, the exit code is 11 if the report is provisional or incomplete.", "", ""},
 		{"ledger write-off", "", cli, "writeOffReport"},
 		{"ledger verify", "Without `--history`, the fields that depend on it are 0.", "chaos/verify", "Report"},
 		{"ledger round", "One round as recorded in the journal, for `studio replay`. The exit code is 10 when no journal has it.", "gamelogic/record", "Round"},
@@ -129,7 +129,7 @@ func jsonOutputs() []jsonOutput {
 		{"bench failover", "", bench, "FailoverReport"},
 		{"bench idle", "", bench, "IdleReport"},
 		{"bench wasm", "Times are CPU time.", bench, "Report"},
-		{"chaos-run", "`edgereel-chaos run`, `live` and `verify` with `--json` print `result.json` from the run's directory. [Each verdict has its `exit_code`](chaos-guide.md#kill-the-leader-five-times).", "chaos/experiment", "Result"},
+		{"chaos-run", "`edgereel-chaos run`, `live` and `verify` with `--json` print `result.json` from the run's directory. [Each verdict has its `exit_code`](operate/chaos.md#kill-the-leader-five-times).", "chaos/experiment", "Result"},
 		{"chaos-live", "`edgereel-chaos live SCENARIO --json` without `--confirm` prints the planned actions.", "chaos/experiment", "Rehearsal"},
 		{"chaos-suite", "`edgereel-chaos suite`, and `verify` on its directory, print `suite.json`.", "chaos/suite", "Result"},
 		{"chaos-sim", "`edgereel-chaos sim --json`: a line for each piece ([below](#chaos-sim-piece)), then this line with the totals.", "cmd/edgereel-chaos/internal/cli", "simTotal"},

@@ -26,7 +26,7 @@ type reloadReport struct {
 // Help is shown by --help.
 func (*nodeReload) Help() string {
 	return `Makes the node on this host reload its certificates and node.yaml, as SIGHUP does.
-The node applies either all changed settings or none. docs/node-yaml.md lists the
+The node applies either all changed settings or none. docs/reference/node-yaml.md lists the
 settings that can change without a restart.
 
 Exit codes: 0 applied, 1 rejected, 2 usage.

@@ -184,7 +184,7 @@ func TestStudio_SimulateJSON(t *testing.T) {
 func TestStudio_Guide(t *testing.T) {
 	tier.Long(t)
 	t.Chdir(filepath.Join("..", "..", "..", ".."))
-	page, err := os.ReadFile(filepath.Join("docs", "studio-guide.md"))
+	page, err := os.ReadFile(filepath.Join("docs", "studio", "guide.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

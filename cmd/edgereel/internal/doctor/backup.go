@@ -69,7 +69,7 @@ func reviewBackup(nodes []Node) *backupReview {
 			without = append(without, n.Name)
 		}
 	}
-	const configure = "set backup.target and backup.recipients on every voter, which needs v0.3.0 or later; see docs/backup.md"
+	const configure = "set backup.target and backup.recipients on every voter, which needs v0.3.0 or later; see docs/operate/backup.md"
 	if len(r.clocksMS) == 0 {
 		if len(without) > 0 {
 			r.notes = append(r.notes, finding.Warn("backup", "none is configured: if all voters' disks are lost, so is the ledger", configure))
@@ -144,7 +144,7 @@ func (r *backupReview) judgeDrill() {
 	}
 	switch {
 	case r.drill == nil:
-		r.notes = append(r.notes, finding.Warn(check, "none has run, so the backup is untested", "schedule it; see docs/backup-schedule.md"))
+		r.notes = append(r.notes, finding.Warn(check, "none has run, so the backup is untested", "schedule it; see docs/operate/backup-schedule.md"))
 	case !r.drill.GetPassed():
 		says := fmt.Sprintf("it failed %s ago with %q; %s", r.age(r.drill.GetFinishedMs()), r.drill.GetFailure(), passed)
 		r.problems = append(r.problems, finding.Fail(check, says, "read its report, fix the cause, run `edgereel backup now`, and repeat the drill"))

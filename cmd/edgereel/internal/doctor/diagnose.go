@@ -276,7 +276,7 @@ func (c *cluster) refusals() {
 	for _, code := range codes {
 		texts = append(texts, fmt.Sprintf("%s %.0f", code, sum[code]))
 	}
-	c.warn("refusals", fmt.Sprintf("calls rejected within %s: %s", interval, strings.Join(texts, ", ")), "docs/errors.md explains each code")
+	c.warn("refusals", fmt.Sprintf("calls rejected within %s: %s", interval, strings.Join(texts, ", ")), "docs/reference/errors.md explains each code")
 }
 
 // growing returns the names whose counters increased, largest increase first.

@@ -39,7 +39,7 @@ test on the prizes, and checks the use of fuel and draws. If a statistic is
 flagged, the number of rounds is doubled and the combined result decides.
 
 A long check prints an estimate of its duration first. Unless the budget runs
-out, the same flags give the same report. See docs/game-checks.md.
+out, the same flags give the same report. See docs/studio/game-checks.md.
 
 Exit codes: 0 passed, 10 failed, 11 needs review (no fault found, but not
 enough evidence to pass), 2 invalid arguments, 1 any other error.

@@ -40,7 +40,7 @@ type InspectReport struct {
 	MemoryPages   uint32              `json:"memory_pages"`
 	TableElements uint32              `json:"table_elements"`
 	Floats        int                 `json:"floats"`   // number of floating-point or vector types and instructions
-	Manifest      *gamelogic.Manifest `json:"manifest"` // as in docs/abi.md; null when it is refused
+	Manifest      *gamelogic.Manifest `json:"manifest"` // as in docs/reference/abi.md; null when it is refused
 }
 
 // Finding is one reason why a node would refuse to load a module.

@@ -30,7 +30,7 @@ test("money is exact in every locale and currency", () => {
 });
 
 test("no error code shows a node's message, and an unknown outcome never says that nothing was charged", () => {
-  const reference = readFileSync(new URL("../../../../docs/errors.md", import.meta.url), "utf8");
+  const reference = readFileSync(new URL("../../../../docs/reference/errors.md", import.meta.url), "utf8");
   const codes = [...reference.matchAll(/`(\w+)`/g)].map(([, code]) => code);
   for (const code of [...codes, "constructor"]) {
     const failure = { code, message: "SECRET", hint: "SECRET" };
