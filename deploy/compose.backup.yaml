@@ -1,4 +1,4 @@
-# Adds a directory target and the restore drill to compose.yaml; see docs/operate/backup-schedule.md.
+# Adds a directory target and the restore drill to compose.yaml; see docs/operate/backup.md#schedule-the-drill.
 # The plan's backup.target.url must be /var/backups/edgereel.
 x-node: &node
   volumes:

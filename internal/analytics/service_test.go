@@ -20,7 +20,7 @@ import (
 
 func guide(t *testing.T) string {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/data/change-feed.md")
+	text, err := os.ReadFile("../../docs/data/analytics.md")
 	check(t, err)
 	return string(text)
 }

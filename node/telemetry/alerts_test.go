@@ -25,7 +25,7 @@ const (
 	daysTest      = "../../deploy/prometheus/edgereel.rules.days.test.yaml"
 	scrapeFile    = "../../deploy/prometheus/prometheus.yaml"
 	dashboardFile = "../../deploy/grafana/edgereel.json"
-	manualPage    = "../../docs/operate/install.md"
+	manualPage    = "../../docs/operate/monitoring.md"
 )
 
 // rule is an alert, or a series that Prometheus computes.
@@ -117,7 +117,7 @@ func TestAlerts_KnowTheirMetrics(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	analyticsPage, err := os.ReadFile("../../docs/data/change-feed.md")
+	analyticsPage, err := os.ReadFile("../../docs/data/analytics.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,9 +31,7 @@ var shellBlock = regexp.MustCompile("(?s)```sh\n(.*?)```")
 // manualSection gives a section of docs/operate/install.md.
 func manualSection(t *testing.T, title string) string {
 	t.Helper()
-	_, section, _ := strings.Cut(string(readFile(t, filepath.Join("..", "..", "..", "docs", "operate", "install.md"))), "\n## "+title+"\n")
-	section, _, _ = strings.Cut(section, "\n## ")
-	return section
+	return guideSection(t, "operate/install.md", title)
 }
 
 // newSite releases the last commit, and makes a cluster of the manual's plan. addressOf may
@@ -227,7 +225,7 @@ func TestLong_Service(t *testing.T) {
 	}
 	s.await("edgereel ledger verify --history h.jsonl", journal)
 
-	guide := shellBlock.FindStringSubmatch(string(readFile(t, filepath.Join("..", "..", "..", "docs", "operate", "backup-schedule.md"))))[1]
+	guide := shellBlock.FindStringSubmatch(guideSection(t, "operate/backup.md", "Schedule the drill"))[1]
 	guide = regexp.MustCompile(`s3://\S+`).ReplaceAllString(strings.ReplaceAll(guide, "sudo ", ""), "/var/backups/edgereel")
 	s.await("edgereel backup now", journal)
 	s.sh(on(nodes[0], `trap "journalctl --unit edgereel-drill" EXIT; cp /admin/backup-key.txt .`+"\n"+guide+

@@ -41,37 +41,14 @@ func TestReadmeCommands(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
 	bin := program(t)
-	root := filepath.Join("..", "..", "..")
-	guides, err := filepath.Glob(filepath.Join(root, "docs", "*", "*.md"))
-	if err != nil || len(guides) == 0 {
-		t.Fatalf("guides %q, %v", guides, err)
-	}
-	for _, path := range append([]string{filepath.Join(root, "README.md")}, guides...) {
-		content, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		name := filepath.Base(path)
-		if name == "guide.md" {
-			name = filepath.Base(filepath.Dir(path)) + "-" + name
-		}
-		blocks, err := markedBlocks(content)
-		if err != nil {
-			t.Errorf("%s: %v", name, err)
-			continue
-		}
-		if len(blocks) == 0 {
-			if path == filepath.Join(root, "README.md") {
-				t.Errorf("README.md has no block to run: put <!-- run: dev --> or <!-- run --> above its ```sh blocks")
-			}
-			continue
-		}
+	for page, blocks := range guideBlocks(t) {
+		name := strings.ReplaceAll(page, "/", "-")
 		t.Run(name, func(t *testing.T) {
 			// Other end-to-end tests cover the features of the remaining guides.
-			if !slices.Contains([]string{"README.md", "casino-guide.md", "backup.md", "signed-requests.md"}, name) {
+			if !slices.Contains([]string{"README.md", "casino-guide.md", "operate-backup.md", "casino-signed-requests.md"}, name) {
 				tier.Long(t)
 			}
-			if name == "reports.md" {
+			if name == "data-reports.md" {
 				newReader(t, bin).runReportGuide(blocks)
 				return
 			}

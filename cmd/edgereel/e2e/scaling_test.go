@@ -41,7 +41,7 @@ func TestLong_ScalingCommands(t *testing.T) {
 	}
 	h.awaitVoters(founders...)
 
-	guide := string(readFile(t, filepath.Join("..", "..", "..", "docs", "operate", "members.md")))
+	_, guide, _ := strings.Cut(string(readFile(t, filepath.Join("..", "..", "..", "docs", "operate", "members.md"))), "\n## Add voters\n")
 	commands := regexp.MustCompile(`(?m)^edgereel cluster re.*`).FindAllString(guide, -1)
 	outputs := []string{"Nothing was changed", "Moves made: 3.", "is finished", "is finished", "without free slots", "ap-2, eu-2, us-2", "eu-2"}
 	if len(commands) != len(outputs) {

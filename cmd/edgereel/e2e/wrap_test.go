@@ -39,7 +39,8 @@ func (r *reader) startVault() *process {
 	return p
 }
 
-// TestWrappedKeys types docs/operate/wrapped-keys.md, with all that befalls a key service in between.
+// TestWrappedKeys types "Wrapped keys" of docs/operate/keys.md, with all that befalls a key service
+// in between.
 func TestWrappedKeys(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
@@ -47,7 +48,7 @@ func TestWrappedKeys(t *testing.T) {
 	vault := r.startVault()
 	r.drawPorts()
 	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```")
-	page := blocks.FindAllStringSubmatch(string(readFile(t, "../../../docs/operate/wrapped-keys.md")), -1)
+	page := blocks.FindAllStringSubmatch(guideSection(t, "operate/keys.md", "Wrapped keys"), -1)
 	if len(page) != 2 {
 		t.Fatalf("the page has %d blocks, and this test runs 2", len(page))
 	}

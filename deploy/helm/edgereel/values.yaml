@@ -50,7 +50,7 @@ browser:
   # Additional annotations for the Service RELEASE-games, to which games_url must resolve.
   gamesAnnotations: {}
 
-# The target and the recipients come from the plan; see docs/operate/backup-schedule.md.
+# The target and the recipients come from the plan; see docs/operate/backup.md#schedule-the-drill.
 backup:
   # A Secret with the target's credentials_file and ca_file. Voters and the drill mount it at
   # /etc/edgereel-backup.

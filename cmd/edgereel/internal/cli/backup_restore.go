@@ -161,7 +161,7 @@ func (b *backupRestore) printOutline(out io.Writer, o restore.Outline, plan prov
 	}
 	fmt.Fprintln(table)
 	if b.Segments == 0 && slices.ContainsFunc(o.Shards, func(s restore.ShardOutline) bool { return s.Segments > manySegments }) {
-		fmt.Fprintln(table, "The journal is long. To serve sooner, pass --segments 256 and add the rest later; see docs/operate/backup.md.")
+		fmt.Fprintln(table, "The journal is long. To serve sooner, pass --segments 256 and add the rest later; see docs/operate/disasters.md.")
 	}
 	if !o.SignerPinned {
 		fmt.Fprintln(table, "Compare the signer with your records, or pass it as --signer.")

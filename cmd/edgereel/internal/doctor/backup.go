@@ -144,7 +144,7 @@ func (r *backupReview) judgeDrill() {
 	}
 	switch {
 	case r.drill == nil:
-		r.notes = append(r.notes, finding.Warn(check, "none has run, so the backup is untested", "schedule it; see docs/operate/backup-schedule.md"))
+		r.notes = append(r.notes, finding.Warn(check, "none has run, so the backup is untested", "schedule it; see docs/operate/backup.md#schedule-the-drill"))
 	case !r.drill.GetPassed():
 		says := fmt.Sprintf("it failed %s ago with %q; %s", r.age(r.drill.GetFinishedMs()), r.drill.GetFailure(), passed)
 		r.problems = append(r.problems, finding.Fail(check, says, "read its report, fix the cause, run `edgereel backup now`, and repeat the drill"))
