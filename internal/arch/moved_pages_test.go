@@ -1,0 +1,106 @@
+package arch
+
+import (
+	"bytes"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// movedPages maps the former paths under docs that must keep resolving to the pages that
+// replace them. Released help texts, errors, deployment files and generated files name these
+// paths, without anchors, and other sites may link to ARCHITECTURE.md and PROTOCOL.md.
+var movedPages = map[string]string{
+	"ARCHITECTURE.md":         "design/ARCHITECTURE.md",
+	"PROTOCOL.md":             "design/PROTOCOL.md",
+	"abi.md":                  "reference/abi.md",
+	"analytics-deployment.md": "data/analytics.md",
+	"backup-schedule.md":      "operate/backup.md",
+	"backup.md":               "operate/backup.md",
+	"brands.md":               "casino/brands.md",
+	"change-feed.md":          "data/change-feed.md",
+	"errors.md":               "reference/errors.md",
+	"free-rounds.md":          "casino/free-rounds.md",
+	"game-checks.md":          "studio/game-checks.md",
+	"kubernetes.md":           "operate/kubernetes.md",
+	"launch.md":               "casino/launch.md",
+	"node-yaml.md":            "reference/node-yaml.md",
+	"operate.md":              "operate/install.md",
+	"report-schema.md":        "reference/report-schema.md",
+	"scaling.md":              "operate/members.md",
+	"signed-requests.md":      "casino/signed-requests.md",
+	"staff.md":                "casino/staff.md",
+	"studio-guide.md":         "studio/guide.md",
+	"wrapped-keys.md":         "operate/keys.md",
+}
+
+// topPages are the only real pages outside the readers' directories. Released help texts name
+// cli-json.md.
+var topPages = []string{"README.md", "cli-json.md"}
+
+var pageNamed = regexp.MustCompile(`\bdocs/([\w/-]+\.md)(?:#([\w-]+))?`)
+
+func TestPages_ReleasedPathsResolve(t *testing.T) {
+	files := committedFiles(t)
+	for former, current := range movedPages {
+		pointer := string(files["docs/"+former])
+		if !strings.Contains(pointer, "This page has moved to ["+current+"]("+current) || strings.Count(pointer, "\n") > 3 {
+			t.Errorf("docs/%s must hold only a title and a pointer to %s", former, current)
+		}
+	}
+	for _, page := range topPages {
+		if files["docs/"+page] == nil {
+			t.Errorf("docs/%s is missing", page)
+		}
+	}
+	for name := range files {
+		if dir, page := path.Split(name); dir == "docs/" && movedPages[page] == "" && !slices.Contains(topPages, page) {
+			t.Errorf("%s belongs in the directory of its reader", name)
+		}
+	}
+}
+
+// Source files and pages must name the current page, not a pointer to it.
+func TestPages_NamedPathsAreCurrent(t *testing.T) {
+	files := committedFiles(t)
+	named := 0
+	for name, content := range files {
+		if keepsFormerPaths(name) || bytes.IndexByte(content, 0) >= 0 {
+			continue
+		}
+		for _, found := range pageNamed.FindAllStringSubmatch(string(content), -1) {
+			named++
+			page, anchor := files["docs/"+found[1]], found[2]
+			switch {
+			case movedPages[found[1]] != "":
+				t.Errorf("%s names %s, which has moved to docs/%s", name, found[0], movedPages[found[1]])
+			case page == nil:
+				t.Errorf("%s names %s, which does not exist", name, found[0])
+			case anchor != "" && !slices.Contains(anchors(string(page)), anchor):
+				t.Errorf("%s names %s, and the page has no such heading", name, found[0])
+			}
+		}
+		if path.Ext(name) != ".md" {
+			continue
+		}
+		for _, found := range pageLink.FindAllStringSubmatch(string(content), -1) {
+			file, _, _ := strings.Cut(found[1], "#")
+			if dir, page := path.Split(path.Join(path.Dir(name), file)); dir == "docs/" && movedPages[page] != "" {
+				t.Errorf("%s links to %s, which has moved to docs/%s", name, found[1], movedPages[page])
+			}
+		}
+	}
+	if named == 0 {
+		t.Error("no file names a page")
+	}
+}
+
+// keepsFormerPaths reports whether a file is a recording of a release, a released SQL
+// migration, which must never change, or a test that makes up pages.
+func keepsFormerPaths(name string) bool {
+	return strings.Contains(name, "/testdata/released/") || slices.Contains([]string{
+		"internal/analytics/sqlstore/migrations/001_initial.sql", "internal/arch/pages_test.go", "internal/arch/tidy_test.go",
+	}, name)
+}
