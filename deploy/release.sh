@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Builds a release from HEAD: an archive with a static binary and a Debian package for each
-# architecture, and SHA256SUMS. The output is reproducible for the same commit, version and
-# Go toolchain. Needs Go, git, GNU tar and dpkg-deb.
+# Builds a release from HEAD: an archive and a Debian package for each architecture, with a
+# static binary and the docs, and SHA256SUMS. The output is reproducible for the same commit,
+# version and Go toolchain. Needs Go, git, GNU tar and dpkg-deb.
 #
 #   deploy/release.sh 1.2.0                 into dist/
 #   deploy/release.sh 1.2.0 amd64           this architecture only
@@ -49,6 +49,11 @@ notices() {
 	done
 }
 
+# install_docs DIR installs the pages that help texts and errors name, under the same paths.
+install_docs() {
+	(cd "$work/source" && find docs games/README.md -type f -exec install -D -m 644 {} "$1/{}" \;)
+}
+
 # archive DIR FILE writes a tarball with a fixed file order, timestamps and owners.
 archive() {
 	tar -C "$(dirname "$1")" --format=ustar --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner \
@@ -57,11 +62,13 @@ archive() {
 
 # package DIR ARCHITECTURE FILE builds a Debian package from an archive's files.
 package() {
-	local root="$work/debian-$2" script
+	local root="$work/debian-$2" script size
 	install -D -m 755 "$1/edgereel" "$root/usr/bin/edgereel"
 	install -D -m 644 -t "$root/usr/lib/systemd/system" "$1"/systemd/*
 	install -D -m 644 "$1/LICENSE" "$root/usr/share/doc/edgereel/copyright"
 	install -m 644 "$1/NOTICES" "$root/usr/share/doc/edgereel/"
+	install_docs "$root/usr/share/doc/edgereel"
+	size=$(find "$root" -type f -exec cat {} + | wc -c) # du would depend on the file system
 	mkdir "$root/DEBIAN"
 	for script in postinst prerm postrm; do
 		install -m 755 "$work/source/deploy/debian/$script" "$root/DEBIAN/$script"
@@ -71,14 +78,15 @@ package() {
 		Version: ${version/-/\~}
 		Architecture: $2
 		Maintainer: The Edgereel authors <edgereel@users.noreply.github.com>
-		Installed-Size: $(($(stat -c %s "$root/usr/bin/edgereel") / 1024 + 32))
+		Installed-Size: $((size / 1024 + 32))
 		Depends: passwd
 		Section: net
 		Priority: optional
 		Homepage: https://github.com/edgereel/edgereel
 		Description: backend for slot games that survives the loss of a region
 		 Contains the edgereel service, which runs one cluster node, and the
-		 command-line tool for operators, studios and auditors.
+		 command-line tool for operators, studios and auditors. The manual is in
+		 /usr/share/doc/edgereel/docs.
 	CONTROL
 	dpkg-deb --root-owner-group -Zgzip --build "$root" "$3" >/dev/null
 }
@@ -95,6 +103,7 @@ for architecture; do
 	install -m 644 "$work"/source/deploy/systemd/* "$folder/systemd/"
 	install -m 644 "$work/source/deploy/image/Containerfile" "$folder/image/"
 	(cd "$work/source/deploy" && find helm/edgereel -type f -exec install -D -m 644 {} "$folder/{}" \;)
+	install_docs "$folder"
 	archive "$folder" "dist/$name.tar.gz"
 	package "$folder" "$architecture" "dist/edgereel_${version}_$architecture.deb"
 	made+=("$name.tar.gz" "edgereel_${version}_$architecture.deb")

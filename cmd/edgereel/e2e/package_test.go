@@ -16,10 +16,10 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
-// packing is a repository with our deploy folder and a program that is built at once.
+// packing is a repository with our deploy folder, our docs and a program that is built at once.
 func packing(t *testing.T) (dir string) {
 	t.Helper()
-	for _, name := range []string{"bash", "git", "tar", "dpkg-deb", "sha256sum"} {
+	for _, name := range []string{"bash", "git", "tar", "diff", "dpkg-deb", "sha256sum"} {
 		if _, err := exec.LookPath(name); err != nil {
 			t.Skipf("there is no %s", name)
 		}
@@ -29,8 +29,10 @@ func packing(t *testing.T) (dir string) {
 	}
 	dir = t.TempDir()
 	root := filepath.Join("..", "..", "..")
-	if err := os.CopyFS(filepath.Join(dir, "deploy"), os.DirFS(filepath.Join(root, "deploy"))); err != nil {
-		t.Fatal(err)
+	for _, name := range []string{"deploy", "docs"} {
+		if err := os.CopyFS(filepath.Join(dir, name), os.DirFS(filepath.Join(root, name))); err != nil {
+			t.Fatal(err)
+		}
 	}
 	licence, err := os.ReadFile(filepath.Join(root, "LICENSE"))
 	if err != nil {
@@ -38,7 +40,7 @@ func packing(t *testing.T) (dir string) {
 	}
 	for name, text := range map[string]string{
 		"LICENSE": string(licence), ".gitignore": "/dist/\n", "go.mod": "module github.com/edgereel/edgereel\n\ngo 1.26\n",
-		"cmd/edgereel/main.go": "package main\n\nfunc main() {}\n",
+		"cmd/edgereel/main.go": "package main\n\nfunc main() {}\n", "games/README.md": "# Games\n",
 	} {
 		path := filepath.Join(dir, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
@@ -108,6 +110,13 @@ func TestPackages(t *testing.T) {
 	} {
 		if _, err := os.Stat(filepath.Join(unpacked, name)); err != nil {
 			t.Errorf("the package: %v", err)
+		}
+	}
+	// Help texts name pages by their paths in the repository.
+	in(t, unpacked, "tar", "-xf", filepath.Join(dir, "dist", "edgereel-1.0.0-linux-amd64.tar.gz"))
+	for _, installed := range []string{"usr/share/doc/edgereel", "edgereel-1.0.0-linux-amd64"} {
+		for _, name := range []string{"docs", "games/README.md"} {
+			in(t, dir, "diff", "-r", name, filepath.Join(unpacked, installed, name))
 		}
 	}
 	for _, script := range []string{"postinst", "prerm", "postrm"} {
