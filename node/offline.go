@@ -76,7 +76,7 @@ var ErrRecoveryInterrupted = rebuild.ErrInterrupted
 
 // RemainsFrom returns the replica of each group that RecoverFrom would use.
 func RemainsFrom(cfg config.Config, opts RecoverOptions) ([]GroupRemains, error) {
-	groups, err := repair.Remains(cfg, repair.RecoverOptions(opts))
+	groups, err := rebuild.Remains(cfg, rebuild.RecoverOptions(opts))
 	return publicRemains(groups), err
 }
 
@@ -93,7 +93,7 @@ func Recover(cfg config.Config, cluster string, segmentRecords uint32) (taken []
 // The old data is kept inside the node's data directory. An interrupted call can be
 // repeated.
 func RecoverFrom(ctx context.Context, cfg config.Config, cluster string, opts RecoverOptions) (Recovery, error) {
-	r, err := repair.Recover(ctx, cfg, cluster, repair.RecoverOptions(opts), os.Rename)
+	r, err := rebuild.Recover(ctx, cfg, cluster, rebuild.RecoverOptions(opts), os.Rename)
 	return Recovery{Groups: publicRemains(r.Groups), Kept: r.Kept, Missing: r.Missing}, err
 }
 
@@ -105,7 +105,7 @@ func KeepCopy(cfg config.Config, shard uint32, outvoted bool) (consensus.Differe
 	return repair.KeepCopy(cfg, shard, outvoted)
 }
 
-func publicRemains(groups []repair.GroupRemains) (all []GroupRemains) {
+func publicRemains(groups []rebuild.GroupRemains) (all []GroupRemains) {
 	for _, g := range groups {
 		all = append(all, GroupRemains(g))
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/internal/recovery/repair"
+	"github.com/edgereel/edgereel/node/internal/recovery/rebuild"
 	"github.com/edgereel/edgereel/storage"
 )
 
@@ -171,7 +171,7 @@ func TestRecover_Interrupted(t *testing.T) {
 	crash, crashes := errors.New("crash"), 0
 	for ; ; crashes++ {
 		allowed := min(crashes, 1)
-		r, err := repair.Recover(t.Context(), l.cfg, "test-2", repair.RecoverOptions{}, func(from, to string) error {
+		r, err := rebuild.Recover(t.Context(), l.cfg, "test-2", rebuild.RecoverOptions{}, func(from, to string) error {
 			if allowed--; allowed < 0 {
 				return crash
 			}

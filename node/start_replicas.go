@@ -11,6 +11,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/node/internal/cluster/rebalance"
 	"github.com/edgereel/edgereel/node/internal/games/demo"
+	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
 	"github.com/edgereel/edgereel/node/internal/recovery/repair"
 	"github.com/edgereel/edgereel/storage"
 )
@@ -69,7 +70,7 @@ func (h *replicaHost) open(shard placement.Shard) error {
 		Shard: shard.ID, Voters: shard.Voters, Join: !shard.Votes(h.cfg.Node) || shard.Joins(h.cfg.Node),
 		Founded: !shard.Creating && (shard.Added() || h.placement.Now().Recorded()),
 		Journal: storage.JournalConfig{
-			SegmentRecords: h.opts.SegmentRecords, Archive: repair.ArchiveDir(h.cfg.Storage.Archive.Folder, shard.ID), ArchiveStore: h.archive.Shard(shard.ID),
+			SegmentRecords: h.opts.SegmentRecords, Archive: datadir.ArchiveDir(h.cfg.Storage.Archive.Folder, shard.ID), ArchiveStore: h.archive.Shard(shard.ID),
 			Room:      h.disk.AllowSegment,
 			OnDamage:  func(storage.SegmentRef) { h.tel.Metrics.SegmentDamaged() },
 			WriteOffs: func() []storage.WriteOff { return h.writeOffs(shard.ID) },

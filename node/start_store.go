@@ -10,6 +10,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
+	"github.com/edgereel/edgereel/node/internal/recovery/rebuild"
 	"github.com/edgereel/edgereel/node/internal/recovery/repair"
 	"github.com/edgereel/edgereel/node/telemetry"
 	"github.com/edgereel/edgereel/storage"
@@ -37,7 +38,7 @@ func (n *Node) startStore() error {
 	if n.incarnation, err = replica.ReadIncarnation(n.store, n.opts.Rand); err != nil {
 		return err
 	}
-	n.recovered, err = repair.ReadRecovered(n.store)
+	n.recovered, err = rebuild.ReadRecovered(n.store)
 	return err
 }
 

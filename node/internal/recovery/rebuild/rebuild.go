@@ -2,7 +2,8 @@
 // new cluster, in which the node is the only voter (PROTOCOL 22). Each Raft group can come
 // from a different [Source].
 //
-// The caller holds [Lock] throughout. [Prepare] builds the new content in a subdirectory
+// [Recover] chooses the sources among the survivors of a permanent loss of the quorum, and
+// holds [Lock] throughout. [Prepare] builds the new content in a subdirectory
 // and starts each group there. Its last step, which is the commit point, stores a plan.
 // [Finish] executes that plan by renaming files, and can be repeated after a crash. A node
 // does not start while the plan exists.

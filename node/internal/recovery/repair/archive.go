@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"path/filepath"
 	"time"
 
 	"github.com/edgereel/edgereel/internal/util/wait"
@@ -15,17 +14,6 @@ import (
 
 // archiveEvery is how often the archiver checks for old segments.
 const archiveEvery = time.Minute
-
-// ArchiveDir returns a shard's directory in the archive, or "" if there is no archive.
-// The path omits the cluster ID, because disaster recovery changes that ID and the new
-// cluster must still read the old segments. The segments of the old and the new
-// cluster are distinguished by their digests.
-func ArchiveDir(dir string, shard uint32) string {
-	if dir != "" {
-		return filepath.Join(dir, fmt.Sprintf("%08x", shard))
-	}
-	return ""
-}
 
 // Archiver moves a journal segment to the archive once its last operation is older
 // than After.

@@ -7,6 +7,4 @@
 //   - [OpenStore] replaces a corrupt Raft log or node.db.
 //   - [Disk] rejects new work before the disk is full, and [Archiver] moves old
 //     journal segments off it.
-//   - [Recover] creates a new cluster from the survivors after the quorum is permanently
-//     lost.
 package repair

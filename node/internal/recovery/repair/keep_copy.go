@@ -7,6 +7,7 @@ import (
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/internal/recovery/rebuild"
 	"github.com/edgereel/edgereel/storage"
 )
 
@@ -15,7 +16,7 @@ import (
 // it. It fails if a majority of the voters disagreed with the replica, unless the
 // outvoted argument overrides that check.
 func KeepCopy(cfg config.Config, shard uint32, outvoted bool) (consensus.Difference, error) {
-	store, err := openExisting(cfg)
+	store, err := rebuild.OpenExisting(cfg)
 	if err != nil {
 		return consensus.Difference{}, err
 	}

@@ -1,4 +1,4 @@
-package repair
+package rebuild
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 	"github.com/edgereel/edgereel/internal/backup/archive"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/internal/recovery/rebuild"
+	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
 	"github.com/edgereel/edgereel/storage"
 )
 
@@ -71,20 +71,20 @@ type Recovery struct {
 // is [os.Rename] except in tests.
 func Recover(ctx context.Context, cfg config.Config, cluster string, opts RecoverOptions, rename func(from, to string) error) (Recovery, error) {
 	var result Recovery
-	unlock, err := rebuild.Lock(cfg.Data, true)
+	unlock, err := Lock(cfg.Data, true)
 	if err != nil {
 		return result, err
 	}
 	defer unlock()
-	if err = rebuild.CheckFinished(cfg.Data); err == nil {
+	if err = CheckFinished(cfg.Data); err == nil {
 		err = prepare(ctx, cfg, cluster, opts)
 	}
 	// If the recovery plan is on disk, execute it despite an error. For example,
 	// prepare may have stored the plan and then failed to close the old stores.
-	if err != nil && !errors.Is(rebuild.CheckFinished(cfg.Data), rebuild.ErrInterrupted) {
+	if err != nil && !errors.Is(CheckFinished(cfg.Data), ErrInterrupted) {
 		return result, err
 	}
-	result.Kept, err = rebuild.Finish(cfg.Data, cluster, &result, rename)
+	result.Kept, err = Finish(cfg.Data, cluster, &result, rename)
 	return result, err
 }
 
@@ -119,7 +119,7 @@ func prepare(ctx context.Context, cfg config.Config, cluster string, opts Recove
 		if err != nil {
 			return err
 		}
-		return rebuild.Prepare(ctx, rebuild.Config{
+		return Prepare(ctx, Config{
 			Node: cfg, Cluster: cluster, Sources: sources, Placement: recorded, OtherDirs: opts.From,
 			// Earlier Edgereel versions recovered from a single node even if modules
 			// or keys were missing, and that must keep working.
@@ -137,7 +137,7 @@ func prepare(ctx context.Context, cfg config.Config, cluster string, opts Recove
 	})
 }
 
-func sourcesOf(cfg config.Config, archived *archive.Archive, own, best []candidate) (sources []rebuild.Source, taken []GroupRemains, err error) {
+func sourcesOf(cfg config.Config, archived *archive.Archive, own, best []candidate) (sources []Source, taken []GroupRemains, err error) {
 	for i, r := range best {
 		if r.Outvoted {
 			return nil, nil, fmt.Errorf("this node's replica of shard %d has diverged from the majority: recover another node. If no other node is left, run `edgereel cluster keep-copy --config FILE --shard %[1]d --outvoted` first", r.Shard)
@@ -148,10 +148,10 @@ func sourcesOf(cfg config.Config, archived *archive.Archive, own, best []candida
 		if r.LastIndex == 0 {
 			continue
 		}
-		source := rebuild.Source{
+		source := Source{
 			Group: r.group(), Name: groupName(r.group()) + " from " + r.Node, Log: r.store.Group(r.storeID()),
 			SnapshotDir: r.store.SnapshotDir(r.storeID()), JournalDir: r.store.JournalDir(r.storeID()), OtherJournalDirs: r.otherJournals,
-			Archive: ArchiveDir(cfg.Storage.Archive.Folder, r.Shard), ArchiveStore: archived.Shard(r.Shard),
+			Archive: datadir.ArchiveDir(cfg.Storage.Archive.Folder, r.Shard), ArchiveStore: archived.Shard(r.Shard),
 		}
 		if r.store != own[i].store {
 			source.LocalJournalDir = own[i].store.JournalDir(own[i].storeID())

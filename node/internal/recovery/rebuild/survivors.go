@@ -1,4 +1,4 @@
-package repair
+package rebuild
 
 import (
 	"cmp"
@@ -114,11 +114,11 @@ func openSurvivor(cfg config.Config, dir string) (*storage.Store, error) {
 		return nil, err
 	}
 	cfg.Data = dir
-	store, err := openExisting(cfg)
+	store, err := OpenExisting(cfg)
 	var foreign interface{ Owner() string }
 	if errors.As(err, &foreign) {
 		cfg.Node = foreign.Owner()
-		return openExisting(cfg)
+		return OpenExisting(cfg)
 	}
 	return store, err
 }

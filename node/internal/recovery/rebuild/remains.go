@@ -1,4 +1,4 @@
-package repair
+package rebuild
 
 import (
 	"cmp"
@@ -14,7 +14,6 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/internal/recovery/rebuild"
 	"github.com/edgereel/edgereel/storage"
 )
 
@@ -44,7 +43,7 @@ type GroupRemains struct {
 // Remains describes, for each Raft group, the surviving replica that Recover would
 // choose.
 func Remains(cfg config.Config, opts RecoverOptions) (remains []GroupRemains, err error) {
-	store, err := openExisting(cfg)
+	store, err := OpenExisting(cfg)
 	if err != nil {
 		return nil, err
 	}
@@ -59,8 +58,9 @@ func Remains(cfg config.Config, opts RecoverOptions) (remains []GroupRemains, er
 // mistyped path would create an empty store.
 var errNoDataDir = errors.New("no such data directory")
 
-func openExisting(cfg config.Config) (*storage.Store, error) {
-	unlock, err := rebuild.Lock(cfg.Data, false)
+// OpenExisting opens the store in a stopped node's data directory.
+func OpenExisting(cfg config.Config) (*storage.Store, error) {
+	unlock, err := Lock(cfg.Data, false)
 	if err != nil {
 		return nil, err
 	}
@@ -68,13 +68,13 @@ func openExisting(cfg config.Config) (*storage.Store, error) {
 	return openLocked(cfg)
 }
 
-// openLocked is like openExisting, but the caller must already hold the directory's
+// openLocked is like OpenExisting, but the caller must already hold the directory's
 // lock.
 func openLocked(cfg config.Config) (*storage.Store, error) {
 	if info, err := os.Stat(cfg.Data); err != nil || !info.IsDir() {
 		return nil, fmt.Errorf("open data directory %s: %w", cfg.Data, errNoDataDir)
 	}
-	if err := rebuild.CheckFinished(cfg.Data); err != nil {
+	if err := CheckFinished(cfg.Data); err != nil {
 		return nil, err
 	}
 	kind, err := logKind(cfg)
