@@ -187,10 +187,10 @@ func (b BlockRecord) selfExcludedError() error {
 	return refuse(CodeSelfExcluded, "self-exclusion %q can be lifted by its id from %s", b.ID, formatTime(b.UntilMS))
 }
 
-// replacedBy returns a newer list, plus this list's longest self-exclusion if the newer
+// ReplacedBy returns a newer list, plus this list's longest self-exclusion if the newer
 // one does not cover its term. That happens if the shard that numbers the player's blocks
 // lost it in a disaster. That shard cannot lift it either, so it ends with its term.
-func (list BlockRecords) replacedBy(newer BlockRecords) BlockRecords {
+func (list BlockRecords) ReplacedBy(newer BlockRecords) BlockRecords {
 	newer = slices.Clone(newer)
 	own := list.selfExclusions()
 	if len(own) == 0 {

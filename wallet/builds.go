@@ -46,6 +46,24 @@ func (s *Shard) BuildsOf(name string) (GameBuilds, bool) {
 	return s.buildsOf(g), true
 }
 
+// ReleaseOf returns a copy of a game's release, and reports whether the game is halted. It
+// returns the zero value for an unknown game.
+func (s *Shard) ReleaseOf(name string) (_ Release, halted bool) {
+	g := s.games[name]
+	if g == nil {
+		return Release{}, false
+	}
+	r := g.release
+	r.Live, r.StakeLimits = r.Live.clone(), slices.Clone(r.StakeLimits)
+	if r.Canary != nil {
+		r.Canary = new(r.Canary.clone())
+	}
+	return r, g.halted
+}
+
+// Quarantined returns the sorted digests of the modules that incidents have disabled.
+func (s *Shard) Quarantined() []Hash { return slices.SortedFunc(maps.Keys(s.quarantined), compareHash) }
+
 func (s *Shard) buildsOf(g *game) GameBuilds {
 	r := &g.release
 	v := GameBuilds{

@@ -199,7 +199,7 @@ func (b *block) late(o *Block) bool {
 	if b == nil || o.Number == 0 {
 		return false
 	}
-	return o.Number < b.number || o.Number == b.number && o.Copy != nil && b.legacy == 0 && slices.Equal(b.records, b.records.replacedBy(*o.Copy))
+	return o.Number < b.number || o.Number == b.number && o.Copy != nil && b.legacy == 0 && slices.Equal(b.records, b.records.ReplacedBy(*o.Copy))
 }
 
 // all returns a copy of the records, with the legacy block as the last one.
@@ -282,7 +282,7 @@ func (b *block) carryOut(o *Block, nowMS int64) (err error) {
 	var next BlockRecords
 	switch {
 	case o.Copy != nil:
-		next = b.records.replacedBy(*o.Copy)
+		next = b.records.ReplacedBy(*o.Copy)
 	case o.Change == nil:
 		if b.legacy = o.Blocked; o.Blocked != 0 {
 			b.tokens++

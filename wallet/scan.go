@@ -2,8 +2,10 @@ package wallet
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 )
 
@@ -58,15 +60,27 @@ func (s *Shard) PlayerBlock(lookup Hash) (BlockState, error) {
 
 // PlayerBlocks returns the block states in the player directory, by Block.Lookup.
 func (s *Shard) PlayerBlocks() (map[Hash]BlockState, error) {
-	all := map[Hash]BlockState{}
-	return all, s.scanDirectory(func(c *Claim) error {
-		if !c.Wallet.IsZero() {
+	return s.PlayerBlocksAfter(Hash{}, math.MaxInt)
+}
+
+// PlayerBlocksAfter is like PlayerBlocks, for the first limit digests that are greater than after.
+func (s *Shard) PlayerBlocksAfter(after Hash, limit int) (map[Hash]BlockState, error) {
+	all, full := map[Hash]BlockState{}, errors.New("the page is full")
+	err := s.scanDirectory(func(c *Claim) error {
+		if !c.Wallet.IsZero() || compareHash(c.Lookup, after) <= 0 {
 			return nil
+		}
+		if len(all) >= limit {
+			return full
 		}
 		b, err := s.personBlock(c.Lookup)
 		all[c.Lookup] = b.state()
 		return err
 	})
+	if errors.Is(err, full) {
+		return all, nil
+	}
+	return all, err
 }
 
 // ScanClaims calls visit for each claim in the player directory, ordered by Lookup.
