@@ -1,0 +1,98 @@
+package shardsettings
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// Missing returns the operations that give a shard the wanted settings, in the order in which
+// they must be applied. It only reads the shard. No operation replaces a setting with an older
+// one, resumes a game or lifts a quarantine.
+//
+// The operations carry meta, unless a wanted profile or release has a Meta of its own. If there
+// are blocks, meta needs an actor and a reason.
+func Missing(sh *wallet.Shard, want Settings, meta wallet.Meta) ([]wallet.Op, error) {
+	var ops []wallet.Op
+	if want.Version > sh.Head().Version {
+		ops = append(ops, &wallet.Activate{Meta: meta, Version: want.Version})
+	}
+	if want.RequiresTokens && !sh.RequiresTokens() {
+		ops = append(ops, &wallet.RequireTokens{Meta: meta})
+	}
+	for _, name := range slices.Sorted(maps.Keys(want.Operators)) {
+		if profile := *want.Operators[name]; lacksProfile(sh, &profile) {
+			profile.Meta = cmp.Or(profile.Meta, meta)
+			ops = append(ops, &profile)
+		}
+	}
+	ops = append(ops, missingGames(sh, want, meta)...)
+	blocks, err := missingBlocks(sh, want, meta)
+	return append(ops, blocks...), err
+}
+
+func lacksProfile(sh *wallet.Shard, want *wallet.Operator) bool {
+	have, _ := sh.OperatorProfile(want.Operator)
+	have.Meta = want.Meta
+	return want.Revision() > have.Revision() || have.Revision() == 0 && !equal(&have, want)
+}
+
+// missingGames leaves out a running game that the registry does not manage, because every
+// leader adds the built-in games itself.
+func missingGames(sh *wallet.Shard, want Settings, meta wallet.Meta) (ops []wallet.Op) {
+	if len(want.Games) == 0 {
+		return nil
+	}
+	held := gamesOf(sh)
+	// Only an incident can quarantine a module, so a halt takes the place of a missing quarantine.
+	own := sh.Quarantined()
+	barred := func(b *wallet.Build) bool {
+		return b != nil && slices.Contains(want.Quarantined, b.Digest) && !slices.Contains(own, b.Digest)
+	}
+	for _, name := range slices.Sorted(maps.Keys(want.Games)) {
+		game := want.Games[name]
+		have, known := held[name]
+		if lacksRelease(have.Release, game.Release) {
+			game.Release.Meta = cmp.Or(game.Release.Meta, meta)
+			ops = append(ops, &game.Release)
+		} else if known {
+			game.Release, game.Entry = have.Release, have.Entry
+		}
+		stopped := game.Halted || barred(&game.Release.Live) || barred(game.Release.Canary)
+		if stopped && !have.Halted && !game.Entry.Digest.IsZero() {
+			game.Entry.Meta, game.Entry.Enabled = meta, false
+			ops = append(ops, &game.Entry)
+		}
+	}
+	return ops
+}
+
+// lacksRelease reports whether the ledger would accept want in place of have. At the same
+// registry sequence, it accepts only other stake limits and newer fuel meters.
+func lacksRelease(have, want wallet.Release) bool {
+	if want.RegistrySeq != have.RegistrySeq || want.RegistrySeq == 0 {
+		return want.RegistrySeq > have.RegistrySeq
+	}
+	have.Meta = want.Meta
+	if equal(&have, &want) {
+		return false
+	}
+	have.MinStakeMinor, have.MaxStakeMinor, have.StakeLimits = want.MinStakeMinor, want.MaxStakeMinor, want.StakeLimits
+	have.Live = raiseMeter(have.Live, want.Live)
+	if have.Canary != nil && want.Canary != nil {
+		have.Canary = new(raiseMeter(*have.Canary, *want.Canary))
+	}
+	return equal(&have, &want)
+}
+
+func raiseMeter(b, to wallet.Build) wallet.Build {
+	if to.MeterVersion > b.MeterVersion {
+		b.MeterVersion, b.FuelPerStep = to.MeterVersion, to.FuelPerStep
+	}
+	return b
+}
+
+func equal(a, b wallet.Op) bool { return bytes.Equal(wallet.EncodeOp(a), wallet.EncodeOp(b)) }
