@@ -1,10 +1,12 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 
+	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -31,9 +33,12 @@ func (b *newestBlocks) add(s *wallet.Shard, journal *storage.Journal, cluster st
 	b.epoch, b.version = max(b.epoch, s.Head().Epoch), max(b.version, s.Head().Version)
 	players, err := s.PlayerBlocks()
 	for player, state := range players {
-		if known := b.players[player]; known == nil || state.Number > known.Number {
-			b.players[player] = &block{state, journal, "ordered in cluster " + cluster}
+		known := cmp.Or(b.players[player], &block{})
+		if state.Number > known.Number {
+			known.journal, known.reason = journal, "ordered in cluster "+cluster
 		}
+		known.BlockState = shardsettings.MergeBlocks(known.BlockState, state)
+		b.players[player] = known
 	}
 	return err
 }
@@ -96,71 +101,62 @@ func covers(a, b wallet.BlockRecord) bool {
 	return a == b || a.SelfExclusion && b.SelfExclusion && (a.UntilMS == 0 || b.UntilMS != 0 && a.UntilMS >= b.UntilMS)
 }
 
-func sameBlocks(a, b wallet.BlockState) bool {
-	return a.Blocked == b.Blocked && slices.Equal(a.Records, b.Records)
-}
-
 func (r *run) carryPlayerBlocks(s *shard, players map[wallet.Hash]*block) error {
-	have, err := s.state.Shard.PlayerBlocks()
-	if err != nil {
-		return err
-	}
 	for player, want := range players {
-		if have[player].Number == want.Number && sameBlocks(have[player], want.BlockState) {
-			continue
+		have, err := s.state.Shard.PlayerBlock(player)
+		if err == nil {
+			err = r.setBlock(s, shardsettings.Settings{Players: map[wallet.Hash]wallet.BlockState{player: want.over(have)}}, want)
 		}
-		if err := r.setBlock(s, wallet.Block{Lookup: player}, have[player], *want); err != nil {
+		if err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// setBlock brings the wallet or player that op names from one block state to another.
-// The last operation repeats the original's idempotency key, person and reason.
-func (r *run) setBlock(s *shard, op wallet.Block, have wallet.BlockState, want block) error {
-	if sameBlocks(have, want.BlockState) && have.Number >= want.Number && have.Tokens >= want.Tokens {
-		return nil
+// over returns the block state with a number that lets it replace have. The restored state can
+// have the higher number if it comes from a cluster that kept running after it was restored.
+func (b *block) over(have wallet.BlockState) wallet.BlockState {
+	want := b.BlockState
+	want.Number = max(want.Number, have.Number)
+	return want
+}
+
+// setBlock applies the settings of one wallet or player, whose blocks come from source.
+func (r *run) setBlock(s *shard, want shardsettings.Settings, source *block) error {
+	ops, err := shardsettings.Missing(s.state.Shard, want, wallet.Meta{Actor: actor, Reason: source.reason})
+	for i := 0; i < len(ops) && err == nil; i++ {
+		switch op, isBlock := ops[i].(*wallet.Block); {
+		case !isBlock:
+			err = r.apply(s, ops[i])
+		case i < len(ops)-1 || source.journal == nil:
+			err = r.applyBlock(s, op)
+		default:
+			err = r.applyAsOriginal(s, op, source)
+		}
 	}
-	if err := r.activate(s, wallet.VersionOf(&op)); err != nil {
+	return err
+}
+
+// applyAsOriginal applies op with the idempotency key, person and reason of the source's last
+// operation, so that a retry of that request changes nothing.
+func (r *run) applyAsOriginal(s *shard, op *wallet.Block, source *block) error {
+	recorded, err := readOp(source.journal, source.Seq)
+	if err != nil {
 		return err
 	}
-	op.Meta, op.Person, op.Number = r.meta(), actor, max(want.Number, have.Number)
-	newKey := func() string { return r.newKey(s) }
-	// Each block of play revokes one generation of tokens, including the final block.
-	generation := have.Tokens
-	if want.Blocked != 0 || want.Records.AddsTo(have.Records) {
-		generation++
-	}
-	for ; generation < want.Tokens; generation++ {
-		op.Key, op.Blocked = newKey(), wallet.BlockedPlay
-		if err := r.applyBlock(s, &op); err != nil {
-			return err
+	if original, ok := recorded.(*wallet.Block); ok {
+		op.Person, op.Reason = original.Person, original.Reason
+		retry := *op
+		retry.Key = original.Key
+		if original.Change != nil {
+			retry.Copy, retry.Change, retry.Blocked = new(source.All(wallet.BlockOrigin{Reason: source.reason, Person: actor})), original.Change, original.Blocked
 		}
+		if r.applyBlock(s, &retry) == nil {
+			return nil
+		} // otherwise this shard has used the key, and the new one takes its place
 	}
-	op.Key, op.Blocked, op.Reason = newKey(), want.Blocked, want.reason
-	records := want.All(wallet.BlockOrigin{Reason: want.reason, Person: actor})
-	if len(have.Records)+len(want.Records) != 0 {
-		op.Copy, op.Blocked = &records, records.Blocked(s.newest.Head().TimeMS)
-	}
-	if want.journal != nil {
-		recorded, err := readOp(want.journal, want.Seq)
-		if err != nil {
-			return err
-		}
-		if original, ok := recorded.(*wallet.Block); ok {
-			op.Person, op.Reason = original.Person, original.Reason
-			retry := op
-			retry.Key = original.Key
-			if original.Change != nil {
-				retry.Copy, retry.Change, retry.Blocked = &records, original.Change, original.Blocked
-			}
-			if r.applyBlock(s, &retry) == nil {
-				return nil
-			} // otherwise this shard has used the key, and the new one takes its place
-		}
-	}
-	return r.applyBlock(s, &op)
+	return r.applyBlock(s, op)
 }
 
 // applyBlock fails if the ledger takes op for a retry or for an outdated operation.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -38,90 +39,30 @@ func (r *run) meta() wallet.Meta {
 	return wallet.Meta{Actor: actor, Reason: "restored from the backup of " + r.cfg.Cluster}
 }
 
-// startEpoch gives all shards the same epoch and ledger version, so that a block from any
-// shard is valid in all of them and ranks below the new cluster's own blocks.
+// startEpoch gives all shards the newest settings. They also get the same epoch and ledger
+// version, so that a block from any shard is valid in all of them and ranks below the new
+// cluster's own blocks.
 func (r *run) startEpoch(ctx context.Context, blocks *newestBlocks) error {
 	r.result.Epoch = blocks.epoch + 1
-	var operators []wallet.Operator
+	var all []shardsettings.Settings
 	for _, s := range r.shards {
-		operators = append(operators, s.newest.OperatorProfiles()...)
+		all = append(all, shardsettings.Of(s.newest))
 	}
-	byToken := slices.ContainsFunc(r.shards, func(s *shard) bool { return s.newest.RequiresTokens() })
+	merged := shardsettings.Merge(all...)
+	merged.Version = max(merged.Version, blocks.version)
 	return r.eachShard(ctx, func(ctx context.Context, s *shard) error {
-		err := r.apply(s, &wallet.NewEpoch{Meta: r.meta(), Cluster: r.plan.Cluster, Epoch: r.result.Epoch})
-		if err == nil {
-			err = r.activate(s, blocks.version)
+		if err := r.apply(s, &wallet.NewEpoch{Meta: r.meta(), Cluster: r.plan.Cluster, Epoch: r.result.Epoch}); err != nil {
+			return err
 		}
-		if err == nil && byToken && !s.state.Shard.RequiresTokens() {
-			err = r.apply(s, &wallet.RequireTokens{Meta: r.meta()})
-		}
+		ops, err := shardsettings.Missing(s.state.Shard, merged.For(shardsettings.Of(s.newest)), r.meta())
 		if err == nil {
-			err = r.carryOperators(s, operators)
+			err = r.apply(s, ops...)
 		}
 		if err != nil || s.Undone == 0 {
 			return err
 		}
-		if err := r.carryGames(s); err != nil {
-			return err
-		}
 		return r.carryDirectory(ctx, s)
 	})
-}
-
-func (r *run) activate(s *shard, version uint8) error {
-	if s.state.Shard.Head().Version >= version {
-		return nil
-	}
-	return r.apply(s, &wallet.Activate{Meta: r.meta(), Version: version})
-}
-
-// carryOperators applies the highest revision that any shard has of each profile. Among
-// profiles without a revision, it prefers the shard's own newest one.
-func (r *run) carryOperators(s *shard, all []wallet.Operator) error {
-	for _, want := range all {
-		have, known := s.state.Shard.OperatorProfile(want.Operator)
-		switch own, ok := s.newest.OperatorProfile(want.Operator); {
-		case want.Revision() > have.Revision():
-		case ok && have.Revision() == 0:
-			want = own
-		case known:
-			continue
-		}
-		have.Meta, want.Meta = r.meta(), r.meta()
-		if !slices.Equal(wallet.EncodeOp(&have), wallet.EncodeOp(&want)) {
-			if err := r.apply(s, &want); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-// carryGames applies the newest releases, and stops each game that was stopped or
-// quarantined later. Leaders would apply the releases too, but only while they serve.
-func (r *run) carryGames(s *shard) error {
-	for _, game := range s.newest.Games() {
-		want, _ := s.newest.BuildsOf(game.Game)
-		have, _ := s.state.Shard.BuildsOf(game.Game)
-		if want.RegistrySeq > have.RegistrySeq {
-			err := r.apply(s, &wallet.Release{
-				Meta: r.meta(), Game: want.Game, RegistrySeq: want.RegistrySeq, Enabled: want.Enabled, Live: want.Live, Canary: want.Canary,
-				CanaryShareX10000: want.CanaryShareX10000, MinStakeMinor: want.MinStakeMinor, MaxStakeMinor: want.MaxStakeMinor, StakeLimits: want.StakeLimits,
-			})
-			if err != nil {
-				return err
-			}
-			have, _ = s.state.Shard.BuildsOf(game.Game)
-		}
-		stopped := want.Halted || want.LiveQuarantined && !have.LiveQuarantined || want.CanaryQuarantined && !have.CanaryQuarantined
-		if stopped && !have.Halted && !game.Digest.IsZero() {
-			game.Meta, game.Enabled = r.meta(), false
-			if err := r.apply(s, &game); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }
 
 // carryDirectory makes the shard's claims equal to the newest ones. Players who registered

@@ -27,6 +27,10 @@ func shardWith(t *testing.T, version uint8, ops ...wallet.Op) *shard {
 	return s
 }
 
+func sameBlocks(a, b wallet.BlockState) bool {
+	return a.Blocked == b.Blocked && slices.Equal(a.Records, b.Records)
+}
+
 // Player 1 was erased later, 2 was erased and came back, 3 is unchanged, and 4 is new.
 func TestStartEpoch_TakesTheNewestDirectory(t *testing.T) {
 	claim := func(player, id byte) wallet.Op {

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -35,9 +36,8 @@ func (r *run) readClaims(ctx context.Context, blocks map[wallet.Hash]*block) (ma
 		return s.state.Shard.ScanClaims(func(c wallet.Claim) error {
 			found := claim{wallet: c.Wallet, operator: c.Operator, currency: c.Currency}
 			if len(blocks) > 0 || s.checkedPlayers < sampledPlayers {
-				name, err := r.directory.OpenIdentity(c.Wallet, c.Identity, c.WrappedKey)
-				if err == nil && r.directory.Lookup(c.Operator, name, c.Currency) == c.Lookup {
-					found.block = blocks[r.directory.Lookup(c.Operator, name, "")]
+				if player, ok := shardsettings.PlayerOf(r.directory, &c); ok {
+					found.block = blocks[player]
 					s.checkedPlayers++
 				} else if err := r.tolerate(fmt.Errorf("%w: the directory keys do not match all players", backup.ErrMissingKey)); err != nil {
 					return err
@@ -90,12 +90,17 @@ func (r *run) carryClaimed(s *shard, c claim) error {
 		newest, _ = s.newest.WalletBlock(c.wallet)
 	}
 	want := block{newest, s.newestJournal, "ordered before the restore"}
-	// The backup may end after a block reached the directory and before it reached the wallet.
-	if c.block != nil && c.block.Number > newest.Number && !sameBlocks(c.block.BlockState, newest) {
-		want = *c.block
-		want.Tokens = newest.Tokens
+	if c.block != nil {
+		if want.BlockState = shardsettings.WalletBlocks(newest, c.block.BlockState); want.Number > newest.Number {
+			want.journal, want.reason = c.block.journal, c.block.reason
+		}
 	}
-	return r.setBlock(s, wallet.Block{Wallet: c.wallet}, have, want)
+	return r.setBlock(s, want.ofWallet(c.wallet, have), &want)
+}
+
+// ofWallet returns the settings that give a wallet the blocks in place of have.
+func (b *block) ofWallet(id wallet.ID, have wallet.BlockState) shardsettings.Settings {
+	return shardsettings.Settings{Wallets: map[wallet.ID]shardsettings.Wallet{id: {BlockState: b.over(have)}}}
 }
 
 // blockUnclaimed stops play and deposits in a wallet that no player's name leads to,
@@ -104,5 +109,8 @@ func (r *run) blockUnclaimed(s *shard, id wallet.ID) error {
 	have, _ := s.state.Shard.WalletBlock(id)
 	want, _ := s.newest.WalletBlock(id)
 	want.Blocked |= wallet.BlockedPlay | wallet.BlockedDeposit
-	return r.setBlock(s, wallet.Block{Wallet: id}, have, block{BlockState: want, reason: "the backup has no player for this wallet"})
+	source := &block{BlockState: want, reason: "the backup has no player for this wallet"}
+	settings := source.ofWallet(id, have)
+	settings.Version = wallet.VersionOf(&wallet.Block{})
+	return r.setBlock(s, settings, source)
 }
