@@ -42,14 +42,19 @@ func (o *operators) OpenWallet(ctx context.Context, req *edgereelv1.OpenWalletRe
 		return nil, api.Refuse("unknown_currency", "currency %q is not in the table", req.GetCurrency())
 	}
 	slots := o.cfg.Router.Slots()
-	candidate, err := o.surrogate(slots.Home(req.GetHomeRegion()), req.GetHomeRegion())
-	if err != nil {
-		return nil, err
-	}
 	lookup := o.cfg.Directory.Lookup(admitted(ctx).principal.GetOperator(), req.GetPlayer(), req.GetCurrency())
-	claimed := &edgereelv1.ClaimResponse{}
-	claim := &edgereelv1.ClaimRequest{Player: req.GetPlayer(), Currency: req.GetCurrency(), Candidate: candidate.String()}
-	if err := o.routeTo(ctx, slots.OfDirectory(int(lookup[0])), claim, claimed); err != nil {
+	claim, claimed := &edgereelv1.ClaimRequest{Player: req.GetPlayer(), Currency: req.GetCurrency()}, &edgereelv1.ClaimResponse{}
+	// Only a new wallet needs a home. Without a candidate, the claim only looks the player up.
+	candidate, noCandidate := o.surrogate(slots.Home(req.GetHomeRegion()), req.GetHomeRegion())
+	if noCandidate == nil {
+		claim.Candidate = candidate.String()
+	}
+	err := o.routeTo(ctx, slots.OfDirectory(int(lookup[0])), claim, claimed)
+	// A leader at v0.1.0 has no such lookup, and refuses it as invalid.
+	if noCandidate != nil && (err == nil && claimed.GetWallet() == "" || api.DetailOf(err).GetCode() == string(wallet.CodeInvalid)) {
+		return nil, noCandidate
+	}
+	if err != nil {
 		return nil, err
 	}
 	id, err := wallet.ParseID(claimed.GetWallet())
