@@ -10,13 +10,17 @@ const (
 	defaultShardsPerRegion = 4
 	// MaxShards is the most shards that a new cluster can have.
 	MaxShards = 48
+	// A new cluster with at least growsFrom shards, the default for three regions, can grow to
+	// growsTo, the largest size in the capacity table.
+	growsFrom, growsTo = 3 * defaultShardsPerRegion, 36
 )
 
 // DefaultShards returns the number of shards of a new cluster whose plan names none.
 func DefaultShards(regions int) int { return defaultShardsPerRegion * regions }
 
 // SlotsPerShard returns the largest share of slots for each of a new cluster's shards
-// that leaves half of all slots free.
+// that leaves half of all slots free. Its results must not change, because a dev cluster
+// derives its configuration from them on every start.
 func SlotsPerShard(shards int) int { return wallet.Slots / 2 / shards }
 
 // setShards applies a plan file's number of shards, or the default if it has none. It
@@ -30,5 +34,8 @@ func (p *Plan) setShards(asked *int, regions int) string {
 		p.Shards = *asked
 	}
 	p.SlotsPerShard = SlotsPerShard(p.Shards)
+	if p.Shards >= growsFrom {
+		p.SlotsPerShard = min(p.SlotsPerShard, wallet.Slots/growsTo)
+	}
 	return ""
 }

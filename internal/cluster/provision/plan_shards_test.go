@@ -27,7 +27,7 @@ func readPlanOf(t *testing.T, nodes int, extra string) (Plan, error) {
 }
 
 func TestReadPlan_Shards(t *testing.T) {
-	for line, want := range map[string]struct{ shards, slots int }{"": {12, 10}, "shards: 3": {3, 42}, "shards: 48": {48, 2}} {
+	for line, want := range map[string]struct{ shards, slots int }{"": {12, 7}, "shards: 3": {3, 42}, "shards: 48": {48, 2}} {
 		plan, err := readPlanOf(t, 3, line)
 		if err != nil {
 			t.Fatal(err)
@@ -52,5 +52,12 @@ func TestReadPlan_Shards(t *testing.T) {
 		if _, err := readPlanOf(t, 3, line); err == nil || !strings.Contains(err.Error(), "use 3 (one for each voting region) to 48") {
 			t.Errorf("%q: %v", line, err)
 		}
+	}
+}
+
+// A dev cluster derives its slots from its number of shards on every start.
+func TestSlotsPerShard_IsUnchangedForExistingClusters(t *testing.T) {
+	if got := SlotsPerShard(12); got != 10 {
+		t.Errorf("12 shards get %d slots each, but existing data directories have 10", got)
 	}
 }
