@@ -124,6 +124,16 @@ func CheckSamePlacement(data, other string) error {
 	return nil
 }
 
+// FoundingShards returns the shard IDs that a node's data directory was created with, or the
+// configured ones if it has no record of them.
+func FoundingShards(cfg *config.Config) ([]uint32, error) {
+	stored, err := readPlacement(filepath.Join(cfg.Data, PlacementFile), slog.New(slog.DiscardHandler))
+	if stored == nil {
+		return PlacementOf(cfg, nil).Shards, err
+	}
+	return stored.Shards, nil
+}
+
 // readPlacement returns nil if the file is missing or corrupt.
 func readPlacement(path string, log *slog.Logger) (*Placement, error) {
 	b, err := os.ReadFile(path)

@@ -3,10 +3,10 @@
 // from a different [Source].
 //
 // [Recover] chooses the sources among the survivors of a permanent loss of the quorum, and
-// holds [Lock] throughout. [Prepare] builds the new content in a subdirectory
-// and starts each group there. Its last step, which is the commit point, stores a plan.
-// [Finish] executes that plan by renaming files, and can be repeated after a crash. A node
-// does not start while the plan exists.
+// holds [Lock] throughout. [Prepare] builds the new content in a subdirectory, starts each
+// group there, and gives every shard the settings that only others kept. Its last step, which
+// is the commit point, stores a plan. [Finish] executes that plan by renaming files, and can be
+// repeated after a crash. A node does not start while the plan exists.
 package rebuild
 
 import (
@@ -16,6 +16,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
@@ -26,6 +27,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // Source locates the surviving data of one Raft group. The new cluster gets the state
@@ -97,9 +99,13 @@ func Prepare(ctx context.Context, cfg Config) (err error) {
 	if err := checkMovable(cfg.Node.Data, kept); err != nil {
 		return err
 	}
-	lastSeq, releases, gaps, err := cfg.buildStore(ctx, dir)
+	shards, releases, gaps, err := cfg.buildStore(ctx, dir)
 	if err != nil {
 		return err
+	}
+	lastSeq := map[uint32]uint64{}
+	for id, sh := range shards {
+		lastSeq[id] = sh.Head().Seq
 	}
 	if err := cfg.keepPlacement(dir, releases.Placement(), lastSeq); err != nil {
 		return err
@@ -108,11 +114,15 @@ func Prepare(ctx context.Context, cfg Config) (err error) {
 	if err != nil {
 		return err
 	}
+	unchecked, err := cfg.shareSettings(ctx, dir, shards, releases.Trust())
+	if err != nil {
+		return err
+	}
 	err = clone.Tree(ctx, filepath.Join(cfg.Node.Data, datadir.PlacementFile), filepath.Join(dir, datadir.PlacementFile), clone.Copy)
 	if err != nil {
 		return err
 	}
-	return commit(cfg.Node.Data, plan{Cluster: cfg.Cluster, Kept: kept}, cfg.Report(lastSeq, append(missing, gaps...)))
+	return commit(cfg.Node.Data, plan{Cluster: cfg.Cluster, Kept: kept}, cfg.Report(lastSeq, slices.Concat(missing, unchecked, gaps)))
 }
 
 // keepPlacement caches the placement, from which the new cluster learns of added shards.
@@ -131,32 +141,36 @@ func (cfg *Config) keepPlacement(dir string, newest *placement.Placement, lastSe
 	return placement.WriteCache(dir, newest)
 }
 
-func (cfg *Config) buildStore(ctx context.Context, dir string) (lastSeq map[uint32]uint64, releases *registry.State, gaps []string, err error) {
-	store, err := storage.Open(storage.Config{Dir: dir, Cluster: cfg.Cluster, Node: cfg.Node.Node, Log: cfg.LogKind})
+func (cfg *Config) openStore(dir string) (*storage.Store, error) {
+	return storage.Open(storage.Config{Dir: dir, Cluster: cfg.Cluster, Node: cfg.Node.Node, Log: cfg.LogKind})
+}
+
+func (cfg *Config) buildStore(ctx context.Context, dir string) (shards map[uint32]*wallet.Shard, releases *registry.State, gaps []string, err error) {
+	store, err := cfg.openStore(dir)
 	if err != nil {
 		return nil, nil, nil, fmt.Errorf("create the new store: %w", err)
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
-	lastSeq, releases = map[uint32]uint64{}, registry.NewState()
+	shards, releases = map[uint32]*wallet.Shard{}, registry.NewState()
 	for _, s := range cfg.Sources {
 		if err := cfg.copyGroup(ctx, s, store); err != nil {
 			return nil, nil, nil, fmt.Errorf("copy %s: %w", s.Name, err)
 		}
-		t, err := newTrial(cfg, store, dir)
+		t, err := newTrial(cfg, store, dir, func(log storage.GroupLog) storage.GroupLog { return noCommands{log} })
 		if err != nil {
 			return nil, nil, nil, err
 		}
 		if s.Group == replica.RegistryGroup {
 			releases, err = t.startRegistry()
 		} else {
-			lastSeq[s.Group], err = t.startShard(ctx, s)
+			shards[s.Group], err = t.startShard(ctx, s)
 			gaps = append(gaps, t.gaps...)
 		}
 		if err != nil {
 			return nil, nil, nil, fmt.Errorf("%s does not start: %w", s.Name, err)
 		}
 	}
-	return lastSeq, releases, gaps, store.SetMarks(cfg.Marks)
+	return shards, releases, gaps, store.SetMarks(cfg.Marks)
 }
 
 func (cfg *Config) copyGroup(ctx context.Context, s Source, store *storage.Store) error {

@@ -33,7 +33,7 @@ var errTrial = errors.New("not available in a trial start")
 
 // trial checks that one Raft group of the rebuilt store can start. It runs the node's
 // normal startup code without a network. The group replays its whole Raft log, but is
-// prevented from writing new operations or snapshots.
+// prevented from writing snapshots, and usually from writing new operations.
 type trial struct {
 	cfg          *Config
 	manager      *replica.Manager
@@ -42,7 +42,7 @@ type trial struct {
 	gaps         []string // describes the journal segments that no survivor has
 }
 
-func newTrial(cfg *Config, store *storage.Store, dir string) (*trial, error) {
+func newTrial(cfg *Config, store *storage.Store, dir string, wrap func(storage.GroupLog) storage.GroupLog) (*trial, error) {
 	incarnation, err := replica.ReadIncarnation(store, cfg.Rand)
 	if err != nil {
 		return nil, err
@@ -51,7 +51,7 @@ func newTrial(cfg *Config, store *storage.Store, dir string) (*trial, error) {
 	t.manager = replica.NewManager(replica.Config{
 		Store: store, DataDir: dir, Incarnation: incarnation, Now: cfg.Now, Log: slog.New(slog.DiscardHandler), Fatal: t.fail,
 		AllowSnapshot: func() error { return errTrial },
-		WrapLog:       func(_ uint32, log storage.GroupLog) storage.GroupLog { return noCommands{log} },
+		WrapLog:       func(_ uint32, log storage.GroupLog) storage.GroupLog { return wrap(log) },
 		Hello: func(context.Context, string, uint32, consensus.Hello) (consensus.Hello, error) {
 			return consensus.Hello{}, errTrial
 		},
@@ -66,10 +66,9 @@ func (t *trial) fail(err error) {
 	}
 }
 
-// startShard starts a shard, waits until it has replayed its Raft log, and stops it.
-// It returns the sequence number of the last replayed operation.
-func (t *trial) startShard(ctx context.Context, s Source) (lastSeq uint64, err error) {
-	replayed := make(chan uint64, 1)
+// replay starts a shard, and waits until it has replayed its Raft log.
+func (t *trial) replay(ctx context.Context, s Source) (*replica.Replica, error) {
+	replayed := make(chan struct{}, 1)
 	r, err := t.manager.OpenShard(replica.ShardConfig{
 		Shard: s.Group, Voters: []string{t.cfg.Node.Node},
 		Journal: storage.JournalConfig{SegmentRecords: t.cfg.SegmentRecords, Archive: s.Archive, ArchiveStore: s.ArchiveStore},
@@ -78,10 +77,10 @@ func (t *trial) startShard(ctx context.Context, s Source) (lastSeq uint64, err e
 				Cluster: t.cfg.Cluster, RecoveredFrom: t.cfg.Node.Cluster, Node: t.cfg.Node.Node, Timers: timers(trialElection),
 				Transport: t.transport(), Peers: t, Now: t.cfg.Now, Rand: t.cfg.Rand, Logger: t.manager.Log,
 				// A new leader calls Bootstrap once it has applied all earlier entries.
-				Bootstrap: func(shard *wallet.Shard) []wallet.Op {
+				Bootstrap: func(*wallet.Shard) []wallet.Op {
 					t.openAttempts.Store(0)
 					select {
-					case replayed <- shard.Head().Seq:
+					case replayed <- struct{}{}:
 					default:
 					}
 					return nil
@@ -90,31 +89,41 @@ func (t *trial) startShard(ctx context.Context, s Source) (lastSeq uint64, err e
 		},
 	})
 	if err != nil {
-		return 0, err
+		return nil, err
+	}
+	select {
+	case <-replayed:
+		return r, nil
+	case err = <-t.failed:
+	case <-ctx.Done():
+		err = ctx.Err()
+	}
+	return nil, errors.Join(err, r.Close())
+}
+
+// startShard replays a shard's Raft log, stops the shard and returns its state.
+func (t *trial) startShard(ctx context.Context, s Source) (state *wallet.Shard, err error) {
+	r, err := t.replay(ctx, s)
+	if err != nil {
+		return nil, err
 	}
 	defer func() { err = errors.Join(err, r.Close()) }()
-	select {
-	case lastSeq = <-replayed:
-	case err := <-t.failed:
-		return 0, err
-	case <-ctx.Done():
-		return 0, ctx.Err()
-	}
 	if err := r.Group.Close(); err != nil {
-		return 0, err
+		return nil, err
 	}
 	if len(t.failed) > 0 { // Bootstrap is called even if the replay failed
-		return 0, <-t.failed
+		return nil, <-t.failed
 	}
+	r.Group.View(func(sh *wallet.Shard) { state = sh }) // a closed group no longer changes it
 	if s.LocalJournalDir != "" {
 		if err := r.Journal.CheckArchive(ctx); err != nil {
-			return 0, fmt.Errorf("%w; copy that node's archive into this node's storage.archive", err)
+			return nil, fmt.Errorf("%w; copy that node's archive into this node's storage.archive", err)
 		}
 	}
-	if err := truncateJournal(r.Journal, lastSeq); err != nil {
-		return 0, err
+	if err := truncateJournal(r.Journal, state.Head().Seq); err != nil {
+		return nil, err
 	}
-	return lastSeq, t.salvage(ctx, r.Journal, s)
+	return state, t.salvage(ctx, r.Journal, s)
 }
 
 // truncateJournal drops the journal records after lastSeq, because the new cluster

@@ -1,0 +1,159 @@
+package rebuild
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/cluster/placement"
+	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
+	"github.com/edgereel/edgereel/node/internal/cluster/settingsync"
+	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
+	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/node/router"
+	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// shareSettings gives every shard the newest settings that any of them has, because the surviving
+// replicas end at different moments. It runs before the commit point, so the new cluster never
+// serves a player whose block only some shards kept. It describes what it could not check.
+func (cfg *Config) shareSettings(ctx context.Context, dir string, shards map[uint32]*wallet.Shard, trust *registry.Trust) (missing []string, err error) {
+	var all []shardsettings.Settings
+	for _, source := range cfg.Sources {
+		if sh := shards[source.Group]; sh != nil {
+			own := shardsettings.Of(sh)
+			if own.Players, err = sh.PlayerBlocks(); err != nil {
+				return nil, fmt.Errorf("read the blocks of %s: %w", source.Name, err)
+			}
+			all = append(all, own)
+		}
+	}
+	merged := shardsettings.Merge(all...)
+	wallets, missing, err := cfg.blockedWallets(dir, shards, merged.Players, trust)
+	if err != nil {
+		return nil, err
+	}
+	if len(missing) > 0 && !cfg.AllowMissing {
+		return nil, fmt.Errorf("the new cluster would lack %s: add a survivor that has them with --from, or pass --allow-missing", missing[0])
+	}
+	meta := wallet.Meta{Actor: "recovery", Reason: "copied from another shard of " + cfg.Node.Cluster}
+	for _, source := range cfg.Sources {
+		sh := shards[source.Group]
+		if sh == nil {
+			continue
+		}
+		want := merged.For(shardsettings.Of(sh))
+		want.Wallets = wallets[source.Group]
+		ops, err := shardsettings.Missing(sh, want, meta)
+		if err == nil && len(ops) > 0 {
+			err = cfg.supply(ctx, dir, source, want, meta)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("give %s the settings of the other shards: %w", source.Name, err)
+		}
+	}
+	return missing, nil
+}
+
+// blockedWallets returns the blocks that the wallets of the given players should have, by shard.
+func (cfg *Config) blockedWallets(
+	dir string, shards map[uint32]*wallet.Shard, players map[wallet.Hash]wallet.BlockState, trust *registry.Trust,
+) (wallets map[uint32]map[wallet.ID]shardsettings.Wallet, missing []string, err error) {
+	if len(players) == 0 {
+		return nil, nil, nil
+	}
+	const lacking = "the directory keys that connect blocked players with their wallets"
+	keys, err := cfg.openKeys(cfg.Node.Data, trust)
+	if err != nil {
+		return nil, []string{fmt.Sprintf("%s (%v)", lacking, err)}, nil
+	}
+	keys.LoadMissingSecrets()
+	directory := keys.View().Directory
+	if directory == nil {
+		return nil, []string{lacking}, nil
+	}
+	owners, err := cfg.walletOwners(dir)
+	if err != nil {
+		return nil, nil, err
+	}
+	wallets = map[uint32]map[wallet.ID]shardsettings.Wallet{}
+	for id := range shards {
+		wallets[id] = map[wallet.ID]shardsettings.Wallet{}
+	}
+	for _, sh := range shards {
+		err := sh.ScanClaims(func(c wallet.Claim) error {
+			player, ok := shardsettings.PlayerOf(directory, &c)
+			if !ok {
+				missing = []string{lacking}
+			}
+			home := owners[c.Wallet.Slot()]
+			if blocks, known := players[player]; known && shards[home] != nil {
+				own, _ := shards[home].WalletBlock(c.Wallet)
+				wallets[home][c.Wallet] = shardsettings.Wallet{BlockState: shardsettings.WalletBlocks(own, blocks), Operator: c.Operator, Currency: c.Currency}
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, nil, err
+		}
+	}
+	return wallets, missing, nil
+}
+
+// walletOwners returns the shard that stores the wallets of each slot. It uses the founding
+// shards that the data directory has recorded, because the configuration may omit a lost one.
+func (cfg *Config) walletOwners(dir string) (owners [wallet.Slots]uint32, _ error) {
+	ids, err := datadir.FoundingShards(&cfg.Node)
+	if err != nil {
+		return owners, err
+	}
+	founders := make([]router.Shard, len(ids))
+	for i, id := range ids {
+		founders[i].ID = id
+	}
+	slots, err := router.NewSlotMap(founders)
+	if err != nil {
+		return owners, err
+	}
+	for slot := range owners {
+		owners[slot] = slots.Of(slot).ID
+	}
+	recorded, err := placement.ReadCache(dir)
+	if recorded != nil {
+		for _, s := range recorded.Serving() {
+			for _, slot := range s.Slots {
+				owners[slot] = s.ID
+			}
+		}
+	}
+	return owners, err
+}
+
+// supply starts one shard of the new cluster and commits the settings that it lacks.
+func (cfg *Config) supply(ctx context.Context, dir string, s Source, want shardsettings.Settings, meta wallet.Meta) (err error) {
+	store, err := cfg.openStore(dir)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, store.Close()) }()
+	t, err := newTrial(cfg, store, dir, func(log storage.GroupLog) storage.GroupLog { return log })
+	if err != nil {
+		return err
+	}
+	r, err := t.replay(ctx, s)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, r.Close()) }()
+	// The leader runs this task only after it has started the new epoch, which can raise the
+	// ledger version.
+	_, err = r.Group.Submit(ctx, consensus.Task{Prepare: func(context.Context, func(func(*wallet.Shard))) (wallet.Op, *wallet.Result, error) {
+		return nil, &wallet.Result{Effect: wallet.Applied}, nil
+	}})
+	if err != nil {
+		return err
+	}
+	return settingsync.Supply(ctx, r.Group, want, meta)
+}
