@@ -16,7 +16,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/cluster/members"
 	"github.com/edgereel/edgereel/node/internal/cluster/rebalance"
 	"github.com/edgereel/edgereel/node/internal/cluster/regionmap"
-	"github.com/edgereel/edgereel/node/internal/cluster/shardsettings"
+	"github.com/edgereel/edgereel/node/internal/cluster/settingsync"
 	"github.com/edgereel/edgereel/node/internal/games/catalog"
 	"github.com/edgereel/edgereel/node/internal/games/checks"
 	"github.com/edgereel/edgereel/node/internal/mesh/access"
@@ -62,7 +62,7 @@ var meshMethods = map[string]func(*Node, meshCall) ([]byte, error){
 	peers.MethodSegmentIndex: func(n *Node, c meshCall) ([]byte, error) {
 		return peers.ServeSegmentIndex(n.replicas, c.body)
 	},
-	shardsettings.Method: func(n *Node, c meshCall) ([]byte, error) {
+	settingsync.Method: func(n *Node, c meshCall) ([]byte, error) {
 		return n.shardSettings().Serve(c.ctx, c.body)
 	},
 	peers.MethodHello: func(n *Node, c meshCall) ([]byte, error) {

@@ -2,21 +2,22 @@ package node
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/node/internal/casino/brands"
-	"github.com/edgereel/edgereel/node/internal/cluster/shardsettings"
+	"github.com/edgereel/edgereel/node/internal/cluster/settingsync"
 	"github.com/edgereel/edgereel/wallet"
 )
 
 const profilesTimeout = time.Second
 
-// startBrands starts copying the profiles of operators from the registry to the shards.
+// startBrands starts copying the profiles of operators and the approval policy from the registry
+// to the shards.
 func (n *Node) startBrands() *brands.Store {
-	store := &brands.Store{Node: n.cfg.Node, Registry: n.registry, InShards: n.profilesInShards, Configured: n.cfg.Operators, Now: n.now, Log: n.log}
-	n.forEachReplica("operator profiles", func(ctx context.Context, r *replica.Replica) { store.Run(ctx, r.Group) })
+	store := &brands.Store{Node: n.cfg.Node, Registry: n.registry, InShards: n.profilesInShards, Configured: n.cfg.Operators, Now: n.now}
+	reconciler := settingsync.Reconciler{Node: n.cfg.Node, Registry: n.registry.Changed, ByToken: n.approvals().ByToken, Overtake: store.Overtake, Log: n.log}
+	n.forEachReplica("shard settings", func(ctx context.Context, r *replica.Replica) { reconciler.Run(ctx, r.Group) })
 	return store
 }
 
@@ -32,14 +33,14 @@ func (n *Node) profilesInShards(ctx context.Context) (profiles []wallet.Operator
 	ctx, cancel := context.WithTimeout(ctx, profilesTimeout)
 	defer cancel()
 	all, _ := n.shardSettings().Read(ctx) // every shard has every operator, so one response is enough
-	for _, op := range slices.Concat(all...) {
-		if profile, ok := op.(*wallet.Operator); ok {
+	for _, settings := range all {
+		for _, profile := range settings.Operators {
 			profiles = append(profiles, *profile)
 		}
 	}
 	return profiles
 }
 
-func (n *Node) shardSettings() shardsettings.Service {
-	return shardsettings.Service{Node: n.cfg.Node, Replicas: n.replicas, Shards: n.shardIDs, LeaderOf: n.roster.LeaderOf, Mesh: n.rpc}
+func (n *Node) shardSettings() settingsync.Service {
+	return settingsync.Service{Node: n.cfg.Node, Replicas: n.replicas, Shards: n.shardIDs, LeaderOf: n.roster.LeaderOf, Mesh: n.rpc}
 }

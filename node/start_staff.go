@@ -11,7 +11,7 @@ import (
 )
 
 func (n *Node) approvals() staff.Policy {
-	return staff.Policy{Config: &n.cfg, Registry: n.registry, Replicas: n.replicas, Settings: n.shardSettings().Read, Log: n.log}
+	return staff.Policy{Config: &n.cfg, Registry: n.registry, Settings: n.shardSettings().Read, Log: n.log}
 }
 
 // startStaff adds StaffService and the audit log to the gateway's configuration.

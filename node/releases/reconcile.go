@@ -9,6 +9,7 @@ import (
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/gamelogic/meter"
+	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/wallet"
@@ -69,8 +70,8 @@ func (r *reconciler) compare(ctx context.Context, state *registry.State) {
 	if version < releaseVersion {
 		return
 	}
-	for _, want := range state.AllDesired() {
-		have, known := held[want.Game]
+	desired, settings := state.AllDesired(), shardsettings.Settings{Games: map[string]shardsettings.Game{}}
+	for _, want := range desired {
 		order := r.release(&want)
 		if version >= stakesVersion {
 			order.StakeLimits = r.stakeLimits(leastStake(&want))
@@ -78,23 +79,39 @@ func (r *reconciler) compare(ctx context.Context, state *registry.State) {
 		if version == wallet.Version {
 			r.raiseMeters(order)
 		}
-		if known && follows(&have, order) && (version < wallet.Version || metersUp(&have, order)) {
+		settings.Games[want.Game] = shardsettings.Game{Release: *order}
+	}
+	missing := r.missing(settings)
+	for _, want := range desired {
+		have, known := held[want.Game]
+		switch order := new(settings.Games[want.Game].Release); {
+		case ctx.Err() != nil:
+			return
+		case known && beyond(&have, order):
+			r.overtake(ctx, &have)
+		case missing[want.Game] == nil || known && canStay(&have, order, version):
 			delete(r.waits, want.Game)
 			delete(r.ahead, want.Game)
-			continue
+		case !r.waitsForModule(&want):
+			r.order(ctx, missing[want.Game])
 		}
-		if ctx.Err() != nil {
-			return
-		}
-		if known && beyond(&have, order) {
-			r.overtake(ctx, &have)
-			continue
-		}
-		if r.waitsForModule(&want) {
-			continue
-		}
-		r.order(ctx, order)
 	}
+}
+
+// missing returns the releases that the shard lacks, by game.
+func (r *reconciler) missing(want shardsettings.Settings) map[string]*wallet.Release {
+	var ops []wallet.Op
+	var err error
+	if r.shard.View(func(sh *wallet.Shard) { ops, err = shardsettings.Missing(sh, want, wallet.Meta{}) }); err != nil {
+		r.cfg.Logger.Warn("cannot compare the shard's catalogue with the registry; retrying", "shard", r.shard.Shard(), "error", err)
+	}
+	releases := map[string]*wallet.Release{}
+	for _, op := range ops {
+		if release, ok := op.(*wallet.Release); ok {
+			releases[release.Game] = release
+		}
+	}
+	return releases
 }
 
 // overtakeAfter is how long a shard must appear ahead of the registry before the
@@ -176,22 +193,13 @@ func (r *reconciler) raiseMeters(order *wallet.Release) {
 	}
 }
 
-// metersUp reports whether the shard's catalogue entry uses fuel meters at least as
-// new as those in the proposed update. It also returns true for an entry from the
-// shard's initial catalogue, which records no meter version.
-func metersUp(have *wallet.GameBuilds, order *wallet.Release) bool {
-	return have.RegistrySeq == 0 || have.Live.MeterVersion >= order.Live.MeterVersion &&
-		(have.Canary == nil || order.Canary == nil || have.Canary.MeterVersion >= order.Canary.MeterVersion)
-}
-
-// follows reports whether the shard's catalogue entry already matches the proposed
-// update. An entry from the shard's initial catalogue can match even though it has no
-// registry sequence number.
-func follows(have *wallet.GameBuilds, order *wallet.Release) bool {
+// canStay reports whether the shard keeps an entry that differs from the proposed update only
+// in its registry sequence or fuel meters. An entry from the initial catalogue needs neither, and
+// a meter is raised only at the newest ledger version, when every voter supports it.
+func canStay(have *wallet.GameBuilds, order *wallet.Release, version uint8) bool {
 	founded := have.RegistrySeq == 0 && order.Canary == nil && order.Enabled
-	return runs(have, order) && have.MinStakeMinor == order.MinStakeMinor && have.MaxStakeMinor == order.MaxStakeMinor &&
-		slices.Equal(have.StakeLimits, order.StakeLimits) &&
-		(founded || have.RegistrySeq >= order.RegistrySeq)
+	return (founded || have.RegistrySeq == order.RegistrySeq && version < wallet.Version) && runs(have, order) &&
+		have.MinStakeMinor == order.MinStakeMinor && have.MaxStakeMinor == order.MaxStakeMinor && slices.Equal(have.StakeLimits, order.StakeLimits)
 }
 
 // beyond reports whether the shard is ahead of the registry. Such a shard runs

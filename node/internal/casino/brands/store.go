@@ -11,7 +11,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"log/slog"
 	"maps"
 	"slices"
 	"strings"
@@ -20,7 +19,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/wallet"
@@ -35,13 +34,6 @@ type Registry interface {
 	Submit(ctx context.Context, op registry.Op) (registry.Result, error)
 }
 
-// Shard is this node's replica of a shard.
-type Shard interface {
-	Leads() bool
-	View(fn func(*wallet.Shard))
-	Submit(ctx context.Context, task consensus.Task) (consensus.Answer, error)
-}
-
 // Store reads and changes profiles. It is safe for concurrent use.
 type Store struct {
 	Node     string
@@ -51,7 +43,6 @@ type Store struct {
 	// Configured lists the operators in node.yaml.
 	Configured []config.Operator
 	Now        func() time.Time
-	Log        *slog.Logger
 }
 
 // Registered returns this node's copy of a profile in the registry, or nil. s may be nil.
@@ -80,19 +71,8 @@ func (s *Store) List(ctx context.Context) []*wallet.Operator {
 	return slices.SortedFunc(maps.Values(all), func(a, b *wallet.Operator) int { return cmp.Compare(a.Operator, b.Operator) })
 }
 
-// Merge combines two shards' copies of a profile. Without revisions nothing says which is
-// newer, so the stricter values win. a may be nil.
-func Merge(a, b *wallet.Operator) *wallet.Operator {
-	switch {
-	case a == nil || a.Revision() < b.Revision():
-		return b
-	case a.Revision() > 0:
-		return a
-	}
-	merged := *a
-	merged.MinCycleMS, merged.SecondApprover = max(a.MinCycleMS, b.MinCycleMS), a.SecondApprover || b.SecondApprover
-	return &merged
-}
+// Merge combines two shards' copies of a profile; see [shardsettings.MergeProfiles].
+func Merge(a, b *wallet.Operator) *wallet.Operator { return shardsettings.MergeProfiles(a, b) }
 
 // Change is an authorized request to create or change an operator.
 type Change struct {

@@ -9,13 +9,11 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/internal/cluster/replica"
+	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
 	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/registry"
-	"github.com/edgereel/edgereel/wallet"
 )
 
 const (
@@ -29,9 +27,8 @@ const (
 type Policy struct {
 	Config   *config.Config
 	Registry *registry.Service
-	Replicas *replica.Set
 	// Settings returns the settings of every shard in the cluster.
-	Settings func(context.Context) ([][]wallet.Op, error)
+	Settings func(context.Context) ([]shardsettings.Settings, error)
 	Log      *slog.Logger
 }
 
@@ -40,46 +37,19 @@ func (p Policy) ByToken() bool {
 	return p.Config.Approvals == config.ApprovalsByToken || p.Registry.State().RequiresTokens()
 }
 
-// Run records the switch in the registry and in the shards that this node leads, once it is
-// asked for and they support it.
+// Run records the switch in the registry if this node's configuration asks for it, as soon as
+// the registry supports it. Each shard's leader copies it to its shard.
 func (p Policy) Run(ctx context.Context) {
-	for wait.Next(ctx, checkEvery) {
-		if !p.ByToken() {
+	for p.ByToken() && !p.Registry.State().RequiresTokens() && wait.Next(ctx, checkEvery) {
+		if state := p.Registry.State(); !state.AtLedger6() || state.RequiresTokens() {
 			continue
 		}
-		if err := p.advance(ctx); err != nil {
+		limited, cancel := context.WithTimeout(ctx, switchTimeout)
+		_, err := p.Registry.Submit(limited, registry.Op{Person: "node " + p.Config.Node, Reason: "node.yaml", RequireTokens: &registry.RequireTokens{}})
+		if cancel(); err != nil {
 			p.Log.DebugContext(ctx, "cannot switch to approvals by token yet", "error", err)
 		}
 	}
-}
-
-func (p Policy) advance(ctx context.Context) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, switchTimeout)
-	defer cancel()
-	op := &wallet.RequireTokens{Meta: wallet.Meta{Actor: p.Config.Node, Reason: "approvals: by-token"}}
-	for _, group := range p.pending() {
-		if group.Leads() && group.Status().Head.Version >= wallet.VersionOf(op) {
-			_, failed := group.Submit(ctx, consensus.Propose(wallet.ID{}, op))
-			err = errors.Join(err, failed)
-		}
-	}
-	if state := p.Registry.State(); state.AtLedger6() && !state.RequiresTokens() {
-		_, failed := p.Registry.Submit(ctx, registry.Op{Person: "node " + p.Config.Node, Reason: "node.yaml", RequireTokens: &registry.RequireTokens{}})
-		err = errors.Join(err, failed)
-	}
-	return err
-}
-
-// pending returns this node's replicas that have not recorded the switch.
-func (p Policy) pending() (groups []*consensus.Group) {
-	for _, r := range p.Replicas.All() {
-		r.Group.View(func(s *wallet.Shard) {
-			if !s.RequiresTokens() {
-				groups = append(groups, r.Group)
-			}
-		})
-	}
-	return groups
 }
 
 // RequireTokenApprovals records the switch in the registry, and waits until all
@@ -111,7 +81,5 @@ func (p Policy) RequireTokenApprovals(ctx context.Context, req *edgereelv1.Requi
 
 func (p Policy) allSwitched(ctx context.Context) bool {
 	all, err := p.Settings(ctx)
-	return err == nil && !slices.ContainsFunc(all, func(ops []wallet.Op) bool {
-		return !slices.ContainsFunc(ops, func(op wallet.Op) bool { return op.Kind() == wallet.KindRequireTokens })
-	})
+	return err == nil && !slices.ContainsFunc(all, func(s shardsettings.Settings) bool { return !s.RequiresTokens })
 }

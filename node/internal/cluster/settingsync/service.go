@@ -1,8 +1,8 @@
-// Package shardsettings reads the settings that every shard stores for itself: operators,
-// games and the approval policy. It also copies them to a new shard, because the registry
-// knows neither which games an administrator has disabled, nor the changes to operators from
-// before ledger version 6.
-package shardsettings
+// Package settingsync commits the settings that package shardsettings finds missing in a running
+// shard. [Reconciler] takes them from the registry. [Service] copies them to an added shard from
+// the other shards, because the registry knows neither halts, quarantines and blocks, nor the
+// changes to operators from before ledger version 6.
+package settingsync
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/edgereel/edgereel/internal/cluster/replica"
+	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
 	"github.com/edgereel/edgereel/node/internal/mesh/meshcall"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -36,16 +37,27 @@ type request struct {
 	Shard uint32 `json:"shard"`
 	// Inherit makes the shard adopt the settings of the others.
 	Inherit bool `json:"inherit,omitempty"`
+	// BlocksAfter selects the next page of player blocks after this lookup digest, in place of
+	// the other settings.
+	BlocksAfter []byte `json:"blocks_after,omitempty"`
 }
 
-// Read returns the settings of all shards, as the operations that would create them.
-func (s Service) Read(ctx context.Context) ([][]wallet.Op, error) {
-	shards := s.Shards()
-	all := make([][]wallet.Op, len(shards))
+// Read returns the settings of all shards, without their blocks. After an error, it still returns
+// those of the shards that responded.
+func (s Service) Read(ctx context.Context) ([]shardsettings.Settings, error) {
+	return s.read(ctx, s.Shards())
+}
+
+func (s Service) read(ctx context.Context, shards []uint32) ([]shardsettings.Settings, error) {
+	all := make([]shardsettings.Settings, len(shards))
 	var calls errgroup.Group
 	for i, shard := range shards {
-		calls.Go(func() (err error) {
-			if all[i], err = s.ask(ctx, request{Shard: shard}); err != nil {
+		calls.Go(func() error {
+			ops, err := s.ask(ctx, request{Shard: shard})
+			if err == nil {
+				all[i], err = shardsettings.FromOps(ops)
+			}
+			if err != nil {
 				return fmt.Errorf("read the settings of shard %d: %w", shard, err)
 			}
 			return nil
@@ -99,39 +111,26 @@ func (s Service) Serve(ctx context.Context, body []byte) ([]byte, error) {
 	return json.Marshal(encoded)
 }
 
-func (s Service) respond(ctx context.Context, req request) (ops []wallet.Op, _ error) {
+func (s Service) respond(ctx context.Context, req request) (_ []wallet.Op, err error) {
 	r := s.Replicas.Get(req.Shard)
 	if r == nil || !r.Group.Leads() {
 		return nil, fmt.Errorf("%s does not lead shard %d", s.Node, req.Shard)
 	}
-	if req.Inherit {
+	var settings shardsettings.Settings
+	switch blocks := len(req.BlocksAfter) == len(wallet.Hash{}); {
+	case req.Inherit && blocks:
+		return s.inheritBlocks(ctx, r.Group, req.BlocksAfter)
+	case req.Inherit:
 		return nil, s.inherit(ctx, r.Group)
-	}
-	meta := wallet.Meta{Actor: s.Node, Reason: fmt.Sprintf("copied from shard %d", req.Shard)}
-	r.Group.View(func(sh *wallet.Shard) { ops = settingsOf(sh, meta) })
-	return ops, nil
-}
-
-func settingsOf(sh *wallet.Shard, meta wallet.Meta) (ops []wallet.Op) {
-	if sh.RequiresTokens() {
-		ops = append(ops, &wallet.RequireTokens{Meta: meta})
-	}
-	for _, profile := range sh.OperatorProfiles() {
-		profile.Meta = meta
-		ops = append(ops, &profile)
-	}
-	for _, game := range sh.Games() {
-		b, _ := sh.BuildsOf(game.Game)
-		if b.RegistrySeq > 0 {
-			ops = append(ops, &wallet.Release{
-				Meta: meta, Game: b.Game, RegistrySeq: b.RegistrySeq, Enabled: b.Enabled, Live: b.Live, Canary: b.Canary,
-				CanaryShareX10000: b.CanaryShareX10000, MinStakeMinor: b.MinStakeMinor, MaxStakeMinor: b.MaxStakeMinor, StakeLimits: b.StakeLimits,
-			})
+	case blocks:
+		r.Group.View(func(sh *wallet.Shard) {
+			settings.Players, err = sh.PlayerBlocksAfter(wallet.Hash(req.BlocksAfter), pagePlayers)
+		})
+		if err != nil {
+			return nil, err
 		}
-		if b.Halted && !game.Digest.IsZero() {
-			game.Meta, game.Enabled = meta, false
-			ops = append(ops, &game)
-		}
+		return blocksPage(settings.Players, s.copied())
 	}
-	return ops
+	r.Group.View(func(sh *wallet.Shard) { settings = shardsettings.Of(sh) })
+	return settings.Ops(s.copied())
 }

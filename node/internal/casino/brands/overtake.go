@@ -3,48 +3,20 @@ package brands
 import (
 	"context"
 	"errors"
-	"time"
 
-	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/wallet"
 )
 
-const reconcileEvery = time.Second
-
-// Run keeps a shard in step with the registry while this node leads it, until ctx is done.
-// It completes the changes whose calls did not reach every shard.
-func (s *Store) Run(ctx context.Context, shard Shard) {
-	for wait.Next(ctx, reconcileEvery) {
-		if err := s.reconcile(ctx, shard); err != nil && ctx.Err() == nil {
-			s.Log.WarnContext(ctx, "an operator's profile differs between a shard and the registry; retrying", "error", err)
-		}
-	}
-}
-
-func (s *Store) reconcile(ctx context.Context, shard Shard) (err error) {
-	if !shard.Leads() || !s.Registry.State().AtLedger6() {
+// Overtake repairs the registry if it lacks any of the profiles that a shard holds.
+func (s *Store) Overtake(ctx context.Context, held []wallet.Operator) (err error) {
+	state := s.Registry.State()
+	if !state.AtLedger6() {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
-	defer cancel()
-	var held []wallet.Operator
-	var version uint8
-	shard.View(func(sh *wallet.Shard) { held, version = sh.OperatorProfiles(), sh.Head().Version })
-	state, revisions := s.Registry.State(), map[string]uint64{}
 	for _, have := range held {
-		revisions[have.Operator] = have.Revision()
 		if stored := state.Operator(have.Operator); isAhead(&have, stored) {
 			err = errors.Join(err, s.overtake(ctx, &have, stored))
-		}
-	}
-	for _, want := range state.Operators() {
-		if want.Revision() > revisions[want.Operator] && version >= wallet.VersionOf(want) {
-			_, failed := shard.Submit(ctx, consensus.Propose(wallet.ID{}, want))
-			if refusal, ok := errors.AsType[*wallet.Refusal](failed); !ok || refusal.Code != wallet.CodeStaleProfile {
-				err = errors.Join(err, failed)
-			}
 		}
 	}
 	return err

@@ -1,0 +1,82 @@
+package settingsync
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
+	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+const (
+	reconcileEvery   = time.Second
+	reconcileTimeout = 4 * time.Second
+)
+
+// Reconciler gives shards the registry's operators and approval policy. Package releases does
+// the same for games, because a release also has to wait for its modules.
+type Reconciler struct {
+	Node string
+	// Registry returns the registry's state, and a channel that is closed when it changes.
+	Registry func() (*registry.State, <-chan struct{})
+	// ByToken reports whether the cluster should require approvals by token.
+	ByToken func() bool
+	// Overtake repairs the registry if a shard has profiles that it has lost.
+	Overtake func(ctx context.Context, held []wallet.Operator) error
+	Log      *slog.Logger
+}
+
+// Run keeps a shard up to date while this node leads it, until ctx is done. It completes the
+// changes whose calls did not reach every shard.
+func (r Reconciler) Run(ctx context.Context, shard Shard) {
+	for {
+		_, changed := r.Registry()
+		select {
+		case <-ctx.Done():
+			return
+		case <-changed:
+		case <-time.After(wait.UntilNext(reconcileEvery)):
+		}
+		if err := r.reconcile(ctx, shard); err != nil && ctx.Err() == nil {
+			r.Log.WarnContext(ctx, "a shard's settings differ from the registry's; retrying", "error", err)
+		}
+	}
+}
+
+func (r Reconciler) reconcile(ctx context.Context, shard Shard) (err error) {
+	if !shard.Leads() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, reconcileTimeout)
+	defer cancel()
+	state, _ := r.Registry()
+	want := shardsettings.Settings{RequiresTokens: r.ByToken(), Operators: map[string]*wallet.Operator{}}
+	for _, profile := range state.Operators() {
+		want.Operators[profile.Operator] = profile
+	}
+	var ops []wallet.Op
+	var held []wallet.Operator
+	var version uint8
+	shard.View(func(sh *wallet.Shard) {
+		held, version = sh.OperatorProfiles(), sh.Head().Version
+		ops, err = shardsettings.Missing(sh, want, wallet.Meta{}) // a profile keeps the Meta of its change
+	})
+	for _, op := range ops {
+		if wallet.VersionOf(op) > version {
+			continue
+		}
+		if policy, ok := op.(*wallet.RequireTokens); ok {
+			policy.Meta = wallet.Meta{Actor: r.Node, Reason: "approvals: by-token"}
+		}
+		// A profile is stale if the call that changed it reached the shard first.
+		failed := submit(ctx, shard, wallet.ID{}, []wallet.Op{op})
+		if refusal, ok := errors.AsType[*wallet.Refusal](failed); !ok || refusal.Code != wallet.CodeStaleProfile {
+			err = errors.Join(err, failed)
+		}
+	}
+	return errors.Join(err, r.Overtake(ctx, held))
+}
