@@ -12,9 +12,9 @@ import (
 	"github.com/edgereel/edgereel/api/token"
 )
 
-// Procedure describes one public RPC. The gateway uses it for authorization, the play
-// stream for method numbers, and the client to decide whether a call with a lost
-// response may have taken effect.
+// Procedure describes one public RPC. The gateway uses it for authorization, routing, rate
+// limits and the audit log, the play stream for method numbers, and the client to decide
+// whether a call with a lost response may have taken effect.
 type Procedure struct {
 	// Path is the URL path, such as "/edgereel.v1.PlayerService/Play".
 	Path string
@@ -23,8 +23,12 @@ type Procedure struct {
 	Access Access
 	// Frame is the method number on the play stream, or 0 if there is none. Numbers
 	// are never reused.
-	Frame uint32
+	Frame  uint32
+	Traits Traits
 }
+
+// Has reports whether the procedure has any of the traits.
+func (p *Procedure) Has(traits Traits) bool { return p.Traits&traits != 0 }
 
 // Access says what a procedure can do to the ledger, the registry or the cluster.
 type Access string
@@ -39,6 +43,46 @@ const (
 	// A retry of a committed request gets the original result even if the token has
 	// expired or is rate limited (PROTOCOL 9).
 	Keyed Access = "keyed"
+)
+
+// Traits is a set of exceptions from the way in which nodes treat a procedure. Without
+// any, an edge relays the call to a voter, the call counts once against the rate limits,
+// an auditor of one operator may not make it, and it is written to the audit log if its
+// access is [Changes].
+type Traits uint16
+
+// An edge never derives requests from its caller's, because voters do not trust it
+// (PROTOCOL 34). It relays, forwards or serves a call as a whole.
+const (
+	// Forwarded marks a frequent wallet call that an edge sends straight to the shard's
+	// leader. Its handler must route the request once, and unchanged.
+	Forwarded Traits = 1 << iota
+	// Local marks a call that an edge never relays. It either concerns only the node that
+	// receives it, or an edge refuses it because it carries a new key or token, or because
+	// the voter must see the client's address.
+	Local
+	// NeedsReplica marks a call that a voter passes on if it has no replica of the shard.
+	NeedsReplica
+	// SameVoter marks the calls of an upload, which an edge relays to one and the same voter.
+	SameVoter
+	// Live marks a call that waits for new operations. It ends when its token is revoked.
+	Live
+	// Costly marks a call that searches a journal or all wallets, asks every node, or
+	// handles a whole file. It counts several times against the rate limits.
+	Costly
+	// Urgent marks a call that must work while players exhaust the limits of their operator
+	// or address. Calls that only administrators may make are always urgent.
+	Urgent
+	// PerOperator marks a call that an auditor of one operator may make. Its handler filters
+	// the response, or returns nothing about any operator.
+	PerOperator
+	// SelfLogged marks a change that the registry writes to the audit log together with
+	// the change itself.
+	SelfLogged
+	// NotLogged marks a change that stays out of the audit log: it names a player, who must
+	// remain erasable, or an operator can repeat it without limit, or it is an upload that
+	// has no effect yet. The ledger records the actor of its operations.
+	NotLogged
 )
 
 var (
@@ -62,112 +106,112 @@ var (
 )
 
 var procedures = []Procedure{
-	{edgereelv1connect.PlayerServiceGetWalletProcedure, players, Reads, 1},
-	{edgereelv1connect.PlayerServiceListGamesProcedure, visitors, Reads, 2},
-	{edgereelv1connect.PlayerServiceOpenSessionProcedure, players, Keyed, 3},
-	{edgereelv1connect.PlayerServicePlayProcedure, players, Keyed, 4},
-	{edgereelv1connect.PlayerServiceLookUpStepProcedure, players, Reads, 5},
-	{edgereelv1connect.PlayerServiceCloseSessionProcedure, players, Keyed, 6},
+	{edgereelv1connect.PlayerServiceGetWalletProcedure, players, Reads, 1, Forwarded},
+	{edgereelv1connect.PlayerServiceListGamesProcedure, visitors, Reads, 2, Local},
+	{edgereelv1connect.PlayerServiceOpenSessionProcedure, players, Keyed, 3, Forwarded},
+	{edgereelv1connect.PlayerServicePlayProcedure, players, Keyed, 4, Forwarded},
+	{edgereelv1connect.PlayerServiceLookUpStepProcedure, players, Reads, 5, Forwarded | Costly},
+	{edgereelv1connect.PlayerServiceCloseSessionProcedure, players, Keyed, 6, Forwarded},
 
-	{edgereelv1connect.LobbyServiceWatchWalletProcedure, players, Reads, 7},
-	{edgereelv1connect.LobbyServiceGetModuleProcedure, players, Reads, 0},
+	{edgereelv1connect.LobbyServiceWatchWalletProcedure, players, Reads, 7, Local | Live},
+	{edgereelv1connect.LobbyServiceGetModuleProcedure, players, Reads, 0, Local | Costly},
 
-	{edgereelv1connect.LaunchServiceLaunchProcedure, operators, Reads, 0},
-	{edgereelv1connect.LaunchServiceRedeemProcedure, launching, Keyed, 0},
-	{edgereelv1connect.LaunchServiceRenewProcedure, players, Reads, 0},
+	{edgereelv1connect.LaunchServiceLaunchProcedure, operators, Reads, 0, 0},
+	{edgereelv1connect.LaunchServiceRedeemProcedure, launching, Keyed, 0, 0},
+	{edgereelv1connect.LaunchServiceRenewProcedure, players, Reads, 0, 0},
 
-	{edgereelv1connect.OperatorServiceOpenWalletProcedure, operators, Changes, 0},
-	{edgereelv1connect.OperatorServiceGetWalletProcedure, operators, Reads, 16},
-	{edgereelv1connect.OperatorServiceDepositProcedure, operators, Keyed, 17},
-	{edgereelv1connect.OperatorServiceWithdrawProcedure, operators, Keyed, 18},
-	{edgereelv1connect.OperatorServiceReverseProcedure, operators, Keyed, 19},
-	{edgereelv1connect.OperatorServiceChargebackProcedure, operators, Keyed, 0},
-	{edgereelv1connect.OperatorServiceIssuePlayerTokenProcedure, operators, Reads, 0},
-	{edgereelv1connect.OperatorServiceLookUpTransactionProcedure, operators, Reads, 0},
-	{edgereelv1connect.OperatorServiceGetStatementProcedure, operators, Reads, 0},
-	{edgereelv1connect.OperatorServiceBlockPlayerProcedure, operators, Changes, 0},
-	{edgereelv1connect.OperatorServiceUnblockPlayerProcedure, operators, Changes, 0},
-	{edgereelv1connect.OperatorServiceListOpenRoundsProcedure, operators, Reads, 0},
-	{edgereelv1connect.OperatorServiceResolveRoundProcedure, operators, Changes, 0},
-	{edgereelv1connect.OperatorServiceFreezeRoundProcedure, operators, Changes, 0},
-	{edgereelv1connect.OperatorServiceSetGameProcedure, admins, Changes, 0},
-	{edgereelv1connect.OperatorServiceSetOperatorProcedure, admins, Changes, 0},
-	{edgereelv1connect.OperatorServiceConfirmClocksProcedure, admins, Changes, 0},
+	{edgereelv1connect.OperatorServiceOpenWalletProcedure, operators, Changes, 0, NotLogged},
+	{edgereelv1connect.OperatorServiceGetWalletProcedure, operators, Reads, 16, Forwarded},
+	{edgereelv1connect.OperatorServiceDepositProcedure, operators, Keyed, 17, Forwarded},
+	{edgereelv1connect.OperatorServiceWithdrawProcedure, operators, Keyed, 18, Forwarded | Urgent},
+	{edgereelv1connect.OperatorServiceReverseProcedure, operators, Keyed, 19, Forwarded | Urgent},
+	{edgereelv1connect.OperatorServiceChargebackProcedure, operators, Keyed, 0, Urgent},
+	{edgereelv1connect.OperatorServiceIssuePlayerTokenProcedure, operators, Reads, 0, 0},
+	{edgereelv1connect.OperatorServiceLookUpTransactionProcedure, operators, Reads, 0, Costly},
+	{edgereelv1connect.OperatorServiceGetStatementProcedure, operators, Reads, 0, Costly},
+	{edgereelv1connect.OperatorServiceBlockPlayerProcedure, operators, Changes, 0, Urgent | NotLogged},
+	{edgereelv1connect.OperatorServiceUnblockPlayerProcedure, operators, Changes, 0, NotLogged},
+	{edgereelv1connect.OperatorServiceListOpenRoundsProcedure, operators, Reads, 0, Costly},
+	{edgereelv1connect.OperatorServiceResolveRoundProcedure, operators, Changes, 0, NotLogged},
+	{edgereelv1connect.OperatorServiceFreezeRoundProcedure, operators, Changes, 0, NotLogged},
+	{edgereelv1connect.OperatorServiceSetGameProcedure, admins, Changes, 0, 0},
+	{edgereelv1connect.OperatorServiceSetOperatorProcedure, admins, Changes, 0, 0},
+	{edgereelv1connect.OperatorServiceConfirmClocksProcedure, admins, Changes, 0, 0},
 
-	{edgereelv1connect.BrandServiceSetBrandProcedure, managers, Changes, 0},
-	{edgereelv1connect.BrandServiceGetBrandProcedure, backOffice, Reads, 0},
-	{edgereelv1connect.BrandServiceListBrandsProcedure, backOffice, Reads, 0},
+	{edgereelv1connect.BrandServiceSetBrandProcedure, managers, Changes, 0, Costly | SelfLogged},
+	{edgereelv1connect.BrandServiceGetBrandProcedure, backOffice, Reads, 0, PerOperator},
+	{edgereelv1connect.BrandServiceListBrandsProcedure, backOffice, Reads, 0, PerOperator},
 
-	{edgereelv1connect.AccessServiceGetAccessProcedure, managers, Reads, 0},
-	{edgereelv1connect.AccessServiceUpdateAccessProcedure, managers, Changes, 0},
+	{edgereelv1connect.AccessServiceGetAccessProcedure, managers, Reads, 0, Local | Costly},
+	{edgereelv1connect.AccessServiceUpdateAccessProcedure, managers, Changes, 0, Local | Costly | SelfLogged},
 
-	{edgereelv1connect.PromotionServiceGrantFreeRoundsProcedure, operators, Keyed, 0},
-	{edgereelv1connect.PromotionServiceListFreeRoundsProcedure, operators, Reads, 0},
-	{edgereelv1connect.PromotionServiceCancelFreeRoundsProcedure, operators, Keyed, 0},
+	{edgereelv1connect.PromotionServiceGrantFreeRoundsProcedure, operators, Keyed, 0, 0},
+	{edgereelv1connect.PromotionServiceListFreeRoundsProcedure, operators, Reads, 0, 0},
+	{edgereelv1connect.PromotionServiceCancelFreeRoundsProcedure, operators, Keyed, 0, Urgent},
 
-	{edgereelv1connect.ProtectionServiceListBlocksProcedure, operators, Reads, 0},
-	{edgereelv1connect.ProtectionServiceSetLimitsProcedure, operators, Changes, 0},
+	{edgereelv1connect.ProtectionServiceListBlocksProcedure, operators, Reads, 0, 0},
+	{edgereelv1connect.ProtectionServiceSetLimitsProcedure, operators, Changes, 0, Urgent | NotLogged},
 
-	{edgereelv1connect.AuditServiceGetShardsProcedure, auditors, Reads, 0},
-	{edgereelv1connect.AuditServiceHashAtProcedure, overseers, Reads, 0},
-	{edgereelv1connect.AuditServiceReadJournalProcedure, auditors, Reads, 0},
-	{edgereelv1connect.AuditServiceReplayProcedure, auditors, Reads, 0},
+	{edgereelv1connect.AuditServiceGetShardsProcedure, auditors, Reads, 0, Local | PerOperator},
+	{edgereelv1connect.AuditServiceHashAtProcedure, overseers, Reads, 0, Local | NeedsReplica | PerOperator},
+	{edgereelv1connect.AuditServiceReadJournalProcedure, auditors, Reads, 0, Local | NeedsReplica | Costly | PerOperator},
+	{edgereelv1connect.AuditServiceReplayProcedure, auditors, Reads, 0, Local | NeedsReplica | Costly | PerOperator},
 
-	{edgereelv1connect.FeedServiceFollowProcedure, followers, Reads, 0},
-	{edgereelv1connect.FeedServiceDescribeFeedProcedure, followers, Reads, 0},
+	{edgereelv1connect.FeedServiceFollowProcedure, followers, Reads, 0, Local | NeedsReplica | Live | PerOperator},
+	{edgereelv1connect.FeedServiceDescribeFeedProcedure, followers, Reads, 0, Local | PerOperator},
 
-	{edgereelv1connect.ClusterServiceStatusProcedure, overseers, Reads, 0},
-	{edgereelv1connect.ClusterServiceAddVoterProcedure, admins, Changes, 0},
-	{edgereelv1connect.ClusterServiceRemoveVoterProcedure, admins, Changes, 0},
-	{edgereelv1connect.ClusterServiceDrainProcedure, admins, Changes, 0},
-	{edgereelv1connect.HistoryServiceWriteOffProcedure, admins, Changes, 0},
-	{edgereelv1connect.PlacementServiceGetPlacementProcedure, overseers, Reads, 0},
-	{edgereelv1connect.PlacementServicePlanRebalanceProcedure, admins, Reads, 0},
-	{edgereelv1connect.PlacementServiceRebalanceProcedure, admins, Changes, 0},
-	{edgereelv1connect.PlacementServiceCancelRebalanceProcedure, admins, Changes, 0},
+	{edgereelv1connect.ClusterServiceStatusProcedure, overseers, Reads, 0, Local | PerOperator},
+	{edgereelv1connect.ClusterServiceAddVoterProcedure, admins, Changes, 0, 0},
+	{edgereelv1connect.ClusterServiceRemoveVoterProcedure, admins, Changes, 0, 0},
+	{edgereelv1connect.ClusterServiceDrainProcedure, admins, Changes, 0, 0},
+	{edgereelv1connect.HistoryServiceWriteOffProcedure, admins, Changes, 0, NeedsReplica | SelfLogged},
+	{edgereelv1connect.PlacementServiceGetPlacementProcedure, overseers, Reads, 0, PerOperator},
+	{edgereelv1connect.PlacementServicePlanRebalanceProcedure, admins, Reads, 0, 0},
+	{edgereelv1connect.PlacementServiceRebalanceProcedure, admins, Changes, 0, 0},
+	{edgereelv1connect.PlacementServiceCancelRebalanceProcedure, admins, Changes, 0, 0},
 
-	{edgereelv1connect.UpgradeServiceHoldProcedure, admins, Changes, 0},
+	{edgereelv1connect.UpgradeServiceHoldProcedure, admins, Changes, 0, Local},
 
-	{edgereelv1connect.TelemetryServiceGetTelemetryProcedure, overseers, Reads, 0},
+	{edgereelv1connect.TelemetryServiceGetTelemetryProcedure, overseers, Reads, 0, Local},
 
-	{edgereelv1connect.ReportServiceGetRevenueProcedure, partners, Reads, 0},
-	{edgereelv1connect.ReportServiceGetReturnsProcedure, partners, Reads, 0},
-	{edgereelv1connect.ReportServiceGetLiabilityProcedure, analysts, Reads, 0},
-	{edgereelv1connect.ReportServiceListLargeWinsProcedure, analysts, Reads, 0},
-	{edgereelv1connect.ReportServiceGetReconciliationProcedure, analysts, Reads, 0},
-	{edgereelv1connect.ReportServiceListTransactionsProcedure, analysts, Reads, 0},
-	{edgereelv1connect.ReportServiceListRoundsProcedure, analysts, Reads, 0},
-	{edgereelv1connect.ReportServiceGetRoundProcedure, analysts, Reads, 0},
+	{edgereelv1connect.ReportServiceGetRevenueProcedure, partners, Reads, 0, PerOperator},
+	{edgereelv1connect.ReportServiceGetReturnsProcedure, partners, Reads, 0, PerOperator},
+	{edgereelv1connect.ReportServiceGetLiabilityProcedure, analysts, Reads, 0, PerOperator},
+	{edgereelv1connect.ReportServiceListLargeWinsProcedure, analysts, Reads, 0, PerOperator},
+	{edgereelv1connect.ReportServiceGetReconciliationProcedure, analysts, Reads, 0, PerOperator},
+	{edgereelv1connect.ReportServiceListTransactionsProcedure, analysts, Reads, 0, PerOperator},
+	{edgereelv1connect.ReportServiceListRoundsProcedure, analysts, Reads, 0, PerOperator},
+	{edgereelv1connect.ReportServiceGetRoundProcedure, analysts, Reads, 0, NeedsReplica | PerOperator},
 
-	{edgereelv1connect.TrafficServiceListTrafficBlocksProcedure, admins, Reads, 0},
-	{edgereelv1connect.TrafficServiceLiftTrafficBlocksProcedure, admins, Changes, 0},
+	{edgereelv1connect.TrafficServiceListTrafficBlocksProcedure, admins, Reads, 0, Local},
+	{edgereelv1connect.TrafficServiceLiftTrafficBlocksProcedure, admins, Changes, 0, Local},
 
-	{edgereelv1connect.BackupServiceGetBackupProcedure, overseers, Reads, 0},
-	{edgereelv1connect.BackupServiceBackUpNowProcedure, admins, Changes, 0},
+	{edgereelv1connect.BackupServiceGetBackupProcedure, overseers, Reads, 0, 0},
+	{edgereelv1connect.BackupServiceBackUpNowProcedure, admins, Changes, 0, 0},
 
-	{edgereelv1connect.StudioServiceAddStudioKeyProcedure, admins, Changes, 0},
-	{edgereelv1connect.StudioServiceRevokeStudioKeyProcedure, admins, Changes, 0},
-	{edgereelv1connect.StudioServiceListStudiosProcedure, readers, Reads, 0},
-	{edgereelv1connect.StudioServiceUploadChunkProcedure, pushers, Changes, 0},
-	{edgereelv1connect.StudioServicePushProcedure, pushers, Changes, 0},
-	{edgereelv1connect.StudioServiceListReleasesProcedure, readers, Reads, 0},
-	{edgereelv1connect.StudioServiceGetReleaseProcedure, readers, Reads, 0},
-	{edgereelv1connect.StudioServiceGetBlobProcedure, readers, Reads, 0},
-	{edgereelv1connect.StudioServiceMoveReleaseProcedure, admins, Changes, 0},
+	{edgereelv1connect.StudioServiceAddStudioKeyProcedure, admins, Changes, 0, SelfLogged},
+	{edgereelv1connect.StudioServiceRevokeStudioKeyProcedure, admins, Changes, 0, SelfLogged},
+	{edgereelv1connect.StudioServiceListStudiosProcedure, readers, Reads, 0, 0},
+	{edgereelv1connect.StudioServiceUploadChunkProcedure, pushers, Changes, 0, SameVoter | NotLogged},
+	{edgereelv1connect.StudioServicePushProcedure, pushers, Changes, 0, SameVoter | Costly | SelfLogged},
+	{edgereelv1connect.StudioServiceListReleasesProcedure, readers, Reads, 0, 0},
+	{edgereelv1connect.StudioServiceGetReleaseProcedure, readers, Reads, 0, 0},
+	{edgereelv1connect.StudioServiceGetBlobProcedure, readers, Reads, 0, Costly},
+	{edgereelv1connect.StudioServiceMoveReleaseProcedure, admins, Changes, 0, SelfLogged},
 
-	{edgereelv1connect.TrustServiceGetTrustProcedure, overseers, Reads, 0},
-	{edgereelv1connect.TrustServiceLoginProcedure, holders, Reads, 0},
-	{edgereelv1connect.TrustServiceIssueTokenProcedure, admins, Changes, 0},
-	{edgereelv1connect.TrustServiceInviteProcedure, admins, Changes, 0},
-	{edgereelv1connect.TrustServiceJoinProcedure, invited, Changes, 0},
-	{edgereelv1connect.TrustServiceRotateProcedure, admins, Changes, 0},
-	{edgereelv1connect.TrustServiceRevokeProcedure, admins, Changes, 0},
+	{edgereelv1connect.TrustServiceGetTrustProcedure, overseers, Reads, 0, Local},
+	{edgereelv1connect.TrustServiceLoginProcedure, holders, Reads, 0, Local | PerOperator},
+	{edgereelv1connect.TrustServiceIssueTokenProcedure, admins, Changes, 0, Local | SelfLogged},
+	{edgereelv1connect.TrustServiceInviteProcedure, admins, Changes, 0, Local | SelfLogged},
+	{edgereelv1connect.TrustServiceJoinProcedure, invited, Changes, 0, Local | SelfLogged},
+	{edgereelv1connect.TrustServiceRotateProcedure, admins, Changes, 0, Local | SelfLogged},
+	{edgereelv1connect.TrustServiceRevokeProcedure, admins, Changes, 0, Local | SelfLogged},
 
-	{edgereelv1connect.StaffServiceIssuePersonalTokenProcedure, admins, Changes, 0},
-	{edgereelv1connect.StaffServiceListTokensProcedure, overseers, Reads, 0},
-	{edgereelv1connect.StaffServiceApprovePaymentProcedure, operators, Reads, 0},
-	{edgereelv1connect.StaffServiceRequireTokenApprovalsProcedure, admins, Changes, 0},
-	{edgereelv1connect.StaffServiceReadAuditLogProcedure, overseers, Reads, 0},
+	{edgereelv1connect.StaffServiceIssuePersonalTokenProcedure, admins, Changes, 0, Local | SelfLogged},
+	{edgereelv1connect.StaffServiceListTokensProcedure, overseers, Reads, 0, Costly | PerOperator},
+	{edgereelv1connect.StaffServiceApprovePaymentProcedure, operators, Reads, 0, 0},
+	{edgereelv1connect.StaffServiceRequireTokenApprovalsProcedure, admins, Changes, 0, SelfLogged},
+	{edgereelv1connect.StaffServiceReadAuditLogProcedure, overseers, Reads, 0, Costly | PerOperator},
 }
 
 // Procedures lists every public call.

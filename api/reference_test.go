@@ -122,6 +122,12 @@ func TestProcedures_AreThoseOfTheSchema(t *testing.T) {
 					t.Errorf("%s has no role", path)
 				case api.AccessOf(dynamicpb.NewMessage(method.Input())) != rows[i].Access:
 					t.Errorf("the request of %s does not tell its access", path)
+				case rows[i].Has(api.SelfLogged|api.NotLogged) && rows[i].Access != api.Changes:
+					t.Errorf("%s is exempt from the audit log, which only takes changes", path)
+				case rows[i].Has(api.Forwarded) && rows[i].Has(api.Local|api.NeedsReplica|api.SameVoter):
+					t.Errorf("%s has two routes", path)
+				case rows[i].Has(api.PerOperator) && !slices.Contains(rows[i].Roles, "auditor"):
+					t.Errorf("%s is open to the auditor of one operator, but not to auditors", path)
 				case method.IsStreamingClient():
 					t.Errorf("the handler of %s would run before the gateway has read and admitted a request", path)
 				}

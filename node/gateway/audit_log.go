@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"path"
-	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -15,7 +14,6 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/node/registry"
 )
 
@@ -27,42 +25,12 @@ type AuditLog interface {
 // urgentNoteTimeout is the longest that the registry may delay disabling a game.
 const urgentNoteTimeout = time.Second
 
-// notNoted lists the procedures with access [api.Changes] that the gateway does not write
-// to the audit log. It writes every other one, so a new procedure is logged by default.
-var notNoted = []string{
-	// These name a player, who must remain erasable. The ledger records their actor.
-	edgereelv1connect.OperatorServiceOpenWalletProcedure,
-	edgereelv1connect.OperatorServiceBlockPlayerProcedure,
-	edgereelv1connect.OperatorServiceUnblockPlayerProcedure,
-	// An operator can repeat these without limit. The ledger records their actor.
-	edgereelv1connect.OperatorServiceResolveRoundProcedure,
-	edgereelv1connect.OperatorServiceFreezeRoundProcedure,
-	edgereelv1connect.ProtectionServiceSetLimitsProcedure,
-	// An upload has no effect until it is pushed.
-	edgereelv1connect.StudioServiceUploadChunkProcedure,
-	// The registry logs these together with the change.
-	edgereelv1connect.StudioServiceAddStudioKeyProcedure,
-	edgereelv1connect.StudioServiceRevokeStudioKeyProcedure,
-	edgereelv1connect.StudioServicePushProcedure,
-	edgereelv1connect.StudioServiceMoveReleaseProcedure,
-	edgereelv1connect.BrandServiceSetBrandProcedure,
-	edgereelv1connect.AccessServiceUpdateAccessProcedure,
-	edgereelv1connect.TrustServiceIssueTokenProcedure,
-	edgereelv1connect.TrustServiceInviteProcedure,
-	edgereelv1connect.TrustServiceJoinProcedure,
-	edgereelv1connect.TrustServiceRotateProcedure,
-	edgereelv1connect.TrustServiceRevokeProcedure,
-	edgereelv1connect.HistoryServiceWriteOffProcedure,
-	edgereelv1connect.StaffServiceIssuePersonalTokenProcedure,
-	edgereelv1connect.StaffServiceRequireTokenApprovalsProcedure,
-}
-
 // noteCalls writes an administrator's call to the audit log before it runs, and again with
 // its outcome.
 func (g *Gateway) noteCalls(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
 		procedure := admitted(ctx).procedure
-		if g.cfg.AuditLog == nil || procedure.Access != api.Changes || slices.Contains(notNoted, procedure.Path) {
+		if g.cfg.AuditLog == nil || procedure.Access != api.Changes || procedure.Has(api.SelfLogged|api.NotLogged) {
 			return next(ctx, spec, stream)
 		}
 		call := &notedCall{ServerStream: stream, ctx: context.WithoutCancel(ctx), cfg: &g.cfg, procedure: procedure}

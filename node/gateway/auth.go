@@ -108,16 +108,21 @@ func admitted(ctx context.Context) *admission {
 	return ctx.Value(admissionKey{}).(*admission) // always set, because authorize runs before every handler
 }
 
-// authorize checks every call against its row in [api.Procedures], and rejects
-// procedures that have no row.
-func (g *Gateway) authorize() connect.ServerInterceptor {
+// procedures holds the rows of [api.Procedures] by path.
+var procedures = func() map[string]*api.Procedure {
 	byPath := map[string]*api.Procedure{}
 	for _, p := range api.Procedures() {
 		byPath[p.Path] = &p
 	}
+	return byPath
+}()
+
+// authorize checks every call against its row in [api.Procedures], and rejects
+// procedures that have no row.
+func (g *Gateway) authorize() connect.ServerInterceptor {
 	return func(next connect.ServerFunc) connect.ServerFunc {
 		return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
-			procedure := byPath[spec.Procedure]
+			procedure := procedures[spec.Procedure]
 			if procedure == nil {
 				return connect.NewError(connect.CodeUnimplemented, "no such procedure")
 			}

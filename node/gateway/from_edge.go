@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"context"
-	"slices"
 
 	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/proto"
@@ -18,7 +17,7 @@ import (
 // it to this node. It passes each response message to send.
 func (g *Gateway) ServeRelayed(ctx context.Context, head *edgereelv1.Forwarded, request proto.Message, send func(any) error) error {
 	// An edge lists games itself, but needs their details from a voter.
-	if isLocal(head.GetProcedure()) && head.GetProcedure() != edgereelv1connect.PlayerServiceListGamesProcedure {
+	if p := procedures[head.GetProcedure()]; p != nil && p.Has(api.Local) && p.Path != edgereelv1connect.PlayerServiceListGamesProcedure {
 		return notFromEdge(head.GetProcedure())
 	}
 	return g.serveBehindEdge(ctx, head, head.GetProcedure(), nil, &decodedStream{request: request, send: send})
@@ -34,7 +33,7 @@ func (g *Gateway) ServeForwarded(ctx context.Context, head *edgereelv1.Forwarded
 	if statement, ok := request.(*edgereelv1.GetStatementRequest); ok {
 		return g.serveWatch(ctx, head.GetCredentials(), statement, shard)
 	}
-	path, found := forwardedProcedures[leader.ProcedureOf(request)]
+	path, found := forwardedPaths[leader.ProcedureOf(request)]
 	if !found {
 		return nil, notFromEdge(leader.ProcedureOf(request))
 	}
@@ -73,15 +72,11 @@ func isBehindEdge(ctx context.Context) bool {
 	return ok && c.behindEdge
 }
 
-var watchWallet = func() *api.Procedure {
-	all := api.Procedures()
-	return &all[slices.IndexFunc(all, func(p api.Procedure) bool { return p.Path == edgereelv1connect.LobbyServiceWatchWalletProcedure })]
-}()
-
 // serveWatch serves one poll of a WatchWallet call, which waits at the edge so that it
 // occupies no voter. The response has only the fields that a player may see.
 func (g *Gateway) serveWatch(ctx context.Context, credentials *edgereelv1.Credentials, req *edgereelv1.GetStatementRequest, shard router.Local) (proto.Message, error) {
-	granted, err := g.permit(g.callerBehindEdge(credentials), watchWallet, &edgereelv1.WatchWalletRequest{Wallet: req.GetWallet()})
+	watch := procedures[edgereelv1connect.LobbyServiceWatchWalletProcedure]
+	granted, err := g.permit(g.callerBehindEdge(credentials), watch, &edgereelv1.WatchWalletRequest{Wallet: req.GetWallet()})
 	if err != nil {
 		return nil, err
 	}

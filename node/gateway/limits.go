@@ -118,8 +118,8 @@ func (a *admission) denied(err error) error {
 
 // charge applies the rate limits to the call.
 func (a *admission) charge(expired bool) *traffic.Refusal {
-	claims, path := &a.caller.claims, a.procedure.Path
-	login := path == edgereelv1connect.TrustServiceLoginProcedure
+	claims := &a.caller.claims
+	login := a.procedure.Path == edgereelv1connect.TrustServiceLoginProcedure
 	if claims.Player == "" && !expired && !login {
 		a.gateway.limits.rates.Establish(a.address, a.caller.credentials.GetToken())
 	}
@@ -129,35 +129,12 @@ func (a *admission) charge(expired bool) *traffic.Refusal {
 	}
 	return a.gateway.limits.rates.Allow(traffic.Call{
 		Operator: operator, Player: claims.Player, Wallet: claims.Wallet, Address: a.address, Expired: expired,
-		Subject: claims.Subject, Login: login, Costly: costly(path), Urgent: urgent(a.procedure),
+		Subject: claims.Subject, Login: login, Costly: a.procedure.Has(api.Costly), Urgent: urgent(a.procedure),
 	})
-}
-
-// costly reports whether a procedure searches a journal or all wallets, asks every node,
-// or handles a whole file.
-func costly(path string) bool {
-	switch path {
-	case edgereelv1connect.PlayerServiceLookUpStepProcedure, edgereelv1connect.LobbyServiceGetModuleProcedure,
-		edgereelv1connect.OperatorServiceLookUpTransactionProcedure, edgereelv1connect.OperatorServiceGetStatementProcedure,
-		edgereelv1connect.OperatorServiceListOpenRoundsProcedure,
-		edgereelv1connect.BrandServiceSetBrandProcedure,
-		edgereelv1connect.AccessServiceGetAccessProcedure, edgereelv1connect.AccessServiceUpdateAccessProcedure,
-		edgereelv1connect.AuditServiceReadJournalProcedure, edgereelv1connect.AuditServiceReplayProcedure,
-		edgereelv1connect.StaffServiceReadAuditLogProcedure, edgereelv1connect.StaffServiceListTokensProcedure,
-		edgereelv1connect.StudioServicePushProcedure, edgereelv1connect.StudioServiceGetBlobProcedure:
-		return true
-	}
-	return false
 }
 
 // urgent reports whether a procedure must keep working while players exhaust the limits of
 // their operator or address.
 func urgent(p *api.Procedure) bool {
-	switch p.Path {
-	case edgereelv1connect.OperatorServiceWithdrawProcedure, edgereelv1connect.OperatorServiceReverseProcedure,
-		edgereelv1connect.OperatorServiceChargebackProcedure, edgereelv1connect.PromotionServiceCancelFreeRoundsProcedure,
-		edgereelv1connect.OperatorServiceBlockPlayerProcedure, edgereelv1connect.ProtectionServiceSetLimitsProcedure:
-		return true
-	}
-	return len(p.Roles) == 1 && p.Roles[0] == token.RoleAdmin
+	return p.Has(api.Urgent) || len(p.Roles) == 1 && p.Roles[0] == token.RoleAdmin
 }

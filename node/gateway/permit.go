@@ -45,7 +45,7 @@ func (g *Gateway) permit(c *caller, procedure *api.Procedure, request any) (gran
 	if r, ok := request.(interface{ GetWallet() string }); ok && procedure.Roles[role] == token.RolePlayer && r.GetWallet() != claims.Wallet {
 		return grant{}, api.Refuse("wrong_wallet", "the token is for another wallet")
 	}
-	if err := checkTenant(claims, procedure.Roles[role], procedure.Path, request); err != nil {
+	if err := checkTenant(claims, procedure.Roles[role], procedure, request); err != nil {
 		return grant{}, err
 	}
 	policy, now := g.policyFor(c, procedure, procedure.Roles[role]), g.cfg.Now()

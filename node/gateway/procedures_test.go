@@ -41,6 +41,9 @@ func TestProcedures_AgreeWithTheShards(t *testing.T) {
 		if request == "edgereel.v1.RedeemRequest" { // the gateway adds the contents of the code
 			request = "edgereel.v1.CheckLaunchRequest"
 		}
+		if p.Has(api.Forwarded) && (len(routed) != 1 || proto.MessageName(routed[0]) != request) {
+			t.Errorf("an edge forwards %s unchanged, but its handler sends %v", p.Path, routed)
+		}
 		// Only a shard refuses a keyed call whose token has expired.
 		if p.Access == api.Keyed && !slices.ContainsFunc(routed, func(r proto.Message) bool { return proto.MessageName(r) == request }) {
 			t.Errorf("%s is keyed, and its request reaches no shard", p.Path)

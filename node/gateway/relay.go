@@ -3,68 +3,27 @@ package gateway
 import (
 	"context"
 	"io"
-	"slices"
-	"strings"
 
 	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/node/internal/mesh/relay"
 	"github.com/edgereel/edgereel/node/leader"
 )
 
-// Voters do not take an edge's word for anything (PROTOCOL 34), so an edge never
-// derives requests from its caller's. It handles a public call in one of three ways:
-//   - It forwards a frequent wallet call unchanged to the shard's leader.
-//   - It serves a call that concerns only itself.
-//   - It relays any other call to a voter, which takes all the steps of that call.
-
-// forwardedProcedures lists the calls that an edge forwards to a shard's leader, by their
-// [leader.ProcedureOf]. Their handlers must route the request once, and unchanged.
-var forwardedProcedures = map[string]string{
-	"GetWallet":         edgereelv1connect.PlayerServiceGetWalletProcedure,
-	"OpenSession":       edgereelv1connect.PlayerServiceOpenSessionProcedure,
-	"Play":              edgereelv1connect.PlayerServicePlayProcedure,
-	"LookUpStep":        edgereelv1connect.PlayerServiceLookUpStepProcedure,
-	"CloseSession":      edgereelv1connect.PlayerServiceCloseSessionProcedure,
-	"OperatorGetWallet": edgereelv1connect.OperatorServiceGetWalletProcedure,
-	"Deposit":           edgereelv1connect.OperatorServiceDepositProcedure,
-	"Withdraw":          edgereelv1connect.OperatorServiceWithdrawProcedure,
-	"Reverse":           edgereelv1connect.OperatorServiceReverseProcedure,
-}
-
-// localProcedures lists the procedures and whole services that an edge serves itself.
-var localProcedures = []string{
-	edgereelv1connect.PlayerServiceListGamesProcedure,
-	edgereelv1connect.ClusterServiceStatusProcedure,
-	edgereelv1connect.AccessServiceName, // an edge refuses changes, because the voter must see the client's address
-	edgereelv1connect.LobbyServiceName,
-	edgereelv1connect.AuditServiceName,
-	edgereelv1connect.FeedServiceName,
-	edgereelv1connect.TelemetryServiceName,
-	edgereelv1connect.TrafficServiceName,
-	edgereelv1connect.UpgradeServiceName,
-	edgereelv1connect.TrustServiceName, // an edge refuses changes, so that no new key or token passes through it
-	edgereelv1connect.StaffServiceIssuePersonalTokenProcedure,
-}
-
-// isRelayed reports whether an edge relays a procedure to a voter.
-func isRelayed(path string) bool {
-	for _, forwarded := range forwardedProcedures {
-		if path == forwarded {
-			return false
+// forwardedPaths maps the [leader.ProcedureOf] of each [api.Forwarded] procedure's request to
+// the procedure's path.
+var forwardedPaths = func() map[string]string {
+	paths := map[string]string{}
+	for _, p := range procedures {
+		if p.Has(api.Forwarded) {
+			paths[leader.ProcedureOf(relay.NewRequest(p.Path))] = p.Path
 		}
 	}
-	return !isLocal(path)
-}
-
-func isLocal(path string) bool {
-	service, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
-	return slices.Contains(localProcedures, path) || slices.Contains(localProcedures, service)
-}
+	return paths
+}()
 
 // Relay passes an edge's calls on to the voters.
 type Relay interface {
@@ -81,7 +40,7 @@ func (g *Gateway) isEdge() bool { return g.cfg.Relay != nil && g.cfg.Relay.IsEdg
 func (g *Gateway) relayToVoter(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
 		a := admitted(ctx)
-		if a.caller.behindEdge || !g.isEdge() || !isRelayed(spec.Procedure) {
+		if a.caller.behindEdge || !g.isEdge() || a.procedure.Has(api.Forwarded|api.Local) {
 			return next(ctx, spec, stream)
 		}
 		request := relay.NewRequest(spec.Procedure)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
 )
 
@@ -22,7 +21,7 @@ const recheckInterval = time.Second
 // such check, because each of its requests is authorized separately.
 func (g *Gateway) endRevoked(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
-		live := spec.Procedure == edgereelv1connect.LobbyServiceWatchWalletProcedure || spec.Procedure == edgereelv1connect.FeedServiceFollowProcedure
+		live := admitted(ctx).procedure.Has(api.Live)
 		if spec.StreamType == connect.StreamTypeUnary && !live {
 			return next(ctx, spec, stream)
 		}

@@ -3,7 +3,6 @@ package gateway
 import (
 	"context"
 	"errors"
-	"slices"
 	"sync"
 
 	"connectrpc.com/connect/v2"
@@ -11,19 +10,8 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/node/internal/mesh/relay"
 )
-
-// replicaProcedures lists the calls whose handlers can return a [relay.NoReplicaError].
-var replicaProcedures = []string{
-	edgereelv1connect.AuditServiceHashAtProcedure,
-	edgereelv1connect.AuditServiceReadJournalProcedure,
-	edgereelv1connect.AuditServiceReplayProcedure,
-	edgereelv1connect.FeedServiceFollowProcedure,
-	edgereelv1connect.HistoryServiceWriteOffProcedure,
-	edgereelv1connect.ReportServiceGetRoundProcedure,
-}
 
 // These limits keep relayed streams from using up the mesh calls that voters need for each other.
 const (
@@ -40,7 +28,7 @@ type fromVoterKey struct{}
 
 // ServeForVoter serves a call that a voter has relayed because it has no replica of the shard.
 func (g *Gateway) ServeForVoter(ctx context.Context, head *edgereelv1.Forwarded, request proto.Message, send func(any) error) error {
-	if !slices.Contains(replicaProcedures, head.GetProcedure()) {
+	if p := procedures[head.GetProcedure()]; p == nil || !p.Has(api.NeedsReplica) {
 		return api.Refuse("not_here", "this node does not accept %s from another voter", head.GetProcedure())
 	}
 	return g.serveBehindEdge(context.WithValue(ctx, fromVoterKey{}, true), head, head.GetProcedure(), nil, &decodedStream{request: request, send: send})
@@ -49,7 +37,7 @@ func (g *Gateway) ServeForVoter(ctx context.Context, head *edgereelv1.Forwarded,
 // relayToReplica is the interceptor that lets any voter respond about any shard.
 func (g *Gateway) relayToReplica(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
-		if g.cfg.ReplicaRelay == nil || !slices.Contains(replicaProcedures, spec.Procedure) || g.isEdge() {
+		if g.cfg.ReplicaRelay == nil || !admitted(ctx).procedure.Has(api.NeedsReplica) || g.isEdge() {
 			return next(ctx, spec, stream)
 		}
 		request := relay.NewRequest(spec.Procedure)

@@ -19,7 +19,6 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/node/internal/mesh/forward"
 	"github.com/edgereel/edgereel/node/internal/mesh/meshcall"
 	"github.com/edgereel/edgereel/transport"
@@ -61,12 +60,21 @@ type stream struct {
 // IsEdge reports whether this node has to relay calls.
 func (r *Relay) IsEdge() bool { return r.Edge() }
 
+// sameVoter holds the paths of the [api.SameVoter] procedures.
+var sameVoter = func() map[string]bool {
+	paths := map[string]bool{}
+	for _, p := range api.Procedures() {
+		paths[p.Path] = p.Has(api.SameVoter)
+	}
+	return paths
+}()
+
 // Call has a voter serve a public call, and passes each response message to send. It
 // returns false if the voter runs a release without relayed calls.
 func (r *Relay) Call(ctx context.Context, head *edgereelv1.Forwarded, request proto.Message, send func(any) error) (served bool, err error) {
-	path, voters := head.GetProcedure(), r.Voters()
-	if path == edgereelv1connect.StudioServiceUploadChunkProcedure || path == edgereelv1connect.StudioServicePushProcedure {
-		slices.Sort(voters) // the chunks of an upload and their push must reach the same voter
+	voters := r.Voters()
+	if sameVoter[head.GetProcedure()] {
+		slices.Sort(voters)
 	}
 	return r.callAny(ctx, voters, api.Refuse("unreachable", "this edge reaches no voter"), head, request, send)
 }
