@@ -36,6 +36,8 @@ type cluster struct {
 	client            *client.Client
 	admin             *http.Client
 	games             []string
+	// lostOne is true once any node has been shown as lost.
+	lostOne bool
 }
 
 // nodeState is the last displayed state of one node.
@@ -45,12 +47,11 @@ type nodeState struct {
 	// running is true while the process exists. adopted is true if the user started it
 	// manually.
 	running, adopted bool
-	// up is true if the node was last shown to the user as "joined" or "back". It
-	// becomes false when the node is shown as "lost".
-	up, everUp bool
-	silent     int
-	restartAt  time.Time
-	leads      []uint32
+	// up is false from when the node is shown as "lost" until it is shown as "back".
+	up        bool
+	silent    int
+	restartAt time.Time
+	leads     []uint32
 }
 
 func newCluster(o Options, l layout) *cluster {
@@ -159,6 +160,9 @@ func (c *cluster) writeFile() error {
 
 // watch prints cluster events until ctx is done.
 func (c *cluster) watch(ctx context.Context) {
+	for i := range c.nodes {
+		c.nodes[i].up = true // the guide has listed them
+	}
 	looking, stopLooking := context.WithCancel(ctx)
 	looks := make(chan pollResult)
 	looked := make(chan struct{})
@@ -190,8 +194,8 @@ func (c *cluster) nodeEnded(e exit) {
 	if n.pid != e.pid {
 		return // the node already has a new process
 	}
-	n.running, n.up, n.leads = false, false, nil
-	c.show(sites[e.site].node, "lost: process %d %s", e.pid, e.reason)
+	n.running = false
+	c.showLost(e.site, e.reason)
 	if c.o.Restart {
 		n.restartAt = time.Now().Add(restartDelay)
 		return
@@ -215,15 +219,10 @@ func (c *cluster) compare(seen pollResult, now time.Time) {
 		}
 		switch {
 		case s.ready && !n.up && (n.running || n.adopted):
-			word := "joined"
-			if n.everUp {
-				word = fmt.Sprintf("back (pid %d)", n.pid)
-			}
-			n.up, n.everUp = true, true
-			c.show(sites[i].node, "%s", word)
+			n.up = true
+			c.show(sites[i].node, "back (pid %d)", n.pid)
 		case n.up && n.silent >= 3:
-			n.up, n.leads = false, nil
-			c.show(sites[i].node, "lost: process %d does not respond", n.pid)
+			c.showLost(i, "does not respond")
 			c.showMore("if it is frozen: kill -CONT %d", n.pid)
 		}
 	}
@@ -247,8 +246,8 @@ func (c *cluster) restart(i int, now time.Time) {
 func (c *cluster) adopt(i int, s nodePoll) {
 	n := &c.nodes[i]
 	if n.adopted && !alive(n.pid) {
-		n.running, n.adopted, n.up, n.leads = false, false, false, nil
-		c.show(sites[i].node, "lost: process %d has exited", n.pid)
+		n.running, n.adopted = false, false
+		c.showLost(i, "has exited")
 		c.showMore("start it again: %s", c.nodeCommand(i))
 		return
 	}

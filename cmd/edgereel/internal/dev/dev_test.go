@@ -150,14 +150,23 @@ func TestRun_KillFreezeRestart(t *testing.T) {
 			return !slices.ContainsFunc(want, func(w string) bool { return !strings.Contains(r.screen.String(), w) })
 		}, func() string { return fmt.Sprintf("%q in\n%s", want, r.screen.String()) })
 	}
-	shows("Three regions are up", "play --game", "kill -9", "eu-west-1   joined", "us-east-1   joined", "ap-south-1  joined", "leads shard")
+	shows("Three regions are up", "play --game", "kill -9", "cluster env", "/#key=")
+	guide, _, _ := strings.Cut(r.screen.String(), "/#key=")
+	if lines := strings.Count(guide, "\n") + 1; lines > 22 { // --rtt and --reports add one each
+		t.Errorf("the guide has %d lines:\n%s", lines, guide)
+	}
+	for _, secret := range []string{first.OperatorToken, first.Players[0].Token, first.Players[1].Token} {
+		if strings.Contains(r.screen.String(), secret) {
+			t.Errorf("the guide shows a token:\n%s", guide)
+		}
+	}
 
 	// A killed node is lost, and shown how to start again.
 	us := first.Nodes[1]
 	if err := syscall.Kill(us.PID, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	shows(fmt.Sprintf("us-east-1   lost: process %d killed by signal 9", us.PID), "start it again: ")
+	shows(fmt.Sprintf("us-east-1   lost: process %d killed by signal 9", us.PID), "start it again: ", "leads shard")
 	if got := balance(t, first); got != fundingMinor {
 		t.Errorf("balance with a region lost: %d", got)
 	}
@@ -230,9 +239,9 @@ func TestRun_RestartsAndLeavesNothing(t *testing.T) {
 	r := runDev(t, Options{Restart: true})
 	var dir string
 	eventually(t, 60*time.Second, func() bool {
-		_, rest, found := strings.Cut(r.screen.String(), " s, in ")
-		dir, _, _ = strings.Cut(rest, "\n")
-		return found && strings.Contains(r.screen.String(), "ap-south-1  joined")
+		_, rest, found := strings.Cut(r.screen.String(), "cluster file  ")
+		dir, _, _ = strings.Cut(rest, "/cluster.json")
+		return found && strings.Contains(r.screen.String(), "Three regions are up")
 	}, r.screen.String)
 	f := r.awaitFile(t, dir)
 	if err := syscall.Kill(f.Nodes[2].PID, syscall.SIGKILL); err != nil {

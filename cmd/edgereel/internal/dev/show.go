@@ -12,51 +12,56 @@ func (c *cluster) show(node, format string, args ...any) {
 	fmt.Fprintf(c.o.Out, "%s  %-11s %s\n", time.Now().Format("15:04:05"), node, fmt.Sprintf(format, args...))
 }
 
+// showLost reports that node i no longer serves.
+func (c *cluster) showLost(i int, how string) {
+	n := &c.nodes[i]
+	n.up, n.leads, c.lostOne = false, nil, true
+	c.show(sites[i].node, "lost: process %d %s", n.pid, how)
+}
+
 // showMore prints a continuation line for the previous event.
 func (c *cluster) showMore(format string, args ...any) {
 	fmt.Fprintf(c.o.Out, "%22s%s\n", "", fmt.Sprintf(format, args...))
 }
 
-// showGuide prints the cluster's addresses and files, and suggests commands to try.
+// showGuide prints one screen with the cluster's addresses and files, commands to try, and
+// the URL last. It has no tokens, so that it can be shared.
 func (c *cluster) showGuide(took time.Duration, site *web) {
 	game := "GAME"
 	if len(c.games) > 0 {
 		game = c.games[0]
 	}
-	w := c.o.Out
-	fmt.Fprintf(w, "Three regions are up after %.1f s, in %s\n\n", took.Seconds(), c.l.dir)
+	w := &strings.Builder{}
+	fmt.Fprintf(w, "Three regions are up after %.1f s.\n\n", took.Seconds())
 	fmt.Fprintf(w, "  %-11s %-9s %-8s %-16s %s\n", "node", "region", "pid", "api", "admin")
 	for i, s := range sites {
 		fmt.Fprintf(w, "  %-11s %-9s %-8d %-16s %s\n", s.node, s.region, c.nodes[i].pid, c.l.public(i), c.l.admin(i))
 	}
 	if rtt := c.l.network.rtt; len(rtt) > 0 {
-		fmt.Fprintf(w, "\n  round trips   %s, emulated by the nodes", describeRTT(rtt))
+		fmt.Fprintf(w, "  round trips   %s, emulated by the nodes\n", describeRTT(rtt))
 	}
 	fmt.Fprintf(w, "\n  cluster file  %s\n  logs          %s/nodes/*/node.log\n", c.l.clusterFile(), c.l.dir)
 	fmt.Fprintf(w, "  as a brand    --cluster %s\n", c.l.operatorFile())
-	fmt.Fprintf(w, "  backup        %s\n  backup key    %s\n", c.l.backupDir(), c.l.backupKey())
+	if !c.o.NoBackup {
+		fmt.Fprintf(w, "  backup        %s\n  backup key    %s\n", c.l.backupDir(), c.l.backupKey())
+	}
 	var players []string
 	for _, p := range c.file.Players {
 		players = append(players, p.Player)
 	}
 	fmt.Fprintf(w, "  players       %s, funded once with %d.%02d %s each\n", strings.Join(players, ", "), fundingMinor/100, fundingMinor%100, currency)
-	if len(c.games) > 0 {
-		fmt.Fprintf(w, "  games         %s\n", strings.Join(c.games, ", "))
-	}
-	fmt.Fprintf(w, "\nTry next, in a second terminal:\n\n  %s play --game %s --rounds 200\n", c.self(), game)
+	fmt.Fprintf(w, "\nTry next, in a second terminal:\n  %s play --game %s --rounds 200\n", c.self(), game)
 	fmt.Fprintf(w, "  kill -9 %d    # take down %s during play\n", c.nodes[0].pid, sites[0].region)
-	fmt.Fprintf(w, "  %s ledger verify\n", c.self())
 	if c.o.Reports {
 		fmt.Fprintf(w, "  %s report revenue --by game\n", c.self())
 	}
-	fmt.Fprintf(w, "  curl --cacert %s -H 'Content-Type: application/json' -H 'Authorization: Bearer %s' -d '{}' https://%s/edgereel.v1.PlayerService/ListGames\n",
-		c.l.CA(), c.file.Players[1].Token, c.l.public(1))
-	fmt.Fprintf(w, "  curl http://%s/metrics\n\n", c.l.admin(1))
-	site.showClientConfig(w, c.file.Players[0])
-	fmt.Fprintf(w, "Or play in a browser, and kill a region there:\n\n  %s\n\nPress Ctrl-C to stop the cluster.\n\n", site.link())
+	fmt.Fprintf(w, "  %[1]s ledger verify\n  %[1]s cluster env    # print tokens for curl and your own pages\n", c.self())
+	fmt.Fprintf(w, "Press Ctrl-C to stop the cluster. To play and kill a region in a browser, open:\n  %s\n", site.link())
+	fmt.Fprint(c.o.Out, w)
 }
 
-// compareLeads shows shards that have a new leader.
+// compareLeads shows shards that have a new leader. It is silent until a node has been lost,
+// so that the first elections do not push the guide off the screen.
 func (c *cluster) compareLeads(seen pollResult) {
 	for i, s := range sites {
 		n := &c.nodes[i]
@@ -66,7 +71,7 @@ func (c *cluster) compareLeads(seen pollResult) {
 		}
 		gained := slices.ContainsFunc(leads, func(shard uint32) bool { return !slices.Contains(n.leads, shard) })
 		n.leads = leads
-		if gained {
+		if gained && c.lostOne {
 			c.show(s.node, "leads %s", shardList(leads))
 		}
 	}
