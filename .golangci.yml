@@ -60,6 +60,10 @@ linters:
       forbid:
         - pattern: ^time\.Sleep$
           msg: wait for the condition, on an injected clock or in a synctest bubble
+        - pattern: ^time\.ParseDuration$
+          msg: use timetext.Duration, which also accepts days
+        - pattern: ^csv\.NewWriter$
+          msg: use csvtext, which keeps users' text from becoming a formula
         - pattern: ^print(ln)?$
           msg: log with slog, or write to the command's output
     gosec:

@@ -6,13 +6,14 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/scenario"
+	"github.com/edgereel/edgereel/internal/util/timetext"
 )
 
 // injectExpiry restarts the nodes with certificates that soon expire. Once a node's
 // certificate has expired, no peer may communicate with the node, even over an
 // existing connection.
 func injectExpiry(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
-	left, err := time.ParseDuration(i.With["left"])
+	left, err := timetext.Duration(i.With["left"])
 	if err != nil {
 		return effect{}, err
 	}

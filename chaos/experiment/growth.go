@@ -12,6 +12,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/processes"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
+	"github.com/edgereel/edgereel/internal/util/timetext"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
@@ -38,7 +39,7 @@ func (r *run) isAbsent(node string) bool {
 // injectGrow adds a voter to each region and starts a rebalance. It does not wait for the moves.
 func injectGrow(in *spawned, ctx context.Context, i scenario.Injection, _ []string) (effect, error) {
 	r := in.run
-	pause, err := time.ParseDuration(i.With["pause"])
+	pause, err := timetext.Duration(i.With["pause"])
 	if err != nil {
 		return effect{}, err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/links"
 	"github.com/edgereel/edgereel/chaos/processes"
 	"github.com/edgereel/edgereel/chaos/scenario"
+	"github.com/edgereel/edgereel/internal/util/timetext"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
@@ -178,7 +179,7 @@ func injectPause(in *spawned, _ context.Context, _ scenario.Injection, nodes []s
 
 // injectCrashLoop kills and restarts the nodes at a fixed interval.
 func injectCrashLoop(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
-	every, err := time.ParseDuration(i.With["every"])
+	every, err := timetext.Duration(i.With["every"])
 	if err != nil {
 		return effect{}, err
 	}
@@ -207,7 +208,7 @@ func linkRules() map[string]func(with map[string]string) links.Rule {
 		return f / 100
 	}
 	span := func(with map[string]string, name string) time.Duration {
-		d, _ := time.ParseDuration(with[name])
+		d, _ := timetext.Duration(with[name])
 		return d
 	}
 	cut := func(map[string]string) links.Rule { return links.Rule{Cut: true} }
@@ -241,7 +242,7 @@ func injectLink(in *spawned, _ context.Context, i scenario.Injection, nodes []st
 
 // injectFlap alternately cuts and restores the nodes' links.
 func injectFlap(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
-	every, err := time.ParseDuration(i.With["every"])
+	every, err := timetext.Duration(i.With["every"])
 	if err != nil {
 		return effect{}, err
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/chaos/faultcatalog"
+	"github.com/edgereel/edgereel/internal/util/timetext"
 )
 
 // Version is the version of the plan file format.
@@ -27,7 +28,7 @@ type File struct {
 
 // Duration returns Virtual as a time.Duration.
 func (f *File) Duration() time.Duration {
-	d, _ := time.ParseDuration(f.Virtual) // validated by Read
+	d, _ := timetext.Duration(f.Virtual) // validated by Read
 	return d
 }
 
@@ -45,7 +46,7 @@ func Read(path string) (*File, error) {
 	if f.Version != Version {
 		return nil, fmt.Errorf("%s: unsupported version %d; this build reads version %d", path, f.Version, Version)
 	}
-	if d, err := time.ParseDuration(f.Virtual); err != nil || d <= 0 {
+	if d, err := timetext.Duration(f.Virtual); err != nil || d <= 0 {
 		return nil, fmt.Errorf("%s: virtual %q must be a positive duration, such as 30m", path, f.Virtual)
 	}
 	for i, fault := range f.Faults {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/chaos/faultcatalog"
+	"github.com/edgereel/edgereel/internal/util/timetext"
 )
 
 // Kind is the name of a fault. `edgereel-chaos faults` lists the valid names.
@@ -96,11 +97,11 @@ func (f *Fault) UnmarshalJSON(b []byte) error {
 	if err := strict(b, &l); err != nil {
 		return err
 	}
-	pause, err := time.ParseDuration(l.Pause)
+	pause, err := timetext.Duration(l.Pause)
 	if err != nil {
 		return fmt.Errorf("pause of a fault: %w", err)
 	}
-	hold, err := time.ParseDuration(l.Hold)
+	hold, err := timetext.Duration(l.Hold)
 	if err != nil {
 		return fmt.Errorf("hold of a fault: %w", err)
 	}

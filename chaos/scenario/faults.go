@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/edgereel/edgereel/internal/chaos/faultcatalog"
+	"github.com/edgereel/edgereel/internal/util/timetext"
 )
 
 // Level is an environment in which a fault is available.
@@ -88,7 +88,7 @@ const (
 func (s Sort) check(v string) error {
 	switch s {
 	case SortDuration, SortSigned:
-		d, err := time.ParseDuration(v)
+		d, err := timetext.Duration(v)
 		if err != nil || s == SortDuration && d <= 0 || d == 0 {
 			return fmt.Errorf("%q is not a valid %s; use a value such as 200ms or 1m30s", v, s)
 		}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/util/timetext"
 )
 
 // The shortest fault duration and the shortest added delay that have an observable
@@ -61,7 +63,7 @@ func (c *checker) sameNode(a, b Selector) bool {
 func (f *Fault) idle(param, value string) bool {
 	switch f.Params[param].Sort { //nolint:exhaustive // every count and word does something
 	case SortDuration, SortSigned:
-		by, err := time.ParseDuration(value)
+		by, err := timetext.Duration(value)
 		return err == nil && param == "by" && by.Abs() < leastEffect
 	case SortPercent:
 		percent, err := strconv.ParseFloat(value, 64)

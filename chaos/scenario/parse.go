@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/edgereel/edgereel/internal/util/timetext"
 )
 
 // Problem is one validation error. Line is 0 if it concerns the whole file.
@@ -46,7 +48,7 @@ const maxDuration = 1000 * time.Hour
 
 // UnmarshalYAML reads a duration from its text.
 func (d *Duration) UnmarshalYAML(n *yaml.Node) error {
-	v, err := time.ParseDuration(n.Value)
+	v, err := timetext.Duration(n.Value)
 	switch {
 	case n.Kind != yaml.ScalarNode || err != nil:
 		return at(n, "%q is not a valid duration; use a value such as 200ms or 1m30s", n.Value)

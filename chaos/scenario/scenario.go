@@ -1,6 +1,10 @@
 package scenario
 
-import "time"
+import (
+	"time"
+
+	"github.com/edgereel/edgereel/internal/util/timetext"
+)
 
 // Version is the version of the scenario file format.
 const Version = 1
@@ -164,7 +168,7 @@ func (s *Scenario) At(t Target) (*Scenario, error) {
 
 // Ahead returns how far in advance the fault must be prepared.
 func (i Injection) Ahead() time.Duration {
-	ahead, err := time.ParseDuration(i.With[i.Fault.Ahead])
+	ahead, err := timetext.Duration(i.With[i.Fault.Ahead])
 	if err != nil {
 		return 0 // the fault has no such parameter; invalid values were rejected earlier
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/games/trials"
+	"github.com/edgereel/edgereel/internal/util/timetext"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/storage"
 )
@@ -101,7 +102,7 @@ var errNoFault = errors.New("there is no such fault")
 // heal is nil.
 func (s *Set) make(name string, with map[string]string) (heal func(), err error) {
 	span := func() time.Duration {
-		d, e := time.ParseDuration(with["by"])
+		d, e := timetext.Duration(with["by"])
 		if e != nil || d == 0 {
 			err = fmt.Errorf("by: %q is not a duration such as 200ms or 1h", with["by"])
 		}

@@ -344,6 +344,10 @@ test("CSV keeps text as text and amounts exact", async () => {
   ]) {
     assert.equal(toCSV(columns, [{ id, minor, exponent }]), `"Id","Amount"\r\n${line}\r\n`);
   }
+  const shared = JSON.parse(readFileSync("../internal/util/csvtext/testdata/cells.json", "utf8"));
+  for (const [id, want] of Object.entries(shared)) {
+    assert.equal(toCSV(columns.slice(0, 1), [{ id }]), `"Id"\r\n"${want.replaceAll('"', '""')}"\r\n`);
+  }
 });
 
 test("a console link carries any id, and no id is mistaken for a credential", async () => {

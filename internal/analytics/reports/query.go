@@ -9,6 +9,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/analytics/reportscope"
 	"github.com/edgereel/edgereel/internal/analytics/sqlstore"
+	"github.com/edgereel/edgereel/internal/util/timetext"
 )
 
 const (
@@ -61,16 +62,18 @@ func (q query) period(earliestToday, latestToday string) (from, to string, err e
 		return "", "", err
 	}
 	resolve := func(day, today string) (string, error) {
-		switch day {
-		case "today":
-			return today, nil
-		case "yesterday":
-			return sqlstore.AddDays(earliestToday, -1), nil
+		if !strings.EqualFold(strings.TrimSpace(day), "today") {
+			today = earliestToday
 		}
-		if t, err := time.Parse(time.DateOnly, day); err != nil || t.Year() < 1900 || t.Year() > 2999 {
-			return "", api.Refuse("invalid", "%.40q is not a day; write YYYY-MM-DD, today or yesterday", day)
+		now, _ := time.Parse(time.DateOnly, today) // the store has formatted it
+		t, err := timetext.Day(day, now)
+		if err != nil {
+			return "", api.Refuse("invalid", "%s", err)
 		}
-		return day, nil
+		if t.Year() < 1900 || t.Year() > 2999 {
+			return "", api.Refuse("invalid", "%.40q is not a day between the years 1900 and 2999", day)
+		}
+		return t.Format(time.DateOnly), nil
 	}
 	if to, err = resolve(cmp.Or(q.filter.GetToDay(), "today"), latestToday); err != nil {
 		return "", "", err

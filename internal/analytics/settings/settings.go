@@ -16,6 +16,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/edgereel/edgereel/internal/util/timetext"
 	"github.com/edgereel/edgereel/node/config"
 )
 
@@ -61,7 +62,7 @@ type Parquet struct {
 	config.Target `yaml:",inline"`
 
 	// FlushInterval is the longest time for which events are collected for one file.
-	FlushInterval time.Duration `yaml:"flush_interval"`
+	FlushInterval timetext.Setting `yaml:"flush_interval"`
 }
 
 // Redis configures Redis or Valkey.
@@ -115,7 +116,7 @@ func (f *File) complete(dir string) {
 		paths = append(paths, &f.Database.Value)
 	}
 	if p := f.Parquet; p != nil {
-		p.Target, p.FlushInterval = p.Resolved(dir), cmp.Or(p.FlushInterval, 5*time.Minute)
+		p.Target, p.FlushInterval = p.Resolved(dir), cmp.Or(p.FlushInterval, timetext.Setting(5*time.Minute))
 	}
 	if r := f.Redis; r != nil {
 		r.MaxLength, paths = cmp.Or(r.MaxLength, 1_000_000), append(paths, &r.URL.File)

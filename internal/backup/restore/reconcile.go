@@ -2,7 +2,6 @@ package restore
 
 import (
 	"context"
-	"encoding/csv"
 	"errors"
 	"fmt"
 	"os"
@@ -10,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/edgereel/edgereel/internal/casino/amounts"
+	"github.com/edgereel/edgereel/internal/util/csvtext"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -23,7 +23,7 @@ const (
 // listUndoneCash writes the payments that are in the backup and were not restored.
 func (r *run) listUndoneCash(ctx context.Context) error {
 	const header = "time,operator,kind,transaction_id,wallet,currency,amount_minor,reverses,shard,sequence"
-	return r.writeCSV(UndoneCashFile, header, func(out *csv.Writer) error {
+	return r.writeCSV(UndoneCashFile, header, func(out csvtext.Writer) error {
 		for _, s := range r.shards {
 			visit := func(record storage.Record) error {
 				row, err := cashRow(record)
@@ -77,18 +77,18 @@ func cashRow(record storage.Record) ([]string, error) {
 		return nil, nil
 	}
 	return []string{
-		TimeText(result.TimeMS), asText(cash.Operator), op.Kind().String(), asText(cash.TransactionID), cash.Wallet.String(),
-		cash.Currency, fmt.Sprint(amounts.Of(op, result).PaymentMinor), asText(original),
+		TimeText(result.TimeMS), csvtext.Escape(cash.Operator), op.Kind().String(), csvtext.Escape(cash.TransactionID), cash.Wallet.String(),
+		cash.Currency, fmt.Sprint(amounts.Of(op, result).PaymentMinor), csvtext.Escape(original),
 	}, nil
 }
 
 func (r *run) listUnclaimed(byShard [][]wallet.ID) error {
-	return r.writeCSV(UnclaimedFile, "operator,wallet,currency,balance_minor,held_minor", func(out *csv.Writer) error {
+	return r.writeCSV(UnclaimedFile, "operator,wallet,currency,balance_minor,held_minor", func(out csvtext.Writer) error {
 		for i, ids := range byShard {
 			for _, id := range ids {
 				r.result.UnclaimedWallets++
 				v, _ := r.shards[i].state.Shard.View(id)
-				if err := out.Write([]string{asText(v.Operator), id.String(), v.Currency.Code, fmt.Sprint(v.BalanceMinor), fmt.Sprint(v.HeldMinor)}); err != nil {
+				if err := out.Write([]string{csvtext.Escape(v.Operator), id.String(), v.Currency.Code, fmt.Sprint(v.BalanceMinor), fmt.Sprint(v.HeldMinor)}); err != nil {
 					return err
 				}
 			}
@@ -97,24 +97,14 @@ func (r *run) listUnclaimed(byShard [][]wallet.ID) error {
 	})
 }
 
-// asText keeps a spreadsheet from evaluating a cell. Removing one leading apostrophe
-// always restores the value.
-func asText(value string) string {
-	if strings.IndexAny(value, "=+-@\t\r\n'") == 0 {
-		return "'" + value
-	}
-	return value
-}
-
-func (r *run) writeCSV(name, header string, rows func(*csv.Writer) error) error {
+func (r *run) writeCSV(name, header string, rows func(csvtext.Writer) error) error {
 	file, err := os.OpenFile(filepath.Join(string(r.folder), name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
-	out := csv.NewWriter(file)
+	out := csvtext.NewWriter(file)
 	if err = out.Write(strings.Split(header, ",")); err == nil {
 		err = rows(out)
 	}
-	out.Flush()
-	return errors.Join(err, out.Error(), file.Sync(), file.Close())
+	return errors.Join(err, out.Flush(), file.Sync(), file.Close())
 }

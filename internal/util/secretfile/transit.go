@@ -15,6 +15,8 @@ import (
 	"os"
 	"strings"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/util/timetext"
 )
 
 // Transit is a Provider that uses the transit engine of OpenBao or Vault. It has no
@@ -144,7 +146,7 @@ func (t Transit) attempt(ctx context.Context, verb string, data transitData) (no
 		said := strings.ReplaceAll(strings.Join(answer.Errors, " "), token, "TOKEN")
 		err = fmt.Errorf("it answers %d %.200q: %s", response.StatusCode, strings.Join(strings.Fields(said), " "), t.hint(verb, response.StatusCode))
 		if response.StatusCode == http.StatusTooManyRequests {
-			retryAfter, _ := time.ParseDuration(response.Header.Get("Retry-After") + "s") // the header is optional
+			retryAfter, _ := timetext.Duration(response.Header.Get("Retry-After") + "s") // the header is optional
 			err = rateLimitedError{err, retryAfter}
 		}
 		return none, err

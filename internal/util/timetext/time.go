@@ -1,4 +1,4 @@
-package cli
+package timetext
 
 import (
 	"fmt"
@@ -7,20 +7,43 @@ import (
 	"time"
 )
 
-// parseRestoreTime reads the value of --time. A time without a zone is in UTC, like the
-// times that all commands print.
-func parseRestoreTime(text string, now time.Time) (time.Time, error) {
+// Day parses a date, "today", "yesterday" or a whole number of days such as "30d ago". It
+// returns the start of that day in UTC.
+func Day(text string, now time.Time) (time.Time, error) {
+	today := now.UTC().Truncate(day)
+	word := strings.ToLower(strings.TrimSpace(text))
+	switch word {
+	case "today":
+		return today, nil
+	case "yesterday":
+		return today.Add(-day), nil
+	}
+	if count, ok := strings.CutSuffix(word, " ago"); ok {
+		if age, err := Duration(count); err == nil && age >= 0 && age%day == 0 {
+			return today.Add(-age), nil
+		}
+	}
+	at, err := time.Parse(time.DateOnly, word)
+	if err != nil {
+		return time.Time{}, fmt.Errorf(`%.40q is not a day; write YYYY-MM-DD, today, yesterday or "30d ago"`, text)
+	}
+	return at, nil
+}
+
+// Time parses a date with an optional time and zone, Unix milliseconds, "now", "today",
+// "yesterday", or a distance from now such as "15m ago" or "in 30d". A day means its start. A
+// time without a zone is in UTC, like the times that all commands print.
+func Time(text string, now time.Time) (time.Time, error) {
 	if ms, err := strconv.ParseInt(text, 10, 64); err == nil && len(text) == 13 { // as in JSON output
 		return time.UnixMilli(ms), nil
 	}
 	words := strings.Fields(text)
 	zone := time.UTC
+	if at, ok := relative(words, now); ok {
+		return at, nil
+	}
 	if n := len(words) - 1; n > 0 {
 		switch last := words[n]; {
-		case last == "ago":
-			if age, err := time.ParseDuration(strings.Join(words[:n], "")); err == nil && age >= 0 {
-				return now.Add(-age), nil
-			}
 		case strings.EqualFold(last, "UTC") || strings.EqualFold(last, "GMT"):
 			words = words[:n]
 		case strings.Contains(last, "/"):
@@ -43,7 +66,26 @@ func parseRestoreTime(text string, now time.Time) (time.Time, error) {
 			}
 		}
 	}
-	return time.Time{}, fmt.Errorf(`%q is not a time like "2026-11-01 08:30" (UTC), 2026-11-01T09:30:00.250+01:00, "2026-11-01 09:30 Europe/Malta" or "15m ago"`, text)
+	return time.Time{}, fmt.Errorf(`%q is not a time like "2026-11-01 08:30" (UTC), 2026-11-01T09:30:00.250+01:00, "2026-11-01 09:30 Europe/Malta", "15m ago" or "in 30d"`, text)
+}
+
+// relative parses the times that depend on now.
+func relative(words []string, now time.Time) (time.Time, bool) {
+	text := strings.Join(words, " ")
+	switch n := len(words) - 1; {
+	case n < 0:
+		return now, false
+	case strings.EqualFold(text, "now"):
+		return now, true
+	case strings.EqualFold(words[n], "ago"):
+		d, err := Duration(strings.Join(words[:n], " "))
+		return now.Add(-d), err == nil && d >= 0
+	case strings.EqualFold(words[0], "in"):
+		d, err := Duration(strings.Join(words[1:], " "))
+		return now.Add(d), err == nil && d >= 0
+	}
+	at, err := Day(text, now)
+	return at, err == nil
 }
 
 // checkUnambiguous rejects a local time that a clock change skips or repeats.

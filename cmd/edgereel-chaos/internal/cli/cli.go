@@ -13,6 +13,8 @@ import (
 	"io"
 
 	"github.com/alecthomas/kong"
+
+	"github.com/edgereel/edgereel/cmd/internal/flags"
 )
 
 // Exit codes other than those of an experiment.Verdict.
@@ -74,6 +76,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) (code in
 		}
 	}()
 	parser, err := kong.New(&commands{},
+		flags.Durations(),
 		kong.Name("edgereel-chaos"),
 		kong.Description("Injects realistic faults into a cluster and reports a verdict that can be recomputed from the run's files."+"\n\n"+
 			"Start with `edgereel-chaos run kill-one-region`."),

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/edgereel/edgereel/internal/analytics"
 	"github.com/edgereel/edgereel/internal/analytics/parquetsink"
@@ -31,7 +32,7 @@ func (in *instance) openParquet() error {
 		return fmt.Errorf("parquet: %w", err)
 	}
 	in.closers = append(in.closers, store)
-	in.addSink("parquet", parquetsink.New(store, cfg.FlushInterval))
+	in.addSink("parquet", parquetsink.New(store, time.Duration(cfg.FlushInterval)))
 	return nil
 }
 

@@ -62,11 +62,10 @@ Examples:
 func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 	atMS := backup.Latest
 	if b.Time != nil { // an empty value, such as an unset variable, must not mean the latest state
-		at, err := parseRestoreTime(*b.Time, time.Now())
-		if err != nil {
-			return usage("--time: %w", err)
+		var err error
+		if atMS, err = parseTimeMS("--time", *b.Time, time.Now()); err != nil {
+			return err
 		}
-		atMS = at.UnixMilli()
 	}
 	plan, err := provision.ReadPlan(b.Plan)
 	if err = errors.Join(err, restore.CheckOutput(b.Out)); err != nil {

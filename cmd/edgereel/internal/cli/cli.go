@@ -25,6 +25,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/completion"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/cmd/internal/flags"
 )
 
 // Exit codes.
@@ -120,6 +121,7 @@ func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io
 	ctx, changed := withChanged(ctx)
 	tree := &commands{}
 	parser, err := kong.New(tree, append(options,
+		flags.Durations(),
 		kong.Name("edgereel"),
 		kong.Description("Edgereel is a slot-game backend with wallets replicated across regions."),
 		kong.Writers(stdout, stderr),

@@ -7,6 +7,7 @@ import (
 	"io"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
@@ -18,10 +19,9 @@ type clusterAuditLog struct {
 	Actor    string `help:"List only the events of this token holder." placeholder:"HOLDER"`
 	Action   string `help:"List only actions that contain this text." placeholder:"TEXT"`
 	Operator string `help:"List only the changes to this operator's profile and access policy." placeholder:"ID"`
-	From     string `help:"Start time, inclusive: 2026-11-01 or 2026-11-01T08:30:00Z." placeholder:"TIME"`
-	To       string `help:"End time, exclusive." placeholder:"TIME"`
-	After    uint64 `help:"Start after the event with this number." placeholder:"NUMBER"`
-	Limit    uint32 `help:"List at most N events (default: all)." placeholder:"N"`
+	rangeFlags
+	After uint64 `help:"Start after the event with this number." placeholder:"NUMBER"`
+	Limit uint32 `help:"List at most N events (default: all)." placeholder:"N"`
 }
 
 // auditLogReport is the --json output of cluster audit-log.
@@ -54,20 +54,20 @@ or admin role.
 Exit codes: 0 listed, 1 rejected or cluster unreachable, 2 usage.
 
 Examples:
-  edgereel cluster audit-log --from 2026-11-01
+  edgereel cluster audit-log --day yesterday
+  edgereel cluster audit-log --from 2026-11-01 --to 2026-12-01
   edgereel cluster audit-log --actor acme/carla --action resolve
   edgereel cluster audit-log --after 1200 --limit 100 --json`
 }
 
 // Run lists the events.
-func (c *clusterAuditLog) Run(ctx context.Context, std *streams) (err error) {
-	req := &edgereelv1.ReadAuditLogRequest{AfterSeq: c.After, Actor: c.Actor, Action: c.Action, Operator: c.Operator}
-	if req.FromMs, err = parseTimeMS(c.From); err != nil {
-		return usage("--from: %w", err)
+func (c *clusterAuditLog) Run(ctx context.Context, std *streams) error {
+	period, err := c.parse(time.Now())
+	if err != nil {
+		return err
 	}
-	if req.ToMs, err = parseTimeMS(c.To); err != nil {
-		return usage("--to: %w", err)
-	}
+	period.print(std.err)
+	req := &edgereelv1.ReadAuditLogRequest{AfterSeq: c.After, Actor: c.Actor, Action: c.Action, Operator: c.Operator, FromMs: period.fromMS, ToMs: period.toMS}
 	h, done, err := c.begin(ctx, std)
 	if err != nil {
 		return err

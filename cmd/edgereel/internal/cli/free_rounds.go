@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
@@ -44,9 +45,9 @@ is safe: it grants only to those who were left out. See docs/casino/free-rounds.
 
 // Run sends the grants.
 func (f *freeRoundsGrant) Run(ctx context.Context, std *streams) error {
-	expiresAtMS, err := parseTimeMS(f.Expires)
+	expiresAtMS, err := parseTimeMS("--expires", f.Expires, time.Now())
 	if err != nil {
-		return usage("--expires: %w", err)
+		return err
 	}
 	return f.run(ctx, std, progressWords{"granting", "granted", "players"}, func(o *client.Operator, to recipientReport) (recipientReport, error) {
 		res, err := o.GrantFreeRounds(ctx, &edgereelv1.GrantFreeRoundsRequest{

@@ -97,9 +97,9 @@ func parseTermMS(text string, selfExclusion bool) (int64, error) {
 	if text == "" || text == "forever" {
 		return 0, nil
 	}
-	ms, err := parseTimeMS(text)
+	ms, err := parseTimeMS("--until", text, time.Now())
 	if err != nil {
-		return 0, usage("--until: %w", err)
+		return 0, err
 	}
 	if ms <= time.Now().UnixMilli() {
 		return 0, usage("--until must be in the future")

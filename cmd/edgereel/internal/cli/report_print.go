@@ -2,7 +2,6 @@ package cli
 
 import (
 	"encoding/base64"
-	"encoding/csv"
 	"fmt"
 	"slices"
 	"strconv"
@@ -14,6 +13,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/util/csvtext"
 )
 
 // reportPage is any response of ReportService.
@@ -88,7 +88,7 @@ func (p *reportPrinter) printCSV(page protoreflect.Message, withHeader bool) err
 	if withHeader {
 		rows = slices.Insert(rows, 0, append(header, "provisional"))
 	}
-	return csv.NewWriter(p.std.out).WriteAll(rows)
+	return csvtext.NewWriter(p.std.out).WriteAll(rows)
 }
 
 func (p *reportPrinter) printTable(page protoreflect.Message) error {
@@ -149,9 +149,9 @@ func (p *reportPrinter) format(row protoreflect.Message, name string) string {
 	case isTime:
 		return clockTime(value.Int())
 	case field.Kind() == protoreflect.BytesKind:
-		return cell(base64.StdEncoding.EncodeToString(value.Bytes()))
-	case p.asCSV:
-		return cell(value.String())
+		return csvtext.Escape(base64.StdEncoding.EncodeToString(value.Bytes()))
+	case p.asCSV && field.Kind() == protoreflect.StringKind:
+		return csvtext.Escape(value.String())
 	default:
 		return printable(value.String())
 	}

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"encoding/csv"
 	"fmt"
 	"io"
 	"slices"
@@ -13,18 +12,18 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/util/csvtext"
 )
 
 // walletStatement is `edgereel wallet statement`.
 type walletStatement struct {
 	reachFlags
-	Wallet  string `arg:"" help:"Wallet id, or the name of a player in the cluster file."`
-	From    string `help:"Start time, inclusive: 2026-11-01 or 2026-11-01T08:30:00Z." placeholder:"TIME"`
-	To      string `help:"End time, exclusive." placeholder:"TIME"`
-	Last    int    `help:"List only the newest N operations (default 50 if neither --from nor --to is given)." placeholder:"N"`
-	CSV     bool   `help:"Print CSV for a spreadsheet." xor:"format"`
-	Actors  bool   `help:"Add the columns actor and person_verified to CSV output."`
-	Amounts bool   `help:"Add the columns amount, stake, win, paid, debt, grant, free_stake and capped to CSV output."`
+	Wallet string `arg:"" help:"Wallet id, or the name of a player in the cluster file."`
+	rangeFlags
+	Last    int  `help:"List only the newest N operations (default 50 without --day, --from or --to)." placeholder:"N"`
+	CSV     bool `help:"Print CSV for a spreadsheet." xor:"format"`
+	Actors  bool `help:"Add the columns actor and person_verified to CSV output."`
+	Amounts bool `help:"Add the columns amount, stake, win, paid, debt, grant, free_stake and capped to CSV output."`
 }
 
 // Help is shown by --help.
@@ -38,6 +37,7 @@ Exit codes: 0 listed, 1 shard unreachable, 2 usage.
 
 Examples:
   edgereel wallet statement 00f3a1…
+  edgereel wallet statement 00f3a1… --day yesterday
   edgereel wallet statement 00f3a1… --from 2026-11-01 --to 2026-12-01 --csv --amounts > november.csv
   edgereel wallet statement 00f3a1… --last 5 --json | jq .closing_minor`
 }
@@ -112,7 +112,11 @@ func newOperationReport(l *edgereelv1.StatementLine) *operationReport {
 
 // Run prints the statement.
 func (w *walletStatement) Run(ctx context.Context, std *streams) error {
-	req, err := w.request()
+	period, err := w.parse(time.Now())
+	if err != nil {
+		return err
+	}
+	req, err := w.request(period)
 	if err != nil {
 		return err
 	}
@@ -121,6 +125,7 @@ func (w *walletStatement) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	defer closeClient(c)
+	period.print(std.err)
 	req.Wallet = file.Wallet(req.GetWallet())
 	report, err := w.collect(ctx, c.Operator(file.OperatorToken), req)
 	switch {
@@ -134,38 +139,16 @@ func (w *walletStatement) Run(ctx context.Context, std *streams) error {
 	return report.print(std.out)
 }
 
-func (w *walletStatement) request() (*edgereelv1.GetStatementRequest, error) {
-	from, err := parseTimeMS(w.From)
-	if err != nil {
-		return nil, usage("--from: %w", err)
-	}
-	to, err := parseTimeMS(w.To)
-	if err != nil {
-		return nil, usage("--to: %w", err)
-	}
+func (w *walletStatement) request(period timeRange) (*edgereelv1.GetStatementRequest, error) {
 	switch {
 	case w.Last < 0:
 		return nil, usage("--last must not be negative")
 	case w.JSON && w.CSV:
 		return nil, usage("--json and --csv cannot be combined")
-	case w.Last == 0 && w.From == "" && w.To == "":
+	case w.Last == 0 && w.rangeFlags == rangeFlags{}:
 		w.Last = 50
 	}
-	return &edgereelv1.GetStatementRequest{Wallet: w.Wallet, FromMs: from, ToMs: to, Limit: 500, NewestFirst: w.Last > 0}, nil
-}
-
-// parseTimeMS parses a date or an RFC 3339 time as Unix milliseconds. It returns 0 for
-// "".
-func parseTimeMS(text string) (int64, error) {
-	if text == "" {
-		return 0, nil
-	}
-	for _, layout := range []string{time.DateOnly, time.RFC3339} {
-		if at, err := time.Parse(layout, text); err == nil {
-			return at.UnixMilli(), nil
-		}
-	}
-	return 0, fmt.Errorf("%q is not a time like 2026-11-01 or 2026-11-01T08:30:00Z", text)
+	return &edgereelv1.GetStatementRequest{Wallet: w.Wallet, FromMs: period.fromMS, ToMs: period.toMS, Limit: 500, NewestFirst: w.Last > 0}, nil
 }
 
 // collect fetches pages of the statement until it has all requested lines.
@@ -282,7 +265,7 @@ func (r *statementReport) csv(out io.Writer, actors, amounts bool) error {
 		text, _, _ := strings.Cut(amount(minor, r.Exponent, ""), " ")
 		return text
 	}
-	w := csv.NewWriter(out)
+	w := csvtext.NewWriter(out)
 	rows := [][]string{
 		{"time", "operation", "change", "balance", "currency", "transaction", "undoes", "game", "round", "reason", "person", "shard_seq", "actor", "person_verified"},
 		{"", "opening balance", "", number(r.OpeningMinor), r.Currency, "", "", "", "", "", "", "", "", ""},
@@ -290,8 +273,8 @@ func (r *statementReport) csv(out io.Writer, actors, amounts bool) error {
 	for _, l := range r.Lines {
 		rows = append(rows, []string{
 			time.UnixMilli(l.TimeMS).UTC().Format("2006-01-02T15:04:05.000Z"), l.Kind, number(l.ChangeMinor), number(l.BalanceMinor), r.Currency,
-			cell(l.Transaction), cell(l.OriginalTransaction), cell(l.Game), l.Round, cell(l.Reason), cell(l.Person), strconv.FormatUint(l.ShardSeq, 10),
-			cell(l.Actor), strconv.FormatBool(l.PersonVerified),
+			csvtext.Escape(l.Transaction), csvtext.Escape(l.OriginalTransaction), csvtext.Escape(l.Game), l.Round, csvtext.Escape(l.Reason), csvtext.Escape(l.Person), strconv.FormatUint(l.ShardSeq, 10),
+			csvtext.Escape(l.Actor), strconv.FormatBool(l.PersonVerified),
 		})
 	}
 	rows = append(rows, []string{"", "closing balance", "", number(r.ClosingMinor), r.Currency, "", "", "", "", "", "", "", "", ""})
@@ -308,20 +291,11 @@ func (r *statementReport) csv(out io.Writer, actors, amounts bool) error {
 		}
 		for i, l := range r.Lines {
 			rows[i+2] = append(rows[i+2], number(l.AmountMinor), number(l.CostMinor), number(l.WinMinor), number(l.PaidMinor),
-				number(l.DebtMinor), cell(l.GrantID), number(l.FreeStakeMinor), number(l.CappedMinor))
+				number(l.DebtMinor), csvtext.Escape(l.GrantID), number(l.FreeStakeMinor), number(l.CappedMinor))
 		}
 	}
 	if err := w.WriteAll(rows); err != nil {
 		return fmt.Errorf("print the statement: %w", err)
 	}
 	return nil
-}
-
-// cell prefixes the text with an apostrophe if a spreadsheet would treat it as a
-// formula.
-func cell(text string) string {
-	if start := strings.TrimLeft(text, " "); start != "" && strings.ContainsRune("=+-@\t\r\n＝＋－＠", []rune(start)[0]) {
-		return "'" + text
-	}
-	return text
 }

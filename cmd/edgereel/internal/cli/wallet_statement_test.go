@@ -5,6 +5,7 @@ import (
 	"encoding/csv"
 	"strings"
 	"testing"
+	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
@@ -87,14 +88,16 @@ func TestStatement_CSVAmounts(t *testing.T) {
 }
 
 func TestStatement_Request(t *testing.T) {
-	req, err := (&walletStatement{From: "2026-11-01", To: "2026-12-01T08:30:00+01:00"}).request()
+	w := walletStatement{rangeFlags: rangeFlags{From: "2026-11-01", To: "2026-12-01T08:30:00+01:00"}}
+	period, err := w.parse(time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	req, err := w.request(period)
 	if err != nil || req.GetFromMs() != 1_793_491_200_000 || req.GetToMs() != 1_796_110_200_000 || req.GetNewestFirst() {
 		t.Errorf("%v, %v", req, err)
 	}
-	if req, err := (&walletStatement{}).request(); err != nil || !req.GetNewestFirst() {
+	if req, err := (&walletStatement{}).request(timeRange{}); err != nil || !req.GetNewestFirst() {
 		t.Errorf("%v, %v", req, err)
-	}
-	if _, err := (&walletStatement{From: "yesterday"}).request(); err == nil {
-		t.Error("yesterday is taken for a time")
 	}
 }

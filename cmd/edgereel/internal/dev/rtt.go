@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/util/timetext"
 	"github.com/edgereel/edgereel/node/config"
 )
 
@@ -39,7 +40,7 @@ func parseRTT(text string) ([]roundTrip, error) {
 		if a == b {
 			return nil, fmt.Errorf("--rtt: %q names one region twice; a region has one node here", part)
 		}
-		took, err := time.ParseDuration(value)
+		took, err := timetext.Duration(value)
 		if err != nil {
 			return nil, fmt.Errorf("--rtt: %q is not a time; write it with its unit, such as 80ms", value)
 		}

@@ -27,8 +27,11 @@ export function decimal<Row extends Currency>(name: string, minor: (row: Row) =>
   return { name, numeric: true, value: (row) => show(row).replaceAll(",", "").replace("−", "-"), show };
 }
 
-/** Quotes text. Like the CLI, it prefixes an apostrophe to text that a spreadsheet would run as a formula. */
-const quote = (cell: string) => `"${/^ *[-=+@\t\r\n＝＋－＠]/.test(cell) ? "'" : ""}${cell.replaceAll('"', '""')}"`;
+/** Quotes text, and inserts an apostrophe wherever a spreadsheet could take it for a formula, as the Go package csvtext does. */
+function quote(cell: string): string {
+  const start = /^[ "]*[-=+@'＝＋－＠\t\r\n]/.test(cell) ? "'" : "";
+  return `"${start}${cell.replace(/([;\t\r\n])([ "]*[-=+@'＝＋－＠])/g, "$1'$2").replaceAll('"', '""')}"`;
+}
 
 export function toCSV<Row>(columns: Column<Row>[], rows: Row[]): string {
   const lines = rows.map((row) => columns.map(({ numeric, value }) => (numeric ? value(row) : quote(value(row)))));
