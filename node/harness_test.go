@@ -1,16 +1,13 @@
 package node_test
 
 import (
-	"bytes"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"path/filepath"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -26,6 +23,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/testkit/nodes"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
@@ -174,7 +172,7 @@ type cluster struct {
 	// clockAhead is added to every node's clock, in nanoseconds.
 	clockAhead atomic.Int64
 	// logs are what the nodes wrote since their last start.
-	logs [3]*logBuffer
+	logs [3]*nodes.Log
 	// stopped is the node of the planned stop, finn the player who saw it.
 	stopped int
 	finn    player
@@ -233,33 +231,19 @@ func newClusterOn(t *testing.T, change func(cfg *config.Config), disk func(i int
 // start runs a node until the test ends.
 func (c *cluster) start(i int) {
 	c.t.Helper()
-	cfg := c.configs[i]
 	c.spans[i] = tracetest.NewInMemoryExporter()
-	c.logs[i] = &logBuffer{} // the gossip library of the run before may still write to its own
-	tel, err := telemetry.New(telemetry.Config{
-		Cluster: cfg.Cluster, Node: cfg.Node, Region: cfg.Region, Build: node.Version, LogOutput: io.MultiWriter(logTo(c.t), c.logs[i]), Exporter: c.spans[i],
-	})
-	must(c.t, err)
-	sockets, err := node.OpenSockets(cfg)
-	must(c.t, err)
-	opts := node.Options{Config: cfg, Telemetry: tel, Sockets: sockets, SegmentRecords: 32, RenewAfter: time.Second}
-	opts.BackupInterval = 100 * time.Millisecond
-	opts.Now = func() time.Time { return time.Now().Add(time.Duration(c.clockAhead.Load())) }
-	opts.FreeBytes = func(string) (free, size uint64, err error) { return c.free[i].Load() << 20, 100_000 << 20, nil }
-	if c.disk != nil {
-		opts.Logs = func(logs storage.GroupLog) storage.GroupLog { return c.disk(i, logs) }
-	}
-	n, err := node.New(c.t.Context(), opts)
-	must(c.t, err)
-	c.nodes[i], c.tels[i] = n, tel
-	c.t.Cleanup(func() {
-		if err := n.Close(); err != nil {
-			c.t.Errorf("close %s: %v", cfg.Node, err)
-		}
-		if err := tel.Close(context.Background()); err != nil {
-			c.t.Errorf("close telemetry of %s: %v", cfg.Node, err)
-		}
-	})
+	n := nodes.Launcher{
+		Telemetry: func(cfg *telemetry.Config) { cfg.Exporter = c.spans[i] },
+		Options: func(opts *node.Options) {
+			opts.SegmentRecords, opts.RenewAfter, opts.BackupInterval = 32, time.Second, 100*time.Millisecond
+			opts.Now = func() time.Time { return time.Now().Add(time.Duration(c.clockAhead.Load())) }
+			opts.FreeBytes = func(string) (free, size uint64, err error) { return c.free[i].Load() << 20, 100_000 << 20, nil }
+			if c.disk != nil {
+				opts.Logs = func(logs storage.GroupLog) storage.GroupLog { return c.disk(i, logs) }
+			}
+		},
+	}.Start(c.t, c.configs[i])[0]
+	c.nodes[i], c.tels[i], c.logs[i] = n.Node, n.Telemetry, n.Log
 }
 
 // flush hands finished spans to the exporters and returns them all.
@@ -275,38 +259,6 @@ func (c *cluster) flush(t *testing.T) map[string]tracetest.SpanStubs {
 		all[c.configs[i].Node] = c.spans[i].GetSpans()
 	}
 	return all
-}
-
-// logTo shows the nodes' logs of a failed test, below the reason why it failed. It is to be
-// called before what logs is started: the gossip library's timers log for a moment after
-// they were stopped, which a test that has ended must not be given.
-func logTo(t *testing.T) io.Writer {
-	var held bytes.Buffer
-	o := &output{to: &held}
-	if testing.Verbose() {
-		o.to = t.Output()
-	}
-	t.Cleanup(func() {
-		o.mu.Lock()
-		defer o.mu.Unlock()
-		o.to = io.Discard
-		if t.Failed() {
-			_, _ = held.WriteTo(t.Output())
-		}
-	})
-	return o
-}
-
-// output writes to a test until it ends; mu guards to.
-type output struct {
-	mu sync.Mutex
-	to io.Writer
-}
-
-func (o *output) Write(p []byte) (int, error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.to.Write(p)
 }
 
 // client calls a node's services with a token.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/testkit/nodes"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/telemetry"
@@ -103,7 +104,7 @@ type pods struct {
 	network *simnet.Network
 	nodes   [3]*node.Node
 	ready   [3]http.Handler
-	logs    [3]*logBuffer
+	logs    [3]*nodes.Log
 	games   []games.Game // built in; the default is none
 }
 
@@ -111,14 +112,10 @@ type pods struct {
 func withPods(t *testing.T, voters int, test func(*testing.T, *pods)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		p := &pods{network: simnet.New(simnet.Config{Rand: rand.New(rand.NewPCG(1, 2)), Default: simnet.Path{Delay: 5 * time.Millisecond}})}
-		t.Cleanup(func() {
-			must(t, p.network.Close())
-			<-time.After(time.Minute) // the gossip library does not wait for its probes
-		})
+		p := &pods{network: nodes.NewNetwork(t, rand.New(rand.NewPCG(1, 2)))}
 		p.layout = newLayout(t, func(i int, cfg *config.Config) {
 			for j := range cfg.Peers {
-				addr := fmt.Sprintf("%s:7443", p.network.AddHost(cfg.Peers[j].Node))
+				addr := fmt.Sprintf("%s:%d", p.network.AddHost(cfg.Peers[j].Node), nodes.Port)
 				cfg.Peers[j].Mesh, cfg.Peers[j].Public = addr, addr
 			}
 			cfg.Addresses.Mesh, cfg.Addresses.Public = cfg.Peers[i].Mesh, cfg.Peers[i].Public
@@ -132,22 +129,16 @@ func withPods(t *testing.T, voters int, test func(*testing.T, *pods)) {
 	})
 }
 
-func (p *pods) start(t *testing.T, nodes ...int) {
+func (p *pods) start(t *testing.T, indexes ...int) {
 	t.Helper()
-	for _, i := range nodes {
-		cfg := p.configs[i]
-		p.logs[i] = &logBuffer{}
-		tel, err := telemetry.New(telemetry.Config{Cluster: cfg.Cluster, Node: cfg.Node, Region: cfg.Region, LogLevel: "warn", LogOutput: p.logs[i]})
-		must(t, err)
-		socket, err := p.network.ListenPacket(cfg.Node, 7443)
-		must(t, err)
-		n, err := node.New(t.Context(), node.Options{Config: cfg, Telemetry: tel, Sockets: node.Sockets{Mesh: socket}, Games: append([]games.Game{}, p.games...)})
-		must(t, err)
-		p.nodes[i], p.ready[i] = n, tel.AdminMux()
-		t.Cleanup(func() {
-			must(t, n.Close())
-			must(t, tel.Close(context.Background()))
-		})
+	launcher := nodes.Launcher{
+		Network:   p.network,
+		Telemetry: func(cfg *telemetry.Config) { cfg.LogLevel = "warn" },
+		Options:   func(opts *node.Options) { opts.Games = append([]games.Game{}, p.games...) },
+	}
+	for _, i := range indexes {
+		n := launcher.Start(t, p.configs[i])[0]
+		p.nodes[i], p.ready[i], p.logs[i] = n.Node, n.Telemetry.AdminMux(), n.Log
 	}
 }
 

@@ -12,13 +12,12 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/nodes"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/telemetry"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/transport"
 )
@@ -50,37 +49,11 @@ func newLoner(t *testing.T) *loner {
 	return lone
 }
 
-// logBuffer takes log lines of several goroutines. The mutex guards text.
-type logBuffer struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (b *logBuffer) Write(p []byte) (int, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.text.Write(p)
-}
-
-func (b *logBuffer) String() string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.text.String()
-}
-
 // start tries to start a node and returns its log.
-func (l *loner) start(t *testing.T, cfg config.Config) (*node.Node, *logBuffer, error) {
+func (l *loner) start(t *testing.T, cfg config.Config) (*node.Node, *nodes.Log, error) {
 	t.Helper()
-	log := &logBuffer{}
-	tel, err := telemetry.New(telemetry.Config{Cluster: cfg.Cluster, Node: cfg.Node, Region: cfg.Region, LogOutput: log})
-	must(t, err)
-	t.Cleanup(func() { must(t, tel.Close(context.Background())) })
-	sockets, err := node.OpenSockets(cfg)
-	if err != nil {
-		return nil, log, err
-	}
-	n, err := node.New(t.Context(), node.Options{Config: cfg, Telemetry: tel, Sockets: sockets})
-	return n, log, err
+	n, err := nodes.Launcher{}.Try(t, cfg)
+	return n.Node, n.Log, err
 }
 
 // ready waits until a node has founded its shard.

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/binaries"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -57,7 +58,7 @@ func TestLong_Guide(t *testing.T) {
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "sh", "-euc", shorten(t, script.String()))
 	cmd.Dir, cmd.WaitDelay = t.TempDir(), 10*time.Second
-	cmd.Env = append(os.Environ(), "PATH="+binaries(t, "edgereel-chaos", "edgereel", "edgereel-faults")+string(os.PathListSeparator)+os.Getenv("PATH"))
+	cmd.Env = append(os.Environ(), "PATH="+binaries.Dir(t, "edgereel-chaos", "edgereel", "edgereel-faults")+string(os.PathListSeparator)+os.Getenv("PATH"))
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/testkit/binaries"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -30,7 +31,7 @@ type devCluster struct {
 
 // startDev starts one of the builds.
 func startDev(t *testing.T, program string) *devCluster {
-	d := &devCluster{t: t, bin: binaries(t, "edgereel-chaos", "edgereel", program), dir: t.TempDir()}
+	d := &devCluster{t: t, bin: binaries.Dir(t, "edgereel-chaos", "edgereel", program), dir: t.TempDir()}
 	d.file, d.tokenFile = filepath.Join(d.dir, "cluster.json"), filepath.Join(d.dir, "chaos.token")
 	dev := exec.CommandContext(context.Background(), filepath.Join(d.bin, program), "dev", "--data", d.dir)
 	dev.Stdout = os.Stderr

@@ -19,9 +19,10 @@ import (
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/internal/backup/restore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/testkit/nodes"
 	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node"
-	"github.com/edgereel/edgereel/node/telemetry"
+	"github.com/edgereel/edgereel/node/config"
 )
 
 const (
@@ -108,29 +109,21 @@ func startCluster(t *testing.T, dir string) *cluster {
 			builtin = append(builtin, g)
 		}
 	}
-	nodes, errs := make([]*node.Node, len(regions)), make([]error, len(regions))
-	c.stop = sync.OnceFunc(func() {
+	var configs []config.Config
+	for _, name := range regions {
+		configs = append(configs, must(restore.NodeConfig(provision.Folder(dir), name))(t))
+	}
+	voters := nodes.Launcher{Options: func(opts *node.Options) {
+		opts.SegmentRecords, opts.Games, opts.BackupInterval = segmentRecords, builtin, 200*time.Millisecond
+	}}.Start(t, configs...)
+	c.stop = func() {
 		var closing sync.WaitGroup
-		for _, n := range nodes {
-			if n != nil {
-				closing.Go(func() { _ = n.Close() })
-			}
+		for _, n := range voters {
+			closing.Go(func() { _ = n.Close() }) // the launcher reports the error
 		}
 		closing.Wait()
-	})
-	t.Cleanup(c.stop)
-	var starting sync.WaitGroup
-	defer starting.Wait()
-	for i, name := range regions {
-		cfg := must(restore.NodeConfig(provision.Folder(dir), name))(t)
-		tel := must(telemetry.New(telemetry.Config{Cluster: cfg.Cluster, Node: name, Region: name, LogLevel: "error", LogOutput: t.Output()}))(t)
-		opts := node.Options{
-			Config: cfg, Telemetry: tel, Sockets: must(node.OpenSockets(cfg))(t), SegmentRecords: segmentRecords, Games: builtin, BackupInterval: 200 * time.Millisecond,
-		}
-		starting.Go(func() { nodes[i], errs[i] = node.New(t.Context(), opts) })
 	}
-	starting.Wait()
-	check(t, errors.Join(errs...))
+	t.Cleanup(c.stop)
 	c.connect()
 	return c
 }

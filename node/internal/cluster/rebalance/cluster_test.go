@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"math/rand/v2"
 	"net"
@@ -23,6 +22,7 @@ import (
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/testkit/nodes"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
@@ -33,8 +33,6 @@ import (
 )
 
 func TestMain(m *testing.M) { os.Exit(tier.InMemory(m).Run()) }
-
-const port = 7443
 
 // cluster is whole nodes on a simulated network, in virtual time. A node's region is the
 // first two letters of its name.
@@ -58,12 +56,8 @@ func run(t *testing.T, shards int, test func(*cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		c := &cluster{T: t, configs: map[string]config.Config{}, nodes: map[string]*node.Node{}, telemetry: map[string]*telemetry.Telemetry{}}
-		c.network = simnet.New(simnet.Config{Rand: rand.New(rand.NewPCG(1, 1)), Default: simnet.Path{Delay: 5 * time.Millisecond}})
-		defer func() {
-			c.stop(slices.Collect(maps.Keys(c.nodes))...)
-			c.must(c.network.Close())
-			<-time.After(time.Minute) // the gossip library does not wait for its probes
-		}()
+		c.network = nodes.NewNetwork(t, rand.New(rand.NewPCG(1, 1)))
+		defer func() { c.stop(slices.Collect(maps.Keys(c.nodes))...) }()
 		c.found(shards, "eu1", "us1", "ap1")
 		defer func() { c.must(c.client.Close()) }()
 		test(c)
@@ -91,7 +85,7 @@ func (c *cluster) eventually(what string, check func() error) {
 }
 
 func (c *cluster) address(name string) string {
-	return netip.AddrPortFrom(c.network.AddHost(name), port).String()
+	return netip.AddrPortFrom(c.network.AddHost(name), nodes.Port).String()
 }
 
 func (c *cluster) found(shards int, names ...string) {
@@ -128,21 +122,13 @@ func (c *cluster) found(shards int, names ...string) {
 }
 
 func (c *cluster) start(names ...string) {
+	launcher := nodes.Launcher{Network: c.network, Options: func(opts *node.Options) {
+		opts.Games, opts.SegmentRecords, opts.FreeBytes = append([]games.Game{}, c.games...), 16, c.freeBytes
+	}}
 	for _, name := range names {
-		cfg, logs := c.configs[name], io.Discard
-		if testing.Verbose() {
-			logs = os.Stderr
-		}
-		tel, err := telemetry.New(telemetry.Config{Cluster: cfg.Cluster, Node: name, Region: cfg.Region, Build: node.Version, LogOutput: logs})
-		c.must(err)
-		socket, err := c.network.ListenPacket(name, port)
-		c.must(err)
 		c.network.Up(name)
-		n, err := node.New(c.Context(), node.Options{
-			Config: cfg, Telemetry: tel, Sockets: node.Sockets{Mesh: socket}, Games: append([]games.Game{}, c.games...), SegmentRecords: 16, FreeBytes: c.freeBytes,
-		})
-		c.must(err)
-		c.nodes[name], c.telemetry[name] = n, tel
+		n := launcher.Start(c.T, c.configs[name])[0]
+		c.nodes[name], c.telemetry[name] = n.Node, n.Telemetry
 	}
 }
 
