@@ -47,7 +47,13 @@ func (n *NodeCaller) StatusWithMetrics(ctx context.Context) (*edgereelv1.StatusR
 // AddVoter performs the next step of adding a voter to a shard. Shard 0 is the release
 // registry. Call it repeatedly until the response reports that the node is a voter.
 func (n *NodeCaller) AddVoter(ctx context.Context, shard uint32, voter string) (*edgereelv1.AddVoterResponse, error) {
-	request := &edgereelv1.AddVoterRequest{Shard: shard, Node: voter}
+	return n.AddVoterInPlaceOf(ctx, shard, voter, "")
+}
+
+// AddVoterInPlaceOf is like AddVoter, but names the voter that the caller will remove next.
+// Nodes up to v0.3.0 reject the call with unknown_field, unless replaces is empty.
+func (n *NodeCaller) AddVoterInPlaceOf(ctx context.Context, shard uint32, voter, replaces string) (*edgereelv1.AddVoterResponse, error) {
+	request := &edgereelv1.AddVoterRequest{Shard: shard, Node: voter, Replaces: replaces}
 	return invoke(ctx, &n.handle, operation{kind: "add_voter", pinned: true, timeout: operateCall}, (*node).AddVoter, request)
 }
 

@@ -837,8 +837,11 @@ func (x *ReplayMismatch) GetDetail() string {
 type AddVoterRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// 0 is the registry of releases.
-	Shard         uint32 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
-	Node          string `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	Shard uint32 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
+	Node  string `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	// The voter that the caller will remove next, if any. The regions are then checked as they
+	// will be after that removal. Nodes up to v0.3.0 refuse this field with unknown_field.
+	Replaces      string `protobuf:"bytes,3,opt,name=replaces,proto3" json:"replaces,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -883,6 +886,13 @@ func (x *AddVoterRequest) GetShard() uint32 {
 func (x *AddVoterRequest) GetNode() string {
 	if x != nil {
 		return x.Node
+	}
+	return ""
+}
+
+func (x *AddVoterRequest) GetReplaces() string {
+	if x != nil {
+		return x.Replaces
 	}
 	return ""
 }
@@ -1876,10 +1886,11 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"range_only\x18\x04 \x01(\bR\trangeOnly\"E\n" +
 	"\x0eReplayMismatch\x12\x1b\n" +
 	"\tshard_seq\x18\x01 \x01(\x04R\bshardSeq\x12\x16\n" +
-	"\x06detail\x18\x02 \x01(\tR\x06detail\";\n" +
+	"\x06detail\x18\x02 \x01(\tR\x06detail\"W\n" +
 	"\x0fAddVoterRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x12\n" +
-	"\x04node\x18\x02 \x01(\tR\x04node\"\x80\x01\n" +
+	"\x04node\x18\x02 \x01(\tR\x04node\x12\x1a\n" +
+	"\breplaces\x18\x03 \x01(\tR\breplaces\"\x80\x01\n" +
 	"\x10AddVoterResponse\x12\x14\n" +
 	"\x05voter\x18\x01 \x01(\bR\x05voter\x12\x1f\n" +
 	"\vacked_index\x18\x02 \x01(\x04R\n" +

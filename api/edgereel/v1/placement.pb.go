@@ -434,15 +434,89 @@ func (x *ShardHome) GetRegion() string {
 	return ""
 }
 
+// A node that is about to become a voter.
+type VoterCandidate struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Node   string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Region string                 `protobuf:"bytes,2,opt,name=region,proto3" json:"region,omitempty"`
+	// The voter whose place it takes, if any.
+	Replaces string `protobuf:"bytes,3,opt,name=replaces,proto3" json:"replaces,omitempty"`
+	// The shards to join. If there are none, the cluster chooses.
+	Shards        []uint32 `protobuf:"varint,4,rep,packed,name=shards,proto3" json:"shards,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VoterCandidate) Reset() {
+	*x = VoterCandidate{}
+	mi := &file_edgereel_v1_placement_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VoterCandidate) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VoterCandidate) ProtoMessage() {}
+
+func (x *VoterCandidate) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_placement_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VoterCandidate.ProtoReflect.Descriptor instead.
+func (*VoterCandidate) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *VoterCandidate) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *VoterCandidate) GetRegion() string {
+	if x != nil {
+		return x.Region
+	}
+	return ""
+}
+
+func (x *VoterCandidate) GetReplaces() string {
+	if x != nil {
+		return x.Replaces
+	}
+	return ""
+}
+
+func (x *VoterCandidate) GetShards() []uint32 {
+	if x != nil {
+		return x.Shards
+	}
+	return nil
+}
+
 type GetPlacementRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Asks where a node would vote. The call is refused if that would give one region the quorum
+	// of a group. Nodes up to v0.3.0 refuse this field with unknown_field.
+	Candidate     *VoterCandidate `protobuf:"bytes,1,opt,name=candidate,proto3" json:"candidate,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetPlacementRequest) Reset() {
 	*x = GetPlacementRequest{}
-	mi := &file_edgereel_v1_placement_proto_msgTypes[6]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -454,7 +528,7 @@ func (x *GetPlacementRequest) String() string {
 func (*GetPlacementRequest) ProtoMessage() {}
 
 func (x *GetPlacementRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_placement_proto_msgTypes[6]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -467,7 +541,14 @@ func (x *GetPlacementRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPlacementRequest.ProtoReflect.Descriptor instead.
 func (*GetPlacementRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{6}
+	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *GetPlacementRequest) GetCandidate() *VoterCandidate {
+	if x != nil {
+		return x.Candidate
+	}
+	return nil
 }
 
 type GetPlacementResponse struct {
@@ -479,14 +560,16 @@ type GetPlacementResponse struct {
 	MovesDone uint32       `protobuf:"varint,4,opt,name=moves_done,json=movesDone,proto3" json:"moves_done,omitempty"`
 	Canceled  bool         `protobuf:"varint,5,opt,name=canceled,proto3" json:"canceled,omitempty"`
 	// What the current move is waiting for, if known.
-	WaitingFor    string `protobuf:"bytes,6,opt,name=waiting_for,json=waitingFor,proto3" json:"waiting_for,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	WaitingFor string `protobuf:"bytes,6,opt,name=waiting_for,json=waitingFor,proto3" json:"waiting_for,omitempty"`
+	// The groups in which the request's candidate should vote. 0 is the registry.
+	CandidateGroups []uint32 `protobuf:"varint,7,rep,packed,name=candidate_groups,json=candidateGroups,proto3" json:"candidate_groups,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *GetPlacementResponse) Reset() {
 	*x = GetPlacementResponse{}
-	mi := &file_edgereel_v1_placement_proto_msgTypes[7]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -498,7 +581,7 @@ func (x *GetPlacementResponse) String() string {
 func (*GetPlacementResponse) ProtoMessage() {}
 
 func (x *GetPlacementResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_placement_proto_msgTypes[7]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -511,7 +594,7 @@ func (x *GetPlacementResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPlacementResponse.ProtoReflect.Descriptor instead.
 func (*GetPlacementResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{7}
+	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetPlacementResponse) GetPlacement() *Placement {
@@ -556,6 +639,13 @@ func (x *GetPlacementResponse) GetWaitingFor() string {
 	return ""
 }
 
+func (x *GetPlacementResponse) GetCandidateGroups() []uint32 {
+	if x != nil {
+		return x.CandidateGroups
+	}
+	return nil
+}
+
 type PlanRebalanceRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Goal          *RebalanceGoal         `protobuf:"bytes,1,opt,name=goal,proto3" json:"goal,omitempty"`
@@ -565,7 +655,7 @@ type PlanRebalanceRequest struct {
 
 func (x *PlanRebalanceRequest) Reset() {
 	*x = PlanRebalanceRequest{}
-	mi := &file_edgereel_v1_placement_proto_msgTypes[8]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -577,7 +667,7 @@ func (x *PlanRebalanceRequest) String() string {
 func (*PlanRebalanceRequest) ProtoMessage() {}
 
 func (x *PlanRebalanceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_placement_proto_msgTypes[8]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -590,7 +680,7 @@ func (x *PlanRebalanceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRebalanceRequest.ProtoReflect.Descriptor instead.
 func (*PlanRebalanceRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{8}
+	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PlanRebalanceRequest) GetGoal() *RebalanceGoal {
@@ -612,7 +702,7 @@ type PlanRebalanceResponse struct {
 
 func (x *PlanRebalanceResponse) Reset() {
 	*x = PlanRebalanceResponse{}
-	mi := &file_edgereel_v1_placement_proto_msgTypes[9]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -624,7 +714,7 @@ func (x *PlanRebalanceResponse) String() string {
 func (*PlanRebalanceResponse) ProtoMessage() {}
 
 func (x *PlanRebalanceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_placement_proto_msgTypes[9]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -637,7 +727,7 @@ func (x *PlanRebalanceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRebalanceResponse.ProtoReflect.Descriptor instead.
 func (*PlanRebalanceResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{9}
+	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PlanRebalanceResponse) GetPlanId() string {
@@ -683,7 +773,7 @@ type RebalanceRequest struct {
 
 func (x *RebalanceRequest) Reset() {
 	*x = RebalanceRequest{}
-	mi := &file_edgereel_v1_placement_proto_msgTypes[10]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -695,7 +785,7 @@ func (x *RebalanceRequest) String() string {
 func (*RebalanceRequest) ProtoMessage() {}
 
 func (x *RebalanceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_placement_proto_msgTypes[10]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -708,7 +798,7 @@ func (x *RebalanceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebalanceRequest.ProtoReflect.Descriptor instead.
 func (*RebalanceRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{10}
+	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RebalanceRequest) GetGoal() *RebalanceGoal {
@@ -754,7 +844,7 @@ type RebalanceResponse struct {
 
 func (x *RebalanceResponse) Reset() {
 	*x = RebalanceResponse{}
-	mi := &file_edgereel_v1_placement_proto_msgTypes[11]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -766,7 +856,7 @@ func (x *RebalanceResponse) String() string {
 func (*RebalanceResponse) ProtoMessage() {}
 
 func (x *RebalanceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_placement_proto_msgTypes[11]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -779,7 +869,7 @@ func (x *RebalanceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebalanceResponse.ProtoReflect.Descriptor instead.
 func (*RebalanceResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{11}
+	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{12}
 }
 
 type CancelRebalanceRequest struct {
@@ -792,7 +882,7 @@ type CancelRebalanceRequest struct {
 
 func (x *CancelRebalanceRequest) Reset() {
 	*x = CancelRebalanceRequest{}
-	mi := &file_edgereel_v1_placement_proto_msgTypes[12]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -804,7 +894,7 @@ func (x *CancelRebalanceRequest) String() string {
 func (*CancelRebalanceRequest) ProtoMessage() {}
 
 func (x *CancelRebalanceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_placement_proto_msgTypes[12]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -817,7 +907,7 @@ func (x *CancelRebalanceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRebalanceRequest.ProtoReflect.Descriptor instead.
 func (*CancelRebalanceRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{12}
+	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CancelRebalanceRequest) GetPerson() string {
@@ -842,7 +932,7 @@ type CancelRebalanceResponse struct {
 
 func (x *CancelRebalanceResponse) Reset() {
 	*x = CancelRebalanceResponse{}
-	mi := &file_edgereel_v1_placement_proto_msgTypes[13]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -854,7 +944,7 @@ func (x *CancelRebalanceResponse) String() string {
 func (*CancelRebalanceResponse) ProtoMessage() {}
 
 func (x *CancelRebalanceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_placement_proto_msgTypes[13]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -867,7 +957,7 @@ func (x *CancelRebalanceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRebalanceResponse.ProtoReflect.Descriptor instead.
 func (*CancelRebalanceResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{13}
+	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{14}
 }
 
 var File_edgereel_v1_placement_proto protoreflect.FileDescriptor
@@ -906,8 +996,14 @@ const file_edgereel_v1_placement_proto_rawDesc = "" +
 	"\breplicas\x18\x05 \x01(\rR\breplicas\"9\n" +
 	"\tShardHome\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x16\n" +
-	"\x06region\x18\x02 \x01(\tR\x06region\"\x15\n" +
-	"\x13GetPlacementRequest\"\xef\x01\n" +
+	"\x06region\x18\x02 \x01(\tR\x06region\"p\n" +
+	"\x0eVoterCandidate\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
+	"\x06region\x18\x02 \x01(\tR\x06region\x12\x1a\n" +
+	"\breplaces\x18\x03 \x01(\tR\breplaces\x12\x16\n" +
+	"\x06shards\x18\x04 \x03(\rR\x06shards\"P\n" +
+	"\x13GetPlacementRequest\x129\n" +
+	"\tcandidate\x18\x01 \x01(\v2\x1b.edgereel.v1.VoterCandidateR\tcandidate\"\x9a\x02\n" +
 	"\x14GetPlacementResponse\x124\n" +
 	"\tplacement\x18\x01 \x01(\v2\x16.edgereel.v1.PlacementR\tplacement\x12\x17\n" +
 	"\aplan_id\x18\x02 \x01(\tR\x06planId\x12,\n" +
@@ -916,7 +1012,8 @@ const file_edgereel_v1_placement_proto_rawDesc = "" +
 	"moves_done\x18\x04 \x01(\rR\tmovesDone\x12\x1a\n" +
 	"\bcanceled\x18\x05 \x01(\bR\bcanceled\x12\x1f\n" +
 	"\vwaiting_for\x18\x06 \x01(\tR\n" +
-	"waitingFor\"F\n" +
+	"waitingFor\x12)\n" +
+	"\x10candidate_groups\x18\a \x03(\rR\x0fcandidateGroups\"F\n" +
 	"\x14PlanRebalanceRequest\x12.\n" +
 	"\x04goal\x18\x01 \x01(\v2\x1a.edgereel.v1.RebalanceGoalR\x04goal\"\xbc\x01\n" +
 	"\x15PlanRebalanceResponse\x12\x17\n" +
@@ -953,7 +1050,7 @@ func file_edgereel_v1_placement_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_placement_proto_rawDescData
 }
 
-var file_edgereel_v1_placement_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_edgereel_v1_placement_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_edgereel_v1_placement_proto_goTypes = []any{
 	(*Placement)(nil),               // 0: edgereel.v1.Placement
 	(*ShardPlacement)(nil),          // 1: edgereel.v1.ShardPlacement
@@ -961,39 +1058,41 @@ var file_edgereel_v1_placement_proto_goTypes = []any{
 	(*ShardMove)(nil),               // 3: edgereel.v1.ShardMove
 	(*RebalanceGoal)(nil),           // 4: edgereel.v1.RebalanceGoal
 	(*ShardHome)(nil),               // 5: edgereel.v1.ShardHome
-	(*GetPlacementRequest)(nil),     // 6: edgereel.v1.GetPlacementRequest
-	(*GetPlacementResponse)(nil),    // 7: edgereel.v1.GetPlacementResponse
-	(*PlanRebalanceRequest)(nil),    // 8: edgereel.v1.PlanRebalanceRequest
-	(*PlanRebalanceResponse)(nil),   // 9: edgereel.v1.PlanRebalanceResponse
-	(*RebalanceRequest)(nil),        // 10: edgereel.v1.RebalanceRequest
-	(*RebalanceResponse)(nil),       // 11: edgereel.v1.RebalanceResponse
-	(*CancelRebalanceRequest)(nil),  // 12: edgereel.v1.CancelRebalanceRequest
-	(*CancelRebalanceResponse)(nil), // 13: edgereel.v1.CancelRebalanceResponse
+	(*VoterCandidate)(nil),          // 6: edgereel.v1.VoterCandidate
+	(*GetPlacementRequest)(nil),     // 7: edgereel.v1.GetPlacementRequest
+	(*GetPlacementResponse)(nil),    // 8: edgereel.v1.GetPlacementResponse
+	(*PlanRebalanceRequest)(nil),    // 9: edgereel.v1.PlanRebalanceRequest
+	(*PlanRebalanceResponse)(nil),   // 10: edgereel.v1.PlanRebalanceResponse
+	(*RebalanceRequest)(nil),        // 11: edgereel.v1.RebalanceRequest
+	(*RebalanceResponse)(nil),       // 12: edgereel.v1.RebalanceResponse
+	(*CancelRebalanceRequest)(nil),  // 13: edgereel.v1.CancelRebalanceRequest
+	(*CancelRebalanceResponse)(nil), // 14: edgereel.v1.CancelRebalanceResponse
 }
 var file_edgereel_v1_placement_proto_depIdxs = []int32{
 	1,  // 0: edgereel.v1.Placement.shards:type_name -> edgereel.v1.ShardPlacement
 	2,  // 1: edgereel.v1.Placement.hosts:type_name -> edgereel.v1.PlacementHost
 	5,  // 2: edgereel.v1.RebalanceGoal.homes:type_name -> edgereel.v1.ShardHome
-	0,  // 3: edgereel.v1.GetPlacementResponse.placement:type_name -> edgereel.v1.Placement
-	3,  // 4: edgereel.v1.GetPlacementResponse.moves:type_name -> edgereel.v1.ShardMove
-	4,  // 5: edgereel.v1.PlanRebalanceRequest.goal:type_name -> edgereel.v1.RebalanceGoal
-	3,  // 6: edgereel.v1.PlanRebalanceResponse.moves:type_name -> edgereel.v1.ShardMove
-	0,  // 7: edgereel.v1.PlanRebalanceResponse.before:type_name -> edgereel.v1.Placement
-	0,  // 8: edgereel.v1.PlanRebalanceResponse.after:type_name -> edgereel.v1.Placement
-	4,  // 9: edgereel.v1.RebalanceRequest.goal:type_name -> edgereel.v1.RebalanceGoal
-	6,  // 10: edgereel.v1.PlacementService.GetPlacement:input_type -> edgereel.v1.GetPlacementRequest
-	8,  // 11: edgereel.v1.PlacementService.PlanRebalance:input_type -> edgereel.v1.PlanRebalanceRequest
-	10, // 12: edgereel.v1.PlacementService.Rebalance:input_type -> edgereel.v1.RebalanceRequest
-	12, // 13: edgereel.v1.PlacementService.CancelRebalance:input_type -> edgereel.v1.CancelRebalanceRequest
-	7,  // 14: edgereel.v1.PlacementService.GetPlacement:output_type -> edgereel.v1.GetPlacementResponse
-	9,  // 15: edgereel.v1.PlacementService.PlanRebalance:output_type -> edgereel.v1.PlanRebalanceResponse
-	11, // 16: edgereel.v1.PlacementService.Rebalance:output_type -> edgereel.v1.RebalanceResponse
-	13, // 17: edgereel.v1.PlacementService.CancelRebalance:output_type -> edgereel.v1.CancelRebalanceResponse
-	14, // [14:18] is the sub-list for method output_type
-	10, // [10:14] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	6,  // 3: edgereel.v1.GetPlacementRequest.candidate:type_name -> edgereel.v1.VoterCandidate
+	0,  // 4: edgereel.v1.GetPlacementResponse.placement:type_name -> edgereel.v1.Placement
+	3,  // 5: edgereel.v1.GetPlacementResponse.moves:type_name -> edgereel.v1.ShardMove
+	4,  // 6: edgereel.v1.PlanRebalanceRequest.goal:type_name -> edgereel.v1.RebalanceGoal
+	3,  // 7: edgereel.v1.PlanRebalanceResponse.moves:type_name -> edgereel.v1.ShardMove
+	0,  // 8: edgereel.v1.PlanRebalanceResponse.before:type_name -> edgereel.v1.Placement
+	0,  // 9: edgereel.v1.PlanRebalanceResponse.after:type_name -> edgereel.v1.Placement
+	4,  // 10: edgereel.v1.RebalanceRequest.goal:type_name -> edgereel.v1.RebalanceGoal
+	7,  // 11: edgereel.v1.PlacementService.GetPlacement:input_type -> edgereel.v1.GetPlacementRequest
+	9,  // 12: edgereel.v1.PlacementService.PlanRebalance:input_type -> edgereel.v1.PlanRebalanceRequest
+	11, // 13: edgereel.v1.PlacementService.Rebalance:input_type -> edgereel.v1.RebalanceRequest
+	13, // 14: edgereel.v1.PlacementService.CancelRebalance:input_type -> edgereel.v1.CancelRebalanceRequest
+	8,  // 15: edgereel.v1.PlacementService.GetPlacement:output_type -> edgereel.v1.GetPlacementResponse
+	10, // 16: edgereel.v1.PlacementService.PlanRebalance:output_type -> edgereel.v1.PlanRebalanceResponse
+	12, // 17: edgereel.v1.PlacementService.Rebalance:output_type -> edgereel.v1.RebalanceResponse
+	14, // 18: edgereel.v1.PlacementService.CancelRebalance:output_type -> edgereel.v1.CancelRebalanceResponse
+	15, // [15:19] is the sub-list for method output_type
+	11, // [11:15] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_placement_proto_init() }
@@ -1007,7 +1106,7 @@ func file_edgereel_v1_placement_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_placement_proto_rawDesc), len(file_edgereel_v1_placement_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   14,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -67,12 +67,6 @@ func earlierDrains(p *Placement, goal Goal) string {
 	return " (you can undrain the voters that were drained earlier: " + strings.Join(nodes, ", ") + ")"
 }
 
-// Lacks reports whether a group is short of a voter that a host in the region could provide.
-func (pl Planner) Lacks(p *Placement, g Shard, region string) bool {
-	size := pl.size(g)
-	return len(g.Voters) < size && p.countIn(region, g.Voters) < p.regionLimit(size)
-}
-
 // size returns the number of voters that a group should have. An even number is the
 // result of a lost or an extra voter.
 func (pl Planner) size(g Shard) int {

@@ -36,7 +36,7 @@ type Changer struct {
 // It returns the resulting voters.
 func (c Changer) Add(ctx context.Context, group uint32, node, replaces string) (voters []string, err error) {
 	err = c.repeat(ctx, func() error {
-		res, err := c.Cluster.AddVoter(ctx, &edgereelv1.AddVoterRequest{Shard: group, Node: node})
+		res, err := c.Cluster.AddVoter(ctx, &edgereelv1.AddVoterRequest{Shard: group, Node: node, Replaces: replaces})
 		if err == nil && !res.GetVoter() {
 			return ErrCatchingUp
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/cluster/voters"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/membership"
@@ -47,6 +48,11 @@ func (g AllGroups) Alive() (alive []config.Peer) {
 	return alive
 }
 
+// CheckVotes returns an error if an invited voter would give its region the quorum of a group.
+func (g AllGroups) CheckVotes(ctx context.Context, node, region, replaces string) error {
+	return g.Service.Placer.CheckCandidate(ctx, placement.Candidate{Node: node, Region: region, Replaces: replaces})
+}
+
 // Admit adds a node to its Raft groups, and reports whether it now votes in all of
 // them. It returns false instead of waiting for the node to catch up. The replaces
 // argument optionally names a voter to remove from each group.
@@ -55,7 +61,7 @@ func (g AllGroups) Admit(ctx context.Context, node, replaces string) (bool, erro
 	if err != nil {
 		return false, err
 	}
-	change := voters.Changer{Cluster: g.Service}
+	change := voters.Changer{Cluster: anyRegion{g.Service}}
 	for _, group := range groups {
 		if _, err := change.Add(ctx, group, node, replaces); errors.Is(err, voters.ErrCatchingUp) {
 			return false, nil
@@ -84,7 +90,7 @@ func (g AllGroups) RecordPlacement(ctx context.Context) error { return g.Service
 // Expel removes a node from all Raft groups. It ignores errors from groups in which
 // the node is not a voter, unless the placement would go on listing it.
 func (g AllGroups) Expel(ctx context.Context, node string) error {
-	change := voters.Changer{Cluster: g.Service}
+	change := voters.Changer{Cluster: anyRegion{g.Service}}
 	for _, group := range g.groups() {
 		p := g.Service.Roster.Placement.Now()
 		placed := p.Recorded() && p.Group(group.ID) != nil && p.Group(group.ID).Votes(node) || group.ID == voters.Registry && p.Host(node) != nil

@@ -4,10 +4,17 @@ import (
 	"context"
 
 	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/internal/cluster/placement"
 )
 
-// Placer keeps the recorded placement in step with membership changes.
+// Placer decides where votes may go, and keeps the recorded placement in step with
+// membership changes.
 type Placer interface {
+	// CheckCandidate, CheckJoin and CheckRemoval refuse a change that would give one region
+	// the quorum of a group. They also apply before a placement is recorded.
+	CheckCandidate(ctx context.Context, c placement.Candidate) error
+	CheckJoin(ctx context.Context, group uint32, node, replaces string) error
+	CheckRemoval(ctx context.Context, group uint32, node string) error
 	// Record stores the current voters as the placement, unless there is one already.
 	Record(ctx context.Context) error
 	// Joining is called before a node is added to a group, Joined once it votes, and Left

@@ -50,18 +50,34 @@ type Service struct {
 // AddVoter adds a node to a group as a non-voter, and promotes it once it has caught
 // up. The caller repeats the call until the response reports a voter.
 func (s *Service) AddVoter(ctx context.Context, req *edgereelv1.AddVoterRequest) (*edgereelv1.AddVoterResponse, error) {
+	if err := s.Placer.CheckJoin(ctx, req.GetShard(), req.GetNode(), req.GetReplaces()); err != nil {
+		return nil, err
+	}
 	if err := s.place(ctx, s.Placer.Joining, req.GetShard(), req.GetNode()); err != nil {
 		return nil, err
 	}
-	res, err := s.At(s.Roster.LeaderOf(req.GetShard())).AddVoter(ctx, req)
+	step := &edgereelv1.AddVoterRequest{Shard: req.GetShard(), Node: req.GetNode()} // the leader may run a release without replaces
+	res, err := s.At(s.Roster.LeaderOf(req.GetShard())).AddVoter(ctx, step)
 	if err == nil && res.GetVoter() {
 		err = s.place(ctx, s.Placer.Joined, req.GetShard(), req.GetNode())
 	}
 	return res, err
 }
 
-// RemoveVoter removes a node from a group, unless it has the last copy of a journal segment.
+// RemoveVoter removes a node from a group, unless that gives one region the quorum or the
+// node has the last copy of a journal segment.
 func (s *Service) RemoveVoter(ctx context.Context, req *edgereelv1.RemoveVoterRequest) (*edgereelv1.RemoveVoterResponse, error) {
+	if err := s.Placer.CheckRemoval(ctx, req.GetShard(), req.GetNode()); err != nil {
+		return nil, err
+	}
+	return anyRegion{s}.RemoveVoter(ctx, req)
+}
+
+// anyRegion removes voters without regard to regions. Nothing may delay the removal of a
+// revoked node, and a replacement was checked when the new voter was added.
+type anyRegion struct{ *Service }
+
+func (s anyRegion) RemoveVoter(ctx context.Context, req *edgereelv1.RemoveVoterRequest) (*edgereelv1.RemoveVoterResponse, error) {
 	if err := s.History.AllowRemoval(ctx, req.GetShard(), req.GetNode()); err != nil {
 		return nil, err
 	}

@@ -18,27 +18,26 @@ import (
 
 const maxPause = time.Hour
 
-// GetPlacement returns the placement and the progress of the latest plan.
-func (s *Service) GetPlacement(ctx context.Context, _ *edgereelv1.GetPlacementRequest) (*edgereelv1.GetPlacementResponse, error) {
+// GetPlacement returns the placement, the progress of the latest plan, and where the
+// request's candidate would vote.
+func (s *Service) GetPlacement(ctx context.Context, req *edgereelv1.GetPlacementRequest) (*edgereelv1.GetPlacementResponse, error) {
 	leader, err := s.ask(ctx, cmp.Or(s.roster.Registry.Leader(), s.node), request{Op: opRecord})
 	s.learn(leader.Record)
 	if err != nil || !leader.Leads {
 		leader.Waiting = "the registry has no leader"
 	}
-	p := s.now()
-	if !p.Recorded() {
-		p = p.Clone()
-		p.Seq, p.Registry.Voters = 0, s.roster.RegistryVoters()
-		for i, g := range p.Shards {
-			p.Shards[i].Voters, p.Shards[i].Joining = s.roster.VotersOf(g.ID, g.Voters), nil
-		}
-		s.addVotersAsHosts(p)
-	}
+	p := s.current()
 	res := &edgereelv1.GetPlacementResponse{
 		Placement: placementMessage(p), PlanId: p.Plan.ID, Moves: moveMessages(p.Plan.Moves), MovesDone: uint32(p.Plan.Done), Canceled: p.Plan.Canceled,
 	}
 	if p.Plan.Running() {
 		res.WaitingFor = leader.Waiting
+	}
+	if c := req.GetCandidate(); c != nil {
+		res.CandidateGroups, err = s.groupsFor(p, placement.Candidate{Node: c.GetNode(), Region: c.GetRegion(), Replaces: c.GetReplaces(), Shards: c.GetShards()})
+		if err != nil {
+			return nil, err
+		}
 	}
 	return res, nil
 }

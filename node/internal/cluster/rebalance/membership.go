@@ -91,8 +91,7 @@ func (s *Service) Left(ctx context.Context, group uint32, node string) error {
 }
 
 // AddHost makes an invited node a host and a non-voting member of the registry. It returns
-// the groups in which the node should vote: those of the node that it replaces, or else
-// those that have lost a voter.
+// the groups in which the node should vote.
 func (s *Service) AddHost(ctx context.Context, node, replaces string) (groups []uint32, err error) {
 	if _, err := s.askLeader(ctx, request{Op: opAddNonVoter, Group: voters.Registry, Node: node}); err != nil {
 		return nil, err
@@ -102,14 +101,7 @@ func (s *Service) AddHost(ctx context.Context, node, replaces string) (groups []
 		p.AddHost(node, region)
 		return nil
 	})
-	p := s.now()
-	for _, g := range p.Groups() {
-		vacant := replaces == "" && (len(g.Joining) == 0 || g.Holds(node)) && s.Planner.Lacks(p, g, region)
-		if !g.Creating && (vacant || g.Votes(replaces)) {
-			groups = append(groups, g.ID)
-		}
-	}
-	return groups, err
+	return s.Planner.GroupsFor(s.now(), placement.Candidate{Node: node, Region: region, Replaces: replaces}), err
 }
 
 // Rejoins returns the cluster for a [replica.Rejoiner]. A new replica gets a vote only where

@@ -37,6 +37,11 @@ func (s *Service) Invite(ctx context.Context, req *edgereelv1.InviteRequest) (*e
 			return nil, err
 		}
 	}
+	if i.Votes() {
+		if err := s.Members.CheckVotes(ctx, node, i.Region, i.Replaces); err != nil {
+			return nil, err
+		}
+	}
 	e, res := eventOf(ctx, req), &edgereelv1.InviteResponse{ExpiresAtMs: i.ExpiresAtMS}
 	e.Action, e.About = "node invited", fmt.Sprintf("%s as %s in %s at %s", node, i.Role, i.Region, i.Address)
 	err := s.changeAsked(ctx, e, func(v *keystore.View, next *keystore.Record) (err error) {

@@ -32,6 +32,8 @@ type Members interface {
 	// nodes, including this one.
 	Voters() []string
 	Alive() []config.Peer
+	// CheckVotes returns an error if a new voter would give its region the quorum of a group.
+	CheckVotes(ctx context.Context, node, region, replaces string) error
 	// Admit takes one step toward making a node a voter in its Raft groups. The last
 	// argument optionally names an existing voter to remove.
 	Admit(ctx context.Context, node, replaces string) (done bool, err error)
