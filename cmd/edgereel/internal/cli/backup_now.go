@@ -8,6 +8,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
@@ -34,7 +35,7 @@ Examples:
 
 // Run requests the snapshots and waits for them.
 func (c *backupNow) Run(ctx context.Context, std *streams) error {
-	return c.within(ctx, std, c.Within, func(ctx context.Context, h *changer) error {
+	return c.within(ctx, std, c.Within, func(ctx context.Context, h *admin.Client) error {
 		request, err := requestBackup(ctx, h)
 		if err != nil {
 			return err
@@ -60,13 +61,13 @@ func (c *backupNow) Run(ctx context.Context, std *streams) error {
 }
 
 // requestBackup has a short timeout, so that an unavailable target is reported soon.
-func requestBackup(ctx context.Context, h *changer) (*edgereelv1.BackUpNowResponse, error) {
+func requestBackup(ctx context.Context, h *admin.Client) (*edgereelv1.BackUpNowResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTime)
 	defer cancel()
 	if _, err := getBackup(ctx, h); err != nil {
 		return nil, err
 	}
-	return askAny(ctx, h, (*client.NodeCaller).BackUpNow, &edgereelv1.BackUpNowRequest{})
+	return admin.Ask(ctx, h, (*client.NodeCaller).BackUpNow, &edgereelv1.BackUpNowRequest{})
 }
 
 // pendingBackups describes the groups that are not finished, or returns "".

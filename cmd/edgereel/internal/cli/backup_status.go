@@ -11,6 +11,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 )
 
 // backupStatus is `edgereel backup status`.
@@ -54,7 +55,7 @@ Examples:
 
 // Run prints the state of the backup.
 func (c *backupStatus) Run(ctx context.Context, std *streams) error {
-	return c.within(ctx, std, readTime, func(ctx context.Context, h *changer) error {
+	return c.within(ctx, std, readTime, func(ctx context.Context, h *admin.Client) error {
 		res, err := getBackup(ctx, h)
 		if err != nil {
 			return err
@@ -63,8 +64,8 @@ func (c *backupStatus) Run(ctx context.Context, std *streams) error {
 	})
 }
 
-func getBackup(ctx context.Context, h *changer) (*edgereelv1.GetBackupResponse, error) {
-	res, err := askAny(ctx, h, (*client.NodeCaller).GetBackup, &edgereelv1.GetBackupRequest{})
+func getBackup(ctx context.Context, h *admin.Client) (*edgereelv1.GetBackupResponse, error) {
+	res, err := admin.Ask(ctx, h, (*client.NodeCaller).GetBackup, &edgereelv1.GetBackupRequest{})
 	if err == nil && !res.GetConfigured() {
 		err = errBackupOff
 	}

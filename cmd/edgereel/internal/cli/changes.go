@@ -32,15 +32,15 @@ func noteChange(ctx context.Context) {
 	}
 }
 
-// newClient returns a client that calls noteChange for every write that succeeded or
+// notingChanges configures a client to call noteChange for every write that succeeded or
 // whose outcome is unknown.
-func newClient(ctx context.Context, cfg client.Config) (*client.Client, error) {
+func notingChanges(ctx context.Context, cfg client.Config) client.Config {
 	cfg.Observe = func(call client.Call) {
 		if api.AccessOf(call.Request) != api.Reads && (call.Err == nil || call.Err.Effect == client.Unknown) {
 			noteChange(ctx)
 		}
 	}
-	return client.New(ctx, cfg)
+	return cfg
 }
 
 // afterChange is a writer that calls noteChange on every write. Some commands print

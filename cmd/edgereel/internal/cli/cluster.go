@@ -8,14 +8,10 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"sync"
 	"text/tabwriter"
-	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
-	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 )
 
 // clusterGroup is `edgereel cluster`.
@@ -152,7 +148,7 @@ type lagReport struct {
 
 // Run prints the cluster's status.
 func (s *clusterStatus) Run(ctx context.Context, std *streams) error {
-	cluster, err := s.discover(ctx, statusTime)
+	cluster, err := s.connect(ctx, admin.Options{Scope: admin.AllNodes})
 	if err != nil {
 		return err
 	}
@@ -168,37 +164,12 @@ func (s *clusterStatus) Run(ctx context.Context, std *streams) error {
 	return report.print(std.out)
 }
 
-// statusTime is how long a node has to return its status. It is shorter than the
-// client's usual timeout, so that a frozen node does not delay an operator during an
-// incident.
-const statusTime = 3 * time.Second
-
-// askAll fetches the status of the nodes in the cluster file. Unlike discover, it does
-// not look for other members.
-func askAll(ctx context.Context, file *clusterfile.File, c *client.Client) (*statusReport, error) {
-	nodes := make([]discovery.Node, len(file.Nodes))
-	var asking sync.WaitGroup
-	for i, n := range file.Nodes {
-		asking.Go(func() {
-			within, cancel := context.WithTimeout(ctx, statusTime)
-			defer cancel()
-			node, err := c.Node(n.Node, file.OperatorToken)
-			if err == nil {
-				nodes[i].Status, err = node.Status(within)
-			}
-			nodes[i].Name, nodes[i].Err = n.Node, err
-		})
-	}
-	asking.Wait()
-	return newStatusReport(nodes)
-}
-
 // newStatusReport combines the nodes' status responses. It fails if no node responded.
-func newStatusReport(nodes []discovery.Node) (*statusReport, error) {
+func newStatusReport(nodes []admin.Node) (*statusReport, error) {
 	report := &statusReport{
 		Schema: 1, Members: []memberReport{}, Shards: []shardReport{}, Nodes: []nodeReport{}, Unreachable: []string{},
 	}
-	var view discovery.View
+	var view admin.View
 	var errs []error
 	for _, n := range nodes {
 		if n.Err != nil {
@@ -221,7 +192,7 @@ func newStatusReport(nodes []discovery.Node) (*statusReport, error) {
 }
 
 // addMember adds a member. r.Shards and r.Registry must already be filled in.
-func (r *statusReport) addMember(view discovery.View, x *edgereelv1.Member) {
+func (r *statusReport) addMember(view admin.View, x *edgereelv1.Member) {
 	m := memberReport{
 		Node: x.GetNode(), Region: x.GetRegion(), Roles: notNil(x.GetRoles()), State: x.GetState(), API: x.GetApiAddress(),
 		Mesh: x.GetMeshAddress(), Leads: notNil(x.GetLeads()), LoadPercent: x.GetLoadPercent(), Votes: []uint32{}, Version: x.GetVersion(),

@@ -6,6 +6,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 )
 
 // clusterApprovals is `edgereel cluster approvals`.
@@ -36,8 +37,8 @@ Examples:
 
 // Run switches the cluster.
 func (c *clusterApprovals) Run(ctx context.Context, std *streams) error {
-	return c.within(ctx, std, readTime, func(ctx context.Context, h *changer) error {
-		if _, err := askAny(ctx, h, (*client.NodeCaller).RequireTokenApprovals, &edgereelv1.RequireTokenApprovalsRequest{Reason: c.Reason}); err != nil {
+	return c.within(ctx, std, readTime, func(ctx context.Context, h *admin.Client) error {
+		if _, err := admin.Ask(ctx, h, (*client.NodeCaller).RequireTokenApprovals, &edgereelv1.RequireTokenApprovalsRequest{Reason: c.Reason}); err != nil {
 			return partly(err)
 		}
 		if c.JSON {

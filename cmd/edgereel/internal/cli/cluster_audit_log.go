@@ -11,6 +11,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 )
 
 // clusterAuditLog is `edgereel cluster audit-log`.
@@ -68,11 +69,11 @@ func (c *clusterAuditLog) Run(ctx context.Context, std *streams) error {
 	}
 	period.print(std.err)
 	req := &edgereelv1.ReadAuditLogRequest{AfterSeq: c.After, Actor: c.Actor, Action: c.Action, Operator: c.Operator, FromMs: period.fromMS, ToMs: period.toMS}
-	h, done, err := c.begin(ctx, std)
+	h, err := c.connect(ctx, admin.Options{Progress: std.err})
 	if err != nil {
 		return err
 	}
-	defer done()
+	defer h.Close()
 	report, err := c.collect(ctx, h, req)
 	switch {
 	case err != nil:
@@ -83,14 +84,14 @@ func (c *clusterAuditLog) Run(ctx context.Context, std *streams) error {
 	return report.print(std.out)
 }
 
-func (c *clusterAuditLog) collect(ctx context.Context, h *changer, req *edgereelv1.ReadAuditLogRequest) (*auditLogReport, error) {
+func (c *clusterAuditLog) collect(ctx context.Context, h *admin.Client, req *edgereelv1.ReadAuditLogRequest) (*auditLogReport, error) {
 	report := &auditLogReport{Schema: 1, Events: []auditEventReport{}}
 	for {
 		if req.Limit = 500; c.Limit > 0 {
 			req.Limit = min(req.GetLimit(), c.Limit-uint32(len(report.Events)))
 		}
 		within, cancel := context.WithTimeout(ctx, readTime)
-		page, err := askAny(within, h, (*client.NodeCaller).ReadAuditLog, req)
+		page, err := admin.Ask(within, h, (*client.NodeCaller).ReadAuditLog, req)
 		cancel()
 		if err != nil {
 			return nil, err

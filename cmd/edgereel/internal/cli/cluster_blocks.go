@@ -6,11 +6,10 @@ import (
 	"fmt"
 	"io"
 	"text/tabwriter"
-	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 )
 
 // clusterBlocks is `edgereel cluster blocks`.
@@ -56,7 +55,7 @@ func (c *clusterBlocks) Run(ctx context.Context, std *streams) error {
 	if c.Lift != nil && *c.Lift == "" {
 		return usage("--lift needs an IP address or a listed target")
 	}
-	cluster, err := c.discover(ctx, 3*time.Second)
+	cluster, err := c.connect(ctx, admin.Options{Scope: admin.AllNodes})
 	if err != nil {
 		return err
 	}
@@ -84,11 +83,11 @@ func (c *clusterBlocks) Run(ctx context.Context, std *streams) error {
 	return nil
 }
 
-func (c *clusterBlocks) ask(ctx context.Context, cluster *discovery.Cluster, n discovery.Node) ([]*edgereelv1.TrafficBlock, error) {
+func (c *clusterBlocks) ask(ctx context.Context, cluster *admin.Client, n admin.Node) ([]*edgereelv1.TrafficBlock, error) {
 	if n.Err != nil {
 		return nil, n.Err
 	}
-	node, err := cluster.Client.Node(n.Name, cluster.Token)
+	node, err := cluster.Node(n.Name, cluster.Token)
 	if err != nil {
 		return nil, err
 	}

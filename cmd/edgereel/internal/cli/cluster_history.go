@@ -47,12 +47,3 @@ func (r *statusReport) printGaps(out io.Writer) {
 		}
 	}
 }
-
-// warnOfGaps warns before a node is removed while other nodes lack history.
-func (h *changer) warnOfGaps(status *statusReport, leaving string) {
-	for _, n := range status.Nodes {
-		if leaving != "" && n.Node != leaving && slices.ContainsFunc(n.Gaps, func(gap gapReport) bool { return gap.State == "missing" }) {
-			h.tell("warning: %s lacks journal segments; keep the data directory of %s until `edgereel cluster status` lists none as missing or lost", n.Node, leaving)
-		}
-	}
-}

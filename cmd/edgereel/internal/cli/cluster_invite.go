@@ -8,6 +8,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
@@ -57,15 +58,15 @@ func (c *clusterInvite) Run(ctx context.Context, std *streams) error {
 	if c.For < time.Second || c.For > keystore.InvitationLife {
 		return usage("--for %s is not between 1s and 15m", c.For)
 	}
-	return c.with(ctx, std, func(ctx context.Context, h *changer) error {
-		res, err := askAny(ctx, h, (*client.NodeCaller).Invite, &edgereelv1.InviteRequest{
+	return c.with(ctx, std, func(ctx context.Context, h *admin.Client) error {
+		res, err := admin.Ask(ctx, h, (*client.NodeCaller).Invite, &edgereelv1.InviteRequest{
 			Invitation: &edgereelv1.Invitation{Node: c.Node, Region: c.Region, Role: c.Role, Address: c.Address, Replaces: c.Replace},
 			TtlSeconds: uint32(c.For / time.Second), Person: c.Person, Reason: c.Reason, Empty: c.Empty,
 		})
 		if err != nil {
 			return err
 		}
-		word, err := h.ticketWord(ctx, res.GetToken())
+		word, err := ticketWord(ctx, h, res.GetToken())
 		if err != nil {
 			return err
 		}
@@ -123,9 +124,9 @@ func (j *nodeJoin) Run(ctx context.Context, std *streams) error {
 		return usage("this is a login token: create a join token with `edgereel cluster invite`")
 	}
 	host := keystore.Host{Folder: j.Out, Cluster: t.Cluster, Node: claims.Operator, Listen: j.Listen, Admin: j.Admin, LastIndex: node.LastIndex}
-	return withTicket(ctx, std, t, j.Within, func(ctx context.Context, h *changer) error {
+	return withTicket(ctx, std, t, j.Within, func(ctx context.Context, h *admin.Client) error {
 		cfg, err := host.Join(func(req *edgereelv1.JoinRequest) (*edgereelv1.JoinResponse, error) {
-			return askAny(ctx, h, (*client.NodeCaller).Join, req)
+			return admin.Ask(ctx, h, (*client.NodeCaller).Join, req)
 		})
 		switch {
 		case client.CodeOf(err) == "token_expired":

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 )
 
 // loadReport is the load on one replica of a shard.
@@ -85,8 +85,8 @@ type movingReport struct {
 }
 
 // readMoving returns nil if no rebalance is running, or if the nodes cannot tell.
-func readMoving(ctx context.Context, cluster *discovery.Cluster) *movingReport {
-	ctx, cancel := context.WithTimeout(ctx, statusTime)
+func readMoving(ctx context.Context, cluster *admin.Client) *movingReport {
+	ctx, cancel := context.WithTimeout(ctx, admin.StatusTimeout)
 	defer cancel()
 	plan := cluster.Rebalance(ctx)
 	if plan == nil {
@@ -97,7 +97,7 @@ func readMoving(ctx context.Context, cluster *discovery.Cluster) *movingReport {
 }
 
 func (m *movingReport) printTo(out io.Writer) {
-	fmt.Fprintf(out, "rebalance: %d of %d moves done; now %s", m.MovesDone, m.Moves, groupName(m.Shard))
+	fmt.Fprintf(out, "rebalance: %d of %d moves done; now %s", m.MovesDone, m.Moves, admin.GroupName(m.Shard))
 	for _, part := range [][2]string{{" from ", m.From}, {" to ", m.To}, {": ", m.WaitingFor}} {
 		if part[1] != "" {
 			fmt.Fprint(out, part[0], part[1])
@@ -107,20 +107,10 @@ func (m *movingReport) printTo(out io.Writer) {
 }
 
 // completeShards sorts the shards, adds their load, and lists those that no node described.
-func (r *statusReport) completeShards(view discovery.View) {
+func (r *statusReport) completeShards(view admin.View) {
 	slices.SortFunc(r.Shards, func(a, b shardReport) int { return int(a.Shard) - int(b.Shard) })
 	for i, s := range r.Shards {
 		r.Shards[i].Load = r.loadOn(s.Leader, s.Shard)
 	}
 	r.UnseenShards = view.Unseen()
-}
-
-const findMovedShards = "if shards have moved, update the cluster file with `edgereel cluster login`; otherwise run `edgereel doctor`"
-
-// checkComplete returns an error unless the report has the voters of every shard.
-func (r *statusReport) checkComplete() error {
-	if len(r.UnseenShards) > 0 {
-		return fmt.Errorf("the voters of shard %d are unknown, because no replica responded: %s", r.UnseenShards[0], findMovedShards)
-	}
-	return nil
 }

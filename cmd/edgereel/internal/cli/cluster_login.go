@@ -13,13 +13,14 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
 
-// ticket bundles a login or join token with the cluster's current node addresses and
+// newTicket bundles a login or join token with the cluster's current node addresses and
 // CA certificates, so that the recipient has everything needed to connect.
-func (h *changer) ticket(ctx context.Context, text string) (clusterfile.Ticket, error) {
-	res, err := askAny(ctx, h, (*client.NodeCaller).Login, &edgereelv1.LoginRequest{})
+func newTicket(ctx context.Context, h *admin.Client, text string) (clusterfile.Ticket, error) {
+	res, err := admin.Ask(ctx, h, (*client.NodeCaller).Login, &edgereelv1.LoginRequest{})
 	t := clusterfile.Ticket{Cluster: res.GetCluster(), Authorities: res.GetAuthorities(), Token: text}
 	for _, n := range res.GetNodes() {
 		t.Nodes = append(t.Nodes, clusterfile.Node{Node: n.GetNode(), Region: n.GetRegion(), API: n.GetAddress()})
@@ -31,8 +32,8 @@ func (h *changer) ticket(ctx context.Context, text string) (clusterfile.Ticket, 
 // result can be pasted as one line in a terminal. Voters are listed first.
 const ticketNodes = 5
 
-func (h *changer) ticketWord(ctx context.Context, text string) (string, error) {
-	t, err := h.ticket(ctx, text)
+func ticketWord(ctx context.Context, h *admin.Client, text string) (string, error) {
+	t, err := newTicket(ctx, h, text)
 	if err != nil {
 		return "", err
 	}
@@ -62,19 +63,19 @@ func readTicket(std *streams, word string) (t clusterfile.Ticket, claims token.C
 
 // withTicket connects to the nodes listed in the ticket and runs the callback with a
 // timeout.
-func withTicket(ctx context.Context, std *streams, t clusterfile.Ticket, limit time.Duration, do func(context.Context, *changer) error) error {
+func withTicket(ctx context.Context, std *streams, t clusterfile.Ticket, limit time.Duration, do func(context.Context, *admin.Client) error) error {
 	file, roots := &clusterfile.File{Nodes: t.Nodes, OperatorToken: t.Token}, x509.NewCertPool()
 	if !roots.AppendCertsFromPEM([]byte(t.Authorities)) {
 		return usage("the token contains no CA certificate: copy the whole token again")
 	}
-	c, err := newClient(ctx, client.Config{Nodes: file.ClientNodes(), CA: roots})
+	h, err := admin.Connect(ctx, file, notingChanges(ctx, client.Config{CA: roots}), admin.Options{Progress: std.err})
 	if err != nil {
 		return err
 	}
-	defer closeClient(c)
+	defer h.Close()
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	return do(ctx, &changer{file: file, c: c, err: std.err})
+	return do(ctx, h)
 }
 
 // clusterLogin is `edgereel cluster login`.
@@ -110,7 +111,7 @@ Examples:
 
 // Run writes the cluster file once a node has accepted the access token.
 func (c *clusterLogin) Run(ctx context.Context, std *streams) error {
-	store := func(ctx context.Context, h *changer) error { return c.store(ctx, std, h) }
+	store := func(ctx context.Context, h *admin.Client) error { return c.store(ctx, std, h) }
 	switch {
 	case c.Token == "" && c.Name != "", c.Token != "" && c.Cluster != "":
 		return usage("--name requires a token, and --cluster cannot be used with a token")
@@ -129,25 +130,25 @@ func (c *clusterLogin) Run(ctx context.Context, std *streams) error {
 	return withTicket(ctx, std, t, readTime, store)
 }
 
-func (c *clusterLogin) store(ctx context.Context, std *streams, h *changer) error {
-	t, err := h.ticket(ctx, h.file.OperatorToken)
+func (c *clusterLogin) store(ctx context.Context, std *streams, h *admin.Client) error {
+	t, err := newTicket(ctx, h, h.Token)
 	if err == nil {
-		err = h.markEdges(ctx, t.Nodes)
+		err = h.MarkEdges(ctx, t.Nodes)
 	}
 	if c.Out != "" {
-		h.file.Path = filepath.Join(c.Out, "cluster.json")
+		h.File.Path = filepath.Join(c.Out, "cluster.json")
 	} else if err == nil && c.Token != "" {
-		h.file.Path, err = clusterfile.Named(cmp.Or(c.Name, t.Cluster))
+		h.File.Path, err = clusterfile.Named(cmp.Or(c.Name, t.Cluster))
 	}
 	if err == nil {
-		err = t.Store(h.file)
+		err = t.Store(h.File)
 	}
 	if err != nil {
 		return err
 	}
 	noteChange(ctx)
 	if c.Token != "" && c.Out == "" {
-		if err := choose(std, h.file.Path); err != nil {
+		if err := choose(std, h.File.Path); err != nil {
 			return err
 		}
 	}
@@ -155,7 +156,7 @@ func (c *clusterLogin) store(ctx context.Context, std *streams, h *changer) erro
 	if err != nil {
 		return err
 	}
-	r := loginReport{1, t.Cluster, h.file.Path, claims.Holder(), claims.Roles, claims.Expires.UnixMilli()}
+	r := loginReport{1, t.Cluster, h.File.Path, claims.Holder(), claims.Roles, claims.Expires.UnixMilli()}
 	if c.JSON {
 		return printJSON(std.out, r)
 	}

@@ -5,11 +5,9 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
-	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 )
@@ -108,48 +106,6 @@ operators:
 	return path
 }
 
-func TestClusterJoin_Marks(t *testing.T) {
-	status := &statusReport{
-		Cluster: "prod", Registry: registryReport{Voters: []string{"a", "b", "c"}},
-		Shards:  []shardReport{{Shard: 1, Voters: []string{"a", "b", "c"}}, {Shard: 2, Voters: []string{"a", "b", "c"}}},
-		Members: []memberReport{{Node: "a", State: "alive"}, {Node: "c", State: "dead"}},
-	}
-	path := joinFile(t)
-	name, groups, err := (&clusterJoin{Config: path}).mark(status)
-	if err != nil || name != "d" || len(groups) != 2 {
-		t.Fatalf("%s joins %v, %v", name, groups, err)
-	}
-	text, _ := os.ReadFile(path)
-	if strings.Count(string(text), "join: true") != 2 || !strings.Contains(string(text), "# founded by three") {
-		t.Errorf("the file is now\n%s", text)
-	}
-	// In the place of a voter of the registry it keeps the registry too.
-	if _, groups, err := (&clusterJoin{Config: joinFile(t), Replace: "c", Shards: []uint32{2}}).mark(status); err != nil || len(groups) != 2 || groups[0] != 2 || groups[1] != 0 {
-		t.Errorf("replacing c joins %v, %v", groups, err)
-	}
-	extra := *status
-	extra.Shards = append([]shardReport{{Shard: 3}}, status.Shards...)
-	if _, _, err := (&clusterJoin{Config: joinFile(t), Replace: "c"}).mark(&extra); err != nil {
-		t.Errorf("a right file is refused beside a node that lists a shard too many: %v", err)
-	}
-	for what, spoil := range map[string]func(*statusReport){
-		"is for cluster":         func(s *statusReport) { s.Cluster = "other" },
-		"lacks shard 3":          func(s *statusReport) { s.Shards = append(s.Shards, shardReport{Shard: 3, ShardSeq: 1}) },
-		"cluster decommission d": func(s *statusReport) { s.Shards[0].Voters = []string{"a", "b", "d"} },
-		// It has just ended, and the others have not noticed.
-		"d still votes": func(s *statusReport) {
-			s.Shards[0].Voters, s.Members, s.Unreachable = []string{"a", "b", "d"}, []memberReport{{Node: "d", State: "alive"}}, []string{"d"}
-		},
-	} {
-		bad := *status
-		bad.Shards = append([]shardReport{}, status.Shards...)
-		spoil(&bad)
-		if _, _, err := (&clusterJoin{Config: joinFile(t)}).mark(&bad); err == nil || !strings.Contains(err.Error(), what) {
-			t.Errorf("want %q, got %v", what, err)
-		}
-	}
-}
-
 func TestMembersReport(t *testing.T) {
 	r := &membersReport{Schema: 1, Node: "d", Replaced: "c", Groups: []votersReport{{1, []string{"a", "b", "d"}}, {0, []string{"a", "b"}}}}
 	var out, line bytes.Buffer
@@ -167,23 +123,4 @@ func TestMembersReport(t *testing.T) {
 	if line.String() != `{"schema":1,"node":"d","replaced":"c","groups":[{"shard":1,"voters":["a","b","d"]},{"shard":0,"voters":["a","b"]}]}`+"\n" {
 		t.Errorf("--json prints %s", &line)
 	}
-}
-
-func TestChanger_AsksSilentNodesLast(t *testing.T) {
-	h := &changer{file: &clusterfile.File{Nodes: []clusterfile.Node{{Node: "a"}, {Node: "b"}, {Node: "c"}}}, silent: []string{"a"}}
-	if got := h.nodes(); !slices.Equal(got, []string{"b", "c", "a"}) {
-		t.Errorf("it asks %v", got)
-	}
-}
-
-// Shard 4 has moved to voters that the cluster file does not list, and c may be one of them.
-func TestDecommission_NeedsTheVotersOfEveryShard(t *testing.T) {
-	(&slowNode{shardIDs: []uint32{1, 2, 3, 4}}).says(t, func(h *changer) error {
-		var out strings.Builder
-		err := (&clusterDecommission{Node: "c"}).remove(t.Context(), &streams{out: &out}, h)
-		if err == nil || !strings.Contains(err.Error(), "edgereel cluster login") {
-			t.Errorf("got the error %v and the output %q", err, &out)
-		}
-		return nil
-	})
 }

@@ -11,6 +11,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 )
 
 // clusterRebalance is `edgereel cluster rebalance`.
@@ -72,7 +73,7 @@ func (c *clusterRebalance) Run(ctx context.Context, std *streams) (err error) {
 	if c.Person, err = personOf(c.Person); err != nil {
 		return err
 	}
-	return c.within(ctx, std, c.Within, func(ctx context.Context, h *changer) error {
+	return c.within(ctx, std, c.Within, func(ctx context.Context, h *admin.Client) error {
 		report, err := c.start(ctx, h)
 		if err == nil && report.State == rebalanceRunning {
 			report, err = c.follow(ctx, h, report)
@@ -88,10 +89,10 @@ func (c *clusterRebalance) Run(ctx context.Context, std *streams) (err error) {
 }
 
 // start makes the calls that do not wait for moves.
-func (c *clusterRebalance) start(ctx context.Context, h *changer) (*rebalanceReport, error) {
+func (c *clusterRebalance) start(ctx context.Context, h *admin.Client) (*rebalanceReport, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTime)
 	defer cancel()
-	now, err := askAny(ctx, h, (*client.NodeCaller).GetPlacement, &edgereelv1.GetPlacementRequest{})
+	now, err := admin.Ask(ctx, h, (*client.NodeCaller).GetPlacement, &edgereelv1.GetPlacementRequest{})
 	if err != nil {
 		return nil, withRebalanceHint(err)
 	}
@@ -99,19 +100,19 @@ func (c *clusterRebalance) start(ctx context.Context, h *changer) (*rebalanceRep
 	goal, given := c.goal()
 	switch running := report.State == rebalanceRunning; {
 	case c.Cancel:
-		_, err = askAny(ctx, h, (*client.NodeCaller).CancelRebalance, &edgereelv1.CancelRebalanceRequest{Person: c.Person, Reason: c.Reason})
+		_, err = admin.Ask(ctx, h, (*client.NodeCaller).CancelRebalance, &edgereelv1.CancelRebalanceRequest{Person: c.Person, Reason: c.Reason})
 		return report, err
 	case c.Plan != "" && c.Plan == report.Plan, running && !given && c.Plan == "":
 		report.State = rebalanceRunning
 		return report, nil
 	}
-	plan, err := askAny(ctx, h, (*client.NodeCaller).PlanRebalance, &edgereelv1.PlanRebalanceRequest{Goal: goal})
+	plan, err := admin.Ask(ctx, h, (*client.NodeCaller).PlanRebalance, &edgereelv1.PlanRebalanceRequest{Goal: goal})
 	if err != nil {
 		return nil, err
 	}
 	report = newRebalanceReport(rebalancePlanned, plan.GetPlanId(), plan.GetMoves(), plan.GetAfter())
 	for _, region := range formerHomes(plan) {
-		h.tell("warning: no shard will have its home in %s, so OpenWallet will refuse that home_region", region)
+		h.Tell("warning: no shard will have its home in %s, so OpenWallet will refuse that home_region", region)
 	}
 	switch {
 	case !c.Yes:
@@ -120,8 +121,8 @@ func (c *clusterRebalance) start(ctx context.Context, h *changer) (*rebalanceRep
 		return nil, fmt.Errorf("nothing was moved: the plan is now %s instead of %s, so review it again", report.Plan, c.Plan)
 	}
 	report.State = rebalanceRunning
-	report.printMoves(h.err)
-	_, err = askAny(ctx, h, (*client.NodeCaller).Rebalance, &edgereelv1.RebalanceRequest{
+	report.printMoves(h.Progress())
+	_, err = admin.Ask(ctx, h, (*client.NodeCaller).Rebalance, &edgereelv1.RebalanceRequest{
 		Goal: goal, PlanId: report.Plan, PauseMs: c.Pause.Milliseconds(), Person: c.Person, Reason: c.Reason,
 	})
 	return report, err
@@ -142,8 +143,8 @@ func withRebalanceHint(err error) error {
 }
 
 // follow prints the progress of a plan until it ends.
-func (c *clusterRebalance) follow(ctx context.Context, h *changer, started *rebalanceReport) (report *rebalanceReport, err error) {
-	err = h.until(ctx, func(n *client.NodeCaller) (bool, error) {
+func (c *clusterRebalance) follow(ctx context.Context, h *admin.Client, started *rebalanceReport) (report *rebalanceReport, err error) {
+	err = h.Until(ctx, func(n *client.NodeCaller) (bool, error) {
 		now, err := n.GetPlacement(ctx, &edgereelv1.GetPlacementRequest{})
 		if err != nil {
 			return false, err
@@ -155,14 +156,14 @@ func (c *clusterRebalance) follow(ctx context.Context, h *changer, started *reba
 		case report.State != rebalanceRunning || report.Plan != started.Plan:
 			return true, nil
 		case now.GetWaitingFor() == "":
-			h.tell("%d/%d %s", report.Done+1, len(report.Moves), report.Moves[report.Done])
+			h.Tell("%d/%d %s", report.Done+1, len(report.Moves), report.Moves[report.Done])
 		default:
-			h.tell("%d/%d %s: %s", report.Done+1, len(report.Moves), report.Moves[report.Done], now.GetWaitingFor())
+			h.Tell("%d/%d %s: %s", report.Done+1, len(report.Moves), report.Moves[report.Done], now.GetWaitingFor())
 		}
 		return false, nil
 	})
-	if late, ok := errors.AsType[*timedOut](err); ok { // it advises repeating the command, but a goal would be refused now
-		err = cmp.Or(late.last, errors.New("stopped waiting"))
+	if late, ok := errors.AsType[*admin.TimeoutError](err); ok { // it advises repeating the command, but a goal would be refused now
+		err = cmp.Or(late.Last, errors.New("stopped waiting"))
 	}
 	switch {
 	case err != nil:

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 )
@@ -224,7 +225,7 @@ func (r *recoverReport) table(out io.Writer) error {
 		if g.Shard == 0 {
 			seq = "-"
 		}
-		fmt.Fprintf(table, "%s\t%d\t%d\t%s\t%s\t%s\t%s\n", groupName(g.Shard), g.LastTerm, g.LastIndex, written, seq, strings.Join(g.Voters, ", "), g.Source)
+		fmt.Fprintf(table, "%s\t%d\t%d\t%s\t%s\t%s\t%s\n", admin.GroupName(g.Shard), g.LastTerm, g.LastIndex, written, seq, strings.Join(g.Voters, ", "), g.Source)
 	}
 	return table.Flush()
 }

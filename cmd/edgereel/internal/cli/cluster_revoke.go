@@ -6,6 +6,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 )
 
 // clusterRevoke is `edgereel cluster revoke`.
@@ -57,7 +58,7 @@ func (c *clusterRevoke) Run(ctx context.Context, std *streams) error {
 	if c.Unlisted && c.Kind != "holder" {
 		return usage("--unlisted applies only to a holder")
 	}
-	return c.with(ctx, std, func(ctx context.Context, h *changer) error {
+	return c.with(ctx, std, func(ctx context.Context, h *admin.Client) error {
 		req := &edgereelv1.RevokeRequest{BeforeNumber: c.Before, Unlisted: c.Unlisted, Person: c.Person, Reason: c.Reason}
 		switch c.Kind {
 		case "node":
@@ -67,7 +68,7 @@ func (c *clusterRevoke) Run(ctx context.Context, std *streams) error {
 		default:
 			req.TokenKey = c.Name
 		}
-		if _, err := askAny(ctx, h, (*client.NodeCaller).Revoke, req); err != nil {
+		if _, err := admin.Ask(ctx, h, (*client.NodeCaller).Revoke, req); err != nil {
 			return partly(err)
 		}
 		if c.JSON {

@@ -8,6 +8,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 )
 
 // clusterRotate is `edgereel cluster rotate`.
@@ -63,10 +64,10 @@ Examples:
 
 // Run advances the key rotation step by step until the key is replaced.
 func (c *clusterRotate) Run(ctx context.Context, std *streams) error {
-	return c.with(ctx, std, func(ctx context.Context, h *changer) error {
+	return c.with(ctx, std, func(ctx context.Context, h *admin.Client) error {
 		req := &edgereelv1.RotateRequest{Kind: c.Kind, Person: c.Person, Reason: c.Reason, FormerTtlSeconds: uint32(c.FormerFor / time.Second)}
 		report := rotateReport{Schema: 1, Kind: c.Kind}
-		err := h.until(ctx, func(n *client.NodeCaller) (bool, error) {
+		err := h.Until(ctx, func(n *client.NodeCaller) (bool, error) {
 			res, err := n.Rotate(ctx, req)
 			if err != nil {
 				return false, err
@@ -76,7 +77,7 @@ func (c *clusterRotate) Run(ctx context.Context, std *streams) error {
 				report.FormerKeys = append(report.FormerKeys, formerKeyReport{k.GetKeyId(), k.GetExpiresAtMs()})
 			}
 			if res.GetProgress() != "" {
-				h.tell("%s", res.GetProgress())
+				h.Tell("%s", res.GetProgress())
 			}
 			return res.GetDone(), nil
 		})
@@ -88,7 +89,7 @@ func (c *clusterRotate) Run(ctx context.Context, std *streams) error {
 			if k.ExpiresAtMS != 0 {
 				until = timeOf(k.ExpiresAtMS)
 			}
-			h.tell("former key %s can still sign valid tokens until %s: `edgereel cluster revoke token-key %[1]s` ends it now", k.KeyID, until)
+			h.Tell("former key %s can still sign valid tokens until %s: `edgereel cluster revoke token-key %[1]s` ends it now", k.KeyID, until)
 		}
 		if c.JSON {
 			return printJSON(std.out, report)

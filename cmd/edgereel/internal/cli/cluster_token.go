@@ -11,6 +11,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/node/config"
@@ -81,7 +82,7 @@ func (c *clusterToken) Run(ctx context.Context, std *streams) error {
 	if c.Config != "" {
 		err = c.sign(&report, life)
 	} else {
-		err = c.with(ctx, std, func(ctx context.Context, h *changer) error { return c.ask(ctx, h, &report, life) })
+		err = c.with(ctx, std, func(ctx context.Context, h *admin.Client) error { return c.ask(ctx, h, &report, life) })
 	}
 	if err != nil {
 		return err
@@ -108,22 +109,22 @@ func (c *clusterToken) Run(ctx context.Context, std *streams) error {
 	return err
 }
 
-func (c *clusterToken) ask(ctx context.Context, h *changer, report *tokenReport, life time.Duration) error {
+func (c *clusterToken) ask(ctx context.Context, h *admin.Client, report *tokenReport, life time.Duration) error {
 	res, err := c.issue(ctx, h, uint32(min(life/time.Second, math.MaxUint32)))
 	report.Token, report.Number, report.ExpiresAtMS = res.GetToken(), res.GetNumber(), res.GetExpiresAtMs()
 	if err == nil && c.Login {
-		report.Token, err = h.ticketWord(ctx, report.Token)
+		report.Token, err = ticketWord(ctx, h, report.Token)
 	}
 	return err
 }
 
-func (c *clusterToken) issue(ctx context.Context, h *changer, ttlSeconds uint32) (*edgereelv1.IssueTokenResponse, error) {
+func (c *clusterToken) issue(ctx context.Context, h *admin.Client, ttlSeconds uint32) (*edgereelv1.IssueTokenResponse, error) {
 	if c.Operator == "" && c.Studio == "" {
-		return askAny(ctx, h, (*client.NodeCaller).IssueToken, &edgereelv1.IssueTokenRequest{
+		return admin.Ask(ctx, h, (*client.NodeCaller).IssueToken, &edgereelv1.IssueTokenRequest{
 			Holder: c.Holder, Roles: c.Role, TtlSeconds: ttlSeconds, Person: c.Person, Reason: c.Reason,
 		})
 	}
-	return askAny(ctx, h, (*client.NodeCaller).IssuePersonalToken, &edgereelv1.IssuePersonalTokenRequest{
+	return admin.Ask(ctx, h, (*client.NodeCaller).IssuePersonalToken, &edgereelv1.IssuePersonalTokenRequest{
 		Subject: c.Holder, Operator: c.Operator, Studio: c.Studio, Roles: c.Role, TtlSeconds: ttlSeconds, Person: c.Person, Reason: c.Reason,
 	})
 }

@@ -8,6 +8,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 )
 
 // clusterTokens is `edgereel cluster tokens`.
@@ -46,9 +47,9 @@ Examples:
 // Run lists the tokens.
 func (c *clusterTokens) Run(ctx context.Context, std *streams) error {
 	report := tokensReport{1, []issuedTokenReport{}}
-	err := c.within(ctx, std, readTime, func(ctx context.Context, h *changer) error {
+	err := c.within(ctx, std, readTime, func(ctx context.Context, h *admin.Client) error {
 		for req := (&edgereelv1.ListTokensRequest{Holder: c.Holder}); ; {
-			page, err := askAny(ctx, h, (*client.NodeCaller).ListTokens, req)
+			page, err := admin.Ask(ctx, h, (*client.NodeCaller).ListTokens, req)
 			for _, t := range page.GetTokens() {
 				report.Tokens = append(report.Tokens, issuedTokenReport{t.GetNumber(), t.GetHolder(), t.GetRoles(), t.GetExpiresAtMs(), t.GetIssuedBy(), t.GetRevoked()})
 			}

@@ -11,6 +11,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 )
 
 // trustFlags are the flags of the commands that issue, rotate or revoke credentials.
@@ -22,7 +23,7 @@ type trustFlags struct {
 
 // with connects to the cluster and runs the callback with the --within timeout. If
 // --person is not set, it first fills in the current user's name.
-func (f *trustFlags) with(ctx context.Context, std *streams, do func(context.Context, *changer) error) (err error) {
+func (f *trustFlags) with(ctx context.Context, std *streams, do func(context.Context, *admin.Client) error) (err error) {
 	if f.Person, err = personOf(f.Person); err != nil {
 		return err
 	}
@@ -32,25 +33,15 @@ func (f *trustFlags) with(ctx context.Context, std *streams, do func(context.Con
 // readTime is the timeout of cluster trust and cluster login.
 const readTime = 30 * time.Second
 
-func (r reachFlags) within(ctx context.Context, std *streams, limit time.Duration, do func(context.Context, *changer) error) error {
-	h, done, err := r.begin(ctx, std)
+func (r reachFlags) within(ctx context.Context, std *streams, limit time.Duration, do func(context.Context, *admin.Client) error) error {
+	h, err := r.connect(ctx, admin.Options{Progress: std.err})
 	if err != nil {
 		return err
 	}
-	defer done()
+	defer h.Close()
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	return do(ctx, h)
-}
-
-// askAny retries a call on one node after another until it succeeds, it is rejected,
-// or ctx expires.
-func askAny[Req, Res any](ctx context.Context, h *changer, call func(*client.NodeCaller, context.Context, Req) (Res, error), req Req) (res Res, err error) {
-	err = h.until(ctx, func(n *client.NodeCaller) (bool, error) {
-		res, err = call(n, ctx, req)
-		return err == nil, err
-	})
-	return res, err
 }
 
 // clusterTrust is `edgereel cluster trust`.
@@ -112,8 +103,8 @@ Examples:
 // Run prints the cluster's certificate expiry times, keys, invitations and audit
 // trail, as reported by one node.
 func (c *clusterTrust) Run(ctx context.Context, std *streams) error {
-	return c.within(ctx, std, readTime, func(ctx context.Context, h *changer) error {
-		res, err := askAny(ctx, h, (*client.NodeCaller).GetTrust, &edgereelv1.GetTrustRequest{})
+	return c.within(ctx, std, readTime, func(ctx context.Context, h *admin.Client) error {
+		res, err := admin.Ask(ctx, h, (*client.NodeCaller).GetTrust, &edgereelv1.GetTrustRequest{})
 		if err != nil {
 			return err
 		}

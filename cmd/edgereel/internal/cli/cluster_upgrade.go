@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/roll"
 )
 
@@ -19,33 +20,28 @@ type rollFlags struct {
 	Within time.Duration `help:"How long to wait for a node." default:"2m" placeholder:"DURATION"`
 }
 
-// roll prepares a rolling upgrade of all nodes in the cluster file. restart is the
-// shell command that restarts one node, and may be empty.
+// roll prepares a rolling upgrade of all members, including edges. restart is the shell
+// command that restarts one node, and may be empty.
 func (f rollFlags) roll(ctx context.Context, std *streams, to, restart string) (*roll.Roll, func(), error) {
-	file, cfg, err := f.load() // with its edges, which are upgraded too
-	if err == nil {
-		err = needOperator(file)
-	}
+	h, err := f.connect(ctx, admin.Options{Scope: admin.AllNodes, Progress: std.err})
 	if err != nil {
 		return nil, nil, err
 	}
-	c, err := newClient(ctx, cfg)
-	if err != nil {
-		return nil, nil, err
-	}
-	h, done := &changer{file: file, c: c, err: std.err}, func() { closeClient(c) }
-	r := &roll.Roll{To: to, Within: f.Within, Tell: h.tell}
-	regions := map[string]string{} // from the cluster file, because a node that is down cannot report its region
-	for _, n := range h.file.Nodes {
-		caller, err := h.c.Node(n.Node, h.file.OperatorToken)
+	r := &roll.Roll{To: to, Within: f.Within, Tell: h.Tell}
+	regions := map[string]string{} // a node that is down cannot report its region
+	for _, n := range h.Nodes {
+		if !n.Callable() { // the upgrade stops if this is a voter
+			continue
+		}
+		caller, err := h.Node(n.Name, h.Token)
 		if err != nil {
-			done()
+			h.Close()
 			return nil, nil, err
 		}
-		r.Nodes, regions[n.Node] = append(r.Nodes, caller), n.Region
+		r.Nodes, regions[n.Name] = append(r.Nodes, caller), n.Region
 	}
 	r.Drain = func(ctx context.Context, node string) error {
-		return h.step(ctx, func(n *client.NodeCaller) error { return n.Drain(ctx, node) })
+		return h.Step(ctx, func(n *client.NodeCaller) error { return n.Drain(ctx, node) })
 	}
 	r.Restart = func(ctx context.Context, node string) error {
 		cmd := exec.CommandContext(ctx, "sh", "-c", restart)
@@ -53,7 +49,7 @@ func (f rollFlags) roll(ctx context.Context, std *streams, to, restart string) (
 		cmd.Stdout, cmd.Stderr = std.err, std.err
 		return cmd.Run()
 	}
-	return r, done, nil
+	return r, h.Close, nil
 }
 
 // clusterUpgrade is `edgereel cluster upgrade`.

@@ -6,12 +6,11 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"time"
 
 	"golang.org/x/term"
 
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
 
@@ -21,58 +20,47 @@ type reachFlags struct {
 	JSON    bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
-// load reads the cluster file and returns it with a client configuration.
-func (r reachFlags) load() (*clusterfile.File, client.Config, error) {
-	file, err := clusterfile.Open(r.Cluster)
-	if err != nil {
-		return nil, client.Config{}, err
-	}
+// dial connects to the cluster of a cluster file. Every command finds its nodes this way.
+func dial(ctx context.Context, file *clusterfile.File, opts admin.Options) (*admin.Client, error) {
 	cfg, err := file.ClientConfig()
-	return file, cfg, err
+	if err != nil {
+		return nil, err
+	}
+	return admin.Connect(ctx, file, notingChanges(ctx, cfg), opts)
 }
 
-// open reads the cluster file and returns it with a client. Both are limited to
-// [nodesToCall].
-func (r reachFlags) open(ctx context.Context) (*clusterfile.File, *client.Client, error) {
-	file, cfg, err := r.load()
+// connect reads the cluster file, which must have an operator token, and connects to the cluster.
+func (r reachFlags) connect(ctx context.Context, opts admin.Options) (*admin.Client, error) {
+	file, err := clusterfile.Open(r.Cluster)
+	if err == nil {
+		err = needOperator(file)
+	}
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	if file.Nodes, err = nodesToCall(ctx, file, cfg.CA); err != nil {
-		return nil, nil, err
-	}
-	cfg.Nodes = file.ClientNodes()
-	c, err := newClient(ctx, cfg)
-	if err != nil {
-		return nil, nil, err
-	}
-	return file, c, nil
+	return dial(ctx, file, opts)
 }
 
-// openAsOperator is like open, but fails if the cluster file has no operator token.
+// openAsOperator is connect for the commands whose calls fail over by themselves.
 func (r reachFlags) openAsOperator(ctx context.Context) (*clusterfile.File, *client.Client, error) {
-	file, c, err := r.open(ctx)
+	c, err := r.connect(ctx, admin.Options{})
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := needOperator(file); err != nil {
-		closeClient(c)
-		return nil, nil, err
-	}
-	return file, c, nil
+	return c.File, c.Client, nil
 }
 
-// discover finds the cluster's current members. The timeout applies to each node's
-// response.
-func (r reachFlags) discover(ctx context.Context, timeout time.Duration) (*discovery.Cluster, error) {
+// open is like openAsOperator, but the cluster file needs no operator token.
+func (r reachFlags) open(ctx context.Context) (*clusterfile.File, *client.Client, error) {
 	file, err := clusterfile.Open(r.Cluster)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	if err := needOperator(file); err != nil {
-		return nil, err
+	c, err := dial(ctx, file, admin.Options{})
+	if err != nil {
+		return nil, nil, err
 	}
-	return discovery.Find(ctx, file, timeout)
+	return file, c.Client, nil
 }
 
 // closeClient closes a client after its last call. It ignores the error, which cannot

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/doctor"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
 )
@@ -42,7 +43,7 @@ Examples:
 
 // Run diagnoses the cluster.
 func (d *doctorCommand) Run(ctx context.Context, std *streams) error {
-	cluster, err := d.discover(ctx, statusTime)
+	cluster, err := d.connect(ctx, admin.Options{Scope: admin.AllNodes})
 	if err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/chaos/verify"
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
 	"github.com/edgereel/edgereel/node/config"
 )
@@ -54,7 +54,7 @@ func outputs() map[string]any {
 		},
 		Registry: &edgereelv1.RegistryStatus{Leader: "eu-west-1", RegistrySeq: 7, Voters: []string{"eu-west-1", "us-east-1", "ap-south-1"}},
 	}
-	status, err := newStatusReport([]discovery.Node{{Name: "eu-west-1", Status: response}, {Name: "us-east-1", Err: discovery.ErrDead}})
+	status, err := newStatusReport([]admin.Node{{Name: "eu-west-1", Status: response}, {Name: "us-east-1", Err: admin.ErrDead}})
 	if err != nil {
 		panic(err)
 	}

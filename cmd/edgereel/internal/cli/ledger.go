@@ -15,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/check"
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/chaos/verify"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/gamelogic/record"
 )
 
@@ -81,7 +82,7 @@ func (l *ledgerVerify) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	cluster, err := l.discover(ctx, verifyStatusTime)
+	cluster, err := l.connect(ctx, admin.Options{Scope: admin.AllNodes, StatusTimeout: verifyStatusTime})
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/verify"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/studio"
 	"github.com/edgereel/edgereel/gamelogic/record"
 )
@@ -51,15 +52,21 @@ func (l *ledgerRound) Run(ctx context.Context, std *streams) error {
 
 // export fetches the record of a round from the cluster.
 func (r reachFlags) export(ctx context.Context, ref string) (*record.Round, error) {
-	file, c, err := r.openAsOperator(ctx)
+	c, err := r.connect(ctx, admin.Options{Scope: admin.AllVoters, StatusTimeout: verifyStatusTime})
 	if err != nil {
 		return nil, err
 	}
-	defer closeClient(c)
-	cfg := verify.Config{Client: c, Nodes: file.NodeNames(), Token: file.OperatorToken, CatchUp: 10 * time.Second}
+	defer c.Close()
+	if err := c.Responded(); err != nil {
+		return nil, err
+	}
+	cfg := verify.Config{Client: c.Client, Token: c.Token, CatchUp: 10 * time.Second}
+	for _, status := range c.View() {
+		cfg.Nodes = append(cfg.Nodes, status.GetNode())
+	}
 	round, err := verify.Round(ctx, cfg, ref)
 	if errors.Is(err, verify.ErrShardUnread) {
-		return nil, fmt.Errorf("%w: %s", err, findMovedShards)
+		return nil, fmt.Errorf("%w: %s", err, admin.FindMovedShards)
 	}
 	return round, err
 }

@@ -7,6 +7,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 )
 
 // ledgerWriteOff is `edgereel ledger write-off`.
@@ -49,11 +50,11 @@ func (c *ledgerWriteOff) Run(ctx context.Context, std *streams) error {
 	if c.From == 0 || c.To < c.From {
 		return usage("--from must be at least 1 and at most --to")
 	}
-	return c.with(ctx, std, func(ctx context.Context, h *changer) error {
+	return c.with(ctx, std, func(ctx context.Context, h *admin.Client) error {
 		req := &edgereelv1.WriteOffRequest{
 			Shard: c.Shard, Sequences: &edgereelv1.SequenceRange{FromSeq: c.From, ToSeq: c.To}, Person: c.Person, Reason: c.Reason,
 		}
-		if _, err := askAny(ctx, h, (*client.NodeCaller).WriteOff, req); err != nil {
+		if _, err := admin.Ask(ctx, h, (*client.NodeCaller).WriteOff, req); err != nil {
 			return err
 		}
 		if c.JSON {

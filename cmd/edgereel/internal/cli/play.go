@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/load"
-	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
 
@@ -61,14 +61,18 @@ func (p *playCommand) Run(ctx context.Context, std *streams) error {
 	if p.Rounds < 1 || p.Players < 1 || p.Players > 10_000 {
 		return usage("--rounds must be at least 1, and --players between 1 and 10000")
 	}
-	file, cfg, err := p.load()
+	file, err := clusterfile.Open(p.Cluster)
+	if err != nil {
+		return err
+	}
+	cfg, err := file.ClientConfig() // like real players, the simulated ones use only the nodes that they are given
 	if err != nil {
 		return err
 	}
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	defer context.AfterFunc(ctx, stop)() // a second signal terminates the process
-	seats, err := p.seats(ctx, file, cfg)
+	seats, err := p.seats(ctx, file)
 	if err != nil {
 		return err
 	}
@@ -103,7 +107,7 @@ func (p *playCommand) Run(ctx context.Context, std *streams) error {
 
 // seats returns the players of the run. It uses those in the cluster file first, and
 // opens wallets for the rest.
-func (p *playCommand) seats(ctx context.Context, file *clusterfile.File, cfg client.Config) ([]load.Seat, error) {
+func (p *playCommand) seats(ctx context.Context, file *clusterfile.File) ([]load.Seat, error) {
 	var seats []load.Seat
 	for _, player := range file.Players[:min(p.Players, len(file.Players))] {
 		seats = append(seats, load.Seat{Player: player.Player, Wallet: player.Wallet, Token: player.Token})
@@ -115,16 +119,16 @@ func (p *playCommand) seats(ctx context.Context, file *clusterfile.File, cfg cli
 	if err := needOperator(file); err != nil {
 		return nil, err
 	}
-	c, err := newClient(ctx, cfg)
+	c, err := dial(ctx, file, admin.Options{})
 	if err != nil {
 		return nil, err
 	}
-	defer closeClient(c)
+	defer c.Close()
 	open := load.OpenConfig{Currency: playCurrency, AmountMinor: max(playFundsMinor, 100*p.Stake), TTLSeconds: playTokenTTL}
 	for _, n := range file.Nodes {
 		open.HomeRegions = append(open.HomeRegions, n.Region)
 	}
-	opened, err := load.OpenSeats(ctx, c, file.OperatorToken, more, open)
+	opened, err := load.OpenSeats(ctx, c.Client, file.OperatorToken, more, open)
 	return append(seats, opened...), err
 }
 

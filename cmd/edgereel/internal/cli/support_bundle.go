@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protojson"
 
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/bundle"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/doctor"
 	"github.com/edgereel/edgereel/node"
@@ -89,7 +90,7 @@ func (s *supportBundle) Run(ctx context.Context, std *streams) (err error) {
 
 // cluster adds the doctor's findings and each node's status and metrics.
 func (s *supportBundle) cluster(ctx context.Context, b *bundle.Bundle) error {
-	cluster, err := s.discover(ctx, statusTime)
+	cluster, err := s.connect(ctx, admin.Options{Scope: admin.AllNodes})
 	if err != nil {
 		b.Lacks("the status of the nodes", err)
 		return nil

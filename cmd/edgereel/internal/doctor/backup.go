@@ -10,7 +10,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
 )
 
@@ -23,10 +23,10 @@ const (
 )
 
 // readBackup returns a voter's view of the backup.
-func readBackup(ctx context.Context, c *discovery.Cluster, node string) (*edgereelv1.GetBackupResponse, error) {
+func readBackup(ctx context.Context, c *admin.Client, node string) (*edgereelv1.GetBackupResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
-	caller, err := c.Client.Node(node, c.Token)
+	caller, err := c.Node(node, c.Token)
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
 )
 
@@ -57,7 +57,7 @@ func rank(f finding.Finding) int {
 
 type cluster struct {
 	nodes  []Node
-	view   discovery.View
+	view   admin.View
 	silent map[string]bool
 	found  []finding.Finding
 }

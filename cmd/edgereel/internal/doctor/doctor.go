@@ -12,12 +12,12 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 )
 
 // Node holds the observations about one node.
 type Node struct {
-	discovery.Node
+	admin.Node
 	// Silence explains why Status is nil.
 	Silence Silence
 	// Metrics holds the node's metrics. If it is nil, MetricsErr is the reason.
@@ -43,7 +43,7 @@ const (
 )
 
 // Look examines all members of a cluster.
-func Look(ctx context.Context, c *discovery.Cluster) []Node {
+func Look(ctx context.Context, c *admin.Client) []Node {
 	nodes := make([]Node, len(c.Nodes))
 	var work sync.WaitGroup
 	for i, n := range c.Nodes {
@@ -56,7 +56,7 @@ func Look(ctx context.Context, c *discovery.Cluster) []Node {
 			work.Go(func() { nodes[i].Silence = whySilent(ctx, n.API, c.Roots, n.Err) })
 		}
 	}
-	if i := slices.IndexFunc(c.Nodes, func(n discovery.Node) bool { return n.Status != nil }); i >= 0 {
+	if i := slices.IndexFunc(c.Nodes, func(n admin.Node) bool { return n.Status != nil }); i >= 0 {
 		nodes[i].Keys, nodes[i].KeysErr = readKeys(ctx, c, c.Nodes[i].Name)
 		within, cancel := context.WithTimeout(ctx, responseTimeout)
 		defer cancel()

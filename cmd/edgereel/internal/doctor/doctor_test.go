@@ -15,7 +15,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
 )
 
@@ -33,7 +33,7 @@ func healthy(t *testing.T) []Node {
 		for shard := range uint32(2) {
 			status.Shards = append(status.Shards, &edgereelv1.ShardStatus{Shard: shard + 1, Leader: "eu", Term: 3, Voters: names})
 		}
-		nodes = append(nodes, Node{Node: discovery.Node{Name: name, Region: name, Status: status}, Metrics: metrics(t, nil)})
+		nodes = append(nodes, Node{Node: admin.Node{Name: name, Region: name, Status: status}, Metrics: metrics(t, nil)})
 	}
 	return nodes
 }
@@ -104,7 +104,7 @@ func TestDiagnose(t *testing.T) {
 		}, "node us", "without it there is no quorum in shards 1, 2", 1},
 		{"a token that ended", func(_ *testing.T, n []Node) {
 			for i := range n {
-				n[i] = Node{Node: discovery.Node{Name: n[i].Name}, Silence: Silence{Says: "it refuses", Do: "make a new one", Ours: true}}
+				n[i] = Node{Node: admin.Node{Name: n[i].Name}, Silence: Silence{Says: "it refuses", Do: "make a new one", Ours: true}}
 			}
 		}, "cluster file", "it refuses", 0},
 		{"one key provider of two", func(t *testing.T, n []Node) {
@@ -186,7 +186,7 @@ func TestDiagnose(t *testing.T) {
 }
 
 func TestDiagnose_NodesThatJoinedLater(t *testing.T) {
-	nodes := append(healthy(t), Node{Metrics: metrics(t, nil), Node: discovery.Node{Name: "edge", Unlisted: true, Status: &edgereelv1.StatusResponse{
+	nodes := append(healthy(t), Node{Metrics: metrics(t, nil), Node: admin.Node{Name: "edge", Unlisted: true, Status: &edgereelv1.StatusResponse{
 		Node: "edge", Version: "1.0.0", Registry: &edgereelv1.RegistryStatus{Voters: names},
 		Members: []*edgereelv1.Member{{Node: "edge", State: "alive", Draining: new(false)}},
 	}}})

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 )
 
 const updateFile = "`edgereel cluster login` updates the cluster file"
@@ -21,7 +21,7 @@ func (c *cluster) silence() {
 		}
 		check, says, member := "node "+n.Name, n.Silence.Says, c.view.Member(n.Name)
 		switch {
-		case errors.Is(n.Err, discovery.ErrOtherNode) && member.GetState() == "alive":
+		case errors.Is(n.Err, admin.ErrOtherNode) && member.GetState() == "alive":
 			c.warn(check, "not checked: "+says, n.Silence.Do)
 		case len(c.view.Shards()) == 0 || c.view.Votes(n.Name):
 			if stopped := c.stoppedBy(n.Name); len(stopped) > 0 {

@@ -13,7 +13,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
@@ -30,7 +30,7 @@ type Metrics struct {
 const maxMetricsBytes = 8 << 20
 
 // readMetrics reads a node's metrics twice.
-func readMetrics(ctx context.Context, c *discovery.Cluster, n discovery.Node) (*Metrics, error) {
+func readMetrics(ctx context.Context, c *admin.Client, n admin.Node) (*Metrics, error) {
 	m := &Metrics{}
 	for i := range 2 {
 		if i > 0 && !wait.For(ctx, interval) {
@@ -56,18 +56,18 @@ func readMetrics(ctx context.Context, c *discovery.Cluster, n discovery.Node) (*
 // address instead if the node returned no status or runs v0.2.0 or older. Those
 // releases reject the call's with_metrics field. They can be recognized because their
 // status has no shard IDs.
-func fetchMetrics(ctx context.Context, c *discovery.Cluster, n discovery.Node) ([]byte, error) {
+func fetchMetrics(ctx context.Context, c *admin.Client, n admin.Node) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	switch {
 	case len(n.Status.GetShardIds()) > 0:
-		caller, err := c.Client.Node(n.Name, c.Token)
+		caller, err := c.Node(n.Name, c.Token)
 		if err != nil {
 			return nil, err
 		}
 		status, err := caller.StatusWithMetrics(ctx)
 		if err == nil && status.GetNode() != n.Name {
-			err = discovery.ErrOtherNode
+			err = admin.ErrOtherNode
 		}
 		return []byte(status.GetMetrics()), err
 	case n.Admin != "":

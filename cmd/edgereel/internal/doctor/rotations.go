@@ -5,13 +5,13 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 )
 
 // readKeys returns the keys in a node's trust record.
-func readKeys(ctx context.Context, c *discovery.Cluster, node string) ([]*edgereelv1.TrustKey, error) {
-	caller, err := c.Client.Node(node, c.Token)
+func readKeys(ctx context.Context, c *admin.Client, node string) ([]*edgereelv1.TrustKey, error) {
+	caller, err := c.Node(node, c.Token)
 	if err != nil {
 		return nil, err
 	}

@@ -11,7 +11,7 @@ import (
 	"syscall"
 
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 )
 
 // Silence describes why a node returned no status (Says) and how to fix that (Do).
@@ -29,9 +29,9 @@ type Silence struct {
 // unreachable host, a stopped process and an invalid certificate.
 func whySilent(ctx context.Context, address string, roots *x509.CertPool, failed error) Silence {
 	switch {
-	case errors.Is(failed, discovery.ErrNoAddress), errors.Is(failed, discovery.ErrDead):
+	case errors.Is(failed, admin.ErrNoAddress), errors.Is(failed, admin.ErrDead):
 		return Silence{Says: failed.Error(), Do: "start it; if its host is lost, see `edgereel cluster invite --help`"}
-	case errors.Is(failed, discovery.ErrOtherNode):
+	case errors.Is(failed, admin.ErrOtherNode):
 		return Silence{Says: failed.Error(), Do: "give it an address of its own in the cluster file"}
 	}
 	if code := client.CodeOf(failed); code != "" && code != client.CodeNoAnswer {

@@ -1,22 +1,18 @@
-package cli
+package admin_test
 
 import (
 	"context"
-	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"connectrpc.com/connect/v2"
-
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
-	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin/admintest"
 )
 
 // slowNode is node a of a cluster whose changes take time. It is reached without a network.
@@ -43,7 +39,8 @@ func (n *slowNode) Status(ctx context.Context, _ *edgereelv1.StatusRequest) (*ed
 	}
 	return &edgereelv1.StatusResponse{
 		Node: "a", ShardIds: n.shardIDs, Registry: &edgereelv1.RegistryStatus{Leader: "b"},
-		Shards: []*edgereelv1.ShardStatus{{Shard: 1, Leader: "b"}, {Shard: 2, Leader: "a"}, {Shard: 3, Leader: "b"}},
+		Members: []*edgereelv1.Member{{Node: "d", State: "alive"}},
+		Shards:  []*edgereelv1.ShardStatus{{Shard: 1, Leader: "b", Voters: []string{"c"}}, {Shard: 2, Leader: "a"}, {Shard: 3, Leader: "b"}},
 	}, nil
 }
 
@@ -65,26 +62,11 @@ func (n *slowNode) RemoveVoter(context.Context, *edgereelv1.RemoveVoterRequest) 
 	return &edgereelv1.RemoveVoterResponse{}, nil
 }
 
-func (n *slowNode) RoundTrip(req *http.Request) (*http.Response, error) {
-	server, answer := connect.NewServer(api.Effects()), httptest.NewRecorder()
-	edgereelv1connect.RegisterClusterServiceHandler(server, n)
-	api.Handler(server).ServeHTTP(answer, req)
-	return answer.Result(), nil
-}
-
-func (*slowNode) Probe(context.Context, string) (time.Duration, error) { return time.Millisecond, nil }
-func (*slowNode) Close() error                                         { return nil }
-
 // says makes a change that has to succeed, and gives what it printed on the way.
-func (n *slowNode) says(t *testing.T, change func(h *changer) error) string {
+func (n *slowNode) says(t *testing.T, change func(c *admin.Client) error) string {
 	t.Helper()
-	c, err := client.New(t.Context(), client.Config{Nodes: []client.Node{{Name: "a", Address: "a:1"}}, HTTP: n})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer closeClient(c)
 	var said strings.Builder
-	if err := change(&changer{file: &clusterfile.File{Nodes: []clusterfile.Node{{Node: "a"}}}, c: c, err: &said}); err != nil {
+	if err := change(admintest.Nodes{"a": n}.Connect(t, "admin", "a", admin.Options{Scope: admin.AllVoters, Progress: &said})); err != nil {
 		t.Fatalf("%v after %q", err, &said)
 	}
 	return said.String()
@@ -102,11 +84,14 @@ func TestDrain_SaysWhatItWaitsFor(t *testing.T) {
 		{"b", true, "waiting for b to transfer leadership; no node has reported which groups it leads\n"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			// The time is the bubble's: only waits use it up.
-			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-			defer cancel()
 			n := &slowNode{mute: test.mute}
-			if said := n.says(t, func(h *changer) error { return h.drain(ctx, test.node) }); said != test.want || n.drained.Load() != test.node {
+			said := n.says(t, func(c *admin.Client) error {
+				// The time is the bubble's: only waits use it up.
+				ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+				defer cancel()
+				return c.Drain(ctx, test.node)
+			})
+			if said != test.want || n.drained.Load() != test.node {
 				t.Errorf("it drains %v and says %q, want %q", n.drained.Load(), said, test.want)
 			}
 		})
@@ -115,8 +100,8 @@ func TestDrain_SaysWhatItWaitsFor(t *testing.T) {
 
 func TestDecommission_SaysWhatItWaitsFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		said := (&slowNode{elected: time.Now().Add(time.Minute)}).says(t, func(h *changer) error {
-			_, err := h.voters().Remove(t.Context(), 1, "c")
+		said := (&slowNode{elected: time.Now().Add(time.Minute)}).says(t, func(c *admin.Client) error {
+			_, err := c.Decommission(t.Context(), "c")
 			return err
 		})
 		if !strings.HasPrefix(said, "waiting: ") || strings.Count(said, "the group has no leader now") != 1 {
@@ -127,8 +112,8 @@ func TestDecommission_SaysWhatItWaitsFor(t *testing.T) {
 
 func TestReplace_SaysWhatItWaitsFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		said := (&slowNode{}).says(t, func(h *changer) error {
-			_, err := h.voters().Add(t.Context(), 1, "d", "")
+		said := (&slowNode{}).says(t, func(c *admin.Client) error {
+			_, err := c.Join(t.Context(), &admin.Join{Node: "d", Groups: []uint32{1}})
 			return err
 		})
 		if said != "shard 1: d has replicated 0 of 20 entries\nshard 1: d has replicated 10 of 20 entries\n" {
@@ -137,17 +122,12 @@ func TestReplace_SaysWhatItWaitsFor(t *testing.T) {
 	})
 }
 
-func TestPause_SaysHowToActivate(t *testing.T) {
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	var said, final strings.Builder
-	h := &changer{err: &said}
-	err := h.pause(ctx, &retry{&client.Error{Effect: client.NotAppliedRetryable, Code: "not_activated", Hint: "Activate."}})
-	if !strings.Contains(said.String(), "Activate.") {
-		t.Errorf("the progress has no hint: %s", &said)
-	}
-	report(&final, err, "", false)
-	if want := "edgereel: not_applied_retryable: timed out; run the command again to continue: not_activated\n  Activate.\n"; final.String() != want {
-		t.Errorf("the error is %q, want %q", &final, want)
-	}
+// Shard 4 has moved to voters that do not respond, and c may be one of them.
+func TestDecommission_NeedsTheVotersOfEveryShard(t *testing.T) {
+	(&slowNode{shardIDs: []uint32{1, 2, 3, 4}}).says(t, func(c *admin.Client) error {
+		if left, err := c.Decommission(t.Context(), "c"); err == nil || !strings.Contains(err.Error(), "edgereel cluster login") {
+			t.Errorf("got the error %v and the groups %v", err, left)
+		}
+		return nil
+	})
 }

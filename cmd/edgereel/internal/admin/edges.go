@@ -1,8 +1,7 @@
-package cli
+package admin
 
 import (
 	"context"
-	"crypto/x509"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -10,29 +9,35 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/transport"
 )
 
-func isAdminToken(text string) bool {
+func hasRole(text, role string) bool {
 	claims, err := token.Peek(text)
-	return err == nil && claims.HasRole(token.RoleAdmin)
+	return err == nil && claims.HasRole(role)
+}
+
+// isEdgeAddress reports whether the cluster file lists an edge at an address.
+func (c *Client) isEdgeAddress(address string) bool {
+	return slices.ContainsFunc(c.File.Nodes, func(n clusterfile.Node) bool { return n.Edge && n.API == address })
 }
 
 // nodesToCall returns the nodes that a command may send the file's tokens to. A compromised
 // edge can reuse a token, so it gets an administrator's only if no voter is reachable.
-func nodesToCall(ctx context.Context, file *clusterfile.File, roots *x509.CertPool) ([]clusterfile.Node, error) {
+func (c *Client) nodesToCall(ctx context.Context) ([]clusterfile.Node, error) {
+	file := c.File
 	voters := slices.DeleteFunc(slices.Clone(file.Nodes), func(n clusterfile.Node) bool { return n.Edge })
-	if len(voters) == len(file.Nodes) || !isAdminToken(file.OperatorToken) && !isAdminToken(file.StudioToken) {
+	privileged := hasRole(file.OperatorToken, token.RoleAdmin) || hasRole(file.StudioToken, token.RoleAdmin)
+	if c.opts.Scope == AllNodes || len(voters) == len(file.Nodes) || !privileged {
 		return file.Nodes, nil
 	}
-	prober, err := transport.NewHTTPClient(transport.HTTPConfig{Roots: roots})
+	prober, err := transport.NewHTTPClient(transport.HTTPConfig{Roots: c.Roots})
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = prober.Close() }()
-	ctx, cancel := context.WithTimeout(ctx, statusTime)
+	ctx, cancel := context.WithTimeout(ctx, StatusTimeout)
 	defer cancel()
 	var reachable atomic.Bool
 	var probes sync.WaitGroup
@@ -50,15 +55,15 @@ func nodesToCall(ctx context.Context, file *clusterfile.File, roots *x509.CertPo
 	return file.Nodes, nil
 }
 
-// markEdges marks the nodes that cannot vote. An edge can lie about its roles, so these count
+// MarkEdges marks the nodes that cannot vote. An edge can lie about its roles, so these count
 // only if the responding node does not know the voters of every shard.
-func (h *changer) markEdges(ctx context.Context, nodes []clusterfile.Node) error {
-	if !isAdminToken(h.file.OperatorToken) {
+func (c *Client) MarkEdges(ctx context.Context, nodes []clusterfile.Node) error {
+	if !hasRole(c.Token, token.RoleAdmin) {
 		return nil
 	}
 	var hosts []*edgereelv1.PlacementHost
 	var status *edgereelv1.StatusResponse
-	err := h.step(ctx, func(n *client.NodeCaller) (err error) {
+	err := c.Step(ctx, func(n *client.NodeCaller) (err error) {
 		if status, err = n.Status(ctx); err == nil {
 			placed, _ := n.GetPlacement(ctx, &edgereelv1.GetPlacementRequest{}) // v0.2.0 has no placement
 			hosts = placed.GetPlacement().GetHosts()
@@ -66,10 +71,10 @@ func (h *changer) markEdges(ctx context.Context, nodes []clusterfile.Node) error
 		return err
 	})
 	if client.CodeOf(err) == "wrong_role" { // v0.2.0 gives its status only to auditors
-		h.tell("warning: this token cannot read which nodes are edges, so commands may send it to one; run `edgereel cluster login` again after the upgrade")
+		c.Tell("warning: this token cannot read which nodes are edges, so commands may send it to one; run `edgereel cluster login` again after the upgrade")
 		return nil
 	}
-	view := discovery.View{status}
+	view := View{status}
 	complete := len(hosts) > 0 || len(view.Shards()) == len(view.Heads())
 	for i, n := range nodes {
 		host := slices.ContainsFunc(hosts, func(h *edgereelv1.PlacementHost) bool { return h.GetNode() == n.Node })

@@ -1,4 +1,4 @@
-package discovery
+package admin
 
 import (
 	"errors"
@@ -25,8 +25,8 @@ func TestCluster_MembersComeFromResponses(t *testing.T) {
 		Shards:   []*edgereelv1.ShardStatus{{Shard: 1, Term: 1, Voters: []string{"replaced"}}},
 		Registry: &edgereelv1.RegistryStatus{RegistrySeq: 3, Voters: []string{"replaced"}},
 	}
-	c := &Cluster{Nodes: []Node{{Name: "replaced", Status: stale}, {Name: "alias", Status: status}, {Name: "same-address", Status: status}}}
-	if !c.checkNames() || !c.addMembers() || c.addMembers() {
+	c := &Client{opts: Options{Scope: AllNodes}, Nodes: []Node{{Name: "replaced", Status: stale}, {Name: "alias", Status: status}, {Name: "same-address", Status: status}}}
+	if !c.checkNames() || !c.addMembers(nil) || c.addMembers(nil) {
 		t.Error("want a renamed node and exactly one more round of calls")
 	}
 	c.dropRevoked()

@@ -1,21 +1,20 @@
-package cli
+package admin_test
 
 import (
-	"encoding/base64"
-	"encoding/pem"
-	"errors"
+	"crypto/x509"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin/admintest"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
 
-func TestOpen_KeepsAdminTokensFromEdges(t *testing.T) {
+func TestConnect_KeepsAdminTokensFromEdges(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewUnstartedServer(http.NotFoundHandler()) // only its handshake is used
 	server.EnableHTTP2 = true
@@ -29,42 +28,28 @@ func TestOpen_KeepsAdminTokensFromEdges(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			dir := t.TempDir()
-			flags := reachFlags{Cluster: filepath.Join(dir, "cluster.json")}
-			if err := errors.Join(
-				os.WriteFile(filepath.Join(dir, "ca.pem"), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600),
-				clusterfile.Write(flags.Cluster, &clusterfile.File{
-					CA: "ca.pem", Nodes: []clusterfile.Node{{Node: "edge", API: up, Edge: true}, {Node: "voter", API: test.voter}},
-					OperatorToken: unsignedToken(test.role),
-				}),
-			); err != nil {
-				t.Fatal(err)
+			file := &clusterfile.File{
+				Nodes: []clusterfile.Node{{Node: "edge", API: up, Edge: true}, {Node: "voter", API: test.voter}}, OperatorToken: admintest.Token(test.role),
 			}
-			file, c, err := flags.open(t.Context())
+			roots := x509.NewCertPool()
+			roots.AddCert(server.Certificate())
+			c, err := admin.Connect(t.Context(), file, client.Config{CA: roots}, admin.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer closeClient(c)
+			defer c.Close()
 			_, err = c.Node("edge", file.OperatorToken)
-			if got := strings.Join(file.NodeNames(), " "); got != test.want || (err == nil) != strings.Contains(test.want, "edge") {
+			if got := names(c); got != test.want || (err == nil) != strings.Contains(test.want, "edge") {
 				t.Errorf("commands call %q, want %q; asking the client for the edge returned %v", got, test.want, err)
 			}
 		})
 	}
 }
 
-func unsignedToken(role string) string {
-	encode := base64.RawURLEncoding.EncodeToString
-	return encode([]byte(`{"alg":"EdDSA"}`)) + "." + encode([]byte(`{"exp":1,"roles":["`+role+`"]}`)) + ".AAAA"
-}
-
 func TestMarkEdges_LetsAnAdministratorLogInToV020(t *testing.T) {
 	old := &slowNode{statusErr: api.Refuse("wrong_role", "the token has no role auditor")}
 	nodes := []clusterfile.Node{{Node: "a"}, {Node: "edge"}}
-	said := old.says(t, func(h *changer) error {
-		h.file.OperatorToken = unsignedToken("admin")
-		return h.markEdges(t.Context(), nodes)
-	})
+	said := old.says(t, func(c *admin.Client) error { return c.MarkEdges(t.Context(), nodes) })
 	if nodes[0].Edge || !strings.Contains(said, "edgereel cluster login") {
 		t.Errorf("the nodes are %v, and the warning is %q", nodes, said)
 	}

@@ -1,4 +1,4 @@
-package discovery
+package admin
 
 import (
 	"cmp"
@@ -85,10 +85,9 @@ func (v View) registrySource() *edgereelv1.StatusResponse {
 	})
 }
 
-func (v View) voters() []string {
-	names := slices.Clone(v.Registry().GetVoters())
-	for _, s := range v.Shards() {
-		names = append(names, s.GetVoters()...)
+func (v View) voters() (names []string) {
+	for _, g := range v.groups() {
+		names = append(names, g.GetVoters()...)
 	}
 	return names
 }
@@ -139,4 +138,19 @@ func (v View) Draining(node string) (draining, known bool) {
 		}
 	}
 	return draining, known
+}
+
+// groupsOf returns the Raft groups in which a node votes, with the registry last.
+func (v View) groupsOf(node string) (groups []uint32) {
+	for _, g := range v.groups() {
+		if slices.Contains(g.GetVoters(), node) {
+			groups = append(groups, g.GetShard())
+		}
+	}
+	return groups
+}
+
+// groups returns [View.Shards], followed by the registry as shard 0.
+func (v View) groups() []*edgereelv1.ShardStatus {
+	return append(v.Shards(), &edgereelv1.ShardStatus{Leader: v.Registry().GetLeader(), Voters: v.Registry().GetVoters()})
 }

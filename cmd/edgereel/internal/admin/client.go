@@ -1,0 +1,144 @@
+// Package admin is the client through which commands reach a cluster. It finds the
+// cluster's members, keeps administrators' tokens from edges, retries calls on one node
+// after another, and adds and removes voters.
+//
+// A cluster file is only the starting point: it lacks the nodes that joined after it was
+// written, and it still lists those that were replaced.
+package admin
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+)
+
+// StatusTimeout is how long a node has to return its status. It is shorter than the
+// client's usual timeout, so that a frozen node does not delay an operator during an
+// incident.
+const StatusTimeout = 3 * time.Second
+
+// reopenProbeWait limits the wait for discovered nodes. The network may let this machine
+// reach only the nodes in its cluster file, and that must not delay every command.
+const reopenProbeWait = 250 * time.Millisecond
+
+// Scope says whose status a command needs.
+type Scope int
+
+const (
+	// AnyNode is for calls that any node can serve. The first status response names the
+	// voters, so discovery does not wait for nodes that are down.
+	AnyNode Scope = iota
+	// AllVoters waits for the status of every voter.
+	AllVoters
+	// AllNodes waits for the status of every member. It is the only scope that sends an
+	// administrator's token to edges while a voter is reachable.
+	AllNodes
+)
+
+// Options configures [Connect].
+type Options struct {
+	Scope Scope
+	// StatusTimeout replaces the default of the same name.
+	StatusTimeout time.Duration
+	// Progress receives progress messages and warnings. It may be nil.
+	Progress io.Writer
+}
+
+// Client is a connection to the members of a cluster. The embedded client fails over
+// between them, and is safe for concurrent use. The other methods are not.
+type Client struct {
+	*client.Client
+
+	// File is the cluster file as it was read. Token and Roots are its credential and CAs.
+	File  *clusterfile.File
+	Token string
+	Roots *x509.CertPool
+	// Nodes lists the members, starting with those from the cluster file. In the scope
+	// AnyNode, at most one of them has a status.
+	Nodes []Node
+	// Revoked are the nodes of the cluster file that are no longer members.
+	Revoked []string
+
+	cfg  client.Config
+	opts Options
+	// said is the last progress message.
+	said string
+	// silent lists the nodes that did not respond to, or could not serve, a request.
+	silent []string
+}
+
+// Connect connects to the nodes of a cluster file and to the further members that they
+// report. It ignores cfg.Nodes, and succeeds even if no node responds. The caller must close
+// the client.
+func Connect(ctx context.Context, file *clusterfile.File, cfg client.Config, opts Options) (*Client, error) {
+	c := &Client{File: file, Token: file.OperatorToken, Roots: cfg.CA, cfg: cfg, opts: opts}
+	listed, err := c.nodesToCall(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, n := range listed {
+		c.Nodes = append(c.Nodes, Node{Name: n.Node, Region: n.Region, API: n.API, Admin: n.Admin})
+	}
+	if err := c.open(ctx); err != nil {
+		return nil, err
+	}
+	if opts.Scope == AnyNode {
+		err = c.findVoters(ctx)
+	} else {
+		err = c.survey(ctx, cmp.Or(opts.StatusTimeout, StatusTimeout))
+	}
+	if err != nil {
+		c.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+// open makes the embedded client cover c.Nodes. It replaces that client if they have changed.
+func (c *Client) open(ctx context.Context) error {
+	cfg := c.cfg
+	cfg.Nodes = nil
+	for _, n := range c.Nodes {
+		if n.Callable() {
+			cfg.Nodes = append(cfg.Nodes, client.Node{Name: n.Name, Region: n.Region, Address: n.API})
+		}
+	}
+	if c.Client != nil {
+		if !slices.ContainsFunc(cfg.Nodes, func(n client.Node) bool { return !slices.Contains(c.cfg.Nodes, n) }) {
+			return nil
+		}
+		cfg.ProbeWait = reopenProbeWait
+	}
+	opened, err := client.New(ctx, cfg)
+	if err != nil {
+		return err
+	}
+	c.Close()
+	c.Client, c.cfg = opened, cfg
+	return nil
+}
+
+// Close closes the connections. It ignores the error, which cannot affect a command's result.
+func (c *Client) Close() {
+	if c.Client != nil {
+		_ = c.Client.Close()
+	}
+}
+
+// Progress returns the writer for progress messages.
+func (c *Client) Progress() io.Writer { return cmp.Or(c.opts.Progress, io.Discard) }
+
+// Tell prints a progress message, unless it equals the previous one.
+func (c *Client) Tell(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); text != c.said {
+		c.said = text
+		fmt.Fprintln(c.Progress(), text)
+	}
+}
