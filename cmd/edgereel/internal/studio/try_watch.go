@@ -24,11 +24,13 @@ func (x *tryRun) watch(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := x.renew(ctx, log, &last); err != nil || ctx.Err() != nil {
-			return err
-		}
+		buildErr := x.build(ctx)
+		// From here on only the user changes files, so no later edit may be in the stamp.
 		after, err := x.stamp()
 		if err != nil {
+			return err
+		}
+		if err := x.renew(ctx, buildErr, log, &last); err != nil || ctx.Err() != nil {
 			return err
 		}
 		// If files changed during the build, the user may have edited them, so build
@@ -44,11 +46,10 @@ func (x *tryRun) watch(ctx context.Context) error {
 	}
 }
 
-// renew rebuilds the module and plays it if its digest changed. Errors that a source
-// edit could fix are printed, so that watching continues. Other errors are returned.
-// Cancellation is not an error.
-func (x *tryRun) renew(ctx context.Context, log *drawLog, last *[32]byte) error {
-	err := x.build(ctx)
+// renew takes the result of a build, and plays the module if its digest changed.
+// Errors that a source edit could fix are printed, so that watching continues. Other
+// errors are returned. Cancellation is not an error.
+func (x *tryRun) renew(ctx context.Context, err error, log *drawLog, last *[32]byte) error {
 	if err == nil {
 		var file []byte
 		if file, err = read(x.Module); err == nil {
