@@ -89,7 +89,12 @@ func TestLong_UpgradeRestrictsEdges(t *testing.T) {
 	h.must(openWalletAt("us-e1"))
 	h.ok(h.runAny("studio", "keys", "new", "--out", "studio.key"))
 	h.ok(h.runAt("us-e1", "studio", "keys", "add", "--studio", "example", "--public", "studio.key.pub", "--person", "admin"))
-	h.ok(h.runAt("us-e1", append(append([]string{"studio"}, h.pushExample()...), "--studio", "example", "--key", "studio.key")...))
+	// A studio's token cannot discover the voters, so the edge must relay the upload.
+	studio := h.readFile()
+	studio.Nodes = []clusterfile.Node{{Node: "us-e1", Region: "us", API: h.address("us-e1")}}
+	studio.OperatorToken = h.ok(h.run("cluster", "token", "developer", "--studio", "example", "--role", "studio"))
+	h.must(clusterfile.Write(filepath.Join(h.dir, "studio.json"), studio))
+	h.ok(h.runAny(append(append([]string{"studio"}, h.pushExample()...), "--studio", "example", "--key", "studio.key", "--cluster", "studio.json")...))
 
 	h.end("us-e1")
 	startAs("us-e1", earlier)

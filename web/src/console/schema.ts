@@ -63,12 +63,13 @@ export interface ShardStatus { shard: number; homeRegion: string; leader: string
 export interface ModuleStatus { digest: string; loaded: boolean; trouble: string; verifiedAtMs: string }
 export interface RegistryStatus { voters: string[]; leader: string; registrySeq: string }
 export interface StatusResponse { cluster: string; node: string; region: string; version: string; members: Member[]; shards: ShardStatus[]; modules: ModuleStatus[]; registry: RegistryStatus; held: boolean; shardIds: number[]; revokedNodes: string[]; metrics: string; approvals: string }
-export interface GetPlacementRequest {  }
+export interface VoterCandidate { node: string; region: string; replaces: string; shards: number[] }
+export interface GetPlacementRequest { candidate: VoterCandidate }
 export interface ShardPlacement { shard: number; homeRegion: string; voters: string[]; joining: string[] }
 export interface PlacementHost { node: string; region: string; drained: boolean }
 export interface Placement { seq: string; shards: ShardPlacement[]; registryVoters: string[]; hosts: PlacementHost[] }
 export interface ShardMove { shard: number; from: string; to: string; homeRegion: string; createOn: string[] }
-export interface GetPlacementResponse { placement: Placement; planId: string; moves: ShardMove[]; movesDone: number; canceled: boolean; waitingFor: string }
+export interface GetPlacementResponse { placement: Placement; planId: string; moves: ShardMove[]; movesDone: number; canceled: boolean; waitingFor: string; candidateGroups: number[] }
 export interface ShardHome { shard: number; region: string }
 export interface RebalanceGoal { drain: string[]; undrain: string[]; homes: ShardHome[]; addShards: string[]; replicas: number }
 export interface PlanRebalanceRequest { goal: RebalanceGoal }

@@ -49,6 +49,9 @@ type Options struct {
 	StatusTimeout time.Duration
 	// Progress receives progress messages and warnings. It may be nil.
 	Progress io.Writer
+	// Identify returns the authenticated name of the node at an address. The default makes a
+	// TLS handshake.
+	Identify func(ctx context.Context, address string) (node string, err error)
 }
 
 // Client is a connection to the members of a cluster. The embedded client fails over

@@ -92,6 +92,24 @@ func TestConnect_FindsMembersThatTheFileLacks(t *testing.T) {
 	}
 }
 
+// An edge has told the voters that b's address is its own.
+func TestConnect_SendsNoTokenToAFalseAddress(t *testing.T) {
+	for _, scope := range []admin.Scope{admin.AnyNode, admin.AllVoters} {
+		synctest.Test(t, func(t *testing.T) {
+			all := newMembers()
+			c := all.Connect(t, "admin", "a", admin.Options{Scope: scope, Identify: func(_ context.Context, address string) (string, error) {
+				return strings.Replace(strings.TrimSuffix(address, ":1"), "b", "edge", 1), nil
+			}})
+			if _, err := c.Node("b", c.Token); err == nil || all["b"].(*member).asked.Load() > 0 {
+				t.Errorf("scope %d: the token can reach the false address", scope)
+			}
+			if _, err := c.Node("c", c.Token); err != nil {
+				t.Errorf("scope %d: %v", scope, err)
+			}
+		})
+	}
+}
+
 func TestConnect_DoesNotWaitForNodesThatAreDown(t *testing.T) {
 	for down, want := range map[string]time.Duration{"c": 0, "a": 250 * time.Millisecond, "a b c": time.Second} {
 		synctest.Test(t, func(t *testing.T) {

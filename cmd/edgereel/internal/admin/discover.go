@@ -23,9 +23,10 @@ const (
 // These errors explain why a node has no status when the cause is not a failed status
 // call.
 var (
-	ErrNoAddress = errors.New("no responding node knows its address")
-	ErrDead      = errors.New("the other nodes report it as dead")
-	ErrOtherNode = errors.New("another node responds at its address")
+	ErrNoAddress   = errors.New("no responding node knows its address")
+	ErrDead        = errors.New("the other nodes report it as dead")
+	ErrOtherNode   = errors.New("another node responds at its address")
+	ErrUnconfirmed = errors.New("it did not identify itself at the address that the other nodes report")
 )
 
 // Node is one member of the cluster.
@@ -43,7 +44,7 @@ type Node struct {
 
 // Callable reports whether the node may be running at its address.
 func (n Node) Callable() bool {
-	return !errors.Is(n.Err, ErrNoAddress) && !errors.Is(n.Err, ErrDead) && !errors.Is(n.Err, ErrOtherNode)
+	return !errors.Is(n.Err, ErrNoAddress) && !errors.Is(n.Err, ErrDead) && !errors.Is(n.Err, ErrOtherNode) && !errors.Is(n.Err, ErrUnconfirmed)
 }
 
 // findVoters adds the running voters that one status response names. A token that cannot
@@ -62,6 +63,7 @@ func (c *Client) findVoters(ctx context.Context) error {
 	if len(c.Nodes) == listed {
 		return nil
 	}
+	c.confirmAddresses(ctx, c.Nodes[listed:], findTimeout)
 	return c.open(ctx)
 }
 
@@ -117,7 +119,9 @@ func (c *Client) survey(ctx context.Context, timeout time.Duration) error {
 		}
 		c.ask(ctx, timeout)
 		renamed := c.checkNames()
+		known := len(c.Nodes)
 		again = c.addMembers(c.unseenHosts(ctx, timeout)) || renamed
+		c.confirmAddresses(ctx, c.Nodes[known:], timeout)
 	}
 	c.dropRevoked()
 	c.silent = nil
@@ -245,8 +249,6 @@ func (c *Client) addMembers(hosts []string) (toAsk bool) {
 			n.Err = ErrNoAddress
 		case !votes && m.GetState() == "dead":
 			n.Err = ErrDead
-		case c.opts.Scope != AllNodes && c.isEdgeAddress(n.API): // an edge can spread false addresses
-			n.Err = fmt.Errorf("%w: an edge at %s", ErrOtherNode, n.API)
 		default:
 			toAsk = true
 		}

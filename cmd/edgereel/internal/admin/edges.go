@@ -18,11 +18,6 @@ func hasRole(text, role string) bool {
 	return err == nil && claims.HasRole(role)
 }
 
-// isEdgeAddress reports whether the cluster file lists an edge at an address.
-func (c *Client) isEdgeAddress(address string) bool {
-	return slices.ContainsFunc(c.File.Nodes, func(n clusterfile.Node) bool { return n.Edge && n.API == address })
-}
-
 // nodesToCall returns the nodes that a command may send the file's tokens to. A compromised
 // edge can reuse a token, so it gets an administrator's only if no voter is reachable.
 func (c *Client) nodesToCall(ctx context.Context) ([]clusterfile.Node, error) {

@@ -34,19 +34,33 @@ func GroupName(shard uint32) string {
 	return fmt.Sprintf("shard %d", shard)
 }
 
-// Decommission removes a node from all Raft groups, and returns those in which it voted. The
-// client needs the scope AllVoters.
-func (c *Client) Decommission(ctx context.Context, node string) (left []Group, _ error) {
+// PlanDecommission returns the groups in which a node votes, with the voters that would remain.
+// The client needs the scope AllVoters.
+func (c *Client) PlanDecommission(node string) (plan []Group, _ error) {
 	if err := c.checkComplete(); err != nil {
 		return nil, err
 	}
 	c.warnOfGaps(node)
-	for _, shard := range c.View().groupsOf(node) {
-		remaining, err := c.changer().Remove(ctx, shard, node)
-		if err != nil {
-			return nil, fmt.Errorf("remove %s from %s: %w", node, GroupName(shard), err)
+	for _, group := range c.View().groups() {
+		if i := slices.Index(group.GetVoters(), node); i >= 0 {
+			plan = append(plan, Group{group.GetShard(), slices.Delete(slices.Clone(group.GetVoters()), i, i+1)})
 		}
-		left = append(left, Group{shard, remaining})
+	}
+	return plan, nil
+}
+
+// Decommission removes a node from all Raft groups, and returns those in which it voted.
+func (c *Client) Decommission(ctx context.Context, node string) (left []Group, _ error) {
+	plan, err := c.PlanDecommission(node)
+	if err != nil {
+		return nil, err
+	}
+	for _, group := range plan {
+		remaining, err := c.changer().Remove(ctx, group.Shard, node)
+		if err != nil {
+			return nil, fmt.Errorf("remove %s from %s: %w", node, GroupName(group.Shard), err)
+		}
+		left = append(left, Group{group.Shard, remaining})
 	}
 	c.expelFromOthers(ctx, node)
 	return left, nil

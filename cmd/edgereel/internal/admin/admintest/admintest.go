@@ -53,6 +53,9 @@ func (all Nodes) Connect(t *testing.T, role, listed string, opts admin.Options) 
 	for name := range strings.FieldsSeq(listed) {
 		file.Nodes = append(file.Nodes, clusterfile.Node{Node: name, API: name + ":1"})
 	}
+	if opts.Identify == nil {
+		opts.Identify = func(_ context.Context, address string) (string, error) { return strings.TrimSuffix(address, ":1"), nil }
+	}
 	c, err := admin.Connect(t.Context(), file, client.Config{HTTP: all}, opts)
 	if err != nil {
 		t.Fatal(err)
