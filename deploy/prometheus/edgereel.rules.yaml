@@ -51,7 +51,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "Cluster {{ $labels.cluster }} refuses {{ $value | humanize }} calls or connections per second ({{ $labels.limit }})."
-          action: "Run `edgereel cluster blocks` to see who is blocked. If the traffic is legitimate, raise that limit in node.yaml and run `edgereel node reload`."
+          action: "Run `edgereel cluster throttled` to see who is blocked. If the traffic is legitimate, raise that limit in node.yaml and run `edgereel node reload`."
 
       - alert: EdgereelNobodyPlays
         expr: |

@@ -11,6 +11,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
 	"github.com/edgereel/edgereel/node/internal/casino/brands"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -59,7 +60,7 @@ func (b brandService) readShards(ctx context.Context, operator string) (profile 
 		if err != nil {
 			return nil, err
 		}
-		profile = brands.Merge(profile, held)
+		profile = shardsettings.MergeProfiles(profile, held)
 	}
 	return profile, nil
 }

@@ -26,6 +26,7 @@ func TestCommands_FindVotersThatTheClusterFileLacks(t *testing.T) {
 		t.Errorf("ledger round: exit code %d\n%s%s", r.code, r.stdout, r.stderr)
 	}
 
+	wantOutput(t, h.ok(h.runAt("eu-2", "cluster", "decommission", "ap-1", "--dry-run")), "ap-1 would leave shard 12; its voters are ")
 	wantOutput(t, h.ok(h.runAt("eu-2", "cluster", "decommission", "ap-1")), "ap-1 left shard 1;", "ap-1 left shard 12;", "ap-1 left the release registry")
 
 	// The vacant votes go to the third region, and not to a second voter in eu.

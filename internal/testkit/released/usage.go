@@ -25,6 +25,7 @@ var (
 	verbLine = regexp.MustCompile(`(?m)^  ([a-z][a-z0-9-]*(?: [a-z][a-z0-9-]*)*)(?:  .*)?$`)
 	roleLine = regexp.MustCompile(`(?m)^(?:[A-Z][\w ]*:)?  +([a-z][a-z0-9-]*(?: [a-z][a-z0-9-]*)*)  +[A-Z]`)
 	flagLine = regexp.MustCompile(`(?m)^  (?:(-\w), |    )(--[^\s=]+=?)`)
+	alias    = regexp.MustCompile(`Alias:\s+(--[\w-]+)\.`)
 	optional = regexp.MustCompile(`\[<[^>]+>`)
 	argument = regexp.MustCompile(`<[^>]+>`)
 	given    = regexp.MustCompile(` (--[^\s=]+=?)`)
@@ -66,8 +67,15 @@ func verbOf(name string, help Help) Verb {
 	usage = strings.Join(strings.Fields(usage), " ")
 	v := Verb{Name: name, Flags: []string{}, Arguments: len(argument.FindAllString(usage, -1))}
 	v.Needed = v.Arguments - len(optional.FindAllString(usage, -1))
-	for _, flag := range flagLine.FindAllStringSubmatch(rest, -1) {
+	descriptions := flagLine.Split(rest, -1)[1:]
+	for i, flag := range flagLine.FindAllStringSubmatch(rest, -1) {
 		v.Flags = append(v.Flags, flag[2])
+		for _, other := range alias.FindAllStringSubmatch(descriptions[i], -1) {
+			if strings.HasSuffix(flag[2], "=") {
+				other[1] += "="
+			}
+			v.Flags = append(v.Flags, other[1])
+		}
 		if flag[1] != "" {
 			v.Flags = append(v.Flags, flag[1])
 		}

@@ -17,7 +17,7 @@ const backupPoll = 250 * time.Millisecond
 // backupNow is `edgereel backup now`.
 type backupNow struct {
 	reachFlags
-	Within time.Duration `help:"How long to wait. The uploads continue afterwards." default:"10m" placeholder:"DURATION"`
+	Within time.Duration `help:"How long to wait. The uploads continue afterwards." default:"10m" placeholder:"DURATION" name:"timeout" aliases:"within"`
 }
 
 // Help is shown by --help.
@@ -30,7 +30,7 @@ Exit codes: 0 the backup is complete, 1 failed or not finished in time, 2 usage.
 
 Examples:
   edgereel backup now
-  edgereel backup now --within 2h --json`
+  edgereel backup now --timeout 2h --json`
 }
 
 // Run requests the snapshots and waits for them.

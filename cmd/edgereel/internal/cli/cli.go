@@ -25,7 +25,6 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/completion"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
-	"github.com/edgereel/edgereel/cmd/internal/flags"
 )
 
 // Exit codes.
@@ -56,7 +55,7 @@ type commands struct {
 	Play  playCommand  `cmd:"" role:"Try it" help:"Play rounds and print a summary."`
 
 	Wallet   walletGroup   `cmd:"" role:"Operators" help:"Show wallets, deposit and withdraw."`
-	Player   playerGroup   `cmd:"" role:"Operators" help:"Block and unblock players."`
+	Player   playerGroup   `cmd:"" role:"Operators" help:"Launch games, and block or exclude players."`
 	Round    roundGroup    `cmd:"" role:"Operators" help:"List, verify, freeze and resolve rounds."`
 	Report   reportGroup   `cmd:"" role:"Operators" help:"Show revenue, RTP and reconciliation."`
 	Operator operatorGroup `cmd:"" role:"Operators" help:"Manage brands and their catalogues."`
@@ -119,22 +118,11 @@ func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io
 	}()
 	std := &streams{stdin, stdout, stderr}
 	ctx, changed := withChanged(ctx)
-	tree := &commands{}
-	parser, err := kong.New(tree, append(options,
-		flags.Durations(),
-		kong.Name("edgereel"),
-		kong.Description("Edgereel is a slot-game backend with wallets replicated across regions."),
+	parser := newCommandLine(append(options,
 		kong.Writers(stdout, stderr),
 		kong.Exit(func(code int) { panic(kongExit(code)) }),
-		kong.ConfigureHelp(kong.HelpOptions{Compact: true, NoExpandSubcommands: true}),
-		kong.Help(printHelp),
-		kong.ShortUsageOnError(),
-		kong.BindTo(ctx, (*context.Context)(nil)),
 		kong.Bind(std),
 	)...)
-	if err != nil {
-		panic(err) // a struct tag in the command tree is invalid
-	}
 	if len(args) > 0 && args[0] == completion.Request {
 		return report(stderr, completion.Respond(stdout, parser.Model.Node, args[1:]), "", false)
 	}
@@ -145,7 +133,7 @@ func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io
 	if err != nil {
 		return report(stderr, &failure{ExitUsage, err}, helpOf(parser.Model.Node, args), false)
 	}
-	err = parsed.Run()
+	err = parser.run(ctx, parsed)
 	code = report(stderr, err, "", changed.Load())
 	if isNotFound(err) {
 		if path := defaultClusterOf(parsed); path != "" {

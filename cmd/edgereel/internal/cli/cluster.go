@@ -20,7 +20,8 @@ type clusterGroup struct {
 	Use   clusterUse   `cmd:"" group:"Access:" help:"List your clusters and select the default."`
 	Env   clusterEnv   `cmd:"" group:"Access:" help:"Print shell variables for curl and scripts."`
 
-	Blocks clusterBlocks `cmd:"" group:"Access:" help:"List or lift the timed blocks of abusive clients."`
+	Throttled clusterBlocks `cmd:"" group:"Access:" help:"List or lift the timed blocks of abusive clients."`
+	Blocks    clusterBlocks `cmd:"" hidden:"" help:"The former name of cluster throttled."`
 
 	Status       clusterStatus       `cmd:"" group:"Members and upgrades:" help:"Show members, voters, versions, leaders and lag."`
 	Invite       clusterInvite       `cmd:"" group:"Members and upgrades:" help:"Create a join token for a new or rebuilt node."`
@@ -44,7 +45,7 @@ type clusterGroup struct {
 	Certificate   clusterCertificate   `cmd:"" group:"Offline and recovery:" help:"Issue a node certificate from the CA's files."`
 	SeedKey       clusterSeedKey       `cmd:"" group:"Offline and recovery:" help:"Add a seed key to the key files."`
 	ConfirmClocks clusterConfirmClocks `cmd:"" group:"Offline and recovery:" help:"Accept the nodes' time after a clock jump."`
-	KeepCopy      clusterKeepCopy      `cmd:"" group:"Offline and recovery:" role:"Recovery" help:"Choose the right replica after a divergence."`
+	KeepCopy      clusterKeepCopy      `cmd:"" group:"Offline and recovery:" help:"Choose the right replica after a divergence."`
 	Recover       clusterRecover       `cmd:"" group:"Offline and recovery:" role:"Recovery" help:"Rebuild a cluster that has lost its quorum."`
 }
 

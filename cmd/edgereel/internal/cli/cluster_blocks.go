@@ -12,14 +12,14 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 )
 
-// clusterBlocks is `edgereel cluster blocks`.
+// clusterBlocks is `edgereel cluster throttled`.
 type clusterBlocks struct {
 	reachFlags
 	Lift    *string `help:"Lift the block on an IP address or a listed target." placeholder:"TARGET" xor:"lift"`
 	LiftAll bool    `help:"Lift all blocks." xor:"lift"`
 }
 
-// trafficBlocksReport is the --json output of cluster blocks.
+// trafficBlocksReport is the --json output of cluster throttled.
 type trafficBlocksReport struct {
 	Schema int                  `json:"schema"`
 	Lifted bool                 `json:"lifted"` // whether the command has lifted the listed blocks
@@ -40,14 +40,15 @@ func (*clusterBlocks) Help() string {
 	return `If traffic.block_after_refusals is set, a node temporarily blocks an address that
 keeps failing to authenticate, or a wallet whose player keeps exceeding the rate
 limit. This command lists or lifts those blocks on every node. It requires the admin
-role and is safe to retry. It does not affect "edgereel player block".
+role and is safe to retry. It does not affect "edgereel player block". The former
+name, "cluster blocks", also works.
 
 Exit codes: 0 done, 1 a node failed (run it again), 10 the target is not blocked.
 
 Examples:
-  edgereel cluster blocks
-  edgereel cluster blocks --lift 203.0.113.7
-  edgereel cluster blocks --lift-all --json`
+  edgereel cluster throttled
+  edgereel cluster throttled --lift 203.0.113.7
+  edgereel cluster throttled --lift-all --json`
 }
 
 // Run lists or lifts the blocks of all nodes.
@@ -78,7 +79,7 @@ func (c *clusterBlocks) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	if c.Lift != nil && len(report.Blocks) == 0 {
-		return &failure{ExitVerdict, fmt.Errorf("no node blocks %q; run `edgereel cluster blocks` to see the targets", *c.Lift)}
+		return &failure{ExitVerdict, fmt.Errorf("no node blocks %q; run `edgereel cluster throttled` to see the targets", *c.Lift)}
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 // changeFlags are the flags of every command that adds or removes voters.
 type changeFlags struct {
 	reachFlags
-	Within time.Duration `help:"Timeout. Completed steps are kept; run the command again to continue." default:"30m" placeholder:"DURATION"`
+	Within time.Duration `help:"Timeout. Completed steps are kept; run the command again to continue." default:"30m" placeholder:"DURATION" name:"timeout" aliases:"within"`
 }
 
 // membersReport is the --json output of cluster join and cluster decommission.
@@ -56,7 +56,8 @@ func (r *membersReport) print(out io.Writer, done string) error {
 // clusterDecommission is `edgereel cluster decommission`.
 type clusterDecommission struct {
 	changeFlags
-	Node string `arg:"" help:"Node to remove." placeholder:"NODE"`
+	Node   string `arg:"" help:"Node to remove." placeholder:"NODE"`
+	DryRun bool   `help:"Only print the groups that the node would leave. The cluster may still reject the removal."`
 }
 
 // Help is shown by --help.
@@ -75,7 +76,7 @@ command prints a warning and continues. One replica of each shard must respond.
 Exit codes: 0 removed, 1 rejected or timed out (run it again), 2 usage.
 
 Examples:
-  edgereel cluster decommission eu-west-2
+  edgereel cluster decommission eu-west-2 --dry-run
   edgereel cluster decommission eu-west-2 --json | jq '.groups[] | {shard, voters}'`
 }
 
@@ -88,7 +89,12 @@ func (d *clusterDecommission) Run(ctx context.Context, std *streams) error {
 	defer h.Close()
 	ctx, cancel := context.WithTimeout(ctx, d.Within)
 	defer cancel()
-	groups, err := h.Decommission(ctx, d.Node)
+	var groups []admin.Group
+	if d.DryRun {
+		groups, err = h.PlanDecommission(d.Node)
+	} else {
+		groups, err = h.Decommission(ctx, d.Node)
+	}
 	if err != nil {
 		return err
 	}
@@ -99,6 +105,9 @@ func (d *clusterDecommission) Run(ctx context.Context, std *streams) error {
 	if len(groups) == 0 {
 		_, err := fmt.Fprintf(std.out, "%s is not a voter in any group\n", d.Node)
 		return err
+	}
+	if d.DryRun {
+		return report.print(std.out, "would leave")
 	}
 	if err := report.print(std.out, "left"); err != nil {
 		return err
@@ -124,7 +133,7 @@ func (*clusterDrain) Help() string {
 	return `Prepares a node for shutdown, so that stopping it causes no election. The node
 transfers all its leaderships, accepts no new ones, and asks the other nodes to send
 it no new players. It continues to vote and to forward requests. It stays drained
-until it is restarted.
+until it is restarted. To move its data away, use edgereel cluster rebalance --drain.
 
 Exit codes: 0 drained, 1 the node may still lead a group (run it again), 2 usage.
 

@@ -19,15 +19,16 @@ type clusterRebalance struct {
 	reachFlags
 	personFlags
 	Yes       bool              `help:"Carry out the plan." xor:"action"`
+	DryRun    bool              `help:"Only print the plan, or the progress of a running one. Without --yes or --cancel, nothing changes either." xor:"action"`
 	Cancel    bool              `help:"Stop the rebalance that is in progress." xor:"action"`
-	Plan      string            `help:"With --yes, refuse any plan but the one with this ID." placeholder:"ID"`
-	Drain     []string          `help:"Move all votes off these voters, and give them no more." placeholder:"NODE"`
+	Plan      string            `help:"With --yes, refuse any plan but the one with this ID." placeholder:"ID" name:"plan-id" aliases:"plan"`
+	Drain     []string          `help:"Move all votes and data off these voters, and give them no more. To move only leadership, use cluster drain." placeholder:"NODE"`
 	Undrain   []string          `help:"Let these drained voters hold shards again." placeholder:"NODE"`
 	Home      map[uint32]string `help:"Change a shard's home region." mapsep:"," placeholder:"SHARD=REGION"`
 	AddShards map[string]uint8  `help:"Add shards for new wallets of a home region." mapsep:"," placeholder:"REGION=COUNT"`
 	Replicas  uint32            `help:"Voters per shard, 3 or 5 (default: as now)." placeholder:"N"`
 	Pause     time.Duration     `help:"Pause between two shards, at most 1h." default:"5s" placeholder:"DURATION"`
-	Within    time.Duration     `help:"Stop waiting after this time. The moves continue." default:"24h" placeholder:"DURATION"`
+	Within    time.Duration     `help:"Stop waiting after this time. The moves continue." default:"24h" placeholder:"DURATION" name:"timeout" aliases:"within"`
 }
 
 // Help is shown by --help.
@@ -43,7 +44,7 @@ Exit codes: 0 planned, finished or stopped by --cancel, 1 rejected, canceled by
 someone else or timed out, 2 usage.
 
 Examples:
-  edgereel cluster rebalance
+  edgereel cluster rebalance --dry-run
   edgereel cluster rebalance --yes --pause 1m
   edgereel cluster rebalance --drain eu-west-2,us-east-2,ap-south-2 --yes
   edgereel cluster rebalance --add-shards sa-east=2 --home 4=sa-east --json`
@@ -68,14 +69,14 @@ func (c *clusterRebalance) Run(ctx context.Context, std *streams) (err error) {
 	case c.Cancel && given:
 		return usage("--cancel takes no goal: cancel first, and then make a new plan")
 	case c.Plan != "" && !c.Yes:
-		return usage("--plan needs --yes")
+		return usage("--plan-id needs --yes")
 	}
 	if c.Person, err = personOf(c.Person); err != nil {
 		return err
 	}
 	return c.within(ctx, std, c.Within, func(ctx context.Context, h *admin.Client) error {
 		report, err := c.start(ctx, h)
-		if err == nil && report.State == rebalanceRunning {
+		if err == nil && report.State == rebalanceRunning && !c.DryRun {
 			report, err = c.follow(ctx, h, report)
 		}
 		switch {
@@ -102,6 +103,8 @@ func (c *clusterRebalance) start(ctx context.Context, h *admin.Client) (*rebalan
 	case c.Cancel:
 		_, err = admin.Ask(ctx, h, (*client.NodeCaller).CancelRebalance, &edgereelv1.CancelRebalanceRequest{Person: c.Person, Reason: c.Reason})
 		return report, err
+	case c.DryRun && running && !given:
+		return report, nil
 	case c.Plan != "" && c.Plan == report.Plan, running && !given && c.Plan == "":
 		report.State = rebalanceRunning
 		return report, nil
@@ -112,7 +115,7 @@ func (c *clusterRebalance) start(ctx context.Context, h *admin.Client) (*rebalan
 	}
 	report = newRebalanceReport(rebalancePlanned, plan.GetPlanId(), plan.GetMoves(), plan.GetAfter())
 	for _, region := range formerHomes(plan) {
-		h.Tell("warning: no shard will have its home in %s, so OpenWallet will refuse that home_region", region)
+		h.Tell("warning: no shard will have its home in %s, so OpenWallet will refuse that home_region for new wallets", region)
 	}
 	switch {
 	case !c.Yes:

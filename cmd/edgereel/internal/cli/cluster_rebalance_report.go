@@ -96,7 +96,7 @@ func (r *rebalanceReport) print(out io.Writer) error {
 	case r.State == rebalancePlanned:
 		r.printMoves(out)
 		fmt.Fprintln(out, "\nAfter these moves:")
-		summary = "Nothing was changed. To start, repeat the command with --yes --plan " + r.Plan
+		summary = "Nothing was changed. To start, repeat the command with --yes --plan-id " + r.Plan
 	}
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "NODE\tREGION\tSHARDS\tHOME_SHARDS\tREGISTRY")

@@ -21,6 +21,7 @@ type clusterRecover struct {
 	To           string   `help:"Id of the new cluster. Without it, the command only inspects the data directory." placeholder:"CLUSTER"`
 	From         []string `help:"The data directory of another stopped survivor, copied or mounted on this machine. Repeatable." placeholder:"DIR" type:"path" sep:"none"`
 	AllowMissing bool     `help:"With --from, continue even if no survivor has a rotated key or the module of a running game."`
+	DryRun       bool     `help:"Only inspect the data directories, even with --to."`
 	Yes          bool     `help:"Do not ask for confirmation."`
 	JSON         bool     `help:"Print JSON, see docs/cli-json.md."`
 }
@@ -79,7 +80,7 @@ approvers resolve them (edgereel round resolve).
 Exit codes: 0 recovered or inspected, 1 rejected, 2 usage.
 
 Examples:
-  edgereel cluster recover --config node.yaml
+  edgereel cluster recover --config node.yaml --dry-run
   edgereel cluster recover --config node.yaml --to prod-2
   edgereel cluster recover --config node.yaml --from /mnt/us-east-1/data --to prod-2`
 }
@@ -93,12 +94,13 @@ func (r *clusterRecover) Run(ctx context.Context, std *streams) error {
 	defer warnOfOtherOwner(std.err, cfg.Data)
 	opts := node.RecoverOptions{From: r.From, AllowMissing: r.AllowMissing}
 	remains, err := node.RemainsFrom(cfg, opts)
-	resume := r.To != "" && errors.Is(err, node.ErrRecoveryInterrupted)
+	recovers := r.To != "" && !r.DryRun
+	resume := recovers && errors.Is(err, node.ErrRecoveryInterrupted)
 	if err != nil && !resume {
 		return err
 	}
 	report := newRecoverReport(cfg, remains)
-	if r.To == "" {
+	if !recovers {
 		return r.print(std.out, report)
 	}
 	if !r.Yes && !resume {

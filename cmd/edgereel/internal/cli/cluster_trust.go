@@ -18,10 +18,10 @@ import (
 type trustFlags struct {
 	reachFlags
 	personFlags
-	Within time.Duration `help:"Timeout. Run the command again to continue." default:"2m" placeholder:"DURATION"`
+	Within time.Duration `help:"Timeout. Run the command again to continue." default:"2m" placeholder:"DURATION" name:"timeout" aliases:"within"`
 }
 
-// with connects to the cluster and runs the callback with the --within timeout. If
+// with connects to the cluster and runs the callback with the --timeout. If
 // --person is not set, it first fills in the current user's name.
 func (f *trustFlags) with(ctx context.Context, std *streams, do func(context.Context, *admin.Client) error) (err error) {
 	if f.Person, err = personOf(f.Person); err != nil {

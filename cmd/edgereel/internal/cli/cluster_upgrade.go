@@ -17,7 +17,7 @@ import (
 // rollFlags are the flags shared by cluster upgrade and cluster activate.
 type rollFlags struct {
 	reachFlags
-	Within time.Duration `help:"How long to wait for a node." default:"2m" placeholder:"DURATION"`
+	Within time.Duration `help:"How long to wait for a node." default:"2m" placeholder:"DURATION" name:"timeout" aliases:"within"`
 }
 
 // roll prepares a rolling upgrade of all members, including edges. restart is the shell
@@ -123,7 +123,10 @@ func (c *clusterUpgrade) Run(ctx context.Context, std *streams) error {
 }
 
 // clusterActivate is `edgereel cluster activate`.
-type clusterActivate struct{ rollFlags }
+type clusterActivate struct {
+	rollFlags
+	DryRun bool `help:"Only check that all nodes are healthy and run the same release."`
+}
 
 // Help is shown by --help.
 func (*clusterActivate) Help() string {
@@ -133,7 +136,8 @@ binary stops.
 
 Exit codes: 0 active, 1 rejected or timed out (run it again), 2 usage.
 
-Example:
+Examples:
+  edgereel cluster activate --dry-run
   edgereel cluster activate`
 }
 
@@ -144,13 +148,21 @@ func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	defer done()
-	release, err := r.Activate(ctx)
+	activate := r.Activate
+	if c.DryRun {
+		activate = r.Release
+	}
+	release, err := activate(ctx)
 	if err != nil {
 		return err
 	}
 	if c.JSON {
 		return printJSON(std.out, upgradeReport{1, release, []string{}})
 	}
-	_, err = fmt.Fprintf(std.out, "The cluster follows the rules of %s.\n", release)
+	result := "The cluster follows the rules of %s.\n"
+	if c.DryRun {
+		result = "All nodes are healthy and run %s. Nothing was changed.\n"
+	}
+	_, err = fmt.Fprintf(std.out, result, release)
 	return err
 }

@@ -13,7 +13,7 @@ func TestCompletion_Candidates(t *testing.T) {
 		"studio keys ":                        "words new add revoke list",
 		"help cluster re":                     "words rebalance revoke recover",
 		"nonsense ":                           "words",
-		"games --":                            "words --help --cluster --json",
+		"games --":                            "words --help --cluster --json --timeout",
 		"games --nonsense=":                   "words",
 		"games --json=":                       "words",
 		"node r":                              "words run reload",

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -26,6 +27,7 @@ func dial(ctx context.Context, file *clusterfile.File, opts admin.Options) (*adm
 	if err != nil {
 		return nil, err
 	}
+	cfg.Budget = cmp.Or(timeoutOf(ctx), cfg.Budget)
 	return admin.Connect(ctx, file, notingChanges(ctx, cfg), opts)
 }
 

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"bytes"
-	"context"
 	"io"
 	"os"
 	"os/exec"
@@ -14,7 +13,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/alecthomas/kong"
 	"go.yaml.in/yaml/v3"
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/nodecmd"
@@ -35,15 +33,11 @@ func readPage(t *testing.T, elements ...string) string {
 // nodeConfig gives the configuration that a command line of a node names.
 func nodeConfig(t *testing.T, args ...string) string {
 	t.Helper()
-	tree := &commands{}
-	parser, err := kong.New(tree, kong.Name("edgereel"), kong.BindTo(t.Context(), (*context.Context)(nil)))
-	if err != nil {
-		t.Fatal(err)
-	}
+	parser := newCommandLine()
 	if parsed, err := parser.Parse(args); err != nil || parsed.Command() != "node run" {
 		t.Fatalf("%q is no command line of a node: %v", args, err)
 	}
-	return filepath.ToSlash(tree.Node.Run.Config)
+	return filepath.ToSlash(parser.commands.Node.Run.Config)
 }
 
 // unit reads the keys of the systemd unit; of a key that is there twice, the last.

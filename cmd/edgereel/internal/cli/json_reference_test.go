@@ -54,7 +54,7 @@ func jsonOutputs() []jsonOutput {
 		{"player exclude", "", cli, "exclusionReport"},
 		{"wallet limits", "", cli, "playerLimitsReport"},
 		{"cluster confirm-clocks", "", cli, "clocksReport"},
-		{"cluster blocks", "The exit code is 1 if `failed` is not empty, and 10 if the target of `--lift` is not blocked.", cli, "trafficBlocksReport"},
+		{"cluster throttled", "The exit code is 1 if `failed` is not empty, and 10 if the target of `--lift` is not blocked.", cli, "trafficBlocksReport"},
 		{"games", "An array.", cli, "gameReport"},
 		{"node check", "", cli, "nodeCheckReport"},
 		{"node wrap", "", cli, "wrapReport"},

@@ -26,7 +26,7 @@ func (*nodeGroup) Help() string {
 
 type nodeCheck struct {
 	Config string        `help:"Configuration of the node." required:"" placeholder:"FILE" type:"path"`
-	Wait   time.Duration `help:"How long to wait for other nodes to respond." default:"10s" placeholder:"DURATION"`
+	Wait   time.Duration `help:"How long to wait for other nodes to respond." default:"10s" placeholder:"DURATION" name:"timeout" aliases:"wait"`
 	JSON   bool          `help:"Print JSON, see docs/cli-json.md."`
 }
 
@@ -49,7 +49,7 @@ Exit codes: 0 no check failed, 2 usage, 10 a check failed.
 
 Examples:
   edgereel node check --config node.yaml
-  edgereel node check --config node.yaml --wait 5m
+  edgereel node check --config node.yaml --timeout 5m
   edgereel node check --config node.yaml --json | jq -r '.findings[] | select(.state != "fine") | .do'`
 }
 

@@ -172,14 +172,14 @@ func (c *reportLiability) Run(ctx context.Context, std *streams) error {
 type reportLargeWins struct {
 	periodFlags
 	gameFilterFlag
-	MinWinMinor int64  `help:"Only wins of at least N minor units. It needs --currency." placeholder:"N"`
+	MinWinMinor int64  `help:"Only wins of at least N minor units. It needs --currency." placeholder:"N" name:"min-win" aliases:"min-win-minor"`
 	Limit       uint32 `help:"Wins to list for each currency, at most 1000." default:"20"`
 }
 
 // Help is shown by --help.
 func (*reportLargeWins) Help() string {
 	return reportHelp("Lists the rounds with the largest wins in each currency, including free rounds.",
-		"  edgereel report large-wins --currency EUR --min-win-minor 100000 --limit 1000")
+		"  edgereel report large-wins --currency EUR --min-win 100000 --limit 1000")
 }
 
 // Run prints the report.

@@ -56,7 +56,7 @@ type moveFlags struct {
 // waitFlags let a command wait until every shard has applied a release's new state.
 type waitFlags struct {
 	Wait   bool          `help:"Wait until every shard has applied the change, and print progress."`
-	Within time.Duration `help:"Give up waiting after this time." default:"1m" placeholder:"DURATION"`
+	Within time.Duration `help:"Give up waiting after this time." default:"1m" placeholder:"DURATION" name:"timeout" aliases:"within"`
 }
 
 type (

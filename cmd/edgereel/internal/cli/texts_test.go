@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -30,10 +29,7 @@ var notCommands = regexp.MustCompile(`^(identity|player lookup|session seed|stat
 // TestTexts_NameCommands: a message, a help text or a page that names a command names one
 // that exists, with flags that it has.
 func TestTexts_NameCommands(t *testing.T) {
-	model, err := kong.New(&commands{}, kong.Name("edgereel"), kong.BindTo(t.Context(), (*context.Context)(nil)))
-	if err != nil {
-		t.Fatal(err)
-	}
+	model := newCommandLine()
 	found := 0
 	check := func(at, text string) {
 		for _, match := range named.FindAllStringSubmatch(text, -1) {
@@ -47,7 +43,7 @@ func TestTexts_NameCommands(t *testing.T) {
 		}
 	}
 	root := filepath.Join("..", "..", "..", "..")
-	err = filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err

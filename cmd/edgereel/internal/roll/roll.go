@@ -131,7 +131,7 @@ func (r *Roll) restartNode(ctx context.Context, name string, before nodes) (node
 	defer cancel()
 	if err := r.Restart(limited, name); err != nil {
 		if errors.Is(limited.Err(), context.DeadlineExceeded) {
-			err = fmt.Errorf("the command did not finish within %s (%w): make sure that it is no longer running, and allow more time with --within", r.Within, err)
+			err = fmt.Errorf("the command did not finish within %s (%w): make sure that it is no longer running, and allow more time with --timeout", r.Within, err)
 		}
 		return nil, fmt.Errorf("restart %s: %w", name, err)
 	}
@@ -146,16 +146,29 @@ func (r *Roll) restartNode(ctx context.Context, name string, before nodes) (node
 	return r.watch(ctx, name, after)
 }
 
-// Activate allows every node to switch to the new ledger version, and waits until all
-// Raft groups use that version.
-func (r *Roll) Activate(ctx context.Context) (release string, err error) {
-	all, err := r.awaitHealthy(ctx, r.retry(), nodes.serve)
-	if err != nil {
-		return "", err
+// Release returns the release that all nodes run. It fails if [Roll.Activate] would not begin.
+func (r *Roll) Release(ctx context.Context) (string, error) {
+	_, release, err := r.awaitOneRelease(ctx)
+	return release, err
+}
+
+func (r *Roll) awaitOneRelease(ctx context.Context) (all nodes, release string, err error) {
+	if all, err = r.awaitHealthy(ctx, r.retry(), nodes.serve); err != nil {
+		return nil, "", err
 	}
 	release = all[0].GetVersion()
 	if others := all.todo(release); len(others) > 0 {
-		return "", fmt.Errorf("%s runs %s and %s runs %s: finish `edgereel cluster upgrade` first", all[0].GetNode(), release, others[0].GetNode(), others[0].GetVersion())
+		return nil, "", fmt.Errorf("%s runs %s and %s runs %s: finish `edgereel cluster upgrade` first", all[0].GetNode(), release, others[0].GetNode(), others[0].GetVersion())
+	}
+	return all, release, nil
+}
+
+// Activate allows every node to switch to the new ledger version, and waits until all
+// Raft groups use that version.
+func (r *Roll) Activate(ctx context.Context) (release string, err error) {
+	all, release, err := r.awaitOneRelease(ctx)
+	if err != nil {
+		return "", err
 	}
 	err = r.retry().until(ctx, func() error {
 		pending, err := all.hold(ctx, false)

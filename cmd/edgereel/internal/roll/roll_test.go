@@ -200,6 +200,6 @@ func TestRun_NamesACommandThatTakesTooLong(t *testing.T) {
 			<-ctx.Done()
 			return errors.New("signal: killed")
 		}
-		c.runs(t, "", "--within")
+		c.runs(t, "", "--timeout")
 	})
 }

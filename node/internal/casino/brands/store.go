@@ -59,7 +59,7 @@ func (s *Store) List(ctx context.Context) []*wallet.Operator {
 	all := map[string]*wallet.Operator{}
 	if s.InShards != nil {
 		for _, held := range s.InShards(ctx) {
-			all[held.Operator] = Merge(all[held.Operator], &held)
+			all[held.Operator] = shardsettings.MergeProfiles(all[held.Operator], &held)
 		}
 	}
 	for _, o := range s.Configured {
@@ -70,9 +70,6 @@ func (s *Store) List(ctx context.Context) []*wallet.Operator {
 	}
 	return slices.SortedFunc(maps.Values(all), func(a, b *wallet.Operator) int { return cmp.Compare(a.Operator, b.Operator) })
 }
-
-// Merge combines two shards' copies of a profile; see [shardsettings.MergeProfiles].
-func Merge(a, b *wallet.Operator) *wallet.Operator { return shardsettings.MergeProfiles(a, b) }
 
 // Change is an authorized request to create or change an operator.
 type Change struct {
