@@ -47,6 +47,9 @@ type Options struct {
 	Scope Scope
 	// StatusTimeout replaces the default of the same name.
 	StatusTimeout time.Duration
+	// Budget replaces the time for which one call is retried. Leave it 0 if the command calls
+	// single nodes, as [Client.Step] does, or else one stalled node uses all of that time.
+	Budget time.Duration
 	// Progress receives progress messages and warnings. It may be nil.
 	Progress io.Writer
 	// Identify returns the authenticated name of the node at an address. The default makes a
@@ -81,6 +84,7 @@ type Client struct {
 // report. It ignores cfg.Nodes, and succeeds even if no node responds. The caller must close
 // the client.
 func Connect(ctx context.Context, file *clusterfile.File, cfg client.Config, opts Options) (*Client, error) {
+	cfg.Budget = cmp.Or(opts.Budget, cfg.Budget)
 	c := &Client{File: file, Token: file.OperatorToken, Roots: cfg.CA, cfg: cfg, opts: opts}
 	listed, err := c.nodesToCall(ctx)
 	if err != nil {

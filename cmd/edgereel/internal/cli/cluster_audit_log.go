@@ -90,7 +90,7 @@ func (c *clusterAuditLog) collect(ctx context.Context, h *admin.Client, req *edg
 		if req.Limit = 500; c.Limit > 0 {
 			req.Limit = min(req.GetLimit(), c.Limit-uint32(len(report.Events)))
 		}
-		within, cancel := context.WithTimeout(ctx, readTime)
+		within, cancel := withDefaultTimeout(ctx, readTime)
 		page, err := admin.Ask(within, h, (*client.NodeCaller).ReadAuditLog, req)
 		cancel()
 		if err != nil {

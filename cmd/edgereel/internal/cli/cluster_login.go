@@ -68,12 +68,12 @@ func withTicket(ctx context.Context, std *streams, t clusterfile.Ticket, limit t
 	if !roots.AppendCertsFromPEM([]byte(t.Authorities)) {
 		return usage("the token contains no CA certificate: copy the whole token again")
 	}
-	h, err := admin.Connect(ctx, file, notingChanges(ctx, client.Config{CA: roots}), admin.Options{Progress: std.err})
+	h, err := dialWith(ctx, file, client.Config{CA: roots}, admin.Options{Progress: std.err})
 	if err != nil {
 		return err
 	}
 	defer h.Close()
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := withDefaultTimeout(ctx, limit)
 	defer cancel()
 	return do(ctx, h)
 }

@@ -30,7 +30,7 @@ func (f *trustFlags) with(ctx context.Context, std *streams, do func(context.Con
 	return f.within(ctx, std, f.Within, do)
 }
 
-// readTime is the timeout of cluster trust and cluster login.
+// readTime is the default timeout of cluster trust and cluster login.
 const readTime = 30 * time.Second
 
 func (r reachFlags) within(ctx context.Context, std *streams, limit time.Duration, do func(context.Context, *admin.Client) error) error {
@@ -39,7 +39,7 @@ func (r reachFlags) within(ctx context.Context, std *streams, limit time.Duratio
 		return err
 	}
 	defer h.Close()
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := withDefaultTimeout(ctx, limit)
 	defer cancel()
 	return do(ctx, h)
 }

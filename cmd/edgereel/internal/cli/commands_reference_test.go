@@ -19,7 +19,7 @@ const (
 		"| Flag or value | Meaning |\n|---|---|\n" +
 		"| `--cluster FILE` | The cluster file, or the name of a cluster that you have logged in to. The default is `$EDGEREEL_CLUSTER`, or else the cluster of the last `dev`, `cluster login` or `cluster use`. |\n" +
 		"| `--json` | Print JSON on standard output. |\n" +
-		"| `--timeout DURATION` | Give up after this time, with exit code 1. Every command that calls a cluster or a backup target has it. Without it, one call is retried for 15 s. Commands that wait for longer have a default, which is listed below. |\n" +
+		"| `--timeout DURATION` | Give up after this time, with exit code 1. Every command that calls a cluster or a backup target has it. Without it, one call is retried for 15 s, or for 30 s by some administrative commands. Commands that wait for longer list their own `--timeout` below, with its default. It limits that wait, and finding the nodes can add a few seconds. |\n" +
 		"| `--dry-run` | Print the plan, and change nothing. |\n" +
 		"| `DURATION` | `500ms`, `90s`, `15m`, `12h`, `30d`, `2w` or a sum such as `1d12h`. A day is 24 hours. |\n" +
 		"| `TIME` | `2026-11-01`, `\"2026-11-01 08:30\"`, `2026-11-01T09:30:00+01:00`, `\"2026-11-01 09:30 Europe/Malta\"`, Unix milliseconds, `now`, `today`, `yesterday`, `\"15m ago\"` or `\"in 30d\"`. A time without a zone is in UTC, and a day means its start. |\n" +

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -27,7 +26,11 @@ func dial(ctx context.Context, file *clusterfile.File, opts admin.Options) (*adm
 	if err != nil {
 		return nil, err
 	}
-	cfg.Budget = cmp.Or(timeoutOf(ctx), cfg.Budget)
+	return dialWith(ctx, file, cfg, opts)
+}
+
+// dialWith is like dial, for a cluster file whose CAs and signing key are already in cfg.
+func dialWith(ctx context.Context, file *clusterfile.File, cfg client.Config, opts admin.Options) (*admin.Client, error) {
 	return admin.Connect(ctx, file, notingChanges(ctx, cfg), opts)
 }
 
@@ -43,9 +46,13 @@ func (r reachFlags) connect(ctx context.Context, opts admin.Options) (*admin.Cli
 	return dial(ctx, file, opts)
 }
 
+// failingOver returns the options for a command whose calls fail over by themselves. Each call
+// may use the whole --timeout.
+func failingOver(ctx context.Context) admin.Options { return admin.Options{Budget: timeoutOf(ctx)} }
+
 // openAsOperator is connect for the commands whose calls fail over by themselves.
 func (r reachFlags) openAsOperator(ctx context.Context) (*clusterfile.File, *client.Client, error) {
-	c, err := r.connect(ctx, admin.Options{})
+	c, err := r.connect(ctx, failingOver(ctx))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -58,7 +65,7 @@ func (r reachFlags) open(ctx context.Context) (*clusterfile.File, *client.Client
 	if err != nil {
 		return nil, nil, err
 	}
-	c, err := dial(ctx, file, admin.Options{})
+	c, err := dial(ctx, file, failingOver(ctx))
 	if err != nil {
 		return nil, nil, err
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,7 +20,7 @@ type commandLine struct {
 
 	commands commands
 	shared   struct {
-		Timeout time.Duration `help:"Give up after this time. Without it, one call is retried for 15s." placeholder:"DURATION"`
+		Timeout time.Duration `help:"Give up after this time. Without it, one call is retried for 15s or 30s." placeholder:"DURATION"`
 	}
 }
 
@@ -64,6 +65,11 @@ type timeoutKey struct{}
 func timeoutOf(ctx context.Context) time.Duration {
 	timeout, _ := ctx.Value(timeoutKey{}).(time.Duration)
 	return timeout
+}
+
+// withDefaultTimeout limits ctx to the given time, unless the shared --timeout replaces that.
+func withDefaultTimeout(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(ctx, cmp.Or(timeoutOf(ctx), limit))
 }
 
 // run runs the selected command, within the shared --timeout if one was given.

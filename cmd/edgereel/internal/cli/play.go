@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/load"
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
 
@@ -69,6 +68,7 @@ func (p *playCommand) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
+	cfg.Budget = timeoutOf(ctx)
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	defer context.AfterFunc(ctx, stop)() // a second signal terminates the process
@@ -119,7 +119,7 @@ func (p *playCommand) seats(ctx context.Context, file *clusterfile.File) ([]load
 	if err := needOperator(file); err != nil {
 		return nil, err
 	}
-	c, err := dial(ctx, file, admin.Options{})
+	c, err := dial(ctx, file, failingOver(ctx))
 	if err != nil {
 		return nil, err
 	}

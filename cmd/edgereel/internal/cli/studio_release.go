@@ -56,7 +56,7 @@ type moveFlags struct {
 // waitFlags let a command wait until every shard has applied a release's new state.
 type waitFlags struct {
 	Wait   bool          `help:"Wait until every shard has applied the change, and print progress."`
-	Within time.Duration `help:"Give up waiting after this time." default:"1m" placeholder:"DURATION" name:"timeout" aliases:"within"`
+	Within time.Duration `help:"Give up after this time. With --wait, it limits only the wait for the shards." default:"1m" placeholder:"DURATION" name:"timeout" aliases:"within"`
 }
 
 type (
@@ -143,6 +143,11 @@ func (m *moveFlags) move(ctx context.Context, std *streams, to string, share Sha
 	person, err := personOf(m.Person)
 	if err != nil {
 		return err
+	}
+	if !wait.Wait && wait.Within > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, wait.Within)
+		defer cancel()
 	}
 	_, s, done, err := m.openStudio(ctx)
 	if err != nil {

@@ -62,6 +62,8 @@ func (s *supportBundle) Run(ctx context.Context, std *streams) (err error) {
 	defer func() {
 		if err = errors.Join(err, file.Close()); err != nil {
 			_ = os.Remove(s.Out)
+		} else {
+			noteChange(ctx)
 		}
 	}()
 	b := bundle.New(file, now)
