@@ -64,9 +64,10 @@ func (s *Shard) PlayerBlocks() (map[Hash]BlockState, error) {
 }
 
 // PlayerBlocksAfter is like PlayerBlocks, for the first limit digests that are greater than after.
+// It skips the earlier part of the directory, so all pages together cost one scan.
 func (s *Shard) PlayerBlocksAfter(after Hash, limit int) (map[Hash]BlockState, error) {
 	all, full := map[Hash]BlockState{}, errors.New("the page is full")
-	err := s.scanDirectory(func(c *Claim) error {
+	err := s.scanDirectory(after, func(c *Claim) error {
 		if !c.Wallet.IsZero() || compareHash(c.Lookup, after) <= 0 {
 			return nil
 		}
@@ -85,7 +86,7 @@ func (s *Shard) PlayerBlocksAfter(after Hash, limit int) (map[Hash]BlockState, e
 
 // ScanClaims calls visit for each claim in the player directory, ordered by Lookup.
 func (s *Shard) ScanClaims(visit func(Claim) error) error {
-	return s.scanDirectory(func(c *Claim) error {
+	return s.scanDirectory(Hash{}, func(c *Claim) error {
 		if c.Wallet.IsZero() {
 			return nil
 		}
@@ -93,14 +94,18 @@ func (s *Shard) ScanClaims(visit func(Claim) error) error {
 	})
 }
 
-func (s *Shard) scanDirectory(visit func(*Claim) error) error {
+// scanDirectory visits the entries of the player directory in order. It may skip those before from.
+func (s *Shard) scanDirectory(from Hash, visit func(*Claim) error) error {
 	for _, lookup := range slices.SortedFunc(maps.Keys(s.directory), func(a, b Hash) int { return bytes.Compare(a[:], b[:]) }) {
 		if err := visit(s.directory[lookup]); err != nil {
 			return err
 		}
 	}
+	if s.persons.root == nil {
+		return nil
+	}
 	var c Claim
-	return s.persons.ascend(func(key ID, b []byte) error {
+	return s.persons.root.ascendFrom(new(ID(from[:16])), 0, func(key ID, b []byte) error {
 		if err := c.unpack(key, b, s.names.list); err != nil {
 			return fmt.Errorf("read the player directory: %w", err)
 		}
