@@ -22,6 +22,13 @@ func (pl Planner) Lacks(p *Placement, g Shard, region string) bool {
 	return len(g.Voters) < size && p.countIn(region, g.Voters) < p.regionLimit(size)
 }
 
+// hasVacancy reports whether a group lacks a candidate's vote, even after the nodes that started
+// to join before it have become voters.
+func (pl Planner) hasVacancy(p *Placement, g Shard, c Candidate) bool {
+	filled := Shard{Voters: slices.Concat(g.Voters, g.Joining)}
+	return pl.Lacks(p, g, c.Region) && (g.Holds(c.Node) || pl.Lacks(p, filled, c.Region))
+}
+
 // GroupsFor returns the groups in which a candidate should vote, with the registry last:
 // those of the node that it replaces, or else those that lack a voter. Until a placement is
 // recorded, every voter belongs in all groups. The groups in which the candidate votes
@@ -30,7 +37,7 @@ func (pl Planner) GroupsFor(p *Placement, c Candidate) (groups []uint32) {
 	p = p.Clone()
 	p.AddHost(c.Node, c.Region)
 	for _, g := range p.Groups() {
-		vacant := c.Replaces == "" && (len(g.Joining) == 0 || g.Holds(c.Node)) && pl.Lacks(p, g, c.Region)
+		vacant := c.Replaces == "" && pl.hasVacancy(p, g, c)
 		belongs := vacant || g.Votes(c.Replaces) || g.Votes(c.Node) || !p.Recorded() && len(c.Shards) == 0
 		if slices.Contains(c.Shards, g.ID) || belongs && !g.Creating && (len(c.Shards) == 0 || g.ID == 0) {
 			groups = append(groups, g.ID)

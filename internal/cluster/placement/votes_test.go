@@ -69,3 +69,24 @@ func TestCheck_KeepsAQuorumFromOneRegion(t *testing.T) {
 		}
 	}
 }
+
+func TestGroupsFor_CountsTheNodesThatAreJoining(t *testing.T) {
+	for _, test := range []struct {
+		voters, joining string
+		joins           bool
+	}{
+		{"a1", "u1", true},
+		{"a1", "u1 e2", true},
+		{"a1", "e1", false},
+		{"a1", "u1 e1", false},
+		{"a1 u1", "e1", false},
+		{"a1 u1", "e2", true},
+		{"a1 u1 e1", "a2", false},
+	} {
+		p := withShard("e1 u1 a1 a2", test.voters)
+		p.Shards[0].Joining = strings.Fields(test.joining)
+		if got := planner.GroupsFor(p, Candidate{Node: "e2", Region: "e"}); slices.Contains(got, 1) != test.joins {
+			t.Errorf("%+v: e2 joins %v", test, got)
+		}
+	}
+}
