@@ -46,6 +46,9 @@ is safe: it grants only to those who were left out. See docs/casino/free-rounds.
 // Run sends the grants.
 func (f *freeRoundsGrant) Run(ctx context.Context, std *streams) error {
 	expiresAtMS, err := parseTimeMS("--expires", f.Expires, time.Now())
+	if err == nil {
+		err = refuseRelativeTime("--expires", f.Expires, time.Now())
+	}
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
@@ -131,6 +132,9 @@ func (o *orderFlags) check() error {
 // Run blocks the player.
 func (p *playerBlock) Run(ctx context.Context, std *streams) error {
 	untilMS, err := parseTermMS(p.Until, p.SelfExclusion)
+	if err == nil && untilMS != 0 && p.Key != "" {
+		err = refuseRelativeTime("--until", p.Until, time.Now())
+	}
 	if err != nil {
 		return err
 	}

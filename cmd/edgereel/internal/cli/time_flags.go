@@ -62,3 +62,13 @@ func parseTimeMS(flag, text string, now time.Time) (int64, error) {
 	}
 	return at.UnixMilli(), nil
 }
+
+// refuseRelativeTime returns an error for a time such as "in 30d". A request with an idempotency
+// key must be the same on every run, or else the cluster rejects the retry.
+func refuseRelativeTime(flag, text string, now time.Time) error {
+	at, _ := timetext.Time(text, now) // the caller has checked the text
+	if later, _ := timetext.Time(text, now.AddDate(0, 0, 1)); at.Equal(later) {
+		return nil
+	}
+	return usage("%s: %q would be another time on a retry, which must repeat the request exactly: write %s instead", flag, text, at.UTC().Format(time.RFC3339))
+}

@@ -34,3 +34,27 @@ func TestRangeFlags_RefuseEmptyRange(t *testing.T) {
 		}
 	}
 }
+
+func TestRelativeTime_RefusedIfARetryMustRepeatIt(t *testing.T) {
+	const (
+		grant = "wallet free-rounds grant w --id spring --game g --rounds 1 --stake 20 --reason offer --expires"
+		block = "player block anna --person ben --reason order"
+	)
+	for _, test := range []struct {
+		command, time string
+		refused       bool
+	}{
+		{grant, "in 30d", true},
+		{grant, "2100-01-01 09:30 +01:00", false},
+		{block + " --key k --until", "in 30d", true},
+		{block + " --key k --until", "2100-01-01", false},
+		{block + " --key k --until", "forever", false},
+		{block + " --until", "in 30d", false},
+	} {
+		var out strings.Builder
+		code := Main(t.Context(), append(strings.Fields(test.command), test.time, "--cluster", "none.json"), nil, &out, &out)
+		if (code == ExitUsage) != test.refused || strings.Contains(out.String(), "retry") != test.refused {
+			t.Errorf("%s %s: exit code %d: %s", test.command, test.time, code, &out)
+		}
+	}
+}
