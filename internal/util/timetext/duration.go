@@ -62,6 +62,9 @@ func (s *Setting) UnmarshalText(text []byte) error {
 	return err
 }
 
+// MarshalYAML writes the setting in a form that [Setting.UnmarshalText] reads.
+func (s Setting) MarshalYAML() (any, error) { return time.Duration(s).String(), nil }
+
 func notDuration(text string) error {
 	return fmt.Errorf("%.40q is not a duration like 500ms, 90s, 15m, 12h or 30d, of at most 290 years", text)
 }

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 	_ "time/tzdata"
+
+	"go.yaml.in/yaml/v3"
 )
 
 func TestTime(t *testing.T) {
@@ -64,5 +66,19 @@ func TestDuration(t *testing.T) {
 		if got, err := Duration(text); err == nil {
 			t.Errorf("%q is read as %v", text, got)
 		}
+	}
+}
+
+func TestSetting_SurvivesYAML(t *testing.T) {
+	var read, again struct{ Every Setting }
+	if err := yaml.Unmarshal([]byte("every: 1d"), &read); err != nil {
+		t.Fatal(err)
+	}
+	text, err := yaml.Marshal(read)
+	if err == nil {
+		err = yaml.Unmarshal(text, &again)
+	}
+	if err != nil || again.Every != Setting(24*time.Hour) {
+		t.Errorf("%s is read as %v, %v", text, again, err)
 	}
 }
