@@ -48,6 +48,8 @@ func (o *operators) OpenWallet(ctx context.Context, req *edgereelv1.OpenWalletRe
 	candidate, noCandidate := o.surrogate(slots.Home(req.GetHomeRegion()), req.GetHomeRegion())
 	if noCandidate == nil {
 		claim.Candidate = candidate.String()
+	} else if req.GetHomeRegion() == "" { // this repeats no earlier call
+		return nil, noCandidate
 	}
 	err := o.routeTo(ctx, slots.OfDirectory(int(lookup[0])), claim, claimed)
 	// A leader at v0.1.0 has no such lookup, and refuses it as invalid.
