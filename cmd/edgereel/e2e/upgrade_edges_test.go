@@ -93,8 +93,9 @@ func TestLong_UpgradeRestrictsEdges(t *testing.T) {
 	studio := h.readFile()
 	studio.Nodes = []clusterfile.Node{{Node: "us-e1", Region: "us", API: h.address("us-e1")}}
 	studio.OperatorToken = h.ok(h.run("cluster", "token", "developer", "--studio", "example", "--role", "studio"))
-	h.must(clusterfile.Write(filepath.Join(h.dir, "studio.json"), studio))
-	h.ok(h.runAny(append(append([]string{"studio"}, h.pushExample()...), "--studio", "example", "--key", "studio.key", "--cluster", "studio.json")...))
+	studioFile := filepath.Join(h.dir, "studio.json")
+	h.must(clusterfile.Write(studioFile, studio))
+	h.ok(h.runAny(append(append([]string{"studio"}, h.pushExample()...), "--studio", "example", "--key", "studio.key", "--cluster", studioFile)...))
 
 	h.end("us-e1")
 	startAs("us-e1", earlier)
