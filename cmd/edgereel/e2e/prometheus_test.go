@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -95,6 +96,7 @@ func startPrometheus(t *testing.T, c *cluster) prometheus {
 	config := strings.NewReplacer(
 		"15s", "1s", "10.0.1.5:7444", c.node("eu-west-1").Admin, "10.0.2.5:7444", c.node("us-east-1").Admin, "10.0.3.5:7444", c.node("ap-south-1").Admin,
 	).Replace(string(readFile(t, path)))
+	config = regexp.MustCompile(`(?m)^ *#.*\n`).ReplaceAllString(config, "") // a comment has an example target
 	if strings.Count(config, "targets:") != strings.Count(config, `targets: ["127.0.0.1:`) {
 		t.Fatalf("a target is not the test's own:\n%s", config)
 	}
