@@ -27,6 +27,10 @@ func TestLong_Prometheus(t *testing.T) {
 	tier.Long(t)
 	c := startCluster(t, t.TempDir())
 	p := startPrometheus(t, c)
+	// The dashboard shows the age of the last drill.
+	h := &hosts{cluster: c}
+	h.ok(c.run("backup", "now"))
+	h.ok(c.runAny("backup", "drill", "--target", filepath.Join(c.dir, "dev-backup"), "--identity", filepath.Join(c.dir, "keys", "backup-key.txt")))
 	playing := c.play(100_000_000, 3, "--pause", "20ms")
 
 	// These have nothing to show while all is well.
