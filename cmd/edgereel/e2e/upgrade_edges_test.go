@@ -13,6 +13,7 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
@@ -99,8 +100,15 @@ func TestLong_UpgradeRestrictsEdges(t *testing.T) {
 
 	h.end("us-e1")
 	startAs("us-e1", earlier)
-	if err := openWalletAt("us-e1"); err == nil || !strings.Contains(err.Error(), "must be upgraded") {
-		t.Errorf("an old edge opens a wallet: %v", err)
+	// The refusal is retryable. If the call's deadline cuts off its last attempt, the error
+	// says only that, so wait for a call that ends with a response.
+	var refusal error
+	eventually(t, 2*time.Minute, text("the old edge does not respond"), func() bool {
+		refusal = openWalletAt("us-e1")
+		return client.CodeOf(refusal) != client.CodeNoAnswer
+	})
+	if refusal == nil || !strings.Contains(refusal.Error(), "must be upgraded") {
+		t.Errorf("an old edge opens a wallet: %v", refusal)
 	}
 	p.awaitSteps(3, 20, time.Now())
 	h.end("us-e1")
