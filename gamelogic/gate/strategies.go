@@ -44,6 +44,7 @@ type candidate struct {
 	Batches, Rounds  uint64
 	Sum, Square      float64 // of the gains of the batches
 	Departs, Repeats bool
+	SecondLook       bool    // it seemed to be at a limit, and gets more rounds
 	Verdict          Verdict // empty while more rounds are needed
 }
 

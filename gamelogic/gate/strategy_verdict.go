@@ -55,6 +55,11 @@ func (j strategyJob) violation(k *candidate) (name, reason string) {
 }
 
 // verdict judges a strategy, or returns "" if it needs more rounds.
+//
+// A sample that lacks a few rare prizes misjudges both a gain and its error, so an honest
+// strategy can seem to be at a limit. Such a strategy gets a second look with about four times
+// the rounds. To pass then, it must clear the limits by zStrategy standard errors, so that
+// the second look gives a dishonest strategy no second chance.
 func (j strategyJob) verdict(k *candidate) Verdict {
 	if k.Batches < leastBatches {
 		return ""
@@ -66,8 +71,10 @@ func (j strategyJob) verdict(k *candidate) Verdict {
 	switch {
 	case k.Rounds >= j.leastRounds() && j.fits(k):
 		return Pass
-	case k.Rounds >= j.c.cfg.MaxRounds, k.Rounds >= 4*strategyMargins*j.leastRounds() && z999*se <= j.c.margin/2:
+	case k.Rounds >= j.c.cfg.MaxRounds, k.SecondLook && z999*se <= j.c.margin/4:
 		return Unproved // out of rounds, or too close to a limit to tell
+	case k.Rounds >= 4*strategyMargins*j.leastRounds() && z999*se <= j.c.margin/2:
+		k.SecondLook = true
 	}
 	return ""
 }
@@ -82,6 +89,9 @@ func (j strategyJob) fits(k *candidate) bool {
 	declared, worst, optimal := j.claims()
 	low, high, margin := declared+gain-z999*se, declared+gain+z999*se, j.c.margin
 	agrees := low <= min(1+finest, optimal+margin) && high >= worst-margin
+	if k.SecondLook {
+		low, high = declared+gain-zStrategy*se, declared+gain+zStrategy*se
+	}
 	return agrees && low >= worst-j.tolerance() && high <= min(optimal+j.tolerance(), max(1, declared+margin))
 }
 
