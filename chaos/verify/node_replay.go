@@ -20,8 +20,6 @@ type rangeReplayer interface {
 	ReplayRange(ctx context.Context, shard uint32, fromSeq, toSeq uint64, contextSeqs []uint64) (*edgereelv1.ReplayResponse, error)
 }
 
-var _ rangeReplayer = (*client.NodeCaller)(nil)
-
 // nodeReplay has a node replay game steps, because only nodes can decrypt the seeds of open
 // sessions. It asks in batches, which bound the node's time and memory for each call.
 type nodeReplay struct {

@@ -110,11 +110,10 @@ func (cfg *Config) nodes() ([]Node, error) {
 	}
 	nodes := make([]Node, len(cfg.Nodes))
 	for i, name := range cfg.Nodes {
-		node, err := cfg.Client.Node(name, cfg.Token)
-		if err != nil {
+		if _, err := cfg.Client.Node(name, cfg.Token); err != nil {
 			return nil, err
 		}
-		nodes[i] = node
+		nodes[i] = liveNode{cfg.Client, name, cfg.Token}
 	}
 	return nodes, nil
 }
