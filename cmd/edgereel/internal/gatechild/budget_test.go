@@ -4,6 +4,8 @@ package gatechild_test
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"os"
 	"testing"
@@ -25,7 +27,14 @@ func TestLongProve_ResumesWithinItsBudget(t *testing.T) {
 	j.MarginRTP, j.MaxRounds, j.Budget = "0.0001", gate.UnlimitedRounds, 25*time.Second
 	for runs := 1; runs < 20; runs++ {
 		ctx, cancel := context.WithCancel(t.Context())
-		j.Checkpoint = func(state []byte) { j.Resume = state; cancel() }
+		j.Checkpoint = func(state []byte) {
+			j.Resume = state
+			// The result follows the last checkpoint at once, and a cancellation would race with it.
+			var saved struct{ Spent time.Duration }
+			if err := json.Unmarshal(state[sha256.Size:], &saved); err != nil || saved.Spent < j.Budget {
+				cancel()
+			}
+		}
 		r, err := child.Prove(ctx, j, func(string, uint64, uint64) {})
 		if cancel(); errors.Is(err, context.Canceled) {
 			continue
