@@ -1,9 +1,11 @@
 package table
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"unicode/utf8"
 
 	"github.com/edgereel/edgereel/gamelogic"
 )
@@ -11,9 +13,22 @@ import (
 // book is Stake Engine's term for one precomputed round. Its other fields, such as
 // criteria and win subtotals, are for the studio and are not shown to players.
 type book struct {
-	ID     *uint64           `json:"id"`
-	Payout *uint64           `json:"payoutMultiplier"`
+	ID     *number           `json:"id"`
+	Payout *number           `json:"payoutMultiplier"`
 	Events []json.RawMessage `json:"events"`
+}
+
+// number is a whole number, which Python may have written as a float.
+type number uint64
+
+// UnmarshalJSON accepts 1150 and 1150.0.
+func (n *number) UnmarshalJSON(text []byte) error {
+	v, err := whole(string(text))
+	if err != nil {
+		return fmt.Errorf("%.40s is not an unsigned 64-bit number", text)
+	}
+	*n = number(v)
+	return nil
 }
 
 func parseBook(line []byte) (*book, error) {
@@ -31,38 +46,77 @@ func parseBook(line []byte) (*book, error) {
 // JSON envelope.
 const roomForEvents = gamelogic.MaxPresentation - 160
 
+// These are the fields that follow a presentation's frame.
+const (
+	eventsField   = `,"events":`
+	fragmentField = `,"fragment":`
+	noEvents      = eventsField + `[]}`
+)
+
 // split divides a round, at event boundaries, into one presentation per step:
 //
 //	{"id":17,"part":1,"parts":2,"events":[…]}
 //	{"id":17,"part":2,"parts":2,"payoutMultiplier":1150,"events":[…]}
 //
-// Only the last part contains the payout.
-func (b *book) split() ([][]byte, error) {
-	type span struct{ from, to int }
-	spans, size, from := []span(nil), 0, 0
+// Only the last part contains the payout. fragmented reports whether an event was too
+// large for one step and had to be divided too.
+func (b *book) split() (parts [][]byte, fragmented bool, err error) {
+	size, from := 0, 0
 	for i, e := range b.Events {
-		if len(e)+1 > roomForEvents {
-			return nil, fmt.Errorf("event %d of book %d has %d bytes: a step shows at most %d", i, *b.ID, len(e), roomForEvents-1)
+		if size+len(e)+1 > roomForEvents && i > 0 {
+			parts, size, from = append(parts, eventList(b.Events[from:i])), 0, i
 		}
-		if size+len(e)+1 > roomForEvents {
-			spans, size, from = append(spans, span{from, i}), 0, i
+		if len(e)+1 <= roomForEvents {
+			size += len(e) + 1
+			continue
 		}
-		size += len(e) + 1
+		pieces, err := fragments(e)
+		if err != nil {
+			return nil, false, fmt.Errorf("event %d of book %d: %w", i, *b.ID, err)
+		}
+		parts, from, fragmented = append(parts, pieces...), i+1, true
 	}
-	spans = append(spans, span{from, len(b.Events)})
-	if len(spans) > maxParts {
-		return nil, fmt.Errorf("book %d needs %d steps: at most %d", *b.ID, len(spans), maxParts)
+	parts = append(parts, eventList(b.Events[from:]))
+	if len(parts) > maxParts {
+		return nil, false, fmt.Errorf("book %d needs %d steps: at most %d", *b.ID, len(parts), maxParts)
 	}
-	parts := make([][]byte, len(spans))
-	for i, s := range spans {
-		p := append(frame(*b.ID, *b.Payout, i+1, len(spans)), '[')
-		for j, e := range b.Events[s.from:s.to] {
-			if j > 0 {
-				p = append(p, ',')
+	for i, fields := range parts {
+		parts[i] = append(frame(uint64(*b.ID), uint64(*b.Payout), i+1, len(parts)), fields...)
+	}
+	return parts, fragmented, nil
+}
+
+// eventList returns the end of a presentation that shows whole events.
+func eventList(events []json.RawMessage) []byte {
+	p := []byte(eventsField + "[")
+	for i, e := range events {
+		if i > 0 {
+			p = append(p, ',')
+		}
+		p = append(p, e...)
+	}
+	return append(p, `]}`...)
+}
+
+// fragments returns the ends of the presentations that carry one event's JSON text in
+// pieces. No piece ends inside a character.
+func fragments(event json.RawMessage) ([][]byte, error) {
+	// Compact JSON has no control characters, so only quotes and backslashes need escapes.
+	var compact bytes.Buffer
+	if err := json.Compact(&compact, event); err != nil {
+		return nil, err
+	}
+	var pieces [][]byte
+	for text := compact.Bytes(); len(text) > 0; {
+		p := []byte(fragmentField + `"`)
+		for len(text) > 0 && len(p)+utf8.UTFMax <= roomForEvents {
+			if text[0] == '"' || text[0] == '\\' {
+				p = append(p, '\\')
 			}
-			p = append(p, e...)
+			_, n := utf8.DecodeRune(text)
+			p, text = append(p, text[:n]...), text[n:]
 		}
-		parts[i] = append(p, `]}`...)
+		pieces = append(pieces, append(p, `"`+noEvents...))
 	}
-	return parts, nil
+	return pieces, nil
 }

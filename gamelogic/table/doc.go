@@ -10,7 +10,8 @@
 //
 // If a presentation is too large for one step, it is shown in parts. The first step
 // draws the row, later steps use the action "next" and make no draws, and the last
-// step pays. The row is stored in the round's state, so it cannot change.
+// step pays. The row is stored in the round's state, so it cannot change. If the table
+// holds wins, a winning round then stays open until the action "collect".
 //
 // Import computes the exact RTP (Game.Exact) and writes it to the manifest. Package
 // gate decides whether that RTP is acceptable.

@@ -15,16 +15,18 @@ import (
 
 // FORMAT.md has the layout of a table file.
 const (
-	magic       = "edgereel-table\x00\x01"
 	magicPrefix = "edgereel-table\x00"
 	formatOne   = 1
+	formatTwo   = 2
 	headerBytes = 32
 	rowBytes    = 32
 	partBytes   = 12
 	blockBytes  = 16
 
-	// MaxRows limits the rows of a mode, because they are all kept in memory.
+	// MaxRows limits the rows of a mode in format 1, and maxRows in format 2. They are
+	// all kept in memory.
 	MaxRows = 4 << 20
+	maxRows = 10 << 20
 	// maxBlock is the maximum uncompressed size of a block, and blockTarget is the
 	// size that the writer aims for. Blocks should be small, because playing a step
 	// decompresses a block on the goroutine that makes Raft proposals.
@@ -59,6 +61,8 @@ type modeIndex struct {
 	PartsAt  uint64 `json:"parts_at"`
 	Blocks   uint32 `json:"blocks"`
 	BlocksAt uint64 `json:"blocks_at"`
+	// Original is the mode's name in the imported content. Format 1 lacks it.
+	Original *string `json:"original,omitempty"`
 }
 
 type row struct {
@@ -89,11 +93,12 @@ func readIndex(r io.ReaderAt, size int64) (*fileIndex, error) {
 	if err := readFull(r, head[:], 0); err != nil {
 		return nil, err
 	}
+	format := int(head[len(magicPrefix)])
 	switch {
 	case !Is(head[:]):
 		return nil, damaged("wrong magic number")
-	case string(head[:len(magic)]) != magic:
-		return nil, fmt.Errorf("%w: %d, but this host supports only 1", ErrNewerFormat, head[len(magic)-1])
+	case format != formatOne && format != formatTwo:
+		return nil, fmt.Errorf("%w: %d, but this host supports only 1 and 2", ErrNewerFormat, format)
 	}
 	at, n := binary.LittleEndian.Uint64(head[16:]), binary.LittleEndian.Uint64(head[24:])
 	if n > maxIndex || at < headerBytes || at+n != uint64(size) {
@@ -109,8 +114,8 @@ func readIndex(r io.ReaderAt, size int64) (*fileIndex, error) {
 	if err := dec.Decode(&index); err != nil {
 		return nil, damaged("index: %v", err)
 	}
-	if index.Format != formatOne {
-		return nil, fmt.Errorf("%w: %d, but this host supports only 1", ErrNewerFormat, index.Format)
+	if index.Format != format {
+		return nil, fmt.Errorf("%w: %d in the index, but %d in the header", ErrNewerFormat, index.Format, format)
 	}
 	return &index, nil
 }
@@ -142,6 +147,7 @@ func section(r io.ReaderAt, fileBytes int64, at uint64, count, size uint32) ([]b
 // mode is a bet mode with its rows loaded into memory.
 type mode struct {
 	gamelogic.Mode
+	original string
 	// upto[i] is the sum of the weights of rows 0 to i.
 	upto   []uint64
 	rows   []row
@@ -151,13 +157,21 @@ type mode struct {
 
 func (m *mode) total() uint64 { return m.upto[len(m.upto)-1] }
 
+// fitsFormatOne reports whether a mode is within the limits of format 1.
+func fitsFormatOne(rows int, totalWeight uint64) bool {
+	return rows <= MaxRows && totalWeight <= math.MaxInt64
+}
+
 // readMode loads a mode's rows and checks their consistency.
 func readMode(r io.ReaderAt, size int64, manifest *gamelogic.Manifest, at int, x modeIndex) (*mode, error) {
 	of, unit := manifest.Modes[at], uint64(cmp.Or(manifest.UnitStake, manifest.StakeMultipleMinor))
-	if x.Rows == 0 || x.Rows > MaxRows {
+	if x.Rows == 0 || x.Rows > maxRows {
 		return nil, damaged("mode %s has %d rows", x.Mode, x.Rows)
 	}
-	m := &mode{Mode: of}
+	m := &mode{Mode: of, original: of.Name}
+	if x.Original != nil {
+		m.original = *x.Original
+	}
 	if err := m.readBlocks(r, size, x); err != nil {
 		return nil, err
 	}
@@ -179,8 +193,8 @@ func readMode(r io.ReaderAt, size int64, manifest *gamelogic.Manifest, at int, x
 		}
 		sum += w
 		m.upto[i] = sum
-		if sum < w || sum > math.MaxInt64 {
-			return nil, damaged("mode %s: the weights exceed the 63-bit range at row %d", x.Mode, i)
+		if sum < w {
+			return nil, damaged("mode %s: the weights exceed the 64-bit range at row %d", x.Mode, i)
 		}
 		if e := m.rows[i]; e.parts == 0 || e.parts > maxParts || uint64(e.part)+uint64(e.parts) > uint64(len(m.parts)) {
 			return nil, damaged("mode %s: row %d has parts %d to %d of %d", x.Mode, i, e.part, uint64(e.part)+uint64(e.parts), len(m.parts))

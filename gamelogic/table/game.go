@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -18,16 +19,20 @@ import (
 
 // Names and ids of a table game's actions.
 const (
-	ActionPlay = "play" // opens a round: draws a row
-	ActionNext = "next" // shows the next part of the round
-	idPlay     = 1
-	idNext     = 2
+	ActionPlay    = "play"    // opens a round: draws a row
+	ActionNext    = "next"    // shows the next part of the round
+	ActionCollect = "collect" // closes a winning round, if the table holds wins
+
+	idPlay    = 1
+	idNext    = 2
+	idCollect = 3
 )
 
 // Game is an open table file.
 type Game struct {
 	digest   [32]byte
 	source   string
+	format   int
 	manifest *gamelogic.Manifest
 	modes    []*mode
 	from     io.ReaderAt
@@ -65,7 +70,7 @@ func Open(from io.ReaderAt, size int64, digest [32]byte) (*Game, error) {
 	if len(index.Modes) != len(manifest.Modes) {
 		return nil, damaged("%d modes in the index, %d in the manifest", len(index.Modes), len(manifest.Modes))
 	}
-	if err := checkActions(manifest); err != nil {
+	if err := checkActions(manifest, index.Format); err != nil {
 		return nil, err
 	}
 	// Decompress one block at a time, with a limit on its size.
@@ -73,7 +78,7 @@ func Open(from io.ReaderAt, size int64, digest [32]byte) (*Game, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start decompression: %w", err)
 	}
-	g := &Game{digest: digest, source: index.Source, manifest: manifest, from: from, unzip: unzip}
+	g := &Game{digest: digest, source: index.Source, format: index.Format, manifest: manifest, from: from, unzip: unzip}
 	for i, x := range index.Modes {
 		if x.Mode != manifest.Modes[i].Name {
 			return nil, damaged("mode %q of the index is %q in the manifest", x.Mode, manifest.Modes[i].Name)
@@ -81,6 +86,9 @@ func Open(from io.ReaderAt, size int64, digest [32]byte) (*Game, error) {
 		m, err := readMode(from, size, manifest, i, x)
 		if err != nil {
 			return nil, err
+		}
+		if index.Format == formatOne && (x.Original != nil || !fitsFormatOne(len(m.rows), m.total())) {
+			return nil, damaged("mode %s needs format 2", x.Mode)
 		}
 		g.modes = append(g.modes, m)
 	}
@@ -92,9 +100,18 @@ func OpenBytes(file []byte) (*Game, error) {
 	return Open(bytes.NewReader(file), int64(len(file)), sha256.Sum256(file))
 }
 
-func checkActions(m *gamelogic.Manifest) error {
-	want := []gamelogic.Action{{ID: idPlay, Name: ActionPlay}, {ID: idNext, Name: ActionNext}}
-	if !slices.Equal(m.Actions, want) || m.MaxState != stateBytes {
+// actions returns the actions in a table's manifest.
+func actions(holdWins bool) []gamelogic.Action {
+	list := []gamelogic.Action{{ID: idPlay, Name: ActionPlay}, {ID: idNext, Name: ActionNext}}
+	if holdWins {
+		list = append(list, gamelogic.Action{ID: idCollect, Name: ActionCollect})
+	}
+	return list
+}
+
+func checkActions(m *gamelogic.Manifest, format int) error {
+	_, holdWins := m.Action(ActionCollect)
+	if !slices.Equal(m.Actions, actions(holdWins && format >= formatTwo)) || m.MaxState != stateBytes {
 		return damaged("the manifest does not describe a table game")
 	}
 	return nil
@@ -109,12 +126,59 @@ func (g *Game) Manifest() *gamelogic.Manifest { return g.manifest }
 // Source returns the name of the format that the table was imported from.
 func (g *Game) Source() string { return g.source }
 
+// Format returns the version of the file's format.
+func (g *Game) Format() int { return g.format }
+
+// HoldsWins reports whether a winning round stays open until ActionCollect.
+func (g *Game) HoldsWins() bool {
+	_, ok := g.manifest.Action(ActionCollect)
+	return ok
+}
+
+// OriginalName returns the name that a mode has in the imported content. It returns
+// mode itself if the table does not record that name.
+func (g *Game) OriginalName(mode string) string {
+	if m, err := g.mode(mode); err == nil {
+		return m.original
+	}
+	return mode
+}
+
+// ErrNoBook means that a mode has no book with the given id.
+var ErrNoBook = errors.New("table: no such book")
+
+// Book returns the presentations of a book's parts.
+func (g *Game) Book(mode string, id uint64) ([][]byte, error) {
+	m, err := g.mode(mode)
+	if err != nil {
+		return nil, err
+	}
+	at := slices.IndexFunc(m.rows, func(r row) bool { return r.id == id })
+	if at < 0 {
+		return nil, fmt.Errorf("%w: %d in mode %s", ErrNoBook, id, mode)
+	}
+	parts := make([][]byte, m.rows[at].parts)
+	for i := range parts {
+		if parts[i], err = g.read(m, m.rows[at].part+uint32(i)); err != nil {
+			return nil, err
+		}
+	}
+	return parts, nil
+}
+
+func (g *Game) mode(name string) (*mode, error) {
+	for _, m := range g.modes {
+		if m.Name == name {
+			return m, nil
+		}
+	}
+	return nil, fmt.Errorf("%w: %q", gamelogic.ErrUnknownMode, name)
+}
+
 // Rows returns the number of rows in a mode, or 0 if there is no such mode.
 func (g *Game) Rows(mode string) int {
-	for _, m := range g.modes {
-		if m.Name == mode {
-			return len(m.rows)
-		}
+	if m, err := g.mode(mode); err == nil {
+		return len(m.rows)
 	}
 	return 0
 }
@@ -127,11 +191,9 @@ func (g *Game) Play(_ context.Context, s gamelogic.Step) (gamelogic.Outcome, err
 	if err != nil {
 		return gamelogic.Outcome{}, err
 	}
-	at, shown := 0, uint32(0)
-	if len(s.State) > 0 {
-		if at, shown, err = m.decodeState(s.State); err != nil {
-			return gamelogic.Outcome{}, err
-		}
+	at, shown, err := g.position(m, &s)
+	if err != nil {
+		return gamelogic.Outcome{}, err
 	}
 	if err := s.Draws.Claim(g.digest); err != nil {
 		return gamelogic.Outcome{}, err
@@ -145,6 +207,10 @@ func (g *Game) Play(_ context.Context, s gamelogic.Step) (gamelogic.Outcome, err
 	}
 	drawn := m.rows[at]
 	out := gamelogic.Outcome{DrawCount: len(s.Draws.Log()), DrawsDigest: s.Draws.Digest()}
+	if shown == drawn.parts {
+		out.Closed, out.Presentation = true, fmt.Appendf(nil, `{"id":%d,"collected":true,"events":[]}`, drawn.id)
+		return out, nil
+	}
 	if out.Presentation, err = g.read(m, drawn.part+shown); err != nil {
 		return gamelogic.Outcome{}, fmt.Errorf("read book %d of mode %s: %w", drawn.id, m.Name, err)
 	}
@@ -156,6 +222,9 @@ func (g *Game) Play(_ context.Context, s gamelogic.Step) (gamelogic.Outcome, err
 	// for the others, Open verified that every payout is whole at the minimum stake.
 	winX100 := int64(drawn.payoutX100) * s.StakeMinor
 	out.Closed, out.WinMinor, out.WinFraction = true, winX100/100, winX100%100*(gamelogic.FractionsPerMinor/100)
+	if g.steps(drawn) > drawn.parts {
+		out.Closed, out.State, out.NextActions = false, encodeState(at, drawn.parts), []string{ActionCollect}
+	}
 	return out, nil
 }
 
@@ -167,17 +236,9 @@ func (g *Game) Replay(ctx context.Context, s gamelogic.Step) (gamelogic.Outcome,
 
 // check validates a step before any draw is made.
 func (g *Game) check(s *gamelogic.Step) (*mode, error) {
-	i := slices.IndexFunc(g.modes, func(m *mode) bool { return m.Name == s.Mode })
-	if i < 0 {
-		return nil, fmt.Errorf("%w: %q", gamelogic.ErrUnknownMode, s.Mode)
-	}
-	m := g.modes[i]
-	want := ActionPlay
-	if len(s.State) > 0 {
-		want = ActionNext
-	}
-	if s.Action != want {
-		return nil, fmt.Errorf("%w: want %q, got %q", gamelogic.ErrUnknownAction, want, s.Action)
+	m, err := g.mode(s.Mode)
+	if err != nil {
+		return nil, err
 	}
 	if s.Choice != 0 {
 		return nil, fmt.Errorf("%w: a table offers no choice", gamelogic.ErrBadInput)
@@ -193,10 +254,37 @@ func (g *Game) check(s *gamelogic.Step) (*mode, error) {
 	if _, err := (gamelogic.Mode{Name: m.Name, MaxWinX: m.MaxWinX * 100}).MaxWinMinor(s.StakeMinor); err != nil {
 		return nil, err
 	}
-	if s.WonMinor != 0 || s.WonFraction != 0 {
-		return nil, fmt.Errorf("%w: a table pays at the end of a round only", gamelogic.ErrBadInput)
-	}
 	return m, nil
+}
+
+// position returns an open round's row and the number of parts shown so far, or zeros
+// for a new round. It checks that the step's action is the one on offer.
+func (g *Game) position(m *mode, s *gamelogic.Step) (at int, shown uint32, err error) {
+	want := ActionPlay
+	if len(s.State) > 0 {
+		if at, shown, err = g.decodeState(m, s.State); err != nil {
+			return 0, 0, err
+		}
+		want = ActionNext
+		if shown == m.rows[at].parts {
+			want = ActionCollect
+		}
+	}
+	if s.Action != want {
+		return 0, 0, fmt.Errorf("%w: want %q, got %q", gamelogic.ErrUnknownAction, want, s.Action)
+	}
+	if want != ActionCollect && (s.WonMinor != 0 || s.WonFraction != 0) {
+		return 0, 0, fmt.Errorf("%w: a table pays with the last part of a round only", gamelogic.ErrBadInput)
+	}
+	return at, shown, nil
+}
+
+// steps returns the number of steps in a row's round.
+func (g *Game) steps(r row) uint32 {
+	if r.payoutX100 > 0 && g.HoldsWins() {
+		return r.parts + 1
+	}
+	return r.parts
 }
 
 // find returns the first row whose cumulative weight exceeds x. If x is uniformly
@@ -217,12 +305,12 @@ func encodeState(row int, shown uint32) []byte {
 	return binary.LittleEndian.AppendUint32(b, shown)
 }
 
-func (m *mode) decodeState(b []byte) (at int, shown uint32, err error) {
+func (g *Game) decodeState(m *mode, b []byte) (at int, shown uint32, err error) {
 	if len(b) != stateBytes || b[0] != stateVersion {
 		return 0, 0, fmt.Errorf("%w: %d bytes, version %d", gamelogic.ErrBadState, len(b), b[0])
 	}
 	n, shown := binary.LittleEndian.Uint32(b[1:]), binary.LittleEndian.Uint32(b[5:])
-	if uint64(n) >= uint64(len(m.rows)) || shown == 0 || shown >= m.rows[n].parts {
+	if uint64(n) >= uint64(len(m.rows)) || shown == 0 || shown >= g.steps(m.rows[n]) {
 		return 0, 0, fmt.Errorf("%w: part %d of row %d", gamelogic.ErrBadState, shown, n)
 	}
 	return int(n), shown, nil

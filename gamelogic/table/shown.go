@@ -18,7 +18,7 @@ func frame(id, payoutX100 uint64, part, parts int) []byte {
 	if part == parts {
 		p = fmt.Appendf(p, `,"payoutMultiplier":%d`, payoutX100)
 	}
-	return append(p, `,"events":`...)
+	return p
 }
 
 // CheckShown verifies that each row with a nonzero weight has a readable presentation
@@ -49,17 +49,31 @@ func (g *Game) CheckShown(ctx context.Context) error {
 	return nil
 }
 
+// skipFragment removes a leading fragment field, if it is a valid JSON string.
+func skipFragment(fields []byte) []byte {
+	text, found := bytes.CutPrefix(fields, []byte(fragmentField))
+	text, closed := bytes.CutSuffix(text, []byte(noEvents))
+	if found && closed && bytes.HasPrefix(text, []byte(`"`)) && json.Valid(text) {
+		return []byte(noEvents)
+	}
+	return fields
+}
+
 func (g *Game) checkRow(m *mode, r *row) error {
 	for i := range r.parts {
 		shown, err := g.read(m, r.part+i)
 		if err != nil {
 			return fmt.Errorf("mode %s, book %d: %w", m.Name, r.id, err)
 		}
-		events, framed := bytes.CutPrefix(shown, frame(r.id, r.payoutX100, int(i)+1, int(r.parts)))
+		fields, framed := bytes.CutPrefix(shown, frame(r.id, r.payoutX100, int(i)+1, int(r.parts)))
+		if g.format >= formatTwo && i+1 < r.parts {
+			fields = skipFragment(fields)
+		}
+		events, named := bytes.CutPrefix(fields, []byte(eventsField))
 		list, closed := bytes.CutSuffix(events, []byte("}"))
 		// Allow nothing after the event list, since a second payout field could hide
 		// there.
-		if !framed || !closed || !bytes.HasPrefix(list, []byte("[")) || !json.Valid(list) {
+		if !framed || !named || !closed || !bytes.HasPrefix(list, []byte("[")) || !json.Valid(list) {
 			return damaged("mode %s: a row of book %d pays %d hundredths of the stake, and its player is shown %.80q", m.Name, r.id, r.payoutX100, shown)
 		}
 	}

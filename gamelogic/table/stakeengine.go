@@ -54,6 +54,8 @@ type ImportConfig struct {
 	// UnitStake lets the table be played at any stake, from ledger version 6. Without it,
 	// only stakes at which every cost and payout is a whole amount are accepted.
 	UnitStake bool
+	// HoldWins keeps a winning round open, with its win in escrow, until ActionCollect.
+	HoldWins bool
 	// Progress, if not nil, is called with how many of a mode's precomputed rounds
 	// have been read, and their total.
 	Progress func(mode string, done, total uint64)
@@ -62,6 +64,12 @@ type ImportConfig struct {
 // maxBook is the maximum length of a line in a books file, which holds one precomputed
 // round per line.
 const maxBook = 16 << 20
+
+// maxModes is a manifest's limit. maxNameBytes keeps the original names within maxIndex.
+const (
+	maxModes     = 32
+	maxNameBytes = 4096
+)
 
 // sourceStakeEngine is the Source of tables imported from Stake Engine.
 const sourceStakeEngine = "stake-engine"
@@ -91,9 +99,9 @@ func importTo(file *os.File, cfg ImportConfig) error {
 	manifest := &gamelogic.Manifest{
 		Version: 1, ID: cfg.ID, Release: cfg.Release, Name: cfg.Name, Family: cfg.Family, Variant: cfg.Variant,
 		MaxDraws: gamelogic.MaxDraws, MaxState: stateBytes,
-		Actions: []gamelogic.Action{{ID: idPlay, Name: ActionPlay}, {ID: idNext, Name: ActionNext}},
+		Actions: actions(cfg.HoldWins),
 	}
-	if err := checkNames(*manifest, index); err != nil {
+	if err := checkRelease(*manifest); err != nil {
 		return err
 	}
 	w, err := newWriter(file)
@@ -103,8 +111,10 @@ func importTo(file *os.File, cfg ImportConfig) error {
 	// Costs and payouts are in hundredths of the stake. Find the smallest stake that
 	// makes all of them whole minor units.
 	common := uint64(100)
-	for i, x := range index.Modes {
-		mode, rows, err := importMode(w, cfg, uint32(i), x)
+	for i, name := range modeNames(index.Modes) {
+		x := index.Modes[i]
+		w.needFormatTwo(cfg.HoldWins || name != simpleName(x.Name))
+		mode, rows, err := importMode(w, cfg, gamelogic.Mode{ID: uint32(i), Name: name}, x)
 		if err != nil {
 			return err
 		}
@@ -113,7 +123,7 @@ func importTo(file *os.File, cfg ImportConfig) error {
 		for _, r := range rows {
 			common = gcd(common, r.payoutX100)
 		}
-		if err := w.mode(mode.Name, rows); err != nil {
+		if err := w.mode(mode.Name, x.Name, rows); err != nil {
 			return err
 		}
 	}
@@ -134,37 +144,19 @@ func importTo(file *os.File, cfg ImportConfig) error {
 	return nil
 }
 
-// checkNames validates the release and mode names up front, because reading the
-// precomputed rounds can take minutes.
-func checkNames(manifest gamelogic.Manifest, index *engineIndex) error {
+// checkRelease validates the release's names up front, because reading the precomputed
+// rounds can take minutes.
+func checkRelease(manifest gamelogic.Manifest) error {
 	manifest.StakeMultipleMinor = 1
-	try := func(names ...string) error {
-		manifest.Modes = nil
-		for i, name := range names {
-			manifest.Modes = append(manifest.Modes, gamelogic.Mode{ID: uint32(i), Name: name, CostX100: 100, RTP: "0.5", HitFrequency: "0.5", MaxWinX: 1})
-		}
-		text, err := json.Marshal(&manifest)
-		if err == nil {
-			_, err = gamelogic.ParseManifest(text)
-		}
-		return err
+	manifest.Modes = []gamelogic.Mode{{Name: "base", CostX100: 100, RTP: "0.5", HitFrequency: "0.5", MaxWinX: 1}}
+	text, err := json.Marshal(&manifest)
+	if err == nil {
+		_, err = gamelogic.ParseManifest(text)
 	}
-	if err := try("base"); err != nil {
+	if err != nil {
 		return fmt.Errorf("id, version, name, family and variant of the release: %w", err)
 	}
-	var names []string
-	for _, x := range index.Modes {
-		names = append(names, modeName(x.Name))
-	}
-	if err := try(names...); err != nil {
-		return wrong("index.json", 0, "has invalid modes: %w", err)
-	}
 	return nil
-}
-
-// modeName converts a mode's name to the form that manifests require.
-func modeName(name string) string {
-	return strings.NewReplacer("_", "-", " ", "-").Replace(strings.ToLower(strings.TrimSpace(name)))
 }
 
 func gcd(a, b uint64) uint64 {
@@ -184,7 +176,6 @@ func readEngineIndex(content fs.FS) (*engineIndex, error) {
 		return nil, wrong(name, 0, "cannot be read: %w", err)
 	}
 	dec := json.NewDecoder(bytes.NewReader(raw))
-	dec.DisallowUnknownFields()
 	dec.UseNumber()
 	var index engineIndex
 	if err := dec.Decode(&index); err != nil {
@@ -196,13 +187,27 @@ func readEngineIndex(content fs.FS) (*engineIndex, error) {
 	if len(index.Modes) == 0 {
 		return nil, wrong(name, 0, "lists no modes")
 	}
+	if len(index.Modes) > maxModes {
+		return nil, wrong(name, 0, "lists %d modes: at most %d", len(index.Modes), maxModes)
+	}
+	for i := range index.Modes {
+		x := &index.Modes[i]
+		switch {
+		case x.Name == "" || x.Cost == "" || x.Events == "" || x.Weights == "":
+			return nil, wrong(name, 0, "mode %d needs name, cost, events and weights", i+1)
+		case len(x.Name) > maxNameBytes:
+			return nil, wrong(name, 0, "the name of mode %d has %d bytes: at most %d", i+1, len(x.Name), maxNameBytes)
+		case slices.ContainsFunc(index.Modes[:i], func(y engineMode) bool { return y.Name == x.Name }):
+			return nil, wrong(name, 0, "lists mode %q twice", x.Name)
+		}
+		x.Events, x.Weights = strings.TrimPrefix(x.Events, "./"), strings.TrimPrefix(x.Weights, "./")
+	}
 	return &index, nil
 }
 
 // importMode reads a mode's weight table. It then streams the mode's precomputed
 // rounds (books) and matches each to its row in that table.
-func importMode(w *writer, cfg ImportConfig, id uint32, x engineMode) (gamelogic.Mode, []entry, error) {
-	mode := gamelogic.Mode{ID: id, Name: modeName(x.Name)}
+func importMode(w *writer, cfg ImportConfig, mode gamelogic.Mode, x engineMode) (gamelogic.Mode, []entry, error) {
 	cost, ok := new(big.Rat).SetString(x.Cost.String())
 	if ok {
 		cost.Mul(cost, big.NewRat(100, 1))
@@ -219,6 +224,7 @@ func importMode(w *writer, cfg ImportConfig, id uint32, x engineMode) (gamelogic
 		return mode, nil, err
 	}
 	sum := exact(rows, mode.CostX100)
+	w.needFormatTwo(!fitsFormatOne(len(rows), sum.TotalWeight))
 	mode.RTP, mode.HitFrequency = decimal(sum.RTP), decimal(sum.HitFrequency)
 	most := sum.Prizes[len(sum.Prizes)-1].PayoutX100
 	// Rows with zero weight are never drawn, so they must not raise the declared
@@ -265,14 +271,14 @@ func readWeights(content fs.FS, name string) ([]entry, error) {
 		if first, twice := seen[v[0]]; twice {
 			return nil, wrong(name, n, "id %d already appears in line %d", v[0], first)
 		}
-		if total += v[1]; total < v[1] || total > math.MaxInt64 {
-			return nil, wrong(name, n, "the total weight exceeds the 63-bit range")
+		if total += v[1]; total < v[1] {
+			return nil, wrong(name, n, "the total weight exceeds the 64-bit range")
 		}
 		if v[2] > 1e9 {
 			return nil, wrong(name, n, "a payout of %d hundredths: at most 1,000,000,000", v[2])
 		}
-		if len(rows) == MaxRows {
-			return nil, wrong(name, n, "more than %d rows", MaxRows)
+		if len(rows) == maxRows {
+			return nil, wrong(name, n, "more than %d rows", maxRows)
 		}
 		seen[v[0]] = n
 		rows = append(rows, entry{id: v[0], weight: v[1], payoutX100: v[2]})
@@ -332,19 +338,20 @@ func readBooks(w *writer, cfg ImportConfig, mode string, x engineMode, rows []en
 		if err != nil {
 			return wrong(x.Events, n, "%w", err)
 		}
-		i, known := byID[*book.ID]
+		i, known := byID[uint64(*book.ID)]
 		switch {
 		case !known:
 			return wrong(x.Events, n, "book %d has no row in %s", *book.ID, x.Weights)
 		case rows[i].parts > 0:
 			return wrong(x.Events, n, "book %d appears twice", *book.ID)
-		case rows[i].payoutX100 != *book.Payout:
+		case rows[i].payoutX100 != uint64(*book.Payout):
 			return wrong(x.Events, n, "book %d pays %d, but its row in %s pays %d", *book.ID, *book.Payout, x.Weights, rows[i].payoutX100)
 		}
-		parts, err := book.split()
+		parts, fragmented, err := book.split()
 		if err != nil {
 			return wrong(x.Events, n, "%w", err)
 		}
+		w.needFormatTwo(fragmented)
 		if rows[i].part, rows[i].parts, err = w.add(parts); err != nil {
 			return err
 		}

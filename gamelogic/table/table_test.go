@@ -304,6 +304,9 @@ func TestImport_AsPeopleSaveIt(t *testing.T) {
 	for name, c := range map[string]struct{ file, data string }{
 		"index with a mark":            {"index.json", "\xef\xbb\xbf" + index},
 		"index in UTF-16":              {"index.json", utf16(index)},
+		"index with more fields":       {"index.json", strings.Replace(index, `"cost"`, `"rtp":0.18,"cost"`, 1)},
+		"paths with a dot":             {"index.json", strings.ReplaceAll(index, `"books`, `"./books`)},
+		"floats of Python":             {weights, "1,7e+01,0\n2,20.0,20\n3,10,1.4e+02\n"},
 		"mode with a space":            {"index.json", strings.Replace(index, "BONUS_buy", "Bonus Buy", 1)},
 		"weights with a mark":          {weights, "\xef\xbb\xbf1,70,0\n2,20,20\n3,10,140\n"},
 		"weights in UTF-16":            {weights, utf16("1,70,0\r\n2,20,20\r\n3,10,140\r\n")},
@@ -361,16 +364,16 @@ func TestImport_SaysWhatIsWrongAndWhere(t *testing.T) {
 		want       string
 	}{
 		"no JSON":         {"index.json", "{", "index.json, line 1"},
-		"unknown field":   {"index.json", strings.Replace(index, `"cost"`, `"price"`, 1), "price"},
+		"no cost":         {"index.json", strings.Replace(index, `"cost"`, `"price"`, 1), "mode 1 needs name, cost"},
 		"no modes":        {"index.json", `{"modes":[]}`, "lists no modes"},
 		"cost":            {"index.json", strings.Replace(index, "1.0", "1.005", 1), `mode "base" costs "1.005"`},
 		"missing file":    {"index.json", strings.Replace(index, "lookUpTable_base_0", "absent", 1), "absent.csv: cannot be read"},
-		"same mode twice": {"index.json", strings.Replace(index, "BONUS_buy", "base", 1), "refused"},
+		"same mode twice": {"index.json", strings.Replace(index, "BONUS_buy", "base", 1), `mode "base" twice`},
 		"no id in line 1": {"lookUpTable_base_0.csv", "a,70,0\n2,20,20\n", `line 1: cell 1 is "a"`},
 		"cells":           {"lookUpTable_base_0.csv", "1,70,0\n2,20\n", "lookUpTable_base_0.csv, line 2: has 2 cells"},
 		"number":          {"lookUpTable_base_0.csv", "1,70,0\n2,-20,20\n", `line 2: cell 2 is "-20"`},
 		"id twice":        {"lookUpTable_base_0.csv", "1,70,0\n1,20,20\n", "line 2: id 1 already appears in line 1"},
-		"weights":         {"lookUpTable_base_0.csv", "1,9223372036854775807,0\n2,1,20\n", "63-bit"},
+		"weights":         {"lookUpTable_base_0.csv", "1,18446744073709551615,0\n2,1,20\n", "64-bit"},
 		"no weight":       {"lookUpTable_base_0.csv", "1,0,0\n", "no row with a weight"},
 		"extra book":      {"lookUpTable_base_0.csv", "1,70,0\n2,20,20\n", "line 3: book 3 has no row"},
 		"missing book":    {"lookUpTable_base_0.csv", "1,70,0\n2,20,20\n3,10,140\n4,1,0\n", "has no book 4"},
@@ -378,6 +381,7 @@ func TestImport_SaysWhatIsWrongAndWhere(t *testing.T) {
 		"not a book":      {"books_base.jsonl.zst", "plain", "books_base.jsonl.zst, line 1"},
 		"cut off":         {"books_base.jsonl.zst", string(cut), "ends early, after 0 books"},
 		"comma too many":  {"index.json", strings.Replace(index, `_0.csv"},`, "_0.csv\",\n},", 1), "index.json, line 2"},
+		"rounded number":  {"lookUpTable_base_0.csv", "1,1.99895E+11,0\n", `cell 2 is "1.99895E+11"`},
 		"thousands":       {"lookUpTable_base_0.csv", "1;70;0\n2;20;1.400\n", `line 2: cell 3 is "1.400"`},
 		"returns above 1": {"lookUpTable_bonus_0.csv", "1,1,5000\n2,9,12500\n", "the RTP must be above 0 and at most 1"},
 	}
@@ -390,9 +394,9 @@ func TestImport_SaysWhatIsWrongAndWhere(t *testing.T) {
 		}
 	}
 	for name, line := range map[string]string{
-		"no book":    `{"id":1,"events":[]}`,
-		"broken":     `{"id":1,`,
-		"wide event": fmt.Sprintf(`{"id":1,"payoutMultiplier":0,"events":[{"pad":%q}]}`, strings.Repeat("y", 20_000)),
+		"no book":          `{"id":1,"events":[]}`,
+		"broken":           `{"id":1,`,
+		"half a hundredth": `{"id":1,"payoutMultiplier":0.5,"events":[]}`,
 	} {
 		files := content(t)
 		files["books_base.jsonl.zst"] = &fstest.MapFile{Data: pack(t, line)}
@@ -408,9 +412,9 @@ func TestOpen_RefusesOtherFormats(t *testing.T) {
 		t.Fatal(err)
 	}
 	newer := bytes.Clone(file)
-	newer[15] = 2
+	newer[15] = 3
 	if _, err := table.OpenBytes(newer); !errors.Is(err, table.ErrNewerFormat) {
-		t.Errorf("format 2: %v", err)
+		t.Errorf("format 3: %v", err)
 	}
 	// Its payouts are multiples of 20 hundredths, whole at a stake of 5 only.
 	fractions := bytes.Replace(file, []byte(`"stake_multiple_minor":5`), []byte(`"stake_multiple_minor":1`), 1)

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"math/big"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -112,9 +114,18 @@ func (s *sheet) header(cells []string) {
 	s.order = order
 }
 
+var exponentForm = regexp.MustCompile(`^\d(\.\d{1,20})?e\+?\d\d?$`)
+
 // whole parses an unsigned integer. It accepts 7.0 and 7,00, which spreadsheets write
-// for 7. It rejects 7,000 and 7.000, which could mean seven thousand.
+// for 7. It rejects 7,000 and 7.000, which could mean seven thousand. It accepts
+// Python's 1.5e+16, but not 1.5E+16, which is how a spreadsheet writes a number whose
+// last digits it has dropped.
 func whole(cell string) (uint64, error) {
+	if strings.Contains(cell, "e") && exponentForm.MatchString(cell) {
+		if v, ok := new(big.Rat).SetString(cell); ok && v.IsInt() {
+			cell = v.Num().String()
+		}
+	}
 	if at := strings.IndexAny(cell, ".,"); at > 0 && (cell[at+1:] == "0" || cell[at+1:] == "00") {
 		cell = cell[:at]
 	}

@@ -52,6 +52,14 @@ func (w *writer) write(b []byte) error {
 	return nil
 }
 
+// needFormatTwo switches the file to format 2 if needed is true. Other content stays in
+// format 1, so that it keeps its digest and plays on every release.
+func (w *writer) needFormatTwo(needed bool) {
+	if needed {
+		w.index.Format = formatTwo
+	}
+}
+
 // add appends the presentations of one row and returns their range of part indexes.
 func (w *writer) add(presentations [][]byte) (first, count uint32, err error) {
 	first = uint32(len(w.parts))
@@ -80,11 +88,11 @@ func (w *writer) flush() error {
 
 // mode finishes a mode. It writes the rows, in draw order, and the lists of parts and
 // blocks added since the previous mode.
-func (w *writer) mode(name string, rows []entry) error {
+func (w *writer) mode(name, original string, rows []entry) error {
 	if err := w.flush(); err != nil {
 		return err
 	}
-	x := modeIndex{Mode: name, Rows: uint32(len(rows)), Parts: uint32(len(w.parts)), Blocks: uint32(len(w.blocks)), RowsAt: w.at}
+	x := modeIndex{Mode: name, Original: &original, Rows: uint32(len(rows)), Parts: uint32(len(w.parts)), Blocks: uint32(len(w.blocks)), RowsAt: w.at}
 	var b []byte
 	for _, r := range rows {
 		b = binary.LittleEndian.AppendUint64(b[:0], r.weight)
@@ -122,11 +130,16 @@ func (w *writer) finish(manifest *gamelogic.Manifest, source string) (header []b
 		return nil, fmt.Errorf("write manifest: %w", err)
 	}
 	w.index.Source = source
+	if w.index.Format == formatOne {
+		for i := range w.index.Modes {
+			w.index.Modes[i].Original = nil
+		}
+	}
 	index, err := json.Marshal(w.index)
 	if err != nil {
 		return nil, fmt.Errorf("write index: %w", err)
 	}
-	header = append(header, magic...)
+	header = append([]byte(magicPrefix), byte(w.index.Format))
 	header = binary.LittleEndian.AppendUint64(header, w.at)
 	header = binary.LittleEndian.AppendUint64(header, uint64(len(index)))
 	if err := w.write(index); err != nil {

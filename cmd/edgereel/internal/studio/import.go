@@ -29,6 +29,7 @@ type ImportTable struct {
 	Par     string `help:"PAR sheet to write, computed from the weights; default is ID.par.json beside the table." placeholder:"FILE" type:"path"`
 	JSON    bool   `help:"Print JSON, see docs/cli-json.md."`
 
+	HoldWins    bool `help:"Keep a win in escrow until the action collect, as Stake Engine front ends expect."`
 	NoUnitStake bool `help:"Accept only stakes at which every payout is whole, as v0.2.0 does."`
 }
 
@@ -58,6 +59,8 @@ type ImportedMode struct {
 	HitFrequency float64 `json:"hit_frequency"`
 	SD           float64 `json:"sd"`
 	MaxWinX      float64 `json:"max_win_x"` // per unit of cost
+
+	OriginalName string `json:"original_name,omitempty"` // the name in index.json, if the table records one that differs
 }
 
 // Help is shown by --help.
@@ -71,6 +74,9 @@ same file.
 A book that is too large for one step becomes a round of several steps. A PAR
 sheet, computed from the weights, is written next to the table.
 
+Pass --hold-wins if the game has a Stake Engine front end. A winning round then
+stays open until the page ends it, so that it can resume after a reload.
+
 The table has a unit stake of 100, so it can be played at any stake. Use
 --no-unit-stake for a cluster that still runs v0.2.0, or to reproduce a file that
 v0.2.0 imported.
@@ -79,7 +85,7 @@ Exit codes: 0 written, 1 invalid content. In that case nothing is written, and
 the message names the file and line.
 
 Examples:
-  edgereel studio import stake-engine library/publish_files --id copper-well
+  edgereel studio import stake-engine library/publish_files --id copper-well --hold-wins
   edgereel studio import stake-engine publish_files --id copper-well-94 --family copper-well --variant rtp-94 --version 1.1.0`
 }
 
@@ -88,8 +94,8 @@ func (i *ImportTable) Do(ctx context.Context, out io.Writer, p *Progress) error 
 	name, path := cmp.Or(i.Name, i.ID), cmp.Or(i.Out, i.ID+".table")
 	err := table.Import(path, table.ImportConfig{
 		Content: os.DirFS(i.Dir), ID: i.ID, Release: i.Version, Name: name, Family: i.Family, Variant: i.Variant,
-		UnitStake: !i.NoUnitStake,
-		Progress:  func(_ string, done, total uint64) { p.tell(done, total) },
+		UnitStake: !i.NoUnitStake, HoldWins: i.HoldWins,
+		Progress: func(_ string, done, total uint64) { p.tell(done, total) },
 	})
 	p.end()
 	if err != nil {
@@ -171,6 +177,9 @@ func newImportReport(path, sheet string, size int64, g *table.Game) (*ImportRepo
 			Name: x.Name, CostX100: x.CostX100, Rows: sum.Rows, TotalWeight: sum.TotalWeight, RTP: *float(sum.RTP),
 			HitFrequency: *float(sum.HitFrequency), SD: *root(sum.Variance), MaxWinX: *float(sum.MaxWinX),
 		}
+		if original := g.OriginalName(x.Name); original != x.Name {
+			mode.OriginalName = original
+		}
 		mode.RTPNum, mode.RTPDen = fraction(sum.RTP)
 		r.Modes = append(r.Modes, mode)
 	}
@@ -188,6 +197,9 @@ func (r *ImportReport) print(out io.Writer) error {
 		fmt.Fprintf(out, "too large  a cluster accepts tables of at most %d MiB: publish fewer or shorter books\n", push.MaxTableBytes>>20)
 	}
 	for _, x := range r.Modes {
+		if x.OriginalName != "" {
+			x.Name += fmt.Sprintf(" (%q)", x.OriginalName)
+		}
 		rtp, _ := new(big.Rat).SetString(x.RTPNum + "/" + x.RTPDen)
 		fmt.Fprintf(out, "mode       %s: cost %d.%02d×, %d rows, RTP %s %%, hit frequency %.9f, SD %.4f, at most %.2f × the cost\n",
 			x.Name, x.CostX100/100, x.CostX100%100, x.Rows, percent(rtp), x.HitFrequency, x.SD, x.MaxWinX)
