@@ -218,8 +218,8 @@ func (c *cluster) rebalance(goal *edgereelv1.RebalanceGoal) *edgereelv1.PlanReba
 	return plan
 }
 
-// settle waits until the plan has ended, and Raft, the leaders and the disks all agree with
-// the placement. It returns the number of shards on each node that has some.
+// settle waits until the plan has ended, and Raft, the leaders, the routes and the disks all
+// agree with the placement. It returns the number of shards on each node that has some.
 func (c *cluster) settle() (held map[string]int) {
 	c.Helper()
 	c.eventually("the end of the plan", func() error {
@@ -247,6 +247,14 @@ func (c *cluster) settle() (held map[string]int) {
 			}
 			status, err := n.Status(c.Context(), &edgereelv1.StatusRequest{})
 			c.must(err)
+			// A follower of the registry learns of the last move a little later than its leader.
+			for _, known := range status.GetShards() {
+				for _, s := range now.GetPlacement().GetShards() {
+					if known.GetShard() == s.GetShard() && known.GetHomeRegion() != s.GetHomeRegion() {
+						return fmt.Errorf("%s has the home %q, but the placement is %v", name, known.GetHomeRegion(), s)
+					}
+				}
+			}
 			if voters := status.GetRegistry().GetVoters(); !onePerRegion(voters, now.GetPlacement().GetRegistryVoters()) {
 				return fmt.Errorf("%s has the registry voters %v, but the placement is %v", name, voters, now.GetPlacement())
 			}
