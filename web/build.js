@@ -5,7 +5,12 @@ import { build } from "esbuild";
 
 const dist = "../internal/web/pages/dist";
 const { outputFiles } = await build({
-  entryPoints: { play: "src/play/main.tsx", console: "src/console/main.tsx", worker: "src/verify/worker.ts" },
+  entryPoints: {
+    play: "src/play/main.tsx",
+    console: "src/console/main.tsx",
+    worker: "src/verify/worker.ts",
+    "stake-engine": "src/stake-engine/main.ts",
+  },
   outdir: dist,
   bundle: true,
   minify: true,

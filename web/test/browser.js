@@ -52,7 +52,10 @@ export async function tab(t, options = {}) {
   const page = await context.newPage();
   const errors = [];
   page.on("pageerror", (error) => errors.push(error.stack));
-  page.on("request", (request) => new URL(request.url()).hostname !== "127.0.0.1" && errors.push(request.url()));
+  page.on(
+    "request",
+    (request) => new URL(request.url().replace(/^blob:/, "")).hostname !== "127.0.0.1" && errors.push(request.url()),
+  );
   page.on("console", (line) => {
     const network =
       line.location().url.includes("/edgereel.v1.") || line.text().startsWith("Failed to establish a connection");

@@ -2,16 +2,8 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { buildSync } from "esbuild";
+import { load } from "./load.js";
 
-function load(path) {
-  const [{ contents }] = buildSync({
-    entryPoints: [`src/${path}.ts`],
-    bundle: true,
-    format: "esm",
-    write: false,
-  }).outputFiles;
-  return import(`data:text/javascript;base64,${Buffer.from(contents).toString("base64")}`);
-}
 const euro = { currency: "EUR", exponent: 2 };
 
 test("draws are those of the published vectors", async () => {

@@ -123,7 +123,7 @@ func newReader(t *testing.T, bin string) *reader {
 		t.Fatal(err)
 	}
 	// Pages speak of files as they lie in the repository.
-	for _, folder := range []string{"cmd", "games"} {
+	for _, folder := range []string{"cmd", "gamelogic", "games"} {
 		target, err := filepath.Abs(filepath.Join("..", "..", "..", folder))
 		if err == nil {
 			err = os.Symlink(target, filepath.Join(r.home, folder))

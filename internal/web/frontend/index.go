@@ -4,6 +4,7 @@ package frontend
 
 import (
 	"archive/zip"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -72,6 +73,11 @@ func ReadIndex(archive io.ReaderAt, sizeBytes int64) (Index, error) {
 		index[entry.Name] = file{offset, int64(entry.CompressedSize64), int64(entry.UncompressedSize64), entry.CRC32, entry.Method == zip.Deflate}
 	}
 	return index, nil
+}
+
+// Files returns the files that a zip serves, named by their paths relative to index.html.
+func Files(archive []byte) ([]*zip.File, error) {
+	return list(bytes.NewReader(archive), int64(len(archive)))
 }
 
 // list returns the entries to serve, named by their paths relative to index.html.

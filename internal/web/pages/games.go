@@ -16,6 +16,9 @@ func GamesHandler(m RegionMap, frameOrigins func(operator string) []string) http
 	return gzhttp.GzipHandler(mux)
 }
 
+// StakeEngineAdapter returns the script that runs a Stake Engine front end.
+func StakeEngineAdapter() ([]byte, error) { return files.ReadFile("dist/stake-engine.js") }
+
 // FrontEndPolicy returns the content security policy of a studio's front end. It allows what
 // game engines need, but loads nothing from outside the cluster.
 func (m RegionMap) FrontEndPolicy(frameOrigins []string) string {

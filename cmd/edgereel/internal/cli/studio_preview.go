@@ -20,7 +20,8 @@ func (*studioPreview) Help() string {
 	return `Runs a single node with only this game, and prints the address of the play page. It
 uses play money and keeps no data. It does not run the release checks; use edgereel
 studio check for those. With --front-end, the address launches your own front end,
-whose files are read again whenever you reload the page.
+whose files are read again whenever you reload the page. A Stake Engine front end gets
+an adapter, and a second address that replays books; see docs/studio/stake-engine.md.
 
 Examples:
   edgereel studio preview game.wasm
@@ -35,5 +36,14 @@ func (p *studioPreview) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return studioFailure(err)
 	}
-	return dev.Preview(ctx, game, p.FrontEnd, p.WebPort, std.out, std.err)
+	frontEnd := dev.FrontEnd{Path: p.FrontEnd}
+	if p.FrontEnd != "" {
+		opened, closer, err := studio.Open(ctx, p.Module)
+		if err != nil {
+			return studioFailure(err)
+		}
+		defer func() { _ = closer.Close() }() // the game was only read
+		frontEnd.Game = opened
+	}
+	return dev.Preview(ctx, game, frontEnd, p.WebPort, std.out, std.err)
 }

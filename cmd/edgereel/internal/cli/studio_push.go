@@ -84,7 +84,8 @@ func (*studioPush) Help() string {
 	return `Signs the module, its PAR sheet and its front end, if any, and uploads them to the
 nearest node. The node runs the same checks as edgereel studio check, and this
 command shows their progress. The game and version come from the module's manifest.
-Pushing the same files again is safe; changed files need a new version.
+Pushing the same files again is safe; changed files need a new version. A Stake Engine
+front end gets an adapter; see docs/studio/stake-engine.md.
 
 The check continues if you interrupt this command. To reattach, run it again, or run
 edgereel studio release GAME@VERSION --wait.
@@ -112,6 +113,9 @@ func (p *studioPush) Run(ctx context.Context, std *streams) error {
 	parcel, err := p.pack(ctx, file)
 	if err != nil {
 		return studioFailure(err)
+	}
+	for _, note := range parcel.Notes {
+		fmt.Fprintln(std.err, note)
 	}
 	parcel.Pushed.Person, parcel.Pushed.Rounds = person, uint64(p.Rounds)
 	// Cancel the call on a signal. Otherwise a node before ledger version 6 would keep

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/gamelogic/table"
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/node"
@@ -21,8 +22,7 @@ var previewSite = site{"preview-1", "local", "studio"}
 
 // Preview serves one game in the play page until ctx ends. One ordinary node runs in
 // this process, with play money. The game does not have to pass the release checks.
-// frontEnd is the path of the game's own front end, or empty.
-func Preview(ctx context.Context, game games.Game, frontEnd string, webPort int, out, logs io.Writer) (err error) {
+func Preview(ctx context.Context, game games.Game, frontEnd FrontEnd, webPort int, out, logs io.Writer) (err error) {
 	w, err := listenWeb(ctx, webPort)
 	if err != nil {
 		return err
@@ -49,8 +49,8 @@ func Preview(ctx context.Context, game games.Game, frontEnd string, webPort int,
 	if err != nil {
 		return err
 	}
-	if frontEnd != "" {
-		local := &localFrontEnd{path: frontEnd, policy: regions.FrontEndPolicy(localOrigins)}
+	local := &localFrontEnd{FrontEnd: frontEnd, policy: regions.FrontEndPolicy(localOrigins), logs: logs}
+	if frontEnd.Path != "" {
 		if err := local.load(); err != nil {
 			return err
 		}
@@ -72,11 +72,15 @@ func Preview(ctx context.Context, game games.Game, frontEnd string, webPort int,
 	}
 	w.serve(regions, made.Roots(), d, nil)
 	link := w.link()
-	if frontEnd != "" {
+	if frontEnd.Path != "" {
 		link = w.launchLink(c, d.Token, game.ID)
 	}
 	fmt.Fprintf(out, "Play %s with play money:\n\n  %s\n\n", game.ID, link)
-	w.showClientConfig(out, d.Players[0])
+	if imported, ok := frontEnd.Game.(*table.Game); ok && local.loaded.Load().Adapted {
+		fmt.Fprintf(out, "To replay a book, set mode and event (the book's id) in this address:\n\n  %s\n\n", w.replayLink(imported))
+	} else {
+		w.showClientConfig(out, d.Players[0])
+	}
 	fmt.Fprintln(out, "Press Ctrl-C to stop.")
 	select {
 	case <-ctx.Done():

@@ -16,7 +16,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/meter"
 	"github.com/edgereel/edgereel/gamelogic/table"
-	"github.com/edgereel/edgereel/internal/web/frontend"
+	"github.com/edgereel/edgereel/internal/web/stakeengine"
 )
 
 // Parcel is a signed module and PAR sheet with their release metadata, ready to push.
@@ -24,6 +24,8 @@ type Parcel struct {
 	Pushed  client.Pushed
 	Release dsse.Release
 	KeyID   string
+	// Notes are lines about the front end for the studio to read.
+	Notes []string
 }
 
 // Pack reads a module and its PAR sheet, takes the release metadata from the manifest,
@@ -58,12 +60,12 @@ func Pack(ctx context.Context, modulePath, sheetPath, frontEndPath, studio strin
 		r.MeterVersion = meter.Version
 	}
 	subject := dsse.Subject{Module: sha256.Sum256(wasm), ParSheet: sha256.Sum256(sheet)}
-	var frontEnd []byte
+	var frontEnd stakeengine.FrontEnd
 	if frontEndPath != "" {
-		if frontEnd, err = frontend.Load(frontEndPath); err != nil {
+		if frontEnd, err = stakeengine.Load(frontEndPath, m, false); err != nil {
 			return nil, err
 		}
-		subject.FrontEnd = sha256.Sum256(frontEnd)
+		subject.FrontEnd = sha256.Sum256(frontEnd.Zip)
 	}
 	envelope, err := dsse.Sign(r, subject, key)
 	if err != nil {
@@ -71,7 +73,8 @@ func Pack(ctx context.Context, modulePath, sheetPath, frontEndPath, studio strin
 	}
 	public, _ := key.Public().(ed25519.PublicKey)
 	return &Parcel{
-		Pushed: client.Pushed{Module: wasm, Envelope: envelope, ParSheet: sheet, FrontEnd: frontEnd}, Release: r, KeyID: dsse.KeyID(public),
+		Pushed: client.Pushed{Module: wasm, Envelope: envelope, ParSheet: sheet, FrontEnd: frontEnd.Zip}, Release: r, KeyID: dsse.KeyID(public),
+		Notes: frontEnd.Notes,
 	}, nil
 }
 

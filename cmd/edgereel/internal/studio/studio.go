@@ -70,6 +70,11 @@ func Admit(ctx context.Context, path string) (games.Game, error) {
 	return games.Game{ID: game.Manifest().ID, Wasm: file}, errors.Join(err, host.Close())
 }
 
+// Open loads a game for another package. The caller must close the returned Closer.
+func Open(ctx context.Context, path string) (gamelogic.Game, io.Closer, error) {
+	return load(ctx, path)
+}
+
 // closing adapts a function that cannot fail to io.Closer.
 type closing func()
 

@@ -1,0 +1,66 @@
+// Starts a Stake Engine front end. Such a page reads its language and currency from the query as soon as it loads,
+// so this script completes the launch first, and then replaces its own document with the studio's.
+
+import { english, explain, type LaunchedGame, launch } from "@edgereel/client/page";
+import { Adapter } from "./adapter";
+import { browserBookmarks, protectHistoryState } from "./bookmark";
+import { intercept } from "./intercept";
+import { Overlay } from "./overlay";
+import type { Settings } from "./protocol";
+import { serveReplays } from "./replay";
+
+const settings: Settings = JSON.parse(document.getElementById("settings")?.textContent ?? "");
+const statusEveryMS = 250;
+/** No request to this address leaves the page. */
+const address = `${location.host}/stake-engine`;
+
+async function start(): Promise<void> {
+  const query = new URLSearchParams(location.search);
+  const download = fetch(settings.page)
+    .then((response) => (response.ok ? response.text() : undefined))
+    .catch(() => undefined);
+  if (settings.preview && query.get("replay") === "true") {
+    serveReplays(query.get("rgs_url") ?? "", settings);
+    return show((await download) ?? "");
+  }
+  const [launched, page] = await Promise.all([launch(), download]);
+  if (launched.effect !== "applied") {
+    return fail(explain(launched), launched.lobbyURL, launched.effect === "not_applied_retryable");
+  }
+  const { lobbyURL, wallet, game } = launched.value;
+  if (page === undefined) return fail(english.no_answer, lobbyURL, true);
+
+  const overlay = new Overlay(lobbyURL);
+  const adapter = new Adapter(launched.value, settings, overlay, browserBookmarks(wallet.wallet, game.id));
+  protectHistoryState();
+  history.replaceState(history.state, "", `?${queryOf(launched.value)}`);
+  intercept(address, (path, body) => adapter.respond(path, body));
+  show(page);
+  setInterval(() => overlay.showStatus(adapter.status), statusEveryMS);
+}
+
+function queryOf({ language, wallet, demo }: LaunchedGame): URLSearchParams {
+  return new URLSearchParams({
+    sessionID: "edgereel", // the token never appears in a URL
+    rgs_url: address,
+    lang: language.toLowerCase().split("-")[0] || "en",
+    currency: wallet.currency,
+    device: matchMedia("(pointer: coarse)").matches ? "mobile" : "desktop",
+    social: "false",
+    demo: String(demo),
+  });
+}
+
+/** Unlike inserted elements, a written document runs its scripts in order and fires its load events. */
+function show(page: string): void {
+  document.open();
+  document.write(page);
+  document.close();
+}
+
+async function fail(text: string, lobbyURL: string, retryable: boolean): Promise<void> {
+  await new Overlay(lobbyURL).ask("The game cannot start", text, retryable ? ["Try again"] : []);
+  location.reload();
+}
+
+addEventListener("load", start, { once: true });

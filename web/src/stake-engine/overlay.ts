@@ -1,0 +1,82 @@
+// The dialogs and the status line on top of a game. A shadow root keeps them apart from the game's styles.
+
+import type { Screen } from "./adapter";
+
+const style = `
+:host { all: initial !important; }
+dialog, [role=status] { font: 16px/1.5 system-ui, sans-serif; color: #f2f4f8; background: #1b1f2a; }
+dialog { box-sizing: border-box; width: min(416px, 100vw - 32px); padding: 24px; border: 1px solid #4a5266; border-radius: 12px; }
+dialog::backdrop { background: #000b; }
+h2 { margin: 0; font-size: 20px; outline: none; }
+p { margin: 8px 0 20px; }
+dialog div { display: flex; flex-wrap: wrap; gap: 12px; }
+button, a { flex: 1; padding: 10px 16px; border: 1px solid #8791a8; border-radius: 8px; background: #2b3142; color: inherit; font: inherit; text-align: center; text-decoration: none; white-space: nowrap; cursor: pointer; }
+[role=status] { position: fixed; z-index: 2147483647; inset: 0 0 auto; width: fit-content; margin: auto; padding: 2px 12px; border-radius: 0 0 8px 8px; font-size: 13px; text-align: center; pointer-events: none; }
+[role=status]:empty { display: none; }`;
+
+function element<K extends keyof HTMLElementTagNameMap>(tag: K, fields: Partial<HTMLElementTagNameMap[K]> = {}) {
+  return Object.assign(document.createElement(tag), fields);
+}
+
+export class Overlay implements Screen {
+  readonly #host = document.createElement("edgereel-overlay");
+  readonly #root = this.#host.attachShadow({ mode: "open" });
+  readonly #status = element("div", { role: "status", ariaLive: "off" }); // its clock changes every second
+  readonly #lobbyURL: string;
+
+  constructor(lobbyURL: string) {
+    this.#lobbyURL = lobbyURL;
+    this.#host.lang = "en";
+    this.#root.append(element("style", { textContent: style }), this.#status);
+    // Games listen on the window. Releases still reach them, so that no key stays held.
+    for (const type of ["keydown", "keypress", "pointerdown", "mousedown", "touchstart", "click"]) {
+      this.#host.addEventListener(type, (event) => event.stopPropagation());
+    }
+  }
+
+  showStatus(items: string[]): void {
+    this.#attach();
+    const text = items.join(" · ");
+    if (this.#status.textContent !== text) this.#status.textContent = text;
+  }
+
+  ask(title: string, text: string, buttons: string[]): Promise<number> {
+    const dialog = element("dialog", { ariaLabel: title });
+    const heading = element("h2", { textContent: title, tabIndex: -1 });
+    const row = element("div");
+    // The title takes the focus, so that a key press meant for the game chooses nothing.
+    const open = () => {
+      dialog.showModal();
+      heading.focus();
+    };
+    return new Promise((resolve) => {
+      for (const [index, textContent] of buttons.entries()) {
+        const onclick = () => {
+          dialog.onclose = null;
+          dialog.close();
+          dialog.remove();
+          resolve(index);
+        };
+        row.append(element("button", { textContent, onclick }));
+      }
+      const href = this.#lobbyURL;
+      if (href) row.append(element("a", { textContent: "Back to the lobby", href, target: "_top" }));
+      dialog.append(heading, element("p", { textContent: text }), row);
+      dialog.onclose = open;
+      this.#root.querySelector("dialog")?.remove();
+      this.#root.append(dialog);
+      this.#attach();
+      open();
+    });
+  }
+
+  reload(): Promise<never> {
+    location.reload();
+    return new Promise(() => {});
+  }
+
+  /** The overlay is outside the body, whose content a game may replace. */
+  #attach(): void {
+    if (!this.#host.isConnected) document.documentElement?.append(this.#host);
+  }
+}

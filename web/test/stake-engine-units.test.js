@@ -1,0 +1,65 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { load } from "./load.js";
+
+const { configOf, errorReply, fromMode, toMicros, toMode, toStakeMinor } = await load("stake-engine/protocol");
+const { eventsOf } = await load("stake-engine/books");
+const [yen, euro, bitcoin] = [0, 2, 8].map((exponent) => ({ exponent }));
+const minor = 8_799_558_768_000_000n;
+
+test("a stake survives floating point, and is never changed to another stake", () => {
+  for (let cents = 1; cents <= 100_000; cents++) assert.equal(toStakeMinor((cents / 100) * 1e6, euro), BigInt(cents));
+  assert.deepEqual([toStakeMinor(5e6, yen), toStakeMinor(3, bitcoin)], [5n, 300n]);
+  for (const amount of [0, -10_000, 15_000, 10_001, 1e300, null, undefined, "10000", [10_000]]) {
+    assert.throws(() => toStakeMinor(amount, euro), /whole, positive/);
+  }
+});
+
+test("a balance includes the carry, rounded down", () => {
+  const amounts = [yen, euro, bitcoin].map((currency) => toMicros(199n * minor + (2n * minor) / 3n, currency));
+  assert.deepEqual(amounts, [199_666_666, 1_996_666, 1]);
+});
+
+test("a mode is found by its exact name first", () => {
+  const names = { base: "base", "base-2": "Base", "bonus-buy": "bonus-buy", "mode-3-scatters": "3_scatters" };
+  const settings = { modes: Object.entries(names).map(([name, original]) => ({ name, original })) };
+  const found = ["BASE", "Base", "BONUS_buy", "3_SCATTERS"].map((sent) => toMode(sent, settings));
+  assert.deepEqual(found, Object.keys(names));
+  assert.throws(() => toMode("constructor", settings), /no mode/);
+  assert.equal(fromMode("mode-3-scatters", settings), "3_scatters");
+  assert.equal(fromMode("mode-3-scatters", { ...settings, webSDK: true }), "3_SCATTERS");
+});
+
+test("bet levels come from the catalogue, or else from the allowed range", () => {
+  const game = { unitStake: 100n, stakeMultipleMinor: 1n, modes: [{ name: "base", costX100: 100 }] };
+  const rules = { betLevelsMinor: [], modes: ["base"], minStakeMinor: 1n, maxStakeMinor: 200n };
+  const bets = (c) => [c.betLevels, c.minBet, c.maxBet, c.defaultBetLevel, c.stepBet];
+  assert.deepEqual(bets(configOf(game, rules, euro)), [[1e5, 2e5, 5e5, 1e6, 2e6], 1e5, 2e6, 1e5, 1e4]);
+  assert.deepEqual(bets(configOf(game, rules, bitcoin)), [[1, 2], 1, 2, 1, 1]);
+  const listed = { ...rules, betLevelsMinor: [20n, 40n], defaultBetMinor: 40n };
+  assert.deepEqual(bets(configOf(game, listed, yen)), [[20e6, 40e6], 20e6, 40e6, 40e6, 1e6]);
+  assert.deepEqual(bets(configOf(game, listed, euro, 30n)), [[3e5], 3e5, 3e5, 3e5, 1e4]);
+});
+
+test("errors have Stake Engine's codes, and an unknown outcome is not a rejection", () => {
+  for (const [effect, code, error, status] of [
+    ["not_applied", "insufficient_funds", "ERR_IPB", 400],
+    ["not_applied", "loss_limit", "ERR_GLE", 400],
+    ["not_applied", "stake_limit", "ERR_VAL", 400],
+    ["not_applied", "token_expired", "ERR_ATE", 400],
+    ["not_applied", "unknown_wallet", "ERR_IS", 400],
+    ["not_applied", "game_disabled", "ERR_MAINTENANCE", 500],
+    ["not_applied_retryable", "no_leader", "ERR_GEN", 500],
+    ["unknown", "insufficient_funds", "ERR_GEN", 500],
+  ]) {
+    const body = { error, message: "for players", effect, code, detail: "for developers" };
+    assert.deepEqual(errorReply({ effect, code, message: body.detail }, body.message), { status, body });
+  }
+});
+
+test("parts and fragments join in order", () => {
+  const parts = [[1], "[2,", "3]", [], '{"a"', ":4}", [[5], 6]].map((part) =>
+    typeof part === "string" ? { fragment: part, events: [] } : { events: part },
+  );
+  assert.deepEqual(eventsOf(parts), [1, [2, 3], { a: 4 }, [5], 6]);
+});
