@@ -7,10 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"connectrpc.com/connect/v2"
-	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/util/wait"
@@ -21,8 +21,6 @@ const (
 	// is longer than a leader election takes, to avoid retries: if the first attempt
 	// was applied, the registry rejects the retry.
 	studioCall = 10 * time.Second
-	// pieceBytes is the upload chunk size, which is below a node's request size limit.
-	pieceBytes = 48 << 10
 	// maxBlobBytes limits the size of a document that Blob reads into memory.
 	maxBlobBytes = 64 << 20
 	// streamStall is how long a push waits for a progress message. A node sends one
@@ -35,6 +33,9 @@ const (
 	codeGateBusy    = "gate_busy"
 	codeBlobMissing = "blob_missing"
 )
+
+// nodeFaults are the codes of a node that responds but cannot take a push.
+var nodeFaults = []string{"disk_full", "upload_failed", "storage_failed", "check_failed"}
 
 // Studio makes the calls for pushing and releasing games. It is not safe for
 // concurrent use.
@@ -110,6 +111,8 @@ type Pushed struct {
 	Person string
 	// FrontEnd is the zip of the game's front end, or nil.
 	FrontEnd []byte
+	// ModuleFile, if not nil, is uploaded in place of Module, without being read into memory.
+	ModuleFile File
 }
 
 // Push uploads the documents to one node, has that node check them, and returns the
@@ -120,6 +123,12 @@ type Pushed struct {
 // check.
 func (s *Studio) Push(ctx context.Context, p Pushed, tell func(*edgereelv1.PushResponse)) (*edgereelv1.PushResponse, error) {
 	s.settle(operation{})
+	if p.ModuleFile == nil {
+		p.ModuleFile = inMemory(p.Module)
+	}
+	if p.ModuleFile.Size() >= largeBytes {
+		s.at = s.furthest(ctx, p.ModuleFile)
+	}
 	state := &progress{visited: map[*node]bool{}}
 	for silences := 0; ; {
 		state.attempts++
@@ -132,6 +141,9 @@ func (s *Studio) Push(ctx context.Context, p Pushed, tell func(*edgereelv1.PushR
 		})
 		if err == nil {
 			return last, nil
+		}
+		if errors.Is(err, errLocalFile) {
+			return nil, &Error{Effect: NotApplied, Code: "invalid", Hint: "Check the file, and push again.", Attempts: state.attempts, Err: err}
 		}
 		state.last = classify(err)
 		code := state.last.detail.GetCode()
@@ -149,15 +161,25 @@ func (s *Studio) Push(ctx context.Context, p Pushed, tell func(*edgereelv1.PushR
 		if silences >= 2*len(s.c.nodes) {
 			return nil, state.fail(state.last.effect)
 		}
-		// Back off once every node has been tried, whatever the errors were.
-		all := len(state.visited) >= len(s.c.nodes)-1
-		if code != codeBlobMissing {
-			s.move(operation{}, state)
-		}
-		if all && !pauseFor(ctx, max(state.last.detail.GetRetryAfterMs(), 500)) {
+		if !s.nextAttempt(ctx, p.ModuleFile, state) {
 			return nil, state.fail(state.last.effect)
 		}
 	}
+}
+
+// nextAttempt chooses the node for the next attempt of a push, and backs off once every node
+// has been tried. It returns false if ctx ends first.
+func (s *Studio) nextAttempt(ctx context.Context, module File, state *progress) bool {
+	all := len(state.visited) >= len(s.c.nodes)-1
+	code := state.last.detail.GetCode()
+	if code != codeBlobMissing {
+		s.move(operation{}, state)
+	}
+	// Waiting for a node that has a large file is faster than sending it to another one.
+	if module.Size() >= largeBytes && !slices.Contains(nodeFaults, code) {
+		s.at, all = s.furthest(ctx, module), true
+	}
+	return !all || pauseFor(ctx, max(state.last.detail.GetRetryAfterMs(), 500))
 }
 
 func pauseFor(ctx context.Context, ms int64) bool {
@@ -167,59 +189,23 @@ func pauseFor(ctx context.Context, ms int64) bool {
 // pushHere makes one attempt on the current node.
 func (s *Studio) pushHere(ctx context.Context, p Pushed, tell func(*edgereelv1.PushResponse)) (*edgereelv1.PushResponse, error) {
 	request := &edgereelv1.PushRequest{Rounds: p.Rounds, Person: p.Person}
-	total := uint64(len(p.Module) + len(p.Envelope) + len(p.ParSheet) + len(p.FrontEnd))
-	var done uint64
-	for _, b := range []struct {
-		bytes  []byte
-		digest *string
-	}{{p.Module, &request.Module}, {p.Envelope, &request.Envelope}, {p.ParSheet, &request.ParSheet}, {p.FrontEnd, &request.FrontEnd}} {
-		if b.digest == &request.FrontEnd && len(b.bytes) == 0 {
-			continue
-		}
-		var err error
-		*b.digest, err = s.upload(ctx, b.bytes, func(n uint64) {
-			tell(&edgereelv1.PushResponse{Stage: "upload", Done: done + n, Total: total})
-		})
+	files := []File{p.ModuleFile, inMemory(p.Envelope), inMemory(p.ParSheet)}
+	if len(p.FrontEnd) > 0 {
+		files = append(files, inMemory(p.FrontEnd))
+	}
+	var done, total uint64
+	for _, f := range files {
+		total += uint64(f.Size())
+	}
+	for i, digest := range []*string{&request.Module, &request.Envelope, &request.ParSheet, &request.FrontEnd}[:len(files)] {
+		u := s.newUpload(s.at, files[i])
+		err := u.run(ctx, func(n uint64) { tell(&edgereelv1.PushResponse{Stage: "upload", Done: done + n, Total: total}) })
 		if err != nil {
 			return nil, err
 		}
-		done += uint64(len(b.bytes))
+		*digest, done = u.digest, done+u.size
 	}
 	return s.pushStream(ctx, request, tell)
-}
-
-// upload sends one blob to the current node, resuming any earlier partial upload.
-func (s *Studio) upload(ctx context.Context, b []byte, tell func(uint64)) (string, error) {
-	sum := sha256.Sum256(b)
-	request := &edgereelv1.UploadChunkRequest{Digest: hex.EncodeToString(sum[:]), Size: uint64(len(b))}
-	for turns := 0; ; {
-		end := min(request.GetOffset()+pieceBytes, request.GetSize())
-		request.Data = b[request.GetOffset():end]
-		response, failed := s.attempt(ctx, func(ctx context.Context, n *node) (proto.Message, error) {
-			return n.UploadChunk(ctx, request)
-		}, studioCall)
-		if failed != nil {
-			turns++
-			if ms := failed.detail.GetRetryAfterMs(); ms == 0 || turns > 20 || !pauseFor(ctx, ms) {
-				return "", failed.err
-			}
-			continue
-		}
-		piece, _ := response.(*edgereelv1.UploadChunkResponse)
-		if piece.GetStored() {
-			tell(request.GetSize())
-			return request.GetDigest(), nil
-		}
-		// The node may request any offset. Give up if it is out of range or repeatedly
-		// makes no progress.
-		if next := piece.GetNextOffset(); next > request.GetSize() || next <= request.GetOffset() {
-			if turns++; turns > 20 || next > request.GetSize() {
-				return "", fmt.Errorf("the node wants offset %d of a blob of %d bytes", next, request.GetSize())
-			}
-		}
-		request.Offset = piece.GetNextOffset()
-		tell(request.GetOffset())
-	}
 }
 
 // pushStream starts the check and relays its progress until it finishes.

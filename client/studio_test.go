@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"net/http"
 	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -32,9 +33,13 @@ type mill struct {
 	pushes  int
 	seen    *[]string // names of the nodes that were asked to push
 	answer  []byte    // what GetBlob gives
+
+	uploading sync.Mutex // a large file has concurrent chunks
 }
 
 func (m *mill) UploadChunk(_ context.Context, req *edgereelv1.UploadChunkRequest) (*edgereelv1.UploadChunkResponse, error) {
+	m.uploading.Lock()
+	defer m.uploading.Unlock()
 	m.pieces++
 	d := req.GetDigest()
 	if m.blobs[d] != nil {

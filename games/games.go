@@ -22,6 +22,8 @@ type Game struct {
 	ID   string // for an RTP variant, "family-variant", such as "lantern-ways-94"
 	Wasm []byte // module, ABI v1
 	Par  []byte // PAR sheet, JSON of par.Sheet
+	// TablePath, if set, is a table that is played from that file, in place of Wasm.
+	TablePath string
 }
 
 // All returns the reference games that are built into every node, always in the same

@@ -115,7 +115,7 @@ func (n *Node) startGames() error {
 	var err error
 	n.blobs, err = blobs.Open(blobs.Config{
 		Dir: filepath.Join(n.cfg.Data, datadir.BlobsDir), MaxBytes: n.cfg.Limits.MaxBlobBytes,
-		MaxPartials: n.cfg.Limits.MaxUploads, MaxPartialBytes: n.cfg.Limits.MaxUploadBytes, Now: n.now, Logger: n.log,
+		MaxPartials: n.cfg.Limits.MaxUploads, MaxPartialBytes: n.cfg.Limits.MaxUploadBytes, HasSpace: n.disk.HasSpace, Now: n.now, Logger: n.log,
 	})
 	if err != nil {
 		return fmt.Errorf("open the blob store: %w", err)
@@ -141,7 +141,7 @@ func (n *Node) startGames() error {
 	}
 	var builtin []releases.Builtin
 	for _, g := range n.opts.Games {
-		builtin = append(builtin, releases.Builtin{Wasm: g.Wasm, Par: g.Par})
+		builtin = append(builtin, releases.Builtin{Wasm: g.Wasm, Par: g.Par, TablePath: g.TablePath})
 	}
 	n.releases, err = releases.New(n.ctx, releases.Config{
 		Node: n.cfg.Node, Host: host, Blobs: n.blobs, Registry: n.registry, Fetch: bulk, Peers: n.roster.AlivePeers, Hold: sharing.Hold,
@@ -199,7 +199,7 @@ func (n *Node) newStudioService() (*catalog.StudioService, error) {
 	}
 	p, err := push.New(push.Config{
 		Blobs: n.blobs, Registry: n.registry, Gate: gate, FloorRTP: n.cfg.Limits.FloorRTP, MarginRTP: n.cfg.Limits.RTPMargin, AwaitMeter: n.distribution().AwaitMeter,
-		Quota: push.QuotaOf(n.cfg.Limits), Fetch: n.releases.Ensure,
+		Quota: push.QuotaOf(n.cfg.Limits), Fetch: n.releases.Ensure, AwaitTables: n.distribution().AwaitTables,
 		Background: &push.Background{Node: n.cfg.Node, Budget: n.cfg.ReleaseChecks.Budget(), Progress: runner.Progress},
 		Rand:       n.opts.Rand, Now: n.now, Logger: n.log,
 	})
@@ -207,6 +207,7 @@ func (n *Node) newStudioService() (*catalog.StudioService, error) {
 		return nil, err
 	}
 	runner.Expire = p.Expire
+	n.runUntilClose("unused uploads", p.Collect)
 	n.checks.Store(runner)
 	n.runUntilClose("release checks", runner.Run)
 	return &catalog.StudioService{

@@ -160,7 +160,7 @@ func (n *Node) startMembership() error {
 	}
 	n.onClose("membership", started.Close)
 	n.gossip = started
-	n.peers = &peers.Client{Node: n.cfg.Node, RPC: n.rpc, Now: n.now, Gossip: n.gossip, MaxVersion: n.hold.MaxVersion}
+	n.peers = &peers.Client{Node: n.cfg.Node, RPC: n.rpc, Now: n.now, Gossip: n.gossip, MaxVersion: n.hold.MaxVersion, MaxTableBytes: n.cfg.Limits.MaxBlobBytes}
 	return nil
 }
 

@@ -19,6 +19,7 @@ type auditor struct {
 	auditState
 	shard      uint32
 	modules    [][]byte
+	tables     tables
 	replayFrom uint64
 
 	chain  *check.ChainReader
@@ -60,7 +61,7 @@ func newAuditor(x *inspection, node Node, chain *check.ChainReader) *auditor {
 			FirstMoved: map[string]uint64{}, Releases: map[wallet.Hash]uint64{},
 			Sessions: map[wallet.Ref]*session{}, LastSession: map[wallet.ID]uint64{}, FirstSession: map[wallet.ID]uint64{},
 		},
-		shard: x.result.Shard, modules: x.cfg.Modules, replayFrom: x.replayFrom(), chain: chain, ledger: check.NewLedger(x.keep),
+		shard: x.result.Shard, modules: x.cfg.Modules, tables: x.cfg.tables, replayFrom: x.replayFrom(), chain: chain, ledger: check.NewLedger(x.keep),
 		steps: stepLog{spool: spool{dir: x.cfg.TempDir}}, totals: totals{},
 	}
 	a.keys = keySet{dir: x.cfg.TempDir, duplicate: func(firstSeq, seq uint64) {

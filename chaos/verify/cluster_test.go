@@ -128,7 +128,7 @@ func (w *world) load(id string) gamelogic.Game {
 // newWorld plays a reference game, or a studio's own.
 func newWorld(t *testing.T, own ...[]byte) *world {
 	t.Helper()
-	games, err := newEvaluator(t.Context(), own)
+	games, err := newEvaluator(t.Context(), own, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

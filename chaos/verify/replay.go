@@ -42,12 +42,15 @@ type recorded struct {
 
 // newEvaluator returns an evaluator for the built-in reference games and the given
 // additional game modules.
-func newEvaluator(ctx context.Context, others [][]byte) (*evaluator, error) {
+func newEvaluator(ctx context.Context, others [][]byte, opened tables) (*evaluator, error) {
 	all := slices.Clone(others) // copied, because all shards share the caller's slice
 	for _, game := range games.All() {
 		all = append(all, game.Wasm)
 	}
 	e := &evaluator{games: map[wallet.Hash][]byte{}, loaded: map[wallet.Hash]gamelogic.Game{}}
+	for _, g := range opened {
+		e.loaded[g.Digest()] = g
+	}
 	cfg := gamelogic.HostConfig{}
 	for _, wasm := range all {
 		digest := sha256.Sum256(wasm)

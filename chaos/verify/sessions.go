@@ -127,12 +127,12 @@ func (a *auditor) closeSession(ctx context.Context, f *check.Fact, o *wallet.Clo
 		}
 	}
 	if a.local == nil {
-		if a.local, err = newEvaluator(ctx, a.modules); err != nil {
+		if a.local, err = newEvaluator(ctx, a.modules, a.tables); err != nil {
 			return err
 		}
 		a.local.from = a.replayFrom
 		a.local.fault = func(seq uint64, detail string) { a.fault(check.ReplayMismatch, seq, "evaluated here: "+detail) }
 	}
 	a.local.replay(ctx, s, steps, o.Seed)
-	return cmp.Or(a.local.failed, ctx.Err())
+	return cmp.Or(a.local.failed, a.tables.err(), ctx.Err())
 }

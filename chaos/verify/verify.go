@@ -87,6 +87,9 @@ type Config struct {
 	// Modules holds additional game modules with which to replay steps locally. The
 	// reference games are always available.
 	Modules [][]byte
+	// TablePaths is like Modules, for tables that are read from their files.
+	TablePaths []string
+	tables     tables // opened by Ledger
 
 	// Ranges, if not empty, limits the verification to these parts of these shards. It
 	// cannot be combined with History.
@@ -208,6 +211,10 @@ func Ledger(ctx context.Context, cfg Config) (*Report, error) {
 		return nil, err
 	}
 	defer saved.close()
+	if cfg.tables, err = openTables(ctx, cfg.TablePaths); err != nil {
+		return nil, err
+	}
+	defer cfg.tables.close()
 	cfg.CatchUp = cmp.Or(cfg.CatchUp, 10*time.Second)
 	report := &Report{Schema: 1, Shards: []Shard{}, Replicas: []Replica{}, Nodes: []string{}, Unreachable: []string{}, Problems: []check.Problem{}, Compared: map[uint32][]string{}}
 	goal, err := barrier(ctx, cfg)

@@ -38,6 +38,7 @@ type checker struct {
 	brief      bool          // fewer steps are replayed and fuzzed; see effort
 	measuring  bool          // Measure is running, so nothing is compared with declared figures
 	simulating bool          // every mode's simulation has been set up
+	booksValid bool          // every book of a table shows what it pays
 	clockZero  time.Duration // value of Config.CPUTime at which nothing was spent
 	published  time.Duration // time spent at the last checkpoint
 }
@@ -62,7 +63,8 @@ type modeState struct {
 }
 
 func newChecker(cfg Config) (*checker, error) {
-	c := &checker{cfg: cfg, digest: sha256.Sum256(cfg.Wasm)}
+	digest, sizeBytes := cfg.identify()
+	c := &checker{cfg: cfg, digest: digest}
 	if cfg.FloorRTP != "" {
 		floor, ok := new(big.Rat).SetString(cfg.FloorRTP)
 		if !ok || len(cfg.FloorRTP) > 24 || floor.Sign() < 0 || floor.Cmp(big.NewRat(1, 1)) > 0 {
@@ -90,7 +92,7 @@ func newChecker(cfg Config) (*checker, error) {
 	}
 	c.startClock()
 	c.r = &Report{
-		Schema: ReportVersion, Kind: ReportKind, ModuleDigest: hex.EncodeToString(c.digest[:]), ModuleBytes: len(cfg.Wasm),
+		Schema: ReportVersion, Kind: ReportKind, ModuleDigest: hex.EncodeToString(c.digest[:]), ModuleBytes: sizeBytes,
 		Meter: meter.Version, Checks: []Result{}, Modes: []Mode{},
 		Asked: Asked{Rounds: c.cfg.Rounds, Seed: c.cfg.Seed, FloorRTP: c.cfg.FloorRTP, MaxLeaves: c.cfg.MaxLeaves, MarginRTP: cmp.Or(cfg.MarginRTP, DefaultMarginRTP)},
 	}

@@ -16,7 +16,7 @@ import (
 func (c *checker) decode(ctx context.Context) error {
 	c.progress(StageDecode, 0, 1)
 	defer c.progress(StageDecode, 1, 1)
-	if table.Is(c.cfg.Wasm) {
+	if c.cfg.Table != nil || table.Is(c.cfg.Wasm) {
 		return c.openTable(ctx)
 	}
 	host, err := gamelogic.NewHost(ctx, c.hostConfig())
@@ -65,27 +65,4 @@ func (c *checker) refused(err error) {
 		name = "admission-abi"
 	}
 	c.add(StageDecode, name, "", Fail, figures, "the module cannot be loaded: %s", reason)
-}
-
-// openTable loads a table game. A table has no code, and therefore no profile or fuel.
-func (c *checker) openTable(ctx context.Context) error {
-	g, err := table.OpenBytes(c.cfg.Wasm)
-	if err != nil {
-		c.add(StageDecode, "admission-table", "", Fail, nil, "the table cannot be loaded: %v", err)
-		return nil
-	}
-	c.game, c.r.Manifest, c.r.Meter = g, g.Manifest(), 0
-	if err := g.CheckShown(ctx); err != nil {
-		if ctx.Err() != nil {
-			g.Close()
-			return context.Cause(ctx)
-		}
-		c.add(StageDecode, "shown", "", Fail, nil, "the win shown to players is missing or differs from the win paid: %v", err)
-	}
-	rows := 0
-	for _, mode := range g.Manifest().Modes {
-		rows += g.Rows(mode.Name)
-	}
-	c.add(StageDecode, "admission", "", Pass, nil, "the table is valid: %d bytes, %d rows in total, imported from %s", len(c.cfg.Wasm), rows, g.Source())
-	return nil
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"math"
 	"time"
+
+	"github.com/edgereel/edgereel/gamelogic/table"
 )
 
 // ErrConfig means that the Config is invalid.
@@ -95,6 +97,8 @@ type Config struct {
 	// is for another module, sheet, seed or other settings, is ignored; Budget and
 	// Workers may change. The state is trusted, so never accept one from a studio.
 	Resume []byte
+	// Table, if not nil, is checked in place of Wasm, without being loaded into memory.
+	Table *table.File
 }
 
 // Estimate predicts the duration of a check from the rounds that it needs and the
@@ -115,11 +119,16 @@ type Estimate struct {
 const DefaultMaxLeaves = 100_000_000
 
 // Check runs every stage and returns the report. A module that fails the checks is not
-// an error. Check returns an error only if cfg is invalid (ErrConfig) or ctx is done.
+// an error. Check returns an error only if cfg is invalid (ErrConfig), ctx is done, or
+// cfg.Table cannot be read (table.ErrUnreadable).
 func Check(ctx context.Context, cfg Config) (*Report, error) {
 	c, err := newChecker(cfg)
 	if err != nil {
 		return nil, err
 	}
-	return c.run(ctx)
+	r, err := c.run(ctx)
+	if err := cfg.Table.Err(); err != nil {
+		return nil, err // the report would blame the game for the disk
+	}
+	return r, err
 }

@@ -17,6 +17,7 @@ const stateVersion = 2
 type savedState struct {
 	Spent, Budget time.Duration
 	Modes         []savedMode
+	BooksValid    bool
 }
 
 // savedMode holds the results of a mode that are expensive to compute.
@@ -35,10 +36,10 @@ func (c *checker) checksum(state []byte) []byte {
 }
 
 func (c *checker) checkpoint() {
-	if c.cfg.Checkpoint == nil || len(c.modes) == 0 {
+	if c.cfg.Checkpoint == nil || len(c.modes) == 0 || c.cfg.Table.Err() != nil {
 		return
 	}
-	state := savedState{Spent: c.spent(), Budget: c.cfg.Budget}
+	state := savedState{Spent: c.spent(), Budget: c.cfg.Budget, BooksValid: c.booksValid}
 	for _, s := range c.modes {
 		state.Modes = append(state.Modes, s.savedMode)
 	}
@@ -49,14 +50,20 @@ func (c *checker) checkpoint() {
 	}
 }
 
-// resume loads Config.Resume if it belongs to this check.
-func (c *checker) resume() {
+// saved decodes Config.Resume, and reports whether it belongs to this check.
+func (c *checker) saved() (state savedState, ok bool) {
 	if len(c.cfg.Resume) < sha256.Size {
-		return
+		return state, false
 	}
 	sum, raw := c.cfg.Resume[:sha256.Size], c.cfg.Resume[sha256.Size:]
-	var state savedState
-	if !bytes.Equal(sum, c.checksum(raw)) || json.Unmarshal(raw, &state) != nil || len(state.Modes) != len(c.modes) {
+	ok = bytes.Equal(sum, c.checksum(raw)) && json.Unmarshal(raw, &state) == nil
+	return state, ok
+}
+
+// resume loads Config.Resume if it belongs to this check.
+func (c *checker) resume() {
+	state, ok := c.saved()
+	if !ok || len(state.Modes) != len(c.modes) {
 		return
 	}
 	for i, s := range c.modes {

@@ -1,6 +1,8 @@
 package gate
 
 import (
+	"context"
+	"crypto/sha256"
 	"math"
 	"math/big"
 	"strconv"
@@ -45,4 +47,46 @@ func TablePAR(g *table.Game) (*PAR, error) {
 // stakes formats payoutX100/100 as a decimal, such as "2.50" for 250.
 func stakes(payoutX100 uint64) string {
 	return new(big.Rat).SetFrac(new(big.Int).SetUint64(payoutX100), big.NewInt(100)).FloatString(2)
+}
+
+// identify returns the digest and size of the game's file.
+func (cfg *Config) identify() (digest [32]byte, sizeBytes int) {
+	if cfg.Table != nil {
+		return cfg.Table.Digest(), int(cfg.Table.Size())
+	}
+	return sha256.Sum256(cfg.Wasm), len(cfg.Wasm)
+}
+
+func (cfg *Config) tableGame() (*table.Game, error) {
+	if cfg.Table != nil {
+		return cfg.Table.Game()
+	}
+	return table.OpenBytes(cfg.Wasm)
+}
+
+// openTable loads a table game. A table has no code, and therefore no profile or fuel.
+func (c *checker) openTable(ctx context.Context) error {
+	g, err := c.cfg.tableGame()
+	if err != nil {
+		c.add(StageDecode, "admission-table", "", Fail, nil, "the table cannot be loaded: %v", err)
+		return nil
+	}
+	c.game, c.r.Manifest, c.r.Meter = g, g.Manifest(), 0
+	// Reading every book can take longer than a check's turn on a node, so do it only once.
+	if state, ok := c.saved(); !ok || !state.BooksValid {
+		err = g.CheckShownWithProgress(ctx, func(done, total uint64) { c.progress(StageDecode, done, total) })
+	}
+	if c.booksValid = err == nil; err != nil {
+		if ctx.Err() != nil {
+			g.Close()
+			return context.Cause(ctx)
+		}
+		c.add(StageDecode, "shown", "", Fail, nil, "the win shown to players is missing or differs from the win paid: %v", err)
+	}
+	rows := 0
+	for _, mode := range g.Manifest().Modes {
+		rows += g.Rows(mode.Name)
+	}
+	c.add(StageDecode, "admission", "", Pass, nil, "the table is valid: %d bytes, %d rows in total, imported from %s", c.r.ModuleBytes, rows, g.Source())
+	return nil
 }

@@ -23,6 +23,7 @@
 // # Errors
 //
 // An *ImportError names the file, the line and the violated rule. ErrFormat and
-// ErrNewerFormat mean that a table file cannot be read. Game's methods return the
+// ErrNewerFormat mean that a table file is invalid or unsupported, and
+// ErrUnreadable that one copy of it is corrupt. Game's methods return the
 // errors of package gamelogic.
 package table

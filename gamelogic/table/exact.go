@@ -1,11 +1,8 @@
 package table
 
 import (
-	"fmt"
 	"math/big"
 	"slices"
-
-	"github.com/edgereel/edgereel/gamelogic"
 )
 
 // Prize is one possible win in a bet mode, with its weight.
@@ -30,36 +27,25 @@ type Returns struct {
 // Exact computes a mode's figures from its weights. It returns
 // gamelogic.ErrUnknownMode if there is no such mode.
 func (g *Game) Exact(name string) (Returns, error) {
-	for _, m := range g.modes {
-		if m.Name == name {
-			return m.exact(), nil
-		}
+	m, err := g.mode(name)
+	if err != nil {
+		return Returns{}, err
 	}
-	return Returns{}, fmt.Errorf("%w: %q", gamelogic.ErrUnknownMode, name)
-}
-
-func (m *mode) exact() Returns {
-	rows := make([]entry, len(m.rows))
-	before := uint64(0)
-	for i, r := range m.rows {
-		rows[i] = entry{weight: m.upto[i] - before, payoutX100: r.payoutX100}
-		before = m.upto[i]
-	}
-	return exact(rows, m.CostX100)
+	return exact(len(m.rows), m.CostX100, func(at int) Prize { return Prize{m.rows[at].payoutX100, m.weight(at)} }), nil
 }
 
 // exact computes a mode's RTP, variance and other statistics. It uses integer sums and
 // fractions, so nothing is rounded.
-func exact(rows []entry, costX100 int64) Returns {
+func exact(rows int, costX100 int64, prize func(row int) Prize) Returns {
 	byPayout := map[uint64]uint64{}
 	var total uint64
-	for _, r := range rows {
-		if r.weight > 0 {
-			byPayout[r.payoutX100] += r.weight
-			total += r.weight
+	for at := range rows {
+		if r := prize(at); r.Weight > 0 {
+			byPayout[r.PayoutX100] += r.Weight
+			total += r.Weight
 		}
 	}
-	res := Returns{Rows: len(rows), TotalWeight: total}
+	res := Returns{Rows: rows, TotalWeight: total}
 	sum, squares, hits, most := new(big.Int), new(big.Int), new(big.Int), uint64(0)
 	for payout, weight := range byPayout {
 		res.Prizes = append(res.Prizes, Prize{PayoutX100: payout, Weight: weight})

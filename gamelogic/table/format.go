@@ -9,9 +9,13 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 
 	"github.com/edgereel/edgereel/gamelogic"
 )
+
+// NewestFormat is the newest version of the file format that this package reads.
+const NewestFormat = formatTwo
 
 // FORMAT.md has the layout of a table file.
 const (
@@ -33,6 +37,9 @@ const (
 	maxBlock    = 4 << 20
 	blockTarget = 16 << 10
 	maxIndex    = 1 << 20
+	// MaxListBytes limits the rows, parts and lists of blocks of all modes together. They
+	// take as much memory as they take space in the file.
+	MaxListBytes = 1 << 30
 	// maxParts limits the presentation parts, and therefore the steps, of one round.
 	maxParts = 4096
 )
@@ -53,6 +60,17 @@ type fileIndex struct {
 	Modes  []modeIndex `json:"modes"`
 }
 
+func (x *fileIndex) checkLists() error {
+	var n uint64
+	for _, m := range x.Modes {
+		n += uint64(m.Rows)*rowBytes + uint64(m.Parts)*partBytes + uint64(m.Blocks)*blockBytes
+	}
+	if n > MaxListBytes {
+		return fmt.Errorf("the lists of books and steps need %d MiB of memory, and the limit is %d MiB", n>>20, MaxListBytes>>20)
+	}
+	return nil
+}
+
 type modeIndex struct {
 	Mode     string `json:"mode"`
 	Rows     uint32 `json:"rows"`
@@ -66,6 +84,7 @@ type modeIndex struct {
 }
 
 type row struct {
+	upto       uint64 // the sum of the weights of this row and all earlier ones
 	payoutX100 uint64
 	id         uint64
 	part       uint32
@@ -117,6 +136,9 @@ func readIndex(r io.ReaderAt, size int64) (*fileIndex, error) {
 	if index.Format != format {
 		return nil, fmt.Errorf("%w: %d in the index, but %d in the header", ErrNewerFormat, index.Format, format)
 	}
+	if err := index.checkLists(); err != nil {
+		return nil, damaged("%v", err)
+	}
 	return &index, nil
 }
 
@@ -126,36 +148,56 @@ func readFull(r io.ReaderAt, b []byte, at uint64) error {
 	}
 	// Only a short read is an error. ReadAt may return io.EOF even if it read all
 	// bytes.
-	if n, err := r.ReadAt(b, int64(at)); n != len(b) {
+	if n, err := r.ReadAt(b, int64(at)); errors.Is(err, ErrUnreadable) {
+		return err
+	} else if n != len(b) {
 		return damaged("read %d bytes at offset %d: %v", len(b), at, err)
 	}
 	return nil
 }
 
-// section reads an array of fixed-size records, count*size bytes in total, from the
-// given file offset.
-func section(r io.ReaderAt, fileBytes int64, at uint64, count, size uint32) ([]byte, error) {
-	n := uint64(count) * uint64(size)
+// records reads an array of count records of size bytes from the given file offset. It
+// holds only a small part of the encoded array at a time.
+func records[T any](r io.ReaderAt, fileBytes int64, at uint64, count, size uint32, decode func(i int, b []byte) (T, error)) ([]T, error) {
 	// Check the bounds before allocating.
-	if at > uint64(fileBytes) || n > uint64(fileBytes)-at {
+	if at > uint64(fileBytes) || uint64(count)*uint64(size) > uint64(fileBytes)-at {
 		return nil, damaged("%d records of %d bytes at offset %d do not fit in a file of %d bytes", count, size, at, fileBytes)
 	}
-	b := make([]byte, n)
-	return b, readFull(r, b, at)
+	const batch = 4096
+	list, buffer := make([]T, 0, count), make([]byte, min(count, batch)*size)
+	for left := count; left > 0; left -= min(left, batch) {
+		raw := buffer[:min(left, batch)*size]
+		if err := readFull(r, raw, at+uint64(len(list))*uint64(size)); err != nil {
+			return nil, err
+		}
+		for b := range slices.Chunk(raw, int(size)) {
+			record, err := decode(len(list), b)
+			if err != nil {
+				return nil, err
+			}
+			list = append(list, record)
+		}
+	}
+	return list, nil
 }
 
 // mode is a bet mode with its rows loaded into memory.
 type mode struct {
 	gamelogic.Mode
 	original string
-	// upto[i] is the sum of the weights of rows 0 to i.
-	upto   []uint64
-	rows   []row
-	parts  []part
-	blocks []block
+	rows     []row
+	parts    []part
+	blocks   []block
 }
 
-func (m *mode) total() uint64 { return m.upto[len(m.upto)-1] }
+func (m *mode) total() uint64 { return m.rows[len(m.rows)-1].upto }
+
+func (m *mode) weight(at int) uint64 {
+	if at == 0 {
+		return m.rows[0].upto
+	}
+	return m.rows[at].upto - m.rows[at-1].upto
+}
 
 // fitsFormatOne reports whether a mode is within the limits of format 1.
 func fitsFormatOne(rows int, totalWeight uint64) bool {
@@ -178,77 +220,58 @@ func readMode(r io.ReaderAt, size int64, manifest *gamelogic.Manifest, at int, x
 	if err := m.readParts(r, size, x); err != nil {
 		return nil, err
 	}
-	raw, err := section(r, size, x.RowsAt, x.Rows, rowBytes)
-	if err != nil {
-		return nil, err
-	}
-	m.upto, m.rows = make([]uint64, x.Rows), make([]row, x.Rows)
 	var sum uint64
-	for i := range m.rows {
-		b := raw[i*rowBytes:]
-		w := binary.LittleEndian.Uint64(b)
-		m.rows[i] = row{
-			payoutX100: binary.LittleEndian.Uint64(b[8:]), id: binary.LittleEndian.Uint64(b[16:]),
+	var err error
+	m.rows, err = records(r, size, x.RowsAt, x.Rows, rowBytes, func(i int, b []byte) (row, error) {
+		weight := binary.LittleEndian.Uint64(b)
+		sum += weight
+		e := row{
+			upto: sum, payoutX100: binary.LittleEndian.Uint64(b[8:]), id: binary.LittleEndian.Uint64(b[16:]),
 			part: binary.LittleEndian.Uint32(b[24:]), parts: binary.LittleEndian.Uint32(b[28:]),
 		}
-		sum += w
-		m.upto[i] = sum
-		if sum < w {
-			return nil, damaged("mode %s: the weights exceed the 64-bit range at row %d", x.Mode, i)
+		switch {
+		case sum < weight:
+			return e, damaged("mode %s: the weights exceed the 64-bit range at row %d", x.Mode, i)
+		case e.parts == 0 || e.parts > maxParts || uint64(e.part)+uint64(e.parts) > uint64(len(m.parts)):
+			return e, damaged("mode %s: row %d has parts %d to %d of %d", x.Mode, i, e.part, uint64(e.part)+uint64(e.parts), len(m.parts))
+		case e.payoutX100 > uint64(of.MaxWinX)*100:
+			return e, damaged("mode %s: row %d pays more than the manifest's maximum", x.Mode, i)
+		case e.payoutX100*unit%100 != 0:
+			// This payout would be rounded down on every win. Both factors are at most
+			// 10⁹, so the product cannot overflow.
+			return e, damaged("mode %s: row %d does not pay a whole amount at the smallest stake, %d", x.Mode, i, unit)
 		}
-		if e := m.rows[i]; e.parts == 0 || e.parts > maxParts || uint64(e.part)+uint64(e.parts) > uint64(len(m.parts)) {
-			return nil, damaged("mode %s: row %d has parts %d to %d of %d", x.Mode, i, e.part, uint64(e.part)+uint64(e.parts), len(m.parts))
-		}
-		if m.rows[i].payoutX100 > uint64(of.MaxWinX)*100 {
-			return nil, damaged("mode %s: row %d pays more than the manifest's maximum", x.Mode, i)
-		}
-		// Reject payouts that would be rounded down on every win. Both factors are at
-		// most 10⁹, so the product cannot overflow.
-		if m.rows[i].payoutX100*unit%100 != 0 {
-			return nil, damaged("mode %s: row %d does not pay a whole amount at the smallest stake, %d", x.Mode, i, unit)
-		}
+		return e, nil
+	})
+	if err == nil && sum == 0 {
+		err = damaged("mode %s: all weights are zero", x.Mode)
 	}
-	if sum == 0 {
-		return nil, damaged("mode %s: all weights are zero", x.Mode)
-	}
-	return m, nil
+	return m, err
 }
 
-func (m *mode) readBlocks(r io.ReaderAt, size int64, x modeIndex) error {
-	raw, err := section(r, size, x.BlocksAt, x.Blocks, blockBytes)
-	if err != nil {
-		return err
-	}
-	m.blocks = make([]block, x.Blocks)
-	for i := range m.blocks {
-		b := raw[i*blockBytes:]
+func (m *mode) readBlocks(r io.ReaderAt, size int64, x modeIndex) (err error) {
+	m.blocks, err = records(r, size, x.BlocksAt, x.Blocks, blockBytes, func(i int, b []byte) (block, error) {
 		e := block{
 			offset: binary.LittleEndian.Uint64(b), packed: binary.LittleEndian.Uint32(b[8:]), plain: binary.LittleEndian.Uint32(b[12:]),
 		}
-		if e.plain > maxBlock || e.offset < headerBytes || e.offset > uint64(size) || uint64(e.packed) > uint64(size)-e.offset {
-			return damaged("mode %s: block %d has an invalid offset or size", x.Mode, i)
+		if e.plain > maxBlock || e.packed > 2*maxBlock || e.offset < headerBytes || e.offset > uint64(size) || uint64(e.packed) > uint64(size)-e.offset {
+			return e, damaged("mode %s: block %d has an invalid offset or size", x.Mode, i)
 		}
-		m.blocks[i] = e
-	}
-	return nil
+		return e, nil
+	})
+	return err
 }
 
-func (m *mode) readParts(r io.ReaderAt, size int64, x modeIndex) error {
-	raw, err := section(r, size, x.PartsAt, x.Parts, partBytes)
-	if err != nil {
-		return err
-	}
-	m.parts = make([]part, x.Parts)
-	for i := range m.parts {
-		b := raw[i*partBytes:]
+func (m *mode) readParts(r io.ReaderAt, size int64, x modeIndex) (err error) {
+	m.parts, err = records(r, size, x.PartsAt, x.Parts, partBytes, func(i int, b []byte) (part, error) {
 		e := part{
 			block: binary.LittleEndian.Uint32(b), offset: binary.LittleEndian.Uint32(b[4:]), length: binary.LittleEndian.Uint32(b[8:]),
 		}
 		if uint64(e.block) >= uint64(len(m.blocks)) || e.length > gamelogic.MaxPresentation ||
 			uint64(e.offset)+uint64(e.length) > uint64(m.blocks[e.block].plain) {
-			return damaged("mode %s: part %d lies outside of its block", x.Mode, i)
+			return e, damaged("mode %s: part %d lies outside of its block", x.Mode, i)
 		}
-		m.parts[i] = e
-	}
-	return nil
+		return e, nil
+	})
+	return err
 }

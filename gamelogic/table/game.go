@@ -55,8 +55,8 @@ type unpacked struct {
 var _ gamelogic.Game = (*Game)(nil)
 
 // Open opens a table. It trusts the given digest and does not hash the file. The
-// reader is used during play, so it must stay open, and should be in memory if the
-// disk is slow. For an invalid file, Open returns ErrFormat, ErrNewerFormat or
+// reader is used during play, so it must stay open. Use a File to read from a
+// disk. For an invalid file, Open returns ErrFormat, ErrNewerFormat or
 // gamelogic.ErrRefusedModule.
 func Open(from io.ReaderAt, size int64, digest [32]byte) (*Game, error) {
 	index, err := readIndex(from, size)
@@ -73,8 +73,7 @@ func Open(from io.ReaderAt, size int64, digest [32]byte) (*Game, error) {
 	if err := checkActions(manifest, index.Format); err != nil {
 		return nil, err
 	}
-	// Decompress one block at a time, with a limit on its size.
-	unzip, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxBlock))
+	unzip, err := zstd.NewReader(nil, zstd.WithDecoderMaxMemory(maxBlock))
 	if err != nil {
 		return nil, fmt.Errorf("start decompression: %w", err)
 	}
@@ -183,8 +182,8 @@ func (g *Game) Rows(mode string) int {
 	return 0
 }
 
-// Play evaluates one step. If a presentation cannot be read, Play returns an ordinary
-// error and no outcome. That is not an incident, because another node may have an
+// Play evaluates one step. If a presentation cannot be read, Play returns
+// ErrUnreadable or ErrFormat, and no outcome. That is not an incident, because another node may have an
 // intact copy of the file.
 func (g *Game) Play(_ context.Context, s gamelogic.Step) (gamelogic.Outcome, error) {
 	m, err := g.check(&s)
@@ -212,7 +211,11 @@ func (g *Game) Play(_ context.Context, s gamelogic.Step) (gamelogic.Outcome, err
 		return out, nil
 	}
 	if out.Presentation, err = g.read(m, drawn.part+shown); err != nil {
-		return gamelogic.Outcome{}, fmt.Errorf("read book %d of mode %s: %w", drawn.id, m.Name, err)
+		// The details would reveal the drawn row before the player has paid for it.
+		if errors.Is(err, ErrUnreadable) {
+			return gamelogic.Outcome{}, ErrUnreadable
+		}
+		return gamelogic.Outcome{}, damaged("a book of mode %s cannot be read", m.Name)
 	}
 	if shown+1 < drawn.parts {
 		out.State, out.NextActions = encodeState(at, shown+1), []string{ActionNext}
@@ -290,7 +293,7 @@ func (g *Game) steps(r row) uint32 {
 // find returns the first row whose cumulative weight exceeds x. If x is uniformly
 // random, each row is selected in proportion to its weight.
 func (m *mode) find(x uint64) int {
-	return sort.Search(len(m.upto), func(i int) bool { return m.upto[i] > x })
+	return sort.Search(len(m.rows), func(i int) bool { return m.rows[i].upto > x })
 }
 
 // The state of an open round is encoded as a format version (u8), the index of the
@@ -327,6 +330,9 @@ func (g *Game) read(m *mode, at uint32) ([]byte, error) {
 }
 
 func (g *Game) unpack(b block) ([]byte, error) {
+	if f, ok := g.from.(*File); ok && f.Err() != nil {
+		return nil, f.Err() // the cached block must not stay playable alone
+	}
 	g.mu.Lock()
 	last := g.last
 	g.mu.Unlock()

@@ -26,20 +26,31 @@ func frame(id, payoutX100 uint64, part, parts int) []byte {
 // because a file that Import did not write could show one win and pay another. It
 // could also make winning rounds unreadable, so that they never pay.
 func (g *Game) CheckShown(ctx context.Context) error {
+	return g.CheckShownWithProgress(ctx, func(_, _ uint64) {})
+}
+
+// CheckShownWithProgress is like CheckShown, and reports how many rows it has checked.
+func (g *Game) CheckShownWithProgress(ctx context.Context, progress func(done, total uint64)) error {
+	var done, total uint64
 	for _, m := range g.modes {
-		var drawn []int
-		before := uint64(0)
-		for at, upto := range m.upto {
-			if upto > before {
-				drawn = append(drawn, at)
-			}
-			before = upto
+		total += uint64(len(m.rows))
+	}
+	for _, m := range g.modes {
+		order := make([]int, len(m.rows))
+		for at := range order {
+			order[at] = at
 		}
 		// Visit the rows in file order, so that each block is decompressed only once.
-		slices.SortFunc(drawn, func(a, b int) int { return cmp.Compare(m.rows[a].part, m.rows[b].part) })
-		for _, at := range drawn {
+		slices.SortFunc(order, func(a, b int) int { return cmp.Compare(m.rows[a].part, m.rows[b].part) })
+		for _, at := range order {
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
+			}
+			if done++; done%1024 == 0 {
+				progress(done, total)
+			}
+			if m.weight(at) == 0 {
+				continue
 			}
 			if err := g.checkRow(m, &m.rows[at]); err != nil {
 				return err

@@ -223,7 +223,7 @@ func importMode(w *writer, cfg ImportConfig, mode gamelogic.Mode, x engineMode) 
 	if err := readBooks(w, cfg, mode.Name, x, rows); err != nil {
 		return mode, nil, err
 	}
-	sum := exact(rows, mode.CostX100)
+	sum := exact(len(rows), mode.CostX100, func(at int) Prize { return Prize{rows[at].payoutX100, rows[at].weight} })
 	w.needFormatTwo(!fitsFormatOne(len(rows), sum.TotalWeight))
 	mode.RTP, mode.HitFrequency = decimal(sum.RTP), decimal(sum.HitFrequency)
 	most := sum.Prizes[len(sum.Prizes)-1].PayoutX100

@@ -44,6 +44,9 @@ func newWriter(out io.Writer) (*writer, error) {
 }
 
 func (w *writer) write(b []byte) error {
+	if w.at+uint64(len(b)) > MaxBytes {
+		return fmt.Errorf("the table exceeds the limit of %d GiB", MaxBytes>>30)
+	}
 	n, err := w.out.Write(b)
 	w.at += uint64(n)
 	if err != nil {
@@ -121,7 +124,7 @@ func (w *writer) mode(name, original string, rows []entry) error {
 	}
 	w.index.Modes = append(w.index.Modes, x)
 	w.parts, w.blocks = nil, nil
-	return nil
+	return w.index.checkLists()
 }
 
 // finish writes the index and returns the header to put at the start.

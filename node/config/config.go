@@ -239,7 +239,8 @@ type Limits struct {
 	// Queue is the maximum number of operations waiting in a shard. If the queue is
 	// full, the least urgent call of the operator with the most calls is rejected.
 	Queue int `koanf:"queue" yaml:"queue,omitempty"`
-	// MaxBlobBytes is the maximum size of one stored file of a release. MaxUploads
+	// MaxBlobBytes is the maximum size of one stored file of a release, such as a
+	// table. Give it the same value on every voter. MaxUploads
 	// limits the number of unfinished uploads, and MaxUploadBytes limits their total
 	// declared size. One studio may use a quarter of each.
 	MaxBlobBytes   int64 `koanf:"max_blob_bytes" yaml:"max_blob_bytes,omitempty"`
@@ -316,9 +317,9 @@ const (
 	DefaultMaxStakeMinor   = 1_000_000
 	DefaultRatePerSecond   = 1000
 	DefaultQueue           = 4096
-	DefaultMaxBlobBytes    = 1 << 30
+	DefaultBlobLimitBytes  = 16 << 30
 	DefaultMaxUploads      = 32
-	DefaultMaxUploadBytes  = 4 << 30
+	DefaultMaxUploadBytes  = 4 << 30 // or four blobs, if that is more
 	DefaultSnapshotEntries = 65_536
 	DefaultSnapshotCheckMS = 30_000
 	DefaultTrailingEntries = 10_240
@@ -326,6 +327,11 @@ const (
 	// minHeartbeatMS is the shortest timeout that a loaded machine can honour.
 	minHeartbeatMS = 50
 )
+
+// DefaultMaxBlobBytes was the default of Limits.MaxBlobBytes up to v0.3.0.
+//
+// Deprecated: Use DefaultBlobLimitBytes.
+const DefaultMaxBlobBytes = 1 << 30
 
 // setDefaults fills in unset fields. The election, lease and commit timeouts are
 // derived from the heartbeat, so that one key tunes all four.
@@ -347,9 +353,10 @@ func (c *Config) setDefaults() {
 	orDefault(&c.Limits.RatePerSecond, DefaultRatePerSecond)
 	orDefault(&c.Limits.Burst, int(min(max(2*c.Limits.RatePerSecond, 1), 1<<20)))
 	orDefault(&c.Limits.Queue, DefaultQueue)
-	orDefault(&c.Limits.MaxBlobBytes, DefaultMaxBlobBytes)
+	orDefault(&c.Limits.MaxBlobBytes, min(c.Limits.MaxUploadBytes, DefaultBlobLimitBytes))
+	orDefault(&c.Limits.MaxBlobBytes, DefaultBlobLimitBytes)
 	orDefault(&c.Limits.MaxUploads, DefaultMaxUploads)
-	orDefault(&c.Limits.MaxUploadBytes, DefaultMaxUploadBytes)
+	orDefault(&c.Limits.MaxUploadBytes, max(DefaultMaxUploadBytes, 4*c.Limits.MaxBlobBytes))
 	if len(c.Registry.Voters) == 0 && len(c.Shards) > 0 {
 		c.Registry.Voters = c.Shards[0].Voters
 	}

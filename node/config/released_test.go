@@ -110,7 +110,11 @@ func checkReleasedFiles(t *testing.T, r released.Release) {
 			found = append(found, name+": "+difference)
 		}
 	}
-	released.Judge(t, found, map[string]string{})
+	const largeTables = "a node accepts larger files by default, and still accepts all that it did"
+	released.Judge(t, found, map[string]string{
+		"defaults: Limits.MaxBlobBytes: 17179869184 in place of 1073741824":   largeTables,
+		"defaults: Limits.MaxUploadBytes: 68719476736 in place of 4294967296": largeTables,
+	})
 }
 
 // placeless puts a file's folder at the same place always.

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
+	"github.com/edgereel/edgereel/gamelogic/table"
 )
 
 // Limits are the resource limits of the child process that runs one phase.
@@ -81,7 +82,7 @@ var _ Gate = (*Child)(nil)
 
 // Admit compiles and starts the module in a child process, and returns its manifest.
 func (c *Child) Admit(ctx context.Context, job Job) (*Admission, error) {
-	last, err := c.run(ctx, PhaseAdmit, c.Admission.or(AdmitLimits()), job, func(string, uint64, uint64) {})
+	last, err := c.run(ctx, PhaseAdmit, c.Admission.or(AdmitLimits().withTable(job, hashTimePerMiB)), job, func(string, uint64, uint64) {})
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +94,7 @@ func (c *Child) Admit(ctx context.Context, job Job) (*Admission, error) {
 
 // Prove runs the full release check in a child process.
 func (c *Child) Prove(ctx context.Context, job Job, tell func(string, uint64, uint64)) (*gate.Report, error) {
-	limits := ProveLimits()
+	limits := ProveLimits().withTable(job, booksTimePerMiB)
 	limits.CPU += job.Budget
 	last, err := c.run(ctx, PhaseProve, c.Proof.or(limits), job, tell)
 	if err != nil {
@@ -104,6 +105,23 @@ func (c *Child) Prove(ctx context.Context, job Job, tell func(string, uint64, ui
 		return nil, fmt.Errorf("check a module: %w", err)
 	}
 	return r, nil
+}
+
+// These are generous estimates of the CPU time to hash a table, and to parse its books.
+const (
+	hashTimePerMiB  = 20 * time.Millisecond
+	booksTimePerMiB = 500 * time.Millisecond
+)
+
+// withTable adds the time to read the job's table, if it has one, and memory for its lists.
+func (l Limits) withTable(job Job, perMiB time.Duration) Limits {
+	info, err := os.Stat(job.Module)
+	if err != nil || !table.IsFile(job.Module) {
+		return l
+	}
+	const wallFactor = 10 // the child has a low priority
+	cpu := (time.Duration(info.Size()>>20) * perMiB).Truncate(time.Second)
+	return Limits{CPU: l.CPU + cpu, MemoryBytes: l.MemoryBytes + min(info.Size(), table.MaxListBytes), Wall: l.Wall + wallFactor*cpu}
 }
 
 func (l Limits) or(d Limits) Limits {

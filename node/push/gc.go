@@ -1,9 +1,13 @@
 package push
 
 import (
+	"context"
+	"errors"
+	"slices"
 	"sync"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage/blobs"
 )
@@ -60,8 +64,18 @@ func (s *Service) Expire(digests ...blobs.Digest) {
 		k.arrived[d] = k.now().Add(grace - forgetAfter)
 	}
 	k.mu.Unlock()
-	if err := k.sweep(); err != nil {
+	if err := k.sweep(0); err != nil {
 		s.cfg.Logger.Warn("cannot delete expired uploads", "error", err)
+	}
+}
+
+// Collect deletes abandoned uploads and large unused blobs every minute, until ctx is done.
+// Otherwise they would take up disk space until the next upload.
+func (s *Service) Collect(ctx context.Context) {
+	for wait.For(ctx, time.Minute) {
+		if err := errors.Join(s.cfg.Blobs.ExpireUploads(), s.keep.sweep(blobs.LargeBytes)); err != nil {
+			s.cfg.Logger.Warn("cannot delete expired uploads", "error", err)
+		}
 	}
 }
 
@@ -114,8 +128,8 @@ func (k *keeper) discard(digests ...blobs.Digest) error {
 	return failed
 }
 
-// sweep discards unused blobs that are older than forgetAfter.
-func (k *keeper) sweep() error {
+// sweep discards unused blobs that are older than forgetAfter and have at least minBytes.
+func (k *keeper) sweep(minBytes int64) error {
 	limit := k.now().Add(-forgetAfter)
 	var old []blobs.Digest
 	k.mu.Lock()
@@ -125,6 +139,10 @@ func (k *keeper) sweep() error {
 		}
 	}
 	k.mu.Unlock()
+	old = slices.DeleteFunc(old, func(d blobs.Digest) bool {
+		size, err := k.store.Stat(d)
+		return err == nil && size < minBytes
+	})
 	if len(old) == 0 {
 		return nil
 	}

@@ -3,7 +3,6 @@ package push
 import (
 	"context"
 	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -32,12 +31,13 @@ var _ Gate = (*InProcess)(nil)
 
 // Admit loads the module in the same way as a node.
 func (g *InProcess) Admit(ctx context.Context, job Job) (_ *Admission, err error) {
-	wasm, err := g.load(job)
+	wasm, file, err := g.load(ctx, job)
 	if err != nil {
 		return nil, err
 	}
-	if table.Is(wasm) {
-		return admitTable(wasm)
+	if file != nil {
+		defer file.Close()
+		return admitTable(file)
 	}
 	host, err := gamelogic.NewHost(ctx, gamelogic.HostConfig{Allow: [][32]byte{job.Digest}})
 	if err != nil {
@@ -64,53 +64,64 @@ func (g *InProcess) Admit(ctx context.Context, job Job) (_ *Admission, err error
 
 // admitTable opens a game that is defined by an outcome table. Such a game has no
 // code, so it needs no limit on computation (fuel).
-func admitTable(file []byte) (*Admission, error) {
-	g, err := table.OpenBytes(file)
+func admitTable(file *table.File) (*Admission, error) {
+	g, err := file.Game()
+	if errors.Is(err, table.ErrUnreadable) {
+		return nil, err
+	}
 	if err != nil {
 		return nil, &Refusal{Stage: string(gate.StageDecode), Reason: "the table cannot be loaded: " + err.Error()}
 	}
 	g.Close()
-	return &Admission{Kind: KindTable, Manifest: g.Manifest()}, nil
+	return &Admission{Kind: KindTable, Manifest: g.Manifest(), TableFormat: g.Format()}, nil
 }
 
 // Prove runs the whole check.
 func (g *InProcess) Prove(ctx context.Context, job Job, tell func(stage string, done, total uint64)) (*gate.Report, error) {
-	wasm, err := g.load(job)
+	wasm, file, err := g.load(ctx, job)
 	if err != nil {
 		return nil, err
 	}
+	defer file.Close()
 	return gate.Check(ctx, gate.Config{
-		Wasm: wasm, PAR: job.PAR, Rounds: job.Rounds, MaxRounds: job.MaxRounds, MarginRTP: job.MarginRTP, Seed: job.Seed, FloorRTP: job.FloorRTP, Workers: g.Workers,
+		Wasm: wasm, Table: file, PAR: job.PAR, Rounds: job.Rounds, MaxRounds: job.MaxRounds, MarginRTP: job.MarginRTP, Seed: job.Seed, FloorRTP: job.FloorRTP, Workers: g.Workers,
 		Budget: job.Budget, CPUTime: g.CPUTime, Resume: job.Resume, Estimate: job.Estimate, Checkpoint: job.Checkpoint,
 		Progress: func(stage gate.Stage, done, total uint64) { tell(string(stage), done, total) },
 	})
 }
 
-// load reads the job's module and verifies its size and digest.
-func (g *InProcess) load(job Job) ([]byte, error) {
-	f, err := os.Open(job.Module)
+// load reads the job's module or opens its table, and verifies the digest.
+func (g *InProcess) load(ctx context.Context, job Job) (wasm []byte, file *table.File, err error) {
+	var digest [32]byte
+	if !table.IsFile(job.Module) {
+		wasm, err = readModule(job.Module)
+		digest = sha256.Sum256(wasm)
+	} else if file, err = table.OpenFile(ctx, job.Module); err == nil {
+		digest = file.Digest()
+	}
+	if err == nil && digest != job.Digest {
+		err = fmt.Errorf("the module has SHA-256 %x, want %x", digest, job.Digest)
+	}
+	if err == nil && g.Loaded != nil {
+		err = g.Loaded()
+	}
+	if err != nil {
+		return nil, nil, errors.Join(err, file.Close())
+	}
+	return wasm, file, nil
+}
+
+func readModule(path string) ([]byte, error) {
+	f, err := os.Open(path)
 	if err != nil {
 		return nil, fmt.Errorf("open the module: %w", err)
 	}
-	most := MaxModuleBytes
 	wasm, err := io.ReadAll(io.LimitReader(f, MaxModuleBytes+1))
-	if err == nil && table.Is(wasm) {
-		most = MaxTableBytes
-		var rest []byte
-		rest, err = io.ReadAll(io.LimitReader(f, MaxTableBytes-MaxModuleBytes))
-		wasm = append(wasm, rest...)
-	}
 	if err := errors.Join(err, f.Close()); err != nil {
 		return nil, fmt.Errorf("read the module: %w", err)
 	}
-	if len(wasm) > most {
-		return nil, fmt.Errorf("the module has more than %d bytes", most)
-	}
-	if sum := sha256.Sum256(wasm); sum != job.Digest {
-		return nil, fmt.Errorf("the module has SHA-256 %x, want %s", sum, hex.EncodeToString(job.Digest[:]))
-	}
-	if g.Loaded != nil {
-		return wasm, g.Loaded()
+	if len(wasm) > MaxModuleBytes {
+		return nil, fmt.Errorf("the module has more than %d bytes", MaxModuleBytes)
 	}
 	return wasm, nil
 }

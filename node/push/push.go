@@ -149,6 +149,11 @@ func (p *pushed) begin(ctx context.Context) (*registry.Release, error) {
 			return nil, err
 		}
 	}
+	if await := p.s.cfg.AwaitTables; await != nil && (p.admission.TableFormat > 1 || p.size > MaxTableBytes) {
+		if err := await(ctx, p.admission.TableFormat, p.size); err != nil {
+			return nil, err
+		}
+	}
 	draft, seq, err := p.draft(ctx, p.backgroundCheck(seed))
 	if api.DetailOf(err).GetCode() == string(registry.CodeVersionExists) {
 		// Another node may have accepted the same module, and its record may not have
@@ -217,7 +222,7 @@ func (p *pushed) verify(ctx context.Context) error {
 	}
 	most := int64(MaxModuleBytes)
 	if table.Is(head[:n]) {
-		most = MaxTableBytes
+		most = table.MaxBytes
 	}
 	if p.size = info.Size(); p.size > most {
 		return api.Refuse("module_too_large", "the module has %d bytes; the limit is %d", p.size, most)

@@ -47,6 +47,9 @@ type Config struct {
 	// AwaitMeter returns an error if the cluster cannot yet accept modules that use
 	// the given meter version. If it is nil, all versions are accepted.
 	AwaitMeter func(ctx context.Context, version uint16) error
+	// AwaitTables, if set, returns an error unless every voter accepts a table of the given
+	// format and size. It is not called for a table that every release accepts.
+	AwaitTables func(ctx context.Context, format int, sizeBytes int64) error
 	// Background, if set, leaves checks to the voters from ledger version 6 on. They play as
 	// many rounds as a game needs, so MaxRounds then limits only what a push may ask for.
 	Background *Background
@@ -82,6 +85,7 @@ type Service struct {
 	writing chan struct{}
 	keep    *keeper
 	tenants *tenants
+	order   *chunkOrder
 }
 
 // New returns a Service. It needs no Close, because all work is tied to the context of
@@ -101,5 +105,5 @@ func New(cfg Config) (*Service, error) {
 		return nil, fmt.Errorf("open push: %w", err)
 	}
 	tenants := &tenants{uploads: map[string]map[blobs.Digest]*upload{}}
-	return &Service{cfg: cfg, running: make(chan struct{}, 1), writing: make(chan struct{}, cfg.MaxWrites), keep: keep, tenants: tenants}, nil
+	return &Service{cfg: cfg, running: make(chan struct{}, 1), writing: make(chan struct{}, cfg.MaxWrites), keep: keep, tenants: tenants, order: &chunkOrder{}}, nil
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/gamelogic/table"
 	"github.com/edgereel/edgereel/internal/web/frontend"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/registry"
@@ -38,7 +39,7 @@ func QuotaOf(limits config.Limits) Quota {
 	const shares, blobsPerPush = 4, 4
 	return Quota{
 		Unfinished: max(limits.MaxUploads/shares, 1), Blobs: max(limits.MaxUploads, blobsPerPush),
-		Bytes: max(limits.MaxUploadBytes/shares, min(limits.MaxBlobBytes, MaxTableBytes)+min(limits.MaxBlobBytes, frontend.MaxZipBytes)+2*maxSheetBytes),
+		Bytes: max(limits.MaxUploadBytes/shares, min(limits.MaxBlobBytes, table.MaxBytes)+min(limits.MaxBlobBytes, frontend.MaxZipBytes)+2*maxSheetBytes),
 	}
 }
 
@@ -76,7 +77,7 @@ func (t *tenants) take(tenant string, d blobs.Digest, size int64, quota Quota, n
 	own := t.uploads[tenant]
 	maps.DeleteFunc(own, func(_ blobs.Digest, u *upload) bool {
 		idle := now.Sub(u.touched)
-		return !u.busy && (idle > forgetAfter || !u.finished && idle > abandonAfter)
+		return !u.busy && (idle > forgetAfter || !u.finished && (idle > abandonAfter || u.next == 0))
 	})
 	switch u := own[d]; {
 	case u != nil && u.busy:
@@ -130,7 +131,7 @@ func (t *tenants) forget(tenant string, digests ...blobs.Digest) {
 // appendAs is like [blobs.Store.Append], within the caller's quota.
 func (s *Service) appendAs(caller Caller, d blobs.Digest, size, offset int64, data []byte) (next int64, stored bool, err error) {
 	switch {
-	case caller.Tenant == "":
+	case caller.Tenant == "" || size >= blobs.LargeBytes && s.cfg.Blobs.Has(d) && s.released(caller, d):
 		return s.cfg.Blobs.Append(d, size, offset, data)
 	case size > s.cfg.Quota.Bytes:
 		return 0, false, api.Refuse("blob_too_large", "the blob has %d bytes, and a studio's quota is %d", size, s.cfg.Quota.Bytes)
@@ -143,6 +144,9 @@ func (s *Service) appendAs(caller Caller, d blobs.Digest, size, offset int64, da
 	}
 	defer func() { s.tenants.giveBack(u, s.cfg.Now()) }()
 	if err := u.append(s.cfg.Blobs, d, offset, data); err != nil {
+		if errors.Is(err, blobs.ErrNoSpace) || errors.Is(err, blobs.ErrBusy) {
+			return 0, false, err // the store has kept the earlier chunks
+		}
 		u.restart()
 		if _, moved := errors.AsType[*blobs.OffsetError](err); moved {
 			return 0, false, nil
@@ -180,8 +184,12 @@ func (u *upload) append(store *blobs.Store, d blobs.Digest, offset int64, data [
 
 // mayUse reports whether the caller has uploaded a blob, or has it in one of its releases.
 func (s *Service) mayUse(caller Caller, d blobs.Digest) bool {
-	return caller.Tenant == "" || s.tenants.uploaded(caller.Tenant, d) ||
-		slices.ContainsFunc(s.cfg.Registry.State().Releases(""), func(r *registry.Release) bool {
-			return r.Studio == caller.Studio && slices.Contains([]registry.Digest{r.Module, r.Envelope, r.ParSheet, r.FrontEnd}, registry.Digest(d))
-		})
+	return caller.Tenant == "" || s.tenants.uploaded(caller.Tenant, d) || s.released(caller, d)
+}
+
+// released reports whether a blob belongs to one of the caller's releases.
+func (s *Service) released(caller Caller, d blobs.Digest) bool {
+	return slices.ContainsFunc(s.cfg.Registry.State().Releases(""), func(r *registry.Release) bool {
+		return r.Studio == caller.Studio && slices.Contains([]registry.Digest{r.Module, r.Envelope, r.ParSheet, r.FrontEnd}, registry.Digest(d))
+	})
 }

@@ -60,6 +60,7 @@ func (in *installer) run(ctx context.Context) {
 // begin starts installing as many missing blobs as the worker limit allows. Game
 // modules take priority over documents.
 func (in *installer) begin(ctx context.Context, state *registry.State) {
+	in.unloadUnreadable()
 	load, keep := in.missing(state)
 	in.mu.Lock()
 	count := len(in.loaded)
@@ -68,6 +69,10 @@ func (in *installer) begin(ctx context.Context, state *registry.State) {
 	now := time.Now()
 	start := func(d blobs.Digest, load bool) {
 		if len(in.busy) >= installers || in.busy[d] || now.Before(in.retry[d].at) {
+			return
+		}
+		// A large table can take an hour to fetch, so the last worker is for other games.
+		if len(in.busy) == installers-1 && isLarge(state, d) && !in.cfg.Blobs.Has(d) {
 			return
 		}
 		in.busy[d] = true
@@ -79,6 +84,12 @@ func (in *installer) begin(ctx context.Context, state *registry.State) {
 	for _, d := range keep {
 		start(d, false)
 	}
+}
+
+func isLarge(state *registry.State, d blobs.Digest) bool {
+	return slices.ContainsFunc(state.Releases(""), func(r *registry.Release) bool {
+		return blobs.Digest(r.Module) == d && r.ModuleBytes >= blobs.LargeBytes
+	})
 }
 
 // missing lists the games that are not loaded, and the blobs that are not
@@ -164,14 +175,17 @@ func (s *Service) install(ctx context.Context, d blobs.Digest, load bool) error 
 // Ensure makes sure that a blob is stored on this node. A missing blob is copied from
 // the built-in games or fetched from the first peer that has it.
 func (s *Service) Ensure(ctx context.Context, d blobs.Digest) error {
-	if s.cfg.Blobs.Has(d) {
+	if s.cfg.Blobs.Has(d) || s.tablePaths[d] != "" {
 		return nil
 	}
 	if data, ok := s.builtin[d]; ok {
 		return s.cfg.Blobs.Put(d, int64(len(data)), bytes.NewReader(data)) //nolint:wrapcheck // the error already has context
 	}
-	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
-	defer cancel()
+	release, err := s.claimFetch(ctx, d)
+	if err != nil {
+		return err
+	}
+	defer release()
 	peers := s.cfg.Peers()
 	var errs error
 	for _, node := range peers {
@@ -188,6 +202,50 @@ func (s *Service) Ensure(ctx context.Context, d blobs.Digest) error {
 	return errors.Join(fmt.Errorf("none of %d nodes delivered blob %s", len(peers), d), errs)
 }
 
+// claimFetch waits until no other call is downloading a blob. Two downloads would disturb
+// each other and need twice the disk space.
+func (s *Service) claimFetch(ctx context.Context, d blobs.Digest) (release func(), err error) {
+	done := make(chan struct{})
+	release = func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		delete(s.fetching, d)
+		close(done)
+	}
+	for {
+		s.mu.Lock()
+		running := s.fetching[d]
+		if running == nil {
+			s.fetching[d] = done
+			s.mu.Unlock()
+			return release, nil
+		}
+		s.mu.Unlock()
+		select {
+		case <-running:
+		case <-ctx.Done():
+			return nil, fmt.Errorf("wait for the download of blob %s: %w", d, ctx.Err())
+		}
+	}
+}
+
+// fetch is like [Fetcher.Fetch], but logs its progress, and gives up if it makes none.
+func (s *Service) fetch(ctx context.Context, node string, d blobs.Digest, offset int64, take func(size, offset int64, data []byte) error) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	stall := time.AfterFunc(fetchStall, func() { cancel(fmt.Errorf("%s sent nothing for %s", node, fetchStall)) })
+	defer stall.Stop()
+	logged := time.Now()
+	return s.cfg.Fetch.Fetch(ctx, node, d, offset, func(size, offset int64, data []byte) error {
+		stall.Reset(fetchStall)
+		if time.Since(logged) >= time.Minute {
+			logged = time.Now()
+			s.cfg.Logger.Info("fetching a blob", "digest", d.String(), "peer", node, "done_bytes", offset, "size_bytes", size)
+		}
+		return take(size, offset, data)
+	})
+}
+
 // fetchFrom downloads a blob from a peer. It resumes a partial download, even if the
 // first part came from a different peer.
 func (s *Service) fetchFrom(ctx context.Context, node string, d blobs.Digest) error {
@@ -195,7 +253,7 @@ func (s *Service) fetchFrom(ctx context.Context, node string, d blobs.Digest) er
 	if stored {
 		return nil
 	}
-	err := s.cfg.Fetch.Fetch(ctx, node, d, offset, func(size, offset int64, data []byte) error {
+	err := s.fetch(ctx, node, d, offset, func(size, offset int64, data []byte) error {
 		_, _, err := s.cfg.Blobs.Append(d, size, offset, data)
 		return err //nolint:wrapcheck // the store's own error
 	})
@@ -221,7 +279,7 @@ func (s *Service) fetchWhole(ctx context.Context, node string, d blobs.Digest) e
 	fetched := make(chan error, 1)
 	s.wg.Go(func() {
 		told := false
-		err := s.cfg.Fetch.Fetch(ctx, node, d, 0, func(size, _ int64, data []byte) error {
+		err := s.fetch(ctx, node, d, 0, func(size, _ int64, data []byte) error {
 			if !told {
 				told = true
 				sizes <- size

@@ -7,7 +7,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/meter"
@@ -20,6 +19,9 @@ import (
 // loadBuiltin loads a built-in game. It also stores the game as ordinary blobs, so
 // that nodes running another build can fetch it.
 func (s *Service) loadBuiltin(ctx context.Context, b Builtin) error {
+	if b.TablePath != "" {
+		return s.loadBuiltinTable(ctx, b.TablePath)
+	}
 	d := blobs.Digest(sha256.Sum256(b.Wasm))
 	s.builtin[d] = b.Wasm
 	if err := s.cfg.Blobs.Put(d, int64(len(b.Wasm)), bytes.NewReader(b.Wasm)); err != nil {
@@ -89,38 +91,23 @@ func (s *Service) load(ctx context.Context, d blobs.Digest) error {
 	return nil
 }
 
-// tableHead is the number of leading bytes read to distinguish an outcome table from a
-// WebAssembly module.
-const tableHead = 64
-
 func (s *Service) open(ctx context.Context, d blobs.Digest) (*loaded, error) {
+	if path, ok := s.tablePaths[d]; ok {
+		return openTable(ctx, path, d)
+	}
 	f, err := s.cfg.Blobs.Open(d)
 	if err != nil {
 		return nil, err
 	}
-	head := make([]byte, tableHead)
-	n, err := f.ReadAt(head, 0)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return nil, errors.Join(fmt.Errorf("read blob %s: %w", d, err), f.Close())
+	info, err := f.Stat()
+	if err := errors.Join(err, f.Close()); err != nil {
+		return nil, err
 	}
-	if !table.Is(head[:n]) {
-		if err := f.Close(); err != nil {
-			return nil, err
-		}
+	// A table whose header is corrupt must not be read into memory like a module.
+	if info.Size() < blobs.LargeBytes && !table.IsFile(f.Name()) {
 		return s.openModule(ctx, d)
 	}
-	if err := s.cfg.Blobs.Verify(d); err != nil {
-		return nil, errors.Join(err, f.Close())
-	}
-	info, err := f.Stat()
-	if err != nil {
-		return nil, errors.Join(err, f.Close())
-	}
-	g, err := table.Open(f, info.Size(), d)
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("open table %s: %w", d, err), f.Close())
-	}
-	return &loaded{game: g, file: f}, nil
+	return s.openStoredTable(ctx, f.Name(), d)
 }
 
 func (s *Service) openModule(ctx context.Context, d blobs.Digest) (*loaded, error) {

@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"os"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/gamelogic/table"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage/blobs"
 	"github.com/edgereel/edgereel/transport"
@@ -55,6 +55,9 @@ type Builtin struct {
 	Wasm []byte
 	// Par is the game's PAR sheet. It may be empty.
 	Par []byte
+	// TablePath, if set, is a table that is played from that file, in place of Wasm and Par.
+	// Other nodes cannot fetch it.
+	TablePath string
 }
 
 // BuiltinStudio is the studio that owns the built-in games.
@@ -95,7 +98,7 @@ type Config struct {
 const (
 	lookEvery     = time.Second
 	installers    = 3
-	fetchTimeout  = 10 * time.Minute
+	fetchStall    = 10 * time.Minute
 	retryLeast    = time.Second
 	retryMost     = 30 * time.Second
 	submitTimeout = 5 * time.Second
@@ -104,9 +107,10 @@ const (
 // Service holds a node's loaded games and keeps its shards in sync with the registry.
 // mu guards the maps and is never held during I/O.
 type Service struct {
-	cfg     Config
-	builtin map[blobs.Digest][]byte
-	founded []registry.Release
+	cfg        Config
+	builtin    map[blobs.Digest][]byte
+	tablePaths map[blobs.Digest]string
+	founded    []registry.Release
 
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -119,13 +123,15 @@ type Service struct {
 	have    map[blobs.Digest]bool
 	trouble map[blobs.Digest]string
 	shards  []Shard
+	// fetching holds a channel for each running download, which is closed when it ends.
+	fetching map[blobs.Digest]chan struct{}
 }
 
 // loaded is a game that steps can be played on.
 type loaded struct {
 	game gamelogic.Game
 	// file is the open outcome table of the game. It is nil for a WebAssembly module.
-	file       *os.File
+	file       *table.File
 	verifiedAt time.Time
 }
 
@@ -149,6 +155,7 @@ func New(ctx context.Context, cfg Config) (*Service, error) {
 	}
 	s := &Service{
 		cfg: cfg, builtin: map[blobs.Digest][]byte{}, wake: make(chan struct{}, 1),
+		tablePaths: map[blobs.Digest]string{}, fetching: map[blobs.Digest]chan struct{}{},
 		loaded: map[blobs.Digest]*loaded{}, wanted: map[blobs.Digest]bool{}, have: map[blobs.Digest]bool{}, trouble: map[blobs.Digest]string{},
 	}
 	s.ctx, s.cancel = context.WithCancel(context.WithoutCancel(ctx))
@@ -193,11 +200,12 @@ func (s *Service) Close() error {
 	return err
 }
 
-// Game returns the game with the given digest, or nil if it is not loaded.
+// Game returns the game with the given digest, or nil if it is not loaded or its file
+// has failed a read.
 func (s *Service) Game(digest [32]byte) gamelogic.Game {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if l := s.loaded[digest]; l != nil {
+	if l := s.loaded[digest]; l != nil && l.file.Err() == nil {
 		return l.game
 	}
 	return nil

@@ -42,8 +42,10 @@ func (s *Service) VerifyAll(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		err := s.cfg.Blobs.Verify(d)
+		err := s.cfg.Blobs.VerifyContext(ctx, d)
 		switch {
+		case ctx.Err() != nil:
+			return
 		case err == nil:
 			good++
 			s.mu.Lock()

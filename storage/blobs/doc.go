@@ -20,7 +20,7 @@
 //
 // # Errors
 //
-// [ErrNotFound], [ErrBusy], [ErrTooLarge] and [ErrTooMany] reject a call.
+// [ErrNotFound], [ErrBusy], [ErrTooLarge], [ErrNoSpace] and [ErrTooMany] reject a call.
 // [DigestError] reports content that does not match its digest, [OffsetError] the
 // offset at which to resume an upload, and [DamageError] a corrupt stored file.
 package blobs

@@ -16,6 +16,8 @@ var (
 	ErrTooLarge = errors.New("blob exceeds this node's size limit")
 	// ErrTooMany means that unfinished uploads have reached their count or size limit.
 	ErrTooMany = errors.New("too many unfinished uploads")
+	// ErrNoSpace means that Config.HasSpace refused a blob. An upload can resume later.
+	ErrNoSpace = errors.New("too little free disk space")
 	// ErrClosed is returned after Close.
 	ErrClosed = errors.New("blob store is closed")
 )

@@ -103,7 +103,7 @@ func (s *Store) Append(d Digest, size, offset int64, data []byte) (next int64, s
 		err = s.complete(d, size)
 		stored = err == nil
 	}
-	s.giveBack(d, p, next, whole)
+	s.giveBack(d, p, next, whole || err != nil && next == 0)
 	if err != nil {
 		if whole {
 			next = 0
@@ -125,7 +125,7 @@ func (s *Store) take(d Digest, size, offset, length int64) (*partial, error) {
 	if size < 0 || size > s.cfg.MaxBytes {
 		return nil, fmt.Errorf("%w: %d bytes, at most %d", ErrTooLarge, size, s.cfg.MaxBytes)
 	}
-	if err := s.expire(); err != nil {
+	if err := s.ExpireUploads(); err != nil {
 		return nil, err
 	}
 	s.mu.Lock()
@@ -171,7 +171,8 @@ func (s *Store) room(size int64) error {
 	return nil
 }
 
-// write appends a chunk to an upload that the caller acquired with take.
+// write appends a chunk to an upload that the caller acquired with take. If it
+// fails and returns 0, it has removed the file.
 func (s *Store) write(d Digest, p *partial, data []byte) (int64, error) {
 	name := partialName(d, p.size)
 	f, err := s.files.Open(name, false)
@@ -181,9 +182,13 @@ func (s *Store) write(d Digest, p *partial, data []byte) (int64, error) {
 	if err != nil {
 		return p.next, err
 	}
-	_, err = f.WriteAt(data, p.next)
+	w := &stepWriter{store: s, file: f, size: p.size, next: p.next}
+	_, err = w.Write(data)
 	if cerr := f.Close(); err == nil {
 		err = cerr
+	}
+	if w.syncFailed || err != nil && p.next == 0 {
+		return 0, errors.Join(err, s.files.Remove(name))
 	}
 	if err != nil {
 		return p.next, err
@@ -225,8 +230,8 @@ func (s *Store) giveBack(d Digest, p *partial, next int64, gone bool) {
 	}
 }
 
-// expire removes uploads that have been idle for longer than PartialTTL.
-func (s *Store) expire() error {
+// ExpireUploads removes uploads that have been idle for longer than PartialTTL.
+func (s *Store) ExpireUploads() error {
 	limit := s.cfg.Now().Add(-s.cfg.PartialTTL)
 	old := map[Digest]int64{}
 	s.mu.Lock()

@@ -1,6 +1,7 @@
 package blobs
 
 import (
+	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -40,6 +41,8 @@ type Config struct {
 	// FS replaces the directory Dir if it is not nil. [Store.Open] always reads from
 	// Dir.
 	FS storage.Tree
+	// HasSpace, if set, reports whether the disk can spare more bytes for a large blob.
+	HasSpace func(bytes int64) bool
 }
 
 const (
@@ -183,7 +186,7 @@ func (s *Store) put(d Digest, size int64, r io.Reader) error {
 	}
 	sum := sha256.New()
 	// Read one extra byte to detect input that is too long.
-	n, err := io.Copy(io.MultiWriter(io.NewOffsetWriter(f, 0), sum), io.LimitReader(r, size+1))
+	n, err := io.Copy(io.MultiWriter(&stepWriter{store: s, file: f, size: size}, sum), io.LimitReader(r, size+1))
 	if err == nil && n != size {
 		err = &SizeError{Digest: d, Want: size, Got: n}
 	}
@@ -332,33 +335,37 @@ func (s *Store) Read(d Digest) ([]byte, error) {
 		return nil, fmt.Errorf("read blob %s: %w", d, err)
 	}
 	if got := Digest(sha256.Sum256(data)); got != d {
-		return nil, s.moveAside(d, got)
+		return nil, s.MoveAside(d, got)
 	}
 	return data, nil
 }
 
 // Verify checks a blob against its digest without loading it into memory. If the file
 // is corrupt, Verify moves it aside and returns a *DamageError.
-func (s *Store) Verify(d Digest) error {
+func (s *Store) Verify(d Digest) error { return s.VerifyContext(context.Background(), d) }
+
+// VerifyContext is like Verify, but stops when ctx is done.
+func (s *Store) VerifyContext(ctx context.Context, d Digest) error {
 	r, f, err := s.stream(d)
 	if err != nil {
 		return err
 	}
 	sum := sha256.New()
-	_, err = io.Copy(sum, r)
+	err = copyUntilDone(ctx, sum, r)
 	_ = f.Close()
 	if err != nil {
 		return fmt.Errorf("read blob %s: %w", d, err)
 	}
 	if got := Digest(sum.Sum(nil)); got != d {
-		return s.moveAside(d, got)
+		return s.MoveAside(d, got)
 	}
 	return nil
 }
 
-// moveAside renames a corrupt blob so that it can be inspected. It overwrites any
-// earlier corrupt copy of that blob.
-func (s *Store) moveAside(d, got Digest) error {
+// MoveAside renames a corrupt blob so that it can be inspected. It overwrites any
+// earlier corrupt copy of that blob, and always returns a *DamageError. got is the
+// digest that was found, or zero if the file cannot be read.
+func (s *Store) MoveAside(d, got Digest) error {
 	aside := nameOf(d) + damagedSuffix
 	damage := &DamageError{Digest: d, Got: got, File: filepath.Join(s.cfg.Dir, aside)}
 	s.cfg.Logger.Error("a stored blob is damaged", "digest", d.String(), "found", got.String(), "moved_to", damage.File)

@@ -1281,6 +1281,10 @@ type ClockReply struct {
 	UnixMs  int64                  `protobuf:"varint,2,opt,name=unix_ms,json=unixMs,proto3" json:"unix_ms,omitempty"`
 	// The newest ledger version that the responding node supports. Unset means version 1.
 	LedgerVersion uint32 `protobuf:"varint,3,opt,name=ledger_version,json=ledgerVersion,proto3" json:"ledger_version,omitempty"`
+	// The newest table format that the node plays, and the size of the largest table that it
+	// stores. Unset means format 1 and 256 MiB.
+	TableFormat   uint32 `protobuf:"varint,4,opt,name=table_format,json=tableFormat,proto3" json:"table_format,omitempty"`
+	MaxTableBytes int64  `protobuf:"varint,5,opt,name=max_table_bytes,json=maxTableBytes,proto3" json:"max_table_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1332,6 +1336,20 @@ func (x *ClockReply) GetUnixMs() int64 {
 func (x *ClockReply) GetLedgerVersion() uint32 {
 	if x != nil {
 		return x.LedgerVersion
+	}
+	return 0
+}
+
+func (x *ClockReply) GetTableFormat() uint32 {
+	if x != nil {
+		return x.TableFormat
+	}
+	return 0
+}
+
+func (x *ClockReply) GetMaxTableBytes() int64 {
+	if x != nil {
+		return x.MaxTableBytes
 	}
 	return 0
 }
@@ -2794,12 +2812,14 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\x06detail\x18\x03 \x01(\v2\x18.edgereel.v1.ErrorDetailR\x06detail\x12\x16\n" +
 	"\x06leader\x18\x04 \x01(\tR\x06leader\"(\n" +
 	"\fClockRequest\x12\x18\n" +
-	"\aversion\x18\x01 \x01(\rR\aversion\"f\n" +
+	"\aversion\x18\x01 \x01(\rR\aversion\"\xb1\x01\n" +
 	"\n" +
 	"ClockReply\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x17\n" +
 	"\aunix_ms\x18\x02 \x01(\x03R\x06unixMs\x12%\n" +
-	"\x0eledger_version\x18\x03 \x01(\rR\rledgerVersion\"\x8e\x02\n" +
+	"\x0eledger_version\x18\x03 \x01(\rR\rledgerVersion\x12!\n" +
+	"\ftable_format\x18\x04 \x01(\rR\vtableFormat\x12&\n" +
+	"\x0fmax_table_bytes\x18\x05 \x01(\x03R\rmaxTableBytes\"\x8e\x02\n" +
 	"\vMarkRequest\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x12\n" +

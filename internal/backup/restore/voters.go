@@ -1,7 +1,6 @@
 package restore
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -10,6 +9,7 @@ import (
 	"log/slog"
 	"path/filepath"
 	"slices"
+	"sync"
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/consensus/plain"
@@ -23,6 +23,18 @@ import (
 )
 
 const blobsDir = "blobs"
+
+// loadBlob streams one blob into the store, which keeps it only if it is complete and authentic.
+func (r *run) loadBlob(ctx context.Context, store *blobs.Store, digest blobs.Digest, m backup.Manifest) error {
+	from, to := io.Pipe()
+	var download sync.WaitGroup
+	defer download.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer from.Close()
+	download.Go(func() { to.CloseWithError(r.newest.Copy(ctx, to, m)) })
+	return r.tolerate(store.Put(digest, m.Object.PlainBytes, from))
+}
 
 // loadBlobs downloads all blobs, and checks that the required game modules are among them.
 func (r *run) loadBlobs(ctx context.Context) (err error) {
@@ -47,11 +59,7 @@ func (r *run) loadBlobs(ctx context.Context) (err error) {
 		if err != nil {
 			return err
 		}
-		content, err := r.newest.ReadAll(ctx, all[i])
-		if err != nil {
-			return r.tolerate(err)
-		}
-		return store.Put(digest, int64(len(content)), bytes.NewReader(content))
+		return r.loadBlob(ctx, store, digest, all[i])
 	})
 	if err != nil {
 		return err

@@ -122,7 +122,8 @@ type StudioServiceClient interface {
 	ListStudios(context.Context, *v1.ListStudiosRequest) (*v1.ListStudiosResponse, error)
 	// UploadChunk uploads one chunk of a blob to the receiving node. Chunks must arrive in
 	// order. If the offset is wrong, the response has the expected offset, so an
-	// interrupted upload can resume.
+	// interrupted upload can resume. Once the upload of a blob above 4 MiB has begun, up to
+	// 128 chunks within the next 4 MiB may be sent at once, and the node puts them in order.
 	UploadChunk(context.Context, *v1.UploadChunkRequest) (*v1.UploadChunkResponse, error)
 	// Push checks the uploaded blobs and records the release. It streams the check's
 	// progress, and the last message contains the release. The check continues if the
@@ -173,7 +174,8 @@ type StudioServiceHandler interface {
 	ListStudios(context.Context, *v1.ListStudiosRequest) (*v1.ListStudiosResponse, error)
 	// UploadChunk uploads one chunk of a blob to the receiving node. Chunks must arrive in
 	// order. If the offset is wrong, the response has the expected offset, so an
-	// interrupted upload can resume.
+	// interrupted upload can resume. Once the upload of a blob above 4 MiB has begun, up to
+	// 128 chunks within the next 4 MiB may be sent at once, and the node puts them in order.
 	UploadChunk(context.Context, *v1.UploadChunkRequest) (*v1.UploadChunkResponse, error)
 	// Push checks the uploaded blobs and records the release. It streams the check's
 	// progress, and the last message contains the release. The check continues if the

@@ -17,6 +17,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/verify"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/gamelogic/record"
+	"github.com/edgereel/edgereel/gamelogic/table"
 )
 
 // ledgerGroup is `edgereel ledger`.
@@ -100,6 +101,10 @@ func (l *ledgerVerify) Run(ctx context.Context, std *streams) error {
 		cfg.Nodes = append(cfg.Nodes, n.Node)
 	}
 	for _, path := range l.Module {
+		if table.IsFile(path) {
+			cfg.TablePaths = append(cfg.TablePaths, path)
+			continue
+		}
 		game, err := os.ReadFile(path)
 		if err != nil {
 			return fmt.Errorf("read the module: %w", err)

@@ -2,6 +2,9 @@ package cli
 
 import (
 	"context"
+	"os"
+	"os/signal"
+	"syscall"
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/studio"
 )
@@ -15,5 +18,7 @@ type importStakeEngine struct{ studio.ImportTable }
 
 // Run converts Stake Engine math-sdk output to a table game.
 func (s *importStakeEngine) Run(ctx context.Context, std *streams) error {
+	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
+	defer stop()
 	return studioFailure(s.Do(ctx, std.out, std.progress()))
 }

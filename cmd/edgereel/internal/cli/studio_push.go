@@ -87,6 +87,8 @@ command shows their progress. The game and version come from the module's manife
 Pushing the same files again is safe; changed files need a new version. A Stake Engine
 front end gets an adapter; see docs/studio/stake-engine.md.
 
+An interrupted upload resumes if you run the command again within an hour.
+
 The check continues if you interrupt this command. To reattach, run it again, or run
 edgereel studio release GAME@VERSION --wait.
 
@@ -114,6 +116,7 @@ func (p *studioPush) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return studioFailure(err)
 	}
+	defer parcel.Close()
 	for _, note := range parcel.Notes {
 		fmt.Fprintln(std.err, note)
 	}

@@ -56,11 +56,7 @@ func (b *Build) Do(ctx context.Context, out, log io.Writer) error {
 	if err != nil {
 		return err
 	}
-	wasm, err := read(file)
-	if err != nil {
-		return err
-	}
-	seen, err := inspect(ctx, file, wasm)
+	seen, err := inspect(ctx, file)
 	if err != nil {
 		return err
 	}

@@ -53,11 +53,12 @@ Examples:
 
 // Do runs the release checks on the module and prints the report.
 func (k *Check) Do(ctx context.Context, out io.Writer, p *Progress) error {
-	wasm, err := read(k.Module)
+	file, err := openGameFile(ctx, k.Module)
 	if err != nil {
 		return err
 	}
-	cfg := gate.Config{Wasm: wasm, Rounds: uint64(k.Rounds), Seed: k.Seed, FloorRTP: k.Floor, MarginRTP: k.Margin, MaxLeaves: uint64(k.MaxLeaves)}
+	defer file.close()
+	cfg := gate.Config{Wasm: file.content, Table: file.table, Rounds: uint64(k.Rounds), Seed: k.Seed, FloorRTP: k.Floor, MarginRTP: k.Margin, MaxLeaves: uint64(k.MaxLeaves)}
 	if k.Rounds == 0 {
 		cfg.MaxRounds = gate.UnlimitedRounds
 	}

@@ -3,18 +3,17 @@ package studio
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"math/big"
 	"os"
 	"path/filepath"
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/table"
-	"github.com/edgereel/edgereel/node/push"
+	"github.com/edgereel/edgereel/node/config"
 )
 
 // ImportTable holds the flags of `edgereel studio import stake-engine`.
@@ -92,25 +91,37 @@ Examples:
 // Do converts Stake Engine output to a table game and prints the report.
 func (i *ImportTable) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	name, path := cmp.Or(i.Name, i.ID), cmp.Or(i.Out, i.ID+".table")
+	var current string
 	err := table.Import(path, table.ImportConfig{
-		Content: os.DirFS(i.Dir), ID: i.ID, Release: i.Version, Name: name, Family: i.Family, Variant: i.Variant,
+		Content: cancelableFS{os.DirFS(i.Dir), ctx.Err}, ID: i.ID, Release: i.Version, Name: name, Family: i.Family, Variant: i.Variant,
 		UnitStake: !i.NoUnitStake, HoldWins: i.HoldWins,
-		Progress: func(_ string, done, total uint64) { p.tell(done, total) },
+		Progress: func(mode string, done, total uint64) {
+			if mode != current {
+				current = mode
+				p.begin("books of " + mode)
+			}
+			p.tell(done, total)
+		},
 	})
 	p.end()
 	if err != nil {
 		return fmt.Errorf("import %s: %w", i.Dir, err)
 	}
-	g, size, done, err := openTable(path)
+	file, err := openGameFile(ctx, path)
 	if err != nil {
 		return err
 	}
-	defer done()
+	defer file.close()
+	g, err := file.tableGame()
+	if err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	defer g.Close()
 	sheet := cmp.Or(i.Par, filepath.Join(filepath.Dir(path), i.ID+".par.json"))
 	if err := writeSheet(sheet, g); err != nil {
 		return err
 	}
-	r, err := newImportReport(path, sheet, size, g)
+	r, err := newImportReport(path, sheet, file.size, g)
 	if err != nil {
 		return err
 	}
@@ -136,30 +147,31 @@ func writeSheet(path string, g *table.Game) error {
 	return nil
 }
 
-// openTable opens and hashes a table game's file. The returned function closes the
-// game and the file.
-func openTable(path string) (g *table.Game, size int64, done func(), err error) {
-	f, err := os.Open(path)
+// cancelableFS makes reads fail once stopped returns an error, so that an interrupted
+// import removes its unfinished file.
+type cancelableFS struct {
+	fs.FS
+	stopped func() error
+}
+
+type cancelableFile struct {
+	fs.File
+	stopped func() error
+}
+
+func (c cancelableFS) Open(name string) (fs.File, error) {
+	f, err := c.FS.Open(name)
 	if err != nil {
-		return nil, 0, nil, fmt.Errorf("open the table: %w", err)
+		return nil, err
 	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, f.Close())
-		}
-	}()
-	hash := sha256.New()
-	if size, err = io.Copy(hash, f); err != nil {
-		return nil, 0, nil, fmt.Errorf("read the table: %w", err)
+	return cancelableFile{f, c.stopped}, nil
+}
+
+func (c cancelableFile) Read(b []byte) (int, error) {
+	if err := c.stopped(); err != nil {
+		return 0, err
 	}
-	if g, err = table.Open(f, size, [32]byte(hash.Sum(nil))); err != nil {
-		return nil, 0, nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return g, size, func() {
-		g.Close()
-		// Closing a read-only file cannot lose data.
-		_ = f.Close()
-	}, nil
+	return c.File.Read(b)
 }
 
 func newImportReport(path, sheet string, size int64, g *table.Game) (*ImportReport, error) {
@@ -193,8 +205,8 @@ func (r *ImportReport) print(out io.Writer) error {
 	}
 	_, err := fmt.Fprintf(out, "table      %s, %d bytes\nPAR sheet  %s\nmodule     %s\ngame       %s %s from %s, %s\n",
 		r.File, r.Bytes, r.ParSheet, r.ModuleDigest, r.ID, r.Version, r.Source, stakes)
-	if r.Bytes > push.MaxTableBytes {
-		fmt.Fprintf(out, "too large  a cluster accepts tables of at most %d MiB: publish fewer or shorter books\n", push.MaxTableBytes>>20)
+	if r.Bytes > config.DefaultBlobLimitBytes {
+		fmt.Fprintf(out, "note       by default, a cluster accepts at most %d GiB: ask its operator to raise limits.max_blob_bytes\n", config.DefaultBlobLimitBytes>>30)
 	}
 	for _, x := range r.Modes {
 		if x.OriginalName != "" {

@@ -2,7 +2,6 @@ package studio
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -82,11 +81,7 @@ Examples:
 
 // Do prints the module's contents and whether a node would accept it.
 func (i *Inspect) Do(ctx context.Context, out io.Writer) error {
-	wasm, err := read(i.Module)
-	if err != nil {
-		return err
-	}
-	r, err := inspect(ctx, i.Module, wasm)
+	r, err := inspect(ctx, i.Module)
 	if err != nil {
 		return err
 	}
@@ -101,10 +96,15 @@ func (i *Inspect) Do(ctx context.Context, out io.Writer) error {
 	return err
 }
 
-func inspect(ctx context.Context, path string, wasm []byte) (*InspectReport, error) {
-	b := decode(wasm)
+func inspect(ctx context.Context, path string) (*InspectReport, error) {
+	file, err := openGameFile(ctx, path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.close()
+	b := decode(file.content)
 	r := &InspectReport{
-		Schema: 1, ModuleDigest: digestText(sha256.Sum256(wasm)), Bytes: len(wasm), Findings: []Finding{},
+		Schema: 1, ModuleDigest: digestText(file.digest), Bytes: int(file.size), Findings: []Finding{},
 		Sections: b.Sections, Imports: b.Imports, Exports: b.Exports, Functions: b.Functions, Globals: b.Globals,
 		MemoryPages: b.MemoryPages, TableElements: b.TableElements, Floats: b.Floats,
 	}
@@ -113,7 +113,7 @@ func inspect(ctx context.Context, path string, wasm []byte) (*InspectReport, err
 			r.ABI = version
 		}
 	}
-	m, host, err := load(ctx, path)
+	m, host, err := file.load(ctx)
 	switch {
 	case err == nil:
 		r.Admitted, r.Manifest = true, m.Manifest()

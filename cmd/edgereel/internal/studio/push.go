@@ -15,7 +15,6 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/meter"
-	"github.com/edgereel/edgereel/gamelogic/table"
 	"github.com/edgereel/edgereel/internal/web/stakeengine"
 )
 
@@ -26,21 +25,31 @@ type Parcel struct {
 	KeyID   string
 	// Notes are lines about the front end for the studio to read.
 	Notes []string
+
+	file *gameFile
 }
+
+// Close closes the file of a table.
+func (p *Parcel) Close() { p.file.close() }
 
 // Pack reads a module and its PAR sheet, takes the release metadata from the manifest,
 // and signs them. It fails early on input that a cluster is certain to reject.
-// frontEndPath may be empty.
-func Pack(ctx context.Context, modulePath, sheetPath, frontEndPath, studio string, key ed25519.PrivateKey) (*Parcel, error) {
-	wasm, err := read(modulePath)
+// frontEndPath may be empty. The caller must close the parcel.
+func Pack(ctx context.Context, modulePath, sheetPath, frontEndPath, studio string, key ed25519.PrivateKey) (_ *Parcel, err error) {
+	file, err := openGameFile(ctx, modulePath)
 	if err != nil {
 		return nil, err
 	}
+	defer func() {
+		if err != nil {
+			file.close()
+		}
+	}()
 	sheet, err := os.ReadFile(sheetPath)
 	if err != nil {
 		return nil, fmt.Errorf("read the PAR sheet: %w", err)
 	}
-	m, host, err := load(ctx, modulePath)
+	m, host, err := file.load(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -56,10 +65,10 @@ func Pack(ctx context.Context, modulePath, sheetPath, frontEndPath, studio strin
 		return nil, fmt.Errorf("%s is the sheet of %s %s, %s is %s %s", sheetPath, par.ID, par.Release, modulePath, man.ID, man.Release)
 	}
 	r := dsse.Release{Studio: studio, Game: man.ID, Version: man.Release, Family: man.Family, Variant: man.Variant}
-	if !table.Is(wasm) {
+	if !file.isTable() {
 		r.MeterVersion = meter.Version
 	}
-	subject := dsse.Subject{Module: sha256.Sum256(wasm), ParSheet: sha256.Sum256(sheet)}
+	subject := dsse.Subject{Module: file.digest, ParSheet: sha256.Sum256(sheet)}
 	var frontEnd stakeengine.FrontEnd
 	if frontEndPath != "" {
 		if frontEnd, err = stakeengine.Load(frontEndPath, m, false); err != nil {
@@ -72,10 +81,11 @@ func Pack(ctx context.Context, modulePath, sheetPath, frontEndPath, studio strin
 		return nil, err
 	}
 	public, _ := key.Public().(ed25519.PublicKey)
-	return &Parcel{
-		Pushed: client.Pushed{Module: wasm, Envelope: envelope, ParSheet: sheet, FrontEnd: frontEnd.Zip}, Release: r, KeyID: dsse.KeyID(public),
-		Notes: frontEnd.Notes,
-	}, nil
+	pushed := client.Pushed{Module: file.content, Envelope: envelope, ParSheet: sheet, FrontEnd: frontEnd.Zip}
+	if file.table != nil {
+		pushed.ModuleFile = file.table
+	}
+	return &Parcel{Pushed: pushed, Release: r, KeyID: dsse.KeyID(public), Notes: frontEnd.Notes, file: file}, nil
 }
 
 // PushProgress prints the progress of a push. It is not safe for concurrent use.
@@ -115,6 +125,9 @@ func (p *PushProgress) Tell(m *edgereelv1.PushResponse) {
 		text = "check: " + p.stage
 	}
 	left := TimeLeft(m.GetCheck().GetRemainingMs())
+	if p.stage == "upload" && m.GetTotal() >= 16<<20 {
+		left = fmt.Sprintf(", %d of %d MiB", m.GetDone()>>20, m.GetTotal()>>20)
+	}
 	if !p.Live {
 		fmt.Fprintln(p.Out, text+left)
 		return

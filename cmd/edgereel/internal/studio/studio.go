@@ -9,7 +9,6 @@ package studio
 
 import (
 	"context"
-	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -38,26 +37,16 @@ var ErrUnproved = errors.New("not enough evidence to pass")
 // load loads a table game or a Wasm module from a file. A module gets its own
 // gamelogic.Host. The caller must close the returned Closer.
 func load(ctx context.Context, path string) (gamelogic.Game, io.Closer, error) {
-	file, err := read(path)
+	f, err := openGameFile(ctx, path)
 	if err != nil {
 		return nil, nil, err
 	}
-	if table.Is(file) {
-		g, err := table.OpenBytes(file)
-		if err != nil {
-			return nil, nil, fmt.Errorf("%s: %w", path, err)
-		}
-		return g, closing(g.Close), nil
-	}
-	host, err := gamelogic.NewHost(ctx, gamelogic.HostConfig{Allow: [][32]byte{sha256.Sum256(file)}})
+	game, host, err := f.load(ctx)
 	if err != nil {
+		f.close()
 		return nil, nil, err
 	}
-	m, err := host.Load(ctx, file)
-	if err != nil {
-		return nil, nil, errors.Join(fmt.Errorf("%s: %w", path, err), host.Close())
-	}
-	return m, host, nil
+	return game, closing(func() error { defer f.close(); return host.Close() }), nil
 }
 
 // Admit reads a game file and checks that the game can be loaded.
@@ -65,6 +54,9 @@ func Admit(ctx context.Context, path string) (games.Game, error) {
 	game, host, err := load(ctx, path)
 	if err != nil {
 		return games.Game{}, err
+	}
+	if table.IsFile(path) {
+		return games.Game{ID: game.Manifest().ID, TablePath: path}, host.Close()
 	}
 	file, err := read(path)
 	return games.Game{ID: game.Manifest().ID, Wasm: file}, errors.Join(err, host.Close())
@@ -75,17 +67,14 @@ func Open(ctx context.Context, path string) (gamelogic.Game, io.Closer, error) {
 	return load(ctx, path)
 }
 
-// closing adapts a function that cannot fail to io.Closer.
-type closing func()
+// closing adapts a function to io.Closer.
+type closing func() error
 
-func (c closing) Close() error {
-	c()
-	return nil
-}
+func (c closing) Close() error { return c() }
 
 // Limits on how many bytes of a game file are read. mostModule exceeds the largest
-// valid Wasm module, so an oversized module is still detected. mostTable is large
-// enough for a whole table game.
+// valid Wasm module, so an oversized module is still detected. mostTable applies
+// only to a table that comes through a pipe.
 const (
 	mostModule = 16 << 20
 	mostTable  = 1 << 30

@@ -2,7 +2,6 @@ package studio
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -51,10 +50,11 @@ func (x *tryRun) watch(ctx context.Context) error {
 // errors are returned. Cancellation is not an error.
 func (x *tryRun) renew(ctx context.Context, err error, log *drawLog, last *[32]byte) error {
 	if err == nil {
-		var file []byte
-		if file, err = read(x.Module); err == nil {
-			if digest := sha256.Sum256(file); digest != *last {
-				*last = digest
+		var file *gameFile
+		if file, err = openGameFile(ctx, x.Module); err == nil {
+			file.close()
+			if file.digest != *last {
+				*last = file.digest
 				err = x.once(ctx, log)
 			}
 		}

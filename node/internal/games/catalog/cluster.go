@@ -21,4 +21,5 @@ type Roster interface {
 type Peers interface {
 	Has(ctx context.Context, node string, lack leader.Lack) (bool, error)
 	LedgerVersion(ctx context.Context, node string) (uint8, error)
+	TableLimits(ctx context.Context, node string) (format int, sizeBytes int64, err error)
 }

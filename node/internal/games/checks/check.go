@@ -118,7 +118,7 @@ func (r *Runner) takeTurn(ctx context.Context, draft *registry.Release, turn *tu
 
 func (r *Runner) job(ctx context.Context, draft *registry.Release) (push.Job, error) {
 	for _, d := range filesOf(draft) {
-		_ = r.Blobs.Verify(d) // moves a corrupt file aside, so that it is fetched again
+		_ = r.Blobs.VerifyContext(ctx, d) // moves a corrupt file aside, so that it is fetched again
 	}
 	if err := r.fetchFiles(ctx, draft); err != nil {
 		return push.Job{}, err

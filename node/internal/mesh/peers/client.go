@@ -10,6 +10,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/gamelogic/table"
 	"github.com/edgereel/edgereel/internal/cluster/reach"
 	"github.com/edgereel/edgereel/node/internal/mesh/meshcall"
 	"github.com/edgereel/edgereel/node/membership"
@@ -31,6 +32,8 @@ type Client struct {
 	// MaxVersion returns the highest ledger version that this node allows its groups
 	// to activate.
 	MaxVersion func() uint8
+	// MaxTableBytes is the size of the largest table that this node stores.
+	MaxTableBytes int64
 }
 
 var _ consensus.Peers = (*Client)(nil)
@@ -91,6 +94,14 @@ func (p *Client) LedgerVersion(ctx context.Context, node string) (uint8, error) 
 	return uint8(min(max(reply.GetLedgerVersion(), 1), uint32(p.MaxVersion()))), nil
 }
 
+// TableLimits returns the newest format and the largest size of the tables that a node
+// accepts. Both are 0 if the node is too old to report them.
+func (p *Client) TableLimits(ctx context.Context, node string) (format int, sizeBytes int64, err error) {
+	var reply edgereelv1.ClockReply
+	err = meshcall.Ask(ctx, p.RPC, node, MethodClock, &edgereelv1.ClockRequest{Version: WireVersion}, &reply)
+	return int(reply.GetTableFormat()), reply.GetMaxTableBytes(), err
+}
+
 // Healthy returns how long a node has been continuously alive. It returns 0 if the
 // node should not lead because it is down, draining or low on disk space.
 func (p *Client) Healthy(node string) time.Duration {
@@ -110,5 +121,8 @@ func (p *Client) Up(node string) bool {
 
 // ServeClock handles MethodClock.
 func (p *Client) ServeClock() ([]byte, error) {
-	return proto.Marshal(&edgereelv1.ClockReply{Version: WireVersion, UnixMs: p.Now().UnixMilli(), LedgerVersion: uint32(p.MaxVersion())})
+	return proto.Marshal(&edgereelv1.ClockReply{
+		Version: WireVersion, UnixMs: p.Now().UnixMilli(), LedgerVersion: uint32(p.MaxVersion()),
+		TableFormat: table.NewestFormat, MaxTableBytes: p.MaxTableBytes,
+	})
 }

@@ -81,12 +81,17 @@ func (d *Disk) AllowSnapshot() error {
 	return nil
 }
 
-// AllowSegment returns an error if downloading a journal segment would leave less than
-// twice the low threshold, so that old history never keeps a node from leading or accepting
-// work. It takes a fresh measurement, because downloads are faster than calls of Check.
-func (d *Disk) AllowSegment(sizeBytes int64) error {
+// HasSpace reports whether a file would leave at least twice the low threshold, so that it
+// never keeps a node from leading or accepting work. It takes a fresh measurement, because
+// downloads are faster than calls of Check.
+func (d *Disk) HasSpace(sizeBytes int64) bool {
 	free, size, err := d.FreeBytes(d.Dir)
-	if err == nil && free < uint64(sizeBytes)+2*min(lowBytes, size/lowDivisor) {
+	return err != nil || free >= uint64(sizeBytes)+2*min(lowBytes, size/lowDivisor)
+}
+
+// AllowSegment returns an error if there is no space to download a journal segment.
+func (d *Disk) AllowSegment(sizeBytes int64) error {
+	if !d.HasSpace(sizeBytes) {
 		return fmt.Errorf("only the reserve is left on the disk of %s: enlarge the disk, or set storage.archive to the archive that the other voters share", d.Dir)
 	}
 	return nil
