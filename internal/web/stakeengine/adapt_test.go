@@ -91,13 +91,13 @@ func TestLoad_LeavesOtherFrontEnds(t *testing.T) {
 func TestLoad_ListsWhatWillNotLoad(t *testing.T) {
 	got := must(load(t, pack(
 		"a.css", `@import "https://fonts.example/css"; a { background: url( '//cdn.example/a' ), url(b.png), url(data:,) }`,
-		"index.html", stakePage+`<link rel=stylesheet href="https://fonts.example/kit"/><link rel=canonical href="https://studio.example">
+		"index.html", stakePage+`<link rel=stylesheet href="https://type.example/kit"/><link rel=canonical href="https://studio.example">
 			<a href="https://studio.example/rules">Rules</a><script src="/assets/main.js"></script><img src="./logo.png">
-			<script>load('https://cdn.example/a.png?v=2', "https://docs.example/errors/1", "http://www.w3.org/2000/svg")</script>`,
+			<script>load('https://cdn.example/a.png?v=2', 'https://cdn.example/b.png', "https://docs.example/errors/1", "http://www.w3.org/2000/svg")</script>`,
 	), releasedTable(t)))
 	want := []string{
 		`  a.css: "https://fonts.example/css"`, `  a.css: "//cdn.example/a"`,
-		`  index.html: "https://fonts.example/kit"`, `  index.html: "/assets/main.js"`, `  index.html: "https://cdn.example/a.png?v=2"`,
+		`  index.html: "https://type.example/kit"`, `  index.html: "/assets/main.js"`, `  index.html: "https://cdn.example/a.png?v=2"`,
 	}
 	if !slices.Equal(got.Notes[3:], want) {
 		t.Errorf("the notes are:\n%s", strings.Join(got.Notes, "\n"))

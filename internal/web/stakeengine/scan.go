@@ -25,16 +25,18 @@ var (
 	assetURL = regexp.MustCompile(`^https?://(use\.typekit\.net|[\w.:-]+/[^?#]*\.(m?js|css|json|wasm|woff2?|[ot]tf|png|jpe?g|webp|avif|gif|svg|mp[34]|ogg|wav|webm)($|\?)|fonts\.googleapis\.com/css2?\?)`)
 	styleURL = regexp.MustCompile(`(?:url\(\s*["']?|@import\s*["'])([^"')\s]+)`)
 	loadsRel = regexp.MustCompile(`(?i)stylesheet|icon|preload|manifest`)
+	// outsideRoot matches a URL's site, or the slash of a path that leaves the front end's directory.
+	outsideRoot = regexp.MustCompile(`^((https?:)?//[^/]+|/)`)
 )
 
 // findings is what the text of a front end's pages, scripts and styles reveals.
 type findings struct {
 	stakeEngine, webSDK, ownClient bool
-	// unreachable has up to maxWarnings + 1 distinct URLs.
+	// unreachable has up to maxWarnings + 1 sites.
 	unreachable []reference
 }
 
-type reference struct{ file, url string }
+type reference struct{ site, file, url string }
 
 func scan(files []*zip.File) (*findings, error) {
 	f := new(findings)
@@ -99,11 +101,11 @@ func (f *findings) script(file string, text []byte) {
 	}
 }
 
-// loads records a URL unless it is relative or holds its own data.
+// loads records the first URL of each site, so that one site's many files do not hide another.
 func (f *findings) loads(file, url string) {
-	outside := strings.HasPrefix(url, "/") || strings.HasPrefix(url, "http://") || strings.HasPrefix(url, "https://")
-	if outside && len(f.unreachable) <= maxWarnings && !slices.ContainsFunc(f.unreachable, func(r reference) bool { return r.url == url }) {
-		f.unreachable = append(f.unreachable, reference{file, url})
+	site := outsideRoot.FindString(url)
+	if site != "" && len(f.unreachable) <= maxWarnings && !slices.ContainsFunc(f.unreachable, func(r reference) bool { return r.site == site }) {
+		f.unreachable = append(f.unreachable, reference{site, file, url})
 	}
 }
 
@@ -111,7 +113,7 @@ func (f *findings) warnings() []string {
 	if len(f.unreachable) == 0 {
 		return nil
 	}
-	lines := []string{"Warning: these addresses are outside the front end and will not load. Bundle what the game needs, and use relative URLs."}
+	lines := []string{"Warning: nothing outside the front end will load. Bundle what the game needs, and use relative URLs. One example per site:"}
 	for i, r := range f.unreachable {
 		if i == maxWarnings {
 			return append(lines, "  and more")
