@@ -2,6 +2,7 @@ package table_test
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -113,6 +114,46 @@ func TestFile_ADiskFailureIsNoVerdict(t *testing.T) {
 		}})
 		if report != nil || !errors.Is(err, table.ErrUnreadable) {
 			t.Errorf("a failure in stage %s: %v, report %v", stage, err, report != nil)
+		}
+	}
+}
+
+func TestFile_AResumedCheckDoesNotReadTheBooksAgain(t *testing.T) {
+	const books = 1024
+	files := coin("", "", "base")
+	weights, lines := files["w.csv"], files["b.jsonl"]
+	lines.Data = nil
+	for id := range books {
+		weights.Data = fmt.Appendf(weights.Data, "%d,1,90\n", id)
+		lines.Data = fmt.Appendf(lines.Data, `{"id":%d,"payoutMultiplier":90,"events":[]}`+"\n", id)
+	}
+	valid, err := imported(t, files)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The last row pays less than its book shows. A resumed check must not forget that.
+	invalid := bytes.Clone(valid)
+	invalid[bytes.LastIndex(valid, []byte{90, 0, 0, 0, 0, 0, 0, 0, 0xff, 3})] = 80
+	for wantPasses, file := range map[int][]byte{1: valid, 2: invalid} {
+		f, _ := onDisk(t, file)
+		cfg, passes := gate.Config{Table: f, Rounds: 500}, 0
+		cfg.Checkpoint = func(state []byte) { cfg.Resume = state }
+		for range 2 {
+			ctx, cancel := context.WithCancel(t.Context())
+			cfg.Progress = func(s gate.Stage, done, _ uint64) {
+				if s == gate.StageDecode && done == books {
+					passes++
+				} else if s == gate.StageExact {
+					cancel()
+				}
+			}
+			_, err := gate.Check(ctx, cfg)
+			if cancel(); err != nil && !errors.Is(err, context.Canceled) || cfg.Resume == nil {
+				t.Fatalf("an interrupted check: %v, checkpoint %q", err, cfg.Resume)
+			}
+		}
+		if passes != wantPasses {
+			t.Errorf("the books were read %d times, want %d", passes, wantPasses)
 		}
 	}
 }

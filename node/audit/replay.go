@@ -3,11 +3,13 @@ package audit
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/gamelogic/table"
 	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
@@ -25,7 +27,7 @@ func (s *Service) Replay(ctx context.Context, req *edgereelv1.ReplayRequest) (*e
 		return nil, err
 	}
 	from, to := bounds(r.Journal, req.GetFromSeq(), req.GetToSeq())
-	p := NewReplayer(s.Modules, s.Seeds)
+	p := NewReplayer(awaiting(ctx, s.Modules), s.Seeds)
 	p.scope = s.scopeOf(ctx, r)
 	res := &edgereelv1.ReplayResponse{RangeOnly: req.GetRangeOnly()}
 	start := firstNeeded(r.Journal, from)
@@ -57,6 +59,23 @@ func (s *Service) Replay(ctx context.Context, req *edgereelv1.ReplayRequest) (*e
 	}
 	res.Unrevealed = p.Unrevealed(from)
 	return res, nil
+}
+
+// modulesFunc adapts a function to rounds.Modules.
+type modulesFunc func(digest [32]byte) gamelogic.Game
+
+func (f modulesFunc) Game(digest [32]byte) gamelogic.Game { return f(digest) }
+
+// awaiting makes lookups wait for a game that the node is still loading. Its steps would
+// otherwise be reported as mismatches.
+func awaiting(ctx context.Context, modules rounds.Modules) rounds.Modules {
+	loader, ok := modules.(interface {
+		AwaitGame(ctx context.Context, digest [32]byte) gamelogic.Game
+	})
+	if !ok {
+		return modules
+	}
+	return modulesFunc(func(digest [32]byte) gamelogic.Game { return loader.AwaitGame(ctx, digest) })
 }
 
 // firstNeeded returns where to start reading for a replay that begins at fromSeq: behind
@@ -261,6 +280,9 @@ func (p *Replayer) check(ctx context.Context, epoch uint32, req wallet.PlayReque
 		meta = o.Meta
 	}
 	again, err := rounds.Again(ctx, p.modules, meta, req, ev, seed)
+	if errors.Is(err, table.ErrUnreadable) { // the next lookup waits for an intact copy
+		again, err = rounds.Again(ctx, p.modules, meta, req, ev, seed)
+	}
 	if err != nil {
 		return "cannot re-evaluate the step: " + err.Error()
 	}

@@ -138,6 +138,11 @@ func (s *Service) needed(state *registry.State) []blobs.Digest {
 
 func (in *installer) end(d installed) {
 	delete(in.busy, d.digest)
+	in.mu.Lock()
+	if in.failures[d.digest]++; d.err == nil {
+		delete(in.failures, d.digest)
+	}
+	in.mu.Unlock()
 	if d.err == nil {
 		delete(in.retry, d.digest)
 		in.troubled(d.digest, "")

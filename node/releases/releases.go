@@ -14,6 +14,7 @@ import (
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/table"
+	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage/blobs"
 	"github.com/edgereel/edgereel/transport"
@@ -123,6 +124,8 @@ type Service struct {
 	have    map[blobs.Digest]bool
 	trouble map[blobs.Digest]string
 	shards  []Shard
+	// failures counts the failed installs of a blob since its last success.
+	failures map[blobs.Digest]int
 	// fetching holds a channel for each running download, which is closed when it ends.
 	fetching map[blobs.Digest]chan struct{}
 }
@@ -155,7 +158,7 @@ func New(ctx context.Context, cfg Config) (*Service, error) {
 	}
 	s := &Service{
 		cfg: cfg, builtin: map[blobs.Digest][]byte{}, wake: make(chan struct{}, 1),
-		tablePaths: map[blobs.Digest]string{}, fetching: map[blobs.Digest]chan struct{}{},
+		tablePaths: map[blobs.Digest]string{}, fetching: map[blobs.Digest]chan struct{}{}, failures: map[blobs.Digest]int{},
 		loaded: map[blobs.Digest]*loaded{}, wanted: map[blobs.Digest]bool{}, have: map[blobs.Digest]bool{}, trouble: map[blobs.Digest]string{},
 	}
 	s.ctx, s.cancel = context.WithCancel(context.WithoutCancel(ctx))
@@ -211,6 +214,24 @@ func (s *Service) Game(digest [32]byte) gamelogic.Game {
 	return nil
 }
 
+// AwaitGame is like Game, but waits while the game is being installed, which can take minutes
+// for a table. One failed attempt does not end the wait, because that is how a corrupt file
+// is found and replaced.
+func (s *Service) AwaitGame(ctx context.Context, digest [32]byte) gamelogic.Game {
+	for {
+		if g := s.Game(digest); g != nil {
+			return g
+		}
+		s.mu.Lock()
+		failures := s.failures[digest]
+		s.mu.Unlock()
+		state, _ := s.cfg.Registry.Changed()
+		if failures > 1 || s.ctx.Err() != nil || !slices.Contains(s.needed(state), digest) || !wait.For(ctx, lookEvery/10) {
+			return s.Game(digest)
+		}
+	}
+}
+
 // Want asks the installer to load a game. It does not block.
 func (s *Service) Want(digest wallet.Hash) {
 	s.mu.Lock()
@@ -262,11 +283,17 @@ type Module struct {
 	Verified time.Time
 }
 
-// Status returns the loaded games and the failed installs, sorted by digest.
+// Status returns the loaded games, those that are yet to be loaded and the failed installs,
+// sorted by digest.
 func (s *Service) Status() []Module {
+	state, _ := s.cfg.Registry.Changed()
+	needed := s.needed(state)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	all := map[blobs.Digest]Module{}
+	for _, d := range needed {
+		all[d] = Module{Digest: d}
+	}
 	for d, l := range s.loaded {
 		all[d] = Module{Digest: d, Loaded: true, Verified: l.verifiedAt}
 	}

@@ -65,20 +65,22 @@ func tryTable(t *testing.T, sizeMiB int) map[string]int {
 	identity := filepath.Join(keys.home, "key.txt")
 	recipient := strings.TrimSpace(keys.runAny("backup", "keygen", "--out", identity).stdout)
 	x := newTableTrial(startHostsOf(t, program(t), tableSettings+fmt.Sprintf("backup: {target: {url: %q}, recipients: [%s]}\n", target, recipient)), sizeMiB)
+	defer t.Logf("peak MiB for a table of %d MiB: %v", x.bytes>>20, x.peakMiB)
 	x.measure("check", "studio", "check", "big.table", "--par", "big.par.json", "--rounds", "2e4")
 	x.pushWithInterruption()
 	x.goLive()
 	x.measure("play", "play", "--game", "big", "--rounds", "300", "--players", "6", "--cluster", x.clusterFile())
-	x.playOnCorruptCopy()
+	leader := x.playOnCorruptCopy()
+	// A large table is still being replaced, which the replay must wait for.
 	if out := x.measure("ledger verify", "ledger", "verify", "--module", "big.table", "--json", "--cluster", x.clusterFile()).stdout; !strings.Contains(out, `"other_modules":0`) {
 		t.Errorf("some steps were not replayed with the table: %s", out)
 	}
+	x.awaitLoaded(leader, 2)
 	eventually(t, 20*time.Minute, text("the table is not in the backup"), func() bool {
 		found, _ := filepath.Glob(filepath.Join(target, "*", "*", "blobs", x.digest+".json"))
 		return len(found) > 0 && strings.Count(x.runAny("backup", "list", "--target", target).stdout, " complete") == x.shards+1
 	})
 	x.measure("backup drill", "backup", "drill", "--target", target, "--identity", identity)
-	t.Logf("peak MiB for a table of %d MiB: %v", x.bytes>>20, x.peakMiB)
 	return x.peakMiB
 }
 
@@ -101,7 +103,15 @@ func TestLong_UpgradeEnablesLargeTables(t *testing.T) {
 		h.awaitLog(node, "node started")
 		h.awaitVoters(founders...)
 	}
-	h.ok(x.runAny(x.pushArgs(founders[0])...))
+	args := x.pushArgs(founders[0])
+	h.ok(x.runAny(args...))
+
+	// A studio can still use its old binary.
+	content, err := filepath.Abs("../../../gamelogic/table/testdata/publication")
+	h.must(err)
+	h.bin = released.V030.Program(t)
+	h.ok(x.runAny("studio", "import", "stake-engine", content, "--id", "big", "--version", "2.0.0"))
+	h.ok(x.runAny(args...))
 }
 
 // newTableTrial imports big.table. Its books are random text, which comes through a pipe.
@@ -193,8 +203,9 @@ func (x *tableTrial) awaitLoaded(node string, times int) {
 	})
 }
 
-// playOnCorruptCopy truncates the file of a player's leader between two rounds.
-func (x *tableTrial) playOnCorruptCopy() {
+// playOnCorruptCopy truncates the file of a player's leader between two rounds, and returns
+// that node.
+func (x *tableTrial) playOnCorruptCopy() string {
 	x.client, x.file.Nodes = x.reach(founders...), append(x.file.Nodes[:0:0], x.node(founders[0]))
 	session, err := x.newSeats(1)[0].player.Sit(x.t.Context(), "big", "mine")
 	x.must(err)
@@ -203,7 +214,7 @@ func (x *tableTrial) playOnCorruptCopy() {
 	x.must(os.Truncate(x.path(leader, "data", "blobs", x.digest[:2], x.digest), 1<<10))
 	x.playHeldWins(session, before.GetBalanceMinor())
 	x.t.Logf("play on a corrupt copy took %.1f s", time.Since(began).Seconds())
-	x.awaitLoaded(leader, 2)
+	return leader
 }
 
 // playHeldWins checks that a win reaches the balance only when it is collected.

@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,6 +20,7 @@ import (
 	"github.com/edgereel/edgereel/internal/backup/restore"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
@@ -120,7 +122,26 @@ func (d *Drill) start(ctx context.Context) (string, error) {
 	}
 	// This call needs a committed entry in every shard.
 	_, err = s.client.Operator(s.token).ListOpenRounds(ctx, &edgereelv1.ListOpenRoundsRequest{})
+	if err == nil {
+		err = s.awaitGames(ctx)
+	}
 	return "every shard of cluster " + cfg.Cluster + " serves requests", errors.Join(err, s.node.Err())
+}
+
+// awaitGames waits until the node has tried to load every game. A large table takes minutes.
+func (s *scratch) awaitGames(ctx context.Context) error {
+	caller, err := s.client.Node(scratchName, s.token)
+	if err != nil {
+		return err
+	}
+	loading := func(m *edgereelv1.ModuleStatus) bool { return !m.GetLoaded() && m.GetTrouble() == "" }
+	for {
+		status, err := caller.Status(ctx)
+		if err != nil || !slices.ContainsFunc(status.GetModules(), loading) {
+			return err
+		}
+		wait.For(ctx, 100*time.Millisecond)
+	}
 }
 
 func (s *scratch) startNode(ctx context.Context, cfg config.Config, segmentRecords uint32) (err error) {

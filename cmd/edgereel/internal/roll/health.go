@@ -171,7 +171,7 @@ func (n node) check() error {
 	}
 	for _, m := range n.GetModules() {
 		if !m.GetLoaded() {
-			return fmt.Errorf("module %.12s is not loaded: %s", m.GetDigest(), m.GetTrouble())
+			return fmt.Errorf("module %.12s is not loaded: %s", m.GetDigest(), cmp.Or(m.GetTrouble(), "the node is still fetching or verifying it"))
 		}
 	}
 	return nil
