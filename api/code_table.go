@@ -103,6 +103,7 @@ var codes = []Code{
 	{"unknown_game", notApplied, connect.CodeNotFound, plain, "List the games with ListGames."},
 	{"unknown_mode", notApplied, connect.CodeInvalidArgument, plain, "List the game's modes with ListGames."},
 	{"game_disabled", notApplied, connect.CodeFailedPrecondition, plain, "Choose another game."},
+	{"mode_suspended", notApplied, connect.CodeFailedPrecondition, plain, "Choose another mode or game. Open rounds can still be finished."},
 	{"unknown_session", notApplied, connect.CodeNotFound, final, "Open a session with OpenSession."},
 	{"session_expired", notApplied, connect.CodeFailedPrecondition, final, "Close the session and open a new one."},
 	{"session_exists", notApplied, connect.CodeFailedPrecondition, plain, "Continue the open session, or close it first."},

@@ -2,10 +2,7 @@ package client
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"time"
@@ -80,26 +77,6 @@ func (s *Studio) Release(ctx context.Context, game, version string) (*edgereelv1
 func (s *Studio) Move(ctx context.Context, request *edgereelv1.MoveReleaseRequest) (*edgereelv1.Release, error) {
 	found, err := invoke(ctx, &s.handle, operation{kind: "move_release", timeout: studioCall}, (*node).MoveRelease, request)
 	return found.GetRelease(), err
-}
-
-// Blob downloads a stored document and verifies its digest.
-func (s *Studio) Blob(ctx context.Context, digest string) ([]byte, error) {
-	var all []byte
-	for size := uint64(1); uint64(len(all)) < size; {
-		request := &edgereelv1.GetBlobRequest{Digest: digest, Offset: uint64(len(all))}
-		piece, err := invoke(ctx, &s.handle, operation{kind: "get_blob", timeout: studioCall}, (*node).GetBlob, request)
-		if err != nil {
-			return nil, err
-		}
-		if size = piece.GetSize(); size > maxBlobBytes || len(piece.GetData()) == 0 && uint64(len(all)) < size {
-			return nil, fmt.Errorf("read blob %s: the node reported a size of %d bytes and returned %d bytes at offset %d", digest, size, len(piece.GetData()), len(all))
-		}
-		all = append(all, piece.GetData()...)
-	}
-	if sum := sha256.Sum256(all); hex.EncodeToString(sum[:]) != digest {
-		return nil, fmt.Errorf("read blob %s: the content does not match the digest", digest)
-	}
-	return all, nil
 }
 
 // Pushed holds the input of a push.

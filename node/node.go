@@ -27,6 +27,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/cluster/members"
 	"github.com/edgereel/edgereel/node/internal/cluster/monitor"
 	"github.com/edgereel/edgereel/node/internal/cluster/rebalance"
+	"github.com/edgereel/edgereel/node/internal/games/alarms"
 	"github.com/edgereel/edgereel/node/internal/games/catalog"
 	"github.com/edgereel/edgereel/node/internal/games/checks"
 	"github.com/edgereel/edgereel/node/internal/mesh/access"
@@ -84,6 +85,7 @@ type Node struct {
 	cluster      *members.Service
 	history      *history.Service
 	tallies      *catalog.Tallies
+	alarms       *alarms.Service
 	rebalance    *rebalance.Service
 	monitor      *monitor.Monitor
 	gossip       *membership.Membership

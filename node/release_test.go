@@ -336,7 +336,7 @@ func (c *cluster) documents(t *testing.T, first *registry.Release) {
 		}
 	}
 	_, err := c.studio(t, 0).GetBlob(t.Context(), &edgereelv1.GetBlobRequest{Digest: first.Module.String()})
-	if connect.CodeOf(err) != connect.CodeNotFound {
-		t.Errorf("a module was given out: %v", err)
+	if err != nil {
+		t.Errorf("an administrator cannot download a module that has been played: %v", err)
 	}
 }

@@ -28,13 +28,19 @@ func (o *office) studios(t *testing.T) {
 		must(t, err)
 		return text
 	}
+	played := o.nodes[0].Registry().State().Releases(game)[0].Module
+	for holder, roles := range map[string][]string{releases.BuiltinStudio: {"auditor"}, "other": {"studio", "auditor"}} {
+		token, err := o.issuer(t, cluster1, 0).Operator(holder, roles, time.Hour)
+		must(t, err)
+		returns(t, "unknown_blob", edgereelv1connect.NewStudioServiceClient(o.client(0, token)).GetBlob, &edgereelv1.GetBlobRequest{Digest: played.String()})
+	}
 	for token, own := range map[string]bool{
 		o.hire(t, releases.BuiltinStudio, "paul", "studio"): true, shared(releases.BuiltinStudio): true, shared("ci"): true,
 		o.hire(t, "other", "paul", "studio"): false, shared("other"): false, shared("nobody"): false,
 	} {
 		unlessOwn := func(code string) string { return map[bool]string{false: code}[own] }
 		s := edgereelv1connect.NewStudioServiceClient(o.client(0, token))
-		for _, document := range []registry.Digest{release.ParSheet, release.Report, release.Envelope} {
+		for _, document := range []registry.Digest{release.ParSheet, release.Report, release.Envelope, played} {
 			returns(t, unlessOwn("unknown_blob"), s.GetBlob, &edgereelv1.GetBlobRequest{Digest: document.String()})
 		}
 		returns(t, unlessOwn("unknown_version"), s.GetRelease, &edgereelv1.GetReleaseRequest{Game: game, Version: nextVersion})

@@ -11,7 +11,9 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/node/canary"
+	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/cluster/members"
+	"github.com/edgereel/edgereel/node/internal/games/alarms"
 	"github.com/edgereel/edgereel/node/internal/games/catalog"
 	"github.com/edgereel/edgereel/node/internal/games/checks"
 	"github.com/edgereel/edgereel/node/internal/mesh/peers"
@@ -41,7 +43,7 @@ func (n *Node) startRegistry() error {
 		if err := n.openRegistryLog(machine); err != nil {
 			return err
 		}
-		cfg.Group, cfg.Members, cfg.LedgerVersion = n.registryLog, n.registryMembers, n.peers.LedgerVersion
+		cfg.Group, cfg.Members, cfg.LedgerVersion, cfg.Rules = n.registryLog, n.registryMembers, n.peers.LedgerVersion, n.peers.RegistryRules
 	}
 	var err error
 	if n.registry, err = registry.New(cfg); err != nil {
@@ -152,6 +154,8 @@ func (n *Node) startGames() error {
 	}
 	n.onClose("releases", n.releases.Close)
 	_ = writeChecksums() // keeps the built-in games cached if the node crashes
+	suspend := n.cfg.ReleaseChecks.SuspendOverpaying && n.cfg.HasRole(config.RoleVoter)
+	n.alarms = &alarms.Service{Registry: n.registry, Blobs: n.blobs, Suspend: suspend, Metrics: n.tel.Metrics, Log: n.log}
 	n.games = catalog.Games{
 		Config: &n.cfg, Replicas: n.servingReplicas, Registry: n.registry, Releases: n.releases, Blobs: n.blobs, Modules: n.releases.Builtins(),
 	}
@@ -168,6 +172,21 @@ func (n *Node) startReleases() {
 	n.onClose("releases of the shards", n.releases.Close)
 }
 
+// startAlarms starts testing the rounds of the shards that this node leads.
+func (n *Node) startAlarms() {
+	n.runUntilClose("RTP alarms", func(ctx context.Context) { n.alarms.Run(ctx, n.registryCaughtUp) })
+	n.forEachReplica("overpayment tests", func(ctx context.Context, r *replica.Replica) { n.alarms.Follow(ctx, r.Shard, r.Group.Leads, r.Journal) })
+}
+
+// registryCaughtUp reports whether the registry has replayed its log, or was fetched from a voter.
+func (n *Node) registryCaughtUp(ctx context.Context) bool {
+	if n.registryLog == nil {
+		return n.registry.State().Seq() > 0
+	}
+	_, _, err := n.registryLog.Checkpoint(ctx, func() {})
+	return err == nil
+}
+
 // startCanary starts the canary watcher, which is active while this node leads the
 // registry.
 func (n *Node) startCanary() error {
@@ -175,7 +194,8 @@ func (n *Node) startCanary() error {
 		return nil
 	}
 	watcher, err := canary.New(canary.Config{
-		Releases: catalog.CanaryReleases{Registry: n.registry, Blobs: n.blobs}, Cluster: n.tallies, Metrics: n.tel.Metrics, Now: n.now, Logger: n.log,
+		Releases: catalog.CanaryReleases{Registry: n.registry, Blobs: n.blobs}, Cluster: n.tallies, Alarms: n.alarms,
+		Metrics: n.tel.Metrics, Now: n.now, Logger: n.log,
 	})
 	if err != nil {
 		return err

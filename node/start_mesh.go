@@ -160,7 +160,7 @@ func (n *Node) startMembership() error {
 	}
 	n.onClose("membership", started.Close)
 	n.gossip = started
-	n.peers = &peers.Client{Node: n.cfg.Node, RPC: n.rpc, Now: n.now, Gossip: n.gossip, MaxVersion: n.hold.MaxVersion, MaxTableBytes: n.cfg.Limits.MaxBlobBytes}
+	n.peers = &peers.Client{Node: n.cfg.Node, RPC: n.rpc, Now: n.now, Gossip: n.gossip, MaxVersion: n.hold.MaxVersion, MaxRules: n.hold.MaxRules, MaxTableBytes: n.cfg.Limits.MaxBlobBytes}
 	return nil
 }
 

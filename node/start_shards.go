@@ -81,6 +81,7 @@ func (n *Node) startShards() error {
 	n.runEndpoints()
 	followPlacement()
 	n.startReleases()
+	n.startAlarms()
 	return n.startCanary()
 }
 
@@ -102,7 +103,7 @@ func (n *Node) newLeaderService(r *replica.Replica) (service *leader.Service) {
 		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Freeze: r.Group.Freeze, ConfirmClocksAs: r.Group.ConfirmClocksAs,
 		Tokens: n.keys, ByToken: n.approvals().ByToken,
 		Backlogged: r.Group.Backlogged, MaxWait: func() time.Duration { return time.Duration(n.maxWait.Load()) },
-		Fetch: n.releases.Want, Times: n.times,
+		Fetch: n.releases.Want, Times: n.times, Suspended: n.alarms.Suspended,
 		GiveAway:      func() { n.wg.Go(func() { n.peers.TransferIfMissing(n.ctx, r, service.Overdue(), n.log) }) },
 		Owns:          func(slot int) bool { return n.router.Slots().Of(slot).ID == r.Shard },
 		OwnsDirectory: func(slot int) bool { return n.router.Slots().OfDirectory(slot).ID == r.Shard },

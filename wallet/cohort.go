@@ -150,3 +150,19 @@ func (c *cohort) decode(r *reader) {
 		c.ended.classes[i] = r.uint()
 	}
 }
+
+// Begun extends a tally to every round that has begun, without waiting for cohorts. All
+// open rounds of the module count as lost, so the result never overstates the return.
+func (s *Shard) Begun(digest Hash, mode string) Tally {
+	all := Tally{Digest: digest, Mode: mode}
+	if t := s.tallies[tallyKey{digest, mode}]; t != nil {
+		all = t.Tally
+		all.take(&t.ending.ended)
+		all.take(&t.forming.ended)
+	}
+	if p := s.pins[digest]; p != nil {
+		all.Rounds += uint64(p.rounds)
+		all.Counts[0] += uint64(p.rounds)
+	}
+	return all
+}

@@ -488,3 +488,17 @@ tests:
         expr: 'ALERTS{alertname=~"EdgereelAnalytics.*", alertstate="firing"}'
         exp_samples:
           - {labels: 'ALERTS{alertname="EdgereelAnalyticsDown", alertstate="firing", cluster="prod", severity="ticket"}', value: 1}
+
+  - name: an RTP alarm fires once for all nodes, until it is cleared
+    interval: 5m
+    input_series:
+      - {series: 'edgereel_rtp_alarm{cluster="prod", node="a", game="g", version="1.0.0", mode="base", kind="overpays"}', values: '1x100 stale'}
+      - {series: 'edgereel_mode_suspended{cluster="prod", node="a", game="g", version="1.0.0", mode="base"}', values: '1x100 stale'}
+      - {series: 'edgereel_mode_suspended{cluster="prod", node="b", game="g", version="1.0.0", mode="base"}', values: '1x100 stale'}
+    promql_expr_test:
+      - eval_time: 8h
+        expr: 'ALERTS{alertname=~"EdgereelGameReturnsWrong|EdgereelModeSuspended"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelGameReturnsWrong", alertstate="firing", cluster="prod", game="g", severity="page"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelModeSuspended", alertstate="firing", cluster="prod", game="g", version="1.0.0", mode="base", severity="page"}', value: 1}
+      - {eval_time: 9h, expr: 'ALERTS{alertname=~"EdgereelGameReturnsWrong|EdgereelModeSuspended"}'}

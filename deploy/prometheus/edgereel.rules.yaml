@@ -371,10 +371,18 @@ groups:
             increase(edgereel_live_alarms_total[6h]) > 0
               or edgereel_live_alarms_total unless edgereel_live_alarms_total offset 6h
           )
+            or max by (cluster, game) (edgereel_rtp_alarm)
         labels: {severity: page}
         annotations:
           summary: "The payouts of the live version of {{ $labels.game }} do not match its release report."
-          action: "Find the live version with `edgereel studio releases GAME`, and its statistics with `edgereel studio release GAME@VERSION`. Decide with the studio whether an administrator should roll it back; see `edgereel studio rollback --help`."
+          action: "Find the live version with `edgereel studio releases GAME`, and the evidence with `edgereel studio release GAME@VERSION`. Decide with the studio whether an administrator should roll it back or clear the alarm; see docs/operate/rtp-alarms.md."
+
+      - alert: EdgereelModeSuspended
+        expr: max by (cluster, game, version, mode) (edgereel_mode_suspended)
+        labels: {severity: page}
+        annotations:
+          summary: "Mode {{ $labels.mode }} of {{ $labels.game }}@{{ $labels.version }} overpays, and takes no new rounds."
+          action: "Read the evidence with `edgereel studio release GAME@VERSION`, and inform the studio. The mode stays closed until an administrator replaces the version or clears the alarm; see docs/operate/rtp-alarms.md."
 
       - alert: EdgereelCanaryTakenBack
         expr: |

@@ -14,7 +14,8 @@
 //     on the same node, or with a fixed limit if there is no live version.
 //
 // Live versions that have a report are also tested against it, but are never rolled
-// back automatically. An alarm is logged and counted instead.
+// back automatically. Their findings go to [Alarms] instead. Every mode in play is also
+// tested against the highest RTP that it declares, even if its report has no distribution.
 //
 // # Statistical tests
 //

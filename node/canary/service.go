@@ -1,6 +1,7 @@
 package canary
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -59,7 +60,7 @@ type Metrics interface {
 	LiveAlarm(game string)
 }
 
-// Config configures a Service. All fields except Every and Alpha are required.
+// Config configures a Service. All fields except Every, Alpha and Alarms are required.
 type Config struct {
 	Releases Releases
 	Cluster  Cluster
@@ -71,6 +72,8 @@ type Config struct {
 	// Alpha bounds the probability of a false alarm for each canary; 0 is
 	// DefaultAlpha.
 	Alpha float64
+	// Alarms, if set, receives the findings about each mode, and enables the test for overpayment.
+	Alarms Alarms
 }
 
 // The default polling interval and the timeouts of the service.
@@ -108,6 +111,9 @@ type watched struct {
 	// reason explains why the version failed a test. It is empty until then.
 	reason string
 	told   string
+	// limits and deviations are by mode, and are used only with Config.Alarms.
+	limits     map[string]Limits
+	deviations map[string]string
 }
 
 // New starts a watcher.
@@ -164,7 +170,7 @@ func (s *Service) round(ctx context.Context) {
 		}
 		w := s.watches[c]
 		if w == nil {
-			w = &watched{watch: NewWatch(c.Module, nil, s.cfg.Alpha), shards: tally.Newest{}}
+			w = &watched{watch: NewWatch(c.Module, nil, s.cfg.Alpha), shards: tally.Newest{}, deviations: map[string]string{}}
 			s.watches[c] = w
 			s.cfg.Logger.Info("watching a release", "game", c.Game, "version", c.Version, "live", c.live, "module", c.Module.String())
 		}
@@ -176,17 +182,18 @@ func (s *Service) look(ctx context.Context, c subject, w *watched) {
 	if !w.reportLoaded {
 		s.loadReport(ctx, c, w)
 	}
+	if c.live {
+		s.lookAtLive(ctx, c, w)
+		return
+	}
 	if w.reason == "" {
 		d := w.watch.Decide(s.ask(ctx, c, w), s.cfg.Now())
 		s.tell(c, &d)
 		if !d.Rollback {
+			s.raise(ctx, c, w, nil)
 			return
 		}
 		w.reason = d.Reason
-	}
-	if c.live {
-		s.alarm(c, w)
-		return
 	}
 	// The decision is final. A failed rollback is retried at every poll.
 	ctx, cancel := context.WithTimeout(ctx, actTimeout)
@@ -200,6 +207,19 @@ func (s *Service) look(ctx context.Context, c subject, w *watched) {
 		s.cfg.Metrics.CanaryRolledBack(c.Game)
 		s.cfg.Logger.Warn("canary rolled back", "game", c.Game, "version", c.Version, "module", c.Module.String(), "reason", w.reason)
 	}
+}
+
+// lookAtLive keeps testing after a failure, because a live version stays in play.
+func (s *Service) lookAtLive(ctx context.Context, c subject, w *watched) {
+	e := s.ask(ctx, c, w)
+	d := w.watch.testModes(e)
+	s.tell(c, &d)
+	s.raise(ctx, c, w, d.Looks)
+	w.reason = cmp.Or(w.reason, failed(e))
+	if s.cfg.Alarms == nil {
+		w.reason = cmp.Or(w.reason, d.Reason)
+	}
+	s.alarm(c, w)
 }
 
 // alarm logs and counts a live version that has failed a test. It does so only once,
@@ -220,6 +240,9 @@ func (s *Service) loadReport(ctx context.Context, c subject, w *watched) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	report, err := s.cfg.Releases.Report(ctx, c.Canary)
+	if err == nil && s.cfg.Alarms != nil {
+		w.limits, err = s.cfg.Alarms.Limits(c.Canary)
+	}
 	if err != nil {
 		if !w.missLogged {
 			w.missLogged = true
@@ -233,6 +256,9 @@ func (s *Service) loadReport(ctx context.Context, c subject, w *watched) {
 		// A parse error is permanent, so do not retry.
 		s.cfg.Logger.Error("cannot parse the report; monitoring only incidents and evaluation times", "game", c.Game, "version", c.Version, "error", err)
 		return
+	}
+	for mode, limits := range w.limits {
+		laws[mode].allowFor(limits)
 	}
 	modes := slices.Sorted(maps.Keys(laws))
 	s.cfg.Logger.Info("monitoring a release against its report", "game", c.Game, "version", c.Version, "modes", modes)
@@ -285,9 +311,13 @@ func timing(c Canary, reply *edgereelv1.TalliesReply) Timing {
 // another ledger version may report a win histogram with a different number of
 // buckets. For such a shard, merge counts the incidents and ignores the rounds.
 func merge(shards tally.Newest, module wallet.Hash) []wallet.Tally {
+	return mergeBuckets(shards, module, (*edgereelv1.ShardTallies).GetBuckets)
+}
+
+func mergeBuckets(shards tally.Newest, module wallet.Hash, bucketsOf func(*edgereelv1.ShardTallies) []*edgereelv1.BucketTally) []wallet.Tally {
 	sums := map[string]*wallet.Tally{}
 	for _, sh := range shards {
-		for _, b := range sh.GetBuckets() {
+		for _, b := range bucketsOf(sh) {
 			if b.GetModuleDigest() != module.String() {
 				continue
 			}

@@ -119,10 +119,18 @@ func NewWatch(digest wallet.Hash, laws map[string]*Law, alpha float64) *Watch {
 // Decide tests the evidence and decides whether to roll the canary back. The current
 // time is needed only to space out the checks for slow evaluation.
 func (w *Watch) Decide(e *Evidence, now time.Time) Decision {
-	var d Decision
 	if reason := failed(e); reason != "" {
 		return Decision{Rollback: true, Reason: reason}
 	}
+	d := w.testModes(e)
+	if reason := w.tooSlow(e, now); reason != "" && !d.Rollback {
+		d.Rollback, d.Reason = true, reason
+	}
+	return d
+}
+
+// testModes runs the statistical tests that are due.
+func (w *Watch) testModes(e *Evidence) (d Decision) {
 	tallies := slices.Clone(e.Tallies)
 	slices.SortFunc(tallies, func(a, b wallet.Tally) int { return strings.Compare(a.Mode, b.Mode) })
 	for i := range tallies {
@@ -137,9 +145,6 @@ func (w *Watch) Decide(e *Evidence, now time.Time) Decision {
 		if reason := look.alarm(law); reason != "" && !d.Rollback {
 			d.Rollback, d.Reason = true, reason
 		}
-	}
-	if reason := w.tooSlow(e, now); reason != "" && !d.Rollback {
-		d.Rollback, d.Reason = true, reason
 	}
 	return d
 }

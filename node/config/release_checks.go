@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// ReleaseChecks limits the resources that a voter spends on checking pushed games.
+// ReleaseChecks configures how a voter checks pushed and live games.
 type ReleaseChecks struct {
 	// BudgetCPUSeconds is the CPU time after which a check stops, and its release needs
 	// review. A check that has played the rounds it needs stops earlier. The default is
@@ -15,6 +15,10 @@ type ReleaseChecks struct {
 	// 32. Under a container's CPU limit it is half of that limit, which the check shares
 	// with the node.
 	Workers int `koanf:"workers" yaml:"workers,omitempty"`
+	// SuspendOverpaying suspends new rounds of a mode once there is strong evidence that it
+	// returns more than it declares. By default, the mode only gets an alarm. Set it on
+	// every voter.
+	SuspendOverpaying bool `koanf:"suspend_overpaying" yaml:"suspend_overpaying,omitempty"`
 }
 
 // Budget returns the CPU time that a check may take.

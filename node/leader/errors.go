@@ -32,6 +32,9 @@ const CodeCommitmentChanged wallet.Code = "commitment_changed"
 // CodeUnknownPlayer rejects a request to block or unblock a player who has no wallet.
 const CodeUnknownPlayer wallet.Code = "unknown_player"
 
+// CodeModeSuspended rejects a new round in a mode that was found to overpay.
+const CodeModeSuspended wallet.Code = "mode_suspended"
+
 // isCode reports whether err is a refusal with the given code.
 func isCode(err error, code wallet.Code) bool {
 	refusal, ok := errors.AsType[*wallet.Refusal](err)

@@ -120,6 +120,9 @@ type Config struct {
 	// retry of a committed operation still gets its stored result, and any other call fails
 	// with CodeDiskFull. If Admit is nil, all requests are admitted.
 	Admit func(request proto.Message) bool
+	// Suspended reports whether a mode takes no new rounds, or fails if that is not known yet.
+	// The proposer waits for it, so it must not block.
+	Suspended func(game string, module wallet.Hash, mode string) (bool, error)
 	// Backlogged reports whether the shard's queue is long enough for priorities to matter.
 	Backlogged func() bool
 	// MaxWait returns how long a low-priority call may wait in that queue, or 0 for no limit.

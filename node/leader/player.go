@@ -100,12 +100,29 @@ func (p *spin) evaluate(ctx context.Context) (wallet.Op, error) {
 	if len(p.requestID) > maxRequestIDBytes {
 		return nil, refuse(wallet.CodeInvalid, "a request id may have at most %d bytes", maxRequestIDBytes)
 	}
+	if err := p.checkSuspension(); err != nil {
+		return nil, err
+	}
 	op, err := p.service.evaluate(ctx, meta(p.call, ""), p.step, p.evaluation)
 	p.presentation = nil
 	if play, ok := op.(*wallet.Play); ok {
 		p.presentation = play.Presentation
 	}
 	return op, err
+}
+
+// checkSuspension refuses the first step of a round in a suspended mode (PROTOCOL 45).
+func (p *spin) checkSuspension() error {
+	if p.service.cfg.Suspended == nil || p.step.StakeMinor == 0 {
+		return nil
+	}
+	switch suspended, err := p.service.cfg.Suspended(p.evaluation.Game, p.evaluation.Digest, p.step.Mode); {
+	case err != nil:
+		return notReady(err)
+	case suspended:
+		return refuse(CodeModeSuspended, "mode %q of game %q is suspended and takes no new rounds", p.step.Mode, p.evaluation.Game)
+	}
+	return nil
 }
 
 // playedLongAgo handles the retry of a step that is no longer in memory, by rebuilding

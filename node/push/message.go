@@ -21,6 +21,11 @@ func Message(r *registry.Release, seq uint64) *edgereelv1.Release {
 			Actor: h.Actor, PersonVerified: registry.Verified(h.Actor, h.Person), AcceptedReport: text(h.Accepted),
 		})
 	}
+	for _, a := range r.Alarms {
+		if a.Kind != "" {
+			m.Alarms = append(m.Alarms, &edgereelv1.RtpAlarm{Mode: a.Mode, Kind: string(a.Kind), Reason: a.Reason, AtMs: a.AtMS, Suspended: a.Suspended})
+		}
+	}
 	return m
 }
 

@@ -84,6 +84,10 @@ func (e *editing) apply() *Refusal {
 	case op.RequireTokens != nil:
 		e.byToken = true
 		return nil
+	case op.RaiseAlarm != nil:
+		return e.raiseAlarm(op.RaiseAlarm)
+	case op.ClearAlarm != nil:
+		return e.clearAlarm(op.ClearAlarm)
 	case op.Overtake != nil:
 		return e.overtake(op.Overtake)
 	default:
@@ -230,7 +234,7 @@ func (e *editing) draft(op *DraftOp) *Refusal {
 	g = e.editGame(in.Game)
 	r := in.clone()
 	r.Pusher, r.Attempt, r.Report, r.Played, r.LiveSeq, r.ShareX10000, r.History = e.op.Person, e.op.ID, Digest{}, false, 0, 0, nil
-	r.Unproved, r.Wrong, r.Earlier = false, false, nil
+	r.Unproved, r.Wrong, r.Earlier, r.Alarms = false, false, nil, nil
 	old := g.Release(in.Version)
 	switch {
 	case old == nil && len(g.Releases) >= maxReleases:

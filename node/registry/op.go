@@ -47,6 +47,9 @@ type Op struct {
 	PutOperator   *PutOperator   `json:"put_operator,omitempty"`
 	Note          *Note          `json:"note,omitempty"`
 	RequireTokens *RequireTokens `json:"require_tokens,omitempty"`
+	// RaiseAlarm and ClearAlarm require version 4.
+	RaiseAlarm *RaiseAlarm `json:"raise_alarm,omitempty"`
+	ClearAlarm *ClearAlarm `json:"clear_alarm,omitempty"`
 }
 
 // Found is the operation that initializes (founds) the registry by recording the
@@ -117,6 +120,8 @@ func (op *Op) Encode() ([]byte, error) {
 // rulesNeeded returns the first version of the rules that has all the fields in use.
 func (op *Op) rulesNeeded() int {
 	switch {
+	case op.usesAlarms():
+		return alarmRules
 	case op.Actor != "" || op.Note != nil || op.RequireTokens != nil || op.PutOperator != nil || op.Place != nil:
 		return actorRules
 	case op.usesReview():

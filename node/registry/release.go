@@ -138,6 +138,8 @@ type Release struct {
 	// release goes live again, or is explicitly retired or rolled back.
 	Replaced bool   `json:"replaced,omitempty"`
 	History  []Step `json:"history"`
+	// Alarms has an entry for each mode that has ever had an RTP alarm.
+	Alarms []Alarm `json:"alarms,omitempty"`
 }
 
 // ServesFrontEnd reports whether the release has a front end that browsers may load. It stays
@@ -146,7 +148,7 @@ func (r *Release) ServesFrontEnd() bool {
 	return !r.FrontEnd.IsZero() && (r.Played || r.Phase == Approved)
 }
 
-// clone returns a copy that Apply may modify. Modes, Check and Earlier are shared, so
+// clone returns a copy that Apply may modify. Modes, Check, Earlier and Alarms are shared, so
 // a change replaces them.
 func (r *Release) clone() *Release {
 	c := *r

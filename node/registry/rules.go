@@ -24,14 +24,20 @@ import (
 //
 // Rules 3 added actors, the audit log, approvals by token, reviews of releases and the
 // profiles of operators.
+//
+// Rules 4 added RTP alarms. They are the first that came without a ledger version.
 const (
 	firstRules  = 1
 	actorRules  = 3
-	newestRules = 3
+	alarmRules  = 4
+	newestRules = 4
 )
 
-// rulesOf returns the rules that were released together with a ledger version. Voters
-// report only their ledger version, so the leader infers their rules from it.
+// SupportedRules returns the newest version of the rules that this build can apply.
+func SupportedRules() uint32 { return newestRules }
+
+// rulesOf returns the rules that were released together with a ledger version. Up to
+// v0.3.0, voters report only their ledger version.
 func rulesOf(ledgerVersion uint8) int {
 	switch {
 	case ledgerVersion >= 6:
@@ -80,15 +86,25 @@ func (s *Service) rulesVersion(ctx context.Context) int {
 	defer cancel()
 	supported := newestRules
 	for _, voter := range s.cfg.Members() {
-		if voter == s.cfg.Node {
-			continue
-		}
-		version, err := s.cfg.LedgerVersion(ctx, voter)
-		if supported = min(supported, rulesOf(version)); err != nil || supported <= active {
+		rules, err := s.rulesAllowedBy(ctx, voter)
+		if supported = min(supported, rules); err != nil || supported <= active {
 			return active
 		}
 	}
 	return supported
+}
+
+func (s *Service) rulesAllowedBy(ctx context.Context, voter string) (int, error) {
+	if s.cfg.Rules != nil {
+		if rules, err := s.cfg.Rules(ctx, voter); err != nil || rules > 0 {
+			return int(min(rules, newestRules)), err
+		}
+	}
+	if voter == s.cfg.Node {
+		return actorRules, nil
+	}
+	version, err := s.cfg.LedgerVersion(ctx, voter)
+	return rulesOf(version), err
 }
 
 // checkPerson rejects a name that contains invisible characters or mixes alphabets
@@ -133,7 +149,7 @@ func (s *State) asRecorded(op *Op) string {
 
 // Names reserved for the cluster's automatic actions.
 const (
-	// Watcher is the name recorded for automatic canary rollbacks.
+	// Watcher is the name recorded for automatic canary rollbacks and RTP alarms.
 	Watcher = "canary-watcher"
 	// nodePrefix precedes a node's name when the node is recorded as the author of an
 	// operation.

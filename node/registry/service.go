@@ -80,6 +80,9 @@ type Config struct {
 	// voters support them. If either is nil, this node never activates new rules.
 	Members       func() []string
 	LedgerVersion func(ctx context.Context, voter string) (uint8, error)
+	// Rules returns the newest rules that a voter, which may be this node, allows. If it is
+	// nil or returns 0, they are inferred from the voter's ledger version.
+	Rules func(ctx context.Context, voter string) (uint32, error)
 	// Rand generates operation IDs.
 	Rand   io.Reader
 	Logger *slog.Logger

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	mathrand "math/rand/v2"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -44,6 +45,8 @@ type sim struct {
 	ca    *transport.Authority
 	// ledger is the version of the ledger that all builds say they know.
 	ledger atomic.Uint32
+	// upgraded is the set of voters that report the newest rules.
+	upgraded sync.Map
 }
 
 type simNode struct {
@@ -111,6 +114,12 @@ func (s *sim) open(name string) {
 		s.openGroup(name, n, machine, cfg.Voters)
 		cfg.Group, cfg.Members = n.group, n.group.Voters
 		cfg.LedgerVersion = func(context.Context, string) (uint8, error) { return uint8(s.ledger.Load()), nil }
+		cfg.Rules = func(_ context.Context, voter string) (uint32, error) {
+			if _, ok := s.upgraded.Load(voter); ok {
+				return registry.SupportedRules(), nil
+			}
+			return 0, nil
+		}
 	}
 	rpc, err := transport.NewRPC(transport.RPCConfig{Mesh: n.mesh, Handler: func(ctx context.Context, _ transport.Identity, method string, body []byte) ([]byte, error) {
 		if method == registry.MethodCommand {

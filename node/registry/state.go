@@ -214,9 +214,9 @@ func ordered(list []Digest) []Digest {
 	return slices.Compact(list)
 }
 
-// newestDoc is the newest version of the snapshot format. Version 2 added Rules, and
-// version 3 added Log, ByToken and Operators.
-const newestDoc = 3
+// newestDoc is the newest version of the snapshot format. Version 2 added Rules,
+// version 3 added Log, ByToken and Operators, and version 4 added alarms.
+const newestDoc = 4
 
 // document is the snapshot format. It uses ordered lists so that encoding is
 // deterministic.
@@ -257,6 +257,9 @@ func (s *State) Snapshot() ([]byte, error) {
 func (s *State) forLearner(rules uint32) ([]byte, error) {
 	c := *s
 	c.trust, c.log = nil, auditLog{}
+	if rules < alarmRules {
+		c = *c.withoutAlarms()
+	}
 	if rules < actorRules || !s.AtLedger6() {
 		c.placement = nil
 		return c.withoutActors().Snapshot()

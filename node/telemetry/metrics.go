@@ -37,6 +37,7 @@ type Metrics struct {
 	canaryReturn             *prometheus.GaugeVec
 	canaryRollbacks          *prometheus.CounterVec
 	keyProviders             *prometheus.GaugeVec
+	alarms                   alarmMetrics
 	liveAlarms               *prometheus.CounterVec
 	authorityEnd, tokenEnds  *prometheus.GaugeVec
 	browserEnd, browserLife  *prometheus.GaugeVec
@@ -101,6 +102,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 	all := append(runtimeCollectors(), m.rounds, m.steps, m.incidents, m.stakes, m.wins, m.freeStakes, m.freeWins, m.refusals, m.limited, m.leaderChanges,
 		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, damaged, segments, free, m.journal, m.missing, m.lost, trust, clock, build,
 		m.canaryRounds, m.canaryReturn, m.canaryRollbacks, m.liveAlarms, m.keyProviders, m.authorityEnd, m.browserEnd, m.browserLife, m.tokenEnds, m.addressFailures)
+	all = append(all, m.alarms.create()...)
 	all = append(all, m.sweep.create()...)
 	for _, collector := range append(all, m.backup.create()...) {
 		if err := registry.Register(collector); err != nil {

@@ -1285,6 +1285,8 @@ type ClockReply struct {
 	// stores. Unset means format 1 and 256 MiB.
 	TableFormat   uint32 `protobuf:"varint,4,opt,name=table_format,json=tableFormat,proto3" json:"table_format,omitempty"`
 	MaxTableBytes int64  `protobuf:"varint,5,opt,name=max_table_bytes,json=maxTableBytes,proto3" json:"max_table_bytes,omitempty"`
+	// The newest rules of the registry that it allows. Unset means those of ledger_version.
+	RegistryRules uint32 `protobuf:"varint,6,opt,name=registry_rules,json=registryRules,proto3" json:"registry_rules,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1350,6 +1352,13 @@ func (x *ClockReply) GetTableFormat() uint32 {
 func (x *ClockReply) GetMaxTableBytes() int64 {
 	if x != nil {
 		return x.MaxTableBytes
+	}
+	return 0
+}
+
+func (x *ClockReply) GetRegistryRules() uint32 {
+	if x != nil {
+		return x.RegistryRules
 	}
 	return 0
 }
@@ -2381,8 +2390,10 @@ type ShardTallies struct {
 	Game string `protobuf:"bytes,5,opt,name=game,proto3" json:"game,omitempty"`
 	// The shard has quarantined the canary's module.
 	CanaryQuarantined bool `protobuf:"varint,6,opt,name=canary_quarantined,json=canaryQuarantined,proto3" json:"canary_quarantined,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Like buckets, but for every round that has begun. Open rounds count as lost.
+	Begun         []*BucketTally `protobuf:"bytes,7,rep,name=begun,proto3" json:"begun,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ShardTallies) Reset() {
@@ -2455,6 +2466,13 @@ func (x *ShardTallies) GetCanaryQuarantined() bool {
 		return x.CanaryQuarantined
 	}
 	return false
+}
+
+func (x *ShardTallies) GetBegun() []*BucketTally {
+	if x != nil {
+		return x.Begun
+	}
+	return nil
 }
 
 // BucketTally is a histogram of win-to-cost ratios for one version and mode.
@@ -2812,14 +2830,15 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\x06detail\x18\x03 \x01(\v2\x18.edgereel.v1.ErrorDetailR\x06detail\x12\x16\n" +
 	"\x06leader\x18\x04 \x01(\tR\x06leader\"(\n" +
 	"\fClockRequest\x12\x18\n" +
-	"\aversion\x18\x01 \x01(\rR\aversion\"\xb1\x01\n" +
+	"\aversion\x18\x01 \x01(\rR\aversion\"\xd8\x01\n" +
 	"\n" +
 	"ClockReply\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x17\n" +
 	"\aunix_ms\x18\x02 \x01(\x03R\x06unixMs\x12%\n" +
 	"\x0eledger_version\x18\x03 \x01(\rR\rledgerVersion\x12!\n" +
 	"\ftable_format\x18\x04 \x01(\rR\vtableFormat\x12&\n" +
-	"\x0fmax_table_bytes\x18\x05 \x01(\x03R\rmaxTableBytes\"\x8e\x02\n" +
+	"\x0fmax_table_bytes\x18\x05 \x01(\x03R\rmaxTableBytes\x12%\n" +
+	"\x0eregistry_rules\x18\x06 \x01(\rR\rregistryRules\"\x8e\x02\n" +
 	"\vMarkRequest\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x12\n" +
@@ -2903,14 +2922,15 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\x06shards\x18\x03 \x03(\v2\x19.edgereel.v1.ShardTalliesR\x06shards\x122\n" +
 	"\x05times\x18\x04 \x03(\v2\x1c.edgereel.v1.EvaluationTimesR\x05times\x12\x1d\n" +
 	"\n" +
-	"led_shards\x18\x05 \x03(\rR\tledShards\"\xed\x01\n" +
+	"led_shards\x18\x05 \x03(\rR\tledShards\"\x9d\x02\n" +
 	"\fShardTallies\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x1b\n" +
 	"\tshard_seq\x18\x02 \x01(\x04R\bshardSeq\x123\n" +
 	"\arelease\x18\x03 \x01(\v2\x19.edgereel.v1.ShardReleaseR\arelease\x122\n" +
 	"\abuckets\x18\x04 \x03(\v2\x18.edgereel.v1.BucketTallyR\abuckets\x12\x12\n" +
 	"\x04game\x18\x05 \x01(\tR\x04game\x12-\n" +
-	"\x12canary_quarantined\x18\x06 \x01(\bR\x11canaryQuarantined\"\xbd\x01\n" +
+	"\x12canary_quarantined\x18\x06 \x01(\bR\x11canaryQuarantined\x12.\n" +
+	"\x05begun\x18\a \x03(\v2\x18.edgereel.v1.BucketTallyR\x05begun\"\xbd\x01\n" +
 	"\vBucketTally\x12#\n" +
 	"\rmodule_digest\x18\x01 \x01(\tR\fmoduleDigest\x12\x12\n" +
 	"\x04mode\x18\x02 \x01(\tR\x04mode\x12\x16\n" +
@@ -3005,12 +3025,13 @@ var file_edgereel_v1_mesh_proto_depIdxs = []int32{
 	34, // 15: edgereel.v1.TalliesReply.times:type_name -> edgereel.v1.EvaluationTimes
 	40, // 16: edgereel.v1.ShardTallies.release:type_name -> edgereel.v1.ShardRelease
 	33, // 17: edgereel.v1.ShardTallies.buckets:type_name -> edgereel.v1.BucketTally
-	38, // 18: edgereel.v1.SyncOperatorResponse.position:type_name -> edgereel.v1.Position
-	19, // [19:19] is the sub-list for method output_type
-	19, // [19:19] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	33, // 18: edgereel.v1.ShardTallies.begun:type_name -> edgereel.v1.BucketTally
+	38, // 19: edgereel.v1.SyncOperatorResponse.position:type_name -> edgereel.v1.Position
+	20, // [20:20] is the sub-list for method output_type
+	20, // [20:20] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_mesh_proto_init() }

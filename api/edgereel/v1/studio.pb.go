@@ -1078,7 +1078,9 @@ type Release struct {
 	// Set while a draft is being checked.
 	Check *CheckProgress `protobuf:"bytes,19,opt,name=check,proto3" json:"check,omitempty"`
 	// Set by GetRelease and Push if the report is available.
-	Review        *ReleaseReview `protobuf:"bytes,20,opt,name=review,proto3" json:"review,omitempty"`
+	Review *ReleaseReview `protobuf:"bytes,20,opt,name=review,proto3" json:"review,omitempty"`
+	// The RTP alarms that have not been cleared.
+	Alarms        []*RtpAlarm `protobuf:"bytes,21,rep,name=alarms,proto3" json:"alarms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1253,6 +1255,94 @@ func (x *Release) GetReview() *ReleaseReview {
 	return nil
 }
 
+func (x *Release) GetAlarms() []*RtpAlarm {
+	if x != nil {
+		return x.Alarms
+	}
+	return nil
+}
+
+// RtpAlarm reports that the rounds of a mode contradict what its release declares.
+type RtpAlarm struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Mode  string                 `protobuf:"bytes,1,opt,name=mode,proto3" json:"mode,omitempty"`
+	// "overpays" if the mode returns more than it declares for any strategy, or "deviates"
+	// if its RTP or prize frequencies do not match the report of its check.
+	Kind string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
+	// The evidence, in one sentence.
+	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	AtMs   int64  `protobuf:"varint,4,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	// The mode takes no new rounds.
+	Suspended     bool `protobuf:"varint,5,opt,name=suspended,proto3" json:"suspended,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RtpAlarm) Reset() {
+	*x = RtpAlarm{}
+	mi := &file_edgereel_v1_studio_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RtpAlarm) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RtpAlarm) ProtoMessage() {}
+
+func (x *RtpAlarm) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_studio_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RtpAlarm.ProtoReflect.Descriptor instead.
+func (*RtpAlarm) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *RtpAlarm) GetMode() string {
+	if x != nil {
+		return x.Mode
+	}
+	return ""
+}
+
+func (x *RtpAlarm) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *RtpAlarm) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *RtpAlarm) GetAtMs() int64 {
+	if x != nil {
+		return x.AtMs
+	}
+	return 0
+}
+
+func (x *RtpAlarm) GetSuspended() bool {
+	if x != nil {
+		return x.Suspended
+	}
+	return false
+}
+
 type ListReleasesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Empty lists all games.
@@ -1263,7 +1353,7 @@ type ListReleasesRequest struct {
 
 func (x *ListReleasesRequest) Reset() {
 	*x = ListReleasesRequest{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[16]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1275,7 +1365,7 @@ func (x *ListReleasesRequest) String() string {
 func (*ListReleasesRequest) ProtoMessage() {}
 
 func (x *ListReleasesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[16]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1288,7 +1378,7 @@ func (x *ListReleasesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReleasesRequest.ProtoReflect.Descriptor instead.
 func (*ListReleasesRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{16}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListReleasesRequest) GetGame() string {
@@ -1308,7 +1398,7 @@ type ListReleasesResponse struct {
 
 func (x *ListReleasesResponse) Reset() {
 	*x = ListReleasesResponse{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[17]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1320,7 +1410,7 @@ func (x *ListReleasesResponse) String() string {
 func (*ListReleasesResponse) ProtoMessage() {}
 
 func (x *ListReleasesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[17]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1333,7 +1423,7 @@ func (x *ListReleasesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReleasesResponse.ProtoReflect.Descriptor instead.
 func (*ListReleasesResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{17}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListReleasesResponse) GetReleases() []*Release {
@@ -1360,7 +1450,7 @@ type GetReleaseRequest struct {
 
 func (x *GetReleaseRequest) Reset() {
 	*x = GetReleaseRequest{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[18]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1372,7 +1462,7 @@ func (x *GetReleaseRequest) String() string {
 func (*GetReleaseRequest) ProtoMessage() {}
 
 func (x *GetReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[18]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1385,7 +1475,7 @@ func (x *GetReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReleaseRequest.ProtoReflect.Descriptor instead.
 func (*GetReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{18}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *GetReleaseRequest) GetGame() string {
@@ -1415,7 +1505,7 @@ type GetReleaseResponse struct {
 
 func (x *GetReleaseResponse) Reset() {
 	*x = GetReleaseResponse{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[19]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1427,7 +1517,7 @@ func (x *GetReleaseResponse) String() string {
 func (*GetReleaseResponse) ProtoMessage() {}
 
 func (x *GetReleaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[19]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1440,7 +1530,7 @@ func (x *GetReleaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReleaseResponse.ProtoReflect.Descriptor instead.
 func (*GetReleaseResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{19}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *GetReleaseResponse) GetRelease() *Release {
@@ -1480,7 +1570,7 @@ type ShardRelease struct {
 
 func (x *ShardRelease) Reset() {
 	*x = ShardRelease{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[20]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1492,7 +1582,7 @@ func (x *ShardRelease) String() string {
 func (*ShardRelease) ProtoMessage() {}
 
 func (x *ShardRelease) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[20]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1505,7 +1595,7 @@ func (x *ShardRelease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardRelease.ProtoReflect.Descriptor instead.
 func (*ShardRelease) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{20}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ShardRelease) GetShard() uint32 {
@@ -1571,7 +1661,7 @@ type ModeTally struct {
 
 func (x *ModeTally) Reset() {
 	*x = ModeTally{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[21]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1583,7 +1673,7 @@ func (x *ModeTally) String() string {
 func (*ModeTally) ProtoMessage() {}
 
 func (x *ModeTally) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[21]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1596,7 +1686,7 @@ func (x *ModeTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModeTally.ProtoReflect.Descriptor instead.
 func (*ModeTally) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{21}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ModeTally) GetVersion() string {
@@ -1644,7 +1734,7 @@ type GetBlobRequest struct {
 
 func (x *GetBlobRequest) Reset() {
 	*x = GetBlobRequest{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[22]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1656,7 +1746,7 @@ func (x *GetBlobRequest) String() string {
 func (*GetBlobRequest) ProtoMessage() {}
 
 func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[22]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1669,7 +1759,7 @@ func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{22}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *GetBlobRequest) GetDigest() string {
@@ -1696,7 +1786,7 @@ type GetBlobResponse struct {
 
 func (x *GetBlobResponse) Reset() {
 	*x = GetBlobResponse{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[23]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1708,7 +1798,7 @@ func (x *GetBlobResponse) String() string {
 func (*GetBlobResponse) ProtoMessage() {}
 
 func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[23]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1721,7 +1811,7 @@ func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobResponse.ProtoReflect.Descriptor instead.
 func (*GetBlobResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{23}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *GetBlobResponse) GetData() []byte {
@@ -1751,14 +1841,17 @@ type MoveReleaseRequest struct {
 	Reason      string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
 	// To approve an unproved release: the digest of the report whose open points the
 	// approver accepts. It requires a reason.
-	AcceptReport  string `protobuf:"bytes,7,opt,name=accept_report,json=acceptReport,proto3" json:"accept_report,omitempty"`
+	AcceptReport string `protobuf:"bytes,7,opt,name=accept_report,json=acceptReport,proto3" json:"accept_report,omitempty"`
+	// Instead of a move: the mode whose RTP alarm is cleared, which also lifts its
+	// suspension. It requires a reason, and "to" must be empty.
+	ClearAlarm    string `protobuf:"bytes,8,opt,name=clear_alarm,json=clearAlarm,proto3" json:"clear_alarm,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MoveReleaseRequest) Reset() {
 	*x = MoveReleaseRequest{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[24]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1770,7 +1863,7 @@ func (x *MoveReleaseRequest) String() string {
 func (*MoveReleaseRequest) ProtoMessage() {}
 
 func (x *MoveReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[24]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1783,7 +1876,7 @@ func (x *MoveReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveReleaseRequest.ProtoReflect.Descriptor instead.
 func (*MoveReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{24}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *MoveReleaseRequest) GetGame() string {
@@ -1835,6 +1928,13 @@ func (x *MoveReleaseRequest) GetAcceptReport() string {
 	return ""
 }
 
+func (x *MoveReleaseRequest) GetClearAlarm() string {
+	if x != nil {
+		return x.ClearAlarm
+	}
+	return ""
+}
+
 type MoveReleaseResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Release       *Release               `protobuf:"bytes,1,opt,name=release,proto3" json:"release,omitempty"`
@@ -1844,7 +1944,7 @@ type MoveReleaseResponse struct {
 
 func (x *MoveReleaseResponse) Reset() {
 	*x = MoveReleaseResponse{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[25]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1856,7 +1956,7 @@ func (x *MoveReleaseResponse) String() string {
 func (*MoveReleaseResponse) ProtoMessage() {}
 
 func (x *MoveReleaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[25]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1869,7 +1969,7 @@ func (x *MoveReleaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveReleaseResponse.ProtoReflect.Descriptor instead.
 func (*MoveReleaseResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{25}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *MoveReleaseResponse) GetRelease() *Release {
@@ -1958,7 +2058,7 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\fshare_x10000\x18\x05 \x01(\rR\vshareX10000\x12\x14\n" +
 	"\x05actor\x18\x06 \x01(\tR\x05actor\x12'\n" +
 	"\x0fperson_verified\x18\a \x01(\bR\x0epersonVerified\x12'\n" +
-	"\x0faccepted_report\x18\b \x01(\tR\x0eacceptedReport\"\x89\x05\n" +
+	"\x0faccepted_report\x18\b \x01(\tR\x0eacceptedReport\"\xb8\x05\n" +
 	"\aRelease\x12\x12\n" +
 	"\x04game\x18\x01 \x01(\tR\x04game\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +
@@ -1980,7 +2080,14 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\tfront_end\x18\x11 \x01(\tR\bfrontEnd\x12\x1a\n" +
 	"\bunproved\x18\x12 \x01(\bR\bunproved\x120\n" +
 	"\x05check\x18\x13 \x01(\v2\x1a.edgereel.v1.CheckProgressR\x05check\x122\n" +
-	"\x06review\x18\x14 \x01(\v2\x1a.edgereel.v1.ReleaseReviewR\x06review\")\n" +
+	"\x06review\x18\x14 \x01(\v2\x1a.edgereel.v1.ReleaseReviewR\x06review\x12-\n" +
+	"\x06alarms\x18\x15 \x03(\v2\x15.edgereel.v1.RtpAlarmR\x06alarms\"}\n" +
+	"\bRtpAlarm\x12\x12\n" +
+	"\x04mode\x18\x01 \x01(\tR\x04mode\x12\x12\n" +
+	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x13\n" +
+	"\x05at_ms\x18\x04 \x01(\x03R\x04atMs\x12\x1c\n" +
+	"\tsuspended\x18\x05 \x01(\bR\tsuspended\")\n" +
 	"\x13ListReleasesRequest\x12\x12\n" +
 	"\x04game\x18\x01 \x01(\tR\x04game\"k\n" +
 	"\x14ListReleasesResponse\x120\n" +
@@ -2012,7 +2119,7 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\x06offset\x18\x02 \x01(\x04R\x06offset\"9\n" +
 	"\x0fGetBlobResponse\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\x12\x12\n" +
-	"\x04size\x18\x02 \x01(\x04R\x04size\"\xca\x01\n" +
+	"\x04size\x18\x02 \x01(\x04R\x04size\"\xeb\x01\n" +
 	"\x12MoveReleaseRequest\x12\x12\n" +
 	"\x04game\x18\x01 \x01(\tR\x04game\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x0e\n" +
@@ -2020,7 +2127,9 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\fshare_x10000\x18\x04 \x01(\rR\vshareX10000\x12\x16\n" +
 	"\x06person\x18\x05 \x01(\tR\x06person\x12\x16\n" +
 	"\x06reason\x18\x06 \x01(\tR\x06reason\x12#\n" +
-	"\raccept_report\x18\a \x01(\tR\facceptReport\"E\n" +
+	"\raccept_report\x18\a \x01(\tR\facceptReport\x12\x1f\n" +
+	"\vclear_alarm\x18\b \x01(\tR\n" +
+	"clearAlarm\"E\n" +
 	"\x13MoveReleaseResponse\x12.\n" +
 	"\arelease\x18\x01 \x01(\v2\x14.edgereel.v1.ReleaseR\arelease2\xe1\x05\n" +
 	"\rStudioService\x12S\n" +
@@ -2047,7 +2156,7 @@ func file_edgereel_v1_studio_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_studio_proto_rawDescData
 }
 
-var file_edgereel_v1_studio_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_edgereel_v1_studio_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_edgereel_v1_studio_proto_goTypes = []any{
 	(*StudioKey)(nil),               // 0: edgereel.v1.StudioKey
 	(*Studio)(nil),                  // 1: edgereel.v1.Studio
@@ -2065,17 +2174,18 @@ var file_edgereel_v1_studio_proto_goTypes = []any{
 	(*ReleaseReview)(nil),           // 13: edgereel.v1.ReleaseReview
 	(*ReleaseStep)(nil),             // 14: edgereel.v1.ReleaseStep
 	(*Release)(nil),                 // 15: edgereel.v1.Release
-	(*ListReleasesRequest)(nil),     // 16: edgereel.v1.ListReleasesRequest
-	(*ListReleasesResponse)(nil),    // 17: edgereel.v1.ListReleasesResponse
-	(*GetReleaseRequest)(nil),       // 18: edgereel.v1.GetReleaseRequest
-	(*GetReleaseResponse)(nil),      // 19: edgereel.v1.GetReleaseResponse
-	(*ShardRelease)(nil),            // 20: edgereel.v1.ShardRelease
-	(*ModeTally)(nil),               // 21: edgereel.v1.ModeTally
-	(*GetBlobRequest)(nil),          // 22: edgereel.v1.GetBlobRequest
-	(*GetBlobResponse)(nil),         // 23: edgereel.v1.GetBlobResponse
-	(*MoveReleaseRequest)(nil),      // 24: edgereel.v1.MoveReleaseRequest
-	(*MoveReleaseResponse)(nil),     // 25: edgereel.v1.MoveReleaseResponse
-	(*Mode)(nil),                    // 26: edgereel.v1.Mode
+	(*RtpAlarm)(nil),                // 16: edgereel.v1.RtpAlarm
+	(*ListReleasesRequest)(nil),     // 17: edgereel.v1.ListReleasesRequest
+	(*ListReleasesResponse)(nil),    // 18: edgereel.v1.ListReleasesResponse
+	(*GetReleaseRequest)(nil),       // 19: edgereel.v1.GetReleaseRequest
+	(*GetReleaseResponse)(nil),      // 20: edgereel.v1.GetReleaseResponse
+	(*ShardRelease)(nil),            // 21: edgereel.v1.ShardRelease
+	(*ModeTally)(nil),               // 22: edgereel.v1.ModeTally
+	(*GetBlobRequest)(nil),          // 23: edgereel.v1.GetBlobRequest
+	(*GetBlobResponse)(nil),         // 24: edgereel.v1.GetBlobResponse
+	(*MoveReleaseRequest)(nil),      // 25: edgereel.v1.MoveReleaseRequest
+	(*MoveReleaseResponse)(nil),     // 26: edgereel.v1.MoveReleaseResponse
+	(*Mode)(nil),                    // 27: edgereel.v1.Mode
 }
 var file_edgereel_v1_studio_proto_depIdxs = []int32{
 	0,  // 0: edgereel.v1.Studio.keys:type_name -> edgereel.v1.StudioKey
@@ -2084,38 +2194,39 @@ var file_edgereel_v1_studio_proto_depIdxs = []int32{
 	1,  // 3: edgereel.v1.ListStudiosResponse.studios:type_name -> edgereel.v1.Studio
 	15, // 4: edgereel.v1.PushResponse.release:type_name -> edgereel.v1.Release
 	12, // 5: edgereel.v1.PushResponse.check:type_name -> edgereel.v1.CheckProgress
-	26, // 6: edgereel.v1.Release.modes:type_name -> edgereel.v1.Mode
+	27, // 6: edgereel.v1.Release.modes:type_name -> edgereel.v1.Mode
 	14, // 7: edgereel.v1.Release.history:type_name -> edgereel.v1.ReleaseStep
 	12, // 8: edgereel.v1.Release.check:type_name -> edgereel.v1.CheckProgress
 	13, // 9: edgereel.v1.Release.review:type_name -> edgereel.v1.ReleaseReview
-	15, // 10: edgereel.v1.ListReleasesResponse.releases:type_name -> edgereel.v1.Release
-	15, // 11: edgereel.v1.GetReleaseResponse.release:type_name -> edgereel.v1.Release
-	20, // 12: edgereel.v1.GetReleaseResponse.shards:type_name -> edgereel.v1.ShardRelease
-	21, // 13: edgereel.v1.ShardRelease.tallies:type_name -> edgereel.v1.ModeTally
-	15, // 14: edgereel.v1.MoveReleaseResponse.release:type_name -> edgereel.v1.Release
-	2,  // 15: edgereel.v1.StudioService.AddStudioKey:input_type -> edgereel.v1.AddStudioKeyRequest
-	4,  // 16: edgereel.v1.StudioService.RevokeStudioKey:input_type -> edgereel.v1.RevokeStudioKeyRequest
-	6,  // 17: edgereel.v1.StudioService.ListStudios:input_type -> edgereel.v1.ListStudiosRequest
-	8,  // 18: edgereel.v1.StudioService.UploadChunk:input_type -> edgereel.v1.UploadChunkRequest
-	10, // 19: edgereel.v1.StudioService.Push:input_type -> edgereel.v1.PushRequest
-	16, // 20: edgereel.v1.StudioService.ListReleases:input_type -> edgereel.v1.ListReleasesRequest
-	18, // 21: edgereel.v1.StudioService.GetRelease:input_type -> edgereel.v1.GetReleaseRequest
-	22, // 22: edgereel.v1.StudioService.GetBlob:input_type -> edgereel.v1.GetBlobRequest
-	24, // 23: edgereel.v1.StudioService.MoveRelease:input_type -> edgereel.v1.MoveReleaseRequest
-	3,  // 24: edgereel.v1.StudioService.AddStudioKey:output_type -> edgereel.v1.AddStudioKeyResponse
-	5,  // 25: edgereel.v1.StudioService.RevokeStudioKey:output_type -> edgereel.v1.RevokeStudioKeyResponse
-	7,  // 26: edgereel.v1.StudioService.ListStudios:output_type -> edgereel.v1.ListStudiosResponse
-	9,  // 27: edgereel.v1.StudioService.UploadChunk:output_type -> edgereel.v1.UploadChunkResponse
-	11, // 28: edgereel.v1.StudioService.Push:output_type -> edgereel.v1.PushResponse
-	17, // 29: edgereel.v1.StudioService.ListReleases:output_type -> edgereel.v1.ListReleasesResponse
-	19, // 30: edgereel.v1.StudioService.GetRelease:output_type -> edgereel.v1.GetReleaseResponse
-	23, // 31: edgereel.v1.StudioService.GetBlob:output_type -> edgereel.v1.GetBlobResponse
-	25, // 32: edgereel.v1.StudioService.MoveRelease:output_type -> edgereel.v1.MoveReleaseResponse
-	24, // [24:33] is the sub-list for method output_type
-	15, // [15:24] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	16, // 10: edgereel.v1.Release.alarms:type_name -> edgereel.v1.RtpAlarm
+	15, // 11: edgereel.v1.ListReleasesResponse.releases:type_name -> edgereel.v1.Release
+	15, // 12: edgereel.v1.GetReleaseResponse.release:type_name -> edgereel.v1.Release
+	21, // 13: edgereel.v1.GetReleaseResponse.shards:type_name -> edgereel.v1.ShardRelease
+	22, // 14: edgereel.v1.ShardRelease.tallies:type_name -> edgereel.v1.ModeTally
+	15, // 15: edgereel.v1.MoveReleaseResponse.release:type_name -> edgereel.v1.Release
+	2,  // 16: edgereel.v1.StudioService.AddStudioKey:input_type -> edgereel.v1.AddStudioKeyRequest
+	4,  // 17: edgereel.v1.StudioService.RevokeStudioKey:input_type -> edgereel.v1.RevokeStudioKeyRequest
+	6,  // 18: edgereel.v1.StudioService.ListStudios:input_type -> edgereel.v1.ListStudiosRequest
+	8,  // 19: edgereel.v1.StudioService.UploadChunk:input_type -> edgereel.v1.UploadChunkRequest
+	10, // 20: edgereel.v1.StudioService.Push:input_type -> edgereel.v1.PushRequest
+	17, // 21: edgereel.v1.StudioService.ListReleases:input_type -> edgereel.v1.ListReleasesRequest
+	19, // 22: edgereel.v1.StudioService.GetRelease:input_type -> edgereel.v1.GetReleaseRequest
+	23, // 23: edgereel.v1.StudioService.GetBlob:input_type -> edgereel.v1.GetBlobRequest
+	25, // 24: edgereel.v1.StudioService.MoveRelease:input_type -> edgereel.v1.MoveReleaseRequest
+	3,  // 25: edgereel.v1.StudioService.AddStudioKey:output_type -> edgereel.v1.AddStudioKeyResponse
+	5,  // 26: edgereel.v1.StudioService.RevokeStudioKey:output_type -> edgereel.v1.RevokeStudioKeyResponse
+	7,  // 27: edgereel.v1.StudioService.ListStudios:output_type -> edgereel.v1.ListStudiosResponse
+	9,  // 28: edgereel.v1.StudioService.UploadChunk:output_type -> edgereel.v1.UploadChunkResponse
+	11, // 29: edgereel.v1.StudioService.Push:output_type -> edgereel.v1.PushResponse
+	18, // 30: edgereel.v1.StudioService.ListReleases:output_type -> edgereel.v1.ListReleasesResponse
+	20, // 31: edgereel.v1.StudioService.GetRelease:output_type -> edgereel.v1.GetReleaseResponse
+	24, // 32: edgereel.v1.StudioService.GetBlob:output_type -> edgereel.v1.GetBlobResponse
+	26, // 33: edgereel.v1.StudioService.MoveRelease:output_type -> edgereel.v1.MoveReleaseResponse
+	25, // [25:34] is the sub-list for method output_type
+	16, // [16:25] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_studio_proto_init() }
@@ -2130,7 +2241,7 @@ func file_edgereel_v1_studio_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_studio_proto_rawDesc), len(file_edgereel_v1_studio_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   26,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

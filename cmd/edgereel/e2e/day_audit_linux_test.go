@@ -56,7 +56,7 @@ func (d *day) verifyLedger() {
 	d.closeHistory()
 	var v verdict
 	unitModule, _ := writeUnitGame(d.t)
-	d.ask(&v, "ledger", "verify", "--history", "history.jsonl", "--exclusive", "--module", releaseFile(d.t, newVersion, ".wasm"), "--module", unitModule)
+	d.ask(&v, "ledger", "verify", "--history", "history.jsonl", "--exclusive", "--module", releaseFile(d.t, newVersion, ".wasm"), "--module", unitModule, "--module", d.backDoorFile(".wasm"))
 	steps, deposits := int(d.steps.distinct.Load()), int(d.deposits.distinct.Load())
 	if !v.OK || len(v.Shards) != d.shards || v.Acknowledged < steps+deposits || v.Replayed != steps || v.Unrevealed != 0 {
 		d.t.Errorf("after %d steps and %d deposits, ledger verify reports %+v", steps, deposits, v)
@@ -75,7 +75,7 @@ func (d *day) verifyLedger() {
 func (d *day) checkDoctor() {
 	d.await("doctor to report only the small disks", func() error { return d.expectFullDisks(d.members()) })
 	d.enlargeDisks()
-	d.await("doctor to report nothing", func() error { return d.expectFullDisks(nil) })
+	d.await("doctor to report no disk", func() error { return d.expectFullDisks(nil) })
 }
 
 func (d *day) expectFullDisks(nodes []string) error {
@@ -86,9 +86,16 @@ func (d *day) expectFullDisks(nodes []string) error {
 	}
 	r := d.run("doctor", "--json")
 	err := json.Unmarshal([]byte(r.stdout), &report)
-	expected := err == nil && report.OK == (len(nodes) == 0) && report.OK == (r.code == 0) && len(report.Findings) == len(nodes)
+	var want []finding
 	for _, node := range nodes {
-		expected = expected && slices.Contains(report.Findings, finding{"disk of " + node})
+		want = append(want, finding{"disk of " + node})
+	}
+	if d.done.has("overpay") {
+		want = append(want, finding{"RTP of " + backDoorRelease})
+	}
+	expected := err == nil && report.OK == (len(want) == 0) && report.OK == (r.code == 0) && len(report.Findings) == len(want)
+	for _, f := range want {
+		expected = expected && slices.Contains(report.Findings, f)
 	}
 	if !expected {
 		return fmt.Errorf("exit code %d\n%s%s", r.code, r.stdout, r.stderr)

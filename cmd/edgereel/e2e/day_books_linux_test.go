@@ -22,8 +22,8 @@ type books struct {
 	// signingKeys maps an operator to its ed25519.PrivateKey.
 	signingKeys sync.Map
 	accounts    []*account
-	// promoted and carrying are reserved for the acts "promotion" and "odd-stakes".
-	promoted, carrying []*account
+	// promoted, carrying and exploiters are reserved for the acts "promotion", "odd-stakes" and "overpay".
+	promoted, carrying, exploiters []*account
 
 	office          *client.Client
 	recorder        *load.Recorder

@@ -24,6 +24,7 @@ func (d *day) openOldWallets() {
 func (d *day) openRemainingWallets() {
 	d.openWallets(d.script.wallets, sharedDepositID)
 	d.promoted, d.carrying = slices.Clone(d.accounts[320:336]), slices.Clone(d.accounts[336:352])
+	d.exploiters = slices.Clone(d.accounts[352:360])
 }
 
 // bulkCredit credits every wallet of both brands under one transaction id.

@@ -32,7 +32,8 @@ func (d *day) addShard() {
 	region := regionOf(founders[d.shards%len(founders)])
 	d.ok(d.run("cluster", "rebalance", "--add-shards", region+"=1", "--yes", "--pause", "0s"))
 	d.shards++
-	accounts := d.accountsOn(uint32(d.shards), 3)
+	accounts := d.accountsOn(uint32(d.shards), 4)
+	d.exploiters = append(d.exploiters, accounts[3])
 	d.startPlayer(accounts[0])
 	if !d.done.has("promotion") {
 		d.promoted = append(d.promoted, accounts[1])

@@ -13,7 +13,6 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
-	"github.com/edgereel/edgereel/wallet"
 )
 
 // TestUpgrade upgrades a cluster of the latest release to this build under play, rolls
@@ -87,9 +86,7 @@ func rollThrough(t *testing.T, from released.Release, pause string, window time.
 	h.ok(c.run("ledger", "verify", "--checkpoint", checkpoint))
 
 	c.restart("eu-west-1", builds[from.Version])
-	if from.LedgerVersion == int(wallet.Version) {
-		c.awaitCaughtUp("eu-west-1") // the activation changed no rules
-	} else if old := c.hand["eu-west-1"]; !old.await(time.Minute) || old.code() == 0 {
+	if old := c.hand["eu-west-1"]; !old.await(time.Minute) || old.code() == 0 {
 		t.Errorf("%s still runs after the activation", from)
 	}
 }

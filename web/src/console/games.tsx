@@ -2,6 +2,7 @@ import { count, moment, percent, plural } from "../common/format";
 import { State, Table } from "../common/parts";
 import { usePoll } from "../common/poll";
 import { actedBy } from "./actor";
+import { AlarmState } from "./alarms";
 import { type Api, sum } from "./api";
 import { Claim, Unproved } from "./claim";
 import { leftOut } from "./coverage";
@@ -31,7 +32,7 @@ async function sheetOf(api: Api, digest: string): Promise<Sheet> {
   return sheets.get(digest) ?? {};
 }
 
-async function returnsOf(api: Api, { game, version, modes, parSheet }: Release) {
+async function returnsOf(api: Api, { game, version, modes, parSheet, alarms = [] }: Release) {
   const [{ shards }, sheet] = await Promise.all([
     api.any("StudioService/GetRelease", { game, version }),
     sheetOf(api, parSheet).catch((): Sheet => ({})),
@@ -48,6 +49,8 @@ async function returnsOf(api: Api, { game, version, modes, parSheet }: Release) 
     const outside = band !== undefined && Math.abs(live - Number(rtp)) > band;
     return {
       release: `${game} ${version}`,
+      link: linkTo("games/release", { game, version }),
+      alarm: alarms.find((alarm) => alarm.mode === name),
       shards,
       name,
       rtp,
@@ -85,14 +88,25 @@ function Overview({ api }: { api: Api }) {
   const { releases, modes } = value;
   const gap = modes.find((m) => m.gap)?.gap;
   const [judged, outside] = [modes.filter((m) => m.band !== undefined), modes.filter((m) => m.outside)];
+  const alarmed = modes.filter((m) => m.alarm);
   // Sorting by the number of rounds would reorder the rows while the user reads them.
-  const weight = (m: (typeof modes)[number]) => Number(m.outside) + Number(m.band !== undefined) + Math.sign(m.rounds);
+  const weight = (m: (typeof modes)[number]) =>
+    (m.alarm ? 4 : 0) + Number(m.outside) + Number(m.band !== undefined) + Math.sign(m.rounds);
   return (
     <>
       <Claim
         promise={promise}
-        tone={outside.length > 0 || gap ? "held" : judged.length > 0 && auditor ? "good" : "none"}
+        tone={
+          alarmed.length > 0
+            ? "act"
+            : outside.length > 0 || gap
+              ? "held"
+              : judged.length > 0 && auditor
+                ? "good"
+                : "none"
+        }
       >
+        {alarmed.length > 0 && `${plural(alarmed.length, "RTP alarm")}. `}
         {plural(sum(modes.map((m) => m.rounds)), "round")} so far. Of {plural(modes.length, "mode")}:{" "}
         {judged.length - outside.length} inside the band, {outside.length} outside, {modes.length - judged.length} not
         evaluated yet. {auditor ? gap : "The auditor role is needed to confirm that all shards are included."}
@@ -105,9 +119,11 @@ function Overview({ api }: { api: Api }) {
           .toSorted((a, b) => weight(b) - weight(a))
           .map((m) => [
             `${m.release} ${m.name}`,
-            m.release,
+            m.alarm ? <a href={m.link}>{m.release}</a> : m.release,
             m.name,
-            m.band === undefined ? (
+            m.alarm ? (
+              <AlarmState alarm={m.alarm} />
+            ) : m.band === undefined ? (
               <State tone="none">{m.whyNoBand}</State>
             ) : (
               <State tone={m.outside ? "held" : auditor && !m.gap ? "good" : "none"}>
@@ -123,7 +139,7 @@ function Overview({ api }: { api: Api }) {
       />
       <p class="quiet">
         The confidence band is ± {deviations} standard errors and needs {count(leastRounds)} rounds. One rare large win
-        can move a correct game outside it. The cluster's own RTP alert uses the full win distribution.
+        can move a correct game outside it. The cluster's own RTP alarms allow for such wins.
       </p>
       <h2>Releases</h2>
       <Table

@@ -4,6 +4,7 @@ import { State, Table } from "../common/parts";
 import { usePoll } from "../common/poll";
 import { messageOf } from "../common/site";
 import { actedBy } from "./actor";
+import { Alarms } from "./alarms";
 import { type Api, Refusal } from "./api";
 import type { Release } from "./schema";
 
@@ -85,6 +86,7 @@ export function ReleaseView({ api, game, version }: { api: Api; game: string; ve
         {game} {version}
       </h1>
       <p>{release ? <ReleaseState release={release} /> : (error ?? "…")}</p>
+      {release && <Alarms release={release} />}
       {review && (
         <>
           <p>

@@ -120,7 +120,8 @@ export interface Mode { name: string; costX100: number; rtp: string; maxWinX: st
 export interface ReleaseStep { state: string; person: string; reason: string; atMs: string; shareX10000: number; actor: string; personVerified: boolean; acceptedReport: string }
 export interface CheckProgress { node: string; stage: string; done: string; total: string; remainingMs: string; exceedsBudget: boolean }
 export interface ReleaseReview { summary: string; shown: string[]; open: string[]; warnings: string[]; earlier: string[] }
-export interface Release { game: string; version: string; family: string; variant: string; studio: string; keyId: string; state: string; canaryShareX10000: number; module: string; envelope: string; parSheet: string; report: string; moduleBytes: string; modes: Mode[]; history: ReleaseStep[]; registrySeq: string; frontEnd: string; unproved: boolean; check: CheckProgress; review: ReleaseReview }
+export interface RtpAlarm { mode: string; kind: string; reason: string; atMs: string; suspended: boolean }
+export interface Release { game: string; version: string; family: string; variant: string; studio: string; keyId: string; state: string; canaryShareX10000: number; module: string; envelope: string; parSheet: string; report: string; moduleBytes: string; modes: Mode[]; history: ReleaseStep[]; registrySeq: string; frontEnd: string; unproved: boolean; check: CheckProgress; review: ReleaseReview; alarms: RtpAlarm[] }
 export interface ListReleasesResponse { releases: Release[]; registrySeq: string }
 export interface GetReleaseRequest { game: string; version: string }
 export interface ModeTally { version: string; mode: string; rounds: string; incidents: string; returnX1000000: string }
@@ -128,7 +129,7 @@ export interface ShardRelease { shard: number; liveVersion: string; canaryVersio
 export interface GetReleaseResponse { release: Release; shards: ShardRelease[]; silentShards: number[] }
 export interface GetBlobRequest { digest: string; offset: string }
 export interface GetBlobResponse { data: string; size: string }
-export interface MoveReleaseRequest { game: string; version: string; to: string; shareX10000: number; person: string; reason: string; acceptReport: string }
+export interface MoveReleaseRequest { game: string; version: string; to: string; shareX10000: number; person: string; reason: string; acceptReport: string; clearAlarm: string }
 export interface MoveReleaseResponse { release: Release }
 export interface GetTrustRequest {  }
 export interface TrustedNode { node: string; certificateExpiresAtMs: string; behind: string }

@@ -131,9 +131,11 @@ type StudioServiceClient interface {
 	Push(context.Context, *v1.PushRequest) (StudioServicePushClientStream, error)
 	ListReleases(context.Context, *v1.ListReleasesRequest) (*v1.ListReleasesResponse, error)
 	GetRelease(context.Context, *v1.GetReleaseRequest) (*v1.GetReleaseResponse, error)
-	// GetBlob reads a chunk of a stored report, envelope or PAR sheet.
+	// GetBlob reads a chunk of a stored report, envelope or PAR sheet. An administrator or
+	// the game's own studio can also read the module of a release that has been played.
 	GetBlob(context.Context, *v1.GetBlobRequest) (*v1.GetBlobResponse, error)
-	// MoveRelease approves, rejects, promotes, rolls back or retires a release.
+	// MoveRelease approves, rejects, promotes, rolls back or retires a release, or clears
+	// one of its RTP alarms.
 	MoveRelease(context.Context, *v1.MoveReleaseRequest) (*v1.MoveReleaseResponse, error)
 }
 
@@ -183,9 +185,11 @@ type StudioServiceHandler interface {
 	Push(context.Context, *v1.PushRequest, StudioServicePushServerStream) error
 	ListReleases(context.Context, *v1.ListReleasesRequest) (*v1.ListReleasesResponse, error)
 	GetRelease(context.Context, *v1.GetReleaseRequest) (*v1.GetReleaseResponse, error)
-	// GetBlob reads a chunk of a stored report, envelope or PAR sheet.
+	// GetBlob reads a chunk of a stored report, envelope or PAR sheet. An administrator or
+	// the game's own studio can also read the module of a release that has been played.
 	GetBlob(context.Context, *v1.GetBlobRequest) (*v1.GetBlobResponse, error)
-	// MoveRelease approves, rejects, promotes, rolls back or retires a release.
+	// MoveRelease approves, rejects, promotes, rolls back or retires a release, or clears
+	// one of its RTP alarms.
 	MoveRelease(context.Context, *v1.MoveReleaseRequest) (*v1.MoveReleaseResponse, error)
 }
 

@@ -60,6 +60,7 @@ A plan looks like this:
 
   cluster: prod
   approvals: by-token
+  checks: {suspend_overpaying: true}
   operators:
     - {id: acme, jurisdiction: MT}
   nodes:
@@ -73,7 +74,8 @@ listens on that address, or on all interfaces if the address is a host name;
 "admin" overrides this.
 
 With "approvals: by-token", dual approval takes the tokens of two different people.
-Without it, any two names are enough.
+Without it, any two names are enough. With "suspend_overpaying", a game mode that
+is found to overpay takes no new rounds.
 
 All nodes vote, unless "voters" lists a subset. Use three voters in three regions,
 or five as 2+2+1. A node may have a "zone"; two voters in one region must not share

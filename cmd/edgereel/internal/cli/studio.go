@@ -34,7 +34,6 @@ type (
 	studioSimulate struct{ studio.Simulate }
 	studioExact    struct{ studio.Exact }
 	studioPar      struct{ studio.Par }
-	studioCheck    struct{ studio.Check }
 )
 
 // Run inspects a module.
@@ -61,11 +60,6 @@ func (s *studioExact) Run(ctx context.Context, std *streams) error {
 
 // Run writes a PAR sheet.
 func (s *studioPar) Run(ctx context.Context, std *streams) error {
-	return studioFailure(s.Do(ctx, std.out, std.progress()))
-}
-
-// Run checks a module.
-func (s *studioCheck) Run(ctx context.Context, std *streams) error {
 	return studioFailure(s.Do(ctx, std.out, std.progress()))
 }
 

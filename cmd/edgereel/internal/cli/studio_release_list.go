@@ -58,6 +58,7 @@ type releaseReport struct {
 	Unproved bool           `json:"unproved,omitempty"` // true if the check left open points, so that an approval needs --accept
 	Check    *checkProgress `json:"check,omitempty"`    // only while a draft is being checked
 	Review   *releaseReview `json:"review,omitempty"`   // only in studio push, and in studio release unless the release is in play
+	Alarms   []alarmReport  `json:"alarms,omitempty"`   // the RTP alarms that have not been cleared
 }
 
 type stepReport struct {
@@ -99,6 +100,7 @@ func newReleaseReport(m *edgereelv1.Release, shards []*edgereelv1.ShardRelease) 
 		Modes: []modeReport{}, History: []stepReport{}, Shards: []shardRelease{}, Failures: []string{},
 	}
 	r.addCheck(m)
+	r.addAlarms(m)
 	for _, x := range m.GetModes() {
 		r.Modes = append(r.Modes, modeReport{Name: x.GetName(), CostX100: x.GetCostX100(), RTP: x.GetRtp(), MaxWinX: x.GetMaxWinX()})
 	}
@@ -176,8 +178,8 @@ type studioRelease struct {
 
 // Help is shown by --help.
 func (*studioRelease) Help() string {
-	return `Shows a release's digests, the progress or result of its check, its history, the
-version that each shard runs, and each shard's round and incident counts.
+	return `Shows a release's digests, the progress or result of its check, its RTP alarms, its
+history, the version that each shard runs, and each shard's round and incident counts.
 
 Examples:
   edgereel studio release comet-spins@1.1.0
@@ -226,15 +228,15 @@ func (r *releaseReport) lastStep() stepReport {
 	return r.History[len(r.History)-1]
 }
 
-// stateText returns the state, followed by a canary's share or the progress of a check.
+// stateText returns the state, followed by a canary's share, alarms or the progress of a check.
 func (r *releaseReport) stateText() string {
 	if r.Check != nil {
 		return fmt.Sprintf("%s (%s)", r.State, r.Check)
 	}
 	if r.CanaryShareX10000 > 0 {
-		return r.State + " " + Share(r.CanaryShareX10000).String()
+		return r.State + " " + Share(r.CanaryShareX10000).String() + r.alarmsText()
 	}
-	return r.State
+	return r.State + r.alarmsText()
 }
 
 func (r *releaseReport) print(out io.Writer) error {
@@ -250,6 +252,7 @@ func (r *releaseReport) print(out io.Writer) error {
 	for _, m := range r.Modes {
 		fmt.Fprintf(table, "mode\t%s: cost %d.%02d×, RTP %s, at most %d×\n", m.Name, m.CostX100/100, m.CostX100%100, m.RTP, m.MaxWinX)
 	}
+	r.printAlarms(table)
 	r.Review.printTo(table, "%s\t%s\n")
 	if r.State == "needs_review" {
 		fmt.Fprintf(table, "next\t%s\n", r.acceptCommand())

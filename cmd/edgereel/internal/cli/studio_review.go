@@ -72,7 +72,8 @@ func (r *releaseReport) acceptCommand() string {
 
 type studioApprove struct {
 	moveFlags
-	Accept string `help:"Accept the open points of this report: its digest, or the first 12 digits. Requires --reason." placeholder:"REPORT"`
+	Accept     string `help:"Accept the open points of this report: its digest, or the first 12 digits. Requires --reason." placeholder:"REPORT" xor:"subject"`
+	ClearAlarm string `help:"Clear the RTP alarm of this mode, and lift its suspension. Requires --reason." placeholder:"MODE" xor:"subject"`
 }
 
 // Help is shown by --help.
@@ -83,14 +84,20 @@ If the release needs review, the command lists what is open and approves nothing
 Run it again with --accept and a reason, which stays in the release's history and
 in the audit log. A rejected release cannot be approved.
 
+With --clear-alarm, it approves further play of a mode that has an RTP alarm, and
+leaves the release's state as it is. See docs/operate/rtp-alarms.md.
+
 Examples:
   edgereel studio approve comet-spins@1.1.0 --person Ben --reason "read the report"
-  edgereel studio approve comet-spins@1.2.0 --accept 4be1c0a97d35 --reason "lab certificate 2291"`
+  edgereel studio approve comet-spins@1.2.0 --accept 4be1c0a97d35 --reason "lab certificate 2291"
+  edgereel studio approve comet-spins@1.1.0 --clear-alarm base --reason "the lab found no fault"`
 }
 
 // Run approves a release.
 func (m *studioApprove) Run(ctx context.Context, std *streams) error {
 	switch {
+	case m.ClearAlarm != "":
+		return m.clearAlarm(ctx, std)
 	case m.Accept == "":
 	case len(m.Accept) < reportDigits:
 		return usage("--accept needs at least %d digits of the report's digest: edgereel studio release %s shows it", reportDigits, m.Name)
@@ -103,7 +110,7 @@ func (m *studioApprove) Run(ctx context.Context, std *streams) error {
 			return err
 		}
 		r := newReleaseReport(found.GetRelease(), nil)
-		if !m.JSON && r.Review != nil && (r.Unproved || len(r.Review.Earlier) > 0) {
+		if !m.JSON {
 			r.Review.printTo(std.err, "%-8s%s\n")
 		}
 		switch {

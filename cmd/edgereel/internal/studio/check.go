@@ -16,7 +16,7 @@ import (
 
 // Check holds the flags of `edgereel studio check`.
 type Check struct {
-	Module     string        `arg:"" help:"The module." placeholder:"M.wasm" type:"existingfile"`
+	Module     string        `arg:"" help:"The module, or a release as GAME@VERSION." placeholder:"M.wasm"`
 	Par        string        `help:"The PAR sheet, as games/README.md describes it." placeholder:"par.json" type:"existingfile"`
 	Rounds     Count         `help:"Rounds to simulate in each mode, such as 1e8; default is as many as are needed to prove the RTP." placeholder:"N"`
 	Margin     string        `help:"Largest shortfall from the declared RTP that may go undetected." default:"0.005" placeholder:"RTP"`
@@ -41,6 +41,10 @@ flagged, the number of rounds is doubled and the combined result decides.
 A long check prints an estimate of its duration first. Unless the budget runs
 out, the same flags give the same report. See docs/studio/game-checks.md.
 
+With GAME@VERSION, it downloads a release that has been in play to TMPDIR and
+checks it again. That needs the token of an administrator or of the game's own
+studio, and changes nothing in the cluster.
+
 Exit codes: 0 passed, 10 failed, 11 needs review (no fault found, but not
 enough evidence to pass), 2 invalid arguments, 1 any other error.
 
@@ -48,6 +52,7 @@ Examples:
   edgereel studio check game.wasm --par par.json
   edgereel studio check game.wasm --par par.json --rounds 1e8 --floor 0.85 --report report.html
   edgereel studio check game.wasm --par par.json --budget 10m --checkpoint check.state
+  edgereel studio check comet-spins@1.1.0 --cluster prod
   edgereel studio check game.wasm --par par.json --json | jq '.checks[] | select(.verdict == "fail")'`
 }
 

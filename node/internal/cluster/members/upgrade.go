@@ -12,6 +12,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -50,6 +51,15 @@ func (h Hold) MaxVersion() uint8 {
 		}
 	}
 	return present
+}
+
+// MaxRules returns the newest rules of the registry that this node allows, or 0 to allow only
+// those that came with MaxVersion.
+func (h Hold) MaxRules() uint32 {
+	if h.held() {
+		return 0
+	}
+	return registry.SupportedRules()
 }
 
 func (h Hold) set(held bool) error {

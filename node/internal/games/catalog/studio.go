@@ -185,7 +185,7 @@ func (s *StudioService) GetRelease(ctx context.Context, req *edgereelv1.GetRelea
 	m := push.Message(r, state.Seq())
 	m.Check = s.Progress(r)
 	// Releases in play are polled often and need no approval, so their reports are not parsed.
-	if r.Phase != registry.Live && r.Phase != registry.Canary {
+	if !r.InPlay() {
 		if report := s.Report(ctx, r); report != nil {
 			m.Review = review.Of(state.Game(r.Game), r, report)
 		}
@@ -222,16 +222,17 @@ func releasesIn(replies []*edgereelv1.TalliesReply, game string, shards []placem
 }
 
 // GetBlob returns a chunk of a release's signature envelope, PAR sheet, front end or
-// check report. It does not serve modules, which are the studio's property.
+// check report. A module is the studio's property, so only its owners get it.
 func (s *StudioService) GetBlob(ctx context.Context, req *edgereelv1.GetBlobRequest) (*edgereelv1.GetBlobResponse, error) {
 	digest, err := blobs.ParseDigest(req.GetDigest())
 	if err != nil {
 		return nil, api.Refuse("invalid", "%s", err.Error())
 	}
-	if !isDocument(ctx, s.Registry.State(), registry.Digest(digest)) && !isDocument(ctx, s.latest(ctx), registry.Digest(digest)) {
+	module := ownsModule(ctx, s.Registry.State(), registry.Digest(digest))
+	if !module && !isDocument(ctx, s.Registry.State(), registry.Digest(digest)) && !isDocument(ctx, s.latest(ctx), registry.Digest(digest)) {
 		return nil, api.Refuse("unknown_blob", "no release has a document %s", digest)
 	}
-	if req.GetOffset() == 0 {
+	if req.GetOffset() == 0 && !module { // hashing a large table would outlast the call
 		_ = s.Blobs.Verify(digest) // moves a corrupt file aside, so that Ensure replaces it
 	}
 	if err := s.Releases.Ensure(ctx, digest); err != nil {
@@ -274,6 +275,9 @@ func isDocument(ctx context.Context, state *registry.State, d registry.Digest) b
 
 // MoveRelease moves a release to another phase.
 func (s *StudioService) MoveRelease(ctx context.Context, req *edgereelv1.MoveReleaseRequest) (*edgereelv1.MoveReleaseResponse, error) {
+	if req.GetClearAlarm() != "" {
+		return s.clearAlarm(ctx, req)
+	}
 	to := registry.Phase(req.GetTo())
 	if r := s.latest(ctx).Release(req.GetGame(), req.GetVersion()); r != nil && r.Phase == registry.Approved && (to == registry.Canary || to == registry.Live) {
 		if err := s.Distribution.awaitModule(ctx, r); err != nil {
@@ -290,7 +294,23 @@ func (s *StudioService) MoveRelease(ctx context.Context, req *edgereelv1.MoveRel
 	if (to == registry.Rejected || !move.Accept.IsZero()) && !s.Registry.State().AtLedger6() {
 		return nil, api.Refuse("not_activated", "reviews of releases need ledger version 6")
 	}
-	if err := s.submit(ctx, registry.Op{Person: req.GetPerson(), Reason: req.GetReason(), Move: move}); err != nil {
+	return s.change(ctx, req, registry.Op{Move: move})
+}
+
+func (s *StudioService) clearAlarm(ctx context.Context, req *edgereelv1.MoveReleaseRequest) (*edgereelv1.MoveReleaseResponse, error) {
+	switch {
+	case req.GetTo() != "" || req.GetShareX10000() != 0 || req.GetAcceptReport() != "":
+		return nil, api.Refuse("invalid", "clear_alarm cannot be combined with a move")
+	case !s.latest(ctx).KeepsAlarms():
+		return nil, api.Refuse("not_activated", "the cluster records no RTP alarms until its upgrade is activated")
+	}
+	return s.change(ctx, req, registry.Op{ClearAlarm: &registry.ClearAlarm{Game: req.GetGame(), Version: req.GetVersion(), Mode: req.GetClearAlarm()}})
+}
+
+// change commits the operation of a request, and returns the release after it.
+func (s *StudioService) change(ctx context.Context, req *edgereelv1.MoveReleaseRequest, op registry.Op) (*edgereelv1.MoveReleaseResponse, error) {
+	op.Person, op.Reason = req.GetPerson(), req.GetReason()
+	if err := s.submit(ctx, op); err != nil {
 		return nil, err
 	}
 	state := s.Registry.State()

@@ -93,13 +93,13 @@ func (ta *Tallies) local(game string, shards []uint32) *edgereelv1.TalliesReply 
 		reply.LedShards = append(reply.LedShards, s.ID)
 		r.Group.View(func(sh *wallet.Shard) {
 			if b, ok := sh.BuildsOf(game); ok {
-				reply.Shards = append(reply.Shards, shardTallies(sh.Head(), &b))
+				reply.Shards = append(reply.Shards, shardTallies(sh, &b))
 			}
 			if game != "" {
 				return
 			}
 			for _, b := range sh.Builds() {
-				reply.Shards = append(reply.Shards, shardTallies(sh.Head(), &b))
+				reply.Shards = append(reply.Shards, shardTallies(sh, &b))
 			}
 		})
 	}
@@ -111,15 +111,21 @@ func (ta *Tallies) local(game string, shards []uint32) *edgereelv1.TalliesReply 
 	return reply
 }
 
-func shardTallies(head wallet.Head, b *wallet.GameBuilds) *edgereelv1.ShardTallies {
+func shardTallies(sh *wallet.Shard, b *wallet.GameBuilds) *edgereelv1.ShardTallies {
+	head := sh.Head()
 	m := &edgereelv1.ShardTallies{Shard: head.Shard, ShardSeq: head.Seq, Game: b.Game, Release: shardRelease(head.Shard, b), CanaryQuarantined: b.CanaryQuarantined}
 	for _, t := range b.Tallies {
-		m.Buckets = append(m.Buckets, &edgereelv1.BucketTally{
-			ModuleDigest: t.Digest.String(), Mode: t.Mode, Rounds: t.Rounds, Incidents: t.Incidents,
-			ReturnX1000000: t.ReturnX1000000, Counts: t.Counts[:],
-		})
+		m.Buckets = append(m.Buckets, bucketTally(t))
+		m.Begun = append(m.Begun, bucketTally(sh.Begun(t.Digest, t.Mode)))
 	}
 	return m
+}
+
+func bucketTally(t wallet.Tally) *edgereelv1.BucketTally {
+	return &edgereelv1.BucketTally{
+		ModuleDigest: t.Digest.String(), Mode: t.Mode, Rounds: t.Rounds, Incidents: t.Incidents,
+		ReturnX1000000: t.ReturnX1000000, Counts: t.Counts[:],
+	}
 }
 
 // shardRelease describes a shard's builds of a game by version instead of by digest.

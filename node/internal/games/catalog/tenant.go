@@ -37,6 +37,10 @@ func visibleStudios(ctx context.Context, state *registry.State) func(studio stri
 	case !state.AtLedger6(): // pushes are not attributed yet, so the token keeps its access
 		return func(string) bool { return true }
 	}
+	return studiosPushedFor(state, caller)
+}
+
+func studiosPushedFor(state *registry.State, caller push.Caller) func(studio string) bool {
 	pushedFor := map[string]bool{}
 	for _, r := range state.Releases("") {
 		if slices.ContainsFunc(r.History, func(s registry.Step) bool { return s.Phase == registry.Draft && s.Actor == caller.Holder }) {
@@ -50,4 +54,23 @@ func visibleStudios(ctx context.Context, state *registry.State) func(studio stri
 func visibleReleases(ctx context.Context, state *registry.State, game string) []*registry.Release {
 	visible := visibleStudios(ctx, state)
 	return slices.DeleteFunc(state.Releases(game), func(r *registry.Release) bool { return !visible(r.Studio) })
+}
+
+// ownsModule reports whether the caller may download a module that has been played. That takes
+// the role admin, or the role studio for the module's own studio. The role auditor adds nothing.
+func ownsModule(ctx context.Context, state *registry.State, module registry.Digest) bool {
+	claims, caller := gateway.ClaimsOf(ctx), callerOf(ctx, state)
+	return slices.ContainsFunc(state.Releases(""), func(r *registry.Release) bool {
+		switch {
+		case r.Module != module || !r.Played:
+			return false
+		case claims.HasRole(token.RoleAdmin):
+			return true
+		case !claims.HasRole(token.RoleStudio):
+			return false
+		case caller.Studio != "":
+			return caller.Studio == r.Studio
+		}
+		return studiosPushedFor(state, caller)(r.Studio)
+	})
 }

@@ -32,6 +32,8 @@ type Client struct {
 	// MaxVersion returns the highest ledger version that this node allows its groups
 	// to activate.
 	MaxVersion func() uint8
+	// MaxRules is like MaxVersion for the rules of the registry. It returns 0 during an upgrade.
+	MaxRules func() uint32
 	// MaxTableBytes is the size of the largest table that this node stores.
 	MaxTableBytes int64
 }
@@ -102,6 +104,17 @@ func (p *Client) TableLimits(ctx context.Context, node string) (format int, size
 	return int(reply.GetTableFormat()), reply.GetMaxTableBytes(), err
 }
 
+// RegistryRules returns the newest rules of the registry that a node allows to be activated. It
+// returns 0 if they follow from LedgerVersion, as they do while either node holds an upgrade.
+func (p *Client) RegistryRules(ctx context.Context, node string) (uint32, error) {
+	if own := p.MaxRules(); own == 0 || node == p.Node {
+		return own, nil
+	}
+	var reply edgereelv1.ClockReply
+	err := meshcall.Ask(ctx, p.RPC, node, MethodClock, &edgereelv1.ClockRequest{Version: WireVersion}, &reply)
+	return reply.GetRegistryRules(), err
+}
+
 // Healthy returns how long a node has been continuously alive. It returns 0 if the
 // node should not lead because it is down, draining or low on disk space.
 func (p *Client) Healthy(node string) time.Duration {
@@ -122,7 +135,7 @@ func (p *Client) Up(node string) bool {
 // ServeClock handles MethodClock.
 func (p *Client) ServeClock() ([]byte, error) {
 	return proto.Marshal(&edgereelv1.ClockReply{
-		Version: WireVersion, UnixMs: p.Now().UnixMilli(), LedgerVersion: uint32(p.MaxVersion()),
+		Version: WireVersion, UnixMs: p.Now().UnixMilli(), LedgerVersion: uint32(p.MaxVersion()), RegistryRules: p.MaxRules(),
 		TableFormat: table.NewestFormat, MaxTableBytes: p.MaxTableBytes,
 	})
 }

@@ -31,3 +31,6 @@ build() {
 
 build 1.1.0 ''
 build 1.2.0 770
+
+# The game that the tests of RTP alarms push.
+(cd "$here" && node "$asc" back-door.ts -O3 --runtime stub --noAssert --use abort= -o back-door.wasm)

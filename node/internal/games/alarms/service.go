@@ -1,0 +1,128 @@
+package alarms
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/node/canary"
+	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/node/telemetry"
+	"github.com/edgereel/edgereel/storage/blobs"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+const (
+	raiseTimeout = 5 * time.Second
+	// startTimeout limits how long a registry without a quorum delays play after a start.
+	startTimeout = 10 * time.Second
+	startPoll    = 20 * time.Millisecond
+)
+
+// Registry is the part of [registry.Service] that alarms need.
+type Registry interface {
+	State() *registry.State
+	Submit(ctx context.Context, op registry.Op) (registry.Result, error)
+}
+
+// Metrics publishes the alarms.
+type Metrics interface {
+	RTPAlarms(raised []telemetry.RTPAlarm)
+	LiveAlarm(game string)
+}
+
+// Service raises alarms and enforces suspensions on a voter. It is safe for concurrent use.
+type Service struct {
+	Registry Registry
+	Blobs    *blobs.Store
+	// Suspend is the setting checks.suspend_overpaying.
+	Suspend bool
+	Metrics Metrics
+	Log     *slog.Logger
+
+	registryCurrent atomic.Bool
+	limits          sync.Map // by the digest of the report
+	logged          sync.Map // the set of registry.RaiseAlarm that this node has reported
+}
+
+var errStarting = errors.New("the node has not read the suspended modes yet")
+
+// Suspended reports whether a mode takes no new rounds. It does not block. It fails while a
+// restarted node's registry may still lack a suspension.
+func (s *Service) Suspended(game string, module wallet.Hash, mode string) (bool, error) {
+	if s.Suspend && !s.registryCurrent.Load() {
+		return false, errStarting
+	}
+	return s.Registry.State().Suspended(game, registry.Digest(module), mode), nil
+}
+
+// Run publishes the registry's alarms as metrics until ctx is done. It also suspends modes whose
+// alarm was raised without that setting. caughtUp reports whether the local registry is current.
+func (s *Service) Run(ctx context.Context, caughtUp func(context.Context) bool) {
+	s.awaitRegistry(ctx, caughtUp)
+	for {
+		var raised []telemetry.RTPAlarm
+		for _, r := range s.Registry.State().Releases("") {
+			for _, a := range r.Alarms {
+				if a.Kind != "" && r.InPlay() {
+					raised = append(raised, telemetry.RTPAlarm{Game: r.Game, Version: r.Version, Mode: a.Mode, Kind: string(a.Kind), Suspended: a.Suspended})
+					s.raise(ctx, registry.RaiseAlarm{Game: r.Game, Version: r.Version, Mode: a.Mode, Kind: a.Kind, SinceMS: a.ClearedMS}, a.Reason)
+				}
+			}
+		}
+		s.Metrics.RTPAlarms(raised)
+		if !wait.For(ctx, followEvery) {
+			return
+		}
+	}
+}
+
+func (s *Service) awaitRegistry(ctx context.Context, caughtUp func(context.Context) bool) {
+	defer s.registryCurrent.Store(true)
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	for !caughtUp(ctx) {
+		if !wait.For(ctx, startPoll) {
+			return
+		}
+	}
+}
+
+// Raise records a finding about all rounds of a version. Those include the rounds before an
+// alarm was cleared, so it never raises that alarm again.
+func (s *Service) Raise(ctx context.Context, c canary.Canary, f canary.Finding) {
+	op := registry.RaiseAlarm{Game: c.Game, Version: c.Version, Mode: f.Mode, Kind: registry.Deviates}
+	if f.Overpays {
+		op.Kind = registry.Overpays
+	}
+	s.raise(ctx, op, strings.TrimPrefix(f.Reason, fmt.Sprintf("mode %q: ", f.Mode)))
+}
+
+// raise makes one attempt to record an alarm, unless the registry already has it.
+func (s *Service) raise(ctx context.Context, op registry.RaiseAlarm, reason string) {
+	op.Suspend = s.Suspend && op.Kind == registry.Overpays
+	state := s.Registry.State()
+	if r := state.Release(op.Game, op.Version); r == nil || !op.Escalates(r.Alarm(op.Mode)) {
+		return
+	}
+	// The log and the counter work even if the registry cannot record the alarm.
+	if _, logged := s.logged.LoadOrStore(op, true); !logged {
+		s.Metrics.LiveAlarm(op.Game)
+		s.Log.Error("the results of a live version do not match its report", "game", op.Game, "version", op.Version, "mode", op.Mode, "kind", op.Kind, "reason", reason)
+	}
+	if !state.KeepsAlarms() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, raiseTimeout)
+	defer cancel()
+	res, err := s.Registry.Submit(ctx, registry.Op{Person: registry.Watcher, Reason: reason, RaiseAlarm: &op})
+	if err != nil && (res.Refusal == nil || res.Refusal.Code != registry.CodeStale) {
+		s.Log.Warn("cannot record an RTP alarm; retrying", "game", op.Game, "version", op.Version, "mode", op.Mode, "error", err)
+	}
+}
