@@ -285,13 +285,19 @@ var (
 type script struct {
 	values []uint32
 	at     int
+	source func(bound uint32) uint32 // if not nil, it replaces values
 }
 
 func (s *script) next(bound uint32) (uint32, error) {
-	if s.at == len(s.values) {
+	var v uint32
+	switch {
+	case s.source != nil:
+		v = s.source(bound)
+	case s.at == len(s.values):
 		return 0, errScriptEnded
+	default:
+		v = s.values[s.at]
 	}
-	v := s.values[s.at]
 	if v >= bound {
 		return 0, errScriptValue
 	}

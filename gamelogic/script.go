@@ -16,3 +16,10 @@ func (x *Script) Step(values []uint32) *Draws {
 	x.d.used = false
 	return &x.d
 }
+
+// StepFunc is like Step, but calls draw for each value, which must be below the bound.
+func (x *Script) StepFunc(draw func(bound uint32) uint32) *Draws {
+	d := x.Step(nil)
+	d.script.source = draw
+	return d
+}

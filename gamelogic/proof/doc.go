@@ -18,6 +18,14 @@
 // is more precise. Its error is estimated from the variance between independent
 // batches of rounds.
 //
+// # Choices
+//
+// The best and the worst play are those of a player who sees presentations, wins, offered
+// actions and refusals, but not the round's state. Histories that look the same are merged
+// into a belief, which gets one move. If there are too many beliefs, the remaining ones are
+// valued twice: with the declared strategy, and as if the state were shown. The true result
+// lies between the two.
+//
 // # Hidden state
 //
 // Memory and globals are restored before every step, so a module cannot distinguish a

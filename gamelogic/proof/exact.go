@@ -39,6 +39,22 @@ type ExactConfig struct {
 	Progress func(done, known uint64)
 }
 
+func (cfg ExactConfig) withDefaults() ExactConfig {
+	if cfg.MaxLeaves == 0 {
+		cfg.MaxLeaves = DefaultMaxLeaves
+	}
+	if cfg.MaxStates == 0 {
+		cfg.MaxStates = DefaultMaxStates
+	}
+	if cfg.MaxTerms == 0 {
+		cfg.MaxTerms = DefaultMaxTerms
+	}
+	if cfg.Workers <= 0 {
+		cfg.Workers = runtime.GOMAXPROCS(0)
+	}
+	return cfg
+}
+
 // Size is the known size of a tree of draws.
 type Size struct {
 	States uint64 // distinct round states, including the initial one
@@ -67,8 +83,11 @@ type ExactResult struct {
 	// Opening holds the figures for the first step of a mode that is too large. It is
 	// nil if the whole mode was enumerated, or if even the first step is too large.
 	Opening *Opening
-	// RTPOptimal and RTPWorst are set if the player has a choice.
+	// RTPOptimal and RTPWorst are set if the player has a choice. No strategy that uses
+	// only what is shown gets beyond them, and if Solved is true, some strategy reaches each.
 	RTPOptimal, RTPWorst *big.Rat
+	// Playable is set together with RTPOptimal.
+	Playable *Playable
 }
 
 // Exact enumerates every sequence of draws for every state of a mode, every offered
@@ -87,18 +106,7 @@ func Exact(ctx context.Context, g gamelogic.Game, cfg ExactConfig) (ExactResult,
 	if !ok {
 		return res, fmt.Errorf("proof: a %T cannot be enumerated", g)
 	}
-	if cfg.MaxLeaves == 0 {
-		cfg.MaxLeaves = DefaultMaxLeaves
-	}
-	if cfg.MaxStates == 0 {
-		cfg.MaxStates = DefaultMaxStates
-	}
-	if cfg.MaxTerms == 0 {
-		cfg.MaxTerms = DefaultMaxTerms
-	}
-	if cfg.Workers <= 0 {
-		cfg.Workers = runtime.GOMAXPROCS(0)
-	}
+	cfg = cfg.withDefaults()
 	w := newWalk(m, cfg)
 	res.Size, err = w.survey(ctx)
 	if err != nil {
@@ -126,7 +134,7 @@ func Exact(ctx context.Context, g gamelogic.Game, cfg ExactConfig) (ExactResult,
 		return res, err
 	}
 	res.Size, res.Countable = w.size(), true
-	return res, w.solve(&res, cost)
+	return res, w.solve(ctx, &res, cost)
 }
 
 // tooLarge returns ErrTooLarge if s exceeds a limit.

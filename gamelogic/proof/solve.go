@@ -1,7 +1,7 @@
 package proof
 
 import (
-	"fmt"
+	"context"
 	"math/big"
 	"slices"
 )
@@ -25,12 +25,9 @@ func (r *row) add(to int, v *big.Rat) {
 }
 
 // solve computes the statistics in res from the enumerated graph of round states.
-func (w *walk) solve(res *ExactResult, costMinor int64) error {
+func (w *walk) solve(ctx context.Context, res *ExactResult, costMinor int64) error {
 	cost := new(big.Rat).SetInt64(costMinor)
-	declared := make(policy, len(w.positions))
-	for at, p := range w.positions {
-		declared[at] = p.declared
-	}
+	declared := w.declaredPolicy()
 	value, err := w.value(declared)
 	if err != nil {
 		return err
@@ -58,22 +55,25 @@ func (w *walk) solve(res *ExactResult, costMinor int64) error {
 	if !slices.ContainsFunc(w.positions, func(p *position) bool { return len(p.actions) > 1 }) {
 		return nil
 	}
-	best, err := w.improve(declared, value, 1)
-	if err != nil {
-		return fmt.Errorf("the optimal strategy: %w", err)
+	return w.solveChoices(ctx, res, value, cost)
+}
+
+func (g *graph) declaredPolicy() policy {
+	declared := make(policy, len(g.positions))
+	for at, p := range g.positions {
+		declared[at] = p.declared
 	}
-	worst, err := w.improve(declared, value, -1)
-	if err != nil {
-		return fmt.Errorf("the worst strategy: %w", err)
-	}
-	res.RTPOptimal, res.RTPWorst = per(best), per(worst)
-	return nil
+	return declared
 }
 
 // value returns, for each round state, the expected win from there to the end of the
 // round.
-func (w *walk) value(p policy) ([]*big.Rat, error) {
-	return w.system(p, nil, func(r *row, e edge) {
+func (g *graph) value(p policy) ([]*big.Rat, error) {
+	rewards := make([]*big.Rat, len(p))
+	for at, q := range g.positions {
+		rewards[at] = q.actions[p[at]].reward
+	}
+	return g.system(p, rewards, func(r *row, e edge) {
 		r.constant.Add(r.constant, times(e.weight, e.win))
 		if e.to != closed {
 			r.add(e.to, e.weight)

@@ -9,15 +9,15 @@ import (
 
 // system builds one linear equation per round state and solves the system. extra, if
 // not nil, holds an initial constant for each equation.
-func (w *walk) system(p policy, extra []*big.Rat, put func(*row, edge)) ([]*big.Rat, error) {
-	order, err := w.order(p)
+func (g *graph) system(p policy, extra []*big.Rat, put func(*row, edge)) ([]*big.Rat, error) {
+	order, err := g.order(p)
 	if err != nil {
 		return nil, err
 	}
-	rows := make([]*row, len(w.positions))
-	for at, q := range w.positions {
+	rows := make([]*row, len(g.positions))
+	for at, q := range g.positions {
 		rows[at] = &row{constant: new(big.Rat), factors: map[int]*big.Rat{}}
-		if extra != nil {
+		if extra != nil && extra[at] != nil {
 			rows[at].constant.Set(extra[at])
 		}
 		for _, e := range q.actions[p[at]].edges {
@@ -31,11 +31,11 @@ func (w *walk) system(p policy, extra []*big.Rat, put func(*row, edge)) ([]*big.
 // usually leads to states closer to the end, as when free spins count down, so solving
 // in this order keeps the equations short. It returns ErrEndless if the round cannot
 // end from some state.
-func (w *walk) order(p policy) ([]int, error) {
-	before := make([][]int, len(w.positions))
-	seen := make([]bool, len(w.positions))
+func (g *graph) order(p policy) ([]int, error) {
+	before := make([][]int, len(g.positions))
+	seen := make([]bool, len(g.positions))
 	var order []int
-	for at, q := range w.positions {
+	for at, q := range g.positions {
 		led := map[int]bool{}
 		for _, e := range q.actions[p[at]].edges {
 			if e.to == closed && !seen[at] {
@@ -57,7 +57,7 @@ func (w *walk) order(p policy) ([]int, error) {
 		}
 	}
 	if at := slices.Index(seen, false); at >= 0 {
-		return nil, fmt.Errorf("%w: the end of the round cannot be reached from state %x", ErrEndless, w.positions[at].state)
+		return nil, fmt.Errorf("%w: the end of the round cannot be reached from state %x", ErrEndless, g.positions[at].state)
 	}
 	return order, nil
 }
@@ -114,12 +114,15 @@ func eliminate(rows []*row, order []int) []*big.Rat {
 }
 
 // improve uses policy iteration to find the best (sign 1) or worst (sign -1) strategy,
-// and returns the expected win of a round under it.
-func (w *walk) improve(start policy, value []*big.Rat, sign int) (*big.Rat, error) {
+// and returns it with the value of each position.
+func (g *graph) improve(start policy, value []*big.Rat, sign int) (policy, []*big.Rat, error) {
 	p := slices.Clone(start)
 	for {
 		changed := false
-		for at, q := range w.positions {
+		for at, q := range g.positions {
+			if len(q.actions) == 1 {
+				continue
+			}
 			best := value[at]
 			for i, a := range q.actions {
 				if v := a.worth(value); v.Cmp(best) == sign {
@@ -128,17 +131,20 @@ func (w *walk) improve(start policy, value []*big.Rat, sign int) (*big.Rat, erro
 			}
 		}
 		if !changed {
-			return value[0], nil
+			return p, value, nil
 		}
 		var err error
-		if value, err = w.value(p); err != nil {
-			return nil, err
+		if value, err = g.value(p); err != nil {
+			return nil, nil, err
 		}
 	}
 }
 
 func (a *action) worth(value []*big.Rat) *big.Rat {
 	total, led := new(big.Rat), map[int]*big.Rat{}
+	if a.reward != nil {
+		total.Set(a.reward)
+	}
 	for _, e := range a.edges {
 		total.Add(total, times(e.weight, e.win))
 		if e.to == closed {

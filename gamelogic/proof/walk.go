@@ -35,7 +35,22 @@ type action struct {
 	leaves   uint64 // number of draw sequences; 0 until they are enumerated
 	counts   map[outcome]uint64
 	edges    []edge // in no particular order
+
+	hasChoices bool
+	seen       []seenEdge // the outcomes after which the player's moves matter; see walk.observe
+	reward     *big.Rat   // in a beliefGraph, the gain over the declared strategy; nil means 0
 }
+
+// String names the move.
+func (a *action) String() string {
+	if a.hasChoices {
+		return fmt.Sprintf("%s %d", a.name, a.choice)
+	}
+	return a.name
+}
+
+// graph holds the positions of a round.
+type graph struct{ positions []*position }
 
 // edge is a transition between round states. It groups the draw sequences (leaves)
 // that have the same next state, win and probability.
@@ -54,6 +69,11 @@ type outcome struct {
 	hi, lo uint64
 }
 
+// probability returns the total probability of n such draw sequences.
+func (k outcome) probability(n uint64) *big.Rat {
+	return new(big.Rat).SetFrac(new(big.Int).SetUint64(n), sum{k.hi, k.lo}.int())
+}
+
 // walk holds the graph of round states during an enumeration. Each worker modifies
 // only its own share of the work, and holds mu to look up a state.
 type walk struct {
@@ -62,12 +82,13 @@ type walk struct {
 	work *work // queue for the current batch of actions
 	// sampledLeaves is the survey's lower bound on the number of draw sequences.
 	sampledLeaves uint64
+	observer      *observer // nil unless presentations are recorded
 
-	mu        sync.Mutex // guards what follows; held for map reads and writes only
-	index     map[string]int
-	positions []*position
-	fresh     []*action // actions not enumerated yet
-	done      uint64    // draw sequences enumerated so far
+	mu    sync.Mutex // guards what follows; held for map reads and writes only
+	index map[string]int
+	graph
+	fresh []*action // actions not enumerated yet
+	done  uint64    // draw sequences enumerated so far
 
 	telling sync.Mutex // serializes calls of Progress
 	told    uint64
@@ -76,6 +97,8 @@ type walk struct {
 func newWalk(m *gamelogic.Module, cfg ExactConfig) *walk {
 	w := &walk{m: m, cfg: cfg, index: map[string]int{}}
 	w.positionOf(nil, []string{m.Manifest().Actions[0].Name})
+	// A round always opens with choice 0.
+	w.fresh, w.positions[0].actions = w.fresh[:1], w.positions[0].actions[:1]
 	return w
 }
 
@@ -92,7 +115,7 @@ func (w *walk) positionOf(state []byte, actions []string) int {
 	p := &position{state: slices.Clone(state), offered: actions}
 	for _, name := range actions {
 		for choice := range choices(w.m, name) {
-			a := &action{position: at, name: name, choice: choice}
+			a := &action{position: at, name: name, choice: choice, hasChoices: choices(w.m, name) > 1}
 			p.actions = append(p.actions, a)
 			w.fresh = append(w.fresh, a)
 		}
@@ -229,12 +252,12 @@ func (w *walk) settle(ctx context.Context) error {
 		return err
 	}
 	defer sim.Close()
-	for at, p := range w.positions {
+	for _, p := range w.positions {
 		p.actions = slices.DeleteFunc(p.actions, func(a *action) bool { return a.refused })
 		if len(p.actions) == 0 {
 			return fmt.Errorf("%w: the module accepts none of the actions %q that it offers in state %x", ErrEndless, p.offered, p.state)
 		}
-		if at == 0 {
+		if len(p.state) == 0 {
 			continue // the strategy does not apply to the first step
 		}
 		st := gamelogic.Step{Mode: w.cfg.Mode, StakeMinor: w.cfg.StakeMinor, State: p.state}
@@ -307,7 +330,7 @@ func (w *walk) actions(ctx context.Context, workers crew, batch []*action) error
 func (a *action) settle() error {
 	whole := new(big.Rat)
 	for k, n := range a.counts {
-		e := edge{k.to, k.win, new(big.Rat).SetFrac(new(big.Int).SetUint64(n), sum{k.hi, k.lo}.int())}
+		e := edge{k.to, k.win, k.probability(n)}
 		whole.Add(whole, e.weight)
 		a.leaves += n
 		a.edges = append(a.edges, e)

@@ -65,7 +65,7 @@ func (x *walker) branch(ctx context.Context, b branch) error {
 			return err
 		}
 		log := st.Draws.Log()
-		if err := x.count(log); err != nil {
+		if err := x.count(b.a, log); err != nil {
 			return err
 		}
 		if x.leaves++; x.leaves == reportEvery {
@@ -87,7 +87,7 @@ func (x *walker) branch(ctx context.Context, b branch) error {
 	}
 }
 
-func (x *walker) count(log []gamelogic.Draw) error {
+func (x *walker) count(a *action, log []gamelogic.Draw) error {
 	out := &x.out
 	k := outcome{to: closed, win: out.WinMinor, lo: 1}
 	if !out.Closed {
@@ -112,6 +112,9 @@ func (x *walker) count(log []gamelogic.Draw) error {
 		x.last = k
 	}
 	x.run++
+	if o := x.w.observer; o != nil {
+		return o.add(a, k, out.Presentation)
+	}
 	return nil
 }
 

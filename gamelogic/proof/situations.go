@@ -1,0 +1,54 @@
+package proof
+
+import (
+	"context"
+	"math/big"
+
+	"github.com/edgereel/edgereel/gamelogic"
+)
+
+// Situation is a decision in an open round, as a player knows it.
+type Situation struct {
+	Offered []string
+	// States maps each state that the round may be in to a positive number that is
+	// proportional to its probability.
+	States map[string]*big.Rat
+}
+
+// GainBounds limits how much more than the declared strategy a player can expect to win, in
+// minor units. Worst is at most 0.
+type GainBounds struct{ Best, Worst float64 }
+
+// Solve enumerates the rest of the round from each situation, and bounds the gain of every
+// strategy that uses only what is shown from there on. It serves modes whose opening step is
+// too large for Exact, and returns ErrTooLarge if the rest is too large as well.
+func Solve(ctx context.Context, m *gamelogic.Module, cfg ExactConfig, situations []Situation) ([]GainBounds, Size, error) {
+	w := &walk{m: m, cfg: cfg.withDefaults(), index: map[string]int{}}
+	roots := make([]belief, len(situations))
+	for i, s := range situations {
+		roots[i] = belief{}
+		for state, weight := range s.States {
+			roots[i].add(w.positionOf([]byte(state), s.Offered), weight)
+		}
+	}
+	if err := w.all(ctx); err != nil {
+		return nil, Size{}, err
+	}
+	if err := w.settle(ctx); err != nil {
+		return nil, Size{}, err
+	}
+	value, err := w.value(w.declaredPolicy())
+	if err != nil {
+		return nil, Size{}, err
+	}
+	s, err := w.play(ctx, value, roots)
+	if err != nil {
+		return nil, Size{}, err
+	}
+	gains := make([]GainBounds, len(situations))
+	for i, at := range s.roots {
+		gains[i].Best, _ = s.best.bound[at].Float64()
+		gains[i].Worst, _ = s.worst.bound[at].Float64()
+	}
+	return gains, w.size(), nil
+}
