@@ -39,6 +39,7 @@ type position struct {
 	state    []byte
 	offered  []string
 	wonMinor int64
+	view     *view // nil unless the player watches
 }
 
 // decision is a position with the move that the declared strategy made in it.
@@ -56,19 +57,29 @@ type player struct {
 	result   Result
 	step     gamelogic.Step
 	out      gamelogic.Outcome
-	path     []decision // of the current round
-	fans     map[fanKey]*fan
+	path     []decision      // of the current round
+	fans     map[fanKey]*fan // nil if fans are not shared
+	watches  bool            // the visible history is recorded
 }
 
-// Play plays the batch. The result depends only on the module and the batch.
-func (b Batch) Play(ctx context.Context, m *gamelogic.Module) (*Result, error) {
+// newPlayer returns a player whose simulator the caller must close.
+func newPlayer(ctx context.Context, m *gamelogic.Module, b Batch) (*player, error) {
 	sim, err := m.NewSimulator(ctx)
 	if err != nil {
 		return nil, err
 	}
-	defer sim.Close()
 	mode, _ := m.Manifest().Mode(b.Mode) // the first step reports an unknown mode
-	p := &player{Batch: b, sim: sim, manifest: m.Manifest(), maxWinX: float64(mode.MaxWinX), fans: map[fanKey]*fan{}}
+	return &player{Batch: b, sim: sim, manifest: m.Manifest(), maxWinX: float64(mode.MaxWinX)}, nil
+}
+
+// Play plays the batch. The result depends only on the module and the batch.
+func (b Batch) Play(ctx context.Context, m *gamelogic.Module) (*Result, error) {
+	p, err := newPlayer(ctx, m, b)
+	if err != nil {
+		return nil, err
+	}
+	defer p.sim.Close()
+	p.fans, p.watches = map[fanKey]*fan{}, slices.ContainsFunc(b.Strategies, Strategy.Learned)
 	p.result.Gains = make([]Gain, len(b.Strategies))
 	for range b.Rounds {
 		if ctx.Err() != nil {
@@ -100,6 +111,9 @@ func (p *player) play(at position, move Move) (position, error) {
 	next := position{wonMinor: at.wonMinor + p.out.WinMinor}
 	if !p.out.Closed {
 		next.state, next.offered = p.out.State, p.out.NextActions
+		if p.watches {
+			next.view = at.view.then(move, slices.Clone(p.out.Presentation))
+		}
 	}
 	return next, nil
 }
@@ -109,13 +123,13 @@ func (p *player) advise(at position) (move Move, err error) {
 	return move, err
 }
 
-func (p *player) choices(action string) uint32 {
-	a, _ := p.manifest.Action(action)
+func choices(m *gamelogic.Manifest, action string) uint32 {
+	a, _ := m.Action(action)
 	return max(1, a.Choices)
 }
 
-func (p *player) decides(at position) bool {
-	return len(at.offered) > 1 || p.choices(at.offered[0]) > 1
+func decides(m *gamelogic.Manifest, offered []string) bool {
+	return len(offered) > 1 || choices(m, offered[0]) > 1
 }
 
 // declaredRound plays a round with the declared strategy and records its decisions.
@@ -129,7 +143,7 @@ func (p *player) declaredRound() (wonMinor int64, err error) {
 		if move, err = p.advise(at); err != nil {
 			return 0, err
 		}
-		if p.decides(at) {
+		if decides(p.manifest, at.offered) {
 			at.state = slices.Clone(at.state)
 			p.path = append(p.path, decision{at, move})
 			p.result.Decisions.Add(at.offered)
@@ -143,18 +157,41 @@ type follower struct {
 	strategy Strategy
 	applied  uint64 // one bit per rule
 	gain     *Gain
+	next     *Move // if not nil, the move at the next decision
 }
 
-// move returns the strategy's move, or false if the declared strategy decides.
-func (f *follower) move(at position) (Move, bool) {
+// ruled returns the move of f's strategy, or nil if the declared strategy decides.
+func (p *player) ruled(f *follower, at position) (*Move, error) {
+	if move := f.next; move != nil {
+		f.next = nil
+		return move, nil
+	}
 	i := f.strategy.Rule(at.offered)
 	if i < 0 {
-		return Move{}, false
+		return nil, nil
 	}
-	again := f.applied>>i&1 == 1
+	rule, again := &f.strategy[i], f.applied>>i&1 == 1
 	f.applied |= 1 << i
 	f.gain.Repeats = f.gain.Repeats || again
-	return f.strategy[i].Move, !again || !f.strategy[i].Once
+	switch {
+	case rule.Tree != nil:
+		return p.follow(rule.Tree, at)
+	case again && rule.Once:
+		return nil, nil
+	}
+	return &rule.Move, nil
+}
+
+// decide returns the move that f makes.
+func (p *player) decide(f *follower, at position) (Move, error) {
+	move, err := p.ruled(f, at)
+	switch {
+	case err != nil:
+		return Move{}, err
+	case move == nil:
+		return p.advise(at)
+	}
+	return *move, nil
 }
 
 // compare adds what s gains in the current round, in which the declared strategy won
@@ -162,9 +199,13 @@ func (f *follower) move(at position) (Move, bool) {
 func (p *player) compare(s Strategy, gain *Gain, declaredMinor int64) error {
 	f := follower{strategy: s, gain: gain}
 	for _, d := range p.path {
-		before := f
-		if move, ok := f.move(d.position); ok && move != d.move {
-			wonMinor, err := p.finish(before, d.position)
+		move, err := p.ruled(&f, d.position)
+		if err != nil {
+			return err
+		}
+		if move != nil && *move != d.move {
+			f.next = move
+			wonMinor, err := p.finish(f, d.position)
 			gain.Departs = true
 			gain.Stakes += (wonMinor - float64(declaredMinor)) / float64(p.StakeMinor) / float64(p.Rounds)
 			return err
@@ -184,18 +225,19 @@ func (p *player) finish(f follower, at position) (wonMinor float64, err error) {
 		if at.offered == nil || weight*p.maxWinX < negligibleStakes {
 			return wonMinor + weight*float64(at.wonMinor), nil
 		}
-		if !p.decides(at) {
+		if !decides(p.manifest, at.offered) {
 			if at, err = p.play(at, Move{Action: at.offered[0]}); err != nil {
 				return 0, err
 			}
 			continue
 		}
 		f.gain.Decisions.Add(at.offered)
-		move, fixed := f.move(at)
-		if !fixed {
-			if move, err = p.advise(at); err != nil {
-				return 0, err
-			}
+		if p.watches {
+			at.state = slices.Clone(at.state) // a trial plays other steps
+		}
+		move, err := p.decide(&f, at)
+		if err != nil {
+			return 0, err
 		}
 		outcomes, err := p.fanOf(at, move, depth)
 		if err != nil {
@@ -203,7 +245,7 @@ func (p *player) finish(f follower, at position) (wonMinor float64, err error) {
 		}
 		wonMinor += weight * outcomes.closedMinor / outcomes.samples
 		weight *= float64(len(outcomes.open)) / outcomes.samples
-		at = outcomes.next()
+		at = outcomes.next(at.view)
 	}
 	return 0, proof.ErrEndless
 }

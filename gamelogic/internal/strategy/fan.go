@@ -39,13 +39,17 @@ type fanKey struct {
 	depth    int
 }
 
-// next returns the position from which play continues.
-func (f *fan) next() position {
+// next returns the position from which play continues after the given history.
+func (f *fan) next(history *view) position {
 	f.uses++
 	if len(f.open) == 0 {
 		return position{}
 	}
-	return f.open[f.uses%len(f.open)]
+	at := f.open[f.uses%len(f.open)]
+	if at.view != nil { // the fan may have been sampled in another round
+		at.view = history.then(at.view.move, at.view.presentation)
+	}
+	return at
 }
 
 // fanOf returns the outcomes of a move. A fan serves fanSamples rounds, so a position
@@ -56,29 +60,34 @@ func (p *player) fanOf(at position, move Move, depth int) (*fan, error) {
 		return f, nil
 	}
 	at.state = slices.Clone(at.state)
-	f, err := p.sampleAccepted(at, move)
+	var f *fan
+	err := p.accepted(at, move, func(move Move) (err error) {
+		f, err = p.sample(at, move)
+		return err
+	})
 	if len(p.fans) == maxFans {
 		clear(p.fans)
 	}
-	p.fans[key] = f
+	if p.fans != nil {
+		p.fans[key] = f
+	}
 	return f, err
 }
 
-// sampleAccepted samples the move, or the next choice that the module accepts. If it
-// accepts none, the declared strategy decides.
-func (p *player) sampleAccepted(at position, move Move) (*fan, error) {
-	n := p.choices(move.Action)
+// accepted plays the move, or the next choice that the module accepts. If it accepts
+// none, the declared strategy decides.
+func (p *player) accepted(at position, move Move, play func(Move) error) error {
+	n := choices(p.manifest, move.Action)
 	for i := range n {
-		f, err := p.sample(at, Move{move.Action, (move.Choice + i) % n})
-		if n == 1 || !errors.Is(err, gamelogic.ErrBadInput) {
-			return f, err
+		if err := play(Move{move.Action, (move.Choice + i) % n}); n == 1 || !errors.Is(err, gamelogic.ErrBadInput) {
+			return err
 		}
 	}
 	move, err := p.advise(at)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return p.sample(at, move)
+	return play(move)
 }
 
 func (p *player) sample(at position, move Move) (*fan, error) {
@@ -105,12 +114,17 @@ func (p *player) sample(at position, move Move) (*fan, error) {
 	return f, nil
 }
 
+// random returns a generator that is seeded from the batch's draws.
+func (p *player) random() *rand.Rand {
+	var seed [4]uint32
+	p.Draws.Words(seed[:])
+	return rand.New(rand.NewPCG(uint64(seed[0])<<32|uint64(seed[1]), uint64(seed[2])<<32|uint64(seed[3]))) //nolint:gosec // it never affects a payout
+}
+
 // latinHypercube returns the first random words of each sample. Each word is uniform,
 // and over the samples it falls once into each of fanSamples equal ranges.
 func (p *player) latinHypercube() (words [fanSamples][stratifiedDraws]uint32) {
-	var seed [4]uint32
-	p.Draws.Words(seed[:])
-	random := rand.New(rand.NewPCG(uint64(seed[0])<<32|uint64(seed[1]), uint64(seed[2])<<32|uint64(seed[3]))) //nolint:gosec // it never affects a payout
+	random := p.random()
 	for draw := range stratifiedDraws {
 		for i := range fanSamples {
 			k := random.IntN(i + 1)

@@ -5,6 +5,11 @@
 // that round up to the first decision that it makes differently, and plays only the
 // rest. The difference between the two wins is an unbiased estimate of the gain, to
 // which the shared part adds neither cost nor variance.
+//
+// Strategies that depend on what was shown are covered in two ways. Openings samples the first
+// decisions of many rounds, from which proof.Solve bounds all strategies at once. If the rest of
+// a round is too large for that, Training and Learn find a strategy on one sample of rounds, and
+// a Batch values it on another.
 package strategy
 
 import (
@@ -19,13 +24,22 @@ type Move struct {
 	Choice uint32
 }
 
+func (m Move) describe(offered []string) string {
+	if m.Choice > 0 || len(offered) == 1 {
+		return fmt.Sprintf("%s %d", m.Action, m.Choice)
+	}
+	return m.Action
+}
+
 // Rule fixes the move for one kind of decision. Decisions are of the same kind if they
-// offer the same actions, so a rule uses nothing that is hidden from a player. If the
-// module refuses the choice, the next one that it accepts is taken.
+// offer the same actions. If the module refuses the choice, the next one that it accepts
+// is taken.
 type Rule struct {
 	Offered []string
 	Move
 	Once bool // only at the first such decision of a round
+	// Tree, if not nil, picks the move instead.
+	Tree *Tree `json:",omitempty"`
 }
 
 // Strategy is a set of at most 64 rules. Where none applies, the declared strategy
@@ -42,16 +56,23 @@ func (s Strategy) Rule(offered []string) int {
 	return -1
 }
 
+// Learned reports whether the strategy comes from Learn.
+func (s Strategy) Learned() bool { return len(s) > 0 && s[0].Tree != nil }
+
+// Playable reports whether the strategy uses only what a player is shown.
+func (s Strategy) Playable() bool {
+	return !slices.ContainsFunc(s, func(r Rule) bool { return !r.Tree.playable() })
+}
+
 // String describes the strategy, regardless of the order of its rules.
 func (s Strategy) String() string {
 	var parts []string
 	for _, r := range s {
-		text := "always " + r.Action
-		if r.Once {
-			text = "once " + r.Action
-		}
-		if r.Choice > 0 || len(r.Offered) == 1 {
-			text += fmt.Sprintf(" %d", r.Choice)
+		text := "always " + r.describe(r.Offered)
+		if r.Tree != nil {
+			text = r.Tree.describe(r.Offered)
+		} else if r.Once {
+			text = "once " + r.describe(r.Offered)
 		}
 		if len(r.Offered) > 1 {
 			text += " (of " + strings.Join(r.Offered, ", ") + ")"
