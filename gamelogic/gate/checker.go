@@ -145,7 +145,7 @@ func (c *checker) stages(ctx context.Context) error {
 	}
 	c.manifest()
 	c.sheet()
-	for _, stage := range []func(context.Context) error{c.determinism, c.advice, c.stakes, c.presentations, c.fuzz, c.exact, c.simulate} {
+	for _, stage := range []func(context.Context) error{c.determinism, c.openingChoice, c.advice, c.stakes, c.presentations, c.fuzz, c.exact, c.simulate} {
 		c.done = 0
 		if err := stage(ctx); err != nil {
 			return err

@@ -164,7 +164,7 @@ func (x *PARRange) sum(list []cell) (share, returned *big.Rat, whole bool) {
 
 // playerEdge checks how the player's choices affect the RTP. Optimal play must not
 // return more than 100%, and the PAR sheet must disclose it if poor play returns much
-// less than declared.
+// less than declared. exactChoices has already done that for an enumerated mode.
 func (c *checker) playerEdge(s *modeState) {
 	p, name := c.sheetMode(s), s.mode.Name
 	switch {
@@ -189,12 +189,6 @@ func (c *checker) playerEdge(s *modeState) {
 		if p != nil {
 			c.onlyReturn(s, p, s.exact.RTP)
 		}
-	case s.exact.RTPOptimal.Cmp(big.NewRat(1, 1)) > 0:
-		c.add(StageFigures, "player-edge", name, Fail, []Figure{{"rtp_optimal", s.exact.RTPOptimal.String()}},
-			"optimal play in mode %q has an RTP of %s, which is more than the player stakes", name, show(s.exact.RTPOptimal))
-	case p != nil && p.RTPWorst == "" && float(s.exact.RTP)-float(s.exact.RTPWorst) > c.margin:
-		c.add(StageFigures, "par-rtp-worst", name, Fail, []Figure{{"rtp", show(s.exact.RTP)}, {"rtp_worst", show(s.exact.RTPWorst)}},
-			"the worst strategy has an RTP of %s in mode %q, but the declared strategy has %s: state the lower value in the PAR sheet (rtp_worst)", show(s.exact.RTPWorst), name, show(s.exact.RTP))
 	}
 }
 

@@ -78,6 +78,7 @@ const (
 	forForesight
 	forExact
 	forStrategies
+	forOpeningChoice
 )
 
 // collect records about the given number of sample steps across all modes. It plays in

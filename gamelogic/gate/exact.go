@@ -190,17 +190,19 @@ func difference(x, y *proof.ExactResult) (what, a, b string) {
 // its fuel in every step would still take hours.
 const maxWalkFuel = 1_000_000_000_000
 
-// maxLeaves returns Config.MaxLeaves, reduced if necessary to stay within maxWalkFuel.
+func (c *checker) maxLeaves() uint64 { return c.withinFuel(c.cfg.MaxLeaves) }
+
+// withinFuel reduces a number of steps if necessary, to stay within maxWalkFuel.
 // Fuel is deterministic, so the result is the same on every machine.
-func (c *checker) maxLeaves() uint64 {
+func (c *checker) withinFuel(steps uint64) uint64 {
 	var spent uint64
 	for _, s := range c.corpus {
 		spent += uint64(s.out.Fuel)
 	}
 	if spent == 0 {
-		return c.cfg.MaxLeaves
+		return steps
 	}
-	return min(c.cfg.MaxLeaves, maxWalkFuel/max(1, spent/uint64(len(c.corpus))))
+	return min(steps, maxWalkFuel/max(1, spent/uint64(len(c.corpus))))
 }
 
 func exactFigures(res *proof.ExactResult, costMinor, stakeMinor int64) *Exact {
@@ -213,6 +215,7 @@ func exactFigures(res *proof.ExactResult, costMinor, stakeMinor int64) *Exact {
 	}
 	if res.RTPOptimal != nil {
 		x.RTPOptimal, x.RTPWorst = res.RTPOptimal.String(), res.RTPWorst.String()
+		x.OnlyBounds = !res.Solved()
 	}
 	return x
 }

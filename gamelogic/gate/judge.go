@@ -42,15 +42,14 @@ func (c *checker) againstExact(s *modeState, r *Mode) {
 		c.exactly(s, "par-hit-frequency", "the PAR sheet", p.HitFrequency, x.HitFrequency)
 		c.sameFraction(s, "par-rtp-fraction", p.RTPFraction, x.RTP)
 		c.sameFraction(s, "par-hit-fraction", p.HitFraction, x.HitFrequency)
-		if x.RTPOptimal != nil {
-			c.exactly(s, "par-rtp-optimal", "the PAR sheet", p.RTPOptimal, x.RTPOptimal)
-			c.exactly(s, "par-rtp-worst", "the PAR sheet", p.RTPWorst, x.RTPWorst)
-		}
 		c.claimed(s, "par-sd", p.SD, math.Sqrt(float(x.Variance)))
 		if x.MaxWinX != nil {
 			c.exactly(s, "par-top-win", "the PAR sheet", p.TopWinX, inStakes(x.MaxWinX, r.CostMinor, r.StakeMinor))
 		}
 		c.sameDistribution(s, p, r)
+	}
+	if x.RTPOptimal != nil {
+		c.exactChoices(s)
 	}
 	if c.failed() == before {
 		c.add(StageFigures, "exact-figures", s.mode.Name, Pass, []Figure{{"rtp", show(x.RTP)}, {"hit_frequency", show(x.HitFrequency)}},

@@ -17,7 +17,8 @@ type Measurement struct {
 	// Figures keeps the manifest's RTP and hit frequency if they are within the 99.9%
 	// interval of the simulation, and has the simulated ones otherwise.
 	Figures PARMode
-	// RTP is the simulated RTP, and Half999 the half-width of that interval.
+	// RTP is the simulated RTP, and Half999 the distance to the upper end of that interval, which
+	// allows for prizes that did not occur.
 	RTP, Half999 float64
 	// Precise is set if the simulation reached the precision that Check needs.
 	Precise bool
@@ -63,11 +64,13 @@ func (c *checker) measurement(s *modeState) Measurement {
 	}
 	t, mode := s.tally.Total, s.mode
 	n := float64(t.Rounds)
-	m := Measurement{RTP: t.RTP, Half999: z999 * t.SE, Precise: c.enough(s, s.tally)}
+	low, high := c.interval(s, s.tally)
+	m := Measurement{RTP: t.RTP, Half999: high - t.RTP, Precise: c.enough(s, s.tally)}
+	hitHalf := z999*math.Sqrt(t.HitFrequency*(1-t.HitFrequency)/n) + 1/n
 	m.Figures = PARMode{
 		ID: mode.ID, Name: mode.Name, CostX100: mode.CostX100, MaxWinX: mode.MaxWinX, SampledRounds: t.Rounds,
-		RTP:          declaredIfWithin(mode.RTP, t.RTP, m.Half999),
-		HitFrequency: declaredIfWithin(mode.HitFrequency, t.HitFrequency, z999*math.Sqrt(t.HitFrequency*(1-t.HitFrequency)/n)+1/n),
+		RTP:          declaredIfWithin(mode.RTP, t.RTP, low, high),
+		HitFrequency: declaredIfWithin(mode.HitFrequency, t.HitFrequency, t.HitFrequency-hitHalf, t.HitFrequency+hitHalf),
 		SD:           fmt.Sprintf("%.4f", t.SD),
 		Distribution: sampledPrizes(s.tally.Wins, s.report.StakeMinor), DistributionTotal: strconv.FormatUint(t.Rounds, 10),
 	}
@@ -75,12 +78,7 @@ func (c *checker) measurement(s *modeState) Measurement {
 		return m
 	}
 	m.Precise = m.Precise && strategyJob{c, s}.openPoint() == ""
-	var low, high float64
-	for _, k := range s.Comparison.Candidates {
-		if gain, se := k.gain(); math.Abs(gain) > z99*se { // a smaller gain is probably noise
-			low, high = min(low, gain), max(high, gain)
-		}
-	}
+	low, high = s.Comparison.gains()
 	rtp, _ := decimal(m.Figures.RTP)
 	if s.Comparison.Batches > turnBatches { // the first turn only finds the decisions
 		m.Figures.RTPWorst, m.Figures.RTPOptimal = fmt.Sprintf("%.6f", max(0, float(rtp)+low)), fmt.Sprintf("%.6f", float(rtp)+high)
@@ -88,8 +86,23 @@ func (c *checker) measurement(s *modeState) Measurement {
 	return m
 }
 
-func declaredIfWithin(declared string, simulated, half float64) string {
-	if v, ok := decimal(declared); ok && math.Abs(float(v)-simulated) <= half+float(tolerance(declared)) {
+// gains returns the gains of the worst and the best play that were found.
+func (x *comparison) gains() (low, high float64) {
+	if b := &x.Bound; b.Verdict == Pass {
+		low, _ = b.Worst.mean(b.Rounds)
+		high, _ = b.Best.mean(b.Rounds)
+		return low, high
+	}
+	for _, k := range x.Candidates {
+		if gain, se := k.gain(); k.Strategy.Playable() && math.Abs(gain) > z99*se { // a smaller gain is probably noise
+			low, high = min(low, gain), max(high, gain)
+		}
+	}
+	return low, high
+}
+
+func declaredIfWithin(declared string, simulated, low, high float64) string {
+	if v, ok := decimal(declared); ok && max(low-float(v), float(v)-high) <= float(tolerance(declared)) {
 		return declared
 	}
 	return fmt.Sprintf("%.6f", simulated)

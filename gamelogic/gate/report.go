@@ -101,8 +101,8 @@ type Mode struct {
 	Distribution *Distribution `json:"distribution"`
 	FuelMax      int64         `json:"fuel_max"`  // most fuel used by one step
 	DrawsMax     uint64        `json:"draws_max"` // most draws made by one step
-	// FixedStrategies lists the fixed strategies that were simulated because the mode has
-	// choices and is too large to enumerate.
+	// FixedStrategies lists the strategies that were simulated because the mode has choices
+	// and is too large to solve. Despite its name, it includes learned strategies and bounds.
 	FixedStrategies *[]Strategy `json:"strategies,omitempty"`
 }
 
@@ -114,7 +114,7 @@ func (m Mode) Strategies() []Strategy {
 	return *m.FixedStrategies
 }
 
-// Strategy holds the result of a fixed player strategy.
+// Strategy holds the result of a player strategy.
 type Strategy struct {
 	Name     string     `json:"name"`
 	Rounds   uint64     `json:"rounds"`
@@ -148,6 +148,9 @@ type Exact struct {
 	NoDistribution  string  `json:"no_distribution,omitempty"`
 	DistinctWins    int     `json:"distinct_wins"`
 	WhyNotCountable string  `json:"why_not_countable,omitempty"`
+	// OnlyBounds is set if RTPOptimal and RTPWorst may be out of a player's reach, because there
+	// are too many visible histories to solve.
+	OnlyBounds bool `json:"only_bounds,omitempty"`
 }
 
 // Measured holds the results of a simulation.

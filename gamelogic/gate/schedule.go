@@ -76,7 +76,7 @@ func (c *checker) simulationProgress() {
 	for _, s := range c.modes {
 		done += s.Simulation.Tally.Total.Rounds
 		if s.Comparison != nil {
-			done += s.Comparison.Rounds
+			done += s.Comparison.Rounds + s.Comparison.Openings
 		}
 	}
 	for _, j := range c.jobs() {

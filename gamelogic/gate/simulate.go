@@ -39,6 +39,9 @@ func (c *checker) simulate(ctx context.Context) error {
 			rounds = max(rounds, min(c.cfg.MaxRounds, c.unseen(s)))
 		}
 		s.Simulation.Tally = newTally(c.cfg.Seed, rounds)
+		if (strategyJob{c, s}).exactLeavesDoubt() {
+			s.Comparison = &comparison{}
+		}
 	}
 	c.simulating = true
 	if err := c.schedule(ctx); err != nil {

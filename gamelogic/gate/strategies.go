@@ -24,8 +24,9 @@ const (
 	maxCombinations = 32
 )
 
-// comparison is the state of the comparison of a mode's fixed strategies with its
-// declared one. Each rule is first tried alone, and then combined with others.
+// comparison is the state of the comparison of a mode's strategies with its declared one.
+// Each fixed rule is first tried alone, and then combined with others. Strategies that depend
+// on what was shown are then bounded or, failing that, learned.
 type comparison struct {
 	Decisions              strategy.Decisions // reached by the declared strategy
 	Candidates             []*candidate
@@ -35,7 +36,13 @@ type comparison struct {
 	TooMany                bool   // some strategies were left out
 	Fault                  string // why rounds cannot be played
 	Wrong, Done            bool
+
+	Openings uint64 // sampled for the bound, also before its restarts
+	Bound    bound
+	Learning learning
 }
+
+func (x *comparison) fail(fault error) { x.Fault, x.Wrong = fault.Error(), true }
 
 // candidate is a strategy with its gain in RTP over the declared one.
 type candidate struct {
@@ -81,7 +88,7 @@ func (x *comparison) combine() {
 		var highest, lowest strategy.Strategy
 		before := all
 		for _, k := range x.Candidates {
-			if !k.Departs || k.Strategy.Rule(offered) != 0 {
+			if !k.Departs || k.Strategy.Learned() || k.Strategy.Rule(offered) != 0 {
 				continue
 			}
 			if gain, _ := k.gain(); gain > high+finest {
@@ -136,6 +143,9 @@ func (j strategyJob) left() uint64 {
 	if !x.Combined && len(x.Decisions) > 1 {
 		return 2*left + x.Rounds // the combinations take about as long again
 	}
+	if !j.compares() {
+		return j.boundLeft()
+	}
 	return left
 }
 
@@ -149,14 +159,19 @@ func (j strategyJob) batchRounds() uint64 {
 	return min(max(min(j.leastRounds(), j.c.cfg.MaxRounds)/leastBatches+1, 64), 4096)
 }
 
+// stake returns the stake of the batch or turn with the given number.
+func (j strategyJob) stake(number uint64) int64 {
+	if !j.c.variesStakes() {
+		return j.s.report.StakeMinor
+	}
+	return j.c.likelyStake(rand.New(rand.NewPCG(j.c.random(forStrategies).Uint64(), number)), j.s.mode) //nolint:gosec // it picks test inputs and never affects a payout
+}
+
 func (j strategyJob) batch(number uint64, active []*candidate) strategy.Batch {
 	c := j.c
 	b := strategy.Batch{
-		Mode: j.s.mode.Name, StakeMinor: j.s.report.StakeMinor, Rounds: j.batchRounds(),
+		Mode: j.s.mode.Name, StakeMinor: j.stake(number), Rounds: j.batchRounds(),
 		Draws: gamelogic.NewStream(streamSeed(c.cfg.Seed, domainStrategies), c.digest, number),
-	}
-	if c.variesStakes() {
-		b.StakeMinor = c.likelyStake(rand.New(rand.NewPCG(c.random(forStrategies).Uint64(), number)), j.s.mode) //nolint:gosec // it picks test inputs and never affects a payout
 	}
 	for _, k := range active {
 		b.Strategies = append(b.Strategies, k.Strategy)
@@ -164,7 +179,26 @@ func (j strategyJob) batch(number uint64, active []*candidate) strategy.Batch {
 	return b
 }
 
-func (j strategyJob) advance(ctx context.Context) error {
+func (j strategyJob) advance(ctx context.Context) (err error) {
+	x := j.s.Comparison
+	switch {
+	case j.compares():
+		err = j.advanceCandidates(ctx)
+	case x.Bound.Verdict == "":
+		err = j.advanceBound(ctx)
+	default:
+		err = j.advanceLearning(ctx)
+	}
+	x.Done = x.Wrong || !j.compares() && x.Bound.Verdict != "" && !j.learns()
+	return err
+}
+
+// compares reports whether the candidates need more rounds.
+func (j strategyJob) compares() bool {
+	return len(j.s.Comparison.active()) > 0 || j.s.Comparison.Rounds < min(j.leastRounds(), j.c.cfg.MaxRounds)
+}
+
+func (j strategyJob) advanceCandidates(ctx context.Context) error {
 	x := j.s.Comparison
 	active := x.active()
 	var results [turnBatches]*strategy.Result
@@ -178,7 +212,7 @@ func (j strategyJob) advance(ctx context.Context) error {
 	x.Speed = speed{turnBatches * j.batchRounds(), took}
 	for i, result := range results {
 		if faults[i] != nil {
-			x.Fault, x.Wrong, x.Done = faults[i].Error(), true, true
+			x.fail(faults[i])
 			break
 		}
 		j.addBatch(result, active)
@@ -190,7 +224,6 @@ func (j strategyJob) advance(ctx context.Context) error {
 	if len(x.active()) == 0 && len(x.Decisions) > 0 && !x.Combined {
 		x.combine()
 	}
-	x.Done = x.Wrong || len(x.active()) == 0 && x.Rounds >= min(j.leastRounds(), j.c.cfg.MaxRounds)
 	return nil
 }
 
@@ -207,6 +240,9 @@ func (j strategyJob) addBatch(result *strategy.Result, active []*candidate) {
 		k, gain := active[i], 100*g.Stakes/float64(j.s.mode.CostX100)
 		k.Batches, k.Rounds, k.Sum, k.Square = k.Batches+1, k.Rounds+j.batchRounds(), k.Sum+gain, k.Square+gain*gain
 		k.Departs = k.Departs || g.Departs
+		if k.Strategy.Learned() {
+			continue
+		}
 		if g.Departs && g.Repeats && !k.Repeats && !x.Combined {
 			// A gamble can be generous at first and mean later, which "always" would hide.
 			once := slices.Clone(k.Strategy)

@@ -1,9 +1,7 @@
 package gate
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 )
 
 const (
@@ -65,6 +63,9 @@ func (j strategyJob) verdict(k *candidate) Verdict {
 		return ""
 	}
 	if name, _ := j.violation(k); name != "" && !j.c.measuring {
+		if !k.Strategy.Playable() {
+			return Unproved
+		}
 		return Fail
 	}
 	_, se := k.gain()
@@ -92,6 +93,9 @@ func (j strategyJob) fits(k *candidate) bool {
 	if k.SecondLook {
 		low, high = declared+gain-zStrategy*se, declared+gain+zStrategy*se
 	}
+	if k.Strategy.Learned() && j.exceeded() > 0 && high > optimal+margin {
+		return false // the mode cannot pass, so find out whether it fails
+	}
 	return agrees && low >= worst-j.tolerance() && high <= min(optimal+j.tolerance(), max(1, declared+margin))
 }
 
@@ -106,60 +110,4 @@ func (j strategyJob) contradictions() {
 	case worst > declared+j.tolerance():
 		c.add(StageFigures, "par-rtp-worst", name, Fail, nil, "the PAR sheet contradicts itself: rtp_worst of mode %q is %g, above the declared RTP", name, worst)
 	}
-}
-
-// report adds the results of the comparison. Its check must not be named
-// "player-choices", because nodes take a pass of that one to mean that there is no choice.
-func (j strategyJob) report() {
-	c, x, r := j.c, j.s.Comparison, j.s.report
-	if x.Fault != "" {
-		c.add(StageFigures, "strategies", r.Mode, Fail, nil, "rounds of mode %q cannot be played with %s", r.Mode, x.Fault)
-		return
-	}
-	declared, _, optimal := j.claims()
-	low, high := declared, declared
-	for _, k := range x.Candidates {
-		if !k.Departs && k.Verdict != Fail { // the same as the declared strategy
-			continue
-		}
-		gain, se := k.gain()
-		rtp := declared + gain
-		row := Strategy{Name: k.Strategy.String(), Rounds: k.Rounds, RTP: rtp, RTPCI999: [2]float64{rtp - z999*se, rtp + z999*se}, Verdict: cmp.Or(k.Verdict, Unproved)}
-		row.round()
-		r.FixedStrategies = new(append(r.Strategies(), row))
-		low, high = min(low, row.RTPCI999[0]), max(high, row.RTPCI999[1])
-		if name, reason := j.violation(k); k.Verdict == Fail {
-			c.add(StageFigures, name, r.Mode, Fail, nil, "the strategy %q has an RTP of %.4f ± %.4f in %d rounds of mode %q, %s", row.Name, rtp, z999*se, k.Rounds, r.Mode, reason)
-		}
-	}
-	shown := fmt.Sprintf("mode %q returns %.4f to %.4f with the fixed strategies that were simulated (%d, at 99.9 %% confidence each)", r.Mode, low, high, len(r.Strategies()))
-	figures := []Figure{{"rtp_low", fmt.Sprintf("%.6f", low)}, {"rtp_high", fmt.Sprintf("%.6f", high)}, {"tolerance", fmt.Sprint(j.tolerance())}}
-	if len(r.Strategies()) == 0 {
-		shown, figures = fmt.Sprintf("no other strategy came into play in %d rounds of mode %q", x.Rounds, r.Mode), nil
-	}
-	switch open := j.openPoint(); {
-	case x.Wrong:
-	case open != "":
-		c.add(StageFigures, "strategies", r.Mode, Unproved, figures, "%s, but %s", shown, open)
-	default:
-		c.add(StageFigures, "strategies", r.Mode, Pass, figures, "%s; this is evidence and not proof, because strategies that depend on the state of the round were not tried", shown)
-		if p := c.sheetMode(j.s); p != nil && p.RTPOptimal != "" && optimal > high+c.margin {
-			c.add(StageFigures, "par-rtp-optimal", r.Mode, Warn, nil, "the PAR sheet says %s for rtp_optimal of mode %q, but no fixed strategy returns more than %.4f", p.RTPOptimal, r.Mode, high)
-		}
-	}
-}
-
-// openPoint says what keeps the comparison from passing, or returns "".
-func (j strategyJob) openPoint() string {
-	x := j.s.Comparison
-	open := slices.IndexFunc(x.Candidates, func(k *candidate) bool { return k.Verdict == Unproved })
-	switch {
-	case x.TooMany:
-		return "there are too many strategies to simulate them all"
-	case open >= 0 && x.Candidates[open].Rounds < j.c.cfg.MaxRounds:
-		return fmt.Sprintf("the strategy %q is at or beyond rtp_worst, rtp_optimal or 100 %%: check those figures", x.Candidates[open].Strategy)
-	case open >= 0 || !x.Done || x.Rounds < j.leastRounds():
-		return "that is too little evidence to hold all strategies to rtp_worst and rtp_optimal: " + j.c.remedy()
-	}
-	return ""
 }

@@ -44,6 +44,9 @@ func writeText(w io.Writer, r *Report) error {
 		p.err = t.Flush()
 	}
 	for _, m := range r.Modes {
+		if proved := m.ProvedRange(); proved != "" {
+			p.printf("\n%s\n", proved)
+		}
 		if len(m.Strategies()) > 0 {
 			p.printf("\nstrategies of mode %s: RTP and 99.9 %% interval\n", m.Mode)
 		}

@@ -51,6 +51,9 @@ type ExactReport struct {
 	States          uint64   `json:"states"`    // number of distinct round states
 	Leaves          uint64   `json:"leaves"`    // sequences of draws of one step, over all states, actions and choices
 	Countable       bool     `json:"countable"` // whether the whole tree was enumerated; if not, the figures are null and the counts are lower bounds
+	// OnlyBounds is set if rtp_optimal and rtp_worst may be out of a player's reach, because
+	// there are too many visible histories to solve.
+	OnlyBounds bool `json:"only_bounds,omitempty"`
 	// Opening holds the results for only the first step of a round. It is the fallback
 	// if whole rounds are too many to enumerate.
 	Opening *ExactOpening `json:"opening"`
@@ -151,7 +154,7 @@ func newExactReport(mode string, stakeMinor int64, res *proof.ExactResult) *Exac
 		Schema: 1, ModuleDigest: digestText(res.ModuleDigest), Mode: mode, StakeMinor: stakeMinor,
 		RTP: float(res.RTP), HitFrequency: float(res.HitFrequency), SD: root(res.Variance), MaxWinX: float(res.MaxWinX),
 		RTPOptimal: float(res.RTPOptimal), RTPWorst: float(res.RTPWorst),
-		States: res.States, Leaves: res.Leaves, Countable: res.Countable,
+		States: res.States, Leaves: res.Leaves, Countable: res.Countable, OnlyBounds: !res.Solved(),
 	}
 	r.RTPNum, r.RTPDen = fraction(res.RTP)
 	r.HitFrequencyNum, r.HitFrequencyDen = fraction(res.HitFrequency)
@@ -188,7 +191,9 @@ func (r *ExactReport) print(out io.Writer, res *proof.ExactResult) error {
 		return err
 	}
 	fmt.Fprintf(out, "\nRTP            %s %%, %s of the cost\n", percent(res.RTP), res.RTP.RatString())
-	if res.RTPOptimal.Cmp(res.RTPWorst) != 0 {
+	if r.OnlyBounds {
+		fmt.Fprintf(out, "  optimal      %s to %s %%\n  worst        %s to %s %%\n", percent(res.Playable.Optimal), percent(res.RTPOptimal), percent(res.RTPWorst), percent(res.Playable.Worst))
+	} else if res.RTPOptimal.Cmp(res.RTPWorst) != 0 {
 		fmt.Fprintf(out, "  optimal      %s %%\n  worst        %s %%\n", percent(res.RTPOptimal), percent(res.RTPWorst))
 	}
 	most := "as declared: a cycle of states pays"

@@ -105,6 +105,10 @@ func (c *Par) sheet(ctx context.Context, game gamelogic.Game, p *Progress) (shee
 			return nil, false, fmt.Errorf("count mode %s: %w", x.Name, err)
 		default:
 			fill(&figures, &res, stakeMinor)
+			if !res.Solved() {
+				p.say("mode %s has too many visible histories to solve: rtp_optimal is between %s and %s, and rtp_worst between %s and %s", x.Name,
+					digits(res.Playable.Optimal), digits(res.RTPOptimal), digits(res.RTPWorst), digits(res.Playable.Worst))
+			}
 			if figures.RTP != x.RTP {
 				p.say("mode %s returns %s, its manifest declares %s", x.Name, figures.RTP, x.RTP)
 			}
@@ -143,7 +147,7 @@ func (c *Par) measure(ctx context.Context, game gamelogic.Game, sheet *gate.PAR,
 			sheet.Modes[i] = m.Figures
 			method = fmt.Sprintf("simulation of %d rounds with seed %d, RTP %.6f ± %.6f at 99.9 %% confidence", m.Figures.SampledRounds, c.Seed, m.RTP, m.Half999)
 			if m.Figures.RTPOptimal != "" {
-				method += ", rtp_worst and rtp_optimal from fixed strategies"
+				method += ", rtp_worst and rtp_optimal from sampled strategies"
 			}
 			p.say("mode %s: %s", declared.Name, method)
 			if m.Figures.RTP != declared.RTP || m.Figures.HitFrequency != declared.HitFrequency {
@@ -167,6 +171,9 @@ func fill(f *gate.PARMode, res *proof.ExactResult, stakeMinor int64) {
 	f.SD = fmt.Sprintf("%.9f", *root(res.Variance))
 	if res.RTPOptimal != nil && res.RTPOptimal.Cmp(res.RTPWorst) != 0 {
 		f.RTPOptimal, f.RTPWorst = digits(res.RTPOptimal), digits(res.RTPWorst)
+		if res.RTPOptimal.Cmp(big.NewRat(1, 1)) > 0 { // a mere bound must not declare that players beat the house
+			f.RTPOptimal = digits(res.Playable.Optimal)
+		}
 	}
 	if len(res.Wins) == 0 {
 		return

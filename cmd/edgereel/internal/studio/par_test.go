@@ -1,13 +1,16 @@
 package studio
 
 import (
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // TestPar: the sheet that is written passes the check it is written for, and says more than
@@ -42,6 +45,41 @@ func TestPar(t *testing.T) {
 	for _, failure := range report.Failures() {
 		if failure.Stage == gate.StagePAR {
 			t.Errorf("%s: %s", failure.Name, failure.Detail)
+		}
+	}
+}
+
+func TestPar_KeepsHonestFigures(t *testing.T) {
+	tier.CI(t)
+	for game, wantOptimal := range map[string]string{
+		"rare-prize":   "", // its top prize does not occur with this seed
+		"closed-boxes": "", // every pick is worth the same
+		"hi-lo":        "1.3",
+	} {
+		par := Par{
+			Module: filepath.Join("..", "..", "..", "..", "gamelogic", "gate", "testdata", game+".wasm"),
+			Out:    filepath.Join(t.TempDir(), "par.json"), MaxLeaves: 1e6, Rounds: 1e5, Seed: 3,
+		}
+		var said strings.Builder
+		if err := par.Do(t.Context(), io.Discard, &Progress{Out: &said, Now: time.Now}); err != nil && !errors.Is(err, ErrNo) {
+			t.Fatal(err)
+		}
+		wasm, wasmErr := os.ReadFile(par.Module)
+		text, textErr := os.ReadFile(par.Out)
+		sheet, err := gate.ParsePAR(text)
+		if err := errors.Join(wasmErr, textErr, err); err != nil {
+			t.Fatal(err)
+		}
+		m := sheet.Modes[0]
+		if !strings.HasPrefix(m.RTP, "0.96") || m.RTPOptimal[:min(3, len(m.RTPOptimal))] != wantOptimal || strings.Contains(said.String(), "change the manifest") {
+			t.Errorf("%s has the RTP %s and the optimal RTP %q: %s", game, m.RTP, m.RTPOptimal, &said)
+		}
+		report, err := gate.Check(t.Context(), gate.Config{Wasm: wasm, PAR: text, Rounds: 1000, Seed: 1})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if failures := report.Failures(); len(failures) > 0 != (wantOptimal != "") {
+			t.Errorf("%s has the failures %+v", game, failures)
 		}
 	}
 }

@@ -167,6 +167,9 @@ func (x *tryRun) rounds(ctx context.Context, m gamelogic.Game, log *drawLog) err
 		if err := a.CheckChoice(choice); err != nil {
 			return fmt.Errorf("%w: --choice: %w", ErrFlag, err)
 		}
+		if choice != 0 && name == m.Manifest().Actions[0].Name {
+			x.p.say("a round always opens with choice 0, so --choice %s=%d applies only to later steps; declare one mode for each choice that is made with the bet", name, choice)
+		}
 	}
 	g := &tryGame{x: x, m: m, mode: mode, stakeMinor: stakeMinor, log: log}
 	first, many := x.Round, max(uint64(x.Rounds), 1)

@@ -32,6 +32,7 @@ func Of(g *registry.Game, r *registry.Release, report *gate.Report) *edgereelv1.
 	m := &edgereelv1.ReleaseReview{Summary: report.Summary(), Earlier: earlier(g, r)}
 	for i := range report.Modes {
 		m.Shown = append(m.Shown, shown(&report.Modes[i]))
+		m.Shown = append(m.Shown, strategies(report, &report.Modes[i])...)
 	}
 	for _, c := range report.Checks {
 		switch c.Verdict {
@@ -58,6 +59,20 @@ func shown(m *gate.Mode) string {
 		return fmt.Sprintf("%s; %d rounds give %.4f, with a 99.9%% confidence interval of %.4f to %.4f", text, s.Rounds, s.RTP, s.RTPCI999[0], s.RTPCI999[1])
 	}
 	return text + ", which was not measured"
+}
+
+// strategies returns the range of a mode's RTP over the player's strategies, and how it is known.
+// A range that is in doubt appears among the open points instead.
+func strategies(report *gate.Report, m *gate.Mode) (lines []string) {
+	if proved := m.ProvedRange(); proved != "" {
+		lines = append(lines, proved)
+	}
+	for _, c := range report.Checks {
+		if c.Name == "strategies" && c.Mode == m.Mode && c.Verdict == gate.Pass {
+			lines = append(lines, c.Detail)
+		}
+	}
+	return lines
 }
 
 // earlier lists the game's other pushes that did not pass. It includes other versions and
