@@ -127,7 +127,7 @@ func (c *checker) compareMoreRounds(ctx context.Context, w *shownWins, index int
 		}
 		for _, s := range round {
 			w.compare(s)
-			steps, fuel = steps-1, fuel-int64(s.out.Fuel)
+			steps, fuel = steps-1, fuel-s.out.Fuel
 		}
 	}
 	return nil

@@ -22,7 +22,9 @@ func closeShowing(stakes int32, presentation string) []byte {
 }
 
 func TestCheck_ShownWins(t *testing.T) {
-	shows := func(stakes int32, win string) []byte { return closeShowing(stakes, `{"v":1,"grid":[[7]],"win":`+win+`}`) }
+	shows := func(stakes int32, win string) []byte {
+		return closeShowing(stakes, `{"v":1,"grid":[[7]],"win":`+win+`}`)
+	}
 	loss, broken := shows(0, `"0"`), closeShowing(0, `{"v":1,"grid":[[1],],"win":"0"}`)
 	either := func(a, b []byte) []byte { return tiny.If(tiny.Draw(2), a, b) }
 	rareBonus := tiny.If(tiny.Draw(1500), loss, tiny.Open(tiny.I32(0), tiny.I32(1), 1<<2))

@@ -77,10 +77,10 @@ func TestLoad_LeavesOtherFrontEnds(t *testing.T) {
 		game    gamelogic.Game
 		notes   int
 	}{
-		"ported to our client":    {pack("index.html", stakePage, "client.js", client), releasedTable(t), 0},
-		"a module's own":          {pack("index.html", "hello"), new(gamelogic.Module), 0},
-		"Stake's, with a module":  {pack("index.html", stakePage), new(gamelogic.Module), 1},
-		"unknown, with a table":   {pack("index.html", "hello"), releasedTable(t), 1},
+		"ported to our client":   {pack("index.html", stakePage, "client.js", client), releasedTable(t), 0},
+		"a module's own":         {pack("index.html", "hello"), new(gamelogic.Module), 0},
+		"Stake's, with a module": {pack("index.html", stakePage), new(gamelogic.Module), 1},
+		"unknown, with a table":  {pack("index.html", "hello"), releasedTable(t), 1},
 	} {
 		if got := must(load(t, c.archive, c.game)); got.Adapted || !bytes.Equal(got.Zip, c.archive) || len(got.Notes) != c.notes {
 			t.Errorf("%s: adapted is %v, and the notes are %q", name, got.Adapted, got.Notes)
