@@ -231,3 +231,18 @@ func TestTallies_OfANewCanary(t *testing.T) {
 		t.Errorf("%d rounds after its share grew", n)
 	}
 }
+
+func TestBegun_CountsOpenRoundsAsLost(t *testing.T) {
+	w := newWorld(t)
+	slow, fast := w.open(1, 100), w.open(2, 100)
+	slowSession, fastSession := w.session(slow, "k", "lines"), w.session(fast, "k", "lines")
+	w.must(&wallet.Activate{Version: wallet.Version})
+	w.must(w.play(spin(slow, slowSession, 1, 10), outcome{win: 5, next: 1, state: []byte{1}}))
+	for step := range uint64(2) { // one round for each cohort that waits
+		w.must(w.play(spin(fast, fastSession, step+1, 10), outcome{win: 20}))
+	}
+	want := wallet.Tally{Digest: gameDigest, Mode: "base", Rounds: 3, ReturnX1000000: 4_000_000, Counts: [wallet.Classes]uint64{0: 1, 4: 2}}
+	if got := w.s.Begun(gameDigest, "base"); got != want || w.s.Tallies()[0].Rounds != 0 {
+		t.Errorf("begun %+v, tallies %+v", got, w.s.Tallies())
+	}
+}

@@ -150,6 +150,9 @@ func TestRTPAlarm(t *testing.T) {
 	c.awaitAlarms(rtpAlarm{"base", "overpays", true})
 	c.expectOutput(0, "mode base is suspended", "studio", "release", backDoorRelease)
 	c.crashWithSuspension()
+	// Reconnect first. After an attempt without a response, Play would retry the refusal.
+	_, err = exploiter.player.OpenSession(ctx, "harbor-lines", "reconnect", "seed")
+	must(err)
 	must(exploiter.expectSuspended(ctx))
 	must(exploiter.round(ctx, "side", 10))
 	retry := backDoorSession{player: bystander.player, id: bystander.id}

@@ -89,6 +89,9 @@ func (s *Service) awaitRegistry(ctx context.Context, caughtUp func(context.Conte
 	defer cancel()
 	for !caughtUp(ctx) {
 		if !wait.For(ctx, startPoll) {
+			if s.Suspend && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+				s.Log.Warn("the registry has not caught up; suspended modes may take rounds until it does")
+			}
 			return
 		}
 	}
