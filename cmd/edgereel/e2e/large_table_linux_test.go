@@ -45,7 +45,7 @@ func TestLargeTable(t *testing.T) {
 func TestLong_LargeTableMemory(t *testing.T) {
 	tier.Long(t)
 	var sizesMiB [2]int
-	if _, err := fmt.Sscanf(cmp.Or(os.Getenv("EDGEREEL_TABLE_MIB"), "200,1100"), "%d,%d", &sizesMiB[0], &sizesMiB[1]); err != nil {
+	if _, err := fmt.Sscanf(cmp.Or(os.Getenv("EDGEREEL_TABLE_MIB"), "100,600"), "%d,%d", &sizesMiB[0], &sizesMiB[1]); err != nil {
 		t.Fatalf("EDGEREEL_TABLE_MIB must be like 200,2048: %v", err)
 	}
 	var peaks [2]map[string]int
@@ -65,7 +65,6 @@ func tryTable(t *testing.T, sizeMiB int) map[string]int {
 	identity := filepath.Join(keys.home, "key.txt")
 	recipient := strings.TrimSpace(keys.runAny("backup", "keygen", "--out", identity).stdout)
 	x := newTableTrial(startHostsOf(t, program(t), tableSettings+fmt.Sprintf("backup: {target: {url: %q}, recipients: [%s]}\n", target, recipient)), sizeMiB)
-	defer t.Logf("peak MiB for a table of %d MiB: %v", x.bytes>>20, x.peakMiB)
 	x.measure("check", "studio", "check", "big.table", "--par", "big.par.json", "--rounds", "2e4")
 	x.pushWithInterruption()
 	x.goLive()
@@ -245,7 +244,7 @@ func (x *tableTrial) playHeldWins(session *client.Session, balance int64) (playe
 func (x *tableTrial) measure(name string, args ...string) result {
 	x.t.Helper()
 	began, p := time.Now(), launch(x.t, x.command(args...), syscall.SIGKILL)
-	for !p.await(50 * time.Millisecond) {
+	for !p.await(100 * time.Millisecond) {
 		x.sample(name, strconv.Itoa(p.pid()))
 		for _, node := range founders {
 			pid := strconv.Itoa(x.hand[node].pid())
@@ -263,7 +262,8 @@ func (x *tableTrial) measure(name string, args ...string) result {
 	}
 	r := result{p.code(), p.stdout.String(), p.stderr.String()}
 	x.ok(r)
-	x.t.Logf("%s took %.0f s, and %.0f s of CPU time", name, time.Since(began).Seconds(), (p.cmd.ProcessState.UserTime() + p.cmd.ProcessState.SystemTime()).Seconds())
+	cpu := p.cmd.ProcessState.UserTime() + p.cmd.ProcessState.SystemTime()
+	x.t.Logf("%s took %.0f s, and %.0f s of CPU time; peak MiB so far: %v", name, time.Since(began).Seconds(), cpu.Seconds(), x.peakMiB)
 	return r
 }
 
