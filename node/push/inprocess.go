@@ -36,7 +36,7 @@ func (g *InProcess) Admit(ctx context.Context, job Job) (_ *Admission, err error
 		return nil, err
 	}
 	if file != nil {
-		defer file.Close()
+		defer func() { _ = file.Close() }() // only read
 		return admitTable(file)
 	}
 	host, err := gamelogic.NewHost(ctx, gamelogic.HostConfig{Allow: [][32]byte{job.Digest}})
@@ -82,7 +82,7 @@ func (g *InProcess) Prove(ctx context.Context, job Job, tell func(stage string, 
 	if err != nil {
 		return nil, err
 	}
-	defer file.Close()
+	defer func() { _ = file.Close() }() // only read
 	return gate.Check(ctx, gate.Config{
 		Wasm: wasm, Table: file, PAR: job.PAR, Rounds: job.Rounds, MaxRounds: job.MaxRounds, MarginRTP: job.MarginRTP, Seed: job.Seed, FloorRTP: job.FloorRTP, Workers: g.Workers,
 		Budget: job.Budget, CPUTime: g.CPUTime, Resume: job.Resume, Estimate: job.Estimate, Checkpoint: job.Checkpoint,

@@ -31,7 +31,7 @@ func (r *run) loadBlob(ctx context.Context, store *blobs.Store, digest blobs.Dig
 	defer download.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer from.Close()
+	defer func() { _ = from.Close() }() // always nil
 	download.Go(func() { to.CloseWithError(r.newest.Copy(ctx, to, m)) })
 	return r.tolerate(store.Put(digest, m.Object.PlainBytes, from))
 }
