@@ -100,7 +100,7 @@ func (c *checker) exactMode(ctx context.Context, s *modeState, limit time.Durati
 	case !res.Countable:
 		r.Exact = &Exact{States: res.States, Leaves: res.Leaves, WhyNotCountable: "it is too large"}
 		c.add(StageExact, "exact", name, Skip, []Figure{{"states", fmt.Sprint(res.States)}, {"leaves", fmt.Sprint(res.Leaves)}},
-			"mode %q has at least %d states and %d leaves, which exceeds the enumeration limit of %d; its statistics are simulated", name, res.States, res.Leaves, c.maxLeaves())
+			"mode %q has at least %d states and %d leaves, and exceeds the enumeration limit of %d leaves or the one on states; its statistics are simulated", name, res.States, res.Leaves, c.maxLeaves())
 	default:
 		s.exact = res
 		r.Exact = exactFigures(res, r.CostMinor, r.StakeMinor)

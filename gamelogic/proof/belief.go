@@ -24,18 +24,19 @@ type belief map[int]*big.Rat
 
 func (b belief) add(at int, weight *big.Rat) {
 	if b[at] == nil {
-		b[at] = new(big.Rat)
+		b[at] = new(big.Rat).Set(weight)
+		return
 	}
 	b[at].Add(b[at], weight)
 }
 
 // mean returns the expectation of a value that is given by position.
 func (b belief) mean(value []*big.Rat) *big.Rat {
-	total := new(big.Rat)
+	var total products
 	for at, weight := range b {
-		total.Add(total, new(big.Rat).Mul(weight, value[at]))
+		total.add(weight, value[at])
 	}
-	return total
+	return total.sum()
 }
 
 func (b belief) tooFine() bool {
@@ -61,10 +62,12 @@ type beliefGraph struct {
 
 // beliefOf scales b to a sum of 1, and returns its index and its former sum.
 func (g *beliefGraph) beliefOf(b belief) (int, *big.Rat) {
-	total := new(big.Rat)
+	var sum products
+	one := big.NewRat(1, 1)
 	for _, weight := range b {
-		total.Add(total, weight)
+		sum.add(weight, one)
 	}
+	total := sum.sum()
 	var key []byte
 	for _, at := range slices.Sorted(maps.Keys(b)) {
 		key = append(binary.AppendUvarint(key, uint64(at)), b[at].Quo(b[at], total).RatString()+";"...)
@@ -173,15 +176,8 @@ type extreme struct {
 
 // solve finds the best (sign 1) or worst (sign -1) play. informed is the value of each position
 // to a player who sees the state, which bounds the beliefs that were not expanded.
-func (g *beliefGraph) solve(informed []*big.Rat, sign int) (x extreme, err error) {
-	run := func(start policy) (policy, []*big.Rat, error) {
-		value, err := g.value(start)
-		if err != nil {
-			return nil, nil, err
-		}
-		return g.improve(start, value, sign)
-	}
-	if x.policy, x.reached, err = run(make(policy, len(g.positions))); err != nil {
+func (g *beliefGraph) solve(ctx context.Context, informed []*big.Rat, sign int) (x extreme, err error) {
+	if x.policy, x.reached, err = g.improve(ctx, make(policy, len(g.positions)), sign); err != nil {
 		return x, err
 	}
 	complete := true
@@ -191,7 +187,7 @@ func (g *beliefGraph) solve(informed []*big.Rat, sign int) (x extreme, err error
 		}
 	}
 	if x.bound = x.reached; !complete {
-		_, x.bound, err = run(x.policy)
+		_, x.bound, err = g.improve(ctx, x.policy, sign)
 	}
 	for _, p := range g.positions {
 		p.actions[0].reward = nil

@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -119,7 +120,7 @@ func Exact(ctx context.Context, g gamelogic.Game, cfg ExactConfig) (ExactResult,
 		if errors.Is(err, ErrTooLarge) {
 			// The initial estimate and the aborted enumeration counted some of the
 			// same states, so take the larger size instead of the sum.
-			known := w.size()
+			known := cmp.Or(w.begun, w.size())
 			res.Size = Size{max(res.States, known.States), max(res.Leaves, known.Leaves)}
 			if cfg.Opening {
 				var failed error
@@ -144,6 +145,18 @@ func (w *walk) tooLarge(s Size) error {
 		return fmt.Errorf("%w: %d leaves in the %d states known so far, the limit is %d", ErrTooLarge, s.Leaves, s.States, w.cfg.MaxLeaves)
 	case s.States > w.cfg.MaxStates:
 		return fmt.Errorf("%w: %d states known so far, the limit is %d", ErrTooLarge, s.States, w.cfg.MaxStates)
+	}
+	return w.tooManyMoves()
+}
+
+// movesPerState limits the moves of a whole graph, relative to its limit on states. A move takes
+// about a kilobyte, and one state can offer thousands.
+const movesPerState = 8
+
+// tooManyMoves returns ErrTooLarge if the graph would not fit into memory.
+func (w *walk) tooManyMoves() error {
+	if limit := max(w.cfg.MaxStates, DefaultMaxStates); w.moves.Load()/movesPerState > limit {
+		return fmt.Errorf("%w: its states offer more than %d moves", ErrTooLarge, limit*movesPerState)
 	}
 	return nil
 }

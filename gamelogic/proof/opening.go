@@ -31,8 +31,8 @@ func opening(ctx context.Context, m *gamelogic.Module, cfg ExactConfig, costMino
 	if err := workers[0].probe(a); err != nil {
 		return nil, err
 	}
-	if workers[0].affordable([]*action{a}) != nil {
-		return nil, nil
+	if workers[0].affordable(ctx, []*action{a}) != nil {
+		return nil, context.Cause(ctx)
 	}
 	if err := w.actions(ctx, workers, []*action{a}); errors.Is(err, ErrTooLarge) {
 		return nil, nil

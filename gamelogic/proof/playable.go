@@ -40,10 +40,10 @@ type solution struct {
 // value holds the values of the declared strategy.
 func (w *walk) play(ctx context.Context, value []*big.Rat, roots []belief) (s solution, err error) {
 	s.beliefGraph = &beliefGraph{game: &w.graph, declared: value, gains: map[*action]*big.Rat{}, index: map[string]int{}}
-	if _, s.informedBest, err = w.improve(w.declaredPolicy(), value, 1); err != nil {
+	if _, s.informedBest, err = w.improve(ctx, w.declaredPolicy(), 1); err != nil {
 		return s, fmt.Errorf("the optimal strategy: %w", err)
 	}
-	if _, s.informedWorst, err = w.improve(w.declaredPolicy(), value, -1); err != nil {
+	if _, s.informedWorst, err = w.improve(ctx, w.declaredPolicy(), -1); err != nil {
 		return s, fmt.Errorf("the worst strategy: %w", err)
 	}
 	for _, b := range roots {
@@ -60,10 +60,10 @@ func (w *walk) play(ctx context.Context, value []*big.Rat, roots []belief) (s so
 	if err != nil && !errors.Is(err, ErrTooLarge) {
 		return s, err
 	}
-	if s.best, err = s.solve(s.informedBest, 1); err != nil {
+	if s.best, err = s.solve(ctx, s.informedBest, 1); err != nil {
 		return s, err
 	}
-	s.worst, err = s.solve(s.informedWorst, -1)
+	s.worst, err = s.solve(ctx, s.informedWorst, -1)
 	return s, err
 }
 

@@ -97,7 +97,7 @@ func (w *walk) observe(ctx context.Context, matters []bool) error {
 	for _, p := range w.positions {
 		for _, a := range p.actions {
 			if slices.ContainsFunc(a.edges, func(e edge) bool { return o.wants(e.to) }) {
-				again := &action{position: a.position, name: a.name, choice: a.choice}
+				again := &action{position: a.position, name: a.name, choice: a.choice, leaves: a.leaves}
 				batch, originals[again] = append(batch, again), a
 			}
 		}

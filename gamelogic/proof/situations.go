@@ -29,6 +29,9 @@ func Solve(ctx context.Context, m *gamelogic.Module, cfg ExactConfig, situations
 		roots[i] = belief{}
 		for state, weight := range s.States {
 			roots[i].add(w.positionOf([]byte(state), s.Offered), weight)
+			if err := w.tooManyMoves(); err != nil {
+				return nil, Size{}, err
+			}
 		}
 	}
 	if err := w.all(ctx); err != nil {
@@ -37,7 +40,7 @@ func Solve(ctx context.Context, m *gamelogic.Module, cfg ExactConfig, situations
 	if err := w.settle(ctx); err != nil {
 		return nil, Size{}, err
 	}
-	value, err := w.value(w.declaredPolicy())
+	value, err := w.value(ctx, w.declaredPolicy())
 	if err != nil {
 		return nil, Size{}, err
 	}

@@ -28,15 +28,15 @@ func (r *row) add(to int, v *big.Rat) {
 func (w *walk) solve(ctx context.Context, res *ExactResult, costMinor int64) error {
 	cost := new(big.Rat).SetInt64(costMinor)
 	declared := w.declaredPolicy()
-	value, err := w.value(declared)
+	value, err := w.value(ctx, declared)
 	if err != nil {
 		return err
 	}
-	squares, err := w.squares(declared, value)
+	squares, err := w.squares(ctx, declared, value)
 	if err != nil {
 		return err
 	}
-	nothing, err := w.nothing(declared)
+	nothing, err := w.nothing(ctx, declared)
 	if err != nil {
 		return err
 	}
@@ -68,12 +68,12 @@ func (g *graph) declaredPolicy() policy {
 
 // value returns, for each round state, the expected win from there to the end of the
 // round.
-func (g *graph) value(p policy) ([]*big.Rat, error) {
+func (g *graph) value(ctx context.Context, p policy) ([]*big.Rat, error) {
 	rewards := make([]*big.Rat, len(p))
 	for at, q := range g.positions {
 		rewards[at] = q.actions[p[at]].reward
 	}
-	return g.system(p, rewards, func(r *row, e edge) {
+	return g.system(ctx, p, rewards, func(r *row, e edge) {
 		r.constant.Add(r.constant, times(e.weight, e.win))
 		if e.to != closed {
 			r.add(e.to, e.weight)
@@ -84,7 +84,7 @@ func (g *graph) value(p policy) ([]*big.Rat, error) {
 // squares returns, for each round state, the expected square of the remaining win. It
 // uses E[(x+Y)²] = x² + 2x·E[Y] + E[Y²], where x is the next step's win and Y is the
 // win after that.
-func (w *walk) squares(p policy, value []*big.Rat) ([]*big.Rat, error) {
+func (w *walk) squares(ctx context.Context, p policy, value []*big.Rat) ([]*big.Rat, error) {
 	// Compute the 2x·E[Y] terms. E[Y] can be a very long fraction, so group the edges
 	// by next state and multiply by it once per group.
 	mixed := make([]*big.Rat, len(w.positions))
@@ -103,7 +103,7 @@ func (w *walk) squares(p policy, value []*big.Rat) ([]*big.Rat, error) {
 			mixed[at].Add(mixed[at], v.Mul(v, value[to]))
 		}
 	}
-	return w.system(p, mixed, func(r *row, e edge) {
+	return w.system(ctx, p, mixed, func(r *row, e edge) {
 		r.constant.Add(r.constant, times(times(e.weight, e.win), e.win))
 		if e.to != closed {
 			r.add(e.to, e.weight)
@@ -113,8 +113,8 @@ func (w *walk) squares(p policy, value []*big.Rat) ([]*big.Rat, error) {
 
 // nothing returns, for each round state, the probability that the rest of the round
 // pays nothing.
-func (w *walk) nothing(p policy) ([]*big.Rat, error) {
-	return w.system(p, nil, func(r *row, e edge) {
+func (w *walk) nothing(ctx context.Context, p policy) ([]*big.Rat, error) {
+	return w.system(ctx, p, nil, func(r *row, e edge) {
 		switch {
 		case e.win != 0:
 		case e.to == closed:

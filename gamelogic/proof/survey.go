@@ -50,7 +50,9 @@ func (w *walk) survey(ctx context.Context) (Size, error) {
 			if out.Closed {
 				break
 			}
-			at = w.positionOf(out.State, out.NextActions)
+			if at = w.positionOf(out.State, out.NextActions); w.tooManyMoves() != nil {
+				return w.size(), nil // the full enumeration returns ErrTooLarge later
+			}
 			st.State, st.WonMinor = out.State, st.WonMinor+out.WinMinor
 			st.Action = out.NextActions[steps%len(out.NextActions)]
 			st.Choice = uint32(steps) % choices(w.m, st.Action)
@@ -65,7 +67,7 @@ func (w *walk) survey(ctx context.Context) (Size, error) {
 		if err := probe.probe(a); err != nil {
 			return w.size(), err
 		}
-		if w.tooLarge(w.size()) != nil && probe.affordable(w.fresh[:i+1]) != nil {
+		if w.tooLarge(w.size()) != nil && probe.affordable(ctx, w.fresh[:i+1]) != nil {
 			return w.size(), nil // the full enumeration returns ErrTooLarge later
 		}
 		if w.sampledLeaves > w.cfg.MaxLeaves {
@@ -89,8 +91,8 @@ func (x *walker) probe(a *action) error {
 	if err != nil {
 		return fmt.Errorf("play action %q, choice %d, in state %x: %w", a.name, a.choice, st.State, err)
 	}
-	if leaves := width(st.Draws.Log()); a.probe == 0 || leaves < a.probe {
-		a.probe = leaves
+	if leaves := width(st.Draws.Log()); a.leaves == 0 || leaves < a.leaves {
+		x.w.setLeaves(a, leaves)
 	}
 	return nil
 }
@@ -119,25 +121,28 @@ const moreProbes = 64
 // The first estimate comes from setting every draw to zero, and may be far too high.
 // Before giving up, affordable therefore refines it with random draws, starting with
 // the largest actions.
-func (x *walker) affordable(list []*action) error {
+func (x *walker) affordable(ctx context.Context, list []*action) error {
 	known := x.w.size()
 	over := x.w.tooLarge(known)
 	if over == nil || known.States > x.w.cfg.MaxStates {
 		return over
 	}
 	list = slices.Clone(list)
-	slices.SortStableFunc(list, func(a, b *action) int { return cmp.Compare(b.probe, a.probe) })
+	slices.SortStableFunc(list, func(a, b *action) int { return cmp.Compare(b.leaves, a.leaves) })
 	stream, sure := gamelogic.NewStream(simulationSeed(1), x.w.m.Digest(), 0), uint64(0)
 	for _, a := range list {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
 		for range moreProbes {
 			st := x.step(a, x.w.positions[a.position].state)
 			st.Draws = stream.Step()
 			if _, err := x.sim.Play(st); err != nil {
 				break // the full enumeration handles this error later
 			}
-			a.probe = min(a.probe, width(st.Draws.Log()))
+			x.w.setLeaves(a, min(a.leaves, width(st.Draws.Log())))
 		}
-		if sure = saturate(sure, a.probe); sure > x.w.cfg.MaxLeaves {
+		if sure = saturate(sure, a.leaves); sure > x.w.cfg.MaxLeaves {
 			break
 		}
 		if x.w.tooLarge(x.w.size()) == nil {

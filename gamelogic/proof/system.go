@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"math/big"
@@ -9,7 +10,7 @@ import (
 
 // system builds one linear equation per round state and solves the system. extra, if
 // not nil, holds an initial constant for each equation.
-func (g *graph) system(p policy, extra []*big.Rat, put func(*row, edge)) ([]*big.Rat, error) {
+func (g *graph) system(ctx context.Context, p policy, extra []*big.Rat, put func(*row, edge)) ([]*big.Rat, error) {
 	order, err := g.order(p)
 	if err != nil {
 		return nil, err
@@ -24,7 +25,7 @@ func (g *graph) system(p policy, extra []*big.Rat, put func(*row, edge)) ([]*big
 			put(rows[at], e)
 		}
 	}
-	return eliminate(rows, order), nil
+	return eliminate(ctx, rows, order)
 }
 
 // order lists the round states by their distance from the end of the round. A state
@@ -59,13 +60,39 @@ func (g *graph) order(p policy) ([]int, error) {
 	if at := slices.Index(seen, false); at >= 0 {
 		return nil, fmt.Errorf("%w: the end of the round cannot be reached from state %x", ErrEndless, g.positions[at].state)
 	}
-	return order, nil
+	// Distance does not order a gamble, in which every state is one step from the end.
+	first, waiting := acyclic(before)
+	return append(first, slices.DeleteFunc(order, func(at int) bool { return waiting[at] == 0 })...), nil
+}
+
+// acyclic lists the states that lead to no cycle, each after all its successors. before holds each
+// state's predecessors, and waiting counts its successors that are not listed.
+func acyclic(before [][]int) (order, waiting []int) {
+	waiting = make([]int, len(before))
+	for _, list := range before {
+		for _, at := range list {
+			waiting[at]++
+		}
+	}
+	for at, n := range waiting {
+		if n == 0 {
+			order = append(order, at)
+		}
+	}
+	for i := 0; i < len(order); i++ {
+		for _, at := range before[order[i]] {
+			if waiting[at]--; waiting[at] == 0 {
+				order = append(order, at)
+			}
+		}
+	}
+	return order, waiting
 }
 
 // eliminate solves x = constant + Σ factor·x by Gaussian elimination in the given
 // order. The round can end from every state, so an unknown's factor in its own
 // equation is below 1 and no pivot is zero.
-func eliminate(rows []*row, order []int) []*big.Rat {
+func eliminate(ctx context.Context, rows []*row, order []int) ([]*big.Rat, error) {
 	users := make([]map[int]bool, len(rows)) // rows that mention an unknown
 	for i := range users {
 		users[i] = map[int]bool{}
@@ -77,6 +104,9 @@ func eliminate(rows []*row, order []int) []*big.Rat {
 	}
 	gone := make([]bool, len(rows))
 	for _, k := range order {
+		if ctx.Err() != nil {
+			return nil, context.Cause(ctx)
+		}
 		r := rows[k]
 		if self := r.factors[k]; self != nil {
 			delete(r.factors, k)
@@ -102,6 +132,9 @@ func eliminate(rows []*row, order []int) []*big.Rat {
 		}
 	}
 	for _, k := range slices.Backward(order) {
+		if ctx.Err() != nil {
+			return nil, context.Cause(ctx)
+		}
 		for _, to := range slices.Sorted(maps.Keys(rows[k].factors)) {
 			rows[k].constant.Add(rows[k].constant, new(big.Rat).Mul(rows[k].factors[to], rows[to].constant))
 		}
@@ -110,53 +143,90 @@ func eliminate(rows []*row, order []int) []*big.Rat {
 	for i, r := range rows {
 		x[i] = r.constant
 	}
-	return x
+	return x, nil
 }
 
-// improve uses policy iteration to find the best (sign 1) or worst (sign -1) strategy,
-// and returns it with the value of each position.
-func (g *graph) improve(start policy, value []*big.Rat, sign int) (policy, []*big.Rat, error) {
-	p := slices.Clone(start)
-	for {
-		changed := false
-		for at, q := range g.positions {
-			if len(q.actions) == 1 {
-				continue
-			}
-			best := value[at]
-			for i, a := range q.actions {
-				if v := a.worth(value); v.Cmp(best) == sign {
-					best, p[at], changed = v, i, true
+// improve finds the best (sign 1) or worst (sign -1) strategy, and returns it with the value of
+// each position. It changes a move of start only for a strictly better one.
+func (g *graph) improve(ctx context.Context, start policy, sign int) (policy, []*big.Rat, error) {
+	p, order := slices.Clone(start), g.backwards()
+	if len(order) < len(p) {
+		return g.iterate(ctx, p, sign)
+	}
+	value := make([]*big.Rat, len(p))
+	for _, at := range order {
+		if ctx.Err() != nil {
+			return nil, nil, context.Cause(ctx)
+		}
+		q := g.positions[at]
+		p[at], value[at] = q.choose(p[at], q.actions[p[at]].worth(value), value, sign)
+	}
+	return p, value, nil
+}
+
+// backwards lists the positions from which no moves lead to a cycle, each after its successors.
+func (g *graph) backwards() []int {
+	before := make([][]int, len(g.positions))
+	for at, q := range g.positions {
+		for _, a := range q.actions {
+			for _, e := range a.edges {
+				if e.to != closed {
+					before[e.to] = append(before[e.to], at)
 				}
 			}
 		}
-		if !changed {
-			return p, value, nil
-		}
-		var err error
-		if value, err = g.value(p); err != nil {
+	}
+	order, _ := acyclic(before)
+	return order
+}
+
+// iterate improves p by policy iteration, which a graph with cycles needs.
+func (g *graph) iterate(ctx context.Context, p policy, sign int) (policy, []*big.Rat, error) {
+	for {
+		value, err := g.value(ctx, p)
+		if err != nil {
 			return nil, nil, err
+		}
+		old := slices.Clone(p)
+		for at, q := range g.positions {
+			if ctx.Err() != nil {
+				return nil, nil, context.Cause(ctx)
+			}
+			p[at], _ = q.choose(p[at], value[at], value, sign)
+		}
+		if slices.Equal(p, old) {
+			return p, value, nil
 		}
 	}
 }
 
-func (a *action) worth(value []*big.Rat) *big.Rat {
-	total, led := new(big.Rat), map[int]*big.Rat{}
-	if a.reward != nil {
-		total.Set(a.reward)
-	}
-	for _, e := range a.edges {
-		total.Add(total, times(e.weight, e.win))
-		if e.to == closed {
+// choose returns the best or worst action with its worth, given the current one with its worth.
+func (q *position) choose(current int, worth *big.Rat, value []*big.Rat, sign int) (int, *big.Rat) {
+	chosen := current
+	for i, a := range q.actions {
+		if i == current {
 			continue
 		}
-		if led[e.to] == nil {
-			led[e.to] = new(big.Rat)
+		if v := a.worth(value); v.Cmp(worth) == sign {
+			chosen, worth = i, v
 		}
-		led[e.to].Add(led[e.to], e.weight)
 	}
-	for to, v := range led {
-		total.Add(total, v.Mul(v, value[to]))
+	return chosen, worth
+}
+
+func (a *action) worth(value []*big.Rat) *big.Rat {
+	var total products
+	var whole big.Rat
+	if a.reward != nil {
+		total.add(whole.SetInt64(1), a.reward)
 	}
-	return total
+	for _, e := range a.edges {
+		total.add(e.weight, whole.SetInt64(e.win))
+	}
+	for _, e := range a.edges { // last, because values can be very long fractions
+		if e.to != closed {
+			total.add(e.weight, value[e.to])
+		}
+	}
+	return total.sum()
 }

@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"math/big"
+	"math/bits"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/edgereel/edgereel/gamelogic"
 )
@@ -31,8 +34,7 @@ type action struct {
 	name     string
 	choice   uint32
 	refused  bool   // the module rejects this choice at this position
-	probe    uint64 // lowest estimate so far of the number of draw sequences
-	leaves   uint64 // number of draw sequences; 0 until they are enumerated
+	leaves   uint64 // number of draw sequences, or its lowest estimate until they are enumerated
 	counts   map[outcome]uint64
 	edges    []edge // in no particular order
 
@@ -82,13 +84,17 @@ type walk struct {
 	work *work // queue for the current batch of actions
 	// sampledLeaves is the survey's lower bound on the number of draw sequences.
 	sampledLeaves uint64
-	observer      *observer // nil unless presentations are recorded
+	observer      *observer     // nil unless presentations are recorded
+	moves         atomic.Uint64 // actions of all positions
+	// begun is the size before an unfinished batch, or zero. How far that batch got depends on the workers.
+	begun Size
 
 	mu    sync.Mutex // guards what follows; held for map reads and writes only
 	index map[string]int
 	graph
-	fresh []*action // actions not enumerated yet
-	done  uint64    // draw sequences enumerated so far
+	fresh  []*action // actions not enumerated yet
+	leaves sum       // of all actions
+	done   uint64    // draw sequences enumerated so far
 
 	telling sync.Mutex // serializes calls of Progress
 	told    uint64
@@ -120,6 +126,7 @@ func (w *walk) positionOf(state []byte, actions []string) int {
 			w.fresh = append(w.fresh, a)
 		}
 	}
+	w.moves.Add(uint64(len(p.actions)))
 	w.index[key] = at
 	w.positions = append(w.positions, p)
 	return at
@@ -136,17 +143,19 @@ func choices(m *gamelogic.Module, action string) uint32 {
 func (w *walk) size() Size {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	s := Size{States: uint64(len(w.positions))}
-	for _, p := range w.positions {
-		for _, a := range p.actions {
-			if a.leaves > 0 {
-				s.Leaves = saturate(s.Leaves, a.leaves)
-			} else {
-				s.Leaves = saturate(s.Leaves, a.probe)
-			}
-		}
+	if w.leaves.hi > 0 {
+		return Size{uint64(len(w.positions)), math.MaxUint64}
 	}
-	return s
+	return Size{uint64(len(w.positions)), w.leaves.lo}
+}
+
+// setLeaves replaces the number of an action's draw sequences.
+func (w *walk) setLeaves(a *action, leaves uint64) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	lo, borrow := bits.Sub64(w.leaves.lo, a.leaves, 0)
+	w.leaves, a.leaves = sum{w.leaves.hi - borrow, lo}, leaves
+	w.leaves.add(0, leaves)
 }
 
 func saturate(a, b uint64) uint64 {
@@ -204,23 +213,28 @@ func (w *walk) all(ctx context.Context) error {
 		batch := w.fresh
 		w.fresh = nil
 		w.mu.Unlock()
-		if len(batch) == 0 {
-			return nil
+		if err := w.tooManyMoves(); err != nil || len(batch) == 0 {
+			return err
 		}
 		for _, a := range batch {
+			if ctx.Err() != nil {
+				return context.Cause(ctx)
+			}
 			if err := workers[0].probe(a); err != nil {
 				return err
 			}
 		}
-		if err := workers[0].affordable(batch); err != nil {
+		if err := workers[0].affordable(ctx, batch); err != nil {
 			return err
 		}
 		if err := w.tooLarge(Size{w.size().States, w.sampledLeaves}); err != nil {
 			return err
 		}
+		w.begun = w.size()
 		if err := w.actions(ctx, workers, batch); err != nil {
 			return err
 		}
+		w.begun = Size{}
 	}
 }
 
@@ -316,8 +330,11 @@ func (w *walk) actions(ctx context.Context, workers crew, batch []*action) error
 		}
 	}
 	for _, a := range batch {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
 		if !a.refused {
-			if err := a.settle(); err != nil {
+			if err := w.addEdges(a); err != nil {
 				return fmt.Errorf("walk action %q, choice %d, in state %x: %w", a.name, a.choice, w.stateOf(a), err)
 			}
 		}
@@ -325,17 +342,18 @@ func (w *walk) actions(ctx context.Context, workers crew, batch []*action) error
 	return w.tooLarge(w.size())
 }
 
-// settle converts an action's outcome counts into graph edges with exact
+// addEdges converts an action's outcome counts into graph edges with exact
 // probabilities.
-func (a *action) settle() error {
-	whole := new(big.Rat)
+func (w *walk) addEdges(a *action) error {
+	whole, leaves := new(big.Rat), uint64(0)
 	for k, n := range a.counts {
 		e := edge{k.to, k.win, k.probability(n)}
 		whole.Add(whole, e.weight)
-		a.leaves += n
+		leaves += n
 		a.edges = append(a.edges, e)
 	}
 	a.counts = nil
+	w.setLeaves(a, leaves)
 	// The probabilities sum to 1, provided that each draw's bound depends only on the
 	// earlier draws.
 	if whole.Cmp(big.NewRat(1, 1)) != 0 {

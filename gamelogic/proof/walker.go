@@ -94,6 +94,9 @@ func (x *walker) count(a *action, log []gamelogic.Draw) error {
 		if x.offered == nil || !bytes.Equal(out.State, x.state) || !slices.Equal(out.NextActions, x.offered) {
 			x.state, x.offered = append(x.state[:0], out.State...), out.NextActions
 			x.to = x.w.positionOf(out.State, out.NextActions)
+			if err := x.w.tooManyMoves(); err != nil {
+				return err
+			}
 		}
 		k.to = x.to
 	}
