@@ -78,17 +78,23 @@ func (c *checker) measurement(s *modeState) Measurement {
 		return m
 	}
 	m.Precise = m.Precise && strategyJob{c, s}.openPoint() == ""
-	low, high = s.Comparison.gains()
+	low, high = strategyJob{c, s}.gains()
 	rtp, _ := decimal(m.Figures.RTP)
 	if s.Comparison.Batches > turnBatches { // the first turn only finds the decisions
 		m.Figures.RTPWorst, m.Figures.RTPOptimal = fmt.Sprintf("%.6f", max(0, float(rtp)+low)), fmt.Sprintf("%.6f", float(rtp)+high)
+		// A check would hold the game to the best play so far. Without the figure, the limit is 100%.
+		if !s.Comparison.Done && float(rtp)+high <= 1 {
+			m.Figures.RTPOptimal = ""
+		}
 	}
 	return m
 }
 
 // gains returns the gains of the worst and the best play that were found.
-func (x *comparison) gains() (low, high float64) {
-	if b := &x.Bound; b.Verdict == Pass {
+func (j strategyJob) gains() (low, high float64) {
+	x := j.s.Comparison
+	_, best, _ := j.boundInterval()
+	if b := &x.Bound; b.Verdict == Pass || b.Verdict == Unproved && best <= 1 {
 		low, _ = b.Worst.mean(b.Rounds)
 		high, _ = b.Best.mean(b.Rounds)
 		return low, high

@@ -259,9 +259,10 @@ func (j strategyJob) addBatch(result *strategy.Result, active []*candidate) {
 
 // branch adds a strategy for every move at a kind of decision that parent reaches.
 func (j strategyJob) branch(parent strategy.Strategy, offered []string) {
+	numbered := strategy.Numbered(j.c.m.Manifest(), offered)
 	for _, action := range offered {
 		for choice := range j.c.choices(action) {
-			j.s.Comparison.add(joined(parent, strategy.Strategy{{Offered: offered, Move: strategy.Move{Action: action, Choice: choice}}}))
+			j.s.Comparison.add(joined(parent, strategy.Strategy{{Offered: offered, Numbered: numbered, Move: strategy.Move{Action: action, Choice: choice}}}))
 		}
 	}
 }

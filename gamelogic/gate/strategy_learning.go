@@ -75,15 +75,20 @@ func (j strategyJob) advanceLearning(ctx context.Context) error {
 		x.fail(fault)
 		return nil
 	}
+	var steps uint64
+	for _, part := range parts {
+		steps += part.Steps
+	}
+	if l.Rounds < c.cfg.MaxRounds && strategy.Scarce(parts[:], c.margin*float64(j.s.mode.CostX100)/100) {
+		x.Steps, l.Trainings, l.Rounds = x.Steps+steps, l.Trainings+1, min(4*l.Rounds, c.cfg.MaxRounds)
+		return nil
+	}
 	var learned strategy.Strategy
 	var improved bool
 	if _, err := c.parallel(ctx, 1, func(ctx context.Context, _ int) { learned, improved = strategy.Learn(ctx, parts[:]) }); err != nil {
 		return err
 	}
-	for _, part := range parts {
-		x.Steps += part.Steps
-	}
-	l.Trainings, l.Generation = l.Trainings+1, l.Generation+1
+	x.Steps, l.Trainings, l.Generation = x.Steps+steps, l.Trainings+1, l.Generation+1
 	if improved {
 		if l.Current = learned; l.Generation < maxGenerations {
 			return nil

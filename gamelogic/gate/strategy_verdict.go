@@ -20,6 +20,11 @@ func (j strategyJob) tolerance() float64 { return strategyMargins * j.c.margin }
 func (j strategyJob) claims() (declared, worst, optimal float64) {
 	rtp, _ := decimal(j.s.mode.RTP)
 	declared, worst, optimal = float(rtp), float(rtp), 1
+	if t := j.s.Simulation.Tally; j.c.measuring && t != nil && t.Total.Rounds > 0 {
+		if low, high := j.c.interval(j.s, t); declared > high { // the manifest still has a placeholder
+			declared = low
+		}
+	}
 	if p := j.c.sheetMode(j.s); p != nil {
 		if v, ok := decimal(p.RTPWorst); ok {
 			worst = float(v)

@@ -159,9 +159,16 @@ func (r *factReader) number(name, text []byte) {
 		return
 	}
 	if v, err := strconv.ParseFloat(string(text), 64); err == nil {
-		r.emit(append(name, " to one digit"...), strconv.AppendFloat(nil, v, 'g', 1, 64))
-		r.emit(append(name, " to two digits"...), strconv.AppendFloat(nil, v, 'g', 2, 64))
+		r.emit(append(name, " rounded to one digit"...), rounded(v, 1))
+		r.emit(append(name, " rounded to two digits"...), rounded(v, 2))
 	}
+}
+
+// rounded keeps some significant digits of v. Only extreme numbers get an exponent.
+func rounded(v float64, digits int) []byte {
+	text := strconv.AppendFloat(make([]byte, 0, 16), v, 'g', digits, 64)
+	v, _ = strconv.ParseFloat(string(text), 64)
+	return strconv.AppendFloat(text[:0], v, 'g', 15, 64)
 }
 
 // string emits a text, and its words and bytes by their position from either end.

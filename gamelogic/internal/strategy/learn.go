@@ -27,7 +27,7 @@ func Learn(ctx context.Context, parts []*Examples) (s Strategy, improved bool) {
 	for _, part := range parts {
 		for name, k := range part.kinds {
 			if kinds[name] == nil {
-				kinds[name] = &kind{offered: k.offered, moves: k.moves}
+				kinds[name] = &kind{offered: k.offered, numbered: k.numbered, moves: k.moves}
 			}
 			kinds[name].examples = append(kinds[name].examples, k.examples...)
 		}
@@ -36,7 +36,7 @@ func Learn(ctx context.Context, parts []*Examples) (s Strategy, improved bool) {
 		k := kinds[name]
 		f := newFitter(ctx, k)
 		if tree := f.fit(ctx, k.examples, 0); tree != nil && len(s) < maxKinds {
-			s, improved = append(s, Rule{Offered: k.offered, Tree: tree}), improved || f.improvement.positive()
+			s, improved = append(s, Rule{Offered: k.offered, Numbered: k.numbered, Tree: tree}), improved || f.improvement.positive()
 		}
 		for _, e := range k.examples {
 			e.facts = nil
@@ -121,18 +121,18 @@ func newFitter(ctx context.Context, k *kind) *fitter {
 }
 
 func (f *fitter) fit(ctx context.Context, examples []*example, depth int) *Tree {
-	gains := make([]moments, len(f.moves))
-	for _, e := range examples {
-		for i, gain := range e.gains {
-			gains[i].add(gain)
-		}
-	}
 	var cases []int32
 	if depth < maxTreeDepth && ctx.Err() == nil {
-		cases = f.split(examples, gains)
+		if cases = f.split(examples, math.Inf(1)); len(cases) == 0 {
+			if t := f.leaf(examples); t != nil {
+				return t
+			}
+			// A few jackpots can drown a pattern that all the ordinary wins show.
+			cases = f.split(examples, ordinaryGain(examples))
+		}
 	}
 	if len(cases) == 0 {
-		return f.leaf(examples, gains)
+		return f.leaf(examples)
 	}
 	parts, rest := map[int32][]*example{}, []*example(nil)
 	by := f.groups[cases[0]].fact
@@ -150,7 +150,35 @@ func (f *fitter) fit(ctx context.Context, examples []*example, depth int) *Tree 
 	if len(rest) > 0 {
 		t.Else = f.fit(ctx, rest, depth+1)
 	}
-	return f.prune(t, cases, len(rest) > 0)
+	if t = f.prune(t, cases, len(rest) > 0); t == nil {
+		return f.leaf(examples) // together, the parts may be evidence enough
+	}
+	return t
+}
+
+func clip(gain, limit float64) float64 { return max(-limit, min(gain, limit)) }
+
+// totals sums the gains of each move, which count up to limit.
+func (f *fitter) totals(examples []*example, limit float64) []moments {
+	gains := make([]moments, len(f.moves))
+	for _, e := range examples {
+		for i, gain := range e.gains {
+			gains[i].add(clip(gain, limit))
+		}
+	}
+	return gains
+}
+
+// ordinaryGain returns the gain or loss that one in ten of the examples with any exceeds.
+func ordinaryGain(examples []*example) float64 {
+	sizes := []float64{0}
+	for _, e := range examples {
+		if size := max(slices.Max(e.gains), -slices.Min(e.gains)); size > negligibleGain {
+			sizes = append(sizes, size)
+		}
+	}
+	slices.Sort(sizes)
+	return sizes[len(sizes)*9/10]
 }
 
 // prune replaces a node by a leaf if all its examples get the same move.
@@ -175,8 +203,8 @@ func (f *fitter) prune(t *Tree, cases []int32, hasRest bool) *Tree {
 	return leaf
 }
 
-func (f *fitter) leaf(examples []*example, gains []moments) *Tree {
-	best := -1
+func (f *fitter) leaf(examples []*example) *Tree {
+	best, gains := -1, f.totals(examples, math.Inf(1))
 	for i, g := range gains {
 		if g.positive() && (best < 0 || g.sum > gains[best].sum) {
 			best = i
@@ -192,14 +220,15 @@ func (f *fitter) leaf(examples []*example, gains []moments) *Tree {
 }
 
 // split finds the fact that explains the gains best, and returns the groups in which they differ
-// from the mean by more than chance would cause among so many groups.
-func (f *fitter) split(examples []*example, gains []moments) []int32 {
+// from the mean by more than chance would cause among so many groups. Gains count up to limit.
+func (f *fitter) split(examples []*example, limit float64) []int32 {
+	gains := f.totals(examples, limit)
 	var present []int32
 	n, overall := float64(len(examples)), make([]moments, len(gains))
 	deviations := make([]float64, len(gains))
 	for _, e := range examples {
 		for i, gain := range e.gains {
-			deviations[i] = gain - gains[i].sum/n
+			deviations[i] = clip(gain, limit) - gains[i].sum/n
 			overall[i].add(deviations[i])
 		}
 		for _, id := range e.facts {

@@ -16,6 +16,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/edgereel/edgereel/gamelogic"
 )
 
 // Move is an action with one of its choices.
@@ -24,18 +26,24 @@ type Move struct {
 	Choice uint32
 }
 
-func (m Move) describe(offered []string) string {
-	if m.Choice > 0 || len(offered) == 1 {
+func (m Move) describe(numbered []string) string {
+	if slices.Contains(numbered, m.Action) {
 		return fmt.Sprintf("%s %d", m.Action, m.Choice)
 	}
 	return m.Action
+}
+
+// Numbered returns the actions that have choices, so that a description must name the choice.
+func Numbered(m *gamelogic.Manifest, actions []string) []string {
+	return slices.DeleteFunc(slices.Clone(actions), func(action string) bool { return choices(m, action) == 1 })
 }
 
 // Rule fixes the move for one kind of decision. Decisions are of the same kind if they
 // offer the same actions. If the module refuses the choice, the next one that it accepts
 // is taken.
 type Rule struct {
-	Offered []string
+	Offered  []string
+	Numbered []string // see the function Numbered
 	Move
 	Once bool // only at the first such decision of a round
 	// Tree, if not nil, picks the move instead.
@@ -68,11 +76,11 @@ func (s Strategy) Playable() bool {
 func (s Strategy) String() string {
 	var parts []string
 	for _, r := range s {
-		text := "always " + r.describe(r.Offered)
+		text := "always " + r.describe(r.Numbered)
 		if r.Tree != nil {
-			text = r.Tree.describe(r.Offered)
+			text = r.Tree.describe(r.Numbered)
 		} else if r.Once {
-			text = "once " + r.describe(r.Offered)
+			text = "once " + r.describe(r.Numbered)
 		}
 		if len(r.Offered) > 1 {
 			text += " (of " + strings.Join(r.Offered, ", ") + ")"

@@ -35,16 +35,47 @@ type Training struct {
 
 // Examples is the outcome of a Training.
 type Examples struct {
-	Steps uint64
-	kinds map[string]*kind
+	Steps  uint64
+	rounds uint64
+	cut    bool // MaxSteps ended the training
+	kinds  map[string]*kind
+}
+
+// leastExamples is enough to learn a move for each of about a dozen cards.
+const leastExamples = 1024
+
+// Scarce reports whether a longer training is needed and possible. It is needed if a kind of
+// decision has few examples, although its moves differ by more than the given stakes per round.
+func Scarce(parts []*Examples, stakes float64) bool {
+	rounds, examples, spread := uint64(0), map[string]int{}, map[string]float64{}
+	for _, part := range parts {
+		if part.cut {
+			return false
+		}
+		rounds += part.rounds
+		for name, k := range part.kinds {
+			if examples[name] += len(k.examples); k.bytes >= maxExampleBytes {
+				examples[name] += leastExamples // there is no room for more
+			}
+			for _, e := range k.examples {
+				spread[name] += slices.Max(e.gains) - slices.Min(e.gains)
+			}
+		}
+	}
+	for name, n := range examples {
+		if n < leastExamples && spread[name] > stakes*float64(rounds) {
+			return true
+		}
+	}
+	return false
 }
 
 // kind holds the examples of the decisions that offer the same actions.
 type kind struct {
-	offered  []string
-	moves    []Move
-	examples []*example
-	bytes    int
+	offered, numbered []string
+	moves             []Move
+	examples          []*example
+	bytes             int
 }
 
 // example is one decision with what each move gained over the declared one, in stakes.
@@ -66,7 +97,7 @@ func (t Training) Play(ctx context.Context, m *gamelogic.Module) (*Examples, err
 	defer p.sim.Close()
 	p.watches = true
 	x, random := &Examples{kinds: map[string]*kind{}}, p.random()
-	for round := uint64(0); round < t.Rounds && p.result.Steps < t.MaxSteps; round++ {
+	for ; x.rounds < t.Rounds && p.result.Steps < t.MaxSteps; x.rounds++ {
 		if ctx.Err() != nil {
 			return nil, context.Cause(ctx)
 		}
@@ -74,7 +105,7 @@ func (t Training) Play(ctx context.Context, m *gamelogic.Module) (*Examples, err
 			return nil, fmt.Errorf("random moves: %w", err)
 		}
 	}
-	x.Steps = p.result.Steps
+	x.Steps, x.cut = p.result.Steps, x.rounds < t.Rounds
 	return x, nil
 }
 
@@ -89,7 +120,7 @@ func (t Training) round(p *player, x *Examples, random *rand.Rand) error {
 		at.state = slices.Clone(at.state)
 		name := strings.Join(at.offered, ",")
 		if x.kinds[name] == nil {
-			x.kinds[name] = &kind{offered: at.offered, moves: p.moves(at.offered)}
+			x.kinds[name] = &kind{offered: at.offered, numbered: Numbered(p.manifest, at.offered), moves: p.moves(at.offered)}
 		}
 		k := x.kinds[name]
 		var move Move
@@ -167,5 +198,5 @@ func (p *player) trial(at position) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return p.moves(at.offered)[slices.Index(winsMinor, slices.Max(winsMinor))].describe(at.offered), nil
+	return p.moves(at.offered)[slices.Index(winsMinor, slices.Max(winsMinor))].describe(Numbered(p.manifest, at.offered)), nil
 }

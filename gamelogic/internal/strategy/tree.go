@@ -92,8 +92,8 @@ type clause struct {
 }
 
 // describe names the moves that gain most, such as "lower if .card is 7, 8 or 9".
-func (t *Tree) describe(offered []string) string {
-	clauses := t.clauses(offered, nil)
+func (t *Tree) describe(numbered []string) string {
+	clauses := t.clauses(numbered, nil)
 	slices.SortStableFunc(clauses, func(a, b clause) int { return cmp.Compare(b.gain, a.gain) })
 	var parts []string
 	for _, c := range clauses[:min(len(clauses), describedClauses)] {
@@ -111,17 +111,17 @@ func (t *Tree) describe(offered []string) string {
 	}, strings.Join(parts, "; "))
 }
 
-func (t *Tree) clauses(offered, conditions []string) (list []clause) {
+func (t *Tree) clauses(numbered, conditions []string) (list []clause) {
 	switch {
 	case t == nil:
 		return nil
 	case t.Move != nil && len(conditions) == 0:
-		return []clause{{t.Move.describe(offered) + " whenever it is offered", t.Gain}}
+		return []clause{{t.Move.describe(numbered) + " whenever it is offered", t.Gain}}
 	case t.Move != nil:
-		return []clause{{t.Move.describe(offered) + " if " + strings.Join(conditions, " and "), t.Gain}}
+		return []clause{{t.Move.describe(numbered) + " if " + strings.Join(conditions, " and "), t.Gain}}
 	}
 	under := func(next *Tree, verb string, values []string) {
-		list = append(list, next.clauses(offered, append(slices.Clip(conditions), t.Fact+verb+oneOf(values)))...)
+		list = append(list, next.clauses(numbered, append(slices.Clip(conditions), t.Fact+verb+oneOf(values)))...)
 	}
 	all := slices.SortedFunc(maps.Keys(t.Cases), func(a, b string) int {
 		x, _ := strconv.ParseFloat(a, 64)

@@ -148,6 +148,8 @@ func (c *Par) measure(ctx context.Context, game gamelogic.Game, sheet *gate.PAR,
 			method = fmt.Sprintf("simulation of %d rounds with seed %d, RTP %.6f ± %.6f at 99.9 %% confidence", m.Figures.SampledRounds, c.Seed, m.RTP, m.Half999)
 			if m.Figures.RTPOptimal != "" {
 				method += ", rtp_worst and rtp_optimal from sampled strategies"
+			} else if m.Figures.RTPWorst != "" {
+				method += ", rtp_worst from sampled strategies, no rtp_optimal because the budget ran out"
 			}
 			p.say("mode %s: %s", declared.Name, method)
 			if m.Figures.RTP != declared.RTP || m.Figures.HitFrequency != declared.HitFrequency {
