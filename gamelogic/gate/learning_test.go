@@ -33,18 +33,20 @@ func TestCheck_LearnsFromRareAndUnequalWins(t *testing.T) {
 		otherwise   []byte
 		hit, margin string
 	}{
-		"a rare bonus":    {400, 100, tiny.Close(below(tiny.Kept(), 281)), "0.7025", "0.02"},
-		"a volatile slot": {1000, 350, tiny.If(below(tiny.Kept(), 301), offers(2), pays(0)), "0.3010", "0.05"},
+		"a rare bonus": {400, 100, tiny.Close(below(tiny.Kept(), 281)), "0.7025", "0.02"},
+		// The other wins offer the same actions, but their card is a 4, which gives no edge.
+		"a rare situation": {400, 100, tiny.If(below(tiny.Kept(), 281), withReels(hides(tiny.I32(14)), 3, tiny.I32(4)), pays(0)), "0.7025", "0.02"},
+		"a volatile slot":  {1000, 350, tiny.If(below(tiny.Kept(), 301), offers(2), pays(0)), "0.3010", "0.05"},
 	} {
 		spin := tiny.Join(tiny.Keep(tiny.Draw(c.oneIn)), tiny.If(tiny.Kept(), c.otherwise, offers(c.top)))
 		play := tiny.If(tiny.Load(tiny.StateLength), tiny.If(above(amount, c.top), tiny.I32(-3), pick), spin)
-		x := slot("0.9500", c.hit, 2*int64(c.top), play, `,"rtp_worst":"0.8","rtp_optimal":"0.95"`)
+		x := slot("0.9500", c.hit, 2*int64(c.top), play, `,"rtp_worst":"0.7","rtp_optimal":"0.95"`)
 		change := x.change
 		x.change = func(g *tiny.Game) {
 			change(g)
 			g.Manifest.UnitStake, g.Manifest.Actions[1].Choices = 1, 3
 		}
-		for seed := range uint64(tier.Size(1, 10)) {
+		for seed := range uint64(tier.Soak(1, 10)) {
 			x.config = func(cfg *gate.Config) { reduced(cfg); cfg.MarginRTP, cfg.Seed = c.margin, seed }
 			t.Run(name, func(t *testing.T) {
 				r := x.check(t)

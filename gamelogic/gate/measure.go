@@ -22,6 +22,8 @@ type Measurement struct {
 	RTP, Half999 float64
 	// Precise is set if the simulation reached the precision that Check needs.
 	Precise bool
+	// Doubt says why the strategies may need review even after a longer simulation, or is empty.
+	Doubt string
 }
 
 // Measure simulates the named modes to obtain their entries for a PAR sheet, in the
@@ -78,6 +80,9 @@ func (c *checker) measurement(s *modeState) Measurement {
 		return m
 	}
 	m.Precise = m.Precise && strategyJob{c, s}.openPoint() == ""
+	if j := (strategyJob{c, s}); s.Comparison.Done && j.exceeded() > 0 {
+		m.Doubt = j.openPoint()
+	}
 	low, high = strategyJob{c, s}.gains()
 	rtp, _ := decimal(m.Figures.RTP)
 	if s.Comparison.Batches > turnBatches { // the first turn only finds the decisions

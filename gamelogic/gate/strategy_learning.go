@@ -17,6 +17,10 @@ const (
 	minTrainingRounds = 8192
 	// maxTrainingSteps keeps a training, which has no checkpoint, to about a minute.
 	maxTrainingSteps = 40_000_000
+	// A training grows until each decision that matters has wantedExamples, which is enough to learn
+	// a move for each of about a dozen cards. With fewer than leastExamples, the mode needs review.
+	wantedExamples = 1024
+	leastExamples  = 256
 )
 
 // learning is the state of the search for strategies that depend on the situation. It runs if no
@@ -31,6 +35,7 @@ type learning struct {
 	Trainings        uint64
 	Rounds           uint64 // of each training
 	Restricted, Done bool
+	Starved          bool // a decision that matters had too few examples to show an edge
 }
 
 // learns reports whether a training remains to be done.
@@ -51,6 +56,16 @@ func (x *comparison) informed() *candidate {
 		}
 	}
 	return nil
+}
+
+// coverage reports whether a longer training would help, and whether this one is too short to pass.
+func (j strategyJob) coverage(parts []*strategy.Examples) (grow, starved bool) {
+	for _, k := range strategy.Covered(parts) {
+		rtp := 100 * k.Stakes / float64(j.s.mode.CostX100)
+		grow = grow || !k.Full && rtp > j.c.margin && min(k.Examples, 2*k.Effective) < wantedExamples
+		starved = starved || rtp > j.tolerance() && k.Examples < leastExamples
+	}
+	return grow, starved
 }
 
 func (j strategyJob) advanceLearning(ctx context.Context) error {
@@ -79,7 +94,8 @@ func (j strategyJob) advanceLearning(ctx context.Context) error {
 	for _, part := range parts {
 		steps += part.Steps
 	}
-	if l.Rounds < c.cfg.MaxRounds && strategy.Scarce(parts[:], c.margin*float64(j.s.mode.CostX100)/100) {
+	grow, starved := j.coverage(parts[:])
+	if grow && l.Rounds < c.cfg.MaxRounds {
 		x.Steps, l.Trainings, l.Rounds = x.Steps+steps, l.Trainings+1, min(4*l.Rounds, c.cfg.MaxRounds)
 		return nil
 	}
@@ -89,6 +105,7 @@ func (j strategyJob) advanceLearning(ctx context.Context) error {
 		return err
 	}
 	x.Steps, l.Trainings, l.Generation = x.Steps+steps, l.Trainings+1, l.Generation+1
+	l.Starved = l.Starved || starved
 	if improved {
 		if l.Current = learned; l.Generation < maxGenerations {
 			return nil

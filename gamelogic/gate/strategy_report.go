@@ -136,7 +136,9 @@ func (j strategyJob) openPoint() string {
 	case most > 0 && x.Done:
 		return fmt.Sprintf("a player who could infer the round's state would get about %.4f, and the check could not rule that out: "+
 			"correct rtp_optimal if the state is shown, and otherwise draw hidden prizes when they are picked", most)
-	case open >= 0 || doubted || !x.Done || x.Rounds < j.leastRounds() || x.Bound.Verdict == Unproved:
+	case x.Learning.Starved && x.Learning.Rounds < j.c.cfg.MaxRounds:
+		return "a decision that matters is too rare or too slow to learn moves for it"
+	case open >= 0 || doubted || x.Learning.Starved || !x.Done || x.Rounds < j.leastRounds() || x.Bound.Verdict == Unproved:
 		return "that is too little evidence to hold all strategies to rtp_worst and rtp_optimal: " + j.c.remedy()
 	}
 	return ""

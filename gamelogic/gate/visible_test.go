@@ -136,3 +136,17 @@ func reportJSON(t *testing.T, cfg gate.Config) []byte {
 	}
 	return text
 }
+
+// The bonus pays 0.4 of the RTP, but only about 50 of the allowed rounds reach it.
+func TestCheck_TooFewExamplesNeedReview(t *testing.T) {
+	t.Parallel()
+	pick := tiny.Join(uncountable, picked(pays(80), pays(2)))
+	spin := tiny.If(oneIn(200), hides(tiny.I32(0)), pays(0))
+	x := slot("0.4000", "0.0050", 80, tiny.If(tiny.Load(tiny.StateLength), pick, spin), `,"rtp_worst":"0"`)
+	for rounds, want := range map[uint64]gate.Verdict{10_000: gate.Unproved, 100_000: gate.Pass} {
+		x.config = func(c *gate.Config) { reduced(c); c.MaxRounds = rounds }
+		if r := x.check(t); !hasFinding(r, "strategies", want) {
+			t.Errorf("with %d rounds, want %s in %+v", rounds, want, r.Checks)
+		}
+	}
+}

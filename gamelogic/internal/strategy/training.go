@@ -41,33 +41,41 @@ type Examples struct {
 	kinds  map[string]*kind
 }
 
-// leastExamples is enough to learn a move for each of about a dozen cards.
-const leastExamples = 1024
+// Coverage describes the examples of one kind of decision.
+type Coverage struct {
+	// Stakes is the difference between the best and the worst move, per round of the training.
+	Stakes float64
+	// Effective weights the Examples by that difference. It is far smaller if a few rare
+	// situations make up most of it.
+	Examples, Effective float64
+	// Full is set if a longer training would not have more examples.
+	Full bool
+}
 
-// Scarce reports whether a longer training is needed and possible. It is needed if a kind of
-// decision has few examples, although its moves differ by more than the given stakes per round.
-func Scarce(parts []*Examples, stakes float64) bool {
-	rounds, examples, spread := uint64(0), map[string]int{}, map[string]float64{}
+// Covered returns the coverage of each kind of decision, in no particular order.
+func Covered(parts []*Examples) (list []Coverage) {
+	type total struct {
+		Coverage
+		spread moments
+	}
+	rounds, cut, totals := 0.0, false, map[string]total{}
 	for _, part := range parts {
-		if part.cut {
-			return false
-		}
-		rounds += part.rounds
+		rounds, cut = rounds+float64(part.rounds), cut || part.cut
 		for name, k := range part.kinds {
-			if examples[name] += len(k.examples); k.bytes >= maxExampleBytes {
-				examples[name] += leastExamples // there is no room for more
-			}
+			t := totals[name]
+			t.Examples, t.Full = t.Examples+float64(len(k.examples)), t.Full || k.bytes >= maxExampleBytes
 			for _, e := range k.examples {
-				spread[name] += slices.Max(e.gains) - slices.Min(e.gains)
+				t.spread.add(slices.Max(e.gains) - slices.Min(e.gains))
 			}
+			totals[name] = t
 		}
 	}
-	for name, n := range examples {
-		if n < leastExamples && spread[name] > stakes*float64(rounds) {
-			return true
+	for _, t := range totals {
+		if s := t.spread; s.sum > 0 {
+			list = append(list, Coverage{s.sum / rounds, t.Examples, s.sum * s.sum / s.square, t.Full || cut})
 		}
 	}
-	return false
+	return list
 }
 
 // kind holds the examples of the decisions that offer the same actions.

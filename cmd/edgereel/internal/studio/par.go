@@ -9,6 +9,7 @@ import (
 	"math/big"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -155,7 +156,11 @@ func (c *Par) measure(ctx context.Context, game gamelogic.Game, sheet *gate.PAR,
 			if m.Figures.RTP != declared.RTP || m.Figures.HitFrequency != declared.HitFrequency {
 				p.say("mode %s: change the manifest to rtp %s and hit_frequency %s", declared.Name, m.Figures.RTP, m.Figures.HitFrequency)
 			}
-			if !m.Precise {
+			if best, _ := strconv.ParseFloat(m.Figures.RTPOptimal, 64); best > 1 {
+				p.say("mode %s: skilled play returns %s, which is more than the player stakes: studio check describes the strategy", declared.Name, m.Figures.RTPOptimal)
+			} else if m.Doubt != "" {
+				p.say("mode %s may need review: %s", declared.Name, m.Doubt)
+			} else if !m.Precise {
 				p.say("mode %s: these figures may be too imprecise to pass studio check: raise --budget or --rounds", declared.Name)
 			}
 		}
@@ -173,8 +178,8 @@ func fill(f *gate.PARMode, res *proof.ExactResult, stakeMinor int64) {
 	f.SD = fmt.Sprintf("%.9f", *root(res.Variance))
 	if res.RTPOptimal != nil && res.RTPOptimal.Cmp(res.RTPWorst) != 0 {
 		f.RTPOptimal, f.RTPWorst = digits(res.RTPOptimal), digits(res.RTPWorst)
-		if res.RTPOptimal.Cmp(big.NewRat(1, 1)) > 0 { // a mere bound must not declare that players beat the house
-			f.RTPOptimal = digits(res.Playable.Optimal)
+		if !res.Solved() && res.RTPOptimal.Cmp(big.NewRat(1, 1)) > 0 {
+			f.RTPOptimal = "" // a mere bound must not declare that players beat the house
 		}
 	}
 	if len(res.Wins) == 0 {
