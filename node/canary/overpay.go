@@ -33,6 +33,9 @@ type Alarms interface {
 	Limits(c Canary) (map[string]Limits, error)
 	// Raise records a finding. It is idempotent, and is called again at every poll.
 	Raise(ctx context.Context, c Canary, f Finding)
+	// Overpayment returns the evidence of a version's recorded alarm for overpayment, or "".
+	// The alarm need not have come from Raise.
+	Overpayment(c Canary) string
 }
 
 // exceededBy returns the evidence that the rounds return more than MaxRTP, or "". It needs no

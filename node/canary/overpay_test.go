@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic/gate"
@@ -96,6 +97,13 @@ func (m *liveMode) Limits(Canary) (map[string]Limits, error) {
 
 func (m *liveMode) Raise(_ context.Context, _ Canary, f Finding) { m.found = append(m.found, f) }
 
+func (m *liveMode) Overpayment(Canary) string {
+	if i := slices.IndexFunc(m.found, func(f Finding) bool { return f.Overpays }); i >= 0 {
+		return m.found[i].Reason
+	}
+	return ""
+}
+
 func (m *liveMode) Tallies(context.Context, string) []*edgereelv1.TalliesReply {
 	t := &m.tally
 	buckets := []*edgereelv1.BucketTally{{ModuleDigest: t.Digest.String(), Mode: "base", Rounds: t.Rounds, ReturnX1000000: t.ReturnX1000000, Counts: t.Counts[:]}}
@@ -123,6 +131,34 @@ func TestOverpay_ModesWithChoices(t *testing.T) {
 		s.round(t.Context())
 		if !slices.EqualFunc(m.found, c.overpays, func(f Finding, overpays bool) bool { return f.Overpays == overpays }) {
 			t.Errorf("%s: found %+v", name, m.found)
+		}
+	}
+}
+
+// canaryMode is like liveMode, for a canary.
+type canaryMode struct {
+	liveMode
+	Metrics
+	rollbackReason string
+}
+
+func (m *canaryMode) Canaries() []Canary      { return m.liveMode.Live() }
+func (m *canaryMode) Live() []Canary          { return nil }
+func (m *canaryMode) CanaryRolledBack(string) {}
+
+func (m *canaryMode) Rollback(_ context.Context, _ Canary, reason string) error {
+	m.rollbackReason = reason
+	return nil
+}
+
+// The report has no distribution to deviate from, as when strategies were left open.
+func TestOverpay_RollsBackACanary(t *testing.T) {
+	for play, want := range map[atom]bool{lookingAtTheCard: true, {8, 0.12}: false} {
+		m := &canaryMode{liveMode: liveMode{mode: gate.Mode{Mode: "base"}, limits: Limits{MaxRTP: 0.96, MaxWin: 8}}}
+		playInto(&m.tally, rand.New(rand.NewPCG(1, 3)), 100_000, play)
+		s := &Service{cfg: Config{Releases: m, Cluster: m, Alarms: m, Metrics: m, Now: time.Now, Logger: slog.New(slog.DiscardHandler)}, watches: map[subject]*watched{}}
+		if s.round(t.Context()); (m.rollbackReason != "") != want {
+			t.Errorf("an RTP of %.2f: the reason for a rollback is %q", play.x*play.p, m.rollbackReason)
 		}
 	}
 }

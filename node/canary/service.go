@@ -189,11 +189,15 @@ func (s *Service) look(ctx context.Context, c subject, w *watched) {
 	if w.reason == "" {
 		d := w.watch.Decide(s.ask(ctx, c, w), s.cfg.Now())
 		s.tell(c, &d)
-		if !d.Rollback {
+		if d.Rollback {
+			w.reason = d.Reason
+		} else if s.cfg.Alarms != nil {
 			s.raise(ctx, c, w, nil)
+			w.reason = s.cfg.Alarms.Overpayment(c.Canary)
+		}
+		if w.reason == "" {
 			return
 		}
-		w.reason = d.Reason
 	}
 	// The decision is final. A failed rollback is retried at every poll.
 	ctx, cancel := context.WithTimeout(ctx, actTimeout)

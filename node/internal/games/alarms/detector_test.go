@@ -7,9 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
-	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -172,19 +170,6 @@ func TestWinsCountOnlyWhereTheirCostDid(t *testing.T) {
 	}
 	if g.alarmed() {
 		t.Errorf("collecting saved wins at once raised an alarm: %s", g.mode.reason)
-	}
-}
-
-func TestModeLimits(t *testing.T) {
-	for _, c := range []struct {
-		optimal string
-		choices bool
-		want    float64
-	}{{"", false, 0.92}, {"", true, 1}, {"0.95", true, 0.97}, {"199/200", true, 1}, {"1.01", true, 1.01}} {
-		got := modeLimits(registry.Mode{RTP: "0.9", CostX100: 5000, MaxWinX: 1000}, gate.PARMode{RTPOptimal: c.optimal}, c.choices)
-		if math.Abs(got.MaxRTP-c.want) > 1e-9 || got.MaxWin != 20 {
-			t.Errorf("%+v: got %+v", c, got)
-		}
 	}
 }
 

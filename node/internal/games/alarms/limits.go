@@ -43,17 +43,23 @@ func (s *Service) limitsOf(r *registry.Release) (map[string]canary.Limits, error
 			stated[m.Name] = m
 		}
 	}
+	exact := map[string]*gate.Exact{}
+	if checked, err := gate.ParseReport(report); err == nil {
+		for _, m := range checked.Modes {
+			exact[m.Mode] = m.Exact
+		}
+	}
 	limits := map[string]canary.Limits{}
 	for _, m := range r.Modes {
-		limits[m.Name] = modeLimits(m, stated[m.Name], laws[m.Name] == nil || laws[m.Name].Choice)
+		limits[m.Name] = modeLimits(m, stated[m.Name], exact[m.Name], laws[m.Name] == nil || laws[m.Name].Choice)
 	}
 	s.limits.Store(r.Report, limits)
 	return limits, nil
 }
 
-// modeLimits holds a mode to its declaration and not to what its check measured, which may be
-// incomplete. Without rtp_optimal, skilled play may return up to 100 %.
-func modeLimits(m registry.Mode, stated gate.PARMode, mayHaveChoices bool) canary.Limits {
+// modeLimits holds a mode to its declaration and not to what its check sampled, which may be
+// incomplete. A sheet may overstate rtp_optimal, so 100 % and an enumeration also limit it.
+func modeLimits(m registry.Mode, stated gate.PARMode, exact *gate.Exact, mayHaveChoices bool) canary.Limits {
 	declared := number(m.RTP, 1)
 	best := declared
 	if mayHaveChoices {
@@ -61,9 +67,21 @@ func modeLimits(m registry.Mode, stated gate.PARMode, mayHaveChoices bool) canar
 	}
 	return canary.Limits{
 		MinRTP: number(stated.RTPWorst, declared),
-		MaxRTP: min(best+toleranceRTP, max(best, 1)),
+		MaxRTP: min(best+toleranceRTP, provedRTP(exact, mayHaveChoices), 1),
 		MaxWin: float64(m.MaxWinX) * 100 / float64(m.CostX100),
 	}
+}
+
+// provedRTP returns the RTP that no strategy exceeds, or 1 if the mode was not enumerated. It
+// can be a loose bound above 1.
+func provedRTP(exact *gate.Exact, mayHaveChoices bool) float64 {
+	switch {
+	case exact == nil || !exact.Countable:
+		return 1
+	case mayHaveChoices:
+		return number(exact.RTPOptimal, 1)
+	}
+	return exact.RTP
 }
 
 // number parses a decimal or fraction that has been validated, or returns absent.

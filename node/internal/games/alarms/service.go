@@ -107,6 +107,18 @@ func (s *Service) Raise(ctx context.Context, c canary.Canary, f canary.Finding) 
 	s.raise(ctx, op, strings.TrimPrefix(f.Reason, fmt.Sprintf("mode %q: ", f.Mode)))
 }
 
+// Overpayment returns the evidence against the first mode of a version that overpays, or "".
+func (s *Service) Overpayment(c canary.Canary) string {
+	if r := s.Registry.State().Release(c.Game, c.Version); r != nil {
+		for _, a := range r.Alarms {
+			if a.Kind == registry.Overpays {
+				return fmt.Sprintf("mode %q: %s", a.Mode, a.Reason)
+			}
+		}
+	}
+	return ""
+}
+
 // raise makes one attempt to record an alarm, unless the registry already has it.
 func (s *Service) raise(ctx context.Context, op registry.RaiseAlarm, reason string) {
 	op.Suspend = s.Suspend && op.Kind == registry.Overpays
