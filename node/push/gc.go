@@ -21,6 +21,7 @@ type keeper struct {
 	store    *blobs.Store
 	registry Registry
 	now      func() time.Time
+	deleted  func(blobs.Digest)
 
 	// The deleting mutex is held while blobs are being removed. A new push waits for
 	// it, so that a blob cannot disappear after the push has found it in the store. It
@@ -34,8 +35,8 @@ type keeper struct {
 
 // newKeeper treats existing blobs as just uploaded, because upload times are not
 // persisted.
-func newKeeper(cfg *Config) (*keeper, error) {
-	k := &keeper{store: cfg.Blobs, registry: cfg.Registry, now: cfg.Now, using: map[blobs.Digest]int{}, arrived: map[blobs.Digest]time.Time{}}
+func newKeeper(cfg *Config, deleted func(blobs.Digest)) (*keeper, error) {
+	k := &keeper{store: cfg.Blobs, registry: cfg.Registry, now: cfg.Now, deleted: deleted, using: map[blobs.Digest]int{}, arrived: map[blobs.Digest]time.Time{}}
 	all, err := cfg.Blobs.List()
 	if err != nil {
 		return nil, err
@@ -123,6 +124,8 @@ func (k *keeper) discard(digests ...blobs.Digest) error {
 	for _, d := range free {
 		if err := k.store.Delete(d); err != nil {
 			failed = err
+		} else {
+			k.deleted(d)
 		}
 	}
 	return failed

@@ -41,7 +41,7 @@ func TestKeeper_BeginsWhileDeleting(t *testing.T) {
 		t.Fatal(res.Refusal)
 	}
 	book := &asked{state: state}
-	k, err := newKeeper(&Config{Blobs: store, Registry: book, Now: time.Now})
+	k, err := newKeeper(&Config{Blobs: store, Registry: book, Now: time.Now}, func(blobs.Digest) {})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -108,7 +108,7 @@ func TestKeeper_EndsWhileDeciding(t *testing.T) {
 	}
 	for range 20 {
 		book := &asked{state: state}
-		k, err := newKeeper(&Config{Blobs: store, Registry: book, Now: time.Now})
+		k, err := newKeeper(&Config{Blobs: store, Registry: book, Now: time.Now}, func(blobs.Digest) {})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
@@ -94,7 +93,6 @@ func (s *Service) PushAs(ctx context.Context, caller Caller, req *edgereelv1.Pus
 	if err := s.keep.discard(documents...); err != nil {
 		s.cfg.Logger.Warn("cannot delete the blobs of a refused push", "error", err)
 	}
-	s.tenants.forget(caller.Tenant, slices.DeleteFunc(documents, s.cfg.Blobs.Has)...)
 	return err
 }
 

@@ -100,10 +100,10 @@ func New(cfg Config) (*Service, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	keep, err := newKeeper(&cfg)
+	tenants := &tenants{uploads: map[string]map[blobs.Digest]*upload{}}
+	keep, err := newKeeper(&cfg, tenants.forget)
 	if err != nil {
 		return nil, fmt.Errorf("open push: %w", err)
 	}
-	tenants := &tenants{uploads: map[string]map[blobs.Digest]*upload{}}
 	return &Service{cfg: cfg, running: make(chan struct{}, 1), writing: make(chan struct{}, cfg.MaxWrites), keep: keep, tenants: tenants, order: &chunkOrder{}}, nil
 }

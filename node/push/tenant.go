@@ -66,9 +66,9 @@ type tenants struct {
 	uploads map[string]map[blobs.Digest]*upload
 }
 
-// take starts or resumes an upload, and gives the caller exclusive access to it. used
-// returns the blobs that releases refer to.
-func (t *tenants) take(tenant string, d blobs.Digest, size int64, quota Quota, now time.Time, used func() map[blobs.Digest]bool) (*upload, error) {
+// take starts or resumes an upload, and gives the caller exclusive access to it. It returns nil
+// if there is none to resume and start is false. used returns the blobs that releases refer to.
+func (t *tenants) take(tenant string, d blobs.Digest, size int64, start bool, quota Quota, now time.Time, used func() map[blobs.Digest]bool) (*upload, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.uploads[tenant] == nil {
@@ -87,6 +87,8 @@ func (t *tenants) take(tenant string, d blobs.Digest, size int64, quota Quota, n
 	case u != nil && u.size == size:
 		u.busy = true
 		return u, nil
+	case !start:
+		return nil, nil
 	}
 	need, free := Quota{Unfinished: 1, Blobs: 1, Bytes: size}, used()
 	for other, u := range own {
@@ -119,12 +121,14 @@ func (t *tenants) uploaded(tenant string, d blobs.Digest) bool {
 	return u != nil && u.finished
 }
 
-// forget returns the quota of blobs that have been deleted.
-func (t *tenants) forget(tenant string, digests ...blobs.Digest) {
+// forget returns the quota of a blob that has been deleted.
+func (t *tenants) forget(d blobs.Digest) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for _, d := range digests {
-		delete(t.uploads[tenant], d)
+	for _, own := range t.uploads {
+		if u := own[d]; u != nil && u.finished && !u.busy {
+			delete(own, d)
+		}
 	}
 }
 
@@ -138,8 +142,9 @@ func (s *Service) appendAs(caller Caller, d blobs.Digest, size, offset int64, da
 	case offset+int64(len(data)) > size:
 		return 0, false, &blobs.SizeError{Digest: d, Want: size, Got: offset + int64(len(data))}
 	}
-	u, err := s.tenants.take(caller.Tenant, d, size, s.cfg.Quota, s.cfg.Now(), func() map[blobs.Digest]bool { return referenced(s.cfg.Registry.State()) })
-	if err != nil {
+	start := offset == 0 && len(data) > 0
+	u, err := s.tenants.take(caller.Tenant, d, size, start, s.cfg.Quota, s.cfg.Now(), func() map[blobs.Digest]bool { return referenced(s.cfg.Registry.State()) })
+	if u == nil {
 		return 0, false, err
 	}
 	defer func() { s.tenants.giveBack(u, s.cfg.Now()) }()
@@ -163,7 +168,7 @@ func (u *upload) append(store *blobs.Store, d blobs.Digest, offset int64, data [
 	if u.next == u.size && !store.Has(d) {
 		u.restart()
 	}
-	if offset != u.next || u.next == u.size {
+	if offset != u.next || len(data) == 0 {
 		return nil
 	}
 	if offset == 0 {

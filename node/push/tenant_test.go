@@ -52,6 +52,43 @@ func TestTenants_Quota(t *testing.T) {
 	s.sendAll(acme, blob(100))
 }
 
+func TestTenants_EmptyChunksChangeNothing(t *testing.T) {
+	s := newStand(t, func(cfg *push.Config) { cfg.Quota = push.Quota{Unfinished: 1, Blobs: 3, Bytes: 1000} })
+	for size := range 100 { // more uploads than the node allows
+		if err := s.send(rival, make([]byte, 1+size), nil); err != nil {
+			t.Fatalf("empty chunk %d: %v", size, err)
+		}
+	}
+	blob := []byte("unfinished")
+	if err := s.send(acme, blob, blob[:2]); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		caller             push.Caller
+		size, offset, want uint64
+	}{{rival, 10, 0, 0}, {acme, 11, 11, 0}, {acme, 10, 2, 2}} {
+		res, err := s.push.UploadChunkAs(c.caller, &edgereelv1.UploadChunkRequest{Digest: fmt.Sprintf("%x", sha256.Sum256(blob)), Size: c.size, Offset: c.offset})
+		if err != nil || res.GetNextOffset() != c.want {
+			t.Errorf("%+v: %v, %v", c, res, err)
+		}
+	}
+	s.refused(s.send(acme, []byte("another"), []byte("a")), later, "too_many_uploads")
+}
+
+// A check goes on after its push has disconnected, and then its files expire.
+func TestTenants_DeletedFilesUseNoQuota(t *testing.T) {
+	now := time.Now()
+	s := newStand(t, func(cfg *push.Config) {
+		cfg.Quota, cfg.Now = push.Quota{Unfinished: 1, Blobs: 3, Bytes: 100}, func() time.Time { return now }
+	})
+	rejected, corrected := make([]byte, 60), make([]byte, 61)
+	s.sendAll(acme, rejected)
+	s.push.Expire(sha256.Sum256(rejected))
+	now = now.Add(11 * time.Minute)
+	s.push.Expire()
+	s.sendAll(acme, corrected)
+}
+
 func TestTenants_PushOnlyWhatTheyUploaded(t *testing.T) {
 	s := newStand(t, func(cfg *push.Config) { cfg.Quota = push.Quota{Unfinished: 3, Blobs: 3, Bytes: 1 << 24} })
 	envelope := s.sign(s.statement(), studioKey)
