@@ -205,7 +205,10 @@ func (n *Node) startCanary() error {
 }
 
 func (n *Node) distribution() catalog.Distribution {
-	return catalog.Distribution{Config: &n.cfg, Replicas: n.replicas, Roster: n.roster, Peers: n.peers, Releases: n.releases, Now: n.now}
+	return catalog.Distribution{
+		Config: &n.cfg, Replicas: n.replicas, Roster: n.roster, Peers: n.peers, Releases: n.releases, Now: n.now,
+		TablesActivated: func() bool { return n.registry.State().KeepsAlarms() }, // both came with the same rules
+	}
 }
 
 func (n *Node) newStudioService() (*catalog.StudioService, error) {

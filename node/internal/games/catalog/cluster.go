@@ -21,5 +21,6 @@ type Roster interface {
 type Peers interface {
 	Has(ctx context.Context, node string, lack leader.Lack) (bool, error)
 	LedgerVersion(ctx context.Context, node string) (uint8, error)
+	RegistryRules(ctx context.Context, node string) (uint32, error)
 	TableLimits(ctx context.Context, node string) (format int, sizeBytes int64, err error)
 }

@@ -31,6 +31,8 @@ type Distribution struct {
 	Peers    Peers
 	Releases *releases.Service
 	Now      func() time.Time
+	// TablesActivated reports whether the cluster can no longer return to v0.3.0.
+	TablesActivated func() bool
 }
 
 // awaitModule waits until a majority of the registry's voters can run a release. If
