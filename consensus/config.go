@@ -72,7 +72,7 @@ type Observer interface {
 	LeaderChanged(shard uint32, leader string)
 }
 
-// Config configures a Group. All fields except Join, Home, HomeOf, Up, RecoveredFrom,
+// Config configures a Group. All fields except Join, Home, HomeOf, Up, Loading, RecoveredFrom,
 // Guard, Compare, Bootstrap, LedgerVersion, Witness, Observer and Cores are required.
 type Config struct {
 	Cluster string
@@ -101,6 +101,9 @@ type Config struct {
 	// node with a full disk is up but not healthy: it votes, but should not lead. If
 	// Up is nil, Peers.Healthy is used.
 	Up func(node string) bool
+	// Loading, if set, reports whether this node is still loading games. It then gets
+	// leadership by a transfer only as a last resort. Loading must not block.
+	Loading func() bool
 
 	// Bootstrap returns the operations that a new leader must commit before it serves
 	// requests, namely missing operator profiles and catalogue entries.

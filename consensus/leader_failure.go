@@ -65,7 +65,7 @@ type testimony struct {
 	// slow is true if the replica's disk was slow recently, or if the replica has a
 	// long backlog of entries to apply.
 	slow bool
-	// replaying is true if the replica must apply a long backlog before it could serve
+	// replaying is true if the replica must apply a long backlog or load games before it could serve
 	// requests.
 	replaying bool
 	// leaving is true if the replica is shutting down or is not eligible to lead.
@@ -167,7 +167,7 @@ func (g *Group) Testify(ctx context.Context, asked []byte) ([]byte, error) {
 	same := follows && s.leader == q.leader && s.term == q.term
 	switch {
 	case q.kind == askDisk:
-		t.replaying = g.applied()+strictraft.NearEntries < g.raft.LastIndex()
+		t.replaying = g.applied()+strictraft.NearEntries < g.raft.LastIndex() || g.cfg.Loading != nil && g.cfg.Loading()
 		t.slow = t.slow || !g.writes() || t.replaying
 	case q.kind == askSilence:
 		// The leader also counts as silent if this replica is in the same term but

@@ -172,3 +172,21 @@ func TestTransfer_NobodyStands(t *testing.T) {
 		c.agree()
 	})
 }
+
+func TestTransfer_HomeLoadsGames(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 902)
+		c.home = "a"
+		c.start()
+		c.kill("a")
+		away := c.leader("a")
+		loaded := time.Now().Add(2 * time.Minute)
+		c.loading = func() bool { return time.Now().Before(loaded) }
+		c.revive("a")
+		settle(110 * time.Second)
+		if c.leader("") != away {
+			t.Error("leadership went to a home that cannot play its games yet")
+		}
+		eventually(t, "home leads", 2*time.Minute, c.nodes["a"].group.Leads)
+	})
+}

@@ -89,7 +89,7 @@ func (n *Node) groupConfig(shard placement.Shard, compare *consensus.CompareConf
 	return consensus.Config{
 		Cluster: n.cfg.Cluster, RecoveredFrom: n.recovered, Node: n.cfg.Node, HomeOf: n.roster.HomeOf(shard.ID),
 		Timers: peers.Timers(&n.cfg, n.store), Transport: n.raftTransport(shard.ID), QueueSize: n.cfg.Limits.Queue, Cores: n.cores,
-		Peers: n.peers, Up: n.peers.Up, Witness: peers.Witness{Mesh: n.mesh, RPC: n.rpc}, LedgerVersion: n.peers.LedgerVersion,
+		Peers: n.peers, Up: n.peers.Up, Loading: n.releases.Loading, Witness: peers.Witness{Mesh: n.mesh, RPC: n.rpc}, LedgerVersion: n.peers.LedgerVersion,
 		Compare: compare, Bootstrap: n.games.Bootstrap, Observer: observer{n.cfg.Node, n.tel.Metrics, n.router, n.roster},
 		Now: n.now, Rand: n.opts.Rand, Logger: n.log, RaftLogger: telemetry.HCLog(n.log.With("shard", shard.ID), "raft"),
 	}

@@ -19,10 +19,21 @@ import (
 // workers send their results to the done channel.
 type installer struct {
 	*Service
-	busy  map[blobs.Digest]bool
+	busy  map[blobs.Digest]workload
 	retry map[blobs.Digest]attempt
 	done  chan installed
 }
+
+// workload is a kind of install. Each has its own workers, because a large table can take
+// minutes to verify and an hour to fetch.
+type workload int
+
+const (
+	smallBlob workload = iota
+	storedTable
+	missingTable
+	workloads
+)
 
 // attempt holds the next retry time and the current backoff of a failed install.
 type attempt struct {
@@ -36,7 +47,7 @@ type installed struct {
 }
 
 func newInstaller(s *Service) *installer {
-	return &installer{Service: s, busy: map[blobs.Digest]bool{}, retry: map[blobs.Digest]attempt{}, done: make(chan installed, installers)}
+	return &installer{Service: s, busy: map[blobs.Digest]workload{}, retry: map[blobs.Digest]attempt{}, done: make(chan installed, workloads*installers)}
 }
 
 func (in *installer) run(ctx context.Context) {
@@ -66,16 +77,26 @@ func (in *installer) begin(ctx context.Context, state *registry.State) {
 	count := len(in.loaded)
 	in.mu.Unlock()
 	in.cfg.Metrics.Modules(count, len(load))
+	in.loading.Store(in.loadsTableInPlay(state, load))
+	var running [workloads]int
+	for _, kind := range in.busy {
+		running[kind]++
+	}
 	now := time.Now()
+	large := largeModules(state)
 	start := func(d blobs.Digest, load bool) {
-		if len(in.busy) >= installers || in.busy[d] || now.Before(in.retry[d].at) {
+		if _, busy := in.busy[d]; busy || now.Before(in.retry[d].at) {
 			return
 		}
-		// A large table can take an hour to fetch, so the last worker is for other games.
-		if len(in.busy) == installers-1 && isLarge(state, d) && !in.cfg.Blobs.Has(d) {
+		kind := smallBlob
+		if load || large[d] { // thousands of documents may be waiting
+			kind = in.workloadOf(d, large[d])
+		}
+		if running[kind] == installers {
 			return
 		}
-		in.busy[d] = true
+		running[kind]++
+		in.busy[d] = kind
 		in.wg.Go(func() { in.done <- installed{d, in.install(ctx, d, load)} })
 	}
 	for _, d := range load {
@@ -86,11 +107,39 @@ func (in *installer) begin(ctx context.Context, state *registry.State) {
 	}
 }
 
-func isLarge(state *registry.State, d blobs.Digest) bool {
-	return slices.ContainsFunc(state.Releases(""), func(r *registry.Release) bool {
-		return blobs.Digest(r.Module) == d && r.ModuleBytes >= blobs.LargeBytes
+func largeModules(state *registry.State) map[blobs.Digest]bool {
+	large := map[blobs.Digest]bool{}
+	for _, r := range state.Releases("") {
+		if r.ModuleBytes >= blobs.LargeBytes {
+			large[blobs.Digest(r.Module)] = true
+		}
+	}
+	return large
+}
+
+// workloadOf prefers the size on disk, because a starting node's registry may still be empty.
+func (in *installer) workloadOf(d blobs.Digest, listedAsLarge bool) workload {
+	switch size, err := in.cfg.Blobs.Stat(d); {
+	case err == nil && size >= blobs.LargeBytes:
+		return storedTable
+	case err != nil && listedAsLarge:
+		return missingTable
+	}
+	return smallBlob
+}
+
+// loadsTableInPlay ignores a table that keeps failing, since it may never arrive.
+func (in *installer) loadsTableInPlay(state *registry.State, load []blobs.Digest) bool {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return len(load) > 0 && slices.ContainsFunc(state.Releases(""), func(r *registry.Release) bool {
+		d := blobs.Digest(r.Module)
+		return r.InPlay() && r.ModuleBytes >= blobs.LargeBytes && slices.Contains(load, d) && in.failures[d] <= 1
 	})
 }
+
+// Loading reports whether this node is still fetching or verifying a large table that is in play.
+func (s *Service) Loading() bool { return s.loading.Load() }
 
 // missing lists the games that are not loaded, and the blobs that are not
 // stored.

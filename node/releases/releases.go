@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
@@ -112,6 +113,7 @@ type Service struct {
 	builtin    map[blobs.Digest][]byte
 	tablePaths map[blobs.Digest]string
 	founded    []registry.Release
+	loading    atomic.Bool
 
 	ctx    context.Context
 	cancel context.CancelFunc
