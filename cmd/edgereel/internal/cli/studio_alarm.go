@@ -47,7 +47,7 @@ func (r *releaseReport) printAlarms(table io.Writer) {
 	for _, a := range r.Alarms {
 		fmt.Fprintf(table, "alarm\t%s (%s): %s\n", a, timeOf(a.AtMS), a.Reason)
 	}
-	if len(r.Alarms) > 0 {
+	if len(r.Alarms) > 0 && r.State == "live" {
 		fmt.Fprintf(table, "next\tedgereel studio check %s@%s, then roll it back or clear the alarm: see docs/operate/rtp-alarms.md\n", r.Game, r.Version)
 	}
 }
