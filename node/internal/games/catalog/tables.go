@@ -50,5 +50,5 @@ func (d Distribution) acceptsTable(ctx context.Context, voter string, format int
 	case maxBytes < sizeBytes:
 		return api.Refuse("blob_too_large", "the table has %d bytes, but limits.max_blob_bytes of %s is %d", sizeBytes, voter, maxBytes)
 	}
-	return nil
+	return nil //nolint:nilerr // a voter that is down does not block a release
 }
