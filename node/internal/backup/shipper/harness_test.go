@@ -44,6 +44,9 @@ type cluster struct {
 	keys      atomic.Pointer[backup.Keys]
 	gaps      atomic.Int64
 	voters    map[string]*voter
+	// blobDelay is the time that the blobs of a new registrySeq take to upload.
+	registrySeq atomic.Uint64
+	blobDelay   atomic.Int64
 }
 
 // voter is a node's replica and its connection to the target.
@@ -211,7 +214,13 @@ func (*voter) Voters() []string                           { return []string{"a",
 func (*voter) Contradicts(backup.Position) bool           { return false }
 func (v *voter) Entry(index uint64, into *raft.Log) error { return v.c.log.GetLog(index, into) }
 
-func (*voter) UploadHistory(context.Context, *backup.Writer, *History, func() bool) error { return nil }
+func (v *voter) UploadHistory(ctx context.Context, _ *backup.Writer, h *History, _ func() bool) error {
+	if h.wantSeq = v.c.registrySeq.Load(); h.Seq < h.wantSeq {
+		wait.For(ctx, time.Duration(v.c.blobDelay.Load()))
+		h.Seq = h.wantSeq
+	}
+	return nil
+}
 
 func (v *voter) Checkpoint(context.Context) (backup.Position, error) {
 	if v.unfit.Load() {
@@ -219,7 +228,7 @@ func (v *voter) Checkpoint(context.Context) (backup.Position, error) {
 	}
 	var l raft.Log
 	err := v.Entry(v.c.last(), &l)
-	return backup.Position{Index: l.Index, ToMS: l.AppendedAt.UnixMilli(), RestorePointMS: time.Now().UnixMilli()}, err
+	return backup.Position{Index: l.Index, Seq: v.c.registrySeq.Load(), ToMS: l.AppendedAt.UnixMilli(), RestorePointMS: time.Now().UnixMilli()}, err
 }
 
 func (v *voter) Snapshot(ctx context.Context, upload func(backup.Manifest, func(io.Writer) error) error) error {

@@ -37,6 +37,10 @@ func (g *group) upload(ctx context.Context) error {
 		g.background, g.bundle = background{startedMS: head.StartedMS}, nil
 	}
 	g.background.done.applyTo(&head)
+	// A task reports only when it ends, and a large table can take an hour to upload.
+	if g.id == backup.Registry && g.background.result != nil && head.HistorySeq < head.Seq {
+		head.HistoryComplete = false
+	}
 	// Start the task even after a failure, because retention may free a full target.
 	defer g.startTask(ctx)
 	if err := g.uploadKeys(ctx); err != nil {
