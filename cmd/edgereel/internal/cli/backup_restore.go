@@ -118,6 +118,8 @@ func explainDefect(err error, allowMissing bool) error {
 		return err
 	case backup.ErrChainMismatch:
 		return fmt.Errorf("%w; try the version of Edgereel that wrote the backup", err)
+	case restore.ErrMissingModule:
+		return fmt.Errorf("%w; its upload may not have finished: if the cluster still runs, wait for `edgereel backup now`; otherwise --allow-missing restores without that game version", err)
 	default:
 		if allowMissing {
 			return err
