@@ -296,15 +296,28 @@ func readWeights(content fs.FS, name string) ([]entry, error) {
 // caller must call done after the last read.
 func openBooks(f io.Reader) (text io.Reader, done func(), err error) {
 	in := bufio.NewReader(f)
-	const magic = "\x28\xb5\x2f\xfd"
-	if head, err := in.Peek(len(magic)); err != nil || string(head) != magic {
+	const magic, skippable = "\x28\xb5\x2f\xfd", "\x2a\x4d\x18" // pzstd starts with a skippable frame
+	if head, err := in.Peek(len(magic)); err != nil || string(head) != magic && string(head[1:]) != skippable {
 		return decoded(in), func() {}, nil //nolint:nilerr // too short to be compressed; the next read reports any error
 	}
 	unzip, err := zstd.NewReader(in, zstd.WithDecoderConcurrency(1))
 	if err != nil {
 		return nil, nil, err
 	}
-	return unzip, unzip.Close, nil
+	return decoded(unzip), unzip.Close, nil
+}
+
+// unreadableBooks explains why a books file could not be read from a line on.
+func unreadableBooks(file string, line int, read uint64, err error) error {
+	switch {
+	case errors.Is(err, io.ErrUnexpectedEOF):
+		return wrong(file, 0, "ends early, after %d books: copy it again", read)
+	case errors.Is(err, bufio.ErrTooLong):
+		return wrong(file, line, "is longer than %d MiB, the limit for a book: each line must hold one book", maxBook>>20)
+	case errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded):
+		return wrong(file, 0, "is damaged, or needs a zstd window above %d MiB: compress it again without --long", zstd.MaxWindowSize>>20)
+	}
+	return wrong(file, 0, "cannot be read after %d books: %w", read, err)
 }
 
 // readBooks reads a mode's precomputed rounds (books), writes their presentations to
@@ -326,8 +339,8 @@ func readBooks(w *writer, cfg ImportConfig, mode string, x engineMode, rows []en
 	}
 	lines := bufio.NewScanner(text)
 	lines.Buffer(make([]byte, 0, 1<<20), maxBook)
-	read := uint64(0)
-	for n := 1; lines.Scan(); n++ {
+	read, n := uint64(0), 1
+	for ; lines.Scan(); n++ {
 		if lines.Err() != nil {
 			break // the last line is truncated; the error is reported below
 		}
@@ -360,10 +373,8 @@ func readBooks(w *writer, cfg ImportConfig, mode string, x engineMode, rows []en
 			cfg.Progress(mode, read, uint64(len(rows)))
 		}
 	}
-	if err := lines.Err(); errors.Is(err, io.ErrUnexpectedEOF) {
-		return wrong(x.Events, 0, "ends early, after %d books: copy it again", read)
-	} else if err != nil {
-		return wrong(x.Events, 0, "cannot be read after %d books: %w", read, err)
+	if err := lines.Err(); err != nil {
+		return unreadableBooks(x.Events, n, read, err)
 	}
 	for _, r := range rows {
 		if r.parts == 0 {
