@@ -63,3 +63,25 @@ test("parts and fragments join in order", () => {
   );
   assert.deepEqual(eventsOf(parts), [1, [2, 3], { a: 4 }, [5], 6]);
 });
+
+test("a round states what its mode costs", async () => {
+  const { Adapter } = await load("stake-engine/adapter");
+  const modes = [
+    { name: "base", original: "base", costX100: 100 },
+    { name: "ante-bet", original: "ante_bet", costX100: 125 },
+  ];
+  const wallet = { ...euro, balanceMinor: 0n, carryFraction: 0n, sessions: [] };
+  const presentation = Buffer.from('{"part":1,"payoutMultiplier":190,"events":[]}');
+  const launched = {
+    wallet,
+    game: { unitStake: 100n, stakeMultipleMinor: 1n, modes },
+    player: { wallet: async () => ({ effect: "applied", value: wallet }) },
+    session: {
+      openRound: { round: "r-1", mode: "ante-bet", stakeMinor: 100n },
+      last: { round: "r-1", roundOpen: true, presentation },
+    },
+  };
+  const adapter = new Adapter(launched, { modes, webSDK: true }, {}, { load() {}, save() {} });
+  const { round } = (await adapter.respond("/wallet/authenticate", "")).body;
+  assert.deepEqual([round.mode, round.payoutMultiplier, round.costMultiplier], ["ANTE_BET", 1.9, 1.25]);
+});

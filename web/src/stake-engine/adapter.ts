@@ -16,6 +16,7 @@ import { type Book, finish, persist, readBook, refresh } from "./books";
 import {
   CallError,
   configOf,
+  costOf,
   errorReply,
   fromMode,
   type Reply,
@@ -325,6 +326,7 @@ export class Adapter {
       amount,
       payout: Number((BigInt(amount) * BigInt(book.payoutX100)) / 100n),
       payoutMultiplier: book.payoutX100 / 100,
+      costMultiplier: costOf(mode, this.#settings, this.#launched.game),
       active: this.#active?.book === book,
       mode,
       event,

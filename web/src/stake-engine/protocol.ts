@@ -81,10 +81,21 @@ export function toStakeMinor(micros: unknown, { exponent }: Currency): bigint {
   return scaled / microsPerUnit;
 }
 
-/** Returns the cluster's name for a page's mode. The sample games publish "base" but send "BASE". */
-export function toMode(sent: string, { modes }: Settings): string {
+/** The sample games publish "base" but send "BASE". */
+function findMode(sent: string, { modes }: Settings) {
   const loose = (name: string) => name.trim().toLowerCase().replace(/[_ ]/g, "-");
-  const mode = modes.find((m) => m.original === sent) ?? modes.find((m) => loose(m.original) === loose(sent));
+  return modes.find((m) => m.original === sent) ?? modes.find((m) => loose(m.original) === loose(sent));
+}
+
+/** Returns the cost of a page's mode in stakes. A resumed round may have a mode that the release no longer has. */
+export function costOf(sent: string, settings: Settings, game: Game): number {
+  const name = findMode(sent, settings)?.name;
+  return Number(game.modes.find((mode) => mode.name === name)?.costX100 ?? 100) / 100;
+}
+
+/** Returns the cluster's name for a page's mode. */
+export function toMode(sent: string, settings: Settings): string {
+  const mode = findMode(sent, settings);
   if (!mode) throw rejection("unknown_mode", `the game has no mode ${JSON.stringify(sent)}`);
   return mode.name;
 }
