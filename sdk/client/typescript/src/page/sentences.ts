@@ -20,7 +20,7 @@ export const english = {
   insufficient_funds: "Your balance is too low for this bet.",
   key_reused: "This game was played in another window. You were not charged here.",
   loss_limit: "This bet could take you over your loss limit.",
-  mode_suspended: "This bet is suspended at the moment. You were not charged. Please choose another bet or game.",
+  mode_suspended: "This bet is suspended. You were not charged.",
   no_answer: "There is no connection. You were not charged. Check your network and try again.",
   no_free_rounds: "These free rounds are no longer available. You were not charged.",
   no_launch: "Open this game from your casino's lobby.",
