@@ -67,9 +67,12 @@ func TestFirstYear(t *testing.T) {
 	p.logWorst(window)
 	h.scaleEdges(window)
 	signalPID(t, p.pid(), syscall.SIGINT)
-	// Nodes that joined replay the sessions of the new seed key too.
-	if v := h.verify(p, p.finish(1)); v.Unrevealed == 0 {
-		t.Error("no session of the new key is open")
+	h.verify(p, p.finish(1))
+	// Nodes that joined replay the sessions of the new seed key too. With a history, only its
+	// players' shards would be replayed.
+	var whole verdict
+	if h.ask(&whole, "ledger", "verify"); !whole.OK || whole.Unrevealed == 0 {
+		t.Errorf("want a sound ledger with open sessions of the new key: %+v", whole)
 	}
 }
 
