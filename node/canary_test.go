@@ -28,7 +28,7 @@ const canaryGame = "harbor-lines"
 func report(t *testing.T, probability float64) []byte {
 	t.Helper()
 	r := &gate.Report{Kind: gate.ReportKind, Schema: gate.ReportVersion, Verdict: gate.Pass, Modes: []gate.Mode{{
-		Mode: "base", StakeMinor: 100, CostMinor: 100, Exact: &gate.Exact{Countable: true},
+		Mode: "base", StakeMinor: 100, CostMinor: 100, Exact: &gate.Exact{Countable: true, RTP: 2 * probability},
 		Distribution: &gate.Distribution{Source: "exact", CostMinor: 100, Points: []gate.Point{{Probability: 1 - probability}, {WinMinor: 200, Probability: probability}}},
 	}}}
 	b, err := r.JSON()
