@@ -47,6 +47,7 @@ func isVersion1(s *sample) bool {
 
 // shownWins collects the comparisons of shown and paid wins. It keeps the first fault of each kind.
 type shownWins struct {
+	unitStake         int64
 	compared          int
 	wrong, unreadable shownFault
 }
@@ -67,11 +68,15 @@ func (w *shownWins) compare(s *sample) {
 	if string(f["v"]) != "1" || f["win"] == nil {
 		return
 	}
+	paid := s.out.WinMinor
+	if w.unitStake != 0 { // a presentation is in the module's units, and the stake is a multiple of them
+		paid /= s.step.StakeMinor / w.unitStake
+	}
 	switch win, err := f.win(); {
 	case err != nil:
-		w.unreadable.set(s, "a step pays %d and shows the win %#.40q, which is not a whole amount", s.out.WinMinor, []byte(f["win"]))
-	case win != s.out.WinMinor:
-		w.wrong.set(s, `a step shows a win of %d but pays %d: "win" must be what that step pays`, win, s.out.WinMinor)
+		w.unreadable.set(s, "a step pays %d and shows the win %#.40q, which is not a whole amount", paid, []byte(f["win"]))
+	case win != paid:
+		w.wrong.set(s, `a step shows a win of %d but pays %d: "win" must be what that step pays`, win, paid)
 	default:
 		w.compared++
 	}
@@ -82,10 +87,10 @@ func (c *checker) presentations(ctx context.Context) error {
 	if c.m == nil || !slices.ContainsFunc(c.corpus, isVersion1) {
 		return nil
 	}
-	var w shownWins
+	w := shownWins{unitStake: c.m.Manifest().UnitStake}
 	for _, s := range c.corpus {
 		w.compare(s)
-		if c.m.Manifest().UnitStake != 0 || len(s.step.State) > 0 || s.out.WinMinor == 0 {
+		if w.unitStake != 0 || len(s.step.State) > 0 || s.out.WinMinor == 0 {
 			continue
 		}
 		raised := *s

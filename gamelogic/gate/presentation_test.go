@@ -63,3 +63,15 @@ func TestCheck_ShownWins(t *testing.T) {
 		})
 	}
 }
+
+// A cost of 1.25 is whole only at twice the unit stake, which doubles what the host pays.
+func TestCheck_ShownWinIsInTheModulesUnits(t *testing.T) {
+	t.Parallel()
+	for shown, want := range map[string]gate.Verdict{"20": gate.Pass, "40": gate.Fail} {
+		g := tiny.New(closeShowing(2, `{"v":1,"grid":[[7]],"win":"`+shown+`"}`))
+		g.Manifest.UnitStake, g.Manifest.Modes[0].CostX100 = 10, 125
+		if r := check(t, g.Build(), ""); !hasFinding(r, "shown-win", want) {
+			t.Errorf("showing %s, want %s in %+v", shown, want, r.Checks)
+		}
+	}
+}
