@@ -143,7 +143,6 @@ var advice = map[string]string{ //nolint:gosec // these are error codes, not cre
 	"AuthorizationHeaderMalformed": "check region",
 	"PermanentRedirect":            "check region and endpoint",
 	"RequestTimeTooSkewed":         "correct this host's clock",
-	"InvalidObjectState":           "restore the object from cold storage first",
 }
 
 func (s *s3) explain(action, name string, err error) error {
@@ -156,6 +155,8 @@ func (s *s3) explain(action, name string, err error) error {
 		err = errors.New("the response is a 404 without an S3 error; check endpoint, and any proxy in front of the server")
 	case code == minio.NoSuchKey:
 		err = objectstore.ErrNotFound
+	case code == "InvalidObjectState":
+		err = fmt.Errorf("%w (%s: retrieve it first, for example with `aws s3api restore-object`)", objectstore.ErrCold, code)
 	case advice[code] != "":
 		err = fmt.Errorf("%w (%s: %s)", err, code, advice[code])
 	}

@@ -3,6 +3,7 @@ package target
 import (
 	"bytes"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"io"
 	"log"
@@ -19,6 +20,7 @@ import (
 
 	"github.com/edgereel/edgereel/internal/testkit/s3test"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/internal/util/objectstore"
 	"github.com/edgereel/edgereel/node/config"
 )
 
@@ -38,6 +40,19 @@ func TestS3(t *testing.T) {
 	})
 	t.Run("credentials", func(t *testing.T) { checkCredentials(t, cfg) })
 	t.Run("faults", func(t *testing.T) { checkFaults(t, cfg) })
+	t.Run("cold", func(t *testing.T) {
+		proxy := s3test.NewProxy(t, cfg)
+		proxy.Target.Region = "us-east-1"
+		store := open(t, proxy.Target)
+		must(t, store.Put(t.Context(), "cold", strings.NewReader("abc")))
+		proxy.Inject(func(*http.Request) s3test.Fault { return s3test.Fault{CutAfterBytes: 2} })
+		wantContent(t, store, "cold", []byte("abc"))
+		proxy.Inject(func(*http.Request) s3test.Fault { return s3test.Cold })
+		_, err := store.Get(t.Context(), "cold")
+		if counts := proxy.Take(); !errors.Is(err, objectstore.ErrCold) || counts.Writes != 1 || counts.Reads < 3 || counts.ReadBytes != 3 {
+			t.Errorf("Get returned %v after %+v", err, counts)
+		}
+	})
 }
 
 func checkCredentials(t *testing.T, cfg config.Target) {

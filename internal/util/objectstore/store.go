@@ -18,6 +18,10 @@ import (
 // directory or bucket is a different error, so that an outage never looks like data loss.
 var ErrNotFound = errors.New("object not found")
 
+// ErrCold means that an object exists, but must be retrieved from cold storage before Get can
+// read it. Stat and List still work.
+var ErrCold = errors.New("the object is in cold storage")
+
 // Object describes a stored object.
 type Object struct {
 	Name     string
