@@ -14,6 +14,7 @@ import (
 	"github.com/edgereel/edgereel/node/audit"
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/internal/analytics/reporting"
+	"github.com/edgereel/edgereel/node/internal/backup/fence"
 	"github.com/edgereel/edgereel/node/internal/cluster/members"
 	"github.com/edgereel/edgereel/node/internal/cluster/regionmap"
 	"github.com/edgereel/edgereel/transport"
@@ -43,7 +44,7 @@ func (n *Node) startPublic() error {
 		cfg.PageURL = n.newGameSite(regionmap.Of(&n.cfg)).PageURL
 	}
 	n.relay.Holders, cfg.ReplicaRelay = n.holders, n.relay.CallReplica
-	cfg.Backup = n.backup
+	cfg.Backup = fence.Service{BackupServiceHandler: n.backup, Fence: n.fence}
 	cfg.History, cfg.Placement = n.history, n.rebalance
 	feed := n.newFeed()
 	cfg.Feed = feed

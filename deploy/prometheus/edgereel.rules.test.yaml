@@ -470,6 +470,21 @@ tests:
           - {labels: 'ALERTS{alertname="EdgereelBackupMissing", alertstate="firing", cluster="never", severity="page"}', value: 1}
           - {labels: 'ALERTS{alertname="EdgereelBackupFailing", alertstate="firing", cluster="current", node="b", severity="ticket"}', value: 1}
 
+  - name: an undeclared successor is later declared a takeover
+    interval: 1m
+    input_series:
+      - {series: 'edgereel_backup_undeclared_successors{cluster="old", node="a"}', values: '1x5 0x5'}
+      - {series: 'edgereel_backup_cluster_replaced{cluster="old", node="a"}', values: '0x5 1x5'}
+    promql_expr_test:
+      - eval_time: 4m
+        expr: 'ALERTS{cluster="old", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelUndeclaredSuccessor", alertstate="firing", cluster="old", severity="ticket"}', value: 1}
+      - eval_time: 9m
+        expr: 'ALERTS{cluster="old", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelClusterReplaced", alertstate="firing", cluster="old", severity="page"}', value: 1}
+
   - name: a sink falls behind, and then the last analytics instance stops
     interval: 1m
     input_series:

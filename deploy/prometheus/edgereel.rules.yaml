@@ -304,6 +304,22 @@ groups:
       - record: edgereel:backup_restore_point:seconds
         expr: min by (cluster) (max by (cluster, shard) (edgereel_backup_restore_point_seconds))
 
+      - alert: EdgereelClusterReplaced
+        expr: max by (cluster) (edgereel_backup_cluster_replaced) > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.cluster }} refuses writes, because a restored cluster has taken over."
+          action: "Run `edgereel doctor` to see which one. Send clients there and shut this cluster down, or undo the takeover with `edgereel backup declare`."
+
+      - alert: EdgereelUndeclaredSuccessor
+        expr: max by (cluster) (edgereel_backup_undeclared_successors) > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The ledger of {{ $labels.cluster }} was restored as another cluster, and both can pay out the same money."
+          action: "Run `edgereel doctor` to see which one, and declare it a takeover or a test copy with `edgereel backup declare`."
+
       - alert: EdgereelBackupStale
         expr: time() - (edgereel:backup_restore_point:seconds > 0) > 300
         for: 2m
@@ -321,7 +337,7 @@ groups:
           action: "Run `edgereel doctor` to see the error. Check that the directory or bucket in `backup.target` exists, and that the voters may read and write it."
 
       - alert: EdgereelBackupFailing
-        expr: max by (cluster, region, node) (edgereel_backup_failing) > 0
+        expr: max by (cluster, region, node) (edgereel_backup_failing or edgereel_backup_lineage_failing) > 0
         for: 30m
         labels: {severity: ticket}
         annotations:

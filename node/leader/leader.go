@@ -123,6 +123,8 @@ type Config struct {
 	// Suspended reports whether a mode takes no new rounds, or fails if that is not known yet.
 	// The proposer waits for it, so it must not block.
 	Suspended func(game string, module wallet.Hash, mode string) (bool, error)
+	// ReplacedBy returns the cluster that has taken over from this one, or "". It must not block.
+	ReplacedBy func() string
 	// Backlogged reports whether the shard's queue is long enough for priorities to matter.
 	Backlogged func() bool
 	// MaxWait returns how long a low-priority call may wait in that queue, or 0 for no limit.

@@ -42,8 +42,9 @@ type Metrics struct {
 	authorityEnd, tokenEnds  *prometheus.GaugeVec
 	browserEnd, browserLife  *prometheus.GaugeVec
 
-	backup backupMetrics
-	sweep  sweepMetrics
+	backup  backupMetrics
+	lineage lineageMetrics
+	sweep   sweepMetrics
 }
 
 func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
@@ -104,6 +105,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 		m.canaryRounds, m.canaryReturn, m.canaryRollbacks, m.liveAlarms, m.keyProviders, m.authorityEnd, m.browserEnd, m.browserLife, m.tokenEnds, m.addressFailures)
 	all = append(all, m.alarms.create()...)
 	all = append(all, m.sweep.create()...)
+	all = append(all, m.lineage.create()...)
 	for _, collector := range append(all, m.backup.create()...) {
 		if err := registry.Register(collector); err != nil {
 			return nil, fmt.Errorf("register metric: %w", err)

@@ -59,7 +59,7 @@ func (*GetBackupRequest) Descriptor() ([]byte, []int) {
 
 type GetBackupResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// False if this voter has no backup target. The other fields are then empty.
+	// False if this voter has no backup target. Only replaced_by and successors can then be set.
 	Configured bool `protobuf:"varint,1,opt,name=configured,proto3" json:"configured,omitempty"`
 	// The target's URL or directory.
 	Target string `protobuf:"bytes,2,opt,name=target,proto3" json:"target,omitempty"`
@@ -74,7 +74,13 @@ type GetBackupResponse struct {
 	LastDrill       *BackupDrill `protobuf:"bytes,7,opt,name=last_drill,json=lastDrill,proto3" json:"last_drill,omitempty"`
 	LastPassedDrill *BackupDrill `protobuf:"bytes,8,opt,name=last_passed_drill,json=lastPassedDrill,proto3" json:"last_passed_drill,omitempty"`
 	// The responding node's clock, from which to compute ages.
-	NowMs         int64 `protobuf:"varint,9,opt,name=now_ms,json=nowMs,proto3" json:"now_ms,omitempty"`
+	NowMs int64 `protobuf:"varint,9,opt,name=now_ms,json=nowMs,proto3" json:"now_ms,omitempty"`
+	// The cluster that has taken over from this one, which now refuses writes.
+	ReplacedBy string `protobuf:"bytes,20,opt,name=replaced_by,json=replacedBy,proto3" json:"replaced_by,omitempty"`
+	// Clusters that were restored later and declared neither a takeover nor a copy.
+	Successors []string `protobuf:"bytes,21,rep,name=successors,proto3" json:"successors,omitempty"`
+	// Why this voter cannot check the target for a takeover, or empty.
+	LineageError  string `protobuf:"bytes,22,opt,name=lineage_error,json=lineageError,proto3" json:"lineage_error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -170,6 +176,27 @@ func (x *GetBackupResponse) GetNowMs() int64 {
 		return x.NowMs
 	}
 	return 0
+}
+
+func (x *GetBackupResponse) GetReplacedBy() string {
+	if x != nil {
+		return x.ReplacedBy
+	}
+	return ""
+}
+
+func (x *GetBackupResponse) GetSuccessors() []string {
+	if x != nil {
+		return x.Successors
+	}
+	return nil
+}
+
+func (x *GetBackupResponse) GetLineageError() string {
+	if x != nil {
+		return x.LineageError
+	}
+	return ""
 }
 
 // BackupGroup is the state of one Raft group's backup.
@@ -446,7 +473,7 @@ var File_edgereel_v1_backup_proto protoreflect.FileDescriptor
 const file_edgereel_v1_backup_proto_rawDesc = "" +
 	"\n" +
 	"\x18edgereel/v1/backup.proto\x12\vedgereel.v1\"\x12\n" +
-	"\x10GetBackupRequest\"\xf5\x02\n" +
+	"\x10GetBackupRequest\"\xdb\x03\n" +
 	"\x11GetBackupResponse\x12\x1e\n" +
 	"\n" +
 	"configured\x18\x01 \x01(\bR\n" +
@@ -461,7 +488,13 @@ const file_edgereel_v1_backup_proto_rawDesc = "" +
 	"\n" +
 	"last_drill\x18\a \x01(\v2\x18.edgereel.v1.BackupDrillR\tlastDrill\x12D\n" +
 	"\x11last_passed_drill\x18\b \x01(\v2\x18.edgereel.v1.BackupDrillR\x0flastPassedDrill\x12\x15\n" +
-	"\x06now_ms\x18\t \x01(\x03R\x05nowMs\"\xf4\x01\n" +
+	"\x06now_ms\x18\t \x01(\x03R\x05nowMs\x12\x1f\n" +
+	"\vreplaced_by\x18\x14 \x01(\tR\n" +
+	"replacedBy\x12\x1e\n" +
+	"\n" +
+	"successors\x18\x15 \x03(\tR\n" +
+	"successors\x12#\n" +
+	"\rlineage_error\x18\x16 \x01(\tR\flineageError\"\xf4\x01\n" +
 	"\vBackupGroup\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12(\n" +

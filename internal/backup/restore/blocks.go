@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
+	"github.com/edgereel/edgereel/internal/backup/lineage"
 	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
@@ -18,6 +20,8 @@ type block struct {
 
 	journal *storage.Journal
 	reason  string
+	// unseen is true if the lineage shows that the restored cluster never had this state.
+	unseen bool
 }
 
 // newestBlocks holds each player's last block or unblock. Every shard records it, but
@@ -45,23 +49,17 @@ func (b *newestBlocks) add(s *wallet.Shard, journal *storage.Journal, cluster st
 
 func (r *run) newestBlocks(ctx context.Context) (*newestBlocks, error) {
 	own := &newestBlocks{players: map[wallet.Hash]*block{}}
+	r.relatedLimits, r.read = map[wallet.ID][]wallet.LimitState{}, map[string]lineage.Positions{}
 	for _, s := range r.shards {
 		if err := own.add(s.newest, s.newestJournal, r.cfg.Cluster); err != nil {
 			return nil, err
 		}
+		notePosition(r.read, r.cfg.Cluster, s.Shard, s.newest.Head().Seq)
 	}
-	r.relatedLimits = map[wallet.ID][]wallet.LimitState{}
 	for _, from := range r.related {
 		other := &newestBlocks{players: map[wallet.Hash]*block{}}
-		for _, id := range from.Keys.Shards {
-			state, err := r.loadShard(ctx, from, id, nil, 0)
-			if err == nil {
-				err = other.add(state.Shard, nil, from.Cluster)
-			}
-			if err == nil {
-				err = r.addRelatedLimits(state.Shard)
-			}
-			if err := r.tolerate(err); err != nil {
+		for _, id := range slices.Sorted(maps.Keys(from.ends())) {
+			if err := r.tolerateRelated(from.Cluster, r.readRelated(ctx, from, id, other)); err != nil {
 				return nil, fmt.Errorf("read the player blocks of cluster %s: %w", from.Cluster, err)
 			}
 		}
@@ -70,8 +68,34 @@ func (r *run) newestBlocks(ctx context.Context) (*newestBlocks, error) {
 	return own, nil
 }
 
-// tighten adds another cluster's blocks, but not its unblocks: that cluster may be a test
-// copy.
+// readRelated adds the blocks of another cluster's shard to blocks, and keeps its limits.
+func (r *run) readRelated(ctx context.Context, from *source, id uint32, blocks *newestBlocks) error {
+	state, err := r.loadShard(ctx, from, id, nil, 0)
+	if err != nil {
+		return err
+	}
+	if err := blocks.add(state.Shard, nil, from.Cluster); err != nil {
+		return err
+	}
+	players, err := state.Shard.PlayerBlocks()
+	if err != nil {
+		return err
+	}
+	head := state.Shard.Head()
+	mergedSeq, isMerged := r.relatives.merged[from.Cluster][id]
+	// Nothing that was ordered in a successor or a sibling has reached the restored cluster.
+	isBranch := !r.relatives.precedes(from.Cluster) && r.relatives.tree.Of(from.Cluster).Parent != ""
+	for player, b := range players {
+		if isMerged && b.Seq > mergedSeq || isBranch && b.Number >= wallet.OrderNumber(head.Epoch, 0) {
+			blocks.players[player].unseen = true
+		}
+	}
+	notePosition(r.read, from.Cluster, id, head.Seq)
+	return r.addRelatedLimits(state.Shard, mergedSeq)
+}
+
+// tighten adds another cluster's blocks, but not its unblocks: that cluster may be an undeclared
+// test copy.
 func (b *newestBlocks) tighten(other *newestBlocks) {
 	b.epoch, b.version = max(b.epoch, other.epoch), max(b.version, other.version)
 	for player, theirs := range other.players {
@@ -80,7 +104,7 @@ func (b *newestBlocks) tighten(other *newestBlocks) {
 			ours = known.BlockState
 		}
 		// Tokens counts blocks, so a higher count proves a block that this cluster never saw.
-		unseen := theirs.Number > ours.Number || theirs.Tokens > ours.Tokens
+		unseen := theirs.unseen || theirs.Number > ours.Number || theirs.Tokens > ours.Tokens
 		added := slices.DeleteFunc(theirs.Records, func(r wallet.BlockRecord) bool {
 			// A self-exclusion counts whatever the numbers say, since lifting one keeps its record.
 			return !unseen && !r.SelfExclusion || slices.ContainsFunc(ours.Records, func(own wallet.BlockRecord) bool { return covers(own, r) })
@@ -91,6 +115,7 @@ func (b *newestBlocks) tighten(other *newestBlocks) {
 		if theirs.Blocked&^ours.Blocked != 0 || len(added) != 0 {
 			theirs.Records = slices.Concat(ours.Records, added)
 			theirs.Blocked, theirs.Number = theirs.Blocked|ours.Blocked, max(theirs.Number, ours.Number+1)
+			theirs.Tokens = max(theirs.Tokens, ours.Tokens)
 			b.players[player] = theirs
 		}
 	}

@@ -7,5 +7,5 @@
 // the same snapshot of the result. The new cluster therefore has no moment in which it
 // serves the old state, and needs no membership change.
 //
-// A restore never writes to the target.
+// A restore writes only its lineage record to the target.
 package restore

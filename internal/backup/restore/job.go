@@ -12,6 +12,7 @@ import (
 
 	"github.com/edgereel/edgereel/consensus/plain"
 	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/backup/lineage"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 )
 
@@ -47,8 +48,12 @@ type Config struct {
 	AllowMissing bool
 	// Segments, if not 0, limits each shard's journal to its newest sealed segments.
 	Segments uint64
-	// IgnoreRelated skips the player blocks of other clusters. The result must not serve players.
-	IgnoreRelated bool
+	// OnlyHistory skips other clusters, for a job that will not be run.
+	OnlyHistory bool
+	// Role says what the new cluster is for.
+	Role lineage.Role
+	// Rehearsal leaves no record in the lineage. The result must not serve players.
+	Rehearsal bool
 	// NewRegistry returns an empty registry. SlotOwners returns the shard of each slot.
 	NewRegistry func() Registry
 	SlotOwners  func(shards []uint32) ([]uint32, error)
@@ -74,9 +79,10 @@ type Job struct {
 	series []*backup.Reader
 	// wanted and newest are the same unless the restore stops at a time.
 	wanted, newest *source
-	// related has the clusters with the same keys whose backups end later, such as the
-	// result of an earlier restore. Their player blocks apply too.
-	related  []*source
+	// related has the other backups whose player protections apply too.
+	related   []*source
+	relatives relatives
+	// clusters lists all clusters in the target, of any signer.
 	clusters []string
 
 	done, total atomic.Uint64
@@ -173,58 +179,6 @@ func (j *Job) earlierChain(ctx context.Context, r *backup.Reader, group uint32, 
 	}
 	c, err := r.ChainFrom(ctx, best, head, atMS)
 	return c, j.tolerate(err)
-}
-
-// findRelated looks for later backups with the same signer. They have the same player
-// directory key, and may hold blocks that the selected backup lacks.
-func (j *Job) findRelated(ctx context.Context) (err error) {
-	if j.clusters, err = backup.Clusters(ctx, j.cfg.Store); err != nil {
-		return err
-	}
-	for _, cluster := range j.clusters {
-		if j.cfg.IgnoreRelated && cluster != j.cfg.Cluster {
-			continue
-		}
-		all, err := backup.ListSeries(ctx, j.cfg.Store, cluster)
-		if err != nil {
-			return err
-		}
-		for _, s := range all {
-			if s.Signer() != j.newest.Signer() || s.Cluster == j.newest.Cluster && s.ID == j.newest.ID {
-				continue
-			}
-			if err := j.addRelated(ctx, s); err != nil {
-				err = fmt.Errorf("%w (a later backup, of cluster %s, which may hold newer player blocks)", err, cluster)
-				if j.tolerate(err) != nil {
-					return err
-				}
-			}
-		}
-	}
-	return nil
-}
-
-func (j *Job) addRelated(ctx context.Context, s backup.Series) error {
-	later := false
-	for _, shard := range j.newest.Keys.Shards {
-		head, err := s.Head(ctx, shard)
-		if err != nil && !errors.Is(err, backup.ErrMissingManifest) {
-			return err
-		}
-		later = later || head.RestorableMS() > j.newest.chains[shard].End.RestorePointMS
-	}
-	if !later {
-		return nil
-	}
-	r, err := backup.OpenSeries(ctx, s, j.cfg.Identities)
-	if err != nil {
-		return err
-	}
-	related, err := j.locate(ctx, r, backup.Latest)
-	if err == nil {
-		j.related = append(j.related, related)
-	}
-	return err
 }
 
 // tolerate records a defect and returns nil if AllowMissing is set. An outage of the

@@ -25,10 +25,15 @@ func (r *run) carryLimits(s *shard, id wallet.ID) error {
 	return r.apply(s, &wallet.SetLimits{Meta: r.meta(), Wallet: id, Key: r.newKey(s), Restored: &want})
 }
 
-// addRelatedLimits reads the limits in a shard of another cluster with the same wallets.
-func (r *run) addRelatedLimits(s *wallet.Shard) error {
+// addRelatedLimits reads the limits in a shard of another cluster with the same wallets. It skips
+// wallets that have not changed after mergedSeq, whose limits the player may have raised since.
+func (r *run) addRelatedLimits(s *wallet.Shard, mergedSeq uint64) error {
 	return s.ScanWallets(func(id wallet.ID) error {
-		if l := s.WalletLimits(id); l != (wallet.LimitState{}) {
+		l := s.WalletLimits(id)
+		if l == (wallet.LimitState{}) {
+			return nil
+		}
+		if v, _ := s.View(id); v.LastSeq > mergedSeq {
 			r.relatedLimits[id] = append(r.relatedLimits[id], l)
 		}
 		return nil

@@ -7,6 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/edgereel/edgereel/internal/backup/lineage"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/node/config"
 )
@@ -14,8 +15,8 @@ import (
 // Fit returns the plan for Run. It has the backup's shards, because they determine where
 // wallets are stored, and the backup's operators and limits.
 func (j *Job) Fit(plan provision.Plan) (provision.Plan, error) {
-	if slices.Contains(j.clusters, plan.Cluster) {
-		return plan, usedID(plan.Cluster)
+	if err := j.checkID(plan.Cluster); err != nil {
+		return plan, err
 	}
 	var old config.Config
 	if err := yaml.Unmarshal(j.newest.Keys.Settings, &old); err != nil {
@@ -46,7 +47,9 @@ func (j *Job) Fit(plan provision.Plan) (provision.Plan, error) {
 		}
 		inherit(&cfg.Limits, old.Limits)
 		inherit(&cfg.Browser.GamesURL, old.Browser.GamesURL)
-		inherit(&cfg.Analytics, old.Analytics)
+		if j.cfg.Role != lineage.Copy { // a copy must not call production's service
+			inherit(&cfg.Analytics, old.Analytics)
+		}
 		inherit(&cfg.CORS, old.CORS)
 		inherit(&cfg.Traffic, old.Traffic)
 	}

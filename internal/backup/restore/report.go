@@ -17,8 +17,12 @@ type Outline struct {
 	TimeMS         int64          `json:"time_ms,omitempty"` // the requested time, if any
 	Shards         []ShardOutline `json:"shards"`
 	KeyIDs         []string       `json:"key_ids"`
-	// Related lists clusters with the same keys and a later backup. Their blocks apply too.
+	// Related lists the other clusters of this ledger whose blocks and limits apply too.
 	Related []string `json:"related"`
+	// Unread describes the related clusters whose blocks and limits cannot be read.
+	Unread []string `json:"unread,omitempty"`
+	// ReplacedBy is the cluster that has taken over from the one that was backed up.
+	ReplacedBy string `json:"replaced_by,omitempty"`
 	// Missing describes the defects that --allow-missing let pass.
 	Missing []string `json:"missing"`
 }
@@ -40,6 +44,7 @@ func (j *Job) Outline() Outline {
 		KeyIDs: append([]string{}, j.newest.Keys.KeyIDs...), Related: []string{}, Missing: append([]string{}, j.missing...),
 	}
 	slices.Sort(o.Missing)
+	o.Unread, o.ReplacedBy = j.relatives.unread, j.relatives.tree.ReplacedBy(j.cfg.Cluster)
 	if j.cfg.AtMS != backup.Latest {
 		o.TimeMS = j.cfg.AtMS
 	}
@@ -67,6 +72,11 @@ func (j *Job) Outline() Outline {
 type Result struct {
 	Epoch  uint32        `json:"epoch"` // the new epoch of every shard
 	Shards []ShardResult `json:"shards"`
+	Role   string        `json:"role,omitempty"` // takeover, copy or undeclared
+	// Replaced lists the clusters that a takeover stops.
+	Replaced []string `json:"replaced,omitempty"`
+	// RecordError says why the target has no record of a restore that is not a takeover.
+	RecordError string `json:"record_error,omitempty"`
 	// CheckedManifests counts the manifests whose position the replay reproduced.
 	CheckedManifests int64 `json:"checked_manifests"`
 	// CheckedPlayers counts the directory entries that were decrypted and found by name.

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"sync/atomic"
 
+	"github.com/edgereel/edgereel/internal/backup/lineage"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/internal/util/durable"
 	"github.com/edgereel/edgereel/node/seeds"
@@ -34,6 +35,8 @@ type run struct {
 	shards           []*shard
 	result           Result
 	checkedManifests atomic.Int64
+	// read says up to where the protections of each cluster were read.
+	read map[string]lineage.Positions
 	// relatedLimits holds the wallets' limits in the related clusters.
 	relatedLimits map[wallet.ID][]wallet.LimitState
 }
@@ -77,7 +80,8 @@ func (j *Job) Run(ctx context.Context, plan provision.Plan, dir string) (_ *Resu
 		}
 	}()
 	for _, phase := range []func(context.Context) error{
-		r.loadRegistry, r.reconcilePlacement, r.provision, r.loadShards, r.checkClusterID, r.loadBlobs, r.listUndoneCash, r.carryForward, r.writeSnapshots, r.fillVoters,
+		r.loadRegistry, r.reconcilePlacement, r.provision, r.loadShards, r.findAncestors, r.loadBlobs, r.listUndoneCash, r.carryForward, r.writeSnapshots, r.fillVoters,
+		r.recordLineage,
 	} {
 		if err := phase(ctx); err != nil {
 			return nil, err

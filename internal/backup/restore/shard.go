@@ -1,11 +1,9 @@
 package restore
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
-	"sort"
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/backup"
@@ -83,44 +81,6 @@ func (r *run) apply(s *shard, ops ...wallet.Op) error {
 		}
 	}
 	return nil
-}
-
-// checkClusterID rejects an ID that the ledger has had, even if that cluster's backup is
-// elsewhere. The first record of each epoch names its cluster.
-func (r *run) checkClusterID(ctx context.Context) error {
-	return r.eachShard(ctx, func(ctx context.Context, s *shard) error {
-		head := s.state.Shard.Head()
-		for epoch := range head.Epoch {
-			op, err := r.firstOpAfter(ctx, s, epoch)
-			if err != nil {
-				return err
-			}
-			first, _ := op.(*wallet.Genesis)
-			later, _ := op.(*wallet.NewEpoch)
-			if first != nil && first.Cluster == r.plan.Cluster || later != nil && later.Cluster == r.plan.Cluster {
-				return usedID(r.plan.Cluster)
-			}
-		}
-		return nil
-	})
-}
-
-// firstOpAfter returns the operation that follows an epoch, or nil if its segment is missing.
-func (r *run) firstOpAfter(ctx context.Context, s *shard, epoch uint32) (_ wallet.Op, failed error) {
-	before := 0
-	if epoch > 0 {
-		before = sort.Search(int(s.ShardSeq), func(i int) bool {
-			if failed == nil {
-				failed = r.fetchOmitted(ctx, s, uint64(i)+1)
-			}
-			record, err := s.journal.Get(uint64(i) + 1)
-			return err == nil && record.Epoch > epoch
-		})
-	}
-	if err := errors.Join(failed, r.fetchOmitted(ctx, s, uint64(before)+1)); err != nil {
-		return nil, err
-	}
-	return readOp(s.journal, uint64(before)+1)
 }
 
 // readOp returns the operation of a journal record, or nil if its segment is missing.

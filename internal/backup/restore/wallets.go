@@ -89,7 +89,7 @@ func (r *run) carryClaimed(s *shard, c claim) error {
 	if s.Undone > 0 {
 		newest, _ = s.newest.WalletBlock(c.wallet)
 	}
-	want := block{newest, s.newestJournal, "ordered before the restore"}
+	want := block{BlockState: newest, journal: s.newestJournal, reason: "ordered before the restore"}
 	if c.block != nil {
 		if want.BlockState = shardsettings.WalletBlocks(newest, c.block.BlockState); want.Number > newest.Number {
 			want.journal, want.reason = c.block.journal, c.block.reason

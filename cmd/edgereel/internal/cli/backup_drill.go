@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/drill"
+	"github.com/edgereel/edgereel/internal/backup/lineage"
 	"github.com/edgereel/edgereel/internal/backup/restore"
 )
 
@@ -51,7 +52,7 @@ func (b *backupDrill) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	defer func() { _ = cfg.Store.Close() }()
-	cfg.Segments, cfg.IgnoreRelated = b.Segments, true
+	cfg.Segments, cfg.Role, cfg.Rehearsal = b.Segments, lineage.Copy, true
 	words := progressWords{"checking", "checked", "items"}
 	shown := startProgress(std.err, words, 0, false)
 	cfg.Progress = func(done, total uint64) { shown.set(done, total) }

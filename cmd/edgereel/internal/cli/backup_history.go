@@ -37,7 +37,7 @@ func (b *backupHistory) Run(ctx context.Context, std *streams) error {
 	}
 	defer func() { _ = cfg.Store.Close() }()
 	var shown *progress
-	cfg.AllowMissing, cfg.IgnoreRelated, cfg.Progress = b.AllowMissing, true, func(done, total uint64) { shown.set(done, total) }
+	cfg.AllowMissing, cfg.OnlyHistory, cfg.Progress = b.AllowMissing, true, func(done, total uint64) { shown.set(done, total) }
 	job, err := restore.Open(ctx, cfg)
 	if err != nil {
 		return explainDefect(err, b.AllowMissing)

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
 	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/backup/lineage"
 	"github.com/edgereel/edgereel/internal/util/objectstore"
 )
 
@@ -20,8 +22,9 @@ type backupList struct {
 
 // backupListReport is the --json output of backup list.
 type backupListReport struct {
-	Schema  int            `json:"schema"`
-	Backups []listedBackup `json:"backups"` // one for each cluster and set of recipients
+	Schema  int             `json:"schema"`
+	Backups []listedBackup  `json:"backups"` // one for each cluster and set of recipients
+	Lineage []listedCluster `json:"lineage"`
 }
 
 type listedBackup struct {
@@ -43,9 +46,9 @@ type listedGroup struct {
 
 // Help is shown by --help.
 func (*backupList) Help() string {
-	return `Shows the backups in a target, the keys that decrypt them, and the times to which
-they can be restored. It needs neither a key nor a running cluster. It does not check
-the contents; edgereel backup verify does.
+	return `Shows the backups in a target, the keys that decrypt them, the times to which they can
+be restored, and which cluster was restored from which. It needs neither a key nor a
+running cluster. It does not check the contents; edgereel backup verify does.
 
 Exit codes: 0 listed, 1 no backup or the target is unavailable, 2 usage.
 
@@ -96,6 +99,16 @@ func (c *backupList) list(ctx context.Context, store objectstore.Store, only str
 	}
 	if len(report.Backups) == 0 {
 		return report, errNoBackupIn(store)
+	}
+	for _, b := range report.Backups {
+		if slices.ContainsFunc(report.Lineage, func(c listedCluster) bool { return c.Signer == b.Signer }) {
+			continue
+		}
+		f, err := readFamily(ctx, &lineage.Target{Store: store, Signer: b.Signer})
+		if err != nil {
+			return report, err
+		}
+		report.Lineage = append(report.Lineage, f.rows()...)
 	}
 	return report, nil
 }
@@ -152,5 +165,9 @@ func (r backupListReport) print(out io.Writer) error {
 			fmt.Fprintf(table, "Problem: %q\n", problem)
 		}
 	}
-	return table.Flush()
+	if err := table.Flush(); err != nil || len(r.Lineage) < 2 {
+		return err
+	}
+	fmt.Fprintln(out)
+	return printLineage(out, r.Lineage)
 }

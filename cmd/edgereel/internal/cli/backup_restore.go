@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/backup/lineage"
 	"github.com/edgereel/edgereel/internal/backup/restore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 )
@@ -21,15 +22,16 @@ import (
 // backupRestore is `edgereel backup restore`.
 type backupRestore struct {
 	targetFlags
-	Identity     string  `help:"File with a recipient's private key." required:"" placeholder:"FILE" type:"path"`
-	Plan         string  `help:"Plan of the new cluster, with a new cluster ID." required:"" placeholder:"FILE" type:"path"`
-	Out          string  `help:"Output directory. It must be new or empty." required:"" placeholder:"DIR" type:"path"`
-	Time         *string `help:"Restore the operations up to this time, in UTC unless it has a zone (default: all)." placeholder:"TIME"`
-	Segments     uint64  `help:"Download only the newest N journal segments of each shard, to serve sooner (default: all)." placeholder:"N"`
-	DryRun       bool    `help:"Only print what would be restored."`
-	AllowMissing bool    `help:"Restore as much as possible from a damaged backup."`
-	Yes          bool    `help:"Do not ask for confirmation."`
-	JSON         bool    `help:"Print JSON, see docs/cli-json.md."`
+	Identity     string        `help:"File with a recipient's private key." required:"" placeholder:"FILE" type:"path"`
+	Plan         string        `help:"Plan of the new cluster, with a new cluster ID." required:"" placeholder:"FILE" type:"path"`
+	Out          string        `help:"Output directory. It must be new or empty." required:"" placeholder:"DIR" type:"path"`
+	As           *lineage.Role `help:"What the new cluster is: a takeover stops the old one's writes, and a copy is for tests." enum:"takeover,copy" placeholder:"ROLE"`
+	Time         *string       `help:"Restore the operations up to this time, in UTC unless it has a zone (default: all)." placeholder:"TIME"`
+	Segments     uint64        `help:"Download only the newest N journal segments of each shard, to serve sooner (default: all)." placeholder:"N"`
+	DryRun       bool          `help:"Only print what would be restored."`
+	AllowMissing bool          `help:"Restore as much as possible from a damaged backup."`
+	Yes          bool          `help:"Do not ask for confirmation."`
+	JSON         bool          `help:"Print JSON, see docs/cli-json.md."`
 }
 
 // restoreReport is the --json output of backup restore.
@@ -44,8 +46,11 @@ type restoreReport struct {
 // Help is shown by --help.
 func (*backupRestore) Help() string {
 	return `Creates a new cluster from a backup. The result is a directory like that of cluster
-init, in which every voter has its data. The command only reads the target, and starts
-nothing. Stop what is left of the old cluster first.
+init, in which every voter has its data. The command starts nothing.
+
+To replace production, stop what is left of the old cluster and pass --as takeover. Its
+hosts then refuse writes if they return. For a test, pass --as copy. Without --as, the
+old cluster only raises an alert, and the new one's player blocks count as real.
 
 Player blocks, the player directory, releases and keys come from the end of the backup,
 even with --time. Payments after that time are listed in DIR/undone-cash.csv. All tokens
@@ -54,7 +59,7 @@ of the old cluster become invalid, and open rounds are frozen.
 Exit codes: 0 done, 1 rejected or failed, 2 usage.
 
 Examples:
-  edgereel backup restore --target /mnt/backup --identity key.txt --plan plan.yaml --out prod-2
+  edgereel backup restore --target /mnt/backup --identity key.txt --plan plan.yaml --out prod-2 --as takeover
   edgereel backup restore --target /mnt/backup --identity key.txt --plan plan.yaml --out prod-2 --time 2026-11-01T08:30:00Z --dry-run`
 }
 
@@ -79,6 +84,9 @@ func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 	var shown *progress
 	cfg.Segments = b.Segments
 	cfg.AtMS, cfg.AllowMissing, cfg.Progress = atMS, b.AllowMissing, func(done, total uint64) { shown.set(done, total) }
+	if b.As != nil {
+		cfg.Role = *b.As
+	}
 	job, err := restore.Open(ctx, cfg)
 	if err == nil {
 		plan, err = job.Fit(plan)
@@ -91,9 +99,9 @@ func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 	case b.DryRun && b.JSON:
 		return printJSON(std.out, report)
 	case b.DryRun:
-		return b.printOutline(std.out, report.Backup, plan)
+		return b.printOutline(std.out, job, plan)
 	}
-	if err := errors.Join(b.printOutline(std.err, report.Backup, plan), b.confirm(std, plan.Cluster)); err != nil {
+	if err := errors.Join(b.printOutline(std.err, job, plan), b.confirm(std, plan.Cluster)); err != nil {
 		return err
 	}
 	shown = startProgress(std.err, progressWords{"restoring", "restored", "objects"}, 0, !b.JSON && isTerminal(std.err))
@@ -132,7 +140,11 @@ func (b *backupRestore) confirm(std *streams, cluster string) error {
 	if b.Yes {
 		return nil
 	}
-	fmt.Fprint(std.err, "Type the ID of the new cluster to continue: ")
+	return confirmCluster(std, "the new cluster", cluster)
+}
+
+func confirmCluster(std *streams, which, cluster string) error {
+	fmt.Fprintf(std.err, "Type the ID of %s to continue: ", which)
 	if line, _ := bufio.NewReader(std.in).ReadString('\n'); strings.TrimSpace(line) != cluster {
 		return fmt.Errorf("%w: type %s, or pass --yes to run without a prompt", errNotConfirmed, cluster)
 	}
@@ -145,7 +157,8 @@ const manySegments = 1000
 // activeBackupAge is the age below which a backup's cluster is probably still running.
 const activeBackupAge = 15 * time.Second
 
-func (b *backupRestore) printOutline(out io.Writer, o restore.Outline, plan provision.Plan) error {
+func (b *backupRestore) printOutline(out io.Writer, job *restore.Job, plan provision.Plan) error {
+	o := job.Outline()
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(table, "Restore of cluster %s as %s, into %s\n\nsigner\t%s\n", o.Cluster, plan.Cluster, b.Out, o.Signer)
 	fmt.Fprintf(table, "backup complete up to\t%s (UTC)\n", restore.TimeText(o.RestorePointMS))
@@ -167,12 +180,7 @@ func (b *backupRestore) printOutline(out io.Writer, o restore.Outline, plan prov
 	if !o.SignerPinned {
 		fmt.Fprintln(table, "Compare the signer with your records, or pass it as --signer.")
 	}
-	if time.Since(time.UnixMilli(o.RestorePointMS)) < activeBackupAge {
-		fmt.Fprintf(table, "Cluster %s may still be running. Stop it first, or its next payments and blocks are lost.\n", o.Cluster)
-	}
-	for _, cluster := range o.Related {
-		fmt.Fprintf(table, "Cluster %s has the same keys and a later backup. Only its player blocks are restored.\n", cluster)
-	}
+	b.printRole(table, o, job.Replaces(plan.Cluster))
 	if !plan.Nodes[0].Config.Backup.Enabled() {
 		fmt.Fprintln(table, "The plan has no backup section, so the new cluster will not be backed up.")
 	}
@@ -186,7 +194,31 @@ func (b *backupRestore) printOutline(out io.Writer, o restore.Outline, plan prov
 	return table.Flush()
 }
 
+// printRole explains what the restore means for other clusters.
+func (b *backupRestore) printRole(out io.Writer, o restore.Outline, replaces []string) {
+	for _, cluster := range o.Related {
+		fmt.Fprintf(out, "Cluster %s has operations that this backup lacks. Only its player blocks and limits are restored.\n", cluster)
+	}
+	switch {
+	case b.As == nil:
+		fmt.Fprintf(out, "Without --as takeover, cluster %s can still pay out money. For a test, pass --as copy.\n", cmp.Or(o.ReplacedBy, o.Cluster))
+	case *b.As == lineage.Copy:
+		fmt.Fprintln(out, "This is a test copy. It holds production's keys and personal data, so protect it like production.")
+		return
+	default:
+		fmt.Fprintf(out, "This is a takeover. These clusters will refuse writes: %s.\n", strings.Join(replaces, ", "))
+	}
+	if o.ReplacedBy != "" {
+		fmt.Fprintf(out, "Cluster %s has taken over from %s. To keep its payments, restore it instead: --cluster-id %[1]s\n", o.ReplacedBy, o.Cluster)
+	} else if time.Since(time.UnixMilli(o.RestorePointMS)) < activeBackupAge {
+		fmt.Fprintf(out, "Cluster %s may still be running. Stop it first, or its next payments and blocks are lost.\n", o.Cluster)
+	}
+}
+
 func printMissing(out io.Writer, o restore.Outline) {
+	for _, reason := range o.Unread {
+		fmt.Fprintf(out, "Not read: %s. If players used it, repeat its blocks and limits.\n", reason)
+	}
 	for _, defect := range o.Missing {
 		fmt.Fprintf(out, "Ignored: %s\n", defect)
 	}
@@ -212,6 +244,9 @@ func (b *backupRestore) printResult(out io.Writer, r *restoreReport) error {
 	}
 	fmt.Fprintf(table, "\nEpoch %d adds %d empty wallets, %d block operations and %d erasures from the newest state.\n", r.Restored.Epoch, wallets, blocks, erasures)
 	printMissing(table, r.Backup)
+	if cause := r.Restored.RecordError; cause != "" {
+		fmt.Fprintf(table, "The target has no record of this restore (%s). The new voters write it to their own target.\n", cause)
+	}
 	if err := errors.Join(table.Flush(), r.Cluster.write(out)); err != nil {
 		return err
 	}

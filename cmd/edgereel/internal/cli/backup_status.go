@@ -27,6 +27,8 @@ type backupStatusReport struct {
 	LastDrillMS       int64               `json:"last_drill_ms"`        // 0 if there was no drill
 	LastPassedDrillMS int64               `json:"last_passed_drill_ms"` // 0 if no drill has passed
 	Groups            []backupGroupStatus `json:"groups"`
+	ReplacedBy        string              `json:"replaced_by,omitempty"` // the cluster that has taken over
+	Successors        []string            `json:"successors,omitempty"`  // later clusters that were not declared
 }
 
 type backupGroupStatus struct {
@@ -76,6 +78,7 @@ func newBackupStatusReport(res *edgereelv1.GetBackupResponse) backupStatusReport
 	r := backupStatusReport{
 		Schema: 1, Target: res.GetTarget(), Signer: res.GetSigner(), Recipients: res.GetRecipients(), RestorePointMS: res.GetRestorePointMs(),
 		LastDrillMS: res.GetLastDrill().GetFinishedMs(), LastPassedDrillMS: res.GetLastPassedDrill().GetFinishedMs(),
+		ReplacedBy: res.GetReplacedBy(), Successors: res.GetSuccessors(),
 	}
 	for _, g := range res.GetGroups() {
 		r.Groups = append(r.Groups, backupGroupStatus{g.GetGroup(), g.GetNode(), g.GetRestorePointMs(), g.GetSnapshotMs(), g.GetSeq(), g.GetHistoryComplete(), g.GetLastError()})
@@ -91,6 +94,12 @@ func (r backupStatusReport) write(out io.Writer, asJSON bool) error {
 	fmt.Fprintf(table, "Target\t%s\nSigner\t%s\nRestore point\t%s\nLast passed drill\t%s\n", r.Target, r.Signer, backupTime(r.RestorePointMS), backupTime(r.LastPassedDrillMS))
 	if r.LastDrillMS > r.LastPassedDrillMS {
 		fmt.Fprintf(table, "Last failed drill\t%s\n", backupTime(r.LastDrillMS))
+	}
+	if r.ReplacedBy != "" {
+		fmt.Fprintf(table, "Replaced by\t%s; this cluster refuses writes\n", r.ReplacedBy)
+	}
+	for _, successor := range r.Successors {
+		fmt.Fprintf(table, "Undeclared successor\t%s; see edgereel backup declare --help\n", successor)
 	}
 	fmt.Fprintln(table, "\nGROUP\tNODE\tRESTORE POINT\tSNAPSHOT\tHISTORY")
 	for _, g := range r.Groups {

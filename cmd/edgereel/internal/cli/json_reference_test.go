@@ -87,6 +87,7 @@ func jsonOutputs() []jsonOutput {
 		{"cluster keep-copy", "", cli, "keepCopyReport"},
 		{"cluster recover", "", cli, "recoverReport"},
 		{"backup verify", "The exit code is 10 when `ok` is false.", "internal/backup/restore", "Verification"},
+		{"backup declare", "", cli, "declareReport"},
 		{"backup history", "", "internal/backup/restore", "History"},
 		{"backup restore", "", cli, "restoreReport"},
 		{"backup drill", "The exit code is 10 when `ok` is false.", "cmd/edgereel/internal/drill", "Report"},

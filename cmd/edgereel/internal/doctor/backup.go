@@ -44,7 +44,9 @@ func readBackup(ctx context.Context, c *admin.Client, node string) (*edgereelv1.
 // They are not problems of the running cluster, which Diagnose reports.
 func Notes(nodes []Node) []finding.Finding { return reviewBackup(nodes).notes }
 
-func (c *cluster) backup() { c.found = append(c.found, reviewBackup(c.nodes).problems...) }
+func (c *cluster) backup() {
+	c.found = slices.Concat(c.found, reviewLineage(c.nodes), reviewBackup(c.nodes).problems)
+}
 
 // backupReview combines the voters' views. Each voter reports what it last read in the
 // target, so the newest value counts.

@@ -110,8 +110,8 @@ func startCluster(t *testing.T, dir string) *cluster {
 		}
 	}
 	var configs []config.Config
-	for _, name := range regions {
-		configs = append(configs, must(restore.NodeConfig(provision.Folder(dir), name))(t))
+	for _, entry := range must(os.ReadDir(filepath.Join(dir, "nodes")))(t) {
+		configs = append(configs, must(restore.NodeConfig(provision.Folder(dir), entry.Name()))(t))
 	}
 	voters := nodes.Launcher{Options: func(opts *node.Options) {
 		opts.SegmentRecords, opts.Games, opts.BackupInterval = segmentRecords, builtin, 200*time.Millisecond

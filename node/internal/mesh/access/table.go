@@ -39,6 +39,7 @@ var table = map[string]Rule{
 	"compare":          Voters,
 	"has":              Voters,
 	"history":          Voters,
+	"lineage":          Voters,
 	"marks":            Voters,
 	"member":           Voters,
 	"operate":          Voters,

@@ -1,0 +1,94 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/edgereel/edgereel/internal/backup/lineage"
+)
+
+// listedCluster is one row of a lineage. A parent comes before its children.
+type listedCluster struct {
+	Cluster    string   `json:"cluster"`
+	Signer     string   `json:"signer"`
+	Parent     string   `json:"parent"`      // empty if none is recorded
+	Role       string   `json:"role"`        // takeover, copy or undeclared; empty if the cluster has no record
+	PointMS    int64    `json:"point_ms"`    // the time to which the parent was restored, or 0
+	ReplacedBy string   `json:"replaced_by"` // the takeover that stops this cluster's writes, or empty
+	Successors []string `json:"successors"`  // later clusters that may be serving as well
+	HasBackup  bool     `json:"has_backup"`
+
+	depth int
+}
+
+// family is the lineage of one signer's clusters.
+type family struct {
+	target   *lineage.Target
+	tree     lineage.Tree
+	backedUp []string
+}
+
+func readFamily(ctx context.Context, target *lineage.Target) (family, error) {
+	backups, err := target.Backups(ctx)
+	if err != nil {
+		return family{}, err
+	}
+	tree, err := target.Read(ctx)
+	return family{target, tree, slices.Sorted(maps.Keys(backups))}, err
+}
+
+func (f family) clusters() []string { return f.tree.Clusters(f.backedUp...) }
+
+func (f family) rows() (rows []listedCluster) {
+	all := f.clusters()
+	var addChildren func(parent string, depth int)
+	addChildren = func(parent string, depth int) {
+		for _, cluster := range all {
+			r := f.tree.Of(cluster)
+			if r.Parent != parent {
+				continue
+			}
+			row := listedCluster{
+				Cluster: cluster, Signer: f.target.Signer, Parent: parent, PointMS: r.PointMS, ReplacedBy: f.tree.ReplacedBy(cluster),
+				Successors: append([]string{}, f.tree.Successors(cluster)...), HasBackup: slices.Contains(f.backedUp, cluster), depth: depth,
+			}
+			if r.Cluster != "" {
+				row.Role = r.Role.String()
+			}
+			rows = append(rows, row)
+			addChildren(cluster, depth+1)
+		}
+	}
+	addChildren("", 0)
+	return rows
+}
+
+func printLineage(out io.Writer, rows []listedCluster) error {
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "LINEAGE\tROLE\tRESTORED TO\tSTATE")
+	for _, c := range rows {
+		name, point, state := fmt.Sprintf("%q", c.Cluster), "-", "accepts writes"
+		if c.depth > 0 {
+			name = strings.Repeat("   ", c.depth-1) + "└─ " + name
+		}
+		if c.PointMS != 0 {
+			point = backupTime(c.PointMS)
+		}
+		if c.ReplacedBy != "" {
+			state = fmt.Sprintf("replaced by %q", c.ReplacedBy)
+		} else if len(c.Successors) > 0 {
+			state += ", although it has a successor"
+		}
+		if !c.HasBackup {
+			state += "; no backup in this target"
+		}
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", name, cmp.Or(c.Role, "-"), point, state)
+	}
+	return table.Flush()
+}

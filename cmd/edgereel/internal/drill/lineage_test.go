@@ -1,0 +1,84 @@
+package drill_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/cli"
+	"github.com/edgereel/edgereel/internal/backup/lineage"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
+)
+
+func (c *cluster) awaitBackupStatus(what string, present bool) {
+	c.t.Helper()
+	eventually(c.t, what, func() bool { return strings.Contains(c.run("backup", "status"), what) == present })
+}
+
+// The old cluster keeps running throughout, so its backup always ends last.
+func TestLineage_OldClusterKeepsRunning(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
+	l, dir := newTarget(t), t.TempDir()
+	run(t, 0, "cluster", "init", "--offline", "--plan", l.plan(t, "a"), "--out", dir)
+	a := startCluster(t, dir)
+	for _, player := range []string{anna, boris, carla} {
+		l.wallets[player] = a.open(player, "eu")
+	}
+	a.deposit(l.wallets[boris], "funds", 5000)
+	a.block(carla)
+	a.run("backup", "now")
+
+	// b has its own key.
+	other := newTarget(t)
+	other.target, dir = l.target, t.TempDir()
+	run(t, 0, l.command("restore", "--plan", other.plan(t, "b"), "--out", dir, "--yes")...)
+	b := startCluster(t, dir)
+	b.block(anna)
+	b.unblock(carla)
+	b.block(boris)
+	b.unblock(boris)
+	b.run("backup", "now")
+	b.stop()
+	a.awaitBackupStatus("Undeclared successor", true)
+	a.block(boris)
+	l.await(t, "a")
+
+	run(t, cli.ExitVerdict, l.command("drill", "--cluster-id", "a")...)
+	l.refuses(t, cli.ExitFailed, "backup declare b --as copy", "c", "--cluster-id", "a", "--yes")
+	run(t, cli.ExitFailed, l.command("declare", "typo", "--as", "takeover", "--yes")...)
+	run(t, 0, l.command("declare", "b", "--as", "copy", "--yes")...)
+	a.awaitBackupStatus("Undeclared successor", false)
+	run(t, 0, l.command("verify", "--cluster-id", "a")...)
+
+	t.Log(run(t, 0, l.command("declare", "b", "--as", "takeover", "--yes")...))
+	a.awaitBackupStatus("Replaced by", true)
+	if !a.deposit(l.wallets[boris], "funds", 5000).GetRepeat() {
+		t.Error("a replaced cluster must still respond to a retry")
+	}
+	run(t, 0, l.command("declare", "a", "--as", "takeover", "--yes")...)
+	must(a.Withdraw(t.Context(), &edgereelv1.WithdrawRequest{Wallet: l.wallets[boris], TransactionId: "payout", AmountMinor: 1, Currency: "EUR"}))(t)
+	a.stop()
+
+	// Without records, as after a restore by v0.3.0, the ledger names the ancestors.
+	unrecorded := other.copy(t)
+	check(t, os.RemoveAll(filepath.Join(unrecorded.target, lineage.Prefix)))
+	for _, from := range []lost{other.copy(t), unrecorded} {
+		if r := from.restore(t, "c", "--cluster-id", "b"); len(r.Backup.Unread) != 1 {
+			t.Errorf("a predecessor with a retired key must be named, and stop nothing: %+v", r.Backup)
+		}
+	}
+
+	both := append(must(os.ReadFile(l.identity))(t), must(os.ReadFile(other.identity))(t)...)
+	check(t, os.WriteFile(l.identity, both, 0o600))
+	c := startCluster(t, l.copy(t).restore(t, "c", "--cluster-id", "a").dir)
+	c.wantExcluded(anna, l.wallets[anna])
+	c.stop()
+	c = startCluster(t, l.restore(t, "c", "--cluster-id", "b").dir)
+	c.wantExcluded(boris, l.wallets[boris])
+	if block := c.show(l.wallets[carla]).GetBlock(); block != nil {
+		t.Errorf("a block that b had lifted came back from its predecessor: %v", block)
+	}
+}

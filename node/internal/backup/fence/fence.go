@@ -1,0 +1,236 @@
+// Package fence tells a voter whether a restored cluster has taken over from its own (PROTOCOL 46).
+//
+// A voter learns lineage records from its data directory, the backup target and the other voters,
+// and passes them on to all three. One voter that reaches the target therefore stops the whole
+// cluster, and it stays stopped if the target becomes unreachable or loses the record.
+package fence
+
+import (
+	"cmp"
+	"context"
+	"crypto/ed25519"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/backup/lineage"
+	"github.com/edgereel/edgereel/internal/util/objectstore"
+	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/node/internal/mesh/meshcall"
+)
+
+// Method is the mesh call that sends a voter's records to another.
+const Method = "lineage"
+
+const (
+	defaultInterval = 20 * time.Second
+	// startTimeout limits how long a starting node waits for the target.
+	startTimeout  = 5 * time.Second
+	targetTimeout = time.Minute
+	// peerInterval is the time between two attempts to tell a peer, and the timeout of each.
+	peerInterval = time.Second
+)
+
+// Metrics receives the state of the fence.
+type Metrics interface {
+	Lineage(replaced bool, successors int, failing bool)
+}
+
+// Config configures a Fence.
+type Config struct {
+	Cluster, DataDir string
+	// RecoveredFrom is the cluster that this one was recovered from after quorum loss, or empty.
+	RecoveredFrom string
+	// Store and SigningKey are nil on a voter without a backup target.
+	Store      objectstore.Store
+	SigningKey ed25519.PrivateKey
+	// Interval, if not 0, replaces the default time between two reads of the target.
+	Interval time.Duration
+	Mesh     meshcall.Mesh
+	// Peers returns the other voters that are alive.
+	Peers   func() []string
+	Metrics Metrics
+	Log     *slog.Logger
+}
+
+// State is what a voter knows about its cluster's successors.
+type State struct {
+	ReplacedBy string
+	Successors []string
+	// Err is the reason why the last exchange with the target failed.
+	Err error
+
+	tree lineage.Tree
+}
+
+// Fence is safe for concurrent use.
+type Fence struct {
+	cfg     Config
+	state   atomic.Pointer[State]
+	checked chan struct{}
+	// saved is the number of records in the data directory. The publish goroutine owns it.
+	saved int
+}
+
+// New reads the data directory. It does not contact the target.
+func New(cfg Config) *Fence {
+	cfg.Interval = cmp.Or(cfg.Interval, defaultInterval)
+	tree, err := lineage.Load(cfg.DataDir)
+	if err != nil {
+		cfg.Log.Warn("the lineage file is unreadable; the backup target and the other voters will supply its records", "error", err)
+	}
+	f := &Fence{cfg: cfg, checked: make(chan struct{}), saved: tree.Len()}
+	if cfg.RecoveredFrom != "" {
+		tree = tree.With(lineage.Record{Cluster: cfg.Cluster, Origin: lineage.Origin{Parent: cfg.RecoveredFrom}})
+	}
+	f.state.Store(&State{})
+	f.learn(tree)
+	return f
+}
+
+// State returns the current state without blocking. A nil Fence, which an edge has, knows nothing.
+func (f *Fence) State() State {
+	if f == nil {
+		return State{}
+	}
+	return *f.state.Load()
+}
+
+// ReplacedBy returns the cluster that has taken over, or "".
+func (f *Fence) ReplacedBy() string { return f.State().ReplacedBy }
+
+// Serve handles Method. The caller must be a voter.
+func (f *Fence) Serve(body []byte) ([]byte, error) {
+	tree, err := lineage.Decode(body)
+	if err == nil && f != nil {
+		f.learn(tree)
+	}
+	return nil, err
+}
+
+func (f *Fence) learn(tree lineage.Tree) {
+	f.update(func(s *State) {
+		s.tree = s.tree.With(tree.Records()...)
+		s.ReplacedBy, s.Successors = s.tree.ReplacedBy(f.cfg.Cluster), s.tree.Successors(f.cfg.Cluster)
+	})
+}
+
+func (f *Fence) update(change func(*State)) {
+	for {
+		old := f.state.Load()
+		next := *old
+		if change(&next); f.state.CompareAndSwap(old, &next) {
+			return
+		}
+	}
+}
+
+// Run exchanges records until ctx is done.
+func (f *Fence) Run(ctx context.Context) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	if f.cfg.Store != nil {
+		running.Go(func() { f.watchTarget(ctx) })
+	}
+	f.publish(ctx)
+}
+
+// AwaitFirstCheck returns when Run has read the target or failed to, or after a few seconds.
+func (f *Fence) AwaitFirstCheck(ctx context.Context) {
+	if f.cfg.Store == nil {
+		return
+	}
+	select {
+	case <-f.checked:
+	case <-ctx.Done():
+	case <-time.After(startTimeout):
+		f.cfg.Log.Warn("the backup target has not responded; starting without the check for a takeover")
+	}
+}
+
+func (f *Fence) watchTarget(ctx context.Context) {
+	target := lineage.Target{Store: f.cfg.Store, Signer: backup.SignerOf(f.cfg.SigningKey)}
+	checked := sync.OnceFunc(func() { close(f.checked) })
+	// A host's network or mount can come up just after the node, so the first retries are quick.
+	for pause := f.cfg.Interval / 32; ; pause = min(2*pause, f.cfg.Interval) {
+		attempt, cancel := context.WithTimeout(ctx, targetTimeout)
+		tree, err := target.Read(attempt)
+		f.learn(tree)
+		if checked(); err == nil {
+			pause, err = f.cfg.Interval, target.Write(attempt, f.cfg.SigningKey, f.State().tree)
+		}
+		if cancel(); ctx.Err() != nil {
+			return
+		}
+		f.update(func(s *State) { s.Err = err })
+		if !wait.For(ctx, pause) {
+			return
+		}
+	}
+}
+
+// publish passes the state to the log, the metrics, the data directory and the other voters.
+func (f *Fence) publish(ctx context.Context) {
+	defer f.save()
+	var reported State
+	told := map[string]time.Time{}
+	for ; ctx.Err() == nil; wait.For(ctx, min(peerInterval, f.cfg.Interval)) {
+		s := f.State()
+		if s.tree.Len() != reported.tree.Len() {
+			clear(told)
+		}
+		f.report(reported, s)
+		f.save()
+		if reported = s; s.tree.Len() > 0 {
+			f.tellPeers(ctx, s.tree, told)
+		}
+	}
+}
+
+func (f *Fence) report(old, s State) {
+	f.cfg.Metrics.Lineage(s.ReplacedBy != "", len(s.Successors), s.Err != nil)
+	if s.ReplacedBy != old.ReplacedBy && s.ReplacedBy != "" {
+		f.cfg.Log.Error("another cluster has taken over; this cluster refuses writes", "successor", s.ReplacedBy)
+	} else if s.ReplacedBy != old.ReplacedBy {
+		f.cfg.Log.Warn("the takeover was undone; this cluster accepts writes again")
+	}
+	if len(s.Successors) > 0 && !slices.Equal(s.Successors, old.Successors) {
+		f.cfg.Log.Warn("this ledger was restored as another cluster; run edgereel backup declare", "successors", s.Successors)
+	}
+	if s.Err != nil && old.Err == nil {
+		f.cfg.Log.Warn("the check for a takeover is failing and will be retried", "error", s.Err)
+	}
+}
+
+func (f *Fence) save() {
+	tree := f.State().tree
+	if tree.Len() == f.saved {
+		return
+	}
+	if err := tree.Save(f.cfg.DataDir); err != nil {
+		f.cfg.Log.Warn("the lineage was not saved and will be retried", "error", err)
+		return
+	}
+	f.saved = tree.Len()
+}
+
+// tellPeers sends the records to each voter once per interval, because it may have lost its disk.
+func (f *Fence) tellPeers(ctx context.Context, tree lineage.Tree, told map[string]time.Time) {
+	ctx, cancel := context.WithTimeout(ctx, peerInterval)
+	defer cancel()
+	due := slices.DeleteFunc(f.cfg.Peers(), func(peer string) bool { return time.Since(told[peer]) < f.cfg.Interval })
+	errs := make([]error, len(due))
+	var calls sync.WaitGroup
+	for i, peer := range due {
+		calls.Go(func() { _, errs[i] = f.cfg.Mesh.Call(ctx, peer, Method, tree.Encode()) })
+	}
+	calls.Wait()
+	for i, peer := range due {
+		if errs[i] == nil || meshcall.OlderBuild(errs[i]) {
+			told[peer] = time.Now()
+		}
+	}
+}

@@ -1,0 +1,39 @@
+package node
+
+import (
+	"fmt"
+
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/internal/backup/fence"
+	"github.com/edgereel/edgereel/node/internal/mesh/access"
+)
+
+// startFence looks for a takeover before the shards start to serve.
+func (n *Node) startFence() error {
+	if !n.cfg.HasRole(config.RoleVoter) {
+		return nil
+	}
+	cfg := fence.Config{
+		Cluster: n.cfg.Cluster, DataDir: n.cfg.Data, RecoveredFrom: n.recovered, Interval: 4 * n.opts.BackupInterval,
+		Mesh: n.rpc, Peers: n.roster.AlivePeers, Metrics: n.tel.Metrics, Log: n.log,
+	}
+	if n.cfg.Backup.Enabled() {
+		writer, err := n.openBackup()
+		if err != nil {
+			return fmt.Errorf("start the backup: %w", err)
+		}
+		cfg.Store, cfg.SigningKey = writer.Store, n.keys.View().SharedKeys().Directory.BackupSigningKey()
+	}
+	n.fence = fence.New(cfg)
+	n.runUntilClose("check for a takeover", n.fence.Run)
+	n.fence.AwaitFirstCheck(n.ctx)
+	return nil
+}
+
+// serveLineage rejects an edge even while edges of an earlier release have the rights of voters.
+func (n *Node) serveLineage(c meshCall) ([]byte, error) {
+	if !n.policy.IsVoter(c.peer) {
+		return nil, access.Forbidden(c.peer, fence.Method)
+	}
+	return n.fence.Serve(c.body)
+}
