@@ -18,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/consensus/plain"
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/internal/backup/archive"
+	"github.com/edgereel/edgereel/internal/backup/predecessor"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
@@ -92,6 +93,7 @@ type Node struct {
 	gossip       *membership.Membership
 	store        *storage.Store
 	archive      *archive.Archive
+	origin       *predecessor.Origin
 	manager      *replica.Manager
 	incarnation  consensus.Life
 	// recovered is the ID of the cluster from which the data was recovered, or empty.
@@ -276,6 +278,7 @@ func (n *Node) Close() error {
 	n.closing.Do(func() {
 		// The servers wait for their calls, which may be waiting for the archive.
 		n.archive.StopReading()
+		n.origin.StopReading()
 		for _, c := range slices.Backward(n.cleanup) {
 			if err := c.close(); err != nil {
 				n.closeErr = errors.Join(n.closeErr, fmt.Errorf("close %s: %w", c.name, err))

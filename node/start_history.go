@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/node/internal/recovery/history"
@@ -37,6 +38,15 @@ func (n *Node) startHistory() {
 	}
 	n.cluster.History = n.history
 	n.forEachReplica("history", func(ctx context.Context, r *replica.Replica) { n.history.Run(ctx, r.Shard, r.Journal) })
+}
+
+// allowHistory lets a shard copy its history from the restored backup only if as much for every
+// replica would fit twice. Otherwise old records could take the space that play needs.
+func (n *Node) allowHistory(sizeBytes int64) error {
+	if wantBytes := 2 * sizeBytes * int64(len(n.replicas.All())); !n.disk.HasSpace(wantBytes) {
+		return fmt.Errorf("copying them needs about %d MiB more than the disk's reserve: set storage.archive, or enlarge the disk", wantBytes>>20)
+	}
+	return nil
 }
 
 func (n *Node) writeOffs(shard uint32) []storage.WriteOff {

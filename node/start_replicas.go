@@ -71,6 +71,7 @@ func (h *replicaHost) open(shard placement.Shard) error {
 		Founded: !shard.Creating && (shard.Added() || h.placement.Now().Recorded()),
 		Journal: storage.JournalConfig{
 			SegmentRecords: h.opts.SegmentRecords, Archive: datadir.ArchiveDir(h.cfg.Storage.Archive.Folder, shard.ID), ArchiveStore: h.archive.Shard(shard.ID),
+			Origin:    h.origin.Shard(shard.ID),
 			Room:      h.disk.AllowSegment,
 			OnDamage:  func(storage.SegmentRef) { h.tel.Metrics.SegmentDamaged() },
 			WriteOffs: func() []storage.WriteOff { return h.writeOffs(shard.ID) },
@@ -89,6 +90,7 @@ func (h *replicaHost) open(shard placement.Shard) error {
 	service := h.newLeaderService(r)
 	h.run(r, func(ctx context.Context) { service.Sweep(ctx, r.Group.Leads, h.tel.Metrics) })
 	h.run(r, func(ctx context.Context) { repair.Scrub(ctx, r.Journal) })
+	h.run(r, func(ctx context.Context) { r.Journal.CopyOrigin(ctx, h.allowHistory) })
 	h.run(r, comparer.AwaitVerdict)
 	if h.cfg.Storage.Archive.Enabled() {
 		a := repair.Archiver{Journal: r.Journal, After: h.cfg.Storage.Archive.After(), Now: h.now, Log: h.log.With("shard", shard.ID)}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/backup/archive"
+	"github.com/edgereel/edgereel/internal/backup/predecessor"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/cluster/reach"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
@@ -62,6 +63,10 @@ func (n *Node) startShards() error {
 		return err
 	}
 	n.onClose("archive", n.archive.Close)
+	if n.origin, err = predecessor.OpenOrigin(&n.cfg); err != nil {
+		return err
+	}
+	n.onClose("restored backup", n.origin.Close)
 	n.cluster = &members.Service{
 		Config: &n.cfg, Roster: n.roster, Mesh: n.rpc, Releases: n.releases, DrainSelf: n.drainNode, Hold: n.hold, Log: n.log,
 		Build: Build(), Keys: n.keys, Metrics: n.tel.MetricsText,

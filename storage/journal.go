@@ -37,6 +37,8 @@ type JournalConfig struct {
 	Archive string
 	// ArchiveStore is used instead of Archive if it is set.
 	ArchiveStore SegmentArchive
+	// Origin, if set, supplies the segments that a restore left in its backup.
+	Origin SegmentOrigin
 	// WriteOffs returns the ranges that have been declared lost. It may be nil.
 	WriteOffs func() []WriteOff
 	// Room is called before a missing segment of the given size is added to the disk.
@@ -81,6 +83,8 @@ type Journal struct {
 	buf        []byte         // reusable append buffer; guarded by turn
 	archive    SegmentArchive // may be nil
 
+	originCache [originSlots]chan segmentCopy
+
 	repairWanted   chan struct{}
 	requested      atomic.Uint64 // first sequence of the missing segment that was last read
 	copyFound      atomic.Bool   // set by RetryWrittenOff
@@ -94,6 +98,7 @@ type Journal struct {
 	indexedHash [32]byte        // chain hash after them
 	local       Ranges          // indexed segments that are on local disk
 	sealed      []sealedSegment // the segments after the index; elements never change
+	notInOrigin Ranges          // segments that cfg.Origin turned out to lack
 	// unverified are segments that a reset took from the staging directory unread.
 	unverified Ranges
 	// sealedBytes is the total size of the sealed segments on local disk.
@@ -162,6 +167,10 @@ func OpenJournal(cfg JournalConfig) (*Journal, error) {
 	}
 	if j.archive == nil && cfg.Archive != "" {
 		j.archive = dirArchive{filepath.Clean(cfg.Archive), func(f *os.File) error { return j.fsync(f.Sync) }}
+	}
+	for i := range j.originCache {
+		j.originCache[i] = make(chan segmentCopy, 1)
+		j.originCache[i] <- segmentCopy{}
 	}
 	j.lifetime, j.quit = context.WithCancel(context.Background())
 	if err := j.open(); err != nil {

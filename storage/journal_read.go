@@ -93,6 +93,13 @@ func (j *Journal) openAnywhere(first uint64) (ArchivedSegment, error) {
 
 // frameOf returns the stored bytes of one record.
 func (j *Journal) frameOf(seq uint64) ([]byte, error) {
+	if j.cfg.Origin != nil && j.locationOf(seq) == nowhere {
+		p, open, err := j.placeAnywhere(seq)
+		if err != nil {
+			return nil, err
+		}
+		return j.readFrames(open, p, seq, seq)
+	}
 	b, _, err := j.framesOf(j.openAnywhere, seq, seq)
 	return b, err
 }
@@ -230,9 +237,9 @@ func (j *Journal) Scan(from, to uint64, fn func(Record) error) error {
 	}
 	from = max(from, 1)
 	for from <= to {
-		p, err := j.placeOf(from)
+		p, open, err := j.placeAnywhere(from)
 		if err == nil {
-			err = j.scanSegment(p, from, min(to, p.last), fn)
+			err = j.scanSegment(open, p, from, min(to, p.last), fn)
 		}
 		if err != nil {
 			return fmt.Errorf("scan journal of shard %d: %w", j.cfg.Shard, err)
@@ -244,8 +251,8 @@ func (j *Journal) Scan(from, to uint64, fn func(Record) error) error {
 
 // scanSegment opens its own file handle, which stays valid if the segment is sealed
 // during the scan.
-func (j *Journal) scanSegment(p place, from, to uint64, fn func(Record) error) error {
-	f, err := j.openAnywhere(p.first)
+func (j *Journal) scanSegment(open opener, p place, from, to uint64, fn func(Record) error) error {
+	f, err := open(p.first)
 	if err != nil {
 		return j.markCorrupt(from, err)
 	}

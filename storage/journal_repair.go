@@ -70,11 +70,12 @@ func (j *Journal) Repair(ctx context.Context, source SegmentSource) error {
 			continue
 		}
 		if len(wanted) > 0 {
-			if err != nil && time.Since(logged) > time.Minute {
+			urgent := len(wanted.Without(j.InOrigin()...)) > 0
+			if urgent && err != nil && time.Since(logged) > time.Minute {
 				logged = time.Now()
 				j.cfg.Logger.WarnContext(ctx, "journal segments not fetched yet; will retry", "shard", j.cfg.Shard, "sequences", wanted.String(), "error", err)
 			}
-			if r.cursor != math.MaxUint64 { // older segments have not been tried yet
+			if urgent && r.cursor != math.MaxUint64 { // older segments have not been tried yet
 				pause = min(pause, time.Second)
 			}
 			wait.For(ctx, minRepairPause) // limits the rate at which readers can cause attempts
@@ -311,6 +312,9 @@ func (j *Journal) ConfirmLost(ctx context.Context, r Range) error {
 	}
 	if whole := (Range{j.shape.firstOf(r.First), j.shape.rangeOf(r.Last).Last}); r != whole {
 		return fmt.Errorf("the range must consist of whole segments, such as %s", whole)
+	}
+	if kept := j.InOrigin().Within(r); len(kept) > 0 {
+		return fmt.Errorf("sequences %s may be in the restored backup; if that is gone, remove restored_from from node.yaml", kept)
 	}
 	if j.archive == nil && len(j.archivedRanges().Within(r)) > 0 {
 		return j.callArchive(ctx, nil)

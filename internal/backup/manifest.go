@@ -70,6 +70,8 @@ type Manifest struct {
 	SealedSeq uint64 `json:"sealed_seq,omitzero"`
 	// Digest identifies a segment, blob or key bundle, in hexadecimal.
 	Digest string `json:"digest,omitzero"`
+	// HistoryKey is the ID of the additional key to which a segment is encrypted, if any.
+	HistoryKey string `json:"history_key,omitzero"`
 	// KeyIDs lists the keys that a snapshot or entries require, or that a bundle holds.
 	KeyIDs []string `json:"key_ids,omitzero"`
 	// A key bundle lists the Groups and Recipients of the whole series.

@@ -36,6 +36,7 @@ type Writer struct {
 
 	cfg        WriterConfig
 	recipients []age.Recipient
+	history    historyKey
 	encoders   sync.Pool
 }
 
@@ -48,15 +49,23 @@ func NewWriter(cfg WriterConfig) (*Writer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the backup recipients: %w", err)
 	}
+	history, err := newHistoryKey(recipients)
+	if err != nil {
+		return nil, fmt.Errorf("create the history key: %w", err)
+	}
 	sum := sha256.Sum256([]byte(lines))
 	id := fmt.Sprintf("%s-%x", Fingerprint(publicOf(cfg.SigningKey)), sum[:8])
-	return &Writer{Series: Series{cfg.Store, cfg.Cluster, id}, cfg: cfg, recipients: recipients}, nil
+	return &Writer{Series: Series{cfg.Store, cfg.Cluster, id}, cfg: cfg, recipients: recipients, history: history}, nil
 }
 
 // Put streams the output of write to a new object, and then stores its manifest. It
 // returns m with Name, Node and Object set.
 func (w *Writer) Put(ctx context.Context, m Manifest, write func(io.Writer) error) (Manifest, error) {
 	m.Name, m.Node = w.NameOf(m), w.cfg.Node
+	more, err := w.addHistoryKey(ctx, &m)
+	if err != nil {
+		return m, err
+	}
 	// Encryption is randomized, so two nodes that upload the same content need
 	// different names.
 	name := strings.TrimSuffix(m.Name, manifestSuffix) + "." + strings.ToLower(rand.Text()[:12]) + ".zst.age"
@@ -64,11 +73,11 @@ func (w *Writer) Put(ctx context.Context, m Manifest, write func(io.Writer) erro
 	encoded := make(chan error, 1)
 	go func() {
 		var err error
-		m.Object, err = w.encode(to, write)
+		m.Object, err = w.encode(to, write, more...)
 		to.CloseWithError(err)
 		encoded <- err
 	}()
-	err := w.Store.Put(ctx, name, from)
+	err = w.Store.Put(ctx, name, from)
 	_ = from.CloseWithError(err) // always nil
 	if cause := <-encoded; cause != nil {
 		err = cause
@@ -112,10 +121,10 @@ func (w *Writer) Requested(ctx context.Context) (atMS int64, err error) {
 	return atMS, err
 }
 
-func (w *Writer) encode(to io.Writer, write func(io.Writer) error) (Object, error) {
+func (w *Writer) encode(to io.Writer, write func(io.Writer) error, more ...age.Recipient) (Object, error) {
 	digest := sha256.New()
 	var stored, plain byteCount
-	encrypted, err := age.Encrypt(io.MultiWriter(to, digest, &stored), w.recipients...)
+	encrypted, err := age.Encrypt(io.MultiWriter(to, digest, &stored), slices.Concat(w.recipients, more)...)
 	if err != nil {
 		return Object{}, err
 	}

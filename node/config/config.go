@@ -58,6 +58,8 @@ type Config struct {
 	Emulation Emulation `koanf:"emulation" yaml:"emulation,omitempty"`
 	Faults    Faults    `koanf:"faults" yaml:"faults,omitempty"`
 
+	RestoredFrom []Predecessor `koanf:"restored_from" yaml:"restored_from,omitempty"`
+
 	// SlotsPerShard is how many of the 256 slots each initial shard uses for wallets. The
 	// rest stay free for shards that are added later, and 0 leaves none free. It is fixed
 	// when the cluster is created and must be the same on every node.

@@ -222,6 +222,9 @@ func (c *Config) paths() map[string]*string {
 func (c *Config) resolvePaths(folder string) {
 	c.Backup.Target = c.Backup.Target.Resolved(folder)
 	c.Storage.Archive.Target = c.Storage.Archive.Target.Resolved(folder)
+	for i, p := range c.RestoredFrom {
+		c.RestoredFrom[i].Target = p.Target.Resolved(folder)
+	}
 	paths := append(slices.Collect(maps.Values(c.paths())), &c.Storage.Archive.Folder, &c.Analytics.SecretFile)
 	for _, path := range paths {
 		if *path != "" && !filepath.IsAbs(*path) {

@@ -26,6 +26,15 @@ const (
 // start while the target is down.
 func Open(cfg config.Target) (objectstore.Store, error) { return OpenExclusive(cfg) }
 
+// OpenRetrying is like Open, for a command that waits for the end of an outage.
+func OpenRetrying(cfg config.Target, retry Retry) (objectstore.Store, error) {
+	store, err := Open(cfg)
+	if bucket, ok := store.(*s3); ok {
+		bucket.retry = retry
+	}
+	return store, err
+}
+
 // OpenExclusive is like Open, for a caller that needs conditional writes.
 func OpenExclusive(cfg config.Target) (objectstore.Exclusive, error) {
 	if err := cfg.Validate("target"); err != nil {

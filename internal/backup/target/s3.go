@@ -10,6 +10,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync/atomic"
+	"time"
 	"unicode/utf8"
 
 	"github.com/minio/minio-go/v7"
@@ -26,6 +28,11 @@ type s3 struct {
 	prefix string
 	// pageSize is the number of names per listing request, or 0 for the server's default.
 	pageSize int
+
+	retry Retry
+	// reached is set once a request has succeeded, and notified by each call of retry.Notify.
+	reached  atomic.Bool
+	notified atomic.Pointer[time.Time]
 }
 
 func (s *s3) String() string { return strings.TrimSuffix("s3://"+s.bucket+"/"+s.prefix, "/") }
@@ -39,30 +46,26 @@ func (s *s3) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	if err := objectstore.CheckName(name); err != nil {
 		return nil, err
 	}
-	d := &download{request: func(opts minio.GetObjectOptions) (io.ReadCloser, minio.ObjectInfo, error) {
-		body, info, _, err := minio.Core{Client: s.client}.GetObject(ctx, s.bucket, s.prefix+name, opts)
-		return body, info, s.explain("read", name, err)
-	}}
-	var err error
-	if d.body, d.info, err = d.request(minio.GetObjectOptions{}); err != nil {
-		return nil, err
-	}
-	return d, nil
+	return s.get(ctx, name, "")
 }
 
 func (s *s3) Stat(ctx context.Context, name string) (objectstore.Object, error) {
 	if err := objectstore.CheckName(name); err != nil {
 		return objectstore.Object{}, err
 	}
-	info, err := s.client.StatObject(ctx, s.bucket, s.prefix+name, minio.StatObjectOptions{})
-	if minio.ToErrorResponse(err).StatusCode == http.StatusNotFound {
-		// The response to HEAD has no body, so it does not say whether the object or
-		// the bucket is missing. The response to GET does.
-		var body io.ReadCloser
-		if body, info, _, err = (minio.Core{Client: s.client}).GetObject(ctx, s.bucket, s.prefix+name, minio.GetObjectOptions{}); err == nil {
-			err = body.Close()
+	var info minio.ObjectInfo
+	err := s.persist(ctx, func() (err error) {
+		info, err = s.client.StatObject(ctx, s.bucket, s.prefix+name, minio.StatObjectOptions{})
+		if minio.ToErrorResponse(err).StatusCode == http.StatusNotFound {
+			// The response to HEAD has no body, so it does not say whether the object or
+			// the bucket is missing. The response to GET does.
+			var body io.ReadCloser
+			if body, info, _, err = (minio.Core{Client: s.client}).GetObject(ctx, s.bucket, s.prefix+name, minio.GetObjectOptions{}); err == nil {
+				err = body.Close()
+			}
 		}
-	}
+		return err
+	})
 	return objectstore.Object{Name: name, Size: info.Size, Modified: info.LastModified}, s.explain("look up", name, err)
 }
 
@@ -82,42 +85,73 @@ func (s *s3) Dirs(ctx context.Context, prefix string) (dirs []string, err error)
 		if err != nil {
 			return nil, err
 		}
-		if dir, ok := strings.CutSuffix(strings.TrimPrefix(object.Name, prefix), "/"); ok && objectstore.CheckName(dir) == nil {
-			dirs = append(dirs, dir)
-		}
+		dirs = appendDir(dirs, strings.TrimPrefix(object.Name, prefix))
 	}
 	slices.Sort(dirs)
 	return slices.Compact(dirs), nil
 }
 
-// list asks for a whole directory from a little before the first wanted name, and filters
-// the response. Servers that keep real directories, such as SeaweedFS, omit objects if a
-// prefix or a starting name equals the name of a directory.
-func (s *s3) list(ctx context.Context, prefix, after string, recursive bool) iter.Seq2[objectstore.Object, error] {
+// appendDir appends a relative name if it is that of a directory.
+func appendDir(dirs []string, name string) []string {
+	if dir, ok := strings.CutSuffix(name, "/"); ok && objectstore.CheckName(dir) == nil {
+		return append(dirs, dir)
+	}
+	return dirs
+}
+
+// listOptions asks for a whole directory from a little before the first wanted name, so the caller
+// must filter the response. Servers that keep real directories, such as SeaweedFS, omit objects
+// if a prefix or a starting name equals the name of a directory.
+func (s *s3) listOptions(prefix, after string, recursive bool) minio.ListObjectsOptions {
 	dir, _ := path.Split(prefix)
-	opts := minio.ListObjectsOptions{Prefix: s.prefix + dir, Recursive: recursive, MaxKeys: s.pageSize}
+	opts := minio.ListObjectsOptions{Prefix: s.prefix + dir, Recursive: recursive, MaxKeys: s.pageSize, FetchOwner: new(false)}
 	if start := max(prefix, after); start != dir && strings.HasPrefix(start, dir) {
 		opts.StartAfter = s.prefix + start
 		if last, size := utf8.DecodeLastRuneInString(start); last > '!' && last != '/' {
 			opts.StartAfter = s.prefix + start[:len(start)-size] + "!"
 		}
 	}
+	return opts
+}
+
+func (s *s3) objectOf(info minio.ObjectInfo) objectstore.Object {
+	return objectstore.Object{Name: strings.TrimPrefix(info.Key, s.prefix), Size: info.Size, Modified: info.LastModified}
+}
+
+// list continues after an outage. A listing that is not recursive starts again and repeats names,
+// because each page has its directories after its objects.
+func (s *s3) list(ctx context.Context, prefix, after string, recursive bool) iter.Seq2[objectstore.Object, error] {
 	return func(yield func(objectstore.Object, error) bool) {
-		for info := range s.client.ListObjectsIter(ctx, s.bucket, opts) {
-			if info.Err != nil {
-				yield(objectstore.Object{}, s.explain("list", prefix, info.Err))
-				return
+		last, interrupted := after, true
+		attempt := func() error {
+			from := last
+			for info := range s.client.ListObjectsIter(ctx, s.bucket, s.listOptions(prefix, from, recursive)) {
+				if info.Err != nil && last != from && s.retry.For > 0 {
+					return nil // after progress, the time for retries begins again
+				}
+				if info.Err != nil {
+					return info.Err
+				}
+				object := s.objectOf(info)
+				if object.Name < prefix || object.Name <= from {
+					continue
+				}
+				if !strings.HasPrefix(object.Name, prefix) || !yield(object, nil) {
+					interrupted = false
+					return nil
+				}
+				if recursive {
+					last = object.Name
+				}
 			}
-			object := objectstore.Object{Name: strings.TrimPrefix(info.Key, s.prefix), Size: info.Size, Modified: info.LastModified}
-			if object.Name < prefix || object.Name <= after {
-				continue
-			}
-			if !strings.HasPrefix(object.Name, prefix) || !yield(object, nil) {
-				return
-			}
+			interrupted = false
+			return ctx.Err() // minio-go ends a cancelled listing without an error
 		}
-		if err := ctx.Err(); err != nil { // minio-go ends a cancelled listing without an error
-			yield(objectstore.Object{}, s.explain("list", prefix, err))
+		for interrupted {
+			if err := s.persist(ctx, attempt); err != nil {
+				yield(objectstore.Object{}, s.explain("list", prefix, err))
+				return
+			}
 		}
 	}
 }
@@ -139,7 +173,7 @@ var advice = map[string]string{ //nolint:gosec // these are error codes, not cre
 	"InvalidAccessKeyId":           "check the access key",
 	"SignatureDoesNotMatch":        "check the secret key",
 	"ExpiredToken":                 "renew the credentials",
-	"AccessDenied":                 "the credentials need s3:ListBucket, s3:GetObject, s3:PutObject, s3:DeleteObject and s3:AbortMultipartUpload",
+	"AccessDenied":                 "the credentials need s3:ListBucket, s3:GetObject, s3:PutObject, s3:DeleteObject and s3:AbortMultipartUpload, and for --as-of s3:ListBucketVersions and s3:GetObjectVersion",
 	"AuthorizationHeaderMalformed": "check region",
 	"PermanentRedirect":            "check region and endpoint",
 	"RequestTimeTooSkewed":         "correct this host's clock",
@@ -150,10 +184,9 @@ func (s *s3) explain(action, name string, err error) error {
 	switch code := response.Code; {
 	case err == nil:
 		return nil
-	case response.StatusCode == http.StatusNotFound && response.XMLName.Local == "":
-		// minio-go reports NoSuchKey for any 404 that has no S3 error in its body.
+	case isForeignNotFound(response):
 		err = errors.New("the response is a 404 without an S3 error; check endpoint, and any proxy in front of the server")
-	case code == minio.NoSuchKey:
+	case code == minio.NoSuchKey, code == minio.NoSuchVersion:
 		err = objectstore.ErrNotFound
 	case code == "InvalidObjectState":
 		err = fmt.Errorf("%w (%s: retrieve it first, for example with `aws s3api restore-object`)", objectstore.ErrCold, code)

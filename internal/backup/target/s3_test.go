@@ -53,6 +53,8 @@ func TestS3(t *testing.T) {
 			t.Errorf("Get returned %v after %+v", err, counts)
 		}
 	})
+	t.Run("outages", func(t *testing.T) { checkOutages(t, cfg) })
+	t.Run("versions", func(t *testing.T) { checkVersions(t, cfg) })
 }
 
 func checkCredentials(t *testing.T, cfg config.Target) {

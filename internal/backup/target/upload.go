@@ -11,6 +11,7 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"github.com/edgereel/edgereel/internal/util/objectstore"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 const (
@@ -34,8 +35,11 @@ func (s *s3) Put(ctx context.Context, name string, r io.Reader) error {
 	case len(head) == partBytes:
 		err = s.putParts(ctx, s.prefix+name, bytes.NewBuffer(head), r)
 	default:
-		_, err = s.client.PutObject(ctx, s.bucket, s.prefix+name, bytes.NewReader(head), int64(len(head)), minio.PutObjectOptions{
-			SendContentMd5: true, DisableContentSha256: true,
+		err = s.persist(ctx, func() error {
+			_, err := s.client.PutObject(ctx, s.bucket, s.prefix+name, bytes.NewReader(head), int64(len(head)), minio.PutObjectOptions{
+				SendContentMd5: true, DisableContentSha256: true,
+			})
+			return err
 		})
 	}
 	return s.explain("write", name, err)
@@ -48,7 +52,15 @@ func (s *s3) Create(ctx context.Context, name string, data []byte) error {
 	}
 	opts := minio.PutObjectOptions{SendContentMd5: true, DisableContentSha256: true, DisableMultipart: true}
 	opts.SetMatchETagExcept("*")
-	_, err := s.client.PutObject(ctx, s.bucket, s.prefix+name, bytes.NewReader(data), int64(len(data)), opts)
+	err := s.persist(ctx, func() error {
+		for attempt := 1; ; attempt++ {
+			// S3 asks for a retry if two conditional writes overlap, which minio-go does not do.
+			_, err := s.client.PutObject(ctx, s.bucket, s.prefix+name, bytes.NewReader(data), int64(len(data)), opts)
+			if minio.ToErrorResponse(err).Code != "ConditionalRequestConflict" || attempt == attempts || !wait.For(ctx, firstRetryPause) {
+				return err
+			}
+		}
+	})
 	if minio.ToErrorResponse(err).Code == minio.PreconditionFailed {
 		err = objectstore.ErrExists
 	}

@@ -51,7 +51,7 @@ func Joining(member config.Config, alive []config.Peer, self config.Peer, votes 
 		cfg.Roles = append(cfg.Roles, config.RoleVoter)
 		cfg.Backup = member.Backup
 		cfg.Analytics = member.Analytics.Inherited()
-		cfg.Storage.Archive = member.Storage.Archive
+		cfg.Storage.Archive, cfg.RestoredFrom = member.Storage.Archive, slices.Clone(member.RestoredFrom)
 	}
 	founders := slices.Clone(cfg.Registry.Voters)
 	for i := range cfg.Shards {

@@ -45,7 +45,13 @@ type planNode struct {
 
 // ReadPlan reads the plan for a multi-host cluster. If the plan is invalid, it returns
 // a *config.Error.
-func ReadPlan(path string) (Plan, error) {
+func ReadPlan(path string) (Plan, error) { return readPlan(path, false) }
+
+// ReadRestorePlan is like ReadPlan, but accepts any number of voters in three or more regions,
+// because the lost cluster may have grown beyond what three hosts can hold.
+func ReadRestorePlan(path string) (Plan, error) { return readPlan(path, true) }
+
+func readPlan(path string, grown bool) (Plan, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return Plan{}, fmt.Errorf("read the plan: %w", err)
@@ -56,7 +62,7 @@ func ReadPlan(path string) (Plan, error) {
 	if err := decoder.Decode(&file); err != nil && !errors.Is(err, io.EOF) {
 		return Plan{}, &config.Error{File: path, Problems: syntaxProblems(err)}
 	}
-	plan, problems := file.plan()
+	plan, problems := file.plan(grown)
 	for i := 0; i < len(plan.Nodes) && len(problems) == 0; i++ {
 		problems = plan.configProblems(i)
 	}
@@ -80,7 +86,7 @@ func syntaxProblems(err error) (problems []config.Problem) {
 }
 
 // plan applies defaults to the file and validates it.
-func (f planFile) plan() (p Plan, problems []config.Problem) {
+func (f planFile) plan(grown bool) (p Plan, problems []config.Problem) {
 	wrong := func(key, format string, args ...any) {
 		problems = append(problems, config.Problem{Key: key, Text: fmt.Sprintf(format, args...)})
 	}
@@ -118,6 +124,9 @@ func (f planFile) plan() (p Plan, problems []config.Problem) {
 	if len(voters) == 0 {
 		voters = p.voters(0)
 	}
+	if first, more := p.splitVoters(voters); grown && p.checkVoters(voters) != "" && len(first) == 3 {
+		voters, p.MoreVoters = first, more
+	}
 	p.Cluster, p.Apart, p.Voters = f.Cluster, true, func(int) []string { return voters }
 	if text := p.checkVoters(voters); text != "" {
 		wrong("voters", "%s", text)
@@ -125,6 +134,22 @@ func (f planFile) plan() (p Plan, problems []config.Problem) {
 		wrong("shards", "%s", text)
 	}
 	return p, append(problems, p.zoneProblems(voters)...)
+}
+
+// splitVoters separates the first voters of three regions from the others. It returns nothing
+// if a name is unknown or repeated.
+func (p Plan) splitVoters(voters []string) (first, more []string) {
+	for i, name := range voters {
+		switch region := p.regions([]string{name}); {
+		case len(region) == 0 || slices.Contains(voters[:i], name):
+			return nil, nil
+		case len(first) < 3 && !slices.Contains(p.regions(first), region[0]):
+			first = append(first, name)
+		default:
+			more = append(more, name)
+		}
+	}
+	return first, more
 }
 
 // zoneName matches a valid Kubernetes label value.

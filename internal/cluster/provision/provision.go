@@ -54,6 +54,8 @@ type Plan struct {
 	// Voters returns the initial voters of a shard, or of the registry for shard 0. If
 	// nil, all nodes vote.
 	Voters func(shard int) []string
+	// MoreVoters get the voter role without being initial voters. A restore places shards on them.
+	MoreVoters []string
 	// Apart prepares each node for its own host. The node gets copies of the keys that
 	// it needs, and every private key is wrapped.
 	Apart bool
@@ -279,7 +281,7 @@ func (p Plan) config(n Node) config.Config {
 		cfg.Peers = append(cfg.Peers, other.Peer)
 	}
 	cfg.Registry.Voters, cfg.SlotsPerShard = p.voters(0), p.SlotsPerShard
-	votes := slices.Contains(cfg.Registry.Voters, n.Node)
+	votes := slices.Contains(p.AllVoters(), n.Node)
 	for i := 1; i <= p.Shards; i++ {
 		voters := p.voters(i)
 		homes := p.regions(voters)
@@ -294,6 +296,9 @@ func (p Plan) config(n Node) config.Config {
 	}
 	return cfg
 }
+
+// AllVoters returns the voters of the registry, followed by MoreVoters.
+func (p Plan) AllVoters() []string { return slices.Concat(p.voters(0), p.MoreVoters) }
 
 func (p Plan) voters(shard int) (names []string) {
 	if p.Voters != nil {

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
@@ -60,6 +61,32 @@ func Start(t testing.TB) config.Target {
 
 // createBucket succeeds once the bucket exists and accepts an object.
 func createBucket(ctx context.Context, address string) error {
+	return asAdmin(address, func(client *minio.Client) error {
+		_ = client.MakeBucket(ctx, Bucket, minio.MakeBucketOptions{}) // the upload shows whether it exists
+		_, err := client.PutObject(ctx, Bucket, "ready", strings.NewReader("ready"), 5, minio.PutObjectOptions{})
+		return err
+	})
+}
+
+// EnableVersioning makes the server's bucket keep replaced and deleted objects.
+func EnableVersioning(t testing.TB, server config.Target) {
+	t.Helper()
+	err := asAdmin(strings.TrimPrefix(server.Endpoint, "http://"), func(client *minio.Client) error { return client.EnableVersioning(t.Context(), Bucket) })
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// NextSecond waits for the next second and returns its start, because S3 dates versions in whole seconds.
+func NextSecond() (startMS int64) {
+	next := time.Now().Truncate(time.Second).Add(time.Second)
+	for time.Now().Before(next) {
+		<-time.After(time.Until(next))
+	}
+	return next.UnixMilli()
+}
+
+func asAdmin(address string, use func(*minio.Client) error) error {
 	transport, err := minio.DefaultTransport(false)
 	if err != nil {
 		return err
@@ -69,7 +96,5 @@ func createBucket(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
-	_ = client.MakeBucket(ctx, Bucket, minio.MakeBucketOptions{}) // the upload shows whether it exists
-	_, err = client.PutObject(ctx, Bucket, "ready", strings.NewReader("ready"), 5, minio.PutObjectOptions{})
-	return err
+	return use(client)
 }

@@ -30,6 +30,8 @@ type History struct {
 	missing    error
 	retryAfter time.Time
 	aheadSeq   uint64
+	// inOrigin means that it has yet to be copied from the restored backup, which is no failure.
+	inOrigin bool
 
 	blobs map[blobs.Digest]bool // known to be in the target
 }
@@ -39,6 +41,7 @@ func (s Shard) UploadHistory(ctx context.Context, w *backup.Writer, h *History, 
 	last, _ := s.Journal.Last()
 	for h.Seq < s.sealedSeq(last) && !time.Now().Before(h.retryAfter) && more() {
 		var err error
+		h.inOrigin = s.Journal.InOrigin().Contains(h.Seq + 1)
 		if h.missing, err = s.uploadSegment(ctx, w, h.Seq+1); err != nil {
 			return err
 		}
@@ -59,7 +62,10 @@ func (s Shard) UploadHistory(ctx context.Context, w *backup.Writer, h *History, 
 			return err
 		}
 	}
-	return cmp.Or(s.uploadRecovered(ctx, w, h, more), h.missing)
+	if err := s.uploadRecovered(ctx, w, h, more); err != nil || h.inOrigin {
+		return err
+	}
+	return h.missing
 }
 
 // uploadRecovered uploads the written-off segments that have become available again.

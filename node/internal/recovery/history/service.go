@@ -87,7 +87,8 @@ func (s *Service) checkWrittenOff(ctx context.Context, shard uint32, journal *st
 // survey finds out which of this node's missing segments no other voter has. While a
 // voter does not respond, no further segment is called lost.
 func (s *Service) survey(ctx context.Context, shard uint32, journal *storage.Journal) {
-	missing := journal.Unavailable().Without(journal.WrittenOff()...)
+	inOrigin := journal.InOrigin() // first, so that a segment that is being copied never looks missing
+	missing := journal.Unavailable().Without(journal.WrittenOff()...).Without(inOrigin...)
 	lost, earlier := missing, s.lostIn(shard)
 	for _, voter := range s.Voters(shard) {
 		if len(lost) == 0 {
