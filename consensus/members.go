@@ -75,12 +75,12 @@ func (m *Members) Admit(ctx context.Context, node string) (Progress, error) {
 	case member && suffrage == raft.Voter:
 		// The configuration may be uncommitted. A barrier after it waits for the
 		// commit.
-		if err := m.changed(ctx, m.raft.Barrier(changeTimeout)); err != nil {
+		if err := m.barrier(ctx); err != nil {
 			return Progress{}, err
 		}
 		return m.progress(node, true), nil
 	case !member:
-		if err := m.changed(ctx, m.raft.AddNonvoter(id, address, 0, changeTimeout)); err != nil {
+		if err := m.change(ctx, func() raft.Future { return m.raft.AddNonvoter(id, address, 0, changeTimeout) }); err != nil {
 			return Progress{}, fmt.Errorf("add %s: %w", node, err)
 		}
 		return m.progress(node, false), nil
@@ -88,7 +88,7 @@ func (m *Members) Admit(ctx context.Context, node string) (Progress, error) {
 	if !m.keepsUp(ctx, node) {
 		return m.progress(node, false), nil
 	}
-	if err := m.changed(ctx, m.raft.AddVoter(id, address, 0, changeTimeout)); err != nil {
+	if err := m.change(ctx, func() raft.Future { return m.raft.AddVoter(id, address, 0, changeTimeout) }); err != nil {
 		return Progress{}, fmt.Errorf("let %s vote: %w", node, err)
 	}
 	return m.progress(node, true), nil
@@ -127,7 +127,7 @@ func (m *Members) Expel(ctx context.Context, node string) error {
 	id := raft.ServerID(node)
 	suffrage, member := m.suffrage(id)
 	if !member {
-		return m.changed(ctx, m.raft.Barrier(changeTimeout))
+		return m.barrier(ctx)
 	}
 	if suffrage == raft.Voter {
 		if err := m.survives(node); err != nil {
@@ -140,7 +140,7 @@ func (m *Members) Expel(ctx context.Context, node string) error {
 		}
 		return m.notLeader()
 	}
-	if err := m.changed(ctx, m.raft.RemoveServer(id, 0, changeTimeout)); err != nil {
+	if err := m.change(ctx, func() raft.Future { return m.raft.RemoveServer(id, 0, changeTimeout) }); err != nil {
 		return fmt.Errorf("remove %s: %w", node, err)
 	}
 	return nil
@@ -236,15 +236,25 @@ func (m *Members) notLeader() error {
 	return &Error{Effect: wallet.NotAppliedRetryable, Code: CodeNotLeader, Leader: string(leader)}
 }
 
-// changed waits for a change to commit. After an error the effect may be unknown, and
-// a retry resolves it. Raft completes the future no later than when the lease expires.
-func (m *Members) changed(ctx context.Context, change raft.Future) error {
+func (m *Members) barrier(ctx context.Context) error {
+	return m.change(ctx, func() raft.Future { return m.raft.Barrier(changeTimeout) })
+}
+
+// change proposes an entry and waits for it to commit. After an error the effect may be unknown,
+// and a retry resolves it. Raft completes the future no later than when the lease expires.
+func (m *Members) change(ctx context.Context, propose func() raft.Future) error {
+	release, ok := m.transport.ReserveLog(ctx)
+	if !ok {
+		return m.busy(ctx)
+	}
+	change := propose()
 	done, decided := make(chan error, 1), make(chan struct{})
 	m.decided = decided
 	m.work.Add(1)
 	go func() {
 		defer m.work.Done()
 		defer close(decided)
+		defer release()
 		done <- change.Error()
 	}()
 	select {

@@ -16,7 +16,7 @@ func (m *Members) Committed(ctx context.Context) (voters, nonVoters []string, er
 	}
 	defer m.end()
 	term := m.raft.CurrentTerm()
-	if err := m.changed(ctx, m.raft.Barrier(changeTimeout)); err != nil {
+	if err := m.barrier(ctx); err != nil {
 		return nil, nil, err
 	}
 	for _, s := range m.raft.GetConfiguration().Configuration().Servers {
@@ -41,9 +41,9 @@ func (m *Members) SetNonVoter(ctx context.Context, node string, wanted bool) err
 	id := raft.ServerID(node)
 	switch suffrage, member := m.suffrage(id); {
 	case wanted && !member:
-		return m.changed(ctx, m.raft.AddNonvoter(id, raft.ServerAddress(node), 0, changeTimeout))
+		return m.change(ctx, func() raft.Future { return m.raft.AddNonvoter(id, raft.ServerAddress(node), 0, changeTimeout) })
 	case !wanted && member && suffrage != raft.Voter:
-		return m.changed(ctx, m.raft.RemoveServer(id, 0, changeTimeout))
+		return m.change(ctx, func() raft.Future { return m.raft.RemoveServer(id, 0, changeTimeout) })
 	}
 	return nil
 }
@@ -62,7 +62,7 @@ func (m *Members) MoveVote(ctx context.Context, from, to string) error {
 		return err
 	}
 	defer m.end()
-	if err := m.changed(ctx, m.raft.Barrier(changeTimeout)); err != nil {
+	if err := m.barrier(ctx); err != nil {
 		return err
 	}
 	voters := VotersOf(m.raft)
@@ -84,7 +84,9 @@ func (m *Members) MoveVote(ctx context.Context, from, to string) error {
 	if promote && (from != m.node || len(staying) == 0) {
 		// A caller that gives up must not leave the extra voter behind. Raft resolves each
 		// change by the time that the lease expires.
-		if err := m.changed(context.WithoutCancel(ctx), m.raft.AddVoter(raft.ServerID(to), raft.ServerAddress(to), 0, changeTimeout)); err != nil {
+		if err := m.change(context.WithoutCancel(ctx), func() raft.Future {
+			return m.raft.AddVoter(raft.ServerID(to), raft.ServerAddress(to), 0, changeTimeout)
+		}); err != nil {
 			return fmt.Errorf("let %s vote: %w", to, err)
 		}
 	}
@@ -92,7 +94,7 @@ func (m *Members) MoveVote(ctx context.Context, from, to string) error {
 	case !demote:
 		return nil
 	case from != m.node:
-		return m.changed(ctx, m.raft.DemoteVoter(raft.ServerID(from), 0, changeTimeout))
+		return m.change(ctx, func() raft.Future { return m.raft.DemoteVoter(raft.ServerID(from), 0, changeTimeout) })
 	}
 	if err := m.giveAway(ctx); err != nil {
 		return err

@@ -102,6 +102,30 @@ func TestGroup_GiveTo(t *testing.T) {
 	})
 }
 
+// A barrier that followed TimeoutNow would cost the target its election, and leave no leader.
+func TestGroup_GiveToDuringMembershipCalls(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 84)
+		c.distance(5 * time.Millisecond)
+		leader := c.start()
+		for delay := time.Duration(0); delay < 30*time.Millisecond; delay += 2 * time.Millisecond {
+			next, term, asked := c.other(leader.name), leader.group.raft.CurrentTerm(), make(chan struct{})
+			settle(time.Second)
+			time.AfterFunc(delay, func() {
+				defer close(asked)
+				_, _, _ = leader.group.Members().Committed(t.Context()) // it may no longer lead
+			})
+			if err := leader.group.GiveTo(t.Context(), next.name); err != nil {
+				t.Fatal(err)
+			}
+			<-asked
+			if leader = c.leader(""); leader != next || leader.group.raft.CurrentTerm() != term+1 {
+				t.Fatalf("with a call after %s, %s did not win the next term", delay, next.name)
+			}
+		}
+	})
+}
+
 // TestGroup_GiveAway: another voter leads between two entries, nothing is lost,
 // and the one that gave way takes part as before and may lead again.
 func TestGroup_GiveAway(t *testing.T) {

@@ -32,11 +32,28 @@ func StandNow(from string) *raft.TimeoutNowRequest {
 	return &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(from), Addr: []byte(from)}}
 }
 
+// ReserveLog keeps a transfer and a membership change apart. An entry that is appended after
+// TimeoutNow makes the target lose its election, so that nobody leads for an election timeout.
+// If ctx ends first, ok is false and release does nothing.
+func (t *Transport) ReserveLog(ctx context.Context) (release func(), ok bool) {
+	select {
+	case t.reserved <- struct{}{}:
+		return func() { <-t.reserved }, true
+	case <-ctx.Done():
+		return func() {}, false
+	}
+}
+
 // Transfer transfers leadership to a voter, or fails after one election timeout. The
 // caller must not propose entries meanwhile.
 func (t *Transport) Transfer(ctx context.Context, r *raft.Raft, from, to string) error {
 	ctx, cancel := context.WithTimeout(ctx, r.ReloadableConfig().ElectionTimeout)
 	defer cancel()
+	// A change that hangs, for example on a stalled disk, must not prevent the transfer.
+	briefly, stop := context.WithTimeout(ctx, r.ReloadableConfig().ElectionTimeout/2)
+	defer stop()
+	release, _ := t.ReserveLog(briefly)
+	defer release()
 	id := raft.ServerID(to)
 	for term := r.CurrentTerm(); t.Acknowledged(id, term) < r.LastIndex(); {
 		if !wait.For(ctx, transferLook) {

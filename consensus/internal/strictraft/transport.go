@@ -22,11 +22,13 @@ type Transport struct {
 	raft.Transport
 	preVote raft.WithPreVote
 	// Guard is nil if the check for lost state is disabled.
-	Guard  *Guard
-	logs   raft.LogStore
-	log    *Log // responses wait for its fsync; nil if writes are synchronous
-	header raft.RPCHeader
-	lease  time.Duration
+	Guard *Guard
+	logs  raft.LogStore
+	log   *Log // responses wait for its fsync; nil if writes are synchronous
+	// reserved is the lock of ReserveLog.
+	reserved chan struct{}
+	header   raft.RPCHeader
+	lease    time.Duration
 
 	// These fields are nil until Start is called. leads reports whether this replica
 	// leads in a term. backlog adds entries to the requests for lagging followers.
@@ -102,7 +104,7 @@ func New(c Config, refuse func(error)) (*Transport, error) {
 			ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(c.Node),
 			Addr: c.Transport.EncodePeer(raft.ServerID(c.Node), c.Transport.LocalAddr()),
 		},
-		beats: make(chan raft.RPC, 1), rpcs: make(chan raft.RPC), stopped: make(chan struct{}),
+		reserved: make(chan struct{}, 1), beats: make(chan raft.RPC, 1), rpcs: make(chan raft.RPC), stopped: make(chan struct{}),
 		silent: map[raft.ServerID]chan struct{}{}, acked: map[raft.ServerID]acknowledgement{},
 		nextHeartbeats: map[raft.ServerID]nextHeartbeat{},
 	}
