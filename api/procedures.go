@@ -126,6 +126,7 @@ var procedures = []Procedure{
 	{edgereelv1connect.OperatorServiceWithdrawProcedure, operators, Keyed, 18, Forwarded | Urgent},
 	{edgereelv1connect.OperatorServiceReverseProcedure, operators, Keyed, 19, Forwarded | Urgent},
 	{edgereelv1connect.OperatorServiceChargebackProcedure, operators, Keyed, 0, Urgent},
+	{edgereelv1connect.OperatorServiceCorrectProcedure, operators, Changes, 0, Costly},
 	{edgereelv1connect.OperatorServiceIssuePlayerTokenProcedure, operators, Reads, 0, 0},
 	{edgereelv1connect.OperatorServiceLookUpTransactionProcedure, operators, Reads, 0, Costly},
 	{edgereelv1connect.OperatorServiceGetStatementProcedure, operators, Reads, 0, Costly},
@@ -137,6 +138,7 @@ var procedures = []Procedure{
 	{edgereelv1connect.OperatorServiceSetGameProcedure, admins, Changes, 0, 0},
 	{edgereelv1connect.OperatorServiceSetOperatorProcedure, admins, Changes, 0, 0},
 	{edgereelv1connect.OperatorServiceConfirmClocksProcedure, admins, Changes, 0, 0},
+	{edgereelv1connect.OperatorServiceRevealSeedsProcedure, admins, Changes, 0, 0},
 
 	{edgereelv1connect.BrandServiceSetBrandProcedure, managers, Changes, 0, Costly | SelfLogged},
 	{edgereelv1connect.BrandServiceGetBrandProcedure, backOffice, Reads, 0, PerOperator},

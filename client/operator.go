@@ -48,6 +48,12 @@ func (o *Operator) Chargeback(ctx context.Context, request *edgereelv1.Chargebac
 	return invoke(ctx, &o.handle, operation{kind: "chargeback"}, (*node).Chargeback, request)
 }
 
+// Correct credits a wallet, or debits it if the amount is negative. It passes any block, and
+// needs a reason and a second approver.
+func (o *Operator) Correct(ctx context.Context, request *edgereelv1.CorrectRequest) (*edgereelv1.CashResponse, error) {
+	return invoke(ctx, &o.handle, operation{kind: "correction", timeout: operateCall}, (*node).Correct, request) // it waits for the audit log
+}
+
 // IssuePlayerToken issues a token for one wallet. It does not change the ledger.
 func (o *Operator) IssuePlayerToken(ctx context.Context, request *edgereelv1.IssuePlayerTokenRequest) (*edgereelv1.IssuePlayerTokenResponse, error) {
 	return invoke(ctx, &o.handle, operation{kind: "issue_player_token"}, (*node).IssuePlayerToken, request)
@@ -113,4 +119,10 @@ func (o *Operator) UnblockPlayer(ctx context.Context, request *edgereelv1.Unbloc
 // retry.
 func (o *Operator) ConfirmClocks(ctx context.Context, request *edgereelv1.ConfirmClocksRequest) (*edgereelv1.ConfirmClocksResponse, error) {
 	return invoke(ctx, &o.handle, operation{kind: "confirm_clocks", timeout: operateCall}, (*node).ConfirmClocks, request)
+}
+
+// RevealSeeds lets auditors read the seeds of the sessions that a restore or recovery ended. Call
+// it only if the earlier clusters will never serve again. It is safe to retry.
+func (o *Operator) RevealSeeds(ctx context.Context, request *edgereelv1.RevealSeedsRequest) (*edgereelv1.RevealSeedsResponse, error) {
+	return invoke(ctx, &o.handle, operation{kind: "reveal_seeds", timeout: operateCall}, (*node).RevealSeeds, request)
 }

@@ -23,6 +23,7 @@ var permissions = map[string]struct{ allowed, request string }{
 	"OperatorService/Withdraw":          {owningOperator, `"wallet":"$wallet","transaction_id":"w","amount_minor":1,"currency":"EUR"`},
 	"OperatorService/Reverse":           {owningOperator, `"wallet":"$wallet","transaction_id":"r","original_transaction_id":"d","reason":"r"`},
 	"OperatorService/Chargeback":        {owningOperator, `"wallet":"$wallet","transaction_id":"c","amount_minor":1,"currency":"EUR"`},
+	"OperatorService/Correct":           {owningOperator, `"wallet":"$wallet","transaction_id":"fix","amount_minor":1,"currency":"EUR","reason":"r","approver":"ben"`},
 	"OperatorService/IssuePlayerToken":  {owningOperator, `"wallet":"$wallet","player":"ann","ttl_seconds":60`},
 	"OperatorService/LookUpTransaction": {owningOperator, `"wallet":"$wallet","transaction_id":"d"`},
 	"OperatorService/GetStatement":      {owningOperator, `"wallet":"$wallet"`},
@@ -33,6 +34,7 @@ var permissions = map[string]struct{ allowed, request string }{
 	"OperatorService/FreezeRound":       {owningOperator, `"wallet":"$wallet","round":"$wallet-9","person":"carla","reason":"r"`},
 	"OperatorService/SetGame":           {"admin", ``},
 	"OperatorService/SetOperator":       {"admin", ``},
+	"OperatorService/RevealSeeds":       {"admin", ``},
 	"OperatorService/ConfirmClocks":     {"admin", ``},
 
 	"BrandService/SetBrand":   {"admin " + owningOperator, `"operator":"acme","time_zone":"none"`},

@@ -22,7 +22,7 @@ import (
 )
 
 func (n *Node) startPublic() error {
-	auditor := &audit.Service{Node: n.cfg.Node, Modules: n.releases, Seeds: n.keys, Operator: gateway.AuditedOperator, Shards: n.auditedShards}
+	auditor := &audit.Service{Node: n.cfg.Node, Modules: n.releases, Seeds: n.keys, Operator: gateway.AuditedOperator, Shards: n.auditedShards, Now: n.now}
 	n.cluster.Load = n.monitor.Load
 	studio, err := n.newStudioService()
 	if err != nil {

@@ -38,6 +38,9 @@ func (s *Shard) decidedCash(key cashKey, request func() Hash) (*Result, error) {
 			Detail: fmt.Sprintf("transaction %q was decided longer ago than keys are kept: look it up in the ledger", key.id),
 		}
 	}
+	if undone := s.undoneAt(key.packed); undone != nil && undone.Payment.requestDigest() != request() {
+		return nil, refuse(CodeKeyReused, "transaction %q was used with another body before the restore: repeat it as it was, or use a new id", key.id)
+	}
 	return nil, nil
 }
 
@@ -63,17 +66,39 @@ func (s *Shard) cashAccount(operator string, wallet ID, id string) (*account, er
 }
 
 // needsSecond returns a refusal if the operator requires dual approval and the request
-// does not name two different people.
-func (s *Shard) needsSecond(operator string, from Meta, approver string, verified bool) error {
-	switch p := s.operators[operator]; {
-	case p == nil || !p.SecondApprover:
+// does not name two different people. An undone payment was approved when it was first booked.
+func (s *Shard) needsSecond(key cashKey, from Meta, approver string, verified bool) error {
+	if p := s.operators[key.operator]; p == nil || !p.SecondApprover || s.isUndone(key) {
 		return nil
+	}
+	return s.checkTwoPeople("the operator's profile", from, approver, verified)
+}
+
+// checkTwoPeople refuses a request without a second approver. cause names what requires one.
+func (s *Shard) checkTwoPeople(cause string, from Meta, approver string, verified bool) error {
+	switch {
 	case s.RequiresTokens() && (!verified || !from.isPersonal()):
-		return refuse(CodeSecondApprover, "the operator's profile requires a second approver: the request and its approval each need a personal token")
+		return refuse(CodeSecondApprover, "%s requires a second approver: the request and its approval each need a personal token", cause)
 	case from.Actor == "" || approver == "" || approver == from.Actor, s.version >= versionActors && from.RequestedBy(approver):
-		return refuse(CodeSecondApprover, "the operator's profile requires a second approver")
+		return refuse(CodeSecondApprover, "%s requires a second approver", cause)
 	}
 	return nil
+}
+
+// forceDebit is like moveCash for money that has already left. What the balance does not cover
+// becomes a debt.
+func (s *Shard) forceDebit(a *account, amountMinor int64, key cashKey, rec *cashRecord) (*Result, error) {
+	taken := min(amountMinor, a.balance)
+	debt, err := Add(a.debt, amountMinor-taken)
+	if err != nil {
+		return nil, refuse(CodeOverflow, "the wallet's debt would overflow 64 bits")
+	}
+	res, err := s.moveCash(a, -taken, key, rec)
+	if err != nil {
+		return nil, err
+	}
+	a.debt, res.DebtMinor, res.ShortfallMinor = debt, debt, amountMinor-taken
+	return res, nil
 }
 
 // moveCash posts delta between a wallet and its operator's cash account, and stores
@@ -112,6 +137,7 @@ func (s *Shard) keepCash(key cashKey, rec *cashRecord) {
 			rec.saved.seq = s.seq + 1
 		}
 		s.cashKeys.add(key.packed, s.packCash(rec))
+		s.undone.drop(key.packed)
 		return
 	}
 	kept := *rec

@@ -33,6 +33,7 @@ type Frozen struct {
 	wallets   tree
 	persons   tree
 	cashKeys  keyLog
+	undone    tree
 	inRound   tree
 	operators map[string]*Operator
 
@@ -61,7 +62,7 @@ func (s *Shard) image() *Frozen {
 		f.start, f.whole = s.oldSnapshot(), true
 		return f
 	}
-	f.start = s.snapshotStart()
+	f.start, f.undone = s.snapshotStart(), s.undone
 	f.names, f.wallets, f.persons, f.cashKeys = s.names.list, s.wallets, s.persons, s.cashKeys.frozen()
 	return f
 }

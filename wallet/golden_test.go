@@ -18,7 +18,17 @@ var update = flag.Bool("update", false, "write golden files and histories instea
 
 // samples is one operation of each kind with every field set.
 func samples() []wallet.Op {
-	return slices.Concat(samplesV1(), samplesV2(), samplesV3(), samplesV5(), samplesV6())
+	return slices.Concat(samplesV1(), samplesV2(), samplesV3(), samplesV5(), samplesV6(), samplesV7())
+}
+
+// samplesV7 are the operations that version 7 added.
+func samplesV7() []wallet.Op {
+	meta := personal("bob")
+	c := wallet.Cash{Meta: meta, Operator: operator, Wallet: walletID(7), TransactionID: "txn-1", AmountMinor: 12_345, Currency: "EUR", Approver: "ann", ApproverVerified: true}
+	return []wallet.Op{
+		&wallet.Correction{Cash: c}, &wallet.Quarantine{Meta: meta, Digest: gameDigest}, &wallet.DeclareEpoch{Meta: meta, Epoch: 1, Status: wallet.EpochTakenOver},
+		&wallet.UndonePayment{Meta: meta, Payment: wallet.Payment{Kind: wallet.KindChargeback, Cash: c, Original: "txn-0"}, Epoch: 1, Seq: 300, TimeMS: startMS, MovedMinor: -12_345},
+	}
 }
 
 // samplesV6 are operations with the parts that version 6 added.
@@ -203,7 +213,7 @@ func TestSamples_AreComplete(t *testing.T) {
 // An operation that says what a build does not know would stop that build's replicas: it may
 // go into an entry only once all of them know it.
 func TestVersionOf_WhatAnOperationSays(t *testing.T) {
-	for version, ops := range map[uint8][]wallet.Op{1: samplesV1(), 2: samplesV2(), 3: samplesV3(), 5: samplesV5(), 6: samplesV6()} {
+	for version, ops := range map[uint8][]wallet.Op{1: samplesV1(), 2: samplesV2(), 3: samplesV3(), 5: samplesV5(), 6: samplesV6(), 7: samplesV7()} {
 		for _, op := range ops {
 			if got := wallet.VersionOf(op); got != version {
 				t.Errorf("%s %+v needs version %d, want %d", op.Kind(), op, got, version)
@@ -440,6 +450,23 @@ func TestGolden_V6(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !s.RequiresTokens() || !bytes.Equal(s.Snapshot(), b) || !bytes.Equal(w.s.Snapshot(), b) {
+		t.Error("the snapshot's encoding has changed")
+	}
+}
+
+func TestGolden_V7(t *testing.T) {
+	goldenOps(t, "v7", samplesV7())
+	w := newWorld(t)
+	w.open(7, 100)
+	w.must(&wallet.Activate{Version: 7}, &wallet.NewEpoch{Cluster: "c2", Epoch: 2})
+	w.must(samplesV7()[1:]...)
+	w.pass(1)
+	b := golden(t, "v7", "snapshot", w.s.Snapshot())
+	s, err := wallet.Restore(b)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(s.UndonePayments()) != 1 || !s.RevealsSeeds(1, startMS+hourMS) || !bytes.Equal(s.Snapshot(), b) || !bytes.Equal(w.s.Snapshot(), b) {
 		t.Error("the snapshot's encoding has changed")
 	}
 }

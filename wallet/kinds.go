@@ -16,7 +16,9 @@ import (
 //     snapshots in chronological order.
 //   - Version 5 adds CommitSeed, Block, and optional wallet fields such as debt.
 //   - Version 6 adds RequireTokens, and approvers who are authenticated by a token.
-const Version uint8 = 6
+//   - Version 7 adds Correction, Quarantine, and what a restore records: UndonePayment
+//     and DeclareEpoch.
+const Version uint8 = 7
 
 // versionReleases is the first ledger version with the Release operation and with
 // statistics on each build's rounds.
@@ -38,6 +40,9 @@ const versionFair = 5
 // versionActors is the first version that distinguishes an authenticated approver from
 // a name in a request.
 const versionActors = 6
+
+// versionReconcile is the first version in which what a restore undid can be put right.
+const versionReconcile = 7
 
 // Kind identifies the type of an operation. The values are stored in the log, and are
 // never changed or reused.
@@ -74,6 +79,14 @@ const (
 
 	KindRedeem    Kind = 26
 	KindSetLimits Kind = 27
+
+	KindCorrection Kind = 28
+
+	// A stored idempotency key has five bits for its kind, so 29 to 31 are kept for keyed operations.
+
+	KindUndonePayment Kind = 32
+	KindDeclareEpoch  Kind = 33
+	KindQuarantine    Kind = 34
 )
 
 // kinds is the table of ledger operations. Everything else about an operation is in its
@@ -108,6 +121,11 @@ var kinds = [math.MaxUint8 + 1]kindInfo{
 
 	KindRedeem:    {"redeem", typeOf[Redeem](), versionActors, keyed},
 	KindSetLimits: {"set_limits", typeOf[SetLimits](), versionProtection, keyed},
+
+	KindCorrection:    {"correction", typeOf[Correction](), versionReconcile, keyed},
+	KindUndonePayment: {"undone_payment", typeOf[UndonePayment](), versionReconcile, unkeyed},
+	KindDeclareEpoch:  {"declare_epoch", typeOf[DeclareEpoch](), versionReconcile, unkeyed},
+	KindQuarantine:    {"quarantine", typeOf[Quarantine](), versionReconcile, unkeyed},
 }
 
 type kindInfo struct {

@@ -90,7 +90,7 @@ func (o *Deposit) apply(s *Shard) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := a.blocked(BlockedDeposit, s.nowMS); err != nil {
+	if err := a.blocked(BlockedDeposit, s.nowMS); err != nil && !s.isUndone(key) {
 		return nil, err
 	}
 	if o.AmountMinor > math.MaxInt64-a.balance-a.exposure() {
@@ -118,16 +118,20 @@ func (o *Withdraw) apply(s *Shard) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	rec := &cashRecord{request: s.cashDigest(o.digest(KindWithdraw)), kind: KindWithdraw, amount: o.AmountMinor}
+	if s.isUndone(key) {
+		return s.forceDebit(a, o.AmountMinor, key, rec)
+	}
 	if err := a.blocked(BlockedWithdraw, s.nowMS); err != nil {
 		return nil, err
 	}
-	if err := s.needsSecond(o.Operator, o.Meta, o.Approver, o.ApproverVerified); err != nil {
+	if err := s.needsSecond(key, o.Meta, o.Approver, o.ApproverVerified); err != nil {
 		return nil, err
 	}
 	if a.balance < o.AmountMinor {
 		return nil, refuse(CodeInsufficientFunds, "the balance is %d", a.balance)
 	}
-	return s.moveCash(a, -o.AmountMinor, key, &cashRecord{request: s.cashDigest(o.digest(KindWithdraw)), kind: KindWithdraw, amount: o.AmountMinor})
+	return s.moveCash(a, -o.AmountMinor, key, rec)
 }
 
 func (o *Withdraw) decided(s *Shard) (*Result, error) {

@@ -46,23 +46,18 @@ func (o *Chargeback) apply(s *Shard) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := s.needsSecond(o.Operator, o.Meta, o.Approver, o.ApproverVerified); err != nil {
+	key := s.cashKey(o.Operator, o.Wallet, o.TransactionID)
+	if err := s.needsSecond(key, o.Meta, o.Approver, o.ApproverVerified); err != nil {
 		return nil, err
 	}
 	if err := o.checkOriginal(s, a); err != nil {
 		return nil, err
 	}
-	taken := min(o.AmountMinor, a.balance)
-	debt, err := Add(a.debt, o.AmountMinor-taken)
-	if err != nil {
-		return nil, refuse(CodeOverflow, "the wallet's debt would overflow 64 bits")
-	}
 	rec := &cashRecord{request: s.cashDigest(o.requestDigest()), kind: KindChargeback, amount: o.AmountMinor}
-	res, err := s.moveCash(a, -taken, s.cashKey(o.Operator, o.Wallet, o.TransactionID), rec)
+	res, err := s.forceDebit(a, o.AmountMinor, key, rec)
 	if err != nil {
 		return nil, err
 	}
-	a.debt, res.DebtMinor, res.ShortfallMinor = debt, debt, o.AmountMinor-taken
 	if o.Original != "" && !s.chargedBack(a.id, o.Original) {
 		s.keepCash(purposeKey(a.id, o.Original, purposeChargedBack), &cashRecord{})
 	}
@@ -75,7 +70,10 @@ func (o *Chargeback) checkOriginal(s *Shard, a *account) error {
 	if o.Original == "" {
 		return nil
 	}
-	switch original, found, expired := s.cashOf(s.cashKey(o.Operator, o.Wallet, o.Original)); {
+	key := s.cashKey(o.Operator, o.Wallet, o.Original)
+	switch original, found, expired := s.cashOf(key); {
+	case s.isUndone(key):
+		return refuse(CodeUnknownDeposit, "a restore has undone transaction %q: repeat it first", o.Original)
 	case expired:
 		return nil
 	case !found || original.kind != KindDeposit || !s.cashFrom(&original, a):

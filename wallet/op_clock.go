@@ -40,7 +40,9 @@ func (o *Clock) apply(s *Shard) (*Result, error) {
 		return nil, refuse(CodeInvalid, "a clock reading must be 1 to %d ms, and the proposer's name at most %d bytes", maxTimeMS, maxNameBytes)
 	}
 	if s.version >= versionFair {
-		return s.agree(readings, o.Reason), nil
+		res := s.agree(readings, o.Reason)
+		s.epochs.start(s.nowMS)
+		return res, nil
 	}
 	s.anchorMS, s.anchorBy = readings[(len(readings)-1)/2], s.proposer
 	s.nowMS = max(s.nowMS, s.anchorMS)

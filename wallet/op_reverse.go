@@ -64,7 +64,7 @@ func (o *Reverse) apply(s *Shard) (*Result, error) {
 	if o.Original == "" || len(o.Original) > maxKeyBytes || o.Original == o.TransactionID {
 		return nil, refuse(CodeInvalid, "a reversal needs the id of the original transaction, which must differ from its own id")
 	}
-	if err := s.needsSecond(o.Operator, o.Meta, o.Approver, o.ApproverVerified); err != nil {
+	if err := s.needsSecond(key, o.Meta, o.Approver, o.ApproverVerified); err != nil {
 		return nil, err
 	}
 	originalKey := s.cashKey(o.Operator, o.Wallet, o.Original)
@@ -88,6 +88,8 @@ func (o *Reverse) apply(s *Shard) (*Result, error) {
 		return nil, refuse(CodeAlreadyReversed, "transaction %q is reversed already", o.Original)
 	case original.kind == KindReverse:
 		return nil, refuse(CodeReversalOfReversal, "transaction %q is itself a reversal", o.Original)
+	case original.kind == KindCorrection: // a reversal may need only one person
+		return nil, refuse(CodeInvalid, "transaction %q is a correction: undo it with another correction", o.Original)
 	case !s.cashFrom(&original, a):
 		return nil, refuse(CodeWalletMismatch, "transaction %q belongs to another wallet", o.Original)
 	case s.chargedBack(a.id, o.Original):

@@ -14,6 +14,8 @@ type packedState struct {
 	wallets     tree
 	persons     tree
 	cashKeys    keyLog
+	// undone holds the payments that a restore has undone, by their unused cash keys.
+	undone tree
 	// inRound is the set of wallets that have an open round. It is derived from wallets.
 	inRound tree
 	// cashSinceMS caches the timestamp of the oldest live key. It is 0 if nothing is
@@ -23,7 +25,7 @@ type packedState struct {
 
 func (p *packedState) init() {
 	p.generations = generations{now: 1}
-	p.inRound.generations = &p.generations
+	p.inRound.generations, p.undone.generations = &p.generations, &p.generations
 	p.wallets.generations, p.persons.generations, p.cashKeys.generations = &p.generations, &p.generations, &p.generations
 }
 

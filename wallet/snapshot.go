@@ -14,7 +14,7 @@ import (
 // snapshotVersion is the newest snapshot format. A shard writes the format of its
 // active ledger version, so that older builds can still install its snapshots during a
 // rolling upgrade.
-const snapshotVersion = 6
+const snapshotVersion = 7
 
 // snapshotMagic begins every snapshot.
 const snapshotMagic = "ERSHARD"

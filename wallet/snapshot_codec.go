@@ -26,6 +26,10 @@ func (s *Shard) encodeHead(w *writer) {
 			w.bool(true)
 		}
 	}
+	if len(s.epochs) != 0 {
+		w.byte(tagEpochs)
+		s.epochs.encode(w)
+	}
 }
 
 func (s *Shard) decodeHead(r *reader) {
@@ -39,10 +43,11 @@ func (s *Shard) decodeHead(r *reader) {
 	}
 	if s.version >= versionFair {
 		s.setBackMS = r.int()
-		if r.more() {
-			s.guessed = r.bool()
-			r.set(s.guessed)
-		}
+		s.guessed = r.tagged(1) // a true value, or nothing
+	}
+	if s.version >= versionReconcile && r.tagged(tagEpochs) {
+		s.epochs = r.pastEpochs()
+		r.set(len(s.epochs) != 0 && s.epochs.valid(s.epoch))
 	}
 	if r.err == nil && s.version > Version {
 		r.fail(fmt.Errorf("ledger version %d: %w", s.version, ErrUnsupported))

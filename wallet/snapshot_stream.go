@@ -28,6 +28,8 @@ const (
 	sectionCashQueue   = 16
 	sectionCashExpired = 17
 	sectionCashLive    = 18
+	// sectionUndone was added in format 7.
+	sectionUndone = 19
 )
 
 // snapshotStart encodes the header and the small sections, which are not streamed.
@@ -148,7 +150,7 @@ func (f *Frozen) write(b *blockWriter) error {
 	if f.head.Version < versionBrief {
 		keys = b.sortedKeys
 	}
-	if err := errors.Join(b.tree(sectionWallets, &f.wallets), b.tree(sectionPersons, &f.persons), keys(&f.cashKeys)); err != nil {
+	if err := errors.Join(b.tree(sectionWallets, &f.wallets), b.tree(sectionPersons, &f.persons), keys(&f.cashKeys), b.tree(sectionUndone, &f.undone)); err != nil {
 		return err
 	}
 	return b.write(section(nil, sectionEnd, func(*writer) {}))

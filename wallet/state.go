@@ -26,6 +26,8 @@ type Shard struct {
 	guessed bool
 	// byTokenSeq is the sequence of the RequireTokens operation, or 0 if there was none.
 	byTokenSeq uint64
+	// epochs holds what DeclareEpoch has recorded.
+	epochs pastEpochs
 
 	operators map[string]*Operator
 	games     map[string]*game

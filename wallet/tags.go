@@ -12,6 +12,9 @@ const (
 	tagCarry        = 0x58
 )
 
+// Since version 7, the head of a snapshot ends with tagged fields too.
+const tagEpochs = 0x60
+
 // tagged consumes the tag if it comes next, and reports whether it did. As with more, the
 // caller must reject a zero value.
 func (r *reader) tagged(tag byte) bool {

@@ -34,6 +34,8 @@ type Transaction struct {
 	// ReversedSeq is the sequence of the reversal, or 0 if there is none or it
 	// predates version 5.
 	ReversedSeq uint64
+	// Undone is true if the id is NeverSeen because a restore has undone its payment.
+	Undone bool
 }
 
 // FindTransaction looks up a transaction id in one of the operator's wallets.
@@ -44,7 +46,7 @@ func (s *Shard) FindTransaction(operator string, wallet ID, id string) Transacti
 	case old:
 		return Transaction{Fate: Expired}
 	case !found:
-		return Transaction{}
+		return Transaction{Undone: s.isUndone(key)}
 	}
 	t := Transaction{Fate: Booked, Seq: rec.saved.seq}
 	switch {

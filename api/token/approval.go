@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Payment identifies a withdrawal, reversal or chargeback for its approval.
+// Payment identifies a withdrawal, reversal, chargeback or correction for its approval.
 type Payment struct {
 	Wallet, TransactionID string
 	// AmountMinor and Currency are set for a withdrawal, and Original for a reversal.
@@ -16,10 +16,16 @@ type Payment struct {
 	Currency, Original string
 	// Chargeback is set for a chargeback, which may have all three.
 	Chargeback bool
+	// Correction is set for a correction, whose amount is negative for a debit.
+	Correction bool
 }
 
 func (p Payment) digest() string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%x %x %d %x %x %t", p.Wallet, p.TransactionID, p.AmountMinor, p.Currency, p.Original, p.Chargeback))
+	text := fmt.Appendf(nil, "%x %x %d %x %x %t", p.Wallet, p.TransactionID, p.AmountMinor, p.Currency, p.Original, p.Chargeback)
+	if p.Correction {
+		text = append(text, " correction"...)
+	}
+	sum := sha256.Sum256(text)
 	return base64.RawURLEncoding.EncodeToString(sum[:])
 }
 

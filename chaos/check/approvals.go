@@ -19,21 +19,22 @@ type approvals struct {
 	Second map[string]bool
 	// First has the first approver of each round that waits for a second one.
 	First map[string]string
+	// Undone has the payments that a restore undid. Repeating one needs no new approval.
+	Undone map[string]bool
 }
 
 // follow checks the next operation. It describes the violation, or returns "".
 func (a *approvals) follow(op wallet.Op, res *wallet.Result) string {
+	if p, ok := wallet.PaymentOf(op); ok {
+		return a.payment(&p)
+	}
 	switch o := op.(type) {
 	case *wallet.RequireTokens:
 		a.ByToken = true
 	case *wallet.Operator:
 		a.Second[o.Operator] = o.SecondApprover
-	case *wallet.Withdraw:
-		return a.payment(o.Operator, o.Actor, o.Approver, o.ApproverVerified)
-	case *wallet.Reverse:
-		return a.payment(o.Operator, o.Actor, o.Approver, o.ApproverVerified)
-	case *wallet.Chargeback:
-		return a.payment(o.Operator, o.Actor, o.Approver, o.ApproverVerified)
+	case *wallet.UndonePayment:
+		a.Undone[paymentText(&o.Payment)] = true
 	case *wallet.Resolve:
 		if a.ByToken && o.Resolution != wallet.Freeze {
 			return a.resolution(o, res.Resolved)
@@ -46,9 +47,23 @@ func isPerson(actor, name string) bool {
 	return strings.HasPrefix(actor, "person:") && strings.HasSuffix(actor, "/"+name)
 }
 
-func (a *approvals) payment(operator, actor, approver string, verified bool) string {
-	if a.ByToken && a.Second[operator] && (!verified || !strings.HasPrefix(actor, "person:") || isPerson(actor, approver)) {
-		return fmt.Sprintf("the payment's requester %q and approver %q are not two authenticated subjects", actor, approver)
+// paymentText identifies a payment together with its approver.
+func paymentText(p *wallet.Payment) string {
+	return fmt.Sprintf("%d %s %q %d %q %q", p.Kind, p.Wallet, p.TransactionID, p.AmountMinor, p.Original, p.Approver)
+}
+
+func (a *approvals) payment(p *wallet.Payment) string {
+	if len(a.Undone) > 0 && a.Undone[paymentText(p)] {
+		delete(a.Undone, paymentText(p))
+		return ""
+	}
+	correction := p.Kind == wallet.KindCorrection
+	dual := correction || p.Kind != wallet.KindDeposit && a.Second[p.Operator]
+	switch {
+	case correction && (p.Approver == "" || p.Reason == ""):
+		return "the correction lacks an approver or a reason"
+	case dual && a.ByToken && (!p.ApproverVerified || !strings.HasPrefix(p.Actor, "person:") || isPerson(p.Actor, p.Approver)):
+		return fmt.Sprintf("the payment's requester %q and approver %q are not two authenticated subjects", p.Actor, p.Approver)
 	}
 	return ""
 }

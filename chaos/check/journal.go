@@ -101,7 +101,7 @@ type ChainReader struct {
 // NewChainReader returns a reader that expects the record with sequence number fromSeq
 // first. Pass 1 to read a whole journal.
 func NewChainReader(shard uint32, fromSeq uint64) *ChainReader {
-	return &ChainReader{shard: shard, next: max(fromSeq, 1), prices: prices{}, approvals: approvals{Second: map[string]bool{}, First: map[string]string{}}}
+	return &ChainReader{shard: shard, next: max(fromSeq, 1), prices: prices{}, approvals: approvals{Second: map[string]bool{}, First: map[string]string{}, Undone: map[string]bool{}}}
 }
 
 // Head returns the sequence number and chain hash of the last journal record that was
@@ -234,7 +234,7 @@ func classOf(kind string) string {
 	switch kind {
 	case history.KindOpenWallet:
 		return classWallet
-	case history.KindDeposit, history.KindWithdraw, history.KindReverse, history.KindChargeback:
+	case history.KindDeposit, history.KindWithdraw, history.KindReverse, history.KindChargeback, history.KindCorrection:
 		return classCash
 	case history.KindGrantFreeRounds:
 		return classGrant

@@ -38,6 +38,9 @@ var rules = map[wallet.Kind]rule{
 	wallet.KindRedeem:     {},
 
 	wallet.KindRequireTokens: {},
+	wallet.KindUndonePayment: {},
+	wallet.KindDeclareEpoch:  {},
+	wallet.KindQuarantine:    {},
 
 	wallet.KindOpenWallet: {
 		history: history.KindOpenWallet,
@@ -71,6 +74,13 @@ var rules = map[wallet.Kind]rule{
 		history: history.KindChargeback,
 		delta:   func(f *Fact) int64 { return -f.AmountMinor },
 		describe: from(func(f *Fact, o *wallet.Chargeback) {
+			f.Class, f.Key, f.Operator, f.AmountMinor = classCash, o.TransactionID, o.Operator, o.AmountMinor
+		}),
+	},
+	wallet.KindCorrection: {
+		history: history.KindCorrection,
+		delta:   func(f *Fact) int64 { return f.AmountMinor },
+		describe: from(func(f *Fact, o *wallet.Correction) {
 			f.Class, f.Key, f.Operator, f.AmountMinor = classCash, o.TransactionID, o.Operator, o.AmountMinor
 		}),
 	},

@@ -39,6 +39,7 @@ const (
 	KindGrantFreeRounds  = "grant_free_rounds"
 	KindCancelFreeRounds = "cancel_free_rounds"
 	KindSetLimits        = "set_limits"
+	KindCorrection       = "correction"
 )
 
 // Effects of an operation.
@@ -116,7 +117,7 @@ func (r *Record) check() error {
 	}
 	switch r.Kind {
 	case KindRead, KindOpenWallet, KindDeposit, KindWithdraw, KindReverse, KindOpenSession, KindPlay, KindCloseSession:
-	case KindChargeback, KindGrantFreeRounds, KindCancelFreeRounds, KindSetLimits:
+	case KindChargeback, KindGrantFreeRounds, KindCancelFreeRounds, KindSetLimits, KindCorrection:
 	default:
 		return fmt.Errorf("kind %q is not known", r.Kind)
 	}

@@ -119,6 +119,8 @@ func request(r *history.Record, call client.Call) bool {
 		r.Wallet, r.Key, r.AmountMinor = q.GetWallet(), q.GetTransactionId(), q.GetAmountMinor()
 	case *edgereelv1.ReverseRequest:
 		r.Wallet, r.Key = q.GetWallet(), q.GetTransactionId()
+	case *edgereelv1.CorrectRequest:
+		r.Wallet, r.Key, r.AmountMinor = q.GetWallet(), q.GetTransactionId(), q.GetAmountMinor()
 	case *edgereelv1.ChargebackRequest:
 		r.Wallet, r.Key, r.AmountMinor = q.GetWallet(), q.GetTransactionId(), q.GetAmountMinor()
 	case *edgereelv1.GrantFreeRoundsRequest:

@@ -103,7 +103,7 @@ func (a *auditor) add(ctx context.Context, entry *edgereelv1.JournalEntry, f *ch
 		a.Cluster = o.Cluster
 	case *wallet.NewEpoch:
 		a.Cluster = o.Cluster
-		clear(a.Sessions) // they take no more steps, and their seeds are never revealed
+		clear(a.Sessions) // they take no more steps, and no record closes them
 	case *wallet.Release:
 		a.Releases[o.Live.Digest] = seq
 		if o.Canary != nil {

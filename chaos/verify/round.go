@@ -47,7 +47,7 @@ func Round(ctx context.Context, cfg Config, ref string) (*record.Round, error) {
 			if len(entry.GetInput()) == 0 {
 				return nil // withheld from an auditor of one operator
 			}
-			return x.next(entry.GetShardSeq(), entry.GetInput(), entry.GetResult())
+			return x.next(entry)
 		})
 		if err != nil {
 			return nil, fmt.Errorf("read the journal of shard %d at %s: %w", shard, at.node.Name(), err)
@@ -137,8 +137,9 @@ func (x *extract) mayOverlap(lost *edgereelv1.SequenceRange) bool {
 	return !ended || lost.GetFromSeq() < steps[len(steps)-1].ShardSeq
 }
 
-func (x *extract) next(seq uint64, input, result []byte) error {
-	op, err := wallet.DecodeOp(input)
+func (x *extract) next(entry *edgereelv1.JournalEntry) error {
+	seq, result := entry.GetShardSeq(), entry.GetResult()
+	op, err := wallet.DecodeOp(entry.GetInput())
 	if err != nil {
 		return fmt.Errorf("record %d: %w", seq, err)
 	}
@@ -153,7 +154,7 @@ func (x *extract) next(seq uint64, input, result []byte) error {
 				x.sessions, x.openings, x.known = map[uint64]*wallet.OpenSession{}, map[uint64]*opening{}, map[string]uint64{}
 				x.openedAt = map[uint64]uint64{}
 			}
-			x.openedAt[o.Session] = seq
+			x.openedAt[o.Session], opened.seed = seq, entry.GetSeed()
 			if first, again := x.known[o.ClientSeed]; again {
 				opened.opened = first
 			} else {
@@ -228,6 +229,7 @@ func (x *extract) step(seq uint64, req wallet.PlayRequest, basis wallet.Basis, s
 			x.round.Game, x.round.ClientSeed, x.round.Algorithm, x.round.Commitment = o.Game, o.ClientSeed, o.Algorithm, o.Commitment.String()
 			at := x.openings[req.Session]
 			x.round.LedgerVersion, x.round.OpenedSeq, x.round.CommittedSeq = at.version, at.opened, at.committed
+			x.round.Seed = hex.EncodeToString(at.seed)
 		}
 	}
 	s.ShardSeq, s.Step, s.Nonce, s.Action, s.Choice, s.StateHash = seq, req.Step, basis.Nonce, req.Action, req.Choice, basis.StateHash.String()

@@ -39,6 +39,8 @@ type opening struct {
 	committed, opened uint64
 	// fault is set if the session used a different seed from the committed one.
 	fault string
+	// seed is set if the node has revealed it with the opening, because the epoch has ended.
+	seed []byte
 }
 
 // follow processes the next journal record. If the record opens a session, follow

@@ -15,7 +15,7 @@ type Total struct {
 	Rounds        int64    `json:"rounds"`         // closed rounds, including free and refunded ones
 	StakesMinor   *big.Int `json:"stakes_minor"`   // what players paid for open and closed rounds, less refunds
 	WinsMinor     *big.Int `json:"wins_minor"`     // what closed rounds paid
-	Payments      int64    `json:"payments"`       // deposits, withdrawals, reversals and chargebacks
+	Payments      int64    `json:"payments"`       // deposits, withdrawals, reversals, chargebacks and corrections
 	PaymentsMinor *big.Int `json:"payments_minor"` // their sum, in which money that left a wallet is negative
 	ChangeMinor   *big.Int `json:"change_minor"`   // the change in the players' balances
 }
@@ -34,7 +34,7 @@ func (all totals) of(currency string) *Total {
 func (all totals) add(f *check.Fact, op wallet.Op) {
 	var rounds, stakeMinor, winMinor, payments, paymentMinor int64
 	switch o := op.(type) {
-	case *wallet.Deposit:
+	case *wallet.Deposit, *wallet.Correction:
 		payments, paymentMinor = 1, f.AmountMinor
 	case *wallet.Withdraw, *wallet.Chargeback:
 		payments, paymentMinor = 1, -f.AmountMinor

@@ -12,6 +12,7 @@ import (
 	"io"
 	"io/fs"
 	"slices"
+	"time"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -66,6 +67,8 @@ type Service struct {
 	// Shards, if set, replaces Replicas on a node whose shards can change. It returns the
 	// present replicas, and the cluster's other shards.
 	Shards func() (local []Replica, others []uint32)
+	// Now, if set, replaces shard time, which stalls while a shard is idle.
+	Now func() time.Time
 }
 
 var _ edgereelv1connect.AuditServiceHandler = (*Service)(nil)
@@ -149,10 +152,10 @@ func (s *Service) ReadJournal(ctx context.Context, req *edgereelv1.ReadJournalRe
 		return err
 	}
 	from, to := bounds(r.Journal, req.GetFromSeq(), req.GetToSeq())
-	scope := s.scopeOf(ctx, r)
+	scope, seeds := s.scopeOf(ctx, r), revealer{service: s, state: r.State}
 	batch, size := &edgereelv1.ReadJournalResponse{}, 0
 	err = scan(r.Journal, from, to, func(rec storage.Record) error {
-		batch.Entries = append(batch.Entries, scope.entry(&rec))
+		batch.Entries = append(batch.Entries, seeds.reveal(scope.entry(&rec)))
 		size += len(rec.Input) + len(rec.Result) + 128
 		if len(batch.Entries) < batchEntries && size < batchBytes {
 			return ctx.Err()

@@ -53,7 +53,7 @@ func (s scope) hasRecord(rec *storage.Record) bool {
 	}
 	foreign := func(l wallet.StakeLimit) bool { return l.Operator != "" && l.Operator != s.operator }
 	switch o := op.(type) {
-	case *wallet.Genesis, *wallet.Clock, *wallet.Activate, *wallet.NewEpoch, *wallet.RequireTokens:
+	case *wallet.Genesis, *wallet.Clock, *wallet.Activate, *wallet.NewEpoch, *wallet.RequireTokens, *wallet.DeclareEpoch, *wallet.Quarantine:
 		return true
 	case *wallet.Catalogue:
 		return !slices.ContainsFunc(o.StakeLimits, foreign)
@@ -63,6 +63,8 @@ func (s scope) hasRecord(rec *storage.Record) bool {
 		return o.Operator == s.operator
 	case *wallet.Claim:
 		return o.Operator == s.operator
+	case *wallet.UndonePayment:
+		return o.Payment.Operator == s.operator
 	case *wallet.CommitSeed:
 		return s.hasWallet(o.Wallet)
 	}

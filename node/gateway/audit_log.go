@@ -61,6 +61,9 @@ func (c *notedCall) Receive(request any) error {
 	}
 	c.note = noteOf(request.(proto.Message))
 	c.note.Action, c.note.Node = path.Base(c.procedure.Path), c.cfg.Node
+	if _, ok := request.(*edgereelv1.CorrectRequest); ok {
+		c.note.Operator = ClaimsOf(c.ctx).Operator // so that the brand's auditors see it
+	}
 	if game, ok := request.(*edgereelv1.SetGameRequest); ok && !game.GetEnabled() {
 		// A game that pays incorrectly must stop even if the event cannot be stored.
 		ctx, cancel := context.WithTimeout(c.ctx, urgentNoteTimeout)
@@ -108,6 +111,7 @@ func noteOf(request proto.Message) (note registry.Note) {
 				note.Reason = noteText(value)
 			case name == "person" || name == "approver":
 				note.Person = noteText(value)
+			case name == "approval": // a credential
 			case name == "operator":
 				note.Operator = noteText(value)
 			case m.Has(field):

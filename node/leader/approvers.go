@@ -26,7 +26,7 @@ func (s *Service) awaitPolicy(sh *wallet.Shard) error {
 	return &wallet.Refusal{Effect: wallet.NotAppliedRetryable, Code: "not_activated", Detail: "the shard has not switched to approvals by token yet"}
 }
 
-// approvedRequest is a withdrawal, reversal or chargeback.
+// approvedRequest is a withdrawal, reversal, chargeback or correction.
 type approvedRequest interface {
 	GetApprover() string
 	GetApproval() string
@@ -34,23 +34,31 @@ type approvedRequest interface {
 
 // setApprover fills in the second approver of a new payment. It must not run
 // for a retry, which gets its result even if the approval has expired since.
-func (s *Service) setApprover(call *Call, op wallet.Op) (err error) {
+// A payment that repeats an undone one keeps that one's approver, because the restore has
+// invalidated the approval.
+func (s *Service) setApprover(call *Call, op wallet.Op, undone *wallet.UndonePayment) (err error) {
 	req, ok := call.Request.(approvedRequest)
 	if !ok {
 		return nil
 	}
+	p, _ := wallet.PaymentOf(op)
+	if undone != nil {
+		p = undone.Payment
+	} else {
+		p.Approver, p.ApproverVerified, err = s.secondApprover(call, req, token.Payment{
+			Wallet: p.Wallet.String(), TransactionID: p.TransactionID, AmountMinor: p.AmountMinor, Currency: p.Currency, Original: p.Original,
+			Chargeback: p.Kind == wallet.KindChargeback, Correction: p.Kind == wallet.KindCorrection,
+		})
+	}
 	switch o := op.(type) {
 	case *wallet.Withdraw:
-		payment := token.Payment{Wallet: o.Wallet.String(), TransactionID: o.TransactionID, AmountMinor: o.AmountMinor, Currency: o.Currency}
-		o.Approver, o.ApproverVerified, err = s.secondApprover(call, req, payment)
+		o.Approver, o.ApproverVerified = p.Approver, p.ApproverVerified
 	case *wallet.Chargeback:
-		payment := token.Payment{
-			Wallet: o.Wallet.String(), TransactionID: o.TransactionID, AmountMinor: o.AmountMinor, Currency: o.Currency, Original: o.Original, Chargeback: true,
-		}
-		o.Approver, o.ApproverVerified, err = s.secondApprover(call, req, payment)
+		o.Approver, o.ApproverVerified = p.Approver, p.ApproverVerified
+	case *wallet.Correction:
+		o.Approver, o.ApproverVerified = p.Approver, p.ApproverVerified
 	case *wallet.Reverse:
-		payment := token.Payment{Wallet: o.Wallet.String(), TransactionID: o.TransactionID, Original: o.Original}
-		o.Approver, o.ApproverVerified, err = s.secondApprover(call, req, payment)
+		o.Approver, o.ApproverVerified = p.Approver, p.ApproverVerified
 	}
 	return err
 }
@@ -83,7 +91,7 @@ func (s *Service) decidedCash(sh *wallet.Shard, call *Call, op wallet.Op) (*wall
 	if res, err := sh.DecidedCash(op); res != nil || err != nil || op.Kind() == wallet.KindDeposit {
 		return res, err
 	}
-	if profile, _ := sh.OperatorProfile(call.Principal.GetOperator()); profile.SecondApprover {
+	if profile, _ := sh.OperatorProfile(call.Principal.GetOperator()); profile.SecondApprover || op.Kind() == wallet.KindCorrection {
 		return nil, s.awaitPolicy(sh)
 	}
 	return nil, nil

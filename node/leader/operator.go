@@ -170,8 +170,11 @@ func (s *Service) cash(ctx context.Context, call *Call, text string, build func(
 		return nil, refuse(wallet.CodeInvalid, "%v", err)
 	}
 	op := build(id)
-	res, err := s.commit(ctx, call, id, func(sh *wallet.Shard) (*wallet.Result, error) { return s.decidedCash(sh, call, op) },
-		func() (wallet.Op, error) { return op, s.setApprover(call, op) })
+	var undone *wallet.UndonePayment
+	res, err := s.commit(ctx, call, id, func(sh *wallet.Shard) (*wallet.Result, error) {
+		undone = sh.Rebooks(op)
+		return s.decidedCash(sh, call, op)
+	}, func() (wallet.Op, error) { return op, s.setApprover(call, op, undone) })
 	if err != nil {
 		return nil, err
 	}

@@ -24,7 +24,8 @@ func PriorityOf(request proto.Message) consensus.Priority {
 		*edgereelv1.ResolveRoundRequest, *edgereelv1.FreezeRoundRequest, *edgereelv1.ChargebackRequest, *edgereelv1.CancelFreeRoundsRequest,
 		*edgereelv1.SetGameRequest, *edgereelv1.SetOperatorRequest, *edgereelv1.SyncOperatorRequest, *edgereelv1.ConfirmClocksRequest:
 		return consensus.PriorityHigh
-	case *edgereelv1.DepositRequest, *edgereelv1.CloseSessionRequest, *edgereelv1.ClaimRequest, *edgereelv1.OpenClaimedRequest:
+	case *edgereelv1.DepositRequest, *edgereelv1.CloseSessionRequest, *edgereelv1.ClaimRequest, *edgereelv1.OpenClaimedRequest,
+		*edgereelv1.CorrectRequest, *edgereelv1.RevealSeedsRequest:
 		return consensus.PriorityNormal
 	}
 	return consensus.PriorityLow

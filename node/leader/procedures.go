@@ -42,6 +42,7 @@ var procedures = byName(
 	answers((*Service).withdraw, ordinary),
 	answers((*Service).reverse, ordinary),
 	answers((*Service).chargeback, ordinary),
+	answers((*Service).correct, ordinary),
 	answers((*Service).grantFreeRounds, begins),
 	answers((*Service).listFreeRounds, ordinary),
 	answers((*Service).cancelFreeRounds, ordinary),
@@ -57,6 +58,7 @@ var procedures = byName(
 	answers((*Service).blockWallet, ends),
 	answers((*Service).setLimits, ends),
 	answers((*Service).confirmClocks, ordinary),
+	answers((*Service).revealSeeds, ordinary),
 )
 
 type handler[R proto.Message] = func(*Service, context.Context, *Call, R) (proto.Message, error)

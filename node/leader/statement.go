@@ -215,18 +215,11 @@ func lineOf(rec *wallet.Record) (*edgereelv1.StatementLine, error) {
 	if r.Round != 0 {
 		l.Round = ref(r.Wallet, r.Round)
 	}
+	if p, ok := wallet.PaymentOf(op); ok {
+		l.TransactionId, l.OriginalTransactionId, l.Reason = p.TransactionID, p.Original, p.Reason
+		l.Person, l.PersonVerified = p.Approver, p.ApproverVerified
+	}
 	switch o := op.(type) {
-	case *wallet.Deposit:
-		l.TransactionId, l.Reason = o.TransactionID, o.Reason
-	case *wallet.Withdraw:
-		l.TransactionId, l.Reason, l.Person = o.TransactionID, o.Reason, o.Approver
-		l.PersonVerified = o.ApproverVerified
-	case *wallet.Reverse:
-		l.TransactionId, l.OriginalTransactionId, l.Reason, l.Person = o.TransactionID, o.Original, o.Reason, o.Approver
-		l.PersonVerified = o.ApproverVerified
-	case *wallet.Chargeback:
-		l.TransactionId, l.OriginalTransactionId, l.Reason, l.Person = o.TransactionID, o.Original, o.Reason, o.Approver
-		l.PersonVerified = o.ApproverVerified
 	case *wallet.GrantFreeRounds, *wallet.CancelFreeRounds:
 		l.Reason = wallet.MetaOf(op).Reason
 	case *wallet.Resolve:

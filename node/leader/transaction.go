@@ -88,6 +88,8 @@ func meaning(t wallet.Transaction) (edgereelv1.TransactionState, string) {
 	switch {
 	case t.Fate == wallet.Expired && t.Seq != 0:
 		return edgereelv1.TransactionState_TRANSACTION_STATE_APPLIED, "It is in the ledger. It is so old that only the wallet's statement tells whether it was reversed. Do not send it again."
+	case t.Undone:
+		return edgereelv1.TransactionState_TRANSACTION_STATE_NEVER_SEEN, "A restore has undone it. To book it again, repeat the original call; to discard it, cancel the id with Reverse."
 	case t.Fate == wallet.Booked:
 		return edgereelv1.TransactionState_TRANSACTION_STATE_APPLIED, "It is in the ledger. Do not send it again under another id."
 	case t.Fate == wallet.Reversed:

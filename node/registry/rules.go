@@ -25,7 +25,7 @@ import (
 // Rules 3 added actors, the audit log, approvals by token, reviews of releases and the
 // profiles of operators.
 //
-// Rules 4 added RTP alarms. They are the first that came without a ledger version.
+// Rules 4 added RTP alarms. Voters report them separately from their ledger version.
 const (
 	firstRules  = 1
 	actorRules  = 3

@@ -539,14 +539,17 @@ func (x *ReadJournalResponse) GetEntries() []*JournalEntry {
 // JournalEntry is one operation as stored: the bytes the chain covers, with
 // the salt and previous hash needed to recompute it.
 type JournalEntry struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Epoch         uint32                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	ShardSeq      uint64                 `protobuf:"varint,2,opt,name=shard_seq,json=shardSeq,proto3" json:"shard_seq,omitempty"`
-	PrevHash      []byte                 `protobuf:"bytes,3,opt,name=prev_hash,json=prevHash,proto3" json:"prev_hash,omitempty"`
-	Leaf          []byte                 `protobuf:"bytes,4,opt,name=leaf,proto3" json:"leaf,omitempty"`
-	Salt          []byte                 `protobuf:"bytes,5,opt,name=salt,proto3" json:"salt,omitempty"`
-	Input         []byte                 `protobuf:"bytes,6,opt,name=input,proto3" json:"input,omitempty"`
-	Result        []byte                 `protobuf:"bytes,7,opt,name=result,proto3" json:"result,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Epoch    uint32                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	ShardSeq uint64                 `protobuf:"varint,2,opt,name=shard_seq,json=shardSeq,proto3" json:"shard_seq,omitempty"`
+	PrevHash []byte                 `protobuf:"bytes,3,opt,name=prev_hash,json=prevHash,proto3" json:"prev_hash,omitempty"`
+	Leaf     []byte                 `protobuf:"bytes,4,opt,name=leaf,proto3" json:"leaf,omitempty"`
+	Salt     []byte                 `protobuf:"bytes,5,opt,name=salt,proto3" json:"salt,omitempty"`
+	Input    []byte                 `protobuf:"bytes,6,opt,name=input,proto3" json:"input,omitempty"`
+	Result   []byte                 `protobuf:"bytes,7,opt,name=result,proto3" json:"result,omitempty"`
+	// The server seed, if the operation opened a session in an earlier epoch whose seeds have
+	// been revealed. The chain covers only its commitment.
+	Seed          []byte `protobuf:"bytes,8,opt,name=seed,proto3" json:"seed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -626,6 +629,13 @@ func (x *JournalEntry) GetInput() []byte {
 func (x *JournalEntry) GetResult() []byte {
 	if x != nil {
 		return x.Result
+	}
+	return nil
+}
+
+func (x *JournalEntry) GetSeed() []byte {
+	if x != nil {
+		return x.Seed
 	}
 	return nil
 }
@@ -1858,7 +1868,7 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\bfrom_seq\x18\x02 \x01(\x04R\afromSeq\x12\x15\n" +
 	"\x06to_seq\x18\x03 \x01(\x04R\x05toSeq\"J\n" +
 	"\x13ReadJournalResponse\x123\n" +
-	"\aentries\x18\x01 \x03(\v2\x19.edgereel.v1.JournalEntryR\aentries\"\xb4\x01\n" +
+	"\aentries\x18\x01 \x03(\v2\x19.edgereel.v1.JournalEntryR\aentries\"\xc8\x01\n" +
 	"\fJournalEntry\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\rR\x05epoch\x12\x1b\n" +
 	"\tshard_seq\x18\x02 \x01(\x04R\bshardSeq\x12\x1b\n" +
@@ -1866,7 +1876,8 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x04leaf\x18\x04 \x01(\fR\x04leaf\x12\x12\n" +
 	"\x04salt\x18\x05 \x01(\fR\x04salt\x12\x14\n" +
 	"\x05input\x18\x06 \x01(\fR\x05input\x12\x16\n" +
-	"\x06result\x18\a \x01(\fR\x06result\"\x99\x01\n" +
+	"\x06result\x18\a \x01(\fR\x06result\x12\x12\n" +
+	"\x04seed\x18\b \x01(\fR\x04seed\"\x99\x01\n" +
 	"\rReplayRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x19\n" +
 	"\bfrom_seq\x18\x02 \x01(\x04R\afromSeq\x12\x15\n" +

@@ -761,13 +761,108 @@ func (x *ChargebackRequest) GetApproval() string {
 	return ""
 }
 
+type CorrectRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Wallet        string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	TransactionId string                 `protobuf:"bytes,2,opt,name=transaction_id,json=transactionId,proto3" json:"transaction_id,omitempty"`
+	// Positive for a credit, and negative for a debit.
+	AmountMinor int64  `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	Currency    string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
+	Reason      string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The second approver's name. It does not count with `approvals: by-token`.
+	Approver string `protobuf:"bytes,6,opt,name=approver,proto3" json:"approver,omitempty"`
+	// The second approver's approval from StaffService/ApprovePayment. It replaces approver.
+	Approval      string `protobuf:"bytes,7,opt,name=approval,proto3" json:"approval,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CorrectRequest) Reset() {
+	*x = CorrectRequest{}
+	mi := &file_edgereel_v1_operator_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CorrectRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CorrectRequest) ProtoMessage() {}
+
+func (x *CorrectRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_operator_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CorrectRequest.ProtoReflect.Descriptor instead.
+func (*CorrectRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *CorrectRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *CorrectRequest) GetTransactionId() string {
+	if x != nil {
+		return x.TransactionId
+	}
+	return ""
+}
+
+func (x *CorrectRequest) GetAmountMinor() int64 {
+	if x != nil {
+		return x.AmountMinor
+	}
+	return 0
+}
+
+func (x *CorrectRequest) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *CorrectRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *CorrectRequest) GetApprover() string {
+	if x != nil {
+		return x.Approver
+	}
+	return ""
+}
+
+func (x *CorrectRequest) GetApproval() string {
+	if x != nil {
+		return x.Approval
+	}
+	return ""
+}
+
 type CashResponse struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	BalanceMinor int64                  `protobuf:"varint,1,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
 	Position     *Position              `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
 	// Set if a reversal did not find the original and left a tombstone.
 	Tombstone bool `protobuf:"varint,3,opt,name=tombstone,proto3" json:"tombstone,omitempty"`
-	// The amount that a reversal or chargeback could not recover because it had been spent.
+	// The part of a debit that the balance did not cover, and that became a debt.
 	ShortfallMinor int64 `protobuf:"varint,4,opt,name=shortfall_minor,json=shortfallMinor,proto3" json:"shortfall_minor,omitempty"`
 	// The wallet's debt after this operation.
 	DebtMinor int64 `protobuf:"varint,5,opt,name=debt_minor,json=debtMinor,proto3" json:"debt_minor,omitempty"`
@@ -782,7 +877,7 @@ type CashResponse struct {
 
 func (x *CashResponse) Reset() {
 	*x = CashResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[8]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -794,7 +889,7 @@ func (x *CashResponse) String() string {
 func (*CashResponse) ProtoMessage() {}
 
 func (x *CashResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[8]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -807,7 +902,7 @@ func (x *CashResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CashResponse.ProtoReflect.Descriptor instead.
 func (*CashResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{8}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CashResponse) GetBalanceMinor() int64 {
@@ -871,7 +966,7 @@ type IssuePlayerTokenRequest struct {
 
 func (x *IssuePlayerTokenRequest) Reset() {
 	*x = IssuePlayerTokenRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[9]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -883,7 +978,7 @@ func (x *IssuePlayerTokenRequest) String() string {
 func (*IssuePlayerTokenRequest) ProtoMessage() {}
 
 func (x *IssuePlayerTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[9]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -896,7 +991,7 @@ func (x *IssuePlayerTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssuePlayerTokenRequest.ProtoReflect.Descriptor instead.
 func (*IssuePlayerTokenRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{9}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *IssuePlayerTokenRequest) GetPlayer() string {
@@ -930,7 +1025,7 @@ type IssuePlayerTokenResponse struct {
 
 func (x *IssuePlayerTokenResponse) Reset() {
 	*x = IssuePlayerTokenResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[10]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -942,7 +1037,7 @@ func (x *IssuePlayerTokenResponse) String() string {
 func (*IssuePlayerTokenResponse) ProtoMessage() {}
 
 func (x *IssuePlayerTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[10]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -955,7 +1050,7 @@ func (x *IssuePlayerTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssuePlayerTokenResponse.ProtoReflect.Descriptor instead.
 func (*IssuePlayerTokenResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{10}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *IssuePlayerTokenResponse) GetToken() string {
@@ -983,7 +1078,7 @@ type SetGameRequest struct {
 
 func (x *SetGameRequest) Reset() {
 	*x = SetGameRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[11]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -995,7 +1090,7 @@ func (x *SetGameRequest) String() string {
 func (*SetGameRequest) ProtoMessage() {}
 
 func (x *SetGameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[11]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1008,7 +1103,7 @@ func (x *SetGameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGameRequest.ProtoReflect.Descriptor instead.
 func (*SetGameRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{11}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SetGameRequest) GetGame() string {
@@ -1041,7 +1136,7 @@ type SetGameResponse struct {
 
 func (x *SetGameResponse) Reset() {
 	*x = SetGameResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[12]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1053,7 +1148,7 @@ func (x *SetGameResponse) String() string {
 func (*SetGameResponse) ProtoMessage() {}
 
 func (x *SetGameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[12]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1066,7 +1161,7 @@ func (x *SetGameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGameResponse.ProtoReflect.Descriptor instead.
 func (*SetGameResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{12}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SetGameResponse) GetPositions() []*Position {
@@ -1092,7 +1187,7 @@ type SetOperatorRequest struct {
 
 func (x *SetOperatorRequest) Reset() {
 	*x = SetOperatorRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[13]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1104,7 +1199,7 @@ func (x *SetOperatorRequest) String() string {
 func (*SetOperatorRequest) ProtoMessage() {}
 
 func (x *SetOperatorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[13]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1117,7 +1212,7 @@ func (x *SetOperatorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetOperatorRequest.ProtoReflect.Descriptor instead.
 func (*SetOperatorRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{13}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SetOperatorRequest) GetOperator() string {
@@ -1164,7 +1259,7 @@ type SetOperatorResponse struct {
 
 func (x *SetOperatorResponse) Reset() {
 	*x = SetOperatorResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[14]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1176,7 +1271,7 @@ func (x *SetOperatorResponse) String() string {
 func (*SetOperatorResponse) ProtoMessage() {}
 
 func (x *SetOperatorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[14]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1189,7 +1284,7 @@ func (x *SetOperatorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetOperatorResponse.ProtoReflect.Descriptor instead.
 func (*SetOperatorResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{14}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SetOperatorResponse) GetPositions() []*Position {
@@ -1211,7 +1306,7 @@ type ListOpenRoundsRequest struct {
 
 func (x *ListOpenRoundsRequest) Reset() {
 	*x = ListOpenRoundsRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[15]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1223,7 +1318,7 @@ func (x *ListOpenRoundsRequest) String() string {
 func (*ListOpenRoundsRequest) ProtoMessage() {}
 
 func (x *ListOpenRoundsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[15]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1236,7 +1331,7 @@ func (x *ListOpenRoundsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOpenRoundsRequest.ProtoReflect.Descriptor instead.
 func (*ListOpenRoundsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{15}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListOpenRoundsRequest) GetMinAgeSeconds() int64 {
@@ -1266,7 +1361,7 @@ type ListOpenRoundsResponse struct {
 
 func (x *ListOpenRoundsResponse) Reset() {
 	*x = ListOpenRoundsResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[16]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1278,7 +1373,7 @@ func (x *ListOpenRoundsResponse) String() string {
 func (*ListOpenRoundsResponse) ProtoMessage() {}
 
 func (x *ListOpenRoundsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[16]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1291,7 +1386,7 @@ func (x *ListOpenRoundsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOpenRoundsResponse.ProtoReflect.Descriptor instead.
 func (*ListOpenRoundsResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{16}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListOpenRoundsResponse) GetRounds() []*OpenRound {
@@ -1338,7 +1433,7 @@ type OpenRound struct {
 
 func (x *OpenRound) Reset() {
 	*x = OpenRound{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[17]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1350,7 +1445,7 @@ func (x *OpenRound) String() string {
 func (*OpenRound) ProtoMessage() {}
 
 func (x *OpenRound) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[17]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1363,7 +1458,7 @@ func (x *OpenRound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenRound.ProtoReflect.Descriptor instead.
 func (*OpenRound) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{17}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *OpenRound) GetWallet() string {
@@ -1451,7 +1546,7 @@ type ResolveRoundRequest struct {
 
 func (x *ResolveRoundRequest) Reset() {
 	*x = ResolveRoundRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[18]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1463,7 +1558,7 @@ func (x *ResolveRoundRequest) String() string {
 func (*ResolveRoundRequest) ProtoMessage() {}
 
 func (x *ResolveRoundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[18]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1476,7 +1571,7 @@ func (x *ResolveRoundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRoundRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRoundRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{18}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ResolveRoundRequest) GetWallet() string {
@@ -1533,7 +1628,7 @@ type ResolveRoundResponse struct {
 
 func (x *ResolveRoundResponse) Reset() {
 	*x = ResolveRoundResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[19]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1545,7 +1640,7 @@ func (x *ResolveRoundResponse) String() string {
 func (*ResolveRoundResponse) ProtoMessage() {}
 
 func (x *ResolveRoundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[19]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1558,7 +1653,7 @@ func (x *ResolveRoundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRoundResponse.ProtoReflect.Descriptor instead.
 func (*ResolveRoundResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{19}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ResolveRoundResponse) GetResolved() bool {
@@ -1595,7 +1690,7 @@ type FreezeRoundRequest struct {
 
 func (x *FreezeRoundRequest) Reset() {
 	*x = FreezeRoundRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[20]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1607,7 +1702,7 @@ func (x *FreezeRoundRequest) String() string {
 func (*FreezeRoundRequest) ProtoMessage() {}
 
 func (x *FreezeRoundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[20]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1620,7 +1715,7 @@ func (x *FreezeRoundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FreezeRoundRequest.ProtoReflect.Descriptor instead.
 func (*FreezeRoundRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{20}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *FreezeRoundRequest) GetWallet() string {
@@ -1662,7 +1757,7 @@ type FreezeRoundResponse struct {
 
 func (x *FreezeRoundResponse) Reset() {
 	*x = FreezeRoundResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[21]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1674,7 +1769,7 @@ func (x *FreezeRoundResponse) String() string {
 func (*FreezeRoundResponse) ProtoMessage() {}
 
 func (x *FreezeRoundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[21]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1687,7 +1782,7 @@ func (x *FreezeRoundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FreezeRoundResponse.ProtoReflect.Descriptor instead.
 func (*FreezeRoundResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{21}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *FreezeRoundResponse) GetHeldMinor() int64 {
@@ -1721,7 +1816,7 @@ type PlayerBlock struct {
 
 func (x *PlayerBlock) Reset() {
 	*x = PlayerBlock{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[22]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1733,7 +1828,7 @@ func (x *PlayerBlock) String() string {
 func (*PlayerBlock) ProtoMessage() {}
 
 func (x *PlayerBlock) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[22]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1746,7 +1841,7 @@ func (x *PlayerBlock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlayerBlock.ProtoReflect.Descriptor instead.
 func (*PlayerBlock) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{22}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *PlayerBlock) GetPlay() bool {
@@ -1819,7 +1914,7 @@ type BlockPlayerRequest struct {
 
 func (x *BlockPlayerRequest) Reset() {
 	*x = BlockPlayerRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[23]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1831,7 +1926,7 @@ func (x *BlockPlayerRequest) String() string {
 func (*BlockPlayerRequest) ProtoMessage() {}
 
 func (x *BlockPlayerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[23]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1844,7 +1939,7 @@ func (x *BlockPlayerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockPlayerRequest.ProtoReflect.Descriptor instead.
 func (*BlockPlayerRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{23}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *BlockPlayerRequest) GetPlayer() string {
@@ -1928,7 +2023,7 @@ type BlockPlayerResponse struct {
 
 func (x *BlockPlayerResponse) Reset() {
 	*x = BlockPlayerResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[24]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1940,7 +2035,7 @@ func (x *BlockPlayerResponse) String() string {
 func (*BlockPlayerResponse) ProtoMessage() {}
 
 func (x *BlockPlayerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[24]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1953,7 +2048,7 @@ func (x *BlockPlayerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockPlayerResponse.ProtoReflect.Descriptor instead.
 func (*BlockPlayerResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{24}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *BlockPlayerResponse) GetWallets() []*BlockedWallet {
@@ -1986,7 +2081,7 @@ type UnblockPlayerRequest struct {
 
 func (x *UnblockPlayerRequest) Reset() {
 	*x = UnblockPlayerRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[25]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1998,7 +2093,7 @@ func (x *UnblockPlayerRequest) String() string {
 func (*UnblockPlayerRequest) ProtoMessage() {}
 
 func (x *UnblockPlayerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[25]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2011,7 +2106,7 @@ func (x *UnblockPlayerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnblockPlayerRequest.ProtoReflect.Descriptor instead.
 func (*UnblockPlayerRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{25}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *UnblockPlayerRequest) GetPlayer() string {
@@ -2060,7 +2155,7 @@ type UnblockPlayerResponse struct {
 
 func (x *UnblockPlayerResponse) Reset() {
 	*x = UnblockPlayerResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[26]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2072,7 +2167,7 @@ func (x *UnblockPlayerResponse) String() string {
 func (*UnblockPlayerResponse) ProtoMessage() {}
 
 func (x *UnblockPlayerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[26]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2085,7 +2180,7 @@ func (x *UnblockPlayerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnblockPlayerResponse.ProtoReflect.Descriptor instead.
 func (*UnblockPlayerResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{26}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *UnblockPlayerResponse) GetWallets() []*BlockedWallet {
@@ -2119,7 +2214,7 @@ type BlockedWallet struct {
 
 func (x *BlockedWallet) Reset() {
 	*x = BlockedWallet{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[27]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2131,7 +2226,7 @@ func (x *BlockedWallet) String() string {
 func (*BlockedWallet) ProtoMessage() {}
 
 func (x *BlockedWallet) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[27]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2144,7 +2239,7 @@ func (x *BlockedWallet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedWallet.ProtoReflect.Descriptor instead.
 func (*BlockedWallet) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{27}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *BlockedWallet) GetWallet() *Wallet {
@@ -2185,7 +2280,7 @@ type LookUpTransactionRequest struct {
 
 func (x *LookUpTransactionRequest) Reset() {
 	*x = LookUpTransactionRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[28]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2197,7 +2292,7 @@ func (x *LookUpTransactionRequest) String() string {
 func (*LookUpTransactionRequest) ProtoMessage() {}
 
 func (x *LookUpTransactionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[28]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2210,7 +2305,7 @@ func (x *LookUpTransactionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookUpTransactionRequest.ProtoReflect.Descriptor instead.
 func (*LookUpTransactionRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{28}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *LookUpTransactionRequest) GetWallet() string {
@@ -2249,7 +2344,7 @@ type LookUpTransactionResponse struct {
 
 func (x *LookUpTransactionResponse) Reset() {
 	*x = LookUpTransactionResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[29]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2261,7 +2356,7 @@ func (x *LookUpTransactionResponse) String() string {
 func (*LookUpTransactionResponse) ProtoMessage() {}
 
 func (x *LookUpTransactionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[29]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2274,7 +2369,7 @@ func (x *LookUpTransactionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookUpTransactionResponse.ProtoReflect.Descriptor instead.
 func (*LookUpTransactionResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{29}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *LookUpTransactionResponse) GetState() TransactionState {
@@ -2351,7 +2446,7 @@ type GetStatementRequest struct {
 
 func (x *GetStatementRequest) Reset() {
 	*x = GetStatementRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[30]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2363,7 +2458,7 @@ func (x *GetStatementRequest) String() string {
 func (*GetStatementRequest) ProtoMessage() {}
 
 func (x *GetStatementRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[30]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2376,7 +2471,7 @@ func (x *GetStatementRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatementRequest.ProtoReflect.Descriptor instead.
 func (*GetStatementRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{30}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GetStatementRequest) GetWallet() string {
@@ -2443,7 +2538,7 @@ type GetStatementResponse struct {
 
 func (x *GetStatementResponse) Reset() {
 	*x = GetStatementResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[31]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2455,7 +2550,7 @@ func (x *GetStatementResponse) String() string {
 func (*GetStatementResponse) ProtoMessage() {}
 
 func (x *GetStatementResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[31]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2468,7 +2563,7 @@ func (x *GetStatementResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatementResponse.ProtoReflect.Descriptor instead.
 func (*GetStatementResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{31}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *GetStatementResponse) GetWallet() string {
@@ -2591,7 +2686,7 @@ type StatementLine struct {
 
 func (x *StatementLine) Reset() {
 	*x = StatementLine{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[32]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2603,7 +2698,7 @@ func (x *StatementLine) String() string {
 func (*StatementLine) ProtoMessage() {}
 
 func (x *StatementLine) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[32]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2616,7 +2711,7 @@ func (x *StatementLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementLine.ProtoReflect.Descriptor instead.
 func (*StatementLine) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{32}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *StatementLine) GetWalletSeq() uint64 {
@@ -2824,7 +2919,7 @@ type ConfirmClocksRequest struct {
 
 func (x *ConfirmClocksRequest) Reset() {
 	*x = ConfirmClocksRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[33]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2836,7 +2931,7 @@ func (x *ConfirmClocksRequest) String() string {
 func (*ConfirmClocksRequest) ProtoMessage() {}
 
 func (x *ConfirmClocksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[33]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2849,7 +2944,7 @@ func (x *ConfirmClocksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmClocksRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmClocksRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{33}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ConfirmClocksRequest) GetReason() string {
@@ -2868,7 +2963,7 @@ type ConfirmClocksResponse struct {
 
 func (x *ConfirmClocksResponse) Reset() {
 	*x = ConfirmClocksResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[34]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2880,7 +2975,7 @@ func (x *ConfirmClocksResponse) String() string {
 func (*ConfirmClocksResponse) ProtoMessage() {}
 
 func (x *ConfirmClocksResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[34]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2893,10 +2988,109 @@ func (x *ConfirmClocksResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmClocksResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmClocksResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{34}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ConfirmClocksResponse) GetPositions() []*Position {
+	if x != nil {
+		return x.Positions
+	}
+	return nil
+}
+
+type RevealSeedsRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Reason string                 `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Confirms that this cluster, which was restored as a test copy, has replaced its original.
+	// A copy refuses the call without it.
+	PromotedCopy  bool `protobuf:"varint,2,opt,name=promoted_copy,json=promotedCopy,proto3" json:"promoted_copy,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RevealSeedsRequest) Reset() {
+	*x = RevealSeedsRequest{}
+	mi := &file_edgereel_v1_operator_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RevealSeedsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RevealSeedsRequest) ProtoMessage() {}
+
+func (x *RevealSeedsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_operator_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RevealSeedsRequest.ProtoReflect.Descriptor instead.
+func (*RevealSeedsRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *RevealSeedsRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *RevealSeedsRequest) GetPromotedCopy() bool {
+	if x != nil {
+		return x.PromotedCopy
+	}
+	return false
+}
+
+type RevealSeedsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One for each shard that has been restored or recovered.
+	Positions     []*Position `protobuf:"bytes,1,rep,name=positions,proto3" json:"positions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RevealSeedsResponse) Reset() {
+	*x = RevealSeedsResponse{}
+	mi := &file_edgereel_v1_operator_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RevealSeedsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RevealSeedsResponse) ProtoMessage() {}
+
+func (x *RevealSeedsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_operator_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RevealSeedsResponse.ProtoReflect.Descriptor instead.
+func (*RevealSeedsResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *RevealSeedsResponse) GetPositions() []*Position {
 	if x != nil {
 		return x.Positions
 	}
@@ -2956,7 +3150,15 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\x17original_transaction_id\x18\x05 \x01(\tR\x15originalTransactionId\x12\x16\n" +
 	"\x06reason\x18\x06 \x01(\tR\x06reason\x12\x1a\n" +
 	"\bapprover\x18\a \x01(\tR\bapprover\x12\x1a\n" +
-	"\bapproval\x18\b \x01(\tR\bapproval\"\xab\x02\n" +
+	"\bapproval\x18\b \x01(\tR\bapproval\"\xde\x01\n" +
+	"\x0eCorrectRequest\x12\x16\n" +
+	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12%\n" +
+	"\x0etransaction_id\x18\x02 \x01(\tR\rtransactionId\x12!\n" +
+	"\famount_minor\x18\x03 \x01(\x03R\vamountMinor\x12\x1a\n" +
+	"\bcurrency\x18\x04 \x01(\tR\bcurrency\x12\x16\n" +
+	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x1a\n" +
+	"\bapprover\x18\x06 \x01(\tR\bapprover\x12\x1a\n" +
+	"\bapproval\x18\a \x01(\tR\bapproval\"\xab\x02\n" +
 	"\fCashResponse\x12#\n" +
 	"\rbalance_minor\x18\x01 \x01(\x03R\fbalanceMinor\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12\x1c\n" +
@@ -3142,6 +3344,11 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\x14ConfirmClocksRequest\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\"L\n" +
 	"\x15ConfirmClocksResponse\x123\n" +
+	"\tpositions\x18\x01 \x03(\v2\x15.edgereel.v1.PositionR\tpositions\"Q\n" +
+	"\x12RevealSeedsRequest\x12\x16\n" +
+	"\x06reason\x18\x01 \x01(\tR\x06reason\x12#\n" +
+	"\rpromoted_copy\x18\x02 \x01(\bR\fpromotedCopy\"J\n" +
+	"\x13RevealSeedsResponse\x123\n" +
 	"\tpositions\x18\x01 \x03(\v2\x15.edgereel.v1.PositionR\tpositions*v\n" +
 	"\n" +
 	"Resolution\x12\x1a\n" +
@@ -3155,7 +3362,7 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\x19TRANSACTION_STATE_APPLIED\x10\x02\x12\x1e\n" +
 	"\x1aTRANSACTION_STATE_REVERSED\x10\x03\x12\x1f\n" +
 	"\x1bTRANSACTION_STATE_CANCELLED\x10\x04\x12\x1d\n" +
-	"\x19TRANSACTION_STATE_EXPIRED\x10\x052\x86\v\n" +
+	"\x19TRANSACTION_STATE_EXPIRED\x10\x052\x9b\f\n" +
 	"\x0fOperatorService\x12M\n" +
 	"\n" +
 	"OpenWallet\x12\x1e.edgereel.v1.OpenWalletRequest\x1a\x1f.edgereel.v1.OpenWalletResponse\x12Z\n" +
@@ -3164,7 +3371,8 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\bWithdraw\x12\x1c.edgereel.v1.WithdrawRequest\x1a\x19.edgereel.v1.CashResponse\x12A\n" +
 	"\aReverse\x12\x1b.edgereel.v1.ReverseRequest\x1a\x19.edgereel.v1.CashResponse\x12G\n" +
 	"\n" +
-	"Chargeback\x12\x1e.edgereel.v1.ChargebackRequest\x1a\x19.edgereel.v1.CashResponse\x12_\n" +
+	"Chargeback\x12\x1e.edgereel.v1.ChargebackRequest\x1a\x19.edgereel.v1.CashResponse\x12A\n" +
+	"\aCorrect\x12\x1b.edgereel.v1.CorrectRequest\x1a\x19.edgereel.v1.CashResponse\x12_\n" +
 	"\x10IssuePlayerToken\x12$.edgereel.v1.IssuePlayerTokenRequest\x1a%.edgereel.v1.IssuePlayerTokenResponse\x12D\n" +
 	"\aSetGame\x12\x1b.edgereel.v1.SetGameRequest\x1a\x1c.edgereel.v1.SetGameResponse\x12Y\n" +
 	"\x0eListOpenRounds\x12\".edgereel.v1.ListOpenRoundsRequest\x1a#.edgereel.v1.ListOpenRoundsResponse\x12S\n" +
@@ -3175,7 +3383,8 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\fGetStatement\x12 .edgereel.v1.GetStatementRequest\x1a!.edgereel.v1.GetStatementResponse\x12P\n" +
 	"\vBlockPlayer\x12\x1f.edgereel.v1.BlockPlayerRequest\x1a .edgereel.v1.BlockPlayerResponse\x12V\n" +
 	"\rUnblockPlayer\x12!.edgereel.v1.UnblockPlayerRequest\x1a\".edgereel.v1.UnblockPlayerResponse\x12V\n" +
-	"\rConfirmClocks\x12!.edgereel.v1.ConfirmClocksRequest\x1a\".edgereel.v1.ConfirmClocksResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
+	"\rConfirmClocks\x12!.edgereel.v1.ConfirmClocksRequest\x1a\".edgereel.v1.ConfirmClocksResponse\x12P\n" +
+	"\vRevealSeeds\x12\x1f.edgereel.v1.RevealSeedsRequest\x1a .edgereel.v1.RevealSeedsResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
 
 var (
 	file_edgereel_v1_operator_proto_rawDescOnce sync.Once
@@ -3190,7 +3399,7 @@ func file_edgereel_v1_operator_proto_rawDescGZIP() []byte {
 }
 
 var file_edgereel_v1_operator_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_edgereel_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_edgereel_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
 var file_edgereel_v1_operator_proto_goTypes = []any{
 	(Resolution)(0),                   // 0: edgereel.v1.Resolution
 	(TransactionState)(0),             // 1: edgereel.v1.TransactionState
@@ -3202,106 +3411,114 @@ var file_edgereel_v1_operator_proto_goTypes = []any{
 	(*WithdrawRequest)(nil),           // 7: edgereel.v1.WithdrawRequest
 	(*ReverseRequest)(nil),            // 8: edgereel.v1.ReverseRequest
 	(*ChargebackRequest)(nil),         // 9: edgereel.v1.ChargebackRequest
-	(*CashResponse)(nil),              // 10: edgereel.v1.CashResponse
-	(*IssuePlayerTokenRequest)(nil),   // 11: edgereel.v1.IssuePlayerTokenRequest
-	(*IssuePlayerTokenResponse)(nil),  // 12: edgereel.v1.IssuePlayerTokenResponse
-	(*SetGameRequest)(nil),            // 13: edgereel.v1.SetGameRequest
-	(*SetGameResponse)(nil),           // 14: edgereel.v1.SetGameResponse
-	(*SetOperatorRequest)(nil),        // 15: edgereel.v1.SetOperatorRequest
-	(*SetOperatorResponse)(nil),       // 16: edgereel.v1.SetOperatorResponse
-	(*ListOpenRoundsRequest)(nil),     // 17: edgereel.v1.ListOpenRoundsRequest
-	(*ListOpenRoundsResponse)(nil),    // 18: edgereel.v1.ListOpenRoundsResponse
-	(*OpenRound)(nil),                 // 19: edgereel.v1.OpenRound
-	(*ResolveRoundRequest)(nil),       // 20: edgereel.v1.ResolveRoundRequest
-	(*ResolveRoundResponse)(nil),      // 21: edgereel.v1.ResolveRoundResponse
-	(*FreezeRoundRequest)(nil),        // 22: edgereel.v1.FreezeRoundRequest
-	(*FreezeRoundResponse)(nil),       // 23: edgereel.v1.FreezeRoundResponse
-	(*PlayerBlock)(nil),               // 24: edgereel.v1.PlayerBlock
-	(*BlockPlayerRequest)(nil),        // 25: edgereel.v1.BlockPlayerRequest
-	(*BlockPlayerResponse)(nil),       // 26: edgereel.v1.BlockPlayerResponse
-	(*UnblockPlayerRequest)(nil),      // 27: edgereel.v1.UnblockPlayerRequest
-	(*UnblockPlayerResponse)(nil),     // 28: edgereel.v1.UnblockPlayerResponse
-	(*BlockedWallet)(nil),             // 29: edgereel.v1.BlockedWallet
-	(*LookUpTransactionRequest)(nil),  // 30: edgereel.v1.LookUpTransactionRequest
-	(*LookUpTransactionResponse)(nil), // 31: edgereel.v1.LookUpTransactionResponse
-	(*GetStatementRequest)(nil),       // 32: edgereel.v1.GetStatementRequest
-	(*GetStatementResponse)(nil),      // 33: edgereel.v1.GetStatementResponse
-	(*StatementLine)(nil),             // 34: edgereel.v1.StatementLine
-	(*ConfirmClocksRequest)(nil),      // 35: edgereel.v1.ConfirmClocksRequest
-	(*ConfirmClocksResponse)(nil),     // 36: edgereel.v1.ConfirmClocksResponse
-	(*Wallet)(nil),                    // 37: edgereel.v1.Wallet
-	(*Position)(nil),                  // 38: edgereel.v1.Position
-	(*Round)(nil),                     // 39: edgereel.v1.Round
-	(*BlockRecord)(nil),               // 40: edgereel.v1.BlockRecord
+	(*CorrectRequest)(nil),            // 10: edgereel.v1.CorrectRequest
+	(*CashResponse)(nil),              // 11: edgereel.v1.CashResponse
+	(*IssuePlayerTokenRequest)(nil),   // 12: edgereel.v1.IssuePlayerTokenRequest
+	(*IssuePlayerTokenResponse)(nil),  // 13: edgereel.v1.IssuePlayerTokenResponse
+	(*SetGameRequest)(nil),            // 14: edgereel.v1.SetGameRequest
+	(*SetGameResponse)(nil),           // 15: edgereel.v1.SetGameResponse
+	(*SetOperatorRequest)(nil),        // 16: edgereel.v1.SetOperatorRequest
+	(*SetOperatorResponse)(nil),       // 17: edgereel.v1.SetOperatorResponse
+	(*ListOpenRoundsRequest)(nil),     // 18: edgereel.v1.ListOpenRoundsRequest
+	(*ListOpenRoundsResponse)(nil),    // 19: edgereel.v1.ListOpenRoundsResponse
+	(*OpenRound)(nil),                 // 20: edgereel.v1.OpenRound
+	(*ResolveRoundRequest)(nil),       // 21: edgereel.v1.ResolveRoundRequest
+	(*ResolveRoundResponse)(nil),      // 22: edgereel.v1.ResolveRoundResponse
+	(*FreezeRoundRequest)(nil),        // 23: edgereel.v1.FreezeRoundRequest
+	(*FreezeRoundResponse)(nil),       // 24: edgereel.v1.FreezeRoundResponse
+	(*PlayerBlock)(nil),               // 25: edgereel.v1.PlayerBlock
+	(*BlockPlayerRequest)(nil),        // 26: edgereel.v1.BlockPlayerRequest
+	(*BlockPlayerResponse)(nil),       // 27: edgereel.v1.BlockPlayerResponse
+	(*UnblockPlayerRequest)(nil),      // 28: edgereel.v1.UnblockPlayerRequest
+	(*UnblockPlayerResponse)(nil),     // 29: edgereel.v1.UnblockPlayerResponse
+	(*BlockedWallet)(nil),             // 30: edgereel.v1.BlockedWallet
+	(*LookUpTransactionRequest)(nil),  // 31: edgereel.v1.LookUpTransactionRequest
+	(*LookUpTransactionResponse)(nil), // 32: edgereel.v1.LookUpTransactionResponse
+	(*GetStatementRequest)(nil),       // 33: edgereel.v1.GetStatementRequest
+	(*GetStatementResponse)(nil),      // 34: edgereel.v1.GetStatementResponse
+	(*StatementLine)(nil),             // 35: edgereel.v1.StatementLine
+	(*ConfirmClocksRequest)(nil),      // 36: edgereel.v1.ConfirmClocksRequest
+	(*ConfirmClocksResponse)(nil),     // 37: edgereel.v1.ConfirmClocksResponse
+	(*RevealSeedsRequest)(nil),        // 38: edgereel.v1.RevealSeedsRequest
+	(*RevealSeedsResponse)(nil),       // 39: edgereel.v1.RevealSeedsResponse
+	(*Wallet)(nil),                    // 40: edgereel.v1.Wallet
+	(*Position)(nil),                  // 41: edgereel.v1.Position
+	(*Round)(nil),                     // 42: edgereel.v1.Round
+	(*BlockRecord)(nil),               // 43: edgereel.v1.BlockRecord
 }
 var file_edgereel_v1_operator_proto_depIdxs = []int32{
-	37, // 0: edgereel.v1.OpenWalletResponse.wallet:type_name -> edgereel.v1.Wallet
-	38, // 1: edgereel.v1.OpenWalletResponse.position:type_name -> edgereel.v1.Position
-	37, // 2: edgereel.v1.OperatorGetWalletResponse.wallet:type_name -> edgereel.v1.Wallet
-	38, // 3: edgereel.v1.OperatorGetWalletResponse.position:type_name -> edgereel.v1.Position
-	24, // 4: edgereel.v1.OperatorGetWalletResponse.block:type_name -> edgereel.v1.PlayerBlock
-	38, // 5: edgereel.v1.CashResponse.position:type_name -> edgereel.v1.Position
-	38, // 6: edgereel.v1.SetGameResponse.positions:type_name -> edgereel.v1.Position
-	38, // 7: edgereel.v1.SetOperatorResponse.positions:type_name -> edgereel.v1.Position
-	19, // 8: edgereel.v1.ListOpenRoundsResponse.rounds:type_name -> edgereel.v1.OpenRound
-	38, // 9: edgereel.v1.ListOpenRoundsResponse.positions:type_name -> edgereel.v1.Position
-	39, // 10: edgereel.v1.OpenRound.round:type_name -> edgereel.v1.Round
+	40, // 0: edgereel.v1.OpenWalletResponse.wallet:type_name -> edgereel.v1.Wallet
+	41, // 1: edgereel.v1.OpenWalletResponse.position:type_name -> edgereel.v1.Position
+	40, // 2: edgereel.v1.OperatorGetWalletResponse.wallet:type_name -> edgereel.v1.Wallet
+	41, // 3: edgereel.v1.OperatorGetWalletResponse.position:type_name -> edgereel.v1.Position
+	25, // 4: edgereel.v1.OperatorGetWalletResponse.block:type_name -> edgereel.v1.PlayerBlock
+	41, // 5: edgereel.v1.CashResponse.position:type_name -> edgereel.v1.Position
+	41, // 6: edgereel.v1.SetGameResponse.positions:type_name -> edgereel.v1.Position
+	41, // 7: edgereel.v1.SetOperatorResponse.positions:type_name -> edgereel.v1.Position
+	20, // 8: edgereel.v1.ListOpenRoundsResponse.rounds:type_name -> edgereel.v1.OpenRound
+	41, // 9: edgereel.v1.ListOpenRoundsResponse.positions:type_name -> edgereel.v1.Position
+	42, // 10: edgereel.v1.OpenRound.round:type_name -> edgereel.v1.Round
 	0,  // 11: edgereel.v1.ResolveRoundRequest.resolution:type_name -> edgereel.v1.Resolution
-	38, // 12: edgereel.v1.ResolveRoundResponse.position:type_name -> edgereel.v1.Position
-	38, // 13: edgereel.v1.FreezeRoundResponse.position:type_name -> edgereel.v1.Position
-	29, // 14: edgereel.v1.BlockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
-	40, // 15: edgereel.v1.BlockPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
-	29, // 16: edgereel.v1.UnblockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
-	40, // 17: edgereel.v1.UnblockPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
-	37, // 18: edgereel.v1.BlockedWallet.wallet:type_name -> edgereel.v1.Wallet
-	38, // 19: edgereel.v1.BlockedWallet.position:type_name -> edgereel.v1.Position
-	24, // 20: edgereel.v1.BlockedWallet.block:type_name -> edgereel.v1.PlayerBlock
+	41, // 12: edgereel.v1.ResolveRoundResponse.position:type_name -> edgereel.v1.Position
+	41, // 13: edgereel.v1.FreezeRoundResponse.position:type_name -> edgereel.v1.Position
+	30, // 14: edgereel.v1.BlockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
+	43, // 15: edgereel.v1.BlockPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
+	30, // 16: edgereel.v1.UnblockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
+	43, // 17: edgereel.v1.UnblockPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
+	40, // 18: edgereel.v1.BlockedWallet.wallet:type_name -> edgereel.v1.Wallet
+	41, // 19: edgereel.v1.BlockedWallet.position:type_name -> edgereel.v1.Position
+	25, // 20: edgereel.v1.BlockedWallet.block:type_name -> edgereel.v1.PlayerBlock
 	1,  // 21: edgereel.v1.LookUpTransactionResponse.state:type_name -> edgereel.v1.TransactionState
-	34, // 22: edgereel.v1.LookUpTransactionResponse.transaction:type_name -> edgereel.v1.StatementLine
-	34, // 23: edgereel.v1.LookUpTransactionResponse.reversal:type_name -> edgereel.v1.StatementLine
-	38, // 24: edgereel.v1.LookUpTransactionResponse.position:type_name -> edgereel.v1.Position
-	34, // 25: edgereel.v1.GetStatementResponse.lines:type_name -> edgereel.v1.StatementLine
-	38, // 26: edgereel.v1.GetStatementResponse.position:type_name -> edgereel.v1.Position
-	38, // 27: edgereel.v1.ConfirmClocksResponse.positions:type_name -> edgereel.v1.Position
-	2,  // 28: edgereel.v1.OperatorService.OpenWallet:input_type -> edgereel.v1.OpenWalletRequest
-	4,  // 29: edgereel.v1.OperatorService.GetWallet:input_type -> edgereel.v1.OperatorGetWalletRequest
-	6,  // 30: edgereel.v1.OperatorService.Deposit:input_type -> edgereel.v1.DepositRequest
-	7,  // 31: edgereel.v1.OperatorService.Withdraw:input_type -> edgereel.v1.WithdrawRequest
-	8,  // 32: edgereel.v1.OperatorService.Reverse:input_type -> edgereel.v1.ReverseRequest
-	9,  // 33: edgereel.v1.OperatorService.Chargeback:input_type -> edgereel.v1.ChargebackRequest
-	11, // 34: edgereel.v1.OperatorService.IssuePlayerToken:input_type -> edgereel.v1.IssuePlayerTokenRequest
-	13, // 35: edgereel.v1.OperatorService.SetGame:input_type -> edgereel.v1.SetGameRequest
-	17, // 36: edgereel.v1.OperatorService.ListOpenRounds:input_type -> edgereel.v1.ListOpenRoundsRequest
-	20, // 37: edgereel.v1.OperatorService.ResolveRound:input_type -> edgereel.v1.ResolveRoundRequest
-	22, // 38: edgereel.v1.OperatorService.FreezeRound:input_type -> edgereel.v1.FreezeRoundRequest
-	15, // 39: edgereel.v1.OperatorService.SetOperator:input_type -> edgereel.v1.SetOperatorRequest
-	30, // 40: edgereel.v1.OperatorService.LookUpTransaction:input_type -> edgereel.v1.LookUpTransactionRequest
-	32, // 41: edgereel.v1.OperatorService.GetStatement:input_type -> edgereel.v1.GetStatementRequest
-	25, // 42: edgereel.v1.OperatorService.BlockPlayer:input_type -> edgereel.v1.BlockPlayerRequest
-	27, // 43: edgereel.v1.OperatorService.UnblockPlayer:input_type -> edgereel.v1.UnblockPlayerRequest
-	35, // 44: edgereel.v1.OperatorService.ConfirmClocks:input_type -> edgereel.v1.ConfirmClocksRequest
-	3,  // 45: edgereel.v1.OperatorService.OpenWallet:output_type -> edgereel.v1.OpenWalletResponse
-	5,  // 46: edgereel.v1.OperatorService.GetWallet:output_type -> edgereel.v1.OperatorGetWalletResponse
-	10, // 47: edgereel.v1.OperatorService.Deposit:output_type -> edgereel.v1.CashResponse
-	10, // 48: edgereel.v1.OperatorService.Withdraw:output_type -> edgereel.v1.CashResponse
-	10, // 49: edgereel.v1.OperatorService.Reverse:output_type -> edgereel.v1.CashResponse
-	10, // 50: edgereel.v1.OperatorService.Chargeback:output_type -> edgereel.v1.CashResponse
-	12, // 51: edgereel.v1.OperatorService.IssuePlayerToken:output_type -> edgereel.v1.IssuePlayerTokenResponse
-	14, // 52: edgereel.v1.OperatorService.SetGame:output_type -> edgereel.v1.SetGameResponse
-	18, // 53: edgereel.v1.OperatorService.ListOpenRounds:output_type -> edgereel.v1.ListOpenRoundsResponse
-	21, // 54: edgereel.v1.OperatorService.ResolveRound:output_type -> edgereel.v1.ResolveRoundResponse
-	23, // 55: edgereel.v1.OperatorService.FreezeRound:output_type -> edgereel.v1.FreezeRoundResponse
-	16, // 56: edgereel.v1.OperatorService.SetOperator:output_type -> edgereel.v1.SetOperatorResponse
-	31, // 57: edgereel.v1.OperatorService.LookUpTransaction:output_type -> edgereel.v1.LookUpTransactionResponse
-	33, // 58: edgereel.v1.OperatorService.GetStatement:output_type -> edgereel.v1.GetStatementResponse
-	26, // 59: edgereel.v1.OperatorService.BlockPlayer:output_type -> edgereel.v1.BlockPlayerResponse
-	28, // 60: edgereel.v1.OperatorService.UnblockPlayer:output_type -> edgereel.v1.UnblockPlayerResponse
-	36, // 61: edgereel.v1.OperatorService.ConfirmClocks:output_type -> edgereel.v1.ConfirmClocksResponse
-	45, // [45:62] is the sub-list for method output_type
-	28, // [28:45] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	35, // 22: edgereel.v1.LookUpTransactionResponse.transaction:type_name -> edgereel.v1.StatementLine
+	35, // 23: edgereel.v1.LookUpTransactionResponse.reversal:type_name -> edgereel.v1.StatementLine
+	41, // 24: edgereel.v1.LookUpTransactionResponse.position:type_name -> edgereel.v1.Position
+	35, // 25: edgereel.v1.GetStatementResponse.lines:type_name -> edgereel.v1.StatementLine
+	41, // 26: edgereel.v1.GetStatementResponse.position:type_name -> edgereel.v1.Position
+	41, // 27: edgereel.v1.ConfirmClocksResponse.positions:type_name -> edgereel.v1.Position
+	41, // 28: edgereel.v1.RevealSeedsResponse.positions:type_name -> edgereel.v1.Position
+	2,  // 29: edgereel.v1.OperatorService.OpenWallet:input_type -> edgereel.v1.OpenWalletRequest
+	4,  // 30: edgereel.v1.OperatorService.GetWallet:input_type -> edgereel.v1.OperatorGetWalletRequest
+	6,  // 31: edgereel.v1.OperatorService.Deposit:input_type -> edgereel.v1.DepositRequest
+	7,  // 32: edgereel.v1.OperatorService.Withdraw:input_type -> edgereel.v1.WithdrawRequest
+	8,  // 33: edgereel.v1.OperatorService.Reverse:input_type -> edgereel.v1.ReverseRequest
+	9,  // 34: edgereel.v1.OperatorService.Chargeback:input_type -> edgereel.v1.ChargebackRequest
+	10, // 35: edgereel.v1.OperatorService.Correct:input_type -> edgereel.v1.CorrectRequest
+	12, // 36: edgereel.v1.OperatorService.IssuePlayerToken:input_type -> edgereel.v1.IssuePlayerTokenRequest
+	14, // 37: edgereel.v1.OperatorService.SetGame:input_type -> edgereel.v1.SetGameRequest
+	18, // 38: edgereel.v1.OperatorService.ListOpenRounds:input_type -> edgereel.v1.ListOpenRoundsRequest
+	21, // 39: edgereel.v1.OperatorService.ResolveRound:input_type -> edgereel.v1.ResolveRoundRequest
+	23, // 40: edgereel.v1.OperatorService.FreezeRound:input_type -> edgereel.v1.FreezeRoundRequest
+	16, // 41: edgereel.v1.OperatorService.SetOperator:input_type -> edgereel.v1.SetOperatorRequest
+	31, // 42: edgereel.v1.OperatorService.LookUpTransaction:input_type -> edgereel.v1.LookUpTransactionRequest
+	33, // 43: edgereel.v1.OperatorService.GetStatement:input_type -> edgereel.v1.GetStatementRequest
+	26, // 44: edgereel.v1.OperatorService.BlockPlayer:input_type -> edgereel.v1.BlockPlayerRequest
+	28, // 45: edgereel.v1.OperatorService.UnblockPlayer:input_type -> edgereel.v1.UnblockPlayerRequest
+	36, // 46: edgereel.v1.OperatorService.ConfirmClocks:input_type -> edgereel.v1.ConfirmClocksRequest
+	38, // 47: edgereel.v1.OperatorService.RevealSeeds:input_type -> edgereel.v1.RevealSeedsRequest
+	3,  // 48: edgereel.v1.OperatorService.OpenWallet:output_type -> edgereel.v1.OpenWalletResponse
+	5,  // 49: edgereel.v1.OperatorService.GetWallet:output_type -> edgereel.v1.OperatorGetWalletResponse
+	11, // 50: edgereel.v1.OperatorService.Deposit:output_type -> edgereel.v1.CashResponse
+	11, // 51: edgereel.v1.OperatorService.Withdraw:output_type -> edgereel.v1.CashResponse
+	11, // 52: edgereel.v1.OperatorService.Reverse:output_type -> edgereel.v1.CashResponse
+	11, // 53: edgereel.v1.OperatorService.Chargeback:output_type -> edgereel.v1.CashResponse
+	11, // 54: edgereel.v1.OperatorService.Correct:output_type -> edgereel.v1.CashResponse
+	13, // 55: edgereel.v1.OperatorService.IssuePlayerToken:output_type -> edgereel.v1.IssuePlayerTokenResponse
+	15, // 56: edgereel.v1.OperatorService.SetGame:output_type -> edgereel.v1.SetGameResponse
+	19, // 57: edgereel.v1.OperatorService.ListOpenRounds:output_type -> edgereel.v1.ListOpenRoundsResponse
+	22, // 58: edgereel.v1.OperatorService.ResolveRound:output_type -> edgereel.v1.ResolveRoundResponse
+	24, // 59: edgereel.v1.OperatorService.FreezeRound:output_type -> edgereel.v1.FreezeRoundResponse
+	17, // 60: edgereel.v1.OperatorService.SetOperator:output_type -> edgereel.v1.SetOperatorResponse
+	32, // 61: edgereel.v1.OperatorService.LookUpTransaction:output_type -> edgereel.v1.LookUpTransactionResponse
+	34, // 62: edgereel.v1.OperatorService.GetStatement:output_type -> edgereel.v1.GetStatementResponse
+	27, // 63: edgereel.v1.OperatorService.BlockPlayer:output_type -> edgereel.v1.BlockPlayerResponse
+	29, // 64: edgereel.v1.OperatorService.UnblockPlayer:output_type -> edgereel.v1.UnblockPlayerResponse
+	37, // 65: edgereel.v1.OperatorService.ConfirmClocks:output_type -> edgereel.v1.ConfirmClocksResponse
+	39, // 66: edgereel.v1.OperatorService.RevealSeeds:output_type -> edgereel.v1.RevealSeedsResponse
+	48, // [48:67] is the sub-list for method output_type
+	29, // [29:48] is the sub-list for method input_type
+	29, // [29:29] is the sub-list for extension type_name
+	29, // [29:29] is the sub-list for extension extendee
+	0,  // [0:29] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_operator_proto_init() }
@@ -3311,15 +3528,15 @@ func file_edgereel_v1_operator_proto_init() {
 	}
 	file_edgereel_v1_common_proto_init()
 	file_edgereel_v1_protection_proto_init()
-	file_edgereel_v1_operator_proto_msgTypes[8].OneofWrappers = []any{}
-	file_edgereel_v1_operator_proto_msgTypes[13].OneofWrappers = []any{}
+	file_edgereel_v1_operator_proto_msgTypes[9].OneofWrappers = []any{}
+	file_edgereel_v1_operator_proto_msgTypes[14].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_operator_proto_rawDesc), len(file_edgereel_v1_operator_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   35,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

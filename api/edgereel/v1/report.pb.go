@@ -1365,7 +1365,7 @@ type ReconciliationRow struct {
 	OpeningMinor     int64                  `protobuf:"varint,5,opt,name=opening_minor,json=openingMinor,proto3" json:"opening_minor,omitempty"`
 	DepositsMinor    int64                  `protobuf:"varint,6,opt,name=deposits_minor,json=depositsMinor,proto3" json:"deposits_minor,omitempty"`
 	WithdrawalsMinor int64                  `protobuf:"varint,7,opt,name=withdrawals_minor,json=withdrawalsMinor,proto3" json:"withdrawals_minor,omitempty"`
-	// Reversals and chargebacks.
+	// Reversals, chargebacks and corrections.
 	CorrectionsMinor int64 `protobuf:"varint,8,opt,name=corrections_minor,json=correctionsMinor,proto3" json:"corrections_minor,omitempty"`
 	// Net of refunds.
 	StakesMinor int64 `protobuf:"varint,9,opt,name=stakes_minor,json=stakesMinor,proto3" json:"stakes_minor,omitempty"`

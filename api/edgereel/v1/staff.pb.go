@@ -311,7 +311,7 @@ func (x *IssuedToken) GetRevoked() bool {
 	return false
 }
 
-// ApprovePaymentRequest repeats the fields of the WithdrawRequest or ReverseRequest.
+// ApprovePaymentRequest repeats the fields of the payment's request.
 type ApprovePaymentRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Wallet        string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -322,7 +322,9 @@ type ApprovePaymentRequest struct {
 	// Set for a reversal.
 	OriginalTransactionId string `protobuf:"bytes,5,opt,name=original_transaction_id,json=originalTransactionId,proto3" json:"original_transaction_id,omitempty"`
 	// Set for a chargeback, along with its amount, its currency and any original transaction.
-	Chargeback    bool `protobuf:"varint,6,opt,name=chargeback,proto3" json:"chargeback,omitempty"`
+	Chargeback bool `protobuf:"varint,6,opt,name=chargeback,proto3" json:"chargeback,omitempty"`
+	// Set for a correction, along with its currency and its amount, which is negative for a debit.
+	Correction    bool `protobuf:"varint,7,opt,name=correction,proto3" json:"correction,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -395,6 +397,13 @@ func (x *ApprovePaymentRequest) GetOriginalTransactionId() string {
 func (x *ApprovePaymentRequest) GetChargeback() bool {
 	if x != nil {
 		return x.Chargeback
+	}
+	return false
+}
+
+func (x *ApprovePaymentRequest) GetCorrection() bool {
+	if x != nil {
+		return x.Correction
 	}
 	return false
 }
@@ -839,7 +848,7 @@ const file_edgereel_v1_staff_proto_rawDesc = "" +
 	"\x06number\x18\x03 \x01(\x04R\x06number\x12\"\n" +
 	"\rexpires_at_ms\x18\x04 \x01(\x03R\vexpiresAtMs\x12\x1b\n" +
 	"\tissued_by\x18\x05 \x01(\tR\bissuedBy\x12\x18\n" +
-	"\arevoked\x18\x06 \x01(\bR\arevoked\"\xed\x01\n" +
+	"\arevoked\x18\x06 \x01(\bR\arevoked\"\x8d\x02\n" +
 	"\x15ApprovePaymentRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12%\n" +
 	"\x0etransaction_id\x18\x02 \x01(\tR\rtransactionId\x12!\n" +
@@ -848,7 +857,10 @@ const file_edgereel_v1_staff_proto_rawDesc = "" +
 	"\x17original_transaction_id\x18\x05 \x01(\tR\x15originalTransactionId\x12\x1e\n" +
 	"\n" +
 	"chargeback\x18\x06 \x01(\bR\n" +
-	"chargeback\"X\n" +
+	"chargeback\x12\x1e\n" +
+	"\n" +
+	"correction\x18\a \x01(\bR\n" +
+	"correction\"X\n" +
 	"\x16ApprovePaymentResponse\x12\x1a\n" +
 	"\bapproval\x18\x01 \x01(\tR\bapproval\x12\"\n" +
 	"\rexpires_at_ms\x18\x02 \x01(\x03R\vexpiresAtMs\"6\n" +

@@ -8,8 +8,8 @@ import "github.com/edgereel/edgereel/wallet"
 // its debt changes by PaymentMinor - StakeMinor + PaidMinor. The only exception is a reversal
 // before ledger version 5, whose shortfall was not kept as a debt.
 type Amounts struct {
-	// PaymentMinor is the full amount of a deposit, withdrawal, reversal or chargeback. It
-	// is negative if money left the wallet.
+	// PaymentMinor is the full amount of a deposit, withdrawal, reversal, chargeback or
+	// correction. It is negative if money left the wallet.
 	PaymentMinor int64
 	// StakeMinor is what the player paid for a round. It is negative for a refund.
 	StakeMinor int64
@@ -38,7 +38,7 @@ type Amounts struct {
 func Of(op wallet.Op, res *wallet.Result) Amounts {
 	a := Amounts{GrantID: res.Free.GrantID, FreeStakeMinor: res.Free.StakeMinor, CarryChangeFraction: res.Carry.Fraction - res.Carry.BeforeFraction}
 	switch o := op.(type) {
-	case *wallet.Deposit, *wallet.Withdraw, *wallet.Reverse, *wallet.Chargeback:
+	case *wallet.Deposit, *wallet.Withdraw, *wallet.Reverse, *wallet.Chargeback, *wallet.Correction:
 		a.PaymentMinor = res.WinMinor - res.CostMinor - res.ShortfallMinor
 	case *wallet.Play:
 		a.StakeMinor, a.StepWinMinor = res.CostMinor, res.WinMinor

@@ -30,12 +30,12 @@ func lastOps(t *testing.T) (ops []wallet.Op) {
 func TestEveryKindIsClassified(t *testing.T) {
 	notSettings := slices.Concat(
 		// These concern one shard's own log.
-		[]wallet.Kind{wallet.KindGenesis, wallet.KindClock, wallet.KindActivate, wallet.KindNewEpoch, wallet.KindRead},
+		[]wallet.Kind{wallet.KindGenesis, wallet.KindClock, wallet.KindActivate, wallet.KindNewEpoch, wallet.KindRead, wallet.KindDeclareEpoch},
 		// Only one shard has a given claim or wallet.
 		[]wallet.Kind{
 			wallet.KindClaim, wallet.KindErase, wallet.KindOpenWallet, wallet.KindDeposit, wallet.KindWithdraw, wallet.KindReverse, wallet.KindChargeback,
 			wallet.KindOpenSession, wallet.KindCommitSeed, wallet.KindPlay, wallet.KindCloseSession, wallet.KindResolve,
-			wallet.KindGrantFreeRounds, wallet.KindCancelFreeRounds, wallet.KindRedeem, wallet.KindSetLimits,
+			wallet.KindGrantFreeRounds, wallet.KindCancelFreeRounds, wallet.KindRedeem, wallet.KindSetLimits, wallet.KindCorrection, wallet.KindUndonePayment,
 		},
 	)
 	ops := lastOps(t)
@@ -96,10 +96,10 @@ func TestEveryFieldOfAShardIsClassified(t *testing.T) {
 	for of, known := range map[reflect.Type]struct{ settings, others string }{
 		shard: {
 			"version byTokenSeq operators games quarantined directory",
-			`cluster number epoch seq chain nowMS anchorMS anchorBy setBackMS guessed accounts books cash cashOrder expired checkpoints tallies
+			`cluster number epoch epochs seq chain nowMS anchorMS anchorBy setBackMS guessed accounts books cash cashOrder expired checkpoints tallies
 			openRounds stateBytes pins packedState applying work pack scratch slot fresh reading proposer sinceMS keysAdded`,
 		},
-		packed.Type:                          {"persons", "generations names wallets cashKeys inRound cashSinceMS"},
+		packed.Type:                          {"persons", "generations names wallets cashKeys undone inRound cashSinceMS"},
 		games.Type.Elem().Elem():             {"release halted", ""},
 		reflect.TypeFor[wallet.BlockState](): {"Blocked Records Tokens Number", "Seq"},
 	} {

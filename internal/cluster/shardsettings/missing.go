@@ -29,7 +29,14 @@ func Missing(sh *wallet.Shard, want Settings, meta wallet.Meta) ([]wallet.Op, er
 			ops = append(ops, &profile)
 		}
 	}
-	ops = append(ops, missingGames(sh, want, meta)...)
+	quarantines := missingQuarantines(sh, want)
+	canQuarantine := max(want.Version, sh.Head().Version) >= wallet.VersionOf(&wallet.Quarantine{})
+	ops = append(ops, missingGames(sh, want, meta, quarantines, canQuarantine)...)
+	if canQuarantine {
+		for _, digest := range quarantines {
+			ops = append(ops, &wallet.Quarantine{Meta: meta, Digest: digest})
+		}
+	}
 	blocks, err := missingBlocks(sh, want, meta)
 	return append(ops, blocks...), err
 }
@@ -40,18 +47,25 @@ func lacksProfile(sh *wallet.Shard, want *wallet.Operator) bool {
 	return want.Revision() > have.Revision() || have.Revision() == 0 && !equal(&have, want)
 }
 
+func missingQuarantines(sh *wallet.Shard, want Settings) (missing []wallet.Hash) {
+	own := sh.Quarantined()
+	for _, digest := range want.Quarantined {
+		if !slices.Contains(own, digest) && !slices.Contains(missing, digest) {
+			missing = append(missing, digest)
+		}
+	}
+	return missing
+}
+
 // missingGames leaves out a running game that the registry does not manage, because every
-// leader adds the built-in games itself.
-func missingGames(sh *wallet.Shard, want Settings, meta wallet.Meta) (ops []wallet.Op) {
+// leader adds the built-in games itself. Before ledger version 7, a halt takes the place of a
+// missing quarantine.
+func missingGames(sh *wallet.Shard, want Settings, meta wallet.Meta, quarantines []wallet.Hash, canQuarantine bool) (ops []wallet.Op) {
 	if len(want.Games) == 0 {
 		return nil
 	}
 	held := gamesOf(sh)
-	// Only an incident can quarantine a module, so a halt takes the place of a missing quarantine.
-	own := sh.Quarantined()
-	barred := func(b *wallet.Build) bool {
-		return b != nil && slices.Contains(want.Quarantined, b.Digest) && !slices.Contains(own, b.Digest)
-	}
+	barred := func(b *wallet.Build) bool { return b != nil && slices.Contains(quarantines, b.Digest) }
 	for _, name := range slices.Sorted(maps.Keys(want.Games)) {
 		game := want.Games[name]
 		have, known := held[name]
@@ -61,9 +75,12 @@ func missingGames(sh *wallet.Shard, want Settings, meta wallet.Meta) (ops []wall
 		} else if known {
 			game.Release, game.Entry = have.Release, have.Entry
 		}
-		stopped := game.Halted || barred(&game.Release.Live) || barred(game.Release.Canary)
-		if stopped && !have.Halted && !game.Entry.Digest.IsZero() {
-			game.Entry.Meta, game.Entry.Enabled = meta, false
+		quarantined := barred(&game.Release.Live) || barred(game.Release.Canary)
+		halt := game.Halted || quarantined && !canQuarantine
+		// A leader cannot add a built-in game once its module is quarantined.
+		add := quarantined && !known && game.Release.RegistrySeq == 0
+		if (halt && !have.Halted || add) && !game.Entry.Digest.IsZero() {
+			game.Entry.Meta, game.Entry.Enabled = meta, !halt
 			ops = append(ops, &game.Entry)
 		}
 	}

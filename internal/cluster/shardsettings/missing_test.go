@@ -66,11 +66,23 @@ func TestMissing_AQuarantineSpreadsOnlyToANewShard(t *testing.T) {
 	source, added := samplesettings.Shard(t, sample), samplesettings.Shard(t)
 	sibling := samplesettings.Shard(t, samplesettings.Sample{Steps: sample.Steps[:1]})
 	merged := shardsettings.Merge(shardsettings.Of(source), shardsettings.Of(sibling))
-	for sh, want := range map[*wallet.Shard]bool{source: false, sibling: false, added: true} {
+	for sh, want := range map[*wallet.Shard]bool{source: true, sibling: false, added: true} {
 		supply(t, sh, merged.For(shardsettings.Of(sh)))
-		if _, halted := sh.ReleaseOf(samplesettings.QuarantinedGame); halted != want {
-			t.Errorf("halted is %t, want %t", halted, want)
+		if _, halted := sh.ReleaseOf(samplesettings.QuarantinedGame); halted || len(sh.Quarantined()) == 1 != want {
+			t.Errorf("halted is %t and the quarantines are %v, want no halt and a quarantine: %t", halted, sh.Quarantined(), want)
 		}
+	}
+}
+
+func TestOps_HaltInPlaceOfAQuarantineBeforeVersion7(t *testing.T) {
+	settings := shardsettings.Of(samplesettings.Shard(t, samplesettings.All()...))
+	settings.Version = 6
+	ops, err := settings.Ops(meta)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if sent, err := shardsettings.FromOps(ops); err != nil || len(sent.Quarantined) > 0 || !sent.Games[samplesettings.QuarantinedGame].Halted {
+		t.Errorf("got %+v: %v", sent, err)
 	}
 }
 

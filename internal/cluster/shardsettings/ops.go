@@ -6,20 +6,22 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
+// firstExchanged is the ledger version of the first release whose nodes exchanged settings.
+const firstExchanged = 6
+
 // Ops returns the operations that would create the settings in an empty shard. Nodes exchange
-// settings in this form, because every release can decode it.
+// settings in this form, because every release that supports s.Version can decode it.
 func (s Settings) Ops(meta wallet.Meta) ([]wallet.Op, error) {
-	empty, err := shardWith(nil)
+	empty, err := shardWith(max(s.Version, firstExchanged), nil)
 	if err != nil {
 		return nil, err
 	}
 	return Missing(empty, s, meta)
 }
 
-// FromOps is the inverse of [Settings.Ops]. The result has no Version, and has halts in place of
-// quarantines.
+// FromOps is the inverse of [Settings.Ops]. The result has no Version.
 func FromOps(ops []wallet.Op) (Settings, error) {
-	sh, err := shardWith(ops)
+	sh, err := shardWith(wallet.Version, ops)
 	if err != nil {
 		return Settings{}, err
 	}
@@ -30,9 +32,9 @@ func FromOps(ops []wallet.Op) (Settings, error) {
 }
 
 // shardWith applies operations to a temporary shard, so that the ledger interprets them.
-func shardWith(ops []wallet.Op) (*wallet.Shard, error) {
+func shardWith(version uint8, ops []wallet.Op) (*wallet.Shard, error) {
 	sh := wallet.New()
-	first := []wallet.Op{&wallet.Genesis{Cluster: "settings", Epoch: 1}, &wallet.Activate{Version: wallet.Version}}
+	first := []wallet.Op{&wallet.Genesis{Cluster: "settings", Epoch: 1}, &wallet.Activate{Version: version}}
 	for _, op := range append(first, ops...) {
 		entry := wallet.Entry{Version: max(sh.Head().Version, 1), Ops: []wallet.Op{op}}
 		out, err := sh.Apply(entry.Encode())

@@ -48,7 +48,8 @@ func All() []Sample {
 		{Name: "release", Steps: steps(release("released", 1)), Read: readGame("released")},
 		{Name: "halt", Steps: steps(release("halted", 3), halt("halted", 3)), Read: readGame("halted")},
 		{Name: "halt of a built-in game", Steps: steps(halt("built-in", 5)), Read: readGame("built-in")},
-		{Name: "quarantine", Local: true, Steps: quarantine(), Read: readStopped},
+		{Name: "quarantine", Local: true, Steps: quarantine(), Read: readQuarantined(QuarantinedGame)},
+		{Name: "copied quarantine of a built-in game", Local: true, Steps: copiedQuarantine(), Read: readQuarantined("failing")},
 		{Name: "block", Steps: steps(block()), Read: readBlocks(wallet.Hash{1})},
 		{
 			Name: "block of ledger version 5", Read: readBlocks(wallet.Hash{2}),
@@ -128,9 +129,18 @@ func quarantine() []Step {
 	)
 }
 
-// readStopped reports whether the shard has the game and starts no rounds of it.
-func readStopped(sh *wallet.Shard) any {
-	return slices.ContainsFunc(sh.Games(), func(c wallet.Catalogue) bool { return c.Game == QuarantinedGame && !c.Enabled })
+func copiedQuarantine() []Step {
+	game := halt("failing", 9)
+	game.Enabled = true
+	return steps(game, &wallet.Quarantine{Meta: meta, Digest: game.Digest})
+}
+
+// readQuarantined reports whether the shard has the game, and only a quarantine stops it.
+func readQuarantined(game string) func(*wallet.Shard) any {
+	return func(sh *wallet.Shard) any {
+		release, halted := sh.ReleaseOf(game)
+		return !halted && slices.Contains(sh.Quarantined(), release.Live.Digest)
+	}
 }
 
 func block() *wallet.Block {

@@ -36,6 +36,8 @@ const (
 	OperatorServiceReverseProcedure = "/edgereel.v1.OperatorService/Reverse"
 	// OperatorServiceChargebackProcedure is the procedure name of the OperatorService's Chargeback RPC.
 	OperatorServiceChargebackProcedure = "/edgereel.v1.OperatorService/Chargeback"
+	// OperatorServiceCorrectProcedure is the procedure name of the OperatorService's Correct RPC.
+	OperatorServiceCorrectProcedure = "/edgereel.v1.OperatorService/Correct"
 	// OperatorServiceIssuePlayerTokenProcedure is the procedure name of the OperatorService's
 	// IssuePlayerToken RPC.
 	OperatorServiceIssuePlayerTokenProcedure = "/edgereel.v1.OperatorService/IssuePlayerToken"
@@ -68,6 +70,9 @@ const (
 	// OperatorServiceConfirmClocksProcedure is the procedure name of the OperatorService's
 	// ConfirmClocks RPC.
 	OperatorServiceConfirmClocksProcedure = "/edgereel.v1.OperatorService/ConfirmClocks"
+	// OperatorServiceRevealSeedsProcedure is the procedure name of the OperatorService's RevealSeeds
+	// RPC.
+	OperatorServiceRevealSeedsProcedure = "/edgereel.v1.OperatorService/RevealSeeds"
 )
 
 var (
@@ -111,6 +116,13 @@ var (
 			StreamType: connect.StreamTypeUnary,
 			Schema:     v1.File_edgereel_v1_operator_proto.Services().ByName("OperatorService").Methods().ByName("Chargeback"),
 			Procedure:  OperatorServiceChargebackProcedure,
+		}
+	})
+	operatorServiceCorrectSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_operator_proto.Services().ByName("OperatorService").Methods().ByName("Correct"),
+			Procedure:  OperatorServiceCorrectProcedure,
 		}
 	})
 	operatorServiceIssuePlayerTokenSpec = sync.OnceValue(func() connect.Spec {
@@ -190,6 +202,13 @@ var (
 			Procedure:  OperatorServiceConfirmClocksProcedure,
 		}
 	})
+	operatorServiceRevealSeedsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_operator_proto.Services().ByName("OperatorService").Methods().ByName("RevealSeeds"),
+			Procedure:  OperatorServiceRevealSeedsProcedure,
+		}
+	})
 )
 
 // OperatorServiceClient is a client for the edgereel.v1.OperatorService service.
@@ -205,6 +224,9 @@ type OperatorServiceClient interface {
 	// Chargeback debits an amount that the payment provider has taken back. What the balance
 	// does not cover becomes a debt. No block prevents it.
 	Chargeback(context.Context, *v1.ChargebackRequest) (*v1.CashResponse, error)
+	// Correct credits or debits a wallet, even a blocked one. It always needs a reason and a
+	// second approver, and is written to the audit log. A debit may leave a debt.
+	Correct(context.Context, *v1.CorrectRequest) (*v1.CashResponse, error)
 	IssuePlayerToken(context.Context, *v1.IssuePlayerTokenRequest) (*v1.IssuePlayerTokenResponse, error)
 	// SetGame enables or disables a game in every shard, for all operators; it
 	// needs a token with the role admin.
@@ -238,6 +260,10 @@ type OperatorServiceClient interface {
 	// ConfirmClocks tells every shard to trust the voters' clocks again after a clock
 	// jump. It requires the admin role.
 	ConfirmClocks(context.Context, *v1.ConfirmClocksRequest) (*v1.ConfirmClocksResponse, error)
+	// RevealSeeds declares that the clusters from which this one was restored or recovered will
+	// never serve again. Auditors can then read the seeds of the sessions that were open in them.
+	// It requires the admin role, is safe to retry, and cannot be undone.
+	RevealSeeds(context.Context, *v1.RevealSeedsRequest) (*v1.RevealSeedsResponse, error)
 }
 
 // NewOperatorServiceClient constructs a client for the edgereel.v1.OperatorService service.
@@ -259,6 +285,9 @@ type OperatorServiceHandler interface {
 	// Chargeback debits an amount that the payment provider has taken back. What the balance
 	// does not cover becomes a debt. No block prevents it.
 	Chargeback(context.Context, *v1.ChargebackRequest) (*v1.CashResponse, error)
+	// Correct credits or debits a wallet, even a blocked one. It always needs a reason and a
+	// second approver, and is written to the audit log. A debit may leave a debt.
+	Correct(context.Context, *v1.CorrectRequest) (*v1.CashResponse, error)
 	IssuePlayerToken(context.Context, *v1.IssuePlayerTokenRequest) (*v1.IssuePlayerTokenResponse, error)
 	// SetGame enables or disables a game in every shard, for all operators; it
 	// needs a token with the role admin.
@@ -292,6 +321,10 @@ type OperatorServiceHandler interface {
 	// ConfirmClocks tells every shard to trust the voters' clocks again after a clock
 	// jump. It requires the admin role.
 	ConfirmClocks(context.Context, *v1.ConfirmClocksRequest) (*v1.ConfirmClocksResponse, error)
+	// RevealSeeds declares that the clusters from which this one was restored or recovered will
+	// never serve again. Auditors can then read the seeds of the sessions that were open in them.
+	// It requires the admin role, is safe to retry, and cannot be undone.
+	RevealSeeds(context.Context, *v1.RevealSeedsRequest) (*v1.RevealSeedsResponse, error)
 }
 
 // RegisterOperatorServiceHandler registers svc as the edgereel.v1.OperatorService implementation on
@@ -305,6 +338,7 @@ func RegisterOperatorServiceHandler(server *connect.Server, svc OperatorServiceH
 		connect.Method{Spec: operatorServiceWithdrawSpec(), Handler: adapter.withdraw},
 		connect.Method{Spec: operatorServiceReverseSpec(), Handler: adapter.reverse},
 		connect.Method{Spec: operatorServiceChargebackSpec(), Handler: adapter.chargeback},
+		connect.Method{Spec: operatorServiceCorrectSpec(), Handler: adapter.correct},
 		connect.Method{Spec: operatorServiceIssuePlayerTokenSpec(), Handler: adapter.issuePlayerToken},
 		connect.Method{Spec: operatorServiceSetGameSpec(), Handler: adapter.setGame},
 		connect.Method{Spec: operatorServiceListOpenRoundsSpec(), Handler: adapter.listOpenRounds},
@@ -316,6 +350,7 @@ func RegisterOperatorServiceHandler(server *connect.Server, svc OperatorServiceH
 		connect.Method{Spec: operatorServiceBlockPlayerSpec(), Handler: adapter.blockPlayer},
 		connect.Method{Spec: operatorServiceUnblockPlayerSpec(), Handler: adapter.unblockPlayer},
 		connect.Method{Spec: operatorServiceConfirmClocksSpec(), Handler: adapter.confirmClocks},
+		connect.Method{Spec: operatorServiceRevealSeedsSpec(), Handler: adapter.revealSeeds},
 	)
 }
 
@@ -344,6 +379,10 @@ func (UnimplementedOperatorServiceHandler) Reverse(context.Context, *v1.ReverseR
 
 func (UnimplementedOperatorServiceHandler) Chargeback(context.Context, *v1.ChargebackRequest) (*v1.CashResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.OperatorService.Chargeback is not implemented")
+}
+
+func (UnimplementedOperatorServiceHandler) Correct(context.Context, *v1.CorrectRequest) (*v1.CashResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.OperatorService.Correct is not implemented")
 }
 
 func (UnimplementedOperatorServiceHandler) IssuePlayerToken(context.Context, *v1.IssuePlayerTokenRequest) (*v1.IssuePlayerTokenResponse, error) {
@@ -388,6 +427,10 @@ func (UnimplementedOperatorServiceHandler) UnblockPlayer(context.Context, *v1.Un
 
 func (UnimplementedOperatorServiceHandler) ConfirmClocks(context.Context, *v1.ConfirmClocksRequest) (*v1.ConfirmClocksResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.OperatorService.ConfirmClocks is not implemented")
+}
+
+func (UnimplementedOperatorServiceHandler) RevealSeeds(context.Context, *v1.RevealSeedsRequest) (*v1.RevealSeedsResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.OperatorService.RevealSeeds is not implemented")
 }
 
 type operatorServiceClient struct {
@@ -437,6 +480,14 @@ func (c *operatorServiceClient) Reverse(ctx context.Context, req *v1.ReverseRequ
 func (c *operatorServiceClient) Chargeback(ctx context.Context, req *v1.ChargebackRequest) (*v1.CashResponse, error) {
 	var res v1.CashResponse
 	if err := c.client.CallUnary(ctx, operatorServiceChargebackSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *operatorServiceClient) Correct(ctx context.Context, req *v1.CorrectRequest) (*v1.CashResponse, error) {
+	var res v1.CashResponse
+	if err := c.client.CallUnary(ctx, operatorServiceCorrectSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -530,6 +581,14 @@ func (c *operatorServiceClient) ConfirmClocks(ctx context.Context, req *v1.Confi
 	return &res, nil
 }
 
+func (c *operatorServiceClient) RevealSeeds(ctx context.Context, req *v1.RevealSeedsRequest) (*v1.RevealSeedsResponse, error) {
+	var res v1.RevealSeedsResponse
+	if err := c.client.CallUnary(ctx, operatorServiceRevealSeedsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
 type operatorServiceHandler struct{ svc OperatorServiceHandler }
 
 func (h operatorServiceHandler) openWallet(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
@@ -598,6 +657,18 @@ func (h operatorServiceHandler) chargeback(ctx context.Context, _ connect.Spec, 
 		return err
 	}
 	res, err := h.svc.Chargeback(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h operatorServiceHandler) correct(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CorrectRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.Correct(ctx, &req)
 	if err != nil {
 		return err
 	}
@@ -730,6 +801,18 @@ func (h operatorServiceHandler) confirmClocks(ctx context.Context, _ connect.Spe
 		return err
 	}
 	res, err := h.svc.ConfirmClocks(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h operatorServiceHandler) revealSeeds(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RevealSeedsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RevealSeeds(ctx, &req)
 	if err != nil {
 		return err
 	}

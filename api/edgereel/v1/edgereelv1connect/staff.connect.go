@@ -84,7 +84,7 @@ type StaffServiceClient interface {
 	IssuePersonalToken(context.Context, *v1.IssuePersonalTokenRequest) (*v1.IssueTokenResponse, error)
 	// ListTokens lists the unexpired tokens that the cluster has issued, oldest first.
 	ListTokens(context.Context, *v1.ListTokensRequest) (*v1.ListTokensResponse, error)
-	// ApprovePayment signs the caller's approval of one withdrawal or reversal, which
+	// ApprovePayment signs the caller's approval of one payment, which
 	// somebody else can then request. It requires a personal token and moves no money.
 	ApprovePayment(context.Context, *v1.ApprovePaymentRequest) (*v1.ApprovePaymentResponse, error)
 	// RequireTokenApprovals switches the cluster to `approvals: by-token`. It is safe to
@@ -107,7 +107,7 @@ type StaffServiceHandler interface {
 	IssuePersonalToken(context.Context, *v1.IssuePersonalTokenRequest) (*v1.IssueTokenResponse, error)
 	// ListTokens lists the unexpired tokens that the cluster has issued, oldest first.
 	ListTokens(context.Context, *v1.ListTokensRequest) (*v1.ListTokensResponse, error)
-	// ApprovePayment signs the caller's approval of one withdrawal or reversal, which
+	// ApprovePayment signs the caller's approval of one payment, which
 	// somebody else can then request. It requires a personal token and moves no money.
 	ApprovePayment(context.Context, *v1.ApprovePaymentRequest) (*v1.ApprovePaymentResponse, error)
 	// RequireTokenApprovals switches the cluster to `approvals: by-token`. It is safe to

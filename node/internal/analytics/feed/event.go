@@ -55,6 +55,11 @@ var audiences = map[wallet.Kind]audience{
 	wallet.KindChargeback:       walletOwner,
 	wallet.KindGrantFreeRounds:  walletOwner,
 	wallet.KindCancelFreeRounds: walletOwner,
+
+	wallet.KindCorrection:    walletOwner,
+	wallet.KindUndonePayment: nobody,
+	wallet.KindDeclareEpoch:  nobody,
+	wallet.KindQuarantine:    nobody,
 }
 
 var resolutions = map[wallet.Resolution]string{wallet.Refund: "refund", wallet.PayWinSoFar: "pay_win_so_far", wallet.PlayOn: "play_on"}
@@ -90,15 +95,10 @@ func eventOf(op wallet.Op, res *wallet.Result, operator string) *edgereelv1.Feed
 // addDetails copies the fields that only some kinds have. Reasons, names of approvers and
 // client seeds are free text that may be personal, and must stay out.
 func addDetails(e *edgereelv1.FeedEvent, op wallet.Op) {
+	if p, ok := wallet.PaymentOf(op); ok {
+		e.TransactionId, e.OriginalTransactionId = p.TransactionID, p.Original
+	}
 	switch o := op.(type) {
-	case *wallet.Deposit:
-		e.TransactionId = o.TransactionID
-	case *wallet.Withdraw:
-		e.TransactionId = o.TransactionID
-	case *wallet.Reverse:
-		e.TransactionId, e.OriginalTransactionId = o.TransactionID, o.Original
-	case *wallet.Chargeback:
-		e.TransactionId, e.OriginalTransactionId = o.TransactionID, o.Original
 	case *wallet.GrantFreeRounds:
 		e.BetMinor = o.StakeMinor
 		e.Details = map[string]string{

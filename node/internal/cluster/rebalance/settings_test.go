@@ -119,7 +119,7 @@ func TestAddedShardGetsEverySetting(t *testing.T) {
 			}
 		}
 		c.leaderOf(3).View(func(sh *wallet.Shard) {
-			if game, _ := sh.BuildsOf(samplesettings.QuarantinedGame); !game.Halted || game.Live.Digest != (wallet.Hash{7}) {
+			if game, _ := sh.BuildsOf(samplesettings.QuarantinedGame); game.Halted || !game.LiveQuarantined || game.Live.Digest != (wallet.Hash{7}) {
 				c.Errorf("the quarantined module can run on the added shard: %+v", game)
 			}
 			if blocks, err := sh.PlayerBlocks(); len(blocks) != players+2 || err != nil {

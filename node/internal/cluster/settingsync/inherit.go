@@ -10,9 +10,8 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Inherit gives a new shard the settings of the others. A game that any of them has halted, or
-// whose module any of them has quarantined, is halted. It needs every shard's leader, and is
-// safe to retry.
+// Inherit gives a new shard the settings of the others. It gets every halt and quarantine that
+// any of them has. It needs every shard's leader, and is safe to retry.
 func (s Service) Inherit(ctx context.Context, shard uint32) error {
 	if _, err := s.ask(ctx, request{Shard: shard, Inherit: true}); err != nil {
 		return err

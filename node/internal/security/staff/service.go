@@ -43,14 +43,16 @@ func (s *Service) ApprovePayment(ctx context.Context, req *edgereelv1.ApprovePay
 	id, err := wallet.ParseID(req.GetWallet())
 	p := token.Payment{
 		Wallet: id.String(), TransactionID: req.GetTransactionId(), AmountMinor: req.GetAmountMinor(), Currency: req.GetCurrency(), Original: req.GetOriginalTransactionId(),
-		Chargeback: req.GetChargeback(),
+		Chargeback: req.GetChargeback(), Correction: req.GetCorrection(),
 	}
 	debit := (p.Original == "" || p.Chargeback) && p.AmountMinor > 0 && p.Currency != ""
 	reversal := !p.Chargeback && p.Original != "" && p.AmountMinor == 0 && p.Currency == ""
 	switch {
 	case err != nil:
 		return nil, api.Refuse("invalid", "%s", err)
-	case p.TransactionID == "" || !debit && !reversal:
+	case p.Correction && (p.AmountMinor == 0 || p.Currency == "" || p.Original != "" || p.Chargeback):
+		return nil, api.Refuse("invalid", "the approval of a correction needs an amount and a currency, and takes no original transaction")
+	case p.TransactionID == "" || !debit && !reversal && !p.Correction:
 		return nil, api.Refuse("invalid", "an approval needs a transaction id, and either an amount and a currency or the id of the transaction to reverse")
 	case claims.Subject == "":
 		return nil, api.RefuseWithHint("second_approver_required", "Use a token from edgereel cluster token NAME --operator ID --role operator.", "only a personal token can approve a payment")
