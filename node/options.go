@@ -128,8 +128,8 @@ type Options struct {
 	// SegmentRecords is the number of records in a journal segment, or 0 for the
 	// default. It must be the same on all nodes and must never change.
 	SegmentRecords uint32
-	// BackupInterval is the time between two uploads to the backup, or 0 for the
-	// default of two seconds. It should be the same on all nodes.
+	// BackupInterval is the time between two uploads to the backup, or 0 for
+	// backup.interval_seconds. It should be the same on all nodes.
 	BackupInterval time.Duration
 	// MeshIdle is the idle timeout of mesh connections, 2 s by default. Keep-alives
 	// are sent four times per timeout. Long simulations use a higher value.

@@ -105,20 +105,28 @@ func testShipping(t *testing.T, to config.Target) {
 	checkNotInTarget(t, r, p.name, p.wallet, p.token, "shipped-deposit-", "wrapping_key", base64.StdEncoding.EncodeToString(r.Keys.SigningKey))
 
 	if _, _, isS3 := to.S3(); !isS3 {
+		for _, dir := range []string{"blobs", "shard-1/segments"} {
+			must(t, os.Rename(filepath.Join(to.URL, cluster1, r.ID, dir), filepath.Join(t.TempDir(), "expired")))
+		}
+		now, err = edgereelv1connect.NewBackupServiceClient(c.client(via, c.operator)).BackUpNow(t.Context(), &edgereelv1.BackUpNowRequest{})
+		must(t, err)
+		c.awaitShipped(t, via, now.GetRequestedMs())
+		c.checkShipped(t, via, open())
+
 		must(t, os.Rename(filepath.Join(to.URL, cluster1), filepath.Join(t.TempDir(), "emptied")))
 		c.awaitShipped(t, via, time.Now().UnixMilli())
 		c.checkShipped(t, via, open())
 	}
 }
 
-// awaitShipped waits until followers have backed up everything committed so far.
+// awaitShipped waits until the voters have backed up everything committed so far.
 func (c *cluster) awaitShipped(t *testing.T, node int, snapshotMS int64) *edgereelv1.GetBackupResponse {
 	t.Helper()
 	nowMS := time.Now().UnixMilli()
 	return eventually(t, "a complete backup", func(ctx context.Context) (*edgereelv1.GetBackupResponse, error) {
 		res, err := edgereelv1connect.NewBackupServiceClient(c.client(node, c.operator)).GetBackup(ctx, &edgereelv1.GetBackupRequest{})
 		if err == nil && (res.GetRestorePointMs() <= nowMS || slices.ContainsFunc(res.GetGroups(), func(g *edgereelv1.BackupGroup) bool {
-			return !g.GetHistoryComplete() || g.GetSnapshotMs() < snapshotMS || g.GetGroup() != 0 && g.GetNode() == c.nodes[node].Group(g.GetGroup()).Leader()
+			return !g.GetHistoryComplete() || g.GetSnapshotMs() < snapshotMS
 		})) {
 			err = fmt.Errorf("not yet: %v", res)
 		}

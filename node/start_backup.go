@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,7 +29,8 @@ func (n *Node) startBackup() error {
 		Node: n.cfg.Node, Writer: writer, Recipients: n.cfg.Backup.Recipients, Retention: n.cfg.Backup.Retention(),
 		Groups:   func() []uint32 { return append([]uint32{backup.Registry}, n.shardIDs()...) },
 		Keys:     &shipper.NodeKeys{Store: n.keys, SegmentRecords: n.opts.SegmentRecords, Placement: n.newestPlacement},
-		Interval: n.opts.BackupInterval, Metrics: n.tel.Metrics, Now: n.now, Log: n.log,
+		VotersOf: n.placedVoters, RegionOf: n.roster.RegionOf, Activated: n.sharesUploads,
+		Interval: cmp.Or(n.opts.BackupInterval, n.cfg.Backup.Interval()), Metrics: n.tel.Metrics, Now: n.now, Log: n.log,
 	}
 	n.backup.Shipper = shipper.New(cfg)
 	if n.registryLog != nil {
@@ -41,6 +43,27 @@ func (n *Node) startBackup() error {
 	})
 	n.runUntilClose("backup", n.backup.Shipper.Run)
 	n.log.Info("backup started", "target", writer.Store.String(), "signer", writer.Signer())
+	return nil
+}
+
+// sharedUploadsVersion is the ledger version that came with format 2 of the backup.
+const sharedUploadsVersion = 7
+
+// sharesUploads reports whether all local shards have activated sharedUploadsVersion.
+func (n *Node) sharesUploads() bool {
+	replicas := n.roster.Replicas.All()
+	for _, r := range replicas {
+		if r.Group.Status().Head.Version < sharedUploadsVersion {
+			return false
+		}
+	}
+	return len(replicas) > 0
+}
+
+func (n *Node) placedVoters(group uint32) []string {
+	if g := n.placement.Now().Group(group); g != nil {
+		return g.Voters
+	}
 	return nil
 }
 

@@ -32,6 +32,9 @@ func (n *Node) openReplicas(freeSlots []int) (follow func(), err error) {
 	n.rebalance = rebalance.New(rebalance.Config{
 		Cluster: n.cluster, Route: n.router.Place, Log: n.log,
 		Planner: placement.Planner{Founders: len(n.cfg.Shards[0].Voters), FreeSlots: freeSlots, SlotsPerShard: n.cfg.SlotsPerShard},
+		CheckBackup: func(ctx context.Context, before, after *placement.Placement) error {
+			return n.backup.CheckPlacement(ctx, before, after)
+		},
 		Inherit: func(ctx context.Context, shard uint32) error { return n.shardSettings().Inherit(ctx, shard) },
 	}, n.cachedPlacement)
 	n.cluster.Placer = n.rebalance

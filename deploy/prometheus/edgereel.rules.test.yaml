@@ -458,6 +458,9 @@ tests:
       - {series: 'edgereel_backup_restore_point_seconds{cluster="stops", node="a", shard="1"}', values: '1x24 1500+60x15'}
       - {series: 'edgereel_backup_restore_point_seconds{cluster="never", node="a", shard="0"}', values: '1+60x40'}
       - {series: 'edgereel_backup_restore_point_seconds{cluster="never", node="a", shard="1"}', values: '0x40'}
+      # Another host's own directory has only the other shard.
+      - {series: 'edgereel_backup_restore_point_seconds{cluster="never", node="b", shard="0"}', values: '0x40'}
+      - {series: 'edgereel_backup_restore_point_seconds{cluster="never", node="b", shard="1"}', values: '1+60x40'}
     promql_expr_test:
       - {eval_time: 5m, expr: 'ALERTS{alertname=~"EdgereelBackup.*", alertstate="firing"}'}
       - eval_time: 10m

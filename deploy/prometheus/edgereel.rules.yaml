@@ -301,8 +301,9 @@ groups:
   # newest time. A time of 0 means never. A cluster without a target has no such series.
   - name: edgereel-backups
     rules:
+      # A restore reads one target, so one voter's target must have all shards.
       - record: edgereel:backup_restore_point:seconds
-        expr: min by (cluster) (max by (cluster, shard) (edgereel_backup_restore_point_seconds))
+        expr: max by (cluster) (min by (cluster, node) (edgereel_backup_restore_point_seconds))
 
       - alert: EdgereelClusterReplaced
         expr: max by (cluster) (edgereel_backup_cluster_replaced) > 0

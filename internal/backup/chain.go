@@ -62,48 +62,86 @@ func (s Series) Chain(ctx context.Context, group uint32, atMS int64) (Chain, err
 // ChainFrom is like Chain, but starts at a given snapshot. head may be zero if it is lost.
 func (s Series) ChainFrom(ctx context.Context, snapshot Manifest, head Head, atMS int64) (Chain, error) {
 	c := Chain{Snapshot: snapshot, End: snapshot.Position}
-	// beyond is the first manifest that does not connect to the chain. A later, longer
-	// one from another node may still bridge the distance.
-	beyond := ""
-	for name, err := range s.names(ctx, KindEntries, snapshot.Group, snapshot.Index+1) {
-		if err != nil {
-			return c, err
-		}
-		numbers := numbersIn(name)
-		switch last, first := numbers[0], numbers[1]; {
-		case last <= c.End.Index:
-		case first <= c.End.Index+1:
-			m, err := s.Manifest(ctx, name)
-			if err != nil {
-				return c, err
-			}
-			c.Entries, c.End, beyond = append(c.Entries, m), m.Position, ""
-			if m.ToMS > atMS {
+	beyond, err := s.addOwnEntries(ctx, &c, atMS)
+	if err != nil || c.passes(atMS) {
+		return c, err
+	}
+	batched, damage := s.BatchedEntries(ctx, snapshot.Group, head)
+	if damage != nil && !IsDamage(damage) {
+		return c, damage
+	}
+	for _, m := range batched {
+		switch {
+		case m.Index <= c.End.Index:
+		case m.First <= c.End.Index+1:
+			if c.Entries, c.End, beyond = append(c.Entries, m), m.Position, (Manifest{}); c.passes(atMS) {
 				return c, nil
 			}
-		case beyond == "":
-			beyond = name
+		case beyond.Name == "":
+			beyond = m
 		}
 	}
 	if head.Index == c.End.Index {
 		c.End.RestorePointMS = max(c.End.RestorePointMS, head.RestorePointMS)
 	}
 	// If the chain reaches the head, any unconnected entries were uploaded during the listing.
-	if c.End.RestorePointMS > atMS || head.Index <= c.End.Index && (beyond == "" || head.Index > 0) {
+	if c.End.RestorePointMS > atMS || head.Index <= c.End.Index && (beyond.Name == "" || head.Index > 0) {
 		return c, nil
+	}
+	if damage != nil && c.End.Index+1 >= head.Batched.First {
+		return c, damage
 	}
 	return c, s.explainEnd(ctx, c, head, beyond, atMS)
 }
 
-// explainEnd returns the reason why a chain ends although the backup continues.
-func (s Series) explainEnd(ctx context.Context, c Chain, head Head, beyond string, atMS int64) error {
-	defect, since, last := ErrTruncatedTail, head.Since, head.Index
-	if beyond != "" {
-		m, err := s.Manifest(ctx, beyond)
-		if err != nil {
-			return err
+func (c Chain) passes(atMS int64) bool { return len(c.Entries) > 0 && c.End.ToMS > atMS }
+
+// addOwnEntries extends a chain with the objects in its group's directory. beyond has only
+// the Name of the first manifest that does not connect to the chain, if any.
+func (s Series) addOwnEntries(ctx context.Context, c *Chain, atMS int64) (beyond Manifest, err error) {
+	var unread []string
+	read := func() error {
+		for m, err := range inParallel(ctx, unread, s.Manifest) {
+			if err != nil {
+				return err
+			}
+			if c.Entries, c.End = append(c.Entries, m), m.Position; c.passes(atMS) {
+				break
+			}
 		}
-		defect, since, last = ErrMissingEntries, m.Since, m.First-1
+		unread = nil
+		return nil
+	}
+	end := c.End.Index
+	for name, err := range s.names(ctx, KindEntries, c.Snapshot.Group, end+1) {
+		if err == nil && len(unread) == parallelRequests {
+			err = read()
+		}
+		if err != nil || c.passes(atMS) {
+			return beyond, err
+		}
+		numbers := numbersIn(name)
+		switch last, first := numbers[0], numbers[1]; {
+		case last <= end:
+		case first <= end+1: // a longer range from another node may bridge the distance to beyond
+			unread, end, beyond.Name = append(unread, name), last, ""
+		case beyond.Name == "":
+			beyond.Name = name
+		}
+	}
+	return beyond, read()
+}
+
+// explainEnd returns the reason why a chain ends although the backup continues.
+func (s Series) explainEnd(ctx context.Context, c Chain, head Head, beyond Manifest, atMS int64) (err error) {
+	defect, since, last := ErrTruncatedTail, head.Since, head.Index
+	if beyond.Name != "" {
+		if !beyond.InBatch() {
+			if beyond, err = s.Manifest(ctx, beyond.Name); err != nil {
+				return err
+			}
+		}
+		defect, since, last = ErrMissingEntries, beyond.Since, beyond.First-1
 	}
 	if since > c.End.Index {
 		if atMS == Latest && head.Snapshot == nil {

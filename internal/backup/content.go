@@ -37,7 +37,7 @@ func (s Series) Check(ctx context.Context, m Manifest) error {
 }
 
 func (s Series) read(ctx context.Context, o Object, decode func(stored io.Reader) error) error {
-	stored, err := s.Store.Get(ctx, o.Name)
+	stored, err := s.openObject(ctx, o)
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return ErrMissingObject.errorf("%s does not exist", o.Name)
 	}

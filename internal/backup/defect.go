@@ -36,6 +36,10 @@ func DefectOf(err error) Defect {
 	return d
 }
 
+// IsDamage reports whether err means that an object is missing or corrupt, so that a voter
+// may replace it.
+func IsDamage(err error) bool { return DefectOf(err) != "" && !errors.Is(err, ErrNewerFormat) }
+
 func (d Defect) errorf(format string, args ...any) error {
 	return fmt.Errorf("%w: %w", d, fmt.Errorf(format, args...))
 }

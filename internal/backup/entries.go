@@ -15,7 +15,11 @@ const entryHeaderBytes = 8 + 8 + 8 + 1 + 4
 // PutEntries uploads the entries from m.First to m.Index, which it reads with get.
 func (w *Writer) PutEntries(ctx context.Context, m Manifest, get func(index uint64, into *raft.Log) error) (Manifest, error) {
 	m.Kind = KindEntries
-	return w.Put(ctx, m, func(out io.Writer) error {
+	return w.Put(ctx, m, entriesWriter(m, get))
+}
+
+func entriesWriter(m Manifest, get func(index uint64, into *raft.Log) error) func(io.Writer) error {
+	return func(out io.Writer) error {
 		var b []byte
 		for index := m.First; index <= m.Index; index++ {
 			var l raft.Log
@@ -32,7 +36,7 @@ func (w *Writer) PutEntries(ctx context.Context, m Manifest, get func(index uint
 			}
 		}
 		return nil
-	})
+	}
 }
 
 // Entries returns the Raft entries of one manifest, of all types, after verifying the

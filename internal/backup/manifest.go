@@ -123,18 +123,23 @@ func (m Manifest) stem() string {
 	}
 }
 
-// Head records how far a group's backup has got. It is replaced every few seconds.
+// Head records how far a group's backup has got. Every upload replaces it.
 type Head struct {
-	// Node wrote the head. Leader is true if it led the group at the time.
-	Node   string `json:"node"`
-	Leader bool   `json:"leader,omitzero"`
+	// Node wrote the head. Rank is its place in the order in which the group's voters upload.
+	Node string `json:"node"`
+	Rank int    `json:"rank,omitzero"`
+	// Serial is one more than that of the head that Node continued, or 0 in version 1.
+	Serial uint64 `json:"serial,omitzero"`
 	// StartedMS changes when the backup starts again because objects were lost.
 	StartedMS int64 `json:"started_ms"`
 	// EntryDigest is part of the SHA-256 of the entry at Index, if it is known.
 	EntryDigest string `json:"entry_digest,omitzero"`
 	// All entries after Since and up to Position are in the target.
 	Position
-	Since uint64 `json:"since"`
+	Since   uint64  `json:"since"`
+	Batched Batched `json:"batched,omitzero"`
+	// Waiting is true if the registry's later entries wait for the upload of a game module.
+	Waiting bool `json:"waiting,omitzero"`
 	// Snapshot is the newest snapshot at or after Since. While it is nil, the entries
 	// after Since cannot be restored, and EarlierPointMS is the group's restore point.
 	Snapshot       *Manifest `json:"snapshot,omitzero"`
@@ -151,6 +156,10 @@ type Head struct {
 	HistoryComplete bool   `json:"history_complete"`
 	// WrittenOff lists the segments that were skipped because the cluster had lost them.
 	WrittenOff storage.Ranges `json:"written_off,omitempty"`
+	// CheckedSeq is where the search for vanished segments continues. CheckedMS is the time
+	// of the last request for which all objects were looked for.
+	CheckedSeq uint64 `json:"checked_seq,omitzero"`
+	CheckedMS  int64  `json:"checked_ms,omitzero"`
 	// Failing names the background task that fails on Node, if any.
 	Failing string `json:"failing,omitzero"`
 }

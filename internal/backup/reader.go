@@ -103,8 +103,9 @@ func OpenSeries(ctx context.Context, s Series, identities []age.Identity) (*Read
 	if inside := Fingerprint(publicOf(r.Keys.SigningKey)); inside != s.Signer() {
 		return nil, ErrWrongSigner.errorf("the manifests are signed by %s, but the key bundle names %s", s.Signer(), inside)
 	}
+	headOf := s.headReader(ctx)
 	for _, group := range r.Keys.Groups() {
-		head, err := s.Head(ctx, group)
+		head, err := headOf(group)
 		if err != nil && DefectOf(err) == "" { // Chain reports a defective head
 			return nil, err
 		}

@@ -41,8 +41,9 @@ func (s Series) Prune(ctx context.Context, group uint32, cutoffMS int64) error {
 // segments, blobs and keys. Neither happens until all groups of s are complete.
 func (s Series) PruneShared(ctx context.Context, groups []uint32, cutoffMS int64) error {
 	var oldest Manifest
+	headOf := s.headReader(ctx)
 	for _, group := range groups {
-		head, err := s.Head(ctx, group)
+		head, err := headOf(group)
 		if DefectOf(err) != "" || err == nil && (head.Snapshot == nil || !head.HistoryComplete) {
 			return nil //nolint:nilerr // nothing is deleted until every group has a complete backup
 		}
@@ -67,23 +68,49 @@ func (s Series) PruneShared(ctx context.Context, groups []uint32, cutoffMS int64
 	return s.deleteWhile(ctx, s.directory(KindKeys, Registry), func(name string) bool { return numbersIn(name)[0] < oldest.Seq })
 }
 
+// PruneBatches deletes the batches from before cutoffMS that no head needs.
+func (s Series) PruneBatches(ctx context.Context, cutoffMS int64) error {
+	heads, err := s.newestHeads(ctx)
+	if err != nil {
+		return err
+	}
+	for o, err := range s.Store.List(ctx, s.batchDirectory(), "") {
+		atMS, needed := int64(numbersIn(o.Name)[0]), false
+		if err != nil || atMS >= cutoffMS {
+			return err
+		}
+		for _, h := range heads {
+			needed = needed || h.Batched.OldestMS <= atMS && atMS <= h.Batched.NewestMS
+		}
+		if needed {
+			continue
+		}
+		if err := s.Store.Delete(ctx, o.Name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // expire deletes all snapshots, entries and heads if every head is older than cutoffMS.
 func (s Series) expire(ctx context.Context, groups []uint32, cutoffMS int64) error {
-	var ended []uint32
+	var prefixes []string
+	headOf := s.headReader(ctx)
 	for _, group := range groups {
-		switch head, err := s.Head(ctx, group); {
+		switch head, err := headOf(group); {
 		case errors.Is(err, ErrMissingManifest):
 		case err != nil || head.RestorePointMS > cutoffMS:
 			return err
 		default:
-			ended = append(ended, group)
+			prefixes = append(prefixes, s.directory(KindSnapshot, group), s.directory(KindEntries, group), s.HeadName(group))
 		}
 	}
-	for _, group := range ended {
-		for _, prefix := range []string{s.directory(KindSnapshot, group), s.directory(KindEntries, group), s.HeadName(group)} {
-			if err := s.deleteWhile(ctx, prefix, func(string) bool { return true }); err != nil {
-				return err
-			}
+	if len(prefixes) == 0 {
+		return nil
+	}
+	for _, prefix := range append(prefixes, s.batchDirectory(), s.headsDirectory()) {
+		if err := s.deleteWhile(ctx, prefix, func(string) bool { return true }); err != nil {
+			return err
 		}
 	}
 	return nil

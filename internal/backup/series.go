@@ -22,6 +22,8 @@ type Series struct {
 	Cluster string
 	// ID is the signer's fingerprint, a hyphen and a digest of the recipients.
 	ID string
+
+	batches *batchCache // nil if batches are not kept
 }
 
 var seriesID = regexp.MustCompile(`^[0-9a-f]{32}-[0-9a-f]{16}$`)
@@ -49,7 +51,7 @@ func ListSeries(ctx context.Context, store objectstore.Store, cluster string) (a
 	names, err := store.Dirs(ctx, cluster+"/")
 	for _, name := range names {
 		if seriesID.MatchString(name) {
-			all = append(all, Series{store, cluster, name})
+			all = append(all, Series{store, cluster, name, &batchCache{}})
 		}
 	}
 	return all, err
@@ -80,20 +82,6 @@ func (s Series) directory(kind Kind, group uint32) string {
 // NameOf returns the name under which a manifest is stored.
 func (s Series) NameOf(m Manifest) string {
 	return s.directory(m.Kind, m.Group) + m.stem() + manifestSuffix
-}
-
-// HeadName returns the name of a group's head.
-func (s Series) HeadName(group uint32) string { return s.groupPrefix(group) + "head.json" }
-
-// Head returns a group's head, or ErrMissingManifest.
-func (s Series) Head(ctx context.Context, group uint32) (h Head, err error) {
-	if err := getSigned(ctx, s.Store, s.Signer(), s.HeadName(group), &h); err != nil {
-		return Head{}, err
-	}
-	if h.Snapshot != nil {
-		h.Snapshot.Name = s.NameOf(*h.Snapshot)
-	}
-	return h, nil
 }
 
 // Manifest reads and verifies one manifest.

@@ -16,9 +16,15 @@ import (
 )
 
 const (
-	formatVersion    = 1
+	// A document has the version that introduced its type. sharedVersion added batches and
+	// the nodes' heads.
+	firstVersion  = 1
+	sharedVersion = 2
+
 	payloadType      = "application/vnd.edgereel.backup+json"
-	maxDocumentBytes = 1 << 20
+	maxDocumentBytes = 16 << 20
+	// maxBatchBytes allows a full part for each of 256 shards and the registry, in base64.
+	maxBatchBytes = 384 * maxPartBytes
 )
 
 // envelope is a DSSE envelope whose payload is a document.
@@ -26,6 +32,8 @@ type envelope struct {
 	PayloadType string      `json:"payloadType"`
 	Payload     []byte      `json:"payload"`
 	Signatures  []signature `json:"signatures"`
+	// Objects is set in a batch. The payload has their digests.
+	Objects [][]byte `json:"objects,omitempty"`
 }
 
 type signature struct {
@@ -52,14 +60,32 @@ func publicOf(key ed25519.PrivateKey) ed25519.PublicKey {
 }
 
 func putSigned(ctx context.Context, store objectstore.Store, key ed25519.PrivateKey, name string, body any) error {
+	e, err := sign(key, firstVersion, name, body)
+	if err != nil {
+		return err
+	}
+	return putJSON(ctx, store, name, e)
+}
+
+// putShared stores a document that readers of the first version reject.
+func (w *Writer) putShared(ctx context.Context, name string, body any, objects [][]byte) error {
+	e, err := sign(w.cfg.SigningKey, sharedVersion, name, body)
+	if err != nil {
+		return err
+	}
+	e.Objects = objects
+	return putJSON(ctx, w.Store, name, e)
+}
+
+func sign(key ed25519.PrivateKey, version int, name string, body any) (envelope, error) {
 	text, err := json.Marshal(body)
 	if err == nil {
-		text, err = json.Marshal(document{formatVersion, name, text})
+		text, err = json.Marshal(document{version, name, text})
 	}
 	if err != nil {
-		return fmt.Errorf("encode %s: %w", name, err)
+		return envelope{}, fmt.Errorf("encode %s: %w", name, err)
 	}
-	return putJSON(ctx, store, name, envelope{payloadType, text, []signature{{publicOf(key), ed25519.Sign(key, dsse.PAE(payloadType, text))}}})
+	return envelope{PayloadType: payloadType, Payload: text, Signatures: []signature{{publicOf(key), ed25519.Sign(key, dsse.PAE(payloadType, text))}}}, nil
 }
 
 // getSigned verifies a document against a signer's fingerprint and decodes its body.
@@ -68,6 +94,10 @@ func getSigned(ctx context.Context, store objectstore.Store, signer, name string
 	if err := getJSON(ctx, store, name, &e); err != nil {
 		return err
 	}
+	return e.open(signer, name, body)
+}
+
+func (e envelope) open(signer, name string, body any) error {
 	if e.PayloadType != payloadType || len(e.Signatures) != 1 || len(e.Signatures[0].KeyID) != ed25519.PublicKeySize {
 		return ErrCorruptManifest.errorf("%s is not a backup manifest with one signature", name)
 	}
@@ -79,7 +109,7 @@ func getSigned(ctx context.Context, store objectstore.Store, signer, name string
 		return ErrWrongSigner.errorf("%s is signed by %s instead of %s", name, Fingerprint(s.KeyID), signer)
 	case json.Unmarshal(e.Payload, &doc) != nil:
 		return ErrCorruptManifest.errorf("%s has an invalid payload", name)
-	case doc.Version != formatVersion:
+	case doc.Version != firstVersion && doc.Version != sharedVersion:
 		return ErrNewerFormat.errorf("%s has version %d: use a newer build", name, doc.Version)
 	case doc.Name != name:
 		return ErrSwappedManifest.errorf("%s was signed as %s", name, doc.Name)
@@ -107,7 +137,11 @@ func getJSON(ctx context.Context, store objectstore.Store, name string, value an
 		return err
 	}
 	defer r.Close()
-	text, err := io.ReadAll(io.LimitReader(r, maxDocumentBytes))
+	limit := int64(maxDocumentBytes)
+	if isBatch(name) {
+		limit = maxBatchBytes
+	}
+	text, err := io.ReadAll(io.LimitReader(r, limit))
 	if err != nil {
 		return fmt.Errorf("read %s: %w", name, err)
 	}

@@ -55,7 +55,7 @@ func NewWriter(cfg WriterConfig) (*Writer, error) {
 	}
 	sum := sha256.Sum256([]byte(lines))
 	id := fmt.Sprintf("%s-%x", Fingerprint(publicOf(cfg.SigningKey)), sum[:8])
-	return &Writer{Series: Series{cfg.Store, cfg.Cluster, id}, cfg: cfg, recipients: recipients, history: history}, nil
+	return &Writer{Series: Series{Store: cfg.Store, Cluster: cfg.Cluster, ID: id}, cfg: cfg, recipients: recipients, history: history}, nil
 }
 
 // Put streams the output of write to a new object, and then stores its manifest. It
@@ -66,9 +66,7 @@ func (w *Writer) Put(ctx context.Context, m Manifest, write func(io.Writer) erro
 	if err != nil {
 		return m, err
 	}
-	// Encryption is randomized, so two nodes that upload the same content need
-	// different names.
-	name := strings.TrimSuffix(m.Name, manifestSuffix) + "." + strings.ToLower(rand.Text()[:12]) + ".zst.age"
+	name := newObjectName(m.Name)
 	from, to := io.Pipe()
 	encoded := make(chan error, 1)
 	go func() {
@@ -89,6 +87,12 @@ func (w *Writer) Put(ctx context.Context, m Manifest, write func(io.Writer) erro
 	return m, w.PutManifest(ctx, m)
 }
 
+// newObjectName returns an unused name next to a manifest. Encryption is randomized, so two
+// nodes that upload the same content need different names.
+func newObjectName(manifest string) string {
+	return strings.TrimSuffix(manifest, manifestSuffix) + "." + strings.ToLower(rand.Text()[:12]) + ".zst.age"
+}
+
 // PutManifest signs and stores the manifest of an existing object.
 func (w *Writer) PutManifest(ctx context.Context, m Manifest) error {
 	return putSigned(ctx, w.Store, w.cfg.SigningKey, w.NameOf(m), m)
@@ -97,15 +101,13 @@ func (w *Writer) PutManifest(ctx context.Context, m Manifest) error {
 // Ensure is like Put, but keeps an object that is already stored.
 func (w *Writer) Ensure(ctx context.Context, m Manifest, write func(io.Writer) error) (Manifest, error) {
 	stored, err := w.Stored(ctx, w.NameOf(m))
+	if m.Kind == KindSegment && errors.Is(err, objectstore.ErrCold) {
+		return m, nil
+	}
 	if DefectOf(err) != "" || err == nil && stored.Digest != m.Digest {
 		return w.Put(ctx, m, write)
 	}
 	return stored, err
-}
-
-// PutHead replaces a group's head.
-func (w *Writer) PutHead(ctx context.Context, group uint32, h Head) error {
-	return putSigned(ctx, w.Store, w.cfg.SigningKey, w.HeadName(group), h)
 }
 
 // RequestSnapshots asks the uploading nodes for snapshots taken at or after a time.

@@ -177,11 +177,21 @@ func (v *verifier) checkEntries(ctx context.Context, group uint32, snapshots []b
 			holes = append(holes, hole{first, last})
 		}
 	}
-	err := v.checkAll(ctx, backup.KindEntries, group, func(m backup.Manifest) {
+	visit := func(m backup.Manifest) {
 		holes = slices.DeleteFunc(holes, func(h hole) bool { return m.First <= h.first })
 		expect(m.Since, m.First-1)
 		end = m.Index
-	})
+	}
+	// Batches come first, because a running cluster moves their entries to the other objects.
+	batched, err := v.checkBatched(ctx, group)
+	if err == nil {
+		err = v.checkAll(ctx, backup.KindEntries, group, visit)
+	}
+	for _, m := range batched {
+		if m.Index > end {
+			visit(m)
+		}
+	}
 	if err != nil || len(snapshots) == 0 {
 		return err
 	}
@@ -194,6 +204,24 @@ func (v *verifier) checkEntries(ctx context.Context, group uint32, snapshots []b
 		}
 	}
 	return nil
+}
+
+// checkBatched checks the entries that are only in batches, and returns their manifests.
+func (v *verifier) checkBatched(ctx context.Context, group uint32) ([]backup.Manifest, error) {
+	head, err := v.series.Head(ctx, group)
+	if v.note(err) != nil {
+		return nil, err
+	}
+	batched, err := v.series.BatchedEntries(ctx, group, head)
+	if v.note(err) != nil {
+		return nil, err
+	}
+	for _, m := range batched {
+		if err := v.checkObject(ctx, m); v.note(err) != nil {
+			return nil, err
+		}
+	}
+	return batched, nil
 }
 
 func (v *verifier) directory(kind backup.Kind, group uint32) string {

@@ -29,10 +29,11 @@ backup: ` + strings.NewReplacer("PUBLIC", key.Recipient().String(), "PRIVATE", k
 		return ReadPlan(path)
 	}
 	for backup, want := range map[string]string{
-		"{target: {url: /b}}":                                            "backup.recipients",
-		"{recipients: [PUBLIC]}":                                         "backup.target.url",
-		"{target: {url: /b}, recipients: [PRIVATE]}":                     "backup.recipients[0]",
-		"{target: {url: /b}, recipients: [PUBLIC], retention_hours: -1}": "backup.retention_hours",
+		"{target: {url: /b}}":                                             "backup.recipients",
+		"{recipients: [PUBLIC]}":                                          "backup.target.url",
+		"{target: {url: /b}, recipients: [PRIVATE]}":                      "backup.recipients[0]",
+		"{target: {url: /b}, recipients: [PUBLIC], interval_seconds: 61}": "backup.interval_seconds",
+		"{target: {url: /b}, recipients: [PUBLIC], retention_hours: -1}":  "backup.retention_hours",
 	} {
 		if _, err := read(backup); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), key.String()) {
 			t.Errorf("%s: got %v, want a problem with %s", backup, err, want)

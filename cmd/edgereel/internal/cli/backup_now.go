@@ -23,8 +23,9 @@ type backupNow struct {
 // Help is shown by --help.
 func (*backupNow) Help() string {
 	return `Takes a new snapshot of every shard and of the registry, and waits until the target
-has them and all older history. The backup runs continuously without this command. Use
-it to confirm new settings, or before maintenance. It requires the admin role.
+has them and all older history. Objects that have vanished are uploaded again. The
+backup runs continuously without this command. Use it to confirm new settings, or
+before maintenance. It requires the admin role.
 
 Exit codes: 0 the backup is complete, 1 failed or not finished in time, 2 usage.
 

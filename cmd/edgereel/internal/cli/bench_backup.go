@@ -9,12 +9,13 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/trio"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/bench"
+	"github.com/edgereel/edgereel/node/config"
 )
 
 const (
 	maxBenchPairs = 100
 	// backupWarmUp is one upload interval, so that a run measures the steady state.
-	backupWarmUp = 2 * time.Second
+	backupWarmUp = config.DefaultIntervalSeconds * time.Second
 )
 
 type benchBackup struct {

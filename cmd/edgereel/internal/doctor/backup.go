@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -51,8 +52,10 @@ func (c *cluster) backup() {
 // backupReview combines the voters' views. Each voter reports what it last read in the
 // target, so the newest value counts.
 type backupReview struct {
-	groups           map[uint32]*edgereelv1.BackupGroup
-	drill, passed    *edgereelv1.BackupDrill
+	groups        map[uint32]*edgereelv1.BackupGroup
+	drill, passed *edgereelv1.BackupDrill
+	// wholeMS is the newest restore point that one voter sees for all groups.
+	wholeMS          int64
 	clocksMS         []int64
 	reportersByError map[string][]string
 	problems, notes  []finding.Finding
@@ -92,7 +95,9 @@ func reviewBackup(nodes []Node) *backupReview {
 func (r *backupReview) add(node string, view *edgereelv1.GetBackupResponse) {
 	r.clocksMS = append(r.clocksMS, view.GetNowMs())
 	failed := false // one error per node is enough, because the groups share a target
+	oldestMS := int64(math.MaxInt64)
 	for _, g := range view.GetGroups() {
+		oldestMS = min(oldestMS, g.GetRestorePointMs())
 		if g.GetRestorePointMs() >= r.groups[g.GetGroup()].GetRestorePointMs() {
 			r.groups[g.GetGroup()] = g
 		}
@@ -100,6 +105,7 @@ func (r *backupReview) add(node string, view *edgereelv1.GetBackupResponse) {
 			r.reportersByError[text], failed = append(r.reportersByError[text], node), true
 		}
 	}
+	r.wholeMS = max(r.wholeMS, oldestMS)
 	if d := view.GetLastDrill(); d.GetFinishedMs() > r.drill.GetFinishedMs() {
 		r.drill = d
 	}
@@ -131,6 +137,8 @@ func (r *backupReview) judgeBackup() {
 		r.notes = append(r.notes, finding.Warn("backup", "the first one is not complete yet", watch))
 	case r.age(pointMS) > backupStale:
 		r.problems = append(r.problems, finding.Fail("backup", fmt.Sprintf("it is %s old: a restore would lose everything since then", r.age(pointMS)), checkTarget))
+	case r.age(r.wholeMS) > backupStale && len(r.reportersByError) > 0:
+		r.problems = append(r.problems, finding.Fail("backup", "no voter's target has a current backup of all shards", "set backup.target to the same bucket or shared directory on every voter"))
 	case !complete:
 		r.notes = append(r.notes, finding.Warn("backup", fmt.Sprintf("it is %s old, but lacks old journal segments or game modules", r.age(pointMS)), watch))
 	default:

@@ -32,6 +32,10 @@ func TestDiagnose_Backup(t *testing.T) {
 		"no drill":            {3, func(n *Node) { n.Backup.LastDrill, n.Backup.LastPassedDrill = nil, nil }, `^$`, `warning: none has run`},
 		"an old drill":        {3, func(n *Node) { n.Backup.LastDrill.FinishedMs -= 60 * hourMS }, `^warning: it last passed 62h`, ``},
 		"no response":         {3, func(n *Node) { n.Backup, n.BackupErr = nil, errors.New("timeout") }, `^warning: not checked`, `^$`},
+		"split over the hosts": {3, func(n *Node) {
+			lacking := n.Backup.Groups[map[string]int{"eu": 1}[n.Name]]
+			lacking.RestorePointMs, lacking.LastError = 0, "not shared"
+		}, `^failed: no voter's target`, `^fine: it last passed`},
 		"a failed drill": {1, func(n *Node) {
 			n.Backup.LastDrill = &edgereelv1.BackupDrill{FinishedMs: nowMS, Failure: "missing_object"}
 		}, `^failed: .*missing_object.*last passed 2h`, `old\n$`},

@@ -53,7 +53,8 @@ func TestBackup(t *testing.T) {
 	t.Parallel()
 	original := loseCluster(t)
 	for name, test := range map[string]func(*testing.T, lost){
-		"NoPlainText": testNoPlainText, "Drill": testDrill, "Defects": testDefects, "AllowMissing": testAllowMissing,
+		"DamagedBatches": testDamagedBatches,
+		"NoPlainText":    testNoPlainText, "Drill": testDrill, "Defects": testDefects, "AllowMissing": testAllowMissing,
 		"Refusals": testRefusals, "PointInTime": testPointInTime, "ShardEndsEarlier": testShardEndsEarlier, "NewRecipient": testNewRecipient,
 		"HistoryLater": testHistoryLater, "DrillSamplesHistory": testDrillSamplesHistory,
 	} {
@@ -93,8 +94,11 @@ func loseCluster(t *testing.T) lost {
 		l.openRound = must(session.Play(t.Context(), client.Bet{Mode: "base", StakeMinor: 100}))(t).GetRound()
 	}
 	l.tokens = []string{playerToken, c.token}
-	c.run("backup", "now")
-	l.early = must(l.reader(t, "prod").Head(t.Context(), 1))(t)
+	eventually(t, "a head at the end of an object", func() bool {
+		c.run("backup", "now")
+		l.early = must(l.reader(t, "prod").Head(t.Context(), 1))(t)
+		return l.early.Batched.First == 0
+	})
 
 	l.wrong = c.deposit(l.wallets[anna], "=wrong", 5000)
 	l.wrongMS = must(c.GetStatement(t.Context(), &edgereelv1.GetStatementRequest{Wallet: l.wallets[anna], NewestFirst: true, Limit: 1}))(t).GetLines()[0].GetTimeMs()
@@ -119,7 +123,7 @@ func loseCluster(t *testing.T) lost {
 	}
 	// On a slow machine, a second voter may upload another snapshot after `backup now`.
 	eventually(t, "entries after the newest snapshot", func() bool {
-		if len(must(l.reader(t, "prod").Chain(t.Context(), 1, backup.Latest))(t).Entries) >= 2 {
+		if entries := must(l.reader(t, "prod").Chain(t.Context(), 1, backup.Latest))(t).Entries; len(entries) >= 2 && entries[len(entries)-1].InBatch() {
 			return true
 		}
 		must(c.SetGame(t.Context(), &edgereelv1.SetGameRequest{Game: game, Reason: "under review"}))(t)

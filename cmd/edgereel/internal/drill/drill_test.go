@@ -63,7 +63,9 @@ type damage struct {
 
 func newDamage(t *testing.T, l lost) *damage {
 	t.Helper()
-	return &damage{lost: l.copy(t), t: t, Chain: must(l.reader(t, "prod").Chain(t.Context(), 1, backup.Latest))(t)}
+	l = l.copy(t)
+	l.separateGroups(t)
+	return &damage{lost: l, t: t, Chain: must(l.reader(t, "prod").Chain(t.Context(), 1, backup.Latest))(t)}
 }
 
 func (d *damage) remove(name string) { check(d.t, os.RemoveAll(filepath.Join(d.target, name))) }

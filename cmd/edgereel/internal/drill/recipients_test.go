@@ -15,6 +15,7 @@ import (
 
 // A later series for another recipient has the newest state, and at first no segments.
 func testNewRecipient(t *testing.T, l lost) {
+	l.separateGroups(t)
 	ctx, old, next := t.Context(), l.reader(t, "prod"), newTarget(t)
 	next.target = l.target
 	w := must(backup.NewWriter(backup.WriterConfig{Store: old.Store, Cluster: "prod", Node: "eu", Recipients: []string{next.recipient}, SigningKey: old.Keys.SigningKey}))(t)

@@ -1,10 +1,13 @@
 package shipper
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/edgereel/edgereel/internal/backup"
@@ -13,7 +16,7 @@ import (
 // A new snapshot is due after replayObjects uploads of entries, after snapshotEvery,
 // or once the entries exceed both replayBytes and the size of the last snapshot.
 const (
-	replayObjects = 900
+	replayObjects = 600
 	replayBytes   = 64 << 20
 	snapshotEvery = 24 * time.Hour
 )
@@ -23,9 +26,9 @@ const (
 	// backlog does not delay a snapshot.
 	historyTime = 5 * time.Second
 	pruneTime   = 30 * time.Second
-	pruneEvery  = 10 * time.Minute
-	// snapshotRetryIntervals is the number of intervals to wait after a failed snapshot.
-	snapshotRetryIntervals = 5
+	pruneEvery  = time.Hour
+	// retryTicks is the number of ticks to wait after a failed snapshot or upload of history.
+	retryTicks = 10
 )
 
 // stepSnapshot is the Head.Failing of a node that cannot upload a snapshot.
@@ -40,18 +43,20 @@ type background struct {
 	// result is nil unless a task is running.
 	result chan progress
 	cancel context.CancelFunc
+	// began is when the last task began, and checked is when the last check did.
+	began, checked time.Time
+	// replacing is true while history is known to have vanished.
+	replacing atomic.Bool
 }
 
 // progress is handed from each task to the next.
 type progress struct {
 	history  History
 	snapshot *backup.Manifest
-	// snapshotLost means that the head's snapshot is not in the target, so the head
-	// cannot be trusted about other objects either.
-	snapshotLost bool
+	repair   repair
 
-	snapshotAfter, pruneAfter time.Time
-	snapshotErr, pruneErr     error
+	historyAfter, snapshotAfter, pruneAfter time.Time
+	historyErr, snapshotErr, pruneErr       error
 	// err is the current failure, and failing names its step.
 	err     error
 	failing string
@@ -74,61 +79,97 @@ func (b *background) stop() {
 	}
 }
 
-func (p progress) applyTo(head *backup.Head) {
+// applyTo adds the results of the tasks to a head.
+func (b *background) applyTo(head *backup.Head, r request) {
+	if head.StartedMS != b.startedMS {
+		return
+	}
+	p := &b.done
 	if s := p.snapshot; s != nil && s.Index >= head.Since && (head.Snapshot == nil || s.Name > head.Snapshot.Name) {
 		head.Snapshot, head.EarlierPointMS, head.ReplayBytes, head.ReplayObjects = s, 0, 0, 0
+	}
+	if head.Snapshot != nil && head.Snapshot.Name == p.repair.broken {
+		head.Snapshot, head.EarlierPointMS = nil, 0
 	}
 	if p.history.Seq >= head.HistorySeq {
 		head.HistorySeq, head.WrittenOff = p.history.Seq, p.history.WrittenOff
 	}
-	head.HistoryComplete = head.Snapshot != nil && head.HistorySeq >= max(head.Snapshot.SealedSeq, p.history.wantSeq)
+	if p.repair.search.Found != nil { // this node has searched
+		head.CheckedSeq, head.CheckedMS = p.repair.search.Seq, max(head.CheckedMS, p.repair.checkedMS)
+	}
 	head.Failing = p.failing
+	head.HistoryComplete = head.Snapshot != nil && head.HistorySeq >= max(head.Snapshot.SealedSeq, p.history.wantSeq) &&
+		head.CheckedMS >= r.atMS && !head.Waiting && !b.replacing.Load()
+	// A task reports only when it ends, and a large table can take an hour to upload.
+	if head.HistoryComplete && head.Snapshot.Group == backup.Registry && head.HistorySeq < head.Seq {
+		head.HistoryComplete = b.result == nil || time.Since(b.began) < grace
+	}
 }
 
-func (g *group) startTask(ctx context.Context) {
+func (g *group) startTask(ctx context.Context, r request, snapshots chan struct{}) {
 	b := &g.background
 	if b.result != nil || b.startedMS != g.head.StartedMS {
 		return
 	}
-	t := &task{Config: g.Config, progress: b.done, id: g.id, source: g.source, head: g.head}
-	t.applyTo(&t.head)
+	t := &task{Config: g.Config, progress: b.done, id: g.id, head: g.head, requestMS: r.atMS, modules: &g.modules, replacing: &b.replacing, snapshots: snapshots}
+	b.applyTo(&t.head, r)
+	if g.elapsed(b.checked, g.checkEvery()) || r.atMS > max(t.repair.requestMS, t.head.CheckedMS) {
+		b.checked = time.Now()
+		t.repair.begin(t.head, r.atMS)
+	}
 	ctx, cancel := context.WithCancel(ctx)
-	result := make(chan progress, 1)
-	b.result, b.cancel = result, cancel
+	result, replica := make(chan progress, 1), g.replica
+	b.result, b.cancel, b.began = result, cancel, time.Now()
 	go func() {
-		t.run(ctx)
+		t.err = replica.use(ctx, t.run)
 		result <- t.progress
 	}()
 }
 
-// task uploads history and snapshots, and applies the retention.
+// task uploads history and snapshots, replaces vanished objects and applies the retention.
+// It makes no request unless one of these is due.
 type task struct {
 	*Config
 	progress
 
-	id     uint32
-	source Source
-	head   backup.Head
+	id        uint32
+	source    Source
+	head      backup.Head
+	requestMS int64
+
+	modules   *sync.Map
+	replacing *atomic.Bool
+	snapshots chan struct{}
 }
 
-func (t *task) run(ctx context.Context) {
-	t.history.Seq, t.history.WrittenOff = t.head.HistorySeq, t.head.WrittenOff
-	historyErr := t.uploadHistory(ctx)
-	switch due, err := t.snapshotDue(ctx); {
-	case !due:
-		t.snapshotErr = err
-	case !time.Now().Before(t.snapshotAfter):
-		if t.snapshotErr = t.uploadSnapshot(ctx); t.snapshotErr != nil {
-			t.snapshotAfter = time.Now().Add(snapshotRetryIntervals * t.Interval)
+func (t *task) run(ctx context.Context, source Source) error {
+	t.source, t.history.Seq, t.history.WrittenOff = source, t.head.HistorySeq, t.head.WrittenOff
+	if !time.Now().Before(t.historyAfter) {
+		if t.historyErr = t.uploadHistory(ctx); t.historyErr != nil {
+			t.historyAfter = time.Now().Add(retryTicks * t.tick())
 		}
 	}
-	if t.head.Snapshot != nil && !t.snapshotLost && !time.Now().Before(t.pruneAfter) {
+	repairErr := t.check(ctx)
+	if t.head.Snapshot != nil && t.head.Snapshot.Name == t.repair.broken {
+		t.head.Snapshot = nil
+	}
+	switch {
+	case !t.snapshotDue():
+		t.snapshotErr = nil
+	case !time.Now().Before(t.snapshotAfter):
+		if t.snapshotErr = t.uploadSnapshot(ctx); t.snapshotErr != nil {
+			t.snapshotAfter = time.Now().Add(retryTicks * t.tick())
+		}
+	}
+	if t.head.Snapshot != nil && !time.Now().Before(t.pruneAfter) {
 		t.pruneErr = t.prune(ctx)
 	}
 	t.failing, t.err = "", nil
 	t.note("retention", t.pruneErr)
-	t.note("history", historyErr)
+	t.note("repair", repairErr)
+	t.note("history", t.historyErr)
 	t.note(stepSnapshot, t.snapshotErr)
+	return t.err
 }
 
 func (t *task) note(step string, err error) {
@@ -138,41 +179,47 @@ func (t *task) note(step string, err error) {
 }
 
 func (t *task) uploadHistory(ctx context.Context) error {
-	began := time.Now()
-	return t.source.UploadHistory(ctx, t.Writer, &t.history, func() bool { return ctx.Err() == nil && time.Since(began) < historyTime })
+	return t.source.UploadHistory(ctx, t.Writer, &t.history, whileHistoryTime(ctx))
 }
 
-func (t *task) snapshotDue(ctx context.Context) (bool, error) {
-	last, nowMS := t.head.Snapshot, t.Now().UnixMilli()
-	if last == nil {
-		return true, nil
+func whileHistoryTime(ctx context.Context) (more func() bool) {
+	began := time.Now()
+	return func() bool { return ctx.Err() == nil && time.Since(began) < historyTime }
+}
+
+func (t *task) snapshotDue() bool {
+	last := t.head.Snapshot
+	return last == nil || last.RestorePointMS < t.requestMS || t.head.ReplayObjects >= replayObjects ||
+		t.head.ReplayBytes >= max(replayBytes, last.Object.PlainBytes) || t.Now().UnixMilli()-last.RestorePointMS >= snapshotEvery.Milliseconds()
+}
+
+func (t *task) uploadKeys(ctx context.Context) (backup.Manifest, error) {
+	bundle, err := t.Keys.Bundle()
+	if err != nil {
+		return backup.Manifest{}, err
 	}
-	if _, err := t.Writer.Stored(ctx, last.Name); err != nil {
-		if t.snapshotLost = backup.DefectOf(err) != ""; t.snapshotLost {
-			t.Log.Warn("the backup's snapshot is no longer in the target; uploading what is missing", "group", t.id, "error", err)
-		}
-		return false, err
-	}
-	if t.head.ReplayObjects >= replayObjects || t.head.ReplayBytes >= max(replayBytes, last.Object.PlainBytes) || nowMS-last.RestorePointMS >= snapshotEvery.Milliseconds() {
-		return true, nil
-	}
-	requestedMS, err := t.Writer.Requested(ctx)
-	return last.RestorePointMS < requestedMS && requestedMS <= nowMS, err
+	return t.Writer.PutKeys(ctx, *bundle, t.Now().UnixMilli())
 }
 
 func (t *task) uploadSnapshot(ctx context.Context) error {
+	select {
+	case t.snapshots <- struct{}{}:
+		defer func() { <-t.snapshots }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 	return t.source.Snapshot(ctx, func(m backup.Manifest, write func(io.Writer) error) error {
-		bundle, err := t.Keys.Bundle()
-		if err == nil {
-			_, err = t.Writer.PutKeys(ctx, *bundle, t.Now().UnixMilli())
-		}
+		keys, err := t.uploadKeys(ctx)
 		if err != nil {
 			return err
 		}
 		// A restore can rebuild the latest segments from entries, but not from this
 		// snapshot, so they go first. The next task reports a failure.
-		_ = t.uploadHistory(ctx)
-		m.Kind, m.Group, m.Since, m.KeyIDs = backup.KindSnapshot, t.id, t.head.Since, bundle.KeyIDs
+		historyErr := t.uploadHistory(ctx)
+		if lacks, err := lacksModule(ctx, t.Writer, t.source, t.modules); lacks || err != nil {
+			return cmp.Or(err, historyErr, t.repair.err) // the snapshot stays due
+		}
+		m.Kind, m.Group, m.Since, m.KeyIDs = backup.KindSnapshot, t.id, t.head.Since, keys.KeyIDs
 		if m, err = t.Writer.Put(ctx, m, write); err != nil {
 			return err
 		}
@@ -193,6 +240,8 @@ func (t *task) prune(ctx context.Context) error {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return nil // the next task continues
 	}
-	t.pruneAfter = time.Now().Add(min(pruneEvery, t.Retention))
+	if t.pruneAfter = time.Now().Add(min(pruneEvery, t.Retention)); err != nil {
+		t.pruneAfter = time.Now().Add(t.keysEvery())
+	}
 	return err
 }

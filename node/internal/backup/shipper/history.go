@@ -6,9 +6,11 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/storage/blobs"
 )
@@ -132,15 +134,7 @@ func (r Registry) UploadHistory(ctx context.Context, w *backup.Writer, h *Histor
 	if h.blobs == nil {
 		h.blobs = map[blobs.Digest]bool{}
 	}
-	wanted := state.Hold().Blobs
-	for _, release := range state.Releases("") {
-		// Only some nodes have the report of a rejected release.
-		if r.Blobs.Has(blobs.Digest(release.Report)) {
-			wanted = append(wanted, release.Report)
-		}
-	}
-	for _, d := range wanted {
-		digest := blobs.Digest(d)
+	for _, digest := range r.wantedBlobs(state) {
 		if h.blobs[digest] {
 			continue
 		}
@@ -154,6 +148,25 @@ func (r Registry) UploadHistory(ctx context.Context, w *backup.Writer, h *Histor
 		h.Seq = h.wantSeq
 	}
 	return failed
+}
+
+// wantedBlobs lists the modules in use first, because the registry's backup waits for them.
+func (r Registry) wantedBlobs(state *registry.State) (wanted []blobs.Digest) {
+	hold := state.Hold()
+	all := slices.Concat(hold.Modules, hold.Blobs)
+	for _, release := range state.Releases("") {
+		// Only some nodes have the report of a rejected release.
+		if r.Blobs.Has(blobs.Digest(release.Report)) {
+			all = append(all, release.Report)
+		}
+	}
+	seen := map[registry.Digest]bool{}
+	for _, digest := range all {
+		if !seen[digest] {
+			wanted, seen[digest] = append(wanted, blobs.Digest(digest)), true
+		}
+	}
+	return wanted
 }
 
 func (r Registry) copyBlob(out io.Writer, digest blobs.Digest) error {

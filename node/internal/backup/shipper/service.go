@@ -16,7 +16,8 @@ type Service struct {
 	Voter   bool
 }
 
-// GetBackup reports what this node last saw in the target. It never waits for the target.
+// GetBackup reports what this node last saw in the target. It never waits for the target,
+// but makes the node read it again.
 func (s Service) GetBackup(context.Context, *edgereelv1.GetBackupRequest) (*edgereelv1.GetBackupResponse, error) {
 	if !s.Voter {
 		return nil, api.Refuse("not_here", "an edge takes no part in the backup")
@@ -24,6 +25,8 @@ func (s Service) GetBackup(context.Context, *edgereelv1.GetBackupRequest) (*edge
 	if s.Shipper == nil {
 		return &edgereelv1.GetBackupResponse{}, nil
 	}
+	s.Shipper.asked.Store(true)
+	s.Shipper.drillsAsked.Store(true)
 	cfg, drills := &s.Shipper.cfg, s.Shipper.drills.Load()
 	res := &edgereelv1.GetBackupResponse{
 		Configured: true, Target: cfg.Writer.Store.String(), Signer: cfg.Writer.Signer(), Recipients: cfg.Recipients, RestorePointMs: backup.Latest,

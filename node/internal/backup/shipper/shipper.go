@@ -1,19 +1,20 @@
 // Package shipper uploads a voter's Raft groups to the backup target, in the format of
 // package backup.
 //
-// Voters coordinate only through the target. Each one polls a group's head. The node
-// that wrote it last continues, and another takes over when it stops changing, followers
-// first. Two nodes may upload at once, because they upload only committed entries.
+// Voters coordinate only through the target. A group's first voter, by region and name,
+// uploads it in one round with its other groups. The other voters know from their own
+// replicas when an upload is due, read the target only then, and take over if it is late.
+// Two nodes may upload at once, because they upload only committed entries.
 //
 // The shipper reads from the Raft log and never delays its compaction. Nothing else in
 // the node waits for the target.
 package shipper
 
 import (
-	"cmp"
 	"context"
 	"io"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -24,15 +25,18 @@ import (
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
-const defaultInterval = 2 * time.Second
-
-// drillPollIntervals is the number of intervals between two reads of the drill results.
-const drillPollIntervals = 5
+// parallelSnapshots limits the CPU time and memory that snapshots take from play.
+const parallelSnapshots = 4
 
 // Source is this node's replica of a group.
 type Source interface {
-	Leader() string
 	Voters() []string
+	// Applied returns the index of the last applied entry. It only tells when to upload.
+	Applied() uint64
+	// CanWait reports whether a command has no effect that a client could miss.
+	CanWait(command []byte) bool
+	// Modules returns the game modules without which the current state cannot be restored.
+	Modules() [][32]byte
 	// Checkpoint returns the current committed position. It fails if the replica is not
 	// fit to be backed up.
 	Checkpoint(ctx context.Context) (backup.Position, error)
@@ -44,6 +48,8 @@ type Source interface {
 	Snapshot(ctx context.Context, upload func(backup.Manifest, func(io.Writer) error) error) error
 	// UploadHistory uploads segments or blobs while more returns true, and updates h.
 	UploadHistory(ctx context.Context, w *backup.Writer, h *History, more func() bool) error
+	// ReplaceHistory continues a search for the parts of h that have vanished, and uploads them.
+	ReplaceHistory(ctx context.Context, w *backup.Writer, h History, search *Search, more func() bool) (done bool, err error)
 }
 
 // Keys supplies the key bundle.
@@ -60,7 +66,7 @@ type Metrics interface {
 	BackupDrills(lastMS, lastPassedMS int64)
 }
 
-// Config configures a Shipper. Only Interval is optional.
+// Config configures a Shipper. All fields are required.
 type Config struct {
 	Node       string
 	Writer     *backup.Writer
@@ -68,8 +74,14 @@ type Config struct {
 	Retention  time.Duration
 	// Groups lists all groups of the cluster. The list can grow.
 	Groups func() []uint32
-	Keys   Keys
-	// Interval is the time between two uploads of a group.
+	// VotersOf returns a group's voters in the placement.
+	VotersOf func(group uint32) []string
+	RegionOf func(node string) string
+	// Activated reports whether the node can no longer be rolled back to v0.3.0, and may
+	// therefore write format 2.
+	Activated func() bool
+	Keys      Keys
+	// Interval is the time between two uploads while there is work.
 	Interval time.Duration
 	Metrics  Metrics
 	Now      func() time.Time
@@ -80,6 +92,10 @@ type Config struct {
 type Shipper struct {
 	cfg    Config
 	drills atomic.Pointer[drills]
+	// asked and drillsAsked are set when someone asks for the status.
+	asked, drillsAsked atomic.Bool
+	// snapshots has an element for each snapshot that is being uploaded.
+	snapshots chan struct{}
 
 	mu   sync.Mutex
 	byID map[uint32]*group
@@ -89,8 +105,7 @@ type drills struct{ last, passed backup.Drill }
 
 // New returns a shipper. It does not contact the target.
 func New(cfg Config) *Shipper {
-	cfg.Interval = cmp.Or(cfg.Interval, defaultInterval)
-	s := &Shipper{cfg: cfg, byID: map[uint32]*group{}}
+	s := &Shipper{cfg: cfg, byID: map[uint32]*group{}, snapshots: make(chan struct{}, parallelSnapshots)}
 	s.setDrills(drills{})
 	return s
 }
@@ -99,21 +114,10 @@ func (s *Shipper) group(id uint32) *group {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.byID[id] == nil {
-		s.byID[id] = &group{Config: &s.cfg, id: id, sources: make(chan attachment)}
+		s.byID[id] = &group{Config: &s.cfg, id: id, rank: -1, changed: time.Now()}
 		s.byID[id].status.Store(&status{})
 	}
 	return s.byID[id]
-}
-
-// Offer lets Run upload from a local replica until ctx is done. When it returns, the
-// source is no longer in use.
-func (s *Shipper) Offer(ctx context.Context, group uint32, source Source) {
-	a := attachment{source: source, withdrawn: ctx, released: make(chan struct{})}
-	select {
-	case s.group(group).sources <- a:
-		<-a.released
-	case <-ctx.Done():
-	}
 }
 
 // Run watches all groups, and uploads those that are offered, until ctx is done.
@@ -121,24 +125,44 @@ func (s *Shipper) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	running.Go(func() { s.watchDrills(ctx) })
-	for started := map[uint32]bool{}; ctx.Err() == nil; wait.For(ctx, s.cfg.Interval/2) {
-		for _, id := range s.cfg.Groups() {
-			if !started[id] {
-				started[id] = true
-				running.Go(func() { s.group(id).run(ctx) })
-			}
+	running.Go(func() { s.pruneBatches(ctx) })
+	for _, id := range s.cfg.Groups() {
+		s.group(id).publish(request{}, nil) // the first read of the target may hang
+	}
+	u := &uploader{view: view{Config: &s.cfg, heads: map[string]backup.Heads{}}, shipper: s}
+	for ctx.Err() == nil {
+		began := time.Now()
+		u.step(ctx)
+		wait.For(ctx, s.cfg.tick()-time.Since(began)%s.cfg.tick())
+	}
+	for _, g := range u.groups {
+		g.stop()
+	}
+}
+
+// pruneBatches runs on every uploading node, because batches belong to no group.
+func (s *Shipper) pruneBatches(ctx context.Context) {
+	uploads := func(id uint32) bool { return s.group(id).status.Load().head.Node == s.cfg.Node }
+	for wait.For(ctx, min(s.cfg.checkEvery(), s.cfg.Retention)) {
+		if !slices.ContainsFunc(s.cfg.Groups(), uploads) {
+			continue
+		}
+		cutoff := s.cfg.Now().Add(-min(batchesKept, s.cfg.Retention))
+		if err := s.cfg.Writer.PruneBatches(ctx, cutoff.UnixMilli()); err != nil && ctx.Err() == nil {
+			s.cfg.Log.Warn("old batches could not be deleted from the backup", "error", err)
 		}
 	}
 }
 
 func (s *Shipper) watchDrills(ctx context.Context) {
-	for {
+	for read := (time.Time{}); ctx.Err() == nil; wait.For(ctx, s.cfg.requestEvery()) {
+		if !s.drillsAsked.Swap(false) && !s.cfg.elapsed(read, s.cfg.keysEvery()) {
+			continue
+		}
+		read = time.Now()
 		// The groups report an unavailable target.
 		if last, passed, err := s.cfg.Writer.Drills(ctx); err == nil {
 			s.setDrills(drills{last, passed})
-		}
-		if !wait.For(ctx, drillPollIntervals*s.cfg.Interval) {
-			return
 		}
 	}
 }

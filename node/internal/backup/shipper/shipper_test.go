@@ -3,7 +3,6 @@ package shipper
 import (
 	"errors"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -16,10 +15,18 @@ import (
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
+// withCluster runs a test in both formats.
 func withCluster(t *testing.T, retention time.Duration, test func(*testing.T, *cluster)) {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) { test(t, newCluster(t, retention)) })
+	t.Run("format 1", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) { test(t, newCluster(t, retention, beforeActivation)) })
+	})
+	t.Run("format 2", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) { test(t, newCluster(t, retention)) })
+	})
 }
+
+func beforeActivation(c *cluster) { c.held.Store(true) }
 
 func TestFailover(t *testing.T) {
 	for name, fault := range map[string]func(*voter){
@@ -30,18 +37,18 @@ func TestFailover(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			withCluster(t, time.Hour, func(t *testing.T, c *cluster) {
+				c.wantUploader("a")
+				firstMS := snapshotMS(c.head())
+				fault(c.voters["a"])
+				c.playProtected(11)
 				c.wantUploader("b")
-				snapshotMS := c.status("a").GetSnapshotMs()
 				fault(c.voters["b"])
 				c.playProtected(11)
 				c.wantUploader("c")
-				fault(c.voters["c"])
-				c.playProtected(11)
+				c.start("a", c.dir)
+				c.playProtected(7)
 				c.wantUploader("a")
-				c.start("b", c.dir)
-				c.playProtected(4)
-				c.wantUploader("b")
-				if got := c.status("a").GetSnapshotMs(); got == 0 || got != snapshotMS {
+				if got := snapshotMS(c.head()); got == 0 || got != firstMS {
 					t.Error("a successor did not resume from the existing snapshot")
 				}
 			})
@@ -49,20 +56,10 @@ func TestFailover(t *testing.T) {
 	}
 }
 
-func TestNewLeaderHandsOver(t *testing.T) {
-	withCluster(t, time.Hour, func(t *testing.T, c *cluster) {
-		c.leader.Store("b")
-		c.playProtected(6)
-		if c.status("a").GetNode() == "b" {
-			t.Error("the leader still uploads")
-		}
-	})
-}
-
-func TestSlowFollowerDoesNotDelayTheLeader(t *testing.T) {
+func TestSlowVoterDoesNotDelayAnother(t *testing.T) {
 	withCluster(t, time.Hour, func(_ *testing.T, c *cluster) {
 		c.voters["c"].stop()
-		c.voters["b"].putDelay.Store(int64(4 * time.Second))
+		c.voters["a"].putDelay.Store(int64(4 * time.Second))
 		c.playProtected(40)
 	})
 }
@@ -93,7 +90,7 @@ func TestSlowTarget(t *testing.T) {
 
 func TestSlowSnapshotDoesNotDelayEntries(t *testing.T) {
 	withCluster(t, time.Hour, func(t *testing.T, c *cluster) {
-		c.voters["b"].snapshotDelay.Store(int64(15 * time.Second))
+		c.voters["a"].snapshotDelay.Store(int64(15 * time.Second))
 		requestedMS := time.Now().UnixMilli()
 		c.backUpNow()
 		c.playProtected(22)
@@ -108,7 +105,7 @@ func TestIdle(t *testing.T) {
 		wait.For(t.Context(), 4*time.Second)
 		before := c.objects("")
 		wait.For(t.Context(), 90*time.Second)
-		if age := time.Since(time.UnixMilli(c.open().RestorePointMS)); c.objects("") != before || age > defaultInterval {
+		if age := time.Since(time.UnixMilli(c.open().RestorePointMS)); c.objects("") != before || age > 10*testInterval {
 			t.Errorf("%d objects became %d, and the restore point is %v old", before, c.objects(""), age)
 		}
 	})
@@ -132,7 +129,7 @@ func TestAbsentTarget(t *testing.T) {
 					must(t, c.log.DeleteRange(1, c.last()-2))
 				}
 				must(t, os.Rename(c.dir.Root+".away", c.dir.Root))
-				c.play(4)
+				c.play(5)
 				c.playProtected(4)
 				must(t, c.restore(beforeMS))
 				if err := c.restore(duringMS); !errors.Is(err, want) {
@@ -145,22 +142,6 @@ func TestAbsentTarget(t *testing.T) {
 				if len(windows) != gaps+1 || windows[0].ToMS < beforeMS || int(c.gaps.Load()) != gaps || c.status("b").GetLastError() != "" {
 					t.Errorf("windows %v, %d gaps, status %v", windows, c.gaps.Load(), c.status("b"))
 				}
-			})
-		})
-	}
-}
-
-func TestLostObjectsAreReplaced(t *testing.T) {
-	for _, pattern := range []string{"test", "test/*/registry/snapshots", "test/*/registry/head.json", "test/*/keys"} {
-		t.Run(filepath.Base(pattern), func(t *testing.T) {
-			withCluster(t, time.Hour, func(t *testing.T, c *cluster) {
-				paths, err := filepath.Glob(filepath.Join(c.dir.Root, pattern))
-				must(t, err)
-				must(t, os.RemoveAll(paths[0]))
-				if c.play(8); strings.HasSuffix(pattern, "keys") {
-					wait.For(t.Context(), keysCheckEvery)
-				}
-				c.playProtected(4)
 			})
 		})
 	}
@@ -183,7 +164,7 @@ func TestOtherHistoryIsNotExtended(t *testing.T) {
 		last := c.last()
 		must(t, c.log.StoreLog(&raft.Log{Index: last, Data: []byte("other")}))
 		c.play(15)
-		if st := c.status("b"); st.GetIndex() != last || !strings.Contains(st.GetLastError(), "different data") {
+		if st := c.status("a"); st.GetIndex() != last || !strings.Contains(st.GetLastError(), "different data") {
 			t.Errorf("status %v", st)
 		}
 	})
@@ -204,7 +185,7 @@ func TestRetention(t *testing.T) {
 			t.Errorf("an expired time gives %v", err)
 		}
 		series := "test/" + c.open().ID
-		if entries, keys := c.objects(series+"/registry/entries/"), c.objects(series+"/keys/"); entries > 52 || keys != 2 {
+		if entries, keys := c.objects(series+"/registry/entries/")+c.objects(series+"/batches/"), c.objects(series+"/keys/"); entries > 52 || keys != 2 {
 			t.Errorf("%d files of entries and %d of keys remain", entries, keys)
 		}
 	})
@@ -212,15 +193,15 @@ func TestRetention(t *testing.T) {
 
 func TestNewRecipients(t *testing.T) {
 	withCluster(t, 20*time.Second, func(t *testing.T, c *cluster) {
-		old := "test/" + c.open().ID + "/registry/"
+		old := "test/" + c.open().ID + "/"
 		c.restartWithNewKey()
 		c.play(6)
 		c.playProtected(4)
-		if c.objects(old) == 0 {
+		if c.objects(old+"registry/") == 0 {
 			t.Error("the former backup was deleted before it expired")
 		}
 		wait.For(t.Context(), 2*c.retention)
-		if n := c.objects(old); n != 0 {
+		if n := c.objects(old) - c.objects(old+"keys/"); n != 0 {
 			t.Errorf("%d expired files remain", n)
 		}
 		c.playProtected(2)
@@ -237,12 +218,12 @@ func TestReserving(t *testing.T) {
 
 func TestFailingSnapshotsMoveToAnotherVoter(t *testing.T) {
 	withCluster(t, time.Hour, func(t *testing.T, c *cluster) {
-		c.voters["b"].snapshotsFail.Store(true)
+		c.voters["a"].snapshotsFail.Store(true)
 		requestedMS := time.Now().UnixMilli()
 		c.backUpNow()
 		c.playProtected(45)
-		c.wantUploader("c")
-		if st := c.status("a"); st.GetSnapshotMs() < requestedMS || st.GetLastError() != "" {
+		c.wantUploader("b")
+		if st := c.status("b"); st.GetSnapshotMs() < requestedMS || st.GetLastError() != "" {
 			t.Errorf("status %v", st)
 		}
 	})
@@ -256,8 +237,8 @@ func TestFailingSnapshotsStayReported(t *testing.T) {
 		c.backUpNow()
 		c.play(12)
 		for range 40 {
-			if c.play(2); !strings.Contains(c.status("b").GetLastError(), "too large") {
-				t.Fatalf("status %v", c.status("b"))
+			if c.play(2); !strings.Contains(c.status("a").GetLastError(), "too large") {
+				t.Fatalf("status %v", c.status("a"))
 			}
 		}
 	})

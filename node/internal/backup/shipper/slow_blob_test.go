@@ -4,6 +4,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/backup"
 )
 
 func TestShipper_IncompleteWhileATableIsUploading(t *testing.T) {
@@ -27,5 +29,27 @@ func TestShipper_IncompleteWhileATableIsUploading(t *testing.T) {
 		playAndWant(20, false)
 		c.play(12)
 		playAndWant(1, true)
+	})
+}
+
+func TestShipper_RestorePointWaitsForAnApprovedTable(t *testing.T) {
+	withCluster(t, time.Hour, func(t *testing.T, c *cluster) {
+		c.blobDelay.Store(int64(time.Minute))
+		c.registrySeq.Add(1)
+		c.playProtected(10)
+		approvedMS, before := time.Now().UnixMilli(), c.last()
+		c.approvedSeq.Add(1)
+		c.backUpNow()
+		c.play(40)
+		chain, err := c.open().Chain(t.Context(), 0, backup.Latest)
+		must(t, err)
+		if st := c.status("a"); chain.End.Index > before || st.GetRestorePointMs() > approvedMS || st.GetHistoryComplete() {
+			t.Errorf("the backup ends at %+v without the table; status %v", chain.End, st)
+		}
+		if !c.held.Load() {
+			c.wantUploader("a") // another voter would upload the table a second time
+		}
+		c.play(16)
+		c.playProtected(4)
 	})
 }

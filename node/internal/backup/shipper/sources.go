@@ -12,6 +12,7 @@ import (
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/storage/blobs"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // Shard is the [Source] of a wallet shard.
@@ -49,6 +50,15 @@ func (s Shard) Contradicts(earlier backup.Position) bool {
 		hash = next.Prev
 	}
 	return hex.EncodeToString(hash[:]) != earlier.Hash
+}
+
+// Applied implements [Source].
+func (s Shard) Applied() uint64 { return s.Status().AppliedIndex }
+
+// CanWait implements [Source]. Even an idle shard commits its voters' clock readings.
+func (Shard) CanWait(command []byte) bool {
+	entry, err := wallet.DecodeEntry(command)
+	return err == nil && len(entry.Ops) == 1 && entry.Ops[0].Kind() == wallet.KindClock
 }
 
 func (s Shard) segmentRecords() uint64 { return uint64(s.Journal.SegmentRecords()) }
@@ -93,6 +103,12 @@ func (r Registry) Snapshot(ctx context.Context, upload func(backup.Manifest, fun
 
 // Contradicts implements [Source]. The registry has no hash chain to compare.
 func (r Registry) Contradicts(earlier backup.Position) bool { return earlier.Seq > r.State().Seq() }
+
+// Applied implements [Source].
+func (r Registry) Applied() uint64 { return r.Status().AppliedIndex }
+
+// CanWait implements [Source].
+func (Registry) CanWait([]byte) bool { return false }
 
 func (r Registry) current(ctx context.Context) (at backup.Position, state *registry.State, err error) {
 	at.RestorePointMS = r.Now().UnixMilli()

@@ -1,6 +1,7 @@
 package shipper
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -13,116 +14,178 @@ import (
 	"github.com/edgereel/edgereel/internal/backup"
 )
 
-// keysCheckEvery is how often an unchanged key bundle is looked for in the target.
-const keysCheckEvery = time.Minute
-
 var errOtherHistory = errors.New("the target has a backup of different data under this cluster ID: move it away, or choose another backup.target.url")
 
-// upload brings the backup up to a new checkpoint: keys, then entries, then the head.
-func (g *group) upload(ctx context.Context) error {
-	at, err := g.source.Checkpoint(ctx)
+// update is one group's share of a round.
+type update struct {
+	*group
+	round
+
+	at backup.Position
+	// next is the new head. It is valid once part, which may be nil, is stored.
+	next backup.Head
+	part *backup.Part
+}
+
+// prepare sets next and part, and uploads the entries that do not go into the batch.
+func (up *update) prepare(ctx context.Context, source Source) (err error) {
+	if err := checkContinues(source, up.head, up.at); err != nil {
+		return err
+	}
+	next := &up.next
+	if *next = up.head; next.Node == "" {
+		*next = backup.Head{StartedMS: up.at.RestorePointMS, Position: up.at, Since: up.at.Index}
+	}
+	if next.StartedMS != up.background.startedMS {
+		up.background.stop()
+		up.background = background{startedMS: next.StartedMS}
+		up.modules.Clear()
+	}
+	if next.Waiting = false; up.at.Index > next.Index {
+		if next.Waiting, err = lacksModule(ctx, up.Writer, source, &up.modules); err != nil {
+			return err
+		}
+	}
+	if next.Waiting {
+		up.at = next.Position
+	}
+	up.background.applyTo(next, up.request)
+	if err := up.addEntries(ctx, source); err != nil {
+		return fmt.Errorf("upload entries: %w", err)
+	}
+	if up.at.Index > next.Index {
+		next.ReplayObjects++
+	}
+	next.Node, next.Keys, next.Position, next.EntryDigest = up.Node, up.keys.Name, up.at, entryDigest(source, up.at.Index)
+	if up.shared {
+		next.Serial, next.Rank = next.Serial+1, up.rank
+	}
+	return nil
+}
+
+// finish runs after the node's batch and heads are stored.
+func (up *update) finish(ctx context.Context) error {
+	if !up.shared {
+		if err := up.Writer.PutHead(ctx, up.id, up.next); err != nil {
+			return fmt.Errorf("upload the head: %w", err)
+		}
+	}
+	if up.head.Node != "" && up.next.Since != up.head.Since {
+		up.Metrics.BackupGap(up.id)
+		up.Log.Warn("entries were compacted before they were backed up; the backup continues from a new snapshot", "group", up.id,
+			"gap_from", time.UnixMilli(up.head.RestorePointMS).UTC(), "gap_to", time.UnixMilli(up.at.RestorePointMS).UTC())
+	}
+	up.setHead(up.next)
+	// For a while, a late write of another node can replace the marker with a head.
+	if !up.shared || !up.marked.IsZero() && up.elapsed(up.marked, up.keysEvery()) {
+		return nil
+	}
+	if err := up.Writer.EnsureMarker(ctx, up.id); err != nil {
+		return fmt.Errorf("upload the format marker: %w", err)
+	}
+	up.marked = cmp.Or(up.marked, time.Now())
+	return nil
+}
+
+// addEntries adds the entries up to the checkpoint to the backup, or records a gap.
+func (up *update) addEntries(ctx context.Context, source Source) error {
+	next := &up.next
+	if !up.mayBatch() {
+		return up.uploadOwnEntries(ctx, source)
+	}
+	if up.at.Index == next.Index {
+		return nil
+	}
+	part, err := up.Writer.NewPart(up.entriesFrom(next.Index+1, next.ToMS), source.Entry)
+	if errors.Is(err, backup.ErrTooLarge) || errors.Is(err, raft.ErrLogNotFound) {
+		return up.uploadOwnEntries(ctx, source)
+	}
 	if err != nil {
 		return err
 	}
-	head := g.head
-	if err := g.checkContinues(head, at); err != nil {
+	if next.Batched.First == 0 {
+		next.Batched, up.batchedFrom = backup.Batched{First: part.First, FromMS: part.FromMS, OldestMS: up.atMS}, up.written
+	}
+	next.Batched.OldestMS, next.Batched.NewestMS = min(next.Batched.OldestMS, up.atMS), max(next.Batched.NewestMS, up.atMS)
+	up.part = &part
+	return nil
+}
+
+// mayBatch reports whether the group's new entries may go into the batch. Otherwise they get
+// an object of their own, together with those in earlier batches.
+func (up *update) mayBatch() bool {
+	first, from := up.next.Batched.First, up.batchedFrom
+	switch {
+	case !up.shared || up.marked.IsZero() || snapshotMS(up.next) != snapshotMS(up.head):
+		return false
+	case first == 0:
+		return true
+	}
+	return up.at.Index-first < batchedEntries && up.written.count-from.count < batchedCount &&
+		up.written.bytes-from.bytes < batchedBytes && !up.elapsed(from.at, up.checkEvery())
+}
+
+// uploadOwnEntries reads batched entries from the log again, which also repairs a lost batch.
+func (up *update) uploadOwnEntries(ctx context.Context, source Source) error {
+	next := &up.next
+	put := func(first uint64, fromMS int64) error {
+		if first > up.at.Index {
+			return nil
+		}
+		m, err := up.Writer.PutEntries(ctx, up.entriesFrom(first, fromMS), source.Entry)
+		if err == nil {
+			up.Metrics.BackupUploaded(up.id, m.Object.Bytes)
+			next.ReplayBytes += m.Object.PlainBytes
+		}
 		return err
 	}
-	g.background.collect()
-	if head.Node == "" || head.StartedMS == g.background.startedMS && g.background.done.snapshotLost {
-		head = backup.Head{StartedMS: at.RestorePointMS, Position: at, Since: at.Index}
+	last, batched := next.Index, next.Batched
+	if next.Batched = (backup.Batched{}); batched.First > 0 {
+		err := put(batched.First, batched.FromMS)
+		if !errors.Is(err, raft.ErrLogNotFound) {
+			return err
+		}
+		if last, err = up.Writer.Unbatch(ctx, up.id, up.head); err != nil {
+			return err
+		}
 	}
-	if head.StartedMS != g.background.startedMS {
-		g.background.stop()
-		g.background, g.bundle = background{startedMS: head.StartedMS}, nil
+	fromMS, pointMS := next.ToMS, next.RestorableMS()
+	if last < next.Index { // a batch is lost
+		fromMS, pointMS = batched.FromMS, min(pointMS, batched.FromMS)
 	}
-	g.background.done.applyTo(&head)
-	// A task reports only when it ends, and a large table can take an hour to upload.
-	if g.id == backup.Registry && g.background.result != nil && head.HistorySeq < head.Seq {
-		head.HistoryComplete = false
+	if err := put(last+1, fromMS); !errors.Is(err, raft.ErrLogNotFound) {
+		return err
 	}
-	// Start the task even after a failure, because retention may free a full target.
-	defer g.startTask(ctx)
-	if err := g.uploadKeys(ctx); err != nil {
-		return fmt.Errorf("upload the keys: %w", err)
-	}
-	since := head.Since
-	if err := g.uploadEntries(ctx, &head, at); err != nil {
-		return fmt.Errorf("upload entries: %w", err)
-	}
-	head.Node, head.Leader, head.Keys = g.Node, g.source.Leader() == g.Node, g.keys.Name
-	head.Position, head.EntryDigest = at, g.entryDigest(at.Index)
-	if err := g.Writer.PutHead(ctx, g.id, head); err != nil {
-		return fmt.Errorf("upload the head: %w", err)
-	}
-	if head.Since != since {
-		g.Metrics.BackupGap(g.id)
-		g.Log.Warn("entries were compacted before they were backed up; the backup continues from a new snapshot", "group", g.id,
-			"gap_from", time.UnixMilli(g.head.RestorePointMS).UTC(), "gap_to", time.UnixMilli(at.RestorePointMS).UTC())
-	}
-	g.head, g.changed = head, time.Now()
+	next.EarlierPointMS, next.Since, next.Snapshot = pointMS, up.at.Index, nil
 	return nil
+}
+
+func (up *update) entriesFrom(first uint64, fromMS int64) backup.Manifest {
+	return backup.Manifest{Group: up.id, Position: up.at, First: first, FromMS: fromMS, Since: up.next.Since, KeyIDs: up.keys.KeyIDs}
 }
 
 // checkContinues keeps a cluster from extending the backup of another one with the
 // same ID and keys, as after two restores with one plan.
-func (g *group) checkContinues(head backup.Head, at backup.Position) error {
+func checkContinues(source Source, head backup.Head, at backup.Position) error {
 	if head.Index > at.Index {
 		return fmt.Errorf("the backup is at entry %d and this replica at %d; if this persists, %w", head.Index, at.Index, errOtherHistory)
 	}
 	if head.Node == "" {
 		return nil
 	}
-	own := g.entryDigest(head.Index)
-	if own != "" && head.EntryDigest != "" && own != head.EntryDigest || g.source.Contradicts(head.Position) {
+	own := entryDigest(source, head.Index)
+	if own != "" && head.EntryDigest != "" && own != head.EntryDigest || source.Contradicts(head.Position) {
 		return errOtherHistory
 	}
 	return nil
 }
 
 // entryDigest returns the digest of a command, or "" if the log has none at index.
-func (g *group) entryDigest(index uint64) string {
+func entryDigest(source Source, index uint64) string {
 	var l raft.Log
-	if g.source.Entry(index, &l) != nil || l.Type != raft.LogCommand {
+	if source.Entry(index, &l) != nil || l.Type != raft.LogCommand {
 		return ""
 	}
 	sum := sha256.Sum256(l.Data)
 	return hex.EncodeToString(sum[:8])
-}
-
-// uploadKeys must run after the checkpoint. Voters store a key before it is used, so
-// the bundle then has every key that the entries need.
-func (g *group) uploadKeys(ctx context.Context) error {
-	bundle, err := g.Keys.Bundle()
-	if err != nil || bundle == g.bundle && time.Since(g.keysChecked) < keysCheckEvery {
-		return err
-	}
-	stored, err := g.Writer.PutKeys(ctx, *bundle, g.Now().UnixMilli())
-	if err == nil {
-		g.bundle, g.keys, g.keysChecked = bundle, stored, time.Now()
-	}
-	return err
-}
-
-// uploadEntries uploads the entries between head and at, or records a gap in head.
-func (g *group) uploadEntries(ctx context.Context, head *backup.Head, at backup.Position) error {
-	if at.Index == head.Index {
-		return nil
-	}
-	m, err := g.Writer.PutEntries(ctx, backup.Manifest{
-		Group: g.id, Position: at, First: head.Index + 1, FromMS: head.ToMS, Since: head.Since, KeyIDs: g.keys.KeyIDs,
-	}, g.source.Entry)
-	if errors.Is(err, raft.ErrLogNotFound) {
-		head.EarlierPointMS = head.RestorableMS()
-		head.Since, head.Snapshot = at.Index, nil
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	g.Metrics.BackupUploaded(g.id, m.Object.Bytes)
-	g.lastEntries = m.Name
-	head.ReplayBytes += m.Object.PlainBytes
-	head.ReplayObjects++
-	return nil
 }

@@ -128,6 +128,9 @@ func (s *Service) plan(ctx context.Context, p *placement.Placement, asked *edger
 			return nil, api.RefuseWithHint("invalid", "Start it, or move its shards away with --drain.", "%s is down", h.Node)
 		}
 	}
+	if err := s.CheckBackup(ctx, p, after); err != nil {
+		return nil, api.RefuseWithHint("invalid", backupHint, "%s", err)
+	}
 	sum := sha256.Sum256(fmt.Append(nil, p.Seq, after.Hosts, moves))
 	after.Plan = placement.Plan{ID: hex.EncodeToString(sum[:6]), Moves: moves}
 	return after, nil

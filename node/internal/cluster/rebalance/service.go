@@ -22,7 +22,9 @@ type Config struct {
 	Route func(*placement.Placement)
 	// Inherit copies the cluster's games and operators to a new shard. It is idempotent.
 	Inherit func(ctx context.Context, shard uint32) error
-	Log     *slog.Logger
+	// CheckBackup returns an error if a change would make the backup incomplete.
+	CheckBackup func(ctx context.Context, before, after *placement.Placement) error
+	Log         *slog.Logger
 }
 
 // Service keeps this node's view of the placement current, and changes the placement.

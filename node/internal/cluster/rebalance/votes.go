@@ -11,6 +11,7 @@ import (
 
 const (
 	joinHint    = "Use a node in another region. To give up a region, decommission its voters first."
+	backupHint  = "Set backup.target to the same bucket or shared directory on every voter, and check with edgereel doctor that they can write to it."
 	removalHint = "Move its votes away first, with edgereel cluster rebalance --drain."
 )
 
