@@ -23,6 +23,7 @@ import (
 
 func (n *Node) startPublic() error {
 	auditor := &audit.Service{Node: n.cfg.Node, Modules: n.releases, Seeds: n.keys, Operator: gateway.AuditedOperator, Shards: n.auditedShards, Now: n.now}
+	auditor.WithholdSeeds = n.fence.IsSidelined
 	n.cluster.Load = n.monitor.Load
 	studio, err := n.newStudioService()
 	if err != nil {

@@ -69,6 +69,9 @@ type Service struct {
 	Shards func() (local []Replica, others []uint32)
 	// Now, if set, replaces shard time, which stalls while a shard is idle.
 	Now func() time.Time
+	// WithholdSeeds, if set, reports whether the seeds of earlier epochs must stay sealed whatever
+	// the ledger says, for example because a takeover was undone.
+	WithholdSeeds func() bool
 }
 
 var _ edgereelv1connect.AuditServiceHandler = (*Service)(nil)

@@ -40,5 +40,5 @@ func (r *revealer) allows(epoch uint32) bool {
 			r.epoch, r.allowed = epoch, sh.RevealsSeeds(epoch, nowMS)
 		})
 	}
-	return r.allowed
+	return r.allowed && (r.service.WithholdSeeds == nil || !r.service.WithholdSeeds())
 }

@@ -68,6 +68,8 @@ type account struct {
 	netMinor atomic.Int64
 	// carry is the fraction of a minor unit beyond netMinor, or nil.
 	carry *big.Rat
+	// lastPayments is the outside account since the mistake that precedes the disaster.
+	lastPayments []dayPayment
 }
 
 // Amounts differ between wallets, so a payment applied to the wrong wallet is detected.

@@ -74,17 +74,12 @@ func (d *day) loseEverything() {
 
 	// Shards' clocks differ slightly, and the deposit must have a later time than the round.
 	a := last.overpaid
-	d.await("the clock of the deposit's shard", func() error {
-		res, err := d.clerk(a).GetWallet(d.ctx, a.wallet, false)
-		if nowMS := res.GetPosition().GetShardTimeMs(); err == nil && nowMS <= openedMS {
-			return fmt.Errorf("it is %d ms behind", openedMS-nowMS)
-		}
-		return err
-	})
+	d.awaitClockAfter(a, openedMS)
 	res, err := d.clerk(a).Deposit(d.ctx, &edgereelv1.DepositRequest{Wallet: a.wallet, TransactionId: dayMistakeID, AmountMinor: dayMistakeMinor, Currency: a.currency})
 	d.must(err)
 	last.mistake = res.GetPosition()
-	_, err = d.clerk(last.excluded).BlockPlayer(d.ctx, &edgereelv1.BlockPlayerRequest{Player: last.excluded.player, Key: "exclusion", Reason: "self-exclusion"})
+	d.payAfterMistake(last)
+	_, err = d.clerk(last.excluded).BlockPlayer(d.ctx, &edgereelv1.BlockPlayerRequest{Player: last.excluded.player, Key: "exclusion", Reason: "self-exclusion", SelfExclusion: true})
 	d.must(err)
 
 	last.acknowledged = d.underLoad(func() {
@@ -95,6 +90,16 @@ func (d *day) loseEverything() {
 	d.voters = slices.Clone(founders)
 	d.restoreLatest(last)
 	d.restoreBeforeMistake(last)
+}
+
+func (d *day) awaitClockAfter(a *account, atMS int64) {
+	d.await("the clock of the wallet's shard", func() error {
+		res, err := d.clerk(a).GetWallet(d.ctx, a.wallet, false)
+		if nowMS := res.GetPosition().GetShardTimeMs(); err == nil && nowMS <= atMS {
+			return fmt.Errorf("it is %d ms behind", atMS-nowMS)
+		}
+		return err
+	})
 }
 
 func (d *day) sit(a *account) (*client.Session, error) {
@@ -145,7 +150,9 @@ func (d *day) underLoad(event func()) []acknowledgement {
 				step, err := session.Play(ctx, bet)
 				note(step, err)
 				open = step.GetRoundOpen()
-				note(d.clerk(a).Deposit(ctx, &edgereelv1.DepositRequest{Wallet: a.wallet, TransactionId: fmt.Sprint("late-", n), AmountMinor: 1, Currency: a.currency}))
+				id := fmt.Sprint("late-", n)
+				a.lastPayments = append(a.lastPayments, dayPayment{kind: "deposit", id: id, changeMinor: 1})
+				note(d.clerk(a).Deposit(ctx, &edgereelv1.DepositRequest{Wallet: a.wallet, TransactionId: id, AmountMinor: 1, Currency: a.currency}))
 			}
 		})
 	}

@@ -4,9 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 
@@ -41,9 +39,7 @@ func (d *day) restoreLatest(last *disaster) {
 func (d *day) restoreBeforeMistake(last *disaster) {
 	d.restore("--time", time.UnixMilli(last.mistake.GetShardTimeMs()-1).Format(time.RFC3339Nano))
 	d.startRestored(nil)
-	if undone := readFile(d.t, filepath.Join(d.dir, "undone-cash.csv")); !strings.Contains(string(undone), dayMistakeID) {
-		d.t.Errorf("the list of undone payments lacks %s", dayMistakeID)
-	}
+	d.rebook(last)
 	d.checkRestored(last, last.quiet[:400])
 }
 

@@ -20,7 +20,7 @@ var continuations = map[string][]string{
 		"operate/members.md", "operate/keys.md", "operate/monitoring.md", "operate/backup.md#Copy a voter",
 		"operate/disasters.md#Restore a copy of a voter", "operate/disasters.md#Recover from quorum loss",
 	},
-	"operate/backup.md": {"operate/disasters.md#Restore a backup", "operate/takeover.md"},
+	"operate/backup.md": {"operate/disasters.md#Restore a backup", "operate/takeover.md", "operate/reconcile.md"},
 }
 
 // guideSection returns a second-level section of a page under docs, without its heading.

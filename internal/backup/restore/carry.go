@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/edgereel/edgereel/internal/backup/lineage"
 	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -15,6 +16,9 @@ func (r *run) carryForward(ctx context.Context) error {
 		return err
 	}
 	if err := r.startEpoch(ctx, blocks); err != nil {
+		return err
+	}
+	if err := r.listUndone(ctx); err != nil {
 		return err
 	}
 	claims, err := r.readClaims(ctx, blocks.players)
@@ -49,20 +53,33 @@ func (r *run) startEpoch(ctx context.Context, blocks *newestBlocks) error {
 		all = append(all, shardsettings.Of(s.newest))
 	}
 	merged := shardsettings.Merge(all...)
-	merged.Version = max(merged.Version, blocks.version)
+	merged.Version = max(merged.Version, blocks.version, wallet.VersionOf(&wallet.UndonePayment{}))
 	return r.eachShard(ctx, func(ctx context.Context, s *shard) error {
+		ended := s.state.Shard.Head()
 		if err := r.apply(s, &wallet.NewEpoch{Meta: r.meta(), Cluster: r.plan.Cluster, Epoch: r.result.Epoch}); err != nil {
 			return err
 		}
 		ops, err := shardsettings.Missing(s.state.Shard, merged.For(shardsettings.Of(s.newest)), r.meta())
 		if err == nil {
-			err = r.apply(s, ops...)
+			err = r.apply(s, append(ops, r.declareEpoch(ended)...)...)
 		}
 		if err != nil || s.Undone == 0 {
 			return err
 		}
 		return r.carryDirectory(ctx, s)
 	})
+}
+
+// declareEpoch returns the operations that record whether the restored cluster keeps running,
+// and thus whether its seeds may be revealed (PROTOCOL 47).
+func (r *run) declareEpoch(ended wallet.Head) []wallet.Op {
+	switch {
+	case r.cfg.Role == lineage.Copy || r.cfg.Rehearsal:
+		return []wallet.Op{&wallet.DeclareEpoch{Meta: r.meta(), Epoch: ended.Epoch, Status: wallet.EpochCopied}}
+	case r.cfg.Role == lineage.Takeover && ended.Cluster == r.cfg.Cluster:
+		return []wallet.Op{&wallet.DeclareEpoch{Meta: r.meta(), Epoch: ended.Epoch, Status: wallet.EpochTakenOver}}
+	}
+	return nil
 }
 
 // carryDirectory makes the shard's claims equal to the newest ones. Players who registered

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/edgereel/edgereel/internal/casino/amounts"
 	"github.com/edgereel/edgereel/internal/util/csvtext"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
@@ -16,70 +15,111 @@ import (
 
 // The files with which operators reconcile their books after a restore.
 const (
-	UndoneCashFile = "undone-cash.csv"
-	UnclaimedFile  = "unclaimed-wallets.csv"
+	UndoneCashFile   = "undone-cash.csv"
+	UndoneRoundsFile = "undone-rounds.csv"
+	UndoneGrantsFile = "undone-grants.csv"
+	UnclaimedFile    = "unclaimed-wallets.csv"
 )
 
-// listUndoneCash writes the payments that are in the backup and were not restored.
-func (r *run) listUndoneCash(ctx context.Context) error {
-	const header = "time,operator,kind,transaction_id,wallet,currency,amount_minor,reverses,shard,sequence"
-	return r.writeCSV(UndoneCashFile, header, func(out csvtext.Writer) error {
+// Undone lists what is in the backup and was not restored. Its text is not escaped for spreadsheets.
+type Undone struct {
+	Payments []UndonePayment `json:"payments"` // the rows of undone-cash.csv
+	Grants   []UndoneGrant   `json:"grants"`   // the rows of undone-grants.csv
+	Rounds   []UndoneRounds  `json:"rounds"`   // the settled rounds of undone-rounds.csv, summed for each wallet
+}
+
+// Origin is the wallet of an undone operation, and its position in the old ledger.
+type Origin struct {
+	TimeMS   int64  `json:"time_ms"`
+	Operator string `json:"operator"`
+	Wallet   string `json:"wallet"`
+	Currency string `json:"currency"`
+	Shard    uint32 `json:"shard"`
+	Epoch    uint32 `json:"epoch"`
+	ShardSeq uint64 `json:"shard_seq"`
+}
+
+func (s *shard) originOf(res *wallet.Result) Origin {
+	v, _ := s.newest.View(res.Wallet)
+	return Origin{res.TimeMS, v.Operator, res.Wallet.String(), v.Currency.Code, s.Shard, res.Epoch, res.Seq}
+}
+
+// listUndone writes the lists of undone operations, and reserves the payments' transaction ids
+// in the new epoch. It keeps no finished round in memory, because there can be many millions.
+func (r *run) listUndone(ctx context.Context) error {
+	undone := &Undone{Payments: []UndonePayment{}, Grants: []UndoneGrant{}, Rounds: []UndoneRounds{}}
+	err := r.writeCSV(UndoneRoundsFile, roundsHeader, func(out csvtext.Writer) error {
 		for _, s := range r.shards {
-			visit := func(record storage.Record) error {
-				row, err := cashRow(record)
-				if row != nil {
-					r.result.UndoneCash++
-					err = out.Write(append(row, fmt.Sprint(s.Shard), fmt.Sprint(record.Seq)))
+			rounds := newRoundList(s, out)
+			err := r.scanUndone(ctx, s, func(op wallet.Op, res *wallet.Result) error {
+				if grant, ok := s.undoneGrant(op, res); ok {
+					undone.Grants = append(undone.Grants, grant)
 				}
-				return errors.Join(err, ctx.Err())
+				return errors.Join(r.reservePayment(s, op, res), rounds.add(op, res))
+			})
+			if err = errors.Join(err, rounds.finish()); err != nil {
+				return fmt.Errorf("shard %d: %w", s.Shard, err)
 			}
-			// Scan each segment separately, so that a missing one hides no others.
-			records := r.newest.segmentRecords()
-			for done, last := s.ShardSeq, s.ShardSeq+s.Undone; done < last; {
-				end := min(done-done%records+records, last)
-				err := s.newestJournal.Scan(done+1, end, visit)
-				if isAbsent(err) {
-					err = r.tolerate(fmt.Errorf("%w, so %s is incomplete", missingSegments(s.Shard, done+1, end), UndoneCashFile))
-				}
-				if err != nil {
-					return err
-				}
-				done = end
-			}
+			undone.Payments, undone.Rounds = append(undone.Payments, s.undonePayments()...), append(undone.Rounds, rounds.totals...)
+			r.result.UndoneRounds += rounds.rows
 		}
 		return nil
 	})
+	if err != nil {
+		return err
+	}
+	r.result.Undone, r.result.UndoneCash, r.result.UndoneGrants = undone, len(undone.Payments), len(undone.Grants)
+	return errors.Join(r.writeCSV(UndoneCashFile, cashHeader, rowsOf(undone.Payments)), r.writeCSV(UndoneGrantsFile, grantsHeader, rowsOf(undone.Grants)))
 }
 
-// cashRow returns nil if the record is not a payment. The amount is negative for a debit.
-func cashRow(record storage.Record) ([]string, error) {
-	op, err := wallet.DecodeOp(record.Input)
-	if err != nil {
-		return nil, err
+// scanUndone visits a shard's operations after the restored position.
+func (r *run) scanUndone(ctx context.Context, s *shard, visit func(wallet.Op, *wallet.Result) error) error {
+	decode := func(record storage.Record) error {
+		op, opErr := wallet.DecodeOp(record.Input)
+		res, resErr := wallet.DecodeResult(record.Result)
+		if err := errors.Join(opErr, resErr, ctx.Err()); err != nil {
+			return err
+		}
+		return visit(op, res)
 	}
-	result, err := wallet.DecodeResult(record.Result)
-	if err != nil {
-		return nil, err
+	// Scan each segment separately, so that a missing one hides no others.
+	for done, last := s.ShardSeq, s.ShardSeq+s.Undone; done < last; {
+		records := r.newest.segmentRecords()
+		end := min(done-done%records+records, last)
+		err := s.newestJournal.Scan(done+1, end, decode)
+		if isAbsent(err) {
+			err = r.tolerate(fmt.Errorf("%w, so %s and the other lists are incomplete", missingSegments(s.Shard, done+1, end), UndoneCashFile))
+		}
+		if err != nil {
+			return err
+		}
+		done = end
 	}
-	var cash wallet.Cash
-	var original string
-	switch op := op.(type) {
-	case *wallet.Deposit:
-		cash = op.Cash
-	case *wallet.Withdraw:
-		cash = op.Cash
-	case *wallet.Chargeback:
-		cash, original = op.Cash, op.Original
-	case *wallet.Reverse:
-		cash = wallet.Cash{Operator: op.Operator, Wallet: op.Wallet, TransactionID: op.TransactionID, Currency: result.Currency}
-		original = op.Original
-	default:
-		return nil, nil
+	return nil
+}
+
+// cells formats a row, and escapes its strings.
+func cells(values ...any) []string {
+	row := make([]string, len(values))
+	for i, value := range values {
+		if text, ok := value.(string); ok {
+			row[i] = csvtext.Escape(text)
+		} else {
+			row[i] = fmt.Sprint(value)
+		}
 	}
-	return []string{
-		TimeText(result.TimeMS), csvtext.Escape(cash.Operator), op.Kind().String(), csvtext.Escape(cash.TransactionID), cash.Wallet.String(),
-		cash.Currency, fmt.Sprint(amounts.Of(op, result).PaymentMinor), csvtext.Escape(original),
-	}, nil
+	return row
+}
+
+func rowsOf[T interface{ row() []string }](items []T) func(csvtext.Writer) error {
+	return func(out csvtext.Writer) error {
+		for _, item := range items {
+			if err := out.Write(item.row()); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
 }
 
 func (r *run) listUnclaimed(byShard [][]wallet.ID) error {
@@ -88,7 +128,7 @@ func (r *run) listUnclaimed(byShard [][]wallet.ID) error {
 			for _, id := range ids {
 				r.result.UnclaimedWallets++
 				v, _ := r.shards[i].state.Shard.View(id)
-				if err := out.Write([]string{csvtext.Escape(v.Operator), id.String(), v.Currency.Code, fmt.Sprint(v.BalanceMinor), fmt.Sprint(v.HeldMinor)}); err != nil {
+				if err := out.Write(cells(v.Operator, id, v.Currency.Code, v.BalanceMinor, v.HeldMinor)); err != nil {
 					return err
 				}
 			}

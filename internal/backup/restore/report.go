@@ -85,6 +85,12 @@ type Result struct {
 	// unclaimed-wallets.csv.
 	UndoneCash       int `json:"undone_cash"`
 	UnclaimedWallets int `json:"unclaimed_wallets"`
+	// UndoneRounds counts the rows of undone-rounds.csv, and UndoneGrants those of
+	// undone-grants.csv.
+	UndoneRounds int `json:"undone_rounds"`
+	UndoneGrants int `json:"undone_grants"`
+	// Undone names wallets and payments, so it stays out of a drill's report.
+	Undone *Undone `json:"-"`
 }
 
 // ShardResult describes where a shard stopped, and what was added in the new epoch.

@@ -80,7 +80,7 @@ func (j *Job) Run(ctx context.Context, plan provision.Plan, dir string) (_ *Resu
 		}
 	}()
 	for _, phase := range []func(context.Context) error{
-		r.loadRegistry, r.reconcilePlacement, r.provision, r.loadShards, r.findAncestors, r.loadBlobs, r.listUndoneCash, r.carryForward, r.writeSnapshots, r.fillVoters,
+		r.loadRegistry, r.reconcilePlacement, r.provision, r.loadShards, r.findAncestors, r.loadBlobs, r.carryForward, r.writeSnapshots, r.fillVoters,
 		r.recordLineage,
 	} {
 		if err := phase(ctx); err != nil {

@@ -40,7 +40,9 @@ type restoreReport struct {
 	Backup restore.Outline `json:"backup"`
 	// Restored and Cluster are absent with --dry-run.
 	Restored *restore.Result `json:"restored,omitempty"`
-	Cluster  *initReport     `json:"cluster,omitempty"` // as printed by cluster init
+	// Undone is what operators must reconcile. It is absent after a dry run.
+	Undone  *restore.Undone `json:"undone,omitempty"`
+	Cluster *initReport     `json:"cluster,omitempty"` // as printed by cluster init
 }
 
 // Help is shown by --help.
@@ -53,8 +55,8 @@ hosts then refuse writes if they return. For a test, pass --as copy. Without --a
 old cluster only raises an alert, and the new one's player blocks count as real.
 
 Player blocks, the player directory, releases and keys come from the end of the backup,
-even with --time. Payments after that time are listed in DIR/undone-cash.csv. All tokens
-of the old cluster become invalid, and open rounds are frozen.
+even with --time. Later payments, rounds and grants are listed in DIR/undone-*.csv; see
+docs/operate/reconcile.md. All old tokens become invalid, and open rounds are frozen.
 
 Exit codes: 0 done, 1 rejected or failed, 2 usage.
 
@@ -110,7 +112,7 @@ func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 		return explainDefect(err, b.AllowMissing)
 	}
 	noteChange(ctx)
-	report.Backup = job.Outline()
+	report.Backup, report.Undone = job.Outline(), report.Restored.Undone
 	if report.Cluster, err = writeClusterFile(provision.Folder(b.Out), plan, time.Now()); err != nil {
 		return fmt.Errorf("%w; remove %s and restore again", err, b.Out)
 	}
@@ -254,6 +256,12 @@ func (b *backupRestore) printResult(out io.Writer, r *restoreReport) error {
 	fmt.Fprintf(table, "  - Have the operators repeat their payments and blocks since %s.\n", restore.TimeText(r.Backup.RestorePointMS))
 	if n := r.Restored.UndoneCash; n > 0 {
 		fmt.Fprintf(table, "  - Reconcile the undone payments (%d): %s\n", n, filepath.Join(b.Out, restore.UndoneCashFile))
+	}
+	if n := r.Restored.UndoneRounds; n > 0 {
+		fmt.Fprintf(table, "  - Review the undone rounds (%d): %s\n", n, filepath.Join(b.Out, restore.UndoneRoundsFile))
+	}
+	if n := r.Restored.UndoneGrants; n > 0 {
+		fmt.Fprintf(table, "  - Repeat the undone grants and cancellations of free rounds (%d): %s\n", n, filepath.Join(b.Out, restore.UndoneGrantsFile))
 	}
 	if n := r.Restored.UnclaimedWallets; n > 0 {
 		fmt.Fprintf(table, "  - Move the money out of the blocked wallets without a player (%d): %s\n", n, filepath.Join(b.Out, restore.UnclaimedFile))

@@ -74,7 +74,7 @@ func (r reachFlags) export(ctx context.Context, ref string) (*record.Round, erro
 func printRound(out io.Writer, r *record.Round) error {
 	seed := cmp.Or(r.Seed, "still sealed: it is revealed when the session is closed or expires")
 	if r.SeedDiscarded {
-		seed = "discarded when the cluster was recovered"
+		seed = "sealed since the cluster was restored or recovered: see edgereel round reveal --help"
 	}
 	fmt.Fprintf(out, "round        %s of session %s, game %s\nmodule       %s\nmode         %s, stake %d\ncommitment   %s\nclient seed  %q\nseed         %s\n",
 		r.Round, r.Session, r.Game, r.ModuleDigest, r.Mode, r.StakeMinor, r.Commitment, r.ClientSeed, seed)

@@ -223,7 +223,7 @@ type reportTransactions struct {
 
 // Help is shown by --help.
 func (*reportTransactions) Help() string {
-	return reportHelp("Lists deposits, withdrawals, reversals and chargebacks.",
+	return reportHelp("Lists deposits, withdrawals, reversals, chargebacks and corrections.",
 		`  edgereel report transactions --day yesterday --final --csv > payments.csv
   edgereel report transactions --id dep-1001`)
 }

@@ -14,6 +14,7 @@ type roundGroup struct {
 	Verify  roundVerify  `cmd:"" help:"Verify that a round's seeds and outcomes were fair."`
 	Freeze  roundFreeze  `cmd:"" help:"Freeze a stuck round, so that it can be resolved."`
 	Resolve roundResolve `cmd:"" help:"Settle a frozen or abandoned round."`
+	Reveal  roundReveal  `cmd:"" help:"Reveal the seeds of sessions that a restore ended."`
 }
 
 // roundResolve is `edgereel round resolve`.

@@ -18,7 +18,7 @@ the player saw. The Go client makes that check automatically when it opens a
 session.
 
 Exit codes: 0 fair, 10 not fair, 11 there is no proof that the server committed
-first (as in sessions of ledger versions before 5) or a recovery discarded the seed,
+first (as in sessions of ledger versions before 5) or the seed awaits round reveal,
 12 the round cannot be verified yet because its seed is still sealed, 1 any other error.
 
 Examples:

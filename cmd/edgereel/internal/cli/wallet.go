@@ -18,7 +18,8 @@ type walletGroup struct {
 	Withdraw   walletWithdraw   `cmd:"" help:"Withdraw money from a wallet."`
 	Reverse    walletReverse    `cmd:"" help:"Reverse a deposit, withdrawal or chargeback."`
 	Chargeback walletChargeback `cmd:"" help:"Record a chargeback, which may leave a debt."`
-	Approve    walletApprove    `cmd:"" help:"Approve a withdrawal, reversal or chargeback."`
+	Correct    walletCorrect    `cmd:"" help:"Credit or debit any wallet, with two approvers."`
+	Approve    walletApprove    `cmd:"" help:"Approve a payment or a correction."`
 
 	Transaction walletTransaction `cmd:"" help:"Look up the state of a transaction."`
 	Statement   walletStatement   `cmd:"" help:"List a wallet's operations and balances."`

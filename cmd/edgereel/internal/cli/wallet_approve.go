@@ -16,6 +16,7 @@ type walletApprove struct {
 	Currency    string `help:"For a withdrawal: its currency (default ${default})." default:"EUR" placeholder:"CODE"`
 	Original    string `help:"For a reversal: the id of the transaction to undo." placeholder:"ID"`
 	Chargeback  bool   `help:"Approve a chargeback with this --amount, --currency and --original."`
+	Correction  bool   `help:"Approve a correction with this --amount and --currency. Write a debit as --amount=-100."`
 }
 
 // approvalReport is the --json output of wallet approve.
@@ -27,19 +28,23 @@ type approvalReport struct {
 
 // Help is shown by --help.
 func (*walletApprove) Help() string {
-	return `Prints your approval of one withdrawal, reversal or chargeback. Somebody else passes
-it to that command with --approval. It is valid for 24 hours and for no other
+	return `Prints your approval of one withdrawal, reversal, chargeback or correction. Somebody else
+passes it to that command with --approval. It is valid for 24 hours and for no other
 payment. The command needs a personal token and moves no money.
 
 Exit codes: 0 approved, 1 rejected or cluster unreachable, 2 usage.
 
 Examples:
   edgereel wallet approve 00f3a1… --transaction out-13 --amount 900000
-  edgereel wallet approve 00f3a1… --transaction back-771 --original bank-771`
+  edgereel wallet approve 00f3a1… --transaction back-771 --original bank-771
+  edgereel wallet approve 00f3a1… --transaction fix-4 --correction --amount 5000`
 }
 
 // Run prints the approval.
 func (w *walletApprove) Run(ctx context.Context, std *streams) error {
+	if w.Correction && (w.Amount == 0 || w.Original != "" || w.Chargeback) {
+		return usage("--correction needs --amount, and excludes --original and --chargeback")
+	}
 	if w.Chargeback && w.Amount == 0 {
 		return usage("--chargeback needs --amount")
 	}
@@ -51,7 +56,9 @@ func (w *walletApprove) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	defer closeClient(c)
-	req := &edgereelv1.ApprovePaymentRequest{Wallet: file.Wallet(w.Wallet), TransactionId: w.Transaction, OriginalTransactionId: w.Original, Chargeback: w.Chargeback}
+	req := &edgereelv1.ApprovePaymentRequest{
+		Wallet: file.Wallet(w.Wallet), TransactionId: w.Transaction, OriginalTransactionId: w.Original, Chargeback: w.Chargeback, Correction: w.Correction,
+	}
 	if w.Amount != 0 {
 		req.AmountMinor, req.Currency = w.Amount, w.Currency
 	}

@@ -24,6 +24,7 @@ import (
 type restored struct {
 	Backup   restore.Outline
 	Restored restore.Result
+	Undone   restore.Undone
 
 	dir string
 }

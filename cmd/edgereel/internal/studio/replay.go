@@ -38,7 +38,7 @@ type ReplayReport struct {
 	SeedFirst     bool         `json:"seed_first"`     // whether the house committed to its seed before the player's was known
 	SeedProblem   string       `json:"seed_problem"`   // why seed_first is false
 	Sealed        bool         `json:"sealed"`         // the seed is not revealed, so nothing was compared and same is false
-	SeedDiscarded bool         `json:"seed_discarded"` // a recovery ended the session, so it stays sealed
+	SeedDiscarded bool         `json:"seed_discarded"` // a recovery ended the session, so it stays sealed until a takeover or round reveal
 	Resolution    string       `json:"resolution"`     // refund, pay_win_so_far, play_on or empty
 	PaidMinor     int64        `json:"paid_minor"`     // what the ledger paid, according to the record
 	Steps         []ReplayStep `json:"steps"`
@@ -76,7 +76,7 @@ the first step and field that differ, with both values.
 Export the record with ledger round --json, or fetch it from the cluster with
 --round. A seed is revealed when its session is closed or expires.
 
-Exit codes: 0 identical, 10 different, 11 a recovery discarded the seed, 12 the seed
+Exit codes: 0 identical, 10 different, 11 the seed awaits round reveal, 12 the seed
 is still sealed, 1 any other error.
 
 Examples:
@@ -216,7 +216,8 @@ func (r *ReplayReport) print(out io.Writer) error {
 func (r *ReplayReport) verdict() string {
 	switch {
 	case r.SeedDiscarded:
-		return "The round cannot be verified: " + r.Problem + "."
+		return "The round cannot be verified: " + r.Problem + ". After a takeover, export it again once the cluster has run for 30 seconds; " +
+			"otherwise see edgereel round reveal --help."
 	case r.Sealed:
 		return "The round cannot be verified yet: " + r.Problem + "."
 	case !r.Same:

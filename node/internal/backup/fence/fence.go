@@ -102,6 +102,13 @@ func (f *Fence) State() State {
 // ReplacedBy returns the cluster that has taken over, or "".
 func (f *Fence) ReplacedBy() string { return f.State().ReplacedBy }
 
+// IsSidelined reports whether this cluster is a copy or has been replaced. The cluster that it was
+// restored from may then be serving players.
+func (f *Fence) IsSidelined() bool {
+	s := f.State()
+	return f != nil && (s.ReplacedBy != "" || s.tree.CopyOf(f.cfg.Cluster) != "")
+}
+
 // Serve handles Method. The caller must be a voter.
 func (f *Fence) Serve(body []byte) ([]byte, error) {
 	tree, err := lineage.Decode(body)
