@@ -102,6 +102,11 @@ func (v *View) Revenue(ctx context.Context, f Filter, by Grouping) (*edgereelv1.
 	for _, key := range slices.SortedFunc(maps.Keys(totals), compareAccounts) {
 		res.Totals = append(res.Totals, revenueRow(key, totals[key], currencyPlayers[key.currency]))
 	}
+	// Free wins are never negative, so a net result above the gross one has wrapped around.
+	wrapped := func(r *edgereelv1.RevenueRow) bool { return r.GetNetMinor() > r.GetGgrMinor() }
+	if slices.ContainsFunc(res.GetRows(), wrapped) || slices.ContainsFunc(res.GetTotals(), wrapped) {
+		return nil, ErrTooLarge
+	}
 	return res, err
 }
 
@@ -135,13 +140,13 @@ func (v *View) Returns(ctx context.Context, f Filter) (*edgereelv1.GetReturnsRes
 func (v *View) Liability(ctx context.Context, f Filter) (*edgereelv1.GetLiabilityResponse, error) {
 	const columns = "operator, game, currency, exponent"
 	var r round
-	var count int64
+	var count, heldMinor int64
 	res, where := &edgereelv1.GetLiabilityResponse{}, f.conditions()
-	return res, v.tx.query(ctx, "SELECT "+columns+", COUNT(*), SUM(cost_minor), SUM(win_minor), MIN(opened_ms) FROM open_rounds"+where.clause()+" GROUP BY "+columns+" ORDER BY "+columns,
-		where.args, []any{&r.operator, &r.game, &r.currency, &r.exponent, &count, (*checkedSum)(&r.costMinor), (*checkedSum)(&r.winMinor), &r.openedMS}, func() {
+	return res, v.tx.query(ctx, "SELECT "+columns+", COUNT(*), SUM(cost_minor), SUM(cost_minor + win_minor), MIN(opened_ms) FROM open_rounds"+where.clause()+" GROUP BY "+columns+" ORDER BY "+columns,
+		where.args, []any{&r.operator, &r.game, &r.currency, &r.exponent, &count, (*checkedSum)(&r.costMinor), (*checkedSum)(&heldMinor), &r.openedMS}, func() {
 			res.Rows = append(res.Rows, &edgereelv1.LiabilityRow{
 				Operator: r.operator, Game: r.game, Currency: r.currency, Exponent: uint32(r.exponent), OpenRounds: count,
-				StakesMinor: r.costMinor, WinsMinor: r.winMinor, LiabilityMinor: r.costMinor + r.winMinor, OldestOpenedAtMs: r.openedMS,
+				StakesMinor: r.costMinor, WinsMinor: heldMinor - r.costMinor, LiabilityMinor: heldMinor, OldestOpenedAtMs: r.openedMS,
 			})
 		})
 }

@@ -49,7 +49,8 @@ func testStore(t *testing.T, database newDatabase) {
 	for name, test := range map[string]func(*testing.T, newDatabase){
 		"reports": testReports, "returns": testReturns, "business days": testBusinessDays, "changed zone": testChangedZone, "coverage": testCoverage,
 		"two instances": testTwoInstances, "failed batch": testFailedBatch, "rewind": testRewind, "extreme values": testExtremeValues,
-		"overflow": testOverflow, "other operators": testOtherOperators, "unknown zone": testUnknownZone, "lost commits": testLostCommits,
+		"eight decimals": testEightDecimals,
+		"overflow":       testOverflow, "other operators": testOtherOperators, "unknown zone": testUnknownZone, "lost commits": testLostCommits,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, database) })
 	}
@@ -167,6 +168,36 @@ func testOverflow(t *testing.T, database newDatabase) {
 		t.Errorf("a sum of days above 64 bits returned %v", err)
 	}
 	equal(t, "opening balance", must(pay("2026-02-04", -huge, -huge)).GetRows()[0].GetOpeningMinor(), 123)
+}
+
+// Sums above 53 bits are exact, and a figure that is derived from two sums never wraps around.
+func testEightDecimals(t *testing.T, database newDatabase) {
+	const large = 1<<61 + 1
+	f, seq := openFixture(t, database(t), 1), uint64(0)
+	play := func(times int, costMinor int64, change func(*event)) {
+		for range times {
+			seq++
+			e := spin(seq, "acme", "2026-03-02 12:00:00", costMinor, large)
+			e.Currency, e.Exponent = "USDT", 8
+			change(e)
+			f.deliver(e)
+		}
+	}
+	leaveOpen := func(e *event) { e.ClosesRound = false }
+	play(3, 1e13+1, func(*event) {})
+	play(1, large, leaveOpen)
+	f.view(func(ctx context.Context, v *View) {
+		equal(t, "revenue", must(v.Revenue(ctx, march, Grouping{})).GetTotals()[0].GetGgrMinor(), 3*(1e13+1-large))
+		equal(t, "liability", must(v.Liability(ctx, Filter{})).GetRows()[0].GetLiabilityMinor(), 2*large)
+	})
+	play(1, large, leaveOpen)
+	play(2, 0, func(e *event) { e.Grant = "spring" })
+	f.view(func(ctx context.Context, v *View) {
+		_, revenueErr := v.Revenue(ctx, march, Grouping{})
+		if _, err := v.Liability(ctx, Filter{}); !errors.Is(err, ErrTooLarge) || !errors.Is(revenueErr, ErrTooLarge) {
+			t.Errorf("above 64 bits, the liability returned %v and the revenue %v", err, revenueErr)
+		}
+	})
 }
 
 // The cursors of a feed for one operator have passed the events of all others.
