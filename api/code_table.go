@@ -72,7 +72,7 @@ var codes = []Code{
 	{"unknown_player", notApplied, connect.CodeNotFound, plain, "Use the player id that was passed to OpenWallet."},
 	{"unknown_operator", notApplied, connect.CodeFailedPrecondition, plain, "Check the id, or have an administrator run edgereel operator create."},
 	{"unknown_region", notApplied, connect.CodeInvalidArgument, plain, "Specify a region that is the home region of a shard."},
-	{"unknown_currency", notApplied, connect.CodeInvalidArgument, plain, "Use an ISO 4217 code."},
+	{"unknown_currency", notApplied, connect.CodeInvalidArgument, plain, "Use an ISO 4217 code, or ask an administrator to add the currency with edgereel operator set."},
 	{"wrong_currency", notApplied, connect.CodeInvalidArgument, final, "Send the wallet's currency. Each currency needs a separate wallet."},
 	{"insufficient_funds", notApplied, connect.CodeFailedPrecondition, plain, "Lower the stake or deposit first."},
 	{"overflow", notApplied, connect.CodeInvalidArgument, plain, "Send a smaller amount."},

@@ -144,8 +144,9 @@ func TestBrands_CatalogueThroughAnEdge(t *testing.T) {
 		wantGames("")
 
 		// A catalogue cannot loosen the jurisdiction's rules.
-		returns(t, "", c.brands(0, c.sre).SetBrand, &setBrand{Operator: "nova", ProfileName: "GB"})
 		returns(t, "", set, &setBrand{Catalogue: catalogue})
+		returns(t, "", c.brands(0, c.sre).SetBrand, &setBrand{Operator: "nova", ProfileName: "GB"})
+		returns(t, "invalid", set, &setBrand{Catalogue: catalogue})
 		play("not_offered", "buy", 20)
 		play("stake_limit", "base", 500)
 		wantGames("comet-spins true base")

@@ -7,6 +7,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/node/internal/casino/brands"
 	"github.com/edgereel/edgereel/node/internal/cluster/settingsync"
+	"github.com/edgereel/edgereel/node/internal/games/catalog"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -15,10 +16,23 @@ const profilesTimeout = time.Second
 // startBrands starts copying the profiles of operators and the approval policy from the registry
 // to the shards.
 func (n *Node) startBrands() *brands.Store {
-	store := &brands.Store{Node: n.cfg.Node, Registry: n.registry, InShards: n.profilesInShards, Configured: n.cfg.Operators, Now: n.now}
+	store := &brands.Store{
+		Node: n.cfg.Node, Registry: n.registry, InShards: n.profilesInShards, Configured: n.cfg.Operators, Now: n.now,
+		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Stakes: catalog.StakeLimits(n.cfg.Limits), LedgerVersion: n.lowestActiveVersion,
+	}
 	reconciler := settingsync.Reconciler{Node: n.cfg.Node, Registry: n.registry.Changed, ByToken: n.approvals().ByToken, Overtake: store.Overtake, Log: n.log}
 	n.forEachReplica("shard settings", func(ctx context.Context, r *replica.Replica) { reconciler.Run(ctx, r.Group) })
 	return store
+}
+
+func (n *Node) lowestActiveVersion() uint8 {
+	lowest := wallet.Version
+	for _, r := range n.servingReplicas() {
+		if head := r.Group.Status().Head; head.Version > 1 { // a shard that is being added starts at version 1
+			lowest = min(lowest, head.Version)
+		}
+	}
+	return lowest
 }
 
 // profilesInShards reads the local replicas. A voter without any asks the leaders.

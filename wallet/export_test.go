@@ -27,8 +27,8 @@ func (s *Shard) Derived() Derived {
 // Currencies are those that a shard of a version opens wallets in.
 func Currencies(version uint8) (list []Currency) {
 	s := &Shard{version: version}
-	for _, c := range currencyTable() {
-		if c, ok := s.currency(c.Code); ok {
+	for _, code := range CurrencyCodes() {
+		if c, err := s.currency("", code); err == nil {
 			list = append(list, c)
 		}
 	}

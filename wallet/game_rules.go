@@ -38,7 +38,7 @@ func (s *Shard) GameRules(wallet ID, game string) (rules GameRules) {
 	if !offered || build == nil {
 		return rules
 	}
-	least, greatest := g.release.stakes(a)
+	least, greatest := s.stakes(&g.release, a)
 	levels := offer.Bets.LevelsMinor
 	if len(levels) > 0 {
 		first, _ := slices.BinarySearch(levels, least)

@@ -28,7 +28,14 @@ func samplesV7() []wallet.Op {
 	return []wallet.Op{
 		&wallet.Correction{Cash: c}, &wallet.Quarantine{Meta: meta, Digest: gameDigest}, &wallet.DeclareEpoch{Meta: meta, Epoch: 1, Status: wallet.EpochTakenOver},
 		&wallet.UndonePayment{Meta: meta, Payment: wallet.Payment{Kind: wallet.KindChargeback, Cash: c, Original: "txn-0"}, Epoch: 1, Seq: 300, TimeMS: startMS, MovedMinor: -12_345},
+		operatorV7(),
 	}
+}
+
+func operatorV7() *wallet.Operator {
+	set := settingsV6()
+	set.Currencies = []wallet.OperatorCurrency{tether}
+	return &wallet.Operator{Meta: personal("bob"), Operator: operator, Jurisdiction: "gb", MinCycleMS: 2500, SecondApprover: true, Settings: set}
 }
 
 // samplesV6 are operations with the parts that version 6 added.

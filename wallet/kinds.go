@@ -18,6 +18,7 @@ import (
 //   - Version 6 adds RequireTokens, and approvers who are authenticated by a token.
 //   - Version 7 adds Correction, Quarantine, and what a restore records: UndonePayment
 //     and DeclareEpoch.
+//     It also adds currencies, and gives each operator a share of the state budget.
 const Version uint8 = 7
 
 // versionReleases is the first ledger version with the Release operation and with

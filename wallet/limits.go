@@ -9,7 +9,7 @@ const (
 	maxRoundState   = 4096
 	maxPresentation = 16 << 10
 	// maxStateBudget limits the total size of open rounds' states. It is checked only
-	// when a round opens, so states that grow later may exceed it.
+	// when a round opens, so states that grow later may exceed it; see state_budget.go.
 	maxStateBudget = 64 << 20
 	maxKeyBytes    = 64
 	maxNameBytes   = 64
@@ -45,6 +45,12 @@ const (
 	// is its number of levels; see links.go.
 	linkStep   = 64
 	linkLevels = 4
+	// These limit an operator's own currencies. A win of 900,000 times maxOwnStakeMinor fits into 64 bits.
+	maxCurrencies    = 256
+	maxExponent      = 8
+	minCurrencyBytes = 2
+	maxCurrencyBytes = 12
+	maxOwnStakeMinor = 10_000_000_000_000
 	// maxTimeMS is the end of the year 9999.
 	maxTimeMS = 253_402_300_799_999
 )

@@ -71,8 +71,8 @@ func (o *Claim) apply(s *Shard) (*Result, error) {
 	if o.Lookup.IsZero() || o.Wallet.IsZero() || len(o.Identity) > maxPersonBytes || len(o.WrappedKey) > maxPersonBytes {
 		return nil, refuse(CodeInvalid, "a claim needs a lookup and a wallet")
 	}
-	if _, ok := s.currency(o.Currency); !ok {
-		return nil, refuse(CodeUnknownCurrency, "currency %.16q is not in the table", o.Currency)
+	if _, err := s.currency(o.Operator, o.Currency); err != nil {
+		return nil, err
 	}
 	if err := s.mayClaim(o); err != nil {
 		return nil, err

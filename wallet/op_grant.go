@@ -131,7 +131,7 @@ func (o *GrantFreeRounds) checkPlayable(s *Shard, a *account) error {
 		case !offer.allowsCost(o.StakeMinor):
 			return refuse(CodeStakeLimit, "the stake is %d; a round of game %q may cost at most %d", o.StakeMinor, name, offer.Bets.MaxRoundCostMinor)
 		}
-		if least, greatest := g.release.stakes(a); o.StakeMinor < least || o.StakeMinor > greatest {
+		if least, greatest := s.stakes(&g.release, a); o.StakeMinor < least || o.StakeMinor > greatest {
 			return refuse(CodeStakeLimit, "the stake is %d; game %q takes %d to %d", o.StakeMinor, name, least, greatest)
 		}
 	}

@@ -37,9 +37,9 @@ func (o *OpenWallet) apply(s *Shard) (*Result, error) {
 		res.Epoch, res.Hash, res.TimeMS = s.epoch, s.chain, s.nowMS
 		return res, nil
 	}
-	currency, ok := s.currency(o.Currency)
-	if !ok {
-		return nil, refuse(CodeUnknownCurrency, "currency %q is not in the table", o.Currency)
+	currency, err := s.currency(o.Operator, o.Currency)
+	if err != nil {
+		return nil, err
 	}
 	if o.Wallet.IsZero() {
 		return nil, refuse(CodeInvalid, "the wallet id must not be zero")

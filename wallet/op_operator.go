@@ -41,17 +41,35 @@ func (o *Operator) decode(r *reader) {
 	}
 }
 
-func (o *Operator) fieldsVersion() uint8 { return versionActorsIf(o.Settings != nil) }
+func (o *Operator) fieldsVersion() uint8 {
+	if len(o.Currencies()) != 0 {
+		return versionCurrencies
+	}
+	return versionActorsIf(o.Settings != nil)
+}
+
+// AtVersion6 returns a copy of the profile without the fields that ledger version 6 lacks.
+func (o *Operator) AtVersion6() *Operator {
+	old := *o
+	if o.Settings != nil {
+		old.Settings = new(*o.Settings)
+		old.Settings.Currencies = nil
+	}
+	return &old
+}
 
 func (o *Operator) apply(s *Shard) (*Result, error) {
-	if o.Settings != nil && s.version < versionActors {
-		return nil, refuseRetryable(CodeUnsupportedVersion, "an operator's settings need ledger version %d, but version %d is active", versionActors, s.version)
+	if needed := o.fieldsVersion(); s.version < needed {
+		return nil, refuseRetryable(CodeUnsupportedVersion, "an operator's settings need ledger version %d, but version %d is active", needed, s.version)
 	}
 	if err := o.Check(); err != nil {
 		return nil, err
 	}
 	if held := s.operators[o.Operator].Revision(); held > 0 && o.Revision() <= held {
 		return nil, refuseRetryable(CodeStaleProfile, "the registry manages operator %q, which is at revision %d", o.Operator, held)
+	}
+	if err := o.CheckCurrencies(s.operators); err != nil {
+		return nil, err
 	}
 	profile := *o
 	s.operators[o.Operator] = &profile

@@ -214,6 +214,7 @@ func (o *round) winnable() int64 {
 // dropRound reverses it.
 func (s *Shard) holdRound(a *account, r *round) {
 	s.stateBytes += len(r.state)
+	s.stateBytesOf[a.operator] += len(r.state)
 	s.openRounds++
 	b := s.booksOf(a)
 	b.winnable = b.winnable.add(r.winnable())
@@ -228,6 +229,7 @@ func (s *Shard) holdRound(a *account, r *round) {
 
 func (s *Shard) dropRound(a *account, r *round) {
 	s.stateBytes -= len(r.state)
+	s.stateBytesOf[a.operator] -= len(r.state)
 	s.openRounds--
 	b := s.booksOf(a)
 	b.winnable = b.winnable.add(-r.winnable())

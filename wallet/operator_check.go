@@ -38,6 +38,7 @@ func (o *Operator) Check() error {
 		checkInterval("reality_check_interval_ms", set.RealityCheckIntervalMS, maxCycleMS),
 		set.Rules.check(),
 		set.Catalogue.check(),
+		checkCurrencies(set.Currencies),
 	)
 }
 

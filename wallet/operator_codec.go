@@ -13,6 +13,10 @@ func (o *OperatorSettings) encode(w *writer) {
 		encodeEach(w, c.Bets, encodeBets)
 		encodeEach(w, c.Games, encodeOfferedGame)
 	}
+	if len(o.Currencies) != 0 {
+		w.byte(tagCurrencies)
+		encodeEach(w, o.Currencies, encodeOperatorCurrency)
+	}
 }
 
 func (o *OperatorSettings) decode(r *reader) {
@@ -21,6 +25,10 @@ func (o *OperatorSettings) decode(r *reader) {
 	o.Rules.decode(r)
 	if r.bool() {
 		o.Catalogue = &OperatorCatalogue{Bets: decodeEach(r, decodeBets), Games: decodeEach(r, decodeOfferedGame)}
+	}
+	if r.tagged(tagCurrencies) {
+		o.Currencies = decodeEach(r, decodeOperatorCurrency)
+		r.set(len(o.Currencies) != 0)
 	}
 }
 

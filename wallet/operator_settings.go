@@ -19,6 +19,8 @@ type OperatorSettings struct {
 	Rules                  JurisdictionRules
 	// Catalogue is nil if the operator offers everything.
 	Catalogue *OperatorCatalogue
+	// Currencies is sorted by code. It needs ledger version 7.
+	Currencies []OperatorCurrency
 }
 
 // JurisdictionRules holds the rules of a licence. The zero value restricts nothing.

@@ -60,11 +60,20 @@ func (s *Shard) checkLimits(minMinor, maxMinor int64, limits []StakeLimit) error
 }
 
 // stakes returns the game's minimum and maximum stake for a wallet.
-func (o *Release) stakes(a *account) (least, greatest int64) {
+func (s *Shard) stakes(game *Release, a *account) (least, greatest int64) {
+	return game.Stakes(s.operators[a.operator], a.currency.Code)
+}
+
+// Stakes returns the game's minimum and maximum stake for an operator in a currency. If the
+// minimum is the higher one, the game cannot be played.
+func (o *Release) Stakes(profile *Operator, currency string) (least, greatest int64) {
+	if own, ok := profile.OwnCurrency(currency); ok {
+		return max(o.MinStakeMinor, own.MinStakeMinor), own.MaxStakeMinor
+	}
 	least, greatest = o.MinStakeMinor, o.MaxStakeMinor
 	for i := range o.StakeLimits {
 		l := &o.StakeLimits[i]
-		if l.Currency != a.currency.Code || l.Operator != "" && l.Operator != a.operator {
+		if l.Currency != currency || l.Operator != "" && (profile == nil || l.Operator != profile.Operator) {
 			continue
 		}
 		if least, greatest = l.MinStakeMinor, l.MaxStakeMinor; l.Operator != "" {

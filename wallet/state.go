@@ -53,6 +53,8 @@ type Shard struct {
 	openRounds int
 	stateBytes int
 	pins       map[Hash]*pin
+	// stateBytesOf splits stateBytes by operator.
+	stateBytesOf map[string]int
 
 	packedState
 
@@ -272,6 +274,8 @@ func New() *Shard {
 		expired:     map[Hash]struct{}{},
 		tallies:     map[tallyKey]*tally{},
 		pins:        map[Hash]*pin{},
+
+		stateBytesOf: map[string]int{},
 	}
 	s.packedState.init()
 	return s

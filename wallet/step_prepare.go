@@ -43,6 +43,7 @@ type Evaluation struct {
 	// carryFraction is the wallet's carry once the step's cost is paid.
 	carryFraction  int64
 	fractionalCost bool
+	overBudget     bool
 }
 
 // PreparePlay returns the state on which a step must be evaluated. It returns a result
@@ -157,7 +158,7 @@ func (s *Shard) prepareRound(ev *Evaluation, a *account, ses *session, req *Play
 		return s.disabledError(game)
 	}
 	mode, ok := build.mode(req.Mode)
-	least, greatest := g.stakes(a)
+	least, greatest := s.stakes(g, a)
 	switch {
 	case !ok:
 		return refuse(CodeUnknownMode, "game %q has no mode %q", ses.game, req.Mode)
@@ -167,8 +168,9 @@ func (s *Shard) prepareRound(ev *Evaluation, a *account, ses *session, req *Play
 		return refuse(CodeStakeLimit, "the stake is %d; the game takes %d to %d", req.StakeMinor, least, greatest)
 	case ses.rounds >= sessionRounds || s.age(ses.openedMS) >= sessionAgeMS:
 		return refuse(CodeSessionExpired, "the session's seed is due for rotation: close it and open a new one")
-	case s.stateBytes+maxRoundState > maxStateBudget:
-		return refuseRetryable(CodeStateBudget, "the shard holds too many open rounds")
+	}
+	if err := s.checkStateBudget(ev, a.operator); err != nil {
+		return err
 	}
 	price, err := s.roundCost(req.StakeMinor, mode)
 	if err != nil {

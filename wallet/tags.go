@@ -15,6 +15,9 @@ const (
 // Since version 7, the head of a snapshot ends with tagged fields too.
 const tagEpochs = 0x60
 
+// tagCurrencies marks the last field of an operator's settings.
+const tagCurrencies = 0x70
+
 // tagged consumes the tag if it comes next, and reports whether it did. As with more, the
 // caller must reject a zero value.
 func (r *reader) tagged(tag byte) bool {

@@ -507,6 +507,18 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="EdgereelAnalyticsDown", alertstate="firing", cluster="prod", severity="ticket"}', value: 1}
 
+  - name: a filling state budget names its operator once
+    interval: 1m
+    input_series:
+      - {series: 'edgereel_state_budget_used_ratio{cluster="prod", node="a", shard="1", operator="acme"}', values: '0.6x20'}
+      - {series: 'edgereel_state_budget_used_ratio{cluster="prod", node="b", shard="2", operator="acme"}', values: '0.7x20'}
+      - {series: 'edgereel_state_budget_used_ratio{cluster="prod", node="a", shard="1", operator="nova"}', values: '0.4x20'}
+    promql_expr_test:
+      - eval_time: 15m
+        expr: 'ALERTS{alertname="EdgereelStateBudgetFills"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelStateBudgetFills", alertstate="firing", cluster="prod", operator="acme", severity="ticket"}', value: 1}
+
   - name: an RTP alarm fires once for all nodes, until it is cleared
     interval: 5m
     input_series:

@@ -281,6 +281,14 @@ groups:
           summary: "{{ $labels.node }} has found corrupt files on its disk."
           action: "The node repairs corrupt files from other replicas. Test the host's disk and memory, and replace any faulty hardware."
 
+      - alert: EdgereelStateBudgetFills
+        expr: max by (cluster, operator) (edgereel_state_budget_used_ratio) > 0.5
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The open rounds of {{ $labels.operator }} take {{ $value | humanizePercentage }} of its budget in a shard of {{ $labels.cluster }}."
+          action: "Ask the operator to set or shorten its term for abandoned rounds (`--abandoned-after`), or to resolve them. At 100%, its games with bonus rounds take no new rounds in that shard."
+
       - alert: EdgereelHistoryLost
         expr: max by (cluster, shard) (edgereel_journal_lost_operations) > 0
         for: 5m

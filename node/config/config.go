@@ -230,7 +230,8 @@ type Limits struct {
 	// if this value is larger.
 	MaxBodyBytes int64 `koanf:"max_body_bytes" yaml:"max_body_bytes,omitempty"`
 	// MaxStakeMinor is the maximum stake in minor units of any currency, and Stakes
-	// overrides it for a currency, or for one brand in a currency.
+	// overrides it for a currency, or for one brand in a currency. A range of stakes from
+	// `edgereel operator set` overrides both.
 	MaxStakeMinor int64         `koanf:"max_stake_minor" yaml:"max_stake_minor,omitempty"`
 	Stakes        *[]StakeLimit `koanf:"stakes" yaml:"stakes,omitempty"`
 	// RatePerSecond and Burst set the rate limit. Each node applies it to each player

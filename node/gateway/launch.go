@@ -40,6 +40,9 @@ func (l launches) Launch(ctx context.Context, req *edgereelv1.LaunchRequest) (*e
 	if err != nil {
 		return nil, err
 	}
+	if err := l.cfg.Brands.CheckCurrency(ctx, admitted(ctx).principal.GetOperator(), req.GetCurrency()); err != nil {
+		return nil, err
+	}
 	if launch.DemoCurrency != "" {
 		admitted(ctx).principal.Game, admitted(ctx).principal.DemoCurrency = launch.Game, launch.DemoCurrency
 		launch.Wallet, err = l.demoWallet(req.GetDemoRegion())
@@ -91,9 +94,6 @@ func parseLaunch(req *edgereelv1.LaunchRequest) (token.Launch, error) {
 		return launch, invalid("lobby_url may have at most %d bytes", maxLobbyURLBytes)
 	case len(req.GetLanguage()) > maxLanguageBytes:
 		return launch, invalid("language may have at most %d bytes", maxLanguageBytes)
-	}
-	if _, ok := wallet.LookUpCurrency(req.GetCurrency()); !ok {
-		return launch, api.Refuse("unknown_currency", "currency %.16q is not in the table", req.GetCurrency())
 	}
 	if u, err := url.Parse(req.GetLobbyUrl()); req.GetLobbyUrl() != "" && (err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http") {
 		return launch, invalid("lobby_url must be a complete http or https URL")

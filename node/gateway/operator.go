@@ -38,8 +38,8 @@ func (o *operators) OpenWallet(ctx context.Context, req *edgereelv1.OpenWalletRe
 	if err := checkPlayer(req.GetPlayer()); err != nil {
 		return nil, err
 	}
-	if _, ok := wallet.LookUpCurrency(req.GetCurrency()); !ok {
-		return nil, api.Refuse("unknown_currency", "currency %q is not in the table", req.GetCurrency())
+	if err := o.cfg.Brands.CheckCurrency(ctx, admitted(ctx).principal.GetOperator(), req.GetCurrency()); err != nil {
+		return nil, err
 	}
 	slots := o.cfg.Router.Slots()
 	lookup := o.cfg.Directory.Lookup(admitted(ctx).principal.GetOperator(), req.GetPlayer(), req.GetCurrency())

@@ -82,7 +82,7 @@ func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.Fi
 	s.cfg.Group.View(func(sh *wallet.Shard) {
 		res.Blocks, res.BlocksNumber = blockMessages(state.All(legacy), sh.Head().TimeMS), state.Number
 		res.IndependentBlocks = sh.Head().Version >= wallet.VersionOf(&wallet.Block{Change: &wallet.BlockChange{}})
-		for _, currency := range wallet.CurrencyCodes() {
+		for _, currency := range sh.CurrencyCodesOf(operator) {
 			if id, ok := sh.Claimed(wallet.Hash(s.cfg.Directory.Lookup(operator, req.GetPlayer(), currency))); ok {
 				res.Wallets, res.Currencies = append(res.Wallets, id.String()), append(res.Currencies, currency)
 			}

@@ -43,6 +43,7 @@ func (s *Service) lookUpTransaction(ctx context.Context, call *Call, req *edgere
 		if err != nil {
 			return nil, err
 		}
+		// Only ids from before ledger version 5 span wallets, so the currency is not an added one.
 		if currency, ok := wallet.LookUpCurrency(r.Currency); ok && r.Wallet != v.Wallet {
 			res.Wallet, res.Currency, res.Exponent = r.Wallet.String(), currency.Code, uint32(currency.Exponent)
 			res.Meaning = "The id was used for another wallet, and is refused for this one. " + res.Meaning

@@ -122,7 +122,9 @@ func (op *Op) rulesNeeded() int {
 	switch {
 	case op.usesAlarms():
 		return alarmRules
-	case op.Actor != "" || op.Note != nil || op.RequireTokens != nil || op.PutOperator != nil || op.Place != nil:
+	case op.PutOperator != nil:
+		return op.PutOperator.rulesNeeded()
+	case op.Actor != "" || op.Note != nil || op.RequireTokens != nil || op.Place != nil:
 		return actorRules
 	case op.usesReview():
 		return actorRules

@@ -42,6 +42,9 @@ func (e *editing) putOperator(op *PutOperator) *Refusal {
 	if current := e.operators[name].Revision(); current != op.Replaces {
 		return refuse(CodeStale, "Read the operator again.", "operator %s is at revision %d", name, current)
 	}
+	if refusal, ok := errors.AsType[*wallet.Refusal](profile.CheckCurrencies(e.operators)); ok {
+		return invalid("%s", refusal.Detail)
+	}
 	e.operators = maps.Collect(maps.All(e.operators))
 	e.operators[name] = profile
 	size := 0
@@ -52,6 +55,33 @@ func (e *editing) putOperator(op *PutOperator) *Refusal {
 		return refuse(CodeTooMany, "Shorten a catalogue, or use a separate cluster.", "the settings of all operators would take %d bytes; the limit is %d", size, maxOperatorsBytes)
 	}
 	return checkText("the summary", op.Summary, MaxNoteBytes, true)
+}
+
+// CanStore reports whether every voter of the registry can decode a profile.
+func (s *State) CanStore(profile *wallet.Operator) bool { return s.rules >= rulesOfProfile(profile) }
+
+func rulesOfProfile(profile *wallet.Operator) int {
+	if wallet.VersionOf(profile) >= 7 {
+		return alarmRules
+	}
+	return actorRules
+}
+
+func (op *PutOperator) rulesNeeded() int {
+	profile, err := wallet.DecodeOperator(op.Profile)
+	if err != nil {
+		return actorRules // every build refuses it
+	}
+	return rulesOfProfile(profile)
+}
+
+// operatorsAtVersion6 returns the profiles in the form that v0.3.0 can decode.
+func (s *State) operatorsAtVersion6() map[string]*wallet.Operator {
+	old := map[string]*wallet.Operator{}
+	for name, profile := range s.operators {
+		old[name] = profile.AtVersion6()
+	}
+	return old
 }
 
 // describe completes the audit event of an applied operation.

@@ -42,3 +42,20 @@ func TestPutOperator_RevisionsSizeAndSnapshots(t *testing.T) {
 		t.Errorf("an edge of v0.2.0 cannot decode the registry: %v", err)
 	}
 }
+
+func TestPutOperator_CurrenciesStayAwayFromOlderNodes(t *testing.T) {
+	profile := &wallet.Operator{Operator: "acme", Settings: &wallet.OperatorSettings{
+		Revision: 1, Currencies: []wallet.OperatorCurrency{{Currency: wallet.Currency{Code: "BTC", Exponent: 8}, MinStakeMinor: 1, MaxStakeMinor: 1}},
+	}}
+	op := &Op{Version: alarmRules, ID: "1", Person: "test", PutOperator: &PutOperator{Profile: wallet.EncodeOp(profile), Summary: "test"}}
+	state, res := NewState().Apply(op)
+	if res.Refusal != nil || op.rulesNeeded() != alarmRules {
+		t.Fatalf("the operation needs rules %d, and returned %v", op.rulesNeeded(), res.Refusal)
+	}
+	for rules, want := range map[uint32]uint8{actorRules: 6, alarmRules: 7} {
+		sent, _ := state.forLearner(rules)
+		if learned, err := Restore(sent); err != nil || wallet.VersionOf(learned.Operator("acme")) != want {
+			t.Errorf("a node with rules %d did not get a profile of version %d: %v", rules, want, err)
+		}
+	}
+}

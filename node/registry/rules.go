@@ -25,7 +25,8 @@ import (
 // Rules 3 added actors, the audit log, approvals by token, reviews of releases and the
 // profiles of operators.
 //
-// Rules 4 added RTP alarms. Voters report them separately from their ledger version.
+// Rules 4 added RTP alarms and the profiles of ledger version 7.
+// Voters report them separately from their ledger version.
 const (
 	firstRules  = 1
 	actorRules  = 3

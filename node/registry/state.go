@@ -259,6 +259,7 @@ func (s *State) forLearner(rules uint32) ([]byte, error) {
 	c.trust, c.log = nil, auditLog{}
 	if rules < alarmRules {
 		c = *c.withoutAlarms()
+		c.operators = c.operatorsAtVersion6()
 	}
 	if rules < actorRules || !s.AtLedger6() {
 		c.placement = nil

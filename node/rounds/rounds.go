@@ -87,6 +87,9 @@ func Evaluate(ctx context.Context, modules Modules, play Player, meta wallet.Met
 	if err != nil {
 		return nil, err
 	}
+	if err := ev.CheckStateBudget(module.Manifest().MaxState > 0); err != nil {
+		return nil, err
+	}
 	if req.Person != "" {
 		if err := decide(ctx, module, &req, &ev); err != nil {
 			return nil, err

@@ -32,7 +32,7 @@ type Metrics struct {
 	damaged, segments        prometheus.Counter
 	free                     prometheus.Gauge
 	missing, lost            *prometheus.GaugeVec
-	journal                  *prometheus.GaugeVec
+	journal, stateBudget     *prometheus.GaugeVec
 	canaryRounds             *prometheus.GaugeVec
 	canaryReturn             *prometheus.GaugeVec
 	canaryRollbacks          *prometheus.CounterVec
@@ -86,6 +86,8 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 		lost:    gauge("journal_lost_operations", "Old operations that no voter has, and that are not written off.", "shard"),
 		journal: gauge("journal_bytes", "Size of a shard's journal on this node; it only grows.", "shard"),
 
+		stateBudget: gauge("state_budget_used_ratio", "Part of an operator's memory for open rounds that is in use. Near 1, its games with state take no new rounds.", "shard", "operator"),
+
 		canaryRounds:    gauge("canary_rounds", "Rounds of a game's canary when this node last tested it.", "game", "mode"),
 		canaryReturn:    gauge("canary_return_ratio", "Observed return of a game's canary per unit of cost.", "game", "mode"),
 		canaryRollbacks: counter("canary_rollbacks_total", "Canaries that this node rolled back.", "game"),
@@ -101,7 +103,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 	}, m.clockSeconds)
 	build := gauge("build_info", "Constant 1, labelled with the node's build and identity.", "build", "cluster", "node", "region")
 	all := append(runtimeCollectors(), m.rounds, m.steps, m.incidents, m.stakes, m.wins, m.freeStakes, m.freeWins, m.refusals, m.limited, m.leaderChanges,
-		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, damaged, segments, free, m.journal, m.missing, m.lost, trust, clock, build,
+		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, damaged, segments, free, m.journal, m.stateBudget, m.missing, m.lost, trust, clock, build,
 		m.canaryRounds, m.canaryReturn, m.canaryRollbacks, m.liveAlarms, m.keyProviders, m.authorityEnd, m.browserEnd, m.browserLife, m.tokenEnds, m.addressFailures)
 	all = append(all, m.alarms.create()...)
 	all = append(all, m.sweep.create()...)

@@ -155,6 +155,7 @@ func TestMetrics_AreServed(t *testing.T) {
 	m.Shard(1, 77, 3)
 	m.Voters(1, 3)
 	m.Queue(1, 5)
+	m.StateBudget(1, "acme", 1, 4)
 	m.Limited("blocked")
 	m.Members(map[string]int{"alive": 2, "dead": 1})
 	m.CertificateExpires(time.Unix(1_900_000_000, 0))

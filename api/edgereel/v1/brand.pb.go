@@ -42,9 +42,11 @@ type Brand struct {
 	// The shorter of the operator's and the profile's intervals. 0 means no reality checks.
 	RealityCheckIntervalMs int64 `protobuf:"varint,10,opt,name=reality_check_interval_ms,json=realityCheckIntervalMs,proto3" json:"reality_check_interval_ms,omitempty"`
 	// Without a catalogue, the operator offers every game, mode and stake.
-	Catalogue     *Catalogue `protobuf:"bytes,11,opt,name=catalogue,proto3" json:"catalogue,omitempty"`
-	HasCatalogue  bool       `protobuf:"varint,12,opt,name=has_catalogue,json=hasCatalogue,proto3" json:"has_catalogue,omitempty"`
-	ChangedAtMs   int64      `protobuf:"varint,13,opt,name=changed_at_ms,json=changedAtMs,proto3" json:"changed_at_ms,omitempty"`
+	Catalogue    *Catalogue `protobuf:"bytes,11,opt,name=catalogue,proto3" json:"catalogue,omitempty"`
+	HasCatalogue bool       `protobuf:"varint,12,opt,name=has_catalogue,json=hasCatalogue,proto3" json:"has_catalogue,omitempty"`
+	ChangedAtMs  int64      `protobuf:"varint,13,opt,name=changed_at_ms,json=changedAtMs,proto3" json:"changed_at_ms,omitempty"`
+	// The operator can also use every ISO 4217 currency that is not listed here.
+	Currencies    []*BrandCurrency `protobuf:"bytes,30,rep,name=currencies,proto3" json:"currencies,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -170,6 +172,87 @@ func (x *Brand) GetChangedAtMs() int64 {
 	return 0
 }
 
+func (x *Brand) GetCurrencies() []*BrandCurrency {
+	if x != nil {
+		return x.Currencies
+	}
+	return nil
+}
+
+// BrandCurrency is an added currency, or an ISO 4217 currency with its own range of stakes.
+type BrandCurrency struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// 2 to 12 capital letters and digits, starting with a letter.
+	Currency string `protobuf:"bytes,1,opt,name=currency,proto3" json:"currency,omitempty"`
+	// The number of decimals, from 0 to 8. Only a currency that the operator lacks needs it.
+	// It never changes, and is the same for all operators.
+	Exponent *uint32 `protobuf:"varint,2,opt,name=exponent,proto3,oneof" json:"exponent,omitempty"`
+	// The default is the current minimum, or else a 100,000th of the maximum.
+	MinStakeMinor int64 `protobuf:"varint,3,opt,name=min_stake_minor,json=minStakeMinor,proto3" json:"min_stake_minor,omitempty"`
+	// It replaces the limits in node.yaml. The default is the current maximum.
+	MaxStakeMinor int64 `protobuf:"varint,4,opt,name=max_stake_minor,json=maxStakeMinor,proto3" json:"max_stake_minor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BrandCurrency) Reset() {
+	*x = BrandCurrency{}
+	mi := &file_edgereel_v1_brand_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BrandCurrency) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BrandCurrency) ProtoMessage() {}
+
+func (x *BrandCurrency) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_brand_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BrandCurrency.ProtoReflect.Descriptor instead.
+func (*BrandCurrency) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *BrandCurrency) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *BrandCurrency) GetExponent() uint32 {
+	if x != nil && x.Exponent != nil {
+		return *x.Exponent
+	}
+	return 0
+}
+
+func (x *BrandCurrency) GetMinStakeMinor() int64 {
+	if x != nil {
+		return x.MinStakeMinor
+	}
+	return 0
+}
+
+func (x *BrandCurrency) GetMaxStakeMinor() int64 {
+	if x != nil {
+		return x.MaxStakeMinor
+	}
+	return 0
+}
+
 // Catalogue lists what an operator offers.
 type Catalogue struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -183,7 +266,7 @@ type Catalogue struct {
 
 func (x *Catalogue) Reset() {
 	*x = Catalogue{}
-	mi := &file_edgereel_v1_brand_proto_msgTypes[1]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -195,7 +278,7 @@ func (x *Catalogue) String() string {
 func (*Catalogue) ProtoMessage() {}
 
 func (x *Catalogue) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_brand_proto_msgTypes[1]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -208,7 +291,7 @@ func (x *Catalogue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Catalogue.ProtoReflect.Descriptor instead.
 func (*Catalogue) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{1}
+	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Catalogue) GetBets() []*Bets {
@@ -239,7 +322,7 @@ type CatalogueGame struct {
 
 func (x *CatalogueGame) Reset() {
 	*x = CatalogueGame{}
-	mi := &file_edgereel_v1_brand_proto_msgTypes[2]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -251,7 +334,7 @@ func (x *CatalogueGame) String() string {
 func (*CatalogueGame) ProtoMessage() {}
 
 func (x *CatalogueGame) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_brand_proto_msgTypes[2]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -264,7 +347,7 @@ func (x *CatalogueGame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatalogueGame.ProtoReflect.Descriptor instead.
 func (*CatalogueGame) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{2}
+	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CatalogueGame) GetGame() string {
@@ -304,7 +387,7 @@ type Bets struct {
 
 func (x *Bets) Reset() {
 	*x = Bets{}
-	mi := &file_edgereel_v1_brand_proto_msgTypes[3]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -316,7 +399,7 @@ func (x *Bets) String() string {
 func (*Bets) ProtoMessage() {}
 
 func (x *Bets) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_brand_proto_msgTypes[3]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -329,7 +412,7 @@ func (x *Bets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Bets.ProtoReflect.Descriptor instead.
 func (*Bets) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{3}
+	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Bets) GetCurrency() string {
@@ -378,7 +461,7 @@ type JurisdictionProfile struct {
 
 func (x *JurisdictionProfile) Reset() {
 	*x = JurisdictionProfile{}
-	mi := &file_edgereel_v1_brand_proto_msgTypes[4]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -390,7 +473,7 @@ func (x *JurisdictionProfile) String() string {
 func (*JurisdictionProfile) ProtoMessage() {}
 
 func (x *JurisdictionProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_brand_proto_msgTypes[4]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -403,7 +486,7 @@ func (x *JurisdictionProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JurisdictionProfile.ProtoReflect.Descriptor instead.
 func (*JurisdictionProfile) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{4}
+	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *JurisdictionProfile) GetName() string {
@@ -458,7 +541,7 @@ type RoundCostLimit struct {
 
 func (x *RoundCostLimit) Reset() {
 	*x = RoundCostLimit{}
-	mi := &file_edgereel_v1_brand_proto_msgTypes[5]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -470,7 +553,7 @@ func (x *RoundCostLimit) String() string {
 func (*RoundCostLimit) ProtoMessage() {}
 
 func (x *RoundCostLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_brand_proto_msgTypes[5]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -483,7 +566,7 @@ func (x *RoundCostLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoundCostLimit.ProtoReflect.Descriptor instead.
 func (*RoundCostLimit) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{5}
+	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RoundCostLimit) GetCurrency() string {
@@ -524,13 +607,15 @@ type SetBrandRequest struct {
 	// It replaces the whole catalogue.
 	Catalogue       *Catalogue `protobuf:"bytes,14,opt,name=catalogue,proto3" json:"catalogue,omitempty"`
 	RemoveCatalogue bool       `protobuf:"varint,15,opt,name=remove_catalogue,json=removeCatalogue,proto3" json:"remove_catalogue,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Currencies to add, or whose stakes to replace. The others stay. This needs the admin role.
+	Currencies    []*BrandCurrency `protobuf:"bytes,30,rep,name=currencies,proto3" json:"currencies,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SetBrandRequest) Reset() {
 	*x = SetBrandRequest{}
-	mi := &file_edgereel_v1_brand_proto_msgTypes[6]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -542,7 +627,7 @@ func (x *SetBrandRequest) String() string {
 func (*SetBrandRequest) ProtoMessage() {}
 
 func (x *SetBrandRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_brand_proto_msgTypes[6]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -555,7 +640,7 @@ func (x *SetBrandRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBrandRequest.ProtoReflect.Descriptor instead.
 func (*SetBrandRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{6}
+	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SetBrandRequest) GetOperator() string {
@@ -663,6 +748,13 @@ func (x *SetBrandRequest) GetRemoveCatalogue() bool {
 	return false
 }
 
+func (x *SetBrandRequest) GetCurrencies() []*BrandCurrency {
+	if x != nil {
+		return x.Currencies
+	}
+	return nil
+}
+
 type SetBrandResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Brand *Brand                 `protobuf:"bytes,1,opt,name=brand,proto3" json:"brand,omitempty"`
@@ -674,7 +766,7 @@ type SetBrandResponse struct {
 
 func (x *SetBrandResponse) Reset() {
 	*x = SetBrandResponse{}
-	mi := &file_edgereel_v1_brand_proto_msgTypes[7]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -686,7 +778,7 @@ func (x *SetBrandResponse) String() string {
 func (*SetBrandResponse) ProtoMessage() {}
 
 func (x *SetBrandResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_brand_proto_msgTypes[7]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -699,7 +791,7 @@ func (x *SetBrandResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBrandResponse.ProtoReflect.Descriptor instead.
 func (*SetBrandResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{7}
+	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SetBrandResponse) GetBrand() *Brand {
@@ -726,7 +818,7 @@ type GetBrandRequest struct {
 
 func (x *GetBrandRequest) Reset() {
 	*x = GetBrandRequest{}
-	mi := &file_edgereel_v1_brand_proto_msgTypes[8]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -738,7 +830,7 @@ func (x *GetBrandRequest) String() string {
 func (*GetBrandRequest) ProtoMessage() {}
 
 func (x *GetBrandRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_brand_proto_msgTypes[8]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -751,7 +843,7 @@ func (x *GetBrandRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBrandRequest.ProtoReflect.Descriptor instead.
 func (*GetBrandRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{8}
+	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetBrandRequest) GetOperator() string {
@@ -770,7 +862,7 @@ type GetBrandResponse struct {
 
 func (x *GetBrandResponse) Reset() {
 	*x = GetBrandResponse{}
-	mi := &file_edgereel_v1_brand_proto_msgTypes[9]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -782,7 +874,7 @@ func (x *GetBrandResponse) String() string {
 func (*GetBrandResponse) ProtoMessage() {}
 
 func (x *GetBrandResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_brand_proto_msgTypes[9]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -795,7 +887,7 @@ func (x *GetBrandResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBrandResponse.ProtoReflect.Descriptor instead.
 func (*GetBrandResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{9}
+	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetBrandResponse) GetBrand() *Brand {
@@ -813,7 +905,7 @@ type ListBrandsRequest struct {
 
 func (x *ListBrandsRequest) Reset() {
 	*x = ListBrandsRequest{}
-	mi := &file_edgereel_v1_brand_proto_msgTypes[10]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -825,7 +917,7 @@ func (x *ListBrandsRequest) String() string {
 func (*ListBrandsRequest) ProtoMessage() {}
 
 func (x *ListBrandsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_brand_proto_msgTypes[10]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -838,7 +930,7 @@ func (x *ListBrandsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBrandsRequest.ProtoReflect.Descriptor instead.
 func (*ListBrandsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{10}
+	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{11}
 }
 
 type ListBrandsResponse struct {
@@ -850,7 +942,7 @@ type ListBrandsResponse struct {
 
 func (x *ListBrandsResponse) Reset() {
 	*x = ListBrandsResponse{}
-	mi := &file_edgereel_v1_brand_proto_msgTypes[11]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -862,7 +954,7 @@ func (x *ListBrandsResponse) String() string {
 func (*ListBrandsResponse) ProtoMessage() {}
 
 func (x *ListBrandsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_brand_proto_msgTypes[11]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -875,7 +967,7 @@ func (x *ListBrandsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBrandsResponse.ProtoReflect.Descriptor instead.
 func (*ListBrandsResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{11}
+	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ListBrandsResponse) GetBrands() []*Brand {
@@ -889,7 +981,7 @@ var File_edgereel_v1_brand_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\n" +
-	"\x17edgereel/v1/brand.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\"\x94\x04\n" +
+	"\x17edgereel/v1/brand.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\"\xd0\x04\n" +
 	"\x05Brand\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\"\n" +
@@ -905,7 +997,16 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	" \x01(\x03R\x16realityCheckIntervalMs\x124\n" +
 	"\tcatalogue\x18\v \x01(\v2\x16.edgereel.v1.CatalogueR\tcatalogue\x12#\n" +
 	"\rhas_catalogue\x18\f \x01(\bR\fhasCatalogue\x12\"\n" +
-	"\rchanged_at_ms\x18\r \x01(\x03R\vchangedAtMs\"d\n" +
+	"\rchanged_at_ms\x18\r \x01(\x03R\vchangedAtMs\x12:\n" +
+	"\n" +
+	"currencies\x18\x1e \x03(\v2\x1a.edgereel.v1.BrandCurrencyR\n" +
+	"currencies\"\xa9\x01\n" +
+	"\rBrandCurrency\x12\x1a\n" +
+	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12\x1f\n" +
+	"\bexponent\x18\x02 \x01(\rH\x00R\bexponent\x88\x01\x01\x12&\n" +
+	"\x0fmin_stake_minor\x18\x03 \x01(\x03R\rminStakeMinor\x12&\n" +
+	"\x0fmax_stake_minor\x18\x04 \x01(\x03R\rmaxStakeMinorB\v\n" +
+	"\t_exponent\"d\n" +
 	"\tCatalogue\x12%\n" +
 	"\x04bets\x18\x01 \x03(\v2\x11.edgereel.v1.BetsR\x04bets\x120\n" +
 	"\x05games\x18\x02 \x03(\v2\x1a.edgereel.v1.CatalogueGameR\x05games\"`\n" +
@@ -928,7 +1029,7 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\fpresentation\x18\x06 \x01(\v2\x1e.edgereel.v1.PresentationRulesR\fpresentation\"]\n" +
 	"\x0eRoundCostLimit\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12/\n" +
-	"\x14max_round_cost_minor\x18\x02 \x01(\x03R\x11maxRoundCostMinor\"\x84\x06\n" +
+	"\x14max_round_cost_minor\x18\x02 \x01(\x03R\x11maxRoundCostMinor\"\xc0\x06\n" +
 	"\x0fSetBrandRequest\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12$\n" +
@@ -947,7 +1048,10 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\x12abandoned_after_ms\x18\f \x01(\x03H\x05R\x10abandonedAfterMs\x88\x01\x01\x12>\n" +
 	"\x19reality_check_interval_ms\x18\r \x01(\x03H\x06R\x16realityCheckIntervalMs\x88\x01\x01\x124\n" +
 	"\tcatalogue\x18\x0e \x01(\v2\x16.edgereel.v1.CatalogueR\tcatalogue\x12)\n" +
-	"\x10remove_catalogue\x18\x0f \x01(\bR\x0fremoveCatalogueB\x0e\n" +
+	"\x10remove_catalogue\x18\x0f \x01(\bR\x0fremoveCatalogue\x12:\n" +
+	"\n" +
+	"currencies\x18\x1e \x03(\v2\x1a.edgereel.v1.BrandCurrencyR\n" +
+	"currenciesB\x0e\n" +
 	"\f_if_revisionB\x0f\n" +
 	"\r_jurisdictionB\x0f\n" +
 	"\r_min_cycle_msB\x12\n" +
@@ -984,48 +1088,51 @@ func file_edgereel_v1_brand_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_brand_proto_rawDescData
 }
 
-var file_edgereel_v1_brand_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_edgereel_v1_brand_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_edgereel_v1_brand_proto_goTypes = []any{
 	(*Brand)(nil),               // 0: edgereel.v1.Brand
-	(*Catalogue)(nil),           // 1: edgereel.v1.Catalogue
-	(*CatalogueGame)(nil),       // 2: edgereel.v1.CatalogueGame
-	(*Bets)(nil),                // 3: edgereel.v1.Bets
-	(*JurisdictionProfile)(nil), // 4: edgereel.v1.JurisdictionProfile
-	(*RoundCostLimit)(nil),      // 5: edgereel.v1.RoundCostLimit
-	(*SetBrandRequest)(nil),     // 6: edgereel.v1.SetBrandRequest
-	(*SetBrandResponse)(nil),    // 7: edgereel.v1.SetBrandResponse
-	(*GetBrandRequest)(nil),     // 8: edgereel.v1.GetBrandRequest
-	(*GetBrandResponse)(nil),    // 9: edgereel.v1.GetBrandResponse
-	(*ListBrandsRequest)(nil),   // 10: edgereel.v1.ListBrandsRequest
-	(*ListBrandsResponse)(nil),  // 11: edgereel.v1.ListBrandsResponse
-	(*PresentationRules)(nil),   // 12: edgereel.v1.PresentationRules
-	(*Position)(nil),            // 13: edgereel.v1.Position
+	(*BrandCurrency)(nil),       // 1: edgereel.v1.BrandCurrency
+	(*Catalogue)(nil),           // 2: edgereel.v1.Catalogue
+	(*CatalogueGame)(nil),       // 3: edgereel.v1.CatalogueGame
+	(*Bets)(nil),                // 4: edgereel.v1.Bets
+	(*JurisdictionProfile)(nil), // 5: edgereel.v1.JurisdictionProfile
+	(*RoundCostLimit)(nil),      // 6: edgereel.v1.RoundCostLimit
+	(*SetBrandRequest)(nil),     // 7: edgereel.v1.SetBrandRequest
+	(*SetBrandResponse)(nil),    // 8: edgereel.v1.SetBrandResponse
+	(*GetBrandRequest)(nil),     // 9: edgereel.v1.GetBrandRequest
+	(*GetBrandResponse)(nil),    // 10: edgereel.v1.GetBrandResponse
+	(*ListBrandsRequest)(nil),   // 11: edgereel.v1.ListBrandsRequest
+	(*ListBrandsResponse)(nil),  // 12: edgereel.v1.ListBrandsResponse
+	(*PresentationRules)(nil),   // 13: edgereel.v1.PresentationRules
+	(*Position)(nil),            // 14: edgereel.v1.Position
 }
 var file_edgereel_v1_brand_proto_depIdxs = []int32{
-	4,  // 0: edgereel.v1.Brand.profile:type_name -> edgereel.v1.JurisdictionProfile
-	1,  // 1: edgereel.v1.Brand.catalogue:type_name -> edgereel.v1.Catalogue
-	3,  // 2: edgereel.v1.Catalogue.bets:type_name -> edgereel.v1.Bets
-	2,  // 3: edgereel.v1.Catalogue.games:type_name -> edgereel.v1.CatalogueGame
-	3,  // 4: edgereel.v1.CatalogueGame.bets:type_name -> edgereel.v1.Bets
-	5,  // 5: edgereel.v1.JurisdictionProfile.round_cost_limits:type_name -> edgereel.v1.RoundCostLimit
-	12, // 6: edgereel.v1.JurisdictionProfile.presentation:type_name -> edgereel.v1.PresentationRules
-	4,  // 7: edgereel.v1.SetBrandRequest.profile:type_name -> edgereel.v1.JurisdictionProfile
-	1,  // 8: edgereel.v1.SetBrandRequest.catalogue:type_name -> edgereel.v1.Catalogue
-	0,  // 9: edgereel.v1.SetBrandResponse.brand:type_name -> edgereel.v1.Brand
-	13, // 10: edgereel.v1.SetBrandResponse.positions:type_name -> edgereel.v1.Position
-	0,  // 11: edgereel.v1.GetBrandResponse.brand:type_name -> edgereel.v1.Brand
-	0,  // 12: edgereel.v1.ListBrandsResponse.brands:type_name -> edgereel.v1.Brand
-	6,  // 13: edgereel.v1.BrandService.SetBrand:input_type -> edgereel.v1.SetBrandRequest
-	8,  // 14: edgereel.v1.BrandService.GetBrand:input_type -> edgereel.v1.GetBrandRequest
-	10, // 15: edgereel.v1.BrandService.ListBrands:input_type -> edgereel.v1.ListBrandsRequest
-	7,  // 16: edgereel.v1.BrandService.SetBrand:output_type -> edgereel.v1.SetBrandResponse
-	9,  // 17: edgereel.v1.BrandService.GetBrand:output_type -> edgereel.v1.GetBrandResponse
-	11, // 18: edgereel.v1.BrandService.ListBrands:output_type -> edgereel.v1.ListBrandsResponse
-	16, // [16:19] is the sub-list for method output_type
-	13, // [13:16] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	5,  // 0: edgereel.v1.Brand.profile:type_name -> edgereel.v1.JurisdictionProfile
+	2,  // 1: edgereel.v1.Brand.catalogue:type_name -> edgereel.v1.Catalogue
+	1,  // 2: edgereel.v1.Brand.currencies:type_name -> edgereel.v1.BrandCurrency
+	4,  // 3: edgereel.v1.Catalogue.bets:type_name -> edgereel.v1.Bets
+	3,  // 4: edgereel.v1.Catalogue.games:type_name -> edgereel.v1.CatalogueGame
+	4,  // 5: edgereel.v1.CatalogueGame.bets:type_name -> edgereel.v1.Bets
+	6,  // 6: edgereel.v1.JurisdictionProfile.round_cost_limits:type_name -> edgereel.v1.RoundCostLimit
+	13, // 7: edgereel.v1.JurisdictionProfile.presentation:type_name -> edgereel.v1.PresentationRules
+	5,  // 8: edgereel.v1.SetBrandRequest.profile:type_name -> edgereel.v1.JurisdictionProfile
+	2,  // 9: edgereel.v1.SetBrandRequest.catalogue:type_name -> edgereel.v1.Catalogue
+	1,  // 10: edgereel.v1.SetBrandRequest.currencies:type_name -> edgereel.v1.BrandCurrency
+	0,  // 11: edgereel.v1.SetBrandResponse.brand:type_name -> edgereel.v1.Brand
+	14, // 12: edgereel.v1.SetBrandResponse.positions:type_name -> edgereel.v1.Position
+	0,  // 13: edgereel.v1.GetBrandResponse.brand:type_name -> edgereel.v1.Brand
+	0,  // 14: edgereel.v1.ListBrandsResponse.brands:type_name -> edgereel.v1.Brand
+	7,  // 15: edgereel.v1.BrandService.SetBrand:input_type -> edgereel.v1.SetBrandRequest
+	9,  // 16: edgereel.v1.BrandService.GetBrand:input_type -> edgereel.v1.GetBrandRequest
+	11, // 17: edgereel.v1.BrandService.ListBrands:input_type -> edgereel.v1.ListBrandsRequest
+	8,  // 18: edgereel.v1.BrandService.SetBrand:output_type -> edgereel.v1.SetBrandResponse
+	10, // 19: edgereel.v1.BrandService.GetBrand:output_type -> edgereel.v1.GetBrandResponse
+	12, // 20: edgereel.v1.BrandService.ListBrands:output_type -> edgereel.v1.ListBrandsResponse
+	18, // [18:21] is the sub-list for method output_type
+	15, // [15:18] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_brand_proto_init() }
@@ -1034,14 +1141,15 @@ func file_edgereel_v1_brand_proto_init() {
 		return
 	}
 	file_edgereel_v1_common_proto_init()
-	file_edgereel_v1_brand_proto_msgTypes[6].OneofWrappers = []any{}
+	file_edgereel_v1_brand_proto_msgTypes[1].OneofWrappers = []any{}
+	file_edgereel_v1_brand_proto_msgTypes[7].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_brand_proto_rawDesc), len(file_edgereel_v1_brand_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -202,6 +202,12 @@ func (d *day) openWallets(total int, depositID func(*account) string) (opened []
 			number: i, brand: i % 2, currency: currencies[i/2%4], player: fmt.Sprint("player-", i/8), region: regionOf(founders[i%3]),
 		})
 	}
+	return d.openAccounts(opened, depositID)
+}
+
+// openAccounts opens and funds the wallets of new accounts, and adds them to the books.
+func (d *day) openAccounts(opened []*account, depositID func(*account) string) []*account {
+	d.t.Helper()
 	d.forEach(opened, func(op *client.Operator, a *account) error {
 		res, err := op.OpenWallet(d.ctx, &edgereelv1.OpenWalletRequest{Player: a.player, Currency: a.currency, HomeRegion: a.region})
 		if err != nil {

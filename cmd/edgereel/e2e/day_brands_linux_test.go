@@ -12,7 +12,7 @@ import (
 
 const dayCatalogue = `bets:
   - currency: GBP
-    levels_minor: [20, 100, 500]
+    levels_minor: [20, 100, 200]
 games:
   - game: comet-spins
 `

@@ -49,3 +49,21 @@ func TestFit_KeepsTheSlotsOfTheBackup(t *testing.T) {
 		}
 	}
 }
+
+// The shard goes back to a time before the upgrade, the currency and the player's wallet in it.
+func TestStartEpoch_KeepsAWalletInALaterCurrency(t *testing.T) {
+	bitcoin := wallet.OperatorCurrency{Currency: wallet.Currency{Code: "BTC", Exponent: 8}, MinStakeMinor: 1, MaxStakeMinor: 1}
+	r, s, id := testRun(), shardWith(t, 6), wallet.ID{1}
+	s.newest = shardWith(t, wallet.Version,
+		&wallet.Operator{Operator: "acme", Settings: &wallet.OperatorSettings{Revision: 1, Currencies: []wallet.OperatorCurrency{bitcoin}}},
+		&wallet.Claim{Operator: "acme", Currency: "BTC", Lookup: wallet.Hash{1}, Wallet: id}).state.Shard
+	r.shards, s.Undone = []*shard{s}, 3
+	if err := r.startEpoch(t.Context(), &newestBlocks{epoch: 1, version: wallet.Version}); err != nil {
+		t.Fatal(err)
+	}
+	samplesettings.Apply(t, s.state.Shard, &wallet.OpenWallet{Operator: "acme", Currency: "BTC", Wallet: id})
+	claimed, _ := s.state.Shard.Claimed(wallet.Hash{1})
+	if v, _ := s.state.Shard.View(claimed); v.Currency != bitcoin.Currency {
+		t.Errorf("the player's wallet is %+v", v)
+	}
+}

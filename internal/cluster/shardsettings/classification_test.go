@@ -97,7 +97,7 @@ func TestEveryFieldOfAShardIsClassified(t *testing.T) {
 		shard: {
 			"version byTokenSeq operators games quarantined directory",
 			`cluster number epoch epochs seq chain nowMS anchorMS anchorBy setBackMS guessed accounts books cash cashOrder expired checkpoints tallies
-			openRounds stateBytes pins packedState applying work pack scratch slot fresh reading proposer sinceMS keysAdded`,
+			openRounds stateBytes stateBytesOf pins packedState applying work pack scratch slot fresh reading proposer sinceMS keysAdded`,
 		},
 		packed.Type:                          {"persons", "generations names wallets cashKeys undone inRound cashSinceMS"},
 		games.Type.Elem().Elem():             {"release halted", ""},

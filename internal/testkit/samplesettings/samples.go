@@ -73,7 +73,8 @@ func operator() *wallet.Operator {
 			Name: "de", MinCycleMS: 5000, CostLimits: []wallet.CostLimit{{Currency: "EUR", MaxRoundCostMinor: 100}}, NoFeatureBuy: true, RealityCheckIntervalMS: 30_000,
 			Presentation: wallet.PresentationRules{NoAutoplay: true, NoTurbo: true, NoLossCelebration: true, ShowNetPosition: true, ShowElapsedTime: true},
 		},
-		Catalogue: &wallet.OperatorCatalogue{Bets: bets, Games: []wallet.OfferedGame{{Game: "released", Modes: []string{"base"}, Bets: bets}}},
+		Catalogue:  &wallet.OperatorCatalogue{Bets: bets, Games: []wallet.OfferedGame{{Game: "released", Modes: []string{"base"}, Bets: bets}}},
+		Currencies: []wallet.OperatorCurrency{{Currency: wallet.Currency{Code: "USDT", Exponent: 8}, MinStakeMinor: 1e7, MaxStakeMinor: 1e10}},
 	}}
 }
 

@@ -31,7 +31,8 @@ export interface JurisdictionProfile { name: string; minCycleMs: string; roundCo
 export interface Bets { currency: string; levelsMinor: string[]; defaultMinor: string; maxRoundCostMinor: string }
 export interface CatalogueGame { game: string; modes: string[]; bets: Bets[] }
 export interface Catalogue { bets: Bets[]; games: CatalogueGame[] }
-export interface Brand { operator: string; revision: string; jurisdiction: string; profile: JurisdictionProfile; minCycleMs: string; secondApprover: boolean; frameOrigins: string[]; timeZone: string; abandonedAfterMs: string; realityCheckIntervalMs: string; catalogue: Catalogue; hasCatalogue: boolean; changedAtMs: string }
+export interface BrandCurrency { currency: string; exponent: number; minStakeMinor: string; maxStakeMinor: string }
+export interface Brand { operator: string; revision: string; jurisdiction: string; profile: JurisdictionProfile; minCycleMs: string; secondApprover: boolean; frameOrigins: string[]; timeZone: string; abandonedAfterMs: string; realityCheckIntervalMs: string; catalogue: Catalogue; hasCatalogue: boolean; changedAtMs: string; currencies: BrandCurrency[] }
 export interface GetBrandResponse { brand: Brand }
 export interface ListBrandsRequest {  }
 export interface ListBrandsResponse { brands: Brand[] }

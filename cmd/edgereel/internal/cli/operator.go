@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -38,6 +39,10 @@ type operatorSet struct {
 	TimeZone       *string        `help:"IANA time zone of the business day." placeholder:"ZONE"`
 	AbandonedAfter *time.Duration `help:"Play out a round that is untouched for this long (0: never)." placeholder:"DURATION"`
 	RealityCheck   *time.Duration `help:"Time between reality checks (0: as the profile requires)." placeholder:"DURATION"`
+	Currency       string         `help:"Currency to add, or whose range of stakes to set." placeholder:"CODE"`
+	Decimals       *uint32        `help:"Decimals of a new currency, from 0 to 8. They can never change." placeholder:"N"`
+	MinStakeMinor  int64          `help:"Lowest stake in that currency (at first a 100,000th of the highest)." placeholder:"MINOR"`
+	MaxStakeMinor  int64          `help:"Highest stake in that currency, in place of the limits in node.yaml." placeholder:"MINOR"`
 	Reason         string         `help:"Reason to record in the ledger." required:"" placeholder:"TEXT"`
 }
 
@@ -54,14 +59,15 @@ usage.`
 // Help is shown by --help.
 func (*operatorSet) Help() string {
 	return `Changes only the settings that you pass, without a restart. The profile, jurisdiction,
-minimum cycle and second approver need the admin role. An operator may change its own
-other settings.
+minimum cycle, second approver and currencies need the admin role. An operator may
+change its own other settings.
 
 ` + brandExitCodes + `
 
 Examples:
   edgereel operator set demo --second-approver true --reason "policy 4"
   edgereel operator set demo --min-cycle-ms 2500 --reason "new licence" --json
+  edgereel operator set demo --currency BTC --decimals 8 --max-stake-minor 1000000 --reason "new market"
   edgereel operator set demo --frame-origin https://casino.example --time-zone Europe/Malta --reason "new site"`
 }
 
@@ -86,6 +92,12 @@ func (o *operatorSet) request() (req *edgereelv1.SetBrandRequest, err error) {
 	}
 	if o.RealityCheck != nil {
 		req.RealityCheckIntervalMs = new(o.RealityCheck.Milliseconds())
+	}
+	currency := &edgereelv1.BrandCurrency{Currency: o.Currency, Exponent: o.Decimals, MinStakeMinor: o.MinStakeMinor, MaxStakeMinor: o.MaxStakeMinor}
+	if o.Currency != "" {
+		req.Currencies = append(req.Currencies, currency)
+	} else if proto.Size(currency) > 0 {
+		return nil, usage("--decimals, --min-stake-minor and --max-stake-minor need --currency")
 	}
 	if o.ProfileFile != "" {
 		if req.Profile, err = readBrandFile(o.ProfileFile, brandfile.ReadProfile); err != nil {
@@ -156,6 +168,9 @@ func sendBrandChange(ctx context.Context, as *client.Operator, req *edgereelv1.S
 	rest.Operator, rest.Reason, rest.Jurisdiction, rest.MinCycleMs, rest.SecondApprover = "", "", nil, nil, nil
 	if proto.Size(rest) > 0 {
 		res, err := as.SetBrand(ctx, req)
+		if err == nil && len(res.GetBrand().GetCurrencies()) < len(req.GetCurrencies()) {
+			return nil, errors.New("the currency was not set, because the node is too old: upgrade every node, and run the command again")
+		}
 		return res.GetPositions(), err
 	}
 	res, err := as.SetOperator(ctx, &edgereelv1.SetOperatorRequest{

@@ -36,6 +36,22 @@ type brandReport struct {
 	AbandonedAfterMS       int64              `json:"abandoned_after_ms"`        // 0 for never
 	RealityCheckIntervalMS int64              `json:"reality_check_interval_ms"` // 0 for none
 	HasCatalogue           bool               `json:"has_catalogue"`
+	Currencies             []currencyReport   `json:"currencies"` // added currencies, and others with their own range of stakes
+}
+
+type currencyReport struct {
+	Currency      string `json:"currency"`
+	Exponent      uint32 `json:"exponent"`
+	MinStakeMinor int64  `json:"min_stake_minor"`
+	MaxStakeMinor int64  `json:"max_stake_minor"`
+}
+
+func newCurrencyReports(b *edgereelv1.Brand) []currencyReport {
+	list := []currencyReport{}
+	for _, c := range b.GetCurrencies() {
+		list = append(list, currencyReport{c.GetCurrency(), c.GetExponent(), c.GetMinStakeMinor(), c.GetMaxStakeMinor()})
+	}
+	return list
 }
 
 func newBrandsReport(brands ...*edgereelv1.Brand) *brandsReport {
@@ -45,7 +61,7 @@ func newBrandsReport(brands ...*edgereelv1.Brand) *brandsReport {
 			Operator: b.GetOperator(), Revision: b.GetRevision(), Jurisdiction: b.GetJurisdiction(), Profile: brandfile.ProfileOf(b.GetProfile()),
 			MinCycleMS: b.GetMinCycleMs(), SecondApprover: b.GetSecondApprover(), FrameOrigins: append([]string{}, b.GetFrameOrigins()...),
 			TimeZone: b.GetTimeZone(), AbandonedAfterMS: b.GetAbandonedAfterMs(), RealityCheckIntervalMS: b.GetRealityCheckIntervalMs(),
-			HasCatalogue: b.GetHasCatalogue(),
+			HasCatalogue: b.GetHasCatalogue(), Currencies: newCurrencyReports(b),
 		})
 	}
 	return report
@@ -101,6 +117,9 @@ func printBrand(out io.Writer, b *edgereelv1.Brand) error {
 		{"reality check", interval(b.GetRealityCheckIntervalMs(), "none")},
 	} {
 		fmt.Fprintf(out, "%-16s %v\n", row[0], row[1])
+	}
+	for _, c := range newCurrencyReports(b) {
+		fmt.Fprintf(out, "%-16s %s to %s\n", "stakes", amount(c.MinStakeMinor, c.Exponent, c.Currency), amount(c.MaxStakeMinor, c.Exponent, c.Currency))
 	}
 	if b.GetProfile() == nil {
 		return nil

@@ -50,6 +50,9 @@ func summary(req *edgereelv1.SetBrandRequest) string {
 			parts[i] = fmt.Sprintf("%s=%v", name, value)
 		}
 	}
+	for _, c := range req.GetCurrencies() {
+		parts = append(parts, "currency="+c.GetCurrency())
+	}
 	text := cmp.Or(strings.Join(parts, " "), "no change")
 	return strings.ToValidUTF8(text[:min(len(text), registry.MaxNoteBytes)], "")
 }
@@ -62,10 +65,10 @@ func editable(o *wallet.Operator) *wallet.Operator {
 }
 
 // changed returns the profile that results from a request, still with its old revision.
-func changed(current *wallet.Operator, req *edgereelv1.SetBrandRequest, games *registry.State) (next *wallet.Operator, err error) {
+func (s *Store) changed(current *wallet.Operator, req *edgereelv1.SetBrandRequest) (next *wallet.Operator, err error) {
 	next = editable(current)
 	set := next.Settings
-	if err := setRules(next, req); err != nil {
+	if err := cmp.Or(setCurrencies(next, req.GetCurrencies()), setRules(next, req)); err != nil {
 		return nil, err
 	}
 	assign(&next.Jurisdiction, req.Jurisdiction)
@@ -92,8 +95,12 @@ func changed(current *wallet.Operator, req *edgereelv1.SetBrandRequest, games *r
 		return nil, fmt.Errorf("%.64q is not a valid operator id: %s", next.Operator, nameHint)
 	case req.GetCreate() && next.Jurisdiction == "":
 		return nil, errors.New("a new operator needs a jurisdiction or a profile")
+	case catalogue != nil:
+		err = s.checkCatalogue(next)
+	default:
+		err = checkStakeRanges(next, req.GetCurrencies())
 	}
-	return next, cmp.Or(checkTimeZone(req.GetTimeZone()), checkCatalogue(catalogue, set.Rules, games))
+	return next, cmp.Or(checkTimeZone(req.GetTimeZone()), err)
 }
 
 func assign[T any](field, value *T) {
@@ -112,7 +119,7 @@ func setRules(o *wallet.Operator, req *edgereelv1.SetBrandRequest) (err error) {
 	case name != "" && profile != nil:
 		return errors.New("set either profile or profile_name")
 	case profile != nil:
-		err = checkProfile(profile)
+		err = checkProfile(o, profile)
 	case name != none:
 		profile, err = brandfile.BuiltInProfile(name)
 	}

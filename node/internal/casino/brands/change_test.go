@@ -32,7 +32,7 @@ func change(t *testing.T, current *wallet.Operator, fields string) (*wallet.Oper
 	if err := protojson.Unmarshal([]byte("{"+fields+"}"), req); err != nil || res.Refusal != nil {
 		t.Fatal(err, res.Refusal)
 	}
-	return (&Store{Registry: fixedRegistry{state: state}, Now: time.Now}).next(current, Change{Operator: "acme", Request: req})
+	return (&Store{Registry: fixedRegistry{state: state}, Now: time.Now, MaxStakeMinor: 1_000_000}).next(current, Change{Operator: "acme", Request: req})
 }
 
 func TestChange_NamesWhatIsWrong(t *testing.T) {
@@ -41,7 +41,7 @@ func TestChange_NamesWhatIsWrong(t *testing.T) {
 		t.Fatal(err)
 	}
 	bets := func(fields string) string {
-		return `"catalogue":{"games":[{"game":"lines"}],"bets":[{"currency":"EUR",` + fields + `}]}`
+		return `"catalogue":{"games":[{"game":"lines"}],"bets":[{"currency":"GBP",` + fields + `}]}`
 	}
 	for _, test := range [][2]string{
 		{`"min_cycle_ms":2499`, "requires at least 2500"},
@@ -64,9 +64,20 @@ func TestChange_NamesWhatIsWrong(t *testing.T) {
 		{`"catalogue":{"games":[{}` + strings.Repeat(`,{}`, 1000) + `]}`, "1001 games; the limit is 1000"},
 		{`"catalogue":{"games":[{"game":"` + strings.Repeat("x", 32<<10) + `"}]}`, "the limit is 32768"},
 		{bets(`"levels_minor":[10,15]`), "only multiples of 10"},
-		{bets(`"levels_minor":[10]`), "profile GB allows none of its currencies"},
+		{`"catalogue":{"games":[{"game":"lines"}],"bets":[{"currency":"GBP"},{"currency":"EUR"}]}`, "profile GB does not allow EUR"},
+		{bets(`"levels_minor":[10,210]`), "excludes the stake 210"},
+		{bets(`"max_round_cost_minor":9`), "excludes the stake 10"},
+		{bets(`"levels_minor":[10,5000000]`), "operator set acme --currency GBP --min-stake-minor 10 --max-stake-minor 5000000"},
+		{`"profile_name":"none","catalogue":{"games":[{"game":"lines","modes":["base","ante"]}],"bets":[{"currency":"EUR","max_round_cost_minor":14}]}`, "excludes mode ante"},
+		{`"currencies":[{"currency":"BTC","max_stake_minor":1}]`, "--decimals"},
+		{`"currencies":[{"currency":"BTC","exponent":8}]`, "--max-stake-minor"},
+		{`"currencies":[{"currency":"ETH","exponent":264,"max_stake_minor":1}]`, "at most 8 decimals"},
+		{`"currencies":[{"currency":"<B>","exponent":0,"max_stake_minor":1}]`, "not a currency code"},
+		{`"currencies":[{"currency":"IDR","exponent":0,"max_stake_minor":1}]`, "IDR has 2 decimals"},
+		{`"currencies":[{"currency":"IDR","min_stake_minor":2,"max_stake_minor":1}]`, "must be a range"},
+		{`"currencies":[{"currency":"IDR","max_stake_minor":1},{"currency":"IDR","max_stake_minor":2}]`, "listed twice"},
 		{`"catalogue":{"games":[{"game":"lines"}],"bets":[{"currency":"GBP","levels_minor":[210]}]}`, "may cost at most 200"},
-		{`"catalogue":{"games":[{"game":"lines","modes":["ante"]}]}`, "profile GB allows none of its modes"},
+		{`"catalogue":{"games":[{"game":"lines","modes":["ante"]}]}`, "profile GB does not allow mode ante"},
 		{bets(`"levels_minor":[20,10]`), "ascending"},
 		{bets(`"levels_minor":[10],"default_minor":20`), "not one of the levels"},
 		{bets(`"levels_minor":[1` + strings.Repeat(",1", 100) + `]`), "101 levels"},

@@ -22,8 +22,13 @@ func (s *Store) Overtake(ctx context.Context, held []wallet.Operator) (err error
 	return err
 }
 
-// isAhead reports whether a shard has a revision that the registry does not know.
+// isAhead reports whether a shard has a revision or a currency that the registry does not know.
 func isAhead(held, stored *wallet.Operator) bool {
+	for _, c := range held.Currencies() {
+		if _, known := stored.OwnCurrency(c.Code); !known {
+			return true
+		}
+	}
 	return held.Revision() > stored.Revision() || stored != nil && held.Revision() == stored.Revision() && !same(held, stored)
 }
 
@@ -35,7 +40,9 @@ func (s *Store) overtake(ctx context.Context, held, stored *wallet.Operator) err
 	if stored != nil && stored.Settings.ChangedAtMS >= held.Settings.ChangedAtMS {
 		next = editable(stored)
 	}
-	next.Settings.Revision = held.Revision() + 1
+	next.Settings.Revision = max(held.Revision(), stored.Revision()) + 1
+	// Wallets may exist in the currencies of either profile.
+	next.Settings.Currencies = mergeCurrencies(next.Currencies(), mergeCurrencies(held.Currencies(), stored.Currencies()))
 	_, err := s.Registry.Submit(ctx, registry.Op{
 		Person: "node " + s.Node, Reason: "a shard has a revision that the registry has lost",
 		PutOperator: &registry.PutOperator{Profile: wallet.EncodeOp(next), Replaces: stored.Revision(), Summary: "recovered"},

@@ -43,6 +43,11 @@ type Store struct {
 	// Configured lists the operators in node.yaml.
 	Configured []config.Operator
 	Now        func() time.Time
+	// MaxStakeMinor and Stakes are the stake limits in node.yaml.
+	MaxStakeMinor int64
+	Stakes        []wallet.StakeLimit
+	// LedgerVersion returns the lowest active version among this node's shards. It may be nil.
+	LedgerVersion func() uint8
 }
 
 // Registered returns this node's copy of a profile in the registry, or nil. s may be nil.
@@ -115,6 +120,9 @@ func (s *Store) Commit(ctx context.Context, c Change) (_ Committed, err error) {
 		if err != nil || next == stored {
 			return Committed{Profile: next, unchanged: true}, err
 		}
+		if err := s.checkVersion(next); err != nil {
+			return Committed{}, err
+		}
 		_, err = s.Registry.Submit(ctx, registry.Op{
 			Person: c.Holder, Actor: c.Holder, Reason: printable(next.Reason),
 			PutOperator: &registry.PutOperator{Profile: wallet.EncodeOp(next), Replaces: stored.Revision(), Summary: summary(c.Request)},
@@ -128,6 +136,15 @@ func (s *Store) Commit(ctx context.Context, c Change) (_ Committed, err error) {
 	}
 }
 
+// checkVersion refuses a profile that some voter could not decode.
+func (s *Store) checkVersion(profile *wallet.Operator) error {
+	needed := wallet.VersionOf(profile)
+	if !s.Registry.State().CanStore(profile) || needed > 6 && s.LedgerVersion != nil && s.LedgerVersion() < needed {
+		return api.Refuse("not_activated", "these settings need ledger version %d", needed)
+	}
+	return nil
+}
+
 // next returns the next revision of a profile, or current itself if nothing changes.
 // current is nil for an unknown operator.
 func (s *Store) next(current *wallet.Operator, c Change) (*wallet.Operator, error) {
@@ -135,7 +152,7 @@ func (s *Store) next(current *wallet.Operator, c Change) (*wallet.Operator, erro
 	if current == nil && !req.GetCreate() {
 		return nil, Unknown(c.Operator)
 	}
-	next, err := changed(cmp.Or(current, &wallet.Operator{Operator: c.Operator}), req, s.Registry.State())
+	next, err := s.changed(cmp.Or(current, &wallet.Operator{Operator: c.Operator}), req)
 	switch {
 	case err != nil:
 		return nil, invalid(err)

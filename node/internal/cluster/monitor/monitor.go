@@ -12,6 +12,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/mesh/peers"
 	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/node/telemetry"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // Roster reports the voters of each shard and the condition of this node's replicas.
@@ -96,6 +97,11 @@ func (m *Monitor) UpdateMetrics() (loadPercent uint32, noLeader []uint32) {
 		}
 		m.Metrics.Shard(id, st.Head.Seq, st.CommitIndex-min(st.CommitIndex, st.AppliedIndex))
 		m.Metrics.Voters(id, len(st.Voters))
+		var budgets map[string]wallet.StateBudget
+		r.Group.View(func(sh *wallet.Shard) { budgets = sh.StateBudgets() })
+		for operator, b := range budgets {
+			m.Metrics.StateBudget(id, operator, b.UsedBytes, b.LimitBytes)
+		}
 		waiting := r.Group.Waiting()
 		m.Metrics.Queue(id, waiting)
 		load = max(load, 100*waiting/max(m.QueueSize, 1))

@@ -17,7 +17,7 @@ import (
 const (
 	// A wallet starts with startingBets times the default bet, clamped to these limits.
 	startingBets             = 1000
-	minBetMinor, maxBetMinor = 100, 1_000_000_000
+	minBetMinor, maxBetMinor = 100, 10_000_000_000_000
 	// keptRecords is the number of a wallet's operations that can be retried or looked up.
 	keptRecords = 16
 	// baseBytes is an upper estimate of a ledger's memory without the contents of its records.
@@ -32,13 +32,22 @@ type ledger struct {
 	service *leader.Service
 }
 
+func startingBalance(brand *wallet.Operator, game, currency string) int64 {
+	offer, _ := brand.Offer(game, currency)
+	own, _ := brand.OwnCurrency(currency)
+	betMinor := max(offer.Bets.DefaultMinor, own.MinStakeMinor, minBetMinor)
+	if levels := offer.Bets.LevelsMinor; len(levels) > 0 {
+		betMinor = max(betMinor, levels[0])
+	}
+	return startingBets * min(betMinor, maxBetMinor)
+}
+
 func newLedger(cfg *Config, source *wallet.Shard, id wallet.ID, by *edgereelv1.Principal) (*ledger, error) {
 	if err := leader.CheckLaunchVersion(source); err != nil {
 		return nil, err
 	}
 	brand, _ := source.OperatorProfile(by.GetOperator())
-	offer, _ := brand.Offer(by.GetGame(), by.GetDemoCurrency())
-	balanceMinor := startingBets * min(max(offer.Bets.DefaultMinor, minBetMinor), maxBetMinor)
+	balanceMinor := startingBalance(&brand, by.GetGame(), by.GetDemoCurrency())
 	state, err := source.NewDemo(&wallet.OpenWallet{Operator: by.GetOperator(), Currency: by.GetDemoCurrency(), Wallet: id}, by.GetGame(), balanceMinor)
 	if err != nil {
 		return nil, err
