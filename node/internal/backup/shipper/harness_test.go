@@ -76,8 +76,8 @@ type voter struct {
 	service Service
 	stop    func()
 	// The faults of the replicas and of writes to the target.
-	unfit, readOnly, snapshotsFail atomic.Bool
-	putDelay, snapshotDelay        atomic.Int64
+	unfit, readOnly, snapshotsFail    atomic.Bool
+	getDelay, putDelay, snapshotDelay atomic.Int64
 	// checkpointDelay applies to group 1.
 	checkpointDelay atomic.Int64
 }
@@ -310,6 +310,7 @@ func (v *voter) Put(ctx context.Context, name string, r io.Reader) error {
 
 func (v *voter) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	v.c.reads.Add(1)
+	wait.For(ctx, time.Duration(v.getDelay.Load()))
 	return v.Dir.Get(ctx, name)
 }
 

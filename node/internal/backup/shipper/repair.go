@@ -14,7 +14,7 @@ import (
 )
 
 // This file finds and replaces the objects that have vanished from the target. A periodic
-// check of an intact group costs two listings, whatever the ledger's age.
+// check of an intact shard costs two listings, whatever the ledger's age.
 
 // segmentsPerCheck makes the segments of one check fit into one page of a listing.
 const segmentsPerCheck = 450
@@ -69,7 +69,7 @@ func (t *task) check(ctx context.Context) error {
 func (t *task) continueCheck(ctx context.Context) error {
 	r := &t.repair
 	if r.chainDue {
-		if err := t.checkChain(ctx); err != nil {
+		if err := cmp.Or(t.checkKeys(ctx), t.checkChain(ctx)); err != nil {
 			return err
 		}
 		r.chainDue = false
@@ -85,6 +85,26 @@ func (t *task) continueCheck(ctx context.Context) error {
 		t.replacing.Store(r.lost != nil)
 	}
 	return err
+}
+
+// checkKeys deletes the manifests of vanished key bundles. A restore could otherwise choose
+// another node's lost bundle instead of this node's.
+func (t *task) checkKeys(ctx context.Context) error {
+	if t.id != backup.Registry {
+		return nil
+	}
+	if _, err := t.uploadKeys(ctx); err != nil {
+		return err
+	}
+	for l, err := range t.Writer.Inventory(ctx, backup.KindKeys, t.id, 0) {
+		if err == nil && !l.Whole {
+			err = t.Writer.Store.Delete(ctx, l.Name)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkChain looks for the marker, the newest snapshot and the entries after it. Batches need

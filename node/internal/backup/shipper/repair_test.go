@@ -46,6 +46,19 @@ func TestLostObjectsAreReplaced(t *testing.T) {
 	}
 }
 
+func TestAnotherNodesLostKeysAreRemoved(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, time.Hour)
+		other := *c.keys.Load()
+		other.Settings = []byte("another node.yaml")
+		m, err := c.voters["b"].service.Shipper.cfg.Writer.PutKeys(t.Context(), other, time.Now().UnixMilli())
+		must(t, err)
+		c.remove(m.Object.Name)
+		c.completeBackup(7 * time.Second)
+		must(t, c.restore(backup.Latest))
+	})
+}
+
 func TestCorruptHeadsOfAStoppedNodeAreRemoved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, time.Hour)

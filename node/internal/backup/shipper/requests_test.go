@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"filippo.io/age"
+	"github.com/hashicorp/raft"
 
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
@@ -28,7 +29,29 @@ func (c *cluster) run(d time.Duration, playing bool) {
 	}
 }
 
+// setLatency puts the target and the other voters on another continent.
+func (v *voter) setLatency(roundTrip time.Duration) {
+	v.getDelay.Store(int64(roundTrip))
+	v.putDelay.Store(int64(roundTrip))
+	v.checkpointDelay.Store(int64(2 * roundTrip))
+}
+
 func (c *cluster) age() time.Duration { return time.Since(time.UnixMilli(c.open().RestorePointMS)) }
+
+// atRisk returns the age of the oldest operation that a restore would lose.
+func (c *cluster) atRisk() (age time.Duration) {
+	r := c.open()
+	for _, id := range c.groups() {
+		chain, err := r.Chain(c.t.Context(), id, backup.Latest)
+		must(c.t, err)
+		for l := (raft.Log{Index: chain.End.Index}); c.logs[id].GetLog(l.Index+1, &l) == nil; {
+			if string(l.Data) != clockReading {
+				age = max(age, time.Since(l.AppendedAt))
+			}
+		}
+	}
+	return age
+}
 
 func TestRequests(t *testing.T) {
 	tier.CI(t)
@@ -43,7 +66,7 @@ func TestRequests(t *testing.T) {
 				const period = 30 * time.Minute
 				c := newCluster(t, period, twelveShards(tc.votersPerRegion))
 				for _, v := range c.voters {
-					v.putDelay.Store(int64(150 * time.Millisecond))
+					v.setLatency(250 * time.Millisecond)
 				}
 				c.run(90*time.Second, tc.playing)
 				c.writes.Store(0)
@@ -63,7 +86,7 @@ func TestRequests(t *testing.T) {
 				if t.Logf("%d writes and %d reads a day cost $%.2f a month", writes, reads, dollars); dollars > tc.maxDollars {
 					t.Errorf("the limit is $%.2f", tc.maxDollars)
 				}
-				c.completeBackup(7 * time.Second)
+				c.completeBackup(15 * time.Second)
 			})
 		})
 	}
@@ -72,20 +95,25 @@ func TestRequests(t *testing.T) {
 // The first operations after an idle time are at risk no longer than others, even if the
 // uploading region is lost just then.
 func TestTimeAtRisk(t *testing.T) {
+	tier.CI(t)
 	for _, playing := range []bool{false, true} {
 		for phase := range time.Duration(3) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t, time.Hour, twelveShards(2))
 				for _, v := range c.voters {
-					v.putDelay.Store(int64(300 * time.Millisecond))
+					v.setLatency(250 * time.Millisecond)
 				}
 				c.run((20+phase)*time.Second, playing)
 				c.voters["a"].stop()
 				c.voters["a+"].stop()
-				for second := 1; second <= 15; second++ {
-					if c.run(time.Second, true); (playing || second >= 9) && c.age() > 9*time.Second {
-						t.Fatalf("playing %t, phase %d: after %d s the backup is %v old", playing, phase, second, c.age())
-					}
+				var worst time.Duration
+				for range 15 {
+					c.run(time.Second, true)
+					worst = max(worst, c.atRisk())
+				}
+				// The next sample could have been a second worse.
+				if t.Logf("playing %t, phase %d: %v at risk", playing, phase, worst); worst > 9*time.Second || c.age() > 5*time.Second {
+					t.Errorf("the backup is now %v old", c.age())
 				}
 			})
 		}

@@ -39,7 +39,7 @@ type checkpoint struct {
 // upload brings groups up to new checkpoints: keys, then entries, then heads. It leaves
 // each group's result in its err.
 func (u *uploader) upload(ctx context.Context, groups []*group) {
-	u.uploaded = time.Now()
+	u.uploaded = u.began // so that slow reads do not lengthen the interval
 	updates := make([]*update, len(groups))
 	for i, g := range groups {
 		if len(g.work) > 0 || g.hasNews(u.request) {

@@ -16,9 +16,10 @@ type uploader struct {
 	shipper *Shipper
 	// readErr is the result of the last reads, and presenceErr that of announce.
 	readErr, presenceErr error
-	// uploaded is when the last round began, and worked is when one last had work.
-	uploaded, worked, announced time.Time
-	written                     volume
+	// began is the start of this tick, uploaded that of the last round's tick, and worked
+	// that of the last one with work.
+	began, uploaded, worked, announced time.Time
+	written                            volume
 
 	// bundle is the key bundle that was found in the target as keys at keysChecked.
 	bundle      *backup.Keys
@@ -28,6 +29,7 @@ type uploader struct {
 
 // step runs once a tick.
 func (u *uploader) step(ctx context.Context) {
+	u.began = time.Now()
 	activated := u.Activated()
 	u.groups, u.freshNodes, u.freshGroups = nil, map[string]bool{}, false
 	for _, id := range u.Groups() {
