@@ -32,7 +32,7 @@ func (n *Node) startBackup() error {
 		VotersOf: n.placedVoters, RegionOf: n.roster.RegionOf, Activated: n.sharesUploads,
 		Interval: cmp.Or(n.opts.BackupInterval, n.cfg.Backup.Interval()), Metrics: n.tel.Metrics, Now: n.now, Log: n.log,
 	}
-	n.backup.Shipper = shipper.New(cfg)
+	n.backup.Shipper, n.backup.Origin = shipper.New(cfg), n.origin
 	if n.registryLog != nil {
 		n.runUntilClose("backup of the registry", func(ctx context.Context) {
 			n.backup.Shipper.Offer(ctx, backup.Registry, shipper.Registry{Group: n.registryLog, State: n.registry.State, Blobs: n.blobs, Now: n.now})

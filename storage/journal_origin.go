@@ -50,6 +50,9 @@ func (j *Journal) placeAnywhere(seq uint64) (place, opener, error) {
 	ctx, cancel := context.WithTimeout(j.lifetime, transferTimeout)
 	defer cancel()
 	s, err := j.cachedFromOrigin(ctx, j.shape.firstOf(seq))
+	if err != nil {
+		_ = j.missingError(seq) // has Repair look for it in the archive and on the peers
+	}
 	open := func(uint64) (ArchivedSegment, error) { return downloaded{bytes.NewReader(s.data)}, nil }
 	return place{first: s.ref.First, last: s.ref.Last, size: s.ref.Bytes}, open, err
 }

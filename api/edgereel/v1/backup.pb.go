@@ -80,7 +80,9 @@ type GetBackupResponse struct {
 	// Clusters that were restored later and declared neither a takeover nor a copy.
 	Successors []string `protobuf:"bytes,21,rep,name=successors,proto3" json:"successors,omitempty"`
 	// Why this voter cannot check the target for a takeover, or empty.
-	LineageError  string `protobuf:"bytes,22,opt,name=lineage_error,json=lineageError,proto3" json:"lineage_error,omitempty"`
+	LineageError string `protobuf:"bytes,22,opt,name=lineage_error,json=lineageError,proto3" json:"lineage_error,omitempty"`
+	// The clusters whose backups hold old segments that this backup lacks so far.
+	DependsOn     []string `protobuf:"bytes,23,rep,name=depends_on,json=dependsOn,proto3" json:"depends_on,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -197,6 +199,13 @@ func (x *GetBackupResponse) GetLineageError() string {
 		return x.LineageError
 	}
 	return ""
+}
+
+func (x *GetBackupResponse) GetDependsOn() []string {
+	if x != nil {
+		return x.DependsOn
+	}
+	return nil
 }
 
 // BackupGroup is the state of one Raft group's backup.
@@ -473,7 +482,7 @@ var File_edgereel_v1_backup_proto protoreflect.FileDescriptor
 const file_edgereel_v1_backup_proto_rawDesc = "" +
 	"\n" +
 	"\x18edgereel/v1/backup.proto\x12\vedgereel.v1\"\x12\n" +
-	"\x10GetBackupRequest\"\xdb\x03\n" +
+	"\x10GetBackupRequest\"\xfa\x03\n" +
 	"\x11GetBackupResponse\x12\x1e\n" +
 	"\n" +
 	"configured\x18\x01 \x01(\bR\n" +
@@ -494,7 +503,9 @@ const file_edgereel_v1_backup_proto_rawDesc = "" +
 	"\n" +
 	"successors\x18\x15 \x03(\tR\n" +
 	"successors\x12#\n" +
-	"\rlineage_error\x18\x16 \x01(\tR\flineageError\"\xf4\x01\n" +
+	"\rlineage_error\x18\x16 \x01(\tR\flineageError\x12\x1d\n" +
+	"\n" +
+	"depends_on\x18\x17 \x03(\tR\tdependsOn\"\xf4\x01\n" +
 	"\vBackupGroup\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12(\n" +

@@ -109,13 +109,13 @@ func (s shardOrigin) Segment(ctx context.Context, first uint64) ([]byte, error) 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(s.lifetime, cancel)()
-	found, err := Read(ctx, s.backups, s.shard, first, nil)
+	_, content, err := Read(ctx, s.backups, s.shard, first, nil)
 	if errors.Is(err, backup.ErrMissingManifest) {
 		err = s.checkMounted(ctx, err)
 	}
 	switch {
 	case err == nil:
-		return found.Content, nil
+		return content, nil
 	case backup.DefectOf(err) != "":
 		return nil, fmt.Errorf("%w: %w", err, fs.ErrNotExist)
 	}

@@ -37,7 +37,7 @@ type Segments struct {
 
 // cipherOf derives its key from the one that signs backups, which only voters and recipients have.
 func cipherOf(signingKey ed25519.PrivateKey) (cipher.AEAD, error) {
-	key, err := hkdf.Key(sha256.New, signingKey.Seed(), nil, "edgereel restored_from", 32)
+	key, err := hkdf.Key(sha256.New, signingKey.Seed(), nil, "edgereel-restored-from", 32)
 	if err != nil {
 		return nil, err
 	}
@@ -98,34 +98,32 @@ type Backup struct {
 	Open []backup.Series
 }
 
-// Found is a segment and where it was.
-type Found struct {
-	Cluster  string
-	Manifest backup.Manifest
-	Content  []byte
+// Holding returns the series to search for a segment. A later segment of theirs is from another history.
+func (b Backup) Holding(shard uint32, first uint64) []backup.Series {
+	if first > b.LastSeq[shard] {
+		return nil
+	}
+	return b.Open
 }
 
 // Read returns the first intact copy of a segment. The error is ErrMissingManifest if no backup
 // has it, and is a defect only if all could be asked. identities may be empty.
-func Read(ctx context.Context, backups []Backup, shard uint32, first uint64, identities []age.Identity) (Found, error) {
+func Read(ctx context.Context, backups []Backup, shard uint32, first uint64, identities []age.Identity) (backup.Manifest, []byte, error) {
 	failed := fmt.Errorf("%w: no backup has the segment of shard %d from sequence %d", backup.ErrMissingManifest, shard, first)
 	for _, b := range backups {
-		if first > b.LastSeq[shard] {
-			continue
-		}
-		for _, s := range b.Open {
+		for _, s := range b.Holding(shard, first) {
 			var content []byte
 			m, err := s.Manifest(ctx, s.NameOf(backup.Manifest{Kind: backup.KindSegment, Group: shard, First: first}))
 			if err == nil {
 				content, err = s.ReadSegment(ctx, m, b.Keys, identities)
 			}
 			if err == nil {
-				return Found{b.Cluster, m, content}, nil
+				return m, content, nil
 			}
 			if backup.DefectOf(failed) != "" && !errors.Is(err, backup.ErrMissingManifest) {
 				failed = err
 			}
 		}
 	}
-	return Found{}, failed
+	return backup.Manifest{}, nil, failed
 }

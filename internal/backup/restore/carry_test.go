@@ -122,7 +122,7 @@ func TestFit_KeepsTheAnalyticsServiceUnlessThePlanNamesOne(t *testing.T) {
 
 func TestRehome_ReplacesOnlyLostRegions(t *testing.T) {
 	shards := []config.Shard{{Home: "eu"}, {Home: "us"}, {Home: "ap"}}
-	rehome(shards, []string{"ap", "sa", "eu"})
+	rehome(shards, func(s *config.Shard) *string { return &s.Home }, []string{"ap", "sa", "eu"})
 	if !slices.EqualFunc(shards, []string{"eu", "sa", "ap"}, func(s config.Shard, home string) bool { return s.Home == home }) {
 		t.Error(shards)
 	}

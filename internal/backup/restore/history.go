@@ -44,26 +44,39 @@ func (r *run) fetchOmitted(ctx context.Context, s *shard, seq uint64) error {
 	return s.journal.InstallSegment(found.ref, bytes.NewReader(found.content))
 }
 
-// CheckOmitted checks that the backup lists every segment that Run omits, and verifies a
-// random sample of them. It returns the sizes of both sets.
-func (j *Job) CheckOmitted(ctx context.Context) (listed, sampled int, _ error) {
-	for _, shard := range j.newest.Keys.Shards {
-		firsts, err := j.storedSegments(ctx, shard, j.omittedSeq(shard))
+// Sample is the result of CheckOmitted.
+type Sample struct {
+	// Listed counts the omitted segments. Each sampled one is Intact or Cold.
+	Listed, Intact, Cold int
+	// NeedIdentity counts the intact ones that restored voters could not decrypt.
+	NeedIdentity int
+}
+
+// CheckOmitted checks that the backup lists every segment that Run omitted, and verifies a
+// random sample of them.
+func (j *Job) CheckOmitted(ctx context.Context, restored *Result) (sample Sample, _ error) {
+	for _, s := range restored.Shards {
+		firsts, err := j.storedSegments(ctx, s.Shard, s.OmittedSeq)
 		if err != nil {
-			return 0, 0, err
+			return sample, err
 		}
+		sample.Listed += len(firsts)
 		rand.Shuffle(len(firsts), func(a, b int) { firsts[a], firsts[b] = firsts[b], firsts[a] }) //nolint:gosec // the sample need not be unpredictable
-		count := min(len(firsts), sampledSegments)
-		err = parallel(ctx, count, func(ctx context.Context, i int) error {
-			_, err := j.readSegment(ctx, shard, firsts[i])
-			return err
-		})
-		if err != nil {
-			return 0, 0, err
+		read := func(ctx context.Context, i int) (segment, error) { return j.readSegment(ctx, s.Shard, firsts[i]) }
+		for found, err := range prefetch(ctx, min(len(firsts), sampledSegments), read) {
+			switch {
+			case errors.Is(err, objectstore.ErrCold):
+				sample.Cold++
+				continue
+			case err != nil:
+				return sample, err
+			case !found.forVoters:
+				sample.NeedIdentity++
+			}
+			sample.Intact++
 		}
-		listed, sampled = listed+len(firsts), sampled+count
 	}
-	return listed, sampled, nil
+	return sample, nil
 }
 
 // storedSegments returns the first sequence number of each segment up to lastSeq, newest
@@ -94,26 +107,37 @@ func (j *Job) storedSegments(ctx context.Context, shard uint32, lastSeq uint64) 
 }
 
 func (j *Job) listSegments(ctx context.Context, shard uint32) (stored storage.Ranges, _ error) {
-	for _, from := range j.series {
-		var manifests, objects storage.Ranges
-		dir, _ := path.Split(from.NameOf(backup.Manifest{Kind: backup.KindSegment, Group: shard}))
-		for o, err := range from.Store.List(ctx, dir, "") {
+	for _, b := range j.history {
+		for _, from := range b.Holding(shard, 1) {
+			found, err := j.listSeries(ctx, from, shard)
 			if err != nil {
 				return nil, err
 			}
-			stem, extension, _ := strings.Cut(path.Base(o.Name), ".")
-			first, _ := strconv.ParseUint(stem, 10, 64)
-			switch span := (storage.Range{First: first, Last: first + j.newest.segmentRecords() - 1}); {
-			case first == 0: // not a file of the backup
-			case extension == "json":
-				manifests = manifests.With(span)
-			default:
-				objects = objects.With(span)
-			}
+			stored = stored.With(found.Within(storage.Range{First: 1, Last: b.LastSeq[shard]})...)
 		}
-		stored = stored.With(manifests.Within(objects...)...)
 	}
 	return stored, nil
+}
+
+// listSeries returns the segments that have both a manifest and an object.
+func (j *Job) listSeries(ctx context.Context, from backup.Series, shard uint32) (storage.Ranges, error) {
+	var manifests, objects storage.Ranges
+	dir, _ := path.Split(from.NameOf(backup.Manifest{Kind: backup.KindSegment, Group: shard}))
+	for o, err := range from.Store.List(ctx, dir, "") {
+		if err != nil {
+			return nil, err
+		}
+		stem, extension, _ := strings.Cut(path.Base(o.Name), ".")
+		first, _ := strconv.ParseUint(stem, 10, 64)
+		switch span := (storage.Range{First: first, Last: first + j.newest.segmentRecords() - 1}); {
+		case first == 0: // not a file of the backup
+		case extension == "json":
+			manifests = manifests.With(span)
+		default:
+			objects = objects.With(span)
+		}
+	}
+	return manifests.Within(objects...), nil
 }
 
 // History is the result of CopyHistory.
@@ -151,7 +175,7 @@ func (j *Job) CopyHistory(ctx context.Context, archive objectstore.Store) (*Hist
 }
 
 func (j *Job) copySegment(ctx context.Context, archive objectstore.Store, shard uint32, firstSeq uint64) (written bool, _ error) {
-	from, m, err := j.findSegment(ctx, shard, firstSeq)
+	m, err := j.findSegment(ctx, shard, firstSeq)
 	if err != nil {
 		return false, err
 	}
@@ -159,9 +183,9 @@ func (j *Job) copySegment(ctx context.Context, archive objectstore.Store, shard 
 	if have, err := archive.Stat(ctx, name); err == nil && have.Size == m.Object.PlainBytes {
 		return false, nil
 	}
-	content, err := from.ReadAll(ctx, m)
+	found, err := j.readSegment(ctx, shard, firstSeq)
 	if err != nil {
 		return false, err
 	}
-	return true, archive.Put(ctx, name, bytes.NewReader(content))
+	return true, archive.Put(ctx, name, bytes.NewReader(found.content))
 }

@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,13 +14,17 @@ import (
 	"github.com/edgereel/edgereel/consensus/plain"
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/backup/lineage"
+	"github.com/edgereel/edgereel/internal/backup/predecessor"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
+	"github.com/edgereel/edgereel/internal/util/objectstore"
+	"github.com/edgereel/edgereel/node/config"
 )
 
 // Defects that only a restore or a verification detects.
 const (
 	ErrMissingSegment backup.Defect = "missing_segment"
 	ErrMissingModule  backup.Defect = "missing_module"
+	ErrUnevenEnds     backup.Defect = "uneven_ends"
 )
 
 // ErrOutOfRange means that the backup does not cover the requested time.
@@ -42,11 +47,20 @@ type Registry interface {
 type Config struct {
 	backup.ReaderConfig
 
+	// Target is the address of Store. OpenTarget opens another one, in which an earlier restore
+	// left segments. The caller closes the results.
+	Target     config.Target
+	OpenTarget func(config.Target) (objectstore.Store, error)
+	// Live is the target as it is now. If AsOfMS is set, Store is its state at that time.
+	AsOfMS int64
+	Live   objectstore.Store
+
 	// AtMS is the ledger time up to which operations are restored, or backup.Latest.
 	AtMS int64
 	// AllowMissing restores as much as possible from a defective backup.
 	AllowMissing bool
-	// Segments, if not 0, limits each shard's journal to its newest sealed segments.
+	// Segments, if not 0, limits each shard's journal to its newest sealed segments. The voters
+	// read the older ones from the backup.
 	Segments uint64
 	// OnlyHistory skips other clusters, for a job that will not be run.
 	OnlyHistory bool
@@ -85,6 +99,13 @@ type Job struct {
 	// clusters lists all clusters in the target, of any signer.
 	clusters []string
 
+	// history has the cluster's own backup, followed by those that hold older segments for it.
+	history []predecessor.Backup
+	// needsHistoryCommand is set if voters cannot decrypt some omitted segments.
+	needsHistoryCommand bool
+	// downloads is the directory that keeps the objects during Run.
+	downloads string
+
 	done, total atomic.Uint64
 	mu          sync.Mutex // guards the fields below
 	missing     []string
@@ -94,12 +115,17 @@ type Job struct {
 
 // Open plans a restore.
 func Open(ctx context.Context, cfg Config) (*Job, error) {
-	readers, err := backup.OpenAll(ctx, cfg.ReaderConfig)
+	j, beganMS := &Job{cfg: cfg, pointMS: backup.Latest}, cfg.Now().UnixMilli()
+	j.cfg.Store = j.keepDownloads(cfg.Store)
+	readers, err := backup.OpenAll(ctx, j.cfg.ReaderConfig)
 	if err != nil {
 		return nil, err
 	}
-	j := &Job{cfg: cfg, series: readers, pointMS: backup.Latest}
+	j.series = readers
 	if j.newest, err = j.locate(ctx, readers[0], backup.Latest); err != nil {
+		return nil, err
+	}
+	if err := j.tolerate(checkEnds(j.newest.chains, beganMS)); err != nil && !cfg.OnlyHistory {
 		return nil, err
 	}
 	if j.wanted = j.newest; cfg.AtMS != backup.Latest {
@@ -118,7 +144,16 @@ func Open(ctx context.Context, cfg Config) (*Job, error) {
 	if j.newest.Reader, err = backup.OpenSeries(ctx, j.newest.Series, cfg.Identities); err != nil {
 		return nil, err
 	}
-	return j, j.findRelated(ctx)
+	if err := j.findHistory(ctx, cmp.Or(cfg.Live, cfg.Store)); err != nil {
+		return nil, err
+	}
+	if err := j.planOmission(ctx); err != nil {
+		return nil, err
+	}
+	if err := j.findRelated(ctx); err != nil {
+		return nil, err
+	}
+	return j, j.findRelatedNow(ctx)
 }
 
 // Reader returns the series with the newest state.

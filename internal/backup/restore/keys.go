@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
 
-	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/internal/util/durable"
@@ -71,18 +69,10 @@ func (r *run) writeTrust(node string) error {
 }
 
 func (r *run) saveRotatedKeys(store *keystore.Store) (err error) {
-	needed := store.View().MissingSecrets()
-	for _, key := range store.View().Record().Keys {
-		switch secret := r.newest.Keys.Rotated[key.ID]; {
-		case !slices.Contains(needed, key.ID):
-		case secret != nil:
-			err = store.SaveSecret(secret)
-		case key.State != keystore.Staged: // a staged key has never been used
-			err = r.tolerate(fmt.Errorf("%w: the backup lacks the %s key %s", backup.ErrMissingKey, key.Kind, key.ID))
-		}
-		if err != nil {
-			return err
+	for _, id := range store.View().MissingSecrets() {
+		if secret := r.newest.Keys.Rotated[id]; secret != nil { // checkKeys has reported the others
+			err = errors.Join(err, store.SaveSecret(secret))
 		}
 	}
-	return nil
+	return err
 }

@@ -18,9 +18,9 @@ func (j *Job) Fit(plan provision.Plan) (provision.Plan, error) {
 	if err := j.checkID(plan.Cluster); err != nil {
 		return plan, err
 	}
-	var old config.Config
-	if err := yaml.Unmarshal(j.newest.Keys.Settings, &old); err != nil {
-		return plan, fmt.Errorf("read the settings in the backup: %w", err)
+	old, err := j.settings()
+	if err != nil {
+		return plan, err
 	}
 	voters := plan.Voters(0)
 	var regions []string
@@ -29,13 +29,13 @@ func (j *Job) Fit(plan provision.Plan) (provision.Plan, error) {
 			regions = append(regions, n.Region)
 		}
 	}
-	rehome(old.Shards, regions)
+	rehome(old.Shards, func(s *config.Shard) *string { return &s.Home }, regions)
 	// With Join set, voters that were deployed without their data directories wait
 	// instead of starting an empty ledger.
 	plan.Shards, plan.SlotsPerShard, plan.Nodes = 0, old.SlotsPerShard, slices.Clone(plan.Nodes)
 	for i, n := range plan.Nodes {
 		cfg := &plan.Nodes[i].Config
-		cfg.Registry.Join = slices.Contains(voters, n.Node)
+		cfg.Registry.Join = slices.Contains(plan.AllVoters(), n.Node)
 		for _, s := range old.Shards {
 			cfg.Shards = append(cfg.Shards, config.Shard{ID: s.ID, Home: s.Home, Voters: voters, Join: cfg.Registry.Join})
 		}
@@ -56,6 +56,14 @@ func (j *Job) Fit(plan provision.Plan) (provision.Plan, error) {
 	return plan, nil
 }
 
+// settings returns the cluster-wide part of the old cluster's node.yaml.
+func (j *Job) settings() (old config.Config, _ error) {
+	if err := yaml.Unmarshal(j.newest.Keys.Settings, &old); err != nil {
+		return old, fmt.Errorf("read the settings in the backup: %w", err)
+	}
+	return old, nil
+}
+
 func inherit[T any](setting *T, old T) {
 	if reflect.ValueOf(*setting).IsZero() {
 		*setting = old
@@ -63,15 +71,15 @@ func inherit[T any](setting *T, old T) {
 }
 
 // rehome moves each shard whose home region is gone to the region with the fewest shards.
-func rehome(shards []config.Shard, regions []string) {
+func rehome[S any](shards []S, homeOf func(*S) *string, regions []string) {
 	load := map[string]int{}
-	for _, s := range shards {
-		load[s.Home]++
+	for i := range shards {
+		load[*homeOf(&shards[i])]++
 	}
-	for i, s := range shards {
-		if !slices.Contains(regions, s.Home) {
-			shards[i].Home = slices.MinFunc(regions, func(a, b string) int { return load[a] - load[b] })
-			load[shards[i].Home]++
+	for i := range shards {
+		if home := homeOf(&shards[i]); !slices.Contains(regions, *home) {
+			*home = slices.MinFunc(regions, func(a, b string) int { return load[a] - load[b] })
+			load[*home]++
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -91,12 +92,20 @@ func (r *run) loadRegistry(ctx context.Context) error {
 // readSnapshot passes a group's snapshot to load and returns the chain that it starts.
 // The snapshot goes through a file, so that it is authenticated before it is parsed.
 func (r *run) readSnapshot(ctx context.Context, from *source, group uint32, load func(io.Reader) error) (chain backup.Chain, err error) {
+	if chain = from.chains[group]; r.workDir == "" {
+		content, err := from.ReadAll(ctx, chain.Snapshot)
+		if err != nil {
+			return chain, err
+		}
+		r.total.Add(uint64(len(chain.Entries)))
+		return chain, load(bytes.NewReader(content))
+	}
 	file, err := os.CreateTemp(r.workDir, "snapshot")
 	if err != nil {
 		return chain, err
 	}
 	defer func() { err = errors.Join(err, file.Close(), os.Remove(file.Name())) }()
-	for chain = from.chains[group]; ; {
+	for {
 		if err = from.Copy(ctx, io.NewOffsetWriter(file, 0), chain.Snapshot); err == nil {
 			r.total.Add(uint64(1 + len(chain.Entries)))
 			defer r.step()

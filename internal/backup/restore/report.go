@@ -23,6 +23,11 @@ type Outline struct {
 	Unread []string `json:"unread,omitempty"`
 	// ReplacedBy is the cluster that has taken over from the one that was backed up.
 	ReplacedBy string `json:"replaced_by,omitempty"`
+	// DependsOn lists the clusters whose backups hold old segments that this one lacks so far.
+	DependsOn []string `json:"depends_on"`
+	// NeedsHistoryCommand is true if voters cannot decrypt the omitted segments.
+	NeedsHistoryCommand bool  `json:"needs_history_command,omitempty"`
+	AsOfMS              int64 `json:"as_of_ms,omitempty"` // the value of --as-of, if any
 	// Missing describes the defects that --allow-missing let pass.
 	Missing []string `json:"missing"`
 }
@@ -43,6 +48,7 @@ func (j *Job) Outline() Outline {
 		Cluster: j.cfg.Cluster, Signer: j.newest.Signer(), SignerPinned: j.cfg.Signer != "", RestorePointMS: j.pointMS,
 		KeyIDs: append([]string{}, j.newest.Keys.KeyIDs...), Related: []string{}, Missing: append([]string{}, j.missing...),
 	}
+	o.DependsOn, o.NeedsHistoryCommand, o.AsOfMS = j.dependsOn(), j.needsHistoryCommand, j.cfg.AsOfMS
 	slices.Sort(o.Missing)
 	o.Unread, o.ReplacedBy = j.relatives.unread, j.relatives.tree.ReplacedBy(j.cfg.Cluster)
 	if j.cfg.AtMS != backup.Latest {
@@ -77,6 +83,8 @@ type Result struct {
 	Replaced []string `json:"replaced,omitempty"`
 	// RecordError says why the target has no record of a restore that is not a takeover.
 	RecordError string `json:"record_error,omitempty"`
+	// HistoryIn lists the clusters from whose backups the voters read the omitted segments.
+	HistoryIn []string `json:"history_in,omitempty"`
 	// CheckedManifests counts the manifests whose position the replay reproduced.
 	CheckedManifests int64 `json:"checked_manifests"`
 	// CheckedPlayers counts the directory entries that were decrypted and found by name.

@@ -4,31 +4,32 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"sync/atomic"
 
+	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/backup/lineage"
+	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
-	"github.com/edgereel/edgereel/internal/util/durable"
 	"github.com/edgereel/edgereel/node/seeds"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/memfs"
 	"github.com/edgereel/edgereel/wallet"
 )
-
-// stagingDir holds all files until the restore is complete.
-const stagingDir = "restoring"
 
 // run is the state of Job.Run.
 type run struct {
 	*Job
 
 	plan provision.Plan
-	// folder receives the new cluster's files, and workDir everything else.
+	// folder receives the new cluster's files, and workDir everything else. Both are empty
+	// during a verification.
 	folder  provision.Folder
 	workDir string
+	// placement is nil if every voter gets every shard.
+	placement *placement.Placement
+	blobs     []backup.Manifest
 
 	registry         Registry
 	directory        *seeds.Directory
@@ -41,46 +42,20 @@ type run struct {
 	relatedLimits map[wallet.ID][]wallet.LimitState
 }
 
-// CheckOutput returns an error unless dir is empty or does not exist.
-func CheckOutput(dir string) error {
-	entries, err := os.ReadDir(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if _, err := os.Stat(filepath.Join(dir, stagingDir)); err == nil {
-		return fmt.Errorf("%s holds an unfinished restore: if that is no longer running, remove the directory and try again", dir)
-	}
-	if len(entries) > 0 {
-		return fmt.Errorf("%s is not empty (it contains %s): choose a new directory", dir, entries[0].Name())
-	}
-	return err
-}
-
-// Run writes the new cluster's files to dir, in the layout of package provision. plan
-// comes from Fit. After a failure, dir is empty.
+// Run writes the new cluster's files to dir, in the layout of package provision. plan comes from
+// Fit. After a failure, dir holds at most the downloads, which the next restore into it uses.
 func (j *Job) Run(ctx context.Context, plan provision.Plan, dir string) (_ *Result, err error) {
-	staging := filepath.Join(dir, stagingDir)
-	if err := CheckOutput(dir); err != nil {
+	staging, err := openStaging(dir)
+	if err != nil {
 		return nil, err
 	}
-	if err := durable.MakeDirs(dir); err != nil {
-		return nil, err
+	r := &run{Job: j, plan: plan, folder: provision.Folder(filepath.Join(staging.dir, clusterDir)), workDir: staging.dir}
+	if !j.cfg.Rehearsal {
+		j.downloads = filepath.Join(staging.dir, downloadsDir)
 	}
-	if err := os.Mkdir(staging, 0o700); err != nil { // also excludes a concurrent restore
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(staging)) }()
-	r := &run{Job: j, plan: plan, folder: provision.Folder(filepath.Join(staging, "cluster")), workDir: staging}
-	for _, id := range j.newest.Keys.Shards {
-		r.shards = append(r.shards, &shard{ShardResult: ShardResult{Shard: id, OmittedSeq: j.omittedSeq(id)}})
-	}
-	defer func() {
-		for _, s := range r.shards {
-			err = errors.Join(err, s.close())
-		}
-	}()
+	defer func() { j.downloads, err = "", staging.close(errors.Join(err, r.closeShards())) }()
 	for _, phase := range []func(context.Context) error{
-		r.loadRegistry, r.reconcilePlacement, r.provision, r.loadShards, r.findAncestors, r.loadBlobs, r.carryForward, r.writeSnapshots, r.fillVoters,
+		r.load, r.spreadShards, r.referToHistory, r.provision, r.loadBlobs, r.carryForward, r.writeSnapshots, r.fillVoters,
 		r.recordLineage,
 	} {
 		if err := phase(ctx); err != nil {
@@ -93,21 +68,7 @@ func (j *Job) Run(ctx context.Context, plan provision.Plan, dir string) (_ *Resu
 		r.result.CheckedPlayers += s.checkedPlayers
 	}
 	result := r.result // a copy, so that the caller does not keep the states in memory
-	return &result, publish(string(r.folder), dir)
-}
-
-// publish moves the content of one directory into another, which may be a mount point.
-func publish(from, to string) error {
-	entries, err := os.ReadDir(from)
-	for _, e := range entries {
-		err = errors.Join(err, os.Rename(filepath.Join(from, e.Name()), filepath.Join(to, e.Name())))
-	}
-	if err = errors.Join(err, durable.SyncDir(to)); err != nil {
-		for _, e := range entries {
-			err = errors.Join(err, os.RemoveAll(filepath.Join(to, e.Name())))
-		}
-	}
-	return err
+	return &result, staging.publish()
 }
 
 func (r *run) eachShard(ctx context.Context, task func(context.Context, *shard) error) error {
@@ -131,9 +92,16 @@ func (r *run) groupDir(kind string, group uint32) string {
 }
 
 func (r *run) openJournal(kind string, shard uint32) (*storage.Journal, error) {
-	return storage.OpenJournal(storage.JournalConfig{
+	cfg := storage.JournalConfig{
 		Dir: r.groupDir(kind, shard), Shard: shard, SegmentRecords: r.newest.Keys.SegmentRecords, VerifySegments: 1, Logger: slog.New(slog.DiscardHandler),
-	})
+	}
+	if !r.needsJournals() {
+		return nil, nil
+	}
+	if r.workDir == "" {
+		cfg.FS = memfs.New()
+	}
+	return storage.OpenJournal(cfg)
 }
 
 // loadShards loads the wanted and the newest state of every shard.

@@ -6,8 +6,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/backup/predecessor"
+	"github.com/edgereel/edgereel/internal/util/objectstore"
 	"github.com/edgereel/edgereel/storage"
 )
 
@@ -16,6 +19,8 @@ const defaultSegmentRecords = 4096
 type segment struct {
 	ref     storage.SegmentRef
 	content []byte
+	// forVoters is true if a restored voter could have decrypted it.
+	forVoters bool
 }
 
 // installSegments downloads the segments that hold fromSeq to sealedSeq. The newest goes
@@ -34,7 +39,13 @@ func (r *run) installSegments(ctx context.Context, shard uint32, journal *storag
 	fetch := func(ctx context.Context, i int) (segment, error) {
 		return r.readSegment(ctx, shard, sealedSeq-uint64(i+1)*records+1)
 	}
+	lastSeq := sealedSeq
 	for s, err := range prefetch(ctx, int(count), fetch) {
+		if err != nil && ctx.Err() == nil && r.omitUnreadable(shard, journal, lastSeq, err) {
+			fromSeq = lastSeq + 1
+			break
+		}
+		lastSeq -= records
 		if err == nil {
 			err = journal.InstallSegment(s.ref, bytes.NewReader(s.content))
 		}
@@ -54,24 +65,34 @@ func (r *run) installSegments(ctx context.Context, shard uint32, journal *storag
 	return nil
 }
 
-func (j *Job) readSegment(ctx context.Context, shard uint32, firstSeq uint64) (segment, error) {
-	from, m, err := j.findSegment(ctx, shard, firstSeq)
-	if err != nil {
-		return segment{}, err
+// omitUnreadable leaves a shard's segments up to lastSeq in the backup if the last one is cold, or in
+// a predecessor's target that is unreachable. The records that a restore undoes are always needed.
+func (r *run) omitUnreadable(id uint32, journal *storage.Journal, lastSeq uint64, cause error) bool {
+	s := r.shards[slices.Index(r.newest.Keys.Shards, id)]
+	mayReturn := errors.Is(cause, objectstore.ErrCold) || backup.DefectOf(cause) == "" && lastSeq <= r.inheritedSeq(id)
+	if !mayReturn || r.cfg.Segments == 0 || journal != s.journal {
+		return false
 	}
-	content, err := from.ReadAll(ctx, m)
-	return segment{m.Segment(), content}, err
+	s.OmittedSeq = lastSeq
+	return true
 }
 
-// findSegment searches all series, because a new one uploads the history gradually.
-func (j *Job) findSegment(ctx context.Context, shard uint32, firstSeq uint64) (from *backup.Reader, m backup.Manifest, err error) {
-	for _, from = range j.series {
-		m, err = from.Manifest(ctx, from.NameOf(backup.Manifest{Kind: backup.KindSegment, Group: shard, First: firstSeq}))
-		if !errors.Is(err, backup.ErrMissingManifest) {
-			break
+func (j *Job) readSegment(ctx context.Context, shard uint32, firstSeq uint64) (segment, error) {
+	m, content, err := predecessor.Read(ctx, j.history, shard, firstSeq, j.cfg.Identities)
+	return segment{m.Segment(), content, j.votersDecrypt(m)}, err
+}
+
+// findSegment returns the manifest of a segment.
+func (j *Job) findSegment(ctx context.Context, shard uint32, firstSeq uint64) (m backup.Manifest, err error) {
+	for _, b := range j.history {
+		for _, from := range b.Holding(shard, firstSeq) {
+			m, err = from.Manifest(ctx, from.NameOf(backup.Manifest{Kind: backup.KindSegment, Group: shard, First: firstSeq}))
+			if !errors.Is(err, backup.ErrMissingManifest) {
+				return m, err
+			}
 		}
 	}
-	return from, m, err
+	return m, err
 }
 
 func (s *source) segmentRecords() uint64 {

@@ -9,9 +9,11 @@ import (
 	"io"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/util/objectstore"
 	"github.com/edgereel/edgereel/storage"
 )
 
@@ -34,6 +36,14 @@ type Verification struct {
 	Decrypted int       `json:"decrypted"`
 	Defects   int       `json:"defects"`
 	Findings  []Finding `json:"findings"` // the first hundred defects
+	// Restorable is true if OK is, and the newest state was rebuilt. It needs the identity.
+	Restorable bool     `json:"restorable"`
+	NotChecked []string `json:"not_checked"`
+	Cold       int      `json:"cold"` // segments in cold storage
+	// WithoutHistoryKey counts the segments that voters could not read after a restore with --segments.
+	WithoutHistoryKey int `json:"without_history_key"`
+	// DependsOn lists the clusters whose backups hold old segments that this one lacks so far.
+	DependsOn []string `json:"depends_on"`
 }
 
 // Finding is one defect of a backup.
@@ -59,13 +69,18 @@ func (v *Verification) note(err error) error {
 }
 
 // Verify reads a cluster's whole backup. It checks signatures, sizes and digests, and that
-// nothing is missing between objects. With identities, it also decrypts every object.
-func Verify(ctx context.Context, cfg backup.ReaderConfig, progress func(done, total uint64)) (*Verification, error) {
+// nothing is missing between objects. With identities, it also decrypts every object, and
+// rebuilds the newest state in memory.
+func Verify(ctx context.Context, cfg Config) (*Verification, error) {
 	all, err := backup.ListSeries(ctx, cfg.Store, cfg.Cluster)
 	if err != nil {
 		return nil, err
 	}
-	v := &verifier{Verification: &Verification{Schema: 1, Cluster: cfg.Cluster, Signers: []string{}, Findings: []Finding{}}, progress: progress}
+	v := &verifier{Verification: &Verification{Schema: 1, Cluster: cfg.Cluster, Signers: []string{}, Findings: []Finding{}}, progress: cfg.Progress}
+	v.NotChecked, v.DependsOn, v.beganMS = []string{}, []string{}, cfg.Now().UnixMilli()
+	if err := v.checkRestorable(ctx, cfg); err != nil {
+		return nil, err
+	}
 	pointsMS := make([]int64, len(all))
 	for i, s := range all {
 		head, err := s.Head(ctx, backup.Registry)
@@ -79,9 +94,13 @@ func Verify(ctx context.Context, cfg backup.ReaderConfig, progress func(done, to
 			_ = v.note(fmt.Errorf("%w: a series is signed by %s instead of %s", backup.ErrWrongSigner, s.Signer(), cfg.Signer))
 			continue
 		}
+		if _, err := s.NewestKeys(ctx); cfg.AsOfMS != 0 && pointsMS[i] == 0 && errors.Is(err, backup.ErrMissingKey) {
+			continue // the series began later
+		}
 		v.series, v.reader, v.Signers = s, nil, append(v.Signers, s.Signer())
 		// A series of former recipients may need another key, and loses its heads when it expires.
 		former := pointsMS[i] < slices.Max(pointsMS)
+		v.former, v.chains = former, map[uint32]backup.Chain{}
 		v.mayHaveExpired = former && pointsMS[i] == 0
 		if len(cfg.Identities) > 0 {
 			v.reader, err = backup.OpenSeries(ctx, s, cfg.Identities)
@@ -92,11 +111,12 @@ func Verify(ctx context.Context, cfg backup.ReaderConfig, progress func(done, to
 		if err := v.checkSeries(ctx); err != nil {
 			return nil, err
 		}
+		v.checkEnds()
 	}
 	if v.Objects == 0 && v.Defects == 0 {
 		_ = v.note(fmt.Errorf("%w: %s has no objects of cluster %q", backup.ErrNoBackup, cfg.Store, cfg.Cluster))
 	}
-	v.OK = v.Defects == 0
+	v.conclude()
 	return v.Verification, nil
 }
 
@@ -109,7 +129,18 @@ type verifier struct {
 	progress    func(done, total uint64)
 	done, total uint64
 
-	mayHaveExpired bool
+	// job is nil without an identity, and if the backup cannot be opened.
+	job     *Job
+	beganMS int64
+	chains  map[uint32]backup.Chain
+
+	former, mayHaveExpired bool
+}
+
+func (v *verifier) step() {
+	if v.done++; v.progress != nil {
+		v.progress(v.done, v.total)
+	}
 }
 
 func (v *verifier) checkSeries(ctx context.Context) error {
@@ -117,10 +148,14 @@ func (v *verifier) checkSeries(ctx context.Context) error {
 	if v.note(err) != nil {
 		return err
 	}
-	for _, kind := range []backup.Kind{backup.KindKeys, backup.KindBlob} {
-		if err := v.checkAll(ctx, kind, backup.Registry, func(backup.Manifest) {}); err != nil {
+	// Nothing reads or repairs a superseded key bundle.
+	if err == nil {
+		if err := v.checkBatch(ctx, []string{keys.Name}, func(backup.Manifest) {}); err != nil {
 			return err
 		}
+	}
+	if err := v.checkAll(ctx, backup.KindBlob, backup.Registry, func(backup.Manifest) {}); err != nil {
+		return err
 	}
 	for _, group := range append([]uint32{backup.Registry}, keys.Shards...) {
 		if err := v.checkGroup(ctx, group); err != nil {
@@ -138,6 +173,9 @@ func (v *verifier) checkGroup(ctx context.Context, group uint32) error {
 	if v.note(err) != nil {
 		return err
 	}
+	if err == nil {
+		v.chains[group] = latest
+	}
 	var snapshots []backup.Manifest
 	if err := v.checkAll(ctx, backup.KindSnapshot, group, func(m backup.Manifest) { snapshots = append(snapshots, m) }); err != nil {
 		return err
@@ -149,20 +187,17 @@ func (v *verifier) checkGroup(ctx context.Context, group uint32) error {
 	if v.note(err) != nil {
 		return err
 	}
-	var sealed uint64
-	expect := func(upTo uint64) {
-		if upTo = min(upTo, latest.Snapshot.SealedSeq); sealed < upTo {
-			for _, lost := range (storage.Ranges{{First: sealed + 1, Last: upTo}}).Without(head.WrittenOff...) {
-				_ = v.note(missingSegments(group, lost.First, lost.Last))
-			}
-		}
-	}
+	absent := storage.Ranges{}.With(storage.Range{First: 1, Last: latest.Snapshot.SealedSeq}).Without(head.WrittenOff...)
 	err = v.checkAll(ctx, backup.KindSegment, group, func(m backup.Manifest) {
-		expect(m.First - 1)
-		sealed = m.Seq
+		absent = absent.Without(storage.Range{First: m.First, Last: m.Seq})
+		if v.job != nil && !v.former && m.Name != "" && !v.job.votersDecrypt(m) { // a cold manifest has no name
+			v.WithoutHistoryKey++
+		}
 	})
-	expect(latest.Snapshot.SealedSeq)
-	return err
+	if err != nil {
+		return err
+	}
+	return v.checkAbsent(ctx, group, absent)
 }
 
 // checkEntries also looks for entries that were removed before the newest snapshot, whose
@@ -255,6 +290,9 @@ func (v *verifier) checkBatch(ctx context.Context, names []string, visit func(ba
 	v.total += uint64(len(names))
 	check := func(ctx context.Context, i int) (*backup.Manifest, error) {
 		m, err := v.series.Manifest(ctx, names[i])
+		if errors.Is(err, objectstore.ErrCold) && path.Base(path.Dir(names[i])) == string(backup.KindSegment) {
+			return v.coldSegment(names[i]), err
+		}
 		valid := err == nil
 		if valid {
 			err = v.checkObject(ctx, m)
@@ -268,11 +306,12 @@ func (v *verifier) checkBatch(ctx context.Context, names []string, visit func(ba
 		return &m, err
 	}
 	for m, err := range prefetch(ctx, len(names), check) {
-		if v.note(err) != nil {
+		if m != nil && m.Kind == backup.KindSegment && errors.Is(err, objectstore.ErrCold) {
+			v.Cold++
+		} else if v.note(err) != nil {
 			return err
 		}
-		v.done++
-		v.progress(v.done, v.total)
+		v.step()
 		if m == nil {
 			continue
 		}
@@ -284,6 +323,16 @@ func (v *verifier) checkBatch(ctx context.Context, names []string, visit func(ba
 		}
 	}
 	return nil
+}
+
+// coldSegment stands in for a segment's manifest that is itself in cold storage.
+func (v *verifier) coldSegment(name string) *backup.Manifest {
+	records := uint64(defaultSegmentRecords)
+	if v.job != nil {
+		records = v.job.newest.segmentRecords()
+	}
+	first, _ := strconv.ParseUint(strings.TrimSuffix(path.Base(name), ".json"), 10, 64)
+	return &backup.Manifest{Kind: backup.KindSegment, First: first, Position: backup.Position{Seq: first + records - 1}}
 }
 
 func (v *verifier) checkObject(ctx context.Context, m backup.Manifest) (err error) {

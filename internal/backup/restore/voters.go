@@ -36,16 +36,11 @@ func (r *run) loadBlob(ctx context.Context, store *blobs.Store, digest blobs.Dig
 	return r.tolerate(store.Put(digest, m.Object.PlainBytes, from))
 }
 
-// loadBlobs downloads all blobs, and checks that the required game modules are among them.
+// loadBlobs downloads all blobs.
 func (r *run) loadBlobs(ctx context.Context) (err error) {
-	var all []backup.Manifest
-	var largest int64
-	for m, err := range r.newest.Manifests(ctx, backup.KindBlob, backup.Registry) {
-		if err == nil {
-			all, largest = append(all, m), max(largest, m.Object.PlainBytes)
-		} else if r.tolerate(err) != nil {
-			return err
-		}
+	all, largest := r.blobs, int64(0)
+	for _, m := range all {
+		largest = max(largest, m.Object.PlainBytes)
 	}
 	store, err := blobs.Open(blobs.Config{Dir: filepath.Join(r.workDir, blobsDir), MaxBytes: largest, Now: r.cfg.Now, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
@@ -53,7 +48,7 @@ func (r *run) loadBlobs(ctx context.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
 	r.total.Add(uint64(len(all)))
-	err = parallel(ctx, len(all), func(ctx context.Context, i int) error {
+	return parallel(ctx, len(all), func(ctx context.Context, i int) error {
 		defer r.step()
 		digest, err := blobs.ParseDigest(all[i].Digest)
 		if err != nil {
@@ -61,21 +56,6 @@ func (r *run) loadBlobs(ctx context.Context) (err error) {
 		}
 		return r.loadBlob(ctx, store, digest, all[i])
 	})
-	if err != nil {
-		return err
-	}
-	required := r.registry.Modules()
-	for _, s := range r.shards {
-		for _, digest := range slices.Concat(s.state.Shard.Pinned(), s.newest.Pinned()) {
-			required = append(required, digest)
-		}
-	}
-	for _, digest := range required {
-		if !store.Has(digest) && err == nil {
-			err = r.tolerate(fmt.Errorf("%w: the backup lacks the game module %x", ErrMissingModule, digest))
-		}
-	}
-	return err
 }
 
 // writeSnapshots writes the first snapshot of each group, and closes the journals.
@@ -103,13 +83,14 @@ func (r *run) writeSnapshot(group uint32, write func(io.Writer) error) error {
 	if err != nil {
 		return err
 	}
-	return consensus.SeedSnapshot(snapshots, r.plan.Voters(0), write)
+	voters, nonVoters := r.membersOf(group)
+	return consensus.SeedSnapshot(withNonVoters{snapshots, nonVoters}, voters, write)
 }
 
 // fillVoters creates each voter's data directory. Immutable files are hard links, so the
 // history takes disk space only once.
 func (r *run) fillVoters(ctx context.Context) error {
-	voters := r.plan.Voters(0)
+	voters := r.plan.AllVoters()
 	return parallel(ctx, len(voters), func(ctx context.Context, i int) error {
 		if err := r.fillVoter(ctx, voters[i]); err != nil {
 			return fmt.Errorf("write the data directory of %s: %w", voters[i], err)
@@ -133,6 +114,9 @@ func (r *run) fillVoter(ctx context.Context, node string) (err error) {
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
 	for _, group := range append([]uint32{replica.RegistryGroup}, r.newest.Keys.Shards...) {
+		if voters, nonVoters := r.membersOf(group); !slices.Contains(voters, node) && !slices.Contains(nonVoters, node) {
+			continue
+		}
 		err := errors.Join(
 			consensus.SeedTerm(store.Group(group)),
 			clone.Tree(ctx, r.groupDir(workSnapshots, group), store.SnapshotDir(group), clone.LinkOrCopy),

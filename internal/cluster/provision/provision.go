@@ -285,7 +285,7 @@ func (p Plan) config(n Node) config.Config {
 	for i := 1; i <= p.Shards; i++ {
 		voters := p.voters(i)
 		homes := p.regions(voters)
-		cfg.Shards = append(cfg.Shards, config.Shard{ID: uint32(i), Home: homes[(i-1)%len(homes)], Voters: voters})
+		cfg.Shards = append(cfg.Shards, config.Shard{ID: uint32(i), Home: homes[(i-1)%len(homes)], Voters: voters, Join: slices.Contains(p.MoreVoters, n.Node)})
 		votes = votes || slices.Contains(voters, n.Node)
 	}
 	cfg.Roles = []config.Role{config.RoleEdge}

@@ -3,12 +3,12 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
+	"io"
 	"strings"
+	"time"
 
 	"github.com/edgereel/edgereel/internal/backup"
-	"github.com/edgereel/edgereel/internal/backup/target"
 	"github.com/edgereel/edgereel/internal/util/objectstore"
 	"github.com/edgereel/edgereel/node/config"
 )
@@ -37,49 +37,61 @@ type targetFlags struct {
 	CAFile          string `help:"CA certificate of the S3 server." name:"ca-file" placeholder:"FILE" type:"path"`
 	ClusterID       string `help:"ID of the backed-up cluster, if the target holds several." name:"cluster-id" placeholder:"ID"`
 	Signer          string `help:"Accept only a backup that is signed with this fingerprint." placeholder:"HEX"`
+
+	AsOf     *string       `help:"Read a versioned bucket as it was at this time, such as before objects were deleted." placeholder:"TIME"`
+	RetryFor time.Duration `help:"How long to wait for the end of an S3 outage." default:"10m" placeholder:"DURATION"`
+
+	messages io.Writer
+}
+
+// AfterApply is called by kong.
+func (f *targetFlags) AfterApply(std *streams) error {
+	std.err = syncWriter(std.err) // retries are reported while the progress is shown
+	f.messages = std.err
+	return nil
 }
 
 // openStore opens the target. cluster is empty if no flag determines it.
 func (f targetFlags) openStore() (store objectstore.Store, cluster string, err error) {
-	t, cluster := config.Target{URL: f.Target}, f.ClusterID
+	cfg, err := f.connect()
+	return cfg.Store, cfg.Cluster, err
+}
+
+// address returns the target that the flags name.
+func (f targetFlags) address() (t config.Target, cluster string, _ error) {
+	t, cluster = config.Target{URL: f.Target}, f.ClusterID
 	if f.Config != "" {
 		cfg, err := config.Read(f.Config)
 		if err != nil {
-			return nil, "", err
+			return t, "", err
 		}
 		t, cluster = cfg.Backup.Target, cmp.Or(cluster, cfg.Cluster)
 	}
 	if t.URL == "" {
-		return nil, "", usage("pass --target, or --config with a node.yaml that sets backup.target")
+		return t, "", usage("pass --target, or --config with a node.yaml that sets backup.target")
 	}
 	t.Endpoint, t.Region, t.CAFile = cmp.Or(f.Endpoint, t.Endpoint), cmp.Or(f.Region, t.Region), cmp.Or(f.CAFile, t.CAFile)
 	if f.CredentialsFile != "" || f.IAMRole {
 		t.CredentialsFile, t.IAMRole = f.CredentialsFile, f.IAMRole
 	}
 	if err := t.Validate("target"); err != nil {
-		return nil, "", usage("%w", err)
+		return t, "", usage("%w", err)
 	}
-	store, err = target.Open(t)
-	return store, cluster, err
+	return t, cluster, nil
 }
 
-// openTarget is like openStore, but defaults to the only cluster in the target.
-func (f targetFlags) openTarget(ctx context.Context) (objectstore.Store, string, error) {
-	store, cluster, err := f.openStore()
-	if err != nil || cluster != "" {
-		return store, cluster, err
-	}
-	clusters, err := backup.Clusters(ctx, store)
-	switch {
+// onlyCluster returns the only cluster in a target.
+func onlyCluster(ctx context.Context, store objectstore.Store) (string, error) {
+	switch clusters, err := backup.Clusters(ctx, store); {
 	case err != nil:
+		return "", err
 	case len(clusters) == 1:
-		return store, clusters[0], nil
+		return clusters[0], nil
 	case len(clusters) == 0:
-		err = errNoBackupIn(store)
+		return "", errNoBackupIn(store)
 	default:
-		err = usage("%s holds backups of %s: choose one with --cluster-id", store, strings.Join(clusters, ", "))
+		return "", usage("%s holds backups of %s: choose one with --cluster-id", store, strings.Join(clusters, ", "))
 	}
-	return nil, "", errors.Join(err, store.Close())
 }
 
 func errNoBackupIn(store objectstore.Store) error {

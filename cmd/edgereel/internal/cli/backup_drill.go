@@ -64,7 +64,7 @@ func (b *backupDrill) Run(ctx context.Context, std *streams) error {
 	if shown.end(); err != nil {
 		return err
 	}
-	if !b.NoRecord {
+	if !b.NoRecord && b.AsOf == nil { // an earlier state says nothing about the present backup
 		noteChange(ctx)
 		if err = d.Record(ctx); err != nil {
 			err = fmt.Errorf("record the result in the target: %w; allow that write, or pass --no-record", err)

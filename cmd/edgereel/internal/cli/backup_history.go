@@ -20,8 +20,9 @@ type backupHistory struct {
 // Help is shown by --help.
 func (*backupHistory) Help() string {
 	return `Copies a backup's journal segments to an archive directory, where running voters find
-them. Use it after a restore with --segments. The files are not encrypted, and get the
-permissions of the directory. If the command is interrupted, run it again to continue.
+them. Use it after a restore with --segments if the voters cannot reach or decrypt the
+old backup. The files are not encrypted, and get the permissions of the directory. If
+the command is interrupted, run it again to continue.
 
 Exit codes: 0 done, 1 failed, 2 usage.
 

@@ -17,6 +17,7 @@ import (
 	"github.com/edgereel/edgereel/internal/backup/lineage"
 	"github.com/edgereel/edgereel/internal/backup/restore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/util/objectstore"
 )
 
 // backupRestore is `edgereel backup restore`.
@@ -24,10 +25,10 @@ type backupRestore struct {
 	targetFlags
 	Identity     string        `help:"File with a recipient's private key." required:"" placeholder:"FILE" type:"path"`
 	Plan         string        `help:"Plan of the new cluster, with a new cluster ID." required:"" placeholder:"FILE" type:"path"`
-	Out          string        `help:"Output directory. It must be new or empty." required:"" placeholder:"DIR" type:"path"`
+	Out          string        `help:"Output directory. It must be new or empty, or hold an interrupted restore." required:"" placeholder:"DIR" type:"path"`
 	As           *lineage.Role `help:"What the new cluster is: a takeover stops the old one's writes, and a copy is for tests." enum:"takeover,copy" placeholder:"ROLE"`
 	Time         *string       `help:"Restore the operations up to this time, in UTC unless it has a zone (default: all)." placeholder:"TIME"`
-	Segments     uint64        `help:"Download only the newest N journal segments of each shard, to serve sooner (default: all)." placeholder:"N"`
+	Segments     uint64        `help:"Download only the newest N journal segments of each shard; the voters read the rest from the target (default: all)." placeholder:"N"`
 	DryRun       bool          `help:"Only print what would be restored."`
 	AllowMissing bool          `help:"Restore as much as possible from a damaged backup."`
 	Yes          bool          `help:"Do not ask for confirmation."`
@@ -58,10 +59,13 @@ Player blocks, the player directory, releases and keys come from the end of the 
 even with --time. Later payments, rounds and grants are listed in DIR/undone-*.csv; see
 docs/operate/reconcile.md. All old tokens become invalid, and open rounds are frozen.
 
+With --segments, the time to restore does not depend on the length of the history. After
+an interruption, repeat the command. It keeps what it has downloaded from S3.
+
 Exit codes: 0 done, 1 rejected or failed, 2 usage.
 
 Examples:
-  edgereel backup restore --target /mnt/backup --identity key.txt --plan plan.yaml --out prod-2 --as takeover
+  edgereel backup restore --target /mnt/backup --identity key.txt --plan plan.yaml --out prod-2 --as takeover --segments 16
   edgereel backup restore --target /mnt/backup --identity key.txt --plan plan.yaml --out prod-2 --time 2026-11-01T08:30:00Z --dry-run`
 }
 
@@ -74,7 +78,7 @@ func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 			return err
 		}
 	}
-	plan, err := provision.ReadPlan(b.Plan)
+	plan, err := provision.ReadRestorePlan(b.Plan)
 	if err = errors.Join(err, restore.CheckOutput(b.Out)); err != nil {
 		return err
 	}
@@ -108,6 +112,9 @@ func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 	}
 	shown = startProgress(std.err, progressWords{"restoring", "restored", "objects"}, 0, !b.JSON && isTerminal(std.err))
 	report.Restored, err = job.Run(ctx, plan, b.Out)
+	if errors.Is(err, objectstore.ErrCold) && b.Segments == 0 {
+		err = fmt.Errorf("%w; with --segments 16, a restore needs no old segment", err)
+	}
 	if shown.end(); err != nil {
 		return explainDefect(err, b.AllowMissing)
 	}
@@ -126,6 +133,8 @@ func explainDefect(err error, allowMissing bool) error {
 	switch backup.DefectOf(err) {
 	case "", backup.ErrNoBackup, backup.ErrGap, backup.ErrWrongKey, backup.ErrWrongSigner, backup.ErrNewerFormat:
 		return err
+	case restore.ErrUnevenEnds:
+		return fmt.Errorf("%w; if no target has more, --allow-missing restores each shard as far as it goes", err)
 	case backup.ErrChainMismatch:
 		return fmt.Errorf("%w; try the version of Edgereel that wrote the backup", err)
 	case restore.ErrMissingModule:
@@ -167,7 +176,7 @@ func (b *backupRestore) printOutline(out io.Writer, job *restore.Job, plan provi
 	if o.TimeMS != 0 {
 		fmt.Fprintf(table, "undo operations after\t%s (UTC)\n", restore.TimeText(o.TimeMS))
 	}
-	fmt.Fprintf(table, "voters\t%s\n\nSHARD\tHOME\tSNAPSHOT\tREPLAY\tSEGMENTS\tLAST SEQUENCE\n", strings.Join(plan.Voters(0), ", "))
+	fmt.Fprintf(table, "voters\t%s\n\nSHARD\tHOME\tSNAPSHOT\tREPLAY\tSEGMENTS\tLAST SEQUENCE\n", strings.Join(plan.AllVoters(), ", "))
 	homes := map[uint32]string{}
 	for _, s := range plan.Nodes[0].Config.Shards {
 		homes[s.ID] = s.Home
@@ -177,8 +186,9 @@ func (b *backupRestore) printOutline(out io.Writer, job *restore.Job, plan provi
 	}
 	fmt.Fprintln(table)
 	if b.Segments == 0 && slices.ContainsFunc(o.Shards, func(s restore.ShardOutline) bool { return s.Segments > manySegments }) {
-		fmt.Fprintln(table, "The journal is long. To serve sooner, pass --segments 256 and add the rest later; see docs/operate/disasters.md.")
+		fmt.Fprintln(table, "The journal is long. To serve sooner, pass --segments 16; see docs/operate/disasters.md.")
 	}
+	printSources(table, o)
 	if !o.SignerPinned {
 		fmt.Fprintln(table, "Compare the signer with your records, or pass it as --signer.")
 	}
@@ -214,6 +224,23 @@ func (b *backupRestore) printRole(out io.Writer, o restore.Outline, replaces []s
 		fmt.Fprintf(out, "Cluster %s has taken over from %s. To keep its payments, restore it instead: --cluster-id %[1]s\n", o.ReplacedBy, o.Cluster)
 	} else if time.Since(time.UnixMilli(o.RestorePointMS)) < activeBackupAge {
 		fmt.Fprintf(out, "Cluster %s may still be running. Stop it first, or its next payments and blocks are lost.\n", o.Cluster)
+	}
+}
+
+// printSources explains what is unusual about where the data comes from.
+func printSources(out io.Writer, o restore.Outline) {
+	if o.AsOfMS != 0 {
+		fmt.Fprintf(out, "The bucket is read as of %s (UTC). Later payments and blocks of %s are lost.\n", restore.TimeText(o.AsOfMS), o.Cluster)
+	}
+	printDependsOn(out, o.DependsOn)
+	if o.NeedsHistoryCommand {
+		fmt.Fprintln(out, "Voters cannot decrypt the oldest segments. Omit --segments, or add them later with `edgereel backup history`.")
+	}
+}
+
+func printDependsOn(out io.Writer, clusters []string) {
+	for _, cluster := range clusters {
+		fmt.Fprintf(out, "The old history still depends on the backup of cluster %s, so keep that backup.\n", cluster)
 	}
 }
 
@@ -266,8 +293,11 @@ func (b *backupRestore) printResult(out io.Writer, r *restoreReport) error {
 	if n := r.Restored.UnclaimedWallets; n > 0 {
 		fmt.Fprintf(table, "  - Move the money out of the blocked wallets without a player (%d): %s\n", n, filepath.Join(b.Out, restore.UnclaimedFile))
 	}
-	if slices.ContainsFunc(r.Restored.Shards, func(s restore.ShardResult) bool { return s.OmittedSeq > 0 }) {
-		fmt.Fprintln(table, "  - Keep the old backup, and start adding the omitted journal: edgereel backup history --help")
+	for _, cluster := range r.Restored.HistoryIn {
+		fmt.Fprintf(table, "  - Check that the voters can read the backup of %s (restored_from in node.yaml), and keep it.\n", cluster)
+	}
+	if r.Backup.NeedsHistoryCommand {
+		fmt.Fprintln(table, "  - Start adding the omitted journal: edgereel backup history --help")
 	}
 	if frozen > 0 {
 		fmt.Fprintf(table, "  - Resolve the frozen rounds (%d): edgereel round list\n", frozen)

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"math"
 	"time"
 
@@ -15,18 +16,21 @@ import (
 
 // openSource selects the newest state of a backup. The caller closes the result's Store.
 func (f targetFlags) openSource(ctx context.Context, identityFile string) (cfg restore.Config, err error) {
-	cfg = restore.Config{
-		AtMS: backup.Latest, Now: time.Now, Rand: rand.Reader, SlotOwners: slotOwners,
-		NewRegistry: func() restore.Registry { return restoredRegistry{registry.NewMachine()} },
+	if cfg, err = f.connect(); err != nil {
+		return cfg, err
 	}
+	cfg.AtMS, cfg.Now, cfg.Rand, cfg.SlotOwners, cfg.Signer = backup.Latest, time.Now, rand.Reader, slotOwners, f.Signer
+	cfg.NewRegistry = func() restore.Registry { return restoredRegistry{registry.NewMachine()} }
 	if identityFile != "" {
-		if cfg.Identities, err = backup.ReadIdentities(identityFile); err != nil {
-			return cfg, err
-		}
+		cfg.Identities, err = backup.ReadIdentities(identityFile)
 	}
-	cfg.Signer = f.Signer
-	cfg.Store, cfg.Cluster, err = f.openTarget(ctx)
-	return cfg, err
+	if err == nil && cfg.Cluster == "" {
+		cfg.Cluster, err = onlyCluster(ctx, cfg.Store)
+	}
+	if err != nil {
+		return cfg, errors.Join(err, cfg.Store.Close())
+	}
+	return cfg, nil
 }
 
 func slotOwners(ids []uint32) (owners []uint32, err error) {

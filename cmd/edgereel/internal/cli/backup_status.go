@@ -29,6 +29,8 @@ type backupStatusReport struct {
 	Groups            []backupGroupStatus `json:"groups"`
 	ReplacedBy        string              `json:"replaced_by,omitempty"` // the cluster that has taken over
 	Successors        []string            `json:"successors,omitempty"`  // later clusters that were not declared
+	// DependsOn lists the clusters whose backups hold old segments that this one lacks so far.
+	DependsOn []string `json:"depends_on,omitempty"`
 }
 
 type backupGroupStatus struct {
@@ -80,6 +82,7 @@ func newBackupStatusReport(res *edgereelv1.GetBackupResponse) backupStatusReport
 		LastDrillMS: res.GetLastDrill().GetFinishedMs(), LastPassedDrillMS: res.GetLastPassedDrill().GetFinishedMs(),
 		ReplacedBy: res.GetReplacedBy(), Successors: res.GetSuccessors(),
 	}
+	r.DependsOn = res.GetDependsOn()
 	for _, g := range res.GetGroups() {
 		r.Groups = append(r.Groups, backupGroupStatus{g.GetGroup(), g.GetNode(), g.GetRestorePointMs(), g.GetSnapshotMs(), g.GetSeq(), g.GetHistoryComplete(), g.GetLastError()})
 	}
@@ -110,6 +113,7 @@ func (r backupStatusReport) write(out io.Writer, asJSON bool) error {
 			fmt.Fprintf(table, "Error in %s: %s\n", backupGroupName(g.Group), g.Error)
 		}
 	}
+	printDependsOn(table, r.DependsOn)
 	return table.Flush()
 }
 

@@ -12,15 +12,16 @@ import (
 // backupVerify is `edgereel backup verify`.
 type backupVerify struct {
 	targetFlags
-	Identity string `help:"File with a recipient's private key. With it, every object is also decrypted." placeholder:"FILE" type:"path"`
+	Identity string `help:"File with a recipient's private key. Only with it does the command show that the backup can be restored." placeholder:"FILE" type:"path"`
 	JSON     bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
 // Help is shown by --help.
 func (*backupVerify) Help() string {
 	return `Downloads the whole backup. It checks every signature, size and digest, and that no
-Raft entries or journal segments are missing. It writes nothing. Only a drill shows
-that the backup is recent and can be restored.
+Raft entries or journal segments are missing. With --identity, it also decrypts every
+object and rebuilds the newest state like a restore, which needs a voter's memory. It
+writes nothing. Only a drill shows that the backup is recent and that the result serves.
 
 Exit codes: 0 intact, 10 defective, 1 the target could not be read, 2 usage.
 
@@ -37,7 +38,8 @@ func (b *backupVerify) Run(ctx context.Context, std *streams) error {
 	}
 	defer func() { _ = cfg.Store.Close() }()
 	shown := startProgress(std.err, progressWords{"verifying", "verified", "objects"}, 0, !b.JSON && isTerminal(std.err))
-	report, err := restore.Verify(ctx, cfg.ReaderConfig, shown.set)
+	cfg.Progress = shown.set
+	report, err := restore.Verify(ctx, cfg)
 	shown.end()
 	switch {
 	case err != nil:
@@ -62,7 +64,17 @@ func (b *backupVerify) print(out io.Writer, v *restore.Verification) error {
 	for _, f := range v.Findings {
 		fmt.Fprintf(out, "  %s: %s\n", f.Defect, f.Detail)
 	}
+	for _, what := range v.NotChecked {
+		fmt.Fprintf(out, "Not checked: %s.\n", what)
+	}
+	if n := v.WithoutHistoryKey; n > 0 {
+		fmt.Fprintf(out, "%d segments have no history key, so a restore with --segments also needs `edgereel backup history`.\n", n)
+	}
+	printDependsOn(out, v.DependsOn)
 	verdict := "The backup is intact."
+	if !v.Restorable {
+		verdict = "No defect was found. Pass --identity to check that the backup can be restored."
+	}
 	if !v.OK {
 		verdict = fmt.Sprintf("The backup is NOT intact (defects: %d). See docs/operate/backup.md.", v.Defects)
 	}

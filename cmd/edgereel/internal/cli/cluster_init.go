@@ -147,7 +147,7 @@ func writeClusterFile(made provision.Folder, plan provision.Plan, now time.Time)
 	}
 	file := &clusterfile.File{CA: filepath.Join("ca", filepath.Base(made.CA())), Players: []clusterfile.Player{}}
 	for _, n := range plan.Nodes {
-		report.Nodes = append(report.Nodes, initNodeReport{n.Node, n.Region, slices.Contains(plan.Voters(0), n.Node), made.Node(n.Node), n.Zone})
+		report.Nodes = append(report.Nodes, initNodeReport{n.Node, n.Region, slices.Contains(plan.AllVoters(), n.Node), made.Node(n.Node), n.Zone})
 		cfg, err := config.Read(made.Config(n.Node))
 		if err != nil {
 			return nil, err

@@ -22,7 +22,7 @@ func (c *cluster) history() {
 			}
 			if missing, lost := countSequences(s.GetMissing()), countSequences(s.GetLost()); missing > lost {
 				c.warn(fmt.Sprintf("history of shard %d on %s", s.GetShard(), n.Name), fmt.Sprintf("it has yet to fetch %d old operations", missing-lost),
-					"if the number does not fall, check the node's free disk space, its archive and its log")
+					"if the number does not fall, check the node's free disk space, its archive, the backup in restored_from, and its log")
 			}
 		}
 	}

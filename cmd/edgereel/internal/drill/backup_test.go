@@ -56,7 +56,7 @@ func TestBackup(t *testing.T) {
 		"DamagedBatches": testDamagedBatches,
 		"NoPlainText":    testNoPlainText, "Drill": testDrill, "Defects": testDefects, "AllowMissing": testAllowMissing,
 		"Refusals": testRefusals, "PointInTime": testPointInTime, "ShardEndsEarlier": testShardEndsEarlier, "NewRecipient": testNewRecipient,
-		"HistoryLater": testHistoryLater, "DrillSamplesHistory": testDrillSamplesHistory,
+		"HistoryLater": testHistoryLater, "DrillSamplesHistory": testDrillSamplesHistory, "Bucket": testBucket, "UnevenEnds": testUnevenEnds,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

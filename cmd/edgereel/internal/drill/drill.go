@@ -151,6 +151,9 @@ func (d *Drill) open(ctx context.Context) (_ string, err error) {
 	if !d.Report.Backup.SignerPinned {
 		detail += " (not pinned with --signer)"
 	}
+	for _, cluster := range d.Report.Backup.DependsOn {
+		detail += "; its old history still depends on the backup of " + cluster
+	}
 	return detail, nil
 }
 
@@ -159,7 +162,7 @@ func (d *Drill) checkAge(context.Context) (string, error) {
 	age := time.Duration(max(0, d.Report.StartedAtMS-pointMS)) * time.Millisecond
 	detail := fmt.Sprintf("the restore point is %s, %s before the drill", restore.TimeText(pointMS), age)
 	switch {
-	case d.cfg.MaxAge == 0:
+	case d.cfg.MaxAge == 0 || d.cfg.Restore.AsOfMS != 0:
 		return "", skipped(detail + "; there is no limit")
 	case age > d.cfg.MaxAge:
 		return "", fmt.Errorf("%w: %s, and the limit is %s: run `edgereel doctor`", errStale, detail, d.cfg.MaxAge)

@@ -20,7 +20,7 @@ import (
 
 func testDrill(t *testing.T, l lost) {
 	before, r := l.files(t), l.reader(t, "prod")
-	if v := runJSON[restore.Verification](t, 0, l.command("verify")...); v.Objects < 10 || v.Decrypted != v.Objects {
+	if v := runJSON[restore.Verification](t, 0, l.command("verify")...); v.Objects < 10 || v.WithoutHistoryKey > 0 || v.Decrypted != v.Objects {
 		t.Errorf("with the identity: %+v", v)
 	}
 	if out, _ := run(t, 0, "backup", "verify", "--target", l.target); !strings.Contains(out, "contents  not checked") {
@@ -111,7 +111,7 @@ func testDefects(t *testing.T, l lost) {
 		"deleted head":               {"missing_manifest", alsoVerify, func(d *damage) { d.remove(d.reader(d.t, "prod").HeadName(1)) }},
 		"deleted shard":              {"no_backup", alsoVerify, func(d *damage) { d.remove(path.Dir(path.Dir(d.Snapshot.Name))) }},
 		"deleted segment":            {"missing_segment", alsoVerify, func(d *damage) { d.remove(d.manifests(d.t, backup.KindSegment)[1].Name) }},
-		"deleted modules":            {"missing_module", onlyDrill, func(d *damage) { d.remove(path.Dir(d.manifests(d.t, backup.KindBlob)[0].Name)) }},
+		"deleted modules":            {"missing_module", alsoVerify, func(d *damage) { d.remove(path.Dir(d.manifests(d.t, backup.KindBlob)[0].Name)) }},
 		"another identity":           {"wrong_key", alsoVerify, func(d *damage) { d.identity = newTarget(d.t).identity }},
 		"another signer":             {"wrong_signer", alsoVerify, func(d *damage) { d.flags = []string{"--signer", strings.Repeat("0", 32)} }},
 		"old backup":                 {"stale_backup", onlyDrill, func(d *damage) { d.flags = []string{"--max-age", "1ms"} }},
@@ -123,11 +123,11 @@ func testDefects(t *testing.T, l lost) {
 			envelope["payload"] = bytes.Replace(signed.Payload, []byte(`"seq":`), []byte(`"seq":1`), 1)
 			d.write(d.Snapshot.Name, must(json.Marshal(envelope))(d.t))
 		}},
-		"diverged replica": {"chain_mismatch", onlyDrill, func(d *damage) {
+		"diverged replica": {"chain_mismatch", alsoVerify, func(d *damage) {
 			d.Entries[0].Hash = d.early.Hash
 			check(d.t, d.writer(d.t).PutManifest(d.t.Context(), d.Entries[0]))
 		}},
-		"lost rotated keys": {"missing_key", onlyDrill, func(d *damage) {
+		"lost rotated keys": {"missing_key", alsoVerify, func(d *damage) {
 			keys := d.reader(d.t, "prod").Keys
 			keys.Rotated = nil
 			must(d.writer(d.t).PutKeys(d.t.Context(), keys, time.Now().UnixMilli()))(d.t)

@@ -15,8 +15,12 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
-// The cluster serves without its old segments, and receives them while it runs.
+// The voters cannot decrypt the old segments, as if v0.3.0 had written them, and receive them later.
 func testHistoryLater(t *testing.T, l lost) {
+	(&damage{lost: l, t: t}).remove("prod/" + l.reader(t, "prod").ID + "/history-keys")
+	if v := runJSON[restore.Verification](t, 0, l.command("verify")...); v.WithoutHistoryKey < 4 {
+		t.Errorf("verify: %+v", v)
+	}
 	r, archive := l.restore(t, "prod-2", "--segments", "1"), t.TempDir()
 	for _, name := range regions {
 		cfg := must(restore.NodeConfig(provision.Folder(r.dir), name))(t)
@@ -33,7 +37,7 @@ func testHistoryLater(t *testing.T, l lost) {
 	}
 	history := l.command("history", "--cluster-id", "prod", "--out", archive)
 	first, again := runJSON[restore.History](t, 0, history...), runJSON[restore.History](t, 0, history...)
-	if r.Restored.Shards[0].OmittedSeq < 3*segmentRecords || first.Copied < 4 || again.Copied != 0 || again.Present != first.Copied {
+	if !r.Backup.NeedsHistoryCommand || r.Restored.Shards[0].OmittedSeq < 3*segmentRecords || first.Copied < 4 || again.Copied != 0 || again.Present != first.Copied {
 		t.Fatalf("restored %+v, copied %+v and then %+v", r.Restored, first, again)
 	}
 	eventually(t, "the retry of an old deposit", func() bool {

@@ -85,9 +85,15 @@ func (d *Drill) restore(ctx context.Context) (string, error) {
 		wallets += s.Wallets
 	}
 	detail := fmt.Sprintf("%d wallets in %d shards; the replay matches %d manifests", wallets, len(result.Shards), result.CheckedManifests)
-	listed, sampled, err := d.job.CheckOmitted(ctx)
-	if listed > 0 {
-		detail += fmt.Sprintf("; %d older segments exist and were not restored, and a sample of %d is intact", listed, sampled)
+	sample, err := d.job.CheckOmitted(ctx, result)
+	if sample.Listed > 0 {
+		detail += fmt.Sprintf("; %d older segments exist and were not restored, and a sample of %d is intact", sample.Listed, sample.Intact)
+	}
+	if sample.NeedIdentity > 0 {
+		detail += fmt.Sprintf("; %d of those have no history key, so a restore with --segments needs `backup history`", sample.NeedIdentity)
+	}
+	if sample.Cold > 0 {
+		detail += fmt.Sprintf("; not checked: %d sampled segments in cold storage", sample.Cold)
 	}
 	return detail, err
 }
@@ -98,6 +104,7 @@ func (d *Drill) start(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	cfg.RestoredFrom = nil // the node would copy the whole history
 	keys, err := keystore.Open(&cfg, time.Now, nil)
 	if err != nil {
 		return "", err

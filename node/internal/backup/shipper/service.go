@@ -7,6 +7,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/backup/predecessor"
 )
 
 // Service implements BackupService.
@@ -14,6 +15,8 @@ type Service struct {
 	// Shipper is nil on an edge, and on a voter without a target.
 	Shipper *Shipper
 	Voter   bool
+	// Origin is nil unless a restore left segments in another backup.
+	Origin *predecessor.Origin
 }
 
 // GetBackup reports what this node last saw in the target. It never waits for the target,
@@ -32,8 +35,10 @@ func (s Service) GetBackup(context.Context, *edgereelv1.GetBackupRequest) (*edge
 		Configured: true, Target: cfg.Writer.Store.String(), Signer: cfg.Writer.Signer(), Recipients: cfg.Recipients, RestorePointMs: backup.Latest,
 		LastDrill: drillMessage(drills.last), LastPassedDrill: drillMessage(drills.passed), NowMs: cfg.Now().UnixMilli(),
 	}
+	uploaded := map[uint32]uint64{}
 	for _, id := range cfg.Groups() {
 		st := s.Shipper.group(id).status.Load()
+		uploaded[id] = st.head.HistorySeq
 		group := &edgereelv1.BackupGroup{
 			Group: id, Node: st.head.Node, RestorePointMs: st.head.RestorableMS(), Index: st.head.Index, Seq: st.head.Seq,
 			SnapshotMs: snapshotMS(st.head), HistoryComplete: st.head.HistoryComplete,
@@ -45,6 +50,7 @@ func (s Service) GetBackup(context.Context, *edgereelv1.GetBackupRequest) (*edge
 		}
 		res.Groups, res.RestorePointMs = append(res.Groups, group), min(res.RestorePointMs, group.RestorePointMs)
 	}
+	res.DependsOn = s.Origin.Needed(uploaded)
 	return res, nil
 }
 

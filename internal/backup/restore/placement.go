@@ -1,0 +1,71 @@
+package restore
+
+import (
+	"context"
+	"slices"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/edgereel/edgereel/internal/cluster/placement"
+	"github.com/edgereel/edgereel/internal/cluster/replica"
+)
+
+// spreadShards records the placement that a rebalance would reach, if the plan has more voters
+// than a shard has replicas.
+func (r *run) spreadShards(context.Context) error {
+	if len(r.plan.MoreVoters) == 0 {
+		return nil
+	}
+	old, err := r.settings()
+	if err != nil {
+		return err
+	}
+	founders := r.plan.Voters(0)
+	next := &placement.Placement{Cluster: r.plan.Cluster, Seq: 1, Registry: placement.Shard{Voters: founders}}
+	if recorded := r.registry.Placement(); recorded != nil {
+		next.Seq, next.LastShard = recorded.Seq+1, recorded.LastShard
+	}
+	for _, s := range old.Shards {
+		next.Shards = append(next.Shards, placement.Shard{ID: s.ID, Home: s.Home, Voters: founders})
+	}
+	for _, s := range r.newest.Keys.Added {
+		next.Shards = append(next.Shards, placement.Shard{ID: s.ID, Home: s.Home, Voters: founders, Slots: s.Slots})
+	}
+	var regions []string
+	for _, n := range r.plan.Nodes {
+		if slices.Contains(r.plan.AllVoters(), n.Node) {
+			next.AddHost(n.Node, n.Region)
+			regions = append(regions, n.Region)
+		}
+	}
+	rehome(next.Shards, func(s *placement.Shard) *string { return &s.Home }, regions)
+	if r.placement, _, err = (placement.Planner{Founders: len(founders)}).Plan(next, placement.Goal{}); err != nil {
+		return err
+	}
+	return r.registry.Place(r.placement)
+}
+
+// membersOf returns the nodes that get a replica of a group. Every voter has the registry.
+func (r *run) membersOf(group uint32) (voters, nonVoters []string) {
+	if r.placement == nil {
+		return r.plan.Voters(0), nil
+	}
+	if registry := r.placement.Registry; group == replica.RegistryGroup {
+		return registry.Voters, slices.DeleteFunc(r.plan.AllVoters(), registry.Votes)
+	}
+	return r.placement.Group(group).Voters, nil
+}
+
+// withNonVoters adds members to the Raft configuration of the snapshots that it creates.
+type withNonVoters struct {
+	raft.SnapshotStore
+
+	nodes []string
+}
+
+func (w withNonVoters) Create(version raft.SnapshotVersion, index, term uint64, members raft.Configuration, membersIndex uint64, t raft.Transport) (raft.SnapshotSink, error) {
+	for _, node := range w.nodes {
+		members.Servers = append(members.Servers, raft.Server{Suffrage: raft.Nonvoter, ID: raft.ServerID(node), Address: raft.ServerAddress(node)})
+	}
+	return w.SnapshotStore.Create(version, index, term, members, membersIndex, t)
+}
