@@ -17,6 +17,10 @@ func TestApprovals_FindsOnePerson(t *testing.T) {
 	pay := func(subject string, verified bool) wallet.Op {
 		return &wallet.Withdraw{Cash: wallet.Cash{Meta: from(subject), Operator: "acme", Approver: "bob", ApproverVerified: verified}}
 	}
+	byName, _ := wallet.PaymentOf(pay("", false))
+	undone := &wallet.UndonePayment{Payment: byName}
+	correction := &wallet.Correction{Cash: byName.Cash}
+	correction.Reason = "a ticket"
 	on, second := &wallet.RequireTokens{}, &wallet.Operator{Operator: "acme", SecondApprover: true}
 	for name, test := range map[string]struct {
 		ops   []wallet.Op
@@ -29,6 +33,9 @@ func TestApprovals_FindsOnePerson(t *testing.T) {
 		"a voided approval":       {[]wallet.Op{resolve("", "ann"), on, resolve("bob", "bob")}, true},
 		"an approved payment":     {[]wallet.Op{on, pay("ann", false), second, pay("ann", true)}, false},
 		"an unverified approver":  {[]wallet.Op{second, on, pay("ann", false)}, true},
+		"an undone payment twice": {[]wallet.Op{second, on, undone, pay("", false), pay("", false)}, true},
+		"a correction by name":    {[]wallet.Op{correction, on, correction}, true},
+		"a correction alone":      {[]wallet.Op{&wallet.Correction{}}, true},
 		"a shared token":          {[]wallet.Op{second, on, pay("", true)}, true},
 		"a self-approved payment": {[]wallet.Op{second, on, pay("bob", true)}, true},
 	} {

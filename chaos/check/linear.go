@@ -172,7 +172,7 @@ func delta(r *history.Record) (change int64, exact bool) {
 	case history.KindDeposit:
 		return r.AmountMinor, true
 	case history.KindWithdraw:
-		return -r.AmountMinor, true
+		return -r.AmountMinor, r.ShortfallMinor == 0 // repeating an undone one may leave a debt
 	case history.KindPlay:
 		if r.RoundOpen {
 			return -r.CostMinor, true

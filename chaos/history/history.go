@@ -97,8 +97,9 @@ type Record struct {
 	Attempts int    `json:"attempts"`       // how many times the request was sent
 
 	// HasBalance is true if BalanceMinor is set although the API's response to this kind omits it.
-	HasBalance    bool  `json:"has_balance,omitempty"`
-	CarryFraction int64 `json:"carry_fraction,omitempty"` // the wallet's carry after a step
+	HasBalance     bool  `json:"has_balance,omitempty"`
+	CarryFraction  int64 `json:"carry_fraction,omitempty"`  // the wallet's carry after a step
+	ShortfallMinor int64 `json:"shortfall_minor,omitempty"` // the part of a withdrawal that became a debt
 }
 
 // Mutating reports whether the operation can change the ledger.

@@ -159,6 +159,9 @@ func response(r *history.Record, call client.Call) bool {
 	case *edgereelv1.SetLimitsResponse:
 		place(r, a.GetPosition())
 	case *edgereelv1.CashResponse:
+		if r.Kind == history.KindWithdraw {
+			r.ShortfallMinor = a.GetShortfallMinor()
+		}
 		r.BalanceMinor = a.GetBalanceMinor()
 		place(r, a.GetPosition())
 	case *edgereelv1.GetWalletResponse:
