@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/edgereel/edgereel/internal/backup"
@@ -114,7 +113,9 @@ func (r *run) findBlobs(ctx context.Context) error {
 	}
 	required := r.registry.Modules()
 	for _, s := range r.shards {
-		for _, digest := range slices.Concat(s.state.Shard.Pinned(), s.newest.Pinned()) {
+		// The registry lists the later releases, unless its backup was waiting for their
+		// modules. The shards then return to its releases.
+		for _, digest := range s.state.Shard.Pinned() {
 			required = append(required, digest)
 		}
 	}

@@ -86,7 +86,7 @@ func checkLayout(p *placement.Placement, sharing []string) error {
 		holds := func(g placement.Shard) bool { return slices.ContainsFunc(nodes, g.Votes) }
 		for _, g := range p.Groups() {
 			if !holds(g) && slices.ContainsFunc(p.Shards, holds) {
-				return fmt.Errorf("the backup of %s would lack %s, because the target of %s is not written to by %s",
+				return fmt.Errorf("the backup of %s would lack %s, because the target of %s is not shared with %s",
 					strings.Join(nodes, ", "), placement.GroupName(g.ID), strings.Join(sharing, ", "), strings.Join(outside, ", "))
 			}
 		}
