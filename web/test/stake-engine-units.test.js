@@ -2,8 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { load } from "./load.js";
 
-const { configOf, errorReply, fromMode, toMicros, toMode, toStakeMinor } = await load("stake-engine/protocol");
+const { configOf, errorReply, fromMode, toMicros, toMode, toPayout, toStakeMinor } =
+  await load("stake-engine/protocol");
 const { eventsOf } = await load("stake-engine/books");
+const { numberFormatFor } = await load("stake-engine/currency");
 const [yen, euro, bitcoin] = [0, 2, 8].map((exponent) => ({ exponent }));
 const minor = 8_799_558_768_000_000n;
 
@@ -17,7 +19,34 @@ test("a stake survives floating point, and is never changed to another stake", (
 
 test("a balance includes the carry, rounded down", () => {
   const amounts = [yen, euro, bitcoin].map((currency) => toMicros(199n * minor + (2n * minor) / 3n, currency));
-  assert.deepEqual(amounts, [199_666_666, 1_996_666, 1]);
+  assert.deepEqual(amounts, [199_666_666, 1_996_666, 1.99]);
+});
+
+test("eight decimals survive the way to a page and back", () => {
+  for (let stake = 1n; stake <= 10n ** 13n; stake += stake / 100n + 1n) {
+    assert.equal(toStakeMinor((toMicros(stake * minor, bitcoin) / 1e6) * 1e6, bitcoin), stake);
+  }
+  assert.deepEqual([toPayout(0.2, 135, bitcoin), toPayout(10_000, 135, euro)], [0.27, 13_500]);
+});
+
+test("a page can format any currency of a wallet", () => {
+  for (const [currency, exponent, want] of [
+    ["USDT", 8, "USDT 1.00000123"],
+    ["BTC", 8, "BTC 1.00000123"],
+    ["SC", 2, "SC 1.00"],
+    ["EUR", 2, "€1.00"],
+  ]) {
+    const Format = numberFormatFor({ currency, exponent });
+    const format = new Format("en", {
+      style: "currency",
+      currency,
+      minimumFractionDigits: 2,
+      maximumFractionDigits: 2,
+    });
+    const parts = format.formatToParts(1.00000123).map((part) => part.value);
+    for (const text of [format.format(1.00000123), parts.join("")]) assert.equal(text.replace(/\s/, " "), want);
+    assert.equal(Format("en").format(1.00000123), "1");
+  }
 });
 
 test("a mode is found by its exact name first", () => {
@@ -37,6 +66,7 @@ test("bet levels come from the catalogue, or else from the allowed range", () =>
   assert.deepEqual(bets(configOf(game, rules, euro)), [[1e5, 2e5, 5e5, 1e6, 2e6], 1e5, 2e6, 1e5, 1e4]);
   assert.deepEqual(bets(configOf(game, rules, bitcoin)), [[1, 2], 1, 2, 1, 1]);
   const listed = { ...rules, betLevelsMinor: [20n, 40n], defaultBetMinor: 40n };
+  assert.deepEqual(configOf(game, listed, bitcoin).betLevels, [0.2, 0.4]);
   assert.deepEqual(bets(configOf(game, listed, yen)), [[20e6, 40e6], 20e6, 40e6, 40e6, 1e6]);
   assert.deepEqual(bets(configOf(game, listed, euro, 30n)), [[3e5], 3e5, 3e5, 3e5, 1e4]);
 });

@@ -24,6 +24,7 @@ import {
   type Settings,
   toMicros,
   toMode,
+  toPayout,
   toStakeMinor,
   unwrap,
 } from "./protocol";
@@ -324,7 +325,7 @@ export class Adapter {
     return {
       betID: Number(round.split("-").at(-1)),
       amount,
-      payout: Number((BigInt(amount) * BigInt(book.payoutX100)) / 100n),
+      payout: toPayout(amount, book.payoutX100, this.#launched.wallet),
       payoutMultiplier: book.payoutX100 / 100,
       costMultiplier: costOf(mode, this.#settings, this.#launched.game),
       active: this.#active?.book === book,

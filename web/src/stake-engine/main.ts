@@ -4,6 +4,7 @@
 import { english, explain, type LaunchedGame, launch } from "@edgereel/client/page";
 import { Adapter } from "./adapter";
 import { browserBookmarks, protectHistoryState } from "./bookmark";
+import { numberFormatFor } from "./currency";
 import { intercept } from "./intercept";
 import { Overlay } from "./overlay";
 import type { Settings } from "./protocol";
@@ -33,6 +34,7 @@ async function start(): Promise<void> {
   const overlay = new Overlay(lobbyURL);
   const adapter = new Adapter(launched.value, settings, overlay, browserBookmarks(wallet.wallet, game.id));
   protectHistoryState();
+  Intl.NumberFormat = numberFormatFor(wallet);
   history.replaceState(history.state, "", `?${queryOf(launched.value)}`);
   intercept(address, (path, body) => adapter.respond(path, body));
   show(page);

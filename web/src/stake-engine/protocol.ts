@@ -66,19 +66,26 @@ export function errorReply(failure: Failure, message: string): Reply {
 
 const microsPerUnit = 1_000_000n;
 
-/** Converts fractions of a minor unit to millionths of a currency unit. It rounds down. */
+/** Converts fractions of a minor unit to millionths of a currency unit. It rounds down, but keeps every minor unit. */
 export function toMicros(fractions: bigint, { exponent }: Currency): number {
+  if (exponent > 6) return Number(`${fractions / fractionsPerMinor}e-${exponent - 6}`);
   return Number((fractions * microsPerUnit) / (fractionsPerMinor * 10n ** BigInt(exponent)));
 }
 
 /** Converts a page's stake. It is rounded first, because web-sdk computes 4.10 as 4099999.9999999995. */
 export function toStakeMinor(micros: unknown, { exponent }: Currency): bigint {
-  const whole = typeof micros === "number" ? Math.round(micros) : 0;
-  const scaled = Number.isSafeInteger(whole) ? BigInt(whole) * 10n ** BigInt(exponent) : 0n;
-  if (scaled <= 0n || scaled % microsPerUnit !== 0n) {
+  const decimals = Math.max(exponent, 6);
+  const whole = typeof micros === "number" ? Math.round(micros * 10 ** (decimals - 6)) : 0;
+  const perMinor = 10n ** BigInt(decimals - exponent);
+  if (!Number.isSafeInteger(whole) || whole <= 0 || BigInt(whole) % perMinor !== 0n) {
     throw rejection("bad_stake", `the amount ${JSON.stringify(micros)} is not a whole, positive number of minor units`);
   }
-  return scaled / microsPerUnit;
+  return BigInt(whole) / perMinor;
+}
+
+/** Returns what a page's stake wins at a multiplier. */
+export function toPayout(micros: number, payoutX100: number, currency: Currency): number {
+  return toMicros((toStakeMinor(micros, currency) * fractionsPerMinor * BigInt(payoutX100)) / 100n, currency);
 }
 
 /** The sample games publish "base" but send "BASE". */
@@ -111,7 +118,10 @@ export function configOf(game: Game, rules: GameRules | undefined, currency: Cur
   const micros = (minor: bigint) => toMicros(minor * fractionsPerMinor, currency);
   const isWhole = (minor: bigint) => (minor * microsPerUnit) % 10n ** BigInt(currency.exponent) === 0n;
   const { levelsMinor, defaultMinor } = stakesOf(game, rules);
-  const betLevels = (onlyStakeMinor ? [onlyStakeMinor] : levelsMinor).filter(isWhole).map(micros);
+  // Pages expect whole millionths, so finer stakes appear only if the casino chose them.
+  const offered =
+    rules?.betLevelsMinor.length || !levelsMinor.some(isWhole) ? levelsMinor : levelsMinor.filter(isWhole);
+  const betLevels = (onlyStakeMinor ? [onlyStakeMinor] : offered).map(micros);
   const buys = game.modes.some(({ name, costX100 }) => costX100 > 100 && (!rules || rules.modes.includes(name)));
   const noTurbo = rules?.presentation?.noTurbo ?? false;
   return {
