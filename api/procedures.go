@@ -153,6 +153,7 @@ var procedures = []Procedure{
 
 	{edgereelv1connect.ProtectionServiceListBlocksProcedure, operators, Reads, 0, 0},
 	{edgereelv1connect.ProtectionServiceSetLimitsProcedure, operators, Changes, 0, Urgent | NotLogged},
+	{edgereelv1connect.ProtectionServiceSignOutProcedure, operators, Changes, 0, Urgent | NotLogged},
 
 	{edgereelv1connect.AuditServiceGetShardsProcedure, auditors, Reads, 0, Local | PerOperator},
 	{edgereelv1connect.AuditServiceHashAtProcedure, overseers, Reads, 0, Local | NeedsReplica | PerOperator},

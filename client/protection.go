@@ -16,7 +16,12 @@ func (o *Operator) ListBlocks(ctx context.Context, player string) (*edgereelv1.L
 // SetLimits changes a wallet's loss and time limits. A stricter limit applies at once, and
 // a looser one after 24 hours. GetWallet lists them.
 func (o *Operator) SetLimits(ctx context.Context, request *edgereelv1.SetLimitsRequest) (*edgereelv1.SetLimitsResponse, error) {
-	return invoke(ctx, &o.handle, operation{kind: "set_limits"}, (*node).SetLimits, request)
+	return invoke(ctx, &o.handle, operation{kind: "set_limits", timeout: operateCall}, (*node).SetLimits, request)
+}
+
+// SignOut revokes a player's tokens and launch URLs in all their wallets. Open rounds stay open.
+func (o *Operator) SignOut(ctx context.Context, request *edgereelv1.SignOutRequest) (*edgereelv1.SignOutResponse, error) {
+	return invoke(ctx, &o.handle, operation{kind: "sign_out", timeout: operateCall}, (*node).SignOut, request)
 }
 
 // Limit returns the kind of player limit that refused a round, such as "daily_loss", and

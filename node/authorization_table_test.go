@@ -49,6 +49,7 @@ var permissions = map[string]struct{ allowed, request string }{
 	"PromotionService/CancelFreeRounds": {owningOperator, `"wallet":"$wallet","grant_id":"g"`},
 
 	"ProtectionService/ListBlocks": {anyOperator, `"player":"cleo"`},
+	"ProtectionService/SignOut":    {anyOperator, `"player":"cleo","key":"s"`},
 	"ProtectionService/SetLimits":  {owningOperator, `"wallet":"$wallet","key":"l","session_time_ms":3600000`},
 
 	"AuditService/GetShards":   {"auditor limited-auditor", ``},

@@ -16,7 +16,7 @@ func (c *cluster) testProtection(t *testing.T) {
 	first, err := c.plays(1, p).Play(ctx, spin)
 	must(t, err)
 	for _, key := range []string{"tighten", "loosen"} {
-		value := map[string]int64{"tighten": 50, "loosen": 500}[key]
+		value := map[string]int64{"tighten": 50, "loosen": 5_000_000}[key]
 		_, err := edgereelv1connect.NewProtectionServiceClient(c.client(0, c.operator)).SetLimits(ctx,
 			&edgereelv1.SetLimitsRequest{Wallet: p.wallet, Key: key, Currency: "EUR", WeeklyLossMinor: &value})
 		must(t, err)
@@ -25,7 +25,8 @@ func (c *cluster) testProtection(t *testing.T) {
 	if got := retry.GetRealityCheck(); got == nil || !proto.Equal(got, first.GetRealityCheck()) || got.GetNetMinor() != first.GetWinMinor()-100 {
 		t.Errorf("the step returned {%v}, and its retry {%v}, %v", first, retry, err)
 	}
-	spin.Step++
+	// The first round counts, so the stake must also exceed its win.
+	spin.Step, spin.StakeMinor = 2, 200+first.GetWinMinor()/100*100
 	_, err = c.plays(0, p).Play(ctx, spin)
 	if d := api.DetailOf(err); d.GetCode() != "loss_limit" || d.GetLimit() != "weekly_loss" || d.GetResumeAtMs() < first.GetPosition().GetShardTimeMs()+86_400_000 {
 		t.Errorf("a round above the limit: %v, {%v}", err, d)

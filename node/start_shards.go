@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -22,6 +23,7 @@ import (
 	"github.com/edgereel/edgereel/node/telemetry"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/transport/raftnet"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 func (n *Node) startReplicaManager() error {
@@ -112,6 +114,9 @@ func (n *Node) newLeaderService(r *replica.Replica) (service *leader.Service) {
 		GiveAway:      func() { n.wg.Go(func() { n.peers.TransferIfMissing(n.ctx, r, service.Overdue(), n.log) }) },
 		Owns:          func(slot int) bool { return n.router.Slots().Of(slot).ID == r.Shard },
 		OwnsDirectory: func(slot int) bool { return n.router.Slots().OfDirectory(slot).ID == r.Shard },
+		CallWallet: func(ctx context.Context, id wallet.ID, call leader.Call, res proto.Message) error {
+			return n.router.Call(ctx, n.router.Slots().Of(id.Slot()), leader.ProcedureOf(call.Request), call, res)
+		},
 		// A follower must redirect the call to the leader, however full its own disk is.
 		Admit: func(request proto.Message) bool { return n.disk.Admits(request) || !r.Group.Leads() },
 	})

@@ -22,7 +22,7 @@ type GameRules struct {
 	Presentation           PresentationRules
 }
 
-// GameRules combines the limits of a game, the wallet's operator and its jurisdiction.
+// GameRules combines the limits of a game, the player, their operator and its jurisdiction.
 func (s *Shard) GameRules(wallet ID, game string) (rules GameRules) {
 	a, g := s.account(wallet), s.games[game]
 	if a == nil || g == nil {
@@ -32,8 +32,9 @@ func (s *Shard) GameRules(wallet ID, game string) (rules GameRules) {
 	if profile != nil {
 		rules.MinCycleMS = profile.MinCycleMS
 	}
-	rules.RealityCheckIntervalMS, rules.Presentation = profile.RealityCheckIntervalMS(), profile.settings().Rules.Presentation
-	offer, offered := profile.Offer(game, a.currency.Code)
+	rules.RealityCheckIntervalMS, rules.Presentation = s.realityCheckIntervalMS(a), profile.settings().Rules.Presentation
+	offer, offered := s.offerTo(a, game)
+	offer.Bets.MaxRoundCostMinor = stricterLimit(offer.Bets.MaxRoundCostMinor, s.current(a.limits.StakeCap).Value)
 	build := s.buildFor(wallet, g)
 	if !offered || build == nil {
 		return rules

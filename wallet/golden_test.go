@@ -27,6 +27,8 @@ func samplesV7() []wallet.Op {
 	c := wallet.Cash{Meta: meta, Operator: operator, Wallet: walletID(7), TransactionID: "txn-1", AmountMinor: 12_345, Currency: "EUR", Approver: "ann", ApproverVerified: true}
 	return []wallet.Op{
 		&wallet.Correction{Cash: c}, &wallet.Quarantine{Meta: meta, Digest: gameDigest}, &wallet.DeclareEpoch{Meta: meta, Epoch: 1, Status: wallet.EpochTakenOver},
+		&wallet.SignOut{Meta: meta, Wallet: walletID(7), Key: "k"}, sampleSyncLimits(),
+		&wallet.SetLimits{Meta: meta, Wallet: walletID(7), Key: "k", Currency: "EUR", Changes: []wallet.LimitChange{{Kind: wallet.StakeCap, Value: 2}}, Restored: extendedLimits(), Confirm: true},
 		&wallet.UndonePayment{Meta: meta, Payment: wallet.Payment{Kind: wallet.KindChargeback, Cash: c, Original: "txn-0"}, Epoch: 1, Seq: 300, TimeMS: startMS, MovedMinor: -12_345},
 		operatorV7(),
 	}
@@ -35,6 +37,8 @@ func samplesV7() []wallet.Op {
 func operatorV7() *wallet.Operator {
 	set := settingsV6()
 	set.Currencies = []wallet.OperatorCurrency{tether}
+	set.ZoneOffsets = wallet.ZoneOffsets{{FromMinutes: 1, OffsetMinutes: -300}}
+	set.Rules.ConfirmIncreases, set.Rules.CostLimits[0].HigherRoundCostMinor = true, 900
 	return &wallet.Operator{Meta: personal("bob"), Operator: operator, Jurisdiction: "gb", MinCycleMS: 2500, SecondApprover: true, Settings: set}
 }
 
@@ -489,5 +493,23 @@ func sampleLimits() wallet.Op {
 	return &wallet.SetLimits{
 		Meta: wallet.Meta{Actor: "ann", Reason: "asked"}, Wallet: walletID(7), Key: "k", Currency: "EUR", Changes: []wallet.LimitChange{{Kind: wallet.WeeklyLoss, Value: 900}},
 		Restored: &wallet.LimitState{Limits: [4]wallet.Limit{{Value: 1, Pending: 2, RequestedMS: startMS}}, LossMinor: [3]int64{3, -4, 5}, CountedMS: startMS},
+	}
+}
+
+func sampleSyncLimits() wallet.Op {
+	return &wallet.SyncLimits{
+		Meta: personal("bob"), Wallet: walletID(7), Restored: extendedLimits(), Recounted: &wallet.Losses{LossMinor: [3]int64{1, 2, 3}, EndsMS: [3]int64{4, 5, 6}},
+		Siblings: []wallet.SharedLimits{{
+			Sibling:     wallet.Sibling{Wallet: walletID(8), Currency: "USD", Number: 3, LimitedUntilMS: startMS, Period: wallet.WeeklyLoss},
+			SessionTime: extendedLimits().StakeCap, RealityCheckIntervalMS: 4, TimeChangedMS: 5, IntervalChangedMS: 6, StartedMS: 7, PlayedMS: 8,
+		}},
+	}
+}
+
+func extendedLimits() *wallet.LimitState {
+	limit := wallet.Limit{Value: 1, Pending: 2, RequestedMS: startMS - dayMS, NeedsConfirmation: true}
+	return &wallet.LimitState{
+		Limits: [4]wallet.Limit{limit}, LossMinor: [3]int64{3, -4, 5}, CountedMS: startMS, EndsMS: [3]int64{6, 7, 8}, Complete: true,
+		StakeCap: limit, HigherStakes: true, RealityCheckIntervalMS: 9, TimeChangedMS: 10, IntervalChangedMS: 11, ChangedSeq: 12, SignOuts: 13,
 	}
 }

@@ -17,8 +17,8 @@ import (
 //   - Version 5 adds CommitSeed, Block, and optional wallet fields such as debt.
 //   - Version 6 adds RequireTokens, and approvers who are authenticated by a token.
 //   - Version 7 adds Correction, Quarantine, and what a restore records: UndonePayment
-//     and DeclareEpoch.
-//     It also adds currencies, and gives each operator a share of the state budget.
+//     and DeclareEpoch. It also adds SignOut, SyncLimits and currencies, and gives each
+//     operator a share of the state budget.
 const Version uint8 = 7
 
 // versionReleases is the first ledger version with the Release operation and with
@@ -44,6 +44,10 @@ const versionActors = 6
 
 // versionReconcile is the first version in which what a restore undid can be put right.
 const versionReconcile = 7
+
+// versionPlayerLimits is the first version that counts every wallet's losses, and in which
+// limits follow a player into their other wallets.
+const versionPlayerLimits = 7
 
 // Kind identifies the type of an operation. The values are stored in the log, and are
 // never changed or reused.
@@ -82,12 +86,14 @@ const (
 	KindSetLimits Kind = 27
 
 	KindCorrection Kind = 28
+	KindSignOut    Kind = 29
 
-	// A stored idempotency key has five bits for its kind, so 29 to 31 are kept for keyed operations.
+	// A stored idempotency key has five bits for its kind, so 30 and 31 are kept for keyed operations.
 
 	KindUndonePayment Kind = 32
 	KindDeclareEpoch  Kind = 33
 	KindQuarantine    Kind = 34
+	KindSyncLimits    Kind = 35
 )
 
 // kinds is the table of ledger operations. Everything else about an operation is in its
@@ -127,6 +133,9 @@ var kinds = [math.MaxUint8 + 1]kindInfo{
 	KindUndonePayment: {"undone_payment", typeOf[UndonePayment](), versionReconcile, unkeyed},
 	KindDeclareEpoch:  {"declare_epoch", typeOf[DeclareEpoch](), versionReconcile, unkeyed},
 	KindQuarantine:    {"quarantine", typeOf[Quarantine](), versionReconcile, unkeyed},
+
+	KindSignOut:    {"sign_out", typeOf[SignOut](), versionPlayerLimits, keyed},
+	KindSyncLimits: {"sync_limits", typeOf[SyncLimits](), versionPlayerLimits, unkeyed},
 }
 
 type kindInfo struct {

@@ -20,7 +20,18 @@ type Offer struct {
 
 // Offer reports whether and how the operator offers a game in a currency. If currency is
 // empty, only the game and its modes are considered. o may be nil.
-func (o *Operator) Offer(game, currency string) (Offer, bool) {
+func (o *Operator) Offer(game, currency string) (Offer, bool) { return o.offer(game, currency, false) }
+
+// HighestOffer is like Offer, for a player with [HigherStakes].
+func (o *Operator) HighestOffer(game, currency string) (Offer, bool) {
+	return o.offer(game, currency, true)
+}
+
+func (s *Shard) offerTo(a *account, game string) (Offer, bool) {
+	return s.operators[a.operator].offer(game, a.currency.Code, a.limits.HigherStakes)
+}
+
+func (o *Operator) offer(game, currency string, higherStakes bool) (Offer, bool) {
 	set := o.settings()
 	offer := Offer{noFeatureBuy: set.Rules.NoFeatureBuy}
 	if c := set.Catalogue; c != nil {
@@ -41,7 +52,11 @@ func (o *Operator) Offer(game, currency string) (Offer, bool) {
 		if i < 0 { // otherwise a wallet in another currency would escape the limit
 			return Offer{}, false
 		}
-		offer.Bets.MaxRoundCostMinor = stricterLimit(offer.Bets.MaxRoundCostMinor, limits[i].MaxRoundCostMinor)
+		limitMinor := limits[i].MaxRoundCostMinor
+		if higherStakes {
+			limitMinor = max(limitMinor, limits[i].HigherRoundCostMinor)
+		}
+		offer.Bets.MaxRoundCostMinor = stricterLimit(offer.Bets.MaxRoundCostMinor, limitMinor)
 	}
 	return offer, true
 }
@@ -78,7 +93,7 @@ func notOffered(game, currency string) error {
 // checkOffer refuses a new round that the catalogue or the jurisdiction excludes. The stake
 // of a free round need not be a bet level, because the operator has chosen it.
 func (s *Shard) checkOffer(a *account, game string, mode Mode, req *PlayRequest, costMinor int64) error {
-	offer, offered := s.operators[a.operator].Offer(game, a.currency.Code)
+	offer, offered := s.offerTo(a, game)
 	levels := offer.Bets.LevelsMinor
 	switch {
 	case !offered:

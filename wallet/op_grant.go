@@ -125,7 +125,7 @@ func (o *GrantFreeRounds) checkPlayable(s *Shard, a *account) error {
 		if g == nil {
 			return refuse(CodeUnknownGame, "no game %q", name)
 		}
-		switch offer, offered := s.operators[a.operator].Offer(name, a.currency.Code); {
+		switch offer, offered := s.offerTo(a, name); {
 		case !offered:
 			return notOffered(name, a.currency.Code)
 		case !offer.allowsCost(o.StakeMinor):

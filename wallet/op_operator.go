@@ -1,6 +1,9 @@
 package wallet
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // CodeStaleProfile means that the shard has the same or a later revision of a profile.
 const CodeStaleProfile Code = "stale_profile"
@@ -45,6 +48,9 @@ func (o *Operator) fieldsVersion() uint8 {
 	if len(o.Currencies()) != 0 {
 		return versionCurrencies
 	}
+	if o.settings().hasLimitRules() {
+		return versionPlayerLimits
+	}
 	return versionActorsIf(o.Settings != nil)
 }
 
@@ -53,7 +59,12 @@ func (o *Operator) AtVersion6() *Operator {
 	old := *o
 	if o.Settings != nil {
 		old.Settings = new(*o.Settings)
-		old.Settings.Currencies = nil
+		old.Settings.Currencies, old.Settings.ZoneOffsets = nil, nil
+		rules := &old.Settings.Rules
+		rules.ConfirmIncreases, rules.CostLimits = false, slices.Clone(rules.CostLimits)
+		for i := range rules.CostLimits {
+			rules.CostLimits[i].HigherRoundCostMinor = 0
+		}
 	}
 	return &old
 }

@@ -1,6 +1,9 @@
 package wallet
 
-import "crypto/sha256"
+import (
+	"crypto/sha256"
+	"slices"
+)
 
 // maxSessionTimeMS is the longest session-time limit.
 const maxSessionTimeMS = 24 * 60 * 60 * 1000
@@ -12,11 +15,14 @@ type SetLimits struct {
 	Wallet ID
 	// Key is the idempotency key.
 	Key string
-	// Currency is required with a loss limit.
+	// Currency is required with a loss limit or a stake cap.
 	Currency string
 	Changes  []LimitChange
 	// Restored replaces the wallet's limits and losses. Only a restore sets it.
 	Restored *LimitState
+	// Confirm applies pending values that have cooled off. Changes must repeat them. It requires
+	// version 7.
+	Confirm bool
 }
 
 // LimitChange requests a value for one limit. 0 removes the limit.
@@ -42,9 +48,22 @@ func (o *SetLimits) encodeRequest(w *writer) {
 		w.byte(byte(c.Kind))
 		w.int(c.Value)
 	}
-	if o.Restored != nil {
+	if o.isExtended() {
+		w.byte(tagExtendedLimits) // no state of version 6 starts with it, because it is a negative number
+		w.bool(o.Confirm)
+		encodeRestored(w, o.Restored)
+	} else if o.Restored != nil {
 		o.Restored.pack(w)
 	}
+}
+
+func (o *SetLimits) isExtended() bool { return o.Confirm || o.Restored.isExtended() }
+
+func (o *SetLimits) fieldsVersion() uint8 {
+	if o.isExtended() || slices.ContainsFunc(o.Changes, func(c LimitChange) bool { return c.Kind >= limitKinds && c.Kind < allKinds }) {
+		return versionPlayerLimits
+	}
+	return 0
 }
 
 func (o *SetLimits) decode(r *reader) {
@@ -53,8 +72,12 @@ func (o *SetLimits) decode(r *reader) {
 	for range r.items() {
 		o.Changes = append(o.Changes, LimitChange{LimitKind(r.byte()), r.int()})
 	}
-	if r.more() {
-		o.Restored = r.limitState()
+	if r.tagged(tagExtendedLimits) {
+		o.Confirm, o.Restored = r.bool(), decodeRestored(r)
+		r.set(o.isExtended())
+	} else if r.more() {
+		o.Restored = &LimitState{}
+		o.Restored.unpack(r)
 	}
 }
 
@@ -69,43 +92,115 @@ func (o *SetLimits) apply(s *Shard) (*Result, error) {
 	if res, err := s.decidedKey(key, o.Key, request); res != nil || err != nil {
 		return res, err
 	}
-	if err := o.check(a); err != nil {
+	if err := o.check(s, a); err != nil {
 		return nil, err
 	}
-	if a.limits == nil {
-		a.limits = &LimitState{}
+	if a.hasLimits = true; o.Restored != nil {
+		s.restoreLimits(a, o.Restored)
 	}
-	if o.Restored != nil {
-		*a.limits = *o.Restored
-	}
+	closed := s.closedBy(a) != nil && !s.isDividing(a)
 	for _, c := range o.Changes {
-		l := s.current(a.limits.Limits[c.Kind])
-		switch {
-		case ceiling(c.Value) <= ceiling(l.Value):
-			l = Limit{Value: c.Value}
-		case l.RequestedMS == 0 || l.Pending != c.Value:
-			l.Pending, l.RequestedMS = c.Value, s.nowMS
-		}
-		a.limits.Limits[c.Kind] = l
+		o.change(s, a, c, closed && c.Kind < lossPeriods)
 	}
 	s.keepCash(key, &cashRecord{request: s.cashDigest(request), kind: KindSetLimits})
 	a.seq++
 	return s.walletResult(a), nil
 }
 
-func (o *SetLimits) check(a *account) error {
-	if !validName(o.Key) || len(o.Changes) > int(limitKinds) || len(o.Changes) == 0 && o.Restored == nil {
+// change applies one change. In a wallet that a sibling has closed, any limit is an increase.
+func (o *SetLimits) change(s *Shard, a *account, c LimitChange, closed bool) {
+	state := &a.limits
+	if s.version >= versionPlayerLimits {
+		state.ChangedSeq = s.seq + 1
+	}
+	if c.Kind == HigherStakes {
+		state.HigherStakes = c.Value != 0
+		return
+	}
+	if c.Kind == RealityCheckInterval {
+		state.RealityCheckIntervalMS, state.IntervalChangedMS = c.Value, max(s.nowMS, state.IntervalChangedMS+1)
+		return
+	}
+	l := s.inForce(*state.limit(c.Kind), closed)
+	switch {
+	case o.Confirm, closed && c.Value == 0, !closed && ceiling(c.Value) <= ceiling(l.Value):
+		l = Limit{Value: c.Value}
+	case l.RequestedMS == 0 || l.Pending != c.Value:
+		l.Pending, l.RequestedMS = c.Value, s.nowMS
+		l.NeedsConfirmation = s.operators[a.operator].settings().Rules.ConfirmIncreases
+	}
+	if c.Kind == SessionTime && l != state.Limits[SessionTime] && s.version >= versionPlayerLimits {
+		state.TimeChangedMS = max(s.nowMS, state.TimeChangedMS+1)
+	}
+	*state.limit(c.Kind) = l
+}
+
+func (o *SetLimits) check(s *Shard, a *account) error {
+	most := allKinds
+	if s.version < versionPlayerLimits {
+		most = limitKinds
+	}
+	switch {
+	case s.version < o.fieldsVersion():
+		return refuseRetryable(CodeUnsupportedVersion, "these limits need ledger version %d, but version %d is active", o.fieldsVersion(), s.version)
+	case !validName(o.Key) || len(o.Changes) > int(most) || len(o.Changes) == 0 && o.Restored == nil:
 		return refuse(CodeInvalid, "setting limits needs a key of 1 to %d bytes and at least one limit", maxKeyBytes)
 	}
 	for _, c := range o.Changes {
-		switch {
-		case c.Kind >= limitKinds || c.Value < 0 || c.Value > maxCashMinor:
-			return refuse(CodeInvalid, "the %s limit is %d; it must be 0 to %d", c.Kind, c.Value, int64(maxCashMinor))
-		case c.Kind == SessionTime && c.Value > maxSessionTimeMS:
-			return refuse(CodeInvalid, "the %s limit may be at most 24 hours", c.Kind)
-		case (c.Kind != SessionTime || o.Currency != "") && o.Currency != a.currency.Code:
+		if err := c.check(&s.operators[a.operator].settings().Rules); err != nil {
+			return err
+		}
+		if (c.Kind < lossPeriods || c.Kind == StakeCap || o.Currency != "") && o.Currency != a.currency.Code {
 			return refuse(CodeWrongCurrency, "the wallet is in %s, not %.16q", a.currency.Code, o.Currency)
+		}
+		if o.Confirm && c.Kind < coolingKinds {
+			if err := s.checkConfirmation(*a.limits.limit(c.Kind), c); err != nil {
+				return err
+			}
 		}
 	}
 	return o.checkOrigin()
+}
+
+func (c LimitChange) check(rules *JurisdictionRules) error {
+	switch {
+	case c.Kind >= allKinds || c.Value < 0 || c.Value > maxCashMinor:
+		return refuse(CodeInvalid, "the %s limit is %d; it must be 0 to %d", c.Kind, c.Value, int64(maxCashMinor))
+	case c.Kind == SessionTime && c.Value > maxSessionTimeMS:
+		return refuse(CodeInvalid, "the %s limit may be at most 24 hours", c.Kind)
+	case c.Kind == RealityCheckInterval:
+		return checkInterval("reality_check_interval_ms", c.Value, stricterLimit(rules.RealityCheckIntervalMS, maxSessionTimeMS))
+	}
+	return nil
+}
+
+func (s *Shard) checkConfirmation(l Limit, c LimitChange) error {
+	if l.final() != c.Value {
+		return refuse(CodeNoIncreaseDue, "no change of the %s limit to %d is pending", c.Kind, c.Value)
+	}
+	if dueMS := s.limitView(c.Kind, l).PendingAtMS; dueMS > s.nowMS {
+		refusal := refuse(CodeNoIncreaseDue, "the change of the %s limit can be confirmed from %s", c.Kind, formatTime(dueMS))
+		refusal.Resume = &Resume{Limit: c.Kind.String(), AtMS: dueMS}
+		return refusal
+	}
+	return nil
+}
+
+// Requested returns the requested values by the names of their kinds. After a restore it returns
+// all values, because the operations that requested them may be void.
+func (o *SetLimits) Requested() map[string]int64 {
+	values := map[string]int64{}
+	if l := o.Restored; l != nil {
+		for kind := range coolingKinds {
+			values[kind.String()] = l.limit(kind).final()
+		}
+		values[RealityCheckInterval.String()], values[HigherStakes.String()] = l.RealityCheckIntervalMS, 0
+		if l.HigherStakes {
+			values[HigherStakes.String()] = 1
+		}
+	}
+	for _, c := range o.Changes {
+		values[c.Kind.String()] = c.Value
+	}
+	return values
 }

@@ -36,6 +36,7 @@ func (o *Operator) Check() error {
 		o.checkOrigin(),
 		checkInterval("abandoned_after_ms", set.AbandonedAfterMS, maxAbandonedMS),
 		checkInterval("reality_check_interval_ms", set.RealityCheckIntervalMS, maxCycleMS),
+		set.ZoneOffsets.check(),
 		set.Rules.check(),
 		set.Catalogue.check(),
 		checkCurrencies(set.Currencies),
@@ -56,6 +57,9 @@ func (o *JurisdictionRules) check() error {
 	for i, l := range o.CostLimits {
 		if l.MaxRoundCostMinor <= 0 || !validName(l.Currency) || i > 0 && l.Currency <= o.CostLimits[i-1].Currency {
 			return refuse(CodeInvalid, "the profile needs exactly one positive round cost limit for currency %.16q", l.Currency)
+		}
+		if l.HigherRoundCostMinor != 0 && l.HigherRoundCostMinor < l.MaxRoundCostMinor {
+			return refuse(CodeInvalid, "higher_round_cost_minor is less than max_round_cost_minor for currency %q", l.Currency)
 		}
 	}
 	return checkInterval("the profile's reality_check_interval_ms", o.RealityCheckIntervalMS, maxCycleMS)

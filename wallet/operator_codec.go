@@ -1,5 +1,7 @@
 package wallet
 
+import "slices"
+
 func (o *OperatorSettings) encode(w *writer) {
 	w.uint(o.Revision)
 	w.int(o.ChangedAtMS)
@@ -13,6 +15,7 @@ func (o *OperatorSettings) encode(w *writer) {
 		encodeEach(w, c.Bets, encodeBets)
 		encodeEach(w, c.Games, encodeOfferedGame)
 	}
+	o.encodeLimitRules(w)
 	if len(o.Currencies) != 0 {
 		w.byte(tagCurrencies)
 		encodeEach(w, o.Currencies, encodeOperatorCurrency)
@@ -26,6 +29,7 @@ func (o *OperatorSettings) decode(r *reader) {
 	if r.bool() {
 		o.Catalogue = &OperatorCatalogue{Bets: decodeEach(r, decodeBets), Games: decodeEach(r, decodeOfferedGame)}
 	}
+	o.decodeLimitRules(r)
 	if r.tagged(tagCurrencies) {
 		o.Currencies = decodeEach(r, decodeOperatorCurrency)
 		r.set(len(o.Currencies) != 0)
@@ -49,6 +53,35 @@ func (o *JurisdictionRules) decode(r *reader) {
 	for _, flag := range o.flags() {
 		*flag = r.bool()
 	}
+}
+
+func (o *OperatorSettings) hasLimitRules() bool {
+	return len(o.ZoneOffsets) != 0 || o.Rules.ConfirmIncreases ||
+		slices.ContainsFunc(o.Rules.CostLimits, func(l CostLimit) bool { return l.HigherRoundCostMinor != 0 })
+}
+
+func (o *OperatorSettings) encodeLimitRules(w *writer) {
+	if !o.hasLimitRules() {
+		return
+	}
+	w.byte(tagLimitRules)
+	encodeEach(w, o.ZoneOffsets, func(w *writer, z ZoneOffset) { w.int(z.FromMinutes); w.int(z.OffsetMinutes) })
+	w.bool(o.Rules.ConfirmIncreases)
+	for _, l := range o.Rules.CostLimits {
+		w.int(l.HigherRoundCostMinor)
+	}
+}
+
+func (o *OperatorSettings) decodeLimitRules(r *reader) {
+	if !r.tagged(tagLimitRules) {
+		return
+	}
+	o.ZoneOffsets = decodeEach(r, func(r *reader) ZoneOffset { return ZoneOffset{r.int(), r.int()} })
+	o.Rules.ConfirmIncreases = r.bool()
+	for i := range o.Rules.CostLimits {
+		o.Rules.CostLimits[i].HigherRoundCostMinor = r.int()
+	}
+	r.set(o.hasLimitRules())
 }
 
 func (o *JurisdictionRules) flags() []*bool {

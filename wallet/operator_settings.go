@@ -11,6 +11,8 @@ type OperatorSettings struct {
 	FrameOrigins []string
 	// TimeZone is the IANA time zone of the business day, or "" for UTC.
 	TimeZone string
+	// ZoneOffsets is the time zone of loss periods. It requires version 7.
+	ZoneOffsets ZoneOffsets
 	// AbandonedAfterMS is how long a round may stay untouched before it is played out,
 	// or 0 for never.
 	AbandonedAfterMS int64
@@ -35,12 +37,17 @@ type JurisdictionRules struct {
 	NoFeatureBuy           bool
 	RealityCheckIntervalMS int64
 	Presentation           PresentationRules
+	// ConfirmIncreases makes a looser limit wait for a confirmation. It requires version 7.
+	ConfirmIncreases bool
 }
 
 // CostLimit is the most that a round may cost in one currency.
 type CostLimit struct {
 	Currency          string
 	MaxRoundCostMinor int64
+	// HigherRoundCostMinor, unless it is 0, applies instead to players with [HigherStakes]. It
+	// requires version 7.
+	HigherRoundCostMinor int64
 }
 
 // PresentationRules are the rules that only a front end can follow.

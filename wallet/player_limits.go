@@ -11,41 +11,32 @@ const coolingOffMS = 24 * 60 * 60 * 1000
 // LimitKind identifies one of a wallet's limits. The values are stored in the log.
 type LimitKind uint8
 
-// Loss limits are in minor units and apply to calendar periods in UTC. SessionTime is the
-// time in milliseconds for which a player may start rounds without a break.
+// Loss limits are in minor units and apply to calendar periods in the operator's time zone.
+// SessionTime is the time in milliseconds for which a player may start rounds without a break.
 const (
 	DailyLoss LimitKind = iota
 	WeeklyLoss
 	MonthlyLoss
 	SessionTime
+	// StakeCap is the most that a paid round may cost. It and the next kinds require version 7.
+	StakeCap
+	// RealityCheckInterval is the player's choice in milliseconds. A change applies at once.
+	RealityCheckInterval
+	// HigherStakes is 1 if the jurisdiction's higher cost limit applies. A change applies at once.
+	HigherStakes
 
-	lossPeriods = SessionTime
-	limitKinds  = SessionTime + 1
+	lossPeriods  = SessionTime
+	limitKinds   = SessionTime + 1
+	coolingKinds = StakeCap + 1
+	allKinds     = HigherStakes + 1
 )
 
 // String returns the name that the API uses.
 func (k LimitKind) String() string {
-	if k >= limitKinds {
+	if k >= allKinds {
 		return "unknown"
 	}
-	return [...]string{"daily_loss", "weekly_loss", "monthly_loss", "session_time"}[k]
-}
-
-// Limit is a limit and the looser value that may be waiting to replace it. A value of 0
-// means no limit.
-type Limit struct {
-	Value, Pending int64
-	// RequestedMS is when Pending was requested, or 0 if nothing is pending.
-	RequestedMS int64
-}
-
-// LimitState is what a wallet stores from the moment that it gets its first limit.
-type LimitState struct {
-	Limits [limitKinds]Limit
-	// LossMinor is the cost less the payout of the paid rounds that ended in the day, week
-	// and month of CountedMS.
-	LossMinor [lossPeriods]int64
-	CountedMS int64
+	return [...]string{"daily_loss", "weekly_loss", "monthly_loss", "session_time", "stake_cap", "reality_check_interval", "higher_stakes"}[k]
 }
 
 // LimitView is a limit that is in force.
@@ -56,11 +47,16 @@ type LimitView struct {
 	ResetsAtMS int64
 	// Pending replaces Value at PendingAtMS, unless that is 0.
 	Pending, PendingAtMS int64
+	// NeedsConfirmation is true if Pending applies only when it is confirmed after that time.
+	NeedsConfirmation bool
+	// LimitedIn is set if the wallet takes no paid rounds, because the player has a loss limit
+	// in that currency and none in this one. Value is then 0.
+	LimitedIn string
 }
 
 // Resume explains a refusal by a limit or a block.
 type Resume struct {
-	// Limit is the name of a LimitKind. It is empty for a block.
+	// Limit is the name of a LimitKind, or "other_currency". It is empty for a block.
 	Limit string
 	// AtMS is when the request would be accepted, or 0 if waiting does not help.
 	AtMS int64
@@ -72,21 +68,18 @@ func ceiling(value int64) int64 { return cmp.Or(value, math.MaxInt64) }
 // current applies a pending value that is due. Play never stores the result, so a
 // corrected clock brings the stricter limit back.
 func (s *Shard) current(l Limit) Limit {
-	if l.RequestedMS != 0 && s.age(l.RequestedMS) >= coolingOffMS {
+	if l.RequestedMS != 0 && !l.NeedsConfirmation && s.age(l.RequestedMS) >= coolingOffMS {
 		return Limit{Value: l.Pending}
 	}
 	return l
 }
 
-// losses returns the losses of finished rounds in the current periods.
-func (s *Shard) losses(l *LimitState) (lossMinor [lossPeriods]int64) {
-	countedMS := s.nowMS - s.age(l.CountedMS)
-	for period := range lossPeriods {
-		if s.nowMS < period.periodEndMS(countedMS) {
-			lossMinor[period] = l.LossMinor[period]
-		}
+// inForce is like current. A first limit stops waiting if no sibling closes the wallet.
+func (s *Shard) inForce(l Limit, closed bool) Limit {
+	if l.Value == 0 && !closed {
+		return Limit{Value: l.Pending}
 	}
-	return lossMinor
+	return s.current(l)
 }
 
 // atStake returns the cost of the wallet's open rounds, which counts as lost until they end.
@@ -99,24 +92,25 @@ func (a *account) atStake() (minor int64) {
 	return minor
 }
 
-// appendLimits appends the limits that are in force.
+// appendLimits appends the limits that can refuse a round.
 func (s *Shard) appendLimits(list []LimitView, a *account) []LimitView {
-	if a.limits == nil {
+	closedBy := s.closedBy(a)
+	if closedBy == nil && a.limits.Limits == [limitKinds]Limit{} && a.limits.StakeCap == (Limit{}) {
 		return list
 	}
-	losses := s.losses(a.limits)
-	for kind := range limitKinds {
-		l := s.current(a.limits.Limits[kind])
+	losses := s.losses(&a.limits, s.zoneOf(a))
+	if closedBy != nil {
+		list = append(list, s.closedView(a, closedBy))
+	}
+	for kind := range coolingKinds {
+		l := s.inForce(*a.limits.limit(kind), closedBy != nil)
 		if l.Value == 0 {
 			continue
 		}
-		v := LimitView{Kind: kind, Value: l.Value}
-		if l.RequestedMS != 0 {
-			v.Pending, v.PendingAtMS = l.Pending, s.nowMS-s.age(l.RequestedMS)+coolingOffMS
-		}
-		if kind != SessionTime {
-			v.Used, v.ResetsAtMS = saturatingAdd(losses[kind], a.atStake()), kind.periodEndMS(s.nowMS)
-		} else if c := s.realityCheck(a); c.Valid {
+		v := s.limitView(kind, l)
+		if kind < lossPeriods {
+			v.Used, v.ResetsAtMS = saturatingAdd(losses.LossMinor[kind], a.atStake()), losses.EndsMS[kind]
+		} else if c := s.realityCheck(a); c.Valid && kind == SessionTime {
 			v.Used, v.ResetsAtMS = c.ElapsedMS, s.nowMS-s.age(a.sitting.lastMS)+breakMS
 		}
 		list = append(list, v)
@@ -124,13 +118,45 @@ func (s *Shard) appendLimits(list []LimitView, a *account) []LimitView {
 	return list
 }
 
+func (s *Shard) limitView(kind LimitKind, l Limit) LimitView {
+	v := LimitView{Kind: kind, Value: l.Value, NeedsConfirmation: l.NeedsConfirmation}
+	if l.RequestedMS != 0 {
+		v.Pending, v.PendingAtMS = l.Pending, s.nowMS-s.age(l.RequestedMS)+coolingOffMS
+	}
+	return v
+}
+
+// closedView describes a wallet that a sibling closes, with the change that opens it first.
+func (s *Shard) closedView(a *account, by *storedSibling) LimitView {
+	v := LimitView{Kind: by.Period}
+	if by.LimitedUntilMS != math.MaxInt64 {
+		v.PendingAtMS = by.LimitedUntilMS
+	}
+	for period := range lossPeriods {
+		if first := s.limitView(period, s.current(a.limits.Limits[period])); ceiling(first.PendingAtMS) < ceiling(v.PendingAtMS) {
+			v = first
+		}
+	}
+	v.LimitedIn = by.Currency
+	return v
+}
+
+// limitViews returns the limits in force, and the player's other choices.
+func (s *Shard) limitViews(a *account) []LimitView {
+	list := s.appendLimits(nil, a)
+	if a.limits.RealityCheckIntervalMS != 0 {
+		list = append(list, LimitView{Kind: RealityCheckInterval, Value: s.realityCheckIntervalMS(a)})
+	}
+	if a.limits.HigherStakes {
+		list = append(list, LimitView{Kind: HigherStakes, Value: 1})
+	}
+	return list
+}
+
 // checkPlayerLimits refuses a new round that could exceed a limit. If several limits refuse it,
 // the refusal names the one that does so longest.
 func (s *Shard) checkPlayerLimits(a *account, costMinor int64) error {
-	if a.limits == nil {
-		return nil
-	}
-	var views [limitKinds]LimitView
+	var views [coolingKinds]LimitView
 	var hit LimitView
 	resumeMS := s.nowMS
 	limits := s.appendLimits(views[:0], a)
@@ -149,15 +175,28 @@ func (s *Shard) checkPlayerLimits(a *account, costMinor int64) error {
 			resumeMS = v.allowsFromMS(s.nowMS, resumeMS, costMinor, a.atStake())
 		}
 	}
-	refusal := refuse(CodeLossLimit, "the round costs %d, and %d of the %s limit of %d is used", costMinor, hit.Used, hit.Kind, hit.Value)
-	if hit.Kind == SessionTime {
-		refusal = refuse(CodeTimeLimit, "the %s limit of %d ms is reached", hit.Kind, hit.Value)
-	}
-	refusal.Resume = &Resume{Limit: hit.Kind.String()}
+	refusal := hit.refusal(costMinor, a.currency.Code)
 	if resumeMS != math.MaxInt64 {
 		refusal.Resume.AtMS = resumeMS
 		refusal.Detail += "; play can resume at " + formatTime(resumeMS)
 	}
+	return refusal
+}
+
+func (v *LimitView) refusal(costMinor int64, currency string) (refusal *Refusal) {
+	name := v.Kind.String()
+	switch {
+	case v.LimitedIn != "":
+		name = "other_currency"
+		refusal = refuse(CodeLossLimit, "the player has a loss limit in %s, and needs one in %s to play in that currency", v.LimitedIn, currency)
+	case v.Kind == SessionTime:
+		refusal = refuse(CodeTimeLimit, "the %s limit of %d ms is reached", name, v.Value)
+	case v.Kind == StakeCap:
+		refusal = refuse(CodeStakeLimit, "the round costs %d; the player's own cap is %d", costMinor, v.Value)
+	default:
+		refusal = refuse(CodeLossLimit, "the round costs %d, and %d of the %s limit of %d is used", costMinor, v.Used, name, v.Value)
+	}
+	refusal.Resume = &Resume{Limit: name}
 	return refusal
 }
 
@@ -174,69 +213,14 @@ func (v *LimitView) allowsFromMS(nowMS, fromMS, costMinor, atStakeMinor int64) i
 
 func (v *LimitView) allowsAt(ms, waitedMS, costMinor, atStakeMinor int64) bool {
 	value, used := v.Value, v.Used
-	if v.PendingAtMS != 0 && ms >= v.PendingAtMS {
+	if v.PendingAtMS != 0 && ms >= v.PendingAtMS && !v.NeedsConfirmation {
 		value = ceiling(v.Pending)
 	}
 	if v.Kind == SessionTime {
 		return ms >= v.ResetsAtMS || used+waitedMS < value
 	}
-	if ms >= v.ResetsAtMS {
+	if ms >= v.ResetsAtMS && v.Kind != StakeCap {
 		used = atStakeMinor
 	}
 	return costMinor == 0 || saturatingAdd(used, costMinor) <= value
-}
-
-// final returns the value that applies once nothing is pending.
-func (l Limit) final() int64 {
-	if l.RequestedMS != 0 {
-		return l.Pending
-	}
-	return l.Value
-}
-
-// tightenedBy returns a limit that is at no time looser than l or other.
-func (l Limit) tightenedBy(other Limit) Limit {
-	both := Limit{Value: stricterLimit(l.Value, other.Value)}
-	if final := stricterLimit(l.final(), other.final()); final != both.Value {
-		both.Pending, both.RequestedMS = final, max(l.RequestedMS, other.RequestedMS)
-	}
-	return both
-}
-
-// Tighten adds the limits of other that are stricter, and its losses where they are greater
-// or belong to a later period.
-func (l *LimitState) Tighten(other *LimitState) {
-	for kind, theirs := range other.Limits {
-		l.Limits[kind] = l.Limits[kind].tightenedBy(theirs)
-	}
-	later := Shard{nowMS: max(l.CountedMS, other.CountedMS)}
-	ours, theirs := later.losses(l), later.losses(other)
-	for period := range lossPeriods {
-		l.LossMinor[period] = max(ours[period], theirs[period])
-	}
-	l.CountedMS = later.nowMS
-}
-
-func (l *LimitState) pack(w *writer) {
-	for _, limit := range l.Limits {
-		w.int(limit.Value)
-		w.int(limit.Pending)
-		w.int(limit.RequestedMS)
-	}
-	for _, loss := range l.LossMinor {
-		w.int(loss)
-	}
-	w.int(l.CountedMS)
-}
-
-func (r *reader) limitState() *LimitState {
-	l := &LimitState{}
-	for kind := range l.Limits {
-		l.Limits[kind] = Limit{r.int(), r.int(), r.int()}
-	}
-	for period := range l.LossMinor {
-		l.LossMinor[period] = r.int()
-	}
-	l.CountedMS = r.int()
-	return l
 }

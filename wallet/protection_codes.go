@@ -8,4 +8,5 @@ const (
 	CodeTooManyBlocks Code = "too_many_blocks"
 	CodeLossLimit     Code = "loss_limit"
 	CodeTimeLimit     Code = "time_limit"
+	CodeNoIncreaseDue Code = "no_increase_due"
 )

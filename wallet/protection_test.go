@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+	_ "time/tzdata"
 
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -88,15 +89,19 @@ type naiveLimits struct {
 	value, pending, dueMS [4]int64
 	loss, open            map[string]int64
 	startMS, lastMS, net  int64
+
+	zone *time.Location
+	// confirms is true if an increase needs a confirmation.
+	confirms bool
 }
 
-func periodNames(ms int64) []string {
-	at := time.UnixMilli(ms).UTC()
+func (n *naiveLimits) periodNames(ms int64) []string {
+	at := time.UnixMilli(ms).In(n.zone)
 	return []string{at.Format(time.DateOnly), fmt.Sprint(at.ISOWeek()), at.Format("2006-01")}
 }
 
 func (n *naiveLimits) at(kind int, ms int64) int64 {
-	if n.dueMS[kind] != 0 && ms >= n.dueMS[kind] {
+	if n.dueMS[kind] != 0 && ms >= n.dueMS[kind] && !n.confirms {
 		return n.pending[kind]
 	}
 	return n.value[kind]
@@ -105,13 +110,13 @@ func (n *naiveLimits) at(kind int, ms int64) int64 {
 func (n *naiveLimits) set(kind int, value, ms int64) {
 	if old := n.at(kind, ms); old == 0 || value != 0 && value <= old {
 		n.value[kind], n.dueMS[kind] = value, 0
-	} else if n.dueMS[kind] <= ms || n.pending[kind] != value {
+	} else if n.dueMS[kind] == 0 || n.dueMS[kind] <= ms && !n.confirms || n.pending[kind] != value {
 		n.value[kind], n.pending[kind], n.dueMS[kind] = old, value, ms+dayMS
 	}
 }
 
 func (n *naiveLimits) allows(cost, ms int64) bool {
-	for kind, name := range periodNames(ms) {
+	for kind, name := range n.periodNames(ms) {
 		if limit := n.at(kind, ms); limit != 0 && n.loss[name]+n.open["lines"]+n.open["spins"]+cost > limit {
 			return false
 		}
@@ -159,7 +164,7 @@ func (n *naiveLimits) step(w *world, game string, o outcome) string {
 		w.t.Fatalf("got %+v, want %+v; the retry has %+v, %v", res.Reality, want, retry, err)
 	}
 	if o.next == 0 {
-		for _, name := range periodNames(ms) {
+		for _, name := range n.periodNames(ms) {
 			n.loss[name] += n.open[game] - o.win
 		}
 		delete(n.open, game)
@@ -168,15 +173,48 @@ func (n *naiveLimits) step(w *world, game string, o outcome) string {
 	return ""
 }
 
+// confirm tries to confirm the last increase that was requested for a limit.
+func (n *naiveLimits) confirm(w *world, kind int) {
+	op := w.limitOp(walletID(1), wallet.LimitKind(kind), n.pending[kind])
+	op.Key, op.Confirm = "confirm"+op.Key, true
+	if n.dueMS[kind] != 0 && w.nowMS >= n.dueMS[kind] {
+		w.must(op)
+		n.value[kind], n.dueMS[kind] = n.pending[kind], 0
+	} else if n.pending[kind] != n.value[kind] {
+		w.refused(wallet.NotApplied, wallet.CodeNoIncreaseDue, op)
+	}
+}
+
 func TestLimits_NaiveModel(t *testing.T) {
+	sydney, err := time.LoadLocation("Australia/Sydney")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Run("version 6", func(t *testing.T) { (&naiveLimits{zone: time.UTC}).run(t, 6, 0) })
+	t.Run("late limits", func(t *testing.T) { (&naiveLimits{zone: time.UTC}).run(t, 7, 100) })
+	t.Run("confirmations in Sydney", func(t *testing.T) { (&naiveLimits{zone: sydney, confirms: true}).run(t, 7, 100) })
+}
+
+// run sets the first limit at the step firstLimit.
+func (n *naiveLimits) run(t *testing.T, version uint8, firstLimit int) {
+	t.Helper()
 	w, rng, hits := newWorld(t), rand.New(rand.NewPCG(1, 2)), map[string]int{}
-	w.must(&wallet.Activate{Version: 6})
-	id, n := w.open(1, 1e9), &naiveLimits{loss: map[string]int64{}, open: map[string]int64{}}
+	w.must(&wallet.Activate{Version: version})
+	id, set := w.open(1, 1e9), wallet.OperatorSettings{Rules: wallet.JurisdictionRules{ConfirmIncreases: n.confirms}}
+	for minutes, last := startMS/3_600_000*60, 0; minutes < (startMS+2000*dayMS)/60_000; minutes += 60 {
+		if _, seconds := time.Unix(minutes*60, 0).In(n.zone).Zone(); seconds != last {
+			set.ZoneOffsets, last = append(set.ZoneOffsets, wallet.ZoneOffset{FromMinutes: minutes, OffsetMinutes: int64(seconds / 60)}), seconds
+		}
+	}
+	w.setSettings(set)
+	n.loss, n.open = map[string]int64{}, map[string]int64{}
 	var sent []wallet.Op
 	for i := range 20_000 {
 		w.pass(60_000 * (1 + rng.Int64N(15)))
 		switch draw := rng.IntN(100); {
-		case i == 0 || draw < 6:
+		case n.confirms && draw >= 90:
+			n.confirm(w, rng.IntN(4))
+		case i == firstLimit || i > firstLimit && draw < 6:
 			kind := rng.IntN(4)
 			value := rng.Int64N(6) * []int64{150, 400, 1200, 1_200_000}[kind]
 			sent = append(sent, &wallet.SetLimits{Wallet: id, Key: fmt.Sprint(i), Currency: "EUR", Changes: []wallet.LimitChange{{Kind: wallet.LimitKind(kind), Value: value}}})

@@ -1,6 +1,9 @@
 package wallet
 
-import "math"
+import (
+	"cmp"
+	"math"
+)
 
 // breakMS is the pause that ends a sitting.
 const breakMS = 30 * 60 * 1000
@@ -29,10 +32,14 @@ func (a *account) packProtection(w *writer) {
 		w.int(t.elapsedMS)
 		w.int(t.netMinor)
 	}
-	if a.limits != nil {
+	if a.limits.isExtended() {
+		w.byte(tagExtendedLimits)
+		a.limits.packExtended(w, a.lastRoundMS)
+	} else if a.hasLimits {
 		w.byte(tagLimits)
 		a.limits.pack(w)
 	}
+	a.packSiblings(w)
 }
 
 func (a *account) unpackProtection(r *reader) {
@@ -41,8 +48,21 @@ func (a *account) unpackProtection(r *reader) {
 		r.set(a.sitting.lastMS != 0)
 	}
 	if r.tagged(tagLimits) {
-		a.limits = r.limitState()
+		a.hasLimits = true
+		a.limits.unpack(r)
+	} else if r.tagged(tagExtendedLimits) {
+		a.hasLimits = true
+		a.limits.unpackExtended(r, a.lastRoundMS)
+		r.set(a.limits.isExtended())
 	}
+	a.unpackSiblings(r)
+}
+
+// realityCheckIntervalMS returns the player's or else the operator's interval. The jurisdiction
+// may shorten either.
+func (s *Shard) realityCheckIntervalMS(a *account) int64 {
+	set := s.operators[a.operator].settings()
+	return stricterLimit(cmp.Or(a.limits.RealityCheckIntervalMS, set.RealityCheckIntervalMS), set.Rules.RealityCheckIntervalMS)
 }
 
 func (s *Shard) realityCheck(a *account) RealityCheck {
@@ -57,15 +77,16 @@ func (s *Shard) realityCheck(a *account) RealityCheck {
 // under way, so reloading the page costs a waiting player nothing.
 func (s *Shard) startSitting(a *account) RealityCheck {
 	if s.version >= versionProtection && !s.realityCheck(a).Valid {
-		a.sitting = sitting{lastMS: s.nowMS}
+		if a.sitting = (sitting{lastMS: s.nowMS}); a.sharesTime() {
+			a.lastBeforeBreak = a.lastSession - 1 // the last session is the one that is being opened
+		}
 	}
 	return s.realityCheck(a)
 }
 
 // countStep adds a step to the sitting. Steps taken on the player's behalf do not prolong it.
 func (s *Shard) countStep(a *account, req *PlayRequest, costMinor int64) {
-	if s.version >= versionProtection && req.Person == "" {
-		c := s.realityCheck(a)
+	if c := s.realityCheck(a); s.version >= versionProtection && req.Person == "" && (c.Valid || !a.sharesTime()) {
 		a.sitting = sitting{lastMS: s.nowMS, elapsedMS: c.ElapsedMS, netMinor: saturatingAdd(c.NetMinor, -costMinor)}
 	}
 }
@@ -75,14 +96,7 @@ func (s *Shard) countPayout(a *account, r *round, paidMinor int64) {
 	if s.realityCheck(a).Valid {
 		a.sitting.netMinor = saturatingAdd(a.sitting.netMinor, paidMinor)
 	}
-	// The win of a free round must not make room for more losses.
-	if a.limits != nil && r.costMinor != 0 {
-		l := a.limits
-		l.LossMinor, l.CountedMS = s.losses(l), s.nowMS
-		for period, loss := range l.LossMinor {
-			l.LossMinor[period] = saturatingAdd(loss, r.costMinor-paidMinor)
-		}
-	}
+	s.countLoss(a, r, paidMinor)
 }
 
 func saturatingAdd(a, b int64) int64 {

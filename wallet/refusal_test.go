@@ -300,6 +300,7 @@ var elsewhere = map[wallet.Code]string{
 	wallet.CodeTooManyBlocks:       "TestBlocks_AreIndependent",
 	wallet.CodeLossLimit:           "TestLimits_NaiveModel",
 	wallet.CodeTimeLimit:           "TestLimits_NaiveModel",
+	wallet.CodeNoIncreaseDue:       "TestLimits_NaiveModel",
 	wallet.CodeNotOffered:          "TestShard_NaiveOffers",
 	wallet.CodeStaleProfile:        "TestShard_NaiveOffers",
 	wallet.CodeNotInitialised:      "TestShard_NotInitialised",
@@ -418,7 +419,7 @@ func TestCodes_AllProduced(t *testing.T) {
 		}
 		ast.Inspect(file, visit)
 	}
-	if found != 60 {
-		t.Errorf("%d codes in the source; this test knows 60", found)
+	if found != 61 {
+		t.Errorf("%d codes in the source; this test knows 61", found)
 	}
 }

@@ -46,8 +46,8 @@ func (b BlockState) All(legacy BlockOrigin) BlockRecords {
 
 // WalletLimits returns a wallet's limits and losses, or the zero value.
 func (s *Shard) WalletLimits(id ID) LimitState {
-	if a := s.account(id); a != nil && a.limits != nil {
-		return *a.limits
+	if a := s.account(id); a != nil {
+		return a.limits
 	}
 	return LimitState{}
 }

@@ -114,9 +114,14 @@ type account struct {
 	packedGrants []byte
 	// packedRedemptions holds the used launch codes; see redemptionsOf.
 	packedRedemptions []byte
-	// limits is nil until the wallet gets its first limit.
-	limits  *LimitState
-	sitting sitting
+	// hasLimits is true if limits is stored, even if it has the zero value.
+	hasLimits bool
+	limits    LimitState
+	sitting   sitting
+	// siblings holds the player's other wallets. lastBeforeBreak is the last session that a
+	// break has ended; see endedByBreak.
+	siblings        []storedSibling
+	lastBeforeBreak uint64
 
 	lastSession uint64
 	lastRound   uint64

@@ -168,6 +168,8 @@ func (s *Shard) prepareRound(ev *Evaluation, a *account, ses *session, req *Play
 		return refuse(CodeStakeLimit, "the stake is %d; the game takes %d to %d", req.StakeMinor, least, greatest)
 	case ses.rounds >= sessionRounds || s.age(ses.openedMS) >= sessionAgeMS:
 		return refuse(CodeSessionExpired, "the session's seed is due for rotation: close it and open a new one")
+	case s.endedByBreak(a, ses):
+		return refuse(CodeSessionExpired, "the session ended with a break: close it and open a new one")
 	}
 	if err := s.checkStateBudget(ev, a.operator); err != nil {
 		return err

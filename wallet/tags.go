@@ -4,16 +4,21 @@ package wallet
 // no bits left. Tagged fields appear in ascending order: at the end of a step or a result, and
 // before a wallet's closed sessions, whose count is less than any tag.
 const (
-	tagFreeRounds   = 0x40
-	tagRedemptions  = 0x50
-	tagRequestID    = 0x48
-	tagRealityCheck = 0x51
-	tagLimits       = 0x52
-	tagCarry        = 0x58
+	tagFreeRounds     = 0x40
+	tagRedemptions    = 0x50
+	tagRequestID      = 0x48
+	tagRealityCheck   = 0x51
+	tagLimits         = 0x52
+	tagExtendedLimits = 0x53
+	tagSiblings       = 0x54
+	tagCarry          = 0x58
 )
 
 // Since version 7, the head of a snapshot ends with tagged fields too.
 const tagEpochs = 0x60
+
+// tagLimitRules starts the fields of an operator's settings that concern player limits.
+const tagLimitRules = 0x68
 
 // tagCurrencies marks the last field of an operator's settings.
 const tagCurrencies = 0x70

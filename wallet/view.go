@@ -187,10 +187,10 @@ func (s *Shard) View(id ID) (View, bool) {
 	v.LastSeq, v.CarryFraction = a.links.last, a.carryFraction
 	v.Grants = s.grantViews(a)
 	if b := a.block; b != nil {
-		v.Blocked, v.BlockedSeq, v.Tokens = b.at(s.nowMS), b.seq, b.tokens
+		v.Blocked, v.BlockedSeq = b.at(s.nowMS), b.seq
 		v.Strictest = b.records.strictest(s.nowMS).BlockOrigin
 	}
-	v.Limits, v.Reality = s.appendLimits(nil, a), s.realityCheck(a)
+	v.Limits, v.Reality, v.Tokens = s.limitViews(a), s.realityCheck(a), a.tokens()
 	if next := s.committedNext(a); next != nil {
 		v.NextCommitment = next.Commitment
 	}

@@ -19,6 +19,10 @@ type Launch struct {
 	LobbyURL []byte `json:"lobby,omitempty"`
 	// DemoCurrency is set if Wallet holds play money.
 	DemoCurrency string `json:"demo,omitempty"`
+	// OwnerWallet is a real wallet of a demo's player, if they have one. The demo is not renewed
+	// once that wallet's tokens of OwnerGeneration are revoked.
+	OwnerWallet     string `json:"owner,omitempty"`
+	OwnerGeneration uint64 `json:"owner_generation,omitempty"`
 	// Code is the random number of a launch code. It is 0 in a player's token.
 	Code uint64 `json:"code,string,omitempty"`
 	// EndsAtMS is the time beyond which no token is renewed.

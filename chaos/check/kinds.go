@@ -35,6 +35,7 @@ var rules = map[wallet.Kind]rule{
 	wallet.KindRelease:    {},
 	wallet.KindNewEpoch:   {},
 	wallet.KindCommitSeed: {},
+	wallet.KindSyncLimits: {},
 	wallet.KindRedeem:     {},
 
 	wallet.KindRequireTokens: {},
@@ -134,7 +135,8 @@ var rules = map[wallet.Kind]rule{
 			f.Class, f.Key = classLimits, o.Key
 		}),
 	},
-	wallet.KindBlock: {delta: noMoney},
+	wallet.KindSignOut: {delta: noMoney},
+	wallet.KindBlock:   {delta: noMoney},
 }
 
 // inWallet reports whether this kind of operation advances a wallet's sequence number.

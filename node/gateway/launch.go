@@ -56,6 +56,14 @@ func (l launches) Launch(ctx context.Context, req *edgereelv1.LaunchRequest) (*e
 	if err := l.route(ctx, &edgereelv1.CheckLaunchRequest{Wallet: launch.Wallet, Game: launch.Game}, checked); err != nil {
 		return nil, err
 	}
+	if launch.DemoCurrency != "" {
+		err = l.bindDemo(ctx, req.GetPlayer(), &launch)
+	} else {
+		_, err = l.linkWallet(ctx, req.GetPlayer(), launch.Wallet, anyReplica)
+	}
+	if err != nil {
+		return nil, err
+	}
 	if err := binary.Read(l.cfg.Rand, binary.BigEndian, &launch.Code); err != nil {
 		return nil, fmt.Errorf("generate a launch code: %w", err)
 	}
@@ -154,6 +162,9 @@ func (l launches) grantAccess(ctx context.Context, key string) (*edgereelv1.Game
 	launch, checked := *claims.Launch, &edgereelv1.CheckLaunchResponse{}
 	check := &edgereelv1.CheckLaunchRequest{Wallet: launch.Wallet, Game: launch.Game, Code: launch.Code, CodeExpiresAtMs: claims.Expires.UnixMilli(), Key: key}
 	if err := l.route(ctx, check, checked); err != nil {
+		return nil, err
+	}
+	if err := l.checkDemoOwner(ctx, &launch); err != nil {
 		return nil, err
 	}
 	start := now.Truncate(time.Second)

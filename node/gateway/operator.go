@@ -69,7 +69,7 @@ func (o *operators) OpenWallet(ctx context.Context, req *edgereelv1.OpenWalletRe
 		return nil, err
 	}
 	res.HomeRegion = home.Home
-	return res, nil
+	return res, o.linkOpened(ctx, req.GetPlayer(), res)
 }
 
 func checkPlayer(player string) error {
@@ -146,6 +146,9 @@ func (o *operators) IssuePlayerToken(ctx context.Context, req *edgereelv1.IssueP
 	}
 	if b := found.GetBlock(); b != nil {
 		return nil, leader.APIError(&wallet.Refusal{Effect: wallet.NotApplied, Code: wallet.CodePlayerBlocked, Detail: fmt.Sprintf("%q blocked this player: %s", b.GetPerson(), b.GetReason())})
+	}
+	if _, err := o.linkWallet(ctx, req.GetPlayer(), found.GetWallet().GetWallet(), anyReplica); err != nil {
+		return nil, err
 	}
 	ttl := time.Duration(req.GetTtlSeconds()) * time.Second
 	text, err := issuer.PlayerOf(admitted(ctx).principal.GetOperator(), req.GetPlayer(), req.GetWallet(), found.GetTokenGeneration(), ttl)

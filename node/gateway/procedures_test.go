@@ -22,7 +22,7 @@ import (
 // are written apart. TestAuthorize_EveryProcedure finds a row without a handler; this one
 // follows each row to the shards.
 func TestProcedures_AgreeWithTheShards(t *testing.T) {
-	sent := map[string]bool{}
+	sent := map[string]bool{"ExchangeLimits": true} // only leaders send it
 	for _, p := range api.Procedures() {
 		request, routed := callWell(t, p)
 		for _, r := range routed {
@@ -58,7 +58,11 @@ func TestProcedures_AgreeWithTheShards(t *testing.T) {
 }
 
 // onlyAsks is true of a claim that offers no wallet, and of a search that names only a player.
+// Linking wallets only copies what the ledger already has, so it is as safe to retry.
 func onlyAsks(request proto.Message) bool {
+	if _, links := request.(*edgereelv1.LinkWalletsRequest); links {
+		return true
+	}
 	claim, ok := request.(*edgereelv1.ClaimRequest)
 	return ok && claim.GetCandidate() == "" || proto.Equal(request, &edgereelv1.FindPlayerRequest{Player: "ann"})
 }
@@ -97,6 +101,8 @@ func callWell(t *testing.T, p api.Procedure) (request protoreflect.FullName, rou
 			res.Wallet = euWallet
 		case *edgereelv1.FindPlayerResponse:
 			res.Wallets, res.Currencies = []string{euWallet}, []string{"EUR"}
+		case *edgereelv1.ReadDirectoryResponse:
+			res.Wallets = []string{euWallet, strings.Repeat("7", len(euWallet))}
 		case *edgereelv1.GetStatementResponse:
 			res.Lines = []*edgereelv1.StatementLine{{WalletSeq: 1}} // or a watch would wait
 		}

@@ -1,8 +1,11 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
+	"sync"
 
+	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
@@ -33,4 +36,32 @@ func (p protection) ListBlocks(ctx context.Context, req *edgereelv1.ListBlocksRe
 		res.Wallets = append(res.Wallets, w.id)
 	}
 	return res, nil
+}
+
+// SignOut updates the wallets that it can reach, even if it then fails because of the others.
+func (p protection) SignOut(ctx context.Context, req *edgereelv1.SignOutRequest) (*edgereelv1.SignOutResponse, error) {
+	switch err := checkPlayer(req.GetPlayer()); {
+	case err != nil:
+		return nil, err
+	case req.GetKey() == "" || len(req.GetKey()) > 64 || len(req.GetReason()) > 256:
+		return nil, invalid("key must have 1 to 64 bytes, and reason at most 256")
+	case p.cfg.Directory == nil:
+		return nil, absent("the directory of players")
+	case !p.cfg.Brands.AtLedger7():
+		return nil, api.Refuse("not_activated", "signing a player out needs ledger version 7")
+	}
+	wallets, incomplete := p.playerWallets(ctx, req.GetPlayer(), leaderFirst)
+	errs := make([]error, len(wallets))
+	var work sync.WaitGroup
+	for i, id := range wallets {
+		work.Go(func() {
+			errs[i] = ignoreUnopened(p.route(ctx, &edgereelv1.SignOutWalletRequest{Wallet: id, Key: req.GetKey(), Reason: req.GetReason()}, &edgereelv1.SignOutResponse{}))
+		})
+	}
+	work.Wait()
+	err := cmp.Or(cmp.Or(errs...), incomplete)
+	if err != nil && (len(wallets) > 1 || incomplete != nil) {
+		return nil, api.Refuse("shards_left", "the player may not be signed out of all wallets yet (%s)", api.DetailOf(err).GetCode())
+	}
+	return &edgereelv1.SignOutResponse{Wallets: wallets}, err
 }

@@ -116,6 +116,8 @@ type Config struct {
 	Owns func(slot int) bool
 	// OwnsDirectory is like Owns for the slots of the player directory. The default is Owns.
 	OwnsDirectory func(slot int) bool
+	// CallWallet sends a call to the leader of the shard of any wallet.
+	CallWallet func(ctx context.Context, id wallet.ID, call Call, res proto.Message) error
 	// Admit reports whether there is enough disk space for a request. If there is not, a
 	// retry of a committed operation still gets its stored result, and any other call fails
 	// with CodeDiskFull. If Admit is nil, all requests are admitted.
@@ -189,7 +191,7 @@ func (s *Service) Serve(ctx context.Context, call Call) (proto.Message, error) {
 }
 
 // Ended reports whether a player's access token was revoked because the player was
-// blocked.
+// blocked or signed out.
 func Ended(p *edgereelv1.Principal, v *wallet.View) bool {
 	return p.GetWallet() != "" && p.GetTokenGeneration() < v.Tokens
 }

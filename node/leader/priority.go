@@ -22,10 +22,11 @@ func PriorityOf(request proto.Message) consensus.Priority {
 		return consensus.PriorityHigh
 	case *edgereelv1.WithdrawRequest, *edgereelv1.ReverseRequest, *edgereelv1.FindPlayerRequest, *edgereelv1.BlockWalletRequest,
 		*edgereelv1.ResolveRoundRequest, *edgereelv1.FreezeRoundRequest, *edgereelv1.ChargebackRequest, *edgereelv1.CancelFreeRoundsRequest,
+		*edgereelv1.SetLimitsRequest, *edgereelv1.SignOutWalletRequest,
 		*edgereelv1.SetGameRequest, *edgereelv1.SetOperatorRequest, *edgereelv1.SyncOperatorRequest, *edgereelv1.ConfirmClocksRequest:
 		return consensus.PriorityHigh
 	case *edgereelv1.DepositRequest, *edgereelv1.CloseSessionRequest, *edgereelv1.ClaimRequest, *edgereelv1.OpenClaimedRequest,
-		*edgereelv1.CorrectRequest, *edgereelv1.RevealSeedsRequest:
+		*edgereelv1.CorrectRequest, *edgereelv1.RevealSeedsRequest, *edgereelv1.LinkWalletsRequest, *edgereelv1.ExchangeLimitsRequest:
 		return consensus.PriorityNormal
 	}
 	return consensus.PriorityLow

@@ -24,6 +24,7 @@ const (
 	searches traits = 1 << iota // see [Searches]
 	begins                      // see [BeginsWork]
 	ends                        // see [EndsWork]
+	fansOut                     // see [FansOut]
 
 	ordinary traits = 0
 )
@@ -31,7 +32,7 @@ const (
 var procedures = byName(
 	answers((*Service).getWallet, ordinary),
 	answers((*Service).operatorGetWallet, ordinary),
-	answers((*Service).openSession, begins),
+	answers((*Service).openSession, begins|fansOut),
 	answers((*Service).checkLaunch, ordinary),
 	answers((*Service).play, begins|ends),
 	answers((*Service).lookUpStep, searches),
@@ -56,7 +57,11 @@ var procedures = byName(
 	answers((*Service).getStatement, searches),
 	answers((*Service).findPlayer, ends),
 	answers((*Service).blockWallet, ends),
-	answers((*Service).setLimits, ends),
+	answers((*Service).setLimits, ends|fansOut),
+	answers((*Service).linkWallets, ends|fansOut),
+	answers((*Service).exchangeLimits, ends),
+	answers((*Service).readDirectory, ordinary),
+	answers((*Service).signOutWallet, ends),
 	answers((*Service).confirmClocks, ordinary),
 	answers((*Service).revealSeeds, ordinary),
 )
@@ -100,6 +105,9 @@ func NewRequest(procedure string) proto.Message {
 
 // Searches reports whether a procedure may read much of the journal.
 func Searches(procedure string) bool { return procedures[procedure].traits&searches != 0 }
+
+// FansOut reports whether a procedure may wait for other shards.
+func FansOut(procedure string) bool { return procedures[procedure].traits&fansOut != 0 }
 
 // BeginsWork reports whether a request starts new work, such as a session or a round.
 // A Play request without a stake continues an open round, so it is not new work.

@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"cmp"
 	"context"
 
 	"google.golang.org/protobuf/proto"
@@ -14,18 +15,30 @@ func (s *Service) setLimits(ctx context.Context, call *Call, req *edgereelv1.Set
 	if err != nil {
 		return nil, refuse(wallet.CodeInvalid, "%v", err)
 	}
-	op := &wallet.SetLimits{Meta: meta(call, req.GetReason()), Wallet: id, Key: req.GetKey(), Currency: req.GetCurrency()}
+	op := &wallet.SetLimits{Meta: meta(call, req.GetReason()), Wallet: id, Key: req.GetKey(), Currency: req.GetCurrency(), Confirm: req.GetConfirm()}
+	var higherStakes *int64
+	if req.HigherStakes != nil {
+		if higherStakes = new(int64); req.GetHigherStakes() {
+			*higherStakes = 1
+		}
+	}
 	for kind, value := range []*int64{
 		wallet.DailyLoss: req.DailyLossMinor, wallet.WeeklyLoss: req.WeeklyLossMinor, wallet.MonthlyLoss: req.MonthlyLossMinor, wallet.SessionTime: req.SessionTimeMs,
+		wallet.StakeCap: req.StakeCapMinor, wallet.RealityCheckInterval: req.RealityCheckIntervalMs, wallet.HigherStakes: higherStakes,
 	} {
 		if value != nil {
 			op.Changes = append(op.Changes, wallet.LimitChange{Kind: wallet.LimitKind(kind), Value: *value})
 		}
 	}
-	committed, err := s.commit(ctx, call, id, func(sh *wallet.Shard) (*wallet.Result, error) { return nil, call.own(sh, id) },
-		func() (wallet.Op, error) { return op, nil })
+	committed, err := s.commitOwn(ctx, call, id, op)
 	if err != nil {
 		return nil, err
+	}
+	_, siblings := s.sharedLimits(id)
+	if err := cmp.Or(s.shareLimits(ctx, call, id, siblings, siblingTimeout), s.recountLosses(ctx, call, id)); ctx.Err() == nil && err != nil {
+		return nil, &wallet.Refusal{Effect: wallet.Unknown, Code: "shards_left", Detail: "the limits apply in this wallet, but may not cover the player's other wallets or earlier losses yet"}
+	} else if err != nil {
+		return nil, &wallet.Refusal{Effect: wallet.Unknown, Code: "unresolved", Detail: "the limits were committed, but the call timed out"}
 	}
 	res, err := s.read(ctx, call, req.GetWallet())
 	if err != nil {
@@ -34,10 +47,26 @@ func (s *Service) setLimits(ctx context.Context, call *Call, req *edgereelv1.Set
 	return &edgereelv1.SetLimitsResponse{Wallet: WalletMessage(res.View), Position: s.position(&committed)}, nil
 }
 
+func (s *Service) signOutWallet(ctx context.Context, call *Call, req *edgereelv1.SignOutWalletRequest) (proto.Message, error) {
+	id, err := wallet.ParseID(req.GetWallet())
+	if err != nil {
+		return nil, refuse(wallet.CodeInvalid, "%v", err)
+	}
+	_, err = s.commitOwn(ctx, call, id, &wallet.SignOut{Meta: meta(call, req.GetReason()), Wallet: id, Key: req.GetKey()})
+	return &edgereelv1.SignOutResponse{}, err
+}
+
+// commitOwn commits an operation on a wallet of the caller's operator.
+func (s *Service) commitOwn(ctx context.Context, call *Call, id wallet.ID, op wallet.Op) (wallet.Result, error) {
+	return s.commit(ctx, call, id, func(sh *wallet.Shard) (*wallet.Result, error) { return nil, call.own(sh, id) },
+		func() (wallet.Op, error) { return op, nil })
+}
+
 func limitMessages(views []wallet.LimitView) (list []*edgereelv1.PlayerLimit) {
 	for _, v := range views {
 		list = append(list, &edgereelv1.PlayerLimit{
 			Kind: v.Kind.String(), Value: v.Value, Used: v.Used, ResetsAtMs: v.ResetsAtMS, PendingValue: v.Pending, PendingAtMs: v.PendingAtMS,
+			NeedsConfirmation: v.NeedsConfirmation, LimitedIn: v.LimitedIn,
 		})
 	}
 	return list

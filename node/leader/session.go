@@ -93,12 +93,16 @@ func (s *Service) openSession(ctx context.Context, call *Call, req *edgereelv1.O
 		return nil, refuse(wallet.CodeInvalid, "%v", err)
 	}
 	var basis wallet.SessionBasis
+	siblingsErr := s.askSiblings(ctx, call, id)
 	res, err := s.commitWithRoom(ctx, call, id, func(sh *wallet.Shard) (repeat *wallet.Result, err error) {
 		if err = call.own(sh, id); err == nil {
 			basis, repeat, err = sh.PrepareSession(id, req.GetKey(), req.GetGame())
 		}
 		if repeat == nil && err == nil {
 			err = checkCommitment(req.GetCommitment(), basis.Next)
+		}
+		if repeat == nil && err == nil && sh.NeedsSiblings(id) {
+			err = siblingsErr
 		}
 		return repeat, err
 	}, func() (wallet.Op, error) { return s.sealSession(call, id, req, basis) })

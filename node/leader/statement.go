@@ -220,14 +220,14 @@ func lineOf(rec *wallet.Record) (*edgereelv1.StatementLine, error) {
 		l.Person, l.PersonVerified = p.Approver, p.ApproverVerified
 	}
 	switch o := op.(type) {
-	case *wallet.GrantFreeRounds, *wallet.CancelFreeRounds:
+	case *wallet.GrantFreeRounds, *wallet.CancelFreeRounds, *wallet.SignOut:
 		l.Reason = wallet.MetaOf(op).Reason
 	case *wallet.Resolve:
 		if l.Reason, l.Person = o.Reason, o.Approver; o.Resolution == wallet.Freeze {
 			l.Kind = "freeze"
 		}
 	case *wallet.SetLimits:
-		l.Reason = o.Reason
+		l.Reason, l.Limits = o.Reason, o.Requested()
 	case *wallet.Block:
 		if l.Reason, l.Person = o.Reason, o.Person; o.Blocked == 0 {
 			l.Kind = "unblock"

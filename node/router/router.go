@@ -166,7 +166,7 @@ func (r *Router) Call(ctx context.Context, shard Shard, procedure string, call l
 	hint, pause := "", firstPause
 	for {
 		node, local, leaderCtx := r.target(shard, hint, &search)
-		err := r.attempt(ctx, node, local, leaderCtx, shard, procedure, call, res)
+		err := r.attempt(ctx, node, local, leaderCtx, timeoutOf(procedure, unknown != nil), shard, procedure, call, res)
 		if search.used() {
 			r.heard(shard.ID, node, err, &search)
 		}
@@ -216,7 +216,16 @@ func worst(err, unknown error) error {
 	return unknown
 }
 
-func (r *Router) attempt(ctx context.Context, node string, local Local, leaderCtx context.Context, shard Shard, procedure string, call leader.Call, res proto.Message) error {
+// timeoutOf returns how long one attempt may take. A journal search can be slow, and a retry
+// would only restart it. The same holds for the few calls that do wait for other shards.
+func timeoutOf(procedure string, isRetry bool) time.Duration {
+	if leader.Searches(procedure) || isRetry && leader.FansOut(procedure) {
+		return callTimeout
+	}
+	return attemptTimeout
+}
+
+func (r *Router) attempt(ctx context.Context, node string, local Local, leaderCtx context.Context, timeout time.Duration, shard Shard, procedure string, call leader.Call, res proto.Message) error {
 	switch {
 	case node == "":
 		return unreachable("the shard has no leader now")
@@ -227,11 +236,6 @@ func (r *Router) attempt(ctx context.Context, node string, local Local, leaderCt
 		}
 		proto.Merge(res, answer)
 		return nil
-	}
-	timeout := attemptTimeout
-	if leader.Searches(procedure) {
-		// A journal search can be slow, and a retry would only restart it.
-		timeout = callTimeout
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

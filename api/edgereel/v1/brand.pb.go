@@ -455,8 +455,10 @@ type JurisdictionProfile struct {
 	// The longest time between two reality checks. 0 leaves it to the operator.
 	RealityCheckIntervalMs int64              `protobuf:"varint,5,opt,name=reality_check_interval_ms,json=realityCheckIntervalMs,proto3" json:"reality_check_interval_ms,omitempty"`
 	Presentation           *PresentationRules `protobuf:"bytes,6,opt,name=presentation,proto3" json:"presentation,omitempty"`
-	unknownFields          protoimpl.UnknownFields
-	sizeCache              protoimpl.SizeCache
+	// A looser player limit applies only if it is confirmed after its 24 hours.
+	ConfirmIncreases bool `protobuf:"varint,7,opt,name=confirm_increases,json=confirmIncreases,proto3" json:"confirm_increases,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *JurisdictionProfile) Reset() {
@@ -531,12 +533,21 @@ func (x *JurisdictionProfile) GetPresentation() *PresentationRules {
 	return nil
 }
 
+func (x *JurisdictionProfile) GetConfirmIncreases() bool {
+	if x != nil {
+		return x.ConfirmIncreases
+	}
+	return false
+}
+
 type RoundCostLimit struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
 	Currency          string                 `protobuf:"bytes,1,opt,name=currency,proto3" json:"currency,omitempty"`
 	MaxRoundCostMinor int64                  `protobuf:"varint,2,opt,name=max_round_cost_minor,json=maxRoundCostMinor,proto3" json:"max_round_cost_minor,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// If this is set, it applies instead to the players whom SetLimits gave higher_stakes.
+	HigherRoundCostMinor int64 `protobuf:"varint,3,opt,name=higher_round_cost_minor,json=higherRoundCostMinor,proto3" json:"higher_round_cost_minor,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *RoundCostLimit) Reset() {
@@ -579,6 +590,13 @@ func (x *RoundCostLimit) GetCurrency() string {
 func (x *RoundCostLimit) GetMaxRoundCostMinor() int64 {
 	if x != nil {
 		return x.MaxRoundCostMinor
+	}
+	return 0
+}
+
+func (x *RoundCostLimit) GetHigherRoundCostMinor() int64 {
+	if x != nil {
+		return x.HigherRoundCostMinor
 	}
 	return 0
 }
@@ -1018,7 +1036,7 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12!\n" +
 	"\flevels_minor\x18\x02 \x03(\x03R\vlevelsMinor\x12#\n" +
 	"\rdefault_minor\x18\x03 \x01(\x03R\fdefaultMinor\x12/\n" +
-	"\x14max_round_cost_minor\x18\x04 \x01(\x03R\x11maxRoundCostMinor\"\xb9\x02\n" +
+	"\x14max_round_cost_minor\x18\x04 \x01(\x03R\x11maxRoundCostMinor\"\xe6\x02\n" +
 	"\x13JurisdictionProfile\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12 \n" +
 	"\fmin_cycle_ms\x18\x02 \x01(\x03R\n" +
@@ -1026,10 +1044,12 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\x11round_cost_limits\x18\x03 \x03(\v2\x1b.edgereel.v1.RoundCostLimitR\x0froundCostLimits\x12$\n" +
 	"\x0eno_feature_buy\x18\x04 \x01(\bR\fnoFeatureBuy\x129\n" +
 	"\x19reality_check_interval_ms\x18\x05 \x01(\x03R\x16realityCheckIntervalMs\x12B\n" +
-	"\fpresentation\x18\x06 \x01(\v2\x1e.edgereel.v1.PresentationRulesR\fpresentation\"]\n" +
+	"\fpresentation\x18\x06 \x01(\v2\x1e.edgereel.v1.PresentationRulesR\fpresentation\x12+\n" +
+	"\x11confirm_increases\x18\a \x01(\bR\x10confirmIncreases\"\x94\x01\n" +
 	"\x0eRoundCostLimit\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12/\n" +
-	"\x14max_round_cost_minor\x18\x02 \x01(\x03R\x11maxRoundCostMinor\"\xc0\x06\n" +
+	"\x14max_round_cost_minor\x18\x02 \x01(\x03R\x11maxRoundCostMinor\x125\n" +
+	"\x17higher_round_cost_minor\x18\x03 \x01(\x03R\x14higherRoundCostMinor\"\xc0\x06\n" +
 	"\x0fSetBrandRequest\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12$\n" +

@@ -96,7 +96,7 @@ type ErrorDetail struct {
 	Hint string `protobuf:"bytes,3,opt,name=hint,proto3" json:"hint,omitempty"`
 	// Minimum delay before a retry, or 0 if there is none.
 	RetryAfterMs int64 `protobuf:"varint,4,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
-	// With loss_limit and time_limit: the kind of the PlayerLimit that was reached.
+	// The kind of the PlayerLimit that was reached, or "other_currency" if it has limited_in.
 	Limit string `protobuf:"bytes,5,opt,name=limit,proto3" json:"limit,omitempty"`
 	// When the limit or block stops refusing this request, in milliseconds since 1970. It
 	// is 0 if waiting does not help.
@@ -490,10 +490,11 @@ func (x *RealityCheck) GetElapsedMs() int64 {
 	return 0
 }
 
-// PlayerLimit is a loss limit in minor units, or a time limit in milliseconds.
+// PlayerLimit is an amount in minor units, or a time in milliseconds.
 type PlayerLimit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// "daily_loss", "weekly_loss", "monthly_loss" or "session_time".
+	// "daily_loss", "weekly_loss", "monthly_loss", "session_time", "stake_cap",
+	// "reality_check_interval", or "higher_stakes" with the value 1.
 	Kind  string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	Value int64  `protobuf:"varint,2,opt,name=value,proto3" json:"value,omitempty"`
 	// The loss, including the cost of open rounds, or the elapsed time.
@@ -502,8 +503,13 @@ type PlayerLimit struct {
 	ResetsAtMs int64 `protobuf:"varint,4,opt,name=resets_at_ms,json=resetsAtMs,proto3" json:"resets_at_ms,omitempty"`
 	// If pending_at_ms is set, the limit rises to pending_value at that time, or ends if
 	// pending_value is 0.
-	PendingValue  int64 `protobuf:"varint,5,opt,name=pending_value,json=pendingValue,proto3" json:"pending_value,omitempty"`
-	PendingAtMs   int64 `protobuf:"varint,6,opt,name=pending_at_ms,json=pendingAtMs,proto3" json:"pending_at_ms,omitempty"`
+	PendingValue int64 `protobuf:"varint,5,opt,name=pending_value,json=pendingValue,proto3" json:"pending_value,omitempty"`
+	PendingAtMs  int64 `protobuf:"varint,6,opt,name=pending_at_ms,json=pendingAtMs,proto3" json:"pending_at_ms,omitempty"`
+	// The pending value applies only when SetLimits confirms it, from pending_at_ms.
+	NeedsConfirmation bool `protobuf:"varint,7,opt,name=needs_confirmation,json=needsConfirmation,proto3" json:"needs_confirmation,omitempty"`
+	// If this is set, value is 0 and the wallet takes no paid rounds, because the player has a
+	// loss limit in this other currency and none in the wallet's.
+	LimitedIn     string `protobuf:"bytes,8,opt,name=limited_in,json=limitedIn,proto3" json:"limited_in,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -578,6 +584,20 @@ func (x *PlayerLimit) GetPendingAtMs() int64 {
 		return x.PendingAtMs
 	}
 	return 0
+}
+
+func (x *PlayerLimit) GetNeedsConfirmation() bool {
+	if x != nil {
+		return x.NeedsConfirmation
+	}
+	return false
+}
+
+func (x *PlayerLimit) GetLimitedIn() string {
+	if x != nil {
+		return x.LimitedIn
+	}
+	return ""
 }
 
 // Session is a series of rounds of one game that use one committed seed.
@@ -1169,7 +1189,7 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\fRealityCheck\x12\x1b\n" +
 	"\tnet_minor\x18\x01 \x01(\x03R\bnetMinor\x12\x1d\n" +
 	"\n" +
-	"elapsed_ms\x18\x02 \x01(\x03R\telapsedMs\"\xb6\x01\n" +
+	"elapsed_ms\x18\x02 \x01(\x03R\telapsedMs\"\x84\x02\n" +
 	"\vPlayerLimit\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value\x12\x12\n" +
@@ -1177,7 +1197,10 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\fresets_at_ms\x18\x04 \x01(\x03R\n" +
 	"resetsAtMs\x12#\n" +
 	"\rpending_value\x18\x05 \x01(\x03R\fpendingValue\x12\"\n" +
-	"\rpending_at_ms\x18\x06 \x01(\x03R\vpendingAtMs\"\xa6\x02\n" +
+	"\rpending_at_ms\x18\x06 \x01(\x03R\vpendingAtMs\x12-\n" +
+	"\x12needs_confirmation\x18\a \x01(\bR\x11needsConfirmation\x12\x1d\n" +
+	"\n" +
+	"limited_in\x18\b \x01(\tR\tlimitedIn\"\xa6\x02\n" +
 	"\aSession\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04game\x18\x02 \x01(\tR\x04game\x12\x1e\n" +

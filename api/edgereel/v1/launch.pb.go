@@ -23,8 +23,8 @@ const (
 
 type LaunchRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The operator's ID for the player, who must have a wallet in the currency. It is
-	// ignored in demo mode.
+	// The operator's ID for the player, who must have a wallet in the currency. A demo needs
+	// neither, but is refused if it names a blocked player.
 	Player   string `protobuf:"bytes,1,opt,name=player,proto3" json:"player,omitempty"`
 	Currency string `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
 	Game     string `protobuf:"bytes,3,opt,name=game,proto3" json:"game,omitempty"`

@@ -2736,6 +2736,361 @@ func (x *SyncOperatorResponse) GetPosition() *Position {
 	return nil
 }
 
+// ReadDirectoryRequest reads a leader's player directory, without a Raft entry.
+type ReadDirectoryRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Lookup digests of a player in several currencies.
+	Lookups [][]byte `protobuf:"bytes,1,rep,name=lookups,proto3" json:"lookups,omitempty"`
+	// The digest under which the player's blocks are stored.
+	Person        []byte `protobuf:"bytes,2,opt,name=person,proto3" json:"person,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadDirectoryRequest) Reset() {
+	*x = ReadDirectoryRequest{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadDirectoryRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadDirectoryRequest) ProtoMessage() {}
+
+func (x *ReadDirectoryRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadDirectoryRequest.ProtoReflect.Descriptor instead.
+func (*ReadDirectoryRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *ReadDirectoryRequest) GetLookups() [][]byte {
+	if x != nil {
+		return x.Lookups
+	}
+	return nil
+}
+
+func (x *ReadDirectoryRequest) GetPerson() []byte {
+	if x != nil {
+		return x.Person
+	}
+	return nil
+}
+
+type ReadDirectoryResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Wallets       []string               `protobuf:"bytes,1,rep,name=wallets,proto3" json:"wallets,omitempty"`
+	Blocked       bool                   `protobuf:"varint,2,opt,name=blocked,proto3" json:"blocked,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadDirectoryResponse) Reset() {
+	*x = ReadDirectoryResponse{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadDirectoryResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadDirectoryResponse) ProtoMessage() {}
+
+func (x *ReadDirectoryResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadDirectoryResponse.ProtoReflect.Descriptor instead.
+func (*ReadDirectoryResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *ReadDirectoryResponse) GetWallets() []string {
+	if x != nil {
+		return x.Wallets
+	}
+	return nil
+}
+
+func (x *ReadDirectoryResponse) GetBlocked() bool {
+	if x != nil {
+		return x.Blocked
+	}
+	return false
+}
+
+// LinkWalletsRequest makes a wallet exchange its limits with the other wallets of its player.
+type LinkWalletsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Wallet        string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Siblings      []string               `protobuf:"bytes,2,rep,name=siblings,proto3" json:"siblings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LinkWalletsRequest) Reset() {
+	*x = LinkWalletsRequest{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LinkWalletsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LinkWalletsRequest) ProtoMessage() {}
+
+func (x *LinkWalletsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LinkWalletsRequest.ProtoReflect.Descriptor instead.
+func (*LinkWalletsRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *LinkWalletsRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *LinkWalletsRequest) GetSiblings() []string {
+	if x != nil {
+		return x.Siblings
+	}
+	return nil
+}
+
+type LinkWalletsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LinkWalletsResponse) Reset() {
+	*x = LinkWalletsResponse{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LinkWalletsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LinkWalletsResponse) ProtoMessage() {}
+
+func (x *LinkWalletsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LinkWalletsResponse.ProtoReflect.Descriptor instead.
+func (*LinkWalletsResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{40}
+}
+
+// ExchangeLimitsRequest gives a wallet the state of a sibling, and asks for its own.
+type ExchangeLimitsRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// An encoded wallet.SharedLimits.
+	Limits        []byte `protobuf:"bytes,2,opt,name=limits,proto3" json:"limits,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExchangeLimitsRequest) Reset() {
+	*x = ExchangeLimitsRequest{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExchangeLimitsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExchangeLimitsRequest) ProtoMessage() {}
+
+func (x *ExchangeLimitsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExchangeLimitsRequest.ProtoReflect.Descriptor instead.
+func (*ExchangeLimitsRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *ExchangeLimitsRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *ExchangeLimitsRequest) GetLimits() []byte {
+	if x != nil {
+		return x.Limits
+	}
+	return nil
+}
+
+type ExchangeLimitsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Limits        []byte                 `protobuf:"bytes,1,opt,name=limits,proto3" json:"limits,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExchangeLimitsResponse) Reset() {
+	*x = ExchangeLimitsResponse{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExchangeLimitsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExchangeLimitsResponse) ProtoMessage() {}
+
+func (x *ExchangeLimitsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExchangeLimitsResponse.ProtoReflect.Descriptor instead.
+func (*ExchangeLimitsResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *ExchangeLimitsResponse) GetLimits() []byte {
+	if x != nil {
+		return x.Limits
+	}
+	return nil
+}
+
+// SignOutWalletRequest revokes the player tokens of one wallet.
+type SignOutWalletRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Wallet        string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Key           string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SignOutWalletRequest) Reset() {
+	*x = SignOutWalletRequest{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SignOutWalletRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SignOutWalletRequest) ProtoMessage() {}
+
+func (x *SignOutWalletRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SignOutWalletRequest.ProtoReflect.Descriptor instead.
+func (*SignOutWalletRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{43}
+}
+
+func (x *SignOutWalletRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *SignOutWalletRequest) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *SignOutWalletRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 var File_edgereel_v1_mesh_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_mesh_proto_rawDesc = "" +
@@ -2948,7 +3303,26 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\aprofile\x18\x02 \x01(\fR\aprofile\"c\n" +
 	"\x14SyncOperatorResponse\x12\x18\n" +
 	"\aprofile\x18\x01 \x01(\fR\aprofile\x121\n" +
-	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bpositionB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
+	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\"H\n" +
+	"\x14ReadDirectoryRequest\x12\x18\n" +
+	"\alookups\x18\x01 \x03(\fR\alookups\x12\x16\n" +
+	"\x06person\x18\x02 \x01(\fR\x06person\"K\n" +
+	"\x15ReadDirectoryResponse\x12\x18\n" +
+	"\awallets\x18\x01 \x03(\tR\awallets\x12\x18\n" +
+	"\ablocked\x18\x02 \x01(\bR\ablocked\"H\n" +
+	"\x12LinkWalletsRequest\x12\x16\n" +
+	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
+	"\bsiblings\x18\x02 \x03(\tR\bsiblings\"\x15\n" +
+	"\x13LinkWalletsResponse\"G\n" +
+	"\x15ExchangeLimitsRequest\x12\x16\n" +
+	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x16\n" +
+	"\x06limits\x18\x02 \x01(\fR\x06limits\"0\n" +
+	"\x16ExchangeLimitsResponse\x12\x16\n" +
+	"\x06limits\x18\x01 \x01(\fR\x06limits\"X\n" +
+	"\x14SignOutWalletRequest\x12\x16\n" +
+	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reasonB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
 
 var (
 	file_edgereel_v1_mesh_proto_rawDescOnce sync.Once
@@ -2962,49 +3336,56 @@ func file_edgereel_v1_mesh_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_mesh_proto_rawDescData
 }
 
-var file_edgereel_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_edgereel_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
 var file_edgereel_v1_mesh_proto_goTypes = []any{
-	(*Forwarded)(nil),            // 0: edgereel.v1.Forwarded
-	(*Credentials)(nil),          // 1: edgereel.v1.Credentials
-	(*RelayedMessage)(nil),       // 2: edgereel.v1.RelayedMessage
-	(*ClaimRequest)(nil),         // 3: edgereel.v1.ClaimRequest
-	(*ClaimResponse)(nil),        // 4: edgereel.v1.ClaimResponse
-	(*OpenClaimedRequest)(nil),   // 5: edgereel.v1.OpenClaimedRequest
-	(*FindPlayerRequest)(nil),    // 6: edgereel.v1.FindPlayerRequest
-	(*FindPlayerResponse)(nil),   // 7: edgereel.v1.FindPlayerResponse
-	(*PlayerOrder)(nil),          // 8: edgereel.v1.PlayerOrder
-	(*BlockChange)(nil),          // 9: edgereel.v1.BlockChange
-	(*BlockRecords)(nil),         // 10: edgereel.v1.BlockRecords
-	(*BlockWalletRequest)(nil),   // 11: edgereel.v1.BlockWalletRequest
-	(*CheckLaunchRequest)(nil),   // 12: edgereel.v1.CheckLaunchRequest
-	(*CheckLaunchResponse)(nil),  // 13: edgereel.v1.CheckLaunchResponse
-	(*Principal)(nil),            // 14: edgereel.v1.Principal
-	(*ForwardedReply)(nil),       // 15: edgereel.v1.ForwardedReply
-	(*ForwardedError)(nil),       // 16: edgereel.v1.ForwardedError
-	(*ClockRequest)(nil),         // 17: edgereel.v1.ClockRequest
-	(*ClockReply)(nil),           // 18: edgereel.v1.ClockReply
-	(*MarkRequest)(nil),          // 19: edgereel.v1.MarkRequest
-	(*MarkReply)(nil),            // 20: edgereel.v1.MarkReply
-	(*MemberMark)(nil),           // 21: edgereel.v1.MemberMark
-	(*HasRequest)(nil),           // 22: edgereel.v1.HasRequest
-	(*HasReply)(nil),             // 23: edgereel.v1.HasReply
-	(*SegmentRequest)(nil),       // 24: edgereel.v1.SegmentRequest
-	(*SegmentReply)(nil),         // 25: edgereel.v1.SegmentReply
-	(*RegistryCommand)(nil),      // 26: edgereel.v1.RegistryCommand
-	(*RegistryReply)(nil),        // 27: edgereel.v1.RegistryReply
-	(*RegistryStateRequest)(nil), // 28: edgereel.v1.RegistryStateRequest
-	(*RegistryStateReply)(nil),   // 29: edgereel.v1.RegistryStateReply
-	(*TalliesRequest)(nil),       // 30: edgereel.v1.TalliesRequest
-	(*TalliesReply)(nil),         // 31: edgereel.v1.TalliesReply
-	(*ShardTallies)(nil),         // 32: edgereel.v1.ShardTallies
-	(*BucketTally)(nil),          // 33: edgereel.v1.BucketTally
-	(*EvaluationTimes)(nil),      // 34: edgereel.v1.EvaluationTimes
-	(*SyncOperatorRequest)(nil),  // 35: edgereel.v1.SyncOperatorRequest
-	(*SyncOperatorResponse)(nil), // 36: edgereel.v1.SyncOperatorResponse
-	(*BlockRecord)(nil),          // 37: edgereel.v1.BlockRecord
-	(*Position)(nil),             // 38: edgereel.v1.Position
-	(*ErrorDetail)(nil),          // 39: edgereel.v1.ErrorDetail
-	(*ShardRelease)(nil),         // 40: edgereel.v1.ShardRelease
+	(*Forwarded)(nil),              // 0: edgereel.v1.Forwarded
+	(*Credentials)(nil),            // 1: edgereel.v1.Credentials
+	(*RelayedMessage)(nil),         // 2: edgereel.v1.RelayedMessage
+	(*ClaimRequest)(nil),           // 3: edgereel.v1.ClaimRequest
+	(*ClaimResponse)(nil),          // 4: edgereel.v1.ClaimResponse
+	(*OpenClaimedRequest)(nil),     // 5: edgereel.v1.OpenClaimedRequest
+	(*FindPlayerRequest)(nil),      // 6: edgereel.v1.FindPlayerRequest
+	(*FindPlayerResponse)(nil),     // 7: edgereel.v1.FindPlayerResponse
+	(*PlayerOrder)(nil),            // 8: edgereel.v1.PlayerOrder
+	(*BlockChange)(nil),            // 9: edgereel.v1.BlockChange
+	(*BlockRecords)(nil),           // 10: edgereel.v1.BlockRecords
+	(*BlockWalletRequest)(nil),     // 11: edgereel.v1.BlockWalletRequest
+	(*CheckLaunchRequest)(nil),     // 12: edgereel.v1.CheckLaunchRequest
+	(*CheckLaunchResponse)(nil),    // 13: edgereel.v1.CheckLaunchResponse
+	(*Principal)(nil),              // 14: edgereel.v1.Principal
+	(*ForwardedReply)(nil),         // 15: edgereel.v1.ForwardedReply
+	(*ForwardedError)(nil),         // 16: edgereel.v1.ForwardedError
+	(*ClockRequest)(nil),           // 17: edgereel.v1.ClockRequest
+	(*ClockReply)(nil),             // 18: edgereel.v1.ClockReply
+	(*MarkRequest)(nil),            // 19: edgereel.v1.MarkRequest
+	(*MarkReply)(nil),              // 20: edgereel.v1.MarkReply
+	(*MemberMark)(nil),             // 21: edgereel.v1.MemberMark
+	(*HasRequest)(nil),             // 22: edgereel.v1.HasRequest
+	(*HasReply)(nil),               // 23: edgereel.v1.HasReply
+	(*SegmentRequest)(nil),         // 24: edgereel.v1.SegmentRequest
+	(*SegmentReply)(nil),           // 25: edgereel.v1.SegmentReply
+	(*RegistryCommand)(nil),        // 26: edgereel.v1.RegistryCommand
+	(*RegistryReply)(nil),          // 27: edgereel.v1.RegistryReply
+	(*RegistryStateRequest)(nil),   // 28: edgereel.v1.RegistryStateRequest
+	(*RegistryStateReply)(nil),     // 29: edgereel.v1.RegistryStateReply
+	(*TalliesRequest)(nil),         // 30: edgereel.v1.TalliesRequest
+	(*TalliesReply)(nil),           // 31: edgereel.v1.TalliesReply
+	(*ShardTallies)(nil),           // 32: edgereel.v1.ShardTallies
+	(*BucketTally)(nil),            // 33: edgereel.v1.BucketTally
+	(*EvaluationTimes)(nil),        // 34: edgereel.v1.EvaluationTimes
+	(*SyncOperatorRequest)(nil),    // 35: edgereel.v1.SyncOperatorRequest
+	(*SyncOperatorResponse)(nil),   // 36: edgereel.v1.SyncOperatorResponse
+	(*ReadDirectoryRequest)(nil),   // 37: edgereel.v1.ReadDirectoryRequest
+	(*ReadDirectoryResponse)(nil),  // 38: edgereel.v1.ReadDirectoryResponse
+	(*LinkWalletsRequest)(nil),     // 39: edgereel.v1.LinkWalletsRequest
+	(*LinkWalletsResponse)(nil),    // 40: edgereel.v1.LinkWalletsResponse
+	(*ExchangeLimitsRequest)(nil),  // 41: edgereel.v1.ExchangeLimitsRequest
+	(*ExchangeLimitsResponse)(nil), // 42: edgereel.v1.ExchangeLimitsResponse
+	(*SignOutWalletRequest)(nil),   // 43: edgereel.v1.SignOutWalletRequest
+	(*BlockRecord)(nil),            // 44: edgereel.v1.BlockRecord
+	(*Position)(nil),               // 45: edgereel.v1.Position
+	(*ErrorDetail)(nil),            // 46: edgereel.v1.ErrorDetail
+	(*ShardRelease)(nil),           // 47: edgereel.v1.ShardRelease
 }
 var file_edgereel_v1_mesh_proto_depIdxs = []int32{
 	14, // 0: edgereel.v1.Forwarded.principal:type_name -> edgereel.v1.Principal
@@ -3013,20 +3394,20 @@ var file_edgereel_v1_mesh_proto_depIdxs = []int32{
 	10, // 3: edgereel.v1.FindPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecords
 	9,  // 4: edgereel.v1.PlayerOrder.change:type_name -> edgereel.v1.BlockChange
 	10, // 5: edgereel.v1.PlayerOrder.copy:type_name -> edgereel.v1.BlockRecords
-	37, // 6: edgereel.v1.BlockRecords.records:type_name -> edgereel.v1.BlockRecord
+	44, // 6: edgereel.v1.BlockRecords.records:type_name -> edgereel.v1.BlockRecord
 	8,  // 7: edgereel.v1.BlockWalletRequest.order:type_name -> edgereel.v1.PlayerOrder
-	38, // 8: edgereel.v1.CheckLaunchResponse.position:type_name -> edgereel.v1.Position
+	45, // 8: edgereel.v1.CheckLaunchResponse.position:type_name -> edgereel.v1.Position
 	16, // 9: edgereel.v1.ForwardedReply.error:type_name -> edgereel.v1.ForwardedError
-	39, // 10: edgereel.v1.ForwardedError.detail:type_name -> edgereel.v1.ErrorDetail
+	46, // 10: edgereel.v1.ForwardedError.detail:type_name -> edgereel.v1.ErrorDetail
 	21, // 11: edgereel.v1.MarkRequest.marks:type_name -> edgereel.v1.MemberMark
 	21, // 12: edgereel.v1.MarkReply.marks:type_name -> edgereel.v1.MemberMark
-	39, // 13: edgereel.v1.RegistryReply.refusal:type_name -> edgereel.v1.ErrorDetail
+	46, // 13: edgereel.v1.RegistryReply.refusal:type_name -> edgereel.v1.ErrorDetail
 	32, // 14: edgereel.v1.TalliesReply.shards:type_name -> edgereel.v1.ShardTallies
 	34, // 15: edgereel.v1.TalliesReply.times:type_name -> edgereel.v1.EvaluationTimes
-	40, // 16: edgereel.v1.ShardTallies.release:type_name -> edgereel.v1.ShardRelease
+	47, // 16: edgereel.v1.ShardTallies.release:type_name -> edgereel.v1.ShardRelease
 	33, // 17: edgereel.v1.ShardTallies.buckets:type_name -> edgereel.v1.BucketTally
 	33, // 18: edgereel.v1.ShardTallies.begun:type_name -> edgereel.v1.BucketTally
-	38, // 19: edgereel.v1.SyncOperatorResponse.position:type_name -> edgereel.v1.Position
+	45, // 19: edgereel.v1.SyncOperatorResponse.position:type_name -> edgereel.v1.Position
 	20, // [20:20] is the sub-list for method output_type
 	20, // [20:20] is the sub-list for method input_type
 	20, // [20:20] is the sub-list for extension type_name
@@ -3048,7 +3429,7 @@ func file_edgereel_v1_mesh_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_mesh_proto_rawDesc), len(file_edgereel_v1_mesh_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   37,
+			NumMessages:   44,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

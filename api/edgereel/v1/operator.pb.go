@@ -2680,8 +2680,10 @@ type StatementLine struct {
 	Resolution string `protobuf:"bytes,27,opt,name=resolution,proto3" json:"resolution,omitempty"`
 	// The change in Wallet.carry_fraction. The other amounts are the whole units that moved.
 	CarryChangeFraction int64 `protobuf:"varint,28,opt,name=carry_change_fraction,json=carryChangeFraction,proto3" json:"carry_change_fraction,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// The values that a set_limits line requested, by the kinds of PlayerLimit.
+	Limits        map[string]int64 `protobuf:"bytes,40,rep,name=limits,proto3" json:"limits,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatementLine) Reset() {
@@ -2908,6 +2910,13 @@ func (x *StatementLine) GetCarryChangeFraction() int64 {
 		return x.CarryChangeFraction
 	}
 	return 0
+}
+
+func (x *StatementLine) GetLimits() map[string]int64 {
+	if x != nil {
+		return x.Limits
+	}
+	return nil
 }
 
 type ConfirmClocksRequest struct {
@@ -3302,7 +3311,7 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\vnext_cursor\x18\a \x01(\tR\n" +
 	"nextCursor\x12\x18\n" +
 	"\aearlier\x18\b \x01(\x04R\aearlier\x121\n" +
-	"\bposition\x18\t \x01(\v2\x15.edgereel.v1.PositionR\bposition\"\xfd\x06\n" +
+	"\bposition\x18\t \x01(\v2\x15.edgereel.v1.PositionR\bposition\"\xf8\a\n" +
 	"\rStatementLine\x12\x1d\n" +
 	"\n" +
 	"wallet_seq\x18\x01 \x01(\x04R\twalletSeq\x12\x17\n" +
@@ -3340,7 +3349,11 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\n" +
 	"resolution\x18\x1b \x01(\tR\n" +
 	"resolution\x122\n" +
-	"\x15carry_change_fraction\x18\x1c \x01(\x03R\x13carryChangeFraction\".\n" +
+	"\x15carry_change_fraction\x18\x1c \x01(\x03R\x13carryChangeFraction\x12>\n" +
+	"\x06limits\x18( \x03(\v2&.edgereel.v1.StatementLine.LimitsEntryR\x06limits\x1a9\n" +
+	"\vLimitsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\".\n" +
 	"\x14ConfirmClocksRequest\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\"L\n" +
 	"\x15ConfirmClocksResponse\x123\n" +
@@ -3399,7 +3412,7 @@ func file_edgereel_v1_operator_proto_rawDescGZIP() []byte {
 }
 
 var file_edgereel_v1_operator_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_edgereel_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
+var file_edgereel_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_edgereel_v1_operator_proto_goTypes = []any{
 	(Resolution)(0),                   // 0: edgereel.v1.Resolution
 	(TransactionState)(0),             // 1: edgereel.v1.TransactionState
@@ -3441,84 +3454,86 @@ var file_edgereel_v1_operator_proto_goTypes = []any{
 	(*ConfirmClocksResponse)(nil),     // 37: edgereel.v1.ConfirmClocksResponse
 	(*RevealSeedsRequest)(nil),        // 38: edgereel.v1.RevealSeedsRequest
 	(*RevealSeedsResponse)(nil),       // 39: edgereel.v1.RevealSeedsResponse
-	(*Wallet)(nil),                    // 40: edgereel.v1.Wallet
-	(*Position)(nil),                  // 41: edgereel.v1.Position
-	(*Round)(nil),                     // 42: edgereel.v1.Round
-	(*BlockRecord)(nil),               // 43: edgereel.v1.BlockRecord
+	nil,                               // 40: edgereel.v1.StatementLine.LimitsEntry
+	(*Wallet)(nil),                    // 41: edgereel.v1.Wallet
+	(*Position)(nil),                  // 42: edgereel.v1.Position
+	(*Round)(nil),                     // 43: edgereel.v1.Round
+	(*BlockRecord)(nil),               // 44: edgereel.v1.BlockRecord
 }
 var file_edgereel_v1_operator_proto_depIdxs = []int32{
-	40, // 0: edgereel.v1.OpenWalletResponse.wallet:type_name -> edgereel.v1.Wallet
-	41, // 1: edgereel.v1.OpenWalletResponse.position:type_name -> edgereel.v1.Position
-	40, // 2: edgereel.v1.OperatorGetWalletResponse.wallet:type_name -> edgereel.v1.Wallet
-	41, // 3: edgereel.v1.OperatorGetWalletResponse.position:type_name -> edgereel.v1.Position
+	41, // 0: edgereel.v1.OpenWalletResponse.wallet:type_name -> edgereel.v1.Wallet
+	42, // 1: edgereel.v1.OpenWalletResponse.position:type_name -> edgereel.v1.Position
+	41, // 2: edgereel.v1.OperatorGetWalletResponse.wallet:type_name -> edgereel.v1.Wallet
+	42, // 3: edgereel.v1.OperatorGetWalletResponse.position:type_name -> edgereel.v1.Position
 	25, // 4: edgereel.v1.OperatorGetWalletResponse.block:type_name -> edgereel.v1.PlayerBlock
-	41, // 5: edgereel.v1.CashResponse.position:type_name -> edgereel.v1.Position
-	41, // 6: edgereel.v1.SetGameResponse.positions:type_name -> edgereel.v1.Position
-	41, // 7: edgereel.v1.SetOperatorResponse.positions:type_name -> edgereel.v1.Position
+	42, // 5: edgereel.v1.CashResponse.position:type_name -> edgereel.v1.Position
+	42, // 6: edgereel.v1.SetGameResponse.positions:type_name -> edgereel.v1.Position
+	42, // 7: edgereel.v1.SetOperatorResponse.positions:type_name -> edgereel.v1.Position
 	20, // 8: edgereel.v1.ListOpenRoundsResponse.rounds:type_name -> edgereel.v1.OpenRound
-	41, // 9: edgereel.v1.ListOpenRoundsResponse.positions:type_name -> edgereel.v1.Position
-	42, // 10: edgereel.v1.OpenRound.round:type_name -> edgereel.v1.Round
+	42, // 9: edgereel.v1.ListOpenRoundsResponse.positions:type_name -> edgereel.v1.Position
+	43, // 10: edgereel.v1.OpenRound.round:type_name -> edgereel.v1.Round
 	0,  // 11: edgereel.v1.ResolveRoundRequest.resolution:type_name -> edgereel.v1.Resolution
-	41, // 12: edgereel.v1.ResolveRoundResponse.position:type_name -> edgereel.v1.Position
-	41, // 13: edgereel.v1.FreezeRoundResponse.position:type_name -> edgereel.v1.Position
+	42, // 12: edgereel.v1.ResolveRoundResponse.position:type_name -> edgereel.v1.Position
+	42, // 13: edgereel.v1.FreezeRoundResponse.position:type_name -> edgereel.v1.Position
 	30, // 14: edgereel.v1.BlockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
-	43, // 15: edgereel.v1.BlockPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
+	44, // 15: edgereel.v1.BlockPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
 	30, // 16: edgereel.v1.UnblockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
-	43, // 17: edgereel.v1.UnblockPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
-	40, // 18: edgereel.v1.BlockedWallet.wallet:type_name -> edgereel.v1.Wallet
-	41, // 19: edgereel.v1.BlockedWallet.position:type_name -> edgereel.v1.Position
+	44, // 17: edgereel.v1.UnblockPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
+	41, // 18: edgereel.v1.BlockedWallet.wallet:type_name -> edgereel.v1.Wallet
+	42, // 19: edgereel.v1.BlockedWallet.position:type_name -> edgereel.v1.Position
 	25, // 20: edgereel.v1.BlockedWallet.block:type_name -> edgereel.v1.PlayerBlock
 	1,  // 21: edgereel.v1.LookUpTransactionResponse.state:type_name -> edgereel.v1.TransactionState
 	35, // 22: edgereel.v1.LookUpTransactionResponse.transaction:type_name -> edgereel.v1.StatementLine
 	35, // 23: edgereel.v1.LookUpTransactionResponse.reversal:type_name -> edgereel.v1.StatementLine
-	41, // 24: edgereel.v1.LookUpTransactionResponse.position:type_name -> edgereel.v1.Position
+	42, // 24: edgereel.v1.LookUpTransactionResponse.position:type_name -> edgereel.v1.Position
 	35, // 25: edgereel.v1.GetStatementResponse.lines:type_name -> edgereel.v1.StatementLine
-	41, // 26: edgereel.v1.GetStatementResponse.position:type_name -> edgereel.v1.Position
-	41, // 27: edgereel.v1.ConfirmClocksResponse.positions:type_name -> edgereel.v1.Position
-	41, // 28: edgereel.v1.RevealSeedsResponse.positions:type_name -> edgereel.v1.Position
-	2,  // 29: edgereel.v1.OperatorService.OpenWallet:input_type -> edgereel.v1.OpenWalletRequest
-	4,  // 30: edgereel.v1.OperatorService.GetWallet:input_type -> edgereel.v1.OperatorGetWalletRequest
-	6,  // 31: edgereel.v1.OperatorService.Deposit:input_type -> edgereel.v1.DepositRequest
-	7,  // 32: edgereel.v1.OperatorService.Withdraw:input_type -> edgereel.v1.WithdrawRequest
-	8,  // 33: edgereel.v1.OperatorService.Reverse:input_type -> edgereel.v1.ReverseRequest
-	9,  // 34: edgereel.v1.OperatorService.Chargeback:input_type -> edgereel.v1.ChargebackRequest
-	10, // 35: edgereel.v1.OperatorService.Correct:input_type -> edgereel.v1.CorrectRequest
-	12, // 36: edgereel.v1.OperatorService.IssuePlayerToken:input_type -> edgereel.v1.IssuePlayerTokenRequest
-	14, // 37: edgereel.v1.OperatorService.SetGame:input_type -> edgereel.v1.SetGameRequest
-	18, // 38: edgereel.v1.OperatorService.ListOpenRounds:input_type -> edgereel.v1.ListOpenRoundsRequest
-	21, // 39: edgereel.v1.OperatorService.ResolveRound:input_type -> edgereel.v1.ResolveRoundRequest
-	23, // 40: edgereel.v1.OperatorService.FreezeRound:input_type -> edgereel.v1.FreezeRoundRequest
-	16, // 41: edgereel.v1.OperatorService.SetOperator:input_type -> edgereel.v1.SetOperatorRequest
-	31, // 42: edgereel.v1.OperatorService.LookUpTransaction:input_type -> edgereel.v1.LookUpTransactionRequest
-	33, // 43: edgereel.v1.OperatorService.GetStatement:input_type -> edgereel.v1.GetStatementRequest
-	26, // 44: edgereel.v1.OperatorService.BlockPlayer:input_type -> edgereel.v1.BlockPlayerRequest
-	28, // 45: edgereel.v1.OperatorService.UnblockPlayer:input_type -> edgereel.v1.UnblockPlayerRequest
-	36, // 46: edgereel.v1.OperatorService.ConfirmClocks:input_type -> edgereel.v1.ConfirmClocksRequest
-	38, // 47: edgereel.v1.OperatorService.RevealSeeds:input_type -> edgereel.v1.RevealSeedsRequest
-	3,  // 48: edgereel.v1.OperatorService.OpenWallet:output_type -> edgereel.v1.OpenWalletResponse
-	5,  // 49: edgereel.v1.OperatorService.GetWallet:output_type -> edgereel.v1.OperatorGetWalletResponse
-	11, // 50: edgereel.v1.OperatorService.Deposit:output_type -> edgereel.v1.CashResponse
-	11, // 51: edgereel.v1.OperatorService.Withdraw:output_type -> edgereel.v1.CashResponse
-	11, // 52: edgereel.v1.OperatorService.Reverse:output_type -> edgereel.v1.CashResponse
-	11, // 53: edgereel.v1.OperatorService.Chargeback:output_type -> edgereel.v1.CashResponse
-	11, // 54: edgereel.v1.OperatorService.Correct:output_type -> edgereel.v1.CashResponse
-	13, // 55: edgereel.v1.OperatorService.IssuePlayerToken:output_type -> edgereel.v1.IssuePlayerTokenResponse
-	15, // 56: edgereel.v1.OperatorService.SetGame:output_type -> edgereel.v1.SetGameResponse
-	19, // 57: edgereel.v1.OperatorService.ListOpenRounds:output_type -> edgereel.v1.ListOpenRoundsResponse
-	22, // 58: edgereel.v1.OperatorService.ResolveRound:output_type -> edgereel.v1.ResolveRoundResponse
-	24, // 59: edgereel.v1.OperatorService.FreezeRound:output_type -> edgereel.v1.FreezeRoundResponse
-	17, // 60: edgereel.v1.OperatorService.SetOperator:output_type -> edgereel.v1.SetOperatorResponse
-	32, // 61: edgereel.v1.OperatorService.LookUpTransaction:output_type -> edgereel.v1.LookUpTransactionResponse
-	34, // 62: edgereel.v1.OperatorService.GetStatement:output_type -> edgereel.v1.GetStatementResponse
-	27, // 63: edgereel.v1.OperatorService.BlockPlayer:output_type -> edgereel.v1.BlockPlayerResponse
-	29, // 64: edgereel.v1.OperatorService.UnblockPlayer:output_type -> edgereel.v1.UnblockPlayerResponse
-	37, // 65: edgereel.v1.OperatorService.ConfirmClocks:output_type -> edgereel.v1.ConfirmClocksResponse
-	39, // 66: edgereel.v1.OperatorService.RevealSeeds:output_type -> edgereel.v1.RevealSeedsResponse
-	48, // [48:67] is the sub-list for method output_type
-	29, // [29:48] is the sub-list for method input_type
-	29, // [29:29] is the sub-list for extension type_name
-	29, // [29:29] is the sub-list for extension extendee
-	0,  // [0:29] is the sub-list for field type_name
+	42, // 26: edgereel.v1.GetStatementResponse.position:type_name -> edgereel.v1.Position
+	40, // 27: edgereel.v1.StatementLine.limits:type_name -> edgereel.v1.StatementLine.LimitsEntry
+	42, // 28: edgereel.v1.ConfirmClocksResponse.positions:type_name -> edgereel.v1.Position
+	42, // 29: edgereel.v1.RevealSeedsResponse.positions:type_name -> edgereel.v1.Position
+	2,  // 30: edgereel.v1.OperatorService.OpenWallet:input_type -> edgereel.v1.OpenWalletRequest
+	4,  // 31: edgereel.v1.OperatorService.GetWallet:input_type -> edgereel.v1.OperatorGetWalletRequest
+	6,  // 32: edgereel.v1.OperatorService.Deposit:input_type -> edgereel.v1.DepositRequest
+	7,  // 33: edgereel.v1.OperatorService.Withdraw:input_type -> edgereel.v1.WithdrawRequest
+	8,  // 34: edgereel.v1.OperatorService.Reverse:input_type -> edgereel.v1.ReverseRequest
+	9,  // 35: edgereel.v1.OperatorService.Chargeback:input_type -> edgereel.v1.ChargebackRequest
+	10, // 36: edgereel.v1.OperatorService.Correct:input_type -> edgereel.v1.CorrectRequest
+	12, // 37: edgereel.v1.OperatorService.IssuePlayerToken:input_type -> edgereel.v1.IssuePlayerTokenRequest
+	14, // 38: edgereel.v1.OperatorService.SetGame:input_type -> edgereel.v1.SetGameRequest
+	18, // 39: edgereel.v1.OperatorService.ListOpenRounds:input_type -> edgereel.v1.ListOpenRoundsRequest
+	21, // 40: edgereel.v1.OperatorService.ResolveRound:input_type -> edgereel.v1.ResolveRoundRequest
+	23, // 41: edgereel.v1.OperatorService.FreezeRound:input_type -> edgereel.v1.FreezeRoundRequest
+	16, // 42: edgereel.v1.OperatorService.SetOperator:input_type -> edgereel.v1.SetOperatorRequest
+	31, // 43: edgereel.v1.OperatorService.LookUpTransaction:input_type -> edgereel.v1.LookUpTransactionRequest
+	33, // 44: edgereel.v1.OperatorService.GetStatement:input_type -> edgereel.v1.GetStatementRequest
+	26, // 45: edgereel.v1.OperatorService.BlockPlayer:input_type -> edgereel.v1.BlockPlayerRequest
+	28, // 46: edgereel.v1.OperatorService.UnblockPlayer:input_type -> edgereel.v1.UnblockPlayerRequest
+	36, // 47: edgereel.v1.OperatorService.ConfirmClocks:input_type -> edgereel.v1.ConfirmClocksRequest
+	38, // 48: edgereel.v1.OperatorService.RevealSeeds:input_type -> edgereel.v1.RevealSeedsRequest
+	3,  // 49: edgereel.v1.OperatorService.OpenWallet:output_type -> edgereel.v1.OpenWalletResponse
+	5,  // 50: edgereel.v1.OperatorService.GetWallet:output_type -> edgereel.v1.OperatorGetWalletResponse
+	11, // 51: edgereel.v1.OperatorService.Deposit:output_type -> edgereel.v1.CashResponse
+	11, // 52: edgereel.v1.OperatorService.Withdraw:output_type -> edgereel.v1.CashResponse
+	11, // 53: edgereel.v1.OperatorService.Reverse:output_type -> edgereel.v1.CashResponse
+	11, // 54: edgereel.v1.OperatorService.Chargeback:output_type -> edgereel.v1.CashResponse
+	11, // 55: edgereel.v1.OperatorService.Correct:output_type -> edgereel.v1.CashResponse
+	13, // 56: edgereel.v1.OperatorService.IssuePlayerToken:output_type -> edgereel.v1.IssuePlayerTokenResponse
+	15, // 57: edgereel.v1.OperatorService.SetGame:output_type -> edgereel.v1.SetGameResponse
+	19, // 58: edgereel.v1.OperatorService.ListOpenRounds:output_type -> edgereel.v1.ListOpenRoundsResponse
+	22, // 59: edgereel.v1.OperatorService.ResolveRound:output_type -> edgereel.v1.ResolveRoundResponse
+	24, // 60: edgereel.v1.OperatorService.FreezeRound:output_type -> edgereel.v1.FreezeRoundResponse
+	17, // 61: edgereel.v1.OperatorService.SetOperator:output_type -> edgereel.v1.SetOperatorResponse
+	32, // 62: edgereel.v1.OperatorService.LookUpTransaction:output_type -> edgereel.v1.LookUpTransactionResponse
+	34, // 63: edgereel.v1.OperatorService.GetStatement:output_type -> edgereel.v1.GetStatementResponse
+	27, // 64: edgereel.v1.OperatorService.BlockPlayer:output_type -> edgereel.v1.BlockPlayerResponse
+	29, // 65: edgereel.v1.OperatorService.UnblockPlayer:output_type -> edgereel.v1.UnblockPlayerResponse
+	37, // 66: edgereel.v1.OperatorService.ConfirmClocks:output_type -> edgereel.v1.ConfirmClocksResponse
+	39, // 67: edgereel.v1.OperatorService.RevealSeeds:output_type -> edgereel.v1.RevealSeedsResponse
+	49, // [49:68] is the sub-list for method output_type
+	30, // [30:49] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_operator_proto_init() }
@@ -3536,7 +3551,7 @@ func file_edgereel_v1_operator_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_operator_proto_rawDesc), len(file_edgereel_v1_operator_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   38,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

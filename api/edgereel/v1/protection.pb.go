@@ -254,14 +254,23 @@ type SetLimitsRequest struct {
 	// Idempotency key, at most 64 bytes.
 	Key    string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
 	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	// The wallet's currency. It is required with a loss limit.
+	// The wallet's currency. It is required with a loss limit or a stake cap.
 	Currency string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
-	// The periods are calendar days, weeks from Monday and months, in UTC.
+	// The periods are calendar days, weeks from Monday and months, in the brand's time zone.
 	DailyLossMinor   *int64 `protobuf:"varint,5,opt,name=daily_loss_minor,json=dailyLossMinor,proto3,oneof" json:"daily_loss_minor,omitempty"`
 	WeeklyLossMinor  *int64 `protobuf:"varint,6,opt,name=weekly_loss_minor,json=weeklyLossMinor,proto3,oneof" json:"weekly_loss_minor,omitempty"`
 	MonthlyLossMinor *int64 `protobuf:"varint,7,opt,name=monthly_loss_minor,json=monthlyLossMinor,proto3,oneof" json:"monthly_loss_minor,omitempty"`
 	// How long the player may start rounds without a break of 30 minutes.
 	SessionTimeMs *int64 `protobuf:"varint,8,opt,name=session_time_ms,json=sessionTimeMs,proto3,oneof" json:"session_time_ms,omitempty"`
+	// The most that a paid round may cost.
+	StakeCapMinor *int64 `protobuf:"varint,9,opt,name=stake_cap_minor,json=stakeCapMinor,proto3,oneof" json:"stake_cap_minor,omitempty"`
+	// The player's own time between reality checks, or 0 for the brand's. It applies at once.
+	RealityCheckIntervalMs *int64 `protobuf:"varint,10,opt,name=reality_check_interval_ms,json=realityCheckIntervalMs,proto3,oneof" json:"reality_check_interval_ms,omitempty"`
+	// The player qualifies for the profile's higher_round_cost_minor, for example by their age.
+	// It applies at once, and must not be the player's own choice.
+	HigherStakes *bool `protobuf:"varint,11,opt,name=higher_stakes,json=higherStakes,proto3,oneof" json:"higher_stakes,omitempty"`
+	// Applies increases that have cooled off. The request must repeat their values.
+	Confirm       bool `protobuf:"varint,12,opt,name=confirm,proto3" json:"confirm,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -352,6 +361,34 @@ func (x *SetLimitsRequest) GetSessionTimeMs() int64 {
 	return 0
 }
 
+func (x *SetLimitsRequest) GetStakeCapMinor() int64 {
+	if x != nil && x.StakeCapMinor != nil {
+		return *x.StakeCapMinor
+	}
+	return 0
+}
+
+func (x *SetLimitsRequest) GetRealityCheckIntervalMs() int64 {
+	if x != nil && x.RealityCheckIntervalMs != nil {
+		return *x.RealityCheckIntervalMs
+	}
+	return 0
+}
+
+func (x *SetLimitsRequest) GetHigherStakes() bool {
+	if x != nil && x.HigherStakes != nil {
+		return *x.HigherStakes
+	}
+	return false
+}
+
+func (x *SetLimitsRequest) GetConfirm() bool {
+	if x != nil {
+		return x.Confirm
+	}
+	return false
+}
+
 type SetLimitsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The wallet with its current limits, also on a retry.
@@ -405,6 +442,112 @@ func (x *SetLimitsResponse) GetPosition() *Position {
 	return nil
 }
 
+type SignOutRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Player string                 `protobuf:"bytes,1,opt,name=player,proto3" json:"player,omitempty"`
+	// Idempotency key, at most 64 bytes. A retry does not end a later launch.
+	Key           string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	Reason        string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SignOutRequest) Reset() {
+	*x = SignOutRequest{}
+	mi := &file_edgereel_v1_protection_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SignOutRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SignOutRequest) ProtoMessage() {}
+
+func (x *SignOutRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_protection_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SignOutRequest.ProtoReflect.Descriptor instead.
+func (*SignOutRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_protection_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *SignOutRequest) GetPlayer() string {
+	if x != nil {
+		return x.Player
+	}
+	return ""
+}
+
+func (x *SignOutRequest) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *SignOutRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+type SignOutResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The IDs of the player's wallets. The list is empty for an unknown player.
+	Wallets       []string `protobuf:"bytes,1,rep,name=wallets,proto3" json:"wallets,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SignOutResponse) Reset() {
+	*x = SignOutResponse{}
+	mi := &file_edgereel_v1_protection_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SignOutResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SignOutResponse) ProtoMessage() {}
+
+func (x *SignOutResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_protection_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SignOutResponse.ProtoReflect.Descriptor instead.
+func (*SignOutResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_protection_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *SignOutResponse) GetWallets() []string {
+	if x != nil {
+		return x.Wallets
+	}
+	return nil
+}
+
 var File_edgereel_v1_protection_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_protection_proto_rawDesc = "" +
@@ -427,7 +570,7 @@ const file_edgereel_v1_protection_proto_rawDesc = "" +
 	"\x06player\x18\x01 \x01(\tR\x06player\"`\n" +
 	"\x12ListBlocksResponse\x120\n" +
 	"\x06blocks\x18\x01 \x03(\v2\x18.edgereel.v1.BlockRecordR\x06blocks\x12\x18\n" +
-	"\awallets\x18\x02 \x03(\tR\awallets\"\x86\x03\n" +
+	"\awallets\x18\x02 \x03(\tR\awallets\"\xfb\x04\n" +
 	"\x10SetLimitsRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -436,18 +579,33 @@ const file_edgereel_v1_protection_proto_rawDesc = "" +
 	"\x10daily_loss_minor\x18\x05 \x01(\x03H\x00R\x0edailyLossMinor\x88\x01\x01\x12/\n" +
 	"\x11weekly_loss_minor\x18\x06 \x01(\x03H\x01R\x0fweeklyLossMinor\x88\x01\x01\x121\n" +
 	"\x12monthly_loss_minor\x18\a \x01(\x03H\x02R\x10monthlyLossMinor\x88\x01\x01\x12+\n" +
-	"\x0fsession_time_ms\x18\b \x01(\x03H\x03R\rsessionTimeMs\x88\x01\x01B\x13\n" +
+	"\x0fsession_time_ms\x18\b \x01(\x03H\x03R\rsessionTimeMs\x88\x01\x01\x12+\n" +
+	"\x0fstake_cap_minor\x18\t \x01(\x03H\x04R\rstakeCapMinor\x88\x01\x01\x12>\n" +
+	"\x19reality_check_interval_ms\x18\n" +
+	" \x01(\x03H\x05R\x16realityCheckIntervalMs\x88\x01\x01\x12(\n" +
+	"\rhigher_stakes\x18\v \x01(\bH\x06R\fhigherStakes\x88\x01\x01\x12\x18\n" +
+	"\aconfirm\x18\f \x01(\bR\aconfirmB\x13\n" +
 	"\x11_daily_loss_minorB\x14\n" +
 	"\x12_weekly_loss_minorB\x15\n" +
 	"\x13_monthly_loss_minorB\x12\n" +
-	"\x10_session_time_ms\"s\n" +
+	"\x10_session_time_msB\x12\n" +
+	"\x10_stake_cap_minorB\x1c\n" +
+	"\x1a_reality_check_interval_msB\x10\n" +
+	"\x0e_higher_stakes\"s\n" +
 	"\x11SetLimitsResponse\x12+\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x13.edgereel.v1.WalletR\x06wallet\x121\n" +
-	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition2\xae\x01\n" +
+	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\"R\n" +
+	"\x0eSignOutRequest\x12\x16\n" +
+	"\x06player\x18\x01 \x01(\tR\x06player\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"+\n" +
+	"\x0fSignOutResponse\x12\x18\n" +
+	"\awallets\x18\x01 \x03(\tR\awallets2\xf4\x01\n" +
 	"\x11ProtectionService\x12M\n" +
 	"\n" +
 	"ListBlocks\x12\x1e.edgereel.v1.ListBlocksRequest\x1a\x1f.edgereel.v1.ListBlocksResponse\x12J\n" +
-	"\tSetLimits\x12\x1d.edgereel.v1.SetLimitsRequest\x1a\x1e.edgereel.v1.SetLimitsResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
+	"\tSetLimits\x12\x1d.edgereel.v1.SetLimitsRequest\x1a\x1e.edgereel.v1.SetLimitsResponse\x12D\n" +
+	"\aSignOut\x12\x1b.edgereel.v1.SignOutRequest\x1a\x1c.edgereel.v1.SignOutResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
 
 var (
 	file_edgereel_v1_protection_proto_rawDescOnce sync.Once
@@ -461,26 +619,30 @@ func file_edgereel_v1_protection_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_protection_proto_rawDescData
 }
 
-var file_edgereel_v1_protection_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_edgereel_v1_protection_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_edgereel_v1_protection_proto_goTypes = []any{
 	(*BlockRecord)(nil),        // 0: edgereel.v1.BlockRecord
 	(*ListBlocksRequest)(nil),  // 1: edgereel.v1.ListBlocksRequest
 	(*ListBlocksResponse)(nil), // 2: edgereel.v1.ListBlocksResponse
 	(*SetLimitsRequest)(nil),   // 3: edgereel.v1.SetLimitsRequest
 	(*SetLimitsResponse)(nil),  // 4: edgereel.v1.SetLimitsResponse
-	(*Wallet)(nil),             // 5: edgereel.v1.Wallet
-	(*Position)(nil),           // 6: edgereel.v1.Position
+	(*SignOutRequest)(nil),     // 5: edgereel.v1.SignOutRequest
+	(*SignOutResponse)(nil),    // 6: edgereel.v1.SignOutResponse
+	(*Wallet)(nil),             // 7: edgereel.v1.Wallet
+	(*Position)(nil),           // 8: edgereel.v1.Position
 }
 var file_edgereel_v1_protection_proto_depIdxs = []int32{
 	0, // 0: edgereel.v1.ListBlocksResponse.blocks:type_name -> edgereel.v1.BlockRecord
-	5, // 1: edgereel.v1.SetLimitsResponse.wallet:type_name -> edgereel.v1.Wallet
-	6, // 2: edgereel.v1.SetLimitsResponse.position:type_name -> edgereel.v1.Position
+	7, // 1: edgereel.v1.SetLimitsResponse.wallet:type_name -> edgereel.v1.Wallet
+	8, // 2: edgereel.v1.SetLimitsResponse.position:type_name -> edgereel.v1.Position
 	1, // 3: edgereel.v1.ProtectionService.ListBlocks:input_type -> edgereel.v1.ListBlocksRequest
 	3, // 4: edgereel.v1.ProtectionService.SetLimits:input_type -> edgereel.v1.SetLimitsRequest
-	2, // 5: edgereel.v1.ProtectionService.ListBlocks:output_type -> edgereel.v1.ListBlocksResponse
-	4, // 6: edgereel.v1.ProtectionService.SetLimits:output_type -> edgereel.v1.SetLimitsResponse
-	5, // [5:7] is the sub-list for method output_type
-	3, // [3:5] is the sub-list for method input_type
+	5, // 5: edgereel.v1.ProtectionService.SignOut:input_type -> edgereel.v1.SignOutRequest
+	2, // 6: edgereel.v1.ProtectionService.ListBlocks:output_type -> edgereel.v1.ListBlocksResponse
+	4, // 7: edgereel.v1.ProtectionService.SetLimits:output_type -> edgereel.v1.SetLimitsResponse
+	6, // 8: edgereel.v1.ProtectionService.SignOut:output_type -> edgereel.v1.SignOutResponse
+	6, // [6:9] is the sub-list for method output_type
+	3, // [3:6] is the sub-list for method input_type
 	3, // [3:3] is the sub-list for extension type_name
 	3, // [3:3] is the sub-list for extension extendee
 	0, // [0:3] is the sub-list for field type_name
@@ -499,7 +661,7 @@ func file_edgereel_v1_protection_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_protection_proto_rawDesc), len(file_edgereel_v1_protection_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

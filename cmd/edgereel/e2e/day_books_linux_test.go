@@ -63,6 +63,8 @@ type account struct {
 	firstDepositID           string
 	// playing is set if a dayPlayer uses the wallet.
 	playing, gotBonus bool
+	// limited is set if limitLate has stopped the player, so that no other act can play.
+	limited bool
 	// netMinor is the balance, or the debt if it is negative. It is the sum of the amounts
 	// sent and the wins shown, and is never copied from a balance that the cluster reports.
 	netMinor atomic.Int64
@@ -176,10 +178,16 @@ func (d *day) sample(n int) (accounts []*account) {
 func (d *day) accountsOn(shard uint32, n int) []*account {
 	d.t.Helper()
 	for range 200 {
-		if found := d.accountsWhere(func(a *account) bool { return a.shard == shard }); len(found) >= n {
+		if found := d.accountsWhere(func(a *account) bool { return a.shard == shard && !a.limited }); len(found) >= n {
 			return found[:n]
 		}
-		d.openWallets(len(d.accounts)+len(founders), sharedDepositID)
+		// These players have one wallet each, so that their limits stop nobody else.
+		var opened []*account
+		for i, node := range founders {
+			number := len(d.accounts) + i
+			opened = append(opened, &account{number: number, brand: number % 2, currency: "EUR", player: fmt.Sprint("single-", number), region: regionOf(node)})
+		}
+		d.openAccounts(opened, sharedDepositID)
 	}
 	d.t.Fatalf("%s: shard %d gets no new wallets", d.act, shard)
 	return nil

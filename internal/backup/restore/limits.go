@@ -2,6 +2,7 @@ package restore
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -14,15 +15,37 @@ func (r *run) carryLimits(s *shard, id wallet.ID) error {
 	}
 	have, want := s.state.Shard.WalletLimits(id), s.newest.WalletLimits(id)
 	if want != have {
-		want.Tighten(&wallet.LimitState{LossMinor: have.LossMinor, CountedMS: have.CountedMS})
+		want.KeepLosses(&have)
 	}
 	for _, other := range r.relatedLimits[id] {
 		want.Tighten(&other)
 	}
-	if want == have {
-		return nil
+	sync := &wallet.SyncLimits{Meta: r.meta(), Wallet: id, Siblings: undoneSiblings(s, id)}
+	var ops []wallet.Op
+	switch {
+	case want == have:
+	case want.SameLimits(&have) && s.state.Shard.Head().Version >= wallet.VersionOf(sync):
+		sync.Restored = &want // the statement shows only a change of limits
+	default:
+		ops = append(ops, &wallet.SetLimits{Meta: r.meta(), Wallet: id, Key: r.newKey(s), Restored: &want})
 	}
-	return r.apply(s, &wallet.SetLimits{Meta: r.meta(), Wallet: id, Key: r.newKey(s), Restored: &want})
+	if sync.Restored != nil || len(sync.Siblings) != 0 {
+		ops = append(ops, sync)
+	}
+	return r.apply(s, ops...)
+}
+
+// undoneSiblings returns what a wallet learned about the player's other wallets after the
+// restore point.
+func undoneSiblings(s *shard, id wallet.ID) (undone []wallet.SharedLimits) {
+	_, have := s.state.Shard.SharedLimits(id)
+	_, newest := s.newest.SharedLimits(id)
+	for _, sibling := range newest {
+		if !slices.Contains(have, sibling) {
+			undone = append(undone, wallet.SharedLimits{Sibling: sibling})
+		}
+	}
+	return undone
 }
 
 // addRelatedLimits reads the limits in a shard of another cluster with the same wallets. It skips

@@ -56,3 +56,21 @@ func TestCarryLimits_PendingValueCannotShedARelatedLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestCarryLimits_KeepsSiblingsAndLossesWithoutALimit(t *testing.T) {
+	id := wallet.ID{1}
+	open := &wallet.OpenWallet{Operator: "acme", Currency: "EUR", Wallet: id}
+	undone := &wallet.SyncLimits{
+		Wallet: id, Restored: &wallet.LimitState{LossMinor: [3]int64{7, 7, 7}, Complete: true, SignOuts: 2},
+		Siblings: []wallet.SharedLimits{{Sibling: wallet.Sibling{Wallet: wallet.ID{2}, Currency: "USD", Number: 1, LimitedUntilMS: 1 << 62}}},
+	}
+	s := shardWith(t, wallet.Version, open)
+	s.newest, s.Undone = shardWith(t, wallet.Version, open, undone).state.Shard, 1
+	if err := testRun().carryLimits(s, id); err != nil {
+		t.Fatal(err)
+	}
+	v, _ := s.state.Shard.View(id)
+	if got := s.state.Shard.WalletLimits(id); got != *undone.Restored || v.Seq != 1 || len(v.Limits) != 1 || v.Limits[0].LimitedIn != "USD" {
+		t.Errorf("the wallet is %+v with %+v", v, got)
+	}
+}

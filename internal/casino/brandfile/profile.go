@@ -21,13 +21,15 @@ type Profile struct {
 	RoundCostLimits        []CostLimit  `json:"round_cost_limits" yaml:"round_cost_limits"`
 	NoFeatureBuy           bool         `json:"no_feature_buy" yaml:"no_feature_buy"`
 	RealityCheckIntervalMS Integer      `json:"reality_check_interval_ms" yaml:"reality_check_interval_ms"`
+	ConfirmIncreases       bool         `json:"confirm_increases" yaml:"confirm_increases"`
 	Presentation           Presentation `json:"presentation" yaml:"presentation"`
 }
 
 // CostLimit is the most that a round may cost in one currency.
 type CostLimit struct {
-	Currency          string  `json:"currency" yaml:"currency"`
-	MaxRoundCostMinor Integer `json:"max_round_cost_minor" yaml:"max_round_cost_minor"`
+	Currency             string  `json:"currency" yaml:"currency"`
+	MaxRoundCostMinor    Integer `json:"max_round_cost_minor" yaml:"max_round_cost_minor"`
+	HigherRoundCostMinor Integer `json:"higher_round_cost_minor" yaml:"higher_round_cost_minor,omitempty"` // for players with higher_stakes, or 0
 }
 
 // Presentation holds the rules that only a front end can follow.
@@ -60,8 +62,9 @@ func ReadProfile(r io.Reader) (*edgereelv1.JurisdictionProfile, error) {
 	return &edgereelv1.JurisdictionProfile{
 		Name: p.Name, MinCycleMs: int64(p.MinCycleMS), NoFeatureBuy: p.NoFeatureBuy, RealityCheckIntervalMs: int64(p.RealityCheckIntervalMS),
 		RoundCostLimits: convert(p.RoundCostLimits, func(l CostLimit) *edgereelv1.RoundCostLimit {
-			return &edgereelv1.RoundCostLimit{Currency: l.Currency, MaxRoundCostMinor: int64(l.MaxRoundCostMinor)}
+			return &edgereelv1.RoundCostLimit{Currency: l.Currency, MaxRoundCostMinor: int64(l.MaxRoundCostMinor), HigherRoundCostMinor: int64(l.HigherRoundCostMinor)}
 		}),
+		ConfirmIncreases: p.ConfirmIncreases,
 		Presentation: &edgereelv1.PresentationRules{
 			NoAutoplay: shown.NoAutoplay, NoTurbo: shown.NoTurbo, NoLossCelebration: shown.NoLossCelebration,
 			ShowNetPosition: shown.ShowNetPosition, ShowElapsedTime: shown.ShowElapsedTime,
@@ -78,8 +81,9 @@ func ProfileOf(m *edgereelv1.JurisdictionProfile) *Profile {
 	return &Profile{
 		Name: m.GetName(), MinCycleMS: Integer(m.GetMinCycleMs()), NoFeatureBuy: m.GetNoFeatureBuy(), RealityCheckIntervalMS: Integer(m.GetRealityCheckIntervalMs()),
 		RoundCostLimits: convert(m.GetRoundCostLimits(), func(l *edgereelv1.RoundCostLimit) CostLimit {
-			return CostLimit{Currency: l.GetCurrency(), MaxRoundCostMinor: Integer(l.GetMaxRoundCostMinor())}
+			return CostLimit{Currency: l.GetCurrency(), MaxRoundCostMinor: Integer(l.GetMaxRoundCostMinor()), HigherRoundCostMinor: Integer(l.GetHigherRoundCostMinor())}
 		}),
+		ConfirmIncreases: m.GetConfirmIncreases(),
 		Presentation: Presentation{
 			NoAutoplay: shown.GetNoAutoplay(), NoTurbo: shown.GetNoTurbo(), NoLossCelebration: shown.GetNoLossCelebration(),
 			ShowNetPosition: shown.GetShowNetPosition(), ShowElapsedTime: shown.GetShowElapsedTime(),

@@ -36,6 +36,7 @@ func TestEveryKindIsClassified(t *testing.T) {
 			wallet.KindClaim, wallet.KindErase, wallet.KindOpenWallet, wallet.KindDeposit, wallet.KindWithdraw, wallet.KindReverse, wallet.KindChargeback,
 			wallet.KindOpenSession, wallet.KindCommitSeed, wallet.KindPlay, wallet.KindCloseSession, wallet.KindResolve,
 			wallet.KindGrantFreeRounds, wallet.KindCancelFreeRounds, wallet.KindRedeem, wallet.KindSetLimits, wallet.KindCorrection, wallet.KindUndonePayment,
+			wallet.KindSignOut, wallet.KindSyncLimits,
 		},
 	)
 	ops := lastOps(t)

@@ -67,10 +67,11 @@ func steps(ops ...wallet.Op) (all []Step) {
 
 func operator() *wallet.Operator {
 	return &wallet.Operator{Meta: meta, Operator: "sample", Jurisdiction: "DE", MinCycleMS: 5000, SecondApprover: true, Settings: &wallet.OperatorSettings{
-		Revision: 3, ChangedAtMS: 7, FrameOrigins: []string{"https://casino.example"}, TimeZone: "Europe/Berlin",
+		Revision: 3, ChangedAtMS: 7, FrameOrigins: []string{"https://casino.example"}, TimeZone: "Europe/Berlin", ZoneOffsets: wallet.ZoneOffsets{{FromMinutes: 1, OffsetMinutes: 60}},
 		AbandonedAfterMS: 86_400_000, RealityCheckIntervalMS: 60_000,
 		Rules: wallet.JurisdictionRules{
-			Name: "de", MinCycleMS: 5000, CostLimits: []wallet.CostLimit{{Currency: "EUR", MaxRoundCostMinor: 100}}, NoFeatureBuy: true, RealityCheckIntervalMS: 30_000,
+			Name: "de", MinCycleMS: 5000, CostLimits: []wallet.CostLimit{{Currency: "EUR", MaxRoundCostMinor: 100, HigherRoundCostMinor: 200}},
+			ConfirmIncreases: true, NoFeatureBuy: true, RealityCheckIntervalMS: 30_000,
 			Presentation: wallet.PresentationRules{NoAutoplay: true, NoTurbo: true, NoLossCelebration: true, ShowNetPosition: true, ShowElapsedTime: true},
 		},
 		Catalogue:  &wallet.OperatorCatalogue{Bets: bets, Games: []wallet.OfferedGame{{Game: "released", Modes: []string{"base"}, Bets: bets}}},

@@ -12,13 +12,13 @@ export interface GameRules { betLevelsMinor: string[]; defaultBetMinor: string; 
 export interface Session { session: string; game: string; commitment: string; clientSeed: string; nextStep: string; rounds: string; openRound: Round; closed: boolean; rules: GameRules }
 export interface FreeRounds { grantId: string; games: string[]; stakeMinor: string; rounds: number; roundsLeft: number; expiresAtMs: string; maxWinMinor: string; wonMinor: string; state: string; roundsPlayed: number }
 export interface RealityCheck { netMinor: string; elapsedMs: string }
-export interface PlayerLimit { kind: string; value: string; used: string; resetsAtMs: string; pendingValue: string; pendingAtMs: string }
+export interface PlayerLimit { kind: string; value: string; used: string; resetsAtMs: string; pendingValue: string; pendingAtMs: string; needsConfirmation: boolean; limitedIn: string }
 export interface Wallet { wallet: string; currency: string; exponent: number; balanceMinor: string; heldMinor: string; walletSeq: string; sessions: Session[]; debtMinor: string; nextCommitment: string; freeRounds: FreeRounds[]; realityCheck: RealityCheck; limits: PlayerLimit[]; carryFraction: string }
 export interface Position { shard: number; epoch: number; shardSeq: string; shardHash: string; walletSeq: string; shardTimeMs: string; receiptSalt: string; node: string }
 export interface PlayerBlock { play: boolean; deposits: boolean; withdrawals: boolean; reason: string; person: string; timeMs: string }
 export interface OperatorGetWalletResponse { wallet: Wallet; position: Position; stale: boolean; block: PlayerBlock; tokenGeneration: string }
 export interface LookUpTransactionRequest { wallet: string; transactionId: string }
-export interface StatementLine { walletSeq: string; timeMs: string; kind: string; changeMinor: string; balanceMinor: string; heldMinor: string; debtMinor: string; costMinor: string; winMinor: string; transactionId: string; originalTransactionId: string; game: string; session: string; round: string; step: string; reason: string; person: string; shardSeq: string; shardHash: string; actor: string; personVerified: boolean; amountMinor: string; paidMinor: string; grantId: string; freeStakeMinor: string; cappedMinor: string; resolution: string; carryChangeFraction: string }
+export interface StatementLine { walletSeq: string; timeMs: string; kind: string; changeMinor: string; balanceMinor: string; heldMinor: string; debtMinor: string; costMinor: string; winMinor: string; transactionId: string; originalTransactionId: string; game: string; session: string; round: string; step: string; reason: string; person: string; shardSeq: string; shardHash: string; actor: string; personVerified: boolean; amountMinor: string; paidMinor: string; grantId: string; freeStakeMinor: string; cappedMinor: string; resolution: string; carryChangeFraction: string; limits: Record<string, string> }
 export interface LookUpTransactionResponse { state: string; meaning: string; wallet: string; currency: string; exponent: number; transaction: StatementLine; reversal: StatementLine; position: Position }
 export interface GetStatementRequest { wallet: string; fromMs: string; toMs: string; limit: number; cursor: string; newestFirst: boolean }
 export interface GetStatementResponse { wallet: string; currency: string; exponent: number; openingMinor: string; closingMinor: string; lines: StatementLine[]; nextCursor: string; earlier: string; position: Position }
@@ -26,8 +26,8 @@ export interface ListOpenRoundsRequest { minAgeSeconds: string; limit: number }
 export interface OpenRound { wallet: string; currency: string; exponent: number; session: string; game: string; round: Round; heldMinor: string; sessionOpenedAtMs: string; abandoned: boolean; approver: string }
 export interface ListOpenRoundsResponse { rounds: OpenRound[]; total: string; positions: Position[] }
 export interface GetBrandRequest { operator: string }
-export interface RoundCostLimit { currency: string; maxRoundCostMinor: string }
-export interface JurisdictionProfile { name: string; minCycleMs: string; roundCostLimits: RoundCostLimit[]; noFeatureBuy: boolean; realityCheckIntervalMs: string; presentation: PresentationRules }
+export interface RoundCostLimit { currency: string; maxRoundCostMinor: string; higherRoundCostMinor: string }
+export interface JurisdictionProfile { name: string; minCycleMs: string; roundCostLimits: RoundCostLimit[]; noFeatureBuy: boolean; realityCheckIntervalMs: string; presentation: PresentationRules; confirmIncreases: boolean }
 export interface Bets { currency: string; levelsMinor: string[]; defaultMinor: string; maxRoundCostMinor: string }
 export interface CatalogueGame { game: string; modes: string[]; bets: Bets[] }
 export interface Catalogue { bets: Bets[]; games: CatalogueGame[] }

@@ -30,6 +30,8 @@ const (
 	// ProtectionServiceSetLimitsProcedure is the procedure name of the ProtectionService's SetLimits
 	// RPC.
 	ProtectionServiceSetLimitsProcedure = "/edgereel.v1.ProtectionService/SetLimits"
+	// ProtectionServiceSignOutProcedure is the procedure name of the ProtectionService's SignOut RPC.
+	ProtectionServiceSignOutProcedure = "/edgereel.v1.ProtectionService/SignOut"
 )
 
 var (
@@ -47,6 +49,13 @@ var (
 			Procedure:  ProtectionServiceSetLimitsProcedure,
 		}
 	})
+	protectionServiceSignOutSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_protection_proto.Services().ByName("ProtectionService").Methods().ByName("SignOut"),
+			Procedure:  ProtectionServiceSignOutProcedure,
+		}
+	})
 )
 
 // ProtectionServiceClient is a client for the edgereel.v1.ProtectionService service.
@@ -54,8 +63,12 @@ type ProtectionServiceClient interface {
 	// ListBlocks returns a player's blocks that are in force. The player needs no wallet.
 	ListBlocks(context.Context, *v1.ListBlocksRequest) (*v1.ListBlocksResponse, error)
 	// SetLimits changes a wallet's limits. A stricter limit applies at once, and a looser
-	// one after 24 hours.
+	// one after 24 hours. Times apply to all wallets of the player. Once one wallet has a loss
+	// limit, those without one take no paid rounds.
 	SetLimits(context.Context, *v1.SetLimitsRequest) (*v1.SetLimitsResponse, error)
+	// SignOut revokes a player's tokens and launch URLs in all their wallets. Open rounds stay
+	// open, and a new launch continues them.
+	SignOut(context.Context, *v1.SignOutRequest) (*v1.SignOutResponse, error)
 }
 
 // NewProtectionServiceClient constructs a client for the edgereel.v1.ProtectionService service.
@@ -69,8 +82,12 @@ type ProtectionServiceHandler interface {
 	// ListBlocks returns a player's blocks that are in force. The player needs no wallet.
 	ListBlocks(context.Context, *v1.ListBlocksRequest) (*v1.ListBlocksResponse, error)
 	// SetLimits changes a wallet's limits. A stricter limit applies at once, and a looser
-	// one after 24 hours.
+	// one after 24 hours. Times apply to all wallets of the player. Once one wallet has a loss
+	// limit, those without one take no paid rounds.
 	SetLimits(context.Context, *v1.SetLimitsRequest) (*v1.SetLimitsResponse, error)
+	// SignOut revokes a player's tokens and launch URLs in all their wallets. Open rounds stay
+	// open, and a new launch continues them.
+	SignOut(context.Context, *v1.SignOutRequest) (*v1.SignOutResponse, error)
 }
 
 // RegisterProtectionServiceHandler registers svc as the edgereel.v1.ProtectionService
@@ -80,6 +97,7 @@ func RegisterProtectionServiceHandler(server *connect.Server, svc ProtectionServ
 	server.Register(
 		connect.Method{Spec: protectionServiceListBlocksSpec(), Handler: adapter.listBlocks},
 		connect.Method{Spec: protectionServiceSetLimitsSpec(), Handler: adapter.setLimits},
+		connect.Method{Spec: protectionServiceSignOutSpec(), Handler: adapter.signOut},
 	)
 }
 
@@ -92,6 +110,10 @@ func (UnimplementedProtectionServiceHandler) ListBlocks(context.Context, *v1.Lis
 
 func (UnimplementedProtectionServiceHandler) SetLimits(context.Context, *v1.SetLimitsRequest) (*v1.SetLimitsResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.ProtectionService.SetLimits is not implemented")
+}
+
+func (UnimplementedProtectionServiceHandler) SignOut(context.Context, *v1.SignOutRequest) (*v1.SignOutResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.ProtectionService.SignOut is not implemented")
 }
 
 type protectionServiceClient struct {
@@ -109,6 +131,14 @@ func (c *protectionServiceClient) ListBlocks(ctx context.Context, req *v1.ListBl
 func (c *protectionServiceClient) SetLimits(ctx context.Context, req *v1.SetLimitsRequest) (*v1.SetLimitsResponse, error) {
 	var res v1.SetLimitsResponse
 	if err := c.client.CallUnary(ctx, protectionServiceSetLimitsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *protectionServiceClient) SignOut(ctx context.Context, req *v1.SignOutRequest) (*v1.SignOutResponse, error) {
+	var res v1.SignOutResponse
+	if err := c.client.CallUnary(ctx, protectionServiceSignOutSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -134,6 +164,18 @@ func (h protectionServiceHandler) setLimits(ctx context.Context, _ connect.Spec,
 		return err
 	}
 	res, err := h.svc.SetLimits(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h protectionServiceHandler) signOut(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SignOutRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SignOut(ctx, &req)
 	if err != nil {
 		return err
 	}

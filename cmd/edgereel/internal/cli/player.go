@@ -17,6 +17,7 @@ import (
 // playerGroup is `edgereel player`.
 type playerGroup struct {
 	Launch  playerLaunch  `cmd:"" help:"Get a single-use URL that opens a game."`
+	SignOut playerSignOut `cmd:"" help:"Sign a player out of all games, and keep open rounds."`
 	Block   playerBlock   `cmd:"" help:"Block a player in all their wallets, immediately."`
 	Unblock playerUnblock `cmd:"" help:"Lift a player's block."`
 	Blocks  playerBlocks  `cmd:"" help:"List a player's blocks."`

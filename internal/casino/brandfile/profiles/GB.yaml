@@ -10,10 +10,14 @@ min_cycle_ms: 2500
 
 # The Gambling Act 2005 (Operating Licence Conditions) (Amendment) Regulations 2025 allow
 # 5.00 GBP per game cycle from the age of 25, and 2.00 GBP from 18 to 24. Edgereel does not
-# know a player's age, so this profile uses the limit that is valid for every adult.
+# know a player's age, so call SetLimits with higher_stakes for those who are 25 or older.
 round_cost_limits:
   - currency: GBP
     max_round_cost_minor: 200
+    higher_round_cost_minor: 500
+
+# RTS 12D: the player confirms an increase after its 24 hours.
+confirm_increases: true
 
 # RTS 14A: a game must not encourage a higher stake. The Commission applies this to
 # feature buys.

@@ -49,6 +49,8 @@ var audiences = map[wallet.Kind]audience{
 	wallet.KindNewEpoch:      everyone,
 	wallet.KindCommitSeed:    nobody,
 	wallet.KindBlock:         walletOwner,
+	wallet.KindSignOut:       walletOwner,
+	wallet.KindSyncLimits:    nobody,
 	wallet.KindSetLimits:     walletOwner,
 	wallet.KindRequireTokens: nobody,
 
@@ -156,16 +158,11 @@ func addBlocks(e *edgereelv1.FeedEvent, o *wallet.Block) {
 
 func limitDetails(o *wallet.SetLimits) map[string]string {
 	details := map[string]string{}
-	if o.Restored != nil { // the events that requested these limits may be void
-		for kind, limit := range o.Restored.Limits {
-			if limit.RequestedMS != 0 {
-				limit.Value = limit.Pending
-			}
-			details[wallet.LimitKind(kind).String()] = strconv.FormatInt(limit.Value, 10)
-		}
+	for kind, value := range o.Requested() {
+		details[kind] = strconv.FormatInt(value, 10)
 	}
-	for _, c := range o.Changes {
-		details[c.Kind.String()] = strconv.FormatInt(c.Value, 10)
+	if o.Confirm {
+		details["confirmed"] = "true"
 	}
 	return details
 }

@@ -106,7 +106,7 @@ func (g *offeredGame) selectModes() error {
 }
 
 func (g *offeredGame) checkBets(currency string) error {
-	offer, offered := g.operator.Offer(g.Game, currency)
+	offer, offered := g.operator.HighestOffer(g.Game, currency)
 	if !offered {
 		return fmt.Errorf("profile %s does not allow %s: remove its bets", g.operator.Settings.Rules.Name, currency)
 	}

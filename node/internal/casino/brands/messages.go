@@ -64,10 +64,10 @@ func rulesMessage(r wallet.JurisdictionRules) *edgereelv1.JurisdictionProfile {
 	}
 	m := &edgereelv1.JurisdictionProfile{
 		Name: r.Name, MinCycleMs: r.MinCycleMS, NoFeatureBuy: r.NoFeatureBuy, RealityCheckIntervalMs: r.RealityCheckIntervalMS,
-		Presentation: presentationMessage(r.Presentation),
+		Presentation: presentationMessage(r.Presentation), ConfirmIncreases: r.ConfirmIncreases,
 	}
 	for _, l := range r.CostLimits {
-		m.RoundCostLimits = append(m.RoundCostLimits, &edgereelv1.RoundCostLimit{Currency: l.Currency, MaxRoundCostMinor: l.MaxRoundCostMinor})
+		m.RoundCostLimits = append(m.RoundCostLimits, &edgereelv1.RoundCostLimit{Currency: l.Currency, MaxRoundCostMinor: l.MaxRoundCostMinor, HigherRoundCostMinor: l.HigherRoundCostMinor})
 	}
 	return m
 }
@@ -104,13 +104,14 @@ func rulesOf(m *edgereelv1.JurisdictionProfile) wallet.JurisdictionRules {
 	shown := m.GetPresentation()
 	r := wallet.JurisdictionRules{
 		Name: m.GetName(), MinCycleMS: m.GetMinCycleMs(), NoFeatureBuy: m.GetNoFeatureBuy(), RealityCheckIntervalMS: m.GetRealityCheckIntervalMs(),
+		ConfirmIncreases: m.GetConfirmIncreases(),
 		Presentation: wallet.PresentationRules{
 			NoAutoplay: shown.GetNoAutoplay(), NoTurbo: shown.GetNoTurbo(), NoLossCelebration: shown.GetNoLossCelebration(),
 			ShowNetPosition: shown.GetShowNetPosition(), ShowElapsedTime: shown.GetShowElapsedTime(),
 		},
 	}
 	for _, l := range m.GetRoundCostLimits() {
-		r.CostLimits = append(r.CostLimits, wallet.CostLimit{Currency: l.GetCurrency(), MaxRoundCostMinor: l.GetMaxRoundCostMinor()})
+		r.CostLimits = append(r.CostLimits, wallet.CostLimit{Currency: l.GetCurrency(), MaxRoundCostMinor: l.GetMaxRoundCostMinor(), HigherRoundCostMinor: l.GetHigherRoundCostMinor()})
 	}
 	slices.SortFunc(r.CostLimits, func(a, b wallet.CostLimit) int { return cmp.Compare(a.Currency, b.Currency) })
 	return r

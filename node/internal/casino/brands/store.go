@@ -136,6 +136,11 @@ func (s *Store) Commit(ctx context.Context, c Change) (_ Committed, err error) {
 	}
 }
 
+// AtLedger7 reports whether this node's shards have activated ledger version 7. s may be nil.
+func (s *Store) AtLedger7() bool {
+	return s != nil && (s.LedgerVersion == nil || s.LedgerVersion() >= 7)
+}
+
 // checkVersion refuses a profile that some voter could not decode.
 func (s *Store) checkVersion(profile *wallet.Operator) error {
 	needed := wallet.VersionOf(profile)

@@ -75,6 +75,8 @@ export interface PlayerLimit {
   readonly resetsAtMs: bigint;
   readonly pendingValue: bigint;
   readonly pendingAtMs: bigint;
+  readonly needsConfirmation: boolean;
+  readonly limitedIn: string;
 }
 
 export interface Wallet {
@@ -381,6 +383,8 @@ export const fields: Record<string, Record<string, string>> = {
     resetsAtMs: "bigint",
     pendingValue: "bigint",
     pendingAtMs: "bigint",
+    needsConfirmation: "boolean",
+    limitedIn: "string",
   },
   Wallet: {
     wallet: "string",

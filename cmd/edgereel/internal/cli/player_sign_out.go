@@ -1,0 +1,56 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"strings"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+)
+
+type playerSignOut struct {
+	reachFlags
+	Player string `arg:"" help:"Player id, as passed to OpenWallet."`
+	Reason string `help:"Reason to record in the ledger." placeholder:"TEXT"`
+	Key    string `help:"Idempotency key (default: a new key)." placeholder:"ID"`
+}
+
+// Help is shown by --help.
+func (*playerSignOut) Help() string {
+	return `Revokes the player's tokens and launch URLs in all their wallets. Open rounds stay
+open, and a new launch continues them.
+
+Exit codes: 0 done, 1 failed or the player has no wallet, 2 usage.
+
+Examples:
+  edgereel player sign-out anna --reason "lost phone"`
+}
+
+// signOutReport is the --json output of player sign-out.
+type signOutReport struct {
+	Schema  int      `json:"schema"`
+	Player  string   `json:"player"`
+	Wallets []string `json:"wallets"`
+}
+
+// Run signs the player out.
+func (p *playerSignOut) Run(ctx context.Context, std *streams) error {
+	file, c, err := p.openAsOperator(ctx)
+	if err != nil {
+		return err
+	}
+	defer closeClient(c)
+	res, err := c.Operator(file.OperatorToken).SignOut(ctx, &edgereelv1.SignOutRequest{Player: p.Player, Key: cmp.Or(p.Key, rand.Text()), Reason: p.Reason})
+	switch {
+	case err != nil:
+		return err
+	case len(res.GetWallets()) == 0:
+		return fmt.Errorf("player %q has no wallet: check the player id", p.Player)
+	case p.JSON:
+		return printJSON(std.out, &signOutReport{1, p.Player, res.GetWallets()})
+	}
+	_, err = fmt.Fprintf(std.out, "Signed %s out of %s.\n", printable(p.Player), strings.Join(res.GetWallets(), ", "))
+	return err
+}

@@ -1,0 +1,65 @@
+package gateway
+
+import (
+	"context"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// bindDemo refuses the demo of a blocked player. Otherwise it ties the launch to one of their
+// wallets, so that a later block or sign-out ends it.
+func (g *Gateway) bindDemo(ctx context.Context, player string, launch *token.Launch) error {
+	if player == "" {
+		return nil
+	}
+	if g.cfg.Directory == nil {
+		return absent("the directory of players")
+	}
+	// The generation is read first, because a block reaches the directory before the wallets.
+	if wallets, _ := g.playerWallets(ctx, player, anyReplica); len(wallets) != 0 {
+		generation, err := g.tokenGeneration(ctx, wallets[0])
+		if err != nil {
+			return err
+		}
+		launch.OwnerWallet, launch.OwnerGeneration = wallets[0], generation
+	}
+	person := g.cfg.Directory.Lookup(admitted(ctx).principal.GetOperator(), player, "")
+	found, err := g.readDirectory(ctx, g.cfg.Router.Slots().OfDirectory(int(person[0])), &edgereelv1.ReadDirectoryRequest{Person: person[:]}, leaderFirst)
+	if found.GetBlocked() {
+		return api.Refuse("player_blocked", "the operator has blocked this player")
+	}
+	return err
+}
+
+// checkDemoOwner refuses a new token for a demo whose player has been blocked or signed out.
+func (g *Gateway) checkDemoOwner(ctx context.Context, launch *token.Launch) error {
+	if launch.OwnerWallet == "" {
+		return nil
+	}
+	generation, err := g.tokenGeneration(ctx, launch.OwnerWallet)
+	if generation > launch.OwnerGeneration {
+		return api.Refuse("token_revoked", "the operator has revoked this token")
+	}
+	return err
+}
+
+// tokenGeneration returns 0 for a wallet that is not open yet.
+func (g *Gateway) tokenGeneration(ctx context.Context, text string) (uint64, error) {
+	id, err := wallet.ParseID(text)
+	if err != nil {
+		return 0, invalid("%v", err)
+	}
+	found := &edgereelv1.OperatorGetWalletResponse{}
+	err = g.callAsOperator(ctx, g.cfg.Router.Slots().Of(id.Slot()), &edgereelv1.OperatorGetWalletRequest{Wallet: text}, found)
+	return found.GetTokenGeneration(), ignoreUnopened(err)
+}
+
+func ignoreUnopened(err error) error {
+	if err != nil && api.DetailOf(err).GetCode() == string(wallet.CodeUnknownWallet) {
+		return nil
+	}
+	return err
+}
