@@ -219,7 +219,7 @@ func (g *guessingGame) trial(how method, optimal float64, seed uint64) trial {
 // Each game is checked with an honest sheet, and with one that understates the best play by a
 // little more than the margin. Learned moves are held to four margins.
 func TestCheck_GeneratedGames(t *testing.T) {
-	tier.CI(t)
+	playsManyRounds(t)
 	t.Parallel()
 	for how, games := range map[method]int{enumerated: tier.Size(20, 200), solved: tier.Size(12, 200), learned: tier.Size(4, 40)} {
 		t.Run(string(how), func(t *testing.T) {

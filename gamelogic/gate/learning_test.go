@@ -17,7 +17,7 @@ import (
 // Each game returns 0.95 to a player who collects. One who looks at the card doubles a win 70 times
 // in 100, and beats the house. The guess is too large to solve.
 func TestCheck_LearnsFromRareAndUnequalWins(t *testing.T) {
-	tier.CI(t)
+	playsManyRounds(t)
 	t.Parallel()
 	const lower, higher, divide = 0x49, 0x4b, 0x6e
 	amount := tiny.Join(held, tiny.I32(10), []byte{divide})
@@ -119,4 +119,13 @@ func loaded(t *testing.T, wasm []byte) *gamelogic.Module {
 		t.Fatal(err)
 	}
 	return m
+}
+
+// playsManyRounds keeps a statistical test out of the race step, where it would take many minutes.
+// TestCheck_ResumesWhileSolvingAndLearning runs the same workers there.
+func playsManyRounds(t *testing.T) {
+	t.Helper()
+	if tier.CI(t); testing.Short() {
+		t.Skip("plays millions of rounds")
+	}
 }

@@ -67,7 +67,7 @@ func hides(state []byte) []byte {
 }
 
 func TestCheck_WhatThePlayerSees(t *testing.T) {
-	tier.CI(t)
+	playsManyRounds(t)
 	t.Parallel()
 	gold, isGold := hides(tiny.Draw(3)), tiny.Equal(held, tiny.Load(tiny.Choice))
 	// Only the winning box and box 0 are accepted, and a refusal is free.

@@ -65,7 +65,7 @@ type disaster struct {
 }
 
 // loseEverything destroys all nodes, their disks, the archive and the administrators'
-// directory under load, and restores the cluster twice.
+// directory under load, and restores the cluster twice. Then the old hosts turn out to have survived.
 func (d *day) loseEverything() {
 	d.office = d.signingClient(nil, d.voters...)
 	last := &disaster{inBonus: d.accounts[360], overpaid: d.accounts[361], excluded: d.accounts[380]}
@@ -87,9 +87,11 @@ func (d *day) loseEverything() {
 		last.at = time.Now()
 		d.killNodes()
 	})
+	bootOldHosts := d.keepOldHosts(last.excluded)
 	d.voters = slices.Clone(founders)
 	d.restoreLatest(last)
 	d.restoreBeforeMistake(last)
+	bootOldHosts()
 }
 
 func (d *day) awaitClockAfter(a *account, atMS int64) {

@@ -60,7 +60,7 @@ func (d *day) restore(flags ...string) {
 	cluster := fmt.Sprint("prod-", d.restores+1)
 	d.act = "restore as " + cluster
 	d.writePlan(cluster, "")
-	d.ok(d.runAny(slices.Concat([]string{"backup", "restore", "--cluster-id", d.backupOf, "--plan", "plan.yaml", "--out", cluster, "--yes"}, d.backupFlags, flags)...))
+	d.ok(d.runAny(slices.Concat([]string{"backup", "restore", "--cluster-id", d.backupOf, "--plan", "plan.yaml", "--out", cluster, "--as", "takeover", "--yes"}, d.backupFlags, flags)...))
 }
 
 // startRestored starts the restored voters and hands out new tokens.

@@ -77,6 +77,9 @@ func declare(t *testing.T, store objectstore.Store, cluster string, role lineage
 	}
 }
 
+// advance moves the virtual clock of the bubble.
+func advance(d time.Duration) { <-time.After(d) }
+
 // window is the time within which GUARANTEES promises that a running cluster stops.
 const window = 25 * time.Second
 
@@ -85,15 +88,15 @@ func TestFence_OneVoterThatReachesTheTargetStopsAll(t *testing.T) {
 		store := objectstore.Dir{Root: t.TempDir()}
 		cutOff, _ := start(t, Config{DataDir: t.TempDir(), Store: hung{}}, nil)
 		start(t, Config{DataDir: t.TempDir(), Store: store}, cutOff)
-		if time.Sleep(time.Hour); cutOff.ReplacedBy() != "" || cutOff.State().Err == nil {
+		if advance(time.Hour); cutOff.ReplacedBy() != "" || cutOff.State().Err == nil {
 			t.Fatalf("an unreachable target must be reported and stop nothing: %+v", cutOff.State())
 		}
 		declare(t, store, "new", lineage.Takeover)
-		if time.Sleep(window); cutOff.ReplacedBy() != "new" {
+		if advance(window); cutOff.ReplacedBy() != "new" {
 			t.Fatal("the takeover did not reach the voter")
 		}
 		declare(t, store, "old", lineage.Takeover)
-		if time.Sleep(window); cutOff.ReplacedBy() != "" {
+		if advance(window); cutOff.ReplacedBy() != "" {
 			t.Fatal("the takeover was not undone")
 		}
 	})
@@ -110,7 +113,7 @@ func TestFence_OutlastsTheRecordInTheTarget(t *testing.T) {
 		if err := os.RemoveAll(filepath.Join(store.Root, lineage.Prefix)); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(window)
+		advance(window)
 		if _, tree := read(t, store); tree.ReplacedBy("old") != "new" {
 			t.Error("the record was not written again")
 		}
