@@ -5,6 +5,7 @@ import (
 	"crypto/ed25519"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"time"
 
@@ -16,12 +17,13 @@ import (
 // backupDeclare is `edgereel backup declare`.
 type backupDeclare struct {
 	targetFlags
-	ID       string       `arg:"" help:"ID of the cluster, as backup list shows it."`
-	As       lineage.Role `help:"What the cluster is: takeover or copy." enum:"takeover,copy" required:"" placeholder:"ROLE"`
-	Identity string       `help:"File with a recipient's private key." required:"" placeholder:"FILE" type:"path"`
-	DryRun   bool         `help:"Only print the resulting lineage."`
-	Yes      bool         `help:"Do not ask for confirmation."`
-	JSON     bool         `help:"Print JSON, see docs/cli-json.md."`
+	ID              string       `arg:"" help:"ID of the cluster, as backup list shows it."`
+	As              lineage.Role `help:"What the cluster is: takeover or copy." enum:"takeover,copy" required:"" placeholder:"ROLE"`
+	Identity        string       `help:"File with a recipient's private key." required:"" placeholder:"FILE" type:"path"`
+	AllowKnownSeeds bool         `help:"Let a replaced cluster resume although its successor's auditors may know its seeds."`
+	DryRun          bool         `help:"Only print the resulting lineage."`
+	Yes             bool         `help:"Do not ask for confirmation."`
+	JSON            bool         `help:"Print JSON, see docs/cli-json.md."`
 }
 
 // declareReport is the --json output of backup declare.
@@ -63,7 +65,11 @@ func (b *backupDeclare) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	f.tree = f.tree.With(record)
+	next := f.tree.With(record)
+	if err := b.checkResumed(std.err, f, next); err != nil {
+		return err
+	}
+	f.tree = next
 	report := declareReport{Schema: 1, Recorded: !b.DryRun, Lineage: f.rows()}
 	if !b.DryRun && !b.Yes {
 		fmt.Fprint(std.err, "The result would be:\n\n")
@@ -84,6 +90,24 @@ func (b *backupDeclare) Run(ctx context.Context, std *streams) error {
 	}
 	fmt.Fprintf(std.out, "%s\n\n", outcome)
 	return printLineage(std.out, report.Lineage)
+}
+
+// checkResumed guards a replaced cluster that would serve again. Its sessions are still open, and a
+// successor that has run may have revealed their seeds (PROTOCOL 47).
+func (b *backupDeclare) checkResumed(warnings io.Writer, f family, next lineage.Tree) error {
+	for _, successor := range f.clusters() {
+		for _, old := range f.tree.Ancestors(successor) {
+			if b.AllowKnownSeeds || f.tree.Of(successor).Role != lineage.Takeover || f.tree.ReplacedBy(old) == "" || next.ReplacedBy(old) != "" {
+				continue
+			}
+			if slices.Contains(f.backedUp, successor) {
+				return fmt.Errorf("cluster %s has run, so its auditors may be able to predict the open sessions of %s: "+
+					"restore %[2]s as a new takeover instead, or pass --allow-known-seeds", successor, old)
+			}
+			fmt.Fprintf(warnings, "If cluster %s was ever started, its auditors may be able to predict the open sessions of %s; see docs/operate/takeover.md.\n", successor, old)
+		}
+	}
+	return nil
 }
 
 // findFamily returns the lineage that includes the cluster, and its signing key.

@@ -46,6 +46,7 @@ func TestLineage_OldClusterKeepsRunning(t *testing.T) {
 	a.block(boris)
 	l.await(t, "a")
 
+	run(t, cli.ExitVerdict, l.command("verify", "--cluster-id", "a")...)
 	run(t, cli.ExitVerdict, l.command("drill", "--cluster-id", "a")...)
 	l.refuses(t, cli.ExitFailed, "backup declare b --as copy", "c", "--cluster-id", "a", "--yes")
 	run(t, cli.ExitFailed, l.command("declare", "typo", "--as", "takeover", "--yes")...)
@@ -58,7 +59,9 @@ func TestLineage_OldClusterKeepsRunning(t *testing.T) {
 	if !a.deposit(l.wallets[boris], "funds", 5000).GetRepeat() {
 		t.Error("a replaced cluster must still respond to a retry")
 	}
-	run(t, 0, l.command("declare", "a", "--as", "takeover", "--yes")...)
+	run(t, cli.ExitFailed, l.command("declare", "a", "--as", "takeover", "--yes")...)
+	run(t, cli.ExitFailed, l.command("declare", "b", "--as", "copy", "--yes")...)
+	run(t, 0, l.command("declare", "a", "--as", "takeover", "--allow-known-seeds", "--yes")...)
 	must(a.Withdraw(t.Context(), &edgereelv1.WithdrawRequest{Wallet: l.wallets[boris], TransactionId: "payout", AmountMinor: 1, Currency: "EUR"}))(t)
 	a.stop()
 

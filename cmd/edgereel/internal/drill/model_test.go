@@ -52,7 +52,7 @@ type model struct {
 }
 
 var modelSteps = map[string]func(*model){
-	"play": (*model).play, "move": (*model).moveShards, "return": (*model).bringBack, "damage": (*model).damageCopies,
+	"play": (*model).play, "move": (*model).moveShards, "return": (*model).bringBack, "damage": (*model).damageCopies, "expire": (*model).expire,
 	"restore":  func(m *model) { m.restoreAs("") },
 	"takeover": func(m *model) { m.restoreAs("takeover") },
 	"copy":     func(m *model) { m.restoreAs("copy") },

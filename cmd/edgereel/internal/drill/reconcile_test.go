@@ -245,6 +245,6 @@ func testSeedsAfterTakeover(t *testing.T, d undoneDay) {
 	c := startCluster(t, d.restore(t, "prod-2", "--as", "takeover").dir)
 	c.awaitSeed(d.settled, true)
 	c.verifyRound(0, d.settled)
-	run(t, 0, d.command("declare", "prod", "--as", "takeover", "--yes")...)
+	run(t, 0, d.command("declare", "prod", "--as", "takeover", "--allow-known-seeds", "--yes")...)
 	c.awaitSeed(d.settled, false)
 }
