@@ -31,6 +31,7 @@ func TestLong_Prometheus(t *testing.T) {
 	h := &hosts{cluster: c}
 	h.ok(c.run("backup", "now"))
 	h.ok(c.runAny("backup", "drill", "--target", filepath.Join(c.dir, "dev-backup"), "--identity", filepath.Join(c.dir, "keys", "backup-key.txt")))
+	h.ok(c.run("backup", "status")) // makes a voter read the result now
 	playing := c.play(100_000_000, 3, "--pause", "20ms")
 
 	// These have nothing to show while all is well.
