@@ -115,6 +115,8 @@ var procedures = []Procedure{
 
 	{edgereelv1connect.LobbyServiceWatchWalletProcedure, players, Reads, 7, Local | Live},
 	{edgereelv1connect.LobbyServiceGetModuleProcedure, players, Reads, 0, Local | Costly},
+	{edgereelv1connect.LobbyServiceGetRulesProcedure, players, Reads, 0, 0},
+	{edgereelv1connect.LobbyServiceListPlayerRoundsProcedure, players, Reads, 0, Costly},
 
 	{edgereelv1connect.LaunchServiceLaunchProcedure, operators, Reads, 0, 0},
 	{edgereelv1connect.LaunchServiceRedeemProcedure, launching, Keyed, 0, 0},

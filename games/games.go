@@ -15,6 +15,7 @@ import (
 //go:embed lantern-ways/92/lantern-ways-92.wasm lantern-ways/92/par.json
 //go:embed ember-vault/ember-vault.wasm ember-vault/par.json
 //go:embed quarry-falls/quarry-falls.wasm quarry-falls/par.json
+//go:embed */rules.json
 var files embed.FS
 
 // Game is one reference slot. The caller may modify the slices.
@@ -24,6 +25,8 @@ type Game struct {
 	Par  []byte // PAR sheet, JSON of par.Sheet
 	// TablePath, if set, is a table that is played from that file, in place of Wasm.
 	TablePath string
+	// Rules is the JSON of the rules, pay table and labels that players see, or nil.
+	Rules []byte
 }
 
 // All returns the reference games that are built into every node, always in the same
@@ -33,7 +36,8 @@ func All() []Game {
 	out := make([]Game, 0, len(folders))
 	for _, folder := range folders {
 		id := strings.ReplaceAll(folder, "/", "-")
-		out = append(out, Game{ID: id, Wasm: read(folder + "/" + id + ".wasm"), Par: read(folder + "/par.json")})
+		family, _, _ := strings.Cut(folder, "/")
+		out = append(out, Game{ID: id, Wasm: read(folder + "/" + id + ".wasm"), Par: read(folder + "/par.json"), Rules: read(family + "/rules.json")})
 	}
 	return out
 }

@@ -13,6 +13,9 @@ var permissions = map[string]struct{ allowed, request string }{
 	"LobbyService/WatchWallet":   {"player", `"wallet":"$wallet"`},
 	"LobbyService/GetModule":     {"player other-player", ``},
 
+	"LobbyService/GetRules":         {"player other-player", ``},
+	"LobbyService/ListPlayerRounds": {"player", `"wallet":"$wallet","game":"harbor-lines"`},
+
 	"LaunchService/Launch": {anyOperator, ``},
 	"LaunchService/Redeem": {"launch-code", ``},
 	"LaunchService/Renew":  {"player other-player", ``},

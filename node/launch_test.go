@@ -52,6 +52,7 @@ func TestLaunch(t *testing.T) {
 	t.Run("refusals", c.testRefusals)
 	t.Run("single use", c.testSingleUse)
 	t.Run("bound to the game", c.testBinding)
+	t.Run("rules and history", c.testRulesAndHistory)
 	t.Run("lifetimes", c.testLifetimes)
 	t.Run("revocation", c.testRevocation)
 	t.Run("limits follow the player", c.testLimitsFollowThePlayer)
@@ -104,6 +105,8 @@ func (c launchCluster) testRefusals(t *testing.T) {
 			{Language: "<b>"},
 			{LobbyUrl: "javascript://casino.example/"},
 			{LobbyUrl: "/lobby"},
+			{CashierUrl: "javascript://casino.example/"},
+			{LobbyUrl: longURL(1024), CashierUrl: longURL(513)},
 			{LobbyUrl: "https://casino.example/" + strings.Repeat("x", 1024)},
 		},
 		"unknown_wallet":   {{Player: "nobody"}, {Currency: "USD"}},

@@ -30,7 +30,7 @@ func (n *Node) startPublic() error {
 		return fmt.Errorf("serve studios: %w", err)
 	}
 	cfg := gateway.Config{
-		Studio: studio, Telemetry: n.tel, OpenModule: n.games.OpenModule,
+		Studio: studio, Telemetry: n.tel, OpenModule: n.games.OpenModule, Rules: n.games.Rules(n.opts.Games).In,
 		Node: n.cfg.Node, Router: n.router, Relay: n.relay, Keys: n.keys, Trust: n.trust, Upgrade: members.UpgradeService{Versions: n.hold, Roster: n.roster, RestrictEdges: n.trust.RestrictEdges, Log: n.log},
 		Games: n.games.List, Replica: n.readableReplica, Audit: auditor, Cluster: n.cluster,
 		RatePerSecond: n.cfg.Limits.RatePerSecond, Burst: n.cfg.Limits.Burst, Now: n.now, Rand: n.opts.Rand,

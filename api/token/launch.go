@@ -17,6 +17,8 @@ type Launch struct {
 	Language string `json:"language"`
 	// LobbyURL is stored as bytes, because JSON escapes could make it six times as long.
 	LobbyURL []byte `json:"lobby,omitempty"`
+	// CashierURL is where the player can deposit.
+	CashierURL []byte `json:"cashier,omitempty"`
 	// DemoCurrency is set if Wallet holds play money.
 	DemoCurrency string `json:"demo,omitempty"`
 	// OwnerWallet is a real wallet of a demo's player, if they have one. The demo is not renewed

@@ -20,7 +20,7 @@ var games = []struct{ ID, Name, Feature string }{
 	{"quarry-falls", "Quarry Falls", "Cascading wins"},
 }
 
-//go:embed pages.html style.css
+//go:embed frame.js pages.html style.css
 var files embed.FS
 
 var pages = template.Must(template.ParseFS(files, "pages.html"))
@@ -73,6 +73,7 @@ func (l *lobby) setUp(ctx context.Context) error {
 func (l *lobby) handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /style.css", http.FileServerFS(files))
+	mux.Handle("GET /frame.js", http.FileServerFS(files))
 	mux.Handle("GET /{$}", page(l.home))
 	mux.Handle("GET /play/{game}/{mode}", page(l.play))
 	mux.Handle("POST /deposit", form(l.deposit))
@@ -95,7 +96,7 @@ func (l *lobby) play(w http.ResponseWriter, r *http.Request) error {
 	var launched struct{ URL string }
 	err := l.api.call(r.Context(), "LaunchService/Launch", object{
 		"player": l.player, "currency": currency, "game": r.PathValue("game"), "mode": r.PathValue("mode"),
-		"language": "en-IE", "lobbyUrl": l.origin + "/",
+		"language": "en-IE", "lobbyUrl": l.origin + "/", "cashierUrl": l.origin + "/#cashier",
 	}, &launched)
 	if err != nil {
 		return err

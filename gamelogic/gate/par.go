@@ -38,6 +38,8 @@ type PAR struct {
 	Modes              []PARMode `json:"modes"`
 	// Design is the studio's own data. The gate does not inspect it.
 	Design json.RawMessage `json:"design,omitempty"`
+	// Rules holds the rules, pay table and labels for players. A push validates them.
+	Rules json.RawMessage `json:"rules,omitempty"`
 }
 
 // PARMode holds the figures of one mode. A round's win is the total of all its steps,

@@ -1,5 +1,5 @@
-// Command parsheet generates par.json, PAR.md and the source tables of each reference
-// game from its design.json. After changing a design, run it from the repository root
+// Command parsheet generates par.json, PAR.md, rules.json and the source tables of each
+// reference game from its design.json. After changing a design, run it from the repository root
 // and then run games/build.sh.
 package main
 
@@ -39,6 +39,9 @@ func write(path string) error {
 	}
 	files, err := par.Generate(b)
 	if err != nil {
+		return err
+	}
+	if files["rules.json"], err = rulesOf(filepath.Dir(path)); err != nil {
 		return err
 	}
 	for name, content := range files {

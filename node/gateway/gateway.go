@@ -116,6 +116,8 @@ type Config struct {
 	// download. Both may be nil.
 	Telemetry  edgereelv1connect.TelemetryServiceHandler
 	OpenModule func(digest string) ([]byte, error)
+	// Rules returns the rules of a module's release as JSON, or "" if it has none.
+	Rules func(digest, language string) (string, error)
 	// PageURL returns the page that plays a module. If it is nil, games cannot be launched.
 	PageURL func(operator, game, moduleDigest string) string
 	// AllowedOrigins lists the origins of the web pages that may call the API.

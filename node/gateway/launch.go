@@ -26,6 +26,8 @@ const (
 
 	maxLobbyURLBytes = 1024
 	maxLanguageBytes = 35
+	// maxURLBytes limits both URLs together, so that the token fits into 4 KiB.
+	maxURLBytes = 1536
 )
 
 // launches implements LaunchService.
@@ -92,7 +94,7 @@ func (l launches) issuer() (token.Issuer, error) {
 }
 
 func parseLaunch(req *edgereelv1.LaunchRequest) (token.Launch, error) {
-	launch := token.Launch{Game: req.GetGame(), LobbyURL: []byte(req.GetLobbyUrl())}
+	launch := token.Launch{Game: req.GetGame(), LobbyURL: []byte(req.GetLobbyUrl()), CashierURL: []byte(req.GetCashierUrl())}
 	switch {
 	case req.GetMode() != "real" && !isDemoLaunch(req):
 		return launch, invalid(`mode must be "real" or "demo"`)
@@ -100,10 +102,14 @@ func parseLaunch(req *edgereelv1.LaunchRequest) (token.Launch, error) {
 		return launch, invalid("game must have 1 to 64 bytes")
 	case len(launch.LobbyURL) > maxLobbyURLBytes:
 		return launch, invalid("lobby_url may have at most %d bytes", maxLobbyURLBytes)
+	case len(launch.LobbyURL)+len(launch.CashierURL) > maxURLBytes:
+		return launch, invalid("lobby_url and cashier_url may have at most %d bytes together", maxURLBytes)
+	case !isOptionalWebURL(req.GetCashierUrl()):
+		return launch, invalid("cashier_url must be a complete http or https URL")
 	case len(req.GetLanguage()) > maxLanguageBytes:
 		return launch, invalid("language may have at most %d bytes", maxLanguageBytes)
 	}
-	if u, err := url.Parse(req.GetLobbyUrl()); req.GetLobbyUrl() != "" && (err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http") {
+	if !isOptionalWebURL(req.GetLobbyUrl()) {
 		return launch, invalid("lobby_url must be a complete http or https URL")
 	}
 	tag, err := language.Raw.Parse(cmp.Or(req.GetLanguage(), "en"))
@@ -114,6 +120,11 @@ func parseLaunch(req *edgereelv1.LaunchRequest) (token.Launch, error) {
 		launch.DemoCurrency = req.GetCurrency()
 	}
 	return launch, nil
+}
+
+func isOptionalWebURL(text string) bool {
+	u, err := url.Parse(text)
+	return text == "" || err == nil && u.Host != "" && (u.Scheme == "https" || u.Scheme == "http")
 }
 
 func (l launches) findWallet(ctx context.Context, player, currency string) (string, error) {
@@ -178,6 +189,7 @@ func (l launches) grantAccess(ctx context.Context, key string) (*edgereelv1.Game
 		Token: text, ExpiresInMs: start.Add(ttl).UnixMilli() - now.UnixMilli(), EndsInMs: launch.EndsAtMS - now.UnixMilli(),
 		Wallet: launch.Wallet, Game: launch.Game, Language: launch.Language, LobbyUrl: string(launch.LobbyURL), Demo: launch.DemoCurrency != "",
 		PageUrl: l.cfg.PageURL(claims.Operator, launch.Game, checked.GetModuleDigest()), ModuleDigest: checked.GetModuleDigest(),
+		CashierUrl: string(launch.CashierURL),
 	}, nil
 }
 

@@ -147,3 +147,14 @@ func (l *lobby) GetModule(_ context.Context, req *edgereelv1.GetModuleRequest) (
 	wasm, err := l.cfg.OpenModule(req.GetDigest())
 	return &edgereelv1.GetModuleResponse{Wasm: wasm}, err
 }
+
+func (l *lobby) GetRules(_ context.Context, req *edgereelv1.GetRulesRequest) (*edgereelv1.GetRulesResponse, error) {
+	switch {
+	case l.cfg.Rules == nil:
+		return nil, absent("serve the rules of games")
+	case len(req.GetLanguage()) > maxLanguageBytes:
+		return nil, invalid("language may have at most %d bytes", maxLanguageBytes)
+	}
+	rules, err := l.cfg.Rules(req.GetDigest(), req.GetLanguage())
+	return &edgereelv1.GetRulesResponse{RulesJson: rules}, err
+}

@@ -55,7 +55,7 @@ func (p *pushed) admit(ctx context.Context, job Job) error {
 	if sheet.ID != m.ID || sheet.Release != m.Release {
 		return api.RefuseWithHint("sheet_mismatch", "Push the sheet of this version.", "the PAR sheet is for %s %s, but the module is %s %s", sheet.ID, sheet.Release, m.ID, m.Release)
 	}
-	return nil
+	return p.checkRules(sheet.Rules)
 }
 
 // gateError returns the API error for a check that ended without a verdict. An error

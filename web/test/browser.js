@@ -68,17 +68,21 @@ export async function tab(t, options = {}) {
   return page;
 }
 
+export async function violations(page) {
+  if (!(await page.evaluate("'axe' in self"))) await page.evaluate(axe.source);
+  return page.evaluate(async () =>
+    (await self.axe.run({ resultTypes: ["violations"] })).violations.map((v) => `${v.id}: ${v.nodes[0].html}`),
+  );
+}
+
 /** Holds a page to axe-core and to its width: light and dark, wide and narrow. */
 export async function audit(page, name) {
-  if (!(await page.evaluate("'axe' in self"))) await page.evaluate(axe.source);
   for (const width of [390, 1280]) {
     for (const colorScheme of ["dark", "light"]) {
       await page.setViewportSize({ width, height: 800 });
       await page.emulateMedia({ colorScheme });
       const view = `${name}-${width}-${colorScheme}`;
-      const found = await page.evaluate(async () =>
-        (await self.axe.run({ resultTypes: ["violations"] })).violations.map((v) => `${v.id}: ${v.nodes[0].html}`),
-      );
+      const found = await violations(page);
       if (EDGEREEL_SCREENSHOTS)
         await page.screenshot({ path: `${EDGEREEL_SCREENSHOTS}/${view}.png`, fullPage: true, caret: "initial" });
       assert.deepEqual(found, [], view);
@@ -128,7 +132,7 @@ export async function consoleAs(t, who, fragment = "") {
 }
 
 /** Plays one step, and gives what the page then says of its connection. */
-export async function spin(page, press = () => page.locator(".spin").first().click()) {
+export async function spin(page, press = () => page.locator(".choice, .spin").first().click()) {
   await page.locator(".spin[aria-disabled=false]").first().waitFor();
   await page.evaluate(() => {
     self.spun = new Promise((done) =>
@@ -142,9 +146,26 @@ export async function spin(page, press = () => page.locator(".spin").first().cli
   return { node, way, tookMS: Number.parseInt(took, 10) };
 }
 
+/** Buys the game's feature, and plays its first step. */
+export async function buy(page) {
+  await page.locator(".buy").click();
+  await spin(page, () => button(page, /^Pay /).click());
+}
+
+export async function startAutoplay(page) {
+  await button(page, "Autoplay").click();
+  await page.getByLabel("Number of rounds").selectOption("50");
+  await page.getByLabel("Lose at most").selectOption("50");
+  await button(page, "Start").click();
+}
+
+export async function finishRound(page) {
+  while (await page.getByLabel("Stake").isDisabled()) await spin(page);
+}
+
 export async function playRound(page) {
-  do await spin(page);
-  while (await page.getByLabel("Stake").isDisabled());
+  await spin(page);
+  await finishRound(page);
 }
 
 export async function verifyNewest(page) {

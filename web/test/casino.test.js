@@ -60,6 +60,12 @@ test("a player's visit to the example casino", async (t) => {
     return loaded;
   });
   assert.ok(framesOwnFile, "a front end cannot show its own pages in a frame");
+  await button(game, "Rules").click();
+  await sees(game, "The new comet is wild");
+  await button(game, "Continue").click();
+  await button(game, "Free round").click();
+  await sees(game, "They can win at most €500.00");
+  await button(game, "Continue").click();
   for (const left of [3, 2, 1]) {
     await sees(game, `${left} free`);
     await press("Free round");
@@ -79,7 +85,12 @@ test("a player's visit to the example casino", async (t) => {
   await fitsDevices(page, "casino-game", game, ["#reels", "#balance", "#spin", "#buy"]);
 
   t.diagnostic("a bonus survives reloads and the loss of the region that served the page");
-  await press("Buy bonus €15.00");
+  await button(page, "Pause").click();
+  await sees(game, "Paused");
+  await button(page, "Resume").click();
+  await balanceIsLedgers(page);
+  await button(game, "Buy bonus €15.00").click();
+  await press("Pay €15.00");
   const bonus = await screen();
   assert.match(bonus[1], /Bonus spins left: \d+/);
   await reloadFrame(game).then(ready);
@@ -101,6 +112,7 @@ test("a player's visit to the example casino", async (t) => {
   await sees(page, "Your limit is €5.00");
   await enter("Play Comet Spins");
   await button(game, "Buy bonus €30.00").click();
+  await button(game, "Pay €30.00").click();
   await sees(game, "This bet could take you over your loss limit.");
   await fitsDevices(page, "casino-loss-limit", game, ["dialog"]);
   await button(game, "Continue").click();
@@ -118,7 +130,7 @@ test("a player's visit to the example casino", async (t) => {
   await sees(game, "Demo: play money");
   await spin(game);
   await fitsDevices(page, "casino-demo", game, ["canvas", ".balance", ".spin", ".badge"]);
-  await button(game, "Info").click();
+  await button(game, "History").click();
   assert.match(await verifyNewest(game), /^Verified/);
   await button(game, "Close").click();
   await leave();

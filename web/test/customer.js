@@ -1,8 +1,8 @@
-import { operate } from "./browser.js";
+import { nodes, operate } from "./browser.js";
 
 /** Opens a wallet of the brand "demo" with 100,000 minor units. */
 export async function newCustomer(player = crypto.randomUUID(), currency = "EUR") {
-  const { wallet } = (await operate("OpenWallet", { player, currency, homeRegion: "eu-west" })).wallet;
+  const { wallet } = (await operate("OpenWallet", { player, currency, homeRegion: nodes[0].region })).wallet;
   const deposit = (transactionId, amountMinor) => operate("Deposit", { wallet, transactionId, amountMinor, currency });
   await deposit(crypto.randomUUID(), 100_000);
   const { token } = await operate("IssuePlayerToken", { player, wallet, ttlSeconds: 3600 });
@@ -16,7 +16,7 @@ export async function newCustomer(player = crypto.randomUUID(), currency = "EUR"
       return { ...(await operate("PlayerService/Play", request, token)), session };
     };
   };
-  const grant = (grantId, game, rounds) =>
+  const grant = (grantId, game, rounds, terms) =>
     operate("PromotionService/GrantFreeRounds", {
       wallet,
       grantId,
@@ -25,6 +25,10 @@ export async function newCustomer(player = crypto.randomUUID(), currency = "EUR"
       stakeMinor: 10,
       currency,
       expiresAtMs: Date.now() + 3_600_000,
+      ...terms,
     });
-  return { player, wallet, deposit, openSession, grant };
+  const launch = async (game, more) =>
+    (await operate("LaunchService/Launch", { player, currency, game, mode: "real", ...more })).url;
+  const statement = async () => (await operate("GetStatement", { wallet, limit: 500 })).lines;
+  return { launch, statement, player, wallet, deposit, openSession, grant };
 }

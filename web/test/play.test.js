@@ -6,15 +6,17 @@ import { test } from "node:test";
 import {
   audit,
   button,
+  buy,
   demo,
+  finishRound,
   isUTC,
   link,
   nodes,
   operate,
-  playRound,
   rows,
   sees,
   spin,
+  startAutoplay,
   tab,
   verifyNewest,
 } from "./browser.js";
@@ -205,10 +207,9 @@ test("reels do not turn under reduced motion", async (t) => {
 test("a round with a choice is played and verified", async (t) => {
   const page = await tab(t, { reducedMotion: "reduce" });
   await sit(page, link, "Ember Vault");
-  await page.getByLabel("Mode").selectOption("buy");
-  await spin(page);
-  await page.getByLabel("Choice").selectOption("2");
-  await playRound(page);
+  await buy(page);
+  await spin(page, () => button(page, /^Bold/).click());
+  await finishRound(page);
   assert.match(await verifyNewest(page), /^Verified.*fixed before yours/);
   await balanceIsLedgers(page, demo.players[0].wallet);
 });
@@ -233,8 +234,10 @@ test("nothing is staked that was not asked for", async (t) => {
   await page.clock.install();
   // Gives autoplay's timer its turn right after an event, before the next frame.
   const lateInAutoplay = (selector, done) => async () => {
+    await button(page, "Autoplay").click();
+    await page.locator(".confirm[aria-disabled=false]").waitFor();
     await page.clock.pauseAt((await page.evaluate("Date.now()")) + 600_000);
-    await page.locator(".auto").dispatchEvent("click");
+    await page.locator(".confirm").dispatchEvent("click");
     await page.clock.runFor(499);
     await page.evaluate("self.frame = requestAnimationFrame; requestAnimationFrame = () => 0");
     await page.locator(selector).dispatchEvent("click");
@@ -335,7 +338,7 @@ async function killInAutoplay(page, region) {
     self.steps = [];
     new PerformanceObserver((list) => self.steps.push(...list.getEntriesByName("step"))).observe({ type: "measure" });
   });
-  await button(page, "Autoplay").click();
+  await startAutoplay(page);
   await page.waitForFunction(() => self.steps.length > 0);
   await button(page, `Kill ${region}`).click();
   // While reels turn, a failover would go unseen. So the kill is aimed at the end of Autoplay's

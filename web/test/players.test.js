@@ -4,6 +4,7 @@ import { test } from "node:test";
 import {
   audit,
   button,
+  buy,
   dev,
   fitsDevices,
   link,
@@ -14,6 +15,7 @@ import {
   sees,
   serve,
   spin,
+  startAutoplay,
   tab,
   verifyNewest,
 } from "./browser.js";
@@ -48,8 +50,7 @@ test("a reload shows the open round, in a frame that is denied storage", async (
     await serve(t, `<iframe src="${url}" style="position:fixed;inset:0;width:100%;height:100%;border:0"></iframe>`),
   );
   const game = page.frames()[1];
-  await game.getByLabel("Mode").selectOption("buy");
-  await spin(game);
+  await buy(game);
   await fitsDevices(page, "launched-choice", game, essentials);
   await spin(game);
   const [name, outcome] = [
@@ -85,10 +86,11 @@ test("free rounds appear, can be verified, and do not run on into paid ones", as
   await operate("PromotionService/GrantFreeRounds", { ...grant, currency: "EUR", expiresAtMs: Date.now() + 3_600_000 });
   await sees(page, "2 free rounds left");
   await audit(page, "launched-free");
-  await button(page, "Autoplay").click();
+  await button(page, "Continue").click();
+  await startAutoplay(page);
   await button(page, "Continue").click();
   await button(page, "Autoplay").waitFor();
-  await button(page, "Info").click();
+  await button(page, "History").click();
   assert.match(await verifyNewest(page), /^Verified/);
   await fitsDevices(page, "launched-info", page, ["dialog"]);
   assert.match((await operate("GetWallet", { wallet })).wallet.balanceMinor, /^100[01]$/);
@@ -130,6 +132,9 @@ test("the page follows Great Britain's rules", async (t) => {
   );
   await page.keyboard.press("Space");
   await fitsDevices(page, "launched-reality-check", page, ["dialog"]);
+  await button(page.getByRole("dialog"), "History").click();
+  await button(page, "Verify round 2").waitFor();
+  await button(page, "Close").click();
   await button(page, "Keep playing").click();
   await spin(page);
   assert.equal((await operate("GetWallet", { wallet })).wallet.sessions[0].rounds, "3");

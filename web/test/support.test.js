@@ -1,7 +1,7 @@
 // The console's Support page, used with personal tokens that have one role.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { audit, button, cells, consoleAs, go, operate, rows, search, sees, spin, tab } from "./browser.js";
+import { audit, button, buy, cells, consoleAs, go, operate, rows, search, sees, spin, tab } from "./browser.js";
 import { newCustomer } from "./customer.js";
 
 const fact = (page, name) => page.locator(`dt:text-is("${name}") + dd`).innerText();
@@ -83,10 +83,9 @@ test("a round has the screens that the player saw, and a link that survives sign
   await game.goto(
     (await operate("LaunchService/Launch", { player, currency: "EUR", game: "ember-vault", mode: "real" })).url,
   );
-  await game.getByLabel("Mode").selectOption("buy");
   const seen = [];
   do {
-    await spin(game);
+    await (seen.length === 0 ? buy : spin)(game);
     seen.push((await screens(game))[0].replace(/€(\d+\.\d+)/g, "$1 EUR"));
   } while (await game.getByLabel("Stake").isDisabled());
   assert.ok(seen.length > 2);

@@ -351,3 +351,15 @@ test("a console link carries any id, and no id is mistaken for a credential", as
   }
   assert.deepEqual(parseRoute("money/w"), parseRoute(walletLink("w").slice(1)));
 });
+
+test("each translation has every text, with the same placeholders", async () => {
+  const { translations } = await load("play/texts");
+  const placeholders = (texts) =>
+    Object.fromEntries(
+      Object.entries(texts).map(([key, text]) => [key, (text.other ?? text).match(/\{\w+\}/g)?.sort()]),
+    );
+  for (const translation of Object.values(translations)) {
+    for (const part of ["page", "errors"])
+      assert.deepEqual(placeholders(translation[part]), placeholders(translations.en[part]));
+  }
+});

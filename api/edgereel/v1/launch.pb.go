@@ -35,7 +35,9 @@ type LaunchRequest struct {
 	// "real" or "demo".
 	Mode string `protobuf:"bytes,6,opt,name=mode,proto3" json:"mode,omitempty"`
 	// The region that runs a demo. The default is any region.
-	DemoRegion    string `protobuf:"bytes,7,opt,name=demo_region,json=demoRegion,proto3" json:"demo_region,omitempty"`
+	DemoRegion string `protobuf:"bytes,7,opt,name=demo_region,json=demoRegion,proto3" json:"demo_region,omitempty"`
+	// An http or https URL at which the player can deposit. It is optional.
+	CashierUrl    string `protobuf:"bytes,8,opt,name=cashier_url,json=cashierUrl,proto3" json:"cashier_url,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -115,6 +117,13 @@ func (x *LaunchRequest) GetMode() string {
 func (x *LaunchRequest) GetDemoRegion() string {
 	if x != nil {
 		return x.DemoRegion
+	}
+	return ""
+}
+
+func (x *LaunchRequest) GetCashierUrl() string {
+	if x != nil {
+		return x.CashierUrl
 	}
 	return ""
 }
@@ -360,6 +369,7 @@ type GameAccess struct {
 	// change during a rollout.
 	PageUrl       string `protobuf:"bytes,9,opt,name=page_url,json=pageUrl,proto3" json:"page_url,omitempty"`
 	ModuleDigest  string `protobuf:"bytes,10,opt,name=module_digest,json=moduleDigest,proto3" json:"module_digest,omitempty"`
+	CashierUrl    string `protobuf:"bytes,11,opt,name=cashier_url,json=cashierUrl,proto3" json:"cashier_url,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -464,11 +474,18 @@ func (x *GameAccess) GetModuleDigest() string {
 	return ""
 }
 
+func (x *GameAccess) GetCashierUrl() string {
+	if x != nil {
+		return x.CashierUrl
+	}
+	return ""
+}
+
 var File_edgereel_v1_launch_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_launch_proto_rawDesc = "" +
 	"\n" +
-	"\x18edgereel/v1/launch.proto\x12\vedgereel.v1\"\xc5\x01\n" +
+	"\x18edgereel/v1/launch.proto\x12\vedgereel.v1\"\xe6\x01\n" +
 	"\rLaunchRequest\x12\x16\n" +
 	"\x06player\x18\x01 \x01(\tR\x06player\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x12\n" +
@@ -477,7 +494,9 @@ const file_edgereel_v1_launch_proto_rawDesc = "" +
 	"\tlobby_url\x18\x05 \x01(\tR\blobbyUrl\x12\x12\n" +
 	"\x04mode\x18\x06 \x01(\tR\x04mode\x12\x1f\n" +
 	"\vdemo_region\x18\a \x01(\tR\n" +
-	"demoRegion\"F\n" +
+	"demoRegion\x12\x1f\n" +
+	"\vcashier_url\x18\b \x01(\tR\n" +
+	"cashierUrl\"F\n" +
 	"\x0eLaunchResponse\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03url\x12\"\n" +
 	"\rexpires_at_ms\x18\x02 \x01(\x03R\vexpiresAtMs\"!\n" +
@@ -487,7 +506,7 @@ const file_edgereel_v1_launch_proto_rawDesc = "" +
 	"\x06access\x18\x01 \x01(\v2\x17.edgereel.v1.GameAccessR\x06access\"\x0e\n" +
 	"\fRenewRequest\"@\n" +
 	"\rRenewResponse\x12/\n" +
-	"\x06access\x18\x01 \x01(\v2\x17.edgereel.v1.GameAccessR\x06access\"\x9d\x02\n" +
+	"\x06access\x18\x01 \x01(\v2\x17.edgereel.v1.GameAccessR\x06access\"\xbe\x02\n" +
 	"\n" +
 	"GameAccess\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\"\n" +
@@ -501,7 +520,9 @@ const file_edgereel_v1_launch_proto_rawDesc = "" +
 	"\x04demo\x18\b \x01(\bR\x04demo\x12\x19\n" +
 	"\bpage_url\x18\t \x01(\tR\apageUrl\x12#\n" +
 	"\rmodule_digest\x18\n" +
-	" \x01(\tR\fmoduleDigest2\xd5\x01\n" +
+	" \x01(\tR\fmoduleDigest\x12\x1f\n" +
+	"\vcashier_url\x18\v \x01(\tR\n" +
+	"cashierUrl2\xd5\x01\n" +
 	"\rLaunchService\x12A\n" +
 	"\x06Launch\x12\x1a.edgereel.v1.LaunchRequest\x1a\x1b.edgereel.v1.LaunchResponse\x12A\n" +
 	"\x06Redeem\x12\x1a.edgereel.v1.RedeemRequest\x1a\x1b.edgereel.v1.RedeemResponse\x12>\n" +

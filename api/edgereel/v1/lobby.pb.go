@@ -284,6 +284,318 @@ func (x *GetModuleResponse) GetWasm() []byte {
 	return nil
 }
 
+type GetRulesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The digest of a module that is or was in play.
+	Digest string `protobuf:"bytes,1,opt,name=digest,proto3" json:"digest,omitempty"`
+	// A BCP 47 language tag. The response has the closest language of the release.
+	Language      string `protobuf:"bytes,2,opt,name=language,proto3" json:"language,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetRulesRequest) Reset() {
+	*x = GetRulesRequest{}
+	mi := &file_edgereel_v1_lobby_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetRulesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetRulesRequest) ProtoMessage() {}
+
+func (x *GetRulesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_lobby_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetRulesRequest.ProtoReflect.Descriptor instead.
+func (*GetRulesRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_lobby_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *GetRulesRequest) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+func (x *GetRulesRequest) GetLanguage() string {
+	if x != nil {
+		return x.Language
+	}
+	return ""
+}
+
+type GetRulesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A JSON object with language, pay_table, lines and that language's texts; see
+	// docs/studio/rules.md. It is empty if the release has no rules.
+	RulesJson     string `protobuf:"bytes,1,opt,name=rules_json,json=rulesJson,proto3" json:"rules_json,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetRulesResponse) Reset() {
+	*x = GetRulesResponse{}
+	mi := &file_edgereel_v1_lobby_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetRulesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetRulesResponse) ProtoMessage() {}
+
+func (x *GetRulesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_lobby_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetRulesResponse.ProtoReflect.Descriptor instead.
+func (*GetRulesResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_lobby_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *GetRulesResponse) GetRulesJson() string {
+	if x != nil {
+		return x.RulesJson
+	}
+	return ""
+}
+
+type ListPlayerRoundsRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Game   string                 `protobuf:"bytes,2,opt,name=game,proto3" json:"game,omitempty"`
+	// The next_cursor of the previous page.
+	Cursor        string `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListPlayerRoundsRequest) Reset() {
+	*x = ListPlayerRoundsRequest{}
+	mi := &file_edgereel_v1_lobby_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListPlayerRoundsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListPlayerRoundsRequest) ProtoMessage() {}
+
+func (x *ListPlayerRoundsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_lobby_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListPlayerRoundsRequest.ProtoReflect.Descriptor instead.
+func (*ListPlayerRoundsRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_lobby_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ListPlayerRoundsRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *ListPlayerRoundsRequest) GetGame() string {
+	if x != nil {
+		return x.Game
+	}
+	return ""
+}
+
+func (x *ListPlayerRoundsRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+type ListPlayerRoundsResponse struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Rounds []*PlayerRound         `protobuf:"bytes,1,rep,name=rounds,proto3" json:"rounds,omitempty"`
+	// Empty on the last page.
+	NextCursor    string `protobuf:"bytes,2,opt,name=next_cursor,json=nextCursor,proto3" json:"next_cursor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListPlayerRoundsResponse) Reset() {
+	*x = ListPlayerRoundsResponse{}
+	mi := &file_edgereel_v1_lobby_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListPlayerRoundsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListPlayerRoundsResponse) ProtoMessage() {}
+
+func (x *ListPlayerRoundsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_lobby_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListPlayerRoundsResponse.ProtoReflect.Descriptor instead.
+func (*ListPlayerRoundsResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_lobby_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *ListPlayerRoundsResponse) GetRounds() []*PlayerRound {
+	if x != nil {
+		return x.Rounds
+	}
+	return nil
+}
+
+func (x *ListPlayerRoundsResponse) GetNextCursor() string {
+	if x != nil {
+		return x.NextCursor
+	}
+	return ""
+}
+
+// PlayerRound is the part of a round's statement lines that a player may see.
+type PlayerRound struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Round string                 `protobuf:"bytes,1,opt,name=round,proto3" json:"round,omitempty"`
+	// The time of the round's latest operation.
+	TimeMs    int64 `protobuf:"varint,2,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	CostMinor int64 `protobuf:"varint,3,opt,name=cost_minor,json=costMinor,proto3" json:"cost_minor,omitempty"`
+	// The win or the refund. It is 0 while the round is open.
+	PaidMinor int64 `protobuf:"varint,4,opt,name=paid_minor,json=paidMinor,proto3" json:"paid_minor,omitempty"`
+	// The grant that paid the stake, if this is a free round.
+	GrantId string `protobuf:"bytes,5,opt,name=grant_id,json=grantId,proto3" json:"grant_id,omitempty"`
+	// How the round ended without its player: "refund", "pay_win_so_far" or "play_on".
+	Resolution string `protobuf:"bytes,6,opt,name=resolution,proto3" json:"resolution,omitempty"`
+	// Set if the round began before this page. A later page lists it again with its cost.
+	Partial       bool `protobuf:"varint,7,opt,name=partial,proto3" json:"partial,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlayerRound) Reset() {
+	*x = PlayerRound{}
+	mi := &file_edgereel_v1_lobby_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlayerRound) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlayerRound) ProtoMessage() {}
+
+func (x *PlayerRound) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_lobby_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlayerRound.ProtoReflect.Descriptor instead.
+func (*PlayerRound) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_lobby_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *PlayerRound) GetRound() string {
+	if x != nil {
+		return x.Round
+	}
+	return ""
+}
+
+func (x *PlayerRound) GetTimeMs() int64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *PlayerRound) GetCostMinor() int64 {
+	if x != nil {
+		return x.CostMinor
+	}
+	return 0
+}
+
+func (x *PlayerRound) GetPaidMinor() int64 {
+	if x != nil {
+		return x.PaidMinor
+	}
+	return 0
+}
+
+func (x *PlayerRound) GetGrantId() string {
+	if x != nil {
+		return x.GrantId
+	}
+	return ""
+}
+
+func (x *PlayerRound) GetResolution() string {
+	if x != nil {
+		return x.Resolution
+	}
+	return ""
+}
+
+func (x *PlayerRound) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
+}
+
 var File_edgereel_v1_lobby_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_lobby_proto_rawDesc = "" +
@@ -304,10 +616,38 @@ const file_edgereel_v1_lobby_proto_rawDesc = "" +
 	"\x10GetModuleRequest\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\"'\n" +
 	"\x11GetModuleResponse\x12\x12\n" +
-	"\x04wasm\x18\x01 \x01(\fR\x04wasm2\xac\x01\n" +
+	"\x04wasm\x18\x01 \x01(\fR\x04wasm\"E\n" +
+	"\x0fGetRulesRequest\x12\x16\n" +
+	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x1a\n" +
+	"\blanguage\x18\x02 \x01(\tR\blanguage\"1\n" +
+	"\x10GetRulesResponse\x12\x1d\n" +
+	"\n" +
+	"rules_json\x18\x01 \x01(\tR\trulesJson\"]\n" +
+	"\x17ListPlayerRoundsRequest\x12\x16\n" +
+	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x12\n" +
+	"\x04game\x18\x02 \x01(\tR\x04game\x12\x16\n" +
+	"\x06cursor\x18\x03 \x01(\tR\x06cursor\"m\n" +
+	"\x18ListPlayerRoundsResponse\x120\n" +
+	"\x06rounds\x18\x01 \x03(\v2\x18.edgereel.v1.PlayerRoundR\x06rounds\x12\x1f\n" +
+	"\vnext_cursor\x18\x02 \x01(\tR\n" +
+	"nextCursor\"\xcf\x01\n" +
+	"\vPlayerRound\x12\x14\n" +
+	"\x05round\x18\x01 \x01(\tR\x05round\x12\x17\n" +
+	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12\x1d\n" +
+	"\n" +
+	"cost_minor\x18\x03 \x01(\x03R\tcostMinor\x12\x1d\n" +
+	"\n" +
+	"paid_minor\x18\x04 \x01(\x03R\tpaidMinor\x12\x19\n" +
+	"\bgrant_id\x18\x05 \x01(\tR\agrantId\x12\x1e\n" +
+	"\n" +
+	"resolution\x18\x06 \x01(\tR\n" +
+	"resolution\x12\x18\n" +
+	"\apartial\x18\a \x01(\bR\apartial2\xd6\x02\n" +
 	"\fLobbyService\x12P\n" +
 	"\vWatchWallet\x12\x1f.edgereel.v1.WatchWalletRequest\x1a .edgereel.v1.WatchWalletResponse\x12J\n" +
-	"\tGetModule\x12\x1d.edgereel.v1.GetModuleRequest\x1a\x1e.edgereel.v1.GetModuleResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
+	"\tGetModule\x12\x1d.edgereel.v1.GetModuleRequest\x1a\x1e.edgereel.v1.GetModuleResponse\x12G\n" +
+	"\bGetRules\x12\x1c.edgereel.v1.GetRulesRequest\x1a\x1d.edgereel.v1.GetRulesResponse\x12_\n" +
+	"\x10ListPlayerRounds\x12$.edgereel.v1.ListPlayerRoundsRequest\x1a%.edgereel.v1.ListPlayerRoundsResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
 
 var (
 	file_edgereel_v1_lobby_proto_rawDescOnce sync.Once
@@ -321,25 +661,35 @@ func file_edgereel_v1_lobby_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_lobby_proto_rawDescData
 }
 
-var file_edgereel_v1_lobby_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_edgereel_v1_lobby_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_edgereel_v1_lobby_proto_goTypes = []any{
-	(*WatchWalletRequest)(nil),  // 0: edgereel.v1.WatchWalletRequest
-	(*WatchWalletResponse)(nil), // 1: edgereel.v1.WatchWalletResponse
-	(*WalletChange)(nil),        // 2: edgereel.v1.WalletChange
-	(*GetModuleRequest)(nil),    // 3: edgereel.v1.GetModuleRequest
-	(*GetModuleResponse)(nil),   // 4: edgereel.v1.GetModuleResponse
+	(*WatchWalletRequest)(nil),       // 0: edgereel.v1.WatchWalletRequest
+	(*WatchWalletResponse)(nil),      // 1: edgereel.v1.WatchWalletResponse
+	(*WalletChange)(nil),             // 2: edgereel.v1.WalletChange
+	(*GetModuleRequest)(nil),         // 3: edgereel.v1.GetModuleRequest
+	(*GetModuleResponse)(nil),        // 4: edgereel.v1.GetModuleResponse
+	(*GetRulesRequest)(nil),          // 5: edgereel.v1.GetRulesRequest
+	(*GetRulesResponse)(nil),         // 6: edgereel.v1.GetRulesResponse
+	(*ListPlayerRoundsRequest)(nil),  // 7: edgereel.v1.ListPlayerRoundsRequest
+	(*ListPlayerRoundsResponse)(nil), // 8: edgereel.v1.ListPlayerRoundsResponse
+	(*PlayerRound)(nil),              // 9: edgereel.v1.PlayerRound
 }
 var file_edgereel_v1_lobby_proto_depIdxs = []int32{
 	2, // 0: edgereel.v1.WatchWalletResponse.changes:type_name -> edgereel.v1.WalletChange
-	0, // 1: edgereel.v1.LobbyService.WatchWallet:input_type -> edgereel.v1.WatchWalletRequest
-	3, // 2: edgereel.v1.LobbyService.GetModule:input_type -> edgereel.v1.GetModuleRequest
-	1, // 3: edgereel.v1.LobbyService.WatchWallet:output_type -> edgereel.v1.WatchWalletResponse
-	4, // 4: edgereel.v1.LobbyService.GetModule:output_type -> edgereel.v1.GetModuleResponse
-	3, // [3:5] is the sub-list for method output_type
-	1, // [1:3] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	9, // 1: edgereel.v1.ListPlayerRoundsResponse.rounds:type_name -> edgereel.v1.PlayerRound
+	0, // 2: edgereel.v1.LobbyService.WatchWallet:input_type -> edgereel.v1.WatchWalletRequest
+	3, // 3: edgereel.v1.LobbyService.GetModule:input_type -> edgereel.v1.GetModuleRequest
+	5, // 4: edgereel.v1.LobbyService.GetRules:input_type -> edgereel.v1.GetRulesRequest
+	7, // 5: edgereel.v1.LobbyService.ListPlayerRounds:input_type -> edgereel.v1.ListPlayerRoundsRequest
+	1, // 6: edgereel.v1.LobbyService.WatchWallet:output_type -> edgereel.v1.WatchWalletResponse
+	4, // 7: edgereel.v1.LobbyService.GetModule:output_type -> edgereel.v1.GetModuleResponse
+	6, // 8: edgereel.v1.LobbyService.GetRules:output_type -> edgereel.v1.GetRulesResponse
+	8, // 9: edgereel.v1.LobbyService.ListPlayerRounds:output_type -> edgereel.v1.ListPlayerRoundsResponse
+	6, // [6:10] is the sub-list for method output_type
+	2, // [2:6] is the sub-list for method input_type
+	2, // [2:2] is the sub-list for extension type_name
+	2, // [2:2] is the sub-list for extension extendee
+	0, // [0:2] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_lobby_proto_init() }
@@ -353,7 +703,7 @@ func file_edgereel_v1_lobby_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_lobby_proto_rawDesc), len(file_edgereel_v1_lobby_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"bytes"
 	"context"
 	"io"
 	"net"
@@ -42,7 +43,13 @@ func TestLong_PagesCasino(t *testing.T) {
 		t.Fatal(err)
 	}
 	runIn(t, typeScriptClient, nil, clientTool(t, "npm"), "run", "build", "--", "--outDir", filepath.Join(frontEnd, "client"))
-	c.push("--front-end", frontEnd)
+	rules, saved := filepath.Join(t.TempDir(), "rules.json"), filepath.Join(t.TempDir(), "saved.json")
+	write(t, rules, bytes.ReplaceAll(bytes.TrimSpace(readFile(t, "../../../games/comet-spins/rules.json")), []byte("The comet"), []byte("The new comet")))
+	c.push("--front-end", frontEnd, "--rules", rules)
+	c.studio("release", releasedGame+"@"+newVersion, "--save-rules", saved)
+	if !bytes.Equal(readFile(t, saved), readFile(t, rules)) {
+		t.Error("the approver does not get the rules that were pushed")
+	}
 	c.studio("approve", releasedGame+"@"+newVersion, "--person", "ben", "--reason", "a test")
 	c.studio("promote", releasedGame+"@"+newVersion, "--wait", "--person", "ben", "--reason", "a test")
 

@@ -66,6 +66,17 @@ func TestLong_PagesPlayers(t *testing.T) {
 	run(c.dev, "players.test.js", "EDGEREEL_TRUSTED_KEYS="+c.trustedKeys(t, "browser"))
 }
 
+// TestLong_PagesVisit covers confirmations, rules, the history and the lobby's messages, and
+// gives every built-in game random input.
+func TestLong_PagesVisit(t *testing.T) {
+	tier.Long(t)
+	run := pageTests(t)
+	c := startCluster(t, t.TempDir())
+	eventually(t, time.Minute, text("the ledger version is not active"), func() bool { return c.risen() >= len(c.file.Nodes) })
+	run(c.dev, "visit.test.js")
+	run(c.dev, "random-input.test.js")
+}
+
 func pages(t *testing.T, rounds string) {
 	run := pageTests(t)
 	c := startCluster(t, t.TempDir())
@@ -91,7 +102,9 @@ func TestLong_PagesStormPeak(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := &cluster{t: t, bin: program(t), home: t.TempDir()}
-	run(launch(t, c.command("studio", "preview", module), syscall.SIGTERM), "storm-peak.test.js")
+	preview := launch(t, c.command("studio", "preview", module, "--rules", filepath.Join(filepath.Dir(module), "rules.json")), syscall.SIGTERM)
+	run(preview, "storm-peak.test.js")
+	run(preview, "random-input.test.js")
 }
 
 // The Go kit's example brings a runtime, so the page needs its constant system too. This

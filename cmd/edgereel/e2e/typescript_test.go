@@ -68,7 +68,7 @@ func typeScriptProjectOf(t *testing.T, programs string) string {
 	defer buildingClient.Unlock()
 	npm, tsc, dir := clientTool(t, "npm"), clientTool(t, typeScriptClient+"/node_modules/.bin/tsc"), t.TempDir()
 	sources, _ := filepath.Glob(typeScriptClient + "/src/*.ts")
-	pageSources, _ := filepath.Glob(typeScriptClient + "/src/page/*.ts")
+	pageSources, _ := filepath.Glob(typeScriptClient + "/src/*/*.ts")
 	for _, path := range append(sources, pageSources...) {
 		readFile(t, path) // Go's test cache has to know of them
 	}

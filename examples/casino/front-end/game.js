@@ -1,15 +1,13 @@
+import { Controls, Lobby, loadRules, payOf } from "@edgereel/client/game";
 import {
   english,
   exactCostOf,
   explain,
   fractionsOf,
-  freeBet,
   launch,
-  modesAt,
   needsRelaunch,
   playUntilKnown,
   roundWinOf,
-  stakesOf,
 } from "@edgereel/client/page";
 import { drawReels, notify, pause, ui } from "./view.js";
 
@@ -17,20 +15,32 @@ const spinMS = 600;
 const overdueMS = 3000;
 
 const launched = await launch();
-const { lobbyURL } = launched.value ?? launched;
-for (const link of document.querySelectorAll(".lobby")) Object.assign(link, { href: lobbyURL, hidden: !lobbyURL });
+const lobby = new Lobby(launched.value ?? launched);
+for (const link of document.querySelectorAll(".lobby")) {
+  Object.assign(link, { href: lobby.urls.exit, hidden: !lobby.urls.exit, onclick: (e) => lobby.follow("exit", e) });
+}
+Object.assign(ui.cashier, { href: lobby.urls.cashier, onclick: (e) => lobby.follow("cashier", e) });
 if (launched.effect !== "applied") {
-  await notify(explain(launched), needsRelaunch(launched));
+  await report(launched);
   location.reload();
 } else {
   run(launched.value);
 }
 
+function report(failure, language) {
+  const final = needsRelaunch(failure);
+  if (final) lobby.stopped(failure.code);
+  const cashier = failure.code === "insufficient_funds" && lobby.urls.cashier;
+  return notify(explain(failure, { language }), { final, cashier });
+}
+
 function run({ session, game, wallet, money, language, demo, followRelease }) {
   const { realityCheck } = session;
+  const controls = new Controls({ game, session });
   let { balanceMinor } = wallet;
   let { netMinor } = realityCheck;
-  let stakeMinor = stakesOf(game, session.rules).defaultMinor;
+  let busy = false;
+  let explainedGrant;
   const chargeFor = (bet) => (bet.grantId ? 0n : exactCostOf(game, bet));
 
   function showStep(played, costMinor) {
@@ -52,30 +62,36 @@ function run({ session, game, wallet, money, language, demo, followRelease }) {
   }
 
   function showControls() {
-    const { openRound, rules } = session;
-    const free = freeBet(game, session);
-    const fixed = openRound ?? free;
-    const { levelsMinor } = stakesOf(game, rules);
-    if (!levelsMinor.includes(stakeMinor)) stakeMinor = levelsMinor[0] ?? stakeMinor;
-    const stakes = fixed ? [fixed.stakeMinor] : levelsMinor;
-    ui.stake.replaceChildren(...stakes.map((level) => new Option(money(level), level, false, level === stakeMinor)));
-    ui.stake.disabled = Boolean(fixed);
-    ui.buy.hidden = Boolean(fixed) || !modesAt(game, rules, stakeMinor).some(({ name }) => name === "buy");
-    ui.buy.textContent = `Buy bonus ${money(exactCostOf(game, { mode: "buy", stakeMinor }))}`;
-    ui.spin.textContent = openRound ? "Bonus spin" : free ? "Free round" : "Spin";
-    ui.spin.disabled = ui.buy.disabled = false;
-    const grant = session.freeRounds.find(({ grantId }) => grantId === free?.grantId);
-    ui.badge.textContent = demo ? "Demo" : grant ? `${grant.roundsLeft} free` : "";
+    if (busy) return;
+    const { wager, fixed } = controls;
+    const option = (level) => new Option(money(level), level, false, level === wager.stakeMinor);
+    ui.stake.replaceChildren(...(fixed ? [wager.stakeMinor] : controls.stakes).map(option));
+    ui.stake.disabled = fixed;
+    const [purchase] = controls.purchases;
+    ui.buy.hidden = !purchase;
+    ui.buy.textContent = purchase && `Buy bonus ${money(purchase.price)}`;
+    ui.spin.textContent = session.openRound ? "Bonus spin" : wager.grantId ? "Free round" : "Spin";
+    ui.spin.disabled = ui.buy.disabled = ui.rules.disabled = lobby.paused;
+    const grant = session.grant(wager.grantId);
+    ui.badge.textContent = lobby.paused ? "Paused" : demo ? "Demo" : grant ? `${grant.roundsLeft} free` : "";
+  }
+
+  async function showRules() {
+    const { value: rules } = await loadRules(launched.value);
+    if (!rules) return notify("The rules are not available right now.");
+    const prize = (pay) => `${pay.count} pay ${money(payOf(pay, controls.wager.stakeMinor))}`;
+    const pays = rules.payTable.map(({ symbol, pays }) => `${symbol}: ${pays.map(prize).join(", ")}`);
+    await notify([...rules.sections.flatMap(({ paragraphs }) => paragraphs), ...pays].join("\n\n"));
   }
 
   function showMoney() {
     ui.balance.textContent = money(balanceMinor);
+    lobby.balance(balanceMinor);
     ui.position.textContent = `Net ${money(netMinor)} in ${Math.floor(realityCheck.elapsedMS / 60_000)} min`;
   }
 
   async function play(bet) {
     const round = session.openRound ?? bet;
-    ui.spin.disabled = ui.buy.disabled = ui.stake.disabled = true;
     Object.assign(ui.outcome, { textContent: "", className: "" });
     ui.reels.className = "spinning";
     const overdue = setTimeout(() => ui.outcome.append(english.unknown), overdueMS);
@@ -84,34 +100,60 @@ function run({ session, game, wallet, money, language, demo, followRelease }) {
     ui.reels.className = ui.outcome.textContent = "";
     if (result.effect === "applied") {
       [balanceMinor, netMinor] = [result.value.balanceMinor, realityCheck.netMinor];
+      lobby.played(result.value);
       showStep(result.value, chargeFor(round));
+      lobby.shown(result.value);
       showMoney();
     } else {
-      await notify(explain(result, { language }), needsRelaunch(result));
+      await report(result, language);
       await session.refresh();
       resume();
     }
-    if (round.grantId && !session.openRound && !freeBet(game, session)) {
-      await notify("Your free rounds are over. From now on, each spin is paid from your balance.");
+    if (round.grantId && round.grantId !== controls.wager.grantId) {
+      const grant = session.grant(round.grantId);
+      const total = grant ? ` They won ${money(grant.wonMinor)}.` : "";
+      await notify(`Your free rounds are over.${total} Spin is paid from your balance.`);
     }
     await pause(Math.max(session.waitMS, spinMS));
     await followRelease();
+  }
+
+  /** Plays the bet that `choose` returns, unless the player has to read something first. */
+  async function bet(choose) {
+    const grant = session.grant(controls.wager.grantId);
+    if (!session.openRound && realityCheck.due) {
+      await notify(`Reality check: ${ui.position.textContent}.`);
+      return realityCheck.acknowledge();
+    }
+    if (!session.openRound && grant && grant.grantId !== explainedGrant) {
+      explainedGrant = grant.grantId;
+      const expiry = new Date(Number(grant.expiresAtMs)).toLocaleString(language);
+      const limit = grant.maxWinMinor ? ` They can win at most ${money(grant.maxWinMinor)}.` : "";
+      return notify(`Your free rounds at ${money(grant.stakeMinor)} expire on ${expiry}.${limit}`);
+    }
+    const chosen = await choose();
+    if (chosen && !lobby.paused) await play(chosen);
+  }
+
+  /** Disables the buttons while a task runs. */
+  async function exclusively(task) {
+    busy = ui.spin.disabled = ui.buy.disabled = ui.stake.disabled = ui.rules.disabled = true;
+    await task();
+    busy = false;
     showControls();
   }
 
-  async function click(mode) {
-    if (session.openRound) return play({ action: 1 });
-    if (!realityCheck.due) return play(freeBet(game, session) ?? { mode, stakeMinor });
-    await notify(`Reality check: ${ui.position.textContent}.`);
-    realityCheck.acknowledge();
-  }
-
-  ui.spin.onclick = () => click("base");
-  ui.buy.onclick = () => click("buy");
+  const confirmPrice = ({ price }) =>
+    notify(`One bonus round costs ${money(price)}.`, { confirm: `Pay ${money(price)}` });
+  ui.spin.onclick = () => exclusively(() => bet(() => controls.spin()));
+  ui.buy.onclick = () => exclusively(() => bet(() => controls.buy("buy", confirmPrice)));
+  ui.rules.onclick = () => exclusively(showRules);
   ui.stake.onchange = () => {
-    stakeMinor = BigInt(ui.stake.value);
+    controls.select({ stakeMinor: BigInt(ui.stake.value) });
     showControls();
   };
+  lobby.onChange = showControls;
+  lobby.ready();
   setInterval(showMoney, 1000);
   drawReels();
   resume();

@@ -12,15 +12,27 @@ export function drawReels(grid = sample.map((reel) => reel.split(" "))) {
   ui.reels.ariaLabel = grid.map((reel, i) => `Reel ${i + 1}: ${reel.join(", ")}.`).join(" ");
 }
 
-/** Shows a message and waits until the player continues. After a final message, the only way is to the lobby. */
-export function notify(text, final = false) {
+/** A confirmation works only after this time, so that a double tap cannot give it. */
+const armAfterMS = 600;
+
+/**
+ * Shows a message and waits for the player. It returns true if they pressed the button labelled `confirm`. After a
+ * final message, the only way is to the lobby.
+ */
+export function notify(text, { final = false, confirm = "", cashier = false } = {}) {
   const dialog = document.querySelector("dialog");
   ui.notice.textContent = text;
-  ui.continue.hidden = final;
+  ui.cashier.hidden = !cashier;
+  Object.assign(ui.continue, { hidden: final, textContent: confirm ? "Cancel" : "Continue" });
+  Object.assign(ui.confirm, { hidden: !confirm, textContent: confirm, disabled: true });
+  const arming = setTimeout(() => ui.confirm.removeAttribute("disabled"), armAfterMS);
   ui.continue.onclick = () => dialog.close();
+  ui.confirm.onclick = () => dialog.close("confirmed");
+  dialog.returnValue = "";
   dialog.showModal();
   ui.notice.focus(); // a key press meant for Spin must not dismiss the message
+  dialog.scrollTop = 0;
   return new Promise((resolve) => {
-    dialog.onclose = final ? () => dialog.showModal() : resolve;
-  });
+    dialog.onclose = () => (final ? dialog.showModal() : resolve(dialog.returnValue === "confirmed"));
+  }).finally(() => clearTimeout(arming));
 }

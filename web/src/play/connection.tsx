@@ -1,11 +1,12 @@
 import type { Node } from "@edgereel/client";
-import { english } from "@edgereel/client/page";
 import { useEffect, useState } from "preact/hooks";
 import { clock, count } from "../common/format";
 import { KillButton, State, Table } from "../common/parts";
 import { usePoll } from "../common/poll";
 import { askDev } from "../common/site";
+import { LobbyLink } from "./exit";
 import { gapMS, type PlayState } from "./state";
+import { sentences, t } from "./texts";
 
 const overdueMS = 3000;
 
@@ -33,7 +34,7 @@ export function Connection({ state: { player, waitingSinceMS, tookMS } }: { stat
 }
 
 /** Shows why a step was not played, or that its response is overdue. */
-export function Trouble({ state: { trouble, waitingSinceMS } }: { state: PlayState }) {
+export function Trouble({ state: { trouble, needsDeposit, lobby, waitingSinceMS } }: { state: PlayState }) {
   const [overdue, setOverdue] = useState<number>();
   useEffect(() => {
     const timer = setTimeout(setOverdue, overdueMS, waitingSinceMS);
@@ -41,7 +42,8 @@ export function Trouble({ state: { trouble, waitingSinceMS } }: { state: PlaySta
   }, [waitingSinceMS]);
   return (
     <p role="alert" class="trouble">
-      {(waitingSinceMS && overdue === waitingSinceMS ? english.unknown : trouble) || null}
+      {(waitingSinceMS && overdue === waitingSinceMS ? sentences().unknown : trouble) || null}
+      {trouble && needsDeposit ? <LobbyLink lobby={lobby} to="cashier" text={t("deposit")} /> : null}
     </p>
   );
 }

@@ -4,13 +4,14 @@ import { useLayoutEffect, useRef } from "preact/hooks";
 interface Props {
   title: string;
   children: ComponentChildren;
-  lobbyURL?: string | undefined;
+  /** Further buttons and links. */
+  actions?: ComponentChildren;
   /** The label and handler of the button that closes the dialog. */
   close?: [string, () => void] | undefined;
 }
 
 /** A modal dialog. Its title takes the focus, so that a key press meant for Spin does not dismiss it. */
-export function Dialog({ title, children, lobbyURL, close }: Props) {
+export function Dialog({ title, children, actions, close }: Props) {
   const dialog = useRef<HTMLDialogElement>(null);
   const open = () => {
     dialog.current?.showModal();
@@ -22,11 +23,7 @@ export function Dialog({ title, children, lobbyURL, close }: Props) {
       <h2 tabIndex={-1}>{title}</h2>
       {children}
       <div class="row">
-        {lobbyURL && (
-          <a href={lobbyURL} target="_top">
-            Back to the lobby
-          </a>
-        )}
+        {actions}
         {close && (
           <button type="button" onClick={() => dialog.current?.close()}>
             {close[0]}

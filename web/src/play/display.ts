@@ -5,6 +5,7 @@ import { type Presentation, readRound } from "../screen/presentation";
 import type { Reels } from "../screen/reels";
 import { outcomeOf } from "./outcome";
 import type { PlayState } from "./state";
+import { t } from "./texts";
 
 interface Display {
   /** The steps of the round on the screen, oldest first. */
@@ -27,16 +28,18 @@ export function useDisplay(state: PlayState, game: Game, session: Session) {
     if (!openRound) return undefined;
     if (last) return displayOf([last], last, openRound.grantId ? 0n : exactCostOf(game, openRound));
     const win = amountOf(openRound.winSoFarMinor, openRound.winSoFarFraction);
-    return { steps: [], won: false, text: `Continue your open round: ${state.money(win)} so far` };
+    return { steps: [], won: false, text: t("resume", { win: state.money(win) }) };
   };
-  const [display, setDisplay] = useState<Display>(
-    () => resumed() ?? { steps: [], won: false, text: "Press Spin or the space bar" },
-  );
+  const [display, setDisplay] = useState<Display>(() => resumed() ?? { steps: [], won: false, text: t("prompt") });
 
   // Another window may have advanced the open round.
   useEffect(() => {
     if (!state.busy && session.last !== display.steps.at(-1)) setDisplay((current) => resumed() ?? current);
   }, [state.busy, session.last]);
+
+  useEffect(() => {
+    if (state.finished && !state.busy) setDisplay(resumed() ?? { steps: [], won: false, text: t("prompt") });
+  }, [state.finished, state.busy]);
 
   // Fetch the earlier steps of a resumed round one by one, if its screen needs them.
   useEffect(() => {

@@ -1,40 +1,47 @@
 // The page of a game that an operator has launched. It shows one game and fills its frame.
 
-import { explain, type LaunchedGame, launch, needsRelaunch } from "@edgereel/client/page";
+import { Lobby } from "@edgereel/client/game";
+import { type LaunchedGame, launch, needsRelaunch } from "@edgereel/client/page";
 import { render } from "preact";
 import { useState } from "preact/hooks";
-import { count, percent } from "../common/format";
-import { Table } from "../common/parts";
 import { Dialog } from "./dialog";
-import { Limits } from "./protection";
-import { Rounds } from "./rounds";
+import { Exit, LobbyLink } from "./exit";
 import { Slot } from "./slot";
 import { PlayState } from "./state";
+import { describeFailure, setLanguage, t } from "./texts";
 
 export async function startLaunched(): Promise<void> {
+  setLanguage(navigator.language);
   render(
     <main class="launched">
       <div class="stage">
-        <h1>Loading …</h1>
+        <h1>{t("loading")}</h1>
       </div>
     </main>,
     document.body,
   );
   const result = await launch();
   if (result.effect === "applied") {
-    const { player, wallet, game } = result.value;
+    const { player, wallet, game, language } = result.value;
+    setLanguage(language);
     document.title = game.name || game.id;
-    return render(<Page state={new PlayState(player, wallet, result.value)} launched={result.value} />, document.body);
+    const state = new PlayState(player, wallet, result.value);
+    render(<Page state={state} launched={result.value} />, document.body);
+    state.lobby.ready();
+    return state.lobby.balance(state.balanceMinor);
   }
+  if (result.language) setLanguage(result.language);
+  const lobby = new Lobby(result);
+  lobby.stopped(result.code);
   render(
     <main class="launched">
       <div class="stage">
         <Dialog
-          title="The game cannot start"
-          lobbyURL={result.lobbyURL}
-          close={needsRelaunch(result) ? undefined : ["Try again", () => location.reload()]}
+          title={t("cannotStart")}
+          actions={<Exit lobby={lobby} />}
+          close={needsRelaunch(result) ? undefined : [t("tryAgain"), () => location.reload()]}
         >
-          <p>{explain(result)}</p>
+          <p>{describeFailure(result)}</p>
         </Dialog>
       </div>
     </main>,
@@ -42,38 +49,14 @@ export async function startLaunched(): Promise<void> {
   );
 }
 
-function Page({ state, launched: { game, session, lobbyURL, demo } }: { state: PlayState; launched: LaunchedGame }) {
+function Page({ state, launched: { game, session } }: { state: PlayState; launched: LaunchedGame }) {
   const [, redraw] = useState({});
   state.onChange = () => redraw({});
-  const [infoOpen, setInfoOpen] = useState(false);
-  const openInfo = () => {
-    state.refresh();
-    setInfoOpen(true);
-  };
-  const modes = game.modes.filter(({ name }) => session.rules?.modes.includes(name) ?? true);
   return (
     <main class="launched">
-      <Slot state={state} game={game} session={session} covered={infoOpen}>
-        {lobbyURL && (
-          <a href={lobbyURL} target="_top">
-            ‹ Lobby
-          </a>
-        )}
+      <Slot state={state} game={game} session={session}>
+        <LobbyLink lobby={state.lobby} to="exit" text={t("lobby")} />
         <h1>{game.name || game.id}</h1>
-        <button type="button" onClick={openInfo}>
-          Info
-        </button>
-        {infoOpen && (
-          <Dialog title="About this game" close={["Close", () => setInfoOpen(false)]}>
-            <Table
-              label="Modes"
-              head={["Mode", "#Return to player", "#Top win"]}
-              rows={modes.map(({ name, rtp, maxWinX }) => [name, name, percent(rtp), `${count(maxWinX)} ×`])}
-            />
-            {!demo && <Limits state={state} session={session} />}
-            <Rounds state={state} />
-          </Dialog>
-        )}
       </Slot>
     </main>
   );

@@ -9,6 +9,7 @@ import { Lobby } from "./lobby";
 import { Payments, Rounds } from "./rounds";
 import { Slot } from "./slot";
 import { PlayState } from "./state";
+import { setLanguage } from "./texts";
 import { loadVerifier } from "./verify";
 import "./play.css";
 
@@ -65,7 +66,7 @@ function Room({ site, state, game }: { site: Site; state: PlayState; game: Game 
       <div class="side">
         {site.demo?.kills && <Regions state={state} nodes={site.nodes} />}
         <Gaps state={state} />
-        <Rounds state={state} />
+        {sat?.effect === "applied" && <Rounds state={state} game={game} session={sat.value} />}
         <Payments state={state} />
       </div>
     </main>
@@ -89,5 +90,6 @@ async function withLobby(site: Site) {
   return <Page site={site} state={new PlayState(player, read.value)} games={playable} />;
 }
 
+setLanguage(new URLSearchParams(location.search).get("language"));
 loadVerifier();
 void (location.pathname.startsWith("/play/") ? startLaunched() : start(withLobby));

@@ -1,5 +1,6 @@
 import type { PlayResponse } from "@edgereel/client";
 import { type Amount, fractionsOf, roundWinOf } from "@edgereel/client/page";
+import { t } from "./texts";
 
 type Played = Pick<PlayResponse, "incident" | "roundWinMinor" | "roundWinFraction" | "carriedMinor" | "roundOpen"> & {
   freeRound?: { roundCappedMinor: bigint } | undefined;
@@ -11,13 +12,11 @@ export function outcomeOf(
   costMinor: Amount,
   money: (minor: Amount) => string,
 ): { text: string; won: boolean } {
-  if (played.incident)
-    return { won: false, text: "The game failed in this step. The operator has a record of the failure." };
+  if (played.incident) return { won: false, text: t("incident") };
   const win = roundWinOf(played);
   const [sum, won] = [money(win), fractionsOf(win) > fractionsOf(costMinor)];
-  if (played.freeRound?.roundCappedMinor)
-    return { won, text: `${sum}: your free rounds have reached their maximum win` };
-  if (played.roundOpen) return { won, text: `${sum} so far` };
-  if (won) return { won, text: `Won ${sum}` };
-  return { won, text: win ? `${sum} of ${money(costMinor)} returned` : "No win" };
+  if (played.freeRound?.roundCappedMinor) return { won, text: t("capped", { win: sum }) };
+  if (played.roundOpen) return { won, text: t("soFar", { win: sum }) };
+  if (won) return { won, text: t("won", { win: sum }) };
+  return { won, text: win ? t("returned", { win: sum, cost: money(costMinor) }) : t("noWin") };
 }

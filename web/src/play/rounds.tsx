@@ -1,51 +1,90 @@
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { Game, Session } from "@edgereel/client";
+import { RoundHistory } from "@edgereel/client/game";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { clock } from "../common/format";
 import { State, Table } from "../common/parts";
 import type { PlayState, Round } from "./state";
+import { localTime, t } from "./texts";
 
-export function Rounds({ state }: { state: PlayState }) {
+const numberOf = (round: string) => Number(round.split("-")[1]);
+
+function useHistory({ player }: PlayState, game: Game) {
+  const [history] = useState(() => new RoundHistory(player, game.id));
+  const [status, setStatus] = useState<"loading" | "notLoaded" | "olderRounds">("loading");
+  const more = async () => {
+    setStatus("loading");
+    setStatus((await history.more()) ? "notLoaded" : "olderRounds");
+  };
+  useEffect(() => void more(), []);
+  return { history, status, more };
+}
+
+/** Lists the rounds in the ledger, together with those of this page, which can also be verified. */
+export function Rounds({ state, game, session }: { state: PlayState; game: Game; session: Session }) {
+  const { history, status, more } = useHistory(state, game);
+  const own = state.rounds.filter((round) => round.session === session);
+  const listed = new Map<string, Pick<Round, "timeMS" | "costMinor" | "winMinor"> & { note?: string; own?: Round }>();
+  for (const past of [...history.rounds, ...state.finishedElsewhere.filter((round) => round.game === game.id)]) {
+    const note = past.resolution && t(past.resolution === "refund" ? "refunded" : "resolved");
+    listed.set(past.round, { timeMS: past.timeMs, costMinor: past.costMinor, winMinor: past.paidMinor, note });
+  }
+  for (const round of own) listed.set(round.id, { ...round, own: round });
   const [asked, setAsked] = useState<Round>();
   const verify = (round: Round) => {
     if (state.busy) return;
     setAsked(round);
     void state.verify(round);
   };
-  const named = asked ?? state.rounds[0];
+  const named = asked ?? own[0];
   const verdict = useRef<HTMLParagraphElement>(null);
   useLayoutEffect(() => {
     if (asked?.verdict) verdict.current?.scrollIntoView({ block: "nearest" });
   }, [asked?.verdict]);
   return (
     <>
-      <h2>Your rounds</h2>
+      <h2>{t("rounds")}</h2>
       <Table
-        label="Your rounds"
-        head={["Round", "#Cost", "#Return", "Proof"]}
-        empty="Each round that you play can be verified here."
-        rows={state.rounds.map((round) => {
-          const number = round.id.split("-")[1];
-          const button = (
-            <button
-              type="button"
-              aria-label={`Verify round ${number}`}
-              aria-disabled={state.busy}
-              onClick={() => verify(round)}
-            >
-              Verify
-            </button>
-          );
-          return [
-            round.id,
-            number,
-            round.costMinor ? state.money(round.costMinor) : "free",
-            state.money(round.winMinor),
-            round.open ? "open" : button,
-          ];
-        })}
+        label={t("rounds")}
+        head={[t("round"), `#${t("cost")}`, `#${t("return")}`, t("details")]}
+        empty={history.complete ? t("noRounds") : ""}
+        rows={[...listed]
+          .sort(([a], [b]) => numberOf(b) - numberOf(a))
+          .map(([id, { timeMS, costMinor, winMinor, note, own }]) => {
+            const number = numberOf(id);
+            const details = own ? (
+              <button
+                type="button"
+                aria-label={t("verifyRound", { number })}
+                aria-disabled={state.busy}
+                onClick={() => verify(own)}
+              >
+                {t("verify")}
+              </button>
+            ) : (
+              <small>{note}</small>
+            );
+            return [
+              id,
+              <>
+                {number} <small>{localTime(timeMS, "short")}</small>
+              </>,
+              costMinor ? state.money(costMinor) : t("free"),
+              state.money(winMinor),
+              (own?.open ?? id === session.openRound?.round) ? t("open") : details,
+            ];
+          })}
       />
+      {!history.complete && (
+        <p>
+          {status === "notLoaded" && `${t(status)} `}
+          <button type="button" aria-disabled={status === "loading"} onClick={more}>
+            {t(status === "notLoaded" ? "tryAgain" : status)}
+          </button>
+        </p>
+      )}
       {named && (
         <p class="quiet">
-          Round <code>{named.id}</code>
+          {t("round")} <code>{named.id}</code>
         </p>
       )}
       <p ref={verdict} aria-live="polite" class="verdict">
@@ -53,7 +92,7 @@ export function Rounds({ state }: { state: PlayState }) {
       </p>
       {asked?.verdict?.seed && (
         <p class="quiet">
-          Seed <code>{asked.verdict.seed}</code>
+          {t("seed")} <code>{asked.verdict.seed}</code>
         </p>
       )}
     </>

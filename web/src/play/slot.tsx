@@ -1,18 +1,24 @@
 import type { Bet, Game, Session } from "@edgereel/client";
-import { actionsOf, exactCostOf, freeBet, stakesOf } from "@edgereel/client/page";
+import { type AutoplayLimits, Controls, choicesOf, modeLabel, type Purchase, type Rules } from "@edgereel/client/game";
+import { exactCostOf } from "@edgereel/client/page";
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { plural } from "../common/format";
+import type { Presentation } from "../screen/presentation";
 import { ScreenView } from "../screen/view";
+import { AutoplayDialog, PurchaseDialog } from "./confirm";
 import { Trouble } from "./connection";
 import { Dialog } from "./dialog";
 import { useDisplay } from "./display";
-import { Position, RealityCheck, useSeconds } from "./protection";
+import { useSpaceBar, useStrayClickFilter } from "./input";
+import { useNotice } from "./notices";
+import { Limits, Position, useSeconds } from "./protection";
+import { Rounds } from "./rounds";
+import { RulesText, useRules } from "./rules";
 import type { PlayState } from "./state";
-import { allowedWager, WagerFields } from "./wager";
+import { t } from "./texts";
+import { WagerFields } from "./wager";
 
-/** Autoplay stops after autoRounds rounds, and shows each result for autoPauseMS. */
-const autoRounds = 50;
+/** How long Autoplay shows each result. */
 const autoPauseMS = 500;
 
 interface Props {
@@ -21,15 +27,19 @@ interface Props {
   session: Session;
   /** The content of the bar above the reels. */
   children: ComponentChildren;
-  /** Whether a dialog of the caller hides the game. */
-  covered?: boolean;
 }
 
+/** A dialog that the player has opened. */
+type Panel = "rules" | "history" | "autoplay" | { purchase: Purchase; answer: (confirmed: boolean) => void };
+
 /** The session knows a step's outcome before the reels stop. This delayed copy does not reveal it early. */
-function useSettled({ state, game, session }: Props) {
+function useSettled({ state, session }: Props, controls: Controls) {
   const current = {
     round: session.openRound,
-    free: freeBet(game, session),
+    wager: controls.wager,
+    fixed: controls.fixed,
+    purchases: controls.purchases,
+    spinBet: controls.spin(),
     freeLeft: session.freeRounds.reduce((sum, grant) => sum + grant.roundsLeft, 0),
     netMinor: session.realityCheck.netMinor,
   };
@@ -38,140 +48,161 @@ function useSettled({ state, game, session }: Props) {
   return settled.current;
 }
 
-function useSpaceBar(onPress: () => void): void {
-  useLayoutEffect(() => {
-    const press = (event: KeyboardEvent) => {
-      if (event.key === "Enter" && event.repeat) event.preventDefault(); // a held key would keep clicking
-      if (event.code !== "Space" || (event.target as Element).closest("a, button, select, dialog, .table")) return;
-      if (event.ctrlKey || event.altKey || event.metaKey || event.shiftKey) return;
-      event.preventDefault();
-      if (!event.repeat) onPress();
-    };
-    addEventListener("keydown", press);
-    return () => removeEventListener("keydown", press);
-  });
+function featureOf({ counter, feature }: Presentation, rules: Rules | undefined): string {
+  return counter ? t(counter.of, { count: counter.left }) : (rules?.features.get(feature) ?? feature);
 }
 
 export function Slot(props: Props) {
-  const { state, game, session, children, covered } = props;
-  const { rules } = session;
-  const { round, free, freeLeft, netMinor } = useSettled(props);
+  const { state, game, session, children } = props;
+  const { money } = state;
+  const [controls] = useState(() => new Controls(props));
+  const { round, wager, fixed, purchases, spinBet, freeLeft, netMinor } = useSettled(props, controls);
   const display = useDisplay(state, game, session);
-  const clicked = useRef(false);
-  const [selected, select] = useState({ mode: "", stakeMinor: stakesOf(game, rules).defaultMinor });
-  const [choice, setChoice] = useState(0);
-  const [autoLeft, setAutoLeft] = useState(0);
-  // The player confirms the change from free rounds to their own money.
-  const [wasFree, setWasFree] = useState(false);
-  useSeconds();
-  state.session = session;
-
-  const wager = round ?? free ?? allowedWager(game, rules, selected);
-  const offered = actionsOf(game, round);
-  const choices = Math.max(0, ...offered.map((action) => action.choices));
-  const bets: [string, Bet][] = round
-    ? offered.map((action) => [action.name, { action: action.id, choice: action.choices ? choice : 0 }])
-    : [[free ? "Free round" : "Spin", wager]];
-  /** The bet for the next step, or undefined if the player has to make a choice. */
-  const plain = bets.length === 1 && choices === 0 ? bets[0]?.[1] : undefined;
-
-  const betweenRounds = !state.busy && !round && !state.ended;
-  const freeEnded = betweenRounds && wasFree && !free;
-  const checkDue = betweenRounds && !freeEnded && session.realityCheck.due;
-  const paused = Boolean(covered || state.ended || freeEnded || checkDue);
-  const noAutoplay = rules?.presentation?.noAutoplay;
-
-  const step = async (bet: Bet | undefined) => {
-    if (state.busy || paused || !bet) return;
-    display.spin();
-    const played = await state.step(session, bet, wager.grantId ? 0n : exactCostOf(game, wager), display.stop);
-    setChoice(0);
-    setAutoLeft((left) => (played ? Math.max(0, left - Number(!session.openRound)) : 0));
+  const { rules, absence } = useRules(state, game, session);
+  const [panel, setPanel] = useState<Panel>();
+  const closePanel = () => setPanel(undefined);
+  const showHistory = () => {
+    state.refresh();
+    setPanel("history");
   };
-  useSpaceBar(() => step(plain));
+  const notice = useNotice(state, session, wager, showHistory);
+  const covered = Boolean(panel || notice);
+  const dropStrayClick = useStrayClickFilter(covered);
+  const buttons = useRef<HTMLDivElement>(null);
+  const focus = (selector: string) => buttons.current?.querySelector<HTMLElement>(selector)?.focus();
+  const choices = choicesOf(game, round, rules);
+  const choosing = !spinBet && choices.length > 0;
+  const { autoplayLeft } = controls;
+  useSeconds();
+  state.current = { game, session };
+
+  const step = async (bet: Bet) => {
+    if (!state.canPlay) return undefined;
+    const charged = "action" in bet ? wager : bet;
+    display.spin();
+    return state.step(session, bet, charged.grantId ? 0n : exactCostOf(game, charged), display.stop);
+  };
+  const stopAutoplay = () => {
+    controls.stopAutoplay();
+    state.onChange();
+  };
+  const spin = () => {
+    if (covered) return;
+    if (autoplayLeft)
+      stopAutoplay(); // a spin of the player's own would not count towards its limits
+    else if (spinBet) void step(spinBet);
+    else if (choosing) focus(".choices");
+    else if (round)
+      void step({ action: 0 }); // the round is frozen, and the rejection says so
+    else focus(".buy");
+  };
+  const choose = (bet: Bet) => {
+    focus(".spin");
+    void step(bet);
+  };
+  const buy = async (mode: string) => {
+    if (!state.canPlay || covered) return;
+    const bet = await controls.buy(mode, (purchase) => new Promise((answer) => setPanel({ purchase, answer })));
+    closePanel();
+    if (bet) await step(bet);
+  };
+  const startAutoplay = (limits?: AutoplayLimits) => {
+    if (limits) controls.startAutoplay(limits);
+    closePanel();
+  };
+  useSpaceBar(spin);
   useLayoutEffect(() => {
-    if (wager.grantId) setWasFree(true);
-    if (paused || noAutoplay) setAutoLeft(0);
+    if (autoplayLeft && (covered || state.lobby.paused)) stopAutoplay();
   });
   // useEffect would clear the timer one frame after Stop is pressed, which could let another spin start.
   useLayoutEffect(() => {
-    const timer = autoLeft > 0 && !state.busy ? setTimeout(() => step(plain), autoPauseMS) : 0;
+    const play = () => controls.autoplayStep(step).then(() => state.onChange());
+    const timer = autoplayLeft > 0 && !state.busy ? setTimeout(play, autoPauseMS) : 0;
     return () => clearTimeout(timer);
-  }, [autoLeft, state.busy, round, free?.grantId]);
-
-  /** Ignores the second half of a double click in the lobby, which can land on a button that has just appeared. */
-  const dropStrayClick = (event: MouseEvent) => {
-    clicked.current ||= event.detail < 2;
-    if (!clicked.current) event.stopPropagation();
-  };
+  }, [autoplayLeft, state.busy, round]);
 
   return (
-    <section class="stage" aria-label="Game">
-      <div class="top">{children}</div>
-      <ScreenView game={game.id} shown={display.shown} won={display.won} reels={display.reels} />
+    <section class="stage" aria-label={t("game")}>
+      <div class="top">
+        {children}
+        <button type="button" onClick={() => setPanel("rules")}>
+          {t("rules")}
+        </button>
+        {state.launched && (
+          <button type="button" onClick={showHistory}>
+            {t("history")}
+          </button>
+        )}
+      </div>
+      <ScreenView
+        game={game.id}
+        shown={display.shown}
+        won={display.won}
+        reels={display.reels}
+        words={{ reels: t("reels"), reel: t("reel"), symbols: rules?.symbols }}
+      />
       <p role="status" class={display.won ? "outcome won" : "outcome"}>
-        {display.text}
+        {round || spinBet || purchases.length > 0 ? display.text : t("noBets")}
         {/* Preact recreates empty text nodes on each render, which can make a screen reader repeat the result. */}
-        {display.text && display.shown?.feature ? <small> · {display.shown.feature}</small> : null}
+        {display.text && display.shown?.feature ? <small> · {featureOf(display.shown, rules)}</small> : null}
       </p>
       <p class="facts">
-        {state.launched?.demo && <span class="badge">Demo: play money</span>}
-        {free && <span class="badge">{plural(freeLeft, "free round")} left</span>}
+        {state.launched?.demo && <span class="badge">{t("demo")}</span>}
+        {wager.grantId ? <span class="badge">{t("freeRoundsLeft", { count: freeLeft })}</span> : null}
         <Position state={state} session={session} netMinor={netMinor} />
       </p>
-      <div class="controls" onClickCapture={dropStrayClick}>
-        <p class="balance">
-          Balance <b class="figure">{state.money(state.balanceMinor)}</b>
-        </p>
-        <WagerFields
-          game={game}
-          rules={rules}
-          wager={wager}
-          fixed={Boolean(round || free || autoLeft)}
-          money={state.money}
-          onChange={select}
-        />
-        {choices > 0 && (
-          <label>
-            Choice
-            <select value={choice} onChange={(e) => setChoice(Number(e.currentTarget.value))}>
-              {[...Array(choices).keys()].map((n) => (
-                <option key={n} value={n}>
-                  {n + 1}
-                </option>
-              ))}
-            </select>
-          </label>
+      <div class="controls" ref={buttons} onClickCapture={dropStrayClick}>
+        {/* Choices never take Spin's place, so that one tap too many does not pick a gamble. */}
+        {choosing && (
+          <fieldset class="choices" aria-label={t("choose")} tabIndex={-1}>
+            {choices.map(({ label, description, bet }, i) => (
+              <button key={i} type="button" class="choice" aria-disabled={state.busy} onClick={() => choose(bet)}>
+                <b>{label}</b> <small>{description}</small>
+              </button>
+            ))}
+          </fieldset>
         )}
+        <p class="balance">
+          {t("balance")} <b class="figure">{money(state.balanceMinor)}</b>
+        </p>
+        <WagerFields state={state} controls={controls} rules={rules} wager={wager} fixed={fixed} />
+        {purchases.map(({ mode, price }) => (
+          <button key={mode} type="button" class="buy" aria-disabled={state.busy} onClick={() => buy(mode)}>
+            <bdi>{modeLabel(rules, mode).label}</bdi> <b>{money(price)}</b>
+          </button>
+        ))}
         <div class="actions">
-          {!noAutoplay && (
-            <button type="button" class="auto" onClick={() => setAutoLeft(autoLeft > 0 ? 0 : autoRounds)}>
-              {autoLeft > 0 ? `Stop (${autoLeft})` : "Autoplay"}
+          {!session.rules?.presentation?.noAutoplay && (
+            <button
+              type="button"
+              class="auto"
+              disabled={!spinBet}
+              onClick={() => (autoplayLeft ? stopAutoplay() : state.busy || setPanel("autoplay"))}
+            >
+              {autoplayLeft ? t("stop", { count: autoplayLeft }) : t("autoplay")}
             </button>
           )}
-          {bets.map(([name, bet], i) => (
-            <button key={i} type="button" class="spin" aria-disabled={state.busy} onClick={() => step(bet)}>
-              {name}
-            </button>
-          ))}
+          <button type="button" class={spinBet ? "spin" : "spin waiting"} aria-disabled={state.busy} onClick={spin}>
+            {choosing ? t("choose") : (choices[0]?.label ?? t(wager.grantId ? "freeRound" : "spin"))}
+          </button>
         </div>
       </div>
       <Trouble state={state} />
-      {checkDue && <RealityCheck state={state} session={session} />}
-      {freeEnded && (
-        <Dialog
-          title="Your free rounds are over"
-          lobbyURL={state.launched?.lobbyURL}
-          close={["Continue", () => setWasFree(false)]}
-        >
-          {display.text && <p>Last round: {display.text}.</p>}
-          <p>From now on, each spin is paid from your balance of {state.money(state.balanceMinor)}.</p>
+      {notice}
+      {panel === "rules" && (
+        <Dialog title={t("rules")} close={[t("close"), closePanel]}>
+          <RulesText game={game} rules={rules} absence={absence} stakeMinor={wager.stakeMinor} money={money} />
         </Dialog>
       )}
-      {state.ended && (
-        <Dialog title="The game has stopped" lobbyURL={state.launched?.lobbyURL}>
-          <p>{state.ended}</p>
+      {panel === "history" && (
+        <Dialog title={t("history")} close={[t("close"), closePanel]}>
+          {!state.launched?.demo && <Limits state={state} session={session} />}
+          <Rounds state={state} game={game} session={session} />
         </Dialog>
+      )}
+      {panel === "autoplay" && <AutoplayDialog money={money} stakeMinor={wager.stakeMinor} answer={startAutoplay} />}
+      {typeof panel === "object" && (
+        <PurchaseDialog {...panel} money={money} mode={modeLabel(rules, panel.purchase.mode)} />
       )}
     </section>
   );

@@ -1,7 +1,17 @@
-import type { Bet, Failure, Player, PlayResponse, Session, Wallet, WalletChange } from "@edgereel/client";
+import type {
+  Bet,
+  Failure,
+  Game,
+  Player,
+  PlayerRound,
+  PlayResponse,
+  Session,
+  Wallet,
+  WalletChange,
+} from "@edgereel/client";
+import { Lobby, RoundHistory } from "@edgereel/client/game";
 import {
   type Amount,
-  explain,
   formatMoney,
   fractionsOf,
   fractionsPerMinor,
@@ -11,6 +21,7 @@ import {
   roundWinOf,
 } from "@edgereel/client/page";
 import type { Step } from "../verify/replay";
+import { describeFailure, language } from "./texts";
 import { type Verdict, verify } from "./verify";
 
 /** A step that takes longer than this is listed as a gap in play. */
@@ -22,6 +33,7 @@ export interface Round {
   id: string;
   session: Session;
   sessionID: string | undefined;
+  timeMS: bigint;
   steps: Step[];
   costMinor: Amount;
   winMinor: Amount;
@@ -55,10 +67,15 @@ export class PlayState {
   tookMS: number | undefined;
   /** Why the last step was not played. */
   trouble = "";
+  needsDeposit = false;
   /** Why this page cannot continue, or "" if it can. */
   ended = "";
-  /** The session of the game on the screen. */
-  session: Session | undefined;
+  /** Set until the player has seen that their open round ended without this page. */
+  finished: { result?: PlayerRound | undefined } | undefined;
+  finishedElsewhere: (PlayerRound & { game: string })[] = [];
+  /** The game on the screen. */
+  current: { game: Game; session: Session } | undefined;
+  readonly lobby: Lobby;
   onChange = () => {};
 
   #newest: { walletSeq: bigint; balanceMinor: bigint };
@@ -74,10 +91,20 @@ export class PlayState {
   ) {
     this.#newest = wallet;
     this.balanceMinor = wallet.balanceMinor;
+    this.lobby = new Lobby(launched ?? { lobbyURL: "#lobby" });
+    this.lobby.onChange = () => this.onChange();
     if (!launched?.demo) void this.#follow();
   }
 
-  readonly money = (minor: Amount) => formatMoney(minor, this.wallet, this.launched?.language);
+  readonly money = (minor: Amount) => formatMoney(minor, this.wallet, language);
+
+  get canPlay(): boolean {
+    return !this.busy && !this.ended && !this.finished && !this.lobby.paused;
+  }
+
+  dismissFinished(): void {
+    this.#set({ finished: undefined, trouble: "" });
+  }
 
   /** Reads the session's rules, limits and free rounds again, as soon as no step is in progress. */
   refresh(): void {
@@ -95,10 +122,11 @@ export class PlayState {
     bet: Bet,
     listedCostMinor: Amount,
     show: (played: PlayResponse | undefined, roundCostMinor: Amount) => Promise<void>,
-  ): Promise<boolean> {
+  ): Promise<PlayResponse | undefined> {
     const [from, beganMS] = [this.player.node, performance.now()];
     this.#set({ busy: true, trouble: "", waitingSinceMS: beganMS });
     await this.#refreshed;
+    const openBefore = session.openRound?.round;
     const result = await playUntilKnown(session, bet);
     const tookMS = performance.now() - beganMS;
     // Publish the duration to developer tools and observers, then clear it so that entries do not accumulate.
@@ -110,15 +138,16 @@ export class PlayState {
     this.#set({ tookMS, waitingSinceMS: undefined });
     if (result.effect !== "applied") this.#fail(result, listedCostMinor);
     // After a rejection, the rules or the open round may differ from what the page shows.
-    if (result.effect === "not_applied" && !this.ended) await session.refresh();
+    if (result.effect === "not_applied" && !this.ended) await this.#reread(openBefore);
     const played = result.effect === "applied" ? result.value : undefined;
     const round = played && this.#roundOf(session, played, listedCostMinor);
+    if (played) this.lobby.played(played);
     await show(played, round?.costMinor ?? 0n);
     if (round) this.#record(round, { bet, played });
     while (session.waitMS > 0) await new Promise((resolve) => setTimeout(resolve, session.waitMS));
     await this.launched?.followRelease();
     this.#set({ busy: false });
-    return played !== undefined && !played.incident;
+    return played;
   }
 
   async verify(round: Round): Promise<void> {
@@ -128,9 +157,33 @@ export class PlayState {
     this.#set({ busy: false });
   }
 
+  /** Reads the session again. If its open round has ended without this page, it looks up the result. */
+  async #reread(open = this.current?.session.openRound?.round): Promise<void> {
+    if (!this.current) return;
+    const { game, session } = this.current;
+    const failure = await session.refresh();
+    if (failure && needsRelaunch(failure)) return this.#fail(failure);
+    if (!open || open === session.openRound?.round) return;
+    // The notice comes first, because Spin costs money again from now on.
+    this.#set({ finished: {}, trouble: "", rounds: this.rounds.filter(({ id }) => id !== open) });
+    const history = new RoundHistory(this.player, game.id);
+    await history.more();
+    const result = history.rounds.find(({ round }) => round === open);
+    if (!result) return;
+    this.finished &&= { result };
+    this.finishedElsewhere.push({ ...result, game: game.id });
+    this.lobby.shown({
+      round: open,
+      roundOpen: false,
+      roundWinMinor: result.resolution === "refund" ? 0n : result.paidMinor,
+    });
+  }
+
   #fail(failure: Failure, costMinor: Amount = 0n): void {
     const amounts = { cost: this.money(costMinor), balance: this.money(this.#newest.balanceMinor) };
-    const text = explain(failure, { language: this.launched?.language, amounts });
+    const text = describeFailure(failure, amounts);
+    if (needsRelaunch(failure) && !this.ended) this.lobby.stopped(failure.code);
+    this.needsDeposit = failure.code === "insufficient_funds" && !this.launched?.demo;
     this.#set(needsRelaunch(failure) ? { ended: text } : { trouble: text });
   }
 
@@ -140,6 +193,7 @@ export class PlayState {
         id: played.round,
         session,
         sessionID: session.id,
+        timeMS: played.position.shardTimeMs,
         steps: [],
         costMinor: roundCost(played.costMinor, listedCostMinor),
         winMinor: 0n,
@@ -154,6 +208,7 @@ export class PlayState {
     round.steps.push(step);
     round.winMinor = roundWinOf(played);
     round.open = played.roundOpen;
+    this.lobby.shown(played);
     this.#saw({ walletSeq: played.position.walletSeq, balanceMinor: played.balanceMinor });
     this.#set({ balanceMinor: this.#newest.balanceMinor });
   }
@@ -175,7 +230,9 @@ export class PlayState {
         this.payments = [value, ...this.payments].slice(0, historyLimit);
         this.trouble = ""; // it may name the old balance
       }
-      this.#stale ||= value.kind.endsWith("free_rounds");
+      this.#stale ||= value.kind.endsWith("free_rounds") || value.kind.endsWith("limits");
+      // The sweep or another window may have finished the open round.
+      if (!this.busy && this.current?.session.openRound) this.#stale ||= value.walletSeq > this.#newest.walletSeq;
       this.#saw(value);
       if (!this.busy) this.#set({});
     }
@@ -184,9 +241,10 @@ export class PlayState {
   #set(change: Partial<PlayState>): void {
     Object.assign(this, change);
     if (!this.busy) this.balanceMinor = this.#newest.balanceMinor;
+    this.lobby.balance(this.balanceMinor);
     if (!this.busy && this.#stale) {
       this.#stale = false;
-      this.#refreshed = this.#refreshed.then(() => this.session?.refresh()).then(() => this.onChange());
+      this.#refreshed = this.#refreshed.then(() => this.#reread()).then(() => this.onChange());
     }
     this.onChange();
   }

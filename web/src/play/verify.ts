@@ -2,6 +2,7 @@ import type { Player } from "@edgereel/client";
 import type { Tone } from "../common/parts";
 import type { Job } from "../verify/replay";
 import type { Round } from "./state";
+import { t } from "./texts";
 
 export interface Verdict {
   tone: Tone;
@@ -15,32 +16,29 @@ const workerLimitMS = 20_000;
 export async function verify(player: Player, { session, sessionID, steps }: Round): Promise<Verdict> {
   const revealed = () => session.reveals.find((reveal) => reveal.session === sessionID);
   if (!revealed()) {
-    if (session.openRound) return { tone: "none", text: "Finish the open round first: it uses the same seed." };
+    if (session.openRound) return { tone: "none", text: t("verifyOpen") };
     const closed = await session.close();
-    if (closed.effect !== "applied") return { tone: "held", text: "The seed is not revealed yet. Please try again." };
+    if (closed.effect !== "applied") return { tone: "held", text: t("verifySecret") };
   }
   const reveal = revealed();
-  if (!reveal) return { tone: "held", text: "The session was closed elsewhere. Ask the operator for its seed." };
+  if (!reveal) return { tone: "held", text: t("verifyClosed") };
   const { seed, clientSeed } = reveal;
-  if (!reveal.matches) return { tone: "act", seed, text: "The seed does not match its commitment. Report this round." };
+  if (!reveal.matches) return { tone: "act", seed, text: t("verifyMismatch") };
 
   const wasm = await player.module(steps[0]?.played.moduleDigest ?? "");
   const { difference, error } =
     wasm.effect === "applied"
       ? await inWorker({ wasm: wasm.value, seed, clientSeed, steps })
-      : { error: "the game's code is not available" };
-  if (difference === undefined)
-    return { tone: "none", seed, text: `The seed matches its commitment. The round could not be replayed: ${error}.` };
-  if (difference) return { tone: "act", seed, text: `Verification failed: ${difference}. Report this round.` };
-  const order = reveal.committedFirst
-    ? "The server's seed was fixed before yours was generated."
-    : "The session was opened before this page loaded, so the page cannot check which seed was chosen first.";
+      : { error: t("verifyNoCode") };
+  if (difference === undefined) return { tone: "none", seed, text: t("verifyNoReplay", { reason: String(error) }) };
+  if (difference) return { tone: "act", seed, text: t("verifyFailed", { reason: difference }) };
+  const order = reveal.committedFirst ? t("verifiedOrder") : t("verifiedNoOrder");
   // The draws also depend on the round number and the game version, which this page cannot know in advance.
-  const trusted = "The round number and game version were taken from the server.";
+  const trusted = t("verifiedTrusted");
   return {
     tone: "good",
     seed,
-    text: `Verified in this browser: same draws, same screen, same win. ${order} ${trusted}`,
+    text: `${t("verified")} ${order} ${trusted}`,
   };
 }
 

@@ -22,6 +22,8 @@ export interface Presentation {
   screens: Screen[];
   /** The status of a bonus feature, such as "7 free spins left". */
   feature: string;
+  /** The count in `feature`, for a page that translates it. */
+  counter?: { of: "freeSpinsLeft" | "respinsLeft"; left: number } | undefined;
   /** Whether the screen holds symbols whose values were won in earlier steps. */
   holds: boolean;
   /** The raw record, which is shown if the game has no grid. */
@@ -56,11 +58,14 @@ export function readPresentation(game: string, bytes: Uint8Array): Presentation 
   });
   const left = (n: unknown, what: string) =>
     typeof n === "number" && n > 0 ? `${n} ${what}${n > 1 ? "s" : ""} left` : "";
+  const counter = <T extends string>(n: unknown, of: T) =>
+    typeof n === "number" && n > 0 ? { of, left: n } : undefined;
   const feature =
     left(record.free_spins_left, "free spin") || left(record.respins_left, "respin") || wordOf(record.feature);
   return {
     screens: screens.filter(({ grid }) => grid.flat().length > 0),
     feature,
+    counter: counter(record.free_spins_left, "freeSpinsLeft") ?? counter(record.respins_left, "respinsLeft"),
     holds: record.feature === "vault",
     text,
   };
@@ -96,10 +101,20 @@ export function readRound(game: string, steps: readonly ShownStep[], format?: (m
   return shown;
 }
 
+/** Translations for a screen. */
+export interface Words {
+  reels: string;
+  reel: string;
+  symbols?: ReadonlyMap<string, string> | undefined;
+}
+
 /** Describes a screen for screen readers. */
-export function describe({ grid, captions }: Screen): string {
-  const cell = (symbol: string, at: Cell) => `${symbol} ${captions?.get(String(at)) ?? ""}`.trim();
-  return grid.map((reel, i) => `Reel ${i + 1}: ${reel.map((s, row) => cell(s, [i, row])).join(", ")}.`).join(" ");
+export function describe({ grid, captions }: Screen, words?: Words): string {
+  const cell = (symbol: string, at: Cell) =>
+    `${words?.symbols?.get(symbol) ?? symbol} ${captions?.get(String(at)) ?? ""}`.trim();
+  return grid
+    .map((reel, i) => `${words?.reel ?? "Reel"} ${i + 1}: ${reel.map((s, row) => cell(s, [i, row])).join(", ")}.`)
+    .join(" ");
 }
 
 function place(game: string, grid: Grid, win: Fields): Screen["wins"][number] {

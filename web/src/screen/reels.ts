@@ -19,6 +19,7 @@ export class Reels {
   #screen: Screen;
   /** The symbols that scroll past during a spin. They are decoration and do not affect the outcome. */
   #strip: string[];
+  #names: ReadonlyMap<string, string> | undefined;
   #gold = false;
   #beganMS = 0;
   /** The time at which the first reel stops, or Infinity while the outcome is unknown. */
@@ -38,6 +39,13 @@ export class Reels {
     this.#gold = gold;
     this.#stopMS = -Infinity;
     this.#strip = [...new Set(screen.grid.flat())];
+    this.#redraw();
+  }
+
+  /** Sets the names that are written below the symbols. */
+  setNames(names: ReadonlyMap<string, string> | undefined): void {
+    this.#names = names;
+    this.#sprites.clear();
     this.#redraw();
   }
 
@@ -153,7 +161,8 @@ export class Reels {
       pen.fillStyle = caption ? "#eef1fa" : "#aab5d1";
       pen.font = `${Math.max(size / (caption ? 7 : 11), 9 * devicePixelRatio)}px system-ui, sans-serif`;
       pen.textAlign = "center";
-      if (symbol !== "?") pen.fillText(caption ?? symbol, size / 2, size * 0.85, size * 0.74);
+      if (symbol !== "?")
+        pen.fillText(caption ?? this.#names?.get(symbol) ?? symbol, size / 2, size * 0.85, size * 0.74);
       pen.setTransform(size / 44, 0, 0, size / 44, (size * 10) / 44, size * 0.15);
       pen.fillStyle = colour;
       pen.fill(new Path2D(path));

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef } from "preact/hooks";
-import { describe, type Presentation } from "./presentation";
+import { describe, type Presentation, type Words } from "./presentation";
 import { Reels } from "./reels";
 import { symbolsOf } from "./symbols";
 import "./screen.css";
@@ -12,10 +12,11 @@ interface Props {
   won: boolean;
   /** Receives the reels, for a caller that animates them. */
   reels?: { current: Reels | null };
+  words?: Words;
 }
 
 /** Draws the final screen of a step, or the raw record if the game has no grid. It needs no session. */
-export function ScreenView({ game, shown, won, reels: shared }: Props) {
+export function ScreenView({ game, shown, won, reels: shared, words }: Props) {
   const canvas = useRef<HTMLCanvasElement>(null);
   const own = useRef<Reels | null>(null);
   const reels = shared ?? own;
@@ -25,9 +26,15 @@ export function ScreenView({ game, shown, won, reels: shared }: Props) {
     return () => reels.current?.close();
   }, []);
   useLayoutEffect(() => screen && reels.current?.show(screen, won), [screen]);
+  useLayoutEffect(() => reels.current?.setNames(words?.symbols), [words?.symbols]);
   return (
     <div class="screen">
-      <canvas ref={canvas} hidden={shown && !screen} role="img" aria-label={screen ? describe(screen) : "Reels"} />
+      <canvas
+        ref={canvas}
+        hidden={shown && !screen}
+        role="img"
+        aria-label={screen ? describe(screen, words) : (words?.reels ?? "Reels")}
+      />
       {shown && !screen && <pre>{shown.text.slice(0, 1000)}</pre>}
     </div>
   );

@@ -1,6 +1,7 @@
 // Responds to a Stake Engine front end's calls with the session of a launched game.
 
 import type { Failure, PlayResponse, Wallet } from "@edgereel/client";
+import { Lobby } from "@edgereel/client/game";
 import {
   explain,
   fractionsOf,
@@ -52,6 +53,7 @@ export class Adapter {
   readonly #settings: Settings;
   readonly #screen: Screen;
   readonly #bookmarks: Bookmarks;
+  readonly #lobby: Lobby;
   #funds: Pick<Wallet, "balanceMinor" | "carryFraction">;
   /** The round whose win the page has not collected with end-round. */
   #active: ShownRound | undefined;
@@ -62,7 +64,14 @@ export class Adapter {
   #queue: Promise<unknown> = Promise.resolve();
   #slowAtMS = Infinity;
 
-  constructor(launched: LaunchedGame, settings: Settings, screen: Screen, bookmarks: Bookmarks) {
+  constructor(
+    launched: LaunchedGame,
+    settings: Settings,
+    screen: Screen,
+    bookmarks: Bookmarks,
+    lobby = new Lobby(launched),
+  ) {
+    this.#lobby = lobby;
     this.#launched = launched;
     this.#settings = settings;
     this.#screen = screen;
@@ -81,7 +90,10 @@ export class Adapter {
           : { effect: "unknown", code: "internal", message: String(error), hint: "", refused: true };
       const message = failure.code === "player_stopped" ? failure.message : explain(failure, this.#launched);
       if (needsRelaunch(failure)) void this.#screen.ask("The game has stopped", message, []);
+      if (needsRelaunch(failure)) this.#lobby.stopped(failure.code);
       return errorReply(failure, message);
+    } finally {
+      this.#lobby.balance(this.#cash / fractionsOf(1n));
     }
   }
 
@@ -210,9 +222,11 @@ export class Adapter {
     await this.#launched.followRelease();
     await this.#leaveSpentGrant();
     await this.#checkReality();
+    await this.#awaitResume();
     const played = await playUntilKnown(session, { ...bet, grantId: this.#grant?.grantId });
     if (played.effect === "not_applied" && !needsRelaunch(played)) await this.#catchUp();
     const first = unwrap(played);
+    this.#lobby.played(first);
     const amount = toMicros(fractionsOf(bet.stakeMinor), wallet);
     const bookmark = { round: first.round, mode: sent, amount, event: null };
     if (first.roundOpen) this.#bookmarks.save(bookmark);
@@ -255,9 +269,21 @@ export class Adapter {
   async #endRound(): Promise<void> {
     const last = this.#active?.book.last;
     if (!last) return;
-    if (last.roundOpen) this.#funds = (await finish(this.#launched.session, last.round)) ?? (await this.#readWallet());
+    const paid = last.roundOpen ? await finish(this.#launched.session, last.round) : last;
+    if (last.roundOpen) this.#funds = paid ?? (await this.#readWallet());
+    if (paid) this.#lobby.shown(paid);
     this.#active = undefined;
     this.#bookmarks.save(undefined);
+  }
+
+  /** Holds a bet while the lobby has paused the game. The adapter cannot stop the game's autoplay, so it then asks. */
+  async #awaitResume(): Promise<void> {
+    while (this.#lobby.paused) {
+      const text = "Your casino has paused the game. You can place your bet once it resumes.";
+      if ((await this.#ask("The game is paused", text, ["Place the bet", "Stop"])) !== 0) {
+        throw rejection("player_stopped", "You have stopped playing. No bet was placed.");
+      }
+    }
   }
 
   async #checkReality(): Promise<void> {

@@ -1,7 +1,8 @@
 // Starts a Stake Engine front end. Such a page reads its language and currency from the query as soon as it loads,
 // so this script completes the launch first, and then replaces its own document with the studio's.
 
-import { english, explain, type LaunchedGame, launch } from "@edgereel/client/page";
+import { Lobby } from "@edgereel/client/game";
+import { english, explain, type LaunchedGame, launch, needsRelaunch } from "@edgereel/client/page";
 import { Adapter } from "./adapter";
 import { browserBookmarks, protectHistoryState } from "./bookmark";
 import { numberFormatFor } from "./currency";
@@ -26,18 +27,22 @@ async function start(): Promise<void> {
   }
   const [launched, page] = await Promise.all([launch(), download]);
   if (launched.effect !== "applied") {
-    return fail(explain(launched), launched.lobbyURL, launched.effect === "not_applied_retryable");
+    const lobby = new Lobby(launched);
+    lobby.stopped(launched.code);
+    return fail(explain(launched), lobby, !needsRelaunch(launched));
   }
-  const { lobbyURL, wallet, game } = launched.value;
-  if (page === undefined) return fail(english.no_answer, lobbyURL, true);
+  const { wallet, game } = launched.value;
+  const lobby = new Lobby(launched.value);
+  if (page === undefined) return fail(english.no_answer, lobby, true);
 
-  const overlay = new Overlay(lobbyURL);
-  const adapter = new Adapter(launched.value, settings, overlay, browserBookmarks(wallet.wallet, game.id));
+  const overlay = new Overlay(lobby);
+  const adapter = new Adapter(launched.value, settings, overlay, browserBookmarks(wallet.wallet, game.id), lobby);
   protectHistoryState();
   Intl.NumberFormat = numberFormatFor(wallet);
   history.replaceState(history.state, "", `?${queryOf(launched.value)}`);
   intercept(address, (path, body) => adapter.respond(path, body));
   show(page);
+  lobby.ready();
   setInterval(() => overlay.showStatus(adapter.status), statusEveryMS);
 }
 
@@ -60,8 +65,8 @@ function show(page: string): void {
   document.close();
 }
 
-async function fail(text: string, lobbyURL: string, retryable: boolean): Promise<void> {
-  await new Overlay(lobbyURL).ask("The game cannot start", text, retryable ? ["Try again"] : []);
+async function fail(text: string, lobby: Lobby, retryable: boolean): Promise<void> {
+  await new Overlay(lobby).ask("The game cannot start", text, retryable ? ["Try again"] : []);
   location.reload();
 }
 

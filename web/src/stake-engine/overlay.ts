@@ -1,5 +1,6 @@
 // The dialogs and the status line on top of a game. A shadow root keeps them apart from the game's styles.
 
+import type { Lobby } from "@edgereel/client/game";
 import type { Screen } from "./adapter";
 
 const style = `
@@ -22,10 +23,10 @@ export class Overlay implements Screen {
   readonly #host = document.createElement("edgereel-overlay");
   readonly #root = this.#host.attachShadow({ mode: "open" });
   readonly #status = element("div", { role: "status", ariaLive: "off" }); // its clock changes every second
-  readonly #lobbyURL: string;
+  readonly #lobby: Lobby;
 
-  constructor(lobbyURL: string) {
-    this.#lobbyURL = lobbyURL;
+  constructor(lobby: Lobby) {
+    this.#lobby = lobby;
     this.#host.lang = "en";
     this.#root.append(element("style", { textContent: style }), this.#status);
     // Games listen on the window. Releases still reach them, so that no key stays held.
@@ -59,8 +60,9 @@ export class Overlay implements Screen {
         };
         row.append(element("button", { textContent, onclick }));
       }
-      const href = this.#lobbyURL;
-      if (href) row.append(element("a", { textContent: "Back to the lobby", href, target: "_top" }));
+      const href = this.#lobby.urls.exit;
+      const onclick = (click: Event) => this.#lobby.follow("exit", click);
+      if (href) row.append(element("a", { textContent: "Back to the lobby", href, target: "_top", onclick }));
       dialog.append(heading, element("p", { textContent: text }), row);
       dialog.onclose = open;
       this.#root.querySelector("dialog")?.remove();

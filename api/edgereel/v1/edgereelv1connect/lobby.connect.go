@@ -28,6 +28,11 @@ const (
 	LobbyServiceWatchWalletProcedure = "/edgereel.v1.LobbyService/WatchWallet"
 	// LobbyServiceGetModuleProcedure is the procedure name of the LobbyService's GetModule RPC.
 	LobbyServiceGetModuleProcedure = "/edgereel.v1.LobbyService/GetModule"
+	// LobbyServiceGetRulesProcedure is the procedure name of the LobbyService's GetRules RPC.
+	LobbyServiceGetRulesProcedure = "/edgereel.v1.LobbyService/GetRules"
+	// LobbyServiceListPlayerRoundsProcedure is the procedure name of the LobbyService's
+	// ListPlayerRounds RPC.
+	LobbyServiceListPlayerRoundsProcedure = "/edgereel.v1.LobbyService/ListPlayerRounds"
 )
 
 var (
@@ -45,6 +50,20 @@ var (
 			Procedure:  LobbyServiceGetModuleProcedure,
 		}
 	})
+	lobbyServiceGetRulesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_lobby_proto.Services().ByName("LobbyService").Methods().ByName("GetRules"),
+			Procedure:  LobbyServiceGetRulesProcedure,
+		}
+	})
+	lobbyServiceListPlayerRoundsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_lobby_proto.Services().ByName("LobbyService").Methods().ByName("ListPlayerRounds"),
+			Procedure:  LobbyServiceListPlayerRoundsProcedure,
+		}
+	})
 )
 
 // LobbyServiceClient is a client for the edgereel.v1.LobbyService service.
@@ -55,6 +74,12 @@ type LobbyServiceClient interface {
 	// GetModule returns a game's module, so that a player can verify a round. Only games
 	// listed in browser.open_games are available.
 	GetModule(context.Context, *v1.GetModuleRequest) (*v1.GetModuleResponse, error)
+	// GetRules returns the rules, pay table and labels of a release in one language.
+	GetRules(context.Context, *v1.GetRulesRequest) (*v1.GetRulesResponse, error)
+	// ListPlayerRounds returns the wallet's rounds in one game, newest first. Each page covers
+	// at most 200 of the wallet's operations, so it can be empty without being the last one.
+	// A demo has no history.
+	ListPlayerRounds(context.Context, *v1.ListPlayerRoundsRequest) (*v1.ListPlayerRoundsResponse, error)
 }
 
 // NewLobbyServiceClient constructs a client for the edgereel.v1.LobbyService service. Multiple
@@ -71,6 +96,12 @@ type LobbyServiceHandler interface {
 	// GetModule returns a game's module, so that a player can verify a round. Only games
 	// listed in browser.open_games are available.
 	GetModule(context.Context, *v1.GetModuleRequest) (*v1.GetModuleResponse, error)
+	// GetRules returns the rules, pay table and labels of a release in one language.
+	GetRules(context.Context, *v1.GetRulesRequest) (*v1.GetRulesResponse, error)
+	// ListPlayerRounds returns the wallet's rounds in one game, newest first. Each page covers
+	// at most 200 of the wallet's operations, so it can be empty without being the last one.
+	// A demo has no history.
+	ListPlayerRounds(context.Context, *v1.ListPlayerRoundsRequest) (*v1.ListPlayerRoundsResponse, error)
 }
 
 // RegisterLobbyServiceHandler registers svc as the edgereel.v1.LobbyService implementation on
@@ -80,6 +111,8 @@ func RegisterLobbyServiceHandler(server *connect.Server, svc LobbyServiceHandler
 	server.Register(
 		connect.Method{Spec: lobbyServiceWatchWalletSpec(), Handler: adapter.watchWallet},
 		connect.Method{Spec: lobbyServiceGetModuleSpec(), Handler: adapter.getModule},
+		connect.Method{Spec: lobbyServiceGetRulesSpec(), Handler: adapter.getRules},
+		connect.Method{Spec: lobbyServiceListPlayerRoundsSpec(), Handler: adapter.listPlayerRounds},
 	)
 }
 
@@ -92,6 +125,14 @@ func (UnimplementedLobbyServiceHandler) WatchWallet(context.Context, *v1.WatchWa
 
 func (UnimplementedLobbyServiceHandler) GetModule(context.Context, *v1.GetModuleRequest) (*v1.GetModuleResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.LobbyService.GetModule is not implemented")
+}
+
+func (UnimplementedLobbyServiceHandler) GetRules(context.Context, *v1.GetRulesRequest) (*v1.GetRulesResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.LobbyService.GetRules is not implemented")
+}
+
+func (UnimplementedLobbyServiceHandler) ListPlayerRounds(context.Context, *v1.ListPlayerRoundsRequest) (*v1.ListPlayerRoundsResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.LobbyService.ListPlayerRounds is not implemented")
 }
 
 type lobbyServiceClient struct {
@@ -109,6 +150,22 @@ func (c *lobbyServiceClient) WatchWallet(ctx context.Context, req *v1.WatchWalle
 func (c *lobbyServiceClient) GetModule(ctx context.Context, req *v1.GetModuleRequest) (*v1.GetModuleResponse, error) {
 	var res v1.GetModuleResponse
 	if err := c.client.CallUnary(ctx, lobbyServiceGetModuleSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *lobbyServiceClient) GetRules(ctx context.Context, req *v1.GetRulesRequest) (*v1.GetRulesResponse, error) {
+	var res v1.GetRulesResponse
+	if err := c.client.CallUnary(ctx, lobbyServiceGetRulesSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *lobbyServiceClient) ListPlayerRounds(ctx context.Context, req *v1.ListPlayerRoundsRequest) (*v1.ListPlayerRoundsResponse, error) {
+	var res v1.ListPlayerRoundsResponse
+	if err := c.client.CallUnary(ctx, lobbyServiceListPlayerRoundsSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -134,6 +191,30 @@ func (h lobbyServiceHandler) getModule(ctx context.Context, _ connect.Spec, stre
 		return err
 	}
 	res, err := h.svc.GetModule(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h lobbyServiceHandler) getRules(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetRulesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetRules(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h lobbyServiceHandler) listPlayerRounds(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListPlayerRoundsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListPlayerRounds(ctx, &req)
 	if err != nil {
 		return err
 	}

@@ -9,12 +9,13 @@ import (
 
 type playerLaunch struct {
 	reachFlags
-	Player   string `arg:"" optional:"" help:"Player id, as passed to OpenWallet. A demo needs none."`
-	Game     string `help:"The game to launch." required:"" placeholder:"ID"`
-	Currency string `help:"Currency of the player's wallet, or of the play money." required:"" placeholder:"CODE"`
-	Language string `help:"Language tag for the front end, such as pt-BR (default: en)." placeholder:"TAG"`
-	LobbyURL string `help:"The http or https URL that takes the player back to the lobby." placeholder:"URL"`
-	Demo     bool   `help:"Use play money."`
+	Player     string `arg:"" optional:"" help:"Player id, as passed to OpenWallet. A demo needs none."`
+	Game       string `help:"The game to launch." required:"" placeholder:"ID"`
+	Currency   string `help:"Currency of the player's wallet, or of the play money." required:"" placeholder:"CODE"`
+	Language   string `help:"Language tag for the front end, such as pt-BR (default: en)." placeholder:"TAG"`
+	LobbyURL   string `help:"The http or https URL that takes the player back to the lobby." placeholder:"URL"`
+	CashierURL string `help:"The http or https URL at which the player can deposit." placeholder:"URL"`
+	Demo       bool   `help:"Use play money."`
 }
 
 // launchReport is the --json output of player launch.
@@ -38,7 +39,7 @@ Examples:
 
 // Run prints a launch URL.
 func (p *playerLaunch) Run(ctx context.Context, std *streams) error {
-	req := &edgereelv1.LaunchRequest{Player: p.Player, Currency: p.Currency, Game: p.Game, Language: p.Language, LobbyUrl: p.LobbyURL, Mode: "real"}
+	req := &edgereelv1.LaunchRequest{Player: p.Player, Currency: p.Currency, Game: p.Game, Language: p.Language, LobbyUrl: p.LobbyURL, CashierUrl: p.CashierURL, Mode: "real"}
 	if p.Demo {
 		req.Mode = "demo"
 	} else if p.Player == "" {

@@ -7,10 +7,12 @@ import (
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/dev"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/studio"
+	"github.com/edgereel/edgereel/internal/casino/gamerules"
 )
 
 type studioPreview struct {
 	Module   string `arg:"" help:"The module or table." placeholder:"GAME.wasm" type:"existingfile"`
+	Rules    string `help:"The rules, pay table and labels that players see." placeholder:"rules.json" type:"existingfile"`
 	FrontEnd string `help:"The static front end: a directory or a zip with an index.html." placeholder:"PATH" type:"path"`
 	WebPort  int    `help:"Port of the play page (default: a free port)." placeholder:"N"`
 }
@@ -25,6 +27,7 @@ an adapter, and a second address that replays books; see docs/studio/stake-engin
 
 Examples:
   edgereel studio preview game.wasm
+  edgereel studio preview game.wasm --rules rules.json
   edgereel studio preview game.wasm --front-end dist`
 }
 
@@ -37,13 +40,20 @@ func (p *studioPreview) Run(ctx context.Context, std *streams) error {
 		return studioFailure(err)
 	}
 	frontEnd := dev.FrontEnd{Path: p.FrontEnd}
-	if p.FrontEnd != "" {
+	if p.FrontEnd != "" || p.Rules != "" {
 		opened, closer, err := studio.Open(ctx, p.Module)
 		if err != nil {
 			return studioFailure(err)
 		}
 		defer func() { _ = closer.Close() }() // the game was only read
-		frontEnd.Game = opened
+		if p.FrontEnd != "" {
+			frontEnd.Game = opened
+		}
+		if p.Rules != "" {
+			if game.Rules, err = gamerules.Load(p.Rules, opened.Manifest()); err != nil {
+				return studioFailure(err)
+			}
+		}
 	}
 	return dev.Preview(ctx, game, frontEnd, p.WebPort, std.out, std.err)
 }

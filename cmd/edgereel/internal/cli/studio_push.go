@@ -72,6 +72,7 @@ type studioPush struct {
 	reachFlags
 	Module   string       `arg:"" help:"The module." placeholder:"M.wasm" type:"existingfile"`
 	Par      string       `help:"The module's PAR sheet." required:"" placeholder:"par.json" type:"existingfile"`
+	Rules    string       `help:"The rules, pay table and labels that players see." placeholder:"rules.json" type:"existingfile"`
 	FrontEnd string       `help:"The static front end: a directory or a zip with an index.html." placeholder:"PATH" type:"path"`
 	Key      string       `help:"The studio's private key (default: studio_key in the cluster file)." placeholder:"FILE" type:"path"`
 	Studio   string       `help:"Name of the studio (default: studio in the cluster file)." placeholder:"NAME"`
@@ -81,7 +82,7 @@ type studioPush struct {
 
 // Help is shown by --help.
 func (*studioPush) Help() string {
-	return `Signs the module, its PAR sheet and its front end, if any, and uploads them to the
+	return `Signs the module, its PAR sheet and any rules and front end, and uploads them to the
 nearest node. The node runs the same checks as edgereel studio check, and this
 command shows their progress. The game and version come from the module's manifest.
 Pushing the same files again is safe; changed files need a new version. A Stake Engine
@@ -97,7 +98,7 @@ Exit codes: 0 the checks passed, 10 a check failed or the release needs review (
 
 Examples:
   edgereel studio push game.wasm --par par.json
-  edgereel studio push game.wasm --par par.json --front-end dist
+  edgereel studio push game.wasm --par par.json --rules rules.json --front-end dist
   edgereel studio push game.wasm --par par.json --key acme.key --studio acme --person Ann --rounds 1e7`
 }
 
@@ -167,5 +168,5 @@ func (p *studioPush) pack(ctx context.Context, file *clusterfile.File) (*studio.
 	if err != nil {
 		return nil, err
 	}
-	return studio.Pack(ctx, p.Module, p.Par, p.FrontEnd, name, key)
+	return studio.Pack(ctx, p.Module, p.Par, p.Rules, p.FrontEnd, name, key)
 }

@@ -13,6 +13,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/gamelogic/gate"
 )
 
 // releaseName is game@version.
@@ -173,6 +174,7 @@ type studioRelease struct {
 	reachFlags
 	Name         releaseName `arg:"" name:"release" help:"The release." placeholder:"GAME@VERSION"`
 	Wait         bool        `help:"Follow a running check until its verdict."`
+	SaveRules    string      `help:"Download the release's rules for players, for review." placeholder:"FILE" type:"path"`
 	SaveFrontEnd string      `help:"Download the zip of the release's front end, for review." placeholder:"FILE" type:"path"`
 }
 
@@ -199,6 +201,11 @@ func (l *studioRelease) Run(ctx context.Context, std *streams) error {
 	}
 	r := newReleaseReport(found.GetRelease(), found.GetShards())
 	r.SilentShards = found.GetSilentShards()
+	if l.SaveRules != "" {
+		if err := l.saveRules(ctx, s, r.ParSheet); err != nil {
+			return err
+		}
+	}
 	if l.SaveFrontEnd != "" {
 		if err := l.saveFrontEnd(ctx, s, r.FrontEnd); err != nil {
 			return err
@@ -208,6 +215,21 @@ func (l *studioRelease) Run(ctx context.Context, std *streams) error {
 		return printJSON(std.out, r)
 	}
 	return r.print(std.out)
+}
+
+func (l *studioRelease) saveRules(ctx context.Context, s *client.Studio, sheetDigest string) error {
+	text, err := s.Blob(ctx, sheetDigest)
+	if err != nil {
+		return err
+	}
+	sheet, err := gate.ParsePAR(text)
+	if err != nil {
+		return err
+	}
+	if len(sheet.Rules) == 0 {
+		return usage("no rules were pushed with this release: omit --save-rules")
+	}
+	return os.WriteFile(l.SaveRules, sheet.Rules, 0o600)
 }
 
 func (l *studioRelease) saveFrontEnd(ctx context.Context, s *client.Studio, digest string) error {

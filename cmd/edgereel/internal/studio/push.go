@@ -13,8 +13,10 @@ import (
 	"github.com/edgereel/edgereel/api/dsse"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/meter"
+	"github.com/edgereel/edgereel/internal/casino/gamerules"
 	"github.com/edgereel/edgereel/internal/web/stakeengine"
 )
 
@@ -34,8 +36,8 @@ func (p *Parcel) Close() { p.file.close() }
 
 // Pack reads a module and its PAR sheet, takes the release metadata from the manifest,
 // and signs them. It fails early on input that a cluster is certain to reject.
-// frontEndPath may be empty. The caller must close the parcel.
-func Pack(ctx context.Context, modulePath, sheetPath, frontEndPath, studio string, key ed25519.PrivateKey) (_ *Parcel, err error) {
+// rulesPath and frontEndPath may be empty. The caller must close the parcel.
+func Pack(ctx context.Context, modulePath, sheetPath, rulesPath, frontEndPath, studio string, key ed25519.PrivateKey) (_ *Parcel, err error) {
 	file, err := openGameFile(ctx, modulePath)
 	if err != nil {
 		return nil, err
@@ -64,6 +66,9 @@ func Pack(ctx context.Context, modulePath, sheetPath, frontEndPath, studio strin
 	if par.ID != man.ID || par.Release != man.Release {
 		return nil, fmt.Errorf("%s is the sheet of %s %s, %s is %s %s", sheetPath, par.ID, par.Release, modulePath, man.ID, man.Release)
 	}
+	if sheet, err = withRules(sheet, rulesPath, man); err != nil {
+		return nil, err
+	}
 	r := dsse.Release{Studio: studio, Game: man.ID, Version: man.Release, Family: man.Family, Variant: man.Variant}
 	if !file.isTable() {
 		r.MeterVersion = meter.Version
@@ -86,6 +91,17 @@ func Pack(ctx context.Context, modulePath, sheetPath, frontEndPath, studio strin
 		pushed.ModuleFile = file.table
 	}
 	return &Parcel{Pushed: pushed, Release: r, KeyID: dsse.KeyID(public), Notes: frontEnd.Notes, file: file}, nil
+}
+
+func withRules(sheet []byte, rulesPath string, manifest *gamelogic.Manifest) ([]byte, error) {
+	if rulesPath == "" {
+		return sheet, nil
+	}
+	rules, err := gamerules.Load(rulesPath, manifest)
+	if err != nil {
+		return nil, err
+	}
+	return gamerules.AddToSheet(sheet, rules)
 }
 
 // PushProgress prints the progress of a push. It is not safe for concurrent use.

@@ -9,6 +9,7 @@ export type {
   GameRules,
   Mode,
   PlayerLimit,
+  PlayerRound,
   PlayResponse,
   Position,
   Round,

@@ -2,7 +2,7 @@ import { call } from "./call.js";
 import { type Node, Nodes } from "./nodes.js";
 import { encode } from "./protobuf.js";
 import { type Applied, applied, asNotApplied, type NotApplied, type Options } from "./result.js";
-import { type Game, procedures, type Wallet, type WalletChange } from "./schema.js";
+import { type Game, type ListPlayerRoundsResponse, procedures, type Wallet, type WalletChange } from "./schema.js";
 import { type Ask, Session } from "./session.js";
 import { Stream } from "./stream.js";
 import { first, within } from "./time.js";
@@ -83,6 +83,22 @@ export class Player {
   async module(digest: string, options: Options = {}): Promise<Applied<Uint8Array> | NotApplied> {
     const read = await this.#ask("GetModule", { digest }, options);
     return read.effect === "applied" ? applied(read.value.wasm) : asNotApplied(read);
+  }
+
+  /** Returns the rules of a module's release as JSON, or "" if it has none. `loadRules` parses them. */
+  async rules(digest: string, language: string, options: Options = {}): Promise<Applied<string> | NotApplied> {
+    const read = await this.#ask("GetRules", { digest, language }, options);
+    return read.effect === "applied" ? applied(read.value.rulesJson) : asNotApplied(read);
+  }
+
+  /** Returns one page of the wallet's rounds in a game. `RoundHistory` joins the pages. */
+  async rounds(
+    game: string,
+    cursor = "",
+    options: Options = {},
+  ): Promise<Applied<ListPlayerRoundsResponse> | NotApplied> {
+    const read = await this.#ask("ListPlayerRounds", { wallet: this.#config.wallet, game, cursor }, options);
+    return read.effect === "applied" ? read : asNotApplied(read);
   }
 
   /**

@@ -244,6 +244,36 @@ export interface GetModuleResponse {
   readonly wasm: Uint8Array;
 }
 
+export interface GetRulesRequest {
+  readonly digest: string;
+  readonly language: string;
+}
+
+export interface GetRulesResponse {
+  readonly rulesJson: string;
+}
+
+export interface ListPlayerRoundsRequest {
+  readonly wallet: string;
+  readonly game: string;
+  readonly cursor: string;
+}
+
+export interface PlayerRound {
+  readonly round: string;
+  readonly timeMs: bigint;
+  readonly costMinor: bigint;
+  readonly paidMinor: bigint;
+  readonly grantId: string;
+  readonly resolution: string;
+  readonly partial: boolean;
+}
+
+export interface ListPlayerRoundsResponse {
+  readonly rounds: PlayerRound[];
+  readonly nextCursor: string;
+}
+
 export interface RedeemRequest {
   readonly key: string;
 }
@@ -259,6 +289,7 @@ export interface GameAccess {
   readonly demo: boolean;
   readonly pageUrl: string;
   readonly moduleDigest: string;
+  readonly cashierUrl: string;
 }
 
 export interface RedeemResponse {
@@ -297,6 +328,8 @@ export interface Procedures {
   CloseSession: { request: CloseSessionRequest; response: CloseSessionResponse };
   WatchWallet: { request: WatchWalletRequest; response: WatchWalletResponse };
   GetModule: { request: GetModuleRequest; response: GetModuleResponse };
+  GetRules: { request: GetRulesRequest; response: GetRulesResponse };
+  ListPlayerRounds: { request: ListPlayerRoundsRequest; response: ListPlayerRoundsResponse };
   Redeem: { request: RedeemRequest; response: RedeemResponse };
   Renew: { request: RenewRequest; response: RenewResponse };
 }
@@ -310,6 +343,8 @@ export const procedures = {
   CloseSession: { service: "PlayerService", frame: 6, response: "CloseSessionResponse", reads: false },
   WatchWallet: { service: "LobbyService", frame: 7, response: "WatchWalletResponse", reads: true },
   GetModule: { service: "LobbyService", frame: 0, response: "GetModuleResponse", reads: true },
+  GetRules: { service: "LobbyService", frame: 0, response: "GetRulesResponse", reads: true },
+  ListPlayerRounds: { service: "LobbyService", frame: 0, response: "ListPlayerRoundsResponse", reads: true },
   Redeem: { service: "LaunchService", frame: 0, response: "RedeemResponse", reads: false },
   Renew: { service: "LaunchService", frame: 0, response: "RenewResponse", reads: true },
 } as const;
@@ -530,6 +565,31 @@ export const fields: Record<string, Record<string, string>> = {
   GetModuleResponse: {
     wasm: "Uint8Array",
   },
+  GetRulesRequest: {
+    digest: "string",
+    language: "string",
+  },
+  GetRulesResponse: {
+    rulesJson: "string",
+  },
+  ListPlayerRoundsRequest: {
+    wallet: "string",
+    game: "string",
+    cursor: "string",
+  },
+  PlayerRound: {
+    round: "string",
+    timeMs: "bigint",
+    costMinor: "bigint",
+    paidMinor: "bigint",
+    grantId: "string",
+    resolution: "string",
+    partial: "boolean",
+  },
+  ListPlayerRoundsResponse: {
+    rounds: "PlayerRound[]",
+    nextCursor: "string",
+  },
   RedeemRequest: {
     key: "string",
   },
@@ -544,6 +604,7 @@ export const fields: Record<string, Record<string, string>> = {
     demo: "boolean",
     pageUrl: "string",
     moduleDigest: "string",
+    cashierUrl: "string",
   },
   RedeemResponse: {
     access: "GameAccess",

@@ -122,6 +122,11 @@ export class Session {
     return this.#freeRounds.filter(({ games, roundsLeft }) => roundsLeft > 0 && games.includes(this.#game));
   }
 
+  /** Returns a grant, even one that has just ended, unless this client may have missed some of its wins. */
+  grant(id: string): FreeRounds | undefined {
+    return this.#freeRounds.find(({ grantId }) => grantId === id);
+  }
+
   /** How much of the minimum spin time is left. If `play` is called sooner, it takes that much longer. */
   get waitMS(): number {
     if (this.openRound) return 0;
@@ -266,9 +271,11 @@ export class Session {
     if (read.effect !== "applied") return read;
     const { sessions, nextCommitment: commitment, limits, freeRounds, realityCheck } = read.value.wallet;
     this.#limits = limits;
-    this.#freeRounds = freeRounds;
     this.realityCheck.update(realityCheck);
     const open = sessions.find((session) => session.game === this.#game);
+    const sawAllSteps = open?.session === this.id && open?.nextStep === this.#state?.nextStep;
+    const ended = this.#freeRounds.filter((old) => sawAllSteps && !freeRounds.some((f) => f.grantId === old.grantId));
+    this.#freeRounds = [...freeRounds, ...ended.map((grant) => ({ ...grant, roundsLeft: 0 }))];
     if (open) return applied(open);
     const clientSeed = randomHex();
     this.#shown.set(clientSeed, commitment);

@@ -41,7 +41,7 @@ test("no error code shows a node's message, and an unknown outcome never says th
     Object.keys(english)
       .slice(6)
       .filter((code) => !codes.includes(code)),
-    ["commitment_broken", "no_answer", "no_launch", "step_pending"],
+    ["commitment_broken", "no_answer", "no_launch", "other_currency", "step_pending"],
   );
 });
 

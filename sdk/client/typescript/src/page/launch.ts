@@ -6,6 +6,7 @@ import type { Session } from "../session.js";
 import { noAnswer } from "../wire.js";
 import { Access } from "./access.js";
 import type { Amount } from "./amount.js";
+import { readCode } from "./code.js";
 import { formatMoney } from "./money.js";
 import { codeOf, load, save } from "./saved.js";
 
@@ -23,6 +24,10 @@ export interface LaunchedGame {
   readonly language: string;
   /** The way back to the operator's lobby, or "" if there is none. Link to it with target="_top". */
   readonly lobbyURL: string;
+  /** Where the player can deposit, if the operator has said so. */
+  readonly cashierURL?: string;
+  /** The module that was due to play the wallet's next step when the page started. */
+  readonly moduleDigest?: string;
   /** Whether the balance is play money. The page must say so. */
   readonly demo: boolean;
   /** Formats an amount in the wallet's currency and the player's language. */
@@ -39,6 +44,7 @@ export interface LaunchedGame {
 export interface LaunchFailure extends NotApplied {
   /** The way back to the lobby, or "" if it is not known. */
   readonly lobbyURL: string;
+  readonly language?: string;
 }
 
 /** Starts the game of a launch URL, or resumes it after a reload. The token is renewed until `close` is called. */
@@ -48,19 +54,22 @@ export async function launch(options: LaunchOptions = {}): Promise<Applied<Launc
   const saved = load(url);
   if (!saved) return { ...refusal("no_launch", "the URL has no launch code", "Open a URL from Launch."), lobbyURL: "" };
   save(saved);
-  const { lobbyURL = "" } = saved;
+  const failed = (failure: NotApplied): LaunchFailure => {
+    const { language, lobbyURL } = readCode(saved.code, failure);
+    return { ...failure, language, lobbyURL: saved.lobbyURL ?? lobbyURL };
+  };
   const nodes = options.nodes ?? (await regionMap([url.origin], options.signal).catch(() => undefined));
-  if (!nodes) return { ...asNotApplied(noAnswer(`${url.origin} returned no nodes`)), lobbyURL };
+  if (!nodes) return failed(asNotApplied(noAnswer(`${url.origin} returned no nodes`)));
 
   const access = new Access({ ...options, nodes }, saved);
   const granted = await access.obtain(options.signal);
-  if (granted.effect !== "applied") return { ...granted, lobbyURL };
+  if (granted.effect !== "applied") return failed(granted);
   if (!options.url) await moveTo(granted.value.pageUrl);
   const player = new Player({ ...options, nodes, wallet: granted.value.wallet, token: granted.value.token });
   const started = await start(player, access, granted.value, options);
   if (started.effect !== "applied") {
     player.close();
-    return { ...started, lobbyURL: granted.value.lobbyUrl };
+    return { ...failed(started), lobbyURL: granted.value.lobbyUrl };
   }
   access.onToken = (token) => player.renew(token);
   void access.keepRenewing();
@@ -92,6 +101,8 @@ async function start(
     wallet: read.value,
     language,
     lobbyURL,
+    cashierURL: granted.cashierUrl,
+    moduleDigest,
     demo,
     money: (minor) => formatMoney(minor, read.value, language),
     async followRelease() {

@@ -5,6 +5,7 @@ import { first } from "../time.js";
 
 const retryPauseMS = 1000;
 const accessCodes = [
+  "cluster_replaced",
   "code_used",
   "no_launch",
   "player_blocked",

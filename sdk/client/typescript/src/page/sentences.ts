@@ -14,6 +14,7 @@ export const english = {
 
   action_not_allowed: "That choice is no longer available. The game now shows your current round.",
   bad_stake: "This bet is not available right now. You were not charged.",
+  cluster_replaced: "This game has moved to another server. Open it again from the lobby, and check your balance.",
   code_used: "This link has already been used. Open the game again from the lobby.",
   commitment_broken: "A fairness check failed, so no bet was placed. Please contact support.",
   game_disabled: "This game is closed at the moment. Please choose another one.",
@@ -25,6 +26,7 @@ export const english = {
   no_free_rounds: "These free rounds are no longer available. You were not charged.",
   no_launch: "Open this game from your casino's lobby.",
   not_offered: "This game or bet is not offered by your casino.",
+  other_currency: "You have a loss limit in another currency. To play, set one for this currency at your casino.",
   player_blocked: "Your account cannot play at the moment. Please contact support.",
   round_frozen: "This round is on hold. Your stake and wins are saved. Please contact support.",
   round_open: "Finish your current round first.",
@@ -36,7 +38,8 @@ export const english = {
   unknown_game: "This game is not available. Please choose another one.",
 };
 
-export type Sentences = typeof english;
+/** Newer sentences are optional, so that an existing translation still compiles. */
+export type Sentences = Omit<typeof english, "cluster_replaced" | "other_currency"> & Partial<typeof english>;
 
 export interface ExplainOptions {
   /** The language in which times are formatted. */
@@ -51,8 +54,10 @@ export interface ExplainOptions {
 export function explain(failure: Failure, { language, sentences, amounts }: ExplainOptions = {}): string {
   const text = { ...english, ...sentences };
   const { code, resumeAtMS } = failure;
+  if (code === "cluster_replaced") return text.cluster_replaced; // it promises nothing about the last round
   // The sentences for error codes say that no money has moved, which is not known here.
   if (failure.effect === "unknown") return needsRelaunch(failure) ? text.ended_unknown : text.unknown;
+  if (code === "loss_limit" && failure.limit === "other_currency") return text.other_currency;
   const general = needsRelaunch(failure) ? text.ended : text.unavailable;
   const parts = [Object.hasOwn(text, code) ? text[code as keyof Sentences] : general];
   if (code === "insufficient_funds" && amounts) {

@@ -1,0 +1,163 @@
+import { type Amount, fractionsOf } from "../page/amount.js";
+import { actionsOf, costOf, exactCostOf, freeBet, modesAt, stakesOf } from "../page/bets.js";
+import type { Game, Mode, PlayResponse } from "../schema.js";
+import type { Bet, Session } from "../session.js";
+
+export interface Wager {
+  readonly mode: string;
+  readonly stakeMinor: bigint;
+  readonly grantId?: string;
+}
+
+/** One round of a mode that costs more than the stake. */
+export interface Purchase extends Wager {
+  readonly price: Amount;
+}
+
+export interface AutoplayLimits {
+  readonly rounds: number;
+  /** Autoplay starts no round that could take its costs less its wins above this amount. */
+  readonly lossLimitMinor: bigint;
+}
+
+interface Autoplay {
+  readonly wager: Wager;
+  roundsLeft: number;
+  lossLeftMinor: bigint;
+  /** The round that was already open. Its win does not extend the loss limit. */
+  readonly earlierRound: string | undefined;
+}
+
+/**
+ * Decides what each button of a game bets. Spin and Autoplay never cost more than the stake: a dearer mode cannot be
+ * selected, only bought for one round.
+ */
+export class Controls {
+  readonly #game: Game;
+  readonly #session: Session;
+  #selected: Wager;
+  #autoplay: Autoplay | undefined;
+
+  constructor({ game, session }: { game: Game; session: Session }) {
+    this.#game = game;
+    this.#session = session;
+    // After a reload, one tap too many at the end of a bonus must not play a higher stake.
+    const resumed = session.openRound?.grantId ? undefined : session.openRound;
+    this.#selected = { mode: "", stakeMinor: resumed?.stakeMinor ?? stakesOf(game, session.rules).defaultMinor };
+  }
+
+  /** The stakes to offer, in ascending order. */
+  get stakes(): bigint[] {
+    return stakesOf(this.#game, this.#session.rules).levelsMinor;
+  }
+
+  /** The modes that can be selected. Most games have one. */
+  get modes(): Mode[] {
+    return this.#allowed.filter(({ costX100 }) => costX100 <= 100);
+  }
+
+  /** What the player can buy now. */
+  get purchases(): Purchase[] {
+    const stakeMinor = this.#stakeMinor;
+    return this.#allowed
+      .filter(({ costX100 }) => costX100 > 100 && !this.fixed)
+      .map(({ name: mode }) => ({ mode, stakeMinor, price: exactCostOf(this.#game, { mode, stakeMinor }) }));
+  }
+
+  /** The stake and mode to display. The mode is "" if Spin can start no round. */
+  get wager(): Wager {
+    return this.#session.openRound ?? this.#nextWager;
+  }
+
+  /** Whether an open round, free rounds or Autoplay determine the stake. */
+  get fixed(): boolean {
+    return Boolean(this.#session.openRound || this.wager.grantId || this.#autoplay);
+  }
+
+  select({ mode = this.#selected.mode, stakeMinor = this.#selected.stakeMinor }: Partial<Wager>): void {
+    this.#selected = { mode, stakeMinor };
+  }
+
+  /** Returns the bet of the Spin button, or undefined if the player has to choose or no round can start. */
+  spin(): Bet | undefined {
+    const { openRound } = this.#session;
+    if (!openRound) return this.wager.mode ? this.wager : undefined;
+    const [action, other] = actionsOf(this.#game, openRound);
+    return action && !action.choices && !other ? { action: action.id } : undefined;
+  }
+
+  /** Returns the bet of a purchase if `confirm`, which must show its price, returns true and the offer still holds. */
+  async buy(mode: string, confirm: (purchase: Purchase) => boolean | Promise<boolean>): Promise<Wager | undefined> {
+    const find = () => this.purchases.find((purchase) => purchase.mode === mode);
+    const shown = find();
+    if (!shown || (await confirm(shown)) !== true) return undefined;
+    const current = find();
+    return current && fractionsOf(current.price) === fractionsOf(shown.price) ? current : undefined;
+  }
+
+  /** The rounds that Autoplay has left, including an open one. It is 0 if Autoplay is off. */
+  get autoplayLeft(): number {
+    return this.#autoplay?.roundsLeft ?? 0;
+  }
+
+  /** Starts Autoplay. It throws unless both limits are positive. */
+  startAutoplay({ rounds, lossLimitMinor }: AutoplayLimits): void {
+    if (!(Number.isInteger(rounds) && rounds > 0 && lossLimitMinor > 0n))
+      throw new RangeError("Autoplay needs rounds and lossLimitMinor above 0");
+    const { stakeMinor, grantId } = this.wager;
+    this.#autoplay = {
+      wager: { mode: this.#nextWager.mode, stakeMinor, grantId: grantId || undefined },
+      roundsLeft: rounds,
+      lossLeftMinor: lossLimitMinor,
+      earlierRound: this.#session.openRound?.round,
+    };
+  }
+
+  stopAutoplay(): void {
+    this.#autoplay = undefined;
+  }
+
+  /**
+   * Plays Autoplay's next step with `play`, which returns the response or undefined after a failure. It returns false
+   * if nothing was played. Autoplay stops at its limits, a choice, a reality check, a failure or a change of the bet.
+   */
+  async autoplayStep(play: (bet: Bet) => Promise<PlayResponse | undefined>): Promise<boolean> {
+    const [run, bet] = [this.#autoplay, this.spin()];
+    const played = run && bet && this.#mayContinue(run) ? await play(bet) : undefined;
+    if (run && played) {
+      run.lossLeftMinor -= played.costMinor;
+      if (!played.roundOpen) run.roundsLeft--;
+      if (!played.roundOpen && played.round !== run.earlierRound) run.lossLeftMinor += played.roundWinMinor;
+    }
+    if (run && run === this.#autoplay && (!played || played.incident || !this.#mayContinue(run))) this.stopAutoplay();
+    return played !== undefined;
+  }
+
+  #mayContinue({ wager, roundsLeft, lossLeftMinor }: Autoplay): boolean {
+    const { openRound, rules, realityCheck } = this.#session;
+    if (rules?.presentation?.noAutoplay || !this.spin()) return false;
+    if (openRound) return true;
+    const next = this.#nextWager;
+    const same = next.mode === wager.mode && next.stakeMinor === wager.stakeMinor && next.grantId === wager.grantId;
+    return (
+      same && roundsLeft > 0 && !realityCheck.due && (next.grantId ? 0n : costOf(this.#game, next)) <= lossLeftMinor
+    );
+  }
+
+  /** If the rules no longer allow the selected stake, the lowest one replaces it. */
+  get #stakeMinor(): bigint {
+    const [{ stakes }, { stakeMinor }] = [this, this.#selected];
+    return stakes.includes(stakeMinor) ? stakeMinor : (stakes[0] ?? stakeMinor);
+  }
+
+  get #allowed(): Mode[] {
+    const modes = this.stakes.length > 0 ? modesAt(this.#game, this.#session.rules, this.#stakeMinor) : [];
+    return modes.sort((a, b) => a.costX100 - b.costX100);
+  }
+
+  get #nextWager(): Wager {
+    const { modes } = this;
+    const mode = modes.find(({ name }) => name === this.#selected.mode) ?? modes[0];
+    return freeBet(this.#game, this.#session) ?? { mode: mode?.name ?? "", stakeMinor: this.#stakeMinor };
+  }
+}

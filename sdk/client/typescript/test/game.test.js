@@ -1,0 +1,101 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Controls, payOf, RoundHistory } from "../dist/game/index.js";
+import { readCode } from "../dist/page/code.js";
+import { explain, needsRelaunch } from "../dist/page/index.js";
+
+const game = {
+  modes: [
+    { name: "buy", costX100: 7500 },
+    { name: "base", costX100: 100 },
+  ],
+  actions: [
+    { id: 1, choices: 0 },
+    { id: 2, choices: 3 },
+  ],
+};
+
+function sit(openRound) {
+  const rules = { modes: ["base", "buy"], betLevelsMinor: [10n, 100n], defaultBetMinor: 100n };
+  const session = { rules, freeRounds: [], realityCheck: {}, openRound };
+  return { session, controls: new Controls({ game, session }) };
+}
+
+/** Runs Autoplay to its end, and returns the cost of each step. */
+async function autoplay({ session, controls }, limits, wins = [], afterStep = () => {}) {
+  const costs = [];
+  const play = async (bet) => {
+    assert.notEqual(bet.mode, "buy");
+    const [round, costMinor] = [session.openRound?.round ?? "new", bet.grantId ? 0n : (bet.stakeMinor ?? 0n)];
+    session.openRound = undefined;
+    afterStep(session);
+    return { round, costMinor, roundWinMinor: wins[costs.push(costMinor) - 1] ?? 0n };
+  };
+  controls.startAutoplay({ rounds: 5, lossLimitMinor: 10_000n, ...limits });
+  while (await controls.autoplayStep(play));
+  assert.equal(controls.autoplayLeft, 0);
+  return String(costs);
+}
+
+test("only a confirmation of the current price buys a round", async () => {
+  const { session, controls } = sit();
+  assert.equal(await controls.buy("buy", () => false), undefined);
+  assert.equal((await controls.buy("buy", ({ price }) => price === 7500n)).mode, "buy");
+  controls.select({ mode: "buy", stakeMinor: 10n });
+  assert.deepEqual(controls.spin(), { mode: "base", stakeMinor: 10n });
+  assert.equal(await controls.buy("buy", () => !controls.select({ stakeMinor: 100n })), undefined);
+  session.rules.modes = ["buy"];
+  assert.equal(controls.spin(), undefined);
+});
+
+test("Autoplay keeps to its count and its loss limit", async () => {
+  assert.throws(() => sit().controls.startAutoplay({ rounds: 5 }), RangeError);
+  assert.equal(await autoplay(sit(), { rounds: 2 }), "100,100");
+  assert.equal(await autoplay(sit(), { lossLimitMinor: 299n }), "100,100");
+  assert.equal(await autoplay(sit(), { lossLimitMinor: 299n }, [1n]), "100,100,100");
+  const bought = { round: "old", mode: "buy", stakeMinor: 10n, grantId: "", nextActions: 1 << 1 };
+  assert.equal(await autoplay(sit(bought), { lossLimitMinor: 20n }, [5000n]), "0,10,10");
+});
+
+test("Autoplay stops when the player has something to decide", async () => {
+  for (const change of [
+    (session) => session.rules.betLevelsMinor.splice(0, 2, 200n),
+    (session) => Object.assign(session.rules, { presentation: { noAutoplay: true } }),
+    (session) => Object.assign(session.realityCheck, { due: true }),
+    (session) => Object.assign(session, { openRound: { nextActions: 1 << 2 } }),
+  ])
+    assert.equal(await autoplay(sit(), {}, [], change), "100", String(change));
+  const free = sit();
+  free.session.freeRounds.push({ grantId: "g", stakeMinor: 100n });
+  assert.equal(await autoplay(free, {}, [], (session) => session.freeRounds.pop()), "0");
+});
+
+test("a round that spans pages is listed once", async () => {
+  const pages = {
+    "": { rounds: [{ round: "2", costMinor: 0n, paidMinor: 9n, partial: true }], nextCursor: "a" },
+    a: { rounds: [], nextCursor: "b" },
+    b: { rounds: [{ round: "2", costMinor: 5n, paidMinor: 0n, partial: false }], nextCursor: "" },
+  };
+  const history = new RoundHistory({ rounds: async (_, cursor) => ({ effect: "applied", value: pages[cursor] }) }, "g");
+  await Promise.all([history.more(), history.more()]);
+  assert.deepEqual(history.rounds, [{ round: "2", costMinor: 5n, paidMinor: 9n, partial: false }]);
+  assert.ok(history.complete);
+});
+
+test("pays are exact", () => assert.equal(payOf({ win_x: "1.10" }, 10n ** 18n + 10n), 11n * 10n ** 17n + 11n));
+
+test("a failed launch links only to a lobby that the cluster signed", () => {
+  const lobby = "https://casino.example/?é";
+  const claims = JSON.stringify({ launch: { language: "id", lobby: Buffer.from(lobby).toString("base64") } });
+  const code = `a.${Buffer.from(claims).toString("base64url")}.b`;
+  assert.deepEqual(readCode(code, { code: "code_used" }), { language: "id", lobbyURL: lobby });
+  assert.equal(readCode(code, { code: "token_forged" }).lobbyURL, "");
+  assert.equal(readCode("cut off", { code: "code_used" }).lobbyURL, "");
+});
+
+test("a replaced cluster sends the player to the lobby", () => {
+  for (const effect of ["not_applied_retryable", "unknown"]) {
+    assert.ok(needsRelaunch({ effect, code: "cluster_replaced" }));
+    assert.match(explain({ effect, code: "cluster_replaced" }), /lobby, and check your balance/);
+  }
+});

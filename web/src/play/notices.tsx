@@ -1,0 +1,93 @@
+// The dialogs that interrupt play.
+
+import type { FreeRounds, PlayerRound, Session } from "@edgereel/client";
+import type { Wager } from "@edgereel/client/game";
+import type { VNode } from "preact";
+import { useRef } from "preact/hooks";
+import { Dialog } from "./dialog";
+import { Exit } from "./exit";
+import { minutes } from "./protection";
+import type { PlayState } from "./state";
+import { localTime, t } from "./texts";
+
+/** Returns the notice that the player must see before the next step, if there is one. */
+export function useNotice(
+  state: PlayState,
+  session: Session,
+  wager: Wager,
+  showHistory: () => void,
+): VNode | undefined {
+  const { money, lobby } = state;
+  /** The grant whose rounds the player has begun, until they have seen its total. */
+  const begun = useRef("");
+  begun.current ||= session.openRound?.grantId ?? "";
+  const notice = (title: string, texts: string[], proceed?: [label: string, action: () => void]) => {
+    const close = () => {
+      proceed?.[1]();
+      state.onChange();
+    };
+    const actions = (
+      <>
+        <Exit lobby={lobby} />
+        {!state.ended && (
+          <button type="button" onClick={showHistory}>
+            {t("history")}
+          </button>
+        )}
+      </>
+    );
+    return (
+      <Dialog key={title} title={title} actions={actions} close={proceed && [proceed[0], close]}>
+        {texts.filter(Boolean).map((text, i) => (
+          <p key={i}>{text}</p>
+        ))}
+      </Dialog>
+    );
+  };
+  const begin = (grantId: string) => () => {
+    begun.current = grantId;
+  };
+
+  if (state.ended) return notice(t("stopped"), [state.ended]);
+  if (state.busy) return undefined;
+  if (lobby.paused) return notice(t("paused"), [t("pausedText")]);
+  if (state.finished)
+    return notice(
+      t("finished"),
+      [resultOf(state, state.finished.result)],
+      [t("continue"), () => state.dismissFinished()],
+    );
+  if (session.openRound) return undefined;
+  if (begun.current && begun.current !== wager.grantId) {
+    const ended = session.grant(begun.current);
+    const total = ended ? t("freeTotal", { win: money(ended.wonMinor) }) : t("finishedUnknown");
+    const next = t("freeThenPaid", { stake: money(wager.stakeMinor), balance: money(state.balanceMinor) });
+    return notice(t("freeOver"), [total, wager.grantId ? "" : next], [t("continue"), begin("")]);
+  }
+  const grant = !begun.current && wager.grantId && session.grant(wager.grantId);
+  if (grant)
+    return notice(t("freeTitle", { count: grant.roundsLeft }), termsOf(state, grant), [
+      t("continue"),
+      begin(grant.grantId),
+    ]);
+  const { due, netMinor, elapsedMS } = session.realityCheck;
+  if (!due) return undefined;
+  const figures = { time: minutes(elapsedMS), amount: money(netMinor < 0n ? -netMinor : netMinor) };
+  const text = t(netMinor > 0n ? "realityWon" : "realityLost", figures);
+  return notice(t("realityCheck"), [text], [t("keepPlaying"), () => session.realityCheck.acknowledge()]);
+}
+
+function termsOf({ money }: PlayState, { stakeMinor, maxWinMinor, expiresAtMs }: FreeRounds): string[] {
+  return [
+    t("freeStake", { stake: money(stakeMinor) }),
+    maxWinMinor ? t("freeMaxWin", { win: money(maxWinMinor) }) : t("freeNoMaxWin"),
+    t("freeExpiry", { time: localTime(expiresAtMs, "long") }),
+  ];
+}
+
+function resultOf({ money }: PlayState, round: PlayerRound | undefined): string {
+  if (!round) return t("finishedUnknown");
+  const win = money(round.paidMinor);
+  if (round.resolution === "refund") return t("finishedRefund", { win });
+  return t(round.resolution ? "finishedForYou" : "finishedElsewhere", { win });
+}

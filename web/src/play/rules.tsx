@@ -1,0 +1,134 @@
+import type { Game, Session } from "@edgereel/client";
+import { loadRules, modeLabel, payOf, type Rules } from "@edgereel/client/game";
+import { exactCostOf } from "@edgereel/client/page";
+import { Fragment } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { lookOf } from "../screen/symbols";
+import type { PlayState } from "./state";
+import { language, t } from "./texts";
+
+interface Loaded {
+  rules?: Rules | undefined;
+  /** What to show if there are no rules. */
+  absence: "loading" | "notLoaded" | "noRules";
+}
+
+const retryMS = 5000;
+
+/** Loads the rules, and again whenever another release plays a step. */
+export function useRules({ player, launched }: PlayState, game: Game, session: Session): Loaded {
+  const [loaded, setLoaded] = useState<Loaded>({ absence: "loading" });
+  const moduleDigest = (session.openRound ?? session.last ?? launched)?.moduleDigest || game.digest;
+  useEffect(() => {
+    const abort = new AbortController();
+    const load = async () => {
+      if (abort.signal.aborted) return;
+      const read = await loadRules({ player, session, game, language, moduleDigest }, abort);
+      if (abort.signal.aborted) return;
+      setLoaded(read.effect === "applied" ? { rules: read.value, absence: "noRules" } : { absence: "notLoaded" });
+      if (read.effect === "not_applied_retryable") setTimeout(load, retryMS);
+    };
+    void load();
+    return () => abort.abort();
+  }, [moduleDigest]);
+  return loaded;
+}
+
+interface Priced {
+  stakeMinor: bigint;
+  money: PlayState["money"];
+}
+
+export function RulesText({ game, rules, absence, stakeMinor, money }: Loaded & Priced & { game: Game }) {
+  const choices = [...(rules?.actions.values() ?? [])]
+    .flatMap((action) => [action, ...(action.choices ?? [])])
+    .filter(({ description }) => description);
+  return (
+    <>
+      {rules ? <PayTable rules={rules} stakeMinor={stakeMinor} money={money} /> : <p>{t(absence)}</p>}
+      {rules?.sections.map(({ title, paragraphs }, i) => (
+        <div key={i} lang={rules.language} dir="auto">
+          <h3>{title}</h3>
+          {paragraphs.map((text, n) => (
+            <p key={n}>{text}</p>
+          ))}
+        </div>
+      ))}
+      {choices.length > 0 && <h3>{t("choices")}</h3>}
+      {choices.map(({ label, description }, i) => (
+        <p key={i} lang={rules?.language} dir="auto">
+          <b>{label}.</b> {description}
+        </p>
+      ))}
+      <Paylines lines={rules?.lines ?? []} />
+      <h3>{t("modes")}</h3>
+      {game.modes.map(({ name: mode, rtp, maxWinX }) => (
+        <p key={mode}>
+          <bdi lang={rules?.language}>
+            <b>{modeLabel(rules, mode).label}.</b> {modeLabel(rules, mode).description}
+          </bdi>{" "}
+          {t("modeFigures", {
+            cost: money(exactCostOf(game, { mode, stakeMinor })),
+            rtp: Number(rtp).toLocaleString(language, { style: "percent", minimumFractionDigits: 2 }),
+            top: maxWinX.toLocaleString(language),
+          })}
+        </p>
+      ))}
+      <h3>{t("interruptions")}</h3>
+      <p>{t("interruptionsText")}</p>
+    </>
+  );
+}
+
+function PayTable({ rules, stakeMinor, money }: Priced & { rules: Rules }) {
+  if (rules.payTable.length === 0) return null;
+  return (
+    <>
+      <h3>{t("payTable", { stake: money(stakeMinor) })}</h3>
+      <ul class="pays">
+        {rules.payTable.map(({ symbol, pays }, i) => (
+          <li key={i}>
+            <span>
+              <svg viewBox="0 0 24 24" aria-hidden="true">
+                <path d={lookOf(symbol)[0]} fill={lookOf(symbol)[1]} />
+              </svg>
+              {rules.symbols.get(symbol) ?? symbol}
+            </span>
+            <dl>
+              {pays.map((pay, n) => (
+                <Fragment key={n}>
+                  <dt>{pay.count.replace("-", "–")}</dt>
+                  <dd>{money(payOf(pay, stakeMinor))}</dd>
+                </Fragment>
+              ))}
+            </dl>
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}
+
+function Paylines({ lines }: { lines: number[][] }) {
+  if (lines.length === 0) return null;
+  const height = Math.max(...lines.flat()) + 1;
+  return (
+    <>
+      <h3>{t("paylines")}</h3>
+      <div class="paylines">
+        {lines.map((rows, i) => (
+          <svg
+            key={i}
+            role="img"
+            viewBox={`0 0 ${rows.length} ${height}`}
+            aria-label={t("payline", { number: i + 1, rows: rows.map((row) => row + 1).join(", ") })}
+          >
+            {rows.map((row, reel) => (
+              <rect key={reel} x={reel + 0.1} y={row + 0.1} width="0.8" height="0.8" rx="0.15" />
+            ))}
+          </svg>
+        ))}
+      </div>
+    </>
+  );
+}
