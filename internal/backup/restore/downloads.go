@@ -62,7 +62,7 @@ func (k *keptBody) Read(b []byte) (int, error) {
 		return 0, io.EOF
 	}
 	n, err := io.TeeReader(k.body, k.partial).Read(b)
-	if err != io.EOF { //nolint:errorlint // a wrapped EOF is a broken connection
+	if err != io.EOF { // a wrapped EOF is a broken connection
 		return n, err
 	}
 	file := k.partial
