@@ -30,6 +30,19 @@ type Procedure struct {
 // Has reports whether the procedure has any of the traits.
 func (p *Procedure) Has(traits Traits) bool { return p.Traits&traits != 0 }
 
+// UnderPolicy reports whether the access policy of the token's brand applies to a call.
+func (p *Procedure) UnderPolicy(c *token.Claims) bool {
+	admitsAs := func(role string) bool { return c.HasRole(role) && slices.Contains(p.Roles, role) }
+	switch {
+	case c.Player != "", p.Path == edgereelv1connect.TrustServiceLoginProcedure:
+		return false // Login returns only the addresses and certificates that a client needs first
+	case c.HasRole(token.RoleAdmin): // a brand's policy must not lock administrators out of the cluster
+		return admitsAs(token.RoleOperator) && !admitsAs(token.RoleAdmin) && !admitsAs(token.RoleAuditor)
+	}
+	aboutBrand := p.Has(PerOperator) || slices.ContainsFunc(anyPermission, admitsAs)
+	return aboutBrand && (c.Tenant() == token.TenantBrand || c.HasRole(token.RoleOperator))
+}
+
 // Access says what a procedure can do to the ledger, the registry or the cluster.
 type Access string
 
@@ -85,29 +98,46 @@ const (
 	NotLogged
 )
 
+// The roles that may call a procedure, if it is not a brand's.
 var (
 	players   = []string{token.RolePlayer}
-	operators = []string{token.RoleOperator}
 	auditors  = []string{token.RoleAuditor}
-	followers = []string{token.RoleAuditor, token.RoleOperator}
 	admins    = []string{token.RoleAdmin}
-	visitors  = []string{token.RoleOperator, token.RolePlayer}
-	managers  = []string{token.RoleAdmin, token.RoleOperator}
+	studios   = []string{token.RoleStudio}
 	pushers   = []string{token.RoleStudio, token.RoleAdmin}
-	holders   = []string{token.RoleOperator, token.RoleAuditor, token.RoleAdmin, token.RoleStudio}
 	overseers = []string{token.RoleAuditor, token.RoleAdmin}
 	launching = []string{token.RoleLaunch}
-	analysts  = []string{token.RoleAuditor, token.RoleOperator}
-	partners  = []string{token.RoleAuditor, token.RoleOperator, token.RoleStudio}
 	invited   = []string{token.RoleJoin}
 	readers   = []string{token.RoleStudio, token.RoleAdmin, token.RoleAuditor}
-
-	backOffice = []string{token.RoleAdmin, token.RoleOperator, token.RoleAuditor}
 )
+
+// A brand's procedure names the permission that it needs.
+var (
+	readPlayers   = token.RolesWith(token.RoleReadPlayers)
+	protection    = token.RolesWith(token.RoleProtection)
+	payments      = token.RolesWith(token.RolePayments)
+	promotions    = token.RolesWith(token.RolePromotions)
+	launches      = token.RolesWith(token.RolePlayerTokens)
+	reports       = token.RolesWith(token.RoleReports)
+	settings      = token.RolesWith(token.RoleSettings)
+	accessPolicy  = token.RolesWith(token.RoleAccessPolicy)
+	staffTokens   = token.RolesWith(token.RoleStaffTokens)
+	anyPermission = slices.DeleteFunc(token.BrandRoles(), func(role string) bool { return role == token.RoleAuditor })
+)
+
+// or returns the union of lists of roles.
+func or(lists ...[]string) (roles []string) {
+	for _, role := range slices.Concat(lists...) {
+		if !slices.Contains(roles, role) {
+			roles = append(roles, role)
+		}
+	}
+	return roles
+}
 
 var procedures = []Procedure{
 	{edgereelv1connect.PlayerServiceGetWalletProcedure, players, Reads, 1, Forwarded},
-	{edgereelv1connect.PlayerServiceListGamesProcedure, visitors, Reads, 2, Local},
+	{edgereelv1connect.PlayerServiceListGamesProcedure, or(anyPermission, players), Reads, 2, Local},
 	{edgereelv1connect.PlayerServiceOpenSessionProcedure, players, Keyed, 3, Forwarded},
 	{edgereelv1connect.PlayerServicePlayProcedure, players, Keyed, 4, Forwarded},
 	{edgereelv1connect.PlayerServiceLookUpStepProcedure, players, Reads, 5, Forwarded | Costly},
@@ -118,52 +148,52 @@ var procedures = []Procedure{
 	{edgereelv1connect.LobbyServiceGetRulesProcedure, players, Reads, 0, 0},
 	{edgereelv1connect.LobbyServiceListPlayerRoundsProcedure, players, Reads, 0, Costly},
 
-	{edgereelv1connect.LaunchServiceLaunchProcedure, operators, Reads, 0, 0},
+	{edgereelv1connect.LaunchServiceLaunchProcedure, launches, Reads, 0, 0},
 	{edgereelv1connect.LaunchServiceRedeemProcedure, launching, Keyed, 0, 0},
 	{edgereelv1connect.LaunchServiceRenewProcedure, players, Reads, 0, 0},
 
-	{edgereelv1connect.OperatorServiceOpenWalletProcedure, operators, Changes, 0, NotLogged},
-	{edgereelv1connect.OperatorServiceGetWalletProcedure, operators, Reads, 16, Forwarded},
-	{edgereelv1connect.OperatorServiceDepositProcedure, operators, Keyed, 17, Forwarded},
-	{edgereelv1connect.OperatorServiceWithdrawProcedure, operators, Keyed, 18, Forwarded | Urgent},
-	{edgereelv1connect.OperatorServiceReverseProcedure, operators, Keyed, 19, Forwarded | Urgent},
-	{edgereelv1connect.OperatorServiceChargebackProcedure, operators, Keyed, 0, Urgent},
-	{edgereelv1connect.OperatorServiceCorrectProcedure, operators, Changes, 0, Costly},
-	{edgereelv1connect.OperatorServiceIssuePlayerTokenProcedure, operators, Reads, 0, 0},
-	{edgereelv1connect.OperatorServiceLookUpTransactionProcedure, operators, Reads, 0, Costly},
-	{edgereelv1connect.OperatorServiceGetStatementProcedure, operators, Reads, 0, Costly},
-	{edgereelv1connect.OperatorServiceBlockPlayerProcedure, operators, Changes, 0, Urgent | NotLogged},
-	{edgereelv1connect.OperatorServiceUnblockPlayerProcedure, operators, Changes, 0, NotLogged},
-	{edgereelv1connect.OperatorServiceListOpenRoundsProcedure, operators, Reads, 0, Costly},
-	{edgereelv1connect.OperatorServiceResolveRoundProcedure, operators, Changes, 0, NotLogged},
-	{edgereelv1connect.OperatorServiceFreezeRoundProcedure, operators, Changes, 0, NotLogged},
+	{edgereelv1connect.OperatorServiceOpenWalletProcedure, or(payments, launches), Changes, 0, NotLogged},
+	{edgereelv1connect.OperatorServiceGetWalletProcedure, readPlayers, Reads, 16, Forwarded},
+	{edgereelv1connect.OperatorServiceDepositProcedure, payments, Keyed, 17, Forwarded},
+	{edgereelv1connect.OperatorServiceWithdrawProcedure, payments, Keyed, 18, Forwarded | Urgent},
+	{edgereelv1connect.OperatorServiceReverseProcedure, payments, Keyed, 19, Forwarded | Urgent},
+	{edgereelv1connect.OperatorServiceChargebackProcedure, payments, Keyed, 0, Urgent},
+	{edgereelv1connect.OperatorServiceCorrectProcedure, payments, Changes, 0, Costly},
+	{edgereelv1connect.OperatorServiceIssuePlayerTokenProcedure, launches, Reads, 0, 0},
+	{edgereelv1connect.OperatorServiceLookUpTransactionProcedure, readPlayers, Reads, 0, Costly},
+	{edgereelv1connect.OperatorServiceGetStatementProcedure, readPlayers, Reads, 0, Costly},
+	{edgereelv1connect.OperatorServiceBlockPlayerProcedure, protection, Changes, 0, Urgent | NotLogged},
+	{edgereelv1connect.OperatorServiceUnblockPlayerProcedure, protection, Changes, 0, NotLogged},
+	{edgereelv1connect.OperatorServiceListOpenRoundsProcedure, readPlayers, Reads, 0, Costly},
+	{edgereelv1connect.OperatorServiceResolveRoundProcedure, payments, Changes, 0, NotLogged},
+	{edgereelv1connect.OperatorServiceFreezeRoundProcedure, protection, Changes, 0, NotLogged},
 	{edgereelv1connect.OperatorServiceSetGameProcedure, admins, Changes, 0, 0},
 	{edgereelv1connect.OperatorServiceSetOperatorProcedure, admins, Changes, 0, 0},
 	{edgereelv1connect.OperatorServiceConfirmClocksProcedure, admins, Changes, 0, 0},
 	{edgereelv1connect.OperatorServiceRevealSeedsProcedure, admins, Changes, 0, 0},
 
-	{edgereelv1connect.BrandServiceSetBrandProcedure, managers, Changes, 0, Costly | SelfLogged},
-	{edgereelv1connect.BrandServiceGetBrandProcedure, backOffice, Reads, 0, PerOperator},
-	{edgereelv1connect.BrandServiceListBrandsProcedure, backOffice, Reads, 0, PerOperator},
+	{edgereelv1connect.BrandServiceSetBrandProcedure, or(admins, settings), Changes, 0, Costly | SelfLogged},
+	{edgereelv1connect.BrandServiceGetBrandProcedure, or(admins, anyPermission, auditors), Reads, 0, PerOperator},
+	{edgereelv1connect.BrandServiceListBrandsProcedure, or(admins, anyPermission, auditors), Reads, 0, PerOperator},
 
-	{edgereelv1connect.AccessServiceGetAccessProcedure, managers, Reads, 0, Local | Costly},
-	{edgereelv1connect.AccessServiceUpdateAccessProcedure, managers, Changes, 0, Local | Costly | SelfLogged},
+	{edgereelv1connect.AccessServiceGetAccessProcedure, or(admins, accessPolicy), Reads, 0, Local | Costly},
+	{edgereelv1connect.AccessServiceUpdateAccessProcedure, or(admins, accessPolicy), Changes, 0, Local | Costly | SelfLogged},
 
-	{edgereelv1connect.PromotionServiceGrantFreeRoundsProcedure, operators, Keyed, 0, 0},
-	{edgereelv1connect.PromotionServiceListFreeRoundsProcedure, operators, Reads, 0, 0},
-	{edgereelv1connect.PromotionServiceCancelFreeRoundsProcedure, operators, Keyed, 0, Urgent},
+	{edgereelv1connect.PromotionServiceGrantFreeRoundsProcedure, promotions, Keyed, 0, 0},
+	{edgereelv1connect.PromotionServiceListFreeRoundsProcedure, or(readPlayers, promotions), Reads, 0, 0},
+	{edgereelv1connect.PromotionServiceCancelFreeRoundsProcedure, promotions, Keyed, 0, Urgent},
 
-	{edgereelv1connect.ProtectionServiceListBlocksProcedure, operators, Reads, 0, 0},
-	{edgereelv1connect.ProtectionServiceSetLimitsProcedure, operators, Changes, 0, Urgent | NotLogged},
-	{edgereelv1connect.ProtectionServiceSignOutProcedure, operators, Changes, 0, Urgent | NotLogged},
+	{edgereelv1connect.ProtectionServiceListBlocksProcedure, readPlayers, Reads, 0, 0},
+	{edgereelv1connect.ProtectionServiceSetLimitsProcedure, protection, Changes, 0, Urgent | NotLogged},
+	{edgereelv1connect.ProtectionServiceSignOutProcedure, protection, Changes, 0, Urgent | NotLogged},
 
 	{edgereelv1connect.AuditServiceGetShardsProcedure, auditors, Reads, 0, Local | PerOperator},
 	{edgereelv1connect.AuditServiceHashAtProcedure, overseers, Reads, 0, Local | NeedsReplica | PerOperator},
 	{edgereelv1connect.AuditServiceReadJournalProcedure, auditors, Reads, 0, Local | NeedsReplica | Costly | PerOperator},
 	{edgereelv1connect.AuditServiceReplayProcedure, auditors, Reads, 0, Local | NeedsReplica | Costly | PerOperator},
 
-	{edgereelv1connect.FeedServiceFollowProcedure, followers, Reads, 0, Local | NeedsReplica | Live | PerOperator},
-	{edgereelv1connect.FeedServiceDescribeFeedProcedure, followers, Reads, 0, Local | PerOperator},
+	{edgereelv1connect.FeedServiceFollowProcedure, or(auditors, reports), Reads, 0, Local | NeedsReplica | Live | Costly | PerOperator},
+	{edgereelv1connect.FeedServiceDescribeFeedProcedure, or(auditors, reports), Reads, 0, Local | PerOperator},
 
 	{edgereelv1connect.ClusterServiceStatusProcedure, overseers, Reads, 0, Local | PerOperator},
 	{edgereelv1connect.ClusterServiceAddVoterProcedure, admins, Changes, 0, 0},
@@ -179,14 +209,14 @@ var procedures = []Procedure{
 
 	{edgereelv1connect.TelemetryServiceGetTelemetryProcedure, overseers, Reads, 0, Local},
 
-	{edgereelv1connect.ReportServiceGetRevenueProcedure, partners, Reads, 0, PerOperator},
-	{edgereelv1connect.ReportServiceGetReturnsProcedure, partners, Reads, 0, PerOperator},
-	{edgereelv1connect.ReportServiceGetLiabilityProcedure, analysts, Reads, 0, PerOperator},
-	{edgereelv1connect.ReportServiceListLargeWinsProcedure, analysts, Reads, 0, PerOperator},
-	{edgereelv1connect.ReportServiceGetReconciliationProcedure, analysts, Reads, 0, PerOperator},
-	{edgereelv1connect.ReportServiceListTransactionsProcedure, analysts, Reads, 0, PerOperator},
-	{edgereelv1connect.ReportServiceListRoundsProcedure, analysts, Reads, 0, PerOperator},
-	{edgereelv1connect.ReportServiceGetRoundProcedure, analysts, Reads, 0, NeedsReplica | PerOperator},
+	{edgereelv1connect.ReportServiceGetRevenueProcedure, or(auditors, reports, studios), Reads, 0, Costly | PerOperator},
+	{edgereelv1connect.ReportServiceGetReturnsProcedure, or(auditors, reports, studios), Reads, 0, Costly | PerOperator},
+	{edgereelv1connect.ReportServiceGetLiabilityProcedure, or(auditors, reports), Reads, 0, Costly | PerOperator},
+	{edgereelv1connect.ReportServiceListLargeWinsProcedure, or(auditors, reports), Reads, 0, Costly | PerOperator},
+	{edgereelv1connect.ReportServiceGetReconciliationProcedure, or(auditors, reports), Reads, 0, Costly | PerOperator},
+	{edgereelv1connect.ReportServiceListTransactionsProcedure, or(auditors, readPlayers, reports), Reads, 0, Costly | PerOperator},
+	{edgereelv1connect.ReportServiceListRoundsProcedure, or(auditors, readPlayers, reports), Reads, 0, Costly | PerOperator},
+	{edgereelv1connect.ReportServiceGetRoundProcedure, or(auditors, readPlayers, reports), Reads, 0, NeedsReplica | Costly | PerOperator},
 
 	{edgereelv1connect.TrafficServiceListTrafficBlocksProcedure, admins, Reads, 0, Local},
 	{edgereelv1connect.TrafficServiceLiftTrafficBlocksProcedure, admins, Changes, 0, Local},
@@ -205,16 +235,16 @@ var procedures = []Procedure{
 	{edgereelv1connect.StudioServiceMoveReleaseProcedure, admins, Changes, 0, SelfLogged},
 
 	{edgereelv1connect.TrustServiceGetTrustProcedure, overseers, Reads, 0, Local},
-	{edgereelv1connect.TrustServiceLoginProcedure, holders, Reads, 0, Local | PerOperator},
+	{edgereelv1connect.TrustServiceLoginProcedure, or(anyPermission, overseers, studios), Reads, 0, Local | PerOperator},
 	{edgereelv1connect.TrustServiceIssueTokenProcedure, admins, Changes, 0, Local | SelfLogged},
 	{edgereelv1connect.TrustServiceInviteProcedure, admins, Changes, 0, Local | SelfLogged},
 	{edgereelv1connect.TrustServiceJoinProcedure, invited, Changes, 0, Local | SelfLogged},
 	{edgereelv1connect.TrustServiceRotateProcedure, admins, Changes, 0, Local | SelfLogged},
-	{edgereelv1connect.TrustServiceRevokeProcedure, admins, Changes, 0, Local | SelfLogged},
+	{edgereelv1connect.TrustServiceRevokeProcedure, or(admins, staffTokens), Changes, 0, Local | Urgent | SelfLogged},
 
-	{edgereelv1connect.StaffServiceIssuePersonalTokenProcedure, admins, Changes, 0, Local | SelfLogged},
-	{edgereelv1connect.StaffServiceListTokensProcedure, overseers, Reads, 0, Costly | PerOperator},
-	{edgereelv1connect.StaffServiceApprovePaymentProcedure, operators, Reads, 0, 0},
+	{edgereelv1connect.StaffServiceIssuePersonalTokenProcedure, or(admins, staffTokens), Changes, 0, Local | Urgent | SelfLogged},
+	{edgereelv1connect.StaffServiceListTokensProcedure, or(overseers, staffTokens), Reads, 0, Costly | PerOperator},
+	{edgereelv1connect.StaffServiceApprovePaymentProcedure, payments, Reads, 0, 0},
 	{edgereelv1connect.StaffServiceRequireTokenApprovalsProcedure, admins, Changes, 0, SelfLogged},
 	{edgereelv1connect.StaffServiceReadAuditLogProcedure, overseers, Reads, 0, Costly | PerOperator},
 }

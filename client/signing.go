@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"crypto/ed25519"
-	"slices"
 	"time"
 
 	"connectrpc.com/connect/v2"
@@ -28,13 +27,13 @@ func (o *Operator) UpdateAccess(ctx context.Context, request *edgereelv1.UpdateA
 	return invoke(ctx, &o.handle, operation{kind: "update_access", timeout: operateCall}, (*node).UpdateAccess, request)
 }
 
-// operatorPaths holds the procedures that an operator may call.
-var operatorPaths = func() map[string]bool {
-	paths := map[string]bool{}
+// procedures holds the rows of [api.Procedures] by path.
+var procedures = func() map[string]*api.Procedure {
+	byPath := map[string]*api.Procedure{}
 	for _, p := range api.Procedures() {
-		paths[p.Path] = slices.Contains(p.Roles, token.RoleOperator)
+		byPath[p.Path] = &p
 	}
-	return paths
+	return byPath
 }()
 
 // signer is a connect.Transport that signs each attempt of an operator's call. It sends
@@ -61,12 +60,13 @@ func (s signer) NewClientStream(ctx context.Context, spec connect.Spec) (connect
 
 // prepare returns the key for an attempt, or nil if the attempt is not to be signed.
 func (s signer) prepare(ctx context.Context, path string) (ed25519.PrivateKey, signing.Request) {
-	if s.keyOf == nil || !operatorPaths[path] {
+	procedure := procedures[path]
+	if s.keyOf == nil || procedure == nil || procedure.Roles[0] == token.RolePlayer {
 		return nil, signing.Request{}
 	}
 	bearer := attemptOf(ctx).token
 	claims, err := token.Peek(bearer)
-	if err != nil || !claims.HasRole(token.RoleOperator) {
+	if err != nil || !procedure.UnderPolicy(&claims) {
 		return nil, signing.Request{}
 	}
 	return s.keyOf(claims.Operator), signing.Request{Cluster: signing.ClusterOf(bearer), Operator: claims.Operator, Token: bearer, Path: path}

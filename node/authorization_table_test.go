@@ -1,5 +1,10 @@
 package node_test
 
+import (
+	"slices"
+	"strings"
+)
+
 // permissions says who may call each public procedure. It is deliberately written without
 // api.Procedures, so that a wrong row there fails TestAuthorization. A request may be
 // invalid or pointless, as long as it gets as far as the checks of ownership.
@@ -119,3 +124,32 @@ const (
 	owningOperator = "operator staff"
 	anyOperator    = "operator staff other-operator"
 )
+
+// narrowRoles lists the methods that each of a brand's narrow roles may call, besides those of
+// anyNarrowRole.
+var narrowRoles = map[string]string{
+	"read-players":  readingPlayers,
+	"protection":    protectingPlayers,
+	"support":       readingPlayers + " " + protectingPlayers,
+	"payments":      "OpenWallet Deposit Withdraw Reverse Chargeback Correct ResolveRound ApprovePayment",
+	"promotions":    "GrantFreeRounds ListFreeRounds CancelFreeRounds",
+	"player-tokens": "OpenWallet Launch IssuePlayerToken",
+	"reports":       "GetRevenue GetReturns GetLiability ListLargeWins GetReconciliation ListTransactions ListRounds GetRound Follow DescribeFeed",
+	"settings":      "SetBrand",
+	"access-policy": "GetAccess UpdateAccess",
+	"staff-tokens":  "IssuePersonalToken ListTokens Revoke",
+}
+
+const (
+	anyNarrowRole     = "Login ListGames GetBrand ListBrands"
+	readingPlayers    = "OperatorService/GetWallet LookUpTransaction GetStatement ListOpenRounds ListFreeRounds ListBlocks ListTransactions ListRounds GetRound"
+	protectingPlayers = "BlockPlayer UnblockPlayer FreezeRound SetLimits SignOut"
+)
+
+// allows reports whether the tables let a kind of caller call a procedure.
+func allows(procedure, who string) bool {
+	if methods, narrow := narrowRoles[who]; narrow {
+		return slices.ContainsFunc(strings.Fields(methods+" "+anyNarrowRole), func(m string) bool { return strings.HasSuffix("/"+procedure, "/"+m) })
+	}
+	return slices.Contains(strings.Fields(permissions[procedure].allowed), who)
+}

@@ -46,6 +46,9 @@ func TestAuthorization_EveryProcedureHasARow(t *testing.T) {
 		if permissions[name].allowed == "" {
 			t.Errorf("add %s to authorization_table_test.go", name)
 		}
+		if allows(name, "operator") && !slices.ContainsFunc(slices.Collect(maps.Keys(narrowRoles)), func(role string) bool { return allows(name, role) }) {
+			t.Errorf("give %s to one of the narrowRoles", name)
+		}
 	}
 	for name := range permissions {
 		if procedures[name] == nil {
@@ -84,7 +87,7 @@ func TestAuthorization(t *testing.T) {
 		for who, caller := range callers {
 			for place, node := range map[string]int{"a voter": 0, "an edge": edge} {
 				code := c.callAs(t, node, caller, name, fill.Replace("{"+row.request+"}"), procedures[name].IsStreamingServer())
-				allowed := slices.Contains(strings.Fields(row.allowed), who)
+				allowed := allows(name, who)
 				if allowed && stopped.MatchString(code) || !allowed && !slices.Contains(strings.Fields(caller.refusals), code) {
 					t.Errorf("%s by %s at %s: got %s, want allowed = %t", name, who, place, code, allowed)
 				}
@@ -115,7 +118,7 @@ func (c *cluster) publicCallers(t *testing.T, ann, bob player) map[string]public
 	must(t, err)
 
 	key := newSigningKey(t)
-	return map[string]publicCaller{
+	callers := map[string]publicCaller{
 		"none":            {"", nil, "token_missing"},
 		"forged":          {text(forger.Operator("acme", gateway.AllRoles(), time.Hour)), key, "token_forged"},
 		"other-cluster":   {text(c.issuer(t, "other", 0).Operator("acme", gateway.AllRoles(), time.Hour)), key, "token_wrong_audience"},
@@ -137,12 +140,19 @@ func (c *cluster) publicCallers(t *testing.T, ann, bob player) map[string]public
 		"launch-code":     {holder("acme", "launch"), nil, "wrong_role"},
 		"invited":         {holder("absent", "join"), nil, "wrong_role"},
 	}
+	for role := range narrowRoles {
+		caller := publicCaller{personal(role, role), nil, "wrong_role"}
+		if role == "payments" || role == "player-tokens" {
+			caller.key = key
+		}
+		callers[role] = caller
+	}
+	return callers
 }
 
 var errorCodeInBody = regexp.MustCompile(`"message":"(?:not_applied|not_applied_retryable|unknown): (\w+)`)
 
-// callAs returns the error code of a call, or "ok".
-func (c *cluster) callAs(t *testing.T, node int, caller publicCaller, procedure, body string, streams bool) string {
+func (caller publicCaller) request(t *testing.T, address, procedure, body string, streams bool) *http.Request {
 	t.Helper()
 	path := "/edgereel.v1." + procedure
 	header := http.Header{"Content-Type": {"application/json"}}
@@ -158,10 +168,16 @@ func (c *cluster) callAs(t *testing.T, node int, caller publicCaller, procedure,
 		header.Set("Content-Type", "application/connect+json")
 		body = string(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(body)))) + body
 	}
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "https://"+c.configs[node].Addresses.Public+path, strings.NewReader(body))
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "https://"+address+path, strings.NewReader(body))
 	must(t, err)
 	req.Header = header
-	res, err := c.tcp.Do(req)
+	return req
+}
+
+// callAs returns the error code of a call, or "ok".
+func (c *cluster) callAs(t *testing.T, node int, caller publicCaller, procedure, body string, streams bool) string {
+	t.Helper()
+	res, err := c.tcp.Do(caller.request(t, c.configs[node].Addresses.Public, procedure, body, streams))
 	must(t, err)
 	defer res.Body.Close()
 	text, err := io.ReadAll(res.Body)

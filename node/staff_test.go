@@ -46,6 +46,10 @@ func TestStaff(t *testing.T) {
 	t.Run("RevokeOnePerson", o.revocation)
 	t.Run("AuditLog", o.auditLog)
 	t.Run("LimitedAuditor", o.limitedAuditor)
+	t.Run("BrandAdministrator", o.delegation)
+	t.Run("OneNameForThreeTenants", o.namespaces)
+	t.Run("SettingsQuota", o.settingsQuota)
+	t.Run("SecondRoleKeepsThePolicy", o.secondRole)
 	t.Run("NoActionWithoutTheAuditLog", o.withoutQuorum)
 }
 
@@ -59,7 +63,7 @@ func (o *office) as(token string) edgereelv1connect.OperatorServiceClient {
 
 func (o *office) hire(t *testing.T, tenant, subject, role string) string {
 	t.Helper()
-	req := &edgereelv1.IssuePersonalTokenRequest{Subject: subject, Operator: tenant, Roles: []string{role}, TtlSeconds: 3600}
+	req := &edgereelv1.IssuePersonalTokenRequest{Subject: subject, Operator: tenant, Roles: strings.Split(role, ","), TtlSeconds: 3600}
 	if role == "studio" {
 		req.Operator, req.Studio = "", tenant
 	}
@@ -189,7 +193,7 @@ func (o *office) revocation(t *testing.T) {
 	for _, issued := range returns(t, "", o.staff(o.operator).ListTokens, &edgereelv1.ListTokensRequest{Holder: "acme"}).GetTokens() {
 		revoked[issued.GetHolder()] = issued.GetRevoked()
 	}
-	if got := fmt.Sprint(revoked); got != "map[acme/ann:false acme/bob:true]" {
+	if got := fmt.Sprint(revoked); got != "map[acme:false acme/ann:false acme/bob:true]" {
 		t.Errorf("revoked: %s", got)
 	}
 }
@@ -215,16 +219,16 @@ func (o *office) auditLog(t *testing.T) {
 	returns(t, "", edgereelv1connect.NewClusterServiceClient(o.client(0, o.operator)).AddVoter, &edgereelv1.AddVoterRequest{Shard: 1, Node: "us-east-1"})
 	all := o.events(t, o.operator, &edgereelv1.ReadAuditLogRequest{})
 	for _, want := range []string{
-		"acme, token issued, applied, acme/ann as operator", "acme, tokens revoked, applied, acme/bob", "acme, approvals changed", "acme, studio key added",
-		`acme, SetGame, not_applied unknown_game, game="none" enabled=false`, "acme, Hold, applied, held=false",
-		`acme, AddVoter, applied, shard=1 node="us-east-1"`, "acme, operator changed, applied, rival revision 1",
+		"admin:acme, token issued, applied, acme/ann as operator", "admin:acme, tokens revoked, applied, acme/bob", "admin:acme, approvals changed", "acme, studio key added",
+		`admin:acme, SetGame, not_applied unknown_game, game="none" enabled=false`, "admin:acme, Hold, applied, held=false",
+		`admin:acme, AddVoter, applied, shard=1 node="us-east-1"`, "admin:acme, operator changed, applied, rival revision 1",
 	} {
 		if !slices.ContainsFunc(all, func(line string) bool { return strings.HasPrefix(line, want) }) {
 			t.Errorf("no event %q in\n%s", want, strings.Join(all, "\n"))
 		}
 	}
 	for filter, want := range map[*edgereelv1.ReadAuditLogRequest]int{
-		{Actor: "acme/ann"}: 0, {Actor: "acme", Action: "hold"}: 2, {Action: "setoper"}: 2, {Operator: "rival"}: 3, {ToMs: 1}: 0, {FromMs: 1 << 60}: 0, {AfterSeq: 4}: len(all) - 4,
+		{Actor: "acme/ann"}: 0, {Actor: "acme", Action: "hold"}: 2, {Action: "setoper"}: 2, {Operator: "rival"}: 4, {ToMs: 1}: 0, {FromMs: 1 << 60}: 0, {AfterSeq: 4}: len(all) - 4,
 	} {
 		if got := o.events(t, o.operator, filter); len(got) != want {
 			t.Errorf("{%v} selects %q, want %d events", filter, got, want)

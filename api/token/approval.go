@@ -32,8 +32,8 @@ func (p Payment) digest() string {
 // Approval signs the statement that the subject of a personal token approves a payment.
 // The result is verified and revoked like that token, but has none of its roles.
 func (i Issuer) Approval(approver Claims, payment Payment, ttl time.Duration) (string, error) {
-	if approver.Subject == "" || !approver.HasRole(RoleOperator) {
-		return "", errors.New("issue approval: the approver needs a personal token with the operator role")
+	if approver.Subject == "" || !approver.Can(RolePayments) {
+		return "", errors.New("issue approval: the approver needs a personal token that may make payments")
 	}
 	personal := &personalClaims{Subject: approver.Subject, Payment: payment.digest()}
 	return i.issue(privateClaims{Operator: approver.Operator, Roles: []string{rolePersonal}, Generation: approver.Generation, Personal: personal}, ttl)

@@ -33,6 +33,7 @@ type Launch struct {
 	BySubject string `json:"by,omitempty"`
 	ByNumber  uint64 `json:"by_number,omitempty"`
 	ByKeyID   string `json:"by_key"`
+	ByCluster bool   `json:"by_cluster,omitempty"`
 }
 
 // Launched issues a launch code if launch.Code is set, and otherwise a player's token that is
@@ -44,7 +45,9 @@ func (i Issuer) Launched(operator string, launch Launch, generation uint64, ttl 
 // Launcher returns the claims that decide whether the token that launched the game has been
 // revoked.
 func (l *Launch) Launcher(operator string) *Claims {
-	return &Claims{Operator: operator, Subject: l.BySubject, Generation: l.ByNumber, KeyID: l.ByKeyID}
+	claims := (&issuedBy{Subject: l.BySubject, Number: l.ByNumber, Cluster: l.ByCluster}).claims(operator)
+	claims.KeyID = l.ByKeyID
+	return claims
 }
 
 // addTo sets the role and the wallet, which also stands in for the player's ID. It does

@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 )
 
 // rolePersonal is the only role that v0.2.0 sees in a personal token, and it grants
-// nothing. That release would ignore the token's limits and its revocation.
+// nothing. That release would ignore the token's limits and its revocation. v0.3.0
+// rejects a personal token with any role that it does not know.
 const rolePersonal = "personal"
 
 // subjectPattern allows only one spelling of a name, so subjects are compared as bytes.
@@ -46,9 +48,8 @@ func CheckPersonal(subject string, roles []string) error {
 	if !subjectPattern.MatchString(subject) {
 		return errors.New("the name must have 1 to 64 lower-case letters, digits and the characters . _ @ -, and start with a letter or digit")
 	}
-	atOperator := len(roles) > 0 && !slices.ContainsFunc(roles, func(r string) bool { return r != RoleOperator && r != RoleAuditor })
-	if !atOperator && !slices.Equal(roles, []string{RoleStudio}) {
-		return errors.New("an operator's staff can have the roles operator and auditor, and a studio's staff the role studio")
+	if !areBrandRoles(roles) && !slices.Equal(roles, []string{RoleStudio}) {
+		return fmt.Errorf("a studio's staff can have the role studio, and an operator's staff the roles %s", strings.Join(brandRoles, ", "))
 	}
 	return nil
 }

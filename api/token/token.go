@@ -59,10 +59,10 @@ const (
 const RolePlayer = "player"
 
 // Roles other than RolePlayer. If several operators share a cluster, give each of them
-// only RoleOperator, because the other roles are not limited to one operator's
-// wallets, except in a personal token (see [Issuer.Personal]).
+// only tokens from [Issuer.Brand] and [Issuer.Personal], which limit every role to one
+// operator.
 const (
-	// RoleOperator grants access to the operator's own wallets.
+	// RoleOperator has every permission at its own brand except [RoleStaffTokens].
 	RoleOperator = "operator"
 	// RoleAuditor may read and replay every shard's journal and read the cluster's
 	// status.
@@ -99,6 +99,10 @@ type Claims struct {
 	PaymentDigest string
 	// Launch is set in a launch code, and in a player's token that is bound to one game.
 	Launch *Launch
+	// Limited is set if [Issuer.Brand] has limited the token's roles. See [Claims.Tenant].
+	Limited bool
+	// IssuedBy is set in a token from [Issuer.PlayerBy]. It serves only to check revocation.
+	IssuedBy *Claims
 }
 
 // HasRole reports whether the token carries the role.
@@ -115,6 +119,9 @@ type privateClaims struct {
 	Personal *personalClaims `json:"personal,omitempty"`
 	// Launch is set if Roles is only roleLaunched.
 	Launch *Launch `json:"launch,omitempty"`
+	// Limited is set if Roles is only roleLimited.
+	Limited limitedRoles `json:"limited,omitempty"`
+	By      *issuedBy    `json:"by,omitempty"`
 }
 
 // Issuer signs tokens. All fields but Now are required.
@@ -257,8 +264,9 @@ func (v Verifier) accept(private privateClaims, public jwt.Claims, keyID string)
 
 		Generation: private.Generation,
 		KeyID:      keyID,
+		IssuedBy:   private.By.claims(private.Operator),
 	}
-	if err := cmp.Or(private.Personal.addTo(&claims), private.Launch.addTo(&claims)); err != nil {
+	if err := cmp.Or(private.Personal.addTo(&claims), private.Launch.addTo(&claims), private.Limited.addTo(&claims)); err != nil {
 		return Claims{}, err
 	}
 	now := clock(v.Now)
@@ -284,7 +292,7 @@ func Peek(text string) (Claims, error) {
 		return Claims{}, ErrMalformed
 	}
 	claims := Claims{Operator: private.Operator, Player: private.Player, Wallet: private.Wallet, Roles: private.Roles, Expires: public.Expiry.Time()}
-	if err := cmp.Or(private.Personal.addTo(&claims), private.Launch.addTo(&claims)); err != nil {
+	if err := cmp.Or(private.Personal.addTo(&claims), private.Launch.addTo(&claims), private.Limited.addTo(&claims)); err != nil {
 		return Claims{}, err
 	}
 	return claims, nil

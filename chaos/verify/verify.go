@@ -200,7 +200,7 @@ var ErrNoNode = errors.New("no node answered")
 
 // Ledger verifies the ledger of a cluster.
 func Ledger(ctx context.Context, cfg Config) (*Report, error) {
-	if claims, _ := token.Peek(cfg.Token); claims.Subject != "" {
+	if claims, _ := token.Peek(cfg.Token); claims.HasRole(token.RoleAuditor) && !claims.AuditsCluster() {
 		return nil, fmt.Errorf("the token of %s is limited to one operator: use a token that may audit the whole cluster", claims.Holder())
 	}
 	if err := cfg.checkRanges(); err != nil {

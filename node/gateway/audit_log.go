@@ -88,7 +88,7 @@ func (c *notedCall) Send(response any) error {
 // write logs the call and reports whether it succeeded.
 func (c *notedCall) write(ctx context.Context, outcome string) bool {
 	c.note.Outcome = outcome
-	err := c.cfg.AuditLog.Note(ctx, ClaimsOf(ctx).Holder(), c.note)
+	err := c.cfg.AuditLog.Note(ctx, ClaimsOf(ctx).Actor(), c.note)
 	if err != nil {
 		c.cfg.Logger.WarnContext(ctx, "cannot write to the audit log", "action", c.note.Action, "outcome", outcome, "error", err)
 	}

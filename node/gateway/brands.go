@@ -34,7 +34,7 @@ func (b brandService) SetBrand(ctx context.Context, req *edgereelv1.SetBrandRequ
 		}
 	}
 	committed, err := b.cfg.Brands.Commit(ctx, brands.Change{
-		Operator: operator, Request: req, Holder: claims.Holder(), Actor: wallet.TokenActor(claims.Operator, claims.Subject),
+		Operator: operator, Request: req, ByAdmin: claims.HasRole(token.RoleAdmin), Holder: claims.Actor(), Actor: wallet.TokenActor(claims.Operator, claims.Subject),
 		ReadShards: func(ctx context.Context) (*wallet.Operator, error) { return b.readShards(ctx, operator) },
 	})
 	if err != nil {
@@ -134,7 +134,7 @@ func (b brandService) ListBrands(ctx context.Context, _ *edgereelv1.ListBrandsRe
 
 func maySeeBrand(ctx context.Context, operator string) bool {
 	claims := ClaimsOf(ctx)
-	return operator == claims.Operator || claims.HasRole(token.RoleAdmin) || claims.HasRole(token.RoleAuditor) && AuditedOperator(ctx) == ""
+	return operator == claims.Operator || claims.Tenant() == token.TenantCluster
 }
 
 func notOwnBrand(own string) error {

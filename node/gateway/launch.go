@@ -71,7 +71,7 @@ func (l launches) Launch(ctx context.Context, req *edgereelv1.LaunchRequest) (*e
 	}
 	by, now := ClaimsOf(ctx), l.cfg.Now().Truncate(time.Second) // tokens count whole seconds
 	launch.Code, launch.EndsAtMS = max(launch.Code, 1), now.Add(launchTTL).UnixMilli()
-	launch.BySubject, launch.ByNumber, launch.ByKeyID = by.Subject, by.Generation, by.KeyID
+	launch.BySubject, launch.ByNumber, launch.ByKeyID, launch.ByCluster = by.Subject, by.Generation, by.KeyID, by.Tenant() == token.TenantCluster
 	issuer.Now = func() time.Time { return now }
 	code, err := issuer.Launched(by.Operator, launch, checked.GetTokenGeneration(), launchCodeTTL)
 	if err != nil {

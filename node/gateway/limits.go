@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/node/config"
@@ -102,12 +103,13 @@ func (a *admission) denied(err error) error {
 		return g.limitError(refusal)
 	}
 	switch code := api.DetailOf(err).GetCode(); {
-	case code == "token_expired" || code == "signature_expired":
-		if refusal := a.charge(true); refusal != nil {
+	case code == "token_expired" || code == "signature_expired" || code == "token_revoked":
+		// The address is not charged, because the token's replacement will come from there.
+		call := a.call()
+		call.Expired, call.Revoked = code != "token_revoked", code == "token_revoked"
+		if refusal := g.limits.rates.Allow(call); refusal != nil {
 			return g.limitError(refusal)
 		}
-	case code == "token_revoked":
-		g.limits.rates.Fail(a.address, a.caller.credentials.GetToken())
 	case a.caller.claims.Operator != "":
 		// The token is authentic, but misused. Charging its owner would let a
 		// thief use up the owner's allowance.
@@ -118,19 +120,36 @@ func (a *admission) denied(err error) error {
 
 // charge applies the rate limits to the call.
 func (a *admission) charge(expired bool) *traffic.Refusal {
-	claims := &a.caller.claims
-	login := a.procedure.Path == edgereelv1connect.TrustServiceLoginProcedure
-	if claims.Player == "" && !expired && !login {
+	call := a.call()
+	if call.Expired = expired; call.Player == "" && !expired && !call.Login {
 		a.gateway.limits.rates.Establish(a.address, a.caller.credentials.GetToken())
 	}
+	return a.gateway.limits.rates.Allow(call)
+}
+
+// call describes the call to the rate limiter.
+func (a *admission) call() traffic.Call {
+	claims := &a.caller.claims
 	operator := claims.Operator
 	if a.demo {
 		operator += demoAllowance
 	}
-	return a.gateway.limits.rates.Allow(traffic.Call{
-		Operator: operator, Player: claims.Player, Wallet: claims.Wallet, Address: a.address, Expired: expired,
-		Subject: claims.Subject, Login: login, Costly: a.procedure.Has(api.Costly), Urgent: urgent(a.procedure),
-	})
+	if tenant := claims.Tenant(); tenant != token.TenantBrand && !claims.HasRole(token.RoleOperator) {
+		operator += "\t" + string(tenant) // a brand may have the same name
+	}
+	return traffic.Call{
+		Operator: operator, Player: claims.Player, Wallet: claims.Wallet, Subject: claims.Subject, Address: a.address,
+		Login: a.procedure.Path == edgereelv1connect.TrustServiceLoginProcedure, Costly: a.procedure.Has(api.Costly), Urgent: urgent(a.procedure),
+	}
+}
+
+// Send passes a response on. A player's new token works at once, even if other clients at the
+// same address have failed too often. An edge sees that token only here.
+func (a *admission) Send(response any) error {
+	if r, ok := response.(interface{ GetAccess() *edgereelv1.GameAccess }); ok {
+		a.gateway.limits.rates.Accept(r.GetAccess().GetToken())
+	}
+	return a.ServerStream.Send(response)
 }
 
 // urgent reports whether a procedure must keep working while players exhaust the limits of

@@ -151,7 +151,7 @@ func (o *operators) IssuePlayerToken(ctx context.Context, req *edgereelv1.IssueP
 		return nil, err
 	}
 	ttl := time.Duration(req.GetTtlSeconds()) * time.Second
-	text, err := issuer.PlayerOf(admitted(ctx).principal.GetOperator(), req.GetPlayer(), req.GetWallet(), found.GetTokenGeneration(), ttl)
+	text, err := issuer.PlayerBy(ClaimsOf(ctx), req.GetPlayer(), req.GetWallet(), found.GetTokenGeneration(), ttl)
 	if err != nil {
 		return nil, fmt.Errorf("sign a player token: %w", err)
 	}

@@ -3,6 +3,7 @@ package gateway
 import (
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -36,11 +37,11 @@ func (g *Gateway) permit(c *caller, procedure *api.Procedure, request any) (gran
 		return grant{}, tokenError(c.err)
 	}
 	if g.cfg.Keys.Revoked(claims) {
-		return grant{}, api.Refuse("token_revoked", "an administrator has revoked the token, or the key that signed it")
+		return grant{}, api.Refuse("token_revoked", "an administrator has revoked the token, the token that issued it, or the key that signed it")
 	}
 	role := slices.IndexFunc(procedure.Roles, claims.HasRole)
 	if role < 0 {
-		return grant{}, api.Refuse("wrong_role", "the token has no role %s", procedure.Roles[0])
+		return grant{}, api.Refuse("wrong_role", "the token has no role %s", strings.Join(procedure.Roles, " or "))
 	}
 	if r, ok := request.(interface{ GetWallet() string }); ok && procedure.Roles[role] == token.RolePlayer && r.GetWallet() != claims.Wallet {
 		return grant{}, api.Refuse("wrong_wallet", "the token is for another wallet")
@@ -48,7 +49,7 @@ func (g *Gateway) permit(c *caller, procedure *api.Procedure, request any) (gran
 	if err := checkTenant(claims, procedure.Roles[role], procedure, request); err != nil {
 		return grant{}, err
 	}
-	policy, now := g.policyFor(c, procedure, procedure.Roles[role]), g.cfg.Now()
+	policy, now := g.policyFor(claims, procedure), g.cfg.Now()
 	signature, err := g.verifySignature(c, policy, procedure.Path, request)
 	if err != nil {
 		return grant{}, err

@@ -14,7 +14,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edgereel/edgereel/api"
-	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/internal/casino/signing"
 )
@@ -55,13 +54,15 @@ func (k bodyKeeper) UnmarshalRead(ctx context.Context, src io.Reader, message an
 	return err
 }
 
-// policyFor returns the access policy for a call that is made in the given role. Login is
-// exempt, because it returns only the addresses and certificates that a client needs first.
-func (g *Gateway) policyFor(c *caller, procedure *api.Procedure, role string) signing.Policy {
-	if role != token.RoleOperator || g.cfg.Policy == nil || procedure.Path == edgereelv1connect.TrustServiceLoginProcedure {
+// policyFor returns the access policy for a call. Staff who cannot move money need not sign,
+// so that they can use the console.
+func (g *Gateway) policyFor(claims *token.Claims, procedure *api.Procedure) signing.Policy {
+	if g.cfg.Policy == nil || !procedure.UnderPolicy(claims) {
 		return signing.Policy{}
 	}
-	return g.cfg.Policy(c.claims.Operator)
+	policy := g.cfg.Policy(claims.Operator)
+	policy.Required = policy.Required && claims.MovesMoney()
+	return policy
 }
 
 // verifySignature returns the zero value for an unsigned request that needs no signature.

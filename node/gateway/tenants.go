@@ -11,7 +11,7 @@ import (
 // AuditedOperator returns the only operator that the caller may audit, or "" if the caller's
 // token is not limited.
 func AuditedOperator(ctx context.Context) string {
-	if claims := ClaimsOf(ctx); claims.Subject != "" {
+	if claims := ClaimsOf(ctx); claims.Tenant() != token.TenantCluster {
 		return claims.Operator
 	}
 	return ""
@@ -20,7 +20,7 @@ func AuditedOperator(ctx context.Context) string {
 // checkTenant refuses a call that would show other tenants' data to an auditor of one
 // operator. role is the role that admits the caller to the procedure.
 func checkTenant(claims *token.Claims, role string, procedure *api.Procedure, request any) error {
-	if claims.Subject == "" || role != RoleAuditor {
+	if claims.Tenant() == token.TenantCluster || role != RoleAuditor {
 		return nil
 	}
 	status, _ := request.(*edgereelv1.StatusRequest)

@@ -60,6 +60,10 @@ func (s *State) Activated() bool { return s.rules >= newestRules }
 // then on, no voter of the registry can run v0.2.0.
 func (s *State) AtLedger6() bool { return s.rules >= actorRules }
 
+// KnowsTenants reports whether every voter of the registry tells the tenants of tokens apart.
+// That was released together with RTP alarms.
+func (s *State) KnowsTenants() bool { return s.rules >= alarmRules }
+
 // raise commits an empty operation to activate the newest rules as soon as all voters
 // support them, instead of waiting for the next push.
 func (s *Service) raise(ctx context.Context) {

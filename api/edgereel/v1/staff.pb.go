@@ -28,7 +28,8 @@ type IssuePersonalTokenRequest struct {
 	Subject  string `protobuf:"bytes,1,opt,name=subject,proto3" json:"subject,omitempty"`
 	Operator string `protobuf:"bytes,2,opt,name=operator,proto3" json:"operator,omitempty"`
 	Studio   string `protobuf:"bytes,3,opt,name=studio,proto3" json:"studio,omitempty"`
-	// "operator" and "auditor" for an operator's staff, or "studio" for a studio's.
+	// "studio" for a studio's staff. For an operator's, any of "operator", "auditor", "support"
+	// and the permissions in docs/casino/staff.md.
 	Roles         []string `protobuf:"bytes,4,rep,name=roles,proto3" json:"roles,omitempty"`
 	TtlSeconds    uint32   `protobuf:"varint,5,opt,name=ttl_seconds,json=ttlSeconds,proto3" json:"ttl_seconds,omitempty"`
 	Person        string   `protobuf:"bytes,6,opt,name=person,proto3" json:"person,omitempty"`
@@ -224,93 +225,6 @@ func (x *ListTokensResponse) GetNextAfterNumber() uint64 {
 	return 0
 }
 
-type IssuedToken struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Holder string                 `protobuf:"bytes,1,opt,name=holder,proto3" json:"holder,omitempty"`
-	Roles  []string               `protobuf:"bytes,2,rep,name=roles,proto3" json:"roles,omitempty"`
-	// The token's serial number.
-	Number      uint64 `protobuf:"varint,3,opt,name=number,proto3" json:"number,omitempty"`
-	ExpiresAtMs int64  `protobuf:"varint,4,opt,name=expires_at_ms,json=expiresAtMs,proto3" json:"expires_at_ms,omitempty"`
-	// The holder of the token that issued this one.
-	IssuedBy string `protobuf:"bytes,5,opt,name=issued_by,json=issuedBy,proto3" json:"issued_by,omitempty"`
-	// The token or its signing key has been revoked.
-	Revoked       bool `protobuf:"varint,6,opt,name=revoked,proto3" json:"revoked,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *IssuedToken) Reset() {
-	*x = IssuedToken{}
-	mi := &file_edgereel_v1_staff_proto_msgTypes[3]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *IssuedToken) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*IssuedToken) ProtoMessage() {}
-
-func (x *IssuedToken) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_staff_proto_msgTypes[3]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use IssuedToken.ProtoReflect.Descriptor instead.
-func (*IssuedToken) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_staff_proto_rawDescGZIP(), []int{3}
-}
-
-func (x *IssuedToken) GetHolder() string {
-	if x != nil {
-		return x.Holder
-	}
-	return ""
-}
-
-func (x *IssuedToken) GetRoles() []string {
-	if x != nil {
-		return x.Roles
-	}
-	return nil
-}
-
-func (x *IssuedToken) GetNumber() uint64 {
-	if x != nil {
-		return x.Number
-	}
-	return 0
-}
-
-func (x *IssuedToken) GetExpiresAtMs() int64 {
-	if x != nil {
-		return x.ExpiresAtMs
-	}
-	return 0
-}
-
-func (x *IssuedToken) GetIssuedBy() string {
-	if x != nil {
-		return x.IssuedBy
-	}
-	return ""
-}
-
-func (x *IssuedToken) GetRevoked() bool {
-	if x != nil {
-		return x.Revoked
-	}
-	return false
-}
-
 // ApprovePaymentRequest repeats the fields of the payment's request.
 type ApprovePaymentRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -331,7 +245,7 @@ type ApprovePaymentRequest struct {
 
 func (x *ApprovePaymentRequest) Reset() {
 	*x = ApprovePaymentRequest{}
-	mi := &file_edgereel_v1_staff_proto_msgTypes[4]
+	mi := &file_edgereel_v1_staff_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -343,7 +257,7 @@ func (x *ApprovePaymentRequest) String() string {
 func (*ApprovePaymentRequest) ProtoMessage() {}
 
 func (x *ApprovePaymentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_staff_proto_msgTypes[4]
+	mi := &file_edgereel_v1_staff_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -356,7 +270,7 @@ func (x *ApprovePaymentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApprovePaymentRequest.ProtoReflect.Descriptor instead.
 func (*ApprovePaymentRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_staff_proto_rawDescGZIP(), []int{4}
+	return file_edgereel_v1_staff_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ApprovePaymentRequest) GetWallet() string {
@@ -419,7 +333,7 @@ type ApprovePaymentResponse struct {
 
 func (x *ApprovePaymentResponse) Reset() {
 	*x = ApprovePaymentResponse{}
-	mi := &file_edgereel_v1_staff_proto_msgTypes[5]
+	mi := &file_edgereel_v1_staff_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -431,7 +345,7 @@ func (x *ApprovePaymentResponse) String() string {
 func (*ApprovePaymentResponse) ProtoMessage() {}
 
 func (x *ApprovePaymentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_staff_proto_msgTypes[5]
+	mi := &file_edgereel_v1_staff_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -444,7 +358,7 @@ func (x *ApprovePaymentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApprovePaymentResponse.ProtoReflect.Descriptor instead.
 func (*ApprovePaymentResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_staff_proto_rawDescGZIP(), []int{5}
+	return file_edgereel_v1_staff_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ApprovePaymentResponse) GetApproval() string {
@@ -470,7 +384,7 @@ type RequireTokenApprovalsRequest struct {
 
 func (x *RequireTokenApprovalsRequest) Reset() {
 	*x = RequireTokenApprovalsRequest{}
-	mi := &file_edgereel_v1_staff_proto_msgTypes[6]
+	mi := &file_edgereel_v1_staff_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -482,7 +396,7 @@ func (x *RequireTokenApprovalsRequest) String() string {
 func (*RequireTokenApprovalsRequest) ProtoMessage() {}
 
 func (x *RequireTokenApprovalsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_staff_proto_msgTypes[6]
+	mi := &file_edgereel_v1_staff_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -495,7 +409,7 @@ func (x *RequireTokenApprovalsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequireTokenApprovalsRequest.ProtoReflect.Descriptor instead.
 func (*RequireTokenApprovalsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_staff_proto_rawDescGZIP(), []int{6}
+	return file_edgereel_v1_staff_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RequireTokenApprovalsRequest) GetReason() string {
@@ -513,7 +427,7 @@ type RequireTokenApprovalsResponse struct {
 
 func (x *RequireTokenApprovalsResponse) Reset() {
 	*x = RequireTokenApprovalsResponse{}
-	mi := &file_edgereel_v1_staff_proto_msgTypes[7]
+	mi := &file_edgereel_v1_staff_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -525,7 +439,7 @@ func (x *RequireTokenApprovalsResponse) String() string {
 func (*RequireTokenApprovalsResponse) ProtoMessage() {}
 
 func (x *RequireTokenApprovalsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_staff_proto_msgTypes[7]
+	mi := &file_edgereel_v1_staff_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -538,7 +452,7 @@ func (x *RequireTokenApprovalsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequireTokenApprovalsResponse.ProtoReflect.Descriptor instead.
 func (*RequireTokenApprovalsResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_staff_proto_rawDescGZIP(), []int{7}
+	return file_edgereel_v1_staff_proto_rawDescGZIP(), []int{6}
 }
 
 // ReadAuditLogRequest selects the events that match all the filters that are set.
@@ -561,7 +475,7 @@ type ReadAuditLogRequest struct {
 
 func (x *ReadAuditLogRequest) Reset() {
 	*x = ReadAuditLogRequest{}
-	mi := &file_edgereel_v1_staff_proto_msgTypes[8]
+	mi := &file_edgereel_v1_staff_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -573,7 +487,7 @@ func (x *ReadAuditLogRequest) String() string {
 func (*ReadAuditLogRequest) ProtoMessage() {}
 
 func (x *ReadAuditLogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_staff_proto_msgTypes[8]
+	mi := &file_edgereel_v1_staff_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -586,7 +500,7 @@ func (x *ReadAuditLogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadAuditLogRequest.ProtoReflect.Descriptor instead.
 func (*ReadAuditLogRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_staff_proto_rawDescGZIP(), []int{8}
+	return file_edgereel_v1_staff_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ReadAuditLogRequest) GetAfterSeq() uint64 {
@@ -649,7 +563,7 @@ type ReadAuditLogResponse struct {
 
 func (x *ReadAuditLogResponse) Reset() {
 	*x = ReadAuditLogResponse{}
-	mi := &file_edgereel_v1_staff_proto_msgTypes[9]
+	mi := &file_edgereel_v1_staff_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -661,7 +575,7 @@ func (x *ReadAuditLogResponse) String() string {
 func (*ReadAuditLogResponse) ProtoMessage() {}
 
 func (x *ReadAuditLogResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_staff_proto_msgTypes[9]
+	mi := &file_edgereel_v1_staff_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -674,7 +588,7 @@ func (x *ReadAuditLogResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadAuditLogResponse.ProtoReflect.Descriptor instead.
 func (*ReadAuditLogResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_staff_proto_rawDescGZIP(), []int{9}
+	return file_edgereel_v1_staff_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ReadAuditLogResponse) GetEvents() []*AuditEvent {
@@ -717,7 +631,7 @@ type AuditEvent struct {
 
 func (x *AuditEvent) Reset() {
 	*x = AuditEvent{}
-	mi := &file_edgereel_v1_staff_proto_msgTypes[10]
+	mi := &file_edgereel_v1_staff_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -729,7 +643,7 @@ func (x *AuditEvent) String() string {
 func (*AuditEvent) ProtoMessage() {}
 
 func (x *AuditEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_staff_proto_msgTypes[10]
+	mi := &file_edgereel_v1_staff_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -742,7 +656,7 @@ func (x *AuditEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEvent.ProtoReflect.Descriptor instead.
 func (*AuditEvent) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_staff_proto_rawDescGZIP(), []int{10}
+	return file_edgereel_v1_staff_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *AuditEvent) GetSeq() uint64 {
@@ -841,14 +755,7 @@ const file_edgereel_v1_staff_proto_rawDesc = "" +
 	"\fafter_number\x18\x02 \x01(\x04R\vafterNumber\"r\n" +
 	"\x12ListTokensResponse\x120\n" +
 	"\x06tokens\x18\x01 \x03(\v2\x18.edgereel.v1.IssuedTokenR\x06tokens\x12*\n" +
-	"\x11next_after_number\x18\x02 \x01(\x04R\x0fnextAfterNumber\"\xae\x01\n" +
-	"\vIssuedToken\x12\x16\n" +
-	"\x06holder\x18\x01 \x01(\tR\x06holder\x12\x14\n" +
-	"\x05roles\x18\x02 \x03(\tR\x05roles\x12\x16\n" +
-	"\x06number\x18\x03 \x01(\x04R\x06number\x12\"\n" +
-	"\rexpires_at_ms\x18\x04 \x01(\x03R\vexpiresAtMs\x12\x1b\n" +
-	"\tissued_by\x18\x05 \x01(\tR\bissuedBy\x12\x18\n" +
-	"\arevoked\x18\x06 \x01(\bR\arevoked\"\x8d\x02\n" +
+	"\x11next_after_number\x18\x02 \x01(\x04R\x0fnextAfterNumber\"\x8d\x02\n" +
 	"\x15ApprovePaymentRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12%\n" +
 	"\x0etransaction_id\x18\x02 \x01(\tR\rtransactionId\x12!\n" +
@@ -912,34 +819,34 @@ func file_edgereel_v1_staff_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_staff_proto_rawDescData
 }
 
-var file_edgereel_v1_staff_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_edgereel_v1_staff_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_edgereel_v1_staff_proto_goTypes = []any{
 	(*IssuePersonalTokenRequest)(nil),     // 0: edgereel.v1.IssuePersonalTokenRequest
 	(*ListTokensRequest)(nil),             // 1: edgereel.v1.ListTokensRequest
 	(*ListTokensResponse)(nil),            // 2: edgereel.v1.ListTokensResponse
-	(*IssuedToken)(nil),                   // 3: edgereel.v1.IssuedToken
-	(*ApprovePaymentRequest)(nil),         // 4: edgereel.v1.ApprovePaymentRequest
-	(*ApprovePaymentResponse)(nil),        // 5: edgereel.v1.ApprovePaymentResponse
-	(*RequireTokenApprovalsRequest)(nil),  // 6: edgereel.v1.RequireTokenApprovalsRequest
-	(*RequireTokenApprovalsResponse)(nil), // 7: edgereel.v1.RequireTokenApprovalsResponse
-	(*ReadAuditLogRequest)(nil),           // 8: edgereel.v1.ReadAuditLogRequest
-	(*ReadAuditLogResponse)(nil),          // 9: edgereel.v1.ReadAuditLogResponse
-	(*AuditEvent)(nil),                    // 10: edgereel.v1.AuditEvent
+	(*ApprovePaymentRequest)(nil),         // 3: edgereel.v1.ApprovePaymentRequest
+	(*ApprovePaymentResponse)(nil),        // 4: edgereel.v1.ApprovePaymentResponse
+	(*RequireTokenApprovalsRequest)(nil),  // 5: edgereel.v1.RequireTokenApprovalsRequest
+	(*RequireTokenApprovalsResponse)(nil), // 6: edgereel.v1.RequireTokenApprovalsResponse
+	(*ReadAuditLogRequest)(nil),           // 7: edgereel.v1.ReadAuditLogRequest
+	(*ReadAuditLogResponse)(nil),          // 8: edgereel.v1.ReadAuditLogResponse
+	(*AuditEvent)(nil),                    // 9: edgereel.v1.AuditEvent
+	(*IssuedToken)(nil),                   // 10: edgereel.v1.IssuedToken
 	(*IssueTokenResponse)(nil),            // 11: edgereel.v1.IssueTokenResponse
 }
 var file_edgereel_v1_staff_proto_depIdxs = []int32{
-	3,  // 0: edgereel.v1.ListTokensResponse.tokens:type_name -> edgereel.v1.IssuedToken
-	10, // 1: edgereel.v1.ReadAuditLogResponse.events:type_name -> edgereel.v1.AuditEvent
+	10, // 0: edgereel.v1.ListTokensResponse.tokens:type_name -> edgereel.v1.IssuedToken
+	9,  // 1: edgereel.v1.ReadAuditLogResponse.events:type_name -> edgereel.v1.AuditEvent
 	0,  // 2: edgereel.v1.StaffService.IssuePersonalToken:input_type -> edgereel.v1.IssuePersonalTokenRequest
 	1,  // 3: edgereel.v1.StaffService.ListTokens:input_type -> edgereel.v1.ListTokensRequest
-	4,  // 4: edgereel.v1.StaffService.ApprovePayment:input_type -> edgereel.v1.ApprovePaymentRequest
-	6,  // 5: edgereel.v1.StaffService.RequireTokenApprovals:input_type -> edgereel.v1.RequireTokenApprovalsRequest
-	8,  // 6: edgereel.v1.StaffService.ReadAuditLog:input_type -> edgereel.v1.ReadAuditLogRequest
+	3,  // 4: edgereel.v1.StaffService.ApprovePayment:input_type -> edgereel.v1.ApprovePaymentRequest
+	5,  // 5: edgereel.v1.StaffService.RequireTokenApprovals:input_type -> edgereel.v1.RequireTokenApprovalsRequest
+	7,  // 6: edgereel.v1.StaffService.ReadAuditLog:input_type -> edgereel.v1.ReadAuditLogRequest
 	11, // 7: edgereel.v1.StaffService.IssuePersonalToken:output_type -> edgereel.v1.IssueTokenResponse
 	2,  // 8: edgereel.v1.StaffService.ListTokens:output_type -> edgereel.v1.ListTokensResponse
-	5,  // 9: edgereel.v1.StaffService.ApprovePayment:output_type -> edgereel.v1.ApprovePaymentResponse
-	7,  // 10: edgereel.v1.StaffService.RequireTokenApprovals:output_type -> edgereel.v1.RequireTokenApprovalsResponse
-	9,  // 11: edgereel.v1.StaffService.ReadAuditLog:output_type -> edgereel.v1.ReadAuditLogResponse
+	4,  // 9: edgereel.v1.StaffService.ApprovePayment:output_type -> edgereel.v1.ApprovePaymentResponse
+	6,  // 10: edgereel.v1.StaffService.RequireTokenApprovals:output_type -> edgereel.v1.RequireTokenApprovalsResponse
+	8,  // 11: edgereel.v1.StaffService.ReadAuditLog:output_type -> edgereel.v1.ReadAuditLogResponse
 	7,  // [7:12] is the sub-list for method output_type
 	2,  // [2:7] is the sub-list for method input_type
 	2,  // [2:2] is the sub-list for extension type_name
@@ -959,7 +866,7 @@ func file_edgereel_v1_staff_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_staff_proto_rawDesc), len(file_edgereel_v1_staff_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

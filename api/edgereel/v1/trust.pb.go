@@ -1176,7 +1176,10 @@ type RevokeRequest struct {
 	Reason       string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Revoke the holder even if the cluster has no record of issuing a token to them, as
 	// with a token that was signed offline.
-	Unlisted      bool `protobuf:"varint,7,opt,name=unlisted,proto3" json:"unlisted,omitempty"`
+	Unlisted bool `protobuf:"varint,7,opt,name=unlisted,proto3" json:"unlisted,omitempty"`
+	// Whose tokens to revoke if several tenants use the holder's name: "brand", "studio",
+	// "cluster" or "all". If it is empty, an ambiguous name is refused.
+	Tenant        string `protobuf:"bytes,8,opt,name=tenant,proto3" json:"tenant,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1260,8 +1263,17 @@ func (x *RevokeRequest) GetUnlisted() bool {
 	return false
 }
 
+func (x *RevokeRequest) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
 type RevokeResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The holder's recorded tokens that this call has revoked, or the newest 500 of them.
+	Tokens        []*IssuedToken `protobuf:"bytes,1,rep,name=tokens,proto3" json:"tokens,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1294,6 +1306,118 @@ func (x *RevokeResponse) ProtoReflect() protoreflect.Message {
 // Deprecated: Use RevokeResponse.ProtoReflect.Descriptor instead.
 func (*RevokeResponse) Descriptor() ([]byte, []int) {
 	return file_edgereel_v1_trust_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *RevokeResponse) GetTokens() []*IssuedToken {
+	if x != nil {
+		return x.Tokens
+	}
+	return nil
+}
+
+type IssuedToken struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Holder string                 `protobuf:"bytes,1,opt,name=holder,proto3" json:"holder,omitempty"`
+	Roles  []string               `protobuf:"bytes,2,rep,name=roles,proto3" json:"roles,omitempty"`
+	// The token's serial number.
+	Number      uint64 `protobuf:"varint,3,opt,name=number,proto3" json:"number,omitempty"`
+	ExpiresAtMs int64  `protobuf:"varint,4,opt,name=expires_at_ms,json=expiresAtMs,proto3" json:"expires_at_ms,omitempty"`
+	// The holder of the token that issued this one.
+	IssuedBy string `protobuf:"bytes,5,opt,name=issued_by,json=issuedBy,proto3" json:"issued_by,omitempty"`
+	// The token or its signing key has been revoked.
+	Revoked bool `protobuf:"varint,6,opt,name=revoked,proto3" json:"revoked,omitempty"`
+	// "brand", "studio" or "cluster".
+	Tenant string `protobuf:"bytes,7,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	// The holder's name is also an operator's id.
+	NamesBrand    bool `protobuf:"varint,8,opt,name=names_brand,json=namesBrand,proto3" json:"names_brand,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *IssuedToken) Reset() {
+	*x = IssuedToken{}
+	mi := &file_edgereel_v1_trust_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *IssuedToken) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*IssuedToken) ProtoMessage() {}
+
+func (x *IssuedToken) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_trust_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use IssuedToken.ProtoReflect.Descriptor instead.
+func (*IssuedToken) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_trust_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *IssuedToken) GetHolder() string {
+	if x != nil {
+		return x.Holder
+	}
+	return ""
+}
+
+func (x *IssuedToken) GetRoles() []string {
+	if x != nil {
+		return x.Roles
+	}
+	return nil
+}
+
+func (x *IssuedToken) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *IssuedToken) GetExpiresAtMs() int64 {
+	if x != nil {
+		return x.ExpiresAtMs
+	}
+	return 0
+}
+
+func (x *IssuedToken) GetIssuedBy() string {
+	if x != nil {
+		return x.IssuedBy
+	}
+	return ""
+}
+
+func (x *IssuedToken) GetRevoked() bool {
+	if x != nil {
+		return x.Revoked
+	}
+	return false
+}
+
+func (x *IssuedToken) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
+func (x *IssuedToken) GetNamesBrand() bool {
+	if x != nil {
+		return x.NamesBrand
+	}
+	return false
 }
 
 var File_edgereel_v1_trust_proto protoreflect.FileDescriptor
@@ -1395,7 +1519,7 @@ const file_edgereel_v1_trust_proto_rawDesc = "" +
 	"\bprogress\x18\x03 \x01(\tR\bprogress\x12\x1a\n" +
 	"\brotation\x18\x04 \x01(\x04R\brotation\x126\n" +
 	"\vformer_keys\x18\x05 \x03(\v2\x15.edgereel.v1.TrustKeyR\n" +
-	"formerKeys\"\xc9\x01\n" +
+	"formerKeys\"\xe1\x01\n" +
 	"\rRevokeRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
 	"\x06holder\x18\x02 \x01(\tR\x06holder\x12\x1b\n" +
@@ -1403,8 +1527,20 @@ const file_edgereel_v1_trust_proto_rawDesc = "" +
 	"\rbefore_number\x18\x04 \x01(\x04R\fbeforeNumber\x12\x16\n" +
 	"\x06person\x18\x05 \x01(\tR\x06person\x12\x16\n" +
 	"\x06reason\x18\x06 \x01(\tR\x06reason\x12\x1a\n" +
-	"\bunlisted\x18\a \x01(\bR\bunlisted\"\x10\n" +
-	"\x0eRevokeResponse2\xec\x03\n" +
+	"\bunlisted\x18\a \x01(\bR\bunlisted\x12\x16\n" +
+	"\x06tenant\x18\b \x01(\tR\x06tenant\"B\n" +
+	"\x0eRevokeResponse\x120\n" +
+	"\x06tokens\x18\x01 \x03(\v2\x18.edgereel.v1.IssuedTokenR\x06tokens\"\xe7\x01\n" +
+	"\vIssuedToken\x12\x16\n" +
+	"\x06holder\x18\x01 \x01(\tR\x06holder\x12\x14\n" +
+	"\x05roles\x18\x02 \x03(\tR\x05roles\x12\x16\n" +
+	"\x06number\x18\x03 \x01(\x04R\x06number\x12\"\n" +
+	"\rexpires_at_ms\x18\x04 \x01(\x03R\vexpiresAtMs\x12\x1b\n" +
+	"\tissued_by\x18\x05 \x01(\tR\bissuedBy\x12\x18\n" +
+	"\arevoked\x18\x06 \x01(\bR\arevoked\x12\x16\n" +
+	"\x06tenant\x18\a \x01(\tR\x06tenant\x12\x1f\n" +
+	"\vnames_brand\x18\b \x01(\bR\n" +
+	"namesBrand2\xec\x03\n" +
 	"\fTrustService\x12G\n" +
 	"\bGetTrust\x12\x1c.edgereel.v1.GetTrustRequest\x1a\x1d.edgereel.v1.GetTrustResponse\x12>\n" +
 	"\x05Login\x12\x19.edgereel.v1.LoginRequest\x1a\x1a.edgereel.v1.LoginResponse\x12M\n" +
@@ -1427,7 +1563,7 @@ func file_edgereel_v1_trust_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_trust_proto_rawDescData
 }
 
-var file_edgereel_v1_trust_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_edgereel_v1_trust_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_edgereel_v1_trust_proto_goTypes = []any{
 	(*GetTrustRequest)(nil),    // 0: edgereel.v1.GetTrustRequest
 	(*GetTrustResponse)(nil),   // 1: edgereel.v1.GetTrustResponse
@@ -1448,8 +1584,9 @@ var file_edgereel_v1_trust_proto_goTypes = []any{
 	(*RotateResponse)(nil),     // 16: edgereel.v1.RotateResponse
 	(*RevokeRequest)(nil),      // 17: edgereel.v1.RevokeRequest
 	(*RevokeResponse)(nil),     // 18: edgereel.v1.RevokeResponse
-	nil,                        // 19: edgereel.v1.JoinResponse.FilesEntry
-	nil,                        // 20: edgereel.v1.JoinResponse.SecretsEntry
+	(*IssuedToken)(nil),        // 19: edgereel.v1.IssuedToken
+	nil,                        // 20: edgereel.v1.JoinResponse.FilesEntry
+	nil,                        // 21: edgereel.v1.JoinResponse.SecretsEntry
 }
 var file_edgereel_v1_trust_proto_depIdxs = []int32{
 	2,  // 0: edgereel.v1.GetTrustResponse.nodes:type_name -> edgereel.v1.TrustedNode
@@ -1458,28 +1595,29 @@ var file_edgereel_v1_trust_proto_depIdxs = []int32{
 	5,  // 3: edgereel.v1.GetTrustResponse.events:type_name -> edgereel.v1.TrustEvent
 	8,  // 4: edgereel.v1.LoginResponse.nodes:type_name -> edgereel.v1.PublicNode
 	4,  // 5: edgereel.v1.InviteRequest.invitation:type_name -> edgereel.v1.Invitation
-	19, // 6: edgereel.v1.JoinResponse.files:type_name -> edgereel.v1.JoinResponse.FilesEntry
-	20, // 7: edgereel.v1.JoinResponse.secrets:type_name -> edgereel.v1.JoinResponse.SecretsEntry
+	20, // 6: edgereel.v1.JoinResponse.files:type_name -> edgereel.v1.JoinResponse.FilesEntry
+	21, // 7: edgereel.v1.JoinResponse.secrets:type_name -> edgereel.v1.JoinResponse.SecretsEntry
 	3,  // 8: edgereel.v1.RotateResponse.former_keys:type_name -> edgereel.v1.TrustKey
-	0,  // 9: edgereel.v1.TrustService.GetTrust:input_type -> edgereel.v1.GetTrustRequest
-	6,  // 10: edgereel.v1.TrustService.Login:input_type -> edgereel.v1.LoginRequest
-	9,  // 11: edgereel.v1.TrustService.IssueToken:input_type -> edgereel.v1.IssueTokenRequest
-	11, // 12: edgereel.v1.TrustService.Invite:input_type -> edgereel.v1.InviteRequest
-	13, // 13: edgereel.v1.TrustService.Join:input_type -> edgereel.v1.JoinRequest
-	15, // 14: edgereel.v1.TrustService.Rotate:input_type -> edgereel.v1.RotateRequest
-	17, // 15: edgereel.v1.TrustService.Revoke:input_type -> edgereel.v1.RevokeRequest
-	1,  // 16: edgereel.v1.TrustService.GetTrust:output_type -> edgereel.v1.GetTrustResponse
-	7,  // 17: edgereel.v1.TrustService.Login:output_type -> edgereel.v1.LoginResponse
-	10, // 18: edgereel.v1.TrustService.IssueToken:output_type -> edgereel.v1.IssueTokenResponse
-	12, // 19: edgereel.v1.TrustService.Invite:output_type -> edgereel.v1.InviteResponse
-	14, // 20: edgereel.v1.TrustService.Join:output_type -> edgereel.v1.JoinResponse
-	16, // 21: edgereel.v1.TrustService.Rotate:output_type -> edgereel.v1.RotateResponse
-	18, // 22: edgereel.v1.TrustService.Revoke:output_type -> edgereel.v1.RevokeResponse
-	16, // [16:23] is the sub-list for method output_type
-	9,  // [9:16] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	19, // 9: edgereel.v1.RevokeResponse.tokens:type_name -> edgereel.v1.IssuedToken
+	0,  // 10: edgereel.v1.TrustService.GetTrust:input_type -> edgereel.v1.GetTrustRequest
+	6,  // 11: edgereel.v1.TrustService.Login:input_type -> edgereel.v1.LoginRequest
+	9,  // 12: edgereel.v1.TrustService.IssueToken:input_type -> edgereel.v1.IssueTokenRequest
+	11, // 13: edgereel.v1.TrustService.Invite:input_type -> edgereel.v1.InviteRequest
+	13, // 14: edgereel.v1.TrustService.Join:input_type -> edgereel.v1.JoinRequest
+	15, // 15: edgereel.v1.TrustService.Rotate:input_type -> edgereel.v1.RotateRequest
+	17, // 16: edgereel.v1.TrustService.Revoke:input_type -> edgereel.v1.RevokeRequest
+	1,  // 17: edgereel.v1.TrustService.GetTrust:output_type -> edgereel.v1.GetTrustResponse
+	7,  // 18: edgereel.v1.TrustService.Login:output_type -> edgereel.v1.LoginResponse
+	10, // 19: edgereel.v1.TrustService.IssueToken:output_type -> edgereel.v1.IssueTokenResponse
+	12, // 20: edgereel.v1.TrustService.Invite:output_type -> edgereel.v1.InviteResponse
+	14, // 21: edgereel.v1.TrustService.Join:output_type -> edgereel.v1.JoinResponse
+	16, // 22: edgereel.v1.TrustService.Rotate:output_type -> edgereel.v1.RotateResponse
+	18, // 23: edgereel.v1.TrustService.Revoke:output_type -> edgereel.v1.RevokeResponse
+	17, // [17:24] is the sub-list for method output_type
+	10, // [10:17] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_trust_proto_init() }
@@ -1493,7 +1631,7 @@ func file_edgereel_v1_trust_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_trust_proto_rawDesc), len(file_edgereel_v1_trust_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   21,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -86,7 +86,7 @@ func (d *day) startVoters() {
 	d.awaitVoters(d.voters...)
 	d.initialToken = d.readFile().OperatorToken
 	d.ok(d.run("cluster", "token", "sre", "--role", "admin,auditor", "--into", filepath.Join(d.dir, "cluster.json")))
-	d.expectAudit("acme: token issued")
+	d.expectAudit("admin:acme: token issued")
 	d.login()
 	d.awaitHealthy()
 }

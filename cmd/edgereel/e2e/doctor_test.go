@@ -81,7 +81,7 @@ func TestLong_Doctor(t *testing.T) {
 		{"token's role", "^cluster file.*wrong_role", token("--role", "studio")},
 		{"token revoked", "^cluster file.*token_revoked", func(h *hosts) {
 			h.ok(h.runAny("cluster", "login", h.ok(h.run("cluster", "token", "bob", "--role", "admin", "--login"))))
-			h.ok(h.runAny("cluster", "revoke", "holder", "acme"))
+			h.ok(h.runAny("cluster", "revoke", "holder", "acme", "--tenant", "cluster"))
 		}},
 		{"other authority", "^cluster file.*not signed by the CA", func(h *hosts) {
 			other, err := provision.NewAuthority("prod", time.Now())

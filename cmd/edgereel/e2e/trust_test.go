@@ -97,7 +97,7 @@ func TestStaffTokens(t *testing.T) {
 	h.ok(h.runAny("cluster", "revoke", "holder", "ann", "--cluster", "prod"))
 	h.awaitEverywhere("tokens revoked")
 	h.refused(h.runAny("cluster", "trust"), "token_revoked")
-	if e := h.trusted().Events[0]; e.By != "acme" || e.Person != "Bob" || !strings.HasPrefix(e.About, "ann as auditor") {
+	if e := h.trusted().Events[0]; e.By != "admin:acme" || e.Person != "Bob" || !strings.HasPrefix(e.About, "ann as auditor") {
 		t.Errorf("the log begins with %+v", e)
 	}
 

@@ -28,7 +28,18 @@ const (
 // ErrNotYetValid means that an authentic signature was issued in the future.
 var ErrNotYetValid = errors.New("the signature is not valid yet")
 
-var algorithms = []jose.SignatureAlgorithm{jose.EdDSA}
+// algorithms holds two names of one algorithm. RFC 9864 prefers the second.
+var algorithms = []jose.SignatureAlgorithm{jose.EdDSA, "Ed25519"}
+
+// verifier checks an Ed25519 signature under either name. The library knows only the first.
+type verifier ed25519.PublicKey
+
+func (v verifier) VerifyPayload(payload, signature []byte, _ jose.SignatureAlgorithm) error {
+	if len(v) != ed25519.PublicKeySize || !ed25519.Verify(ed25519.PublicKey(v), payload, signature) {
+		return jose.ErrCryptoFailure
+	}
+	return nil
+}
 
 // Request is what a signature covers. The method is always POST.
 type Request struct {
@@ -106,7 +117,7 @@ func (p Policy) Verify(signature string, r Request, now time.Time) (Verified, er
 		return Verified{}, fmt.Errorf("the operator has no key with the kid %.50q", id)
 	}
 	var c claims
-	switch err := parsed.Claims(key, &c); {
+	switch err := parsed.Claims(verifier(key), &c); {
 	case errors.Is(err, jose.ErrCryptoFailure):
 		return Verified{}, fmt.Errorf("key %s did not make this signature", id)
 	case err != nil:

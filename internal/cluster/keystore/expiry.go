@@ -54,7 +54,7 @@ func (s *Store) TokenEnds() map[string]time.Time {
 	}
 	last := map[grant]time.Time{}
 	for _, t := range tokens {
-		if t.forgotten(now) || t.number < v.NumberOf(t.holder) || v.keyEnded(t.keyID) {
+		if t.forgotten(now) || v.Record().revokes(t) || v.keyEnded(t.keyID) {
 			continue
 		}
 		for _, role := range t.roles {
@@ -74,6 +74,7 @@ func (s *Store) TokenEnds() map[string]time.Time {
 
 // issuedToken describes a token as reconstructed from the audit log.
 type issuedToken struct {
+	tenant token.Tenant
 	holder string
 	roles  []string
 	end    time.Time
@@ -100,7 +101,7 @@ func (e Event) lastingToken() (t issuedToken, is bool) {
 	}
 	end, err := time.Parse(time.RFC3339, e.About[until+len(" until "):])
 	t = issuedToken{holder: e.About[:as], roles: strings.Split(e.About[as+len(" as "):until], ","), end: end, number: e.Seq}
-	t.logged = time.UnixMilli(e.AtMS)
+	t.logged, t.tenant = time.UnixMilli(e.AtMS), e.tenantOf(t.holder, t.roles)
 	// Round, because the event is logged slightly after the token is signed.
 	return t, err == nil && end.Sub(t.logged).Round(time.Hour) >= lastingLife
 }
@@ -122,7 +123,7 @@ func (r *Record) leastNeeded(events []Event, now time.Time) int {
 		if _, signs := e.nextSigner(); signs {
 			continue
 		}
-		if t, lasts := e.lastingToken(); !lasts || t.forgotten(now) || t.number < r.Holders[t.holder] {
+		if t, lasts := e.lastingToken(); !lasts || t.forgotten(now) || r.revokes(t) {
 			return i
 		}
 		if oldestToken < 0 {
@@ -165,7 +166,7 @@ func (v *View) firstToken(holder string) []issuedToken {
 		return nil
 	}
 	made := a.NotBefore.Add(provision.Slack)
-	t := issuedToken{holder: holder, roles: []string{token.RoleOperator, token.RoleAuditor, token.RoleAdmin, token.RoleStudio}, end: made.Add(provision.CertificateLife)}
+	t := issuedToken{tenant: token.TenantCluster, holder: holder, roles: []string{token.RoleOperator, token.RoleAuditor, token.RoleAdmin, token.RoleStudio}, end: made.Add(provision.CertificateLife)}
 	for _, e := range v.from.record.Log { // a recovered cluster inherits keys
 		if id, is := e.nextSigner(); is && time.UnixMilli(e.AtMS).Before(made) {
 			t.keyID = id

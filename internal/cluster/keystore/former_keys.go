@@ -32,7 +32,7 @@ func (v *View) lastTokenExpiryMS(keyID string) (last int64) {
 	_, founding := v.from.tokens.Verifier("", nil).Keys[keyID]
 	inherited := v.inherited()
 	for _, t := range v.from.record.lastingTokens() {
-		if (t.keyID == keyID || t.keyID == "" && founding) && t.number >= v.NumberOf(t.holder) && !inherited(t) {
+		if (t.keyID == keyID || t.keyID == "" && founding) && !v.Record().revokes(t) && !inherited(t) {
 			last = max(last, t.end.UnixMilli())
 		}
 	}

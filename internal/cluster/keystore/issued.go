@@ -3,35 +3,49 @@ package keystore
 import (
 	"iter"
 	"time"
+
+	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/node/config"
 )
 
 // Issued describes a token that the cluster has issued.
 type Issued struct {
-	Holder, By string
-	Roles      []string
-	Number     uint64
-	Expires    time.Time
+	Tenant      token.Tenant
+	Holder, By  string
+	Roles       []string
+	Number      uint64
+	At, Expires time.Time
 	// Revoked is true if the token or its signing key has been revoked.
 	Revoked bool
 }
 
-// Issued returns the tokens that the given events record, except those of a cluster from
-// which this one was recovered.
-func (v *View) Issued(events iter.Seq[Event]) iter.Seq[Issued] {
+// Issued returns the token that `cluster init` issued in the name of the first operator, and
+// those that the given events record, except for a cluster from which this one was recovered.
+func (v *View) Issued(operators []config.Operator, events iter.Seq[Event]) iter.Seq[Issued] {
 	return func(yield func(Issued) bool) {
+		if len(operators) > 0 {
+			for _, t := range v.firstToken(operators[0].ID) {
+				if !yield(v.describe(t, "cluster init")) {
+					return
+				}
+			}
+		}
 		signer, inherited := "", v.inherited()
 		for e := range events {
 			if id, is := e.nextSigner(); is {
 				signer = id
 			}
 			t, _ := e.lastingToken()
-			if t.holder == "" || inherited(t) {
-				continue
-			}
-			revoked := t.number < v.NumberOf(t.holder) || v.keyEnded(signer)
-			if !yield(Issued{Holder: t.holder, By: e.By, Roles: t.roles, Number: t.number, Expires: t.end, Revoked: revoked}) {
+			if t.keyID = signer; t.holder != "" && !inherited(t) && !yield(v.describe(t, e.By)) {
 				return
 			}
 		}
+	}
+}
+
+func (v *View) describe(t issuedToken, by string) Issued {
+	return Issued{
+		Tenant: t.tenant, Holder: t.holder, By: by, Roles: t.roles, Number: t.number, At: t.logged, Expires: t.end,
+		Revoked: v.Record().revokes(t) || v.keyEnded(t.keyID),
 	}
 }

@@ -13,15 +13,18 @@ import (
 // Verify calls [token.Verifier.Verify] with the current keys.
 func (s *Store) Verify(text string) (token.Claims, error) { return s.View().verifier.Verify(text) }
 
-// Revoked reports whether a verified token or its signing key has been revoked. For
-// player and join tokens it checks only the key, because shards revoke player tokens
+// Revoked reports whether a verified token or its signing key has been revoked. A player's
+// token is revoked with the token that issued it. Shards check whether the player was blocked,
 // and invitations control join tokens.
 func (s *Store) Revoked(c *token.Claims) bool {
 	v := s.View()
-	if s.keyExpired(v, c.KeyID) {
+	if s.keyExpired(v, c.KeyID) || slices.Contains(v.endedKeys, c.KeyID) {
 		return true
 	}
-	return slices.Contains(v.endedKeys, c.KeyID) || c.Player == "" && !c.HasRole(token.RoleJoin) && c.Generation < v.NumberOf(c.Holder())
+	if c.IssuedBy != nil {
+		c = c.IssuedBy
+	}
+	return c.Player == "" && !c.HasRole(token.RoleJoin) && c.Generation < v.Record().LowestNumber(c.Tenant(), c.Holder())
 }
 
 // Issuer returns the token issuer, or nil on a node that cannot sign tokens.

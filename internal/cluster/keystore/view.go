@@ -173,9 +173,6 @@ func (v *View) Trusts(a *transport.Authority) bool {
 	return bytes.Contains(v.from.record.trusted(a.CertPEM()), a.CertPEM())
 }
 
-// NumberOf returns the lowest token number that is still valid for a holder.
-func (v *View) NumberOf(holder string) uint64 { return v.from.record.Holders[holder] }
-
 // Authority returns the active CA.
 func (v *View) Authority() (*transport.Authority, error) {
 	secret := v.from.authorityKey

@@ -80,7 +80,8 @@ var (
 // StaffServiceClient is a client for the edgereel.v1.StaffService service.
 type StaffServiceClient interface {
 	// IssuePersonalToken issues a token that names a person and is limited to one
-	// operator or studio. Its holder is "OPERATOR/SUBJECT" or "STUDIO/SUBJECT".
+	// operator or studio. Its holder is "OPERATOR/SUBJECT" or "STUDIO/SUBJECT". A caller with
+	// the role staff-tokens can pass on only its own rights, and only until its own token expires.
 	IssuePersonalToken(context.Context, *v1.IssuePersonalTokenRequest) (*v1.IssueTokenResponse, error)
 	// ListTokens lists the unexpired tokens that the cluster has issued, oldest first.
 	ListTokens(context.Context, *v1.ListTokensRequest) (*v1.ListTokensResponse, error)
@@ -103,7 +104,8 @@ func NewStaffServiceClient(client *connect.Client) StaffServiceClient {
 // StaffServiceHandler is an implementation of the edgereel.v1.StaffService service.
 type StaffServiceHandler interface {
 	// IssuePersonalToken issues a token that names a person and is limited to one
-	// operator or studio. Its holder is "OPERATOR/SUBJECT" or "STUDIO/SUBJECT".
+	// operator or studio. Its holder is "OPERATOR/SUBJECT" or "STUDIO/SUBJECT". A caller with
+	// the role staff-tokens can pass on only its own rights, and only until its own token expires.
 	IssuePersonalToken(context.Context, *v1.IssuePersonalTokenRequest) (*v1.IssueTokenResponse, error)
 	// ListTokens lists the unexpired tokens that the cluster has issued, oldest first.
 	ListTokens(context.Context, *v1.ListTokensRequest) (*v1.ListTokensResponse, error)

@@ -23,7 +23,7 @@ func (in *instance) token() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("read the token: %w; set token to an auditor's token", err)
 	}
-	if limited := !claims.HasRole(token.RoleAuditor) || claims.Subject != ""; limited && claims.Operator != in.cfg.Operator {
+	if !claims.AuditsCluster() && claims.Operator != in.cfg.Operator {
 		return "", fmt.Errorf("the token is limited to operator %s; use an auditor's token for the whole cluster, or set operator: %[1]s", claims.Operator)
 	}
 	return text, nil

@@ -26,7 +26,7 @@ type clusterToken struct {
 	Studio   string        `help:"Issue a personal token that is limited to this studio." placeholder:"NAME" xor:"tenant"`
 	Config   string        `help:"Sign offline with the keys of the voter that has this configuration." placeholder:"FILE" type:"path" xor:"online"`
 	Login    bool          `help:"Print a token for edgereel cluster login." xor:"online,out"`
-	Role     []string      `help:"Roles to grant: ${enum}." required:"" enum:"operator,auditor,admin,studio" placeholder:"ROLE"`
+	Role     []string      `help:"Roles to grant, from the lists above." required:"" enum:"operator,auditor,admin,studio,support,read-players,protection,payments,promotions,player-tokens,reports,settings,access-policy,staff-tokens" placeholder:"ROLE"`
 	For      time.Duration `help:"Validity period of the token (default 90 days)." placeholder:"DURATION"`
 	Into     string        `help:"Write the token to this cluster file instead of printing it." placeholder:"FILE" type:"path" xor:"out"`
 }
@@ -45,23 +45,37 @@ type tokenReport struct {
 func (*clusterToken) Help() string {
 	return `Each role grants access to:
 
-  operator  the operator's own wallets and players
+  operator  every permission below except staff-tokens
+  support   read-players and protection
   auditor   every journal, and the state of the cluster
   admin     nodes, games and studios' keys
   studio    pushing and reading the studio's own releases
 
+A brand's token can also have single permissions as its roles:
+
+  read-players   wallets, statements, rounds, blocks, limits and grants
+  protection     blocking, limiting and signing out players; freezing rounds
+  payments       payments, their approval, and resolving rounds
+  promotions     granting and cancelling free rounds
+  player-tokens  launching games and issuing players' tokens
+  reports        financial reports and the feed
+  settings       the catalogue and the brand's other settings
+  access-policy  signing keys and allowed networks
+  staff-tokens   issuing and revoking the tokens of the brand's staff
+
+A token in a brand's name is limited to that brand, unless it has the admin role.
 With --operator or --studio, the token is personal: its holder is OPERATOR/NAME or
 STUDIO/NAME, and its roles apply only there.
 
 Anyone who has the token has this access until it expires or is revoked, so treat it
-like a password. Issuing a token requires the admin role, and the cluster logs it.
+like a password. Issuing a token requires the role admin or staff-tokens, and is logged.
 If no administrator has a valid token, use --config on a voter's host.
 
 Exit codes: 0 issued, 1 rejected, 2 usage.
 
 Examples:
   edgereel cluster token acme --role operator
-  edgereel cluster token carla --operator acme --role operator --login
+  edgereel cluster token carla --operator acme --role support --login
   edgereel cluster token ann --role auditor --for 8h --login
   edgereel cluster token acme --role operator,auditor,admin,studio --config node.yaml --into prod/cluster.json`
 }
@@ -134,8 +148,13 @@ func (c *clusterToken) sign(report *tokenReport, life time.Duration) error {
 	if err != nil {
 		return err
 	}
-	if slices.Contains(c.Role, gateway.RoleOperator) && !slices.ContainsFunc(cfg.Operators, func(o config.Operator) bool { return o.ID == c.Holder }) {
+	isBrand := slices.ContainsFunc(cfg.Operators, func(o config.Operator) bool { return o.ID == c.Holder })
+	if !isBrand && (slices.Contains(c.Role, gateway.RoleOperator) || keystore.HasNarrowRole(c.Role)) {
 		return fmt.Errorf("%s has no operator %q: correct the id, or leave out --config if `edgereel operator create` added it", c.Config, c.Holder)
+	}
+	claims, err := keystore.NewClaims(c.Holder, c.Role, isBrand, false)
+	if err != nil {
+		return err
 	}
 	keys, err := keystore.Open(&cfg, time.Now, nil)
 	if err != nil {
@@ -144,7 +163,7 @@ func (c *clusterToken) sign(report *tokenReport, life time.Duration) error {
 	if keys.Issuer() == nil {
 		return fmt.Errorf("node %s has no token signing key: use the configuration of a voter", cfg.Node)
 	}
-	report.Number = keys.View().NumberOf(c.Holder)
-	report.Token, err = keys.Issuer().Numbered(c.Holder, c.Role, report.Number, life)
+	report.Number = keys.View().Record().LowestNumber(claims.Tenant(), c.Holder)
+	report.Token, err = keys.View().SignToken(claims, report.Number, life)
 	return err
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"io"
 	"strings"
 	"text/tabwriter"
 
@@ -30,12 +31,22 @@ type issuedTokenReport struct {
 	ExpiresAtMS int64    `json:"expires_at_ms"`
 	IssuedBy    string   `json:"issued_by"`
 	Revoked     bool     `json:"revoked"`
+	Tenant      string   `json:"tenant"` // brand, studio or cluster
+}
+
+func tokenReports(tokens []*edgereelv1.IssuedToken) []issuedTokenReport {
+	reports := make([]issuedTokenReport, len(tokens))
+	for i, t := range tokens {
+		reports[i] = issuedTokenReport{t.GetNumber(), t.GetHolder(), t.GetRoles(), t.GetExpiresAtMs(), t.GetIssuedBy(), t.GetRevoked(), t.GetTenant()}
+	}
+	return reports
 }
 
 // Help is shown by --help.
 func (*clusterTokens) Help() string {
-	return `Lists the unexpired tokens that the cluster has issued. Tokens that were signed offline,
-by cluster init or with --config, are not listed. Requires the auditor or admin role.
+	return `Lists the unexpired tokens that the cluster has issued, and the one from cluster init.
+Tokens that were signed offline with --config are not listed. Requires the role auditor,
+admin or staff-tokens.
 
 Exit codes: 0 listed, 1 rejected or cluster unreachable, 2 usage.
 
@@ -50,9 +61,7 @@ func (c *clusterTokens) Run(ctx context.Context, std *streams) error {
 	err := c.within(ctx, std, readTime, func(ctx context.Context, h *admin.Client) error {
 		for req := (&edgereelv1.ListTokensRequest{Holder: c.Holder}); ; {
 			page, err := admin.Ask(ctx, h, (*client.NodeCaller).ListTokens, req)
-			for _, t := range page.GetTokens() {
-				report.Tokens = append(report.Tokens, issuedTokenReport{t.GetNumber(), t.GetHolder(), t.GetRoles(), t.GetExpiresAtMs(), t.GetIssuedBy(), t.GetRevoked()})
-			}
+			report.Tokens = append(report.Tokens, tokenReports(page.GetTokens())...)
 			if req.AfterNumber = page.GetNextAfterNumber(); err != nil || req.GetAfterNumber() == 0 {
 				return err
 			}
@@ -64,14 +73,18 @@ func (c *clusterTokens) Run(ctx context.Context, std *streams) error {
 	if c.JSON {
 		return printJSON(std.out, report)
 	}
-	table := tabwriter.NewWriter(std.out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "NUMBER\tHOLDER\tROLES\tISSUED BY\tSTATE")
-	for _, t := range report.Tokens {
+	return printTokens(std.out, report.Tokens)
+}
+
+func printTokens(out io.Writer, tokens []issuedTokenReport) error {
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "NUMBER\tHOLDER\tROLES\tTENANT\tISSUED BY\tSTATE")
+	for _, t := range tokens {
 		state := "valid until " + timeOf(t.ExpiresAtMS)
 		if t.Revoked {
 			state = "revoked"
 		}
-		fmt.Fprintf(table, "%d\t%s\t%s\t%s\t%s\n", t.Number, printable(t.Holder), strings.Join(t.Roles, ","), printable(t.IssuedBy), state)
+		fmt.Fprintf(table, "%d\t%s\t%s\t%s\t%s\t%s\n", t.Number, printable(t.Holder), strings.Join(t.Roles, ","), t.Tenant, printable(t.IssuedBy), state)
 	}
 	return table.Flush()
 }

@@ -31,7 +31,7 @@ func TestCompletion_Candidates(t *testing.T) {
 		"cluster rotate --reason lost s":      "words seeds",
 		"cluster rotate --reason=lost s":      "words seeds",
 		"cluster rotate seeds ":               "words",
-		"cluster token ann --role=operator,a": "words operator,auditor operator,admin",
+		"cluster token ann --role=operator,a": "words operator,auditor operator,admin operator,access-policy",
 		"cluster invite a --role voter,":      "words",
 	} {
 		var got []string

@@ -110,11 +110,11 @@ func outputs() map[string]any {
 		"cluster-login":     &loginReport{1, "prod", "/prod/cluster.json", "ann", []string{"auditor"}, 1_805_512_436_000},
 		"cluster-use":       &useReport{1, []string{"prod", "staging"}, "prod"},
 		"cluster-rotate":    &rotateReport{1, "seeds", "0123456789ab", nil},
-		"cluster-tokens":    &tokensReport{1, []issuedTokenReport{{7, "acme/carla", []string{"operator"}, 1790000000000, "ann", true}}},
+		"cluster-tokens":    &tokensReport{1, []issuedTokenReport{{7, "acme/carla", []string{"operator"}, 1790000000000, "ann", true, "brand"}}},
 		"cluster-approvals": &approvalsReport{1, "by-token"},
 		"cluster-audit-log": &auditLogReport{1, []auditEventReport{{9, 1790000000000, "acme/carla", "carla", true, "FreezeRound", `round="00f3-4"`, "ticket 7", "acme", "applied", "eu-west-1"}}, 9},
 		"wallet-approve":    &approvalReport{1, "eyJ", 1790000000000},
-		"cluster-revoke":    &revokeReport{1, "holder", "ann"},
+		"cluster-revoke":    &revokeReport{1, "holder", "ann", []issuedTokenReport{{7, "ann", []string{"auditor"}, 1790000000000, "sre", true, "cluster"}}},
 		"cluster-trust": newTrustReport(&edgereelv1.GetTrustResponse{
 			Nodes:       []*edgereelv1.TrustedNode{{Node: "eu-west-1", CertificateExpiresAtMs: 1_805_512_436_000}},
 			Keys:        []*edgereelv1.TrustKey{{KeyId: "0123456789ab", Kind: "seeds", State: "active", SinceMs: 1_797_765_236_000}},

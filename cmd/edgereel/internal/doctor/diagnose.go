@@ -43,6 +43,7 @@ func Diagnose(nodes []Node, revoked []string) []finding.Finding {
 	if len(revoked) > 0 {
 		c.warn("cluster file", "it lists nodes that were revoked or replaced: "+strings.Join(revoked, ", "), updateFile)
 	}
+	c.wideTokens()
 	c.approvals() // last, because it explains no fault
 	slices.SortStableFunc(c.found, func(a, b finding.Finding) int { return cmp.Compare(rank(a), rank(b)) })
 	return c.found

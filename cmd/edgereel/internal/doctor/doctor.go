@@ -27,6 +27,10 @@ type Node struct {
 	// node is asked.
 	Keys    []*edgereelv1.TrustKey
 	KeysErr error
+	// WideTokens lists the tokens that have a brand's name but read every brand. It is set
+	// on the same node as Keys.
+	WideTokens    []*edgereelv1.IssuedToken
+	WideTokensErr error
 	// Backup is a voter's view of the backup, or BackupErr is the reason why it is unknown.
 	// Both are nil for an edge.
 	Backup    *edgereelv1.GetBackupResponse
@@ -57,6 +61,7 @@ func Look(ctx context.Context, c *admin.Client) []Node {
 		}
 	}
 	if i := slices.IndexFunc(c.Nodes, func(n admin.Node) bool { return n.Status != nil }); i >= 0 {
+		work.Go(func() { nodes[i].WideTokens, nodes[i].WideTokensErr = readWideTokens(ctx, c) })
 		nodes[i].Keys, nodes[i].KeysErr = readKeys(ctx, c, c.Nodes[i].Name)
 		within, cancel := context.WithTimeout(ctx, responseTimeout)
 		defer cancel()

@@ -77,7 +77,7 @@ func (s *Service) DescribeFeed(ctx context.Context, _ *edgereelv1.DescribeFeedRe
 // scope returns the operator whose events the caller gets, or "" for all.
 func (s *Service) scope(ctx context.Context, requested string) (string, error) {
 	claims := s.cfg.Claims(ctx)
-	if claims.HasRole(token.RoleAuditor) && claims.Subject == "" {
+	if claims.AuditsCluster() {
 		return requested, nil
 	}
 	if claims.Operator == "" || requested != "" && requested != claims.Operator {

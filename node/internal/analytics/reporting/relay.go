@@ -67,13 +67,12 @@ func (r *Relay) Close() error {
 	return nil
 }
 
-// scopeOf tests the roles in the order of api.Procedures, so the scope is that of the role
-// for which the gateway has checked the call.
+// scopeOf returns what a token may see. The admin role alone shows nothing.
 func (r *Relay) scopeOf(claims token.Claims) (scope reportscope.Scope) {
 	switch {
-	case claims.HasRole(token.RoleAuditor) && claims.Subject == "":
+	case claims.AuditsCluster():
 		scope.All = true
-	case claims.HasRole(token.RoleAuditor), claims.HasRole(token.RoleOperator):
+	case claims.Tenant() == token.TenantBrand, claims.HasRole(token.RoleOperator):
 		scope.Operator = claims.Operator
 	case claims.HasRole(token.RoleStudio):
 		for _, game := range r.Registry().Games() {

@@ -48,6 +48,8 @@ type Store struct {
 	Stakes        []wallet.StakeLimit
 	// LedgerVersion returns the lowest active version among this node's shards. It may be nil.
 	LedgerVersion func() uint8
+
+	quota quota
 }
 
 // Registered returns this node's copy of a profile in the registry, or nil. s may be nil.
@@ -80,6 +82,8 @@ func (s *Store) List(ctx context.Context) []*wallet.Operator {
 type Change struct {
 	Operator string
 	Request  *edgereelv1.SetBrandRequest
+	// ByAdmin exempts the change from the operator's quota.
+	ByAdmin bool
 	// Holder names the caller in the audit log, and Actor in the ledger.
 	Holder, Actor string
 	// ReadShards returns the profile that the shards have, or nil.
@@ -123,12 +127,12 @@ func (s *Store) Commit(ctx context.Context, c Change) (_ Committed, err error) {
 		if err := s.checkVersion(next); err != nil {
 			return Committed{}, err
 		}
-		_, err = s.Registry.Submit(ctx, registry.Op{
+		err = s.submit(ctx, c, registry.Op{
 			Person: c.Holder, Actor: c.Holder, Reason: printable(next.Reason),
 			PutOperator: &registry.PutOperator{Profile: wallet.EncodeOp(next), Replaces: stored.Revision(), Summary: summary(c.Request)},
 		})
-		if refusal, ok := errors.AsType[*registry.Refusal](err); !ok || refusal.Code != registry.CodeStale {
-			return Committed{Profile: next}, registryError(err)
+		if api.DetailOf(err).GetCode() != string(registry.CodeStale) {
+			return Committed{Profile: next}, err
 		}
 		if s.Registry.CatchUp(ctx); ctx.Err() != nil {
 			return Committed{}, api.Refuse("registry_unavailable", "other changes to the operator kept committing first")
@@ -148,6 +152,21 @@ func (s *Store) checkVersion(profile *wallet.Operator) error {
 		return api.Refuse("not_activated", "these settings need ledger version %d", needed)
 	}
 	return nil
+}
+
+// submit commits an operation within the operator's quota.
+func (s *Store) submit(ctx context.Context, c Change, op registry.Op) error {
+	now := s.Now()
+	if !c.ByAdmin {
+		if err := s.quota.take(c.Operator, now); err != nil {
+			return err
+		}
+	}
+	_, err := s.Registry.Submit(ctx, op)
+	if err = registryError(err); err != nil && !c.ByAdmin && api.DetailOf(err).GetEffect() != edgereelv1.Effect_EFFECT_UNKNOWN {
+		s.quota.refund(c.Operator, now)
+	}
+	return err
 }
 
 // next returns the next revision of a profile, or current itself if nothing changes.

@@ -30,9 +30,9 @@ func callerOf(ctx context.Context, state *registry.State) push.Caller {
 func visibleStudios(ctx context.Context, state *registry.State) func(studio string) bool {
 	caller := callerOf(ctx, state)
 	switch {
-	case caller.Studio != "" && !gateway.ClaimsOf(ctx).HasRole(token.RoleAuditor):
+	case caller.Studio != "" && !gateway.ClaimsOf(ctx).AuditsCluster():
 		return func(studio string) bool { return studio == caller.Studio }
-	case caller.Tenant == "", gateway.ClaimsOf(ctx).HasRole(token.RoleAuditor):
+	case caller.Tenant == "", gateway.ClaimsOf(ctx).AuditsCluster():
 		return func(string) bool { return true }
 	case !state.AtLedger6(): // pushes are not attributed yet, so the token keeps its access
 		return func(string) bool { return true }

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/internal/util/secretfile"
 	"github.com/edgereel/edgereel/node/config"
@@ -56,7 +57,7 @@ func (c *Certificates) updateExpiryMetrics() {
 		c.Metrics.AuthorityExpires(end)
 	}
 	ends := c.Keys.TokenEnds()
-	for _, role := range gateway.AllRoles() {
+	for _, role := range append(gateway.AllRoles(), token.RolePayments, token.RolePlayerTokens) {
 		c.Metrics.TokenExpires(role, ends[role])
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/registry"
 )
@@ -37,7 +38,7 @@ func (s *Service) ReadAuditLog(ctx context.Context, req *edgereelv1.ReadAuditLog
 	for e := range state.Events(req.GetAfterSeq()) {
 		switch {
 		case e.AtMS < req.GetFromMs(), req.GetToMs() != 0 && e.AtMS >= req.GetToMs():
-		case operator != "" && e.Operator != operator, req.GetActor() != "" && e.Actor != req.GetActor():
+		case operator != "" && e.Operator != operator, req.GetActor() != "" && e.Actor != req.GetActor() && e.Actor != token.AdminPrefix+req.GetActor():
 		case !strings.Contains(strings.ToLower(e.Action), action):
 		case len(res.GetEvents()) == limit:
 			res.NextAfterSeq = res.GetEvents()[limit-1].GetSeq()

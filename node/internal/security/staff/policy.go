@@ -63,7 +63,7 @@ func (p Policy) RequireTokenApprovals(ctx context.Context, req *edgereelv1.Requi
 	if p.Registry.CatchUp(ctx); !p.Registry.State().AtLedger6() {
 		return nil, api.Refuse("not_activated", "approvals by token need ledger version 6")
 	}
-	holder := gateway.ClaimsOf(ctx).Holder()
+	holder := gateway.ClaimsOf(ctx).Actor()
 	_, err := p.Registry.Submit(ctx, registry.Op{Person: holder, Actor: holder, Reason: req.GetReason(), RequireTokens: &registry.RequireTokens{}})
 	if refusal, ok := errors.AsType[*registry.Refusal](err); ok {
 		return nil, api.Refuse("invalid", "%s", refusal.Text)

@@ -20,10 +20,16 @@ func (l *Limiter) Authenticate(addr netip.Addr, credential string, verify func()
 		l.Fail(addr, credential)
 		return nil
 	}
+	l.Accept(credential)
+	return nil
+}
+
+// Accept records that a credential is authentic.
+func (l *Limiter) Accept(credential string) {
+	key := hash(credential)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.accepted.put(key, struct{}{})
-	return nil
 }
 
 // Fail charges a failed authentication to an address, and forgets that the credential has

@@ -46,6 +46,7 @@ type Call struct {
 	Subject                  string // the person, if the token is personal
 	Address                  netip.Addr
 	Expired                  bool // the token has expired
+	Revoked                  bool
 	Costly                   bool
 	// Urgent marks an operator's payout or block. The buckets that it shares with players do
 	// not apply to it.
@@ -114,12 +115,12 @@ func (l *Limiter) Allow(call Call) *Refusal {
 
 type callerKey struct {
 	operator, player, subject string
-	login                     bool
+	login, revoked            bool
 }
 
 func (l *Limiter) charge(call *Call, now time.Time) *Refusal {
-	caller := hash(callerKey{call.Operator, call.Player, call.Subject, call.Login})
-	if call.Expired {
+	caller := hash(callerKey{call.Operator, call.Player, call.Subject, call.Login, call.Revoked})
+	if call.Expired || call.Revoked {
 		// Whoever finds an old token must not use up the allowance of the current one.
 		return refusalFor(ExpiredRate, l.expired.take(caller, 1, now))
 	}

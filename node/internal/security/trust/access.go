@@ -19,7 +19,7 @@ import (
 // spreadTime is how long UpdateAccess waits for all nodes to use a new policy.
 const spreadTime = 2 * lookEvery
 
-var errUnchanged = errors.New("the policy is already as requested")
+var errUnchanged = errors.New("the trust record is already as requested")
 
 // GetAccess returns an operator's access policy. It works without a quorum.
 func (s *Service) GetAccess(ctx context.Context, req *edgereelv1.GetAccessRequest) (*edgereelv1.GetAccessResponse, error) {

@@ -27,7 +27,7 @@ type signed interface {
 }
 
 func eventOf(ctx context.Context, req signed) keystore.Event {
-	return keystore.Event{By: gateway.ClaimsOf(ctx).Holder(), Person: strings.Join(strings.Fields(req.GetPerson()), " "), Reason: req.GetReason()}
+	return keystore.Event{By: gateway.ClaimsOf(ctx).Actor(), Person: strings.Join(strings.Fields(req.GetPerson()), " "), Reason: req.GetReason()}
 }
 
 // GetTrust returns the trust state known to this node. It works without a quorum.
@@ -86,32 +86,51 @@ func (s *Service) Login(ctx context.Context, _ *edgereelv1.LoginRequest) (*edger
 // trust record. The updated record's sequence number becomes the token's serial
 // number.
 func (s *Service) IssueToken(ctx context.Context, req *edgereelv1.IssueTokenRequest) (*edgereelv1.IssueTokenResponse, error) {
-	holder, roles, life := req.GetHolder(), slices.Compact(slices.Sorted(slices.Values(req.GetRoles()))), time.Duration(req.GetTtlSeconds())*time.Second
-	switch {
-	case !printable.MatchString(holder) || life == 0:
+	holder, life := req.GetHolder(), time.Duration(req.GetTtlSeconds())*time.Second
+	if !printable.MatchString(holder) || life == 0 {
 		return nil, api.Refuse("invalid", "a token needs a holder of 1 to 128 printable characters, and a time to live")
-	case len(roles) == 0 || slices.ContainsFunc(roles, func(r string) bool { return !slices.Contains(gateway.AllRoles(), r) }):
-		return nil, api.Refuse("invalid", "roles must be one or more of %s", strings.Join(gateway.AllRoles(), ", "))
-	case slices.Contains(roles, token.RoleOperator) && !s.hasOperator(ctx, holder):
-		return nil, api.Refuse("invalid", "there is no operator %q: correct the id, or add it with `edgereel operator create`; for one of its staff, pass --operator", holder)
 	}
-	return s.issue(ctx, req, token.Claims{Operator: holder, Roles: roles}, life, func(v *keystore.View, number uint64) (string, error) {
+	claims, err := keystore.NewClaims(holder, req.GetRoles(), s.hasOperator(ctx, holder), s.Registry.State().Studio(holder) != nil)
+	if err != nil {
+		return nil, api.Refuse("invalid", "%s", err)
+	}
+	return s.issue(ctx, req, claims, life, func(*keystore.View) error {
 		// Such a token would be listed and recorded like a personal one, without its limits.
 		if tenant, _, found := strings.Cut(holder, "/"); found && (s.knowsOperator(tenant) || s.Registry.State().Studio(tenant) != nil) {
-			return "", api.Refuse("invalid", "%q names a person at %s: issue a personal token, with --operator or --studio", holder, tenant)
+			return api.Refuse("invalid", "%q names a person at %s: issue a personal token, with --operator or --studio", holder, tenant)
 		}
-		return v.IssueToken(holder, roles, number, life)
+		return nil
 	})
 }
 
-// issue signs a token and records that in the trust record.
-func (s *Service) issue(ctx context.Context, req signed, claims token.Claims, life time.Duration, sign func(v *keystore.View, number uint64) (string, error)) (*edgereelv1.IssueTokenResponse, error) {
+// issue signs a token if check passes, and records that in the trust record.
+func (s *Service) issue(ctx context.Context, req signed, claims token.Claims, life time.Duration, check func(*keystore.View) error) (*edgereelv1.IssueTokenResponse, error) {
+	if claims.Limited || keystore.HasNarrowRole(claims.Roles) {
+		if err := s.checkKnowsTenants(ctx, "such a token", "Finish the upgrade, or issue a personal token with the role operator or auditor."); err != nil {
+			return nil, err
+		}
+	}
+	if caller := gateway.ClaimsOf(ctx); !caller.HasRole(token.RoleAdmin) {
+		// The time until the token is signed must not take it past the caller's expiry.
+		if life = min(life, caller.Expires.Sub(s.Store.Now())-changeTimeout); life < time.Second {
+			return nil, api.Refuse("token_expired", "the token is about to expire, and cannot issue one that outlasts it")
+		}
+	}
 	end, e := s.Store.Now().Add(life), eventOf(ctx, req)
 	e.Action, e.About = keystore.ActionIssued, keystore.DescribeToken(claims.Holder(), claims.Roles, end)
+	if claims.Tenant() == token.TenantBrand {
+		e.Operator = claims.Operator
+	}
 	res := &edgereelv1.IssueTokenResponse{ExpiresAtMs: end.UnixMilli()}
 	err := s.changeAsked(ctx, e, func(v *keystore.View, next *keystore.Record) (err error) {
+		if err := check(v); err != nil {
+			return err
+		}
+		if v.Issuer == nil {
+			return api.Refuse("not_here", "this node holds no key to issue tokens")
+		}
 		res.Number = next.Seq
-		res.Token, err = sign(v, next.Seq)
+		res.Token, err = v.SignToken(claims, next.Seq, life)
 		return err
 	})
 	if err != nil {

@@ -50,6 +50,8 @@ type answer struct {
 	NowMS       int64 `json:"now_ms"`
 	// ForwardsTokens is false in a response from v0.2.0.
 	ForwardsTokens bool `json:"forwards_tokens,omitempty"`
+	// KnowsTenants is false in a response from v0.3.0.
+	KnowsTenants bool `json:"knows_tenants,omitempty"`
 
 	Record  json.RawMessage   `json:"record,omitempty"`
 	Secrets map[string][]byte `json:"secrets,omitempty"`
@@ -70,6 +72,7 @@ func (s *Service) Serve(ctx context.Context, peer string, body []byte) ([]byte, 
 }
 
 func (s *Service) answer(ctx context.Context, peer string, q question) (a answer, err error) {
+	a.KnowsTenants = true
 	a.Saved = s.Store.SavedSeq() // read before the view, so that the view is at least as new
 	v := s.Store.View()
 	if v.Unfit != nil {

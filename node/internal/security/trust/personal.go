@@ -24,24 +24,28 @@ func (s *Service) IssuePersonalToken(ctx context.Context, req *edgereelv1.IssueP
 		Operator: cmp.Or(req.GetOperator(), req.GetStudio()), Subject: req.GetSubject(), Roles: slices.Compact(slices.Sorted(slices.Values(req.GetRoles()))),
 	}
 	life, atStudio := time.Duration(req.GetTtlSeconds())*time.Second, req.GetStudio() != ""
+	caller := gateway.ClaimsOf(ctx)
+	delegated := !caller.HasRole(token.RoleAdmin)
 	switch err := token.CheckPersonal(claims.Subject, claims.Roles); {
 	case err != nil:
 		return nil, api.Refuse("invalid", "%s", err)
 	case life == 0 || atStudio == (req.GetOperator() != "") || atStudio != claims.HasRole(token.RoleStudio):
 		return nil, api.Refuse("invalid", "a personal token needs a time to live, and either a studio with the studio role or an operator")
+	case delegated && req.GetOperator() != caller.Operator:
+		return nil, errOnlyOwnStaff(caller)
 	case !atStudio && !s.hasOperator(ctx, claims.Operator):
 		return nil, api.Refuse("invalid", "there is no operator %q: correct the id, or add it with `edgereel operator create`", claims.Operator)
 	}
-	return s.issue(ctx, req, claims, life, func(v *keystore.View, number uint64) (string, error) {
+	return s.issue(ctx, req, claims, life, func(v *keystore.View) error {
 		switch state := s.Registry.State(); {
 		case !state.AtLedger6():
-			return "", api.Refuse("not_activated", "personal tokens need ledger version 6")
+			return api.Refuse("not_activated", "personal tokens need ledger version 6")
 		case atStudio && state.Studio(claims.Operator) == nil:
-			return "", api.Refuse("invalid", "there is no studio %q: add its key with `edgereel studio keys add` first", claims.Operator)
-		case v.Issuer == nil:
-			return "", api.Refuse("not_here", "this node holds no key to issue tokens")
+			return api.Refuse("invalid", "there is no studio %q: add its key with `edgereel studio keys add` first", claims.Operator)
+		case delegated:
+			return s.checkDelegated(v, caller, claims)
 		}
-		return v.Issuer.Personal(claims.Operator, claims.Subject, claims.Roles, number, life)
+		return nil
 	})
 }
 
@@ -64,19 +68,17 @@ func (s *Service) ListTokens(ctx context.Context, req *edgereelv1.ListTokensRequ
 		return nil, err
 	}
 	res, audited, now := &edgereelv1.ListTokensResponse{}, gateway.AuditedOperator(ctx), s.Store.Now()
-	for t := range v.Issued(s.events(v)) {
-		// A studio may have the same name as an operator.
-		foreign := audited != "" && (!belongsTo(t.Holder, audited) || slices.Equal(t.Roles, []string{token.RoleStudio}))
-		if foreign || t.Number <= req.GetAfterNumber() || !t.Expires.After(now) || req.GetHolder() != "" && !belongsTo(t.Holder, req.GetHolder()) {
+	for t := range s.issued(v) {
+		foreign := audited != "" && (!belongsTo(t.Holder, audited) || t.Tenant != token.TenantBrand)
+		listed := req.GetAfterNumber() > 0 && t.Number <= req.GetAfterNumber()
+		if foreign || listed || !t.Expires.After(now) || req.GetHolder() != "" && !belongsTo(t.Holder, req.GetHolder()) {
 			continue
 		}
 		if len(res.GetTokens()) == tokensPerPage {
 			res.NextAfterNumber = res.GetTokens()[tokensPerPage-1].GetNumber()
 			break
 		}
-		res.Tokens = append(res.Tokens, &edgereelv1.IssuedToken{
-			Holder: t.Holder, Roles: t.Roles, Number: t.Number, ExpiresAtMs: t.Expires.UnixMilli(), IssuedBy: t.By, Revoked: t.Revoked,
-		})
+		res.Tokens = append(res.Tokens, s.tokenMessage(t))
 	}
 	return res, nil
 }
@@ -85,14 +87,16 @@ func belongsTo(holder, name string) bool {
 	return holder == name || strings.HasPrefix(holder, name+"/")
 }
 
-// knowsHolder reports whether the cluster has a record of a token holder.
-func (s *Service) knowsHolder(v *keystore.View, holder string) bool {
-	for t := range v.Issued(s.events(v)) {
-		if t.Holder == holder {
-			return true
-		}
+func (s *Service) tokenMessage(t keystore.Issued) *edgereelv1.IssuedToken {
+	return &edgereelv1.IssuedToken{
+		Holder: t.Holder, Roles: t.Roles, Number: t.Number, ExpiresAtMs: t.Expires.UnixMilli(), IssuedBy: t.By, Revoked: t.Revoked,
+		Tenant: string(t.Tenant), NamesBrand: s.knowsOperator(t.Holder),
 	}
-	return s.knowsOperator(holder) || v.NumberOf(holder) > 0
+}
+
+// issued returns every token that the cluster has a record of, oldest first.
+func (s *Service) issued(v *keystore.View) iter.Seq[keystore.Issued] {
+	return v.Issued(s.Store.Config().Operators, s.events(v))
 }
 
 // events returns every change to the trust record. Until the audit log is active, only the
@@ -104,7 +108,7 @@ func (s *Service) events(v *keystore.View) iter.Seq[keystore.Event] {
 	}
 	return func(yield func(keystore.Event) bool) {
 		for e := range state.Events(0) {
-			if e.TrustSeq != 0 && !yield(keystore.Event{Seq: e.TrustSeq, AtMS: e.AtMS, By: e.Actor, Action: e.Action, About: e.About}) {
+			if e.TrustSeq != 0 && !yield(keystore.Event{Seq: e.TrustSeq, AtMS: e.AtMS, By: e.Actor, Action: e.Action, About: e.About, Operator: e.Operator}) {
 				return
 			}
 		}

@@ -84,14 +84,14 @@ func TestRecordCache_UncheckedFileNeverOutranksTheRegistry(t *testing.T) {
 			}
 			if asksPeers {
 				c.must(c.nodes["a"].Prepare(t.Context()))
-				if c.view("a").NumberOf("former") == 0 {
+				if c.view("a").Record().LowestNumber("", "former") == 0 {
 					t.Errorf("after %s: the node starts to serve without the revocation", before)
 				}
 			}
 			c.must(c.nodes["a"].change(t.Context(), keystore.Event{Action: keystore.ActionIssued}, func(*keystore.View, *keystore.Record) error { return nil }))
 			c.work()
 			for _, node := range c.Voters() {
-				if c.view(node).NumberOf("former") == 0 {
+				if c.view(node).Record().LowestNumber("", "former") == 0 {
 					t.Fatalf("after %s: node %s accepts the revoked tokens", before, node)
 				}
 			}
@@ -155,7 +155,7 @@ func TestRecordCache_CorruptRecordOfAPeerNeverOutranksTheRegistry(t *testing.T) 
 		return nil
 	}))
 	c.work()
-	if c.view("a").NumberOf("later") == 0 {
+	if c.view("a").Record().LowestNumber("", "later") == 0 {
 		t.Error("the upgraded node ignores a revocation")
 	}
 }

@@ -1,13 +1,12 @@
 package trust
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/node/gateway"
 )
@@ -22,10 +21,12 @@ func (s *Service) Revoke(ctx context.Context, req *edgereelv1.RevokeRequest) (*e
 	e := eventOf(ctx, req)
 	e.About = named[0]
 	switch {
+	case req.GetHolder() != "":
+		return s.revokeHolder(ctx, e, req)
+	case !gateway.ClaimsOf(ctx).HasRole(token.RoleAdmin):
+		return nil, errOnlyOwnStaff(gateway.ClaimsOf(ctx))
 	case req.GetNode() != "":
 		return &edgereelv1.RevokeResponse{}, s.revokeNode(ctx, e, named[0])
-	case req.GetHolder() != "":
-		return &edgereelv1.RevokeResponse{}, s.revokeHolder(ctx, e, named[0], req.GetBeforeNumber(), req.GetUnlisted())
 	}
 	return &edgereelv1.RevokeResponse{}, s.revokeKey(ctx, e, named[0])
 }
@@ -61,28 +62,6 @@ func (s *Service) knows(r *keystore.Record, node string) bool {
 	_, listed := s.Store.Config().Peer(node)
 	_, invited := r.Invitations[node]
 	return listed || invited || r.Nodes[node] > 0 || s.alive(node) || slices.Contains(s.Members.Voters(), node)
-}
-
-func (s *Service) revokeHolder(ctx context.Context, e keystore.Event, holder string, before uint64, unlisted bool) error {
-	e.Action = "tokens revoked"
-	if before > 0 {
-		e.About += fmt.Sprint(" before number ", before)
-	}
-	caller := gateway.ClaimsOf(ctx)
-	return s.changeAsked(ctx, e, func(v *keystore.View, next *keystore.Record) error {
-		lowest := cmp.Or(before, next.Seq)
-		switch {
-		case lowest > next.Seq:
-			return api.Refuse("invalid", "no token has the number %d yet", before)
-		case caller.Holder() == holder && caller.Generation < lowest:
-			return errOwnToken()
-		case !unlisted && !s.knowsHolder(v, holder):
-			return api.RefuseWithHint("invalid", "Find the name with edgereel cluster tokens. For a token that was signed offline, add --unlisted.",
-				"the cluster has no record of a token for %q", holder)
-		}
-		next.Holders[holder] = max(next.Holders[holder], lowest)
-		return nil
-	})
 }
 
 func (s *Service) revokeKey(ctx context.Context, e keystore.Event, id string) error {
