@@ -50,8 +50,8 @@ func (c *operationCounter) add(wallet, key string) {
 type brand struct {
 	Token  string
 	Number uint64
-	// clerk and approver are the personal tokens of its staff.
-	clerk, approver string
+	// clerk, approver and agent are the personal tokens of its staff.
+	clerk, approver, agent string
 }
 
 // account is what a brand believes about one wallet.

@@ -2,14 +2,15 @@ package e2e
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 )
 
-// hireStaff gives each brand a clerk and an approver, and makes every payout and chargeback
-// need both of their tokens.
+// hireStaff gives each brand a clerk, an approver and a support agent, and makes every payout
+// and chargeback need the tokens of the first two.
 func (d *day) hireStaff() {
 	d.issueStaffTokens()
 	for _, operator := range dayBrands {
@@ -41,7 +42,23 @@ func (d *day) hire(operator, name string) string {
 func (d *day) issueStaffTokens() {
 	for i, operator := range dayBrands {
 		d.brands[i].clerk, d.brands[i].approver = d.hire(operator, "clerk"), d.hire(operator, "approver")
+		d.brands[i].agent = d.hireAgent(operator)
 	}
+}
+
+// hireAgent has a brand's own administrator issue a support token.
+func (d *day) hireAgent(operator string) string {
+	lead, dir := d.ok(d.run("cluster", "token", "lead", "--operator", operator, "--role", "support,staff-tokens", "--login")), d.t.TempDir()
+	d.ok(d.runAny("cluster", "login", lead, "--out", dir))
+	d.expectAudit(operator + "/lead: token issued")
+	return d.ok(d.runAny("cluster", "token", "agent", "--operator", operator, "--role", "support", "--cluster", filepath.Join(dir, "cluster.json")))
+}
+
+// forEachAsSupport is like forEach, with each brand's support token and without signatures.
+func (d *day) forEachAsSupport(accounts []*account, job func(*client.Operator, *account) error) {
+	d.t.Helper()
+	unsigned := d.reach(d.voters...)
+	d.forEach(accounts, func(_ *client.Operator, a *account) error { return job(unsigned.Operator(d.brands[a.brand].agent), a) })
 }
 
 func (d *day) clerk(a *account) *client.Operator { return d.office.Operator(d.brands[a.brand].clerk) }

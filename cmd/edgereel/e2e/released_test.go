@@ -33,6 +33,10 @@ var corrected = map[released.Release]map[string]string{released.V010: {
 // events for each of the three administrative calls that precede these responses.
 var auditEvents = regexp.MustCompile(`\.(registry_seq: 9 in place of 3|registrySeq: "9" in place of "3")$`)
 
+// adminActor matches a corrected result: the audit log attributed the actions of the
+// administrators' token to the brand whose name it has.
+var adminActor = regexp.MustCompile(`\.(by|issuedBy|actor|person): "admin:demo" in place of "demo"$`)
+
 // TestReleased_Answers makes the calls of scripts and clients written for earlier
 // releases, and compares the responses with those that each release gave.
 func TestReleased_Answers(t *testing.T) {
@@ -55,6 +59,7 @@ func TestReleased_Answers(t *testing.T) {
 		if want := len(questionsUpTo(r)); len(recorded) < want {
 			t.Errorf("only %d of %d calls have a recorded response", len(recorded), want)
 		}
+		found = slices.DeleteFunc(found, adminActor.MatchString)
 		released.Judge(t, slices.DeleteFunc(found, auditEvents.MatchString), corrected[r])
 	})
 }

@@ -1,0 +1,58 @@
+//go:build unix
+
+package e2e
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/testkit/released"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/seeds"
+)
+
+// TestUpgrade_NewTokens shows new tokens to v0.3.0, which must refuse those whose limits it
+// cannot enforce. After the upgrade, doctor finds the wide token that v0.3.0 issued to a brand.
+func TestUpgrade_NewTokens(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
+	c := startClusterOf(t, released.V030.Program(t), t.TempDir(), nil)
+	c.bin = program(t)
+	h, s := &hosts{cluster: c}, newScript(c)
+	cfg, err := config.Read(filepath.Join(c.dir, "nodes", "eu-west-1", "node.yaml"))
+	h.must(err)
+	keys, err := seeds.LoadTokens(cfg.Keys.Tokens)
+	h.must(err)
+	issuer, err := keys.Issuer(cfg.Cluster, time.Now)
+	h.must(err)
+	expect := func(call, want string) func(string, error) {
+		return func(text string, err error) {
+			t.Helper()
+			s.names["new"] = text
+			if _, response := s.call(question{call: call, as: "new", body: `{}`}); err != nil || !strings.Contains(response, want) {
+				t.Errorf("%s returned %s, want %s (%v)", call, response, want, err)
+			}
+		}
+	}
+	for _, roles := range [][]string{{"support"}, {"auditor", "payments"}, {"operator", "staff-tokens"}} {
+		expect("BrandService/ListBrands", "token_invalid")(issuer.Personal("demo", "kim", roles, 0, time.Hour))
+		expect("BrandService/ListBrands", "wrong_role")(issuer.Brand("demo", roles, 0, time.Hour))
+	}
+	expect("BrandService/ListBrands", "wrong_role")(issuer.Brand("demo", []string{"auditor"}, 0, time.Hour))
+	expect("BrandService/ListBrands", `"demo"`)(issuer.Brand("demo", []string{"operator"}, 0, time.Hour))
+	expect("PlayerService/ListGames", "harbor-lines")(issuer.PlayerBy(token.Claims{Operator: "demo"}, "ann", strings.Repeat("a", 32), 0, time.Hour))
+
+	wide := h.ok(c.run("cluster", "token", "demo", "--role", "auditor"))
+	h.refused(c.run("cluster", "revoke", "holder", "kim", "--unlisted", "--tenant", "studio"), "unknown_field") // it must not revoke every tenant's
+	c.upgrade(programRelease, c.bin, "100ms", false)
+	h.refused(c.run("cluster", "token", "kim", "--operator", "demo", "--role", "support", "--within", "2s"), "not_activated")
+	h.ok(c.run("cluster", "activate"))
+	expect("TrustService/GetTrust", "trustSeq")(wide, nil)
+	if r := c.run("doctor"); !strings.Contains(r.stdout, "reads every brand") {
+		t.Errorf("doctor does not report the token:\n%s", r.stdout)
+	}
+}
