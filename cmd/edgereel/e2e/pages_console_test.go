@@ -15,6 +15,35 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
+// consoleTokens issues tokens, and returns the environment that passes them to a page test.
+func (c *cluster) consoleTokens(t *testing.T, argsByName map[string]string) []string {
+	t.Helper()
+	env := []string{"EDGEREEL_TRUSTED_KEYS=" + c.trustedKeys(t, "browser")}
+	for name, args := range argsByName {
+		issued := c.runAny(strings.Fields("cluster token " + args)...)
+		if issued.code != 0 {
+			t.Fatalf("cluster token %s: %s", args, issued.stderr)
+		}
+		env = append(env, "EDGEREEL_"+name+"_TOKEN="+strings.TrimSpace(issued.stdout))
+	}
+	return env
+}
+
+// TestPages_SupportAgent covers the console with narrow roles, at a brand that requires signatures.
+func TestPages_SupportAgent(t *testing.T) {
+	tier.CI(t)
+	run := pageTests(t)
+	c := startCluster(t, t.TempDir())
+	eventually(t, time.Minute, text("the ledger version is not active"), func() bool { return c.risen() >= len(c.file.Nodes) })
+	run(c.dev, "agent.test.js", c.consoleTokens(t, map[string]string{
+		"SUPPORT":    "carla --operator demo --role support",
+		"PROMOTIONS": "pat --operator demo --role read-players,promotions",
+		"REPORTS":    "fay --operator demo --role reports",
+		"AUDITOR":    "demo --role auditor",
+		"OPERATOR":   "lee --operator demo --role operator,auditor",
+	})...)
+}
+
 // TestLong_PagesBackOffice covers the console's Support and Reports pages with two brands.
 func TestLong_PagesBackOffice(t *testing.T) {
 	tier.Long(t)
@@ -22,20 +51,13 @@ func TestLong_PagesBackOffice(t *testing.T) {
 	c := startCluster(t, t.TempDir())
 	eventually(t, time.Minute, text("the ledger version is not active"), func() bool { return c.risen() >= len(c.file.Nodes) })
 	c.ask(new(any), "operator", "create", "zenith", "--jurisdiction", "demo", "--reason", "test")
-	env := []string{"EDGEREEL_TRUSTED_KEYS=" + c.trustedKeys(t, "browser")}
-	for name, args := range map[string]string{
+	env := c.consoleTokens(t, map[string]string{
 		"OPERATOR": "support --operator demo --role operator",
 		"AUDITOR":  "compliance --operator demo --role auditor",
 		"ZENITH":   "zenith --role operator",
 		"STUDIO":   "finance --studio edgereel --role studio",
 		"CLUSTER":  "regulator --role auditor",
-	} {
-		issued := c.runAny(strings.Fields("cluster token " + args)...)
-		if issued.code != 0 {
-			t.Fatalf("cluster token %s: %s", args, issued.stderr)
-		}
-		env = append(env, "EDGEREEL_"+name+"_TOKEN="+strings.TrimSpace(issued.stdout))
-	}
+	})
 	run(c.dev, "support.test.js", env...)
 
 	db, err := sql.Open("sqlite", filepath.Join(c.dir, "dev-analytics", "analytics.db")+"?_pragma=busy_timeout(30000)")

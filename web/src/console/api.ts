@@ -1,11 +1,15 @@
 import type { Node } from "@edgereel/client";
 import type { Site } from "../common/site";
-import type { Procedures } from "./schema";
+import { type Procedures, rolesWith } from "./schema";
 
 type Name = keyof Procedures;
+type Right = keyof typeof rolesWith | "admin" | "studio" | "cluster auditor";
 
 /** A rejection that every node would return, so the call is not retried. */
 export class Refusal extends Error {
+  /** Set if an earlier attempt failed at another node, where it may have taken effect. */
+  afterUnknown = false;
+
   constructor(
     message: string,
     readonly code: string,
@@ -24,14 +28,25 @@ export class Api {
     readonly token: string,
   ) {}
 
-  /** What the token claims. Only the nodes verify it. A personal token is limited to one brand or studio. */
-  get claims(): { roles: string[]; personal: boolean } {
+  /** What the token claims. Only the nodes verify it. */
+  get claims(): { roles: string[]; limited: boolean; person: string } {
     try {
       const payload = JSON.parse(atob((this.token.split(".")[1] ?? "").replaceAll("-", "+").replaceAll("_", "/")));
-      return { roles: [...(payload.personal ?? payload).roles], personal: Boolean(payload.personal) };
+      const limitedRoles = payload.personal?.roles ?? payload.limited;
+      const person = payload.personal?.subject ?? payload.operator;
+      return { roles: [...(limitedRoles ?? payload.roles)], limited: Boolean(limitedRoles), person };
     } catch {
-      return { roles: [], personal: false };
+      return { roles: [], limited: false, person: "" };
     }
+  }
+
+  /** Reports whether the token has any of the permissions or roles. A "cluster auditor" is not limited to a brand. */
+  can(...rights: readonly Right[]): boolean {
+    const { roles, limited } = this.claims;
+    return rights.some((right) => {
+      if (right === "cluster auditor") return !limited && roles.includes("auditor");
+      return (right === "admin" || right === "studio" ? [right] : rolesWith[right]).some((role) => roles.includes(role));
+    });
   }
 
   get roles(): string[] {
@@ -67,7 +82,10 @@ export class Api {
       try {
         return await this.at(node, procedure, request, limitMS);
       } catch (error) {
-        if (error instanceof Refusal) throw error;
+        if (error instanceof Refusal) {
+error.afterUnknown = last !== undefined;
+throw error;
+}
         last = error;
       }
     }

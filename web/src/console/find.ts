@@ -17,7 +17,7 @@ const maxPlayerBytes = 128;
 export async function findPlayer(api: Api, text: string): Promise<Match[]> {
   const player = text.trim();
   if (!player || new Blob([player]).size > maxPlayerBytes) return [];
-  if (!api.roles.includes("operator")) throw new Error("the token has no role operator");
+  if (!api.can("read-players")) throw new Error("the token has no role operator, support or read-players");
   const { wallets, blocks } = await api.any("ProtectionService/ListBlocks", { player });
   if (wallets.length + blocks.length === 0) return [];
   const detail = `${plural(wallets.length, "wallet")}, ${plural(blocks.length, "block")}`;
@@ -26,11 +26,11 @@ export async function findPlayer(api: Api, text: string): Promise<Match[]> {
 
 async function walletExists(api: Api, wallet: string): Promise<boolean> {
   try {
-    if (api.roles.includes("operator")) return Boolean(await api.any("OperatorService/GetWallet", { wallet }));
+    if (api.can("read-players")) return Boolean(await api.any("OperatorService/GetWallet", { wallet }));
   } catch (error) {
     if (!(error instanceof Refusal && ["unknown_wallet", "wrong_operator"].includes(error.code))) throw error;
   }
-  if (!api.roles.includes("auditor")) return false;
+  if (!api.can("cluster auditor") && api.can("read-players")) return false;
   return (await api.any("ReportService/ListRounds", { wallet, limit: 1 })).rounds.length > 0;
 }
 

@@ -1,12 +1,18 @@
 import { useState } from "preact/hooks";
 import { messageOf, type Site } from "../common/site";
-import { Api } from "./api";
+import { Api, Refusal } from "./api";
 
-/** Validates a token by making a call that its roles allow. */
+/** Validates a token with a call that the brand's access policy covers. */
 async function check(api: Api): Promise<void> {
-  if (api.roles.includes("auditor")) await api.any("ClusterService/Status", {});
-  else if (api.roles.includes("operator")) await api.any("OperatorService/ListOpenRounds", { limit: 1 });
-  else await api.any("StudioService/ListReleases", {});
+  try {
+    if (api.can("auditor", "admin")) await api.any("ClusterService/Status", {});
+    else await api.any(api.can("studio") ? "StudioService/ListReleases" : "BrandService/ListBrands", {});
+  } catch (error) {
+    if (!(error instanceof Refusal && error.code === "signature_missing")) throw error;
+    throw new Error(
+      `${error.message}, and the console cannot sign. Use a token that cannot move money, such as one with the role support.`,
+    );
+  }
 }
 
 export function Login({ site, onToken }: { site: Site; onToken: (token: string) => void }) {

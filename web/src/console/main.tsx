@@ -16,11 +16,11 @@ import "./console.css";
 /** A page is shown if the token has one of its roles. The nodes enforce the roles on every call. */
 const pages = [
   { name: "Regions", roles: ["auditor"], View: Regions },
-  { name: "Operations", roles: ["auditor"], View: Operations },
-  { name: "Games", roles: ["studio", "admin", "auditor"], View: Games },
-  { name: "Support", roles: ["operator", "auditor"], View: Support },
-  { name: "Reports", roles: ["operator", "auditor", "studio"], View: Reports },
-  { name: "Money", roles: ["auditor", "operator"], View: Money },
+  { name: "Operations", roles: ["cluster auditor"], View: Operations },
+  { name: "Games", roles: ["studio", "admin", "cluster auditor"], View: Games },
+  { name: "Support", roles: ["read-players", "reports", "auditor"], View: Support },
+  { name: "Reports", roles: ["reports", "auditor", "studio"], View: Reports },
+  { name: "Money", roles: ["cluster auditor", "read-players"], View: Money },
 ] as const;
 
 function Console({ site }: { site: Site }) {
@@ -32,8 +32,8 @@ function Console({ site }: { site: Site }) {
     setToken(next);
   };
   if (!token) return <Login site={site} onToken={keep} />;
-  const allowed = pages.filter(({ roles }) => roles.some((role) => api.roles.includes(role)));
-  const isBrandStaff = api.claims.personal && !api.roles.includes("studio");
+  const allowed = pages.filter(({ roles }) => api.can(...roles));
+  const isBrandStaff = api.claims.limited && !api.roles.includes("studio");
   const asked = route.page || (isBrandStaff ? "support" : "");
   const page = pages.find(({ name }) => name.toLowerCase() === asked) ?? allowed[0] ?? pages[0];
   return (

@@ -101,21 +101,15 @@ function OpenRounds({ api }: { api: Api }) {
 export function Money({ api }: { api: Api }) {
   return (
     <>
-      {api.roles.includes("auditor") ? (
-        <Conservation api={api} />
-      ) : (
-        <Claim promise={promise} tone="none">
-          The ledger check needs a token with the role auditor.
-        </Claim>
-      )}
+      {api.can("cluster auditor") ? <Conservation api={api} /> : <h1>Money</h1>}
       <h2>Wallets</h2>
-      {api.roles.includes("operator") ? (
+      {api.can("read-players") ? (
         <>
           <SearchBox api={api} text="" />
           <OpenRounds api={api} />
         </>
       ) : (
-        <p class="quiet">Wallets need a token with the role operator.</p>
+        <p class="quiet">Wallets need a token with the role operator, support or read-players.</p>
       )}
     </>
   );

@@ -114,6 +114,7 @@ export function Round({ api, id, entry }: { api: Api; id: string; entry: number 
   const { round, steps } = report.value ?? {};
   const range = searchRange(entry, round);
   const ledger = usePoll(JSON.stringify(range), 30_000, async () => {
+    if (!api.can("read-players")) throw new Error("the token has no role operator, support or read-players");
     const page = await api.any("OperatorService/GetStatement", { wallet, limit: searchedEntries, ...range });
     const lines = page.lines.filter((line) => line.round === id);
     return { ...page, lines: range.newestFirst ? lines.reverse() : lines };

@@ -3,12 +3,13 @@ import { State, Table } from "../common/parts";
 import { usePoll } from "../common/poll";
 import { actedBy } from "./actor";
 import type { Api } from "./api";
+import { limitName, limitValue } from "./limits";
 import { Missing } from "./missing";
 import { usePager } from "./pager";
 import { roundLink } from "./route";
 import type { StatementLine } from "./schema";
 
-function Reference({ line }: { line: StatementLine }) {
+function Reference({ line, currency }: { line: StatementLine; currency: Currency }) {
   if (line.round)
     return (
       <a href={roundLink(line.round, line.walletSeq)}>
@@ -18,6 +19,7 @@ function Reference({ line }: { line: StatementLine }) {
   return (
     <span class="prose">
       {line.transactionId || line.grantId || line.game}
+{Object.entries(line.limits ?? {}).map(([kind, value]) => `${limitName(kind)}: ${limitValue(kind, value, currency)}`).join("\n")}
       {line.originalTransactionId && ` (for ${line.originalTransactionId})`}
     </span>
   );
@@ -36,7 +38,7 @@ function Entries({ label, lines, currency }: { label: string; lines: StatementLi
           amount(minor, currency),
         ),
         moment(line.timeMs),
-        <Reference line={line} />,
+        <Reference line={line} currency={currency} />,
         <span class="prose">{line.reason}</span>,
         <span class="prose">{actedBy(line)}</span>,
       ])}

@@ -14,7 +14,7 @@ function Subject({ api, route: { view, query } }: { api: Api; route: Route }) {
     <>
       <h1>Support</h1>
       <p class="quiet">
-        Search for an id to see a player's wallets, blocks and payments, and the screens of each round.
+        Search for an id to see a player's wallets, blocks, limits and payments, and the screens of each round.
       </p>
     </>
   );

@@ -1,35 +1,18 @@
 import { amount, moment, money } from "../common/format";
-import { State, Table } from "../common/parts";
+import { Table } from "../common/parts";
 import { usePoll } from "../common/poll";
 import type { Api } from "./api";
-import { Facts } from "./facts";
 import { statusOf } from "./marks";
 import { Missing } from "./missing";
 import { usePager } from "./pager";
-import { blockedActions, Player } from "./player";
+import { Player } from "./player";
 import { roundLink } from "./route";
+import { Standing } from "./standing";
 import { Statement, Transaction } from "./statement";
 
 interface Props {
   api: Api;
   wallet: string;
-}
-
-function Balance({ api, wallet }: Props) {
-  const polled = usePoll(wallet, 3000, () => api.any("OperatorService/GetWallet", { wallet }));
-  if (!polled.value) return <Missing from={polled} what="The balance is not available" />;
-  const { wallet: state, block } = polled.value;
-  return (
-    <Facts
-      of={{
-        Balance: money(state.balanceMinor, state),
-        "Held in open rounds": money(state.heldMinor, state),
-        Debt: state.debtMinor !== "0" && money(state.debtMinor, state),
-        Blocked: block?.play ? <State tone="held">{blockedActions(block)}</State> : "no",
-        "Reason for the block": block?.play && block.reason,
-      }}
-    />
-  );
 }
 
 function Rounds({ api, wallet }: Props) {
@@ -68,22 +51,23 @@ export function Wallet({ api, wallet, player, transaction }: Props & { player: s
         <Player api={api} player={player} wallet="" />
       </>
     );
-  const isOperator = api.roles.includes("operator");
+  const readsPlayers = api.can("read-players");
   return (
     <>
       <h1>
         Wallet <code>{wallet}</code>
       </h1>
-      {isOperator && <Balance api={api} wallet={wallet} />}
-      {isOperator && player && <Player api={api} player={player} wallet={wallet} />}
-      {isOperator && transaction && <Transaction api={api} wallet={wallet} id={transaction} />}
+{readsPlayers && (<Standing api={api} wallet={wallet} player={player}>
+{player && <Player api={api} player={player} wallet={wallet} />}
+{transaction && <Transaction api={api} wallet={wallet} id={transaction} />}
+</Standing>)}
       <h2>Rounds</h2>
       <Rounds api={api} wallet={wallet} />
       <h2>Ledger entries</h2>
-      {isOperator ? (
+      {readsPlayers ? (
         <Statement api={api} wallet={wallet} />
       ) : (
-        <p class="quiet">The balance, blocks and entries need a token with the role operator.</p>
+        <p class="quiet">The balance, blocks and entries need a token with the role operator, support or read-players.</p>
       )}
     </>
   );

@@ -27,7 +27,7 @@ const reports: [Report, ...Report[]] = [
 ];
 
 export function Reports({ api, route }: { api: Api; route: Route }) {
-  const seesWallets = api.roles.includes("operator") || api.roles.includes("auditor");
+  const seesWallets = api.can("reports", "auditor");
   const { view, load, ignored = [] } = reports.find((report) => report.view === route.view) ?? reports[0];
   const filter = filterOf(route.query, ignored);
   const polled = usePoll(JSON.stringify([view, filter]), 15_000, () => load(api, filter));

@@ -1,0 +1,151 @@
+import type { ComponentChildren } from "preact";
+import { amount, moment, money } from "../common/format";
+import { State, Table } from "../common/parts";
+import { usePoll } from "../common/poll";
+import { Actions } from "./actions";
+import type { Api } from "./api";
+import { Facts } from "./facts";
+import { Limits } from "./limits";
+import { Missing } from "./missing";
+import { obstaclesOf } from "./obstacles";
+import { blockedActions } from "./player";
+import { roundLink } from "./route";
+import type { OperatorGetWalletResponse, Wallet } from "./schema";
+
+function Summary({ found }: { found: OperatorGetWalletResponse }) {
+  const { wallet, block } = found;
+  const obstacles = obstaclesOf(found);
+  const stopped = obstacles.some(({ stops }) => stops);
+  const restricted = stopped ? "The player cannot start a paid round." : "Some stakes or games may be refused.";
+  return (
+    <>
+      <section class="standing" aria-label="Can the player play?">
+        <State tone={obstacles.length > 0 ? "held" : "good"}>
+          <b>{obstacles.length > 0 ? restricted : "No block or limit stops the player."}</b>
+        </State>
+        <ul>
+          {obstacles.map(({ text }) => (
+            <li key={text}>{text}</li>
+          ))}
+        </ul>
+      </section>
+      <Facts
+        of={{
+          Balance: money(wallet.balanceMinor, wallet),
+          "Held in open rounds": money(wallet.heldMinor, wallet),
+          Debt: wallet.debtMinor !== "0" && money(wallet.debtMinor, wallet),
+          Blocked: block?.play ? <State tone="held">{blockedActions(block)}</State> : "no",
+          "Reason for the block": block?.play && block.reason,
+        }}
+      />
+    </>
+  );
+}
+
+function Grants({ api, wallet }: { api: Api; wallet: Wallet }) {
+  const id = wallet.wallet;
+  const polled = usePoll(id, 3000, () => api.any("PromotionService/ListFreeRounds", { wallet: id }));
+  if (!polled.value) return <Missing from={polled} what="The free rounds are not available" />;
+  return (
+    <Table
+      label="Free rounds"
+      head={["State", "Games", "#Left", "#Stake", "#Won", "#Maximum win", "Expires (UTC)", "Grant"]}
+      empty="The wallet has no free rounds."
+      rows={polled.value.grants.toReversed().map((grant) => [
+        grant.grantId,
+        grant.state === "max_win" ? "maximum win reached" : grant.state,
+        grant.games.join(", "),
+        `${grant.roundsLeft} of ${grant.rounds}`,
+        money(grant.stakeMinor, wallet),
+        amount(grant.wonMinor, wallet),
+        grant.maxWinMinor === "0" ? "none" : amount(grant.maxWinMinor, wallet),
+        moment(grant.expiresAtMs),
+        grant.grantId,
+      ])}
+    />
+  );
+}
+
+function OpenRounds({ wallet }: { wallet: Wallet }) {
+  return (
+    <Table
+      label="Open rounds"
+      head={["Round", "Game", "Mode", "#Stake", "#Win so far", "State"]}
+      empty="The wallet has no open rounds."
+      rows={wallet.sessions
+        .filter(({ openRound }) => openRound)
+        .map(({ game, openRound: r }) => [
+          r.round,
+          <a href={roundLink(r.round)}>round {r.round.split("-")[1]}</a>,
+          game,
+          r.mode,
+          money(r.stakeMinor, wallet),
+          amount(r.winSoFarMinor, wallet),
+          r.frozen ? <State tone="act">frozen</State> : "waits for the player",
+        ])}
+    />
+  );
+}
+
+/** The games that the brand offers, with their bet levels in the wallet's currency. */
+function Catalogue({ api, wallet }: { api: Api; wallet: Wallet }) {
+  const polled = usePoll("", 60_000, () =>
+    Promise.all([api.any("PlayerService/ListGames", {}), api.any("BrandService/GetBrand", {})]),
+  );
+  if (!polled.value) return <Missing from={polled} what="The catalogue is not available" />;
+  const [{ games }, { brand }] = polled.value;
+  const levels = (id: string) =>
+    [brand.catalogue?.games.find(({ game }) => game === id), brand.catalogue]
+      .flatMap((entry) => entry?.bets ?? [])
+      .find(({ currency }) => currency === wallet.currency)
+      ?.levelsMinor.map((minor) => amount(minor, wallet))
+      .join(" · ");
+  return (
+    <Table
+      label="Catalogue"
+      head={["Game", "State", "Modes", `Bet levels (${wallet.currency})`]}
+      rows={games.map((game) => [
+        game.id,
+        game.id,
+        game.enabled ? "enabled" : <State tone="held">disabled</State>,
+        game.modes.map(({ name }) => name).join(", "),
+        levels(game.id) || "not set",
+      ])}
+    />
+  );
+}
+
+interface Props {
+  api: Api;
+  wallet: string;
+  player: string;
+  /** Shown between the summary and the details. */
+  children: ComponentChildren;
+}
+
+/** Whether a wallet's player can play, why not, and what staff can do about it. */
+export function Standing({ api, wallet: id, player, children }: Props) {
+  const polled = usePoll(id, 3000, () => api.any("OperatorService/GetWallet", { wallet: id }));
+  const wallet = polled.value?.wallet;
+  return (
+    <>
+      {polled.value ? <Summary found={polled.value} /> : <Missing from={polled} what="The balance is not available" />}
+      <Actions api={api} current={wallet} player={player} />
+      {children}
+      {wallet && (
+        <>
+          <h2>Limits</h2>
+          <Limits wallet={wallet} />
+          <h2>Free rounds</h2>
+          <Grants api={api} wallet={wallet} />
+          <h2>Open rounds</h2>
+          <OpenRounds wallet={wallet} />
+          <details>
+            <summary>Games that the brand offers</summary>
+            <Catalogue api={api} wallet={wallet} />
+          </details>
+        </>
+      )}
+    </>
+  );
+}
