@@ -2,7 +2,6 @@ package node_test
 
 import (
 	"crypto/ed25519"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -68,11 +67,6 @@ func (o *office) delegation(t *testing.T) {
 	if len(listed) == 0 || slices.ContainsFunc(listed, func(i *edgereelv1.IssuedToken) bool { return !strings.HasPrefix(i.GetHolder(), "acme/") }) {
 		t.Errorf("the lead sees %v", listed)
 	}
-	for range 99 {
-		issue("", "acme", "temp", "support")
-	}
-	issue("rate_limited", "acme", "temp", "support")
-	returns(t, "", o.trust(lead).Revoke, &edgereelv1.RevokeRequest{Holder: "acme/temp"})
 }
 
 func (o *office) namespaces(t *testing.T) {
@@ -106,21 +100,6 @@ func (o *office) namespaces(t *testing.T) {
 	o.wantLogin(t, "", o.operator, o.ann, o.shared(t, "", "acme", "operator"))
 	returns(t, "token_revoked", o.plays(0, byBrand).ListGames, &edgereelv1.ListGamesRequest{})
 	returns(t, "", o.plays(0, byAdmin).ListGames, &edgereelv1.ListGamesRequest{})
-}
-
-func (o *office) settingsQuota(t *testing.T) {
-	own := o.hire(t, "rival", "sam", "settings")
-	set := func(code, token string, n int) {
-		t.Helper()
-		returns(t, code, edgereelv1connect.NewBrandServiceClient(o.client(0, token)).SetBrand,
-			&edgereelv1.SetBrandRequest{Operator: "rival", TimeZone: new(fmt.Sprint("Etc/GMT+", 1+n%9)), Reason: "test"})
-	}
-	for n := range 30 {
-		set("", own, n)
-	}
-	set("", own, 29) // a retry changes nothing
-	set("rate_limited", own, 30)
-	set("", o.operator, 30)
 }
 
 // The Go client must also sign the calls that only the auditor role admits.

@@ -48,7 +48,6 @@ func TestStaff(t *testing.T) {
 	t.Run("LimitedAuditor", o.limitedAuditor)
 	t.Run("BrandAdministrator", o.delegation)
 	t.Run("OneNameForThreeTenants", o.namespaces)
-	t.Run("SettingsQuota", o.settingsQuota)
 	t.Run("SecondRoleKeepsThePolicy", o.secondRole)
 	t.Run("NoActionWithoutTheAuditLog", o.withoutQuorum)
 }

@@ -1,6 +1,7 @@
 package trust
 
 import (
+	"iter"
 	"strings"
 	"time"
 
@@ -30,14 +31,14 @@ func errOutranked(holder string) error {
 
 // checkDelegated returns an error unless a brand's administrator may issue a token to a member
 // of its staff.
-func (s *Service) checkDelegated(v *keystore.View, caller, claims token.Claims) error {
+func checkDelegated(caller, claims token.Claims, issued iter.Seq[keystore.Issued], now time.Time) error {
 	if !caller.Covers(claims.Roles) {
 		return api.RefuseWithHint("wrong_role", "Ask someone who has those rights.",
 			"a token with the roles %s cannot issue one with the roles %s", strings.Join(caller.Roles, ", "), strings.Join(claims.Roles, ", "))
 	}
 	var recent []time.Time
-	names, now := map[string]bool{}, s.Store.Now()
-	for t := range s.issued(v) {
+	names := map[string]bool{}
+	for t := range issued {
 		if t.Tenant != token.TenantBrand || brandOf(t.Holder) != caller.Operator {
 			continue
 		}

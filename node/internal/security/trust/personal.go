@@ -43,7 +43,7 @@ func (s *Service) IssuePersonalToken(ctx context.Context, req *edgereelv1.IssueP
 		case atStudio && state.Studio(claims.Operator) == nil:
 			return api.Refuse("invalid", "there is no studio %q: add its key with `edgereel studio keys add` first", claims.Operator)
 		case delegated:
-			return s.checkDelegated(v, caller, claims)
+			return checkDelegated(caller, claims, s.issued(v), s.Store.Now())
 		}
 		return nil
 	})
