@@ -60,7 +60,7 @@ var dayActs = actList{
 	{name: "chargebacks", run: (*day).chargebacks, needs: "staff bulk-credit"},
 	{name: "promotion", run: (*day).runPromotion, needs: "staff", check: (*day).retryPromotion},
 	{name: "protection", run: (*day).protectPlayers, needs: "promotion", check: (*day).checkProtection},
-	{name: "late-limits", run: (*day).limitLate, check: (*day).checkSecondCurrency},
+	{name: "late-limits", run: (*day).limitLate, needs: "staff", check: (*day).checkSecondCurrency},
 	{name: "move-shards", run: (*day).moveShards, slow: true},
 	{name: "forwarder-refuses", run: (*day).closeForwarder, repeatable: true},
 	{name: "forwarder-drops", run: (*day).muteForwarder, repeatable: true},

@@ -25,7 +25,15 @@ function parseDecimal(text: string, exponent: number): bigint {
   return BigInt(whole + fraction.padEnd(exponent, "0"));
 }
 
-const termDays = { "1 day": 1, "1 week": 7, "6 weeks": 42, "6 months": 184, "1 year": 366, "5 years": 1827, "No end": 0 };
+const termDays = {
+  "1 day": 1,
+  "1 week": 7,
+  "6 weeks": 42,
+  "6 months": 184,
+  "1 year": 366,
+  "5 years": 1827,
+  "No end": 0,
+};
 
 function Exclude({ api, wallet, player, ...form }: Props) {
   return (

@@ -45,7 +45,9 @@ export class Api {
     const { roles, limited } = this.claims;
     return rights.some((right) => {
       if (right === "cluster auditor") return !limited && roles.includes("auditor");
-      return (right === "admin" || right === "studio" ? [right] : rolesWith[right]).some((role) => roles.includes(role));
+      return (right === "admin" || right === "studio" ? [right] : rolesWith[right]).some((role) =>
+        roles.includes(role),
+      );
     });
   }
 
@@ -83,9 +85,9 @@ export class Api {
         return await this.at(node, procedure, request, limitMS);
       } catch (error) {
         if (error instanceof Refusal) {
-error.afterUnknown = last !== undefined;
-throw error;
-}
+          error.afterUnknown = last !== undefined;
+          throw error;
+        }
         last = error;
       }
     }

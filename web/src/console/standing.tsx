@@ -51,17 +51,19 @@ function Grants({ api, wallet }: { api: Api; wallet: Wallet }) {
       label="Free rounds"
       head={["State", "Games", "#Left", "#Stake", "#Won", "#Maximum win", "Expires (UTC)", "Grant"]}
       empty="The wallet has no free rounds."
-      rows={polled.value.grants.toReversed().map((grant) => [
-        grant.grantId,
-        grant.state === "max_win" ? "maximum win reached" : grant.state,
-        grant.games.join(", "),
-        `${grant.roundsLeft} of ${grant.rounds}`,
-        money(grant.stakeMinor, wallet),
-        amount(grant.wonMinor, wallet),
-        grant.maxWinMinor === "0" ? "none" : amount(grant.maxWinMinor, wallet),
-        moment(grant.expiresAtMs),
-        grant.grantId,
-      ])}
+      rows={polled.value.grants
+        .toReversed()
+        .map((grant) => [
+          grant.grantId,
+          grant.state === "max_win" ? "maximum win reached" : grant.state,
+          grant.games.join(", "),
+          `${grant.roundsLeft} of ${grant.rounds}`,
+          money(grant.stakeMinor, wallet),
+          amount(grant.wonMinor, wallet),
+          grant.maxWinMinor === "0" ? "none" : amount(grant.maxWinMinor, wallet),
+          moment(grant.expiresAtMs),
+          grant.grantId,
+        ])}
     />
   );
 }

@@ -19,7 +19,9 @@ function Reference({ line, currency }: { line: StatementLine; currency: Currency
   return (
     <span class="prose">
       {line.transactionId || line.grantId || line.game}
-{Object.entries(line.limits ?? {}).map(([kind, value]) => `${limitName(kind)}: ${limitValue(kind, value, currency)}`).join("\n")}
+      {Object.entries(line.limits ?? {})
+        .map(([kind, value]) => `${limitName(kind)}: ${limitValue(kind, value, currency)}`)
+        .join("\n")}
       {line.originalTransactionId && ` (for ${line.originalTransactionId})`}
     </span>
   );

@@ -57,17 +57,21 @@ export function Wallet({ api, wallet, player, transaction }: Props & { player: s
       <h1>
         Wallet <code>{wallet}</code>
       </h1>
-{readsPlayers && (<Standing api={api} wallet={wallet} player={player}>
-{player && <Player api={api} player={player} wallet={wallet} />}
-{transaction && <Transaction api={api} wallet={wallet} id={transaction} />}
-</Standing>)}
+      {readsPlayers && (
+        <Standing api={api} wallet={wallet} player={player}>
+          {player && <Player api={api} player={player} wallet={wallet} />}
+          {transaction && <Transaction api={api} wallet={wallet} id={transaction} />}
+        </Standing>
+      )}
       <h2>Rounds</h2>
       <Rounds api={api} wallet={wallet} />
       <h2>Ledger entries</h2>
       {readsPlayers ? (
         <Statement api={api} wallet={wallet} />
       ) : (
-        <p class="quiet">The balance, blocks and entries need a token with the role operator, support or read-players.</p>
+        <p class="quiet">
+          The balance, blocks and entries need a token with the role operator, support or read-players.
+        </p>
       )}
     </>
   );

@@ -61,11 +61,11 @@ func Look(ctx context.Context, c *admin.Client) []Node {
 		}
 	}
 	if i := slices.IndexFunc(c.Nodes, func(n admin.Node) bool { return n.Status != nil }); i >= 0 {
-		work.Go(func() { nodes[i].WideTokens, nodes[i].WideTokensErr = readWideTokens(ctx, c) })
 		nodes[i].Keys, nodes[i].KeysErr = readKeys(ctx, c, c.Nodes[i].Name)
 		within, cancel := context.WithTimeout(ctx, responseTimeout)
 		defer cancel()
 		nodes[i].Rebalance = c.Rebalance(within)
+		nodes[i].WideTokens, nodes[i].WideTokensErr = readWideTokens(ctx, c)
 	}
 	work.Wait()
 	return nodes

@@ -14,10 +14,14 @@ import (
 // readWideTokens returns the valid tokens that have a brand's name but read every brand, and
 // are not an administrator's.
 func readWideTokens(ctx context.Context, c *admin.Client) (wide []*edgereelv1.IssuedToken, _ error) {
-	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
+	ctx, cancel := context.WithTimeout(ctx, 2*responseTimeout)
 	defer cancel()
 	for req := (&edgereelv1.ListTokensRequest{}); ; {
-		page, err := admin.Ask(ctx, c, (*client.NodeCaller).ListTokens, req)
+		var page *edgereelv1.ListTokensResponse
+		err := c.Step(ctx, func(n *client.NodeCaller) (err error) {
+			page, err = n.ListTokens(ctx, req)
+			return err
+		})
 		if client.CodeOf(err) == "unknown_procedure" {
 			return nil, nil // v0.2.0 cannot list tokens
 		}
