@@ -62,7 +62,7 @@ func problem(check string, r *history.Record, detail string) Problem {
 // sameBody reports whether the rejected request r and the journaled operation f are
 // one operation, rather than two that share an idempotency key.
 func sameBody(r *history.Record, f *Fact) bool {
-	return !f.isExpiry() && r.Code != "key_reused" && r.StakeMinor == f.StakeMinor && r.AmountMinor == f.AmountMinor
+	return !f.isUnrecorded() && r.Code != "key_reused" && r.StakeMinor == f.StakeMinor && r.AmountMinor == f.AmountMinor
 }
 
 // differs compares what the client recorded (r) with what the journal holds (f). It
@@ -234,7 +234,7 @@ func (e *Evidence) invented(counts func(*Fact) bool) []Problem {
 			continue
 		}
 		for _, f := range facts {
-			if counts(f) && !f.isExpiry() {
+			if counts(f) && !f.isUnrecorded() {
 				problems = append(problems, Problem{
 					Check: Invented, Wallet: f.Wallet, Key: f.Key, Shard: f.Shard, Seq: f.Seq,
 					Detail: fmt.Sprintf("a %s that no client requested", f.Kind),

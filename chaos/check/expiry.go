@@ -9,19 +9,20 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// isExpiry reports whether f is one of the operations that a leader may commit without a
-// client: closing a session, or continuing an abandoned round.
-func (f *Fact) isExpiry() bool {
+// isUnrecorded reports whether f is one of the operations that a leader may commit without a
+// client: closing a session, or continuing an abandoned round. A history also lacks sign-outs,
+// because their requests name no wallet.
+func (f *Fact) isUnrecorded() bool {
 	step := f.Kind == wallet.KindPlay || f.Kind == wallet.KindIncident
-	return f.Actor == wallet.ExpiryActor && (f.Kind == wallet.KindCloseSession || step && f.StakeMinor == 0)
+	return f.Kind == wallet.KindSignOut || f.Actor == wallet.ExpiryActor && (f.Kind == wallet.KindCloseSession || step && f.StakeMinor == 0)
 }
 
-// withExpiry adds the leader's own operations to a settled history, so that wallet sequences
+// withExpiry adds the unrecorded operations to a settled history, so that wallet sequences
 // and balances can be followed across them.
 func (e *Evidence) withExpiry(settled []*history.Record) []*history.Record {
 	expiries := map[string][]*Fact{}
 	for _, facts := range e.ledger.facts {
-		if f := facts[0]; f.isExpiry() {
+		if f := facts[0]; f.isUnrecorded() {
 			expiries[f.Wallet] = append(expiries[f.Wallet], f)
 		}
 	}
@@ -31,7 +32,7 @@ func (e *Evidence) withExpiry(settled []*history.Record) []*history.Record {
 	// A client may have fetched such a result long afterwards. Durable checks that response.
 	settled = slices.DeleteFunc(settled, func(r *history.Record) bool {
 		facts := e.ledger.facts[keyOf(r)]
-		return r.Mutating() && len(facts) > 0 && facts[0].isExpiry()
+		return r.Mutating() && len(facts) > 0 && facts[0].isUnrecorded()
 	})
 	byWallet := map[string][]*history.Record{}
 	for _, r := range settled {

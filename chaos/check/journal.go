@@ -73,6 +73,8 @@ const (
 	classGrant  = "grant"
 	classCancel = "cancel_grant"
 	classLimits = "limits"
+	// classSignOut is also the kind of the records that withExpiry makes of sign-outs.
+	classSignOut = "sign_out"
 )
 
 // walletKeysVersion is the first ledger version that scopes transaction IDs to a
@@ -242,6 +244,8 @@ func classOf(kind string) string {
 		return classCancel
 	case history.KindSetLimits:
 		return classLimits
+	case classSignOut:
+		return classSignOut
 	case history.KindOpenSession:
 		return classOpen
 	case history.KindPlay:

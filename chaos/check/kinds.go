@@ -135,8 +135,14 @@ var rules = map[wallet.Kind]rule{
 			f.Class, f.Key = classLimits, o.Key
 		}),
 	},
-	wallet.KindSignOut: {delta: noMoney},
-	wallet.KindBlock:   {delta: noMoney},
+	wallet.KindSignOut: {
+		history: classSignOut,
+		delta:   noMoney,
+		describe: from(func(f *Fact, o *wallet.SignOut) {
+			f.Class, f.Key = classSignOut, o.Key
+		}),
+	},
+	wallet.KindBlock: {delta: noMoney},
 }
 
 // inWallet reports whether this kind of operation advances a wallet's sequence number.

@@ -181,7 +181,7 @@ func delta(r *history.Record) (change int64, exact bool) {
 			return 0, true
 		}
 		return r.RoundWinMinor - r.CostMinor, true
-	case history.KindOpenSession, history.KindCloseSession, history.KindGrantFreeRounds, history.KindCancelFreeRounds, history.KindSetLimits:
+	case history.KindOpenSession, history.KindCloseSession, history.KindGrantFreeRounds, history.KindCancelFreeRounds, history.KindSetLimits, classSignOut:
 		return 0, true
 	}
 	return 0, false

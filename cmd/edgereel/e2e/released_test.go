@@ -27,6 +27,8 @@ var corrected = map[released.Release]map[string]string{released.V010: {
 	"GET /: status: 405 in place of 400":                                 "proxies and libraries know a wrong method by it",
 	"GET PlayerService/ListGames: status: 405 in place of 400":           "the same",
 	"PlayerService/ListGames text/plain {}: status: 415 in place of 400": "they know a wrong content type by it",
+}, released.V030: {
+	`PlayerService/Play nina {"wallet":"$third","session":"$session","step":1,"mode":"base","stake_minor":100}: answer.details[0].debug.resumeAtMs: missing`: "under the GB profile, waiting must not raise a limit without a confirmation",
 }}
 
 // auditEvents matches the one position that the audit log moves. The registry commits two
