@@ -21,7 +21,6 @@ func (d *day) limitLate() {
 		}
 		return d.openAccounts(accounts, sharedDepositID)
 	}
-	support := d.supportDesk()
 	d.forEach(open("EUR", 0), func(op *client.Operator, a *account) error {
 		session, err := d.sitAtLines(op, a)
 		if err != nil {
@@ -32,13 +31,13 @@ func (d *day) limitLate() {
 			return err
 		}
 		a.netMinor.Add(step.GetWinMinor() - dayStakeMinor)
-		set, err := support(a).SetLimits(d.ctx, &edgereelv1.SetLimitsRequest{
+		set, err := d.support(a).SetLimits(d.ctx, &edgereelv1.SetLimitsRequest{
 			Wallet: a.wallet, Key: "late", Currency: a.currency, MonthlyLossMinor: new(int64(1)), SessionTimeMs: new(int64(7_200_000)),
 		})
 		if err != nil || set.GetWallet().GetLimits()[0].GetUsed() != dayStakeMinor-step.GetWinMinor() {
 			return errors.Join(fmt.Errorf("after a win of %d, the limits are %v", step.GetWinMinor(), set.GetWallet().GetLimits()), err)
 		}
-		if _, err := support(a).SignOut(d.ctx, &edgereelv1.SignOutRequest{Player: a.player, Key: "logout"}); err != nil {
+		if _, err := d.support(a).SignOut(d.ctx, &edgereelv1.SignOutRequest{Player: a.player, Key: "logout"}); err != nil {
 			return err
 		}
 		if _, err := session.Close(d.ctx); client.CodeOf(err) != "token_revoked" {

@@ -11,7 +11,8 @@ import (
 // protectPlayers sets a loss limit below the stake and asks to remove it. It also excludes
 // players who have no wallet. Each call is sent twice.
 func (d *day) protectPlayers() {
-	d.forEachAsSupport(d.promoted, func(op *client.Operator, a *account) error {
+	d.forEach(d.promoted, func(_ *client.Operator, a *account) error {
+		op := d.support(a)
 		for _, value := range []int64{1, 0, 0, 1} {
 			_, limitErr := op.SetLimits(d.ctx, &edgereelv1.SetLimitsRequest{Wallet: a.wallet, Key: fmt.Sprint(value), Currency: a.currency, DailyLossMinor: &value})
 			_, blockErr := op.BlockPlayer(d.ctx, &edgereelv1.BlockPlayerRequest{
@@ -34,7 +35,9 @@ func (d *day) protectPlayers() {
 }
 
 func (d *day) checkProtection() {
-	d.forEachAsSupport(d.promoted, func(op *client.Operator, a *account) error {
+	unsigned := d.reach(d.voters...) // support needs no signature
+	d.forEach(d.promoted, func(_ *client.Operator, a *account) error {
+		op := unsigned.Operator(d.brands[a.brand].agent)
 		found, readErr := op.GetWallet(d.ctx, a.wallet, false)
 		listed, listErr := op.ListBlocks(d.ctx, "excluded-"+a.player)
 		if l := found.GetWallet().GetLimits(); len(l) != 1 || l[0].GetValue() != 1 || l[0].GetPendingAtMs() == 0 || len(listed.GetBlocks()) != 2 {

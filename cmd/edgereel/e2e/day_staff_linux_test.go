@@ -54,18 +54,7 @@ func (d *day) hireAgent(operator string) string {
 	return d.ok(d.runAny("cluster", "token", "agent", "--operator", operator, "--role", "support", "--cluster", filepath.Join(dir, "cluster.json")))
 }
 
-// supportDesk returns the support agents of the accounts' brands. They do not sign requests.
-func (d *day) supportDesk() func(*account) *client.Operator {
-	unsigned := d.reach(d.voters...)
-	return func(a *account) *client.Operator { return unsigned.Operator(d.brands[a.brand].agent) }
-}
-
-// forEachAsSupport is like forEach, with each brand's support token.
-func (d *day) forEachAsSupport(accounts []*account, job func(*client.Operator, *account) error) {
-	d.t.Helper()
-	support := d.supportDesk()
-	d.forEach(accounts, func(_ *client.Operator, a *account) error { return job(support(a), a) })
-}
+func (d *day) support(a *account) *client.Operator { return d.office.Operator(d.brands[a.brand].agent) }
 
 func (d *day) clerk(a *account) *client.Operator { return d.office.Operator(d.brands[a.brand].clerk) }
 
