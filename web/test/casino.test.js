@@ -42,9 +42,22 @@ test("a player's visit to the example casino", async (t) => {
   const screen = () =>
     Promise.all([game.locator("#reels").getAttribute("aria-label"), game.locator("#outcome").innerText()]);
 
-  t.diagnostic("the lobby takes a deposit and grants free rounds once");
+  t.diagnostic("a loss limit refuses a round");
   await page.goto(lobby);
-  for (const name of ["Deposit €100", "Claim", "Claim"]) await button(page, name).click();
+  await button(page, "Deposit €100").click();
+  await page.getByLabel("Daily loss limit").selectOption("2000"); // more than the rest of the visit costs
+  await button(page, "Set limit").click();
+  await sees(page, "Your limit is €20.00");
+  await enter("Play Comet Spins");
+  await button(game, "Buy bonus €30.00").click();
+  await button(game, "Pay €30.00").click();
+  await sees(game, "This bet could take you over your loss limit.");
+  await fitsDevices(page, "casino-loss-limit", game, ["dialog"]);
+  await button(game, "Continue").click();
+  await leave();
+
+  t.diagnostic("the lobby grants free rounds once");
+  for (const name of ["Claim", "Claim"]) await button(page, name).click();
   await sees(page, "You have 3 left");
   await fitsDevices(page, "casino-lobby", page, ["#balance"]);
 
@@ -106,18 +119,9 @@ test("a player's visit to the example casino", async (t) => {
   assert.deepEqual(await screen(), afterKill);
   await finishRound();
 
-  t.diagnostic("a loss limit refuses a round");
-  await leave();
-  await button(page, "Set limit").click();
-  await sees(page, "Your limit is €5.00");
-  await enter("Play Comet Spins");
-  await button(game, "Buy bonus €30.00").click();
-  await button(game, "Pay €30.00").click();
-  await sees(game, "This bet could take you over your loss limit.");
-  await fitsDevices(page, "casino-loss-limit", game, ["dialog"]);
-  await button(game, "Continue").click();
-
   t.diagnostic("after a rollback, the frame loads the older release's page without a new launch");
+  await leave();
+  await enter("Play Comet Spins");
   const rollback = ["studio", "rollback", "comet-spins@1.1.0", "--wait", "--person", "ben", "--reason", "a test"];
   execFileSync(process.env.EDGEREEL_BINARY, rollback);
   await press("Spin");

@@ -49,7 +49,7 @@ export function useNotice(
   };
 
   if (state.ended) return notice(t("stopped"), [state.ended]);
-  if (state.busy) return undefined;
+  if (state.busy && !state.verifying) return undefined;
   if (lobby.paused) return notice(t("paused"), [t("pausedText")]);
   if (state.finished)
     return notice(

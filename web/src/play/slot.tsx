@@ -65,7 +65,7 @@ export function Slot(props: Props) {
     state.refresh();
     setPanel("history");
   };
-  const notice = useNotice(state, session, wager, showHistory);
+  const notice = useNotice(state, session, wager, () => setPanel("history"));
   const covered = Boolean(panel || notice);
   const dropStrayClick = useStrayClickFilter(covered);
   const buttons = useRef<HTMLDivElement>(null);

@@ -62,6 +62,7 @@ export class PlayState {
   payments: WalletChange[] = [];
   /** Whether a step or a verification is in progress. */
   busy = false;
+  verifying = false;
   /** When the pending step was sent, and how long the previous step took. */
   waitingSinceMS: number | undefined;
   tookMS: number | undefined;
@@ -151,10 +152,10 @@ export class PlayState {
   }
 
   async verify(round: Round): Promise<void> {
-    this.#set({ busy: true });
+    this.#set({ busy: true, verifying: true });
     await this.#refreshed;
     round.verdict = await verify(this.player, round);
-    this.#set({ busy: false });
+    this.#set({ busy: false, verifying: false });
   }
 
   /** Reads the session again. If its open round has ended without this page, it looks up the result. */
