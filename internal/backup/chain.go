@@ -59,6 +59,24 @@ func (s Series) Chain(ctx context.Context, group uint32, atMS int64) (Chain, err
 	return c, err
 }
 
+// EndsMS returns how far each group reaches, or 0 for one without a snapshot. Where a head does
+// not say, it follows the chain, so that a damaged series is not mistaken for an old one.
+func (s Series) EndsMS(ctx context.Context, groups []uint32) ([]int64, error) {
+	endsMS, headOf := make([]int64, len(groups)), s.headReader(ctx)
+	for i, group := range groups {
+		head, err := headOf(group)
+		if endsMS[i] = head.RestorableMS(); endsMS[i] == 0 && (err == nil || IsDamage(err)) {
+			var c Chain
+			c, err = s.Chain(ctx, group, Latest)
+			endsMS[i] = c.End.RestorePointMS
+		}
+		if defect := DefectOf(err); err != nil && (defect == "" || defect == ErrNewerFormat) {
+			return nil, err
+		}
+	}
+	return endsMS, nil
+}
+
 // ChainFrom is like Chain, but starts at a given snapshot. head may be zero if it is lost.
 func (s Series) ChainFrom(ctx context.Context, snapshot Manifest, head Head, atMS int64) (Chain, error) {
 	c := Chain{Snapshot: snapshot, End: snapshot.Position}
@@ -70,16 +88,15 @@ func (s Series) ChainFrom(ctx context.Context, snapshot Manifest, head Head, atM
 	if damage != nil && !IsDamage(damage) {
 		return c, damage
 	}
-	for _, m := range batched {
-		switch {
-		case m.Index <= c.End.Index:
-		case m.First <= c.End.Index+1:
-			if c.Entries, c.End, beyond = append(c.Entries, m), m.Position, (Manifest{}); c.passes(atMS) {
-				return c, nil
-			}
-		case beyond.Name == "":
-			beyond = m
+	if beyond = c.addBatched(batched, beyond, atMS); c.End.Index < head.Index && head.Batched.First > 0 && !c.passes(atMS) {
+		// A running cluster may have given the entries their own object, and deleted their batches.
+		if beyond, err = s.addOwnEntries(ctx, &c, atMS); err != nil {
+			return c, err
 		}
+		beyond = c.addBatched(batched, beyond, atMS)
+	}
+	if c.passes(atMS) {
+		return c, nil
 	}
 	if head.Index == c.End.Index {
 		c.End.RestorePointMS = max(c.End.RestorePointMS, head.RestorePointMS)
@@ -95,6 +112,20 @@ func (s Series) ChainFrom(ctx context.Context, snapshot Manifest, head Head, atM
 }
 
 func (c Chain) passes(atMS int64) bool { return len(c.Entries) > 0 && c.End.ToMS > atMS }
+
+// addBatched extends a chain with batched entries, and returns the new value of beyond.
+func (c *Chain) addBatched(batched []Manifest, beyond Manifest, atMS int64) Manifest {
+	for _, m := range batched {
+		switch {
+		case m.Index <= c.End.Index || c.passes(atMS):
+		case m.First <= c.End.Index+1:
+			c.Entries, c.End, beyond = append(c.Entries, m), m.Position, Manifest{}
+		case beyond.Name == "":
+			beyond = m
+		}
+	}
+	return beyond
+}
 
 // addOwnEntries extends a chain with the objects in its group's directory. beyond has only
 // the Name of the first manifest that does not connect to the chain, if any.

@@ -79,8 +79,28 @@ func OpenAll(ctx context.Context, cfg ReaderConfig) (readers []*Reader, err erro
 	if len(readers) == 0 {
 		return nil, reason
 	}
-	slices.SortFunc(readers, func(a, b *Reader) int { return cmp.Compare(b.RestorePointMS, a.RestorePointMS) })
-	return readers, nil
+	return readers, sortNewestFirst(ctx, readers)
+}
+
+// sortNewestFirst compares only the groups that all series have, because a shard that has
+// just been added does not make its series older.
+func sortNewestFirst(ctx context.Context, readers []*Reader) error {
+	if len(readers) == 1 {
+		return nil
+	}
+	common := slices.DeleteFunc(slices.Clone(readers[0].Keys.Groups()), func(group uint32) bool {
+		return slices.ContainsFunc(readers, func(r *Reader) bool { return !slices.Contains(r.Keys.Groups(), group) })
+	})
+	oldestMS := map[*Reader]int64{}
+	for _, r := range readers {
+		endsMS, err := r.EndsMS(ctx, common)
+		if err != nil {
+			return err
+		}
+		oldestMS[r] = slices.Min(endsMS)
+	}
+	slices.SortFunc(readers, func(a, b *Reader) int { return cmp.Compare(oldestMS[b], oldestMS[a]) })
+	return nil
 }
 
 // OpenSeries decrypts the newest key bundle of one series.

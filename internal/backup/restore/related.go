@@ -97,18 +97,21 @@ func (j *Job) tolerateRelated(cluster string, err error) error {
 // its series have the same history, so their restore points can be compared.
 func (j *Job) addLaterSeries(ctx context.Context) error {
 	others := slices.DeleteFunc(slices.Clone(j.relatives.backups[j.cfg.Cluster]), func(s backup.Series) bool { return s.ID == j.newest.ID })
-	all, err := readHeads(ctx, others, j.newest.Keys.Shards)
-	for _, s := range all {
-		if !slices.ContainsFunc(j.newest.Keys.Shards, func(id uint32) bool { return s.pointsMS[id] > j.newest.chains[id].End.RestorePointMS }) {
+	for _, s := range others {
+		endsMS, err := s.EndsMS(ctx, j.newest.Keys.Shards)
+		if err != nil {
+			return err
+		}
+		if slices.EqualFunc(j.newest.Keys.Shards, endsMS, func(id uint32, endMS int64) bool { return endMS <= j.newest.chains[id].End.RestorePointMS }) {
 			continue
 		}
-		from, err := j.openRelated(ctx, s.Series)
+		from, err := j.openRelated(ctx, s)
 		if err != nil {
 			return err
 		}
 		j.related = append(j.related, from)
 	}
-	return err
+	return nil
 }
 
 // addRelated adds those series of a cluster that go beyond the known positions.
@@ -154,22 +157,21 @@ func (j *Job) openRelated(ctx context.Context, s backup.Series) (*source, error)
 type headedSeries struct {
 	backup.Series
 
-	heads    lineage.Positions
-	pointsMS map[uint32]int64
-	total    uint64
+	heads lineage.Positions
+	total uint64
 }
 
 // readHeads needs no key. It returns the longest series first.
 func readHeads(ctx context.Context, series []backup.Series, shards []uint32) (all []headedSeries, _ error) {
 	for _, s := range series {
-		found := headedSeries{Series: s, heads: lineage.Positions{}, pointsMS: map[uint32]int64{}}
+		found := headedSeries{Series: s, heads: lineage.Positions{}}
 		for _, shard := range shards {
 			head, err := s.Head(ctx, shard)
 			if err != nil && !errors.Is(err, backup.ErrMissingManifest) {
 				return nil, err
 			}
 			if head.RestorableMS() != 0 {
-				found.heads[shard], found.pointsMS[shard] = head.Seq, head.RestorableMS()
+				found.heads[shard] = head.Seq
 				found.total += head.Seq
 			}
 		}
