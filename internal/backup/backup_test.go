@@ -181,6 +181,16 @@ func TestChain(t *testing.T) {
 	f.wantReplay(Latest, 45, nil)
 }
 
+// The uploading node's heads are lost, which leaves those of a node that uploaded earlier.
+func TestChain_ReportsAHoleBeyondAFormerHead(t *testing.T) {
+	f := newFixture(t)
+	f.cfg.Node = "b"
+	must(t, f.PutHeads(t.Context(), Heads{0: {Serial: 1, Position: positionAt(20), Snapshot: &f.snapshot}}))
+	f.wantReplay(Latest, 40, nil)
+	f.remove(f.entries[1].Name)
+	f.wantReplay(Latest, 20, ErrMissingEntries)
+}
+
 func TestPrune_KeepsAnIntactSnapshot(t *testing.T) {
 	f := newFixture(t)
 	f.remove(f.putSnapshot(25).Object.Name)

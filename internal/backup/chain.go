@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"errors"
 	"math"
 	"time"
 )
@@ -88,8 +89,10 @@ func (s Series) ChainFrom(ctx context.Context, snapshot Manifest, head Head, atM
 	if damage != nil && !IsDamage(damage) {
 		return c, damage
 	}
-	if beyond = c.addBatched(batched, beyond, atMS); c.End.Index < head.Index && head.Batched.First > 0 && !c.passes(atMS) {
-		// A running cluster may have given the entries their own object, and deleted their batches.
+	beyond = c.addBatched(batched, beyond, atMS)
+	firstBeyond := beyond.Name
+	if (c.End.Index < head.Index || beyond.Name != "") && !c.passes(atMS) {
+		// A running cluster may have given the entries their own object since, and deleted their batches.
 		if beyond, err = s.addOwnEntries(ctx, &c, atMS); err != nil {
 			return c, err
 		}
@@ -101,8 +104,17 @@ func (s Series) ChainFrom(ctx context.Context, snapshot Manifest, head Head, atM
 	if head.Index == c.End.Index {
 		c.End.RestorePointMS = max(c.End.RestorePointMS, head.RestorePointMS)
 	}
-	// If the chain reaches the head, any unconnected entries were uploaded during the listing.
-	if c.End.RestorePointMS > atMS || head.Index <= c.End.Index && (beyond.Name == "" || head.Index > 0) {
+	if c.End.RestorePointMS > atMS || head.Index <= c.End.Index && beyond.Name == "" {
+		return c, nil
+	}
+	if head.Index > 0 && head.Index <= c.End.Index {
+		// Unconnected entries beyond the head were probably uploaded during the listing. If both
+		// listings have the same hole, the current head is lost, and this is a former uploader's.
+		if beyond.Name == firstBeyond && !beyond.InBatch() {
+			if err := s.explainEnd(ctx, c, head, beyond, atMS); !errors.Is(err, ErrGap) {
+				return c, err
+			}
+		}
 		return c, nil
 	}
 	if damage != nil && c.End.Index+1 >= head.Batched.First {
