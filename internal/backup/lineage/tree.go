@@ -156,3 +156,15 @@ func (t Tree) Declare(r Record, backedUp []string) (Record, error) {
 	}
 	return r, nil
 }
+
+// IsSource reports whether another cluster started with a cluster's ledger or player protections.
+func (t Tree) IsSource(cluster string) bool {
+	return slices.ContainsFunc(t.Records(), func(r Record) bool {
+		return r.Parent == cluster || slices.Contains(r.Earlier, cluster) || len(r.Merged[cluster]) > 0
+	})
+}
+
+// WasTakeover reports whether a cluster has ever been declared a takeover.
+func (t Tree) WasTakeover(cluster string) bool {
+	return slices.ContainsFunc(t.Records(), func(r Record) bool { return r.Cluster == cluster && r.Role == Takeover })
+}

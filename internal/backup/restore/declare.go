@@ -15,12 +15,13 @@ const recordTimeout = 15 * time.Second
 
 // checkID rejects an ID that the ledger has had, even if that cluster's backup is elsewhere. The ID
 // of a restore that left no backup can be used again, as by a nightly test, unless that would
-// change which cluster serves.
+// change which cluster serves, or what another cluster's record means.
 func (j *Job) checkID(cluster string) error {
 	tree := j.relatives.tree
 	inTakeover := tree.Of(cluster).Role == lineage.Takeover && j.cfg.Role != lineage.Takeover ||
 		tree.ReplacedBy(cluster) != "" && j.cfg.Role == lineage.Undeclared
-	if inTakeover || slices.Contains(j.clusters, cluster) || slices.Contains(j.relatives.earlier, cluster) {
+	staysCopy := tree.Of(cluster).Role == lineage.Copy && j.cfg.Role == lineage.Copy
+	if inTakeover || tree.IsSource(cluster) && !staysCopy || slices.Contains(j.clusters, cluster) || slices.Contains(j.relatives.earlier, cluster) {
 		return usedID(cluster)
 	}
 	return nil

@@ -97,7 +97,7 @@ func (b *backupDeclare) Run(ctx context.Context, std *streams) error {
 func (b *backupDeclare) checkResumed(warnings io.Writer, f family, next lineage.Tree) error {
 	for _, successor := range f.clusters() {
 		for _, old := range f.tree.Ancestors(successor) {
-			if b.AllowKnownSeeds || f.tree.Of(successor).Role != lineage.Takeover || f.tree.ReplacedBy(old) == "" || next.ReplacedBy(old) != "" {
+			if b.AllowKnownSeeds || !f.tree.WasTakeover(successor) || f.tree.ReplacedBy(old) == "" || next.ReplacedBy(old) != "" {
 				continue
 			}
 			if slices.Contains(f.backedUp, successor) {

@@ -86,6 +86,9 @@ func Prepare(ctx context.Context, cfg Config) (err error) {
 	if err := CheckFinished(cfg.Node.Data); err != nil {
 		return err
 	}
+	if err := cfg.checkLineage(); err != nil {
+		return err
+	}
 	dir := filepath.Join(cfg.Node.Data, stagingDir)
 	if err := os.RemoveAll(dir); err != nil {
 		return fmt.Errorf("remove the files of an earlier attempt: %w", err)
