@@ -164,6 +164,10 @@ func (j *Job) locate(ctx context.Context, r *backup.Reader, atMS int64) (*source
 	if atMS != backup.Latest {
 		groups = r.Keys.Shards
 	}
+	return j.locateGroups(ctx, r, atMS, groups)
+}
+
+func (j *Job) locateGroups(ctx context.Context, r *backup.Reader, atMS int64, groups []uint32) (*source, error) {
 	chains := make([]backup.Chain, len(groups))
 	err := parallel(ctx, len(groups), func(ctx context.Context, i int) error {
 		c, err := r.Chain(ctx, groups[i], atMS)

@@ -106,10 +106,12 @@ func (j *Job) addLaterSeries(ctx context.Context) error {
 			continue
 		}
 		from, err := j.openRelated(ctx, s)
+		if len(from.chains) > 0 {
+			j.related = append(j.related, from)
+		}
 		if err != nil {
 			return err
 		}
-		j.related = append(j.related, from)
 	}
 	return nil
 }
@@ -129,14 +131,15 @@ func (j *Job) addRelated(ctx context.Context, cluster string, known lineage.Posi
 			continue
 		}
 		from, err := j.openRelated(ctx, s.Series)
+		if exceeds(from.ends(), covered) {
+			j.related = append(j.related, from)
+			advance(covered, from.ends())
+		}
 		neverStarted := errors.Is(err, backup.ErrNoBackup) || errors.Is(err, backup.ErrMissingKey)
 		switch {
 		case !claimsMore && (neverStarted || backup.DefectOf(err) != "" && len(s.heads) > 0):
 		case err != nil:
 			return err
-		case exceeds(from.ends(), covered):
-			j.related = append(j.related, from)
-			advance(covered, from.ends())
 		}
 	}
 	if len(covered) == 0 && known == nil && !j.relatives.precedes(cluster) {
@@ -145,12 +148,30 @@ func (j *Job) addRelated(ctx context.Context, cluster string, known lineage.Posi
 	return nil
 }
 
+// openRelated returns what is readable even with an error, because each shard has all player
+// blocks. The registry has no protections, so it need not be in the backup.
 func (j *Job) openRelated(ctx context.Context, s backup.Series) (*source, error) {
 	r, err := backup.OpenSeries(ctx, s, j.cfg.Identities)
 	if err != nil {
-		return nil, err
+		return &source{}, err
 	}
-	return j.locate(ctx, r, backup.Latest)
+	shards := r.Keys.Shards
+	parts, defects := make([]*source, len(shards)), make([]error, len(shards))
+	err = parallel(ctx, len(shards), func(ctx context.Context, i int) (err error) {
+		parts[i], err = j.locateGroups(ctx, r, backup.Latest, shards[i:i+1])
+		if defect := backup.DefectOf(err); defect != "" && defect != backup.ErrNewerFormat {
+			defects[i], err = err, nil
+		}
+		return err
+	})
+	if err != nil {
+		return &source{}, err
+	}
+	from := &source{Reader: r, atMS: backup.Latest, chains: map[uint32]backup.Chain{}}
+	for _, part := range parts {
+		maps.Copy(from.chains, part.chains)
+	}
+	return from, cmp.Or(defects...)
 }
 
 // headedSeries is a series with the positions of its restorable shards.

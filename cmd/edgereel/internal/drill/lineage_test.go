@@ -85,3 +85,33 @@ func TestLineage_OldClusterKeepsRunning(t *testing.T) {
 		t.Errorf("a block that b had lifted came back from its predecessor: %v", block)
 	}
 }
+
+// The successor was lost before all its groups had uploaded a snapshot.
+func TestLineage_SuccessorWithAnIncompleteBackup(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
+	l, dir := newTarget(t), t.TempDir()
+	run(t, 0, "cluster", "init", "--offline", "--plan", l.plan(t, "a"), "--out", dir)
+	a := startCluster(t, dir)
+	wallet := a.open(anna, "eu")
+	a.run("backup", "now")
+	a.stop()
+	b := startCluster(t, l.restore(t, "b", "--as", "takeover").dir)
+	b.block(anna)
+	b.run("backup", "now")
+	b.stop()
+	without := func(group string) lost {
+		damaged := l.copy(t)
+		check(t, os.RemoveAll(must(filepath.Glob(filepath.Join(damaged.target, "b", "*", group, "snapshots")))(t)[0]))
+		return damaged
+	}
+
+	noShard := without("shard-1")
+	noShard.refuses(t, cli.ExitFailed, "--allow-missing", "c", "--cluster-id", "a", "--yes")
+	c := startCluster(t, noShard.restore(t, "c", "--cluster-id", "a", "--allow-missing").dir)
+	c.wantExcluded(anna, wallet)
+	c.stop()
+	if r := without("registry").restore(t, "c", "--cluster-id", "a"); len(r.Backup.Related) != 1 {
+		t.Errorf("blocks need no registry, but the successor was not read: %+v", r.Backup)
+	}
+}
