@@ -13,7 +13,7 @@ import (
 )
 
 // grow applies steps such as "b a takeover", which restores a as b. The parent "-" only changes the role.
-func grow(t *testing.T, tree Tree, steps string) Tree {
+func grow(t *testing.T, steps string) (tree Tree) {
 	t.Helper()
 	for step := range strings.SplitSeq(steps, ",") {
 		fields := append(strings.Fields(step), "")
@@ -65,7 +65,7 @@ func TestTree_WhoStopsWhom(t *testing.T) {
 		"b a takeover, b - copy":      "",
 		"b a, c a takeover, b - copy": "a>c",
 	} {
-		tree := grow(t, Tree{}, steps)
+		tree := grow(t, steps)
 		records := tree.Records()
 		slices.Reverse(records)
 		if got := summary(tree); got != want || summary(Tree{}.With(records...)) != want {
@@ -75,13 +75,13 @@ func TestTree_WhoStopsWhom(t *testing.T) {
 }
 
 func TestTree_OneOfTwoConcurrentTakeoversServes(t *testing.T) {
-	if got := summary(grow(t, Tree{}, "b a takeover").With(grow(t, Tree{}, "c a takeover").Records()...)); got != "a>c b>c" {
+	if got := summary(grow(t, "b a takeover").With(grow(t, "c a takeover").Records()...)); got != "a>c b>c" {
 		t.Error(got)
 	}
 }
 
 func TestDeclare_ProductionCannotDescendFromACopy(t *testing.T) {
-	_, err := grow(t, Tree{}, "b a, c b takeover").Declare(Record{Cluster: "b", Role: Copy}, nil)
+	_, err := grow(t, "b a, c b takeover").Declare(Record{Cluster: "b", Role: Copy}, nil)
 	if !strings.Contains(fmt.Sprint(err), "descends") {
 		t.Error(err)
 	}
@@ -89,7 +89,7 @@ func TestDeclare_ProductionCannotDescendFromACopy(t *testing.T) {
 
 func TestTarget_IgnoresForgedRecords(t *testing.T) {
 	key, other := ed25519.NewKeyFromSeed(make([]byte, 32)), ed25519.NewKeyFromSeed(bytes.Repeat([]byte{1}, 32))
-	store, tree := objectstore.Dir{Root: t.TempDir()}, grow(t, Tree{}, "b a takeover")
+	store, tree := objectstore.Dir{Root: t.TempDir()}, grow(t, "b a takeover")
 	for i, signingKey := range []ed25519.PrivateKey{other, key} {
 		target := Target{Store: store, Signer: backup.SignerOf(key)}
 		if err := target.Write(t.Context(), signingKey, tree); err != nil {
@@ -102,7 +102,7 @@ func TestTarget_IgnoresForgedRecords(t *testing.T) {
 }
 
 func TestDecode_DetectsEveryFlippedByte(t *testing.T) {
-	text := grow(t, Tree{}, "b a takeover").Encode()
+	text := grow(t, "b a takeover").Encode()
 	if tree, err := Decode(text); err != nil || summary(tree) != "a>b" {
 		t.Fatal(tree, err)
 	}
