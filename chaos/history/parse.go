@@ -188,6 +188,8 @@ func (r *Record) number(name, value string) bool {
 		r.BalanceMinor = v
 	case "carry_fraction":
 		r.CarryFraction = v
+	case "shortfall_minor":
+		r.ShortfallMinor = v
 	case "attempts":
 		r.Attempts = int(v)
 	default:
