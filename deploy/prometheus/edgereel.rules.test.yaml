@@ -479,6 +479,8 @@ tests:
       - {series: 'edgereel_backup_undeclared_successors{cluster="old", node="a"}', values: '1x5 0x5'}
       - {series: 'edgereel_backup_cluster_replaced{cluster="old", node="a"}', values: '0x5 1x5'}
     promql_expr_test:
+      - {eval_time: 4m, expr: 'ALERTS{alertname="EdgereelClusterReplaced"}'}
+      - {eval_time: 9m, expr: 'ALERTS{alertname="EdgereelUndeclaredSuccessor"}'}
       - eval_time: 4m
         expr: 'ALERTS{cluster="old", alertstate="firing"}'
         exp_samples:
@@ -514,6 +516,7 @@ tests:
       - {series: 'edgereel_state_budget_used_ratio{cluster="prod", node="b", shard="2", operator="acme"}', values: '0.7x20'}
       - {series: 'edgereel_state_budget_used_ratio{cluster="prod", node="a", shard="1", operator="nova"}', values: '0.4x20'}
     promql_expr_test:
+      - {eval_time: 5m, expr: 'ALERTS{alertname="EdgereelStateBudgetFills", alertstate="firing"}'}
       - eval_time: 15m
         expr: 'ALERTS{alertname="EdgereelStateBudgetFills"}'
         exp_samples:
