@@ -255,10 +255,12 @@ func TestEdge_HasNoMoreRightsThanItsCallers(t *testing.T) {
 			if slices.Contains(procedure.Roles, token.RolePlayer) {
 				refusals[anna] = "wrong_wallet"
 			}
-			if procedure.Path == edgereelv1connect.PlayerServiceListGamesProcedure {
+			switch procedure.Path {
+			case edgereelv1connect.PlayerServiceListGamesProcedure:
 				refusals[anna] = "" // it names no wallet
-			}
-			if procedure.Path == edgereelv1connect.LaunchServiceRenewProcedure {
+			case edgereelv1connect.LobbyServiceGetRulesProcedure:
+				refusals[anna] = "invalid" // it names a module instead of a wallet
+			case edgereelv1connect.LaunchServiceRenewProcedure:
 				refusals[anna] = "invalid" // only a token from a launch can be renewed
 			}
 			for text, want := range refusals {
