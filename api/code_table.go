@@ -95,6 +95,13 @@ var codes = []Code{
 	{"unknown_deposit", notApplied, connect.CodeNotFound, plain, "Check the deposit's transaction id, or send the chargeback without one."},
 	{"charged_back", notApplied, connect.CodeFailedPrecondition, final, "Use Chargeback to take back more of this deposit."},
 
+	// Seamless wallets.
+	{"seamless_wallet", notApplied, connect.CodeFailedPrecondition, plain, "Book the payment in the casino's own wallet."},
+	{"casino_unavailable", notApplied, connect.CodeFailedPrecondition, plain, "Try again later. Open rounds can still be finished."},
+	{"casino_refused", notApplied, connect.CodeFailedPrecondition, plain, "Ask the casino why it refuses this player's bets."},
+	{"casino_session_expired", notApplied, connect.CodeFailedPrecondition, plain, "Launch the game again from the lobby."},
+	{"unknown_item", notApplied, connect.CodeNotFound, plain, "List the outbox again."},
+
 	// Free rounds.
 	{"no_free_rounds", notApplied, connect.CodeFailedPrecondition, plain, "Call GetWallet to see which free rounds can be played."},
 	{"unknown_grant", notApplied, connect.CodeNotFound, plain, "List the wallet's grants with ListFreeRounds."},

@@ -187,6 +187,9 @@ var procedures = []Procedure{
 	{edgereelv1connect.ProtectionServiceSetLimitsProcedure, protection, Changes, 0, Urgent | NotLogged},
 	{edgereelv1connect.ProtectionServiceSignOutProcedure, protection, Changes, 0, Urgent | NotLogged},
 
+	{edgereelv1connect.OutboxServiceListOutboxProcedure, or(overseers, readPlayers, reports, payments), Reads, 0, Costly | PerOperator},
+	{edgereelv1connect.OutboxServiceSettleOutboxItemProcedure, payments, Changes, 0, Costly},
+
 	{edgereelv1connect.AuditServiceGetShardsProcedure, auditors, Reads, 0, Local | PerOperator},
 	{edgereelv1connect.AuditServiceHashAtProcedure, overseers, Reads, 0, Local | NeedsReplica | PerOperator},
 	{edgereelv1connect.AuditServiceReadJournalProcedure, auditors, Reads, 0, Local | NeedsReplica | Costly | PerOperator},

@@ -26,6 +26,7 @@ import (
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/internal/backup/fence"
 	"github.com/edgereel/edgereel/node/internal/backup/shipper"
+	"github.com/edgereel/edgereel/node/internal/casino/wallets"
 	"github.com/edgereel/edgereel/node/internal/cluster/members"
 	"github.com/edgereel/edgereel/node/internal/cluster/monitor"
 	"github.com/edgereel/edgereel/node/internal/cluster/rebalance"
@@ -113,6 +114,7 @@ type Node struct {
 	trust           *trust.Service
 	backup          shipper.Service
 	fence           *fence.Fence
+	casinos         *wallets.Set
 	router          *router.Router
 	replicas        *replica.Set
 	placement       *placement.View
@@ -181,7 +183,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	n.ctx, n.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	for _, start := range []func() error{
 		n.startSecrets, n.startStore, n.startTransport, n.startPlacement, n.startMembership, n.startReplicaManager,
-		n.startRegistry, n.startRoster, n.startFence, n.startGames, n.startShards, n.startEligibility, n.startTrust, n.startBackup, n.startPublic, n.startAdmin,
+		n.startRegistry, n.startRoster, n.startFence, n.startGames, n.startSeamless, n.startShards, n.startEligibility, n.startTrust, n.startBackup, n.startPublic, n.startAdmin,
 	} {
 		if err := start(); err != nil {
 			if n.ctx.Err() != nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/http"
 	"net/netip"
 	"time"
 
@@ -153,6 +154,8 @@ type Options struct {
 	// FreeBytes returns the free space and total size of the disk that holds dir. If
 	// nil, the operating system is asked.
 	FreeBytes func(dir string) (free, size uint64, err error)
+	// CasinoTransport, if set, replaces the network between this node and seamless operators' wallets.
+	CasinoTransport http.RoundTripper
 	// OnStore, if set, receives the open store and journals, so that a simulation can
 	// crash them.
 	OnStore func(*storage.Store, map[uint32]*storage.Journal)

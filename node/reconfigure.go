@@ -3,7 +3,8 @@ package node
 import "github.com/edgereel/edgereel/node/config"
 
 // Reconfigure applies the settings that can change without a restart: the log level,
-// the traffic limits and the allowed origins. next must be a validated configuration.
+// the traffic limits, the allowed origins and the seamless wallets.
+// next must be a validated configuration.
 func (n *Node) Reconfigure(next config.Config) error {
 	if err := n.tel.SetLogLevel(next.Telemetry.LogLevel); err != nil {
 		return err
@@ -11,11 +12,16 @@ func (n *Node) Reconfigure(next config.Config) error {
 	n.gateway.SetLimits(next.Limits.RatePerSecond, next.Limits.Burst, next.Traffic.WithDefaults(n.cfg.Limits.Queue))
 	n.maxWait.Store(int64(next.Traffic.MaxWait()))
 	n.origins.configure(n.gateway, &next)
+	n.casinos.Configure(next.SeamlessWallets)
 	return nil
 }
 
 // Reload rereads the node's TLS files: its certificate, its private key, the trusted
 // CAs and the certificate for browsers. New connections use them immediately, and
 // connections to peers that are no longer trusted are closed. If a certificate fails
-// to load, the previous one stays in use.
-func (n *Node) Reload() error { return n.certificates.Reload() }
+// to load, the previous one stays in use. It also rereads the keys and CAs of
+// seamless wallets.
+func (n *Node) Reload() error {
+	n.casinos.Reload()
+	return n.certificates.Reload()
+}

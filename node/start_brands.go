@@ -17,7 +17,7 @@ const profilesTimeout = time.Second
 // to the shards.
 func (n *Node) startBrands() *brands.Store {
 	store := &brands.Store{
-		Node: n.cfg.Node, Registry: n.registry, InShards: n.profilesInShards, Configured: n.cfg.Operators, Now: n.now,
+		Cluster: n.cfg.Cluster, IsCopy: n.isCopy, Node: n.cfg.Node, Registry: n.registry, InShards: n.profilesInShards, Configured: n.cfg.Operators, Now: n.now,
 		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Stakes: catalog.StakeLimits(n.cfg.Limits), LedgerVersion: n.lowestActiveVersion,
 	}
 	reconciler := settingsync.Reconciler{Node: n.cfg.Node, Registry: n.registry.Changed, ByToken: n.approvals().ByToken, Overtake: store.Overtake, Log: n.log}

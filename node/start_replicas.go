@@ -92,6 +92,7 @@ func (h *replicaHost) open(shard placement.Shard) error {
 	}
 	service := h.newLeaderService(r)
 	h.run(r, func(ctx context.Context) { service.Sweep(ctx, r.Group.Leads, h.tel.Metrics) })
+	h.run(r, func(ctx context.Context) { service.Deliver(ctx, r.Group.Leads, h.tel.Metrics) })
 	h.run(r, func(ctx context.Context) { repair.Scrub(ctx, r.Journal) })
 	h.run(r, func(ctx context.Context) { r.Journal.CopyOrigin(ctx, h.allowHistory) })
 	h.run(r, comparer.AwaitVerdict)

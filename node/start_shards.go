@@ -60,6 +60,7 @@ func (n *Node) startShards() error {
 	slots = slots.WithSlotsPerShard(n.cfg.SlotsPerShard)
 	n.router = router.New(router.Config{
 		Node: n.cfg.Node, Slots: slots, Mesh: n.trunk, Logger: n.log, Tracer: n.tel.Tracer, Hint: n.roster.GossipedLeader, Voters: n.roster.VotersOf, Votes: n.roster.Votes,
+		Seamless: n.isSeamless,
 	})
 	if n.archive, err = archive.Open(&n.cfg, n.now); err != nil {
 		return err
@@ -108,7 +109,7 @@ func (n *Node) newLeaderService(r *replica.Replica) (service *leader.Service) {
 		Node: n.cfg.Node, Shard: r.Shard, Group: r.Group, Journal: r.Journal, Modules: n.releases,
 		Seeds: n.keys, Directory: n.keys, Metrics: n.tel.Metrics, Now: n.now, Rand: n.opts.Rand, Logger: n.log,
 		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Freeze: r.Group.Freeze, ConfirmClocksAs: r.Group.ConfirmClocksAs,
-		Tokens: n.keys, ByToken: n.approvals().ByToken,
+		Tokens: n.keys, ByToken: n.approvals().ByToken, CasinoWallet: n.casinoWallet, OpenIdentity: n.keys.OpenIdentity,
 		Backlogged: r.Group.Backlogged, MaxWait: func() time.Duration { return time.Duration(n.maxWait.Load()) },
 		Fetch: n.releases.Want, Times: n.times, Suspended: n.alarms.Suspended, ReplacedBy: n.fence.ReplacedBy,
 		GiveAway:      func() { n.wg.Go(func() { n.peers.TransferIfMissing(n.ctx, r, service.Overdue(), n.log) }) },

@@ -128,7 +128,7 @@ type sealer struct {
 func (s *Shard) seal(e *sealer, op Op, res *Result, position int, input []byte) Record {
 	s.seq++
 	res.Kind, res.Effect, res.Epoch, res.Seq, res.TimeMS = op.Kind(), Applied, s.epoch, s.seq, s.nowMS
-	if s.work != nil && s.version >= versionFair && res.Kind != KindCommitSeed && res.Kind != KindRedeem && res.Kind != KindSyncLimits {
+	if s.work != nil && s.version >= versionFair && res.Kind.inStatement() {
 		s.work.links.add(s.seq, res)
 	}
 	start := len(e.buf)

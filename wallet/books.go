@@ -97,12 +97,17 @@ type posting struct {
 }
 
 // post applies all of the postings or none. They must sum to zero. Any other sum is a
-// bug, and the returned error stops the replica.
+// bug, and the returned error stops the replica. The operator's cash account takes the
+// postings of a seamless wallet.
 func (s *Shard) post(postings ...posting) error {
 	var sum int64
 	var buf [5]int64
 	after := buf[:len(postings)]
 	for i, p := range postings {
+		if p.account != nil && p.account.seamless() {
+			p = posting{house: s.booksOf(p.account).of(houseCash), delta: p.delta}
+			postings[i] = p
+		}
 		total, err := Add(sum, p.delta)
 		if err != nil {
 			return refuse(CodeOverflow, "the postings overflow 64 bits")

@@ -62,6 +62,9 @@ func (s *Shard) cashAccount(operator string, wallet ID, id string) (*account, er
 	if a.operator != operator {
 		return nil, refuse(CodeWrongOperator, "the wallet belongs to another operator")
 	}
+	if a.seamless() {
+		return nil, refuse(CodeSeamless, "the casino keeps this player's balance")
+	}
 	return a, nil
 }
 

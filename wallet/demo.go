@@ -16,6 +16,7 @@ func (s *Shard) NewDemo(open *OpenWallet, game string, balanceMinor int64) (*Sha
 	}
 	// A Deposit would allocate the index of transaction ids, which is larger than the rest.
 	a := demo.account(open.Wallet)
+	a.packedOutbox = nil // no casino keeps play money
 	err = demo.post(posting{account: a, delta: balanceMinor}, posting{house: demo.booksOf(a).of(houseCash), delta: -balanceMinor})
 	demo.work = a
 	demo.save()

@@ -17,8 +17,8 @@ import (
 //   - Version 5 adds CommitSeed, Block, and optional wallet fields such as debt.
 //   - Version 6 adds RequireTokens, and approvers who are authenticated by a token.
 //   - Version 7 adds Correction, Quarantine, and what a restore records: UndonePayment
-//     and DeclareEpoch. It also adds SignOut, SyncLimits and currencies, and gives each
-//     operator a share of the state budget.
+//     and DeclareEpoch. It also adds SignOut, SyncLimits and currencies, gives each
+//     operator a share of the state budget, and has seamless wallets.
 const Version uint8 = 7
 
 // versionReleases is the first ledger version with the Release operation and with
@@ -94,6 +94,11 @@ const (
 	KindDeclareEpoch  Kind = 33
 	KindQuarantine    Kind = 34
 	KindSyncLimits    Kind = 35
+
+	KindCasinoToken Kind = 36
+	KindIntent      Kind = 37
+	KindDelivery    Kind = 38
+	KindSettleItem  Kind = 39
 )
 
 // kinds is the table of ledger operations. Everything else about an operation is in its
@@ -136,6 +141,21 @@ var kinds = [math.MaxUint8 + 1]kindInfo{
 
 	KindSignOut:    {"sign_out", typeOf[SignOut](), versionPlayerLimits, keyed},
 	KindSyncLimits: {"sync_limits", typeOf[SyncLimits](), versionPlayerLimits, unkeyed},
+
+	KindCasinoToken: {"casino_token", typeOf[CasinoToken](), versionSeamless, unkeyed},
+	KindIntent:      {"intent", typeOf[Intent](), versionSeamless, unkeyed},
+	KindDelivery:    {"delivery", typeOf[Delivery](), versionSeamless, unkeyed},
+	KindSettleItem:  {"settle_item", typeOf[SettleItem](), versionSeamless, unkeyed},
+}
+
+// inStatement reports whether an operation on a wallet is linked into the wallet's statement.
+func (k Kind) inStatement() bool {
+	switch k {
+	case KindCommitSeed, KindRedeem, KindSyncLimits, KindCasinoToken, KindIntent, KindDelivery, KindSettleItem:
+		return false
+	default:
+		return true
+	}
 }
 
 type kindInfo struct {

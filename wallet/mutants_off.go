@@ -17,6 +17,7 @@ const (
 	mutantRounding            = false
 	mutantStaleEvaluation     = false
 	mutantLeaderRoundID       = false
+	mutantPlayAfterCancel     = false
 )
 
 // mutantNow and mutantRoll are placeholders for the clock and the randomness that some

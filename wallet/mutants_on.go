@@ -15,6 +15,7 @@ var (
 	mutantRounding            bool
 	mutantStaleEvaluation     bool
 	mutantLeaderRoundID       bool
+	mutantPlayAfterCancel     bool
 
 	mutantNow  func() int64
 	mutantRoll func(n int64) int64
@@ -26,16 +27,17 @@ var (
 func Mutants(nowMS func() int64, roll func(n int64) int64) map[string]*bool {
 	mutantNow, mutantRoll = nowMS, roll
 	return map[string]*bool{
-		"no-dedupe":             &mutantNoDedupe,
-		"snapshot-without-keys": &mutantSnapshotWithoutKeys,
-		"local-randomness":      &mutantLocalRandomness,
-		"map-order":             &mutantMapOrder,
-		"local-clock":           &mutantLocalClock,
-		"module-swap":           &mutantModuleSwap,
-		"lost-fraction":         &mutantLostFraction,
-		"rounding":              &mutantRounding,
-		"stale-evaluation":      &mutantStaleEvaluation,
-		"leader-round-id":       &mutantLeaderRoundID,
+		"no-dedupe":               &mutantNoDedupe,
+		"snapshot-without-keys":   &mutantSnapshotWithoutKeys,
+		"local-randomness":        &mutantLocalRandomness,
+		"map-order":               &mutantMapOrder,
+		"local-clock":             &mutantLocalClock,
+		"module-swap":             &mutantModuleSwap,
+		"lost-fraction":           &mutantLostFraction,
+		"rounding":                &mutantRounding,
+		"stale-evaluation":        &mutantStaleEvaluation,
+		"leader-round-id":         &mutantLeaderRoundID,
+		"play-after-cancellation": &mutantPlayAfterCancel,
 	}
 }
 

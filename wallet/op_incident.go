@@ -45,8 +45,8 @@ func (o *Incident) apply(s *Shard) (*Result, error) {
 	if repeat != nil || err != nil {
 		return repeat, err
 	}
-	if o.Basis != ev.Basis {
-		return nil, refuseRetryable(CodeStaleEvaluation, "the step was evaluated on another state")
+	if err := checkEvaluated(&o.Basis, &ev); err != nil {
+		return nil, err
 	}
 	if err := o.checkOrigin(); err != nil {
 		return nil, err
@@ -67,8 +67,9 @@ func (o *Incident) apply(s *Shard) (*Result, error) {
 		r.voidApproval()
 		res.Carry.RoundWinFraction = r.win.fraction
 		res.RoundWinMinor, res.Free = r.win.minor, s.freeResult(a, r.grantID, r.capped.minor)
+		res.Casino = s.followRound(a, roundChange{game: ses.game, round: r})
 	} else {
-		a.lastRound, res.Free = ev.Round, s.freeResult(a, o.GrantID, 0)
+		a.lastRound, res.Free, res.Casino = ev.Round, s.freeResult(a, o.GrantID, 0), s.cancelDebit(a, o.Debit)
 	}
 	res.Game, res.Session, res.Round, res.Step, res.Nonce = ses.game, ses.number, ev.Round, o.Step, ev.Nonce
 	res.Digest, res.DrawsDigest, res.Incident, res.RoundOpen = ev.Digest, o.DrawsDigest, o.Trap, ses.round != nil

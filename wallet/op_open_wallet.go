@@ -45,6 +45,9 @@ func (o *OpenWallet) apply(s *Shard) (*Result, error) {
 		return nil, refuse(CodeInvalid, "the wallet id must not be zero")
 	}
 	a := &account{id: o.Wallet, operator: o.Operator, currency: currency, seq: 1}
+	if profile.Seamless() {
+		a.packedOutbox = new(outbox).pack()
+	}
 	s.add(a)
 	return s.walletResult(a), nil
 }

@@ -48,6 +48,9 @@ func (o *Operator) fieldsVersion() uint8 {
 	if len(o.Currencies()) != 0 {
 		return versionCurrencies
 	}
+	if o.Seamless() {
+		return versionSeamless
+	}
 	if o.settings().hasLimitRules() {
 		return versionPlayerLimits
 	}
@@ -59,7 +62,7 @@ func (o *Operator) AtVersion6() *Operator {
 	old := *o
 	if o.Settings != nil {
 		old.Settings = new(*o.Settings)
-		old.Settings.Currencies, old.Settings.ZoneOffsets = nil, nil
+		old.Settings.Currencies, old.Settings.ZoneOffsets, old.Settings.SeamlessCluster = nil, nil, ""
 		rules := &old.Settings.Rules
 		rules.ConfirmIncreases, rules.CostLimits = false, slices.Clone(rules.CostLimits)
 		for i := range rules.CostLimits {

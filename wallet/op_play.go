@@ -60,7 +60,7 @@ func (o *Play) decode(r *reader) {
 
 func (o *Play) fieldsVersion() uint8 {
 	if o.scaled() {
-		return versionCarry
+		return max(versionCarry, stepVersion(&o.Basis, &o.PlayRequest))
 	}
 	return stepVersion(&o.Basis, &o.PlayRequest)
 }
@@ -74,8 +74,8 @@ func (o *Play) apply(s *Shard) (*Result, error) {
 	if mutantLeaderRoundID {
 		ev.Round = o.Round
 	}
-	if o.Basis != ev.Basis && !mutantStaleEvaluation {
-		return nil, refuseRetryable(CodeStaleEvaluation, "the step was evaluated on another state")
+	if err := checkEvaluated(&o.Basis, &ev); err != nil {
+		return nil, err
 	}
 	if err := o.checkOrigin(); err != nil {
 		return nil, err
@@ -133,6 +133,7 @@ func (o *Play) apply(s *Shard) (*Result, error) {
 	res := s.walletResult(a)
 	res.BalanceBeforeMinor, res.CostMinor, res.WinMinor, res.RoundWinMinor = before, ev.CostMinor, credit.postedMinor, roundWinMinor
 	res.Free, res.Reality, res.Carry = free, s.realityCheck(a), carry
+	res.Casino = s.followRound(a, roundChange{ses.game, r, o.Debit, o.Closed, roundWinMinor})
 	res.Game, res.Session, res.Round, res.Step, res.Nonce = ses.game, ses.number, r.number, o.Step, ev.Nonce
 	res.RoundOpen, res.NextActions, res.Digest, res.DrawsDigest = !o.Closed, r.nextActions, ev.Digest, o.DrawsDigest
 	return res, nil

@@ -101,7 +101,7 @@ func (o *Resolve) apply(s *Shard) (*Result, error) {
 		if s.version >= versionFair {
 			a.keepApproval(given)
 		}
-		res.WalletSeq, res.RoundOpen = a.seq, true
+		res.WalletSeq, res.RoundOpen, res.Casino = a.seq, true, s.followRound(a, roundChange{game: ses.game, round: r})
 		return res, nil
 	}
 	if r.resolution != o.Resolution {
@@ -121,6 +121,7 @@ func (o *Resolve) apply(s *Shard) (*Result, error) {
 	}
 	res.Carry = CarryResult{BeforeFraction: a.carryFraction, Fraction: total.fraction, RoundWinFraction: r.win.fraction, CarriedMinor: pay - postedMinor}
 	a.held, a.carryFraction = a.held-held, total.fraction
+	res.Casino = s.followRound(a, roundChange{game: ses.game, round: r, closed: true, paidMinor: pay})
 	s.countPayout(a, r, pay)
 	s.dropRound(a, r)
 	s.leave(r)

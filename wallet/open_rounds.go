@@ -67,7 +67,7 @@ func (f *Frozen) openRound(a *account, ses *session) OpenRound {
 	old = old || ses.pastTerm(f.operators[a.operator], f.head.TimeMS, f.setBackMS)
 	return OpenRound{
 		Wallet: a.id, Currency: a.currency, Session: ses.number, Game: ses.game, HeldMinor: r.costMinor + r.win.minor, OpenedMS: ses.openedMS,
-		Abandoned: f.head.Version >= versionFair && old && !r.frozen, Approver: r.firstApprover(f.byTokenSeq), RoundView: *r.view(),
+		Abandoned: f.head.Version >= versionFair && old && !r.frozen, Approver: r.firstApprover(f.byTokenSeq), RoundView: *r.view(a),
 	}
 }
 

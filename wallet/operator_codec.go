@@ -20,6 +20,10 @@ func (o *OperatorSettings) encode(w *writer) {
 		w.byte(tagCurrencies)
 		encodeEach(w, o.Currencies, encodeOperatorCurrency)
 	}
+	if o.SeamlessCluster != "" {
+		w.byte(tagSeamlessCluster)
+		w.string(o.SeamlessCluster)
+	}
 }
 
 func (o *OperatorSettings) decode(r *reader) {
@@ -33,6 +37,10 @@ func (o *OperatorSettings) decode(r *reader) {
 	if r.tagged(tagCurrencies) {
 		o.Currencies = decodeEach(r, decodeOperatorCurrency)
 		r.set(len(o.Currencies) != 0)
+	}
+	if r.tagged(tagSeamlessCluster) {
+		o.SeamlessCluster = r.string()
+		r.set(o.SeamlessCluster != "")
 	}
 }
 

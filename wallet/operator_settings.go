@@ -23,6 +23,9 @@ type OperatorSettings struct {
 	Catalogue *OperatorCatalogue
 	// Currencies is sorted by code. It needs ledger version 7.
 	Currencies []OperatorCurrency
+	// SeamlessCluster is empty unless the operator keeps its players' balances. It is then the id
+	// of the only cluster that may call the operator's wallet. It needs ledger version 7.
+	SeamlessCluster string
 }
 
 // JurisdictionRules holds the rules of a licence. The zero value restricts nothing.
@@ -95,6 +98,9 @@ func (o *Operator) settings() *OperatorSettings {
 
 // Revision returns the revision of the settings, or 0 if there are none. o may be nil.
 func (o *Operator) Revision() uint64 { return o.settings().Revision }
+
+// Seamless reports whether the operator keeps its players' balances. o may be nil.
+func (o *Operator) Seamless() bool { return o.settings().SeamlessCluster != "" }
 
 // FrameOrigins returns the origins that may frame the operator's games. o may be nil.
 func (o *Operator) FrameOrigins() []string { return o.settings().FrameOrigins }

@@ -108,6 +108,7 @@ func (s *Shard) save() {
 	s.work.pack(&s.pack, &s.names)
 	s.wallets.put(s.work.id, s.pack.b)
 	s.indexRounds(s.work)
+	s.indexOutbox(s.work)
 }
 
 // eachAccount calls fn for every wallet. Wallets are sorted by id since version 3, and
@@ -199,6 +200,10 @@ func (a *account) pack(w *writer, n *names) {
 		w.byte(tagCarry)
 		w.fraction(a.carryFraction)
 	}
+	if a.seamless() {
+		w.byte(tagSeamless)
+		w.bytes(a.packedOutbox)
+	}
 	if a.packedClosed != nil {
 		w.b = append(w.b, a.packedClosed...)
 		return
@@ -265,6 +270,10 @@ func (a *account) unpack(b []byte, list []string) error {
 	if r.tagged(tagCarry) {
 		a.carryFraction = r.fraction()
 		r.set(a.carryFraction != 0)
+	}
+	if r.tagged(tagSeamless) {
+		a.packedOutbox = r.limited()
+		r.set(a.seamless())
 	}
 	if r.err != nil {
 		return r.err

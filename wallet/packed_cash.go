@@ -16,8 +16,9 @@ type packedState struct {
 	cashKeys    keyLog
 	// undone holds the payments that a restore has undone, by their unused cash keys.
 	undone tree
-	// inRound is the set of wallets that have an open round. It is derived from wallets.
-	inRound tree
+	// inRound is the set of wallets that have an open round, and inOutbox of those whose outbox
+	// has items. Both are derived from wallets.
+	inRound, inOutbox tree
 	// cashSinceMS caches the timestamp of the oldest live key. It is 0 if nothing is
 	// cached.
 	cashSinceMS int64
@@ -25,7 +26,7 @@ type packedState struct {
 
 func (p *packedState) init() {
 	p.generations = generations{now: 1}
-	p.inRound.generations, p.undone.generations = &p.generations, &p.generations
+	p.inRound.generations, p.inOutbox.generations, p.undone.generations = &p.generations, &p.generations, &p.generations
 	p.wallets.generations, p.persons.generations, p.cashKeys.generations = &p.generations, &p.generations, &p.generations
 }
 

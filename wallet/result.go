@@ -65,6 +65,8 @@ type Result struct {
 	Reality RealityCheck
 	// Carry is set for a step and for the end of a round by resolution, since version 6.
 	Carry CarryResult
+	// Casino is set for an operation on a seamless wallet's bet or round, since version 7.
+	Casino CasinoResult
 
 	// The remaining fields are not encoded. Hash is the chain hash after the
 	// operation, Salt is the salt of its leaf, Detail explains a refusal, and View is

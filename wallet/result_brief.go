@@ -99,6 +99,11 @@ func (r *Result) encodeBrief(w *writer) {
 		w.byte(tagCarry)
 		r.Carry.encode(w)
 	}
+	if !r.Casino.Bet.IsZero() {
+		w.byte(tagSeamless)
+		w.id(ID(r.Casino.Bet))
+		w.int(r.Casino.BalanceMinor)
+	}
 }
 
 // sparseReader decodes the output of sparse. It rejects a field that is present but
@@ -189,5 +194,9 @@ func (r *Result) decodeBrief(rd *reader) {
 	}
 	if rd.tagged(tagCarry) {
 		r.Carry.decode(rd)
+	}
+	if rd.tagged(tagSeamless) {
+		r.Casino = CasinoResult{BetID(rd.id()), rd.int()}
+		s.check(!r.Casino.Bet.IsZero())
 	}
 }

@@ -292,9 +292,10 @@ func (s *Shard) restoreWallet(a *account, value []byte) error {
 			s.indexRounds(a)
 		}
 	}
-	if err := errors.Join(s.checkGrants(a), s.checkCarry(a)); err != nil {
+	if err := errors.Join(s.checkGrants(a), s.checkCarry(a), s.checkOutbox(a)); err != nil {
 		return err
 	}
+	s.indexOutbox(a)
 	if _, err := unpackRedemptions(a.packedRedemptions); err != nil {
 		return err
 	}

@@ -114,6 +114,8 @@ type account struct {
 	packedGrants []byte
 	// packedRedemptions holds the used launch codes; see redemptionsOf.
 	packedRedemptions []byte
+	// packedOutbox is set from the opening of a seamless wallet on; see outboxOf.
+	packedOutbox []byte
 	// hasLimits is true if limits is stored, even if it has the zero value.
 	hasLimits bool
 	limits    LimitState

@@ -24,6 +24,9 @@ type PlayRequest struct {
 	// RequestID is a digest of the client's request id, or 0, since version 6. The shard only
 	// journals it. The leader compares it when it reads the journal to respond to a retry.
 	RequestID uint64
+	// Debit is set by the leader for the first step of a seamless wallet's round. A retry does not
+	// repeat it.
+	Debit Debit
 }
 
 func (o *PlayRequest) encode(w *writer) {
@@ -103,15 +106,20 @@ func (o *Basis) decode(r *reader) {
 	o.Epoch, o.Round, o.Nonce, o.StateHash, o.Digest = r.uint32(), r.uint(), r.uint(), r.hash(), r.hash()
 }
 
-// hasTags reports whether the request uses a field that version 6 added.
-func (o *PlayRequest) hasTags() bool { return o.GrantID != "" || o.RequestID != 0 }
+// hasTags reports whether the request uses a field that version 6 or 7 added.
+func (o *PlayRequest) hasTags() bool {
+	return o.GrantID != "" || o.RequestID != 0 || o.Debit != Debit{}
+}
 
 // stepVersion returns the ledger version that a step's trailing fields need, or 0 if it has none.
 func stepVersion(o *Basis, req *PlayRequest) uint8 {
+	if req.Debit != (Debit{}) {
+		return versionSeamless
+	}
 	return max(versionFairIf(o.Meter != 0 || o.Fuel != 0 || req.Person != ""), versionActorsIf(req.hasTags()))
 }
 
-// encodeLater writes the trailing fields that versions 5 and 6 added to a step. It omits them
+// encodeLater writes the trailing fields that versions 5 to 7 added to a step. It omits them
 // if they are unset, so that older steps keep their encoding. moreTags says that the caller
 // appends a tagged field of its own.
 func encodeLater(w *writer, o *Basis, req *PlayRequest, moreTags bool) {
@@ -130,10 +138,15 @@ func encodeLater(w *writer, o *Basis, req *PlayRequest, moreTags bool) {
 		w.byte(tagRequestID)
 		w.uint(req.RequestID)
 	}
+	if req.Debit != (Debit{}) {
+		w.byte(tagDebit)
+		w.id(ID(req.Debit.Bet))
+		w.int(req.Debit.BalanceMinor)
+	}
 }
 
 func decodeLater(r *reader, o *Basis, req *PlayRequest) {
-	if o.Meter, o.Fuel, req.Person, req.GrantID, req.RequestID = 0, 0, "", "", 0; !r.more() {
+	if o.Meter, o.Fuel, req.Person, req.GrantID, req.RequestID, req.Debit = 0, 0, "", "", 0, (Debit{}); !r.more() {
 		return
 	}
 	if o.Meter, o.Fuel = r.uint16(), r.uint(); !r.more() {
@@ -148,6 +161,10 @@ func decodeLater(r *reader, o *Basis, req *PlayRequest) {
 	if r.tagged(tagRequestID) {
 		req.RequestID = r.uint()
 		r.set(req.RequestID != 0)
+	}
+	if r.tagged(tagDebit) {
+		req.Debit = Debit{BetID(r.id()), r.int()}
+		r.set(req.Debit != Debit{})
 	}
 	r.set(req.Person != "" || req.hasTags() || r.more())
 }

@@ -38,6 +38,9 @@ type Evaluation struct {
 	FuelPerStep  uint64
 	// WonFraction is what the round's earlier steps won beyond WonMinor.
 	WonFraction int64
+	// NeedsBet is true if the step opens a seamless wallet's round and has no Debit. It must not
+	// be evaluated: commit an [Intent], and prepare it again once the casino has confirmed the bet.
+	NeedsBet bool
 
 	mode Mode
 	// carryFraction is the wallet's carry once the step's cost is paid.
@@ -123,7 +126,7 @@ func (s *Shard) prepareStep(ev *Evaluation, r *round, req *PlayRequest) error {
 	switch {
 	case r.frozen && (req.Person == "" || !s.canPlayOn(r)):
 		return refuse(CodeRoundFrozen, "round %s waits for its resolution", Ref{req.Wallet, r.number})
-	case req.StakeMinor != 0:
+	case req.StakeMinor != 0 || req.Debit != Debit{}:
 		return refuse(CodeBadStake, "a further step of a round takes no stake")
 	case req.GrantID != "" && req.GrantID != r.grantID:
 		return refuse(CodeNoFreeRounds, "the open round does not belong to that grant")
@@ -194,8 +197,8 @@ func (s *Shard) prepareRound(ev *Evaluation, a *account, ses *session, req *Play
 	if err := s.checkPlayerLimits(a, cost); err != nil {
 		return err
 	}
-	if cost > a.balance {
-		return refuse(CodeInsufficientFunds, "the round costs %d, the balance is %d", cost, a.balance)
+	if err := s.checkFunds(ev, a, req, cost); err != nil {
+		return err
 	}
 	limit, err := Mul(req.StakeMinor, mode.MaxWinX)
 	if err != nil || !s.hasRoom(a, cost, limit) {
@@ -255,5 +258,12 @@ func (s *Shard) hasRoom(a *account, cost, limit int64) bool {
 	// ^game is -game-1. Plain negation would overflow for math.MinInt64.
 	_, gameErr := wins.add(^game).narrow()
 	_, escrowErr := wins.add(cost).add(escrow).narrow()
+	if a.seamless() {
+		cash := b.of(houseCash).minor
+		_, payoutErr := wins.add(escrow).add(cash).narrow()
+		if _, err := Add(cash, -cost); err != nil || payoutErr != nil {
+			return false
+		}
+	}
 	return gameErr == nil && escrowErr == nil
 }

@@ -7,11 +7,13 @@ const (
 	tagFreeRounds     = 0x40
 	tagRedemptions    = 0x50
 	tagRequestID      = 0x48
+	tagDebit          = 0x4c
 	tagRealityCheck   = 0x51
 	tagLimits         = 0x52
 	tagExtendedLimits = 0x53
 	tagSiblings       = 0x54
 	tagCarry          = 0x58
+	tagSeamless       = 0x5c
 )
 
 // Since version 7, the head of a snapshot ends with tagged fields too.
@@ -20,8 +22,11 @@ const tagEpochs = 0x60
 // tagLimitRules starts the fields of an operator's settings that concern player limits.
 const tagLimitRules = 0x68
 
-// tagCurrencies marks the last field of an operator's settings.
-const tagCurrencies = 0x70
+// These mark the last fields of an operator's settings.
+const (
+	tagCurrencies      = 0x70
+	tagSeamlessCluster = 0x78
+)
 
 // tagged consumes the tag if it comes next, and reports whether it did. As with more, the
 // caller must reject a zero value.

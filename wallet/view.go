@@ -38,6 +38,8 @@ type View struct {
 	Reality   RealityCheck
 	// CarryFraction is what the player owns beyond the balance, over FractionsPerMinor.
 	CarryFraction int64
+	// Seamless is true if the casino keeps the balance. BalanceMinor is then 0.
+	Seamless bool
 }
 
 // SessionView is an open session of a View.
@@ -62,6 +64,8 @@ type RoundView struct {
 	Frozen      bool
 	GrantID     string
 	WinFraction int64
+	// Bet is zero unless the wallet is seamless.
+	Bet BetID
 }
 
 // Head summarises a shard's identity, ledger position and size.
@@ -184,7 +188,7 @@ func (s *Shard) View(id ID) (View, bool) {
 		return View{}, false
 	}
 	v := View{Wallet: a.id, Operator: a.operator, Currency: a.currency, BalanceMinor: a.balance, HeldMinor: a.held, DebtMinor: a.debt, Seq: a.seq}
-	v.LastSeq, v.CarryFraction = a.links.last, a.carryFraction
+	v.LastSeq, v.CarryFraction, v.Seamless = a.links.last, a.carryFraction, a.seamless()
 	v.Grants = s.grantViews(a)
 	if b := a.block; b != nil {
 		v.Blocked, v.BlockedSeq = b.at(s.nowMS), b.seq
@@ -200,16 +204,16 @@ func (s *Shard) View(id ID) (View, bool) {
 			NextStep: ses.decided + 1, Rounds: ses.rounds,
 		}
 		if r := ses.round; r != nil {
-			sv.Round = r.view()
+			sv.Round = r.view(a)
 		}
 		v.Sessions = append(v.Sessions, sv)
 	}
 	return v, true
 }
 
-func (o *round) view() *RoundView {
+func (o *round) view(of *account) *RoundView {
 	return &RoundView{
 		Round: o.number, Digest: o.digest, Mode: o.mode.Name, StakeMinor: o.stakeMinor, WinMinor: o.win.minor,
-		NextActions: o.nextActions, Frozen: o.frozen, GrantID: o.grantID, WinFraction: o.win.fraction,
+		NextActions: o.nextActions, Frozen: o.frozen, GrantID: o.grantID, WinFraction: o.win.fraction, Bet: betOf(of, o.number),
 	}
 }

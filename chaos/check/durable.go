@@ -144,6 +144,8 @@ func textsDiffer(r *history.Record, f *Fact) string {
 		return fmt.Sprintf("acknowledged with open round %t, the journal says %t", r.RoundOpen, f.RoundOpen)
 	case r.Round != f.Round:
 		return fmt.Sprintf(differs, "round", r.Round, f.Round)
+	case r.CasinoRound != f.CasinoRound:
+		return fmt.Sprintf(differs, "casino round", r.CasinoRound, f.CasinoRound)
 	case r.Incident != f.Incident:
 		return fmt.Sprintf(differs, "incident", r.Incident, f.Incident)
 	}

@@ -33,6 +33,9 @@ type Fact struct {
 	Incident                    string
 	Currency, Actor             string
 	ShardTimeMS                 int64
+	// CasinoRound is set in a seamless wallet's round, whose money passes through the casino
+	// instead of the balance.
+	CasinoRound string
 
 	// round is the numeric part of Round. fault describes a violation that is evident
 	// from this journal record alone.
@@ -94,6 +97,7 @@ type ChainReader struct {
 	// records read so far.
 	prices    prices
 	approvals approvals
+	bets      bets
 	// operatorWide is true while the shard's ledger version requires transaction IDs
 	// to be unique per operator rather than per wallet. It is false if the version is
 	// unknown because reading began after the first record.
@@ -103,7 +107,10 @@ type ChainReader struct {
 // NewChainReader returns a reader that expects the record with sequence number fromSeq
 // first. Pass 1 to read a whole journal.
 func NewChainReader(shard uint32, fromSeq uint64) *ChainReader {
-	return &ChainReader{shard: shard, next: max(fromSeq, 1), prices: prices{}, approvals: approvals{Second: map[string]bool{}, First: map[string]string{}, Undone: map[string]bool{}}}
+	return &ChainReader{
+		shard: shard, next: max(fromSeq, 1), prices: prices{}, bets: bets{Live: map[wallet.BetID]liveBet{}},
+		approvals: approvals{Second: map[string]bool{}, First: map[string]string{}, Undone: map[string]bool{}},
+	}
 }
 
 // Head returns the sequence number and chain hash of the last journal record that was
@@ -145,6 +152,9 @@ func (c *ChainReader) Read(r *wallet.Record) (*Fact, error) {
 	}
 	if err := c.checkOrigin(r, op); err != nil {
 		return nil, err
+	}
+	if err := c.bets.follow(op, result); err != nil {
+		return nil, fmt.Errorf("record %d: %w", r.Seq, err)
 	}
 	c.hash, c.epoch, c.known = wallet.ChainHash(r.Prev, r.Leaf), r.Epoch, true
 	c.next++
@@ -215,6 +225,9 @@ func newFact(shard uint32, r *wallet.Record, op wallet.Op, res *wallet.Result, h
 	}
 	if res.Round != 0 {
 		f.Round, f.round = wallet.Ref{Wallet: res.Wallet, Number: res.Round}.String(), res.Round
+	}
+	if !res.Casino.Bet.IsZero() {
+		f.CasinoRound = res.Casino.Bet.String()
 	}
 	if !res.Digest.IsZero() {
 		f.ModuleDigest, f.DrawsDigest = res.Digest, res.DrawsDigest

@@ -43,6 +43,12 @@ var rules = map[wallet.Kind]rule{
 	wallet.KindDeclareEpoch:  {},
 	wallet.KindQuarantine:    {},
 
+	// See bets for these.
+	wallet.KindCasinoToken: {},
+	wallet.KindIntent:      {},
+	wallet.KindDelivery:    {},
+	wallet.KindSettleItem:  {},
+
 	wallet.KindOpenWallet: {
 		history: history.KindOpenWallet,
 		delta:   noMoney,

@@ -115,7 +115,11 @@ func (l *Ledger) follow(f *Fact) {
 		}
 		// A credit pays off any debt before it raises the balance, so compare the
 		// balance minus the debt.
-		if want := before.balance - before.debt + rule.delta(f); f.BalanceMinor-f.DebtMinor != want {
+		want := before.balance - before.debt
+		if f.CasinoRound == "" {
+			want += rule.delta(f)
+		}
+		if f.BalanceMinor-f.DebtMinor != want {
 			report("%s leaves a balance of %d and a debt of %d, want %d together", f.Kind, f.BalanceMinor, f.DebtMinor, want)
 		}
 	}

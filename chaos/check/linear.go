@@ -174,6 +174,9 @@ func delta(r *history.Record) (change int64, exact bool) {
 	case history.KindWithdraw:
 		return -r.AmountMinor, r.ShortfallMinor == 0 // repeating an undone one may leave a debt
 	case history.KindPlay:
+		if r.CasinoRound != "" {
+			return 0, true
+		}
 		if r.RoundOpen {
 			return -r.CostMinor, true
 		}

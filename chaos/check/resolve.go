@@ -74,7 +74,7 @@ func merge(a, b history.Record) history.Record {
 func fill(r *history.Record, f *Fact) {
 	r.Effect = history.Applied
 	r.CostMinor, r.WinMinor, r.RoundWinMinor, r.RoundOpen = f.CostMinor, f.WinMinor, f.RoundWinMinor, f.RoundOpen
-	r.BalanceMinor, r.HasBalance, r.WalletSeq = f.BalanceMinor, true, f.WalletSeq
+	r.BalanceMinor, r.HasBalance, r.WalletSeq, r.CasinoRound = f.BalanceMinor, true, f.WalletSeq, f.CasinoRound
 	r.Shard, r.Epoch, r.ShardSeq, r.ShardHash = f.Shard, f.Epoch, f.Seq, f.Hash.String()
 	if f.Kind == wallet.KindReverse {
 		r.AmountMinor = f.WinMinor - f.CostMinor

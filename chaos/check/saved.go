@@ -16,6 +16,7 @@ type (
 		Known, OperatorWide bool
 		Prices              []savedPrice
 		Approvals           approvals
+		Bets                bets
 	}
 	savedPrice struct {
 		Game, Mode string
@@ -40,7 +41,7 @@ type (
 
 // Save encodes the state that is needed to continue reading.
 func (c *ChainReader) Save(to *gob.Encoder) error {
-	saved := savedChain{Next: c.next, Epoch: c.epoch, Hash: c.hash, Known: c.known, OperatorWide: c.operatorWide, Approvals: c.approvals}
+	saved := savedChain{Next: c.next, Epoch: c.epoch, Hash: c.hash, Known: c.known, OperatorWide: c.operatorWide, Approvals: c.approvals, Bets: c.bets}
 	for p, costX100 := range c.prices {
 		saved.Prices = append(saved.Prices, savedPrice{p.game, p.mode, p.digest, costX100})
 	}
@@ -49,12 +50,12 @@ func (c *ChainReader) Save(to *gob.Encoder) error {
 
 // Load makes a new ChainReader continue where Save was called.
 func (c *ChainReader) Load(from *gob.Decoder) error {
-	saved := savedChain{Approvals: c.approvals}
+	saved := savedChain{Approvals: c.approvals, Bets: c.bets}
 	if err := from.Decode(&saved); err != nil {
 		return err
 	}
 	c.next, c.epoch, c.hash, c.known, c.operatorWide = saved.Next, saved.Epoch, saved.Hash, saved.Known, saved.OperatorWide
-	c.approvals = saved.Approvals
+	c.approvals, c.bets = saved.Approvals, saved.Bets
 	for _, p := range saved.Prices {
 		c.prices[price{p.Game, p.Digest, p.Mode}] = p.CostX100
 	}

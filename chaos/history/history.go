@@ -100,6 +100,8 @@ type Record struct {
 	HasBalance     bool  `json:"has_balance,omitempty"`
 	CarryFraction  int64 `json:"carry_fraction,omitempty"`  // the wallet's carry after a step
 	ShortfallMinor int64 `json:"shortfall_minor,omitempty"` // the part of a withdrawal that became a debt
+	// CasinoRound is set for a step of a seamless wallet. BalanceMinor is then the ledger's, which is 0.
+	CasinoRound string `json:"casino_round,omitempty"`
 }
 
 // Mutating reports whether the operation can change the ledger.

@@ -144,6 +144,8 @@ func (r *Record) text(name string) *string {
 		return &r.ModuleDigest
 	case "draws_digest":
 		return &r.DrawsDigest
+	case "casino_round":
+		return &r.CasinoRound
 	case "incident":
 		return &r.Incident
 	case "node":

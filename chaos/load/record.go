@@ -143,6 +143,9 @@ func response(r *history.Record, call client.Call) bool {
 	case *edgereelv1.PlayResponse:
 		r.CostMinor, r.WinMinor, r.RoundWinMinor, r.RoundOpen = a.GetCostMinor(), a.GetWinMinor(), a.GetRoundWinMinor(), a.GetRoundOpen()
 		r.BalanceMinor, r.Round, r.Step, r.CarryFraction = a.GetBalanceMinor(), a.GetRound(), a.GetStep(), a.GetCarryFraction()
+		if r.CasinoRound = a.GetCasinoRound(); r.CasinoRound != "" {
+			r.BalanceMinor = 0
+		}
 		r.ModuleDigest, r.DrawsDigest, r.Incident = a.GetModuleDigest(), a.GetDrawsDigest(), a.GetIncident()
 		place(r, a.GetPosition())
 	case *edgereelv1.OpenSessionResponse:
@@ -166,11 +169,11 @@ func response(r *history.Record, call client.Call) bool {
 		place(r, a.GetPosition())
 	case *edgereelv1.GetWalletResponse:
 		place(r, a.GetPosition())
-		r.BalanceMinor, r.WalletSeq = a.GetWallet().GetBalanceMinor(), a.GetWallet().GetWalletSeq()
+		r.BalanceMinor, r.WalletSeq = ledgerBalance(a.GetWallet()), a.GetWallet().GetWalletSeq()
 		return !a.GetStale()
 	case *edgereelv1.OperatorGetWalletResponse:
 		place(r, a.GetPosition())
-		r.BalanceMinor, r.WalletSeq = a.GetWallet().GetBalanceMinor(), a.GetWallet().GetWalletSeq()
+		r.BalanceMinor, r.WalletSeq = ledgerBalance(a.GetWallet()), a.GetWallet().GetWalletSeq()
 		return !a.GetStale()
 	default:
 		return false
@@ -183,4 +186,12 @@ func place(r *history.Record, p *edgereelv1.Position) {
 	if p.GetNode() != "" {
 		r.Node = p.GetNode()
 	}
+}
+
+// ledgerBalance returns the balance that the ledger holds, which is 0 if the casino keeps it.
+func ledgerBalance(w *edgereelv1.Wallet) int64 {
+	if w.GetSeamless() {
+		return 0
+	}
+	return w.GetBalanceMinor()
 }

@@ -35,20 +35,23 @@ type Config struct {
 	// also stores wallets and runs games.
 	Roles []Role `koanf:"roles" yaml:"roles,flow"`
 	// Data is the directory for all durable state. The node creates it.
-	Data      string     `koanf:"data" yaml:"data"`
-	Storage   Storage    `koanf:"storage" yaml:"storage,omitempty"`
-	Backup    Backup     `koanf:"backup" yaml:"backup,omitempty"`
-	Analytics Analytics  `koanf:"analytics" yaml:"analytics,omitempty"`
-	Addresses Addresses  `koanf:"addresses" yaml:"addresses"`
-	Identity  Identity   `koanf:"identity" yaml:"identity"`
-	Keys      Keys       `koanf:"keys" yaml:"keys"`
-	Peers     []Peer     `koanf:"peers" yaml:"peers"`
-	Shards    []Shard    `koanf:"shards" yaml:"shards"`
-	Registry  Registry   `koanf:"registry" yaml:"registry,omitempty"`
-	Operators []Operator `koanf:"operators" yaml:"operators"`
-	Browser   Browser    `koanf:"browser" yaml:"browser,omitempty"`
-	CORS      CORS       `koanf:"cors" yaml:"cors,omitempty"`
-	Limits    Limits     `koanf:"limits" yaml:"limits,omitempty"`
+	Data      string    `koanf:"data" yaml:"data"`
+	Storage   Storage   `koanf:"storage" yaml:"storage,omitempty"`
+	Backup    Backup    `koanf:"backup" yaml:"backup,omitempty"`
+	Analytics Analytics `koanf:"analytics" yaml:"analytics,omitempty"`
+	// SeamlessWallets lists the wallet servers of the operators that keep their players' balances.
+	// Every voter needs the same list.
+	SeamlessWallets []SeamlessWallet `koanf:"seamless_wallets" yaml:"seamless_wallets,omitempty"`
+	Addresses       Addresses        `koanf:"addresses" yaml:"addresses"`
+	Identity        Identity         `koanf:"identity" yaml:"identity"`
+	Keys            Keys             `koanf:"keys" yaml:"keys"`
+	Peers           []Peer           `koanf:"peers" yaml:"peers"`
+	Shards          []Shard          `koanf:"shards" yaml:"shards"`
+	Registry        Registry         `koanf:"registry" yaml:"registry,omitempty"`
+	Operators       []Operator       `koanf:"operators" yaml:"operators"`
+	Browser         Browser          `koanf:"browser" yaml:"browser,omitempty"`
+	CORS            CORS             `koanf:"cors" yaml:"cors,omitempty"`
+	Limits          Limits           `koanf:"limits" yaml:"limits,omitempty"`
 
 	ReleaseChecks ReleaseChecks `koanf:"checks" yaml:"checks,omitempty"`
 

@@ -9,7 +9,7 @@ import (
 )
 
 // liveKeys lists the configuration keys that can be changed without a restart.
-var liveKeys = []string{"cors.allowed_origins", "limits.burst", "limits.rate_per_second", "telemetry.log_level"}
+var liveKeys = []string{"cors.allowed_origins", "limits.burst", "limits.rate_per_second", "seamless_wallets", "telemetry.log_level"}
 
 // isLive reports whether a key is in liveKeys or in the traffic section, all of which is live.
 func isLive(key string) bool {

@@ -226,6 +226,9 @@ func (c *Config) resolvePaths(folder string) {
 		c.RestoredFrom[i].Target = p.Target.Resolved(folder)
 	}
 	paths := append(slices.Collect(maps.Values(c.paths())), &c.Storage.Archive.Folder, &c.Analytics.SecretFile)
+	for i := range c.SeamlessWallets {
+		paths = append(paths, &c.SeamlessWallets[i].KeyFile, &c.SeamlessWallets[i].CAFile)
+	}
 	for _, path := range paths {
 		if *path != "" && !filepath.IsAbs(*path) {
 			*path = filepath.Join(folder, *path)

@@ -118,6 +118,7 @@ func (c Config) Validate() error {
 	c.validateBrowser(v)
 	c.validateNumbers(v)
 	c.Analytics.validate(v)
+	validateSeamlessWallets(v, c.SeamlessWallets)
 	c.ReleaseChecks.validate(v)
 	c.validateEmulation(v)
 	c.validateFaults(v)

@@ -126,7 +126,7 @@ func (b brandService) ListBrands(ctx context.Context, _ *edgereelv1.ListBrandsRe
 	res := &edgereelv1.ListBrandsResponse{}
 	for _, profile := range b.cfg.Brands.List(ctx) {
 		if maySeeBrand(ctx, profile.Operator) {
-			res.Brands = append(res.Brands, brands.Summary(profile))
+			res.Brands = append(res.Brands, b.cfg.Brands.Summary(profile))
 		}
 	}
 	return res, nil

@@ -45,11 +45,12 @@ func (l launches) Launch(ctx context.Context, req *edgereelv1.LaunchRequest) (*e
 	if err := l.cfg.Brands.CheckCurrency(ctx, admitted(ctx).principal.GetOperator(), req.GetCurrency()); err != nil {
 		return nil, err
 	}
+	login := &edgereelv1.SetCasinoTokenRequest{Player: req.GetPlayer(), CasinoToken: req.GetCasinoToken(), Game: launch.Game}
 	if launch.DemoCurrency != "" {
 		admitted(ctx).principal.Game, admitted(ctx).principal.DemoCurrency = launch.Game, launch.DemoCurrency
 		launch.Wallet, err = l.demoWallet(req.GetDemoRegion())
-	} else {
-		launch.Wallet, err = l.findWallet(ctx, req.GetPlayer(), req.GetCurrency())
+	} else if err = l.checkCasinoToken(ctx, login); err == nil {
+		launch.Wallet, err = l.findWallet(ctx, req)
 	}
 	if err != nil {
 		return nil, err
@@ -60,8 +61,9 @@ func (l launches) Launch(ctx context.Context, req *edgereelv1.LaunchRequest) (*e
 	}
 	if launch.DemoCurrency != "" {
 		err = l.bindDemo(ctx, req.GetPlayer(), &launch)
-	} else {
-		_, err = l.linkWallet(ctx, req.GetPlayer(), launch.Wallet, anyReplica)
+	} else if _, err = l.linkWallet(ctx, req.GetPlayer(), launch.Wallet, anyReplica); err == nil {
+		login.Wallet = launch.Wallet
+		err = l.storeCasinoToken(ctx, login)
 	}
 	if err != nil {
 		return nil, err
@@ -127,7 +129,11 @@ func isOptionalWebURL(text string) bool {
 	return text == "" || err == nil && u.Host != "" && (u.Scheme == "https" || u.Scheme == "http")
 }
 
-func (l launches) findWallet(ctx context.Context, player, currency string) (string, error) {
+func (l launches) findWallet(ctx context.Context, req *edgereelv1.LaunchRequest) (string, error) {
+	if req.GetCasinoToken() != "" {
+		return l.openSeamless(ctx, req)
+	}
+	player, currency := req.GetPlayer(), req.GetCurrency()
 	if l.cfg.Directory == nil {
 		return "", absent("the directory of players")
 	}

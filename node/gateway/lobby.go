@@ -137,6 +137,9 @@ func (l *lobby) changes(ctx context.Context, req *edgereelv1.WatchWalletRequest)
 			WalletSeq: line.GetWalletSeq(), TimeMs: line.GetTimeMs(), Kind: line.GetKind(), ChangeMinor: line.GetChangeMinor(), BalanceMinor: line.GetBalanceMinor(),
 		})
 	}
+	if page.GetSeamless() && len(page.GetLines()) > 0 {
+		return res, l.showCasinoBalance(ctx, page, res.GetChanges())
+	}
 	return res, nil
 }
 

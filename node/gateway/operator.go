@@ -136,6 +136,10 @@ func (o *operators) IssuePlayerToken(ctx context.Context, req *edgereelv1.IssueP
 	case req.GetPlayer() == "":
 		return nil, invalid("player is required")
 	}
+	login := &edgereelv1.SetCasinoTokenRequest{Wallet: req.GetWallet(), Player: req.GetPlayer(), CasinoToken: req.GetCasinoToken()}
+	if err := o.checkCasinoToken(ctx, login); err != nil {
+		return nil, err
+	}
 	// Reading the wallet proves that it exists and is the operator's.
 	read, found := &edgereelv1.OperatorGetWalletRequest{Wallet: req.GetWallet()}, &edgereelv1.OperatorGetWalletResponse{}
 	if err := o.route(ctx, read, found); err != nil {
@@ -148,6 +152,9 @@ func (o *operators) IssuePlayerToken(ctx context.Context, req *edgereelv1.IssueP
 		return nil, leader.APIError(&wallet.Refusal{Effect: wallet.NotApplied, Code: wallet.CodePlayerBlocked, Detail: fmt.Sprintf("%q blocked this player: %s", b.GetPerson(), b.GetReason())})
 	}
 	if _, err := o.linkWallet(ctx, req.GetPlayer(), found.GetWallet().GetWallet(), anyReplica); err != nil {
+		return nil, err
+	}
+	if err := o.storeCasinoToken(ctx, login); err != nil {
 		return nil, err
 	}
 	ttl := time.Duration(req.GetTtlSeconds()) * time.Second

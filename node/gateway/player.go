@@ -36,7 +36,7 @@ type Mode struct {
 func (p *players) GetWallet(ctx context.Context, req *edgereelv1.GetWalletRequest) (*edgereelv1.GetWalletResponse, error) {
 	res := &edgereelv1.GetWalletResponse{}
 	if req.GetStale() {
-		if w, pos := p.stale(admitted(ctx).principal, req.GetWallet()); w != nil {
+		if w, pos := p.stale(admitted(ctx).principal, req.GetWallet()); w != nil && !w.GetSeamless() { // only the leader asks the casino
 			hideOtherGames(admitted(ctx).principal, w)
 			return &edgereelv1.GetWalletResponse{Wallet: w, Position: pos, Stale: true}, nil
 		}

@@ -102,17 +102,21 @@ func (s *Service) decidedCash(sh *wallet.Shard, call *Call, op wallet.Op) (*wall
 // retries the first approver's request would become the second approver.
 func (s *Service) checkApprover(sh *wallet.Shard, call *Call, op *wallet.Resolve) error {
 	repeat, first := sh.PrepareResolve(op)
+	if repeat != nil || op.Resolution == wallet.Freeze && !person.Blank(op.Approver) {
+		return nil
+	}
+	return s.checkSecondApprover(sh, call, op.Approver, first)
+}
+
+// checkSecondApprover checks the name in one of two approvals. first is empty if there is no other yet.
+func (s *Service) checkSecondApprover(sh *wallet.Shard, call *Call, approver, first string) error {
 	switch subject := call.Principal.GetSubject(); {
-	case repeat != nil:
-		return nil
-	case person.Blank(op.Approver):
+	case person.Blank(approver):
 		return refuse(wallet.CodeInvalid, "the request needs the name of a person, or a personal token")
-	case op.Resolution == wallet.Freeze:
-		return nil
-	case subject != "" && op.Approver != subject:
-		return refuse(wallet.CodeSecondApprover, "the token of %s cannot approve as %q", subject, op.Approver)
-	case op.Approver != first && person.Same(op.Approver, first):
-		return refuse(wallet.CodeSecondApprover, "%q has already approved as %q", op.Approver, first)
+	case subject != "" && approver != subject:
+		return refuse(wallet.CodeSecondApprover, "the token of %s cannot approve as %q", subject, approver)
+	case approver != first && person.Same(approver, first):
+		return refuse(wallet.CodeSecondApprover, "%q has already approved as %q", approver, first)
 	}
 	return s.awaitPolicy(sh)
 }

@@ -75,6 +75,9 @@ func (s *Service) submit(ctx context.Context, call *Call, id wallet.ID, p propos
 		ans = consensus.Answer{Result: *committed}
 	}
 	record(ctx, &ans)
+	if ans.FillsOutbox() {
+		s.sender.start(id, afterCommit)
+	}
 	if ans.Recall {
 		return s.recallFor(ctx, call, id, ans.Seq)
 	}

@@ -131,6 +131,10 @@ type Config struct {
 	Backlogged func() bool
 	// MaxWait returns how long a low-priority call may wait in that queue, or 0 for no limit.
 	MaxWait func() time.Duration
+	// CasinoWallet returns the wallet server of a seamless operator, or nil if this node has no
+	// settings for it. It must not block. OpenIdentity reverses Directory.SealIdentity.
+	CasinoWallet func(operator string) CasinoWallet
+	OpenIdentity func(wallet [16]byte, identity, wrappedKey []byte) (string, error)
 }
 
 // Service handles the calls for one shard.
@@ -144,6 +148,8 @@ type Service struct {
 	lacking lacking
 	// searching is a lock that allows one expensive search at a time.
 	searching chan struct{}
+	flights   flights
+	sender    sender
 }
 
 // New makes the service of one shard.
@@ -151,7 +157,10 @@ func New(cfg Config) *Service {
 	if cfg.ModuleWait <= 0 {
 		cfg.ModuleWait = defaultModuleWait
 	}
-	return &Service{cfg: cfg, started: cfg.Now(), cycles: cycles{until: map[wallet.ID]time.Time{}}, searching: make(chan struct{}, 1)}
+	s := &Service{cfg: cfg, started: cfg.Now(), cycles: cycles{until: map[wallet.ID]time.Time{}}, searching: make(chan struct{}, 1)}
+	s.flights.byWallet = map[wallet.ID]*flight{}
+	s.sender.service, s.sender.deliveries, s.sender.sentAt = s, map[wallet.ID]*delivery{}, map[wallet.ID]map[wallet.ItemID]time.Time{}
+	return s
 }
 
 // Call is an authenticated request. Principal identifies the caller.
@@ -169,7 +178,9 @@ type Call struct {
 	// Like an expired token, such a token can still retrieve committed results.
 	//
 	// decided is true if the call's idempotency key is known to be committed.
-	ended, decided bool
+	//
+	// urgent is true once a casino has taken part, so that overload no longer sheds the call.
+	ended, decided, urgent bool
 }
 
 // Serve handles one call. An error states whether the call may have been applied; see

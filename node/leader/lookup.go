@@ -29,6 +29,9 @@ func (s *Service) lookUpStep(ctx context.Context, call *Call, req *edgereelv1.Lo
 	if err != nil {
 		return nil, err
 	}
+	if err := s.awaitBet(ctx, sess.Wallet); err != nil {
+		return nil, err
+	}
 	res, err := s.findStep(ctx, call, sess, req.GetStep())
 	if err != nil {
 		return nil, err

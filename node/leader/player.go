@@ -50,7 +50,7 @@ func (s *Service) play(ctx context.Context, call *Call, req *edgereelv1.PlayRequ
 		Wallet: sess.Wallet, Session: sess.Number, Step: req.GetStep(), Mode: req.GetMode(), StakeMinor: req.GetStakeMinor(),
 		Action: req.GetAction(), Choice: req.GetChoice(), GrantID: req.GetGrantId(),
 	}}
-	res, err := s.propose(ctx, call, sess.Wallet, p)
+	res, err := s.proposeStep(ctx, p)
 	if isCode(err, wallet.CodeAlreadyDecided) {
 		return s.playedLongAgo(ctx, *call, &p.step)
 	}
@@ -97,11 +97,13 @@ func (p *spin) lookUp(sh *wallet.Shard) (committed *wallet.Result, err error) {
 
 // evaluate decrypts the session's seed and runs the module.
 func (p *spin) evaluate(ctx context.Context) (wallet.Op, error) {
-	if len(p.requestID) > maxRequestIDBytes {
-		return nil, refuse(wallet.CodeInvalid, "a request id may have at most %d bytes", maxRequestIDBytes)
-	}
-	if err := p.checkSuspension(); err != nil {
+	switch err := p.check(); {
+	case err != nil:
 		return nil, err
+	case p.evaluation.NeedsBet && p.service.casinoOf(p.call.Principal.GetOperator()) == nil:
+		return nil, notConnected()
+	case p.evaluation.NeedsBet:
+		return nil, notReady(errNoBet)
 	}
 	op, err := p.service.evaluate(ctx, meta(p.call, ""), p.step, p.evaluation)
 	p.presentation = nil
@@ -111,8 +113,11 @@ func (p *spin) evaluate(ctx context.Context) (wallet.Op, error) {
 	return op, err
 }
 
-// checkSuspension refuses the first step of a round in a suspended mode (PROTOCOL 45).
-func (p *spin) checkSuspension() error {
+// check refuses a malformed request, and the first step of a round in a suspended mode (PROTOCOL 45).
+func (p *spin) check() error {
+	if len(p.requestID) > maxRequestIDBytes {
+		return refuse(wallet.CodeInvalid, "a request id may have at most %d bytes", maxRequestIDBytes)
+	}
 	if p.service.cfg.Suspended == nil || p.step.StakeMinor == 0 {
 		return nil
 	}
@@ -164,10 +169,7 @@ func (s *Service) evaluate(ctx context.Context, from wallet.Meta, step wallet.Pl
 	start := time.Now()
 	op, err := rounds.Evaluate(context.WithoutCancel(ctx), s.cfg.Modules, gamelogic.Game.Play, from, step, ev, seed)
 	if _, refused := errors.AsType[*wallet.Refusal](err); err != nil && !refused {
-		if lack, ok := lackedBy(err, &ev, ""); ok {
-			s.missed(lack, err)
-		}
-		return nil, notReady(err)
+		return nil, s.moduleError(err, &ev)
 	}
 	took := time.Since(start)
 	s.cfg.Metrics.Evaluated(ev.Game, took)
@@ -176,6 +178,18 @@ func (s *Service) evaluate(ctx context.Context, from wallet.Meta, step wallet.Pl
 	}
 	s.lacking.found(Lack{Module: ev.Digest, MeterVersion: ev.MeterVersion, FuelPerStep: ev.FuelPerStep})
 	return op, err
+}
+
+// moduleError makes an error of package rounds retryable, unless it is nil or a refusal, and
+// records a missing module.
+func (s *Service) moduleError(err error, ev *wallet.Evaluation) error {
+	if _, refused := errors.AsType[*wallet.Refusal](err); err == nil || refused {
+		return err
+	}
+	if lack, ok := lackedBy(err, ev, ""); ok {
+		s.missed(lack, err)
+	}
+	return notReady(err)
 }
 
 // openSeed decrypts a session's server seed. If this node lacks the encryption key, it

@@ -22,7 +22,7 @@ func PriorityOf(request proto.Message) consensus.Priority {
 		return consensus.PriorityHigh
 	case *edgereelv1.WithdrawRequest, *edgereelv1.ReverseRequest, *edgereelv1.FindPlayerRequest, *edgereelv1.BlockWalletRequest,
 		*edgereelv1.ResolveRoundRequest, *edgereelv1.FreezeRoundRequest, *edgereelv1.ChargebackRequest, *edgereelv1.CancelFreeRoundsRequest,
-		*edgereelv1.SetLimitsRequest, *edgereelv1.SignOutWalletRequest,
+		*edgereelv1.SetLimitsRequest, *edgereelv1.SignOutWalletRequest, *edgereelv1.SettleOutboxItemRequest,
 		*edgereelv1.SetGameRequest, *edgereelv1.SetOperatorRequest, *edgereelv1.SyncOperatorRequest, *edgereelv1.ConfirmClocksRequest:
 		return consensus.PriorityHigh
 	case *edgereelv1.DepositRequest, *edgereelv1.CloseSessionRequest, *edgereelv1.ClaimRequest, *edgereelv1.OpenClaimedRequest,
@@ -37,7 +37,7 @@ func (s *Service) schedule(t task, id wallet.ID) consensus.Task {
 	queued := consensus.Task{Wallet: id, Prepare: t.prepare, Tenant: t.call.Principal.GetOperator(), Priority: s.priority(t)}
 	_, queued.Concurrent = t.proposal.(*spin)
 	// Players cannot expedite, or a retry would move their next spin to the front.
-	queued.Expedite = queued.Priority == consensus.PriorityHigh && t.call.Principal.GetWallet() == ""
+	queued.Expedite = queued.Priority == consensus.PriorityHigh && t.call.Principal.GetWallet() == "" && !t.call.urgent
 	if queued.Priority == consensus.PriorityLow && s.cfg.MaxWait != nil {
 		queued.MaxWait = s.cfg.MaxWait()
 	}
@@ -47,6 +47,9 @@ func (s *Service) schedule(t task, id wallet.ID) consensus.Task {
 // priority checks a request's claim against the shard's state. It skips that lookup if the
 // queue is so short that the order does not matter.
 func (s *Service) priority(t task) consensus.Priority {
+	if t.call.urgent {
+		return consensus.PriorityHigh
+	}
 	if s.cfg.Backlogged != nil && s.cfg.Backlogged() {
 		switch committed, err := t.lookUp(s.cfg.Group.View); {
 		case committed != nil && t.keyed():

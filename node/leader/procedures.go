@@ -21,20 +21,21 @@ type procedure struct {
 type traits uint8
 
 const (
-	searches traits = 1 << iota // see [Searches]
-	begins                      // see [BeginsWork]
-	ends                        // see [EndsWork]
-	fansOut                     // see [FansOut]
+	searches    traits = 1 << iota // see [Searches]
+	begins                         // see [BeginsWork]
+	ends                           // see [EndsWork]
+	fansOut                        // see [FansOut]
+	callsCasino                    // see [CallsCasino]
 
 	ordinary traits = 0
 )
 
 var procedures = byName(
-	answers((*Service).getWallet, ordinary),
+	answers((*Service).getWallet, callsCasino),
 	answers((*Service).operatorGetWallet, ordinary),
 	answers((*Service).openSession, begins|fansOut),
 	answers((*Service).checkLaunch, ordinary),
-	answers((*Service).play, begins|ends),
+	answers((*Service).play, begins|ends|callsCasino),
 	answers((*Service).lookUpStep, searches),
 	answers((*Service).closeSession, ends),
 	answers((*Service).claim, begins),
@@ -64,6 +65,9 @@ var procedures = byName(
 	answers((*Service).signOutWallet, ends),
 	answers((*Service).confirmClocks, ordinary),
 	answers((*Service).revealSeeds, ordinary),
+	answers((*Service).setCasinoToken, ordinary),
+	answers((*Service).listOutbox, ordinary),
+	answers((*Service).settleOutboxItem, ends),
 )
 
 type handler[R proto.Message] = func(*Service, context.Context, *Call, R) (proto.Message, error)
@@ -108,6 +112,9 @@ func Searches(procedure string) bool { return procedures[procedure].traits&searc
 
 // FansOut reports whether a procedure may wait for other shards.
 func FansOut(procedure string) bool { return procedures[procedure].traits&fansOut != 0 }
+
+// CallsCasino reports whether a procedure waits for the casino if the wallet is seamless.
+func CallsCasino(procedure string) bool { return procedures[procedure].traits&callsCasino != 0 }
 
 // BeginsWork reports whether a request starts new work, such as a session or a round.
 // A Play request without a stake continues an open round, so it is not new work.

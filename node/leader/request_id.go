@@ -45,7 +45,7 @@ func (s *Service) repeatStep(ctx context.Context, res *wallet.Result, retry wall
 	if retry.RequestID != 0 && (first.Person != "" || first.RequestID != 0 && first.RequestID != retry.RequestID) {
 		return nil, refuse(wallet.CodeKeyReused, "step %d was played by another request: read the wallet for the next step", retry.Step)
 	}
-	if first.Person, first.RequestID = "", retry.RequestID; first != retry {
+	if first.Person, first.RequestID, first.Debit = "", retry.RequestID, (wallet.Debit{}); first != retry {
 		return nil, refuse(wallet.CodeKeyReused, "step %d was asked with another body", retry.Step)
 	}
 	return s.playResponse(res, presentation), nil

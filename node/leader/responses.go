@@ -26,7 +26,7 @@ func WalletMessage(v *wallet.View) *edgereelv1.Wallet {
 		Wallet: v.Wallet.String(), Currency: v.Currency.Code, Exponent: uint32(v.Currency.Exponent),
 		BalanceMinor: v.BalanceMinor, HeldMinor: v.HeldMinor, DebtMinor: v.DebtMinor, WalletSeq: v.Seq, FreeRounds: activeGrants(v),
 	}
-	w.CarryFraction = v.CarryFraction
+	w.CarryFraction, w.Seamless = v.CarryFraction, v.Seamless
 	w.Limits, w.RealityCheck = limitMessages(v.Limits), realityMessage(v.Reality)
 	if !v.NextCommitment.IsZero() {
 		w.NextCommitment = v.NextCommitment.String()
@@ -48,7 +48,15 @@ func roundMessage(id wallet.ID, r *wallet.RoundView) *edgereelv1.Round {
 	return &edgereelv1.Round{
 		Round: ref(id, r.Round), ModuleDigest: r.Digest.String(), Mode: r.Mode, StakeMinor: r.StakeMinor,
 		WinSoFarMinor: r.WinMinor, WinSoFarFraction: r.WinFraction, NextActions: r.NextActions, Frozen: r.Frozen, GrantId: r.GrantID,
+		CasinoRound: casinoRound(r.Bet),
 	}
+}
+
+func casinoRound(bet wallet.BetID) string {
+	if bet.IsZero() {
+		return ""
+	}
+	return bet.String()
 }
 
 func ref(id wallet.ID, number uint64) string { return wallet.Ref{Wallet: id, Number: number}.String() }
@@ -62,12 +70,12 @@ func (s *Service) playResponse(r *wallet.Result, presentation []byte) *edgereelv
 		reality  edgereelv1.RealityCheck
 	}{}
 	both.response = edgereelv1.PlayResponse{
-		WinMinor: r.WinMinor, CostMinor: r.CostMinor, BalanceMinor: r.BalanceMinor, Position: s.position(r),
+		WinMinor: r.WinMinor, CostMinor: r.CostMinor, BalanceMinor: r.ShownBalanceMinor(), Position: s.position(r),
 		Round: ref(r.Wallet, r.Round), Step: r.Step, RoundOpen: r.RoundOpen, RoundWinMinor: r.RoundWinMinor,
 		NextActions: r.NextActions, ModuleDigest: r.Digest.String(), DrawsDigest: r.DrawsDigest.String(),
 		Presentation: presentation, Incident: r.Incident, FreeRound: freeRoundMessage(&r.Free),
 		UnitStake: r.Carry.UnitStake, StakeMinor: r.Carry.StakeMinor, RoundWinFraction: r.Carry.RoundWinFraction,
-		CarriedMinor: r.Carry.CarriedMinor, CarryFraction: r.Carry.Fraction,
+		CarriedMinor: r.Carry.CarriedMinor, CarryFraction: r.Carry.Fraction, CasinoRound: casinoRound(r.Casino.Bet),
 	}
 	if r.Reality.Valid {
 		both.reality.NetMinor, both.reality.ElapsedMs = r.Reality.NetMinor, r.Reality.ElapsedMS

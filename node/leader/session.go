@@ -19,11 +19,21 @@ func (s *Service) getWallet(ctx context.Context, call *Call, req *edgereelv1.Get
 	if req.GetCommitNext() {
 		read = s.commitNext
 	}
+	if id, err := wallet.ParseID(req.GetWallet()); err == nil {
+		if err := s.awaitBet(ctx, id); err != nil {
+			return nil, err
+		}
+	}
 	res, err := read(ctx, call, req.GetWallet())
 	if err != nil {
 		return nil, err
 	}
 	message := WalletMessage(res.View)
+	if res.View.Seamless {
+		if message.BalanceMinor, err = s.casinoBalance(ctx, call, res.View.Wallet); err != nil {
+			return nil, err
+		}
+	}
 	s.addRules(res.View.Wallet, message.GetSessions()...)
 	return &edgereelv1.GetWalletResponse{Wallet: message, Position: s.position(res)}, nil
 }

@@ -25,7 +25,7 @@ func (s *Service) getStatement(ctx context.Context, call *Call, req *edgereelv1.
 	v := found.View
 	res := &edgereelv1.GetStatementResponse{
 		Wallet: v.Wallet.String(), Currency: v.Currency.Code, Exponent: uint32(v.Currency.Exponent), Position: s.position(found),
-		OpeningMinor: v.BalanceMinor, ClosingMinor: v.BalanceMinor,
+		OpeningMinor: v.BalanceMinor, ClosingMinor: v.BalanceMinor, Seamless: v.Seamless,
 	}
 	if v.LastSeq == 0 {
 		res.Earlier = v.Seq
@@ -207,7 +207,7 @@ func lineOf(rec *wallet.Record) (*edgereelv1.StatementLine, error) {
 		GrantId: money.GrantID, FreeStakeMinor: money.FreeStakeMinor, CappedMinor: money.CappedMinor, Resolution: resolutionOf(op, money),
 		WalletSeq: r.WalletSeq, TimeMs: r.TimeMS, Kind: r.Kind.String(), ChangeMinor: r.BalanceMinor - r.BalanceBeforeMinor, BalanceMinor: r.BalanceMinor,
 		HeldMinor: r.HeldMinor, DebtMinor: r.DebtMinor, Game: r.Game, Step: r.Step, ShardSeq: r.Seq, ShardHash: r.Hash.String(),
-		CarryChangeFraction: money.CarryChangeFraction,
+		CarryChangeFraction: money.CarryChangeFraction, CasinoRound: casinoRound(r.Casino.Bet), CasinoBalanceMinor: r.Casino.BalanceMinor,
 	}
 	if r.Session != 0 {
 		l.Session = ref(r.Wallet, r.Session)

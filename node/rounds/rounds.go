@@ -83,7 +83,27 @@ func checkBudget(game gamelogic.Game, ev *wallet.Evaluation) error {
 // A *wallet.Refusal means that the game does not allow the request in its current
 // state. Any other error means that this node cannot evaluate the step.
 func Evaluate(ctx context.Context, modules Modules, play Player, meta wallet.Meta, req wallet.PlayRequest, ev wallet.Evaluation, seed [32]byte) (wallet.Op, error) {
-	module, err := find(ctx, modules, &ev)
+	if ev.NeedsBet {
+		return nil, errors.New("the casino has not confirmed the round's bet")
+	}
+	module, err := admit(ctx, modules, &req, &ev)
+	if err != nil {
+		return nil, err
+	}
+	return evaluate(ctx, module, play, meta, req, ev, seed)
+}
+
+// CheckOpening returns the error that [Evaluate] would return for a round's first step before it
+// runs the module.
+func CheckOpening(ctx context.Context, modules Modules, req wallet.PlayRequest, ev wallet.Evaluation) error {
+	_, err := admit(ctx, modules, &req, &ev)
+	return err
+}
+
+// admit returns the module for a step that it allows. It fills in the move of a step that is
+// taken on the player's behalf.
+func admit(ctx context.Context, modules Modules, req *wallet.PlayRequest, ev *wallet.Evaluation) (gamelogic.Game, error) {
+	module, err := find(ctx, modules, ev)
 	if err != nil {
 		return nil, err
 	}
@@ -91,17 +111,17 @@ func Evaluate(ctx context.Context, modules Modules, play Player, meta wallet.Met
 		return nil, err
 	}
 	if req.Person != "" {
-		if err := decide(ctx, module, &req, &ev); err != nil {
+		if err := decide(ctx, module, req, ev); err != nil {
 			return nil, err
 		}
 	}
-	if err := checkAction(module.Manifest(), &req, &ev); err != nil {
+	if err := checkAction(module.Manifest(), req, ev); err != nil {
 		return nil, refusal(wallet.CodeActionNotAllowed, err)
 	}
-	if unit := module.Manifest().StakeMultipleMinor; opens(&ev) && ev.StakeMinor%unit != 0 {
+	if unit := module.Manifest().StakeMultipleMinor; opens(ev) && ev.StakeMinor%unit != 0 {
 		return nil, refusal(wallet.CodeBadStake, fmt.Errorf("the stake is %d; the game takes multiples of %d", ev.StakeMinor, unit))
 	}
-	return evaluate(ctx, module, play, meta, req, ev, seed)
+	return module, nil
 }
 
 // Again replays a recorded step for verification. It skips Evaluate's checks of the

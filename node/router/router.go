@@ -77,6 +77,8 @@ type Config struct {
 	// Votes reports whether this node's replica of a shard is a voter. Any other replica may
 	// never hear of a leader, so the router does not wait for it. If nil, all are voters.
 	Votes func(shard uint32) bool
+	// Seamless reports whether an operator keeps its players' balances. It may be nil.
+	Seamless func(operator string) bool
 }
 
 // Router routes calls. The mutex guards shards.
@@ -236,6 +238,9 @@ func (r *Router) attempt(ctx context.Context, node string, local Local, leaderCt
 		}
 		proto.Merge(res, answer)
 		return nil
+	}
+	if r.cfg.Seamless != nil && leader.CallsCasino(procedure) && r.cfg.Seamless(call.Principal.GetOperator()) {
+		timeout = callTimeout // a slow wallet must not turn a refusal into an unknown outcome
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

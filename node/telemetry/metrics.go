@@ -42,9 +42,10 @@ type Metrics struct {
 	authorityEnd, tokenEnds  *prometheus.GaugeVec
 	browserEnd, browserLife  *prometheus.GaugeVec
 
-	backup  backupMetrics
-	lineage lineageMetrics
-	sweep   sweepMetrics
+	backup   backupMetrics
+	lineage  lineageMetrics
+	sweep    sweepMetrics
+	seamless seamlessMetrics
 }
 
 func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
@@ -107,6 +108,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 		m.canaryRounds, m.canaryReturn, m.canaryRollbacks, m.liveAlarms, m.keyProviders, m.authorityEnd, m.browserEnd, m.browserLife, m.tokenEnds, m.addressFailures)
 	all = append(all, m.alarms.create()...)
 	all = append(all, m.sweep.create()...)
+	all = append(all, m.seamless.create()...)
 	all = append(all, m.lineage.create()...)
 	for _, collector := range append(all, m.backup.create()...) {
 		if err := registry.Register(collector); err != nil {

@@ -46,7 +46,11 @@ type Brand struct {
 	HasCatalogue bool       `protobuf:"varint,12,opt,name=has_catalogue,json=hasCatalogue,proto3" json:"has_catalogue,omitempty"`
 	ChangedAtMs  int64      `protobuf:"varint,13,opt,name=changed_at_ms,json=changedAtMs,proto3" json:"changed_at_ms,omitempty"`
 	// The operator can also use every ISO 4217 currency that is not listed here.
-	Currencies    []*BrandCurrency `protobuf:"bytes,30,rep,name=currencies,proto3" json:"currencies,omitempty"`
+	Currencies []*BrandCurrency `protobuf:"bytes,30,rep,name=currencies,proto3" json:"currencies,omitempty"`
+	// Whether the operator keeps its players' balances.
+	Seamless bool `protobuf:"varint,31,opt,name=seamless,proto3" json:"seamless,omitempty"`
+	// Whether this cluster does not call the operator's wallet, because it was restored or recovered.
+	OutboxHeld    bool `protobuf:"varint,32,opt,name=outbox_held,json=outboxHeld,proto3" json:"outbox_held,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -177,6 +181,20 @@ func (x *Brand) GetCurrencies() []*BrandCurrency {
 		return x.Currencies
 	}
 	return nil
+}
+
+func (x *Brand) GetSeamless() bool {
+	if x != nil {
+		return x.Seamless
+	}
+	return false
+}
+
+func (x *Brand) GetOutboxHeld() bool {
+	if x != nil {
+		return x.OutboxHeld
+	}
+	return false
 }
 
 // BrandCurrency is an added currency, or an ISO 4217 currency with its own range of stakes.
@@ -626,7 +644,12 @@ type SetBrandRequest struct {
 	Catalogue       *Catalogue `protobuf:"bytes,14,opt,name=catalogue,proto3" json:"catalogue,omitempty"`
 	RemoveCatalogue bool       `protobuf:"varint,15,opt,name=remove_catalogue,json=removeCatalogue,proto3" json:"remove_catalogue,omitempty"`
 	// Currencies to add, or whose stakes to replace. The others stay. This needs the admin role.
-	Currencies    []*BrandCurrency `protobuf:"bytes,30,rep,name=currencies,proto3" json:"currencies,omitempty"`
+	Currencies []*BrandCurrency `protobuf:"bytes,30,rep,name=currencies,proto3" json:"currencies,omitempty"`
+	// The operator keeps its players' balances. This can be set only together with create.
+	Seamless bool `protobuf:"varint,31,opt,name=seamless,proto3" json:"seamless,omitempty"`
+	// Let this cluster call a seamless operator's wallet after a restore or a recovery. This needs
+	// the admin role.
+	ResumeOutbox  bool `protobuf:"varint,32,opt,name=resume_outbox,json=resumeOutbox,proto3" json:"resume_outbox,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -771,6 +794,20 @@ func (x *SetBrandRequest) GetCurrencies() []*BrandCurrency {
 		return x.Currencies
 	}
 	return nil
+}
+
+func (x *SetBrandRequest) GetSeamless() bool {
+	if x != nil {
+		return x.Seamless
+	}
+	return false
+}
+
+func (x *SetBrandRequest) GetResumeOutbox() bool {
+	if x != nil {
+		return x.ResumeOutbox
+	}
+	return false
 }
 
 type SetBrandResponse struct {
@@ -999,7 +1036,7 @@ var File_edgereel_v1_brand_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\n" +
-	"\x17edgereel/v1/brand.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\"\xd0\x04\n" +
+	"\x17edgereel/v1/brand.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\"\x8d\x05\n" +
 	"\x05Brand\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\"\n" +
@@ -1018,7 +1055,10 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\rchanged_at_ms\x18\r \x01(\x03R\vchangedAtMs\x12:\n" +
 	"\n" +
 	"currencies\x18\x1e \x03(\v2\x1a.edgereel.v1.BrandCurrencyR\n" +
-	"currencies\"\xa9\x01\n" +
+	"currencies\x12\x1a\n" +
+	"\bseamless\x18\x1f \x01(\bR\bseamless\x12\x1f\n" +
+	"\voutbox_held\x18  \x01(\bR\n" +
+	"outboxHeld\"\xa9\x01\n" +
 	"\rBrandCurrency\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12\x1f\n" +
 	"\bexponent\x18\x02 \x01(\rH\x00R\bexponent\x88\x01\x01\x12&\n" +
@@ -1049,7 +1089,7 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\x0eRoundCostLimit\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12/\n" +
 	"\x14max_round_cost_minor\x18\x02 \x01(\x03R\x11maxRoundCostMinor\x125\n" +
-	"\x17higher_round_cost_minor\x18\x03 \x01(\x03R\x14higherRoundCostMinor\"\xc0\x06\n" +
+	"\x17higher_round_cost_minor\x18\x03 \x01(\x03R\x14higherRoundCostMinor\"\x81\a\n" +
 	"\x0fSetBrandRequest\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12$\n" +
@@ -1071,7 +1111,9 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\x10remove_catalogue\x18\x0f \x01(\bR\x0fremoveCatalogue\x12:\n" +
 	"\n" +
 	"currencies\x18\x1e \x03(\v2\x1a.edgereel.v1.BrandCurrencyR\n" +
-	"currenciesB\x0e\n" +
+	"currencies\x12\x1a\n" +
+	"\bseamless\x18\x1f \x01(\bR\bseamless\x12#\n" +
+	"\rresume_outbox\x18  \x01(\bR\fresumeOutboxB\x0e\n" +
 	"\f_if_revisionB\x0f\n" +
 	"\r_jurisdictionB\x0f\n" +
 	"\r_min_cycle_msB\x12\n" +

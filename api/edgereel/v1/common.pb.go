@@ -310,6 +310,9 @@ type Wallet struct {
 	// The part of a minor unit that the player owns beyond balance_minor, until it is whole.
 	// Every field named *_fraction is a numerator over 8,799,558,768,000,000.
 	CarryFraction int64 `protobuf:"varint,13,opt,name=carry_fraction,json=carryFraction,proto3" json:"carry_fraction,omitempty"`
+	// Whether the casino keeps the balance. A player then gets the casino's balance, or the last
+	// known one if the casino does not respond. Any other caller gets 0.
+	Seamless      bool `protobuf:"varint,14,opt,name=seamless,proto3" json:"seamless,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -433,6 +436,13 @@ func (x *Wallet) GetCarryFraction() int64 {
 		return x.CarryFraction
 	}
 	return 0
+}
+
+func (x *Wallet) GetSeamless() bool {
+	if x != nil {
+		return x.Seamless
+	}
+	return false
 }
 
 // RealityCheck describes a wallet's play, in all games, since its last break of 30
@@ -924,8 +934,10 @@ type Round struct {
 	GrantId string `protobuf:"bytes,8,opt,name=grant_id,json=grantId,proto3" json:"grant_id,omitempty"`
 	// What the round has won beyond win_so_far_minor. See Wallet.carry_fraction.
 	WinSoFarFraction int64 `protobuf:"varint,9,opt,name=win_so_far_fraction,json=winSoFarFraction,proto3" json:"win_so_far_fraction,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The id by which the casino knows the round, if the wallet is seamless.
+	CasinoRound   string `protobuf:"bytes,20,opt,name=casino_round,json=casinoRound,proto3" json:"casino_round,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Round) Reset() {
@@ -1019,6 +1031,13 @@ func (x *Round) GetWinSoFarFraction() int64 {
 		return x.WinSoFarFraction
 	}
 	return 0
+}
+
+func (x *Round) GetCasinoRound() string {
+	if x != nil {
+		return x.CasinoRound
+	}
+	return ""
 }
 
 // FreeRounds is a grant of rounds whose stake the operator pays.
@@ -1166,7 +1185,7 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"wallet_seq\x18\x05 \x01(\x04R\twalletSeq\x12\"\n" +
 	"\rshard_time_ms\x18\x06 \x01(\x03R\vshardTimeMs\x12!\n" +
 	"\freceipt_salt\x18\a \x01(\tR\vreceiptSalt\x12\x12\n" +
-	"\x04node\x18\b \x01(\tR\x04node\"\x88\x04\n" +
+	"\x04node\x18\b \x01(\tR\x04node\"\xa4\x04\n" +
 	"\x06Wallet\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1a\n" +
@@ -1185,7 +1204,8 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"freeRounds\x12>\n" +
 	"\rreality_check\x18\v \x01(\v2\x19.edgereel.v1.RealityCheckR\frealityCheck\x120\n" +
 	"\x06limits\x18\f \x03(\v2\x18.edgereel.v1.PlayerLimitR\x06limits\x12%\n" +
-	"\x0ecarry_fraction\x18\r \x01(\x03R\rcarryFraction\"J\n" +
+	"\x0ecarry_fraction\x18\r \x01(\x03R\rcarryFraction\x12\x1a\n" +
+	"\bseamless\x18\x0e \x01(\bR\bseamless\"J\n" +
 	"\fRealityCheck\x12\x1b\n" +
 	"\tnet_minor\x18\x01 \x01(\x03R\bnetMinor\x12\x1d\n" +
 	"\n" +
@@ -1232,7 +1252,7 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\bno_turbo\x18\x02 \x01(\bR\anoTurbo\x12.\n" +
 	"\x13no_loss_celebration\x18\x03 \x01(\bR\x11noLossCelebration\x12*\n" +
 	"\x11show_net_position\x18\x04 \x01(\bR\x0fshowNetPosition\x12*\n" +
-	"\x11show_elapsed_time\x18\x05 \x01(\bR\x0fshowElapsedTime\"\xa5\x02\n" +
+	"\x11show_elapsed_time\x18\x05 \x01(\bR\x0fshowElapsedTime\"\xc8\x02\n" +
 	"\x05Round\x12\x14\n" +
 	"\x05round\x18\x01 \x01(\tR\x05round\x12#\n" +
 	"\rmodule_digest\x18\x02 \x01(\tR\fmoduleDigest\x12\x12\n" +
@@ -1243,7 +1263,8 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\fnext_actions\x18\x06 \x01(\rR\vnextActions\x12\x16\n" +
 	"\x06frozen\x18\a \x01(\bR\x06frozen\x12\x19\n" +
 	"\bgrant_id\x18\b \x01(\tR\agrantId\x12-\n" +
-	"\x13win_so_far_fraction\x18\t \x01(\x03R\x10winSoFarFraction\"\xb7\x02\n" +
+	"\x13win_so_far_fraction\x18\t \x01(\x03R\x10winSoFarFraction\x12!\n" +
+	"\fcasino_round\x18\x14 \x01(\tR\vcasinoRound\"\xb7\x02\n" +
 	"\n" +
 	"FreeRounds\x12\x19\n" +
 	"\bgrant_id\x18\x01 \x01(\tR\agrantId\x12\x14\n" +

@@ -569,7 +569,10 @@ type FeedEvent struct {
 	// The change in Wallet.carry_fraction. The other amounts are the whole units that moved.
 	CarryChangeFraction int64 `protobuf:"varint,40,opt,name=carry_change_fraction,json=carryChangeFraction,proto3" json:"carry_change_fraction,omitempty"`
 	// If set, the amounts in output are for this stake instead of the round's bet_minor.
-	UnitStake     int64 `protobuf:"varint,41,opt,name=unit_stake,json=unitStake,proto3" json:"unit_stake,omitempty"`
+	UnitStake int64 `protobuf:"varint,41,opt,name=unit_stake,json=unitStake,proto3" json:"unit_stake,omitempty"`
+	// The id by which the casino knows a seamless wallet's round. The casino pays cost_minor and
+	// receives win_minor, so change_minor and balance_minor are 0.
+	CasinoRound   string `protobuf:"bytes,42,opt,name=casino_round,json=casinoRound,proto3" json:"casino_round,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -891,6 +894,13 @@ func (x *FeedEvent) GetUnitStake() int64 {
 	return 0
 }
 
+func (x *FeedEvent) GetCasinoRound() string {
+	if x != nil {
+		return x.CasinoRound
+	}
+	return ""
+}
+
 var File_edgereel_v1_feed_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_feed_proto_rawDesc = "" +
@@ -930,7 +940,7 @@ const file_edgereel_v1_feed_proto_rawDesc = "" +
 	"\bkept_seq\x18\x01 \x01(\x04R\akeptSeq\x12\x1e\n" +
 	"\vlost_to_seq\x18\x02 \x01(\x04R\tlostToSeq\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\rR\x05epoch\x12\x18\n" +
-	"\acluster\x18\x04 \x01(\tR\acluster\"\xab\n" +
+	"\acluster\x18\x04 \x01(\tR\acluster\"\xce\n" +
 	"\n" +
 	"\tFeedEvent\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x0e\n" +
@@ -982,7 +992,8 @@ const file_edgereel_v1_feed_proto_rawDesc = "" +
 	"\fcapped_minor\x18' \x01(\x03R\vcappedMinor\x122\n" +
 	"\x15carry_change_fraction\x18( \x01(\x03R\x13carryChangeFraction\x12\x1d\n" +
 	"\n" +
-	"unit_stake\x18) \x01(\x03R\tunitStake\x1a:\n" +
+	"unit_stake\x18) \x01(\x03R\tunitStake\x12!\n" +
+	"\fcasino_round\x18* \x01(\tR\vcasinoRound\x1a:\n" +
 	"\fDetailsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x012\xa7\x01\n" +

@@ -37,7 +37,12 @@ type LaunchRequest struct {
 	// The region that runs a demo. The default is any region.
 	DemoRegion string `protobuf:"bytes,7,opt,name=demo_region,json=demoRegion,proto3" json:"demo_region,omitempty"`
 	// An http or https URL at which the player can deposit. It is optional.
-	CashierUrl    string `protobuf:"bytes,8,opt,name=cashier_url,json=cashierUrl,proto3" json:"cashier_url,omitempty"`
+	CashierUrl string `protobuf:"bytes,8,opt,name=cashier_url,json=cashierUrl,proto3" json:"cashier_url,omitempty"`
+	// The player's token for the casino's wallet. A seamless operator must set it unless the mode
+	// is "demo". The launch then opens the player's wallet if there is none.
+	CasinoToken string `protobuf:"bytes,9,opt,name=casino_token,json=casinoToken,proto3" json:"casino_token,omitempty"`
+	// The home region of a wallet that the launch opens. The default is any region.
+	HomeRegion    string `protobuf:"bytes,10,opt,name=home_region,json=homeRegion,proto3" json:"home_region,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -124,6 +129,20 @@ func (x *LaunchRequest) GetDemoRegion() string {
 func (x *LaunchRequest) GetCashierUrl() string {
 	if x != nil {
 		return x.CashierUrl
+	}
+	return ""
+}
+
+func (x *LaunchRequest) GetCasinoToken() string {
+	if x != nil {
+		return x.CasinoToken
+	}
+	return ""
+}
+
+func (x *LaunchRequest) GetHomeRegion() string {
+	if x != nil {
+		return x.HomeRegion
 	}
 	return ""
 }
@@ -485,7 +504,7 @@ var File_edgereel_v1_launch_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_launch_proto_rawDesc = "" +
 	"\n" +
-	"\x18edgereel/v1/launch.proto\x12\vedgereel.v1\"\xe6\x01\n" +
+	"\x18edgereel/v1/launch.proto\x12\vedgereel.v1\"\xaa\x02\n" +
 	"\rLaunchRequest\x12\x16\n" +
 	"\x06player\x18\x01 \x01(\tR\x06player\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x12\n" +
@@ -496,7 +515,11 @@ const file_edgereel_v1_launch_proto_rawDesc = "" +
 	"\vdemo_region\x18\a \x01(\tR\n" +
 	"demoRegion\x12\x1f\n" +
 	"\vcashier_url\x18\b \x01(\tR\n" +
-	"cashierUrl\"F\n" +
+	"cashierUrl\x12!\n" +
+	"\fcasino_token\x18\t \x01(\tR\vcasinoToken\x12\x1f\n" +
+	"\vhome_region\x18\n" +
+	" \x01(\tR\n" +
+	"homeRegion\"F\n" +
 	"\x0eLaunchResponse\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03url\x12\"\n" +
 	"\rexpires_at_ms\x18\x02 \x01(\x03R\vexpiresAtMs\"!\n" +

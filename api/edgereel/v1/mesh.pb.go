@@ -3091,6 +3091,113 @@ func (x *SignOutWalletRequest) GetReason() string {
 	return ""
 }
 
+// SetCasinoTokenRequest stores the player id and the token with which a seamless wallet's
+// transactions are sent.
+type SetCasinoTokenRequest struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Wallet      string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Player      string                 `protobuf:"bytes,2,opt,name=player,proto3" json:"player,omitempty"`
+	CasinoToken string                 `protobuf:"bytes,3,opt,name=casino_token,json=casinoToken,proto3" json:"casino_token,omitempty"`
+	// Empty if the token is valid for all games.
+	Game          string `protobuf:"bytes,4,opt,name=game,proto3" json:"game,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetCasinoTokenRequest) Reset() {
+	*x = SetCasinoTokenRequest{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetCasinoTokenRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetCasinoTokenRequest) ProtoMessage() {}
+
+func (x *SetCasinoTokenRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetCasinoTokenRequest.ProtoReflect.Descriptor instead.
+func (*SetCasinoTokenRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{44}
+}
+
+func (x *SetCasinoTokenRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *SetCasinoTokenRequest) GetPlayer() string {
+	if x != nil {
+		return x.Player
+	}
+	return ""
+}
+
+func (x *SetCasinoTokenRequest) GetCasinoToken() string {
+	if x != nil {
+		return x.CasinoToken
+	}
+	return ""
+}
+
+func (x *SetCasinoTokenRequest) GetGame() string {
+	if x != nil {
+		return x.Game
+	}
+	return ""
+}
+
+type SetCasinoTokenResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetCasinoTokenResponse) Reset() {
+	*x = SetCasinoTokenResponse{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetCasinoTokenResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetCasinoTokenResponse) ProtoMessage() {}
+
+func (x *SetCasinoTokenResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetCasinoTokenResponse.ProtoReflect.Descriptor instead.
+func (*SetCasinoTokenResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{45}
+}
+
 var File_edgereel_v1_mesh_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_mesh_proto_rawDesc = "" +
@@ -3322,7 +3429,13 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\x14SignOutWalletRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reasonB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"~\n" +
+	"\x15SetCasinoTokenRequest\x12\x16\n" +
+	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x16\n" +
+	"\x06player\x18\x02 \x01(\tR\x06player\x12!\n" +
+	"\fcasino_token\x18\x03 \x01(\tR\vcasinoToken\x12\x12\n" +
+	"\x04game\x18\x04 \x01(\tR\x04game\"\x18\n" +
+	"\x16SetCasinoTokenResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
 
 var (
 	file_edgereel_v1_mesh_proto_rawDescOnce sync.Once
@@ -3336,7 +3449,7 @@ func file_edgereel_v1_mesh_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_mesh_proto_rawDescData
 }
 
-var file_edgereel_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
+var file_edgereel_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
 var file_edgereel_v1_mesh_proto_goTypes = []any{
 	(*Forwarded)(nil),              // 0: edgereel.v1.Forwarded
 	(*Credentials)(nil),            // 1: edgereel.v1.Credentials
@@ -3382,10 +3495,12 @@ var file_edgereel_v1_mesh_proto_goTypes = []any{
 	(*ExchangeLimitsRequest)(nil),  // 41: edgereel.v1.ExchangeLimitsRequest
 	(*ExchangeLimitsResponse)(nil), // 42: edgereel.v1.ExchangeLimitsResponse
 	(*SignOutWalletRequest)(nil),   // 43: edgereel.v1.SignOutWalletRequest
-	(*BlockRecord)(nil),            // 44: edgereel.v1.BlockRecord
-	(*Position)(nil),               // 45: edgereel.v1.Position
-	(*ErrorDetail)(nil),            // 46: edgereel.v1.ErrorDetail
-	(*ShardRelease)(nil),           // 47: edgereel.v1.ShardRelease
+	(*SetCasinoTokenRequest)(nil),  // 44: edgereel.v1.SetCasinoTokenRequest
+	(*SetCasinoTokenResponse)(nil), // 45: edgereel.v1.SetCasinoTokenResponse
+	(*BlockRecord)(nil),            // 46: edgereel.v1.BlockRecord
+	(*Position)(nil),               // 47: edgereel.v1.Position
+	(*ErrorDetail)(nil),            // 48: edgereel.v1.ErrorDetail
+	(*ShardRelease)(nil),           // 49: edgereel.v1.ShardRelease
 }
 var file_edgereel_v1_mesh_proto_depIdxs = []int32{
 	14, // 0: edgereel.v1.Forwarded.principal:type_name -> edgereel.v1.Principal
@@ -3394,20 +3509,20 @@ var file_edgereel_v1_mesh_proto_depIdxs = []int32{
 	10, // 3: edgereel.v1.FindPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecords
 	9,  // 4: edgereel.v1.PlayerOrder.change:type_name -> edgereel.v1.BlockChange
 	10, // 5: edgereel.v1.PlayerOrder.copy:type_name -> edgereel.v1.BlockRecords
-	44, // 6: edgereel.v1.BlockRecords.records:type_name -> edgereel.v1.BlockRecord
+	46, // 6: edgereel.v1.BlockRecords.records:type_name -> edgereel.v1.BlockRecord
 	8,  // 7: edgereel.v1.BlockWalletRequest.order:type_name -> edgereel.v1.PlayerOrder
-	45, // 8: edgereel.v1.CheckLaunchResponse.position:type_name -> edgereel.v1.Position
+	47, // 8: edgereel.v1.CheckLaunchResponse.position:type_name -> edgereel.v1.Position
 	16, // 9: edgereel.v1.ForwardedReply.error:type_name -> edgereel.v1.ForwardedError
-	46, // 10: edgereel.v1.ForwardedError.detail:type_name -> edgereel.v1.ErrorDetail
+	48, // 10: edgereel.v1.ForwardedError.detail:type_name -> edgereel.v1.ErrorDetail
 	21, // 11: edgereel.v1.MarkRequest.marks:type_name -> edgereel.v1.MemberMark
 	21, // 12: edgereel.v1.MarkReply.marks:type_name -> edgereel.v1.MemberMark
-	46, // 13: edgereel.v1.RegistryReply.refusal:type_name -> edgereel.v1.ErrorDetail
+	48, // 13: edgereel.v1.RegistryReply.refusal:type_name -> edgereel.v1.ErrorDetail
 	32, // 14: edgereel.v1.TalliesReply.shards:type_name -> edgereel.v1.ShardTallies
 	34, // 15: edgereel.v1.TalliesReply.times:type_name -> edgereel.v1.EvaluationTimes
-	47, // 16: edgereel.v1.ShardTallies.release:type_name -> edgereel.v1.ShardRelease
+	49, // 16: edgereel.v1.ShardTallies.release:type_name -> edgereel.v1.ShardRelease
 	33, // 17: edgereel.v1.ShardTallies.buckets:type_name -> edgereel.v1.BucketTally
 	33, // 18: edgereel.v1.ShardTallies.begun:type_name -> edgereel.v1.BucketTally
-	45, // 19: edgereel.v1.SyncOperatorResponse.position:type_name -> edgereel.v1.Position
+	47, // 19: edgereel.v1.SyncOperatorResponse.position:type_name -> edgereel.v1.Position
 	20, // [20:20] is the sub-list for method output_type
 	20, // [20:20] is the sub-list for method input_type
 	20, // [20:20] is the sub-list for extension type_name
@@ -3429,7 +3544,7 @@ func file_edgereel_v1_mesh_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_mesh_proto_rawDesc), len(file_edgereel_v1_mesh_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   44,
+			NumMessages:   46,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -957,9 +957,11 @@ func (x *CashResponse) GetBalanceNowMinor() int64 {
 type IssuePlayerTokenRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The player that the wallet was opened for.
-	Player        string `protobuf:"bytes,1,opt,name=player,proto3" json:"player,omitempty"`
-	Wallet        string `protobuf:"bytes,2,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	TtlSeconds    int64  `protobuf:"varint,3,opt,name=ttl_seconds,json=ttlSeconds,proto3" json:"ttl_seconds,omitempty"`
+	Player     string `protobuf:"bytes,1,opt,name=player,proto3" json:"player,omitempty"`
+	Wallet     string `protobuf:"bytes,2,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	TtlSeconds int64  `protobuf:"varint,3,opt,name=ttl_seconds,json=ttlSeconds,proto3" json:"ttl_seconds,omitempty"`
+	// The player's token for the casino's wallet. A seamless operator must set it.
+	CasinoToken   string `protobuf:"bytes,4,opt,name=casino_token,json=casinoToken,proto3" json:"casino_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1013,6 +1015,13 @@ func (x *IssuePlayerTokenRequest) GetTtlSeconds() int64 {
 		return x.TtlSeconds
 	}
 	return 0
+}
+
+func (x *IssuePlayerTokenRequest) GetCasinoToken() string {
+	if x != nil {
+		return x.CasinoToken
+	}
+	return ""
 }
 
 type IssuePlayerTokenResponse struct {
@@ -2531,7 +2540,9 @@ type GetStatementResponse struct {
 	// version 5. The opening balance includes them.
 	Earlier uint64 `protobuf:"varint,8,opt,name=earlier,proto3" json:"earlier,omitempty"`
 	// The position at which the shard was read.
-	Position      *Position `protobuf:"bytes,9,opt,name=position,proto3" json:"position,omitempty"`
+	Position *Position `protobuf:"bytes,9,opt,name=position,proto3" json:"position,omitempty"`
+	// Whether the casino keeps the balance.
+	Seamless      bool `protobuf:"varint,10,opt,name=seamless,proto3" json:"seamless,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2629,6 +2640,13 @@ func (x *GetStatementResponse) GetPosition() *Position {
 	return nil
 }
 
+func (x *GetStatementResponse) GetSeamless() bool {
+	if x != nil {
+		return x.Seamless
+	}
+	return false
+}
+
 // StatementLine is one operation of a wallet.
 type StatementLine struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2681,9 +2699,13 @@ type StatementLine struct {
 	// The change in Wallet.carry_fraction. The other amounts are the whole units that moved.
 	CarryChangeFraction int64 `protobuf:"varint,28,opt,name=carry_change_fraction,json=carryChangeFraction,proto3" json:"carry_change_fraction,omitempty"`
 	// The values that a set_limits line requested, by the kinds of PlayerLimit.
-	Limits        map[string]int64 `protobuf:"bytes,40,rep,name=limits,proto3" json:"limits,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Limits map[string]int64 `protobuf:"bytes,40,rep,name=limits,proto3" json:"limits,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// The id by which the casino knows a seamless wallet's round, and the balance that the player
+	// was shown. change_minor and balance_minor are 0 in such a wallet.
+	CasinoRound        string `protobuf:"bytes,41,opt,name=casino_round,json=casinoRound,proto3" json:"casino_round,omitempty"`
+	CasinoBalanceMinor int64  `protobuf:"varint,42,opt,name=casino_balance_minor,json=casinoBalanceMinor,proto3" json:"casino_balance_minor,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *StatementLine) Reset() {
@@ -2917,6 +2939,20 @@ func (x *StatementLine) GetLimits() map[string]int64 {
 		return x.Limits
 	}
 	return nil
+}
+
+func (x *StatementLine) GetCasinoRound() string {
+	if x != nil {
+		return x.CasinoRound
+	}
+	return ""
+}
+
+func (x *StatementLine) GetCasinoBalanceMinor() int64 {
+	if x != nil {
+		return x.CasinoBalanceMinor
+	}
+	return 0
 }
 
 type ConfirmClocksRequest struct {
@@ -3177,12 +3213,13 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"debt_minor\x18\x05 \x01(\x03R\tdebtMinor\x12\x16\n" +
 	"\x06repeat\x18\x06 \x01(\bR\x06repeat\x12/\n" +
 	"\x11balance_now_minor\x18\a \x01(\x03H\x00R\x0fbalanceNowMinor\x88\x01\x01B\x14\n" +
-	"\x12_balance_now_minor\"j\n" +
+	"\x12_balance_now_minor\"\x8d\x01\n" +
 	"\x17IssuePlayerTokenRequest\x12\x16\n" +
 	"\x06player\x18\x01 \x01(\tR\x06player\x12\x16\n" +
 	"\x06wallet\x18\x02 \x01(\tR\x06wallet\x12\x1f\n" +
 	"\vttl_seconds\x18\x03 \x01(\x03R\n" +
-	"ttlSeconds\"T\n" +
+	"ttlSeconds\x12!\n" +
+	"\fcasino_token\x18\x04 \x01(\tR\vcasinoToken\"T\n" +
 	"\x18IssuePlayerTokenResponse\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\"\n" +
 	"\rexpires_at_ms\x18\x02 \x01(\x03R\vexpiresAtMs\"V\n" +
@@ -3300,7 +3337,7 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\x05to_ms\x18\x03 \x01(\x03R\x04toMs\x12\x14\n" +
 	"\x05limit\x18\x04 \x01(\rR\x05limit\x12\x16\n" +
 	"\x06cursor\x18\x05 \x01(\tR\x06cursor\x12!\n" +
-	"\fnewest_first\x18\x06 \x01(\bR\vnewestFirst\"\xd0\x02\n" +
+	"\fnewest_first\x18\x06 \x01(\bR\vnewestFirst\"\xec\x02\n" +
 	"\x14GetStatementResponse\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1a\n" +
@@ -3311,7 +3348,9 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\vnext_cursor\x18\a \x01(\tR\n" +
 	"nextCursor\x12\x18\n" +
 	"\aearlier\x18\b \x01(\x04R\aearlier\x121\n" +
-	"\bposition\x18\t \x01(\v2\x15.edgereel.v1.PositionR\bposition\"\xf8\a\n" +
+	"\bposition\x18\t \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12\x1a\n" +
+	"\bseamless\x18\n" +
+	" \x01(\bR\bseamless\"\xcd\b\n" +
 	"\rStatementLine\x12\x1d\n" +
 	"\n" +
 	"wallet_seq\x18\x01 \x01(\x04R\twalletSeq\x12\x17\n" +
@@ -3350,7 +3389,9 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"resolution\x18\x1b \x01(\tR\n" +
 	"resolution\x122\n" +
 	"\x15carry_change_fraction\x18\x1c \x01(\x03R\x13carryChangeFraction\x12>\n" +
-	"\x06limits\x18( \x03(\v2&.edgereel.v1.StatementLine.LimitsEntryR\x06limits\x1a9\n" +
+	"\x06limits\x18( \x03(\v2&.edgereel.v1.StatementLine.LimitsEntryR\x06limits\x12!\n" +
+	"\fcasino_round\x18) \x01(\tR\vcasinoRound\x120\n" +
+	"\x14casino_balance_minor\x18* \x01(\x03R\x12casinoBalanceMinor\x1a9\n" +
 	"\vLimitsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\".\n" +

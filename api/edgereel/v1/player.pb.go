@@ -770,6 +770,9 @@ type PlayResponse struct {
 	CarriedMinor int64 `protobuf:"varint,19,opt,name=carried_minor,json=carriedMinor,proto3" json:"carried_minor,omitempty"`
 	// Wallet.carry_fraction after this step.
 	CarryFraction int64 `protobuf:"varint,20,opt,name=carry_fraction,json=carryFraction,proto3" json:"carry_fraction,omitempty"`
+	// The id by which the casino knows the round, if the wallet is seamless. balance_minor is then
+	// the casino's balance after the bet, plus the payouts since.
+	CasinoRound   string `protobuf:"bytes,21,opt,name=casino_round,json=casinoRound,proto3" json:"casino_round,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -942,6 +945,13 @@ func (x *PlayResponse) GetCarryFraction() int64 {
 		return x.CarryFraction
 	}
 	return 0
+}
+
+func (x *PlayResponse) GetCasinoRound() string {
+	if x != nil {
+		return x.CasinoRound
+	}
+	return ""
 }
 
 // FreeRoundStep describes a step of a free round.
@@ -1261,7 +1271,7 @@ const file_edgereel_v1_player_proto_rawDesc = "" +
 	"\x06choice\x18\a \x01(\rR\x06choice\x12\x19\n" +
 	"\bgrant_id\x18\b \x01(\tR\agrantId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\t \x01(\tR\trequestId\"\xf3\x05\n" +
+	"request_id\x18\t \x01(\tR\trequestId\"\x96\x06\n" +
 	"\fPlayResponse\x12\x1b\n" +
 	"\twin_minor\x18\x01 \x01(\x03R\bwinMinor\x12#\n" +
 	"\rbalance_minor\x18\x02 \x01(\x03R\fbalanceMinor\x121\n" +
@@ -1288,7 +1298,8 @@ const file_edgereel_v1_player_proto_rawDesc = "" +
 	"stakeMinor\x12,\n" +
 	"\x12round_win_fraction\x18\x12 \x01(\x03R\x10roundWinFraction\x12#\n" +
 	"\rcarried_minor\x18\x13 \x01(\x03R\fcarriedMinor\x12%\n" +
-	"\x0ecarry_fraction\x18\x14 \x01(\x03R\rcarryFraction\"\xbd\x01\n" +
+	"\x0ecarry_fraction\x18\x14 \x01(\x03R\rcarryFraction\x12!\n" +
+	"\fcasino_round\x18\x15 \x01(\tR\vcasinoRound\"\xbd\x01\n" +
 	"\rFreeRoundStep\x12\x19\n" +
 	"\bgrant_id\x18\x01 \x01(\tR\agrantId\x12\x1f\n" +
 	"\vrounds_left\x18\x02 \x01(\rR\n" +

@@ -54,5 +54,10 @@ func (s *Store) SealIdentity(wallet [16]byte, player string) (identity, wrappedK
 	return s.View().Directory.SealIdentity(wallet, player)
 }
 
+// OpenIdentity reverses SealIdentity.
+func (s *Store) OpenIdentity(wallet [16]byte, identity, wrappedKey []byte) (string, error) {
+	return s.View().Directory.OpenIdentity(wallet, identity, wrappedKey)
+}
+
 // Policy returns an operator's access policy.
 func (s *Store) Policy(operator string) signing.Policy { return s.View().Record().Policies[operator] }

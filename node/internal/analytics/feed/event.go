@@ -62,6 +62,11 @@ var audiences = map[wallet.Kind]audience{
 	wallet.KindUndonePayment: nobody,
 	wallet.KindDeclareEpoch:  nobody,
 	wallet.KindQuarantine:    nobody,
+
+	wallet.KindCasinoToken: nobody,
+	wallet.KindIntent:      nobody,
+	wallet.KindDelivery:    nobody,
+	wallet.KindSettleItem:  nobody,
 }
 
 var resolutions = map[wallet.Resolution]string{wallet.Refund: "refund", wallet.PayWinSoFar: "pay_win_so_far", wallet.PlayOn: "play_on"}
@@ -89,6 +94,9 @@ func eventOf(op wallet.Op, res *wallet.Result, operator string) *edgereelv1.Feed
 	}
 	if res.Round != 0 {
 		e.Round = wallet.Ref{Wallet: res.Wallet, Number: res.Round}.String()
+	}
+	if !res.Casino.Bet.IsZero() {
+		e.CasinoRound = res.Casino.Bet.String()
 	}
 	addDetails(e, op)
 	return e

@@ -68,7 +68,7 @@ func editable(o *wallet.Operator) *wallet.Operator {
 func (s *Store) changed(current *wallet.Operator, req *edgereelv1.SetBrandRequest) (next *wallet.Operator, err error) {
 	next = editable(current)
 	set := next.Settings
-	if err := cmp.Or(setCurrencies(next, req.GetCurrencies()), setRules(next, req)); err != nil {
+	if err := cmp.Or(setCurrencies(next, req.GetCurrencies()), setRules(next, req), s.setSeamless(next, req)); err != nil {
 		return nil, err
 	}
 	assign(&next.Jurisdiction, req.Jurisdiction)

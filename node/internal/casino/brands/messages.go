@@ -21,20 +21,21 @@ func AddRules(shard *wallet.Shard, id wallet.ID, sessions []*edgereelv1.Session)
 }
 
 // Summary converts a profile to its API message, without the catalogue.
-func Summary(o *wallet.Operator) *edgereelv1.Brand {
+func (s *Store) Summary(o *wallet.Operator) *edgereelv1.Brand {
 	set := cmp.Or(o.Settings, &wallet.OperatorSettings{})
 	return &edgereelv1.Brand{
 		Operator: o.Operator, Jurisdiction: o.Jurisdiction, MinCycleMs: o.MinCycleMS, SecondApprover: o.SecondApprover,
 		Revision: set.Revision, ChangedAtMs: set.ChangedAtMS, Profile: rulesMessage(set.Rules), HasCatalogue: set.Catalogue != nil,
 		FrameOrigins: set.FrameOrigins, TimeZone: cmp.Or(set.TimeZone, "UTC"),
 		AbandonedAfterMs: set.AbandonedAfterMS, RealityCheckIntervalMs: o.RealityCheckIntervalMS(), Currencies: currencyMessages(set.Currencies),
+		Seamless: o.Seamless(), OutboxHeld: o.Seamless() && set.SeamlessCluster != s.Cluster,
 	}
 }
 
 // Message converts a profile to its API message. If the operator has no catalogue, the
 // message has one with every released game.
 func (s *Store) Message(o *wallet.Operator) *edgereelv1.Brand {
-	m := Summary(o)
+	m := s.Summary(o)
 	m.Catalogue = &edgereelv1.Catalogue{}
 	if !m.GetHasCatalogue() {
 		for _, released := range s.Registry.State().AllDesired() {

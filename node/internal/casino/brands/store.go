@@ -36,8 +36,8 @@ type Registry interface {
 
 // Store reads and changes profiles. It is safe for concurrent use.
 type Store struct {
-	Node     string
-	Registry Registry
+	Cluster, Node string
+	Registry      Registry
 	// InShards returns the shards' copies of the profiles. It may be nil.
 	InShards func(context.Context) []wallet.Operator
 	// Configured lists the operators in node.yaml.
@@ -48,6 +48,8 @@ type Store struct {
 	Stakes        []wallet.StakeLimit
 	// LedgerVersion returns the lowest active version among this node's shards. It may be nil.
 	LedgerVersion func() uint8
+	// IsCopy reports whether the cluster is a test copy. It may be nil.
+	IsCopy func() bool
 
 	quota quota
 }

@@ -1,0 +1,45 @@
+package pam
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/big"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// decimals is the precision of the protocol's amounts.
+const decimals = 6
+
+// numberPattern limits the size of a number, so that parsing it is cheap.
+var numberPattern = regexp.MustCompile(`^-?[0-9]{1,30}(\.[0-9]{1,60})?([eE][-+]?[0-9]{1,2})?$`)
+
+// FormatAmount writes minor units as a decimal number of major units.
+func FormatAmount(minor int64, exponent uint8) json.Number {
+	digits, negative := strings.CutPrefix(strconv.FormatInt(minor, 10), "-")
+	if places := int(exponent); places > 0 {
+		digits = strings.Repeat("0", max(places+1-len(digits), 0)) + digits
+		digits = digits[:len(digits)-places] + "." + digits[len(digits)-places:]
+	}
+	if negative {
+		digits = "-" + digits
+	}
+	return json.Number(digits)
+}
+
+// ParseAmount converts a decimal number of major units to minor units. It first rounds to the
+// protocol's six decimals, because a wallet that uses floating point writes 1002.7 as
+// 1002.6999999999999. It then rounds towards zero, and exact reports whether that lost nothing.
+func ParseAmount(number json.Number, exponent uint8) (minor int64, exact bool, err error) {
+	var value big.Rat
+	if !numberPattern.MatchString(string(number)) || exponent > decimals {
+		return 0, false, fmt.Errorf("%.40q is not an amount", string(number))
+	}
+	value.SetString(string(number))
+	whole, fraction, _ := strings.Cut(value.FloatString(decimals), ".")
+	if minor, err = strconv.ParseInt(whole+fraction[:exponent], 10, 64); err != nil {
+		return 0, false, fmt.Errorf("the amount %.40s does not fit into 64 bits", string(number))
+	}
+	return minor, strings.Trim(fraction[exponent:], "0") == "", nil
+}

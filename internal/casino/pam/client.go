@@ -1,0 +1,192 @@
+package pam
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptrace"
+	"net/netip"
+	"net/url"
+	"os"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+)
+
+// Defaults of a [Config].
+const (
+	DefaultProvider = "edgereel"
+	DefaultTimeout  = 2 * time.Second
+)
+
+const (
+	maxResponseBytes = 64 << 10
+	maxIdleConns     = 512
+)
+
+// Config describes a wallet server.
+type Config struct {
+	// URL precedes /players in every path. See [CheckURL].
+	URL string
+	// Key is sent as the bearer token.
+	Key string
+	// Provider is the name by which the casino knows the caller.
+	Provider string
+	// CAFile holds the CAs that replace the system's.
+	CAFile string
+	// Timeout limits a whole call.
+	Timeout time.Duration
+	// Transport, if set, replaces the network.
+	Transport http.RoundTripper
+}
+
+// CheckURL returns an error unless text is an https URL, or an http URL of this host.
+func CheckURL(text string) error {
+	u, err := url.Parse(text)
+	if err != nil || u.Hostname() == "" || u.User != nil || strings.ContainsAny(text, "?#") {
+		return errors.New("must be a URL such as https://wallet.casino.example/pam, without a password or a query")
+	}
+	address, err := netip.ParseAddr(u.Hostname())
+	if local := u.Hostname() == "localhost" || err == nil && address.IsLoopback(); u.Scheme != "https" && (u.Scheme != "http" || !local) {
+		return errors.New("must start with https://, unless the host is a loopback address")
+	}
+	return nil
+}
+
+// Client calls one wallet server. It never repeats a transaction by itself, and follows no
+// redirect. It is safe for concurrent use.
+type Client struct {
+	cfg   Config
+	query string
+	own   *http.Transport
+	calls atomic.Uint64
+}
+
+// NewClient makes no call.
+func NewClient(cfg Config) (*Client, error) {
+	if err := CheckURL(cfg.URL); err != nil {
+		return nil, fmt.Errorf("the wallet's URL %w", err)
+	}
+	if !isHeaderText(cfg.Key) {
+		return nil, errors.New("the wallet's key must be one word of printable ASCII characters")
+	}
+	cfg.URL, cfg.Provider, cfg.Timeout = strings.TrimRight(cfg.URL, "/"), cmp.Or(cfg.Provider, DefaultProvider), cmp.Or(cfg.Timeout, DefaultTimeout)
+	c := &Client{cfg: cfg, query: "?provider=" + url.QueryEscape(cfg.Provider)}
+	c.own = &http.Transport{
+		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: cfg.Timeout}).DialContext, DisableCompression: true,
+		TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12, ClientSessionCache: tls.NewLRUClientSessionCache(0)}, TLSHandshakeTimeout: cfg.Timeout,
+		MaxIdleConnsPerHost: maxIdleConns, IdleConnTimeout: 20 * time.Second, MaxResponseHeaderBytes: maxResponseBytes,
+		Protocols: new(http.Protocols),
+	}
+	// With HTTP/2, all calls would share a dead connection, because a timeout does not close it.
+	c.own.Protocols.SetHTTP1(true)
+	if cfg.CAFile != "" {
+		text, err := os.ReadFile(cfg.CAFile)
+		if err != nil {
+			return nil, fmt.Errorf("read the wallet's CA: %w", err)
+		}
+		if c.own.TLSClientConfig.RootCAs = x509.NewCertPool(); !c.own.TLSClientConfig.RootCAs.AppendCertsFromPEM(text) {
+			return nil, fmt.Errorf("%s has no certificate in PEM format", cfg.CAFile)
+		}
+	}
+	return c, nil
+}
+
+// Close closes the idle connections. Calls in progress continue.
+func (c *Client) Close() { c.own.CloseIdleConnections() }
+
+// Balance returns the player's cash, rounded towards zero.
+func (c *Client) Balance(ctx context.Context, p Player) (int64, error) {
+	res, err := c.call(ctx, p, "balance", "balance-"+strconv.FormatInt(time.Now().UnixNano(), 36)+"-"+strconv.FormatUint(c.calls.Add(1), 36), nil)
+	if err != nil {
+		return 0, err
+	}
+	if res.Balance == nil {
+		return 0, errors.New("the response has no balance")
+	}
+	minor, _, err := ParseAmount(res.Balance.Cash, p.Currency.Exponent)
+	return minor, err
+}
+
+// Book sends a transaction once.
+func (c *Client) Book(ctx context.Context, p Player, t Transaction) (Receipt, error) {
+	req := newRequest(c.cfg.Provider, p.Currency, &t)
+	body, err := json.Marshal(req)
+	if err != nil {
+		return Receipt{}, fmt.Errorf("%w: %w", ErrNotSent, err)
+	}
+	res, err := c.call(ctx, p, "transactions", req.TransactionID, body)
+	if err != nil || res.Result == nil || res.Result.Balance == nil {
+		return Receipt{}, err
+	}
+	minor, _, unreadable := ParseAmount(res.Result.Balance.Cash, p.Currency.Exponent)
+	return Receipt{BalanceMinor: minor, HasBalance: unreadable == nil}, nil
+}
+
+// call returns a response with StatusOK. Its errors name neither the player nor the token.
+func (c *Client) call(ctx context.Context, p Player, resource, correlationID string, body []byte) (*Response, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.cfg.Timeout)
+	defer cancel()
+	var connected atomic.Bool
+	transport, method := c.cfg.Transport, http.MethodGet
+	if connected.Store(transport != nil); transport == nil {
+		transport, ctx = c.own, httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }})
+	}
+	if body != nil {
+		method = http.MethodPost
+	}
+	req, err := http.NewRequestWithContext(ctx, method, c.cfg.URL+"/players/"+url.PathEscape(p.ID)+"/"+resource+c.query, bytes.NewReader(body))
+	if err != nil {
+		return nil, ErrNotSent
+	}
+	req.Header.Set("Authorization", "Bearer "+c.cfg.Key)
+	req.Header.Set(TokenHeader, p.Token)
+	req.Header.Set("X-Correlation-ID", correlationID)
+	if body != nil {
+		req.Header.Set("Content-Type", "application/json")
+	}
+	res, err := transport.RoundTrip(req)
+	if err != nil && !connected.Load() {
+		return nil, fmt.Errorf("%w: %w", ErrNotSent, err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the wallet did not respond: %w", err)
+	}
+	defer func() { _ = res.Body.Close() }()
+	return readResponse(res)
+}
+
+func readResponse(res *http.Response) (*Response, error) {
+	text, err := io.ReadAll(io.LimitReader(res.Body, maxResponseBytes+1))
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("read the wallet's response: %w", err)
+	case len(text) > maxResponseBytes:
+		return nil, fmt.Errorf("the wallet's response has more than %d bytes", maxResponseBytes)
+	}
+	var body Response
+	unreadable := json.Unmarshal(text, &body)
+	switch status := res.StatusCode; {
+	case status/100 == 3:
+		return nil, fmt.Errorf("the wallet responded with HTTP status %d, and redirects are not followed", status)
+	case unreadable == nil && status/100 == 2 && body.Status == StatusOK && (body.Error == nil || body.Error.Code == ""):
+		return &body, nil
+	case unreadable == nil && status < 500 && strings.EqualFold(body.Status, StatusError) && body.Error != nil:
+		if body.Error.Code.definite() {
+			return nil, &Refusal{Code: body.Error.Code, Message: body.Error.Message}
+		}
+		return nil, fmt.Errorf("the wallet responded with the code %.64q, which leaves the outcome open", body.Error.Code)
+	case status/100 != 2:
+		return nil, fmt.Errorf("the wallet responded with HTTP status %d", status)
+	}
+	return nil, errors.New(`the wallet's response is not JSON with the status "OK", or with "ERROR" and a code`)
+}

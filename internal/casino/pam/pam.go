@@ -1,0 +1,96 @@
+// Package pam calls a casino's wallet server, which the industry calls its player account
+// management (PAM) system. It speaks version 0.7.0 of Valkyrie's generic PAM API.
+package pam
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// Limits of the protocol. It allows tokens of 32 to 40 characters, but other lengths do no harm.
+const (
+	maxIDBytes    = 40
+	maxTokenBytes = 255
+)
+
+// Player identifies an account at the casino.
+type Player struct {
+	ID       string
+	Token    string
+	Currency wallet.Currency
+}
+
+// Transaction is a bet, a win or a cancellation. Sending it again changes nothing.
+type Transaction struct {
+	wallet.ItemID
+	Game string
+	// GrantID is set in a free round, whose bet is zero.
+	GrantID     string
+	AmountMinor int64
+	Time        time.Time
+}
+
+// Receipt confirms a transaction. The protocol does not require it to have the balance.
+type Receipt struct {
+	BalanceMinor int64
+	HasBalance   bool
+}
+
+// ErrNotSent is wrapped by the error of a call that cannot have reached the wallet. After any
+// error other than this one and a [*Refusal], the transaction may be booked at any time.
+var ErrNotSent = errors.New("the request was not sent")
+
+// Refusal is a definite error response.
+type Refusal struct {
+	Code Code
+	// Message is the casino's text. It may name the player.
+	Message string
+}
+
+func (r *Refusal) Error() string { return "the wallet responded with " + string(r.Code) }
+
+// CodeOf returns the code of a [*Refusal] in err's chain, or "".
+func CodeOf(err error) Code {
+	if refusal, ok := errors.AsType[*Refusal](err); ok {
+		return refusal.Code
+	}
+	return ""
+}
+
+var currencyPattern = regexp.MustCompile(`^[A-Z]{3}$`)
+
+// CheckCurrency returns an error if the protocol cannot express amounts in a currency.
+func CheckCurrency(c wallet.Currency) error {
+	if !currencyPattern.MatchString(c.Code) || c.Exponent > decimals {
+		return fmt.Errorf("a seamless wallet cannot use %s: its protocol needs a code of three letters and at most %d decimals", c.Code, decimals)
+	}
+	return nil
+}
+
+// CheckLogin returns an error if the protocol cannot carry a player id, a token or a game id.
+func CheckLogin(player, token, game string) error {
+	switch {
+	case player == "" || len(player) > maxIDBytes || player == "." || player == "..":
+		return fmt.Errorf("a seamless operator's player id must have 1 to %d bytes, and cannot be one or two dots", maxIDBytes)
+	case !isHeaderText(token) || len(token) > maxTokenBytes:
+		return fmt.Errorf("casino_token must have 1 to %d printable ASCII characters without spaces", maxTokenBytes)
+	case len(game) > maxIDBytes:
+		return fmt.Errorf("a seamless operator cannot offer a game whose id has more than %d bytes", maxIDBytes)
+	}
+	return nil
+}
+
+func isHeaderText(text string) bool {
+	return text != "" && !strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' })
+}
+
+// KeyOf returns the bearer key in the contents of a key file, without the byte order mark and
+// the line ending that an editor may have added.
+func KeyOf(file []byte) string {
+	return strings.TrimSpace(strings.TrimPrefix(string(file), "\ufeff"))
+}

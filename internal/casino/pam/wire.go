@@ -1,0 +1,88 @@
+package pam
+
+import (
+	"encoding/json"
+	"time"
+
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// Values of the protocol's fields.
+const (
+	TypeWithdraw = "WITHDRAW"
+	TypeDeposit  = "DEPOSIT"
+	TypeCancel   = "CANCEL"
+
+	StatusOK    = "OK"
+	StatusError = "ERROR"
+
+	// TokenHeader carries the player's token.
+	TokenHeader = "X-Player-Token"
+)
+
+// Request is the body of POST /players/{id}/transactions.
+type Request struct {
+	Type          string      `json:"transactionType"`
+	Provider      string      `json:"provider"`
+	TransactionID string      `json:"providerTransactionId"`
+	BetRef        string      `json:"providerBetRef"`
+	RoundID       string      `json:"providerRoundId"`
+	GameID        string      `json:"providerGameId"`
+	Currency      string      `json:"currency"`
+	Cash          json.Number `json:"cashAmount"`
+	Bonus         json.Number `json:"bonusAmount"`
+	Promo         json.Number `json:"promoAmount"`
+	Time          time.Time   `json:"transactionDateTime"`
+	GameOver      bool        `json:"isGameOver"`
+	Promos        []Promo     `json:"promos,omitempty"`
+}
+
+// Promo marks the transactions of a free round.
+type Promo struct {
+	Type      string `json:"promoType"`
+	Reference string `json:"promoReference,omitempty"`
+}
+
+// Response is the body of every response.
+type Response struct {
+	Status  string       `json:"status"`
+	Error   *ErrorDetail `json:"error,omitempty"`
+	Balance *Balance     `json:"balance,omitempty"`
+	Result  *Result      `json:"transactionResult,omitempty"`
+}
+
+// ErrorDetail is part of a response with [StatusError].
+type ErrorDetail struct {
+	Code    Code   `json:"code"`
+	Message string `json:"message"`
+}
+
+// Balance holds the amounts of an account. Edgereel uses only the cash.
+type Balance struct {
+	Cash  json.Number `json:"cashAmount"`
+	Bonus json.Number `json:"bonusAmount"`
+	Promo json.Number `json:"promoAmount"`
+}
+
+// Result is part of the response to a transaction.
+type Result struct {
+	Balance *Balance `json:"balance,omitempty"`
+}
+
+var types = map[wallet.ItemKind]string{wallet.ItemBet: TypeWithdraw, wallet.ItemWin: TypeDeposit, wallet.ItemCancel: TypeCancel}
+
+func newRequest(provider string, currency wallet.Currency, t *Transaction) *Request {
+	round := t.Bet.String()
+	r := &Request{
+		Type: types[t.Kind], Provider: provider, TransactionID: round + "-" + t.Kind.String(), BetRef: round, RoundID: round, GameID: t.Game,
+		Currency: currency.Code, Cash: FormatAmount(t.AmountMinor, currency.Exponent), Bonus: "0", Promo: "0",
+		Time: t.Time.UTC(), GameOver: t.Kind != wallet.ItemBet,
+	}
+	if t.GrantID != "" {
+		r.Promos = []Promo{{Type: "FREEROUNDS"}}
+		if len(t.GrantID) <= maxIDBytes {
+			r.Promos[0].Reference = t.GrantID
+		}
+	}
+	return r
+}

@@ -1,0 +1,68 @@
+package config
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/edgereel/edgereel/internal/casino/pam"
+)
+
+// SeamlessWallet tells a voter how to call the wallet server of an operator that keeps its
+// players' balances. It is not replicated, so no backup, drill or restored cluster has it.
+type SeamlessWallet struct {
+	// Operator is the id of an operator that was created as seamless.
+	Operator string `koanf:"operator" yaml:"operator"`
+	// URL precedes /players in every path. It must use https, unless its host is a loopback address.
+	URL string `koanf:"url" yaml:"url"`
+	// KeyFile is the path of the bearer key. A reload reads it again.
+	KeyFile string `koanf:"key_file" yaml:"key_file"`
+	// CAFile is the path of the CAs that may sign the server's certificate. The default is the system's.
+	CAFile string `koanf:"ca_file" yaml:"ca_file,omitempty"`
+	// Provider is the name by which the casino knows this cluster. The default is "edgereel".
+	Provider string `koanf:"provider" yaml:"provider,omitempty"`
+	// TimeoutMS limits one call. A bet that takes longer is cancelled. The default is 2,000, and
+	// the maximum 4,000.
+	TimeoutMS int64 `koanf:"timeout_ms" yaml:"timeout_ms,omitempty"`
+	// MaxPending is how many of the operator's players may wait for the wallet on this voter, and
+	// how many outboxes it delivers at once. The default is 256.
+	MaxPending int `koanf:"max_pending" yaml:"max_pending,omitempty"`
+	// RepeatCancelSeconds is how long a cancellation that finds no bet is repeated, in case the bet
+	// arrives late. The default is a day.
+	RepeatCancelSeconds int64 `koanf:"repeat_cancel_seconds" yaml:"repeat_cancel_seconds,omitempty"`
+}
+
+const (
+	// maxWalletTimeoutMS is less than the time for which a node waits for a shard's leader.
+	maxWalletTimeoutMS     = 4000
+	maxRepeatCancelSeconds = 366 * 24 * 60 * 60
+)
+
+// Timeout returns TimeoutMS or its default.
+func (w SeamlessWallet) Timeout() time.Duration {
+	return cmp.Or(time.Duration(w.TimeoutMS)*time.Millisecond, pam.DefaultTimeout)
+}
+
+// Pending returns MaxPending or its default.
+func (w SeamlessWallet) Pending() int { return cmp.Or(w.MaxPending, 256) }
+
+// RepeatCancel returns RepeatCancelSeconds or its default.
+func (w SeamlessWallet) RepeatCancel() time.Duration {
+	return cmp.Or(time.Duration(w.RepeatCancelSeconds)*time.Second, 24*time.Hour)
+}
+
+func validateSeamlessWallets(v *checks, list []SeamlessWallet) {
+	for i, w := range list {
+		key := fmt.Sprintf("seamless_wallets[%d].", i)
+		twice := slices.ContainsFunc(list[:i], func(other SeamlessWallet) bool { return other.Operator == w.Operator })
+		v.want(w.Operator != "" && !twice, key+"operator", "is missing or listed twice")
+		if err := pam.CheckURL(w.URL); err != nil {
+			v.want(false, key+"url", "%v", err)
+		}
+		v.want(w.KeyFile != "", key+"key_file", "is missing; set it to a file with the wallet's bearer key")
+		v.want(w.TimeoutMS >= 0 && w.TimeoutMS <= maxWalletTimeoutMS, key+"timeout_ms", "must be 1 to %d", maxWalletTimeoutMS)
+		v.want(w.MaxPending >= 0, key+"max_pending", "must not be negative")
+		v.want(w.RepeatCancelSeconds >= 0 && w.RepeatCancelSeconds <= maxRepeatCancelSeconds, key+"repeat_cancel_seconds", "must be 1 to %d", maxRepeatCancelSeconds)
+	}
+}

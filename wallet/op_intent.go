@@ -1,0 +1,64 @@
+package wallet
+
+import "slices"
+
+// Intent puts a bet into a seamless wallet's outbox before the leader sends it, so that any
+// later leader can cancel it. It makes every check of the round's first step, but runs no module
+// and is not part of the wallet's statement. It requires version 7.
+type Intent struct {
+	Meta
+	Bet BetID
+	// Step is stored without its Person, RequestID and Debit.
+	Step PlayRequest
+}
+
+// Kind implements Op.
+func (*Intent) Kind() Kind { return KindIntent }
+
+func (o *Intent) encode(w *writer) {
+	o.Meta.encode(w)
+	w.id(ID(o.Bet))
+	o.Step.encode(w)
+	w.string(o.Step.GrantID)
+}
+
+func (o *Intent) decode(r *reader) {
+	o.Meta.decode(r)
+	o.Bet, o.Step = BetID(r.id()), PlayRequest{}
+	o.Step.decode(r)
+	o.Step.GrantID = r.string()
+}
+
+func (o *Intent) apply(s *Shard) (*Result, error) {
+	a, box, err := s.seamlessAccount(o.Step.Wallet)
+	if err != nil {
+		return nil, err
+	}
+	ev, repeat, err := s.preparePlay(a, o.Step)
+	switch {
+	case err != nil:
+		return nil, err
+	case repeat != nil || !ev.NeedsBet:
+		return nil, refuseRetryable(CodeStaleEvaluation, "the step opens no new round")
+	case o.Bet.IsZero() || box.has(o.Bet):
+		return nil, refuse(CodeInvalid, "a bet needs a new id")
+	case slices.ContainsFunc(box.items, func(i OutboxItem) bool { return i.Kind == ItemBet && i.Epoch == s.epoch }):
+		return nil, refuseRetryable(CodeStaleEvaluation, "the wallet has another pending bet")
+	case len(box.items) >= MaxOutboxItems:
+		return nil, refuse(CodeCasinoUnavailable, "the casino has not acknowledged %d of this player's transactions", len(box.items))
+	}
+	box.items = append(box.items, OutboxItem{
+		ItemID: ItemID{o.Bet, ItemBet}, Game: ev.Game, GrantID: o.Step.GrantID, AmountMinor: ev.CostMinor, Epoch: s.epoch, TimeMS: s.nowMS,
+		request: s.betRequest(&o.Step),
+	})
+	a.packedOutbox = box.pack()
+	res := s.walletResult(a)
+	res.CostMinor, res.Casino.Bet = ev.CostMinor, o.Bet
+	return res, nil
+}
+
+// has reports whether an item or an open round belongs to a bet.
+func (o *outbox) has(bet BetID) bool {
+	return slices.ContainsFunc(o.items, func(i OutboxItem) bool { return i.Bet == bet }) ||
+		slices.ContainsFunc(o.open, func(r roundBet) bool { return r.bet == bet })
+}

@@ -1,0 +1,122 @@
+package wallet
+
+import (
+	"maps"
+	"slices"
+)
+
+// ItemStatus says what an item of an outbox is waiting for.
+type ItemStatus string
+
+// Statuses of items.
+const (
+	// ItemPending is being sent.
+	ItemPending ItemStatus = "pending"
+	// ItemUnmatched is a cancellation that is repeated in case its bet arrives late.
+	ItemUnmatched ItemStatus = "unmatched"
+	// ItemRefused is a win or a cancellation that the casino has refused.
+	ItemRefused ItemStatus = "refused"
+	// ItemInDoubt is a bet from before a restore or a recovery. The lost history may have played it.
+	ItemInDoubt ItemStatus = "in_doubt"
+	// ItemHeld waits until an administrator lets this cluster call the casino.
+	ItemHeld ItemStatus = "held"
+)
+
+// Outbox is a copy of a seamless wallet's outbox.
+type Outbox struct {
+	Wallet   ID
+	Operator string
+	Currency Currency
+	Items    []OutboxItem
+	// Held is true if this cluster must not call the casino.
+	Held bool
+	// TimeMS is shard time.
+	TimeMS int64
+	// BalanceMinor is the casino's balance after the last bet, plus the payouts since. It is
+	// valid if HasPlayed is true.
+	BalanceMinor int64
+	HasPlayed    bool
+
+	epoch  uint32
+	tokens []storedToken
+}
+
+// Outbox returns a wallet's outbox, and reports whether the wallet exists and is seamless.
+func (s *Shard) Outbox(id ID) (Outbox, bool) {
+	a := s.account(id)
+	if a == nil || !a.seamless() {
+		return Outbox{}, false
+	}
+	box, _ := unpackOutbox(slices.Clone(a.packedOutbox)) // the tokens alias it
+	for i := range box.items {
+		if item := &box.items[i]; item.approvalSeq < s.byTokenSeq {
+			item.voidApproval()
+		}
+	}
+	return Outbox{
+		Wallet: id, Operator: a.operator, Currency: a.currency, Items: box.items, Held: s.HoldsOutbox(a.operator), TimeMS: s.nowMS,
+		BalanceMinor: box.balanceMinor, HasPlayed: a.lastRound != 0, epoch: s.epoch, tokens: box.tokens,
+	}, true
+}
+
+// Status returns the status of one of o.Items.
+func (o *Outbox) Status(item *OutboxItem) ItemStatus {
+	switch {
+	case item.Kind == ItemBet && item.Epoch != o.epoch:
+		return ItemInDoubt
+	case item.Refusal != "":
+		return ItemRefused
+	case o.Held:
+		return ItemHeld
+	case item.Unmatched:
+		return ItemUnmatched
+	}
+	return ItemPending
+}
+
+// Token returns the newest [CasinoToken] that is valid for a game, or else the newest of all.
+// Both results are nil if there is none.
+func (o *Outbox) Token(game string) (sealed, wrappedKey []byte) {
+	for _, t := range slices.Backward(o.tokens) {
+		if t.game == game || t.game == "" {
+			return t.sealed, t.wrappedKey
+		}
+	}
+	if len(o.tokens) == 0 {
+		return nil, nil
+	}
+	newest := o.tokens[len(o.tokens)-1]
+	return newest.sealed, newest.wrappedKey
+}
+
+// Outboxes returns up to limit outboxes that have items, in order of their wallets and starting
+// at from. next is where to continue, or zero after the last. It reads no other wallet.
+func (s *Shard) Outboxes(from ID, limit int) (found []Outbox, next ID) {
+	if s.inOutbox.root == nil {
+		return nil, ID{}
+	}
+	_ = s.inOutbox.root.ascendFrom(&from, 0, func(id ID, _ []byte) error {
+		if len(found) == limit {
+			next = id
+			return errPageFull
+		}
+		box, _ := s.Outbox(id)
+		found = append(found, box)
+		return nil
+	})
+	return found, next
+}
+
+// HoldsOutbox reports whether this cluster must not call a seamless operator's wallet. A
+// restore or a recovery changes the cluster id, so it holds every outbox until an administrator
+// puts the new id into the operator's profile. A test copy holds them in any case.
+func (s *Shard) HoldsOutbox(operator string) bool {
+	return s.operators[operator].settings().SeamlessCluster != s.cluster || s.IsCopy()
+}
+
+// SeamlessOperators returns the sorted names of the operators that keep their players' balances.
+func (s *Shard) SeamlessOperators() []string {
+	names := slices.DeleteFunc(slices.Collect(maps.Keys(s.operators)), func(name string) bool { return !s.operators[name].Seamless() })
+	slices.Sort(names)
+	return names
+}
