@@ -115,3 +115,32 @@ test("a round states what its mode costs", async () => {
   const { round } = (await adapter.respond("/wallet/authenticate", "")).body;
   assert.deepEqual([round.mode, round.payoutMultiplier, round.costMultiplier], ["ANTE_BET", 1.9, 1.25]);
 });
+
+test("free rounds show their expiry beforehand and their total afterwards", async () => {
+  const { Adapter } = await load("stake-engine/adapter");
+  const modes = [{ name: "base", original: "base", costX100: 100 }];
+  const wallet = { ...euro, balanceMinor: 900n, carryFraction: 0n, sessions: [] };
+  const expiresAtMs = BigInt(Date.UTC(2031, 5, 15));
+  const grant = { grantId: "g", stakeMinor: 30n, roundsLeft: 2, wonMinor: 0n, expiresAtMs };
+  const launched = {
+    wallet,
+    money: (amount) => `${amount.fractions ? amount.fractions / minor : amount} cents`,
+    followRelease() {},
+    game: { unitStake: 100n, stakeMultipleMinor: 1n, modes },
+    player: { wallet: async () => ({ effect: "applied", value: wallet }) },
+    session: { freeRounds: [grant], grant: () => grant },
+  };
+  const texts = [];
+  const screen = {
+    async ask(_, text) {
+      texts.push(text);
+      return 0;
+    },
+    reload: () => Promise.reject(new Error("reloaded")),
+  };
+  const adapter = new Adapter(launched, { modes }, screen, { load() {}, save() {} });
+  await adapter.respond("/wallet/authenticate", "");
+  Object.assign(grant, { roundsLeft: 0, wonMinor: 45n });
+  await adapter.respond("/wallet/play", JSON.stringify({ mode: "base", amount: 300_000 }));
+  assert.match(texts.join("\n"), /2 free rounds at 30 cents.*expire on June 1\d, 2031.*\n.*won 45 cents in total/);
+});

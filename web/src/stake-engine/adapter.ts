@@ -303,9 +303,11 @@ export class Adapter {
     const { game, session, money } = this.#launched;
     const bet = freeBet(game, session);
     if (!bet) return;
-    const { maxWinMinor } = session.freeRounds.find(({ grantId }) => grantId === bet.grantId) ?? {};
+    const { maxWinMinor, expiresAtMs } = session.grant(bet.grantId) ?? {};
+    const rounds = `${plural(this.#freeRoundsLeft(bet), "free round")} at ${money(bet.stakeMinor)}`;
     const cap = maxWinMinor ? ` Together they pay at most ${money(maxWinMinor)}.` : "";
-    const text = `You have ${plural(this.#freeRoundsLeft(bet), "free round")} at ${money(bet.stakeMinor)}.${cap}`;
+    const expiry = new Date(Number(expiresAtMs)).toLocaleString("en", { dateStyle: "long", timeStyle: "short" });
+    const text = `You have ${rounds}.${cap} Unused rounds expire on ${expiry}.`;
     if ((await this.#ask("Free rounds", text, ["Play them now", "Later"])) === 0) this.#grant = bet;
   }
 
@@ -314,7 +316,9 @@ export class Adapter {
     if (!this.#grant || this.#freeRoundsLeft(this.#grant) > 0) return;
     const { session, money } = this.#launched;
     const cap = session.last?.freeRound?.roundCappedMinor ? "They reached their maximum win. " : "";
-    await this.#ask("Your free rounds are over", `${cap}Your balance is ${money({ fractions: this.#cash })}.`);
+    const ended = session.grant(this.#grant.grantId);
+    const total = ended ? `They won ${money(ended.wonMinor)} in total. ` : "";
+    await this.#ask("Your free rounds are over", `${cap}${total}Your balance is ${money({ fractions: this.#cash })}.`);
     await this.#screen.reload();
   }
 
