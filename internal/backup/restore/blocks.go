@@ -57,19 +57,20 @@ func (r *run) newestBlocks(ctx context.Context) (*newestBlocks, error) {
 		notePosition(r.read, r.cfg.Cluster, s.Shard, s.newest.Head().Seq)
 	}
 	for _, from := range r.related {
-		other := &newestBlocks{players: map[wallet.Hash]*block{}}
+		other, limits := &newestBlocks{players: map[wallet.Hash]*block{}}, newForeignLimits()
 		for _, id := range slices.Sorted(maps.Keys(from.ends())) {
-			if err := r.tolerateRelated(from.Cluster, r.readRelated(ctx, from, id, other)); err != nil {
+			if err := r.tolerateRelated(from.Cluster, r.readRelated(ctx, from, id, other, limits)); err != nil {
 				return nil, fmt.Errorf("read the player blocks of cluster %s: %w", from.Cluster, err)
 			}
 		}
 		own.tighten(other)
+		r.keepLimits(from.Cluster, limits)
 	}
 	return own, nil
 }
 
-// readRelated adds the blocks of another cluster's shard to blocks, and keeps its limits.
-func (r *run) readRelated(ctx context.Context, from *source, id uint32, blocks *newestBlocks) error {
+// readRelated adds the protections in another cluster's shard to blocks and limits.
+func (r *run) readRelated(ctx context.Context, from *source, id uint32, blocks *newestBlocks, limits *foreignLimits) error {
 	state, err := r.loadShard(ctx, from, id, nil, 0)
 	if err != nil {
 		return err
@@ -91,7 +92,11 @@ func (r *run) readRelated(ctx context.Context, from *source, id uint32, blocks *
 		}
 	}
 	notePosition(r.read, from.Cluster, id, head.Seq)
-	return r.addRelatedLimits(state.Shard, mergedSeq)
+	var own *wallet.Shard
+	if s := r.shardByID(id); s != nil {
+		own = s.newest
+	}
+	return limits.add(state.Shard, own, mergedSeq)
 }
 
 // tighten adds another cluster's blocks, but not its unblocks: that cluster may be an undeclared

@@ -36,6 +36,9 @@ func (r *run) carryForward(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := r.shareRelatedLimits(); err != nil {
+		return err
+	}
 	return r.listUnclaimed(unclaimed)
 }
 

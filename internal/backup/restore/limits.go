@@ -48,21 +48,6 @@ func undoneSiblings(s *shard, id wallet.ID) (undone []wallet.SharedLimits) {
 	return undone
 }
 
-// addRelatedLimits reads the limits in a shard of another cluster with the same wallets. It skips
-// wallets that have not changed after mergedSeq, whose limits the player may have raised since.
-func (r *run) addRelatedLimits(s *wallet.Shard, mergedSeq uint64) error {
-	return s.ScanWallets(func(id wallet.ID) error {
-		l := s.WalletLimits(id)
-		if l == (wallet.LimitState{}) {
-			return nil
-		}
-		if v, _ := s.View(id); v.LastSeq > mergedSeq {
-			r.relatedLimits[id] = append(r.relatedLimits[id], l)
-		}
-		return nil
-	})
-}
-
 func (r *run) newKey(s *shard) string {
 	return fmt.Sprintf("restore-%d-%d", r.result.Epoch, s.state.Shard.Head().Seq)
 }

@@ -115,3 +115,36 @@ func TestLineage_SuccessorWithAnIncompleteBackup(t *testing.T) {
 		t.Errorf("blocks need no registry, but the successor was not read: %+v", r.Backup)
 	}
 }
+
+// Anna has two wallets in both clusters. Boris registers in each separately, and Carla only in the successor.
+func TestLineage_LimitsFollowThePlayer(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
+	l, dir := newTarget(t), t.TempDir()
+	run(t, 0, "cluster", "init", "--offline", "--plan", l.plan(t, "a"), "--out", dir)
+	a := startCluster(t, dir)
+	euros := a.open(anna, "eu")
+	dollars := must(a.OpenWallet(t.Context(), &edgereelv1.OpenWalletRequest{Player: anna, Currency: "USD", HomeRegion: "us"}))(t).GetWallet().GetWallet()
+	a.run("backup", "now")
+	b := startCluster(t, l.restore(t, "b").dir)
+	registeredTwice := a.open(boris, "eu")
+	a.run("backup", "now")
+	a.stop()
+	for _, wallet := range []string{euros, b.open(boris, "ap"), b.open(carla, "eu")} {
+		must(b.SetLimits(t.Context(), &edgereelv1.SetLimitsRequest{Wallet: wallet, Key: "k", Currency: "EUR", DailyLossMinor: new(int64(500))}))(t)
+	}
+	b.run("backup", "now")
+	b.stop()
+
+	r := l.restore(t, "c", "--cluster-id", "a")
+	if len(r.Backup.Unread) != 1 || !strings.Contains(r.Backup.Unread[0], "cluster b has limits in wallets that this backup lacks (1)") {
+		t.Errorf("the restore must report the limit that it cannot keep: %q", r.Backup.Unread)
+	}
+	c := startCluster(t, r.dir)
+	if limits := c.show(dollars).GetWallet().GetLimits(); len(limits) != 1 || limits[0].GetLimitedIn() != "EUR" {
+		t.Errorf("the player's other wallet escapes the limit: %v", limits)
+	}
+	if limits := c.show(registeredTwice).GetWallet().GetLimits(); len(limits) != 1 || limits[0].GetValue() != 500 {
+		t.Errorf("a player with another wallet ID in the successor lost the limit: %v", limits)
+	}
+}
