@@ -16,15 +16,18 @@ export const dev = async (path) =>
   ).json();
 export const demo = await dev("demo");
 
-const browser = await chromium.launch({
-  executablePath: EDGEREEL_CHROMIUM,
-  args: [
-    "--disable-gpu",
-    "--no-proxy-server",
-    "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
-    `--ignore-certificate-errors-spki-list=${EDGEREEL_TRUSTED_KEYS}`,
-  ],
-});
+export const startBrowser = (options) =>
+  chromium.launch({
+    executablePath: EDGEREEL_CHROMIUM,
+    args: [
+      "--disable-gpu",
+      "--no-proxy-server",
+      "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+      `--ignore-certificate-errors-spki-list=${EDGEREEL_TRUSTED_KEYS}`,
+    ],
+    ...options,
+  });
+const browser = await startBrowser();
 after(() => browser.close());
 
 /** Makes an operator's call at whichever node takes it. */

@@ -1,7 +1,7 @@
 // What a player reads before and after play, and what passes between the game and the casino's page.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { button, buy, cells, operate, origin, sees, serve, spin } from "./browser.js";
+import { button, buy, cells, operate, origin, sees, serve, spin, startAutoplay, startBrowser } from "./browser.js";
 import { newCustomer } from "./customer.js";
 import { inspect, phone } from "./phone.js";
 
@@ -139,6 +139,42 @@ test("the lobby follows and pauses its game, and no error is a dead end", async 
   await send({ type: "edgereel.handle", exit: true });
   await game.getByRole("link", { name: "Back to the lobby" }).click();
   await hears("edgereel.exit");
+});
+
+test("Autoplay stops when the player follows a link that the lobby handles", async (t) => {
+  const { launch } = await newCustomer();
+  const { game, send, hears } = await framed(t, (urls) => launch("harbor-lines", urls));
+  await send({ type: "edgereel.handle", exit: true });
+  await startAutoplay(game);
+  await button(game, /^Stop/).waitFor();
+  await game.getByRole("link", { name: "Lobby" }).click();
+  await hears("edgereel.exit");
+  assert.equal(await game.locator(".auto").innerText(), "Autoplay");
+});
+
+test("Autoplay does not resume when Back restores the page", async (t) => {
+  // Playwright turns the back/forward cache off, and Chromium keeps no page with WebTransport in it.
+  const browser = await startBrowser({ ignoreDefaultArgs: ["--disable-back-forward-cache"] });
+  t.after(() => browser.close());
+  const [page, { launch }] = [await browser.newPage(), await newCustomer()];
+  page.setDefaultTimeout(60_000);
+  const elsewhere = await serve(t, "<script>onload = () => setTimeout(() => history.back())</script>");
+  await page.addInitScript(() => {
+    delete self.WebTransport;
+    addEventListener("pageshow", ({ persisted }) => {
+      if (!persisted) return;
+      const auto = document.querySelector(".auto");
+      const report = () => console.log(`restored with ${auto.textContent}`);
+      if (auto.textContent === "Autoplay") report();
+      else new MutationObserver(report).observe(auto, { characterData: true, childList: true, subtree: true });
+    });
+  });
+  await page.goto(await launch("harbor-lines"));
+  await startAutoplay(page);
+  await button(page, /^Stop/).waitFor();
+  const restored = page.waitForEvent("console", (line) => line.text().startsWith("restored"));
+  await page.evaluate((url) => location.assign(url), elsewhere);
+  assert.equal((await restored).text(), "restored with Autoplay");
 });
 
 test("a page of another origin than the lobby's hears nothing and cannot pause", async (t) => {

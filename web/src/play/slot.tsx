@@ -110,6 +110,7 @@ export function Slot(props: Props) {
     if (limits) controls.startAutoplay(limits);
     closePanel();
   };
+  state.lobby.onFollow = stopAutoplay;
   useSpaceBar(spin);
   useLayoutEffect(() => {
     if (autoplayLeft && (covered || state.lobby.paused)) stopAutoplay();

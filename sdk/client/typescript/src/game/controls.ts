@@ -100,7 +100,7 @@ export class Controls {
     return this.#autoplay?.roundsLeft ?? 0;
   }
 
-  /** Starts Autoplay. It throws unless both limits are positive. */
+  /** Starts Autoplay, which stops if the player leaves the page. It throws unless both limits are positive. */
   startAutoplay({ rounds, lossLimitMinor }: AutoplayLimits): void {
     if (!(Number.isInteger(rounds) && rounds > 0 && lossLimitMinor > 0n))
       throw new RangeError("Autoplay needs rounds and lossLimitMinor above 0");
@@ -111,11 +111,16 @@ export class Controls {
       lossLeftMinor: lossLimitMinor,
       earlierRound: this.#session.openRound?.round,
     };
+    // Back can restore a page from the browser's cache, with its timers still running.
+    globalThis.addEventListener?.("pagehide", this.#leave);
   }
 
   stopAutoplay(): void {
     this.#autoplay = undefined;
+    globalThis.removeEventListener?.("pagehide", this.#leave);
   }
+
+  readonly #leave = () => this.stopAutoplay();
 
   /**
    * Plays Autoplay's next step with `play`, which returns the response or undefined after a failure. It returns false

@@ -29,6 +29,8 @@ export class Lobby {
   /** While this is true, the page must play no step, and must stop Autoplay. */
   paused = false;
   onChange = () => {};
+  /** Runs when the player follows a link. Stop Autoplay in it, because the lobby may keep the frame loaded. */
+  onFollow = () => {};
   /** The targets of the two links out of the game, or "". */
   readonly urls: { readonly exit: string; readonly cashier: string };
 
@@ -77,6 +79,7 @@ export class Lobby {
 
   /** Call it when a link to one of `urls` is clicked. It cancels the navigation if the lobby handles that link. */
   follow(link: "exit" | "cashier", click: Event): void {
+    this.onFollow();
     this.#post({ type: `edgereel.${link}` });
     if (this.#handles[link]) click.preventDefault();
   }
