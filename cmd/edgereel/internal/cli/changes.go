@@ -32,6 +32,13 @@ func noteChange(ctx context.Context) {
 	}
 }
 
+// noteNoChange records that the command's writes succeeded without changing anything.
+func noteNoChange(ctx context.Context) {
+	if changed, ok := ctx.Value(changedKey{}).(*atomic.Bool); ok {
+		changed.Store(false)
+	}
+}
+
 // notingChanges configures a client to call noteChange for every write that succeeded or
 // whose outcome is unknown.
 func notingChanges(ctx context.Context, cfg client.Config) client.Config {

@@ -47,6 +47,7 @@ func (p *playerSignOut) Run(ctx context.Context, std *streams) error {
 	case err != nil:
 		return err
 	case len(res.GetWallets()) == 0:
+		noteNoChange(ctx)
 		return fmt.Errorf("player %q has no wallet: check the player id", p.Player)
 	case p.JSON:
 		return printJSON(std.out, &signOutReport{1, p.Player, res.GetWallets()})
