@@ -157,6 +157,14 @@ func (t Tree) Declare(r Record, backedUp []string) (Record, error) {
 	return r, nil
 }
 
+// Unreached returns the clusters that r newly replaces, but that may never read it. A voter reads
+// only its own target, and backedUp lists the clusters that are known to use this one.
+func (t Tree) Unreached(r Record, backedUp []string) []string {
+	return slices.DeleteFunc(slices.Clone(r.Replaces), func(cluster string) bool {
+		return t.ReplacedBy(cluster) != "" || slices.Contains(backedUp, cluster)
+	})
+}
+
 // IsSource reports whether another cluster started with a cluster's ledger or player protections.
 func (t Tree) IsSource(cluster string) bool {
 	return slices.ContainsFunc(t.Records(), func(r Record) bool {

@@ -27,10 +27,11 @@ func (j *Job) checkID(cluster string) error {
 	return nil
 }
 
-// Replaces returns the clusters that will refuse writes after a restore under the given ID.
-func (j *Job) Replaces(cluster string) []string {
+// Replaces returns the clusters that a restore under the given ID replaces, and those among them
+// that may not read this target.
+func (j *Job) Replaces(cluster string) (all, unreached []string) {
 	record, _ := j.declaration(cluster, lineage.Origin{Parent: j.cfg.Cluster}) // only a copy can be refused
-	return record.Replaces
+	return record.Replaces, j.relatives.tree.Unreached(record, j.clusters)
 }
 
 func (j *Job) declaration(cluster string, origin lineage.Origin) (lineage.Record, error) {

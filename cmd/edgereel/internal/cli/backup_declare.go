@@ -69,6 +69,7 @@ func (b *backupDeclare) Run(ctx context.Context, std *streams) error {
 	if err := b.checkResumed(std.err, f, next); err != nil {
 		return err
 	}
+	printUnreached(std.err, f.tree.Unreached(record, f.backedUp))
 	f.tree = next
 	report := declareReport{Schema: 1, Recorded: !b.DryRun, Lineage: f.rows()}
 	if !b.DryRun && !b.Yes {

@@ -7,7 +7,6 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"strings"
 	"text/tabwriter"
 
 	"github.com/edgereel/edgereel/internal/backup/lineage"
@@ -24,7 +23,8 @@ type listedCluster struct {
 	Successors []string `json:"successors"`  // later clusters that may be serving as well
 	HasBackup  bool     `json:"has_backup"`
 
-	depth int
+	// branch is the drawing that precedes the name.
+	branch string
 }
 
 // family is the lineage of one signer's clusters.
@@ -47,25 +47,28 @@ func (f family) clusters() []string { return f.tree.Clusters(f.backedUp...) }
 
 func (f family) rows() (rows []listedCluster) {
 	all := f.clusters()
-	var addChildren func(parent string, depth int)
-	addChildren = func(parent string, depth int) {
-		for _, cluster := range all {
-			r := f.tree.Of(cluster)
-			if r.Parent != parent {
-				continue
+	var addChildren func(parent, indent string)
+	addChildren = func(parent, indent string) {
+		children := slices.DeleteFunc(slices.Clone(all), func(cluster string) bool { return f.tree.Of(cluster).Parent != parent })
+		for i, cluster := range children {
+			r, branch, below := f.tree.Of(cluster), "├─ ", "│  "
+			if parent == "" {
+				branch, below = "", ""
+			} else if i == len(children)-1 {
+				branch, below = "└─ ", "   "
 			}
 			row := listedCluster{
 				Cluster: cluster, Signer: f.target.Signer, Parent: parent, PointMS: r.PointMS, ReplacedBy: f.tree.ReplacedBy(cluster),
-				Successors: append([]string{}, f.tree.Successors(cluster)...), HasBackup: slices.Contains(f.backedUp, cluster), depth: depth,
+				Successors: append([]string{}, f.tree.Successors(cluster)...), HasBackup: slices.Contains(f.backedUp, cluster), branch: indent + branch,
 			}
 			if r.Cluster != "" {
 				row.Role = r.Role.String()
 			}
 			rows = append(rows, row)
-			addChildren(cluster, depth+1)
+			addChildren(cluster, indent+below)
 		}
 	}
-	addChildren("", 0)
+	addChildren("", "")
 	return rows
 }
 
@@ -73,10 +76,7 @@ func printLineage(out io.Writer, rows []listedCluster) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "LINEAGE\tROLE\tRESTORED TO\tSTATE")
 	for _, c := range rows {
-		name, point, state := fmt.Sprintf("%q", c.Cluster), "-", "accepts writes"
-		if c.depth > 0 {
-			name = strings.Repeat("   ", c.depth-1) + "└─ " + name
-		}
+		name, point, state := fmt.Sprintf("%s%q", c.branch, c.Cluster), "-", "accepts writes"
 		if c.PointMS != 0 {
 			point = backupTime(c.PointMS)
 		}
@@ -91,4 +91,10 @@ func printLineage(out io.Writer, rows []listedCluster) error {
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", name, cmp.Or(c.Role, "-"), point, state)
 	}
 	return table.Flush()
+}
+
+func printUnreached(out io.Writer, clusters []string) {
+	for _, cluster := range clusters {
+		fmt.Fprintf(out, "Cluster %s has no backup in this target, so it may keep taking money. Stop it, or copy %s to its target afterwards.\n", cluster, lineage.Prefix)
+	}
 }

@@ -192,7 +192,9 @@ func (b *backupRestore) printOutline(out io.Writer, job *restore.Job, plan provi
 	if !o.SignerPinned {
 		fmt.Fprintln(table, "Compare the signer with your records, or pass it as --signer.")
 	}
-	b.printRole(table, o, job.Replaces(plan.Cluster))
+	replaces, unreached := job.Replaces(plan.Cluster)
+	b.printRole(table, o, replaces)
+	printUnreached(table, unreached)
 	if !plan.Nodes[0].Config.Backup.Enabled() {
 		fmt.Fprintln(table, "The plan has no backup section, so the new cluster will not be backed up.")
 	}

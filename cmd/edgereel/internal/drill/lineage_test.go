@@ -148,3 +148,36 @@ func TestLineage_LimitsFollowThePlayer(t *testing.T) {
 		t.Errorf("a player with another wallet ID in the successor lost the limit: %v", limits)
 	}
 }
+
+// The successor backs up to another target, and reads the lineage only there.
+func TestLineage_SuccessorWithAnotherTarget(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
+	l, other, dir := newTarget(t), newTarget(t), t.TempDir()
+	run(t, 0, "cluster", "init", "--offline", "--plan", l.plan(t, "a"), "--out", dir)
+	a := startCluster(t, dir)
+	a.run("backup", "now")
+	a.stop()
+	const warning = "has no backup in this target, so it may keep taking money"
+	dir = t.TempDir()
+	if _, messages := run(t, 0, l.command("restore", "--plan", other.plan(t, "b"), "--out", dir, "--as", "takeover", "--yes")...); strings.Contains(messages, warning) {
+		t.Errorf("a reads this target:\n%s", messages)
+	}
+	b := startCluster(t, dir)
+	b.run("backup", "now")
+
+	if _, messages := run(t, 0, l.command("declare", "a", "--as", "takeover", "--dry-run")...); !strings.Contains(messages, "Cluster b "+warning) {
+		t.Errorf("declare promises to stop b:\n%s", messages)
+	}
+	if _, messages := run(t, 0, l.command("restore", "--plan", l.plan(t, "c"), "--out", t.TempDir(), "--as", "takeover", "--yes")...); !strings.Contains(messages, "Cluster b "+warning) {
+		t.Errorf("the restore promises to stop b:\n%s", messages)
+	}
+	if out, _ := run(t, 0, "backup", "list", "--target", l.target); !strings.Contains(out, `├─ "b"`) || !strings.Contains(out, `└─ "c"`) {
+		t.Errorf("b and c are not drawn as branches of a:\n%s", out)
+	}
+	b.open(anna, "eu")
+	for _, record := range must(filepath.Glob(filepath.Join(l.target, lineage.Prefix, "*", "*.json")))(t) {
+		check(t, os.WriteFile(strings.Replace(record, l.target, other.target, 1), must(os.ReadFile(record))(t), 0o600))
+	}
+	b.awaitBackupStatus("Replaced by", true)
+}
