@@ -1,7 +1,7 @@
 // Plays a front end that speaks only Stake Engine's protocol. cmd/edgereel/e2e/stake_engine_test.go releases it.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { audit, button, dev, nodes, operate, origin, reloadFrame, sees, serve, tab } from "./browser.js";
+import { audit, button, dev, nodes, operate, origin, reloadFrame, sees, serve, startBrowser, tab } from "./browser.js";
 
 const [home] = nodes;
 const base = { mode: "BASE", amount: 100_000 };
@@ -138,6 +138,29 @@ test("free rounds need no money, and no paid round follows them unasked", async 
   await button(page, "Continue").click();
   await page.waitForFunction("self.started?.config.betLevels.length > 1");
   assert.deepEqual([await player.rounds(), await player.micros()], [2, 1e6 + won]);
+});
+
+test("the game's autoplay does not resume when Back restores the page", async (t) => {
+  const browser = await startBrowser({ ignoreDefaultArgs: ["--disable-back-forward-cache"] });
+  t.after(() => browser.close());
+  const [page, player] = [await browser.newPage(), await newPlayer()];
+  page.setDefaultTimeout(60_000);
+  await withoutStreams(page);
+  await page.addInitScript(`if (sessionStorage.restored) console.log("outcome: reloaded")`);
+  await open(page, await player.launch("held"));
+  const elsewhere = await serve(t, "<script>onload = () => setTimeout(() => history.back())</script>");
+  const outcome = page.waitForEvent("console", (line) => line.text().startsWith("outcome"));
+  await page.evaluate(
+    ([url, bet]) => {
+      addEventListener("pageshow", () => {
+        sessionStorage.restored = true;
+        setTimeout(() => self.call("/wallet/play", bet).then(() => console.log("outcome: played")));
+      });
+      location.assign(url);
+    },
+    [elsewhere, base],
+  );
+  assert.deepEqual([(await outcome).text(), await player.rounds()], ["outcome: reloaded", 0]);
 });
 
 test("a demo resumes in a frame that is denied storage, and a second launch replaces it", async (t) => {

@@ -40,8 +40,13 @@ async function start(): Promise<void> {
   protectHistoryState();
   Intl.NumberFormat = numberFormatFor(wallet);
   history.replaceState(history.state, "", `?${queryOf(launched.value)}`);
-  intercept(address, (path, body) => adapter.respond(path, body));
+  let reloading: Promise<never> | undefined;
+  intercept(address, (path, body) => reloading ?? adapter.respond(path, body));
   show(page);
+  // Back can restore the page from the browser's cache, with the game's autoplay still running.
+  addEventListener("pageshow", ({ persisted }) => {
+    if (persisted) reloading = overlay.reload();
+  });
   lobby.ready();
   setInterval(() => overlay.showStatus(adapter.status), statusEveryMS);
 }
