@@ -63,6 +63,7 @@ type node struct {
 	edgereelv1connect.OperatorServiceClient
 	edgereelv1connect.ProtectionServiceClient
 	edgereelv1connect.BrandServiceClient
+	edgereelv1connect.OutboxServiceClient
 	edgereelv1connect.AccessServiceClient
 	edgereelv1connect.AuditServiceClient
 	edgereelv1connect.PromotionServiceClient
@@ -137,6 +138,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 			OperatorServiceClient:   edgereelv1connect.NewOperatorServiceClient(caller),
 			ProtectionServiceClient: edgereelv1connect.NewProtectionServiceClient(caller),
 			BrandServiceClient:      edgereelv1connect.NewBrandServiceClient(caller),
+			OutboxServiceClient:     edgereelv1connect.NewOutboxServiceClient(caller),
 			AccessServiceClient:     edgereelv1connect.NewAccessServiceClient(caller),
 			AuditServiceClient:      edgereelv1connect.NewAuditServiceClient(caller),
 			PromotionServiceClient:  edgereelv1connect.NewPromotionServiceClient(caller),

@@ -54,7 +54,8 @@ func (o *Operator) Correct(ctx context.Context, request *edgereelv1.CorrectReque
 	return invoke(ctx, &o.handle, operation{kind: "correction", timeout: operateCall}, (*node).Correct, request) // it waits for the audit log
 }
 
-// IssuePlayerToken issues a token for one wallet. It does not change the ledger.
+// IssuePlayerToken issues a token for one wallet. It moves no money. A seamless operator sets
+// CasinoToken, which the wallet stores.
 func (o *Operator) IssuePlayerToken(ctx context.Context, request *edgereelv1.IssuePlayerTokenRequest) (*edgereelv1.IssuePlayerTokenResponse, error) {
 	return invoke(ctx, &o.handle, operation{kind: "issue_player_token"}, (*node).IssuePlayerToken, request)
 }
