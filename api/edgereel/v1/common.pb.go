@@ -935,7 +935,7 @@ type Round struct {
 	// What the round has won beyond win_so_far_minor. See Wallet.carry_fraction.
 	WinSoFarFraction int64 `protobuf:"varint,9,opt,name=win_so_far_fraction,json=winSoFarFraction,proto3" json:"win_so_far_fraction,omitempty"`
 	// The id by which the casino knows the round, if the wallet is seamless.
-	CasinoRound   string `protobuf:"bytes,20,opt,name=casino_round,json=casinoRound,proto3" json:"casino_round,omitempty"`
+	CasinoRound   string `protobuf:"bytes,10,opt,name=casino_round,json=casinoRound,proto3" json:"casino_round,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1264,7 +1264,8 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\x06frozen\x18\a \x01(\bR\x06frozen\x12\x19\n" +
 	"\bgrant_id\x18\b \x01(\tR\agrantId\x12-\n" +
 	"\x13win_so_far_fraction\x18\t \x01(\x03R\x10winSoFarFraction\x12!\n" +
-	"\fcasino_round\x18\x14 \x01(\tR\vcasinoRound\"\xb7\x02\n" +
+	"\fcasino_round\x18\n" +
+	" \x01(\tR\vcasinoRound\"\xb7\x02\n" +
 	"\n" +
 	"FreeRounds\x12\x19\n" +
 	"\bgrant_id\x18\x01 \x01(\tR\agrantId\x12\x14\n" +

@@ -1070,7 +1070,7 @@ type ReportedRound struct {
 	CostMinor int64 `protobuf:"varint,11,opt,name=cost_minor,json=costMinor,proto3" json:"cost_minor,omitempty"`
 	// 0 for a refunded round, and the win so far for an open one.
 	WinMinor int64 `protobuf:"varint,12,opt,name=win_minor,json=winMinor,proto3" json:"win_minor,omitempty"`
-	// The wallet's balance after the round's last step.
+	// The wallet's balance after the round's last step. It is 0 if the casino keeps the balance.
 	BalanceMinor int64 `protobuf:"varint,13,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
 	// Set for a free round.
 	Grant string `protobuf:"bytes,14,opt,name=grant,proto3" json:"grant,omitempty"`
@@ -1355,7 +1355,7 @@ func (x *GetReconciliationResponse) GetRows() []*ReconciliationRow {
 }
 
 // ReconciliationRow counts money on the day on which it moves. The opening balance plus
-// the six signed amounts after it is the closing balance.
+// all the signed amounts is the closing balance.
 type ReconciliationRow struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Day              string                 `protobuf:"bytes,1,opt,name=day,proto3" json:"day,omitempty"`
@@ -1374,6 +1374,10 @@ type ReconciliationRow struct {
 	DebtChangeMinor int64 `protobuf:"varint,11,opt,name=debt_change_minor,json=debtChangeMinor,proto3" json:"debt_change_minor,omitempty"`
 	ClosingMinor    int64 `protobuf:"varint,12,opt,name=closing_minor,json=closingMinor,proto3" json:"closing_minor,omitempty"`
 	Transactions    int64 `protobuf:"varint,13,opt,name=transactions,proto3" json:"transactions,omitempty"`
+	// What a seamless operator's own wallet has paid for stakes, net of refunds, and what is due
+	// to it for wins, which is negative. A win counts even if it has not been delivered yet.
+	FromCasinoMinor int64 `protobuf:"varint,14,opt,name=from_casino_minor,json=fromCasinoMinor,proto3" json:"from_casino_minor,omitempty"`
+	ToCasinoMinor   int64 `protobuf:"varint,15,opt,name=to_casino_minor,json=toCasinoMinor,proto3" json:"to_casino_minor,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1495,6 +1499,20 @@ func (x *ReconciliationRow) GetClosingMinor() int64 {
 func (x *ReconciliationRow) GetTransactions() int64 {
 	if x != nil {
 		return x.Transactions
+	}
+	return 0
+}
+
+func (x *ReconciliationRow) GetFromCasinoMinor() int64 {
+	if x != nil {
+		return x.FromCasinoMinor
+	}
+	return 0
+}
+
+func (x *ReconciliationRow) GetToCasinoMinor() int64 {
+	if x != nil {
+		return x.ToCasinoMinor
 	}
 	return 0
 }
@@ -1963,6 +1981,8 @@ type GetRoundResponse struct {
 	Steps    []*ReportedStep        `protobuf:"bytes,3,rep,name=steps,proto3" json:"steps,omitempty"`
 	// Empty on the last page.
 	NextPageToken string `protobuf:"bytes,4,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// The id by which the casino knows a seamless wallet's round. The node reads it from its journal.
+	CasinoRound   string `protobuf:"bytes,5,opt,name=casino_round,json=casinoRound,proto3" json:"casino_round,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2021,6 +2041,13 @@ func (x *GetRoundResponse) GetSteps() []*ReportedStep {
 func (x *GetRoundResponse) GetNextPageToken() string {
 	if x != nil {
 		return x.NextPageToken
+	}
+	return ""
+}
+
+func (x *GetRoundResponse) GetCasinoRound() string {
+	if x != nil {
+		return x.CasinoRound
 	}
 	return ""
 }
@@ -2295,7 +2322,7 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\x06filter\x18\x01 \x01(\v2\x19.edgereel.v1.ReportFilterR\x06filter\"\x88\x01\n" +
 	"\x19GetReconciliationResponse\x127\n" +
 	"\bcoverage\x18\x01 \x01(\v2\x1b.edgereel.v1.ReportCoverageR\bcoverage\x122\n" +
-	"\x04rows\x18\x02 \x03(\v2\x1e.edgereel.v1.ReconciliationRowR\x04rows\"\xd6\x03\n" +
+	"\x04rows\x18\x02 \x03(\v2\x1e.edgereel.v1.ReconciliationRowR\x04rows\"\xaa\x04\n" +
 	"\x11ReconciliationRow\x12\x10\n" +
 	"\x03day\x18\x01 \x01(\tR\x03day\x12\x1a\n" +
 	"\boperator\x18\x02 \x01(\tR\boperator\x12\x1a\n" +
@@ -2311,7 +2338,9 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	" \x01(\x03R\twinsMinor\x12*\n" +
 	"\x11debt_change_minor\x18\v \x01(\x03R\x0fdebtChangeMinor\x12#\n" +
 	"\rclosing_minor\x18\f \x01(\x03R\fclosingMinor\x12\"\n" +
-	"\ftransactions\x18\r \x01(\x03R\ftransactions\"\xa8\x01\n" +
+	"\ftransactions\x18\r \x01(\x03R\ftransactions\x12*\n" +
+	"\x11from_casino_minor\x18\x0e \x01(\x03R\x0ffromCasinoMinor\x12&\n" +
+	"\x0fto_casino_minor\x18\x0f \x01(\x03R\rtoCasinoMinor\"\xa8\x01\n" +
 	"\x17ListTransactionsRequest\x121\n" +
 	"\x06filter\x18\x01 \x01(\v2\x19.edgereel.v1.ReportFilterR\x06filter\x12%\n" +
 	"\x0etransaction_id\x18\x02 \x01(\tR\rtransactionId\x12\x14\n" +
@@ -2350,12 +2379,13 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\x0fGetRoundRequest\x12\x14\n" +
 	"\x05round\x18\x01 \x01(\tR\x05round\x12\x1d\n" +
 	"\n" +
-	"page_token\x18\x02 \x01(\tR\tpageToken\"\xd6\x01\n" +
+	"page_token\x18\x02 \x01(\tR\tpageToken\"\xf9\x01\n" +
 	"\x10GetRoundResponse\x127\n" +
 	"\bcoverage\x18\x01 \x01(\v2\x1b.edgereel.v1.ReportCoverageR\bcoverage\x120\n" +
 	"\x05round\x18\x02 \x01(\v2\x1a.edgereel.v1.ReportedRoundR\x05round\x12/\n" +
 	"\x05steps\x18\x03 \x03(\v2\x19.edgereel.v1.ReportedStepR\x05steps\x12&\n" +
-	"\x0fnext_page_token\x18\x04 \x01(\tR\rnextPageToken\"\xfe\x02\n" +
+	"\x0fnext_page_token\x18\x04 \x01(\tR\rnextPageToken\x12!\n" +
+	"\fcasino_round\x18\x05 \x01(\tR\vcasinoRound\"\xfe\x02\n" +
 	"\fReportedStep\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\rR\x05epoch\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x12\n" +

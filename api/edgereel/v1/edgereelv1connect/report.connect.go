@@ -112,6 +112,7 @@ type ReportServiceClient interface {
 	// GetReturns compares the actual return to player with the declared one.
 	GetReturns(context.Context, *v1.GetReturnsRequest) (*v1.GetReturnsResponse, error)
 	// GetLiability returns the rounds that are open now, and the money that they hold.
+	// OutboxService.ListOutbox returns what seamless operators' wallets have yet to receive.
 	GetLiability(context.Context, *v1.GetLiabilityRequest) (*v1.GetLiabilityResponse, error)
 	// ListLargeWins returns the largest wins in each currency.
 	ListLargeWins(context.Context, *v1.ListLargeWinsRequest) (*v1.ListLargeWinsResponse, error)
@@ -139,6 +140,7 @@ type ReportServiceHandler interface {
 	// GetReturns compares the actual return to player with the declared one.
 	GetReturns(context.Context, *v1.GetReturnsRequest) (*v1.GetReturnsResponse, error)
 	// GetLiability returns the rounds that are open now, and the money that they hold.
+	// OutboxService.ListOutbox returns what seamless operators' wallets have yet to receive.
 	GetLiability(context.Context, *v1.GetLiabilityRequest) (*v1.GetLiabilityResponse, error)
 	// ListLargeWins returns the largest wins in each currency.
 	ListLargeWins(context.Context, *v1.ListLargeWinsRequest) (*v1.ListLargeWinsResponse, error)
