@@ -45,6 +45,7 @@ type row struct {
 	CappedMinor           int64             `parquet:"capped_minor"`
 	CarryChangeFraction   int64             `parquet:"carry_change_fraction"`
 	UnitStake             int64             `parquet:"unit_stake"`
+	CasinoRound           string            `parquet:"casino_round,optional"`
 }
 
 func rowOf(e *edgereelv1.FeedEvent) row {
@@ -62,5 +63,6 @@ func rowOf(e *edgereelv1.FeedEvent) row {
 		ClosesRound: e.GetClosesRound(), Mode: e.GetMode(), BetMinor: e.GetBetMinor(),
 		Resolution: e.GetResolution(), Grant: e.GetGrant(), PromotionMinor: e.GetPromotionMinor(),
 		Details: e.GetDetails(), CappedMinor: e.GetCappedMinor(), CarryChangeFraction: e.GetCarryChangeFraction(), UnitStake: e.GetUnitStake(),
+		CasinoRound: e.GetCasinoRound(),
 	}
 }

@@ -53,6 +53,9 @@ func ingest(ctx context.Context, tx dbTx, events []*edgereelv1.FeedEvent) error 
 	if err := insertRows(ctx, tx, "transactions", transactionColumns, c.transactions); err != nil {
 		return err
 	}
+	if err := noteSeamless(ctx, tx, events); err != nil {
+		return err
+	}
 	if err := c.updateTotals(ctx, tx, add, c.rounds); err != nil {
 		return err
 	}

@@ -46,6 +46,10 @@ func (v *View) Reconciliation(ctx context.Context, f Filter) (*edgereelv1.GetRec
 	if err != nil {
 		return nil, err
 	}
+	seamless, err := v.seamlessOperators(ctx)
+	if err != nil {
+		return nil, err
+	}
 	res, accounts := &edgereelv1.GetReconciliationResponse{}, slices.SortedFunc(maps.Keys(balances), compareAccounts)
 	for day = f.FromDay; day <= f.ToDay; day = AddDays(day, 1) {
 		for _, a := range accounts {
@@ -55,10 +59,15 @@ func (v *View) Reconciliation(ctx context.Context, f Filter) (*edgereelv1.GetRec
 			if !ok || len(res.GetRows()) == maxRows {
 				return nil, ErrTooLarge
 			}
+			var fromCasino, toCasino int64
+			if seamless[a.operator] {
+				fromCasino, toCasino = stakes, -wins
+			}
 			res.Rows = append(res.Rows, &edgereelv1.ReconciliationRow{
 				Day: day, Operator: a.operator, Currency: a.currency, Exponent: uint32(a.exponent), Transactions: transactions,
 				OpeningMinor: balances[a], DepositsMinor: deposits, WithdrawalsMinor: withdrawals, CorrectionsMinor: corrections, StakesMinor: -stakes, WinsMinor: wins,
-				DebtChangeMinor: change - (deposits + withdrawals + corrections - stakes + wins), ClosingMinor: closing[0],
+				FromCasinoMinor: fromCasino, ToCasinoMinor: toCasino,
+				DebtChangeMinor: change - (deposits + withdrawals + corrections - stakes + wins + fromCasino + toCasino), ClosingMinor: closing[0],
 			})
 			balances[a] = closing[0]
 		}

@@ -19,6 +19,9 @@ func rewind(ctx context.Context, tx dbTx, shard uint32, r *edgereelv1.Rewind) er
 			return err
 		}
 	}
+	if err := tx.exec(ctx, "DELETE FROM seamless_operators"+inLostRange, shard, kept); err != nil {
+		return err
+	}
 	if err := tx.exec(ctx, "DELETE FROM gaps WHERE shard = $1 AND first_seq > $2", shard, kept); err != nil {
 		return err
 	}

@@ -49,8 +49,8 @@ func testStore(t *testing.T, database newDatabase) {
 	for name, test := range map[string]func(*testing.T, newDatabase){
 		"reports": testReports, "returns": testReturns, "business days": testBusinessDays, "changed zone": testChangedZone, "coverage": testCoverage,
 		"two instances": testTwoInstances, "failed batch": testFailedBatch, "rewind": testRewind, "extreme values": testExtremeValues,
-		"eight decimals": testEightDecimals,
-		"overflow":       testOverflow, "other operators": testOtherOperators, "unknown zone": testUnknownZone, "lost commits": testLostCommits,
+		"eight decimals": testEightDecimals, "seamless": testSeamless, "first schema": testFirstSchema,
+		"overflow": testOverflow, "other operators": testOtherOperators, "unknown zone": testUnknownZone, "lost commits": testLostCommits,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, database) })
 	}

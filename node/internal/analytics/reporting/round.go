@@ -26,14 +26,14 @@ func (r *Relay) GetRound(ctx context.Context, req *edgereelv1.GetRoundRequest) (
 		if step.GetSeq() > last || ctx.Err() != nil {
 			return nil, api.Refuse("not_here", "this node has not read record %d of shard %d yet", step.GetSeq(), shard)
 		}
-		if err := addOutput(local.Journal, req.GetRound(), step); err != nil {
+		if err := addOutput(local.Journal, res, step); err != nil {
 			r.Log.WarnContext(ctx, "cannot read a step of a round", "shard", shard, "seq", step.GetSeq(), "error", err)
 		}
 	}
 	return res, nil
 }
 
-func addOutput(journal *storage.Journal, round string, step *edgereelv1.ReportedStep) error {
+func addOutput(journal *storage.Journal, res *edgereelv1.GetRoundResponse, step *edgereelv1.ReportedStep) error {
 	record, err := journal.Get(step.GetSeq())
 	if err != nil {
 		return err
@@ -48,9 +48,12 @@ func addOutput(journal *storage.Journal, round string, step *edgereelv1.Reported
 	}
 	// Just after a restore, the database can name a sequence that another round now has.
 	play, ok := op.(*wallet.Play)
-	if ok && result.Epoch == step.GetEpoch() && (wallet.Ref{Wallet: result.Wallet, Number: result.Round}).String() == round {
+	if ok && result.Epoch == step.GetEpoch() && (wallet.Ref{Wallet: result.Wallet, Number: result.Round}).String() == res.GetRound().GetRound() {
 		step.Step, step.Action, step.Choice, step.Output = play.Step, play.Action, play.Choice, play.Presentation
 		step.UnitStake, step.RoundWinFraction, step.CarriedMinor = play.UnitStake, result.Carry.RoundWinFraction, result.Carry.CarriedMinor
+		if !result.Casino.Bet.IsZero() {
+			res.CasinoRound = result.Casino.Bet.String()
+		}
 	}
 	return nil
 }
