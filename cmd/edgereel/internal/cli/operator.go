@@ -25,9 +25,13 @@ type operatorGroup struct {
 	List      operatorList   `cmd:"" help:"List the operators."`
 	Catalogue catalogueGroup `cmd:"" help:"Show or change the games and bets that an operator offers."`
 	Access    operatorAccess `cmd:"" help:"Show or change an operator's signing keys and allowed networks."`
+
+	Outbox operatorOutbox `cmd:"" help:"List the transactions that a casino's wallet has not acknowledged."`
+	Settle operatorSettle `cmd:"" help:"End an outbox item that cannot be delivered, with two approvers."`
 }
 
-type operatorSet struct {
+// brandFlags are the flags shared by operator create and operator set.
+type brandFlags struct {
 	reachFlags
 	Operator       string         `arg:"" help:"Operator id."`
 	Profile        string         `help:"Built-in jurisdiction profile to enforce: GB, or none." placeholder:"NAME" xor:"profile"`
@@ -46,6 +50,11 @@ type operatorSet struct {
 	Reason         string         `help:"Reason to record in the ledger." required:"" placeholder:"TEXT"`
 }
 
+type operatorSet struct {
+	brandFlags
+	ResumeOutbox bool `help:"Let this cluster call a seamless operator's wallet after a restore or a recovery."`
+}
+
 // operatorReport is the --json output of the commands that change an operator.
 type operatorReport struct {
 	Schema   int    `json:"schema"`
@@ -59,8 +68,11 @@ usage.`
 // Help is shown by --help.
 func (*operatorSet) Help() string {
 	return `Changes only the settings that you pass, without a restart. The profile, jurisdiction,
-minimum cycle, second approver and currencies need the admin role. An operator may
-change its own other settings.
+minimum cycle, second approver, currencies and --resume-outbox need the admin role. An
+operator may change its own other settings.
+
+Pass --resume-outbox only after the old cluster has stopped for good, because both would
+otherwise take bets; see docs/casino/seamless-wallet.md.
 
 ` + brandExitCodes + `
 
@@ -68,21 +80,26 @@ Examples:
   edgereel operator set demo --second-approver true --reason "policy 4"
   edgereel operator set demo --min-cycle-ms 2500 --reason "new licence" --json
   edgereel operator set demo --currency BTC --decimals 8 --max-stake-minor 1000000 --reason "new market"
-  edgereel operator set demo --frame-origin https://casino.example --time-zone Europe/Malta --reason "new site"`
+  edgereel operator set demo --frame-origin https://casino.example --time-zone Europe/Malta --reason "new site"
+  edgereel operator set acme-se --resume-outbox --reason "restored as prod-2"`
 }
 
 // Run changes the operator's profile in every shard.
 func (o *operatorSet) Run(ctx context.Context, std *streams) error {
-	req, err := o.request()
+	req, err := o.request(o.ResumeOutbox)
 	if err != nil {
 		return err
+	}
+	if o.ResumeOutbox {
+		return o.setBrand(ctx, std, req, "resumed the outbox of")
 	}
 	return o.setBrand(ctx, std, req, "updated the profile of")
 }
 
-func (o *operatorSet) request() (req *edgereelv1.SetBrandRequest, err error) {
+func (o *brandFlags) request(resumeOutbox bool) (req *edgereelv1.SetBrandRequest, err error) {
 	req = &edgereelv1.SetBrandRequest{
 		ProfileName: o.Profile, Jurisdiction: o.Jurisdiction, MinCycleMs: o.MinCycleMS, FrameOrigins: o.FrameOrigin, TimeZone: o.TimeZone,
+		ResumeOutbox: resumeOutbox,
 	}
 	if yes, err := strconv.ParseBool(o.SecondApprover); err == nil {
 		req.SecondApprover = &yes
@@ -111,7 +128,10 @@ func (o *operatorSet) request() (req *edgereelv1.SetBrandRequest, err error) {
 	return req, nil
 }
 
-type operatorCreate struct{ operatorSet }
+type operatorCreate struct {
+	brandFlags
+	Seamless bool `help:"The casino keeps its players' balances. This can never change."`
+}
 
 // Help is shown by --help.
 func (*operatorCreate) Help() string {
@@ -119,11 +139,15 @@ func (*operatorCreate) Help() string {
 soon as you issue its token with edgereel cluster token. It offers every game until it
 has a catalogue. An operator cannot be deleted.
 
+A seamless operator also needs an entry in seamless_wallets in each voter's node.yaml; see
+docs/casino/seamless-wallet.md.
+
 ` + brandExitCodes + `
 
 Examples:
   edgereel operator create acme-uk --profile GB --time-zone Europe/London --reason "contract 12"
-  edgereel operator create acme-mt --jurisdiction MT --reason "contract 13" --json`
+  edgereel operator create acme-mt --jurisdiction MT --reason "contract 13" --json
+  edgereel operator create acme-se --jurisdiction SE --seamless --reason "contract 14"`
 }
 
 // Run creates the operator.
@@ -131,11 +155,11 @@ func (o *operatorCreate) Run(ctx context.Context, std *streams) error {
 	if o.Jurisdiction == nil && o.Profile == "" && o.ProfileFile == "" {
 		return usage("pass --jurisdiction, --profile or --profile-file")
 	}
-	req, err := o.request()
+	req, err := o.request(false)
 	if err != nil {
 		return err
 	}
-	req.Create = true
+	req.Create, req.Seamless = true, o.Seamless
 	return o.setBrand(ctx, std, req, "created operator")
 }
 

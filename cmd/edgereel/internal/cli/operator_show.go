@@ -37,6 +37,9 @@ type brandReport struct {
 	RealityCheckIntervalMS int64              `json:"reality_check_interval_ms"` // 0 for none
 	HasCatalogue           bool               `json:"has_catalogue"`
 	Currencies             []currencyReport   `json:"currencies"` // added currencies, and others with their own range of stakes
+
+	Seamless   bool `json:"seamless,omitempty"`    // true if the casino keeps its players' balances
+	OutboxHeld bool `json:"outbox_held,omitempty"` // true if this cluster does not call the casino's wallet until it is resumed
 }
 
 type currencyReport struct {
@@ -61,7 +64,7 @@ func newBrandsReport(brands ...*edgereelv1.Brand) *brandsReport {
 			Operator: b.GetOperator(), Revision: b.GetRevision(), Jurisdiction: b.GetJurisdiction(), Profile: brandfile.ProfileOf(b.GetProfile()),
 			MinCycleMS: b.GetMinCycleMs(), SecondApprover: b.GetSecondApprover(), FrameOrigins: append([]string{}, b.GetFrameOrigins()...),
 			TimeZone: b.GetTimeZone(), AbandonedAfterMS: b.GetAbandonedAfterMs(), RealityCheckIntervalMS: b.GetRealityCheckIntervalMs(),
-			HasCatalogue: b.GetHasCatalogue(), Currencies: newCurrencyReports(b),
+			HasCatalogue: b.GetHasCatalogue(), Currencies: newCurrencyReports(b), Seamless: b.GetSeamless(), OutboxHeld: b.GetOutboxHeld(),
 		})
 	}
 	return report
@@ -117,6 +120,12 @@ func printBrand(out io.Writer, b *edgereelv1.Brand) error {
 		{"reality check", interval(b.GetRealityCheckIntervalMs(), "none")},
 	} {
 		fmt.Fprintf(out, "%-16s %v\n", row[0], row[1])
+	}
+	if b.GetSeamless() {
+		fmt.Fprintf(out, "%-16s seamless: the casino keeps the balances\n", "wallet")
+	}
+	if b.GetOutboxHeld() {
+		fmt.Fprintf(out, "%-16s held: no bets are taken until `edgereel operator set %s --resume-outbox`\n", "outbox", b.GetOperator())
 	}
 	for _, c := range newCurrencyReports(b) {
 		fmt.Fprintf(out, "%-16s %s to %s\n", "stakes", amount(c.MinStakeMinor, c.Exponent, c.Currency), amount(c.MaxStakeMinor, c.Exponent, c.Currency))

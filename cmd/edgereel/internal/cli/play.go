@@ -12,7 +12,9 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/load"
+	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 const (
@@ -73,7 +75,9 @@ func (p *playCommand) Run(ctx context.Context, std *streams) error {
 	defer stop()
 	defer context.AfterFunc(ctx, stop)() // a second signal terminates the process
 	seats, err := p.seats(ctx, file)
-	if err != nil {
+	if client.CodeOf(err) == string(wallet.CodeSeamless) {
+		return usage("the casino keeps this operator's balances, so only the %d players in the cluster file can play: lower --players", len(file.Players))
+	} else if err != nil {
 		return err
 	}
 	history, closeHistory, err := createHistory(p.History)
@@ -89,6 +93,9 @@ func (p *playCommand) Run(ctx context.Context, std *streams) error {
 	progress.end()
 	if result.Steps+result.Unknown > 0 { // only game steps count as changes; opening a session moves no money
 		noteChange(ctx)
+	}
+	if client.CodeOf(err) == string(wallet.CodeSeamless) {
+		err = errors.New("a player's balance at the casino does not cover the stake: deposit there, or lower --stake")
 	}
 	err = errors.Join(err, closeHistory())
 	if p.JSON || result.Steps > 0 || err == nil {

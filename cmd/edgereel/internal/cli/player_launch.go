@@ -16,6 +16,9 @@ type playerLaunch struct {
 	LobbyURL   string `help:"The http or https URL that takes the player back to the lobby." placeholder:"URL"`
 	CashierURL string `help:"The http or https URL at which the player can deposit." placeholder:"URL"`
 	Demo       bool   `help:"Use play money."`
+
+	CasinoToken string `help:"The player's token for the casino's wallet. A seamless operator must pass it, except for a demo." placeholder:"TOKEN"`
+	HomeRegion  string `help:"Home region of a seamless wallet that the launch opens (default: any)." placeholder:"REGION"`
 }
 
 // launchReport is the --json output of player launch.
@@ -34,12 +37,16 @@ Exit codes: 0 launched, 1 rejected or failed, 2 usage.
 
 Examples:
   edgereel player launch anna --game harbor-lines --currency EUR --lobby-url https://casino.example
+  edgereel player launch anna --game harbor-lines --currency EUR --casino-token "$CASINO_TOKEN"
   edgereel player launch --demo --game harbor-lines --currency EUR --json`
 }
 
 // Run prints a launch URL.
 func (p *playerLaunch) Run(ctx context.Context, std *streams) error {
-	req := &edgereelv1.LaunchRequest{Player: p.Player, Currency: p.Currency, Game: p.Game, Language: p.Language, LobbyUrl: p.LobbyURL, CashierUrl: p.CashierURL, Mode: "real"}
+	req := &edgereelv1.LaunchRequest{
+		Player: p.Player, Currency: p.Currency, Game: p.Game, Language: p.Language, LobbyUrl: p.LobbyURL, CashierUrl: p.CashierURL, Mode: "real",
+		CasinoToken: p.CasinoToken, HomeRegion: p.HomeRegion,
+	}
 	if p.Demo {
 		req.Mode = "demo"
 	} else if p.Player == "" {

@@ -66,6 +66,8 @@ type walletReport struct {
 	Blocked   *blockReport    `json:"blocked"`
 
 	CarryFraction int64 `json:"carry_fraction,omitempty"` // the part of a minor unit beyond the balance, over 8799558768000000
+
+	Seamless bool `json:"seamless,omitempty"` // true if the casino keeps the balance, so that balance_minor is 0
 }
 
 type sessionReport struct {
@@ -130,7 +132,7 @@ func newWalletReport(found *edgereelv1.OperatorGetWalletResponse) walletReport {
 		Schema: 1, Wallet: w.GetWallet(), Currency: w.GetCurrency(), Exponent: w.GetExponent(), BalanceMinor: w.GetBalanceMinor(),
 		HeldMinor: w.GetHeldMinor(), DebtMinor: w.GetDebtMinor(), WalletSeq: w.GetWalletSeq(), Shard: p.GetShard(), Epoch: p.GetEpoch(), ShardSeq: p.GetShardSeq(),
 		ShardHash: p.GetShardHash(), Node: p.GetNode(), Stale: found.GetStale(), Sessions: []sessionReport{}, Blocked: newBlockReport(found.GetBlock()),
-		CarryFraction: w.GetCarryFraction(),
+		CarryFraction: w.GetCarryFraction(), Seamless: w.GetSeamless(),
 	}
 	for _, s := range w.GetSessions() {
 		session := sessionReport{
@@ -151,7 +153,11 @@ func newWalletReport(found *edgereelv1.OperatorGetWalletResponse) walletReport {
 func (r *walletReport) print(out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(table, "wallet\t%s\n", r.Wallet)
-	fmt.Fprintf(table, "balance\t%s\n", amount(r.BalanceMinor, r.Exponent, r.Currency))
+	if r.Seamless {
+		fmt.Fprintln(table, "balance\tkept by the casino (seamless wallet)")
+	} else {
+		fmt.Fprintf(table, "balance\t%s\n", amount(r.BalanceMinor, r.Exponent, r.Currency))
+	}
 	fmt.Fprintf(table, "held\t%s\n", amount(r.HeldMinor, r.Exponent, r.Currency))
 	if r.CarryFraction != 0 {
 		fmt.Fprintf(table, "carry\t%s of a minor unit\n", studio.AmountText(0, r.CarryFraction))

@@ -33,6 +33,9 @@ changes equals the closing balance. Times are ledger times in UTC, and a date me
 the start of that day. In CSV output, text that a spreadsheet would treat as a
 formula is prefixed with '.
 
+The casino keeps a seamless wallet's balance. Such a statement shows what each step took
+or paid, the balance that the player saw, and the casino's id for the round.
+
 Exit codes: 0 listed, 1 shard unreachable, 2 usage.
 
 Examples:
@@ -54,6 +57,8 @@ type statementReport struct {
 	// ledger version 5.
 	Earlier uint64             `json:"earlier"`
 	Lines   []*operationReport `json:"lines"` // in chronological order
+
+	Seamless bool `json:"seamless,omitempty"` // true if the casino keeps the balance, so that the ledger's balances and changes are 0
 }
 
 // operationReport is one operation of a wallet.
@@ -89,6 +94,9 @@ type operationReport struct {
 
 	Actor          string `json:"actor,omitempty"`           // the holder of the token that requested it, if that was recorded
 	PersonVerified bool   `json:"person_verified,omitempty"` // true if a token authenticated person
+
+	CasinoRound        string `json:"casino_round,omitempty"`         // the id by which the casino knows a seamless wallet's round
+	CasinoBalanceMinor int64  `json:"casino_balance_minor,omitempty"` // the casino's balance that the player was shown
 }
 
 func newOperationReport(l *edgereelv1.StatementLine) *operationReport {
@@ -107,6 +115,7 @@ func newOperationReport(l *edgereelv1.StatementLine) *operationReport {
 		Transaction: l.GetTransactionId(), OriginalTransaction: l.GetOriginalTransactionId(), Game: l.GetGame(), Session: l.GetSession(),
 		Round: l.GetRound(), Step: l.GetStep(), Reason: l.GetReason(), Person: l.GetPerson(), ShardSeq: l.GetShardSeq(), ShardHash: l.GetShardHash(),
 		Actor: l.GetActor(), PersonVerified: l.GetPersonVerified(), Resolution: l.GetResolution(),
+		CasinoRound: l.GetCasinoRound(), CasinoBalanceMinor: l.GetCasinoBalanceMinor(),
 	}
 }
 
@@ -163,7 +172,7 @@ func (w *walletStatement) collect(ctx context.Context, o *client.Operator, req *
 			return nil, err
 		}
 		if first {
-			report.Wallet, report.Currency, report.Exponent = page.GetWallet(), page.GetCurrency(), page.GetExponent()
+			report.Wallet, report.Currency, report.Exponent, report.Seamless = page.GetWallet(), page.GetCurrency(), page.GetExponent(), page.GetSeamless()
 			report.OpeningMinor, report.ClosingMinor = page.GetOpeningMinor(), page.GetClosingMinor()
 		}
 		if report.Earlier = max(report.Earlier, page.GetEarlier()); req.GetNewestFirst() {
@@ -187,6 +196,10 @@ func (w *walletStatement) collect(ctx context.Context, o *client.Operator, req *
 func (r *statementReport) print(out io.Writer) error {
 	money := func(minor int64) string { return amount(minor, r.Exponent, r.Currency) }
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	if r.Seamless {
+		r.printSeamless(table, money)
+		return table.Flush()
+	}
 	fmt.Fprintln(table, "TIME\tOPERATION\tCHANGE\tBALANCE\tDETAILS")
 	fmt.Fprintf(table, "\topening balance\t\t%s\n", money(r.OpeningMinor))
 	for _, l := range r.Lines {
@@ -203,13 +216,36 @@ func (r *statementReport) print(out io.Writer) error {
 	return table.Flush()
 }
 
+// printSeamless omits the opening and closing balances, because the ledger does not see the
+// player's other transactions at the casino.
+func (r *statementReport) printSeamless(table io.Writer, money func(int64) string) {
+	fmt.Fprintln(table, "TIME\tOPERATION\tCHANGE\tCASINO BALANCE\tDETAILS")
+	var netMinor int64
+	for _, l := range r.Lines {
+		change, balance := l.atCasino(money)
+		netMinor += l.PaidMinor - l.CostMinor
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", clockTime(l.TimeMS), l.Kind, change, balance, l.details()+l.amounts(money))
+	}
+	fmt.Fprintf(table, "\ttotal\t%s\n", money(netMinor))
+}
+
+// atCasino formats a line's effect on the casino's balance, and that balance. Both are empty
+// unless the line belongs to a round.
+func (o *operationReport) atCasino(money func(int64) string) (change, balance string) {
+	if o.CasinoRound == "" {
+		return "", ""
+	}
+	return money(o.PaidMinor - o.CostMinor), money(o.CasinoBalanceMinor)
+}
+
 func clockTime(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.DateTime) }
 
 // details returns the operation's ids, person and reason as text for display.
 func (o *operationReport) details() string {
 	var parts []string
 	for _, p := range []struct{ name, value string }{
-		{"", o.Transaction}, {"undoes ", o.OriginalTransaction}, {"", o.Game}, {"round ", o.Round}, {"free rounds ", o.GrantID}, {"", o.Resolution}, {"by ", o.Person}, {"", o.Reason},
+		{"", o.Transaction}, {"undoes ", o.OriginalTransaction}, {"", o.Game}, {"round ", o.Round}, {"casino round ", o.CasinoRound},
+		{"free rounds ", o.GrantID}, {"", o.Resolution}, {"by ", o.Person}, {"", o.Reason},
 	} {
 		if p.value != "" {
 			parts = append(parts, p.name+printable(p.value))
@@ -283,16 +319,28 @@ func (r *statementReport) csv(out io.Writer, actors, amounts bool) error {
 			rows[i] = row[:len(row)-2]
 		}
 	}
-	if amounts { // optional, so that the default columns stay those of v0.2.0
-		header := []string{"amount", "stake", "win", "paid", "debt", "grant", "free_stake", "capped"}
+	addColumns := func(header []string, cells func(*operationReport) []string) {
 		rows[0] = append(rows[0], header...)
 		for _, balance := range []int{1, len(rows) - 1} {
 			rows[balance] = append(rows[balance], make([]string, len(header))...)
 		}
 		for i, l := range r.Lines {
-			rows[i+2] = append(rows[i+2], number(l.AmountMinor), number(l.CostMinor), number(l.WinMinor), number(l.PaidMinor),
-				number(l.DebtMinor), csvtext.Escape(l.GrantID), number(l.FreeStakeMinor), number(l.CappedMinor))
+			rows[i+2] = append(rows[i+2], cells(l)...)
 		}
+	}
+	if amounts { // optional, so that the default columns stay those of v0.2.0
+		addColumns([]string{"amount", "stake", "win", "paid", "debt", "grant", "free_stake", "capped"}, func(l *operationReport) []string {
+			return []string{
+				number(l.AmountMinor), number(l.CostMinor), number(l.WinMinor), number(l.PaidMinor),
+				number(l.DebtMinor), csvtext.Escape(l.GrantID), number(l.FreeStakeMinor), number(l.CappedMinor),
+			}
+		})
+	}
+	if r.Seamless {
+		addColumns([]string{"casino_round", "casino_change", "casino_balance"}, func(l *operationReport) []string {
+			change, balance := l.atCasino(number)
+			return []string{l.CasinoRound, change, balance}
+		})
 	}
 	if err := w.WriteAll(rows); err != nil {
 		return fmt.Errorf("print the statement: %w", err)

@@ -1,0 +1,100 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// operatorSettle is `edgereel operator settle`.
+type operatorSettle struct {
+	reachFlags
+	Transaction string `arg:"" help:"The item's transaction id, as operator outbox prints it."`
+	As          string `help:"How to end the item. remove drops it and sends nothing. cancel refunds a bet that is in doubt." enum:"remove,cancel" required:"" placeholder:"remove|cancel"`
+	Wallet      string `help:"The item's wallet (default: search the outbox for it)." placeholder:"ID"`
+	Person      string `help:"Name of the approver. Required unless your token is personal." placeholder:"NAME"`
+	Reason      string `help:"Reason to record in the ledger." required:"" placeholder:"TEXT"`
+}
+
+// settleReport is the --json output of operator settle.
+type settleReport struct {
+	Schema      int    `json:"schema"`
+	Transaction string `json:"transaction"`
+	Wallet      string `json:"wallet"`
+	As          string `json:"as"`
+	Person      string `json:"person"`
+	Settled     bool   `json:"settled"` // false while the item waits for a second approver
+	Shard       uint32 `json:"shard"`
+	ShardSeq    uint64 `json:"shard_seq"` // the approval's position in the ledger
+}
+
+// Help is shown by --help.
+func (*operatorSettle) Help() string {
+	return `Ends an item that the casino has refused, that has been pending for an hour, or that is
+from before a restore. Two of the operator's approvers must request the same settlement.
+After the first request, the item is no longer sent.
+
+Removing a win or a cancellation pays nothing, so do it only when the casino has corrected
+the player's balance itself. For a bet that is in doubt, operator reconcile says which
+settlement is right.
+
+Exit codes: 0 the approval is committed (the output shows whether the item is settled), 1
+rejected or cluster unreachable, 2 usage.
+
+Examples:
+  edgereel operator outbox --status refused
+  edgereel operator settle 5f0c2b8a8b7d663d33639ba1b41011ae-win --as remove --person ann --reason "paid by hand"
+  edgereel operator settle 5f0c2b8a8b7d663d33639ba1b41011ae-win --as remove --person ben --reason "paid by hand"`
+}
+
+// Run records one approval.
+func (o *operatorSettle) Run(ctx context.Context, std *streams) error {
+	id, err := wallet.ParseItemID(strings.ToLower(strings.TrimSpace(o.Transaction)))
+	if err != nil {
+		return usage("%w", err)
+	}
+	report := &settleReport{Schema: 1, Transaction: id.String(), As: o.As, Person: o.orSubject(o.Person)}
+	if strings.TrimSpace(report.Person) == "" || strings.TrimSpace(o.Reason) == "" {
+		return usage("--person and --reason must not be empty")
+	}
+	file, c, err := o.openAsOperator(ctx)
+	if err != nil {
+		return err
+	}
+	defer closeClient(c)
+	as := c.Operator(file.OperatorToken)
+	if o.Wallet != "" {
+		report.Wallet = file.Wallet(o.Wallet)
+	} else if report.Wallet, err = walletOfItem(ctx, as, report.Transaction); err != nil {
+		return err
+	}
+	res, err := as.SettleOutboxItem(ctx, &edgereelv1.SettleOutboxItemRequest{
+		Wallet: report.Wallet, TransactionId: report.Transaction, Settlement: o.As, Approver: report.Person, Reason: o.Reason,
+	})
+	if err != nil {
+		return err
+	}
+	report.Settled, report.Shard, report.ShardSeq = res.GetSettled(), res.GetPosition().GetShard(), res.GetPosition().GetShardSeq()
+	if o.JSON {
+		return printJSON(std.out, report)
+	}
+	state := "waits for a second approver to request the same settlement"
+	if report.Settled {
+		state = "is settled"
+	}
+	_, err = fmt.Fprintf(std.out, "%s asked for %s: %s %s (shard %d, sequence %d)\n", printable(report.Person), o.As, report.Transaction, state, report.Shard, report.ShardSeq)
+	return err
+}
+
+func walletOfItem(ctx context.Context, as *client.Operator, transaction string) (string, error) {
+	for item, err := range outboxItems(ctx, as, "") {
+		if err != nil || item.GetTransactionId() == transaction {
+			return item.GetWallet(), err
+		}
+	}
+	return "", fmt.Errorf("the outbox has no item %s: it may have been delivered or settled already; see `edgereel operator outbox`", transaction)
+}
