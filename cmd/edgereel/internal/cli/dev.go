@@ -16,9 +16,14 @@ func (*devCommand) Help() string {
 	return `Starts three regional nodes as separate processes, creates their configuration and
 keys, and stays in the foreground until Ctrl-C.
 
+With --seamless, the cluster file and the pages belong to the brand demo-seamless. The
+sandbox's URL, key, player tokens and transactions.csv are in DIR/dev-wallet; see
+docs/casino/seamless-wallet.md.
+
 Examples:
   edgereel dev
   edgereel dev --data ./cluster
+  edgereel dev --seamless --data ./casino
   edgereel dev --rtt eu-west/us-east=80ms,eu-west/ap-south=120ms,us-east/ap-south=190ms`
 }
 

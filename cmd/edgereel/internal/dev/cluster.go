@@ -36,6 +36,8 @@ type cluster struct {
 	client            *client.Client
 	admin             *http.Client
 	games             []string
+	// casino is nil unless the sandbox wallet runs.
+	casino *sandboxWallet
 	// lostOne is true once any node has been shown as lost.
 	lostOne bool
 }

@@ -27,6 +27,7 @@ type Options struct {
 	RTT       string `help:"Emulated round-trip times between regions, such as eu-west/us-east=80ms,eu-west/ap-south=120ms. Only traffic between nodes is delayed. Pairs that are not listed get no delay." placeholder:"PAIR=TIME,..."`
 	Reports   bool   `help:"Run the analytics service, with SQLite." default:"true" negatable:""`
 	Analytics string `help:"Add the sinks in this configuration file to the analytics service." placeholder:"FILE" type:"path"`
+	Seamless  bool   `help:"Play as a brand whose balances are kept by a sandbox of a casino's wallet server."`
 	// Front, if not nil, puts a proxy in front of each node. Peers and clients then
 	// use the proxy's address.
 	Front Front `kong:"-"`
@@ -86,9 +87,15 @@ func runIn(ctx context.Context, dir string, o Options, rtt []roundTrip) (keep bo
 	if err != nil {
 		return false, err
 	}
+	casino, err := startSandbox(ctx, dir, o.Seamless)
+	if err != nil {
+		return false, err
+	}
+	defer casino.close()
 	l, err := prepare(dir, o.BasePort, o.Shards, began, network{rtt: rtt, front: o.Front}, func(node *config.Config) {
 		node.Storage.Log = o.Store
 		node.Analytics = analytics
+		node.SeamlessWallets = casino.settings()
 		node.Browser.GamesURL = w.gamesOrigin()
 		if o.NoBackup {
 			node.Backup = config.Backup{}
@@ -104,6 +111,7 @@ func runIn(ctx context.Context, dir string, o Options, rtt []roundTrip) (keep bo
 		return false, fmt.Errorf("%w\nstop the process that uses the port, or choose other ports with --base-port", err)
 	}
 	c := newCluster(o, l)
+	c.casino = casino
 	defer c.close()
 	defer w.close() // the pages must stop before the cluster does
 	if err := c.getReady(ctx); err != nil {
@@ -171,7 +179,7 @@ func takeLock(dir string) (*os.File, error) {
 func empty(dir string) error {
 	err := errors.Join(os.RemoveAll(filepath.Join(dir, stateFile)), os.RemoveAll(filepath.Join(dir, "cluster.json")),
 		os.RemoveAll(filepath.Join(dir, "operator.json")), os.RemoveAll(filepath.Join(dir, backupDir)),
-		os.RemoveAll(filepath.Join(dir, analyticsDir)), provision.Folder(dir).Remove())
+		os.RemoveAll(filepath.Join(dir, analyticsDir)), os.RemoveAll(filepath.Join(dir, sandboxDir)), provision.Folder(dir).Remove())
 	if err != nil {
 		return fmt.Errorf("empty data directory: %w", err)
 	}

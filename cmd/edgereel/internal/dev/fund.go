@@ -38,14 +38,19 @@ func (c *cluster) fund(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if c.file.OperatorToken, err = issuer.Operator(operatorID, gateway.AllRoles(), tokenLife); err != nil {
+	if c.file.OperatorToken, err = issuer.Operator(c.brand(), gateway.AllRoles(), tokenLife); err != nil {
 		return fmt.Errorf("issue operator token: %w", err)
 	}
-	if c.operatorOnlyToken, err = issuer.Operator(operatorID, []string{gateway.RoleOperator}, tokenLife); err != nil {
+	if c.operatorOnlyToken, err = issuer.Operator(c.brand(), []string{gateway.RoleOperator}, tokenLife); err != nil {
 		return fmt.Errorf("issue operator token: %w", err)
 	}
 	if err := c.openClient(ctx); err != nil {
 		return err
+	}
+	if c.o.Seamless {
+		if err := c.createSeamlessBrand(ctx, issuer); err != nil {
+			return err
+		}
 	}
 	err = c.fundPlayers(ctx, issuer)
 	if code := client.CodeOf(err); code == "signature_missing" || code == "wrong_network" {
@@ -72,7 +77,7 @@ func (c *cluster) fundPlayers(ctx context.Context, issuer token.Issuer) error {
 				failures[i] = fmt.Errorf("fund %s: %w", s.player, err)
 				return
 			}
-			token, err := issuer.Player(operatorID, s.player, wallet, tokenLife)
+			token, err := issuer.Player(c.brand(), s.player, wallet, tokenLife)
 			if err != nil {
 				failures[i] = fmt.Errorf("issue token of %s: %w", s.player, err)
 				return
@@ -165,6 +170,9 @@ func fundOne(ctx context.Context, operator *client.Operator, s site) (wallet str
 		return "", err
 	}
 	wallet = opened.GetWallet().GetWallet()
+	if opened.GetWallet().GetSeamless() { // the sandbox has the money
+		return wallet, storeCasinoToken(ctx, operator, s.player, wallet)
+	}
 	_, err = operator.Deposit(ctx, &edgereelv1.DepositRequest{
 		Wallet: wallet, TransactionId: "dev-funding-" + s.player,
 		AmountMinor: fundingMinor, Currency: currency, Reason: "demo funds",

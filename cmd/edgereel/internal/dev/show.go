@@ -45,6 +45,9 @@ func (c *cluster) showGuide(took time.Duration, site *web) {
 	if !c.o.NoBackup {
 		fmt.Fprintf(w, "  backup        %s\n  backup key    %s\n", c.l.backupDir(), c.l.backupKey())
 	}
+	if c.casino != nil {
+		c.casino.show(w)
+	}
 	var players []string
 	for _, p := range c.file.Players {
 		players = append(players, p.Player)
