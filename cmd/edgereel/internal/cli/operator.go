@@ -26,8 +26,10 @@ type operatorGroup struct {
 	Catalogue catalogueGroup `cmd:"" help:"Show or change the games and bets that an operator offers."`
 	Access    operatorAccess `cmd:"" help:"Show or change an operator's signing keys and allowed networks."`
 
-	Outbox operatorOutbox `cmd:"" help:"List the transactions that a casino's wallet has not acknowledged."`
-	Settle operatorSettle `cmd:"" help:"End an outbox item that cannot be delivered, with two approvers."`
+	Verify    operatorVerify    `cmd:"" help:"Test a casino's wallet server for use as a seamless wallet."`
+	Outbox    operatorOutbox    `cmd:"" help:"List the transactions that a casino's wallet has not acknowledged."`
+	Settle    operatorSettle    `cmd:"" help:"End an outbox item that cannot be delivered, with two approvers."`
+	Reconcile operatorReconcile `cmd:"" help:"Compare a casino's transaction file with the ledger."`
 }
 
 // brandFlags are the flags shared by operator create and operator set.

@@ -1,0 +1,44 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+)
+
+func wantTexts(t *testing.T, got string, texts ...string) {
+	t.Helper()
+	for _, text := range texts {
+		if !strings.Contains(strings.Join(strings.Fields(got), " "), text) {
+			t.Errorf("%q is missing from\n%s", text, got)
+		}
+	}
+}
+
+func TestOperatorOutbox_PrintsItemsAndTotals(t *testing.T) {
+	var out strings.Builder
+	err := newOutboxReport(&edgereelv1.ListOutboxResponse{
+		Items: []*edgereelv1.OutboxItem{{
+			TransactionId: exampleWallet + "-win", Currency: "EUR", Exponent: 2, AmountMinor: 250, Status: "refused", Refusal: "PAM_ERR_ACC_NOT_FOUND", Approver: "ann", Settlement: "remove",
+		}},
+		Totals:     []*edgereelv1.OutboxTotal{{Operator: "acme", Currency: "EUR", Exponent: 2, Kind: "win", Status: "refused", Items: 3, AmountMinor: 900}},
+		NextCursor: "1/x",
+	}).print(&out)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantTexts(t, out.String(), `2.50 EUR refused with PAM_ERR_ACC_NOT_FOUND, remove requested by "ann"`, "--cursor 1/x", "acme win refused 3 9.00 EUR")
+}
+
+func TestWalletStatement_ShowsTheCasinosSide(t *testing.T) {
+	r := &statementReport{Seamless: true, Currency: "EUR", Exponent: 2, Lines: []*operationReport{
+		{Kind: "open_session"}, {Kind: "play", CostMinor: 100, WinMinor: 40, PaidMinor: 40, CasinoRound: "5f0c", CasinoBalanceMinor: 940},
+	}}
+	var table, csv strings.Builder
+	if r.print(&table) != nil || r.csv(&csv, false, false) != nil || strings.Contains(table.String(), "0.00 EUR") {
+		t.Fatalf("the statement fails, or shows the ledger's balance:\n%s", &table)
+	}
+	wantTexts(t, table.String(), "play -0.60 EUR 9.40 EUR casino round 5f0c", "total -0.60 EUR")
+	wantTexts(t, csv.String(), ",casino_round,casino_change,casino_balance", ",5f0c,-0.60,9.40")
+}

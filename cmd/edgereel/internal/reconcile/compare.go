@@ -1,0 +1,235 @@
+package reconcile
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/casino/pam"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// Report is the --json output of operator reconcile.
+type Report struct {
+	Schema   int    `json:"schema"`
+	OK       bool   `json:"ok"` // true if differences and incomplete are empty
+	Operator string `json:"operator"`
+	FromMS   int64  `json:"from_ms"`
+	ToMS     int64  `json:"to_ms"`
+	Rows     int    `json:"rows"` // the rows that were compared
+	// MatchedRounds counts the rounds that have no entry in the lists below.
+	MatchedRounds int     `json:"matched_rounds"`
+	Skipped       Skipped `json:"skipped"`
+	Differences   []Entry `json:"differences"`
+	// Undecided has the transactions that are still being sent or may be in a neighbouring file.
+	Undecided  []Entry  `json:"undecided"`
+	Incomplete []string `json:"incomplete"` // why the ledger's side may lack rounds
+}
+
+// Entry is one transaction that the two sides do not both have in the same form.
+type Entry struct {
+	// Kind is described in [Seamless wallets](casino/seamless-wallet.md#reconcile).
+	Kind        Kind   `json:"kind"`
+	Transaction string `json:"transaction"`
+	Line        int    `json:"line"`   // in the file; 0 if it has no such row
+	Wallet      string `json:"wallet"` // empty if the ledger does not know the round
+	Round       string `json:"round"`
+	Currency    string `json:"currency"`
+	Exponent    uint8  `json:"exponent"`
+	CasinoMinor *int64 `json:"casino_minor"` // null if the file has no such row
+	LedgerMinor *int64 `json:"ledger_minor"` // null if neither the ledger nor the outbox has it
+	Says        string `json:"says"`
+	Do          string `json:"do"`
+}
+
+// booking is a row with its amount.
+type booking struct {
+	*Row
+	currency    wallet.Currency
+	amountMinor int64
+}
+
+func money(minor int64, c wallet.Currency) string {
+	return string(pam.FormatAmount(minor, c.Exponent)) + " " + c.Code
+}
+
+func (b *booking) String() string { return money(b.amountMinor, b.currency) }
+
+// roundCheck compares one round.
+type roundCheck struct {
+	*round
+	id     wallet.BetID
+	period Period
+	// booked has the file's first row of each kind.
+	booked map[wallet.ItemKind]*booking
+	found  []Entry
+}
+
+// Report compares the two sides. It fails if a row's amount does not fit its currency.
+func (c *Comparison) Report(operator string) (*Report, error) {
+	report := &Report{
+		Schema: 1, Operator: operator, FromMS: c.period.FromMS, ToMS: c.period.ToMS, Rows: len(c.file.Rows), Skipped: c.file.Skipped,
+		Differences: []Entry{}, Undecided: []Entry{}, Incomplete: append([]string{}, slices.Compact(c.incomplete)...),
+	}
+	for id, r := range c.rounds {
+		check := &roundCheck{round: r, id: id, period: c.period, booked: map[wallet.ItemKind]*booking{}}
+		for _, row := range r.rows {
+			currency, err := c.currencyOf(row, r)
+			if err != nil {
+				return nil, err
+			}
+			minor, err := row.minor(currency)
+			if err != nil {
+				return nil, err
+			}
+			check.book(&booking{row, currency, minor})
+		}
+		if check.compare(); len(check.found) == 0 {
+			report.MatchedRounds++
+		}
+		for _, e := range check.found {
+			if e.Kind == InOutbox || e.Kind == NearEdge {
+				report.Undecided = append(report.Undecided, e)
+			} else {
+				report.Differences = append(report.Differences, e)
+			}
+		}
+	}
+	for _, list := range [][]Entry{report.Differences, report.Undecided} {
+		slices.SortFunc(list, func(a, b Entry) int {
+			return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Do, b.Do), cmp.Compare(a.Line, b.Line), cmp.Compare(a.Transaction, b.Transaction))
+		})
+	}
+	report.OK = len(report.Differences)+len(report.Incomplete) == 0
+	return report, nil
+}
+
+func (r *roundCheck) book(b *booking) {
+	first := r.booked[b.Kind]
+	if first == nil {
+		r.booked[b.Kind] = b
+		return
+	}
+	e := r.add(Duplicate, b.Kind, "the %s of %s repeats line %d", b.Kind, b, first.Line)
+	e.Line, e.CasinoMinor = b.Line, &b.amountMinor
+}
+
+func (r *roundCheck) item(kind wallet.ItemKind) *edgereelv1.OutboxItem {
+	if i := slices.IndexFunc(r.items, func(item *edgereelv1.OutboxItem) bool { return item.GetKind() == kind.String() }); i >= 0 {
+		return r.items[i]
+	}
+	return nil
+}
+
+func (r *roundCheck) posted(kind wallet.ItemKind) *posting {
+	switch kind {
+	case wallet.ItemBet:
+		return r.bet
+	case wallet.ItemWin:
+		return r.win
+	default:
+		return nil
+	}
+}
+
+// add records an entry about one of the round's transactions. The result is valid until the next call.
+func (r *roundCheck) add(kind Kind, of wallet.ItemKind, format string, args ...any) *Entry {
+	e := Entry{Kind: kind, Transaction: wallet.ItemID{Bet: r.id, Kind: of}.String(), Wallet: r.wallet, Round: r.number, Says: fmt.Sprintf(format, args...), Do: advice[kind]}
+	currency := r.currency
+	if b := r.booked[of]; b != nil {
+		e.Line, e.CasinoMinor, currency = b.Line, &b.amountMinor, cmp.Or(currency, b.currency)
+	}
+	if p := r.posted(of); p != nil {
+		e.LedgerMinor = &p.amountMinor
+	} else if item := r.item(of); item != nil {
+		e.LedgerMinor = new(item.GetAmountMinor())
+	}
+	e.Currency, e.Exponent = currency.Code, currency.Exponent
+	r.found = append(r.found, e)
+	return &r.found[len(r.found)-1]
+}
+
+func (r *roundCheck) compare() {
+	if r.bet != nil || r.win != nil {
+		r.comparePlayed()
+	} else if r.item(wallet.ItemBet) == nil && r.item(wallet.ItemWin) == nil {
+		r.compareUnplayed()
+	}
+	for _, kind := range []wallet.ItemKind{wallet.ItemBet, wallet.ItemWin, wallet.ItemCancel} {
+		if item := r.item(kind); item != nil && (kind != wallet.ItemBet || r.bet == nil) {
+			r.describeItem(kind, item)
+		}
+	}
+}
+
+// comparePlayed compares a round that the ledger has.
+func (r *roundCheck) comparePlayed() {
+	r.comparePosting(wallet.ItemBet, MissingBet, BetDiffers)
+	r.comparePosting(wallet.ItemWin, MissingWin, WinDiffers)
+	if win := r.booked[wallet.ItemWin]; win != nil && r.win == nil {
+		r.add(SettledOpenRound, wallet.ItemWin, "the casino has paid %s, but round %s is still open", win, r.number)
+	}
+	if refund := r.booked[wallet.ItemCancel]; refund != nil {
+		r.add(CancelledRound, wallet.ItemCancel, "the casino has refunded %s, but round %s was played", refund, r.number)
+	}
+}
+
+func (r *roundCheck) comparePosting(kind wallet.ItemKind, missing, differs Kind) {
+	switch p, b := r.posted(kind), r.booked[kind]; {
+	case p == nil:
+	case b != nil:
+		if b.amountMinor != p.amountMinor || b.currency.Code != r.currency.Code {
+			r.add(differs, kind, "the casino has a %s of %s, and the ledger one of %s", kind, b, money(p.amountMinor, r.currency))
+		}
+	case !r.period.has(p.timeMS), kind == wallet.ItemWin && r.item(kind) != nil:
+	case p.amountMinor == 0:
+		// Many casinos export only the transactions that moved money.
+	case r.period.nearStart(p.timeMS), r.period.nearEnd(p.timeMS):
+		r.add(NearEdge, kind, "the file lacks a %s of %s", kind, money(p.amountMinor, r.currency))
+	default:
+		r.add(missing, kind, "the file lacks the %s of %s in round %s", kind, money(p.amountMinor, r.currency), r.number)
+	}
+}
+
+// compareUnplayed compares a round that the ledger has cancelled or has lost. A cancellation
+// alone is no difference, because its bet is in an earlier file or never arrived.
+func (r *roundCheck) compareUnplayed() {
+	switch bet, win, refund := r.booked[wallet.ItemBet], r.booked[wallet.ItemWin], r.booked[wallet.ItemCancel]; {
+	case win != nil && bet != nil:
+		r.add(UnknownRound, wallet.ItemWin, "the casino has a bet of %s and a win of %s in a round that the ledger does not have", bet, win)
+	case win != nil:
+		r.add(UnknownRound, wallet.ItemWin, "the casino has a win of %s in a round that the ledger does not have", win)
+	case bet == nil:
+	case refund != nil:
+		if refund.amountMinor != bet.amountMinor || refund.currency != bet.currency {
+			r.add(RefundDiffers, wallet.ItemCancel, "the casino has refunded %s for a bet of %s", refund, bet)
+		}
+	case r.item(wallet.ItemCancel) != nil, bet.amountMinor == 0:
+	case bet.TimeMS != 0 && r.period.nearEnd(bet.TimeMS):
+		r.add(NearEdge, wallet.ItemBet, "the file lacks the cancellation of a bet of %s that was not played", bet)
+	default:
+		r.add(UnknownBet, wallet.ItemBet, "the casino has taken %s for a round that the ledger does not have, and has not refunded it", bet)
+	}
+}
+
+func (r *roundCheck) describeItem(kind wallet.ItemKind, item *edgereelv1.OutboxItem) {
+	amount, atCasino := money(item.GetAmountMinor(), r.currency), "the file lacks it"
+	if r.booked[kind] != nil {
+		atCasino = "the casino has booked it"
+	}
+	switch wallet.ItemStatus(item.GetStatus()) {
+	case wallet.ItemRefused:
+		r.add(Refused, kind, "the %s of %s is in the outbox, refused with %.64q, and %s", kind, amount, item.GetRefusal(), atCasino)
+	case wallet.ItemInDoubt:
+		if end := cmp.Or(r.booked[wallet.ItemWin], r.booked[wallet.ItemCancel]); end != nil {
+			r.add(InDoubt, kind, "the bet of %s is from before a restore, and the casino has ended its round with a %s of %s", amount, end.Kind, end).Do = removeInDoubt
+		} else if r.booked[kind] == nil && r.period.nearStart(item.GetCreatedAtMs()) {
+			r.add(InDoubt, kind, "the bet of %s is from before a restore, and may be older than the file", amount).Do = widenForInDoubt
+		} else {
+			r.add(InDoubt, kind, "the bet of %s is from before a restore, %s, and its round has no win or refund", amount, atCasino)
+		}
+	default:
+		r.add(InOutbox, kind, "the %s of %s is in the outbox with the status %s, and %s", kind, amount, item.GetStatus(), atCasino)
+	}
+}

@@ -1,0 +1,199 @@
+// Package reconcile compares a seamless operator's transaction file with the ledger.
+package reconcile
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/csv"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/walletcheck"
+	"github.com/edgereel/edgereel/internal/util/timetext"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+const maxFileBytes = 1 << 30
+
+// Format holds what a file cannot say about itself. The zero value suits most files.
+type Format struct {
+	// Columns maps a role, such as "amount", to the heading of its column.
+	Columns map[string]string
+	// DecimalMark is "." or ",". By default, the file's amounts show which it is.
+	DecimalMark string
+	// Zone is the time zone of times that have none. The default is UTC.
+	Zone *time.Location
+	// SkipForeign skips the rows whose id is not Edgereel's, instead of failing.
+	SkipForeign bool
+}
+
+// File is a casino's list of the transactions that it has booked.
+type File struct {
+	Rows    []Row
+	Skipped Skipped
+}
+
+// Skipped counts the rows that are not compared.
+type Skipped struct {
+	Test     int `json:"test"`     // made by operator verify
+	Declined int `json:"declined"` // with a status such as failed
+	Foreign  int `json:"foreign"`  // without an id of Edgereel's, if --skip-foreign was passed
+}
+
+// Row is one transaction of a file.
+type Row struct {
+	wallet.ItemID
+	Line int
+	// Currency is empty and TimeMS is 0 if the file does not have them in a known form.
+	Currency string
+	TimeMS   int64
+
+	// amount has no sign. It is in major units unless inMinor is true.
+	amount  json.Number
+	inMinor bool
+}
+
+// ReadFile reads CSV text in the encodings, separators and number formats that spreadsheets save.
+func ReadFile(in io.Reader, format Format) (*File, error) {
+	text, err := decode(in)
+	if err != nil {
+		return nil, err
+	}
+	records, header, err := findHeader(text, format.Columns)
+	if err != nil {
+		return nil, err
+	}
+	file := &File{}
+	var amounts []string
+	for {
+		cells, err := records.Read()
+		if errors.Is(err, io.EOF) {
+			return file, setAmounts(file.Rows, amounts, format.DecimalMark)
+		} else if err != nil {
+			return nil, err
+		}
+		line, _ := records.FieldPos(0)
+		row, err := file.readRow(header, cells, format)
+		if err != nil {
+			return nil, fmt.Errorf("line %d: %w", line, err)
+		}
+		if row != nil {
+			row.Line = line
+			file.Rows, amounts = append(file.Rows, *row), append(amounts, strings.Clone(header.cell(cells, roleAmount)))
+		}
+	}
+}
+
+// decode returns UTF-8 text with line feeds.
+func decode(in io.Reader) ([]byte, error) {
+	raw, err := io.ReadAll(io.LimitReader(in, maxFileBytes+1))
+	begins := func(magic string) bool { return bytes.HasPrefix(raw, []byte(magic)) }
+	start, fallback := raw[:min(len(raw), 256)], encoding.Nop
+	switch zero := bytes.IndexByte(start, 0); {
+	case err != nil:
+		return nil, err
+	case len(raw) > maxFileBytes:
+		return nil, errors.New("the file is larger than 1 GiB: export a shorter period")
+	case begins("PK\x03\x04"), begins("\xd0\xcf\x11\xe0"), begins("\x1f\x8b"):
+		return nil, errors.New("the file is a workbook or an archive: unpack it, or save it as CSV")
+	case zero >= 0 && zero%2 == 0:
+		fallback = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
+	case zero >= 0:
+		fallback = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
+	case !utf8.Valid(raw):
+		fallback = charmap.Windows1252
+	}
+	text, _, err := transform.Bytes(unicode.BOMOverride(fallback.NewDecoder()), raw)
+	if err != nil || bytes.IndexByte(text, 0) >= 0 {
+		return nil, errors.New("the file is not text in a known encoding: save it as CSV in UTF-8")
+	}
+	text = bytes.TrimSuffix(text, []byte("\x1a")) // the end-of-file mark of DOS
+	if !bytes.Contains(text, []byte("\n")) {
+		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
+	}
+	return text, nil
+}
+
+func newRecords(text []byte, separator rune) *csv.Reader {
+	records := csv.NewReader(bytes.NewReader(text))
+	records.Comma, records.FieldsPerRecord, records.LazyQuotes, records.TrimLeadingSpace = separator, -1, true, separator != '\t'
+	return records
+}
+
+var (
+	roundID = regexp.MustCompile(`(?i)[0-9a-f]{32}`)
+	// footer matches the start of a line that sums or describes the rows.
+	footer = regexp.MustCompile(`(?i)^(#|(grand |sub)?totals?\b|sum\b|summe\b|source\b|notes?\b|exported\b|generated\b|\(?\d+ rows?\b|[-=+ ]+$)`)
+
+	declinedStatuses = []string{"failed", "declined", "rejected", "refused", "denied", "error"}
+	kindsByType      = map[string]string{
+		"bet": "bet", "withdraw": "bet", "debit": "bet", "stake": "bet",
+		"win": "win", "deposit": "win", "credit": "win", "payout": "win",
+		"cancel": "cancel", "rollback": "cancel", "refund": "cancel",
+	}
+)
+
+// readRow returns nil for a line that is no booked transaction of Edgereel's.
+func (f *File) readRow(h *header, cells []string, format Format) (*Row, error) {
+	if slices.ContainsFunc(cells, func(c string) bool { return strings.Contains(c, "\n") && roundID.MatchString(c) }) {
+		return nil, errors.New("a quotation mark is not closed")
+	}
+	text := strings.TrimSpace(strings.Join(cells, " "))
+	written := h.cell(cells, roleID)
+	if !h.has(roleID) {
+		written = h.cell(cells, roleRound) + "-" + cmp.Or(kindsByType[normalize(h.cell(cells, roleType))], h.cell(cells, roleType))
+	}
+	id, err := wallet.ParseItemID(strings.ToLower(written))
+	switch {
+	case text == "", strings.HasPrefix(text, "#"), err != nil && (h.isRepeatedBy(cells) || footer.MatchString(text) && !roundID.MatchString(text)):
+	case err != nil && format.SkipForeign:
+		f.Skipped.Foreign++
+	case err != nil:
+		return nil, fmt.Errorf("%w; if another column has Edgereel's ids, pass --column id=HEADING, and to skip other providers' rows, --skip-foreign", err)
+	case strings.TrimSpace(strings.Join(cells[min(len(cells), len(h.names)):], "")) != "":
+		return nil, errors.New("it has more cells than the header: put quotes around amounts and text that contain the separator")
+	case walletcheck.IsTestRound(id.Bet):
+		f.Skipped.Test++
+	case slices.Contains(declinedStatuses, normalize(h.cell(cells, roleStatus))):
+		f.Skipped.Declined++
+	default:
+		currency := strings.Clone(strings.ToUpper(h.cell(cells, roleCurrency)))
+		return &Row{ItemID: id, Currency: currency, TimeMS: parseTimeMS(h.cell(cells, roleTime), format.Zone), inMinor: h.inMinor()}, nil
+	}
+	return nil, nil
+}
+
+var unixSeconds = regexp.MustCompile(`^\d{10}$`)
+
+// parseTimeMS returns 0 for a time that it cannot read, such as 01/02/2026. That is no error,
+// because a row's time only excuses a bet at the end of the range.
+func parseTimeMS(text string, zone *time.Location) int64 {
+	switch {
+	case !strings.Contains(text, ":") && len(text) != 13 && !unixSeconds.MatchString(text):
+		return 0
+	case unixSeconds.MatchString(text):
+		text += "000"
+	}
+	zone = cmp.Or(zone, time.UTC)
+	for _, layout := range []string{time.DateTime, "2006-01-02T15:04:05", "2006-01-02 15:04", "2.1.2006 15:04:05", "2.1.2006 15:04", "2006/1/2 15:04:05"} {
+		if at, err := time.ParseInLocation(layout, text, zone); err == nil {
+			return at.UnixMilli()
+		}
+	}
+	if at, err := timetext.Time(text, time.UnixMilli(0)); err == nil {
+		return at.UnixMilli()
+	}
+	return 0
+}

@@ -1,0 +1,49 @@
+package reconcile
+
+// Kind classifies an [Entry].
+type Kind string
+
+// Kinds of entries. InOutbox and NearEdge are not differences.
+const (
+	UnknownBet       Kind = "unknown_bet"
+	UnknownRound     Kind = "unknown_round"
+	MissingBet       Kind = "missing_bet"
+	MissingWin       Kind = "missing_win"
+	BetDiffers       Kind = "bet_differs"
+	WinDiffers       Kind = "win_differs"
+	RefundDiffers    Kind = "refund_differs"
+	CancelledRound   Kind = "cancelled_round"
+	SettledOpenRound Kind = "settled_open_round"
+	Duplicate        Kind = "duplicate"
+	Refused          Kind = "refused"
+	InDoubt          Kind = "in_doubt"
+
+	InOutbox Kind = "in_outbox"
+	NearEdge Kind = "near_edge"
+)
+
+var advice = map[Kind]string{
+	UnknownBet:   "Unless a later file has this round's cancellation or win, have the casino refund the bet. Edgereel has no record of it, as after a restore, and will not cancel it.",
+	UnknownRound: "Move no money: the player has played and was paid. A restore has probably lost the round, so add it to the revenue reports by hand.",
+	MissingBet:   "Check that the file covers the whole range. If it does, the casino has acknowledged a bet without booking it, and decides whether to debit the player.",
+	MissingWin:   "Check the next file, because a win is late after an outage. If no file has it and it was not paid by hand, have the casino credit the player.",
+	BetDiffers:   "Check the unit and currency of the file's amounts. If they are right, have the casino correct the balance to the ledger's amount, and run `edgereel operator verify`.",
+	WinDiffers: "If the round was resolved after a restore, the casino's amount is what the player won, so move no money. " +
+		"Otherwise check the unit of the file's amounts, and have the casino correct the balance to the ledger's amount.",
+	RefundDiffers:  "Have the casino correct the refund to the amount of the bet, and run `edgereel operator verify`.",
+	CancelledRound: "The player has played without paying. Ask the casino who cancelled the bet; it decides whether to debit the player again.",
+	SettledOpenRound: "The round was finished in history that a restore has lost. End it with `edgereel round resolve`. " +
+		"Its win has the id that the casino has booked, so the player is not paid again.",
+	Duplicate: "Remove the row if exports overlap. If the casino has booked it twice, have it reverse one booking, and run `edgereel operator verify`.",
+	Refused:   "Have the casino fix the cause, and the item is delivered within ten minutes. Or have it correct the balance by hand, and run `edgereel operator settle ID --as remove`.",
+	InDoubt:   "If the file reaches to the time at which the old cluster stopped, refund the bet with `edgereel operator settle ID --as cancel`.",
+
+	InOutbox: "Nothing, unless it stays there: `edgereel operator outbox` shows its state. A held item needs `edgereel operator set OPERATOR --resume-outbox`.",
+	NearEdge: "Nothing, if the neighbouring file has it. To be sure, compare a file that spans this edge of the range.",
+}
+
+// The advice for a bet in doubt depends on what the file shows.
+const (
+	removeInDoubt   = "Move no money. End the item with `edgereel operator settle ID --as remove`."
+	widenForInDoubt = "Compare a file and a range that begin before this bet."
+)
