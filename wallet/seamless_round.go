@@ -92,7 +92,8 @@ func (s *Shard) followRound(a *account, c roundChange) CasinoResult {
 	}
 	box, bet := outboxOf(a), c.debit.Bet
 	if i := slices.IndexFunc(box.open, func(r roundBet) bool { return r.round == c.round.number }); i >= 0 {
-		bet, box.open = box.open[i].bet, slices.Delete(box.open, i, i+1)
+		bet = box.open[i].bet
+		box.open = slices.Delete(box.open, i, i+1)
 	} else {
 		box.remove(ItemID{bet, ItemBet})
 		box.balanceMinor = c.debit.BalanceMinor
