@@ -36,7 +36,7 @@ type Mode struct {
 func (p *players) GetWallet(ctx context.Context, req *edgereelv1.GetWalletRequest) (*edgereelv1.GetWalletResponse, error) {
 	res := &edgereelv1.GetWalletResponse{}
 	if req.GetStale() {
-		if w, pos := p.stale(admitted(ctx).principal, req.GetWallet()); w != nil && !w.GetSeamless() { // only the leader asks the casino
+		if w, pos := p.stale(admitted(ctx).principal, req.GetWallet()); w != nil {
 			hideOtherGames(admitted(ctx).principal, w)
 			return &edgereelv1.GetWalletResponse{Wallet: w, Position: pos, Stale: true}, nil
 		}
@@ -60,15 +60,21 @@ func (g *Gateway) stale(by *edgereelv1.Principal, text string) (*edgereelv1.Wall
 	}
 	var v wallet.View
 	var head wallet.Head
+	var box wallet.Outbox
 	var ok bool
 	replica.View(func(sh *wallet.Shard) {
 		v, ok = sh.View(id)
+		box, _ = sh.Outbox(id)
 		head = sh.Head()
 	})
 	if !ok || v.Operator != by.GetOperator() || leader.Ended(by, &v) {
 		return nil, nil
 	}
 	message := leader.WalletMessage(&v)
+	// Clients probe every node with this read, so it must not call the casino.
+	if v.Seamless && by.GetWallet() != "" {
+		message.BalanceMinor = box.BalanceMinor
+	}
 	replica.View(func(sh *wallet.Shard) { brands.AddRules(sh, id, message.GetSessions()) })
 	return message, &edgereelv1.Position{
 		Shard: shard.ID, Epoch: head.Epoch, ShardSeq: head.Seq, ShardHash: head.Hash.String(), WalletSeq: v.Seq,
