@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
@@ -16,7 +17,7 @@ type reportGroup struct {
 	Revenue        reportRevenue        `cmd:"" help:"Show turnover, wins, GGR, rounds and players."`
 	FreeRounds     reportFreeRounds     `cmd:"" help:"Show the cost of free rounds."`
 	RTP            reportRTP            `cmd:"" help:"Compare the actual and the declared return to player."`
-	Liability      reportLiability      `cmd:"" help:"Show the money in open rounds."`
+	Liability      reportLiability      `cmd:"" help:"Show the money in open rounds and in undelivered transactions."`
 	LargeWins      reportLargeWins      `cmd:"" help:"List the largest wins."`
 	Reconciliation reportReconciliation `cmd:"" help:"Explain each day's change in the players' balances."`
 	Transactions   reportTransactions   `cmd:"" help:"List payments, or find one by its id."`
@@ -56,7 +57,8 @@ type reportRun struct {
 	*client.Reports
 	reportPrinter
 
-	file *clusterfile.File
+	operator *client.Operator
+	file     *clusterfile.File
 }
 
 func (f *reportFlags) run(ctx context.Context, std *streams, final bool, layout reportLayout, fetch func(*reportRun) error) error {
@@ -68,7 +70,8 @@ func (f *reportFlags) run(ctx context.Context, std *streams, final bool, layout 
 		return err
 	}
 	defer closeClient(c)
-	r := &reportRun{c.Reports(file.OperatorToken), reportPrinter{std: std, layout: layout, asJSON: f.JSON, asCSV: f.CSV, onlyFinal: final}, file}
+	printer := reportPrinter{std: std, layout: layout, asJSON: f.JSON, asCSV: f.CSV, onlyFinal: final}
+	r := &reportRun{c.Reports(file.OperatorToken), printer, c.Operator(file.OperatorToken), file}
 	if err := fetch(r); err != nil {
 		return err
 	}
@@ -151,24 +154,6 @@ func (c *reportRTP) Run(ctx context.Context, std *streams) error {
 	})
 }
 
-type reportLiability struct {
-	reportFlags
-	filterFlags
-	gameFilterFlag
-}
-
-// Help is shown by --help.
-func (*reportLiability) Help() string {
-	return reportHelp("Liability is the stakes of the rounds that are open now, plus their wins so far.", "  edgereel report liability --currency EUR")
-}
-
-// Run prints the report.
-func (c *reportLiability) Run(ctx context.Context, std *streams) error {
-	layout := reportLayout{list: "rows", columns: "operator game currency open_rounds stakes_minor wins_minor liability_minor oldest_opened_at_ms"}
-	req := &edgereelv1.GetLiabilityRequest{Filter: &edgereelv1.ReportFilter{Operator: c.Operator, Currency: c.Currency, Game: c.Game}}
-	return c.run(ctx, std, false, layout, func(r *reportRun) error { return r.printPage(r.GetLiability(ctx, req)) })
-}
-
 type reportLargeWins struct {
 	periodFlags
 	gameFilterFlag
@@ -201,7 +186,8 @@ type reportReconciliation struct{ periodFlags }
 // Help is shown by --help.
 func (*reportReconciliation) Help() string {
 	return reportHelp(`The sum of the players' opening balances, plus the signed amounts, is the closing sum.
-Money counts on the day on which it moves, even if its round is still open.`,
+Money counts on the day on which it moves, even if its round is still open.
+A seamless brand's stakes come from the casino, and its wins go to the casino.`,
 		"  edgereel report reconciliation --day yesterday --final --csv > balances.csv")
 }
 
@@ -210,9 +196,16 @@ func (c *reportReconciliation) Run(ctx context.Context, std *streams) error {
 	layout := reportLayout{
 		list:    "rows",
 		columns: "day operator currency opening_minor deposits_minor withdrawals_minor corrections_minor stakes_minor wins_minor debt_change_minor closing_minor",
+		added:   []string{"from_casino_minor", "to_casino_minor"},
 	}
 	return c.run(ctx, std, c.Final, layout, func(r *reportRun) error {
-		return r.printPage(r.GetReconciliation(ctx, &edgereelv1.GetReconciliationRequest{Filter: c.filter("")}))
+		res, err := r.GetReconciliation(ctx, &edgereelv1.GetReconciliationRequest{Filter: c.filter("")})
+		if slices.ContainsFunc(res.GetRows(), func(row *edgereelv1.ReconciliationRow) bool {
+			return row.GetFromCasinoMinor() != 0 || row.GetToCasinoMinor() != 0
+		}) {
+			r.layout.columns = strings.Replace(layout.columns, "closing_minor", "from_casino_minor to_casino_minor closing_minor", 1)
+		}
+		return r.printPage(res, err)
 	})
 }
 

@@ -30,6 +30,8 @@ type reportLayout struct {
 	columns    string
 	omitted    []string
 	withTotals bool
+	// added lists the fields that follow "provisional" in CSV, so that released columns keep their places.
+	added []string
 }
 
 // reportPrinter prints the pages of a report as they arrive.
@@ -38,7 +40,7 @@ type reportPrinter struct {
 	layout                   reportLayout
 	asJSON, asCSV, onlyFinal bool
 
-	// coverage is that of the first page.
+	// coverage is that of the first page. It is nil if the rows are not from the analytics service.
 	coverage *edgereelv1.ReportCoverage
 	rows     int
 	// exponent applies to rows that have none of their own.
@@ -61,6 +63,9 @@ func (p *reportPrinter) printPage(page reportPage, err error) error {
 	if one, ok := page.(*edgereelv1.GetRoundResponse); ok {
 		if p.exponent = one.GetRound().GetExponent(); first && !p.asJSON && !p.asCSV {
 			fmt.Fprintf(p.std.out, "%s\n\n", describeReportedRound(one.GetRound()))
+			if id := one.GetCasinoRound(); id != "" {
+				fmt.Fprintf(p.std.out, "The casino keeps the balance, and knows the round as %s.\n\n", printable(id))
+			}
 		}
 	}
 	switch message := page.ProtoReflect(); {
@@ -79,14 +84,19 @@ func (p *reportPrinter) printCSV(page protoreflect.Message, withHeader bool) err
 	var names []string
 	fields := page.Descriptor().Fields().ByName(p.layout.list).Message().Fields()
 	for i := range fields.Len() {
-		names = append(names, string(fields.Get(i).Name()))
+		if name := string(fields.Get(i).Name()); !slices.Contains(p.layout.added, name) {
+			names = append(names, name)
+		}
 	}
-	header, rows := p.cells(page, p.layout.list, names)
-	for i := range rows {
-		rows[i] = append(rows[i], strconv.FormatBool(p.coverage.GetProvisional()))
+	header, rows := p.cells(page, p.layout.list, append(names, p.layout.added...))
+	if at := len(header) - len(p.layout.added); p.coverage != nil {
+		header = slices.Insert(header, at, "provisional")
+		for i := range rows {
+			rows[i] = slices.Insert(rows[i], at, strconv.FormatBool(p.coverage.GetProvisional()))
+		}
 	}
 	if withHeader {
-		rows = slices.Insert(rows, 0, append(header, "provisional"))
+		rows = slices.Insert(rows, 0, header)
 	}
 	return csvtext.NewWriter(p.std.out).WriteAll(rows)
 }
@@ -184,7 +194,12 @@ func (p *reportPrinter) printCoverage() {
 	if p.asCSV {
 		out = p.std.err
 	}
-	if p.rows == 0 {
+	switch {
+	case p.coverage == nil && p.rows > 0:
+		return
+	case p.coverage == nil:
+		text = "Nothing is undelivered."
+	case p.rows == 0:
 		text = "No activity. " + text
 	}
 	if !p.asJSON {

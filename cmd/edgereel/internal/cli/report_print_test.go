@@ -40,3 +40,33 @@ func TestReportPrinter(t *testing.T) {
 		}
 	}
 }
+
+func TestReportPrinter_CSVColumns(t *testing.T) {
+	for _, test := range []struct {
+		layout reportLayout
+		page   reportPage
+		want   []string
+	}{
+		{
+			reportLayout{list: "rows", added: []string{"from_casino_minor", "to_casino_minor"}},
+			&edgereelv1.GetReconciliationResponse{Coverage: &edgereelv1.ReportCoverage{}, Rows: []*edgereelv1.ReconciliationRow{{FromCasinoMinor: 5, ToCasinoMinor: -3}}},
+			[]string{",closing,transactions,provisional,from_casino,to_casino\n", ",0,false,5,-3\n"},
+		},
+		{
+			undeliveredLayout,
+			undeliveredPage{&edgereelv1.ListOutboxResponse{Totals: []*edgereelv1.OutboxTotal{{Kind: "win", Exponent: 2, Items: 2, AmountMinor: 150, OldestCreatedAtMs: 1000}}}},
+			[]string{",items,amount,oldest_created_at\n", ",win,,2,1.50,1970-01-01T00:00:01.000Z\n"},
+		},
+	} {
+		var out strings.Builder
+		p := reportPrinter{std: &streams{out: &out, err: io.Discard}, layout: test.layout, asCSV: true}
+		if err := p.printPage(test.page, nil); err != nil {
+			t.Fatal(err)
+		}
+		for _, want := range test.want {
+			if !strings.Contains(out.String(), want) {
+				t.Errorf("the output lacks %q:\n%s", want, &out)
+			}
+		}
+	}
+}
