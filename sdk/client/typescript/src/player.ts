@@ -25,6 +25,8 @@ const probeLimitMS = 3000;
 /** The timeout after which a request on the stream is retried over HTTPS, possibly at the same node. */
 const streamLimitMS = 1000;
 const reopenAfterMS = 10_000;
+/** How much longer a response can take if the node has to call a casino's wallet. */
+const casinoLimitMS = 4000;
 /** The timeout of a watch request. A node responds within 20 s even if nothing has changed. */
 const watchLimitMS = 30_000;
 
@@ -37,6 +39,8 @@ export class Player {
   #token: string;
   #stream: Stream | undefined;
   #reopenAtMS = 0;
+  /** How long the last call of each kind took that waited for the casino. It is set once the wallet is known to be seamless. */
+  #casinoMS: Partial<Record<Procedure, number>> | undefined;
 
   constructor(config: PlayerConfig) {
     if (config.nodes.length === 0) throw new TypeError("nodes is empty: specify at least one node");
@@ -118,7 +122,8 @@ export class Player {
         if (failures > 0) await first([], Math.min(250 * failures, 5000), limit);
         return this.#send(node, "WatchWallet", request, limit);
       });
-      if (read.effect === "not_applied") return yield read;
+      const casinoFailed = read.effect === "not_applied" && /^casino_(unavailable|refused)$/.test(read.code);
+      if (read.effect === "not_applied" && !casinoFailed) return yield read;
       failures = read.effect === "applied" ? 0 : failures + 1;
       if (failures > 0) turn++;
       for (const change of read.effect === "applied" ? read.value.changes : []) {
@@ -147,21 +152,25 @@ export class Player {
   }
 
   readonly #ask: Ask = async (procedure, request, { signal, unsure = false, inRound = this.#inRound() }) => {
-    const { budgetMS = 15_000, patienceMS = 500 } = this.#config;
+    const { budgetMS = 15_000, patienceMS: usualMS = 500 } = this.#config;
+    // A slow casino is no reason to fail over, because every node would have to wait for it.
+    const casinoMS = procedure === "GetWallet" || "stakeMinor" in request ? this.#casinoMS : undefined;
+    const patienceMS = usualMS + Math.min(casinoMS?.[procedure] ?? 0, casinoLimitMS);
+    const onStreamMS = Math.max(streamLimitMS + (casinoMS ? casinoLimitMS : 0), patienceMS);
     const { reads } = procedures[procedure];
     // Only the first attempt uses the stream, so a network that drops UDP causes only one timeout.
     let attempts = 0;
     const attempt = async (node: Node, body: typeof request, limit: AbortSignal) => {
       const stream = attempts++ === 0 && procedures[procedure].frame ? this.#streamTo(node) : undefined;
       if (!stream) return this.#post(node, procedure, body, limit);
-      const answer = await within(Math.max(streamLimitMS, patienceMS), [limit], (soon) =>
-        this.#send(node, procedure, body, soon),
-      );
+      const answer = await within(onStreamMS, [limit], (soon) => this.#send(node, procedure, body, soon));
       if (answer.effect === "unknown" && answer.code === "no_answer" && !signal?.aborted) stream.close();
       return answer;
     };
     const send = async (node: Node, limit: AbortSignal) => {
+      const beganMS = performance.now();
       const result = await attempt(node, request, limit);
+      if (casinoMS && result.effect === "applied") casinoMS[procedure] = performance.now() - beganMS;
       // Nodes of v0.2.0 reject a request id. The step number alone still makes the request idempotent.
       const tooOld = result.effect === "not_applied" && result.code === "unknown_field" && "requestId" in request;
       return tooOld ? attempt(node, { ...request, requestId: undefined }, limit) : result;
@@ -172,6 +181,7 @@ export class Player {
       call(this.#nodes, { send, reads, unsure, inRound, patienceMS }, budget),
     );
     this.#openStream();
+    if (result.effect === "applied" && (result.value as { wallet?: Wallet }).wallet?.seamless) this.#casinoMS ??= {};
     const undecided = result.effect === "unknown" || result.effect === "not_applied_retryable";
     if (undecided && (signal?.aborted || this.#closed.signal.aborted)) {
       return { effect: result.effect, code: "aborted", message: "the call was aborted", hint: "Retry the same call." };

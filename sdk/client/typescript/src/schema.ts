@@ -16,6 +16,7 @@ export interface Round {
   readonly frozen: boolean;
   readonly grantId: string;
   readonly winSoFarFraction: bigint;
+  readonly casinoRound: string;
 }
 
 export interface PresentationRules {
@@ -93,6 +94,7 @@ export interface Wallet {
   readonly realityCheck?: RealityCheck;
   readonly limits: PlayerLimit[];
   readonly carryFraction: bigint;
+  readonly seamless: boolean;
 }
 
 export interface Position {
@@ -200,6 +202,7 @@ export interface PlayResponse {
   readonly roundWinFraction: bigint;
   readonly carriedMinor: bigint;
   readonly carryFraction: bigint;
+  readonly casinoRound: string;
 }
 
 export interface LookUpStepRequest {
@@ -365,6 +368,7 @@ export const fields: Record<string, Record<string, string>> = {
     frozen: "boolean",
     grantId: "string",
     winSoFarFraction: "bigint",
+    casinoRound: "string",
   },
   PresentationRules: {
     noAutoplay: "boolean",
@@ -435,6 +439,7 @@ export const fields: Record<string, Record<string, string>> = {
     realityCheck: "RealityCheck?",
     limits: "PlayerLimit[]",
     carryFraction: "bigint",
+    seamless: "boolean",
   },
   Position: {
     shard: "number",
@@ -530,6 +535,7 @@ export const fields: Record<string, Record<string, string>> = {
     roundWinFraction: "bigint",
     carriedMinor: "bigint",
     carryFraction: "bigint",
+    casinoRound: "string",
   },
   LookUpStepRequest: {
     wallet: "string",

@@ -350,6 +350,7 @@ export class Session {
       winSoFarFraction: played.roundWinFraction,
       nextActions,
       frozen: played.incident !== "",
+      casinoRound: played.casinoRound,
     };
     this.#state &&= { ...this.#state, nextStep: played.step + 1n, openRound: played.roundOpen ? open : undefined };
   }

@@ -41,7 +41,7 @@ test("an effect of a newer node is unknown", async () => {
 for (const [directory, limitKB] of [
   ["dist", 15],
   ["dist/page", 7],
-  ["dist/game", 4],
+  ["dist/game", 4.5],
 ]) {
   test(`the modules in ${directory} take at most ${limitKB} KB, each gzipped as it is`, (t) => {
     const dist = new URL(`../${directory}/`, import.meta.url);

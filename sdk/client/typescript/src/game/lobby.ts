@@ -31,6 +31,8 @@ export class Lobby {
   onChange = () => {};
   /** Runs when the player follows a link. Stop Autoplay in it, because the lobby may keep the frame loaded. */
   onFollow = () => {};
+  /** Runs when the player may be about to deposit or has just done so: at the cashier link, and on resume. */
+  onCashier = () => {};
   /** The targets of the two links out of the game, or "". */
   readonly urls: { readonly exit: string; readonly cashier: string };
 
@@ -80,6 +82,7 @@ export class Lobby {
   /** Call it when a link to one of `urls` is clicked. It cancels the navigation if the lobby handles that link. */
   follow(link: "exit" | "cashier", click: Event): void {
     this.onFollow();
+    if (link === "cashier") this.onCashier();
     this.#post({ type: `edgereel.${link}` });
     if (this.#handles[link]) click.preventDefault();
   }
@@ -94,6 +97,7 @@ export class Lobby {
     if (data?.type !== "edgereel.pause" && data?.type !== "edgereel.resume") return;
     this.paused = data.type === "edgereel.pause";
     this.onChange();
+    if (!this.paused) this.onCashier();
     this.#post({ type: "edgereel.paused", paused: this.paused });
   };
 }

@@ -5,6 +5,7 @@ import { first } from "../time.js";
 
 const retryPauseMS = 1000;
 const accessCodes = [
+  "casino_session_expired",
   "cluster_replaced",
   "code_used",
   "no_launch",

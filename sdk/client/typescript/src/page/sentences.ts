@@ -14,6 +14,10 @@ export const english = {
 
   action_not_allowed: "That choice is no longer available. The game now shows your current round.",
   bad_stake: "This bet is not available right now. You were not charged.",
+  casino_refused: "Your casino has declined this. You were not charged. Please contact its support.",
+  casino_session_expired: "Your session at the casino has ended. Log in there, and open the game again from the lobby.",
+  casino_unavailable:
+    "Your casino is not responding, so no round was played. Any stake that it took will be returned. Please try again.",
   cluster_replaced: "This game has moved to another server. Open it again from the lobby, and check your balance.",
   code_used: "This link has already been used. Open the game again from the lobby.",
   commitment_broken: "A fairness check failed, so no bet was placed. Please contact support.",
@@ -39,7 +43,8 @@ export const english = {
 };
 
 /** Newer sentences are optional, so that an existing translation still compiles. */
-export type Sentences = Omit<typeof english, "cluster_replaced" | "other_currency"> & Partial<typeof english>;
+export type Sentences = Omit<typeof english, "cluster_replaced" | "other_currency" | `casino_${string}`> &
+  Partial<typeof english>;
 
 export interface ExplainOptions {
   /** The language in which times are formatted. */
