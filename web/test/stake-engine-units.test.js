@@ -79,6 +79,9 @@ test("errors have Stake Engine's codes, and an unknown outcome is not a rejectio
     ["not_applied", "token_expired", "ERR_ATE", 400],
     ["not_applied", "unknown_wallet", "ERR_IS", 400],
     ["not_applied", "game_disabled", "ERR_MAINTENANCE", 500],
+    ["not_applied", "casino_unavailable", "ERR_MAINTENANCE", 500],
+    ["not_applied", "casino_refused", "ERR_VAL", 400],
+    ["not_applied", "casino_session_expired", "ERR_IS", 400],
     ["not_applied_retryable", "no_leader", "ERR_GEN", 500],
     ["unknown", "insufficient_funds", "ERR_GEN", 500],
   ]) {
@@ -143,4 +146,34 @@ test("free rounds show their expiry beforehand and their total afterwards", asyn
   Object.assign(grant, { roundsLeft: 0, wonMinor: 45n });
   await adapter.respond("/wallet/play", JSON.stringify({ mode: "base", amount: 300_000 }));
   assert.match(texts.join("\n"), /2 free rounds at 30 cents.*expire on June 1\d, 2031.*\n.*won 45 cents in total/);
+});
+
+test("a deposit at the casino reloads a game only if its balance is too low to play", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const { Adapter } = await load("stake-engine/adapter");
+  const modes = [{ name: "base", original: "base", costX100: 100 }];
+  for (const [balanceMinor, want] of [
+    [5n, ["It is now 905 cents.", "reload"]],
+    [100n, []],
+  ]) {
+    const wallet = { ...euro, seamless: true, balanceMinor, carryFraction: 0n, sessions: [] };
+    const launched = {
+      wallet,
+      money: (amount) => `${amount} cents`,
+      game: { unitStake: 100n, stakeMultipleMinor: 1n, modes },
+      player: { wallet: async () => ({ effect: "applied", value: { ...wallet } }) },
+      session: { freeRounds: [], realityCheck: {} },
+    };
+    const shown = [];
+    const screen = { ask: async (_, text) => shown.push(text), reload: async () => shown.push("reload") };
+    const adapter = new Adapter(launched, { modes }, screen, { load() {}, save() {} });
+    adapter.followCasino();
+    await adapter.respond("/wallet/authenticate", "");
+    wallet.balanceMinor += 900n;
+    t.mock.timers.tick(20_000);
+    await new Promise(setImmediate);
+    assert.deepEqual([shown, adapter.status], [want, [`Balance at your casino ${wallet.balanceMinor} cents`]]);
+    const { balance } = (await adapter.respond("/wallet/balance", "")).body;
+    assert.deepEqual([balance.amount, adapter.status], [Number(wallet.balanceMinor) * 10_000, []]);
+  }
 });

@@ -9,6 +9,8 @@ import { gapMS, type PlayState } from "./state";
 import { sentences, t } from "./texts";
 
 const overdueMS = 3000;
+/** A seamless wallet's step also waits for the casino. */
+const seamlessOverdueMS = 5000;
 
 /** Shows the current node, or the elapsed time while a step waits for its response. */
 export function Connection({ state: { player, waitingSinceMS, tookMS } }: { state: PlayState }) {
@@ -34,10 +36,10 @@ export function Connection({ state: { player, waitingSinceMS, tookMS } }: { stat
 }
 
 /** Shows why a step was not played, or that its response is overdue. */
-export function Trouble({ state: { trouble, needsDeposit, lobby, waitingSinceMS } }: { state: PlayState }) {
+export function Trouble({ state: { trouble, needsDeposit, lobby, wallet, waitingSinceMS } }: { state: PlayState }) {
   const [overdue, setOverdue] = useState<number>();
   useEffect(() => {
-    const timer = setTimeout(setOverdue, overdueMS, waitingSinceMS);
+    const timer = setTimeout(setOverdue, wallet.seamless ? seamlessOverdueMS : overdueMS, waitingSinceMS);
     return () => clearTimeout(timer);
   }, [waitingSinceMS]);
   return (

@@ -9,7 +9,7 @@ import type {
   Wallet,
   WalletChange,
 } from "@edgereel/client";
-import { Lobby, RoundHistory } from "@edgereel/client/game";
+import { CasinoBalance, Lobby, RoundHistory } from "@edgereel/client/game";
 import {
   type Amount,
   formatMoney,
@@ -84,6 +84,7 @@ export class PlayState {
   #refreshed: Promise<unknown> = Promise.resolve();
   /** Whether the operator has changed the wallet since the session was last read. */
   #stale = false;
+  readonly #casino: CasinoBalance | undefined;
 
   constructor(
     readonly player: Player,
@@ -94,6 +95,8 @@ export class PlayState {
     this.balanceMinor = wallet.balanceMinor;
     this.lobby = new Lobby(launched ?? { lobbyURL: "#lobby" });
     this.lobby.onChange = () => this.onChange();
+    if (wallet.seamless) this.#casino = new CasinoBalance(player, (read) => this.#sawCasino(read));
+    this.lobby.onCashier = () => void this.#casino?.expectDeposit();
     if (!launched?.demo) void this.#follow();
   }
 
@@ -126,6 +129,7 @@ export class PlayState {
   ): Promise<PlayResponse | undefined> {
     const [from, beganMS] = [this.player.node, performance.now()];
     this.#set({ busy: true, trouble: "", waitingSinceMS: beganMS });
+    this.#casino?.postpone();
     await this.#refreshed;
     const openBefore = session.openRound?.round;
     const result = await playUntilKnown(session, bet);
@@ -137,6 +141,8 @@ export class PlayState {
       this.gaps = [{ atMS: Date.now(), tookMS, from, to: this.player.node }, ...this.gaps].slice(0, historyLimit);
     }
     this.#set({ tookMS, waitingSinceMS: undefined });
+    // The message names the balance, which the player may have spent elsewhere in the casino.
+    if (result.effect !== "applied" && result.code === "insufficient_funds") await this.#casino?.expectDeposit();
     if (result.effect !== "applied") this.#fail(result, listedCostMinor);
     // After a rejection, the rules or the open round may differ from what the page shows.
     if (result.effect === "not_applied" && !this.ended) await this.#reread(openBefore);
@@ -184,6 +190,7 @@ export class PlayState {
     const amounts = { cost: this.money(costMinor), balance: this.money(this.#newest.balanceMinor) };
     const text = describeFailure(failure, amounts);
     if (needsRelaunch(failure) && !this.ended) this.lobby.stopped(failure.code);
+    if (needsRelaunch(failure)) this.#casino?.stop();
     this.needsDeposit = failure.code === "insufficient_funds" && !this.launched?.demo;
     this.#set(needsRelaunch(failure) ? { ended: text } : { trouble: text });
   }
@@ -217,6 +224,15 @@ export class PlayState {
   #saw(state: { walletSeq: bigint; balanceMinor: bigint }): void {
     // A demo wallet starts again from its first operation after a failover.
     if (this.launched?.demo || state.walletSeq > this.#newest.walletSeq) this.#newest = state;
+  }
+
+  /** The casino's balance can change without an operation of the wallet. */
+  #sawCasino(wallet: Wallet): void {
+    if (wallet.walletSeq < this.#newest.walletSeq) return;
+    if (this.needsDeposit && wallet.balanceMinor !== this.#newest.balanceMinor) this.trouble = "";
+    // The sequence stays, so that the changes that are not known yet still cause a refresh.
+    this.#newest = { walletSeq: this.#newest.walletSeq, balanceMinor: wallet.balanceMinor };
+    if (!this.busy) this.#set({});
   }
 
   /** Watches the wallet for changes made elsewhere, such as a deposit. */

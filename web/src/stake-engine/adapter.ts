@@ -1,7 +1,7 @@
 // Responds to a Stake Engine front end's calls with the session of a launched game.
 
 import type { Failure, PlayResponse, Wallet } from "@edgereel/client";
-import { Lobby } from "@edgereel/client/game";
+import { CasinoBalance, Lobby } from "@edgereel/client/game";
 import {
   explain,
   fractionsOf,
@@ -10,6 +10,7 @@ import {
   needsRelaunch,
   playUntilKnown,
   roundWinOf,
+  stakesOf,
 } from "@edgereel/client/page";
 import { plural } from "../common/format";
 import type { Bookmark, Bookmarks } from "./bookmark";
@@ -33,7 +34,7 @@ import {
 /** What the adapter shows on top of the game. */
 export interface Screen {
   /** Shows a modal dialog, and returns the index of the button that the player chose. */
-  ask(title: string, text: string, buttons: string[]): Promise<number>;
+  ask(title: string, text: string, buttons: string[], link?: "exit" | "cashier"): Promise<number>;
   /** Loads the page again, because a game reads its bet levels and its active round only once. */
   reload(): Promise<never>;
 }
@@ -63,6 +64,13 @@ export class Adapter {
   #playing = false;
   #queue: Promise<unknown> = Promise.resolve();
   #slowAtMS = Infinity;
+  #casino: CasinoBalance | undefined;
+  /** The balance in the game's last response, and the casino's balance if it has changed since. */
+  #toldMinor: bigint | undefined;
+  #untoldMinor: bigint | undefined;
+  /** What the player's last bet cost or would have cost. */
+  #wantedMinor = 0n;
+  #offeredReload = false;
 
   constructor(
     launched: LaunchedGame,
@@ -79,6 +87,13 @@ export class Adapter {
     this.#funds = launched.wallet;
   }
 
+  /** Starts to read a seamless wallet's balance while the game makes no calls. */
+  followCasino(): void {
+    if (!this.#launched.wallet.seamless) return;
+    this.#casino = new CasinoBalance(this.#launched.player, (wallet) => void this.#sawCasino(wallet));
+    this.#lobby.onCashier = () => void this.#casino?.expectDeposit();
+  }
+
   /** Responds to a call. It never throws. */
   async respond(path: string, body: string): Promise<Reply> {
     try {
@@ -91,9 +106,12 @@ export class Adapter {
       const message = failure.code === "player_stopped" ? failure.message : explain(failure, this.#launched);
       if (needsRelaunch(failure)) void this.#screen.ask("The game has stopped", message, []);
       if (needsRelaunch(failure)) this.#lobby.stopped(failure.code);
+      if (needsRelaunch(failure)) this.#casino?.stop();
+      if (failure.code === "insufficient_funds") this.#offerCashier(message);
       return errorReply(failure, message);
     } finally {
-      this.#lobby.balance(this.#cash / fractionsOf(1n));
+      this.#casino?.postpone();
+      this.#lobby.balance(this.#untoldMinor ?? this.#cash / fractionsOf(1n));
     }
   }
 
@@ -106,6 +124,7 @@ export class Adapter {
       demo && "Demo: play money",
       this.#grant && `${plural(this.#freeRoundsLeft(this.#grant), "free round")} left`,
       this.#grant && `Cash balance ${money({ fractions: this.#cash })}`,
+      this.#untoldMinor !== undefined && `Balance at your casino ${money(this.#untoldMinor)}`,
       showNetPosition && `Net position ${money(netMinor - (this.#paidEarly?.roundWinMinor ?? 0n))}`,
       showElapsedTime && `Time ${new Date(elapsedMS).toISOString().slice(11, 19)}`,
       performance.now() > this.#slowAtMS && "Reconnecting. You will not be charged twice.",
@@ -119,7 +138,7 @@ export class Adapter {
       case "/wallet/balance":
         return this.#inTurn(async () => {
           await this.#readWallet();
-          return { balance: this.#balance };
+          return { balance: this.#tellBalance() };
         });
       case "/wallet/play":
         // A page that loses patience and calls again must not place a second bet.
@@ -131,7 +150,7 @@ export class Adapter {
       case "/wallet/end-round":
         return this.#inTurn(async () => {
           await this.#endRound();
-          return { balance: this.#balance };
+          return { balance: this.#tellBalance() };
         });
       case "/bet/event":
         return this.#mark(String(request.event ?? ""));
@@ -173,7 +192,7 @@ export class Adapter {
     }
     // web-sdk ignores defaultBetLevel. It starts at 1.00, which may not be allowed, or at the last round's amount.
     const idle = this.#settings.webSDK ? { amount: config.defaultBetLevel, active: false } : null;
-    return { balance: this.#balance, config, round: resumed ? this.#roundOf(resumed) : idle };
+    return { balance: this.#tellBalance(), config, round: resumed ? this.#roundOf(resumed) : idle };
   }
 
   /** Finds the round that is open in the cluster, or that was paid before this browser had shown all of it. */
@@ -218,6 +237,7 @@ export class Adapter {
     if (request.currency && request.currency !== wallet.currency) {
       throw rejection("wrong_currency", `the wallet's currency is ${wallet.currency}`);
     }
+    this.#wantedMinor = BigInt(Math.ceil(Number(bet.stakeMinor) * costOf(sent, this.#settings, this.#launched.game)));
     await this.#endRound();
     await this.#launched.followRelease();
     await this.#leaveSpentGrant();
@@ -238,7 +258,31 @@ export class Adapter {
     this.#funds = book.last;
     const round = this.#activate({ book, bookmark });
     if (book.payoutX100 === 0) await this.#endRound(); // a page does not end a round that pays nothing
-    return { balance: this.#balance, round: this.#roundOf(round) };
+    return { balance: this.#tellBalance(), round: this.#roundOf(round) };
+  }
+
+  #offerCashier(message: string): void {
+    void this.#casino?.expectDeposit();
+    if (this.#casino && this.#lobby.urls.cashier) void this.#screen.ask("Low balance", message, ["Close"], "cashier");
+  }
+
+  /**
+   * A game cannot be sent a balance, and many never ask for one. If the balance that it has would keep the player from
+   * betting after a deposit, only a reload helps.
+   */
+  async #sawCasino({ balanceMinor, walletSeq }: Wallet): Promise<void> {
+    const { game, session, money } = this.#launched;
+    const told = this.#toldMinor;
+    // During a round, the balance could reveal its win.
+    if (told === undefined || this.#active || this.#playing) return;
+    if (walletSeq < (session.last?.position.walletSeq ?? 0n)) return;
+    this.#untoldMinor = balanceMinor === told ? undefined : balanceMinor;
+    this.#lobby.balance(balanceMinor);
+    const neededMinor = max(this.#wantedMinor, stakesOf(game, session.rules).defaultMinor);
+    if (balanceMinor <= told || told >= neededMinor || this.#grant || this.#offeredReload) return;
+    this.#offeredReload = true;
+    await this.#screen.ask("Your balance has changed", `It is now ${money(balanceMinor)}.`, ["Continue"]);
+    await this.#screen.reload();
   }
 
   /** Reloads the page if a bet was rejected because of something that only authenticate can tell it. */
@@ -345,8 +389,9 @@ export class Adapter {
   }
 
   /** A game disables its button if the balance is below the stake, so a free stake counts as the lowest balance. */
-  get #balance(): object {
+  #tellBalance(): object {
     const { wallet } = this.#launched;
+    [this.#toldMinor, this.#untoldMinor] = [this.#funds.balanceMinor, undefined];
     const fractions = max(this.#cash, fractionsOf(this.#grant?.stakeMinor ?? 0n));
     return { amount: toMicros(fractions, wallet), currency: wallet.currency };
   }

@@ -48,6 +48,7 @@ async function start(): Promise<void> {
     if (persisted) reloading = overlay.reload();
   });
   lobby.ready();
+  adapter.followCasino(); // document.open has removed all listeners
   setInterval(() => overlay.showStatus(adapter.status), statusEveryMS);
 }
 

@@ -41,7 +41,7 @@ export class Overlay implements Screen {
     if (this.#status.textContent !== text) this.#status.textContent = text;
   }
 
-  ask(title: string, text: string, buttons: string[]): Promise<number> {
+  ask(title: string, text: string, buttons: string[], link: "exit" | "cashier" = "exit"): Promise<number> {
     const dialog = element("dialog", { ariaLabel: title });
     const heading = element("h2", { textContent: title, tabIndex: -1 });
     const row = element("div");
@@ -60,9 +60,10 @@ export class Overlay implements Screen {
         };
         row.append(element("button", { textContent, onclick }));
       }
-      const href = this.#lobby.urls.exit;
-      const onclick = (click: Event) => this.#lobby.follow("exit", click);
-      if (href) row.append(element("a", { textContent: "Back to the lobby", href, target: "_top", onclick }));
+      const href = this.#lobby.urls[link];
+      const onclick = (click: Event) => this.#lobby.follow(link, click);
+      const textContent = link === "exit" ? "Back to the lobby" : "Deposit";
+      if (href) row.append(element("a", { textContent, href, target: "_top", onclick }));
       dialog.append(heading, element("p", { textContent: text }), row);
       dialog.onclose = open;
       this.#root.querySelector("dialog")?.remove();

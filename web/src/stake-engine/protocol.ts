@@ -40,9 +40,10 @@ const errorCodes = {
   ERR_GLE: ["loss_limit", "time_limit", "player_blocked", "player_stopped", "too_fast"],
   ERR_ATE: ["token_expired", "token_forged", "token_invalid", "token_missing", "token_revoked", "token_wrong_audience"],
   ERR_LOC: ["wrong_network"],
-  ERR_MAINTENANCE: ["game_disabled", "mode_suspended", "draining"],
+  ERR_MAINTENANCE: ["casino_unavailable", "game_disabled", "mode_suspended", "draining"],
   ERR_VAL: [
     "bad_stake",
+    "casino_refused",
     "invalid",
     "no_free_rounds",
     "not_offered",
