@@ -36,6 +36,14 @@ export function clock(timeMS: bigint | number | string): string {
   return moment(timeMS).slice(11);
 }
 
+/** The time since a moment, by this device's clock. */
+export function age(sinceMS: number | string): string {
+  const seconds = Math.max(0, Math.floor((Date.now() - Number(sinceMS)) / 1000));
+  if (seconds < 120) return `${seconds} s`;
+  if (seconds < 7200) return `${Math.floor(seconds / 60)} min`;
+  return seconds < 172_800 ? `${Math.floor(seconds / 3600)} h` : `${Math.floor(seconds / 86_400)} days`;
+}
+
 export function plural(n: number, word: string): string {
   return `${count(n)} ${word}${n === 1 ? "" : "s"}`;
 }

@@ -29,12 +29,19 @@ export class Api {
   ) {}
 
   /** What the token claims. Only the nodes verify it. */
-  get claims(): { roles: string[]; limited: boolean; person: string } {
+  get claims(): { roles: string[]; limited: boolean; person: string; personal?: boolean; operator?: string } {
     try {
       const payload = JSON.parse(atob((this.token.split(".")[1] ?? "").replaceAll("-", "+").replaceAll("_", "/")));
       const limitedRoles = payload.personal?.roles ?? payload.limited;
       const person = payload.personal?.subject ?? payload.operator;
-      return { roles: [...(limitedRoles ?? payload.roles)], limited: Boolean(limitedRoles), person };
+      const roles = [...(limitedRoles ?? payload.roles)];
+      return {
+        roles,
+        limited: Boolean(limitedRoles),
+        person,
+        personal: !!payload.personal,
+        operator: payload.operator,
+      };
     } catch {
       return { roles: [], limited: false, person: "" };
     }

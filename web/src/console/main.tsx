@@ -1,5 +1,6 @@
 import { useMemo, useState } from "preact/hooks";
 import { Header } from "../common/parts";
+import { usePoll } from "../common/poll";
 import { type Site, start, useRoute } from "../common/site";
 import { Api } from "./api";
 import { Claim } from "./claim";
@@ -7,9 +8,11 @@ import { Games } from "./games";
 import { Login } from "./login";
 import { Money } from "./money";
 import { Operations } from "./operations";
+import { Outbox, outboxRoles, seamlessBrands } from "./outbox";
 import { Regions } from "./regions";
 import { Reports } from "./reports";
 import { parseRoute } from "./route";
+import type { Brand } from "./schema";
 import { Support } from "./support";
 import "./console.css";
 
@@ -21,12 +24,18 @@ const pages = [
   { name: "Support", roles: ["read-players", "reports", "auditor"], View: Support },
   { name: "Reports", roles: ["reports", "auditor", "studio"], View: Reports },
   { name: "Money", roles: ["cluster auditor", "read-players"], View: Money },
+  { name: "Outbox", roles: outboxRoles, View: Outbox },
 ] as const;
 
 function Console({ site }: { site: Site }) {
   const [token, setToken] = useState(sessionStorage.getItem("console") ?? site.demo?.token ?? "");
   const api = useMemo(() => new Api(site, token), [token]);
   const route = parseRoute(useRoute().join("/"));
+  const seamless = usePoll<Brand[]>(
+    token,
+    (_, brands) => (brands ? 60_000 : 10_000),
+    () => seamlessBrands(api),
+  );
   const keep = (next: string) => {
     sessionStorage.setItem("console", next);
     setToken(next);
@@ -34,13 +43,14 @@ function Console({ site }: { site: Site }) {
   if (!token) return <Login site={site} onToken={keep} />;
   const allowed = pages.filter(({ roles }) => api.can(...roles));
   const isBrandStaff = api.claims.limited && !api.roles.includes("studio");
-  const asked = route.page || (isBrandStaff ? "support" : "");
+  const asked = route.page || (isBrandStaff && allowed[0]?.View !== Outbox ? "support" : "");
   const page = pages.find(({ name }) => name.toLowerCase() === asked) ?? allowed[0] ?? pages[0];
+  const tabs = allowed.filter((tab) => tab.View !== Outbox || tab === page || seamless.value?.length);
   return (
     <>
       <Header>
         <nav>
-          {allowed.map(({ name }) => (
+          {tabs.map(({ name }) => (
             <a key={name} href={`#${name.toLowerCase()}`} aria-current={name === page.name && "page"}>
               {name}
             </a>

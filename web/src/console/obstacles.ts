@@ -18,7 +18,7 @@ function ofLimit({ kind, value, used, resetsAtMs, limitedIn }: PlayerLimit, wall
   if (kind === "stake_cap") return [{ stops: false, text: `${limit} refuses a round that costs more.` }];
   if ((isLoss(kind) || kind === "session_time") && left <= 0n)
     return [{ stops: true, text: `${limit} is reached. It resets at ${moment(resetsAtMs)} UTC.` }];
-  if (isLoss(kind) && left < BigInt(wallet.balanceMinor))
+  if (isLoss(kind) && (wallet.seamless || left < BigInt(wallet.balanceMinor)))
     return [{ stops: false, text: `${limit} refuses a round that costs more than ${money(left, wallet)}.` }];
   return [];
 }
@@ -27,7 +27,8 @@ export function obstaclesOf({ wallet, block }: OperatorGetWalletResponse): Obsta
   const found = wallet.limits.flatMap((limit) => ofLimit(limit, wallet));
   if (block?.play) found.unshift({ stops: true, text: "The player is blocked." });
   const debt = wallet.debtMinor === "0" ? "" : ` Deposits first repay a debt of ${money(wallet.debtMinor, wallet)}.`;
-  if (wallet.balanceMinor === "0") found.push({ stops: true, text: `The balance is empty.${debt}` });
+  if (wallet.balanceMinor === "0" && !wallet.seamless)
+    found.push({ stops: true, text: `The balance is empty.${debt}` });
   for (const { game, openRound } of wallet.sessions) {
     const state = openRound?.frozen ? "frozen, and staff must resolve it" : "unfinished";
     if (openRound) found.push({ stops: false, text: `A round of ${game} is ${state}.` });

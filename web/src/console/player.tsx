@@ -21,7 +21,7 @@ export function Player({ api, player, wallet }: { api: Api; player: string; wall
     if (wallet && !wallets.includes(wallet)) throw new Error("the wallet does not belong to the player in the link");
     const balances = wallets.map((id) =>
       api.any("OperatorService/GetWallet", { wallet: id }).then(
-        (found) => money(found.wallet.balanceMinor, found.wallet),
+        ({ wallet: w }) => (w.seamless ? `${w.currency} at the casino` : money(w.balanceMinor, w)),
         () => id,
       ),
     );

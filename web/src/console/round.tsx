@@ -53,7 +53,7 @@ function CopyLink() {
   );
 }
 
-function Summary({ round }: { round: ReportedRound }) {
+function Summary({ report: { round, casinoRound } }: { report: GetRoundResponse }) {
   return (
     <Facts
       of={{
@@ -67,7 +67,8 @@ function Summary({ round }: { round: ReportedRound }) {
         Module: <code title={round.moduleDigest}>{round.moduleDigest.slice(0, 16)}</code>,
         "Opened (UTC)": moment(round.openedAtMs),
         "Closed (UTC)": round.status !== "open" && moment(round.closedAtMs),
-        "Balance afterwards": money(round.balanceMinor, round),
+        "Balance afterwards": casinoRound ? "kept by the casino" : money(round.balanceMinor, round),
+        "Casino round": casinoRound && <code>{casinoRound}</code>,
       }}
     />
   );
@@ -132,7 +133,7 @@ export function Round({ api, id, entry }: { api: Api; id: string; entry: number 
         <CopyLink />
       </p>
       <Missing from={report} what="The stake, mode and screens are not available" />
-      {round && <Summary round={round} />}
+      {report.value && <Summary report={report.value} />}
       {report.value && <Screens report={report.value} lines={lines} />}
       <h2>Steps in the ledger</h2>
       <Missing from={ledger} what="The steps are not available" />

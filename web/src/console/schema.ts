@@ -5,27 +5,27 @@ export interface Mode { name: string; costX100: number; rtp: string; maxWinX: st
 export interface Action { id: number; name: string; choices: number }
 export interface Game { id: string; version: string; digest: string; modes: Mode[]; rtp: string; enabled: boolean; name: string; stakeMultipleMinor: string; actions: Action[]; unitStake: string }
 export interface ListGamesResponse { games: Game[] }
-export interface LaunchRequest { player: string; currency: string; game: string; language: string; lobbyUrl: string; mode: string; demoRegion: string; cashierUrl: string }
+export interface LaunchRequest { player: string; currency: string; game: string; language: string; lobbyUrl: string; mode: string; demoRegion: string; cashierUrl: string; casinoToken: string; homeRegion: string }
 export interface LaunchResponse { url: string; expiresAtMs: string }
 export interface OperatorGetWalletRequest { wallet: string; stale: boolean }
-export interface Round { round: string; moduleDigest: string; mode: string; stakeMinor: string; winSoFarMinor: string; nextActions: number; frozen: boolean; grantId: string; winSoFarFraction: string }
+export interface Round { round: string; moduleDigest: string; mode: string; stakeMinor: string; winSoFarMinor: string; nextActions: number; frozen: boolean; grantId: string; winSoFarFraction: string; casinoRound: string }
 export interface PresentationRules { noAutoplay: boolean; noTurbo: boolean; noLossCelebration: boolean; showNetPosition: boolean; showElapsedTime: boolean }
 export interface GameRules { betLevelsMinor: string[]; defaultBetMinor: string; minStakeMinor: string; maxStakeMinor: string; maxRoundCostMinor: string; modes: string[]; minCycleMs: string; realityCheckIntervalMs: string; presentation: PresentationRules }
 export interface Session { session: string; game: string; commitment: string; clientSeed: string; nextStep: string; rounds: string; openRound: Round; closed: boolean; rules: GameRules }
 export interface FreeRounds { grantId: string; games: string[]; stakeMinor: string; rounds: number; roundsLeft: number; expiresAtMs: string; maxWinMinor: string; wonMinor: string; state: string; roundsPlayed: number }
 export interface RealityCheck { netMinor: string; elapsedMs: string }
 export interface PlayerLimit { kind: string; value: string; used: string; resetsAtMs: string; pendingValue: string; pendingAtMs: string; needsConfirmation: boolean; limitedIn: string }
-export interface Wallet { wallet: string; currency: string; exponent: number; balanceMinor: string; heldMinor: string; walletSeq: string; sessions: Session[]; debtMinor: string; nextCommitment: string; freeRounds: FreeRounds[]; realityCheck: RealityCheck; limits: PlayerLimit[]; carryFraction: string }
+export interface Wallet { wallet: string; currency: string; exponent: number; balanceMinor: string; heldMinor: string; walletSeq: string; sessions: Session[]; debtMinor: string; nextCommitment: string; freeRounds: FreeRounds[]; realityCheck: RealityCheck; limits: PlayerLimit[]; carryFraction: string; seamless: boolean }
 export interface Position { shard: number; epoch: number; shardSeq: string; shardHash: string; walletSeq: string; shardTimeMs: string; receiptSalt: string; node: string }
 export interface PlayerBlock { play: boolean; deposits: boolean; withdrawals: boolean; reason: string; person: string; timeMs: string }
 export interface OperatorGetWalletResponse { wallet: Wallet; position: Position; stale: boolean; block: PlayerBlock; tokenGeneration: string }
-export interface IssuePlayerTokenRequest { player: string; wallet: string; ttlSeconds: string }
+export interface IssuePlayerTokenRequest { player: string; wallet: string; ttlSeconds: string; casinoToken: string }
 export interface IssuePlayerTokenResponse { token: string; expiresAtMs: string }
 export interface LookUpTransactionRequest { wallet: string; transactionId: string }
-export interface StatementLine { walletSeq: string; timeMs: string; kind: string; changeMinor: string; balanceMinor: string; heldMinor: string; debtMinor: string; costMinor: string; winMinor: string; transactionId: string; originalTransactionId: string; game: string; session: string; round: string; step: string; reason: string; person: string; shardSeq: string; shardHash: string; actor: string; personVerified: boolean; amountMinor: string; paidMinor: string; grantId: string; freeStakeMinor: string; cappedMinor: string; resolution: string; carryChangeFraction: string; limits: Record<string, string> }
+export interface StatementLine { walletSeq: string; timeMs: string; kind: string; changeMinor: string; balanceMinor: string; heldMinor: string; debtMinor: string; costMinor: string; winMinor: string; transactionId: string; originalTransactionId: string; game: string; session: string; round: string; step: string; reason: string; person: string; shardSeq: string; shardHash: string; actor: string; personVerified: boolean; amountMinor: string; paidMinor: string; grantId: string; freeStakeMinor: string; cappedMinor: string; resolution: string; carryChangeFraction: string; limits: Record<string, string>; casinoRound: string; casinoBalanceMinor: string }
 export interface LookUpTransactionResponse { state: string; meaning: string; wallet: string; currency: string; exponent: number; transaction: StatementLine; reversal: StatementLine; position: Position }
 export interface GetStatementRequest { wallet: string; fromMs: string; toMs: string; limit: number; cursor: string; newestFirst: boolean }
-export interface GetStatementResponse { wallet: string; currency: string; exponent: number; openingMinor: string; closingMinor: string; lines: StatementLine[]; nextCursor: string; earlier: string; position: Position }
+export interface GetStatementResponse { wallet: string; currency: string; exponent: number; openingMinor: string; closingMinor: string; lines: StatementLine[]; nextCursor: string; earlier: string; position: Position; seamless: boolean }
 export interface BlockPlayerRequest { player: string; key: string; person: string; reason: string; allowDeposits: boolean; freezeMoney: boolean; blockId: string; untilMs: string; selfExclusion: boolean; allowUnknownPlayer: boolean }
 export interface BlockedWallet { wallet: Wallet; position: Position; block: PlayerBlock; sessionsEnded: number }
 export interface BlockRecord { blockId: string; deposits: boolean; withdrawals: boolean; selfExclusion: boolean; untilMs: string; reason: string; person: string; timeMs: string; needsId: boolean; expires: boolean; active: boolean }
@@ -40,7 +40,7 @@ export interface Bets { currency: string; levelsMinor: string[]; defaultMinor: s
 export interface CatalogueGame { game: string; modes: string[]; bets: Bets[] }
 export interface Catalogue { bets: Bets[]; games: CatalogueGame[] }
 export interface BrandCurrency { currency: string; exponent: number; minStakeMinor: string; maxStakeMinor: string }
-export interface Brand { operator: string; revision: string; jurisdiction: string; profile: JurisdictionProfile; minCycleMs: string; secondApprover: boolean; frameOrigins: string[]; timeZone: string; abandonedAfterMs: string; realityCheckIntervalMs: string; catalogue: Catalogue; hasCatalogue: boolean; changedAtMs: string; currencies: BrandCurrency[] }
+export interface Brand { operator: string; revision: string; jurisdiction: string; profile: JurisdictionProfile; minCycleMs: string; secondApprover: boolean; frameOrigins: string[]; timeZone: string; abandonedAfterMs: string; realityCheckIntervalMs: string; catalogue: Catalogue; hasCatalogue: boolean; changedAtMs: string; currencies: BrandCurrency[]; seamless: boolean; outboxHeld: boolean }
 export interface GetBrandResponse { brand: Brand }
 export interface ListBrandsRequest {  }
 export interface ListBrandsResponse { brands: Brand[] }
@@ -56,6 +56,12 @@ export interface ListBlocksRequest { player: string }
 export interface ListBlocksResponse { blocks: BlockRecord[]; wallets: string[] }
 export interface SetLimitsRequest { wallet: string; key: string; reason: string; currency: string; dailyLossMinor: string; weeklyLossMinor: string; monthlyLossMinor: string; sessionTimeMs: string; stakeCapMinor: string; realityCheckIntervalMs: string; higherStakes: boolean; confirm: boolean }
 export interface SetLimitsResponse { wallet: Wallet; position: Position }
+export interface ListOutboxRequest { operator: string; limit: number; cursor: string; status: string }
+export interface OutboxItem { transactionId: string; casinoRound: string; kind: string; status: string; operator: string; wallet: string; game: string; round: string; currency: string; exponent: number; amountMinor: string; createdAtMs: string; refusal: string; approver: string; settlement: string }
+export interface OutboxTotal { operator: string; currency: string; exponent: number; kind: string; status: string; items: string; amountMinor: string; oldestCreatedAtMs: string }
+export interface ListOutboxResponse { items: OutboxItem[]; totals: OutboxTotal[]; nextCursor: string }
+export interface SettleOutboxItemRequest { wallet: string; transactionId: string; settlement: string; approver: string; reason: string }
+export interface SettleOutboxItemResponse { settled: boolean; position: Position }
 export interface GetShardsRequest {  }
 export interface CurrencySum { currency: string; sumMinor: string }
 export interface SequenceRange { fromSeq: string; toSeq: string }
@@ -106,7 +112,7 @@ export interface ListLargeWinsRequest { filter: ReportFilter; minWinMinor: strin
 export interface ReportedRound { round: string; operator: string; wallet: string; session: string; game: string; moduleDigest: string; mode: string; currency: string; exponent: number; betMinor: string; costMinor: string; winMinor: string; balanceMinor: string; grant: string; status: string; resolution: string; openedAtMs: string; closedAtMs: string; day: string; shard: number }
 export interface ListLargeWinsResponse { coverage: ReportCoverage; rounds: ReportedRound[] }
 export interface GetReconciliationRequest { filter: ReportFilter }
-export interface ReconciliationRow { day: string; operator: string; currency: string; exponent: number; openingMinor: string; depositsMinor: string; withdrawalsMinor: string; correctionsMinor: string; stakesMinor: string; winsMinor: string; debtChangeMinor: string; closingMinor: string; transactions: string }
+export interface ReconciliationRow { day: string; operator: string; currency: string; exponent: number; openingMinor: string; depositsMinor: string; withdrawalsMinor: string; correctionsMinor: string; stakesMinor: string; winsMinor: string; debtChangeMinor: string; closingMinor: string; transactions: string; fromCasinoMinor: string; toCasinoMinor: string }
 export interface GetReconciliationResponse { coverage: ReportCoverage; rows: ReconciliationRow[] }
 export interface ListTransactionsRequest { filter: ReportFilter; transactionId: string; limit: number; pageToken: string }
 export interface ReportedTransaction { transactionId: string; originalTransactionId: string; kind: string; operator: string; wallet: string; currency: string; exponent: number; amountMinor: string; balanceMinor: string; actor: string; timeMs: string; day: string; shard: number; seq: string }
@@ -115,7 +121,7 @@ export interface ListRoundsRequest { wallet: string; limit: number; pageToken: s
 export interface ListRoundsResponse { coverage: ReportCoverage; rounds: ReportedRound[]; nextPageToken: string }
 export interface GetRoundRequest { round: string; pageToken: string }
 export interface ReportedStep { epoch: number; seq: string; kind: string; timeMs: string; roundWinMinor: string; balanceMinor: string; step: string; action: number; choice: number; output: string; unitStake: string; roundWinFraction: string; carriedMinor: string }
-export interface GetRoundResponse { coverage: ReportCoverage; round: ReportedRound; steps: ReportedStep[]; nextPageToken: string }
+export interface GetRoundResponse { coverage: ReportCoverage; round: ReportedRound; steps: ReportedStep[]; nextPageToken: string; casinoRound: string }
 export interface ListTrafficBlocksRequest {  }
 export interface TrafficBlock { target: string; cause: string; expiresMs: string; calls: string }
 export interface ListTrafficBlocksResponse { blocks: TrafficBlock[] }
@@ -178,6 +184,8 @@ export interface Procedures {
   "PromotionService/ListFreeRounds": [ListFreeRoundsRequest, ListFreeRoundsResponse];
   "ProtectionService/ListBlocks": [ListBlocksRequest, ListBlocksResponse];
   "ProtectionService/SetLimits": [SetLimitsRequest, SetLimitsResponse];
+  "OutboxService/ListOutbox": [ListOutboxRequest, ListOutboxResponse];
+  "OutboxService/SettleOutboxItem": [SettleOutboxItemRequest, SettleOutboxItemResponse];
   "AuditService/GetShards": [GetShardsRequest, GetShardsResponse];
   "AuditService/HashAt": [HashAtRequest, HashAtResponse];
   "AuditService/Replay": [ReplayRequest, ReplayResponse];

@@ -29,9 +29,15 @@ function Summary({ found }: { found: OperatorGetWalletResponse }) {
           ))}
         </ul>
       </section>
+      {wallet.seamless && (
+        <p>
+          The casino keeps this player's balance, and can also refuse a bet. Wins and refunds that it has not
+          acknowledged are in the <a href="#outbox">outbox</a>.
+        </p>
+      )}
       <Facts
         of={{
-          Balance: money(wallet.balanceMinor, wallet),
+          Balance: wallet.seamless ? "kept by the casino" : money(wallet.balanceMinor, wallet),
           "Held in open rounds": money(wallet.heldMinor, wallet),
           Debt: wallet.debtMinor !== "0" && money(wallet.debtMinor, wallet),
           Blocked: block?.play ? <State tone="held">{blockedActions(block)}</State> : "no",

@@ -27,6 +27,8 @@ function Reference({ line, currency }: { line: StatementLine; currency: Currency
   );
 }
 
+const kindOf = ({ kind, grantId, round }: StatementLine) => (grantId && round ? `${kind} (free)` : kind);
+
 function Entries({ label, lines, currency }: { label: string; lines: StatementLine[]; currency: Currency }) {
   return (
     <Table
@@ -35,12 +37,35 @@ function Entries({ label, lines, currency }: { label: string; lines: StatementLi
       rows={lines.map((line) => [
         line.walletSeq,
         count(line.walletSeq),
-        line.grantId && line.round ? `${line.kind} (free)` : line.kind,
+        kindOf(line),
         ...[line.changeMinor, line.balanceMinor, line.heldMinor, line.debtMinor].map((minor) =>
           amount(minor, currency),
         ),
         moment(line.timeMs),
         <Reference line={line} currency={currency} />,
+        <span class="prose">{line.reason}</span>,
+        <span class="prose">{actedBy(line)}</span>,
+      ])}
+    />
+  );
+}
+
+/** A seamless wallet's entries have no balance in the ledger, so this shows what the casino pays and receives. */
+function CasinoEntries({ lines, currency }: { lines: StatementLine[]; currency: Currency }) {
+  return (
+    <Table
+      label="Ledger entries"
+      head={["#Entry", "Kind", "#Cost", "#Paid", "#Balance shown", "UTC", "Reference", "Casino round", "Reason", "By"]}
+      rows={lines.map((line) => [
+        line.walletSeq,
+        count(line.walletSeq),
+        kindOf(line),
+        ...[line.costMinor, line.paidMinor, line.casinoBalanceMinor].map(
+          (minor) => line.casinoRound && amount(minor, currency),
+        ),
+        moment(line.timeMs),
+        <Reference line={line} currency={currency} />,
+        <code>{line.casinoRound}</code>,
         <span class="prose">{line.reason}</span>,
         <span class="prose">{actedBy(line)}</span>,
       ])}
@@ -76,6 +101,14 @@ export function Statement({ api, wallet }: { api: Api; wallet: string }) {
   );
   const page = polled.value;
   if (!page) return <Missing from={polled} what="The entries are not available" />;
+  if (page.seamless)
+    return (
+      <>
+        <p class="quiet">The casino books each round under its casino round id. Its deposits do not appear here.</p>
+        <CasinoEntries lines={page.lines} currency={page} />
+        {buttons(page.nextCursor)}
+      </>
+    );
   const changeMinor = page.lines.reduce((total, line) => total + BigInt(line.changeMinor), 0n);
   const right = BigInt(page.openingMinor) + changeMinor === BigInt(page.closingMinor);
   return (

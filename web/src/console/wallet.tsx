@@ -18,6 +18,10 @@ interface Props {
 function Rounds({ api, wallet }: Props) {
   const [pageToken, buttons] = usePager("rounds");
   const polled = usePoll(pageToken, 5000, () => api.any("ReportService/ListRounds", { wallet, pageToken, limit: 50 }));
+  const newest = polled.value?.rounds[0]?.operator ?? "";
+  const brand = usePoll(newest, 60_000, async () =>
+    newest ? (await api.any("BrandService/GetBrand", { operator: newest })).brand : undefined,
+  );
   if (!polled.value) return <Missing from={polled} what="The list of rounds is not available" />;
   return (
     <>
@@ -33,7 +37,7 @@ function Rounds({ api, wallet }: Props) {
           amount(r.betMinor, r),
           r.grant ? "free" : amount(r.costMinor, r),
           amount(r.winMinor, r),
-          money(r.balanceMinor, r),
+          brand.value?.seamless ? "at the casino" : money(r.balanceMinor, r),
           statusOf(r),
         ])}
       />

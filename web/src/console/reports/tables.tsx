@@ -1,4 +1,4 @@
-// The reports that consist of one table.
+// The reports that have no charts.
 
 import { moment } from "../../common/format";
 import { State } from "../../common/parts";
@@ -7,6 +7,7 @@ import { roundLink } from "../route";
 import type { LiabilityRow, ReconciliationRow, ReportedRound, ReportFilter, ReturnRow } from "../schema";
 import { decimal, fraction, integer, text } from "./columns";
 import { Coverage, Sheet } from "./sheet";
+import { undelivered } from "./undelivered";
 
 const winsPerCurrency = 50;
 
@@ -47,6 +48,16 @@ export async function returns(api: Api, filter: ReportFilter) {
 }
 
 export async function liability(api: Api, filter: ReportFilter) {
+  const parts = await Promise.all([openRounds(api, filter), undelivered(api, filter)]);
+  return (
+    <>
+      {parts[0]}
+      {parts[1]}
+    </>
+  );
+}
+
+async function openRounds(api: Api, filter: ReportFilter) {
   return (
     <SingleSheet<LiabilityRow>
       title="Liability"
@@ -99,10 +110,15 @@ export async function largeWins(api: Api, filter: ReportFilter) {
 
 export async function reconciliation(api: Api, filter: ReportFilter) {
   const { coverage, rows } = await api.any("ReportService/GetReconciliation", { filter });
+  const casinoColumns = [
+    decimal<ReconciliationRow>("From casino", (r) => r.fromCasinoMinor),
+    decimal<ReconciliationRow>("To casino", (r) => r.toCasinoMinor),
+  ];
+  const seamless = rows.some((r) => BigInt(r.fromCasinoMinor ?? 0) || BigInt(r.toCasinoMinor ?? 0));
   return (
     <SingleSheet<ReconciliationRow>
       title="Reconciliation"
-      note="The players' opening balance plus the six amounts after it is their closing balance. It covers all games."
+      note="The players' opening balance plus the amounts after it is their closing balance. It covers all games."
       coverage={coverage}
       rows={rows.toSorted((a, b) => b.day.localeCompare(a.day))}
       columns={[
@@ -116,6 +132,7 @@ export async function reconciliation(api: Api, filter: ReportFilter) {
         decimal("Stakes", (r) => r.stakesMinor),
         decimal("Wins", (r) => r.winsMinor),
         decimal("Debt change", (r) => r.debtChangeMinor),
+        ...(seamless ? casinoColumns : []),
         decimal("Closing", (r) => r.closingMinor),
       ]}
     />
