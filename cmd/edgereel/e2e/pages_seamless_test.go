@@ -1,0 +1,129 @@
+//go:build unix
+
+package e2e
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/casino/pam"
+	"github.com/edgereel/edgereel/internal/casino/sandbox"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// pageCasino is a sandbox wallet that a page test controls.
+type pageCasino struct {
+	wallet *sandbox.Wallet
+	// fault is "", "down", "slow" or "refuses-wins".
+	fault atomic.Value
+}
+
+func (p *pageCasino) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Path == "/control" {
+		p.control(w, r)
+		return
+	}
+	body, _ := io.ReadAll(r.Body) // the sandbox refuses a part of a request
+	r.Body = io.NopCloser(bytes.NewReader(body))
+	switch fault := p.fault.Load(); {
+	case fault == "down":
+		http.Error(w, "down", http.StatusServiceUnavailable)
+		return
+	case fault == "refuses-wins" && bytes.Contains(body, []byte(strconv.Quote(pam.TypeDeposit))):
+		writePageJSON(w, pam.Response{Status: pam.StatusError, Error: &pam.ErrorDetail{Code: pam.AccountNotFound}})
+		return
+	case fault == "slow" && bytes.Contains(body, []byte(strconv.Quote(pam.TypeWithdraw))):
+		select {
+		case <-time.After(1200 * time.Millisecond): // longer than a client usually waits on its stream
+		case <-r.Context().Done():
+		}
+	}
+	p.wallet.ServeHTTP(w, r)
+}
+
+// control applies the query's deposit, expiry and fault, and returns the player's account.
+func (p *pageCasino) control(w http.ResponseWriter, r *http.Request) {
+	query := r.URL.Query()
+	amountMinor, _ := strconv.ParseInt(query.Get("deposit"), 10, 64) // 0 if there is none
+	token := p.wallet.Deposit(query.Get("player"), wallet.Currency{Code: "EUR", Exponent: 2}, amountMinor)
+	p.wallet.SetExpired(token, query.Has("expired"))
+	if query.Has("fault") {
+		p.fault.Store(query.Get("fault"))
+	}
+	writePageJSON(w, map[string]any{"token": token, "balanceMinor": p.wallet.BalanceMinor(token)})
+}
+
+func writePageJSON(w http.ResponseWriter, value any) {
+	w.Header().Set("Content-Type", "application/json")
+	if err := json.NewEncoder(w).Encode(value); err != nil {
+		return // the caller has gone
+	}
+}
+
+// connectPageCasino creates the seamless brand "nova", and returns the URL of its wallet.
+func (c *cluster) connectPageCasino(t *testing.T) string {
+	t.Helper()
+	const key = "the-key-of-the-page-test"
+	server := httptest.NewServer(&pageCasino{wallet: sandbox.New(key)})
+	t.Cleanup(server.Close)
+	keyFile := filepath.Join(t.TempDir(), "wallet.key")
+	if err := os.WriteFile(keyFile, []byte(key), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	create := &edgereelv1.SetBrandRequest{Operator: "nova", Create: true, Seamless: true, Jurisdiction: proto.String("demo"), Reason: "test"}
+	if _, err := c.client.Operator(c.file.OperatorToken).SetBrand(t.Context(), create); err != nil {
+		t.Fatal(err)
+	}
+	for _, n := range c.file.Nodes {
+		path := filepath.Join(c.dir, "nodes", n.Node, "node.yaml")
+		config := fmt.Appendf(readFile(t, path), "seamless_wallets: [{operator: nova, url: %q, key_file: %q, timeout_ms: 4000}]\n", server.URL, keyFile)
+		if err := os.WriteFile(path, config, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if reloaded := c.runAny("node", "reload", "--config", path); reloaded.code != 0 {
+			t.Fatalf("reload %s: %s", n.Node, reloaded.stderr)
+		}
+	}
+	return server.URL
+}
+
+// TestPages_Seamless covers the play page, the console and the reports of a brand that keeps its
+// players' balances.
+func TestPages_Seamless(t *testing.T) {
+	tier.CI(t)
+	run := pageTests(t)
+	c := startCluster(t, t.TempDir())
+	eventually(t, time.Minute, text("the ledger version is not active"), func() bool { return c.risen() >= len(c.file.Nodes) })
+	casino := c.connectPageCasino(t)
+	run(c.dev, "seamless.test.js", append(c.consoleTokens(t, map[string]string{
+		"NOVA":    "lee --operator nova --role operator",
+		"CASHIER": "kim --operator nova --role payments",
+		"DEMO":    "carla --operator demo --role support",
+	}), "EDGEREEL_CASINO="+casino)...)
+
+	// The page test leaves one refused win in the outbox.
+	for args, want := range map[string]string{
+		"liability":                     "refused",
+		"liability --undelivered --csv": "\nnova,EUR,win,refused,1,",
+		"reconciliation --day today":    "FROM CASINO",
+	} {
+		if got := c.run(strings.Fields("report " + args)...); !strings.Contains(got.stdout, want) {
+			t.Errorf("report %s lacks %q:\n%s%s", args, want, got.stdout, got.stderr)
+		}
+	}
+}
