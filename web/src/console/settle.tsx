@@ -13,8 +13,8 @@ export function canSettle(api: Api, { operator, kind, status, createdAtMs }: Out
 }
 
 const choices: Record<string, string> = {
-  remove: "Remove: the casino has corrected the account",
-  cancel: "Cancel: the casino must refund the bet",
+  remove: "Remove the item",
+  cancel: "Cancel and refund the bet",
 };
 
 /** Records one of the two approvals that end an item. */
