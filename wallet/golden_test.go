@@ -18,7 +18,7 @@ var update = flag.Bool("update", false, "write golden files and histories instea
 
 // samples is one operation of each kind with every field set.
 func samples() []wallet.Op {
-	return slices.Concat(samplesV1(), samplesV2(), samplesV3(), samplesV5(), samplesV6(), samplesV7())
+	return slices.Concat(samplesV1(), samplesV2(), samplesV3(), samplesV5(), samplesV6(), samplesV7(), samplesSeamless())
 }
 
 // samplesV7 are the operations that version 7 added.
@@ -34,9 +34,31 @@ func samplesV7() []wallet.Op {
 	}
 }
 
+// samplesSeamless are the operations of seamless wallets, which version 7 added too.
+func samplesSeamless() []wallet.Op {
+	meta, item := personal("bob"), wallet.ItemID{Bet: wallet.BetID{5}, Kind: wallet.ItemWin}
+	var ops []wallet.Op
+	for _, op := range samplesV6() {
+		switch o := op.(type) {
+		case *wallet.Play:
+			o.Debit = wallet.Debit{Bet: item.Bet, BalanceMinor: 900}
+			ops = append(ops, o)
+		case *wallet.Incident:
+			o.Debit = wallet.Debit{Bet: item.Bet, BalanceMinor: 900}
+			ops = append(ops, o)
+		}
+	}
+	return append(ops,
+		&wallet.CasinoToken{Meta: meta, Wallet: walletID(7), Game: "lines", Sealed: []byte{1}, WrappedKey: []byte{2}},
+		&wallet.Intent{Meta: meta, Bet: item.Bet, Wallet: walletID(7), Session: 1, Step: 2, Mode: "base", StakeMinor: 20, Action: 3, Choice: 4, GrantID: "g"},
+		&wallet.Delivery{Meta: meta, Wallet: walletID(7), Item: item, Outcome: wallet.RefusedByCasino, Code: "CODE"},
+		&wallet.SettleItem{Meta: meta, Wallet: walletID(7), Item: item, Approver: "bob", Settlement: wallet.SettleRemove},
+	)
+}
+
 func operatorV7() *wallet.Operator {
 	set := settingsV6()
-	set.Currencies = []wallet.OperatorCurrency{tether}
+	set.Currencies, set.SeamlessCluster = []wallet.OperatorCurrency{tether}, "c1"
 	set.ZoneOffsets = wallet.ZoneOffsets{{FromMinutes: 1, OffsetMinutes: -300}}
 	set.Rules.ConfirmIncreases, set.Rules.CostLimits[0].HigherRoundCostMinor = true, 900
 	return &wallet.Operator{Meta: personal("bob"), Operator: operator, Jurisdiction: "gb", MinCycleMS: 2500, SecondApprover: true, Settings: set}
@@ -224,7 +246,7 @@ func TestSamples_AreComplete(t *testing.T) {
 // An operation that says what a build does not know would stop that build's replicas: it may
 // go into an entry only once all of them know it.
 func TestVersionOf_WhatAnOperationSays(t *testing.T) {
-	for version, ops := range map[uint8][]wallet.Op{1: samplesV1(), 2: samplesV2(), 3: samplesV3(), 5: samplesV5(), 6: samplesV6(), 7: samplesV7()} {
+	for version, ops := range map[uint8][]wallet.Op{1: samplesV1(), 2: samplesV2(), 3: samplesV3(), 5: samplesV5(), 6: samplesV6(), 7: append(samplesV7(), samplesSeamless()...)} {
 		for _, op := range ops {
 			if got := wallet.VersionOf(op); got != version {
 				t.Errorf("%s %+v needs version %d, want %d", op.Kind(), op, got, version)
@@ -466,12 +488,19 @@ func TestGolden_V6(t *testing.T) {
 }
 
 func TestGolden_V7(t *testing.T) {
-	goldenOps(t, "v7", samplesV7())
+	goldenOps(t, "v7", append(samplesV7(), samplesSeamless()...))
 	w := newWorld(t)
 	w.open(7, 100)
 	w.must(&wallet.Activate{Version: 7}, &wallet.NewEpoch{Cluster: "c2", Epoch: 2})
 	w.must(samplesV7()[1:]...)
 	w.pass(1)
+	resumed := seamlessProfile(99, "c2")
+	resumed.Settings.Currencies = operatorV7().Currencies()
+	w.must(resumed)
+	id := w.open(9, 0)
+	w.session(id, "k", "spins")
+	w.must(&wallet.CasinoToken{Wallet: id, Sealed: []byte{1}, WrappedKey: []byte{2}}, w.play(w.bet(1, spin(id, 1, 1, 100)), outcome{win: 50}))
+	w.must(w.play(w.bet(2, spin(id, 1, 2, 100)), outcome{next: 1, state: []byte{1}}))
 	b := golden(t, "v7", "snapshot", w.s.Snapshot())
 	s, err := wallet.Restore(b)
 	if err != nil {

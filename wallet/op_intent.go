@@ -8,8 +8,24 @@ import "slices"
 type Intent struct {
 	Meta
 	Bet BetID
-	// Step is stored without its Person, RequestID and Debit.
-	Step PlayRequest
+	// The other fields are those of the step's PlayRequest.
+	Wallet         ID
+	Session, Step  uint64
+	Mode           string
+	StakeMinor     int64
+	Action, Choice uint32
+	GrantID        string
+}
+
+// NewIntent returns the intent to place a bet for a step.
+func NewIntent(from Meta, bet BetID, step *PlayRequest) *Intent {
+	return &Intent{from, bet, step.Wallet, step.Session, step.Step, step.Mode, step.StakeMinor, step.Action, step.Choice, step.GrantID}
+}
+
+func (o *Intent) step() PlayRequest {
+	return PlayRequest{
+		Wallet: o.Wallet, Session: o.Session, Step: o.Step, Mode: o.Mode, StakeMinor: o.StakeMinor, Action: o.Action, Choice: o.Choice, GrantID: o.GrantID,
+	}
 }
 
 // Kind implements Op.
@@ -18,23 +34,27 @@ func (*Intent) Kind() Kind { return KindIntent }
 func (o *Intent) encode(w *writer) {
 	o.Meta.encode(w)
 	w.id(ID(o.Bet))
-	o.Step.encode(w)
-	w.string(o.Step.GrantID)
+	step := o.step()
+	step.encode(w)
+	w.string(o.GrantID)
 }
 
 func (o *Intent) decode(r *reader) {
+	var step PlayRequest
 	o.Meta.decode(r)
-	o.Bet, o.Step = BetID(r.id()), PlayRequest{}
-	o.Step.decode(r)
-	o.Step.GrantID = r.string()
+	bet := BetID(r.id())
+	step.decode(r)
+	step.GrantID = r.string()
+	*o = *NewIntent(o.Meta, bet, &step)
 }
 
 func (o *Intent) apply(s *Shard) (*Result, error) {
-	a, box, err := s.seamlessAccount(o.Step.Wallet)
+	a, box, err := s.seamlessAccount(o.Wallet)
 	if err != nil {
 		return nil, err
 	}
-	ev, repeat, err := s.preparePlay(a, o.Step)
+	step := o.step()
+	ev, repeat, err := s.preparePlay(a, step)
 	switch {
 	case err != nil:
 		return nil, err
@@ -48,8 +68,8 @@ func (o *Intent) apply(s *Shard) (*Result, error) {
 		return nil, refuse(CodeCasinoUnavailable, "the casino has not acknowledged %d of this player's transactions", len(box.items))
 	}
 	box.items = append(box.items, OutboxItem{
-		ItemID: ItemID{o.Bet, ItemBet}, Game: ev.Game, GrantID: o.Step.GrantID, AmountMinor: ev.CostMinor, Epoch: s.epoch, TimeMS: s.nowMS,
-		request: s.betRequest(&o.Step),
+		ItemID: ItemID{o.Bet, ItemBet}, Game: ev.Game, GrantID: o.GrantID, AmountMinor: ev.CostMinor, Epoch: s.epoch, TimeMS: s.nowMS,
+		request: s.betRequest(&step),
 	})
 	a.packedOutbox = box.pack()
 	res := s.walletResult(a)

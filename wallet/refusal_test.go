@@ -294,6 +294,9 @@ var refusals = []struct {
 var elsewhere = map[wallet.Code]string{
 	wallet.CodeOK:                  "no refusal",
 	wallet.CodeUsed:                "TestRedeem_ForgottenCodesStayUsed",
+	wallet.CodeSeamless:            "TestSeamless_OneBetAndOneWinForARound",
+	wallet.CodeUnknownItem:         "TestSeamless_OneBetAndOneWinForARound",
+	wallet.CodeCasinoUnavailable:   "TestSeamless_FullOutboxTakesNoBet",
 	wallet.CodeSelfExcluded:        "TestSelfExclusion_CannotEndEarly",
 	wallet.CodeUnknownBlock:        "TestBlocks_AreIndependent",
 	wallet.CodeBlockExists:         "TestBlocks_AreIndependent",
@@ -419,7 +422,7 @@ func TestCodes_AllProduced(t *testing.T) {
 		}
 		ast.Inspect(file, visit)
 	}
-	if found != 61 {
-		t.Errorf("%d codes in the source; this test knows 61", found)
+	if found != 64 {
+		t.Errorf("%d codes in the source; this test knows 64", found)
 	}
 }

@@ -239,5 +239,5 @@ func (p *intention) evaluate(ctx context.Context) (wallet.Op, error) {
 	if err := s.moduleError(rounds.CheckOpening(ctx, s.cfg.Modules, p.step, *ev), ev); err != nil {
 		return nil, err
 	}
-	return &wallet.Intent{Meta: meta(p.call, ""), Bet: p.bet, Step: p.step}, nil
+	return wallet.NewIntent(meta(p.call, ""), p.bet, &p.step), nil
 }
