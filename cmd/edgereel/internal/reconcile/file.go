@@ -101,16 +101,17 @@ func decode(in io.Reader) ([]byte, error) {
 	raw, err := io.ReadAll(io.LimitReader(in, maxFileBytes+1))
 	begins := func(magic string) bool { return bytes.HasPrefix(raw, []byte(magic)) }
 	start, fallback := raw[:min(len(raw), 256)], encoding.Nop
-	switch zero := bytes.IndexByte(start, 0); {
+	wide := bytes.Count(start, []byte{0}) > len(start)/4 // UTF-16, perhaps without a byte order mark
+	switch {
 	case err != nil:
 		return nil, err
 	case len(raw) > maxFileBytes:
 		return nil, errors.New("the file is larger than 1 GiB: export a shorter period")
 	case begins("PK\x03\x04"), begins("\xd0\xcf\x11\xe0"), begins("\x1f\x8b"):
 		return nil, errors.New("the file is a workbook or an archive: unpack it, or save it as CSV")
-	case zero >= 0 && zero%2 == 0:
+	case wide && bytes.IndexByte(start, 0)%2 == 0:
 		fallback = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
-	case zero >= 0:
+	case wide:
 		fallback = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
 	case !utf8.Valid(raw):
 		fallback = charmap.Windows1252

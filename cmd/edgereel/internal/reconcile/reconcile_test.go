@@ -52,6 +52,7 @@ func TestReadFile_NamesTheCause(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                         "empty",
 		"PK\x03\x04":                               "save it as CSV",
+		"id,amount\n@-bet,1\x00\n":                 "known encoding",
 		"@-bet,1.00\n":                             "--column id=HEADING",
 		"id,amount,Amount\n":                       "two columns",
 		"title\nid,amount\n\n17,1.00\n":            `line 4: "17" is not a transaction id`,
