@@ -535,3 +535,54 @@ tests:
           - {labels: 'ALERTS{alertname="EdgereelGameReturnsWrong", alertstate="firing", cluster="prod", game="g", severity="page"}', value: 1}
           - {labels: 'ALERTS{alertname="EdgereelModeSuspended", alertstate="firing", cluster="prod", game="g", version="1.0.0", mode="base", severity="page"}', value: 1}
       - {eval_time: 9h, expr: 'ALERTS{alertname=~"EdgereelGameReturnsWrong|EdgereelModeSuspended"}'}
+
+  - name: a casino's wallet that fails pages, but refusals and a short outage do not
+    interval: 1m
+    input_series:
+      - {series: 'edgereel_seamless_calls_total{cluster="prod", node="a", operator="acme", call="bet", result="ok"}', values: '0+100x10 1000x20'}
+      - {series: 'edgereel_seamless_calls_total{cluster="prod", node="a", operator="acme", call="bet", result="failed"}', values: '0+1x10 70+60x20'}
+      - {series: 'edgereel_seamless_calls_total{cluster="prod", node="a", operator="nova", call="bet", result="refused"}', values: '0+100x30'}
+      - {series: 'edgereel_seamless_calls_total{cluster="prod", node="a", operator="nova", call="bet", result="failed"}', values: '0x3 200x27'}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="EdgereelCasinoWalletFails", alertstate="firing"}'}
+      - eval_time: 20m
+        expr: 'ALERTS{alertname="EdgereelCasinoWalletFails"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelCasinoWalletFails", alertstate="firing", cluster="prod", operator="acme", severity="page"}', value: 1}
+
+  - name: a held outbox pages once, and then a voter without settings does
+    interval: 1m
+    input_series:
+      - {series: 'edgereel_seamless_outbox_held{cluster="prod", node="a", operator="acme"}', values: '1x20 0x20'}
+      - {series: 'edgereel_seamless_outbox_held{cluster="prod", node="b", operator="acme"}', values: '1x20 0x20'}
+      - {series: 'edgereel_seamless_wallet_configured{cluster="prod", node="a", operator="acme"}', values: '0x20 1x20'}
+      - {series: 'edgereel_seamless_wallet_configured{cluster="prod", node="b", operator="acme"}', values: '0x32 1x8'}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname=~"EdgereelOutboxHeld|EdgereelCasinoWalletNotConfigured", alertstate="firing"}'}
+      - eval_time: 18m
+        expr: 'ALERTS{alertname=~"EdgereelOutboxHeld|EdgereelCasinoWalletNotConfigured"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelOutboxHeld", alertstate="firing", cluster="prod", operator="acme", severity="page"}', value: 1}
+      - eval_time: 30m
+        expr: 'ALERTS{alertname=~"EdgereelOutboxHeld|EdgereelCasinoWalletNotConfigured"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelCasinoWalletNotConfigured", alertstate="firing", cluster="prod", node="b", operator="acme", severity="page"}', value: 1}
+      - {eval_time: 35m, expr: 'ALERTS{alertname=~"EdgereelOutboxHeld|EdgereelCasinoWalletNotConfigured"}'}
+
+  - name: old and refused outbox items alert, but unmatched cancellations do not
+    interval: 1m
+    input_series:
+      - {series: 'edgereel_outbox_oldest_seconds{cluster="prod", node="a", shard="1", operator="acme", kind="win", status="pending"}', values: '0+60x15 stale'}
+      - {series: 'edgereel_outbox_oldest_seconds{cluster="prod", node="a", shard="1", operator="nova", kind="cancel", status="unmatched"}', values: '3600+60x20'}
+      - {series: 'edgereel_outbox_items{cluster="prod", node="a", shard="1", operator="nova", kind="cancel", status="unmatched"}', values: '3x20'}
+      - {series: 'edgereel_outbox_items{cluster="prod", node="a", shard="1", operator="acme", kind="win", status="refused"}', values: '1x15 stale'}
+      - {series: 'edgereel_outbox_items{cluster="prod", node="b", shard="2", operator="acme", kind="bet", status="in_doubt"}', values: '2x15 stale'}
+    promql_expr_test:
+      - {eval_time: 4m, expr: 'ALERTS{alertname=~"EdgereelOutboxStuck|EdgereelOutboxNeedsStaff", alertstate="firing"}'}
+      - eval_time: 10m
+        expr: 'ALERTS{alertname=~"EdgereelOutboxStuck|EdgereelOutboxNeedsStaff"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelOutboxStuck", alertstate="firing", cluster="prod", operator="acme", severity="page"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelOutboxNeedsStaff", alertstate="firing", cluster="prod", operator="acme", status="refused", severity="ticket"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelOutboxNeedsStaff", alertstate="firing", cluster="prod", operator="acme", status="in_doubt", severity="ticket"}', value: 1}
+      - {eval_time: 18m, expr: 'ALERTS{alertname=~"EdgereelOutboxStuck|EdgereelOutboxNeedsStaff"}'}

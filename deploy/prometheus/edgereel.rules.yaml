@@ -439,6 +439,50 @@ groups:
           summary: "{{ $labels.node }} cannot load {{ $value }} games."
           action: "Run `edgereel cluster status` to see which games are affected and why."
 
+  - name: edgereel-seamless
+    rules:
+      - alert: EdgereelCasinoWalletFails
+        expr: |
+          sum by (cluster, operator) (rate(edgereel_seamless_calls_total{result="failed"}[5m]))
+            > 0.1 * sum by (cluster, operator) (rate(edgereel_seamless_calls_total[5m]))
+        for: 6m
+        labels: {severity: page}
+        annotations:
+          summary: "More than a tenth of the calls from {{ $labels.cluster }} to the wallet of {{ $labels.operator }} fail."
+          action: "Read the cause in the voters' logs, test the wallet with `edgereel operator verify`, and tell the casino. Other operators are not affected."
+
+      - alert: EdgereelCasinoWalletNotConfigured
+        expr: edgereel_seamless_wallet_configured == 0 unless edgereel_seamless_outbox_held == 1
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.node }} cannot call the wallet of {{ $labels.operator }}, so the shards that it leads refuse those bets."
+          action: "Add the operator to `seamless_wallets` in the voter's node.yaml, check that the node can read `key_file` and `ca_file`, and run `edgereel node reload`."
+
+      - alert: EdgereelOutboxStuck
+        expr: max by (cluster, operator) (edgereel_outbox_oldest_seconds{status="pending"}) > 300
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "The wallet of {{ $labels.operator }} has not acknowledged a transaction from {{ $labels.cluster }} for {{ $value | humanizeDuration }}."
+          action: "Run `edgereel operator outbox` to see the money that players are owed, and tell the casino. The items are retried until it acknowledges them."
+
+      - alert: EdgereelOutboxNeedsStaff
+        expr: sum by (cluster, operator, status) (edgereel_outbox_items{status=~"refused|in_doubt"}) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.operator }} has {{ $value }} outbox items with the status {{ $labels.status }} in {{ $labels.cluster }}."
+          action: "List them with `edgereel operator outbox`. Have the casino fix the cause of a refusal, and run `edgereel operator reconcile` for a bet in doubt. Two approvers end an item with `edgereel operator settle`."
+
+      - alert: EdgereelOutboxHeld
+        expr: max by (cluster, operator) (edgereel_seamless_outbox_held) == 1
+        for: 15m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.cluster }} was restored or recovered, and takes no bets for {{ $labels.operator }}."
+          action: "Once the old cluster has stopped, give each voter its `seamless_wallets` and run `edgereel operator set OPERATOR --resume-outbox`. Silence the alert for a test copy."
+
   - name: edgereel-analytics
     rules:
       - alert: EdgereelAnalyticsLagging
