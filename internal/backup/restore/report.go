@@ -97,6 +97,9 @@ type Result struct {
 	// undone-grants.csv.
 	UndoneRounds int `json:"undone_rounds"`
 	UndoneGrants int `json:"undone_grants"`
+	// HeldOperators lists the seamless operators, whose wallets the new cluster does not call
+	// until an administrator resumes them.
+	HeldOperators []string `json:"held_operators,omitempty"`
 	// Undone names wallets and payments, so it stays out of a drill's report.
 	Undone *Undone `json:"-"`
 }

@@ -70,6 +70,11 @@ func (r *run) writeSnapshots(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("write the registry: %w", err)
 	}
+	for _, s := range r.shards {
+		r.result.HeldOperators = append(r.result.HeldOperators, s.state.Shard.SeamlessOperators()...)
+	}
+	slices.Sort(r.result.HeldOperators)
+	r.result.HeldOperators = slices.Compact(r.result.HeldOperators)
 	return r.eachShard(ctx, func(ctx context.Context, s *shard) error {
 		head := s.state.Shard.Head()
 		s.Wallets, s.FrozenRounds = head.Wallets, head.OpenRounds

@@ -281,7 +281,47 @@ func (b *backupRestore) printResult(out io.Writer, r *restoreReport) error {
 	if err := errors.Join(table.Flush(), r.Cluster.write(out)); err != nil {
 		return err
 	}
-	fmt.Fprintf(table, "\nBefore players return:\n  - Issue new tokens for all clients: edgereel cluster token --help\n")
+	b.printNextSteps(table, r, frozen)
+	return table.Flush()
+}
+
+func (b *backupRestore) printNextSteps(table io.Writer, r *restoreReport, frozen int) {
+	isCopy := b.As != nil && *b.As == lineage.Copy
+	if isCopy {
+		fmt.Fprintln(table, "\nTo use the test copy:\n  - Issue tokens for your tests: edgereel cluster token --help")
+	} else {
+		fmt.Fprintln(table, "\nBefore players return:\n  - Issue new tokens for all clients: edgereel cluster token --help")
+		b.printReconciliationSteps(table, r)
+	}
+	for _, cluster := range r.Restored.HistoryIn {
+		fmt.Fprintf(table, "  - Check that the voters can read the backup of %s (restored_from in node.yaml), and keep it.\n", cluster)
+	}
+	if r.Backup.NeedsHistoryCommand {
+		fmt.Fprintln(table, "  - Start adding the omitted journal: edgereel backup history --help")
+	}
+	if frozen > 0 {
+		fmt.Fprintf(table, "  - Resolve the frozen rounds (%d): edgereel round list\n", frozen)
+	}
+	switch held := strings.Join(r.Restored.HeldOperators, ", "); {
+	case held == "":
+	case isCopy:
+		fmt.Fprintf(table, "A test copy never calls a casino's wallet, so these seamless operators take no bets: %s.\n", held)
+	default:
+		printHeldOutboxes(table, held)
+	}
+}
+
+func printHeldOutboxes(out io.Writer, operators string) {
+	fmt.Fprintf(out, `These seamless operators are held, so they take no bets and send no wins: %s.
+Once the old cluster has stopped, do this for each (docs/casino/seamless-wallet.md):
+  - Add it to seamless_wallets in each voter's node.yaml.
+  - Resume it: edgereel operator set OPERATOR --resume-outbox --reason TEXT
+  - Compare the casino's transactions with the ledger: edgereel operator reconcile --help
+`, operators)
+}
+
+// printReconciliationSteps lists what the operators must book again. A test copy needs none of it.
+func (b *backupRestore) printReconciliationSteps(table io.Writer, r *restoreReport) {
 	fmt.Fprintf(table, "  - Have the operators repeat their payments and blocks since %s.\n", restore.TimeText(r.Backup.RestorePointMS))
 	if n := r.Restored.UndoneCash; n > 0 {
 		fmt.Fprintf(table, "  - Reconcile the undone payments (%d): %s\n", n, filepath.Join(b.Out, restore.UndoneCashFile))
@@ -295,14 +335,4 @@ func (b *backupRestore) printResult(out io.Writer, r *restoreReport) error {
 	if n := r.Restored.UnclaimedWallets; n > 0 {
 		fmt.Fprintf(table, "  - Move the money out of the blocked wallets without a player (%d): %s\n", n, filepath.Join(b.Out, restore.UnclaimedFile))
 	}
-	for _, cluster := range r.Restored.HistoryIn {
-		fmt.Fprintf(table, "  - Check that the voters can read the backup of %s (restored_from in node.yaml), and keep it.\n", cluster)
-	}
-	if r.Backup.NeedsHistoryCommand {
-		fmt.Fprintln(table, "  - Start adding the omitted journal: edgereel backup history --help")
-	}
-	if frozen > 0 {
-		fmt.Fprintf(table, "  - Resolve the frozen rounds (%d): edgereel round list\n", frozen)
-	}
-	return table.Flush()
 }

@@ -189,6 +189,7 @@ Then, on the administrator's machine:
      Without keys.authority, give each the new cluster id and a certificate, and run:
        edgereel cluster join --config FILE
   5. Resolve the frozen rounds: edgereel round resolve
+  6. Resume any seamless operators: edgereel operator set OPERATOR --resume-outbox --reason TEXT
 `, report.Node, report.To, report.Kept, r.Config)
 	return err
 }
