@@ -19,13 +19,14 @@ const (
 	environmentFile = "environment.json"
 	historyFile     = "history.jsonl"
 	timelineFile    = "timeline.json"
+	casinoFile      = "casino.json"
 	ledgerDir       = "ledger"
 	logsDir         = "logs"
 	resultFile      = "result.json"
 	junitFile       = "junit.xml"
 )
 
-// Schema is the format version of timeline.json, environment.json and result.json.
+// Schema is the format version of timeline.json, environment.json, casino.json and result.json.
 const Schema = 1
 
 // Environment records the seed, build and machine of a run.
@@ -129,6 +130,7 @@ type evidence struct {
 	timeline    Timeline
 	records     []history.Record
 	copies      []verify.Node
+	casino      *casinoBooks
 }
 
 // read loads the files of a run.
@@ -148,6 +150,9 @@ func (f runDir) read() (*evidence, error) {
 		return nil, err
 	}
 	if e.copies, err = verify.OpenCopies(f.path(ledgerDir)); err != nil {
+		return nil, err
+	}
+	if e.casino, err = f.casinoBooks(); err != nil {
 		return nil, err
 	}
 	return e, nil

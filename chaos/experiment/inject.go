@@ -62,6 +62,7 @@ func injectors() map[string]injector {
 		m[name] = injectLink
 	}
 	m["flap"] = injectFlap
+	m[faultWallet] = injectUnreliableWallet
 	m["dead_forwarder"] = injectDeadForwarder
 	for _, name := range []string{faults.ClockJump, faults.ClockDrift, faults.DiskSlow, faults.DiskShort, faults.Snapshot, faults.MoveLeader} {
 		m[name] = injectHooked

@@ -41,10 +41,10 @@ func (r *run) startPlayers(ctx context.Context) <-chan error {
 func (r *run) openPlayers(ctx context.Context, group uint64) ([]load.Seat, error) {
 	s := r.cfg.Scenario
 	if !r.own {
-		return r.openWallets(ctx, fmt.Sprint(group), s.Load.Players, 1)
+		return r.openWallets(ctx, fmt.Sprint(group), s.Load.Players, 1, nil)
 	}
 	open := func(batch, size int) ([]load.Seat, error) {
-		return r.openWallets(ctx, fmt.Sprintf("%d-%d", group, batch), size, openAtOnce)
+		return r.openWallets(ctx, fmt.Sprintf("%d-%d", group, batch), size, openAtOnce, r.casino)
 	}
 	return coverage.Choose(s.Load.Players, s.Target.Shards, open, func(seat load.Seat) uint32 {
 		value, _ := r.walletShards.Load(seat.Wallet)
@@ -56,7 +56,7 @@ func (r *run) openPlayers(ctx context.Context, group uint64) ([]load.Seat, error
 // addPlayers opens more wallets, and runs the workload on them until ctx is canceled.
 func (r *run) addPlayers(ctx context.Context, count int, game string, play workloadFunc) error {
 	group := r.groups.Add(1)
-	seats, err := r.openWallets(ctx, fmt.Sprint(group), count, 1)
+	seats, err := r.openWallets(ctx, fmt.Sprint(group), count, 1, nil)
 	if err != nil {
 		return err
 	}
@@ -64,10 +64,15 @@ func (r *run) addPlayers(ctx context.Context, count int, game string, play workl
 }
 
 // openWallets opens and funds wallets. The label makes their players' names unique.
-func (r *run) openWallets(ctx context.Context, label string, count, concurrency int) ([]load.Seat, error) {
-	return load.OpenSeats(context.WithoutCancel(ctx), r.client, r.token, count, load.OpenConfig{
+// If a casino is given, it keeps their balances.
+func (r *run) openWallets(ctx context.Context, label string, count, concurrency int, keeper *casino) ([]load.Seat, error) {
+	token, cfg := r.token, load.OpenConfig{
 		Currency: currency, HomeRegions: r.homes, AmountMinor: fundsMinor, TTLSeconds: tokenSeconds, Name: r.name + "-" + label, Concurrency: concurrency,
-	})
+	}
+	if keeper != nil {
+		token, cfg.CasinoToken = keeper.token, keeper.openAccount
+	}
+	return load.OpenSeats(context.WithoutCancel(ctx), r.client, token, count, cfg)
 }
 
 func (r *run) workload(group uint64, seats []load.Seat, game string) load.Config {

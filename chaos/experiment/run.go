@@ -73,6 +73,8 @@ type run struct {
 	client *client.Client
 	access client.Config
 	token  string
+	// casino is nil unless the scenario's players are seamless.
+	casino *casino
 	// homes lists the valid home regions for wallets. name is the prefix of player
 	// names.
 	homes []string
@@ -179,6 +181,11 @@ func (r *run) perform(ctx context.Context, open func(context.Context) error) (er
 	}
 	if played != nil {
 		return played
+	}
+	if r.casino != nil {
+		if err := r.saveCasinoBooks(ctx, f); err != nil {
+			return err
+		}
 	}
 	if err := r.copyLedgers(context.WithoutCancel(ctx), f); err != nil {
 		return err

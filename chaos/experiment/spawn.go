@@ -17,6 +17,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/processes"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/node/config"
 )
 
 const spawnedName = "chaos"
@@ -63,10 +64,17 @@ func (r *run) spawn(ctx context.Context) (err error) {
 		}
 		traces = in.collector.url
 	}
+	var wallets []config.SeamlessWallet
+	if r.cfg.Scenario.Load.Seamless {
+		if r.casino, err = openCasino(in.scratch, r.cfg.Seed); err != nil {
+			return err
+		}
+		wallets = r.casino.server.Settings(seamlessOperator)
+	}
 	in.cluster, err = processes.New(processes.Config{
 		Name: spawnedName, Dir: filepath.Join(in.scratch, "cluster"), Executable: r.cfg.Executable, Regions: t.Regions, Nodes: t.Nodes, Shards: t.Shards,
 		Faults: NeedsFaults(r.cfg.Scenario), Collector: traces, RTPMargin: margin, Spread: t.Spread, TCP: has("block_udp"),
-		Apart: has("join_twice") || has("replaced_node") || has("key_service_down") || has(faultGrow), Spares: has(faultGrow),
+		Apart: has("join_twice") || has("replaced_node") || has("key_service_down") || has(faultGrow), Spares: has(faultGrow), SeamlessWallets: wallets,
 		Rand: rand.New(rand.NewPCG(r.cfg.Seed, 1)), //nolint:gosec // not security-sensitive
 	})
 	if err != nil {
@@ -77,6 +85,11 @@ func (r *run) spawn(ctx context.Context) (err error) {
 	}
 	in.linkFaults = newLinkFaults(in.cluster.Links())
 	r.stretch(in)
+	return r.connect(ctx, in)
+}
+
+// connect waits until the nodes are ready, and issues the run's tokens.
+func (r *run) connect(ctx context.Context, in *spawned) (err error) {
 	if err := in.cluster.Await(ctx); err != nil {
 		return err
 	}
@@ -92,6 +105,9 @@ func (r *run) spawn(ctx context.Context) (err error) {
 		return err
 	}
 	r.access, r.stage = client.Config{Nodes: in.cluster.ClientNodes(), CA: roots}, in
+	if r.casino != nil {
+		return r.casino.register(ctx, in.cluster, r.access, r.token)
+	}
 	return nil
 }
 
@@ -158,6 +174,9 @@ func (in *spawned) close() error {
 	}
 	if in.collector != nil {
 		err = errors.Join(err, in.collector.close())
+	}
+	if c := in.run.casino; c != nil {
+		err = errors.Join(err, c.server.Close())
 	}
 	return errors.Join(err, os.RemoveAll(in.scratch))
 }

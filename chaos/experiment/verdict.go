@@ -68,6 +68,8 @@ type Result struct {
 	Unrevealed int             `json:"unrevealed"`
 	Shards     []verify.Shard  `json:"shards"`
 	Problems   []check.Problem `json:"problems"`
+	// Seamless is set if the scenario has load.seamless.
+	Seamless *Seamless `json:"seamless,omitempty"`
 
 	// Timeline and Records (sorted by return time) are used for the HTML report. They
 	// are stored in their own files.
@@ -130,6 +132,11 @@ func (e *evidence) judge(ctx context.Context) (*Result, error) {
 		}
 		r.take(report, e.records)
 		r.untold = append(r.untold, e.missingReplicas(report)...)
+		if e.casino != nil {
+			if r.Seamless, err = e.compareCasino(ctx); err != nil {
+				return nil, err
+			}
+		}
 	}
 	r.conclude(e)
 	return r, nil
@@ -256,7 +263,7 @@ func (r *Result) conclude(e *evidence) {
 			}
 		}
 	}
-	for _, d := range e.doubts() {
+	for _, d := range append(e.doubts(), r.Seamless.doubts(e.scenario)...) {
 		worse(d.verdict, "%s", d.text)
 	}
 	if r.AckedPercent < leastAcknowledged {

@@ -57,11 +57,16 @@ type Config struct {
 	Patience int
 	// Think is the pause between two rounds of a player.
 	Think time.Duration
+	// Stagger spreads the players' starts evenly over one Think, so that they do not play in step.
+	Stagger bool
 	// Record is called for every finished operation, possibly concurrently.
 	Record func(history.Record)
 	// Progress is called for every finished round, possibly concurrently.
 	Progress func(rounds int)
 }
+
+// casinoPause is how long a player waits after a bet that the casino's wallet did not confirm.
+const casinoPause = time.Second
 
 // Seat is a test player with their wallet and access token.
 type Seat struct{ Player, Wallet, Token string }
@@ -160,6 +165,9 @@ func newPlayer(cfg *Config, number int) *player {
 // Canceling ctx does not interrupt a call in progress, so that the history records the
 // call's outcome. The client's own timeout still limits the call.
 func (p *player) run(ctx context.Context) error {
+	if p.cfg.Stagger {
+		wait.For(ctx, p.cfg.Think*time.Duration(p.number)/time.Duration(len(p.cfg.Seats)))
+	}
 	calls := context.WithoutCancel(ctx)
 	if err := p.sit(calls); err != nil {
 		return err
@@ -184,7 +192,11 @@ func (p *player) rounds(ctx context.Context) error {
 		if err := p.leaveFullSession(calls); err != nil {
 			return err
 		}
-		if err := p.round(calls); err != nil {
+		if err := p.round(calls); client.CodeOf(err) == client.CodeCasinoUnavailable && client.EffectOf(err) == client.NotApplied {
+			p.tickets.Add(-1)
+			wait.For(ctx, casinoPause)
+			continue
+		} else if err != nil {
 			return err
 		}
 		p.tally.round()

@@ -22,6 +22,9 @@ type OpenConfig struct {
 	Name string
 	// Concurrency is the number of wallets that are opened at once. The default is 1.
 	Concurrency int
+	// CasinoToken is set for a seamless operator. It funds a player at the casino and returns
+	// their token for its wallet. AmountMinor is then ignored. It may be called concurrently.
+	CasinoToken func(player string) string
 }
 
 // OpenSeats opens and funds wallets for the given number of test players, spread over
@@ -69,21 +72,30 @@ func openSeat(ctx context.Context, c *client.Client, operator *client.Operator, 
 		return Seat{}, fmt.Errorf("open a wallet for %s: %w", seat.Player, err)
 	}
 	seat.Wallet = opened.GetWallet().GetWallet()
-	key, err := c.NewKey()
-	if err != nil {
-		return Seat{}, err
+	request := &edgereelv1.IssuePlayerTokenRequest{Player: seat.Player, Wallet: seat.Wallet, TtlSeconds: cfg.TTLSeconds}
+	if cfg.CasinoToken != nil {
+		request.CasinoToken = cfg.CasinoToken(seat.Player)
+		_, err = operator.GetWallet(ctx, seat.Wallet, false) // shows an observer the shard, as a deposit does
+	} else {
+		err = fund(ctx, c, operator, seat.Wallet, cfg)
 	}
-	if err := Deposit(ctx, operator, seat.Wallet, key, cfg.Currency, cfg.AmountMinor); err != nil {
+	if err != nil {
 		return Seat{}, fmt.Errorf("fund the wallet of %s: %w", seat.Player, err)
 	}
-	issued, err := operator.IssuePlayerToken(ctx, &edgereelv1.IssuePlayerTokenRequest{
-		Player: seat.Player, Wallet: seat.Wallet, TtlSeconds: cfg.TTLSeconds,
-	})
+	issued, err := operator.IssuePlayerToken(ctx, request)
 	if err != nil {
 		return Seat{}, fmt.Errorf("issue a token for %s: %w", seat.Player, err)
 	}
 	seat.Token = issued.GetToken()
 	return seat, nil
+}
+
+func fund(ctx context.Context, c *client.Client, operator *client.Operator, wallet string, cfg OpenConfig) error {
+	key, err := c.NewKey()
+	if err != nil {
+		return err
+	}
+	return Deposit(ctx, operator, wallet, key, cfg.Currency, cfg.AmountMinor)
 }
 
 // Deposit credits a wallet, using key as the idempotency key.

@@ -52,6 +52,8 @@ type Config struct {
 	// Collector is the URL that all traces are exported to. If empty, none are
 	// exported.
 	Collector string
+	// SeamlessWallets sets seamless_wallets in node.yaml.
+	SeamlessWallets []config.SeamlessWallet
 	// Rand is the source of randomness for the link proxy.
 	Rand   *rand.Rand
 	Logger *slog.Logger
@@ -156,9 +158,14 @@ func (c *Cluster) ClientNodes() []client.Node {
 	return nodes
 }
 
-// OperatorToken issues a token with the given roles for the cluster's only operator.
+// OperatorToken issues a token with the given roles for the cluster's first operator.
 func (c *Cluster) OperatorToken(roles []string, life time.Duration) (string, error) {
-	text, err := c.issuer.Operator(operatorName, roles, life)
+	return c.TokenOf(operatorName, roles, life)
+}
+
+// TokenOf issues a token with the given roles for any operator.
+func (c *Cluster) TokenOf(operator string, roles []string, life time.Duration) (string, error) {
+	text, err := c.issuer.Operator(operator, roles, life)
 	if err != nil {
 		return "", fmt.Errorf("issue an operator's token: %w", err)
 	}

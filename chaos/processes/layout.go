@@ -13,7 +13,7 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 )
 
-// operatorName is the ID of the cluster's only operator.
+// operatorName is the ID of the operator that the cluster starts with.
 const operatorName = "house"
 
 // member holds a node's name, addresses and directory.
@@ -70,6 +70,8 @@ func (c *Cluster) files() error {
 		Raft:      c.cfg.Raft,
 		Limits:    config.Limits{RTPMargin: c.cfg.RTPMargin},
 		Faults:    config.Faults{Enabled: c.cfg.Faults},
+
+		SeamlessWallets: c.cfg.SeamlessWallets,
 	}
 	if c.cfg.Collector != "" {
 		cfg.Telemetry = config.Telemetry{OTLPEndpoint: c.cfg.Collector, TraceRatio: 1}

@@ -250,6 +250,10 @@ func lifeFaults() []Fault {
 		},
 		{Name: "collector_down", Lasts: true},
 		{
+			Name: "unreliable_wallet", Lasts: true,
+			Params: map[string]Param{"percent": {SortPercent, "10"}},
+		},
+		{
 			Name: "double_submit", Lasts: true,
 			Params: map[string]Param{"players": {SortCount, "4"}},
 		},

@@ -67,7 +67,10 @@ func (f *Fault) idle(param, value string) bool {
 		return err == nil && param == "by" && by.Abs() < leastEffect
 	case SortPercent:
 		percent, err := strconv.ParseFloat(value, 64)
-		return err == nil && (f.Link && percent == 0 || !f.Link && percent == 100)
+		if f.Name == "starve" {
+			percent = 100 - percent // its parameter is the share that is left
+		}
+		return err == nil && percent == 0
 	}
 	return false
 }

@@ -56,6 +56,9 @@ type Load struct {
 	Region string `yaml:"region"`
 	// Game is the game to play. If empty, the runner chooses.
 	Game string `yaml:"game"`
+	// Seamless keeps the players' balances in a casino's wallet that the runner starts. The
+	// run then fails unless its books match the ledger. Players that a fault adds are not affected.
+	Seamless bool `yaml:"seamless"`
 }
 
 // Hypothesis defines the steady state, that is, the performance of a healthy cluster.
@@ -157,6 +160,9 @@ type Injection struct {
 // At returns a copy of the scenario that targets an existing cluster with the layout
 // t. It returns an error if the scenario is not valid for that layout.
 func (s *Scenario) At(t Target) (*Scenario, error) {
+	if s.Load.Seamless {
+		return nil, &Error{File: s.Name, Problems: []Problem{{Text: "load.seamless cannot be used on an existing cluster; use edgereel-chaos run"}}}
+	}
 	moved := *s
 	t.RTT = nil
 	moved.Target = t

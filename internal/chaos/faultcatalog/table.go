@@ -62,6 +62,7 @@ var table = []Fault{
 	{"module_swap", "swap", []Runner{Run, Whole}, "releases another build of the game while its rounds are open"},
 	{"certificate_expiry", "expiry", []Runner{Run, Whole}, "lets the node's certificate expire and renews it afterwards"},
 	{"collector_down", "", []Runner{Run}, "makes the trace collector stop responding"},
+	{"unreliable_wallet", "", []Runner{Run}, "drops, delays, repeats or garbles a share of the calls to a seamless operator's wallet"},
 	{"double_submit", "storm", []Runner{Run, Whole}, "has players send each operation to several nodes at once"},
 
 	// Raft races, which need control over the order of messages.

@@ -150,6 +150,10 @@ func printResult(out io.Writer, dir string, r *experiment.Result) {
 	_ = w.Flush()
 	fmt.Fprintf(out, "\n%d acknowledged (%.1f %%), %d unknown, %d refused; lost %d operations; recovery p99 %.0f ms.\n",
 		r.Acknowledged, r.AckedPercent, r.Unknown, r.Refused, r.RPO.Operations, r.RTO.P99MS)
+	if s := r.Seamless; s != nil {
+		fmt.Fprintf(out, "%d seamless rounds, %d cancellations and %d refunds; the casino's books differ in %d rounds, and the outbox has %d items.\n",
+			s.Rounds, s.Cancellations, s.Refunds, len(s.Differences), s.OutboxItems)
+	}
 	if r.BusyPercent >= busyPercent {
 		fmt.Fprintf(out, "Tasks waited for a CPU during %.0f %% of the run, so the recovery times reflect this machine's load as well as the cluster.\n", r.BusyPercent)
 	}
