@@ -16,6 +16,9 @@ func wholeConfig(p Piece) sim.Config {
 		Seed: p.Seed, Duration: p.Virtual, Faults: p.Faults, Rest: time.Minute, Players: 4, Think: 4 * time.Second,
 		Cluster: sim.ClusterConfig{Shards: 1 + btoi(p.Seed/8%4 == 0), Heartbeat: 4 * time.Second},
 	}
+	if p.Seed/32%2 == 1 {
+		cfg.Players, cfg.SeamlessPlayers = 2, 3
+	}
 	if slices.ContainsFunc(p.Faults, func(f sim.Fault) bool { return f.Kind == sim.Far }) {
 		cfg.Cluster.Heartbeat = 0 // use the default timeouts; long ones would tolerate the added latency
 	}

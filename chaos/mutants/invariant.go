@@ -30,6 +30,8 @@ const (
 	Ends Invariant = "a node that is stopped comes to its end"
 	// Stays requires that a node that has lost no data never stops with a fatal error.
 	Stays Invariant = "no node stops that kept what it promised"
+	// Casino compares a seamless casino's own books with the ledger.
+	Casino Invariant = "every debit ends in one round or one refund, and every win is delivered"
 )
 
 // signs maps each invariant to the strings that identify its violation messages. A
@@ -42,6 +44,7 @@ var signs = map[Invariant][]string{
 	Equal:    {"is another than that of", "diverges at sequence", "the state was"},
 	Rounds:   {"round wallet ", "re-rolled: "},
 	Restored: {"restored: "},
+	Casino:   {"casino round "},
 	Logs:     {"raft: "},
 	GoesOn:   {"a majority is connected", "although a majority was connected"},
 	Calm:     {"although only processors were slow"},

@@ -55,6 +55,12 @@ var (
 	upgrade = campaign.Piece{Stack: campaign.Shards, Seed: 24, Virtual: 10 * time.Minute}
 	// A simulation of complete nodes.
 	whole = campaign.Piece{Stack: campaign.Whole, Seed: 1, Virtual: time.Minute}
+	// The seed adds seamless players. Their leader dies after the casino has booked a bet, and
+	// before it has booked a win.
+	seamless = campaign.Piece{Stack: campaign.Whole, Seed: 40, Virtual: time.Minute, Faults: []plan.Fault{
+		{Kind: sim.Kill, Shard: 1, Pause: 30 * time.Second, Hold: 10 * time.Second, KeepUnsynced: 1},
+		{Kind: sim.Kill, Shard: 1, Pause: 30 * time.Second, Hold: 10 * time.Second, KeepUnsynced: 2},
+	}}
 	// A follower has the network latency of a node on another continent.
 	far = campaign.Piece{Stack: campaign.Whole, Seed: 1, Virtual: 30 * time.Second, Faults: []plan.Fault{
 		{Kind: sim.Far, Shard: 1, Follower: true, Pause: 5 * time.Second, Hold: 20 * time.Second},
@@ -117,6 +123,10 @@ func All() []Mutant {
 		{"early-promotion", "a moved replica gets its vote before it has the log", interruptedMove(0b010_00), shardsBudget, []Invariant{GoesOn}},
 		{"unknown-voter", "a voter rejects a candidate whose promotion it has missed", interruptedMove(0b100_01), shardsBudget, []Invariant{GoesOn}},
 		{"early-demotion", "a voter learns of its demotion before that is committed", interruptedMove(0b110_10), shardsBudget, []Invariant{GoesOn}},
+		{"early-bet", "a bet is sent before its intent is committed", seamless, wholeBudget, []Invariant{Casino}},
+		{"play-after-cancellation", "a round is played although its bet was cancelled", seamless, wholeBudget, []Invariant{Casino}},
+		{"bet-id-from-step", "a bet's id comes from the step number, so a retry reuses it", seamless, wholeBudget, []Invariant{Casino}},
+		{"dropped-win", "a new leader takes the wins that it finds as delivered", seamless, wholeBudget, []Invariant{Casino}},
 	}
 }
 

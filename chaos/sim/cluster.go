@@ -9,6 +9,7 @@ import (
 	"iter"
 	"math/rand/v2"
 	"net"
+	"net/http"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -18,6 +19,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/trace"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/games/trials"
+	"github.com/edgereel/edgereel/internal/casino/sandbox"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
@@ -66,6 +68,9 @@ type ClusterConfig struct {
 	// JSON logs. If it is nil, they are discarded.
 	LogLevel  string
 	LogOutput io.Writer
+
+	// seamless adds a casino that keeps its players' balances.
+	seamless bool
 }
 
 func (cfg *ClusterConfig) setDefaults() {
@@ -127,6 +132,9 @@ type Cluster struct {
 	// pushed is true once the second build of a game has been pushed.
 	pushed        bool
 	operatorToken string
+	// casino is nil without seamless players. casinoKills counts the kills that hit their step.
+	casino      *casino
+	casinoKills int
 }
 
 // NewCluster lays out the files and starts every node.
@@ -147,6 +155,9 @@ func NewCluster(ctx context.Context, cfg ClusterConfig) (*Cluster, error) {
 		})
 	}
 	err := c.layout()
+	if err == nil && cfg.seamless {
+		c.casino, err = newCasino(&cfg)
+	}
 	for i := range c.members {
 		if err == nil {
 			err = c.Start(ctx, i)
@@ -204,8 +215,13 @@ func (c *Cluster) Start(ctx context.Context, i int) error {
 	m.disk.clearHarmed()
 	dead := make(chan struct{})
 	m.end = sync.OnceFunc(func() { close(dead) })
+	var toCasino http.RoundTripper
+	if c.casino != nil {
+		m.config.SeamlessWallets, toCasino = c.casino.settings, whileAlive{sandbox.InProcess{Handler: c.casino.network}, dead}
+	}
 	m.Node, err = node.New(ctx, node.Options{
-		Config: m.config, Telemetry: tel, Sockets: sockets, Games: trials.Program(), Gate: &seededGate{push.InProcess{Workers: 1}, c.cfg.Seed},
+		CasinoTransport: toCasino,
+		Config:          m.config, Telemetry: tel, Sockets: sockets, Games: trials.Program(), Gate: &seededGate{push.InProcess{Workers: 1}, c.cfg.Seed},
 		SegmentRecords: c.cfg.SegmentRecords, Now: m.clock.now, MeshIdle: 4 * c.cfg.Heartbeat,
 		Storage: func(s *storage.Config) { s.LogFS, s.SegmentBytes, s.Commit = m.logs, segmentBytes, m.disk.commit },
 		Logs:    func(log storage.GroupLog) storage.GroupLog { return fence{log, dead} },

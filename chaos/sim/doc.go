@@ -10,6 +10,7 @@
 //   - the journals are equal on all nodes;
 //   - each wallet's history is linearizable;
 //   - the recorded outcomes replay identically;
+//   - a seamless casino's own books agree with the ledger, and its outboxes are empty;
 //   - the cluster recovered from every fault without intervention.
 //
 // A seed determines the faults and the workload. It determines goroutine scheduling

@@ -44,6 +44,9 @@ func (c *Cluster) Inject(ctx context.Context, f Fault) (Injected, error) {
 		return Injected{Fault: f}, err
 	}
 	wait.For(ctx, f.Pause)
+	if c.casino != nil && f.Kind == Kill && c.casino.awaitStep(ctx, max(f.KeepUnsynced, 0)%CasinoSteps) {
+		c.casinoKills++
+	}
 	target := c.target(ctx, f)
 	done := Injected{Fault: f, Node: c.members[target].Name, Led: c.led(target), At: time.Now()}
 	err = c.apply(ctx, f, target)

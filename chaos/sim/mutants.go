@@ -5,6 +5,7 @@ package sim
 import (
 	"maps"
 
+	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/node/router"
 )
@@ -14,5 +15,6 @@ import (
 func Mutants() map[string]*bool {
 	all := router.Mutants()
 	maps.Copy(all, membership.Mutants())
+	maps.Copy(all, leader.Mutants())
 	return all
 }

@@ -14,9 +14,10 @@ import (
 // testPlayer simulates a player who switches games, plays every mode, and sometimes
 // resends a step through another node. It is used by a single goroutine.
 type testPlayer struct {
-	w    *workload
-	seat load.Seat
-	rng  *rand.Rand
+	w        *workload
+	seat     load.Seat
+	seamless bool
+	rng      *rand.Rand
 	// The near client sends the game steps. The far client resends some of them from
 	// another region.
 	near, far *client.Player
@@ -152,8 +153,11 @@ func (g *testPlayer) bet(game *edgereelv1.Game, open *edgereelv1.Round) client.B
 
 // unexpected returns nil if the error is expected during a simulation, and err
 // otherwise. Retryable errors, unknown outcomes and insufficient funds are expected.
-// So is every error while a deliberately faulty game is being played.
+// So is every error while a deliberately faulty game is being played, and an unavailable casino.
 func (g *testPlayer) unexpected(err error) error {
+	if g.seamless && client.CodeOf(err) == "casino_unavailable" {
+		return nil
+	}
 	if g.at == nil && client.EffectOf(err) == client.NotApplied && client.CodeOf(err) != "insufficient_funds" {
 		return err
 	}

@@ -41,6 +41,9 @@ type Config struct {
 	// average time between steps, by default 400 ms.
 	Players int
 	Think   time.Duration
+	// SeamlessPlayers is the number of further players, whose balances a casino keeps. Its wallet
+	// drops, delays, repeats and garbles calls.
+	SeamlessPlayers int
 	// History receives the clients' history before it is checked. A test may modify it
 	// to verify that the checks notice.
 	History func([]history.Record)
@@ -68,6 +71,9 @@ type Result struct {
 	// Stopped is how many nodes stopped by themselves because of their disk, and
 	// were started again.
 	Stopped int
+	// CasinoRounds and CasinoRefunds count what the seamless players' casino has booked, and
+	// CasinoKills the kills that hit one of the CasinoSteps.
+	CasinoRounds, CasinoRefunds, CasinoKills int
 	// LongestGap is the longest a player waited for an acknowledgement.
 	LongestGap time.Duration
 	// Verdict is the ledger verification report, or nil if verification could not run.
@@ -125,7 +131,7 @@ func Run(ctx context.Context, cfg Config) (result Result, err error) {
 	if err := <-done; err != nil {
 		result.violation("%v", err)
 	}
-	result.Stopped = c.stopped
+	result.Stopped, result.CasinoKills = c.stopped, c.casinoKills
 	records := people.history()
 	if cfg.History != nil {
 		cfg.History(records)
@@ -142,7 +148,7 @@ func (cfg *Config) setDefaults() {
 	cfg.Rest = cmp.Or(cfg.Rest, usualRest)
 	cfg.Players = cmp.Or(cfg.Players, 6)
 	cfg.Think = cmp.Or(cfg.Think, 400*time.Millisecond)
-	cfg.Cluster.Seed = cfg.Seed
+	cfg.Cluster.Seed, cfg.Cluster.seamless = cfg.Seed, cfg.SeamlessPlayers > 0
 	cfg.Cluster.setDefaults()
 	if cfg.Faults == nil {
 		cfg.quiet = cfg.Duration
@@ -183,7 +189,7 @@ func (r *Result) count(records []history.Record) {
 		switch {
 		case !at.Mutating() && at.Effect == history.Applied:
 			r.Reads++
-		case !at.Mutating():
+		case !at.Mutating(), at.Code == string(wallet.CodeCasinoUnavailable): // the casino's faults cause those
 		case at.Effect == history.Applied:
 			r.Acknowledged++
 		case at.Effect == history.Unknown:
@@ -199,6 +205,9 @@ func (r *Result) count(records []history.Record) {
 
 // judge waits for the replicas to converge and verifies the ledger on every node.
 func (r *Result) judge(ctx context.Context, c *Cluster, asker *client.Client, records []history.Record) {
+	if c.casino != nil {
+		r.drainOutboxes(ctx, c)
+	}
 	if err := c.Level(ctx, c.limit()); err != nil {
 		r.violation("the replicas did not converge: %v", err)
 	}
@@ -220,6 +229,9 @@ func (r *Result) judge(ctx context.Context, c *Cluster, asker *client.Client, re
 	}
 	r.Verdict = report
 	r.clocks(ctx, c, asker, report)
+	if c.casino != nil {
+		r.compareCasino(ctx, c, asker, report)
+	}
 	for _, name := range report.Unreachable {
 		r.violation("%s was unreachable", name)
 	}
@@ -278,6 +290,9 @@ func (r *Result) String() string {
 	if gaps := r.Gaps(Kill); len(gaps) > 0 {
 		fmt.Fprintf(&b, "  kills: %d, longest gap %s in the median, %s at most\n",
 			len(gaps), gaps[len(gaps)/2].Round(time.Millisecond), gaps[len(gaps)-1].Round(time.Millisecond))
+	}
+	if r.CasinoRounds > 0 {
+		fmt.Fprintf(&b, "  casino: %d rounds, %d refunds\n", r.CasinoRounds, r.CasinoRefunds)
 	}
 	if v := r.Verdict; v != nil {
 		fmt.Fprintf(&b, "  verdict: ok %v, acknowledged %d, missing %d, duplicated %d, mismatched %d, conflicting %d, replayed %d, replay mismatch %d, other %d\n",

@@ -36,10 +36,12 @@ const (
 // cashiers move money in and out of the players' wallets, and readers read them. Each
 // goroutine owns its client handles, and mu guards records.
 type workload struct {
-	clients    []*client.Client
-	recorder   *load.Recorder
-	operator   string
-	seats      []load.Seat
+	clients  []*client.Client
+	recorder *load.Recorder
+	operator string
+	seats    []load.Seat
+	// seamless holds the players whose balances the casino keeps. No cashier serves them.
+	seamless   []load.Seat
 	think      time.Duration
 	seed       uint64
 	storm      *atomic.Bool // while set, clients send duplicate requests
@@ -72,6 +74,9 @@ func newWorkload(ctx context.Context, c *Cluster, cfg Config) (*workload, error)
 	w.seats, err = load.OpenSeats(ctx, w.clients[0], w.operator, cfg.Players, load.OpenConfig{
 		Currency: currency, HomeRegions: homes, AmountMinor: fundsMinor, TTLSeconds: int64((24 * time.Hour).Seconds()),
 	})
+	if err == nil && c.casino != nil {
+		w.seamless, err = c.casino.openSeats(ctx, c, w.clients[0], cfg.SeamlessPlayers, homes)
+	}
 	if err != nil {
 		return nil, errors.Join(err, w.close())
 	}
@@ -109,11 +114,11 @@ func (w *workload) close() error {
 func (w *workload) work(ctx context.Context) error {
 	calls := context.WithoutCancel(ctx)
 	var all sync.WaitGroup
-	errs := make([]error, len(w.seats))
-	for i, seat := range w.seats {
+	errs := make([]error, len(w.seats)+len(w.seamless))
+	for i, seat := range slices.Concat(w.seats, w.seamless) {
 		all.Go(func() {
 			g := &testPlayer{
-				w: w, seat: seat, rng: w.random(3, i),
+				w: w, seat: seat, seamless: i >= len(w.seats), rng: w.random(3, i),
 				near: w.clients[i%len(w.clients)].Player(seat.Token, seat.Wallet),
 				far:  w.clients[(i+1)%len(w.clients)].Player(seat.Token, seat.Wallet),
 			}
