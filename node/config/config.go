@@ -40,7 +40,7 @@ type Config struct {
 	Backup    Backup    `koanf:"backup" yaml:"backup,omitempty"`
 	Analytics Analytics `koanf:"analytics" yaml:"analytics,omitempty"`
 	// SeamlessWallets lists the wallet servers of the operators that keep their players' balances.
-	// Every voter needs the same list.
+	// Every voter needs the same list, and a reload applies it.
 	SeamlessWallets []SeamlessWallet `koanf:"seamless_wallets" yaml:"seamless_wallets,omitempty"`
 	Addresses       Addresses        `koanf:"addresses" yaml:"addresses"`
 	Identity        Identity         `koanf:"identity" yaml:"identity"`
