@@ -17,7 +17,7 @@ type approvals struct {
 	ByToken bool
 	// Second has the operators whose payments need a second approver.
 	Second map[string]bool
-	// First has the first approver of each round that waits for a second one.
+	// First has the first approver of each round or outbox item that waits for a second one.
 	First map[string]string
 	// Undone has the payments that a restore undid. Repeating one needs no new approval.
 	Undone map[string]bool
@@ -37,7 +37,11 @@ func (a *approvals) follow(op wallet.Op, res *wallet.Result) string {
 		a.Undone[paymentText(&o.Payment)] = true
 	case *wallet.Resolve:
 		if a.ByToken && o.Resolution != wallet.Freeze {
-			return a.resolution(o, res.Resolved)
+			return a.approval("round", wallet.Ref{Wallet: o.Wallet, Number: o.Round}.String(), o.Actor, o.Approver, res.Resolved)
+		}
+	case *wallet.SettleItem:
+		if a.ByToken {
+			return a.approval("transaction", o.Item.String(), o.Actor, o.Approver, res.Resolved)
 		}
 	}
 	return ""
@@ -68,17 +72,17 @@ func (a *approvals) payment(p *wallet.Payment) string {
 	return ""
 }
 
-func (a *approvals) resolution(o *wallet.Resolve, resolved bool) string {
-	round := wallet.Ref{Wallet: o.Wallet, Number: o.Round}.String()
-	first := a.First[round]
-	if a.First[round] = o.Approver; resolved {
-		delete(a.First, round)
+// approval follows one of the two approvals that end a round or an item of an outbox.
+func (a *approvals) approval(what, id, actor, approver string, ends bool) string {
+	first := a.First[id]
+	if a.First[id] = approver; ends {
+		delete(a.First, id)
 	}
 	switch {
-	case !isPerson(o.Actor, o.Approver):
-		return fmt.Sprintf("%q approved round %d as %q", o.Actor, o.Round, o.Approver)
-	case resolved && (first == "" || first == o.Approver):
-		return fmt.Sprintf("%q alone resolved round %d", o.Approver, o.Round)
+	case !isPerson(actor, approver):
+		return fmt.Sprintf("%q approved %s %s as %q", actor, what, id, approver)
+	case ends && (first == "" || first == approver):
+		return fmt.Sprintf("%q alone resolved %s %s", approver, what, id)
 	}
 	return ""
 }

@@ -171,6 +171,8 @@ func (c *ChainReader) Read(r *wallet.Record) (*Fact, error) {
 	if fact != nil {
 		fact.unapproved = unapproved
 		fact.fault, fact.operatorWide = c.prices.judge(op, result), c.operatorWide
+	} else if unapproved != "" {
+		return nil, fmt.Errorf("record %d: %s", r.Seq, unapproved)
 	}
 	return fact, nil
 }
