@@ -10,7 +10,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-const roundsHeader = "time,operator,status,round,wallet,currency,cost_minor,win_minor,net_minor,game,grant_id,shard,sequence,epoch"
+const roundsHeader = "time,operator,status,round,wallet,currency,cost_minor,win_minor,net_minor,game,grant_id,shard,sequence,epoch,casino_round"
 
 // Statuses of an undone round.
 const (
@@ -93,6 +93,10 @@ func (l *roundList) write(round *undoneRound) error {
 		l.totals[i].Rounds++
 		l.totals[i].NetMinor += netMinor
 	}
+	casinoRound := ""
+	if !res.Casino.Bet.IsZero() {
+		casinoRound = res.Casino.Bet.String()
+	}
 	return l.out.Write(cells(TimeText(from.TimeMS), from.Operator, round.status, wallet.Ref{Wallet: res.Wallet, Number: res.Round}, from.Wallet, from.Currency,
-		round.costMinor, round.winMinor, netMinor, res.Game, res.Free.GrantID, from.Shard, from.ShardSeq, from.Epoch))
+		round.costMinor, round.winMinor, netMinor, res.Game, res.Free.GrantID, from.Shard, from.ShardSeq, from.Epoch, casinoRound))
 }
