@@ -49,6 +49,9 @@ var permissions = map[string]struct{ allowed, request string }{
 	"BrandService/GetBrand":   {"admin auditor limited-auditor " + owningOperator, `"operator":"acme"`},
 	"BrandService/ListBrands": {"admin auditor limited-auditor " + anyOperator, ``},
 
+	"OutboxService/ListOutbox":       {"admin auditor limited-auditor " + owningOperator, `"operator":"acme"`},
+	"OutboxService/SettleOutboxItem": {owningOperator, `"wallet":"$wallet","transaction_id":"00000000000000000000000000000001-win","settlement":"remove","approver":"carla","reason":"r"`},
+
 	"AccessService/GetAccess":    {"admin " + owningOperator, `"operator":"acme"`},
 	"AccessService/UpdateAccess": {"admin " + owningOperator, `"operator":"acme","networks":["none"]`},
 
@@ -131,10 +134,10 @@ var narrowRoles = map[string]string{
 	"read-players":  readingPlayers,
 	"protection":    protectingPlayers,
 	"support":       readingPlayers + " " + protectingPlayers,
-	"payments":      "OpenWallet Deposit Withdraw Reverse Chargeback Correct ResolveRound ApprovePayment",
+	"payments":      "OpenWallet Deposit Withdraw Reverse Chargeback Correct ResolveRound ApprovePayment ListOutbox SettleOutboxItem",
 	"promotions":    "GrantFreeRounds ListFreeRounds CancelFreeRounds",
 	"player-tokens": "OpenWallet Launch IssuePlayerToken",
-	"reports":       "GetRevenue GetReturns GetLiability ListLargeWins GetReconciliation ListTransactions ListRounds GetRound Follow DescribeFeed",
+	"reports":       "GetRevenue GetReturns GetLiability ListLargeWins GetReconciliation ListTransactions ListRounds GetRound Follow DescribeFeed ListOutbox",
 	"settings":      "SetBrand",
 	"access-policy": "GetAccess UpdateAccess",
 	"staff-tokens":  "IssuePersonalToken ListTokens Revoke",
@@ -142,7 +145,7 @@ var narrowRoles = map[string]string{
 
 const (
 	anyNarrowRole     = "Login ListGames GetBrand ListBrands"
-	readingPlayers    = "OperatorService/GetWallet LookUpTransaction GetStatement ListOpenRounds ListFreeRounds ListBlocks ListTransactions ListRounds GetRound"
+	readingPlayers    = "OperatorService/GetWallet LookUpTransaction GetStatement ListOpenRounds ListFreeRounds ListBlocks ListTransactions ListRounds GetRound ListOutbox"
 	protectingPlayers = "BlockPlayer UnblockPlayer FreezeRound SetLimits SignOut"
 )
 

@@ -22,7 +22,8 @@ import (
 // are written apart. TestAuthorize_EveryProcedure finds a row without a handler; this one
 // follows each row to the shards.
 func TestProcedures_AgreeWithTheShards(t *testing.T) {
-	sent := map[string]bool{"ExchangeLimits": true} // only leaders send it
+	// Only leaders send the first, and the second needs a seamless operator.
+	sent := map[string]bool{"ExchangeLimits": true, "SetCasinoToken": true}
 	for _, p := range api.Procedures() {
 		request, routed := callWell(t, p)
 		for _, r := range routed {

@@ -36,7 +36,7 @@ func TestEveryKindIsClassified(t *testing.T) {
 			wallet.KindClaim, wallet.KindErase, wallet.KindOpenWallet, wallet.KindDeposit, wallet.KindWithdraw, wallet.KindReverse, wallet.KindChargeback,
 			wallet.KindOpenSession, wallet.KindCommitSeed, wallet.KindPlay, wallet.KindCloseSession, wallet.KindResolve,
 			wallet.KindGrantFreeRounds, wallet.KindCancelFreeRounds, wallet.KindRedeem, wallet.KindSetLimits, wallet.KindCorrection, wallet.KindUndonePayment,
-			wallet.KindSignOut, wallet.KindSyncLimits,
+			wallet.KindSignOut, wallet.KindSyncLimits, wallet.KindCasinoToken, wallet.KindIntent, wallet.KindDelivery, wallet.KindSettleItem,
 		},
 	)
 	ops := lastOps(t)
@@ -100,7 +100,7 @@ func TestEveryFieldOfAShardIsClassified(t *testing.T) {
 			`cluster number epoch epochs seq chain nowMS anchorMS anchorBy setBackMS guessed accounts books cash cashOrder expired checkpoints tallies
 			openRounds stateBytes stateBytesOf pins packedState applying work pack scratch slot fresh reading proposer sinceMS keysAdded`,
 		},
-		packed.Type:                          {"persons", "generations names wallets cashKeys undone inRound cashSinceMS"},
+		packed.Type:                          {"persons", "generations names wallets cashKeys undone inRound inOutbox cashSinceMS"},
 		games.Type.Elem().Elem():             {"release halted", ""},
 		reflect.TypeFor[wallet.BlockState](): {"Blocked Records Tokens Number", "Seq"},
 	} {

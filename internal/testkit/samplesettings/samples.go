@@ -76,6 +76,8 @@ func operator() *wallet.Operator {
 		},
 		Catalogue:  &wallet.OperatorCatalogue{Bets: bets, Games: []wallet.OfferedGame{{Game: "released", Modes: []string{"base"}, Bets: bets}}},
 		Currencies: []wallet.OperatorCurrency{{Currency: wallet.Currency{Code: "USDT", Exponent: 8}, MinStakeMinor: 1e7, MaxStakeMinor: 1e10}},
+
+		SeamlessCluster: "sample",
 	}}
 }
 
