@@ -162,12 +162,17 @@ const (
 
 // seats opens wallets for players, spread over the regions.
 func (p *processes) seats(ctx context.Context, players int) ([]load.Seat, error) {
+	return p.seatsOf(ctx, p.file.OperatorToken, players, nil)
+}
+
+// seatsOf opens wallets with an operator's token. Only a seamless operator has a casinoToken.
+func (p *processes) seatsOf(ctx context.Context, token string, players int, casinoToken func(player string) string) ([]load.Seat, error) {
 	p.cfg.Progress(fmt.Sprintf("opening %d wallets", players))
-	open := load.OpenConfig{Currency: benchCurrency, AmountMinor: benchFunds, TTLSeconds: benchTokenTTL, Concurrency: 32}
+	open := load.OpenConfig{Currency: benchCurrency, AmountMinor: benchFunds, TTLSeconds: benchTokenTTL, Concurrency: 32, CasinoToken: casinoToken}
 	for _, n := range p.file.Nodes {
 		open.HomeRegions = append(open.HomeRegions, n.Region)
 	}
-	return load.OpenSeats(ctx, p.client, p.file.OperatorToken, players, open)
+	return load.OpenSeats(ctx, p.client, token, players, open)
 }
 
 // playing is a running workload. It records its requests and responses in a history

@@ -6,8 +6,8 @@
 // all of them equally. It measures the CPU time of the whole process, or wall-clock
 // time if that is unavailable, and collects garbage before each batch.
 //
-// Spins and Failover run three node processes and play through the Go client. At the
-// end they verify every response against the ledger, and fail if there is a mismatch.
+// Spins, Seamless and Failover run three node processes and play through the Go client.
+// At the end they verify every response against the ledger, and fail if there is a mismatch.
 //
 // # Concurrency
 //

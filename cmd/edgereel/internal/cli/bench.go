@@ -16,6 +16,7 @@ type benchGroup struct {
 	Wasm      benchWasm      `cmd:"" help:"Measure the overhead of the game sandbox."`
 	Consensus benchConsensus `cmd:"" help:"Measure durable wallet operations on three in-process nodes."`
 	Spins     benchSpins     `cmd:"" help:"Measure complete rounds against three node processes."`
+	Seamless  benchSeamless  `cmd:"" help:"Compare a seamless brand with a transfer brand."`
 	Capacity  benchCapacity  `cmd:"" help:"Measure what a round costs three voters and six."`
 	Overload  benchOverload  `cmd:"" help:"Measure goodput and fairness under a flood."`
 	Failover  benchFailover  `cmd:"" help:"Measure how long players wait when a leader fails."`
