@@ -99,7 +99,7 @@ func jsonOutputs() []jsonOutput {
 		{"operator outbox", "", cli, "outboxReport"},
 		{"operator settle", "", cli, "settleReport"},
 		{"operator verify", "The exit code is 10 when `ok` is false.", cli, "walletCheckReport"},
-		{"operator reconcile", "The exit code is 10 if there are differences, or else 11 if `incomplete` is not empty.", "cmd/edgereel/internal/reconcile", "Report"},
+		{"operator reconcile", "The exit code is 10 if there are differences, or else 11 if `incomplete` is not empty.", "internal/casino/reconcile", "Report"},
 		{"round list", "", cli, "roundListReport"},
 		{"round freeze", "", cli, "freezeReport"},
 		{"round reveal", "", cli, "revealReport"},

@@ -9,7 +9,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/reconcile"
+	"github.com/edgereel/edgereel/internal/casino/reconcile"
 )
 
 // operatorReconcile is `edgereel operator reconcile`.

@@ -7,7 +7,6 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/wallet"
 )
 
 // operatorSettle is `edgereel operator settle`.
@@ -53,11 +52,7 @@ Examples:
 
 // Run records one approval.
 func (o *operatorSettle) Run(ctx context.Context, std *streams) error {
-	id, err := wallet.ParseItemID(strings.ToLower(strings.TrimSpace(o.Transaction)))
-	if err != nil {
-		return usage("%w", err)
-	}
-	report := &settleReport{Schema: 1, Transaction: id.String(), As: o.As, Person: o.orSubject(o.Person)}
+	report := &settleReport{Schema: 1, Transaction: strings.ToLower(strings.TrimSpace(o.Transaction)), As: o.As, Person: o.orSubject(o.Person)}
 	if strings.TrimSpace(report.Person) == "" || strings.TrimSpace(o.Reason) == "" {
 		return usage("--person and --reason must not be empty")
 	}
@@ -96,5 +91,5 @@ func walletOfItem(ctx context.Context, as *client.Operator, transaction string) 
 			return item.GetWallet(), err
 		}
 	}
-	return "", fmt.Errorf("the outbox has no item %s: it may have been delivered or settled already; see `edgereel operator outbox`", transaction)
+	return "", fmt.Errorf("the outbox has no item %q: it may have been delivered or settled already; `edgereel operator outbox` lists the ids", transaction)
 }

@@ -11,9 +11,8 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/walletcheck"
 	"github.com/edgereel/edgereel/internal/casino/pam"
-	"github.com/edgereel/edgereel/wallet"
+	"github.com/edgereel/edgereel/internal/casino/walletcheck"
 )
 
 // operatorVerify is `edgereel operator verify`.
@@ -70,11 +69,15 @@ func (o *operatorVerify) Run(ctx context.Context, std *streams) error {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	defer context.AfterFunc(ctx, stop)() // a second signal does not wait for the balance to be restored
-	found, err := walletcheck.Run(ctx, cfg)
+	results, err := walletcheck.Run(ctx, cfg)
 	if err != nil {
 		return err
 	}
 	noteChange(ctx)
+	var found []finding.Finding
+	for _, r := range results {
+		found = append(found, finding.Finding{Check: r.Check, State: finding.State(r.State), Says: r.Says, Do: r.Do})
+	}
 	report := walletCheckReport{Schema: 1, OK: finding.OK(found), Findings: found}
 	if o.JSON {
 		err = printJSON(std.out, report)
@@ -89,21 +92,14 @@ func (o *operatorVerify) Run(ctx context.Context, std *streams) error {
 
 // config checks the flags. The result has no key yet.
 func (o *operatorVerify) config() (cfg walletcheck.Config, err error) {
-	code := strings.ToUpper(o.Currency)
-	currency, known := wallet.LookUpCurrency(code)
-	if o.Decimals != nil {
-		currency, known = wallet.Currency{Code: code, Exponent: *o.Decimals}, true
-	}
 	if err := pam.CheckURL(o.URL); err != nil {
 		return cfg, fmt.Errorf("--url %w", err)
 	}
-	switch {
-	case !known:
-		return cfg, fmt.Errorf("%.20q is not an ISO 4217 currency: check --currency, or pass --decimals", o.Currency)
-	case o.Stake < 1 || o.Stake > math.MaxInt32 || o.CallTimeout <= 0:
+	if o.Stake < 1 || o.Stake > math.MaxInt32 || o.CallTimeout <= 0 {
 		return cfg, fmt.Errorf("--stake must be 1 to %d, and --call-timeout must be positive", math.MaxInt32)
 	}
-	if err := pam.CheckCurrency(currency); err != nil {
+	currency, err := walletcheck.Currency(strings.ToUpper(o.Currency), o.Decimals)
+	if err != nil {
 		return cfg, err
 	}
 	return walletcheck.Config{

@@ -14,7 +14,6 @@ import (
 	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
-	"github.com/edgereel/edgereel/wallet"
 )
 
 const (
@@ -23,6 +22,8 @@ const (
 	// opens a wallet or refills an empty one.
 	playFundsMinor = 10_000_000
 	playTokenTTL   = 24 * 60 * 60
+	// codeSeamless refuses a deposit, because the casino keeps the balance.
+	codeSeamless = "seamless_wallet"
 )
 
 // playCommand is `edgereel play`.
@@ -75,7 +76,7 @@ func (p *playCommand) Run(ctx context.Context, std *streams) error {
 	defer stop()
 	defer context.AfterFunc(ctx, stop)() // a second signal terminates the process
 	seats, err := p.seats(ctx, file)
-	if client.CodeOf(err) == string(wallet.CodeSeamless) {
+	if client.CodeOf(err) == codeSeamless {
 		return usage("the casino keeps this operator's balances, so only the %d players in the cluster file can play: lower --players", len(file.Players))
 	} else if err != nil {
 		return err
@@ -94,7 +95,7 @@ func (p *playCommand) Run(ctx context.Context, std *streams) error {
 	if result.Steps+result.Unknown > 0 { // only game steps count as changes; opening a session moves no money
 		noteChange(ctx)
 	}
-	if client.CodeOf(err) == string(wallet.CodeSeamless) {
+	if client.CodeOf(err) == codeSeamless {
 		err = errors.New("a player's balance at the casino does not cover the stake: deposit there, or lower --stake")
 	}
 	err = errors.Join(err, closeHistory())

@@ -21,7 +21,6 @@ import (
 	"github.com/edgereel/edgereel/internal/util/durable"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
-	"github.com/edgereel/edgereel/wallet"
 )
 
 const (
@@ -63,9 +62,8 @@ func startSandbox(ctx context.Context, dataDir string, wanted bool) (*sandboxWal
 func (s *sandboxWallet) openBooks() (err error) {
 	key := rand.Text()
 	w, files := sandbox.New(key), map[string]string{"url": s.url, "key": key}
-	euro, _ := wallet.LookUpCurrency(currency)
 	for _, site := range sites {
-		files[site.player+".token"] = w.Deposit(site.player, euro, fundingMinor)
+		files[site.player+".token"] = w.Deposit(site.player, sandbox.Euro(), fundingMinor)
 	}
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return err
@@ -135,7 +133,7 @@ func storeCasinoToken(ctx context.Context, operator *client.Operator, player, id
 	_, err := operator.IssuePlayerToken(ctx, &edgereelv1.IssuePlayerTokenRequest{
 		Player: player, Wallet: id, TtlSeconds: 1, CasinoToken: sandbox.Token(player, currency),
 	})
-	if client.CodeOf(err) == string(wallet.CodePlayerBlocked) {
+	if client.CodeOf(err) == "player_blocked" {
 		return nil // the user has blocked the player since an earlier run stored the token
 	}
 	return err

@@ -10,8 +10,7 @@ import (
 
 	dto "github.com/prometheus/client_model/go"
 
-	"github.com/edgereel/edgereel/internal/casino/pam"
-	"github.com/edgereel/edgereel/wallet"
+	"github.com/edgereel/edgereel/internal/casino/moneytext"
 )
 
 // oldItemAge matches the alert EdgereelOutboxStuck.
@@ -22,8 +21,9 @@ type seamlessOperator struct {
 	held         bool
 	unconfigured []string
 	// failing lists the voters whose calls all failed between the two readings.
-	failing  []string
-	backlogs map[wallet.ItemStatus]backlog
+	failing []string
+	// backlogs is keyed by status.
+	backlogs map[string]backlog
 }
 
 // backlog sums the outbox items with one status.
@@ -36,11 +36,7 @@ type backlog struct {
 func (b backlog) String() string {
 	var sums []string
 	for _, code := range slices.Sorted(maps.Keys(b.amountMinor)) {
-		if currency, ok := wallet.LookUpCurrency(code); ok {
-			sums = append(sums, fmt.Sprintf("%s %s", pam.FormatAmount(b.amountMinor[code], currency.Exponent), code))
-		} else {
-			sums = append(sums, fmt.Sprintf("%d minor units of %s", b.amountMinor[code], code))
-		}
+		sums = append(sums, moneytext.OfCode(b.amountMinor[code], code))
 	}
 	return fmt.Sprintf("items: %d, worth %s, oldest: %s", b.items, cmp.Or(strings.Join(sums, " and "), "nothing"), b.oldest.Round(time.Second))
 }
@@ -54,7 +50,7 @@ func (c *cluster) seamlessWallets() {
 		list := "`edgereel operator outbox " + name + "`"
 		if o.held {
 			report = c.warn
-			report(check, fmt.Sprintf("its outbox is held, so its players cannot bet (%s)", o.backlogs[wallet.ItemHeld]),
+			report(check, fmt.Sprintf("its outbox is held, so its players cannot bet (%s)", o.backlogs["held"]),
 				"unless this is a test copy, stop the old cluster and run `edgereel operator set "+name+" --resume-outbox`; see docs/casino/seamless-wallet.md")
 		}
 		if len(o.unconfigured) > 0 {
@@ -64,14 +60,14 @@ func (c *cluster) seamlessWallets() {
 		if len(o.failing) > 0 {
 			report(check, "calls to it fail on "+strings.Join(o.failing, ", "), "read the cause in those voters' logs, and test the wallet with `edgereel operator verify`")
 		}
-		if b := o.backlogs[wallet.ItemPending]; b.oldest > oldItemAge {
+		if b := o.backlogs["pending"]; b.oldest > oldItemAge {
 			report(check, fmt.Sprintf("it is not acknowledging transactions (%s)", b), "tell the casino; the items are retried until it responds, and "+list+" lists them")
 		}
-		if b := o.backlogs[wallet.ItemRefused]; b.items > 0 {
+		if b := o.backlogs["refused"]; b.items > 0 {
 			report(check, fmt.Sprintf("it has refused wins or refunds (%s)", b),
 				"read the casino's error codes with "+list+"; have it fix the cause, or pay by hand and use `edgereel operator settle`")
 		}
-		if b := o.backlogs[wallet.ItemInDoubt]; b.items > 0 {
+		if b := o.backlogs["in_doubt"]; b.items > 0 {
 			report(check, fmt.Sprintf("bets from before a restore are in doubt (%s)", b),
 				"compare the casino's transactions with `edgereel operator reconcile`, then use `edgereel operator settle`")
 		}
@@ -86,7 +82,7 @@ func (c *cluster) seamlessOperators() map[string]*seamlessOperator {
 		}
 		for _, m := range n.Metrics.after["edgereel_seamless_wallet_configured"].GetMetric() {
 			name := labelOf(m, "operator")
-			o := cmp.Or(operators[name], &seamlessOperator{backlogs: map[wallet.ItemStatus]backlog{}})
+			o := cmp.Or(operators[name], &seamlessOperator{backlogs: map[string]backlog{}})
 			if operators[name] = o; m.GetGauge().GetValue() == 0 {
 				o.unconfigured = append(o.unconfigured, n.Name)
 			}
@@ -115,7 +111,7 @@ func (o *seamlessOperator) add(name string, n Node) {
 	}
 	each := func(metric string, add func(b *backlog, currency string, value int64)) {
 		for _, m := range series(n.Metrics.after, metric) {
-			status := wallet.ItemStatus(labelOf(m, "status"))
+			status := labelOf(m, "status")
 			b := o.backlogs[status]
 			if b.amountMinor == nil {
 				b.amountMinor = map[string]int64{}

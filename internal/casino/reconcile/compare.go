@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/casino/pam"
+	"github.com/edgereel/edgereel/internal/casino/moneytext"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -50,11 +50,7 @@ type booking struct {
 	amountMinor int64
 }
 
-func money(minor int64, c wallet.Currency) string {
-	return string(pam.FormatAmount(minor, c.Exponent)) + " " + c.Code
-}
-
-func (b *booking) String() string { return money(b.amountMinor, b.currency) }
+func (b *booking) String() string { return moneytext.Of(b.amountMinor, b.currency) }
 
 // roundCheck compares one round.
 type roundCheck struct {
@@ -180,15 +176,15 @@ func (r *roundCheck) comparePosting(kind wallet.ItemKind, missing, differs Kind)
 	case p == nil:
 	case b != nil:
 		if b.amountMinor != p.amountMinor || b.currency.Code != r.currency.Code {
-			r.add(differs, kind, "the casino has a %s of %s, and the ledger one of %s", kind, b, money(p.amountMinor, r.currency))
+			r.add(differs, kind, "the casino has a %s of %s, and the ledger one of %s", kind, b, moneytext.Of(p.amountMinor, r.currency))
 		}
 	case !r.period.has(p.timeMS), kind == wallet.ItemWin && r.item(kind) != nil:
 	case p.amountMinor == 0:
 		// Many casinos export only the transactions that moved money.
 	case r.period.nearStart(p.timeMS), r.period.nearEnd(p.timeMS):
-		r.add(NearEdge, kind, "the file lacks a %s of %s", kind, money(p.amountMinor, r.currency))
+		r.add(NearEdge, kind, "the file lacks a %s of %s", kind, moneytext.Of(p.amountMinor, r.currency))
 	default:
-		r.add(missing, kind, "the file lacks the %s of %s in round %s", kind, money(p.amountMinor, r.currency), r.number)
+		r.add(missing, kind, "the file lacks the %s of %s in round %s", kind, moneytext.Of(p.amountMinor, r.currency), r.number)
 	}
 }
 
@@ -214,7 +210,7 @@ func (r *roundCheck) compareUnplayed() {
 }
 
 func (r *roundCheck) describeItem(kind wallet.ItemKind, item *edgereelv1.OutboxItem) {
-	amount, atCasino := money(item.GetAmountMinor(), r.currency), "the file lacks it"
+	amount, atCasino := moneytext.Of(item.GetAmountMinor(), r.currency), "the file lacks it"
 	if r.booked[kind] != nil {
 		atCasino = "the casino has booked it"
 	}

@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
+	"github.com/edgereel/edgereel/internal/casino/moneytext"
 	"github.com/edgereel/edgereel/internal/casino/pam"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -24,6 +24,17 @@ type Config struct {
 	StakeMinor int64
 	// BalanceMinor, if set, is the balance that the casino's back office shows.
 	BalanceMinor *int64
+}
+
+// Currency returns the currency with a code. decimals may be nil for one of ISO 4217.
+func Currency(code string, decimals *uint8) (wallet.Currency, error) {
+	currency, known := wallet.LookUpCurrency(code)
+	if decimals != nil {
+		currency = wallet.Currency{Code: code, Exponent: *decimals}
+	} else if !known {
+		return currency, fmt.Errorf("%.20q is not an ISO 4217 currency: check --currency, or pass --decimals", code)
+	}
+	return currency, pam.CheckCurrency(currency)
 }
 
 // roundPrefix starts the id of every test round.
@@ -46,9 +57,9 @@ type run struct {
 	slowest time.Duration
 }
 
-// Run returns a finding for each check that ran, and an error only if cfg is invalid. If ctx
+// Run returns a result for each check that ran, and an error only if cfg is invalid. If ctx
 // ends, it skips the remaining checks but still restores the balance.
-func Run(ctx context.Context, cfg Config) (found []finding.Finding, err error) {
+func Run(ctx context.Context, cfg Config) (found []Result, err error) {
 	r := &run{cfg: cfg, unsettled: map[wallet.BetID]pam.Transaction{}}
 	if r.client, err = pam.NewClient(cfg.Wallet); err != nil {
 		return nil, err
@@ -60,23 +71,21 @@ func Run(ctx context.Context, cfg Config) (found []finding.Finding, err error) {
 	}
 	defer r.wrongKey.Close()
 	calls := context.WithoutCancel(ctx) // each call has its timeout
-	if found = append(found, r.checkBalance(calls)); !finding.OK(found) {
+	if found = append(found, r.checkBalance(calls)); found[0].State == Failed {
 		return found, nil
 	}
 	openingMinor := r.balanceMinor
 	for _, c := range checks {
 		result := c.result(calls, r)
 		if found = append(found, result); !r.exact || r.unreadable != nil || ctx.Err() != nil {
-			found = append(found, finding.Fail("other checks", "they did not run", "fix the failure above, if there is one, and run the command again"))
+			found = append(found, fail("other checks", "they did not run", "fix the failure above, if there is one, and run the command again"))
 			break
 		}
 	}
 	return append(found, r.checkSpeed(), r.restore(calls, openingMinor)), nil
 }
 
-func (r *run) money(minor int64) string {
-	return string(pam.FormatAmount(minor, r.cfg.Player.Currency.Exponent)) + " " + r.cfg.Player.Currency.Code
-}
+func (r *run) money(minor int64) string { return moneytext.Of(minor, r.cfg.Player.Currency) }
 
 // newBet returns the bet of a new round.
 func (r *run) newBet(amountMinor int64) pam.Transaction {
@@ -137,33 +146,33 @@ func (r *run) readBalance(ctx context.Context) {
 // neededStakes is the balance that the checks need if every one of them costs a stake.
 const neededStakes = 20
 
-func (r *run) checkBalance(ctx context.Context) finding.Finding {
+func (r *run) checkBalance(ctx context.Context) Result {
 	const name = "balance"
 	r.readBalance(ctx)
 	switch want := r.cfg.BalanceMinor; {
 	case r.unreadable != nil:
-		return finding.Fail(name, "it cannot be read: "+describe(r.unreadable), cureOf(r.unreadable))
+		return fail(name, "it cannot be read: "+describe(r.unreadable), cureOf(r.unreadable))
 	case want != nil && *want != r.balanceMinor:
-		return finding.Fail(name, fmt.Sprintf("the wallet reports %s, but --balance is %s", r.money(r.balanceMinor), r.money(*want)), unitCure)
+		return fail(name, fmt.Sprintf("the wallet reports %s, but --balance is %s", r.money(r.balanceMinor), r.money(*want)), unitCure)
 	case r.balanceMinor/neededStakes < r.cfg.StakeMinor:
-		return finding.Fail(name, fmt.Sprintf("the test player has %s, which is less than %d stakes", r.money(r.balanceMinor), neededStakes),
+		return fail(name, fmt.Sprintf("the test player has %s, which is less than %d stakes", r.money(r.balanceMinor), neededStakes),
 			"give the player more cash, or lower --stake")
 	}
-	return finding.Good(name, "the test player has "+r.money(r.balanceMinor))
+	return pass(name, "the test player has "+r.money(r.balanceMinor))
 }
 
-func (r *run) checkSpeed() finding.Finding {
+func (r *run) checkSpeed() Result {
 	timeout := cmp.Or(r.cfg.Wallet.Timeout, pam.DefaultTimeout)
 	says := fmt.Sprintf("the slowest transaction took %d ms", r.slowest.Milliseconds())
 	if r.slowest > timeout/2 {
-		return finding.Warn("speed", says, fmt.Sprintf("make the wallet faster: every spin waits for its bet, which is cancelled after %s", timeout))
+		return warn("speed", says, fmt.Sprintf("make the wallet faster: every spin waits for its bet, which is cancelled after %s", timeout))
 	}
-	return finding.Good("speed", says)
+	return pass("speed", says)
 }
 
 // restore cancels the unsettled bets, and evens out the rest with one more round. It does not
 // guess if the wallet misreads amounts, or if the difference is too large to come from the checks.
-func (r *run) restore(ctx context.Context, openingMinor int64) finding.Finding {
+func (r *run) restore(ctx context.Context, openingMinor int64) Result {
 	const name = "final balance"
 	r.cancelUnsettled(ctx)
 	r.unreadable = nil
@@ -179,11 +188,11 @@ func (r *run) restore(ctx context.Context, openingMinor int64) finding.Finding {
 	correct := fmt.Sprintf("set the test player's balance to %s in the casino's back office", r.money(openingMinor))
 	switch {
 	case r.unreadable != nil:
-		return finding.Fail(name, "it cannot be read: "+describe(r.unreadable), correct)
+		return fail(name, "it cannot be read: "+describe(r.unreadable), correct)
 	case r.balanceMinor != openingMinor:
-		return finding.Fail(name, "the test player is left with "+r.money(r.balanceMinor), correct+", and check that nobody else uses the account")
+		return fail(name, "the test player is left with "+r.money(r.balanceMinor), correct+", and check that nobody else uses the account")
 	}
-	return finding.Good(name, "the test player has "+r.money(openingMinor)+" again")
+	return pass(name, "the test player has "+r.money(openingMinor)+" again")
 }
 
 func (r *run) cancelUnsettled(ctx context.Context) {

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
 	"github.com/edgereel/edgereel/internal/casino/pam"
 )
 
@@ -56,16 +55,16 @@ var checks = []check{
 	{"wrong token", "a bet with a wrong player token is refused", "check " + pam.TokenHeader + " for every bet, and respond with " + string(pam.SessionNotFound), (*run).checkWrongToken},
 }
 
-func (c check) result(ctx context.Context, r *run) finding.Finding {
+func (c check) result(ctx context.Context, r *run) Result {
 	switch p := c.test(r, ctx); {
 	case r.unreadable != nil:
-		return finding.Fail(c.name, "the balance can no longer be read: "+describe(r.unreadable), cureOf(r.unreadable))
+		return fail(c.name, "the balance can no longer be read: "+describe(r.unreadable), cureOf(r.unreadable))
 	case p == nil:
-		return finding.Good(c.name, c.passed)
+		return pass(c.name, c.passed)
 	case p.warning:
-		return finding.Warn(c.name, p.says, cmp.Or(p.cure, c.cure))
+		return warn(c.name, p.says, cmp.Or(p.cure, c.cure))
 	default:
-		return finding.Fail(c.name, p.says, cmp.Or(p.cure, c.cure))
+		return fail(c.name, p.says, cmp.Or(p.cure, c.cure))
 	}
 }
 

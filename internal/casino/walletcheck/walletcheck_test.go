@@ -12,7 +12,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
 	"github.com/edgereel/edgereel/internal/casino/pam"
 	"github.com/edgereel/edgereel/internal/casino/sandbox"
 	"github.com/edgereel/edgereel/wallet"
@@ -136,12 +135,12 @@ func TestRun_NamesEachFault(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			found = slices.DeleteFunc(found, func(f finding.Finding) bool { return f.State == finding.Fine || f.Check == "speed" })
+			found = slices.DeleteFunc(found, func(f Result) bool { return f.State == Fine || f.Check == "speed" })
 			var failed []string
 			for _, f := range found {
 				failed = append(failed, f.Check)
 			}
-			if strings.Join(failed, ",") != test.failed || len(found) > 0 && (finding.OK(found) || !strings.Contains(found[0].Do, test.cure)) {
+			if strings.Join(failed, ",") != test.failed || len(found) > 0 && (found[0].State != Failed || !strings.Contains(found[0].Do, test.cure)) {
 				t.Errorf("got %+v, want the failures %q with the cure %q", found, test.failed, test.cure)
 			}
 			if got := books.BalanceMinor(cfg.Player.Token); got != openingMinor {
@@ -173,7 +172,7 @@ func TestRun_ExplainsTheSetup(t *testing.T) {
 		cfg := testConfig(books)
 		spoil(&cfg)
 		found, err := Run(t.Context(), cfg)
-		if err != nil || len(found) != 1 || finding.OK(found) || !strings.Contains(found[0].Do, cure) || len(books.Entries()) != 0 {
+		if err != nil || len(found) != 1 || found[0].State != Failed || !strings.Contains(found[0].Do, cure) || len(books.Entries()) != 0 {
 			t.Errorf("got %+v, %v, want one failure with the cure %q", found, err, cure)
 		}
 	}

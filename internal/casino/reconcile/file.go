@@ -20,7 +20,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/walletcheck"
+	"github.com/edgereel/edgereel/internal/casino/walletcheck"
 	"github.com/edgereel/edgereel/internal/util/timetext"
 	"github.com/edgereel/edgereel/wallet"
 )
