@@ -12,6 +12,7 @@ import (
 func (d *day) finalAudit() {
 	d.checkEarlierActs()
 	d.stopPlayers()
+	d.finishSeamlessRound()
 	d.reconcile()
 	d.verifyLedger()
 }
@@ -43,11 +44,12 @@ func (d *day) reconcile() {
 		for _, head := range heads.GetShards() {
 			wallets += int(head.GetWallets())
 		}
-		if wallets != len(d.accounts) {
-			d.t.Errorf("%s has %d wallets, want %d", node, wallets, len(d.accounts))
+		if want := len(d.accounts) + len(d.seamlessAccounts()); wallets != want {
+			d.t.Errorf("%s has %d wallets, want %d", node, wallets, want)
 		}
 	}
 	d.t.Logf("%d wallets match the books, %d of them in debt", len(d.accounts), debtors.Load())
+	d.reconcileCasino()
 }
 
 // verifyLedger checks all replicas, and the archive, against the day's history and

@@ -18,7 +18,8 @@ import (
 
 // books is the brands' back office: their tokens and their own account of every wallet.
 type books struct {
-	brands [2]brand
+	// brands has dayBrands, followed by the seamless brand, whose accounts are in dayCasino.
+	brands [3]brand
 	// signingKeys maps an operator to its ed25519.PrivateKey.
 	signingKeys sync.Map
 	accounts    []*account
@@ -61,6 +62,8 @@ type account struct {
 	wallet                   string
 	shard                    uint32
 	firstDepositID           string
+	// casinoToken is set if the casino keeps the balance.
+	casinoToken string
 	// playing is set if a dayPlayer uses the wallet.
 	playing, gotBonus bool
 	// limited is set if limitLate has stopped the player, so that no other act can play.
@@ -78,7 +81,7 @@ type account struct {
 func (a *account) firstDepositMinor() int64 { return 10_000_000 + int64(a.number) }
 func (a *account) bonusMinor() int64        { return 500 + int64(a.number) }
 
-// dayBrands are the operators of books.brands.
+// dayBrands are the operators that have the ledger keep their balances.
 var dayBrands = []string{"acme", "rival"}
 
 func (d *day) issueBrandTokens() {
@@ -150,7 +153,10 @@ func (d *day) forEach(accounts []*account, job func(*client.Operator, *account) 
 	var workers sync.WaitGroup
 	for range 64 {
 		workers.Go(func() {
-			operators := []*client.Operator{d.office.Operator(d.brands[0].Token), d.office.Operator(d.brands[1].Token)}
+			var operators []*client.Operator
+			for _, b := range d.brands {
+				operators = append(operators, d.office.Operator(b.Token))
+			}
 			for i := next.Add(1); i <= int64(len(accounts)) && d.ctx.Err() == nil; i = next.Add(1) {
 				a := accounts[i-1]
 				if err := job(operators[a.brand], a); err != nil {

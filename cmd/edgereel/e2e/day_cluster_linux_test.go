@@ -115,6 +115,9 @@ func (d *day) addNode(node, role string, inviteFlags ...string) {
 	d.mountDisk(node)
 	d.startForwarder(node)
 	d.ok(d.runAny("node", "join", d.invite(node, role, inviteFlags...), "--out", d.path(node), "--listen", d.listenAddress(node)))
+	if role == "voter" {
+		d.connectCasino(node)
+	}
 	d.start(node)
 	d.await("the admission of "+node, func() error {
 		var trust struct{ Invitations []struct{ Node string } }

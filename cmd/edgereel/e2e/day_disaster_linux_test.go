@@ -44,7 +44,9 @@ func (d *day) enableBackup() {
 }
 
 func (d *day) drill() {
+	checkCasino := d.watchCasino()
 	d.t.Log(d.ok(d.runAny(append([]string{"backup", "drill", "--cluster-id", d.backupOf}, d.backupFlags...)...)))
+	checkCasino()
 }
 
 // acknowledgement is the response to one operation, and the time when it arrived.
@@ -70,9 +72,9 @@ func (d *day) loseEverything() {
 	d.office = d.signingClient(nil, d.voters...)
 	last := &disaster{inBonus: d.accounts[360], overpaid: d.accounts[361], excluded: d.accounts[380]}
 	last.quiet = d.accountsWhere(func(a *account) bool { return !a.playing && a != last.inBonus })
-	openedMS := d.leaveRoundOpen(last.inBonus).GetShardTimeMs()
+	openedMS := max(d.leaveRoundOpen(last.inBonus).GetShardTimeMs(), d.openSeamlessRound(), d.leaveWinPending())
 
-	// Shards' clocks differ slightly, and the deposit must have a later time than the round.
+	// Shards' clocks differ slightly, and the deposit must have a later time than the rounds.
 	a := last.overpaid
 	d.awaitClockAfter(a, openedMS)
 	res, err := d.clerk(a).Deposit(d.ctx, &edgereelv1.DepositRequest{Wallet: a.wallet, TransactionId: dayMistakeID, AmountMinor: dayMistakeMinor, Currency: a.currency})
@@ -105,7 +107,7 @@ func (d *day) awaitClockAfter(a *account, atMS int64) {
 }
 
 func (d *day) sit(a *account) (*client.Session, error) {
-	token, err := d.clerk(a).IssuePlayerToken(d.ctx, &edgereelv1.IssuePlayerTokenRequest{Player: a.player, Wallet: a.wallet, TtlSeconds: 3600})
+	token, err := d.clerk(a).IssuePlayerToken(d.ctx, &edgereelv1.IssuePlayerTokenRequest{Player: a.player, Wallet: a.wallet, TtlSeconds: 3600, CasinoToken: a.casinoToken})
 	if err != nil {
 		return nil, err
 	}

@@ -107,7 +107,7 @@ func (d *day) checkBrandIsolation() {
 			}
 			return nil
 		})
-		for _, b := range d.brands {
+		for _, b := range d.brands[:len(dayBrands)] {
 			if _, err := d.caller(node, b.Token).GetShards(d.ctx); client.CodeOf(err) != "wrong_role" {
 				d.t.Fatalf("an audit call to %s with a brand's token returned %v", node, err)
 			}

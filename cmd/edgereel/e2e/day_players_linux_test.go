@@ -45,7 +45,7 @@ func (d *day) startPlayers() {
 	d.t.Cleanup(d.stopPlayers)
 	d.startPlayer = func(a *account) {
 		token, err := d.office.Operator(d.brands[a.brand].Token).IssuePlayerToken(d.ctx,
-			&edgereelv1.IssuePlayerTokenRequest{Player: a.player, Wallet: a.wallet, TtlSeconds: 3600})
+			&edgereelv1.IssuePlayerTokenRequest{Player: a.player, Wallet: a.wallet, TtlSeconds: 3600, CasinoToken: a.casinoToken})
 		d.must(err)
 		p := &dayPlayer{account: a, client: clients[len(d.players)/2%2].Player(token.GetToken(), a.wallet)}
 		d.players, a.playing = append(d.players, p), true
@@ -60,6 +60,7 @@ func (d *day) startPlayers() {
 	for _, a := range d.inPlay() {
 		d.startPlayer(a)
 	}
+	d.startSeamlessPlayers()
 }
 
 // playSession finishes its round and closes the session when playing is cancelled.

@@ -16,6 +16,8 @@ import (
 // day on a restored one. The history continues too, so the restore may lose nothing.
 func (d *day) moveToRestoredCluster() {
 	d.stopPlayers()
+	d.finishSeamlessRound() // the restore would discard its seed, which the audit needs
+	d.leaveWinPending()
 	d.ok(d.run("backup", "now"))
 	d.killNodes()
 	d.restore()
@@ -24,6 +26,7 @@ func (d *day) moveToRestoredCluster() {
 	d.addEdge()
 	d.reconcile()
 	d.startPlayers()
+	d.openSeamlessRound()
 	d.ok(d.run("backup", "now"))
 }
 
@@ -61,6 +64,7 @@ func (d *day) restore(flags ...string) {
 	d.act = "restore as " + cluster
 	d.writePlan(cluster, "")
 	d.ok(d.runAny(slices.Concat([]string{"backup", "restore", "--cluster-id", d.backupOf, "--plan", "plan.yaml", "--out", cluster, "--as", "takeover", "--yes"}, d.backupFlags, flags)...))
+	d.reconnectCasino()
 }
 
 // startRestored starts the restored voters and hands out new tokens.
@@ -72,6 +76,7 @@ func (d *day) startRestored(observe func(client.Call)) {
 	d.issueBrandTokens()
 	d.issueStaffTokens()
 	d.office = d.signingClient(observe, d.voters...)
+	d.resumeOutbox()
 }
 
 // checkAcknowledged looks for the chain hash of every operation from the last seconds.
@@ -107,6 +112,7 @@ func (d *day) checkRestored(last *disaster, accounts []*account) {
 		d.checkAddedBrandIsEnforced()
 	}
 	d.refundOpenRound(last.inBonus)
+	d.refundSeamlessRound()
 	d.forEach(append([]*account{last.inBonus}, accounts...), func(op *client.Operator, a *account) error {
 		res, err := op.OpenWallet(d.ctx, &edgereelv1.OpenWalletRequest{Player: a.player, Currency: a.currency, HomeRegion: a.region})
 		if w := res.GetWallet(); err == nil && (w.GetWallet() != a.wallet || w.GetBalanceMinor()-w.GetDebtMinor() != a.netMinor.Load() || w.GetHeldMinor() != 0) {

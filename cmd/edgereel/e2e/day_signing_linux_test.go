@@ -72,7 +72,7 @@ func (d *day) replaceSigningKeys() {
 func (d *day) checkTokensAloneFail() {
 	for _, node := range d.members() {
 		unsigned := d.reach(node)
-		d.forEach(d.accounts[:len(d.brands)], func(_ *client.Operator, a *account) error {
+		d.forEach(d.accounts[:len(dayBrands)], func(_ *client.Operator, a *account) error {
 			err := refusalOf(d.ctx, unsigned.Operator(d.brands[a.brand].Token).Deposit,
 				&edgereelv1.DepositRequest{Wallet: a.wallet, TransactionId: "unsigned", AmountMinor: 1, Currency: a.currency})
 			if code := client.CodeOf(err); code != "signature_missing" {
