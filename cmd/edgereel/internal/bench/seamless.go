@@ -55,11 +55,12 @@ type HungWallet struct {
 	MemoryMiB   []float64 `json:"memory_mib"`
 	RefusedBets int       `json:"refused_bets"` // of the seamless brand
 	OutboxItems int64     `json:"outbox_items"` // at the end
-	// OtherSteps counts the transfer brand's steps, and OtherRefusals those that failed or
-	// needed a second attempt.
-	OtherSteps    int     `json:"other_steps"`
-	OtherRefusals int     `json:"other_refusals"`
-	OtherP99MS    float64 `json:"other_p99_ms"`
+	// OtherSteps counts the transfer brand's steps, and OtherRefusals those that failed.
+	OtherSteps    int `json:"other_steps"`
+	OtherRefusals int `json:"other_refusals"`
+	// OtherRetries counts its steps that succeeded after a refused or slow first attempt.
+	OtherRetries int     `json:"other_retries"`
+	OtherP99MS   float64 `json:"other_p99_ms"`
 }
 
 // SeamlessCPU holds the three nodes' CPU time per round in alternating runs without pauses, with
@@ -135,8 +136,10 @@ func (cfg SeamlessConfig) measureHung(ctx context.Context, b *twoBrands, r *Seam
 	h.Players, h.OtherSteps = cfg.Stranded, len(steps[0])
 	h.OtherP99MS = rankMS(latencies(steps[0], func(history.Record) bool { return true }), 99)
 	for _, step := range steps[0] {
-		if step.Effect != history.Applied || step.Attempts > 1 {
+		if step.Effect != history.Applied {
 			h.OtherRefusals++
+		} else if step.Attempts > 1 {
+			h.OtherRetries++
 		}
 	}
 	for _, step := range steps[1] {

@@ -64,9 +64,9 @@ func (b *benchSeamless) Run(ctx context.Context, std *streams) error {
 	rows := []string{
 		fmt.Sprintf("%.0f ms\tmedian spin\t%.2f ms\t%.2f ms\t%.2f x (wallet + 2 transfer spins)", l.WalletMS, l.TransferP50MS, l.SeamlessP50MS, l.Ratio),
 		fmt.Sprintf("instant\tnodes' CPU per round\t%.0f us\t%.0f us\t%.2f x", bench.Median(r.CPU.TransferUS), bench.Median(r.CPU.SeamlessUS), r.CPU.Ratio),
-		fmt.Sprintf("hung\trefusals\t%d of %d\t%d\t", h.OtherRefusals, h.OtherSteps, h.RefusedBets),
+		fmt.Sprintf("hung\trefusals\t%d of %d, %d retried\t%d\t", h.OtherRefusals, h.OtherSteps, h.OtherRetries, h.RefusedBets),
 	}
 	return b.print(std.out, r, "WALLET\tMEASUREMENT\tTRANSFER\tSEAMLESS\tRATIO", strings.Join(rows, "\n"), fmt.Sprintf(
-		"While the wallet hung, the largest node used %.0f MiB in turn, and the outbox reached %d items.\nVerified %d operations against the ledger, and %d rounds against the wallet's books.",
-		h.MemoryMiB, h.OutboxItems, r.Verified, r.CasinoRounds))
+		"While the wallet hung, the largest node went from %.0f to %.0f MiB, and the outbox reached %d items.\nVerified %d operations against the ledger, and %d rounds against the wallet's books.",
+		h.MemoryMiB[0], h.MemoryMiB[len(h.MemoryMiB)-1], h.OutboxItems, r.Verified, r.CasinoRounds))
 }
