@@ -106,9 +106,9 @@ func (s *Shard) save() {
 	}
 	s.pack.b = s.pack.b[:0]
 	s.work.pack(&s.pack, &s.names)
-	s.wallets.put(s.work.id, s.pack.b)
 	s.indexRounds(s.work)
 	s.indexOutbox(s.work)
+	s.wallets.put(s.work.id, s.pack.b) // last, because it overwrites the bytes that s.work aliases
 }
 
 // eachAccount calls fn for every wallet. Wallets are sorted by id since version 3, and

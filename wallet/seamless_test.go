@@ -164,6 +164,20 @@ func TestSeamless_RestoreHoldsTheOutbox(t *testing.T) {
 	w.wantOutbox(id, "1 win 500 held", "2 cancel 100 held", "3 bet 100 held")
 }
 
+// Other operations move the outbox within the packed wallet without changing it.
+func TestSeamless_IndexFollowsOnlyTheItems(t *testing.T) {
+	w, id := seamlessWallet(t)
+	w.must(closing(id, w.session(id, "k2", "spins")))
+	w.wantOutbox(id)
+	w.must(w.play(w.bet(1, spin(id, 1, 1, 100)), outcome{win: 500}))
+	for n := range 6 {
+		session := w.session(id, fmt.Sprint("more", n), "spins")
+		w.wantOutbox(id, "1 win 500 pending")
+		w.must(closing(id, session))
+		w.wantOutbox(id, "1 win 500 pending")
+	}
+}
+
 func TestSeamless_FullOutboxTakesNoBet(t *testing.T) {
 	w, id := seamlessWallet(t)
 	for n := range byte(wallet.MaxOutboxItems) {

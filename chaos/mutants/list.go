@@ -57,10 +57,10 @@ var (
 	whole = campaign.Piece{Stack: campaign.Whole, Seed: 1, Virtual: time.Minute}
 	// The seed adds seamless players. Their leader dies after the casino has booked a bet, and
 	// before it has booked a win.
-	seamless = campaign.Piece{Stack: campaign.Whole, Seed: 40, Virtual: time.Minute, Faults: []plan.Fault{
+	seamless = campaign.Piece{Stack: campaign.Whole, Seed: 40, Virtual: time.Minute, Faults: slices.Repeat([]plan.Fault{
 		{Kind: sim.Kill, Shard: 1, Pause: 30 * time.Second, Hold: 10 * time.Second, KeepUnsynced: 1},
 		{Kind: sim.Kill, Shard: 1, Pause: 30 * time.Second, Hold: 10 * time.Second, KeepUnsynced: 2},
-	}}
+	}, 2)}
 	// A follower has the network latency of a node on another continent.
 	far = campaign.Piece{Stack: campaign.Whole, Seed: 1, Virtual: 30 * time.Second, Faults: []plan.Fault{
 		{Kind: sim.Far, Shard: 1, Follower: true, Pause: 5 * time.Second, Hold: 20 * time.Second},
