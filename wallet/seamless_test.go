@@ -167,9 +167,12 @@ func TestSeamless_RestoreHoldsTheOutbox(t *testing.T) {
 // Other operations move the outbox within the packed wallet without changing it.
 func TestSeamless_IndexFollowsOnlyTheItems(t *testing.T) {
 	w, id := seamlessWallet(t)
+	w.must(w.play(w.bet(1, spin(id, 1, 1, 100)), outcome{win: 500}), delivery(id, 1, wallet.ItemWin, wallet.Acknowledged))
+	w.must(&wallet.CasinoToken{Wallet: id, Sealed: bytes.Repeat([]byte{1}, 400)})
 	w.must(closing(id, w.session(id, "k2", "spins")))
 	w.wantOutbox(id)
-	w.must(w.play(w.bet(1, spin(id, 1, 1, 100)), outcome{win: 500}))
+	w.must(&wallet.CasinoToken{Wallet: id, Sealed: make([]byte, 400)})
+	w.must(w.play(w.bet(1, spin(id, 1, 2, 100)), outcome{win: 500}))
 	for n := range 6 {
 		session := w.session(id, fmt.Sprint("more", n), "spins")
 		w.wantOutbox(id, "1 win 500 pending")
