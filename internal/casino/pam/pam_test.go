@@ -31,8 +31,12 @@ func TestAmounts(t *testing.T) {
 		minor    int64
 		exact    bool
 	}{
-		{"1002.6999999999999", 2, 100270, true}, {"0.019", 2, 1, false}, {"1e3", 0, 1000, true}, {"-0.05", 2, -5, true},
-		{"92233720368547758.07", 2, math.MaxInt64, true}, {"0.000001", 6, 1, true},
+		{"1002.6999999999999", 2, 100270, true},
+		{"0.019", 2, 1, false},
+		{"1e3", 0, 1000, true},
+		{"-0.05", 2, -5, true},
+		{"92233720368547758.07", 2, math.MaxInt64, true},
+		{"0.000001", 6, 1, true},
 	} {
 		if minor, exact, err := pam.ParseAmount(c.text, c.exponent); minor != c.minor || exact != c.exact || err != nil {
 			t.Errorf("%s is read as %d, %t, %v", c.text, minor, exact, err)

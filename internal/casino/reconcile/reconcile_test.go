@@ -87,6 +87,7 @@ func at(offset time.Duration, e *event) *event {
 }
 
 func opened(offset time.Duration) *event { return at(offset, &event{OpensRound: true, CostMinor: 100}) }
+
 func closed(offset time.Duration) *event { return at(offset, &event{ClosesRound: true, WinMinor: 250}) }
 
 func compare(t *testing.T, rows, item string, res *edgereelv1.FollowResponse) *Report {

@@ -244,8 +244,15 @@ func clockTime(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.Da
 func (o *operationReport) details() string {
 	var parts []string
 	for _, p := range []struct{ name, value string }{
-		{"", o.Transaction}, {"undoes ", o.OriginalTransaction}, {"", o.Game}, {"round ", o.Round}, {"casino round ", o.CasinoRound},
-		{"free rounds ", o.GrantID}, {"", o.Resolution}, {"by ", o.Person}, {"", o.Reason},
+		{"", o.Transaction},
+		{"undoes ", o.OriginalTransaction},
+		{"", o.Game},
+		{"round ", o.Round},
+		{"casino round ", o.CasinoRound},
+		{"free rounds ", o.GrantID},
+		{"", o.Resolution},
+		{"by ", o.Person},
+		{"", o.Reason},
 	} {
 		if p.value != "" {
 			parts = append(parts, p.name+printable(p.value))
