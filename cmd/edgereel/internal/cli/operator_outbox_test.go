@@ -18,13 +18,14 @@ func wantTexts(t *testing.T, got string, texts ...string) {
 
 func TestOperatorOutbox_PrintsItemsAndTotals(t *testing.T) {
 	var out strings.Builder
-	err := newOutboxReport(&edgereelv1.ListOutboxResponse{
+	report := newOutboxReport(&edgereelv1.ListOutboxResponse{
 		Items: []*edgereelv1.OutboxItem{{
 			TransactionId: exampleWallet + "-win", Currency: "EUR", Exponent: 2, AmountMinor: 250, Status: "refused", Refusal: "PAM_ERR_ACC_NOT_FOUND", Approver: "ann", Settlement: "remove",
 		}},
 		Totals:     []*edgereelv1.OutboxTotal{{Operator: "acme", Currency: "EUR", Exponent: 2, Kind: "win", Status: "refused", Items: 3, AmountMinor: 900}},
 		NextCursor: "1/x",
-	}).print(&out)
+	})
+	err := report.print(&out)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -62,7 +62,8 @@ func (o *operatorReconcile) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	timeRange{period.FromMS, period.ToMS}.print(std.err)
+	compared := timeRange{period.FromMS, period.ToMS}
+	compared.print(std.err)
 	comparison := reconcile.NewComparison(rows, brand, period)
 	if err := addLedger(ctx, comparison, c, file.OperatorToken, brand.GetOperator()); err != nil {
 		return err
