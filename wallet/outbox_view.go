@@ -37,8 +37,9 @@ type Outbox struct {
 	BalanceMinor int64
 	HasPlayed    bool
 
-	epoch  uint32
-	tokens []storedToken
+	epoch      uint32
+	byTokenSeq uint64
+	tokens     []storedToken
 }
 
 // Outbox returns a wallet's outbox, and reports whether the wallet exists and is seamless.
@@ -48,14 +49,9 @@ func (s *Shard) Outbox(id ID) (Outbox, bool) {
 		return Outbox{}, false
 	}
 	box, _ := unpackOutbox(slices.Clone(a.packedOutbox)) // the tokens alias it
-	for i := range box.items {
-		if item := &box.items[i]; item.approvalSeq < s.byTokenSeq {
-			item.voidApproval()
-		}
-	}
 	return Outbox{
 		Wallet: id, Operator: a.operator, Currency: a.currency, Items: box.items, Held: s.HoldsOutbox(a.operator), TimeMS: s.nowMS,
-		BalanceMinor: box.balanceMinor, HasPlayed: a.lastRound != 0, epoch: s.epoch, tokens: box.tokens,
+		BalanceMinor: box.balanceMinor, HasPlayed: a.lastRound != 0, epoch: s.epoch, byTokenSeq: s.byTokenSeq, tokens: box.tokens,
 	}, true
 }
 
@@ -72,6 +68,18 @@ func (o *Outbox) Status(item *OutboxItem) ItemStatus {
 		return ItemUnmatched
 	}
 	return ItemPending
+}
+
+// FirstApprover returns the approver whose approval counts towards settling an item, or "". One
+// from before [RequireTokens] does not count. It still keeps the item from being sent, because the
+// casino may have paid by hand since.
+func (o *Outbox) FirstApprover(id ItemID) string {
+	for i := range o.Items {
+		if item := &o.Items[i]; item.ItemID == id && item.approvalSeq >= o.byTokenSeq {
+			return item.Approver
+		}
+	}
+	return ""
 }
 
 // Token returns the newest [CasinoToken] that is valid for a game, or else the newest of all.

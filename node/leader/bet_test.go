@@ -291,3 +291,36 @@ func TestSender_RefusedWinStopsBetsUntilItIsSettled(t *testing.T) {
 		}
 	})
 }
+
+// After the first approval, the casino may have paid the win by hand.
+func TestSender_VoidApprovalStillStopsAnItem(t *testing.T) {
+	withCasino(t, func(t *testing.T, c *casinoBench) {
+		p := c.player(t, casinoFundsMinor)
+		c.on(func(w http.ResponseWriter, _ *http.Request, transactionType string) bool {
+			refusal := pam.Response{Status: pam.StatusError, Error: &pam.ErrorDetail{Code: pam.AccountNotFound}}
+			return transactionType == pam.TypeDeposit && json.NewEncoder(w).Encode(refusal) == nil
+		})
+		if _, err := p.play(p.session, 1, ""); err != nil {
+			t.Fatal(err)
+		}
+		settle := &edgereelv1.SettleOutboxItemRequest{
+			Wallet: p.wallet.String(), TransactionId: p.outbox(t)[0].GetTransactionId(), Settlement: "remove", Approver: "Ann", Reason: "paid by hand",
+		}
+		if _, err := serve[proto.Message](&p.bench, settle, ""); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := c.Apply(&wallet.RequireTokens{Meta: wallet.Meta{Actor: wallet.TokenActor("", "root"), Reason: "audit"}}); err != nil {
+			t.Fatal(err)
+		}
+		c.intercept.Store(nil)
+		if <-time.After(time.Minute); len(c.books.Entries()) != 1 {
+			t.Fatalf("the win was sent after the first approval: the casino has %v", c.books.Entries())
+		}
+		for i, subject := range []string{"ann", "bob"} {
+			p.who, settle.Approver = &edgereelv1.Principal{Operator: "nova", Subject: subject}, subject
+			if res, err := serve[*edgereelv1.SettleOutboxItemResponse](&p.bench, settle, ""); err != nil || res.GetSettled() != (i == 1) {
+				t.Errorf("the approval of %s gives %v, %v", subject, res, err)
+			}
+		}
+	})
+}

@@ -51,13 +51,7 @@ func (s *Service) settleOutboxItem(ctx context.Context, call *Call, req *edgeree
 			return nil, err
 		}
 		box, _ := sh.Outbox(op.Wallet)
-		first := ""
-		for i := range box.Items {
-			if box.Items[i].ItemID == op.Item {
-				first = box.Items[i].Approver
-			}
-		}
-		return nil, s.checkSecondApprover(sh, call, op.Approver, first)
+		return nil, s.checkSecondApprover(sh, call, op.Approver, box.FirstApprover(op.Item))
 	}, func() (wallet.Op, error) { return op, nil })
 	if err != nil {
 		return nil, err
