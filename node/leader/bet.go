@@ -150,7 +150,9 @@ func (s *Service) openRound(ctx context.Context, p *spin, casino CasinoWallet, b
 		}
 	}
 	if !receipt.HasBalance {
-		receipt.BalanceMinor = box.BalanceMinor - intent.CostMinor
+		if receipt.BalanceMinor, err = casino.Balance(ctx, player); err != nil {
+			receipt.BalanceMinor = box.BalanceMinor - intent.CostMinor
+		}
 	}
 	return s.playDebited(ctx, p, wallet.Debit{Bet: bet, BalanceMinor: max(receipt.BalanceMinor, 0)})
 }

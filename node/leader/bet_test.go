@@ -177,6 +177,20 @@ func TestBet_Refusals(t *testing.T) {
 	})
 }
 
+func TestBet_ReceiptWithoutABalance(t *testing.T) {
+	withCasino(t, func(t *testing.T, c *casinoBench) {
+		p := c.player(t, casinoFundsMinor)
+		c.on(func(w http.ResponseWriter, r *http.Request, _ string) bool {
+			c.books.ServeHTTP(httptest.NewRecorder(), r)
+			return json.NewEncoder(w).Encode(pam.Response{Status: pam.StatusOK}) == nil
+		})
+		res, err := p.play(p.session, 1, "")
+		if want := casinoFundsMinor - 100 + res.GetWinMinor(); err != nil || res.GetBalanceMinor() != want {
+			t.Errorf("the player sees the balance %d (%v), want %d", res.GetBalanceMinor(), err, want)
+		}
+	})
+}
+
 func TestBet_HungWalletIsBounded(t *testing.T) {
 	withCasino(t, func(t *testing.T, c *casinoBench) {
 		var bets atomic.Int32
