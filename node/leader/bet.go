@@ -119,16 +119,16 @@ func (s *Service) needsBet(p *spin) bool {
 func (s *Service) openRound(ctx context.Context, p *spin, casino CasinoWallet, bet wallet.BetID) (wallet.Result, error) {
 	release, err := casino.Admit(true)
 	if err != nil {
-		return wallet.Result{}, refuse(wallet.CodeCasinoUnavailable, "%v", err)
+		return s.refuseBet(ctx, p, refuse(wallet.CodeCasinoUnavailable, "%v", err))
 	}
 	defer release()
 	box, err := s.payDebts(ctx, p.step.Wallet)
 	if err != nil {
-		return wallet.Result{}, err
+		return s.refuseBet(ctx, p, err)
 	}
 	player, err := s.casinoPlayer(&box, p.evaluation.Game)
 	if err != nil {
-		return wallet.Result{}, err
+		return s.refuseBet(ctx, p, err)
 	}
 	transaction := pam.Transaction{ItemID: wallet.ItemID{Bet: bet, Kind: wallet.ItemBet}, Game: p.evaluation.Game, GrantID: p.step.GrantID, Time: s.cfg.Now()}
 	if mutantEarlyBet {
@@ -155,6 +155,15 @@ func (s *Service) openRound(ctx context.Context, p *spin, casino CasinoWallet, b
 		}
 	}
 	return s.playDebited(ctx, p, wallet.Debit{Bet: bet, BalanceMinor: max(receipt.BalanceMinor, 0)})
+}
+
+// refuseBet returns the reason why no bet is placed, unless the step is already committed. A
+// refusal passes through the proposer, because the local state may be stale (PROTOCOL 9 and 20).
+func (s *Service) refuseBet(ctx context.Context, p *spin, reason error) (wallet.Result, error) {
+	if _, refused := errors.AsType[*wallet.Refusal](reason); !refused {
+		return wallet.Result{}, reason
+	}
+	return s.commit(ctx, p.call, p.step.Wallet, p.lookUp, func() (wallet.Op, error) { return nil, reason })
 }
 
 // playDebited commits the step that the casino has debited, or cancels its bet.

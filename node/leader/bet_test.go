@@ -20,6 +20,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/casino/pam"
 	"github.com/edgereel/edgereel/internal/casino/sandbox"
 	"github.com/edgereel/edgereel/internal/testkit/oneshard"
@@ -42,6 +43,28 @@ type casinoBench struct {
 	// intercept, if set, gets each transaction first, and reports whether it has responded.
 	intercept atomic.Pointer[interceptor]
 	players   byte
+	group     faultyGroup
+	link      *wallets.Link
+}
+
+// faultyGroup is a shard whose replica can lag.
+type faultyGroup struct {
+	*oneshard.Shard
+	// behind, if set, is the state that View reads until the next task is submitted.
+	behind atomic.Pointer[wallet.Shard]
+}
+
+func (g *faultyGroup) View(fn func(*wallet.Shard)) {
+	if behind := g.behind.Load(); behind != nil {
+		fn(behind)
+		return
+	}
+	g.Shard.View(fn)
+}
+
+func (g *faultyGroup) Submit(ctx context.Context, task consensus.Task) (consensus.Answer, error) {
+	g.behind.Store(nil)
+	return g.Shard.Submit(ctx, task)
 }
 
 type interceptor func(w http.ResponseWriter, r *http.Request, transactionType string) bool
@@ -73,8 +96,9 @@ func withCasino(t *testing.T, test func(*testing.T, *casinoBench)) {
 	synctest.Test(t, func(t *testing.T) {
 		set := &wallets.Set{Transport: sandbox.InProcess{Handler: c}, Metrics: noCasinoMetrics{}, Now: time.Now, Log: slog.New(slog.DiscardHandler)}
 		set.Configure([]config.SeamlessWallet{{Operator: "nova", URL: "https://casino.invalid", KeyFile: keyFile, MaxPending: casinoMaxPending}})
+		c.group.Shard, c.link = c.Shard, set.Get("nova")
 		c.restart(func(cfg *leader.Config) {
-			cfg.Now, cfg.OpenIdentity = time.Now, c.Directory.OpenIdentity
+			cfg.Group, cfg.Now, cfg.OpenIdentity = &c.group, time.Now, c.Directory.OpenIdentity
 			cfg.CasinoWallet = func(operator string) leader.CasinoWallet {
 				if link := set.Get(operator); link != nil {
 					return link
@@ -174,6 +198,32 @@ func TestBet_Refusals(t *testing.T) {
 		if left := allIn.outbox(t); len(left) != 0 || c.books.BalanceMinor(allIn.token) != 100 || c.metrics.evaluated != 0 {
 			t.Errorf("the outbox has %v, the casino %v", left, c.books.Entries())
 		}
+	})
+}
+
+// A new leader may not yet have applied the step that a player retries.
+func TestBet_KeyIsLookedUpBeforeARefusal(t *testing.T) {
+	withCasino(t, func(t *testing.T, c *casinoBench) {
+		p := c.player(t, casinoFundsMinor)
+		var snapshot []byte
+		c.View(func(sh *wallet.Shard) { snapshot = sh.Snapshot() })
+		behind, restoreErr := wallet.Restore(snapshot)
+		first, err := p.play(p.session, 1, "")
+		if err != nil || restoreErr != nil {
+			t.Fatal(err, restoreErr)
+		}
+		synctest.Wait()
+		for range casinoMaxPending {
+			if _, err := c.link.Admit(false); err != nil {
+				t.Fatal(err)
+			}
+		}
+		c.group.behind.Store(behind)
+		if retry, err := p.play(p.session, 1, ""); err != nil || !proto.Equal(first, retry) {
+			t.Errorf("the retry gives %v, %v", retry, err)
+		}
+		_, err = p.play(p.session, 2, "")
+		refused(t, err, notApplied, "casino_unavailable")
 	})
 }
 
