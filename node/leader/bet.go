@@ -168,13 +168,16 @@ func (s *Service) refuseBet(ctx context.Context, p *spin, reason error) (wallet.
 
 // playDebited commits the step that the casino has debited, or cancels its bet.
 func (s *Service) playDebited(ctx context.Context, p *spin, debit wallet.Debit) (wallet.Result, error) {
-	p.step.Debit, p.call.urgent = debit, true
-	res, err := s.propose(ctx, p.call, p.step.Wallet, p)
-	if p.step.Debit = (wallet.Debit{}); err != nil {
+	debited := *p // the proposer may still use it after a timeout
+	debited.step.Debit, p.call.urgent = debit, true
+	res, err := s.propose(ctx, p.call, p.step.Wallet, &debited)
+	if err != nil {
 		// This is refused if the step has committed after all.
 		s.abandonBet(ctx, p.step.Wallet, debit.Bet, wallet.BetUncertain, "")
+		return res, err
 	}
-	return res, err
+	p.evaluation, p.presentation = debited.evaluation, debited.presentation
+	return res, nil
 }
 
 func betOutcome(err error) wallet.DeliveryOutcome {

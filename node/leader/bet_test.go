@@ -47,11 +47,13 @@ type casinoBench struct {
 	link      *wallets.Link
 }
 
-// faultyGroup is a shard whose replica can lag.
+// faultyGroup is a shard whose replica can lag, and whose proposer can stall.
 type faultyGroup struct {
 	*oneshard.Shard
 	// behind, if set, is the state that View reads until the next task is submitted.
 	behind atomic.Pointer[wallet.Shard]
+	// stalled, if not nil, receives the urgent tasks, which then time out.
+	stalled chan consensus.Task
 }
 
 func (g *faultyGroup) View(fn func(*wallet.Shard)) {
@@ -63,7 +65,10 @@ func (g *faultyGroup) View(fn func(*wallet.Shard)) {
 }
 
 func (g *faultyGroup) Submit(ctx context.Context, task consensus.Task) (consensus.Answer, error) {
-	g.behind.Store(nil)
+	if g.behind.Store(nil); g.stalled != nil && task.Priority == consensus.PriorityHigh {
+		g.stalled <- task
+		return consensus.Answer{}, &consensus.Error{Effect: wallet.Unknown, Code: consensus.CodeDeadline, Err: context.DeadlineExceeded}
+	}
 	return g.Shard.Submit(ctx, task)
 }
 
@@ -224,6 +229,19 @@ func TestBet_KeyIsLookedUpBeforeARefusal(t *testing.T) {
 		}
 		_, err = p.play(p.session, 2, "")
 		refused(t, err, notApplied, "casino_unavailable")
+	})
+}
+
+// The proposer may still be reading a task after Submit has timed out.
+func TestBet_TimeoutLeavesTheTaskUnchanged(t *testing.T) {
+	withCasino(t, func(t *testing.T, c *casinoBench) {
+		p := c.player(t, casinoFundsMinor)
+		c.group.stalled = make(chan consensus.Task, 2) // the step and its cancellation
+		_, err := p.play(p.session, 1, "")
+		refused(t, err, unknown, "deadline")
+		if res, err := c.Submit(t.Context(), <-c.group.stalled); err != nil || res.Kind != wallet.KindPlay {
+			t.Errorf("the stalled step gives %s, %v", res.Kind, err)
+		}
 	})
 }
 
