@@ -86,11 +86,16 @@ func (g *Gateway) serveWatch(ctx context.Context, credentials *edgereelv1.Creden
 		return nil, err
 	}
 	page, _ := response.(*edgereelv1.GetStatementResponse)
-	visible := &edgereelv1.GetStatementResponse{Position: page.GetPosition()}
+	visible := &edgereelv1.GetStatementResponse{Position: page.GetPosition(), Wallet: page.GetWallet(), Seamless: page.GetSeamless()}
 	for _, line := range page.GetLines() {
-		visible.Lines = append(visible.Lines, &edgereelv1.StatementLine{
+		shown := &edgereelv1.StatementLine{
 			WalletSeq: line.GetWalletSeq(), TimeMs: line.GetTimeMs(), Kind: line.GetKind(), ChangeMinor: line.GetChangeMinor(), BalanceMinor: line.GetBalanceMinor(),
-		})
+		}
+		if page.GetSeamless() { // for showCasinoBalance
+			shown.Step, shown.CostMinor, shown.PaidMinor = line.GetStep(), line.GetCostMinor(), line.GetPaidMinor()
+			shown.CasinoRound, shown.CasinoBalanceMinor = line.GetCasinoRound(), line.GetCasinoBalanceMinor()
+		}
+		visible.Lines = append(visible.Lines, shown)
 	}
 	return visible, nil
 }
