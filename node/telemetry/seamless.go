@@ -15,10 +15,13 @@ type seamlessMetrics struct {
 	callTime              *prometheus.HistogramVec
 	configured, held      *prometheus.GaugeVec
 	items, amount, oldest *prometheus.GaugeVec
+	series                *outboxSeries
+}
 
-	// mu guards series, which has the labels of each shard's outbox gauges.
-	mu     sync.Mutex
-	series map[uint32]map[[5]string]bool
+// outboxSeries has the labels of each shard's outbox gauges. The mutex guards byShard.
+type outboxSeries struct {
+	mu      sync.Mutex
+	byShard map[uint32]map[[5]string]bool
 }
 
 // create initializes the metrics and returns them for registration.
@@ -31,7 +34,7 @@ func (s *seamlessMetrics) create() []prometheus.Collector {
 	s.items = gauge("outbox_items", "Transactions that a casino has not acknowledged, in the shards that this node leads.", of...)
 	s.amount = gauge("outbox_amount_minor", "The sum of those transactions, in minor units.", of...)
 	s.oldest = gauge("outbox_oldest_seconds", "The age of the oldest of those transactions.", of...)
-	s.series = map[uint32]map[[5]string]bool{}
+	s.series = &outboxSeries{byShard: map[uint32]map[[5]string]bool{}}
 	return []prometheus.Collector{s.calls, s.callTime, s.configured, s.held, s.items, s.amount, s.oldest}
 }
 
@@ -57,14 +60,14 @@ func (m *Metrics) Outbox(shard uint32, totals []*edgereelv1.OutboxTotal, now tim
 		s.amount.WithLabelValues(labels[:]...).Set(float64(t.GetAmountMinor()))
 		s.oldest.WithLabelValues(labels[:]...).Set(max(now.Sub(time.UnixMilli(t.GetOldestCreatedAtMs())).Seconds(), 0))
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for labels := range s.series[shard] {
+	s.series.mu.Lock()
+	defer s.series.mu.Unlock()
+	for labels := range s.series.byShard[shard] {
 		if !current[labels] {
 			s.items.DeleteLabelValues(labels[:]...)
 			s.amount.DeleteLabelValues(labels[:]...)
 			s.oldest.DeleteLabelValues(labels[:]...)
 		}
 	}
-	s.series[shard] = current
+	s.series.byShard[shard] = current
 }
