@@ -201,7 +201,7 @@ func (s *Service) abandonBet(ctx context.Context, id wallet.ID, bet wallet.BetID
 // payDebts delivers the wins and refunds that a player is owed, and returns their outbox. A player
 // who is still owed money places no new bet.
 func (s *Service) payDebts(ctx context.Context, id wallet.ID) (wallet.Outbox, error) {
-	box, _ := s.outboxOf(id)
+	box := s.outboxOf(id)
 	for _, reason := range []deliveryReason{onlyJoin, forPlayer} {
 		if !owesPlayer(&box) {
 			return box, nil
@@ -209,7 +209,7 @@ func (s *Service) payDebts(ctx context.Context, id wallet.ID) (wallet.Outbox, er
 		if err := await(ctx, s.sender.start(id, reason)); err != nil {
 			return box, err
 		}
-		box, _ = s.outboxOf(id)
+		box = s.outboxOf(id)
 	}
 	switch {
 	case !owesPlayer(&box):

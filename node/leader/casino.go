@@ -41,9 +41,10 @@ func (s *Service) casinoOf(operator string) CasinoWallet {
 	return s.cfg.CasinoWallet(operator)
 }
 
-func (s *Service) outboxOf(id wallet.ID) (box wallet.Outbox, seamless bool) {
-	s.cfg.Group.View(func(sh *wallet.Shard) { box, seamless = sh.Outbox(id) })
-	return box, seamless
+// outboxOf returns an empty outbox if the wallet is not seamless.
+func (s *Service) outboxOf(id wallet.ID) (box wallet.Outbox) {
+	s.cfg.Group.View(func(sh *wallet.Shard) { box, _ = sh.Outbox(id) })
+	return box
 }
 
 // tokenSeparator is part of neither a player id nor a token.
@@ -96,7 +97,7 @@ func casinoRefusal(err error) error {
 // casinoBalance asks the casino for a player's balance. If that fails it returns the last known
 // one, so that an open round can still be finished.
 func (s *Service) casinoBalance(ctx context.Context, call *Call, id wallet.ID) (int64, error) {
-	box, _ := s.outboxOf(id)
+	box := s.outboxOf(id)
 	balanceMinor, err := s.askBalance(ctx, &box, call.Principal.GetGame())
 	if err != nil && box.HasPlayed {
 		return box.BalanceMinor, nil

@@ -144,7 +144,7 @@ type outboxPass struct {
 // run stops at the first failure, because the next item would probably wait for a timeout too.
 func (p *outboxPass) run(ctx context.Context) {
 	s := p.service
-	box, _ := s.outboxOf(p.id)
+	box := s.outboxOf(p.id)
 	casino := s.casinoOf(box.Operator)
 	if casino == nil {
 		return
@@ -161,7 +161,7 @@ func (p *outboxPass) run(ctx context.Context) {
 		if s.commitOutbox(ctx, p.id, &wallet.Read{Wallet: p.id}) != nil {
 			return
 		}
-		box, _ = s.outboxOf(p.id)
+		box = s.outboxOf(p.id)
 	}
 	p.tried = p.tried[:0]
 	for item := p.next(&box); item != nil && s.sender.active(); item = p.next(&box) {
@@ -170,7 +170,7 @@ func (p *outboxPass) run(ctx context.Context) {
 		}
 		err := p.send(ctx, casino, &box, item)
 		p.sentAt[item.ItemID] = s.cfg.Now()
-		if box, _ = s.outboxOf(p.id); err != nil {
+		if box = s.outboxOf(p.id); err != nil {
 			break
 		}
 	}
