@@ -216,10 +216,13 @@ func (r *roundCheck) describeItem(kind wallet.ItemKind, item *edgereelv1.OutboxI
 	}
 	switch wallet.ItemStatus(item.GetStatus()) {
 	case wallet.ItemRefused:
-		r.add(Refused, kind, "the %s of %s is in the outbox, refused with %.64q, and %s", kind, amount, item.GetRefusal(), atCasino)
+		e := r.add(Refused, kind, "the %s of %s is in the outbox, refused with %.64q, and %s", kind, amount, item.GetRefusal(), atCasino)
+		if r.booked[kind] != nil {
+			e.Do = removeItem
+		}
 	case wallet.ItemInDoubt:
 		if end := cmp.Or(r.booked[wallet.ItemWin], r.booked[wallet.ItemCancel]); end != nil {
-			r.add(InDoubt, kind, "the bet of %s is from before a restore, and the casino has ended its round with a %s of %s", amount, end.Kind, end).Do = removeInDoubt
+			r.add(InDoubt, kind, "the bet of %s is from before a restore, and the casino has ended its round with a %s of %s", amount, end.Kind, end).Do = removeItem
 		} else if r.booked[kind] == nil && r.period.nearStart(item.GetCreatedAtMs()) {
 			r.add(InDoubt, kind, "the bet of %s is from before a restore, and may be older than the file", amount).Do = widenForInDoubt
 		} else {

@@ -35,15 +35,17 @@ var advice = map[Kind]string{
 	SettledOpenRound: "The round was finished in history that a restore has lost. End it with `edgereel round resolve`. " +
 		"Its win has the id that the casino has booked, so the player is not paid again.",
 	Duplicate: "Remove the row if exports overlap. If the casino has booked it twice, have it reverse one booking, and run `edgereel operator verify`.",
-	Refused:   "Have the casino fix the cause, and the item is delivered within ten minutes. Or have it correct the balance by hand, and run `edgereel operator settle ID --as remove`.",
-	InDoubt:   "If the file reaches to the time at which the old cluster stopped, refund the bet with `edgereel operator settle ID --as cancel`.",
+	Refused: "Have the casino fix the cause, and the item is delivered within ten minutes, unless a settlement has been requested. " +
+		"Or stop the retries with `edgereel operator settle ID --as remove`, check that the casino has not booked the item, " +
+		"have it correct the balance by hand, and then give the second approval.",
+	InDoubt: "If the file reaches to the time at which the old cluster stopped, refund the bet with `edgereel operator settle ID --as cancel`.",
 
 	InOutbox: "Nothing, unless it stays there: `edgereel operator outbox` shows its state. A held item needs `edgereel operator set OPERATOR --resume-outbox`.",
 	NearEdge: "Nothing, if the neighbouring file has it. To be sure, compare a file that spans this edge of the range.",
 }
 
-// The advice for a bet in doubt depends on what the file shows.
+// The advice for an outbox item depends on what the file shows.
 const (
-	removeInDoubt   = "Move no money. End the item with `edgereel operator settle ID --as remove`."
+	removeItem      = "Move no money. End the item with `edgereel operator settle ID --as remove`."
 	widenForInDoubt = "Compare a file and a range that begin before this bet."
 )

@@ -173,3 +173,19 @@ func TestReport_SaysWhenTheLedgerIsIncomplete(t *testing.T) {
 		}
 	}
 }
+
+func TestReport_NeverAdvisesPayingARefusedWinTwice(t *testing.T) {
+	played := &edgereelv1.FollowResponse{Events: []*event{opened(0), closed(0)}}
+	booked := compare(t, "@-bet,1.00,EUR\n@-win,2.50,EUR\n", "win refused", played).Differences
+	if len(booked) != 1 || !strings.HasPrefix(booked[0].Do, "Move no money") {
+		t.Errorf("the casino has booked the win, but got %+v", booked)
+	}
+	// The win is retried until the first approval, so that must precede the payment.
+	lacking := compare(t, "@-bet,1.00,EUR\n", "win refused", played).Differences
+	if len(lacking) != 1 {
+		t.Fatalf("got %+v", lacking)
+	}
+	if before, _, ok := strings.Cut(lacking[0].Do, "by hand"); !ok || !strings.Contains(before, "operator settle") {
+		t.Errorf("the advice pays before it stops the retries: %s", lacking[0].Do)
+	}
+}
