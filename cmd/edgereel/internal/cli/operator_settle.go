@@ -37,8 +37,9 @@ func (*operatorSettle) Help() string {
 from before a restore. Two of the operator's approvers must request the same settlement.
 After the first request, the item is no longer sent.
 
-Removing a win or a cancellation pays nothing, so do it only when the casino has corrected
-the player's balance itself. For a bet that is in doubt, operator reconcile says which
+Removing a win or a cancellation pays nothing, so the casino must correct the player's
+balance itself. Give the first approval before it does, or a retry could pay the player
+twice, and the second afterwards. For a bet that is in doubt, operator reconcile says which
 settlement is right.
 
 Exit codes: 0 the approval is committed (the output shows whether the item is settled), 1

@@ -65,7 +65,7 @@ func (c *cluster) seamlessWallets() {
 		}
 		if b := o.backlogs["refused"]; b.items > 0 {
 			report(check, fmt.Sprintf("it has refused wins or refunds (%s)", b),
-				"read the casino's error codes with "+list+"; have it fix the cause, or pay by hand and use `edgereel operator settle`")
+				"read the casino's error codes with "+list+"; have it fix the cause, or stop the retries with `edgereel operator settle` before it pays by hand")
 		}
 		if b := o.backlogs["in_doubt"]; b.items > 0 {
 			report(check, fmt.Sprintf("bets from before a restore are in doubt (%s)", b),

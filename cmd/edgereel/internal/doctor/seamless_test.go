@@ -46,6 +46,9 @@ func TestSeamlessWallets(t *testing.T) {
 		var got strings.Builder
 		for _, f := range c.found {
 			fmt.Fprintf(&got, "%s: %s\n", f.State, f.Says)
+			if before, _, pays := strings.Cut(f.Do, "by hand"); pays && !strings.Contains(before, "operator settle") {
+				t.Errorf("the advice pays before it stops the retries: %s", f.Do)
+			}
 		}
 		if got.String() != test.want {
 			t.Errorf("%s\ngot  %q\nwant %q", test.metrics, &got, test.want)
