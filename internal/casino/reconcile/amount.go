@@ -59,6 +59,11 @@ func setAmounts(rows []Row, written []string, mark string) error {
 
 var ungrouped = strings.NewReplacer(".", "", ",", "", " ", "")
 
+// isLoss reports whether a row is a win of 0.
+func isLoss(r Row) bool {
+	return r.Kind == wallet.ItemWin && strings.Trim(string(r.amount), "0.") == ""
+}
+
 // minor returns a row's amount in the minor units of its currency.
 func (r *Row) minor(currency wallet.Currency) (int64, error) {
 	if r.inMinor {

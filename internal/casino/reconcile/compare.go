@@ -57,6 +57,8 @@ type roundCheck struct {
 	*round
 	id     wallet.BetID
 	period Period
+	// hasLosses is true if the file has any win of 0.
+	hasLosses bool
 	// booked has the file's first row of each kind.
 	booked map[wallet.ItemKind]*booking
 	found  []Entry
@@ -68,8 +70,9 @@ func (c *Comparison) Report(operator string) (*Report, error) {
 		Schema: 1, Operator: operator, FromMS: c.period.FromMS, ToMS: c.period.ToMS, Rows: len(c.file.Rows), Skipped: c.file.Skipped,
 		Differences: []Entry{}, Undecided: []Entry{}, Incomplete: append([]string{}, slices.Compact(c.incomplete)...),
 	}
+	hasLosses := slices.ContainsFunc(c.file.Rows, isLoss)
 	for id, r := range c.rounds {
-		check := &roundCheck{round: r, id: id, period: c.period, booked: map[wallet.ItemKind]*booking{}}
+		check := &roundCheck{round: r, id: id, period: c.period, hasLosses: hasLosses, booked: map[wallet.ItemKind]*booking{}}
 		for _, row := range r.rows {
 			currency, err := c.currencyOf(row, r)
 			if err != nil {
@@ -135,6 +138,9 @@ func (r *roundCheck) add(kind Kind, of wallet.ItemKind, format string, args ...a
 	currency := r.currency
 	if b := r.booked[of]; b != nil {
 		e.Line, e.CasinoMinor, currency = b.Line, &b.amountMinor, cmp.Or(currency, b.currency)
+		if (kind == UnknownBet || kind == InDoubt) && !r.hasLosses {
+			e.Do = askForLosses + e.Do
+		}
 	}
 	if p := r.posted(of); p != nil {
 		e.LedgerMinor = &p.amountMinor

@@ -49,3 +49,7 @@ const (
 	removeItem      = "Move no money. End the item with `edgereel operator settle ID --as remove`."
 	widenForInDoubt = "Compare a file and a range that begin before this bet."
 )
+
+// askForLosses precedes the advice to refund a bet, because a round that the player lost looks
+// like a bet that was never played if its win of 0 is left out.
+const askForLosses = "The file has no win of 0. If the export omits such rows, the player may have played and lost, so first compare a file that has them. "
