@@ -146,17 +146,27 @@ var (
 	}
 )
 
+// itemID reads a row's id. It falls back to the round and the type, because the id column may
+// have the casino's own ids.
+func (h *header) itemID(cells []string) (wallet.ItemID, error) {
+	id, err := wallet.ParseItemID(strings.ToLower(h.cell(cells, roleID)))
+	if err == nil {
+		return id, nil
+	}
+	round, kind := h.cell(cells, roleRound), h.cell(cells, roleType)
+	if h.has(roleID) && (!h.has(roleType) || !roundID.MatchString(round)) {
+		return id, err
+	}
+	return wallet.ParseItemID(strings.ToLower(round + "-" + cmp.Or(kindsByType[normalize(kind)], kind)))
+}
+
 // readRow returns nil for a line that is no booked transaction of Edgereel's.
 func (f *File) readRow(h *header, cells []string, format Format) (*Row, error) {
 	if slices.ContainsFunc(cells, func(c string) bool { return strings.Contains(c, "\n") && roundID.MatchString(c) }) {
 		return nil, errors.New("a quotation mark is not closed")
 	}
 	text := strings.TrimSpace(strings.Join(cells, " "))
-	written := h.cell(cells, roleID)
-	if !h.has(roleID) {
-		written = h.cell(cells, roleRound) + "-" + cmp.Or(kindsByType[normalize(h.cell(cells, roleType))], h.cell(cells, roleType))
-	}
-	id, err := wallet.ParseItemID(strings.ToLower(written))
+	id, err := h.itemID(cells)
 	switch {
 	case text == "", strings.HasPrefix(text, "#"), err != nil && (h.isRepeatedBy(cells) || footer.MatchString(text) && !roundID.MatchString(text)):
 	case err != nil && format.SkipForeign:
