@@ -43,3 +43,12 @@ func TestWalletStatement_ShowsTheCasinosSide(t *testing.T) {
 	wantTexts(t, table.String(), "play -0.60 EUR 9.40 EUR casino round 5f0c", "total -0.60 EUR")
 	wantTexts(t, csv.String(), ",casino_round,casino_change,casino_balance", ",5f0c,-0.60,9.40")
 }
+
+func TestPlayerBlock_ShowsNoBalanceForASeamlessWallet(t *testing.T) {
+	var out strings.Builder
+	blocked := &edgereelv1.BlockedWallet{Wallet: &edgereelv1.Wallet{Wallet: exampleWallet, Currency: "EUR", Exponent: 2, HeldMinor: 100, Seamless: true}}
+	if err := newPlayerReport("anna", []*edgereelv1.BlockedWallet{blocked}).print(&out); err != nil {
+		t.Fatal(err)
+	}
+	wantTexts(t, out.String(), exampleWallet+" at the casino 1.00 EUR")
+}

@@ -72,6 +72,7 @@ type blockedWalletReport struct {
 	SessionsEnded uint32       `json:"sessions_ended"`
 	OpenRounds    []string     `json:"open_rounds"` // the rounds that are still open; round resolve can settle them
 	Blocked       *blockReport `json:"blocked"`
+	Seamless      bool         `json:"seamless,omitempty"` // true if the casino keeps the balance, so that balance_minor is 0
 }
 
 // blockReport is the set of actions that the player is blocked from. It is null if the
@@ -181,7 +182,7 @@ func newPlayerReport(player string, wallets []*edgereelv1.BlockedWallet, blocks 
 		w := b.GetWallet()
 		one := &blockedWalletReport{
 			Wallet: w.GetWallet(), Currency: w.GetCurrency(), Exponent: w.GetExponent(), BalanceMinor: w.GetBalanceMinor(), HeldMinor: w.GetHeldMinor(),
-			SessionsEnded: b.GetSessionsEnded(), OpenRounds: []string{}, Blocked: newBlockReport(b.GetBlock()),
+			SessionsEnded: b.GetSessionsEnded(), OpenRounds: []string{}, Blocked: newBlockReport(b.GetBlock()), Seamless: w.GetSeamless(),
 		}
 		for _, s := range w.GetSessions() {
 			if r := s.GetOpenRound(); r != nil {
@@ -215,7 +216,11 @@ func (r *playerReport) print(out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "WALLET\tBALANCE\tHELD\tBLOCKED FROM\tSESSIONS ENDED\tOPEN ROUNDS")
 	for _, w := range r.Wallets {
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%d\t%s\n", w.Wallet, amount(w.BalanceMinor, w.Exponent, w.Currency), amount(w.HeldMinor, w.Exponent, w.Currency),
+		balance := amount(w.BalanceMinor, w.Exponent, w.Currency)
+		if w.Seamless {
+			balance = "at the casino"
+		}
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%d\t%s\n", w.Wallet, balance, amount(w.HeldMinor, w.Exponent, w.Currency),
 			w.Blocked.from(), w.SessionsEnded, strings.Join(w.OpenRounds, " "))
 	}
 	if err := table.Flush(); err != nil || len(r.Blocks) == 0 {
