@@ -55,6 +55,9 @@ type Config struct {
 	// Patience is the maximum number of retries of a game step whose outcome is
 	// unknown. Each retry gets a fresh timeout. The default is 4.
 	Patience int
+	// OutlastCasino lets players bet again for as long as a seamless wallet is unavailable.
+	// Otherwise they give up after Patience refusals in a row.
+	OutlastCasino bool
 	// Think is the pause between two rounds of a player.
 	Think time.Duration
 	// Stagger spreads the players' starts evenly over one Think, so that they do not play in step.
@@ -188,17 +191,22 @@ func (p *player) rounds(ctx context.Context) error {
 	if err := p.finishRound(calls); err != nil {
 		return err
 	}
+	unavailable := 0
 	for ctx.Err() == nil && p.tickets.Add(1) <= int64(p.cfg.Rounds) {
 		if err := p.leaveFullSession(calls); err != nil {
 			return err
 		}
 		if err := p.round(calls); client.CodeOf(err) == client.CodeCasinoUnavailable && client.EffectOf(err) == client.NotApplied {
+			if unavailable++; unavailable > p.cfg.Patience && !p.cfg.OutlastCasino {
+				return err
+			}
 			p.tickets.Add(-1)
 			wait.For(ctx, casinoPause)
 			continue
 		} else if err != nil {
 			return err
 		}
+		unavailable = 0
 		p.tally.round()
 		if p.cfg.Progress != nil {
 			p.cfg.Progress(1)

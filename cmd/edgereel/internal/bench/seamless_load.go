@@ -73,7 +73,8 @@ func (b *twoBrands) run(ctx context.Context, measure func(), groups ...playerGro
 		histories = append(histories, h)
 		players.Go(func() error {
 			_, err := load.Run(playing, load.Config{
-				Client: access, Seats: g.seats, Game: benchGame, StakeMinor: benchStake, Rounds: math.MaxInt32, Seed: 1,
+				OutlastCasino: true,
+				Client:        access, Seats: g.seats, Game: benchGame, StakeMinor: benchStake, Rounds: math.MaxInt32, Seed: 1,
 				Think: g.pause, Stagger: true, KeepSessions: true, Record: h.add,
 			})
 			return err
