@@ -32,7 +32,7 @@ export function Settle({ api, item, onClose }: { api: Api; item: OutboxItem; onC
           question:
             settlement === "cancel"
               ? `Cancel ${what}? Confirm only if its round was never played.`
-              : `Remove ${what}? It will never be sent. Confirm only if the casino has corrected the player's account.`,
+              : `Remove ${what}? The first approval stops it from being sent. The casino should pay by hand only after that.`,
           send: async () => {
             const request = { wallet, transactionId, settlement, approver, reason };
             const { settled } = await api.any("OutboxService/SettleOutboxItem", request);
