@@ -103,6 +103,18 @@ func (s *Service) configOf(node string, i keystore.Invitation) (config.Config, e
 	return cfg, nil
 }
 
+// invitationOf returns the invitation that a join token may redeem with a public key.
+func invitationOf(r *keystore.Record, claims *token.Claims, publicKey []byte) (keystore.Invitation, error) {
+	switch i, found := r.Invitations[claims.Operator]; {
+	case claims.Generation > r.Seq: // catching up with the registry has a time limit
+		return i, api.Refuse("not_here", "this node has not learned of the invitation of %s yet", claims.Operator)
+	case !found || i.Number != claims.Generation || i.UsedBy != nil && !bytes.Equal(i.UsedBy, publicKey):
+		return i, api.Refuse("invitation_ended", "the join token of %s was used, replaced or revoked", claims.Operator)
+	default:
+		return i, nil
+	}
+}
+
 // Join redeems a join token and returns the node's certificate, configuration and
 // keys. It revokes earlier certificates for the same name.
 func (s *Service) Join(ctx context.Context, req *edgereelv1.JoinRequest) (res *edgereelv1.JoinResponse, err error) {
@@ -119,10 +131,10 @@ func (s *Service) Join(ctx context.Context, req *edgereelv1.JoinRequest) (res *e
 	claims := gateway.ClaimsOf(ctx)
 	node := claims.Operator
 	err = s.changeAsked(ctx, keystore.Event{By: "node " + s.Store.Config().Node, Action: "node joined", About: node}, func(v *keystore.View, next *keystore.Record) error {
-		i, found := next.Invitations[node]
+		i, err := invitationOf(v.Record(), &claims, request.RawSubjectPublicKeyInfo)
 		switch {
-		case !found || i.Number != claims.Generation || i.UsedBy != nil && !bytes.Equal(i.UsedBy, request.RawSubjectPublicKeyInfo):
-			return api.Refuse("invitation_ended", "the join token of %s was used, replaced or revoked", node)
+		case err != nil:
+			return err
 		case s.alive(node):
 			return errRuns(node)
 		}
