@@ -115,6 +115,9 @@ func connectExisting(ctx context.Context, cfg Config, e Existing) (*run, *existi
 	if cfg.Progress == nil {
 		cfg.Progress = func(string) {}
 	}
+	if cfg.Scenario.Load.Seamless {
+		return nil, nil, fmt.Errorf("%s: load.seamless cannot be used on an existing cluster; use `edgereel-chaos run`", cfg.Scenario.Name)
+	}
 	if err := e.admit(cfg.Scenario); err != nil {
 		return nil, nil, err
 	}

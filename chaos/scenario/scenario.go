@@ -160,9 +160,6 @@ type Injection struct {
 // At returns a copy of the scenario that targets an existing cluster with the layout
 // t. It returns an error if the scenario is not valid for that layout.
 func (s *Scenario) At(t Target) (*Scenario, error) {
-	if s.Load.Seamless {
-		return nil, &Error{File: s.Name, Problems: []Problem{{Text: "load.seamless cannot be used on an existing cluster; use edgereel-chaos run"}}}
-	}
 	moved := *s
 	t.RTT = nil
 	moved.Target = t

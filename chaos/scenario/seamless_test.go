@@ -15,11 +15,4 @@ func TestSeamless_Refusals(t *testing.T) {
 			t.Errorf("%s: got %v, want %q", rest, err, want)
 		}
 	}
-	s, _, err := Ready("seamless-wallet")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := s.At(s.Target); err == nil || !strings.Contains(err.Error(), "existing cluster") {
-		t.Errorf("on an existing cluster: %v", err)
-	}
 }
