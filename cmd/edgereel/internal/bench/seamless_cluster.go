@@ -16,10 +16,10 @@ import (
 	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/dev"
+	"github.com/edgereel/edgereel/internal/casino/sandbox"
 	"github.com/edgereel/edgereel/internal/chaos/testcasino"
 	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/wallet"
 )
 
 const (
@@ -67,7 +67,7 @@ func startTwoBrands(ctx context.Context, cfg ClusterConfig, transferPlayers, sea
 		return nil, fmt.Errorf("create the seamless brand: %w", err)
 	}
 	b.seamless, err = b.seatsOf(ctx, b.token, seamlessPlayers, func(player string) string {
-		return b.casino.Deposit(player, wallet.Currency{Code: benchCurrency, Exponent: 2}, benchFunds)
+		return b.casino.Deposit(player, sandbox.Euro(), benchFunds)
 	})
 	return b, err
 }
