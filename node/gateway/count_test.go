@@ -18,6 +18,7 @@ func TestCount_LeavingAStreamIsNoRefusal(t *testing.T) {
 	g := &Gateway{cfg: Config{Metrics: &refused}}
 	serve := g.count(func(context.Context, connect.Spec, connect.ServerStream) error { return errors.New("ended") })
 	ctx, leave := context.WithCancel(t.Context())
+	defer leave()
 	for range 2 {
 		if serve(ctx, connect.Spec{StreamType: connect.StreamTypeServer}, nil) == nil || refused != 1 {
 			t.Errorf("%d refusals are counted after %v", refused, ctx.Err())

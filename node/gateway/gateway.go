@@ -226,7 +226,7 @@ func (g *Gateway) count(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
 		err := next(ctx, spec, stream)
 		hungUp := spec.StreamType != connect.StreamTypeUnary && errors.Is(ctx.Err(), context.Canceled) // as every follower of a feed does
-		if err != nil && !hungUp && !isBehindEdge(ctx) { // the edge counts its own calls
+		if err != nil && !hungUp && !isBehindEdge(ctx) {                                               // the edge counts its own calls
 			d := api.DetailOf(err)
 			g.cfg.Metrics.Refused(d.GetCode(), api.EffectWord(d.GetEffect()))
 		}

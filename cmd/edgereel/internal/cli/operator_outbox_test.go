@@ -47,7 +47,8 @@ func TestWalletStatement_ShowsTheCasinosSide(t *testing.T) {
 func TestPlayerBlock_ShowsNoBalanceForASeamlessWallet(t *testing.T) {
 	var out strings.Builder
 	blocked := &edgereelv1.BlockedWallet{Wallet: &edgereelv1.Wallet{Wallet: exampleWallet, Currency: "EUR", Exponent: 2, HeldMinor: 100, Seamless: true}}
-	if err := newPlayerReport("anna", []*edgereelv1.BlockedWallet{blocked}).print(&out); err != nil {
+	report := newPlayerReport("anna", []*edgereelv1.BlockedWallet{blocked})
+	if err := report.print(&out); err != nil {
 		t.Fatal(err)
 	}
 	wantTexts(t, out.String(), exampleWallet+" at the casino 1.00 EUR")
