@@ -38,6 +38,9 @@ func (c *Config) keysEvery() time.Duration { return min(20*c.Interval, time.Minu
 // checkEvery is how often a group's other objects are looked for.
 func (c *Config) checkEvery() time.Duration { return min(200*c.Interval, 10*time.Minute) }
 
+// pruneEvery is how often old batches are looked for. The retention may be zero.
+func (c *Config) pruneEvery() time.Duration { return min(c.checkEvery(), max(c.Retention, c.Interval)) }
+
 // elapsed reports whether a period has passed, to the nearest tick.
 func (c *Config) elapsed(since time.Time, period time.Duration) bool {
 	return time.Since(since) >= period-c.tick()/2

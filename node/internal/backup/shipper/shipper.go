@@ -143,7 +143,7 @@ func (s *Shipper) Run(ctx context.Context) {
 // pruneBatches runs on every uploading node, because batches belong to no group.
 func (s *Shipper) pruneBatches(ctx context.Context) {
 	uploads := func(id uint32) bool { return s.group(id).status.Load().head.Node == s.cfg.Node }
-	for wait.For(ctx, min(s.cfg.checkEvery(), s.cfg.Retention)) {
+	for wait.For(ctx, s.cfg.pruneEvery()) {
 		if !slices.ContainsFunc(s.cfg.Groups(), uploads) {
 			continue
 		}
