@@ -125,7 +125,7 @@ test("the console shows refused wins, and two approvers settle one", async (t) =
     await button(page, `Settle ${id}`).click();
     await page.getByLabel("Reason").fill("Credited by hand <7>");
     await button(page, "Review").click();
-    await sees(page, "It will never be sent.");
+    await sees(page, "The first approval stops it from being sent.");
     if (page === lee) await audit(page, "seamless-outbox");
     await button(page, "Confirm").click();
     await sees(page, result);
