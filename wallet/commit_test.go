@@ -87,3 +87,28 @@ func TestCommitSeed_Ends(t *testing.T) {
 	w.one(third)
 	w.one(opening(third))
 }
+
+func TestOpenSession_PointsToItsSeed(t *testing.T) {
+	w := newWorld(t)
+	old, upgraded, committed, drawn := w.open(1, 1000), w.open(2, 1000), w.open(3, 1000), w.open(4, 1000)
+	w.must(&wallet.Activate{Version: 6}, commitOp(old, 1, 1, 0), commitOp(upgraded, 1, 1, 0))
+	if res := w.one(opening(commitOp(old, 1, 1, 0))); res.SeedSeq != 0 {
+		t.Errorf("a session of version 6 points to %d", res.SeedSeq)
+	}
+	w.must(&wallet.Activate{Version: 7})
+	if res := w.one(opening(commitOp(upgraded, 1, 1, 0))); res.SeedSeq != 0 {
+		t.Errorf("a session with a commitment of version 6 points to %d", res.SeedSeq)
+	}
+	commitSeq := w.one(commitOp(committed, 1, 1, 0)).Seq
+	if res := w.one(opening(commitOp(drawn, 1, 1, 0))); res.SeedSeq != res.Seq {
+		t.Errorf("a session without a commitment points to %d, want its own sequence %d", res.SeedSeq, res.Seq)
+	}
+	entry := wallet.Entry{Version: 7, Ops: []wallet.Op{opening(commitOp(committed, 1, 1, 0))}}
+	out, err := restored(t, w.s).Apply(entry.Encode())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if res, err := wallet.DecodeResult(out.Records[0].Result); err != nil || res.SeedSeq != commitSeq {
+		t.Errorf("after a snapshot, the record is %+v, %v; want it to point to %d", res, err, commitSeq)
+	}
+}

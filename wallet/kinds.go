@@ -49,6 +49,9 @@ const versionReconcile = 7
 // limits follow a player into their other wallets.
 const versionPlayerLimits = 7
 
+// versionSeedSeq is the first version in which a session's opening points to its CommitSeed.
+const versionSeedSeq = 7
+
 // Kind identifies the type of an operation. The values are stored in the log, and are
 // never changed or reused.
 type Kind uint8

@@ -53,6 +53,9 @@ func (o *CommitSeed) apply(s *Shard) (*Result, error) {
 	}
 	a := s.account(o.Wallet)
 	a.next = &Committed{Commitment: o.Commitment, Sealed: o.Sealed, KeyID: o.KeyID, epoch: s.epoch, atMS: s.nowMS}
+	if s.version >= versionSeedSeq {
+		a.next.seq = s.seq + 1
+	}
 	// a.seq is not incremented. It counts the wallet's activity, and this operation
 	// only prepares a session.
 	res := s.walletResult(a)
@@ -71,6 +74,8 @@ type Committed struct {
 
 	epoch uint32
 	atMS  int64
+	// seq is the sequence of the CommitSeed, or 0 if it predates version 7.
+	seq uint64
 }
 
 // committedNext returns the seed committed for the wallet's next session, or nil if
@@ -104,14 +109,20 @@ func validSeal(commitment Hash, sealed []byte, keyID string) bool {
 }
 
 // takeCommitted checks that a new session uses the committed seed, if there is one,
-// and consumes that seed.
-func (s *Shard) takeCommitted(a *account, o *OpenSession) error {
+// and consumes that seed. It returns the session's Result.SeedSeq.
+func (s *Shard) takeCommitted(a *account, o *OpenSession) (seedSeq uint64, err error) {
 	next := s.committedNext(a)
 	if next != nil && (o.Commitment != next.Commitment || o.KeyID != next.KeyID || !slices.Equal(o.Sealed, next.Sealed)) {
-		return refuseRetryable(CodeStaleEvaluation, "the session must use the seed that was committed for it")
+		return 0, refuseRetryable(CodeStaleEvaluation, "the session must use the seed that was committed for it")
 	}
 	a.next = nil
-	return nil
+	switch {
+	case next != nil:
+		return next.seq, nil
+	case s.version >= versionSeedSeq:
+		return s.seq + 1, nil
+	}
+	return 0, nil
 }
 
 func (c *Committed) pack(w *writer, n *names) {

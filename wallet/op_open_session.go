@@ -122,7 +122,8 @@ func (o *OpenSession) apply(s *Shard) (*Result, error) {
 		return nil, refuse(CodeInvalid, "a session needs a sealed seed, its commitment, and a client seed of at most %d bytes", maxKeyBytes)
 	}
 	a := s.account(o.Wallet)
-	if err := s.takeCommitted(a, o); err != nil {
+	seedSeq, err := s.takeCommitted(a, o)
+	if err != nil {
 		return nil, err
 	}
 	a.lastSession++
@@ -136,7 +137,7 @@ func (o *OpenSession) apply(s *Shard) (*Result, error) {
 	})
 	res := s.walletResult(a)
 	res.Reality = s.startSitting(a)
-	res.Game, res.Session, res.Commitment = o.Game, o.Session, o.Commitment
+	res.Game, res.Session, res.Commitment, res.SeedSeq = o.Game, o.Session, o.Commitment, seedSeq
 	return res, nil
 }
 

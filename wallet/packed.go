@@ -200,6 +200,10 @@ func (a *account) pack(w *writer, n *names) {
 		w.byte(tagCarry)
 		w.fraction(a.carryFraction)
 	}
+	if a.next != nil && a.next.seq != 0 {
+		w.byte(tagSeedSeq)
+		w.uint(a.next.seq)
+	}
 	if a.seamless() {
 		w.byte(tagSeamless)
 		w.bytes(a.packedOutbox)
@@ -270,6 +274,10 @@ func (a *account) unpack(b []byte, list []string) error {
 	if r.tagged(tagCarry) {
 		a.carryFraction = r.fraction()
 		r.set(a.carryFraction != 0)
+	}
+	if a.next != nil && r.tagged(tagSeedSeq) {
+		a.next.seq = r.uint()
+		r.set(a.next.seq != 0)
 	}
 	if r.tagged(tagSeamless) {
 		a.packedOutbox = r.limited()

@@ -67,6 +67,10 @@ type Result struct {
 	Carry CarryResult
 	// Casino is set for an operation on a seamless wallet's bet or round, since version 7.
 	Casino CasinoResult
+	// SeedSeq is set for a new session, since version 7. It is the sequence of the record that
+	// fixed the session's seed: its CommitSeed, or else the opening itself. It is 0 if the
+	// CommitSeed predates version 7.
+	SeedSeq uint64
 
 	// The remaining fields are not encoded. Hash is the chain hash after the
 	// operation, Salt is the salt of its leaf, Detail explains a refusal, and View is

@@ -99,6 +99,10 @@ func (r *Result) encodeBrief(w *writer) {
 		w.byte(tagCarry)
 		r.Carry.encode(w)
 	}
+	if r.SeedSeq != 0 {
+		w.byte(tagSeedSeq)
+		w.uint(r.SeedSeq)
+	}
 	if !r.Casino.Bet.IsZero() {
 		w.byte(tagSeamless)
 		w.id(ID(r.Casino.Bet))
@@ -194,6 +198,10 @@ func (r *Result) decodeBrief(rd *reader) {
 	}
 	if rd.tagged(tagCarry) {
 		r.Carry.decode(rd)
+	}
+	if rd.tagged(tagSeedSeq) {
+		r.SeedSeq = rd.uint()
+		s.check(r.SeedSeq != 0)
 	}
 	if rd.tagged(tagSeamless) {
 		r.Casino = CasinoResult{BetID(rd.id()), rd.int()}

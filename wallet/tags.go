@@ -13,6 +13,7 @@ const (
 	tagExtendedLimits = 0x53
 	tagSiblings       = 0x54
 	tagCarry          = 0x58
+	tagSeedSeq        = 0x5a
 	tagSeamless       = 0x5c
 )
 
