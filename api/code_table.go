@@ -166,6 +166,7 @@ var codes = []Code{
 	{"journal_corrupt", notApplied, connect.CodeFailedPrecondition, plain, "Ask another voter of the shard. The node replaces a sealed segment by itself if another voter has a good copy."},
 	{"cursor_mismatch", notApplied, connect.CodeFailedPrecondition, plain, "Follow the cluster that issued the cursor, or start again with an empty sink."},
 	{"history_missing", notApplied, connect.CodeFailedPrecondition, plain, "Ask another voter of the shard, or continue after the range that the message names."},
+	{"no_proof", notApplied, connect.CodeFailedPrecondition, plain, "Ask the casino for the round's record, which edgereel ledger round exports."},
 	{"not_lost", notApplied, connect.CodeFailedPrecondition, plain, "Start or decommission voters that are down, make the archive available, and name a lost range from the output of edgereel doctor."},
 	{"last_copy", retryable, connect.CodeUnavailable, plain, "Retry once another voter has fetched the segments. To remove the node regardless, stop it first and keep its data directory."},
 	{"archived", notApplied, connect.CodeFailedPrecondition, plain, "Make the archive available to the node, or send the request to another voter of the shard."},

@@ -147,6 +147,7 @@ var procedures = []Procedure{
 	{edgereelv1connect.LobbyServiceGetModuleProcedure, players, Reads, 0, Local | Costly},
 	{edgereelv1connect.LobbyServiceGetRulesProcedure, players, Reads, 0, 0},
 	{edgereelv1connect.LobbyServiceListPlayerRoundsProcedure, players, Reads, 0, Costly},
+	{edgereelv1connect.LobbyServiceProveRoundProcedure, players, Reads, 0, NeedsReplica | Costly},
 
 	{edgereelv1connect.LaunchServiceLaunchProcedure, launches, Reads, 0, 0},
 	{edgereelv1connect.LaunchServiceRedeemProcedure, launching, Keyed, 0, 0},
@@ -194,6 +195,8 @@ var procedures = []Procedure{
 	{edgereelv1connect.AuditServiceHashAtProcedure, overseers, Reads, 0, Local | NeedsReplica | PerOperator},
 	{edgereelv1connect.AuditServiceReadJournalProcedure, auditors, Reads, 0, Local | NeedsReplica | Costly | PerOperator},
 	{edgereelv1connect.AuditServiceReplayProcedure, auditors, Reads, 0, Local | NeedsReplica | Costly | PerOperator},
+	{edgereelv1connect.AuditServiceExportRoundProcedure, auditors, Reads, 0, NeedsReplica | Costly | PerOperator},
+	{edgereelv1connect.AuditServiceGetCheckpointProcedure, auditors, Reads, 0, NeedsReplica | Costly | PerOperator},
 
 	{edgereelv1connect.FeedServiceFollowProcedure, or(auditors, reports), Reads, 0, Local | NeedsReplica | Live | Costly | PerOperator},
 	{edgereelv1connect.FeedServiceDescribeFeedProcedure, or(auditors, reports), Reads, 0, Local | PerOperator},

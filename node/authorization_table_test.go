@@ -20,6 +20,7 @@ var permissions = map[string]struct{ allowed, request string }{
 
 	"LobbyService/GetRules":         {"player other-player", ``},
 	"LobbyService/ListPlayerRounds": {"player", `"wallet":"$wallet","game":"harbor-lines"`},
+	"LobbyService/ProveRound":       {"player", `"wallet":"$wallet","round":"$wallet-9"`},
 
 	"LaunchService/Launch": {anyOperator, ``},
 	"LaunchService/Redeem": {"launch-code", ``},
@@ -67,6 +68,9 @@ var permissions = map[string]struct{ allowed, request string }{
 	"AuditService/HashAt":      {"auditor limited-auditor admin", `"shard":1`},
 	"AuditService/ReadJournal": {"auditor limited-auditor", `"shard":1`},
 	"AuditService/Replay":      {"auditor limited-auditor", `"shard":1`},
+
+	"AuditService/ExportRound":   {"auditor limited-auditor", `"round":"$wallet-9"`},
+	"AuditService/GetCheckpoint": {"auditor limited-auditor", `"shard":1`},
 
 	"ClusterService/Status":         {"auditor limited-auditor admin", ``},
 	"ClusterService/AddVoter":       {"admin", `"node":"absent"`},

@@ -53,6 +53,7 @@ func TestLaunch(t *testing.T) {
 	t.Run("single use", c.testSingleUse)
 	t.Run("bound to the game", c.testBinding)
 	t.Run("rules and history", c.testRulesAndHistory)
+	t.Run("proofs", c.testProofs)
 	t.Run("lifetimes", c.testLifetimes)
 	t.Run("revocation", c.testRevocation)
 	t.Run("limits follow the player", c.testLimitsFollowThePlayer)

@@ -13,6 +13,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/cluster/reach"
+	"github.com/edgereel/edgereel/internal/proofs/tree"
 	"github.com/edgereel/edgereel/node/internal/backup/fence"
 	"github.com/edgereel/edgereel/node/internal/cluster/members"
 	"github.com/edgereel/edgereel/node/internal/cluster/rebalance"
@@ -44,6 +45,7 @@ var meshMethods = map[string]func(*Node, meshCall) ([]byte, error){
 	methodForward:          (*Node).serveForwarded,
 	relay.Method:           (*Node).serveRelayed,
 	peers.MethodTestify:    (*Node).serveTestify,
+	tree.Method:            (*Node).serveRoots,
 	fence.Method:           (*Node).serveLineage,
 	relay.MethodMessage:    func(n *Node, c meshCall) ([]byte, error) { return n.relay.ServeMessage(c.body) },
 	peers.MethodClock:      func(n *Node, _ meshCall) ([]byte, error) { return n.peers.ServeClock() },

@@ -8,10 +8,13 @@ import (
 	"github.com/edgereel/edgereel/node/audit"
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/membership"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // shardIDs returns the cluster's shards, except for one that is still being created.
 func (n *Node) shardIDs() []uint32 { return n.placement.Now().ServingIDs() }
+
+func (n *Node) shardOf(id wallet.ID) uint32 { return n.router.Slots().Of(id.Slot()).ID }
 
 // servingReplica returns this node's replica of a shard. It returns nil if there is none, or
 // if it is still being copied.

@@ -22,8 +22,11 @@ import (
 )
 
 func (n *Node) startPublic() error {
-	auditor := &audit.Service{Node: n.cfg.Node, Modules: n.releases, Seeds: n.keys, Operator: gateway.AuditedOperator, Shards: n.auditedShards, Now: n.now}
-	auditor.WithholdSeeds = n.fence.IsSidelined
+	n.startTrees()
+	auditor := &audit.Service{
+		Node: n.cfg.Node, Modules: n.releases, Seeds: n.keys, Operator: gateway.AuditedOperator, Shards: n.auditedShards, Now: n.now,
+		WithholdSeeds: n.fence.IsSidelined, ShardOf: n.shardOf, Tree: n.tree, Keys: n.trust,
+	}
 	n.cluster.Load = n.monitor.Load
 	studio, err := n.newStudioService()
 	if err != nil {
@@ -32,7 +35,7 @@ func (n *Node) startPublic() error {
 	cfg := gateway.Config{
 		Studio: studio, Telemetry: n.tel, OpenModule: n.games.OpenModule, Rules: n.games.Rules(n.opts.Games).In,
 		Node: n.cfg.Node, Router: n.router, Relay: n.relay, Keys: n.keys, Trust: n.trust, Upgrade: members.UpgradeService{Versions: n.hold, Roster: n.roster, RestrictEdges: n.trust.RestrictEdges, Log: n.log},
-		Games: n.games.List, Replica: n.readableReplica, Audit: auditor, Cluster: n.cluster,
+		Games: n.games.List, Replica: n.readableReplica, Audit: auditor, ProveRound: auditor.ProveToPlayer, Cluster: n.cluster,
 		RatePerSecond: n.cfg.Limits.RatePerSecond, Burst: n.cfg.Limits.Burst, Now: n.now, Rand: n.opts.Rand,
 		Access: n.trust, Policy: n.keys.Policy, ClusterID: n.cfg.Cluster,
 		Metrics: n.tel.Metrics, Logger: n.log,

@@ -21,6 +21,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/proofs/tree"
 	"github.com/edgereel/edgereel/node/audit"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
@@ -35,6 +36,11 @@ type copyOf struct {
 	records []storage.Record
 	scanErr error // returned by Scan, if set
 	scanned int   // the number of records that Scan has read
+	got     int   // the number of calls of Get
+	// unreadable is a range that Get and Scan refuse with unreadErr.
+	unreadable storage.Range
+	unreadErr  error
+	tree       *tree.Tree
 }
 
 func (c *copyOf) View(fn func(*wallet.Shard)) { fn(c.shard) }
@@ -48,15 +54,22 @@ func (c *copyOf) Get(seq uint64) (storage.Record, error) {
 	if seq == 0 || seq > uint64(len(c.records)) {
 		return storage.Record{}, storage.ErrNotFound
 	}
+	if c.got++; c.unreadable.First <= seq && seq <= c.unreadable.Last {
+		return storage.Record{}, c.unreadErr
+	}
 	return c.records[seq-1], nil
 }
+
+func (*copyOf) SegmentRecords() uint32 { return 8 }
 
 func (c *copyOf) Scan(from, to uint64, fn func(storage.Record) error) error {
 	if c.scanErr != nil {
 		return c.scanErr
 	}
 	for seq := from; seq <= to; seq++ {
-		c.scanned++
+		if c.scanned++; c.unreadable.First <= seq && seq <= c.unreadable.Last {
+			return c.unreadErr
+		}
 		if err := fn(c.records[seq-1]); err != nil {
 			return err
 		}
@@ -96,7 +109,8 @@ type world struct {
 	t        *testing.T
 	games    *evaluator
 	module   gamelogic.Game
-	oldNodes bool     // the nodes reject range_only, as v0.2.0 does
+	oldNodes bool     // the nodes reject range_only and ExportRound, as v0.2.0 does
+	operator string   // the only operator that the token may audit, if any
 	lost     []Range  // written off at every node
 	given    [][]byte // modules that a verification is given
 	copies   map[string]*copyOf
@@ -285,6 +299,21 @@ func (s auditService) Replay(ctx context.Context, req *edgereelv1.ReplayRequest)
 	return s.Service.Replay(ctx, req)
 }
 
+func (s auditService) ExportRound(ctx context.Context, req *edgereelv1.ExportRoundRequest) (*edgereelv1.ExportRoundResponse, error) {
+	if s.w.oldNodes {
+		return nil, api.Refuse("unknown_procedure", "no such procedure")
+	}
+	return s.Service.ExportRound(ctx, req)
+}
+
+func (w *world) service(name string) *audit.Service {
+	return &audit.Service{
+		Node: name, Modules: modules(w.games.loaded), Seeds: w.seeds, Operator: func(context.Context) string { return w.operator },
+		Replicas: []audit.Replica{{Shard: 1, State: w.copies[name], Journal: w.copies[name]}},
+		Tree:     func(uint32) *tree.Tree { return w.copies[name].tree }, Keys: voterKey(name),
+	}
+}
+
 // RoundTrip hands a request to the node its address names.
 func (w *world) RoundTrip(request *http.Request) (*http.Response, error) {
 	name := request.URL.Hostname()
@@ -297,10 +326,7 @@ func (w *world) RoundTrip(request *http.Request) (*http.Response, error) {
 	}
 	server := connect.NewServer(api.Effects())
 	edgereelv1connect.RegisterOperatorServiceHandler(server, gateway{w: w})
-	edgereelv1connect.RegisterAuditServiceHandler(server, auditService{w, &audit.Service{
-		Node: name, Modules: modules(w.games.loaded), Seeds: w.seeds,
-		Replicas: []audit.Replica{{Shard: 1, State: w.copies[name], Journal: w.copies[name]}},
-	}})
+	edgereelv1connect.RegisterAuditServiceHandler(server, auditService{w, w.service(name)})
 	body := &bytes.Buffer{}
 	if request.Body != nil {
 		if _, err := body.ReadFrom(request.Body); err != nil {

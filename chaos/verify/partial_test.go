@@ -233,6 +233,8 @@ func TestLedger_ContinuesBehindAWrittenOffRange(t *testing.T) {
 		}
 	}
 	lose(Range{7, 9})
+	gap := storage.Range{First: 7, Last: 9}
+	w.makeUnreadable(gap, &storage.MissingError{Shard: 1, Range: gap, WrittenOff: true})
 	if _, err := w.export(2); err == nil || !strings.Contains(err.Error(), "written off") {
 		t.Errorf("a round whose session was opened in the range: %v", err)
 	}

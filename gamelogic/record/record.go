@@ -34,7 +34,8 @@ type Round struct {
 	WinMinor     int64  `json:"win_minor"` // total of all steps
 	Closed       bool   `json:"closed"`
 	// LedgerVersion is the shard's ledger version when the session opened. OpenedSeq
-	// is the journal sequence number at which the client seed first appears.
+	// is the journal sequence number at which the client seed first appears in the
+	// session or one of the wallet's recent ones.
 	// CommittedSeq is the sequence number of the advance seed commitment, or 0 if
 	// there was none. Records written by v0.1.0 have none of these fields.
 	LedgerVersion uint8  `json:"ledger_version,omitempty"`

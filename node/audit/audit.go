@@ -1,8 +1,9 @@
 // Package audit serves the audit API for this node's replicas. It reports each shard's
-// head, streams its journal, and replays recorded game steps to check their outcomes.
+// head, streams its journal, replays recorded game steps to check their outcomes, exports
+// single rounds, and signs checkpoints and proofs.
 //
 // All responses come from local data, so that an auditor can compare replicas. The
-// package never contacts a leader and repairs nothing.
+// package never contacts a leader and repairs nothing. Only signing needs the other voters.
 package audit
 
 import (
@@ -17,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/proofs/tree"
 	"github.com/edgereel/edgereel/node/internal/mesh/relay"
 	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/storage"
@@ -72,6 +74,12 @@ type Service struct {
 	// WithholdSeeds, if set, reports whether the seeds of earlier epochs must stay sealed whatever
 	// the ledger says, for example because a takeover was undone.
 	WithholdSeeds func() bool
+	// ShardOf returns the shard of a wallet. It may be nil if Replicas has the only shard.
+	ShardOf func(wallet.ID) uint32
+	// Tree returns the Merkle tree of a local replica, or nil. If Tree and Keys are not set, the
+	// service signs nothing.
+	Tree func(shard uint32) *tree.Tree
+	Keys CheckpointKeys
 }
 
 var _ edgereelv1connect.AuditServiceHandler = (*Service)(nil)

@@ -118,6 +118,9 @@ type Config struct {
 	OpenModule func(digest string) ([]byte, error)
 	// Rules returns the rules of a module's release as JSON, or "" if it has none.
 	Rules func(digest, language string) (string, error)
+	// ProveRound returns a player's proof of a round, from a replica that has reached minSeq.
+	// game is the only game that the player's token allows, or "". ProveRound may be nil.
+	ProveRound func(ctx context.Context, round wallet.Ref, game string, minSeq uint64) (string, error)
 	// PageURL returns the page that plays a module. If it is nil, games cannot be launched.
 	PageURL func(operator, game, moduleDigest string) string
 	// AllowedOrigins lists the origins of the web pages that may call the API.
@@ -143,6 +146,7 @@ type Gateway struct {
 	// demoCalls and demoWatches count the calls of demos that are in progress.
 	demoCalls, demoWatches atomic.Int64
 	replicaCalls           replicaCalls
+	playerProofs           atomic.Int64
 	// gameDetails maps module digests to the *edgereelv1.Game that a voter has listed.
 	gameDetails sync.Map
 	// origins is nil if no cross-origin calls are allowed.

@@ -844,6 +844,314 @@ func (x *ReplayMismatch) GetDetail() string {
 	return ""
 }
 
+type ExportRoundRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// WALLET-NUMBER.
+	Round string `protobuf:"bytes,1,opt,name=round,proto3" json:"round,omitempty"`
+	// Also return a proof. The round must be closed.
+	WithProof     bool `protobuf:"varint,2,opt,name=with_proof,json=withProof,proto3" json:"with_proof,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExportRoundRequest) Reset() {
+	*x = ExportRoundRequest{}
+	mi := &file_edgereel_v1_audit_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExportRoundRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExportRoundRequest) ProtoMessage() {}
+
+func (x *ExportRoundRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_audit_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExportRoundRequest.ProtoReflect.Descriptor instead.
+func (*ExportRoundRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *ExportRoundRequest) GetRound() string {
+	if x != nil {
+		return x.Round
+	}
+	return ""
+}
+
+func (x *ExportRoundRequest) GetWithProof() bool {
+	if x != nil {
+		return x.WithProof
+	}
+	return false
+}
+
+type ExportRoundResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The wallet's shard, and the position of the replica that was read. A replica that lags
+	// may lack the round's last records.
+	Shard   uint32 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
+	Epoch   uint32 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	HeadSeq uint64 `protobuf:"varint,3,opt,name=head_seq,json=headSeq,proto3" json:"head_seq,omitempty"`
+	// In the journal's order: a recent session's opening if it had the same client seed, the
+	// seed's commitment, the session's opening, the steps, the resolution and the session's
+	// close. Empty if the replica has no such round that the caller may audit.
+	Entries []*JournalEntry `protobuf:"bytes,4,rep,name=entries,proto3" json:"entries,omitempty"`
+	// If not empty, the reason why the links do not lead to all of the round's records. Search
+	// the shard with ReadJournal instead.
+	NeedsScan string `protobuf:"bytes,5,opt,name=needs_scan,json=needsScan,proto3" json:"needs_scan,omitempty"`
+	// The proof file; see docs/data/proofs.md.
+	ProofJson     string `protobuf:"bytes,6,opt,name=proof_json,json=proofJson,proto3" json:"proof_json,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExportRoundResponse) Reset() {
+	*x = ExportRoundResponse{}
+	mi := &file_edgereel_v1_audit_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExportRoundResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExportRoundResponse) ProtoMessage() {}
+
+func (x *ExportRoundResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_audit_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExportRoundResponse.ProtoReflect.Descriptor instead.
+func (*ExportRoundResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *ExportRoundResponse) GetShard() uint32 {
+	if x != nil {
+		return x.Shard
+	}
+	return 0
+}
+
+func (x *ExportRoundResponse) GetEpoch() uint32 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *ExportRoundResponse) GetHeadSeq() uint64 {
+	if x != nil {
+		return x.HeadSeq
+	}
+	return 0
+}
+
+func (x *ExportRoundResponse) GetEntries() []*JournalEntry {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+func (x *ExportRoundResponse) GetNeedsScan() string {
+	if x != nil {
+		return x.NeedsScan
+	}
+	return ""
+}
+
+func (x *ExportRoundResponse) GetProofJson() string {
+	if x != nil {
+		return x.ProofJson
+	}
+	return ""
+}
+
+type GetCheckpointRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Shard uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
+	// The tree sizes of earlier checkpoints, at most 16.
+	OldSizes      []uint64 `protobuf:"varint,2,rep,packed,name=old_sizes,json=oldSizes,proto3" json:"old_sizes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetCheckpointRequest) Reset() {
+	*x = GetCheckpointRequest{}
+	mi := &file_edgereel_v1_audit_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetCheckpointRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetCheckpointRequest) ProtoMessage() {}
+
+func (x *GetCheckpointRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_audit_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetCheckpointRequest.ProtoReflect.Descriptor instead.
+func (*GetCheckpointRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *GetCheckpointRequest) GetShard() uint32 {
+	if x != nil {
+		return x.Shard
+	}
+	return 0
+}
+
+func (x *GetCheckpointRequest) GetOldSizes() []uint64 {
+	if x != nil {
+		return x.OldSizes
+	}
+	return nil
+}
+
+type GetCheckpointResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A signed note in the format of c2sp.org/tlog-checkpoint.
+	Checkpoint string `protobuf:"bytes,1,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`
+	// One for each of old_sizes. It is empty if that size is not below the checkpoint's.
+	Proofs []*ConsistencyProof `protobuf:"bytes,2,rep,name=proofs,proto3" json:"proofs,omitempty"`
+	// The verifier keys of all voters that have ever signed a checkpoint, in the format of
+	// c2sp.org/signed-note.
+	Keys          []string `protobuf:"bytes,3,rep,name=keys,proto3" json:"keys,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetCheckpointResponse) Reset() {
+	*x = GetCheckpointResponse{}
+	mi := &file_edgereel_v1_audit_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetCheckpointResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetCheckpointResponse) ProtoMessage() {}
+
+func (x *GetCheckpointResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_audit_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetCheckpointResponse.ProtoReflect.Descriptor instead.
+func (*GetCheckpointResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *GetCheckpointResponse) GetCheckpoint() string {
+	if x != nil {
+		return x.Checkpoint
+	}
+	return ""
+}
+
+func (x *GetCheckpointResponse) GetProofs() []*ConsistencyProof {
+	if x != nil {
+		return x.Proofs
+	}
+	return nil
+}
+
+func (x *GetCheckpointResponse) GetKeys() []string {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
+// ConsistencyProof shows that a tree extends a smaller one (RFC 6962, section 2.1.2).
+type ConsistencyProof struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Hashes        [][]byte               `protobuf:"bytes,1,rep,name=hashes,proto3" json:"hashes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConsistencyProof) Reset() {
+	*x = ConsistencyProof{}
+	mi := &file_edgereel_v1_audit_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConsistencyProof) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConsistencyProof) ProtoMessage() {}
+
+func (x *ConsistencyProof) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_audit_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConsistencyProof.ProtoReflect.Descriptor instead.
+func (*ConsistencyProof) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *ConsistencyProof) GetHashes() [][]byte {
+	if x != nil {
+		return x.Hashes
+	}
+	return nil
+}
+
 type AddVoterRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// 0 is the registry of releases.
@@ -858,7 +1166,7 @@ type AddVoterRequest struct {
 
 func (x *AddVoterRequest) Reset() {
 	*x = AddVoterRequest{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[13]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -870,7 +1178,7 @@ func (x *AddVoterRequest) String() string {
 func (*AddVoterRequest) ProtoMessage() {}
 
 func (x *AddVoterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[13]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -883,7 +1191,7 @@ func (x *AddVoterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddVoterRequest.ProtoReflect.Descriptor instead.
 func (*AddVoterRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{13}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *AddVoterRequest) GetShard() uint32 {
@@ -921,7 +1229,7 @@ type AddVoterResponse struct {
 
 func (x *AddVoterResponse) Reset() {
 	*x = AddVoterResponse{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[14]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -933,7 +1241,7 @@ func (x *AddVoterResponse) String() string {
 func (*AddVoterResponse) ProtoMessage() {}
 
 func (x *AddVoterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[14]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -946,7 +1254,7 @@ func (x *AddVoterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddVoterResponse.ProtoReflect.Descriptor instead.
 func (*AddVoterResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{14}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AddVoterResponse) GetVoter() bool {
@@ -988,7 +1296,7 @@ type RemoveVoterRequest struct {
 
 func (x *RemoveVoterRequest) Reset() {
 	*x = RemoveVoterRequest{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[15]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1000,7 +1308,7 @@ func (x *RemoveVoterRequest) String() string {
 func (*RemoveVoterRequest) ProtoMessage() {}
 
 func (x *RemoveVoterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[15]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1013,7 +1321,7 @@ func (x *RemoveVoterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveVoterRequest.ProtoReflect.Descriptor instead.
 func (*RemoveVoterRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{15}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RemoveVoterRequest) GetShard() uint32 {
@@ -1039,7 +1347,7 @@ type RemoveVoterResponse struct {
 
 func (x *RemoveVoterResponse) Reset() {
 	*x = RemoveVoterResponse{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[16]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1051,7 +1359,7 @@ func (x *RemoveVoterResponse) String() string {
 func (*RemoveVoterResponse) ProtoMessage() {}
 
 func (x *RemoveVoterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[16]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1064,7 +1372,7 @@ func (x *RemoveVoterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveVoterResponse.ProtoReflect.Descriptor instead.
 func (*RemoveVoterResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{16}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RemoveVoterResponse) GetVoters() []string {
@@ -1083,7 +1391,7 @@ type DrainRequest struct {
 
 func (x *DrainRequest) Reset() {
 	*x = DrainRequest{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[17]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1095,7 +1403,7 @@ func (x *DrainRequest) String() string {
 func (*DrainRequest) ProtoMessage() {}
 
 func (x *DrainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[17]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1108,7 +1416,7 @@ func (x *DrainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainRequest.ProtoReflect.Descriptor instead.
 func (*DrainRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{17}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DrainRequest) GetNode() string {
@@ -1126,7 +1434,7 @@ type DrainResponse struct {
 
 func (x *DrainResponse) Reset() {
 	*x = DrainResponse{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[18]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1138,7 +1446,7 @@ func (x *DrainResponse) String() string {
 func (*DrainResponse) ProtoMessage() {}
 
 func (x *DrainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[18]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1151,7 +1459,7 @@ func (x *DrainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainResponse.ProtoReflect.Descriptor instead.
 func (*DrainResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{18}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{23}
 }
 
 type StatusRequest struct {
@@ -1164,7 +1472,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[19]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1176,7 +1484,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[19]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1189,7 +1497,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{19}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *StatusRequest) GetWithMetrics() bool {
@@ -1227,7 +1535,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[20]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1239,7 +1547,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[20]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1252,7 +1560,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{20}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -1362,7 +1670,7 @@ type ModuleStatus struct {
 
 func (x *ModuleStatus) Reset() {
 	*x = ModuleStatus{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[21]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1374,7 +1682,7 @@ func (x *ModuleStatus) String() string {
 func (*ModuleStatus) ProtoMessage() {}
 
 func (x *ModuleStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[21]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1387,7 +1695,7 @@ func (x *ModuleStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModuleStatus.ProtoReflect.Descriptor instead.
 func (*ModuleStatus) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{21}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ModuleStatus) GetDigest() string {
@@ -1431,7 +1739,7 @@ type RegistryStatus struct {
 
 func (x *RegistryStatus) Reset() {
 	*x = RegistryStatus{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[22]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1443,7 +1751,7 @@ func (x *RegistryStatus) String() string {
 func (*RegistryStatus) ProtoMessage() {}
 
 func (x *RegistryStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[22]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1456,7 +1764,7 @@ func (x *RegistryStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryStatus.ProtoReflect.Descriptor instead.
 func (*RegistryStatus) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{22}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RegistryStatus) GetVoters() []string {
@@ -1505,7 +1813,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[23]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1517,7 +1825,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[23]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1530,7 +1838,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{23}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Member) GetNode() string {
@@ -1639,7 +1947,7 @@ type ShardStatus struct {
 
 func (x *ShardStatus) Reset() {
 	*x = ShardStatus{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[24]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1651,7 +1959,7 @@ func (x *ShardStatus) String() string {
 func (*ShardStatus) ProtoMessage() {}
 
 func (x *ShardStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[24]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1664,7 +1972,7 @@ func (x *ShardStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardStatus.ProtoReflect.Descriptor instead.
 func (*ShardStatus) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{24}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ShardStatus) GetShard() uint32 {
@@ -1779,7 +2087,7 @@ type ShardLoad struct {
 
 func (x *ShardLoad) Reset() {
 	*x = ShardLoad{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[25]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1791,7 +2099,7 @@ func (x *ShardLoad) String() string {
 func (*ShardLoad) ProtoMessage() {}
 
 func (x *ShardLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[25]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1804,7 +2112,7 @@ func (x *ShardLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardLoad.ProtoReflect.Descriptor instead.
 func (*ShardLoad) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{25}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ShardLoad) GetOperationsPerSecond() uint32 {
@@ -1897,7 +2205,31 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"range_only\x18\x04 \x01(\bR\trangeOnly\"E\n" +
 	"\x0eReplayMismatch\x12\x1b\n" +
 	"\tshard_seq\x18\x01 \x01(\x04R\bshardSeq\x12\x16\n" +
-	"\x06detail\x18\x02 \x01(\tR\x06detail\"W\n" +
+	"\x06detail\x18\x02 \x01(\tR\x06detail\"I\n" +
+	"\x12ExportRoundRequest\x12\x14\n" +
+	"\x05round\x18\x01 \x01(\tR\x05round\x12\x1d\n" +
+	"\n" +
+	"with_proof\x18\x02 \x01(\bR\twithProof\"\xcf\x01\n" +
+	"\x13ExportRoundResponse\x12\x14\n" +
+	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
+	"\x05epoch\x18\x02 \x01(\rR\x05epoch\x12\x19\n" +
+	"\bhead_seq\x18\x03 \x01(\x04R\aheadSeq\x123\n" +
+	"\aentries\x18\x04 \x03(\v2\x19.edgereel.v1.JournalEntryR\aentries\x12\x1d\n" +
+	"\n" +
+	"needs_scan\x18\x05 \x01(\tR\tneedsScan\x12\x1d\n" +
+	"\n" +
+	"proof_json\x18\x06 \x01(\tR\tproofJson\"I\n" +
+	"\x14GetCheckpointRequest\x12\x14\n" +
+	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x1b\n" +
+	"\told_sizes\x18\x02 \x03(\x04R\boldSizes\"\x82\x01\n" +
+	"\x15GetCheckpointResponse\x12\x1e\n" +
+	"\n" +
+	"checkpoint\x18\x01 \x01(\tR\n" +
+	"checkpoint\x125\n" +
+	"\x06proofs\x18\x02 \x03(\v2\x1d.edgereel.v1.ConsistencyProofR\x06proofs\x12\x12\n" +
+	"\x04keys\x18\x03 \x03(\tR\x04keys\"*\n" +
+	"\x10ConsistencyProof\x12\x16\n" +
+	"\x06hashes\x18\x01 \x03(\fR\x06hashes\"W\n" +
 	"\x0fAddVoterRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x1a\n" +
@@ -1980,12 +2312,14 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\tShardLoad\x122\n" +
 	"\x15operations_per_second\x18\x01 \x01(\rR\x13operationsPerSecond\x12\x18\n" +
 	"\awallets\x18\x02 \x01(\x04R\awallets\x12#\n" +
-	"\rjournal_bytes\x18\x03 \x01(\x04R\fjournalBytes2\xb4\x02\n" +
+	"\rjournal_bytes\x18\x03 \x01(\x04R\fjournalBytes2\xde\x03\n" +
 	"\fAuditService\x12J\n" +
 	"\tGetShards\x12\x1d.edgereel.v1.GetShardsRequest\x1a\x1e.edgereel.v1.GetShardsResponse\x12A\n" +
 	"\x06HashAt\x12\x1a.edgereel.v1.HashAtRequest\x1a\x1b.edgereel.v1.HashAtResponse\x12R\n" +
 	"\vReadJournal\x12\x1f.edgereel.v1.ReadJournalRequest\x1a .edgereel.v1.ReadJournalResponse0\x01\x12A\n" +
-	"\x06Replay\x12\x1a.edgereel.v1.ReplayRequest\x1a\x1b.edgereel.v1.ReplayResponse2\xae\x02\n" +
+	"\x06Replay\x12\x1a.edgereel.v1.ReplayRequest\x1a\x1b.edgereel.v1.ReplayResponse\x12P\n" +
+	"\vExportRound\x12\x1f.edgereel.v1.ExportRoundRequest\x1a .edgereel.v1.ExportRoundResponse\x12V\n" +
+	"\rGetCheckpoint\x12!.edgereel.v1.GetCheckpointRequest\x1a\".edgereel.v1.GetCheckpointResponse2\xae\x02\n" +
 	"\x0eClusterService\x12A\n" +
 	"\x06Status\x12\x1a.edgereel.v1.StatusRequest\x1a\x1b.edgereel.v1.StatusResponse\x12G\n" +
 	"\bAddVoter\x12\x1c.edgereel.v1.AddVoterRequest\x1a\x1d.edgereel.v1.AddVoterResponse\x12P\n" +
@@ -2004,34 +2338,39 @@ func file_edgereel_v1_audit_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_audit_proto_rawDescData
 }
 
-var file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_edgereel_v1_audit_proto_goTypes = []any{
-	(*GetShardsRequest)(nil),    // 0: edgereel.v1.GetShardsRequest
-	(*GetShardsResponse)(nil),   // 1: edgereel.v1.GetShardsResponse
-	(*ShardHead)(nil),           // 2: edgereel.v1.ShardHead
-	(*SequenceRange)(nil),       // 3: edgereel.v1.SequenceRange
-	(*CurrencySum)(nil),         // 4: edgereel.v1.CurrencySum
-	(*HashAtRequest)(nil),       // 5: edgereel.v1.HashAtRequest
-	(*HashAtResponse)(nil),      // 6: edgereel.v1.HashAtResponse
-	(*ReadJournalRequest)(nil),  // 7: edgereel.v1.ReadJournalRequest
-	(*ReadJournalResponse)(nil), // 8: edgereel.v1.ReadJournalResponse
-	(*JournalEntry)(nil),        // 9: edgereel.v1.JournalEntry
-	(*ReplayRequest)(nil),       // 10: edgereel.v1.ReplayRequest
-	(*ReplayResponse)(nil),      // 11: edgereel.v1.ReplayResponse
-	(*ReplayMismatch)(nil),      // 12: edgereel.v1.ReplayMismatch
-	(*AddVoterRequest)(nil),     // 13: edgereel.v1.AddVoterRequest
-	(*AddVoterResponse)(nil),    // 14: edgereel.v1.AddVoterResponse
-	(*RemoveVoterRequest)(nil),  // 15: edgereel.v1.RemoveVoterRequest
-	(*RemoveVoterResponse)(nil), // 16: edgereel.v1.RemoveVoterResponse
-	(*DrainRequest)(nil),        // 17: edgereel.v1.DrainRequest
-	(*DrainResponse)(nil),       // 18: edgereel.v1.DrainResponse
-	(*StatusRequest)(nil),       // 19: edgereel.v1.StatusRequest
-	(*StatusResponse)(nil),      // 20: edgereel.v1.StatusResponse
-	(*ModuleStatus)(nil),        // 21: edgereel.v1.ModuleStatus
-	(*RegistryStatus)(nil),      // 22: edgereel.v1.RegistryStatus
-	(*Member)(nil),              // 23: edgereel.v1.Member
-	(*ShardStatus)(nil),         // 24: edgereel.v1.ShardStatus
-	(*ShardLoad)(nil),           // 25: edgereel.v1.ShardLoad
+	(*GetShardsRequest)(nil),      // 0: edgereel.v1.GetShardsRequest
+	(*GetShardsResponse)(nil),     // 1: edgereel.v1.GetShardsResponse
+	(*ShardHead)(nil),             // 2: edgereel.v1.ShardHead
+	(*SequenceRange)(nil),         // 3: edgereel.v1.SequenceRange
+	(*CurrencySum)(nil),           // 4: edgereel.v1.CurrencySum
+	(*HashAtRequest)(nil),         // 5: edgereel.v1.HashAtRequest
+	(*HashAtResponse)(nil),        // 6: edgereel.v1.HashAtResponse
+	(*ReadJournalRequest)(nil),    // 7: edgereel.v1.ReadJournalRequest
+	(*ReadJournalResponse)(nil),   // 8: edgereel.v1.ReadJournalResponse
+	(*JournalEntry)(nil),          // 9: edgereel.v1.JournalEntry
+	(*ReplayRequest)(nil),         // 10: edgereel.v1.ReplayRequest
+	(*ReplayResponse)(nil),        // 11: edgereel.v1.ReplayResponse
+	(*ReplayMismatch)(nil),        // 12: edgereel.v1.ReplayMismatch
+	(*ExportRoundRequest)(nil),    // 13: edgereel.v1.ExportRoundRequest
+	(*ExportRoundResponse)(nil),   // 14: edgereel.v1.ExportRoundResponse
+	(*GetCheckpointRequest)(nil),  // 15: edgereel.v1.GetCheckpointRequest
+	(*GetCheckpointResponse)(nil), // 16: edgereel.v1.GetCheckpointResponse
+	(*ConsistencyProof)(nil),      // 17: edgereel.v1.ConsistencyProof
+	(*AddVoterRequest)(nil),       // 18: edgereel.v1.AddVoterRequest
+	(*AddVoterResponse)(nil),      // 19: edgereel.v1.AddVoterResponse
+	(*RemoveVoterRequest)(nil),    // 20: edgereel.v1.RemoveVoterRequest
+	(*RemoveVoterResponse)(nil),   // 21: edgereel.v1.RemoveVoterResponse
+	(*DrainRequest)(nil),          // 22: edgereel.v1.DrainRequest
+	(*DrainResponse)(nil),         // 23: edgereel.v1.DrainResponse
+	(*StatusRequest)(nil),         // 24: edgereel.v1.StatusRequest
+	(*StatusResponse)(nil),        // 25: edgereel.v1.StatusResponse
+	(*ModuleStatus)(nil),          // 26: edgereel.v1.ModuleStatus
+	(*RegistryStatus)(nil),        // 27: edgereel.v1.RegistryStatus
+	(*Member)(nil),                // 28: edgereel.v1.Member
+	(*ShardStatus)(nil),           // 29: edgereel.v1.ShardStatus
+	(*ShardLoad)(nil),             // 30: edgereel.v1.ShardLoad
 }
 var file_edgereel_v1_audit_proto_depIdxs = []int32{
 	2,  // 0: edgereel.v1.GetShardsResponse.shards:type_name -> edgereel.v1.ShardHead
@@ -2039,35 +2378,41 @@ var file_edgereel_v1_audit_proto_depIdxs = []int32{
 	3,  // 2: edgereel.v1.ShardHead.written_off:type_name -> edgereel.v1.SequenceRange
 	9,  // 3: edgereel.v1.ReadJournalResponse.entries:type_name -> edgereel.v1.JournalEntry
 	12, // 4: edgereel.v1.ReplayResponse.mismatches:type_name -> edgereel.v1.ReplayMismatch
-	23, // 5: edgereel.v1.StatusResponse.members:type_name -> edgereel.v1.Member
-	24, // 6: edgereel.v1.StatusResponse.shards:type_name -> edgereel.v1.ShardStatus
-	21, // 7: edgereel.v1.StatusResponse.modules:type_name -> edgereel.v1.ModuleStatus
-	22, // 8: edgereel.v1.StatusResponse.registry:type_name -> edgereel.v1.RegistryStatus
-	3,  // 9: edgereel.v1.ShardStatus.missing:type_name -> edgereel.v1.SequenceRange
-	3,  // 10: edgereel.v1.ShardStatus.lost:type_name -> edgereel.v1.SequenceRange
-	3,  // 11: edgereel.v1.ShardStatus.written_off:type_name -> edgereel.v1.SequenceRange
-	25, // 12: edgereel.v1.ShardStatus.load:type_name -> edgereel.v1.ShardLoad
-	0,  // 13: edgereel.v1.AuditService.GetShards:input_type -> edgereel.v1.GetShardsRequest
-	5,  // 14: edgereel.v1.AuditService.HashAt:input_type -> edgereel.v1.HashAtRequest
-	7,  // 15: edgereel.v1.AuditService.ReadJournal:input_type -> edgereel.v1.ReadJournalRequest
-	10, // 16: edgereel.v1.AuditService.Replay:input_type -> edgereel.v1.ReplayRequest
-	19, // 17: edgereel.v1.ClusterService.Status:input_type -> edgereel.v1.StatusRequest
-	13, // 18: edgereel.v1.ClusterService.AddVoter:input_type -> edgereel.v1.AddVoterRequest
-	15, // 19: edgereel.v1.ClusterService.RemoveVoter:input_type -> edgereel.v1.RemoveVoterRequest
-	17, // 20: edgereel.v1.ClusterService.Drain:input_type -> edgereel.v1.DrainRequest
-	1,  // 21: edgereel.v1.AuditService.GetShards:output_type -> edgereel.v1.GetShardsResponse
-	6,  // 22: edgereel.v1.AuditService.HashAt:output_type -> edgereel.v1.HashAtResponse
-	8,  // 23: edgereel.v1.AuditService.ReadJournal:output_type -> edgereel.v1.ReadJournalResponse
-	11, // 24: edgereel.v1.AuditService.Replay:output_type -> edgereel.v1.ReplayResponse
-	20, // 25: edgereel.v1.ClusterService.Status:output_type -> edgereel.v1.StatusResponse
-	14, // 26: edgereel.v1.ClusterService.AddVoter:output_type -> edgereel.v1.AddVoterResponse
-	16, // 27: edgereel.v1.ClusterService.RemoveVoter:output_type -> edgereel.v1.RemoveVoterResponse
-	18, // 28: edgereel.v1.ClusterService.Drain:output_type -> edgereel.v1.DrainResponse
-	21, // [21:29] is the sub-list for method output_type
-	13, // [13:21] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	9,  // 5: edgereel.v1.ExportRoundResponse.entries:type_name -> edgereel.v1.JournalEntry
+	17, // 6: edgereel.v1.GetCheckpointResponse.proofs:type_name -> edgereel.v1.ConsistencyProof
+	28, // 7: edgereel.v1.StatusResponse.members:type_name -> edgereel.v1.Member
+	29, // 8: edgereel.v1.StatusResponse.shards:type_name -> edgereel.v1.ShardStatus
+	26, // 9: edgereel.v1.StatusResponse.modules:type_name -> edgereel.v1.ModuleStatus
+	27, // 10: edgereel.v1.StatusResponse.registry:type_name -> edgereel.v1.RegistryStatus
+	3,  // 11: edgereel.v1.ShardStatus.missing:type_name -> edgereel.v1.SequenceRange
+	3,  // 12: edgereel.v1.ShardStatus.lost:type_name -> edgereel.v1.SequenceRange
+	3,  // 13: edgereel.v1.ShardStatus.written_off:type_name -> edgereel.v1.SequenceRange
+	30, // 14: edgereel.v1.ShardStatus.load:type_name -> edgereel.v1.ShardLoad
+	0,  // 15: edgereel.v1.AuditService.GetShards:input_type -> edgereel.v1.GetShardsRequest
+	5,  // 16: edgereel.v1.AuditService.HashAt:input_type -> edgereel.v1.HashAtRequest
+	7,  // 17: edgereel.v1.AuditService.ReadJournal:input_type -> edgereel.v1.ReadJournalRequest
+	10, // 18: edgereel.v1.AuditService.Replay:input_type -> edgereel.v1.ReplayRequest
+	13, // 19: edgereel.v1.AuditService.ExportRound:input_type -> edgereel.v1.ExportRoundRequest
+	15, // 20: edgereel.v1.AuditService.GetCheckpoint:input_type -> edgereel.v1.GetCheckpointRequest
+	24, // 21: edgereel.v1.ClusterService.Status:input_type -> edgereel.v1.StatusRequest
+	18, // 22: edgereel.v1.ClusterService.AddVoter:input_type -> edgereel.v1.AddVoterRequest
+	20, // 23: edgereel.v1.ClusterService.RemoveVoter:input_type -> edgereel.v1.RemoveVoterRequest
+	22, // 24: edgereel.v1.ClusterService.Drain:input_type -> edgereel.v1.DrainRequest
+	1,  // 25: edgereel.v1.AuditService.GetShards:output_type -> edgereel.v1.GetShardsResponse
+	6,  // 26: edgereel.v1.AuditService.HashAt:output_type -> edgereel.v1.HashAtResponse
+	8,  // 27: edgereel.v1.AuditService.ReadJournal:output_type -> edgereel.v1.ReadJournalResponse
+	11, // 28: edgereel.v1.AuditService.Replay:output_type -> edgereel.v1.ReplayResponse
+	14, // 29: edgereel.v1.AuditService.ExportRound:output_type -> edgereel.v1.ExportRoundResponse
+	16, // 30: edgereel.v1.AuditService.GetCheckpoint:output_type -> edgereel.v1.GetCheckpointResponse
+	25, // 31: edgereel.v1.ClusterService.Status:output_type -> edgereel.v1.StatusResponse
+	19, // 32: edgereel.v1.ClusterService.AddVoter:output_type -> edgereel.v1.AddVoterResponse
+	21, // 33: edgereel.v1.ClusterService.RemoveVoter:output_type -> edgereel.v1.RemoveVoterResponse
+	23, // 34: edgereel.v1.ClusterService.Drain:output_type -> edgereel.v1.DrainResponse
+	25, // [25:35] is the sub-list for method output_type
+	15, // [15:25] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_audit_proto_init() }
@@ -2075,14 +2420,14 @@ func file_edgereel_v1_audit_proto_init() {
 	if File_edgereel_v1_audit_proto != nil {
 		return
 	}
-	file_edgereel_v1_audit_proto_msgTypes[23].OneofWrappers = []any{}
+	file_edgereel_v1_audit_proto_msgTypes[28].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_audit_proto_rawDesc), len(file_edgereel_v1_audit_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   26,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

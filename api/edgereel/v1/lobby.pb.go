@@ -596,6 +596,103 @@ func (x *PlayerRound) GetPartial() bool {
 	return false
 }
 
+type ProveRoundRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Wallet        string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Round         string                 `protobuf:"bytes,2,opt,name=round,proto3" json:"round,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProveRoundRequest) Reset() {
+	*x = ProveRoundRequest{}
+	mi := &file_edgereel_v1_lobby_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProveRoundRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProveRoundRequest) ProtoMessage() {}
+
+func (x *ProveRoundRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_lobby_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProveRoundRequest.ProtoReflect.Descriptor instead.
+func (*ProveRoundRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_lobby_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *ProveRoundRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *ProveRoundRequest) GetRound() string {
+	if x != nil {
+		return x.Round
+	}
+	return ""
+}
+
+type ProveRoundResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The proof file; see docs/data/proofs.md.
+	ProofJson     string `protobuf:"bytes,1,opt,name=proof_json,json=proofJson,proto3" json:"proof_json,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProveRoundResponse) Reset() {
+	*x = ProveRoundResponse{}
+	mi := &file_edgereel_v1_lobby_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProveRoundResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProveRoundResponse) ProtoMessage() {}
+
+func (x *ProveRoundResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_lobby_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProveRoundResponse.ProtoReflect.Descriptor instead.
+func (*ProveRoundResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_lobby_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *ProveRoundResponse) GetProofJson() string {
+	if x != nil {
+		return x.ProofJson
+	}
+	return ""
+}
+
 var File_edgereel_v1_lobby_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_lobby_proto_rawDesc = "" +
@@ -642,12 +739,20 @@ const file_edgereel_v1_lobby_proto_rawDesc = "" +
 	"\n" +
 	"resolution\x18\x06 \x01(\tR\n" +
 	"resolution\x12\x18\n" +
-	"\apartial\x18\a \x01(\bR\apartial2\xd6\x02\n" +
+	"\apartial\x18\a \x01(\bR\apartial\"A\n" +
+	"\x11ProveRoundRequest\x12\x16\n" +
+	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x14\n" +
+	"\x05round\x18\x02 \x01(\tR\x05round\"3\n" +
+	"\x12ProveRoundResponse\x12\x1d\n" +
+	"\n" +
+	"proof_json\x18\x01 \x01(\tR\tproofJson2\xa5\x03\n" +
 	"\fLobbyService\x12P\n" +
 	"\vWatchWallet\x12\x1f.edgereel.v1.WatchWalletRequest\x1a .edgereel.v1.WatchWalletResponse\x12J\n" +
 	"\tGetModule\x12\x1d.edgereel.v1.GetModuleRequest\x1a\x1e.edgereel.v1.GetModuleResponse\x12G\n" +
 	"\bGetRules\x12\x1c.edgereel.v1.GetRulesRequest\x1a\x1d.edgereel.v1.GetRulesResponse\x12_\n" +
-	"\x10ListPlayerRounds\x12$.edgereel.v1.ListPlayerRoundsRequest\x1a%.edgereel.v1.ListPlayerRoundsResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
+	"\x10ListPlayerRounds\x12$.edgereel.v1.ListPlayerRoundsRequest\x1a%.edgereel.v1.ListPlayerRoundsResponse\x12M\n" +
+	"\n" +
+	"ProveRound\x12\x1e.edgereel.v1.ProveRoundRequest\x1a\x1f.edgereel.v1.ProveRoundResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
 
 var (
 	file_edgereel_v1_lobby_proto_rawDescOnce sync.Once
@@ -661,7 +766,7 @@ func file_edgereel_v1_lobby_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_lobby_proto_rawDescData
 }
 
-var file_edgereel_v1_lobby_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_edgereel_v1_lobby_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_edgereel_v1_lobby_proto_goTypes = []any{
 	(*WatchWalletRequest)(nil),       // 0: edgereel.v1.WatchWalletRequest
 	(*WatchWalletResponse)(nil),      // 1: edgereel.v1.WatchWalletResponse
@@ -673,23 +778,27 @@ var file_edgereel_v1_lobby_proto_goTypes = []any{
 	(*ListPlayerRoundsRequest)(nil),  // 7: edgereel.v1.ListPlayerRoundsRequest
 	(*ListPlayerRoundsResponse)(nil), // 8: edgereel.v1.ListPlayerRoundsResponse
 	(*PlayerRound)(nil),              // 9: edgereel.v1.PlayerRound
+	(*ProveRoundRequest)(nil),        // 10: edgereel.v1.ProveRoundRequest
+	(*ProveRoundResponse)(nil),       // 11: edgereel.v1.ProveRoundResponse
 }
 var file_edgereel_v1_lobby_proto_depIdxs = []int32{
-	2, // 0: edgereel.v1.WatchWalletResponse.changes:type_name -> edgereel.v1.WalletChange
-	9, // 1: edgereel.v1.ListPlayerRoundsResponse.rounds:type_name -> edgereel.v1.PlayerRound
-	0, // 2: edgereel.v1.LobbyService.WatchWallet:input_type -> edgereel.v1.WatchWalletRequest
-	3, // 3: edgereel.v1.LobbyService.GetModule:input_type -> edgereel.v1.GetModuleRequest
-	5, // 4: edgereel.v1.LobbyService.GetRules:input_type -> edgereel.v1.GetRulesRequest
-	7, // 5: edgereel.v1.LobbyService.ListPlayerRounds:input_type -> edgereel.v1.ListPlayerRoundsRequest
-	1, // 6: edgereel.v1.LobbyService.WatchWallet:output_type -> edgereel.v1.WatchWalletResponse
-	4, // 7: edgereel.v1.LobbyService.GetModule:output_type -> edgereel.v1.GetModuleResponse
-	6, // 8: edgereel.v1.LobbyService.GetRules:output_type -> edgereel.v1.GetRulesResponse
-	8, // 9: edgereel.v1.LobbyService.ListPlayerRounds:output_type -> edgereel.v1.ListPlayerRoundsResponse
-	6, // [6:10] is the sub-list for method output_type
-	2, // [2:6] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	2,  // 0: edgereel.v1.WatchWalletResponse.changes:type_name -> edgereel.v1.WalletChange
+	9,  // 1: edgereel.v1.ListPlayerRoundsResponse.rounds:type_name -> edgereel.v1.PlayerRound
+	0,  // 2: edgereel.v1.LobbyService.WatchWallet:input_type -> edgereel.v1.WatchWalletRequest
+	3,  // 3: edgereel.v1.LobbyService.GetModule:input_type -> edgereel.v1.GetModuleRequest
+	5,  // 4: edgereel.v1.LobbyService.GetRules:input_type -> edgereel.v1.GetRulesRequest
+	7,  // 5: edgereel.v1.LobbyService.ListPlayerRounds:input_type -> edgereel.v1.ListPlayerRoundsRequest
+	10, // 6: edgereel.v1.LobbyService.ProveRound:input_type -> edgereel.v1.ProveRoundRequest
+	1,  // 7: edgereel.v1.LobbyService.WatchWallet:output_type -> edgereel.v1.WatchWalletResponse
+	4,  // 8: edgereel.v1.LobbyService.GetModule:output_type -> edgereel.v1.GetModuleResponse
+	6,  // 9: edgereel.v1.LobbyService.GetRules:output_type -> edgereel.v1.GetRulesResponse
+	8,  // 10: edgereel.v1.LobbyService.ListPlayerRounds:output_type -> edgereel.v1.ListPlayerRoundsResponse
+	11, // 11: edgereel.v1.LobbyService.ProveRound:output_type -> edgereel.v1.ProveRoundResponse
+	7,  // [7:12] is the sub-list for method output_type
+	2,  // [2:7] is the sub-list for method input_type
+	2,  // [2:2] is the sub-list for extension type_name
+	2,  // [2:2] is the sub-list for extension extendee
+	0,  // [0:2] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_lobby_proto_init() }
@@ -703,7 +812,7 @@ func file_edgereel_v1_lobby_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_lobby_proto_rawDesc), len(file_edgereel_v1_lobby_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

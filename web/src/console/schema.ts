@@ -72,6 +72,12 @@ export interface HashAtResponse { shardHash: string }
 export interface ReplayRequest { shard: number; fromSeq: string; toSeq: string; rangeOnly: boolean; contextSeqs: string[] }
 export interface ReplayMismatch { shardSeq: string; detail: string }
 export interface ReplayResponse { replayed: string; unrevealed: string; mismatches: ReplayMismatch[]; rangeOnly: boolean }
+export interface ExportRoundRequest { round: string; withProof: boolean }
+export interface JournalEntry { epoch: number; shardSeq: string; prevHash: string; leaf: string; salt: string; input: string; result: string; seed: string }
+export interface ExportRoundResponse { shard: number; epoch: number; headSeq: string; entries: JournalEntry[]; needsScan: string; proofJson: string }
+export interface GetCheckpointRequest { shard: number; oldSizes: string[] }
+export interface ConsistencyProof { hashes: string[] }
+export interface GetCheckpointResponse { checkpoint: string; proofs: ConsistencyProof[]; keys: string[] }
 export interface DescribeFeedRequest {  }
 export interface DescribeFeedResponse { shards: number[]; operator: string }
 export interface StatusRequest { withMetrics: boolean }
@@ -189,6 +195,8 @@ export interface Procedures {
   "AuditService/GetShards": [GetShardsRequest, GetShardsResponse];
   "AuditService/HashAt": [HashAtRequest, HashAtResponse];
   "AuditService/Replay": [ReplayRequest, ReplayResponse];
+  "AuditService/ExportRound": [ExportRoundRequest, ExportRoundResponse];
+  "AuditService/GetCheckpoint": [GetCheckpointRequest, GetCheckpointResponse];
   "FeedService/DescribeFeed": [DescribeFeedRequest, DescribeFeedResponse];
   "ClusterService/Status": [StatusRequest, StatusResponse];
   "PlacementService/GetPlacement": [GetPlacementRequest, GetPlacementResponse];

@@ -29,11 +29,16 @@ export function Rounds({ state, game, session }: { state: PlayState; game: Game;
     listed.set(past.round, { timeMS: past.timeMs, costMinor: past.costMinor, winMinor: past.paidMinor, note });
   }
   for (const round of own) listed.set(round.id, { ...round, own: round });
-  const [asked, setAsked] = useState<Round>();
+  const [asked, setAsked] = useState<Pick<Round, "id" | "verdict">>();
   const verify = (round: Round) => {
     if (state.busy) return;
     setAsked(round);
     void state.verify(round);
+  };
+  const prove = async (id: string, own?: Round) => {
+    if (state.busy) return;
+    setAsked({ id });
+    setAsked({ id, verdict: await state.saveProof(session, id, own) });
   };
   const named = asked ?? own[0];
   const verdict = useRef<HTMLParagraphElement>(null);
@@ -51,17 +56,32 @@ export function Rounds({ state, game, session }: { state: PlayState; game: Game;
           .sort(([a], [b]) => numberOf(b) - numberOf(a))
           .map(([id, { timeMS, costMinor, winMinor, note, own }]) => {
             const number = numberOf(id);
-            const details = own ? (
-              <button
-                type="button"
-                aria-label={t("verifyRound", { number })}
-                aria-disabled={state.busy}
-                onClick={() => verify(own)}
-              >
-                {t("verify")}
-              </button>
-            ) : (
-              <small>{note}</small>
+            const details = (
+              <>
+                {own ? (
+                  <button
+                    type="button"
+                    aria-label={t("verifyRound", { number })}
+                    aria-disabled={state.busy}
+                    onClick={() => verify(own)}
+                  >
+                    {t("verify")}
+                  </button>
+                ) : (
+                  <small>{note}</small>
+                )}
+                {!state.launched?.demo && (
+                  <button
+                    type="button"
+                    class="proof"
+                    aria-label={t("proofOfRound", { number })}
+                    aria-disabled={state.busy}
+                    onClick={() => prove(id, own)}
+                  >
+                    {t("proof")}
+                  </button>
+                )}
+              </>
             );
             return [
               id,

@@ -21,6 +21,7 @@ import {
   roundWinOf,
 } from "@edgereel/client/page";
 import type { Step } from "../verify/replay";
+import { saveProof } from "./proof";
 import { describeFailure, language } from "./texts";
 import { type Verdict, verify } from "./verify";
 
@@ -162,6 +163,14 @@ export class PlayState {
     await this.#refreshed;
     round.verdict = await verify(this.player, round);
     this.#set({ busy: false, verifying: false });
+  }
+
+  async saveProof(session: Session, id: string, own?: Round): Promise<Verdict> {
+    this.#set({ busy: true, verifying: true });
+    await this.#refreshed;
+    const verdict = await saveProof(this.player, session, id, own);
+    this.#set({ busy: false, verifying: false });
+    return verdict;
   }
 
   /** Reads the session again. If its open round has ended without this page, it looks up the result. */

@@ -34,6 +34,10 @@ const (
 	AuditServiceReadJournalProcedure = "/edgereel.v1.AuditService/ReadJournal"
 	// AuditServiceReplayProcedure is the procedure name of the AuditService's Replay RPC.
 	AuditServiceReplayProcedure = "/edgereel.v1.AuditService/Replay"
+	// AuditServiceExportRoundProcedure is the procedure name of the AuditService's ExportRound RPC.
+	AuditServiceExportRoundProcedure = "/edgereel.v1.AuditService/ExportRound"
+	// AuditServiceGetCheckpointProcedure is the procedure name of the AuditService's GetCheckpoint RPC.
+	AuditServiceGetCheckpointProcedure = "/edgereel.v1.AuditService/GetCheckpoint"
 	// ClusterServiceStatusProcedure is the procedure name of the ClusterService's Status RPC.
 	ClusterServiceStatusProcedure = "/edgereel.v1.ClusterService/Status"
 	// ClusterServiceAddVoterProcedure is the procedure name of the ClusterService's AddVoter RPC.
@@ -73,6 +77,20 @@ var (
 			Procedure:  AuditServiceReplayProcedure,
 		}
 	})
+	auditServiceExportRoundSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_audit_proto.Services().ByName("AuditService").Methods().ByName("ExportRound"),
+			Procedure:  AuditServiceExportRoundProcedure,
+		}
+	})
+	auditServiceGetCheckpointSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_audit_proto.Services().ByName("AuditService").Methods().ByName("GetCheckpoint"),
+			Procedure:  AuditServiceGetCheckpointProcedure,
+		}
+	})
 )
 
 // AuditServiceClient is a client for the edgereel.v1.AuditService service.
@@ -84,6 +102,12 @@ type AuditServiceClient interface {
 	ReadJournal(context.Context, *v1.ReadJournalRequest) (AuditServiceReadJournalClientStream, error)
 	// Replay evaluates recorded game steps again in fresh instances.
 	Replay(context.Context, *v1.ReplayRequest) (*v1.ReplayResponse, error)
+	// ExportRound returns the records of one round, or a proof of them. It follows the links
+	// between the records of the round's wallet. An edge relays it to a voter.
+	ExportRound(context.Context, *v1.ExportRoundRequest) (*v1.ExportRoundResponse, error)
+	// GetCheckpoint signs the newest position of a shard that a quorum has confirmed, and
+	// proves that it extends earlier checkpoints. An edge relays it to a voter.
+	GetCheckpoint(context.Context, *v1.GetCheckpointRequest) (*v1.GetCheckpointResponse, error)
 }
 
 // NewAuditServiceClient constructs a client for the edgereel.v1.AuditService service. Multiple
@@ -121,6 +145,12 @@ type AuditServiceHandler interface {
 	ReadJournal(context.Context, *v1.ReadJournalRequest, AuditServiceReadJournalServerStream) error
 	// Replay evaluates recorded game steps again in fresh instances.
 	Replay(context.Context, *v1.ReplayRequest) (*v1.ReplayResponse, error)
+	// ExportRound returns the records of one round, or a proof of them. It follows the links
+	// between the records of the round's wallet. An edge relays it to a voter.
+	ExportRound(context.Context, *v1.ExportRoundRequest) (*v1.ExportRoundResponse, error)
+	// GetCheckpoint signs the newest position of a shard that a quorum has confirmed, and
+	// proves that it extends earlier checkpoints. An edge relays it to a voter.
+	GetCheckpoint(context.Context, *v1.GetCheckpointRequest) (*v1.GetCheckpointResponse, error)
 }
 
 // RegisterAuditServiceHandler registers svc as the edgereel.v1.AuditService implementation on
@@ -132,6 +162,8 @@ func RegisterAuditServiceHandler(server *connect.Server, svc AuditServiceHandler
 		connect.Method{Spec: auditServiceHashAtSpec(), Handler: adapter.hashAt},
 		connect.Method{Spec: auditServiceReadJournalSpec(), Handler: adapter.readJournal},
 		connect.Method{Spec: auditServiceReplaySpec(), Handler: adapter.replay},
+		connect.Method{Spec: auditServiceExportRoundSpec(), Handler: adapter.exportRound},
+		connect.Method{Spec: auditServiceGetCheckpointSpec(), Handler: adapter.getCheckpoint},
 	)
 }
 
@@ -169,6 +201,14 @@ func (UnimplementedAuditServiceHandler) Replay(context.Context, *v1.ReplayReques
 	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.AuditService.Replay is not implemented")
 }
 
+func (UnimplementedAuditServiceHandler) ExportRound(context.Context, *v1.ExportRoundRequest) (*v1.ExportRoundResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.AuditService.ExportRound is not implemented")
+}
+
+func (UnimplementedAuditServiceHandler) GetCheckpoint(context.Context, *v1.GetCheckpointRequest) (*v1.GetCheckpointResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.AuditService.GetCheckpoint is not implemented")
+}
+
 type auditServiceClient struct {
 	client *connect.Client
 }
@@ -200,6 +240,22 @@ func (c *auditServiceClient) ReadJournal(ctx context.Context, req *v1.ReadJourna
 func (c *auditServiceClient) Replay(ctx context.Context, req *v1.ReplayRequest) (*v1.ReplayResponse, error) {
 	var res v1.ReplayResponse
 	if err := c.client.CallUnary(ctx, auditServiceReplaySpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *auditServiceClient) ExportRound(ctx context.Context, req *v1.ExportRoundRequest) (*v1.ExportRoundResponse, error) {
+	var res v1.ExportRoundResponse
+	if err := c.client.CallUnary(ctx, auditServiceExportRoundSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *auditServiceClient) GetCheckpoint(ctx context.Context, req *v1.GetCheckpointRequest) (*v1.GetCheckpointResponse, error) {
+	var res v1.GetCheckpointResponse
+	if err := c.client.CallUnary(ctx, auditServiceGetCheckpointSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -245,6 +301,30 @@ func (h auditServiceHandler) replay(ctx context.Context, _ connect.Spec, stream 
 		return err
 	}
 	res, err := h.svc.Replay(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h auditServiceHandler) exportRound(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ExportRoundRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ExportRound(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h auditServiceHandler) getCheckpoint(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetCheckpointRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetCheckpoint(ctx, &req)
 	if err != nil {
 		return err
 	}

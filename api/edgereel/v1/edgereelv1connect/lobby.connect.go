@@ -33,6 +33,8 @@ const (
 	// LobbyServiceListPlayerRoundsProcedure is the procedure name of the LobbyService's
 	// ListPlayerRounds RPC.
 	LobbyServiceListPlayerRoundsProcedure = "/edgereel.v1.LobbyService/ListPlayerRounds"
+	// LobbyServiceProveRoundProcedure is the procedure name of the LobbyService's ProveRound RPC.
+	LobbyServiceProveRoundProcedure = "/edgereel.v1.LobbyService/ProveRound"
 )
 
 var (
@@ -64,6 +66,13 @@ var (
 			Procedure:  LobbyServiceListPlayerRoundsProcedure,
 		}
 	})
+	lobbyServiceProveRoundSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_lobby_proto.Services().ByName("LobbyService").Methods().ByName("ProveRound"),
+			Procedure:  LobbyServiceProveRoundProcedure,
+		}
+	})
 )
 
 // LobbyServiceClient is a client for the edgereel.v1.LobbyService service.
@@ -80,6 +89,9 @@ type LobbyServiceClient interface {
 	// at most 200 of the wallet's operations, so it can be empty without being the last one.
 	// A demo has no history.
 	ListPlayerRounds(context.Context, *v1.ListPlayerRoundsRequest) (*v1.ListPlayerRoundsResponse, error)
+	// ProveRound returns a file with which anyone can check one of the wallet's closed rounds
+	// offline. It holds the seed only if the round's session is closed. A demo has no proofs.
+	ProveRound(context.Context, *v1.ProveRoundRequest) (*v1.ProveRoundResponse, error)
 }
 
 // NewLobbyServiceClient constructs a client for the edgereel.v1.LobbyService service. Multiple
@@ -102,6 +114,9 @@ type LobbyServiceHandler interface {
 	// at most 200 of the wallet's operations, so it can be empty without being the last one.
 	// A demo has no history.
 	ListPlayerRounds(context.Context, *v1.ListPlayerRoundsRequest) (*v1.ListPlayerRoundsResponse, error)
+	// ProveRound returns a file with which anyone can check one of the wallet's closed rounds
+	// offline. It holds the seed only if the round's session is closed. A demo has no proofs.
+	ProveRound(context.Context, *v1.ProveRoundRequest) (*v1.ProveRoundResponse, error)
 }
 
 // RegisterLobbyServiceHandler registers svc as the edgereel.v1.LobbyService implementation on
@@ -113,6 +128,7 @@ func RegisterLobbyServiceHandler(server *connect.Server, svc LobbyServiceHandler
 		connect.Method{Spec: lobbyServiceGetModuleSpec(), Handler: adapter.getModule},
 		connect.Method{Spec: lobbyServiceGetRulesSpec(), Handler: adapter.getRules},
 		connect.Method{Spec: lobbyServiceListPlayerRoundsSpec(), Handler: adapter.listPlayerRounds},
+		connect.Method{Spec: lobbyServiceProveRoundSpec(), Handler: adapter.proveRound},
 	)
 }
 
@@ -133,6 +149,10 @@ func (UnimplementedLobbyServiceHandler) GetRules(context.Context, *v1.GetRulesRe
 
 func (UnimplementedLobbyServiceHandler) ListPlayerRounds(context.Context, *v1.ListPlayerRoundsRequest) (*v1.ListPlayerRoundsResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.LobbyService.ListPlayerRounds is not implemented")
+}
+
+func (UnimplementedLobbyServiceHandler) ProveRound(context.Context, *v1.ProveRoundRequest) (*v1.ProveRoundResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.LobbyService.ProveRound is not implemented")
 }
 
 type lobbyServiceClient struct {
@@ -166,6 +186,14 @@ func (c *lobbyServiceClient) GetRules(ctx context.Context, req *v1.GetRulesReque
 func (c *lobbyServiceClient) ListPlayerRounds(ctx context.Context, req *v1.ListPlayerRoundsRequest) (*v1.ListPlayerRoundsResponse, error) {
 	var res v1.ListPlayerRoundsResponse
 	if err := c.client.CallUnary(ctx, lobbyServiceListPlayerRoundsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *lobbyServiceClient) ProveRound(ctx context.Context, req *v1.ProveRoundRequest) (*v1.ProveRoundResponse, error) {
+	var res v1.ProveRoundResponse
+	if err := c.client.CallUnary(ctx, lobbyServiceProveRoundSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -215,6 +243,18 @@ func (h lobbyServiceHandler) listPlayerRounds(ctx context.Context, _ connect.Spe
 		return err
 	}
 	res, err := h.svc.ListPlayerRounds(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h lobbyServiceHandler) proveRound(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ProveRoundRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ProveRound(ctx, &req)
 	if err != nil {
 		return err
 	}

@@ -26,7 +26,7 @@ Each heading names a command or a format. The fields of a nested object are inde
 | 1 | Failure. Standard error states the effect, then the cause, then what to do. |
 | 2 | Usage error. Nothing was done. |
 | 10 | A check ran and its result is negative, for example when ` + "`ok`" + ` is false. |
-| 11 | ` + "`studio check`, `round verify`, `ledger verify`" + `: the check found no error, but is inconclusive. |
+| 11 | ` + "`studio check`, `round verify`, `ledger verify`, `ledger watch`" + `: the check found no error, but is inconclusive. |
 | 12 | ` + "`round verify`, `studio replay`" + `: the round cannot be verified yet, because its seed is still sealed. |
 
 The effect is one of ` + "`not_applied`, `not_applied_retryable` and `unknown`" + `; the [operator guide](casino/guide.md#what-to-do-when-a-call-fails) explains how to handle each. If a command fails after it has changed the cluster or a node's files (for example, a deposit that cannot print its result), the effect is ` + "`unknown`" + `. A session that ` + "`play`" + ` opened but never played does not count as a change.
@@ -104,6 +104,8 @@ func jsonOutputs() []jsonOutput {
 		{"round freeze", "", cli, "freezeReport"},
 		{"round reveal", "", cli, "revealReport"},
 		{"round resolve", "", cli, "resolveReport"},
+		{"ledger watch", "The exit code is 10 if a shard's status is `rewritten`, or else 11 when `ok` is false.", "internal/proofs/watch", "Report"},
+		{"round-proof", "`edgereel ledger round --proof` prints it, and the play page saves it; see [Proofs](data/proofs.md).", "internal/proofs/roundproof", "File"},
 		{"ledger follow", "One line for each event, with or without `--json`.", cli, "followLine"},
 		{"analytics status", "The exit code is 10 when `ok` is false.", "internal/analytics", "Status"},
 		{"analytics replay", "", cli, "webhookReplayReport"},

@@ -23,7 +23,8 @@ import (
 // ledgerGroup is `edgereel ledger`.
 type ledgerGroup struct {
 	Verify ledgerVerify `cmd:"" help:"Verify the ledger on every node."`
-	Round  ledgerRound  `cmd:"" help:"Export one round from the journal, for replay."`
+	Round  ledgerRound  `cmd:"" help:"Export one round from the journal, for replay or as a proof."`
+	Watch  ledgerWatch  `cmd:"" help:"Store signed checkpoints, and detect rewritten history."`
 	Follow ledgerFollow `cmd:"" help:"Print the ledger's events as JSON lines."`
 
 	WriteOff ledgerWriteOff `cmd:"" help:"Declare journal segments permanently lost."`

@@ -18,55 +18,68 @@ import (
 type ledgerRound struct {
 	reachFlags
 	Round string `arg:"" help:"The round, as play and wallet show print it." placeholder:"WALLET-NUMBER"`
+	Proof bool   `help:"Print a signed proof of a closed round, which round verify checks offline."`
 }
 
 // Help is shown by --help.
 func (*ledgerRound) Help() string {
-	return `Reads one round from the journal of the first node that responds. It shows the
-request and outcome of every step, and the seed if the session is closed. With
---json, it prints a record that studio replay can replay offline.
+	return `Reads one round from the records of its wallet. It shows the request and outcome of
+every step, and the seed if the session is closed. With --json, it prints a record
+that studio replay can replay offline. With --proof, it prints the round's records
+with a voter's signature; see docs/data/proofs.md.
 
-The command scans whole journals. Use it for a disputed round, not for bulk export.
-
-Exit codes: 0 found, 10 not in any journal, 1 a shard is unreachable.
+Exit codes: 0 found, 10 no such round, 1 its shard is unreachable or the round has
+no proof.
 
 Examples:
   edgereel ledger round 0cb30b8a8b7d663d33639ba1b41011ae-41
-  edgereel ledger round 0cb30b8a8b7d663d33639ba1b41011ae-41 --json > round.json`
+  edgereel ledger round 0cb30b8a8b7d663d33639ba1b41011ae-41 --json > round.json
+  edgereel ledger round 0cb30b8a8b7d663d33639ba1b41011ae-41 --proof > proof.json`
 }
 
 // Run exports a round.
 func (l *ledgerRound) Run(ctx context.Context, std *streams) error {
-	r, err := l.export(ctx, l.Round)
+	err := l.print(ctx, std.out)
 	if errors.Is(err, verify.ErrNoRound) {
 		return &failure{ExitVerdict, err}
 	}
-	if err != nil {
-		return err
-	}
-	if l.JSON {
-		return printJSON(std.out, r)
-	}
-	return printRound(std.out, r)
+	return err
 }
 
-// export fetches the record of a round from the cluster.
-func (r reachFlags) export(ctx context.Context, ref string) (*record.Round, error) {
+func (l *ledgerRound) print(ctx context.Context, out io.Writer) error {
+	if l.Proof {
+		text, err := fetchRound(ctx, l.reachFlags, l.Round, verify.Proof)
+		if err == nil {
+			_, err = out.Write(text)
+		}
+		return err
+	}
+	r, err := fetchRound(ctx, l.reachFlags, l.Round, verify.Round)
+	switch {
+	case err != nil:
+		return err
+	case l.JSON:
+		return printJSON(out, r)
+	}
+	return printRound(out, r)
+}
+
+// fetchRound connects to the cluster, and fetches the record or the proof of a round.
+func fetchRound[T any](ctx context.Context, r reachFlags, ref string, fetch func(context.Context, verify.Config, string) (T, error)) (round T, err error) {
 	c, err := r.connect(ctx, admin.Options{Scope: admin.AllVoters, StatusTimeout: verifyStatusTime})
 	if err != nil {
-		return nil, err
+		return round, err
 	}
 	defer c.Close()
 	if err := c.Responded(); err != nil {
-		return nil, err
+		return round, err
 	}
 	cfg := verify.Config{Client: c.Client, Token: c.Token, CatchUp: 10 * time.Second}
 	for _, status := range c.View() {
 		cfg.Nodes = append(cfg.Nodes, status.GetNode())
 	}
-	round, err := verify.Round(ctx, cfg, ref)
-	if errors.Is(err, verify.ErrShardUnread) {
-		return nil, fmt.Errorf("%w: %s", err, admin.FindMovedShards)
+	if round, err = fetch(ctx, cfg, ref); errors.Is(err, verify.ErrShardUnread) {
+		err = fmt.Errorf("%w: %s", err, admin.FindMovedShards)
 	}
 	return round, err
 }
@@ -128,7 +141,7 @@ func (s *studioReplay) find(ctx context.Context, std *streams) (*record.Round, e
 	if s.Round == "" {
 		return s.Read(std.in)
 	}
-	r, err := reachFlags{Cluster: s.Cluster}.export(ctx, s.Round)
+	r, err := fetchRound(ctx, reachFlags{Cluster: s.Cluster}, s.Round, verify.Round)
 	if err != nil {
 		return nil, fmt.Errorf("fetch the round: %w", err)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/studio"
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/record"
+	"github.com/edgereel/edgereel/internal/proofs/watch"
 )
 
 func roundOutputs() map[string]any {
@@ -25,6 +26,9 @@ func roundOutputs() map[string]any {
 				Presentation: []byte("shown"), Incident: "trap", Person: "ann",
 			}},
 		},
+		"ledger-watch": &watch.Report{Schema: 1, OK: true, NewKeys: []string{"prod/eu-1+1a2b3c4d+AQ"}, Shards: []watch.Shard{{
+			Shard: 1, Status: watch.Consistent, Origin: "prod/1/1", Size: 97, Root: "AQ==", Signers: []string{"prod/eu-1"}, Notes: []string{"us-1 was not checked: it does not respond"},
+		}}},
 		"studio-replay": &studio.ReplayReport{
 			Schema: 1, Round: exampleWallet + "-41", ModuleDigest: exampleDigest, Mode: "base", StakeMinor: 100, WinMinor: 250,
 			Problem: "step 1: the win is recorded as 240, it comes out as 250", SeedFirst: true, Steps: []studio.ReplayStep{{

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/record"
+	"github.com/edgereel/edgereel/internal/proofs/roundproof"
 )
 
 // Replay holds the flags of `edgereel studio replay`.
@@ -23,6 +24,15 @@ type Replay struct {
 	// known, is the commitment that the player saw before the session opened.
 	Fair  bool   `kong:"-"`
 	Shown string `kong:"-"`
+	// Signed is set if the round comes from a verified proof.
+	Signed *Signed `kong:"-"`
+}
+
+// Signed describes the checkpoint of a proof.
+type Signed struct {
+	Origin string `json:"origin"` // cluster/shard/epoch
+	Size   int64  `json:"size"`   // the number of records that the checkpoint covers
+	Signer string `json:"signer"` // the name of the key, which is cluster/node
 }
 
 // ReplayReport is what --json prints.
@@ -43,6 +53,7 @@ type ReplayReport struct {
 	PaidMinor     int64        `json:"paid_minor"`     // what the ledger paid, according to the record
 	Steps         []ReplayStep `json:"steps"`
 	WinFraction   int64        `json:"win_fraction,omitempty"` // win beyond win_minor, over 8799558768000000
+	Signed        *Signed      `json:"signed,omitempty"`       // only with round verify --keys: the checkpoint that includes the round
 }
 
 // ReplayStep is the result of replaying one step.
@@ -85,9 +96,8 @@ Examples:
   edgereel studio replay --module game.wasm --round 0cb30b8a8b7d663d33639ba1b41011ae-41`
 }
 
-// Read parses the round record in the file that --record names. If the name is "-", it
-// uses the given reader instead.
-func (p *Replay) Read(in io.Reader) (*record.Round, error) {
+// ReadText reads the file that --record names. If the name is "-", it uses the given reader instead.
+func (p *Replay) ReadText(in io.Reader) ([]byte, error) {
 	if p.Record != "-" {
 		f, err := os.Open(p.Record)
 		if err != nil {
@@ -100,8 +110,20 @@ func (p *Replay) Read(in io.Reader) (*record.Round, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the record: %w", err)
 	}
-	r, err := record.Parse(raw)
+	return raw, nil
+}
+
+// Read is like ReadText, and parses the record.
+func (p *Replay) Read(in io.Reader) (*record.Round, error) {
+	raw, err := p.ReadText(in)
 	if err != nil {
+		return nil, err
+	}
+	r, err := record.Parse(raw)
+	switch {
+	case err != nil && roundproof.Is(raw):
+		return nil, fmt.Errorf("%w: %s is a proof, so check it with edgereel round verify --keys FILE", ErrFlag, p.Record)
+	case err != nil:
 		return nil, fmt.Errorf("%s: %w", p.Record, err)
 	}
 	return r, nil
@@ -126,7 +148,7 @@ func (p *Replay) Do(ctx context.Context, out io.Writer, r *record.Round) error {
 	report := newReplayReport(m.Digest(), r, list)
 	mode, _ := m.Manifest().Mode(r.Mode)
 	costMinor, _ := mode.CostMinor(r.StakeMinor) // the replay reports a wrong mode or stake
-	report.Resolution, report.PaidMinor = r.ResolutionName(), r.Paid(costMinor)
+	report.Resolution, report.PaidMinor, report.Signed = r.ResolutionName(), r.Paid(costMinor), p.Signed
 	if report.Same = differs == nil; differs != nil {
 		report.Problem = strings.TrimPrefix(differs.Error(), "record: ")
 	}
@@ -204,6 +226,9 @@ func (r *ReplayReport) print(out io.Writer) error {
 	}
 	if r.Resolution != "" {
 		fmt.Fprintf(out, "resolution %s, paid %d\n", r.Resolution, r.PaidMinor)
+	}
+	if s := r.Signed; s != nil {
+		fmt.Fprintf(out, "The round is in the first %d records of the ledger %q, as signed by %s.\n", s.Size, s.Origin, s.Signer)
 	}
 	order := "The house committed to its seed before the player's was known."
 	if !r.SeedFirst {

@@ -9,4 +9,5 @@ const (
 	BlobsDir    = "blobs"
 	ChecksDir   = "checks"
 	CompiledDir = "compiled"
+	RootsDir    = "roots"
 )

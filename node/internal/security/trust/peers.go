@@ -34,6 +34,8 @@ type question struct {
 	Renew []byte `json:"renew,omitempty"`
 	// NewKey asks that the renewed certificate be for a new key. v0.2.0 ignores it.
 	NewKey *keystore.KeyChange `json:"new_key,omitempty"`
+	// CheckpointKey is a verifier key of the caller, to be added to the trust record.
+	CheckpointKey string `json:"checkpoint_key,omitempty"`
 }
 
 type answer struct {
@@ -93,6 +95,8 @@ func (s *Service) answer(ctx context.Context, peer string, q question) (a answer
 		a.Secrets = v.NeededSecrets()
 	case q.Renew != nil:
 		a.Renewed, err = s.renewFor(ctx, peer, q.Renew, q.NewKey)
+	case q.CheckpointKey != "":
+		err = s.recordCheckpointKey(ctx, peer, q.CheckpointKey)
 	}
 	return a, err
 }

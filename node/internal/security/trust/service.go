@@ -7,7 +7,10 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/singleflight"
 
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
@@ -65,6 +68,9 @@ type Service struct {
 
 	// renewals maps node names to a *rate.Limiter.
 	renewals sync.Map
+	// checkpointKey is nil until it is first needed. preparing lets one call at a time load it.
+	checkpointKey atomic.Pointer[keystore.CheckpointKey]
+	preparing     singleflight.Group
 }
 
 // Run runs the background jobs until ctx is done. Each job has its own goroutine, so a

@@ -105,6 +105,12 @@ export class Player {
     return read.effect === "applied" ? read : asNotApplied(read);
   }
 
+  /** Returns the text of a closed round's proof file. It holds the seed only if the round's session is closed. */
+  async proof(round: string, options: Options = {}): Promise<Applied<string> | NotApplied> {
+    const read = await this.#ask("ProveRound", { wallet: this.#config.wallet, round }, options);
+    return read.effect === "applied" ? applied(read.value.proofJson) : asNotApplied(read);
+  }
+
   /**
    * Yields each wallet operation after the walletSeq `afterSeq`, exactly once and in order. It stops if the
    * signal aborts or a node rejects the request.

@@ -277,6 +277,15 @@ export interface ListPlayerRoundsResponse {
   readonly nextCursor: string;
 }
 
+export interface ProveRoundRequest {
+  readonly wallet: string;
+  readonly round: string;
+}
+
+export interface ProveRoundResponse {
+  readonly proofJson: string;
+}
+
 export interface RedeemRequest {
   readonly key: string;
 }
@@ -333,6 +342,7 @@ export interface Procedures {
   GetModule: { request: GetModuleRequest; response: GetModuleResponse };
   GetRules: { request: GetRulesRequest; response: GetRulesResponse };
   ListPlayerRounds: { request: ListPlayerRoundsRequest; response: ListPlayerRoundsResponse };
+  ProveRound: { request: ProveRoundRequest; response: ProveRoundResponse };
   Redeem: { request: RedeemRequest; response: RedeemResponse };
   Renew: { request: RenewRequest; response: RenewResponse };
 }
@@ -348,6 +358,7 @@ export const procedures = {
   GetModule: { service: "LobbyService", frame: 0, response: "GetModuleResponse", reads: true },
   GetRules: { service: "LobbyService", frame: 0, response: "GetRulesResponse", reads: true },
   ListPlayerRounds: { service: "LobbyService", frame: 0, response: "ListPlayerRoundsResponse", reads: true },
+  ProveRound: { service: "LobbyService", frame: 0, response: "ProveRoundResponse", reads: true },
   Redeem: { service: "LaunchService", frame: 0, response: "RedeemResponse", reads: false },
   Renew: { service: "LaunchService", frame: 0, response: "RenewResponse", reads: true },
 } as const;
@@ -595,6 +606,13 @@ export const fields: Record<string, Record<string, string>> = {
   ListPlayerRoundsResponse: {
     rounds: "PlayerRound[]",
     nextCursor: "string",
+  },
+  ProveRoundRequest: {
+    wallet: "string",
+    round: "string",
+  },
+  ProveRoundResponse: {
+    proofJson: "string",
   },
   RedeemRequest: {
     key: "string",

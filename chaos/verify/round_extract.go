@@ -1,0 +1,173 @@
+package verify
+
+import (
+	"encoding/hex"
+	"fmt"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/gamelogic/record"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// assemble builds a round from the records that a node selected for it. epoch is the shard's
+// present epoch. It also returns the result of the session's opening.
+func assemble(want wallet.Ref, entries []*edgereelv1.JournalEntry, epoch uint32) (*record.Round, *wallet.Result, error) {
+	x := &extract{want: want}
+	openings := map[uint64]*wallet.Result{}
+	for _, entry := range entries {
+		res, err := wallet.DecodeResult(entry.GetResult())
+		if err != nil {
+			return nil, nil, fmt.Errorf("record %d: %w", entry.GetShardSeq(), err)
+		}
+		if res.Wallet != want.Wallet {
+			return nil, nil, fmt.Errorf("record %d belongs to another wallet than round %s", entry.GetShardSeq(), want)
+		}
+		if res.Kind == wallet.KindOpenSession {
+			openings[res.Session], x.seeds.version = res, versionOf(res)
+		}
+		if err := x.next(entry); err != nil {
+			return nil, nil, err
+		}
+	}
+	opening := openings[x.session]
+	if len(x.round.Steps) == 0 || opening == nil {
+		return nil, nil, fmt.Errorf("the records lack the steps of round %s or the opening of its session", want)
+	}
+	x.round.SeedDiscarded = x.round.Seed == "" && opening.Epoch < epoch
+	return &x.round, opening, nil
+}
+
+// versionOf tells the ledger version from the fields of a session's opening.
+func versionOf(opening *wallet.Result) uint8 {
+	switch {
+	case opening.SeedSeq != 0:
+		return 7
+	case opening.Reality.Valid:
+		return 6
+	}
+	return record.CommittedSince // earlier records have no links
+}
+
+// extract scans a journal and collects the steps of one round.
+type extract struct {
+	want     wallet.Ref
+	sessions map[uint64]*wallet.OpenSession // the wallet's sessions, by number
+	seeds    seedOrder
+	openings map[uint64]*opening // indexed like sessions
+	openedAt map[uint64]uint64   // the sequence number of each session's opening
+	known    map[string]uint64   // maps each client seed of the wallet to the sequence number of its first use
+	session  uint64
+	round    record.Round
+}
+
+// mayOverlap reports whether the round was found, and a lost range may hold one of its
+// steps or the opening of its session.
+func (x *extract) mayOverlap(lost *edgereelv1.SequenceRange) bool {
+	steps := x.round.Steps
+	if len(steps) == 0 || lost.GetToSeq() < x.openedAt[x.session] {
+		return false
+	}
+	ended := x.round.Closed || x.round.Resolution != ""
+	return !ended || lost.GetFromSeq() < steps[len(steps)-1].ShardSeq
+}
+
+func (x *extract) next(entry *edgereelv1.JournalEntry) error {
+	seq, result := entry.GetShardSeq(), entry.GetResult()
+	op, err := wallet.DecodeOp(entry.GetInput())
+	if err != nil {
+		return fmt.Errorf("record %d: %w", seq, err)
+	}
+	opened, err := x.seeds.follow(seq, op, result)
+	if err != nil {
+		return err
+	}
+	switch o := op.(type) {
+	case *wallet.OpenSession:
+		if o.Wallet == x.want.Wallet {
+			if x.sessions == nil {
+				x.sessions, x.openings, x.known = map[uint64]*wallet.OpenSession{}, map[uint64]*opening{}, map[string]uint64{}
+				x.openedAt = map[uint64]uint64{}
+			}
+			x.openedAt[o.Session], opened.seed = seq, entry.GetSeed()
+			if first, again := x.known[o.ClientSeed]; again {
+				opened.opened = first
+			} else {
+				x.known[o.ClientSeed] = seq
+			}
+			x.sessions[o.Session], x.openings[o.Session] = o, opened
+		}
+	case *wallet.Play:
+		if o.Wallet == x.want.Wallet && o.Round == x.want.Number {
+			return x.play(seq, o, result)
+		}
+	case *wallet.Incident:
+		if o.Wallet == x.want.Wallet && o.Round == x.want.Number {
+			x.step(seq, o.PlayRequest, o.Basis, record.Step{Draws: o.Draws, DrawsDigest: o.DrawsDigest.String(), Incident: o.Trap})
+		}
+	case *wallet.Resolve:
+		res, err := wallet.DecodeResult(result)
+		if err != nil {
+			return fmt.Errorf("record %d: %w", seq, err)
+		}
+		if o.Wallet == x.want.Wallet && o.Round == x.want.Number && res.Resolved {
+			x.round.Resolution = fmt.Sprint(uint8(o.Resolution))
+			x.paid(res, res.WinMinor)
+		}
+	case *wallet.NewEpoch:
+		x.round.SeedDiscarded = x.round.Seed == "" // the round's first step resets this
+	case *wallet.CloseSession:
+		if o.Wallet == x.want.Wallet && o.Session == x.session && len(x.round.Steps) > 0 {
+			x.round.Seed = hex.EncodeToString(o.Seed[:])
+		}
+	}
+	return nil
+}
+
+// paid records a payout that does not follow from the rest of the record. It leaves other rounds
+// alone, because the verifier of v0.2.0 rejects unknown fields.
+func (x *extract) paid(res *wallet.Result, amountMinor int64) {
+	carried := res.Carry.CarriedMinor != 0 || res.Carry.Fraction != res.Carry.BeforeFraction
+	if (res.Free.GrantID != "" || carried) && (amountMinor != x.round.WinMinor || x.round.Refunded()) {
+		x.round.PaidMinor = &amountMinor
+	}
+}
+
+func (x *extract) play(seq uint64, o *wallet.Play, result []byte) error {
+	x.step(seq, o.PlayRequest, o.Basis, record.Step{
+		WinMinor: o.WinMinor, WinFraction: o.WinFraction, Closed: o.Closed, NextActions: o.NextActions, State: hex.EncodeToString(o.State),
+		Draws: o.Draws, DrawsDigest: o.DrawsDigest.String(), Presentation: o.Presentation,
+	})
+	total := gamelogic.Step{WonMinor: x.round.WinMinor, WonFraction: x.round.WinFraction}
+	total.AddWin(o.WinMinor, o.WinFraction)
+	x.round.WinMinor, x.round.WinFraction = total.WonMinor, total.WonFraction
+	if x.round.Closed = o.Closed; !o.Closed {
+		return nil
+	}
+	res, err := wallet.DecodeResult(result)
+	if err != nil {
+		return fmt.Errorf("record %d: %w", seq, err)
+	}
+	x.paid(res, res.RoundWinMinor)
+	return nil
+}
+
+// step appends a step. The first step also fills in the round's header.
+func (x *extract) step(seq uint64, req wallet.PlayRequest, basis wallet.Basis, s record.Step) {
+	if len(x.round.Steps) == 0 {
+		x.session = req.Session
+		x.round = record.Round{
+			Schema: record.Version, Kind: record.Kind, Round: x.want.String(), RoundID: basis.Round, Session: wallet.Ref{Wallet: req.Wallet, Number: req.Session}.String(),
+			ModuleDigest: basis.Digest.String(), Mode: req.Mode, StakeMinor: req.StakeMinor,
+		}
+		if o := x.sessions[req.Session]; o != nil {
+			x.round.Game, x.round.ClientSeed, x.round.Algorithm, x.round.Commitment = o.Game, o.ClientSeed, o.Algorithm, o.Commitment.String()
+			at := x.openings[req.Session]
+			x.round.LedgerVersion, x.round.OpenedSeq, x.round.CommittedSeq = at.version, at.opened, at.committed
+			x.round.Seed = hex.EncodeToString(at.seed)
+		}
+	}
+	s.ShardSeq, s.Step, s.Nonce, s.Action, s.Choice, s.StateHash = seq, req.Step, basis.Nonce, req.Action, req.Choice, basis.StateHash.String()
+	s.Person = req.Person
+	x.round.Steps = append(x.round.Steps, s)
+}
