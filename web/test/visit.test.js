@@ -1,5 +1,6 @@
 // What a player reads before and after play, and what passes between the game and the casino's page.
 import assert from "node:assert/strict";
+import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { button, buy, cells, operate, origin, sees, serve, spin, startAutoplay, startBrowser } from "./browser.js";
 import { newCustomer } from "./customer.js";
@@ -62,6 +63,12 @@ test("free rounds show their terms and their total, and stay in the history afte
     plays.map(({ paidMinor = 0 }) => ["free", euros(paidMinor)]),
   );
   await inspect(page, "history");
+  const [download] = await Promise.all([page.waitForEvent("download"), button(page, "Proof of round 3").click()]);
+  const proof = JSON.parse(await text(await download.createReadStream()));
+  assert.equal(download.suggestedFilename(), `round-${plays[0].round}.proof.json`);
+  assert.deepEqual([proof.kind, proof.round, proof.records.length], ["edgereel.round-proof", plays[0].round, 4]);
+  await sees(page, "Your browser is saving the proof.");
+  await inspect(page, "proof");
 });
 
 test("a studio's texts stay text", async (t) => {

@@ -78,6 +78,7 @@ func TestRoundReplaysOffline(t *testing.T) {
 	if r := c.run("round", "verify", "--module", module, "--round", round, "--shown", opened.Commitment); r.code != 0 {
 		t.Errorf("asked from the cluster: exit code %d\n%s%s", r.code, r.stdout, r.stderr)
 	}
+	c.checkProof(round, module)
 	write(t, file, []byte(strings.Replace(exported.stdout, `"client_seed":"e2e`, `"client_seed":"e2f`, 1)))
 	if r := c.run("studio", "replay", "--module", module, "--record", file); r.code != 10 || !strings.Contains(r.stdout, "step 1: the digest of the draws") {
 		t.Errorf("another client seed: exit code %d\n%s%s", r.code, r.stdout, r.stderr)
@@ -93,6 +94,34 @@ func TestRoundReplaysOffline(t *testing.T) {
 	}
 	if r := c.run("ledger", "round", p.Wallet+"-999"); r.code != 10 {
 		t.Errorf("a round that was never played: exit code %d\n%s", r.code, r.stderr)
+	}
+}
+
+// checkProof checks the exit codes of round verify for a proof of a fair round.
+func (c *cluster) checkProof(round, module string) {
+	t, dir := c.t, c.t.TempDir()
+	t.Helper()
+	c.ask(new(any), "ledger", "watch", dir)
+	proof, file := c.run("ledger", "round", round, "--proof"), filepath.Join(dir, "proof.json")
+	t.Logf("the proof has %d records in %d bytes", strings.Count(proof.stdout, `"salt"`), len(proof.stdout))
+	write(t, filepath.Join(dir, "none"), nil)
+	for _, tc := range []struct {
+		text, keys, says string
+		code             int
+	}{
+		{proof.stdout, "keys", "as signed by", 0},
+		{strings.Replace(proof.stdout, `"epoch":1`, `"epoch":2`, 1), "keys", "NOT valid", 10},
+		{proof.stdout, "none", "none of the pinned keys", 11},
+		{proof.stdout, "", "--keys", 2},
+	} {
+		write(t, file, []byte(tc.text))
+		args := []string{"round", "verify", "--module", module, "--record", file}
+		if tc.keys != "" {
+			args = append(args, "--keys", filepath.Join(dir, tc.keys))
+		}
+		if r := c.run(args...); r.code != tc.code || !strings.Contains(r.stdout+r.stderr, tc.says) {
+			t.Errorf("exit code %d, want %d and %q\n%s%s%s", r.code, tc.code, tc.says, r.stdout, r.stderr, proof.stderr)
+		}
 	}
 }
 

@@ -2,6 +2,8 @@ package drill_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/cli"
 	"github.com/edgereel/edgereel/internal/backup/restore"
+	"github.com/edgereel/edgereel/internal/proofs/watch"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -21,6 +24,8 @@ type undoneDay struct {
 	before string
 	// settled is an earlier round of a session that is open at that time.
 	settled string
+	// watched is the directory of an auditor who saw the end of the day.
+	watched string
 	// Boris played undoneRounds, won wonMinor beyond their costs, and withdrew everything.
 	undoneRounds int
 	wonMinor     int64
@@ -113,6 +118,8 @@ func playUndoneDay(t *testing.T) undoneDay {
 	c.run("player", "block", anna, "--person", "ben", "--reason", "court order", "--freeze-money")
 	c.walletCommand("correct %s --transaction=fee --amount=-40 --approver=ben", late)
 	d.wallets[boris], d.wallets[anna] = winner, late
+	d.watched = t.TempDir()
+	c.run("ledger", "watch", d.watched)
 	c.run("backup", "now")
 	c.stop()
 	return d
@@ -199,10 +206,25 @@ func testRebook(t *testing.T, d undoneDay) {
 	c.wantFailure(cli.ExitUsage, "--yes", "round", "reveal", "--reason=wiped")
 	c.run("round", "reveal", "--reason=wiped", "--yes")
 	c.verifyRound(0, d.settled)
+	c.checkProofsAfterRestore(d)
 	if c.seedOf(live) != "" {
 		t.Error("the seed of a live session is revealed")
 	}
 }
+
+// checkProofsAfterRestore expects that the restore has undone what the auditor saw.
+func (c *cluster) checkProofsAfterRestore(d undoneDay) {
+	c.t.Helper()
+	report := runJSON[watch.Report](c.t, cli.ExitUnproved, "ledger", "watch", d.watched, "--cluster", c.file)
+	if !slices.ContainsFunc(report.Shards, func(s watch.Shard) bool { return s.Status == watch.Undone && strings.HasSuffix(s.Origin, "/2") }) {
+		c.t.Errorf("the auditor sees %+v", report)
+	}
+	proof := filepath.Join(c.t.TempDir(), "proof.json")
+	check(c.t, os.WriteFile(proof, []byte(c.run("ledger", "round", d.settled, "--proof")), 0o600))
+	run(c.t, 0, "round", "verify", "--module", cometSpins, "--record", proof, "--keys", filepath.Join(d.watched, watch.KeysFile))
+}
+
+const cometSpins = "../../../../games/comet-spins/comet-spins.wasm"
 
 func (c *cluster) funded(player string) string {
 	c.t.Helper()
@@ -213,7 +235,7 @@ func (c *cluster) funded(player string) string {
 
 func (c *cluster) verifyRound(wantCode int, round string) {
 	c.t.Helper()
-	run(c.t, wantCode, "round", "verify", "--module", "../../../../games/comet-spins/comet-spins.wasm", "--round", round, "--cluster", c.file)
+	run(c.t, wantCode, "round", "verify", "--module", cometSpins, "--round", round, "--cluster", c.file)
 }
 
 func (c *cluster) seedOf(round string) string {
@@ -223,7 +245,7 @@ func (c *cluster) seedOf(round string) string {
 
 func (c *cluster) awaitSeed(round string, revealed bool) {
 	c.t.Helper()
-	poll := time.NewTicker(time.Second) // each export reads the journal
+	poll := time.NewTicker(time.Second)
 	defer poll.Stop()
 	eventually(c.t, "the seed", func() bool { <-poll.C; return c.seedOf(round) != "" == revealed })
 }
