@@ -30,6 +30,8 @@ type table struct {
 	// limit is the rounds of a session. Of the closings, the first failing are refused.
 	limit   uint64
 	failing int
+	// unavailable is the number of bets that the casino's wallet misses.
+	unavailable int
 
 	mu   sync.Mutex
 	open *edgereelv1.Session
@@ -67,6 +69,9 @@ func (n *table) CloseSession(context.Context, *edgereelv1.CloseSessionRequest) (
 func (n *table) Play(_ context.Context, req *edgereelv1.PlayRequest) (*edgereelv1.PlayResponse, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if n.unavailable--; n.unavailable >= 0 {
+		return nil, api.Refuse("casino_unavailable", "the wallet does not respond")
+	}
 	if n.open.GetRounds() >= n.limit {
 		return nil, api.Refuse("session_expired", "the session is full")
 	}
@@ -107,6 +112,31 @@ func TestRun_LeavesAFullSession(t *testing.T) {
 				})
 				if err != nil || got.Rounds != uint64(test.rounds) || got.Refused != test.refused || !slices.Equal(test.node.closed, test.closed) {
 					t.Errorf("sessions of %v rounds, %+v, %v", test.node.closed, got, err)
+				}
+			})
+		})
+	}
+}
+
+func TestRun_UnavailableCasino(t *testing.T) {
+	for name, test := range map[string]struct {
+		unavailable     int
+		outlast         bool
+		rounds, refused uint64
+		code            string
+	}{
+		"a short outage":          {unavailable: 2, rounds: 3, refused: 2},
+		"a long outage":           {unavailable: 50, refused: 3, code: client.CodeCasinoUnavailable},
+		"players that outlast it": {unavailable: 50, outlast: true, rounds: 3, refused: 50},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				got, err := Run(t.Context(), Config{
+					Client: client.Config{Nodes: []client.Node{{Name: "a", Address: "a:1"}}, HTTP: &table{limit: 10, unavailable: test.unavailable}},
+					Seats:  []Seat{{Wallet: "w"}}, Game: "g", StakeMinor: 1, Rounds: 3, Patience: 2, OutlastCasino: test.outlast,
+				})
+				if client.CodeOf(err) != test.code || (err == nil) != (test.code == "") || got.Rounds != test.rounds || got.Refused != test.refused {
+					t.Errorf("%+v, %v", got, err)
 				}
 			})
 		})

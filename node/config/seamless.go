@@ -13,24 +13,24 @@ import (
 // players' balances. It is not replicated, so no backup, drill or restored cluster has it.
 type SeamlessWallet struct {
 	// Operator is the id of an operator that was created as seamless.
-	Operator string `koanf:"operator" yaml:"operator"`
+	Operator string `json:"operator" koanf:"operator" yaml:"operator"`
 	// URL precedes /players in every path. It must use https, unless its host is a loopback address.
-	URL string `koanf:"url" yaml:"url"`
+	URL string `json:"url" koanf:"url" yaml:"url"`
 	// KeyFile is the path of the bearer key. A reload reads it again.
-	KeyFile string `koanf:"key_file" yaml:"key_file"`
+	KeyFile string `json:"key_file" koanf:"key_file" yaml:"key_file"`
 	// CAFile is the path of the CAs that may sign the server's certificate. The default is the system's.
-	CAFile string `koanf:"ca_file" yaml:"ca_file,omitempty"`
+	CAFile string `json:"ca_file,omitempty" koanf:"ca_file" yaml:"ca_file,omitempty"`
 	// Provider is the name by which the casino knows this cluster. The default is "edgereel".
-	Provider string `koanf:"provider" yaml:"provider,omitempty"`
+	Provider string `json:"provider,omitempty" koanf:"provider" yaml:"provider,omitempty"`
 	// TimeoutMS limits one call. A bet that takes longer is cancelled. The default is 2,000, and
 	// the maximum 4,000.
-	TimeoutMS int64 `koanf:"timeout_ms" yaml:"timeout_ms,omitempty"`
+	TimeoutMS int64 `json:"timeout_ms,omitempty" koanf:"timeout_ms" yaml:"timeout_ms,omitempty"`
 	// MaxPending is how many of the operator's players may wait for the wallet on this voter, and
 	// how many outboxes it delivers at once. The default is 256.
-	MaxPending int `koanf:"max_pending" yaml:"max_pending,omitempty"`
+	MaxPending int `json:"max_pending,omitempty" koanf:"max_pending" yaml:"max_pending,omitempty"`
 	// RepeatCancelSeconds is how long a cancellation that finds no bet is repeated, in case the bet
 	// arrives late. The default is a day.
-	RepeatCancelSeconds int64 `koanf:"repeat_cancel_seconds" yaml:"repeat_cancel_seconds,omitempty"`
+	RepeatCancelSeconds int64 `json:"repeat_cancel_seconds,omitempty" koanf:"repeat_cancel_seconds" yaml:"repeat_cancel_seconds,omitempty"`
 }
 
 const (

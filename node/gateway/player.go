@@ -63,8 +63,9 @@ func (g *Gateway) stale(by *edgereelv1.Principal, text string) (*edgereelv1.Wall
 	var box wallet.Outbox
 	var ok bool
 	replica.View(func(sh *wallet.Shard) {
-		v, ok = sh.View(id)
-		box, _ = sh.Outbox(id)
+		if v, ok = sh.View(id); v.Seamless {
+			box, _ = sh.Outbox(id)
+		}
 		head = sh.Head()
 	})
 	if !ok || v.Operator != by.GetOperator() || leader.Ended(by, &v) {

@@ -27,7 +27,7 @@ func (d *day) moveShards() {
 	d.awaitHealthy()
 }
 
-// addShard adds a shard and starts a player on it. Later acts use its wallets too.
+// addShard adds a shard and starts players on it. Later acts use its wallets too.
 func (d *day) addShard() {
 	region := regionOf(founders[d.shards%len(founders)])
 	d.ok(d.run("cluster", "rebalance", "--add-shards", region+"=1", "--yes", "--pause", "0s"))
@@ -35,6 +35,7 @@ func (d *day) addShard() {
 	accounts := d.accountsOn(uint32(d.shards), 4)
 	d.exploiters = append(d.exploiters, accounts[3])
 	d.startPlayer(accounts[0])
+	d.startSeamlessPlayerOn(uint32(d.shards), region)
 	if !d.done.has("promotion") {
 		d.promoted = append(d.promoted, accounts[1])
 	}

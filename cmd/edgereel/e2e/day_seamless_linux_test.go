@@ -37,17 +37,9 @@ func (d *day) addSeamlessBrand() {
 	d.issueSeamlessTokens()
 
 	for i, player := range slices.Concat(founders, []string{"promoted", "in-bonus", dayOwedPlayer}) {
-		a := &account{number: i, brand: daySeamlessBrand, player: player, currency: "EUR", region: regionOf(founders[i%len(founders)]), playing: i < len(founders)}
-		a.netMinor.Add(a.firstDepositMinor())
-		a.casinoToken = c.Deposit(player, wallet.Currency{Code: a.currency, Exponent: 2}, a.firstDepositMinor())
-		c.accounts = append(c.accounts, a)
+		d.openSeamlessAccount(player, regionOf(founders[i%len(founders)])).playing = i < len(founders)
 	}
 	c.promoted, c.inBonus, c.owed = c.accounts[len(founders)], c.accounts[len(founders)+1], c.accounts[len(founders)+2]
-	d.forEach(c.accounts, func(op *client.Operator, a *account) error {
-		res, err := op.OpenWallet(d.ctx, &edgereelv1.OpenWalletRequest{Player: a.player, Currency: a.currency, HomeRegion: a.region})
-		a.wallet, a.shard = res.GetWallet().GetWallet(), res.GetPosition().GetShard()
-		return err
-	})
 	d.startSeamlessPlayers()
 	grant := dayGrant(c.promoted, time.Now().Add(24*time.Hour).UnixMilli())
 	grant.Rounds = 100 // each check plays one
@@ -55,6 +47,36 @@ func (d *day) addSeamlessBrand() {
 	d.must(err)
 	d.openSeamlessRound()
 	d.checkSeamlessBrand()
+}
+
+// openSeamlessAccount gives a player money at the casino, and a wallet.
+func (d *day) openSeamlessAccount(player, region string) *account {
+	c := d.casino
+	a := &account{number: len(c.accounts), brand: daySeamlessBrand, player: player, currency: "EUR", region: region}
+	a.netMinor.Add(a.firstDepositMinor())
+	a.casinoToken = c.Deposit(player, wallet.Currency{Code: a.currency, Exponent: 2}, a.firstDepositMinor())
+	c.accounts = append(c.accounts, a)
+	d.forEach([]*account{a}, func(op *client.Operator, a *account) error {
+		res, err := op.OpenWallet(d.ctx, &edgereelv1.OpenWalletRequest{Player: a.player, Currency: a.currency, HomeRegion: a.region})
+		a.wallet, a.shard = res.GetWallet().GetWallet(), res.GetPosition().GetShard()
+		return err
+	})
+	return a
+}
+
+// startSeamlessPlayerOn opens wallets until one is on a shard, and starts its player.
+func (d *day) startSeamlessPlayerOn(shard uint32, region string) {
+	if d.casino == nil {
+		return
+	}
+	for range 200 {
+		if a := d.openSeamlessAccount(fmt.Sprint("newcomer-", len(d.casino.accounts)), region); a.shard == shard {
+			a.playing = true
+			d.startPlayer(a)
+			return
+		}
+	}
+	d.t.Fatalf("%s: shard %d gets no seamless wallets", d.act, shard)
 }
 
 // connectCasino puts the casino's wallet, if the day has one, into a voter's node.yaml.
