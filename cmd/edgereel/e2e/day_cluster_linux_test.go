@@ -86,7 +86,11 @@ func (d *day) startVoters() {
 	d.awaitVoters(d.voters...)
 	d.initialToken = d.readFile().OperatorToken
 	d.ok(d.run("cluster", "token", "sre", "--role", "admin,auditor", "--into", filepath.Join(d.dir, "cluster.json")))
-	d.expectAudit("admin:acme: token issued")
+	actor := "admin:acme"
+	if d.restores == 0 && d.script.acts.has("upgrade") {
+		actor = "acme" // earlier releases record an administrator without the prefix
+	}
+	d.expectAudit(actor + ": token issued")
 	d.login()
 	d.awaitHealthy()
 }
