@@ -41,7 +41,7 @@ func (d *day) chargebacks() {
 		switch {
 		case !a.gotBonus: // it was opened after the bulk credit, and has no other funds
 			return nil
-		case a.playing || a.number%5 == 0 && slices.Contains(d.carrying, a): // the wallet is in play and must stay funded
+		case a.playing || slices.Contains(d.exploiters, a) || a.number%5 == 0 && slices.Contains(d.carrying, a): // the wallet is in play and must stay funded
 			return d.reverse(a, dayBonusID, a.bonusMinor())
 		case a.number%5 != 0:
 			return d.reverse(a, a.firstDepositID, a.firstDepositMinor())
