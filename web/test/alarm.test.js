@@ -10,7 +10,7 @@ test("a suspended mode comes first, and links to its evidence", async (t) => {
   assert.match(String(await cells(page, "Return to player")), /^back-door 1\.0\.0,base,\W*suspended/);
   await audit(page, "games-alarm");
   await go(page, "back-door 1.0.0");
-  await sees(page, "no strategy should return more than 0.9800");
+  await sees(page, "no strategy should return more than 0.9600");
   await audit(page, "release-alarm");
 });
 
