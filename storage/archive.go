@@ -38,6 +38,20 @@ type SegmentArchive interface {
 	String() string
 }
 
+// PackArchive is a [SegmentArchive] that also stores packs, whose names List includes. A pack is
+// a sequence of parts, which the archive may encrypt separately.
+type PackArchive interface {
+	SegmentArchive
+	// PutPack is like Put for a pack whose parts have the given sizes.
+	PutPack(ctx context.Context, name string, r io.Reader, sizes []int) error
+	// ReadPack returns consecutive parts, and reads no others. Its errors are those of Open.
+	ReadPack(ctx context.Context, name string, parts PackSpan) ([]byte, error)
+	// ListRemovable is like List, but omits what is stored in a read-only location.
+	ListRemovable(ctx context.Context, dir string) ([]string, error)
+	// Remove deletes what Put has stored. It succeeds if there is nothing.
+	Remove(ctx context.Context, ref SegmentRef) error
+}
+
 // ArchivedSegment is an open segment of a [SegmentArchive].
 type ArchivedSegment interface {
 	io.ReaderAt
@@ -54,9 +68,9 @@ func (r SegmentRef) ArchiveName() string {
 
 func archiveFolder(number uint64) string { return fmt.Sprintf("%08d", number/archivePerFolder) }
 
-// parseArchiveName parses the base name of an archived segment.
-func parseArchiveName(name string) (first uint64, digest [32]byte, ok bool) {
-	firstText, digestText, _ := strings.Cut(strings.TrimSuffix(name, ".seg"), "-")
+// parseArchiveName parses the base name of an archived segment or pack, which ends with suffix.
+func parseArchiveName(name, suffix string) (first uint64, digest [32]byte, ok bool) {
+	firstText, digestText, _ := strings.Cut(strings.TrimSuffix(name, suffix), "-")
 	first, firstErr := strconv.ParseUint(firstText, 10, 64)
 	b, digestErr := hex.DecodeString(digestText)
 	if firstErr != nil || digestErr != nil || len(b) != len(digest) {

@@ -7,7 +7,8 @@
 //
 // On open, a torn tail that was never acknowledged is truncated and reported.
 // Corruption before the tail causes an error that gives its location. The package does
-// not interpret records and never repairs data by guessing.
+// not interpret the input or result of a record, and never repairs data by
+// guessing.
 //
 // # Concurrency
 //

@@ -60,7 +60,8 @@ type JournalConfig struct {
 // background goroutine syncs sealed segments as they accumulate.
 //
 // The newest segments are consecutive local files, and are described in memory. Older
-// ones are described by the index on disk, and each is local, archived or missing.
+// ones are described by the index on disk, and each is local, archived or missing. An
+// indexed segment is stored in its own file or in a pack.
 //
 // Three channels act as locks that may be held across I/O. installing guards the
 // index and the sealed files, turn guards appends, and syncing guards fsyncs
@@ -82,6 +83,11 @@ type Journal struct {
 	worker     sync.WaitGroup
 	buf        []byte         // reusable append buffer; guarded by turn
 	archive    SegmentArchive // may be nil
+	// packArchive is archive if that can store packs, and otherwise nil.
+	packArchive PackArchive
+
+	localDirectories, archivedDirectories directoryCache
+	blocks                                [cachedBlocks]atomic.Pointer[cachedBlock]
 
 	originCache [originSlots]chan segmentCopy
 
@@ -90,18 +96,23 @@ type Journal struct {
 	copyFound      atomic.Bool   // set by RetryWrittenOff
 	savedInventory []byte        // guarded by installing
 	keepsDamaged   bool          // Repair removes the damaged directory once nothing is missing; guarded by installing
+	resets, drafts uint64        // how many have been begun; guarded by installing
 
 	mu sync.Mutex
 	inventory
-	header      indexHeader
-	indexed     uint64          // number of segments in the index
-	indexedHash [32]byte        // chain hash after them
-	local       Ranges          // indexed segments that are on local disk
-	sealed      []sealedSegment // the segments after the index; elements never change
-	notInOrigin Ranges          // segments that cfg.Origin turned out to lack
+	header        indexHeader
+	indexed       uint64              // number of segments in the index
+	indexedHash   [32]byte            // chain hash after them
+	local         Ranges              // indexed segments that are on local disk
+	loose         Ranges              // those of them that have their own files
+	packs         map[uint64]packFile // by first sequence
+	worn          Ranges              // local packs that must be rewritten
+	localScrubbed uint64              // the last sequence number that ScrubLocal has checked
+	sealed        []sealedSegment     // the segments after the index; elements never change
+	notInOrigin   Ranges              // segments that cfg.Origin turned out to lack
 	// unverified are segments that a reset took from the staging directory unread.
 	unverified Ranges
-	// sealedBytes is the total size of the sealed segments on local disk.
+	// sealedBytes is the total size of the sealed segments and packs on local disk.
 	sealedBytes int64
 	active      *activeSegment
 	unsynced    []unsyncedSegment // sealed, not known to be durable, oldest first
@@ -168,6 +179,7 @@ func OpenJournal(cfg JournalConfig) (*Journal, error) {
 	if j.archive == nil && cfg.Archive != "" {
 		j.archive = dirArchive{filepath.Clean(cfg.Archive), func(f *os.File) error { return j.fsync(f.Sync) }}
 	}
+	j.packArchive, _ = j.archive.(PackArchive)
 	for i := range j.originCache {
 		j.originCache[i] = make(chan segmentCopy, 1)
 		j.originCache[i] <- segmentCopy{}

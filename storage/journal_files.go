@@ -84,7 +84,11 @@ func bytesOf(f ArchivedSegment) ([]byte, error) {
 }
 
 func (j *Journal) readFile(name string) ([]byte, error) {
-	f, err := j.files.Open(name, false)
+	return readAndClose(j.files.Open(name, false))
+}
+
+// readAndClose reads the whole file that a function has just opened, or returns its error.
+func readAndClose(f ArchivedSegment, err error) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}

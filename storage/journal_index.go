@@ -12,7 +12,7 @@ import (
 )
 
 // The index describes a journal's oldest segments, up to the newest one that has been
-// archived or was missing from a snapshot. It stays on disk, in two copies. Items have a
+// packed, archived or missing from a snapshot. It stays on disk, in two copies. Items have a
 // fixed size and a checksum that covers their position. An item that is invalid in both
 // copies is unknown, and is fetched from a peer.
 const (
@@ -198,7 +198,7 @@ func (j *Journal) repairIndex(from, to uint64) error {
 }
 
 // openIndex reads the header and returns the number of items. It compares only the end
-// of the two copies. ScrubArchive compares the rest.
+// of the two copies. The scrubs compare the rest.
 func (j *Journal) openIndex() (count uint64, err error) {
 	var header indexHeader
 	var fileSizes [2]int64
@@ -236,7 +236,7 @@ func (j *Journal) openIndex() (count uint64, err error) {
 		}
 	}
 	count = max(counts[0], counts[1])
-	return count, j.repairIndex(max(min(counts[0], counts[1]), indexPage)-indexPage, count)
+	return count, j.repairIndex(max(min(counts[0], counts[1]), PackSegments)-PackSegments, count)
 }
 
 // decodeHeader returns the archive's location, or "" if the header is corrupt.

@@ -135,7 +135,7 @@ func (j *Journal) needs(ref SegmentRef) (bool, error) {
 }
 
 func (j *Journal) checkRoom(ref SegmentRef) error {
-	if j.cfg.Room == nil || j.isCorrupt(ref.First) { // a repair only replaces a file
+	if _, packed := j.packFileOf(ref.First); j.cfg.Room == nil || j.isCorrupt(ref.First) && !packed { // that repair only replaces a file
 		return nil
 	}
 	return j.cfg.Room(ref.Bytes)
@@ -185,8 +185,8 @@ func (j *Journal) installLocal(s sealedSegment, data []byte) error {
 		return err
 	}
 	j.mu.Lock()
-	if number < j.indexed && !j.local.Contains(s.ref.First) {
-		j.local, j.sealedBytes = j.local.With(s.ref.span()), j.sealedBytes+s.ref.Bytes
+	if number < j.indexed && !j.loose.Contains(s.ref.First) {
+		j.local, j.loose, j.sealedBytes = j.local.With(s.ref.span()), j.loose.With(s.ref.span()), j.sealedBytes+s.ref.Bytes
 	}
 	j.mu.Unlock()
 	j.markRepaired(s.ref)

@@ -17,7 +17,7 @@ type inventory struct {
 	unarchived Ranges
 	// corrupt are the sealed segments that were found corrupt or unreadable.
 	corrupt Ranges
-	// scrubbed is the last sequence number that ScrubArchive has checked.
+	// scrubbed is the last sequence number that ScrubArchived has checked.
 	scrubbed uint64
 }
 

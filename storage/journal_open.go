@@ -86,6 +86,7 @@ func (j *Journal) open() error {
 	if err != nil {
 		return err
 	}
+	j.localScrubbed = j.readScrubbed()
 	return j.loadFiles(j.cfg.VerifySegments)
 }
 
@@ -159,11 +160,12 @@ type loading struct {
 	active   *activeSegment
 	changed  bool // files were removed
 
-	indexed     uint64
-	indexedHash [32]byte
-	inventory   inventory
-	local       Ranges
-	localBytes  int64
+	indexed      uint64
+	indexedHash  [32]byte
+	inventory    inventory
+	local, loose Ranges
+	packs        map[uint64]packFile
+	localBytes   int64
 }
 
 // next returns the sequence number after the sealed segments that are loaded so far.
@@ -197,7 +199,10 @@ func (l *loading) index(firsts []uint64) (_ []uint64, err error) {
 	for ; err == nil && len(firsts) > 0 && firsts[0] < l.next(); firsts = firsts[1:] {
 		err = l.indexedFile(firsts[0])
 	}
-	return firsts, err
+	if err != nil {
+		return nil, err
+	}
+	return firsts, l.packFiles()
 }
 
 // indexedFile checks a local file's trailer against the index. If the index lacks its
@@ -217,7 +222,7 @@ func (l *loading) indexedFile(first uint64) error {
 		l.j.note(0, "journal segment is corrupt or unreadable", "shard", l.j.cfg.Shard, "file", segmentName(first), "error", err)
 		l.inventory.corrupt = l.inventory.corrupt.With(ref.span())
 	}
-	l.local, l.localBytes = l.local.With(ref.span()), l.localBytes+ref.Bytes
+	l.loose, l.localBytes = l.loose.With(ref.span()), l.localBytes+ref.Bytes
 	return nil
 }
 
@@ -230,6 +235,7 @@ func (l *loading) publish() {
 	missing := v.unarchived.Without(l.local...)
 	v.corrupt = v.corrupt.upTo(end).With(j.corrupt.upTo(l.next() - 1)...).Without(missing...)
 	j.inventory, j.indexed, j.indexedHash, j.local, j.sealedBytes = v, l.indexed, l.indexedHash, l.local, l.localBytes
+	j.loose, j.packs, j.worn = l.loose, l.packs, j.worn.Within(l.local...)
 	for _, s := range l.sealed {
 		j.sealedBytes += s.ref.Bytes
 	}

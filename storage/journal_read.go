@@ -80,7 +80,7 @@ type opener func(first uint64) (ArchivedSegment, error)
 var errNotLocal = errors.New("the segment is not on local disk")
 
 func (j *Journal) openLocal(first uint64) (ArchivedSegment, error) {
-	f, err := j.files.Open(segmentName(first), false)
+	f, err := j.openOnDisk(first)
 	if err != nil && j.locationOf(first) != onDisk {
 		return nil, errNotLocal
 	}
@@ -186,6 +186,14 @@ func (j *Journal) readFrames(open opener, p place, from, to uint64) ([]byte, err
 		}
 		defer func() { _ = f.Close() }() // no unsynced writes
 	}
+	if packed, ok := f.(*packedSegment); ok {
+		return packed.frames(from, to)
+	}
+	return j.readStored(f, p, from, to)
+}
+
+// readStored is readFrames for a segment's uncompressed file.
+func (j *Journal) readStored(f io.ReaderAt, p place, from, to uint64) ([]byte, error) {
 	start, end, err := j.bounds(f, p, from, to)
 	if err != nil {
 		return nil, err
@@ -257,12 +265,34 @@ func (j *Journal) scanSegment(open opener, p place, from, to uint64, fn func(Rec
 		return j.markCorrupt(from, err)
 	}
 	defer func() { _ = f.Close() }() // no unsynced writes
+	if packed, ok := f.(*packedSegment); ok {
+		return j.scanPacked(packed, p, from, to, fn)
+	}
 	start, end, err := j.bounds(f, p, from, to)
 	if err != nil {
 		return j.markCorrupt(from, err)
 	}
-	r := bufio.NewReaderSize(io.NewSectionReader(f, start, end-start), int(min(end-start, 1<<18)))
-	for seq := from; seq <= to; seq++ {
+	return j.scanFrames(io.NewSectionReader(f, start, end-start), p, Range{from, to}, fn)
+}
+
+// scanPacked reads the first block alone, because many scans stop after a few records.
+func (j *Journal) scanPacked(s *packedSegment, p place, from, to uint64, fn func(Record) error) error {
+	for last := min(to, j.shape.blockOf(from).Last); from <= to; from, last = last+1, to {
+		frames, err := s.frames(from, last)
+		if err != nil {
+			return j.markCorrupt(from, err)
+		}
+		if err := j.scanFrames(io.NewSectionReader(bytes.NewReader(frames), 0, int64(len(frames))), p, Range{from, last}, fn); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (j *Journal) scanFrames(frames *io.SectionReader, p place, records Range, fn func(Record) error) error {
+	_, start, length := frames.Outer()
+	r := bufio.NewReaderSize(frames, int(min(length, 1<<18)))
+	for seq := records.First; seq <= records.Last; seq++ {
 		rec, size, err := j.readRecord(r)
 		if err == nil && rec.Seq != seq {
 			err = fmt.Errorf("%w: found sequence %d", errMisplaced, rec.Seq)
@@ -320,7 +350,7 @@ func (j *Journal) OpenSegment(ref SegmentRef) (io.ReadCloser, error) {
 	}
 	s, err := streamOf(f)
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("open segment: %w", err), f.Close())
+		return nil, errors.Join(fmt.Errorf("open segment: %w", j.markCorrupt(ref.First, err)), f.Close())
 	}
 	return s, nil
 }

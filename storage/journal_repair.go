@@ -275,12 +275,8 @@ type segmentCopy struct {
 // ErrNotFound only if it is certain that there is none.
 func (j *Journal) findCopy(ctx context.Context, want sealedSegment, names listing) (found segmentCopy, err error) {
 	err = ErrNotFound
-	matches := func(f ArchivedSegment, failure error) bool {
-		if failure == nil {
-			found.data, failure = bytesOf(f)
-			_ = f.Close() // nothing was written
-		}
-		if failure == nil {
+	matches := func(data []byte, failure error) bool {
+		if found.data = data; failure == nil {
 			found.sealedSegment, failure = j.checkSegment(found.data, want.ref)
 		}
 		if failure != nil && !isDataLoss(failure) {
@@ -288,16 +284,31 @@ func (j *Journal) findCopy(ctx context.Context, want sealedSegment, names listin
 		}
 		return failure == nil && joins(want.before, found.before) && joins(want.after, found.after)
 	}
-	if matches(j.files.Open(segmentName(want.ref.First), false)) {
+	first := want.ref.First
+	if matches(j.readFile(segmentName(first))) {
+		return found, nil
+	}
+	if p, ok := j.packFileOf(first); ok && matches(j.unpackFile(p, first)) {
 		return found, nil
 	}
 	found.archived = true
-	for _, digest := range names[want.ref.First] {
-		// Without a reference, the chain hash identifies the segment. The hash is unknown
-		// just before another lost segment, and then only a sole candidate is accepted.
-		ref := SegmentRef{want.ref.First, want.ref.Last, digest, want.ref.Bytes}
-		candidate := ref == want.ref || !want.known() && (want.after != [32]byte{} || len(names[ref.First]) == 1)
-		if candidate && matches(j.openArchived(ctx, ref)) && found.ref.Digest == digest {
+	span := j.shape.packOf(first)
+	// Without a reference, the chain hash identifies the segment. The hash is unknown
+	// just before another lost segment, and then only a sole candidate is accepted.
+	identifiable := want.known() || want.after != [32]byte{} || len(names.digests[first])+len(names.packs[span.First]) == 1
+	for _, digest := range names.digests[first] {
+		ref := SegmentRef{first, want.ref.Last, digest, want.ref.Bytes}
+		candidate := ref == want.ref || !want.known() && identifiable
+		if candidate && matches(readAndClose(j.searchArchive(ctx, ref))) && found.ref.Digest == digest {
+			return found, nil
+		}
+	}
+	for _, name := range names.packs[span.First] {
+		if !identifiable {
+			break
+		}
+		if data, pack, failure := j.archivedPack(ctx, name, span).unpack(first); matches(data, failure) {
+			j.archivedDirectories.put(span, pack)
 			return found, nil
 		}
 	}
@@ -322,7 +333,7 @@ func (j *Journal) ConfirmLost(ctx context.Context, r Range) error {
 	var names listing
 	for first := range j.shape.firsts(Ranges{r}) {
 		s, err := j.segmentOf(first)
-		if err == nil && (names == nil || j.shape.number(first)%archivePerFolder == 0) {
+		if err == nil && (first == r.First || j.shape.number(first)%archivePerFolder == 0) {
 			names, err = j.listArchive(ctx, first)
 		}
 		if err = errors.Join(err, ctx.Err()); err != nil {

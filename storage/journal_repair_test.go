@@ -311,7 +311,7 @@ func TestJournal_PowerLossDuringRepair(t *testing.T) {
 // countingTree counts the bytes that are read and written.
 type countingTree struct {
 	Tree
-	bytes int
+	bytes, opens int
 }
 
 type countingFile struct {
@@ -320,6 +320,7 @@ type countingFile struct {
 }
 
 func (c *countingTree) Open(name string, create bool) (File, error) {
+	c.opens++
 	f, err := c.Tree.Open(name, create)
 	return countingFile{f, c}, err
 }

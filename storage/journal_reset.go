@@ -90,6 +90,7 @@ func (j *Journal) reset(plan resetPlan) error {
 	if err := j.syncAll(); err != nil { // the plan assumes that existing segments are durable
 		return fmt.Errorf("reset journal of shard %d: %w", j.cfg.Shard, j.fail(err))
 	}
+	j.resets++
 	err = j.writeFile(resetName, seal(resetName, plan.encode()))
 	j.mu.Lock()
 	j.doubted = map[uint64]bool{}
@@ -327,6 +328,9 @@ func (j *Journal) apply(p resetPlan) error {
 			}
 		}
 	}
+	if err := j.cutPacks(t.first); err != nil {
+		return err
+	}
 	if err := j.adoptStaged(p, t); err != nil {
 		return err
 	}
@@ -376,7 +380,7 @@ func (j *Journal) adoptStaged(p resetPlan, tail run) error {
 			j.unverified = j.unverified.With(s.ref.span())
 			j.mu.Unlock()
 		} else if err == nil {
-			err = j.keepDamaged(stagedSegment(first), first)
+			err = j.keepDamaged(stagedSegment(first), segmentName(first))
 		}
 		if err != nil {
 			return err
@@ -387,11 +391,11 @@ func (j *Journal) adoptStaged(p resetPlan, tail run) error {
 
 // keepDamaged moves an incomplete or corrupt file out of the journal. It may hold the last
 // copy of some records, so it is kept until no segment is missing.
-func (j *Journal) keepDamaged(name string, first uint64) error {
+func (j *Journal) keepDamaged(name, newName string) error {
 	if _, err := j.files.Folder(damagedName, true); err != nil {
 		return err
 	}
-	return j.files.Rename(name, damagedName+"/"+segmentName(first))
+	return j.files.Rename(name, damagedName+"/"+newName)
 }
 
 // resetIndex gives the index the size that the plan requires. Items that neither the plan
@@ -405,7 +409,7 @@ func (j *Journal) resetIndex(p resetPlan, tail run) error {
 	if err != nil || count == 0 {
 		return err
 	}
-	items, err := j.describeIndexed(p, tail)
+	items, err := j.describeIndexed(p, tail, had)
 	if err != nil {
 		return err
 	}
@@ -422,8 +426,9 @@ func (j *Journal) resetIndex(p resetPlan, tail run) error {
 }
 
 // describeIndexed returns, in order, what the plan and the local files say about the
-// indexed segments. It moves files that are not sealed segments out of the way.
-func (j *Journal) describeIndexed(p resetPlan, tail run) ([]sealedSegment, error) {
+// indexed segments, of which the index had some before. It moves files that are not sealed
+// segments out of the way.
+func (j *Journal) describeIndexed(p resetPlan, tail run, had uint64) ([]sealedSegment, error) {
 	end := j.shape.end(uint64(p.indexed))
 	last := sealedSegment{ref: SegmentRef{First: j.shape.firstOf(end), Last: end}, after: tail.before}
 	if end+1 < tail.first {
@@ -437,6 +442,11 @@ func (j *Journal) describeIndexed(p resetPlan, tail run) ([]sealedSegment, error
 	for _, ref := range p.refs[:min(len(p.refs), int(p.indexed))] {
 		items = append(items, sealedSegment{ref: ref})
 	}
+	packed, err := j.describePacks(Range{j.shape.end(had) + 1, end}) // there are none unless the index was lost
+	if err != nil {
+		return nil, err
+	}
+	items = append(items, slices.DeleteFunc(packed, func(s sealedSegment) bool { return !p.allows(j.shape, s) })...)
 	firsts, err := j.listSegments()
 	if err != nil {
 		return nil, err
@@ -449,7 +459,7 @@ func (j *Journal) describeIndexed(p resetPlan, tail run) ([]sealedSegment, error
 		if p.allows(j.shape, s) {
 			items = append(items, s)
 		} else if err == nil || isDataLoss(err) {
-			err = j.keepDamaged(segmentName(first), first)
+			err = j.keepDamaged(segmentName(first), segmentName(first))
 		}
 		if err != nil {
 			return nil, err

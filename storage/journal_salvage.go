@@ -10,20 +10,37 @@ import (
 	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
-// unopened gives access to the segment files in the directory of a closed journal.
-func unopened(cfg JournalConfig) *Journal {
-	return &Journal{cfg: cfg, files: journalDir{disk.Dir(cfg.Dir)}, shape: segmentShape{cfg.Shard, cmp.Or(cfg.SegmentRecords, defaultSegmentRecords)}}
+// unopened gives access to the segment files and packs in the directory of a closed journal.
+// It also returns the records that their names stand for.
+func unopened(cfg JournalConfig) (*Journal, Ranges, error) {
+	j := &Journal{
+		cfg: cfg, files: journalDir{disk.Dir(cfg.Dir)}, packs: map[uint64]packFile{},
+		shape: segmentShape{cfg.Shard, cmp.Or(cfg.SegmentRecords, defaultSegmentRecords)},
+	}
+	firsts, listErr := j.listSegments()
+	packs, err := j.listPacks()
+	var spans []Range
+	for _, first := range firsts {
+		spans = append(spans, j.shape.rangeOf(first))
+	}
+	for _, p := range packs {
+		j.packs[p.first], spans = p, append(spans, j.shape.packOf(p.first))
+	}
+	return j, Ranges{}.With(spans...), errors.Join(listErr, err)
 }
 
 // PeekJournal returns the last intact sequence number in the newest segment file of
 // cfg.Dir. It is for a closed journal that is too damaged to open without SetAside.
 func PeekJournal(cfg JournalConfig) (lastSeq uint64, err error) {
-	j := unopened(cfg)
-	firsts, err := j.listSegments()
-	if len(firsts) == 0 {
+	j, stored, err := unopened(cfg)
+	if err != nil || len(stored) == 0 {
 		return 0, err
 	}
-	newest := firsts[len(firsts)-1]
+	end := stored[len(stored)-1].Last
+	if _, packed := j.packFileOf(end); packed {
+		return end, nil
+	}
+	newest := j.shape.firstOf(end)
 	b, err := j.readFile(segmentName(newest))
 	if err != nil && !isDataLoss(err) {
 		return 0, err
@@ -35,21 +52,16 @@ func PeekJournal(cfg JournalConfig) (lastSeq uint64, err error) {
 // Salvage copies unavailable segments from the directory of another replica's closed
 // journal. It skips files that are corrupt or belong to another hash chain.
 func (j *Journal) Salvage(ctx context.Context, dir string) error {
-	other := unopened(JournalConfig{Dir: dir, Shard: j.cfg.Shard, SegmentRecords: j.cfg.SegmentRecords})
-	firsts, err := other.listSegments()
+	other, stored, err := unopened(JournalConfig{Dir: dir, Shard: j.cfg.Shard, SegmentRecords: j.cfg.SegmentRecords})
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	unavailable := j.Unavailable()
-	for _, first := range slices.Backward(firsts) {
-		if !unavailable.Contains(first) {
-			continue
-		}
+	for _, first := range slices.Backward(slices.Collect(j.shape.firsts(j.Unavailable().Within(stored...)))) {
 		want, err := j.segmentOf(first)
 		if err = errors.Join(err, ctx.Err()); err != nil {
 			return err
 		}
-		found, err := other.findCopy(ctx, want, nil)
+		found, err := other.findCopy(ctx, want, listing{})
 		if err == nil {
 			err = j.install(ctx, found.ref, found.data)
 		}

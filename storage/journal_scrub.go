@@ -2,6 +2,7 @@ package storage
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -48,35 +49,116 @@ func (j *Journal) VerifyRanges(ctx context.Context, ranges Ranges, next func(con
 	return errors.Join(found...)
 }
 
-// ScrubArchive verifies the next archived segment and its page of the index. It
-// continues where the previous call stopped, also after a restart, and starts again after
-// the newest segment.
-func (j *Journal) ScrubArchive(ctx context.Context) error {
+// ScrubStep is the result of checking one segment.
+type ScrubStep struct {
+	// LastSeq is the end of the segment, and Bytes its uncompressed size. Both are 0 if there
+	// was no segment to check.
+	LastSeq uint64
+	Bytes   int64
+	// Began and Ended are set for the first and the last step of a pass, which goes from the
+	// oldest segment to the newest.
+	Began, Ended bool
+}
+
+// scrubbedName is the file that stores the position of ScrubLocal.
+const scrubbedName = "scrubbed"
+
+// ScrubLocal verifies the next local segment. It continues where the previous call stopped.
+// After a restart it repeats at most one pack's segments. One goroutine may call it.
+func (j *Journal) ScrubLocal(ctx context.Context) (ScrubStep, error) {
 	j.mu.Lock()
-	scrubbed := j.scrubbed
+	local, position := j.localRangesLocked(), j.localScrubbed
 	j.mu.Unlock()
-	left := j.archivedRanges()
-	if len(left) == 0 {
-		return nil
-	}
-	if rest := left.Without(Range{1, scrubbed}); len(rest) > 0 {
-		left = rest
-	}
-	number := j.shape.number(left[0].First)
-	err := j.verifyAt(ctx, left[0].First)
-	if errors.Is(err, ErrArchived) {
-		return err
-	}
-	return errors.Join(err, j.whileInstalling(func() error {
+	return j.scrubNext(ctx, local, position, func(next uint64, store bool) error {
 		j.mu.Lock()
-		j.scrubbed = j.shape.end(number + 1)
+		j.localScrubbed = next
 		j.mu.Unlock()
-		if err := j.repairIndex(number, min(number+indexPage, j.indexedCount())); err != nil {
-			return j.fail(err)
+		if !store || next == j.readScrubbed() {
+			return nil
+		}
+		// Unlike writeFile, this does not wait for disk space. The position is only a hint.
+		return j.writeSegment(scrubbedName, seal(scrubbedName, binary.BigEndian.AppendUint64(nil, next)))
+	})
+}
+
+// readScrubbed returns the stored position of ScrubLocal, or 0 if it cannot be read.
+func (j *Journal) readScrubbed() uint64 {
+	raw, _ := j.readFile(scrubbedName)
+	payload, _ := unseal(scrubbedName, raw)
+	d := decoder{b: payload}
+	return d.uint64()
+}
+
+// ScrubArchived is like ScrubLocal for the archived segments. It does not advance while the
+// archive is unreachable.
+func (j *Journal) ScrubArchived(ctx context.Context) (ScrubStep, error) {
+	j.mu.Lock()
+	position := j.scrubbed
+	j.mu.Unlock()
+	return j.scrubNext(ctx, j.archivedRanges(), position, func(next uint64, store bool) error {
+		j.mu.Lock()
+		j.scrubbed = next
+		j.mu.Unlock()
+		if !store {
+			return nil
 		}
 		return j.saveInventory()
+	})
+}
+
+// ScrubArchive calls ScrubArchived and stores the new position.
+func (j *Journal) ScrubArchive(ctx context.Context) error {
+	_, err := j.ScrubArchived(ctx)
+	return errors.Join(err, j.whileInstalling(j.saveInventory))
+}
+
+// scrubNext verifies the first segment of all after position, or else the oldest. After each
+// pack's worth of segments and at the end of a pass, it also compares their items in the two
+// copies of the index, and asks advance to store the position. advance runs under installing.
+func (j *Journal) scrubNext(ctx context.Context, all Ranges, position uint64, advance func(next uint64, store bool) error) (ScrubStep, error) {
+	left := all.Without(Range{1, position})
+	if len(left) == 0 {
+		left = all
+	}
+	if len(left) == 0 {
+		return ScrubStep{Began: true, Ended: true}, j.refused()
+	}
+	span := j.shape.rangeOf(left[0].First)
+	err := j.verifyAt(ctx, span.First)
+	if errors.Is(err, ErrArchived) {
+		return ScrubStep{}, err
+	}
+	ref, _ := j.SegmentAt(span.First)
+	step := ScrubStep{LastSeq: span.Last, Bytes: ref.Bytes, Began: span.First == all[0].First, Ended: span.Last == left[len(left)-1].Last}
+	pack, next := j.shape.packOf(span.First), span.Last
+	if step.Ended {
+		next = 0
+	}
+	return step, errors.Join(err, j.whileInstalling(func() error {
+		if !step.Ended && span.Last != pack.Last {
+			return advance(next, false)
+		}
+		if err := j.repairIndex(j.shape.number(pack.First), min(j.shape.number(pack.Last)+1, j.indexedCount())); err != nil {
+			return j.fail(err)
+		}
+		return advance(next, true)
 	}))
 }
+
+// ProbeArchive returns an error if the journal has an archive or needs one, and cannot list it.
+func (j *Journal) ProbeArchive(ctx context.Context) error {
+	newest := uint64(1)
+	if archived := j.archivedRanges(); len(archived) > 0 {
+		if newest = archived[len(archived)-1].Last; j.archive == nil {
+			return j.callArchive(ctx, nil)
+		}
+	}
+	_, err := j.listArchive(ctx, newest)
+	return err
+}
+
+// HasArchived reports whether any of the journal's segments is only in the archive.
+func (j *Journal) HasArchived() bool { return len(j.archivedRanges()) > 0 }
 
 // CheckArchive returns an error unless the archive lists at least one of the journal's
 // most recently archived segments. It detects a wrong archive, but tolerates lost files.
@@ -90,7 +172,10 @@ func (j *Journal) CheckArchive(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for first := range names {
+	if len(names.packed) > 0 {
+		return nil
+	}
+	for first := range names.digests {
 		if ref, ok := j.SegmentAt(first); ok && names.has(ref) {
 			return nil
 		}

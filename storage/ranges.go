@@ -24,6 +24,12 @@ func (s Ranges) Contains(seq uint64) bool {
 	return ok
 }
 
+// covers reports whether all of r is in the set.
+func (s Ranges) covers(r Range) bool {
+	around, ok := s.find(r.First)
+	return ok && around.Last >= r.Last
+}
+
 func (s Ranges) find(seq uint64) (Range, bool) {
 	if i := sort.Search(len(s), func(i int) bool { return s[i].Last >= seq }); i < len(s) && s[i].First <= seq {
 		return s[i], true

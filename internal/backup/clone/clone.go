@@ -13,7 +13,7 @@ import (
 )
 
 // Journal recreates a journal in another directory. It calls sealed for the sealed
-// segments, which never change, and copies the other files.
+// segments and packs, which never change, and copies the other files.
 func Journal(ctx context.Context, from, to string, sealed func(from, to string) error) error {
 	entries, err := os.ReadDir(from)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -27,10 +27,10 @@ func Journal(ctx context.Context, from, to string, sealed func(from, to string) 
 	}
 	return Tree(ctx, from, to, func(from, to string) error {
 		name := filepath.Base(from)
-		if filepath.Ext(name) != ".seg" || name == newest {
-			return Copy(from, to)
+		if ext := filepath.Ext(name); ext == ".pack" || ext == ".seg" && name != newest {
+			return sealed(from, to)
 		}
-		return sealed(from, to)
+		return Copy(from, to)
 	})
 }
 
