@@ -1,5 +1,5 @@
-// Package archive keeps old journal segments, compressed and encrypted, in a target of
-// the same kind that backups use. storage/FORMAT.md describes the objects.
+// Package archive keeps old journal segments and packs, compressed and encrypted, in a target
+// of the same kind that backups use. storage/FORMAT.md describes the objects.
 package archive
 
 import (
@@ -26,9 +26,10 @@ const objectSuffix = ".zst.age"
 
 // Archive is a node's storage.archive.target. A nil Archive means that none is set.
 type Archive struct {
-	store objectstore.Store
+	store objectstore.Ranged
 	// folder holds the plain segments from before the target was set, or is nil.
 	folder *objectstore.Dir
+	key    [32]byte
 	codec  codec
 	now    func() time.Time
 	// lifetime ends with StopReading.
@@ -47,11 +48,11 @@ func Open(cfg *config.Config, now func() time.Time) (*Archive, error) {
 	if err != nil {
 		return nil, fmt.Errorf("load the key of the archive: %w", err)
 	}
-	a := &Archive{now: now}
-	if a.codec, err = newCodec(directory.ArchiveKey()); err != nil {
+	a := &Archive{now: now, key: directory.ArchiveKey()}
+	if a.codec, err = newCodec(a.key); err != nil {
 		return nil, err
 	}
-	if a.store, err = target.Open(settings.Target); err != nil {
+	if a.store, err = target.OpenRanged(settings.Target); err != nil {
 		return nil, fmt.Errorf("storage.archive: %w", err)
 	}
 	if settings.Folder != "" {
@@ -86,6 +87,8 @@ func (a *Archive) Shard(id uint32) storage.SegmentArchive {
 	return &shardArchive{Archive: a, shard: id, prefix: fmt.Sprintf("%08x/", id), cache: newCache(a.now)}
 }
 
+var _ storage.PackArchive = (*shardArchive)(nil)
+
 type shardArchive struct {
 	*Archive
 
@@ -107,16 +110,27 @@ func (s *shardArchive) Put(ctx context.Context, ref storage.SegmentRef, data []b
 	return s.cache.evict(ctx, ref) // the journal reads the segment back to verify it
 }
 
-func (s *shardArchive) Open(ctx context.Context, ref storage.SegmentRef) (storage.ArchivedSegment, error) {
+// whileReading returns a context that also ends with StopReading.
+func (a *Archive) whileReading(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(s.lifetime, cancel)()
-	data, err := s.cache.get(ctx, ref, s.download)
+	stop := context.AfterFunc(a.lifetime, cancel)
+	return ctx, func() { stop(); cancel() }
+}
+
+// asNotExist makes the error for an absent object match [fs.ErrNotExist], as the journal expects.
+func asNotExist(err error) error {
 	if errors.Is(err, objectstore.ErrNotFound) {
-		return nil, fmt.Errorf("%w: %w", err, fs.ErrNotExist)
+		return fmt.Errorf("%w: %w", err, fs.ErrNotExist)
 	}
+	return err
+}
+
+func (s *shardArchive) Open(ctx context.Context, ref storage.SegmentRef) (storage.ArchivedSegment, error) {
+	ctx, cancel := s.whileReading(ctx)
+	defer cancel()
+	data, err := s.cache.get(ctx, ref, s.download)
 	if err != nil {
-		return nil, err
+		return nil, asNotExist(err)
 	}
 	return segment{bytes.NewReader(data)}, nil
 }
@@ -171,16 +185,20 @@ func (s *shardArchive) stores() []objectstore.Store {
 	return []objectstore.Store{s.store, s.folder}
 }
 
-func (s *shardArchive) List(ctx context.Context, dir string) (names []string, err error) {
+func (s *shardArchive) List(ctx context.Context, dir string) ([]string, error) {
 	if err := s.checkFolder(ctx); err != nil {
 		return nil, err
 	}
-	for _, store := range s.stores() {
+	return s.list(ctx, dir, s.stores()...)
+}
+
+func (s *shardArchive) list(ctx context.Context, dir string, stores ...objectstore.Store) (names []string, err error) {
+	for _, store := range stores {
 		for object, err := range store.List(ctx, s.prefix+dir+"/", "") {
 			if err != nil {
 				return nil, err
 			}
-			names = append(names, strings.TrimSuffix(path.Base(object.Name), objectSuffix))
+			names = append(names, strings.TrimSuffix(strings.TrimSuffix(path.Base(object.Name), objectSuffix), encryptedSuffix))
 		}
 	}
 	slices.Sort(names)

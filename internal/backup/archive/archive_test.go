@@ -110,7 +110,7 @@ func TestArchive_BareMountPointIsNoLoss(t *testing.T) {
 }
 
 // hangingStore never completes a download.
-type hangingStore struct{ objectstore.Store }
+type hangingStore struct{ objectstore.Ranged }
 
 func (hangingStore) Get(ctx context.Context, _ string) (io.ReadCloser, error) {
 	<-ctx.Done()

@@ -74,6 +74,18 @@ func checkStore(t *testing.T, store objectstore.Store) {
 			}
 		}
 	})
+	t.Run("ranges", func(t *testing.T) {
+		ranged, _ := store.(objectstore.Ranged)
+		must(t, store.Put(t.Context(), "ranged", strings.NewReader("0123456789")))
+		for offset, want := range map[int64]string{0: "0123", 3: "3456", 8: "89", 10: "", 20: ""} {
+			if got, err := ranged.ReadRange(t.Context(), "ranged", offset, 4); err != nil || string(got) != want {
+				t.Errorf("4 bytes from %d: %q, %v", offset, got, err)
+			}
+		}
+		if _, err := ranged.ReadRange(t.Context(), "absent", 0, 4); !errors.Is(err, objectstore.ErrNotFound) {
+			t.Errorf("an absent object: %v", err)
+		}
+	})
 	t.Run("a failed upload keeps the old content", func(t *testing.T) {
 		must(t, store.Put(t.Context(), "kept", strings.NewReader("old")))
 		for _, size := range []int{10, partBytes + 10} {

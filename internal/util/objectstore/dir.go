@@ -77,6 +77,21 @@ func (d Dir) Open(ctx context.Context, name string) (*os.File, error) {
 	return f, d.classify(file, err)
 }
 
+// ReadRange implements [Ranged].
+func (d Dir) ReadRange(ctx context.Context, name string, offset, length int64) ([]byte, error) {
+	f, err := d.Open(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = f.Close() }() // only read
+	b := make([]byte, length)
+	n, err := f.ReadAt(b, offset)
+	if errors.Is(err, io.EOF) {
+		err = nil
+	}
+	return b[:n], err
+}
+
 // Stat implements [Store].
 func (d Dir) Stat(ctx context.Context, name string) (Object, error) {
 	file, err := d.path(ctx, name)

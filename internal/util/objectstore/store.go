@@ -71,6 +71,14 @@ type Exclusive interface {
 	Create(ctx context.Context, name string, data []byte) error
 }
 
+// Ranged is a Store that can read part of an object.
+type Ranged interface {
+	Store
+	// ReadRange returns length bytes from offset. length must be positive. It returns
+	// fewer bytes only if the object ends earlier, and never because a transfer failed.
+	ReadRange(ctx context.Context, name string, offset, length int64) ([]byte, error)
+}
+
 // ReadAll returns the content of an object.
 func ReadAll(ctx context.Context, store Store, name string) ([]byte, error) {
 	r, err := store.Get(ctx, name)
