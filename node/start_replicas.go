@@ -20,7 +20,8 @@ import (
 // by New, then by the keeper's goroutine, and finally by Close.
 type replicaHost struct {
 	*Node
-	demos *demo.Service
+	demos    *demo.Service
+	scrubber *repair.Scrubber
 	// started is closed once the node can make and serve mesh calls.
 	started      chan struct{}
 	stopWatchdog func()
@@ -40,7 +41,8 @@ func (n *Node) openReplicas(freeSlots []int) (follow func(), err error) {
 	n.cluster.Placer = n.rebalance
 	h := &replicaHost{
 		Node: n, started: make(chan struct{}), stopWatchdog: func() {},
-		demos: demo.New(demo.Config{Node: n.cfg.Node, Modules: n.releases, Now: n.now, Rand: n.opts.Rand}),
+		demos:    demo.New(demo.Config{Node: n.cfg.Node, Modules: n.releases, Now: n.now, Rand: n.opts.Rand}),
+		scrubber: repair.NewScrubber(n.cfg.Storage.ScrubRate(), n.disk.AllowsPack, n.log),
 	}
 	n.onClose("replicas", h.closeAll)
 	keeper := rebalance.Keeper{Service: n.rebalance, Manager: n.manager, Open: h.open, Close: h.close}
@@ -63,7 +65,24 @@ func (n *Node) openReplicas(freeSlots []int) (follow func(), err error) {
 		n.runUntilClose("placement", n.rebalance.Follow)
 		n.runUntilClose("keeper of the replicas", keeper.Run)
 		n.runUntilClose("shard moves", n.rebalance.RunMoves)
+		n.runUntilClose("housekeeper of the journals", n.housekeeper().Run)
 	}, nil
+}
+
+func (n *Node) housekeeper() *repair.Housekeeper {
+	return &repair.Housekeeper{
+		Settings: n.cfg.Storage, HasSpace: n.disk.AllowsPack, Report: n.tel.Metrics.ArchiveFailing, Now: n.now, Log: n.log,
+		Journals: func() (journals []repair.Journal) {
+			for _, r := range n.replicas.All() {
+				journals = append(journals, journalOf(r))
+			}
+			return journals
+		},
+	}
+}
+
+func journalOf(r *replica.Replica) repair.Journal {
+	return repair.Journal{Journal: r.Journal, Version: func() uint8 { return r.Group.Status().Head.Version }}
 }
 
 // open opens a shard's replica, starts its background tasks and routes calls to it.
@@ -93,13 +112,9 @@ func (h *replicaHost) open(shard placement.Shard) error {
 	service := h.newLeaderService(r)
 	h.run(r, func(ctx context.Context) { service.Sweep(ctx, r.Group.Leads, h.tel.Metrics) })
 	h.run(r, func(ctx context.Context) { service.Deliver(ctx, r.Group.Leads, h.tel.Metrics) })
-	h.run(r, func(ctx context.Context) { repair.Scrub(ctx, r.Journal) })
+	h.run(r, func(ctx context.Context) { h.scrubber.Run(ctx, journalOf(r)) })
 	h.run(r, func(ctx context.Context) { r.Journal.CopyOrigin(ctx, h.allowHistory) })
 	h.run(r, comparer.AwaitVerdict)
-	if h.cfg.Storage.Archive.Enabled() {
-		a := repair.Archiver{Journal: r.Journal, After: h.cfg.Storage.Archive.After(), Now: h.now, Log: h.log.With("shard", shard.ID)}
-		h.run(r, a.Run)
-	}
 	if r.AtStart.Joins {
 		h.run(r, func(ctx context.Context) { h.rejoin(ctx, shard.ID, r.AtStart) })
 	}

@@ -383,6 +383,18 @@ tests:
           - {labels: 'ALERTS{alertname="EdgereelHistoryLost", alertstate="firing", cluster="prod", shard="1", severity="ticket"}', value: 1}
           - {labels: 'ALERTS{alertname="EdgereelHistoryFetchStalled", alertstate="firing", cluster="prod", node="a", shard="3", severity="ticket"}', value: 1}
 
+  - name: an archive that fails briefly, and one that stays away
+    interval: 1m
+    input_series:
+      - {series: 'edgereel_archive_failing{node="a"}', values: '1x5 0x30'}
+      - {series: 'edgereel_archive_failing{node="b"}', values: '1x35'}
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'ALERTS{alertname="EdgereelArchiveFailing", alertstate="firing"}'}
+      - eval_time: 11m
+        expr: 'ALERTS{alertname="EdgereelArchiveFailing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelArchiveFailing", alertstate="firing", node="b", severity="ticket"}', value: 1}
+
   - name: a disk changes what is on it
     interval: 30s
     input_series:

@@ -305,6 +305,14 @@ groups:
           summary: "{{ $labels.node }} is making no progress in fetching the history of shard {{ $labels.shard }}."
           action: "Check the node's free disk space, its archive and its log."
 
+      - alert: EdgereelArchiveFailing
+        expr: edgereel_archive_failing == 1
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.node }} cannot reach its journal archive or write to it."
+          action: "Check that the archive is mounted or reachable, and its credentials. The node's log has the error. Old records may be unreadable, and the journals grow past `storage.local_bytes`."
+
   # Every voter with a backup target reports what it last read there, so the rules take the
   # newest time. A time of 0 means never. A cluster without a target has no such series.
   - name: edgereel-backups

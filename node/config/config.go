@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -98,7 +99,20 @@ type Storage struct {
 	// Archive moves old journal segments out of the data directory. By default they
 	// stay there.
 	Archive Archive `koanf:"archive" yaml:"archive,omitempty"`
+	// LocalBytes limits the total size of this node's journals. Above it, the oldest history
+	// is archived before `archive.after_hours`. Nothing is deleted while the archive fails, so
+	// the journals can then exceed the limit. A value of 0 means no limit.
+	LocalBytes int64 `koanf:"local_bytes" yaml:"local_bytes,omitempty"`
+	// ScrubBytesPerSecond is the rate at which the node checks old history for corruption,
+	// in uncompressed bytes. All shards share it, for both the disk and the archive. A value
+	// of 0 selects 8 MiB.
+	ScrubBytesPerSecond int64 `koanf:"scrub_bytes_per_second" yaml:"scrub_bytes_per_second,omitempty"`
 }
+
+// ScrubRate returns ScrubBytesPerSecond or its default.
+func (s Storage) ScrubRate() int64 { return cmp.Or(s.ScrubBytesPerSecond, defaultScrubBytesPerSecond) }
+
+const defaultScrubBytesPerSecond = 8 << 20
 
 // Archive configures where old journal segments are moved. The archive must remain
 // available, because the node reads it for lookups, statements and audits of any age.
@@ -111,7 +125,7 @@ type Archive struct {
 	// share it too. If `target` is also set, the directory is only read.
 	Folder string `koanf:"folder" yaml:"folder,omitempty"`
 	// AfterHours is the age at which a segment is archived, measured from its last
-	// operation.
+	// operation. The segments of a pack wait for the newest of them.
 	AfterHours float64 `koanf:"after_hours" yaml:"after_hours,omitempty"`
 }
 

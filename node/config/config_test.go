@@ -134,6 +134,8 @@ func TestLoad_Refuses(t *testing.T) {
 		"role without vote":  {"voters: [eu-west-1, us-east-1, ap-south-1]", "voters: [us-east-1]", "roles: has voter"},
 		"no data":            {"data: data", `data: ""`, "data: is missing"},
 		"unknown log":        {"data: data", "data: data\nstorage: {log: paper}", `storage.log: "paper" is not a log backend`},
+		"cap, no archive":    {"data: data", "data: data\nstorage: {local_bytes: 1000}", "storage.local_bytes: needs an archive"},
+		"slow scrub":         {"data: data", "data: data\nstorage: {scrub_bytes_per_second: 8}", "storage.scrub_bytes_per_second: is 8"},
 		"no port":            {`public: "127.0.0.1:7001", admin`, `public: "127.0.0.1", admin`, "addresses.public:"},
 		"port zero":          {`public: "127.0.0.1:7001", admin`, `public: "127.0.0.1:0", admin`, `port "0"`},
 		"port too big":       {"127.0.0.1:7101", "127.0.0.1:70000", `port "70000"`},

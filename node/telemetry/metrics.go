@@ -31,6 +31,7 @@ type Metrics struct {
 	modules                  *prometheus.GaugeVec
 	damaged, segments        prometheus.Counter
 	free                     prometheus.Gauge
+	archive                  archiveMetrics
 	missing, lost            *prometheus.GaugeVec
 	journal, stateBudget     *prometheus.GaugeVec
 	canaryRounds             *prometheus.GaugeVec
@@ -85,7 +86,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 
 		missing: gauge("journal_missing_operations", "Old operations that this node cannot read and is trying to fetch.", "shard"),
 		lost:    gauge("journal_lost_operations", "Old operations that no voter has, and that are not written off.", "shard"),
-		journal: gauge("journal_bytes", "Size of a shard's journal on this node; it only grows.", "shard"),
+		journal: gauge("journal_bytes", "Size of a shard's journal on this node's disk. Packing and archiving reduce it.", "shard"),
 
 		stateBudget: gauge("state_budget_used_ratio", "Part of an operator's memory for open rounds that is in use. Near 1, its games with state take no new rounds.", "shard", "operator"),
 
@@ -110,6 +111,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 	all = append(all, m.sweep.create()...)
 	all = append(all, m.seamless.create()...)
 	all = append(all, m.lineage.create()...)
+	all = append(all, m.archive.create()...)
 	for _, collector := range append(all, m.backup.create()...) {
 		if err := registry.Register(collector); err != nil {
 			return nil, fmt.Errorf("register metric: %w", err)

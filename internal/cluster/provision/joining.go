@@ -52,6 +52,7 @@ func Joining(member config.Config, alive []config.Peer, self config.Peer, votes 
 		cfg.Backup = member.Backup
 		cfg.Analytics = member.Analytics.Inherited()
 		cfg.Storage.Archive, cfg.RestoredFrom = member.Storage.Archive, slices.Clone(member.RestoredFrom)
+		cfg.Storage.LocalBytes, cfg.Storage.ScrubBytesPerSecond = member.Storage.LocalBytes, member.Storage.ScrubBytesPerSecond
 	}
 	founders := slices.Clone(cfg.Registry.Voters)
 	for i := range cfg.Shards {

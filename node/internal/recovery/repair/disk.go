@@ -89,6 +89,10 @@ func (d *Disk) HasSpace(sizeBytes int64) bool {
 	return err != nil || free >= uint64(sizeBytes)+2*min(lowBytes, size/lowDivisor)
 }
 
+// AllowsPack reports whether there is space for a pack's temporary file. Packing frees more than
+// it takes, so it continues until only the reserve is left.
+func (d *Disk) AllowsPack() bool { return !d.full.Load() }
+
 // AllowSegment returns an error if there is no space to download a journal segment.
 func (d *Disk) AllowSegment(sizeBytes int64) error {
 	if !d.HasSpace(sizeBytes) {

@@ -3,8 +3,8 @@
 //   - [Comparer] takes a diverged replica out of service and has the node restart.
 //     Package internal/cluster/replica then replaces the replica. If no majority agrees, an
 //     administrator chooses one with [KeepCopy].
-//   - [Scrub] looks for corrupt journal segments.
+//   - [Scrubber] looks for corrupt journal segments.
 //   - [OpenStore] replaces a corrupt Raft log or node.db.
-//   - [Disk] rejects new work before the disk is full, and [Archiver] moves old
-//     journal segments off it.
+//   - [Disk] rejects new work before the disk is full, and [Housekeeper] packs
+//     journal segments and moves old ones off it.
 package repair
