@@ -43,6 +43,12 @@ func TestNode_Archives(t *testing.T) {
 		}
 		return nil, nil
 	})
+	eventually(t, "the nodes report the archive", func(context.Context) (any, error) {
+		if failing := c.sumAll(t, "archive_failing"); failing != 3 {
+			return nil, fmt.Errorf("%v nodes do", failing)
+		}
+		return nil, nil
+	})
 	must(t, os.Rename(away, archive))
 	c.verify(t)
 	for i, n := range c.nodes {

@@ -6,10 +6,15 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// history reports journal segments that are lost, or that a node has yet to fetch.
+// history reports journal segments that are lost, that a node has yet to fetch, or whose
+// archive is failing.
 func (c *cluster) history() {
 	reported := map[string]bool{}
 	for _, n := range c.nodes {
+		if failing, _ := n.Metrics.gauge("edgereel_archive_failing"); failing > 0 {
+			c.fail("archive of "+n.Name, "the node cannot reach it or write to it, so old records may be unreadable and the journals keep growing",
+				"check that storage.archive in node.yaml is mounted or reachable, and its credentials; the node's log has the error")
+		}
 		for _, s := range n.Status.GetShards() {
 			for _, r := range s.GetLost() {
 				command := fmt.Sprintf("edgereel ledger write-off --shard %d --from %d --to %d --reason TEXT", s.GetShard(), r.GetFromSeq(), r.GetToSeq())
