@@ -2,7 +2,7 @@ package wallet
 
 // Since version 5 the journal records of a wallet form a backward skip list. Each
 // record stores the distance to the wallet's previous record and to an earlier one, so
-// any record can be found in a few reads. The wallet stores the position of its latest
+// any record can be found in a few hundred reads. The wallet stores the position of its latest
 // record, and of the latest records whose wallet sequence is a multiple of linkStep,
 // linkStep², and so on.
 
@@ -50,7 +50,10 @@ func (l *links) add(seq uint64, res *Result) {
 // from. The callback beyond reports whether a record is too new. If it is false for a
 // record, it must be false for all earlier records. FindBack returns the newest record
 // that is not too new, or nil if the records' Back and BackFar pointers lead to none.
-// It reads a few dozen records, regardless of the distance.
+//
+// It takes the shortest path that the links have. That is up to 63 reads within 64 of the
+// wallet's operations, 2 for each further 64 up to 4,096, 3 for each further 4,096 up to
+// 262,144, and so on.
 func FindBack(from *Result, read func(seq uint64) (*Result, error), beyond func(*Result) bool) (*Result, error) {
 	if !beyond(from) {
 		return from, nil

@@ -37,7 +37,7 @@ func (s *Service) directoryBlocks(ctx context.Context, person wallet.Hash) (stat
 	s.cfg.Group.View(func(sh *wallet.Shard) { state, err = sh.PlayerBlock(person) })
 	if state.Blocked != 0 {
 		// An unreadable journal costs only the reason, and must not prevent a new block.
-		line, _ := s.line(ctx, wallet.ID(person[:16]), state.Seq)
+		line, _ := s.trailOf(ctx, wallet.ID(person[:16])).line(state.Seq)
 		legacy = originOf(line)
 	}
 	return state, legacy, err
@@ -146,7 +146,7 @@ func (s *Service) playerBlock(ctx context.Context, v *wallet.View) (*edgereelv1.
 	}
 	origin := v.Strictest
 	if origin == (wallet.BlockOrigin{}) {
-		line, err := s.line(ctx, v.Wallet, v.BlockedSeq)
+		line, err := s.trailOf(ctx, v.Wallet).line(v.BlockedSeq)
 		if refusal, ok := errors.AsType[*wallet.Refusal](err); err != nil && !isGap(err) && (!ok || refusal.Code != codeWrittenOff) {
 			return nil, err
 		}

@@ -148,6 +148,7 @@ type Service struct {
 	lacking lacking
 	// searching is a lock that allows one expensive search at a time.
 	searching chan struct{}
+	links     linkCache
 	flights   flights
 	sender    sender
 }

@@ -15,8 +15,8 @@ import (
 )
 
 // getStatement returns one page of a wallet's operations. It starts at the wallet's
-// newest journal record and follows the links to earlier records. Finding the start of
-// the page takes a few dozen journal reads, and each line takes one more.
+// newest journal record and follows the links to earlier records. Each line takes one
+// journal read, and wallet.FindBack says what finding the first page adds.
 func (s *Service) getStatement(ctx context.Context, call *Call, req *edgereelv1.GetStatementRequest) (proto.Message, error) {
 	found, err := s.read(ctx, call, req.GetWallet())
 	if err != nil {
@@ -31,7 +31,7 @@ func (s *Service) getStatement(ctx context.Context, call *Call, req *edgereelv1.
 		res.Earlier = v.Seq
 		return res, nil
 	}
-	p := &pager{s: s, ctx: ctx, id: v.Wallet, fromMS: req.GetFromMs(), toMS: req.GetToMs(), records: map[uint64]*wallet.Record{}}
+	p := &pager{trail: s.trailOf(ctx, v.Wallet), fromMS: req.GetFromMs(), toMS: req.GetToMs()}
 	if p.toMS == 0 {
 		p.toMS = math.MaxInt64
 	}
@@ -41,34 +41,12 @@ func (s *Service) getStatement(ctx context.Context, call *Call, req *edgereelv1.
 	return res, p.page(res, req)
 }
 
-// pager finds the lines of one page of a wallet's statement. It caches the journal
-// records that it has read.
+// pager finds the lines of one page of a wallet's statement.
 type pager struct {
-	s            *Service
-	ctx          context.Context
-	id           wallet.ID
+	*trail
+
 	fromMS, toMS int64
 	newest       *wallet.Result
-	records      map[uint64]*wallet.Record
-}
-
-func (p *pager) read(seq uint64) (*wallet.Result, error) {
-	if err := p.ctx.Err(); err != nil {
-		return nil, late()
-	}
-	rec, err := p.s.record(p.ctx, p.id, seq)
-	if err != nil {
-		return nil, fmt.Errorf("read operation %d of wallet %s: %w", seq, p.id, err)
-	}
-	p.records[seq] = rec
-	return rec.Recalled() //nolint:wrapcheck // it names the record
-}
-
-func (p *pager) before(r *wallet.Result) (*wallet.Result, error) {
-	if r.Back == 0 {
-		return nil, nil //nolint:nilnil // there is none
-	}
-	return p.read(r.Seq - r.Back)
 }
 
 // page fills in the lines of res and the cursor for the next page.
@@ -91,28 +69,27 @@ func (p *pager) page(res *edgereelv1.GetStatementResponse, req *edgereelv1.GetSt
 		last = first + uint64(limit)
 	}
 	oldest := p.newest
-	at, err := wallet.FindBack(p.newest, p.read, func(r *wallet.Result) bool {
+	at, err := p.findBack(p.newest, func(r *wallet.Result) bool {
 		beyond := r.WalletSeq > last || r.TimeMS >= p.toMS
 		if beyond {
 			oldest = r
 		}
 		return beyond
 	})
+	if err == nil && at != nil {
+		at, err = p.read(at.Seq)
+	}
 	// Read one extra line to find out whether there is another page.
 	var lines []*wallet.Result
 	for err == nil && at != nil && len(lines) <= limit && at.TimeMS >= p.fromMS && (req.GetNewestFirst() || at.WalletSeq >= first) {
-		lines, oldest = append(lines, at), at
+		lines = append(lines, at)
 		at, err = p.before(at)
 	}
 	if err != nil {
 		return err
 	}
 	if len(lines) == 0 {
-		if res.OpeningMinor = oldest.BalanceBeforeMinor; at != nil {
-			res.OpeningMinor = at.BalanceMinor
-		}
-		res.ClosingMinor = res.OpeningMinor
-		return nil
+		return p.fillEmpty(res, at, oldest)
 	}
 	if len(lines) > limit {
 		next, shown := lines[limit], lines[:limit]
@@ -128,7 +105,7 @@ func (p *pager) page(res *edgereelv1.GetStatementResponse, req *edgereelv1.GetSt
 // begin returns the wallet sequence of the first operation at or after fromMS.
 func (p *pager) begin() (uint64, error) {
 	oldest := p.newest
-	before, err := wallet.FindBack(p.newest, p.read, func(r *wallet.Result) bool {
+	before, err := p.findBack(p.newest, func(r *wallet.Result) bool {
 		if r.TimeMS < p.fromMS {
 			return false
 		}
@@ -139,6 +116,19 @@ func (p *pager) begin() (uint64, error) {
 		return before.WalletSeq + 1, err
 	}
 	return oldest.WalletSeq, err
+}
+
+// fillEmpty sets the balance of a page without lines, from the record before it or else the one after.
+func (p *pager) fillEmpty(res *edgereelv1.GetStatementResponse, before, after *wallet.Result) error {
+	if before != nil {
+		res.OpeningMinor, res.ClosingMinor = before.BalanceMinor, before.BalanceMinor
+		return nil
+	}
+	after, err := p.read(after.Seq)
+	if err == nil {
+		res.OpeningMinor, res.ClosingMinor = after.BalanceBeforeMinor, after.BalanceBeforeMinor
+	}
+	return err
 }
 
 // fill adds statement lines to the response in the requested order. The lines argument
@@ -153,7 +143,7 @@ func (p *pager) fill(res *edgereelv1.GetStatementResponse, lines []*wallet.Resul
 		if i > 0 && r.BalanceMinor != lines[i-1].BalanceBeforeMinor {
 			return fmt.Errorf("the balance of wallet %s changed between its operations %d and %d", p.id, r.WalletSeq, lines[i-1].WalletSeq)
 		}
-		line, err := lineOf(p.records[r.Seq])
+		line, err := p.line(r.Seq)
 		if err != nil {
 			return err
 		}
@@ -183,10 +173,10 @@ func (p *pager) voidWins(line *edgereelv1.StatementLine, r *wallet.Result) error
 }
 
 // line reads a wallet's operation from the journal and returns it as a statement line.
-func (s *Service) line(ctx context.Context, id wallet.ID, seq uint64) (*edgereelv1.StatementLine, error) {
-	rec, err := s.record(ctx, id, seq)
+func (t *trail) line(seq uint64) (*edgereelv1.StatementLine, error) {
+	rec, err := t.record(seq)
 	if err != nil {
-		return nil, fmt.Errorf("read operation %d of wallet %s: %w", seq, id, err)
+		return nil, err
 	}
 	return lineOf(rec)
 }

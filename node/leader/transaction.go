@@ -22,24 +22,25 @@ func (s *Service) lookUpTransaction(ctx context.Context, call *Call, req *edgere
 	var t wallet.Transaction
 	s.cfg.Group.View(func(sh *wallet.Shard) { t = sh.FindTransaction(v.Operator, v.Wallet, req.GetTransactionId()) })
 	res := &edgereelv1.LookUpTransactionResponse{Wallet: v.Wallet.String(), Currency: v.Currency.Code, Exponent: uint32(v.Currency.Exponent), Position: s.position(found)}
+	records := s.trailOf(ctx, v.Wallet)
 	if t.Fate == wallet.Expired {
-		if t.Seq, err = s.searchTransaction(ctx, v, req.GetTransactionId()); err != nil {
+		if t.Seq, err = records.searchTransaction(v.LastSeq, found.TimeMS, req.GetTransactionId()); err != nil {
 			return nil, err
 		}
 	}
 	if t.Seq != 0 {
-		if res.Transaction, err = s.line(ctx, v.Wallet, t.Seq); err != nil {
+		if res.Transaction, err = records.line(t.Seq); err != nil {
 			return nil, err
 		}
 	}
 	if t.ReversedSeq != 0 {
-		if res.Reversal, err = s.line(ctx, v.Wallet, t.ReversedSeq); err != nil {
+		if res.Reversal, err = records.line(t.ReversedSeq); err != nil {
 			return nil, err
 		}
 	}
 	res.State, res.Meaning = meaning(t)
 	if at := cmp.Or(t.Seq, t.ReversedSeq); at != 0 {
-		r, err := s.recorded(ctx, v.Wallet, at)
+		r, err := records.read(at)
 		if err != nil {
 			return nil, err
 		}
@@ -60,24 +61,21 @@ const mostSearched = 2000
 // in memory. It skips the wallet's operations that are newer than
 // wallet.TransactionsKeptMS, and then reads backwards through at most mostSearched
 // older ones. It returns the transaction's sequence number, or 0 if there is no match.
-func (s *Service) searchTransaction(ctx context.Context, v *wallet.View, id string) (uint64, error) {
-	if v.LastSeq == 0 {
+func (t *trail) searchTransaction(lastSeq uint64, nowMS int64, id string) (uint64, error) {
+	if lastSeq == 0 {
 		return 0, nil
 	}
-	var nowMS int64
-	s.cfg.Group.View(func(sh *wallet.Shard) { nowMS = sh.Head().TimeMS })
-	p := &pager{s: s, ctx: ctx, id: v.Wallet, records: map[uint64]*wallet.Record{}}
-	newest, err := p.read(v.LastSeq)
+	newest, err := t.read(lastSeq)
 	if err != nil {
 		return 0, err
 	}
-	at, err := wallet.FindBack(newest, p.read, func(r *wallet.Result) bool { return r.TimeMS > nowMS-wallet.TransactionsKeptMS })
+	at, err := t.findBack(newest, func(r *wallet.Result) bool { return r.TimeMS > nowMS-wallet.TransactionsKeptMS })
 	for n := 0; err == nil && at != nil && n < mostSearched; n++ {
-		line, err := lineOf(p.records[at.Seq])
+		line, err := t.line(at.Seq)
 		if err != nil || line.GetTransactionId() == id {
 			return at.Seq, err
 		}
-		if at, err = p.before(at); err != nil {
+		if at, err = t.before(at); err != nil {
 			return 0, err
 		}
 	}

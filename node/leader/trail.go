@@ -1,0 +1,105 @@
+package leader
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// A trail follows the links between one wallet's journal records for one call. It reads no record
+// twice, because a read from the archive is a request.
+type trail struct {
+	s       *Service
+	ctx     context.Context
+	id      wallet.ID
+	records map[uint64]*wallet.Record
+}
+
+func (s *Service) trailOf(ctx context.Context, id wallet.ID) *trail {
+	return &trail{s: s, ctx: ctx, id: id, records: map[uint64]*wallet.Record{}}
+}
+
+func (t *trail) record(seq uint64) (*wallet.Record, error) {
+	if rec := t.records[seq]; rec != nil {
+		return rec, nil
+	}
+	if t.ctx.Err() != nil {
+		return nil, late()
+	}
+	rec, err := t.s.record(t.ctx, t.id, seq)
+	if err != nil {
+		return nil, fmt.Errorf("read operation %d of wallet %s: %w", seq, t.id, err)
+	}
+	t.records[seq] = rec
+	return rec, nil
+}
+
+func (t *trail) read(seq uint64) (*wallet.Result, error) {
+	rec, err := t.record(seq)
+	if err != nil {
+		return nil, err
+	}
+	return rec.Recalled() //nolint:wrapcheck // it names the record
+}
+
+func (t *trail) before(r *wallet.Result) (*wallet.Result, error) {
+	if r.Back == 0 {
+		return nil, nil //nolint:nilnil // there is none
+	}
+	return t.read(r.Seq - r.Back)
+}
+
+// findBack is like wallet.FindBack, but skips the reads that an earlier search has made. beyond may
+// use only a record's position and time, and the result has nothing else.
+func (t *trail) findBack(newest *wallet.Result, beyond func(*wallet.Result) bool) (*wallet.Result, error) {
+	return wallet.FindBack(newest, func(seq uint64) (*wallet.Result, error) { //nolint:wrapcheck // the error is read's
+		if r := t.s.links.get(seq); r != nil {
+			return r, nil
+		}
+		r, err := t.read(seq)
+		if err == nil && newest.WalletSeq-r.WalletSeq > recentOperations {
+			t.s.links.put(r)
+		}
+		return r, err
+	}, beyond)
+}
+
+const (
+	// recentOperations keeps the frequent searches near a wallet's newest record out of the cache.
+	recentOperations = 128
+	// maxCachedLinks is enough for a few dozen long searches, and takes less than 1 MB.
+	maxCachedLinks = 8192
+)
+
+// linkCache holds the links of records that searches have passed. The next page of a statement
+// takes nearly the same path, and so does the retry of a call that timed out.
+type linkCache struct {
+	mu    sync.Mutex
+	bySeq map[uint64]link
+}
+
+type link struct {
+	walletSeq, back, backFar uint64
+	timeMS                   int64
+}
+
+func (c *linkCache) get(seq uint64) *wallet.Result {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	l, ok := c.bySeq[seq]
+	if !ok {
+		return nil
+	}
+	return &wallet.Result{Seq: seq, WalletSeq: l.walletSeq, Back: l.back, BackFar: l.backFar, TimeMS: l.timeMS}
+}
+
+func (c *linkCache) put(r *wallet.Result) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.bySeq == nil || len(c.bySeq) >= maxCachedLinks {
+		c.bySeq = map[uint64]link{}
+	}
+	c.bySeq[r.Seq] = link{r.WalletSeq, r.Back, r.BackFar, r.TimeMS}
+}
