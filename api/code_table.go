@@ -77,6 +77,7 @@ var codes = []Code{
 	{"insufficient_funds", notApplied, connect.CodeFailedPrecondition, plain, "Lower the stake or deposit first."},
 	{"overflow", notApplied, connect.CodeInvalidArgument, plain, "Send a smaller amount."},
 	{"player_blocked", notApplied, connect.CodePermissionDenied, plain, "The operator can see the player's blocks and their terms with ListBlocks."},
+	{"wallet_in_use", notApplied, connect.CodeFailedPrecondition, plain, "Settle what the message names, then erase the player again."},
 	{"self_excluded", notApplied, connect.CodeFailedPrecondition, plain, "A self-exclusion can be lifted only after its term, and only by its id."},
 	{"unknown_block", notApplied, connect.CodeNotFound, plain, "Specify the id of one of the player's blocks. ListBlocks shows them."},
 	{"block_exists", notApplied, connect.CodeAlreadyExists, plain, "Give the new block another id."},

@@ -186,6 +186,7 @@ var procedures = []Procedure{
 	{edgereelv1connect.ProtectionServiceListBlocksProcedure, readPlayers, Reads, 0, 0},
 	{edgereelv1connect.ProtectionServiceSetLimitsProcedure, protection, Changes, 0, Urgent | NotLogged},
 	{edgereelv1connect.ProtectionServiceSignOutProcedure, protection, Changes, 0, Urgent | NotLogged},
+	{edgereelv1connect.ProtectionServiceErasePlayerProcedure, payments, Changes, 0, Costly},
 
 	{edgereelv1connect.OutboxServiceListOutboxProcedure, or(overseers, readPlayers, reports, payments), Reads, 0, Costly | PerOperator},
 	{edgereelv1connect.OutboxServiceSettleOutboxItemProcedure, payments, Changes, 0, Costly},

@@ -24,6 +24,12 @@ func (o *Operator) SignOut(ctx context.Context, request *edgereelv1.SignOutReque
 	return invoke(ctx, &o.handle, operation{kind: "sign_out", timeout: operateCall}, (*node).SignOut, request)
 }
 
+// ErasePlayer closes a player's wallets, and removes the link between them and the player ID. It
+// cannot be undone.
+func (o *Operator) ErasePlayer(ctx context.Context, request *edgereelv1.ErasePlayerRequest) (*edgereelv1.ErasePlayerResponse, error) {
+	return invoke(ctx, &o.handle, operation{kind: "erase_player", timeout: operateCall}, (*node).ErasePlayer, request)
+}
+
 // Limit returns the kind of player limit that refused a round, such as "daily_loss", and
 // when play can resume. The time is zero if waiting does not help.
 func (e *Error) Limit() (kind string, resumeAt time.Time) {

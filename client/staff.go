@@ -6,7 +6,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// ApprovePayment returns the caller's approval of a withdrawal or reversal, for somebody
+// ApprovePayment returns the caller's approval of a payment or an erasure, for somebody
 // else to put into the request. It needs a personal token.
 func (o *Operator) ApprovePayment(ctx context.Context, request *edgereelv1.ApprovePaymentRequest) (*edgereelv1.ApprovePaymentResponse, error) {
 	return invoke(ctx, &o.handle, operation{kind: "approve_payment"}, (*node).ApprovePayment, request)

@@ -59,9 +59,10 @@ var permissions = map[string]struct{ allowed, request string }{
 	"PromotionService/ListFreeRounds":   {owningOperator, `"wallet":"$wallet"`},
 	"PromotionService/CancelFreeRounds": {owningOperator, `"wallet":"$wallet","grant_id":"g"`},
 
-	"ProtectionService/ListBlocks": {anyOperator, `"player":"cleo"`},
-	"ProtectionService/SignOut":    {anyOperator, `"player":"cleo","key":"s"`},
-	"ProtectionService/SetLimits":  {owningOperator, `"wallet":"$wallet","key":"l","session_time_ms":3600000`},
+	"ProtectionService/ListBlocks":  {anyOperator, `"player":"cleo"`},
+	"ProtectionService/SignOut":     {anyOperator, `"player":"cleo","key":"s"`},
+	"ProtectionService/ErasePlayer": {anyOperator, `"player":"nobody","approver":"ben"`},
+	"ProtectionService/SetLimits":   {owningOperator, `"wallet":"$wallet","key":"l","session_time_ms":3600000`},
 
 	"AuditService/GetShards":   {"auditor limited-auditor", ``},
 	"AuditService/HashAt":      {"auditor limited-auditor admin", `"shard":1`},
@@ -134,7 +135,7 @@ var narrowRoles = map[string]string{
 	"read-players":  readingPlayers,
 	"protection":    protectingPlayers,
 	"support":       readingPlayers + " " + protectingPlayers,
-	"payments":      "OpenWallet Deposit Withdraw Reverse Chargeback Correct ResolveRound ApprovePayment ListOutbox SettleOutboxItem",
+	"payments":      "OpenWallet Deposit Withdraw Reverse Chargeback Correct ResolveRound ApprovePayment ListOutbox SettleOutboxItem ErasePlayer",
 	"promotions":    "GrantFreeRounds ListFreeRounds CancelFreeRounds",
 	"player-tokens": "OpenWallet Launch IssuePlayerToken",
 	"reports":       "GetRevenue GetReturns GetLiability ListLargeWins GetReconciliation ListTransactions ListRounds GetRound Follow DescribeFeed ListOutbox",

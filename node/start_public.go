@@ -15,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/internal/analytics/reporting"
 	"github.com/edgereel/edgereel/node/internal/backup/fence"
+	"github.com/edgereel/edgereel/node/internal/backup/shipper"
 	"github.com/edgereel/edgereel/node/internal/cluster/members"
 	"github.com/edgereel/edgereel/node/internal/cluster/regionmap"
 	"github.com/edgereel/edgereel/transport"
@@ -46,6 +47,9 @@ func (n *Node) startPublic() error {
 	}
 	n.relay.Holders, cfg.ReplicaRelay = n.holders, n.relay.CallReplica
 	cfg.Backup = fence.Service{BackupServiceHandler: n.backup, Fence: n.fence}
+	if n.cfg.Backup.Enabled() {
+		cfg.BackupExpiry = shipper.Expiry(n.cfg.Backup.Retention())
+	}
 	cfg.History, cfg.Placement = n.history, n.rebalance
 	feed := n.newFeed()
 	cfg.Feed = feed

@@ -18,7 +18,7 @@ var update = flag.Bool("update", false, "write golden files and histories instea
 
 // samples is one operation of each kind with every field set.
 func samples() []wallet.Op {
-	return slices.Concat(samplesV1(), samplesV2(), samplesV3(), samplesV5(), samplesV6(), samplesV7(), samplesSeamless())
+	return slices.Concat(samplesV1(), samplesV2(), samplesV3(), samplesV5(), samplesV6(), samplesV7(), samplesSeamless(), samplesErasure())
 }
 
 // samplesV7 are the operations that version 7 added.
@@ -31,6 +31,14 @@ func samplesV7() []wallet.Op {
 		&wallet.SetLimits{Meta: meta, Wallet: walletID(7), Key: "k", Currency: "EUR", Changes: []wallet.LimitChange{{Kind: wallet.StakeCap, Value: 2}}, Restored: extendedLimits(), Confirm: true},
 		&wallet.UndonePayment{Meta: meta, Payment: wallet.Payment{Kind: wallet.KindChargeback, Cash: c, Original: "txn-0"}, Epoch: 1, Seq: 300, TimeMS: startMS, MovedMinor: -12_345},
 		operatorV7(),
+	}
+}
+
+// samplesErasure are the operations of an erasure, which version 7 added too.
+func samplesErasure() []wallet.Op {
+	return []wallet.Op{
+		&wallet.CloseWallet{Meta: personal("bob"), Wallet: walletID(7), Approver: "ann", ApproverVerified: true, Restored: true},
+		&wallet.EraseReasons{Meta: personal("bob"), Lookup: wallet.Hash{12}, Approver: "ann", ApproverVerified: true},
 	}
 }
 
@@ -246,7 +254,7 @@ func TestSamples_AreComplete(t *testing.T) {
 // An operation that says what a build does not know would stop that build's replicas: it may
 // go into an entry only once all of them know it.
 func TestVersionOf_WhatAnOperationSays(t *testing.T) {
-	for version, ops := range map[uint8][]wallet.Op{1: samplesV1(), 2: samplesV2(), 3: samplesV3(), 5: samplesV5(), 6: samplesV6(), 7: append(samplesV7(), samplesSeamless()...)} {
+	for version, ops := range map[uint8][]wallet.Op{1: samplesV1(), 2: samplesV2(), 3: samplesV3(), 5: samplesV5(), 6: samplesV6(), 7: slices.Concat(samplesV7(), samplesSeamless(), samplesErasure())} {
 		for _, op := range ops {
 			if got := wallet.VersionOf(op); got != version {
 				t.Errorf("%s %+v needs version %d, want %d", op.Kind(), op, got, version)
@@ -488,7 +496,7 @@ func TestGolden_V6(t *testing.T) {
 }
 
 func TestGolden_V7(t *testing.T) {
-	goldenOps(t, "v7", append(samplesV7(), samplesSeamless()...))
+	goldenOps(t, "v7", slices.Concat(samplesV7(), samplesSeamless(), samplesErasure()))
 	w := newWorld(t)
 	w.open(7, 100)
 	w.must(&wallet.Activate{Version: 7}, &wallet.NewEpoch{Cluster: "c2", Epoch: 2})

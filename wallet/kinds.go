@@ -18,7 +18,8 @@ import (
 //   - Version 6 adds RequireTokens, and approvers who are authenticated by a token.
 //   - Version 7 adds Correction, Quarantine, and what a restore records: UndonePayment
 //     and DeclareEpoch. It also adds SignOut, SyncLimits and currencies, gives each
-//     operator a share of the state budget, and has seamless wallets.
+//     operator a share of the state budget, and has seamless wallets. CloseWallet and
+//     EraseReasons let it erase a player.
 const Version uint8 = 7
 
 // versionReleases is the first ledger version with the Release operation and with
@@ -99,6 +100,9 @@ const (
 	KindIntent      Kind = 37
 	KindDelivery    Kind = 38
 	KindSettleItem  Kind = 39
+
+	KindCloseWallet  Kind = 40
+	KindEraseReasons Kind = 41
 )
 
 // kinds is the table of ledger operations. Everything else about an operation is in its
@@ -146,6 +150,9 @@ var kinds = [math.MaxUint8 + 1]kindInfo{
 	KindIntent:      {"intent", typeOf[Intent](), versionSeamless, unkeyed},
 	KindDelivery:    {"delivery", typeOf[Delivery](), versionSeamless, unkeyed},
 	KindSettleItem:  {"settle_item", typeOf[SettleItem](), versionSeamless, unkeyed},
+
+	KindCloseWallet:  {"close_wallet", typeOf[CloseWallet](), versionErasure, unkeyed},
+	KindEraseReasons: {"erase_reasons", typeOf[EraseReasons](), versionErasure, unkeyed},
 }
 
 // inStatement reports whether an operation on a wallet is linked into the wallet's statement.

@@ -134,6 +134,9 @@ func (o *Block) apply(s *Shard) (*Result, error) {
 	if a == nil {
 		return nil, refuse(CodeUnknownWallet, "no wallet %s", o.Wallet)
 	}
+	if a.block.isClosed() { // a copy of the blocks would link the wallet to its player again
+		return s.unchanged(o, s.walletResult(a)), nil
+	}
 	b, repeat, err := s.nextBlock(a.block, o)
 	if b == nil {
 		return repeat, err
@@ -192,6 +195,8 @@ type block struct {
 	// seq is the journal sequence of the last Block operation. number is the highest
 	// Block.Number applied.
 	seq, number uint64
+	// closed is true after CloseWallet, which replaces the player's blocks.
+	closed bool
 }
 
 // late reports whether the state is newer than o, or already equals its copy.
@@ -216,8 +221,11 @@ func (b *block) all(legacy BlockOrigin) BlockRecords {
 
 // at returns the actions that are blocked at a shard time.
 func (b *block) at(nowMS int64) Blocked {
-	if b == nil {
+	switch {
+	case b == nil:
 		return 0
+	case b.closed:
+		return BlockedPlay | BlockedDeposit
 	}
 	return b.legacy | b.records.Blocked(nowMS)
 }
@@ -268,6 +276,9 @@ func (s *Shard) decidedKey(key cashKey, text string, request Hash) (*Result, err
 func (a *account) blocked(what Blocked, nowMS int64) error {
 	if a.block.at(nowMS)&what == 0 {
 		return nil
+	}
+	if a.block.closed {
+		return closedError()
 	}
 	refusal := refuse(CodePlayerBlocked, "the operator has blocked the player of this wallet")
 	if ms := a.block.all(BlockOrigin{}).resumeAtMS(what); ms != 0 {
@@ -340,10 +351,14 @@ func (s *Shard) blockPerson(o *Block) (*Result, error) {
 	default:
 		b.number = number
 	}
+	s.keepPersonBlock(o.Lookup, b)
+	return &Result{}, nil
+}
+
+func (s *Shard) keepPersonBlock(lookup Hash, b *block) {
 	w := &writer{}
 	b.pack(w)
-	s.keepClaim(&Claim{Lookup: o.Lookup, Identity: w.b})
-	return &Result{}, nil
+	s.keepClaim(&Claim{Lookup: lookup, Identity: w.b})
 }
 
 // personBlock returns a player's block state from the directory, or nil if there is
@@ -376,13 +391,19 @@ func (s *Shard) mayClaim(o *Claim) error {
 	return err
 }
 
-// blockHasRecords is the flag in a packed block's first byte that says that records follow.
-const blockHasRecords = 0x80
+// Flags in a packed block's first byte.
+const (
+	blockHasRecords = 0x80
+	blockClosed     = 0x40
+)
 
 func (b *block) pack(w *writer) {
 	first := byte(b.legacy)
 	if len(b.records) != 0 {
 		first |= blockHasRecords
+	}
+	if b.closed {
+		first |= blockClosed
 	}
 	w.byte(first)
 	w.uint(b.tokens)
@@ -395,7 +416,8 @@ func (b *block) pack(w *writer) {
 
 func (b *block) unpack(r *reader) {
 	first := r.byte()
-	b.legacy, b.tokens, b.seq, b.number = Blocked(first&^blockHasRecords), r.uint(), r.uint(), r.uint()
+	b.legacy, b.tokens, b.seq, b.number = Blocked(first&^(blockHasRecords|blockClosed)), r.uint(), r.uint(), r.uint()
+	b.closed = first&blockClosed != 0
 	r.set(b.seq != 0)
 	if first&blockHasRecords != 0 {
 		b.records = r.blockRecords()

@@ -40,6 +40,9 @@ func (o *CasinoToken) apply(s *Shard) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	if a.block.isClosed() {
+		return nil, closedError()
+	}
 	if len(o.Game) > maxNameBytes || len(o.Sealed) == 0 || len(o.Sealed) > maxPersonBytes || len(o.WrappedKey) > maxSealBytes {
 		return nil, refuse(CodeInvalid, "the casino's token is missing or too long")
 	}

@@ -1,7 +1,8 @@
 package wallet
 
 // Erase deletes the directory entry that links a player to a wallet. Since version 6 it
-// refuses the entry without a wallet, which holds the blocks.
+// refuses the entry without a wallet, which holds the blocks. Since version 7 the shard
+// remembers the wallet; see [Shard.Unlinked].
 type Erase struct {
 	Meta
 	Wallet ID
@@ -27,5 +28,14 @@ func (o *Erase) apply(s *Shard) (*Result, error) {
 		return nil, refuse(CodeUnknownWallet, "no player is recorded for this wallet")
 	}
 	s.dropClaim(o.Lookup)
+	if s.version >= versionErasure && !s.Unlinked(o.Wallet) {
+		s.keepCash(purposeKey(o.Wallet, "", purposeUnlinked), &cashRecord{})
+	}
 	return &Result{Wallet: o.Wallet}, nil
+}
+
+// Unlinked reports whether [Erase] has deleted a wallet's entry from this shard's directory. If the
+// wallet's own shard loses its last operations, that tells an erasure from a lost claim.
+func (s *Shard) Unlinked(id ID) bool {
+	return s.version >= versionErasure && s.keyUsed(purposeKey(id, "", purposeUnlinked))
 }

@@ -32,10 +32,7 @@ func (o *OpenWallet) apply(s *Shard) (*Result, error) {
 		if a.operator != o.Operator || a.currency.Code != o.Currency {
 			return nil, refuse(CodeWalletMismatch, "the wallet belongs to another operator or currency")
 		}
-		res := s.walletResult(a)
-		res.Kind, res.Effect, res.Seq, res.Repeat = KindOpenWallet, Applied, s.seq, true
-		res.Epoch, res.Hash, res.TimeMS = s.epoch, s.chain, s.nowMS
-		return res, nil
+		return s.unchanged(o, s.walletResult(a)), nil
 	}
 	currency, err := s.currency(o.Operator, o.Currency)
 	if err != nil {

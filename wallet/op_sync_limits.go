@@ -66,8 +66,7 @@ func (o *SyncLimits) apply(s *Shard) (*Result, error) {
 	a.hasLimits = a.hasLimits || a.limits != limits
 	res := s.walletResult(a)
 	if a.limits == limits && a.sitting == played && slices.Equal(a.siblings, siblings) {
-		res.Kind, res.Effect, res.Seq, res.Repeat = KindSyncLimits, Applied, s.seq, true
-		res.Epoch, res.Hash, res.TimeMS = s.epoch, s.chain, s.nowMS
+		return s.unchanged(o, res), nil
 	}
 	return res, nil
 }

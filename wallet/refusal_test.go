@@ -295,6 +295,7 @@ var elsewhere = map[wallet.Code]string{
 	wallet.CodeOK:                  "no refusal",
 	wallet.CodeUsed:                "TestRedeem_ForgottenCodesStayUsed",
 	wallet.CodeSeamless:            "TestSeamless_OneBetAndOneWinForARound",
+	wallet.CodeWalletInUse:         "TestCloseWallet_NeedsASettledWallet",
 	wallet.CodeUnknownItem:         "TestSeamless_OneBetAndOneWinForARound",
 	wallet.CodeCasinoUnavailable:   "TestSeamless_FullOutboxTakesNoBet",
 	wallet.CodeSelfExcluded:        "TestSelfExclusion_CannotEndEarly",
@@ -422,7 +423,7 @@ func TestCodes_AllProduced(t *testing.T) {
 		}
 		ast.Inspect(file, visit)
 	}
-	if found != 64 {
-		t.Errorf("%d codes in the source; this test knows 64", found)
+	if found != 65 {
+		t.Errorf("%d codes in the source; this test knows 65", found)
 	}
 }

@@ -273,7 +273,7 @@ func (s *Shard) restoreWallet(a *account, value []byte) error {
 	if err := a.unpack(value, s.names.list); err != nil {
 		return err
 	}
-	if a.rare() != 0 && s.version < versionFair {
+	if a.rare() != 0 && s.version < versionFair || a.block.isClosed() && s.version < versionErasure {
 		return errors.New("the wallet has a field of a newer version")
 	}
 	for _, ses := range a.sessions {

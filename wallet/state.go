@@ -186,6 +186,13 @@ func (s *Shard) repeatResult(a savedResult) *Result {
 	return &Result{Effect: Applied, Epoch: s.epoch, Seq: a.seq, Repeat: true, Recall: true}
 }
 
+// unchanged completes the result of an operation that has nothing to do, so that it is not journaled.
+func (s *Shard) unchanged(op Op, res *Result) *Result {
+	res.Kind, res.Effect, res.Repeat = op.Kind(), Applied, true
+	res.Epoch, res.Seq, res.Hash, res.TimeMS = s.epoch, s.seq, s.chain, s.nowMS
+	return res
+}
+
 // saveResult converts an applied operation's final result to the form in which the
 // active ledger version stores it for retries.
 func (s *Shard) saveResult(res *Result) savedResult {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Payment identifies a withdrawal, reversal, chargeback or correction for its approval.
+// Payment identifies a withdrawal, reversal, chargeback, correction or erasure for its approval.
 type Payment struct {
 	Wallet, TransactionID string
 	// AmountMinor and Currency are set for a withdrawal, and Original for a reversal.
@@ -18,12 +18,17 @@ type Payment struct {
 	Chargeback bool
 	// Correction is set for a correction, whose amount is negative for a debit.
 	Correction bool
+	// ErasedPlayer is set alone, for the erasure of a player.
+	ErasedPlayer string
 }
 
 func (p Payment) digest() string {
 	text := fmt.Appendf(nil, "%x %x %d %x %x %t", p.Wallet, p.TransactionID, p.AmountMinor, p.Currency, p.Original, p.Chargeback)
 	if p.Correction {
 		text = append(text, " correction"...)
+	}
+	if p.ErasedPlayer != "" {
+		text = fmt.Appendf(text, " erasure %x", p.ErasedPlayer)
 	}
 	sum := sha256.Sum256(text)
 	return base64.RawURLEncoding.EncodeToString(sum[:])

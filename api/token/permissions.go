@@ -8,7 +8,7 @@ const (
 	RoleReadPlayers = "read-players"
 	// RoleProtection may block, limit and sign out players, and freeze rounds.
 	RoleProtection = "protection"
-	// RolePayments may open wallets, make and approve payments, and resolve rounds.
+	// RolePayments may open wallets, make and approve payments, resolve rounds, and erase players.
 	RolePayments = "payments"
 	// RolePromotions may grant and cancel free rounds.
 	RolePromotions = "promotions"

@@ -42,6 +42,7 @@ var rules = map[wallet.Kind]rule{
 	wallet.KindUndonePayment: {},
 	wallet.KindDeclareEpoch:  {},
 	wallet.KindQuarantine:    {},
+	wallet.KindEraseReasons:  {},
 
 	// See bets for these.
 	wallet.KindCasinoToken: {},
@@ -148,7 +149,8 @@ var rules = map[wallet.Kind]rule{
 			f.Class, f.Key = classSignOut, o.Key
 		}),
 	},
-	wallet.KindBlock: {delta: noMoney},
+	wallet.KindBlock:       {delta: noMoney},
+	wallet.KindCloseWallet: {delta: noMoney},
 }
 
 // inWallet reports whether this kind of operation advances a wallet's sequence number.

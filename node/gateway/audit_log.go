@@ -61,7 +61,8 @@ func (c *notedCall) Receive(request any) error {
 	}
 	c.note = noteOf(request.(proto.Message))
 	c.note.Action, c.note.Node = path.Base(c.procedure.Path), c.cfg.Node
-	if _, ok := request.(*edgereelv1.CorrectRequest); ok {
+	switch request.(type) {
+	case *edgereelv1.CorrectRequest, *edgereelv1.ErasePlayerRequest:
 		c.note.Operator = ClaimsOf(c.ctx).Operator // so that the brand's auditors see it
 	}
 	if game, ok := request.(*edgereelv1.SetGameRequest); ok && !game.GetEnabled() {
@@ -80,6 +81,9 @@ func (c *notedCall) Receive(request any) error {
 func (c *notedCall) Send(response any) error {
 	if c.running {
 		c.running = false
+		if erased, ok := response.(*edgereelv1.ErasePlayerResponse); ok {
+			c.note.About = noteText("wallets=" + strings.Join(erased.GetWallets(), ","))
+		}
 		c.write(c.ctx, registry.OutcomeApplied)
 	}
 	return c.ServerStream.Send(response)
@@ -112,6 +116,7 @@ func noteOf(request proto.Message) (note registry.Note) {
 			case name == "person" || name == "approver":
 				note.Person = noteText(value)
 			case name == "approval": // a credential
+			case name == "player": // the log is never erased
 			case name == "operator":
 				note.Operator = noteText(value)
 			case m.Has(field):

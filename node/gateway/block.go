@@ -50,8 +50,8 @@ func (o *operators) order(ctx context.Context, player string, allowUnknown bool,
 			return nil, err
 		}
 	}
-	home := o.cfg.Router.Slots().OfDirectory(int(newest.GetSlot()))
-	at := slices.IndexFunc(shards, func(s router.Shard) bool { return s.ID == home.ID })
+	at := o.decidingShard(shards, newest)
+	home := shards[at]
 	switch {
 	case errs[at] != nil:
 		return nil, errs[at]
@@ -60,9 +60,8 @@ func (o *operators) order(ctx context.Context, player string, allowUnknown bool,
 			return nil, needsIndependentBlocks("a block with an id or a term, or a self-exclusion,")
 		}
 		order.Change = nil
-	case newest.GetBlocksNumber() > found[at].GetBlocksNumber(): // a disaster recovery has cost the deciding shard its last changes
-		ask := &edgereelv1.FindPlayerRequest{Player: player, Order: repairOrder(order, newest)}
-		if err := o.routeTo(ctx, home, ask, &edgereelv1.FindPlayerResponse{}); err != nil {
+	default:
+		if err := o.catchUp(ctx, home, player, order, found[at], newest); err != nil {
 			return nil, err
 		}
 	}
@@ -81,6 +80,20 @@ func (o *operators) order(ctx context.Context, player string, allowUnknown bool,
 	}
 	wallets, err := o.spread(ctx, player, order)
 	return &edgereelv1.BlockPlayerResponse{Wallets: wallets, Blocks: activeBlocks(decided)}, err
+}
+
+// decidingShard returns the index of the shard that numbers the changes to a player's blocks.
+func (o *operators) decidingShard(shards []router.Shard, found *edgereelv1.FindPlayerResponse) int {
+	home := o.cfg.Router.Slots().OfDirectory(int(found.GetSlot()))
+	return slices.IndexFunc(shards, func(s router.Shard) bool { return s.ID == home.ID })
+}
+
+// catchUp gives the deciding shard the newest blocks, if a disaster recovery has cost it its last changes.
+func (o *operators) catchUp(ctx context.Context, home router.Shard, player string, order *edgereelv1.PlayerOrder, own, newest *edgereelv1.FindPlayerResponse) error {
+	if newest.GetBlocksNumber() <= own.GetBlocksNumber() {
+		return nil
+	}
+	return o.routeTo(ctx, home, &edgereelv1.FindPlayerRequest{Player: player, Order: repairOrder(order, newest)}, &edgereelv1.FindPlayerResponse{})
 }
 
 // checkUnknownPlayer keeps the block of a mistyped player ID from appearing to succeed.
@@ -136,7 +149,8 @@ func (o *operators) spread(ctx context.Context, player string, order *edgereelv1
 	var work sync.WaitGroup
 	for i, w := range list {
 		work.Go(func() {
-			at[i], blocked[i], failed[i] = o.orderWallet(ctx, w, order)
+			blocked[i] = &edgereelv1.BlockedWallet{}
+			at[i], failed[i] = o.routeToClaimed(ctx, w, &edgereelv1.BlockWalletRequest{Wallet: w.id, Order: order}, blocked[i])
 		})
 	}
 	work.Wait()
@@ -161,23 +175,22 @@ func walletsOf(found []*edgereelv1.FindPlayerResponse, errs []error) (list []cla
 	return list
 }
 
-// orderWallet blocks or unblocks one wallet. If the wallet's ID has been assigned but
-// the wallet is not open yet, orderWallet opens the wallet first. Otherwise it could
-// be opened later without the block.
-func (o *operators) orderWallet(ctx context.Context, w claimed, order *edgereelv1.PlayerOrder) (router.Shard, *edgereelv1.BlockedWallet, error) {
+// routeToClaimed sends a request that blocks or closes a wallet. If the wallet's ID has been
+// assigned but the wallet is not open yet, it opens the wallet first. Otherwise it could be
+// opened later, and escape the request.
+func (o *operators) routeToClaimed(ctx context.Context, w claimed, ask, res proto.Message) (router.Shard, error) {
 	id, err := wallet.ParseID(w.id)
 	if err != nil {
-		return router.Shard{}, nil, invalid("%v", err)
+		return router.Shard{}, invalid("%v", err)
 	}
-	shard, res := o.cfg.Router.Slots().Of(id.Slot()), &edgereelv1.BlockedWallet{}
-	ask := &edgereelv1.BlockWalletRequest{Wallet: w.id, Order: order}
+	shard := o.cfg.Router.Slots().Of(id.Slot())
 	err = o.routeTo(ctx, shard, ask, res)
 	if err == nil || api.DetailOf(err).GetCode() != string(wallet.CodeUnknownWallet) {
-		return shard, res, err
+		return shard, err
 	}
 	open := &edgereelv1.OpenClaimedRequest{Wallet: w.id, Currency: w.currency}
 	if err := o.routeTo(ctx, shard, open, &edgereelv1.OpenWalletResponse{}); err != nil {
-		return shard, nil, err
+		return shard, err
 	}
-	return shard, res, o.routeTo(ctx, shard, ask, res)
+	return shard, o.routeTo(ctx, shard, ask, res)
 }

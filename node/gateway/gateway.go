@@ -104,6 +104,8 @@ type Config struct {
 	Feed edgereelv1connect.FeedServiceHandler
 	// Backup may be nil.
 	Backup edgereelv1connect.BackupServiceHandler
+	// BackupExpiry is how long the backup keeps state that has been deleted, or 0 without a backup.
+	BackupExpiry time.Duration
 	// Reports may be nil.
 	Reports edgereelv1connect.ReportServiceHandler
 	// Audit and Cluster handle the calls about this node itself.

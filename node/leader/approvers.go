@@ -26,7 +26,7 @@ func (s *Service) awaitPolicy(sh *wallet.Shard) error {
 	return &wallet.Refusal{Effect: wallet.NotAppliedRetryable, Code: "not_activated", Detail: "the shard has not switched to approvals by token yet"}
 }
 
-// approvedRequest is a withdrawal, reversal, chargeback or correction.
+// approvedRequest is a withdrawal, reversal, chargeback, correction or erasure.
 type approvedRequest interface {
 	GetApprover() string
 	GetApproval() string
@@ -77,11 +77,11 @@ func (s *Service) secondApprover(call *Call, req approvedRequest, payment token.
 	case err != nil:
 		return "", false, refuse(wallet.CodeSecondApprover, "the approval is not valid: %v", err)
 	case !approval.Approves(call.Principal.GetOperator(), payment):
-		return "", false, refuse(wallet.CodeSecondApprover, "the approval is not for this payment")
+		return "", false, refuse(wallet.CodeSecondApprover, "the approval is not for this request")
 	case s.cfg.Tokens.Revoked(&approval):
 		return "", false, refuse(wallet.CodeSecondApprover, "the token of the approver %s has been revoked", approval.Subject)
 	case approval.Subject == call.Principal.GetSubject():
-		return "", false, refuse(wallet.CodeSecondApprover, "%s cannot both request and approve the payment", approval.Subject)
+		return "", false, refuse(wallet.CodeSecondApprover, "%s cannot both make and approve the request", approval.Subject)
 	}
 	return approval.Subject, true, nil
 }

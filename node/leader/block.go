@@ -54,9 +54,8 @@ func originOf(line *edgereelv1.StatementLine) wallet.BlockOrigin {
 // This order ensures that a block reaches every wallet. Wallets assigned before the
 // commit are returned for the caller to block, and later wallets inherit the block.
 func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.FindPlayerRequest) (proto.Message, error) {
-	operator := call.Principal.GetOperator()
 	var op wallet.Op = &wallet.Read{}
-	person := wallet.Hash(s.cfg.Directory.Lookup(operator, req.GetPlayer(), ""))
+	person := wallet.Hash(s.cfg.Directory.Lookup(call.Principal.GetOperator(), req.GetPlayer(), ""))
 	if req.GetOrder() != nil {
 		b := order(call, req.GetOrder())
 		b.Lookup, op = person, b
@@ -71,10 +70,18 @@ func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.Fi
 	if err != nil && (req.GetOrder() != nil || !isCode(err, wallet.CodeUnknownWallet)) { // the empty read is only a barrier, and always fails with this code
 		return nil, err
 	}
-	res := &edgereelv1.FindPlayerResponse{Slot: uint32(person[0])}
-	if req.GetOrder() != nil {
+	res, err := s.playerEntries(ctx, call, req.GetPlayer())
+	if err == nil && req.GetOrder() != nil {
 		res.Number = wallet.OrderNumber(noted.Epoch, noted.Seq)
 	}
+	return res, err
+}
+
+// playerEntries returns what this replica's directory holds about a player.
+func (s *Service) playerEntries(ctx context.Context, call *Call, player string) (*edgereelv1.FindPlayerResponse, error) {
+	operator := call.Principal.GetOperator()
+	person := wallet.Hash(s.cfg.Directory.Lookup(operator, player, ""))
+	res := &edgereelv1.FindPlayerResponse{Slot: uint32(person[0])}
 	state, legacy, err := s.directoryBlocks(ctx, person)
 	if err != nil {
 		return nil, err
@@ -83,7 +90,7 @@ func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.Fi
 		res.Blocks, res.BlocksNumber = blockMessages(state.All(legacy), sh.Head().TimeMS), state.Number
 		res.IndependentBlocks = sh.Head().Version >= wallet.VersionOf(&wallet.Block{Change: &wallet.BlockChange{}})
 		for _, currency := range sh.CurrencyCodesOf(operator) {
-			if id, ok := sh.Claimed(wallet.Hash(s.cfg.Directory.Lookup(operator, req.GetPlayer(), currency))); ok {
+			if id, ok := sh.Claimed(wallet.Hash(s.cfg.Directory.Lookup(operator, player, currency))); ok {
 				res.Wallets, res.Currencies = append(res.Wallets, id.String()), append(res.Currencies, currency)
 			}
 		}

@@ -26,7 +26,8 @@ func PriorityOf(request proto.Message) consensus.Priority {
 		*edgereelv1.SetGameRequest, *edgereelv1.SetOperatorRequest, *edgereelv1.SyncOperatorRequest, *edgereelv1.ConfirmClocksRequest:
 		return consensus.PriorityHigh
 	case *edgereelv1.DepositRequest, *edgereelv1.CloseSessionRequest, *edgereelv1.ClaimRequest, *edgereelv1.OpenClaimedRequest,
-		*edgereelv1.CorrectRequest, *edgereelv1.RevealSeedsRequest, *edgereelv1.LinkWalletsRequest, *edgereelv1.ExchangeLimitsRequest:
+		*edgereelv1.CorrectRequest, *edgereelv1.RevealSeedsRequest, *edgereelv1.LinkWalletsRequest, *edgereelv1.ExchangeLimitsRequest,
+		*edgereelv1.CloseWalletRequest, *edgereelv1.EraseReasonsRequest, *edgereelv1.UnlinkWalletRequest:
 		return consensus.PriorityNormal
 	}
 	return consensus.PriorityLow

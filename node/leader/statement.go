@@ -222,6 +222,8 @@ func lineOf(rec *wallet.Record) (*edgereelv1.StatementLine, error) {
 		if l.Reason, l.Person = o.Reason, o.Person; o.Blocked == 0 {
 			l.Kind = "unblock"
 		}
+	case *wallet.CloseWallet:
+		l.Reason, l.Person, l.PersonVerified = o.Reason, o.Approver, o.ApproverVerified
 	case *wallet.Play:
 		l.Reason, l.Person = o.Reason, o.Person
 	case *wallet.Incident:

@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -45,7 +46,7 @@ func (m *SlotMap) givenAway(shard uint32, req proto.Message) bool {
 		return false
 	}
 	named, ok := req.(interface{ GetWallet() string })
-	if !ok {
+	if _, forDirectory := req.(*edgereelv1.UnlinkWalletRequest); !ok || forDirectory {
 		return false
 	}
 	id, err := wallet.ParseID(named.GetWallet())

@@ -3091,6 +3091,247 @@ func (x *SignOutWalletRequest) GetReason() string {
 	return ""
 }
 
+// CloseWalletRequest closes one wallet of a player who is being erased.
+type CloseWalletRequest struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Wallet  string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Erasure *ErasePlayerRequest    `protobuf:"bytes,2,opt,name=erasure,proto3" json:"erasure,omitempty"`
+	// Only returns the refusal that closing would get.
+	CheckOnly     bool `protobuf:"varint,3,opt,name=check_only,json=checkOnly,proto3" json:"check_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CloseWalletRequest) Reset() {
+	*x = CloseWalletRequest{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CloseWalletRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CloseWalletRequest) ProtoMessage() {}
+
+func (x *CloseWalletRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CloseWalletRequest.ProtoReflect.Descriptor instead.
+func (*CloseWalletRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{44}
+}
+
+func (x *CloseWalletRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *CloseWalletRequest) GetErasure() *ErasePlayerRequest {
+	if x != nil {
+		return x.Erasure
+	}
+	return nil
+}
+
+func (x *CloseWalletRequest) GetCheckOnly() bool {
+	if x != nil {
+		return x.CheckOnly
+	}
+	return false
+}
+
+type CloseWalletResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CloseWalletResponse) Reset() {
+	*x = CloseWalletResponse{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CloseWalletResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CloseWalletResponse) ProtoMessage() {}
+
+func (x *CloseWalletResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CloseWalletResponse.ProtoReflect.Descriptor instead.
+func (*CloseWalletResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{45}
+}
+
+// EraseReasonsRequest deletes the reasons of a player's blocks in the shard that numbers them.
+// The response is a FindPlayerResponse.
+type EraseReasonsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Erasure       *ErasePlayerRequest    `protobuf:"bytes,1,opt,name=erasure,proto3" json:"erasure,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EraseReasonsRequest) Reset() {
+	*x = EraseReasonsRequest{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[46]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EraseReasonsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EraseReasonsRequest) ProtoMessage() {}
+
+func (x *EraseReasonsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[46]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EraseReasonsRequest.ProtoReflect.Descriptor instead.
+func (*EraseReasonsRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{46}
+}
+
+func (x *EraseReasonsRequest) GetErasure() *ErasePlayerRequest {
+	if x != nil {
+		return x.Erasure
+	}
+	return nil
+}
+
+// UnlinkWalletRequest deletes the directory entry of a closed wallet.
+type UnlinkWalletRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Wallet        string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Player        string                 `protobuf:"bytes,2,opt,name=player,proto3" json:"player,omitempty"`
+	Currency      string                 `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnlinkWalletRequest) Reset() {
+	*x = UnlinkWalletRequest{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnlinkWalletRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnlinkWalletRequest) ProtoMessage() {}
+
+func (x *UnlinkWalletRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnlinkWalletRequest.ProtoReflect.Descriptor instead.
+func (*UnlinkWalletRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *UnlinkWalletRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *UnlinkWalletRequest) GetPlayer() string {
+	if x != nil {
+		return x.Player
+	}
+	return ""
+}
+
+func (x *UnlinkWalletRequest) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+type UnlinkWalletResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnlinkWalletResponse) Reset() {
+	*x = UnlinkWalletResponse{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnlinkWalletResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnlinkWalletResponse) ProtoMessage() {}
+
+func (x *UnlinkWalletResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnlinkWalletResponse.ProtoReflect.Descriptor instead.
+func (*UnlinkWalletResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{48}
+}
+
 // SetCasinoTokenRequest stores the player id and the token with which a seamless wallet's
 // transactions are sent.
 type SetCasinoTokenRequest struct {
@@ -3106,7 +3347,7 @@ type SetCasinoTokenRequest struct {
 
 func (x *SetCasinoTokenRequest) Reset() {
 	*x = SetCasinoTokenRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[44]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3118,7 +3359,7 @@ func (x *SetCasinoTokenRequest) String() string {
 func (*SetCasinoTokenRequest) ProtoMessage() {}
 
 func (x *SetCasinoTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[44]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3131,7 +3372,7 @@ func (x *SetCasinoTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCasinoTokenRequest.ProtoReflect.Descriptor instead.
 func (*SetCasinoTokenRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{44}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SetCasinoTokenRequest) GetWallet() string {
@@ -3170,7 +3411,7 @@ type SetCasinoTokenResponse struct {
 
 func (x *SetCasinoTokenResponse) Reset() {
 	*x = SetCasinoTokenResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[45]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3182,7 +3423,7 @@ func (x *SetCasinoTokenResponse) String() string {
 func (*SetCasinoTokenResponse) ProtoMessage() {}
 
 func (x *SetCasinoTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[45]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3195,7 +3436,7 @@ func (x *SetCasinoTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCasinoTokenResponse.ProtoReflect.Descriptor instead.
 func (*SetCasinoTokenResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{45}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{50}
 }
 
 var File_edgereel_v1_mesh_proto protoreflect.FileDescriptor
@@ -3429,7 +3670,20 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\x14SignOutWalletRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"~\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"\x86\x01\n" +
+	"\x12CloseWalletRequest\x12\x16\n" +
+	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x129\n" +
+	"\aerasure\x18\x02 \x01(\v2\x1f.edgereel.v1.ErasePlayerRequestR\aerasure\x12\x1d\n" +
+	"\n" +
+	"check_only\x18\x03 \x01(\bR\tcheckOnly\"\x15\n" +
+	"\x13CloseWalletResponse\"P\n" +
+	"\x13EraseReasonsRequest\x129\n" +
+	"\aerasure\x18\x01 \x01(\v2\x1f.edgereel.v1.ErasePlayerRequestR\aerasure\"a\n" +
+	"\x13UnlinkWalletRequest\x12\x16\n" +
+	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x16\n" +
+	"\x06player\x18\x02 \x01(\tR\x06player\x12\x1a\n" +
+	"\bcurrency\x18\x03 \x01(\tR\bcurrency\"\x16\n" +
+	"\x14UnlinkWalletResponse\"~\n" +
 	"\x15SetCasinoTokenRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x16\n" +
 	"\x06player\x18\x02 \x01(\tR\x06player\x12!\n" +
@@ -3449,7 +3703,7 @@ func file_edgereel_v1_mesh_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_mesh_proto_rawDescData
 }
 
-var file_edgereel_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
+var file_edgereel_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
 var file_edgereel_v1_mesh_proto_goTypes = []any{
 	(*Forwarded)(nil),              // 0: edgereel.v1.Forwarded
 	(*Credentials)(nil),            // 1: edgereel.v1.Credentials
@@ -3495,12 +3749,18 @@ var file_edgereel_v1_mesh_proto_goTypes = []any{
 	(*ExchangeLimitsRequest)(nil),  // 41: edgereel.v1.ExchangeLimitsRequest
 	(*ExchangeLimitsResponse)(nil), // 42: edgereel.v1.ExchangeLimitsResponse
 	(*SignOutWalletRequest)(nil),   // 43: edgereel.v1.SignOutWalletRequest
-	(*SetCasinoTokenRequest)(nil),  // 44: edgereel.v1.SetCasinoTokenRequest
-	(*SetCasinoTokenResponse)(nil), // 45: edgereel.v1.SetCasinoTokenResponse
-	(*BlockRecord)(nil),            // 46: edgereel.v1.BlockRecord
-	(*Position)(nil),               // 47: edgereel.v1.Position
-	(*ErrorDetail)(nil),            // 48: edgereel.v1.ErrorDetail
-	(*ShardRelease)(nil),           // 49: edgereel.v1.ShardRelease
+	(*CloseWalletRequest)(nil),     // 44: edgereel.v1.CloseWalletRequest
+	(*CloseWalletResponse)(nil),    // 45: edgereel.v1.CloseWalletResponse
+	(*EraseReasonsRequest)(nil),    // 46: edgereel.v1.EraseReasonsRequest
+	(*UnlinkWalletRequest)(nil),    // 47: edgereel.v1.UnlinkWalletRequest
+	(*UnlinkWalletResponse)(nil),   // 48: edgereel.v1.UnlinkWalletResponse
+	(*SetCasinoTokenRequest)(nil),  // 49: edgereel.v1.SetCasinoTokenRequest
+	(*SetCasinoTokenResponse)(nil), // 50: edgereel.v1.SetCasinoTokenResponse
+	(*BlockRecord)(nil),            // 51: edgereel.v1.BlockRecord
+	(*Position)(nil),               // 52: edgereel.v1.Position
+	(*ErrorDetail)(nil),            // 53: edgereel.v1.ErrorDetail
+	(*ShardRelease)(nil),           // 54: edgereel.v1.ShardRelease
+	(*ErasePlayerRequest)(nil),     // 55: edgereel.v1.ErasePlayerRequest
 }
 var file_edgereel_v1_mesh_proto_depIdxs = []int32{
 	14, // 0: edgereel.v1.Forwarded.principal:type_name -> edgereel.v1.Principal
@@ -3509,25 +3769,27 @@ var file_edgereel_v1_mesh_proto_depIdxs = []int32{
 	10, // 3: edgereel.v1.FindPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecords
 	9,  // 4: edgereel.v1.PlayerOrder.change:type_name -> edgereel.v1.BlockChange
 	10, // 5: edgereel.v1.PlayerOrder.copy:type_name -> edgereel.v1.BlockRecords
-	46, // 6: edgereel.v1.BlockRecords.records:type_name -> edgereel.v1.BlockRecord
+	51, // 6: edgereel.v1.BlockRecords.records:type_name -> edgereel.v1.BlockRecord
 	8,  // 7: edgereel.v1.BlockWalletRequest.order:type_name -> edgereel.v1.PlayerOrder
-	47, // 8: edgereel.v1.CheckLaunchResponse.position:type_name -> edgereel.v1.Position
+	52, // 8: edgereel.v1.CheckLaunchResponse.position:type_name -> edgereel.v1.Position
 	16, // 9: edgereel.v1.ForwardedReply.error:type_name -> edgereel.v1.ForwardedError
-	48, // 10: edgereel.v1.ForwardedError.detail:type_name -> edgereel.v1.ErrorDetail
+	53, // 10: edgereel.v1.ForwardedError.detail:type_name -> edgereel.v1.ErrorDetail
 	21, // 11: edgereel.v1.MarkRequest.marks:type_name -> edgereel.v1.MemberMark
 	21, // 12: edgereel.v1.MarkReply.marks:type_name -> edgereel.v1.MemberMark
-	48, // 13: edgereel.v1.RegistryReply.refusal:type_name -> edgereel.v1.ErrorDetail
+	53, // 13: edgereel.v1.RegistryReply.refusal:type_name -> edgereel.v1.ErrorDetail
 	32, // 14: edgereel.v1.TalliesReply.shards:type_name -> edgereel.v1.ShardTallies
 	34, // 15: edgereel.v1.TalliesReply.times:type_name -> edgereel.v1.EvaluationTimes
-	49, // 16: edgereel.v1.ShardTallies.release:type_name -> edgereel.v1.ShardRelease
+	54, // 16: edgereel.v1.ShardTallies.release:type_name -> edgereel.v1.ShardRelease
 	33, // 17: edgereel.v1.ShardTallies.buckets:type_name -> edgereel.v1.BucketTally
 	33, // 18: edgereel.v1.ShardTallies.begun:type_name -> edgereel.v1.BucketTally
-	47, // 19: edgereel.v1.SyncOperatorResponse.position:type_name -> edgereel.v1.Position
-	20, // [20:20] is the sub-list for method output_type
-	20, // [20:20] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	52, // 19: edgereel.v1.SyncOperatorResponse.position:type_name -> edgereel.v1.Position
+	55, // 20: edgereel.v1.CloseWalletRequest.erasure:type_name -> edgereel.v1.ErasePlayerRequest
+	55, // 21: edgereel.v1.EraseReasonsRequest.erasure:type_name -> edgereel.v1.ErasePlayerRequest
+	22, // [22:22] is the sub-list for method output_type
+	22, // [22:22] is the sub-list for method input_type
+	22, // [22:22] is the sub-list for extension type_name
+	22, // [22:22] is the sub-list for extension extendee
+	0,  // [0:22] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_mesh_proto_init() }
@@ -3544,7 +3806,7 @@ func file_edgereel_v1_mesh_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_mesh_proto_rawDesc), len(file_edgereel_v1_mesh_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   46,
+			NumMessages:   51,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

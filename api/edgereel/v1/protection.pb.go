@@ -548,6 +548,195 @@ func (x *SignOutResponse) GetWallets() []string {
 	return nil
 }
 
+// ErasePlayerRequest has no reason, because free text would outlast the erasure.
+type ErasePlayerRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Player string                 `protobuf:"bytes,1,opt,name=player,proto3" json:"player,omitempty"`
+	// The second approver's name. It does not count with `approvals: by-token`.
+	Approver string `protobuf:"bytes,2,opt,name=approver,proto3" json:"approver,omitempty"`
+	// The second approver's approval from StaffService/ApprovePayment. It replaces approver.
+	Approval      string `protobuf:"bytes,3,opt,name=approval,proto3" json:"approval,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ErasePlayerRequest) Reset() {
+	*x = ErasePlayerRequest{}
+	mi := &file_edgereel_v1_protection_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ErasePlayerRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ErasePlayerRequest) ProtoMessage() {}
+
+func (x *ErasePlayerRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_protection_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ErasePlayerRequest.ProtoReflect.Descriptor instead.
+func (*ErasePlayerRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_protection_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ErasePlayerRequest) GetPlayer() string {
+	if x != nil {
+		return x.Player
+	}
+	return ""
+}
+
+func (x *ErasePlayerRequest) GetApprover() string {
+	if x != nil {
+		return x.Approver
+	}
+	return ""
+}
+
+func (x *ErasePlayerRequest) GetApproval() string {
+	if x != nil {
+		return x.Approval
+	}
+	return ""
+}
+
+type ErasePlayerResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The wallets that this call has unlinked. The list is empty if the player was erased before,
+	// or never had a wallet.
+	Wallets []string `protobuf:"bytes,1,rep,name=wallets,proto3" json:"wallets,omitempty"`
+	// The blocks that stay in force.
+	Blocks        []*BlockRecord `protobuf:"bytes,2,rep,name=blocks,proto3" json:"blocks,omitempty"`
+	Remains       []*Remainder   `protobuf:"bytes,3,rep,name=remains,proto3" json:"remains,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ErasePlayerResponse) Reset() {
+	*x = ErasePlayerResponse{}
+	mi := &file_edgereel_v1_protection_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ErasePlayerResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ErasePlayerResponse) ProtoMessage() {}
+
+func (x *ErasePlayerResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_protection_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ErasePlayerResponse.ProtoReflect.Descriptor instead.
+func (*ErasePlayerResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_protection_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *ErasePlayerResponse) GetWallets() []string {
+	if x != nil {
+		return x.Wallets
+	}
+	return nil
+}
+
+func (x *ErasePlayerResponse) GetBlocks() []*BlockRecord {
+	if x != nil {
+		return x.Blocks
+	}
+	return nil
+}
+
+func (x *ErasePlayerResponse) GetRemains() []*Remainder {
+	if x != nil {
+		return x.Remains
+	}
+	return nil
+}
+
+// Remainder is data that an erasure leaves behind.
+type Remainder struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// "ledger", "free_text", "blocks", "snapshots", "backup" or "copies".
+	Kind        string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Description string `protobuf:"bytes,2,opt,name=description,proto3" json:"description,omitempty"`
+	// When the data is expected to be gone, or 0 if the cluster knows no date.
+	UntilMs       int64 `protobuf:"varint,3,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Remainder) Reset() {
+	*x = Remainder{}
+	mi := &file_edgereel_v1_protection_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Remainder) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Remainder) ProtoMessage() {}
+
+func (x *Remainder) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_protection_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Remainder.ProtoReflect.Descriptor instead.
+func (*Remainder) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_protection_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *Remainder) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *Remainder) GetDescription() string {
+	if x != nil {
+		return x.Description
+	}
+	return ""
+}
+
+func (x *Remainder) GetUntilMs() int64 {
+	if x != nil {
+		return x.UntilMs
+	}
+	return 0
+}
+
 var File_edgereel_v1_protection_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_protection_proto_rawDesc = "" +
@@ -600,12 +789,25 @@ const file_edgereel_v1_protection_proto_rawDesc = "" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\"+\n" +
 	"\x0fSignOutResponse\x12\x18\n" +
-	"\awallets\x18\x01 \x03(\tR\awallets2\xf4\x01\n" +
+	"\awallets\x18\x01 \x03(\tR\awallets\"d\n" +
+	"\x12ErasePlayerRequest\x12\x16\n" +
+	"\x06player\x18\x01 \x01(\tR\x06player\x12\x1a\n" +
+	"\bapprover\x18\x02 \x01(\tR\bapprover\x12\x1a\n" +
+	"\bapproval\x18\x03 \x01(\tR\bapproval\"\x93\x01\n" +
+	"\x13ErasePlayerResponse\x12\x18\n" +
+	"\awallets\x18\x01 \x03(\tR\awallets\x120\n" +
+	"\x06blocks\x18\x02 \x03(\v2\x18.edgereel.v1.BlockRecordR\x06blocks\x120\n" +
+	"\aremains\x18\x03 \x03(\v2\x16.edgereel.v1.RemainderR\aremains\"\\\n" +
+	"\tRemainder\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12 \n" +
+	"\vdescription\x18\x02 \x01(\tR\vdescription\x12\x19\n" +
+	"\buntil_ms\x18\x03 \x01(\x03R\auntilMs2\xc6\x02\n" +
 	"\x11ProtectionService\x12M\n" +
 	"\n" +
 	"ListBlocks\x12\x1e.edgereel.v1.ListBlocksRequest\x1a\x1f.edgereel.v1.ListBlocksResponse\x12J\n" +
 	"\tSetLimits\x12\x1d.edgereel.v1.SetLimitsRequest\x1a\x1e.edgereel.v1.SetLimitsResponse\x12D\n" +
-	"\aSignOut\x12\x1b.edgereel.v1.SignOutRequest\x1a\x1c.edgereel.v1.SignOutResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
+	"\aSignOut\x12\x1b.edgereel.v1.SignOutRequest\x1a\x1c.edgereel.v1.SignOutResponse\x12P\n" +
+	"\vErasePlayer\x12\x1f.edgereel.v1.ErasePlayerRequest\x1a .edgereel.v1.ErasePlayerResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
 
 var (
 	file_edgereel_v1_protection_proto_rawDescOnce sync.Once
@@ -619,33 +821,40 @@ func file_edgereel_v1_protection_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_protection_proto_rawDescData
 }
 
-var file_edgereel_v1_protection_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_edgereel_v1_protection_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_edgereel_v1_protection_proto_goTypes = []any{
-	(*BlockRecord)(nil),        // 0: edgereel.v1.BlockRecord
-	(*ListBlocksRequest)(nil),  // 1: edgereel.v1.ListBlocksRequest
-	(*ListBlocksResponse)(nil), // 2: edgereel.v1.ListBlocksResponse
-	(*SetLimitsRequest)(nil),   // 3: edgereel.v1.SetLimitsRequest
-	(*SetLimitsResponse)(nil),  // 4: edgereel.v1.SetLimitsResponse
-	(*SignOutRequest)(nil),     // 5: edgereel.v1.SignOutRequest
-	(*SignOutResponse)(nil),    // 6: edgereel.v1.SignOutResponse
-	(*Wallet)(nil),             // 7: edgereel.v1.Wallet
-	(*Position)(nil),           // 8: edgereel.v1.Position
+	(*BlockRecord)(nil),         // 0: edgereel.v1.BlockRecord
+	(*ListBlocksRequest)(nil),   // 1: edgereel.v1.ListBlocksRequest
+	(*ListBlocksResponse)(nil),  // 2: edgereel.v1.ListBlocksResponse
+	(*SetLimitsRequest)(nil),    // 3: edgereel.v1.SetLimitsRequest
+	(*SetLimitsResponse)(nil),   // 4: edgereel.v1.SetLimitsResponse
+	(*SignOutRequest)(nil),      // 5: edgereel.v1.SignOutRequest
+	(*SignOutResponse)(nil),     // 6: edgereel.v1.SignOutResponse
+	(*ErasePlayerRequest)(nil),  // 7: edgereel.v1.ErasePlayerRequest
+	(*ErasePlayerResponse)(nil), // 8: edgereel.v1.ErasePlayerResponse
+	(*Remainder)(nil),           // 9: edgereel.v1.Remainder
+	(*Wallet)(nil),              // 10: edgereel.v1.Wallet
+	(*Position)(nil),            // 11: edgereel.v1.Position
 }
 var file_edgereel_v1_protection_proto_depIdxs = []int32{
-	0, // 0: edgereel.v1.ListBlocksResponse.blocks:type_name -> edgereel.v1.BlockRecord
-	7, // 1: edgereel.v1.SetLimitsResponse.wallet:type_name -> edgereel.v1.Wallet
-	8, // 2: edgereel.v1.SetLimitsResponse.position:type_name -> edgereel.v1.Position
-	1, // 3: edgereel.v1.ProtectionService.ListBlocks:input_type -> edgereel.v1.ListBlocksRequest
-	3, // 4: edgereel.v1.ProtectionService.SetLimits:input_type -> edgereel.v1.SetLimitsRequest
-	5, // 5: edgereel.v1.ProtectionService.SignOut:input_type -> edgereel.v1.SignOutRequest
-	2, // 6: edgereel.v1.ProtectionService.ListBlocks:output_type -> edgereel.v1.ListBlocksResponse
-	4, // 7: edgereel.v1.ProtectionService.SetLimits:output_type -> edgereel.v1.SetLimitsResponse
-	6, // 8: edgereel.v1.ProtectionService.SignOut:output_type -> edgereel.v1.SignOutResponse
-	6, // [6:9] is the sub-list for method output_type
-	3, // [3:6] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	0,  // 0: edgereel.v1.ListBlocksResponse.blocks:type_name -> edgereel.v1.BlockRecord
+	10, // 1: edgereel.v1.SetLimitsResponse.wallet:type_name -> edgereel.v1.Wallet
+	11, // 2: edgereel.v1.SetLimitsResponse.position:type_name -> edgereel.v1.Position
+	0,  // 3: edgereel.v1.ErasePlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
+	9,  // 4: edgereel.v1.ErasePlayerResponse.remains:type_name -> edgereel.v1.Remainder
+	1,  // 5: edgereel.v1.ProtectionService.ListBlocks:input_type -> edgereel.v1.ListBlocksRequest
+	3,  // 6: edgereel.v1.ProtectionService.SetLimits:input_type -> edgereel.v1.SetLimitsRequest
+	5,  // 7: edgereel.v1.ProtectionService.SignOut:input_type -> edgereel.v1.SignOutRequest
+	7,  // 8: edgereel.v1.ProtectionService.ErasePlayer:input_type -> edgereel.v1.ErasePlayerRequest
+	2,  // 9: edgereel.v1.ProtectionService.ListBlocks:output_type -> edgereel.v1.ListBlocksResponse
+	4,  // 10: edgereel.v1.ProtectionService.SetLimits:output_type -> edgereel.v1.SetLimitsResponse
+	6,  // 11: edgereel.v1.ProtectionService.SignOut:output_type -> edgereel.v1.SignOutResponse
+	8,  // 12: edgereel.v1.ProtectionService.ErasePlayer:output_type -> edgereel.v1.ErasePlayerResponse
+	9,  // [9:13] is the sub-list for method output_type
+	5,  // [5:9] is the sub-list for method input_type
+	5,  // [5:5] is the sub-list for extension type_name
+	5,  // [5:5] is the sub-list for extension extendee
+	0,  // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_protection_proto_init() }
@@ -661,7 +870,7 @@ func file_edgereel_v1_protection_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_protection_proto_rawDesc), len(file_edgereel_v1_protection_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -238,7 +238,9 @@ type ApprovePaymentRequest struct {
 	// Set for a chargeback, along with its amount, its currency and any original transaction.
 	Chargeback bool `protobuf:"varint,6,opt,name=chargeback,proto3" json:"chargeback,omitempty"`
 	// Set for a correction, along with its currency and its amount, which is negative for a debit.
-	Correction    bool `protobuf:"varint,7,opt,name=correction,proto3" json:"correction,omitempty"`
+	Correction bool `protobuf:"varint,7,opt,name=correction,proto3" json:"correction,omitempty"`
+	// Set alone, to approve the erasure of this player instead of a payment.
+	ErasedPlayer  string `protobuf:"bytes,8,opt,name=erased_player,json=erasedPlayer,proto3" json:"erased_player,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -320,6 +322,13 @@ func (x *ApprovePaymentRequest) GetCorrection() bool {
 		return x.Correction
 	}
 	return false
+}
+
+func (x *ApprovePaymentRequest) GetErasedPlayer() string {
+	if x != nil {
+		return x.ErasedPlayer
+	}
+	return ""
 }
 
 type ApprovePaymentResponse struct {
@@ -755,7 +764,7 @@ const file_edgereel_v1_staff_proto_rawDesc = "" +
 	"\fafter_number\x18\x02 \x01(\x04R\vafterNumber\"r\n" +
 	"\x12ListTokensResponse\x120\n" +
 	"\x06tokens\x18\x01 \x03(\v2\x18.edgereel.v1.IssuedTokenR\x06tokens\x12*\n" +
-	"\x11next_after_number\x18\x02 \x01(\x04R\x0fnextAfterNumber\"\x8d\x02\n" +
+	"\x11next_after_number\x18\x02 \x01(\x04R\x0fnextAfterNumber\"\xb2\x02\n" +
 	"\x15ApprovePaymentRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12%\n" +
 	"\x0etransaction_id\x18\x02 \x01(\tR\rtransactionId\x12!\n" +
@@ -767,7 +776,8 @@ const file_edgereel_v1_staff_proto_rawDesc = "" +
 	"chargeback\x12\x1e\n" +
 	"\n" +
 	"correction\x18\a \x01(\bR\n" +
-	"correction\"X\n" +
+	"correction\x12#\n" +
+	"\rerased_player\x18\b \x01(\tR\ferasedPlayer\"X\n" +
 	"\x16ApprovePaymentResponse\x12\x1a\n" +
 	"\bapproval\x18\x01 \x01(\tR\bapproval\x12\"\n" +
 	"\rexpires_at_ms\x18\x02 \x01(\x03R\vexpiresAtMs\"6\n" +

@@ -126,8 +126,10 @@ func (b *newestBlocks) tighten(other *newestBlocks) {
 	}
 }
 
-// covers reports whether one record makes another redundant.
+// covers reports whether one record makes another redundant. Reasons do not count, so that another
+// cluster cannot bring back one that was erased.
 func covers(a, b wallet.BlockRecord) bool {
+	a.Reason = b.Reason
 	return a == b || a.SelfExclusion && b.SelfExclusion && (a.UntilMS == 0 || b.UntilMS != 0 && a.UntilMS >= b.UntilMS)
 }
 

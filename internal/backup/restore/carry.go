@@ -21,6 +21,9 @@ func (r *run) carryForward(ctx context.Context) error {
 	if err := r.listUndone(ctx); err != nil {
 		return err
 	}
+	if err := r.carryErasures(ctx); err != nil {
+		return err
+	}
 	claims, err := r.readClaims(ctx, blocks.players)
 	if err != nil {
 		return err
@@ -108,5 +111,27 @@ func (r *run) carryDirectory(ctx context.Context, s *shard) error {
 		}
 		c.Meta = r.meta() // c.Person is zero, so a block does not refuse the claim
 		return r.apply(s, &c)
+	})
+}
+
+// carryErasures closes the wallets of erased players, whatever they held at the restored time, and
+// deletes the claims that remain of them. It runs after listUndone, which can open such a wallet.
+func (r *run) carryErasures(ctx context.Context) error {
+	var restored, newest []*wallet.Shard
+	for _, s := range r.shards {
+		restored, newest = append(restored, s.state.Shard), append(newest, s.newest)
+	}
+	lacking, err := shardsettings.FindErasures(restored, newest)
+	if err != nil {
+		return err
+	}
+	return r.eachShard(ctx, func(_ context.Context, s *shard) error {
+		want := lacking[s.state.Shard]
+		s.AddedErasures += len(want.Claims)
+		ops, err := shardsettings.Missing(s.state.Shard, shardsettings.Settings{Erasures: want}, r.meta())
+		if err != nil {
+			return err
+		}
+		return r.apply(s, ops...)
 	})
 }

@@ -183,3 +183,17 @@ func TestCarry_UnitesTheBlockRecordsOfASuccessor(t *testing.T) {
 		}
 	}
 }
+
+func TestTighten_BringsNoErasedReasonBack(t *testing.T) {
+	erased := wallet.BlockRecord{ID: "aml", Blocked: wallet.BlockedPlay, NeedsID: true}
+	original := erased
+	original.Reason = "her brother's money"
+	of := func(number uint64, record wallet.BlockRecord) *newestBlocks {
+		return &newestBlocks{players: map[wallet.Hash]*block{{1}: {BlockState: wallet.BlockState{Number: number, Records: wallet.BlockRecords{record}}}}}
+	}
+	merged := of(5, erased)
+	merged.tighten(of(9, original))
+	if got := merged.players[wallet.Hash{1}].Records; !slices.Equal(got, wallet.BlockRecords{erased}) {
+		t.Errorf("the player has %+v", got)
+	}
+}

@@ -53,12 +53,12 @@ func (r *run) readClaims(ctx context.Context, blocks map[wallet.Hash]*block) (ma
 }
 
 // carryWallets opens every claimed wallet that the shard lacks, and updates all wallets'
-// blocks. It returns the wallets that have no claim.
+// blocks. It returns the wallets that have no claim, except for erased players' empty ones.
 func (r *run) carryWallets(ctx context.Context, s *shard, claims []claim) (unclaimed []wallet.ID, err error) {
 	compare := func(c claim, id wallet.ID) int { return bytes.Compare(c.wallet[:], id[:]) }
 	slices.SortFunc(claims, func(a, b claim) int { return compare(a, b.wallet) })
 	err = s.state.Shard.ScanWallets(func(id wallet.ID) error {
-		if _, found := slices.BinarySearchFunc(claims, id, compare); !found {
+		if _, found := slices.BinarySearchFunc(claims, id, compare); !found && (!s.state.Shard.Closed(id) || holdsMoney(s.state.Shard, id)) {
 			unclaimed = append(unclaimed, id)
 		}
 		return ctx.Err()
@@ -69,9 +69,17 @@ func (r *run) carryWallets(ctx context.Context, s *shard, claims []claim) (uncla
 		}
 	}
 	for i := 0; i < len(unclaimed) && err == nil; i++ {
-		err = r.blockUnclaimed(s, unclaimed[i])
+		if !s.state.Shard.Closed(unclaimed[i]) {
+			err = r.blockUnclaimed(s, unclaimed[i])
+		}
 	}
 	return unclaimed, err
+}
+
+func holdsMoney(sh *wallet.Shard, id wallet.ID) bool {
+	v, _ := sh.View(id)
+	box, _ := sh.Outbox(id)
+	return v.BalanceMinor != 0 || v.HeldMinor != 0 || v.DebtMinor != 0 || len(box.Items) != 0
 }
 
 func (r *run) carryClaimed(s *shard, c claim) error {

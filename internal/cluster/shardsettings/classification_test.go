@@ -37,7 +37,10 @@ func TestEveryKindIsClassified(t *testing.T) {
 			wallet.KindOpenSession, wallet.KindCommitSeed, wallet.KindPlay, wallet.KindCloseSession, wallet.KindResolve,
 			wallet.KindGrantFreeRounds, wallet.KindCancelFreeRounds, wallet.KindRedeem, wallet.KindSetLimits, wallet.KindCorrection, wallet.KindUndonePayment,
 			wallet.KindSignOut, wallet.KindSyncLimits, wallet.KindCasinoToken, wallet.KindIntent, wallet.KindDelivery, wallet.KindSettleItem,
+			wallet.KindCloseWallet,
 		},
+		// Its result is stored in the form of a Block's Copy.
+		[]wallet.Kind{wallet.KindEraseReasons},
 	)
 	ops := lastOps(t)
 	for i := range math.MaxUint8 + 1 {

@@ -37,6 +37,7 @@ func Missing(sh *wallet.Shard, want Settings, meta wallet.Meta) ([]wallet.Op, er
 			ops = append(ops, &wallet.Quarantine{Meta: meta, Digest: digest})
 		}
 	}
+	ops = append(ops, missingErasures(sh, want.Erasures, meta)...)
 	blocks, err := missingBlocks(sh, want, meta)
 	return append(ops, blocks...), err
 }

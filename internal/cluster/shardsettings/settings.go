@@ -25,6 +25,8 @@ type Settings struct {
 	Players map[wallet.Hash]wallet.BlockState
 	// Wallets holds the blocks of the shard's own wallets.
 	Wallets map[wallet.ID]Wallet
+	// Erasures concerns the shard's own wallets and claims.
+	Erasures Erasures
 }
 
 // Game is the state of one game.
@@ -59,8 +61,8 @@ func gamesOf(sh *wallet.Shard) map[string]Game {
 	return games
 }
 
-// Merge combines the settings of several shards of one ledger, except for their Wallets. The
-// newer value wins. If nothing says which value is newer, the stricter one wins, so a game that
+// Merge combines the settings of several shards of one ledger, except for their Wallets and
+// Erasures. The newer value wins. If nothing says which value is newer, the stricter one wins, so a game that
 // any shard has halted is halted. Among equals, the earlier argument wins.
 func Merge(all ...Settings) Settings {
 	m := Settings{Operators: map[string]*wallet.Operator{}, Games: map[string]Game{}, Players: map[wallet.Hash]wallet.BlockState{}}

@@ -160,7 +160,7 @@ export interface LoginResponse { cluster: string; authorities: string; nodes: Pu
 export interface ListTokensRequest { holder: string; afterNumber: string }
 export interface IssuedToken { holder: string; roles: string[]; number: string; expiresAtMs: string; issuedBy: string; revoked: boolean; tenant: string; namesBrand: boolean }
 export interface ListTokensResponse { tokens: IssuedToken[]; nextAfterNumber: string }
-export interface ApprovePaymentRequest { wallet: string; transactionId: string; amountMinor: string; currency: string; originalTransactionId: string; chargeback: boolean; correction: boolean }
+export interface ApprovePaymentRequest { wallet: string; transactionId: string; amountMinor: string; currency: string; originalTransactionId: string; chargeback: boolean; correction: boolean; erasedPlayer: string }
 export interface ApprovePaymentResponse { approval: string; expiresAtMs: string }
 export interface ReadAuditLogRequest { afterSeq: string; limit: number; actor: string; action: string; operator: string; fromMs: string; toMs: string }
 export interface AuditEvent { seq: string; atMs: string; actor: string; person: string; personVerified: boolean; action: string; about: string; reason: string; operator: string; outcome: string; node: string }

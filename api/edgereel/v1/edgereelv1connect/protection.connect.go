@@ -32,6 +32,9 @@ const (
 	ProtectionServiceSetLimitsProcedure = "/edgereel.v1.ProtectionService/SetLimits"
 	// ProtectionServiceSignOutProcedure is the procedure name of the ProtectionService's SignOut RPC.
 	ProtectionServiceSignOutProcedure = "/edgereel.v1.ProtectionService/SignOut"
+	// ProtectionServiceErasePlayerProcedure is the procedure name of the ProtectionService's
+	// ErasePlayer RPC.
+	ProtectionServiceErasePlayerProcedure = "/edgereel.v1.ProtectionService/ErasePlayer"
 )
 
 var (
@@ -56,6 +59,13 @@ var (
 			Procedure:  ProtectionServiceSignOutProcedure,
 		}
 	})
+	protectionServiceErasePlayerSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_protection_proto.Services().ByName("ProtectionService").Methods().ByName("ErasePlayer"),
+			Procedure:  ProtectionServiceErasePlayerProcedure,
+		}
+	})
 )
 
 // ProtectionServiceClient is a client for the edgereel.v1.ProtectionService service.
@@ -69,6 +79,10 @@ type ProtectionServiceClient interface {
 	// SignOut revokes a player's tokens and launch URLs in all their wallets. Open rounds stay
 	// open, and a new launch continues them.
 	SignOut(context.Context, *v1.SignOutRequest) (*v1.SignOutResponse, error)
+	// ErasePlayer closes a player's wallets for good, and removes the link between them and the
+	// player ID. Blocks stay in force, without their reasons. It needs a second approver, and is
+	// refused while the player owns or owes anything. It is safe to retry, and cannot be undone.
+	ErasePlayer(context.Context, *v1.ErasePlayerRequest) (*v1.ErasePlayerResponse, error)
 }
 
 // NewProtectionServiceClient constructs a client for the edgereel.v1.ProtectionService service.
@@ -88,6 +102,10 @@ type ProtectionServiceHandler interface {
 	// SignOut revokes a player's tokens and launch URLs in all their wallets. Open rounds stay
 	// open, and a new launch continues them.
 	SignOut(context.Context, *v1.SignOutRequest) (*v1.SignOutResponse, error)
+	// ErasePlayer closes a player's wallets for good, and removes the link between them and the
+	// player ID. Blocks stay in force, without their reasons. It needs a second approver, and is
+	// refused while the player owns or owes anything. It is safe to retry, and cannot be undone.
+	ErasePlayer(context.Context, *v1.ErasePlayerRequest) (*v1.ErasePlayerResponse, error)
 }
 
 // RegisterProtectionServiceHandler registers svc as the edgereel.v1.ProtectionService
@@ -98,6 +116,7 @@ func RegisterProtectionServiceHandler(server *connect.Server, svc ProtectionServ
 		connect.Method{Spec: protectionServiceListBlocksSpec(), Handler: adapter.listBlocks},
 		connect.Method{Spec: protectionServiceSetLimitsSpec(), Handler: adapter.setLimits},
 		connect.Method{Spec: protectionServiceSignOutSpec(), Handler: adapter.signOut},
+		connect.Method{Spec: protectionServiceErasePlayerSpec(), Handler: adapter.erasePlayer},
 	)
 }
 
@@ -114,6 +133,10 @@ func (UnimplementedProtectionServiceHandler) SetLimits(context.Context, *v1.SetL
 
 func (UnimplementedProtectionServiceHandler) SignOut(context.Context, *v1.SignOutRequest) (*v1.SignOutResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.ProtectionService.SignOut is not implemented")
+}
+
+func (UnimplementedProtectionServiceHandler) ErasePlayer(context.Context, *v1.ErasePlayerRequest) (*v1.ErasePlayerResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.ProtectionService.ErasePlayer is not implemented")
 }
 
 type protectionServiceClient struct {
@@ -139,6 +162,14 @@ func (c *protectionServiceClient) SetLimits(ctx context.Context, req *v1.SetLimi
 func (c *protectionServiceClient) SignOut(ctx context.Context, req *v1.SignOutRequest) (*v1.SignOutResponse, error) {
 	var res v1.SignOutResponse
 	if err := c.client.CallUnary(ctx, protectionServiceSignOutSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *protectionServiceClient) ErasePlayer(ctx context.Context, req *v1.ErasePlayerRequest) (*v1.ErasePlayerResponse, error) {
+	var res v1.ErasePlayerResponse
+	if err := c.client.CallUnary(ctx, protectionServiceErasePlayerSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -176,6 +207,18 @@ func (h protectionServiceHandler) signOut(ctx context.Context, _ connect.Spec, s
 		return err
 	}
 	res, err := h.svc.SignOut(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h protectionServiceHandler) erasePlayer(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ErasePlayerRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ErasePlayer(ctx, &req)
 	if err != nil {
 		return err
 	}

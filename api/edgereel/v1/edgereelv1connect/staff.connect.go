@@ -85,7 +85,7 @@ type StaffServiceClient interface {
 	IssuePersonalToken(context.Context, *v1.IssuePersonalTokenRequest) (*v1.IssueTokenResponse, error)
 	// ListTokens lists the unexpired tokens that the cluster has issued, oldest first.
 	ListTokens(context.Context, *v1.ListTokensRequest) (*v1.ListTokensResponse, error)
-	// ApprovePayment signs the caller's approval of one payment, which
+	// ApprovePayment signs the caller's approval of one payment or erasure, which
 	// somebody else can then request. It requires a personal token and moves no money.
 	ApprovePayment(context.Context, *v1.ApprovePaymentRequest) (*v1.ApprovePaymentResponse, error)
 	// RequireTokenApprovals switches the cluster to `approvals: by-token`. It is safe to
@@ -109,7 +109,7 @@ type StaffServiceHandler interface {
 	IssuePersonalToken(context.Context, *v1.IssuePersonalTokenRequest) (*v1.IssueTokenResponse, error)
 	// ListTokens lists the unexpired tokens that the cluster has issued, oldest first.
 	ListTokens(context.Context, *v1.ListTokensRequest) (*v1.ListTokensResponse, error)
-	// ApprovePayment signs the caller's approval of one payment, which
+	// ApprovePayment signs the caller's approval of one payment or erasure, which
 	// somebody else can then request. It requires a personal token and moves no money.
 	ApprovePayment(context.Context, *v1.ApprovePaymentRequest) (*v1.ApprovePaymentResponse, error)
 	// RequireTokenApprovals switches the cluster to `approvals: by-token`. It is safe to

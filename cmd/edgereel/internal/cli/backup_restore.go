@@ -333,6 +333,6 @@ func (b *backupRestore) printReconciliationSteps(table io.Writer, r *restoreRepo
 		fmt.Fprintf(table, "  - Repeat the undone grants and cancellations of free rounds (%d): %s\n", n, filepath.Join(b.Out, restore.UndoneGrantsFile))
 	}
 	if n := r.Restored.UnclaimedWallets; n > 0 {
-		fmt.Fprintf(table, "  - Move the money out of the blocked wallets without a player (%d): %s\n", n, filepath.Join(b.Out, restore.UnclaimedFile))
+		fmt.Fprintf(table, "  - After that, settle the blocked wallets without a player (%d): %s\n", n, filepath.Join(b.Out, restore.UnclaimedFile))
 	}
 }

@@ -50,6 +50,7 @@ func jsonOutputs() []jsonOutput {
 		{"wallet free-rounds list", "", cli, "grantsReport"},
 		{"player launch", "", cli, "launchReport"},
 		{"player block", "`player unblock` prints the same.", cli, "playerReport"},
+		{"player erase", "", cli, "eraseReport"},
 		{"player sign-out", "", cli, "signOutReport"},
 		{"player blocks", "", cli, "blocksReport"},
 		{"player exclude", "", cli, "exclusionReport"},

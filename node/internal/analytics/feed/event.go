@@ -67,6 +67,9 @@ var audiences = map[wallet.Kind]audience{
 	wallet.KindIntent:      nobody,
 	wallet.KindDelivery:    nobody,
 	wallet.KindSettleItem:  nobody,
+
+	wallet.KindCloseWallet:  walletOwner,
+	wallet.KindEraseReasons: nobody,
 }
 
 var resolutions = map[wallet.Resolution]string{wallet.Refund: "refund", wallet.PayWinSoFar: "pay_win_so_far", wallet.PlayOn: "play_on"}

@@ -229,6 +229,10 @@ func (t *task) uploadSnapshot(ctx context.Context) error {
 	})
 }
 
+// Expiry returns how long a running backup keeps state that has been deleted. The last snapshot
+// that has it is needed until the next one is older than the retention.
+func Expiry(retention time.Duration) time.Duration { return snapshotEvery + retention + pruneEvery }
+
 func (t *task) prune(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, pruneTime)
 	defer cancel()

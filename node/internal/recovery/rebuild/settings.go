@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
@@ -38,6 +40,11 @@ func (cfg *Config) shareSettings(ctx context.Context, dir string, shards map[uin
 	if len(missing) > 0 && !cfg.AllowMissing {
 		return nil, fmt.Errorf("the new cluster would lack %s: add a survivor that has them with --from, or pass --allow-missing", missing[0])
 	}
+	states := slices.Collect(maps.Values(shards))
+	erasures, err := shardsettings.FindErasures(states, states)
+	if err != nil {
+		return nil, err
+	}
 	meta := wallet.Meta{Actor: "recovery", Reason: "copied from another shard of " + cfg.Node.Cluster}
 	for _, source := range cfg.Sources {
 		sh := shards[source.Group]
@@ -45,7 +52,7 @@ func (cfg *Config) shareSettings(ctx context.Context, dir string, shards map[uin
 			continue
 		}
 		want := merged.For(shardsettings.Of(sh))
-		want.Wallets = wallets[source.Group]
+		want.Wallets, want.Erasures = wallets[source.Group], erasures[sh]
 		ops, err := shardsettings.Missing(sh, want, meta)
 		if err == nil && len(ops) > 0 {
 			err = cfg.supply(ctx, dir, source, want, meta)

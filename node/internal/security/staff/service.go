@@ -6,6 +6,8 @@ import (
 	"context"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
@@ -40,20 +42,10 @@ var _ edgereelv1connect.StaffServiceHandler = (*Service)(nil)
 // is requested, and the payment's idempotency key keeps the approval from being used twice.
 func (s *Service) ApprovePayment(ctx context.Context, req *edgereelv1.ApprovePaymentRequest) (*edgereelv1.ApprovePaymentResponse, error) {
 	claims, issuer, now := gateway.ClaimsOf(ctx), s.Keys.Issuer(), s.Keys.Now()
-	id, err := wallet.ParseID(req.GetWallet())
-	p := token.Payment{
-		Wallet: id.String(), TransactionID: req.GetTransactionId(), AmountMinor: req.GetAmountMinor(), Currency: req.GetCurrency(), Original: req.GetOriginalTransactionId(),
-		Chargeback: req.GetChargeback(), Correction: req.GetCorrection(),
-	}
-	debit := (p.Original == "" || p.Chargeback) && p.AmountMinor > 0 && p.Currency != ""
-	reversal := !p.Chargeback && p.Original != "" && p.AmountMinor == 0 && p.Currency == ""
+	p, err := approvedBy(req)
 	switch {
 	case err != nil:
-		return nil, api.Refuse("invalid", "%s", err)
-	case p.Correction && (p.AmountMinor == 0 || p.Currency == "" || p.Original != "" || p.Chargeback):
-		return nil, api.Refuse("invalid", "the approval of a correction needs an amount and a currency, and takes no original transaction")
-	case p.TransactionID == "" || !debit && !reversal && !p.Correction:
-		return nil, api.Refuse("invalid", "an approval needs a transaction id, and either an amount and a currency or the id of the transaction to reverse")
+		return nil, err
 	case claims.Subject == "":
 		return nil, api.RefuseWithHint("second_approver_required", "Use a token from edgereel cluster token NAME --operator ID --role operator.", "only a personal token can approve a payment")
 	case issuer == nil:
@@ -65,4 +57,30 @@ func (s *Service) ApprovePayment(ctx context.Context, req *edgereelv1.ApprovePay
 		return nil, err
 	}
 	return &edgereelv1.ApprovePaymentResponse{Approval: approval, ExpiresAtMs: now.Add(life).UnixMilli()}, nil
+}
+
+// approvedBy returns the payment or erasure that a request describes.
+func approvedBy(req *edgereelv1.ApprovePaymentRequest) (none token.Payment, _ error) {
+	if player := req.GetErasedPlayer(); player != "" {
+		if !proto.Equal(req, &edgereelv1.ApprovePaymentRequest{ErasedPlayer: player}) {
+			return none, api.Refuse("invalid", "the approval of an erasure takes only the player")
+		}
+		return token.Payment{ErasedPlayer: player}, nil
+	}
+	id, err := wallet.ParseID(req.GetWallet())
+	p := token.Payment{
+		Wallet: id.String(), TransactionID: req.GetTransactionId(), AmountMinor: req.GetAmountMinor(), Currency: req.GetCurrency(), Original: req.GetOriginalTransactionId(),
+		Chargeback: req.GetChargeback(), Correction: req.GetCorrection(),
+	}
+	debit := (p.Original == "" || p.Chargeback) && p.AmountMinor > 0 && p.Currency != ""
+	reversal := !p.Chargeback && p.Original != "" && p.AmountMinor == 0 && p.Currency == ""
+	switch {
+	case err != nil:
+		return none, api.Refuse("invalid", "%s", err)
+	case p.Correction && (p.AmountMinor == 0 || p.Currency == "" || p.Original != "" || p.Chargeback):
+		return none, api.Refuse("invalid", "the approval of a correction needs an amount and a currency, and takes no original transaction")
+	case p.TransactionID == "" || !debit && !reversal && !p.Correction:
+		return none, api.Refuse("invalid", "an approval needs a transaction id, and either an amount and a currency or the id of the transaction to reverse")
+	}
+	return p, nil
 }

@@ -1,0 +1,72 @@
+package shardsettings
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// Erasures is what one shard lacks of the erasures that other states of the ledger have.
+type Erasures struct {
+	// Wallets must be closed, and Claims deleted.
+	Wallets []wallet.ID
+	Claims  []wallet.Erase
+}
+
+// FindErasures returns what each of a ledger's shards lacks. An erasure closes a wallet in one shard
+// and deletes its claim in another, and either step in one of the newest states implies both
+// (PROTOCOL 52).
+func FindErasures(shards, newest []*wallet.Shard) (map[*wallet.Shard]Erasures, error) {
+	closed, claimed := map[wallet.ID]bool{}, map[wallet.ID]bool{}
+	for _, sh := range newest {
+		_ = sh.ScanWallets(func(id wallet.ID) error { // only the callback can fail
+			if sh.Closed(id) {
+				closed[id] = true
+			}
+			return nil
+		})
+	}
+	claims := map[*wallet.Shard][]wallet.Erase{}
+	for _, sh := range shards {
+		err := sh.ScanClaims(func(c wallet.Claim) error {
+			if closed[c.Wallet] {
+				claims[sh] = append(claims[sh], wallet.Erase{Wallet: c.Wallet, Lookup: c.Lookup})
+			} else {
+				claimed[c.Wallet] = true
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, fmt.Errorf("find the claims of erased players: %w", err)
+		}
+	}
+	lacking := map[*wallet.Shard]Erasures{}
+	for _, sh := range shards {
+		found := Erasures{Claims: claims[sh]}
+		_ = sh.ScanWallets(func(id wallet.ID) error {
+			unlinked := func(directory *wallet.Shard) bool { return directory.Unlinked(id) }
+			if !claimed[id] && !sh.Closed(id) && (closed[id] || slices.ContainsFunc(newest, unlinked)) {
+				found.Wallets = append(found.Wallets, id)
+			}
+			return nil
+		})
+		lacking[sh] = found
+	}
+	return lacking, nil
+}
+
+func missingErasures(sh *wallet.Shard, want Erasures, meta wallet.Meta) (ops []wallet.Op) {
+	for _, id := range want.Wallets {
+		if !sh.Closed(id) {
+			ops = append(ops, &wallet.CloseWallet{Meta: wallet.Meta{Actor: meta.Actor, Reason: wallet.ErasedReason}, Wallet: id, Restored: true})
+		}
+	}
+	for _, claim := range want.Claims {
+		if id, _ := sh.Claimed(claim.Lookup); id == claim.Wallet {
+			claim.Meta = meta
+			ops = append(ops, &claim)
+		}
+	}
+	return ops
+}
