@@ -62,6 +62,7 @@ var dayActs = actList{
 	{name: "promotion", run: (*day).runPromotion, needs: "staff", check: (*day).retryPromotion},
 	{name: "protection", run: (*day).protectPlayers, needs: "promotion", check: (*day).checkProtection},
 	{name: "late-limits", run: (*day).limitLate, needs: "staff", check: (*day).checkSecondCurrency},
+	{name: "erasure", run: (*day).erasePlayers, needs: "staff", check: (*day).checkErased},
 	{name: "move-shards", run: (*day).moveShards, slow: true},
 	{name: "forwarder-refuses", run: (*day).closeForwarder, repeatable: true},
 	{name: "forwarder-drops", run: (*day).muteForwarder, repeatable: true},

@@ -44,7 +44,7 @@ func (d *day) reconcile() {
 		for _, head := range heads.GetShards() {
 			wallets += int(head.GetWallets())
 		}
-		if want := len(d.accounts) + len(d.seamlessAccounts()); wallets != want {
+		if want := len(d.accounts) + len(d.seamlessAccounts()) + len(d.erased); wallets != want {
 			d.t.Errorf("%s has %d wallets, want %d", node, wallets, want)
 		}
 	}

@@ -191,6 +191,9 @@ type day struct {
 	// addedSettings are the node.yaml settings that acts have given the voters.
 	addedSettings []string
 
+	// erased holds the closed wallets of erased players.
+	erased []*account
+
 	// casino is nil until the act "seamless".
 	casino *dayCasino
 
