@@ -172,7 +172,10 @@ export async function playRound(page) {
 }
 
 export async function verifyNewest(page) {
-  await rows(page, "Your rounds").first().getByRole("button", { name: /^Verify/ }).click();
+  await rows(page, "Your rounds")
+    .first()
+    .getByRole("button", { name: /^Verify/ })
+    .click();
   return page.locator(".verdict .state").innerText();
 }
 
