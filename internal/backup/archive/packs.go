@@ -58,7 +58,7 @@ func (e *encrypter) Read(b []byte) (int, error) {
 		if _, err := io.ReadFull(e.plain, plain); err != nil {
 			return 0, fmt.Errorf("read part %d of the pack: %w", e.part, err)
 		}
-		e.pending.Reset(e.aead.Seal(nil, nil, plain, partLabel(e.part)))
+		e.pending.Reset(e.aead.Seal(nil, nil, plain, partLabel(e.part))) //nolint:gosec // the AEAD draws its own nonces
 		e.part++
 	}
 	return e.pending.Read(b)
