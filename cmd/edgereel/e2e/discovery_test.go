@@ -21,8 +21,8 @@ func TestCommands_FindVotersThatTheClusterFileLacks(t *testing.T) {
 	order := h.ok(h.runAt("eu-2", "cluster", "upgrade", "--to", "99.0.0", "--dry-run"))
 	wantOutput(t, order, "The cluster is ready", "eu-1", "us-1", "ap-1", "eu-2", "ap-2")
 
-	// Only a search of every shard can show that a round does not exist.
-	if r := h.runAt("eu-2", "ledger", "round", "0cb30b8a8b7d663d33639ba1b41011ae-41"); r.code != 10 || !strings.Contains(r.stderr, "is in no journal") {
+	// The command must find a voter that has the wallet's shard.
+	if r := h.runAt("eu-2", "ledger", "round", "0cb30b8a8b7d663d33639ba1b41011ae-41"); r.code != 10 || !strings.Contains(r.stderr, "shard 1 has no round") {
 		t.Errorf("ledger round: exit code %d\n%s%s", r.code, r.stdout, r.stderr)
 	}
 
