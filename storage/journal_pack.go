@@ -168,7 +168,7 @@ func (j *Journal) adoptDraft(d *draft, span Range) error {
 	j.worn, j.corrupt = j.worn.Without(span), j.corrupt.Without(span)
 	j.mu.Unlock()
 	if replaces && old != p {
-		// The old pack must be gone for good before the files that repaired it are.
+		// The old pack must be durably removed before the files that repaired it are.
 		if err := errors.Join(j.removeFile(old.name()), j.syncNames(".")); err != nil {
 			return j.fail(err)
 		}

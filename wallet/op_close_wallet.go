@@ -9,7 +9,7 @@ const CodeWalletInUse Code = "wallet_in_use"
 // ErasedReason is the reason of an erasure's operations. A caller's own text could name the player.
 const ErasedReason = "the player is erased"
 
-// CloseWallet is the first step of erasing a player. It blocks play and deposits for good, revokes
+// CloseWallet is the first step of erasing a player. It blocks play and deposits permanently, revokes
 // the player's tokens, and deletes what the wallet stores about them: the copy of their blocks, and
 // the player id and tokens of a seamless wallet. Other payments stay possible, because a chargeback
 // can still arrive. It needs two approvers and version 7. Repeating it changes nothing.

@@ -79,7 +79,7 @@ type ProtectionServiceClient interface {
 	// SignOut revokes a player's tokens and launch URLs in all their wallets. Open rounds stay
 	// open, and a new launch continues them.
 	SignOut(context.Context, *v1.SignOutRequest) (*v1.SignOutResponse, error)
-	// ErasePlayer closes a player's wallets for good, and removes the link between them and the
+	// ErasePlayer closes a player's wallets permanently, and removes the link between them and the
 	// player ID. Blocks stay in force, without their reasons. It needs a second approver, and is
 	// refused while the player owns or owes anything. It is safe to retry, and cannot be undone.
 	ErasePlayer(context.Context, *v1.ErasePlayerRequest) (*v1.ErasePlayerResponse, error)
@@ -102,7 +102,7 @@ type ProtectionServiceHandler interface {
 	// SignOut revokes a player's tokens and launch URLs in all their wallets. Open rounds stay
 	// open, and a new launch continues them.
 	SignOut(context.Context, *v1.SignOutRequest) (*v1.SignOutResponse, error)
-	// ErasePlayer closes a player's wallets for good, and removes the link between them and the
+	// ErasePlayer closes a player's wallets permanently, and removes the link between them and the
 	// player ID. Blocks stay in force, without their reasons. It needs a second approver, and is
 	// refused while the player owns or owes anything. It is safe to retry, and cannot be undone.
 	ErasePlayer(context.Context, *v1.ErasePlayerRequest) (*v1.ErasePlayerResponse, error)

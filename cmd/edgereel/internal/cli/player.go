@@ -22,7 +22,7 @@ type playerGroup struct {
 	Unblock playerUnblock `cmd:"" help:"Lift a player's block."`
 	Blocks  playerBlocks  `cmd:"" help:"List a player's blocks."`
 	Exclude playerExclude `cmd:"" help:"Load a list of self-excluded players."`
-	Erase   playerErase   `cmd:"" help:"Close a player's wallets and remove the link to the player, for good."`
+	Erase   playerErase   `cmd:"" help:"Close a player's wallets and remove the link to the player, permanently."`
 }
 
 // orderFlags are the flags shared by player block and player unblock.

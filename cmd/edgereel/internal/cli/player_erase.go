@@ -18,7 +18,7 @@ type playerErase struct {
 
 // Help is shown by --help.
 func (*playerErase) Help() string {
-	return `Closes all the player's wallets for good, and removes the link between them and the
+	return `Closes all the player's wallets permanently, and removes the link between them and the
 player id. It cannot be undone, and a restore applies it again. Blocks and
 self-exclusions stay in force, without their reasons. The output says what remains,
 and until when.
