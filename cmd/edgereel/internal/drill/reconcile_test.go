@@ -216,7 +216,7 @@ func testRebook(t *testing.T, d undoneDay) {
 func (c *cluster) checkProofsAfterRestore(d undoneDay) {
 	c.t.Helper()
 	report := runJSON[watch.Report](c.t, cli.ExitUnproved, "ledger", "watch", d.watched, "--cluster", c.file)
-	if !slices.ContainsFunc(report.Shards, func(s watch.Shard) bool { return s.Status == watch.Undone && !strings.HasSuffix(s.Origin, "/1") }) {
+	if !slices.ContainsFunc(report.Shards, func(s watch.Shard) bool { return s.Status == watch.Undone && strings.HasSuffix(s.Origin, "/3") }) {
 		c.t.Errorf("the auditor sees %+v", report)
 	}
 	proof := filepath.Join(c.t.TempDir(), "proof.json")
