@@ -163,7 +163,7 @@ func TestBet_RetryJoinsTheBet(t *testing.T) {
 		var playing sync.WaitGroup
 		playing.Go(func() { first, _ = p.play(p.session, 1, "") })
 		synctest.Wait()
-		if c.metrics.evaluated != 0 {
+		if c.metrics.evaluated.Load() != 0 {
 			t.Error("the step was evaluated before its debit")
 		}
 		retry, err := p.play(p.session, 1, "")
@@ -200,7 +200,7 @@ func TestBet_Refusals(t *testing.T) {
 		})
 		_, err = allIn.play(allIn.session, 1, "")
 		refused(t, err, notApplied, "insufficient_funds")
-		if left := allIn.outbox(t); len(left) != 0 || c.books.BalanceMinor(allIn.token) != 100 || c.metrics.evaluated != 0 {
+		if left := allIn.outbox(t); len(left) != 0 || c.books.BalanceMinor(allIn.token) != 100 || c.metrics.evaluated.Load() != 0 {
 			t.Errorf("the outbox has %v, the casino %v", left, c.books.Entries())
 		}
 	})

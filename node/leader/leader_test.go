@@ -9,6 +9,7 @@ import (
 	"io"
 	"log/slog"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -25,8 +26,9 @@ import (
 
 // counts is what the metrics heard.
 type counts struct {
-	steps, rounds, evaluated, incidents int
-	stake, win                          int64
+	steps, rounds, incidents int
+	stake, win               int64
+	evaluated                atomic.Int64
 }
 
 func (c *counts) Step(_, _, _ string, opened bool, stakeMinor, winMinor int64) {
@@ -37,7 +39,7 @@ func (c *counts) Step(_, _, _ string, opened bool, stakeMinor, winMinor int64) {
 	c.stake, c.win = c.stake+stakeMinor, c.win+winMinor
 }
 func (c *counts) Incident(string)                 { c.incidents++ }
-func (c *counts) Evaluated(string, time.Duration) { c.evaluated++ }
+func (c *counts) Evaluated(string, time.Duration) { c.evaluated.Add(1) }
 
 // bench is a service on one shard, with a clock and a wallet of its own.
 type bench struct {
@@ -143,7 +145,7 @@ func TestPlay_RepeatIsByteEqual(t *testing.T) {
 	if !presented {
 		t.Error("no step showed anything: equal presentations say nothing")
 	}
-	if m := b.metrics; m.steps != 20 || m.rounds != 20 || m.evaluated != 20 || m.stake != 2000 {
+	if m := b.metrics; m.steps != 20 || m.rounds != 20 || m.evaluated.Load() != 20 || m.stake != 2000 {
 		t.Errorf("counted %+v", m)
 	}
 }
@@ -166,8 +168,8 @@ func TestGate(t *testing.T) {
 		refused(t, err, noEffect, "token_expired")
 		_, err = serve[proto.Message](b, req, "rate_limited")
 		refused(t, err, retryable, "rate_limited")
-		if b.Entries() != entries || b.metrics.evaluated != 0 {
-			t.Fatalf("%s: %d entries, %d evaluations", name, b.Entries()-entries, b.metrics.evaluated)
+		if b.Entries() != entries || b.metrics.evaluated.Load() != 0 {
+			t.Fatalf("%s: %d entries, %d evaluations", name, b.Entries()-entries, b.metrics.evaluated.Load())
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"log/slog"
@@ -67,7 +68,10 @@ func TestScrubber_RepeatsAndPacksTheArchive(t *testing.T) {
 		pass(time.Hour)
 		s.holds(t, [4]int{2, 0, storage.PackSegments + 1, 0})
 
-		s.files.Bytes(fmt.Sprintf("%020d.seg", storage.PackSegments+2))[50] ^= 1
+		name := fmt.Sprintf("%020d.seg", storage.PackSegments+2)
+		corrupt := bytes.Clone(s.files.Bytes(name))
+		corrupt[50] ^= 1
+		s.files.Put(name, corrupt)
 		if pass(localRest); s.damaged.Load() != 1 {
 			t.Errorf("the second pass found %d corrupt segments", s.damaged.Load())
 		}
