@@ -12,6 +12,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/cluster/keyfiles"
 	"github.com/edgereel/edgereel/internal/cluster/reach"
 	"github.com/edgereel/edgereel/internal/proofs/tree"
 	"github.com/edgereel/edgereel/node/internal/backup/fence"
@@ -46,6 +47,7 @@ var meshMethods = map[string]func(*Node, meshCall) ([]byte, error){
 	relay.Method:           (*Node).serveRelayed,
 	peers.MethodTestify:    (*Node).serveTestify,
 	tree.Method:            (*Node).serveRoots,
+	keyfiles.Method:        (*Node).serveKeyFile,
 	fence.Method:           (*Node).serveLineage,
 	relay.MethodMessage:    func(n *Node, c meshCall) ([]byte, error) { return n.relay.ServeMessage(c.body) },
 	peers.MethodClock:      func(n *Node, _ meshCall) ([]byte, error) { return n.peers.ServeClock() },

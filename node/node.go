@@ -118,8 +118,8 @@ type Node struct {
 	router          *router.Router
 	replicas        *replica.Set
 	placement       *placement.View
-	// trees maps each open *replica.Replica to its *tree.Tree.
-	trees sync.Map
+	// trees maps each open *replica.Replica to its *tree.Tree, and keyKeepers to its *keyfiles.Keeper.
+	trees, keyKeepers sync.Map
 	// cachedPlacement is the record that the data directory had at the start, or nil.
 	cachedPlacement *placement.Placement
 	// groups lists the shards' Raft groups. It is nil until all replicas are open.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/backup/target"
+	"github.com/edgereel/edgereel/internal/cluster/keyfiles"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/node/config"
@@ -39,7 +40,7 @@ func (n *Node) startBackup() error {
 		})
 	}
 	n.forEachReplica("backup of the shards", func(ctx context.Context, r *replica.Replica) {
-		n.backup.Shipper.Offer(ctx, r.Shard, shipper.Shard{Group: r.Group, ID: r.Shard, Journal: r.Journal, Now: n.now})
+		n.backup.Shipper.Offer(ctx, r.Shard, shipper.Shard{Group: r.Group, ID: r.Shard, Journal: r.Journal, KeyFiles: keyfiles.DirOf(n.cfg.Data, r.Shard), Now: n.now})
 	})
 	n.runUntilClose("backup", n.backup.Shipper.Run)
 	n.log.Info("backup started", "target", writer.Store.String(), "signer", writer.Signer())

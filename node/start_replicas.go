@@ -109,7 +109,10 @@ func (h *replicaHost) open(shard placement.Shard) error {
 	if err != nil {
 		return err
 	}
-	service := h.newLeaderService(r)
+	keys := h.newKeyKeeper(r)
+	h.keyKeepers.Store(r, keys)
+	h.run(r, keys.Run)
+	service := h.newLeaderService(r, keys)
 	h.run(r, func(ctx context.Context) { service.Sweep(ctx, r.Group.Leads, h.tel.Metrics) })
 	h.run(r, func(ctx context.Context) { service.Deliver(ctx, r.Group.Leads, h.tel.Metrics) })
 	h.run(r, func(ctx context.Context) { h.scrubber.Run(ctx, journalOf(r)) })
@@ -147,6 +150,7 @@ func (h *replicaHost) rejoin(ctx context.Context, group uint32, st replica.State
 // close closes one replica of a running node.
 func (h *replicaHost) close(r *replica.Replica) error {
 	h.replicas.Remove(r.Shard)
+	h.keyKeepers.Delete(r)
 	h.stopServing(r.Shard)
 	h.publish()
 	defer h.roster.Forget(r.Shard)

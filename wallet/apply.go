@@ -50,6 +50,9 @@ func (s *Shard) ApplyIn(m *Memory, data []byte) (Outcome, error) {
 		}
 		s.work, s.slot, s.fresh = nil, slot, out.Results != nil
 		res, err := s.applyOp(op)
+		if checked, ok := op.(*CheckedOp); ok {
+			op, inputs[i] = checked.Op, EncodeOp(checked.Op)
+		}
 		if err != nil {
 			var refusal *Refusal
 			if !errors.As(err, &refusal) {
@@ -172,6 +175,9 @@ func (s *Shard) applyOp(op Op) (*Result, error) {
 	// version that it needs.
 	if s.version < kind.since && op.Kind() != KindNewEpoch {
 		return nil, refuseRetryable(CodeUnsupportedVersion, "operation %s needs ledger version %d, but version %d is active", kind.name, kind.since, s.version)
+	}
+	if !s.Covers(s.keyCheck) && s.NeedsCheck(op) {
+		return nil, refuseRetryable(CodeStaleEvaluation, "the operation's keys were not looked up in all key files")
 	}
 	return op.apply(s)
 }

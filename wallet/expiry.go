@@ -3,8 +3,8 @@ package wallet
 import "fmt"
 
 // expireKeys expires up to expiredAtOnce old idempotency keys for each key that the
-// last operation added. An expired key loses its record but keeps its digest, so that
-// its request is never executed again.
+// last operation added. An expired key loses its record but keeps its digest, in
+// memory and later in a key file, so that its request is never executed again.
 //
 // It runs between operations, never during one. A record that an operation has looked
 // up therefore stays valid until the operation has been added to the hash chain

@@ -34,6 +34,7 @@ type Frozen struct {
 	persons   tree
 	cashKeys  keyLog
 	undone    tree
+	unlinked  tree
 	inRound   tree
 	operators map[string]*Operator
 
@@ -62,7 +63,7 @@ func (s *Shard) image() *Frozen {
 		f.start, f.whole = s.oldSnapshot(), true
 		return f
 	}
-	f.start, f.undone = s.snapshotStart(), s.undone
+	f.start, f.undone, f.unlinked = s.snapshotStart(), s.undone, s.unlinked
 	f.names, f.wallets, f.persons, f.cashKeys = s.names.list, s.wallets, s.persons, s.cashKeys.frozen()
 	return f
 }

@@ -18,7 +18,7 @@ var update = flag.Bool("update", false, "write golden files and histories instea
 
 // samples is one operation of each kind with every field set.
 func samples() []wallet.Op {
-	return slices.Concat(samplesV1(), samplesV2(), samplesV3(), samplesV5(), samplesV6(), samplesV7(), samplesSeamless(), samplesErasure())
+	return slices.Concat(samplesV1(), samplesV2(), samplesV3(), samplesV5(), samplesV6(), samplesV7(), samplesSeamless(), samplesErasure(), samplesKeyFiles())
 }
 
 // samplesV7 are the operations that version 7 added.
@@ -39,6 +39,15 @@ func samplesErasure() []wallet.Op {
 	return []wallet.Op{
 		&wallet.CloseWallet{Meta: personal("bob"), Wallet: walletID(7), Approver: "ann", ApproverVerified: true, Restored: true},
 		&wallet.EraseReasons{Meta: personal("bob"), Lookup: wallet.Hash{12}, Approver: "ann", ApproverVerified: true},
+	}
+}
+
+// samplesKeyFiles are the operations around key files, which version 7 added too.
+func samplesKeyFiles() []wallet.Op {
+	file, _ := wallet.EncodeKeyFile([]wallet.ID{{2}, {1}})
+	return []wallet.Op{
+		&wallet.OffloadKeys{Meta: personal("bob"), File: file},
+		&wallet.CheckedOp{Op: deposit(walletID(7), "txn-1", 5), Check: wallet.KeyCheck{Unused: []wallet.ID{{3}}, Among: 9}},
 	}
 }
 
@@ -254,7 +263,7 @@ func TestSamples_AreComplete(t *testing.T) {
 // An operation that says what a build does not know would stop that build's replicas: it may
 // go into an entry only once all of them know it.
 func TestVersionOf_WhatAnOperationSays(t *testing.T) {
-	for version, ops := range map[uint8][]wallet.Op{1: samplesV1(), 2: samplesV2(), 3: samplesV3(), 5: samplesV5(), 6: samplesV6(), 7: slices.Concat(samplesV7(), samplesSeamless(), samplesErasure())} {
+	for version, ops := range map[uint8][]wallet.Op{1: samplesV1(), 2: samplesV2(), 3: samplesV3(), 5: samplesV5(), 6: samplesV6(), 7: slices.Concat(samplesV7(), samplesSeamless(), samplesErasure(), samplesKeyFiles())} {
 		for _, op := range ops {
 			if got := wallet.VersionOf(op); got != version {
 				t.Errorf("%s %+v needs version %d, want %d", op.Kind(), op, got, version)
@@ -496,7 +505,7 @@ func TestGolden_V6(t *testing.T) {
 }
 
 func TestGolden_V7(t *testing.T) {
-	goldenOps(t, "v7", slices.Concat(samplesV7(), samplesSeamless(), samplesErasure()))
+	goldenOps(t, "v7", slices.Concat(samplesV7(), samplesSeamless(), samplesErasure(), samplesKeyFiles()))
 	w := newWorld(t)
 	w.open(7, 100)
 	w.must(&wallet.Activate{Version: 7}, &wallet.NewEpoch{Cluster: "c2", Epoch: 2})

@@ -19,6 +19,7 @@ type keyIndex struct {
 	// overflow holds the keys whose page was full and could not be split. It stays nil as
 	// long as hashes are spread evenly.
 	overflow map[ID]uint64
+	keys     uint64
 }
 
 // indexPage is a 4 KiB hash table. Each slot holds a key's hash in the high bits and
@@ -62,12 +63,12 @@ func first(hash uint64) uint64 {
 	return (hash * odd & (1<<hashBits - 1)) * pageSlots >> hashBits
 }
 
-// add records an idempotency key's position in the keyLog. Positions are consecutive
-// from 0, so the number argument also tells how many keys the index already holds.
+// add records an idempotency key's position in the keyLog.
 func (x *keyIndex) add(id ID, hash, number uint64) {
+	x.keys++
 	p := x.page(hash)
 	for p.used >= fullPage {
-		if p.depth == x.depth && (x.depth == hashBits || number < minKeysPerPlace<<x.depth) {
+		if p.depth == x.depth && (x.depth == hashBits || x.keys <= minKeysPerPlace<<x.depth) {
 			if x.overflow == nil {
 				x.overflow = map[ID]uint64{}
 			}
@@ -78,6 +79,30 @@ func (x *keyIndex) add(id ID, hash, number uint64) {
 		p = x.page(hash)
 	}
 	p.put(hash<<slotHash | (number + 1))
+}
+
+// remove forgets a key that add has recorded.
+func (x *keyIndex) remove(id *ID, hash, number uint64) {
+	x.keys--
+	p, i := x.page(hash), first(hash)
+	for p.slots[i] != hash<<slotHash|(number+1) {
+		if p.slots[i] == 0 {
+			delete(x.overflow, *id)
+			return
+		}
+		i = (i + 1) % pageSlots
+	}
+	p.take(i)
+	// A probe ends at a free slot, so the keys behind the new one must be placed again.
+	for i = (i + 1) % pageSlots; p.slots[i] != 0; i = (i + 1) % pageSlots {
+		p.put(p.take(i))
+	}
+}
+
+func (p *indexPage) take(i uint64) (slot uint64) {
+	slot, p.slots[i] = p.slots[i], 0
+	p.used--
+	return slot
 }
 
 func (p *indexPage) put(slot uint64) {

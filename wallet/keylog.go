@@ -8,11 +8,14 @@ import (
 
 // keyLog is an append-only list of idempotency keys and their records, numbered from 0
 // in the order they were added. A key has expired if its number is less than
-// keyLog.live. Its record is then dropped, but the key is kept forever. Regardless of
-// the list's length, adding a key costs one random memory access, which updates the
-// index.
+// keyLog.live. Its record is then dropped, but the key is kept until it is offloaded.
+// Regardless of the list's length, adding a key costs one random memory access, which
+// updates the index.
 type keyLog struct {
+	// chunks starts with the chunk of first, the oldest key that has not been offloaded.
+	// A restored log numbers its keys from 0 again, so no result may depend on a number.
 	chunks      []keyChunk
+	first       uint64
 	count       uint64
 	live        uint64
 	index       keyIndex
@@ -47,9 +50,11 @@ func (c *keyChunk) start(i uint64) int {
 	return int(c.ends[i-1])
 }
 
-func (l *keyLog) key(number uint64) *ID {
-	return &l.chunks[number/chunkKeys].keys[number%chunkKeys]
+func (l *keyLog) chunk(number uint64) *keyChunk {
+	return &l.chunks[number/chunkKeys-l.first/chunkKeys]
 }
+
+func (l *keyLog) key(number uint64) *ID { return &l.chunk(number).keys[number%chunkKeys] }
 
 // value returns a key's packed record, or nil if the key has expired. The slice is
 // valid until the log changes.
@@ -57,7 +62,7 @@ func (l *keyLog) value(number uint64) []byte {
 	if number < l.live {
 		return nil
 	}
-	c, i := &l.chunks[number/chunkKeys], number%chunkKeys
+	c, i := l.chunk(number), number%chunkKeys
 	return c.values[c.start(i):c.ends[i]]
 }
 
@@ -102,7 +107,7 @@ func (l *keyLog) mark(number uint64, bits byte) {
 	if number < l.live {
 		return
 	}
-	c := &l.chunks[number/chunkKeys]
+	c := l.chunk(number)
 	if c.age <= l.generations.frozen {
 		c.age, c.values = l.generations.now, append(make([]byte, 0, cap(c.values)), c.values...)
 	}
@@ -113,15 +118,27 @@ func (l *keyLog) mark(number uint64, bits byte) {
 func (l *keyLog) expire() {
 	l.live++
 	if l.live%chunkKeys == 0 {
-		c := &l.chunks[l.live/chunkKeys-1]
+		c := l.chunk(l.live - 1)
 		c.ends, c.values = nil, nil
+	}
+}
+
+// drop forgets the count oldest keys, which must have expired.
+func (l *keyLog) drop(count uint64) {
+	for range count {
+		key := l.key(l.first)
+		l.index.remove(key, l.index.hash(key), l.first)
+		if l.first++; l.first%chunkKeys == 0 {
+			l.chunks[0] = keyChunk{}
+			l.chunks = l.chunks[1:]
+		}
 	}
 }
 
 // frozen returns a read-only copy of the log, without the index, for use by another
 // goroutine.
 func (l *keyLog) frozen() keyLog {
-	return keyLog{chunks: slices.Clone(l.chunks), count: l.count, live: l.live}
+	return keyLog{chunks: slices.Clone(l.chunks), first: l.first, count: l.count, live: l.live}
 }
 
 // sorted returns the numbers from 0 to end-1, sorted by their keys.

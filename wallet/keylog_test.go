@@ -98,3 +98,28 @@ func TestKeyIndex_SharedHashes(t *testing.T) {
 		checkIndexBounds(t, &x, keys)
 	}
 }
+
+// A log that drops its expired keys finds exactly the others, and its memory stops growing.
+func TestKeyLog_Drop(t *testing.T) {
+	r, log := rand.New(rand.NewPCG(7, 2)), keyLog{generations: &generations{now: 1}}
+	var keys []ID
+	const held = 5000
+	for len(keys) < 20*held {
+		keys = append(keys, randomID(r))
+		log.add(keys[len(keys)-1], []byte{1})
+		if len(keys) > held {
+			log.expire()
+		}
+		if r.IntN(500) == 0 {
+			log.drop(log.live - log.first)
+		}
+	}
+	for i := range keys {
+		if number, found := log.find(&keys[i]); found != (uint64(i) >= log.first) || found && number != uint64(i) {
+			t.Fatalf("key %d: found %t at %d, and the first is %d", i, found, number, log.first)
+		}
+	}
+	if len(log.chunks) > 2*held/chunkKeys || len(log.index.places) > 8*held/fullPage {
+		t.Errorf("%d chunks and %d places for %d keys", len(log.chunks), len(log.index.places), log.count-log.first)
+	}
+}

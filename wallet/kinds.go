@@ -19,7 +19,7 @@ import (
 //   - Version 7 adds Correction, Quarantine, and what a restore records: UndonePayment
 //     and DeclareEpoch. It also adds SignOut, SyncLimits and currencies, gives each
 //     operator a share of the state budget, and has seamless wallets. CloseWallet and
-//     EraseReasons let it erase a player.
+//     EraseReasons let it erase a player, and OffloadKeys moves expired keys to files.
 const Version uint8 = 7
 
 // versionReleases is the first ledger version with the Release operation and with
@@ -106,6 +106,9 @@ const (
 
 	KindCloseWallet  Kind = 40
 	KindEraseReasons Kind = 41
+
+	KindChecked     Kind = 42
+	KindOffloadKeys Kind = 44
 )
 
 // kinds is the table of ledger operations. Everything else about an operation is in its
@@ -156,6 +159,9 @@ var kinds = [math.MaxUint8 + 1]kindInfo{
 
 	KindCloseWallet:  {"close_wallet", typeOf[CloseWallet](), versionErasure, unkeyed},
 	KindEraseReasons: {"erase_reasons", typeOf[EraseReasons](), versionErasure, unkeyed},
+
+	KindChecked:     {"checked", typeOf[CheckedOp](), versionKeyFiles, unkeyed},
+	KindOffloadKeys: {"offload_keys", typeOf[OffloadKeys](), versionKeyFiles, unkeyed},
 }
 
 // inStatement reports whether an operation on a wallet is linked into the wallet's statement.

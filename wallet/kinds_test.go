@@ -10,6 +10,9 @@ func TestKinds_Table(t *testing.T) {
 			continue
 		}
 		op := row.goType.new()
+		if checked, ok := op.(*CheckedOp); ok {
+			checked.Op = &Deposit{}
+		}
 		if op.Kind() != k || !ownOp(op) || names[row.name] || row.since < 1 || row.since > Version || VersionOf(op) != row.since {
 			t.Errorf("row %d (%s, since version %d) does not fit %T", number, k, row.since, op)
 		}

@@ -83,7 +83,12 @@ func versionFairIf(used bool) uint8 {
 // ownOp reports whether op has exactly the Go type that the kinds table lists for
 // op.Kind(). This excludes types that embed an operation, which could report one kind
 // but encode the fields of another.
-func ownOp(op Op) bool { return op != nil && op.Kind().known() && kinds[op.Kind()].goType.is(op) }
+func ownOp(op Op) bool {
+	if checked, ok := op.(*CheckedOp); ok {
+		return checked.isValid()
+	}
+	return op != nil && op.Kind().known() && kinds[op.Kind()].goType.is(op)
+}
 
 // CheckOp returns an error if op must be kept out of the log, because applying it
 // would stop every replica. That is the case if it exceeds the codec's limits or

@@ -28,14 +28,12 @@ func (o *Erase) apply(s *Shard) (*Result, error) {
 		return nil, refuse(CodeUnknownWallet, "no player is recorded for this wallet")
 	}
 	s.dropClaim(o.Lookup)
-	if s.version >= versionErasure && !s.Unlinked(o.Wallet) {
-		s.keepCash(purposeKey(o.Wallet, "", purposeUnlinked), &cashRecord{})
+	if s.version >= versionErasure {
+		s.unlinked.put(o.Wallet, []byte{1})
 	}
 	return &Result{Wallet: o.Wallet}, nil
 }
 
 // Unlinked reports whether [Erase] has deleted a wallet's entry from this shard's directory. If the
 // wallet's own shard loses its last operations, that tells an erasure from a lost claim.
-func (s *Shard) Unlinked(id ID) bool {
-	return s.version >= versionErasure && s.keyUsed(purposeKey(id, "", purposeUnlinked))
-}
+func (s *Shard) Unlinked(id ID) bool { return s.unlinked.get(id) != nil }

@@ -81,6 +81,8 @@ func (o *SetLimits) decode(r *reader) {
 	}
 }
 
+func (o *SetLimits) key() cashKey { return scopedKey(o.Wallet[:], o.Key, "limits") }
+
 func (o *SetLimits) apply(s *Shard) (*Result, error) {
 	a := s.account(o.Wallet)
 	if a == nil {
@@ -88,7 +90,7 @@ func (o *SetLimits) apply(s *Shard) (*Result, error) {
 	}
 	w := &writer{b: []byte{domainRequest, byte(KindSetLimits)}}
 	o.encodeRequest(w)
-	key, request := scopedKey(o.Wallet[:], o.Key, "limits"), Hash(sha256.Sum256(w.b))
+	key, request := o.key(), Hash(sha256.Sum256(w.b))
 	if res, err := s.decidedKey(key, o.Key, request); res != nil || err != nil {
 		return res, err
 	}

@@ -18,12 +18,14 @@ func (o *SignOut) encode(w *writer) { o.Meta.encode(w); w.id(o.Wallet); w.string
 
 func (o *SignOut) decode(r *reader) { o.Meta.decode(r); o.Wallet, o.Key = r.id(), r.string() }
 
+func (o *SignOut) key() cashKey { return scopedKey(o.Wallet[:], o.Key, "sign out") }
+
 func (o *SignOut) apply(s *Shard) (*Result, error) {
 	a := s.account(o.Wallet)
 	if a == nil {
 		return nil, refuse(CodeUnknownWallet, "no wallet %s", o.Wallet)
 	}
-	key, request := scopedKey(o.Wallet[:], o.Key, "sign out"), Hash(sha256.Sum256([]byte{domainRequest, byte(KindSignOut)}))
+	key, request := o.key(), Hash(sha256.Sum256([]byte{domainRequest, byte(KindSignOut)}))
 	if res, err := s.decidedKey(key, o.Key, request); res != nil || err != nil {
 		return res, err
 	}

@@ -14,6 +14,13 @@ type packedState struct {
 	wallets     tree
 	persons     tree
 	cashKeys    keyLog
+	// keyFiles hold the offloadedKeys keys that have left cashKeys. keyCheck says which of the
+	// current operation's keys are not among them.
+	keyFiles      []KeyFile
+	offloadedKeys uint64
+	keyCheck      *KeyCheck
+	// unlinked is the set of wallets whose directory entries were erased.
+	unlinked tree
 	// undone holds the payments that a restore has undone, by their unused cash keys.
 	undone tree
 	// inRound is the set of wallets that have an open round, and inOutbox of those whose outbox
@@ -26,6 +33,7 @@ type packedState struct {
 
 func (p *packedState) init() {
 	p.generations = generations{now: 1}
+	p.unlinked.generations = &p.generations
 	p.inRound.generations, p.inOutbox.generations, p.undone.generations = &p.generations, &p.generations, &p.generations
 	p.wallets.generations, p.persons.generations, p.cashKeys.generations = &p.generations, &p.generations, &p.generations
 }
@@ -88,16 +96,28 @@ func (s *Shard) cashKey(operator string, wallet ID, id string) cashKey {
 	if s.version < versionPacked {
 		return key
 	}
-	sum := keyDigest(key)
-	key.packed = ID(sum[:16])
-	if s.version < versionFair {
+	key.packed = operatorKey(operator, id)
+	if s.version < versionFair || s.inMemory(key.packed) {
 		return key
 	}
-	if _, kept := s.cashKeys.find(&key.packed); !kept {
-		half := key.packed[len(wallet)/2:]
-		for i := range half {
-			half[i] ^= wallet[i] ^ wallet[len(half)+i]
-		}
+	// At most one of the two keys is ever stored, so a retry needs no key file.
+	if scoped := walletKey(key.packed, wallet); !s.mayBeOffloaded(key.packed) || s.inMemory(scoped) {
+		key.packed = scoped
+	}
+	return key
+}
+
+// operatorKey returns the key of a transaction id that is scoped to its operator.
+func operatorKey(operator, id string) ID {
+	sum := keyDigest(cashKey{operator: operator, id: id})
+	return ID(sum[:16])
+}
+
+// walletKey scopes an operatorKey to a wallet.
+func walletKey(key, wallet ID) ID {
+	half := key[len(wallet)/2:]
+	for i := range half {
+		half[i] ^= wallet[i] ^ wallet[len(half)+i]
 	}
 	return key
 }
@@ -131,7 +151,7 @@ func (s *Shard) cashOf(key cashKey) (rec cashRecord, found, expired bool) {
 	}
 	number, ok := s.cashKeys.find(&key.packed)
 	if !ok {
-		return rec, false, false
+		return rec, false, s.mayBeOffloaded(key.packed)
 	}
 	b := s.cashKeys.value(number)
 	if b == nil {

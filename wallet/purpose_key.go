@@ -7,7 +7,6 @@ const (
 	purposeGrant       = "grant"
 	purposeCancelGrant = "cancel grant"
 	purposeChargedBack = "charged back"
-	purposeUnlinked    = "unlinked"
 )
 
 // purposeKey returns the key under which a wallet's id is stored among the transaction ids.

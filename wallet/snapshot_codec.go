@@ -30,6 +30,13 @@ func (s *Shard) encodeHead(w *writer) {
 		w.byte(tagEpochs)
 		s.epochs.encode(w)
 	}
+	if len(s.keyFiles) != 0 {
+		w.byte(tagKeyFiles)
+		w.uint(uint64(len(s.keyFiles)))
+		for i := range s.keyFiles {
+			s.keyFiles[i].encode(w)
+		}
+	}
 }
 
 func (s *Shard) decodeHead(r *reader) {
@@ -48,6 +55,15 @@ func (s *Shard) decodeHead(r *reader) {
 	if s.version >= versionReconcile && r.tagged(tagEpochs) {
 		s.epochs = r.pastEpochs()
 		r.set(len(s.epochs) != 0 && s.epochs.valid(s.epoch))
+	}
+	if s.version >= versionKeyFiles && r.tagged(tagKeyFiles) {
+		for range r.items() {
+			var f KeyFile
+			f.decode(r)
+			r.set(f.Keys != 0 && f.Keys <= MaxKeyFileKeys)
+			s.addKeyFile(f)
+		}
+		r.set(len(s.keyFiles) != 0)
 	}
 	if r.err == nil && s.version > Version {
 		r.fail(fmt.Errorf("ledger version %d: %w", s.version, ErrUnsupported))

@@ -115,7 +115,7 @@ func (d *streamReader) next(number int) (end bool, err error) {
 		d.key = key
 	case kind == sectionNames && before != kind:
 		d.names(r)
-	case kind == sectionNames || kind > sectionUndone, kind == sectionUndone && d.format < versionReconcile:
+	case kind == sectionNames || kind > sectionUnlinked, kind >= sectionUndone && d.format < versionReconcile:
 		return false, fmt.Errorf("unknown section: %w", ErrUnsupported)
 	case kind > sectionPersons && (kind > sectionCashQueue) != (d.format >= versionBrief):
 		return false, fmt.Errorf("section of another format: %w", ErrDamaged)
@@ -207,6 +207,8 @@ func (d *streamReader) take(kind byte, id ID, value []byte) error {
 	case sectionUndone:
 		_, err := unpackUndone(value)
 		return errors.Join(d.sorted(&d.s.undone, id, value), err)
+	case sectionUnlinked:
+		return d.sorted(&d.s.unlinked, id, value)
 	case sectionCashKeys:
 		if len(value) != 1 || value[0] != cashExpired {
 			d.waiting.generations = &d.s.generations

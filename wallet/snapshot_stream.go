@@ -28,8 +28,9 @@ const (
 	sectionCashQueue   = 16
 	sectionCashExpired = 17
 	sectionCashLive    = 18
-	// sectionUndone was added in format 7.
-	sectionUndone = 19
+	// sectionUndone and sectionUnlinked were added in format 7.
+	sectionUndone   = 19
+	sectionUnlinked = 20
 )
 
 // snapshotStart encodes the header and the small sections, which are not streamed.
@@ -94,7 +95,7 @@ func (b *blockWriter) tree(kind byte, t *tree) error {
 // keys writes the transaction keys in chronological order.
 func (b *blockWriter) keys(l *keyLog) error {
 	b.kind = sectionCashExpired
-	for number := range l.count {
+	for number := l.first; number < l.count; number++ {
 		if number == l.live {
 			if err := b.flush(); err != nil {
 				return err
@@ -150,7 +151,9 @@ func (f *Frozen) write(b *blockWriter) error {
 	if f.head.Version < versionBrief {
 		keys = b.sortedKeys
 	}
-	if err := errors.Join(b.tree(sectionWallets, &f.wallets), b.tree(sectionPersons, &f.persons), keys(&f.cashKeys), b.tree(sectionUndone, &f.undone)); err != nil {
+	err := errors.Join(b.tree(sectionWallets, &f.wallets), b.tree(sectionPersons, &f.persons), keys(&f.cashKeys),
+		b.tree(sectionUndone, &f.undone), b.tree(sectionUnlinked, &f.unlinked))
+	if err != nil {
 		return err
 	}
 	return b.write(section(nil, sectionEnd, func(*writer) {}))

@@ -18,7 +18,10 @@ const (
 )
 
 // Since version 7, the head of a snapshot ends with tagged fields too.
-const tagEpochs = 0x60
+const (
+	tagEpochs   = 0x60
+	tagKeyFiles = 0x62
+)
 
 // tagLimitRules starts the fields of an operator's settings that concern player limits.
 const tagLimitRules = 0x68

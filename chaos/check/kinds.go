@@ -43,6 +43,7 @@ var rules = map[wallet.Kind]rule{
 	wallet.KindDeclareEpoch:  {},
 	wallet.KindQuarantine:    {},
 	wallet.KindEraseReasons:  {},
+	wallet.KindOffloadKeys:   {},
 
 	// See bets for these.
 	wallet.KindCasinoToken: {},

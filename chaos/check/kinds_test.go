@@ -13,7 +13,7 @@ func TestRules_CoverEveryJournaledKind(t *testing.T) {
 	for number := range math.MaxUint8 + 1 {
 		kind := wallet.Kind(number)
 		_, err := wallet.DecodeOp([]byte{byte(kind)})
-		journaled := !errors.Is(err, wallet.ErrUnsupported) && kind != wallet.KindRead
+		journaled := !errors.Is(err, wallet.ErrUnsupported) && kind != wallet.KindRead && kind != wallet.KindChecked
 		if _, covered := rules[kind]; covered != journaled {
 			t.Errorf("%s: journaled = %t, has a row in kinds.go = %t", kind, journaled, covered)
 		}

@@ -383,6 +383,18 @@ tests:
           - {labels: 'ALERTS{alertname="EdgereelHistoryLost", alertstate="firing", cluster="prod", shard="1", severity="ticket"}', value: 1}
           - {labels: 'ALERTS{alertname="EdgereelHistoryFetchStalled", alertstate="firing", cluster="prod", node="a", shard="3", severity="ticket"}', value: 1}
 
+  - name: a key file that is fetched soon, and one that nobody has
+    interval: 1m
+    input_series:
+      - {series: 'edgereel_key_files_failing{node="a", shard="1"}', values: '1x2 0x10'}
+      - {series: 'edgereel_key_files_failing{node="b", shard="1"}', values: '1x12'}
+    promql_expr_test:
+      - {eval_time: 4m, expr: 'ALERTS{alertname="EdgereelKeyFilesFailing", alertstate="firing"}'}
+      - eval_time: 6m
+        expr: 'ALERTS{alertname="EdgereelKeyFilesFailing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelKeyFilesFailing", alertstate="firing", node="b", severity="page", shard="1"}', value: 1}
+
   - name: an archive that fails briefly, and one that stays away
     interval: 1m
     input_series:

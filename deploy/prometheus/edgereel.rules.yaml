@@ -297,6 +297,14 @@ groups:
           summary: "No voter has {{ $value }} old operations of shard {{ $labels.shard }}."
           action: "Run `edgereel doctor` for the range. Put the segments back from a backup or an old disk, or write them off."
 
+      - alert: EdgereelKeyFilesFailing
+        expr: edgereel_key_files_failing == 1
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.node }} cannot read all expired idempotency keys of shard {{ $labels.shard }}."
+          action: "While this node leads the shard, new payments and player blocks may be refused. Check its free disk space, and its log for the missing file."
+
       - alert: EdgereelHistoryFetchStalled
         expr: edgereel_journal_missing_operations > edgereel_journal_lost_operations and delta(edgereel_journal_missing_operations[15m]) >= 0
         for: 30m

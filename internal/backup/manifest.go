@@ -17,6 +17,7 @@ const (
 	KindSegment  Kind = "segments"
 	KindBlob     Kind = "blobs"
 	KindKeys     Kind = "keys"
+	KindKeyFile  Kind = "expired"
 )
 
 // Registry is the group number of the registry. Other groups have their shard's ID.
@@ -58,7 +59,7 @@ type Manifest struct {
 	// For a segment, only Seq is set. For a key bundle, Seq is that of the trust record
 	// and ToMS is the time of the upload.
 	Position
-	// First is the index of the first entry, or a segment's first sequence number.
+	// First is the index of the first entry, a segment's first sequence number, or a key file's number.
 	First uint64 `json:"first,omitzero"`
 	// FromMS is the ledger's time before the first entry.
 	FromMS int64 `json:"from_ms,omitzero"`
@@ -68,7 +69,7 @@ type Manifest struct {
 	// SealedSeq is the last sequence number that a snapshot expects to find in segments.
 	// For the registry, it is the sequence number whose blobs the snapshot expects.
 	SealedSeq uint64 `json:"sealed_seq,omitzero"`
-	// Digest identifies a segment, blob or key bundle, in hexadecimal.
+	// Digest identifies a segment, blob, key file or key bundle, in hexadecimal.
 	Digest string `json:"digest,omitzero"`
 	// HistoryKey is the ID of the additional key to which a segment is encrypted, if any.
 	HistoryKey string `json:"history_key,omitzero"`
@@ -99,6 +100,12 @@ func BlobManifest(digest [32]byte) Manifest {
 	return Manifest{Kind: KindBlob, Digest: hex.EncodeToString(digest[:])}
 }
 
+// KeyFileManifest returns the manifest under which a file of expired idempotency keys is stored.
+// A shard's files are numbered from 0.
+func KeyFileManifest(shard uint32, number int, digest [32]byte) Manifest {
+	return Manifest{Kind: KindKeyFile, Group: shard, First: uint64(number), Digest: hex.EncodeToString(digest[:])} //nolint:gosec // not negative
+}
+
 // Segment returns the journal's reference to the segment that m describes.
 func (m Manifest) Segment() storage.SegmentRef {
 	ref := storage.SegmentRef{First: m.First, Last: m.Seq, Bytes: m.Object.PlainBytes}
@@ -114,7 +121,7 @@ func (m Manifest) stem() string {
 		return fmt.Sprintf("%020d-%013d-%013d", m.Index, m.ToMS, m.RestorePointMS)
 	case KindEntries:
 		return fmt.Sprintf("%020d-%020d", m.Index, m.First)
-	case KindSegment:
+	case KindSegment, KindKeyFile:
 		return fmt.Sprintf("%020d", m.First)
 	case KindKeys:
 		return fmt.Sprintf("%020d-%s", m.Seq, m.Digest)
@@ -138,7 +145,7 @@ type Head struct {
 	Position
 	Since   uint64  `json:"since"`
 	Batched Batched `json:"batched,omitzero"`
-	// Waiting is true if the registry's later entries wait for the upload of a game module.
+	// Waiting is true if the later entries wait for the upload of a game module or a key file.
 	Waiting bool `json:"waiting,omitzero"`
 	// Snapshot is the newest snapshot at or after Since. While it is nil, the entries
 	// after Since cannot be restored, and EarlierPointMS is the group's restore point.

@@ -66,7 +66,7 @@ func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.Fi
 			}
 		}
 	}
-	noted, err := s.commit(ctx, call, wallet.ID(person[:16]), undecided, func() (wallet.Op, error) { return op, nil })
+	noted, err := s.commitKeyed(ctx, call, wallet.ID(person[:16]), op, undecided, func() (wallet.Op, error) { return op, nil })
 	if err != nil && (req.GetOrder() != nil || !isCode(err, wallet.CodeUnknownWallet)) { // the empty read is only a barrier, and always fails with this code
 		return nil, err
 	}
@@ -107,8 +107,7 @@ func (s *Service) blockWallet(ctx context.Context, call *Call, req *edgereelv1.B
 	}
 	op := order(call, req.GetOrder())
 	op.Wallet = id
-	if _, err := s.commit(ctx, call, id, func(sh *wallet.Shard) (*wallet.Result, error) { return nil, call.own(sh, id) },
-		func() (wallet.Op, error) { return op, nil }); err != nil {
+	if _, err := s.commitOwn(ctx, call, id, op); err != nil {
 		return nil, err
 	}
 	ended, err := s.endSessions(ctx, call, id, 0)

@@ -23,7 +23,7 @@ func (s *Service) grantFreeRounds(ctx context.Context, call *Call, req *edgereel
 		},
 	}
 	var games []wallet.Catalogue
-	res, err := s.commit(ctx, call, id, func(sh *wallet.Shard) (*wallet.Result, error) {
+	res, err := s.commitKeyed(ctx, call, id, op, func(sh *wallet.Shard) (*wallet.Result, error) {
 		games = sh.Games()
 		return sh.DecidedCash(op)
 	}, func() (wallet.Op, error) { return op, s.checkStakeMultiple(games, &op.GrantTerms) })
@@ -55,7 +55,7 @@ func (s *Service) cancelFreeRounds(ctx context.Context, call *Call, req *edgeree
 		return nil, refuse(wallet.CodeInvalid, "%v", err)
 	}
 	op := &wallet.CancelFreeRounds{Meta: meta(call, req.GetReason()), Operator: call.Principal.GetOperator(), Wallet: id, GrantID: req.GetGrantId()}
-	res, err := s.commit(ctx, call, id, func(sh *wallet.Shard) (*wallet.Result, error) { return sh.DecidedCash(op) },
+	res, err := s.commitKeyed(ctx, call, id, op, func(sh *wallet.Shard) (*wallet.Result, error) { return sh.DecidedCash(op) },
 		func() (wallet.Op, error) { return op, nil })
 	if err != nil {
 		return nil, err

@@ -96,6 +96,8 @@ type Config struct {
 	// ModuleWait is how long a module or key may be missing before GiveAway is first
 	// called. Further calls back off. The default is 5 s.
 	ModuleWait time.Duration
+	// KeyFiles is needed once the shard has offloaded expired idempotency keys.
+	KeyFiles KeyFiles
 	// Freeze returns an immutable view of all wallets. If nil, ListOpenRounds is not
 	// supported.
 	Freeze func() *wallet.Frozen

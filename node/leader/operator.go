@@ -171,7 +171,7 @@ func (s *Service) cash(ctx context.Context, call *Call, text string, build func(
 	}
 	op := build(id)
 	var undone *wallet.UndonePayment
-	res, err := s.commit(ctx, call, id, func(sh *wallet.Shard) (*wallet.Result, error) {
+	res, err := s.commitKeyed(ctx, call, id, op, func(sh *wallet.Shard) (*wallet.Result, error) {
 		undone = sh.Rebooks(op)
 		return s.decidedCash(sh, call, op)
 	}, func() (wallet.Op, error) { return op, s.setApprover(call, op, undone) })

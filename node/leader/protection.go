@@ -58,7 +58,7 @@ func (s *Service) signOutWallet(ctx context.Context, call *Call, req *edgereelv1
 
 // commitOwn commits an operation on a wallet of the caller's operator.
 func (s *Service) commitOwn(ctx context.Context, call *Call, id wallet.ID, op wallet.Op) (wallet.Result, error) {
-	return s.commit(ctx, call, id, func(sh *wallet.Shard) (*wallet.Result, error) { return nil, call.own(sh, id) },
+	return s.commitKeyed(ctx, call, id, op, func(sh *wallet.Shard) (*wallet.Result, error) { return nil, call.own(sh, id) },
 		func() (wallet.Op, error) { return op, nil })
 }
 

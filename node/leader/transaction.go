@@ -20,7 +20,15 @@ func (s *Service) lookUpTransaction(ctx context.Context, call *Call, req *edgere
 	}
 	v := found.View
 	var t wallet.Transaction
-	s.cfg.Group.View(func(sh *wallet.Shard) { t = sh.FindTransaction(v.Operator, v.Wallet, req.GetTransactionId()) })
+	check := s.checkKeys(&wallet.Deposit{Cash: wallet.Cash{Operator: v.Operator, Wallet: v.Wallet, TransactionID: req.GetTransactionId()}})
+	s.cfg.Group.View(func(sh *wallet.Shard) {
+		if t = sh.WithCheck(check).FindTransaction(v.Operator, v.Wallet, req.GetTransactionId()); t.Fate == wallet.Expired && !sh.Covers(check) {
+			err = uncheckedKeys()
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
 	res := &edgereelv1.LookUpTransactionResponse{Wallet: v.Wallet.String(), Currency: v.Currency.Code, Exponent: uint32(v.Currency.Exponent), Position: s.position(found)}
 	records := s.trailOf(ctx, v.Wallet)
 	if t.Fate == wallet.Expired {

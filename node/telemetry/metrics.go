@@ -31,6 +31,7 @@ type Metrics struct {
 	modules                  *prometheus.GaugeVec
 	damaged, segments        prometheus.Counter
 	free                     prometheus.Gauge
+	idempotency              keyMetrics
 	archive                  archiveMetrics
 	missing, lost            *prometheus.GaugeVec
 	journal, stateBudget     *prometheus.GaugeVec
@@ -111,6 +112,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 	all = append(all, m.sweep.create()...)
 	all = append(all, m.seamless.create()...)
 	all = append(all, m.lineage.create()...)
+	all = append(all, m.idempotency.create()...)
 	all = append(all, m.archive.create()...)
 	for _, collector := range append(all, m.backup.create()...) {
 		if err := registry.Register(collector); err != nil {

@@ -5,7 +5,9 @@ import "github.com/prometheus/client_golang/prometheus"
 // ForgetReplica removes the gauges of a replica that has moved to another node. Alerts would
 // otherwise count it as a replica that has stalled.
 func (m *Metrics) ForgetReplica(shard uint32) {
-	m.stateBudget.DeletePartialMatch(prometheus.Labels{"shard": label(shard)})
+	for _, g := range []*prometheus.GaugeVec{m.stateBudget, m.idempotency.count, m.idempotency.failing} {
+		g.DeletePartialMatch(prometheus.Labels{"shard": label(shard)})
+	}
 	for _, gauges := range []*prometheus.GaugeVec{m.leads, m.sequence, m.voters, m.lag, m.queue, m.differs, m.still, m.missing, m.lost, m.journal, m.sweep.stuck} {
 		gauges.DeleteLabelValues(label(shard))
 	}

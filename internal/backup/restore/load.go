@@ -22,7 +22,7 @@ func (r *run) load(ctx context.Context) error {
 	for _, id := range r.newest.Keys.Shards {
 		r.shards = append(r.shards, &shard{ShardResult: ShardResult{Shard: id, OmittedSeq: r.omittedSeq(id)}})
 	}
-	for _, phase := range []func(context.Context) error{r.loadRegistry, r.checkKeys, r.reconcilePlacement, r.loadShards, r.findBlobs} {
+	for _, phase := range []func(context.Context) error{r.loadRegistry, r.checkKeys, r.reconcilePlacement, r.loadShards, r.findBlobs, r.loadKeyFiles} {
 		if err := phase(ctx); err != nil {
 			return err
 		}

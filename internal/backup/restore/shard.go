@@ -65,10 +65,11 @@ func isAbsent(err error) bool {
 	return missing
 }
 
-// apply adds operations to a shard, and fails if one is refused.
+// apply adds operations to a shard, and fails if one is refused. Their idempotency keys are either
+// made up, or were first used after the restored position.
 func (r *run) apply(s *shard, ops ...wallet.Op) error {
 	for _, op := range ops {
-		entry := wallet.Entry{Version: s.state.Shard.Head().Version, Proposer: actor, Ops: []wallet.Op{op}}
+		entry := wallet.Entry{Version: s.state.Shard.Head().Version, Proposer: actor, Ops: []wallet.Op{s.state.Shard.WithNewKeys(op)}}
 		if _, err := io.ReadFull(r.cfg.Rand, entry.Salt[:]); err != nil {
 			return err
 		}

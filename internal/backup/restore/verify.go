@@ -183,6 +183,9 @@ func (v *verifier) checkGroup(ctx context.Context, group uint32) error {
 	if err := v.checkEntries(ctx, group, snapshots, latest.Snapshot.Index); err != nil || group == backup.Registry {
 		return err
 	}
+	if err := v.checkAll(ctx, backup.KindKeyFile, group, func(backup.Manifest) {}); err != nil {
+		return err
+	}
 	head, err := v.series.Head(ctx, group)
 	if v.note(err) != nil {
 		return err
@@ -341,10 +344,10 @@ func (v *verifier) checkObject(ctx context.Context, m backup.Manifest) (err erro
 		return v.series.Check(ctx, m)
 	case m.Kind == backup.KindEntries:
 		_, err = v.reader.Entries(ctx, m)
-	case m.Kind == backup.KindBlob:
+	case m.Kind == backup.KindBlob, m.Kind == backup.KindKeyFile:
 		digest := sha256.New()
 		if err = v.reader.Copy(ctx, digest, m); err == nil && hex.EncodeToString(digest.Sum(nil)) != m.Digest {
-			err = fmt.Errorf("%w: %s holds another blob", backup.ErrCorruptObject, m.Object.Name)
+			err = fmt.Errorf("%w: %s holds another file", backup.ErrCorruptObject, m.Object.Name)
 		}
 	default:
 		err = v.reader.Copy(ctx, io.Discard, m)

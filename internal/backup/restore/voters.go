@@ -15,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/consensus/plain"
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/backup/clone"
+	"github.com/edgereel/edgereel/internal/cluster/keyfiles"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/node/config"
@@ -126,6 +127,7 @@ func (r *run) fillVoter(ctx context.Context, node string) (err error) {
 			consensus.SeedTerm(store.Group(group)),
 			clone.Tree(ctx, r.groupDir(workSnapshots, group), store.SnapshotDir(group), clone.LinkOrCopy),
 			clone.Journal(ctx, r.groupDir(workJournal, group), store.JournalDir(group), clone.LinkOrCopy),
+			clone.Tree(ctx, string(keyfiles.DirOf(r.workDir, group)), string(keyfiles.DirOf(cfg.Data, group)), clone.LinkOrCopy),
 		)
 		if err != nil {
 			return err

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+
+	"github.com/edgereel/edgereel/internal/cluster/keyfiles"
 )
 
 // Exists reports whether the data directory may have a current replica of a shard.
@@ -36,7 +38,7 @@ func (m *Manager) Discard(shard uint32) error {
 	return m.DeleteDiscarded(shard)
 }
 
-// DeleteDiscarded deletes the log, snapshots and journal of a discarded replica, if that
+// DeleteDiscarded deletes the log, snapshots, journal and key files of a discarded replica, if that
 // is still to be done. It does not touch the archive.
 func (m *Manager) DeleteDiscarded(shard uint32) error {
 	st, err := ReadState(m.Store, shard)
@@ -50,7 +52,8 @@ func (m *Manager) DeleteDiscarded(shard uint32) error {
 	if err = errors.Join(errFirst, errLast); err == nil && last > 0 {
 		err = errors.Join(log.DeleteRange(first, last), log.Await(log.Ticket()))
 	}
-	if err = errors.Join(err, os.RemoveAll(m.Store.SnapshotDir(id)), os.RemoveAll(m.Store.JournalDir(id))); err != nil {
+	keys := string(keyfiles.DirOf(m.DataDir, shard))
+	if err = errors.Join(err, os.RemoveAll(m.Store.SnapshotDir(id)), os.RemoveAll(m.Store.JournalDir(id)), os.RemoveAll(keys)); err != nil {
 		return fmt.Errorf("delete the discarded replica of shard %d: %w", shard, err)
 	}
 	return m.Update(shard, st.Copy, func(now *State) { now.Deletes = false })

@@ -30,7 +30,7 @@ func lastOps(t *testing.T) (ops []wallet.Op) {
 func TestEveryKindIsClassified(t *testing.T) {
 	notSettings := slices.Concat(
 		// These concern one shard's own log.
-		[]wallet.Kind{wallet.KindGenesis, wallet.KindClock, wallet.KindActivate, wallet.KindNewEpoch, wallet.KindRead, wallet.KindDeclareEpoch},
+		[]wallet.Kind{wallet.KindGenesis, wallet.KindClock, wallet.KindActivate, wallet.KindNewEpoch, wallet.KindRead, wallet.KindDeclareEpoch, wallet.KindChecked, wallet.KindOffloadKeys},
 		// Only one shard has a given claim or wallet.
 		[]wallet.Kind{
 			wallet.KindClaim, wallet.KindErase, wallet.KindOpenWallet, wallet.KindDeposit, wallet.KindWithdraw, wallet.KindReverse, wallet.KindChargeback,
@@ -103,7 +103,7 @@ func TestEveryFieldOfAShardIsClassified(t *testing.T) {
 			`cluster number epoch epochs seq chain nowMS anchorMS anchorBy setBackMS guessed accounts books cash cashOrder expired checkpoints tallies
 			openRounds stateBytes stateBytesOf pins packedState applying work pack scratch slot fresh reading proposer sinceMS keysAdded`,
 		},
-		packed.Type:                          {"persons", "generations names wallets cashKeys undone inRound inOutbox cashSinceMS"},
+		packed.Type:                          {"persons", "generations names wallets cashKeys keyFiles offloadedKeys keyCheck unlinked undone inRound inOutbox cashSinceMS"},
 		games.Type.Elem().Elem():             {"release halted", ""},
 		reflect.TypeFor[wallet.BlockState](): {"Blocked Records Tokens Number", "Seq"},
 	} {

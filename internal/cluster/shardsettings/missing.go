@@ -39,7 +39,10 @@ func Missing(sh *wallet.Shard, want Settings, meta wallet.Meta) ([]wallet.Op, er
 	}
 	ops = append(ops, missingErasures(sh, want.Erasures, meta)...)
 	blocks, err := missingBlocks(sh, want, meta)
-	return append(ops, blocks...), err
+	for _, op := range blocks {
+		ops = append(ops, sh.WithNewKeys(op))
+	}
+	return ops, err
 }
 
 func lacksProfile(sh *wallet.Shard, want *wallet.Operator) bool {

@@ -57,7 +57,7 @@ func metrics(t *testing.T, later map[string]float64) *Metrics {
 		for _, kind := range []string{"edgereel_refusals_total counter", "edgereel_incidents_total counter", "edgereel_peer_address_failures_total counter", "edgereel_fsync_seconds histogram"} {
 			fmt.Fprintf(&text, "# TYPE %s\n", kind)
 		}
-		for _, name := range []string{"edgereel_certificate_expiry_seconds", "edgereel_clock_seconds", "edgereel_disk_free_bytes", "edgereel_key_provider_up", "edgereel_archive_failing"} {
+		for _, name := range []string{"edgereel_key_files_failing", "edgereel_certificate_expiry_seconds", "edgereel_clock_seconds", "edgereel_disk_free_bytes", "edgereel_key_provider_up", "edgereel_archive_failing"} {
 			fmt.Fprintf(&text, "# TYPE %s gauge\n", name)
 		}
 		for name, value := range values {
@@ -128,6 +128,9 @@ func TestDiagnose(t *testing.T) {
 		{"a disk that stalls", func(t *testing.T, n []Node) {
 			n[1].Metrics = metrics(t, map[string]float64{`edgereel_fsync_seconds_sum`: 20, `edgereel_fsync_seconds_count`: 10100})
 		}, "disk of us", "fsync takes 100ms", 0},
+		{"a missing key file", func(t *testing.T, n []Node) {
+			n[1].Metrics = metrics(t, map[string]float64{`edgereel_key_files_failing{shard="2"}`: 1})
+		}, "expired idempotency keys on us", "may refuse new payments", 0},
 		{"no leader although all answer", func(_ *testing.T, n []Node) {
 			for i := range n {
 				n[i].Status.Shards[1].Leader = ""

@@ -15,6 +15,10 @@ func (c *cluster) history() {
 			c.fail("archive of "+n.Name, "the node cannot reach it or write to it, so old records may be unreadable and the journals keep growing",
 				"check that storage.archive in node.yaml is mounted or reachable, and its credentials; the node's log has the error")
 		}
+		if failing, _ := n.Metrics.gauge("edgereel_key_files_failing"); failing > 0 {
+			c.fail("expired idempotency keys on "+n.Name, "the node lacks some of their files or cannot index them, so the shards that it leads may refuse new payments",
+				"check the node's free disk space; its log names the file, which it fetches from any voter that has it")
+		}
 		for _, s := range n.Status.GetShards() {
 			for _, r := range s.GetLost() {
 				command := fmt.Sprintf("edgereel ledger write-off --shard %d --from %d --to %d --reason TEXT", s.GetShard(), r.GetFromSeq(), r.GetToSeq())

@@ -70,6 +70,8 @@ var audiences = map[wallet.Kind]audience{
 
 	wallet.KindCloseWallet:  walletOwner,
 	wallet.KindEraseReasons: nobody,
+	wallet.KindOffloadKeys:  nobody,
+	wallet.KindChecked:      nobody,
 }
 
 var resolutions = map[wallet.Resolution]string{wallet.Refund: "refund", wallet.PayWinSoFar: "pay_win_so_far", wallet.PlayOn: "play_on"}

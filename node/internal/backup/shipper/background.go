@@ -216,7 +216,7 @@ func (t *task) uploadSnapshot(ctx context.Context) error {
 		// A restore can rebuild the latest segments from entries, but not from this
 		// snapshot, so they go first. The next task reports a failure.
 		historyErr := t.uploadHistory(ctx)
-		if lacks, err := lacksModule(ctx, t.Writer, t.source, t.modules); lacks || err != nil {
+		if lacks, err := lacksFile(ctx, t.Writer, t.source, t.modules); lacks || err != nil {
 			return cmp.Or(err, historyErr, t.repair.err) // the snapshot stays due
 		}
 		m.Kind, m.Group, m.Since, m.KeyIDs = backup.KindSnapshot, t.id, t.head.Since, keys.KeyIDs

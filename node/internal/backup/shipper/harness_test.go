@@ -348,11 +348,13 @@ func (v source) Applied() uint64 {
 	return last
 }
 
-func (v source) Modules() (digests [][32]byte) {
+func (v source) Requires(known func(backup.Manifest) bool) (modules []backup.Manifest) {
 	for seq := range v.c.approvedSeq.Load() {
-		digests = append(digests, [32]byte{byte(seq)})
+		if m := backup.BlobManifest([32]byte{byte(seq)}); !known(m) {
+			modules = append(modules, m)
+		}
 	}
-	return digests
+	return modules
 }
 
 func (v source) UploadHistory(ctx context.Context, w *backup.Writer, h *History, _ func() bool) error {

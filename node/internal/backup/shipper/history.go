@@ -35,11 +35,18 @@ type History struct {
 	// inOrigin means that it has yet to be copied from the restored backup, which is no failure.
 	inOrigin bool
 
-	blobs map[blobs.Digest]bool // known to be in the target
+	// blobs and the first keyFiles key files are known to be in the target.
+	blobs    map[blobs.Digest]bool
+	keyFiles int
 }
 
-// UploadHistory uploads sealed segments in order. It continues past an unavailable one.
+// UploadHistory uploads the key files first, because the shard's entries wait for them.
 func (s Shard) UploadHistory(ctx context.Context, w *backup.Writer, h *History, more func() bool) error {
+	return cmp.Or(s.uploadKeyFiles(ctx, w, h, more), s.uploadSegments(ctx, w, h, more))
+}
+
+// uploadSegments uploads sealed segments in order. It continues past an unavailable one.
+func (s Shard) uploadSegments(ctx context.Context, w *backup.Writer, h *History, more func() bool) error {
 	last, _ := s.Journal.Last()
 	for h.Seq < s.sealedSeq(last) && !time.Now().Before(h.retryAfter) && more() {
 		var err error

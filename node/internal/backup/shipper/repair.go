@@ -76,7 +76,7 @@ func (t *task) continueCheck(ctx context.Context) error {
 	}
 	r.search.Found = func() {
 		if !t.replacing.Swap(true) {
-			t.Log.Warn("segments or game files are no longer in the backup; uploading them again", "group", t.id)
+			t.Log.Warn("segments or other files are no longer in the backup; uploading them again", "group", t.id)
 		}
 	}
 	done, err := t.source.ReplaceHistory(ctx, t.Writer, t.history, &r.search, whileHistoryTime(ctx))
@@ -193,8 +193,10 @@ func (s Shard) ReplaceHistory(ctx context.Context, w *backup.Writer, h History, 
 			return !search.All, nil
 		}
 	}
-	search.Seq = 0
-	return true, nil
+	if done, err = s.replaceKeyFiles(ctx, w, h, search, more); done {
+		search.Seq = 0
+	}
+	return done, err
 }
 
 func (s Shard) absentSegments(ctx context.Context, w *backup.Writer, page storage.Range) (storage.Ranges, error) {

@@ -35,8 +35,9 @@ type Source interface {
 	Applied() uint64
 	// CanWait reports whether a command has no effect that a client could miss.
 	CanWait(command []byte) bool
-	// Modules returns the game modules without which the current state cannot be restored.
-	Modules() [][32]byte
+	// Requires returns the files without which the current state cannot be restored, except for
+	// those that are known to be in the target.
+	Requires(known func(backup.Manifest) bool) []backup.Manifest
 	// Checkpoint returns the current committed position. It fails if the replica is not
 	// fit to be backed up.
 	Checkpoint(ctx context.Context) (backup.Position, error)

@@ -9,6 +9,7 @@ import (
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/consensus/plain"
 	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/cluster/keyfiles"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/storage/blobs"
@@ -19,9 +20,10 @@ import (
 type Shard struct {
 	*consensus.Group
 
-	ID      uint32
-	Journal *storage.Journal
-	Now     func() time.Time
+	ID       uint32
+	Journal  *storage.Journal
+	KeyFiles keyfiles.Dir
+	Now      func() time.Time
 }
 
 // Checkpoint implements [Source].

@@ -42,7 +42,7 @@ func (up *update) prepare(ctx context.Context, source Source) (err error) {
 		up.modules.Clear()
 	}
 	if next.Waiting = false; up.at.Index > next.Index {
-		if next.Waiting, err = lacksModule(ctx, up.Writer, source, &up.modules); err != nil {
+		if next.Waiting, err = lacksFile(ctx, up.Writer, source, &up.modules); err != nil {
 			return err
 		}
 	}

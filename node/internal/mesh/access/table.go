@@ -48,6 +48,7 @@ var table = map[string]Rule{
 	"relay-message":    Voters,
 	"release-check":    Voters,
 	"roots":            Voters,
+	"key-file":         Voters,
 	"segment":          Voters,
 	"segment-index":    Voters,
 	"shard-settings":   Voters,

@@ -31,6 +31,8 @@ type question struct {
 type holdings struct {
 	SealedSeq   uint64         `json:"sealed_seq"`
 	Unavailable storage.Ranges `json:"unavailable"`
+	// KeyFiles counts its files of expired idempotency keys.
+	KeyFiles int `json:"key_files,omitzero"`
 	// Objection says why the range in ConfirmLost may not be lost. Digest is that of the
 	// range's last segment, if the voter knows it.
 	Objection string   `json:"objection,omitempty"`
@@ -65,6 +67,7 @@ func (s *Service) respond(ctx context.Context, q question) (holdings, error) {
 		return holdings{}, fmt.Errorf("no replica of shard %d", q.Shard)
 	}
 	h := holdingsOf(journal)
+	h.KeyFiles = s.KeyFiles(q.Shard)
 	if r := q.ConfirmLost; r != nil {
 		if err := journal.ConfirmLost(ctx, *r); err != nil {
 			h.Objection = err.Error()

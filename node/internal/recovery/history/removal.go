@@ -11,12 +11,15 @@ import (
 )
 
 // AllowRemoval returns an error while a running voter may hold the only reachable copy of
-// a segment. A voter that is down can always be removed, because the quorum comes first.
+// a segment or a key file. A voter that is down can always be removed, because the quorum comes first.
 func (s *Service) AllowRemoval(ctx context.Context, shard uint32, node string) error {
 	voters := s.Voters(shard)
 	staying := slices.DeleteFunc(slices.Clone(voters), func(voter string) bool { return voter == node })
 	if len(staying) == len(voters) || len(staying) == 0 {
 		return nil
+	}
+	if err := s.checkKeyFilesStay(ctx, shard, node, staying); err != nil {
+		return err
 	}
 	lacking, err := s.lackedByAll(ctx, shard, staying)
 	if len(lacking) == 0 {
@@ -35,6 +38,23 @@ func (s *Service) AllowRemoval(ctx context.Context, shard uint32, node string) e
 		return nil
 	}
 	return api.Refuse("last_copy", "%s may have the only copy of sequences %s of shard %d, which the other voters are still fetching", node, lacking, shard)
+}
+
+// checkKeyFilesStay fails if a running node has more key files than any staying voter that responds.
+func (s *Service) checkKeyFilesStay(ctx context.Context, shard uint32, node string, staying []string) error {
+	leaving, _ := s.ask(ctx, node, question{Shard: shard}) // one that is down has none to offer
+	if leaving.KeyFiles == 0 {
+		return nil
+	}
+	copied := false
+	s.askEach(ctx, staying, question{Shard: shard}, func(r response) bool {
+		copied = r.err == nil && r.KeyFiles >= leaving.KeyFiles
+		return !copied
+	})
+	if !copied {
+		return api.Refuse("last_copy", "%s may have the only copy of expired idempotency keys of shard %d, which the other voters are still fetching", node, shard)
+	}
+	return nil
 }
 
 // lackedByAll returns the records that are missing on all of the voters that respond. It

@@ -15,12 +15,13 @@ import (
 	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage/blobs"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // mergeBlobsAndKeys copies the blobs and rotated keys from all surviving data
 // directories into dir. It returns a description of each required game module or key
 // that it could not find. A missing item is an error unless AllowMissing is set.
-func (cfg *Config) mergeBlobsAndKeys(ctx context.Context, dir string, releases *registry.State) (missing []string, err error) {
+func (cfg *Config) mergeBlobsAndKeys(ctx context.Context, dir string, releases *registry.State, shards map[uint32]*wallet.Shard) (missing []string, err error) {
 	modules, err := cfg.mergeBlobs(ctx, dir, releases)
 	if err != nil {
 		return nil, fmt.Errorf("merge the blobs: %w", err)
@@ -29,7 +30,11 @@ func (cfg *Config) mergeBlobsAndKeys(ctx context.Context, dir string, releases *
 	if err != nil {
 		return nil, fmt.Errorf("merge the rotated keys: %w", err)
 	}
-	missing = slices.Concat(modules, keys)
+	expired, err := cfg.mergeKeyFiles(shards)
+	if err != nil {
+		return nil, fmt.Errorf("merge the expired idempotency keys: %w", err)
+	}
+	missing = slices.Concat(modules, keys, expired)
 	if len(missing) > 0 && !cfg.AllowMissing {
 		return nil, fmt.Errorf("the new cluster would lack %s: add a survivor that has them with --from, including its key provider, or pass --allow-missing", strings.Join(missing, " and "))
 	}

@@ -113,7 +113,7 @@ func Prepare(ctx context.Context, cfg Config) (err error) {
 	if err := cfg.keepPlacement(dir, releases.Placement(), lastSeq); err != nil {
 		return err
 	}
-	missing, err := cfg.mergeBlobsAndKeys(ctx, dir, releases)
+	missing, err := cfg.mergeBlobsAndKeys(ctx, dir, releases, shards)
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,164 @@
+package keyfiles
+
+import (
+	"encoding/binary"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+func TestMain(m *testing.M) { os.Exit(tier.InMemory(m).Run()) }
+
+// shelf is a directory of key files, and what they hold.
+type shelf struct {
+	*testing.T
+	*Index
+	r     *rand.Rand
+	files []wallet.KeyFile
+	keys  []wallet.ID
+}
+
+func newShelf(t *testing.T, seed uint64) *shelf {
+	return &shelf{T: t, Index: &Index{Dir: DirOf(t.TempDir(), 1), HasSpace: func(int64) bool { return true }}, r: rand.New(rand.NewPCG(seed, 1))}
+}
+
+func (s *shelf) must(err error) {
+	s.Helper()
+	if err != nil {
+		s.Fatal(err)
+	}
+}
+
+// newKey often shares its first half, as the same transaction id of many wallets does.
+func (s *shelf) newKey() (key wallet.ID) {
+	binary.BigEndian.PutUint64(key[:], s.r.Uint64()*s.r.Uint64N(2))
+	binary.BigEndian.PutUint64(key[8:], s.r.Uint64())
+	return key
+}
+
+func (s *shelf) add(files, keysEach int) {
+	for range files {
+		keys := make([]wallet.ID, keysEach)
+		for i := range keys {
+			keys[i] = s.newKey()
+		}
+		f, content := wallet.EncodeKeyFile(keys)
+		s.must(s.Dir.Write(f, content))
+		s.files, s.keys = append(s.files, f), append(s.keys, keys...)
+	}
+}
+
+func (s *shelf) runFiles() []string {
+	names, err := filepath.Glob(s.Dir.join("*" + runSuffix))
+	s.must(err)
+	return names
+}
+
+// check looks up new keys, and a sample of the stored ones.
+func (s *shelf) check(sample int) {
+	s.Helper()
+	want := []wallet.ID{s.newKey(), s.newKey(), {0: 0xff, 1: 0xff, 2: 0xff, 3: 0xff, 15: 1}, {15: 1}}
+	keys := append(slices.Clone(want), s.keys[0], s.keys[len(s.keys)-1])
+	for range sample {
+		keys = append(keys, s.keys[s.r.IntN(len(s.keys))])
+	}
+	if got, err := s.Unused(s.files, keys); err != nil || !slices.Equal(got, want) {
+		s.Fatalf("with %d files, %d of %d keys are unused: %v", len(s.files), len(got), len(keys), err)
+	}
+}
+
+func TestIndex_HasOneRunPerDigit(t *testing.T) {
+	s := newShelf(t, 1)
+	for len(s.files) < 300 {
+		s.add(1+s.r.IntN(2), 250)
+		s.check(20) // the newest files are not indexed yet
+		s.must(s.Update(t.Context(), s.files))
+		s.check(20)
+		digits := 0
+		for n := len(s.files); n > 0; n /= fanOut {
+			digits += min(n%fanOut, 1)
+		}
+		if got := s.runFiles(); len(got) != digits {
+			t.Fatalf("%d files have the runs %q", len(s.files), got)
+		}
+	}
+
+	// A new voter builds the same runs at once, and refuses to guess until then.
+	want := s.runFiles()
+	for _, name := range want {
+		s.must(os.Remove(name))
+	}
+	s.Index = &Index{Dir: s.Dir, HasSpace: s.HasSpace}
+	if got, err := s.Unused(s.files, []wallet.ID{s.newKey()}); err == nil {
+		t.Errorf("without an index, %v are unused", got)
+	}
+	s.must(s.Update(t.Context(), s.files))
+	if s.check(5000); !slices.Equal(s.runFiles(), want) {
+		t.Errorf("rebuilt %q, want %q", s.runFiles(), want)
+	}
+}
+
+// No flipped bit and no truncation makes a stored key look unused, and the index heals.
+func TestIndex_Corruption(t *testing.T) {
+	s := newShelf(t, 2)
+	s.add(17, 40)
+	for i := range 60 {
+		s.must(s.Update(t.Context(), s.files))
+		s.check(50)
+		name := s.runFiles()[i%2]
+		content, err := os.ReadFile(name)
+		s.must(err)
+		switch at := s.r.IntN(len(content)); i % 3 {
+		case 0:
+			content = content[:at]
+		case 1:
+			content[at] ^= 1
+		default:
+			content = append(content[pageBytes:], content[:pageBytes-1]...)
+		}
+		s.must(os.WriteFile(name, content, 0o600))
+		if got, err := s.Unused(s.files, s.keys); err == nil {
+			t.Fatalf("the corruption %d went unnoticed, and %d keys are unused", i, len(got))
+		}
+	}
+}
+
+func TestIndex_MissingKeyFile(t *testing.T) {
+	s := newShelf(t, 3)
+	s.add(3, 10)
+	lost := s.files[1]
+	s.must(os.WriteFile(s.Dir.Path(lost), []byte("garbage"), 0o600))
+	if _, err := s.Unused(s.files, s.keys); err == nil || s.Update(t.Context(), s.files) == nil || !slices.Equal(s.Dir.Missing(s.files), s.files[1:2]) {
+		t.Fatalf("a corrupt file was used, or is not missing: %v", err)
+	}
+	s.must(os.WriteFile(s.Dir.join(lost.Digest.String()+lostSuffix), nil, 0o600))
+	s.must(s.Update(t.Context(), s.files))
+	if got, err := s.Unused(s.files, s.keys); err != nil || !slices.Equal(got, s.keys[10:20]) || len(s.Dir.Missing(s.files)) != 0 {
+		t.Errorf("after the write-off, %d keys are unused: %v", len(got), err)
+	}
+}
+
+func TestIndex_FollowsItsHistory(t *testing.T) {
+	s := newShelf(t, 4)
+	s.add(5, 10)
+	s.must(s.Update(t.Context(), s.files))
+	ahead := s.runFiles()[0]
+
+	// A replica that is replaying its log keeps the run that it will need.
+	s.Index, s.files, s.keys = &Index{Dir: s.Dir, HasSpace: s.HasSpace}, s.files[:3], s.keys[:30]
+	s.must(s.Update(t.Context(), s.files))
+	if s.check(30); !slices.Contains(s.runFiles(), ahead) {
+		t.Errorf("%s was deleted", ahead)
+	}
+	// After a recovery, the same numbers can stand for other files.
+	s.add(2, 10)
+	s.must(s.Update(t.Context(), s.files))
+	if s.check(200); len(s.runFiles()) != 1 || s.runFiles()[0] == ahead {
+		t.Errorf("the runs are %q", s.runFiles())
+	}
+}

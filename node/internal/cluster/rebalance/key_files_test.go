@@ -1,0 +1,216 @@
+package rebalance_test
+
+import (
+	"crypto/rand"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"filippo.io/age"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/backup/restore"
+	"github.com/edgereel/edgereel/internal/backup/target"
+	"github.com/edgereel/edgereel/internal/cluster/keyfiles"
+	"github.com/edgereel/edgereel/internal/cluster/placement"
+	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// expireKeys deposits under the ids old-0 and so on, lets them expire, and waits until they are in files.
+func (c *cluster) expireKeys(id string, count int) (files []wallet.KeyFile) {
+	parsed, err := wallet.ParseID(id)
+	c.must(err)
+	setClock := func(to time.Time) {
+		c.commitOp(1, &wallet.Clock{Meta: wallet.Meta{Reason: "test"}, ReadingsMS: []int64{to.UnixMilli()}})
+	}
+	deposit := func(txn string) {
+		c.commit(1, func(sh *wallet.Shard) wallet.Op {
+			return sh.WithNewKeys(&wallet.Deposit{Cash: wallet.Cash{Operator: "acme", Wallet: parsed, TransactionID: txn, AmountMinor: 1, Currency: "EUR"}})
+		})
+	}
+	setClock(time.Now().AddDate(0, 0, -125))
+	for i := range count {
+		deposit(fmt.Sprint("old-", i))
+	}
+	setClock(time.Now())
+	for i := range count / 4 {
+		deposit(fmt.Sprint("young-", i))
+	}
+	c.eventually("the keys leave memory", func() error {
+		if c.leaderOf(1).View(func(sh *wallet.Shard) { files = sh.KeyFiles() }); 16*len(files) != count {
+			return fmt.Errorf("there are %d files", len(files))
+		}
+		return nil
+	})
+	return files
+}
+
+// wantOldKeysKnown retries old and young payments, and makes a new one.
+func (c *cluster) wantOldKeysKnown(id, newTxn string) {
+	c.Helper()
+	operator := c.client.Operator(c.token)
+	deposit := func(txn string) (*edgereelv1.CashResponse, error) {
+		return operator.Deposit(c.Context(), &edgereelv1.DepositRequest{Wallet: id, TransactionId: txn, AmountMinor: 1, Currency: "EUR"})
+	}
+	c.eventually("a new payment", func() error { _, err := deposit(newTxn); return err })
+	for _, txn := range []string{"old-0", "old-20", "old-47"} {
+		c.wantCode("key_expired")(deposit(txn))
+	}
+	if res, err := deposit("young-0"); err != nil || !res.GetRepeat() {
+		c.Errorf("a young retry: %v, %v", res, err)
+	}
+}
+
+func (c *cluster) awaitKeyFiles(name string, files []wallet.KeyFile) {
+	c.Helper()
+	c.eventually(name+" has the key files", func() error {
+		for _, f := range files {
+			if _, err := keyfiles.DirOf(c.configs[name].Data, 1).Read(f); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func TestKeyFiles_SurviveLossMovesAndRecovery(t *testing.T) {
+	run(t, 1, func(c *cluster) {
+		id := c.openWallet("ann", "eu")
+		c.stop("ap1")
+		files := c.expireKeys(id, 48)
+		c.wantOldKeysKnown(id, "first")
+		operator := c.client.Operator(c.token)
+		for txn, want := range map[string]edgereelv1.TransactionState{
+			"old-5": edgereelv1.TransactionState_TRANSACTION_STATE_APPLIED, "never": edgereelv1.TransactionState_TRANSACTION_STATE_NEVER_SEEN,
+		} {
+			if res, err := operator.LookUpTransaction(c.Context(), &edgereelv1.LookUpTransactionRequest{Wallet: id, TransactionId: txn}); err != nil || res.GetState() != want {
+				c.Errorf("%s: %v, %v", txn, res, err)
+			}
+		}
+		_, err := operator.BlockPlayer(c.Context(), &edgereelv1.BlockPlayerRequest{Player: "ann", Key: "k", Reason: "test", Person: "sam", AllowDeposits: true})
+		c.must(err)
+
+		// While nobody has the files, only retries of young payments succeed.
+		away := c.TempDir()
+		for _, name := range []string{"eu1", "us1"} {
+			c.must(os.Rename(string(keyfiles.DirOf(c.configs[name].Data, 1)), filepath.Join(away, name)))
+		}
+		for txn, want := range map[string]bool{"old-0": false, "second": false, "young-1": true} {
+			_, err := operator.Deposit(c.Context(), &edgereelv1.DepositRequest{Wallet: id, TransactionId: txn, AmountMinor: 1, Currency: "EUR"})
+			if (err == nil) != want || client.CodeOf(err) == "key_expired" {
+				c.Errorf("%s without the files: %v", txn, err)
+			}
+		}
+		c.must(os.CopyFS(string(keyfiles.DirOf(c.configs["us1"].Data, 1)), os.DirFS(filepath.Join(away, "us1"))))
+		c.wantOldKeysKnown(id, "second")
+
+		c.start("ap1")
+		c.awaitKeyFiles("ap1", files)
+		c.must(os.WriteFile(keyfiles.DirOf(c.configs["ap1"].Data, 1).Path(files[0]), nil, 0o600))
+		<-time.After(2 * time.Minute) // the scrub reads one file a minute
+		c.awaitKeyFiles("ap1", files)
+
+		c.join("", "eu2")
+		c.rebalance(drain("eu1"))
+		c.wantHeld(map[string]int{"eu2": 1, "us1": 1, "ap1": 1})
+		if missing := keyfiles.DirOf(c.configs["eu2"].Data, 1).Missing(files); len(missing) > 0 {
+			c.Errorf("the move ended without %v", missing)
+		}
+		c.wantOldKeysKnown(id, "third")
+
+		c.recoverAlone(1)
+		c.awaitKeyFiles("ap1", files)
+	})
+}
+
+// bareRegistry is enough to restore a cluster that has recorded neither keys, games nor moves.
+type bareRegistry struct{ *registry.Machine }
+
+func (r bareRegistry) Seq() uint64                    { return r.State().Seq() }
+func (bareRegistry) TrustRecord() []byte              { return nil }
+func (bareRegistry) Modules() [][32]byte              { return nil }
+func (bareRegistry) Placement() *placement.Placement  { return nil }
+func (bareRegistry) Place(*placement.Placement) error { return nil }
+
+func TestKeyFiles_AreBackedUpAndRestored(t *testing.T) {
+	run(t, 1, func(c *cluster) {
+		key, err := age.GenerateX25519Identity()
+		c.must(err)
+		to, founders := config.Target{URL: c.TempDir()}, slices.Sorted(maps.Keys(c.nodes))
+		c.stop(founders...)
+		for name, cfg := range c.configs {
+			cfg.Backup.Target, cfg.Backup.Recipients, cfg.Backup.RetentionHours = to, []string{key.Recipient().String()}, 1
+			c.configs[name] = cfg
+		}
+		c.start(founders...)
+		id := c.openWallet("ann", "eu")
+		files := c.expireKeys(id, 48)
+		store, err := target.Open(to)
+		c.must(err)
+		defer store.Close()
+		cfg := restore.Config{
+			ReaderConfig: backup.ReaderConfig{Store: store, Cluster: "test", Identities: []age.Identity{key}}, Target: to, AtMS: backup.Latest,
+			NewRegistry: func() restore.Registry { return bareRegistry{registry.NewMachine()} }, Now: time.Now, Rand: rand.Reader,
+			SlotOwners: func([]uint32) ([]uint32, error) { return slices.Repeat([]uint32{1}, 256), nil },
+		}
+		verify := func() error {
+			v, err := restore.Verify(c.Context(), cfg)
+			if err == nil && !v.Restorable {
+				err = fmt.Errorf("%+v", v.Findings)
+			}
+			return err
+		}
+		backUp := func() {
+			requestedMS := call(c, (*client.NodeCaller).BackUpNow, &edgereelv1.BackUpNowRequest{}).GetRequestedMs()
+			c.eventually("a complete backup", func() error {
+				for _, g := range call(c, (*client.NodeCaller).GetBackup, &edgereelv1.GetBackupRequest{}).GetGroups() {
+					if g.GetSnapshotMs() < requestedMS || !g.GetHistoryComplete() {
+						return fmt.Errorf("%v", g)
+					}
+				}
+				return nil
+			})
+			c.must(verify())
+		}
+		backUp()
+		stored, err := filepath.Glob(filepath.Join(to.URL, "test", "*", "shard-1", "expired", "*1.json"))
+		if err != nil || len(stored) != 1 {
+			c.Fatalf("the backup has %q: %v", stored, err)
+		}
+		if c.must(os.Remove(stored[0])); verify() == nil {
+			c.Error("a backup that lacks a key file is restorable")
+		}
+		backUp()
+
+		// The restore must reserve this payment's id, in a shard that has key files.
+		beforeMS := time.Now().Add(2 * time.Second).UnixMilli()
+		<-time.After(5 * time.Second)
+		c.wantOldKeysKnown(id, "undone")
+		backUp()
+		cfg.AtMS = beforeMS
+		job, err := restore.Open(c.Context(), cfg)
+		c.must(err)
+		own := c.configs["ap1"]
+		plan, err := job.Fit(provision.Plan{
+			Cluster: "next", Voters: func(int) []string { return []string{"ap1"} },
+			Nodes: []provision.Node{{Peer: own.Self(), Config: config.Config{Addresses: own.Addresses}}},
+		})
+		c.must(err)
+		dir := filepath.Join(c.TempDir(), "next")
+		result, err := job.Run(c.Context(), plan, dir)
+		c.must(err)
+		restored, err := restore.NodeConfig(provision.Folder(dir), "ap1")
+		if c.must(err); result.UndoneCash != 1 || len(keyfiles.DirOf(restored.Data, 1).Missing(files)) > 0 {
+			c.Errorf("restored %+v, or a key file is missing", result)
+		}
+	})
+}
