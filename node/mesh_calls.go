@@ -26,6 +26,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/mesh/relay"
 	"github.com/edgereel/edgereel/node/internal/recovery/history"
 	"github.com/edgereel/edgereel/node/internal/recovery/repair"
+	"github.com/edgereel/edgereel/node/internal/recovery/retention"
 	"github.com/edgereel/edgereel/node/internal/security/trust"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/router"
@@ -46,6 +47,7 @@ var meshMethods = map[string]func(*Node, meshCall) ([]byte, error){
 	relay.Method:           (*Node).serveRelayed,
 	peers.MethodTestify:    (*Node).serveTestify,
 	tree.Method:            (*Node).serveRoots,
+	retention.Method: (*Node).serveRetention,
 	fence.Method:           (*Node).serveLineage,
 	relay.MethodMessage:    func(n *Node, c meshCall) ([]byte, error) { return n.relay.ServeMessage(c.body) },
 	peers.MethodClock:      func(n *Node, _ meshCall) ([]byte, error) { return n.peers.ServeClock() },

@@ -17,6 +17,7 @@ import (
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/consensus/plain"
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/backup/archive"
 	"github.com/edgereel/edgereel/internal/backup/predecessor"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
@@ -38,6 +39,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/mesh/relay"
 	"github.com/edgereel/edgereel/node/internal/recovery/history"
 	"github.com/edgereel/edgereel/node/internal/recovery/repair"
+	"github.com/edgereel/edgereel/node/internal/recovery/retention"
 	"github.com/edgereel/edgereel/node/internal/security/identity"
 	"github.com/edgereel/edgereel/node/internal/security/trust"
 	"github.com/edgereel/edgereel/node/leader"
@@ -120,6 +122,9 @@ type Node struct {
 	placement       *placement.View
 	// trees maps each open *replica.Replica to its *tree.Tree.
 	trees sync.Map
+	// retention is nil until the node serves calls. backupWriter is nil without a backup.
+	retention atomic.Pointer[retention.Service]
+	backupWriter *backup.Writer
 	// cachedPlacement is the record that the data directory had at the start, or nil.
 	cachedPlacement *placement.Placement
 	// groups lists the shards' Raft groups. It is nil until all replicas are open.

@@ -32,14 +32,15 @@ func (n *Node) startBackup() error {
 		VotersOf: n.placedVoters, RegionOf: n.roster.RegionOf, Activated: n.sharesUploads,
 		Interval: cmp.Or(n.opts.BackupInterval, n.cfg.Backup.Interval()), Metrics: n.tel.Metrics, Now: n.now, Log: n.log,
 	}
-	n.backup.Shipper, n.backup.Origin = shipper.New(cfg), n.origin
+	n.backup.Shipper, n.backup.Origin, n.backupWriter = shipper.New(cfg), n.origin, writer
 	if n.registryLog != nil {
 		n.runUntilClose("backup of the registry", func(ctx context.Context) {
 			n.backup.Shipper.Offer(ctx, backup.Registry, shipper.Registry{Group: n.registryLog, State: n.registry.State, Blobs: n.blobs, Now: n.now})
 		})
 	}
 	n.forEachReplica("backup of the shards", func(ctx context.Context, r *replica.Replica) {
-		n.backup.Shipper.Offer(ctx, r.Shard, shipper.Shard{Group: r.Group, ID: r.Shard, Journal: r.Journal, Now: n.now})
+		roots := func(firstSeq, lastSeq uint64) ([]byte, error) { return n.roots(ctx, r.Shard, firstSeq, lastSeq) }
+		n.backup.Shipper.Offer(ctx, r.Shard, shipper.Shard{Group: r.Group, ID: r.Shard, Journal: r.Journal, Roots: roots, Now: n.now})
 	})
 	n.runUntilClose("backup", n.backup.Shipper.Run)
 	n.log.Info("backup started", "target", writer.Store.String(), "signer", writer.Signer())

@@ -13,6 +13,7 @@ import (
 func (n *Node) startHistory() {
 	n.history = &history.Service{
 		Node: n.cfg.Node, Mesh: n.rpc, Record: n.trust.RecordWriteOff, WriteOffs: n.writeOffs,
+		Boundary: n.boundary, Roots: n.rootsCovered,
 		Report: n.tel.Metrics.History, Log: n.log,
 		Journal: func(shard uint32) *storage.Journal {
 			if r := n.replicas.Get(shard); r != nil {

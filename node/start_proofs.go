@@ -5,18 +5,20 @@ import (
 	"encoding/binary"
 	"fmt"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/internal/proofs/tree"
 	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
+	"github.com/edgereel/edgereel/node/internal/recovery/retention"
 )
 
 // rootsTimeout limits a call for another voter's roots.
 const rootsTimeout = 5 * time.Second
 
-// startTrees maintains the Merkle tree of each replica.
-func (n *Node) startTrees() {
+// startTrees maintains the Merkle tree of each replica, and prunes the history that the tree covers.
+func (n *Node) startTrees(pruner *retention.Service) {
 	n.forEachReplica("Merkle trees", func(ctx context.Context, r *replica.Replica) {
 		t := tree.New(tree.Config{
 			Path: filepath.Join(n.cfg.Data, datadir.RootsDir, fmt.Sprint(r.Shard)), Journal: r.Journal, Confirm: r.Group.ConfirmHead,
@@ -25,6 +27,9 @@ func (n *Node) startTrees() {
 		})
 		n.trees.Store(r, t)
 		defer n.trees.Delete(r)
+		var pruning sync.WaitGroup
+		defer pruning.Wait()
+		pruning.Go(func() { pruner.Keep(ctx, r.Shard, retention.Replica{Journal: r.Journal, View: r.Group.View, Roots: t}) })
 		t.Run(ctx)
 	})
 }

@@ -23,7 +23,8 @@ import (
 )
 
 func (n *Node) startPublic() error {
-	n.startTrees()
+	pruner := n.startRetention()
+	n.startTrees(pruner)
 	auditor := &audit.Service{
 		Node: n.cfg.Node, Modules: n.releases, Seeds: n.keys, Operator: gateway.AuditedOperator, Shards: n.auditedShards, Now: n.now,
 		WithholdSeeds: n.fence.IsSidelined, ShardOf: n.shardOf, Tree: n.tree, Keys: n.trust,
@@ -53,7 +54,7 @@ func (n *Node) startPublic() error {
 	if n.cfg.Backup.Enabled() {
 		cfg.BackupExpiry = shipper.Expiry(n.cfg.Backup.Retention())
 	}
-	cfg.History, cfg.Placement = n.history, n.rebalance
+	cfg.History, cfg.Retention, cfg.Placement = historyService{n.history, pruner}, pruner, n.rebalance
 	feed := n.newFeed()
 	cfg.Feed = feed
 	defer n.onClose("change feed", func() error { feed.Drain(); return nil }) // so that it closes before the servers

@@ -50,6 +50,9 @@ type PackArchive interface {
 	ListRemovable(ctx context.Context, dir string) ([]string, error)
 	// Remove deletes what Put has stored. It succeeds if there is nothing.
 	Remove(ctx context.Context, ref SegmentRef) error
+	// Delete deletes a pruned segment or pack from every location, including one that is otherwise
+	// only read. It succeeds if there is nothing.
+	Delete(ctx context.Context, name string) error
 }
 
 // ArchivedSegment is an open segment of a [SegmentArchive].

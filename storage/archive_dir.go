@@ -38,7 +38,11 @@ func (a dirArchive) PutPack(ctx context.Context, name string, r io.Reader, _ []i
 }
 
 func (a dirArchive) Remove(ctx context.Context, ref SegmentRef) error {
-	store, name := a.store(ref.ArchiveName())
+	return a.Delete(ctx, ref.ArchiveName())
+}
+
+func (a dirArchive) Delete(ctx context.Context, name string) error {
+	store, name := a.store(name)
 	return store.Delete(ctx, name)
 }
 

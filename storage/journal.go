@@ -41,6 +41,9 @@ type JournalConfig struct {
 	Origin SegmentOrigin
 	// WriteOffs returns the ranges that have been declared lost. It may be nil.
 	WriteOffs func() []WriteOff
+	// Boundary returns the boundary that the cluster has decided. Repair passes it to Prune, so
+	// that it never fetches pruned records. It may be nil.
+	Boundary func() Boundary
 	// Room is called before a missing segment of the given size is added to the disk.
 	// If it returns an error, nothing is written and the call can be retried. It may be nil.
 	Room func(sizeBytes int64) error
@@ -60,8 +63,8 @@ type JournalConfig struct {
 // background goroutine syncs sealed segments as they accumulate.
 //
 // The newest segments are consecutive local files, and are described in memory. Older
-// ones are described by the index on disk, and each is local, archived or missing. An
-// indexed segment is stored in its own file or in a pack.
+// ones are described by the index on disk, and each is local, archived, missing or pruned.
+// An indexed segment is stored in its own file or in a pack.
 //
 // Three channels act as locks that may be held across I/O. installing guards the
 // index and the sealed files, turn guards appends, and syncing guards fsyncs
@@ -100,6 +103,7 @@ type Journal struct {
 
 	mu sync.Mutex
 	inventory
+	pruning
 	header        indexHeader
 	indexed       uint64              // number of segments in the index
 	indexedHash   [32]byte            // chain hash after them

@@ -181,6 +181,7 @@ func (j *Journal) checkLocal(ref SegmentRef) error {
 // toArchive writes a verified segment to the archive and reads it back. It overwrites any
 // copy from another node, because that node may have failed to sync it.
 func (j *Journal) toArchive(ctx context.Context, ref SegmentRef, data []byte) error {
+	defer j.noteUpload(ref.First)
 	err := j.callArchive(ctx, func(ctx context.Context) error {
 		if err := j.archiveAvailable(ctx); err != nil {
 			return err

@@ -36,6 +36,9 @@ func isDataLoss(err error) bool {
 // markCorrupt marks the sealed segment that contains seq as corrupt if err indicates
 // data loss. It returns err, or a *MissingError if the segment is written off.
 func (j *Journal) markCorrupt(seq uint64, err error) error {
+	if isDataLoss(err) && seq <= j.Boundary().Seq { // the file was deleted during the read
+		return j.missingError(seq)
+	}
 	if !isDataLoss(err) || j.locationOf(seq) == nowhere {
 		return err
 	}

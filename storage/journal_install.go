@@ -131,7 +131,7 @@ func (j *Journal) needs(ref SegmentRef) (bool, error) {
 	if ok && have != ref {
 		return false, &DivergenceError{j.cfg.Shard, ref.First, "a sealed segment with another digest is already present"}
 	}
-	return !ok || j.Unavailable().Contains(ref.First), nil
+	return !ok && ref.First > j.Boundary().Seq || j.Unavailable().Contains(ref.First), nil
 }
 
 func (j *Journal) checkRoom(ref SegmentRef) error {

@@ -69,10 +69,15 @@ type MissingError struct {
 	Range Range
 	// WrittenOff is set if an administrator has declared the range lost.
 	WrittenOff bool
+	// Pruned is set if the range precedes the journal's boundary.
+	Pruned bool
 }
 
 // Error implements error.
 func (e *MissingError) Error() string {
+	if e.Pruned {
+		return fmt.Sprintf("sequences %s of shard %d were deleted after the retention term", e.Range, e.Shard)
+	}
 	if e.WrittenOff {
 		return fmt.Sprintf("sequences %s of shard %d were lost and have been written off", e.Range, e.Shard)
 	}
@@ -88,11 +93,11 @@ type WriteOff struct {
 }
 
 // Unavailable returns the sealed records that are missing or known to be corrupt,
-// including those that are written off.
+// including those that are written off, but not those that are pruned.
 func (j *Journal) Unavailable() Ranges {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return j.unarchived.Without(j.local...).With(j.corrupt...)
+	return j.unarchived.Without(j.local...).With(j.corrupt...).Without(j.prunedLocked())
 }
 
 // WrittenOff returns the unavailable records that are written off. A write-off never
@@ -114,9 +119,12 @@ func (j *Journal) WrittenOff() Ranges {
 // missingError describes the unavailable range around seq, and asks Repair to fetch that
 // segment next.
 func (j *Journal) missingError(seq uint64) error {
+	if b := j.Boundary(); seq <= b.Seq {
+		return &MissingError{Shard: j.cfg.Shard, Range: Range{1, b.Seq}, Pruned: true}
+	}
 	writtenOff := j.WrittenOff()
 	if r, ok := writtenOff.find(seq); ok {
-		return &MissingError{j.cfg.Shard, r, true}
+		return &MissingError{Shard: j.cfg.Shard, Range: r, WrittenOff: true}
 	}
 	r, ok := j.Unavailable().Without(writtenOff...).find(seq)
 	if !ok {
@@ -143,7 +151,7 @@ func (j *Journal) locationOf(seq uint64) location {
 	switch {
 	case j.shape.number(seq) >= j.indexed || j.local.Contains(seq):
 		return onDisk
-	case j.unarchived.Contains(seq):
+	case j.unarchived.Contains(seq), seq <= j.boundary.Seq:
 		return nowhere
 	}
 	return inArchive
@@ -153,5 +161,5 @@ func (j *Journal) locationOf(seq uint64) location {
 func (j *Journal) archivedRanges() Ranges {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return Ranges{}.With(Range{1, j.shape.end(j.indexed)}).Without(j.unarchived.With(j.local...)...)
+	return Ranges{}.With(Range{j.boundary.Seq + 1, j.shape.end(j.indexed)}).Without(j.unarchived.With(j.local...)...)
 }

@@ -163,6 +163,7 @@ type loading struct {
 	indexed      uint64
 	indexedHash  [32]byte
 	inventory    inventory
+	pruning      pruning
 	local, loose Ranges
 	packs        map[uint64]packFile
 	localBytes   int64
@@ -194,6 +195,9 @@ func (l *loading) index(firsts []uint64) (_ []uint64, err error) {
 		if err := j.truncateIndex(l.indexed); err != nil {
 			return nil, err
 		}
+	}
+	if l.pruning, err = j.readPruning(l.indexed); err != nil {
+		return nil, err
 	}
 	l.inventory, err = j.readInventory(l.indexed)
 	for ; err == nil && len(firsts) > 0 && firsts[0] < l.next(); firsts = firsts[1:] {
@@ -240,6 +244,8 @@ func (l *loading) publish() {
 		j.sealedBytes += s.ref.Bytes
 	}
 	j.sealed, j.active, j.unsynced, j.marked, j.newNames = l.sealed, l.active, l.unsynced, l.mark, l.changed
+	j.pruning = l.pruning
+	j.forgetPrunedLocked()
 	j.keepsDamaged = len(missing) > 0
 }
 

@@ -36,7 +36,7 @@ func (j *Journal) InOrigin() Ranges {
 	}
 	shared := Range{1, j.cfg.Origin.LastSeq()}
 	j.mu.Lock()
-	absent := j.unarchived.Without(j.local...).Without(j.notInOrigin...)
+	absent := j.unarchived.Without(j.local...).Without(j.notInOrigin...).Without(j.prunedLocked())
 	j.mu.Unlock()
 	return absent.Within(shared).Without(j.WrittenOff()...)
 }

@@ -165,6 +165,7 @@ func (j *Journal) uploadFile(ctx context.Context, p packFile) error {
 // uploadPack writes a verified pack to the archive and reads it back. Like toArchive, it
 // overwrites any copy from another node.
 func (j *Journal) uploadPack(ctx context.Context, span Range, f io.ReaderAt, dir packDirectory) error {
+	defer j.noteUpload(span.First)
 	name := j.shape.archivedPackName(span, dir.segments[PackSegments-1].ref.Digest)
 	err := j.callArchiveFor(ctx, packTimeout, func(ctx context.Context) error {
 		return j.packArchive.PutPack(ctx, name, io.NewSectionReader(f, 0, PackSpan{Sizes: dir.sizes}.Bytes()), dir.sizes)

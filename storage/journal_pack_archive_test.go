@@ -23,7 +23,7 @@ func archiveAll(t *testing.T, j *Journal) {
 // faultyArchive is an archive in a directory whose changes can fail.
 type faultyArchive struct {
 	dirArchive
-	// change wraps each PutPack and Remove.
+	// change wraps each PutPack, Remove and Delete.
 	change func(name string, do func() error) error
 }
 
@@ -37,6 +37,10 @@ func (a *faultyArchive) PutPack(ctx context.Context, name string, r io.Reader, s
 
 func (a *faultyArchive) Remove(ctx context.Context, ref SegmentRef) error {
 	return a.change(ref.ArchiveName(), func() error { return a.dirArchive.Remove(ctx, ref) })
+}
+
+func (a *faultyArchive) Delete(ctx context.Context, name string) error {
+	return a.change(name, func() error { return a.dirArchive.Delete(ctx, name) })
 }
 
 func TestJournal_ArchivesWholePacks(t *testing.T) {

@@ -161,7 +161,12 @@ func failFrom(files *memfs.FS, n int, persisted bool) (failed func() bool) {
 // steps repeat for each of the 64 segments, so only the long tier tries them all.
 func crashAtEveryStep(t *testing.T, cfg JournalConfig, start *memfs.FS, change func(*Journal) error, check func(*Journal, *memfs.FS)) {
 	t.Helper()
-	for step := 0; ; step += tier.Size(7, 1) {
+	crashAtSteps(t, tier.Size(7, 1), cfg, start, change, check)
+}
+
+func crashAtSteps(t *testing.T, stride int, cfg JournalConfig, start *memfs.FS, change func(*Journal) error, check func(*Journal, *memfs.FS)) {
+	t.Helper()
+	for step := 0; ; step += stride {
 		r := rand.New(rand.NewPCG(uint64(step), 52))
 		files := start.Clone()
 		cfg.FS = files

@@ -143,6 +143,9 @@ func (r *repairer) wanted() Ranges {
 // round tries the segment that a reader last asked for, and continues the sweep.
 func (r *repairer) round(ctx context.Context) error {
 	j := r.j
+	if j.cfg.Boundary != nil {
+		_ = j.Prune(j.cfg.Boundary()) // the caller of DeletePruned calls it too, and reports a failure
+	}
 	var urgentErr, err error
 	if seq := j.requested.Load(); r.wanted().Contains(seq) {
 		_, urgentErr = r.batch(ctx, Ranges{j.shape.rangeOf(seq)})
@@ -323,6 +326,9 @@ func (j *Journal) ConfirmLost(ctx context.Context, r Range) error {
 	}
 	if whole := (Range{j.shape.firstOf(r.First), j.shape.rangeOf(r.Last).Last}); r != whole {
 		return fmt.Errorf("the range must consist of whole segments, such as %s", whole)
+	}
+	if b := j.Boundary(); r.First <= b.Seq {
+		return fmt.Errorf("sequences 1 to %d have been pruned", b.Seq)
 	}
 	if kept := j.InOrigin().Within(r); len(kept) > 0 {
 		return fmt.Errorf("sequences %s may be in the restored backup; if that is gone, remove restored_from from node.yaml", kept)

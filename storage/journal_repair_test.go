@@ -148,7 +148,7 @@ func TestJournal_RepairPassesLostSegments(t *testing.T) {
 		for _, digest := range [][32]byte{{1}, newest.Digest} {
 			writeOffs = []WriteOff{{lost, digest}}
 			var missing *MissingError
-			if _, err := j.Get(lost.First + 1); !errors.As(err, &missing) || *missing != (MissingError{3, lost, digest == newest.Digest}) {
+			if _, err := j.Get(lost.First + 1); !errors.As(err, &missing) || *missing != (MissingError{Shard: 3, Range: lost, WrittenOff: digest == newest.Digest}) {
 				t.Errorf("reading a lost record: %v", err)
 			}
 		}

@@ -30,7 +30,7 @@ func (j *Journal) VerifyRanges(ctx context.Context, ranges Ranges, next func(con
 	const maxErrors = 100
 	var found []error
 	unreachable := false
-	for first := range j.shape.firsts(ranges) {
+	for first := range j.shape.firsts(ranges.Without(Range{1, j.Boundary().Seq})) {
 		if unreachable && j.locationOf(first) == inArchive {
 			continue
 		}
@@ -189,8 +189,8 @@ func (j *Journal) VerifySegment(ref SegmentRef) error { return j.verifySegment(j
 
 func (j *Journal) verifyAt(ctx context.Context, first uint64) error {
 	s, err := j.describedSegment(first)
-	if errors.Is(err, ErrNotFound) {
-		return nil // removed by a reset
+	if errors.Is(err, ErrNotFound) || IsPruned(err) {
+		return nil // removed by a reset, or pruned
 	}
 	if err != nil {
 		return err
@@ -208,8 +208,8 @@ func (j *Journal) verifySegment(ctx context.Context, ref SegmentRef) error {
 		j.markRepaired(ref)
 		return nil
 	}
-	if now, _ := j.SegmentAt(ref.First); now != ref && j.locationOf(ref.First) != nowhere {
-		return nil // the segment was replaced concurrently
+	if now, _ := j.SegmentAt(ref.First); now != ref && j.locationOf(ref.First) != nowhere || ref.Last <= j.Boundary().Seq {
+		return nil // the segment was replaced or pruned concurrently
 	}
 	return fmt.Errorf("verify journal of shard %d: %w", j.cfg.Shard, j.markCorrupt(ref.First, err))
 }

@@ -113,6 +113,9 @@ func NewChainReader(shard uint32, fromSeq uint64) *ChainReader {
 	}
 }
 
+// Anchor makes the next record continue a chain hash that is known from elsewhere.
+func (c *ChainReader) Anchor(hash wallet.Hash) { c.hash, c.known = hash, true }
+
 // Head returns the sequence number and chain hash of the last journal record that was
 // read.
 func (c *ChainReader) Head() (uint64, wallet.Hash) { return c.next - 1, c.hash }

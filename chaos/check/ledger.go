@@ -60,7 +60,7 @@ func (l *Ledger) Add(f *Fact) {
 }
 
 // Skip tells the Ledger that operations are missing before the next one. It forgets all
-// balances, and takes each wallet's next operation as given.
+// balances, and takes the balance before each wallet's next operation as its opening balance.
 func (l *Ledger) Skip() {
 	clear(l.last)
 	l.partial = true
@@ -104,6 +104,10 @@ func (l *Ledger) follow(f *Fact) {
 	if f.Kind == wallet.KindOpenWallet && known {
 		report("the wallet is opened a second time")
 	}
+	var change int64
+	if f.CasinoRound == "" {
+		change = rule.delta(f)
+	}
 	if known {
 		switch {
 		case f.Shard != before.shard:
@@ -115,13 +119,12 @@ func (l *Ledger) follow(f *Fact) {
 		}
 		// A credit pays off any debt before it raises the balance, so compare the
 		// balance minus the debt.
-		want := before.balance - before.debt
-		if f.CasinoRound == "" {
-			want += rule.delta(f)
-		}
-		if f.BalanceMinor-f.DebtMinor != want {
+		if want := before.balance - before.debt + change; f.BalanceMinor-f.DebtMinor != want {
 			report("%s leaves a balance of %d and a debt of %d, want %d together", f.Kind, f.BalanceMinor, f.DebtMinor, want)
 		}
+	} else if got, want := f.BalanceMinor-f.DebtMinor, f.BalanceBeforeMinor+change; l.partial && (got > want || got < want && f.BalanceBeforeMinor > 0) {
+		// Only a wallet without a balance can have had a debt.
+		report("%s leaves a balance of %d and a debt of %d, want %d together from an opening balance of %d", f.Kind, f.BalanceMinor, f.DebtMinor, want, f.BalanceBeforeMinor)
 	}
 	if f.BalanceMinor < 0 || f.HeldNow < 0 || f.DebtMinor < 0 {
 		report("balance %d, held %d, debt %d: none may be negative", f.BalanceMinor, f.HeldNow, f.DebtMinor)

@@ -85,6 +85,15 @@ func (a *auditor) skip() {
 	clear(a.Sessions)
 }
 
+// forgetOpenings gives up replaying the sessions of a checkpoint that need pruned records.
+func (a *auditor) forgetOpenings(prunedSeq uint64) {
+	for _, s := range a.Sessions {
+		if s.OpenedSeq <= prunedSeq {
+			s.OpenedSeq, s.RoundSeqs = 0, nil
+		}
+	}
+}
+
 func (a *auditor) fault(kind string, seq uint64, detail string) {
 	a.problems = append(a.problems, check.Problem{Check: kind, Shard: a.shard, Seq: seq, Detail: detail})
 }

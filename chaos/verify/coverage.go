@@ -26,8 +26,13 @@ type Coverage struct {
 	// Recovered is true if the cluster was restored or recovered after the checkpoint.
 	Recovered  bool    `json:"recovered"`
 	WrittenOff []Range `json:"written_off"` // what this run or earlier ones skipped, because it is lost
+	// PrunedSeq is the last sequence that was deleted after the retention term, and PrunedHash the
+	// chain hash after it. BeginsMS is the time of the next operation.
+	PrunedSeq uint64 `json:"pruned_seq,omitempty"`
+	PrunedHash string `json:"pruned_hash,omitempty"`
+	BeginsMS int64 `json:"begins_ms,omitempty"`
 	// StepsNotReplayed counts the game steps whose session was opened before the range, or
-	// before the end of a written-off range.
+	// before the end of a written-off or pruned range.
 	StepsNotReplayed int `json:"steps_not_replayed"`
 	// SeedOrderUnknown counts the sessions whose seed may have been committed in a part that
 	// was not read.
@@ -81,10 +86,11 @@ func (x *inspection) cover(c *Coverage) {
 	if a == nil {
 		return
 	}
-	if last, _ := a.chain.Head(); last >= x.fromSeq {
-		c.FromSeq, c.ToSeq, c.HeadSeq = x.fromSeq, last, max(c.HeadSeq, last)
+	c.PrunedSeq, c.PrunedHash, c.BeginsMS = x.first.pruned.GetToSeq(), x.first.pruned.GetHash(), x.first.pruned.GetBeginsMs()
+	if last, _ := a.chain.Head(); last >= max(x.fromSeq, c.PrunedSeq+1) {
+		c.FromSeq, c.ToSeq, c.HeadSeq = max(x.fromSeq, c.PrunedSeq+1), last, max(c.HeadSeq, last)
 	}
-	linkLost := len(x.first.writtenOff) > 0 && x.first.writtenOff[0].FromSeq == x.fromSeq
+	linkLost := len(x.first.writtenOff) > 0 && x.first.writtenOff[0].FromSeq == x.fromSeq || x.resumed.Seq < c.PrunedSeq
 	if x.resumed.Seq != 0 && !linkLost && !errors.Is(x.first.broken, errOtherHistory) {
 		c.CheckpointSeq, c.Recovered = x.resumed.Seq, a.Epoch != x.resumed.Epoch
 	}

@@ -25,6 +25,7 @@ type journal struct {
 	audit      *auditor          // nil if only the hash chain was checked
 	hashes     map[uint64]string // the chain hash at each replica's last sequence
 	writtenOff []Range           // the ranges that were skipped
+	pruned *edgereelv1.PrunedHistory // nil unless the replica has pruned history
 	broken     error             // the violation found in the journal
 	err        error             // why it could not be read
 	gone       bool              // the node stopped responding
@@ -34,7 +35,12 @@ type journal struct {
 func (j *journal) corrupt() bool { return client.CodeOf(j.err) == "journal_corrupt" }
 
 // fatal reports whether the error ends the verification instead of being a finding.
-func (j *journal) fatal() bool { return errors.Is(j.err, ErrBadCopy) || errors.Is(j.err, errLocal) }
+func (j *journal) fatal() bool {
+	return errors.Is(j.err, ErrBadCopy) || errors.Is(j.err, errLocal) || isOvertaken(j.err)
+}
+
+// isOvertaken reports whether a node has pruned records that it had when the verification began.
+func isOvertaken(err error) bool { return client.CodeOf(err) == "pruned" }
 
 // journalReader reads one replica's journal and recomputes its hash chain.
 type journalReader struct {
@@ -79,12 +85,13 @@ func (j *journalReader) next() uint64 {
 // readTo reads up to the sequence number last, or to the first violation.
 func (j *journalReader) readTo(ctx context.Context, last uint64, progress *progress) error {
 	head, first := j.replica.heads[j.shard], j.next()
-	if head.GetFirstSeq() > first {
+	j.skipPruned(head.GetPruned())
+	if head.GetFirstSeq() > j.next() {
 		j.broken = fmt.Errorf("the journal begins at %d: what was before cannot be verified", head.GetFirstSeq())
 	}
 	if j.resumed.Seq == last && head.GetShardSeq() == last {
 		j.broken = j.resumed.compare(head.GetEpoch(), head.GetShardHash())
-	} else if j.resumed.Seq != 0 {
+	} else if j.resumed.Seq != 0 && j.resumed.Seq >= j.pruned.GetToSeq() {
 		if err := j.retry(ctx, func() error { return j.compareCheckpoint(ctx) }); err != nil {
 			return err
 		}
@@ -104,6 +111,27 @@ func (j *journalReader) readTo(ctx context.Context, last uint64, progress *progr
 		j.broken = fmt.Errorf("the journal's chain gives %s at %d, the replica says %s", hash, last, head.GetShardHash())
 	}
 	return nil
+}
+
+// skipPruned starts behind the pruned history, and demands that the next entry continues its hash.
+func (j *journalReader) skipPruned(pruned *edgereelv1.PrunedHistory) {
+	if j.pruned = pruned; pruned == nil {
+		return
+	}
+	if j.audit != nil {
+		j.audit.forgetOpenings(pruned.GetToSeq())
+	}
+	if j.next() > pruned.GetToSeq() {
+		return
+	}
+	hash, err := wallet.ParseHash(pruned.GetHash())
+	if err != nil {
+		j.broken = fmt.Errorf("the chain hash after the pruned history: %w", err)
+	}
+	*j.chain = *check.NewChainReader(j.shard, pruned.GetToSeq()+1)
+	if j.chain.Anchor(hash); j.audit != nil {
+		j.audit.skip()
+	}
 }
 
 // compareCheckpoint checks that the entry after the checkpoint continues its hash chain.

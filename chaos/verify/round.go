@@ -94,7 +94,7 @@ func export(ctx context.Context, cfg Config, want wallet.Ref, withProof bool) (*
 		return best, nil
 	}
 	for _, err := range failures {
-		if code := client.CodeOf(err); code == "round_open" || code == "no_proof" { // that node has the round
+		if code := client.CodeOf(err); code == "round_open" || code == "no_proof" || code == "pruned" { // that node has the round
 			return nil, err
 		}
 	}

@@ -45,6 +45,9 @@ func scanForRound(ctx context.Context, cfg Config, want wallet.Ref, onlyShard ui
 					want, lost.GetFromSeq(), lost.GetToSeq(), shard)
 			}
 		}
+		if pruned := at.heads[shard].GetPruned(); pruned != nil && x.mayOverlap(&edgereelv1.SequenceRange{FromSeq: 1, ToSeq: pruned.GetToSeq()}) {
+			return nil, fmt.Errorf("round %s cannot be exported: it may begin in sequences 1 to %d of shard %d, which were pruned after the retention term", want, pruned.GetToSeq(), shard)
+		}
 		if len(x.round.Steps) > 0 {
 			return &x.round, nil
 		}
@@ -59,9 +62,9 @@ func scanForRound(ctx context.Context, cfg Config, want wallet.Ref, onlyShard ui
 	return nil, fmt.Errorf("%w: %s is in no journal of %d nodes", ErrNoRound, want, len(replicas))
 }
 
-// readKept reads a whole journal, except for the ranges that were written off.
+// readKept reads a whole journal, except for the ranges that were pruned or written off.
 func readKept(ctx context.Context, node Node, head *edgereelv1.ShardHead, visit func(*edgereelv1.JournalEntry) error) error {
-	next := uint64(1)
+	next := head.GetPruned().GetToSeq() + 1
 	for _, lost := range head.GetWrittenOff() {
 		if next < lost.GetFromSeq() {
 			if err := node.ReadJournal(ctx, head.GetShard(), next, lost.GetFromSeq()-1, visit); err != nil {

@@ -121,6 +121,10 @@ func (x *inspection) read(ctx context.Context, replicas []*replica) error {
 		x.fault(check.Chain, head, fmt.Sprintf("the journal ends here, but %v: the history was restored or cut short, unless the nodes that hold it did not respond", x.resumed))
 	case len(all) == 0 || head < x.goal:
 		x.fault(check.Untold, head, "the journal ends here, before the end of the requested range")
+	case x.first.pruned != nil && x.first.pruned.GetToSeq() >= x.toSeq:
+		x.fault(check.Untold, x.toSeq, "the requested range was deleted after the retention term")
+	case x.prunesHistory():
+		x.fault(check.Untold, x.since, "the clients' history begins here, in records that were deleted after the retention term")
 	case !x.complete():
 		x.fault(check.Untold, x.goal, "no replica could be read up to this sequence, the highest known head")
 	}
@@ -283,5 +287,9 @@ func (x *inspection) replayFrom() uint64 {
 
 // coversHistory reports whether all operations since the start of the history were read.
 func (x *inspection) coversHistory() bool {
-	return (x.complete() || x.goal == 0) && !slices.ContainsFunc(x.first.writtenOff, func(lost Range) bool { return lost.ToSeq >= x.since })
+	return (x.complete() || x.goal == 0) && !x.prunesHistory() &&
+		!slices.ContainsFunc(x.first.writtenOff, func(lost Range) bool { return lost.ToSeq >= x.since })
 }
+
+// prunesHistory reports whether the clients' history begins in pruned records.
+func (x *inspection) prunesHistory() bool { return x.since != 0 && x.since <= x.first.pruned.GetToSeq() }

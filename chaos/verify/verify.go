@@ -9,6 +9,9 @@
 // responds but cannot read its journal does fail it. If no node responds, Ledger
 // returns an error.
 //
+// History that was deleted after the retention term is not a finding. The checks then start from
+// the chain hash at its end, and from the balance before each wallet's first remaining operation.
+//
 // # Large ledgers
 //
 // Each journal is read once, as a stream. Memory grows with the wallets, the open
@@ -199,7 +202,18 @@ const maxProblems = 100
 var ErrNoNode = errors.New("no node answered")
 
 // Ledger verifies the ledger of a cluster.
-func Ledger(ctx context.Context, cfg Config) (*Report, error) {
+func Ledger(ctx context.Context, cfg Config) (report *Report, err error) {
+	// It reads the oldest records first, so pruning can overtake it only near its start.
+	const attempts = 3
+	for range attempts {
+		if report, err = verifyOnce(ctx, cfg); !isOvertaken(err) {
+			break
+		}
+	}
+	return report, err
+}
+
+func verifyOnce(ctx context.Context, cfg Config) (*Report, error) {
 	if claims, _ := token.Peek(cfg.Token); claims.HasRole(token.RoleAuditor) && !claims.AuditsCluster() {
 		return nil, fmt.Errorf("the token of %s is limited to one operator: use a token that may audit the whole cluster", claims.Holder())
 	}

@@ -17,6 +17,7 @@ const (
 	KindSegment  Kind = "segments"
 	KindBlob     Kind = "blobs"
 	KindKeys     Kind = "keys"
+	KindRoots Kind = "roots"
 )
 
 // Registry is the group number of the registry. Other groups have their shard's ID.
@@ -55,10 +56,10 @@ type Manifest struct {
 	Object Object `json:"object"`
 
 	// Position is the state in a snapshot, or the state after the last of the entries.
-	// For a segment, only Seq is set. For a key bundle, Seq is that of the trust record
+	// For a segment or roots, only Seq is set. For a key bundle, Seq is that of the trust record
 	// and ToMS is the time of the upload.
 	Position
-	// First is the index of the first entry, or a segment's first sequence number.
+	// First is the index of the first entry, or the first sequence number of a segment or of roots.
 	First uint64 `json:"first,omitzero"`
 	// FromMS is the ledger's time before the first entry.
 	FromMS int64 `json:"from_ms,omitzero"`
@@ -116,6 +117,8 @@ func (m Manifest) stem() string {
 		return fmt.Sprintf("%020d-%020d", m.Index, m.First)
 	case KindSegment:
 		return fmt.Sprintf("%020d", m.First)
+	case KindRoots:
+		return fmt.Sprintf("%020d-%020d", m.First, m.Seq)
 	case KindKeys:
 		return fmt.Sprintf("%020d-%s", m.Seq, m.Digest)
 	default:
@@ -150,7 +153,7 @@ type Head struct {
 	// Keys is the name of the key bundle's manifest.
 	Keys string `json:"keys"`
 	// HistorySeq is the sequence number up to which all segments are in the target,
-	// except those that were written off. HistoryComplete is true if that covers
+	// except those that were written off or pruned. HistoryComplete is true if that covers
 	// Snapshot, or for the registry, if all game modules are in the target.
 	HistorySeq      uint64 `json:"history_seq"`
 	HistoryComplete bool   `json:"history_complete"`

@@ -7,6 +7,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -114,7 +115,8 @@ func (s *Service) GetShards(ctx context.Context, _ *edgereelv1.GetShardsRequest)
 			Wallets: uint64(head.Wallets), OpenRounds: uint64(head.OpenRounds),
 		}
 		if last, _ := r.Journal.Last(); last > 0 {
-			m.FirstSeq = 1
+			b := BoundaryOf(r.Journal)
+			m.FirstSeq, m.Pruned = b.Seq+1, PrunedHistory(b)
 		}
 		if s.scopeOf(ctx, r).limited() {
 			m.Wallets, m.OpenRounds, sums = 0, 0, nil // they include other operators
@@ -128,6 +130,22 @@ func (s *Service) GetShards(ctx context.Context, _ *edgereelv1.GetShardsRequest)
 		res.Shards = append(res.Shards, m)
 	}
 	return res, nil
+}
+
+// BoundaryOf returns the end of a journal's pruned records.
+func BoundaryOf(j Journal) storage.Boundary {
+	if j, ok := j.(interface{ Boundary() storage.Boundary }); ok {
+		return j.Boundary()
+	}
+	return storage.Boundary{}
+}
+
+// PrunedHistory converts a boundary to its API form, which is nil if nothing has been pruned.
+func PrunedHistory(b storage.Boundary) *edgereelv1.PrunedHistory {
+	if b.Seq == 0 {
+		return nil
+	}
+	return &edgereelv1.PrunedHistory{ToSeq: b.Seq, Hash: wallet.Hash(b.Hash).String(), BeginsMs: b.BeginsMS}
 }
 
 // SequenceRanges converts ranges to their API form.
@@ -144,6 +162,9 @@ func (s *Service) HashAt(_ context.Context, req *edgereelv1.HashAtRequest) (*edg
 	r, err := s.replica(req.GetShard())
 	if err != nil {
 		return nil, err
+	}
+	if pruned := PrunedHistory(BoundaryOf(r.Journal)); pruned != nil && pruned.GetToSeq() == req.GetShardSeq() {
+		return &edgereelv1.HashAtResponse{ShardHash: pruned.GetHash()}, nil
 	}
 	rec, err := r.Journal.Get(req.GetShardSeq())
 	if errors.Is(err, storage.ErrNotFound) {
@@ -204,7 +225,9 @@ func scan(j Journal, from, to uint64, visit func(storage.Record) error) error {
 func ReadError(seq uint64, err error) error {
 	var missing *storage.MissingError
 	switch {
-	case errors.As(err, &missing):
+	case errors.As(err, &missing) && missing.Pruned:
+		return api.Refuse("pruned", "%w", missing)
+	case missing != nil:
 		return api.Refuse("history_missing", "%w", missing)
 	case errors.Is(err, storage.ErrArchived):
 		return api.Refuse("archived", "%w", err)
@@ -215,11 +238,11 @@ func ReadError(seq uint64, err error) error {
 }
 
 // bounds clamps a range of sequence numbers to those in the journal. An upper bound of
-// 0 means the end of the journal.
+// 0 means the end of the journal, and a lower bound of 0 its first record that is not pruned.
 func bounds(j Journal, from, to uint64) (uint64, uint64) {
 	last, _ := j.Last()
 	if to == 0 || to > last {
 		to = last
 	}
-	return max(from, 1), to
+	return cmp.Or(from, BoundaryOf(j).Seq+1), to
 }

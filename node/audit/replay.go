@@ -34,6 +34,9 @@ func (s *Service) Replay(ctx context.Context, req *edgereelv1.ReplayRequest) (*e
 	if start > 1 {
 		p.skipUnopenedBefore = from
 	}
+	if start > 1 && start == BoundaryOf(r.Journal).Seq+1 { // the openings of some sessions are gone for good
+		p.skipUnopenedBefore = to + 1
+	}
 	if req.GetRangeOnly() {
 		start, p.skipUnopenedBefore = from, to+1
 		if err := p.readContext(ctx, r.Journal, req.GetContextSeqs(), min(from-1, to)); err != nil {
@@ -79,13 +82,13 @@ func awaiting(ctx context.Context, modules rounds.Modules) rounds.Modules {
 }
 
 // firstNeeded returns where to start reading for a replay that begins at fromSeq: behind
-// the last written-off range before it, or else at 1.
+// the last written-off range before it, or else behind the pruned records.
 func firstNeeded(j Journal, fromSeq uint64) uint64 {
-	first := uint64(1)
+	first := min(BoundaryOf(j).Seq+1, fromSeq)
 	if j, ok := j.(interface{ WrittenOff() storage.Ranges }); ok {
 		for _, lost := range j.WrittenOff() {
 			if lost.Last < fromSeq {
-				first = lost.Last + 1
+				first = max(first, lost.Last+1)
 			}
 		}
 	}

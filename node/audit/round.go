@@ -101,6 +101,9 @@ func searchError(ref wallet.Ref, err error) error {
 	if needsScan(err) {
 		return api.Refuse("no_proof", "round %s has no proof: %s", ref, err)
 	}
+	if missing, ok := errors.AsType[*storage.MissingError](err); ok && missing.Pruned {
+		return api.Refuse("pruned", "round %s or its session precedes the history that is kept: %w", ref, missing)
+	}
 	if unread, ok := errors.AsType[*unreadError](err); ok {
 		err = ReadError(unread.seq, unread.err)
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/router"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // ErasePlayer removes the link between a player and their wallets (PROTOCOL 52). Every step is
@@ -25,13 +26,20 @@ func (p protection) ErasePlayer(ctx context.Context, req *edgereelv1.ErasePlayer
 		return nil, err
 	}
 	e.wallets, e.blocks = walletsOf(e.found, errs), newestCopy(e.found, errs)
+	ids := make([]wallet.ID, len(e.wallets))
+	for i, w := range e.wallets {
+		ids[i], _ = wallet.ParseID(w.id) // a shard has returned it
+		if p.cfg.Retention != nil && p.cfg.Retention.Holds(ids[i]) {
+			return nil, api.Refuse("legal_hold", "wallet %s is under a legal hold", w.id)
+		}
+	}
 	if err := e.closeWallets(ctx, true); err != nil {
 		return nil, err
 	}
 	if err := e.carryOut(ctx); err != nil {
 		return nil, err
 	}
-	res := &edgereelv1.ErasePlayerResponse{Blocks: activeBlocks(e.blocks), Remains: p.remains(e.blocks.GetBlocksNumber() != 0)}
+	res := &edgereelv1.ErasePlayerResponse{Blocks: activeBlocks(e.blocks), Remains: p.remains(ids, e.blocks.GetBlocksNumber() != 0)}
 	for _, w := range e.wallets {
 		res.Wallets = append(res.Wallets, w.id)
 	}

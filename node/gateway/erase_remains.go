@@ -1,12 +1,29 @@
 package gateway
 
-import edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+import (
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// Retention tells an erasure how long history is kept.
+type Retention interface {
+	// Expiry returns when the wallets' operations so far will be due for pruning, or 0 if there is no date.
+	Expiry(wallets []wallet.ID) (atMS int64)
+	// Holds reports whether a legal hold names a wallet.
+	Holds(id wallet.ID) bool
+}
 
 // remains lists what is left of a player who has just been erased.
-func (g *Gateway) remains(hadBlocks bool) []*edgereelv1.Remainder {
+func (g *Gateway) remains(wallets []wallet.ID, hadBlocks bool) []*edgereelv1.Remainder {
 	list := []*edgereelv1.Remainder{
 		{Kind: "ledger", Description: "Payments, rounds and limits stay under the wallet ids for as long as the journal is kept, including its archive and backup."},
 		{Kind: "free_text", Description: "Those records keep their reasons, client seeds, and ids of transactions, grants and blocks. They identify the player if such text does."},
+	}
+	if g.cfg.Retention != nil {
+		if atMS := g.cfg.Retention.Expiry(wallets); atMS != 0 {
+			list[0].UntilMs, list[1].UntilMs = atMS, atMS
+			list[0].Description = "Payments, rounds and limits stay under the wallet ids until the retention term has passed. A legal hold, the backup's retention, or newer records in the same pack can keep them longer. The closed wallets themselves stay."
+		}
 	}
 	if hadBlocks {
 		list = append(list, &edgereelv1.Remainder{

@@ -98,6 +98,8 @@ type Config struct {
 	Replica func(shard uint32) Replica
 	// History may be nil.
 	History edgereelv1connect.HistoryServiceHandler
+	// Retention may be nil.
+	Retention Retention
 	// Placement may be nil.
 	Placement edgereelv1connect.PlacementServiceHandler
 	// Feed may be nil.

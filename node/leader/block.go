@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -67,12 +68,15 @@ func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.Fi
 		}
 	}
 	noted, err := s.commit(ctx, call, wallet.ID(person[:16]), undecided, func() (wallet.Op, error) { return op, nil })
-	if err != nil && (req.GetOrder() != nil || !isCode(err, wallet.CodeUnknownWallet)) { // the empty read is only a barrier, and always fails with this code
+	repeated := storage.IsPruned(err) // the order changes nothing, and the one that is in force is old
+	if err != nil && !repeated && (req.GetOrder() != nil || !isCode(err, wallet.CodeUnknownWallet)) { // the empty read is only a barrier, and always fails with this code
 		return nil, err
 	}
 	res, err := s.playerEntries(ctx, call, req.GetPlayer())
 	if err == nil && req.GetOrder() != nil {
-		res.Number = wallet.OrderNumber(noted.Epoch, noted.Seq)
+		if res.Number = wallet.OrderNumber(noted.Epoch, noted.Seq); repeated {
+			res.Number = res.GetBlocksNumber()
+		}
 	}
 	return res, err
 }
@@ -108,7 +112,7 @@ func (s *Service) blockWallet(ctx context.Context, call *Call, req *edgereelv1.B
 	op := order(call, req.GetOrder())
 	op.Wallet = id
 	if _, err := s.commit(ctx, call, id, func(sh *wallet.Shard) (*wallet.Result, error) { return nil, call.own(sh, id) },
-		func() (wallet.Op, error) { return op, nil }); err != nil {
+		func() (wallet.Op, error) { return op, nil }); err != nil && !storage.IsPruned(err) { // only a repeated order reads its record
 		return nil, err
 	}
 	ended, err := s.endSessions(ctx, call, id, 0)

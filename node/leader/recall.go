@@ -90,6 +90,8 @@ func (s *Service) unreadable(ctx context.Context, seq uint64, err error) error {
 		return err
 	case errors.As(err, &missing) && missing.WrittenOff:
 		return &wallet.Refusal{Effect: wallet.Unknown, Code: codeWrittenOff, Detail: missing.Error()}
+	case missing != nil && missing.Pruned:
+		return &prunedError{&wallet.Refusal{Effect: wallet.Unknown, Code: wallet.CodeAlreadyDecided, Detail: missing.Error()}, missing}
 	case missing != nil:
 		err = missing
 	case errors.Is(err, storage.ErrArchived):
@@ -101,3 +103,12 @@ func (s *Service) unreadable(ctx context.Context, seq uint64, err error) error {
 	}
 	return &consensus.Error{Effect: wallet.Unknown, Code: consensus.CodeUnresolved, Err: err}
 }
+
+// prunedError is the refusal for a record that has been pruned. It also satisfies [storage.IsPruned].
+type prunedError struct {
+	refusal *wallet.Refusal
+	cause   *storage.MissingError
+}
+
+func (e *prunedError) Error() string   { return e.refusal.Error() }
+func (e *prunedError) Unwrap() []error { return []error{e.refusal, e.cause} }

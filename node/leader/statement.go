@@ -6,11 +6,13 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/casino/amounts"
+	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -18,6 +20,14 @@ import (
 // newest journal record and follows the links to earlier records. Each line takes one
 // journal read, and wallet.FindBack says what finding the first page adds.
 func (s *Service) getStatement(ctx context.Context, call *Call, req *edgereelv1.GetStatementRequest) (proto.Message, error) {
+	res, err := s.readStatement(ctx, call, req)
+	if storage.IsPruned(err) { // the boundary has moved during the call
+		return s.readStatement(ctx, call, req)
+	}
+	return res, err
+}
+
+func (s *Service) readStatement(ctx context.Context, call *Call, req *edgereelv1.GetStatementRequest) (proto.Message, error) {
 	found, err := s.read(ctx, call, req.GetWallet())
 	if err != nil {
 		return nil, err
@@ -27,18 +37,42 @@ func (s *Service) getStatement(ctx context.Context, call *Call, req *edgereelv1.
 		Wallet: v.Wallet.String(), Currency: v.Currency.Code, Exponent: uint32(v.Currency.Exponent), Position: s.position(found),
 		OpeningMinor: v.BalanceMinor, ClosingMinor: v.BalanceMinor, Seamless: v.Seamless,
 	}
-	if v.LastSeq == 0 {
-		res.Earlier = v.Seq
-		return res, nil
-	}
 	p := &pager{trail: s.trailOf(ctx, v.Wallet), fromMS: req.GetFromMs(), toMS: req.GetToMs()}
+	if v.LastSeq <= p.boundary.Seq {
+		if res.Earlier = v.Seq; v.LastSeq != 0 {
+			res.BeginsMs = p.boundary.BeginsMS
+		}
+		return res, p.checkPeriod(res, req)
+	}
 	if p.toMS == 0 {
 		p.toMS = math.MaxInt64
 	}
 	if p.newest, err = p.read(v.LastSeq); err != nil {
 		return nil, err
 	}
-	return res, p.page(res, req)
+	if err := p.page(res, req); err != nil {
+		return nil, err
+	}
+	return res, p.checkPeriod(res, req)
+}
+
+// checkPeriod refuses a page that lies entirely in the wallet's pruned history. It would look like a
+// period without operations, with a balance that the wallet may not have had.
+func (p *pager) checkPeriod(res *edgereelv1.GetStatementResponse, req *edgereelv1.GetStatementRequest) error {
+	if res.GetBeginsMs() == 0 || len(res.GetLines()) > 0 || req.GetCursor() == "" && (req.GetToMs() == 0 || req.GetToMs() >= res.GetBeginsMs()) {
+		return nil
+	}
+	return refuse(codePruned, "the operations before %s were deleted after the retention term", time.UnixMilli(res.GetBeginsMs()).UTC().Format(time.RFC3339))
+}
+
+// noteEarlier says what precedes a record, if no statement can list that.
+func (p *pager) noteEarlier(res *edgereelv1.GetStatementResponse, r *wallet.Result) {
+	if !p.isOldest(r) {
+		return
+	}
+	if res.Earlier = r.WalletSeq - 1; r.Back != 0 {
+		res.BeginsMs = p.boundary.BeginsMS
+	}
 }
 
 // pager finds the lines of one page of a wallet's statement.
@@ -128,6 +162,9 @@ func (p *pager) fillEmpty(res *edgereelv1.GetStatementResponse, before, after *w
 	if err == nil {
 		res.OpeningMinor, res.ClosingMinor = after.BalanceBeforeMinor, after.BalanceBeforeMinor
 	}
+	if err == nil && after.Back != 0 {
+		p.noteEarlier(res, after)
+	}
 	return err
 }
 
@@ -136,9 +173,7 @@ func (p *pager) fillEmpty(res *edgereelv1.GetStatementResponse, before, after *w
 func (p *pager) fill(res *edgereelv1.GetStatementResponse, lines []*wallet.Result, newestFirst bool) error {
 	newest, oldest := lines[0], lines[len(lines)-1]
 	res.OpeningMinor, res.ClosingMinor = oldest.BalanceBeforeMinor, newest.BalanceMinor
-	if oldest.Back == 0 {
-		res.Earlier = oldest.WalletSeq - 1
-	}
+	p.noteEarlier(res, oldest)
 	for i, r := range lines {
 		if i > 0 && r.BalanceMinor != lines[i-1].BalanceBeforeMinor {
 			return fmt.Errorf("the balance of wallet %s changed between its operations %d and %d", p.id, r.WalletSeq, lines[i-1].WalletSeq)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -15,11 +16,23 @@ type trail struct {
 	ctx     context.Context
 	id      wallet.ID
 	records map[uint64]*wallet.Record
+	// boundary is where the links end, because earlier records have been pruned.
+	boundary storage.Boundary
 }
 
 func (s *Service) trailOf(ctx context.Context, id wallet.ID) *trail {
-	return &trail{s: s, ctx: ctx, id: id, records: map[uint64]*wallet.Record{}}
+	t := &trail{s: s, ctx: ctx, id: id, records: map[uint64]*wallet.Record{}}
+	if j, ok := s.cfg.Journal.(interface{ Boundary() storage.Boundary }); ok {
+		t.boundary = j.Boundary()
+	}
+	return t
 }
+
+// codePruned means that a read asks for records that were deleted after the retention term.
+const codePruned wallet.Code = "pruned"
+
+// isOldest reports whether no link leads from a record to an earlier one that is kept.
+func (t *trail) isOldest(r *wallet.Result) bool { return r.Seq-r.Back <= t.boundary.Seq || r.Back == 0 }
 
 func (t *trail) record(seq uint64) (*wallet.Record, error) {
 	if rec := t.records[seq]; rec != nil {
@@ -45,7 +58,7 @@ func (t *trail) read(seq uint64) (*wallet.Result, error) {
 }
 
 func (t *trail) before(r *wallet.Result) (*wallet.Result, error) {
-	if r.Back == 0 {
+	if t.isOldest(r) {
 		return nil, nil //nolint:nilnil // there is none
 	}
 	return t.read(r.Seq - r.Back)
@@ -54,7 +67,11 @@ func (t *trail) before(r *wallet.Result) (*wallet.Result, error) {
 // findBack is like wallet.FindBack, but skips the reads that an earlier search has made. beyond may
 // use only a record's position and time, and the result has nothing else.
 func (t *trail) findBack(newest *wallet.Result, beyond func(*wallet.Result) bool) (*wallet.Result, error) {
-	return wallet.FindBack(newest, func(seq uint64) (*wallet.Result, error) { //nolint:wrapcheck // the error is read's
+	pruned := &wallet.Result{}
+	found, err := wallet.FindBack(newest, func(seq uint64) (*wallet.Result, error) {
+		if seq <= t.boundary.Seq {
+			return pruned, nil
+		}
 		if r := t.s.links.get(seq); r != nil {
 			return r, nil
 		}
@@ -63,7 +80,11 @@ func (t *trail) findBack(newest *wallet.Result, beyond func(*wallet.Result) bool
 			t.s.links.put(r)
 		}
 		return r, err
-	}, beyond)
+	}, func(r *wallet.Result) bool { return r != pruned && beyond(r) })
+	if found == pruned {
+		found = nil
+	}
+	return found, err
 }
 
 const (

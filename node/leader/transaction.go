@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -14,6 +15,14 @@ import (
 // linearizable read, so that a lagging replica cannot report a committed transaction
 // as never seen.
 func (s *Service) lookUpTransaction(ctx context.Context, call *Call, req *edgereelv1.LookUpTransactionRequest) (proto.Message, error) {
+	res, err := s.describeTransaction(ctx, call, req)
+	if storage.IsPruned(err) {
+		return nil, refuse(codePruned, "the transaction id has been used, but its record was deleted after the retention term: do not pay again")
+	}
+	return res, err
+}
+
+func (s *Service) describeTransaction(ctx context.Context, call *Call, req *edgereelv1.LookUpTransactionRequest) (proto.Message, error) {
 	found, err := s.read(ctx, call, req.GetWallet())
 	if err != nil {
 		return nil, err
@@ -69,15 +78,23 @@ func (t *trail) searchTransaction(lastSeq uint64, nowMS int64, id string) (uint6
 	if err != nil {
 		return 0, err
 	}
-	at, err := t.findBack(newest, func(r *wallet.Result) bool { return r.TimeMS > nowMS-wallet.TransactionsKeptMS })
+	oldest := newest
+	at, err := t.findBack(newest, func(r *wallet.Result) bool {
+		oldest = r
+		return r.TimeMS > nowMS-wallet.TransactionsKeptMS
+	})
 	for n := 0; err == nil && at != nil && n < mostSearched; n++ {
 		line, err := t.line(at.Seq)
 		if err != nil || line.GetTransactionId() == id {
 			return at.Seq, err
 		}
+		oldest = at
 		if at, err = t.before(at); err != nil {
 			return 0, err
 		}
+	}
+	if err == nil && at == nil && oldest.Back != 0 { // the search has ended at the boundary
+		_, err = t.record(oldest.Seq - oldest.Back)
 	}
 	return 0, err
 }

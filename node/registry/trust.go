@@ -22,6 +22,9 @@ func (s *State) KeepsTrust() bool { return s.rules >= 2 }
 // trust record. They were released together with RTP alarms.
 func (s *State) KeepsCheckpointKeys() bool { return s.rules >= alarmRules }
 
+// KeepsRetention is like KeepsCheckpointKeys, for the retention term and the legal holds.
+func (s *State) KeepsRetention() bool { return s.rules >= alarmRules }
+
 // setTrust replaces the trust record with a newer one. Seq may increase by more than
 // one, because a registry that was recovered after losing its quorum may be several
 // updates behind the node that submits the record.

@@ -132,7 +132,9 @@ type ShardHead struct {
 	// First sequence the journal of this node still holds.
 	FirstSeq uint64 `protobuf:"varint,8,opt,name=first_seq,json=firstSeq,proto3" json:"first_seq,omitempty"`
 	// The parts of the journal that were lost and written off, in order.
-	WrittenOff    []*SequenceRange `protobuf:"bytes,9,rep,name=written_off,json=writtenOff,proto3" json:"written_off,omitempty"`
+	WrittenOff []*SequenceRange `protobuf:"bytes,9,rep,name=written_off,json=writtenOff,proto3" json:"written_off,omitempty"`
+	// Absent if nothing has been pruned.
+	Pruned        *PrunedHistory `protobuf:"bytes,10,opt,name=pruned,proto3" json:"pruned,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -230,6 +232,76 @@ func (x *ShardHead) GetWrittenOff() []*SequenceRange {
 	return nil
 }
 
+func (x *ShardHead) GetPruned() *PrunedHistory {
+	if x != nil {
+		return x.Pruned
+	}
+	return nil
+}
+
+// PrunedHistory describes the start of a journal, which was deleted after the retention term.
+type PrunedHistory struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The last sequence that was deleted, and the chain hash after it.
+	ToSeq uint64 `protobuf:"varint,1,opt,name=to_seq,json=toSeq,proto3" json:"to_seq,omitempty"`
+	Hash  string `protobuf:"bytes,2,opt,name=hash,proto3" json:"hash,omitempty"`
+	// The time of the first operation that remains.
+	BeginsMs      int64 `protobuf:"varint,3,opt,name=begins_ms,json=beginsMs,proto3" json:"begins_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PrunedHistory) Reset() {
+	*x = PrunedHistory{}
+	mi := &file_edgereel_v1_audit_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PrunedHistory) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PrunedHistory) ProtoMessage() {}
+
+func (x *PrunedHistory) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_audit_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PrunedHistory.ProtoReflect.Descriptor instead.
+func (*PrunedHistory) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *PrunedHistory) GetToSeq() uint64 {
+	if x != nil {
+		return x.ToSeq
+	}
+	return 0
+}
+
+func (x *PrunedHistory) GetHash() string {
+	if x != nil {
+		return x.Hash
+	}
+	return ""
+}
+
+func (x *PrunedHistory) GetBeginsMs() int64 {
+	if x != nil {
+		return x.BeginsMs
+	}
+	return 0
+}
+
 // SequenceRange is a range of a shard's sequence numbers, including both ends.
 type SequenceRange struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -241,7 +313,7 @@ type SequenceRange struct {
 
 func (x *SequenceRange) Reset() {
 	*x = SequenceRange{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[3]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -253,7 +325,7 @@ func (x *SequenceRange) String() string {
 func (*SequenceRange) ProtoMessage() {}
 
 func (x *SequenceRange) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[3]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -266,7 +338,7 @@ func (x *SequenceRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SequenceRange.ProtoReflect.Descriptor instead.
 func (*SequenceRange) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{3}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SequenceRange) GetFromSeq() uint64 {
@@ -293,7 +365,7 @@ type CurrencySum struct {
 
 func (x *CurrencySum) Reset() {
 	*x = CurrencySum{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[4]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -305,7 +377,7 @@ func (x *CurrencySum) String() string {
 func (*CurrencySum) ProtoMessage() {}
 
 func (x *CurrencySum) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[4]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -318,7 +390,7 @@ func (x *CurrencySum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CurrencySum.ProtoReflect.Descriptor instead.
 func (*CurrencySum) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{4}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *CurrencySum) GetCurrency() string {
@@ -345,7 +417,7 @@ type HashAtRequest struct {
 
 func (x *HashAtRequest) Reset() {
 	*x = HashAtRequest{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[5]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -357,7 +429,7 @@ func (x *HashAtRequest) String() string {
 func (*HashAtRequest) ProtoMessage() {}
 
 func (x *HashAtRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[5]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -370,7 +442,7 @@ func (x *HashAtRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HashAtRequest.ProtoReflect.Descriptor instead.
 func (*HashAtRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{5}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *HashAtRequest) GetShard() uint32 {
@@ -396,7 +468,7 @@ type HashAtResponse struct {
 
 func (x *HashAtResponse) Reset() {
 	*x = HashAtResponse{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[6]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -408,7 +480,7 @@ func (x *HashAtResponse) String() string {
 func (*HashAtResponse) ProtoMessage() {}
 
 func (x *HashAtResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[6]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -421,7 +493,7 @@ func (x *HashAtResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HashAtResponse.ProtoReflect.Descriptor instead.
 func (*HashAtResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{6}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *HashAtResponse) GetShardHash() string {
@@ -443,7 +515,7 @@ type ReadJournalRequest struct {
 
 func (x *ReadJournalRequest) Reset() {
 	*x = ReadJournalRequest{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[7]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -455,7 +527,7 @@ func (x *ReadJournalRequest) String() string {
 func (*ReadJournalRequest) ProtoMessage() {}
 
 func (x *ReadJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[7]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -468,7 +540,7 @@ func (x *ReadJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadJournalRequest.ProtoReflect.Descriptor instead.
 func (*ReadJournalRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{7}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ReadJournalRequest) GetShard() uint32 {
@@ -501,7 +573,7 @@ type ReadJournalResponse struct {
 
 func (x *ReadJournalResponse) Reset() {
 	*x = ReadJournalResponse{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[8]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -513,7 +585,7 @@ func (x *ReadJournalResponse) String() string {
 func (*ReadJournalResponse) ProtoMessage() {}
 
 func (x *ReadJournalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[8]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -526,7 +598,7 @@ func (x *ReadJournalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadJournalResponse.ProtoReflect.Descriptor instead.
 func (*ReadJournalResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{8}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ReadJournalResponse) GetEntries() []*JournalEntry {
@@ -556,7 +628,7 @@ type JournalEntry struct {
 
 func (x *JournalEntry) Reset() {
 	*x = JournalEntry{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[9]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -568,7 +640,7 @@ func (x *JournalEntry) String() string {
 func (*JournalEntry) ProtoMessage() {}
 
 func (x *JournalEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[9]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -581,7 +653,7 @@ func (x *JournalEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalEntry.ProtoReflect.Descriptor instead.
 func (*JournalEntry) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{9}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *JournalEntry) GetEpoch() uint32 {
@@ -658,7 +730,7 @@ type ReplayRequest struct {
 
 func (x *ReplayRequest) Reset() {
 	*x = ReplayRequest{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[10]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -670,7 +742,7 @@ func (x *ReplayRequest) String() string {
 func (*ReplayRequest) ProtoMessage() {}
 
 func (x *ReplayRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[10]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -683,7 +755,7 @@ func (x *ReplayRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplayRequest.ProtoReflect.Descriptor instead.
 func (*ReplayRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{10}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ReplayRequest) GetShard() uint32 {
@@ -736,7 +808,7 @@ type ReplayResponse struct {
 
 func (x *ReplayResponse) Reset() {
 	*x = ReplayResponse{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[11]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -748,7 +820,7 @@ func (x *ReplayResponse) String() string {
 func (*ReplayResponse) ProtoMessage() {}
 
 func (x *ReplayResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[11]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -761,7 +833,7 @@ func (x *ReplayResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplayResponse.ProtoReflect.Descriptor instead.
 func (*ReplayResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{11}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ReplayResponse) GetReplayed() uint64 {
@@ -802,7 +874,7 @@ type ReplayMismatch struct {
 
 func (x *ReplayMismatch) Reset() {
 	*x = ReplayMismatch{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[12]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -814,7 +886,7 @@ func (x *ReplayMismatch) String() string {
 func (*ReplayMismatch) ProtoMessage() {}
 
 func (x *ReplayMismatch) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[12]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -827,7 +899,7 @@ func (x *ReplayMismatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplayMismatch.ProtoReflect.Descriptor instead.
 func (*ReplayMismatch) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{12}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ReplayMismatch) GetShardSeq() uint64 {
@@ -856,7 +928,7 @@ type ExportRoundRequest struct {
 
 func (x *ExportRoundRequest) Reset() {
 	*x = ExportRoundRequest{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[13]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -868,7 +940,7 @@ func (x *ExportRoundRequest) String() string {
 func (*ExportRoundRequest) ProtoMessage() {}
 
 func (x *ExportRoundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[13]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -881,7 +953,7 @@ func (x *ExportRoundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRoundRequest.ProtoReflect.Descriptor instead.
 func (*ExportRoundRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{13}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ExportRoundRequest) GetRound() string {
@@ -920,7 +992,7 @@ type ExportRoundResponse struct {
 
 func (x *ExportRoundResponse) Reset() {
 	*x = ExportRoundResponse{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[14]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -932,7 +1004,7 @@ func (x *ExportRoundResponse) String() string {
 func (*ExportRoundResponse) ProtoMessage() {}
 
 func (x *ExportRoundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[14]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -945,7 +1017,7 @@ func (x *ExportRoundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRoundResponse.ProtoReflect.Descriptor instead.
 func (*ExportRoundResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{14}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ExportRoundResponse) GetShard() uint32 {
@@ -1001,7 +1073,7 @@ type GetCheckpointRequest struct {
 
 func (x *GetCheckpointRequest) Reset() {
 	*x = GetCheckpointRequest{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[15]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1013,7 +1085,7 @@ func (x *GetCheckpointRequest) String() string {
 func (*GetCheckpointRequest) ProtoMessage() {}
 
 func (x *GetCheckpointRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[15]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1026,7 +1098,7 @@ func (x *GetCheckpointRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCheckpointRequest.ProtoReflect.Descriptor instead.
 func (*GetCheckpointRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{15}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GetCheckpointRequest) GetShard() uint32 {
@@ -1058,7 +1130,7 @@ type GetCheckpointResponse struct {
 
 func (x *GetCheckpointResponse) Reset() {
 	*x = GetCheckpointResponse{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[16]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1070,7 +1142,7 @@ func (x *GetCheckpointResponse) String() string {
 func (*GetCheckpointResponse) ProtoMessage() {}
 
 func (x *GetCheckpointResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[16]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1083,7 +1155,7 @@ func (x *GetCheckpointResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCheckpointResponse.ProtoReflect.Descriptor instead.
 func (*GetCheckpointResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{16}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *GetCheckpointResponse) GetCheckpoint() string {
@@ -1117,7 +1189,7 @@ type ConsistencyProof struct {
 
 func (x *ConsistencyProof) Reset() {
 	*x = ConsistencyProof{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[17]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1129,7 +1201,7 @@ func (x *ConsistencyProof) String() string {
 func (*ConsistencyProof) ProtoMessage() {}
 
 func (x *ConsistencyProof) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[17]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1142,7 +1214,7 @@ func (x *ConsistencyProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsistencyProof.ProtoReflect.Descriptor instead.
 func (*ConsistencyProof) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{17}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ConsistencyProof) GetHashes() [][]byte {
@@ -1166,7 +1238,7 @@ type AddVoterRequest struct {
 
 func (x *AddVoterRequest) Reset() {
 	*x = AddVoterRequest{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[18]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1178,7 +1250,7 @@ func (x *AddVoterRequest) String() string {
 func (*AddVoterRequest) ProtoMessage() {}
 
 func (x *AddVoterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[18]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1191,7 +1263,7 @@ func (x *AddVoterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddVoterRequest.ProtoReflect.Descriptor instead.
 func (*AddVoterRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{18}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AddVoterRequest) GetShard() uint32 {
@@ -1229,7 +1301,7 @@ type AddVoterResponse struct {
 
 func (x *AddVoterResponse) Reset() {
 	*x = AddVoterResponse{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[19]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1241,7 +1313,7 @@ func (x *AddVoterResponse) String() string {
 func (*AddVoterResponse) ProtoMessage() {}
 
 func (x *AddVoterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[19]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1254,7 +1326,7 @@ func (x *AddVoterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddVoterResponse.ProtoReflect.Descriptor instead.
 func (*AddVoterResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{19}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AddVoterResponse) GetVoter() bool {
@@ -1296,7 +1368,7 @@ type RemoveVoterRequest struct {
 
 func (x *RemoveVoterRequest) Reset() {
 	*x = RemoveVoterRequest{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[20]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1308,7 +1380,7 @@ func (x *RemoveVoterRequest) String() string {
 func (*RemoveVoterRequest) ProtoMessage() {}
 
 func (x *RemoveVoterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[20]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1321,7 +1393,7 @@ func (x *RemoveVoterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveVoterRequest.ProtoReflect.Descriptor instead.
 func (*RemoveVoterRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{20}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RemoveVoterRequest) GetShard() uint32 {
@@ -1347,7 +1419,7 @@ type RemoveVoterResponse struct {
 
 func (x *RemoveVoterResponse) Reset() {
 	*x = RemoveVoterResponse{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[21]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1359,7 +1431,7 @@ func (x *RemoveVoterResponse) String() string {
 func (*RemoveVoterResponse) ProtoMessage() {}
 
 func (x *RemoveVoterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[21]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1372,7 +1444,7 @@ func (x *RemoveVoterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveVoterResponse.ProtoReflect.Descriptor instead.
 func (*RemoveVoterResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{21}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RemoveVoterResponse) GetVoters() []string {
@@ -1391,7 +1463,7 @@ type DrainRequest struct {
 
 func (x *DrainRequest) Reset() {
 	*x = DrainRequest{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[22]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1403,7 +1475,7 @@ func (x *DrainRequest) String() string {
 func (*DrainRequest) ProtoMessage() {}
 
 func (x *DrainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[22]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1416,7 +1488,7 @@ func (x *DrainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainRequest.ProtoReflect.Descriptor instead.
 func (*DrainRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{22}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DrainRequest) GetNode() string {
@@ -1434,7 +1506,7 @@ type DrainResponse struct {
 
 func (x *DrainResponse) Reset() {
 	*x = DrainResponse{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[23]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1446,7 +1518,7 @@ func (x *DrainResponse) String() string {
 func (*DrainResponse) ProtoMessage() {}
 
 func (x *DrainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[23]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1459,7 +1531,7 @@ func (x *DrainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainResponse.ProtoReflect.Descriptor instead.
 func (*DrainResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{23}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{24}
 }
 
 type StatusRequest struct {
@@ -1472,7 +1544,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[24]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1484,7 +1556,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[24]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1497,7 +1569,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{24}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *StatusRequest) GetWithMetrics() bool {
@@ -1535,7 +1607,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[25]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1547,7 +1619,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[25]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1560,7 +1632,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{25}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -1670,7 +1742,7 @@ type ModuleStatus struct {
 
 func (x *ModuleStatus) Reset() {
 	*x = ModuleStatus{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[26]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1682,7 +1754,7 @@ func (x *ModuleStatus) String() string {
 func (*ModuleStatus) ProtoMessage() {}
 
 func (x *ModuleStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[26]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1695,7 +1767,7 @@ func (x *ModuleStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModuleStatus.ProtoReflect.Descriptor instead.
 func (*ModuleStatus) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{26}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ModuleStatus) GetDigest() string {
@@ -1739,7 +1811,7 @@ type RegistryStatus struct {
 
 func (x *RegistryStatus) Reset() {
 	*x = RegistryStatus{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[27]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1751,7 +1823,7 @@ func (x *RegistryStatus) String() string {
 func (*RegistryStatus) ProtoMessage() {}
 
 func (x *RegistryStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[27]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1764,7 +1836,7 @@ func (x *RegistryStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryStatus.ProtoReflect.Descriptor instead.
 func (*RegistryStatus) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{27}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RegistryStatus) GetVoters() []string {
@@ -1813,7 +1885,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[28]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1825,7 +1897,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[28]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1838,7 +1910,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{28}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Member) GetNode() string {
@@ -1947,7 +2019,7 @@ type ShardStatus struct {
 
 func (x *ShardStatus) Reset() {
 	*x = ShardStatus{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[29]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1959,7 +2031,7 @@ func (x *ShardStatus) String() string {
 func (*ShardStatus) ProtoMessage() {}
 
 func (x *ShardStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[29]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1972,7 +2044,7 @@ func (x *ShardStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardStatus.ProtoReflect.Descriptor instead.
 func (*ShardStatus) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{29}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ShardStatus) GetShard() uint32 {
@@ -2087,7 +2159,7 @@ type ShardLoad struct {
 
 func (x *ShardLoad) Reset() {
 	*x = ShardLoad{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[30]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2099,7 +2171,7 @@ func (x *ShardLoad) String() string {
 func (*ShardLoad) ProtoMessage() {}
 
 func (x *ShardLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[30]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2112,7 +2184,7 @@ func (x *ShardLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardLoad.ProtoReflect.Descriptor instead.
 func (*ShardLoad) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{30}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ShardLoad) GetOperationsPerSecond() uint32 {
@@ -2145,7 +2217,7 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x11GetShardsResponse\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12.\n" +
 	"\x06shards\x18\x02 \x03(\v2\x16.edgereel.v1.ShardHeadR\x06shards\x12!\n" +
-	"\fother_shards\x18\x03 \x03(\rR\votherShards\"\xb6\x02\n" +
+	"\fother_shards\x18\x03 \x03(\rR\votherShards\"\xea\x02\n" +
 	"\tShardHead\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\rR\x05epoch\x12\x1b\n" +
@@ -2158,7 +2230,13 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"openRounds\x12\x1b\n" +
 	"\tfirst_seq\x18\b \x01(\x04R\bfirstSeq\x12;\n" +
 	"\vwritten_off\x18\t \x03(\v2\x1a.edgereel.v1.SequenceRangeR\n" +
-	"writtenOff\"A\n" +
+	"writtenOff\x122\n" +
+	"\x06pruned\x18\n" +
+	" \x01(\v2\x1a.edgereel.v1.PrunedHistoryR\x06pruned\"W\n" +
+	"\rPrunedHistory\x12\x15\n" +
+	"\x06to_seq\x18\x01 \x01(\x04R\x05toSeq\x12\x12\n" +
+	"\x04hash\x18\x02 \x01(\tR\x04hash\x12\x1b\n" +
+	"\tbegins_ms\x18\x03 \x01(\x03R\bbeginsMs\"A\n" +
 	"\rSequenceRange\x12\x19\n" +
 	"\bfrom_seq\x18\x01 \x01(\x04R\afromSeq\x12\x15\n" +
 	"\x06to_seq\x18\x02 \x01(\x04R\x05toSeq\"F\n" +
@@ -2338,81 +2416,83 @@ func file_edgereel_v1_audit_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_audit_proto_rawDescData
 }
 
-var file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
 var file_edgereel_v1_audit_proto_goTypes = []any{
 	(*GetShardsRequest)(nil),      // 0: edgereel.v1.GetShardsRequest
 	(*GetShardsResponse)(nil),     // 1: edgereel.v1.GetShardsResponse
 	(*ShardHead)(nil),             // 2: edgereel.v1.ShardHead
-	(*SequenceRange)(nil),         // 3: edgereel.v1.SequenceRange
-	(*CurrencySum)(nil),           // 4: edgereel.v1.CurrencySum
-	(*HashAtRequest)(nil),         // 5: edgereel.v1.HashAtRequest
-	(*HashAtResponse)(nil),        // 6: edgereel.v1.HashAtResponse
-	(*ReadJournalRequest)(nil),    // 7: edgereel.v1.ReadJournalRequest
-	(*ReadJournalResponse)(nil),   // 8: edgereel.v1.ReadJournalResponse
-	(*JournalEntry)(nil),          // 9: edgereel.v1.JournalEntry
-	(*ReplayRequest)(nil),         // 10: edgereel.v1.ReplayRequest
-	(*ReplayResponse)(nil),        // 11: edgereel.v1.ReplayResponse
-	(*ReplayMismatch)(nil),        // 12: edgereel.v1.ReplayMismatch
-	(*ExportRoundRequest)(nil),    // 13: edgereel.v1.ExportRoundRequest
-	(*ExportRoundResponse)(nil),   // 14: edgereel.v1.ExportRoundResponse
-	(*GetCheckpointRequest)(nil),  // 15: edgereel.v1.GetCheckpointRequest
-	(*GetCheckpointResponse)(nil), // 16: edgereel.v1.GetCheckpointResponse
-	(*ConsistencyProof)(nil),      // 17: edgereel.v1.ConsistencyProof
-	(*AddVoterRequest)(nil),       // 18: edgereel.v1.AddVoterRequest
-	(*AddVoterResponse)(nil),      // 19: edgereel.v1.AddVoterResponse
-	(*RemoveVoterRequest)(nil),    // 20: edgereel.v1.RemoveVoterRequest
-	(*RemoveVoterResponse)(nil),   // 21: edgereel.v1.RemoveVoterResponse
-	(*DrainRequest)(nil),          // 22: edgereel.v1.DrainRequest
-	(*DrainResponse)(nil),         // 23: edgereel.v1.DrainResponse
-	(*StatusRequest)(nil),         // 24: edgereel.v1.StatusRequest
-	(*StatusResponse)(nil),        // 25: edgereel.v1.StatusResponse
-	(*ModuleStatus)(nil),          // 26: edgereel.v1.ModuleStatus
-	(*RegistryStatus)(nil),        // 27: edgereel.v1.RegistryStatus
-	(*Member)(nil),                // 28: edgereel.v1.Member
-	(*ShardStatus)(nil),           // 29: edgereel.v1.ShardStatus
-	(*ShardLoad)(nil),             // 30: edgereel.v1.ShardLoad
+	(*PrunedHistory)(nil),         // 3: edgereel.v1.PrunedHistory
+	(*SequenceRange)(nil),         // 4: edgereel.v1.SequenceRange
+	(*CurrencySum)(nil),           // 5: edgereel.v1.CurrencySum
+	(*HashAtRequest)(nil),         // 6: edgereel.v1.HashAtRequest
+	(*HashAtResponse)(nil),        // 7: edgereel.v1.HashAtResponse
+	(*ReadJournalRequest)(nil),    // 8: edgereel.v1.ReadJournalRequest
+	(*ReadJournalResponse)(nil),   // 9: edgereel.v1.ReadJournalResponse
+	(*JournalEntry)(nil),          // 10: edgereel.v1.JournalEntry
+	(*ReplayRequest)(nil),         // 11: edgereel.v1.ReplayRequest
+	(*ReplayResponse)(nil),        // 12: edgereel.v1.ReplayResponse
+	(*ReplayMismatch)(nil),        // 13: edgereel.v1.ReplayMismatch
+	(*ExportRoundRequest)(nil),    // 14: edgereel.v1.ExportRoundRequest
+	(*ExportRoundResponse)(nil),   // 15: edgereel.v1.ExportRoundResponse
+	(*GetCheckpointRequest)(nil),  // 16: edgereel.v1.GetCheckpointRequest
+	(*GetCheckpointResponse)(nil), // 17: edgereel.v1.GetCheckpointResponse
+	(*ConsistencyProof)(nil),      // 18: edgereel.v1.ConsistencyProof
+	(*AddVoterRequest)(nil),       // 19: edgereel.v1.AddVoterRequest
+	(*AddVoterResponse)(nil),      // 20: edgereel.v1.AddVoterResponse
+	(*RemoveVoterRequest)(nil),    // 21: edgereel.v1.RemoveVoterRequest
+	(*RemoveVoterResponse)(nil),   // 22: edgereel.v1.RemoveVoterResponse
+	(*DrainRequest)(nil),          // 23: edgereel.v1.DrainRequest
+	(*DrainResponse)(nil),         // 24: edgereel.v1.DrainResponse
+	(*StatusRequest)(nil),         // 25: edgereel.v1.StatusRequest
+	(*StatusResponse)(nil),        // 26: edgereel.v1.StatusResponse
+	(*ModuleStatus)(nil),          // 27: edgereel.v1.ModuleStatus
+	(*RegistryStatus)(nil),        // 28: edgereel.v1.RegistryStatus
+	(*Member)(nil),                // 29: edgereel.v1.Member
+	(*ShardStatus)(nil),           // 30: edgereel.v1.ShardStatus
+	(*ShardLoad)(nil),             // 31: edgereel.v1.ShardLoad
 }
 var file_edgereel_v1_audit_proto_depIdxs = []int32{
 	2,  // 0: edgereel.v1.GetShardsResponse.shards:type_name -> edgereel.v1.ShardHead
-	4,  // 1: edgereel.v1.ShardHead.sums:type_name -> edgereel.v1.CurrencySum
-	3,  // 2: edgereel.v1.ShardHead.written_off:type_name -> edgereel.v1.SequenceRange
-	9,  // 3: edgereel.v1.ReadJournalResponse.entries:type_name -> edgereel.v1.JournalEntry
-	12, // 4: edgereel.v1.ReplayResponse.mismatches:type_name -> edgereel.v1.ReplayMismatch
-	9,  // 5: edgereel.v1.ExportRoundResponse.entries:type_name -> edgereel.v1.JournalEntry
-	17, // 6: edgereel.v1.GetCheckpointResponse.proofs:type_name -> edgereel.v1.ConsistencyProof
-	28, // 7: edgereel.v1.StatusResponse.members:type_name -> edgereel.v1.Member
-	29, // 8: edgereel.v1.StatusResponse.shards:type_name -> edgereel.v1.ShardStatus
-	26, // 9: edgereel.v1.StatusResponse.modules:type_name -> edgereel.v1.ModuleStatus
-	27, // 10: edgereel.v1.StatusResponse.registry:type_name -> edgereel.v1.RegistryStatus
-	3,  // 11: edgereel.v1.ShardStatus.missing:type_name -> edgereel.v1.SequenceRange
-	3,  // 12: edgereel.v1.ShardStatus.lost:type_name -> edgereel.v1.SequenceRange
-	3,  // 13: edgereel.v1.ShardStatus.written_off:type_name -> edgereel.v1.SequenceRange
-	30, // 14: edgereel.v1.ShardStatus.load:type_name -> edgereel.v1.ShardLoad
-	0,  // 15: edgereel.v1.AuditService.GetShards:input_type -> edgereel.v1.GetShardsRequest
-	5,  // 16: edgereel.v1.AuditService.HashAt:input_type -> edgereel.v1.HashAtRequest
-	7,  // 17: edgereel.v1.AuditService.ReadJournal:input_type -> edgereel.v1.ReadJournalRequest
-	10, // 18: edgereel.v1.AuditService.Replay:input_type -> edgereel.v1.ReplayRequest
-	13, // 19: edgereel.v1.AuditService.ExportRound:input_type -> edgereel.v1.ExportRoundRequest
-	15, // 20: edgereel.v1.AuditService.GetCheckpoint:input_type -> edgereel.v1.GetCheckpointRequest
-	24, // 21: edgereel.v1.ClusterService.Status:input_type -> edgereel.v1.StatusRequest
-	18, // 22: edgereel.v1.ClusterService.AddVoter:input_type -> edgereel.v1.AddVoterRequest
-	20, // 23: edgereel.v1.ClusterService.RemoveVoter:input_type -> edgereel.v1.RemoveVoterRequest
-	22, // 24: edgereel.v1.ClusterService.Drain:input_type -> edgereel.v1.DrainRequest
-	1,  // 25: edgereel.v1.AuditService.GetShards:output_type -> edgereel.v1.GetShardsResponse
-	6,  // 26: edgereel.v1.AuditService.HashAt:output_type -> edgereel.v1.HashAtResponse
-	8,  // 27: edgereel.v1.AuditService.ReadJournal:output_type -> edgereel.v1.ReadJournalResponse
-	11, // 28: edgereel.v1.AuditService.Replay:output_type -> edgereel.v1.ReplayResponse
-	14, // 29: edgereel.v1.AuditService.ExportRound:output_type -> edgereel.v1.ExportRoundResponse
-	16, // 30: edgereel.v1.AuditService.GetCheckpoint:output_type -> edgereel.v1.GetCheckpointResponse
-	25, // 31: edgereel.v1.ClusterService.Status:output_type -> edgereel.v1.StatusResponse
-	19, // 32: edgereel.v1.ClusterService.AddVoter:output_type -> edgereel.v1.AddVoterResponse
-	21, // 33: edgereel.v1.ClusterService.RemoveVoter:output_type -> edgereel.v1.RemoveVoterResponse
-	23, // 34: edgereel.v1.ClusterService.Drain:output_type -> edgereel.v1.DrainResponse
-	25, // [25:35] is the sub-list for method output_type
-	15, // [15:25] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	5,  // 1: edgereel.v1.ShardHead.sums:type_name -> edgereel.v1.CurrencySum
+	4,  // 2: edgereel.v1.ShardHead.written_off:type_name -> edgereel.v1.SequenceRange
+	3,  // 3: edgereel.v1.ShardHead.pruned:type_name -> edgereel.v1.PrunedHistory
+	10, // 4: edgereel.v1.ReadJournalResponse.entries:type_name -> edgereel.v1.JournalEntry
+	13, // 5: edgereel.v1.ReplayResponse.mismatches:type_name -> edgereel.v1.ReplayMismatch
+	10, // 6: edgereel.v1.ExportRoundResponse.entries:type_name -> edgereel.v1.JournalEntry
+	18, // 7: edgereel.v1.GetCheckpointResponse.proofs:type_name -> edgereel.v1.ConsistencyProof
+	29, // 8: edgereel.v1.StatusResponse.members:type_name -> edgereel.v1.Member
+	30, // 9: edgereel.v1.StatusResponse.shards:type_name -> edgereel.v1.ShardStatus
+	27, // 10: edgereel.v1.StatusResponse.modules:type_name -> edgereel.v1.ModuleStatus
+	28, // 11: edgereel.v1.StatusResponse.registry:type_name -> edgereel.v1.RegistryStatus
+	4,  // 12: edgereel.v1.ShardStatus.missing:type_name -> edgereel.v1.SequenceRange
+	4,  // 13: edgereel.v1.ShardStatus.lost:type_name -> edgereel.v1.SequenceRange
+	4,  // 14: edgereel.v1.ShardStatus.written_off:type_name -> edgereel.v1.SequenceRange
+	31, // 15: edgereel.v1.ShardStatus.load:type_name -> edgereel.v1.ShardLoad
+	0,  // 16: edgereel.v1.AuditService.GetShards:input_type -> edgereel.v1.GetShardsRequest
+	6,  // 17: edgereel.v1.AuditService.HashAt:input_type -> edgereel.v1.HashAtRequest
+	8,  // 18: edgereel.v1.AuditService.ReadJournal:input_type -> edgereel.v1.ReadJournalRequest
+	11, // 19: edgereel.v1.AuditService.Replay:input_type -> edgereel.v1.ReplayRequest
+	14, // 20: edgereel.v1.AuditService.ExportRound:input_type -> edgereel.v1.ExportRoundRequest
+	16, // 21: edgereel.v1.AuditService.GetCheckpoint:input_type -> edgereel.v1.GetCheckpointRequest
+	25, // 22: edgereel.v1.ClusterService.Status:input_type -> edgereel.v1.StatusRequest
+	19, // 23: edgereel.v1.ClusterService.AddVoter:input_type -> edgereel.v1.AddVoterRequest
+	21, // 24: edgereel.v1.ClusterService.RemoveVoter:input_type -> edgereel.v1.RemoveVoterRequest
+	23, // 25: edgereel.v1.ClusterService.Drain:input_type -> edgereel.v1.DrainRequest
+	1,  // 26: edgereel.v1.AuditService.GetShards:output_type -> edgereel.v1.GetShardsResponse
+	7,  // 27: edgereel.v1.AuditService.HashAt:output_type -> edgereel.v1.HashAtResponse
+	9,  // 28: edgereel.v1.AuditService.ReadJournal:output_type -> edgereel.v1.ReadJournalResponse
+	12, // 29: edgereel.v1.AuditService.Replay:output_type -> edgereel.v1.ReplayResponse
+	15, // 30: edgereel.v1.AuditService.ExportRound:output_type -> edgereel.v1.ExportRoundResponse
+	17, // 31: edgereel.v1.AuditService.GetCheckpoint:output_type -> edgereel.v1.GetCheckpointResponse
+	26, // 32: edgereel.v1.ClusterService.Status:output_type -> edgereel.v1.StatusResponse
+	20, // 33: edgereel.v1.ClusterService.AddVoter:output_type -> edgereel.v1.AddVoterResponse
+	22, // 34: edgereel.v1.ClusterService.RemoveVoter:output_type -> edgereel.v1.RemoveVoterResponse
+	24, // 35: edgereel.v1.ClusterService.Drain:output_type -> edgereel.v1.DrainResponse
+	26, // [26:36] is the sub-list for method output_type
+	16, // [16:26] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_audit_proto_init() }
@@ -2420,14 +2500,14 @@ func file_edgereel_v1_audit_proto_init() {
 	if File_edgereel_v1_audit_proto != nil {
 		return
 	}
-	file_edgereel_v1_audit_proto_msgTypes[28].OneofWrappers = []any{}
+	file_edgereel_v1_audit_proto_msgTypes[29].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_audit_proto_rawDesc), len(file_edgereel_v1_audit_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   31,
+			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -189,8 +189,8 @@ type FollowResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Events []*FeedEvent           `protobuf:"bytes,1,rep,name=events,proto3" json:"events,omitempty"`
 	Rewind *Rewind                `protobuf:"bytes,2,opt,name=rewind,proto3" json:"rewind,omitempty"`
-	// Records that were lost and written off. Their operations remain in effect, but their
-	// events cannot be delivered.
+	// Records that were lost and written off, or pruned. Their operations remain in effect, but
+	// their events cannot be delivered.
 	Gap *SequenceRange `protobuf:"bytes,3,opt,name=gap,proto3" json:"gap,omitempty"`
 	// Where to continue. Store it atomically with the rest of the response.
 	Cursor *Cursor `protobuf:"bytes,4,opt,name=cursor,proto3" json:"cursor,omitempty"`
@@ -202,7 +202,10 @@ type FollowResponse struct {
 	HeadSeq uint64 `protobuf:"varint,6,opt,name=head_seq,json=headSeq,proto3" json:"head_seq,omitempty"`
 	// The number of shards in the cluster. If it exceeds the number that DescribeFeed returned,
 	// call that again, and follow the added shards from their beginning.
-	ShardCount    uint32 `protobuf:"varint,7,opt,name=shard_count,json=shardCount,proto3" json:"shard_count,omitempty"`
+	ShardCount uint32 `protobuf:"varint,7,opt,name=shard_count,json=shardCount,proto3" json:"shard_count,omitempty"`
+	// Set if gap is the history that was deleted after the retention term. Only a caller that
+	// starts at the beginning gets such a gap. A cursor inside it is refused with "pruned".
+	Pruned        *PrunedHistory `protobuf:"bytes,8,opt,name=pruned,proto3" json:"pruned,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -284,6 +287,13 @@ func (x *FollowResponse) GetShardCount() uint32 {
 		return x.ShardCount
 	}
 	return 0
+}
+
+func (x *FollowResponse) GetPruned() *PrunedHistory {
+	if x != nil {
+		return x.Pruned
+	}
+	return nil
 }
 
 // Cursor is the position after a record of a shard's ledger.
@@ -915,7 +925,7 @@ const file_edgereel_v1_feed_proto_rawDesc = "" +
 	"\tfrom_head\x18\x02 \x01(\bR\bfromHead\x12\x1a\n" +
 	"\boperator\x18\x03 \x01(\tR\boperator\x12\x1f\n" +
 	"\vwith_output\x18\x04 \x01(\bR\n" +
-	"withOutput\"\xa7\x02\n" +
+	"withOutput\"\xdb\x02\n" +
 	"\x0eFollowResponse\x12.\n" +
 	"\x06events\x18\x01 \x03(\v2\x16.edgereel.v1.FeedEventR\x06events\x12+\n" +
 	"\x06rewind\x18\x02 \x01(\v2\x13.edgereel.v1.RewindR\x06rewind\x12,\n" +
@@ -924,7 +934,8 @@ const file_edgereel_v1_feed_proto_rawDesc = "" +
 	"\fwatermark_ms\x18\x05 \x01(\x03R\vwatermarkMs\x12\x19\n" +
 	"\bhead_seq\x18\x06 \x01(\x04R\aheadSeq\x12\x1f\n" +
 	"\vshard_count\x18\a \x01(\rR\n" +
-	"shardCount\"\x8b\x01\n" +
+	"shardCount\x122\n" +
+	"\x06pruned\x18\b \x01(\v2\x1a.edgereel.v1.PrunedHistoryR\x06pruned\"\x8b\x01\n" +
 	"\x06Cursor\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\rR\x05epoch\x12\x10\n" +
@@ -1025,24 +1036,26 @@ var file_edgereel_v1_feed_proto_goTypes = []any{
 	(*FeedEvent)(nil),            // 7: edgereel.v1.FeedEvent
 	nil,                          // 8: edgereel.v1.FeedEvent.DetailsEntry
 	(*SequenceRange)(nil),        // 9: edgereel.v1.SequenceRange
+	(*PrunedHistory)(nil),        // 10: edgereel.v1.PrunedHistory
 }
 var file_edgereel_v1_feed_proto_depIdxs = []int32{
-	4, // 0: edgereel.v1.FollowRequest.after:type_name -> edgereel.v1.Cursor
-	7, // 1: edgereel.v1.FollowResponse.events:type_name -> edgereel.v1.FeedEvent
-	6, // 2: edgereel.v1.FollowResponse.rewind:type_name -> edgereel.v1.Rewind
-	9, // 3: edgereel.v1.FollowResponse.gap:type_name -> edgereel.v1.SequenceRange
-	4, // 4: edgereel.v1.FollowResponse.cursor:type_name -> edgereel.v1.Cursor
-	5, // 5: edgereel.v1.Cursor.epochs:type_name -> edgereel.v1.EpochStart
-	8, // 6: edgereel.v1.FeedEvent.details:type_name -> edgereel.v1.FeedEvent.DetailsEntry
-	2, // 7: edgereel.v1.FeedService.Follow:input_type -> edgereel.v1.FollowRequest
-	0, // 8: edgereel.v1.FeedService.DescribeFeed:input_type -> edgereel.v1.DescribeFeedRequest
-	3, // 9: edgereel.v1.FeedService.Follow:output_type -> edgereel.v1.FollowResponse
-	1, // 10: edgereel.v1.FeedService.DescribeFeed:output_type -> edgereel.v1.DescribeFeedResponse
-	9, // [9:11] is the sub-list for method output_type
-	7, // [7:9] is the sub-list for method input_type
-	7, // [7:7] is the sub-list for extension type_name
-	7, // [7:7] is the sub-list for extension extendee
-	0, // [0:7] is the sub-list for field type_name
+	4,  // 0: edgereel.v1.FollowRequest.after:type_name -> edgereel.v1.Cursor
+	7,  // 1: edgereel.v1.FollowResponse.events:type_name -> edgereel.v1.FeedEvent
+	6,  // 2: edgereel.v1.FollowResponse.rewind:type_name -> edgereel.v1.Rewind
+	9,  // 3: edgereel.v1.FollowResponse.gap:type_name -> edgereel.v1.SequenceRange
+	4,  // 4: edgereel.v1.FollowResponse.cursor:type_name -> edgereel.v1.Cursor
+	10, // 5: edgereel.v1.FollowResponse.pruned:type_name -> edgereel.v1.PrunedHistory
+	5,  // 6: edgereel.v1.Cursor.epochs:type_name -> edgereel.v1.EpochStart
+	8,  // 7: edgereel.v1.FeedEvent.details:type_name -> edgereel.v1.FeedEvent.DetailsEntry
+	2,  // 8: edgereel.v1.FeedService.Follow:input_type -> edgereel.v1.FollowRequest
+	0,  // 9: edgereel.v1.FeedService.DescribeFeed:input_type -> edgereel.v1.DescribeFeedRequest
+	3,  // 10: edgereel.v1.FeedService.Follow:output_type -> edgereel.v1.FollowResponse
+	1,  // 11: edgereel.v1.FeedService.DescribeFeed:output_type -> edgereel.v1.DescribeFeedResponse
+	10, // [10:12] is the sub-list for method output_type
+	8,  // [8:10] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_feed_proto_init() }

@@ -127,6 +127,692 @@ func (*WriteOffResponse) Descriptor() ([]byte, []int) {
 	return file_edgereel_v1_history_proto_rawDescGZIP(), []int{1}
 }
 
+type GetRetentionRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetRetentionRequest) Reset() {
+	*x = GetRetentionRequest{}
+	mi := &file_edgereel_v1_history_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetRetentionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetRetentionRequest) ProtoMessage() {}
+
+func (x *GetRetentionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_history_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetRetentionRequest.ProtoReflect.Descriptor instead.
+func (*GetRetentionRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_history_proto_rawDescGZIP(), []int{2}
+}
+
+type GetRetentionResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// 0 if history is kept forever.
+	TermDays uint32 `protobuf:"varint,1,opt,name=term_days,json=termDays,proto3" json:"term_days,omitempty"`
+	// Set while proposed_days waits for a second approver.
+	Proposal      *RetentionApproval `protobuf:"bytes,2,opt,name=proposal,proto3" json:"proposal,omitempty"`
+	ProposedDays  uint32             `protobuf:"varint,3,opt,name=proposed_days,json=proposedDays,proto3" json:"proposed_days,omitempty"`
+	Holds         []*LegalHold       `protobuf:"bytes,4,rep,name=holds,proto3" json:"holds,omitempty"`
+	Shards        []*ShardRetention  `protobuf:"bytes,5,rep,name=shards,proto3" json:"shards,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetRetentionResponse) Reset() {
+	*x = GetRetentionResponse{}
+	mi := &file_edgereel_v1_history_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetRetentionResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetRetentionResponse) ProtoMessage() {}
+
+func (x *GetRetentionResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_history_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetRetentionResponse.ProtoReflect.Descriptor instead.
+func (*GetRetentionResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_history_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *GetRetentionResponse) GetTermDays() uint32 {
+	if x != nil {
+		return x.TermDays
+	}
+	return 0
+}
+
+func (x *GetRetentionResponse) GetProposal() *RetentionApproval {
+	if x != nil {
+		return x.Proposal
+	}
+	return nil
+}
+
+func (x *GetRetentionResponse) GetProposedDays() uint32 {
+	if x != nil {
+		return x.ProposedDays
+	}
+	return 0
+}
+
+func (x *GetRetentionResponse) GetHolds() []*LegalHold {
+	if x != nil {
+		return x.Holds
+	}
+	return nil
+}
+
+func (x *GetRetentionResponse) GetShards() []*ShardRetention {
+	if x != nil {
+		return x.Shards
+	}
+	return nil
+}
+
+// RetentionApproval is the first of two approvals.
+type RetentionApproval struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Person        string                 `protobuf:"bytes,1,opt,name=person,proto3" json:"person,omitempty"`
+	ExpiresAtMs   int64                  `protobuf:"varint,2,opt,name=expires_at_ms,json=expiresAtMs,proto3" json:"expires_at_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RetentionApproval) Reset() {
+	*x = RetentionApproval{}
+	mi := &file_edgereel_v1_history_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RetentionApproval) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RetentionApproval) ProtoMessage() {}
+
+func (x *RetentionApproval) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_history_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RetentionApproval.ProtoReflect.Descriptor instead.
+func (*RetentionApproval) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_history_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *RetentionApproval) GetPerson() string {
+	if x != nil {
+		return x.Person
+	}
+	return ""
+}
+
+func (x *RetentionApproval) GetExpiresAtMs() int64 {
+	if x != nil {
+		return x.ExpiresAtMs
+	}
+	return 0
+}
+
+// LegalHold keeps history beyond the term. Without an operator or a wallet, it covers the cluster.
+type LegalHold struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Name     string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Operator string                 `protobuf:"bytes,2,opt,name=operator,proto3" json:"operator,omitempty"`
+	Wallet   string                 `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// Only operations from this time on are held. 0 holds all of them.
+	FromMs     int64  `protobuf:"varint,4,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	Reason     string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
+	Person     string `protobuf:"bytes,6,opt,name=person,proto3" json:"person,omitempty"`
+	PlacedAtMs int64  `protobuf:"varint,7,opt,name=placed_at_ms,json=placedAtMs,proto3" json:"placed_at_ms,omitempty"`
+	// Set while the hold's release waits for a second approver.
+	Release       *RetentionApproval `protobuf:"bytes,8,opt,name=release,proto3" json:"release,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LegalHold) Reset() {
+	*x = LegalHold{}
+	mi := &file_edgereel_v1_history_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LegalHold) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LegalHold) ProtoMessage() {}
+
+func (x *LegalHold) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_history_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LegalHold.ProtoReflect.Descriptor instead.
+func (*LegalHold) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_history_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *LegalHold) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *LegalHold) GetOperator() string {
+	if x != nil {
+		return x.Operator
+	}
+	return ""
+}
+
+func (x *LegalHold) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *LegalHold) GetFromMs() int64 {
+	if x != nil {
+		return x.FromMs
+	}
+	return 0
+}
+
+func (x *LegalHold) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *LegalHold) GetPerson() string {
+	if x != nil {
+		return x.Person
+	}
+	return ""
+}
+
+func (x *LegalHold) GetPlacedAtMs() int64 {
+	if x != nil {
+		return x.PlacedAtMs
+	}
+	return 0
+}
+
+func (x *LegalHold) GetRelease() *RetentionApproval {
+	if x != nil {
+		return x.Release
+	}
+	return nil
+}
+
+type ShardRetention struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Shard uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
+	// Absent if nothing has been pruned.
+	Pruned *PrunedHistory `protobuf:"bytes,2,opt,name=pruned,proto3" json:"pruned,omitempty"`
+	// The reasons why history that is past the term has not been pruned.
+	HeldBack []string `protobuf:"bytes,3,rep,name=held_back,json=heldBack,proto3" json:"held_back,omitempty"`
+	// The voters that are still deleting pruned history from their disks or archives.
+	Deleting      []string `protobuf:"bytes,4,rep,name=deleting,proto3" json:"deleting,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShardRetention) Reset() {
+	*x = ShardRetention{}
+	mi := &file_edgereel_v1_history_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShardRetention) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShardRetention) ProtoMessage() {}
+
+func (x *ShardRetention) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_history_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShardRetention.ProtoReflect.Descriptor instead.
+func (*ShardRetention) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_history_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ShardRetention) GetShard() uint32 {
+	if x != nil {
+		return x.Shard
+	}
+	return 0
+}
+
+func (x *ShardRetention) GetPruned() *PrunedHistory {
+	if x != nil {
+		return x.Pruned
+	}
+	return nil
+}
+
+func (x *ShardRetention) GetHeldBack() []string {
+	if x != nil {
+		return x.HeldBack
+	}
+	return nil
+}
+
+func (x *ShardRetention) GetDeleting() []string {
+	if x != nil {
+		return x.Deleting
+	}
+	return nil
+}
+
+type SetRetentionRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// At least 124, or 0 to keep history forever.
+	TermDays uint32 `protobuf:"varint,1,opt,name=term_days,json=termDays,proto3" json:"term_days,omitempty"`
+	Person   string `protobuf:"bytes,2,opt,name=person,proto3" json:"person,omitempty"`
+	// Required.
+	Reason        string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetRetentionRequest) Reset() {
+	*x = SetRetentionRequest{}
+	mi := &file_edgereel_v1_history_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetRetentionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetRetentionRequest) ProtoMessage() {}
+
+func (x *SetRetentionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_history_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetRetentionRequest.ProtoReflect.Descriptor instead.
+func (*SetRetentionRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_history_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *SetRetentionRequest) GetTermDays() uint32 {
+	if x != nil {
+		return x.TermDays
+	}
+	return 0
+}
+
+func (x *SetRetentionRequest) GetPerson() string {
+	if x != nil {
+		return x.Person
+	}
+	return ""
+}
+
+func (x *SetRetentionRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+type SetRetentionResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Absent if the term is in effect.
+	Pending       *RetentionApproval `protobuf:"bytes,1,opt,name=pending,proto3" json:"pending,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetRetentionResponse) Reset() {
+	*x = SetRetentionResponse{}
+	mi := &file_edgereel_v1_history_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetRetentionResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetRetentionResponse) ProtoMessage() {}
+
+func (x *SetRetentionResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_history_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetRetentionResponse.ProtoReflect.Descriptor instead.
+func (*SetRetentionResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_history_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *SetRetentionResponse) GetPending() *RetentionApproval {
+	if x != nil {
+		return x.Pending
+	}
+	return nil
+}
+
+type PlaceHoldRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Up to 64 letters, digits, dots, hyphens and underscores.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// At most one of operator and wallet may be set.
+	Operator string `protobuf:"bytes,2,opt,name=operator,proto3" json:"operator,omitempty"`
+	Wallet   string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	FromMs   int64  `protobuf:"varint,4,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	Person   string `protobuf:"bytes,5,opt,name=person,proto3" json:"person,omitempty"`
+	// Required.
+	Reason        string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlaceHoldRequest) Reset() {
+	*x = PlaceHoldRequest{}
+	mi := &file_edgereel_v1_history_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlaceHoldRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlaceHoldRequest) ProtoMessage() {}
+
+func (x *PlaceHoldRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_history_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlaceHoldRequest.ProtoReflect.Descriptor instead.
+func (*PlaceHoldRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_history_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *PlaceHoldRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *PlaceHoldRequest) GetOperator() string {
+	if x != nil {
+		return x.Operator
+	}
+	return ""
+}
+
+func (x *PlaceHoldRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *PlaceHoldRequest) GetFromMs() int64 {
+	if x != nil {
+		return x.FromMs
+	}
+	return 0
+}
+
+func (x *PlaceHoldRequest) GetPerson() string {
+	if x != nil {
+		return x.Person
+	}
+	return ""
+}
+
+func (x *PlaceHoldRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+type PlaceHoldResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The shards in which a part of the held time had been pruned already.
+	TooLate       []*ShardRetention `protobuf:"bytes,1,rep,name=too_late,json=tooLate,proto3" json:"too_late,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlaceHoldResponse) Reset() {
+	*x = PlaceHoldResponse{}
+	mi := &file_edgereel_v1_history_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlaceHoldResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlaceHoldResponse) ProtoMessage() {}
+
+func (x *PlaceHoldResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_history_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlaceHoldResponse.ProtoReflect.Descriptor instead.
+func (*PlaceHoldResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_history_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *PlaceHoldResponse) GetTooLate() []*ShardRetention {
+	if x != nil {
+		return x.TooLate
+	}
+	return nil
+}
+
+type ReleaseHoldRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Name   string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Person string                 `protobuf:"bytes,2,opt,name=person,proto3" json:"person,omitempty"`
+	// Required.
+	Reason        string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReleaseHoldRequest) Reset() {
+	*x = ReleaseHoldRequest{}
+	mi := &file_edgereel_v1_history_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReleaseHoldRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReleaseHoldRequest) ProtoMessage() {}
+
+func (x *ReleaseHoldRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_history_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReleaseHoldRequest.ProtoReflect.Descriptor instead.
+func (*ReleaseHoldRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_history_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *ReleaseHoldRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ReleaseHoldRequest) GetPerson() string {
+	if x != nil {
+		return x.Person
+	}
+	return ""
+}
+
+func (x *ReleaseHoldRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+type ReleaseHoldResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Absent if the hold has been released.
+	Pending       *RetentionApproval `protobuf:"bytes,1,opt,name=pending,proto3" json:"pending,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReleaseHoldResponse) Reset() {
+	*x = ReleaseHoldResponse{}
+	mi := &file_edgereel_v1_history_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReleaseHoldResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReleaseHoldResponse) ProtoMessage() {}
+
+func (x *ReleaseHoldResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_history_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReleaseHoldResponse.ProtoReflect.Descriptor instead.
+func (*ReleaseHoldResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_history_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *ReleaseHoldResponse) GetPending() *RetentionApproval {
+	if x != nil {
+		return x.Pending
+	}
+	return nil
+}
+
 var File_edgereel_v1_history_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_history_proto_rawDesc = "" +
@@ -137,9 +823,59 @@ const file_edgereel_v1_history_proto_rawDesc = "" +
 	"\tsequences\x18\x02 \x01(\v2\x1a.edgereel.v1.SequenceRangeR\tsequences\x12\x16\n" +
 	"\x06person\x18\x03 \x01(\tR\x06person\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\"\x12\n" +
-	"\x10WriteOffResponse2Y\n" +
+	"\x10WriteOffResponse\"\x15\n" +
+	"\x13GetRetentionRequest\"\xf7\x01\n" +
+	"\x14GetRetentionResponse\x12\x1b\n" +
+	"\tterm_days\x18\x01 \x01(\rR\btermDays\x12:\n" +
+	"\bproposal\x18\x02 \x01(\v2\x1e.edgereel.v1.RetentionApprovalR\bproposal\x12#\n" +
+	"\rproposed_days\x18\x03 \x01(\rR\fproposedDays\x12,\n" +
+	"\x05holds\x18\x04 \x03(\v2\x16.edgereel.v1.LegalHoldR\x05holds\x123\n" +
+	"\x06shards\x18\x05 \x03(\v2\x1b.edgereel.v1.ShardRetentionR\x06shards\"O\n" +
+	"\x11RetentionApproval\x12\x16\n" +
+	"\x06person\x18\x01 \x01(\tR\x06person\x12\"\n" +
+	"\rexpires_at_ms\x18\x02 \x01(\x03R\vexpiresAtMs\"\xf8\x01\n" +
+	"\tLegalHold\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
+	"\boperator\x18\x02 \x01(\tR\boperator\x12\x16\n" +
+	"\x06wallet\x18\x03 \x01(\tR\x06wallet\x12\x17\n" +
+	"\afrom_ms\x18\x04 \x01(\x03R\x06fromMs\x12\x16\n" +
+	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x16\n" +
+	"\x06person\x18\x06 \x01(\tR\x06person\x12 \n" +
+	"\fplaced_at_ms\x18\a \x01(\x03R\n" +
+	"placedAtMs\x128\n" +
+	"\arelease\x18\b \x01(\v2\x1e.edgereel.v1.RetentionApprovalR\arelease\"\x93\x01\n" +
+	"\x0eShardRetention\x12\x14\n" +
+	"\x05shard\x18\x01 \x01(\rR\x05shard\x122\n" +
+	"\x06pruned\x18\x02 \x01(\v2\x1a.edgereel.v1.PrunedHistoryR\x06pruned\x12\x1b\n" +
+	"\theld_back\x18\x03 \x03(\tR\bheldBack\x12\x1a\n" +
+	"\bdeleting\x18\x04 \x03(\tR\bdeleting\"b\n" +
+	"\x13SetRetentionRequest\x12\x1b\n" +
+	"\tterm_days\x18\x01 \x01(\rR\btermDays\x12\x16\n" +
+	"\x06person\x18\x02 \x01(\tR\x06person\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"P\n" +
+	"\x14SetRetentionResponse\x128\n" +
+	"\apending\x18\x01 \x01(\v2\x1e.edgereel.v1.RetentionApprovalR\apending\"\xa3\x01\n" +
+	"\x10PlaceHoldRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
+	"\boperator\x18\x02 \x01(\tR\boperator\x12\x16\n" +
+	"\x06wallet\x18\x03 \x01(\tR\x06wallet\x12\x17\n" +
+	"\afrom_ms\x18\x04 \x01(\x03R\x06fromMs\x12\x16\n" +
+	"\x06person\x18\x05 \x01(\tR\x06person\x12\x16\n" +
+	"\x06reason\x18\x06 \x01(\tR\x06reason\"K\n" +
+	"\x11PlaceHoldResponse\x126\n" +
+	"\btoo_late\x18\x01 \x03(\v2\x1b.edgereel.v1.ShardRetentionR\atooLate\"X\n" +
+	"\x12ReleaseHoldRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
+	"\x06person\x18\x02 \x01(\tR\x06person\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"O\n" +
+	"\x13ReleaseHoldResponse\x128\n" +
+	"\apending\x18\x01 \x01(\v2\x1e.edgereel.v1.RetentionApprovalR\apending2\xa1\x03\n" +
 	"\x0eHistoryService\x12G\n" +
-	"\bWriteOff\x12\x1c.edgereel.v1.WriteOffRequest\x1a\x1d.edgereel.v1.WriteOffResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
+	"\bWriteOff\x12\x1c.edgereel.v1.WriteOffRequest\x1a\x1d.edgereel.v1.WriteOffResponse\x12S\n" +
+	"\fGetRetention\x12 .edgereel.v1.GetRetentionRequest\x1a!.edgereel.v1.GetRetentionResponse\x12S\n" +
+	"\fSetRetention\x12 .edgereel.v1.SetRetentionRequest\x1a!.edgereel.v1.SetRetentionResponse\x12J\n" +
+	"\tPlaceHold\x12\x1d.edgereel.v1.PlaceHoldRequest\x1a\x1e.edgereel.v1.PlaceHoldResponse\x12P\n" +
+	"\vReleaseHold\x12\x1f.edgereel.v1.ReleaseHoldRequest\x1a .edgereel.v1.ReleaseHoldResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
 
 var (
 	file_edgereel_v1_history_proto_rawDescOnce sync.Once
@@ -153,21 +889,49 @@ func file_edgereel_v1_history_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_history_proto_rawDescData
 }
 
-var file_edgereel_v1_history_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_edgereel_v1_history_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_edgereel_v1_history_proto_goTypes = []any{
-	(*WriteOffRequest)(nil),  // 0: edgereel.v1.WriteOffRequest
-	(*WriteOffResponse)(nil), // 1: edgereel.v1.WriteOffResponse
-	(*SequenceRange)(nil),    // 2: edgereel.v1.SequenceRange
+	(*WriteOffRequest)(nil),      // 0: edgereel.v1.WriteOffRequest
+	(*WriteOffResponse)(nil),     // 1: edgereel.v1.WriteOffResponse
+	(*GetRetentionRequest)(nil),  // 2: edgereel.v1.GetRetentionRequest
+	(*GetRetentionResponse)(nil), // 3: edgereel.v1.GetRetentionResponse
+	(*RetentionApproval)(nil),    // 4: edgereel.v1.RetentionApproval
+	(*LegalHold)(nil),            // 5: edgereel.v1.LegalHold
+	(*ShardRetention)(nil),       // 6: edgereel.v1.ShardRetention
+	(*SetRetentionRequest)(nil),  // 7: edgereel.v1.SetRetentionRequest
+	(*SetRetentionResponse)(nil), // 8: edgereel.v1.SetRetentionResponse
+	(*PlaceHoldRequest)(nil),     // 9: edgereel.v1.PlaceHoldRequest
+	(*PlaceHoldResponse)(nil),    // 10: edgereel.v1.PlaceHoldResponse
+	(*ReleaseHoldRequest)(nil),   // 11: edgereel.v1.ReleaseHoldRequest
+	(*ReleaseHoldResponse)(nil),  // 12: edgereel.v1.ReleaseHoldResponse
+	(*SequenceRange)(nil),        // 13: edgereel.v1.SequenceRange
+	(*PrunedHistory)(nil),        // 14: edgereel.v1.PrunedHistory
 }
 var file_edgereel_v1_history_proto_depIdxs = []int32{
-	2, // 0: edgereel.v1.WriteOffRequest.sequences:type_name -> edgereel.v1.SequenceRange
-	0, // 1: edgereel.v1.HistoryService.WriteOff:input_type -> edgereel.v1.WriteOffRequest
-	1, // 2: edgereel.v1.HistoryService.WriteOff:output_type -> edgereel.v1.WriteOffResponse
-	2, // [2:3] is the sub-list for method output_type
-	1, // [1:2] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	13, // 0: edgereel.v1.WriteOffRequest.sequences:type_name -> edgereel.v1.SequenceRange
+	4,  // 1: edgereel.v1.GetRetentionResponse.proposal:type_name -> edgereel.v1.RetentionApproval
+	5,  // 2: edgereel.v1.GetRetentionResponse.holds:type_name -> edgereel.v1.LegalHold
+	6,  // 3: edgereel.v1.GetRetentionResponse.shards:type_name -> edgereel.v1.ShardRetention
+	4,  // 4: edgereel.v1.LegalHold.release:type_name -> edgereel.v1.RetentionApproval
+	14, // 5: edgereel.v1.ShardRetention.pruned:type_name -> edgereel.v1.PrunedHistory
+	4,  // 6: edgereel.v1.SetRetentionResponse.pending:type_name -> edgereel.v1.RetentionApproval
+	6,  // 7: edgereel.v1.PlaceHoldResponse.too_late:type_name -> edgereel.v1.ShardRetention
+	4,  // 8: edgereel.v1.ReleaseHoldResponse.pending:type_name -> edgereel.v1.RetentionApproval
+	0,  // 9: edgereel.v1.HistoryService.WriteOff:input_type -> edgereel.v1.WriteOffRequest
+	2,  // 10: edgereel.v1.HistoryService.GetRetention:input_type -> edgereel.v1.GetRetentionRequest
+	7,  // 11: edgereel.v1.HistoryService.SetRetention:input_type -> edgereel.v1.SetRetentionRequest
+	9,  // 12: edgereel.v1.HistoryService.PlaceHold:input_type -> edgereel.v1.PlaceHoldRequest
+	11, // 13: edgereel.v1.HistoryService.ReleaseHold:input_type -> edgereel.v1.ReleaseHoldRequest
+	1,  // 14: edgereel.v1.HistoryService.WriteOff:output_type -> edgereel.v1.WriteOffResponse
+	3,  // 15: edgereel.v1.HistoryService.GetRetention:output_type -> edgereel.v1.GetRetentionResponse
+	8,  // 16: edgereel.v1.HistoryService.SetRetention:output_type -> edgereel.v1.SetRetentionResponse
+	10, // 17: edgereel.v1.HistoryService.PlaceHold:output_type -> edgereel.v1.PlaceHoldResponse
+	12, // 18: edgereel.v1.HistoryService.ReleaseHold:output_type -> edgereel.v1.ReleaseHoldResponse
+	14, // [14:19] is the sub-list for method output_type
+	9,  // [9:14] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_history_proto_init() }
@@ -182,7 +946,7 @@ func file_edgereel_v1_history_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_history_proto_rawDesc), len(file_edgereel_v1_history_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   2,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

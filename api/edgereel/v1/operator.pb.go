@@ -2537,12 +2537,15 @@ type GetStatementResponse struct {
 	// Empty on the last page.
 	NextCursor string `protobuf:"bytes,7,opt,name=next_cursor,json=nextCursor,proto3" json:"next_cursor,omitempty"`
 	// The number of earlier operations that cannot be listed because they predate ledger
-	// version 5. The opening balance includes them.
+	// version 5 or have been pruned. The opening balance includes them.
 	Earlier uint64 `protobuf:"varint,8,opt,name=earlier,proto3" json:"earlier,omitempty"`
 	// The position at which the shard was read.
 	Position *Position `protobuf:"bytes,9,opt,name=position,proto3" json:"position,omitempty"`
 	// Whether the casino keeps the balance.
-	Seamless      bool `protobuf:"varint,10,opt,name=seamless,proto3" json:"seamless,omitempty"`
+	Seamless bool `protobuf:"varint,10,opt,name=seamless,proto3" json:"seamless,omitempty"`
+	// If the earlier operations were deleted after the retention term, the time at which the
+	// history of the wallet's shard begins. Otherwise 0.
+	BeginsMs      int64 `protobuf:"varint,11,opt,name=begins_ms,json=beginsMs,proto3" json:"begins_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2645,6 +2648,13 @@ func (x *GetStatementResponse) GetSeamless() bool {
 		return x.Seamless
 	}
 	return false
+}
+
+func (x *GetStatementResponse) GetBeginsMs() int64 {
+	if x != nil {
+		return x.BeginsMs
+	}
+	return 0
 }
 
 // StatementLine is one operation of a wallet.
@@ -3337,7 +3347,7 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\x05to_ms\x18\x03 \x01(\x03R\x04toMs\x12\x14\n" +
 	"\x05limit\x18\x04 \x01(\rR\x05limit\x12\x16\n" +
 	"\x06cursor\x18\x05 \x01(\tR\x06cursor\x12!\n" +
-	"\fnewest_first\x18\x06 \x01(\bR\vnewestFirst\"\xec\x02\n" +
+	"\fnewest_first\x18\x06 \x01(\bR\vnewestFirst\"\x89\x03\n" +
 	"\x14GetStatementResponse\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1a\n" +
@@ -3350,7 +3360,8 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\aearlier\x18\b \x01(\x04R\aearlier\x121\n" +
 	"\bposition\x18\t \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12\x1a\n" +
 	"\bseamless\x18\n" +
-	" \x01(\bR\bseamless\"\xcd\b\n" +
+	" \x01(\bR\bseamless\x12\x1b\n" +
+	"\tbegins_ms\x18\v \x01(\x03R\bbeginsMs\"\xcd\b\n" +
 	"\rStatementLine\x12\x1d\n" +
 	"\n" +
 	"wallet_seq\x18\x01 \x01(\x04R\twalletSeq\x12\x17\n" +

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path"
 
 	"github.com/edgereel/edgereel/internal/util/objectstore"
 	"github.com/edgereel/edgereel/storage"
@@ -119,4 +120,19 @@ func (s *shardArchive) Remove(ctx context.Context, ref storage.SegmentRef) error
 		return err
 	}
 	return s.cache.evict(ctx, ref)
+}
+
+func (s *shardArchive) Delete(ctx context.Context, name string) error {
+	suffix := objectSuffix
+	if path.Ext(name) == ".pack" {
+		suffix = encryptedSuffix
+	}
+	if err := s.store.Delete(ctx, s.prefix+name+suffix); err != nil || s.folder == nil {
+		return err
+	}
+	// The folder may be mounted read-only, which is no failure unless it has the file.
+	if _, err := s.folder.Stat(ctx, s.prefix+name); errors.Is(err, objectstore.ErrNotFound) {
+		return nil
+	}
+	return s.folder.Delete(ctx, s.prefix+name)
 }

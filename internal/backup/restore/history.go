@@ -23,7 +23,7 @@ const sampledSegments = 32
 func (j *Job) omittedSeq(shard uint32) uint64 {
 	records := j.wanted.segmentRecords()
 	sealed := j.wanted.chains[shard].Snapshot.SealedSeq / records
-	if j.cfg.Segments == 0 || j.cfg.Segments >= sealed {
+	if j.cfg.Segments == 0 || j.cfg.Segments >= sealed || (sealed-j.cfg.Segments)*records <= j.pruned(shard).Last {
 		return 0
 	}
 	return (sealed - j.cfg.Segments) * records
@@ -80,7 +80,7 @@ func (j *Job) CheckOmitted(ctx context.Context, restored *Result) (sample Sample
 }
 
 // storedSegments returns the first sequence number of each segment up to lastSeq, newest
-// first. A segment without a manifest or an object is a defect unless it was written off.
+// first. A segment without a manifest or an object is a defect unless it was written off or pruned.
 func (j *Job) storedSegments(ctx context.Context, shard uint32, lastSeq uint64) (firsts []uint64, _ error) {
 	if lastSeq == 0 {
 		return nil, nil
@@ -93,7 +93,8 @@ func (j *Job) storedSegments(ctx context.Context, shard uint32, lastSeq uint64) 
 	if err != nil {
 		return nil, err
 	}
-	for _, lost := range (storage.Ranges{{First: 1, Last: lastSeq}}).Without(stored.With(head.WrittenOff...)...) {
+	stored = stored.Without(j.pruned(shard))
+	for _, lost := range (storage.Ranges{{First: 1, Last: lastSeq}}).Without(stored.With(head.WrittenOff...).With(j.pruned(shard))...) {
 		if err := j.tolerate(missingSegments(shard, lost.First, lost.Last)); err != nil {
 			return nil, err
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/util/objectstore"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/storage"
 )
 
 // Defects that only a restore or a verification detects.
@@ -101,6 +102,8 @@ type Job struct {
 
 	// history has the cluster's own backup, followed by those that hold older segments for it.
 	history []predecessor.Backup
+	// boundaries has the end of each shard's pruned history.
+	boundaries map[uint32]storage.Boundary
 	// needsHistoryCommand is set if voters cannot decrypt some omitted segments.
 	needsHistoryCommand bool
 	// downloads is the directory that keeps the objects during Run.
@@ -145,6 +148,9 @@ func Open(ctx context.Context, cfg Config) (*Job, error) {
 		return nil, err
 	}
 	if err := j.findHistory(ctx, cmp.Or(cfg.Live, cfg.Store)); err != nil {
+		return nil, err
+	}
+	if err := j.findBoundaries(ctx); err != nil {
 		return nil, err
 	}
 	if err := j.planOmission(ctx); err != nil {

@@ -116,7 +116,7 @@ func (j *Job) planOmission(ctx context.Context) error {
 		if j.omittedSeq(shard) == 0 {
 			continue
 		}
-		m, err := j.findSegment(ctx, shard, 1)
+		m, err := j.findSegment(ctx, shard, j.pruned(shard).Last+1)
 		if err != nil && backup.DefectOf(err) == "" && !errors.Is(err, objectstore.ErrCold) && len(j.history) == 1 {
 			return err // a predecessor's target need not be reachable
 		}

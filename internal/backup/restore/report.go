@@ -116,6 +116,8 @@ type ShardResult struct {
 	FrozenRounds int    `json:"frozen_rounds"`
 	// OmittedSeq is the sequence up to which --segments left the journal in the backup.
 	OmittedSeq uint64 `json:"omitted_seq,omitempty"`
+	// PrunedSeq is the sequence up to which the journal was deleted after the retention term.
+	PrunedSeq uint64 `json:"pruned_seq,omitempty"`
 	// These count the empty wallets, block operations and erasures from the newest state.
 	AddedWallets  int `json:"added_wallets"`
 	AddedBlocks   int `json:"added_blocks"`

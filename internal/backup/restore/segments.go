@@ -26,7 +26,10 @@ type segment struct {
 // installSegments downloads the segments that hold fromSeq to sealedSeq. The newest goes
 // first, so that the journal can check each against the hash chain of its successor.
 func (r *run) installSegments(ctx context.Context, shard uint32, journal *storage.Journal, fromSeq, sealedSeq uint64) error {
-	if fromSeq > sealedSeq {
+	if err := journal.Prune(r.boundaries[shard]); err != nil {
+		return fmt.Errorf("%w: %w", backup.ErrChainMismatch, err)
+	}
+	if fromSeq = max(fromSeq, r.pruned(shard).Last+1); fromSeq > sealedSeq {
 		return nil
 	}
 	head, err := r.newest.Head(ctx, shard)

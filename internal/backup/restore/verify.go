@@ -197,7 +197,11 @@ func (v *verifier) checkGroup(ctx context.Context, group uint32) error {
 	if err != nil {
 		return err
 	}
-	return v.checkAbsent(ctx, group, absent)
+	pruned, err := v.checkPruned(ctx, group)
+	if err != nil {
+		return err
+	}
+	return v.checkAbsent(ctx, group, absent.Without(pruned))
 }
 
 // checkEntries also looks for entries that were removed before the newest snapshot, whose

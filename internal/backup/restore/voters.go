@@ -17,6 +17,7 @@ import (
 	"github.com/edgereel/edgereel/internal/backup/clone"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
+	"github.com/edgereel/edgereel/internal/util/durable"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/storage/blobs"
@@ -126,6 +127,9 @@ func (r *run) fillVoter(ctx context.Context, node string) (err error) {
 			consensus.SeedTerm(store.Group(group)),
 			clone.Tree(ctx, r.groupDir(workSnapshots, group), store.SnapshotDir(group), clone.LinkOrCopy),
 			clone.Journal(ctx, r.groupDir(workJournal, group), store.JournalDir(group), clone.LinkOrCopy),
+			durable.MakeDirs(filepath.Join(cfg.Data, rootsDir)),
+			clone.Tree(ctx, rootsFile(r.workDir, group), rootsFile(cfg.Data, group), clone.Copy),
+			durable.SyncDir(filepath.Join(cfg.Data, rootsDir)),
 		)
 		if err != nil {
 			return err

@@ -90,6 +90,11 @@ func (c *Comparison) AddShard(ctx context.Context, shard uint32, feed iter.Seq2[
 			return fmt.Errorf("read the feed of shard %d: %w", shard, err)
 		case res.GetRewind() != nil:
 			return errors.New("the cluster was restored while its feed was read: run the command again")
+		case res.GetPruned() != nil:
+			if beginsMS := res.GetPruned().GetBeginsMs(); c.period.FromMS < beginsMS {
+				c.incomplete = append(c.incomplete, fmt.Sprintf("Shard %d has deleted its history before %s UTC after the retention term. Earlier rounds count as unknown to the ledger.",
+					shard, time.UnixMilli(beginsMS).UTC().Format(time.DateTime)))
+			}
 		case res.GetGap() != nil:
 			c.incomplete = append(c.incomplete, fmt.Sprintf("Shard %d has written off part of its history. The rounds in that part count as unknown to the ledger.", shard))
 		}

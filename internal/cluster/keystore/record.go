@@ -74,6 +74,8 @@ type Record struct {
 	// CheckpointKeys lists the verifier keys of all voters that have signed checkpoints, including
 	// those of earlier clusters. None is ever removed.
 	CheckpointKeys []string `json:"checkpoint_keys,omitempty"`
+	// Retention has the retention term, the legal holds and the shards' boundaries.
+	Retention Retention `json:"retention,omitzero"`
 
 	// Origin is where this node got the record from. It is not stored or sent.
 	Origin Origin `json:"-"`
@@ -129,8 +131,7 @@ const (
 
 // decodeRecord parses a trust record. If the record names a different cluster, it
 // comes from the cluster from which this one was recovered. A recovered cluster has
-// its own CA and tokens, so it keeps only the audit log, the access policies and the
-// keys other than CAs.
+// its own CA and tokens, so it drops what concerns those, and keeps the rest.
 func decodeRecord(text []byte, cluster string, origin Origin) (*Record, error) {
 	r := &Record{Origin: origin}
 	if err := json.Unmarshal(text, r); err != nil {
@@ -159,7 +160,7 @@ func (r *Record) Next() *Record {
 	return &Record{
 		Version: recordVersion, Seq: r.Seq + 1, RotatedSeq: r.RotatedSeq, Cluster: r.Cluster, Keys: slices.Clone(r.Keys), Log: slices.Clone(r.Log),
 		Policies: copied(r.Policies), Voters: copied(r.Voters), EdgesRestricted: r.EdgesRestricted, RestrictEdgesAtMS: r.RestrictEdgesAtMS,
-		WriteOffs: slices.Clone(r.WriteOffs), CheckpointKeys: slices.Clone(r.CheckpointKeys),
+		WriteOffs: slices.Clone(r.WriteOffs), CheckpointKeys: slices.Clone(r.CheckpointKeys), Retention: r.Retention.clone(),
 		Rotations: copied(r.Rotations), Nodes: copied(r.Nodes), Holders: copied(r.Holders), Invitations: copied(r.Invitations), Renewed: copied(r.Renewed), Out: copied(r.Out),
 	}
 }
@@ -175,8 +176,8 @@ func (r *Record) Find(kind, state string) *Key {
 }
 
 // Note appends e to the audit log and returns the encoded record. If the log is full,
-// Note drops events from its older half: certificate renewals first, and then events
-// that the token expiry alert does not need. Dropped events remain in the nodes' own
+// Note drops events from its older half: certificate renewals and prunings first, and then
+// events that the token expiry alert does not need. Dropped events remain in the nodes' own
 // log output.
 func (r *Record) Note(e Event) ([]byte, error) {
 	r.Log = append(r.Log, e)
@@ -186,7 +187,7 @@ func (r *Record) Note(e Event) ([]byte, error) {
 			return text, err
 		}
 		older, now := r.Log[:len(r.Log)/2], time.UnixMilli(e.AtMS)
-		i := slices.IndexFunc(older, func(e Event) bool { return e.Action == ActionRenewed })
+		i := slices.IndexFunc(older, func(e Event) bool { return e.Action == ActionRenewed || e.Action == ActionPruned })
 		if i < 0 {
 			i = r.leastNeeded(older, now)
 		}

@@ -2,8 +2,8 @@
 // record with sequence number n is leaf n-1.
 //
 // The leaves are grouped into blocks, one for each sealed segment. A file keeps the root of
-// every full block, so a proof reads only the blocks of its own leaves and the newest one. The
-// file can be deleted: it is rebuilt from the journal or from another voter's file.
+// every full block, so a proof reads only the blocks of its own leaves and the newest one. A lost
+// file is rebuilt from another voter's file, or from the journal as far as that is not pruned.
 //
 // # Concurrency
 //

@@ -26,6 +26,16 @@ const (
 const (
 	// HistoryServiceWriteOffProcedure is the procedure name of the HistoryService's WriteOff RPC.
 	HistoryServiceWriteOffProcedure = "/edgereel.v1.HistoryService/WriteOff"
+	// HistoryServiceGetRetentionProcedure is the procedure name of the HistoryService's GetRetention
+	// RPC.
+	HistoryServiceGetRetentionProcedure = "/edgereel.v1.HistoryService/GetRetention"
+	// HistoryServiceSetRetentionProcedure is the procedure name of the HistoryService's SetRetention
+	// RPC.
+	HistoryServiceSetRetentionProcedure = "/edgereel.v1.HistoryService/SetRetention"
+	// HistoryServicePlaceHoldProcedure is the procedure name of the HistoryService's PlaceHold RPC.
+	HistoryServicePlaceHoldProcedure = "/edgereel.v1.HistoryService/PlaceHold"
+	// HistoryServiceReleaseHoldProcedure is the procedure name of the HistoryService's ReleaseHold RPC.
+	HistoryServiceReleaseHoldProcedure = "/edgereel.v1.HistoryService/ReleaseHold"
 )
 
 var (
@@ -36,6 +46,34 @@ var (
 			Procedure:  HistoryServiceWriteOffProcedure,
 		}
 	})
+	historyServiceGetRetentionSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_history_proto.Services().ByName("HistoryService").Methods().ByName("GetRetention"),
+			Procedure:  HistoryServiceGetRetentionProcedure,
+		}
+	})
+	historyServiceSetRetentionSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_history_proto.Services().ByName("HistoryService").Methods().ByName("SetRetention"),
+			Procedure:  HistoryServiceSetRetentionProcedure,
+		}
+	})
+	historyServicePlaceHoldSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_history_proto.Services().ByName("HistoryService").Methods().ByName("PlaceHold"),
+			Procedure:  HistoryServicePlaceHoldProcedure,
+		}
+	})
+	historyServiceReleaseHoldSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_history_proto.Services().ByName("HistoryService").Methods().ByName("ReleaseHold"),
+			Procedure:  HistoryServiceReleaseHoldProcedure,
+		}
+	})
 )
 
 // HistoryServiceClient is a client for the edgereel.v1.HistoryService service.
@@ -44,6 +82,15 @@ type HistoryServiceClient interface {
 	// voter of the shard confirms that neither its disk nor its archive has them. It deletes
 	// nothing, and is safe to retry.
 	WriteOff(context.Context, *v1.WriteOffRequest) (*v1.WriteOffResponse, error)
+	// GetRetention returns the retention term, the legal holds, and where each shard's history begins.
+	GetRetention(context.Context, *v1.GetRetentionRequest) (*v1.GetRetentionResponse, error)
+	// SetRetention records one approval of a term. The term takes effect when a second approver
+	// asks for the same one within a day. It is safe to retry.
+	SetRetention(context.Context, *v1.SetRetentionRequest) (*v1.SetRetentionResponse, error)
+	// PlaceHold keeps history beyond the term. It needs one administrator, and is safe to retry.
+	PlaceHold(context.Context, *v1.PlaceHoldRequest) (*v1.PlaceHoldResponse, error)
+	// ReleaseHold records one approval to release a hold. The second one within a day releases it.
+	ReleaseHold(context.Context, *v1.ReleaseHoldRequest) (*v1.ReleaseHoldResponse, error)
 }
 
 // NewHistoryServiceClient constructs a client for the edgereel.v1.HistoryService service. Multiple
@@ -58,6 +105,15 @@ type HistoryServiceHandler interface {
 	// voter of the shard confirms that neither its disk nor its archive has them. It deletes
 	// nothing, and is safe to retry.
 	WriteOff(context.Context, *v1.WriteOffRequest) (*v1.WriteOffResponse, error)
+	// GetRetention returns the retention term, the legal holds, and where each shard's history begins.
+	GetRetention(context.Context, *v1.GetRetentionRequest) (*v1.GetRetentionResponse, error)
+	// SetRetention records one approval of a term. The term takes effect when a second approver
+	// asks for the same one within a day. It is safe to retry.
+	SetRetention(context.Context, *v1.SetRetentionRequest) (*v1.SetRetentionResponse, error)
+	// PlaceHold keeps history beyond the term. It needs one administrator, and is safe to retry.
+	PlaceHold(context.Context, *v1.PlaceHoldRequest) (*v1.PlaceHoldResponse, error)
+	// ReleaseHold records one approval to release a hold. The second one within a day releases it.
+	ReleaseHold(context.Context, *v1.ReleaseHoldRequest) (*v1.ReleaseHoldResponse, error)
 }
 
 // RegisterHistoryServiceHandler registers svc as the edgereel.v1.HistoryService implementation on
@@ -66,6 +122,10 @@ func RegisterHistoryServiceHandler(server *connect.Server, svc HistoryServiceHan
 	adapter := historyServiceHandler{svc: svc}
 	server.Register(
 		connect.Method{Spec: historyServiceWriteOffSpec(), Handler: adapter.writeOff},
+		connect.Method{Spec: historyServiceGetRetentionSpec(), Handler: adapter.getRetention},
+		connect.Method{Spec: historyServiceSetRetentionSpec(), Handler: adapter.setRetention},
+		connect.Method{Spec: historyServicePlaceHoldSpec(), Handler: adapter.placeHold},
+		connect.Method{Spec: historyServiceReleaseHoldSpec(), Handler: adapter.releaseHold},
 	)
 }
 
@@ -74,6 +134,22 @@ type UnimplementedHistoryServiceHandler struct{}
 
 func (UnimplementedHistoryServiceHandler) WriteOff(context.Context, *v1.WriteOffRequest) (*v1.WriteOffResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.HistoryService.WriteOff is not implemented")
+}
+
+func (UnimplementedHistoryServiceHandler) GetRetention(context.Context, *v1.GetRetentionRequest) (*v1.GetRetentionResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.HistoryService.GetRetention is not implemented")
+}
+
+func (UnimplementedHistoryServiceHandler) SetRetention(context.Context, *v1.SetRetentionRequest) (*v1.SetRetentionResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.HistoryService.SetRetention is not implemented")
+}
+
+func (UnimplementedHistoryServiceHandler) PlaceHold(context.Context, *v1.PlaceHoldRequest) (*v1.PlaceHoldResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.HistoryService.PlaceHold is not implemented")
+}
+
+func (UnimplementedHistoryServiceHandler) ReleaseHold(context.Context, *v1.ReleaseHoldRequest) (*v1.ReleaseHoldResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.HistoryService.ReleaseHold is not implemented")
 }
 
 type historyServiceClient struct {
@@ -88,6 +164,38 @@ func (c *historyServiceClient) WriteOff(ctx context.Context, req *v1.WriteOffReq
 	return &res, nil
 }
 
+func (c *historyServiceClient) GetRetention(ctx context.Context, req *v1.GetRetentionRequest) (*v1.GetRetentionResponse, error) {
+	var res v1.GetRetentionResponse
+	if err := c.client.CallUnary(ctx, historyServiceGetRetentionSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *historyServiceClient) SetRetention(ctx context.Context, req *v1.SetRetentionRequest) (*v1.SetRetentionResponse, error) {
+	var res v1.SetRetentionResponse
+	if err := c.client.CallUnary(ctx, historyServiceSetRetentionSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *historyServiceClient) PlaceHold(ctx context.Context, req *v1.PlaceHoldRequest) (*v1.PlaceHoldResponse, error) {
+	var res v1.PlaceHoldResponse
+	if err := c.client.CallUnary(ctx, historyServicePlaceHoldSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *historyServiceClient) ReleaseHold(ctx context.Context, req *v1.ReleaseHoldRequest) (*v1.ReleaseHoldResponse, error) {
+	var res v1.ReleaseHoldResponse
+	if err := c.client.CallUnary(ctx, historyServiceReleaseHoldSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
 type historyServiceHandler struct{ svc HistoryServiceHandler }
 
 func (h historyServiceHandler) writeOff(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
@@ -96,6 +204,54 @@ func (h historyServiceHandler) writeOff(ctx context.Context, _ connect.Spec, str
 		return err
 	}
 	res, err := h.svc.WriteOff(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h historyServiceHandler) getRetention(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetRetentionRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetRetention(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h historyServiceHandler) setRetention(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SetRetentionRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SetRetention(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h historyServiceHandler) placeHold(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.PlaceHoldRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.PlaceHold(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h historyServiceHandler) releaseHold(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ReleaseHoldRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ReleaseHold(ctx, &req)
 	if err != nil {
 		return err
 	}

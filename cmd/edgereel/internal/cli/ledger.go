@@ -27,6 +27,7 @@ type ledgerGroup struct {
 	Watch  ledgerWatch  `cmd:"" help:"Store signed checkpoints, and detect rewritten history."`
 	Follow ledgerFollow `cmd:"" help:"Print the ledger's events as JSON lines."`
 
+	Retention retentionGroup `cmd:"" help:"Delete history after a term, and place legal holds."`
 	WriteOff ledgerWriteOff `cmd:"" help:"Declare journal segments permanently lost."`
 }
 
@@ -51,7 +52,8 @@ checks that all entries sum to zero, and re-evaluates the recorded outcomes. Wit
 the same win and balance.
 
 A node that does not respond is listed and does not change the verdict. A corrupt
-journal segment is a finding.
+journal segment is a finding. History that was pruned after the retention term is not,
+and the output says where each shard begins.
 
 With --checkpoint, a run reads only what is new, and fails if the history no longer
 continues the checkpoint. A partial run lists what it did not prove. Large ledgers
@@ -230,6 +232,8 @@ func printVerdict(out io.Writer, r *verify.Report, headsAtStart map[uint32]uint6
 		verdict = "The ledger is NOT right."
 	} else if r.Partial {
 		verdict = "The part of the ledger that was checked is right."
+	} else if isPruned(r) {
+		verdict = "The ledger is right from where its history begins."
 	}
 	_, err := fmt.Fprintln(out, "\n"+verdict)
 	return err

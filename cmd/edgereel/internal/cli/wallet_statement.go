@@ -56,6 +56,8 @@ type statementReport struct {
 	// Earlier is the number of operations that cannot be listed because they predate
 	// ledger version 5.
 	Earlier uint64             `json:"earlier"`
+	// BeginsMS is set if they were pruned instead, and is the time at which the history begins.
+	BeginsMS int64 `json:"begins_ms,omitempty"`
 	Lines   []*operationReport `json:"lines"` // in chronological order
 
 	Seamless bool `json:"seamless,omitempty"` // true if the casino keeps the balance, so that the ledger's balances and changes are 0
@@ -175,6 +177,7 @@ func (w *walletStatement) collect(ctx context.Context, o *client.Operator, req *
 			report.Wallet, report.Currency, report.Exponent, report.Seamless = page.GetWallet(), page.GetCurrency(), page.GetExponent(), page.GetSeamless()
 			report.OpeningMinor, report.ClosingMinor = page.GetOpeningMinor(), page.GetClosingMinor()
 		}
+		report.BeginsMS = max(report.BeginsMS, page.GetBeginsMs())
 		if report.Earlier = max(report.Earlier, page.GetEarlier()); req.GetNewestFirst() {
 			report.OpeningMinor = page.GetOpeningMinor()
 		} else {
@@ -198,6 +201,7 @@ func (r *statementReport) print(out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	if r.Seamless {
 		r.printSeamless(table, money)
+		r.printPruned(table)
 		return table.Flush()
 	}
 	fmt.Fprintln(table, "TIME\tOPERATION\tCHANGE\tBALANCE\tDETAILS")
@@ -210,10 +214,16 @@ func (r *statementReport) print(out io.Writer) error {
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", clockTime(l.TimeMS), l.Kind, change, money(l.BalanceMinor), l.details()+l.amounts(money))
 	}
 	fmt.Fprintf(table, "\tclosing balance\t\t%s\n", money(r.ClosingMinor))
-	if r.Earlier > 0 {
+	if r.printPruned(table); r.Earlier > 0 && r.BeginsMS == 0 {
 		fmt.Fprintf(table, "%d earlier operations predate ledger version 5 and cannot be listed; the opening balance includes them\n", r.Earlier)
 	}
 	return table.Flush()
+}
+
+func (r *statementReport) printPruned(out io.Writer) {
+	if r.BeginsMS != 0 {
+		fmt.Fprintf(out, "History begins at %s. The wallet's %d earlier operations were deleted after the retention term.\n", clockTime(r.BeginsMS), r.Earlier)
+	}
 }
 
 // printSeamless omits the opening and closing balances, because the ledger does not see the

@@ -86,6 +86,8 @@ type Drill struct {
 	scratch scratch
 	// writtenOff has the parts of each journal that the cluster has declared lost.
 	writtenOff map[uint32][]verify.Range
+	// prunedSeq can be ahead of the backup, which deletes its segments last.
+	prunedSeq map[uint32]uint64
 }
 
 // Run returns an error only if the drill could not begin, was interrupted or could not

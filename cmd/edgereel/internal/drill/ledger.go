@@ -21,7 +21,7 @@ func (d *Drill) checkLedger(ctx context.Context) (string, error) {
 	var records uint64
 	for _, s := range d.Report.Restored.Shards {
 		heads[s.Shard] = s.ShardSeq
-		records += s.ShardSeq - s.OmittedSeq
+		records += s.ShardSeq - max(s.OmittedSeq, s.PrunedSeq)
 		if ranges[s.Shard] = (verify.Range{}); s.OmittedSeq > 0 {
 			ranges[s.Shard] = verify.Range{FromSeq: s.OmittedSeq + 1}
 		}
@@ -38,9 +38,9 @@ func (d *Drill) checkLedger(ctx context.Context) (string, error) {
 			return "", fmt.Errorf("%w: the accounts of shard %d sum to %d, or its journal does not match its state", errLedger, s.Shard, s.SumMinor)
 		}
 	}
-	d.writtenOff = map[uint32][]verify.Range{}
+	d.writtenOff, d.prunedSeq = map[uint32][]verify.Range{}, map[uint32]uint64{}
 	for _, c := range report.Coverage {
-		d.writtenOff[c.Shard] = c.WrittenOff
+		d.writtenOff[c.Shard], d.prunedSeq[c.Shard] = c.WrittenOff, c.PrunedSeq
 	}
 	detail := fmt.Sprintf("the hash chains of %d operations are intact, and all accounts sum to zero", records)
 	for _, problem := range report.Found {
@@ -60,8 +60,9 @@ func (d *Drill) replayRounds(ctx context.Context) (string, error) {
 	}
 	var steps uint64
 	for _, s := range d.Report.Restored.Shards {
-		for _, sample := range samples(s.ShardSeq - s.OmittedSeq) {
-			sample.FromSeq, sample.ToSeq = sample.FromSeq+s.OmittedSeq, sample.ToSeq+s.OmittedSeq
+		absentSeq := max(s.OmittedSeq, s.PrunedSeq, d.prunedSeq[s.Shard])
+		for _, sample := range samples(s.ShardSeq - absentSeq) {
+			sample.FromSeq, sample.ToSeq = sample.FromSeq+absentSeq, sample.ToSeq+absentSeq
 			for _, lost := range d.writtenOff[s.Shard] {
 				if lost.FromSeq <= sample.ToSeq {
 					sample.FromSeq = max(sample.FromSeq, lost.ToSeq+1)

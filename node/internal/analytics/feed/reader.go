@@ -54,6 +54,9 @@ func (r *reader) seek(req *edgereelv1.FollowRequest, confirmed uint64) (rewind *
 			return nil, api.Refuse("invalid", "the cursor's hash must be 64 hexadecimal digits")
 		}
 	}
+	if b := audit.BoundaryOf(r.replica.Journal); after.GetSeq() != 0 && after.GetSeq() < b.Seq {
+		return nil, r.overtaken(after.GetSeq(), b)
+	}
 	if r.epochs, err = r.replica.lineage(after, confirmed); err != nil {
 		return nil, err
 	}
@@ -121,12 +124,27 @@ func (r *reader) read(res *edgereelv1.FollowResponse, to uint64) error {
 	if failed != nil || r.seq >= from {
 		return failed // a read error recurs at the start of the next batch
 	}
+	if storage.IsPruned(err) {
+		b := audit.BoundaryOf(r.replica.Journal)
+		if r.seq != 0 {
+			return r.overtaken(r.seq, b)
+		}
+		res.Gap, res.Pruned = &edgereelv1.SequenceRange{FromSeq: 1, ToSeq: b.Seq}, audit.PrunedHistory(b)
+		r.seq, r.hash = b.Seq, b.Hash
+		return nil
+	}
 	if last, ok := writtenOff(err); ok {
 		res.Gap = &edgereelv1.SequenceRange{FromSeq: from, ToSeq: last}
 		r.seq, r.hash, r.timeMS = last, wallet.Hash{}, 0
 		return nil
 	}
 	return audit.ReadError(from, err)
+}
+
+// overtaken returns the error for a cursor whose next events have been pruned.
+func (r *reader) overtaken(seq uint64, b storage.Boundary) error {
+	return api.RefuseWithHint("pruned", "Start again without a cursor. The events in between can no longer be delivered.",
+		"the cursor is at sequence %d, but shard %d has deleted its history up to %d after the retention term", seq, r.shard, b.Seq)
 }
 
 // visit moves to the next record, and adds its event to the response if the caller may see it.

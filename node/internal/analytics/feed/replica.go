@@ -77,9 +77,9 @@ func writtenOff(err error) (lastSeq uint64, ok bool) {
 	return 0, false
 }
 
-// recordFrom returns the first record at or after seq that has not been written off.
+// recordFrom returns the first record at or after seq that is neither pruned nor written off.
 func (r *Replica) recordFrom(seq uint64) (storage.Record, error) {
-	for {
+	for seq = max(seq, audit.BoundaryOf(r.Journal).Seq+1); ; {
 		rec, err := r.Journal.Get(seq)
 		last, ok := writtenOff(err)
 		if !ok {

@@ -54,6 +54,9 @@ type progress struct {
 	history  History
 	snapshot *backup.Manifest
 	repair   repair
+	// prunedSeq is the boundary that the backup is known to follow. It is forgotten hourly and on
+	// request, because roots can vanish and a lagging voter can upload a segment again.
+	prunedSeq uint64
 
 	historyAfter, snapshotAfter, pruneAfter time.Time
 	historyErr, snapshotErr, pruneErr       error
@@ -115,6 +118,9 @@ func (g *group) startTask(ctx context.Context, r request, snapshots chan struct{
 	b.applyTo(&t.head, r)
 	if g.elapsed(b.checked, g.checkEvery()) || r.atMS > max(t.repair.requestMS, t.head.CheckedMS) {
 		b.checked = time.Now()
+		if r.atMS > t.repair.requestMS {
+			t.prunedSeq = 0
+		}
 		t.repair.begin(t.head, r.atMS)
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -162,7 +168,7 @@ func (t *task) run(ctx context.Context, source Source) error {
 		}
 	}
 	if t.head.Snapshot != nil && !time.Now().Before(t.pruneAfter) {
-		t.pruneErr = t.prune(ctx)
+		t.pruneErr, t.prunedSeq = t.prune(ctx), 0
 	}
 	t.failing, t.err = "", nil
 	t.note("retention", t.pruneErr)
@@ -179,7 +185,8 @@ func (t *task) note(step string, err error) {
 }
 
 func (t *task) uploadHistory(ctx context.Context) error {
-	return t.source.UploadHistory(ctx, t.Writer, &t.history, whileHistoryTime(ctx))
+	boundaryErr := t.followBoundary(ctx)
+	return cmp.Or(t.source.UploadHistory(ctx, t.Writer, &t.history, whileHistoryTime(ctx)), boundaryErr)
 }
 
 func whileHistoryTime(ctx context.Context) (more func() bool) {

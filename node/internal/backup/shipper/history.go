@@ -21,7 +21,7 @@ const missingRetry = 10 * time.Second
 // History tracks the upload of a shard's segments or the registry's blobs.
 type History struct {
 	// Seq is the sequence number up to which everything is in the target, except for
-	// the ranges in WrittenOff.
+	// pruned segments and the ranges in WrittenOff.
 	Seq        uint64
 	WrittenOff storage.Ranges
 	// wantSeq, if set, is the value that Seq must reach for the history to be complete.
@@ -41,6 +41,7 @@ type History struct {
 // UploadHistory uploads sealed segments in order. It continues past an unavailable one.
 func (s Shard) UploadHistory(ctx context.Context, w *backup.Writer, h *History, more func() bool) error {
 	last, _ := s.Journal.Last()
+	h.skipPruned(s.Journal.Boundary())
 	for h.Seq < s.sealedSeq(last) && !time.Now().Before(h.retryAfter) && more() {
 		var err error
 		h.inOrigin = s.Journal.InOrigin().Contains(h.Seq + 1)

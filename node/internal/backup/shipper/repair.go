@@ -165,7 +165,7 @@ func (t *task) replaceEntries(ctx context.Context, snapshot *backup.Manifest) er
 
 // ReplaceHistory implements [Source]. A vanished segment extends the search to all of them.
 func (s Shard) ReplaceHistory(ctx context.Context, w *backup.Writer, h History, search *Search, more func() bool) (done bool, err error) {
-	for search.Seq < h.Seq {
+	for search.Seq = max(search.Seq, s.Journal.Boundary().Seq); search.Seq < h.Seq; {
 		page := storage.Range{First: search.Seq + 1, Last: min(h.Seq, search.Seq+segmentsPerCheck*s.segmentRecords())}
 		absent, err := s.absentSegments(ctx, w, page)
 		if err != nil {

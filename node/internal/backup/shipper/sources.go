@@ -21,6 +21,8 @@ type Shard struct {
 
 	ID      uint32
 	Journal *storage.Journal
+	// Roots is needed once the journal has been pruned.
+	Roots backup.Roots
 	Now     func() time.Time
 }
 

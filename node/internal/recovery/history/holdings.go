@@ -65,6 +65,8 @@ func (s *Service) respond(ctx context.Context, q question) (holdings, error) {
 		return holdings{}, fmt.Errorf("no replica of shard %d", q.Shard)
 	}
 	h := holdingsOf(journal)
+	// What is left of pruned history is its roots, and the last copy of those must be kept too.
+	h.Unavailable = h.Unavailable.With(storage.Range{First: s.Roots(q.Shard) + 1, Last: journal.Boundary().Seq})
 	if r := q.ConfirmLost; r != nil {
 		if err := journal.ConfirmLost(ctx, *r); err != nil {
 			h.Objection = err.Error()

@@ -35,6 +35,10 @@ type Service struct {
 	// Record replicates a write-off, and WriteOffs lists the recorded ones.
 	Record    func(ctx context.Context, req *edgereelv1.WriteOffRequest, digest [32]byte) error
 	WriteOffs func(shard uint32) []storage.WriteOff
+	// Boundary returns the end of a shard's pruned history, and Roots the sequence up to which this
+	// node has its Merkle roots.
+	Boundary func(shard uint32) storage.Boundary
+	Roots func(shard uint32) uint64
 	// Report publishes the numbers of missing and lost operations.
 	Report func(shard uint32, missing, lost uint64)
 	Log    *slog.Logger
@@ -88,7 +92,7 @@ func (s *Service) checkWrittenOff(ctx context.Context, shard uint32, journal *st
 // voter does not respond, no further segment is called lost.
 func (s *Service) survey(ctx context.Context, shard uint32, journal *storage.Journal) {
 	inOrigin := journal.InOrigin() // first, so that a segment that is being copied never looks missing
-	missing := journal.Unavailable().Without(journal.WrittenOff()...).Without(inOrigin...)
+	missing := s.unavailable(shard, journal).Without(journal.WrittenOff()...).Without(inOrigin...)
 	lost, earlier := missing, s.lostIn(shard)
 	for _, voter := range s.Voters(shard) {
 		if len(lost) == 0 {
@@ -112,6 +116,11 @@ func (s *Service) survey(ctx context.Context, shard uint32, journal *storage.Jou
 	s.lost[shard] = lost
 }
 
+// unavailable omits pruned history even if the journal has yet to learn of it.
+func (s *Service) unavailable(shard uint32, journal *storage.Journal) storage.Ranges {
+	return journal.Unavailable().Without(storage.Range{First: 1, Last: s.Boundary(shard).Seq})
+}
+
 func (s *Service) lostIn(shard uint32) storage.Ranges {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -121,7 +130,7 @@ func (s *Service) lostIn(shard uint32) storage.Ranges {
 // Describe adds the missing, lost and written-off ranges to the status of a local replica.
 func (s *Service) Describe(status *edgereelv1.ShardStatus, journal *storage.Journal) {
 	writtenOff := journal.WrittenOff()
-	missing := journal.Unavailable().Without(writtenOff...)
+	missing := s.unavailable(status.GetShard(), journal).Without(writtenOff...)
 	status.Missing, status.WrittenOff = audit.SequenceRanges(missing), audit.SequenceRanges(writtenOff)
 	status.Lost = audit.SequenceRanges(missing.Within(s.lostIn(status.GetShard())...))
 }

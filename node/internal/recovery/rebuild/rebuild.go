@@ -109,6 +109,9 @@ func Prepare(ctx context.Context, cfg Config) (err error) {
 	lastSeq := map[uint32]uint64{}
 	for id, sh := range shards {
 		lastSeq[id] = sh.Head().Seq
+		if err := cfg.mergeRoots(id); err != nil {
+			return fmt.Errorf("merge the Merkle roots of shard %d: %w", id, err)
+		}
 	}
 	if err := cfg.keepPlacement(dir, releases.Placement(), lastSeq); err != nil {
 		return err

@@ -167,6 +167,11 @@ func (s *Service) latest(ctx context.Context) (*keystore.View, error) {
 // result. If another update commits first, change starts over, so the callback's
 // checks always apply to the record that is being replaced.
 func (s *Service) change(ctx context.Context, e keystore.Event, edit func(v *keystore.View, next *keystore.Record) error) error {
+	return s.changeLogged(ctx, func(v *keystore.View, next *keystore.Record) (keystore.Event, error) { return e, edit(v, next) })
+}
+
+// changeLogged is like change, for an edit that determines its own event.
+func (s *Service) changeLogged(ctx context.Context, edit func(v *keystore.View, next *keystore.Record) (keystore.Event, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	for {
@@ -175,7 +180,8 @@ func (s *Service) change(ctx context.Context, e keystore.Event, edit func(v *key
 			return err
 		}
 		next := v.Record().Next()
-		if err := edit(v, next); err != nil {
+		e, err := edit(v, next)
+		if err != nil {
 			return err
 		}
 		if err := s.commit(ctx, e, next); !errors.Is(err, errOvertaken) {

@@ -1,0 +1,67 @@
+package keystore
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/edgereel/edgereel/storage"
+)
+
+// ActionPruned is the stored Event.Action of a boundary's move.
+const ActionPruned = "history pruned"
+
+// Retention says which history the cluster deletes (PROTOCOL 54). The zero value keeps everything.
+type Retention struct {
+	TermDays uint32 `json:"term_days,omitempty"`
+	// Proposal is the first approval of ProposedDays.
+	Proposal     Approval `json:"proposal,omitzero"`
+	ProposedDays uint32   `json:"proposed_days,omitempty"`
+	Holds        []Hold   `json:"holds,omitempty"`
+	// Boundaries has the shards that have been pruned. A boundary never moves back.
+	Boundaries map[uint32]Boundary `json:"boundaries,omitempty"`
+}
+
+// Approval is the first of two approvals. Actor is the holder of the approver's token.
+type Approval struct {
+	Person      string `json:"person"`
+	Actor       string `json:"actor"`
+	ExpiresAtMS int64  `json:"expires_at_ms"`
+}
+
+// Hold is a legal hold. Without an operator or a wallet, it covers the cluster.
+type Hold struct {
+	Name     string `json:"name"`
+	Operator string `json:"operator,omitempty"`
+	Wallet   string `json:"wallet,omitempty"`
+	// Shard is the wallet's shard, or 0 if the hold applies to all shards.
+	Shard      uint32   `json:"shard,omitempty"`
+	FromMS     int64    `json:"from_ms,omitempty"`
+	Reason     string   `json:"reason"`
+	Person     string   `json:"person"`
+	PlacedAtMS int64    `json:"placed_at_ms"`
+	Release    Approval `json:"release,omitzero"`
+}
+
+// Applies reports whether the hold keeps history of a shard.
+func (h Hold) Applies(shard uint32) bool { return h.Shard == 0 || h.Shard == shard }
+
+// Boundary is the stored form of a [storage.Boundary], with the time at which it was decided.
+type Boundary struct {
+	Seq       uint64 `json:"seq"`
+	Hash      []byte `json:"hash"`
+	BeginsMS  int64  `json:"begins_ms"`
+	MovedAtMS int64  `json:"moved_at_ms"`
+}
+
+// BoundaryOf returns the end of a shard's pruned history.
+func (r Retention) BoundaryOf(shard uint32) storage.Boundary {
+	stored := r.Boundaries[shard]
+	b := storage.Boundary{Seq: stored.Seq, BeginsMS: stored.BeginsMS}
+	copy(b.Hash[:], stored.Hash)
+	return b
+}
+
+func (r Retention) clone() Retention {
+	r.Holds, r.Boundaries = slices.Clone(r.Holds), maps.Clone(r.Boundaries)
+	return r
+}
