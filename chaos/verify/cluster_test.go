@@ -41,7 +41,10 @@ type copyOf struct {
 	unreadable storage.Range
 	unreadErr  error
 	tree       *tree.Tree
+	boundary storage.Boundary
 }
+
+func (c *copyOf) Boundary() storage.Boundary { return c.boundary }
 
 func (c *copyOf) View(fn func(*wallet.Shard)) { fn(c.shard) }
 

@@ -33,6 +33,9 @@ func (s *Service) lookUpStep(ctx context.Context, call *Call, req *edgereelv1.Lo
 		return nil, err
 	}
 	res, err := s.findStep(ctx, call, sess, req.GetStep())
+	if storage.IsPruned(err) {
+		return nil, refuse(codePruned, "step %d of session %s precedes the history that is kept after the retention term", req.GetStep(), sess)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -91,7 +91,7 @@ func (s *Service) unreadable(ctx context.Context, seq uint64, err error) error {
 	case errors.As(err, &missing) && missing.WrittenOff:
 		return &wallet.Refusal{Effect: wallet.Unknown, Code: codeWrittenOff, Detail: missing.Error()}
 	case missing != nil && missing.Pruned:
-		return &prunedError{&wallet.Refusal{Effect: wallet.Unknown, Code: wallet.CodeAlreadyDecided, Detail: missing.Error()}, missing}
+		return &prunedError{&wallet.Refusal{Effect: wallet.Unknown, Code: wallet.CodeKeyExpired, Detail: missing.Error()}, missing}
 	case missing != nil:
 		err = missing
 	case errors.Is(err, storage.ErrArchived):

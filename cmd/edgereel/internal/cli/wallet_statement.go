@@ -54,9 +54,9 @@ type statementReport struct {
 	OpeningMinor int64  `json:"opening_minor"` // the balance before the first line
 	ClosingMinor int64  `json:"closing_minor"` // the balance after the last line
 	// Earlier is the number of operations that cannot be listed because they predate
-	// ledger version 5.
+	// ledger version 5 or have been pruned.
 	Earlier uint64             `json:"earlier"`
-	// BeginsMS is set if they were pruned instead, and is the time at which the history begins.
+	// BeginsMS is the time at which the history begins, if earlier operations have been pruned.
 	BeginsMS int64 `json:"begins_ms,omitempty"`
 	Lines   []*operationReport `json:"lines"` // in chronological order
 

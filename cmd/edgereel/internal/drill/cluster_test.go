@@ -97,35 +97,52 @@ type cluster struct {
 	t           *testing.T
 	file, token string
 	client      *client.Client
-	stop        func()
+	voters map[string]*nodes.Node
+	// offset is added to the voters' clocks.
+	offset time.Duration
 }
 
 func startCluster(t *testing.T, dir string) *cluster {
 	t.Helper()
-	c := &cluster{t: t, file: filepath.Join(dir, "cluster.json")}
+	return startClusterAt(t, dir, 0)
+}
+
+func startClusterAt(t *testing.T, dir string, offset time.Duration) *cluster {
+	t.Helper()
+	c := &cluster{t: t, file: filepath.Join(dir, "cluster.json"), voters: map[string]*nodes.Node{}, offset: offset}
+	var configs []config.Config
+	for _, entry := range must(os.ReadDir(filepath.Join(dir, "nodes")))(t) {
+		configs = append(configs, must(restore.NodeConfig(provision.Folder(dir), entry.Name()))(t))
+	}
+	c.start(configs...)
+	t.Cleanup(c.stop)
+	c.connect()
+	return c
+}
+
+func (c *cluster) start(configs ...config.Config) {
+	c.t.Helper()
 	var builtin []games.Game
 	for _, g := range games.All() {
 		if g.ID == game {
 			builtin = append(builtin, g)
 		}
 	}
-	var configs []config.Config
-	for _, entry := range must(os.ReadDir(filepath.Join(dir, "nodes")))(t) {
-		configs = append(configs, must(restore.NodeConfig(provision.Folder(dir), entry.Name()))(t))
-	}
-	voters := nodes.Launcher{Options: func(opts *node.Options) {
+	launcher := nodes.Launcher{Options: func(opts *node.Options) {
 		opts.SegmentRecords, opts.Games, opts.BackupInterval = segmentRecords, builtin, 200*time.Millisecond
-	}}.Start(t, configs...)
-	c.stop = func() {
-		var closing sync.WaitGroup
-		for _, n := range voters {
-			closing.Go(func() { _ = n.Close() }) // the launcher reports the error
-		}
-		closing.Wait()
+		opts.Now = func() time.Time { return time.Now().Add(c.offset) }
+	}}
+	for i, n := range launcher.Start(c.t, configs...) {
+		c.voters[configs[i].Node] = n
 	}
-	t.Cleanup(c.stop)
-	c.connect()
-	return c
+}
+
+func (c *cluster) stop() {
+	var closing sync.WaitGroup
+	for _, n := range c.voters {
+		closing.Go(func() { _ = n.Close() }) // the launcher reports the error
+	}
+	closing.Wait()
 }
 
 func (c *cluster) connect() {

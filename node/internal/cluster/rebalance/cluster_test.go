@@ -49,13 +49,24 @@ type cluster struct {
 	token   string
 	// disksLow leaves the nodes too little space to fetch journal segments.
 	disksLow atomic.Bool
+	// behind is the duration by which the nodes' clocks are in the past.
+	behind atomic.Int64
 }
+
+func (c *cluster) now() time.Time { return time.Now().Add(-time.Duration(c.behind.Load())) }
 
 // run founds a cluster on eu1, us1 and ap1, and passes it to a test.
 func run(t *testing.T, shards int, test func(*cluster)) {
 	t.Helper()
+	runBehind(t, shards, 0, test)
+}
+
+// runBehind is like run, for a cluster that starts in the past. Its credentials last beyond today.
+func runBehind(t *testing.T, shards int, behind time.Duration, test func(*cluster)) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		c := &cluster{T: t, configs: map[string]config.Config{}, nodes: map[string]*node.Node{}, telemetry: map[string]*telemetry.Telemetry{}}
+		c.behind.Store(int64(behind))
 		c.network = nodes.NewNetwork(t, rand.New(rand.NewPCG(1, 1)))
 		defer func() { c.stop(slices.Collect(maps.Keys(c.nodes))...) }()
 		c.found(shards, "eu1", "us1", "ap1")
@@ -100,16 +111,21 @@ func (c *cluster) found(shards int, names ...string) {
 		}})
 	}
 	var err error
-	c.made, err = provision.Prepare(provision.Folder(c.TempDir()), plan, time.Now())
+	c.made, err = provision.Prepare(provision.Folder(c.TempDir()), plan, c.now())
 	c.must(err)
+	behind := time.Duration(c.behind.Load())
 	for _, name := range names {
+		if behind > 0 {
+			c.must(c.made.Certify(name, c.now(), 10*behind))
+		}
 		c.configs[name], err = config.LoadWith(c.made.Config(name), nil)
 		c.must(err)
 	}
 	c.start(names...)
 	issuer, err := c.made.Tokens()
 	c.must(err)
-	c.token, err = issuer.Operator("acme", gateway.AllRoles(), time.Hour)
+	issuer.Now = c.now
+	c.token, err = issuer.Operator("acme", gateway.AllRoles(), behind+time.Hour)
 	c.must(err)
 	reach.HTTP, err = transport.NewHTTPClient(transport.HTTPConfig{
 		Roots: c.made.Roots(), LookupHost: c.network.LookupHost,
@@ -124,6 +140,7 @@ func (c *cluster) found(shards int, names ...string) {
 func (c *cluster) start(names ...string) {
 	launcher := nodes.Launcher{Network: c.network, Options: func(opts *node.Options) {
 		opts.Games, opts.SegmentRecords, opts.FreeBytes = append([]games.Game{}, c.games...), 16, c.freeBytes
+		opts.Now = c.now
 	}}
 	for _, name := range names {
 		c.network.Up(name)
