@@ -47,7 +47,7 @@ var meshMethods = map[string]func(*Node, meshCall) ([]byte, error){
 	relay.Method:           (*Node).serveRelayed,
 	peers.MethodTestify:    (*Node).serveTestify,
 	tree.Method:            (*Node).serveRoots,
-	retention.Method: (*Node).serveRetention,
+	retention.Method:       (*Node).serveRetention,
 	fence.Method:           (*Node).serveLineage,
 	relay.MethodMessage:    func(n *Node, c meshCall) ([]byte, error) { return n.relay.ServeMessage(c.body) },
 	peers.MethodClock:      func(n *Node, _ meshCall) ([]byte, error) { return n.peers.ServeClock() },

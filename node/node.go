@@ -123,7 +123,7 @@ type Node struct {
 	// trees maps each open *replica.Replica to its *tree.Tree.
 	trees sync.Map
 	// retention is nil until the node serves calls. backupWriter is nil without a backup.
-	retention atomic.Pointer[retention.Service]
+	retention    atomic.Pointer[retention.Service]
 	backupWriter *backup.Writer
 	// cachedPlacement is the record that the data directory had at the start, or nil.
 	cachedPlacement *placement.Placement

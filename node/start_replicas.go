@@ -97,7 +97,7 @@ func (h *replicaHost) open(shard placement.Shard) error {
 			Room:      h.disk.AllowSegment,
 			OnDamage:  func(storage.SegmentRef) { h.tel.Metrics.SegmentDamaged() },
 			WriteOffs: func() []storage.WriteOff { return h.writeOffs(shard.ID) },
-			Boundary: func() storage.Boundary { return h.boundary(shard.ID) },
+			Boundary:  func() storage.Boundary { return h.boundary(shard.ID) },
 		},
 		Group: func(r *replica.Replica) consensus.Config {
 			comparer = &repair.Comparer{

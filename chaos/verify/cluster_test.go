@@ -41,7 +41,7 @@ type copyOf struct {
 	unreadable storage.Range
 	unreadErr  error
 	tree       *tree.Tree
-	boundary storage.Boundary
+	boundary   storage.Boundary
 }
 
 func (c *copyOf) Boundary() storage.Boundary { return c.boundary }

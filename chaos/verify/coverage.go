@@ -28,9 +28,9 @@ type Coverage struct {
 	WrittenOff []Range `json:"written_off"` // what this run or earlier ones skipped, because it is lost
 	// PrunedSeq is the last sequence that was deleted after the retention term, and PrunedHash the
 	// chain hash after it. BeginsMS is the time of the next operation.
-	PrunedSeq uint64 `json:"pruned_seq,omitempty"`
+	PrunedSeq  uint64 `json:"pruned_seq,omitempty"`
 	PrunedHash string `json:"pruned_hash,omitempty"`
-	BeginsMS int64 `json:"begins_ms,omitempty"`
+	BeginsMS   int64  `json:"begins_ms,omitempty"`
 	// StepsNotReplayed counts the game steps whose session was opened before the range, or
 	// before the end of a written-off or pruned range.
 	StepsNotReplayed int `json:"steps_not_replayed"`

@@ -22,13 +22,13 @@ var errLocal = errors.New("cannot continue the verification")
 
 // journal is the result of reading and checking one replica's journal.
 type journal struct {
-	audit      *auditor          // nil if only the hash chain was checked
-	hashes     map[uint64]string // the chain hash at each replica's last sequence
-	writtenOff []Range           // the ranges that were skipped
-	pruned *edgereelv1.PrunedHistory // nil unless the replica has pruned history
-	broken     error             // the violation found in the journal
-	err        error             // why it could not be read
-	gone       bool              // the node stopped responding
+	audit      *auditor                  // nil if only the hash chain was checked
+	hashes     map[uint64]string         // the chain hash at each replica's last sequence
+	writtenOff []Range                   // the ranges that were skipped
+	pruned     *edgereelv1.PrunedHistory // nil unless the replica has pruned history
+	broken     error                     // the violation found in the journal
+	err        error                     // why it could not be read
+	gone       bool                      // the node stopped responding
 }
 
 // corrupt reports whether the node said that a segment of the journal is corrupt.

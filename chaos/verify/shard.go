@@ -292,4 +292,6 @@ func (x *inspection) coversHistory() bool {
 }
 
 // prunesHistory reports whether the clients' history begins in pruned records.
-func (x *inspection) prunesHistory() bool { return x.since != 0 && x.since <= x.first.pruned.GetToSeq() }
+func (x *inspection) prunesHistory() bool {
+	return x.since != 0 && x.since <= x.first.pruned.GetToSeq()
+}

@@ -17,7 +17,7 @@ const (
 	KindSegment  Kind = "segments"
 	KindBlob     Kind = "blobs"
 	KindKeys     Kind = "keys"
-	KindRoots Kind = "roots"
+	KindRoots    Kind = "roots"
 )
 
 // Registry is the group number of the registry. Other groups have their shard's ID.

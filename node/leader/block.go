@@ -68,7 +68,7 @@ func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.Fi
 		}
 	}
 	noted, err := s.commit(ctx, call, wallet.ID(person[:16]), undecided, func() (wallet.Op, error) { return op, nil })
-	repeated := storage.IsPruned(err) // the order changes nothing, and the one that is in force is old
+	repeated := storage.IsPruned(err)                                                                 // the order changes nothing, and the one that is in force is old
 	if err != nil && !repeated && (req.GetOrder() != nil || !isCode(err, wallet.CodeUnknownWallet)) { // the empty read is only a barrier, and always fails with this code
 		return nil, err
 	}

@@ -37,6 +37,8 @@ type Registry interface {
 	Seq() uint64
 	// TrustRecord returns nil if the trust record has never changed.
 	TrustRecord() []byte
+	// SetTrust records a newer trust record.
+	SetTrust(seq uint64, record []byte) error
 	// Modules returns the digests of the game modules that nodes must load.
 	Modules() [][32]byte
 	// Placement returns nil if none is recorded. Place records the next version.

@@ -3,7 +3,6 @@ package restore
 import (
 	"context"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -80,15 +79,9 @@ func checkEnds(chains map[uint32]backup.Chain, beganMS int64) error {
 
 // checkKeys checks that the bundle has the rotated keys of the newest trust record.
 func (r *run) checkKeys(context.Context) error {
-	var newest keystore.Record
-	for _, text := range [][]byte{r.newest.Keys.TrustRecord, r.registry.TrustRecord()} {
-		var record keystore.Record
-		if err := json.Unmarshal(text, &record); text != nil && err != nil {
-			return fmt.Errorf("read the trust record: %w", err)
-		}
-		if text != nil && record.Seq >= newest.Seq {
-			newest = record
-		}
+	newest, err := r.newestRecord()
+	if err != nil {
+		return err
 	}
 	for _, key := range newest.Keys {
 		// The new cluster gets its own CA, and a staged key has never been used.

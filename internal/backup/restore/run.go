@@ -55,8 +55,8 @@ func (j *Job) Run(ctx context.Context, plan provision.Plan, dir string) (_ *Resu
 	}
 	defer func() { j.downloads, err = "", staging.close(errors.Join(err, r.closeShards())) }()
 	for _, phase := range []func(context.Context) error{
-		r.load, r.spreadShards, r.referToHistory, r.provision, r.loadBlobs, r.loadRoots, r.carryForward, r.writeSnapshots, r.fillVoters,
-		r.recordLineage,
+		r.load, r.spreadShards, r.referToHistory, r.carryHolds, r.provision, r.loadBlobs, r.loadRoots, r.carryForward,
+		r.writeSnapshots, r.fillVoters, r.recordLineage,
 	} {
 		if err := phase(ctx); err != nil {
 			return nil, err

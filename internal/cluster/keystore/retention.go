@@ -3,12 +3,17 @@ package keystore
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/edgereel/edgereel/storage"
 )
 
-// ActionPruned is the stored Event.Action of a boundary's move.
-const ActionPruned = "history pruned"
+// Stored values of Event.Action. The About of a hold's event begins with [Hold.String].
+const (
+	ActionPruned       = "history pruned"
+	ActionHoldPlaced   = "legal hold placed"
+	ActionHoldReleased = "legal hold released"
+)
 
 // Retention says which history the cluster deletes (PROTOCOL 54). The zero value keeps everything.
 type Retention struct {
@@ -40,6 +45,20 @@ type Hold struct {
 	Person     string   `json:"person"`
 	PlacedAtMS int64    `json:"placed_at_ms"`
 	Release    Approval `json:"release,omitzero"`
+}
+
+// String returns the hold's name, scope and start.
+func (h Hold) String() string {
+	text := h.Name + " on the cluster"
+	if h.Operator != "" {
+		text = h.Name + " on operator " + h.Operator
+	} else if h.Wallet != "" {
+		text = h.Name + " on wallet " + h.Wallet
+	}
+	if h.FromMS != 0 {
+		text += " from " + time.UnixMilli(h.FromMS).UTC().Format(time.RFC3339)
+	}
+	return text
 }
 
 // Applies reports whether the hold keeps history of a shard.

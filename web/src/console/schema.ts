@@ -25,7 +25,7 @@ export interface LookUpTransactionRequest { wallet: string; transactionId: strin
 export interface StatementLine { walletSeq: string; timeMs: string; kind: string; changeMinor: string; balanceMinor: string; heldMinor: string; debtMinor: string; costMinor: string; winMinor: string; transactionId: string; originalTransactionId: string; game: string; session: string; round: string; step: string; reason: string; person: string; shardSeq: string; shardHash: string; actor: string; personVerified: boolean; amountMinor: string; paidMinor: string; grantId: string; freeStakeMinor: string; cappedMinor: string; resolution: string; carryChangeFraction: string; limits: Record<string, string>; casinoRound: string; casinoBalanceMinor: string }
 export interface LookUpTransactionResponse { state: string; meaning: string; wallet: string; currency: string; exponent: number; transaction: StatementLine; reversal: StatementLine; position: Position }
 export interface GetStatementRequest { wallet: string; fromMs: string; toMs: string; limit: number; cursor: string; newestFirst: boolean }
-export interface GetStatementResponse { wallet: string; currency: string; exponent: number; openingMinor: string; closingMinor: string; lines: StatementLine[]; nextCursor: string; earlier: string; position: Position; seamless: boolean }
+export interface GetStatementResponse { wallet: string; currency: string; exponent: number; openingMinor: string; closingMinor: string; lines: StatementLine[]; nextCursor: string; earlier: string; position: Position; seamless: boolean; beginsMs: string }
 export interface BlockPlayerRequest { player: string; key: string; person: string; reason: string; allowDeposits: boolean; freezeMoney: boolean; blockId: string; untilMs: string; selfExclusion: boolean; allowUnknownPlayer: boolean }
 export interface BlockedWallet { wallet: Wallet; position: Position; block: PlayerBlock; sessionsEnded: number }
 export interface BlockRecord { blockId: string; deposits: boolean; withdrawals: boolean; selfExclusion: boolean; untilMs: string; reason: string; person: string; timeMs: string; needsId: boolean; expires: boolean; active: boolean }
@@ -65,7 +65,8 @@ export interface SettleOutboxItemResponse { settled: boolean; position: Position
 export interface GetShardsRequest {  }
 export interface CurrencySum { currency: string; sumMinor: string }
 export interface SequenceRange { fromSeq: string; toSeq: string }
-export interface ShardHead { shard: number; epoch: number; shardSeq: string; shardHash: string; sums: CurrencySum[]; wallets: string; openRounds: string; firstSeq: string; writtenOff: SequenceRange[] }
+export interface PrunedHistory { toSeq: string; hash: string; beginsMs: string }
+export interface ShardHead { shard: number; epoch: number; shardSeq: string; shardHash: string; sums: CurrencySum[]; wallets: string; openRounds: string; firstSeq: string; writtenOff: SequenceRange[]; pruned: PrunedHistory }
 export interface GetShardsResponse { node: string; shards: ShardHead[]; otherShards: number[] }
 export interface HashAtRequest { shard: number; shardSeq: string }
 export interface HashAtResponse { shardHash: string }
@@ -87,6 +88,11 @@ export interface ShardStatus { shard: number; homeRegion: string; leader: string
 export interface ModuleStatus { digest: string; loaded: boolean; trouble: string; verifiedAtMs: string }
 export interface RegistryStatus { voters: string[]; leader: string; registrySeq: string }
 export interface StatusResponse { cluster: string; node: string; region: string; version: string; members: Member[]; shards: ShardStatus[]; modules: ModuleStatus[]; registry: RegistryStatus; held: boolean; shardIds: number[]; revokedNodes: string[]; metrics: string; approvals: string }
+export interface GetRetentionRequest {  }
+export interface RetentionApproval { person: string; expiresAtMs: string }
+export interface LegalHold { name: string; operator: string; wallet: string; fromMs: string; reason: string; person: string; placedAtMs: string; release: RetentionApproval }
+export interface ShardRetention { shard: number; pruned: PrunedHistory; heldBack: string[]; deleting: string[] }
+export interface GetRetentionResponse { termDays: number; proposal: RetentionApproval; proposedDays: number; holds: LegalHold[]; shards: ShardRetention[] }
 export interface VoterCandidate { node: string; region: string; replaces: string; shards: number[] }
 export interface GetPlacementRequest { candidate: VoterCandidate }
 export interface ShardPlacement { shard: number; homeRegion: string; voters: string[]; joining: string[] }
@@ -199,6 +205,7 @@ export interface Procedures {
   "AuditService/GetCheckpoint": [GetCheckpointRequest, GetCheckpointResponse];
   "FeedService/DescribeFeed": [DescribeFeedRequest, DescribeFeedResponse];
   "ClusterService/Status": [StatusRequest, StatusResponse];
+  "HistoryService/GetRetention": [GetRetentionRequest, GetRetentionResponse];
   "PlacementService/GetPlacement": [GetPlacementRequest, GetPlacementResponse];
   "PlacementService/PlanRebalance": [PlanRebalanceRequest, PlanRebalanceResponse];
   "TelemetryService/GetTelemetry": [GetTelemetryRequest, GetTelemetryResponse];

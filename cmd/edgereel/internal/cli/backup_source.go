@@ -70,8 +70,17 @@ func (r restoredRegistry) Modules() (digests [][32]byte) {
 func (r restoredRegistry) Placement() *placement.Placement { return r.State().Placement() }
 
 func (r restoredRegistry) Place(next *placement.Placement) error {
+	return r.apply(&registry.Op{Place: &registry.Place{Next: *next}})
+}
+
+func (r restoredRegistry) SetTrust(seq uint64, record []byte) error {
+	return r.apply(&registry.Op{Trust: &registry.Trust{Seq: seq, Record: record}})
+}
+
+func (r restoredRegistry) apply(op *registry.Op) error {
 	const firstRulesWithPlacement = 3
-	state, result := r.State().Apply(&registry.Op{Version: firstRulesWithPlacement, ID: rand.Text(), Person: "restore", Place: &registry.Place{Next: *next}})
+	op.Version, op.ID, op.Person = firstRulesWithPlacement, rand.Text(), "restore"
+	state, result := r.State().Apply(op)
 	if result.Refusal != nil {
 		return result.Refusal
 	}

@@ -28,7 +28,7 @@ type ledgerGroup struct {
 	Follow ledgerFollow `cmd:"" help:"Print the ledger's events as JSON lines."`
 
 	Retention retentionGroup `cmd:"" help:"Delete history after a term, and place legal holds."`
-	WriteOff ledgerWriteOff `cmd:"" help:"Declare journal segments permanently lost."`
+	WriteOff  ledgerWriteOff `cmd:"" help:"Declare journal segments permanently lost."`
 }
 
 type ledgerVerify struct {

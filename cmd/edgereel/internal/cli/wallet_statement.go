@@ -55,10 +55,10 @@ type statementReport struct {
 	ClosingMinor int64  `json:"closing_minor"` // the balance after the last line
 	// Earlier is the number of operations that cannot be listed because they predate
 	// ledger version 5 or have been pruned.
-	Earlier uint64             `json:"earlier"`
+	Earlier uint64 `json:"earlier"`
 	// BeginsMS is the time at which the history begins, if earlier operations have been pruned.
-	BeginsMS int64 `json:"begins_ms,omitempty"`
-	Lines   []*operationReport `json:"lines"` // in chronological order
+	BeginsMS int64              `json:"begins_ms,omitempty"`
+	Lines    []*operationReport `json:"lines"` // in chronological order
 
 	Seamless bool `json:"seamless,omitempty"` // true if the casino keeps the balance, so that the ledger's balances and changes are 0
 }

@@ -97,7 +97,7 @@ type cluster struct {
 	t           *testing.T
 	file, token string
 	client      *client.Client
-	voters map[string]*nodes.Node
+	voters      map[string]*nodes.Node
 	// offset is added to the voters' clocks.
 	offset time.Duration
 }

@@ -2,6 +2,7 @@ package drill_test
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"math/bits"
@@ -19,6 +20,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/backup/restore"
+	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/internal/proofs/watch"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
@@ -38,7 +40,7 @@ type aged struct {
 	// anna is active today. idle is self-excluded, absent has an open round, and held is in shard 2.
 	anna, idle, absent, held string
 	openStep                 *edgereelv1.PlayResponse
-	oldRound, oldProof string
+	oldRound, oldProof       string
 	oldCursor                *edgereelv1.Cursor
 }
 
@@ -228,6 +230,27 @@ func TestRetention(t *testing.T) {
 		if !strings.Contains(log, action) {
 			t.Errorf("the audit log lacks %q:\n%s", action, log)
 		}
+	}
+
+	// The original backup lacks the successor's hold, and the successor has released one of the original's.
+	c.retention("hold", "case-3", "--operator", "acme")
+	c.run("backup", "now")
+	c.stop()
+	a.wantHolds(t, "prod", "case-1", "case-2", "case-3")
+	a.wantHolds(t, "prod-2", "case-2", "case-3")
+}
+
+// wantHolds restores a cluster, and reads the holds from a voter's trust record.
+func (a *aged) wantHolds(t *testing.T, from string, want ...string) {
+	t.Helper()
+	dir := a.copy(t).restore(t, "prod-3", "--cluster-id", from).dir
+	cfg := must(restore.NodeConfig(provision.Folder(dir), "eu"))(t)
+	var got []string
+	for _, h := range must(keystore.Open(&cfg, time.Now, rand.Reader))(t).View().Record().Retention.Holds {
+		got = append(got, h.Name)
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("a restore of %s has the holds %q, want %q", from, got, want)
 	}
 }
 

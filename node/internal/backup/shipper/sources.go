@@ -23,7 +23,7 @@ type Shard struct {
 	Journal *storage.Journal
 	// Roots is needed once the journal has been pruned.
 	Roots backup.Roots
-	Now     func() time.Time
+	Now   func() time.Time
 }
 
 // Checkpoint implements [Source].

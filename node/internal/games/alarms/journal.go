@@ -56,6 +56,9 @@ func (f *follower) poll(ctx context.Context) {
 	last, _ := f.journal.Last()
 	if f.seq == 0 {
 		f.seq = last - min(last, rereadRecords)
+		if j, ok := f.journal.(interface{ Boundary() storage.Boundary }); ok {
+			f.seq = max(f.seq, j.Boundary().Seq)
+		}
 	}
 	err := f.journal.Scan(f.seq+1, last, func(rec storage.Record) error {
 		if err := ctx.Err(); err != nil {

@@ -47,7 +47,7 @@ var table = map[string]Rule{
 	"registry-command": Voters,
 	"relay-message":    Voters,
 	"release-check":    Voters,
-	"retention": Voters,
+	"retention":        Voters,
 	"roots":            Voters,
 	"segment":          Voters,
 	"segment-index":    Voters,

@@ -38,7 +38,7 @@ type Service struct {
 	// Boundary returns the end of a shard's pruned history, and Roots the sequence up to which this
 	// node has its Merkle roots.
 	Boundary func(shard uint32) storage.Boundary
-	Roots func(shard uint32) uint64
+	Roots    func(shard uint32) uint64
 	// Report publishes the numbers of missing and lost operations.
 	Report func(shard uint32, missing, lost uint64)
 	Log    *slog.Logger

@@ -37,7 +37,7 @@ func (s *Service) PlaceHold(ctx context.Context, req *edgereelv1.PlaceHoldReques
 	if err := s.resolveScope(ctx, &h, req.GetWallet()); err != nil {
 		return nil, err
 	}
-	e.Action, e.About = "legal hold placed", describe(h)
+	e.Action, e.About = keystore.ActionHoldPlaced, h.String()
 	var res *edgereelv1.PlaceHoldResponse
 	err = s.change(ctx, func(r *keystore.Retention) (keystore.Event, error) {
 		res = &edgereelv1.PlaceHoldResponse{}
@@ -47,10 +47,10 @@ func (s *Service) PlaceHold(ctx context.Context, req *edgereelv1.PlaceHoldReques
 			}
 		}
 		switch i := findHold(r, h.Name); {
-		case i >= 0 && describe(r.Holds[i]) == describe(h):
+		case i >= 0 && r.Holds[i].String() == h.String():
 			return e, errUnchanged
 		case i >= 0:
-			return e, api.Refuse("invalid", "the name is taken by the hold %s", describe(r.Holds[i]))
+			return e, api.Refuse("invalid", "the name is taken by the hold %s", r.Holds[i].String())
 		case len(r.Holds) >= maxHolds:
 			return e, api.Refuse("invalid", "the cluster has reached its limit of %d holds: replace some with a hold on their brand", maxHolds)
 		}
@@ -97,19 +97,6 @@ func findHold(r *keystore.Retention, name string) int {
 	return slices.IndexFunc(r.Holds, func(h keystore.Hold) bool { return h.Name == name })
 }
 
-func describe(h keystore.Hold) string {
-	text := h.Name + " on the cluster"
-	if h.Operator != "" {
-		text = h.Name + " on operator " + h.Operator
-	} else if h.Wallet != "" {
-		text = h.Name + " on wallet " + h.Wallet
-	}
-	if h.FromMS != 0 {
-		text += " from " + timeText(h.FromMS)
-	}
-	return text
-}
-
 func timeText(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
 
 // ReleaseHold records an approval to release a hold.
@@ -126,10 +113,10 @@ func (s *Service) ReleaseHold(ctx context.Context, req *edgereelv1.ReleaseHoldRe
 		}
 		h := &r.Holds[i]
 		if pending, err = s.approve(h.Release, e); pending == (keystore.Approval{}) {
-			e.Action, e.About = "legal hold released", fmt.Sprintf("%s, first approved by %s", describe(*h), h.Release.Person)
+			e.Action, e.About = keystore.ActionHoldReleased, fmt.Sprintf("%s, first approved by %s", h.String(), h.Release.Person)
 			r.Holds = slices.Delete(r.Holds, i, i+1)
 		} else {
-			e.Action, e.About, h.Release = "legal hold release proposed", describe(*h), pending
+			e.Action, e.About, h.Release = "legal hold release proposed", h.String(), pending
 		}
 		return e, err
 	})

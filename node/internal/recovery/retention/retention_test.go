@@ -94,7 +94,9 @@ func TestApprove_ByTokenComparesSubjects(t *testing.T) {
 
 func TestCutoff_FollowsTheHolds(t *testing.T) {
 	f, held := newFixture(), wallet.ID{2}
-	day := func(month time.Month, day int) int64 { return time.Date(2030, month, day, 0, 0, 0, 0, time.UTC).UnixMilli() }
+	day := func(month time.Month, day int) int64 {
+		return time.Date(2030, month, day, 0, 0, 0, 0, time.UTC).UnixMilli()
+	}
 	f.stored.TermDays = 124
 	for _, step := range []struct {
 		hold *edgereelv1.PlaceHoldRequest
