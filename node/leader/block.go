@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -67,12 +68,16 @@ func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.Fi
 		}
 	}
 	noted, err := s.commitKeyed(ctx, call, wallet.ID(person[:16]), op, undecided, func() (wallet.Op, error) { return op, nil })
-	if err != nil && (req.GetOrder() != nil || !isCode(err, wallet.CodeUnknownWallet)) { // the empty read is only a barrier, and always fails with this code
+	// An order that changes nothing repeats the one in force, whose record may be pruned.
+	repeated := storage.IsPruned(err)
+	if err != nil && !repeated && (req.GetOrder() != nil || !isCode(err, wallet.CodeUnknownWallet)) { // the empty read is only a barrier, and always fails with this code
 		return nil, err
 	}
 	res, err := s.playerEntries(ctx, call, req.GetPlayer())
 	if err == nil && req.GetOrder() != nil {
-		res.Number = wallet.OrderNumber(noted.Epoch, noted.Seq)
+		if res.Number = wallet.OrderNumber(noted.Epoch, noted.Seq); repeated {
+			res.Number = res.GetBlocksNumber()
+		}
 	}
 	return res, err
 }
@@ -107,7 +112,7 @@ func (s *Service) blockWallet(ctx context.Context, call *Call, req *edgereelv1.B
 	}
 	op := order(call, req.GetOrder())
 	op.Wallet = id
-	if _, err := s.commitOwn(ctx, call, id, op); err != nil {
+	if _, err := s.commitOwn(ctx, call, id, op); err != nil && !storage.IsPruned(err) { // only a repeated order reads its record
 		return nil, err
 	}
 	ended, err := s.endSessions(ctx, call, id, 0)

@@ -18,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/util/objectstore"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/storage"
 )
 
 // Defects that only a restore or a verification detects.
@@ -36,6 +37,8 @@ type Registry interface {
 	Seq() uint64
 	// TrustRecord returns nil if the trust record has never changed.
 	TrustRecord() []byte
+	// SetTrust records a newer trust record.
+	SetTrust(seq uint64, record []byte) error
 	// Modules returns the digests of the game modules that nodes must load.
 	Modules() [][32]byte
 	// Placement returns nil if none is recorded. Place records the next version.
@@ -101,6 +104,8 @@ type Job struct {
 
 	// history has the cluster's own backup, followed by those that hold older segments for it.
 	history []predecessor.Backup
+	// boundaries has the end of each shard's pruned history.
+	boundaries map[uint32]storage.Boundary
 	// needsHistoryCommand is set if voters cannot decrypt some omitted segments.
 	needsHistoryCommand bool
 	// downloads is the directory that keeps the objects during Run.
@@ -145,6 +150,9 @@ func Open(ctx context.Context, cfg Config) (*Job, error) {
 		return nil, err
 	}
 	if err := j.findHistory(ctx, cmp.Or(cfg.Live, cfg.Store)); err != nil {
+		return nil, err
+	}
+	if err := j.findBoundaries(ctx); err != nil {
 		return nil, err
 	}
 	if err := j.planOmission(ctx); err != nil {

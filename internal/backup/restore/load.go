@@ -3,7 +3,6 @@ package restore
 import (
 	"context"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -20,7 +19,7 @@ const maxEndSpread = 5 * time.Minute
 // the first phase of a restore and of a drill, and a verification runs it in memory.
 func (r *run) load(ctx context.Context) error {
 	for _, id := range r.newest.Keys.Shards {
-		r.shards = append(r.shards, &shard{ShardResult: ShardResult{Shard: id, OmittedSeq: r.omittedSeq(id)}})
+		r.shards = append(r.shards, &shard{ShardResult: ShardResult{Shard: id, OmittedSeq: r.omittedSeq(id), PrunedSeq: r.pruned(id).Last}})
 	}
 	for _, phase := range []func(context.Context) error{r.loadRegistry, r.checkKeys, r.reconcilePlacement, r.loadShards, r.findBlobs, r.loadKeyFiles} {
 		if err := phase(ctx); err != nil {
@@ -80,15 +79,9 @@ func checkEnds(chains map[uint32]backup.Chain, beganMS int64) error {
 
 // checkKeys checks that the bundle has the rotated keys of the newest trust record.
 func (r *run) checkKeys(context.Context) error {
-	var newest keystore.Record
-	for _, text := range [][]byte{r.newest.Keys.TrustRecord, r.registry.TrustRecord()} {
-		var record keystore.Record
-		if err := json.Unmarshal(text, &record); text != nil && err != nil {
-			return fmt.Errorf("read the trust record: %w", err)
-		}
-		if text != nil && record.Seq >= newest.Seq {
-			newest = record
-		}
+	newest, err := r.newestRecord()
+	if err != nil {
+		return err
 	}
 	for _, key := range newest.Keys {
 		// The new cluster gets its own CA, and a staged key has never been used.

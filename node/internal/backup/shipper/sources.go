@@ -23,7 +23,9 @@ type Shard struct {
 	ID       uint32
 	Journal  *storage.Journal
 	KeyFiles keyfiles.Dir
-	Now      func() time.Time
+	// Roots is needed once the journal has been pruned.
+	Roots backup.Roots
+	Now   func() time.Time
 }
 
 // Checkpoint implements [Source].

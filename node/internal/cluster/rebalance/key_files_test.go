@@ -137,6 +137,7 @@ type bareRegistry struct{ *registry.Machine }
 
 func (r bareRegistry) Seq() uint64                    { return r.State().Seq() }
 func (bareRegistry) TrustRecord() []byte              { return nil }
+func (bareRegistry) SetTrust(uint64, []byte) error    { return nil }
 func (bareRegistry) Modules() [][32]byte              { return nil }
 func (bareRegistry) Placement() *placement.Placement  { return nil }
 func (bareRegistry) Place(*placement.Placement) error { return nil }
