@@ -551,9 +551,10 @@ type FeedEvent struct {
 	Step        uint64 `protobuf:"varint,29,opt,name=step,proto3" json:"step,omitempty"`
 	OpensRound  bool   `protobuf:"varint,30,opt,name=opens_round,json=opensRound,proto3" json:"opens_round,omitempty"`
 	ClosesRound bool   `protobuf:"varint,31,opt,name=closes_round,json=closesRound,proto3" json:"closes_round,omitempty"`
-	// The round's mode and its bet before the mode's multiplier, on the event that opens it.
-	Mode     string `protobuf:"bytes,32,opt,name=mode,proto3" json:"mode,omitempty"`
-	BetMinor int64  `protobuf:"varint,33,opt,name=bet_minor,json=betMinor,proto3" json:"bet_minor,omitempty"`
+	// The round's mode, on the events that open and close it.
+	Mode string `protobuf:"bytes,32,opt,name=mode,proto3" json:"mode,omitempty"`
+	// The round's bet before the mode's multiplier, on the event that opens it.
+	BetMinor int64 `protobuf:"varint,33,opt,name=bet_minor,json=betMinor,proto3" json:"bet_minor,omitempty"`
 	// How a round is ended without its player: "refund", "pay_win_so_far" or "play_on".
 	Resolution string `protobuf:"bytes,34,opt,name=resolution,proto3" json:"resolution,omitempty"`
 	// The grant of free rounds that the event concerns.

@@ -28,7 +28,7 @@ type ReportFilter struct {
 	// to today, and the first to 29 days before the last. At most 366 days.
 	FromDay string `protobuf:"bytes,1,opt,name=from_day,json=fromDay,proto3" json:"from_day,omitempty"`
 	ToDay   string `protobuf:"bytes,2,opt,name=to_day,json=toDay,proto3" json:"to_day,omitempty"`
-	// Each of these is optional.
+	// Each of these is optional. An unknown operator or game is an error.
 	Operator      string `protobuf:"bytes,3,opt,name=operator,proto3" json:"operator,omitempty"`
 	Game          string `protobuf:"bytes,4,opt,name=game,proto3" json:"game,omitempty"`
 	Currency      string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
@@ -111,11 +111,18 @@ type ReportCoverage struct {
 	Provisional bool `protobuf:"varint,3,opt,name=provisional,proto3" json:"provisional,omitempty"`
 	// The report includes every operation before this time. 0 if a shard has not been read yet.
 	WatermarkMs int64 `protobuf:"varint,4,opt,name=watermark_ms,json=watermarkMs,proto3" json:"watermark_ms,omitempty"`
-	// Journal records that were written off before they could be copied, and that may
-	// concern the report.
+	// The report may be incomplete unless this is 0. It counts the journal records that were
+	// written off before they could be copied, and 1 for each of deleted_days.
 	MissingRecords uint64 `protobuf:"varint,5,opt,name=missing_records,json=missingRecords,proto3" json:"missing_records,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Days from which the report needs rows that were deleted from the database. A later page
+	// can name further days.
+	DeletedDays []string `protobuf:"bytes,6,rep,name=deleted_days,json=deletedDays,proto3" json:"deleted_days,omitempty"`
+	// Set in a report of rounds or payments if those of earlier days have been deleted.
+	DetailsFromDay string `protobuf:"bytes,7,opt,name=details_from_day,json=detailsFromDay,proto3" json:"details_from_day,omitempty"`
+	// The restores that have changed the report after it was final.
+	Restatements  []*Restatement `protobuf:"bytes,8,rep,name=restatements,proto3" json:"restatements,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReportCoverage) Reset() {
@@ -183,19 +190,157 @@ func (x *ReportCoverage) GetMissingRecords() uint64 {
 	return 0
 }
 
+func (x *ReportCoverage) GetDeletedDays() []string {
+	if x != nil {
+		return x.DeletedDays
+	}
+	return nil
+}
+
+func (x *ReportCoverage) GetDetailsFromDay() string {
+	if x != nil {
+		return x.DetailsFromDay
+	}
+	return ""
+}
+
+func (x *ReportCoverage) GetRestatements() []*Restatement {
+	if x != nil {
+		return x.Restatements
+	}
+	return nil
+}
+
+// Restatement is what a restore has removed from a final day, in all games. A studio gets
+// only the day and the epoch.
+type Restatement struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Day   string                 `protobuf:"bytes,1,opt,name=day,proto3" json:"day,omitempty"`
+	// The epoch that the restore began.
+	Epoch    uint32 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Operator string `protobuf:"bytes,3,opt,name=operator,proto3" json:"operator,omitempty"`
+	Currency string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
+	Exponent uint32 `protobuf:"varint,5,opt,name=exponent,proto3" json:"exponent,omitempty"`
+	// The number of lost payments and steps, and their amounts.
+	Operations    int64 `protobuf:"varint,6,opt,name=operations,proto3" json:"operations,omitempty"`
+	PaymentsMinor int64 `protobuf:"varint,7,opt,name=payments_minor,json=paymentsMinor,proto3" json:"payments_minor,omitempty"`
+	StakesMinor   int64 `protobuf:"varint,8,opt,name=stakes_minor,json=stakesMinor,proto3" json:"stakes_minor,omitempty"`
+	WinsMinor     int64 `protobuf:"varint,9,opt,name=wins_minor,json=winsMinor,proto3" json:"wins_minor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Restatement) Reset() {
+	*x = Restatement{}
+	mi := &file_edgereel_v1_report_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Restatement) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Restatement) ProtoMessage() {}
+
+func (x *Restatement) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_report_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Restatement.ProtoReflect.Descriptor instead.
+func (*Restatement) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Restatement) GetDay() string {
+	if x != nil {
+		return x.Day
+	}
+	return ""
+}
+
+func (x *Restatement) GetEpoch() uint32 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *Restatement) GetOperator() string {
+	if x != nil {
+		return x.Operator
+	}
+	return ""
+}
+
+func (x *Restatement) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *Restatement) GetExponent() uint32 {
+	if x != nil {
+		return x.Exponent
+	}
+	return 0
+}
+
+func (x *Restatement) GetOperations() int64 {
+	if x != nil {
+		return x.Operations
+	}
+	return 0
+}
+
+func (x *Restatement) GetPaymentsMinor() int64 {
+	if x != nil {
+		return x.PaymentsMinor
+	}
+	return 0
+}
+
+func (x *Restatement) GetStakesMinor() int64 {
+	if x != nil {
+		return x.StakesMinor
+	}
+	return 0
+}
+
+func (x *Restatement) GetWinsMinor() int64 {
+	if x != nil {
+		return x.WinsMinor
+	}
+	return 0
+}
+
 type GetRevenueRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Filter *ReportFilter          `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
-	// Any of "day", "hour", "operator" and "game". Rows are always split by currency.
+	// Any of "month", "day", "hour", "operator" and "game". Rows are always split by currency.
 	// "hour" allows at most 7 days, and does not count players.
-	GroupBy       []string `protobuf:"bytes,2,rep,name=group_by,json=groupBy,proto3" json:"group_by,omitempty"`
+	GroupBy []string `protobuf:"bytes,2,rep,name=group_by,json=groupBy,proto3" json:"group_by,omitempty"`
+	// The rows in a page, at most 50,000. Without it, a report with more rows than that is refused.
+	Limit     uint32 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
+	PageToken string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// Leaves RevenueRow.players at 0, which is faster for long periods by game.
+	OmitPlayers   bool `protobuf:"varint,5,opt,name=omit_players,json=omitPlayers,proto3" json:"omit_players,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetRevenueRequest) Reset() {
 	*x = GetRevenueRequest{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[2]
+	mi := &file_edgereel_v1_report_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -207,7 +352,7 @@ func (x *GetRevenueRequest) String() string {
 func (*GetRevenueRequest) ProtoMessage() {}
 
 func (x *GetRevenueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[2]
+	mi := &file_edgereel_v1_report_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -220,7 +365,7 @@ func (x *GetRevenueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRevenueRequest.ProtoReflect.Descriptor instead.
 func (*GetRevenueRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{2}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *GetRevenueRequest) GetFilter() *ReportFilter {
@@ -237,19 +382,42 @@ func (x *GetRevenueRequest) GetGroupBy() []string {
 	return nil
 }
 
+func (x *GetRevenueRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+func (x *GetRevenueRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+func (x *GetRevenueRequest) GetOmitPlayers() bool {
+	if x != nil {
+		return x.OmitPlayers
+	}
+	return false
+}
+
 type GetRevenueResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Coverage *ReportCoverage        `protobuf:"bytes,1,opt,name=coverage,proto3" json:"coverage,omitempty"`
 	Rows     []*RevenueRow          `protobuf:"bytes,2,rep,name=rows,proto3" json:"rows,omitempty"`
-	// One for each currency.
-	Totals        []*RevenueRow `protobuf:"bytes,3,rep,name=totals,proto3" json:"totals,omitempty"`
+	// One for each currency, for the whole report. Only the last page has them.
+	Totals []*RevenueRow `protobuf:"bytes,3,rep,name=totals,proto3" json:"totals,omitempty"`
+	// Empty on the last page.
+	NextPageToken string `protobuf:"bytes,4,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetRevenueResponse) Reset() {
 	*x = GetRevenueResponse{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[3]
+	mi := &file_edgereel_v1_report_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -261,7 +429,7 @@ func (x *GetRevenueResponse) String() string {
 func (*GetRevenueResponse) ProtoMessage() {}
 
 func (x *GetRevenueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[3]
+	mi := &file_edgereel_v1_report_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -274,7 +442,7 @@ func (x *GetRevenueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRevenueResponse.ProtoReflect.Descriptor instead.
 func (*GetRevenueResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{3}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *GetRevenueResponse) GetCoverage() *ReportCoverage {
@@ -296,6 +464,13 @@ func (x *GetRevenueResponse) GetTotals() []*RevenueRow {
 		return x.Totals
 	}
 	return nil
+}
+
+func (x *GetRevenueResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
 }
 
 type RevenueRow struct {
@@ -324,13 +499,15 @@ type RevenueRow struct {
 	NetMinor       int64 `protobuf:"varint,15,opt,name=net_minor,json=netMinor,proto3" json:"net_minor,omitempty"`
 	RefundedRounds int64 `protobuf:"varint,16,opt,name=refunded_rounds,json=refundedRounds,proto3" json:"refunded_rounds,omitempty"`
 	RefundsMinor   int64 `protobuf:"varint,17,opt,name=refunds_minor,json=refundsMinor,proto3" json:"refunds_minor,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// YYYY-MM, if the rows are grouped by month.
+	Month         string `protobuf:"bytes,18,opt,name=month,proto3" json:"month,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RevenueRow) Reset() {
 	*x = RevenueRow{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[4]
+	mi := &file_edgereel_v1_report_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -342,7 +519,7 @@ func (x *RevenueRow) String() string {
 func (*RevenueRow) ProtoMessage() {}
 
 func (x *RevenueRow) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[4]
+	mi := &file_edgereel_v1_report_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -355,7 +532,7 @@ func (x *RevenueRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevenueRow.ProtoReflect.Descriptor instead.
 func (*RevenueRow) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{4}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RevenueRow) GetDay() string {
@@ -477,16 +654,26 @@ func (x *RevenueRow) GetRefundsMinor() int64 {
 	return 0
 }
 
+func (x *RevenueRow) GetMonth() string {
+	if x != nil {
+		return x.Month
+	}
+	return ""
+}
+
 type GetReturnsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Filter        *ReportFilter          `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Filter *ReportFilter          `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
+	// As in GetRevenueRequest.
+	Limit         uint32 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
+	PageToken     string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetReturnsRequest) Reset() {
 	*x = GetReturnsRequest{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[5]
+	mi := &file_edgereel_v1_report_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -498,7 +685,7 @@ func (x *GetReturnsRequest) String() string {
 func (*GetReturnsRequest) ProtoMessage() {}
 
 func (x *GetReturnsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[5]
+	mi := &file_edgereel_v1_report_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -511,7 +698,7 @@ func (x *GetReturnsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReturnsRequest.ProtoReflect.Descriptor instead.
 func (*GetReturnsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{5}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GetReturnsRequest) GetFilter() *ReportFilter {
@@ -521,17 +708,33 @@ func (x *GetReturnsRequest) GetFilter() *ReportFilter {
 	return nil
 }
 
+func (x *GetReturnsRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+func (x *GetReturnsRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
 type GetReturnsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Coverage      *ReportCoverage        `protobuf:"bytes,1,opt,name=coverage,proto3" json:"coverage,omitempty"`
-	Rows          []*ReturnRow           `protobuf:"bytes,2,rep,name=rows,proto3" json:"rows,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Coverage *ReportCoverage        `protobuf:"bytes,1,opt,name=coverage,proto3" json:"coverage,omitempty"`
+	Rows     []*ReturnRow           `protobuf:"bytes,2,rep,name=rows,proto3" json:"rows,omitempty"`
+	// Empty on the last page.
+	NextPageToken string `protobuf:"bytes,3,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetReturnsResponse) Reset() {
 	*x = GetReturnsResponse{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[6]
+	mi := &file_edgereel_v1_report_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -543,7 +746,7 @@ func (x *GetReturnsResponse) String() string {
 func (*GetReturnsResponse) ProtoMessage() {}
 
 func (x *GetReturnsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[6]
+	mi := &file_edgereel_v1_report_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -556,7 +759,7 @@ func (x *GetReturnsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReturnsResponse.ProtoReflect.Descriptor instead.
 func (*GetReturnsResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{6}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GetReturnsResponse) GetCoverage() *ReportCoverage {
@@ -571,6 +774,13 @@ func (x *GetReturnsResponse) GetRows() []*ReturnRow {
 		return x.Rows
 	}
 	return nil
+}
+
+func (x *GetReturnsResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
 }
 
 // ReturnRow covers the paid rounds of one mode of one module. Returns are decimal fractions.
@@ -601,7 +811,7 @@ type ReturnRow struct {
 
 func (x *ReturnRow) Reset() {
 	*x = ReturnRow{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[7]
+	mi := &file_edgereel_v1_report_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -613,7 +823,7 @@ func (x *ReturnRow) String() string {
 func (*ReturnRow) ProtoMessage() {}
 
 func (x *ReturnRow) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[7]
+	mi := &file_edgereel_v1_report_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -626,7 +836,7 @@ func (x *ReturnRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReturnRow.ProtoReflect.Descriptor instead.
 func (*ReturnRow) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{7}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ReturnRow) GetGame() string {
@@ -737,14 +947,16 @@ func (x *ReturnRow) GetVerdict() string {
 type GetLiabilityRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// It must have no days.
-	Filter        *ReportFilter `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
+	Filter *ReportFilter `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
+	// Selects the rounds that were open at the end of this business day, instead of now.
+	Day           string `protobuf:"bytes,2,opt,name=day,proto3" json:"day,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetLiabilityRequest) Reset() {
 	*x = GetLiabilityRequest{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[8]
+	mi := &file_edgereel_v1_report_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -756,7 +968,7 @@ func (x *GetLiabilityRequest) String() string {
 func (*GetLiabilityRequest) ProtoMessage() {}
 
 func (x *GetLiabilityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[8]
+	mi := &file_edgereel_v1_report_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -769,7 +981,7 @@ func (x *GetLiabilityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLiabilityRequest.ProtoReflect.Descriptor instead.
 func (*GetLiabilityRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{8}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetLiabilityRequest) GetFilter() *ReportFilter {
@@ -777,6 +989,13 @@ func (x *GetLiabilityRequest) GetFilter() *ReportFilter {
 		return x.Filter
 	}
 	return nil
+}
+
+func (x *GetLiabilityRequest) GetDay() string {
+	if x != nil {
+		return x.Day
+	}
+	return ""
 }
 
 type GetLiabilityResponse struct {
@@ -789,7 +1008,7 @@ type GetLiabilityResponse struct {
 
 func (x *GetLiabilityResponse) Reset() {
 	*x = GetLiabilityResponse{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[9]
+	mi := &file_edgereel_v1_report_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -801,7 +1020,7 @@ func (x *GetLiabilityResponse) String() string {
 func (*GetLiabilityResponse) ProtoMessage() {}
 
 func (x *GetLiabilityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[9]
+	mi := &file_edgereel_v1_report_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -814,7 +1033,7 @@ func (x *GetLiabilityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLiabilityResponse.ProtoReflect.Descriptor instead.
 func (*GetLiabilityResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{9}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetLiabilityResponse) GetCoverage() *ReportCoverage {
@@ -839,9 +1058,10 @@ type LiabilityRow struct {
 	Exponent   uint32                 `protobuf:"varint,4,opt,name=exponent,proto3" json:"exponent,omitempty"`
 	OpenRounds int64                  `protobuf:"varint,5,opt,name=open_rounds,json=openRounds,proto3" json:"open_rounds,omitempty"`
 	// What players have paid for the rounds, what they have won so far, and the sum of both.
-	StakesMinor      int64 `protobuf:"varint,6,opt,name=stakes_minor,json=stakesMinor,proto3" json:"stakes_minor,omitempty"`
-	WinsMinor        int64 `protobuf:"varint,7,opt,name=wins_minor,json=winsMinor,proto3" json:"wins_minor,omitempty"`
-	LiabilityMinor   int64 `protobuf:"varint,8,opt,name=liability_minor,json=liabilityMinor,proto3" json:"liability_minor,omitempty"`
+	StakesMinor    int64 `protobuf:"varint,6,opt,name=stakes_minor,json=stakesMinor,proto3" json:"stakes_minor,omitempty"`
+	WinsMinor      int64 `protobuf:"varint,7,opt,name=wins_minor,json=winsMinor,proto3" json:"wins_minor,omitempty"`
+	LiabilityMinor int64 `protobuf:"varint,8,opt,name=liability_minor,json=liabilityMinor,proto3" json:"liability_minor,omitempty"`
+	// 0 if the request has a day.
 	OldestOpenedAtMs int64 `protobuf:"varint,9,opt,name=oldest_opened_at_ms,json=oldestOpenedAtMs,proto3" json:"oldest_opened_at_ms,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
@@ -849,7 +1069,7 @@ type LiabilityRow struct {
 
 func (x *LiabilityRow) Reset() {
 	*x = LiabilityRow{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[10]
+	mi := &file_edgereel_v1_report_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -861,7 +1081,7 @@ func (x *LiabilityRow) String() string {
 func (*LiabilityRow) ProtoMessage() {}
 
 func (x *LiabilityRow) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[10]
+	mi := &file_edgereel_v1_report_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -874,7 +1094,7 @@ func (x *LiabilityRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiabilityRow.ProtoReflect.Descriptor instead.
 func (*LiabilityRow) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{10}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *LiabilityRow) GetOperator() string {
@@ -953,7 +1173,7 @@ type ListLargeWinsRequest struct {
 
 func (x *ListLargeWinsRequest) Reset() {
 	*x = ListLargeWinsRequest{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[11]
+	mi := &file_edgereel_v1_report_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -965,7 +1185,7 @@ func (x *ListLargeWinsRequest) String() string {
 func (*ListLargeWinsRequest) ProtoMessage() {}
 
 func (x *ListLargeWinsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[11]
+	mi := &file_edgereel_v1_report_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -978,7 +1198,7 @@ func (x *ListLargeWinsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLargeWinsRequest.ProtoReflect.Descriptor instead.
 func (*ListLargeWinsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{11}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ListLargeWinsRequest) GetFilter() *ReportFilter {
@@ -1012,7 +1232,7 @@ type ListLargeWinsResponse struct {
 
 func (x *ListLargeWinsResponse) Reset() {
 	*x = ListLargeWinsResponse{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[12]
+	mi := &file_edgereel_v1_report_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1024,7 +1244,7 @@ func (x *ListLargeWinsResponse) String() string {
 func (*ListLargeWinsResponse) ProtoMessage() {}
 
 func (x *ListLargeWinsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[12]
+	mi := &file_edgereel_v1_report_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1037,7 +1257,7 @@ func (x *ListLargeWinsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLargeWinsResponse.ProtoReflect.Descriptor instead.
 func (*ListLargeWinsResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{12}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListLargeWinsResponse) GetCoverage() *ReportCoverage {
@@ -1089,7 +1309,7 @@ type ReportedRound struct {
 
 func (x *ReportedRound) Reset() {
 	*x = ReportedRound{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[13]
+	mi := &file_edgereel_v1_report_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1101,7 +1321,7 @@ func (x *ReportedRound) String() string {
 func (*ReportedRound) ProtoMessage() {}
 
 func (x *ReportedRound) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[13]
+	mi := &file_edgereel_v1_report_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1114,7 +1334,7 @@ func (x *ReportedRound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportedRound.ProtoReflect.Descriptor instead.
 func (*ReportedRound) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{13}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ReportedRound) GetRound() string {
@@ -1260,14 +1480,19 @@ func (x *ReportedRound) GetShard() uint32 {
 type GetReconciliationRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// It must have no game.
-	Filter        *ReportFilter `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
+	Filter *ReportFilter `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
+	// Returns a row for each month instead of each day.
+	ByMonth bool `protobuf:"varint,2,opt,name=by_month,json=byMonth,proto3" json:"by_month,omitempty"`
+	// As in GetRevenueRequest, but a page always has at least one whole day or month.
+	Limit         uint32 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
+	PageToken     string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetReconciliationRequest) Reset() {
 	*x = GetReconciliationRequest{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[14]
+	mi := &file_edgereel_v1_report_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1279,7 +1504,7 @@ func (x *GetReconciliationRequest) String() string {
 func (*GetReconciliationRequest) ProtoMessage() {}
 
 func (x *GetReconciliationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[14]
+	mi := &file_edgereel_v1_report_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1292,7 +1517,7 @@ func (x *GetReconciliationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReconciliationRequest.ProtoReflect.Descriptor instead.
 func (*GetReconciliationRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{14}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GetReconciliationRequest) GetFilter() *ReportFilter {
@@ -1302,17 +1527,40 @@ func (x *GetReconciliationRequest) GetFilter() *ReportFilter {
 	return nil
 }
 
+func (x *GetReconciliationRequest) GetByMonth() bool {
+	if x != nil {
+		return x.ByMonth
+	}
+	return false
+}
+
+func (x *GetReconciliationRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+func (x *GetReconciliationRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
 type GetReconciliationResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Coverage      *ReportCoverage        `protobuf:"bytes,1,opt,name=coverage,proto3" json:"coverage,omitempty"`
-	Rows          []*ReconciliationRow   `protobuf:"bytes,2,rep,name=rows,proto3" json:"rows,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Coverage *ReportCoverage        `protobuf:"bytes,1,opt,name=coverage,proto3" json:"coverage,omitempty"`
+	Rows     []*ReconciliationRow   `protobuf:"bytes,2,rep,name=rows,proto3" json:"rows,omitempty"`
+	// Empty on the last page.
+	NextPageToken string `protobuf:"bytes,3,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetReconciliationResponse) Reset() {
 	*x = GetReconciliationResponse{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[15]
+	mi := &file_edgereel_v1_report_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1324,7 +1572,7 @@ func (x *GetReconciliationResponse) String() string {
 func (*GetReconciliationResponse) ProtoMessage() {}
 
 func (x *GetReconciliationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[15]
+	mi := &file_edgereel_v1_report_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1337,7 +1585,7 @@ func (x *GetReconciliationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReconciliationResponse.ProtoReflect.Descriptor instead.
 func (*GetReconciliationResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{15}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GetReconciliationResponse) GetCoverage() *ReportCoverage {
@@ -1354,17 +1602,29 @@ func (x *GetReconciliationResponse) GetRows() []*ReconciliationRow {
 	return nil
 }
 
-// ReconciliationRow counts money on the day on which it moves. The opening balance plus
-// all the signed amounts is the closing balance.
+func (x *GetReconciliationResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+// ReconciliationRow counts money on the day on which it moves. Stakes and withdrawals are negative.
+//
+//	closing = opening + deposits + withdrawals + corrections + stakes + wins + debt_change + from_casino + to_casino
+//	closing_escrow = opening_escrow - stakes - turnover - refund_rounding + open_wins_change
+//	closing_debt = opening_debt + debt_change
+//	ggr = turnover - (wins - free_wins)
 type ReconciliationRow struct {
-	state            protoimpl.MessageState `protogen:"open.v1"`
-	Day              string                 `protobuf:"bytes,1,opt,name=day,proto3" json:"day,omitempty"`
-	Operator         string                 `protobuf:"bytes,2,opt,name=operator,proto3" json:"operator,omitempty"`
-	Currency         string                 `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
-	Exponent         uint32                 `protobuf:"varint,4,opt,name=exponent,proto3" json:"exponent,omitempty"`
-	OpeningMinor     int64                  `protobuf:"varint,5,opt,name=opening_minor,json=openingMinor,proto3" json:"opening_minor,omitempty"`
-	DepositsMinor    int64                  `protobuf:"varint,6,opt,name=deposits_minor,json=depositsMinor,proto3" json:"deposits_minor,omitempty"`
-	WithdrawalsMinor int64                  `protobuf:"varint,7,opt,name=withdrawals_minor,json=withdrawalsMinor,proto3" json:"withdrawals_minor,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The first day that the row covers.
+	Day              string `protobuf:"bytes,1,opt,name=day,proto3" json:"day,omitempty"`
+	Operator         string `protobuf:"bytes,2,opt,name=operator,proto3" json:"operator,omitempty"`
+	Currency         string `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
+	Exponent         uint32 `protobuf:"varint,4,opt,name=exponent,proto3" json:"exponent,omitempty"`
+	OpeningMinor     int64  `protobuf:"varint,5,opt,name=opening_minor,json=openingMinor,proto3" json:"opening_minor,omitempty"`
+	DepositsMinor    int64  `protobuf:"varint,6,opt,name=deposits_minor,json=depositsMinor,proto3" json:"deposits_minor,omitempty"`
+	WithdrawalsMinor int64  `protobuf:"varint,7,opt,name=withdrawals_minor,json=withdrawalsMinor,proto3" json:"withdrawals_minor,omitempty"`
 	// Reversals, chargebacks and corrections.
 	CorrectionsMinor int64 `protobuf:"varint,8,opt,name=corrections_minor,json=correctionsMinor,proto3" json:"corrections_minor,omitempty"`
 	// Net of refunds.
@@ -1378,13 +1638,29 @@ type ReconciliationRow struct {
 	// to it for wins, which is negative. A win counts even if it has not been delivered yet.
 	FromCasinoMinor int64 `protobuf:"varint,14,opt,name=from_casino_minor,json=fromCasinoMinor,proto3" json:"from_casino_minor,omitempty"`
 	ToCasinoMinor   int64 `protobuf:"varint,15,opt,name=to_casino_minor,json=toCasinoMinor,proto3" json:"to_casino_minor,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The stakes of the open rounds plus their wins so far, as in LiabilityRow.liability_minor.
+	OpeningEscrowMinor int64 `protobuf:"varint,16,opt,name=opening_escrow_minor,json=openingEscrowMinor,proto3" json:"opening_escrow_minor,omitempty"`
+	ClosingEscrowMinor int64 `protobuf:"varint,17,opt,name=closing_escrow_minor,json=closingEscrowMinor,proto3" json:"closing_escrow_minor,omitempty"`
+	// What players owe because their balances could not cover a correction.
+	OpeningDebtMinor int64 `protobuf:"varint,18,opt,name=opening_debt_minor,json=openingDebtMinor,proto3" json:"opening_debt_minor,omitempty"`
+	ClosingDebtMinor int64 `protobuf:"varint,19,opt,name=closing_debt_minor,json=closingDebtMinor,proto3" json:"closing_debt_minor,omitempty"`
+	// As in RevenueRow.
+	TurnoverMinor int64 `protobuf:"varint,20,opt,name=turnover_minor,json=turnoverMinor,proto3" json:"turnover_minor,omitempty"`
+	GgrMinor      int64 `protobuf:"varint,21,opt,name=ggr_minor,json=ggrMinor,proto3" json:"ggr_minor,omitempty"`
+	FreeWinsMinor int64 `protobuf:"varint,22,opt,name=free_wins_minor,json=freeWinsMinor,proto3" json:"free_wins_minor,omitempty"`
+	// The change in the wins so far of the open rounds.
+	OpenWinsChangeMinor int64 `protobuf:"varint,23,opt,name=open_wins_change_minor,json=openWinsChangeMinor,proto3" json:"open_wins_change_minor,omitempty"`
+	// What refunded rounds had debited, less what was refunded. The difference is in the wallets' carry.
+	RefundRoundingMinor int64 `protobuf:"varint,24,opt,name=refund_rounding_minor,json=refundRoundingMinor,proto3" json:"refund_rounding_minor,omitempty"`
+	// The last day that the row covers, if the request has by_month.
+	LastDay       string `protobuf:"bytes,25,opt,name=last_day,json=lastDay,proto3" json:"last_day,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReconciliationRow) Reset() {
 	*x = ReconciliationRow{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[16]
+	mi := &file_edgereel_v1_report_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1396,7 +1672,7 @@ func (x *ReconciliationRow) String() string {
 func (*ReconciliationRow) ProtoMessage() {}
 
 func (x *ReconciliationRow) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[16]
+	mi := &file_edgereel_v1_report_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1409,7 +1685,7 @@ func (x *ReconciliationRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconciliationRow.ProtoReflect.Descriptor instead.
 func (*ReconciliationRow) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{16}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ReconciliationRow) GetDay() string {
@@ -1517,6 +1793,76 @@ func (x *ReconciliationRow) GetToCasinoMinor() int64 {
 	return 0
 }
 
+func (x *ReconciliationRow) GetOpeningEscrowMinor() int64 {
+	if x != nil {
+		return x.OpeningEscrowMinor
+	}
+	return 0
+}
+
+func (x *ReconciliationRow) GetClosingEscrowMinor() int64 {
+	if x != nil {
+		return x.ClosingEscrowMinor
+	}
+	return 0
+}
+
+func (x *ReconciliationRow) GetOpeningDebtMinor() int64 {
+	if x != nil {
+		return x.OpeningDebtMinor
+	}
+	return 0
+}
+
+func (x *ReconciliationRow) GetClosingDebtMinor() int64 {
+	if x != nil {
+		return x.ClosingDebtMinor
+	}
+	return 0
+}
+
+func (x *ReconciliationRow) GetTurnoverMinor() int64 {
+	if x != nil {
+		return x.TurnoverMinor
+	}
+	return 0
+}
+
+func (x *ReconciliationRow) GetGgrMinor() int64 {
+	if x != nil {
+		return x.GgrMinor
+	}
+	return 0
+}
+
+func (x *ReconciliationRow) GetFreeWinsMinor() int64 {
+	if x != nil {
+		return x.FreeWinsMinor
+	}
+	return 0
+}
+
+func (x *ReconciliationRow) GetOpenWinsChangeMinor() int64 {
+	if x != nil {
+		return x.OpenWinsChangeMinor
+	}
+	return 0
+}
+
+func (x *ReconciliationRow) GetRefundRoundingMinor() int64 {
+	if x != nil {
+		return x.RefundRoundingMinor
+	}
+	return 0
+}
+
+func (x *ReconciliationRow) GetLastDay() string {
+	if x != nil {
+		return x.LastDay
+	}
+	return ""
+}
+
 type ListTransactionsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// It must have no game, and no days if transaction_id is set.
@@ -1532,7 +1878,7 @@ type ListTransactionsRequest struct {
 
 func (x *ListTransactionsRequest) Reset() {
 	*x = ListTransactionsRequest{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[17]
+	mi := &file_edgereel_v1_report_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1544,7 +1890,7 @@ func (x *ListTransactionsRequest) String() string {
 func (*ListTransactionsRequest) ProtoMessage() {}
 
 func (x *ListTransactionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[17]
+	mi := &file_edgereel_v1_report_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1557,7 +1903,7 @@ func (x *ListTransactionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTransactionsRequest.ProtoReflect.Descriptor instead.
 func (*ListTransactionsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{17}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListTransactionsRequest) GetFilter() *ReportFilter {
@@ -1595,13 +1941,16 @@ type ListTransactionsResponse struct {
 	Transactions []*ReportedTransaction `protobuf:"bytes,2,rep,name=transactions,proto3" json:"transactions,omitempty"`
 	// Empty on the last page.
 	NextPageToken string `protobuf:"bytes,3,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// With transaction_id, the first page lists here the matching payments that a restore has
+	// lost. They are not in the ledger.
+	Voided        []*ReportedTransaction `protobuf:"bytes,4,rep,name=voided,proto3" json:"voided,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListTransactionsResponse) Reset() {
 	*x = ListTransactionsResponse{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[18]
+	mi := &file_edgereel_v1_report_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1613,7 +1962,7 @@ func (x *ListTransactionsResponse) String() string {
 func (*ListTransactionsResponse) ProtoMessage() {}
 
 func (x *ListTransactionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[18]
+	mi := &file_edgereel_v1_report_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1626,7 +1975,7 @@ func (x *ListTransactionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTransactionsResponse.ProtoReflect.Descriptor instead.
 func (*ListTransactionsResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{18}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ListTransactionsResponse) GetCoverage() *ReportCoverage {
@@ -1650,6 +1999,13 @@ func (x *ListTransactionsResponse) GetNextPageToken() string {
 	return ""
 }
 
+func (x *ListTransactionsResponse) GetVoided() []*ReportedTransaction {
+	if x != nil {
+		return x.Voided
+	}
+	return nil
+}
+
 type ReportedTransaction struct {
 	state                 protoimpl.MessageState `protogen:"open.v1"`
 	TransactionId         string                 `protobuf:"bytes,1,opt,name=transaction_id,json=transactionId,proto3" json:"transaction_id,omitempty"`
@@ -1660,20 +2016,22 @@ type ReportedTransaction struct {
 	Currency              string                 `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
 	Exponent              uint32                 `protobuf:"varint,7,opt,name=exponent,proto3" json:"exponent,omitempty"`
 	// Negative if the payment takes money from the wallet.
-	AmountMinor   int64  `protobuf:"varint,8,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	BalanceMinor  int64  `protobuf:"varint,9,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
-	Actor         string `protobuf:"bytes,10,opt,name=actor,proto3" json:"actor,omitempty"`
-	TimeMs        int64  `protobuf:"varint,11,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
-	Day           string `protobuf:"bytes,12,opt,name=day,proto3" json:"day,omitempty"`
-	Shard         uint32 `protobuf:"varint,13,opt,name=shard,proto3" json:"shard,omitempty"`
-	Seq           uint64 `protobuf:"varint,14,opt,name=seq,proto3" json:"seq,omitempty"`
+	AmountMinor  int64  `protobuf:"varint,8,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	BalanceMinor int64  `protobuf:"varint,9,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
+	Actor        string `protobuf:"bytes,10,opt,name=actor,proto3" json:"actor,omitempty"`
+	TimeMs       int64  `protobuf:"varint,11,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	Day          string `protobuf:"bytes,12,opt,name=day,proto3" json:"day,omitempty"`
+	Shard        uint32 `protobuf:"varint,13,opt,name=shard,proto3" json:"shard,omitempty"`
+	Seq          uint64 `protobuf:"varint,14,opt,name=seq,proto3" json:"seq,omitempty"`
+	// For a voided payment, the epoch that the restore began.
+	VoidedByEpoch uint32 `protobuf:"varint,15,opt,name=voided_by_epoch,json=voidedByEpoch,proto3" json:"voided_by_epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReportedTransaction) Reset() {
 	*x = ReportedTransaction{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[19]
+	mi := &file_edgereel_v1_report_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1685,7 +2043,7 @@ func (x *ReportedTransaction) String() string {
 func (*ReportedTransaction) ProtoMessage() {}
 
 func (x *ReportedTransaction) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[19]
+	mi := &file_edgereel_v1_report_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1698,7 +2056,7 @@ func (x *ReportedTransaction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportedTransaction.ProtoReflect.Descriptor instead.
 func (*ReportedTransaction) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{19}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ReportedTransaction) GetTransactionId() string {
@@ -1799,6 +2157,13 @@ func (x *ReportedTransaction) GetSeq() uint64 {
 	return 0
 }
 
+func (x *ReportedTransaction) GetVoidedByEpoch() uint32 {
+	if x != nil {
+		return x.VoidedByEpoch
+	}
+	return 0
+}
+
 type ListRoundsRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -1811,7 +2176,7 @@ type ListRoundsRequest struct {
 
 func (x *ListRoundsRequest) Reset() {
 	*x = ListRoundsRequest{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[20]
+	mi := &file_edgereel_v1_report_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1823,7 +2188,7 @@ func (x *ListRoundsRequest) String() string {
 func (*ListRoundsRequest) ProtoMessage() {}
 
 func (x *ListRoundsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[20]
+	mi := &file_edgereel_v1_report_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1836,7 +2201,7 @@ func (x *ListRoundsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRoundsRequest.ProtoReflect.Descriptor instead.
 func (*ListRoundsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{20}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ListRoundsRequest) GetWallet() string {
@@ -1872,7 +2237,7 @@ type ListRoundsResponse struct {
 
 func (x *ListRoundsResponse) Reset() {
 	*x = ListRoundsResponse{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[21]
+	mi := &file_edgereel_v1_report_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1884,7 +2249,7 @@ func (x *ListRoundsResponse) String() string {
 func (*ListRoundsResponse) ProtoMessage() {}
 
 func (x *ListRoundsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[21]
+	mi := &file_edgereel_v1_report_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1897,7 +2262,7 @@ func (x *ListRoundsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRoundsResponse.ProtoReflect.Descriptor instead.
 func (*ListRoundsResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{21}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ListRoundsResponse) GetCoverage() *ReportCoverage {
@@ -1932,7 +2297,7 @@ type GetRoundRequest struct {
 
 func (x *GetRoundRequest) Reset() {
 	*x = GetRoundRequest{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[22]
+	mi := &file_edgereel_v1_report_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1944,7 +2309,7 @@ func (x *GetRoundRequest) String() string {
 func (*GetRoundRequest) ProtoMessage() {}
 
 func (x *GetRoundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[22]
+	mi := &file_edgereel_v1_report_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1957,7 +2322,7 @@ func (x *GetRoundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRoundRequest.ProtoReflect.Descriptor instead.
 func (*GetRoundRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{22}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *GetRoundRequest) GetRound() string {
@@ -1989,7 +2354,7 @@ type GetRoundResponse struct {
 
 func (x *GetRoundResponse) Reset() {
 	*x = GetRoundResponse{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[23]
+	mi := &file_edgereel_v1_report_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2001,7 +2366,7 @@ func (x *GetRoundResponse) String() string {
 func (*GetRoundResponse) ProtoMessage() {}
 
 func (x *GetRoundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[23]
+	mi := &file_edgereel_v1_report_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2014,7 +2379,7 @@ func (x *GetRoundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRoundResponse.ProtoReflect.Descriptor instead.
 func (*GetRoundResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{23}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *GetRoundResponse) GetCoverage() *ReportCoverage {
@@ -2078,7 +2443,7 @@ type ReportedStep struct {
 
 func (x *ReportedStep) Reset() {
 	*x = ReportedStep{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[24]
+	mi := &file_edgereel_v1_report_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2090,7 +2455,7 @@ func (x *ReportedStep) String() string {
 func (*ReportedStep) ProtoMessage() {}
 
 func (x *ReportedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[24]
+	mi := &file_edgereel_v1_report_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2103,7 +2468,7 @@ func (x *ReportedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportedStep.ProtoReflect.Descriptor instead.
 func (*ReportedStep) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{24}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ReportedStep) GetEpoch() uint32 {
@@ -2207,20 +2572,41 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\x06to_day\x18\x02 \x01(\tR\x05toDay\x12\x1a\n" +
 	"\boperator\x18\x03 \x01(\tR\boperator\x12\x12\n" +
 	"\x04game\x18\x04 \x01(\tR\x04game\x12\x1a\n" +
-	"\bcurrency\x18\x05 \x01(\tR\bcurrency\"\xb0\x01\n" +
+	"\bcurrency\x18\x05 \x01(\tR\bcurrency\"\xbb\x02\n" +
 	"\x0eReportCoverage\x12\x19\n" +
 	"\bfrom_day\x18\x01 \x01(\tR\afromDay\x12\x15\n" +
 	"\x06to_day\x18\x02 \x01(\tR\x05toDay\x12 \n" +
 	"\vprovisional\x18\x03 \x01(\bR\vprovisional\x12!\n" +
 	"\fwatermark_ms\x18\x04 \x01(\x03R\vwatermarkMs\x12'\n" +
-	"\x0fmissing_records\x18\x05 \x01(\x04R\x0emissingRecords\"a\n" +
+	"\x0fmissing_records\x18\x05 \x01(\x04R\x0emissingRecords\x12!\n" +
+	"\fdeleted_days\x18\x06 \x03(\tR\vdeletedDays\x12(\n" +
+	"\x10details_from_day\x18\a \x01(\tR\x0edetailsFromDay\x12<\n" +
+	"\frestatements\x18\b \x03(\v2\x18.edgereel.v1.RestatementR\frestatements\"\x92\x02\n" +
+	"\vRestatement\x12\x10\n" +
+	"\x03day\x18\x01 \x01(\tR\x03day\x12\x14\n" +
+	"\x05epoch\x18\x02 \x01(\rR\x05epoch\x12\x1a\n" +
+	"\boperator\x18\x03 \x01(\tR\boperator\x12\x1a\n" +
+	"\bcurrency\x18\x04 \x01(\tR\bcurrency\x12\x1a\n" +
+	"\bexponent\x18\x05 \x01(\rR\bexponent\x12\x1e\n" +
+	"\n" +
+	"operations\x18\x06 \x01(\x03R\n" +
+	"operations\x12%\n" +
+	"\x0epayments_minor\x18\a \x01(\x03R\rpaymentsMinor\x12!\n" +
+	"\fstakes_minor\x18\b \x01(\x03R\vstakesMinor\x12\x1d\n" +
+	"\n" +
+	"wins_minor\x18\t \x01(\x03R\twinsMinor\"\xb9\x01\n" +
 	"\x11GetRevenueRequest\x121\n" +
 	"\x06filter\x18\x01 \x01(\v2\x19.edgereel.v1.ReportFilterR\x06filter\x12\x19\n" +
-	"\bgroup_by\x18\x02 \x03(\tR\agroupBy\"\xab\x01\n" +
+	"\bgroup_by\x18\x02 \x03(\tR\agroupBy\x12\x14\n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x04 \x01(\tR\tpageToken\x12!\n" +
+	"\fomit_players\x18\x05 \x01(\bR\vomitPlayers\"\xd3\x01\n" +
 	"\x12GetRevenueResponse\x127\n" +
 	"\bcoverage\x18\x01 \x01(\v2\x1b.edgereel.v1.ReportCoverageR\bcoverage\x12+\n" +
 	"\x04rows\x18\x02 \x03(\v2\x17.edgereel.v1.RevenueRowR\x04rows\x12/\n" +
-	"\x06totals\x18\x03 \x03(\v2\x17.edgereel.v1.RevenueRowR\x06totals\"\x94\x04\n" +
+	"\x06totals\x18\x03 \x03(\v2\x17.edgereel.v1.RevenueRowR\x06totals\x12&\n" +
+	"\x0fnext_page_token\x18\x04 \x01(\tR\rnextPageToken\"\xaa\x04\n" +
 	"\n" +
 	"RevenueRow\x12\x10\n" +
 	"\x03day\x18\x01 \x01(\tR\x03day\x12\x17\n" +
@@ -2242,12 +2628,17 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\x0ffree_wins_minor\x18\x0e \x01(\x03R\rfreeWinsMinor\x12\x1b\n" +
 	"\tnet_minor\x18\x0f \x01(\x03R\bnetMinor\x12'\n" +
 	"\x0frefunded_rounds\x18\x10 \x01(\x03R\x0erefundedRounds\x12#\n" +
-	"\rrefunds_minor\x18\x11 \x01(\x03R\frefundsMinor\"F\n" +
+	"\rrefunds_minor\x18\x11 \x01(\x03R\frefundsMinor\x12\x14\n" +
+	"\x05month\x18\x12 \x01(\tR\x05month\"{\n" +
 	"\x11GetReturnsRequest\x121\n" +
-	"\x06filter\x18\x01 \x01(\v2\x19.edgereel.v1.ReportFilterR\x06filter\"y\n" +
+	"\x06filter\x18\x01 \x01(\v2\x19.edgereel.v1.ReportFilterR\x06filter\x12\x14\n" +
+	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x03 \x01(\tR\tpageToken\"\xa1\x01\n" +
 	"\x12GetReturnsResponse\x127\n" +
 	"\bcoverage\x18\x01 \x01(\v2\x1b.edgereel.v1.ReportCoverageR\bcoverage\x12*\n" +
-	"\x04rows\x18\x02 \x03(\v2\x16.edgereel.v1.ReturnRowR\x04rows\"\xb7\x03\n" +
+	"\x04rows\x18\x02 \x03(\v2\x16.edgereel.v1.ReturnRowR\x04rows\x12&\n" +
+	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\"\xb7\x03\n" +
 	"\tReturnRow\x12\x12\n" +
 	"\x04game\x18\x01 \x01(\tR\x04game\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12#\n" +
@@ -2266,9 +2657,10 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\fdeclared_rtp\x18\f \x01(\tR\vdeclaredRtp\x12\x19\n" +
 	"\bband_low\x18\r \x01(\tR\abandLow\x12\x1b\n" +
 	"\tband_high\x18\x0e \x01(\tR\bbandHigh\x12\x18\n" +
-	"\averdict\x18\x0f \x01(\tR\averdict\"H\n" +
+	"\averdict\x18\x0f \x01(\tR\averdict\"Z\n" +
 	"\x13GetLiabilityRequest\x121\n" +
-	"\x06filter\x18\x01 \x01(\v2\x19.edgereel.v1.ReportFilterR\x06filter\"~\n" +
+	"\x06filter\x18\x01 \x01(\v2\x19.edgereel.v1.ReportFilterR\x06filter\x12\x10\n" +
+	"\x03day\x18\x02 \x01(\tR\x03day\"~\n" +
 	"\x14GetLiabilityResponse\x127\n" +
 	"\bcoverage\x18\x01 \x01(\v2\x1b.edgereel.v1.ReportCoverageR\bcoverage\x12-\n" +
 	"\x04rows\x18\x02 \x03(\v2\x19.edgereel.v1.LiabilityRowR\x04rows\"\xb1\x02\n" +
@@ -2317,12 +2709,17 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\fclosed_at_ms\x18\x12 \x01(\x03R\n" +
 	"closedAtMs\x12\x10\n" +
 	"\x03day\x18\x13 \x01(\tR\x03day\x12\x14\n" +
-	"\x05shard\x18\x14 \x01(\rR\x05shard\"M\n" +
+	"\x05shard\x18\x14 \x01(\rR\x05shard\"\x9d\x01\n" +
 	"\x18GetReconciliationRequest\x121\n" +
-	"\x06filter\x18\x01 \x01(\v2\x19.edgereel.v1.ReportFilterR\x06filter\"\x88\x01\n" +
+	"\x06filter\x18\x01 \x01(\v2\x19.edgereel.v1.ReportFilterR\x06filter\x12\x19\n" +
+	"\bby_month\x18\x02 \x01(\bR\abyMonth\x12\x14\n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x04 \x01(\tR\tpageToken\"\xb0\x01\n" +
 	"\x19GetReconciliationResponse\x127\n" +
 	"\bcoverage\x18\x01 \x01(\v2\x1b.edgereel.v1.ReportCoverageR\bcoverage\x122\n" +
-	"\x04rows\x18\x02 \x03(\v2\x1e.edgereel.v1.ReconciliationRowR\x04rows\"\xaa\x04\n" +
+	"\x04rows\x18\x02 \x03(\v2\x1e.edgereel.v1.ReconciliationRowR\x04rows\x12&\n" +
+	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\"\xda\a\n" +
 	"\x11ReconciliationRow\x12\x10\n" +
 	"\x03day\x18\x01 \x01(\tR\x03day\x12\x1a\n" +
 	"\boperator\x18\x02 \x01(\tR\boperator\x12\x1a\n" +
@@ -2340,17 +2737,28 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\rclosing_minor\x18\f \x01(\x03R\fclosingMinor\x12\"\n" +
 	"\ftransactions\x18\r \x01(\x03R\ftransactions\x12*\n" +
 	"\x11from_casino_minor\x18\x0e \x01(\x03R\x0ffromCasinoMinor\x12&\n" +
-	"\x0fto_casino_minor\x18\x0f \x01(\x03R\rtoCasinoMinor\"\xa8\x01\n" +
+	"\x0fto_casino_minor\x18\x0f \x01(\x03R\rtoCasinoMinor\x120\n" +
+	"\x14opening_escrow_minor\x18\x10 \x01(\x03R\x12openingEscrowMinor\x120\n" +
+	"\x14closing_escrow_minor\x18\x11 \x01(\x03R\x12closingEscrowMinor\x12,\n" +
+	"\x12opening_debt_minor\x18\x12 \x01(\x03R\x10openingDebtMinor\x12,\n" +
+	"\x12closing_debt_minor\x18\x13 \x01(\x03R\x10closingDebtMinor\x12%\n" +
+	"\x0eturnover_minor\x18\x14 \x01(\x03R\rturnoverMinor\x12\x1b\n" +
+	"\tggr_minor\x18\x15 \x01(\x03R\bggrMinor\x12&\n" +
+	"\x0ffree_wins_minor\x18\x16 \x01(\x03R\rfreeWinsMinor\x123\n" +
+	"\x16open_wins_change_minor\x18\x17 \x01(\x03R\x13openWinsChangeMinor\x122\n" +
+	"\x15refund_rounding_minor\x18\x18 \x01(\x03R\x13refundRoundingMinor\x12\x19\n" +
+	"\blast_day\x18\x19 \x01(\tR\alastDay\"\xa8\x01\n" +
 	"\x17ListTransactionsRequest\x121\n" +
 	"\x06filter\x18\x01 \x01(\v2\x19.edgereel.v1.ReportFilterR\x06filter\x12%\n" +
 	"\x0etransaction_id\x18\x02 \x01(\tR\rtransactionId\x12\x14\n" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\x12\x1d\n" +
 	"\n" +
-	"page_token\x18\x04 \x01(\tR\tpageToken\"\xc1\x01\n" +
+	"page_token\x18\x04 \x01(\tR\tpageToken\"\xfb\x01\n" +
 	"\x18ListTransactionsResponse\x127\n" +
 	"\bcoverage\x18\x01 \x01(\v2\x1b.edgereel.v1.ReportCoverageR\bcoverage\x12D\n" +
 	"\ftransactions\x18\x02 \x03(\v2 .edgereel.v1.ReportedTransactionR\ftransactions\x12&\n" +
-	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\"\xa5\x03\n" +
+	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\x128\n" +
+	"\x06voided\x18\x04 \x03(\v2 .edgereel.v1.ReportedTransactionR\x06voided\"\xcd\x03\n" +
 	"\x13ReportedTransaction\x12%\n" +
 	"\x0etransaction_id\x18\x01 \x01(\tR\rtransactionId\x126\n" +
 	"\x17original_transaction_id\x18\x02 \x01(\tR\x15originalTransactionId\x12\x12\n" +
@@ -2366,7 +2774,8 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\atime_ms\x18\v \x01(\x03R\x06timeMs\x12\x10\n" +
 	"\x03day\x18\f \x01(\tR\x03day\x12\x14\n" +
 	"\x05shard\x18\r \x01(\rR\x05shard\x12\x10\n" +
-	"\x03seq\x18\x0e \x01(\x04R\x03seq\"`\n" +
+	"\x03seq\x18\x0e \x01(\x04R\x03seq\x12&\n" +
+	"\x0fvoided_by_epoch\x18\x0f \x01(\rR\rvoidedByEpoch\"`\n" +
 	"\x11ListRoundsRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x1d\n" +
@@ -2427,80 +2836,83 @@ func file_edgereel_v1_report_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_report_proto_rawDescData
 }
 
-var file_edgereel_v1_report_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_edgereel_v1_report_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_edgereel_v1_report_proto_goTypes = []any{
 	(*ReportFilter)(nil),              // 0: edgereel.v1.ReportFilter
 	(*ReportCoverage)(nil),            // 1: edgereel.v1.ReportCoverage
-	(*GetRevenueRequest)(nil),         // 2: edgereel.v1.GetRevenueRequest
-	(*GetRevenueResponse)(nil),        // 3: edgereel.v1.GetRevenueResponse
-	(*RevenueRow)(nil),                // 4: edgereel.v1.RevenueRow
-	(*GetReturnsRequest)(nil),         // 5: edgereel.v1.GetReturnsRequest
-	(*GetReturnsResponse)(nil),        // 6: edgereel.v1.GetReturnsResponse
-	(*ReturnRow)(nil),                 // 7: edgereel.v1.ReturnRow
-	(*GetLiabilityRequest)(nil),       // 8: edgereel.v1.GetLiabilityRequest
-	(*GetLiabilityResponse)(nil),      // 9: edgereel.v1.GetLiabilityResponse
-	(*LiabilityRow)(nil),              // 10: edgereel.v1.LiabilityRow
-	(*ListLargeWinsRequest)(nil),      // 11: edgereel.v1.ListLargeWinsRequest
-	(*ListLargeWinsResponse)(nil),     // 12: edgereel.v1.ListLargeWinsResponse
-	(*ReportedRound)(nil),             // 13: edgereel.v1.ReportedRound
-	(*GetReconciliationRequest)(nil),  // 14: edgereel.v1.GetReconciliationRequest
-	(*GetReconciliationResponse)(nil), // 15: edgereel.v1.GetReconciliationResponse
-	(*ReconciliationRow)(nil),         // 16: edgereel.v1.ReconciliationRow
-	(*ListTransactionsRequest)(nil),   // 17: edgereel.v1.ListTransactionsRequest
-	(*ListTransactionsResponse)(nil),  // 18: edgereel.v1.ListTransactionsResponse
-	(*ReportedTransaction)(nil),       // 19: edgereel.v1.ReportedTransaction
-	(*ListRoundsRequest)(nil),         // 20: edgereel.v1.ListRoundsRequest
-	(*ListRoundsResponse)(nil),        // 21: edgereel.v1.ListRoundsResponse
-	(*GetRoundRequest)(nil),           // 22: edgereel.v1.GetRoundRequest
-	(*GetRoundResponse)(nil),          // 23: edgereel.v1.GetRoundResponse
-	(*ReportedStep)(nil),              // 24: edgereel.v1.ReportedStep
+	(*Restatement)(nil),               // 2: edgereel.v1.Restatement
+	(*GetRevenueRequest)(nil),         // 3: edgereel.v1.GetRevenueRequest
+	(*GetRevenueResponse)(nil),        // 4: edgereel.v1.GetRevenueResponse
+	(*RevenueRow)(nil),                // 5: edgereel.v1.RevenueRow
+	(*GetReturnsRequest)(nil),         // 6: edgereel.v1.GetReturnsRequest
+	(*GetReturnsResponse)(nil),        // 7: edgereel.v1.GetReturnsResponse
+	(*ReturnRow)(nil),                 // 8: edgereel.v1.ReturnRow
+	(*GetLiabilityRequest)(nil),       // 9: edgereel.v1.GetLiabilityRequest
+	(*GetLiabilityResponse)(nil),      // 10: edgereel.v1.GetLiabilityResponse
+	(*LiabilityRow)(nil),              // 11: edgereel.v1.LiabilityRow
+	(*ListLargeWinsRequest)(nil),      // 12: edgereel.v1.ListLargeWinsRequest
+	(*ListLargeWinsResponse)(nil),     // 13: edgereel.v1.ListLargeWinsResponse
+	(*ReportedRound)(nil),             // 14: edgereel.v1.ReportedRound
+	(*GetReconciliationRequest)(nil),  // 15: edgereel.v1.GetReconciliationRequest
+	(*GetReconciliationResponse)(nil), // 16: edgereel.v1.GetReconciliationResponse
+	(*ReconciliationRow)(nil),         // 17: edgereel.v1.ReconciliationRow
+	(*ListTransactionsRequest)(nil),   // 18: edgereel.v1.ListTransactionsRequest
+	(*ListTransactionsResponse)(nil),  // 19: edgereel.v1.ListTransactionsResponse
+	(*ReportedTransaction)(nil),       // 20: edgereel.v1.ReportedTransaction
+	(*ListRoundsRequest)(nil),         // 21: edgereel.v1.ListRoundsRequest
+	(*ListRoundsResponse)(nil),        // 22: edgereel.v1.ListRoundsResponse
+	(*GetRoundRequest)(nil),           // 23: edgereel.v1.GetRoundRequest
+	(*GetRoundResponse)(nil),          // 24: edgereel.v1.GetRoundResponse
+	(*ReportedStep)(nil),              // 25: edgereel.v1.ReportedStep
 }
 var file_edgereel_v1_report_proto_depIdxs = []int32{
-	0,  // 0: edgereel.v1.GetRevenueRequest.filter:type_name -> edgereel.v1.ReportFilter
-	1,  // 1: edgereel.v1.GetRevenueResponse.coverage:type_name -> edgereel.v1.ReportCoverage
-	4,  // 2: edgereel.v1.GetRevenueResponse.rows:type_name -> edgereel.v1.RevenueRow
-	4,  // 3: edgereel.v1.GetRevenueResponse.totals:type_name -> edgereel.v1.RevenueRow
-	0,  // 4: edgereel.v1.GetReturnsRequest.filter:type_name -> edgereel.v1.ReportFilter
-	1,  // 5: edgereel.v1.GetReturnsResponse.coverage:type_name -> edgereel.v1.ReportCoverage
-	7,  // 6: edgereel.v1.GetReturnsResponse.rows:type_name -> edgereel.v1.ReturnRow
-	0,  // 7: edgereel.v1.GetLiabilityRequest.filter:type_name -> edgereel.v1.ReportFilter
-	1,  // 8: edgereel.v1.GetLiabilityResponse.coverage:type_name -> edgereel.v1.ReportCoverage
-	10, // 9: edgereel.v1.GetLiabilityResponse.rows:type_name -> edgereel.v1.LiabilityRow
-	0,  // 10: edgereel.v1.ListLargeWinsRequest.filter:type_name -> edgereel.v1.ReportFilter
-	1,  // 11: edgereel.v1.ListLargeWinsResponse.coverage:type_name -> edgereel.v1.ReportCoverage
-	13, // 12: edgereel.v1.ListLargeWinsResponse.rounds:type_name -> edgereel.v1.ReportedRound
-	0,  // 13: edgereel.v1.GetReconciliationRequest.filter:type_name -> edgereel.v1.ReportFilter
-	1,  // 14: edgereel.v1.GetReconciliationResponse.coverage:type_name -> edgereel.v1.ReportCoverage
-	16, // 15: edgereel.v1.GetReconciliationResponse.rows:type_name -> edgereel.v1.ReconciliationRow
-	0,  // 16: edgereel.v1.ListTransactionsRequest.filter:type_name -> edgereel.v1.ReportFilter
-	1,  // 17: edgereel.v1.ListTransactionsResponse.coverage:type_name -> edgereel.v1.ReportCoverage
-	19, // 18: edgereel.v1.ListTransactionsResponse.transactions:type_name -> edgereel.v1.ReportedTransaction
-	1,  // 19: edgereel.v1.ListRoundsResponse.coverage:type_name -> edgereel.v1.ReportCoverage
-	13, // 20: edgereel.v1.ListRoundsResponse.rounds:type_name -> edgereel.v1.ReportedRound
-	1,  // 21: edgereel.v1.GetRoundResponse.coverage:type_name -> edgereel.v1.ReportCoverage
-	13, // 22: edgereel.v1.GetRoundResponse.round:type_name -> edgereel.v1.ReportedRound
-	24, // 23: edgereel.v1.GetRoundResponse.steps:type_name -> edgereel.v1.ReportedStep
-	2,  // 24: edgereel.v1.ReportService.GetRevenue:input_type -> edgereel.v1.GetRevenueRequest
-	5,  // 25: edgereel.v1.ReportService.GetReturns:input_type -> edgereel.v1.GetReturnsRequest
-	8,  // 26: edgereel.v1.ReportService.GetLiability:input_type -> edgereel.v1.GetLiabilityRequest
-	11, // 27: edgereel.v1.ReportService.ListLargeWins:input_type -> edgereel.v1.ListLargeWinsRequest
-	14, // 28: edgereel.v1.ReportService.GetReconciliation:input_type -> edgereel.v1.GetReconciliationRequest
-	17, // 29: edgereel.v1.ReportService.ListTransactions:input_type -> edgereel.v1.ListTransactionsRequest
-	20, // 30: edgereel.v1.ReportService.ListRounds:input_type -> edgereel.v1.ListRoundsRequest
-	22, // 31: edgereel.v1.ReportService.GetRound:input_type -> edgereel.v1.GetRoundRequest
-	3,  // 32: edgereel.v1.ReportService.GetRevenue:output_type -> edgereel.v1.GetRevenueResponse
-	6,  // 33: edgereel.v1.ReportService.GetReturns:output_type -> edgereel.v1.GetReturnsResponse
-	9,  // 34: edgereel.v1.ReportService.GetLiability:output_type -> edgereel.v1.GetLiabilityResponse
-	12, // 35: edgereel.v1.ReportService.ListLargeWins:output_type -> edgereel.v1.ListLargeWinsResponse
-	15, // 36: edgereel.v1.ReportService.GetReconciliation:output_type -> edgereel.v1.GetReconciliationResponse
-	18, // 37: edgereel.v1.ReportService.ListTransactions:output_type -> edgereel.v1.ListTransactionsResponse
-	21, // 38: edgereel.v1.ReportService.ListRounds:output_type -> edgereel.v1.ListRoundsResponse
-	23, // 39: edgereel.v1.ReportService.GetRound:output_type -> edgereel.v1.GetRoundResponse
-	32, // [32:40] is the sub-list for method output_type
-	24, // [24:32] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	2,  // 0: edgereel.v1.ReportCoverage.restatements:type_name -> edgereel.v1.Restatement
+	0,  // 1: edgereel.v1.GetRevenueRequest.filter:type_name -> edgereel.v1.ReportFilter
+	1,  // 2: edgereel.v1.GetRevenueResponse.coverage:type_name -> edgereel.v1.ReportCoverage
+	5,  // 3: edgereel.v1.GetRevenueResponse.rows:type_name -> edgereel.v1.RevenueRow
+	5,  // 4: edgereel.v1.GetRevenueResponse.totals:type_name -> edgereel.v1.RevenueRow
+	0,  // 5: edgereel.v1.GetReturnsRequest.filter:type_name -> edgereel.v1.ReportFilter
+	1,  // 6: edgereel.v1.GetReturnsResponse.coverage:type_name -> edgereel.v1.ReportCoverage
+	8,  // 7: edgereel.v1.GetReturnsResponse.rows:type_name -> edgereel.v1.ReturnRow
+	0,  // 8: edgereel.v1.GetLiabilityRequest.filter:type_name -> edgereel.v1.ReportFilter
+	1,  // 9: edgereel.v1.GetLiabilityResponse.coverage:type_name -> edgereel.v1.ReportCoverage
+	11, // 10: edgereel.v1.GetLiabilityResponse.rows:type_name -> edgereel.v1.LiabilityRow
+	0,  // 11: edgereel.v1.ListLargeWinsRequest.filter:type_name -> edgereel.v1.ReportFilter
+	1,  // 12: edgereel.v1.ListLargeWinsResponse.coverage:type_name -> edgereel.v1.ReportCoverage
+	14, // 13: edgereel.v1.ListLargeWinsResponse.rounds:type_name -> edgereel.v1.ReportedRound
+	0,  // 14: edgereel.v1.GetReconciliationRequest.filter:type_name -> edgereel.v1.ReportFilter
+	1,  // 15: edgereel.v1.GetReconciliationResponse.coverage:type_name -> edgereel.v1.ReportCoverage
+	17, // 16: edgereel.v1.GetReconciliationResponse.rows:type_name -> edgereel.v1.ReconciliationRow
+	0,  // 17: edgereel.v1.ListTransactionsRequest.filter:type_name -> edgereel.v1.ReportFilter
+	1,  // 18: edgereel.v1.ListTransactionsResponse.coverage:type_name -> edgereel.v1.ReportCoverage
+	20, // 19: edgereel.v1.ListTransactionsResponse.transactions:type_name -> edgereel.v1.ReportedTransaction
+	20, // 20: edgereel.v1.ListTransactionsResponse.voided:type_name -> edgereel.v1.ReportedTransaction
+	1,  // 21: edgereel.v1.ListRoundsResponse.coverage:type_name -> edgereel.v1.ReportCoverage
+	14, // 22: edgereel.v1.ListRoundsResponse.rounds:type_name -> edgereel.v1.ReportedRound
+	1,  // 23: edgereel.v1.GetRoundResponse.coverage:type_name -> edgereel.v1.ReportCoverage
+	14, // 24: edgereel.v1.GetRoundResponse.round:type_name -> edgereel.v1.ReportedRound
+	25, // 25: edgereel.v1.GetRoundResponse.steps:type_name -> edgereel.v1.ReportedStep
+	3,  // 26: edgereel.v1.ReportService.GetRevenue:input_type -> edgereel.v1.GetRevenueRequest
+	6,  // 27: edgereel.v1.ReportService.GetReturns:input_type -> edgereel.v1.GetReturnsRequest
+	9,  // 28: edgereel.v1.ReportService.GetLiability:input_type -> edgereel.v1.GetLiabilityRequest
+	12, // 29: edgereel.v1.ReportService.ListLargeWins:input_type -> edgereel.v1.ListLargeWinsRequest
+	15, // 30: edgereel.v1.ReportService.GetReconciliation:input_type -> edgereel.v1.GetReconciliationRequest
+	18, // 31: edgereel.v1.ReportService.ListTransactions:input_type -> edgereel.v1.ListTransactionsRequest
+	21, // 32: edgereel.v1.ReportService.ListRounds:input_type -> edgereel.v1.ListRoundsRequest
+	23, // 33: edgereel.v1.ReportService.GetRound:input_type -> edgereel.v1.GetRoundRequest
+	4,  // 34: edgereel.v1.ReportService.GetRevenue:output_type -> edgereel.v1.GetRevenueResponse
+	7,  // 35: edgereel.v1.ReportService.GetReturns:output_type -> edgereel.v1.GetReturnsResponse
+	10, // 36: edgereel.v1.ReportService.GetLiability:output_type -> edgereel.v1.GetLiabilityResponse
+	13, // 37: edgereel.v1.ReportService.ListLargeWins:output_type -> edgereel.v1.ListLargeWinsResponse
+	16, // 38: edgereel.v1.ReportService.GetReconciliation:output_type -> edgereel.v1.GetReconciliationResponse
+	19, // 39: edgereel.v1.ReportService.ListTransactions:output_type -> edgereel.v1.ListTransactionsResponse
+	22, // 40: edgereel.v1.ReportService.ListRounds:output_type -> edgereel.v1.ListRoundsResponse
+	24, // 41: edgereel.v1.ReportService.GetRound:output_type -> edgereel.v1.GetRoundResponse
+	34, // [34:42] is the sub-list for method output_type
+	26, // [26:34] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_report_proto_init() }
@@ -2514,7 +2926,7 @@ func file_edgereel_v1_report_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_report_proto_rawDesc), len(file_edgereel_v1_report_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   25,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

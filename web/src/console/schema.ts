@@ -104,25 +104,26 @@ export interface Event { timeMs: string; level: string; message: string; about: 
 export interface Span { trace: string; name: string; startUs: string; durationUs: string }
 export interface GetTelemetryResponse { node: string; timeMs: string; metrics: Metric[]; events: Event[]; spans: Span[] }
 export interface ReportFilter { fromDay: string; toDay: string; operator: string; game: string; currency: string }
-export interface GetRevenueRequest { filter: ReportFilter; groupBy: string[] }
-export interface ReportCoverage { fromDay: string; toDay: string; provisional: boolean; watermarkMs: string; missingRecords: string }
-export interface RevenueRow { day: string; hourMs: string; operator: string; game: string; currency: string; exponent: number; players: string; rounds: string; turnoverMinor: string; winsMinor: string; ggrMinor: string; freeRounds: string; freeStakesMinor: string; freeWinsMinor: string; netMinor: string; refundedRounds: string; refundsMinor: string }
-export interface GetRevenueResponse { coverage: ReportCoverage; rows: RevenueRow[]; totals: RevenueRow[] }
-export interface GetReturnsRequest { filter: ReportFilter }
+export interface GetRevenueRequest { filter: ReportFilter; groupBy: string[]; limit: number; pageToken: string; omitPlayers: boolean }
+export interface Restatement { day: string; epoch: number; operator: string; currency: string; exponent: number; operations: string; paymentsMinor: string; stakesMinor: string; winsMinor: string }
+export interface ReportCoverage { fromDay: string; toDay: string; provisional: boolean; watermarkMs: string; missingRecords: string; deletedDays: string[]; detailsFromDay: string; restatements: Restatement[] }
+export interface RevenueRow { day: string; hourMs: string; operator: string; game: string; currency: string; exponent: number; players: string; rounds: string; turnoverMinor: string; winsMinor: string; ggrMinor: string; freeRounds: string; freeStakesMinor: string; freeWinsMinor: string; netMinor: string; refundedRounds: string; refundsMinor: string; month: string }
+export interface GetRevenueResponse { coverage: ReportCoverage; rows: RevenueRow[]; totals: RevenueRow[]; nextPageToken: string }
+export interface GetReturnsRequest { filter: ReportFilter; limit: number; pageToken: string }
 export interface ReturnRow { game: string; version: string; moduleDigest: string; mode: string; currency: string; exponent: number; rounds: string; turnoverMinor: string; winsMinor: string; actualRtp: string; meanRtp: string; declaredRtp: string; bandLow: string; bandHigh: string; verdict: string }
-export interface GetReturnsResponse { coverage: ReportCoverage; rows: ReturnRow[] }
-export interface GetLiabilityRequest { filter: ReportFilter }
+export interface GetReturnsResponse { coverage: ReportCoverage; rows: ReturnRow[]; nextPageToken: string }
+export interface GetLiabilityRequest { filter: ReportFilter; day: string }
 export interface LiabilityRow { operator: string; game: string; currency: string; exponent: number; openRounds: string; stakesMinor: string; winsMinor: string; liabilityMinor: string; oldestOpenedAtMs: string }
 export interface GetLiabilityResponse { coverage: ReportCoverage; rows: LiabilityRow[] }
 export interface ListLargeWinsRequest { filter: ReportFilter; minWinMinor: string; limit: number }
 export interface ReportedRound { round: string; operator: string; wallet: string; session: string; game: string; moduleDigest: string; mode: string; currency: string; exponent: number; betMinor: string; costMinor: string; winMinor: string; balanceMinor: string; grant: string; status: string; resolution: string; openedAtMs: string; closedAtMs: string; day: string; shard: number }
 export interface ListLargeWinsResponse { coverage: ReportCoverage; rounds: ReportedRound[] }
-export interface GetReconciliationRequest { filter: ReportFilter }
-export interface ReconciliationRow { day: string; operator: string; currency: string; exponent: number; openingMinor: string; depositsMinor: string; withdrawalsMinor: string; correctionsMinor: string; stakesMinor: string; winsMinor: string; debtChangeMinor: string; closingMinor: string; transactions: string; fromCasinoMinor: string; toCasinoMinor: string }
-export interface GetReconciliationResponse { coverage: ReportCoverage; rows: ReconciliationRow[] }
+export interface GetReconciliationRequest { filter: ReportFilter; byMonth: boolean; limit: number; pageToken: string }
+export interface ReconciliationRow { day: string; operator: string; currency: string; exponent: number; openingMinor: string; depositsMinor: string; withdrawalsMinor: string; correctionsMinor: string; stakesMinor: string; winsMinor: string; debtChangeMinor: string; closingMinor: string; transactions: string; fromCasinoMinor: string; toCasinoMinor: string; openingEscrowMinor: string; closingEscrowMinor: string; openingDebtMinor: string; closingDebtMinor: string; turnoverMinor: string; ggrMinor: string; freeWinsMinor: string; openWinsChangeMinor: string; refundRoundingMinor: string; lastDay: string }
+export interface GetReconciliationResponse { coverage: ReportCoverage; rows: ReconciliationRow[]; nextPageToken: string }
 export interface ListTransactionsRequest { filter: ReportFilter; transactionId: string; limit: number; pageToken: string }
-export interface ReportedTransaction { transactionId: string; originalTransactionId: string; kind: string; operator: string; wallet: string; currency: string; exponent: number; amountMinor: string; balanceMinor: string; actor: string; timeMs: string; day: string; shard: number; seq: string }
-export interface ListTransactionsResponse { coverage: ReportCoverage; transactions: ReportedTransaction[]; nextPageToken: string }
+export interface ReportedTransaction { transactionId: string; originalTransactionId: string; kind: string; operator: string; wallet: string; currency: string; exponent: number; amountMinor: string; balanceMinor: string; actor: string; timeMs: string; day: string; shard: number; seq: string; voidedByEpoch: number }
+export interface ListTransactionsResponse { coverage: ReportCoverage; transactions: ReportedTransaction[]; nextPageToken: string; voided: ReportedTransaction[] }
 export interface ListRoundsRequest { wallet: string; limit: number; pageToken: string }
 export interface ListRoundsResponse { coverage: ReportCoverage; rounds: ReportedRound[]; nextPageToken: string }
 export interface GetRoundRequest { round: string; pageToken: string }

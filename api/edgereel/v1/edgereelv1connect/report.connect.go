@@ -111,12 +111,13 @@ type ReportServiceClient interface {
 	GetRevenue(context.Context, *v1.GetRevenueRequest) (*v1.GetRevenueResponse, error)
 	// GetReturns compares the actual return to player with the declared one.
 	GetReturns(context.Context, *v1.GetReturnsRequest) (*v1.GetReturnsResponse, error)
-	// GetLiability returns the rounds that are open now, and the money that they hold.
+	// GetLiability returns the open rounds, and the money that they hold.
 	// OutboxService.ListOutbox returns what seamless operators' wallets have yet to receive.
 	GetLiability(context.Context, *v1.GetLiabilityRequest) (*v1.GetLiabilityResponse, error)
 	// ListLargeWins returns the largest wins in each currency.
 	ListLargeWins(context.Context, *v1.ListLargeWinsRequest) (*v1.ListLargeWinsResponse, error)
-	// GetReconciliation explains each day's change in the sum of the players' balances.
+	// GetReconciliation explains each day's or month's change in the players' balances, escrow
+	// and debt, and ties it to the revenue.
 	GetReconciliation(context.Context, *v1.GetReconciliationRequest) (*v1.GetReconciliationResponse, error)
 	// ListTransactions returns the payments of a period, or those with a transaction id.
 	ListTransactions(context.Context, *v1.ListTransactionsRequest) (*v1.ListTransactionsResponse, error)
@@ -139,12 +140,13 @@ type ReportServiceHandler interface {
 	GetRevenue(context.Context, *v1.GetRevenueRequest) (*v1.GetRevenueResponse, error)
 	// GetReturns compares the actual return to player with the declared one.
 	GetReturns(context.Context, *v1.GetReturnsRequest) (*v1.GetReturnsResponse, error)
-	// GetLiability returns the rounds that are open now, and the money that they hold.
+	// GetLiability returns the open rounds, and the money that they hold.
 	// OutboxService.ListOutbox returns what seamless operators' wallets have yet to receive.
 	GetLiability(context.Context, *v1.GetLiabilityRequest) (*v1.GetLiabilityResponse, error)
 	// ListLargeWins returns the largest wins in each currency.
 	ListLargeWins(context.Context, *v1.ListLargeWinsRequest) (*v1.ListLargeWinsResponse, error)
-	// GetReconciliation explains each day's change in the sum of the players' balances.
+	// GetReconciliation explains each day's or month's change in the players' balances, escrow
+	// and debt, and ties it to the revenue.
 	GetReconciliation(context.Context, *v1.GetReconciliationRequest) (*v1.GetReconciliationResponse, error)
 	// ListTransactions returns the payments of a period, or those with a transaction id.
 	ListTransactions(context.Context, *v1.ListTransactionsRequest) (*v1.ListTransactionsResponse, error)
