@@ -60,7 +60,7 @@ func (n *Node) startPublic() error {
 	if n.keys.Issuer() == nil {
 		n.log.Info("this node can verify tokens but cannot issue them")
 	}
-	reports := &reporting.Relay{Registry: n.games.Registry.State, Blobs: n.games.Blobs, Replica: n.servingReplica, Log: n.log}
+	reports := &reporting.Relay{Registry: n.games.Registry.State, Blobs: n.games.Blobs, Replica: n.servingReplica, Replicas: n.servingReplicas, Log: n.log}
 	reports.Open(n.cfg.Analytics)
 	n.onClose("reports", reports.Close)
 	cfg.Reports = reports

@@ -88,23 +88,21 @@ func Run(t testing.TB, dir string, command []string, probe func(context.Context)
 }
 
 // Postgres starts PostgreSQL with an empty database. Its user may create more databases,
-// so subtests can share a server. The data survives Stop.
-func Postgres(t testing.TB) *Server {
+// so subtests can share a server. The data survives Stop. Each setting is NAME=VALUE.
+func Postgres(t testing.TB, settings ...string) *Server {
 	t.Helper()
 	debian, _ := filepath.Glob("/usr/lib/postgresql/*/bin/postgres") // the pattern is valid
 	postgres, port := program(t, append(debian, "postgres")...), freePort(t)
 	bin := filepath.Dir(postgres)
-	// Only the test's own user can enter t.TempDir, and the server may run as another.
-	dir, err := os.MkdirTemp("", "edgereel-postgres-") //nolint:usetesting // see above
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	dir := serverDir(t)
 	url := "postgres://edgereel@127.0.0.1:" + port + "/postgres?sslmode=disable"
 	s := &Server{
 		URL: url, t: t, dir: dir, attributes: unprivileged(t, dir), crash: syscall.SIGQUIT,
 		command: []string{postgres, "-D", "data", "-h", provision.Loopback, "-p", port, "-k", ""},
 		probe:   succeeds(filepath.Join(bin, "pg_isready"), "-d", url),
+	}
+	for _, setting := range settings {
+		s.command = append(s.command, "-c", setting)
 	}
 	initdb := s.prepare(filepath.Join(bin, "initdb"), "--username=edgereel", "--auth=trust", "--encoding=UTF8", "--no-locale", "--no-sync", "data")
 	if output, err := initdb.CombinedOutput(); err != nil {
@@ -113,6 +111,18 @@ func Postgres(t testing.TB) *Server {
 	t.Cleanup(s.Stop)
 	s.Start()
 	return s
+}
+
+// serverDir is like t.TempDir, which only the test's own user can enter, for a server that may
+// run as another.
+func serverDir(t testing.TB) string {
+	t.Helper()
+	dir, err := os.MkdirTemp("", "edgereel-postgres-") //nolint:usetesting // see above
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	return dir
 }
 
 // Redis starts an empty Redis server. It loses its data on Stop.

@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 
@@ -136,7 +137,7 @@ func addDetails(e *edgereelv1.FeedEvent, op wallet.Op) {
 	case *wallet.SetLimits:
 		e.Details = limitDetails(o)
 	case *wallet.Operator:
-		e.Operator = o.Operator
+		e.Operator, e.Details = o.Operator, operatorDetails(o)
 	case *wallet.Catalogue:
 		e.Game, e.ModuleDigest = o.Game, o.Digest.String()
 		e.Details = map[string]string{"version": o.Version, "enabled": strconv.FormatBool(o.Enabled)}
@@ -146,6 +147,15 @@ func addDetails(e *edgereelv1.FeedEvent, op wallet.Op) {
 	case *wallet.NewEpoch:
 		e.Details = map[string]string{"cluster": o.Cluster}
 	}
+}
+
+// operatorDetails lets a consumer derive business days. A shard that was added later learns from
+// changed_at_ms since when the other shards have had these settings.
+func operatorDetails(o *wallet.Operator) map[string]string {
+	if o.Settings == nil {
+		return map[string]string{"time_zone": "UTC"}
+	}
+	return map[string]string{"time_zone": cmp.Or(o.Settings.TimeZone, "UTC"), "changed_at_ms": strconv.FormatInt(o.Settings.ChangedAtMS, 10)}
 }
 
 // addBlocks describes the blocks that are in force after the operation. Lifting one of several

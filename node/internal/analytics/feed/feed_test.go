@@ -63,14 +63,53 @@ func TestFollow_EveryLedgerVersion(t *testing.T) {
 			`reverse acme/2 "undo" amount 300, cost 0, win 0, balance 1000`,
 			`open_session acme/2 "" amount 0, cost 0, win 0, balance 1000`,
 			`play acme/2 "buy" amount 0, cost 200, win 0, balance 800`,
-			`play acme/2 "" amount 0, cost 0, win 60, balance 860`,
+			`play acme/2 "buy" amount 0, cost 0, win 60, balance 860`,
 			`play acme/2 "buy" amount 0, cost 100, win 0, balance 760`,
 			`new_epoch /0 "" amount 0, cost 0, win 0, balance 0`,
 			`resolve acme/2 "refund" amount 0, cost 0, win 0, balance 760`,
-			`resolve acme/2 "refund" amount 0, cost -100, win 0, balance 860`,
+			`resolve acme/2 "buyrefund" amount 0, cost -100, win 0, balance 860`,
 		}
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("version %d (-want +got):\n%s", version, diff)
+		}
+	}
+}
+
+// A stream that starts in the middle of a round finds its mode in the journal.
+func TestFollow_ClosingEventHasTheMode(t *testing.T) {
+	l := newLedger(t, "a", wallet.Version).depositUpTo(60)
+	l.apply(&wallet.OpenSession{Wallet: acmeWallet, Key: "k", Game: "slots", ClientSeed: "s", Session: 1, Epoch: 1, Commitment: wallet.Hash{1}, Sealed: []byte{1}, KeyID: "k", Algorithm: 1})
+	openingSeq := uint64(len(l.ops) + 1)
+	const steps = 200
+	for step := uint64(1); step <= steps; step++ {
+		req := wallet.PlayRequest{Wallet: acmeWallet, Session: 1, Step: step}
+		if step == 1 {
+			req.Mode, req.StakeMinor = "buy", 10
+		}
+		ev, _, err := l.shard.PreparePlay(req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		l.depositUpTo(len(l.ops) + int(1-step%2)).apply(&wallet.Play{PlayRequest: req, Basis: ev.Basis, Closed: step == steps, NextActions: 1})
+	}
+	for want, missing := range map[string]*storage.MissingError{"buy": nil, "": {Range: storage.Range{First: 1, Last: openingSeq}}} {
+		l.missing = missing
+		got := l.read(auditor, &edgereelv1.FollowRequest{After: &edgereelv1.Cursor{Shard: 1, Seq: uint64(len(l.ops) - 1)}})
+		if len(got.events) != 1 || !got.events[0].GetClosesRound() || got.events[0].GetMode() != want {
+			t.Errorf("got %v, %v, want the mode %q", got.events, got.err, want)
+		}
+	}
+}
+
+func TestEvent_OperatorHasItsTimeZone(t *testing.T) {
+	for want, settings := range map[string]*wallet.OperatorSettings{
+		"map[time_zone:UTC]":                        nil,
+		"map[changed_at_ms:5 time_zone:UTC]":        {ChangedAtMS: 5},
+		"map[changed_at_ms:7 time_zone:Asia/Tokyo]": {ChangedAtMS: 7, TimeZone: "Asia/Tokyo"},
+	} {
+		e := eventOf(&wallet.Operator{Operator: "acme", Settings: settings}, &wallet.Result{Kind: wallet.KindOperator}, "")
+		if got := fmt.Sprint(e.GetDetails()); got != want {
+			t.Errorf("got %s, want %s", got, want)
 		}
 	}
 }

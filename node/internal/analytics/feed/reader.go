@@ -30,6 +30,8 @@ type reader struct {
 	seq    uint64
 	hash   wallet.Hash
 	timeMS int64
+	// openModes has the modes of some rounds that this stream has seen open.
+	openModes map[wallet.Ref]string
 }
 
 func (r *reader) cursor() *edgereelv1.Cursor {
@@ -167,6 +169,7 @@ func (r *reader) visit(response *edgereelv1.FollowResponse, rec *storage.Record)
 	}
 	e := eventOf(op, res, operator)
 	e.Shard, e.Exponent = r.shard, uint32(currency.Exponent)
+	r.addMode(e, res)
 	if setBack {
 		e.Kind = "clock_set_back"
 	}

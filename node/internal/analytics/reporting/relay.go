@@ -7,6 +7,7 @@ import (
 	"context"
 	"log/slog"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -24,13 +25,15 @@ import (
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage/blobs"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // These limit what a slow or faulty analytics service can cost a voter.
 const (
 	callTimeout      = 10 * time.Second
-	maxConnections   = 16
-	maxResponseBytes = 8 << 20
+	maxConnections   = 64
+	maxTenantCalls   = 4
+	maxResponseBytes = 16 << 20
 )
 
 // Relay implements ReportService. It is safe for concurrent use after Open.
@@ -38,12 +41,15 @@ type Relay struct {
 	Registry func() *registry.State
 	Blobs    *blobs.Store
 	Replica  func(shard uint32) *replica.Replica
+	// Replicas returns all replicas that serve on this node.
+	Replicas func() []*replica.Replica
 	Log      *slog.Logger
 
 	cfg        config.Analytics
 	transport  *http.Transport
 	service    edgereelv1connect.ReportServiceClient
 	logFailure rate.Sometimes
+	tenants reportscope.Limiter
 	// distributions maps a release's report and module digests to its distributions by mode.
 	distributions sync.Map
 }
@@ -84,6 +90,28 @@ func (r *Relay) scopeOf(claims token.Claims) (scope reportscope.Scope) {
 	return scope
 }
 
+// checkGame keeps a misspelled game from getting a final report without activity. Every shard
+// lists all games that were ever released, so a node without a replica checks only a studio's.
+func (r *Relay) checkGame(scope reportscope.Scope, req any) error {
+	filtered, ok := req.(interface{ GetFilter() *edgereelv1.ReportFilter })
+	if !ok || filtered.GetFilter().GetGame() == "" {
+		return nil
+	}
+	game := filtered.GetFilter().GetGame()
+	known := slices.Contains(scope.Games, game)
+	if !scope.IsStudio() {
+		replicas := r.Replicas()
+		known = len(replicas) == 0 || slices.ContainsFunc(replicas, func(local *replica.Replica) (found bool) {
+			local.Group.View(func(s *wallet.Shard) { _, found = s.BuildsOf(game) })
+			return found
+		})
+	}
+	if !known {
+		return api.RefuseWithHint("unknown_game", "Check the id. A report by game lists the games that were played.", "the reports have no game %.64q", game)
+	}
+	return nil
+}
+
 func relay[Request, Response any](ctx context.Context, r *Relay, call func(context.Context, *Request) (*Response, error), req *Request) (*Response, error) {
 	if r.cfg.URL == "" {
 		return nil, api.Refuse("reports_not_configured", "this node knows no analytics service")
@@ -94,10 +122,19 @@ func relay[Request, Response any](ctx context.Context, r *Relay, call func(conte
 		return nil, api.RefuseWithHint("not_here", "Try another node. An administrator should copy the report secret to every voter.",
 			"this node cannot use its analytics.secret_file; its log has the cause")
 	}
+	scope := r.scopeOf(gateway.ClaimsOf(ctx))
+	if err := r.checkGame(scope, req); err != nil {
+		return nil, err
+	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
+	release, err := r.tenants.Acquire(ctx, scope, maxTenantCalls)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
 	ctx, info := connect.NewClientContext(ctx)
-	r.scopeOf(gateway.ClaimsOf(ctx)).AddTo(info.RequestHeader(), secret)
+	scope.AddTo(info.RequestHeader(), secret)
 	res, err := call(ctx, req)
 	switch {
 	case err == nil:
