@@ -12,10 +12,12 @@ import (
 
 // GetRevenue implements ReportService.
 func (s *Service) GetRevenue(ctx context.Context, req *edgereelv1.GetRevenueRequest) (*edgereelv1.GetRevenueResponse, error) {
-	q := query{filter: req.GetFilter(), maxDays: maxDays, forStudios: true}
-	var by sqlstore.Grouping
+	q := query{filter: req.GetFilter(), maxDays: maxDays, forStudios: true, page: pageOf(req)}
+	by := sqlstore.Grouping{OmitPlayers: req.GetOmitPlayers()}
 	for _, name := range req.GetGroupBy() {
 		switch name {
+		case "month":
+			by.Month = true
 		case "day":
 			by.Day = true
 		case "hour":
@@ -26,7 +28,7 @@ func (s *Service) GetRevenue(ctx context.Context, req *edgereelv1.GetRevenueRequ
 			by.Game = true
 		case "currency":
 		default:
-			return nil, api.Refuse("invalid", "cannot group by %.40q; use day, hour, operator, game or currency", name)
+			return nil, api.Refuse("invalid", "cannot group by %.40q; use month, day, hour, operator, game or currency", name)
 		}
 	}
 	return serve(ctx, s, req, q, func(v *sqlstore.View, f sqlstore.Filter) (*edgereelv1.GetRevenueResponse, error) {
@@ -36,7 +38,7 @@ func (s *Service) GetRevenue(ctx context.Context, req *edgereelv1.GetRevenueRequ
 
 // GetReturns implements ReportService.
 func (s *Service) GetReturns(ctx context.Context, req *edgereelv1.GetReturnsRequest) (*edgereelv1.GetReturnsResponse, error) {
-	q := query{filter: req.GetFilter(), maxDays: maxDays, forStudios: true}
+	q := query{filter: req.GetFilter(), maxDays: maxDays, forStudios: true, page: pageOf(req)}
 	return serve(ctx, s, req, q, func(v *sqlstore.View, f sqlstore.Filter) (*edgereelv1.GetReturnsResponse, error) {
 		return v.Returns(ctx, f)
 	})
@@ -45,6 +47,10 @@ func (s *Service) GetReturns(ctx context.Context, req *edgereelv1.GetReturnsRequ
 // GetLiability implements ReportService.
 func (s *Service) GetLiability(ctx context.Context, req *edgereelv1.GetLiabilityRequest) (*edgereelv1.GetLiabilityResponse, error) {
 	q := query{filter: req.GetFilter()}
+	if f, day := req.GetFilter(), req.GetDay(); day != "" && f.GetFromDay() == "" && f.GetToDay() == "" {
+		q.filter = &edgereelv1.ReportFilter{ToDay: day, Operator: f.GetOperator(), Game: f.GetGame(), Currency: f.GetCurrency()}
+		q.maxDays, q.cumulative = 1, true
+	}
 	return serve(ctx, s, req, q, func(v *sqlstore.View, f sqlstore.Filter) (*edgereelv1.GetLiabilityResponse, error) {
 		return v.Liability(ctx, f)
 	})
@@ -63,15 +69,18 @@ func (s *Service) ListLargeWins(ctx context.Context, req *edgereelv1.ListLargeWi
 
 // GetReconciliation implements ReportService.
 func (s *Service) GetReconciliation(ctx context.Context, req *edgereelv1.GetReconciliationRequest) (*edgereelv1.GetReconciliationResponse, error) {
-	q := query{filter: req.GetFilter(), maxDays: maxDays, cumulative: true, withoutGames: true}
+	q := query{filter: req.GetFilter(), maxDays: maxDays, cumulative: true, withoutGames: true, page: pageOf(req)}
 	return serve(ctx, s, req, q, func(v *sqlstore.View, f sqlstore.Filter) (*edgereelv1.GetReconciliationResponse, error) {
+		if req.GetByMonth() {
+			return v.MonthlyReconciliation(ctx, f)
+		}
 		return v.Reconciliation(ctx, f)
 	})
 }
 
 // ListTransactions implements ReportService.
 func (s *Service) ListTransactions(ctx context.Context, req *edgereelv1.ListTransactionsRequest) (*edgereelv1.ListTransactionsResponse, error) {
-	q := query{filter: req.GetFilter(), limit: cmp.Or(req.GetLimit(), defaultPage), withoutGames: true}
+	q := query{filter: req.GetFilter(), limit: cmp.Or(req.GetLimit(), defaultPage), withoutGames: true, uncached: true}
 	if req.GetTransactionId() == "" {
 		q.maxDays = maxDays
 	}

@@ -26,18 +26,31 @@ const (
 type query struct {
 	filter *edgereelv1.ReportFilter
 	limit  uint32
+	// page is for the reports of totals, whose pages can be larger than limit allows.
+	page sqlstore.Page
 	// maxDays is 0 if the report has no period.
 	maxDays int
 	// forStudios marks a report that names no wallet, and cumulative one that depends on
 	// the days before its period.
 	forStudios, cumulative, withoutGames bool
+	// uncached keeps a page from before a deletion from being combined with one from after it.
+	uncached bool
+}
+
+type pagedRequest interface {
+	GetLimit() uint32
+	GetPageToken() string
+}
+
+func pageOf(req pagedRequest) sqlstore.Page {
+	return sqlstore.Page{Limit: int(req.GetLimit()), Token: req.GetPageToken()}
 }
 
 // filterFor narrows the request's filter to a scope. It does not set the days.
 func (q query) filterFor(scope reportscope.Scope) (sqlstore.Filter, error) {
 	f := sqlstore.Filter{
 		Operator: cmp.Or(scope.Operator, q.filter.GetOperator()), Game: q.filter.GetGame(), Currency: strings.ToUpper(q.filter.GetCurrency()),
-		LimitGames: scope.IsStudio(), Games: scope.Games,
+		LimitGames: scope.IsStudio(), Games: scope.Games, Page: q.page,
 	}
 	switch {
 	case scope.IsStudio() && !q.forStudios:
@@ -48,6 +61,8 @@ func (q query) filterFor(scope reportscope.Scope) (sqlstore.Filter, error) {
 		return f, api.Refuse("invalid", "payments belong to no game, so this report cannot be filtered by one")
 	case q.limit > maxLimit:
 		return f, api.Refuse("invalid", "the limit must be at most %d", maxLimit)
+	case q.page.Limit < 0 || q.page.Limit > sqlstore.MaxRows:
+		return f, api.Refuse("invalid", "the limit must be at most %d", sqlstore.MaxRows)
 	}
 	return f, nil
 }

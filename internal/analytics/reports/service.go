@@ -24,13 +24,18 @@ import (
 // Path is the prefix of the paths that Handler serves.
 const Path = "/" + edgereelv1connect.ReportServiceName + "/"
 
-// Service implements ReportService. All fields are required.
+// maxTenantReports is how many of the database's connections one tenant can use.
+const maxTenantReports = 2
+
+// Service implements ReportService. All exported fields are required.
 type Service struct {
 	Store *sqlstore.Store
 	Cache Cache
 	// Secret is shared with the nodes.
 	Secret string
 	Logger *slog.Logger
+
+	tenants reportscope.Limiter
 }
 
 // Handler serves the reports over HTTP.
@@ -44,6 +49,7 @@ func (s *Service) Handler() http.Handler {
 func serve[T any, R interface {
 	*T
 	proto.Message
+	GetCoverage() *edgereelv1.ReportCoverage
 }](ctx context.Context, s *Service, req proto.Message, q query, compute func(*sqlstore.View, sqlstore.Filter) (R, error)) (R, error) {
 	info, _ := connect.CallInfoForServerContext(ctx)
 	scope, err := reportscope.From(info.RequestHeader(), s.Secret)
@@ -54,10 +60,17 @@ func serve[T any, R interface {
 	if err != nil {
 		return nil, err
 	}
+	release, err := s.tenants.Acquire(ctx, scope, maxTenantReports)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
 	res := R(new(T))
 	err = s.Store.Read(ctx, func(v *sqlstore.View) (err error) {
 		// A misspelled brand must not get a final report without activity.
-		if scope.All && filter.Operator != "" && v.LacksOperator(filter.Operator) {
+		if lacks, err := v.LacksOperator(ctx, filter); err != nil {
+			return err
+		} else if lacks && scope.Operator == "" {
 			return api.RefuseWithHint("unknown_operator", "Check the id. A new operator can take a few seconds to appear.", "the reports have no operator %.64q", filter.Operator)
 		}
 		if filter.FromDay, filter.ToDay, err = q.period(v.Today(filter.Operator)); err != nil {
@@ -71,14 +84,17 @@ func serve[T any, R interface {
 		if err != nil {
 			return err
 		}
-		if cached, ok := s.Cache.Get(ctx, key); !ok || proto.Unmarshal(cached, res) != nil {
+		if q.uncached || !s.readCache(ctx, key, res) {
 			if res, err = compute(v, filter); err != nil {
 				return err
 			}
-			if encoded, err := proto.Marshal(res); err == nil && len(encoded) <= maxEntryBytes {
+			if encoded, err := proto.Marshal(res); err == nil && len(encoded) <= maxEntryBytes && !q.uncached && res.GetCoverage().GetMissingRecords() == 0 {
 				s.Cache.Set(ctx, key, encoded, lifetime(coverage))
 			}
 		}
+		deleted := res.GetCoverage()
+		coverage.DeletedDays, coverage.DetailsFromDay = deleted.GetDeletedDays(), deleted.GetDetailsFromDay()
+		coverage.MissingRecords += deleted.GetMissingRecords()
 		message := res.ProtoReflect()
 		message.Set(message.Descriptor().Fields().ByName("coverage"), protoreflect.ValueOfMessage(coverage.ProtoReflect()))
 		return nil
@@ -87,6 +103,11 @@ func serve[T any, R interface {
 		return nil, s.apiError(ctx, err)
 	}
 	return res, nil
+}
+
+func (s *Service) readCache(ctx context.Context, key string, res proto.Message) bool {
+	cached, ok := s.Cache.Get(ctx, key)
+	return ok && proto.Unmarshal(cached, res) == nil
 }
 
 // cacheKey covers everything that a report depends on. The filter includes the caller's scope.

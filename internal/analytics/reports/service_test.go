@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -164,6 +165,45 @@ func TestRedisCache(t *testing.T) {
 	f.wantTurnover(everyone, "today", 200, computed)
 }
 
+// slowCache holds up the reports that use the cache, each with its connection to the database.
+type slowCache struct {
+	Cache
+
+	waiting chan struct{}
+	resume  chan struct{}
+}
+
+func (c *slowCache) Get(ctx context.Context, key string) ([]byte, bool) {
+	c.waiting <- struct{}{}
+	<-c.resume
+	return c.Cache.Get(ctx, key)
+}
+
+func TestSlowTenantDelaysNoOther(t *testing.T) {
+	const calls = 20
+	cache := &slowCache{Cache: NewMemoryCache(), waiting: make(chan struct{}, calls), resume: make(chan struct{})}
+	f := newFixture(t, cache)
+	f.spin(today, "acme", "comet", 1)
+	f.spin(today, "zenith", "comet", 10)
+	var slow sync.WaitGroup
+	defer slow.Wait()
+	defer close(cache.resume)
+	for range calls {
+		slow.Go(func() {
+			_, err := f.GetRevenue(f.as(reportscope.Scope{Operator: "acme"}), &edgereelv1.GetRevenueRequest{})
+			if err != nil && api.DetailOf(err).GetCode() != "overloaded" {
+				t.Error(err)
+			}
+		})
+	}
+	for range maxTenantReports {
+		<-cache.waiting
+	}
+	if _, err := f.ListTransactions(f.as(reportscope.Scope{Operator: "zenith"}), &edgereelv1.ListTransactionsRequest{}); err != nil || len(cache.waiting) > 0 {
+		t.Errorf("another brand's report returned %v, and %d reports ran beyond the limit", err, len(cache.waiting))
+	}
+}
+
 func TestRefusals(t *testing.T) {
 	f := newFixture(t, NewMemoryCache())
 	f.spin(today, "acme", "comet", 1)
@@ -177,14 +217,20 @@ func TestRefusals(t *testing.T) {
 	if _, err := f.GetRound(f.as(everyone), round); err != nil {
 		t.Fatal(err)
 	}
+	if err := revenue(f.as(studio), &edgereelv1.ReportFilter{Operator: "acme"}); err != nil {
+		t.Fatal(err)
+	}
 	for code, errs := range map[string][]error{
 		"reports_not_configured": {revenue(t.Context(), nil), revenue(wrongSecret, nil)},
 		"wrong_operator":         {revenue(f.as(zenith), &edgereelv1.ReportFilter{Operator: "acme"})},
-		"unknown_operator":       {revenue(f.as(everyone), &edgereelv1.ReportFilter{Operator: "acne"})},
+		"unknown_operator":       {revenue(f.as(everyone), &edgereelv1.ReportFilter{Operator: "acne"}), revenue(f.as(studio), &edgereelv1.ReportFilter{Operator: "acne"})},
 		"unknown_round":          {errorOf(f.GetRound(f.as(zenith), round))},
 		"wrong_role":             {errorOf(f.GetRound(f.as(studio), round)), errorOf(f.ListLargeWins(f.as(studio), &edgereelv1.ListLargeWinsRequest{}))},
 		"invalid": {
 			revenue(f.as(everyone), nil, "wallet"),
+			errorOf(f.GetRevenue(f.as(everyone), &edgereelv1.GetRevenueRequest{Limit: sqlstore.MaxRows + 1})),
+			errorOf(f.GetReconciliation(f.as(everyone), &edgereelv1.GetReconciliationRequest{Limit: 1, PageToken: "2020-01-01"})),
+			errorOf(f.GetLiability(f.as(everyone), &edgereelv1.GetLiabilityRequest{Day: "soon"})),
 			revenue(f.as(everyone), &edgereelv1.ReportFilter{FromDay: "2026-02-30"}),
 			revenue(f.as(everyone), &edgereelv1.ReportFilter{FromDay: "today", ToDay: "yesterday"}),
 			revenue(f.as(everyone), &edgereelv1.ReportFilter{FromDay: "2025-03-10"}),

@@ -44,6 +44,9 @@ type File struct {
 
 	// Database is a postgres:// URL or the path of a SQLite file.
 	Database Secret   `yaml:"database"`
+	// DetailRetention is how long the database keeps rounds and payments at least, or 0 for ever.
+	DetailRetention timetext.Setting `yaml:"detail_retention"`
+
 	Parquet  *Parquet `yaml:"parquet"`
 	Redis    *Redis   `yaml:"redis"`
 	// WebhookState holds the cursors of the webhooks.
@@ -150,6 +153,7 @@ func (f *File) validate() error {
 	want((f.TLS.CertFile == "") == (f.TLS.KeyFile == ""), "tls needs both cert_file and key_file")
 	want((f.Listen != "") == f.ReportSecret.IsSet(), "reports need both listen and report_secret")
 	want(f.Listen == "" || f.Operator == "", "a service that is limited to one operator cannot serve the cluster's reports; remove listen or operator")
+	want(f.DetailRetention == 0 || f.DetailRetention >= timetext.Setting(24*time.Hour), "detail_retention must be at least a day, such as 400d; omit it to keep all details")
 	if p := f.Parquet; p != nil {
 		problems = append(problems, p.Validate("parquet"))
 		want(p.FlushInterval > 0, "parquet.flush_interval must be positive, such as 5m")

@@ -8,19 +8,16 @@ import (
 	"sync"
 	"time"
 	_ "time/tzdata" // the container image has no time zone database
-
-	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// zoneRefresh is how long a changed time zone can go unnoticed.
-const zoneRefresh = 5 * time.Second
-
-// calendar lists an operator's time zones, oldest first. An empty one means UTC.
+// calendar lists an operator's time zones in one shard, oldest first. An empty one means UTC.
+// Each shard has its own, so that an operation's day depends only on the records before it.
 type calendar []zoneChange
 
 type zoneChange struct {
-	sinceMS  int64
-	location *time.Location
+	// seq is 0 for a change that was stored before the feed had zones.
+	seq, sinceMS int64
+	location     *time.Location
 	// firstDay is the business day on which the zone was changed.
 	firstDay string
 }
@@ -34,6 +31,34 @@ func (c calendar) day(timeMS int64) string {
 		}
 	}
 	return time.UnixMilli(timeMS).UTC().Format(time.DateOnly)
+}
+
+// calendars holds the calendars by operator and shard.
+type calendars map[string]map[int64]calendar
+
+// of returns an operator's calendar in a shard. If the shard has not learned of the operator
+// yet, it returns that of another shard.
+func (all calendars) of(operator string, shard int64) calendar {
+	byShard := all[operator]
+	if byShard[shard] == nil && len(byShard) > 0 {
+		shard = slices.Min(slices.Collect(maps.Keys(byShard)))
+	}
+	return byShard[shard]
+}
+
+// operators returns all operators if operator is empty, and never an empty list.
+func (all calendars) operators(operator string) []string {
+	if operator != "" || len(all) == 0 {
+		return []string{operator}
+	}
+	return slices.Collect(maps.Keys(all))
+}
+
+func (all calendars) add(operator string, shard int64, change zoneChange) {
+	if all[operator] == nil {
+		all[operator] = map[int64]calendar{}
+	}
+	all[operator][shard] = append(all[operator][shard], change)
 }
 
 // locations caches time.LoadLocation, which reads a file.
@@ -51,104 +76,25 @@ func loadLocation(name string) (*time.Location, error) {
 	return location, nil
 }
 
-func readCalendars(ctx context.Context, tx dbTx) (map[string]calendar, error) {
-	rows, err := selectRows[timeZone](ctx, tx, "SELECT operator, since_ms, time_zone FROM time_zones ORDER BY operator, since_ms")
+func readCalendars(ctx context.Context, tx dbTx, where *conditions) (calendars, error) {
+	rows, err := selectRows[timeZone](ctx, tx, "SELECT "+timeZoneColumns+" FROM shard_time_zones"+where.clause()+" ORDER BY shard, operator, seq, since_ms", where.args...)
 	if err != nil {
 		return nil, err
 	}
-	calendars := map[string]calendar{}
+	all := calendars{}
 	for _, row := range rows {
 		location, err := loadLocation(row.name)
 		if err != nil {
 			return nil, err
 		}
-		c := calendars[row.operator]
-		calendars[row.operator] = append(c, zoneChange{row.sinceMS, location, c.day(row.sinceMS)})
+		if row.seq == 0 && row.sinceMS > 0 {
+			row.firstDay = all[row.operator][row.shard].day(row.sinceMS)
+		}
+		all.add(row.operator, row.shard, zoneChange{row.seq, row.sinceMS, location, row.firstDay})
 	}
-	return calendars, nil
+	return all, nil
 }
 
-// refreshZones stores the operators' current time zones, unless it has done so recently. An
-// event about an operator as a whole may have changed one.
-func (s *Store) refreshZones(ctx context.Context, events []*edgereelv1.FeedEvent) error {
-	if s.cfg.TimeZones == nil {
-		return nil
-	}
-	last, now := s.zonesReadAt.Load(), s.cfg.Now()
-	if last != nil && now.Sub(*last) < zoneRefresh && !slices.ContainsFunc(events, func(e *edgereelv1.FeedEvent) bool {
-		return e.GetOperator() != "" && e.GetWallet() == ""
-	}) {
-		return nil
-	}
-	zones, err := s.cfg.TimeZones(ctx)
-	if err != nil {
-		return fmt.Errorf("read the operators' time zones: %w", err)
-	}
-	var stored map[string]calendar
-	err = s.db.read(ctx, func(tx dbTx) (err error) {
-		stored, err = readCalendars(ctx, tx)
-		return err
-	})
-	zones = s.knownZones(ctx, stored, zones)
-	if err == nil && len(changedZones(stored, zones)) > 0 {
-		err = s.db.write(ctx, func(tx dbTx) error { return storeZones(ctx, tx, zones, now.UnixMilli()) })
-	}
-	if err == nil {
-		s.zonesReadAt.Store(&now)
-	}
-	return err
-}
-
-// knownZones keeps an operator's previous zone if only the voters know the new one. An error
-// would let one operator's setting stop the reports of all.
-func (s *Store) knownZones(ctx context.Context, stored map[string]calendar, zones map[string]string) map[string]string {
-	known := map[string]string{}
-	for operator, name := range zones {
-		_, err := loadLocation(name)
-		if err == nil {
-			known[operator] = name
-			continue
-		}
-		s.cfg.Logger.WarnContext(ctx, "reports ignore an operator's new time zone", "operator", operator, "error", err)
-		if stored[operator] == nil {
-			known[operator] = "UTC"
-		}
-	}
-	return known
-}
-
-func changedZones(stored map[string]calendar, zones map[string]string) map[string]string {
-	changed := maps.Clone(zones)
-	maps.DeleteFunc(changed, func(operator, name string) bool {
-		c := stored[operator]
-		return len(c) > 0 && c[len(c)-1].location.String() == name
-	})
-	return changed
-}
-
-// storeZones makes each new zone apply after everything that is already stored. If an
-// operator has no data yet, the zone applies to its whole history.
-func storeZones(ctx context.Context, tx dbTx, zones map[string]string, nowMS int64) error {
-	var watermarkMS int64
-	err := tx.query(ctx, "SELECT watermark_ms FROM cursors ORDER BY shard FOR UPDATE", nil, []any{&watermarkMS}, func() { nowMS = max(nowMS, watermarkMS+1) })
-	if err != nil {
-		return err
-	}
-	stored, err := readCalendars(ctx, tx)
-	if err != nil {
-		return err
-	}
-	for operator, name := range changedZones(stored, zones) {
-		var sinceMS int64
-		if err := tx.query(ctx, "SELECT day FROM daily_balances WHERE operator = $1 LIMIT 1", []any{operator}, []any{new(string)}, func() { sinceMS = nowMS }); err != nil {
-			return err
-		}
-		if err := tx.exec(ctx, "DELETE FROM time_zones WHERE operator = $1 AND since_ms >= $2", operator, sinceMS); err != nil {
-			return err
-		}
-		if err := tx.exec(ctx, "INSERT INTO time_zones VALUES ($1, $2, $3)", operator, sinceMS, name); err != nil {
-			return err
-		}
-	}
-	return revise(ctx, tx)
+func readShardCalendars(ctx context.Context, tx dbTx, shard int64) (calendars, error) {
+	return readCalendars(ctx, tx, new(conditions).and("shard = ?", shard))
 }

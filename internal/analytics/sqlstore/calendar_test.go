@@ -18,6 +18,7 @@ func (f *fixture) turnoverByDay(operator string) map[string]int64 {
 	return days
 }
 
+// The operators' events have no zone, like those from a voter that runs v0.3.0.
 func testBusinessDays(t *testing.T, database newDatabase) {
 	f := openFixture(t, database(t), 1)
 	for i, test := range []struct{ zone, day, startUTC, endUTC string }{
@@ -39,18 +40,75 @@ func testBusinessDays(t *testing.T, database newDatabase) {
 	}
 }
 
+func zoneEvent(shard uint32, seq uint64, when, operator, zone string) *event {
+	return &event{Shard: shard, Seq: seq, TimeMs: at(when), Kind: "operator", Operator: operator, Details: map[string]string{"time_zone": zone}}
+}
+
+func inShard(shard uint32, e *event) *event {
+	e.Shard, e.Wallet, e.Round = shard, fmt.Sprint("s", shard, e.GetWallet()), fmt.Sprint("s", shard, e.GetRound())
+	return e
+}
+
+func (f *fixture) rowsOf(query string) (rows []string) {
+	var row string
+	f.view(func(ctx context.Context, v *View) {
+		f.ok(v.tx.query(ctx, query, nil, []any{&row}, func() { rows = append(rows, row) }))
+	})
+	return rows
+}
+
 func testChangedZone(t *testing.T, database newDatabase) {
-	f := openFixture(t, database(t), 1, 2)
-	f.zones = map[string]string{"acme": "Asia/Tokyo"}
-	f.deliver(spin(1, "acme", "2026-03-10 14:00:00", 1, 0), spin(2, "acme", "2026-03-10 16:00:00", 10, 0))
+	f := openFixture(t, database(t), 1)
+	kept := spin(3, "acme", "2026-03-10 16:00:00", 10, 0)
+	f.deliver(zoneEvent(1, 1, "2026-03-01 00:00:00", "acme", "Asia/Tokyo"), spin(2, "acme", "2026-03-10 14:00:00", 1, 0), kept)
 	// It is still 10 March in New York, but that day has already ended for the brand.
-	f.zones, f.nowMS = map[string]string{"acme": "America/New_York"}, at("2026-03-10 17:00:00")
-	f.deliver(spin(3, "acme", "2026-03-10 18:00:00", 100, 0), spin(4, "acme", "2026-03-12 03:59:59", 1000, 0), spin(5, "acme", "2026-03-12 04:00:00", 10000, 0))
-	// A shard that lags uses the zone of the event's own time.
-	late := spin(6, "acme", "2026-03-09 16:00:00", 2, 0)
-	late.Shard = 2
-	f.deliver(late)
-	equal(t, "turnover", f.turnoverByDay("acme"), map[string]int64{"2026-03-10": 3, "2026-03-11": 1110, "2026-03-12": 10000})
+	f.deliver(zoneEvent(1, 4, "2026-03-10 17:00:00", "acme", "America/New_York"),
+		spin(5, "acme", "2026-03-10 18:00:00", 100, 0), spin(6, "acme", "2026-03-12 03:59:59", 1000, 0), spin(7, "acme", "2026-03-12 04:00:00", 10000, 0))
+	equal(t, "turnover", f.turnoverByDay("acme"), map[string]int64{"2026-03-10": 1, "2026-03-11": 1110, "2026-03-12": 10000})
+	const published = "SELECT time_zone FROM time_zones ORDER BY since_ms"
+	equal(t, "zones", f.rowsOf(published), []string{"Asia/Tokyo", "America/New_York"})
+
+	f.deliver(&event{Shard: 1, Seq: 8, TimeMs: at("2026-03-05 00:00:00"), Kind: "clock_set_back"}, spin(9, "acme", "2026-03-05 01:00:00", 5, 0))
+	equal(t, "turnover in the newest zone after the clock was set back", f.turnoverByDay("acme")["2026-03-04"], 5)
+
+	f.rewindTo(kept)
+	f.deliver(spin(4, "acme", "2026-03-11 16:00:00", 100, 0))
+	equal(t, "turnover after the change was lost", f.turnoverByDay("acme"), map[string]int64{"2026-03-10": 1, "2026-03-11": 10, "2026-03-12": 100})
+	equal(t, "zones after the change was lost", f.rowsOf(published), []string{"Asia/Tokyo"})
+}
+
+// The same ledger gives the same days, whatever the order of the shards and the zone of today.
+func testZonesInTheFeed(t *testing.T, database newDatabase) {
+	ledger := func(shard uint32) []*event {
+		return []*event{
+			zoneEvent(shard, 1, "2026-03-01 00:00:00", "acme", "America/New_York"), inShard(shard, spin(2, "acme", "2026-03-10 20:00:00", 1, 0)),
+			zoneEvent(shard, 3, fmt.Sprint("2026-03-11 06:00:0", shard), "acme", "Asia/Tokyo"), inShard(shard, spin(4, "acme", "2026-03-11 20:00:00", 10, 0)),
+		}
+	}
+	live, rebuilt := openFixture(t, database(t), 1, 2), openFixture(t, database(t), 1, 2)
+	for i := range ledger(1) {
+		live.deliver(ledger(1)[i])
+		live.deliver(ledger(2)[i])
+	}
+	rebuilt.zones = map[string]string{"acme": "Asia/Tokyo"}
+	rebuilt.deliver(ledger(2)...)
+	rebuilt.deliver(ledger(1)...)
+	equal(t, "turnover", rebuilt.turnoverByDay("acme"), map[string]int64{"2026-03-10": 2, "2026-03-12": 20})
+	equal(t, "contents", rebuilt.everything(), live.everything())
+}
+
+// A shard that is added after a move to the west must not reopen the day that has ended.
+func testAddedShard(t *testing.T, database newDatabase) {
+	f := openFixture(t, database(t), 1, 2)
+	inherited := zoneEvent(2, 1, "2026-03-10 18:00:00", "acme", "America/New_York")
+	inherited.Details["changed_at_ms"] = fmt.Sprint(at("2026-03-10 17:00:00"))
+	added := []*event{inherited, inShard(2, spin(2, "acme", "2026-03-10 19:00:00", 1, 0))}
+	if err := f.Write(t.Context(), batchOf(&edgereelv1.Cursor{Shard: 2}, added)); err == nil {
+		t.Error("the added shard did not wait for the first")
+	}
+	f.deliver(zoneEvent(1, 1, "2026-03-01 00:00:00", "acme", "Asia/Tokyo"), zoneEvent(1, 2, "2026-03-10 17:00:01", "acme", "America/New_York"))
+	f.deliver(added...)
+	equal(t, "turnover", f.turnoverByDay("acme"), map[string]int64{"2026-03-11": 1})
 }
 
 // A voter may know a zone that the service does not. That must not stop every brand's reports.
@@ -58,14 +116,14 @@ func testUnknownZone(t *testing.T, database newDatabase) {
 	f := openFixture(t, database(t), 1)
 	f.zones = map[string]string{"acme": "Asia/Tokyo"}
 	f.deliver(spin(1, "acme", "2026-03-10 16:00:00", 1, 0))
-	f.zones, f.nowMS = map[string]string{"acme": "Asia/Newer", "zenith": "Asia/Newer"}, at("2026-03-10 17:00:00")
-	f.deliver(spin(2, "acme", "2026-03-11 16:00:00", 10, 0), spin(3, "zenith", "2026-03-11 16:00:00", 100, 0))
+	f.deliver(zoneEvent(1, 2, "2026-03-10 17:00:00", "acme", "Asia/Newer"), zoneEvent(1, 3, "2026-03-10 17:00:00", "zenith", "Asia/Newer"))
+	f.deliver(spin(4, "acme", "2026-03-11 16:00:00", 10, 0), spin(5, "zenith", "2026-03-11 16:00:00", 100, 0))
 	equal(t, "turnover", f.turnoverByDay(""), map[string]int64{"2026-03-11": 101, "2026-03-12": 10})
 }
 
 func testCoverage(t *testing.T, database newDatabase) {
 	f := openFixture(t, database(t), 1, 2)
-	f.zones = map[string]string{"east": "Asia/Kathmandu", "west": "America/New_York"}
+	f.deliver(zoneEvent(1, 1, "2026-03-01 00:00:00", "east", "Asia/Kathmandu"), zoneEvent(1, 2, "2026-03-01 00:00:00", "west", "America/New_York"))
 	coverage := func(operator, day string) (c *edgereelv1.ReportCoverage) {
 		f.view(func(ctx context.Context, v *View) {
 			c = must(v.Coverage(ctx, Filter{Operator: operator, FromDay: day, ToDay: day}, false))

@@ -6,12 +6,16 @@ import (
 	"strings"
 )
 
+// readConnections is enough for several tenants' reports, and leaves room for the writers in
+// PgBouncer's default pool of 20.
+const readConnections = 12
+
 // database hides the differences between PostgreSQL and SQLite. Statements are written for
 // PostgreSQL.
 type database interface {
 	// write runs fn in a transaction, and commits it if fn returns nil.
 	write(ctx context.Context, fn func(dbTx) error) error
-	// read runs fn on a consistent snapshot.
+	// read runs fn on a consistent snapshot. It is only for reports, which can use up its connections.
 	read(ctx context.Context, fn func(dbTx) error) error
 	close() error
 }
@@ -36,6 +40,7 @@ type dbTx interface {
 	commitAsynchronously(ctx context.Context) error
 	// lockSchema waits until no other instance is migrating.
 	lockSchema(ctx context.Context) error
+	isPostgres() bool
 }
 
 // scan runs a query that returns at most one row.
@@ -68,14 +73,19 @@ type conditions struct {
 // and adds a term, which has a question mark for each argument.
 func (c *conditions) and(term string, args ...any) *conditions {
 	for _, arg := range args {
-		if text, ok := arg.(string); ok {
-			arg = storable(text)
-		}
-		c.args = append(c.args, arg)
-		term = strings.Replace(term, "?", "$"+strconv.Itoa(len(c.args)), 1)
+		term = strings.Replace(term, "?", c.arg(arg), 1)
 	}
 	c.terms = append(c.terms, term)
 	return c
+}
+
+// arg adds an argument for another part of the statement, and returns its placeholder.
+func (c *conditions) arg(value any) string {
+	if text, ok := value.(string); ok {
+		value = storable(text)
+	}
+	c.args = append(c.args, value)
+	return "$" + strconv.Itoa(len(c.args))
 }
 
 func (c *conditions) clause() string {

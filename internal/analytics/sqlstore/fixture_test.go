@@ -1,6 +1,7 @@
 package sqlstore
 
 import (
+	stdcmp "cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -64,7 +65,7 @@ type fixture struct {
 }
 
 func openFixture(t testing.TB, database string, shards ...uint32) *fixture {
-	f := &fixture{t: t}
+	f := &fixture{t: t, nowMS: at("2027-01-01 00:00:00")}
 	f.Store = must(Open(Config{
 		Database: database, Now: func() time.Time { return time.UnixMilli(f.nowMS) },
 		TimeZones: func(context.Context) (map[string]string, error) { return f.zones, nil },
@@ -116,6 +117,40 @@ func (f *fixture) count(rows string) (n int) {
 	return n
 }
 
+// settle completes the maintenance that further batches would.
+func (f *fixture) settle() {
+	f.t.Helper()
+	for more := true; more; {
+		counted, pruned := must(f.countPeriod(f.t.Context())), must(f.prune(f.t.Context()))
+		more = counted || pruned
+	}
+}
+
+// pass moves every shard's watermark, as heartbeats do.
+func (f *fixture) pass(when string, shards ...uint32) {
+	f.t.Helper()
+	for _, shard := range shards {
+		f.respond(shard, must(f.Cursor(f.t.Context(), shard)).GetSeq(), &edgereelv1.FollowResponse{WatermarkMs: at(when)})
+	}
+}
+
+// rewindTo undoes the events of a shard after the kept one.
+func (f *fixture) rewindTo(kept *event) {
+	f.t.Helper()
+	f.ok(f.Write(f.t.Context(), f.rewindBatch(kept)))
+}
+
+func (f *fixture) rewindBatch(kept *event) analytics.Batch {
+	from := must(f.Cursor(f.t.Context(), kept.GetShard()))
+	return analytics.Batch{From: from, FollowResponse: &edgereelv1.FollowResponse{
+		Rewind: &edgereelv1.Rewind{KeptSeq: kept.GetSeq(), LostToSeq: from.GetSeq(), Epoch: 2},
+		Cursor: &edgereelv1.Cursor{Shard: kept.GetShard(), Seq: kept.GetSeq()}, WatermarkMs: kept.GetTimeMs(),
+	}}
+}
+
+// spring covers every history.
+var spring = Filter{FromDay: "2026-01-01", ToDay: "2026-04-30"}
+
 var march = Filter{FromDay: "2026-03-01", ToDay: "2026-03-31"}
 
 // everything returns the detail rows and the reports that cover the other tables.
@@ -124,6 +159,8 @@ func (f *fixture) everything() (all []any) {
 		all = []any{
 			must(v.Revenue(ctx, march, Grouping{Day: true, Operator: true, Game: true})), must(v.Revenue(ctx, march, Grouping{Hour: true})),
 			must(v.Returns(ctx, march)), must(v.Reconciliation(ctx, march)), must(v.LargeWins(ctx, march, 0, 2)),
+			must(v.Revenue(ctx, spring, Grouping{Month: true, Game: true})), must(v.Revenue(ctx, spring, Grouping{Day: true})), must(v.MonthlyReconciliation(ctx, spring)),
+			must(v.Liability(ctx, Filter{ToDay: "2026-03-10"})),
 			fmt.Sprint(must(selectRows[transaction](ctx, v.tx, "SELECT * FROM transactions ORDER BY shard, seq"))),
 			fmt.Sprint(must(selectRows[step](ctx, v.tx, "SELECT * FROM steps ORDER BY shard, seq"))),
 			fmt.Sprint(must(selectRows[round](ctx, v.tx, "SELECT * FROM rounds UNION ALL SELECT * FROM open_rounds ORDER BY shard, seq"))),
@@ -140,8 +177,12 @@ func spin(seq uint64, operator, when string, costMinor, winMinor int64) *event {
 	}
 }
 
-// history is three days of random play, with the true state of its rounds and balances.
+// history is random play, with the true state of its rounds and balances.
 type history struct {
+	// start and days default to three days from 10 March.
+	start string
+	days  int64
+
 	events   []*event
 	rounds   []*edgereelv1.ReportedRound
 	balances map[string]int64 // by operator and currency
@@ -154,10 +195,11 @@ func (h *history) extend(shard uint32, count int) []*event {
 	if h.balances == nil {
 		h.balances = map[string]int64{}
 	}
+	startMS, lengthMS := at(stdcmp.Or(h.start, "2026-03-10")+" 00:00:00"), stdcmp.Or(h.days, 3)*24*hourMS
 	for i := range count {
 		w := random.IntN(24)
 		e := &event{
-			Shard: shard, Epoch: 1, Seq: uint64(i+1) * 50, TimeMs: at("2026-03-10 00:00:00") + int64(i)*72*hourMS/int64(count), Kind: "play",
+			Shard: shard, Epoch: 1, Seq: uint64(i+1) * 50, TimeMs: startMS + int64(i)*lengthMS/int64(count), Kind: "play",
 			Operator: []string{"acme", "zenith"}[w%2], Currency: []string{"EUR", "JPY"}[w/2%2], Wallet: fmt.Sprintf("s%dw%d", shard, w),
 		}
 		r := open[w]

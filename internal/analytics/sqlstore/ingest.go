@@ -3,6 +3,7 @@ package sqlstore
 import (
 	"cmp"
 	"context"
+	"iter"
 	"maps"
 	"slices"
 	"strconv"
@@ -16,22 +17,45 @@ type changes struct {
 	rounds       []round
 	steps        []step
 	transactions []transaction
+	// openBefore and openAfter have the steps' rounds that are open before the first step and after the last.
+	openBefore, openAfter []round
 }
 
-func ingest(ctx context.Context, tx dbTx, events []*edgereelv1.FeedEvent) error {
-	calendars, err := readCalendars(ctx, tx)
-	if err != nil {
+// allSteps includes the steps that have no row of their own.
+func (c *changes) allSteps() iter.Seq[*step] {
+	return func(yield func(*step) bool) {
+		for i := range c.steps {
+			if !yield(&c.steps[i]) {
+				return
+			}
+		}
+		for i := range c.rounds {
+			if s, only := c.rounds[i].onlyStep(); only && !yield(&s) {
+				return
+			}
+		}
+	}
+}
+
+// ingest stores a shard's events. currentZones is nil unless it has returned errNeedsZones.
+func (s *Store) ingest(ctx context.Context, tx dbTx, shard int64, events []*edgereelv1.FeedEvent, currentZones map[string]string) (err error) {
+	zones := zoneFollower{tx: tx, log: s.cfg.Logger, shard: shard, current: currentZones}
+	if zones.calendars, err = readShardCalendars(ctx, tx, shard); err != nil {
 		return err
 	}
 	open, err := takeOpenRounds(ctx, tx, events)
 	if err != nil {
 		return err
 	}
-	c := changes{rounds: make([]round, 0, len(events))}
+	c := changes{rounds: make([]round, 0, len(events)), openBefore: slices.Collect(maps.Values(open))}
 	for _, e := range events {
+		day, err := zones.dayOf(ctx, e)
+		if err != nil {
+			return err
+		}
 		op := operation{
 			shard: int64(e.GetShard()), epoch: int64(e.GetEpoch()), seq: int64(e.GetSeq()), timeMS: e.GetTimeMs(),
-			day: calendars[e.GetOperator()].day(e.GetTimeMs()), kind: e.GetKind(), operator: storable(e.GetOperator()), wallet: e.GetWallet(),
+			day: day, kind: e.GetKind(), operator: storable(e.GetOperator()), wallet: e.GetWallet(),
 			currency: storable(e.GetCurrency()), exponent: int64(e.GetExponent()), changeMinor: e.GetChangeMinor(), balanceMinor: e.GetBalanceMinor(),
 		}
 		switch {
@@ -41,7 +65,11 @@ func ingest(ctx context.Context, tx dbTx, events []*edgereelv1.FeedEvent) error 
 			c.transactions = append(c.transactions, transaction{op, e.GetAmountMinor(), e.GetTransactionId(), e.GetOriginalTransactionId(), e.GetActor()})
 		}
 	}
-	if err := insertRows(ctx, tx, "open_rounds", roundColumns, slices.Collect(maps.Values(open))); err != nil {
+	if err := zones.store(ctx); err != nil {
+		return err
+	}
+	c.openAfter = slices.Collect(maps.Values(open))
+	if err := insertRows(ctx, tx, "open_rounds", roundColumns, c.openAfter); err != nil {
 		return err
 	}
 	if err := insertRows(ctx, tx, "rounds", roundColumns, c.rounds); err != nil {

@@ -43,9 +43,9 @@ func (v *View) LargeWins(ctx context.Context, f Filter, minWinMinor int64, limit
 	if err != nil {
 		return nil, err
 	}
-	res := &edgereelv1.ListLargeWinsResponse{}
+	res, check := &edgereelv1.ListLargeWinsResponse{}, &winsCheck{view: v}
 	for _, currency := range slices.Sorted(maps.Keys(cells)) {
-		wins, err := v.largestIn(ctx, cells[currency], max(1, minWinMinor), limit)
+		wins, err := v.largestIn(ctx, cells[currency], max(1, minWinMinor), limit, check)
 		if err != nil {
 			return nil, err
 		}
@@ -53,16 +53,20 @@ func (v *View) LargeWins(ctx context.Context, f Filter, minWinMinor int64, limit
 			return nil, ErrTooLarge
 		}
 	}
+	res.Coverage = deletedCoverage(v.detailsFromDay, check.deleted...)
 	return res, nil
 }
 
-func (v *View) largestIn(ctx context.Context, cells []winBound, minWinMinor int64, limit int) ([]*edgereelv1.ReportedRound, error) {
+func (v *View) largestIn(ctx context.Context, cells []winBound, minWinMinor int64, limit int, check *winsCheck) ([]*edgereelv1.ReportedRound, error) {
 	slices.SortStableFunc(cells, func(a, b winBound) int { return cmp.Compare(b.winMinor, a.winMinor) })
 	var wins []*edgereelv1.ReportedRound
 	var r round
 	for _, c := range cells {
 		if c.winMinor < minWinMinor {
 			break
+		}
+		if err := check.add(ctx, c.cell); err != nil {
+			return nil, err
 		}
 		err := v.tx.query(ctx, "SELECT "+roundColumns+` FROM rounds WHERE (day, operator, game, currency) = ($1, $2, $3, $4)
 			AND win_minor >= $5 AND win_minor > 0 ORDER BY win_minor DESC LIMIT $6`,

@@ -4,9 +4,11 @@ import (
 	"context"
 	"embed"
 	"fmt"
+	"strings"
 )
 
-// migrations run in the order of their names. A released file must never change.
+// migrations run in the order of their names. A released file must never change. SQLite skips
+// those that end in .postgres.sql, and exact_sum stands for [dbTx.exactSum].
 //
 //go:embed migrations/*.sql
 var migrations embed.FS
@@ -34,8 +36,10 @@ func migrate(ctx context.Context, tx dbTx) error {
 		if err != nil {
 			return err
 		}
-		if err := tx.exec(ctx, string(script)); err != nil {
-			return fmt.Errorf("apply migration %s: %w", file.Name(), err)
+		if tx.isPostgres() || !strings.HasSuffix(file.Name(), ".postgres.sql") {
+			if err := tx.exec(ctx, strings.ReplaceAll(string(script), "exact_sum(", tx.exactSum()+"(")); err != nil {
+				return fmt.Errorf("apply migration %s: %w", file.Name(), err)
+			}
 		}
 		if err := tx.exec(ctx, "INSERT INTO applied_migrations VALUES ($1)", file.Name()); err != nil {
 			return err

@@ -44,7 +44,7 @@ func readWalletNumbers(ctx context.Context, tx dbTx, rounds []round) (map[string
 	}
 	var wallet string
 	var number int64
-	err := tx.query(ctx, "SELECT wallet, number FROM wallet_numbers WHERE wallet = ANY($1)",
+	err := tx.query(ctx, "SELECT wallet, wallet_number FROM wallet_numbers WHERE wallet = ANY($1)",
 		[]any{slices.Collect(maps.Keys(numbers))}, []any{&wallet, &number}, func() { numbers[wallet] = number })
 	return numbers, err
 }
@@ -60,7 +60,7 @@ func numberNewWallets(ctx context.Context, tx dbTx, numbers map[string]int64, ne
 	if len(rows) == 0 {
 		return nil
 	}
-	if err := tx.insert(ctx, "wallet_numbers", "wallet, number", rows); err != nil {
+	if err := tx.insert(ctx, "wallet_numbers", "wallet, wallet_number", rows); err != nil {
 		return err
 	}
 	return tx.exec(ctx, "UPDATE store_state SET wallets = $1", next)
@@ -92,6 +92,7 @@ func updatePlayers(ctx context.Context, tx dbTx, sign int64, rounds []round, num
 	}
 	var changed [][]any
 	var members []uint32
+	periods := map[string]bool{}
 	for i, key := range keys {
 		members = appendSet(members[:0], stored[i])
 		size := len(members)
@@ -105,45 +106,15 @@ func updatePlayers(ctx context.Context, tx dbTx, sign int64, rounds []round, num
 		}
 		if len(members) != size {
 			changed = append(changed, append(args[i], encodeSet(members)))
+			periods[key.day], periods[monthOf(key.day)] = true, true
 		}
+	}
+	var uncounted [][]any
+	for period := range periods {
+		uncounted = append(uncounted, []any{period, int64(0)})
+	}
+	if err := tx.upsert(ctx, "player_periods", "period", "counted", "counted = 0 WHERE t.counted = 1", uncounted); err != nil {
+		return err
 	}
 	return tx.upsert(ctx, "daily_players", keyColumns, "members", "members = excluded.members", changed)
-}
-
-// countPlayers returns the number of distinct wallets in each group and in each currency.
-func (v *View) countPlayers(ctx context.Context, f Filter, by Grouping) (map[cell]int64, map[string]int64, error) {
-	inGroup, inCurrency := map[cell]int64{}, map[string]int64{}
-	var members []uint32
-	lastGroup := make([]uint32, chunkWallets) // the last group in which each wallet was counted
-	for chunk := int64(0); chunk*chunkWallets < v.wallets; chunk++ {
-		var c cell
-		var encoded []byte
-		sets, where := map[cell][][]byte{}, f.conditions().and("chunk = ?", chunk)
-		err := v.tx.query(ctx, "SELECT day, operator, game, currency, members FROM daily_players"+where.clause(), where.args,
-			[]any{&c.day, &c.operator, &c.game, &c.currency, &encoded}, func() { sets[by.group(c)] = append(sets[by.group(c)], encoded) })
-		if err != nil {
-			return nil, nil, err
-		}
-		clear(lastGroup)
-		var groupNumber uint32
-		for group, list := range sets {
-			groupNumber++
-			var players, unseen int64
-			for _, set := range list {
-				members = appendSet(members[:0], set)
-				for _, member := range members {
-					if lastGroup[member] == 0 {
-						unseen++
-					}
-					if lastGroup[member] != groupNumber {
-						players++
-					}
-					lastGroup[member] = groupNumber
-				}
-			}
-			inGroup[group] += players
-			inCurrency[group.currency] += unseen // a wallet has one currency
-		}
-	}
-	return inGroup, inCurrency, nil
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
@@ -16,6 +17,9 @@ import (
 // statistics, so the planner must prefer indexes. The timeout frees the locks of a frozen
 // instance.
 const postgresSettings = "; SET LOCAL enable_seqscan = off; SET LOCAL jit = off; SET LOCAL idle_in_transaction_session_timeout = '30s'"
+
+// checkViolation is the SQLSTATE for a row without a partition.
+const checkViolation = "23514"
 
 // Unless the URL sets them, these replace the defaults of pgx, which waits for minutes before
 // it gives up on a silent host.
@@ -25,7 +29,12 @@ const (
 )
 
 // postgres has two pools, so that reports and writes never wait for each other's connections.
-type postgres struct{ writers, readers *pgxpool.Pool }
+// It keeps no state in a session, so it works behind a pooler in transaction mode.
+type postgres struct {
+	writers, readers *pgxpool.Pool
+	// settings follows BEGIN.
+	settings string
+}
 
 func openPostgres(url string) (*postgres, error) {
 	cfg, err := pgxpool.ParseConfig(url)
@@ -34,9 +43,19 @@ func openPostgres(url string) (*postgres, error) {
 		return nil, errors.New("the PostgreSQL URL, or a file that it names, is not valid; write postgres://USER:PASSWORD@HOST:PORT/DATABASE and percent-encode special characters")
 	}
 	cfg.ConnConfig.ConnectTimeout, cfg.PingTimeout = cmp.Or(cfg.ConnConfig.ConnectTimeout, connectTimeout), cmp.Or(cfg.PingTimeout, pingTimeout)
-	p := &postgres{}
+	if !strings.Contains(url, "default_query_exec_mode=") {
+		cfg.ConnConfig.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe // no named statements
+	}
+	p := &postgres{settings: postgresSettings}
+	if path, ok := cfg.ConnConfig.RuntimeParams["search_path"]; ok {
+		delete(cfg.ConnConfig.RuntimeParams, "search_path")
+		p.settings += "; SELECT set_config('search_path', E'" + strings.NewReplacer(`\`, `\\`, "'", "''").Replace(path) + "', true)"
+	}
 	if p.writers, err = pgxpool.NewWithConfig(context.Background(), cfg.Copy()); err != nil {
 		return nil, err
+	}
+	if !strings.Contains(url, "pool_max_conns=") {
+		cfg.MaxConns = readConnections
 	}
 	if p.readers, err = pgxpool.NewWithConfig(context.Background(), cfg); err != nil {
 		p.writers.Close()
@@ -46,15 +65,16 @@ func openPostgres(url string) (*postgres, error) {
 }
 
 func (p *postgres) write(ctx context.Context, fn func(dbTx) error) error {
-	return inPostgres(ctx, p.writers, "BEGIN ISOLATION LEVEL READ COMMITTED", fn)
+	return inPostgres(ctx, p.writers, "BEGIN ISOLATION LEVEL READ COMMITTED"+p.settings, fn)
 }
 
 func (p *postgres) read(ctx context.Context, fn func(dbTx) error) error {
-	return inPostgres(ctx, p.readers, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY", fn)
+	// The timeout ends a query whose caller has given up, even if the request to cancel it is lost.
+	return inPostgres(ctx, p.readers, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL statement_timeout = '1min'"+p.settings, fn)
 }
 
 func inPostgres(ctx context.Context, pool *pgxpool.Pool, begin string, fn func(dbTx) error) error {
-	return pgx.BeginTxFunc(ctx, pool, pgx.TxOptions{BeginQuery: begin + postgresSettings}, func(tx pgx.Tx) error { return fn(postgresTx{tx}) })
+	return pgx.BeginTxFunc(ctx, pool, pgx.TxOptions{BeginQuery: begin}, func(tx pgx.Tx) error { return fn(postgresTx{tx}) })
 }
 
 func (p *postgres) close() error {
@@ -101,6 +121,9 @@ func (p postgresTx) insert(ctx context.Context, table, columns string, rows [][]
 		return nil
 	}
 	_, err := p.tx.CopyFrom(ctx, pgx.Identifier{table}, strings.Split(columns, ", "), pgx.CopyFromRows(rows))
+	if failure, ok := errors.AsType[*pgconn.PgError](err); ok && failure.Code == checkViolation {
+		return fmt.Errorf("%w: %w", errNoPartition, err)
+	}
 	return err
 }
 
@@ -140,6 +163,8 @@ func (p postgresTx) lockSchema(ctx context.Context) error {
 func (p postgresTx) commitAsynchronously(ctx context.Context) error {
 	return p.exec(ctx, "SET LOCAL synchronous_commit = off")
 }
+
+func (postgresTx) isPostgres() bool { return true }
 
 func (postgresTx) plus(a, b string) string { return a + " + " + b }
 

@@ -1,7 +1,6 @@
 package sqlstore
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,7 +54,7 @@ func (v *View) Rounds(ctx context.Context, f Filter, wallet, pageToken string, l
 		return nil, err
 	}
 	rounds, err := v.newestRounds(ctx, f.conditions().and("wallet = ? AND round_number < ?", wallet, before), limit+1)
-	res := &edgereelv1.ListRoundsResponse{}
+	res := &edgereelv1.ListRoundsResponse{Coverage: deletedCoverage(v.detailsFromDay)}
 	if len(rounds) > limit {
 		rounds, res.NextPageToken = rounds[:limit], strconv.FormatInt(rounds[limit-1].number, 10)
 	}
@@ -73,8 +72,13 @@ func (v *View) Round(ctx context.Context, f Filter, id, pageToken string) (*edge
 	}
 	wallet, number := splitRoundID(id)
 	rounds, err := v.newestRounds(ctx, f.conditions().and("wallet = ? AND round_number = ? AND round = ?", wallet, number, id), 1)
-	if err != nil || len(rounds) == 0 {
-		return nil, cmp.Or(err, ErrUnknownRound)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(rounds) == 0 && v.detailsFromDay != "":
+		return nil, fmt.Errorf("%w; those that closed before %s have been deleted", ErrUnknownRound, v.detailsFromDay)
+	case len(rounds) == 0:
+		return nil, ErrUnknownRound
 	}
 	first, only := rounds[0].onlyStep()
 	steps := []step{first}
@@ -82,6 +86,9 @@ func (v *View) Round(ctx context.Context, f Filter, id, pageToken string) (*edge
 		steps, err = selectRows[step](ctx, v.tx, "SELECT "+stepColumns+" FROM steps WHERE round = $1 AND seq > $2 ORDER BY seq LIMIT $3", id, afterSeq, stepsPerPage+1)
 	}
 	res := &edgereelv1.GetRoundResponse{Round: rounds[0].reported()}
+	if r := &rounds[0]; pageToken == "" && (len(steps) == 0 || steps[0].seq != r.openedSeq) {
+		res.Coverage = deletedCoverage(v.detailsFromDay, v.calendars.of(r.operator, r.shard).day(r.openedMS))
+	}
 	if len(steps) > stepsPerPage {
 		steps, res.NextPageToken = steps[:stepsPerPage], strconv.FormatInt(steps[stepsPerPage-1].seq, 10)
 	}

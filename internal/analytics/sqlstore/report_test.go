@@ -8,6 +8,8 @@ import (
 	"slices"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
@@ -32,6 +34,9 @@ func (h *history) revenue(by Grouping, include func(*edgereelv1.ReportedRound) b
 		}
 		c := by.group(cell{r.GetDay(), r.GetOperator(), r.GetGame(), r.GetCurrency()})
 		row := &edgereelv1.RevenueRow{Day: c.day, Operator: c.operator, Game: c.game, Currency: c.currency}
+		if by.Month {
+			row.Month, row.Day = c.day, ""
+		}
 		if by.Hour {
 			row.HourMs = r.GetClosedAtMs() / hourMS * hourMS
 		}
@@ -171,6 +176,79 @@ func (h *history) checkRounds(t *testing.T, v *View) {
 		got, token = append(got, page.GetRounds()...), page.GetNextPageToken()
 	}
 	equal(t, "round history", got, want)
+}
+
+// Months and days give the same figures before and after their players were counted, and after a
+// restore has changed them.
+func testMonths(t *testing.T, database newDatabase) {
+	type round = *edgereelv1.ReportedRound
+	f, h := openFixture(t, database(t), 1), &history{start: "2026-01-25", days: 45}
+	f.execute(fmt.Sprint("UPDATE store_state SET wallets = ", chunkWallets-10))
+	check := func(when string) {
+		f.view(func(ctx context.Context, v *View) {
+			for _, filter := range []Filter{
+				spring,
+				{FromDay: "2026-02-01", ToDay: "2026-02-28", Operator: "acme"},
+				{FromDay: "2026-01-28", ToDay: "2026-03-03", Game: "g1"},
+				{FromDay: "2026-02-01", ToDay: "2026-02-28", LimitGames: true, Games: []string{"g0", "g2"}},
+			} {
+				include := func(r round) bool {
+					return filter.FromDay <= r.GetDay() && r.GetDay() <= filter.ToDay && (filter.Operator == "" || r.GetOperator() == filter.Operator) &&
+						(filter.Game == "" || r.GetGame() == filter.Game) && (!filter.LimitGames || r.GetGame() != "g1")
+				}
+				for _, by := range []Grouping{{}, {Day: true}, {Month: true, Operator: true}, {Game: true}, {Month: true, Game: true}} {
+					equal(t, fmt.Sprintf("revenue %s of %+v by %+v", when, filter, by), must(v.Revenue(ctx, filter, by)),
+						&edgereelv1.GetRevenueResponse{Rows: h.revenue(by, include), Totals: h.revenue(Grouping{}, include)})
+				}
+			}
+		})
+	}
+	events := h.extend(1, 400)
+	f.deliver(events...)
+	check("with some periods counted")
+	f.settle()
+	equal(t, "counted months", f.rowsOf("SELECT period FROM player_periods WHERE counted = 1 AND length(period) = 7 ORDER BY period"), []string{"2026-01", "2026-02"})
+	check("with all periods counted")
+
+	kept := events[70]
+	f.rewindTo(kept)
+	h.rounds = slices.DeleteFunc(h.rounds, func(r round) bool { return r.GetClosedAtMs() > kept.GetTimeMs() })
+	check("after a restore")
+}
+
+func testPages(t *testing.T, database newDatabase) {
+	f := openFixture(t, database(t), 1)
+	f.deliver((&history{start: "2026-02-26", days: 6}).extend(1, 200)...)
+	type page interface {
+		proto.Message
+		GetNextPageToken() string
+	}
+	f.view(func(ctx context.Context, v *View) {
+		revenue := func(by Grouping) func(Filter) (page, error) {
+			return func(f Filter) (page, error) { return v.Revenue(ctx, f, by) }
+		}
+		for name, report := range map[string]func(Filter) (page, error){
+			"by day": revenue(Grouping{Day: true, Operator: true, Game: true}), "by month": revenue(Grouping{Month: true, Game: true}), "by hour": revenue(Grouping{Hour: true}),
+			"returns":        func(f Filter) (page, error) { return v.Returns(ctx, f) },
+			"reconciliation": func(f Filter) (page, error) { return v.Reconciliation(ctx, f) },
+			"months":         func(f Filter) (page, error) { return v.MonthlyReconciliation(ctx, f) },
+		} {
+			filter := Filter{FromDay: "2026-02-27", ToDay: "2026-03-05"}
+			whole := must(report(filter))
+			joined, pages := whole.ProtoReflect().New().Interface(), 0
+			for filter.Page.Limit = 5; pages == 0 || filter.Page.Token != ""; pages++ {
+				next := must(report(filter))
+				proto.Merge(joined, next)
+				filter.Page.Token = next.GetNextPageToken()
+			}
+			joined.ProtoReflect().Clear(joined.ProtoReflect().Descriptor().Fields().ByName("next_page_token"))
+			equal[proto.Message](t, name, joined, whole)
+			filter.Page.Token = "WzFd"
+			if _, err := report(filter); pages < 2 || !errors.Is(err, ErrPageToken) {
+				t.Errorf("%s has %d pages, and a wrong token returned %v", name, pages, err)
+			}
+		}
+	})
 }
 
 func testReturns(t *testing.T, database newDatabase) {

@@ -1,39 +1,86 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"slices"
 
+	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/analytics"
 )
 
-// rewindSeqs is how many sequences a rewind holds in memory.
+// rewindSeqs is how many sequences one transaction of a rewind undoes.
 const rewindSeqs = 4096
+
+var errRewindPruned = errors.New("the totals cannot be corrected, because the restore has lost operations whose details the retention has deleted; start the service with an empty database")
 
 // rewind moves the rows that a restore has lost to the void tables. It leaves the other
 // tables as if those operations had never been delivered.
-func rewind(ctx context.Context, tx dbTx, shard uint32, r *edgereelv1.Rewind) error {
-	kept := int64(r.GetKeptSeq())
-	for last := int64(r.GetLostToSeq()); last > kept; last -= rewindSeqs {
-		lost := lostRange{int64(shard), max(kept, last-rewindSeqs), int64(r.GetEpoch())}
-		if err := lost.undo(ctx, tx); err != nil {
+//
+// Each transaction undoes the newest rows and moves the cursor back within the lost history. After
+// an interruption, the feed therefore responds to that cursor with the rest of the rewind.
+func (s *Store) rewind(ctx context.Context, batch analytics.Batch) error {
+	r := batch.GetRewind()
+	for from := batch.From; from != batch.GetCursor(); {
+		to := batch.GetCursor()
+		if from.GetSeq() > r.GetKeptSeq()+rewindSeqs {
+			to = earlierCursor(from, from.GetSeq()-rewindSeqs)
+		}
+		lost := lostRange{int64(from.GetShard()), int64(to.GetSeq()), int64(from.GetSeq()), int64(r.GetEpoch())}
+		var prunedSeq int64
+		err := s.commit(ctx, func(ctx context.Context, tx dbTx) error {
+			if err := scan(ctx, tx, "SELECT last_seq FROM pruned_shards WHERE shard = $1", []any{lost.shard}, &prunedSeq); err != nil {
+				return err
+			}
+			if prunedSeq > int64(r.GetKeptSeq()) { // the lost days must stop being final all the same
+				_, err := moveCursor(ctx, tx, from, from, batch.GetWatermarkMs())
+				return cmp.Or(err, revise(ctx, tx))
+			}
+			watermarkMS, err := moveCursor(ctx, tx, from, to, batch.GetWatermarkMs())
+			if err != nil {
+				return err
+			}
+			return lost.undo(ctx, tx, watermarkMS)
+		})
+		if err != nil {
+			return err
+		}
+		if prunedSeq > int64(r.GetKeptSeq()) {
+			return errRewindPruned
+		}
+		from = to
+	}
+	return nil
+}
+
+// earlierCursor has no hash, which the feed accepts.
+func earlierCursor(c *edgereelv1.Cursor, seq uint64) *edgereelv1.Cursor {
+	earlier := &edgereelv1.Cursor{Shard: c.GetShard(), Seq: seq, Epochs: api.EpochsUpTo(c.GetEpochs(), seq)}
+	for _, start := range earlier.GetEpochs() {
+		earlier.Epoch = start.GetEpoch()
+	}
+	return earlier
+}
+
+// lostRange is the newest part of a shard.
+type lostRange struct{ shard, afterSeq, lastSeq, newEpoch int64 }
+
+// inLostRange has an upper bound so that an index scan does not visit the rows that were deleted before.
+const inLostRange = " WHERE shard = $1 AND seq > $2 AND seq <= $3"
+
+func (l lostRange) args(more ...any) []any {
+	return append([]any{l.shard, l.afterSeq, l.lastSeq}, more...)
+}
+
+// undo takes the shard's watermark from before the transaction.
+func (l lostRange) undo(ctx context.Context, tx dbTx, watermarkMS int64) (err error) {
+	if tx.isPostgres() { // without statistics, the planner would sort all of a wallet's rounds to find one
+		if err := tx.exec(ctx, "SET LOCAL enable_sort = off"); err != nil {
 			return err
 		}
 	}
-	if err := tx.exec(ctx, "DELETE FROM seamless_operators"+inLostRange, shard, kept); err != nil {
-		return err
-	}
-	if err := tx.exec(ctx, "DELETE FROM gaps WHERE shard = $1 AND first_seq > $2", shard, kept); err != nil {
-		return err
-	}
-	return tx.exec(ctx, "UPDATE gaps SET last_seq = $2 WHERE shard = $1 AND last_seq > $2", shard, kept)
-}
-
-// lostRange is everything in a shard after a sequence.
-type lostRange struct{ shard, afterSeq, newEpoch int64 }
-
-const inLostRange = " WHERE shard = $1 AND seq > $2"
-
-func (l lostRange) undo(ctx context.Context, tx dbTx) (err error) {
 	var c changes
 	if c.rounds, err = moveToVoid[round](ctx, tx, l, "rounds", roundColumns); err != nil {
 		return err
@@ -41,63 +88,89 @@ func (l lostRange) undo(ctx context.Context, tx dbTx) (err error) {
 	if c.steps, err = moveToVoid[step](ctx, tx, l, "steps", stepColumns); err != nil {
 		return err
 	}
+	slices.SortFunc(c.steps, func(a, b step) int { return cmp.Compare(a.seq, b.seq) })
 	if c.transactions, err = moveToVoid[transaction](ctx, tx, l, "transactions", transactionColumns); err != nil {
 		return err
 	}
-	open, err := selectRows[round](ctx, tx, "DELETE FROM open_rounds"+inLostRange+" RETURNING "+roundColumns, l.shard, l.afterSeq)
-	if err != nil {
+	if c.openAfter, err = selectRows[round](ctx, tx, "DELETE FROM open_rounds"+inLostRange+" RETURNING "+roundColumns, l.args()...); err != nil {
 		return err
 	}
-	if err := l.reopen(ctx, tx, append(open, c.rounds...)); err != nil {
+	if c.openBefore, err = l.reopen(ctx, tx, slices.Concat(c.openAfter, c.rounds)); err != nil {
 		return err
 	}
 	departed, err := lastInTheirCells(ctx, tx, c.rounds)
 	if err != nil {
 		return err
 	}
-	return c.updateTotals(ctx, tx, subtract, departed)
+	if err := c.updateTotals(ctx, tx, subtract, departed); err != nil {
+		return err
+	}
+	if err := l.restate(ctx, tx, &c, watermarkMS); err != nil {
+		return err
+	}
+	if err := l.forgetProgress(ctx, tx); err != nil {
+		return err
+	}
+	return revise(ctx, tx)
+}
+
+func (l lostRange) forgetProgress(ctx context.Context, tx dbTx) error {
+	for _, statement := range []string{
+		"DELETE FROM seamless_operators WHERE shard = $1 AND seq > $2",
+		"DELETE FROM shard_time_zones WHERE shard = $1 AND seq > $2",
+		"DELETE FROM gaps WHERE shard = $1 AND first_seq > $2",
+		"UPDATE gaps SET last_seq = $2 WHERE shard = $1 AND last_seq > $2",
+	} {
+		if err := tx.exec(ctx, statement, l.shard, l.afterSeq); err != nil {
+			return err
+		}
+	}
+	return publishZones(ctx, tx, l.shard)
 }
 
 func moveToVoid[T any, P rowOf[T]](ctx context.Context, tx dbTx, l lostRange, table, columns string) ([]T, error) {
-	err := tx.exec(ctx, "INSERT INTO void_"+table+" ("+columns+", voided_by_epoch) SELECT "+columns+", CAST($3 AS BIGINT) FROM "+table+inLostRange, l.shard, l.afterSeq, l.newEpoch)
+	err := tx.exec(ctx, "INSERT INTO void_"+table+" ("+columns+", voided_by_epoch) SELECT "+columns+", CAST($4 AS BIGINT) FROM "+table+inLostRange, l.args(l.newEpoch)...)
 	if err != nil {
 		return nil, err
 	}
-	return selectRows[T, P](ctx, tx, "DELETE FROM "+table+inLostRange+" RETURNING "+columns, l.shard, l.afterSeq)
+	return selectRows[T, P](ctx, tx, "DELETE FROM "+table+inLostRange+" RETURNING "+columns, l.args()...)
 }
 
-// reopen returns each round that opened before the range to its last remaining step.
-func (l lostRange) reopen(ctx context.Context, tx dbTx, rounds []round) error {
-	var open []round
+// reopen returns each round that opened before the range to its last remaining step, or to its
+// opening if its steps were deleted.
+func (l lostRange) reopen(ctx context.Context, tx dbTx, rounds []round) (open []round, _ error) {
 	var ids [][]any
 	for _, r := range rounds {
 		if r.openedSeq <= l.afterSeq {
-			r.status, r.resolution = statusOpen, ""
-			open, ids = append(open, r), append(ids, []any{r.id})
+			r.status, r.resolution, r.seq, r.timeMS, r.winMinor = statusOpen, "", r.openedSeq, r.openedMS, 0
+			open, ids = append(open, r), append(ids, []any{r.id, l.afterSeq})
 		}
 	}
 	var last step
-	err := tx.queryEach(ctx, "SELECT "+stepColumns+" FROM steps WHERE round = $1 ORDER BY seq DESC LIMIT 1", ids, last.fields(), func(i int) {
+	err := tx.queryEach(ctx, "SELECT "+stepColumns+" FROM steps WHERE round = $1 AND seq <= $2 ORDER BY seq DESC LIMIT 1", ids, last.fields(), func(i int) {
 		open[i].operation, open[i].winMinor = last.operation, last.roundWinMinor
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return insertRows(ctx, tx, "open_rounds", roundColumns, open)
+	return open, insertRows(ctx, tx, "open_rounds", roundColumns, open)
 }
 
-// lastInTheirCells returns the deleted rounds whose wallet has no round left in their cell.
-func lastInTheirCells(ctx context.Context, tx dbTx, deleted []round) ([]round, error) {
-	var distinct, last []round
+// lastInTheirCells returns the deleted rounds whose wallet has no round left in their cell. It looks
+// at earlier rounds first, because most later ones are deleted rows that the index still has.
+func lastInTheirCells(ctx context.Context, tx dbTx, deleted []round) (last []round, _ error) {
+	byNumber := slices.SortedFunc(slices.Values(deleted), func(a, b round) int { return cmp.Compare(a.number, b.number) })
+	var distinct []round
 	var args [][]any
 	seen := map[[3]string]bool{}
-	for _, r := range deleted {
+	for _, r := range byNumber {
 		if key := [3]string{r.wallet, r.day, r.game}; !seen[key] {
-			seen[key], distinct, args = true, append(distinct, r), append(args, []any{r.wallet, r.day, r.game})
+			seen[key], distinct, args = true, append(distinct, r), append(args, []any{r.wallet, r.day, r.game, r.number})
 		}
 	}
+	const inCell = "(SELECT 1 FROM rounds WHERE wallet = $1 AND day = $2 AND game = $3 AND round_number "
 	var remaining int64
-	err := tx.queryEach(ctx, "SELECT COUNT(*) FROM (SELECT 1 FROM rounds WHERE wallet = $1 AND day = $2 AND game = $3 ORDER BY round_number DESC LIMIT 1) AS newest",
+	err := tx.queryEach(ctx, "SELECT COALESCE("+inCell+"<= $4 ORDER BY round_number DESC LIMIT 1), "+inCell+"> $4 ORDER BY round_number LIMIT 1), 0)",
 		args, []any{&remaining}, func(i int) {
 			if remaining == 0 {
 				last = append(last, distinct[i])

@@ -9,6 +9,7 @@ const (
 		", session, game, module_digest, mode, jurisdiction, grant_id, status, resolution"
 	stepColumns        = operationColumns + ", round, cost_minor, win_minor, round_win_minor"
 	transactionColumns = operationColumns + ", amount_minor, transaction_id, original_transaction_id, actor"
+	timeZoneColumns = "shard, operator, seq, since_ms, time_zone, first_day"
 )
 
 const (
@@ -75,11 +76,13 @@ func (t *transaction) fields() []any {
 }
 
 type timeZone struct {
-	operator, name string
-	sinceMS        int64
+	operator, name, firstDay string
+	shard, seq, sinceMS int64
 }
 
-func (z *timeZone) fields() []any { return []any{&z.operator, &z.sinceMS, &z.name} }
+func (z *timeZone) fields() []any {
+	return []any{&z.shard, &z.operator, &z.seq, &z.sinceMS, &z.name, &z.firstDay}
+}
 
 type rowOf[T any] interface {
 	*T
@@ -94,17 +97,20 @@ func selectRows[T any, P rowOf[T]](ctx context.Context, tx dbTx, statement strin
 	return rows, err
 }
 
+// valueOf returns the value of a *string or an *int64.
+func valueOf(field any) any {
+	if text, ok := field.(*string); ok {
+		return storable(*text)
+	}
+	return *field.(*int64)
+}
+
 func insertRows[T any, P rowOf[T]](ctx context.Context, tx dbTx, table, columns string, rows []T) error {
 	values := make([][]any, len(rows))
 	for i := range rows {
 		values[i] = P(&rows[i]).fields()
 		for j, field := range values[i] {
-			switch field := field.(type) {
-			case *string:
-				values[i][j] = storable(*field)
-			case *int64:
-				values[i][j] = *field
-			}
+			values[i][j] = valueOf(field)
 		}
 	}
 	return tx.insert(ctx, table, columns, values)

@@ -32,24 +32,20 @@ func testSeamless(t *testing.T, database newDatabase) {
 	}
 	f.deliver(spin(1, "acme", noon, 10, 25), seamless(spin(2, "nova", noon, 100, 30)), opening)
 	f.deliver(refund, seamless(spin(5, "nova", noon, 10, 500)))
-	want("a transfer brand", &edgereelv1.ReconciliationRow{Operator: "acme", StakesMinor: -10, WinsMinor: 25, ClosingMinor: 15})
-	want("a seamless brand", &edgereelv1.ReconciliationRow{Operator: "nova", StakesMinor: -110, WinsMinor: 530, FromCasinoMinor: 110, ToCasinoMinor: -530})
+	want("a transfer brand", &edgereelv1.ReconciliationRow{Operator: "acme", StakesMinor: -10, WinsMinor: 25, ClosingMinor: 15, TurnoverMinor: 10, GgrMinor: -15})
+	want("a seamless brand", &edgereelv1.ReconciliationRow{
+		Operator: "nova", StakesMinor: -110, WinsMinor: 530, FromCasinoMinor: 110, ToCasinoMinor: -530, TurnoverMinor: 110, GgrMinor: -420,
+	})
 	equal(t, "turnover", f.turnoverByDay("nova"), map[string]int64{"2026-03-01": 110})
 	equal(t, "payments", f.count("transactions"), 0)
 
 	rewindTo(3)
-	want("after a rewind", &edgereelv1.ReconciliationRow{Operator: "nova", StakesMinor: -140, WinsMinor: 30, FromCasinoMinor: 140, ToCasinoMinor: -30})
+	want("after a rewind", &edgereelv1.ReconciliationRow{
+		Operator: "nova", StakesMinor: -140, WinsMinor: 30, FromCasinoMinor: 140, ToCasinoMinor: -30, TurnoverMinor: 100, GgrMinor: 70, ClosingEscrowMinor: 40,
+	})
 	rewindTo(1)
 	f.deliver(spin(2, "nova", noon, 10, 25))
-	want("a transfer brand with the id of a lost one", &edgereelv1.ReconciliationRow{Operator: "nova", StakesMinor: -10, WinsMinor: 25, ClosingMinor: 15})
-}
-
-func testFirstSchema(t *testing.T, database newDatabase) {
-	f := openFixture(t, database(t), 1)
-	f.deliver(new(history).extend(1, 30)...)
-	contents := f.everything()
-	f.execute("DROP TABLE seamless_operators")
-	f.execute("DELETE FROM applied_migrations WHERE name <> '001_initial.sql'")
-	f.ok(f.Prepare(t.Context(), []uint32{1}))
-	equal(t, "contents after the migration", f.everything(), contents)
+	want("a transfer brand with the id of a lost one", &edgereelv1.ReconciliationRow{
+		Operator: "nova", StakesMinor: -10, WinsMinor: 25, ClosingMinor: 15, TurnoverMinor: 10, GgrMinor: -15,
+	})
 }

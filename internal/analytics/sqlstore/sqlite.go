@@ -31,7 +31,7 @@ func openSQLite(path string) (*sqlite, error) {
 		return nil, errors.Join(err, writer.Close())
 	}
 	writer.SetMaxOpenConns(1)
-	readers.SetMaxOpenConns(4)
+	readers.SetMaxOpenConns(readConnections)
 	return &sqlite{writer, readers}, nil
 }
 
@@ -154,6 +154,8 @@ func (s sqliteTx) upsert(ctx context.Context, table, keys, values, assignments s
 func sqliteValues(columns string) string {
 	return "VALUES (?" + strings.Repeat(", ?", strings.Count(columns, ",")) + ")"
 }
+
+func (sqliteTx) isPostgres() bool { return false }
 
 func (sqliteTx) lockSchema(context.Context) error { return nil }
 

@@ -13,7 +13,6 @@ import (
 	"fmt"
 	"log/slog"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/edgereel/edgereel/api"
@@ -30,8 +29,10 @@ type Config struct {
 	Database string
 	// Operator is the only operator in the feed, or "" if the feed has all.
 	Operator string
-	// TimeZones returns the current IANA time zone of each operator. Operators that it
-	// omits use UTC, as do all if it is nil.
+	// DetailRetention is how long rounds, steps and payments are kept at least, or 0 for ever.
+	DetailRetention time.Duration
+	// TimeZones returns the current IANA time zone of each operator. It is called only if the
+	// feed does not name a zone. Operators that it omits use UTC, as do all if it is nil.
 	TimeZones func(context.Context) (map[string]string, error)
 	// Now defaults to time.Now.
 	Now func() time.Time
@@ -43,7 +44,7 @@ type Config struct {
 type Store struct {
 	cfg         Config
 	db          database
-	zonesReadAt atomic.Pointer[time.Time]
+	maintenance maintenance
 }
 
 // Open returns a Store. It does not connect to the database.
@@ -75,7 +76,7 @@ func (s *Store) Close() error { return s.db.close() }
 
 // Prepare migrates the schema and gives every shard a cursor.
 func (s *Store) Prepare(ctx context.Context, shards []uint32) error {
-	return s.db.write(ctx, func(tx dbTx) error {
+	err := s.db.write(ctx, func(tx dbTx) error {
 		if err := migrate(ctx, tx); err != nil {
 			return err
 		}
@@ -91,6 +92,11 @@ func (s *Store) Prepare(ctx context.Context, shards []uint32) error {
 		}
 		return revise(ctx, tx)
 	})
+	if err == nil {
+		s.partitionTables(ctx)
+		s.maintenance.due.Store(true)
+	}
+	return err
 }
 
 // claim records whose events a new database holds, and checks it for any other.
@@ -116,13 +122,15 @@ func (s *Store) checkOperator(stored string) error {
 
 // revise invalidates every cached report, including the final ones.
 func revise(ctx context.Context, tx dbTx) error {
-	return tx.exec(ctx, "UPDATE store_state SET revision = $1", rand.Text())
+	return tx.exec(ctx, "UPDATE store_state SET revision = $1", newRevision())
 }
+
+func newRevision() string { return rand.Text() }
 
 // Cursor implements [analytics.Sink].
 func (s *Store) Cursor(ctx context.Context, shard uint32) (*edgereelv1.Cursor, error) {
 	var text string
-	err := s.db.read(ctx, func(tx dbTx) error {
+	err := s.db.write(ctx, func(tx dbTx) error {
 		return scan(ctx, tx, "SELECT cursor FROM cursors WHERE shard = $1", []any{shard}, &text)
 	})
 	if err != nil {
@@ -131,50 +139,77 @@ func (s *Store) Cursor(ctx context.Context, shard uint32) (*edgereelv1.Cursor, e
 	return api.ParseCursor(text)
 }
 
-// Write implements [analytics.Sink].
+// Write implements [analytics.Sink]. A rewind that fails may have moved the cursor part of the way.
 func (s *Store) Write(ctx context.Context, batch analytics.Batch) error {
-	if batch.GetRewind() == nil { // a rewind can have any size
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, batchTimeout)
-		defer cancel()
+	if batch.GetRewind() != nil {
+		return s.rewind(ctx, batch)
 	}
-	if err := s.refreshZones(ctx, batch.GetEvents()); err != nil {
-		return err
+	var zones map[string]string
+	write := func(ctx context.Context, tx dbTx) error { return s.writeBatch(ctx, tx, batch, zones) }
+	err := s.commit(ctx, write)
+	if errors.Is(err, errNeedsZones) {
+		if zones, err = s.currentZones(ctx); err == nil {
+			err = s.commit(ctx, write)
+		}
 	}
+	if errors.Is(err, errNoPartition) {
+		if err = s.addPartitions(ctx, batch.GetEvents()); err == nil {
+			err = s.commit(ctx, write)
+		}
+	}
+	if err == nil {
+		s.maintain(ctx)
+	}
+	return err
+}
+
+// commit runs a transaction that moves a cursor.
+func (s *Store) commit(ctx context.Context, fn func(context.Context, dbTx) error) error {
+	ctx, cancel := context.WithTimeout(ctx, batchTimeout)
+	defer cancel()
 	return s.db.write(ctx, func(tx dbTx) error {
 		// A crash of the database loses a batch together with its cursor, so it is copied again.
 		if err := tx.commitAsynchronously(ctx); err != nil {
 			return err
 		}
-		shard := batch.From.GetShard()
-		var cursor string
-		var watermarkMS int64
-		if err := scan(ctx, tx, "SELECT cursor, watermark_ms FROM cursors WHERE shard = $1 FOR UPDATE", []any{shard}, &cursor, &watermarkMS); err != nil {
-			return err
-		}
-		if cursor != api.FormatCursor(batch.From) {
-			return analytics.ErrCursorMoved
-		}
-		err := tx.exec(ctx, "UPDATE cursors SET cursor = $2, watermark_ms = $3 WHERE shard = $1", shard, api.FormatCursor(batch.GetCursor()), batch.GetWatermarkMs())
-		if err != nil {
-			return err
-		}
-		switch gap := batch.GetGap(); {
-		case batch.GetRewind() != nil:
-			err = rewind(ctx, tx, shard, batch.GetRewind())
-		case gap != nil:
-			err = tx.exec(ctx, "INSERT INTO gaps VALUES ($1, $2, $3, $4, $5)", shard, gap.GetFromSeq(), gap.GetToSeq(), watermarkMS, batch.GetWatermarkMs())
-		case len(batch.GetEvents()) > 0:
-			err = ingest(ctx, tx, batch.GetEvents())
-		}
-		if err == nil && watermarkMS == 0 {
-			err = tx.exec(ctx, "UPDATE gaps SET before_ms = $2 WHERE shard = $1 AND before_ms = 0", shard, batch.GetWatermarkMs())
-		}
-		if err == nil && changesPast(batch, watermarkMS) {
-			err = revise(ctx, tx)
-		}
-		return err
+		return fn(ctx, tx)
 	})
+}
+
+// moveCursor locks a shard, and returns its previous watermark.
+func moveCursor(ctx context.Context, tx dbTx, from, to *edgereelv1.Cursor, watermarkMS int64) (previousMS int64, _ error) {
+	var stored string
+	if err := scan(ctx, tx, "SELECT cursor, watermark_ms FROM cursors WHERE shard = $1 FOR UPDATE", []any{from.GetShard()}, &stored, &previousMS); err != nil {
+		return 0, err
+	}
+	if stored != api.FormatCursor(from) {
+		return 0, analytics.ErrCursorMoved
+	}
+	return previousMS, tx.exec(ctx, "UPDATE cursors SET cursor = $2, watermark_ms = $3 WHERE shard = $1", from.GetShard(), api.FormatCursor(to), watermarkMS)
+}
+
+func (s *Store) writeBatch(ctx context.Context, tx dbTx, batch analytics.Batch, zones map[string]string) error {
+	shard := int64(batch.From.GetShard())
+	watermarkMS, err := moveCursor(ctx, tx, batch.From, batch.GetCursor(), batch.GetWatermarkMs())
+	if err != nil {
+		return err
+	}
+	switch gap := batch.GetGap(); {
+	case gap != nil:
+		err = tx.exec(ctx, "INSERT INTO gaps VALUES ($1, $2, $3, $4, $5)", shard, gap.GetFromSeq(), gap.GetToSeq(), watermarkMS, batch.GetWatermarkMs())
+	case len(batch.GetEvents()) > 0:
+		err = s.ingest(ctx, tx, shard, batch.GetEvents(), zones)
+	}
+	if err == nil && watermarkMS == 0 {
+		err = tx.exec(ctx, "UPDATE gaps SET before_ms = $2 WHERE shard = $1 AND before_ms = 0", shard, batch.GetWatermarkMs())
+	}
+	if err == nil && changesPast(batch, watermarkMS) {
+		err = revise(ctx, tx)
+	}
+	if watermarkMS/maintenanceIntervalMS != batch.GetWatermarkMs()/maintenanceIntervalMS {
+		s.maintenance.due.Store(true)
+	}
+	return err
 }
 
 // changesPast reports whether a batch can change a report that was final. A new epoch or a gap
@@ -185,5 +220,5 @@ func changesPast(batch analytics.Batch, watermarkMS int64) bool {
 			return true
 		}
 	}
-	return batch.GetRewind() != nil || batch.GetGap() != nil || batch.GetCursor().GetEpoch() != batch.From.GetEpoch() || batch.GetWatermarkMs() < watermarkMS
+	return batch.GetGap() != nil || batch.GetCursor().GetEpoch() != batch.From.GetEpoch() || batch.GetWatermarkMs() < watermarkMS
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/errgroup"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -22,8 +23,18 @@ func TestSQLite(t *testing.T) { testStore(t, newSQLite) }
 
 func TestPostgres(t *testing.T) {
 	tier.CI(t)
-	server := servers.Postgres(t)
-	testStore(t, schemasOf(server))
+	server := servers.Postgres(t, "fsync=off")
+	// Every table is published, and every statement passes a pooler, as in many installations.
+	direct := must(pgx.Connect(t.Context(), server.URL))
+	defer direct.Close(t.Context())
+	must(direct.Exec(t.Context(), "CREATE PUBLICATION everything FOR ALL TABLES"))
+	database := schemasOf(servers.PgBouncer(t, server))
+	testStore(t, database)
+	for name, test := range map[string]func(*testing.T, newDatabase){
+		"partitions": testPartitions, "users' objects": testUsersObjects, "linear rewind": testLinearRewind, "slow reports": testSlowReports,
+	} {
+		t.Run(name, func(t *testing.T) { test(t, database) })
+	}
 	t.Run("server crash", func(t *testing.T) {
 		tier.Long(t)
 		f := openFixture(t, server.URL, 1)
@@ -49,7 +60,9 @@ func testStore(t *testing.T, database newDatabase) {
 	for name, test := range map[string]func(*testing.T, newDatabase){
 		"reports": testReports, "returns": testReturns, "business days": testBusinessDays, "changed zone": testChangedZone, "coverage": testCoverage,
 		"two instances": testTwoInstances, "failed batch": testFailedBatch, "rewind": testRewind, "extreme values": testExtremeValues,
-		"eight decimals": testEightDecimals, "seamless": testSeamless, "first schema": testFirstSchema,
+		"eight decimals": testEightDecimals, "seamless": testSeamless, "migration": testMigration, "migration after a deletion": testMigrationAfterDeletion,
+		"zones in the feed": testZonesInTheFeed, "added shard": testAddedShard, "stored zones": testStoredZones, "periods close": testPeriodsClose, "months": testMonths, "pages": testPages,
+		"interrupted rewind": testInterruptedRewind, "restatement": testRestatement, "deleted rows": testDeletedRows, "retention": testRetention,
 		"overflow": testOverflow, "other operators": testOtherOperators, "unknown zone": testUnknownZone, "lost commits": testLostCommits,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, database) })

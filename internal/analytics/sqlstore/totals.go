@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"math"
+	"slices"
 	"strings"
 )
 
@@ -24,42 +25,45 @@ func (r *round) cell() cell { return cell{r.day, r.operator, r.game, r.currency}
 type totalKey struct {
 	cell
 
-	exponent, hourMS   int64
-	moduleDigest, mode string
+	exponent, hourMS, epoch int64
+	moduleDigest, mode, lastFinalDay string
 }
 
 // totalsTable describes a table of sums.
 type totalsTable struct {
 	name, keys, sums string
 	keyValues        func(totalKey) []any
-	// count is the number of rounds or operations behind a row.
-	count string
-	// exact is set if a sum may fit into 64 bits although its parts do not. That is slower.
-	exact bool
+	// isEmpty is the condition for deleting a row after a subtraction.
+	isEmpty string
 }
 
 const (
+	accountKeys = "day, operator, currency, exponent"
 	gameKeys    = "day, operator, game, currency, exponent"
 	revenueSums = "rounds, turnover_minor, wins_minor, free_rounds, free_stakes_minor, free_wins_minor, refunded_rounds, refunds_minor"
-	allRounds   = "rounds + free_rounds + refunded_rounds"
+	noRounds   = "rounds + free_rounds + refunded_rounds = 0"
 )
+
+func accountValues(k totalKey) []any { return []any{k.day, k.operator, k.currency, k.exponent} }
 
 func gameValues(k totalKey) []any { return []any{k.day, k.operator, k.game, k.currency, k.exponent} }
 
 var (
-	dailyTotals  = &totalsTable{name: "daily_totals", keys: gameKeys, keyValues: gameValues, sums: revenueSums, count: allRounds}
+	dailyTotals  = &totalsTable{name: "daily_totals", keys: gameKeys, keyValues: gameValues, sums: revenueSums, isEmpty: noRounds}
+	dailyBrandTotals = &totalsTable{name: "daily_brand_totals", keys: accountKeys, keyValues: accountValues, sums: revenueSums, isEmpty: noRounds}
+	// The keys of monthlyTotals have a month as their day.
+	monthlyTotals = &totalsTable{name: "monthly_totals", keys: "month, operator, game, currency, exponent", keyValues: gameValues, sums: revenueSums, isEmpty: noRounds}
 	hourlyTotals = &totalsTable{
-		name: "hourly_totals", keys: gameKeys + ", hour_ms", sums: revenueSums, count: allRounds,
+		name: "hourly_totals", keys: gameKeys + ", hour_ms", sums: revenueSums, isEmpty: noRounds,
 		keyValues: func(k totalKey) []any { return append(gameValues(k), k.hourMS) },
 	}
 	dailyReturns = &totalsTable{
-		name: "daily_returns", keys: gameKeys + ", module_digest, mode", sums: "rounds, turnover_minor, wins_minor, return_x1000000, bets_minor", count: "rounds",
+		name: "daily_returns", keys: gameKeys + ", module_digest, mode", sums: "rounds, turnover_minor, wins_minor, return_x1000000, bets_minor", isEmpty: "rounds = 0",
 		keyValues: func(k totalKey) []any { return append(gameValues(k), k.moduleDigest, k.mode) },
 	}
 	dailyBalances = &totalsTable{
-		name: "daily_balances", keys: "day, operator, currency, exponent", count: "operations",
+		name: "daily_balances", keys: accountKeys, keyValues: accountValues, isEmpty: "operations = 0",
 		sums:      "operations, change_minor, stakes_minor, wins_minor, transactions, deposits_minor, withdrawals_minor, corrections_minor",
-		keyValues: func(k totalKey) []any { return []any{k.day, k.operator, k.currency, k.exponent} },
 	}
 )
 
@@ -81,6 +85,9 @@ func (s sums) plus(other sums) (sums, bool) {
 type increments map[*totalsTable]map[totalKey][]sums
 
 func (in increments) add(table *totalsTable, key totalKey, s sums) {
+	if in[table] == nil {
+		in[table] = map[totalKey][]sums{}
+	}
 	parts := in[table][key]
 	if last := len(parts) - 1; last >= 0 {
 		if sum, ok := parts[last].plus(s); ok {
@@ -109,11 +116,10 @@ func (in increments) addRound(r *round) {
 		}
 	}
 	in.add(dailyTotals, key, revenue)
+	in.add(dailyBrandTotals, r.balanceKey(), revenue)
+	in.add(monthlyTotals, totalKey{cell: cell{monthOf(r.day), r.operator, r.game, r.currency}, exponent: r.exponent}, revenue)
 	key.hourMS = r.timeMS - r.timeMS%hourMS
 	in.add(hourlyTotals, key, revenue)
-	if s, only := r.onlyStep(); only {
-		in.addStep(&s)
-	}
 }
 
 func (o *operation) balanceKey() totalKey {
@@ -140,13 +146,14 @@ func (in increments) addTransaction(t *transaction) {
 // updateTotals adds the rows to the totals or subtracts them. The wallets of the rounds in
 // players join or leave their cells' sets of players.
 func (c *changes) updateTotals(ctx context.Context, tx dbTx, sign int64, players []round) error {
-	in := increments{dailyTotals: {}, hourlyTotals: {}, dailyReturns: {}, dailyBalances: {}}
+	in := increments{}
 	for i := range c.rounds {
 		in.addRound(&c.rounds[i])
 	}
-	for i := range c.steps {
-		in.addStep(&c.steps[i])
+	for s := range c.allSteps() {
+		in.addStep(s)
 	}
+	in.addEscrow(c)
 	for i := range c.transactions {
 		in.addTransaction(&c.transactions[i])
 	}
@@ -178,7 +185,7 @@ func (t *totalsTable) update(ctx context.Context, tx dbTx, sign int64, rows map[
 	var keys [][]any
 	passes := map[int][][]any{}
 	for key, parts := range rows {
-		for pass, part := range parts {
+		for pass, part := range slices.DeleteFunc(parts, func(s sums) bool { return s == sums{} }) {
 			row := t.keyValues(key)
 			keys = append(keys, row)
 			for i := range assignments {
@@ -195,5 +202,5 @@ func (t *totalsTable) update(ctx context.Context, tx dbTx, sign int64, rows map[
 	if sign == add || len(keys) == 0 {
 		return nil
 	}
-	return tx.execEach(ctx, "DELETE FROM "+t.name+" WHERE ("+t.keys+") = ("+placeholders(len(keys[0]))+") AND "+t.count+" = 0", keys)
+	return tx.execEach(ctx, "DELETE FROM "+t.name+" WHERE ("+t.keys+") = ("+placeholders(len(keys[0]))+") AND "+t.isEmpty, keys)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/analytics/reports"
@@ -25,9 +26,10 @@ func (in *instance) openSQL(ctx context.Context) error {
 		return err
 	}
 	in.closers = append(in.closers, cluster)
-	store, err := sqlstore.Open(sqlstore.Config{Database: database, Operator: in.cfg.Operator, Logger: in.log, TimeZones: func(ctx context.Context) (map[string]string, error) {
-		return in.timeZones(ctx, cluster)
-	}})
+	store, err := sqlstore.Open(sqlstore.Config{
+		Database: database, Operator: in.cfg.Operator, DetailRetention: time.Duration(in.cfg.DetailRetention), Logger: in.log,
+		TimeZones: func(ctx context.Context) (map[string]string, error) { return in.timeZones(ctx, cluster) },
+	})
 	if err != nil {
 		return fmt.Errorf("database: %w", err)
 	}

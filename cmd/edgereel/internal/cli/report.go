@@ -3,9 +3,10 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
-	"strings"
+	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
@@ -19,11 +20,17 @@ type reportGroup struct {
 	RTP            reportRTP            `cmd:"" help:"Compare the actual and the declared return to player."`
 	Liability      reportLiability      `cmd:"" help:"Show the money in open rounds and in undelivered transactions."`
 	LargeWins      reportLargeWins      `cmd:"" help:"List the largest wins."`
-	Reconciliation reportReconciliation `cmd:"" help:"Explain each day's change in the players' balances."`
+	Reconciliation reportReconciliation `cmd:"" help:"Close a day or a month: balances, escrow, debt and revenue."`
 	Transactions   reportTransactions   `cmd:"" help:"List payments, or find one by its id."`
 	Rounds         reportRounds         `cmd:"" help:"List a wallet's newest rounds."`
 	Round          reportRound          `cmd:"" help:"Show a round and its steps."`
 }
+
+// totalsPerPage is the most that the service allows. Smaller reports are one JSON object.
+const totalsPerPage = 50_000
+
+// errServiceTooOld keeps a command from printing figures that the service has not computed.
+var errServiceTooOld = errors.New("this report needs a newer analytics service; upgrade it")
 
 type reportFlags struct {
 	reachFlags
@@ -42,14 +49,29 @@ type gameFilterFlag struct {
 type periodFlags struct {
 	reportFlags
 	Day   string `help:"One business day: 2026-11-01, today or yesterday." placeholder:"DAY" xor:"from,to"`
+	Month reportMonth `help:"All business days of one month, such as 2026-11." placeholder:"MONTH" xor:"from,to"`
 	From  string `help:"First day (default: 29 days before the last)." placeholder:"DAY" xor:"from"`
 	To    string `help:"Last day, inclusive (default: today)." placeholder:"DAY" xor:"to"`
 	Final bool   `help:"Print nothing and exit with code 11 if the report is provisional or incomplete."`
 	filterFlags
 }
 
+// reportMonth is the value of --month.
+type reportMonth struct{ firstDay, lastDay string }
+
+// UnmarshalText implements [encoding.TextUnmarshaler].
+func (m *reportMonth) UnmarshalText(text []byte) error {
+	first, err := time.Parse("2006-01", string(text))
+	if err != nil {
+		return fmt.Errorf("%.40q is not a month like 2026-11", text)
+	}
+	m.firstDay, m.lastDay = first.Format(time.DateOnly), first.AddDate(0, 1, -1).Format(time.DateOnly)
+	return nil
+}
+
 func (p *periodFlags) filter(game string) *edgereelv1.ReportFilter {
-	return &edgereelv1.ReportFilter{FromDay: cmp.Or(p.Day, p.From), ToDay: cmp.Or(p.Day, p.To), Operator: p.Operator, Currency: p.Currency, Game: game}
+	from, to := cmp.Or(p.Day, p.Month.firstDay, p.From), cmp.Or(p.Day, p.Month.lastDay, p.To)
+	return &edgereelv1.ReportFilter{FromDay: from, ToDay: to, Operator: p.Operator, Currency: p.Currency, Game: game}
 }
 
 // reportRun is a connection to the cluster, and the printer for its responses.
@@ -75,18 +97,18 @@ func (f *reportFlags) run(ctx context.Context, std *streams, final bool, layout 
 	if err := fetch(r); err != nil {
 		return err
 	}
-	r.printCoverage()
-	return nil
+	return r.finish()
 }
 
 func reportHelp(text, examples string) string {
-	return text + "\n\nExit codes: 0 printed, 1 failed, 2 usage, 11 final figures are not available.\n\nExamples:\n\n" + examples
+	return text + "\n\nExit codes: 0 printed, 1 failed, 2 usage, 11 final figures are not available or rows were deleted.\n\nExamples:\n\n" + examples
 }
 
 type reportRevenue struct {
 	periodFlags
 	gameFilterFlag
-	By []string `help:"Split the rows by day, hour, brand or game. They are always split by currency." default:"day" enum:"day,hour,brand,operator,game,currency"`
+	By []string `help:"Split the rows by month, day, hour, brand or game. They are always split by currency." default:"day" enum:"month,day,hour,brand,operator,game,currency"`
+	NoPlayers bool `help:"Do not count distinct players, which is faster for long periods by game."`
 }
 
 // Help is shown by --help.
@@ -94,7 +116,8 @@ func (*reportRevenue) Help() string {
 	return reportHelp(`Gross gaming revenue (GGR) is turnover less wins, without free and refunded rounds.
 A round counts on the day on which it closes, in its brand's time zone.`,
 		`  edgereel report revenue --day yesterday --by game
-  edgereel report revenue --from 2026-11-01 --to 2026-11-30 --by brand --csv`)
+  edgereel report revenue --month 2026-11 --by brand --csv
+  edgereel report revenue --from 2026-01-01 --to 2026-12-31 --by game --no-players`)
 }
 
 // Run prints the report.
@@ -103,23 +126,28 @@ func (c *reportRevenue) Run(ctx context.Context, std *streams) error {
 }
 
 func (c *reportRevenue) show(ctx context.Context, std *streams, columns string) error {
-	req := &edgereelv1.GetRevenueRequest{Filter: c.filter(c.Game)}
-	layout := reportLayout{list: "rows", columns: "day hour_ms operator game " + columns}
+	req := &edgereelv1.GetRevenueRequest{Filter: c.filter(c.Game), Limit: totalsPerPage, OmitPlayers: c.NoPlayers}
+	layout := reportLayout{list: "rows", columns: "month day hour_ms operator game " + columns}
 	if slices.Contains(c.By, "brand") {
 		c.By = append(c.By, "operator")
 	}
-	for _, group := range []struct{ name, field string }{{"day", "day"}, {"hour", "hour_ms"}, {"operator", "operator"}, {"game", "game"}} {
+	for _, group := range []struct{ name, field string }{{"month", "month"}, {"day", "day"}, {"hour", "hour_ms"}, {"operator", "operator"}, {"game", "game"}} {
 		if slices.Contains(c.By, group.name) {
 			req.GroupBy = append(req.GroupBy, group.name)
 		} else {
 			layout.omitted = append(layout.omitted, group.field)
 		}
 	}
-	if slices.Contains(c.By, "hour") {
+	if slices.Contains(c.By, "hour") || c.NoPlayers {
 		layout.omitted = append(layout.omitted, "players")
 	}
 	layout.withTotals = len(req.GetGroupBy()) > 0
-	return c.run(ctx, std, c.Final, layout, func(r *reportRun) error { return r.printPage(r.GetRevenue(ctx, req)) })
+	return c.run(ctx, std, c.Final, layout, func(r *reportRun) error {
+		return r.printPages(req.GetFilter(), func(token string) (pagedReport, error) {
+			req.PageToken = token
+			return r.GetRevenue(ctx, req)
+		})
+	})
 }
 
 type reportFreeRounds struct{ reportRevenue }
@@ -149,8 +177,12 @@ weight, and a correct game's is within the band at least 99% of the time.`, "  e
 // Run prints the report.
 func (c *reportRTP) Run(ctx context.Context, std *streams) error {
 	layout := reportLayout{list: "rows", columns: "game version mode currency rounds actual_rtp mean_rtp declared_rtp band_low band_high verdict"}
+	req := &edgereelv1.GetReturnsRequest{Filter: c.filter(c.Game), Limit: totalsPerPage}
 	return c.run(ctx, std, c.Final, layout, func(r *reportRun) error {
-		return r.printPage(r.GetReturns(ctx, &edgereelv1.GetReturnsRequest{Filter: c.filter(c.Game)}))
+		return r.printPages(req.GetFilter(), func(token string) (pagedReport, error) {
+			req.PageToken = token
+			return r.GetReturns(ctx, req)
+		})
 	})
 }
 
@@ -181,34 +213,6 @@ func (c *reportLargeWins) Run(ctx context.Context, std *streams) error {
 	})
 }
 
-type reportReconciliation struct{ periodFlags }
-
-// Help is shown by --help.
-func (*reportReconciliation) Help() string {
-	return reportHelp(`The sum of the players' opening balances, plus the signed amounts, is the closing sum.
-Money counts on the day on which it moves, even if its round is still open.
-A seamless brand's stakes come from the casino, and its wins go to the casino.`,
-		"  edgereel report reconciliation --day yesterday --final --csv > balances.csv")
-}
-
-// Run prints the report.
-func (c *reportReconciliation) Run(ctx context.Context, std *streams) error {
-	layout := reportLayout{
-		list:    "rows",
-		columns: "day operator currency opening_minor deposits_minor withdrawals_minor corrections_minor stakes_minor wins_minor debt_change_minor closing_minor",
-		added:   []string{"from_casino_minor", "to_casino_minor"},
-	}
-	return c.run(ctx, std, c.Final, layout, func(r *reportRun) error {
-		res, err := r.GetReconciliation(ctx, &edgereelv1.GetReconciliationRequest{Filter: c.filter("")})
-		if slices.ContainsFunc(res.GetRows(), func(row *edgereelv1.ReconciliationRow) bool {
-			return row.GetFromCasinoMinor() != 0 || row.GetToCasinoMinor() != 0
-		}) {
-			r.layout.columns = strings.Replace(layout.columns, "closing_minor", "from_casino_minor to_casino_minor closing_minor", 1)
-		}
-		return r.printPage(res, err)
-	})
-}
-
 type reportTransactions struct {
 	periodFlags
 	ID string `help:"Find this transaction and its reversals, on any day." placeholder:"ID"`
@@ -216,25 +220,35 @@ type reportTransactions struct {
 
 // Help is shown by --help.
 func (*reportTransactions) Help() string {
-	return reportHelp("Lists deposits, withdrawals, reversals, chargebacks and corrections.",
+	return reportHelp("Lists deposits, withdrawals, reversals, chargebacks and corrections.\nWith --id, it also names the payments that a restore has lost.",
 		`  edgereel report transactions --day yesterday --final --csv > payments.csv
   edgereel report transactions --id dep-1001`)
 }
 
 // Run prints the payments page by page.
 func (c *reportTransactions) Run(ctx context.Context, std *streams) error {
-	layout := reportLayout{list: "transactions", columns: "time_ms operator kind transaction_id wallet currency amount_minor balance_minor"}
+	layout := reportLayout{list: "transactions", columns: "time_ms operator kind transaction_id wallet currency amount_minor balance_minor", omitted: []string{"voided_by_epoch"}}
 	req := &edgereelv1.ListTransactionsRequest{Filter: c.filter(""), TransactionId: c.ID, Limit: 1000}
 	return c.run(ctx, std, c.Final, layout, func(r *reportRun) error {
-		for {
+		return r.printPages(req.GetFilter(), func(token string) (pagedReport, error) {
+			req.PageToken = token
 			page, err := r.ListTransactions(ctx, req)
-			if err := r.printPage(page, err); err != nil || page.GetNextPageToken() == "" {
-				return err
-			}
-			req.PageToken = page.GetNextPageToken()
-			req.Filter.FromDay, req.Filter.ToDay = page.GetCoverage().GetFromDay(), page.GetCoverage().GetToDay() // midnight may pass
-		}
+			r.printVoided(page.GetVoided())
+			return page, err
+		})
 	})
+}
+
+// printVoided keeps lost payments out of the rows, which a program may take for proof of payment.
+func (p *reportPrinter) printVoided(voided []*edgereelv1.ReportedTransaction) {
+	out := p.std.out
+	if p.asCSV || p.asJSON {
+		out = p.std.err
+	}
+	for _, t := range voided {
+		fmt.Fprintf(out, "The restore to epoch %d voided the %s %s of %s in wallet %s, made at %s UTC.\n", t.GetVoidedByEpoch(), printable(t.GetKind()),
+			printable(t.GetTransactionId()), amount(t.GetAmountMinor(), t.GetExponent(), printable(t.GetCurrency())), printable(t.GetWallet()), clockTime(t.GetTimeMs()))
+	}
 }
 
 type reportRounds struct {
@@ -271,12 +285,9 @@ func (c *reportRound) Run(ctx context.Context, std *streams) error {
 	layout := reportLayout{list: "steps", columns: "time_ms kind step action choice round_win_minor balance_minor"}
 	req := &edgereelv1.GetRoundRequest{Round: c.Round}
 	return c.run(ctx, std, false, layout, func(r *reportRun) error {
-		for {
-			page, err := r.GetRound(ctx, req)
-			if err := r.printPage(page, err); err != nil || page.GetNextPageToken() == "" {
-				return err
-			}
-			req.PageToken = page.GetNextPageToken()
-		}
+		return r.printPages(nil, func(token string) (pagedReport, error) {
+			req.PageToken = token
+			return r.GetRound(ctx, req)
+		})
 	})
 }

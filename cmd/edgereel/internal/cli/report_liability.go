@@ -12,7 +12,9 @@ type reportLiability struct {
 	reportFlags
 	filterFlags
 	gameFilterFlag
-	Undelivered bool `help:"Show only the bets, wins and cancellations that seamless wallets have not acknowledged."`
+	Day string `help:"The rounds that were open at the end of this business day, instead of now." placeholder:"DAY" xor:"time"`
+	Final bool `help:"With --day, print nothing and exit with code 11 if the report is provisional or incomplete."`
+	Undelivered bool `help:"Show only the bets, wins and cancellations that seamless wallets have not acknowledged." xor:"time"`
 }
 
 // Help is shown by --help.
@@ -21,6 +23,7 @@ func (*reportLiability) Help() string {
 A second table has what seamless wallets have not acknowledged, in all games. It is read from
 the shards' leaders. With --csv or --json, it is printed only with --undelivered.`,
 		`  edgereel report liability --currency EUR
+  edgereel report liability --day 2026-11-30 --final
   edgereel report liability --undelivered --csv`)
 }
 
@@ -28,6 +31,9 @@ var undeliveredLayout = reportLayout{list: "totals", columns: "operator currency
 
 // Run prints the report.
 func (c *reportLiability) Run(ctx context.Context, std *streams) error {
+	if c.Final && c.Day == "" {
+		return usage("--final needs --day, because the rounds that are open now can still change")
+	}
 	if c.Undelivered {
 		if c.Game != "" {
 			return usage("--undelivered covers all games, so it cannot be combined with --game")
@@ -35,9 +41,16 @@ func (c *reportLiability) Run(ctx context.Context, std *streams) error {
 		return c.run(ctx, std, false, undeliveredLayout, func(r *reportRun) error { return r.printPage(c.readUndelivered(ctx, r)) })
 	}
 	layout := reportLayout{list: "rows", columns: "operator game currency open_rounds stakes_minor wins_minor liability_minor oldest_opened_at_ms"}
-	req := &edgereelv1.GetLiabilityRequest{Filter: &edgereelv1.ReportFilter{Operator: c.Operator, Currency: c.Currency, Game: c.Game}}
-	return c.run(ctx, std, false, layout, func(r *reportRun) error {
-		if err := r.printPage(r.GetLiability(ctx, req)); err != nil {
+	req := &edgereelv1.GetLiabilityRequest{Filter: &edgereelv1.ReportFilter{Operator: c.Operator, Currency: c.Currency, Game: c.Game}, Day: c.Day}
+	if c.Day != "" {
+		layout.omitted = []string{"oldest_opened_at_ms"}
+	}
+	return c.run(ctx, std, c.Final, layout, func(r *reportRun) error {
+		res, err := r.GetLiability(ctx, req)
+		if err == nil && c.Day != "" && res.GetCoverage().GetToDay() == "" {
+			return errServiceTooOld
+		}
+		if err := r.printPage(res, err); err != nil || c.Day != "" {
 			return err
 		}
 		return c.addUndelivered(ctx, r)
@@ -60,7 +73,7 @@ func (c *reportLiability) addUndelivered(ctx context.Context, r *reportRun) erro
 	default:
 		fmt.Fprintln(r.std.out, "\nNot acknowledged by seamless wallets, in all games:")
 		r.layout = undeliveredLayout
-		return r.printTable(page.ProtoReflect())
+		return r.printTable(page.ProtoReflect(), undeliveredLayout.columns)
 	}
 	return nil
 }

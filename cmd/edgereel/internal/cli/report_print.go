@@ -22,12 +22,20 @@ type reportPage interface {
 	GetCoverage() *edgereelv1.ReportCoverage
 }
 
+// pagedReport is a response that can have a next page.
+type pagedReport interface {
+	reportPage
+	GetNextPageToken() string
+}
+
 // reportLayout selects fields by their names in report.proto.
 type reportLayout struct {
 	// list is the response's field with the rows.
 	list protoreflect.Name
 	// columns lists the fields of the table, separated by spaces. CSV has all fields.
 	columns    string
+	// secondColumns lists the fields of a second table of the same rows.
+	secondColumns string
 	omitted    []string
 	withTotals bool
 	// added lists the fields that follow "provisional" in CSV, so that released columns keep their places.
@@ -40,11 +48,26 @@ type reportPrinter struct {
 	layout                   reportLayout
 	asJSON, asCSV, onlyFinal bool
 
-	// coverage is that of the first page. It is nil if the rows are not from the analytics service.
+	// coverage is that of the first page, with the deleted days of all pages.
+	// It is nil if the rows are not from the analytics service.
 	coverage *edgereelv1.ReportCoverage
 	rows     int
 	// exponent applies to rows that have none of their own.
 	exponent uint32
+}
+
+// printPages prints the pages that fetch returns for their tokens. filter is that of fetch's
+// request, and may be nil.
+func (p *reportPrinter) printPages(filter *edgereelv1.ReportFilter, fetch func(token string) (pagedReport, error)) error {
+	for token := ""; ; {
+		page, err := fetch(token)
+		if err := p.printPage(page, err); err != nil || page.GetNextPageToken() == "" {
+			return err
+		}
+		if token = page.GetNextPageToken(); filter != nil {
+			filter.FromDay, filter.ToDay = page.GetCoverage().GetFromDay(), page.GetCoverage().GetToDay() // midnight may pass
+		}
+	}
 }
 
 // printPage takes the results of a call.
@@ -53,8 +76,8 @@ func (p *reportPrinter) printPage(page reportPage, err error) error {
 		return err
 	}
 	first := p.coverage == nil
-	if first {
-		p.coverage = page.GetCoverage()
+	if err := p.addCoverage(page.GetCoverage()); err != nil {
+		return err
 	}
 	if c := page.GetCoverage(); p.onlyFinal && (c.GetProvisional() || c.GetMissingRecords() > 0) {
 		fmt.Fprintln(p.std.err, describeCoverage(c))
@@ -76,7 +99,11 @@ func (p *reportPrinter) printPage(page reportPage, err error) error {
 	case p.asCSV:
 		return p.printCSV(message, first)
 	default:
-		return p.printTable(message)
+		if err := p.printTable(message, p.layout.columns); err != nil || p.layout.secondColumns == "" || p.rows == 0 {
+			return err
+		}
+		fmt.Fprintln(p.std.out)
+		return p.printTable(message, p.layout.secondColumns)
 	}
 }
 
@@ -89,7 +116,13 @@ func (p *reportPrinter) printCSV(page protoreflect.Message, withHeader bool) err
 		}
 	}
 	header, rows := p.cells(page, p.layout.list, append(names, p.layout.added...))
-	if at := len(header) - len(p.layout.added); p.coverage != nil {
+	if p.coverage != nil {
+		at := len(header)
+		for _, name := range p.layout.added {
+			if !slices.Contains(p.layout.omitted, name) {
+				at--
+			}
+		}
 		header = slices.Insert(header, at, "provisional")
 		for i := range rows {
 			rows[i] = slices.Insert(rows[i], at, strconv.FormatBool(p.coverage.GetProvisional()))
@@ -101,10 +134,10 @@ func (p *reportPrinter) printCSV(page protoreflect.Message, withHeader bool) err
 	return csvtext.NewWriter(p.std.out).WriteAll(rows)
 }
 
-func (p *reportPrinter) printTable(page protoreflect.Message) error {
-	header, rows := p.cells(page, p.layout.list, strings.Fields(p.layout.columns))
+func (p *reportPrinter) printTable(page protoreflect.Message, columns string) error {
+	header, rows := p.cells(page, p.layout.list, strings.Fields(columns))
 	if p.layout.withTotals {
-		_, totals := p.cells(page, "totals", strings.Fields(p.layout.columns))
+		_, totals := p.cells(page, "totals", strings.Fields(columns))
 		for _, total := range totals {
 			total[0] = "total"
 		}
@@ -177,7 +210,9 @@ func plainObject(message protoreflect.Message) map[string]any {
 		case field.IsList():
 			list := make([]any, value.List().Len())
 			for j := range list {
-				list[j] = plainObject(value.List().Get(j).Message())
+				if list[j] = value.List().Get(j).Interface(); field.Message() != nil {
+					list[j] = plainObject(value.List().Get(j).Message())
+				}
 			}
 			object[name] = list
 		case field.Message() != nil:
@@ -187,43 +222,6 @@ func plainObject(message protoreflect.Message) map[string]any {
 		}
 	}
 	return object
-}
-
-func (p *reportPrinter) printCoverage() {
-	out, text := p.std.out, describeCoverage(p.coverage)
-	if p.asCSV {
-		out = p.std.err
-	}
-	switch {
-	case p.coverage == nil && p.rows > 0:
-		return
-	case p.coverage == nil:
-		text = "Nothing is undelivered."
-	case p.rows == 0:
-		text = "No activity. " + text
-	}
-	if !p.asJSON {
-		fmt.Fprintln(out, text)
-	}
-}
-
-func describeCoverage(c *edgereelv1.ReportCoverage) string {
-	text := "All shards have been read up to " + clockTime(c.GetWatermarkMs()) + " UTC."
-	if c.GetWatermarkMs() == 0 {
-		text = "Some shards have not been read yet."
-	}
-	period := strings.Join(slices.Compact([]string{c.GetFromDay(), c.GetToDay()}), " to ")
-	switch {
-	case period == "":
-	case c.GetProvisional():
-		text = "Provisional for " + period + ". " + text
-	default:
-		text = "Final for " + period + "."
-	}
-	if n := c.GetMissingRecords(); n > 0 {
-		text += fmt.Sprintf(" The report may be incomplete, because %d journal records were written off.", n)
-	}
-	return text
 }
 
 func describeReportedRound(r *edgereelv1.ReportedRound) string {

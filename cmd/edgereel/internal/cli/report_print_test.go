@@ -41,6 +41,49 @@ func TestReportPrinter(t *testing.T) {
 	}
 }
 
+func TestReportPrinter_Coverage(t *testing.T) {
+	type coverage = edgereelv1.ReportCoverage
+	const day = "2026-03-01"
+	deleted := &coverage{FromDay: day, ToDay: day, DeletedDays: []string{day}, MissingRecords: 1}
+	complete := &coverage{FromDay: day, ToDay: day, DetailsFromDay: day}
+	restated := &coverage{FromDay: day, ToDay: day, Restatements: []*edgereelv1.Restatement{
+		{Day: day, Epoch: 2, Operator: "acme", Currency: "EUR", Exponent: 2, Operations: 3, PaymentsMinor: 150},
+	}}
+	for name, test := range map[string]struct {
+		printer        reportPrinter
+		pages          []*coverage
+		stdout, stderr string
+		err            string
+	}{
+		"complete":                {pages: []*coverage{complete}, stdout: "No activity. Final for 2026-03-01.\n"},
+		"deleted":                 {pages: []*coverage{deleted}, stdout: "Incomplete for 2026-03-01. The report lacks rows of 2026-03-01", err: errUnproved.Error()},
+		"deleted on a later page": {pages: []*coverage{complete, deleted}, stdout: "Incomplete for", err: errUnproved.Error()},
+		"deleted, as final CSV":   {reportPrinter{asCSV: true, onlyFinal: true}, []*coverage{deleted}, "", "were deleted", errUnproved.Error()},
+		"deleted, as JSON":        {reportPrinter{asJSON: true}, []*coverage{deleted}, `{"coverage":{"deleted_days":["2026-03-01"]`, "were deleted", errUnproved.Error()},
+		"a search after pruning":  {pages: []*coverage{{DetailsFromDay: day}}, stdout: "Some shards have not been read yet. The database no longer has", err: errUnproved.Error()},
+		"restated": {
+			printer: reportPrinter{onlyFinal: true}, pages: []*coverage{restated},
+			stdout: "No activity. Final for 2026-03-01, but restated.\nThe restore to epoch 2 changed 2026-03-01 after it was final. Brand acme lost 3 operations, with payments of 1.50 EUR",
+		},
+		"restated between pages": {pages: []*coverage{complete, restated}, err: "run the command again"},
+	} {
+		var stdout, stderr strings.Builder
+		p, fetched := test.printer, 0
+		p.std, p.layout = &streams{out: &stdout, err: &stderr}, reportLayout{list: "transactions", columns: "transaction_id"}
+		err := p.printPages(nil, func(string) (pagedReport, error) {
+			fetched++
+			return &edgereelv1.ListTransactionsResponse{Coverage: test.pages[fetched-1], NextPageToken: strings.Repeat("x", len(test.pages)-fetched)}, nil
+		})
+		if err == nil {
+			err = p.finish()
+		}
+		if (err == nil) != (test.err == "") || err != nil && !strings.Contains(err.Error(), test.err) ||
+			!strings.HasPrefix(stdout.String(), test.stdout) || (stdout.Len() == 0) != (test.stdout == "") || !strings.Contains(stderr.String(), test.stderr) {
+			t.Errorf("%s: %v\n%s\n%s", name, err, &stdout, &stderr)
+		}
+	}
+}
+
 func TestReportPrinter_CSVColumns(t *testing.T) {
 	for _, test := range []struct {
 		layout reportLayout
@@ -48,9 +91,9 @@ func TestReportPrinter_CSVColumns(t *testing.T) {
 		want   []string
 	}{
 		{
-			reportLayout{list: "rows", added: []string{"from_casino_minor", "to_casino_minor"}},
+			reportLayout{list: "rows", added: reconciliationLayout.added, omitted: []string{"last_day"}},
 			&edgereelv1.GetReconciliationResponse{Coverage: &edgereelv1.ReportCoverage{}, Rows: []*edgereelv1.ReconciliationRow{{FromCasinoMinor: 5, ToCasinoMinor: -3}}},
-			[]string{",closing,transactions,provisional,from_casino,to_casino\n", ",0,false,5,-3\n"},
+			[]string{",closing,transactions,provisional,from_casino,to_casino,opening_escrow,", ",refund_rounding\n", ",0,false,5,-3,0,"},
 		},
 		{
 			undeliveredLayout,

@@ -1,0 +1,11 @@
+-- Wait for the batches of instances that are still running, and let the next migration read whole tables.
+SELECT shard FROM cursors ORDER BY shard FOR UPDATE;
+SET LOCAL enable_seqscan = on;
+
+-- A published table cannot be updated unless it has a replica identity.
+ALTER TABLE open_rounds ADD PRIMARY KEY USING INDEX open_rounds_by_round;
+ALTER TABLE hourly_totals ADD PRIMARY KEY USING INDEX hourly_totals_key;
+ALTER TABLE store_state ADD COLUMN id BIGINT NOT NULL DEFAULT 1 PRIMARY KEY;
+ALTER TABLE void_rounds REPLICA IDENTITY FULL;
+ALTER TABLE void_steps REPLICA IDENTITY FULL;
+ALTER TABLE void_transactions REPLICA IDENTITY FULL;
