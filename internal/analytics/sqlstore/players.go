@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"maps"
+	"math/bits"
 	"slices"
 )
 
@@ -34,6 +35,48 @@ func appendSet(members []uint32, encoded []byte) []uint32 {
 		}
 	}
 	return members
+}
+
+// union merges encoded sets of one chunk. It has a bit for each wallet, and is empty between calls.
+type union [chunkWallets / 64]uint64
+
+func (u *union) add(sets [][]byte) {
+	for _, encoded := range sets {
+		var member, shift uint32
+		for _, b := range encoded {
+			member, shift = member+uint32(b&0x7f)<<(shift%32), shift+7
+			if b < 0x80 {
+				u[member%chunkWallets/64] |= 1 << (member % 64)
+				shift = 0
+			}
+		}
+	}
+}
+
+func (u *union) members(sets [][]byte) (sorted []uint32) {
+	defer clear(u[:])
+	u.add(sets)
+	for i, word := range u {
+		for ; word != 0; word &= word - 1 {
+			sorted = append(sorted, uint32(64*i+bits.TrailingZeros64(word)))
+		}
+	}
+	return sorted
+}
+
+func (u *union) size(sets [][]byte) (n int64) {
+	if len(sets) == 1 {
+		for _, b := range sets[0] {
+			n += int64(1 - b>>7) // each member ends with a byte below 0x80
+		}
+		return n
+	}
+	defer clear(u[:])
+	u.add(sets)
+	for _, word := range u {
+		n += int64(bits.OnesCount64(word))
+	}
+	return n
 }
 
 // readWalletNumbers needs no lock but the cursor's, because a wallet belongs to one shard.

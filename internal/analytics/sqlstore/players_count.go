@@ -2,7 +2,6 @@ package sqlstore
 
 import (
 	"context"
-	"math/bits"
 	"slices"
 )
 
@@ -55,7 +54,7 @@ func (v *View) storeMergedSets(ctx context.Context, period string, chunk int64) 
 	var rows [][]any
 	var merged union
 	for c, list := range sets {
-		members := merged.of(list)
+		members := merged.members(list)
 		rows = append(rows, []any{period, c.game, chunk, c.operator, c.currency, int64(len(members)), encodeSet(members)})
 	}
 	return v.tx.insert(ctx, "period_players", "period, game, chunk, operator, currency, players, members", rows)
@@ -72,34 +71,6 @@ func (v *View) readSets(ctx context.Context, source string, where *conditions, c
 	var set []byte
 	where.and("chunk = ?", chunk)
 	return v.tx.query(ctx, source+where.clause(), where.args, []any{&c.day, &c.operator, &c.game, &c.currency, &set}, func() { visit(c, set) })
-}
-
-// union merges sets of one chunk. It reuses its memory.
-type union struct {
-	seen    [chunkWallets / 64]uint64
-	members []uint32
-}
-
-// of returns the sorted members, which are valid until the next call.
-func (u *union) of(sets [][]byte) []uint32 {
-	if len(sets) == 1 {
-		u.members = appendSet(u.members[:0], sets[0])
-		return u.members
-	}
-	for _, set := range sets {
-		u.members = appendSet(u.members[:0], set)
-		for _, member := range u.members {
-			u.seen[member/64] |= 1 << (member % 64)
-		}
-	}
-	u.members = u.members[:0]
-	for i, word := range &u.seen {
-		for ; word != 0; word &= word - 1 {
-			u.members = append(u.members, uint32(64*i+bits.TrailingZeros64(word)))
-		}
-	}
-	clear(u.seen[:])
-	return u.members
 }
 
 // playerSources says where the players of a report's days are.
@@ -178,7 +149,7 @@ func (v *View) countPlayers(ctx context.Context, f Filter, by Grouping) (map[cel
 			return nil, err
 		}
 		for group, list := range sets {
-			players[group] += int64(len(merged.of(list)))
+			players[group] += merged.size(list)
 		}
 	}
 	return players, nil

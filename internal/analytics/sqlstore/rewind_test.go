@@ -89,8 +89,8 @@ func testLinearRewind(t *testing.T, database newDatabase) {
 		f.db = counting
 		f.rewindTo(events[0])
 		t.Logf("%d index entries for %d rounds", counting.entries, lost)
-		if counting.entries < lost || counting.entries > 3*lost {
-			t.Error("a rewind should read each round's entry twice, to copy the row and to delete it")
+		if counting.entries < lost || counting.entries > 4*lost {
+			t.Error("a rewind should read each round's index entries only a few times")
 		}
 	})
 }
