@@ -10,3 +10,13 @@ INSERT INTO daily_totals (day, operator, game, currency, exponent, rounds, turno
 SELECT printf('2025-06-%02d', n), operator, game, currency, exponent, rounds, 100 * rounds, (90 + n * 5 % 13) * rounds,
     10 * n, 200 * n, (150 + n * 37 % 80) * n, 0, 0
 FROM played;
+
+INSERT INTO monthly_totals
+SELECT '2025-06', operator, game, currency, exponent, sum(rounds), sum(turnover_minor), sum(wins_minor),
+    sum(free_rounds), sum(free_stakes_minor), sum(free_wins_minor), 0, 0
+FROM daily_totals WHERE day LIKE '2025-06-%' GROUP BY operator, game, currency, exponent;
+
+INSERT INTO daily_brand_totals
+SELECT day, operator, currency, exponent, sum(rounds), sum(turnover_minor), sum(wins_minor),
+    sum(free_rounds), sum(free_stakes_minor), sum(free_wins_minor), 0, 0
+FROM daily_totals WHERE day LIKE '2025-06-%' GROUP BY day, operator, currency, exponent;

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"database/sql"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -14,9 +15,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
 	_ "github.com/jackc/pgx/v5/stdlib"
+	"google.golang.org/protobuf/testing/protocmp"
 	_ "modernc.org/sqlite"
 
+	"github.com/edgereel/edgereel/internal/analytics/sqlstore"
 	"github.com/edgereel/edgereel/internal/testkit/servers"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
@@ -68,7 +72,53 @@ func continueSinks(t *testing.T, stored storedData, driver, database, lake strin
 	}
 	s.ok(s.run("play", "--game", "harbor-lines", "--rounds", "9", "--players", "3"))
 	s.awaitCopies(lake, db)
+	s.expectSameAsRebuilt(database, lake)
 	return s
+}
+
+// expectSameAsRebuilt copies the ledger into an empty database, and compares the reports of the two.
+func (s *feedSinks) expectSameAsRebuilt(migrated, lake string) {
+	s.t.Helper()
+	rebuilt := filepath.Join(s.t.TempDir(), "rebuilt.db")
+	write(s.t, filepath.Join(s.home, "analytics.yaml"), fmt.Appendf(nil, "cluster: %q\nadmin: 127.0.0.1:0\ndatabase: %q\n", filepath.Join(s.dir, "cluster.json"), rebuilt))
+	service := s.startService()
+	defer service.end(s.t, syscall.SIGTERM)
+	eventually(s.t, time.Minute, text("the empty database gets no tables"), func() bool {
+		_, err := reportsOf(s.t, rebuilt)
+		return err == nil
+	})
+	s.awaitCopies(lake, openDatabase(s.t, "sqlite", rebuilt))
+	var difference string
+	eventually(s.t, time.Minute, func() string { return "the reports differ (-rebuilt +migrated):\n" + difference }, func() bool {
+		got, gotErr := reportsOf(s.t, migrated)
+		want, wantErr := reportsOf(s.t, rebuilt)
+		s.must(errors.Join(gotErr, wantErr))
+		difference = cmp.Diff(want, got, protocmp.Transform())
+		return difference == ""
+	})
+}
+
+// reportsOf computes reports of the whole history.
+func reportsOf(t *testing.T, database string) (reports []any, _ error) {
+	store, err := sqlstore.Open(sqlstore.Config{Database: database})
+	if err != nil {
+		return nil, err
+	}
+	defer store.Close()
+	err = store.Read(t.Context(), func(v *sqlstore.View) (err error) {
+		add := func(report any, failed error) { reports, err = append(reports, report), errors.Join(err, failed) }
+		ctx, all := t.Context(), sqlstore.Filter{FromDay: "2026-01-01", ToDay: time.Now().AddDate(0, 0, 2).Format(time.DateOnly)}
+		for _, by := range []sqlstore.Grouping{{Day: true, Operator: true, Game: true}, {Day: true}, {Month: true, Game: true}, {Hour: true}} {
+			add(v.Revenue(ctx, all, by))
+		}
+		add(v.Returns(ctx, all))
+		add(v.Reconciliation(ctx, all))
+		add(v.Liability(ctx, all))
+		add(v.Liability(ctx, sqlstore.Filter{}))
+		add(v.Transactions(ctx, all, "", "", 10_000))
+		return err
+	})
+	return reports, err
 }
 
 // writeSinks copies the ledger to PostgreSQL and Parquet, and waits for dev's SQLite database
@@ -125,7 +175,9 @@ func (s *feedSinks) expectParquet(releasedLake, lake string) {
 	if !slices.Contains(columns, "id") {
 		s.t.Fatalf("the release's files have the columns %v", columns)
 	}
-	for _, query := range []string{"SELECT column_name, column_type FROM (DESCRIBE FROM %s)", `SELECT "` + strings.Join(columns, `", "`) + `" FROM %s`} {
+	// The release had no mode in closing events, and no details in those of operators.
+	const asReleased = "(SELECT * REPLACE (if(opens_round, mode, NULL) AS mode, if(kind = 'operator', NULL, details) AS details) FROM %s)"
+	for _, query := range []string{"SELECT column_name, column_type FROM (DESCRIBE FROM %s)", `SELECT "` + strings.Join(columns, `", "`) + `" FROM ` + asReleased} {
 		expectNoDifferences(s.t, "Parquet", missingFrom(s.duckDB(fmt.Sprintf(query, parquetEvents(lake))), s.duckDB(fmt.Sprintf(query, parquetEvents(releasedLake)))))
 	}
 }

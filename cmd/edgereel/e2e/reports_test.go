@@ -94,6 +94,13 @@ func TestReports(t *testing.T) {
 	wantReport(t, brand("liability"), 0, "No activity")
 	wantReport(t, brand("reconciliation --day today"), 0, "CLOSING")
 	wantReport(t, brand("reconciliation --day today --final"), 11, "Provisional")
+	wantReport(t, brand("reconciliation --by month"), 0, "CLOSING ESCROW")
+	wantReport(t, brand("reconciliation --month 2024-02 --by month --final --csv"), 0, "Final for 2024-02-01 to 2024-02-29")
+	wantReport(t, brand("revenue --by month,game --no-players --game comet-spins"), 0, "MONTH")
+	wantReport(t, brand("revenue --month 2024-13"), 2, "is not a month")
+	wantReport(t, brand("liability --day today --final"), 11, "Provisional")
+	wantReport(t, brand("revenue --game harbor-lines"), 0, "No activity")
+	wantReport(t, brand("revenue --game comet-spin"), 1, "unknown_game")
 
 	other := c.reportsAs("omar --operator zenith --role auditor")
 	wantReport(t, other("revenue"), 0, "No activity")
@@ -102,7 +109,14 @@ func TestReports(t *testing.T) {
 	studio := c.reportsAs("paul --studio edgereel --role studio")
 	wantReport(t, studio("revenue --by game"), 0, "comet-spins")
 	wantReport(t, studio("large-wins"), 1, "wrong_role")
+	wantReport(t, studio("rtp --game comet-spin"), 1, "unknown_game")
 	wantReport(t, c.reportsAs("ci --role studio")("revenue --by game"), 0, "No activity")
+
+	_, err := openDatabase(t, "sqlite", filepath.Join(c.dir, "dev-analytics", "analytics.db")).ExecContext(t.Context(), "DELETE FROM transactions WHERE transaction_id = '=1+1'")
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantReport(t, brand("transactions --csv"), 11, "were deleted")
 }
 
 // Two instances copy the same cluster into one database during play, and are killed in turn.

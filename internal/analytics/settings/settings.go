@@ -43,12 +43,12 @@ type File struct {
 	ReportSecret Secret `yaml:"report_secret"`
 
 	// Database is a postgres:// URL or the path of a SQLite file.
-	Database Secret   `yaml:"database"`
+	Database Secret `yaml:"database"`
 	// DetailRetention is how long the database keeps rounds and payments at least, or 0 for ever.
 	DetailRetention timetext.Setting `yaml:"detail_retention"`
 
-	Parquet  *Parquet `yaml:"parquet"`
-	Redis    *Redis   `yaml:"redis"`
+	Parquet *Parquet `yaml:"parquet"`
+	Redis   *Redis   `yaml:"redis"`
 	// WebhookState holds the cursors of the webhooks.
 	WebhookState config.Target `yaml:"webhook_state"`
 	Webhooks     []Webhook     `yaml:"webhooks"`

@@ -9,7 +9,7 @@ const (
 		", session, game, module_digest, mode, jurisdiction, grant_id, status, resolution"
 	stepColumns        = operationColumns + ", round, cost_minor, win_minor, round_win_minor"
 	transactionColumns = operationColumns + ", amount_minor, transaction_id, original_transaction_id, actor"
-	timeZoneColumns = "shard, operator, seq, since_ms, time_zone, first_day"
+	timeZoneColumns    = "shard, operator, seq, since_ms, time_zone, first_day"
 )
 
 const (
@@ -77,7 +77,7 @@ func (t *transaction) fields() []any {
 
 type timeZone struct {
 	operator, name, firstDay string
-	shard, seq, sinceMS int64
+	shard, seq, sinceMS      int64
 }
 
 func (z *timeZone) fields() []any {

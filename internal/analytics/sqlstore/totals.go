@@ -25,7 +25,7 @@ func (r *round) cell() cell { return cell{r.day, r.operator, r.game, r.currency}
 type totalKey struct {
 	cell
 
-	exponent, hourMS, epoch int64
+	exponent, hourMS, epoch          int64
 	moduleDigest, mode, lastFinalDay string
 }
 
@@ -41,7 +41,7 @@ const (
 	accountKeys = "day, operator, currency, exponent"
 	gameKeys    = "day, operator, game, currency, exponent"
 	revenueSums = "rounds, turnover_minor, wins_minor, free_rounds, free_stakes_minor, free_wins_minor, refunded_rounds, refunds_minor"
-	noRounds   = "rounds + free_rounds + refunded_rounds = 0"
+	noRounds    = "rounds + free_rounds + refunded_rounds = 0"
 )
 
 func accountValues(k totalKey) []any { return []any{k.day, k.operator, k.currency, k.exponent} }
@@ -49,11 +49,11 @@ func accountValues(k totalKey) []any { return []any{k.day, k.operator, k.currenc
 func gameValues(k totalKey) []any { return []any{k.day, k.operator, k.game, k.currency, k.exponent} }
 
 var (
-	dailyTotals  = &totalsTable{name: "daily_totals", keys: gameKeys, keyValues: gameValues, sums: revenueSums, isEmpty: noRounds}
+	dailyTotals      = &totalsTable{name: "daily_totals", keys: gameKeys, keyValues: gameValues, sums: revenueSums, isEmpty: noRounds}
 	dailyBrandTotals = &totalsTable{name: "daily_brand_totals", keys: accountKeys, keyValues: accountValues, sums: revenueSums, isEmpty: noRounds}
 	// The keys of monthlyTotals have a month as their day.
 	monthlyTotals = &totalsTable{name: "monthly_totals", keys: "month, operator, game, currency, exponent", keyValues: gameValues, sums: revenueSums, isEmpty: noRounds}
-	hourlyTotals = &totalsTable{
+	hourlyTotals  = &totalsTable{
 		name: "hourly_totals", keys: gameKeys + ", hour_ms", sums: revenueSums, isEmpty: noRounds,
 		keyValues: func(k totalKey) []any { return append(gameValues(k), k.hourMS) },
 	}
@@ -63,7 +63,7 @@ var (
 	}
 	dailyBalances = &totalsTable{
 		name: "daily_balances", keys: accountKeys, keyValues: accountValues, isEmpty: "operations = 0",
-		sums:      "operations, change_minor, stakes_minor, wins_minor, transactions, deposits_minor, withdrawals_minor, corrections_minor",
+		sums: "operations, change_minor, stakes_minor, wins_minor, transactions, deposits_minor, withdrawals_minor, corrections_minor",
 	}
 )
 

@@ -48,11 +48,11 @@ type gameFilterFlag struct {
 
 type periodFlags struct {
 	reportFlags
-	Day   string `help:"One business day: 2026-11-01, today or yesterday." placeholder:"DAY" xor:"from,to"`
+	Day   string      `help:"One business day: 2026-11-01, today or yesterday." placeholder:"DAY" xor:"from,to"`
 	Month reportMonth `help:"All business days of one month, such as 2026-11." placeholder:"MONTH" xor:"from,to"`
-	From  string `help:"First day (default: 29 days before the last)." placeholder:"DAY" xor:"from"`
-	To    string `help:"Last day, inclusive (default: today)." placeholder:"DAY" xor:"to"`
-	Final bool   `help:"Print nothing and exit with code 11 if the report is provisional or incomplete."`
+	From  string      `help:"First day (default: 29 days before the last)." placeholder:"DAY" xor:"from"`
+	To    string      `help:"Last day, inclusive (default: today)." placeholder:"DAY" xor:"to"`
+	Final bool        `help:"Print nothing and exit with code 11 if the report is provisional or incomplete."`
 	filterFlags
 }
 
@@ -107,8 +107,8 @@ func reportHelp(text, examples string) string {
 type reportRevenue struct {
 	periodFlags
 	gameFilterFlag
-	By []string `help:"Split the rows by month, day, hour, brand or game. They are always split by currency." default:"day" enum:"month,day,hour,brand,operator,game,currency"`
-	NoPlayers bool `help:"Do not count distinct players, which is faster for long periods by game."`
+	By        []string `help:"Split the rows by month, day, hour, brand or game. They are always split by currency." default:"day" enum:"month,day,hour,brand,operator,game,currency"`
+	NoPlayers bool     `help:"Do not count distinct players, which is faster for long periods by game."`
 }
 
 // Help is shown by --help.

@@ -12,9 +12,9 @@ type reportLiability struct {
 	reportFlags
 	filterFlags
 	gameFilterFlag
-	Day string `help:"The rounds that were open at the end of this business day, instead of now." placeholder:"DAY" xor:"time"`
-	Final bool `help:"With --day, print nothing and exit with code 11 if the report is provisional or incomplete."`
-	Undelivered bool `help:"Show only the bets, wins and cancellations that seamless wallets have not acknowledged." xor:"time"`
+	Day         string `help:"The rounds that were open at the end of this business day, instead of now." placeholder:"DAY" xor:"time"`
+	Final       bool   `help:"With --day, print nothing and exit with code 11 if the report is provisional or incomplete."`
+	Undelivered bool   `help:"Show only the bets, wins and cancellations that seamless wallets have not acknowledged." xor:"time"`
 }
 
 // Help is shown by --help.

@@ -33,11 +33,11 @@ type reportLayout struct {
 	// list is the response's field with the rows.
 	list protoreflect.Name
 	// columns lists the fields of the table, separated by spaces. CSV has all fields.
-	columns    string
+	columns string
 	// secondColumns lists the fields of a second table of the same rows.
 	secondColumns string
-	omitted    []string
-	withTotals bool
+	omitted       []string
+	withTotals    bool
 	// added lists the fields that follow "provisional" in CSV, so that released columns keep their places.
 	added []string
 }

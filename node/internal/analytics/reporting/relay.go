@@ -49,7 +49,7 @@ type Relay struct {
 	transport  *http.Transport
 	service    edgereelv1connect.ReportServiceClient
 	logFailure rate.Sometimes
-	tenants reportscope.Limiter
+	tenants    reportscope.Limiter
 	// distributions maps a release's report and module digests to its distributions by mode.
 	distributions sync.Map
 }
@@ -93,7 +93,9 @@ func (r *Relay) scopeOf(claims token.Claims) (scope reportscope.Scope) {
 // checkGame keeps a misspelled game from getting a final report without activity. Every shard
 // lists all games that were ever released, so a node without a replica checks only a studio's.
 func (r *Relay) checkGame(scope reportscope.Scope, req any) error {
-	filtered, ok := req.(interface{ GetFilter() *edgereelv1.ReportFilter })
+	filtered, ok := req.(interface {
+		GetFilter() *edgereelv1.ReportFilter
+	})
 	if !ok || filtered.GetFilter().GetGame() == "" {
 		return nil
 	}

@@ -39,7 +39,7 @@ export function Filters({
 }) {
   const filter = filterOf(query, ["brand", "game", "currency"]);
   const { value: suggestions } = usePoll(JSON.stringify(filter), 600_000, () =>
-    api.any("ReportService/GetRevenue", { filter, groupBy: ["operator", "game"] }),
+    api.any("ReportService/GetRevenue", { filter, groupBy: ["operator", "game"], omitPlayers: true }),
   );
   const submit = (event: SubmitEvent) => {
     event.preventDefault();

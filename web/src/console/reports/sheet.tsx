@@ -9,14 +9,22 @@ const maxShownRows = 500;
 export function Coverage({ of }: { of: ReportCoverage }) {
   const progress =
     of.watermarkMs === "0" ? "A shard has not been read yet." : `Complete up to ${moment(of.watermarkMs)} UTC.`;
+  const { deletedDays } = of;
+  const writtenOff = Number(of.missingRecords) - deletedDays.length;
+  const restated = [...new Set(of.restatements.map(({ day }) => day))];
+  const state = of.provisional ? "Provisional." : deletedDays.length > 0 ? "Incomplete." : "Final.";
   return (
     <p>
-      <State tone={of.provisional ? "held" : "good"}>{of.provisional ? "Provisional." : "Final."}</State>{" "}
+      <State tone={state === "Final." ? "good" : "held"}>{state}</State>{" "}
       {of.fromDay && `Business days ${of.fromDay} to ${of.toDay}.`} {of.provisional && progress}{" "}
-      {of.missingRecords !== "0" && (
-        <State tone="act">
-          Written-off journal records that may be missing from this report: {count(of.missingRecords)}.
-        </State>
+      {writtenOff > 0 && (
+        <State tone="act">Written-off journal records that may be missing from this report: {count(writtenOff)}.</State>
+      )}{" "}
+      {deletedDays.length > 0 && (
+        <State tone="act">Rows of these days were deleted from the database: {deletedDays.join(", ")}.</State>
+      )}{" "}
+      {restated.length > 0 && (
+        <State tone="act">A restore changed these days after they were final: {restated.join(", ")}.</State>
       )}
     </p>
   );
