@@ -171,6 +171,7 @@ func TestFollow_Cursors(t *testing.T) {
 		"slower voter":                 {head(a), newLedger(t, "a", wallet.Version), "unavailable"},
 		"restore without loss":         {head(a), a.restored(30, "c"), "31-31"},
 		"restore with loss":            {head(a), b, "rewind 21-30, 21-40"},
+		"rest of a rewind":             {&edgereelv1.Cursor{Shard: 1, Epoch: 1, Seq: 25, Epochs: head(a).GetEpochs()}, b, "rewind 21-25, 21-40"},
 		"restore of a restore":         {head(a), b.restored(35, "c"), "rewind 21-30, 21-36"},
 		"second restore, later time":   {head(b), a.restored(25, "c"), "rewind 21-40, 21-26"},
 		"second restore, earlier time": {head(b), a.restored(15, "c"), "rewind 16-40, 16-16"},

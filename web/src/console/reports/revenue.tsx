@@ -14,8 +14,8 @@ interface Layout {
 
 async function breakDown(api: Api, filter: ReportFilter, { name, note, figures, charted, includes }: Layout) {
   const read = async (group: string) => {
-    const { coverage, rows, totals } = await api.any("ReportService/GetRevenue", { filter, groupBy: [group] });
-    return { coverage, rows: rows.filter(includes), totals: totals.filter(includes) };
+    const { rows, totals, ...rest } = await api.any("ReportService/GetRevenue", { filter, groupBy: [group] });
+    return { ...rest, rows: rows.filter(includes), totals: totals.filter(includes) };
   };
   const [daily, brands, games] = await Promise.all([read("day"), read("operator"), read("game")]);
   const columns = [text<RevenueRow>("Currency", (r) => r.currency), ...figures];

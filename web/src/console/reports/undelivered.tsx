@@ -8,7 +8,16 @@ import { decimal, integer, text } from "./columns";
 import { Sheet } from "./sheet";
 
 /** The outbox is read from the shards' leaders, so it is complete but never final. */
-const live = { fromDay: "", toDay: "", provisional: true, watermarkMs: "0", missingRecords: "0" };
+const live = {
+  fromDay: "",
+  toDay: "",
+  provisional: true,
+  watermarkMs: "0",
+  missingRecords: "0",
+  deletedDays: [],
+  detailsFromDay: "",
+  restatements: [],
+};
 
 async function read(api: Api, { operator, currency }: ReportFilter) {
   const brands = (await seamlessBrands(api)).filter((brand) => !operator || brand.operator === operator);
