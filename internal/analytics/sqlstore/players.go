@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"maps"
+	"math/bits"
 	"slices"
 )
 
@@ -36,6 +37,48 @@ func appendSet(members []uint32, encoded []byte) []uint32 {
 	return members
 }
 
+// union merges encoded sets of one chunk. It has a bit for each wallet, and is empty between calls.
+type union [chunkWallets / 64]uint64
+
+func (u *union) add(sets [][]byte) {
+	for _, encoded := range sets {
+		var member, shift uint32
+		for _, b := range encoded {
+			member, shift = member+uint32(b&0x7f)<<(shift%32), shift+7
+			if b < 0x80 {
+				u[member%chunkWallets/64] |= 1 << (member % 64)
+				shift = 0
+			}
+		}
+	}
+}
+
+func (u *union) members(sets [][]byte) (sorted []uint32) {
+	defer clear(u[:])
+	u.add(sets)
+	for i, word := range u {
+		for ; word != 0; word &= word - 1 {
+			sorted = append(sorted, uint32(64*i+bits.TrailingZeros64(word)))
+		}
+	}
+	return sorted
+}
+
+func (u *union) size(sets [][]byte) (n int64) {
+	if len(sets) == 1 {
+		for _, b := range sets[0] {
+			n += int64(1 - b>>7) // each member ends with a byte below 0x80
+		}
+		return n
+	}
+	defer clear(u[:])
+	u.add(sets)
+	for _, word := range u {
+		n += int64(bits.OnesCount64(word))
+	}
+	return n
+}
+
 // readWalletNumbers needs no lock but the cursor's, because a wallet belongs to one shard.
 func readWalletNumbers(ctx context.Context, tx dbTx, rounds []round) (map[string]int64, error) {
 	numbers := map[string]int64{}
@@ -44,7 +87,7 @@ func readWalletNumbers(ctx context.Context, tx dbTx, rounds []round) (map[string
 	}
 	var wallet string
 	var number int64
-	err := tx.query(ctx, "SELECT wallet, number FROM wallet_numbers WHERE wallet = ANY($1)",
+	err := tx.query(ctx, "SELECT wallet, wallet_number FROM wallet_numbers WHERE wallet = ANY($1)",
 		[]any{slices.Collect(maps.Keys(numbers))}, []any{&wallet, &number}, func() { numbers[wallet] = number })
 	return numbers, err
 }
@@ -60,7 +103,7 @@ func numberNewWallets(ctx context.Context, tx dbTx, numbers map[string]int64, ne
 	if len(rows) == 0 {
 		return nil
 	}
-	if err := tx.insert(ctx, "wallet_numbers", "wallet, number", rows); err != nil {
+	if err := tx.insert(ctx, "wallet_numbers", "wallet, wallet_number", rows); err != nil {
 		return err
 	}
 	return tx.exec(ctx, "UPDATE store_state SET wallets = $1", next)
@@ -92,6 +135,7 @@ func updatePlayers(ctx context.Context, tx dbTx, sign int64, rounds []round, num
 	}
 	var changed [][]any
 	var members []uint32
+	periods := map[string]bool{}
 	for i, key := range keys {
 		members = appendSet(members[:0], stored[i])
 		size := len(members)
@@ -105,45 +149,15 @@ func updatePlayers(ctx context.Context, tx dbTx, sign int64, rounds []round, num
 		}
 		if len(members) != size {
 			changed = append(changed, append(args[i], encodeSet(members)))
+			periods[key.day], periods[monthOf(key.day)] = true, true
 		}
+	}
+	var uncounted [][]any
+	for period := range periods {
+		uncounted = append(uncounted, []any{period, int64(0)})
+	}
+	if err := tx.upsert(ctx, "player_periods", "period", "counted", "counted = 0 WHERE t.counted = 1", uncounted); err != nil {
+		return err
 	}
 	return tx.upsert(ctx, "daily_players", keyColumns, "members", "members = excluded.members", changed)
-}
-
-// countPlayers returns the number of distinct wallets in each group and in each currency.
-func (v *View) countPlayers(ctx context.Context, f Filter, by Grouping) (map[cell]int64, map[string]int64, error) {
-	inGroup, inCurrency := map[cell]int64{}, map[string]int64{}
-	var members []uint32
-	lastGroup := make([]uint32, chunkWallets) // the last group in which each wallet was counted
-	for chunk := int64(0); chunk*chunkWallets < v.wallets; chunk++ {
-		var c cell
-		var encoded []byte
-		sets, where := map[cell][][]byte{}, f.conditions().and("chunk = ?", chunk)
-		err := v.tx.query(ctx, "SELECT day, operator, game, currency, members FROM daily_players"+where.clause(), where.args,
-			[]any{&c.day, &c.operator, &c.game, &c.currency, &encoded}, func() { sets[by.group(c)] = append(sets[by.group(c)], encoded) })
-		if err != nil {
-			return nil, nil, err
-		}
-		clear(lastGroup)
-		var groupNumber uint32
-		for group, list := range sets {
-			groupNumber++
-			var players, unseen int64
-			for _, set := range list {
-				members = appendSet(members[:0], set)
-				for _, member := range members {
-					if lastGroup[member] == 0 {
-						unseen++
-					}
-					if lastGroup[member] != groupNumber {
-						players++
-					}
-					lastGroup[member] = groupNumber
-				}
-			}
-			inGroup[group] += players
-			inCurrency[group.currency] += unseen // a wallet has one currency
-		}
-	}
-	return inGroup, inCurrency, nil
 }
