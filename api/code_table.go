@@ -137,6 +137,10 @@ var codes = []Code{
 	{"no_strategy", notApplied, connect.CodeFailedPrecondition, plain, "Have two approvers resolve the round with a refund or with its win so far."},
 	{"resolution_mismatch", notApplied, connect.CodeFailedPrecondition, plain, "Both approvers must choose the same resolution."},
 
+	// Webhooks.
+	{"unknown_webhook", notApplied, connect.CodeNotFound, plain, "Check the name with edgereel analytics webhooks."},
+	{"webhook_undecided", unknown, connect.CodeUnavailable, plain, "Run edgereel analytics webhooks to see the state, and repeat the request if it had no effect."},
+
 	// Reports.
 	{"reports_not_configured", notApplied, connect.CodeFailedPrecondition, plain, "Start edgereel analytics run, and set analytics.url and analytics.secret_file on every voter."},
 	{"reports_unavailable", retryable, connect.CodeUnavailable, plain, "Retry later. An administrator should check the analytics service and its database."},

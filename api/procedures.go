@@ -225,6 +225,12 @@ var procedures = []Procedure{
 	{edgereelv1connect.ReportServiceListRoundsProcedure, or(auditors, readPlayers, reports), Reads, 0, Costly | PerOperator},
 	{edgereelv1connect.ReportServiceGetRoundProcedure, or(auditors, readPlayers, reports), Reads, 0, NeedsReplica | Costly | PerOperator},
 
+	{edgereelv1connect.WebhookServiceListWebhooksProcedure, or(auditors, reports, settings), Reads, 0, Costly | PerOperator},
+	{edgereelv1connect.WebhookServiceListWebhookDeliveriesProcedure, or(auditors, reports), Reads, 0, Costly | PerOperator},
+	{edgereelv1connect.WebhookServiceReplayWebhookProcedure, settings, Changes, 0, Costly},
+	{edgereelv1connect.WebhookServiceResolveDeadLettersProcedure, settings, Changes, 0, Costly},
+	{edgereelv1connect.WebhookServiceResumeWebhookProcedure, settings, Changes, 0, Costly},
+
 	{edgereelv1connect.TrafficServiceListTrafficBlocksProcedure, admins, Reads, 0, Local},
 	{edgereelv1connect.TrafficServiceLiftTrafficBlocksProcedure, admins, Changes, 0, Local},
 

@@ -78,6 +78,7 @@ type node struct {
 	edgereelv1connect.UpgradeServiceClient
 	edgereelv1connect.TelemetryServiceClient
 	edgereelv1connect.ReportServiceClient
+	edgereelv1connect.WebhookServiceClient
 	edgereelv1connect.StudioServiceClient
 
 	index int
@@ -153,6 +154,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 			UpgradeServiceClient:    edgereelv1connect.NewUpgradeServiceClient(caller),
 			TelemetryServiceClient:  edgereelv1connect.NewTelemetryServiceClient(caller),
 			ReportServiceClient:     edgereelv1connect.NewReportServiceClient(caller),
+			WebhookServiceClient:    edgereelv1connect.NewWebhookServiceClient(caller),
 			StudioServiceClient:     edgereelv1connect.NewStudioServiceClient(caller),
 			waiting:                 map[*hedge]struct{}{}, late: map[*hedge]func(){},
 		})

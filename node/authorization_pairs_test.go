@@ -173,6 +173,6 @@ func (l *lone) gateway(t *testing.T) *gateway.Gateway {
 		Backup: rpc.UnimplementedBackupServiceHandler{}, Upgrade: rpc.UnimplementedUpgradeServiceHandler{},
 		Access: rpc.UnimplementedAccessServiceHandler{}, Staff: rpc.UnimplementedStaffServiceHandler{},
 		Trust: rpc.UnimplementedTrustServiceHandler{}, Feed: rpc.UnimplementedFeedServiceHandler{},
-		Reports: rpc.UnimplementedReportServiceHandler{},
+		Reports: rpc.UnimplementedReportServiceHandler{}, Webhooks: rpc.UnimplementedWebhookServiceHandler{},
 	})
 }

@@ -95,6 +95,12 @@ var permissions = map[string]struct{ allowed, request string }{
 	"ReportService/ListRounds":        {"auditor limited-auditor " + anyOperator, ``},
 	"ReportService/GetRound":          {"auditor limited-auditor " + anyOperator, ``},
 
+	"WebhookService/ListWebhooks":          {"auditor limited-auditor " + anyOperator, ``},
+	"WebhookService/ListWebhookDeliveries": {"auditor limited-auditor " + anyOperator, ``},
+	"WebhookService/ReplayWebhook":         {anyOperator, ``},
+	"WebhookService/ResolveDeadLetters":    {anyOperator, ``},
+	"WebhookService/ResumeWebhook":         {anyOperator, ``},
+
 	"TrafficService/ListTrafficBlocks": {"admin", ``},
 	"TrafficService/LiftTrafficBlocks": {"admin", ``},
 	"BackupService/GetBackup":          {"auditor admin", ``},
@@ -142,8 +148,8 @@ var narrowRoles = map[string]string{
 	"payments":      "OpenWallet Deposit Withdraw Reverse Chargeback Correct ResolveRound ApprovePayment ListOutbox SettleOutboxItem ErasePlayer",
 	"promotions":    "GrantFreeRounds ListFreeRounds CancelFreeRounds",
 	"player-tokens": "OpenWallet Launch IssuePlayerToken",
-	"reports":       "GetRevenue GetReturns GetLiability ListLargeWins GetReconciliation ListTransactions ListRounds GetRound Follow DescribeFeed ListOutbox",
-	"settings":      "SetBrand",
+	"reports":       "GetRevenue GetReturns GetLiability ListLargeWins GetReconciliation ListTransactions ListRounds GetRound Follow DescribeFeed ListOutbox ListWebhooks ListWebhookDeliveries",
+	"settings":      "SetBrand ListWebhooks ReplayWebhook ResolveDeadLetters ResumeWebhook",
 	"access-policy": "GetAccess UpdateAccess",
 	"staff-tokens":  "IssuePersonalToken ListTokens Revoke",
 }

@@ -63,7 +63,7 @@ func (n *Node) startPublic() error {
 	reports := &reporting.Relay{Registry: n.games.Registry.State, Blobs: n.games.Blobs, Replica: n.servingReplica, Log: n.log}
 	reports.Open(n.cfg.Analytics)
 	n.onClose("reports", reports.Close)
-	cfg.Reports = reports
+	cfg.Reports, cfg.Webhooks = reports, reports.Webhooks()
 	cfg.Brands = n.startBrands()
 	n.startStaff(&cfg)
 	g := gateway.New(cfg)

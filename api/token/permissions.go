@@ -15,9 +15,9 @@ const (
 	// RolePlayerTokens may open wallets, launch games and issue players' tokens. Its holder
 	// can therefore stake any player's money.
 	RolePlayerTokens = "player-tokens"
-	// RoleReports may read the financial reports and follow the feed.
+	// RoleReports may read the financial reports and the webhooks' logs, and follow the feed.
 	RoleReports = "reports"
-	// RoleSettings may change the catalogue and the brand's other settings.
+	// RoleSettings may change the catalogue and the brand's other settings, and operate its webhooks.
 	RoleSettings = "settings"
 	// RoleAccessPolicy may change the signing keys and the allowed networks.
 	RoleAccessPolicy = "access-policy"

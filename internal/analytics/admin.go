@@ -41,7 +41,11 @@ func (s *Service) Metrics() prometheus.Collector {
 			add("edgereel_analytics_events_total", "Events passed to the sink.", prometheus.CounterValue, float64(row.Events))
 			add("edgereel_analytics_failures_total", "Failures of the sink or its feed.", prometheus.CounterValue, float64(row.Failures))
 			add("edgereel_analytics_rewinds_total", "Restores that voided events in the sink.", prometheus.CounterValue, float64(row.Rewinds))
-			add("edgereel_analytics_gaps_total", "Written-off ranges that the sink lacks.", prometheus.CounterValue, float64(row.Gaps))
+			add("edgereel_analytics_gaps_total", "Written-off or pruned ranges that the sink lacks.", prometheus.CounterValue, float64(row.Gaps))
+			add("edgereel_analytics_repeats_total", "Times that the sink lost its progress, so that events are written again.", prometheus.CounterValue, float64(row.Repeats))
+			add("edgereel_analytics_replays_total", "Commands that moved a webhook's cursor.", prometheus.CounterValue, float64(row.Replays))
+			add("edgereel_analytics_skipped_sequences_total", "Sequences that a replay or a refill has skipped.", prometheus.CounterValue, float64(row.SkippedSeqs))
+			add("edgereel_analytics_dead_letters", "Events that a webhook has set aside.", prometheus.GaugeValue, float64(row.DeadLetters))
 		}
 	})
 }

@@ -8,7 +8,6 @@ import (
 	"iter"
 	"log/slog"
 	"math/rand/v2"
-	"slices"
 	"sync"
 	"time"
 
@@ -40,9 +39,21 @@ type Pipeline struct {
 	// wait for another.
 	Feed Feed
 	Sink Sink
-	// Operator and FromHead are as in FollowRequest.
+	// Open creates the sink if Sink is nil. It is retried until it succeeds, so that a
+	// misconfigured sink stops no other, and starts once it is repaired.
+	Open func() (Sink, error)
+	// Operator is as in FollowRequest.
 	Operator string
+	// FromHead makes a Starting sink omit the events from before its first start.
 	FromHead bool
+}
+
+// ScopeOf returns the scope that a [Scoped] sink stores for an operator, or for all if it is "".
+func ScopeOf(operator string) string {
+	if operator == "" {
+		return "all operators"
+	}
+	return "operator " + operator
 }
 
 func (p Pipeline) claimScope(ctx context.Context) error {
@@ -50,10 +61,7 @@ func (p Pipeline) claimScope(ctx context.Context) error {
 	if !ok {
 		return nil
 	}
-	scope := "all operators"
-	if p.Operator != "" {
-		scope = "operator " + p.Operator
-	}
+	scope := ScopeOf(p.Operator)
 	ctx, cancel := context.WithTimeout(ctx, sinkTimeout)
 	defer cancel()
 	stored, err := sink.ClaimScope(ctx, scope)
@@ -86,77 +94,85 @@ func (s *Service) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	for _, p := range s.pipelines {
 		work.Go(func() {
+			var starts []*edgereelv1.Cursor
 			for ctx.Err() == nil {
-				s.copyShards(ctx, p)
-				wait.For(ctx, firstBackoff) // the node that lists the shards may not know the new one yet
+				shards := s.prepare(ctx, &p, &starts)
+				s.copyShards(ctx, p, shards)
+				wait.For(ctx, s.restartPause(p.Name))
 			}
 		})
 	}
 	work.Wait()
 }
 
-// copyShards runs a pipeline until ctx is done or a shard is added to the cluster.
-func (s *Service) copyShards(ctx context.Context, p Pipeline) {
-	shards, started := s.prepare(ctx, p)
+// restartPause gives the node that lists the shards time to learn of a new one. It is longer for
+// a sink that keeps losing its data, so that refilling it does not keep the voters busy.
+func (s *Service) restartPause(sink string) time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for key, p := range s.progress {
+		if key.sink == sink && p.keepsRepeating() {
+			return maxBackoff
+		}
+	}
+	return firstBackoff
+}
+
+// copyShards runs a pipeline until ctx is done, a shard is added or the sink is empty again.
+func (s *Service) copyShards(ctx context.Context, p Pipeline, shards []uint32) {
 	ctx, restart := context.WithCancel(ctx)
 	defer restart()
 	var work sync.WaitGroup
 	for _, shard := range shards {
-		key, own := progressKey{p.Name, shard}, p
-		own.FromHead = p.FromHead && !AddedLater(shard, started)
+		key := progressKey{p.Name, shard}
 		work.Go(func() {
 			defer restart()
-			s.retry(ctx, key, func() error { return s.copyShard(ctx, own, key, len(shards)) })
+			s.retry(ctx, key, func() error { return s.copyShard(ctx, p, key, len(shards)) })
 		})
 	}
 	work.Wait()
 }
 
-// AddedLater reports whether a shard is newer than all for which a consumer has a cursor. The
-// consumer must read such a shard from its beginning, even if it started the others at the head.
-func AddedLater(shard uint32, started []uint32) bool {
-	return len(started) > 0 && shard > slices.Max(started)
-}
-
-// prepare returns all shards. With FromHead, it also returns those that have a cursor.
-func (s *Service) prepare(ctx context.Context, p Pipeline) (shards, started []uint32) {
+// prepare opens and starts the sink, and returns all shards. It updates the starting points
+// that this instance has seen in the sink.
+func (s *Service) prepare(ctx context.Context, p *Pipeline, starts *[]*edgereelv1.Cursor) (shards []uint32) {
 	starting := progressKey{sink: p.Name}
 	s.mu.Lock()
 	s.progress[starting] = cmp.Or(s.progress[starting], &progress{completeTo: time.Now()})
 	s.mu.Unlock()
 	s.retry(ctx, starting, func() (err error) {
+		if p.Sink == nil {
+			if p.Sink, err = p.Open(); err != nil {
+				return fmt.Errorf("the sink is misconfigured: %w", err)
+			}
+		}
 		if shards, err = p.Feed.Shards(ctx); err != nil {
 			return fmt.Errorf("list the shards: %w", err)
 		}
-		if err = p.Sink.Prepare(ctx, shards); err == nil && p.FromHead {
-			started, err = shardsWithCursor(ctx, p.Sink, shards)
+		if err = p.Sink.Prepare(ctx, shards); err != nil {
+			return err
+		}
+		stored, err := p.start(ctx, shards, *starts)
+		if err == nil {
+			*starts = stored
 		}
 		return err
 	})
+	if ctx.Err() != nil {
+		return nil
+	}
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	since := s.progress[starting].completeTo
 	for _, shard := range shards {
 		delete(s.progress, starting)
 		key := progressKey{p.Name, shard}
 		s.progress[key] = cmp.Or(s.progress[key], &progress{completeTo: since})
 	}
-	return shards, started
-}
-
-func shardsWithCursor(ctx context.Context, sink Sink, shards []uint32) (started []uint32, _ error) {
-	ctx, cancel := context.WithTimeout(ctx, sinkTimeout)
-	defer cancel()
+	s.mu.Unlock()
 	for _, shard := range shards {
-		cursor, err := sink.Cursor(ctx, shard)
-		if err != nil {
-			return nil, fmt.Errorf("read the cursor of shard %d: %w", shard, err)
-		}
-		if cursor.GetSeq() > 0 {
-			started = append(started, shard)
-		}
+		s.noteStart(ctx, progressKey{p.Name, shard}, StartOf(*starts, shard).GetSeq())
 	}
-	return started, nil
+	return shards
 }
 
 // retry repeats attempt until it succeeds or ctx is done.
@@ -177,19 +193,27 @@ func (s *Service) retry(ctx context.Context, key progressKey, attempt func() err
 }
 
 // copyShard follows a shard from the sink's cursor until something fails. It holds one batch at a time.
-// It returns nil once the cluster has more than knownShards shards. It does not write that batch,
-// so that no report counts a period as complete that lacks the new shard.
+// It returns nil if the sink is empty, or once the cluster has more than knownShards shards. It does
+// not write that batch, so that no report counts a period as complete that lacks the new shard.
 func (s *Service) copyShard(ctx context.Context, p Pipeline, key progressKey, knownShards int) error {
 	call, cancel := context.WithTimeout(ctx, sinkTimeout)
 	from, err := p.Sink.Cursor(call, key.shard)
 	cancel()
-	if err != nil {
+	if errors.Is(err, ErrEmpty) {
+		s.update(key, (*progress).repeat)
+		s.log.WarnContext(ctx, "a sink has lost its data and is refilled", "sink", key.sink)
+		return nil
+	} else if err != nil {
 		return fmt.Errorf("read the cursor: %w", err)
 	}
-	s.update(key, func(p *progress) { p.resume(from.GetSeq()) })
+	s.noteCondition(ctx, p.Sink, key)
+	s.noteCursor(ctx, key, from.GetSeq())
 	claim := sync.OnceValue(func() error { return p.claimScope(ctx) })
-	for res, err := range p.Feed.Follow(ctx, &edgereelv1.FollowRequest{After: from, Operator: p.Operator, FromHead: p.FromHead}) {
-		if err != nil {
+	for res, err := range p.Feed.Follow(ctx, &edgereelv1.FollowRequest{After: from, Operator: p.Operator}) {
+		if isPruned(err) {
+			return fmt.Errorf("%w: the sink has stopped, because the cluster has pruned events after sequence %d that it lacks; "+
+				"use an empty sink, or move a webhook past them with `edgereel analytics replay`: %w", errFeed, from.GetSeq(), err)
+		} else if err != nil {
 			return fmt.Errorf("%w: %w", errFeed, err)
 		}
 		if int(res.GetShardCount()) > knownShards {
@@ -215,7 +239,8 @@ func (s *Service) write(ctx context.Context, sink Sink, key progressKey, batch B
 		pendingMS = cmp.Or(pendingMS, messages[0].GetTimeMs())
 	}
 	s.update(key, func(p *progress) { p.measureLag(batch, pendingMS) })
-	if err := sink.Write(ctx, batch); err != nil {
+	err := sink.Write(ctx, batch)
+	if s.noteCondition(ctx, sink, key); err != nil {
 		return err
 	}
 	pendingMS = oldestBufferedMS(sink, key.shard)
@@ -224,7 +249,7 @@ func (s *Service) write(ctx context.Context, sink Sink, key progressKey, batch B
 		s.log.WarnContext(ctx, "a restore has voided events", "sink", key.sink, "shard", key.shard, "from_seq", r.GetKeptSeq()+1, "to_seq", r.GetLostToSeq())
 	}
 	if g := batch.GetGap(); g != nil {
-		s.log.WarnContext(ctx, "events were written off and are missing", "sink", key.sink, "shard", key.shard, "from_seq", g.GetFromSeq(), "to_seq", g.GetToSeq())
+		s.log.WarnContext(ctx, "events were written off or pruned, and are missing", "sink", key.sink, "shard", key.shard, "from_seq", g.GetFromSeq(), "to_seq", g.GetToSeq())
 	}
 	return nil
 }

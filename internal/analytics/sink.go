@@ -15,6 +15,9 @@ import (
 // the sink's cursor.
 var ErrCursorMoved = errors.New("the sink's cursor has moved")
 
+// ErrEmpty means that a [Starting] sink has no starting points, because it is new or has lost its data.
+var ErrEmpty = errors.New("the sink is empty")
+
 // Batch is a response of the feed, for one shard. It has events, a rewind, a gap, or only a
 // new cursor and watermark.
 type Batch struct {
@@ -51,4 +54,37 @@ type Buffering interface {
 type Scoped interface {
 	// ClaimScope stores scope unless the sink already has one, and returns the stored scope.
 	ClaimScope(ctx context.Context, scope string) (string, error)
+}
+
+// Starting is a Sink that can begin in the middle of the ledger. It stores where all shards
+// start before it stores any event. A shard without a starting point, such as one that is added
+// later, starts at its beginning. While the sink is empty, Cursor returns ErrEmpty.
+type Starting interface {
+	// Starts returns the starting points, or ErrEmpty.
+	Starts(ctx context.Context) ([]*edgereelv1.Cursor, error)
+	// Start stores the starting points atomically, unless the sink is no longer empty.
+	Start(ctx context.Context, cursors []*edgereelv1.Cursor) error
+}
+
+// Capped is a Starting sink that drops its oldest events, so that an empty one needs only the newest.
+type Capped interface {
+	// Capacity returns how many events of all shards the sink keeps.
+	Capacity() uint64
+}
+
+// Reporting is a Sink whose cursor does not tell all about what it has stored.
+type Reporting interface {
+	// Condition describes a shard as of the last call of Cursor or Write. It does no I/O.
+	Condition(shard uint32) Condition
+}
+
+// Condition is what a [Reporting] sink knows about a shard. All instances report the same counts.
+type Condition struct {
+	// Failure describes a problem that Write does not return, such as that of another instance.
+	Failure string
+	// Replays counts the commands that have moved the cursor, and SkippedSeqs the sequences
+	// that they have moved it past.
+	Replays, SkippedSeqs uint64
+	// DeadLetters is the number of events before the cursor that are still undelivered.
+	DeadLetters uint64
 }

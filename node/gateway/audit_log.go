@@ -62,7 +62,8 @@ func (c *notedCall) Receive(request any) error {
 	c.note = noteOf(request.(proto.Message))
 	c.note.Action, c.note.Node = path.Base(c.procedure.Path), c.cfg.Node
 	switch request.(type) {
-	case *edgereelv1.CorrectRequest, *edgereelv1.ErasePlayerRequest:
+	case *edgereelv1.CorrectRequest, *edgereelv1.ErasePlayerRequest,
+		*edgereelv1.ReplayWebhookRequest, *edgereelv1.ResolveDeadLettersRequest, *edgereelv1.ResumeWebhookRequest:
 		c.note.Operator = ClaimsOf(c.ctx).Operator // so that the brand's auditors see it
 	}
 	if game, ok := request.(*edgereelv1.SetGameRequest); ok && !game.GetEnabled() {

@@ -44,6 +44,7 @@ func TestAuthorize_EveryProcedure(t *testing.T) {
 			cfg.Trust = edgereelv1connect.UnimplementedTrustServiceHandler{}
 			cfg.Feed = edgereelv1connect.UnimplementedFeedServiceHandler{}
 			cfg.Reports = edgereelv1connect.UnimplementedReportServiceHandler{}
+			cfg.Webhooks = edgereelv1connect.UnimplementedWebhookServiceHandler{}
 			withBrands(cfg)
 		})
 		if text := d.ask(t, p.Path, ""); !strings.Contains(text, "not_applied: token_") || len(d.shards.calls) > 0 {

@@ -106,8 +106,9 @@ type Config struct {
 	Backup edgereelv1connect.BackupServiceHandler
 	// BackupExpiry is how long the backup keeps state that has been deleted, or 0 without a backup.
 	BackupExpiry time.Duration
-	// Reports may be nil.
-	Reports edgereelv1connect.ReportServiceHandler
+	// Reports and Webhooks may be nil.
+	Reports  edgereelv1connect.ReportServiceHandler
+	Webhooks edgereelv1connect.WebhookServiceHandler
 	// Audit and Cluster handle the calls about this node itself.
 	Audit   edgereelv1connect.AuditServiceHandler
 	Cluster edgereelv1connect.ClusterServiceHandler
@@ -217,6 +218,9 @@ func (g *Gateway) serve() *connect.Server {
 	}
 	if g.cfg.Reports != nil {
 		edgereelv1connect.RegisterReportServiceHandler(server, g.cfg.Reports)
+	}
+	if g.cfg.Webhooks != nil {
+		edgereelv1connect.RegisterWebhookServiceHandler(server, g.cfg.Webhooks)
 	}
 	if g.cfg.Upgrade != nil {
 		edgereelv1connect.RegisterUpgradeServiceHandler(server, g.cfg.Upgrade)

@@ -3,10 +3,16 @@ package parquetsink
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
+	"io"
+	"path"
+	"regexp"
+	"strconv"
 	"time"
 
 	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/compress/zstd"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -21,6 +27,9 @@ const (
 	dayMS     = 24 * 60 * 60 * 1000
 )
 
+// codec has the lowest level that encodes data without repetitions, which halves the hexadecimal ids.
+var codec = &zstd.Codec{Level: zstd.SpeedBetterCompression}
+
 // draft is a file that is being built in memory. Its rows share a shard, an epoch and a UTC date.
 type draft struct {
 	first, last row
@@ -32,14 +41,40 @@ type draft struct {
 
 func newDraft(first row) *draft {
 	d := &draft{first: first, begun: time.Now()}
-	d.writer = parquet.NewGenericWriter[row](&d.data, parquet.Compression(&parquet.Zstd), parquet.PageBufferSize(64<<10))
+	d.writer = parquet.NewGenericWriter[row](&d.data, parquet.Compression(codec), parquet.PageBufferSize(64<<10), parquet.MaxRowsPerRowGroup(fullRows))
 	return d
 }
 
 // name depends only on the first row.
 func (d *draft) name() string {
 	r := &d.first
-	return fmt.Sprintf("date=%s/%d-%d-%016d-%.16s.parquet", time.UnixMilli(r.TimeMS).UTC().Format(time.DateOnly), r.Shard, r.Epoch, r.Seq, r.ID)
+	return fmt.Sprintf("date=%s/%d-%d-%016d-%.16s.parquet", dateOf(r.TimeMS), r.Shard, r.Epoch, r.Seq, r.ID)
+}
+
+// fileName matches the name of a draft, and that of a merged file, which adds its last sequence.
+var fileName = regexp.MustCompile(`^(\d+)-(\d+)-(\d{16})-[0-9a-f]{16}(?:-(\d{16})-\w+)?\.parquet$`)
+
+// parseName returns the position of a file's first row. For a merged file, last is the position
+// that no row is past, and otherwise it equals first. ours is false for another program's file.
+func parseName(name string) (first, last row, ours bool) {
+	match := fileName.FindStringSubmatch(path.Base(name))
+	if match == nil {
+		return first, last, false
+	}
+	number := func(i int) int64 {
+		n, _ := strconv.ParseInt(match[i], 10, 64) // 0 for the part that is missing
+		return n
+	}
+	first = row{Shard: int32(number(1)), Epoch: int32(number(2)), Seq: number(3)}
+	return first, row{Shard: first.Shard, Epoch: first.Epoch, Seq: max(first.Seq, number(4))}, true
+}
+
+// extend adds a row to a draft, which may be nil.
+func extend(d *draft, r row) (*draft, error) {
+	if d == nil {
+		d = newDraft(r)
+	}
+	return d, d.add([]row{r})
 }
 
 // fitting returns how many of the leading rows belong into the file.
@@ -73,7 +108,7 @@ func (d *draft) finish(epochs []*edgereelv1.EpochStart) (cursor string, err erro
 }
 
 // readFile returns a stored file and its cursor.
-func (s *Sink) readFile(ctx context.Context, name string) ([]byte, *edgereelv1.Cursor, error) {
+func (s *Sink) readFile(ctx context.Context, name string) (*parquet.File, *edgereelv1.Cursor, error) {
 	data, err := objectstore.ReadAll(ctx, s.store, name)
 	if err != nil {
 		return nil, nil, err
@@ -87,5 +122,30 @@ func (s *Sink) readFile(ctx context.Context, name string) ([]byte, *edgereelv1.C
 	if err != nil {
 		return nil, nil, fmt.Errorf("read %s: %w", name, err)
 	}
-	return data, cursor, nil
+	return file, cursor, nil
+}
+
+// eachRow reads a file in order to rewrite it, and therefore refuses one that it cannot read whole.
+func eachRow(file *parquet.File, visit func(row) error) error {
+	known := parquet.SchemaOf(row{})
+	for _, column := range file.Schema().Columns() {
+		if _, ok := known.Lookup(column...); !ok {
+			return fmt.Errorf("it has the unknown column %s; upgrade this instance", column[0])
+		}
+	}
+	reader, rows := parquet.NewGenericReader[row](file), make([]row, 256)
+	defer func() { _ = reader.Close() }() // the file is in memory
+	for left := file.NumRows(); left > 0; {
+		clear(rows) // the reader would add to their maps
+		n, err := reader.Read(rows)
+		if left -= int64(n); err != nil && (left > 0 || !errors.Is(err, io.EOF)) {
+			return err
+		}
+		for i := range rows[:n] {
+			if err := visit(rows[i]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }

@@ -1,36 +1,39 @@
 package parquetsink
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"path"
 	"slices"
-
-	"github.com/parquet-go/parquet-go"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/analytics"
 	"github.com/edgereel/edgereel/internal/util/objectstore"
 )
 
 // voidLost moves the rows that the last of the epochs has not inherited to voidDir. It can be
 // repeated, even while another instance is writing the new epoch.
 func (s *Sink) voidLost(ctx context.Context, shard uint32, epochs []*edgereelv1.EpochStart) error {
-	// Of the files that begin with an inherited row, only the last can end with lost ones.
+	p, err := s.updateProgress(ctx, shard, func(p *progress) bool { return p.forgetLost(epochs) })
+	if err == nil && p.Merge != nil {
+		err = s.finishMerge(ctx, shard, p.Merge)
+	}
+	if err != nil {
+		return err
+	}
+	// Of the files that begin with an inherited row, only the last can end with lost ones, and
+	// a merged one that holds a date from both before and after a correction of the clock.
 	var last string
 	var lastSeq int64
 	for object, err := range s.store.List(ctx, eventsDir, "") {
 		if err != nil {
 			return err
 		}
-		var first row
-		_, err = fmt.Sscanf(path.Base(object.Name), "%d-%d-%d-", &first.Shard, &first.Epoch, &first.Seq)
-		switch {
-		case err != nil || uint32(first.Shard) != shard:
-		case !inherited(epochs, &first):
-			if err := s.voidFile(ctx, object.Name, epochs); err != nil {
+		switch first, end, ours := parseName(object.Name); {
+		case !ours || uint32(first.Shard) != shard:
+		case !inherited(epochs, &first) || !inherited(epochs, &end):
+			if err := s.voidFile(ctx, shard, object.Name, epochs); err != nil {
 				return err
 			}
 		case first.Seq > lastSeq:
@@ -40,7 +43,28 @@ func (s *Sink) voidLost(ctx context.Context, shard uint32, epochs []*edgereelv1.
 	if last == "" {
 		return nil
 	}
-	return s.voidFile(ctx, last, epochs)
+	return s.voidFile(ctx, shard, last, epochs)
+}
+
+// forgetLost moves the cursor back to where its history parts from the epochs, and reports
+// whether it had to. A later restore can deliver the void events again.
+func (p *progress) forgetLost(epochs []*edgereelv1.EpochStart) bool {
+	c := p.cursor()
+	kept, own := c.GetSeq(), c.GetEpochs()
+	for i, epoch := range epochs {
+		if i < len(own) && api.SameEpoch(epoch, own[i]) {
+			continue
+		}
+		if kept = min(kept, epoch.GetFirstSeq()-1); i < len(own) {
+			kept = min(kept, own[i].GetFirstSeq()-1)
+		}
+		break
+	}
+	if kept == c.GetSeq() {
+		return false
+	}
+	p.Cursor = api.FormatCursor(analytics.BackTo(c, kept))
+	return true
 }
 
 // inherited reports whether a row is in the history before the last of the epochs.
@@ -49,8 +73,10 @@ func inherited(epochs []*edgereelv1.EpochStart, r *row) bool {
 	return n > 0 && n < len(epochs) && epochs[n-1].GetEpoch() == uint32(r.Epoch)
 }
 
-func (s *Sink) voidFile(ctx context.Context, name string, epochs []*edgereelv1.EpochStart) error {
-	data, cursor, err := s.readFile(ctx, name)
+func (s *Sink) voidFile(ctx context.Context, shard uint32, name string, epochs []*edgereelv1.EpochStart) error {
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+	file, cursor, err := s.readFile(ctx, name)
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return nil // another instance was faster
 	}
@@ -58,30 +84,35 @@ func (s *Sink) voidFile(ctx context.Context, name string, epochs []*edgereelv1.E
 	if err != nil || slices.ContainsFunc(cursor.GetEpochs(), isNewest) {
 		return err
 	}
-	rows, err := parquet.Read[row](bytes.NewReader(data), int64(len(data)))
-	if err != nil {
+	var kept, lost *draft
+	if err := eachRow(file, func(r row) (err error) {
+		if inherited(epochs, &r) {
+			kept, err = extend(kept, r)
+		} else {
+			lost, err = extend(lost, r)
+		}
+		return err
+	}); err != nil {
 		return fmt.Errorf("read %s: %w", name, err)
 	}
-	kept := slices.IndexFunc(rows, func(r row) bool { return !inherited(epochs, &r) })
-	if kept < 0 {
+	if lost == nil {
 		return nil
 	}
-	if err := s.putRows(ctx, voidDir, rows[kept:], cursor.GetEpochs()); err != nil {
+	if err := s.reopen(ctx, shard, dateOf(lost.first.TimeMS)); err != nil {
 		return err
 	}
-	if kept == 0 {
+	if err := s.put(ctx, voidDir+lost.name(), lost, cursor.GetEpochs()); err != nil {
+		return err
+	}
+	if kept == nil {
 		return s.store.Delete(ctx, name)
 	}
-	return s.putRows(ctx, eventsDir, rows[:kept], cursor.GetEpochs())
+	return s.put(ctx, name, kept, cursor.GetEpochs())
 }
 
-func (s *Sink) putRows(ctx context.Context, dir string, rows []row, epochs []*edgereelv1.EpochStart) error {
-	d := newDraft(rows[0])
-	if err := d.add(rows); err != nil {
-		return err
-	}
+func (s *Sink) put(ctx context.Context, name string, d *draft, epochs []*edgereelv1.EpochStart) error {
 	if _, err := d.finish(epochs); err != nil {
 		return err
 	}
-	return s.store.Put(ctx, dir+d.name(), &d.data)
+	return s.store.Put(ctx, name, &d.data)
 }

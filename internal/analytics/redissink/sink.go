@@ -19,7 +19,7 @@ import (
 // The library would print failures to standard error, which the service already logs.
 func init() { logging.Disable() }
 
-// Sink implements analytics.Sink.
+// Sink implements analytics.Sink, analytics.Starting and analytics.Capped.
 type Sink struct {
 	Client *redis.Client
 	Stream string
@@ -48,42 +48,92 @@ func (s *Sink) cursorsKey() string {
 // Prepare implements analytics.Sink.
 func (s *Sink) Prepare(ctx context.Context, _ []uint32) error { return s.Client.Ping(ctx).Err() }
 
-// ClaimScope implements analytics.Scoped.
+// Capacity implements analytics.Capped.
+func (s *Sink) Capacity() uint64 { return uint64(s.MaxLength) }
+
+// ClaimScope implements analytics.Scoped. It reads first, because a full server refuses HSETNX.
 func (s *Sink) ClaimScope(ctx context.Context, scope string) (string, error) {
+	if stored, err := s.Client.HGet(ctx, s.cursorsKey(), "scope").Result(); !errors.Is(err, redis.Nil) {
+		return stored, err
+	}
 	if claimed, err := s.Client.HSetNX(ctx, s.cursorsKey(), "scope", scope).Result(); claimed || err != nil {
 		return scope, err
 	}
 	return s.Client.HGet(ctx, s.cursorsKey(), "scope").Result()
 }
 
+// read returns a field of the hash, or "". The hash of v0.3.0 has "filled", but no "starts".
+func (s *Sink) read(ctx context.Context, field string) (string, error) {
+	values, err := s.Client.HMGet(ctx, s.cursorsKey(), "starts", "filled", field).Result()
+	if err != nil {
+		return "", err
+	} else if values[0] == nil && values[1] == nil {
+		return "", analytics.ErrEmpty
+	}
+	text, _ := values[2].(string)
+	return text, nil
+}
+
+// Starts implements analytics.Starting.
+func (s *Sink) Starts(ctx context.Context) ([]*edgereelv1.Cursor, error) {
+	text, err := s.read(ctx, "starts")
+	if err != nil {
+		return nil, err
+	}
+	return analytics.ParseStarts(text)
+}
+
 // Cursor implements analytics.Sink.
 func (s *Sink) Cursor(ctx context.Context, shard uint32) (*edgereelv1.Cursor, error) {
-	text, err := s.Client.HGet(ctx, s.cursorsKey(), strconv.Itoa(int(shard))).Result()
-	if errors.Is(err, redis.Nil) {
-		return &edgereelv1.Cursor{Shard: shard}, nil
-	} else if err != nil {
+	text, err := s.read(ctx, strconv.Itoa(int(shard)))
+	if err != nil {
 		return nil, err
+	} else if text == "" {
+		return &edgereelv1.Cursor{Shard: shard}, nil
 	}
 	return api.ParseCursor(text)
 }
 
-// appendBatch compares the cursor, appends the events and stores the new cursor. If only one
-// of the two keys was evicted or deleted, it resets the other, so that the stream is refilled.
-// It refuses a stream that another program writes to.
-var appendBatch = redis.NewScript(`
+// prologue begins every script. If the stream was evicted or deleted, it deletes the cursors too.
+const prologue = `
 local stream, cursors = KEYS[1], KEYS[2]
-local shard, start, from, to, max_length = unpack(ARGV, 1, 5)
-local filled = redis.call('HEXISTS', cursors, 'filled') == 1
-if filled and redis.call('EXISTS', stream) == 0 then
+if redis.call('HEXISTS', cursors, 'filled') == 1 and redis.call('EXISTS', stream) == 0 then
   redis.call('DEL', cursors)
-elseif not filled and redis.call('XLEN', stream) > 0 then
+end
+local filled = redis.call('HEXISTS', cursors, 'filled') == 1
+local started = filled or redis.call('HEXISTS', cursors, 'starts') == 1
+if not filled and redis.call('XLEN', stream) > 0 then
   local fields = redis.call('XRANGE', stream, '-', '+', 'COUNT', 1)[1][2]
   if fields[5] ~= 'operator' or fields[7] ~= 'event' then
     return redis.error_reply('ERR the stream has entries from another program; choose another key')
   end
-  redis.call('XTRIM', stream, 'MAXLEN', 0)
+  redis.call('XTRIM', stream, 'MAXLEN', 0) -- its cursors were lost
 end
-if (redis.call('HGET', cursors, shard) or start) ~= from then
+`
+
+var startStream = redis.NewScript(prologue + `
+if not started then
+  redis.call('HSET', cursors, unpack(ARGV))
+end
+return 1
+`)
+
+// Start implements analytics.Starting.
+func (s *Sink) Start(ctx context.Context, cursors []*edgereelv1.Cursor) error {
+	args := []any{"starts", analytics.FormatStarts(cursors)}
+	for _, c := range cursors {
+		args = append(args, c.GetShard(), api.FormatCursor(c))
+	}
+	if err := startStream.Run(ctx, s.Client, []string{s.Stream, s.cursorsKey()}, args...).Err(); err != nil {
+		return fmt.Errorf("start stream %s: %w", s.Stream, err)
+	}
+	return nil
+}
+
+// appendBatch compares the cursor, appends the events and stores the new cursor.
+var appendBatch = redis.NewScript(prologue + `
+local shard, beginning, from, to, max_length = unpack(ARGV, 1, 5)
+if not started or (redis.call('HGET', cursors, shard) or beginning) ~= from then
   return 0
 end
 for i = 6, #ARGV, 4 do
@@ -108,10 +158,25 @@ func (s *Sink) Write(ctx context.Context, batch analytics.Batch) error {
 		args = append(args, e.GetId(), e.GetKind(), e.GetOperator(), []byte(text))
 	}
 	written, err := appendBatch.Run(ctx, s.Client, []string{s.Stream, s.cursorsKey()}, args...).Bool()
+	if err != nil && strings.Contains(err.Error(), "OOM ") {
+		if err = s.trim(ctx); err == nil {
+			written, err = appendBatch.Run(ctx, s.Client, []string{s.Stream, s.cursorsKey()}, args...).Bool()
+		}
+	}
 	if err != nil {
 		return fmt.Errorf("append to stream %s: %w", s.Stream, err)
 	} else if !written {
 		return analytics.ErrCursorMoved
 	}
 	return nil
+}
+
+// trim drops the entries beyond MaxLength, which a full server does not let XADD do. It is not
+// part of appendBatch, because the server ignores its memory limit once a script has written.
+func (s *Sink) trim(ctx context.Context) error {
+	for {
+		if dropped, err := s.Client.XTrimMaxLenApprox(ctx, s.Stream, s.MaxLength, 0).Result(); err != nil || dropped == 0 {
+			return err
+		}
+	}
 }

@@ -46,7 +46,7 @@ type File struct {
 	Database Secret   `yaml:"database"`
 	Parquet  *Parquet `yaml:"parquet"`
 	Redis    *Redis   `yaml:"redis"`
-	// WebhookState holds the cursors of the webhooks.
+	// WebhookState holds the cursors, logs and dead letters of the webhooks.
 	WebhookState config.Target `yaml:"webhook_state"`
 	Webhooks     []Webhook     `yaml:"webhooks"`
 }
@@ -63,6 +63,8 @@ type Parquet struct {
 
 	// FlushInterval is the longest time for which events are collected for one file.
 	FlushInterval timetext.Setting `yaml:"flush_interval"`
+	// Compact merges the files of past dates. By default it is on, unless v0.3.0 began the directory.
+	Compact *bool `yaml:"compact,omitempty"`
 }
 
 // Redis configures Redis or Valkey.
@@ -71,6 +73,8 @@ type Redis struct {
 	// Stream is the key of the event stream. Without it, no events are written.
 	Stream    string `yaml:"stream"`
 	MaxLength int64  `yaml:"max_length"`
+	// FromHead omits the events from before the stream's first start.
+	FromHead bool `yaml:"from_head"`
 }
 
 // Webhook configures one receiver.
@@ -86,6 +90,8 @@ type Webhook struct {
 	Kinds []string `yaml:"kinds"`
 	// FromHead omits the events from before the webhook's first start.
 	FromHead bool `yaml:"from_head"`
+	// DeadLetters sets an event aside if the receiver keeps rejecting it, so that later ones are sent.
+	DeadLetters bool `yaml:"dead_letters"`
 }
 
 // Load reads a file, fills in defaults and resolves paths against the file's directory.

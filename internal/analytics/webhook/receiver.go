@@ -1,7 +1,6 @@
 package webhook
 
 import (
-	"bytes"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -17,6 +16,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
@@ -29,6 +29,9 @@ const (
 	requestTimeout = 15 * time.Second
 	// minSecretBytes is the minimum of the Standard Webhooks specification.
 	minSecretBytes = 24
+	// maxRetryAfter is the longest delay in the specification's retry schedule.
+	maxRetryAfter = 24 * time.Hour
+	excerptBytes  = 200
 )
 
 // receiver sends signed requests to one URL. Its errors omit the URL, which may hold a secret.
@@ -101,39 +104,89 @@ type payload struct {
 	Data      json.RawMessage `json:"data"`
 }
 
-func (r *receiver) send(ctx context.Context, e *edgereelv1.FeedEvent, cursor string) error {
+// newDelivery returns the first delivery of an event, with its body.
+func newDelivery(e *edgereelv1.FeedEvent, cursor string) (delivery, error) {
 	data, err := analytics.EventJSON(e)
 	if err != nil {
-		return err
+		return delivery{}, err
 	}
 	body, err := json.Marshal(payload{"ledger." + e.GetKind(), time.UnixMilli(e.GetTimeMs()).UTC(), cursor, data})
-	if err != nil {
-		return err
-	}
+	return delivery{ID: e.GetId(), Kind: e.GetKind(), Shard: e.GetShard(), Seq: e.GetSeq(), Cursor: cursor, Body: string(body)}, err
+}
+
+// attempt is the result of one request.
+type attempt struct {
+	// status is 0 without a response. err is nil if the receiver has accepted the event.
+	status int
+	err    error
+	// reason is for the brand, and therefore has nothing about the service's own network.
+	reason string
+	// retryAfter is zero unless the response has a valid Retry-After header.
+	retryAfter time.Time
+}
+
+// send makes one request. It returns an error if the attempt says nothing about the receiver.
+func (r *receiver) send(ctx context.Context, id, body string) (attempt, error) {
 	now := time.Now()
-	signature, err := r.sign(e.GetId(), now, body)
+	signature, err := r.sign(id, now, []byte(body))
 	if err != nil {
-		return err
+		return attempt{}, err
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, r.url, bytes.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, r.url, strings.NewReader(body))
 	if err != nil {
-		return err
+		return attempt{}, err
 	}
 	req.Header.Set("Content-Type", "application/json")
-	req.Header.Set(standardwebhooks.HeaderWebhookID, e.GetId())
+	req.Header.Set(standardwebhooks.HeaderWebhookID, id)
 	req.Header.Set(standardwebhooks.HeaderWebhookTimestamp, strconv.FormatInt(now.Unix(), 10))
 	req.Header.Set(standardwebhooks.HeaderWebhookSignature, signature)
 	res, err := r.client.Do(req)
 	if err != nil {
 		if withURL, ok := errors.AsType[*url.Error](err); ok {
-			return withURL.Err
+			err = withURL.Err
 		}
-		return err
+		return attempt{err: err, reason: networkReason(err)}, ctx.Err()
 	}
 	defer res.Body.Close()
-	_, _ = io.CopyN(io.Discard, res.Body, 64<<10) // so that the connection can be reused
-	if res.StatusCode/100 != 2 {
-		return fmt.Errorf("the receiver responded with status %d", res.StatusCode)
+	text, _ := io.ReadAll(io.LimitReader(res.Body, 64<<10)) // so that the connection can be reused
+	if res.StatusCode/100 == 2 {
+		return attempt{status: res.StatusCode}, nil
 	}
-	return nil
+	return attempt{
+		status: res.StatusCode, err: fmt.Errorf("the receiver responded with status %d", res.StatusCode),
+		reason: excerpt(text), retryAfter: parseRetryAfter(res.Header.Get("Retry-After"), time.Now()),
+	}, nil
+}
+
+func networkReason(err error) string {
+	if invalid, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return excerpt([]byte(invalid.Error()))
+	}
+	if _, ok := errors.AsType[*net.DNSError](err); ok {
+		return "the host name was not resolved"
+	}
+	if failure, ok := errors.AsType[net.Error](err); ok && failure.Timeout() {
+		return fmt.Sprintf("there was no response within %s", requestTimeout)
+	}
+	return "the connection failed"
+}
+
+// excerpt returns the start of a text as one printable line.
+func excerpt(text []byte) string {
+	words := strings.FieldsFunc(strings.ToValidUTF8(string(text[:min(len(text), excerptBytes)]), ""), func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) })
+	return strings.Join(words, " ")
+}
+
+// parseRetryAfter accepts a number of seconds or a date.
+func parseRetryAfter(header string, now time.Time) time.Time {
+	var delay time.Duration
+	if seconds, err := strconv.ParseUint(header, 10, 32); err == nil || errors.Is(err, strconv.ErrRange) {
+		delay = time.Duration(seconds) * time.Second
+	} else if date, err := http.ParseTime(header); err == nil {
+		delay = date.Sub(now)
+	}
+	if delay <= 0 {
+		return time.Time{}
+	}
+	return now.Add(min(delay, maxRetryAfter))
 }

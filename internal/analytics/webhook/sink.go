@@ -1,15 +1,16 @@
-// Package webhook delivers the change feed by the Standard Webhooks specification.
+// Package webhook delivers the change feed by the Standard Webhooks specification, and lets
+// brands operate their webhooks.
 //
 // A request and a cursor cannot be stored atomically, so delivery is at least once. An event
-// is sent only after the receiver has accepted all earlier events of its shard.
+// is sent only after all earlier events of its shard were accepted or stored as dead letters.
 package webhook
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/edgereel/edgereel/api"
@@ -26,14 +27,11 @@ const (
 	closeTimeout       = 5 * time.Second
 )
 
-// alwaysSent lists the kinds without which a receiver could not trust the others.
-var alwaysSent = []string{"rewind", "gap", "new_epoch", "clock_set_back"}
-
-// Sink implements analytics.Sink.
+// Sink implements analytics.Sink, analytics.Starting and analytics.Reporting.
 type Sink struct {
 	cfg      settings.Webhook
 	receiver *receiver
-	store    objectstore.Store
+	files    files
 	instance string
 	// shards is not modified after Prepare. Each value belongs to its shard's goroutine.
 	shards map[uint32]*position
@@ -41,19 +39,28 @@ type Sink struct {
 
 type position struct {
 	shard uint32
-	// stored is the state as of checked, and delivered is the cursor that has been reached since.
-	stored    state
-	checked   time.Time
-	delivered string
+	// stored is the state as of checked, and state has the progress since then.
+	stored, state state
+	checked       time.Time
+	// seq is the sequence of the cursor.
+	seq      uint64
+	disabled bool
+
+	// letters maps the names of the dead letters to their sequences. It is nil until this
+	// instance has the lease, and has loaded it together with the fields below.
+	letters    map[string]uint64
+	requests   []string
+	log        []delivery
+	logChanged bool
 }
 
-// New returns a sink that keeps its cursors in store.
+// New returns a sink that keeps its state in store.
 func New(cfg settings.Webhook, store objectstore.Store) (*Sink, error) {
 	r, err := newReceiver(cfg)
 	if err != nil {
 		return nil, fmt.Errorf("webhook %s: %w", cfg.Name, err)
 	}
-	return &Sink{cfg: cfg, receiver: r, store: store, instance: rand.Text(), shards: map[uint32]*position{}}, nil
+	return &Sink{cfg: cfg, receiver: r, files: filesOf(store, cfg.Name), instance: rand.Text(), shards: map[uint32]*position{}}, nil
 }
 
 // Prepare implements analytics.Sink.
@@ -69,37 +76,39 @@ func (s *Sink) Prepare(_ context.Context, shards []uint32) error {
 // Cursor implements analytics.Sink. It first saves the progress from before a failure.
 func (s *Sink) Cursor(ctx context.Context, shard uint32) (*edgereelv1.Cursor, error) {
 	p := s.shards[shard]
-	if p.delivered != p.stored.Cursor {
+	if p.state != p.stored || p.logChanged {
 		if err := s.checkpoint(ctx, p, leaseDuration); err != nil && !errors.Is(err, analytics.ErrCursorMoved) {
 			return nil, err
 		}
 	}
-	stored, err := loadState(ctx, s.store, s.cfg.Name, shard)
+	stored, err := s.files.state(ctx, shard)
 	if err != nil {
 		return nil, err
 	}
-	*p = position{shard: shard, stored: stored, delivered: stored.Cursor}
+	c, err := s.files.control(ctx)
+	if err != nil {
+		return nil, err
+	}
+	*p = position{shard: shard, stored: stored, state: stored, seq: seqOf(stored.Cursor), disabled: c.disables(s.receiver.url)}
 	return api.ParseCursor(stored.Cursor)
 }
 
-// Write implements analytics.Sink.
-func (s *Sink) Write(ctx context.Context, batch analytics.Batch) error {
-	p := s.shards[batch.From.GetShard()]
-	for _, e := range batch.Messages() {
-		if len(s.cfg.Kinds) > 0 && !slices.Contains(s.cfg.Kinds, e.GetKind()) && !slices.Contains(alwaysSent, e.GetKind()) {
-			continue
-		}
-		if err := s.checkpointIfDue(ctx, p); err != nil {
-			return err
-		}
-		cursor := api.FormatCursor(batch.CursorAfter(e))
-		if err := s.receiver.send(ctx, e, cursor); err != nil {
-			return fmt.Errorf("deliver event %d:%d: %w", e.GetShard(), e.GetSeq(), err)
-		}
-		p.delivered = cursor
+// Condition implements analytics.Reporting.
+func (s *Sink) Condition(shard uint32) analytics.Condition {
+	p := s.shards[shard]
+	c := analytics.Condition{Replays: p.state.Replays, SkippedSeqs: p.state.SkippedSeqs, DeadLetters: p.state.DeadLetters}
+	if p.letters != nil {
+		c.DeadLetters = uint64(len(p.letters))
 	}
-	p.delivered = api.FormatCursor(batch.GetCursor())
-	return s.checkpointIfDue(ctx, p)
+	switch d := p.state.Failing; {
+	case p.disabled:
+		c.Failure = errDisabled.Error()
+	case d.Status != 0:
+		c.Failure = fmt.Sprintf("deliver event %d:%d: the receiver responded with status %d", d.Shard, d.Seq, d.Status)
+	case d.ID != "":
+		c.Failure = fmt.Sprintf("deliver event %d:%d: %s", d.Shard, d.Seq, d.Reason)
+	}
+	return c
 }
 
 func (s *Sink) checkpointIfDue(ctx context.Context, p *position) error {
@@ -109,25 +118,66 @@ func (s *Sink) checkpointIfDue(ctx context.Context, p *position) error {
 	return s.checkpoint(ctx, p, leaseDuration)
 }
 
-// checkpoint saves the progress and takes the lease. It returns ErrCursorMoved if another
-// instance is delivering, or if a replay was requested.
+// checkpoint saves the progress, takes the lease and learns of commands. It returns
+// ErrCursorMoved if another instance is delivering, or if a replay was requested.
 func (s *Sink) checkpoint(ctx context.Context, p *position, lease time.Duration) error {
-	current, err := loadState(ctx, s.store, s.cfg.Name, p.shard)
-	if err != nil {
+	current, err := s.files.state(ctx, p.shard)
+	if errors.Is(err, analytics.ErrEmpty) {
+		return analytics.ErrCursorMoved
+	} else if err != nil {
 		return err
+	}
+	if p.logChanged {
+		if err := s.files.save(ctx, logName(p.shard), p.log); err != nil {
+			return err
+		}
+		p.logChanged = false
 	}
 	left := time.Until(current.LeaseEnd)
 	taken := current.Owner != s.instance && left > 0 && left < 2*leaseDuration // a longer lease is from a wrong clock
-	if taken || current.Cursor != p.stored.Cursor || current.Replay != p.stored.Replay {
+	if taken || current.Cursor != p.stored.Cursor || current.Replay != p.stored.Replay || current.Owner != p.stored.Owner {
 		return analytics.ErrCursorMoved
 	}
-	if current.Cursor != p.delivered || current.Owner != s.instance || (lease-left).Abs() > leaseDuration/3 {
-		current.Cursor, current.Owner, current.LeaseEnd = p.delivered, s.instance, time.Now().Add(lease)
-		if err := current.save(ctx, s.store, stateName(s.cfg.Name, p.shard)); err != nil {
+	if err := s.refresh(ctx, p); err != nil {
+		return err
+	}
+	if p.state != p.stored || current.Owner != s.instance || (lease-left).Abs() > leaseDuration/3 {
+		next := p.state
+		next.Owner, next.LeaseEnd = s.instance, time.Now().Add(lease)
+		if err := s.files.save(ctx, stateName(p.shard), next); err != nil {
+			return err
+		}
+		p.state = next
+	}
+	p.stored, p.checked = p.state, time.Now()
+	return nil
+}
+
+// refresh reads what commands and earlier owners of the shard have stored.
+func (s *Sink) refresh(ctx context.Context, p *position) error {
+	c, err := s.files.control(ctx)
+	if err != nil {
+		return err
+	}
+	if p.letters == nil || c.Revision != p.state.Revision {
+		if p.requests, err = s.files.list(ctx, requestDirOf(p.shard)); err != nil {
 			return err
 		}
 	}
-	p.stored, p.checked = current, time.Now()
+	if p.letters == nil {
+		names, err := s.files.list(ctx, deadDirOf(p.shard))
+		if err = cmp.Or(err, s.files.load(ctx, logName(p.shard), &p.log)); err != nil {
+			return err
+		}
+		p.letters = map[string]uint64{}
+		for _, name := range names {
+			_, p.letters[name], _ = parseLetterName(name)
+		}
+	}
+	if c.Revision != p.state.Revision {
+		p.state.Revision, p.state.RetryAfter = c.Revision, time.Time{}
+	}
+	p.disabled, p.state.DeadLetters = c.disables(s.receiver.url), uint64(len(p.letters))
 	return nil
 }
 
@@ -140,8 +190,8 @@ func (s *Sink) Close() (err error) {
 		if p.stored.Owner != s.instance {
 			continue
 		}
-		if failed := s.checkpoint(ctx, p, 0); !errors.Is(failed, analytics.ErrCursorMoved) {
-			err = errors.Join(err, failed)
+		if failure := s.checkpoint(ctx, p, 0); !errors.Is(failure, analytics.ErrCursorMoved) {
+			err = errors.Join(err, failure)
 		}
 	}
 	return err

@@ -128,6 +128,13 @@ export interface ListRoundsResponse { coverage: ReportCoverage; rounds: Reported
 export interface GetRoundRequest { round: string; pageToken: string }
 export interface ReportedStep { epoch: number; seq: string; kind: string; timeMs: string; roundWinMinor: string; balanceMinor: string; step: string; action: number; choice: number; output: string; unitStake: string; roundWinFraction: string; carriedMinor: string }
 export interface GetRoundResponse { coverage: ReportCoverage; round: ReportedRound; steps: ReportedStep[]; nextPageToken: string; casinoRound: string }
+export interface ListWebhooksRequest {  }
+export interface WebhookDelivery { id: string; kind: string; shard: number; seq: string; cursor: string; outcome: string; attempts: number; timeMs: string; durationMs: string; status: number; reason: string; body: string }
+export interface WebhookShard { shard: number; seq: string; deadLetters: number; skippedSeqs: string; failing: WebhookDelivery; retryAfterMs: string; active: boolean }
+export interface Webhook { name: string; operator: string; kinds: string[]; keepsDeadLetters: boolean; disabledMs: string; shards: WebhookShard[] }
+export interface ListWebhooksResponse { webhooks: Webhook[] }
+export interface ListWebhookDeliveriesRequest { webhook: string; deadLetters: boolean; onlyFailed: boolean; limit: number; pageToken: string }
+export interface ListWebhookDeliveriesResponse { deliveries: WebhookDelivery[]; nextPageToken: string }
 export interface ListTrafficBlocksRequest {  }
 export interface TrafficBlock { target: string; cause: string; expiresMs: string; calls: string }
 export interface ListTrafficBlocksResponse { blocks: TrafficBlock[] }
@@ -210,6 +217,8 @@ export interface Procedures {
   "ReportService/ListTransactions": [ListTransactionsRequest, ListTransactionsResponse];
   "ReportService/ListRounds": [ListRoundsRequest, ListRoundsResponse];
   "ReportService/GetRound": [GetRoundRequest, GetRoundResponse];
+  "WebhookService/ListWebhooks": [ListWebhooksRequest, ListWebhooksResponse];
+  "WebhookService/ListWebhookDeliveries": [ListWebhookDeliveriesRequest, ListWebhookDeliveriesResponse];
   "TrafficService/ListTrafficBlocks": [ListTrafficBlocksRequest, ListTrafficBlocksResponse];
   "BackupService/GetBackup": [GetBackupRequest, GetBackupResponse];
   "StudioService/ListStudios": [ListStudiosRequest, ListStudiosResponse];

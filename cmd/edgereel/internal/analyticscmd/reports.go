@@ -65,7 +65,8 @@ func (in *instance) serveReports(store *sqlstore.Store) error {
 	}
 	cache, err := in.openCache(secret)
 	if err != nil {
-		return fmt.Errorf("redis.url: %w", err)
+		in.log.Warn("reports are cached in memory, because redis.url is misconfigured", "error", err)
+		cache = reports.NewMemoryCache()
 	}
 	in.api.Handle(reports.Path, (&reports.Service{Store: store, Cache: cache, Secret: secret, Logger: in.log}).Handler())
 	return nil

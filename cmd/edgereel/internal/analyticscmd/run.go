@@ -5,7 +5,6 @@ package analyticscmd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
@@ -13,17 +12,15 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/analytics"
 	"github.com/edgereel/edgereel/internal/analytics/settings"
-	"github.com/edgereel/edgereel/internal/analytics/webhook"
-	"github.com/edgereel/edgereel/internal/backup/target"
 )
 
 // Commands implements cli.Analytics.
 type Commands struct{}
 
-// instance holds the parts of a running service.
+// instance holds the parts of a running service. Each sink has an instance of its own, which
+// belongs to the goroutine that opens it.
 type instance struct {
 	cfg       *settings.File
 	log       *slog.Logger
@@ -33,16 +30,18 @@ type instance struct {
 	closers []io.Closer
 }
 
-// Run runs the service until ctx is done. It starts even if the cluster or a sink is down.
+// Run runs the service until ctx is done. It starts even if the cluster or a sink is down, or
+// some sinks are misconfigured.
 func (Commands) Run(ctx context.Context, cfg *settings.File, log *slog.Logger) (err error) {
 	in := &instance{cfg: cfg, log: log, api: http.NewServeMux()}
-	defer func() {
-		for _, c := range slices.Backward(in.closers) {
-			err = errors.Join(err, c.Close())
-		}
-	}()
+	defer func() { err = errors.Join(err, in.Close()) }()
 	if _, err := in.token(); err != nil {
 		return err
+	}
+	if cfg.Listen != "" {
+		if err := in.serveWebhooks(ctx); err != nil {
+			return err
+		}
 	}
 	if err := in.openSinks(ctx); err != nil {
 		return err
@@ -60,14 +59,11 @@ func (Commands) Run(ctx context.Context, cfg *settings.File, log *slog.Logger) (
 	return work.Wait()
 }
 
-// Replay makes a webhook continue after a cursor.
-func (Commands) Replay(ctx context.Context, cfg *settings.File, name string, after *edgereelv1.Cursor) error {
-	if !slices.ContainsFunc(cfg.Webhooks, func(w settings.Webhook) bool { return w.Name == name }) {
-		return fmt.Errorf("the configuration has no webhook named %q", name)
+// Close closes what the instance has opened, in reverse order.
+func (in *instance) Close() (err error) {
+	for _, c := range slices.Backward(in.closers) {
+		err = errors.Join(err, c.Close())
 	}
-	store, err := target.Open(cfg.WebhookState)
-	if err != nil {
-		return err
-	}
-	return errors.Join(webhook.Replay(ctx, store, name, after), store.Close())
+	in.closers = nil
+	return err
 }

@@ -16,8 +16,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/edgereel/edgereel/api"
-	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/bench"
 	"github.com/edgereel/edgereel/internal/analytics"
 	"github.com/edgereel/edgereel/internal/analytics/settings"
@@ -27,7 +26,7 @@ import (
 type Analytics interface {
 	bench.Postgres
 	Run(ctx context.Context, cfg *settings.File, log *slog.Logger) error
-	Replay(ctx context.Context, cfg *settings.File, webhook string, after *edgereelv1.Cursor) error
+	WithWebhooks(ctx context.Context, cfg *settings.File, use func(edgereelv1connect.WebhookServiceHandler) error) error
 }
 
 // WithAnalytics is the option of Main that supplies the analytics service.
@@ -37,7 +36,11 @@ func WithAnalytics(a Analytics) kong.Option { return kong.BindTo(a, (*Analytics)
 type analyticsGroup struct {
 	Run    analyticsRun    `cmd:"" help:"Copy the change feed into the configured sinks."`
 	Status analyticsStatus `cmd:"" help:"Show the progress of a running service."`
-	Replay analyticsReplay `cmd:"" help:"Send a webhook's events again from a cursor."`
+	Webhooks analyticsWebhooks `cmd:"" help:"Show whether a brand's webhooks are delivering."`
+	Deliveries analyticsDeliveries `cmd:"" help:"List a webhook's newest deliveries or its dead letters."`
+	Redeliver analyticsRedeliver `cmd:"" help:"Send a webhook's dead letters again, or discard them."`
+	Replay analyticsReplay `cmd:"" help:"Send a webhook's events again from a time or a cursor."`
+	Resume analyticsResume `cmd:"" help:"Continue a webhook after status 410 or Retry-After."`
 }
 
 type analyticsRun struct {
@@ -47,8 +50,9 @@ type analyticsRun struct {
 
 // Help is shown by --help.
 func (*analyticsRun) Help() string {
-	return `Runs until SIGINT or SIGTERM. It retries while the cluster or a sink is down. It
-can be killed at any time, and several instances can share the same sinks.
+	return `Runs until SIGINT or SIGTERM. It retries while the cluster or a sink is down or a
+sink is misconfigured. It can be killed at any time, and several instances can share
+the same sinks.
 
 Exit codes: 0 stopped by a signal, 1 could not start, 2 invalid configuration file.
 
@@ -80,8 +84,8 @@ type analyticsStatus struct {
 
 // Help is shown by --help.
 func (*analyticsStatus) Help() string {
-	return `Exit codes: 0 all sinks work, 10 a sink is failing or has not started, 1 the service
-does not respond.
+	return `Exit codes: 0 all sinks work, 10 a sink is failing, has dead letters or has not
+started, 1 the service does not respond.
 
 Example:
 
@@ -131,7 +135,7 @@ func (c *analyticsStatus) fetch(ctx context.Context) (status analytics.Status, e
 
 func printSinks(out io.Writer, sinks []analytics.SinkStatus) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "SINK\tSHARD\tSTORED\tHEAD\tLAG\tREWINDS\tGAPS\tSTATE")
+	fmt.Fprintln(table, "SINK\tSHARD\tSTORED\tHEAD\tLAG\tREWINDS\tGAPS\tSTART\tREPEATS\tSKIPPED\tSTATE")
 	for _, s := range sinks {
 		state := "ok"
 		if s.Error != "" {
@@ -139,57 +143,8 @@ func printSinks(out io.Writer, sinks []analytics.SinkStatus) error {
 		} else if s.HeadSeq == 0 {
 			state = "starting"
 		}
-		fmt.Fprintf(table, "%s\t%d\t%d\t%d\t%s\t%d\t%d\t%s\n", s.Sink, s.Shard, s.Seq, s.HeadSeq, time.Duration(s.LagMS/1000)*time.Second, s.Rewinds, s.Gaps, state)
+		fmt.Fprintf(table, "%s\t%d\t%d\t%d\t%s\t%d\t%d\t%d\t%d\t%d\t%s\n", s.Sink, s.Shard, s.Seq, s.HeadSeq, time.Duration(s.LagMS/1000)*time.Second,
+			s.Rewinds, s.Gaps, s.StartSeq, s.Repeats+s.Replays, s.SkippedSeqs, state)
 	}
 	return table.Flush()
-}
-
-type analyticsReplay struct {
-	Config  string `help:"The service's configuration file." placeholder:"FILE" required:"" type:"path"`
-	Webhook string `help:"The webhook's name." placeholder:"NAME" required:""`
-	After   string `help:"The cursor of a delivered message, or SHARD:SEQ." placeholder:"CURSOR" required:""`
-	JSON    bool   `help:"Print JSON, see docs/cli-json.md."`
-}
-
-type webhookReplayReport struct {
-	Schema   int    `json:"schema"`
-	Webhook  string `json:"webhook"`
-	Shard    uint32 `json:"shard"`
-	AfterSeq uint64 `json:"after_seq"`
-}
-
-// Help is shown by --help.
-func (*analyticsReplay) Help() string {
-	return `Moves the webhook's cursor in one shard, while the service is running or stopped.
-The messages keep their ids. A later cursor skips events, such as one that the
-receiver always rejects.
-
-Example:
-
-  edgereel analytics replay --config analytics.yaml --webhook acme --after 1:0`
-}
-
-// Run requests the replay.
-func (c *analyticsReplay) Run(ctx context.Context, std *streams, service Analytics) error {
-	cfg, err := settings.Load(c.Config)
-	if err != nil {
-		return usage("%w", err)
-	}
-	text := c.After
-	if strings.Count(text, ":") == 1 {
-		text = strings.Replace(text, ":", ":0:", 1) + ":"
-	}
-	after, err := api.ParseCursor(text)
-	if err != nil {
-		return usage("--after must be the cursor of a message, or SHARD:SEQ")
-	}
-	if err := service.Replay(ctx, cfg, c.Webhook, after); err != nil {
-		return err
-	}
-	noteChange(ctx)
-	if c.JSON {
-		return printJSON(std.out, webhookReplayReport{1, c.Webhook, after.GetShard(), after.GetSeq()})
-	}
-	fmt.Fprintf(std.out, "Webhook %s continues after sequence %d of shard %d.\n", c.Webhook, after.GetSeq(), after.GetShard())
-	return nil
 }

@@ -101,12 +101,17 @@ func (c *ledgerFollow) follow(ctx context.Context, out io.Writer, feed *client.F
 			return err
 		}
 	}
+	if c.FromHead && len(c.Shard) == 0 && len(cursors) == 0 {
+		if err := c.startAtHeads(ctx, feed, shards, cursors); err != nil {
+			return err
+		}
+	}
 	batches := make(chan analytics.Batch)
 	readers, ctx := errgroup.WithContext(ctx)
 	for _, shard := range shards {
 		req := &edgereelv1.FollowRequest{
 			After: cmp.Or(cursors[shard], &edgereelv1.Cursor{Shard: shard}), Operator: c.Operator, WithOutput: c.WithOutput,
-			FromHead: c.FromHead && (len(c.Shard) > 0 || !analytics.AddedLater(shard, slices.Collect(maps.Keys(cursors)))),
+			FromHead: c.FromHead && len(c.Shard) > 0,
 		}
 		readers.Go(func() error { return c.readShard(ctx, feed, req, len(shards), batches) })
 	}
@@ -123,6 +128,19 @@ func (c *ledgerFollow) follow(ctx context.Context, out io.Writer, feed *client.F
 		}
 	}
 	return cmp.Or(err, readers.Wait())
+}
+
+// startAtHeads saves a cursor for all shards at once. A shard without one was therefore added
+// later, and is read from its beginning.
+func (c *ledgerFollow) startAtHeads(ctx context.Context, feed *client.Feed, shards []uint32, cursors map[uint32]*edgereelv1.Cursor) error {
+	heads, err := analytics.Seeker{Feed: feed, Operator: c.Operator}.Heads(ctx, shards)
+	if err != nil {
+		return err
+	}
+	for _, head := range heads {
+		cursors[head.GetShard()] = head
+	}
+	return c.saveCursors(cursors)
 }
 
 func (c *ledgerFollow) readShard(ctx context.Context, feed *client.Feed, req *edgereelv1.FollowRequest, knownShards int, batches chan<- analytics.Batch) error {
@@ -164,6 +182,14 @@ func (c *ledgerFollow) printBatch(out io.Writer, batch analytics.Batch, cursors 
 	if file, ok := out.(*os.File); ok {
 		_ = file.Sync() // fails for a pipe or a terminal
 	}
+	return c.saveCursors(cursors)
+}
+
+func (c *ledgerFollow) saveCursors(cursors map[uint32]*edgereelv1.Cursor) error {
+	if c.CursorFile == "" {
+		return nil
+	}
+	var lines bytes.Buffer
 	for _, shard := range slices.Sorted(maps.Keys(cursors)) {
 		fmt.Fprintln(&lines, api.FormatCursor(cursors[shard]))
 	}
