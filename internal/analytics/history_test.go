@@ -3,12 +3,14 @@ package analytics_test
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"iter"
 	"log/slog"
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/edgereel/edgereel/api"
@@ -40,23 +42,12 @@ func (h history) restored(kept int, cluster string, last int) history {
 	return h
 }
 
-func (h history) ids() (ids []string) {
-	for _, e := range h.events {
-		ids = append(ids, e.GetId())
-	}
-	return ids
-}
+func (h history) ids() []string { return idsOf(h.events) }
 
 func (history) Shards(context.Context) ([]uint32, error) { return []uint32{1}, nil }
 
 func (h history) next(from *edgereelv1.Cursor) analytics.Batch {
-	res, seq := &edgereelv1.FollowResponse{HeadSeq: uint64(len(h.events))}, from.GetSeq()
-	for _, e := range slices.Concat(from.GetEpochs(), h.epochs) {
-		same := func(other *edgereelv1.EpochStart) bool { return api.SameEpoch(e, other) }
-		if len(from.GetEpochs()) > 0 && slices.ContainsFunc(h.epochs, same) != slices.ContainsFunc(from.GetEpochs(), same) {
-			seq = min(seq, e.GetFirstSeq()-1)
-		}
-	}
+	res, seq := &edgereelv1.FollowResponse{HeadSeq: uint64(len(h.events))}, sharedSeq(from, h.epochs)
 	if seq < from.GetSeq() {
 		res.Rewind = &edgereelv1.Rewind{KeptSeq: seq, LostToSeq: from.GetSeq()}
 	} else {
@@ -82,6 +73,11 @@ func (h history) Follow(ctx context.Context, req *edgereelv1.FollowRequest) iter
 // copyTo writes the history to a sink, up to its end or to the first error.
 func (h history) copyTo(ctx context.Context, sink analytics.Sink) error {
 	from, err := sink.Cursor(ctx, 1)
+	if errors.Is(err, analytics.ErrEmpty) {
+		if err = sink.(analytics.Starting).Start(ctx, nil); err == nil {
+			from, err = sink.Cursor(ctx, 1)
+		}
+	}
 	for atHead := false; err == nil && !atHead; {
 		b := h.next(from)
 		from, atHead, err = b.GetCursor(), b.GetCursor().GetSeq() == b.GetHeadSeq(), sink.Write(ctx, b)
@@ -111,4 +107,10 @@ func wantIDs(t *testing.T, what string, got, want []string) {
 	if !slices.Equal(got, want) {
 		t.Fatalf("%s: got %d events, want %d\n got %.6s\nwant %.6s", what, len(got), len(want), got, want)
 	}
+}
+
+// pause lets virtual time pass, and waits until the service is idle.
+func pause(t *testing.T, d time.Duration) {
+	wait.For(t.Context(), d)
+	synctest.Wait()
 }

@@ -13,8 +13,10 @@ import (
 )
 
 const (
-	// probesPerShard sets how exactly Seeker.newest cuts all shards at the same time.
-	probesPerShard = 8
+	// stridesPerShard sets how exactly Seeker.newest cuts all shards at the same time.
+	stridesPerShard = 8
+	// recordsPerEvent bounds its search if few records have an event, as in a small brand's feed.
+	recordsPerEvent = 16
 	// firstStride is the number of records in a full response of the feed.
 	firstStride = 4096
 )
@@ -92,12 +94,13 @@ func (s Seeker) Before(ctx context.Context, from *edgereelv1.Cursor, timeMS int6
 // tail is the end of a shard, which Seeker.newest extends backwards.
 type tail struct {
 	start *edgereelv1.Cursor
-	// timeMS is about the time of the first event after start.
+	// timeMS is the time of the oldest event that has been seen after start.
 	timeMS int64
-	stride uint64
+	// idle counts the records without an event directly after start. A step can be that long.
+	idle uint64
 }
 
-// newest returns the positions after which the shards together have about count events. It keeps
+// newest returns the positions after which the shards together have nearly count events. It keeps
 // extending the tail that begins latest, so that a busy shard gets a larger share than an idle one.
 func (s Seeker) newest(ctx context.Context, shards []uint32, count uint64) (starts []*edgereelv1.Cursor, _ error) {
 	heads, err := s.Heads(ctx, shards)
@@ -106,23 +109,28 @@ func (s Seeker) newest(ctx context.Context, shards []uint32, count uint64) (star
 	}
 	var tails []*tail
 	var records uint64
-	quota := max(1, count/uint64(probesPerShard*len(shards)))
 	for _, head := range heads {
-		tails, records = append(tails, &tail{head, math.MaxInt64, quota}), records+head.GetSeq()
+		tails, records = append(tails, &tail{start: head, timeMS: math.MaxInt64}), records+head.GetSeq()
 	}
 	if records <= count {
 		return nil, nil
 	}
-	for found := uint64(0); found < count; {
-		latest := slices.MaxFunc(tails, func(a, b *tail) int { return cmp.Compare(a.timeMS, b.timeMS) })
-		if latest.timeMS == math.MinInt64 {
-			break
-		}
-		events, err := s.extend(ctx, latest, quota)
-		if err != nil {
+	stride, growing := max(1, count/uint64(stridesPerShard*len(shards))), slices.Clone(tails)
+	limit := recordsPerEvent * max(count, uint64(firstStride*len(shards)))
+	for found, read := uint64(0), uint64(0); len(growing) > 0 && found+stride <= count && read < limit; {
+		t := slices.MaxFunc(growing, func(a, b *tail) int { return cmp.Compare(a.timeMS, b.timeMS) })
+		records := min(max(stride, t.idle), t.start.GetSeq())
+		longer, events, err := s.extend(ctx, *t, records)
+		switch {
+		case err != nil && !isPruned(err):
 			return nil, err
+		case records > stride && (err != nil || events > stride):
+			t.idle = 0 // the long step went too far
+		case err != nil || records == 0:
+			growing = slices.DeleteFunc(growing, func(other *tail) bool { return other == t })
+		default:
+			*t, found, read = longer, found+events, read+records
 		}
-		found += events
 	}
 	for _, t := range tails {
 		starts = append(starts, t.start)
@@ -130,41 +138,27 @@ func (s Seeker) newest(ctx context.Context, shards []uint32, count uint64) (star
 	return starts, nil
 }
 
-// extend tries to add about quota events to a tail, and estimates how many it has added. Records
-// can have no event, so it adapts the stride. A tail that cannot grow gets the earliest time.
-func (s Seeker) extend(ctx context.Context, t *tail, quota uint64) (events uint64, _ error) {
+// extend returns a tail with some more records, and the number of their events.
+func (s Seeker) extend(ctx context.Context, t tail, records uint64) (_ tail, events uint64, _ error) {
 	end := t.start.GetSeq()
-	start := BackTo(t.start, end-min(end, t.stride))
-	res, err := s.probe(ctx, start, false)
-	if err != nil && !isPruned(err) {
-		return 0, err
-	}
-	for _, e := range res.GetEvents() {
-		if e.GetSeq() <= end {
-			events++
+	start := BackTo(t.start, end-records)
+	for res, err := range s.Feed.Follow(ctx, &edgereelv1.FollowRequest{After: start, Operator: s.Operator}) {
+		if err != nil {
+			return t, 0, fmt.Errorf("read shard %d: %w", start.GetShard(), err)
+		}
+		for _, e := range res.GetEvents() {
+			if e.GetSeq() <= end {
+				events, t.timeMS = events+1, min(t.timeMS, e.GetTimeMs())
+			}
+		}
+		if t.timeMS = min(t.timeMS, cmp.Or(res.GetWatermarkMs(), t.timeMS)); res.GetCursor().GetSeq() >= min(end, res.GetHeadSeq()) {
+			break
 		}
 	}
-	if read := min(end, res.GetCursor().GetSeq()); read > start.GetSeq() {
-		events = events * (end - start.GetSeq()) / (read - start.GetSeq())
+	if t.start, t.idle = start, t.idle+records; events > 0 {
+		t.idle = 0
 	}
-	switch {
-	case (err != nil || events > 2*quota) && t.stride > quota:
-		t.stride /= 2
-		return 0, nil
-	case err != nil:
-		t.timeMS = math.MinInt64
-		return 0, nil //nolint:nilerr // the records before the tail are pruned
-	case start.GetSeq() == 0:
-		t.timeMS = math.MinInt64
-	case len(res.GetEvents()) > 0:
-		t.timeMS = min(t.timeMS, res.GetEvents()[0].GetTimeMs())
-	default:
-		t.timeMS = min(t.timeMS, cmp.Or(res.GetWatermarkMs(), t.timeMS))
-	}
-	if t.start = start; 2*events < quota {
-		t.stride *= 2
-	}
-	return events, nil
+	return t, events, nil
 }
 
 // Check returns an error if the feed would not continue after a cursor.

@@ -142,9 +142,11 @@ func (s *Service) prepare(ctx context.Context, p *Pipeline, starts *[]*edgereelv
 	s.mu.Unlock()
 	s.retry(ctx, starting, func() (err error) {
 		if p.Sink == nil {
-			if p.Sink, err = p.Open(); err != nil {
+			sink, err := p.Open()
+			if err != nil {
 				return fmt.Errorf("the sink is misconfigured: %w", err)
 			}
+			p.Sink = sink
 		}
 		if shards, err = p.Feed.Shards(ctx); err != nil {
 			return fmt.Errorf("list the shards: %w", err)

@@ -15,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/internal/analytics"
 	"github.com/edgereel/edgereel/internal/analytics/parquetsink"
 	"github.com/edgereel/edgereel/internal/analytics/settings"
+	"github.com/edgereel/edgereel/internal/analytics/webhook"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
@@ -129,4 +130,21 @@ func TestSettings(t *testing.T) {
 			t.Errorf("with %q: got %v, want %q", c.replacement, err, c.problem)
 		}
 	}
+}
+
+func TestService_AMisconfiguredSinkStartsOnceItIsRepaired(t *testing.T) {
+	withBrand(t, func(t *testing.T, b *brand) {
+		lake, ids := newDir(t), b.ledger.add(1, "deposit")
+		b.cfg.Secret = settings.Secret{File: filepath.Join(t.TempDir(), "crm.secret")}
+		service, stop := start(t,
+			analytics.Pipeline{Name: "crm", Feed: b.ledger, Open: func() (analytics.Sink, error) { return webhook.New(b.cfg, b.store) }},
+			analytics.Pipeline{Name: "parquet", Feed: b.ledger, Sink: parquetsink.New(lake, 0)})
+		defer stop()
+		wantIDs(t, "the requests without a secret", b.within(time.Minute), nil)
+		wantError(t, service, "crm.secret")
+		wantIDs(t, "the other sink", storedIDs(t, lake, "events/"), ids)
+		check(t, os.WriteFile(b.cfg.Secret.File, []byte(newSecret), 0o600))
+		wantIDs(t, "the requests with it", b.within(time.Minute), ids)
+		wantError(t, service, "")
+	})
 }

@@ -15,7 +15,7 @@ import (
 
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
-	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/analytics"
 	"github.com/edgereel/edgereel/internal/analytics/settings"
 	"github.com/edgereel/edgereel/internal/analytics/webhook"
@@ -98,9 +98,11 @@ func TestWebhook(t *testing.T) {
 	got, cursors := r.take()
 	wantIDs(t, "deliveries with two retries", got, slices.Concat(ids[:5], ids[4:10], ids[9:]))
 
-	after, err := api.ParseCursor(cursors[2])
+	_, err := first.ClaimScope(ctx, analytics.ScopeOf("acme"))
 	check(t, err)
-	check(t, webhook.Replay(ctx, store, "acme", after))
+	service := webhook.Service{Local: true, Webhooks: []settings.Webhook{{Name: "acme", Operator: "acme"}}, Store: func() (objectstore.Store, error) { return store, nil }}
+	_, err = service.ReplayWebhook(ctx, &edgereelv1.ReplayWebhookRequest{Webhook: "acme", After: cursors[2]})
+	check(t, err)
 	check(t, a.copyTo(ctx, first))
 	got, _ = r.take()
 	wantIDs(t, "the replay", got, ids[3:])

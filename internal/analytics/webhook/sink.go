@@ -141,7 +141,7 @@ func (s *Sink) checkpoint(ctx context.Context, p *position, lease time.Duration)
 	if err := s.refresh(ctx, p); err != nil {
 		return err
 	}
-	if p.state != p.stored || current.Owner != s.instance || (lease-left).Abs() > leaseDuration/3 {
+	if p.state != p.stored || current.Owner != s.instance || lease == 0 || (lease-left).Abs() > leaseDuration/3 {
 		next := p.state
 		next.Owner, next.LeaseEnd = s.instance, time.Now().Add(lease)
 		if err := s.files.save(ctx, stateName(p.shard), next); err != nil {

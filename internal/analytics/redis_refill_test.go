@@ -1,0 +1,134 @@
+package analytics_test
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/edgereel/edgereel/internal/analytics"
+	"github.com/edgereel/edgereel/internal/analytics/redissink"
+	"github.com/edgereel/edgereel/internal/testkit/servers"
+)
+
+func connectRedis(t *testing.T, url string) *redis.Client {
+	t.Helper()
+	client, err := redissink.Connect(url)
+	check(t, err)
+	t.Cleanup(func() { client.Close() })
+	return client
+}
+
+func streamEvents(t *testing.T, server *redis.Client) (events []*event) {
+	t.Helper()
+	entries, err := server.XRange(t.Context(), "events", "-", "+").Result()
+	check(t, err)
+	for _, entry := range entries {
+		events = append(events, parseEvent(t, []byte(entry.Values["event"].(string))))
+	}
+	return events
+}
+
+func TestRedis_Refill(t *testing.T) {
+	url := servers.Redis(t).URL
+	run := func(name string, test func(t *testing.T, l *ledger, server *redis.Client, p analytics.Pipeline)) {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				l, server := newLedger(2), connectRedis(t, url)
+				check(t, server.FlushAll(t.Context()).Err())
+				test(t, l, server, analytics.Pipeline{Name: "redis", Feed: l, Sink: &redissink.Sink{Client: server, Stream: "events", MaxLength: 160}})
+			})
+		})
+	}
+	run("only what the stream keeps", func(t *testing.T, l *ledger, server *redis.Client, p analytics.Pipeline) {
+		service, stop := start(t, p)
+		defer stop()
+		pause(t, time.Minute)
+		l.change(func() { l.down = true })
+		var newest []string
+		for hour := range 100 { // shard 1 is nine times as busy, and half of its records have no event
+			l.pass(time.Hour)
+			if ids := slices.Concat(l.add(1, deposits(18)...), l.add(2, deposits(2)...)); hour >= 94 {
+				newest = append(newest, ids...)
+			}
+			l.add(1, make([]string, 18)...)
+		}
+		check(t, server.FlushAll(t.Context()).Err())
+		l.change(func() { l.down = false })
+		pause(t, 2*time.Minute)
+		stored, status := idsOf(streamEvents(t, server)), service.Status()
+		if written := status.Sinks[0].Events + status.Sinks[1].Events; written < 120 || written > 240 || !status.OK {
+			t.Errorf("wrote %d of 2000 events to a stream that keeps 160: %+v", written, status)
+		}
+		if missing := slices.DeleteFunc(newest, func(id string) bool { return slices.Contains(stored, id) }); len(missing) > 0 {
+			t.Errorf("the stream lacks %d of the newest 120 events", len(missing))
+		}
+		if s := status.Sinks[0]; s.StartSeq == 0 || s.SkippedSeqs != s.StartSeq-1 || s.Repeats+status.Sinks[1].Repeats == 0 {
+			t.Errorf("the status does not show the refill: %+v", status)
+		}
+	})
+	run("not before the pruned records", func(t *testing.T, l *ledger, server *redis.Client, p analytics.Pipeline) {
+		ids := l.add(1, deposits(300)...)
+		l.add(2, make([]string, 3000)...)
+		l.change(func() { l.now.shards[0].prunedTo = 201 })
+		service, stop := start(t, p)
+		defer stop()
+		pause(t, time.Minute)
+		if wantIDs(t, "the stream", idsOf(streamEvents(t, server)), ids[200:]); !service.Status().OK {
+			t.Errorf("the status is %+v", service.Status())
+		}
+	})
+	run("from_head, and repeated loss", func(t *testing.T, l *ledger, server *redis.Client, p analytics.Pipeline) {
+		l.add(1, deposits(5)...)
+		p.FromHead = true
+		service, stop := start(t, p)
+		defer stop()
+		pause(t, time.Minute)
+		var want []string
+		for losses := range 4 {
+			want = append(want, l.add(1, deposits(2)...)...)
+			pause(t, 2*time.Minute)
+			wantIDs(t, "the stream", idsOf(streamEvents(t, server)), want)
+			if status := service.Status(); status.OK != (losses < 3) || strings.Contains(status.Sinks[0].Error, "lost its data") == status.OK {
+				t.Errorf("after %d losses: %+v", losses, status)
+			}
+			check(t, server.FlushAll(t.Context()).Err())
+		}
+		if pause(t, 15*time.Minute); !service.Status().OK {
+			t.Errorf("long after the last loss: %+v", service.Status())
+		}
+	})
+	run("a stream of v0.3.0 continues", func(t *testing.T, l *ledger, server *redis.Client, p analytics.Pipeline) {
+		ids := slices.Concat(l.add(1, deposits(3)...), l.add(2, "block"))
+		check(t, server.XAdd(t.Context(), &redis.XAddArgs{Stream: "events", Values: []string{"event", `{"id":"` + ids[0] + `"}`}}).Err())
+		check(t, server.HSet(t.Context(), "{events}:cursors", "filled", 1, "1", "1:1:2:"+ids[0]).Err())
+		p.FromHead = true
+		_, stop := start(t, p)
+		defer stop()
+		pause(t, time.Minute)
+		wantIDs(t, "the stream", sorted(idsOf(streamEvents(t, server))), sorted(ids))
+	})
+	run("a full server is trimmed", func(t *testing.T, l *ledger, server *redis.Client, p analytics.Pipeline) {
+		sink := p.Sink.(*redissink.Sink)
+		sink.MaxLength = 10_000
+		_, stop := start(t, p)
+		l.add(1, deposits(3000)...)
+		pause(t, time.Minute)
+		stop()
+		used, err := strconv.Atoi(server.InfoMap(t.Context(), "memory").Item("Memory", "used_memory"))
+		check(t, err)
+		check(t, server.ConfigSet(t.Context(), "maxmemory", strconv.Itoa(used-500_000)).Err())
+		last := l.add(1, "block")[0]
+		for _, sink.MaxLength = range []int64{10_000, 100} {
+			service, stop := start(t, p)
+			pause(t, 5*time.Second)
+			stop()
+			if stored := idsOf(streamEvents(t, server)); slices.Contains(stored, last) != (sink.MaxLength == 100) || service.Status().OK != (sink.MaxLength == 100) {
+				t.Errorf("with max_length %d, the stream has %d entries: %+v", sink.MaxLength, len(stored), service.Status())
+			}
+		}
+	})
+}
