@@ -521,6 +521,19 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="EdgereelAnalyticsDown", alertstate="firing", cluster="prod", severity="ticket"}', value: 1}
 
+  - name: a stream is lost three times, and a webhook has a dead letter
+    interval: 1m
+    input_series:
+      - {series: 'edgereel_analytics_repeats_total{cluster="prod", sink="redis", shard="1"}', values: '0x10 1x10 2x10 3x10'}
+      - {series: 'edgereel_analytics_dead_letters{cluster="prod", sink="webhook/acme", shard="2"}', values: '0x30 1x15'}
+    promql_expr_test:
+      - {eval_time: 30m, expr: 'ALERTS{alertname=~"EdgereelAnalytics.*", alertstate="firing"}'}
+      - eval_time: 40m
+        expr: 'ALERTS{alertname=~"EdgereelAnalytics.*", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelAnalyticsRepeating", alertstate="firing", cluster="prod", sink="redis", severity="ticket"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelAnalyticsDeadLetters", alertstate="firing", cluster="prod", sink="webhook/acme", severity="ticket"}', value: 1}
+
   - name: a filling state budget names its operator once
     interval: 1m
     input_series:

@@ -501,6 +501,21 @@ groups:
           summary: "The sink {{ $labels.sink }} of {{ $labels.cluster }} is more than 15 minutes behind."
           action: "Run `edgereel analytics status` to see the cause. The sink catches up by itself once that is fixed."
 
+      - alert: EdgereelAnalyticsRepeating
+        expr: max by (cluster, sink) (increase(edgereel_analytics_repeats_total[6h])) > 2.5
+        labels: {severity: ticket}
+        annotations:
+          summary: "The sink {{ $labels.sink }} of {{ $labels.cluster }} keeps losing its data."
+          action: "Check the sink's storage. For Redis, raise `maxmemory` or lower `max_length`, and use the policy `noeviction`."
+
+      - alert: EdgereelAnalyticsDeadLetters
+        expr: max by (cluster, sink) (edgereel_analytics_dead_letters) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The sink {{ $labels.sink }} of {{ $labels.cluster }} has events that its receiver rejected."
+          action: "Run `edgereel analytics deliveries --webhook NAME --dead-letters`, repair the receiver, and send them with `edgereel analytics redeliver`."
+
       - alert: EdgereelAnalyticsDown
         expr: max by (cluster) (up{job="edgereel-analytics"}) == 0
         for: 5m

@@ -38,6 +38,11 @@ func (s *Service) Metrics() prometheus.Collector {
 				metrics <- prometheus.MustNewConstMetric(desc, kind, value, row.Sink, strconv.Itoa(int(row.Shard)))
 			}
 			add("edgereel_analytics_lag_seconds", "Age of the oldest event that the sink may lack.", prometheus.GaugeValue, float64(row.LagMS)/1000)
+			var failing float64
+			if row.Error != "" {
+				failing = 1
+			}
+			add("edgereel_analytics_failing", "1 while the status shows an error for the sink.", prometheus.GaugeValue, failing)
 			add("edgereel_analytics_events_total", "Events passed to the sink.", prometheus.CounterValue, float64(row.Events))
 			add("edgereel_analytics_failures_total", "Failures of the sink or its feed.", prometheus.CounterValue, float64(row.Failures))
 			add("edgereel_analytics_rewinds_total", "Restores that voided events in the sink.", prometheus.CounterValue, float64(row.Rewinds))

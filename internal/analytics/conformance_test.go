@@ -48,7 +48,9 @@ func TestConformance(t *testing.T) {
 		{"webhook from head", func(t *testing.T, f *faults) func(*testing.T, *ledger) subject { return webhookSubject(t, f, true) }},
 		{"sqlite", sqliteSubject},
 		{"redis", func(t *testing.T, f *faults) func(*testing.T, *ledger) subject { return redisSubject(t, f, redis) }},
-		{"postgres", func(t *testing.T, f *faults) func(*testing.T, *ledger) subject { return postgresSubject(t, f, postgres) }},
+		{"postgres", func(t *testing.T, f *faults) func(*testing.T, *ledger) subject {
+			return postgresSubject(t, f, postgres)
+		}},
 	} {
 		t.Run(kind.name, func(t *testing.T) {
 			switch kind.name {
@@ -128,7 +130,7 @@ func (s *scenario) step(name string) {
 	case "sink outage":
 		s.faults.set(1)
 		s.play()
-		pause(s.t, 5 * time.Second)
+		pause(s.t, 5*time.Second)
 		s.faults.set(0.05)
 	case "flaky sink":
 		s.faults.set(0.05 * float64(s.rng.IntN(3)))
@@ -136,7 +138,7 @@ func (s *scenario) step(name string) {
 	case "feed outage":
 		l.change(func() { l.down = true })
 		s.play()
-		pause(s.t, 20 * time.Second)
+		pause(s.t, 20*time.Second)
 		l.change(func() { l.down = false })
 	case "add shard":
 		l.addShard()
@@ -161,7 +163,7 @@ func (s *scenario) play() {
 			kinds[i] = []string{"deposit", "deposit", "block", ""}[s.rng.IntN(4)]
 		}
 		s.ledger.add(1+s.rng.IntN(len(s.ledger.state().shards)), kinds...)
-		pause(s.t, time.Duration(s.rng.IntN(2)) * time.Second)
+		pause(s.t, time.Duration(s.rng.IntN(2))*time.Second)
 	}
 }
 

@@ -105,9 +105,12 @@ func TestParquet_LateEventsAndAddedShards(t *testing.T) {
 			func() { l.restore(backup) },
 			func() { l.addShard(); l.add(3, "deposit"); l.pass(72 * time.Hour) },
 			func() { check(t, lake.Delete(t.Context(), "cursors/1")) },
+			func() { l.change(func() { l.now.shards[1].prunedTo = uint64(len(l.now.shards[1].records)) }) }, // past its last event
 		} {
 			change()
-			runParquet(t, l, lake, nil)
+			if status := runParquet(t, l, lake, nil).Status(); !status.OK {
+				t.Errorf("the status is %+v", status)
+			}
 			lake.verifyFinished()
 		}
 		if len(lake.markers) != 4 || len(storedIDs(t, lake, "void/")) != 3 {

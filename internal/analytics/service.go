@@ -240,7 +240,7 @@ func (s *Service) write(ctx context.Context, sink Sink, key progressKey, batch B
 	if messages := batch.Messages(); len(messages) > 0 {
 		pendingMS = cmp.Or(pendingMS, messages[0].GetTimeMs())
 	}
-	s.update(key, func(p *progress) { p.measureLag(batch, pendingMS) })
+	s.update(key, func(p *progress) { p.writing(batch, pendingMS) })
 	err := sink.Write(ctx, batch)
 	if s.noteCondition(ctx, sink, key); err != nil {
 		return err

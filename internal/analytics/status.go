@@ -134,6 +134,13 @@ func (p *progress) measureLag(batch Batch, pendingMS int64) {
 	}
 }
 
+func (p *progress) writing(batch Batch, pendingMS int64) {
+	p.measureLag(batch, pendingMS)
+	if batch.GetRewind() != nil {
+		p.writtenSeq, p.storedSeq = 0, 0 // even a failed rewind can move the cursor back
+	}
+}
+
 func (p *progress) wrote(batch Batch, pendingMS int64) {
 	p.measureLag(batch, pendingMS)
 	if events := batch.GetEvents(); len(events) > 0 {
@@ -141,7 +148,6 @@ func (p *progress) wrote(batch Batch, pendingMS int64) {
 	}
 	if batch.GetRewind() != nil {
 		p.Rewinds++
-		p.writtenSeq, p.storedSeq = 0, 0
 	}
 	if pendingMS == 0 {
 		p.Seq, p.storedSeq = batch.GetCursor().GetSeq(), p.writtenSeq

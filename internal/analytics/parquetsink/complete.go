@@ -24,8 +24,8 @@ type marker struct {
 	Files  []string `json:"files"`
 }
 
-func dateOf(timeMS int64) string   { return time.UnixMilli(timeMS).UTC().Format(time.DateOnly) }
-func dateDir(date string) string   { return eventsDir + "date=" + date + "/" }
+func dateOf(timeMS int64) string    { return time.UnixMilli(timeMS).UTC().Format(time.DateOnly) }
+func dateDir(date string) string    { return eventsDir + "date=" + date + "/" }
 func markerName(date string) string { return completeDir + date + ".json" }
 
 // dates returns the dates that have a directory, in order.

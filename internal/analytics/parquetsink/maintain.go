@@ -67,6 +67,12 @@ func (s *Sink) finishDates(ctx context.Context, st *shardState, batch analytics.
 		return err
 	}
 	if before > p.CompleteBefore || cluster != p.Cluster || len(s.shards) != p.Shards {
+		if st.draft == nil { // the bookmark of an idle shard must not fall behind the pruned records
+			stored = batch.GetCursor()
+			if err := s.writeBookmark(ctx, st, api.FormatCursor(stored)); err != nil {
+				return err
+			}
+		}
 		if !covers(p.cursor(), stored.GetSeq(), stored.GetEpochs()) {
 			p.Cursor = st.bookmark
 		}
