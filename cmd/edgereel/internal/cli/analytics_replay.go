@@ -11,8 +11,8 @@ import (
 
 type analyticsReplay struct {
 	oneWebhookFlags
-	After string `help:"The cursor of a delivered message, or SHARD:SEQ." placeholder:"CURSOR" required:"" xor:"position"`
-	Since string `help:"Repeat all shards from this time: 2026-11-01T08:30:00Z or \"2h ago\"." placeholder:"TIME" required:"" xor:"position"`
+	After string `help:"The cursor of a delivered message, or SHARD:SEQ." placeholder:"CURSOR" xor:"position"`
+	Since string `help:"Repeat all shards from this time: 2026-11-01T08:30:00Z or \"2h ago\"." placeholder:"TIME" xor:"position"`
 }
 
 type webhookReplayReport struct {
@@ -37,6 +37,9 @@ Examples:
 // Run requests the replay.
 func (c *analyticsReplay) Run(ctx context.Context, std *streams, service Analytics) (err error) {
 	req := &edgereelv1.ReplayWebhookRequest{Webhook: c.Webhook, After: c.After}
+	if c.After == "" && c.Since == "" {
+		return usage("specify --since TIME or --after CURSOR")
+	}
 	if c.Since != "" {
 		if req.SinceMs, err = parseTimeMS("--since", c.Since, time.Now()); err != nil {
 			return err
