@@ -9,6 +9,9 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
+// kindKeyless is the kind of the records that withExpiry makes of operations without a key.
+const kindKeyless = "keyless"
+
 // isUnrecorded reports whether f is one of the operations that a leader may commit without a
 // client: closing a session, or continuing an abandoned round. A history also lacks sign-outs,
 // because their requests name no wallet.
@@ -18,13 +21,17 @@ func (f *Fact) isUnrecorded() bool {
 }
 
 // withExpiry adds the unrecorded operations to a settled history, so that wallet sequences
-// and balances can be followed across them.
+// and balances can be followed across them. Those include blocks, closings and resolutions,
+// whose calls a client cannot record, because it does not learn their place in each wallet.
 func (e *Evidence) withExpiry(settled []*history.Record) []*history.Record {
 	expiries := map[string][]*Fact{}
 	for _, facts := range e.ledger.facts {
 		if f := facts[0]; f.isUnrecorded() {
 			expiries[f.Wallet] = append(expiries[f.Wallet], f)
 		}
+	}
+	for _, f := range e.ledger.keyless {
+		expiries[f.Wallet] = append(expiries[f.Wallet], f)
 	}
 	if len(expiries) == 0 {
 		return settled
@@ -54,8 +61,10 @@ func (e *Evidence) withExpiry(settled []*history.Record) []*history.Record {
 // expiryRecord returns a record of f that starts after the wallet's earlier calls have started,
 // and ends when the first later one returns. It returns nil unless there are both.
 func expiryRecord(f *Fact, records []*history.Record) *history.Record {
-	r := &history.Record{Kind: rules[f.Kind].history, Wallet: f.Wallet, Key: f.Key, Incident: f.Incident, ReturnNS: never}
-	fill(r, f)
+	r := &history.Record{Kind: cmp.Or(rules[f.Kind].history, kindKeyless), Wallet: f.Wallet, Key: f.Key, Incident: f.Incident, ReturnNS: never}
+	if fill(r, f); r.Kind == kindKeyless && f.CasinoRound == "" {
+		r.AmountMinor = rules[f.Kind].delta(f)
+	}
 	var earlier, later bool
 	for _, other := range records {
 		if other.WalletSeq < f.WalletSeq {

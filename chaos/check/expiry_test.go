@@ -1,6 +1,7 @@
 package check
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/edgereel/edgereel/wallet"
@@ -30,5 +31,23 @@ func TestVerdict_AcceptsOnlyTheLeadersExpiry(t *testing.T) {
 		if problems := verdict(w.records, w.ledger()); tc.honest != (len(problems) == 0) {
 			t.Errorf("%+v: %v", tc, problems)
 		}
+	}
+}
+
+func TestVerdict_FollowsAWalletAcrossBlocks(t *testing.T) {
+	w := newWorld(t, 3, 1)
+	s := w.seats[0]
+	w.apply(&wallet.Activate{Version: 5})
+	for i, blocked := range []wallet.Blocked{wallet.BlockedPlay, 0} {
+		w.apply(&wallet.Block{Meta: wallet.Meta{Reason: "r"}, Wallet: s.id, Key: fmt.Sprint(i), Person: "ann", Blocked: blocked})
+	}
+	w.read(s)
+	w.withdraw(s, 5)
+	if problems := verdict(w.records, w.ledger()); len(problems) > 0 {
+		t.Errorf("an honest history has the problems %v", problems)
+	}
+	w.records[len(w.records)-2].BalanceMinor++
+	if problems := verdict(w.records, w.ledger()); len(problems) != 1 || problems[0].Check != NotLinear {
+		t.Errorf("a wrong read after the blocks has the problems %v", problems)
 	}
 }

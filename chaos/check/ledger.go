@@ -22,6 +22,7 @@ type Ledger struct {
 	Keep func(wallet string) bool
 
 	facts    map[key][]*Fact
+	keyless  []*Fact // operations such as blocks, which no history records
 	last     map[string]*walletState
 	problems []Problem
 	partial  bool // some operations were skipped
@@ -52,7 +53,11 @@ func (l *Ledger) Add(f *Fact) {
 		return
 	}
 	l.follow(f)
-	if f.Class == "" || l.Keep != nil && !l.Keep(f.Wallet) {
+	if l.Keep != nil && !l.Keep(f.Wallet) {
+		return
+	}
+	if f.Class == "" {
+		l.keyless = append(l.keyless, f)
 		return
 	}
 	at := key{f.Wallet, f.Class, f.Key}
@@ -69,7 +74,7 @@ func (l *Ledger) Skip() {
 // Merge adds the operations and problems of another shard's Ledger. No operation may be
 // added to either Ledger afterwards.
 func (l *Ledger) Merge(other *Ledger) {
-	l.problems = append(l.problems, other.problems...)
+	l.problems, l.keyless = append(l.problems, other.problems...), append(l.keyless, other.keyless...)
 	for id, state := range other.last {
 		if before := l.last[id]; before != nil {
 			l.problems = append(l.problems, Problem{

@@ -169,7 +169,7 @@ func omitsBalance(r *history.Record) bool {
 // result is false if the amount cannot be computed from the history record.
 func delta(r *history.Record) (change int64, exact bool) {
 	switch r.Kind {
-	case history.KindDeposit:
+	case history.KindDeposit, kindKeyless:
 		return r.AmountMinor, true
 	case history.KindWithdraw:
 		return -r.AmountMinor, r.ShortfallMinor == 0 // repeating an undone one may leave a debt

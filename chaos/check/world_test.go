@@ -32,7 +32,7 @@ type seat struct {
 func (w *world) apply(op wallet.Op) wallet.Result {
 	w.t.Helper()
 	w.now += 1000
-	entry := &wallet.Entry{Version: 1, Proposer: "n", StampMS: w.now, Salt: wallet.Hash{byte(w.now), byte(w.now >> 8), byte(w.now >> 16)}, Ops: []wallet.Op{op}}
+	entry := &wallet.Entry{Version: max(1, w.shard.Head().Version), Proposer: "n", StampMS: w.now, Salt: wallet.Hash{byte(w.now), byte(w.now >> 8), byte(w.now >> 16)}, Ops: []wallet.Op{op}}
 	out, err := w.shard.Apply(entry.Encode())
 	if err != nil {
 		w.t.Fatal(err)

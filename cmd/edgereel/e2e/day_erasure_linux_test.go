@@ -9,8 +9,7 @@ import (
 )
 
 // erasePlayers erases a self-excluded player of each brand while the others play. Each has two
-// wallets. They get no payments, because the day's history must list everything that follows a
-// wallet's first payment, and it does not record blocks.
+// wallets, and one had money. They stay out of d.accounts, which other acts pay into.
 func (d *day) erasePlayers() {
 	for brand := range dayBrands {
 		var wallets []*account
@@ -22,7 +21,12 @@ func (d *day) erasePlayers() {
 			wallets = append(wallets, a)
 		}
 		a := wallets[0]
+		d.must(d.credit(d.clerk(a), a, "first", 500))
 		_, err := d.support(a).BlockPlayer(d.ctx, &edgereelv1.BlockPlayerRequest{Player: a.player, Key: "last", Reason: "her request", SelfExclusion: true})
+		d.must(err)
+		approval, err := d.approve(a, &edgereelv1.ApprovePaymentRequest{TransactionId: "last", AmountMinor: 500, Currency: a.currency})
+		d.must(err)
+		_, err = d.clerk(a).Withdraw(d.ctx, &edgereelv1.WithdrawRequest{Wallet: a.wallet, TransactionId: "last", AmountMinor: 500, Currency: a.currency, Approval: approval})
 		d.must(err)
 		approved, err := d.office.Operator(d.brands[brand].approver).ApprovePayment(d.ctx, &edgereelv1.ApprovePaymentRequest{ErasedPlayer: a.player})
 		d.must(err)
