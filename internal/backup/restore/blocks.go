@@ -50,6 +50,7 @@ func (b *newestBlocks) add(s *wallet.Shard, journal *storage.Journal, cluster st
 func (r *run) newestBlocks(ctx context.Context) (*newestBlocks, error) {
 	own := &newestBlocks{players: map[wallet.Hash]*block{}}
 	r.relatedLimits, r.read = map[wallet.ID][]wallet.LimitState{}, map[string]lineage.Positions{}
+	r.relatedErasures = map[string][]wallet.ID{}
 	for _, s := range r.shards {
 		if err := own.add(s.newest, s.newestJournal, r.cfg.Cluster); err != nil {
 			return nil, err
@@ -95,6 +96,9 @@ func (r *run) readRelated(ctx context.Context, from *source, id uint32, blocks *
 	var own *wallet.Shard
 	if s := r.shardByID(id); s != nil {
 		own = s.newest
+	}
+	if err := r.noteErasures(from.Cluster, state.Shard, own); err != nil {
+		return err
 	}
 	return limits.add(state.Shard, own, mergedSeq)
 }

@@ -21,7 +21,7 @@ func (r *run) carryForward(ctx context.Context) error {
 	if err := r.listUndone(ctx); err != nil {
 		return err
 	}
-	if err := r.carryErasures(ctx); err != nil {
+	if err := r.carryErasures(ctx, blocks); err != nil {
 		return err
 	}
 	claims, err := r.readClaims(ctx, blocks.players)
@@ -116,14 +116,19 @@ func (r *run) carryDirectory(ctx context.Context, s *shard) error {
 
 // carryErasures closes the wallets of erased players, whatever they held at the restored time, and
 // deletes the claims that remain of them. It runs after listUndone, which can open such a wallet.
-func (r *run) carryErasures(ctx context.Context) error {
+func (r *run) carryErasures(ctx context.Context, blocks *newestBlocks) error {
 	var restored, newest []*wallet.Shard
 	for _, s := range r.shards {
 		restored, newest = append(restored, s.state.Shard), append(newest, s.newest)
 	}
-	lacking, err := shardsettings.FindErasures(restored, newest)
+	lacking, err := shardsettings.FindErasures(restored, newest, r.erasedElsewhere()...)
 	if err != nil {
 		return err
+	}
+	for _, sh := range restored {
+		if err := r.eraseReasons(sh, lacking[sh].Claims, blocks); err != nil {
+			return err
+		}
 	}
 	return r.eachShard(ctx, func(_ context.Context, s *shard) error {
 		want := lacking[s.state.Shard]

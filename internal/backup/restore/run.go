@@ -40,6 +40,8 @@ type run struct {
 	read map[string]lineage.Positions
 	// relatedLimits holds the wallets' limits in the related clusters.
 	relatedLimits map[wallet.ID][]wallet.LimitState
+	// relatedErasures holds the wallets that each related cluster has erased.
+	relatedErasures map[string][]wallet.ID
 }
 
 // Run writes the new cluster's files to dir, in the layout of package provision. plan comes from

@@ -16,9 +16,12 @@ type Erasures struct {
 
 // FindErasures returns what each of a ledger's shards lacks. An erasure closes a wallet in one shard
 // and deletes its claim in another, and either step in one of the newest states implies both
-// (PROTOCOL 52).
-func FindErasures(shards, newest []*wallet.Shard) (map[*wallet.Shard]Erasures, error) {
+// (PROTOCOL 52). erased lists further wallets that are known to be erased.
+func FindErasures(shards, newest []*wallet.Shard, erased ...wallet.ID) (map[*wallet.Shard]Erasures, error) {
 	closed, claimed := map[wallet.ID]bool{}, map[wallet.ID]bool{}
+	for _, id := range erased {
+		closed[id] = true
+	}
 	for _, sh := range newest {
 		_ = sh.ScanWallets(func(id wallet.ID) error { // only the callback can fail
 			if sh.Closed(id) {

@@ -211,7 +211,7 @@ func (b *backupRestore) printOutline(out io.Writer, job *restore.Job, plan provi
 // printRole explains what the restore means for other clusters.
 func (b *backupRestore) printRole(out io.Writer, o restore.Outline, replaces []string) {
 	for _, cluster := range o.Related {
-		fmt.Fprintf(out, "Cluster %s has operations that this backup lacks. Only its player blocks and limits are restored.\n", cluster)
+		fmt.Fprintf(out, "Cluster %s has operations that this backup lacks. Only its player blocks and limits are restored, and a successor's erasures.\n", cluster)
 	}
 	switch {
 	case b.As == nil:
@@ -248,7 +248,7 @@ func printDependsOn(out io.Writer, clusters []string) {
 
 func printMissing(out io.Writer, o restore.Outline) {
 	for _, reason := range o.Unread {
-		fmt.Fprintf(out, "Not read: %s. If players used it, repeat its blocks and limits.\n", reason)
+		fmt.Fprintf(out, "Not read: %s. If players used it, repeat its blocks, limits and erasures.\n", reason)
 	}
 	for _, defect := range o.Missing {
 		fmt.Fprintf(out, "Ignored: %s\n", defect)

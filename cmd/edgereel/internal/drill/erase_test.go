@@ -67,3 +67,50 @@ func TestRestore_RepeatsAnErasure(t *testing.T) {
 	}
 	c.run("ledger", "verify")
 }
+
+// b succeeds a and erases anna. Then a runs again, so that b could as well be a test copy.
+func TestRestore_RepeatsASuccessorsErasure(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
+	l, dir := newTarget(t), t.TempDir()
+	run(t, 0, "cluster", "init", "--offline", "--plan", l.plan(t, "a"), "--out", dir)
+	a := startCluster(t, dir)
+	wallet := a.open(anna, "eu")
+	a.deposit(wallet, "in", 500)
+	a.run("player", "block", anna, "--self-exclusion", "--until", "forever", "--person", "ben", "--reason", "her doctor's letter")
+	a.run("backup", "now")
+	a.stop()
+	b := startCluster(t, l.restore(t, "b").dir)
+	must(b.SetLimits(t.Context(), &edgereelv1.SetLimitsRequest{Wallet: wallet, Key: "k", Currency: "EUR", DailyLossMinor: new(int64(500))}))(t)
+	must(b.Withdraw(t.Context(), &edgereelv1.WithdrawRequest{Wallet: wallet, TransactionId: "out", AmountMinor: 500, Currency: "EUR"}))(t)
+	b.run("player", "erase", anna, "--approver", "ben")
+	b.run("backup", "now")
+	b.stop()
+	restoreA := func(wantErased bool) restored {
+		t.Helper()
+		r := l.copy(t).restore(t, "c", "--cluster-id", "a")
+		rows := r.rows(t, restore.UnclaimedFile)
+		erased := len(rows) == 1 && slices.Equal(rows[0], []string{"acme", wallet, "EUR", "500", "0", "0", "true"})
+		if reported := strings.Contains(strings.Join(r.Backup.Unread, ""), "has erased wallets that stay open here (1)"); erased != wantErased || reported == wantErased {
+			t.Errorf("the wallets without a player are %q, and the restore reports %q", rows, r.Backup.Unread)
+		}
+		return r
+	}
+
+	c := startCluster(t, restoreA(true).dir)
+	found := must(c.ListBlocks(t.Context(), anna))(t)
+	if blocks := found.GetBlocks(); len(found.GetWallets()) != 0 || len(blocks) != 1 || blocks[0].GetReason() != "" || !blocks[0].GetSelfExclusion() {
+		t.Errorf("%s has %v", anna, found)
+	}
+	c.wantExcluded(anna, wallet)
+	c.run("ledger", "verify")
+	c.stop()
+
+	a = startCluster(t, dir)
+	a.open(boris, "eu")
+	a.run("backup", "now")
+	a.stop()
+	restoreA(false)
+	run(t, 0, l.command("declare", "b", "--as", "takeover", "--yes")...)
+	restoreA(true)
+}
