@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 	"strconv"
 )
 
@@ -123,6 +124,16 @@ func (j *Journal) readItems(from, to uint64) (items []sealedSegment, agree bool,
 		}
 	}
 	return j.shape.decodeItems(from, copies[:]...), bytes.Equal(copies[0], copies[1]), nil
+}
+
+// lookUpItems is like readItems, but reads the second copy only if the first lacks an item.
+func (j *Journal) lookUpItems(from, to uint64) ([]sealedSegment, error) {
+	b, _, err := j.readPart(archivedName, j.currentHeader().offset(0, from), (to-from)*archivedItem)
+	items := j.shape.decodeItems(from, b)
+	if err == nil && slices.ContainsFunc(items, func(s sealedSegment) bool { return !s.known() }) {
+		items, _, err = j.readItems(from, to)
+	}
+	return items, err
 }
 
 // writeItems durably writes consecutive items to one copy after the other, so that a
@@ -298,7 +309,7 @@ func (j *Journal) segments(from, to uint64) ([]sealedSegment, error) {
 	var found []sealedSegment
 	if from < min(to, indexed) {
 		start := max(from, 1) - 1
-		items, _, err := j.readItems(start, min(to, indexed))
+		items, err := j.lookUpItems(start, min(to, indexed))
 		if err != nil {
 			return nil, err
 		}

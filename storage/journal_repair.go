@@ -62,7 +62,7 @@ func (j *Journal) Repair(ctx context.Context, source SegmentSource) error {
 		}
 		var retry <-chan time.Time
 		wanted := r.wanted()
-		if j.Unavailable().Count() < before {
+		if r.progressed = j.Unavailable().Count() < before; r.progressed {
 			pause = minRepairPause / 2
 			if len(wanted) == 0 {
 				j.cfg.Logger.InfoContext(ctx, "missing or corrupt journal segments are restored", "shard", j.cfg.Shard)
@@ -131,6 +131,8 @@ type repairer struct {
 	source SegmentSource
 	cursor uint64 // the newest sequence number that this sweep has yet to try
 	swept  bool   // a sweep has recently tried the written-off segments
+	// progressed is set if the previous round restored a segment.
+	progressed bool
 }
 
 func (r *repairer) wanted() Ranges {
@@ -166,6 +168,10 @@ func (r *repairer) round(ctx context.Context) error {
 func (r *repairer) batch(ctx context.Context, wanted Ranges) (next uint64, err error) {
 	j, newest := r.j, wanted[len(wanted)-1].Last
 	next = j.shape.end(j.shape.number(newest) / indexPage * indexPage)
+	if !r.progressed && j.InOrigin().Contains(newest) {
+		// After a restore, no peer can describe a segment until one of them has copied it.
+		next = max(next, newest-min(newest, j.shape.end(repairBatch)))
+	}
 	segments, indexErr := r.describe(ctx, wanted.Within(Range{next + 1, newest}))
 	if isDivergence(indexErr) {
 		return next, indexErr
