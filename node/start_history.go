@@ -13,7 +13,7 @@ import (
 func (n *Node) startHistory() {
 	n.history = &history.Service{
 		Node: n.cfg.Node, Mesh: n.rpc, Record: n.trust.RecordWriteOff, WriteOffs: n.writeOffs,
-		Report: n.tel.Metrics.History, Log: n.log,
+		RootsSeq: n.rootsSeq, Report: n.tel.Metrics.History, Log: n.log,
 		Journal: func(shard uint32) *storage.Journal {
 			if r := n.replicas.Get(shard); r != nil {
 				return r.Journal

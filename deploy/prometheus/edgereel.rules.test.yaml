@@ -395,6 +395,18 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="EdgereelArchiveFailing", alertstate="firing", node="b", severity="ticket"}', value: 1}
 
+  - name: a Merkle tree that waits briefly, and one that cannot grow
+    interval: 1m
+    input_series:
+      - {series: 'edgereel_merkle_tree_failing{node="a",shard="1"}', values: '1x5 0x30'}
+      - {series: 'edgereel_merkle_tree_failing{node="a",shard="2"}', values: '1x35'}
+    promql_expr_test:
+      - {eval_time: 14m, expr: 'ALERTS{alertname="EdgereelProofsUnavailable", alertstate="firing"}'}
+      - eval_time: 16m
+        expr: 'ALERTS{alertname="EdgereelProofsUnavailable"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelProofsUnavailable", alertstate="firing", node="a", shard="2", severity="ticket"}', value: 1}
+
   - name: a disk changes what is on it
     interval: 30s
     input_series:

@@ -313,6 +313,14 @@ groups:
           summary: "{{ $labels.node }} cannot reach its journal archive or write to it."
           action: "Check that the archive is mounted or reachable, and its credentials. The node's log has the error. Old records may be unreadable, and the journals grow past `storage.local_bytes`."
 
+      - alert: EdgereelProofsUnavailable
+        expr: edgereel_merkle_tree_failing == 1
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.node }} cannot extend the Merkle tree of shard {{ $labels.shard }}, so it signs no checkpoints or proofs."
+          action: "Run `edgereel doctor` for lost history, a failing archive or a voter that is down. The node's log has the error. Play is not affected."
+
   # Every voter with a backup target reports what it last read there, so the rules take the
   # newest time. A time of 0 means never. A cluster without a target has no such series.
   - name: edgereel-backups

@@ -74,6 +74,9 @@ func treeError(err error) error {
 	if errors.Is(err, tree.ErrNotReady) {
 		return api.Refuse("unavailable", "%w", err)
 	}
+	if errors.Is(err, tree.ErrInGap) {
+		return api.Refuse("no_proof", "%w", err)
+	}
 	if unread, ok := errors.AsType[*tree.ReadError](err); ok {
 		return ReadError(unread.Seq, err)
 	}

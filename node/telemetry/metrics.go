@@ -32,6 +32,7 @@ type Metrics struct {
 	damaged, segments        prometheus.Counter
 	free                     prometheus.Gauge
 	archive                  archiveMetrics
+	tree                     treeMetrics
 	missing, lost            *prometheus.GaugeVec
 	journal, stateBudget     *prometheus.GaugeVec
 	canaryRounds             *prometheus.GaugeVec
@@ -112,6 +113,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 	all = append(all, m.seamless.create()...)
 	all = append(all, m.lineage.create()...)
 	all = append(all, m.archive.create()...)
+	all = append(all, m.tree.create()...)
 	for _, collector := range append(all, m.backup.create()...) {
 		if err := registry.Register(collector); err != nil {
 			return nil, fmt.Errorf("register metric: %w", err)

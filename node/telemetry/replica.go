@@ -6,7 +6,7 @@ import "github.com/prometheus/client_golang/prometheus"
 // otherwise count it as a replica that has stalled.
 func (m *Metrics) ForgetReplica(shard uint32) {
 	m.stateBudget.DeletePartialMatch(prometheus.Labels{"shard": label(shard)})
-	for _, gauges := range []*prometheus.GaugeVec{m.leads, m.sequence, m.voters, m.lag, m.queue, m.differs, m.still, m.missing, m.lost, m.journal, m.sweep.stuck} {
+	for _, gauges := range []*prometheus.GaugeVec{m.leads, m.sequence, m.voters, m.lag, m.queue, m.differs, m.still, m.missing, m.lost, m.journal, m.sweep.stuck, m.tree.failing} {
 		gauges.DeleteLabelValues(label(shard))
 	}
 }

@@ -71,6 +71,8 @@ type Record struct {
 	Renewed map[string][]byte `json:"renewed"`
 	// WriteOffs lists the journal segments that were declared lost.
 	WriteOffs []WriteOff `json:"write_offs,omitempty"`
+	// Placeholders lists those of them that are not in the Merkle trees. None is ever removed.
+	Placeholders []Placeholder `json:"placeholders,omitempty"`
 	// CheckpointKeys lists the verifier keys of all voters that have signed checkpoints, including
 	// those of earlier clusters. None is ever removed.
 	CheckpointKeys []string `json:"checkpoint_keys,omitempty"`
@@ -159,7 +161,7 @@ func (r *Record) Next() *Record {
 	return &Record{
 		Version: recordVersion, Seq: r.Seq + 1, RotatedSeq: r.RotatedSeq, Cluster: r.Cluster, Keys: slices.Clone(r.Keys), Log: slices.Clone(r.Log),
 		Policies: copied(r.Policies), Voters: copied(r.Voters), EdgesRestricted: r.EdgesRestricted, RestrictEdgesAtMS: r.RestrictEdgesAtMS,
-		WriteOffs: slices.Clone(r.WriteOffs), CheckpointKeys: slices.Clone(r.CheckpointKeys),
+		WriteOffs: slices.Clone(r.WriteOffs), Placeholders: slices.Clone(r.Placeholders), CheckpointKeys: slices.Clone(r.CheckpointKeys),
 		Rotations: copied(r.Rotations), Nodes: copied(r.Nodes), Holders: copied(r.Holders), Invitations: copied(r.Invitations), Renewed: copied(r.Renewed), Out: copied(r.Out),
 	}
 }

@@ -17,6 +17,8 @@ const (
 	// voter's entries to reading old history, and rests restFactor times as long as it reads.
 	backlogBlocks = 16
 	restFactor    = 4
+	// askEveryBlocks is how often a backfill asks again after no voter has supplied entries.
+	askEveryBlocks = 64
 )
 
 // grow makes the file cover the journal's full blocks.
@@ -59,12 +61,15 @@ func (t *Tree) adopt(ctx context.Context, f *os.File, want uint64) error {
 	}
 	count, b := min(stored, want), make([]byte, entryBytes)
 	t.valid.Store(min(t.valid.Load(), count))
-	for ; count > t.valid.Load(); count-- {
-		if _, err := f.ReadAt(b, int64((count-1)*entryBytes)); err != nil {
+	for end := count; end > t.valid.Load(); end-- {
+		if _, err := f.ReadAt(b, int64((end-1)*entryBytes)); err != nil {
 			return fmt.Errorf("read the roots file: %w", err)
 		}
-		if e, err := t.decode(count-1, b); err == nil {
-			chain, err := t.chainAfter(ctx, count-1, want)
+		if e, err := t.decode(end-1, b); err == nil {
+			chain, err := t.chainAfter(ctx, end-1, want)
+			if _, lost := writtenOff(err); lost {
+				continue // the entry is kept if the earlier ones belong to this journal
+			}
 			if err != nil {
 				return err
 			}
@@ -72,6 +77,7 @@ func (t *Tree) adopt(ctx context.Context, f *os.File, want uint64) error {
 				break
 			}
 		}
+		count = end - 1
 	}
 	if count < min(stored, want) {
 		if err := t.truncate(f, count); err != nil {
@@ -121,7 +127,7 @@ func (t *Tree) extend(ctx context.Context, f *os.File, want uint64) error {
 		block := t.valid.Load()
 		backlog := want-block > backlogBlocks
 		var entries []entry
-		if backlog && peersMayHelp {
+		if backlog && (peersMayHelp || block%askEveryBlocks == 0) {
 			entries = t.fetch(ctx, block, want)
 			peersMayHelp = len(entries) > 0
 		}
@@ -129,9 +135,13 @@ func (t *Tree) extend(ctx context.Context, f *os.File, want uint64) error {
 			began := time.Now()
 			e, err := t.compute(ctx, f, block)
 			if entries = []entry{e}; err != nil {
-				if entries = t.fetch(ctx, block, want); len(entries) == 0 {
+				entries = t.fetch(ctx, block, want)
+			}
+			if len(entries) == 0 {
+				if e, err = t.giveUp(ctx, block, err); err != nil {
 					return err
 				}
+				entries = []entry{e}
 			}
 			if backlog {
 				wait.For(ctx, restFactor*time.Since(began))
@@ -146,8 +156,11 @@ func (t *Tree) extend(ctx context.Context, f *os.File, want uint64) error {
 	return nil
 }
 
-// compute reads a block from the journal. The result has no peak.
+// compute reads a block from the journal, unless it is in a gap. The result has no peak.
 func (t *Tree) compute(ctx context.Context, f *os.File, block uint64) (entry, error) {
+	if e, found, err := t.gapEntry(block); found || err != nil {
+		return e, err
+	}
 	l, err := t.readLeaves(ctx, f, block, (block+1)<<t.height)
 	if err != nil {
 		return entry{}, err
@@ -157,6 +170,11 @@ func (t *Tree) compute(ctx context.Context, f *os.File, block uint64) (entry, er
 
 func (t *Tree) append(f *os.File, e entry) (err error) {
 	block := t.valid.Load()
+	if inGap, found, err := t.gapEntry(block); err != nil {
+		return err
+	} else if found { // another voter may have yet to correct its file
+		e = inGap
+	}
 	if e.peak, err = t.subtree(f, block, e.root, peakLevel(block)); err != nil {
 		return err
 	}

@@ -45,9 +45,10 @@ func (t *Tree) Serve(request []byte) ([]byte, error) {
 		return nil, errors.New("the request for roots is malformed")
 	}
 	block, want := binary.BigEndian.Uint64(request), binary.BigEndian.Uint64(request[8:])
-	end := min(want, t.valid.Load())
+	storedSeq, err := t.StoredSeq()
+	end := min(want, storedSeq>>t.height)
 	if block >= end {
-		return nil, nil
+		return nil, err
 	}
 	if chain, err := t.chainAt(want << t.height); err != nil || chain != [32]byte(request[16:]) {
 		return nil, err
@@ -57,9 +58,21 @@ func (t *Tree) Serve(request []byte) ([]byte, error) {
 		return nil, fmt.Errorf("open the roots file: %w", err)
 	}
 	defer func() { _ = f.Close() }() // it was only read
-	page := make([]byte, min(end-block, pageEntries)*entryBytes)
+	end, valid := min(end, block+pageEntries), t.valid.Load()
+	page := make([]byte, (end-block)*entryBytes)
 	if _, err := f.ReadAt(page, int64(block*entryBytes)); err != nil {
 		return nil, fmt.Errorf("read the roots file: %w", err)
 	}
+	// After a start, Run has not checked the file yet. Without it, the caller would read all history.
+	if end > valid && !t.belongs(end-1, page[len(page)-entryBytes:]) {
+		page = page[:(max(valid, block)-block)*entryBytes]
+	}
 	return page, nil
+}
+
+// belongs reports whether a stored entry, and so every earlier one, describes this journal.
+func (t *Tree) belongs(block uint64, stored []byte) bool {
+	e, corrupt := t.decode(block, stored)
+	chain, unread := t.chainAt((block + 1) << t.height)
+	return corrupt == nil && unread == nil && chain == e.chain
 }

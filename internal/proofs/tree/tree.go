@@ -55,7 +55,13 @@ type Config struct {
 	// Peers passes a request to the other voters' [Tree.Serve], and returns the first response
 	// that is not empty, or nil.
 	Peers func(ctx context.Context, request []byte) []byte
-	Log   *slog.Logger
+	// Gaps returns the gaps that the cluster has recorded. AddGap records another, unless some voter
+	// could know one of its roots.
+	Gaps   func() []Gap
+	AddGap func(context.Context, Gap) error
+	// Report publishes whether the last attempt to extend the file has failed.
+	Report func(failing bool)
+	Log    *slog.Logger
 }
 
 // Tree is the Merkle tree of one replica.
@@ -92,6 +98,9 @@ func (t *Tree) Run(ctx context.Context) {
 		case result = <-t.wanted:
 		}
 		err := t.grow(ctx)
+		if ctx.Err() == nil {
+			t.cfg.Report(err != nil)
+		}
 		if result != nil {
 			result <- err
 		}

@@ -109,7 +109,8 @@ func TestTree_CostIsIndependentOfAge(t *testing.T) {
 				must(v.Inclusion(t.Context(), 6))(t)
 				return own.Reads()
 			}
-			return prove(tree.Config{Path: path}), prove(tree.Config{Peers: peer(other)})
+			restarted := memjournal.RunTree(t, tree.Config{Path: path, Journal: j}) // it has not looked at its file yet
+			return prove(tree.Config{Path: path}), max(prove(tree.Config{Peers: peer(other)}), prove(tree.Config{Peers: peer(restarted)}))
 		}
 		restart, replacement := reads(402)
 		if oldRestart, oldReplacement := reads(4002); oldRestart != restart || oldReplacement != replacement || max(restart, replacement) > 7 {
@@ -160,11 +161,11 @@ func TestTree_LostSegmentGivesNoWrongRoot(t *testing.T) {
 			missing, _ := errors.AsType[*storage.MissingError](err)
 			return missing != nil && missing.Range.First == 9
 		}
-		if _, err := memjournal.RunTree(t, tree.Config{Journal: late}).Confirmed(t.Context(), 0); !isLost(err) {
+		if _, err := memjournal.RunTree(t, tree.Config{Journal: late}).Confirmed(t.Context(), 0); !errors.Is(err, tree.ErrNotReady) {
 			t.Errorf("a voter that never had the segment: %v", err)
 		}
 		_, foreign := built(t, whole.Prefix(5).Add(37, 1, "b"))
-		if _, err := memjournal.RunTree(t, tree.Config{Journal: late, Peers: peer(foreign)}).Confirmed(t.Context(), 0); !isLost(err) {
+		if _, err := memjournal.RunTree(t, tree.Config{Journal: late, Peers: peer(foreign)}).Confirmed(t.Context(), 0); !errors.Is(err, tree.ErrNotReady) {
 			t.Errorf("with the roots of another history: %v", err)
 		}
 		for _, running := range []*tree.Tree{early, memjournal.RunTree(t, tree.Config{Journal: late, Peers: peer(early)})} {
@@ -190,6 +191,15 @@ func TestTree_FileOfAnotherHistory(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "1")
 			must(0, os.WriteFile(path, stored, 0o600))(t)
 			running := memjournal.RunTree(t, tree.Config{Path: path, Journal: other})
+			if last, _ := other.Last(); last > 2*memjournal.SegmentRecords { // a voter that needs its peer's first entry gets no foreign one
+				lacking := other.Prefix(int(last))
+				lacking.Lose(1, memjournal.SegmentRecords)
+				if v, err := memjournal.RunTree(t, tree.Config{Journal: lacking, Peers: peer(running)}).Confirmed(t.Context(), 0); err == nil {
+					if v.Close(); v.Root != naiveRoot(t, other, 1, last) {
+						t.Errorf("the peer's unchecked file gave the root %s", v.Root)
+					}
+				}
+			}
 			wantRoot(t, running, other)
 			wantRoot(t, running, other.Add(50, 2, "c"))
 		}

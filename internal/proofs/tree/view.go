@@ -35,6 +35,9 @@ func (t *Tree) view(ctx context.Context, size uint64) (v *View, err error) {
 	// Reading the newest block also shows that the file belongs to this journal.
 	newest, err := v.block(ctx, (size-1)>>t.height)
 	if err == nil {
+		err = t.checkGaps(v.file, size)
+	}
+	if err == nil {
 		v.Epoch = newest.epoch
 		v.Root, err = tlog.TreeHash(v.Size, v.hashes(ctx))
 	}
@@ -108,18 +111,23 @@ func (v *View) block(ctx context.Context, block uint64) (*leaves, error) {
 	}
 	t := v.tree
 	end := (block + 1) << t.height
+	var e entry
+	var err error
+	isFull := end <= uint64(v.Size)
+	if isFull {
+		if e, err = t.read(v.file, block); err != nil {
+			return nil, err
+		}
+	}
+	if e.root == placeholder {
+		return nil, fmt.Errorf("sequences %d to %d are %w", block<<t.height+1, end, ErrInGap)
+	}
 	l, err := t.readLeaves(ctx, v.file, block, min(end, uint64(v.Size)))
 	if err != nil {
 		return nil, err
 	}
-	if end <= uint64(v.Size) {
-		e, err := t.read(v.file, block)
-		if err != nil {
-			return nil, err
-		}
-		if e.chain != l.chain || e.root != l.node(t.height, 0) {
-			return nil, t.doubt(block, errOtherHistory)
-		}
+	if isFull && (e.chain != l.chain || e.root != l.node(t.height, 0)) {
+		return nil, t.doubt(block, errOtherHistory)
 	}
 	v.blocks[block] = l
 	return l, nil

@@ -4,6 +4,7 @@ package memjournal
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"log/slog"
 	"path/filepath"
@@ -107,7 +108,7 @@ func (j *Journal) last() (uint64, [32]byte) {
 func (*Journal) SegmentRecords() uint32 { return SegmentRecords }
 
 // RunTree runs a tree until the test ends. Only cfg.Journal is required: by default the file is
-// new, the whole journal is confirmed, and there are no other voters.
+// new, the whole journal is confirmed, and no other voter responds.
 func RunTree(t *testing.T, cfg tree.Config) *tree.Tree {
 	t.Helper()
 	if cfg.Path == "" {
@@ -121,6 +122,13 @@ func RunTree(t *testing.T, cfg tree.Config) *tree.Tree {
 	}
 	if cfg.Peers == nil {
 		cfg.Peers = func(context.Context, []byte) []byte { return nil }
+	}
+	if cfg.Gaps == nil {
+		cfg.Gaps = func() []tree.Gap { return nil }
+		cfg.AddGap = func(context.Context, tree.Gap) error { return errors.New("another voter may know the root") }
+	}
+	if cfg.Report == nil {
+		cfg.Report = func(bool) {}
 	}
 	cfg.Log = slog.New(slog.DiscardHandler)
 	running := tree.New(cfg)

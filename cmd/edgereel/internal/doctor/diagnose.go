@@ -35,7 +35,7 @@ func Diagnose(nodes []Node, revoked []string) []finding.Finding {
 		}
 	}
 	for _, look := range []func(){
-		c.access, c.silence, c.addresses, c.unseenShards, c.certificates, c.keyProviders, c.rotations, c.clocks, c.disks, c.links, c.leaders, c.replicas, c.history,
+		c.access, c.silence, c.addresses, c.unseenShards, c.certificates, c.keyProviders, c.rotations, c.clocks, c.disks, c.links, c.leaders, c.replicas, c.history, c.proofs,
 		c.rebalance, c.voterCounts, c.drained, c.modules, c.games, c.rtpAlarms, c.seamlessWallets, c.builds, c.refusals, c.backup, c.unchecked,
 	} {
 		look()

@@ -57,7 +57,7 @@ func metrics(t *testing.T, later map[string]float64) *Metrics {
 		for _, kind := range []string{"edgereel_refusals_total counter", "edgereel_incidents_total counter", "edgereel_peer_address_failures_total counter", "edgereel_fsync_seconds histogram"} {
 			fmt.Fprintf(&text, "# TYPE %s\n", kind)
 		}
-		for _, name := range []string{"edgereel_certificate_expiry_seconds", "edgereel_clock_seconds", "edgereel_disk_free_bytes", "edgereel_key_provider_up", "edgereel_archive_failing"} {
+		for _, name := range []string{"edgereel_certificate_expiry_seconds", "edgereel_clock_seconds", "edgereel_disk_free_bytes", "edgereel_key_provider_up", "edgereel_archive_failing", "edgereel_merkle_tree_failing"} {
 			fmt.Fprintf(&text, "# TYPE %s gauge\n", name)
 		}
 		for name, value := range values {
@@ -137,6 +137,9 @@ func TestDiagnose(t *testing.T) {
 		{"an unreachable archive", func(t *testing.T, n []Node) {
 			n[1].Metrics = metrics(t, map[string]float64{`edgereel_archive_failing`: 1})
 		}, "archive of us", "cannot reach it", 0},
+		{"a Merkle tree that cannot grow", func(t *testing.T, n []Node) {
+			n[1].Metrics = metrics(t, map[string]float64{`edgereel_merkle_tree_failing{shard="1"}`: 0, `edgereel_merkle_tree_failing{shard="2"}`: 1})
+		}, "proofs of shard 2 on us", "signs no checkpoints", 0},
 		{"history that is being fetched", func(_ *testing.T, n []Node) {
 			n[2].Status.Shards[0].Missing = []*edgereelv1.SequenceRange{{FromSeq: 1, ToSeq: 4096}}
 		}, "history of shard 1 on ap", "4096 old operations", 0},

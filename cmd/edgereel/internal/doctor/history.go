@@ -33,6 +33,16 @@ func (c *cluster) history() {
 	}
 }
 
+// proofs reports the shards whose Merkle tree a node cannot extend.
+func (c *cluster) proofs() {
+	for _, n := range c.nodes {
+		for _, shard := range n.Metrics.raised("edgereel_merkle_tree_failing", "shard") {
+			c.warn(fmt.Sprintf("proofs of shard %s on %s", shard, n.Name), "the node cannot extend its Merkle tree, so it signs no checkpoints or proofs; play is not affected",
+				"restore or write off lost history, and make the archive and every voter reachable; the node retries every minute, and its log has the error")
+		}
+	}
+}
+
 func countSequences(ranges []*edgereelv1.SequenceRange) (n uint64) {
 	for _, r := range ranges {
 		n += r.GetToSeq() - r.GetFromSeq() + 1

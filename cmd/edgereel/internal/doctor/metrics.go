@@ -106,6 +106,19 @@ func (m *Metrics) gauge(name string) (sum float64, ok bool) {
 	return sum, true
 }
 
+// raised returns the given label of each series of a gauge that is not 0.
+func (m *Metrics) raised(name, label string) (values []string) {
+	if m == nil {
+		return nil
+	}
+	for _, metric := range m.after[name].GetMetric() {
+		if metric.GetGauge().GetValue() != 0 {
+			values = append(values, labelOf(metric, label))
+		}
+	}
+	return values
+}
+
 // grown returns the increase of a counter between the two readings, grouped by the
 // given label.
 func (m *Metrics) grown(name, label string) map[string]float64 {

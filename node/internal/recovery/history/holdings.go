@@ -25,12 +25,16 @@ type question struct {
 	Shard uint32 `json:"shard"`
 	// ConfirmLost makes the voter search its disk and archive for this range.
 	ConfirmLost *storage.Range `json:"confirm_lost,omitempty"`
+	// Roots asks for RootsSeq.
+	Roots bool `json:"roots,omitempty"`
 }
 
 // holdings describes one voter's sealed segments.
 type holdings struct {
 	SealedSeq   uint64         `json:"sealed_seq"`
 	Unavailable storage.Ranges `json:"unavailable"`
+	// RootsSeq is the end of the segments whose Merkle roots the voter has stored.
+	RootsSeq uint64 `json:"roots_seq,omitempty"`
 	// Objection says why the range in ConfirmLost may not be lost. Digest is that of the
 	// range's last segment, if the voter knows it.
 	Objection string   `json:"objection,omitempty"`
@@ -65,6 +69,12 @@ func (s *Service) respond(ctx context.Context, q question) (holdings, error) {
 		return holdings{}, fmt.Errorf("no replica of shard %d", q.Shard)
 	}
 	h := holdingsOf(journal)
+	if q.Roots {
+		var err error
+		if h.RootsSeq, err = s.RootsSeq(q.Shard); err != nil {
+			return holdings{}, err
+		}
+	}
 	if r := q.ConfirmLost; r != nil {
 		if err := journal.ConfirmLost(ctx, *r); err != nil {
 			h.Objection = err.Error()

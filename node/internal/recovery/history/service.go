@@ -35,6 +35,8 @@ type Service struct {
 	// Record replicates a write-off, and WriteOffs lists the recorded ones.
 	Record    func(ctx context.Context, req *edgereelv1.WriteOffRequest, digest [32]byte) error
 	WriteOffs func(shard uint32) []storage.WriteOff
+	// RootsSeq returns the end of the segments whose Merkle roots this node has stored.
+	RootsSeq func(shard uint32) (uint64, error)
 	// Report publishes the numbers of missing and lost operations.
 	Report func(shard uint32, missing, lost uint64)
 	Log    *slog.Logger

@@ -3,6 +3,7 @@ package history
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/edgereel/edgereel/api"
@@ -39,4 +40,23 @@ func (s *Service) WriteOff(ctx context.Context, req *edgereelv1.WriteOffRequest)
 		return nil, refusal
 	}
 	return &edgereelv1.WriteOffResponse{}, s.Record(ctx, req, digest)
+}
+
+// ConfirmRootless returns nil only if every voter responds that it has neither a segment in the
+// range nor the Merkle root of one. No voter can then have signed a checkpoint over them.
+func (s *Service) ConfirmRootless(ctx context.Context, shard uint32, lost storage.Range) (objection error) {
+	voters := s.Voters(shard)
+	if len(voters) == 0 {
+		return fmt.Errorf("the voters of shard %d are unknown", shard)
+	}
+	s.askEach(ctx, voters, question{Shard: shard, Roots: true}, func(r response) bool {
+		switch {
+		case r.err != nil:
+			objection = fmt.Errorf("voter %s could not be asked for the root: %w", r.voter, r.err)
+		case r.RootsSeq >= lost.First || len(r.held().Within(lost)) > 0:
+			objection = fmt.Errorf("voter %s may still supply the root", r.voter)
+		}
+		return objection == nil
+	})
+	return objection
 }

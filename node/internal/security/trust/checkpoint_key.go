@@ -42,9 +42,13 @@ func (s *Service) CheckpointSigner(ctx context.Context) (note.Signer, error) {
 	return key.(note.Signer), nil
 }
 
-// publishCheckpointKey also works on a voter that is not a member of the registry.
 func (s *Service) publishCheckpointKey(ctx context.Context, verifier string) error {
-	recorded := func() bool { return slices.Contains(s.CheckpointKeys(), verifier) }
+	return s.publish(ctx, "its checkpoint key", question{CheckpointKey: verifier}, func() bool { return slices.Contains(s.CheckpointKeys(), verifier) })
+}
+
+// publish has something that checkpoints need added to the trust record. It also works on a voter
+// that is not a member of the registry.
+func (s *Service) publish(ctx context.Context, what string, q question, recorded func() bool) error {
 	switch {
 	case recorded():
 		return nil
@@ -52,11 +56,11 @@ func (s *Service) publishCheckpointKey(ctx context.Context, verifier string) err
 		return api.Refuse("not_activated", "no checkpoints are signed while the cluster follows the rules of an earlier release")
 	}
 	for _, voter := range s.liveVoters() {
-		if _, err := s.ask(ctx, voter, question{CheckpointKey: verifier}, changeTimeout); err == nil && s.Learn(ctx) == nil && recorded() {
+		if _, err := s.ask(ctx, voter, q, changeTimeout); err == nil && s.Learn(ctx) == nil && recorded() {
 			return nil
 		}
 	}
-	return api.Refuse("unavailable", "node %s could not add its checkpoint key to the trust record", s.Store.Config().Node)
+	return api.Refuse("unavailable", "node %s could not add %s to the trust record", s.Store.Config().Node, what)
 }
 
 // recordCheckpointKey adds a voter's key to the trust record.

@@ -36,6 +36,8 @@ type question struct {
 	NewKey *keystore.KeyChange `json:"new_key,omitempty"`
 	// CheckpointKey is a verifier key of the caller, to be added to the trust record.
 	CheckpointKey string `json:"checkpoint_key,omitempty"`
+	// Placeholder is to be added to the trust record.
+	Placeholder *keystore.Placeholder `json:"placeholder,omitempty"`
 }
 
 type answer struct {
@@ -97,6 +99,8 @@ func (s *Service) answer(ctx context.Context, peer string, q question) (a answer
 		a.Renewed, err = s.renewFor(ctx, peer, q.Renew, q.NewKey)
 	case q.CheckpointKey != "":
 		err = s.recordCheckpointKey(ctx, peer, q.CheckpointKey)
+	case q.Placeholder != nil:
+		err = s.recordPlaceholder(ctx, peer, *q.Placeholder)
 	}
 	return a, err
 }
