@@ -10,6 +10,8 @@ const (
 	morning
 	// Interludes are put between the daytime acts.
 	interlude
+	// Afternoon acts take too long for a shuffled day, which leaves them out.
+	afternoon
 	// Evening acts run in order after the players have left and the books have been audited.
 	evening
 )
@@ -75,6 +77,8 @@ var dayActs = actList{
 	{name: "crash", phase: interlude, run: (*day).crashNodes, repeatable: true},
 	{name: "restore", phase: interlude, run: (*day).moveToRestoredCluster, needs: "backup", repeatable: true, slow: true},
 	{name: "drill", run: (*day).drill, needs: "backup", repeatable: true},
+
+	{name: "pack", phase: afternoon, run: (*day).packJournal, slow: true},
 
 	{name: "doctor", phase: evening, run: (*day).checkDoctor, needs: "drill"},
 	{name: "disaster", phase: evening, run: (*day).loseEverything, needs: "backup staff"},

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/proofs/watch"
 )
 
 // dataFileKind is one kind of file in a data directory.
@@ -23,6 +25,8 @@ type dataFileKind struct {
 	pattern string
 	// target, if set, is the text whose middle byte is flipped.
 	target string
+	// packed kinds exist only if a shard has filled a pack, which packJournal arranges.
+	packed bool
 }
 
 // dataFileKinds lists every kind of file that a stopped voter has. The day fails if it
@@ -31,6 +35,9 @@ type dataFileKind struct {
 var dataFileKinds = []dataFileKind{
 	{name: "sealed journal segment", pattern: `journal/\w+/\d+\.seg sealed`},
 	{name: "open journal segment", pattern: `journal/\w+/\d+\.seg`},
+	{name: "journal pack", pattern: `journal/\w+/\d+-\d+\.pack sealed`, packed: true},
+	{name: "scrub position", pattern: `journal/\w+/scrubbed( sealed)?`, packed: true},
+	{name: "Merkle roots", pattern: `roots/\d+`},
 	{name: "journal watermark", pattern: `journal/\w+/synced`},
 	{name: "archive index", pattern: `journal/\w+/archived`},
 	{name: "archive index copy", pattern: `journal/\w+/archived\.copy`},
@@ -40,6 +47,7 @@ var dataFileKinds = []dataFileKind{
 	{name: "renewed certificate", pattern: `trust/node\.pem`},
 	{name: "renewed private key", pattern: `trust/node-\w+-\w+\.key`},
 	{name: "renewed private key copy", pattern: `trust/node-\w+-\w+\.copy\.key`},
+	{name: "checkpoint key", pattern: `trust/checkpoint\.key`},
 	{name: "rotated key", pattern: `trust/\w+\.key`},
 	{name: "placement", pattern: `placement\.json`},
 	{name: "cached placement", pattern: `shards\.json`},
@@ -59,7 +67,12 @@ func (d *day) corruptFiles() {
 	const node = "us-1"
 	d.hireAndRevoke("contractor") // a restore drops the earlier revocations from the trust record
 	d.corruptArchive(node)
-	for _, kind := range d.kindsToCorrupt(node) {
+	d.watchLedger() // creates the roots and the checkpoint keys
+	d.corruptKinds(node, d.kindsToCorrupt(node))
+}
+
+func (d *day) corruptKinds(node string, kinds []dataFileKind) {
+	for _, kind := range kinds {
 		began := time.Now()
 		d.act = "corrupt " + kind.name
 		d.stopNode(node, syscall.SIGTERM)
@@ -79,15 +92,34 @@ func (d *day) corruptFiles() {
 		})
 		d.awaitPlay()
 		d.checkRevocations()
+		d.watchLedger()
 		d.t.Logf("  %-24s %5.1f s, %d flipped", kind.name, time.Since(began).Seconds(), len(paths))
 	}
 }
 
-// kindsToCorrupt returns every kind in TestLongDay. On other days, a node's files depend
+// watchLedger waits until every voter signs checkpoints that extend the earlier ones.
+func (d *day) watchLedger() {
+	d.t.Helper()
+	d.await("checkpoints of all voters", func() error {
+		var report watch.Report
+		r := d.run("ledger", "watch", "checkpoints-"+filepath.Base(d.dir), "--json")
+		err := json.Unmarshal([]byte(r.stdout), &report)
+		if report.Rewritten() {
+			d.t.Fatalf("%s: the checkpoints contradict each other:\n%s", d.act, r.stdout)
+		}
+		unsigned := func(s watch.Shard) bool { return len(s.Signers) != len(d.voters) }
+		if err != nil || !report.OK || len(report.Shards) != d.shards || slices.ContainsFunc(report.Shards, unsigned) {
+			return fmt.Errorf("exit code %d\n%s%s", r.code, r.stdout, r.stderr)
+		}
+		return nil
+	})
+}
+
+// kindsToCorrupt returns every kind that needs no pack in TestLongDay. On other days, a node's files depend
 // on the earlier acts, and the seed draws four of the kinds that it has.
 func (d *day) kindsToCorrupt(node string) []dataFileKind {
 	if d.foundedOnV020() {
-		return dataFileKinds
+		return slices.DeleteFunc(slices.Clone(dataFileKinds), func(k dataFileKind) bool { return k.packed })
 	}
 	d.stopNode(node, syscall.SIGTERM)
 	files := d.dataFiles(node)

@@ -69,6 +69,13 @@ func TestLongDay(t *testing.T) {
 	runDay(t, dayScript{acts: acts, from: released.V020, s3: true, wallets: dayNumber(t, dayWalletsEnv, tier.Soak(5000, 50_000), dayMinWallets)})
 }
 
+// TestLong_PackingDay packs on the voters' disks. In TestLongDay, the archive takes the segments first.
+func TestLong_PackingDay(t *testing.T) {
+	tier.Long(t)
+	t.Setenv(dayActsEnv, "erasure,pack")
+	runDay(t, chosenScript(t))
+}
+
 func chosenScript(t *testing.T) dayScript {
 	t.Helper()
 	script := dayScript{
@@ -213,7 +220,12 @@ const dayTimeout = 90 * time.Second
 // node exits by itself.
 func (d *day) await(what string, check func() error) {
 	d.t.Helper()
-	ctx, cancel := context.WithTimeout(d.ctx, dayTimeout)
+	d.awaitWithin(dayTimeout, what, check)
+}
+
+func (d *day) awaitWithin(timeout time.Duration, what string, check func() error) {
+	d.t.Helper()
+	ctx, cancel := context.WithTimeout(d.ctx, timeout)
 	defer cancel()
 	for {
 		for node, p := range d.hand {

@@ -15,7 +15,9 @@ const (
 	// dayAgeingSettings compress months into minutes for the act "archive": nodes snapshot
 	// early, archive a segment 3.6 seconds after it is sealed, and let brands call quickly.
 	dayAgeingSettings = `
-storage: {archive: {folder: %q, after_hours: 0.001}}
+storage: {archive: {folder: %q, after_hours: 0.001}}` + dayBulkSettings
+	// dayBulkSettings let a small disk take many operations quickly.
+	dayBulkSettings = `
 raft: {snapshot_entries: 1000, snapshot_check_ms: 2000, trailing_entries: 500}
 limits: {rate_per_second: 20000}
 `
