@@ -27,6 +27,8 @@ type action struct {
 	short bool
 	// perSegment is what the action may cost for each old segment, besides its limits.
 	perSegment cost
+	// slack is what chance may add.
+	slack cost
 }
 
 // fullRead is the control, whose cost must grow.
@@ -36,12 +38,16 @@ const fullRead = "read all history"
 // root, which take 177 bytes, and both sides read them several times. A real segment has 3 MB.
 var newVoter = cost{bytesRead: 1000, sentBytes: 200}
 
+// handover is the cost of one more change of the voter that uploads the backup, which depends on
+// the timing of elections.
+var handover = cost{requests: 40}
+
 var everything = []int{bytesRead, opens, requests, sentBytes}
 
 // actions run in this order, so the look-ups begin with empty caches. The scrub of the disks ends
 // during the first two.
 var actions = []action{
-	{name: "start", prepare: (*aged).restart, uses: everything},
+	{name: "start", prepare: (*aged).restart, uses: everything, slack: handover},
 	{name: "doctor", prepare: (*aged).diagnose, uses: []int{bytesRead, requests, sentBytes}, short: true},
 	{name: "round export", prepare: (*aged).exportRounds, uses: everything},
 	{name: "statement page", prepare: (*aged).readStatements, uses: everything},
@@ -50,8 +56,8 @@ var actions = []action{
 	{name: "old retry", prepare: (*aged).retryOld, uses: []int{sentBytes}, short: true},
 	{name: "snapshot", prepare: (*aged).snapshot, uses: []int{bytesRead, opens}, short: true},
 	{name: fullRead, prepare: (*aged).readAll, uses: everything},
-	{name: "shard move", prepare: (*aged).moveShard, uses: everything, perSegment: newVoter},
-	{name: "node replacement", prepare: (*aged).replaceNode, uses: everything, perSegment: newVoter},
+	{name: "shard move", prepare: (*aged).moveShard, uses: everything, perSegment: newVoter, slack: handover},
+	{name: "node replacement", prepare: (*aged).replaceNode, uses: everything, perSegment: newVoter, slack: handover},
 	{name: "restore", prepare: (*aged).restore, uses: everything},
 }
 

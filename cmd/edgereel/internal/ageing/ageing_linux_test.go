@@ -64,7 +64,7 @@ func (a *aged) costOf(act action) cost {
 
 func TestAgeing_TenTimesTheHistory(t *testing.T) {
 	tier.CI(t)
-	s := tier.Size(size{segmentRecords: 8, packs: 1, wallets: 4}, size{segmentRecords: 32, packs: 4, wallets: 64})
+	s := tier.Size(size{segmentRecords: 8, packs: 1, wallets: 4}, size{segmentRecords: 32, packs: 4, wallets: mostWallets})
 	young := observe(t, s, youngPayments)
 	moreSegments := 9 * int64(s.packs) * storage.PackSegments
 	s.packs *= 10
@@ -86,7 +86,7 @@ func TestAgeing_TenTimesTheHistory(t *testing.T) {
 		for counter, name := range counterNames {
 			before, after := young.costs[act.name][counter], old.costs[act.name][counter]
 			if act.name != fullRead {
-				compare(act.name+": "+name, before, after, moreSegments*act.perSegment[counter], young.opened[act.name], old.opened[act.name])
+				compare(act.name+": "+name, before, after, act.slack[counter]+moreSegments*act.perSegment[counter], young.opened[act.name], old.opened[act.name])
 				continue
 			}
 			t.Logf("%-32s %10d %10d", act.name+": "+name, before, after)
@@ -94,16 +94,16 @@ func TestAgeing_TenTimesTheHistory(t *testing.T) {
 				t.Errorf("the count of %s does not notice ten times the history", name)
 			}
 		}
-		if act.name != fullRead && !wouldNotice(young.costs[act.name], young.costs[fullRead], old.costs[fullRead]) {
+		if act.name != fullRead && !wouldNotice(young.costs[act.name], act.slack, young.costs[fullRead], old.costs[fullRead]) {
 			t.Errorf("%s costs so much that reading all history would not exceed its limits", act.name)
 		}
 	}
 }
 
 // wouldNotice reports whether an action would open too much if it also read the whole history.
-func wouldNotice(action, youngRead, oldRead cost) bool {
+func wouldNotice(action, slack, youngRead, oldRead cost) bool {
 	for _, counter := range []int{opens, requests} {
-		if 2*(action[counter]+oldRead[counter]) > 3*(action[counter]+youngRead[counter]) {
+		if 2*(action[counter]+oldRead[counter]-slack[counter]) > 3*(action[counter]+youngRead[counter]) {
 			return true
 		}
 	}

@@ -18,8 +18,10 @@ const (
 	// youngPayments and oldPayments are the numbers of expired transaction ids in the two clusters.
 	// They are part of the history, so they should stay below a quarter of its records.
 	youngPayments, oldPayments = 32, 32
+	// mostWallets is the number of wallets in the long tier. Each gets at least one old payment.
+	mostWallets = 64
 	// newPayments is the number of live ids. Each of them expires up to four old ones.
-	newPayments  = max(youngPayments, oldPayments)/4 + repetitions
+	newPayments  = max(youngPayments, oldPayments, mostWallets)/4 + repetitions
 	sessionSteps = 12
 	// A search for a wallet's record walks up to 63 of its links one by one. The sampled sessions
 	// span about as many, so that the sum of their costs does not depend on where they begin.
