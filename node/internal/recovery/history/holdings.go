@@ -25,6 +25,8 @@ type question struct {
 	Shard uint32 `json:"shard"`
 	// ConfirmLost makes the voter search its disk and archive for this range.
 	ConfirmLost *storage.Range `json:"confirm_lost,omitempty"`
+	// Roots asks for RootsSeq.
+	Roots bool `json:"roots,omitempty"`
 }
 
 // holdings describes one voter's sealed segments.
@@ -33,6 +35,8 @@ type holdings struct {
 	Unavailable storage.Ranges `json:"unavailable"`
 	// KeyFiles counts its files of expired idempotency keys.
 	KeyFiles int `json:"key_files,omitzero"`
+	// RootsSeq is the end of the segments whose Merkle roots the voter has stored.
+	RootsSeq uint64 `json:"roots_seq,omitempty"`
 	// Objection says why the range in ConfirmLost may not be lost. Digest is that of the
 	// range's last segment, if the voter knows it.
 	Objection string   `json:"objection,omitempty"`
@@ -70,6 +74,12 @@ func (s *Service) respond(ctx context.Context, q question) (holdings, error) {
 	h.KeyFiles = s.KeyFiles(q.Shard)
 	// What is left of pruned history is its roots, and the last copy of those must be kept too.
 	h.Unavailable = h.Unavailable.With(storage.Range{First: s.Roots(q.Shard) + 1, Last: journal.Boundary().Seq})
+	if q.Roots {
+		var err error
+		if h.RootsSeq, err = s.RootsSeq(q.Shard); err != nil {
+			return holdings{}, err
+		}
+	}
 	if r := q.ConfirmLost; r != nil {
 		if err := journal.ConfirmLost(ctx, *r); err != nil {
 			h.Objection = err.Error()

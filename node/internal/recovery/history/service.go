@@ -41,6 +41,8 @@ type Service struct {
 	// node has its Merkle roots.
 	Boundary func(shard uint32) storage.Boundary
 	Roots    func(shard uint32) uint64
+	// RootsSeq returns the end of the segments whose Merkle roots this node has stored.
+	RootsSeq func(shard uint32) (uint64, error)
 	// Report publishes the numbers of missing and lost operations.
 	Report func(shard uint32, missing, lost uint64)
 	Log    *slog.Logger
