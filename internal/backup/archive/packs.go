@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"path/filepath"
 
 	"github.com/edgereel/edgereel/internal/util/objectstore"
 	"github.com/edgereel/edgereel/storage"
@@ -134,5 +135,6 @@ func (s *shardArchive) Delete(ctx context.Context, name string) error {
 	if _, err := s.folder.Stat(ctx, s.prefix+name); errors.Is(err, objectstore.ErrNotFound) {
 		return nil
 	}
-	return s.folder.Delete(ctx, s.prefix+name)
+	// The shard's directory must stay, because an empty folder looks like a bare mount point.
+	return objectstore.Dir{Root: filepath.Join(s.folder.Root, s.prefix)}.Delete(ctx, name)
 }
