@@ -28,7 +28,7 @@ func (r *run) loadKeyFiles(ctx context.Context) error {
 			if err != nil {
 				return r.tolerate(err)
 			}
-			return keyfiles.DirOf(r.workDir, s.Shard).Write(files[i], content)
+			return keyfiles.DirOf(r.workDir, s.Shard).Import(files[i], content)
 		})
 		if err != nil {
 			return fmt.Errorf("read the expired idempotency keys of shard %d: %w", s.Shard, err)

@@ -27,7 +27,10 @@ func (p UndonePayment) row() []string {
 // reservePayment records an undone operation in the ledger if it is a payment (PROTOCOL 47).
 func (r *run) reservePayment(s *shard, op wallet.Op, res *wallet.Result) error {
 	p, ok := wallet.PaymentOf(op)
-	if !ok || s.state.Shard.Rebooks(op) != nil { // an earlier restore has undone it too
+	if !ok {
+		return nil
+	}
+	if sh := s.state.Shard; sh.WithCheck(sh.CheckKeys(op)).Rebooks(op) != nil { // an earlier restore has undone it too
 		return nil
 	}
 	// The money has moved even if the backup has no player for a later wallet.

@@ -348,7 +348,7 @@ func (v *verifier) checkObject(ctx context.Context, m backup.Manifest) (err erro
 		return v.series.Check(ctx, m)
 	case m.Kind == backup.KindEntries:
 		_, err = v.reader.Entries(ctx, m)
-	case m.Kind == backup.KindBlob, m.Kind == backup.KindKeyFile:
+	case m.Kind == backup.KindBlob, m.Kind == backup.KindKeyFile && m.Object.PlainBytes > 0: // a written-off key file is empty
 		digest := sha256.New()
 		if err = v.reader.Copy(ctx, digest, m); err == nil && hex.EncodeToString(digest.Sum(nil)) != m.Digest {
 			err = fmt.Errorf("%w: %s holds another file", backup.ErrCorruptObject, m.Object.Name)

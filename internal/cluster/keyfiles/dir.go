@@ -47,41 +47,62 @@ func (d Dir) Write(f wallet.KeyFile, content []byte) error {
 	return durable.WriteFile(d.Path(f), content, 0o600)
 }
 
-// Read returns the verified content of a key file.
-func (d Dir) Read(f wallet.KeyFile) ([]byte, error) {
-	content, _, err := d.read(f)
-	return content, err
-}
-
 // errCorrupt means that a file exists, but has the wrong content.
 var errCorrupt = errors.New("corrupt")
 
-func (d Dir) read(f wallet.KeyFile) (content []byte, keys []wallet.ID, err error) {
-	if content, err = os.ReadFile(d.Path(f)); err != nil {
-		return nil, nil, err
+// Read returns the verified content of a key file.
+func (d Dir) Read(f wallet.KeyFile) ([]byte, error) {
+	content, err := os.ReadFile(d.Path(f))
+	if err != nil {
+		return nil, err
 	}
-	if keys, err = f.Decode(content); err != nil {
-		return nil, nil, fmt.Errorf("%s is %w", d.Path(f), errCorrupt)
+	if _, err := f.Decode(content); err != nil {
+		return nil, fmt.Errorf("%s is %w", d.Path(f), errCorrupt)
 	}
-	return content, keys, nil
+	return content, nil
 }
 
-// keys returns a file's keys in ascending order. It deletes a corrupt file, so that the keeper
-// fetches it again. The keys of a written-off file are all zero.
-func (d Dir) keys(f wallet.KeyFile) ([]wallet.ID, error) {
-	_, keys, err := d.read(f)
+// Export is like Read, but deletes a corrupt file, so that the keeper fetches it again. It returns
+// no content for a written-off file. A write-off travels to backups and other voters in that form.
+func (d Dir) Export(f wallet.KeyFile) ([]byte, error) {
+	content, err := d.Read(f)
 	switch {
 	case errors.Is(err, errCorrupt):
 		return nil, errors.Join(err, os.Remove(d.Path(f)))
 	case errors.Is(err, fs.ErrNotExist) && d.WrittenOff(f):
+		return nil, nil
+	}
+	return content, err
+}
+
+// Import stores what Export has returned.
+func (d Dir) Import(f wallet.KeyFile, content []byte) error {
+	if len(content) > 0 {
+		return d.Write(f, content)
+	}
+	if err := durable.MakeDirs(string(d)); err != nil {
+		return err
+	}
+	return durable.WriteFile(d.lostPath(f), nil, 0o600)
+}
+
+func (d Dir) lostPath(f wallet.KeyFile) string { return d.join(f.Digest.String() + lostSuffix) }
+
+// keys is like Export, but returns the keys in ascending order. Those of a written-off file are all zero.
+func (d Dir) keys(f wallet.KeyFile) ([]wallet.ID, error) {
+	content, err := d.Export(f)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(content) == 0:
 		return make([]wallet.ID, f.Keys), nil
 	}
-	return keys, err
+	return f.Decode(content)
 }
 
 // WrittenOff reports whether an administrator has accepted the loss of a key file.
 func (d Dir) WrittenOff(f wallet.KeyFile) bool {
-	_, err := os.Stat(d.join(f.Digest.String() + lostSuffix))
+	_, err := os.Stat(d.lostPath(f))
 	return err == nil
 }
 

@@ -100,9 +100,8 @@ func (x *Index) Update(ctx context.Context, files []wallet.KeyFile) error {
 	}
 	b := builder{Index: x, files: files}
 	for name := range names {
-		var first, end int
-		// A run can be ahead of a replica that is still replaying its log.
-		if _, err := fmt.Sscanf(name, "%d-%d-", &first, &end); err != nil || !strings.HasSuffix(name, runSuffix) || end > len(files) {
+		first, end, ok := spanOf(name)
+		if !ok || end > len(files) { // a run can be ahead of a replica that is still replaying its log
 			continue
 		}
 		if 0 <= first && first < end && runOf(files, first, end).name == name {
@@ -111,6 +110,7 @@ func (x *Index) Update(ctx context.Context, files []wallet.KeyFile) error {
 			return err
 		}
 	}
+	err = b.undoWriteOffs(names)
 	b.publish()
 	for first := 0; first < len(files) && err == nil; {
 		unit := unitBelow(len(files) - first + 1)
@@ -119,6 +119,15 @@ func (x *Index) Update(ctx context.Context, files []wallet.KeyFile) error {
 		first = end
 	}
 	return err
+}
+
+// spanOf returns the files that a run covers, if name is that of a run.
+func spanOf(name string) (first, end int, ok bool) {
+	if !strings.HasSuffix(name, runSuffix) {
+		return 0, 0, false
+	}
+	_, err := fmt.Sscanf(name, "%d-%d-", &first, &end)
+	return first, end, err == nil
 }
 
 // unitBelow returns the largest power of fanOut that is less than count, or 1.
@@ -136,6 +145,36 @@ type builder struct {
 
 	files []wallet.KeyFile
 	have  []run
+}
+
+// undoWriteOffs handles the written-off files of which a copy has turned up. It deletes their
+// runs first, because those may lack their keys.
+func (b *builder) undoWriteOffs(names map[string]bool) error {
+	for name := range names {
+		digest, lost := strings.CutSuffix(name, lostSuffix)
+		if !lost || !names[digest+keysSuffix] {
+			continue
+		}
+		at := slices.IndexFunc(b.files, func(f wallet.KeyFile) bool { return f.Digest.String() == digest })
+		if at < 0 {
+			continue
+		}
+		if _, err := b.Dir.keys(b.files[at]); err != nil {
+			return err
+		}
+		for other := range names { // this includes the runs that are ahead of the replica
+			if first, end, ok := spanOf(other); ok && first <= at && at < end {
+				if err := os.Remove(b.Dir.join(other)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+					return err
+				}
+			}
+		}
+		b.have = slices.DeleteFunc(b.have, func(r run) bool { return r.first <= at && at < r.end })
+		if err := os.Remove(b.Dir.join(name)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // longest returns the longest run on disk that starts at first and ends by end.

@@ -141,6 +141,12 @@ func TestIndex_MissingKeyFile(t *testing.T) {
 	if got, err := s.Unused(s.files, s.keys); err != nil || !slices.Equal(got, s.keys[10:20]) || len(s.Dir.Missing(s.files)) != 0 {
 		t.Errorf("after the write-off, %d keys are unused: %v", len(got), err)
 	}
+	_, content := wallet.EncodeKeyFile(s.keys[10:20])
+	s.must(os.WriteFile(s.Dir.Path(lost), content, 0o600))
+	s.must(s.Update(t.Context(), s.files))
+	if got, err := s.Unused(s.files, s.keys); err != nil || len(got) != 0 || s.Dir.WrittenOff(lost) {
+		t.Errorf("after a copy has turned up, %d keys are unused: %v", len(got), err)
+	}
 }
 
 func TestIndex_FollowsItsHistory(t *testing.T) {
@@ -160,5 +166,15 @@ func TestIndex_FollowsItsHistory(t *testing.T) {
 	s.must(s.Update(t.Context(), s.files))
 	if s.check(200); len(s.runFiles()) != 1 || s.runFiles()[0] == ahead {
 		t.Errorf("the runs are %q", s.runFiles())
+	}
+}
+
+// The backup waits for a file that it cannot read, and the scrub may take days to reach that file.
+func TestDir_ExportMakesACorruptFileMissing(t *testing.T) {
+	s := newShelf(t, 5)
+	s.add(1, 10)
+	s.must(os.WriteFile(s.Dir.Path(s.files[0]), nil, 0o600))
+	if _, err := s.Dir.Export(s.files[0]); err == nil || len(s.Dir.Missing(s.files)) != 1 {
+		t.Errorf("the corrupt file was exported, or will not be fetched: %v", err)
 	}
 }

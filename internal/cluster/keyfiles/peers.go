@@ -12,7 +12,7 @@ import (
 
 // Method is the mesh call with which voters exchange key files. A request names a file by its
 // number of keys (4 bytes, big-endian) and its digest. If the content follows, the receiver
-// stores it. Otherwise it responds with the content.
+// stores it. Otherwise it responds with the content, which is empty if it has written the file off.
 const Method = "key-file"
 
 const headerBytes = 4 + len(wallet.Hash{})
@@ -26,7 +26,7 @@ func (k *Keeper) Serve(request []byte) ([]byte, error) {
 	if content := request[headerBytes:]; len(content) > 0 {
 		return nil, k.store(f, content)
 	}
-	return k.cfg.Dir.Read(f)
+	return k.cfg.Dir.Export(f)
 }
 
 func (k *Keeper) call(ctx context.Context, voter string, f wallet.KeyFile, content []byte) ([]byte, error) {
@@ -59,18 +59,7 @@ func (k *Keeper) replicate(ctx context.Context, f wallet.KeyFile, content []byte
 func (k *Keeper) fetch(ctx context.Context, missing []wallet.KeyFile) (failed error) {
 	voters := k.otherVoters()
 	for _, f := range missing {
-		err := errors.New("there is no other voter")
-		for i, voter := range voters {
-			var content []byte
-			if content, err = k.call(ctx, voter, f, nil); err == nil {
-				err = k.store(f, content)
-			}
-			if err == nil {
-				voters[0], voters[i] = voter, voters[0] // so that a stopped voter costs only one timeout
-				break
-			}
-		}
-		if err != nil && failed == nil {
+		if err := k.fetchFile(ctx, voters, f); err != nil && failed == nil {
 			failed = fmt.Errorf("no voter supplies %s: %w", k.cfg.Dir.Path(f), err)
 		}
 		if ctx.Err() != nil {
@@ -78,4 +67,26 @@ func (k *Keeper) fetch(ctx context.Context, missing []wallet.KeyFile) (failed er
 		}
 	}
 	return failed
+}
+
+// fetchFile takes over a write-off only if no voter supplies the file and most have written it off.
+func (k *Keeper) fetchFile(ctx context.Context, voters []string, f wallet.KeyFile) error {
+	failed, writeOffs := errors.New("there is no other voter"), 0
+	for i, voter := range voters {
+		content, err := k.call(ctx, voter, f, nil)
+		switch {
+		case err != nil:
+			failed = err
+		case len(content) == 0:
+			writeOffs++
+		default:
+			voters[0], voters[i] = voter, voters[0] // so that a stopped voter costs only one timeout
+			return k.store(f, content)
+		}
+	}
+	if 2*writeOffs <= len(voters) {
+		return failed
+	}
+	k.cfg.Log.WarnContext(ctx, "the other voters have written off a key file, so this one does too", "file", k.cfg.Dir.Path(f))
+	return k.cfg.Dir.Import(f, nil)
 }

@@ -52,8 +52,10 @@ func (m *Manager) DeleteDiscarded(shard uint32) error {
 	if err = errors.Join(errFirst, errLast); err == nil && last > 0 {
 		err = errors.Join(log.DeleteRange(first, last), log.Await(log.Ticket()))
 	}
-	keys := string(keyfiles.DirOf(m.DataDir, shard))
-	if err = errors.Join(err, os.RemoveAll(m.Store.SnapshotDir(id)), os.RemoveAll(m.Store.JournalDir(id)), os.RemoveAll(keys)); err != nil {
+	if !m.Exists(shard) { // otherwise the shard has returned, and its new replica uses the same key files
+		err = errors.Join(err, os.RemoveAll(string(keyfiles.DirOf(m.DataDir, shard))))
+	}
+	if err = errors.Join(err, os.RemoveAll(m.Store.SnapshotDir(id)), os.RemoveAll(m.Store.JournalDir(id))); err != nil {
 		return fmt.Errorf("delete the discarded replica of shard %d: %w", shard, err)
 	}
 	return m.Update(shard, st.Copy, func(now *State) { now.Deletes = false })

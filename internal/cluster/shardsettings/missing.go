@@ -14,7 +14,7 @@ import (
 // one, resumes a game or lifts a quarantine.
 //
 // The operations carry meta, unless a wanted profile or release has a Meta of its own. If there
-// are blocks, meta needs an actor and a reason.
+// are blocks, meta needs an actor and a reason, and their proposer must call [wallet.Shard.WithNewKeys].
 func Missing(sh *wallet.Shard, want Settings, meta wallet.Meta) ([]wallet.Op, error) {
 	var ops []wallet.Op
 	if want.Version > sh.Head().Version {
@@ -39,10 +39,7 @@ func Missing(sh *wallet.Shard, want Settings, meta wallet.Meta) ([]wallet.Op, er
 	}
 	ops = append(ops, missingErasures(sh, want.Erasures, meta)...)
 	blocks, err := missingBlocks(sh, want, meta)
-	for _, op := range blocks {
-		ops = append(ops, sh.WithNewKeys(op))
-	}
-	return ops, err
+	return append(ops, blocks...), err
 }
 
 func lacksProfile(sh *wallet.Shard, want *wallet.Operator) bool {

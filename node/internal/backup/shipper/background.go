@@ -54,6 +54,8 @@ type progress struct {
 	history  History
 	snapshot *backup.Manifest
 	repair   repair
+	// reported is true once a task has run.
+	reported bool
 	// prunedSeq is the boundary that the backup is known to follow. It is forgotten hourly and on
 	// request, because roots can vanish and a lagging voter can upload a segment again.
 	prunedSeq uint64
@@ -101,7 +103,9 @@ func (b *background) applyTo(head *backup.Head, r request) {
 		head.CheckedSeq, head.CheckedMS = p.repair.search.Seq, max(head.CheckedMS, p.repair.checkedMS)
 	}
 	head.Failing = p.failing
-	head.HistoryComplete = head.Snapshot != nil && head.HistorySeq >= max(head.Snapshot.SealedSeq, p.history.wantSeq) &&
+	// Only a task of this node can tell that what another node lacked has been uploaded.
+	hasKeyFiles := !p.history.lacksKeyFiles && (head.HistoryComplete || p.reported)
+	head.HistoryComplete = hasKeyFiles && head.Snapshot != nil && head.HistorySeq >= max(head.Snapshot.SealedSeq, p.history.wantSeq) &&
 		head.CheckedMS >= r.atMS && !head.Waiting && !b.replacing.Load()
 	// A task reports only when it ends, and a large table can take an hour to upload.
 	if head.HistoryComplete && head.Snapshot.Group == backup.Registry && head.HistorySeq < head.Seq {
@@ -170,7 +174,7 @@ func (t *task) run(ctx context.Context, source Source) error {
 	if t.head.Snapshot != nil && !time.Now().Before(t.pruneAfter) {
 		t.pruneErr, t.prunedSeq = t.prune(ctx), 0
 	}
-	t.failing, t.err = "", nil
+	t.failing, t.err, t.reported = "", nil, true
 	t.note("retention", t.pruneErr)
 	t.note("repair", repairErr)
 	t.note("history", t.historyErr)

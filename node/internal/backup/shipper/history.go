@@ -38,6 +38,8 @@ type History struct {
 	// blobs and the first keyFiles key files are known to be in the target.
 	blobs    map[blobs.Digest]bool
 	keyFiles int
+	// lacksKeyFiles is true if the last upload did not reach the shard's newest key file.
+	lacksKeyFiles bool
 }
 
 // UploadHistory uploads the key files first, because the shard's entries wait for them.

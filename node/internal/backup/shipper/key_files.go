@@ -25,7 +25,7 @@ func (s Shard) Requires(known func(backup.Manifest) bool) []backup.Manifest {
 	}
 	last := len(files) - 1
 	newest := backup.KeyFileManifest(s.ID, last, files[last].Digest)
-	if known(newest) || len(s.KeyFiles.Missing(files)) > 0 || s.KeyFiles.WrittenOff(files[last]) {
+	if known(newest) || len(s.KeyFiles.Missing(files)) > 0 {
 		return nil
 	}
 	return []backup.Manifest{newest}
@@ -34,6 +34,7 @@ func (s Shard) Requires(known func(backup.Manifest) bool) []backup.Manifest {
 // uploadKeyFiles uploads the key files that follow those in the target.
 func (s Shard) uploadKeyFiles(ctx context.Context, w *backup.Writer, h *History, more func() bool) error {
 	files := s.keyFiles()
+	defer func() { h.lacksKeyFiles = h.keyFiles < len(files) }()
 	if h.keyFiles == 0 && len(files) > 0 {
 		absent := func(i int) bool {
 			_, err := w.Stored(ctx, w.NameOf(backup.KeyFileManifest(s.ID, i, files[i].Digest)))
@@ -52,10 +53,7 @@ func (s Shard) uploadKeyFiles(ctx context.Context, w *backup.Writer, h *History,
 }
 
 func (s Shard) uploadKeyFile(ctx context.Context, w *backup.Writer, number int, f wallet.KeyFile) error {
-	content, err := s.KeyFiles.Read(f)
-	if err != nil && s.KeyFiles.WrittenOff(f) {
-		return nil
-	}
+	content, err := s.KeyFiles.Export(f)
 	if err == nil {
 		_, err = w.Ensure(ctx, backup.KeyFileManifest(s.ID, number, f.Digest), func(out io.Writer) error {
 			_, err := out.Write(content)
@@ -78,7 +76,7 @@ func (s Shard) replaceKeyFiles(ctx context.Context, w *backup.Writer, h History,
 		whole[l.Name] = l.Whole
 	}
 	for i, f := range s.keyFiles() {
-		if i >= h.keyFiles || whole[w.NameOf(backup.KeyFileManifest(s.ID, i, f.Digest))] || s.KeyFiles.WrittenOff(f) {
+		if i >= h.keyFiles || whole[w.NameOf(backup.KeyFileManifest(s.ID, i, f.Digest))] {
 			continue
 		}
 		search.Found()

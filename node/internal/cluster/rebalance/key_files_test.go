@@ -2,11 +2,13 @@ package rebalance_test
 
 import (
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -20,7 +22,9 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/keyfiles"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/internal/cluster/settingsync"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -142,76 +146,171 @@ func (bareRegistry) Modules() [][32]byte              { return nil }
 func (bareRegistry) Placement() *placement.Placement  { return nil }
 func (bareRegistry) Place(*placement.Placement) error { return nil }
 
+// backedUp is a cluster with a backup in a directory.
+type backedUp struct {
+	*cluster
+	restore restore.Config
+}
+
+// startBackup restarts the nodes with a backup.
+func (c *cluster) startBackup() *backedUp {
+	key, err := age.GenerateX25519Identity()
+	c.must(err)
+	to, names := config.Target{URL: c.TempDir()}, slices.Sorted(maps.Keys(c.nodes))
+	c.stop(names...)
+	for name, cfg := range c.configs {
+		cfg.Backup.Target, cfg.Backup.Recipients, cfg.Backup.RetentionHours = to, []string{key.Recipient().String()}, 1
+		c.configs[name] = cfg
+	}
+	c.start(names...)
+	store, err := target.Open(to)
+	c.must(err)
+	c.Cleanup(func() { c.must(store.Close()) })
+	return &backedUp{c, restore.Config{
+		ReaderConfig: backup.ReaderConfig{Store: store, Cluster: "test", Identities: []age.Identity{key}}, Target: to, AtMS: backup.Latest,
+		NewRegistry: func() restore.Registry { return bareRegistry{registry.NewMachine()} }, Now: time.Now, Rand: rand.Reader,
+		SlotOwners: func([]uint32) ([]uint32, error) { return slices.Repeat([]uint32{1}, 256), nil },
+	}}
+}
+
+func (b *backedUp) verify() error {
+	v, err := restore.Verify(b.Context(), b.restore)
+	if err == nil && (!v.Restorable || len(v.Findings) > 0) {
+		err = fmt.Errorf("%+v", v.Findings)
+	}
+	return err
+}
+
+func (b *backedUp) completeSince(atMS int64) error {
+	for _, g := range call(b.cluster, (*client.NodeCaller).GetBackup, &edgereelv1.GetBackupRequest{}).GetGroups() {
+		if g.GetSnapshotMs() < atMS || !g.GetHistoryComplete() {
+			return fmt.Errorf("%v", g)
+		}
+	}
+	return nil
+}
+
+func (b *backedUp) backUp() {
+	b.Helper()
+	requestedMS := call(b.cluster, (*client.NodeCaller).BackUpNow, &edgereelv1.BackUpNowRequest{}).GetRequestedMs()
+	b.eventually("a complete backup", func() error { return b.completeSince(requestedMS) })
+	b.must(b.verify())
+}
+
+// restoreAlone restores the backup for one voter, and returns that voter's key files.
+func (b *backedUp) restoreAlone() (*restore.Result, keyfiles.Dir) {
+	job, err := restore.Open(b.Context(), b.restore)
+	b.must(err)
+	own := b.configs["ap1"]
+	plan, err := job.Fit(provision.Plan{
+		Cluster: "next", Voters: func(int) []string { return []string{"ap1"} },
+		Nodes: []provision.Node{{Peer: own.Self(), Config: config.Config{Addresses: own.Addresses}}},
+	})
+	b.must(err)
+	dir := filepath.Join(b.TempDir(), "next")
+	result, err := job.Run(b.Context(), plan, dir)
+	b.must(err)
+	restored, err := restore.NodeConfig(provision.Folder(dir), "ap1")
+	b.must(err)
+	return result, keyfiles.DirOf(restored.Data, 1)
+}
+
 func TestKeyFiles_AreBackedUpAndRestored(t *testing.T) {
 	run(t, 1, func(c *cluster) {
-		key, err := age.GenerateX25519Identity()
-		c.must(err)
-		to, founders := config.Target{URL: c.TempDir()}, slices.Sorted(maps.Keys(c.nodes))
-		c.stop(founders...)
-		for name, cfg := range c.configs {
-			cfg.Backup.Target, cfg.Backup.Recipients, cfg.Backup.RetentionHours = to, []string{key.Recipient().String()}, 1
-			c.configs[name] = cfg
-		}
-		c.start(founders...)
+		b := c.startBackup()
 		id := c.openWallet("ann", "eu")
 		files := c.expireKeys(id, 48)
-		store, err := target.Open(to)
-		c.must(err)
-		defer store.Close()
-		cfg := restore.Config{
-			ReaderConfig: backup.ReaderConfig{Store: store, Cluster: "test", Identities: []age.Identity{key}}, Target: to, AtMS: backup.Latest,
-			NewRegistry: func() restore.Registry { return bareRegistry{registry.NewMachine()} }, Now: time.Now, Rand: rand.Reader,
-			SlotOwners: func([]uint32) ([]uint32, error) { return slices.Repeat([]uint32{1}, 256), nil },
-		}
-		verify := func() error {
-			v, err := restore.Verify(c.Context(), cfg)
-			if err == nil && !v.Restorable {
-				err = fmt.Errorf("%+v", v.Findings)
-			}
-			return err
-		}
-		backUp := func() {
-			requestedMS := call(c, (*client.NodeCaller).BackUpNow, &edgereelv1.BackUpNowRequest{}).GetRequestedMs()
-			c.eventually("a complete backup", func() error {
-				for _, g := range call(c, (*client.NodeCaller).GetBackup, &edgereelv1.GetBackupRequest{}).GetGroups() {
-					if g.GetSnapshotMs() < requestedMS || !g.GetHistoryComplete() {
-						return fmt.Errorf("%v", g)
-					}
-				}
-				return nil
-			})
-			c.must(verify())
-		}
-		backUp()
-		stored, err := filepath.Glob(filepath.Join(to.URL, "test", "*", "shard-1", "expired", "*1.json"))
+		b.backUp()
+		stored, err := filepath.Glob(filepath.Join(b.restore.Target.URL, "test", "*", "shard-1", "expired", "*1.json"))
 		if err != nil || len(stored) != 1 {
 			c.Fatalf("the backup has %q: %v", stored, err)
 		}
-		if c.must(os.Remove(stored[0])); verify() == nil {
+		if c.must(os.Remove(stored[0])); b.verify() == nil {
 			c.Error("a backup that lacks a key file is restorable")
 		}
-		backUp()
+		b.backUp()
 
 		// The restore must reserve this payment's id, in a shard that has key files.
 		beforeMS := time.Now().Add(2 * time.Second).UnixMilli()
 		<-time.After(5 * time.Second)
 		c.wantOldKeysKnown(id, "undone")
-		backUp()
-		cfg.AtMS = beforeMS
-		job, err := restore.Open(c.Context(), cfg)
-		c.must(err)
-		own := c.configs["ap1"]
-		plan, err := job.Fit(provision.Plan{
-			Cluster: "next", Voters: func(int) []string { return []string{"ap1"} },
-			Nodes: []provision.Node{{Peer: own.Self(), Config: config.Config{Addresses: own.Addresses}}},
-		})
-		c.must(err)
-		dir := filepath.Join(c.TempDir(), "next")
-		result, err := job.Run(c.Context(), plan, dir)
-		c.must(err)
-		restored, err := restore.NodeConfig(provision.Folder(dir), "ap1")
-		if c.must(err); result.UndoneCash != 1 || len(keyfiles.DirOf(restored.Data, 1).Missing(files)) > 0 {
+		b.backUp()
+		b.restore.AtMS = beforeMS
+		if result, dir := b.restoreAlone(); result.UndoneCash != 1 || len(dir.Missing(files)) > 0 {
 			c.Errorf("restored %+v, or a key file is missing", result)
 		}
+	})
+}
+
+// loseKeyFile deletes a key file from all voters. The returned function writes it off.
+func (c *cluster) loseKeyFile(f wallet.KeyFile) (writeOff func()) {
+	var paths []string
+	for name := range c.nodes {
+		paths = append(paths, keyfiles.DirOf(c.configs[name].Data, 1).Path(f))
+		c.must(os.Remove(paths[len(paths)-1]))
+	}
+	return func() {
+		for _, path := range paths {
+			c.must(os.WriteFile(strings.TrimSuffix(path, ".keys")+".lost", nil, 0o600))
+		}
+	}
+}
+
+func TestKeyFiles_WriteOffReachesTheBackup(t *testing.T) {
+	run(t, 1, func(c *cluster) {
+		files := c.expireKeys(c.openWallet("ann", "eu"), 48)
+		writeOff := c.loseKeyFile(files[1])
+		b := c.startBackup()
+		c.eventually("a snapshot", func() error {
+			for _, g := range call(c, (*client.NodeCaller).GetBackup, &edgereelv1.GetBackupRequest{}).GetGroups() {
+				if g.GetGroup() == 1 && g.GetSnapshotMs() > 0 {
+					return nil
+				}
+			}
+			return errors.New("the shard has none")
+		})
+		for range 30 {
+			if <-time.After(time.Second); b.completeSince(1) == nil {
+				c.Errorf("the backup counts as complete, but verifying it says: %v", b.verify())
+				break
+			}
+		}
+		writeOff()
+		b.backUp()
+		if _, dir := b.restoreAlone(); len(dir.Missing(files)) > 0 || !dir.WrittenOff(files[1]) {
+			c.Errorf("the restored voter lacks %v, or the write-off", dir.Missing(files))
+		}
+	})
+}
+
+func TestKeyFiles_WriteOffReachesANewVoter(t *testing.T) {
+	run(t, 1, func(c *cluster) {
+		id := c.openWallet("ann", "eu")
+		c.loseKeyFile(c.expireKeys(id, 64)[3])()
+		c.join("", "eu2")
+		c.rebalance(drain("eu1"))
+		c.wantHeld(map[string]int{"eu2": 1, "us1": 1, "ap1": 1})
+		c.wantOldKeysKnown(id, "new")
+	})
+}
+
+// A recovery opens a wallet that a shard lacks, and then blocks it.
+func TestKeyFiles_DoNotReorderCopiedBlocks(t *testing.T) {
+	run(t, 1, func(c *cluster) {
+		c.expireKeys(c.openWallet("ann", "eu"), 16)
+		want := shardsettings.Settings{Wallets: map[wallet.ID]shardsettings.Wallet{}}
+		for i := range byte(20) {
+			want.Wallets[wallet.ID{1, i}] = shardsettings.Wallet{
+				BlockState: wallet.BlockState{Blocked: wallet.BlockedPlay, Tokens: 1, Number: 1}, Operator: "acme", Currency: "EUR",
+			}
+		}
+		c.must(settingsync.Supply(c.Context(), c.leaderOf(1), want, wallet.Meta{Actor: "recovery", Reason: "test"}))
+		c.leaderOf(1).View(func(sh *wallet.Shard) {
+			for id := range want.Wallets {
+				if have, _ := sh.WalletBlock(id); have.Blocked != wallet.BlockedPlay {
+					c.Errorf("wallet %s has %+v", id, have)
+				}
+			}
+		})
 	})
 }

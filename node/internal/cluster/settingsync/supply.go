@@ -61,7 +61,11 @@ func subject(op wallet.Op) wallet.ID {
 
 func submit(ctx context.Context, shard Shard, id wallet.ID, ops []wallet.Op) error {
 	for _, op := range ops {
-		if _, err := shard.Submit(ctx, consensus.Propose(id, op)); err != nil {
+		prepare := func(_ context.Context, view func(func(*wallet.Shard))) (checked wallet.Op, _ *wallet.Result, _ error) {
+			view(func(sh *wallet.Shard) { checked = sh.WithNewKeys(op) })
+			return checked, nil, nil
+		}
+		if _, err := shard.Submit(ctx, consensus.Task{Wallet: id, Prepare: prepare}); err != nil {
 			return fmt.Errorf("commit a missing %s operation: %w", op.Kind(), err)
 		}
 	}
