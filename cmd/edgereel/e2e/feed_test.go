@@ -40,8 +40,13 @@ func TestChangeFeed(t *testing.T) {
 	first := s.startService()
 	eventually(t, 2*time.Minute, first.stderr.String, func() bool { return strings.Contains(first.stderr.String(), "token_expired") })
 	s.configure()
+	fromHead := []string{"--from-head", "--cursor-file", "heads"}
+	old := s.follow(fromHead...)
 	play()
-	s.awaitComplete(60, first)
+	all := s.awaitComplete(60, first)
+	if printed := len(old) + len(s.follow(fromHead...)); printed < 60 || printed >= len(all) {
+		t.Errorf("ledger follow --from-head printed %d of %d events", printed, len(all))
+	}
 
 	second := s.startService()
 	live := launch(t, s.command("ledger", "follow", "--cluster", filepath.Join(s.dir, "cluster.json"), "--cursor-file", "cursors"), syscall.SIGTERM)
