@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -27,6 +28,8 @@ type dataFileKind struct {
 	target string
 	// packed kinds exist only if a shard has filled a pack, which packJournal arranges.
 	packed bool
+	// remedy, if set, is what an administrator must do while the node serves.
+	remedy func(d *day, node, path string)
 }
 
 // dataFileKinds lists every kind of file that a stopped voter has. The day fails if it
@@ -47,7 +50,7 @@ var dataFileKinds = []dataFileKind{
 	{name: "renewed certificate", pattern: `trust/node\.pem`},
 	{name: "renewed private key", pattern: `trust/node-\w+-\w+\.key`},
 	{name: "renewed private key copy", pattern: `trust/node-\w+-\w+\.copy\.key`},
-	{name: "checkpoint key", pattern: `trust/checkpoint\.key`},
+	{name: "checkpoint key", pattern: `trust/checkpoint\.key`, remedy: (*day).replaceCheckpointKey},
 	{name: "rotated key", pattern: `trust/\w+\.key`},
 	{name: "placement", pattern: `placement\.json`},
 	{name: "cached placement", pattern: `shards\.json`},
@@ -62,7 +65,7 @@ var dataFileKinds = []dataFileKind{
 var setAsideFiles = regexp.MustCompile(`damaged|\.new$`)
 
 // corruptFiles stops a voter once for each kind of file, flips one bit in every file of
-// that kind, and requires the voter to recover without help.
+// that kind, and requires the voter to recover without help, unless the kind has a remedy.
 func (d *day) corruptFiles() {
 	const node = "us-1"
 	d.hireAndRevoke("contractor") // a restore drops the earlier revocations from the trust record
@@ -92,9 +95,25 @@ func (d *day) corruptKinds(node string, kinds []dataFileKind) {
 		})
 		d.awaitPlay()
 		d.checkRevocations()
+		if kind.remedy != nil {
+			kind.remedy(d, node, paths[0])
+		}
 		d.watchLedger()
 		d.t.Logf("  %-24s %5.1f s, %d flipped", kind.name, time.Since(began).Seconds(), len(paths))
 	}
+}
+
+// replaceCheckpointKey deletes a corrupt key. The node does not replace it, because the failure
+// to unwrap it could also be an outage of the key provider.
+func (d *day) replaceCheckpointKey(node, path string) {
+	d.await(node+" to refuse to sign", func() error {
+		_, err := d.caller(node, d.file.OperatorToken).GetCheckpoint(d.ctx, &edgereelv1.GetCheckpointRequest{Shard: 1})
+		if !strings.Contains(fmt.Sprint(err), "cannot load its checkpoint key") {
+			return errors.Join(errors.New("it did not name its key"), err)
+		}
+		return nil
+	})
+	d.must(os.Remove(path))
 }
 
 // watchLedger waits until every voter signs checkpoints that extend the earlier ones.
