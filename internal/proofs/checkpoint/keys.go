@@ -13,7 +13,7 @@ type Keys []string
 
 // ParseKeys reads one key from each line. It skips empty lines and those that start with #.
 func ParseKeys(text []byte) (keys Keys, err error) {
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(strings.TrimPrefix(string(text), "\ufeff")) {
 		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
 			keys = append(keys, line)
 		}

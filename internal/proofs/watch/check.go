@@ -9,8 +9,12 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/proofs/checkpoint"
 )
+
+// claimsPerRequest leaves one of a request's 16 sizes for the newest checkpoint.
+const claimsPerRequest = 15
 
 // claim is a checkpoint that the ledger must extend, with what the voters have shown so far.
 type claim struct {
@@ -19,6 +23,15 @@ type claim struct {
 	// extended is set once a voter has proved that its ledger extends the checkpoint, and undone
 	// if the ledger of a later epoch does not.
 	extended, undone bool
+	// unreadable is the error of a voter that lacks the segment in which the checkpoint ends.
+	unreadable error
+}
+
+// isPruned reports whether the checkpoint can never be compared again.
+func (c *claim) isPruned() bool { return client.CodeOf(c.unreadable) == "pruned" }
+
+func isUnreadable(err error) bool {
+	return slices.Contains([]string{"pruned", "history_missing", "archived"}, client.CodeOf(err))
 }
 
 // check is the examination of one shard.
@@ -49,9 +62,33 @@ func (c *check) note(status, format string, args ...any) {
 	c.result.Notes = append(c.result.Notes, fmt.Sprintf(format, args...))
 }
 
-// ask checks one voter against all claims.
+// ask checks one voter against all claims. One that ends in unreadable history fails its whole
+// request, so the others are then sent separately.
 func (c *check) ask(ctx context.Context, cfg Config, node string) {
-	claims := slices.Clone(c.stored)
+	responded := false
+	for pending := slices.Collect(slices.Chunk(c.stored, claimsPerRequest)); len(pending) > 0 || !responded; {
+		var claims []*claim
+		if len(pending) > 0 {
+			claims, pending = pending[0], pending[1:]
+		}
+		switch err := c.request(ctx, cfg, node, claims); {
+		case err == nil:
+			responded = true
+		case !isUnreadable(err) || len(claims) == 0:
+			c.silent = true
+			c.note(First, "%s was not checked: %v", node, err)
+			return
+		case len(claims) == 1:
+			claims[0].unreadable = err
+		default:
+			pending = slices.AppendSeq(pending, slices.Chunk(claims, 1))
+		}
+	}
+}
+
+// request compares a voter's checkpoint with some claims, and with the newest checkpoint.
+func (c *check) request(ctx context.Context, cfg Config, node string, claims []*claim) error {
+	claims = slices.Clone(claims)
 	if c.newest != nil {
 		claims = append(claims, &claim{signed: *c.newest})
 	}
@@ -68,9 +105,7 @@ func (c *check) ask(ctx context.Context, cfg Config, node string) {
 		err = fmt.Errorf("it returned a checkpoint of %s with %d proofs", now.Origin, len(res.GetProofs()))
 	}
 	if err != nil {
-		c.silent = true
-		c.note(First, "%s was not checked: %v", node, err)
-		return
+		return err
 	}
 	accepted := true
 	for i, old := range claims {
@@ -78,26 +113,39 @@ func (c *check) ask(ctx context.Context, cfg Config, node string) {
 	}
 	if !accepted {
 		c.conflicts = append(c.conflicts, now)
-		return
+		return nil
 	}
-	c.result.Signers, c.keys = append(c.result.Signers, now.Signer), append(c.keys, res.GetKeys()...)
-	if c.newest == nil || cmp.Or(cmp.Compare(now.Origin.Epoch, c.newest.Origin.Epoch), cmp.Compare(now.Size, c.newest.Size)) > 0 {
+	if !slices.Contains(c.result.Signers, now.Signer) {
+		c.result.Signers, c.keys = append(c.result.Signers, now.Signer), append(c.keys, res.GetKeys()...)
+	}
+	if c.lead(now) > 0 {
 		c.newest = &now
 	}
+	return nil
+}
+
+// lead is positive if a checkpoint is ahead of the newest one, and negative if it lags.
+func (c *check) lead(now signed) int {
+	if c.newest == nil {
+		return 1
+	}
+	return cmp.Or(cmp.Compare(now.Origin.Epoch, c.newest.Origin.Epoch), cmp.Compare(now.Size, c.newest.Size))
 }
 
 // compare returns false if a voter's checkpoint contradicts an earlier one.
 func (c *check) compare(old *claim, now signed, proof *edgereelv1.ConsistencyProof) bool {
 	hashes, ok := checkpoint.Hashes(proof.GetHashes())
 	extends := ok && now.Size >= old.Size && tlog.CheckTree(hashes, now.Size, now.Root, old.Size, old.Root) == nil
+	// A lagging checkpoint is not compared with the newest one, so it could belong to a fork.
+	proves := extends && c.lead(now) >= 0
 	switch {
 	case now.Origin.Epoch > old.Origin.Epoch:
-		old.extended, old.undone = old.extended || extends, old.undone || !extends
+		old.extended, old.undone = old.extended || proves, old.undone || !extends
 		return true
 	case now.Origin != old.Origin:
 		c.note(Rewritten, "%s signs for %s, which does not succeed %s. Check that this directory belongs to this cluster.", now.Signer, now.Origin, old.Origin)
 	case extends || now.Size < old.Size: // a voter may lag
-		old.extended = old.extended || extends
+		old.extended = old.extended || proves
 		return true
 	default:
 		c.note(Rewritten, "The %d records that %s signs do not extend the %d that %s signed. Keep this directory: it has both signatures.",
@@ -125,6 +173,11 @@ func (c *check) conclude() {
 		case old.extended && old.Origin != c.newest.Origin:
 			c.note(Restored, "A restore or recovery has replaced the origin %s with %s, and kept all %d records of %s.", old.Origin, c.newest.Origin, old.Size, old.file)
 		case old.extended:
+		case old.isPruned():
+			c.note(Unproved, "The %d records of %s cannot be compared, because the cluster says that it has pruned them. "+
+				"Check that the checkpoint is older than the retention term, and then move that file out of the directory.", old.Size, keptAs(old))
+		case old.unreadable != nil:
+			c.note(Unproved, "The %d records of %s cannot be compared: %v", old.Size, old.file, old.unreadable)
 		case c.silent:
 			c.note(Unproved, "The voters that responded have fewer than the %d records of %s. Run this again when all voters are up.", old.Size, old.file)
 		default:
@@ -133,7 +186,7 @@ func (c *check) conclude() {
 	}
 }
 
-// keptAs returns the name under which an undone checkpoint stays in the directory.
+// keptAs returns the name under which an undone or pruned checkpoint stays in the directory.
 func keptAs(old *claim) string {
 	if old.file == newestFile(old.Origin.Shard) {
 		return fileOf(old.signed, checkpointSuffix)
@@ -159,7 +212,7 @@ func (c *check) save() (addedKeys []string, err error) {
 	for _, old := range c.stored {
 		switch {
 		case old.file != name || old.extended && !old.undone:
-		case !old.undone:
+		case !old.undone && !old.isPruned():
 			return addedKeys, nil
 		default:
 			if err := c.store.write(keptAs(old), old.note); err != nil {

@@ -71,7 +71,8 @@ func (s *store) load(name string) error {
 	if err != nil {
 		return err //nolint:wrapcheck // it names the file
 	}
-	note := strings.TrimRight(string(text), "\n") + "\n" // jq -r adds a line
+	// Windows adds carriage returns and a byte order mark, and jq -r adds a line.
+	note := strings.TrimRight(strings.ReplaceAll(strings.TrimPrefix(string(text), "\ufeff"), "\r\n", "\n"), "\n") + "\n"
 	c, err := checkpoint.Open(note, s.keys)
 	if err != nil {
 		return fmt.Errorf("%s: %w; put back an intact copy of it and of %s, or move it away", s.path(name), err, KeysFile)

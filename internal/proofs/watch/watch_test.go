@@ -3,6 +3,7 @@ package watch_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 	"golang.org/x/mod/sumdb/note"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/proofs/checkpoint"
 	"github.com/edgereel/edgereel/internal/proofs/tree"
 	"github.com/edgereel/edgereel/internal/proofs/watch"
@@ -24,6 +26,8 @@ import (
 type auditor struct {
 	t   *testing.T
 	dir string
+	// refuse returns the error code for a consistency proof, or "". It may be nil.
+	refuse func(node string, oldSize uint64) string
 }
 
 func (a auditor) check(err error) {
@@ -62,6 +66,14 @@ func (a auditor) run(eu, us *memjournal.Journal) (*watch.Report, error) {
 			if journals[node] == nil {
 				return nil, errors.New("it is down")
 			}
+			for i, size := range req.GetOldSizes() {
+				if i == 16 {
+					return nil, &client.Error{Code: "invalid"}
+				}
+				if a.refuse != nil && a.refuse(node, size) != "" {
+					return nil, &client.Error{Code: a.refuse(node, size)}
+				}
+			}
 			return a.voter(ctx, node, journals[node], req.GetOldSizes()), nil
 		},
 	})
@@ -98,7 +110,7 @@ func (a auditor) files(pattern string) []string {
 func watching(t *testing.T, test func(t *testing.T, a auditor, j *memjournal.Journal)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		a, j := auditor{t, filepath.Join(t.TempDir(), "new")}, new(memjournal.Journal).Add(21, 1, "a")
+		a, j := auditor{t: t, dir: filepath.Join(t.TempDir(), "new")}, new(memjournal.Journal).Add(21, 1, "a")
 		if r := a.want(watch.First, j, j); len(r.NewKeys) != 2 || len(r.Shards[0].Signers) != 2 {
 			t.Fatalf("the first run: %+v", r)
 		}
@@ -188,5 +200,76 @@ func TestWatch_KeepsTheAuditorsDecisions(t *testing.T) {
 		if _, err := a.run(j, j); err == nil || !strings.Contains(err.Error(), "shard-1.checkpoint") {
 			t.Errorf("a corrupt checkpoint: %v", err)
 		}
+	})
+}
+
+func refuseUpTo(lastSeq uint64, code string, nodes ...string) func(string, uint64) string {
+	return func(node string, oldSize uint64) string {
+		if oldSize <= lastSeq && slices.Contains(nodes, node) {
+			return code
+		}
+		return ""
+	}
+}
+
+func TestWatch_ContinuesBesideAnUnreadableCheckpoint(t *testing.T) {
+	for _, code := range []string{"pruned", "history_missing", "archived"} {
+		watching(t, func(t *testing.T, a auditor, j *memjournal.Journal) {
+			a.write("complaint.checkpoint", a.voter(t.Context(), "eu", j.Prefix(6), nil).GetCheckpoint())
+			a.refuse = refuseUpTo(8, code, "eu")
+			a.want(watch.Consistent, j, j)
+			a.refuse = refuseUpTo(8, code, "eu", "us")
+			r := a.want(watch.Unproved, j.Add(9, 1, "a"), j).Shards[0]
+			if len(r.Notes) != 1 || !strings.Contains(r.Notes[0], "complaint.checkpoint") || len(r.Signers) != 2 {
+				t.Errorf("%s: got %+v", code, r)
+			}
+			a.want(watch.Rewritten, j.Prefix(25).Add(9, 1, "b"), nil)
+		})
+	}
+}
+
+func TestWatch_ResumesAfterAPauseAcrossPruning(t *testing.T) {
+	watching(t, func(t *testing.T, a auditor, j *memjournal.Journal) {
+		before := a.read("shard-1.checkpoint")
+		a.refuse = refuseUpTo(24, "pruned", "eu", "us")
+		r := a.want(watch.Unproved, j.Add(9, 1, "a"), j)
+		kept := a.files("shard-1-epoch-1-*.checkpoint")
+		if len(kept) != 1 || a.read(filepath.Base(kept[0])) != before || !strings.Contains(r.Shards[0].Notes[0], filepath.Base(kept[0])) {
+			t.Fatalf("the pruned checkpoint is in %v: %+v", kept, r)
+		}
+		a.want(watch.Unproved, j, j)
+		a.check(os.Remove(kept[0]))
+		a.want(watch.Rewritten, j.Prefix(25).Add(9, 1, "b"), nil)
+		a.want(watch.Consistent, j, j)
+	})
+}
+
+// One voter calls the forged checkpoint pruned, and the other poses as lagging to vouch for it.
+func TestWatch_LaggingVoterProvesNothing(t *testing.T) {
+	watching(t, func(t *testing.T, a auditor, j *memjournal.Journal) {
+		fork := j.Prefix(5).Add(1, 1, "b")
+		a.write("complaint.checkpoint", a.voter(t.Context(), "eu", fork, nil).GetCheckpoint())
+		a.refuse = refuseUpTo(8, "pruned", "eu")
+		a.want(watch.Unproved, j, fork)
+	})
+}
+
+func TestWatch_ChecksManyCheckpoints(t *testing.T) {
+	watching(t, func(t *testing.T, a auditor, j *memjournal.Journal) {
+		for size := 1; size <= 20; size++ {
+			a.write(fmt.Sprintf("complaint-%02d.checkpoint", size), a.voter(t.Context(), "eu", j.Prefix(size), nil).GetCheckpoint())
+		}
+		a.want(watch.Consistent, j, j)
+		a.write("complaint-20.checkpoint", a.voter(t.Context(), "eu", j.Prefix(19).Add(1, 1, "b"), nil).GetCheckpoint())
+		a.want(watch.Rewritten, j, j)
+	})
+}
+
+func TestWatch_ReadsFilesSavedOnWindows(t *testing.T) {
+	watching(t, func(_ *testing.T, a auditor, j *memjournal.Journal) {
+		for _, name := range []string{watch.KeysFile, "shard-1.checkpoint"} {
+			a.write(name, "\ufeff"+strings.ReplaceAll(a.read(name), "\n", "\r\n"))
+		}
+		a.want(watch.Consistent, j, j)
 	})
 }

@@ -32,7 +32,8 @@ lists the voters' public keys, for round verify --keys.
 
 A restore starts a new origin. The shard is reported as restored if the new ledger
 has all records of the stored checkpoint, and as undone if it does not. An undone
-checkpoint is kept, and is reported until you move it out of DIR.
+checkpoint is kept, and is reported until you move it out of DIR. So is one that ends
+in pruned history, for which the shard is reported as unproved.
 
 Exit codes: 0 the history is intact, 10 it was rewritten, 11 a shard could not be
 checked or a restore undid a checkpoint, 1 the cluster is unreachable or DIR is unusable.

@@ -1,6 +1,7 @@
 package studio
 
 import (
+	"bytes"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -110,7 +111,7 @@ func (p *Replay) ReadText(in io.Reader) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the record: %w", err)
 	}
-	return raw, nil
+	return bytes.TrimPrefix(raw, []byte("\ufeff")), nil
 }
 
 // Read is like ReadText, and parses the record.
