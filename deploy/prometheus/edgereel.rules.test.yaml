@@ -395,6 +395,18 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="EdgereelKeyFilesFailing", alertstate="firing", node="b", severity="page", shard="1"}', value: 1}
 
+  - name: pruning that waits for a restart, and pruning that stays held back
+    interval: 5m
+    input_series:
+      - {series: 'edgereel_pruning_failing{cluster="prod", node="a", shard="1", step="agree"}', values: '1x12 0x70'}
+      - {series: 'edgereel_pruning_failing{cluster="prod", node="b", shard="2", step="delete"}', values: '1x82'}
+    promql_expr_test:
+      - {eval_time: 5h, expr: 'ALERTS{alertname="EdgereelPruningFailing", alertstate="firing"}'}
+      - eval_time: 6h10m
+        expr: 'ALERTS{alertname="EdgereelPruningFailing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelPruningFailing", alertstate="firing", cluster="prod", severity="ticket", shard="2"}', value: 1}
+
   - name: an archive that fails briefly, and one that stays away
     interval: 1m
     input_series:

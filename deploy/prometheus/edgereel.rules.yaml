@@ -313,6 +313,14 @@ groups:
           summary: "{{ $labels.node }} is making no progress in fetching the history of shard {{ $labels.shard }}."
           action: "Check the node's free disk space, its archive and its log."
 
+      - alert: EdgereelPruningFailing
+        expr: max by (cluster, shard) (edgereel_pruning_failing) == 1
+        for: 6h
+        labels: {severity: ticket}
+        annotations:
+          summary: "Shard {{ $labels.shard }} keeps history past the retention term, without a legal hold."
+          action: "Run `edgereel ledger retention show` to see what holds it back. Play is not affected."
+
       - alert: EdgereelArchiveFailing
         expr: edgereel_archive_failing == 1
         for: 10m

@@ -29,8 +29,10 @@ func (p protection) ErasePlayer(ctx context.Context, req *edgereelv1.ErasePlayer
 	ids := make([]wallet.ID, len(e.wallets))
 	for i, w := range e.wallets {
 		ids[i], _ = wallet.ParseID(w.id) // a shard has returned it
-		if p.cfg.Retention != nil && p.cfg.Retention.Holds(ids[i]) {
-			return nil, api.Refuse("legal_hold", "wallet %s is under a legal hold", w.id)
+	}
+	if p.cfg.Retention != nil && len(ids) > 0 {
+		if err := p.cfg.Retention.CheckErasure(ctx, admitted(ctx).principal.GetOperator(), ids); err != nil {
+			return nil, err
 		}
 	}
 	if err := e.closeWallets(ctx, true); err != nil {

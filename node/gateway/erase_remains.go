@@ -1,6 +1,8 @@
 package gateway
 
 import (
+	"context"
+
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -9,8 +11,8 @@ import (
 type Retention interface {
 	// Expiry returns when the wallets' operations so far will be due for pruning, or 0 if there is no date.
 	Expiry(wallets []wallet.ID) (atMS int64)
-	// Holds reports whether a legal hold names a wallet.
-	Holds(id wallet.ID) bool
+	// CheckErasure returns a refusal if a legal hold covers one of an operator's wallets.
+	CheckErasure(ctx context.Context, operator string, wallets []wallet.ID) error
 }
 
 // remains lists what is left of a player who has just been erased.

@@ -33,6 +33,7 @@ type Metrics struct {
 	free                     prometheus.Gauge
 	idempotency              keyMetrics
 	archive                  archiveMetrics
+	pruning                  pruningMetrics
 	missing, lost            *prometheus.GaugeVec
 	journal, stateBudget     *prometheus.GaugeVec
 	canaryRounds             *prometheus.GaugeVec
@@ -114,6 +115,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 	all = append(all, m.lineage.create()...)
 	all = append(all, m.idempotency.create()...)
 	all = append(all, m.archive.create()...)
+	all = append(all, m.pruning.create()...)
 	for _, collector := range append(all, m.backup.create()...) {
 		if err := registry.Register(collector); err != nil {
 			return nil, fmt.Errorf("register metric: %w", err)

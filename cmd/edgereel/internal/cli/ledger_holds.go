@@ -14,18 +14,18 @@ import (
 // retentionHold is `edgereel ledger retention hold`.
 type retentionHold struct {
 	trustFlags
-	Name     string `arg:"" help:"Name of the hold, such as a case number."`
-	Operator string `help:"Hold this brand's history." placeholder:"ID" xor:"scope"`
-	Wallet   string `help:"Hold this wallet's history." placeholder:"WALLET" xor:"scope"`
-	From     string `help:"Hold only the history from this date or time on." placeholder:"TIME"`
+	Name     string  `arg:"" help:"Name of the hold, such as a case number."`
+	Operator *string `help:"Hold this brand's history." placeholder:"ID" xor:"scope"`
+	Wallet   *string `help:"Hold this wallet's history." placeholder:"WALLET" xor:"scope"`
+	From     string  `help:"Hold only the history from this date or time on." placeholder:"TIME"`
 }
 
 // Help is shown by --help.
 func (*retentionHold) Help() string {
 	return `Keeps history beyond the retention term, until two approvers release the hold. Without
 --operator or --wallet, it covers the cluster. A hold on a wallet keeps the wallet's whole
-shard, and prevents the erasure of its player. A hold on a brand keeps every shard, because
-brands share them. --reason is required, and goes into the audit log.
+shard, and a hold on a brand keeps every shard, because brands share them. No player that
+a hold covers can be erased. --reason is required, and goes into the audit log.
 
 The output lists the shards in which some of the held time has been pruned already.
 
@@ -48,7 +48,16 @@ func (c *retentionHold) Run(ctx context.Context, std *streams) (err error) {
 	if strings.TrimSpace(c.Reason) == "" {
 		return usage("--reason is required: say why the history must be kept")
 	}
-	req := &edgereelv1.PlaceHoldRequest{Name: c.Name, Operator: c.Operator, Wallet: c.Wallet, Reason: c.Reason}
+	req := &edgereelv1.PlaceHoldRequest{Name: c.Name, Reason: c.Reason}
+	scope := "the whole cluster"
+	if c.Operator != nil {
+		req.Operator, scope = *c.Operator, "operator "+*c.Operator
+	} else if c.Wallet != nil {
+		req.Wallet, scope = *c.Wallet, "wallet "+*c.Wallet
+	}
+	if (c.Operator != nil || c.Wallet != nil) && req.GetOperator()+req.GetWallet() == "" {
+		return usage("--operator or --wallet is empty: give an id, or omit the flag to hold the whole cluster")
+	}
 	if c.From != "" {
 		if req.FromMs, err = parseTimeMS("--from", c.From, time.Now()); err != nil {
 			return err
@@ -64,7 +73,7 @@ func (c *retentionHold) Run(ctx context.Context, std *streams) (err error) {
 		if c.JSON {
 			return printJSON(std.out, report)
 		}
-		_, err = fmt.Fprintf(std.out, "The hold %s is in effect.\n", c.Name)
+		_, err = fmt.Fprintf(std.out, "The hold %s is in effect for %s.\n", c.Name, scope)
 		for _, s := range report.TooLate {
 			fmt.Fprintf(std.out, "Shard %d had already pruned its history before %s.\n", s.Shard, clockTime(s.BeginsMS))
 		}

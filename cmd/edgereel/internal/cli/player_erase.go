@@ -24,7 +24,8 @@ self-exclusions stay in force, without their reasons. The output says what remai
 and until when.
 
 It needs a second approver. It is refused while a wallet has a balance, a debt, an open
-round, free rounds or an item in its outbox. Running it again is safe.
+round, free rounds or an item in its outbox, or is under a legal hold. Running it again
+is safe.
 
 Exit codes: 0 no wallet is linked to the player id any more, 1 rejected or incomplete
 (run it again), 2 usage.

@@ -57,7 +57,7 @@ func metrics(t *testing.T, later map[string]float64) *Metrics {
 		for _, kind := range []string{"edgereel_refusals_total counter", "edgereel_incidents_total counter", "edgereel_peer_address_failures_total counter", "edgereel_fsync_seconds histogram"} {
 			fmt.Fprintf(&text, "# TYPE %s\n", kind)
 		}
-		for _, name := range []string{"edgereel_key_files_failing", "edgereel_certificate_expiry_seconds", "edgereel_clock_seconds", "edgereel_disk_free_bytes", "edgereel_key_provider_up", "edgereel_archive_failing"} {
+		for _, name := range []string{"edgereel_key_files_failing", "edgereel_pruning_failing", "edgereel_certificate_expiry_seconds", "edgereel_clock_seconds", "edgereel_disk_free_bytes", "edgereel_key_provider_up", "edgereel_archive_failing"} {
 			fmt.Fprintf(&text, "# TYPE %s gauge\n", name)
 		}
 		for name, value := range values {
@@ -140,6 +140,9 @@ func TestDiagnose(t *testing.T) {
 		{"an unreachable archive", func(t *testing.T, n []Node) {
 			n[1].Metrics = metrics(t, map[string]float64{`edgereel_archive_failing`: 1})
 		}, "archive of us", "cannot reach it", 0},
+		{"pruning that is held back", func(t *testing.T, n []Node) {
+			n[1].Metrics = metrics(t, map[string]float64{`edgereel_pruning_failing{shard="2",step="agree"}`: 1})
+		}, "retention on us", "has not been deleted", 0},
 		{"history that is being fetched", func(_ *testing.T, n []Node) {
 			n[2].Status.Shards[0].Missing = []*edgereelv1.SequenceRange{{FromSeq: 1, ToSeq: 4096}}
 		}, "history of shard 1 on ap", "4096 old operations", 0},

@@ -7,7 +7,7 @@ import (
 )
 
 // history reports journal segments that are lost, that a node has yet to fetch, or whose
-// archive is failing.
+// archive or pruning is failing.
 func (c *cluster) history() {
 	reported := map[string]bool{}
 	for _, n := range c.nodes {
@@ -18,6 +18,10 @@ func (c *cluster) history() {
 		if failing, _ := n.Metrics.gauge("edgereel_key_files_failing"); failing > 0 {
 			c.fail("expired idempotency keys on "+n.Name, "the node lacks some of their files or cannot index them, so the shards that it leads may refuse new payments",
 				"check the node's free disk space; its log names the file, which it fetches from any voter that has it")
+		}
+		if failing, _ := n.Metrics.gauge("edgereel_pruning_failing"); failing > 0 {
+			c.warn("retention on "+n.Name, "history past the term has not been deleted, although no legal hold keeps it",
+				"run `edgereel ledger retention show` to see what holds it back")
 		}
 		for _, s := range n.Status.GetShards() {
 			for _, r := range s.GetLost() {

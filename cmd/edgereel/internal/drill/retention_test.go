@@ -37,6 +37,8 @@ type aged struct {
 	lost
 
 	dir, archive, watched string
+	// paused is the directory of an auditor who last watched long ago.
+	paused string
 	// anna is active today. idle is self-excluded, absent has an open round, and held is in shard 2.
 	anna, idle, absent, held string
 	openStep                 *edgereelv1.PlayResponse
@@ -111,7 +113,7 @@ func (c *cluster) closedRound(player, wallet string) string {
 }
 
 func playLongAgo(t *testing.T) *aged {
-	a := &aged{lost: newTarget(t), dir: t.TempDir(), archive: t.TempDir(), watched: t.TempDir()}
+	a := &aged{lost: newTarget(t), dir: t.TempDir(), archive: t.TempDir(), watched: t.TempDir(), paused: t.TempDir()}
 	a.found(t)
 	c := startClusterAt(t, a.dir, -clusterAge)
 	a.anna, a.idle, a.absent, a.held = c.funded(anna), c.funded(boris), c.open("carl", "eu"), c.open("dora", "us")
@@ -131,6 +133,10 @@ func playLongAgo(t *testing.T) *aged {
 		return err == nil
 	})
 	a.oldProof = c.prove(a.oldRound)
+	c.run("ledger", "watch", a.paused)
+	for i := range segmentRecords { // so that its checkpoint is in a segment that will be pruned
+		c.deposit(a.anna, fmt.Sprint("watched-", i), 10)
+	}
 	c.wantFailure(cli.ExitFailed, "must be 124", "ledger", "retention", "set", "123d", "--reason", "test")
 	for _, name := range []string{"ann", "Ann"} {
 		if out := c.retention("set", "124d", "--person", name); !strings.Contains(out, "waits for a second approver") || c.showRetention().TermDays != 0 {
@@ -234,6 +240,7 @@ func TestRetention(t *testing.T) {
 
 	// The original backup lacks the successor's hold, and the successor has released one of the original's.
 	c.retention("hold", "case-3", "--operator", "acme")
+	c.wantFailure(cli.ExitFailed, "legal hold", "player", "erase", "dora", "--approver", "ben")
 	c.run("backup", "now")
 	c.stop()
 	a.wantHolds(t, "prod", "case-1", "case-2", "case-3")
@@ -316,6 +323,9 @@ func (a *aged) checkReaders(c *cluster, boundary uint64, round string) {
 		t.Errorf("a new consumer was told of the boundaries %v", starts)
 	}
 	c.run("ledger", "watch", a.watched)
+	if s := runJSON[watch.Report](t, cli.ExitUnproved, "ledger", "watch", a.paused, "--cluster", c.file).Shards[0]; s.Status != watch.Unproved || uint64(s.Size) <= boundary {
+		t.Errorf("an auditor who has paused gets %+v", s)
+	}
 	for _, proof := range []string{a.oldProof, c.prove(round)} {
 		run(t, 0, "round", "verify", "--module", cometSpins, "--record", proof, "--keys", filepath.Join(a.watched, watch.KeysFile))
 	}

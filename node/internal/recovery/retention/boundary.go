@@ -63,32 +63,47 @@ type attempt struct {
 	done     bool
 	pause    time.Duration
 	after    time.Time
+	// failing is set once the backoff has reached its limit, because brief obstacles are normal.
+	failing bool
 }
 
 // Run moves the boundaries while this node leads the registry, until ctx is done.
 func (s *Service) Run(ctx context.Context) {
 	attempts := map[uint32]attempt{}
 	for wait.Next(ctx, tick) {
-		if s.cfg.Record.Retention().TermDays == 0 || !s.cfg.Leads() {
-			clear(attempts)
-			continue
-		}
+		r := s.cfg.Record.Retention()
+		moves := r.TermDays != 0 && s.cfg.Leads() && !s.cfg.Sidelined()
 		for _, shard := range s.cfg.Shards() {
-			cutoffMS, _ := cutoff(s.cfg.Record.Retention(), shard, s.cfg.Now().UnixMilli())
-			a := attempts[shard]
-			if a.cutoffMS != cutoffMS {
-				a = attempt{cutoffMS: cutoffMS, pause: tick}
+			var a attempt
+			if cutoffMS, _ := cutoff(r, shard, s.cfg.Now().UnixMilli()); moves && cutoffMS != 0 {
+				a = s.try(ctx, shard, cutoffMS, attempts[shard])
 			}
-			if cutoffMS != 0 && !a.done && !time.Now().Before(a.after) {
-				err := s.advance(ctx, shard, cutoffMS)
-				if err != nil && a.pause < maxRetryPause && 2*a.pause >= maxRetryPause {
-					s.cfg.Log.WarnContext(ctx, "history past the retention term is held back; run `edgereel ledger retention show`", "shard", shard, "error", err)
-				}
-				a.done, a.after, a.pause = err == nil, time.Now().Add(a.pause), min(2*a.pause, maxRetryPause)
+			if a.failing != attempts[shard].failing {
+				s.cfg.Report(shard, stepAgree, a.failing)
 			}
 			attempts[shard] = a
 		}
 	}
+}
+
+// try advances a shard's boundary if an attempt is due, and schedules the next one.
+func (s *Service) try(ctx context.Context, shard uint32, cutoffMS int64, a attempt) attempt {
+	if a.cutoffMS != cutoffMS {
+		a = attempt{cutoffMS: cutoffMS, pause: tick, failing: a.failing}
+	}
+	if a.done || time.Now().Before(a.after) {
+		return a
+	}
+	err := s.advance(ctx, shard, cutoffMS)
+	if err == nil {
+		return attempt{cutoffMS: cutoffMS, done: true}
+	}
+	if a.pause < maxRetryPause && 2*a.pause >= maxRetryPause {
+		a.failing = true
+		s.cfg.Log.WarnContext(ctx, "history past the retention term is held back; run `edgereel ledger retention show`", "shard", shard, "error", err)
+	}
+	a.after, a.pause = time.Now().Add(a.pause), min(2*a.pause, maxRetryPause)
+	return a
 }
 
 // advance moves a boundary as far as all voters accept. It returns nil once nothing before the cutoff

@@ -126,7 +126,18 @@ func (s *Service) ReleaseHold(ctx context.Context, req *edgereelv1.ReleaseHoldRe
 	return &edgereelv1.ReleaseHoldResponse{Pending: s.approvalMessage(pending)}, nil
 }
 
-// Holds reports whether a hold names a wallet.
-func (s *Service) Holds(id wallet.ID) bool {
-	return slices.ContainsFunc(s.cfg.Record.Retention().Holds, func(h keystore.Hold) bool { return h.Wallet == id.String() })
+// CheckErasure refuses the erasure of a player if a hold covers one of their wallets, which belong
+// to the operator. It does not name the hold, because the case may be confidential.
+func (s *Service) CheckErasure(ctx context.Context, operator string, wallets []wallet.ID) error {
+	if err := s.cfg.Record.Learn(ctx); err != nil {
+		return api.Refuse("unavailable", "this node cannot check the legal holds")
+	}
+	for _, h := range s.cfg.Record.Retention().Holds {
+		for _, id := range wallets {
+			if h.Wallet == id.String() || h.Wallet == "" && (h.Operator == "" || h.Operator == operator) {
+				return api.Refuse("legal_hold", "wallet %s is under a legal hold", id)
+			}
+		}
+	}
+	return nil
 }

@@ -51,13 +51,15 @@ func (s *Service) change(ctx context.Context, edit func(*keystore.Retention) (ke
 // approve adds an approval to first, which may be zero or expired. It returns the approval that
 // still waits, or zero if there are two now. The error is errUnchanged if the approver is the same.
 func (s *Service) approve(first keystore.Approval, e keystore.Event) (keystore.Approval, error) {
-	nowMS := s.cfg.Now().UnixMilli()
+	nowMS, byToken := s.cfg.Now().UnixMilli(), s.cfg.ByToken()
 	switch {
 	case first.ExpiresAtMS <= nowMS:
 		return keystore.Approval{Person: e.Person, Actor: e.By, ExpiresAtMS: nowMS + approvalLifeMS}, nil
+	case byToken && !person.Same(subjectOf(first.Actor), subjectOf(e.By)):
+		// The names do not matter. They default to the login, which two people can share.
 	case person.Same(first.Person, e.Person):
 		return first, errUnchanged
-	case s.cfg.ByToken() && person.Same(subjectOf(first.Actor), subjectOf(e.By)):
+	case byToken:
 		return first, api.RefuseWithHint("second_person_required", "Have another administrator approve it with their own token.",
 			"the token of %s has given the first approval already", subjectOf(e.By))
 	}

@@ -3,7 +3,11 @@ package retention
 import (
 	"context"
 	"encoding/json"
+	"errors"
+	"log/slog"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/edgereel/edgereel/api"
@@ -21,6 +25,8 @@ type fixture struct {
 	actions []string
 	now     time.Time
 	byToken bool
+	// elsewhere has the holds that this node has not learned of yet.
+	elsewhere []keystore.Hold
 }
 
 func newFixture() *fixture {
@@ -34,7 +40,11 @@ func newFixture() *fixture {
 }
 
 func (f *fixture) Retention() keystore.Retention { return f.stored }
-func (*fixture) Learn(context.Context) error     { return nil }
+
+func (f *fixture) Learn(context.Context) error {
+	f.stored.Holds, f.elsewhere = append(f.stored.Holds, f.elsewhere...), nil
+	return nil
+}
 
 func (f *fixture) ChangeRetention(_ context.Context, edit func(*keystore.Retention) (keystore.Event, error)) error {
 	var next keystore.Retention
@@ -118,7 +128,7 @@ func TestCutoff_FollowsTheHolds(t *testing.T) {
 			}
 		}
 	}
-	if len(f.actions) != 3 || !f.Holds(held) || f.Holds(wallet.ID{1}) || f.Expiry([]wallet.ID{{1}}) != 0 {
+	if len(f.actions) != 3 || f.Expiry([]wallet.ID{{1}}) != 0 {
 		t.Errorf("the record is %+v after %q", f.stored, f.actions)
 	}
 	if _, err := f.PlaceHold(t.Context(), &edgereelv1.PlaceHoldRequest{Name: "brand", Person: "ann", Reason: "test"}); err == nil {
@@ -141,4 +151,58 @@ func TestCommit_YieldsToAHold(t *testing.T) {
 			t.Errorf("the other shard is at %+v: %v", f.stored.BoundaryOf(2), err)
 		}
 	}
+}
+
+// The command names the person after the login, which is often the same in containers.
+func TestApprove_ByTokenIgnoresNames(t *testing.T) {
+	f := newFixture()
+	f.byToken = true
+	first, _ := f.approve(keystore.Approval{}, keystore.Event{By: "admin:ann", Person: "root"})
+	if pending, err := f.approve(first, keystore.Event{By: "admin:ann", Person: "root"}); pending != first || !errors.Is(err, errUnchanged) {
+		t.Errorf("a retry leaves %+v: %v", pending, err)
+	}
+	if pending, err := f.approve(first, keystore.Event{By: "admin:ben", Person: "root"}); pending != (keystore.Approval{}) || err != nil {
+		t.Errorf("the second token leaves %+v: %v", pending, err)
+	}
+}
+
+func TestCheckErasure_FollowsTheScopeOfAHold(t *testing.T) {
+	id := wallet.ID{2}
+	for h, want := range map[keystore.Hold]bool{
+		{}: true, {Operator: "acme"}: true, {Wallet: id.String(), Shard: 2}: true,
+		{Operator: "other"}: false, {Wallet: wallet.ID{2, 1}.String(), Shard: 2}: false,
+	} {
+		f := newFixture()
+		f.elsewhere = []keystore.Hold{h}
+		if err := f.CheckErasure(t.Context(), "acme", []wallet.ID{{1}, id}); (err != nil) != want || want && api.DetailOf(err).GetCode() != "legal_hold" {
+			t.Errorf("under the hold %s: %v", h, err)
+		}
+	}
+}
+
+func TestRun_ReportsLastingObstacles(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture()
+		var failing [3]atomic.Bool
+		var follows, sidelined atomic.Bool
+		f.stored.TermDays, f.stored.Holds = 124, []keystore.Hold{{Name: "case", Shard: 2}}
+		f.cfg.Leads, f.cfg.Sidelined, f.cfg.Log = func() bool { return !follows.Load() }, sidelined.Load, slog.New(slog.DiscardHandler)
+		f.cfg.Now = func() time.Time { return time.Now().Add(23*time.Hour + 30*time.Minute) }
+		f.cfg.Report = func(shard uint32, _ string, is bool) { failing[shard].Store(is) }
+		go f.Run(t.Context())
+		after := func(d time.Duration, what string, want bool) {
+			<-time.After(d) // in virtual time
+			if failing[1].Load() != want || failing[2].Load() {
+				t.Errorf("%s: shard 1 fails: %t, and the held shard: %t", what, failing[1].Load(), failing[2].Load())
+			}
+		}
+		after(2*time.Minute, "at first", false)
+		after(20*time.Minute, "later", true)
+		after(9*time.Minute, "just after midnight", true)
+		follows.Store(true)
+		after(time.Minute, "as a follower", false)
+		follows.Store(false)
+		sidelined.Store(true)
+		after(20*time.Minute, "in a test copy", false)
+	})
 }

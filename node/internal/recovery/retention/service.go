@@ -41,6 +41,12 @@ type Replica struct {
 	Roots   Roots
 }
 
+// The steps that Config.Report names.
+const (
+	stepAgree  = "agree"
+	stepDelete = "delete"
+)
+
 // Config configures a Service. All fields except Backup are required.
 type Config struct {
 	Node   string
@@ -59,6 +65,8 @@ type Config struct {
 	Up func(node string) bool
 	// Backup is nil if this node has no backup target.
 	Backup *backup.Writer
+	// Report receives whether a step of a shard's pruning keeps failing on this node.
+	Report func(shard uint32, step string, failing bool)
 	Now    func() time.Time
 	Log    *slog.Logger
 }

@@ -44,6 +44,7 @@ func (s *Service) Keep(ctx context.Context, shard uint32, r Replica) {
 	v := &voter{Replica: r, Config: &s.cfg, shard: shard}
 	s.replicas.Store(shard, v)
 	defer s.replicas.CompareAndDelete(shard, v)
+	defer s.cfg.Report(shard, stepDelete, false)
 	for pause := tick; ; {
 		err := v.follow(ctx)
 		if ctx.Err() != nil {
@@ -57,6 +58,7 @@ func (s *Service) Keep(ctx context.Context, shard uint32, r Replica) {
 		} else if pause >= time.Minute {
 			s.cfg.Log.WarnContext(ctx, "pruned history has not been deleted; will retry", "shard", shard, "error", err)
 		}
+		s.cfg.Report(shard, stepDelete, pause >= time.Minute)
 		wait.Next(ctx, pause)
 	}
 }
