@@ -9,7 +9,6 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/proofs/checkpoint"
 )
 
@@ -23,16 +22,14 @@ type claim struct {
 	// extended is set once a voter has proved that its ledger extends the checkpoint, and undone
 	// if the ledger of a later epoch does not.
 	extended, undone bool
-	// unreadable is the error of a voter that lacks the segment in which the checkpoint ends.
+	// unreadable is the error of a voter that lacks the segment in which the checkpoint ends, and
+	// pruned is set if it has deleted that segment for good.
 	unreadable error
+	pruned     bool
 }
 
-// isPruned reports whether the checkpoint can never be compared again.
-func (c *claim) isPruned() bool { return client.CodeOf(c.unreadable) == "pruned" }
-
-func isUnreadable(err error) bool {
-	return slices.Contains([]string{"pruned", "history_missing", "archived"}, client.CodeOf(err))
-}
+// unreadableCodes are the error codes of a voter that lacks a segment.
+var unreadableCodes = []string{"pruned", "history_missing", "archived"}
 
 // check is the examination of one shard.
 type check struct {
@@ -74,12 +71,12 @@ func (c *check) ask(ctx context.Context, cfg Config, node string) {
 		switch err := c.request(ctx, cfg, node, claims); {
 		case err == nil:
 			responded = true
-		case !isUnreadable(err) || len(claims) == 0:
+		case !slices.Contains(unreadableCodes, cfg.CodeOf(err)) || len(claims) == 0:
 			c.silent = true
 			c.note(First, "%s was not checked: %v", node, err)
 			return
 		case len(claims) == 1:
-			claims[0].unreadable = err
+			claims[0].unreadable, claims[0].pruned = err, cfg.CodeOf(err) == "pruned"
 		default:
 			pending = slices.AppendSeq(pending, slices.Chunk(claims, 1))
 		}
@@ -173,7 +170,7 @@ func (c *check) conclude() {
 		case old.extended && old.Origin != c.newest.Origin:
 			c.note(Restored, "A restore or recovery has replaced the origin %s with %s, and kept all %d records of %s.", old.Origin, c.newest.Origin, old.Size, old.file)
 		case old.extended:
-		case old.isPruned():
+		case old.pruned:
 			c.note(Unproved, "The %d records of %s cannot be compared, because the cluster says that it has pruned them. "+
 				"Check that the checkpoint is older than the retention term, and then move that file out of the directory.", old.Size, keptAs(old))
 		case old.unreadable != nil:
@@ -212,7 +209,7 @@ func (c *check) save() (addedKeys []string, err error) {
 	for _, old := range c.stored {
 		switch {
 		case old.file != name || old.extended && !old.undone:
-		case !old.undone && !old.isPruned():
+		case !old.undone && !old.pruned:
 			return addedKeys, nil
 		default:
 			if err := c.store.write(keptAs(old), old.note); err != nil {

@@ -32,6 +32,8 @@ type Config struct {
 	// Voters returns the nodes to ask about a shard.
 	Voters func(shard uint32) []string
 	Ask    func(ctx context.Context, node string, req *edgereelv1.GetCheckpointRequest) (*edgereelv1.GetCheckpointResponse, error)
+	// CodeOf returns the API's code of an error from Ask, or "".
+	CodeOf func(error) string
 }
 
 // Report is the result of one pass.

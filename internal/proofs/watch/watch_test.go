@@ -15,7 +15,6 @@ import (
 	"golang.org/x/mod/sumdb/note"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/proofs/checkpoint"
 	"github.com/edgereel/edgereel/internal/proofs/tree"
 	"github.com/edgereel/edgereel/internal/proofs/watch"
@@ -61,17 +60,17 @@ func (a auditor) voter(ctx context.Context, node string, j *memjournal.Journal, 
 func (a auditor) run(eu, us *memjournal.Journal) (*watch.Report, error) {
 	journals := map[string]*memjournal.Journal{"eu": eu, "us": us}
 	return watch.Run(a.t.Context(), watch.Config{
-		Dir: a.dir, Shards: []uint32{1}, Voters: func(uint32) []string { return []string{"eu", "us"} },
+		Dir: a.dir, CodeOf: error.Error, Shards: []uint32{1}, Voters: func(uint32) []string { return []string{"eu", "us"} },
 		Ask: func(ctx context.Context, node string, req *edgereelv1.GetCheckpointRequest) (*edgereelv1.GetCheckpointResponse, error) {
 			if journals[node] == nil {
 				return nil, errors.New("it is down")
 			}
 			for i, size := range req.GetOldSizes() {
 				if i == 16 {
-					return nil, &client.Error{Code: "invalid"}
+					return nil, errors.New("invalid")
 				}
 				if a.refuse != nil && a.refuse(node, size) != "" {
-					return nil, &client.Error{Code: a.refuse(node, size)}
+					return nil, errors.New(a.refuse(node, size))
 				}
 			}
 			return a.voter(ctx, node, journals[node], req.GetOldSizes()), nil

@@ -55,7 +55,7 @@ func (l *ledgerWatch) Run(ctx context.Context, std *streams) error {
 	}
 	view := c.View()
 	report, err := watch.Run(ctx, watch.Config{
-		Dir: l.Dir, Shards: slices.Collect(maps.Keys(view.Heads())),
+		Dir: l.Dir, CodeOf: client.CodeOf, Shards: slices.Collect(maps.Keys(view.Heads())),
 		Voters: func(shard uint32) []string {
 			for _, s := range view.Shards() {
 				if s.GetShard() == shard {

@@ -56,7 +56,7 @@ func TestProofsOnAnAddedShard(t *testing.T) {
 		pin := func(status string) (keys []string) {
 			c.eventually("watch", func() error {
 				report, err := watch.Run(c.Context(), watch.Config{
-					Dir: dir, Shards: []uint32{1, 2}, Voters: func(uint32) []string { return []string{"eu1", "us1", "ap1"} },
+					Dir: dir, CodeOf: client.CodeOf, Shards: []uint32{1, 2}, Voters: func(uint32) []string { return []string{"eu1", "us1", "ap1"} },
 					Ask: func(ctx context.Context, node string, req *edgereelv1.GetCheckpointRequest) (*edgereelv1.GetCheckpointResponse, error) {
 						caller, err := c.client.Node(node, c.token)
 						c.must(err)
