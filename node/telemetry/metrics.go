@@ -34,6 +34,7 @@ type Metrics struct {
 	idempotency              keyMetrics
 	archive                  archiveMetrics
 	tree                     treeMetrics
+	pruning                  pruningMetrics
 	missing, lost            *prometheus.GaugeVec
 	journal, stateBudget     *prometheus.GaugeVec
 	canaryRounds             *prometheus.GaugeVec
@@ -116,6 +117,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 	all = append(all, m.idempotency.create()...)
 	all = append(all, m.archive.create()...)
 	all = append(all, m.tree.create()...)
+	all = append(all, m.pruning.create()...)
 	for _, collector := range append(all, m.backup.create()...) {
 		if err := registry.Register(collector); err != nil {
 			return nil, fmt.Errorf("register metric: %w", err)
