@@ -25,8 +25,8 @@ func (r *run) newestRecord() (*keystore.Record, error) {
 	return newest, nil
 }
 
-// carryHolds adds the legal holds of the related clusters. A second restore of one backup would
-// otherwise prune what the first restored cluster has been ordered to keep.
+// carryHolds adds the legal holds of the related clusters, and takes their longer terms. A second
+// restore of one backup would otherwise prune what the first restored cluster has been ordered to keep.
 func (r *run) carryHolds(context.Context) error {
 	record, err := r.newestRecord()
 	if err != nil {
@@ -43,19 +43,39 @@ func (r *run) carryHolds(context.Context) error {
 			}
 			record, h.Release = record.Next(), keystore.Approval{}
 			record.Retention.Holds = append(record.Retention.Holds, h)
-			text, err := record.Note(keystore.Event{
-				Seq: record.Seq, AtMS: r.cfg.Now().UnixMilli(), By: actor, Person: h.Person, Reason: h.Reason,
-				Action: keystore.ActionHoldPlaced, About: fmt.Sprintf("%s, taken from cluster %s", h, from.Cluster),
-			})
-			if err == nil {
-				err = r.registry.SetTrust(record.Seq, text)
-			}
-			if err != nil {
+			e := keystore.Event{Person: h.Person, Reason: h.Reason, Action: keystore.ActionHoldPlaced, About: fmt.Sprintf("%s, taken from cluster %s", h, from.Cluster)}
+			if err := r.setTrust(record, e); err != nil {
 				return fmt.Errorf("keep the legal hold %s of cluster %s: %w", h.Name, from.Cluster, err)
+			}
+		}
+		if term := theirs.Retention; keepsLonger(term, record.Retention) {
+			record = record.Next()
+			record.Retention.TermDays = term.TermDays
+			about := "no term"
+			if term.TermDays != 0 {
+				about = fmt.Sprintf("%d days", term.TermDays)
+			}
+			if err := r.setTrust(record, keystore.Event{Action: keystore.ActionTermKept, About: about + ", taken from cluster " + from.Cluster}); err != nil {
+				return fmt.Errorf("keep the retention term of cluster %s: %w", from.Cluster, err)
 			}
 		}
 	}
 	return nil
+}
+
+// setTrust logs an event in the next trust record, and gives that record to the new registry.
+func (r *run) setTrust(record *keystore.Record, e keystore.Event) error {
+	e.Seq, e.AtMS, e.By = record.Seq, r.cfg.Now().UnixMilli(), actor
+	text, err := record.Note(e)
+	if err != nil {
+		return err
+	}
+	return r.registry.SetTrust(record.Seq, text)
+}
+
+// keepsLonger reports whether another cluster has since decided to keep more history.
+func keepsLonger(theirs, own keystore.Retention) bool {
+	return theirs.TermSetAtMS > own.TermSetAtMS && own.TermDays != 0 && (theirs.TermDays == 0 || theirs.TermDays > own.TermDays)
 }
 
 // knowsHold reports whether a record has a hold, or has released it.

@@ -11,13 +11,15 @@ import (
 // Stored values of Event.Action. The About of a hold's event begins with [Hold.String].
 const (
 	ActionPruned       = "history pruned"
+	ActionTermKept     = "retention term kept"
 	ActionHoldPlaced   = "legal hold placed"
 	ActionHoldReleased = "legal hold released"
 )
 
 // Retention says which history the cluster deletes (PROTOCOL 54). The zero value keeps everything.
 type Retention struct {
-	TermDays uint32 `json:"term_days,omitempty"`
+	TermDays    uint32 `json:"term_days,omitempty"`
+	TermSetAtMS int64  `json:"term_set_at_ms,omitempty"`
 	// Proposal is the first approval of ProposedDays.
 	Proposal     Approval `json:"proposal,omitzero"`
 	ProposedDays uint32   `json:"proposed_days,omitempty"`

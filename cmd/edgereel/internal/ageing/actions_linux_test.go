@@ -13,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/doctor"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // action is something that a cluster does routinely.
@@ -25,8 +26,9 @@ type action struct {
 	// short actions are repeated, and their lowest counts are used, because background work can
 	// coincide with them.
 	short bool
-	// perSegment is what the action may cost for each old segment, besides its limits.
-	perSegment cost
+	// perSegment and perKeyFile are what the action may cost for each old segment, and for each
+	// file of expired ids, besides its limits.
+	perSegment, perKeyFile cost
 	// slack is what chance may add.
 	slack cost
 }
@@ -42,6 +44,12 @@ var newVoter = cost{bytesRead: 1000, sentBytes: 200}
 // the timing of elections.
 var handover = cost{requests: 40}
 
+// copyKeyFile is the cost of downloading, storing and indexing a key file.
+var copyKeyFile = cost{opens: 4, requests: 2}
+
+// anotherRun is the cost of the retries' look-ups in one more index file. The long tier has that.
+var anotherRun = tier.Size(cost{}, cost{opens: retries, bytesRead: retries * 2 * 2 * 4096})
+
 var everything = []int{bytesRead, opens, requests, sentBytes}
 
 // actions run in this order, so the look-ups begin with empty caches. The scrub of the disks ends
@@ -52,13 +60,13 @@ var actions = []action{
 	{name: "round export", prepare: (*aged).exportRounds, uses: everything},
 	{name: "statement page", prepare: (*aged).readStatements, uses: everything},
 	{name: "spin", prepare: (*aged).spin, uses: []int{opens, sentBytes}, short: true},
-	{name: "new retry", prepare: (*aged).retryNew, uses: []int{bytesRead, opens, sentBytes}, short: true},
-	{name: "old retry", prepare: (*aged).retryOld, uses: []int{sentBytes}, short: true},
+	{name: "new retry", prepare: (*aged).retryNew, uses: []int{bytesRead, opens, sentBytes}, short: true, slack: anotherRun},
+	{name: "old retry", prepare: (*aged).retryOld, uses: []int{bytesRead, opens, sentBytes}, short: true, slack: anotherRun},
 	{name: "snapshot", prepare: (*aged).snapshot, uses: []int{bytesRead, opens}, short: true},
 	{name: fullRead, prepare: (*aged).readAll, uses: everything},
-	{name: "shard move", prepare: (*aged).moveShard, uses: everything, perSegment: newVoter, slack: handover},
-	{name: "node replacement", prepare: (*aged).replaceNode, uses: everything, perSegment: newVoter, slack: handover},
-	{name: "restore", prepare: (*aged).restore, uses: everything},
+	{name: "shard move", prepare: (*aged).moveShard, uses: everything, perSegment: newVoter, perKeyFile: copyKeyFile, slack: handover},
+	{name: "node replacement", prepare: (*aged).replaceNode, uses: everything, perSegment: newVoter, perKeyFile: copyKeyFile, slack: handover},
+	{name: "restore", prepare: (*aged).restore, uses: everything, perKeyFile: copyKeyFile},
 }
 
 // window is the virtual time for which the slow actions are measured.
@@ -120,7 +128,7 @@ const retries = 8
 func (a *aged) retryNew() func() {
 	return func() {
 		for i := range retries {
-			if res, err := a.pay("new", (a.turn*retries+i)%newPayments); !res.GetRepeat() {
+			if res, err := a.pay("new", (a.turn*retries+i)%a.newPayments); !res.GetRepeat() {
 				a.Fatalf("the retry returned %v, %v", res, err)
 			}
 		}
@@ -130,7 +138,7 @@ func (a *aged) retryNew() func() {
 func (a *aged) retryOld() func() {
 	return func() {
 		for i := range retries {
-			if res, err := a.pay("old", (a.turn*retries+i)%youngPayments); client.CodeOf(err) != "key_expired" {
+			if res, err := a.pay("old", (a.turn*retries+i)%int(a.segmentRecords)); client.CodeOf(err) != "key_expired" {
 				a.Fatalf("the retry returned %v, %v", res, err)
 			}
 		}

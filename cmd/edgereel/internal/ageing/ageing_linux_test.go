@@ -25,13 +25,13 @@ type observation struct {
 	heapBytes, files int64
 }
 
-func observe(t *testing.T, s size, payments int) observation {
+func observe(t *testing.T, s size) observation {
 	t.Helper()
 	o := observation{costs: map[string]cost{}, opened: map[string]map[string]int{}}
 	synctest.Test(t, func(t *testing.T) {
 		c := found(t, s.segmentRecords)
 		defer c.close()
-		a := age(c, s.wallets, s.packs, payments)
+		a := age(c, s)
 		for i, act := range actions {
 			o.costs[act.name] = a.costOf(act)
 			o.opened[act.name] = c.opened
@@ -64,11 +64,12 @@ func (a *aged) costOf(act action) cost {
 
 func TestAgeing_TenTimesTheHistory(t *testing.T) {
 	tier.CI(t)
-	s := tier.Size(size{segmentRecords: 8, packs: 1, wallets: 4}, size{segmentRecords: 32, packs: 4, wallets: mostWallets})
-	young := observe(t, s, youngPayments)
-	moreSegments := 9 * int64(s.packs) * storage.PackSegments
+	s := tier.Size(size{segmentRecords: 8, packs: 1, wallets: 4, newPayments: 24}, size{segmentRecords: 32, packs: 4, wallets: 64, newPayments: 324})
+	young := observe(t, s)
+	moreKeyFiles := 9 * int64(s.packs)
+	moreSegments := moreKeyFiles * storage.PackSegments
 	s.packs *= 10
-	old := observe(t, s, oldPayments)
+	old := observe(t, s)
 	compare := func(what string, before, after, allowance int64, explanation ...any) {
 		t.Logf("%-32s %10d %10d  %.2f", what, before, after, float64(after)/float64(max(before, 1)))
 		if 2*(after-allowance) > 3*before {
@@ -86,7 +87,8 @@ func TestAgeing_TenTimesTheHistory(t *testing.T) {
 		for counter, name := range counterNames {
 			before, after := young.costs[act.name][counter], old.costs[act.name][counter]
 			if act.name != fullRead {
-				compare(act.name+": "+name, before, after, act.slack[counter]+moreSegments*act.perSegment[counter], young.opened[act.name], old.opened[act.name])
+				allowance := act.slack[counter] + moreSegments*act.perSegment[counter] + moreKeyFiles*act.perKeyFile[counter]
+				compare(act.name+": "+name, before, after, allowance, young.opened[act.name], old.opened[act.name])
 				continue
 			}
 			t.Logf("%-32s %10d %10d", act.name+": "+name, before, after)

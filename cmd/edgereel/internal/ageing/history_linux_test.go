@@ -10,18 +10,12 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/cluster/keyfiles"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
 
 const (
-	// youngPayments and oldPayments are the numbers of expired transaction ids in the two clusters.
-	// They are part of the history, so they should stay below a quarter of its records.
-	youngPayments, oldPayments = 32, 32
-	// mostWallets is the number of wallets in the long tier. Each gets at least one old payment.
-	mostWallets = 64
-	// newPayments is the number of live ids. Each of them expires up to four old ones.
-	newPayments  = max(youngPayments, oldPayments, mostWallets)/4 + repetitions
 	sessionSteps = 12
 	// A search for a wallet's record walks up to 63 of its links one by one. The sampled sessions
 	// span about as many, so that the sum of their costs does not depend on where they begin.
@@ -36,6 +30,8 @@ const (
 type size struct {
 	segmentRecords uint32
 	packs, wallets int
+	// newPayments is the number of live ids. Each of them expires up to four old ones.
+	newPayments int
 }
 
 // sample is an old round, and the time at which its session ended.
@@ -48,7 +44,8 @@ type sample struct {
 type aged struct {
 	*cluster
 
-	wallets []string
+	wallets     []string
+	newPayments int
 	// samples are from about three quarters into the history.
 	samples []sample
 	// closedHeapBytes is the process's live heap just before the measured start.
@@ -58,15 +55,15 @@ type aged struct {
 }
 
 // age plays until the journal has filled the given number of packs, and lets 125 days pass. It then
-// adds the same recent operations to any history.
-func age(c *cluster, wallets, packs, payments int) *aged {
-	a := &aged{cluster: c}
+// adds the same recent operations to any history. The old payments fill one key file for each pack.
+func age(c *cluster, s size) *aged {
+	a, wallets, packs := &aged{cluster: c, newPayments: s.newPayments}, s.wallets, s.packs
 	for i := range wallets {
 		res, err := c.operator().OpenWallet(c.Context(), &edgereelv1.OpenWalletRequest{Player: fmt.Sprint("player-", i), Currency: "EUR", HomeRegion: "eu"})
 		c.must(err)
 		a.wallets = append(a.wallets, res.GetWallet().GetWallet())
 	}
-	a.payAll("old", max(wallets, payments))
+	a.payAll("old", packs*int(c.segmentRecords))
 	endSeq := uint64(packs) * storage.PackSegments * uint64(c.segmentRecords)
 	a.playUntil(endSeq*3/4 - uint64(wallets)*sampledSessions*sessionSteps/2)
 	for range sampledSessions {
@@ -88,7 +85,8 @@ func age(c *cluster, wallets, packs, payments int) *aged {
 	c.close()
 	<-time.After(absence)
 	c.startAll(founders)
-	a.payAll("new", newPayments)
+	a.payAll("new", a.newPayments)
+	a.awaitKeyFiles(packs)
 	a.playUntil(c.lastSeq() + recentRecords)
 	a.awaitPacks(0) // they are archived
 	c.backUp()
@@ -188,6 +186,29 @@ func (a *aged) awaitPacks(want int) {
 			packs, err := filepath.Glob(filepath.Join(a.configs[name].Data, "journal", "*", "*.pack"))
 			if err == nil && len(packs) != want {
 				err = fmt.Errorf("it has %d packs, want %d", len(packs), want)
+			}
+			return err
+		})
+	}
+}
+
+// awaitKeyFiles waits until only the new payments' ids are in memory, and all others are indexed.
+func (a *aged) awaitKeyFiles(want int) {
+	for _, name := range founders {
+		for files := 1; files <= want; files++ {
+			a.eventually("the expired ids of "+name, func() (err error) {
+				a.nodes[name].Group(shard).View(func(sh *wallet.Shard) {
+					if inMemory, _ := sh.CountKeys(); len(sh.KeyFiles()) < files || files == want && inMemory != uint64(a.newPayments) {
+						err = fmt.Errorf("it has %d key files, and %d ids in memory", len(sh.KeyFiles()), inMemory)
+					}
+				})
+				return err
+			})
+		}
+		a.eventually("the index of "+name, func() error {
+			runs, err := filepath.Glob(filepath.Join(string(keyfiles.DirOf(a.configs[name].Data, shard)), fmt.Sprintf("*-%d-*.index", want)))
+			if err == nil && len(runs) == 0 {
+				err = errors.New("it lacks the newest key file")
 			}
 			return err
 		})

@@ -39,7 +39,7 @@ func TestProofsAfterAWriteOff(t *testing.T) {
 			c.Helper()
 			c.eventually("three checkpoints", func() error {
 				report, err := watch.Run(c.Context(), watch.Config{
-					Dir: dir, Shards: []uint32{1}, Voters: func(uint32) []string { return voters },
+					Dir: dir, CodeOf: client.CodeOf, Shards: []uint32{1}, Voters: func(uint32) []string { return voters },
 					Ask: func(ctx context.Context, node string, req *edgereelv1.GetCheckpointRequest) (*edgereelv1.GetCheckpointResponse, error) {
 						caller, err := c.client.Node(node, c.token)
 						c.must(err)

@@ -106,7 +106,7 @@ func (s *Service) SetRetention(ctx context.Context, req *edgereelv1.SetRetention
 		}
 		if pending, err = s.approve(r.Proposal, e); pending == (keystore.Approval{}) {
 			e.Action, e.About = "retention set", fmt.Sprintf("%s, first approved by %s", about, r.Proposal.Person)
-			r.TermDays, r.ProposedDays = days, 0
+			r.TermDays, r.TermSetAtMS, r.ProposedDays = days, s.cfg.Now().UnixMilli(), 0
 		} else {
 			e.Action, e.About, r.ProposedDays = "retention proposed", about, days
 		}
