@@ -50,7 +50,7 @@ func pageOf(req pagedRequest) sqlstore.Page {
 func (q query) filterFor(scope reportscope.Scope) (sqlstore.Filter, error) {
 	f := sqlstore.Filter{
 		Operator: cmp.Or(scope.Operator, q.filter.GetOperator()), Game: q.filter.GetGame(), Currency: strings.ToUpper(q.filter.GetCurrency()),
-		LimitGames: scope.IsStudio(), Games: scope.Games, Page: q.page,
+		LimitGames: scope.IsStudio(), Games: scope.Games, Page: q.page, OnlyPayments: q.withoutGames && !q.cumulative,
 	}
 	switch {
 	case scope.IsStudio() && !q.forStudios:

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"slices"
 
 	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/proto"
@@ -92,9 +93,7 @@ func serve[T any, R interface {
 				s.Cache.Set(ctx, key, encoded, lifetime(coverage))
 			}
 		}
-		deleted := res.GetCoverage()
-		coverage.DeletedDays, coverage.DetailsFromDay = deleted.GetDeletedDays(), deleted.GetDetailsFromDay()
-		coverage.MissingRecords += deleted.GetMissingRecords()
+		addDeleted(coverage, res.GetCoverage())
 		message := res.ProtoReflect()
 		message.Set(message.Descriptor().Fields().ByName("coverage"), protoreflect.ValueOfMessage(coverage.ProtoReflect()))
 		return nil
@@ -103,6 +102,13 @@ func serve[T any, R interface {
 		return nil, s.apiError(ctx, err)
 	}
 	return res, nil
+}
+
+// addDeleted adds what a report has found to be deleted. Each day counts as one missing record.
+func addDeleted(coverage, deleted *edgereelv1.ReportCoverage) {
+	days := slices.Compact(slices.Sorted(slices.Values(slices.Concat(coverage.GetDeletedDays(), deleted.GetDeletedDays()))))
+	coverage.MissingRecords += uint64(len(days) - len(coverage.GetDeletedDays()))
+	coverage.DeletedDays, coverage.DetailsFromDay = days, deleted.GetDetailsFromDay()
 }
 
 func (s *Service) readCache(ctx context.Context, key string, res proto.Message) bool {

@@ -60,7 +60,9 @@ type fixture struct {
 func newFixture(t *testing.T, cache Cache) *fixture {
 	store, err := sqlstore.Open(sqlstore.Config{
 		Database: filepath.Join(t.TempDir(), "reports.db"), Now: func() time.Time { return today },
-		TimeZones: func(context.Context) (map[string]string, error) { return map[string]string{"acme": "UTC"}, nil },
+		TimeZones: func(context.Context) (map[string]sqlstore.Zone, error) {
+			return map[string]sqlstore.Zone{"acme": {Name: "UTC"}}, nil
+		},
 	})
 	if err == nil {
 		err = store.Prepare(t.Context(), []uint32{1})
@@ -251,5 +253,25 @@ func TestRefusals(t *testing.T) {
 	f.store.Close()
 	if err := revenue(f.as(everyone), nil); api.DetailOf(err).GetCode() != "reports_unavailable" {
 		t.Errorf("a report without a database returned %v", err)
+	}
+}
+
+// A database that was filled from a pruned ledger has the revenue of later days, but never the balances.
+func TestPrunedLedger(t *testing.T) {
+	f := newFixture(t, NewMemoryCache())
+	pruned := &edgereelv1.PrunedHistory{ToSeq: 100, BeginsMs: today.AddDate(0, 0, -5).UnixMilli()}
+	f.write(100, &edgereelv1.FollowResponse{Gap: &edgereelv1.SequenceRange{FromSeq: 1, ToSeq: 100}, Pruned: pruned})
+	f.spin(yesterday, "acme", "comet", 1)
+	f.spin(today, "acme", "comet", 1)
+	filter := &edgereelv1.ReportFilter{FromDay: "yesterday", ToDay: "yesterday"}
+	revenue, err := f.GetRevenue(f.as(everyone), &edgereelv1.GetRevenueRequest{Filter: filter})
+	if c := revenue.GetCoverage(); err != nil || c.GetProvisional() || c.GetMissingRecords() != 0 {
+		t.Errorf("the revenue has the coverage %v: %v", c, err)
+	}
+	for _, source := range []string{"computed", "cached"} {
+		balances, err := f.GetReconciliation(f.as(everyone), &edgereelv1.GetReconciliationRequest{Filter: filter})
+		if c := balances.GetCoverage(); err != nil || c.GetMissingRecords() != 101 || fmt.Sprint(c.GetDeletedDays()) != "[2026-03-06]" {
+			t.Errorf("the %s reconciliation has the coverage %v: %v", source, c, err)
+		}
 	}
 }

@@ -62,17 +62,26 @@ type fixture struct {
 	t     testing.TB
 	zones map[string]string
 	nowMS int64
+	// changedAtMS says when the settings of an operator in zones last changed.
+	changedAtMS map[string]int64
 }
 
 func openFixture(t testing.TB, database string, shards ...uint32) *fixture {
 	f := &fixture{t: t, nowMS: at("2027-01-01 00:00:00")}
 	f.Store = must(Open(Config{
-		Database: database, Now: func() time.Time { return time.UnixMilli(f.nowMS) },
-		TimeZones: func(context.Context) (map[string]string, error) { return f.zones, nil },
+		Database: database, Now: func() time.Time { return time.UnixMilli(f.nowMS) }, TimeZones: f.timeZones,
 	}))
 	t.Cleanup(func() { f.Close() })
 	f.ok(f.Prepare(t.Context(), shards))
 	return f
+}
+
+func (f *fixture) timeZones(context.Context) (map[string]Zone, error) {
+	zones := map[string]Zone{}
+	for operator, name := range f.zones {
+		zones[operator] = Zone{name, f.changedAtMS[operator]}
+	}
+	return zones, nil
 }
 
 func (f *fixture) ok(err error) {

@@ -38,7 +38,7 @@ func (c *changes) allSteps() iter.Seq[*step] {
 }
 
 // ingest stores a shard's events. currentZones is nil unless it has returned errNeedsZones.
-func (s *Store) ingest(ctx context.Context, tx dbTx, shard int64, events []*edgereelv1.FeedEvent, currentZones map[string]string) (err error) {
+func (s *Store) ingest(ctx context.Context, tx dbTx, shard int64, events []*edgereelv1.FeedEvent, currentZones map[string]Zone) (err error) {
 	zones := zoneFollower{tx: tx, log: s.cfg.Logger, shard: shard, current: currentZones}
 	if zones.calendars, err = readShardCalendars(ctx, tx, shard); err != nil {
 		return err

@@ -15,7 +15,7 @@ import (
 func releasedDatabase(t *testing.T, database newDatabase, events ...*event) *fixture {
 	source, f := openFixture(t, newSQLite(t), 1), &fixture{t: t}
 	source.deliver(events...)
-	f.Store = must(Open(Config{Database: database(t), TimeZones: func(context.Context) (map[string]string, error) { return f.zones, nil }}))
+	f.Store = must(Open(Config{Database: database(t), TimeZones: f.timeZones}))
 	t.Cleanup(func() { f.Close() })
 	f.execute(string(must(migrations.ReadFile("migrations/001_initial.sql"))))
 	f.execute("CREATE TABLE applied_migrations (name TEXT PRIMARY KEY); INSERT INTO applied_migrations VALUES ('001_initial.sql')")

@@ -77,3 +77,13 @@ func testSlowReports(t *testing.T, database newDatabase) {
 	}
 	equal(t, "cursor", must(f.Cursor(t.Context(), 1)).GetSeq(), 2)
 }
+
+// v0.3.0 could not write to a published table without a key, so administrators added their own.
+func testUsersKeys(t *testing.T, database newDatabase) {
+	f := releasedDatabase(t, database, spin(1, "acme", "2026-01-15 12:00:00", 1, 0))
+	f.execute(`ALTER TABLE open_rounds ADD PRIMARY KEY (round); ALTER TABLE hourly_totals ADD PRIMARY KEY USING INDEX hourly_totals_key;
+		ALTER TABLE store_state ADD COLUMN id SERIAL PRIMARY KEY`)
+	f.ok(f.Prepare(t.Context(), []uint32{1}))
+	f.deliver(spin(2, "acme", "2026-01-15 12:00:00", 1, 0))
+	equal(t, "turnover", f.turnoverByDay("acme"), map[string]int64{"2026-01-15": 2})
+}

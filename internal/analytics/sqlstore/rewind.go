@@ -118,6 +118,7 @@ func (l lostRange) forgetProgress(ctx context.Context, tx dbTx) error {
 	for _, statement := range []string{
 		"DELETE FROM seamless_operators WHERE shard = $1 AND seq > $2",
 		"DELETE FROM shard_time_zones WHERE shard = $1 AND seq > $2",
+		"DELETE FROM guessed_time_zones WHERE shard = $1 AND seq > $2",
 		"DELETE FROM gaps WHERE shard = $1 AND first_seq > $2",
 		"UPDATE gaps SET last_seq = $2 WHERE shard = $1 AND last_seq > $2",
 	} {

@@ -141,3 +141,13 @@ func testRestatement(t *testing.T, database newDatabase) {
 		equal(t, "another brand's lost payments", len(must(v.Transactions(ctx, Filter{Operator: "zenith"}, "d2", "", 10)).GetVoided()), 0)
 	})
 }
+
+// The service may learn of an added shard, which makes every day provisional, just before it learns of a restore.
+func testRestatementAfterAddedShard(t *testing.T, database newDatabase) {
+	f, kept := openFixture(t, database(t), 1), spin(1, "acme", "2026-03-10 10:00:00", 1, 0)
+	f.deliver(kept, spin(2, "acme", "2026-03-10 12:00:00", 10, 0))
+	f.pass("2026-03-11 12:00:00", 1)
+	f.ok(f.Prepare(t.Context(), []uint32{1, 2}))
+	f.rewindTo(kept)
+	equal(t, "restated days", f.rowsOf("SELECT day FROM restatements"), []string{"2026-03-10"})
+}

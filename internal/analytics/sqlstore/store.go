@@ -31,9 +31,9 @@ type Config struct {
 	Operator string
 	// DetailRetention is how long rounds, steps and payments are kept at least, or 0 for ever.
 	DetailRetention time.Duration
-	// TimeZones returns the current IANA time zone of each operator. It is called only if the
+	// TimeZones returns the current time zone of each operator. It is called only if the
 	// feed does not name a zone. Operators that it omits use UTC, as do all if it is nil.
-	TimeZones func(context.Context) (map[string]string, error)
+	TimeZones func(context.Context) (map[string]Zone, error)
 	// Now defaults to time.Now.
 	Now func() time.Time
 	// Logger may be nil.
@@ -83,11 +83,19 @@ func (s *Store) Prepare(ctx context.Context, shards []uint32) error {
 		if err := s.claim(ctx, tx); err != nil {
 			return err
 		}
+		// An added shard has no watermark yet, but a restore must still know which days were final.
+		var finalMS int64
+		if err := scan(ctx, tx, "SELECT COALESCE(MIN(watermark_ms), 0) FROM cursors", nil, &finalMS); err != nil {
+			return err
+		}
 		var rows [][]any
 		for _, shard := range shards {
 			rows = append(rows, []any{shard, api.FormatCursor(&edgereelv1.Cursor{Shard: shard})})
 		}
 		if err := tx.execEach(ctx, "INSERT INTO cursors VALUES ($1, $2, 0) ON CONFLICT DO NOTHING", rows); err != nil {
+			return err
+		}
+		if err := tx.exec(ctx, "UPDATE store_state SET final_ms = $1 WHERE final_ms < $1", finalMS); err != nil {
 			return err
 		}
 		return revise(ctx, tx)
@@ -144,7 +152,7 @@ func (s *Store) Write(ctx context.Context, batch analytics.Batch) error {
 	if batch.GetRewind() != nil {
 		return s.rewind(ctx, batch)
 	}
-	var zones map[string]string
+	var zones map[string]Zone
 	write := func(ctx context.Context, tx dbTx) error { return s.writeBatch(ctx, tx, batch, zones) }
 	err := s.commit(ctx, write)
 	if errors.Is(err, errNeedsZones) {
@@ -188,15 +196,15 @@ func moveCursor(ctx context.Context, tx dbTx, from, to *edgereelv1.Cursor, water
 	return previousMS, tx.exec(ctx, "UPDATE cursors SET cursor = $2, watermark_ms = $3 WHERE shard = $1", from.GetShard(), api.FormatCursor(to), watermarkMS)
 }
 
-func (s *Store) writeBatch(ctx context.Context, tx dbTx, batch analytics.Batch, zones map[string]string) error {
+func (s *Store) writeBatch(ctx context.Context, tx dbTx, batch analytics.Batch, zones map[string]Zone) error {
 	shard := int64(batch.From.GetShard())
 	watermarkMS, err := moveCursor(ctx, tx, batch.From, batch.GetCursor(), batch.GetWatermarkMs())
 	if err != nil {
 		return err
 	}
-	switch gap := batch.GetGap(); {
-	case gap != nil:
-		err = tx.exec(ctx, "INSERT INTO gaps VALUES ($1, $2, $3, $4, $5)", shard, gap.GetFromSeq(), gap.GetToSeq(), watermarkMS, batch.GetWatermarkMs())
+	switch {
+	case batch.GetGap() != nil:
+		err = insertGap(ctx, tx, batch, watermarkMS)
 	case len(batch.GetEvents()) > 0:
 		err = s.ingest(ctx, tx, shard, batch.GetEvents(), zones)
 	}

@@ -32,6 +32,7 @@ func TestPostgres(t *testing.T) {
 	testStore(t, database)
 	for name, test := range map[string]func(*testing.T, newDatabase){
 		"partitions": testPartitions, "users' objects": testUsersObjects, "linear rewind": testLinearRewind, "slow reports": testSlowReports,
+		"users' keys": testUsersKeys,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, database) })
 	}
@@ -64,6 +65,8 @@ func testStore(t *testing.T, database newDatabase) {
 		"zones in the feed": testZonesInTheFeed, "added shard": testAddedShard, "stored zones": testStoredZones, "periods close": testPeriodsClose, "months": testMonths, "pages": testPages,
 		"interrupted rewind": testInterruptedRewind, "restatement": testRestatement, "deleted rows": testDeletedRows, "retention": testRetention,
 		"overflow": testOverflow, "other operators": testOtherOperators, "unknown zone": testUnknownZone, "lost commits": testLostCommits,
+		"pruned ledger": testPrunedLedger, "round opened in a gap": testRoundOpenedInGap, "pruned zone": testPrunedZone,
+		"restatement after an added shard": testRestatementAfterAddedShard,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, database) })
 	}

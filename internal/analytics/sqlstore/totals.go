@@ -115,6 +115,9 @@ func (in increments) addRound(r *round) {
 			in.add(dailyReturns, totalKey{cell: key.cell, exponent: r.exponent, moduleDigest: r.moduleDigest, mode: r.mode}, sums{1, r.costMinor, r.winMinor, int64(returned), betMinor})
 		}
 	}
+	if r.isPartial() {
+		in.add(partialRounds, key, sums{1})
+	}
 	in.add(dailyTotals, key, revenue)
 	in.add(dailyBrandTotals, r.balanceKey(), revenue)
 	in.add(monthlyTotals, totalKey{cell: cell{monthOf(r.day), r.operator, r.game, r.currency}, exponent: r.exponent}, revenue)

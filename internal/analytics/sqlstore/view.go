@@ -22,6 +22,8 @@ type Filter struct {
 	// If LimitGames is set, only Games are visible.
 	LimitGames bool
 	Games      []string
+	// OnlyPayments means that the report does not count rounds.
+	OnlyPayments bool
 	// Page applies to revenue, returns and the reconciliation.
 	Page Page
 }
@@ -70,6 +72,7 @@ type View struct {
 	detailsFromDay, escrowAfterDay string
 	wallets, nowMS                 int64
 	watermarksMS                   map[int64]int64
+	gaps                           []gap
 }
 
 // Read calls fn with a View, which is valid until fn returns.
@@ -77,6 +80,9 @@ func (s *Store) Read(ctx context.Context, fn func(*View) error) error {
 	return s.db.read(ctx, func(tx dbTx) error {
 		v, err := s.view(ctx, tx)
 		if err != nil {
+			return err
+		}
+		if err := v.readGaps(ctx); err != nil {
 			return err
 		}
 		return fn(v)
@@ -156,14 +162,7 @@ func (v *View) Coverage(ctx context.Context, f Filter, cumulative bool) (*edgere
 		FromDay: f.FromDay, ToDay: f.ToDay, Provisional: f.ToDay == "" || v.firstOpenDay(f.Operator) <= f.ToDay,
 		WatermarkMs: slices.Min(slices.Collect(maps.Values(v.watermarksMS))),
 	}
-	var records, afterMS, beforeMS int64
-	err := v.tx.query(ctx, "SELECT last_seq - first_seq + 1, after_ms, before_ms FROM gaps", nil, []any{&records, &afterMS, &beforeMS}, func() {
-		first, _ := v.daysAt(f.Operator, afterMS)
-		_, last := v.daysAt(f.Operator, beforeMS)
-		if f.ToDay == "" || first <= f.ToDay && (cumulative || beforeMS == 0 || last >= f.FromDay) {
-			c.MissingRecords += uint64(records)
-		}
-	})
+	err := v.addGaps(ctx, c, f, cumulative)
 	if err == nil && f.ToDay != "" {
 		c.Restatements, err = v.restatements(ctx, f, cumulative)
 	}

@@ -20,8 +20,16 @@ const (
 )
 
 // errNeedsZones means that the feed does not name a zone, because the voter runs v0.3.0 or the
-// record was written off. The batch must be repeated with the cluster's current zones.
+// record is in a gap. The batch must be repeated with the cluster's current zones.
 var errNeedsZones = errors.New("the feed lacks an operator's time zone")
+
+// Zone is an operator's current time zone.
+type Zone struct {
+	// Name is an IANA time zone.
+	Name string
+	// ChangedAtMS is when any of the operator's settings last changed.
+	ChangedAtMS int64
+}
 
 // zoneFollower applies the events of one batch to a shard's calendars.
 type zoneFollower struct {
@@ -30,7 +38,7 @@ type zoneFollower struct {
 	shard     int64
 	calendars calendars
 	// current is nil until the batch has failed with errNeedsZones.
-	current map[string]string
+	current map[string]Zone
 	added   []timeZone
 }
 
@@ -39,7 +47,9 @@ func (z *zoneFollower) dayOf(ctx context.Context, e *edgereelv1.FeedEvent) (day 
 	operator := storable(e.GetOperator())
 	switch e.GetKind() {
 	case "operator":
-		err = z.set(ctx, e, operator, e.GetDetails()["time_zone"])
+		if err = z.set(ctx, e, operator, e.GetDetails()["time_zone"]); err == nil {
+			err = z.tx.exec(ctx, "UPDATE guessed_time_zones SET until_ms = $3 WHERE shard = $1 AND operator = $2 AND until_ms > $3", z.shard, operator, e.GetTimeMs())
+		}
 	case "new_epoch": // a rewind cannot tell whether it has lost a change without a sequence
 		for name := range z.calendars {
 			if z.newest(name).seq == 0 {
@@ -54,10 +64,20 @@ func (z *zoneFollower) dayOf(ctx context.Context, e *edgereelv1.FeedEvent) (day 
 		}
 	default:
 		if operator != "" && z.calendars[operator] == nil {
-			err = z.set(ctx, e, operator, "")
+			err = z.guess(ctx, e, operator)
 		}
 	}
 	return z.calendars[operator][z.shard].day(e.GetTimeMs()), err
+}
+
+// guess uses the current zone for an operator whose settings are in a gap. If they have changed since
+// the event, the zone is uncertain until the shard's next event that names it.
+func (z *zoneFollower) guess(ctx context.Context, e *edgereelv1.FeedEvent, operator string) error {
+	untilMS := z.current[operator].ChangedAtMS
+	if err := z.set(ctx, e, operator, ""); err != nil || untilMS <= e.GetTimeMs() {
+		return err
+	}
+	return z.tx.exec(ctx, "INSERT INTO guessed_time_zones VALUES ($1, $2, $3, $4)", z.shard, operator, int64(e.GetSeq()), untilMS)
 }
 
 func (z *zoneFollower) newest(operator string) zoneChange {
@@ -71,7 +91,7 @@ func (z *zoneFollower) set(ctx context.Context, e *edgereelv1.FeedEvent, operato
 		return errNeedsZones
 	}
 	c := z.calendars[operator][z.shard]
-	location, err := loadLocation(cmp.Or(name, z.current[operator], "UTC"))
+	location, err := loadLocation(cmp.Or(name, z.current[operator].Name, "UTC"))
 	if err != nil { // an error would let one operator's setting stop the reports of all
 		z.log.WarnContext(ctx, "reports ignore an operator's new time zone", "operator", operator, "error", err)
 		if location = time.UTC; c != nil {
@@ -143,14 +163,14 @@ func publishZones(ctx context.Context, tx dbTx, shard int64) error {
 }
 
 // currentZones never returns a nil map without an error.
-func (s *Store) currentZones(ctx context.Context) (zones map[string]string, err error) {
+func (s *Store) currentZones(ctx context.Context) (zones map[string]Zone, err error) {
 	if s.cfg.TimeZones != nil {
 		if zones, err = s.cfg.TimeZones(ctx); err != nil {
 			return nil, fmt.Errorf("read the operators' time zones: %w", err)
 		}
 	}
 	if zones == nil {
-		zones = map[string]string{}
+		zones = map[string]Zone{}
 	}
 	return zones, nil
 }

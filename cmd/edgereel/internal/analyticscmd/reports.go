@@ -28,7 +28,7 @@ func (in *instance) openSQL(ctx context.Context) error {
 	in.closers = append(in.closers, cluster)
 	store, err := sqlstore.Open(sqlstore.Config{
 		Database: database, Operator: in.cfg.Operator, DetailRetention: time.Duration(in.cfg.DetailRetention), Logger: in.log,
-		TimeZones: func(ctx context.Context) (map[string]string, error) { return in.timeZones(ctx, cluster) },
+		TimeZones: func(ctx context.Context) (map[string]sqlstore.Zone, error) { return in.timeZones(ctx, cluster) },
 	})
 	if err != nil {
 		return fmt.Errorf("database: %w", err)
@@ -41,7 +41,7 @@ func (in *instance) openSQL(ctx context.Context) error {
 	return in.serveReports(store)
 }
 
-func (in *instance) timeZones(ctx context.Context, cluster *client.Client) (map[string]string, error) {
+func (in *instance) timeZones(ctx context.Context, cluster *client.Client) (map[string]sqlstore.Zone, error) {
 	token, err := in.token()
 	if err != nil {
 		return nil, err
@@ -50,9 +50,9 @@ func (in *instance) timeZones(ctx context.Context, cluster *client.Client) (map[
 	if refusal, ok := errors.AsType[*client.Error](err); ok && refusal.Code == "unknown_procedure" {
 		return nil, nil // no time zone can be set while a voter runs v0.2.0
 	}
-	zones := map[string]string{}
+	zones := map[string]sqlstore.Zone{}
 	for _, brand := range brands {
-		zones[brand.GetOperator()] = brand.GetTimeZone()
+		zones[brand.GetOperator()] = sqlstore.Zone{Name: brand.GetTimeZone(), ChangedAtMS: brand.GetChangedAtMs()}
 	}
 	return zones, err
 }

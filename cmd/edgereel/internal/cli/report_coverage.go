@@ -75,11 +75,14 @@ func describeCoverage(c *edgereelv1.ReportCoverage) string {
 	default:
 		text = "Final for " + period + "."
 	}
-	if n := c.GetMissingRecords(); n > uint64(len(deleted)) {
-		text += fmt.Sprintf(" The report may be incomplete, because %d journal records were written off.", n-uint64(len(deleted)))
+	records := c.GetMissingRecords() - min(c.GetMissingRecords(), uint64(len(deleted)))
+	if records > 0 {
+		text += fmt.Sprintf(" The report may be incomplete, because %d journal records were written off or pruned before the service read them.", records)
 	}
-	const remedy = " An analytics service with an empty database can copy them from the ledger again."
+	const remedy = " An analytics service with an empty database can copy them from the ledger again, unless the ledger has pruned them."
 	switch {
+	case records > 0 && len(deleted) > 0:
+		text += " The database lacks rows up to " + slices.Max(deleted) + ", so the balances, costs and time zones that depend on them can be wrong."
 	case len(deleted) == 1:
 		text += " The report lacks rows of " + deleted[0] + ", which were deleted from the database." + remedy
 	case len(deleted) > 1:

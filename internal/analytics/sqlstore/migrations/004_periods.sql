@@ -24,6 +24,31 @@ CREATE TABLE shard_time_zones (
 );
 INSERT INTO shard_time_zones SELECT shard, operator, 0, since_ms, time_zone, '' FROM cursors, time_zones;
 
+-- From seq up to until_ms, the shard uses a zone that the operator may not have had yet.
+CREATE TABLE guessed_time_zones (
+    shard BIGINT NOT NULL,
+    operator TEXT NOT NULL,
+    seq BIGINT NOT NULL,
+    until_ms BIGINT NOT NULL,
+    PRIMARY KEY (shard, operator)
+);
+
+ALTER TABLE gaps ADD COLUMN pruned BIGINT NOT NULL DEFAULT 0;
+
+-- The closed rounds whose opening, and so their cost, is in a gap.
+CREATE TABLE partial_rounds (
+    day TEXT NOT NULL,
+    operator TEXT NOT NULL,
+    game TEXT NOT NULL,
+    currency TEXT NOT NULL,
+    exponent BIGINT NOT NULL,
+    rounds BIGINT NOT NULL,
+    PRIMARY KEY (day, operator, game, currency, exponent)
+);
+INSERT INTO partial_rounds
+SELECT day, operator, game, currency, exponent, COUNT(*) FROM rounds
+WHERE EXISTS (SELECT 1 FROM gaps) AND status = 'closed' AND bet_minor = 0 AND cost_minor = 0 AND free_stake_minor = 0 GROUP BY 1, 2, 3, 4, 5;
+
 -- The newest row that the retention has deleted in each shard.
 CREATE TABLE pruned_shards (
     shard BIGINT PRIMARY KEY,
