@@ -125,12 +125,12 @@ type attempt struct {
 	retryAfter time.Time
 }
 
-// send makes one request. It returns an error if the attempt says nothing about the receiver.
+// send makes one request. It returns an error if the attempt does not count as a failed delivery.
 func (r *receiver) send(ctx context.Context, id, body string) (attempt, error) {
 	now := time.Now()
 	signature, err := r.sign(id, now, []byte(body))
 	if err != nil {
-		return attempt{}, err
+		return attempt{err: err, reason: "nothing was sent, because the analytics service cannot read the secret; tell its administrator"}, ctx.Err()
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, r.url, strings.NewReader(body))
 	if err != nil {

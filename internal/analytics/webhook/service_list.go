@@ -21,18 +21,35 @@ const (
 	// idleAfter is how long after its lease a shard counts as having no instance. An instance
 	// lets the lease expire while it waits to retry.
 	idleAfter = time.Minute
+	// shardsTimeout is how long a list of webhooks waits for the cluster.
+	shardsTimeout = 2 * time.Second
 )
 
 // ListWebhooks implements WebhookService.
 func (s *Service) ListWebhooks(ctx context.Context, _ *edgereelv1.ListWebhooksRequest) (*edgereelv1.ListWebhooksResponse, error) {
-	webhooks, err := collect(s.visible(ctx), func(w settings.Webhook) (*edgereelv1.Webhook, error) { return s.describe(ctx, w) })
+	all := s.clusterShards(ctx)
+	webhooks, err := collect(s.visible(ctx), func(w settings.Webhook) (*edgereelv1.Webhook, error) { return s.describe(ctx, w, all) })
 	if err != nil {
 		return nil, err
 	}
 	return &edgereelv1.ListWebhooksResponse{Webhooks: webhooks}, nil
 }
 
-func (s *Service) describe(ctx context.Context, w settings.Webhook) (*edgereelv1.Webhook, error) {
+// clusterShards includes the shards that a webhook has never read, and that therefore have no state.
+// It returns nil without the feed, because the stored state is most needed then.
+func (s *Service) clusterShards(ctx context.Context) (shards []uint32) {
+	if s.Local {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, shardsTimeout)
+	defer cancel()
+	if feed, err := s.Feed(); err == nil {
+		shards, _ = feed.Shards(ctx) // the shards that have a state then show as inactive
+	}
+	return shards
+}
+
+func (s *Service) describe(ctx context.Context, w settings.Webhook, clusterShards []uint32) (*edgereelv1.Webhook, error) {
 	hook := &edgereelv1.Webhook{Name: w.Name, Operator: w.Operator, Kinds: w.Kinds, KeepsDeadLetters: w.DeadLetters}
 	f, own, err := s.filesOf(ctx, w)
 	if err != nil || !own {
@@ -49,8 +66,9 @@ func (s *Service) describe(ctx context.Context, w settings.Webhook) (*edgereelv1
 	if err != nil {
 		return nil, err
 	}
+	shards = append(shards, clusterShards...)
 	slices.Sort(shards)
-	hook.Shards, err = collect(shards, func(shard uint32) (*edgereelv1.WebhookShard, error) {
+	hook.Shards, err = collect(slices.Compact(shards), func(shard uint32) (*edgereelv1.WebhookShard, error) {
 		st, err := f.state(ctx, shard)
 		if err != nil && !errors.Is(err, analytics.ErrEmpty) {
 			return nil, err
