@@ -23,6 +23,9 @@ func (b Batch) Messages() []*edgereelv1.FeedEvent {
 		notice.Kind, notice.Details = "rewind", map[string]string{"cluster": b.GetRewind().GetCluster()}
 	case b.GetGap() != nil:
 		notice.Kind, notice.Details = "gap", map[string]string{"from_seq": strconv.FormatUint(b.GetGap().GetFromSeq(), 10)}
+		if pruned := b.GetPruned(); pruned != nil {
+			notice.Details["pruned"], notice.Details["begins_ms"] = "true", strconv.FormatInt(pruned.GetBeginsMs(), 10)
+		}
 	default:
 		return b.GetEvents()
 	}

@@ -108,8 +108,9 @@ func (s *scenario) run() {
 		s.step(step)
 		pause(s.t, []time.Duration{0, 0, 300 * time.Millisecond, 3 * time.Second, 40 * time.Second, s.settles * 3 / 4}[s.rng.IntN(6)])
 	}
-	s.step("pass time")
-	s.step("compare")
+	for _, step := range []string{"pass time", "compare", "prune and restore", "pass time", "compare"} {
+		s.step(step)
+	}
 }
 
 func (s *scenario) step(name string) {
@@ -147,6 +148,18 @@ func (s *scenario) step(name string) {
 		s.stopAll()
 		states := l.states()
 		l.restore(states[max(1, len(states)-1-s.rng.IntN(25))])
+		s.startAll()
+	case "prune and restore": // the feed then no longer names the earlier epochs
+		l.change(func() {
+			for i, j := range l.now.shards {
+				l.now.shards[i].prunedTo = j.epochs[len(j.epochs)-1].GetFirstSeq()
+			}
+		})
+		backup := l.state()
+		s.play()
+		pause(s.t, 20*time.Second)
+		s.stopAll()
+		l.restore(backup)
 		s.startAll()
 	case "lose data":
 		s.loseData()

@@ -36,6 +36,13 @@ func (j journal) events() []*event {
 	return slices.DeleteFunc(slices.Clone(j.records), func(e *event) bool { return e.GetKind() == "" })
 }
 
+// lineage lists the epochs as a voter does, which knows nothing of those that are pruned.
+func (j journal) lineage() []*edgereelv1.EpochStart {
+	first := len(api.EpochsUpTo(j.epochs, j.prunedTo+1)) - 1
+	oldest := &edgereelv1.EpochStart{Epoch: j.epochs[first].GetEpoch(), FirstSeq: 1, Cluster: j.epochs[first].GetCluster()}
+	return append([]*edgereelv1.EpochStart{oldest}, j.epochs[first+1:]...)
+}
+
 func (s snapshot) events() (events []*event) {
 	for _, j := range s.shards {
 		events = append(events, j.events()...)
@@ -182,7 +189,7 @@ func (l *ledger) respond(after *edgereelv1.Cursor, fromHead bool) (*edgereelv1.F
 		return nil, nil, errors.New("the cluster is down")
 	}
 	j := l.now.shards[after.GetShard()-1]
-	res, seq := &edgereelv1.FollowResponse{HeadSeq: uint64(len(j.records)), ShardCount: uint32(len(l.now.shards))}, sharedSeq(after, j.epochs)
+	res, seq := &edgereelv1.FollowResponse{HeadSeq: uint64(len(j.records)), ShardCount: uint32(len(l.now.shards))}, sharedSeq(after, j.lineage())
 	switch {
 	case seq < after.GetSeq():
 		res.Rewind = &edgereelv1.Rewind{KeptSeq: seq, LostToSeq: after.GetSeq(), Epoch: uint32(len(j.epochs)), Cluster: l.now.cluster}
@@ -190,6 +197,7 @@ func (l *ledger) respond(after *edgereelv1.Cursor, fromHead bool) (*edgereelv1.F
 		seq = res.GetHeadSeq()
 	case seq == 0 && j.prunedTo > 0:
 		res.Gap, seq = &edgereelv1.SequenceRange{FromSeq: 1, ToSeq: j.prunedTo}, j.prunedTo
+		res.Pruned = &edgereelv1.PrunedHistory{ToSeq: seq, BeginsMs: j.records[seq].GetTimeMs()}
 	case seq < j.prunedTo:
 		return nil, nil, api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, "pruned", connect.CodeFailedPrecondition, "", "the records are pruned")
 	default:
@@ -197,18 +205,24 @@ func (l *ledger) respond(after *edgereelv1.Cursor, fromHead bool) (*edgereelv1.F
 		res.Events = journal{records: j.records[after.GetSeq():seq]}.events()
 	}
 	last := j.records[seq-1]
-	res.Cursor = &edgereelv1.Cursor{Shard: last.GetShard(), Epoch: last.GetEpoch(), Seq: seq, Hash: last.GetId(), Epochs: api.EpochsUpTo(j.epochs, seq)}
-	res.WatermarkMs = last.GetTimeMs()
+	res.Cursor = &edgereelv1.Cursor{Shard: last.GetShard(), Epoch: last.GetEpoch(), Seq: seq, Hash: last.GetId(), Epochs: api.EpochsUpTo(j.lineage(), seq)}
+	if res.GetGap() == nil {
+		res.WatermarkMs = last.GetTimeMs()
+	}
 	return res, l.changed, nil
 }
 
 // sharedSeq returns the last sequence up to a cursor that a history has in common with it.
 func sharedSeq(from *edgereelv1.Cursor, epochs []*edgereelv1.EpochStart) uint64 {
 	seq := from.GetSeq()
-	for _, e := range slices.Concat(from.GetEpochs(), epochs) {
-		same := func(other *edgereelv1.EpochStart) bool { return api.SameEpoch(e, other) }
-		if len(from.GetEpochs()) > 0 && slices.ContainsFunc(epochs, same) != slices.ContainsFunc(from.GetEpochs(), same) {
-			seq = min(seq, e.GetFirstSeq()-1)
+	for _, theirs := range slices.Backward(from.GetEpochs()) {
+		switch i := slices.IndexFunc(epochs, func(ours *edgereelv1.EpochStart) bool { return api.SameEpoch(ours, theirs) }); {
+		case i < 0:
+			seq = min(seq, theirs.GetFirstSeq()-1)
+		case i+1 < len(epochs):
+			return min(seq, epochs[i+1].GetFirstSeq()-1)
+		default:
+			return seq
 		}
 	}
 	return seq

@@ -101,6 +101,22 @@ func TestRedis_Refill(t *testing.T) {
 			t.Errorf("long after the last loss: %+v", service.Status())
 		}
 	})
+	run("from_head, and a loss after the start is pruned", func(t *testing.T, l *ledger, server *redis.Client, p analytics.Pipeline) {
+		p.FromHead = true
+		service, stop := start(t, p)
+		defer stop()
+		pause(t, time.Minute)
+		ids := l.add(1, deposits(5)...)
+		pause(t, time.Minute)
+		l.change(func() { l.now.shards[0].prunedTo = 4 })
+		check(t, server.FlushAll(t.Context()).Err())
+		pause(t, 2*time.Minute)
+		events := streamEvents(t, server)
+		if status := service.Status(); !status.OK || len(events) == 0 || events[0].GetKind() != "gap" {
+			t.Fatalf("the stream has %v, and the status is %+v", events, status)
+		}
+		wantIDs(t, "the stream after the gap", idsOf(events[1:]), ids[3:])
+	})
 	run("a stream of v0.3.0 continues", func(t *testing.T, l *ledger, server *redis.Client, p analytics.Pipeline) {
 		ids := slices.Concat(l.add(1, deposits(3)...), l.add(2, "block"))
 		check(t, server.XAdd(t.Context(), &redis.XAddArgs{Stream: "events", Values: []string{"event", `{"id":"` + ids[0] + `"}`}}).Err())

@@ -52,6 +52,11 @@ func (p Pipeline) chooseStarts(ctx context.Context, shards []uint32, earlier []*
 		if kept := StartOf(starts, shard); kept.GetSeq() > start.GetSeq() {
 			start = kept
 		}
+		if _, err := seeker.probe(ctx, start, false); isPruned(err) {
+			start = &edgereelv1.Cursor{Shard: shard} // the feed then begins with a gap
+		} else if err != nil {
+			return nil, err
+		}
 		later = append(later, start)
 	}
 	return later, nil

@@ -78,23 +78,24 @@ func (s *Sink) unmark(ctx context.Context, date string) error {
 	return err
 }
 
-// finishedBefore returns the first date that some shard has not finished. It is "" while the
+// finished returns the dates between which every shard has all its events. before is "" while the
 // shards disagree, because some have yet to see a restore or an added shard.
-func (s *Sink) finishedBefore(ctx context.Context) (string, error) {
+func (s *Sink) finished(ctx context.Context) (after, before string, _ error) {
 	var dates, clusters []string
 	for shard := range s.shards {
 		p, err := s.loadProgress(ctx, shard)
 		if err != nil || p.Shards != len(s.shards) {
-			return "", err
+			return "", "", err
 		}
+		after = max(after, p.PrunedThrough)
 		if dates, clusters = append(dates, p.CompleteBefore), append(clusters, p.Cluster); s.compacts || p.Merge != nil {
 			dates = append(dates, p.MergedBefore)
 		}
 	}
 	if len(slices.Compact(clusters)) != 1 {
-		return "", nil
+		return "", "", nil
 	}
-	return slices.Min(dates), nil
+	return after, slices.Min(dates), nil
 }
 
 // markDates writes the missing markers, also for the dates without events after the first one.
@@ -108,11 +109,11 @@ func (s *Sink) markDates(ctx context.Context) error {
 		return nil
 	}
 	s.marked = time.Now()
-	before, err := s.finishedBefore(ctx)
+	after, before, err := s.finished(ctx)
 	if err != nil {
 		return err
 	}
-	missing, err := s.unmarkedDates(ctx, before)
+	missing, err := s.unmarkedDates(ctx, after, before)
 	if err != nil || len(missing) == 0 {
 		return err
 	}
@@ -122,13 +123,13 @@ func (s *Sink) markDates(ctx context.Context) error {
 		}
 	}
 	// Another instance may have reopened a date in the meantime.
-	if now, err := s.finishedBefore(ctx); err != nil || now >= before {
+	if _, now, err := s.finished(ctx); err != nil || now >= before {
 		return err
 	}
 	return s.unmark(ctx, missing[0])
 }
 
-func (s *Sink) unmarkedDates(ctx context.Context, before string) (missing []string, _ error) {
+func (s *Sink) unmarkedDates(ctx context.Context, after, before string) (missing []string, _ error) {
 	dates, err := s.dates(ctx)
 	if err != nil || len(dates) == 0 {
 		return nil, err
@@ -140,7 +141,7 @@ func (s *Sink) unmarkedDates(ctx context.Context, before string) (missing []stri
 	day, err := time.Parse(time.DateOnly, dates[0])
 	for ; err == nil && day.Format(time.DateOnly) < before && len(missing) < markersAtOnce; day = day.AddDate(0, 0, 1) {
 		date := day.Format(time.DateOnly)
-		if _, found := slices.BinarySearchFunc(markers, markerName(date), func(o objectstore.Object, name string) int { return strings.Compare(o.Name, name) }); !found {
+		if _, found := slices.BinarySearchFunc(markers, markerName(date), func(o objectstore.Object, name string) int { return strings.Compare(o.Name, name) }); !found && date > after {
 			missing = append(missing, date)
 		}
 	}

@@ -28,6 +28,8 @@ type progress struct {
 	// one whose files may need merging.
 	CompleteBefore string `json:"complete_before"`
 	MergedBefore   string `json:"merged_before"`
+	// PrunedThrough is the last date that can lack events which were pruned before they were copied.
+	PrunedThrough string `json:"pruned_through,omitempty"`
 	// Cluster and Shards describe the cluster for which CompleteBefore holds.
 	Cluster string `json:"cluster"`
 	Shards  int    `json:"shards"`

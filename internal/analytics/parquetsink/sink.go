@@ -11,7 +11,6 @@
 package parquetsink
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -156,9 +155,8 @@ func (s *Sink) Write(ctx context.Context, batch analytics.Batch) error {
 			}
 		}
 	}
-	if gap := batch.GetGap(); gap != nil {
-		note := fmt.Appendf(nil, `{"shard":%d,"from_seq":%d,"to_seq":%d}`+"\n", st.id, gap.GetFromSeq(), gap.GetToSeq())
-		return s.store.Put(ctx, fmt.Sprintf("gaps/%d-%016d.json", st.id, gap.GetToSeq()), bytes.NewReader(note))
+	if batch.GetGap() != nil {
+		return s.noteGap(ctx, st, batch)
 	}
 	if err := s.collect(ctx, st, batch); err != nil {
 		return err

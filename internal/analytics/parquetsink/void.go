@@ -51,6 +51,9 @@ func (s *Sink) voidLost(ctx context.Context, shard uint32, epochs []*edgereelv1.
 func (p *progress) forgetLost(epochs []*edgereelv1.EpochStart) bool {
 	c := p.cursor()
 	kept, own := c.GetSeq(), c.GetEpochs()
+	for len(own) > 1 && own[0].GetEpoch() < epochs[0].GetEpoch() {
+		own = own[1:] // it has been pruned
+	}
 	for i, epoch := range epochs {
 		if i < len(own) && api.SameEpoch(epoch, own[i]) {
 			continue
@@ -67,8 +70,12 @@ func (p *progress) forgetLost(epochs []*edgereelv1.EpochStart) bool {
 	return true
 }
 
-// inherited reports whether a row is in the history before the last of the epochs.
+// inherited reports whether a row is in the history before the last of the epochs. They lack those
+// that have been pruned, whose lost rows were voided long ago.
 func inherited(epochs []*edgereelv1.EpochStart, r *row) bool {
+	if uint32(r.Epoch) < epochs[0].GetEpoch() {
+		return true
+	}
 	n := len(api.EpochsUpTo(epochs, uint64(r.Seq)))
 	return n > 0 && n < len(epochs) && epochs[n-1].GetEpoch() == uint32(r.Epoch)
 }
