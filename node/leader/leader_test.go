@@ -31,6 +31,10 @@ type counts struct {
 	evaluated                atomic.Int64
 }
 
+func (c *counts) String() string {
+	return fmt.Sprint(c.steps, c.rounds, c.evaluated.Load(), c.incidents, c.stake, c.win)
+}
+
 func (c *counts) Step(_, _, _ string, opened bool, stakeMinor, winMinor int64) {
 	c.steps++
 	if opened {
@@ -128,7 +132,7 @@ func TestPlay_RepeatIsByteEqual(t *testing.T) {
 			t.Fatal(err)
 		}
 		presented = presented || len(first.GetPresentation()) > 0
-		entries, was := b.Entries(), *b.metrics
+		entries, was := b.Entries(), b.metrics.String()
 		for _, gate := range []string{"", "token_expired", "rate_limited"} {
 			again, err := b.play(session, step+1, gate)
 			if err != nil {
@@ -138,8 +142,8 @@ func TestPlay_RepeatIsByteEqual(t *testing.T) {
 				t.Errorf("step %d repeats as %v, was %v", step+1, again, first)
 			}
 		}
-		if b.Entries() != entries || *b.metrics != was {
-			t.Errorf("repeats of step %d wrote %d entries, counted %+v, was %+v", step+1, b.Entries()-entries, *b.metrics, was)
+		if b.Entries() != entries || b.metrics.String() != was {
+			t.Errorf("repeats of step %d wrote %d entries, counted %s, was %s", step+1, b.Entries()-entries, b.metrics, was)
 		}
 	}
 	if !presented {
