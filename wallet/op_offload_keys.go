@@ -29,7 +29,7 @@ func EncodeKeyFile(keys []ID) (KeyFile, []byte) {
 	for i := range keys {
 		content = append(content, keys[i][:]...)
 	}
-	return KeyFile{Keys: uint32(len(keys)), Digest: sha256.Sum256(content)}, content //nolint:gosec // at most MaxKeyFileKeys
+	return KeyFile{Keys: uint32(len(keys)), Digest: sha256.Sum256(content)}, content
 }
 
 // Decode returns the file's keys in ascending order, or an error if content is not that file.

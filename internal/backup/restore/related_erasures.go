@@ -11,17 +11,16 @@ import (
 // noteErasures collects the wallets that a related cluster's shard has closed or unlinked. own is
 // the restored cluster's shard with the same ID, or nil.
 func (r *run) noteErasures(cluster string, s, own *wallet.Shard) error {
-	note := func(id wallet.ID, erased bool) error {
+	note := func(id wallet.ID, erased bool) {
 		if erased {
 			r.relatedErasures[cluster] = append(r.relatedErasures[cluster], id)
 		}
-		return nil
 	}
-	err := s.ScanWallets(func(id wallet.ID) error { return note(id, s.Closed(id)) })
+	err := s.ScanWallets(func(id wallet.ID) error { note(id, s.Closed(id)); return nil })
 	if err != nil || own == nil {
 		return err
 	}
-	return own.ScanClaims(func(c wallet.Claim) error { return note(c.Wallet, s.Unlinked(c.Wallet)) })
+	return own.ScanClaims(func(c wallet.Claim) error { note(c.Wallet, s.Unlinked(c.Wallet)); return nil })
 }
 
 // erasedElsewhere returns the wallets that the restored cluster's successors have erased. It reports

@@ -51,9 +51,9 @@ func (c *cluster) sitDown(player, wallet string) *client.Session {
 	return must(c.client.Player(token, wallet).Sit(c.t.Context(), game, "seed"))(c.t)
 }
 
-func playWholeRound(t *testing.T, s *client.Session, stakeMinor int64) *edgereelv1.PlayResponse {
+func playWholeRound(t *testing.T, s *client.Session) *edgereelv1.PlayResponse {
 	t.Helper()
-	step := must(s.Play(t.Context(), client.Bet{Mode: "base", StakeMinor: stakeMinor}))(t)
+	step := must(s.Play(t.Context(), client.Bet{Mode: "base", StakeMinor: 100}))(t)
 	for step.GetRoundOpen() {
 		step = must(s.Play(t.Context(), client.Bet{Action: 1}))(t)
 	}
@@ -96,12 +96,12 @@ func playUndoneDay(t *testing.T) undoneDay {
 	grant("abused")
 	c.run("operator", "set", "acme", "--second-approver", "true", "--reason", "policy")
 	session := c.sitDown(boris, winner)
-	step := playWholeRound(t, session, 100)
+	step := playWholeRound(t, session)
 	d.settled, d.before = step.GetRound(), c.divideTime(winner)
 
 	startMinor := step.GetBalanceMinor()
 	for d.undoneRounds < 3 || d.wonMinor == 0 {
-		step = playWholeRound(t, session, 100)
+		step = playWholeRound(t, session)
 		d.undoneRounds, d.wonMinor = d.undoneRounds+1, step.GetBalanceMinor()-startMinor
 	}
 	c.walletCommand("withdraw %s --transaction=payout --amount=%d --approver=ben", winner, step.GetBalanceMinor())
@@ -201,7 +201,7 @@ func testRebook(t *testing.T, d undoneDay) {
 	}
 	c.run("ledger", "verify")
 
-	live := playWholeRound(t, c.sitDown(carla, c.funded(carla)), 100).GetRound()
+	live := playWholeRound(t, c.sitDown(carla, c.funded(carla))).GetRound()
 	c.verifyRound(cli.ExitUnproved, d.settled)
 	c.wantFailure(cli.ExitUsage, "--yes", "round", "reveal", "--reason=wiped")
 	c.run("round", "reveal", "--reason=wiped", "--yes")

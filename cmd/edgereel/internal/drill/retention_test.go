@@ -107,7 +107,7 @@ func (c *cluster) prove(round string) string {
 func (c *cluster) closedRound(player, wallet string) string {
 	c.t.Helper()
 	session := c.sitDown(player, wallet)
-	round := playWholeRound(c.t, session, 100).GetRound()
+	round := playWholeRound(c.t, session).GetRound()
 	must(session.Close(c.t.Context()))(c.t)
 	return round
 }
