@@ -335,7 +335,7 @@ func TestRound_WithUnreadableHistory(t *testing.T) {
 	if _, err := Proof(t.Context(), c.cfg, lost.String()); client.CodeOf(err) != "no_proof" || !strings.Contains(err.Error(), "written off") {
 		t.Errorf("the proof of a lost round: %v", err)
 	}
-	if _, err := Proof(t.Context(), c.cfg, recent.String()); client.CodeOf(err) != "history_missing" {
+	if _, err := Proof(t.Context(), c.cfg, recent.String()); client.CodeOf(err) != "unavailable" || !strings.Contains(err.Error(), "no placeholder yet") {
 		t.Errorf("a proof in a tree that lacks a segment: %v", err)
 	}
 }
