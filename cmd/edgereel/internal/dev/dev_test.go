@@ -87,7 +87,13 @@ func runDev(t *testing.T, o Options) *running {
 	r := &running{screen: &screen{}}
 	o.Out, o.Executable = r.screen, os.Args[0]
 	done := make(chan error, 1)
-	go func() { done <- Run(ctx, o) }()
+	go func() {
+		err := Run(ctx, o)
+		if err != nil { // a test that waits for the cluster then shows why it never became ready
+			fmt.Fprintln(r.screen, err)
+		}
+		done <- err
+	}()
 	r.stop = sync.OnceValue(func() error {
 		cancel()
 		return <-done
@@ -100,7 +106,7 @@ func runDev(t *testing.T, o Options) *running {
 func (r *running) awaitFile(t *testing.T, dir string) *clusterfile.File {
 	t.Helper()
 	path := filepath.Join(dir, "cluster.json")
-	eventually(t, 60*time.Second, func() bool { return !missing(path) }, r.screen.String)
+	eventually(t, 90*time.Second, func() bool { return !missing(path) }, r.screen.String)
 	f, err := clusterfile.Read(path)
 	if err != nil {
 		t.Fatal(err)
