@@ -233,6 +233,8 @@ func (a *aged) replaceNode() func() {
 // the background, which takes no virtual time. The backup is therefore hidden from them, which also
 // shows that they serve without it.
 func (a *aged) restore() func() {
+	_, err := a.playSession(3) // finishes a round that the spins may have left open, which a restore would freeze
+	a.must(err)
 	a.fillSegment()
 	a.backUp()
 	a.close()
