@@ -48,7 +48,7 @@ func runParquet(t *testing.T, l *ledger, store objectstore.Exclusive, compact *b
 	return service
 }
 
-// dyingStore fails for good after some writes.
+// dyingStore fails permanently after some writes.
 type dyingStore struct {
 	objectstore.Exclusive
 

@@ -34,7 +34,7 @@ func (s *Service) Replay(ctx context.Context, req *edgereelv1.ReplayRequest) (*e
 	if start > 1 {
 		p.skipUnopenedBefore = from
 	}
-	if start > 1 && start == BoundaryOf(r.Journal).Seq+1 { // the openings of some sessions are gone for good
+	if start > 1 && start == BoundaryOf(r.Journal).Seq+1 { // the openings of some sessions have been pruned
 		p.skipUnopenedBefore = to + 1
 	}
 	if req.GetRangeOnly() {

@@ -29,7 +29,7 @@ type Config struct {
 	Database string
 	// Operator is the only operator in the feed, or "" if the feed has all.
 	Operator string
-	// DetailRetention is how long rounds, steps and payments are kept at least, or 0 for ever.
+	// DetailRetention is how long rounds, steps and payments are kept at least, or 0 to keep them forever.
 	DetailRetention time.Duration
 	// TimeZones returns the current time zone of each operator. It is called only if the
 	// feed does not name a zone. Operators that it omits use UTC, as do all if it is nil.

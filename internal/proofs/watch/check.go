@@ -23,7 +23,7 @@ type claim struct {
 	// if the ledger of a later epoch does not.
 	extended, undone bool
 	// unreadable is the error of a voter that lacks the segment in which the checkpoint ends, and
-	// pruned is set if it has deleted that segment for good.
+	// pruned is set if it has permanently deleted that segment.
 	unreadable error
 	pruned     bool
 }
