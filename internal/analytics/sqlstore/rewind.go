@@ -6,8 +6,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/edgereel/edgereel/api"
-	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/analytics"
 )
 
@@ -26,7 +24,7 @@ func (s *Store) rewind(ctx context.Context, batch analytics.Batch) error {
 	for from := batch.From; from != batch.GetCursor(); {
 		to := batch.GetCursor()
 		if from.GetSeq() > r.GetKeptSeq()+rewindSeqs {
-			to = earlierCursor(from, from.GetSeq()-rewindSeqs)
+			to = analytics.BackTo(from, from.GetSeq()-rewindSeqs)
 		}
 		lost := lostRange{int64(from.GetShard()), int64(to.GetSeq()), int64(from.GetSeq()), int64(r.GetEpoch())}
 		var prunedSeq int64
@@ -53,15 +51,6 @@ func (s *Store) rewind(ctx context.Context, batch analytics.Batch) error {
 		from = to
 	}
 	return nil
-}
-
-// earlierCursor has no hash, which the feed accepts.
-func earlierCursor(c *edgereelv1.Cursor, seq uint64) *edgereelv1.Cursor {
-	earlier := &edgereelv1.Cursor{Shard: c.GetShard(), Seq: seq, Epochs: api.EpochsUpTo(c.GetEpochs(), seq)}
-	for _, start := range earlier.GetEpochs() {
-		earlier.Epoch = start.GetEpoch()
-	}
-	return earlier
 }
 
 // lostRange is the newest part of a shard.
