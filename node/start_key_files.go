@@ -8,6 +8,7 @@ import (
 
 	"github.com/edgereel/edgereel/internal/cluster/keyfiles"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
+	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/storage/blobs"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -39,11 +40,11 @@ func (n *Node) keyKeeper(r *replica.Replica) *keyfiles.Keeper {
 	return keeper
 }
 
-func (n *Node) heldKeyFiles(shard uint32) int {
+func (n *Node) listKeyFiles(shard uint32) (count uint64, missing storage.Ranges) {
 	if keeper := n.keyKeeper(n.replicas.Get(shard)); keeper != nil {
-		return keeper.Held()
+		return keeper.List()
 	}
-	return 0
+	return 0, nil
 }
 
 func (n *Node) serveKeyFile(c meshCall) ([]byte, error) {

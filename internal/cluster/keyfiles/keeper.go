@@ -12,6 +12,7 @@ import (
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -95,14 +96,20 @@ func (k *Keeper) files() (files []wallet.KeyFile) {
 	return files
 }
 
-// Held returns how many of the shard's key files this replica has. It hurries to fetch the others.
-func (k *Keeper) Held() int {
+// List counts the shard's key files, and returns the numbers of those that this replica lacks,
+// from 1. It hurries to fetch them.
+func (k *Keeper) List() (count uint64, numbers storage.Ranges) {
 	files := k.files()
 	missing := k.cfg.Dir.Missing(files)
 	if len(missing) > 0 {
 		k.wakeUp()
 	}
-	return len(files) - len(missing)
+	for _, f := range files {
+		if count++; len(missing) > 0 && missing[0] == f {
+			missing, numbers = missing[1:], numbers.With(storage.Range{First: count, Last: count})
+		}
+	}
+	return count, numbers
 }
 
 // Run maintains the files until ctx is done.

@@ -15,6 +15,7 @@ import (
 	"filippo.io/age"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/backup/restore"
@@ -312,5 +313,32 @@ func TestKeyFiles_DoNotReorderCopiedBlocks(t *testing.T) {
 				}
 			}
 		})
+	})
+}
+
+// An expired id belongs to its brand, and stays expired when a shard is added.
+func TestKeyFiles_WithTwoBrandsAndAnAddedShard(t *testing.T) {
+	run(t, 1, func(c *cluster) {
+		id := c.openWallet("ann", "eu")
+		c.eventually("a second brand", func() error {
+			_, err := c.client.Operator(c.token).SetBrand(c.Context(), &edgereelv1.SetBrandRequest{Operator: "rival", Create: true, Jurisdiction: new("test"), Reason: "new"})
+			return err
+		})
+		c.expireKeys(id, 48)
+		c.rebalance(&edgereelv1.RebalanceGoal{AddShards: []string{"us"}})
+		c.settle()
+		c.wantOldKeysKnown(id, "new")
+		rival := c.staff("rival", "rita", token.RoleOperator)
+		for home, req := range map[string]*edgereelv1.DepositRequest{
+			"eu": {TransactionId: "old-0", AmountMinor: 1, Currency: "EUR"}, "us": {TransactionId: "old-20", AmountMinor: 1, Currency: "USD"},
+		} {
+			req.Wallet = c.open(rival, req.GetCurrency(), home)
+			for _, repeat := range []bool{false, true} {
+				if res, err := rival.Deposit(c.Context(), req); err != nil || res.GetRepeat() != repeat {
+					c.Errorf("the other brand's deposit in %s: %v, %v", home, res, err)
+				}
+			}
+		}
+		c.wantOldKeysKnown(id, "later")
 	})
 }

@@ -11,14 +11,13 @@ import (
 // Voters that are down are ignored.
 func (s *Service) CheckFetched(ctx context.Context, shard uint32, node string, voters []string) error {
 	own, err := s.ask(ctx, node, question{Shard: shard})
-	if err != nil || len(own.Unavailable) == 0 && own.KeyFiles >= s.KeyFiles(shard) {
+	if known, _ := s.KeyFiles(shard); err != nil || len(own.Unavailable)+len(own.MissingKeyFiles) == 0 && own.KeyFiles >= known {
 		return err
 	}
-	var held storage.Ranges
-	keyFiles := 0
+	var held, keyFiles storage.Ranges
 	s.askEach(ctx, voters, question{Shard: shard}, func(r response) bool {
 		if r.err == nil {
-			held, keyFiles = held.With(r.held()...), max(keyFiles, r.KeyFiles)
+			held, keyFiles = held.With(r.held()...), keyFiles.With(r.heldKeyFiles()...)
 		} else if s.Up(r.voter) {
 			err = fmt.Errorf("%s did not say which journal segments it has: %w", r.voter, r.err)
 		}
@@ -27,8 +26,8 @@ func (s *Service) CheckFetched(ctx context.Context, shard uint32, node string, v
 	if lacking := own.Unavailable.Within(held...); len(lacking) > 0 {
 		return fmt.Errorf("%s is fetching sequences %s of the journal", node, lacking)
 	}
-	if own.KeyFiles < keyFiles {
-		return fmt.Errorf("%s has %d of %d files of expired idempotency keys", node, own.KeyFiles, keyFiles)
+	if lacking := keyFiles.Without(own.heldKeyFiles()...); len(lacking) > 0 {
+		return fmt.Errorf("%s is fetching %d of the files of expired idempotency keys", node, lacking.Count())
 	}
 	return err
 }
@@ -37,12 +36,12 @@ func (s *Service) CheckFetched(ctx context.Context, shard uint32, node string, v
 // that this node has. The node may then delete its own copies.
 func (s *Service) CheckCopied(ctx context.Context, shard uint32, voters []string) error {
 	own, err := s.ask(ctx, s.Node, question{Shard: shard})
-	if err != nil || own.SealedSeq == 0 {
+	if err != nil || own.SealedSeq == 0 && own.KeyFiles == 0 {
 		return err
 	}
 	copies := 0
 	s.askEach(ctx, voters, question{Shard: shard}, func(r response) bool {
-		if r.err == nil && r.voter != s.Node && r.KeyFiles >= own.KeyFiles && len(own.held().Without(r.held()...)) == 0 {
+		if r.err == nil && r.voter != s.Node && len(own.held().Without(r.held()...))+len(own.heldKeyFiles().Without(r.heldKeyFiles()...)) == 0 {
 			copies++
 		}
 		return true

@@ -33,8 +33,10 @@ type question struct {
 type holdings struct {
 	SealedSeq   uint64         `json:"sealed_seq"`
 	Unavailable storage.Ranges `json:"unavailable"`
-	// KeyFiles counts its files of expired idempotency keys.
-	KeyFiles int `json:"key_files,omitzero"`
+	// KeyFiles counts the shard's files of expired idempotency keys, as far as the voter has applied
+	// its log. MissingKeyFiles has the numbers of those that it lacks, from 1.
+	KeyFiles        uint64         `json:"key_files,omitzero"`
+	MissingKeyFiles storage.Ranges `json:"missing_key_files,omitempty"`
 	// RootsSeq is the end of the segments whose Merkle roots the voter has stored.
 	RootsSeq uint64 `json:"roots_seq,omitempty"`
 	// Objection says why the range in ConfirmLost may not be lost. Digest is that of the
@@ -50,6 +52,10 @@ func holdingsOf(journal *storage.Journal) holdings {
 
 func (h holdings) held() storage.Ranges {
 	return storage.Ranges{}.With(storage.Range{First: 1, Last: h.SealedSeq}).Without(h.Unavailable...)
+}
+
+func (h holdings) heldKeyFiles() storage.Ranges {
+	return storage.Ranges{}.With(storage.Range{First: 1, Last: h.KeyFiles}).Without(h.MissingKeyFiles...)
 }
 
 // Serve handles Method.
@@ -71,7 +77,7 @@ func (s *Service) respond(ctx context.Context, q question) (holdings, error) {
 		return holdings{}, fmt.Errorf("no replica of shard %d", q.Shard)
 	}
 	h := holdingsOf(journal)
-	h.KeyFiles = s.KeyFiles(q.Shard)
+	h.KeyFiles, h.MissingKeyFiles = s.KeyFiles(q.Shard)
 	// What is left of pruned history is its roots, and the last copy of those must be kept too.
 	h.Unavailable = h.Unavailable.With(storage.Range{First: s.Roots(q.Shard) + 1, Last: journal.Boundary().Seq})
 	if q.Roots {

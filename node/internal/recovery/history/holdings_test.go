@@ -26,7 +26,7 @@ func TestHoldings_PrunedHistoryIsHeldThroughItsRoots(t *testing.T) {
 		t.Fatal(err)
 	}
 	for covered, want := range map[uint64]storage.Ranges{0: {{First: 5, Last: 6}}, 4: {{First: 1, Last: 6}}} {
-		s := &Service{Journal: func(uint32) *storage.Journal { return journal }, Roots: func(uint32) uint64 { return covered }, KeyFiles: func(uint32) int { return 0 }}
+		s := &Service{Journal: func(uint32) *storage.Journal { return journal }, Roots: func(uint32) uint64 { return covered }, KeyFiles: keyFilesOf(holdings{})}
 		if h, err := s.respond(t.Context(), question{Shard: 1}); err != nil || !slices.Equal(h.held(), want) {
 			t.Errorf("with the roots up to %d, the voter holds %s: %v", covered, h.held(), err)
 		}

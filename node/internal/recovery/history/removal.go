@@ -40,18 +40,28 @@ func (s *Service) AllowRemoval(ctx context.Context, shard uint32, node string) e
 	return api.Refuse("last_copy", "%s may have the only copy of sequences %s of shard %d, which the other voters are still fetching", node, lacking, shard)
 }
 
-// checkKeyFilesStay fails if a running node has more key files than any staying voter that responds.
+// checkKeyFilesStay fails if a running node may have a key file that no staying voter reports.
+// A node that does not respond may have all of them.
 func (s *Service) checkKeyFilesStay(ctx context.Context, shard uint32, node string, staying []string) error {
-	leaving, _ := s.ask(ctx, node, question{Shard: shard}) // one that is down has none to offer
-	if leaving.KeyFiles == 0 {
+	leaving, err := s.ask(ctx, node, question{Shard: shard})
+	if errors.Is(err, errDown) || meshcall.OlderBuild(err) || err == nil && leaving.KeyFiles == 0 {
 		return nil
 	}
-	copied := false
+	silent := err != nil
+	if silent {
+		leaving.KeyFiles, _ = s.KeyFiles(shard)
+	}
+	var copied storage.Ranges
 	s.askEach(ctx, staying, question{Shard: shard}, func(r response) bool {
-		copied = r.err == nil && r.KeyFiles >= leaving.KeyFiles
-		return !copied
+		if r.err != nil {
+			return true
+		}
+		if copied = copied.With(r.heldKeyFiles()...); silent {
+			leaving.KeyFiles = max(leaving.KeyFiles, r.KeyFiles)
+		}
+		return silent || len(leaving.heldKeyFiles().Without(copied...)) > 0
 	})
-	if !copied {
+	if len(leaving.heldKeyFiles().Without(copied...)) > 0 {
 		return api.Refuse("last_copy", "%s may have the only copy of expired idempotency keys of shard %d, which the other voters are still fetching", node, shard)
 	}
 	return nil

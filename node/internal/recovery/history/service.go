@@ -27,8 +27,9 @@ type Service struct {
 	Node string
 	// Journal returns this node's journal of a shard, or nil.
 	Journal func(shard uint32) *storage.Journal
-	// KeyFiles returns how many of a shard's files of expired idempotency keys this node has.
-	KeyFiles func(shard uint32) int
+	// KeyFiles counts a shard's files of expired idempotency keys, and lists the numbers of those
+	// that this node lacks, from 1.
+	KeyFiles func(shard uint32) (count uint64, missing storage.Ranges)
 	// Voters returns a shard's voters, or none if there is no such shard.
 	Voters func(shard uint32) []string
 	// Up reports whether another node is running.
