@@ -24,7 +24,10 @@ const (
 	sinkTimeout = 10 * time.Minute
 )
 
-var errFeed = errors.New("cannot follow the feed")
+var (
+	errFeed           = errors.New("cannot follow the feed")
+	errRequestChanged = errors.New("the sink needs another stream")
+)
 
 // Feed is the cluster's change feed; see client.Feed.
 type Feed interface {
@@ -69,6 +72,16 @@ func (p Pipeline) claimScope(ctx context.Context) error {
 		return fmt.Errorf("the sink holds the events of %s, not of %s; use another directory, stream or webhook name", stored, scope)
 	}
 	return err
+}
+
+func (p Pipeline) needsBalances(ctx context.Context, shard uint32) (bool, error) {
+	sink, ok := p.Sink.(Accounting)
+	if !ok {
+		return false, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, sinkTimeout)
+	defer cancel()
+	return sink.NeedsBalances(ctx, shard)
 }
 
 // Service runs pipelines.
@@ -184,7 +197,7 @@ func (s *Service) retry(ctx context.Context, key progressKey, attempt func() err
 		switch {
 		case err == nil || ctx.Err() != nil:
 			return
-		case errors.Is(err, ErrCursorMoved):
+		case errors.Is(err, ErrCursorMoved), errors.Is(err, errRequestChanged):
 			s.update(key, (*progress).succeed)
 		default:
 			s.update(key, func(p *progress) { pause = p.fail(err) })
@@ -210,8 +223,12 @@ func (s *Service) copyShard(ctx context.Context, p Pipeline, key progressKey, kn
 	}
 	s.noteCondition(ctx, p.Sink, key)
 	s.noteCursor(ctx, key, from.GetSeq())
+	withBalances, err := p.needsBalances(ctx, key.shard)
+	if err != nil {
+		return err
+	}
 	claim := sync.OnceValue(func() error { return p.claimScope(ctx) })
-	for res, err := range p.Feed.Follow(ctx, &edgereelv1.FollowRequest{After: from, Operator: p.Operator}) {
+	for res, err := range p.Feed.Follow(ctx, &edgereelv1.FollowRequest{After: from, Operator: p.Operator, WithBalances: withBalances}) {
 		if isPruned(err) {
 			return fmt.Errorf("%w: the sink has stopped, because the cluster has pruned events after sequence %d that it lacks; "+
 				"use an empty sink, or move a webhook past them with `edgereel analytics replay`: %w", errFeed, from.GetSeq(), err)
@@ -228,6 +245,11 @@ func (s *Service) copyShard(ctx context.Context, p Pipeline, key progressKey, kn
 			return err
 		}
 		from = res.GetCursor()
+		if res.GetGap() != nil || res.GetRewind() != nil || res.GetBalances() != nil {
+			if needs, err := p.needsBalances(ctx, key.shard); err != nil || needs != withBalances {
+				return cmp.Or(err, errRequestChanged)
+			}
+		}
 	}
 	return errors.New("the feed has ended")
 }

@@ -18,8 +18,8 @@ var ErrCursorMoved = errors.New("the sink's cursor has moved")
 // ErrEmpty means that a [Starting] sink has no starting points, because it is new or has lost its data.
 var ErrEmpty = errors.New("the sink is empty")
 
-// Batch is a response of the feed, for one shard. It has events, a rewind, a gap, or only a
-// new cursor and watermark.
+// Batch is a response of the feed, for one shard. It has events, a rewind, a gap, balances, or
+// only a new cursor and watermark.
 type Batch struct {
 	// From is the cursor before the batch.
 	From *edgereelv1.Cursor
@@ -70,6 +70,13 @@ type Starting interface {
 type Capped interface {
 	// Capacity returns how many events of all shards the sink keeps.
 	Capacity() uint64
+}
+
+// Accounting is a Sink that keeps balances. If it starts after pruned history, it needs those of the ledger.
+type Accounting interface {
+	// NeedsBalances reports whether the feed must send a shard's balances. Only a batch with a gap,
+	// a rewind or balances changes that.
+	NeedsBalances(ctx context.Context, shard uint32) (bool, error)
 }
 
 // Reporting is a Sink whose cursor does not tell all about what it has stored.

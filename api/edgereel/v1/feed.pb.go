@@ -120,7 +120,9 @@ type FollowRequest struct {
 	// Selects the events of one operator.
 	Operator string `protobuf:"bytes,3,opt,name=operator,proto3" json:"operator,omitempty"`
 	// Includes FeedEvent.output.
-	WithOutput    bool `protobuf:"varint,4,opt,name=with_output,json=withOutput,proto3" json:"with_output,omitempty"`
+	WithOutput bool `protobuf:"varint,4,opt,name=with_output,json=withOutput,proto3" json:"with_output,omitempty"`
+	// Asks for FollowResponse.balances. Each stream sends them once, when it has caught up.
+	WithBalances  bool `protobuf:"varint,5,opt,name=with_balances,json=withBalances,proto3" json:"with_balances,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -183,8 +185,15 @@ func (x *FollowRequest) GetWithOutput() bool {
 	return false
 }
 
-// FollowResponse has events, a rewind or a gap, but never two of them. A response with
-// none is a heartbeat, which can still advance the cursor.
+func (x *FollowRequest) GetWithBalances() bool {
+	if x != nil {
+		return x.WithBalances
+	}
+	return false
+}
+
+// FollowResponse has events, a rewind, a gap or balances, but never two of them. A response
+// with none is a heartbeat, which can still advance the cursor.
 type FollowResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Events []*FeedEvent           `protobuf:"bytes,1,rep,name=events,proto3" json:"events,omitempty"`
@@ -206,6 +215,7 @@ type FollowResponse struct {
 	// Set if gap is the history that was deleted after the retention term. Only a caller that
 	// starts at the beginning gets such a gap. A cursor inside it is refused with "pruned".
 	Pruned        *PrunedHistory `protobuf:"bytes,8,opt,name=pruned,proto3" json:"pruned,omitempty"`
+	Balances      *ShardBalances `protobuf:"bytes,9,opt,name=balances,proto3" json:"balances,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -296,6 +306,156 @@ func (x *FollowResponse) GetPruned() *PrunedHistory {
 	return nil
 }
 
+func (x *FollowResponse) GetBalances() *ShardBalances {
+	if x != nil {
+		return x.Balances
+	}
+	return nil
+}
+
+// ShardBalances is a shard's money at the cursor. A consumer that starts after pruned history
+// derives its opening balances from it.
+type ShardBalances struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The open rounds that may have opened in pruned history. Each looks like the event that opened
+	// it, with its win so far and the time at which its session opened. It has no id or sequence.
+	OldRounds []*FeedEvent `protobuf:"bytes,1,rep,name=old_rounds,json=oldRounds,proto3" json:"old_rounds,omitempty"`
+	// Set if the next response has further old rounds. Only the last one has the totals.
+	More          bool            `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
+	Totals        []*BalanceTotal `protobuf:"bytes,3,rep,name=totals,proto3" json:"totals,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShardBalances) Reset() {
+	*x = ShardBalances{}
+	mi := &file_edgereel_v1_feed_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShardBalances) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShardBalances) ProtoMessage() {}
+
+func (x *ShardBalances) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_feed_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShardBalances.ProtoReflect.Descriptor instead.
+func (*ShardBalances) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *ShardBalances) GetOldRounds() []*FeedEvent {
+	if x != nil {
+		return x.OldRounds
+	}
+	return nil
+}
+
+func (x *ShardBalances) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
+}
+
+func (x *ShardBalances) GetTotals() []*BalanceTotal {
+	if x != nil {
+		return x.Totals
+	}
+	return nil
+}
+
+// BalanceTotal sums up an operator's wallets in one currency. A sum that exceeds 64 bits is
+// split into several totals.
+type BalanceTotal struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Operator      string                 `protobuf:"bytes,1,opt,name=operator,proto3" json:"operator,omitempty"`
+	Currency      string                 `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
+	Exponent      uint32                 `protobuf:"varint,3,opt,name=exponent,proto3" json:"exponent,omitempty"`
+	BalanceMinor  int64                  `protobuf:"varint,4,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
+	DebtMinor     int64                  `protobuf:"varint,5,opt,name=debt_minor,json=debtMinor,proto3" json:"debt_minor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BalanceTotal) Reset() {
+	*x = BalanceTotal{}
+	mi := &file_edgereel_v1_feed_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BalanceTotal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BalanceTotal) ProtoMessage() {}
+
+func (x *BalanceTotal) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_feed_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BalanceTotal.ProtoReflect.Descriptor instead.
+func (*BalanceTotal) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *BalanceTotal) GetOperator() string {
+	if x != nil {
+		return x.Operator
+	}
+	return ""
+}
+
+func (x *BalanceTotal) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *BalanceTotal) GetExponent() uint32 {
+	if x != nil {
+		return x.Exponent
+	}
+	return 0
+}
+
+func (x *BalanceTotal) GetBalanceMinor() int64 {
+	if x != nil {
+		return x.BalanceMinor
+	}
+	return 0
+}
+
+func (x *BalanceTotal) GetDebtMinor() int64 {
+	if x != nil {
+		return x.DebtMinor
+	}
+	return 0
+}
+
 // Cursor is the position after a record of a shard's ledger.
 type Cursor struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -313,7 +473,7 @@ type Cursor struct {
 
 func (x *Cursor) Reset() {
 	*x = Cursor{}
-	mi := &file_edgereel_v1_feed_proto_msgTypes[4]
+	mi := &file_edgereel_v1_feed_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -325,7 +485,7 @@ func (x *Cursor) String() string {
 func (*Cursor) ProtoMessage() {}
 
 func (x *Cursor) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_feed_proto_msgTypes[4]
+	mi := &file_edgereel_v1_feed_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -338,7 +498,7 @@ func (x *Cursor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cursor.ProtoReflect.Descriptor instead.
 func (*Cursor) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{4}
+	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Cursor) GetShard() uint32 {
@@ -388,7 +548,7 @@ type EpochStart struct {
 
 func (x *EpochStart) Reset() {
 	*x = EpochStart{}
-	mi := &file_edgereel_v1_feed_proto_msgTypes[5]
+	mi := &file_edgereel_v1_feed_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -400,7 +560,7 @@ func (x *EpochStart) String() string {
 func (*EpochStart) ProtoMessage() {}
 
 func (x *EpochStart) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_feed_proto_msgTypes[5]
+	mi := &file_edgereel_v1_feed_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -413,7 +573,7 @@ func (x *EpochStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EpochStart.ProtoReflect.Descriptor instead.
 func (*EpochStart) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{5}
+	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *EpochStart) GetEpoch() uint32 {
@@ -454,7 +614,7 @@ type Rewind struct {
 
 func (x *Rewind) Reset() {
 	*x = Rewind{}
-	mi := &file_edgereel_v1_feed_proto_msgTypes[6]
+	mi := &file_edgereel_v1_feed_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -466,7 +626,7 @@ func (x *Rewind) String() string {
 func (*Rewind) ProtoMessage() {}
 
 func (x *Rewind) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_feed_proto_msgTypes[6]
+	mi := &file_edgereel_v1_feed_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -479,7 +639,7 @@ func (x *Rewind) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rewind.ProtoReflect.Descriptor instead.
 func (*Rewind) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{6}
+	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Rewind) GetKeptSeq() uint64 {
@@ -590,7 +750,7 @@ type FeedEvent struct {
 
 func (x *FeedEvent) Reset() {
 	*x = FeedEvent{}
-	mi := &file_edgereel_v1_feed_proto_msgTypes[7]
+	mi := &file_edgereel_v1_feed_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -602,7 +762,7 @@ func (x *FeedEvent) String() string {
 func (*FeedEvent) ProtoMessage() {}
 
 func (x *FeedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_feed_proto_msgTypes[7]
+	mi := &file_edgereel_v1_feed_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -615,7 +775,7 @@ func (x *FeedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedEvent.ProtoReflect.Descriptor instead.
 func (*FeedEvent) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{7}
+	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *FeedEvent) GetVersion() uint32 {
@@ -920,13 +1080,14 @@ const file_edgereel_v1_feed_proto_rawDesc = "" +
 	"\x13DescribeFeedRequest\"J\n" +
 	"\x14DescribeFeedResponse\x12\x16\n" +
 	"\x06shards\x18\x01 \x03(\rR\x06shards\x12\x1a\n" +
-	"\boperator\x18\x02 \x01(\tR\boperator\"\x94\x01\n" +
+	"\boperator\x18\x02 \x01(\tR\boperator\"\xb9\x01\n" +
 	"\rFollowRequest\x12)\n" +
 	"\x05after\x18\x01 \x01(\v2\x13.edgereel.v1.CursorR\x05after\x12\x1b\n" +
 	"\tfrom_head\x18\x02 \x01(\bR\bfromHead\x12\x1a\n" +
 	"\boperator\x18\x03 \x01(\tR\boperator\x12\x1f\n" +
 	"\vwith_output\x18\x04 \x01(\bR\n" +
-	"withOutput\"\xdb\x02\n" +
+	"withOutput\x12#\n" +
+	"\rwith_balances\x18\x05 \x01(\bR\fwithBalances\"\x93\x03\n" +
 	"\x0eFollowResponse\x12.\n" +
 	"\x06events\x18\x01 \x03(\v2\x16.edgereel.v1.FeedEventR\x06events\x12+\n" +
 	"\x06rewind\x18\x02 \x01(\v2\x13.edgereel.v1.RewindR\x06rewind\x12,\n" +
@@ -936,7 +1097,20 @@ const file_edgereel_v1_feed_proto_rawDesc = "" +
 	"\bhead_seq\x18\x06 \x01(\x04R\aheadSeq\x12\x1f\n" +
 	"\vshard_count\x18\a \x01(\rR\n" +
 	"shardCount\x122\n" +
-	"\x06pruned\x18\b \x01(\v2\x1a.edgereel.v1.PrunedHistoryR\x06pruned\"\x8b\x01\n" +
+	"\x06pruned\x18\b \x01(\v2\x1a.edgereel.v1.PrunedHistoryR\x06pruned\x126\n" +
+	"\bbalances\x18\t \x01(\v2\x1a.edgereel.v1.ShardBalancesR\bbalances\"\x8d\x01\n" +
+	"\rShardBalances\x125\n" +
+	"\n" +
+	"old_rounds\x18\x01 \x03(\v2\x16.edgereel.v1.FeedEventR\toldRounds\x12\x12\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\x121\n" +
+	"\x06totals\x18\x03 \x03(\v2\x19.edgereel.v1.BalanceTotalR\x06totals\"\xa6\x01\n" +
+	"\fBalanceTotal\x12\x1a\n" +
+	"\boperator\x18\x01 \x01(\tR\boperator\x12\x1a\n" +
+	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1a\n" +
+	"\bexponent\x18\x03 \x01(\rR\bexponent\x12#\n" +
+	"\rbalance_minor\x18\x04 \x01(\x03R\fbalanceMinor\x12\x1d\n" +
+	"\n" +
+	"debt_minor\x18\x05 \x01(\x03R\tdebtMinor\"\x8b\x01\n" +
 	"\x06Cursor\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\rR\x05epoch\x12\x10\n" +
@@ -1025,38 +1199,43 @@ func file_edgereel_v1_feed_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_feed_proto_rawDescData
 }
 
-var file_edgereel_v1_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_edgereel_v1_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_edgereel_v1_feed_proto_goTypes = []any{
 	(*DescribeFeedRequest)(nil),  // 0: edgereel.v1.DescribeFeedRequest
 	(*DescribeFeedResponse)(nil), // 1: edgereel.v1.DescribeFeedResponse
 	(*FollowRequest)(nil),        // 2: edgereel.v1.FollowRequest
 	(*FollowResponse)(nil),       // 3: edgereel.v1.FollowResponse
-	(*Cursor)(nil),               // 4: edgereel.v1.Cursor
-	(*EpochStart)(nil),           // 5: edgereel.v1.EpochStart
-	(*Rewind)(nil),               // 6: edgereel.v1.Rewind
-	(*FeedEvent)(nil),            // 7: edgereel.v1.FeedEvent
-	nil,                          // 8: edgereel.v1.FeedEvent.DetailsEntry
-	(*SequenceRange)(nil),        // 9: edgereel.v1.SequenceRange
-	(*PrunedHistory)(nil),        // 10: edgereel.v1.PrunedHistory
+	(*ShardBalances)(nil),        // 4: edgereel.v1.ShardBalances
+	(*BalanceTotal)(nil),         // 5: edgereel.v1.BalanceTotal
+	(*Cursor)(nil),               // 6: edgereel.v1.Cursor
+	(*EpochStart)(nil),           // 7: edgereel.v1.EpochStart
+	(*Rewind)(nil),               // 8: edgereel.v1.Rewind
+	(*FeedEvent)(nil),            // 9: edgereel.v1.FeedEvent
+	nil,                          // 10: edgereel.v1.FeedEvent.DetailsEntry
+	(*SequenceRange)(nil),        // 11: edgereel.v1.SequenceRange
+	(*PrunedHistory)(nil),        // 12: edgereel.v1.PrunedHistory
 }
 var file_edgereel_v1_feed_proto_depIdxs = []int32{
-	4,  // 0: edgereel.v1.FollowRequest.after:type_name -> edgereel.v1.Cursor
-	7,  // 1: edgereel.v1.FollowResponse.events:type_name -> edgereel.v1.FeedEvent
-	6,  // 2: edgereel.v1.FollowResponse.rewind:type_name -> edgereel.v1.Rewind
-	9,  // 3: edgereel.v1.FollowResponse.gap:type_name -> edgereel.v1.SequenceRange
-	4,  // 4: edgereel.v1.FollowResponse.cursor:type_name -> edgereel.v1.Cursor
-	10, // 5: edgereel.v1.FollowResponse.pruned:type_name -> edgereel.v1.PrunedHistory
-	5,  // 6: edgereel.v1.Cursor.epochs:type_name -> edgereel.v1.EpochStart
-	8,  // 7: edgereel.v1.FeedEvent.details:type_name -> edgereel.v1.FeedEvent.DetailsEntry
-	2,  // 8: edgereel.v1.FeedService.Follow:input_type -> edgereel.v1.FollowRequest
-	0,  // 9: edgereel.v1.FeedService.DescribeFeed:input_type -> edgereel.v1.DescribeFeedRequest
-	3,  // 10: edgereel.v1.FeedService.Follow:output_type -> edgereel.v1.FollowResponse
-	1,  // 11: edgereel.v1.FeedService.DescribeFeed:output_type -> edgereel.v1.DescribeFeedResponse
-	10, // [10:12] is the sub-list for method output_type
-	8,  // [8:10] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	6,  // 0: edgereel.v1.FollowRequest.after:type_name -> edgereel.v1.Cursor
+	9,  // 1: edgereel.v1.FollowResponse.events:type_name -> edgereel.v1.FeedEvent
+	8,  // 2: edgereel.v1.FollowResponse.rewind:type_name -> edgereel.v1.Rewind
+	11, // 3: edgereel.v1.FollowResponse.gap:type_name -> edgereel.v1.SequenceRange
+	6,  // 4: edgereel.v1.FollowResponse.cursor:type_name -> edgereel.v1.Cursor
+	12, // 5: edgereel.v1.FollowResponse.pruned:type_name -> edgereel.v1.PrunedHistory
+	4,  // 6: edgereel.v1.FollowResponse.balances:type_name -> edgereel.v1.ShardBalances
+	9,  // 7: edgereel.v1.ShardBalances.old_rounds:type_name -> edgereel.v1.FeedEvent
+	5,  // 8: edgereel.v1.ShardBalances.totals:type_name -> edgereel.v1.BalanceTotal
+	7,  // 9: edgereel.v1.Cursor.epochs:type_name -> edgereel.v1.EpochStart
+	10, // 10: edgereel.v1.FeedEvent.details:type_name -> edgereel.v1.FeedEvent.DetailsEntry
+	2,  // 11: edgereel.v1.FeedService.Follow:input_type -> edgereel.v1.FollowRequest
+	0,  // 12: edgereel.v1.FeedService.DescribeFeed:input_type -> edgereel.v1.DescribeFeedRequest
+	3,  // 13: edgereel.v1.FeedService.Follow:output_type -> edgereel.v1.FollowResponse
+	1,  // 14: edgereel.v1.FeedService.DescribeFeed:output_type -> edgereel.v1.DescribeFeedResponse
+	13, // [13:15] is the sub-list for method output_type
+	11, // [11:13] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_feed_proto_init() }
@@ -1071,7 +1250,7 @@ func file_edgereel_v1_feed_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_feed_proto_rawDesc), len(file_edgereel_v1_feed_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -46,10 +46,10 @@ func (s *Service) GetReturns(ctx context.Context, req *edgereelv1.GetReturnsRequ
 
 // GetLiability implements ReportService.
 func (s *Service) GetLiability(ctx context.Context, req *edgereelv1.GetLiabilityRequest) (*edgereelv1.GetLiabilityResponse, error) {
-	q := query{filter: req.GetFilter()}
+	q := query{filter: req.GetFilter(), cumulative: true}
 	if f, day := req.GetFilter(), req.GetDay(); day != "" && f.GetFromDay() == "" && f.GetToDay() == "" {
 		q.filter = &edgereelv1.ReportFilter{ToDay: day, Operator: f.GetOperator(), Game: f.GetGame(), Currency: f.GetCurrency()}
-		q.maxDays, q.cumulative = 1, true
+		q.maxDays = 1
 	}
 	return serve(ctx, s, req, q, func(v *sqlstore.View, f sqlstore.Filter) (*edgereelv1.GetLiabilityResponse, error) {
 		return v.Liability(ctx, f)

@@ -256,7 +256,7 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// A database that was filled from a pruned ledger has the revenue of later days, but never the balances.
+// A database that was filled from a pruned ledger has the revenue of later days, but no balances until the feed sends them.
 func TestPrunedLedger(t *testing.T) {
 	f := newFixture(t, NewMemoryCache())
 	pruned := &edgereelv1.PrunedHistory{ToSeq: 100, BeginsMs: today.AddDate(0, 0, -5).UnixMilli()}

@@ -53,12 +53,7 @@ func (s *Store) ingest(ctx context.Context, tx dbTx, shard int64, events []*edge
 		if err != nil {
 			return err
 		}
-		op := operation{
-			shard: int64(e.GetShard()), epoch: int64(e.GetEpoch()), seq: int64(e.GetSeq()), timeMS: e.GetTimeMs(),
-			day: day, kind: e.GetKind(), operator: storable(e.GetOperator()), wallet: e.GetWallet(),
-			currency: storable(e.GetCurrency()), exponent: int64(e.GetExponent()), changeMinor: e.GetChangeMinor(), balanceMinor: e.GetBalanceMinor(),
-		}
-		switch {
+		switch op := operationOf(e, day); {
 		case e.GetRound() != "":
 			c.addStep(open, e, op)
 		case e.GetTransactionId() != "", e.GetChangeMinor() != 0:
@@ -88,6 +83,14 @@ func (s *Store) ingest(ctx context.Context, tx dbTx, shard int64, events []*edge
 		return err
 	}
 	return raiseWinBounds(ctx, tx, c.rounds)
+}
+
+func operationOf(e *edgereelv1.FeedEvent, day string) operation {
+	return operation{
+		shard: int64(e.GetShard()), epoch: int64(e.GetEpoch()), seq: int64(e.GetSeq()), timeMS: e.GetTimeMs(),
+		day: day, kind: e.GetKind(), operator: storable(e.GetOperator()), wallet: e.GetWallet(),
+		currency: storable(e.GetCurrency()), exponent: int64(e.GetExponent()), changeMinor: e.GetChangeMinor(), balanceMinor: e.GetBalanceMinor(),
+	}
 }
 
 // takeOpenRounds deletes and returns the open rounds that the events continue.

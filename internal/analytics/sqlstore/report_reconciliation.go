@@ -137,9 +137,11 @@ func (v *View) openingPositions(ctx context.Context, f Filter, seamless map[stri
 	}
 	// A balance and a debt may fit into 64 bits although all payments together do not.
 	var balance, stakes, wins, deposits, withdrawals, corrections bigTotal
-	overflow, earlier := false, f.withoutDays().conditions().and("day < ?", f.FromDay)
+	overflow, earlier := false, f.withoutDays().conditions()
+	source := "(SELECT " + accountColumns + ", change_minor, stakes_minor, wins_minor, deposits_minor, withdrawals_minor, corrections_minor FROM daily_balances WHERE day < " +
+		earlier.arg(f.FromDay) + " UNION ALL SELECT " + accountColumns + ", balance_minor, 0, 0, net_minor, 0, 0 FROM opening_balances) AS earlier"
 	statement := fmt.Sprintf("SELECT %[1]s, %[2]s(change_minor), %[2]s(stakes_minor), %[2]s(wins_minor), %[2]s(deposits_minor), %[2]s(withdrawals_minor), %[2]s(corrections_minor)"+
-		" FROM daily_balances%[3]s GROUP BY %[1]s", accountColumns, v.tx.exactSum(), earlier.clause())
+		" FROM %[3]s GROUP BY %[1]s", accountColumns, v.tx.exactSum(), source+earlier.clause())
 	err = v.tx.query(ctx, statement, earlier.args, a.fields(&balance, &stakes, &wins, &deposits, &withdrawals, &corrections), func() {
 		debt := new(big.Int)
 		if !seamless[a.operator] {

@@ -110,6 +110,7 @@ func (l lostRange) forgetProgress(ctx context.Context, tx dbTx) error {
 		"DELETE FROM guessed_time_zones WHERE shard = $1 AND seq > $2",
 		"DELETE FROM gaps WHERE shard = $1 AND first_seq > $2",
 		"UPDATE gaps SET last_seq = $2 WHERE shard = $1 AND last_seq > $2",
+		"UPDATE gaps SET balances_seq = 0 WHERE shard = $1 AND balances_seq > $2",
 	} {
 		if err := tx.exec(ctx, statement, l.shard, l.afterSeq); err != nil {
 			return err
@@ -127,17 +128,21 @@ func moveToVoid[T any, P rowOf[T]](ctx context.Context, tx dbTx, l lostRange, ta
 }
 
 // reopen returns each round that opened before the range to its last remaining step, or to its
-// opening if its steps were deleted.
+// opening if its steps were deleted or pruned.
 func (l lostRange) reopen(ctx context.Context, tx dbTx, rounds []round) (open []round, _ error) {
-	var ids [][]any
+	var ids, old [][]any
 	for _, r := range rounds {
 		if r.openedSeq <= l.afterSeq {
 			r.status, r.resolution, r.seq, r.timeMS, r.winMinor = statusOpen, "", r.openedSeq, r.openedMS, 0
-			open, ids = append(open, r), append(ids, []any{r.id, l.afterSeq})
+			open, ids, old = append(open, r), append(ids, []any{r.id, l.afterSeq}), append(old, []any{r.id})
 		}
 	}
 	var last step
-	err := tx.queryEach(ctx, "SELECT "+stepColumns+" FROM steps WHERE round = $1 AND seq <= $2 ORDER BY seq DESC LIMIT 1", ids, last.fields(), func(i int) {
+	err := tx.queryEach(ctx, "SELECT win_minor FROM opening_wins WHERE round = $1", old, []any{&last.roundWinMinor}, func(i int) { open[i].winMinor = last.roundWinMinor })
+	if err != nil {
+		return nil, err
+	}
+	err = tx.queryEach(ctx, "SELECT "+stepColumns+" FROM steps WHERE round = $1 AND seq <= $2 ORDER BY seq DESC LIMIT 1", ids, last.fields(), func(i int) {
 		open[i].operation, open[i].winMinor = last.operation, last.roundWinMinor
 	})
 	if err != nil {

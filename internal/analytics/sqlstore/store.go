@@ -205,6 +205,8 @@ func (s *Store) writeBatch(ctx context.Context, tx dbTx, batch analytics.Batch, 
 	switch {
 	case batch.GetGap() != nil:
 		err = insertGap(ctx, tx, batch, watermarkMS)
+	case batch.GetBalances() != nil:
+		err = s.storeBalances(ctx, tx, batch, zones)
 	case len(batch.GetEvents()) > 0:
 		err = s.ingest(ctx, tx, shard, batch.GetEvents(), zones)
 	}

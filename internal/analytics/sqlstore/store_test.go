@@ -66,7 +66,7 @@ func testStore(t *testing.T, database newDatabase) {
 		"interrupted rewind": testInterruptedRewind, "restatement": testRestatement, "deleted rows": testDeletedRows, "retention": testRetention,
 		"overflow": testOverflow, "other operators": testOtherOperators, "unknown zone": testUnknownZone, "lost commits": testLostCommits,
 		"pruned ledger": testPrunedLedger, "round opened in a gap": testRoundOpenedInGap, "pruned zone": testPrunedZone,
-		"restatement after an added shard": testRestatementAfterAddedShard,
+		"restatement after an added shard": testRestatementAfterAddedShard, "opening balances": testOpeningBalances, "write-off before the balances": testWriteOffBeforeBalances,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, database) })
 	}

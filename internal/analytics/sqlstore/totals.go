@@ -25,7 +25,7 @@ func (r *round) cell() cell { return cell{r.day, r.operator, r.game, r.currency}
 type totalKey struct {
 	cell
 
-	exponent, hourMS, epoch          int64
+	exponent, hourMS, epoch, shard   int64
 	moduleDigest, mode, lastFinalDay string
 }
 
@@ -115,9 +115,7 @@ func (in increments) addRound(r *round) {
 			in.add(dailyReturns, totalKey{cell: key.cell, exponent: r.exponent, moduleDigest: r.moduleDigest, mode: r.mode}, sums{1, r.costMinor, r.winMinor, int64(returned), betMinor})
 		}
 	}
-	if r.isPartial() {
-		in.add(partialRounds, key, sums{1})
-	}
+	in.addPartial(r, key)
 	in.add(dailyTotals, key, revenue)
 	in.add(dailyBrandTotals, r.balanceKey(), revenue)
 	in.add(monthlyTotals, totalKey{cell: cell{monthOf(r.day), r.operator, r.game, r.currency}, exponent: r.exponent}, revenue)
@@ -131,6 +129,7 @@ func (o *operation) balanceKey() totalKey {
 
 func (in increments) addStep(s *step) {
 	in.add(dailyBalances, s.balanceKey(), sums{1, s.changeMinor, s.costMinor, s.winMinor})
+	in.addMovement(&s.operation, s.winMinor-s.costMinor)
 }
 
 func (in increments) addTransaction(t *transaction) {
@@ -144,6 +143,7 @@ func (in increments) addTransaction(t *transaction) {
 		correction = t.amountMinor
 	}
 	in.add(dailyBalances, t.balanceKey(), sums{1, t.changeMinor, 0, 0, 1, deposit, withdrawal, correction})
+	in.addMovement(&t.operation, t.amountMinor)
 }
 
 // updateTotals adds the rows to the totals or subtracts them. The wallets of the rounds in

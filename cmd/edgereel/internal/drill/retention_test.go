@@ -206,7 +206,9 @@ func TestRetention(t *testing.T) {
 		t.Fatalf("the held shard is at %+v", s)
 	}
 	t.Log(c.run("ledger", "retention", "show"))
+	reports := a.rebuildReports(c)
 	a.checkLiveWallets(c)
+	a.checkReconciliation(c, reports)
 	round := c.closedRound(anna, a.anna)
 	a.checkReaders(c, boundary, round)
 	a.checkErasure(c)

@@ -34,6 +34,7 @@ type ledger struct {
 	ops         []wallet.Op
 	records     []storage.Record
 	missing     *storage.MissingError
+	boundary    storage.Boundary
 	partitioned bool
 }
 
@@ -97,6 +98,14 @@ func (l *ledger) View(fn func(*wallet.Shard)) {
 	defer l.mu.Unlock()
 	fn(l.shard)
 }
+
+func (l *ledger) Freeze() *wallet.Frozen {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.shard.Freeze()
+}
+
+func (l *ledger) Boundary() storage.Boundary { return l.boundary }
 
 func (l *ledger) ConfirmHead(context.Context) (uint64, error) {
 	l.mu.Lock()

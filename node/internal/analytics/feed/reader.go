@@ -24,6 +24,10 @@ type reader struct {
 	// operator is "" if the stream has the events of all operators.
 	operator   string
 	withOutput bool
+	// wantsBalances is set until the last of them is sent. Once they are counted, the stream
+	// stops at their record.
+	wantsBalances bool
+	balances      *balances
 
 	epochs lineage
 	// seq is the last record that was read. Its hash and time are zero if they are unknown.

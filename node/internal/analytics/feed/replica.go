@@ -19,6 +19,7 @@ const confirmTimeout = 2 * time.Second
 // Group is a shard's Raft group.
 type Group interface {
 	View(fn func(*wallet.Shard))
+	Freeze() *wallet.Frozen
 	ConfirmHead(ctx context.Context) (uint64, error)
 }
 

@@ -46,7 +46,7 @@ type Service struct {
 	cfg      Config
 	draining context.Context
 	drain    context.CancelFunc
-	// catchingUp is a semaphore that limits reading old records to a quarter of the CPUs.
+	// catchingUp is a semaphore that limits reading old records and counting balances to a quarter of the CPUs.
 	catchingUp chan struct{}
 
 	mu      sync.Mutex
@@ -109,7 +109,7 @@ func (s *Service) follow(ctx context.Context, req *edgereelv1.FollowRequest, sen
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(s.draining, cancel)()
-	err = s.stream(ctx, &reader{replica: replica, shard: shard, operator: operator, withOutput: req.GetWithOutput()}, req, send)
+	err = s.stream(ctx, &reader{replica: replica, shard: shard, operator: operator, withOutput: req.GetWithOutput(), wantsBalances: req.GetWithBalances()}, req, send)
 	if errors.Is(err, context.Canceled) && s.draining.Err() != nil {
 		return api.Refuse("draining", "the node is shutting down")
 	}
@@ -148,12 +148,12 @@ func (s *Service) stream(ctx context.Context, r *reader, req *edgereelv1.FollowR
 			}
 		}
 		before := r.seq
-		if res.GetRewind() == nil && r.seq < confirmed {
-			if err := s.read(ctx, r, res, confirmed); err != nil {
+		if res.GetRewind() == nil {
+			if err := s.fill(ctx, r, res, confirmed); err != nil {
 				return err
 			}
 		}
-		if r.seq != before || time.Since(sent) >= heartbeatInterval {
+		if r.seq != before || res.GetBalances() != nil || time.Since(sent) >= heartbeatInterval {
 			res.Cursor, res.WatermarkMs = r.cursor(), r.timeMS
 			res.HeadSeq, _ = r.replica.Journal.Last()
 			res.ShardCount = uint32(len(s.cfg.Shards()))
@@ -162,15 +162,18 @@ func (s *Service) stream(ctx context.Context, r *reader, req *edgereelv1.FollowR
 			}
 			sent = time.Now()
 		}
-		if r.seq >= confirmed {
+		if r.seq >= confirmed && !res.GetBalances().GetMore() {
 			wait.For(ctx, pollInterval)
 		}
 	}
 	return ctx.Err()
 }
 
-func (s *Service) read(ctx context.Context, r *reader, res *edgereelv1.FollowResponse, confirmed uint64) error {
-	if confirmed-r.seq > batchRecords {
+// fill adds what comes next to a response, if anything does.
+func (s *Service) fill(ctx context.Context, r *reader, res *edgereelv1.FollowResponse, confirmed uint64) (err error) {
+	behind := confirmed > r.seq+batchRecords
+	counts := r.wantsBalances && r.balances == nil && !behind
+	if behind || counts {
 		select {
 		case s.catchingUp <- struct{}{}:
 			defer func() { <-s.catchingUp }()
@@ -178,6 +181,26 @@ func (s *Service) read(ctx context.Context, r *reader, res *edgereelv1.FollowRes
 		case <-ctx.Done():
 			return ctx.Err()
 		}
+	}
+	if counts {
+		if r.balances, err = r.countBalances(); err != nil {
+			return err
+		}
+	}
+	switch b := r.balances; {
+	case b == nil:
+	case b.head.Seq > r.seq:
+		confirmed = min(confirmed, b.head.Seq)
+	case b.head.Seq < r.seq || b.head.Hash != r.hash: // the state lags behind the journal
+		r.balances = nil
+	default:
+		if res.Balances = b.nextPage(); !res.GetBalances().GetMore() {
+			r.wantsBalances, r.balances = false, nil
+		}
+		return nil
+	}
+	if r.seq >= confirmed {
+		return nil
 	}
 	return r.read(res, min(confirmed, r.seq+batchRecords))
 }
