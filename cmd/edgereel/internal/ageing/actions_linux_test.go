@@ -47,26 +47,27 @@ var handover = cost{requests: 40}
 // copyKeyFile is the cost of downloading, storing and indexing a key file.
 var copyKeyFile = cost{opens: 4, requests: 2}
 
-// anotherRun is the cost of the retries' look-ups in one more index file. The long tier has that.
-var anotherRun = tier.Size(cost{}, cost{opens: retries, bytesRead: retries * 2 * 2 * 4096})
-
 var everything = []int{bytesRead, opens, requests, sentBytes}
 
 // actions run in this order, so the look-ups begin with empty caches. The scrub of the disks ends
 // during the first two.
-var actions = []action{
-	{name: "start", prepare: (*aged).restart, uses: everything, slack: handover},
-	{name: "doctor", prepare: (*aged).diagnose, uses: []int{bytesRead, requests, sentBytes}, short: true},
-	{name: "round export", prepare: (*aged).exportRounds, uses: everything},
-	{name: "statement page", prepare: (*aged).readStatements, uses: everything},
-	{name: "spin", prepare: (*aged).spin, uses: []int{opens, sentBytes}, short: true},
-	{name: "new retry", prepare: (*aged).retryNew, uses: []int{bytesRead, opens, sentBytes}, short: true, slack: anotherRun},
-	{name: "old retry", prepare: (*aged).retryOld, uses: []int{bytesRead, opens, sentBytes}, short: true, slack: anotherRun},
-	{name: "snapshot", prepare: (*aged).snapshot, uses: []int{bytesRead, opens}, short: true},
-	{name: fullRead, prepare: (*aged).readAll, uses: everything},
-	{name: "shard move", prepare: (*aged).moveShard, uses: everything, perSegment: newVoter, perKeyFile: copyKeyFile, slack: handover},
-	{name: "node replacement", prepare: (*aged).replaceNode, uses: everything, perSegment: newVoter, perKeyFile: copyKeyFile, slack: handover},
-	{name: "restore", prepare: (*aged).restore, uses: everything, perKeyFile: copyKeyFile},
+func actions() []action {
+	// anotherRun is the cost of the retries' look-ups in one more index file. The long tier has that.
+	anotherRun := tier.Size(cost{}, cost{opens: retries, bytesRead: retries * 2 * 2 * 4096})
+	return []action{
+		{name: "start", prepare: (*aged).restart, uses: everything, slack: handover},
+		{name: "doctor", prepare: (*aged).diagnose, uses: []int{bytesRead, requests, sentBytes}, short: true},
+		{name: "round export", prepare: (*aged).exportRounds, uses: everything},
+		{name: "statement page", prepare: (*aged).readStatements, uses: everything},
+		{name: "spin", prepare: (*aged).spin, uses: []int{opens, sentBytes}, short: true},
+		{name: "new retry", prepare: (*aged).retryNew, uses: []int{bytesRead, opens, sentBytes}, short: true, slack: anotherRun},
+		{name: "old retry", prepare: (*aged).retryOld, uses: []int{bytesRead, opens, sentBytes}, short: true, slack: anotherRun},
+		{name: "snapshot", prepare: (*aged).snapshot, uses: []int{bytesRead, opens}, short: true},
+		{name: fullRead, prepare: (*aged).readAll, uses: everything},
+		{name: "shard move", prepare: (*aged).moveShard, uses: everything, perSegment: newVoter, perKeyFile: copyKeyFile, slack: handover},
+		{name: "node replacement", prepare: (*aged).replaceNode, uses: everything, perSegment: newVoter, perKeyFile: copyKeyFile, slack: handover},
+		{name: "restore", prepare: (*aged).restore, uses: everything, perKeyFile: copyKeyFile},
+	}
 }
 
 // window is the virtual time for which the slow actions are measured.

@@ -32,7 +32,7 @@ func observe(t *testing.T, s size) observation {
 		c := found(t, s.segmentRecords)
 		defer c.close()
 		a := age(c, s)
-		for i, act := range actions {
+		for i, act := range actions() {
 			o.costs[act.name] = a.costOf(act)
 			o.opened[act.name] = c.opened
 			if i == 0 {
@@ -78,7 +78,7 @@ func TestAgeing_TenTimesTheHistory(t *testing.T) {
 	}
 	compare("live heap bytes", young.heapBytes, old.heapBytes, 0)
 	compare("files on the voters", young.files, old.files, 0)
-	for _, act := range actions {
+	for _, act := range actions() {
 		for _, counter := range append([]int{heapBytes}, act.uses...) {
 			if young.costs[act.name][counter] == 0 || old.costs[act.name][counter] == 0 {
 				t.Errorf("%s: no %s were counted", act.name, counterNames[counter])
