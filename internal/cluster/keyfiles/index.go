@@ -256,12 +256,12 @@ func (b *builder) merge(ctx context.Context, r run) error {
 
 // scan returns a source of all keys of a run.
 func (b *builder) scan(r run, file *os.File) source {
-	page := int64(-1)
+	page, buffer := int64(-1), new(pageBuffer)
 	return source{next: func() ([]wallet.ID, error) {
 		if page++; page*pageKeys >= r.keys {
 			return nil, nil
 		}
-		keys, err := r.readPage(file, level{keys: r.keys}, page)
+		keys, err := r.readPage(file, level{keys: r.keys}, page, buffer)
 		return keys, b.dropIfCorrupt(r, err)
 	}}
 }

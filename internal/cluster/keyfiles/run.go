@@ -12,6 +12,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"sync"
 
 	"github.com/edgereel/edgereel/internal/util/durable"
 	"github.com/edgereel/edgereel/wallet"
@@ -65,9 +66,18 @@ func (r run) checksum(page []byte, number int64) uint32 {
 	return crc32.Update(crc32.Checksum(fmt.Append(nil, r.name, number), castagnoli), castagnoli, page[:pageBytes-crc32.Size])
 }
 
-// readPage returns the keys of a level's page.
-func (r run) readPage(file io.ReaderAt, l level, number int64) ([]wallet.ID, error) {
-	page, at := make([]byte, pageBytes), l.firstPage+number
+// pageBuffer is the memory for reading one page.
+type pageBuffer struct {
+	bytes [pageBytes]byte
+	keys  [pageKeys]wallet.ID
+}
+
+// pageBuffers keeps a payment's allocations from growing with the index.
+var pageBuffers = sync.Pool{New: func() any { return new(pageBuffer) }}
+
+// readPage returns the keys of a level's page. They are valid until the buffer is used again.
+func (r run) readPage(file io.ReaderAt, l level, number int64, buffer *pageBuffer) ([]wallet.ID, error) {
+	page, at := buffer.bytes[:], l.firstPage+number
 	_, err := file.ReadAt(page, at*pageBytes)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
@@ -75,7 +85,7 @@ func (r run) readPage(file io.ReaderAt, l level, number int64) ([]wallet.ID, err
 	if err != nil || binary.BigEndian.Uint32(page[pageBytes-crc32.Size:]) != r.checksum(page, at) {
 		return nil, fmt.Errorf("page %d of %s is %w", at, r.name, errCorrupt)
 	}
-	keys := make([]wallet.ID, min(pageKeys, l.keys-number*pageKeys))
+	keys := buffer.keys[:min(pageKeys, l.keys-number*pageKeys)]
 	for i := range keys {
 		keys[i] = wallet.ID(page[i*keyBytes:])
 	}
@@ -86,9 +96,11 @@ func compare(a, b wallet.ID) int { return bytes.Compare(a[:], b[:]) }
 
 // contains reads at most one page of each level.
 func (r run) contains(file io.ReaderAt, key wallet.ID) (bool, error) {
+	buffer := pageBuffers.Get().(*pageBuffer)
+	defer pageBuffers.Put(buffer)
 	var number int64
 	for _, l := range slices.Backward(r.levels()) {
-		keys, err := r.readPage(file, l, number)
+		keys, err := r.readPage(file, l, number, buffer)
 		if err != nil {
 			return false, err
 		}
