@@ -20,6 +20,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/proofs/tree"
+	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node/internal/mesh/relay"
 	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/storage"
@@ -31,6 +32,9 @@ const (
 	batchEntries = 256
 	batchBytes   = 1 << 20
 )
+
+// journalWait limits how long one call waits for journals that are behind their states.
+const journalWait = time.Second
 
 // State reads a replica's present state.
 type State interface {
@@ -105,11 +109,13 @@ func (s *Service) replica(shard uint32) (Replica, error) {
 func (s *Service) GetShards(ctx context.Context, _ *edgereelv1.GetShardsRequest) (*edgereelv1.GetShardsResponse, error) {
 	local, others := s.shards()
 	res := &edgereelv1.GetShardsResponse{Node: s.Node, OtherShards: others}
+	patience := journalWait
 	for _, r := range local {
 		head, sums, err := r.State.Sums()
 		if err != nil {
 			return nil, fmt.Errorf("sum shard %d: %w", r.Shard, err)
 		}
+		patience = awaitJournal(ctx, r.Journal, head.Seq, patience)
 		m := &edgereelv1.ShardHead{
 			Shard: r.Shard, Epoch: head.Epoch, ShardSeq: head.Seq, ShardHash: head.Hash.String(),
 			Wallets: uint64(head.Wallets), OpenRounds: uint64(head.OpenRounds),
@@ -130,6 +136,17 @@ func (s *Service) GetShards(ctx context.Context, _ *edgereelv1.GetShardsRequest)
 		res.Shards = append(res.Shards, m)
 	}
 	return res, nil
+}
+
+// awaitJournal waits until a journal has a record, and returns what is left of the patience. A replica
+// applies entries before it journals them, and an auditor would take that for a journal that was cut short.
+func awaitJournal(ctx context.Context, j Journal, seq uint64, patience time.Duration) time.Duration {
+	for ; patience > 0; patience -= time.Millisecond {
+		if last, _ := j.Last(); last >= seq || !wait.For(ctx, time.Millisecond) {
+			break
+		}
+	}
+	return patience
 }
 
 // BoundaryOf returns the end of a journal's pruned records.

@@ -336,3 +336,29 @@ func TestReplay_BehindAWrittenOffRange(t *testing.T) {
 		t.Errorf("a step of the first session: %v", err)
 	}
 }
+
+// lateJournal lacks its last record until it has been asked a number of times.
+type lateJournal struct {
+	audit.Journal
+	asks int
+}
+
+func (j *lateJournal) Last() (uint64, [32]byte) {
+	seq, hash := j.Journal.Last()
+	if j.asks--; j.asks >= 0 {
+		seq--
+	}
+	return seq, hash
+}
+
+func TestGetShards_WaitsUntilTheHeadIsJournaled(t *testing.T) {
+	p := newPlayed(t)
+	for asks, wantLacking := range map[int]uint64{10: 0, 1 << 30: 1} {
+		journal := &lateJournal{p.Shard, asks}
+		p.audit.Replicas[0].Journal = journal
+		res, err := p.audit.GetShards(t.Context(), &edgereelv1.GetShardsRequest{})
+		if last, _ := journal.Last(); err != nil || res.GetShards()[0].GetShardSeq()-last != wantLacking {
+			t.Errorf("the journal ends at %d after the response %v: %v", last, res, err)
+		}
+	}
+}

@@ -77,7 +77,7 @@ func TestAgeing_TenTimesTheHistory(t *testing.T) {
 		}
 	}
 	compare("live heap bytes", young.heapBytes, old.heapBytes, 0)
-	compare("files on the voters", young.files, old.files, 0)
+	compare("files on the voters", young.files, old.files, 3*moreKeyFiles) // each voter keeps every key file
 	for _, act := range actions() {
 		for _, counter := range append([]int{heapBytes}, act.uses...) {
 			if young.costs[act.name][counter] == 0 || old.costs[act.name][counter] == 0 {

@@ -33,11 +33,6 @@ func (d *Drill) checkLedger(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	for _, s := range report.Shards {
-		if s.SumMinor != 0 || !s.HashEqual {
-			return "", fmt.Errorf("%w: the accounts of shard %d sum to %d, or its journal does not match its state", errLedger, s.Shard, s.SumMinor)
-		}
-	}
 	d.writtenOff, d.prunedSeq = map[uint32][]verify.Range{}, map[uint32]uint64{}
 	for _, c := range report.Coverage {
 		d.writtenOff[c.Shard], d.prunedSeq[c.Shard] = c.WrittenOff, c.PrunedSeq
@@ -48,6 +43,11 @@ func (d *Drill) checkLedger(ctx context.Context) (string, error) {
 			return "", fmt.Errorf("%w: %s (%d findings in all)", errLedger, problem, len(report.Found))
 		}
 		detail += "; not checked: " + problem.Detail
+	}
+	for _, s := range report.Shards {
+		if s.SumMinor != 0 || !s.HashEqual {
+			return "", fmt.Errorf("%w: the accounts of shard %d sum to %d, or its journal does not match its state", errLedger, s.Shard, s.SumMinor)
+		}
 	}
 	return detail, nil
 }
