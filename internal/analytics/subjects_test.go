@@ -83,6 +83,7 @@ func serveOnce(t *testing.T, handle func(w http.ResponseWriter, e *event)) strin
 		}
 	}))
 	server.Config.SetKeepAlivesEnabled(false)
+	server.Config.ReadHeaderTimeout = time.Second // a canceled request can leave an unused connection
 	server.Start()
 	t.Cleanup(server.Close)
 	return server.URL

@@ -119,6 +119,23 @@ func TestWebhook(t *testing.T) {
 	}
 }
 
+// The instance is killed just after a restore, and a second restore goes to a later time.
+func TestWebhook_StoresARewindBeforeItIsSent(t *testing.T) {
+	ctx, store, a := t.Context(), newDir(t), newHistory(20)
+	r := newReceiver(t, map[string]int{"rewind": http.StatusBadGateway})
+	killed := r.sink(t, store)
+	check(t, errors.Join(a.copyTo(ctx, killed), killed.Close()))
+	if err := a.restored(10, "b", 12).copyTo(ctx, killed); err == nil {
+		t.Fatal("the rewind was accepted")
+	}
+	check(t, killed.Close())
+	r.take()
+	c := a.restored(15, "c", 17)
+	check(t, c.copyTo(ctx, r.sink(t, store)))
+	got, _ := r.take()
+	wantIDs(t, "deliveries after the second restore", got, append([]string{"rewind"}, c.ids()[10:]...))
+}
+
 func TestWebhook_LeaseExpires(t *testing.T) {
 	r := newReceiver(t, nil)
 	synctest.Test(t, func(t *testing.T) {

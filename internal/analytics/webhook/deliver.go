@@ -26,6 +26,9 @@ func (s *Sink) Write(ctx context.Context, batch analytics.Batch) error {
 	if err := s.checkpointIfDue(ctx, p); err != nil {
 		return err
 	}
+	if err := s.announce(ctx, p); err != nil {
+		return err
+	}
 	if rewind := batch.GetRewind(); rewind != nil {
 		if err := s.deleteLetters(ctx, p, rewind.GetKeptSeq(), math.MaxUint64, ""); err != nil {
 			return err
@@ -43,8 +46,8 @@ func (s *Sink) Write(ctx context.Context, batch analytics.Batch) error {
 		if err := s.checkpointIfDue(ctx, p); err != nil {
 			return err
 		}
-		if err := s.deliver(ctx, p, e, batch.CursorAfter(e)); err != nil {
-			return fmt.Errorf("deliver event %d:%d: %w", e.GetShard(), e.GetSeq(), err)
+		if err := s.send(ctx, p, e, batch.CursorAfter(e)); err != nil {
+			return err
 		}
 	}
 	if err := s.advance(ctx, p, batch.GetCursor(), ""); err != nil {
@@ -53,13 +56,49 @@ func (s *Sink) Write(ctx context.Context, batch analytics.Batch) error {
 	return s.checkpointIfDue(ctx, p)
 }
 
-// deliver moves the cursor past an event if the receiver accepts it or if it becomes a dead letter.
-func (s *Sink) deliver(ctx context.Context, p *position, e *edgereelv1.FeedEvent, after *edgereelv1.Cursor) error {
-	if err := p.hold(); err != nil {
-		return err
-	}
+// send delivers a message. One that changes the receiver's history is first stored together with its
+// cursor. After a crash, a further restore would otherwise be compared with a history that the receiver has left.
+func (s *Sink) send(ctx context.Context, p *position, e *edgereelv1.FeedEvent, after *edgereelv1.Cursor) error {
 	d, err := newDelivery(e, api.FormatCursor(after))
 	if err != nil {
+		return err
+	}
+	if e.GetKind() != "rewind" && e.GetKind() != "new_epoch" {
+		return s.deliver(ctx, p, d, after)
+	}
+	if err := s.advance(ctx, p, after, ""); err != nil {
+		return err
+	}
+	p.state.Announcement = d
+	return s.announce(ctx, p)
+}
+
+// announce stores and delivers the message that waits at the cursor, if there is one.
+func (s *Sink) announce(ctx context.Context, p *position) error {
+	if p.state.Announcement.ID == "" {
+		return nil
+	}
+	if err := s.checkpoint(ctx, p, leaseDuration); err != nil {
+		return err
+	}
+	at, err := api.ParseCursor(p.state.Cursor)
+	if err == nil {
+		err = s.deliver(ctx, p, p.state.Announcement, at)
+	}
+	if err == nil {
+		p.state.Announcement = delivery{}
+	}
+	return err
+}
+
+// deliver moves the cursor past an event if the receiver accepts it or if it becomes a dead letter.
+func (s *Sink) deliver(ctx context.Context, p *position, d delivery, after *edgereelv1.Cursor) (err error) {
+	defer func() {
+		if err != nil {
+			err = fmt.Errorf("deliver event %d:%d: %w", d.Shard, d.Seq, err)
+		}
+	}()
+	if err := p.hold(); err != nil {
 		return err
 	}
 	if earlier := p.state.Failing; earlier.ID == d.ID {

@@ -18,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/internal/analytics"
 	"github.com/edgereel/edgereel/internal/analytics/settings"
 	"github.com/edgereel/edgereel/internal/util/objectstore"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 const (
@@ -25,6 +26,8 @@ const (
 	checkpointInterval = time.Second
 	leaseDuration      = 2 * requestTimeout
 	closeTimeout       = 5 * time.Second
+	// leasePause is longer than an instance usually takes from reading a free lease to writing it.
+	leasePause = 250 * time.Millisecond
 )
 
 // Sink implements analytics.Sink, analytics.Starting and analytics.Reporting.
@@ -147,10 +150,28 @@ func (s *Sink) checkpoint(ctx context.Context, p *position, lease time.Duration)
 		if err := s.files.save(ctx, stateName(p.shard), next); err != nil {
 			return err
 		}
+		if current.Owner != s.instance {
+			if err := s.confirmLease(ctx, p); err != nil {
+				return err
+			}
+		}
 		p.state = next
 	}
 	p.stored, p.checked = p.state, time.Now()
 	return nil
+}
+
+// confirmLease lets only one of the instances continue that have taken a lease at the same moment.
+// The other one's later writes would move the cursor back.
+func (s *Sink) confirmLease(ctx context.Context, p *position) error {
+	if !wait.For(ctx, leasePause) {
+		return ctx.Err()
+	}
+	var written state
+	if err := s.files.load(ctx, stateName(p.shard), &written); err != nil || written.Owner == s.instance {
+		return err
+	}
+	return analytics.ErrCursorMoved
 }
 
 // refresh reads what commands and earlier owners of the shard have stored.

@@ -97,6 +97,8 @@ type state struct {
 	LeaseEnd time.Time `json:"lease_end,omitzero"`
 	// Failing is the delivery for which the later events wait.
 	Failing delivery `json:"failing,omitzero"`
+	// Announcement is a rewind or a new epoch that the cursor has passed, but the receiver has not accepted yet.
+	Announcement delivery `json:"announcement,omitzero"`
 	// RetryAfter is when the receiver wants the next request at the earliest.
 	RetryAfter time.Time `json:"retry_after,omitzero"`
 	// Revision is the last revision of the control object that has been seen.
