@@ -3,6 +3,7 @@ package settingsync
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/edgereel/edgereel/consensus"
@@ -37,7 +38,18 @@ func (s Service) inherit(ctx context.Context, group *consensus.Group) error {
 	if err != nil {
 		return err
 	}
-	return Supply(ctx, group, shardsettings.Merge(all...), s.copied())
+	return s.adopt(ctx, group, shardsettings.Merge(all...))
+}
+
+// adopt fails while a new shard has yet to activate the version that the others' quarantines need.
+// It would get halts in their place, which a corrected release does not end.
+func (s Service) adopt(ctx context.Context, shard Shard, want shardsettings.Settings) error {
+	var active uint8
+	shard.View(func(sh *wallet.Shard) { active = sh.Head().Version })
+	if needed := wallet.VersionOf(&wallet.Quarantine{}); len(want.Quarantined) > 0 && active < needed {
+		return fmt.Errorf("the new shard has not activated ledger version %d yet", needed)
+	}
+	return Supply(ctx, shard, want, s.copied())
 }
 
 // inheritBlocks copies one page of blocks, and returns its last operation if there is one. One
