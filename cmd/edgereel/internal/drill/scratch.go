@@ -25,6 +25,7 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/telemetry"
+	"github.com/edgereel/edgereel/transport"
 )
 
 const (
@@ -121,8 +122,13 @@ func (d *Drill) start(ctx context.Context) (string, error) {
 	}
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(ca)
+	// There is no other node to fail over to, so a busy host must not look like a dead one.
+	reach, err := transport.NewHTTPClient(transport.HTTPConfig{Roots: roots, QUICWait: callTimeout, IdleTimeout: callTimeout})
+	if err != nil {
+		return "", err
+	}
 	s.client, err = client.New(ctx, client.Config{
-		Nodes: []client.Node{{Name: scratchName, Region: scratchName, Address: cfg.Addresses.Public}}, CA: roots, Budget: callTimeout,
+		Nodes: []client.Node{{Name: scratchName, Region: scratchName, Address: cfg.Addresses.Public}}, HTTP: reach, Budget: callTimeout,
 	})
 	if err != nil {
 		return "", err
