@@ -194,6 +194,23 @@ type countingSink struct {
 	mu      sync.Mutex
 	cursors map[uint32]*edgereelv1.Cursor
 	kinds   map[string]int
+	starts  []*edgereelv1.Cursor
+}
+
+func (s *countingSink) Starts(context.Context) ([]*edgereelv1.Cursor, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.starts == nil {
+		return nil, analytics.ErrEmpty
+	}
+	return s.starts, nil
+}
+
+func (s *countingSink) Start(_ context.Context, cursors []*edgereelv1.Cursor) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.starts = cursors
+	return nil
 }
 
 func (*countingSink) Prepare(context.Context, []uint32) error { return nil }
@@ -201,7 +218,7 @@ func (*countingSink) Prepare(context.Context, []uint32) error { return nil }
 func (s *countingSink) Cursor(_ context.Context, shard uint32) (*edgereelv1.Cursor, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return cmp.Or(s.cursors[shard], &edgereelv1.Cursor{Shard: shard}), nil
+	return cmp.Or(s.cursors[shard], analytics.StartOf(s.starts, shard)), nil
 }
 
 func (s *countingSink) Write(_ context.Context, batch analytics.Batch) error {
