@@ -60,7 +60,7 @@ func TestPack_BytesPerStep(t *testing.T) {
 	tier.CI(t)
 	segment := tier.Size[uint32](256, 4096)
 	steps := uint64(segment) * storage.PackSegments
-	for _, players := range tier.Size([]int{20}, []int{20, 255}) {
+	for _, players := range tier.Size([]int{20}, []int{40, 255}) { // a session ends after 10,000 rounds
 		files := memfs.New()
 		j, err := storage.OpenJournal(storage.JournalConfig{Dir: "memory", FS: files, Shard: oneshard.Number, SegmentRecords: segment})
 		must(t, err)
