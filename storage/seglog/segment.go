@@ -15,8 +15,9 @@ import (
 // at once would delay commits by tens of milliseconds.
 const zeroBytes = 1 << 20
 
-// zeros is the read-only source buffer for fill.
-var zeros [zeroBytes]byte
+// zeros is the read-only source buffer for fill. Linux caches a file in units as large as the
+// writes that created it, and each commit then marks and scans a whole unit. So it is small.
+var zeros [16 << 10]byte
 
 // segment is one file of the log.
 type segment struct {
@@ -157,13 +158,13 @@ func (l *Log) fillInPortions(f disk.File, size int64) error {
 
 // fill writes zeros, and stops when the log is abandoned.
 func (l *Log) fill(f disk.File, from, to int64) error {
-	for at := from; at < to; at += zeroBytes {
+	for at := from; at < to; at += int64(len(zeros)) {
 		select {
 		case <-l.abandoned:
 			return disk.ErrClosed
 		default:
 		}
-		if _, err := f.WriteAt(zeros[:min(zeroBytes, to-at)], at); err != nil {
+		if _, err := f.WriteAt(zeros[:min(int64(len(zeros)), to-at)], at); err != nil {
 			return err
 		}
 	}
