@@ -28,6 +28,8 @@ type dataFileKind struct {
 	target string
 	// packed kinds exist only if a shard has filled a pack, which packJournal arranges.
 	packed bool
+	// restored kinds exist only after a restore.
+	restored bool
 	// remedy, if set, is what an administrator must do while the node serves.
 	remedy func(d *day, node, path string)
 }
@@ -54,6 +56,7 @@ var dataFileKinds = []dataFileKind{
 	{name: "rotated key", pattern: `trust/\w+\.key`},
 	{name: "placement", pattern: `placement\.json`},
 	{name: "cached placement", pattern: `shards\.json`},
+	{name: "lineage", pattern: `lineage\.json`, restored: true},
 	{name: "blob", pattern: `blobs/\w+/\w+( sealed)?`},
 	{name: "compiled module", pattern: `compiled/.+`},
 	{name: "snapshot", pattern: `snapshots/\w+/[\d-]+\.snap( sealed)?`},
@@ -138,7 +141,7 @@ func (d *day) watchLedger() {
 // on the earlier acts, and the seed draws four of the kinds that it has.
 func (d *day) kindsToCorrupt(node string) []dataFileKind {
 	if d.foundedOnV020() {
-		return slices.DeleteFunc(slices.Clone(dataFileKinds), func(k dataFileKind) bool { return k.packed })
+		return slices.DeleteFunc(slices.Clone(dataFileKinds), func(k dataFileKind) bool { return k.packed || k.restored })
 	}
 	d.stopNode(node, syscall.SIGTERM)
 	files := d.dataFiles(node)
