@@ -114,8 +114,9 @@ func (c *cluster) publicCallers(t *testing.T, ann, bob player) map[string]public
 	eventually(t, "issue a token", func(ctx context.Context) (*edgereelv1.IssueTokenResponse, error) {
 		return trust.IssueToken(ctx, &edgereelv1.IssueTokenRequest{Holder: "leaver", Roles: []string{"admin"}, TtlSeconds: 3600})
 	})
-	_, err := trust.Revoke(t.Context(), &edgereelv1.RevokeRequest{Holder: "leaver"})
-	must(t, err)
+	eventually(t, "revoke it", func(ctx context.Context) (*edgereelv1.RevokeResponse, error) { // the registry's leader may be moving
+		return trust.Revoke(ctx, &edgereelv1.RevokeRequest{Holder: "leaver"})
+	})
 
 	key := newSigningKey(t)
 	callers := map[string]publicCaller{
