@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/analytics"
 	"github.com/edgereel/edgereel/internal/analytics/sqlstore"
 )
@@ -26,6 +27,9 @@ func (a *aged) checkReconciliation(c *cluster, store *sqlstore.Store) {
 		w := c.show(id).GetWallet()
 		want[0], want[1] = want[0]+w.GetBalanceMinor(), want[1]+w.GetHeldMinor()
 	}
+	// The day on which history begins is incomplete. That is today if the old records fill their last segment.
+	retention := must(must(c.client.Node("eu", c.token))(c.t).GetRetention(c.t.Context(), &edgereelv1.GetRetentionRequest{}))(c.t)
+	firstWholeDay := time.UnixMilli(retention.GetShards()[0].GetPruned().GetBeginsMs()).UTC().AddDate(0, 0, 1).Format(time.DateOnly)
 	ctx, cancel := context.WithCancel(c.t.Context())
 	var copying sync.WaitGroup
 	defer copying.Wait()
@@ -35,8 +39,8 @@ func (a *aged) checkReconciliation(c *cluster, store *sqlstore.Store) {
 		analytics.New(slog.New(slog.DiscardHandler), analytics.Pipeline{Name: "reports", Feed: feed, Sink: store}).Run(ctx)
 	})
 	eventually(c.t, "a reconciliation that closes", func() (closes bool) {
-		today := time.Now().UTC().Format(time.DateOnly)
-		filter := sqlstore.Filter{FromDay: today, ToDay: today}
+		day := max(time.Now().UTC().Format(time.DateOnly), firstWholeDay)
+		filter := sqlstore.Filter{FromDay: day, ToDay: day}
 		_ = store.Read(ctx, func(v *sqlstore.View) error { // it fails until the schema exists
 			rows := must(v.Reconciliation(ctx, filter))(c.t).GetRows()
 			closes = len(rows) == 1 && [2]int64{rows[0].GetClosingMinor(), rows[0].GetClosingEscrowMinor()} == want &&
