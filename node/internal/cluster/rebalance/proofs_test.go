@@ -53,6 +53,7 @@ func TestProofsOnAnAddedShard(t *testing.T) {
 		}
 		round := c.playRound(2, id).String()
 		dir := c.TempDir()
+		var pinned []string
 		pin := func(status string) (keys []string) {
 			c.eventually("watch", func() error {
 				report, err := watch.Run(c.Context(), watch.Config{
@@ -64,12 +65,18 @@ func TestProofsOnAnAddedShard(t *testing.T) {
 					},
 				})
 				c.must(err)
+				pinned = append(pinned, report.NewKeys...)
 				if slices.ContainsFunc(report.Shards, func(s watch.Shard) bool { return s.Status != status || len(s.Signers) != 3 }) {
 					return fmt.Errorf("got %+v", report)
 				}
+				// A voter signs once it knows its own key. The other voters learn that key a moment later.
+				keys = call(c, (*client.NodeCaller).GetCheckpoint, &edgereelv1.GetCheckpointRequest{Shard: 2}).GetKeys()
+				if slices.ContainsFunc(pinned, func(key string) bool { return !slices.Contains(keys, key) }) {
+					return fmt.Errorf("a voter lists %v, but %v are pinned", keys, pinned)
+				}
 				return nil
 			})
-			return call(c, (*client.NodeCaller).GetCheckpoint, &edgereelv1.GetCheckpointRequest{Shard: 2}).GetKeys()
+			return keys
 		}
 		var proofs [][]byte
 		prove := func() {
