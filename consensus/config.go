@@ -73,7 +73,7 @@ type Observer interface {
 }
 
 // Config configures a Group. All fields except Join, Home, HomeOf, Up, Loading, RecoveredFrom,
-// Guard, Compare, Bootstrap, LedgerVersion, Witness, Observer and Cores are required.
+// Guard, Compare, Bootstrap, LedgerVersion, Witness, Observer, Cores and Load are required.
 type Config struct {
 	Cluster string
 	Shard   uint32
@@ -147,6 +147,8 @@ type Config struct {
 	QueueSize int
 	// Cores is shared by the groups of a node. If nil, tasks are evaluated one at a time.
 	Cores *Cores
+	// Load is shared by the groups of a node. If nil, the group counts only its own operations.
+	Load *Load
 }
 
 func (cfg *Config) validate() error {
@@ -172,6 +174,9 @@ func (cfg *Config) validate() error {
 	}
 	if cfg.Up == nil {
 		cfg.Up = func(node string) bool { return cfg.Peers.Healthy(node) > 0 }
+	}
+	if cfg.Load == nil {
+		cfg.Load = &Load{}
 	}
 	if cfg.QueueSize <= 0 {
 		cfg.QueueSize = 4096

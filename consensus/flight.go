@@ -93,6 +93,7 @@ func (p *proposer) send(f *flight) {
 	f.future = future
 	p.flying = append(p.flying, f)
 	p.alone = f.alone
+	p.cfg.Load.sent(f.ops)
 	p.sent <- f
 }
 
@@ -129,12 +130,13 @@ func (p *proposer) settleWithin(ctx context.Context) error {
 // land completes the tasks of a resolved entry and unblocks their wallets' queues.
 func (p *proposer) land(f *flight) {
 	p.flying = slices.Delete(p.flying, 0, 1)
+	p.cfg.Load.resolved(f.ops)
 	if f.err != nil {
 		p.failFlight(f, f.err)
 		return
 	}
 	took := time.Since(f.start)
-	p.pace.learn(took, f.ops)
+	p.pace.learn(took)
 	p.group.typical.Store(int64(p.pace.typical))
 	if p.cfg.Observer != nil {
 		p.cfg.Observer.Committed(p.cfg.Shard, f.ops, took)

@@ -13,29 +13,33 @@ const (
 	fillOps = 192
 	// minPace is the shortest time between two entries that are not full.
 	minPace = 500 * time.Microsecond
-	// busyOps is the average number of operations per entry from which a shard is busy.
-	busyOps = 2
-	// maxSlot limits how long a busy shard collects operations for one entry.
+	// Without congestion, a slot is at most the commit latency divided by slotsPerCommit. It
+	// reaches that length when the node has fullSlotOps operations in flight.
+	slotsPerCommit = 4
+	fullSlotOps    = 32
+	// maxSlot limits how long a shard collects operations for one entry.
 	maxSlot = 32 * time.Millisecond
 	// idleCheck is how long the proposer sleeps if it has no deadline.
 	idleCheck = time.Hour
 )
 
-// pace decides when to send the next entry. An idle shard sends immediately. While
+// pace decides when to send the next entry. An idle node sends immediately. While
 // entries are in flight, the next one is sent when fillOps operations are ready, or
 // after 1/maxInFlight of the typical commit latency. A slow quorum thus gets evenly
 // spaced entries, and a fast one gets few, large ones.
 //
-// If commits take longer than they can, CPUs or disks are congested. A busy shard then sends
-// only at the end of a time slot, which is at most as long as that extra latency. Slots are
-// aligned to the wall clock, so the entries of different shards leave together and share
-// packets, syncs and wake-ups.
+// Under load, a shard sends only at the end of a time slot. Slots are aligned to the wall clock,
+// so the entries of different shards leave together and share packets, syncs and wake-ups.
+//   - A slot is a fraction of the commit latency, and grows with the node's operations in flight.
+//     This matters if the quorum is in another region.
+//   - If commits on a busy node take much longer than they can, CPUs or disks are congested. A
+//     slot is then at most as long as that extra latency.
 type pace struct {
+	load *Load
 	// began is when the preparation of the last entry started. Evaluation counts toward the gap.
 	began time.Time
-	// typical and ops are moving averages of an entry's commit latency and operations.
+	// typical is the moving average of an entry's commit latency.
 	typical time.Duration
-	ops     float64
 	// fastest is the lowest recent latency. It rises slowly, in case the quorum has changed.
 	fastest time.Duration
 	// slotEnd is when the ready tasks are due. It is zero if they are not waiting for a slot.
@@ -43,8 +47,7 @@ type pace struct {
 }
 
 // learn adds a committed entry to the moving averages.
-func (c *pace) learn(took time.Duration, ops int) {
-	c.ops += (float64(min(ops, 4*busyOps)) - c.ops) / 8
+func (c *pace) learn(took time.Duration) {
 	if c.typical == 0 {
 		c.typical, c.fastest = took, took
 		return
@@ -58,8 +61,13 @@ func (c *pace) gap() time.Duration { return max(c.typical/maxInFlight, minPace) 
 // slot returns the length of a time slot, or 0 if the shard does not use slots. It is a power
 // of two milliseconds, so that the slots of shards with different latencies end together.
 func (c *pace) slot() time.Duration {
-	ms := uint64(min(c.typical-c.fastest, maxSlot).Milliseconds())
-	if c.ops < busyOps || ms == 0 {
+	full := c.typical / slotsPerCommit
+	limit := full * time.Duration(min(c.load.ops.Load(), fullSlotOps)) / fullSlotOps
+	if extra := c.typical - c.fastest; extra > full && c.load.busy() {
+		limit = extra
+	}
+	ms := uint64(min(limit, maxSlot).Milliseconds())
+	if ms == 0 {
 		return 0
 	}
 	return time.Millisecond << (bits.Len64(ms) - 1)

@@ -69,7 +69,7 @@ type proposer struct {
 func newProposer(g *Group, observations chan raft.Observation) *proposer {
 	p := &proposer{
 		group: g, cfg: &g.cfg, observations: observations, queues: newWalletQueues(), view: g.View,
-		sent: make(chan *flight, maxInFlight), landed: make(chan *flight, maxInFlight),
+		sent: make(chan *flight, maxInFlight), landed: make(chan *flight, maxInFlight), pace: pace{load: g.cfg.Load},
 	}
 	p.term.readings = make(chan readings, 1)
 	p.term.builds = make(chan uint8, 1)

@@ -104,6 +104,8 @@ type Node struct {
 	games     catalog.Games
 	// cores limits how many steps the shards evaluate at once.
 	cores *consensus.Cores
+	// load lets the shards send their entries together.
+	load consensus.Load
 	// times records how long game modules take to run on this node.
 	times       *leader.Times
 	blobs       *blobs.Store

@@ -96,7 +96,7 @@ func (n *Node) startShards() error {
 func (n *Node) groupConfig(shard placement.Shard, compare *consensus.CompareConfig) consensus.Config {
 	return consensus.Config{
 		Cluster: n.cfg.Cluster, RecoveredFrom: n.recovered, Node: n.cfg.Node, HomeOf: n.roster.HomeOf(shard.ID),
-		Timers: peers.Timers(&n.cfg, n.store), Transport: n.raftTransport(shard.ID), QueueSize: n.cfg.Limits.Queue, Cores: n.cores,
+		Timers: peers.Timers(&n.cfg, n.store), Transport: n.raftTransport(shard.ID), QueueSize: n.cfg.Limits.Queue, Cores: n.cores, Load: &n.load,
 		Peers: n.peers, Up: n.peers.Up, Loading: n.releases.Loading, Witness: peers.Witness{Mesh: n.mesh, RPC: n.rpc}, LedgerVersion: n.peers.LedgerVersion,
 		Compare: compare, Bootstrap: n.games.Bootstrap, Observer: observer{n.cfg.Node, n.tel.Metrics, n.router, n.roster},
 		Now: n.now, Rand: n.opts.Rand, Logger: n.log, RaftLogger: telemetry.HCLog(n.log.With("shard", shard.ID), "raft"),
@@ -143,8 +143,12 @@ func (n *Node) startTiming() {
 }
 
 func (n *Node) raftTransport(group uint32) *raftnet.Transport {
-	return raftnet.New(raftnet.Config{Stream: n.mesh.RaftLayer(group), Timeout: raftTimeout, MaxInFlight: 4, Heartbeats: n.heartbeats, Group: group})
+	return raftnet.New(raftnet.Config{Stream: n.mesh.RaftLayer(group), Timeout: raftTimeout, MaxInFlight: raftRequestsInFlight, Heartbeats: n.heartbeats, Group: group})
 }
+
+// raftRequestsInFlight exceeds a shard's entries in flight, so that no entry for a distant follower
+// waits for the response to an earlier one.
+const raftRequestsInFlight = 12
 
 // raftTimeout limits one Raft RPC.
 const raftTimeout = 2 * time.Second
