@@ -25,7 +25,7 @@ type Journal interface {
 // Follow tests a shard's rounds while this node leads it, until ctx is done.
 func (s *Service) Follow(ctx context.Context, shard uint32, leads func() bool, journal Journal) {
 	var f *follower
-	for wait.For(ctx, followEvery) {
+	for wait.Next(ctx, followEvery) {
 		if !leads() || !s.registryCurrent.Load() {
 			f = nil
 			continue
