@@ -32,7 +32,7 @@ const meshVersion = 1
 const MaxDatagramBytes = 1150
 
 // Conn is a connection to a verified peer. Only the side that dialed opens streams.
-// Only its atomic fields change after creation.
+// Only writes and the atomic fields change after creation.
 type Conn struct {
 	endpoint  *Endpoint
 	quic      *quic.Conn
@@ -42,6 +42,7 @@ type Conn struct {
 	usage     x509.ExtKeyUsage
 	expiry    *time.Timer // closes the connection when the peer's certificate expires
 	closeOnce sync.Once
+	writes    sharedWrites // used by Raft's streams
 
 	// established is set once both ends have accepted a mesh connection. provenCerts
 	// supersedes peerCerts if the peer has changed its key since the handshake.

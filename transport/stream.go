@@ -34,6 +34,9 @@ func (s *Stream) Read(p []byte) (int, error) { return s.quic.Read(p) }
 func (s *Stream) Write(p []byte) (int, error) {
 	<-s.writer
 	defer func() { s.writer <- struct{}{} }()
+	if s.conn.alpn == ALPNRaft {
+		return s.conn.writes.write(s.quic, p)
+	}
 	return s.quic.Write(p)
 }
 

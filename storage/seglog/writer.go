@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"runtime"
 	"slices"
 	"time"
 
@@ -120,6 +121,7 @@ func (l *Log) write() (err error) {
 		close(l.stopped)
 	}()
 	for range l.wake {
+		runtime.Gosched() // groups whose entries arrived in the same packet can join this batch
 		batch, more, stop := l.takePending()
 		if err := l.commit(batch); err != nil {
 			return err
