@@ -334,6 +334,9 @@ func (c *Client) measure(ctx context.Context) {
 	rtt, unsure := slices.Clone(known), make([]bool, len(known))
 	var probes sync.WaitGroup
 	for i, n := range c.nodes {
+		if !doubted[i] && before[i] == 0 {
+			rtt[i] = n.lane.roundTrip() // a call has reached the node since its probe failed
+		}
 		if doubted[i] && n.lane != nil {
 			if rtt[i], unsure[i] = n.lane.there(); rtt[i] == 0 && unsure[i] {
 				rtt[i] = before[i]
@@ -374,6 +377,9 @@ func (c *Client) nearest(ctx context.Context, n *node, tries int) time.Duration 
 		}
 		if best == 0 || rtt < best {
 			best = max(rtt, 1)
+		}
+		if n.lane.started() {
+			break // the stream has taken the probe's connection, so the next try would open another
 		}
 	}
 	return best

@@ -354,7 +354,7 @@ func (l *lane) there() (rtt time.Duration, open bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.stream == nil {
-		return 0, false
+		return 0, l.reached && l.now().Sub(l.asked) < muteFor // the response to the hello will tell
 	}
 	select {
 	case <-l.stream.Away():
@@ -366,6 +366,29 @@ func (l *lane) there() (rtt time.Duration, open bool) {
 		return l.link.RTT(), true
 	}
 	return 0, asked < muteFor
+}
+
+// roundTrip returns the round-trip time of the open stream, or 0.
+func (l *lane) roundTrip() time.Duration {
+	if l == nil {
+		return 0
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.stream == nil {
+		return 0
+	}
+	return l.link.RTT()
+}
+
+// started reports whether a stream is open or being dialed.
+func (l *lane) started() bool {
+	if l == nil {
+		return false
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.stream != nil || l.dialing != nil
 }
 
 // silent is called when a request on stream times out. It closes the connection if not

@@ -191,7 +191,23 @@ func simulate(t *testing.T, b *bank, tcp *lines) (client.Config, network) {
 // listens.
 type lines struct {
 	takes time.Duration
+	// busy delays the client's first write on each connection, like a queue at the node.
+	busy  time.Duration
+	dials atomic.Int32
 	nodes sync.Map
+}
+
+type busyLine struct {
+	net.Conn
+	delay time.Duration
+}
+
+func (l *busyLine) Write(b []byte) (int, error) {
+	if l.delay > 0 {
+		pass(l.delay)
+		l.delay = 0
+	}
+	return l.Conn.Write(b)
 }
 
 func (l *lines) listen(address string) net.Listener {
@@ -216,7 +232,8 @@ func (l *lines) dial(ctx context.Context, _, address string) (net.Conn, error) {
 	near, far := net.Pipe()
 	select {
 	case found.(line).conns <- far:
-		return near, nil
+		l.dials.Add(1)
+		return &busyLine{near, l.busy}, nil
 	case <-found.(line).closed:
 		return nil, syscall.ECONNREFUSED
 	case <-ctx.Done():

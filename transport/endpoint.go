@@ -111,6 +111,7 @@ type Endpoint struct {
 	socket      net.PacketConn
 	quic        *quic.Transport
 	listener    *quic.Listener // nil when nothing is accepted
+	handshakes  handshakeQueue
 	credentials atomic.Pointer[Credentials]
 	keyChanged  atomic.Bool // whether SetCredentials has ever replaced the private key
 	// onRefused is called with an address that reported "port unreachable". The mesh
@@ -155,7 +156,7 @@ func NewEndpoint(cfg EndpointConfig) (*Endpoint, error) {
 	cfg.setDefaults()
 	e := &Endpoint{
 		cfg: cfg, handlers: map[string]func(context.Context, *Conn){},
-		done: make(chan struct{}), running: make(chan struct{}),
+		done: make(chan struct{}), running: make(chan struct{}), handshakes: newHandshakeQueue(),
 	}
 	e.credentials.Store(cfg.Credentials)
 	e.ctx, e.cancel = context.WithCancel(context.Background())
@@ -207,7 +208,7 @@ func (e *Endpoint) listenConfig() *quic.Config {
 		idle = max(idle, e.cfg.PublicIdleTimeout)
 	}
 	return &quic.Config{
-		HandshakeIdleTimeout: 3 * time.Second,
+		HandshakeIdleTimeout: publicHandshakeTimeout,
 		MaxIdleTimeout:       idle,
 		MaxIncomingStreams:   e.cfg.MaxStreams,
 		EnableDatagrams:      true,

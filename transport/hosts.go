@@ -54,6 +54,10 @@ type h3Slot struct {
 	// is true once DialLink has taken it. began is when that dial started.
 	forLink, linked bool
 	began           time.Time
+	// turn is closed when a dial for DialLink has left probeQueue. It is nil for others.
+	turn chan struct{}
+	// overTCP is the probe that is running because this dial is slow, or nil.
+	overTCP *tcpProbe
 }
 
 // host returns the state for a host:port, creating it if needed. The caller must hold

@@ -63,11 +63,10 @@ func (c *HTTPClient) linkConn(ctx context.Context, addr, alpn string) (*quic.Con
 
 // linkConfig returns the settings for connections that stay open for hours and are
 // mostly idle. The idle timeout can be long, because request timeouts detect a dead
-// node and a restarted node resets the connection. The handshake timeout is long
-// because a retried handshake doubles the work of a busy node.
+// node and a restarted node resets the connection.
 func linkConfig() *quic.Config {
 	return &quic.Config{
-		HandshakeIdleTimeout: 8 * time.Second, MaxIdleTimeout: time.Minute, KeepAlivePeriod: 25 * time.Second, MaxIncomingStreams: -1,
+		HandshakeIdleTimeout: publicHandshakeTimeout, MaxIdleTimeout: time.Minute, KeepAlivePeriod: 25 * time.Second, MaxIncomingStreams: -1,
 	}
 }
 

@@ -11,6 +11,8 @@ import (
 
 	"github.com/quic-go/quic-go"
 	"github.com/quic-go/quic-go/http3"
+
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 // greetedFor is how long latency probes keep reusing a connection after its handshake.
@@ -40,71 +42,100 @@ func (c *HTTPClient) Probe(ctx context.Context, addr string) (time.Duration, err
 	if err != nil {
 		return 0, fmt.Errorf("probe %s: %w", addr, err)
 	}
+	if slot.turn != nil {
+		select {
+		case <-slot.turn:
+		case <-ctx.Done():
+			return 0, fmt.Errorf("probe %s: %w", addr, ctx.Err())
+		}
+	}
 	start := time.Now()
 	waited := time.NewTimer(c.cfg.QUICWait)
 	defer waited.Stop()
 	ready, late := slot.ready, waited.C
-	overTCP, stop := make(chan trip, 1), func() {}
+	var overTCP *tcpProbe
+	var tcpDone <-chan struct{}
 	var failed error
-	for asked, left := false, 2; left > 0; {
+	for left := 2; left > 0; {
 		select {
 		case <-ready:
 			if slot.err == nil {
-				stop()
 				return c.measured(addr, slot, start), nil
 			}
 			if slot.forLink && errors.Is(slot.err, ErrNotServed) {
-				stop()
 				c.withoutLinks(addr)
 				return c.Probe(ctx, addr)
 			}
 			ready, failed = nil, errors.Join(failed, slot.err)
 			left--
 		case <-late:
-		case m := <-overTCP:
-			if m.err == nil {
-				return m.rtt, nil
+		case <-tcpDone:
+			if overTCP.err == nil {
+				return overTCP.rtt, nil
 			}
-			failed = errors.Join(failed, m.err)
+			tcpDone, failed = nil, errors.Join(failed, overTCP.err)
 			left--
 		case <-ctx.Done():
 			return 0, fmt.Errorf("probe %s: %w", addr, errors.Join(ctx.Err(), failed))
 		}
-		if !asked {
-			asked, late = true, nil
-			stop = c.startTCPProbe(addr, slot, overTCP)
+		if overTCP == nil {
+			overTCP = c.startTCPProbe(addr, slot)
+			tcpDone, late = overTCP.done, nil
 		}
 	}
 	return 0, fmt.Errorf("probe %s: %w", addr, failed)
 }
 
-// trip is the result of a TCP probe.
-type trip struct {
-	rtt time.Duration
-	err error
+// tcpProbe is a latency probe over TCP. Its result is set before done is closed.
+type tcpProbe struct {
+	done chan struct{}
+	rtt  time.Duration
+	err  error
 }
 
-// startTCPProbe starts a background latency probe over TCP, for use when the QUIC
-// handshake is slow or has failed. Calling stop cancels it. If TCP succeeds and QUIC
-// still has not, the client switches to TCP for this host, even if Probe has already
-// timed out.
-func (c *HTTPClient) startTCPProbe(addr string, slot *h3Slot, found chan<- trip) (stop func()) {
-	ctx, cancel := context.WithTimeout(c.ctx, 2*c.cfg.IdleTimeout)
+// startTCPProbe probes over TCP in the background, because the QUIC handshake of slot is slow or
+// has failed. It returns the running probe if there is one. The probe ends as soon as the node
+// responds over QUIC. If TCP succeeds first, the client switches to TCP for this host, even if
+// Probe has already timed out.
+func (c *HTTPClient) startTCPProbe(addr string, slot *h3Slot) *tcpProbe {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.closed {
-		found <- trip{err: ErrClosed}
-		return cancel
+	if slot.overTCP != nil {
+		return slot.overTCP
 	}
+	probe := &tcpProbe{done: make(chan struct{})}
+	if c.closed {
+		probe.err = ErrClosed
+		close(probe.done)
+		return probe
+	}
+	slot.overTCP = probe
+	ctx, cancel := context.WithTimeout(c.ctx, max(2*c.cfg.IdleTimeout, publicHandshakeTimeout))
+	c.work.Go(func() {
+		select {
+		case <-slot.ready:
+			if slot.err == nil || errors.Is(slot.err, ErrNotServed) {
+				cancel()
+			}
+		case <-ctx.Done():
+		}
+	})
 	c.work.Go(func() {
 		defer cancel()
-		rtt, err := c.probeTCP(ctx, addr)
-		if err == nil && !slot.open() {
+		start := time.Now()
+		if probe.rtt, probe.err = c.probeTCP(ctx, addr); probe.err == nil && slot.usable() {
+			// If the node was slow over TCP too, it is busy, and UDP may well get through.
+			wait.For(ctx, time.Since(start)-2*probe.rtt)
+		}
+		if probe.err == nil && !slot.open() {
 			c.answeredOverTCP(addr)
 		}
-		found <- trip{rtt, err}
+		c.mu.Lock()
+		slot.overTCP = nil
+		c.mu.Unlock()
+		close(probe.done)
 	})
-	return cancel
+	return probe
 }
 
 // greeted returns the open connection to a node and reserves capacity on it for one

@@ -54,11 +54,13 @@ func (c *HTTPClient) greet(addr string) (*h3Slot, error) {
 	if known.spare.usable() && !known.spare.open() {
 		return known.spare, nil
 	}
-	spare, alpn := &h3Slot{ready: make(chan struct{}), forLink: true, began: time.Now()}, c.linkALPN
+	spare, alpn := &h3Slot{ready: make(chan struct{}), turn: make(chan struct{}), forLink: true, began: time.Now()}, c.linkALPN
 	if !c.fresh(addr, known) {
 		known.spare = spare
 	}
 	c.work.Go(func() {
+		probeQueue.await()
+		close(spare.turn)
 		spare.conn, spare.err = c.dialQUIC(c.ctx, addr, alpn, linkConfig())
 		if spare.err == nil {
 			c.mu.Lock()
