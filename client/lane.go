@@ -363,7 +363,7 @@ func (l *lane) there() (rtt time.Duration, open bool) {
 	}
 	asked := l.now().Sub(l.asked)
 	if l.link.Received() != l.got && asked < vouchFor {
-		return l.link.RTT(), true
+		return l.link.MinRTT(), true
 	}
 	return 0, asked < muteFor
 }
@@ -378,7 +378,12 @@ func (l *lane) roundTrip() time.Duration {
 	if l.stream == nil {
 		return 0
 	}
-	return l.link.RTT()
+	select {
+	case <-l.stream.Away():
+		return 0
+	default:
+		return l.link.MinRTT()
+	}
 }
 
 // started reports whether a stream is open or being dialed.

@@ -21,7 +21,13 @@ var errClientLeft = errors.New("the client gave up while its handshake was queue
 // hears nothing over QUIC tries TCP, and drops that attempt if its QUIC handshake finishes first.
 type handshakeQueue chan struct{}
 
-func newHandshakeQueue() handshakeQueue { return make(handshakeQueue, runtime.GOMAXPROCS(0)) }
+// handshakesPerCPU start in one pass through the scheduler's queue. They take about as long as the
+// scheduler's time slice, so they get a fair share beside goroutines that compute.
+const handshakesPerCPU = 16
+
+func newHandshakeQueue() handshakeQueue {
+	return make(handshakeQueue, handshakesPerCPU*runtime.GOMAXPROCS(0))
+}
 
 // probeQueue holds the latency probes of all clients in this process, such as those of a load test.
 // It is shared because the CPUs are.
@@ -35,11 +41,12 @@ func (q handshakeQueue) await() {
 	<-q
 }
 
-// admit waits for a client's turn. It fails if the handshake would be wasted.
-func (q handshakeQueue) admit(hello *tls.ClientHelloInfo) error {
+// admit waits for a client's turn. It fails if the client has left, or the handshake's timeout has
+// expired.
+func (q handshakeQueue) admit(hello *tls.ClientHelloInfo, timeout time.Duration) error {
 	start := time.Now()
 	q.await()
-	if time.Since(start) > publicHandshakeTimeout || closedByPeer(hello.Conn) {
+	if time.Since(start) > timeout || closedByPeer(hello.Conn) {
 		return errClientLeft
 	}
 	return nil

@@ -62,14 +62,14 @@ func TestHandshakeQueue_SkipsAClientThatLeft(t *testing.T) {
 	if _, err := client.Write([]byte("unread")); err != nil {
 		t.Fatal(err)
 	}
-	if err := q.admit(hello); err != nil {
+	if err := q.admit(hello, time.Minute); err != nil {
 		t.Errorf("a client that waits: %v", err)
 	}
 	client.Close()
 	if rest, _ := io.ReadAll(server); string(rest) != "unread" {
 		t.Errorf("the handshake would read %q", rest)
 	}
-	if err := q.admit(hello); !errors.Is(err, errClientLeft) {
+	if err := q.admit(hello, time.Minute); !errors.Is(err, errClientLeft) {
 		t.Errorf("a client that left: %v", err)
 	}
 }

@@ -121,5 +121,8 @@ func (l *Link) Relieve() { l.client.relieve(l.addr) }
 // therefore grows even while a live node is still working on a response.
 func (l *Link) Received() uint64 { return l.conn.ConnectionStats().PacketsReceived }
 
+// MinRTT returns the shortest round-trip time, which excludes the time that packets were queued.
+func (l *Link) MinRTT() time.Duration { return l.conn.ConnectionStats().MinRTT }
+
 // RTT returns the smoothed round-trip time.
 func (l *Link) RTT() time.Duration { return l.conn.ConnectionStats().SmoothedRTT }

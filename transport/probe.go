@@ -36,7 +36,8 @@ func (c *HTTPClient) Probe(ctx context.Context, addr string) (time.Duration, err
 		}
 	}
 	if c.isOverTCP(addr) {
-		return c.probeTCP(ctx, addr)
+		rtt, _, err := c.probeTCP(ctx, addr)
+		return rtt, err
 	}
 	slot, err := c.greet(addr)
 	if err != nil {
@@ -122,10 +123,10 @@ func (c *HTTPClient) startTCPProbe(addr string, slot *h3Slot) *tcpProbe {
 	})
 	c.work.Go(func() {
 		defer cancel()
-		start := time.Now()
-		if probe.rtt, probe.err = c.probeTCP(ctx, addr); probe.err == nil && slot.usable() {
+		var queued time.Duration
+		if probe.rtt, queued, probe.err = c.probeTCP(ctx, addr); probe.err == nil && slot.usable() {
 			// If the node was slow over TCP too, it is busy, and UDP may well get through.
-			wait.For(ctx, time.Since(start)-2*probe.rtt)
+			wait.For(ctx, queued)
 		}
 		if probe.err == nil && !slot.open() {
 			c.answeredOverTCP(addr)
@@ -187,24 +188,26 @@ func (c *HTTPClient) measured(addr string, slot *h3Slot, start time.Time) time.D
 
 // probeTCP estimates the round-trip time as the shorter of the TCP and TLS handshakes.
 // Each can overestimate it: the TCP dial may include a DNS lookup, and the TLS
-// handshake includes CPU time.
-func (c *HTTPClient) probeTCP(ctx context.Context, addr string) (time.Duration, error) {
+// handshake includes CPU time. queued is how much longer than a round trip the TLS handshake took.
+func (c *HTTPClient) probeTCP(ctx context.Context, addr string) (rtt, queued time.Duration, err error) {
 	name, _, err := net.SplitHostPort(addr)
 	if err != nil {
-		return 0, fmt.Errorf("probe %s: %w", addr, err)
+		return 0, 0, fmt.Errorf("probe %s: %w", addr, err)
 	}
 	start := time.Now()
 	raw, err := c.cfg.DialTCP(ctx, "tcp", addr)
 	if err != nil {
-		return 0, fmt.Errorf("probe %s over TCP: %w", addr, err)
+		return 0, 0, fmt.Errorf("probe %s over TCP: %w", addr, err)
 	}
 	defer func() { _ = raw.Close() }() // the measurement is complete by then
 	connected := time.Now()
 	cfg := &tls.Config{MinVersion: tls.VersionTLS13, NextProtos: []string{"h2"}, ServerName: name, RootCAs: c.cfg.Roots, Time: c.cfg.Now}
 	if err := tls.Client(raw, cfg).HandshakeContext(ctx); err != nil {
-		return 0, fmt.Errorf("probe %s over TCP: %w", addr, err)
+		return 0, 0, fmt.Errorf("probe %s over TCP: %w", addr, err)
 	}
-	return max(min(connected.Sub(start), time.Since(connected)), 1), nil
+	handshake := time.Since(connected)
+	rtt = max(min(connected.Sub(start), handshake), 1)
+	return rtt, handshake - rtt, nil
 }
 
 func (c *HTTPClient) isOverTCP(host string) bool {
