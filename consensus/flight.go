@@ -93,7 +93,7 @@ func (p *proposer) send(f *flight) {
 	f.future = future
 	p.flying = append(p.flying, f)
 	p.alone = f.alone
-	p.cfg.Load.sent(f.ops)
+	p.pace.sent(f.ops)
 	p.sent <- f
 }
 
@@ -130,7 +130,7 @@ func (p *proposer) settleWithin(ctx context.Context) error {
 // land completes the tasks of a resolved entry and unblocks their wallets' queues.
 func (p *proposer) land(f *flight) {
 	p.flying = slices.Delete(p.flying, 0, 1)
-	p.cfg.Load.resolved(f.ops)
+	p.pace.resolved(f.ops)
 	if f.err != nil {
 		p.failFlight(f, f.err)
 		return

@@ -14,9 +14,11 @@ const (
 	// minPace is the shortest time between two entries that are not full.
 	minPace = 500 * time.Microsecond
 	// Without congestion, a slot is at most the commit latency divided by slotsPerCommit. It
-	// reaches that length when the node has fullSlotOps operations in flight.
+	// reaches that length when the shard has fullSlotOps operations in flight.
 	slotsPerCommit = 4
-	fullSlotOps    = 32
+	fullSlotOps    = 8
+	// fastestMemory is the time in which the lowest latency follows a higher one.
+	fastestMemory = 8 * time.Second
 	// maxSlot limits how long a shard collects operations for one entry.
 	maxSlot = 32 * time.Millisecond
 	// idleCheck is how long the proposer sleeps if it has no deadline.
@@ -30,30 +32,46 @@ const (
 //
 // Under load, a shard sends only at the end of a time slot. Slots are aligned to the wall clock,
 // so the entries of different shards leave together and share packets, syncs and wake-ups.
-//   - A slot is a fraction of the commit latency, and grows with the node's operations in flight.
+//   - A slot is a fraction of the commit latency, and grows with the shard's operations in flight.
 //     This matters if the quorum is in another region.
 //   - If commits on a busy node take much longer than they can, CPUs or disks are congested. A
 //     slot is then at most as long as that extra latency.
 type pace struct {
+	// load is the node's, and ops counts this shard's operations in flight.
 	load *Load
+	ops  int
 	// began is when the preparation of the last entry started. Evaluation counts toward the gap.
 	began time.Time
 	// typical is the moving average of an entry's commit latency.
 	typical time.Duration
 	// fastest is the lowest recent latency. It rises slowly, in case the quorum has changed.
+	// learned is when it was last updated.
 	fastest time.Duration
+	learned time.Time
 	// slotEnd is when the ready tasks are due. It is zero if they are not waiting for a slot.
 	slotEnd time.Time
 }
 
+func (c *pace) sent(ops int) {
+	c.ops += ops
+	c.load.sent(ops)
+}
+
+func (c *pace) resolved(ops int) {
+	c.ops -= ops
+	c.load.resolved(ops)
+}
+
 // learn adds a committed entry to the moving averages.
 func (c *pace) learn(took time.Duration) {
+	weight := min(time.Since(c.learned).Seconds()/fastestMemory.Seconds(), 1)
+	c.learned = time.Now()
 	if c.typical == 0 {
 		c.typical, c.fastest = took, took
 		return
 	}
 	c.typical += (took - c.typical) / 8
-	c.fastest = min(took, c.typical, c.fastest+(took-c.fastest)/256)
+	c.fastest = min(took, c.typical, c.fastest+time.Duration(weight*float64(took-c.fastest)))
 }
 
 func (c *pace) gap() time.Duration { return max(c.typical/maxInFlight, minPace) }
@@ -62,7 +80,7 @@ func (c *pace) gap() time.Duration { return max(c.typical/maxInFlight, minPace) 
 // of two milliseconds, so that the slots of shards with different latencies end together.
 func (c *pace) slot() time.Duration {
 	full := c.typical / slotsPerCommit
-	limit := full * time.Duration(min(c.load.ops.Load(), fullSlotOps)) / fullSlotOps
+	limit := full * time.Duration(min(c.ops, fullSlotOps)) / fullSlotOps
 	if extra := c.typical - c.fastest; extra > full && c.load.busy() {
 		limit = extra
 	}

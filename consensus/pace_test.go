@@ -6,15 +6,16 @@ import (
 	"time"
 )
 
-// paceAfter returns the pace of a shard whose commits took fastest at first, and then usual. Its
-// node has ops operations in flight.
+// paceAfter returns the pace of a shard whose commits took fastest at first, and then usual. It
+// has ops operations in flight.
 func paceAfter(fastest, usual time.Duration, ops, entries int) *pace {
 	c := pace{load: &Load{}}
 	c.learn(fastest)
 	for range entries {
+		c.learned = time.Now().Add(-10 * time.Millisecond)
 		c.learn(usual)
 	}
-	c.load.sent(ops)
+	c.sent(ops)
 	return &c
 }
 
@@ -28,11 +29,10 @@ func TestPace_SlotsOnlyUnderLoad(t *testing.T) {
 			"a new leader":               {&pace{load: &Load{}}, 0},
 			"two clients on a slow disk": {paceAfter(ms, 30*ms, 1, 40), 0},
 			"a lone spin far away":       {paceAfter(80*ms, 80*ms, 0, 40), 0},
-			"a few spins far away":       {paceAfter(80*ms, 80*ms, 4, 40), 2 * ms},
-			"jitter far away":            {paceAfter(80*ms, 90*ms, 4, 40), 2 * ms},
+			"a few spins far away":       {paceAfter(80*ms, 80*ms, 1, 40), 2 * ms},
 			"many spins far away":        {paceAfter(80*ms, 80*ms, 500, 40), 16 * ms},
 			"many spins nearby":          {paceAfter(2*ms, 2*ms, 500, 40), 0},
-			"a quorum that moved away":   {paceAfter(ms, 100*ms, busyOps, 2000), 2 * ms},
+			"a quorum that moved away":   {paceAfter(ms, 100*ms, busyOps, 2000), 8 * ms},
 			"congestion":                 {paceAfter(ms, 15*ms, 50, 40), 8 * ms},
 			"severe congestion":          {paceAfter(ms, time.Second, 50, 40), maxSlot},
 		} {
@@ -69,6 +69,10 @@ func TestPace_FollowsTheLoadOfTheNode(t *testing.T) {
 		shard.load.resolved(busyOps)
 		if got := shard.slot(); got != 8*ms {
 			t.Errorf("between two slots of a busy node, the slot is %s", got)
+		}
+		distant := paceAfter(80*ms, 90*ms, 0, 40)
+		if distant.load = shard.load; distant.slot() != 0 {
+			t.Errorf("jitter counts as congestion: the slot is %s", distant.slot())
 		}
 		settle(busyFor)
 		if got := shard.delay(0); got != 0 {

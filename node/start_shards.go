@@ -143,12 +143,8 @@ func (n *Node) startTiming() {
 }
 
 func (n *Node) raftTransport(group uint32) *raftnet.Transport {
-	return raftnet.New(raftnet.Config{Stream: n.mesh.RaftLayer(group), Timeout: raftTimeout, MaxInFlight: raftRequestsInFlight, Heartbeats: n.heartbeats, Group: group})
+	return raftnet.New(raftnet.Config{Stream: n.mesh.RaftLayer(group), Timeout: raftTimeout, MaxInFlight: 4, Heartbeats: n.heartbeats, Group: group})
 }
-
-// raftRequestsInFlight exceeds a shard's entries in flight, so that no entry for a distant follower
-// waits for the response to an earlier one.
-const raftRequestsInFlight = 12
 
 // raftTimeout limits one Raft RPC.
 const raftTimeout = 2 * time.Second
