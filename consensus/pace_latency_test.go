@@ -47,7 +47,7 @@ func medianCommit(leader *simNode, first, count int, perSecond float64) time.Dur
 	return took[count/2]
 }
 
-// The medians without slots are those of v0.3.0 in this test. They exceed the round trip under
+// The medians without slots were measured with slot returning 0. They exceed the round trip under
 // load, because only four requests to a follower are in flight.
 func TestPaceLatency_SlotsAddAtMostFivePercent(t *testing.T) {
 	const ms = time.Millisecond
