@@ -61,12 +61,14 @@ func (s *Service) Report(ctx context.Context, r *registry.Release) *gate.Report 
 	if r.Report.IsZero() {
 		return nil
 	}
-	if s.cfg.Fetch != nil {
+	report, err := review.Read(s.cfg.Blobs, r)
+	if err != nil && s.cfg.Fetch != nil { // the report is missing, or was corrupt and has been moved aside
 		ctx, cancel := context.WithTimeout(ctx, catchUp)
 		defer cancel()
-		_ = s.cfg.Fetch(ctx, blobs.Digest(r.Report)) // Read reports a missing blob
+		if err = s.cfg.Fetch(ctx, blobs.Digest(r.Report)); err == nil {
+			report, err = review.Read(s.cfg.Blobs, r)
+		}
 	}
-	report, err := review.Read(s.cfg.Blobs, r)
 	if err != nil {
 		s.cfg.Logger.Debug("cannot read the report of a release", "game", r.Game, "version", r.Version, "error", err)
 	}

@@ -22,6 +22,8 @@ type installer struct {
 	busy  map[blobs.Digest]workload
 	retry map[blobs.Digest]attempt
 	done  chan installed
+	// movedAside is the store's count of corrupt blobs when the installer last listed it.
+	movedAside uint64
 }
 
 // workload is a kind of install. Each has its own workers, because a large table can take
@@ -72,6 +74,7 @@ func (in *installer) run(ctx context.Context) {
 // modules take priority over documents.
 func (in *installer) begin(ctx context.Context, state *registry.State) {
 	in.unloadUnreadable()
+	in.forgetMovedAside()
 	load, keep := in.missing(state)
 	in.mu.Lock()
 	count := len(in.loaded)
@@ -104,6 +107,18 @@ func (in *installer) begin(ctx context.Context, state *registry.State) {
 	}
 	for _, d := range keep {
 		start(d, false)
+	}
+}
+
+// forgetMovedAside marks the blobs as missing that any reader of the store found corrupt.
+func (in *installer) forgetMovedAside() {
+	count := in.cfg.Blobs.MovedAside()
+	if count == in.movedAside {
+		return
+	}
+	if list, err := in.cfg.Blobs.List(); err == nil { // otherwise the next pass retries
+		in.lost(list)
+		in.movedAside = count
 	}
 }
 
@@ -207,6 +222,13 @@ func (in *installer) end(d installed) {
 
 // install makes sure that a blob is stored and, if load is true, loads it as a game.
 func (s *Service) install(ctx context.Context, d blobs.Digest, load bool) error {
+	// A file may have been corrupted while the node was down. Loading verifies a module,
+	// and a large table that nobody plays is left to the daily check.
+	if size, err := s.cfg.Blobs.Stat(d); err == nil && !load && size < blobs.LargeBytes {
+		if err := s.cfg.Blobs.VerifyContext(ctx, d); err != nil && !s.damaged(d, err) {
+			return err //nolint:wrapcheck // the error names the blob
+		}
+	}
 	if err := s.Ensure(ctx, d); err != nil {
 		return err
 	}

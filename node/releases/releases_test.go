@@ -551,6 +551,41 @@ func TestService_DamagedBeforeTheStart(t *testing.T) {
 	})
 }
 
+// TestService_ReplacesACorruptDocument does not wait for the daily check, because RTP alarms,
+// canaries and backups cannot work without a release's report.
+func TestService_ReplacesACorruptDocument(t *testing.T) {
+	for name, discover := range map[string]func(*desk, blobs.Digest){
+		"at the start": func(d *desk, _ blobs.Digest) {
+			must(d.t, d.service.Close())
+			d.open()
+		},
+		"when it is read": func(d *desk, report blobs.Digest) {
+			if _, err := d.blobs.Read(report); err == nil {
+				d.t.Fatal("a corrupt report was read")
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				d := newDesk(t)
+				d.founded()
+				d.approved(d.rebuilt("second"))
+				report := blobs.Digest(d.ledger.State().Release(d.game.ID, version).Report)
+				path := filepath.Join(d.dir, "blobs", report.String()[:2], report.String())
+				intact := func() bool {
+					data, _ := os.ReadFile(path)
+					return sha256.Sum256(data) == report
+				}
+				eventually(t, "the report is fetched", intact)
+				synctest.Wait()
+				must(t, os.WriteFile(path, []byte("corrupt"), 0o600))
+				discover(d, report)
+				eventually(t, "the report is replaced", intact)
+			})
+		})
+	}
+}
+
 // TestService_Want brings what a round needs and no release names: uploads that
 // never end do not stand before it.
 func TestService_Want(t *testing.T) {

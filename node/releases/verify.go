@@ -13,8 +13,7 @@ import (
 func (s *Service) verify(ctx context.Context) {
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()
-	// No initial pass is needed: documents are verified on arrival, and modules
-	// whenever they are loaded.
+	// No initial pass is needed, because the installer verifies what it finds at the start.
 	last := s.cfg.Now()
 	for {
 		select {

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/edgereel/edgereel/storage"
@@ -56,6 +57,8 @@ const (
 type Store struct {
 	cfg   Config
 	files storage.Tree
+
+	movedAside atomic.Uint64
 
 	mu       sync.Mutex
 	puts     int // counter for temporary file names
@@ -371,6 +374,7 @@ func (s *Store) MoveAside(d, got Digest) error {
 	s.cfg.Logger.Error("a stored blob is damaged", "digest", d.String(), "found", got.String(), "moved_to", damage.File)
 	err := s.files.Rename(nameOf(d), aside)
 	if err == nil {
+		s.movedAside.Add(1)
 		err = s.syncNames(d)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -378,6 +382,9 @@ func (s *Store) MoveAside(d, got Digest) error {
 	}
 	return damage
 }
+
+// MovedAside returns how many corrupt blobs have been moved aside since the store was opened.
+func (s *Store) MovedAside() uint64 { return s.movedAside.Load() }
 
 // List returns the sorted digests of all blobs.
 func (s *Store) List() ([]Digest, error) {

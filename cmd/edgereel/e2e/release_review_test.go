@@ -100,7 +100,7 @@ func (c *cluster) checkAccepted() {
 	if last := r.History[len(r.History)-1]; r.State != "approved" || last.Accepted != r.Report || last.Reason != reviewReason {
 		c.t.Errorf("the acceptance is not in the history: %+v", r)
 	}
-	if out := c.studio("release", reviewedRelease, "--wait").stdout; !strings.Contains(out, "confidence interval") {
+	if out := c.studio("release", reviewedRelease, "--wait").stdout; !strings.Contains(out, "with a 99.9% confidence interval") {
 		c.t.Errorf("the release does not show the interval that was reached:\n%s", out)
 	}
 }
