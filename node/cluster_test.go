@@ -6,6 +6,7 @@ import (
 	"math/bits"
 	"testing"
 
+	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 )
@@ -131,13 +132,19 @@ func (c *cluster) verify(t *testing.T) {
 			}
 		}
 		for i, a := range audits {
+			// A node that installed a snapshot fetches the journal's segments in the background.
+			replayed := eventually(t, "replay", func(ctx context.Context) (*edgereelv1.ReplayResponse, error) {
+				res, err := a.Replay(ctx, &edgereelv1.ReplayRequest{Shard: head.GetShard()})
+				if api.DetailOf(err).GetCode() != "history_missing" {
+					must(t, err)
+				}
+				return res, err
+			})
 			at, err := a.HashAt(t.Context(), &edgereelv1.HashAtRequest{Shard: head.GetShard(), ShardSeq: head.GetShardSeq()})
 			must(t, err)
 			if at.GetShardHash() != head.GetShardHash() {
 				t.Errorf("node %d, shard %d: hash differs at %d", i, head.GetShard(), head.GetShardSeq())
 			}
-			replayed, err := a.Replay(t.Context(), &edgereelv1.ReplayRequest{Shard: head.GetShard()})
-			must(t, err)
 			for _, m := range replayed.GetMismatches() {
 				t.Errorf("node %d, shard %d, sequence %d: %s", i, head.GetShard(), m.GetShardSeq(), m.GetDetail())
 			}

@@ -204,6 +204,9 @@ func newClusterOn(t *testing.T, change func(cfg *config.Config), disk func(i int
 		// Short segments and logs: a node that was away needs a snapshot and
 		// the journal's segments from its peers.
 		cfg.Raft = config.Raft{SnapshotEntries: 40, SnapshotCheckMS: 200, TrailingEntries: 20}
+		// These tests run in real time, and most do not retry. With the default timeouts,
+		// a busy machine would cause elections in the middle of them.
+		cfg.Raft.HeartbeatMS = 1000
 		change(cfg)
 		if i == 1 {
 			cfg.Limits.RatePerSecond, cfg.Limits.Burst, cfg.Limits.MaxBodyBytes = 0.001, smallBurst, 2048
