@@ -121,10 +121,17 @@ print_results() {
 	done
 }
 
+# print_failures repeats the failed tests of a step's output with their first messages, because
+# nodes' logs and later steps bury them.
+print_failures() {
+	grep -vE '^ *(\{"time"|=== |--- (PASS|SKIP))' "$1" | { grep -E -A 4 '^ *--- FAIL|^panic: |^WARNING: DATA RACE' || true; } |
+		cut -c 1-300 | sed -n 1,40p
+}
+
 # main runs the named steps, or all of them, and continues after a failure. If RESUME is
 # set, it skips the steps that passed in an interrupted or failed run of the same command.
 main() {
-	local chosen=() failed=() name number=0 began status seconds fresh= progress=/dev/null
+	local chosen=() failed=() name number=0 began status seconds fresh= progress=/dev/null output= failures=
 	local -A results=()
 	for name in "$@"; do
 		case $name in
@@ -151,7 +158,7 @@ main() {
 	while read -r name seconds; do
 		results[$name]="ok, $seconds s, in an earlier run"
 	done <"$progress"
-	trap 'print_results; echo "== interrupted${RESUME:+; repeat the command to continue}"; exit 130' INT TERM
+	trap 'rm -f "$output"; print_results; echo "== interrupted${RESUME:+; repeat the command to continue}"; exit 130' INT TERM
 	for name in "${chosen[@]}"; do
 		number=$((number + 1))
 		began=$SECONDS
@@ -160,11 +167,12 @@ main() {
 			results[$name]=interrupted
 			# Inside a condition, bash would ignore the errors of the step.
 			set +e
+			output=$(command mktemp)
 			(
 				set -e
 				run_step "$name"
-			) 2>&1
-			status=$?
+			) 2>&1 | tee -i "$output"
+			status=${PIPESTATUS[0]}
 			set -e
 			seconds=$((SECONDS - began))
 			if [ $status -eq 0 ]; then
@@ -176,10 +184,13 @@ main() {
 			else
 				results[$name]="FAILED with $status, $seconds s"
 				failed+=("$name")
+				failures+=$(print_failures "$output")$'\n'
 			fi
+			rm "$output"
 		fi
 		echo "-- $name: ${results[$name]}"
 	done
+	[[ $failures != *[![:space:]]* ]] || printf '== failed tests\n%s' "$failures"
 	print_results
 	if [ ${#failed[@]} -gt 0 ]; then
 		echo "== FAILED: ${failed[*]}; $SECONDS s in all"
