@@ -4,10 +4,12 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -228,7 +230,30 @@ func newClusterOn(t *testing.T, change func(cfg *config.Config), disk func(i int
 		c.nodes, c.tels, c.spans = append(c.nodes, nil), append(c.tels, nil), append(c.spans, nil)
 		c.start(i)
 	}
+	c.sendLeadersHome()
 	return c
+}
+
+// sendLeadersHome makes the transfers that the nodes would otherwise make in the middle of a test.
+func (c *cluster) sendLeadersHome() {
+	c.t.Helper()
+	for _, shard := range c.configs[0].Shards {
+		home := shard.Home + "-1"
+		if !slices.Contains(shard.Voters, home) {
+			continue
+		}
+		eventually(c.t, "leadership at home", func(ctx context.Context) (any, error) {
+			for _, voter := range shard.Voters {
+				if group := c.nodes[c.index(voter)].Group(shard.ID); voter != home && group.Leads() {
+					return nil, errors.Join(fmt.Errorf("%s leads shard %d", voter, shard.ID), group.GiveTo(ctx, home))
+				}
+			}
+			if !c.nodes[c.index(home)].Group(shard.ID).Leads() {
+				return nil, fmt.Errorf("shard %d has no leader", shard.ID)
+			}
+			return nil, nil
+		})
+	}
 }
 
 // start runs a node until the test ends.

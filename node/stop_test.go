@@ -199,6 +199,11 @@ func (c *cluster) testNoQuorum(t *testing.T) {
 		if status, body := c.probe(t, via, "ready"); status != http.StatusServiceUnavailable || !strings.Contains(body, "no leader") {
 			return nil, fmt.Errorf("ready answers %d %s", status, body)
 		}
+		for _, shard := range c.configs[via].Shards {
+			if leader := c.nodes[via].Group(shard.ID).Leader(); leader != "" {
+				return nil, fmt.Errorf("shard %d is led by %s", shard.ID, leader)
+			}
+		}
 		return nil, nil
 	})
 	for _, name := range []string{"live", "startup"} {
