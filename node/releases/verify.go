@@ -13,7 +13,8 @@ import (
 func (s *Service) verify(ctx context.Context) {
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()
-	// No initial pass is needed, because the installer verifies what it finds at the start.
+	// No initial pass is needed, because the installer verifies the games that it loads and
+	// the small blobs that it finds at the start.
 	last := s.cfg.Now()
 	for {
 		select {
