@@ -179,6 +179,8 @@ func (r Registry) wantedBlobs(state *registry.State) (wanted []blobs.Digest) {
 	return wanted
 }
 
+// copyBlob writes a blob to out. It moves a corrupt blob aside, which makes the node
+// fetch an intact copy from a peer.
 func (r Registry) copyBlob(out io.Writer, digest blobs.Digest) error {
 	f, err := r.Blobs.Open(digest)
 	if err != nil {
@@ -189,8 +191,8 @@ func (r Registry) copyBlob(out io.Writer, digest blobs.Digest) error {
 	if _, err := io.Copy(io.MultiWriter(out, sum), f); err != nil {
 		return err
 	}
-	if blobs.Digest(sum.Sum(nil)) != digest {
-		return fmt.Errorf("this node's copy of blob %s is corrupt", digest)
+	if got := blobs.Digest(sum.Sum(nil)); got != digest {
+		return r.Blobs.MoveAside(digest, got)
 	}
 	return nil
 }

@@ -3,6 +3,9 @@ package shipper
 import (
 	"bytes"
 	"crypto/ed25519"
+	"crypto/sha256"
+	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,6 +17,7 @@ import (
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/util/objectstore"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/blobs"
 )
 
 func TestUploadHistory_CorruptSegment(t *testing.T) {
@@ -60,4 +64,32 @@ func TestUploadHistory_CorruptSegment(t *testing.T) {
 	upload(12, 1, 1, 9)
 	must(t, journal.InstallSegment(ref, bytes.NewReader(intact)))
 	upload(12, 0, 1, 5, 9)
+}
+
+func TestCopyBlob_MovesACorruptBlobAside(t *testing.T) {
+	dir := t.TempDir()
+	store, err := blobs.Open(blobs.Config{Dir: dir})
+	must(t, err)
+	defer store.Close()
+	content := []byte("a report")
+	digest := blobs.Digest(sha256.Sum256(content))
+	put := func() { must(t, store.Put(digest, int64(len(content)), bytes.NewReader(content))) }
+	put()
+	f, err := store.Open(digest)
+	must(t, err)
+	must(t, f.Close())
+	must(t, os.Remove(f.Name()))
+	must(t, os.WriteFile(f.Name(), []byte("a repOrt"), 0o600))
+
+	source := Registry{Blobs: store}
+	err = source.copyBlob(io.Discard, digest)
+	if _, damaged := errors.AsType[*blobs.DamageError](err); !damaged || store.Has(digest) || store.MovedAside() != 1 {
+		t.Fatalf("error %v, still stored: %t, moved aside: %d", err, store.Has(digest), store.MovedAside())
+	}
+	put()
+	var out bytes.Buffer
+	must(t, source.copyBlob(&out, digest))
+	if !bytes.Equal(out.Bytes(), content) {
+		t.Fatalf("copied %q", out.Bytes())
+	}
 }
