@@ -17,6 +17,9 @@ import (
 
 const childOurs = "child-ours"
 
+// defaultShards is the number of shards of a new cluster with three regions.
+const defaultShards = 12
+
 // ours runs three complete Edgereel nodes and the clients in one child process.
 type ours struct{ store string }
 
@@ -51,7 +54,7 @@ func oursChild(args []string) error {
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
-	cfg.Shards, cfg.Duration, cfg.WarmUp, cfg.CPU = 1, time.Duration(*seconds*float64(time.Second)), warmUp, ownCPU
+	cfg.Shards, cfg.Duration, cfg.WarmUp, cfg.CPU = defaultShards, time.Duration(*seconds*float64(time.Second)), warmUp, ownCPU
 	defer trio.Threads(cfg.Clients)()
 	report, err := trio.Consensus(context.Background(), cfg)
 	if err != nil {

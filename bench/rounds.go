@@ -97,15 +97,12 @@ func rounds(ctx context.Context, args []string, out, errs io.Writer) error {
 	return report.print(out)
 }
 
-// defaultShards is the number of shards of a new cluster with three regions.
-const defaultShards = "12"
-
 // spins measures Edgereel by running `edgereel bench spins`, which starts three node
 // processes and the players.
 type spins struct{ program string }
 
 func (s spins) turn(ctx context.Context, o *options, dir string) (Sample, error) {
-	cmd := peer(ctx, s.program, "bench", "spins", "--json", "--data", dir, "--shards", defaultShards, "--players", strconv.Itoa(o.clients),
+	cmd := peer(ctx, s.program, "bench", "spins", "--json", "--data", dir, "--shards", strconv.Itoa(defaultShards), "--players", strconv.Itoa(o.clients),
 		"--seconds", strconv.FormatFloat(o.seconds, 'f', -1, 64))
 	var failed strings.Builder
 	cmd.Stderr = &failed

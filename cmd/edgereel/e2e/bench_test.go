@@ -64,8 +64,9 @@ func TestBench_Failover(t *testing.T) {
 		Each     []float64 `json:"each_ms"`
 		Verified int       `json:"verified"`
 	}
-	bench(t, &r, "failover", "--kills", "1", "--how", "cut", "--rtt", "4", "--players", "3")
-	if r.Schema != 1 || r.Kills != 1 || len(r.Each) != 1 || r.MedianMS <= 0 || r.MaxMS < r.MedianMS || r.Verified < 1 {
+	// Most shards have no player, and one region has none.
+	bench(t, &r, "failover", "--kills", "3", "--how", "cut", "--rtt", "4", "--players", "2", "--shards", "12")
+	if r.Schema != 1 || r.Kills != 3 || len(r.Each) != 3 || r.MedianMS <= 0 || r.MaxMS < r.MedianMS || r.Verified < 1 {
 		t.Errorf("%+v", r)
 	}
 }

@@ -178,6 +178,7 @@ func (p *processes) seatsOf(ctx context.Context, token string, players int, casi
 // playing is a running workload. It records its requests and responses in a history
 // file.
 type playing struct {
+	seats  []load.Seat
 	path   string
 	cancel context.CancelFunc
 	done   chan error
@@ -195,7 +196,7 @@ func (p *processes) play(ctx context.Context, players int) (*playing, error) {
 	if err != nil {
 		return nil, err
 	}
-	g := &playing{path: filepath.Join(p.dir, "history.jsonl"), done: make(chan error, 1)}
+	g := &playing{seats: seats, path: filepath.Join(p.dir, "history.jsonl"), done: make(chan error, 1)}
 	out, err := os.OpenFile(g.path, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("open the history: %w", err)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/chaos/trio"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/dev"
 	"github.com/edgereel/edgereel/internal/util/wait"
@@ -81,9 +82,15 @@ func Failover(ctx context.Context, cfg FailoverConfig) (_ *FailoverReport, err e
 		return nil, err
 	}
 	defer g.cancel()
+	// A failover is only visible in a shard that has a player. The first players live in
+	// different regions.
+	shards, err := p.shardsOf(ctx, g.seats[:min(len(g.seats), len(p.file.Nodes))])
+	if err != nil {
+		return nil, err
+	}
 	var faults []fault
 	for i := range cfg.Faults {
-		f, err := p.failLeader(ctx, uint32(i%len(p.file.Nodes)+1), inject)
+		f, err := p.failLeader(ctx, shards[i%len(shards)], inject)
 		if err != nil {
 			return nil, fmt.Errorf("fault %d: %w", i+1, err)
 		}
@@ -102,6 +109,20 @@ func Failover(ctx context.Context, cfg FailoverConfig) (_ *FailoverReport, err e
 		return nil, fmt.Errorf("%d operations ended with an unknown outcome", g.result.Unknown)
 	}
 	return report, p.verify(ctx, records, true)
+}
+
+// shardsOf returns the shard of each seat's wallet.
+func (p *processes) shardsOf(ctx context.Context, seats []load.Seat) ([]uint32, error) {
+	operator := p.client.Operator(p.file.OperatorToken)
+	var shards []uint32
+	for _, seat := range seats {
+		read, err := operator.GetWallet(ctx, seat.Wallet, false)
+		if err != nil {
+			return nil, fmt.Errorf("read the wallet of %s: %w", seat.Player, err)
+		}
+		shards = append(shards, read.GetPosition().GetShard())
+	}
+	return shards, nil
 }
 
 // Each fault lasts at least faultTime. The cluster must then recover within healWait,

@@ -71,6 +71,7 @@ type benchFailover struct {
 	Kills   int    `help:"Number of leader failures (default ${default})." default:"10" placeholder:"N"`
 	How     string `help:"How the leader fails: kill (SIGKILL), freeze (SIGSTOP), cut (drop all its packets) or drain (planned stop) (default ${default})." default:"kill" enum:"kill,freeze,cut,drain" placeholder:"HOW"`
 	Players int    `help:"Concurrent players (default ${default})." default:"9" placeholder:"N"`
+	Shards  int    `help:"Number of shards (default 3)." placeholder:"N"`
 	Store   string `help:"Raft log store: bolt or segments (default: the same as for a new node)." placeholder:"STORE" enum:",bolt,segments" default:""`
 }
 
@@ -91,7 +92,7 @@ re-evaluated. Any difference fails the benchmark.
 Examples:
   edgereel bench failover
   edgereel bench failover --how cut --rtt 100 --kills 20 --json
-  edgereel bench failover --how drain`
+  edgereel bench failover --how drain --shards 12`
 }
 
 // Run runs the benchmark and prints the results.
@@ -105,6 +106,7 @@ func (b *benchFailover) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
+	cluster.Shards = b.Shards
 	r, err := bench.Failover(ctx, bench.FailoverConfig{ClusterConfig: cluster, Players: b.Players, Faults: b.Kills, How: b.How})
 	if err = errors.Join(err, end()); err != nil {
 		return stopped(err)
