@@ -114,7 +114,8 @@ func (r *running) awaitFile(t *testing.T, dir string) *clusterfile.File {
 	return f
 }
 
-func balance(t *testing.T, f *clusterfile.File) int64 {
+// connect returns a client that the caller closes.
+func connect(t *testing.T, f *clusterfile.File) *client.Client {
 	t.Helper()
 	roots, err := f.Roots()
 	if err != nil {
@@ -128,6 +129,26 @@ func balance(t *testing.T, f *clusterfile.File) int64 {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return c
+}
+
+// awaitLeader waits until a node leads a shard. Another node may win its first election.
+func awaitLeader(t *testing.T, f *clusterfile.File, node string) {
+	t.Helper()
+	c := connect(t, f)
+	defer c.Close()
+	caller, err := c.Node(node, f.OperatorToken)
+	if err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, time.Minute, func() bool {
+		return len(newest([]view{askLeads(t.Context(), caller)})[node]) > 0
+	}, func() string { return node + " leads a shard" })
+}
+
+func balance(t *testing.T, f *clusterfile.File) int64 {
+	t.Helper()
+	c := connect(t, f)
 	defer c.Close()
 	wallet, err := c.Player(f.Players[0].Token, f.Players[0].Wallet).GetWallet(t.Context(), false)
 	if err != nil {
@@ -169,6 +190,7 @@ func TestRun_KillFreezeRestart(t *testing.T) {
 
 	// A killed node is lost, and shown how to start again.
 	us := first.Nodes[1]
+	awaitLeader(t, first, us.Node)
 	if err := syscall.Kill(us.PID, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}

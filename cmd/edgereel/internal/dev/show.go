@@ -66,6 +66,9 @@ func (c *cluster) showGuide(took time.Duration, site *web) {
 // compareLeads shows shards that have a new leader. It is silent until a node has been lost,
 // so that the first elections do not push the guide off the screen.
 func (c *cluster) compareLeads(seen pollResult) {
+	if !c.lostOne && slices.ContainsFunc(seen.nodes[:], func(n nodePoll) bool { return !n.answers }) {
+		return // a failover is faster than the report of the loss, and is shown after it
+	}
 	for i, s := range sites {
 		n := &c.nodes[i]
 		leads := seen.leads[s.node]
