@@ -17,8 +17,10 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/verify"
+	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/internal/util/objectstore"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/transport"
 )
@@ -28,6 +30,7 @@ import (
 type sixVoters struct {
 	*hosts
 	target, key string
+	recipient   string
 	browserURLs map[string]string
 }
 
@@ -39,8 +42,8 @@ func TestLong_SixVoters(t *testing.T) {
 	tier.Long(t)
 	s := &sixVoters{target: t.TempDir(), key: filepath.Join(t.TempDir(), "key.txt"), browserURLs: map[string]string{}}
 	s.hosts = &hosts{cluster: &cluster{t: t, bin: program(t), home: t.TempDir()}}
-	recipient := s.ok(s.runAny("backup", "keygen", "--out", s.key))
-	s.hosts = startShardedHosts(t, s.bin, fmt.Sprintf("raft: {heartbeat_ms: 1000}\nbackup: {target: {url: %q}, recipients: [%s]}\n", s.target, recipient), grownShards-1)
+	s.recipient = strings.TrimSpace(s.ok(s.runAny("backup", "keygen", "--out", s.key)))
+	s.hosts = startShardedHosts(t, s.bin, fmt.Sprintf("raft: {heartbeat_ms: 1000}\nbackup: {target: {url: %q}, recipients: [%s]}\n", s.target, s.recipient), grownShards-1)
 	s.play(120, 12)
 	follower := s.background("ledger", "follow")
 	s.grow()
@@ -79,12 +82,16 @@ func TestLong_SixVoters(t *testing.T) {
 	s.play(120, 120)
 
 	// The registry's backup ends before the shard was added.
+	earlierHead, err := s.openBackup(earlier).Head(t.Context(), backup.Registry)
+	s.must(err)
 	s.must(os.RemoveAll(s.groupDir(latest, "registry")))
 	added := s.groupDir(latest, "shard-13")
 	s.must(os.Rename(s.groupDir(earlier, "registry"), filepath.Join(filepath.Dir(added), "registry")))
+	s.editHeads(latest, func(heads backup.Heads) { heads[backup.Registry] = earlierHead })
 	s.ok(s.restore(latest, "old-registry"))
 	s.wantLedger(900, 3)
 	s.must(os.RemoveAll(added))
+	s.editHeads(latest, func(heads backup.Heads) { delete(heads, grownShards) })
 	s.refused(s.restore(latest, "incomplete"), "shard 13 was added and has no snapshot")
 	s.ok(s.restore(latest, "incomplete", "--allow-missing"))
 	s.play(120, 120)
@@ -205,6 +212,29 @@ func (s *sixVoters) groupDir(target, group string) string {
 		s.t.Fatalf("the directories of %s are %v", group, found)
 	}
 	return found[0]
+}
+
+func (s *sixVoters) openBackup(target string) *backup.Reader {
+	identities, err := backup.ReadIdentities(s.key)
+	s.must(err)
+	r, err := backup.Open(s.t.Context(), backup.ReaderConfig{Store: objectstore.Dir{Root: target}, Cluster: "prod", Identities: identities})
+	s.must(err)
+	return r
+}
+
+// editHeads changes and signs every node's heads, which record how far each group's backup reaches.
+func (s *sixVoters) editHeads(target string, edit func(backup.Heads)) {
+	r := s.openBackup(target)
+	nodes, err := r.Nodes(s.t.Context())
+	s.must(err)
+	for _, node := range nodes {
+		heads, err := r.HeadsOf(s.t.Context(), node)
+		s.must(err)
+		edit(heads)
+		w, err := backup.NewWriter(backup.WriterConfig{Store: r.Store, Cluster: "prod", Node: node, Recipients: []string{s.recipient}, SigningKey: r.Keys.SigningKey})
+		s.must(err)
+		s.must(w.PutHeads(s.t.Context(), heads))
+	}
 }
 
 func (s *sixVoters) kill(nodes ...string) {
