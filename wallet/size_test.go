@@ -1,7 +1,9 @@
 package wallet
 
 import (
+	"crypto/sha256"
 	"encoding/binary"
+	"fmt"
 	"io"
 	"math/rand/v2"
 	"runtime"
@@ -152,6 +154,30 @@ func TestSize_CashAndPersons(t *testing.T) {
 	t.Logf("a cash key takes %.0f B, a person %.0f B", cash, person)
 	if cash > 128 || person > 320 {
 		t.Errorf("a cash key takes %.0f B, a person %.0f B", cash, person)
+	}
+	runtime.KeepAlive(s)
+}
+
+// TestSize_Blocks weighs a shard's copy of a self-exclusion, with its idempotency key.
+func TestSize_Blocks(t *testing.T) {
+	const n = 20_000
+	s := New()
+	s.version, s.seq, s.nowMS = versionProtection, 300_000_000, 1_750_000_000_000
+	before := heap()
+	for i := range uint64(n) {
+		key := fmt.Sprintf("%036d", i) // as long as a UUID
+		_, err := s.blockPerson(&Block{
+			Meta: Meta{Actor: "acme", Reason: "the player's request"}, Lookup: sha256.Sum256([]byte(key)), Key: key, Person: "support", Blocked: BlockedPlay | BlockedDeposit,
+			Change: &BlockChange{SelfExclusion: true},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	each := float64(heap()-before) / n
+	t.Logf("a self-exclusion takes %.0f B", each)
+	if each > 512 {
+		t.Errorf("a self-exclusion takes %.0f B", each)
 	}
 	runtime.KeepAlive(s)
 }
