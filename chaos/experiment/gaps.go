@@ -66,6 +66,9 @@ func acksByPlayer(records []history.Record) []playerAcks {
 			continue
 		}
 		s := byWallet[r.Wallet]
+		if s == nil && r.Kind == history.KindDeposit {
+			continue // a wallet may be funded long before its player starts
+		}
 		if s == nil {
 			s = &playerAcks{shard: r.Shard}
 			byWallet[r.Wallet] = s

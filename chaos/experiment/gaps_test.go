@@ -119,3 +119,22 @@ func TestParsePressure(t *testing.T) {
 		}
 	}
 }
+
+// TestGaps_BeginWhenAPlayerStarts checks that the time between funding a wallet and the
+// start of its player counts neither as a gap nor as a recovery time.
+func TestGaps_BeginWhenAPlayerStarts(t *testing.T) {
+	funded := steps("guest", 1, 100.5)
+	funded[0].Kind = history.KindDeposit
+	r := &Result{
+		Timeline: Timeline{BeganNS: seconds(100), EndedNS: seconds(113), Events: []Event{
+			{AtNS: seconds(110), Kind: EventInject, ID: 1, Fault: "overload"},
+			{AtNS: seconds(112), Kind: EventHeal, ID: 1},
+		}},
+		Records: inOrder(slices.Concat(funded, steps("guest", 1, 111, 111.25), steps("p", 1, 109.875, 110.125))),
+	}
+	r.Faults = outages(r.Timeline, r.Records)
+	r.gaps()
+	if rto := r.Faults[0].RTO; rto.Count != 1 || rto.MaxMS != 125 || r.Gaps.Fault.MaxMS != 250 {
+		t.Errorf("recovery %+v, gaps %+v", rto, r.Gaps.Fault)
+	}
+}

@@ -27,6 +27,9 @@ func usual(ctx context.Context, cfg load.Config) error {
 func (r *run) startPlayers(ctx context.Context) <-chan error {
 	group := r.groups.Add(1)
 	seats, err := r.openPlayers(ctx, group)
+	if err == nil {
+		err = r.openGuests(ctx)
+	}
 	done := make(chan error, 1)
 	if err != nil {
 		done <- err
@@ -51,16 +54,6 @@ func (r *run) openPlayers(ctx context.Context, group uint64) ([]load.Seat, error
 		shard, _ := value.(uint32)
 		return shard
 	})
-}
-
-// addPlayers opens more wallets, and runs the workload on them until ctx is canceled.
-func (r *run) addPlayers(ctx context.Context, count int, game string, play workloadFunc) error {
-	group := r.groups.Add(1)
-	seats, err := r.openWallets(ctx, fmt.Sprint(group), count, 1, nil)
-	if err != nil {
-		return err
-	}
-	return play(ctx, r.workload(group, seats, game))
 }
 
 // openWallets opens and funds wallets. The label makes their players' names unique.

@@ -53,10 +53,10 @@ func outages(t Timeline, records []history.Record) []Outage {
 			healed[e.ID] = e.AtNS
 		}
 	}
-	came := map[string]int64{} // time of each player's first request
+	came := map[string]int64{} // time of each player's first request, after the wallet was funded
 	for i := range records {
 		r := &records[i]
-		if at, known := came[r.Wallet]; !known || r.CallNS < at {
+		if at, known := came[r.Wallet]; r.Kind != history.KindDeposit && (!known || r.CallNS < at) {
 			came[r.Wallet] = r.CallNS
 		}
 	}

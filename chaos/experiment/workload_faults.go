@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"strconv"
 	"sync/atomic"
+	"time"
 
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/chaos/load"
@@ -17,28 +19,55 @@ import (
 // game returns the game that the test players play.
 func (r *run) game() string { return cmp.Or(r.cfg.Scenario.Load.Game, r.cfg.Game) }
 
-// guests adds the given number of test players. They play until the returned effect's
+// guestsKey identifies one injection of a fault that adds players.
+type guestsKey struct {
+	line int
+	at   time.Duration
+}
+
+// guestCount returns the number of players that a fault adds.
+func guestCount(i scenario.Injection) (int, error) {
+	switch i.Fault.Name {
+	case "overload", "double_submit":
+		return strconv.Atoi(i.With["players"]) //nolint:wrapcheck // the caller names the fault
+	case "module_trap", "module_runaway":
+		return badGamePlayers, nil
+	}
+	return 0, nil
+}
+
+// openGuests opens the wallets of the players that faults will add. Under load, that
+// could take longer than the fault itself, so it is done before anyone plays.
+func (r *run) openGuests(ctx context.Context) error {
+	r.guestSeats = map[guestsKey][]load.Seat{}
+	for id, i := range r.cfg.Scenario.Plan() {
+		count, err := guestCount(i)
+		if err == nil && count > 0 {
+			r.cfg.Progress(fmt.Sprintf("opening %d wallets for %s at %s", count, i.Fault.Name, i.At))
+			r.guestSeats[guestsKey{i.Line, i.At}], err = r.openWallets(ctx, fmt.Sprintf("fault-%d", id+1), count, openAtOnce, nil)
+		}
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return fmt.Errorf("open the wallets for %s: %w", i.Fault.Name, err)
+		}
+	}
+	return nil
+}
+
+// guests starts the players that a fault adds. They play until the returned effect's
 // heal function is called.
-func (r *run) guests(ctx context.Context, count int, game string, play workloadFunc) effect {
-	return effect{heal: untilHealed(ctx, func(ctx context.Context) error { return r.addPlayers(ctx, count, game, play) })}
+func (r *run) guests(ctx context.Context, i scenario.Injection, game string, play workloadFunc) effect {
+	cfg := r.workload(r.groups.Add(1), r.guestSeats[guestsKey{i.Line, i.At}], game)
+	return effect{heal: untilHealed(ctx, func(ctx context.Context) error { return play(ctx, cfg) })}
 }
 
 // injectOverload adds test players.
 func injectOverload(in *spawned, ctx context.Context, i scenario.Injection, _ []string) (effect, error) {
-	count, err := strconv.Atoi(i.With["players"])
-	if err != nil {
-		return effect{}, err
-	}
-	return in.run.guests(ctx, count, in.run.game(), usual), nil
+	return in.run.guests(ctx, i, in.run.game(), usual), nil
 }
 
 // injectDouble adds test players who send every step twice.
 func injectDouble(in *spawned, ctx context.Context, i scenario.Injection, _ []string) (effect, error) {
-	count, err := strconv.Atoi(i.With["players"])
-	if err != nil {
-		return effect{}, err
-	}
-	return in.run.guests(ctx, count, in.run.game(), load.Double), nil
+	return in.run.guests(ctx, i, in.run.game(), load.Double), nil
 }
 
 // badGamePlayers is the number of players of the deliberately faulty game. The game
@@ -57,7 +86,7 @@ func injectBadGame(in *spawned, ctx context.Context, i scenario.Injection, _ []s
 		game = trials.Runaway
 	}
 	var incidents atomic.Int64
-	return in.run.guests(ctx, badGamePlayers, game, func(ctx context.Context, cfg load.Config) error {
+	return in.run.guests(ctx, i, game, func(ctx context.Context, cfg load.Config) error {
 		record := cfg.Record
 		cfg.Record = func(r history.Record) {
 			if r.Incident != "" {
