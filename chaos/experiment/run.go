@@ -87,8 +87,6 @@ type run struct {
 	written  atomic.Int64
 	// groups counts the groups of players: the scenario's own, and those that faults add.
 	groups atomic.Uint64
-	// guestSeats holds the players that faults add. It does not change once anyone plays.
-	guestSeats map[guestsKey][]load.Seat
 	// walletShards maps each funded wallet to its shard.
 	walletShards sync.Map
 	// own is true if the cluster was started for this run.
@@ -102,6 +100,8 @@ type run struct {
 	timeline Timeline
 	seen     []scenario.Member
 	leaders  map[uint32]leader
+	// guestSeats holds the players that faults have yet to add.
+	guestSeats []load.Seat
 }
 
 type leader struct {

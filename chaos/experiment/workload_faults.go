@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"strconv"
 	"sync/atomic"
-	"time"
 
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/chaos/load"
@@ -19,44 +18,47 @@ import (
 // game returns the game that the test players play.
 func (r *run) game() string { return cmp.Or(r.cfg.Scenario.Load.Game, r.cfg.Game) }
 
-// guestsKey identifies one injection of a fault that adds players.
-type guestsKey struct {
-	line int
-	at   time.Duration
-}
-
 // guestCount returns the number of players that a fault adds.
-func guestCount(i scenario.Injection) (int, error) {
+func guestCount(i scenario.Injection) int {
 	switch i.Fault.Name {
 	case "overload", "double_submit":
-		return strconv.Atoi(i.With["players"]) //nolint:wrapcheck // the caller names the fault
+		count, _ := strconv.Atoi(i.With["players"]) // invalid values were rejected earlier
+		return count
 	case "module_trap", "module_runaway":
-		return badGamePlayers, nil
+		return badGamePlayers
 	}
-	return 0, nil
+	return 0
 }
 
 // openGuests opens the wallets of the players that faults will add. Under load, that
 // could take longer than the fault itself, so it is done before anyone plays.
 func (r *run) openGuests(ctx context.Context) error {
-	r.guestSeats = map[guestsKey][]load.Seat{}
+	var all []load.Seat
 	for id, i := range r.cfg.Scenario.Plan() {
-		count, err := guestCount(i)
-		if err == nil && count > 0 {
-			r.cfg.Progress(fmt.Sprintf("opening %d wallets for %s at %s", count, i.Fault.Name, i.At))
-			r.guestSeats[guestsKey{i.Line, i.At}], err = r.openWallets(ctx, fmt.Sprintf("fault-%d", id+1), count, openAtOnce, nil)
+		count := guestCount(i)
+		if count == 0 {
+			continue
 		}
+		r.cfg.Progress(fmt.Sprintf("opening %d wallets for %s at %s", count, i.Fault.Name, i.At))
+		seats, err := r.openWallets(ctx, fmt.Sprintf("fault-%d", id+1), count, openAtOnce, nil)
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return fmt.Errorf("open the wallets for %s: %w", i.Fault.Name, err)
 		}
+		all = append(all, seats...)
 	}
+	r.guestSeats = all
 	return nil
 }
 
 // guests starts the players that a fault adds. They play until the returned effect's
 // heal function is called.
 func (r *run) guests(ctx context.Context, i scenario.Injection, game string, play workloadFunc) effect {
-	cfg := r.workload(r.groups.Add(1), r.guestSeats[guestsKey{i.Line, i.At}], game)
+	count := guestCount(i)
+	r.mu.Lock()
+	seats := r.guestSeats[:count]
+	r.guestSeats = r.guestSeats[count:]
+	r.mu.Unlock()
+	cfg := r.workload(r.groups.Add(1), seats, game)
 	return effect{heal: untilHealed(ctx, func(ctx context.Context) error { return play(ctx, cfg) })}
 }
 
