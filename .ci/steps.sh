@@ -128,10 +128,19 @@ print_failures() {
 		cut -c 1-300 | sed -n 1,40p
 }
 
+# exit_if_interrupted ends main with the results so far if it has received a signal.
+exit_if_interrupted() {
+	[ -n "$interrupted" ] || return 0
+	rm -f "$output"
+	print_results
+	echo "== interrupted${RESUME:+; repeat the command to continue}"
+	exit 130
+}
+
 # main runs the named steps, or all of them, and continues after a failure. If RESUME is
 # set, it skips the steps that passed in an interrupted or failed run of the same command.
 main() {
-	local chosen=() failed=() name number=0 began status seconds fresh= progress=/dev/null output= failures=
+	local chosen=() failed=() name number=0 began status seconds fresh= progress=/dev/null output= failures= interrupted=
 	local -A results=()
 	for name in "$@"; do
 		case $name in
@@ -158,8 +167,10 @@ main() {
 	while read -r name seconds; do
 		results[$name]="ok, $seconds s, in an earlier run"
 	done <"$progress"
-	trap 'rm -f "$output"; print_results; echo "== interrupted${RESUME:+; repeat the command to continue}"; exit 130' INT TERM
+	# Bash can run a trap between the forks of a pipeline. To exit there would leave the step running.
+	trap 'interrupted=1' INT TERM
 	for name in "${chosen[@]}"; do
+		exit_if_interrupted
 		number=$((number + 1))
 		began=$SECONDS
 		echo "== $number/${#chosen[@]} $name"
@@ -174,6 +185,7 @@ main() {
 			) 2>&1 | tee -i "$output"
 			status=${PIPESTATUS[0]}
 			set -e
+			exit_if_interrupted
 			seconds=$((SECONDS - began))
 			if [ $status -eq 0 ]; then
 				results[$name]="ok, $seconds s"
