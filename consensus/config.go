@@ -145,7 +145,8 @@ type Config struct {
 	OnFatal func(error)
 	// QueueSize limits the number of queued requests. The default is 4096.
 	QueueSize int
-	// Cores is shared by the groups of a node. If nil, tasks are evaluated one at a time.
+	// Cores is shared by the groups of a node. If nil, tasks are evaluated one at a time, and
+	// replay is not limited.
 	Cores *Cores
 	// Load is shared by the groups of a node. If nil, the group counts only its own operations.
 	Load *Load

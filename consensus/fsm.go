@@ -129,6 +129,7 @@ func (m *machine) ApplyBatch(logs []*raft.Log) []any {
 	answers := make([]any, len(logs))
 	err := m.awaitBoot()
 	defer m.applying.Stop()
+	release := m.limitReplay()
 	for i, l := range logs {
 		a := &applied{err: err}
 		if err == nil {
@@ -138,6 +139,7 @@ func (m *machine) ApplyBatch(logs []*raft.Log) []any {
 		answers[i] = a
 		m.appliedIndex.Store(l.Index)
 	}
+	release() // the journal may wait for the disk
 	if len(m.records) == 0 {
 		return answers
 	}

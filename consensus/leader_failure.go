@@ -167,8 +167,7 @@ func (g *Group) Testify(ctx context.Context, asked []byte) ([]byte, error) {
 	same := follows && s.leader == q.leader && s.term == q.term
 	switch {
 	case q.kind == askDisk:
-		t.replaying = g.applied()+strictraft.NearEntries < g.raft.LastIndex() || g.cfg.Loading != nil && g.cfg.Loading()
-		t.slow = t.slow || !g.writes() || t.replaying
+		t.slow = t.slow || !g.writes()
 	case q.kind == askSilence:
 		// The leader also counts as silent if this replica is in the same term but
 		// knows no leader, because its heartbeat timeout has then already expired.
@@ -182,6 +181,8 @@ func (g *Group) Testify(ctx context.Context, asked []byte) ([]byte, error) {
 		t.gone = g.ended(ctx, s) && g.viewUnchanged(s)
 	}
 	t.lastTerm, t.lastIndex = g.lastEntry()
+	t.replaying = g.replaying()
+	t.slow = t.slow || t.replaying
 	return t.encode(), nil
 }
 
@@ -192,15 +193,6 @@ func (g *Group) isDraining() bool {
 	default:
 		return false
 	}
-}
-
-// applied returns the last log index that the state machine has applied. Raft's
-// AppliedIndex can be higher, because it includes entries that are still queued for
-// the state machine.
-func (g *Group) applied() uint64 {
-	var snapshot uint64
-	_, _ = fmt.Sscan(g.raft.Stats()["last_snapshot_index"], &snapshot)
-	return max(snapshot, g.machine.appliedIndex.Load())
 }
 
 // lastEntry returns the term and index of the last log entry.
@@ -334,8 +326,8 @@ func (g *Group) askAll(ctx context.Context, voters []string, kind byte, s leader
 // (PROTOCOL 25). It polls the other voters and requires that:
 //   - this replica and every responding voter have their own evidence of the exit;
 //   - together they form a majority;
-//   - this replica has the newest log among them, with ties going to the greatest
-//     name.
+//   - this replica is the best candidate among them (see compareCandidates), with ties
+//     going to the greatest name.
 //
 // Raft still runs the vote, so false evidence can at worst cause an unnecessary
 // election.
@@ -374,7 +366,8 @@ func (g *Group) campaignIfAgreed(ctx context.Context, s leaderView, raftInput in
 	}
 	others := slices.DeleteFunc(slices.Clone(voters), func(v string) bool { return v == g.cfg.Node || v == s.leader })
 	testimonies := g.askAll(ctx, others, kind, s, len(voters)/2)
-	lastTerm, lastIndex := g.lastEntry()
+	own := testimony{replaying: g.replaying()}
+	own.lastTerm, own.lastIndex = g.lastEntry()
 	agree := 1
 	for i, t := range testimonies {
 		switch {
@@ -382,7 +375,7 @@ func (g *Group) campaignIfAgreed(ctx context.Context, s leaderView, raftInput in
 			continue
 		case t.term != s.term || t.leading || !agrees(t):
 			return false
-		case cmp.Or(cmp.Compare(t.lastTerm, lastTerm), cmp.Compare(t.lastIndex, lastIndex), strings.Compare(others[i], g.cfg.Node)) > 0:
+		case cmp.Or(compareCandidates(*t, own), strings.Compare(others[i], g.cfg.Node)) > 0:
 			return false
 		}
 		agree++
@@ -396,4 +389,17 @@ func (g *Group) campaignIfAgreed(ctx context.Context, s leaderView, raftInput in
 		Command: strictraft.StandNow(g.cfg.Node), RespChan: make(chan raft.RPCResponse, 1),
 	})
 	return err == nil
+}
+
+// compareCandidates returns a positive number if a is the better candidate, and a negative one if
+// b is. Raft requires the newer log. With equal logs, a replica that can serve at once is better.
+func compareCandidates(a, b testimony) int {
+	logs := cmp.Or(cmp.Compare(a.lastTerm, b.lastTerm), cmp.Compare(a.lastIndex, b.lastIndex))
+	switch {
+	case logs != 0 || a.replaying == b.replaying:
+		return logs
+	case a.replaying:
+		return -1
+	}
+	return 1
 }

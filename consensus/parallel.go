@@ -17,14 +17,19 @@ const (
 
 // Cores limits parallel evaluation across the shards of a node. Every proposer evaluates on
 // its own goroutine without waiting, and adds workers only for the cores that other shards
-// are not using. An expensive game therefore cannot block another shard.
+// are not using. An expensive game therefore cannot block another shard. Followers that replay a
+// backlog share all cores but one.
 type Cores struct {
 	count int
 	busy  atomic.Int64
+	// replaying has an element for each follower that is applying a backlog (replay.go).
+	replaying chan struct{}
 }
 
 // NewCores returns the limit for a node with count cores.
-func NewCores(count int) *Cores { return &Cores{count: count} }
+func NewCores(count int) *Cores {
+	return &Cores{count: count, replaying: make(chan struct{}, max(1, count-1))}
+}
 
 // acquire reserves up to wanted cores, and at least one. It returns their number.
 func (c *Cores) acquire(wanted int) int {
