@@ -35,7 +35,8 @@ const (
 //   - A slot is a fraction of the commit latency, and grows with the shard's operations in flight.
 //     This matters if the quorum is in another region.
 //   - If commits on a busy node take much longer than they can, CPUs or disks are congested. A
-//     slot is then at most as long as that extra latency.
+//     slot is then at most as long as that extra latency. If congestion is most of a commit's time,
+//     the slot is twice as long, because fuller entries then save more time than the wait costs.
 type pace struct {
 	// load is the node's, and ops counts this shard's operations in flight.
 	load *Load
@@ -83,6 +84,9 @@ func (c *pace) slot() time.Duration {
 	limit := full * time.Duration(min(c.ops, fullSlotOps)) / fullSlotOps
 	if extra := c.typical - c.fastest; extra > full && c.load.busy() {
 		limit = extra
+		if extra > c.fastest {
+			limit *= 2
+		}
 	}
 	ms := uint64(min(limit, maxSlot).Milliseconds())
 	if ms == 0 {

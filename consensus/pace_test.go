@@ -33,7 +33,8 @@ func TestPace_SlotsOnlyUnderLoad(t *testing.T) {
 			"many spins far away":        {paceAfter(80*ms, 80*ms, 500, 40), 16 * ms},
 			"many spins nearby":          {paceAfter(2*ms, 2*ms, 500, 40), 0},
 			"a quorum that moved away":   {paceAfter(ms, 100*ms, busyOps, 2000), 8 * ms},
-			"congestion":                 {paceAfter(ms, 15*ms, 50, 40), 8 * ms},
+			"congestion":                 {paceAfter(ms, 15*ms, 50, 40), 16 * ms},
+			"congestion far away":        {paceAfter(80*ms, 110*ms, 50, 40), 16 * ms},
 			"severe congestion":          {paceAfter(ms, time.Second, 50, 40), maxSlot},
 		} {
 			if got := test.pace.slot(); got != test.slot || got == 0 && test.pace.delay(0) != 0 {
@@ -48,11 +49,11 @@ func TestPace_CongestedShardsSendTogether(t *testing.T) {
 		const ms = time.Millisecond
 		first, second := paceAfter(ms, 15*ms, 50, 40), paceAfter(ms, 8*ms, 50, 40)
 		due := time.Now().Add(first.delay(0))
-		settle(5 * ms)
+		settle(10 * ms)
 		if other := time.Now().Add(second.delay(0)); !other.Equal(due) {
 			t.Errorf("the shards send at %s and %s", due, other)
 		}
-		settle(4 * ms)
+		settle(7 * ms)
 		if first.delay(0) != 0 || second.delay(1) != 0 {
 			t.Error("a proposer that wakes late waits for another slot")
 		}
@@ -67,7 +68,7 @@ func TestPace_FollowsTheLoadOfTheNode(t *testing.T) {
 			shard.load.sent(1) // in other shards
 		}
 		shard.load.resolved(busyOps)
-		if got := shard.slot(); got != 8*ms {
+		if got := shard.slot(); got != 16*ms {
 			t.Errorf("between two slots of a busy node, the slot is %s", got)
 		}
 		distant := paceAfter(80*ms, 90*ms, 0, 40)
