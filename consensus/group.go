@@ -29,6 +29,8 @@ type Group struct {
 	leaderMonitor *leaderMonitor
 	// comparison is nil if cfg.Compare is nil.
 	comparison *comparison
+	// candidacy is this replica's readiness during the leader's latest silence.
+	candidacy atomic.Pointer[candidacy]
 	// slowAt is when the watchdog last found the disk slow.
 	slowAt atomic.Pointer[time.Time]
 	inbox  *inbox

@@ -74,6 +74,8 @@ type testimony struct {
 	// timeout.
 	silent              bool
 	lastTerm, lastIndex uint64
+	// readiness is set if the replica follows the leader in question.
+	readiness readiness
 }
 
 func (q question) encode() []byte {
@@ -95,7 +97,7 @@ func decodeQuestion(b []byte) (q question, err error) {
 }
 
 func (t testimony) encode() []byte {
-	var flags byte
+	flags := byte(t.readiness) << 6
 	if t.leading {
 		flags |= 1
 	}
@@ -129,6 +131,7 @@ func decodeTestimony(b []byte) (t testimony, err error) {
 	return testimony{
 		leading: b[1]&1 != 0, gone: b[1]&2 != 0, slow: b[1]&4 != 0, leaving: b[1]&8 != 0, silent: b[1]&16 != 0, replaying: b[1]&32 != 0,
 		term: binary.BigEndian.Uint64(b[2:]), lastTerm: binary.BigEndian.Uint64(b[10:]), lastIndex: binary.BigEndian.Uint64(b[18:]),
+		readiness: readiness(b[1] >> 6),
 	}, nil
 }
 
@@ -163,11 +166,12 @@ func (g *Group) Testify(ctx context.Context, asked []byte) ([]byte, error) {
 		return nil, fmt.Errorf("shard %d: %w", g.cfg.Shard, err)
 	}
 	s, follows := g.viewLeader()
-	t := testimony{term: s.term, leading: g.isRaftLeader(), slow: g.slow(), leaving: g.isDraining() || !g.transport.Eligible()}
+	t := testimony{term: s.term, leading: g.isRaftLeader(), slow: g.slow(), leaving: g.leaving()}
 	same := follows && s.leader == q.leader && s.term == q.term
 	switch {
 	case q.kind == askDisk:
-		t.slow = t.slow || !g.writes()
+		t.replaying = g.replaying()
+		t.slow = t.slow || !g.writes() || t.replaying
 	case q.kind == askSilence:
 		// The leader also counts as silent if this replica is in the same term but
 		// knows no leader, because its heartbeat timeout has then already expired.
@@ -181,10 +185,14 @@ func (g *Group) Testify(ctx context.Context, asked []byte) ([]byte, error) {
 		t.gone = g.ended(ctx, s) && g.viewUnchanged(s)
 	}
 	t.lastTerm, t.lastIndex = g.lastEntry()
-	t.replaying = g.replaying()
-	t.slow = t.slow || t.replaying
+	if same {
+		t.readiness = g.readinessIn(s)
+	}
 	return t.encode(), nil
 }
+
+// leaving reports whether this replica is shutting down or is not eligible to lead.
+func (g *Group) leaving() bool { return g.isDraining() || !g.transport.Eligible() }
 
 func (g *Group) isDraining() bool {
 	select {
@@ -366,7 +374,7 @@ func (g *Group) campaignIfAgreed(ctx context.Context, s leaderView, raftInput in
 	}
 	others := slices.DeleteFunc(slices.Clone(voters), func(v string) bool { return v == g.cfg.Node || v == s.leader })
 	testimonies := g.askAll(ctx, others, kind, s, len(voters)/2)
-	own := testimony{replaying: g.replaying()}
+	own := testimony{readiness: g.readinessIn(s)}
 	own.lastTerm, own.lastIndex = g.lastEntry()
 	agree := 1
 	for i, t := range testimonies {
@@ -389,17 +397,4 @@ func (g *Group) campaignIfAgreed(ctx context.Context, s leaderView, raftInput in
 		Command: strictraft.StandNow(g.cfg.Node), RespChan: make(chan raft.RPCResponse, 1),
 	})
 	return err == nil
-}
-
-// compareCandidates returns a positive number if a is the better candidate, and a negative one if
-// b is. Raft requires the newer log. With equal logs, a replica that can serve at once is better.
-func compareCandidates(a, b testimony) int {
-	logs := cmp.Or(cmp.Compare(a.lastTerm, b.lastTerm), cmp.Compare(a.lastIndex, b.lastIndex))
-	switch {
-	case logs != 0 || a.replaying == b.replaying:
-		return logs
-	case a.replaying:
-		return -1
-	}
-	return 1
 }

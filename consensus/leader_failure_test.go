@@ -275,7 +275,7 @@ func TestTestimony_Form(t *testing.T) {
 	if got, err := decodeQuestion(q.encode()); err != nil || got != q {
 		t.Errorf("question %+v became %+v, %v", q, got, err)
 	}
-	a := testimony{term: 9, leading: true, gone: true, slow: true, leaving: true, silent: true, replaying: true, lastTerm: 8, lastIndex: 1 << 50}
+	a := testimony{term: 9, leading: true, gone: true, slow: true, leaving: true, silent: true, replaying: true, readiness: readinessServing, lastTerm: 8, lastIndex: 1 << 50}
 	if got, err := decodeTestimony(a.encode()); err != nil || got != a {
 		t.Errorf("testimony %+v became %+v, %v", a, got, err)
 	}

@@ -13,6 +13,9 @@ func (c *cluster) witness(n *simNode) Witness {
 	if c.noHints {
 		return nil
 	}
+	if c.noReadiness {
+		return withoutReadiness{n}
+	}
 	return n
 }
 
