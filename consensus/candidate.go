@@ -31,7 +31,7 @@ func (g *Group) readinessIn(s leaderView) readiness {
 	}
 	next := &candidacy{contact: s.contact, readiness: readinessServing}
 	switch {
-	case g.leaving():
+	case g.leaving() || g.machine.fuse.isBlown():
 		next.readiness = readinessLeaving
 	case g.replaying():
 		next.readiness = readinessReplaying

@@ -2,7 +2,6 @@ package consensus
 
 import (
 	"context"
-	"fmt"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -80,16 +79,22 @@ func TestCandidate_EqualLogsAreRankedByReadiness(t *testing.T) {
 	}
 }
 
-func TestCandidate_BecomingReadySplitsNoVote(t *testing.T) {
-	for at := 200 * time.Millisecond; at <= 700*time.Millisecond; at += 40 * time.Millisecond {
-		t.Run(fmt.Sprint(at), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				c := newCluster(t, 77)
-				c.apart(50 * time.Millisecond)
-				loading := c.startLoading()
-				defer time.AfterFunc(at, func() { loading.Store(false) }).Stop()
-				c.electOnce(1800 * time.Millisecond)
-			})
-		})
-	}
+// A voter that has told another to campaign must not campaign too when its replay ends.
+func TestCandidate_ReadinessIsFixedDuringASilence(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 77)
+		c.apart(200 * time.Microsecond)
+		loading := c.startLoading()
+		g := c.nodes["c"].group
+		view, _ := g.viewLeader()
+		reported := g.readinessIn(view)
+		loading.Store(false)
+		if later := g.readinessIn(view); reported != readinessReplaying || later != reported {
+			t.Errorf("the readiness is %d and then %d", reported, later)
+		}
+		settle(time.Second)
+		if got := c.electOnce(200 * time.Millisecond); got != "c" {
+			t.Errorf("%s leads, although c became ready before the last heartbeat", got)
+		}
+	})
 }

@@ -129,7 +129,7 @@ func (m *machine) ApplyBatch(logs []*raft.Log) []any {
 	answers := make([]any, len(logs))
 	err := m.awaitBoot()
 	defer m.applying.Stop()
-	release := m.limitReplay()
+	release := m.limitReplay(logs)
 	for i, l := range logs {
 		a := &applied{err: err}
 		if err == nil {

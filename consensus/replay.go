@@ -2,10 +2,12 @@ package consensus
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/edgereel/edgereel/consensus/internal/strictraft"
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 // applied returns the last log index that the state machine has applied. Raft's
@@ -28,15 +30,15 @@ func (g *Group) replaying() bool {
 // After a restart, all shards of a node have such a backlog. If they took every core, the node
 // would be slow to store new entries and to vote, which is all that a quorum needs from it.
 // A leader does not wait, because its callers do.
-func (m *machine) limitReplay() (release func()) {
+func (m *machine) limitReplay(batch []*raft.Log) (release func()) {
 	r, cores := m.raft.Load(), m.cfg.Cores
-	if r == nil || cores == nil || r.State() == raft.Leader || r.CommitIndex() <= m.appliedIndex.Load()+strictraft.NearEntries {
-		return func() {}
+	backlog := r != nil && len(batch) > 0 && r.CommitIndex() >= batch[0].Index+strictraft.NearEntries
+	for backlog && cores != nil && r.State() != raft.Leader && m.stop.Err() == nil {
+		select {
+		case cores.replaying <- struct{}{}:
+			return func() { <-cores.replaying }
+		case <-time.After(wait.Tick): // the replica may have been elected or closed
+		}
 	}
-	select {
-	case cores.replaying <- struct{}{}:
-		return func() { <-cores.replaying }
-	case <-m.stop.Done(): // Close must not depend on another shard
-		return func() {}
-	}
+	return func() {}
 }

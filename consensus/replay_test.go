@@ -81,3 +81,33 @@ func TestReplay_ReadyVoterWinsTheElection(t *testing.T) {
 		}
 	}
 }
+
+func TestReplay_NewLeaderStopsWaiting(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, id := longLog(t, NewCores(2))
+		c.crash("c", 0)
+		c.cores.replaying <- struct{}{} // another shard
+		c.restart("c")
+		settle(3 * time.Second)
+		if err := c.nodes["a"].group.GiveTo(t.Context(), "c"); err != nil {
+			t.Fatal(err)
+		}
+		eventually(t, "c leads", time.Second, c.nodes["c"].group.Leads)
+		c.nodes["c"].must(deposit(id, "x", 1))
+	})
+}
+
+func TestReplay_SnapshotIsNoBacklog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, id := longLog(t, NewCores(2))
+		c.agree()
+		if err := c.nodes["c"].group.Snapshot(); err != nil {
+			t.Fatal(err)
+		}
+		c.close("c")
+		c.cores.replaying <- struct{}{} // another shard
+		c.open("c")
+		c.nodes["a"].must(deposit(id, "x", 1))
+		c.agree()
+	})
+}
