@@ -128,9 +128,8 @@ print_failures() {
 		cut -c 1-300 | sed -n 1,40p
 }
 
-# exit_if_interrupted ends main with the results so far if it has received a signal.
-exit_if_interrupted() {
-	[ -n "$interrupted" ] || return 0
+# exit_interrupted ends main with the results so far.
+exit_interrupted() {
 	rm -f "$output"
 	print_results
 	echo "== interrupted${RESUME:+; repeat the command to continue}"
@@ -167,10 +166,8 @@ main() {
 	while read -r name seconds; do
 		results[$name]="ok, $seconds s, in an earlier run"
 	done <"$progress"
-	# Bash can run a trap between the forks of a pipeline. To exit there would leave the step running.
-	trap 'interrupted=1' INT TERM
+	trap exit_interrupted INT TERM
 	for name in "${chosen[@]}"; do
-		exit_if_interrupted
 		number=$((number + 1))
 		began=$SECONDS
 		echo "== $number/${#chosen[@]} $name"
@@ -179,13 +176,16 @@ main() {
 			# Inside a condition, bash would ignore the errors of the step.
 			set +e
 			output=$(command mktemp)
+			# Bash can run a trap between the forks of a pipeline. To exit there would leave the step running.
+			trap 'interrupted=1' INT TERM
 			(
 				set -e
 				run_step "$name"
-			) 2>&1 | tee -i "$output"
+			) 2>&1 | (trap '' INT TERM && exec tee "$output")
 			status=${PIPESTATUS[0]}
+			trap exit_interrupted INT TERM
+			[ -z "$interrupted" ] || exit_interrupted
 			set -e
-			exit_if_interrupted
 			seconds=$((SECONDS - began))
 			if [ $status -eq 0 ]; then
 				results[$name]="ok, $seconds s"
