@@ -163,12 +163,12 @@ func TestArrivingPlayers(t *testing.T) {
 	seats := make([]*client.Player, players)
 	arrival := func(i int) error {
 		reach, err := transport.NewHTTPClient(transport.HTTPConfig{
-			Roots: roots, IdleTimeout: 20 * time.Second, PacketConn: func() (net.PacketConn, error) { return transport.ListenUDP("127.0.0.1:0") },
+			Roots: roots, PacketConn: func() (net.PacketConn, error) { return transport.ListenUDP("127.0.0.1:0") },
 		})
 		if err != nil {
 			return err
 		}
-		if clients[i], err = client.New(t.Context(), client.Config{Nodes: nodes, HTTP: farther{reach, addresses[1]}, Budget: 2 * time.Minute}); err != nil {
+		if clients[i], err = client.New(t.Context(), client.Config{Nodes: nodes, HTTP: farther{reach, addresses[1]}}); err != nil {
 			return err
 		}
 		seats[i] = clients[i].Player("token", "w")
