@@ -7,8 +7,9 @@ import (
 	"time"
 )
 
-// publicHandshakeTimeout is how long either side of a player's handshake waits for the other. It
-// is long because a handshake that is retried doubles the work of a busy node.
+// publicHandshakeTimeout is how long a node, or a client that dials a Link, waits for a handshake.
+// It is long because a handshake that is retried doubles the work of a busy node. An HTTP request
+// waits less, so that its caller can try another node.
 const publicHandshakeTimeout = 8 * time.Second
 
 var errClientLeft = errors.New("the client gave up while its handshake was queued")
@@ -41,7 +42,7 @@ func (q handshakeQueue) await() {
 	<-q
 }
 
-// admit waits for a client's turn. It fails if the client has left, or the handshake's timeout has
+// admit waits for a client's turn. It fails if a TCP client has left, or the handshake's timeout has
 // expired.
 func (q handshakeQueue) admit(hello *tls.ClientHelloInfo, timeout time.Duration) error {
 	start := time.Now()

@@ -5,12 +5,17 @@ import (
 	"crypto/tls"
 	"errors"
 	"io"
+	"math/rand/v2"
 	"net"
+	"net/http"
 	"runtime"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"github.com/edgereel/edgereel/transport/simnet"
 )
 
 // occupy makes an endpoint's public handshakes wait, as a crowd would, until release is called.
@@ -109,4 +114,34 @@ func TestHandshakeQueue_ProbesOfABusyNodeShareTheirHandshakes(t *testing.T) {
 	if c.hosts[host].spare != nil {
 		t.Error("the link did not take the probes' connection")
 	}
+}
+
+// The queue outlasts a request's QUIC dial, but not its TCP dial, which starts later.
+func TestHandshakeQueue_IsNotTakenForBlockedUDP(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network := simnet.New(simnet.Config{Rand: rand.New(rand.NewPCG(1, 2)), Default: simnet.Path{Delay: 5 * time.Millisecond}})
+		t.Cleanup(func() { network.Close() })
+		udp, err := network.ListenPacket("localhost", 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		ca, tcp := newTestCA(t, "test"), pipes{conns: make(chan net.Conn), closed: make(chan struct{})}
+		e, _ := servePublic(t, ca, udp, tcp, echo)
+		c := httpClient(t, ca, HTTPConfig{
+			IdleTimeout: time.Second, LookupHost: network.LookupHost, DialTCP: tcp.dial,
+			PacketConn: func() (net.PacketConn, error) { return network.ListenPacket("player", 1) },
+		})
+		time.AfterFunc(1200*time.Millisecond, occupy(t, e))
+		for _, want := range []int{2, 3} {
+			request, _ := http.NewRequestWithContext(testContext(t), http.MethodGet, "https://localhost:1/", nil)
+			response, err := c.RoundTrip(request)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if response.Body.Close(); response.ProtoMajor != want {
+				t.Errorf("got %s, want HTTP/%d", response.Proto, want)
+			}
+			<-time.After(10 * time.Second)
+		}
+	})
 }

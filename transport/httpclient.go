@@ -225,15 +225,20 @@ func rejected(err error) bool {
 }
 
 func (c *HTTPClient) overTCP(req *http.Request, host string, quicErr error) (*http.Response, error) {
-	var got atomic.Bool
-	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { got.Store(true) }}
+	var got, slow atomic.Bool
+	start := time.Now()
+	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) {
+		got.Store(true)
+		slow.Store(time.Since(start) > c.cfg.IdleTimeout/2)
+	}}
 	resp, err := c.tcp.RoundTrip(req.WithContext(httptrace.WithClientTrace(req.Context(), trace)))
 	if err != nil {
 		c.failedOverTCP(host)
 		return nil, &HTTPError{Sent: got.Load(), Err: errors.Join(fmt.Errorf("HTTPS request to %s: %w", req.URL.Host, err), quicErr)}
 	}
 	resp.Request = req
-	if quicErr != nil {
+	// A node that is slow over TCP too is busy, so the next request tries QUIC again.
+	if quicErr != nil && !slow.Load() {
 		c.answeredOverTCP(host)
 	}
 	return resp, nil

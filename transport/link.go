@@ -121,7 +121,7 @@ func (l *Link) Relieve() { l.client.relieve(l.addr) }
 // therefore grows even while a live node is still working on a response.
 func (l *Link) Received() uint64 { return l.conn.ConnectionStats().PacketsReceived }
 
-// MinRTT returns the shortest round-trip time, which excludes the time that packets were queued.
+// MinRTT returns the shortest round-trip time so far, which queueing has affected least.
 func (l *Link) MinRTT() time.Duration { return l.conn.ConnectionStats().MinRTT }
 
 // RTT returns the smoothed round-trip time.
