@@ -24,6 +24,15 @@ func (c *cluster) allTimers(t Timers) {
 	}
 }
 
+// distance sets how long packets travel between any two nodes.
+func (c *cluster) distance(delay time.Duration) {
+	for i, a := range c.names {
+		for _, b := range c.names[:i] {
+			c.net.SetLink(a, b, simnet.Path{Delay: delay, Jitter: delay / 5})
+		}
+	}
+}
+
 // apart lays all nodes as far from each other, with the timers that fit.
 func (c *cluster) apart(delay time.Duration) Timers {
 	timers := quick()
