@@ -1,14 +1,22 @@
 # Functions that .ci/run and .ci/long share. Each of them defines the array STEPS and
 # the function run_step, and then calls main.
 
+# run_installer COMMAND... first waits for the installers of other runs, because apt and npm
+# fail if two install at once. A server that the command starts does not inherit the lock.
+run_installer() {
+	local cache=${XDG_CACHE_HOME:-$HOME/.cache}/edgereel
+	mkdir -p "$cache"
+	flock --close "$cache/install.lock" "$@"
+}
+
 install_toolchains() {
-	sdk/install.sh all
-	sdk/install.sh newest client
-	deploy/prometheus/install.sh
-	deploy/vault/install.sh
-	internal/testkit/servers/install.sh
-	deploy/helm/install.sh
-	deploy/image/install.sh
+	run_installer sdk/install.sh all
+	run_installer sdk/install.sh newest client
+	run_installer deploy/prometheus/install.sh
+	run_installer deploy/vault/install.sh
+	run_installer internal/testkit/servers/install.sh
+	run_installer deploy/helm/install.sh
+	run_installer deploy/image/install.sh
 }
 
 # in_memory puts the tests' temporary files in /dev/shm until the step ends, if the

@@ -40,6 +40,17 @@ packages() {
   echo "installed: $*"
 }
 
+# node_packages DIRECTORY installs the packages of the directory's lock file, unless it has not
+# changed since the last time. "npm ci" first deletes node_modules, which a test may be using.
+node_packages() {
+  if [ "$1/node_modules/.package-lock.json" -nt "$1/package-lock.json" ]; then
+    echo "there already: $1/node_modules"
+  else
+    (cd "$1" && npm ci --ignore-scripts --silent)
+    echo "installed: $1/node_modules"
+  fi
+}
+
 # newest_rust installs Rust where the tests look for it. Delete the directory to upgrade.
 newest_rust() {
   folder=${XDG_CACHE_HOME:-$HOME/.cache}/edgereel/rust
@@ -84,20 +95,14 @@ for language in "$@"; do
     ;;
   assemblyscript)
     packages 'command -v node && command -v npm' nodejs npm
-    if [ -f "$here/assemblyscript/node_modules/assemblyscript/bin/asc.js" ]; then
-      echo "there already: assemblyscript in sdk/assemblyscript/node_modules"
-    else
-      (cd "$here/assemblyscript" && npm ci --ignore-scripts --silent)
-      echo "installed: assemblyscript into sdk/assemblyscript/node_modules"
-    fi
+    node_packages "$here/assemblyscript"
     node "$here/assemblyscript/node_modules/assemblyscript/bin/asc.js" --version
     ;;
   client)
     packages 'command -v node && command -v npm' nodejs npm
     packages 'command -v chromium' chromium
-    (cd "$here/client/typescript" && npm ci --ignore-scripts --silent)
-    (cd "$here/../web" && npm ci --ignore-scripts --silent)
-    echo "installed: the tools of sdk/client/typescript and web into their node_modules"
+    node_packages "$here/client/typescript"
+    node_packages "${here%/*}/web"
     ;;
   go)
     if ! command -v go >/dev/null; then

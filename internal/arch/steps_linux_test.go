@@ -99,3 +99,29 @@ func TestSteps_InterruptWaitsForSimulations(t *testing.T) {
 		t.Errorf("got %v and:\n%s", err, out)
 	}
 }
+
+// installerScript tries to take the lock while an installer runs, and again afterwards,
+// when a server that the installer started is still running.
+const installerScript = `set -euo pipefail
+source "$LIBRARY"
+try='flock --nonblock edgereel/install.lock echo free || echo locked'
+mkfifo stop
+run_installer bash -c "cat stop & $try"
+bash -c "$try"
+: >stop`
+
+func TestSteps_InstallerHoldsTheLockOnlyWhileItRuns(t *testing.T) {
+	if _, err := exec.LookPath("flock"); err != nil {
+		t.Skip(err)
+	}
+	library, err := filepath.Abs("../../.ci/steps.sh")
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), "bash", "-c", installerScript)
+	cmd.Dir = t.TempDir()
+	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "LIBRARY=" + library, "XDG_CACHE_HOME=" + cmd.Dir}
+	if out, err := cmd.CombinedOutput(); err != nil || string(out) != "locked\nfree\n" {
+		t.Errorf("got %v and:\n%s", err, out)
+	}
+}
