@@ -259,7 +259,8 @@ func (c launchCluster) testDemoAllowance(t *testing.T) {
 		returns(t, "", lobby.Launch, demo)
 	}
 	returns(t, "rate_limited", lobby.Launch, demo)
-	returns(t, "", lobby.Launch, realLaunch("lena", launchGame))
+	// A real launch commits, so it can meet an election. The allowance does not refill during the retries.
+	retried(t, lobby.Launch, realLaunch("lena", launchGame))
 }
 
 func (c launchCluster) testDemoAndFailover(t *testing.T) {
