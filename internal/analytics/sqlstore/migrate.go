@@ -3,6 +3,7 @@ package sqlstore
 import (
 	"context"
 	"embed"
+	"errors"
 	"fmt"
 	"strings"
 )
@@ -12,6 +13,18 @@ import (
 //
 //go:embed migrations/*.sql
 var migrations embed.FS
+
+var errNotMigrated = errors.New("the database had not been migrated when the report began")
+
+// checkMigrated refuses a snapshot that lacks a migration. PostgreSQL takes the snapshot before a
+// query waits for a migration's locks, and then shows it the new tables without their rows.
+func checkMigrated(version int) error {
+	files, err := migrations.ReadDir("migrations")
+	if err == nil && version < len(files) {
+		return errNotMigrated
+	}
+	return err
+}
 
 func migrate(ctx context.Context, tx dbTx) error {
 	files, err := migrations.ReadDir("migrations")

@@ -18,6 +18,8 @@ import (
 // errNoPartition means that a batch has the first row of a month.
 var errNoPartition = errors.New("a table has no partition for a day")
 
+var errPartitionDropped = errors.New("a partition was dropped while the report was being read")
+
 // partition holds the months from first up to but not including end. first is empty for the oldest rows.
 type partition struct{ table, first, end string }
 
@@ -182,4 +184,19 @@ func dropPartition(ctx context.Context, tx dbTx, table, month string) (bool, err
 	}
 	// Batches queue behind this statement, so it must not wait for a long query.
 	return true, tx.exec(ctx, "SET LOCAL lock_timeout = '1s'; DROP TABLE "+list[i].name())
+}
+
+// checkPartitions fails if a partition has been dropped since the snapshot was taken, because its
+// rows then disappear from the snapshot too. Call it after the query that reads the table.
+func checkPartitions(ctx context.Context, tx dbTx, table string) error {
+	if !tx.isPostgres() {
+		return nil
+	}
+	// pg_inherits is read from the snapshot, but the function returns NULL for a table that is gone now.
+	var dropped bool
+	err := scan(ctx, tx, "SELECT EXISTS (SELECT FROM pg_inherits WHERE inhparent = to_regclass($1) AND pg_table_is_visible(inhrelid) IS NULL)", []any{table}, &dropped)
+	if err == nil && dropped {
+		return errPartitionDropped
+	}
+	return err
 }

@@ -33,7 +33,12 @@ func (v *View) newestRounds(ctx context.Context, where *conditions, limit int) (
 	from := func(table string) string {
 		return "SELECT * FROM (SELECT " + roundColumns + " FROM " + table + where.clause() + newest + ") AS " + table
 	}
-	return selectRows[round](ctx, v.tx, from("rounds")+" UNION ALL "+from("open_rounds")+newest, where.args...)
+	rounds, err := selectRows[round](ctx, v.tx, from("rounds")+" UNION ALL "+from("open_rounds")+newest, where.args...)
+	if err != nil {
+		return nil, err
+	}
+	// Other reports notice missing details by comparing them with the totals, but a wallet has none.
+	return rounds, checkPartitions(ctx, v.tx, "rounds")
 }
 
 func parsePageToken(token string, ifEmpty int64) (int64, error) {

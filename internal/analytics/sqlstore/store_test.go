@@ -32,7 +32,7 @@ func TestPostgres(t *testing.T) {
 	testStore(t, database)
 	for name, test := range map[string]func(*testing.T, newDatabase){
 		"partitions": testPartitions, "users' objects": testUsersObjects, "linear rewind": testLinearRewind, "slow reports": testSlowReports,
-		"users' keys": testUsersKeys,
+		"users' keys": testUsersKeys, "report during a migration": testReportDuringMigration, "report during the retention": testReportDuringRetention,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, database) })
 	}

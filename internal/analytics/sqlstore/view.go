@@ -93,8 +93,10 @@ func (s *Store) view(ctx context.Context, tx dbTx) (*View, error) {
 	v := &View{tx: tx, nowMS: s.cfg.Now().UnixMilli(), watermarksMS: map[int64]int64{}}
 	var operator, cursor string
 	var shard, watermarkMS int64
-	err := tx.query(ctx, "SELECT revision, wallets, only_operator, details_from_day, escrow_after_day, shard, cursor, watermark_ms FROM store_state, cursors ORDER BY shard", nil,
-		[]any{&v.revision, &v.wallets, &operator, &v.detailsFromDay, &v.escrowAfterDay, &shard, &cursor, &watermarkMS}, func() {
+	var version int
+	err := tx.query(ctx, `SELECT (SELECT COUNT(*) FROM applied_migrations), revision, wallets, only_operator, details_from_day, escrow_after_day,
+		shard, cursor, watermark_ms FROM store_state, cursors ORDER BY shard`, nil,
+		[]any{&version, &v.revision, &v.wallets, &operator, &v.detailsFromDay, &v.escrowAfterDay, &shard, &cursor, &watermarkMS}, func() {
 			v.cursors, v.watermarksMS[shard] = v.cursors+" "+cursor, watermarkMS
 		})
 	if err != nil {
@@ -102,6 +104,9 @@ func (s *Store) view(ctx context.Context, tx dbTx) (*View, error) {
 	}
 	if len(v.watermarksMS) == 0 {
 		return nil, errors.New("the database has no shards yet")
+	}
+	if err := checkMigrated(version); err != nil {
+		return nil, err
 	}
 	if err := s.checkOperator(operator); err != nil {
 		return nil, err
