@@ -62,7 +62,7 @@ func TestRestore_RepeatsAnErasure(t *testing.T) {
 	if got := c.open(boris, "ap"); got != second || got == first {
 		t.Errorf("%s had %s and then %s, and now has %s", boris, first, second, got)
 	}
-	if res := must(c.Withdraw(t.Context(), payout))(t); res.GetRepeat() || res.GetBalanceMinor() != 0 {
+	if res := must(c.Withdraw(t.Context(), payout))(t); res.GetPosition().GetEpoch() != 2 || res.GetBalanceMinor() != 0 {
 		t.Errorf("the undone payout was repeated as %v", res)
 	}
 	c.run("ledger", "verify")

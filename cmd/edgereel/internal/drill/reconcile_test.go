@@ -138,10 +138,15 @@ func (c *cluster) rebook(p restore.UndonePayment) {
 	if p.Reverses != "" {
 		args = append(args, "--original="+p.Reverses)
 	}
-	for _, want := range []bool{false, true} {
-		if runJSON[struct{ Repeat bool }](c.t, 0, args...).Repeat != want {
-			c.t.Errorf("%+v: want repeat to be %t", p, want)
-		}
+	// A slow first call is hedged and can be marked as a repeat too, so only its position tells.
+	type booking struct {
+		Repeat   bool
+		ShardSeq uint64 `json:"shard_seq"`
+	}
+	head := c.show(p.Wallet).GetPosition().GetShardSeq()
+	first, again := runJSON[booking](c.t, 0, args...), runJSON[booking](c.t, 0, args...)
+	if first.ShardSeq <= head || again != (booking{true, first.ShardSeq}) {
+		c.t.Errorf("%+v: after the sequence %d, the first call gave %+v and the second %+v", p, head, first, again)
 	}
 }
 

@@ -112,7 +112,7 @@ func testPointInTime(t *testing.T, l lost) {
 	if check(t, json.Unmarshal([]byte(c.run("games", "--json")), &games)); len(games) != 1 || games[0].Enabled {
 		t.Errorf("the stopped game: %+v", games)
 	}
-	if !c.deposit(l.wallets[anna], "bank-transfer-1", 10).GetRepeat() || c.deposit(l.wallets["late-player-0"], "last-0", 7).GetRepeat() {
+	if !c.deposit(l.wallets[anna], "bank-transfer-1", 10).GetRepeat() || c.deposit(l.wallets["late-player-0"], "last-0", 7).GetPosition().GetEpoch() != r.Restored.Epoch {
 		t.Error("a restored deposit must be a retry, and an undone one must be booked again")
 	}
 	for _, approver := range []string{"ann", "ben"} {
