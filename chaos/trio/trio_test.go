@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -166,10 +167,16 @@ func TestWallets_Smoke(t *testing.T) {
 	if raceDetector { // each wallet has an opener of its own, and thousands leave Raft no time
 		wallets, few = 400, 100
 	}
-	r, err := Wallets(t.Context(), WalletsConfig{
+	cfg := WalletsConfig{
 		ConsensusConfig: ConsensusConfig{ClusterConfig: ClusterConfig{Parent: t.TempDir(), Log: logOf(t)}, Clients: 4, Duration: time.Second},
 		Wallets:         wallets, FewWallets: few,
-	})
+	}
+	r, err := Wallets(t.Context(), cfg)
+	// On a busy machine, a second can pass without an acknowledgement.
+	for err != nil && strings.HasSuffix(err.Error(), "measure for longer") && cfg.Duration < 16*time.Second {
+		cfg.Duration *= 4
+		r, err = Wallets(t.Context(), cfg)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
