@@ -112,8 +112,9 @@ func testPointInTime(t *testing.T, l lost) {
 	if check(t, json.Unmarshal([]byte(c.run("games", "--json")), &games)); len(games) != 1 || games[0].Enabled {
 		t.Errorf("the stopped game: %+v", games)
 	}
-	if !c.deposit(l.wallets[anna], "bank-transfer-1", 10).GetRepeat() || c.deposit(l.wallets["late-player-0"], "last-0", 7).GetPosition().GetEpoch() != r.Restored.Epoch {
-		t.Error("a restored deposit must be a retry, and an undone one must be booked again")
+	kept, rebooked := c.deposit(l.wallets[anna], "bank-transfer-1", 10), c.deposit(l.wallets["late-player-0"], "last-0", 7)
+	if !kept.GetRepeat() || kept.GetPosition().GetEpoch() != 1 || rebooked.GetPosition().GetEpoch() != r.Restored.Epoch {
+		t.Errorf("a restored deposit must be a retry in its own epoch, and an undone one must be booked again: got %v and %v", kept, rebooked)
 	}
 	for _, approver := range []string{"ann", "ben"} {
 		c.run("round", "resolve", l.openRound, "--as", "refund", "--person", approver, "--reason", "restore")
