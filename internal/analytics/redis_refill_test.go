@@ -7,43 +7,59 @@ import (
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9"
+	"github.com/gomodule/redigo/redis"
 
 	"github.com/edgereel/edgereel/internal/analytics"
+	"github.com/edgereel/edgereel/internal/analytics/redisclient"
 	"github.com/edgereel/edgereel/internal/analytics/redissink"
 	"github.com/edgereel/edgereel/internal/testkit/servers"
 )
 
-func connectRedis(t *testing.T, url string) *redis.Client {
+func connectRedis(t *testing.T, url string) *redisclient.Client {
 	t.Helper()
-	client, err := redissink.Connect(url)
+	client, err := redisclient.New(url)
 	check(t, err)
 	t.Cleanup(func() { client.Close() })
 	return client
 }
 
-func streamEvents(t *testing.T, server *redis.Client) (events []*event) {
+func redisDo(t *testing.T, server *redisclient.Client, command ...any) any {
 	t.Helper()
-	entries, err := server.XRange(t.Context(), "events", "-", "+").Result()
+	reply, err := server.Do(t.Context(), command[0].(string), command[1:]...)
 	check(t, err)
-	for _, entry := range entries {
-		events = append(events, parseEvent(t, []byte(entry.Values["event"].(string))))
+	return reply
+}
+
+func streamEntries(t *testing.T, server *redisclient.Client) (entries []map[string]string) {
+	t.Helper()
+	for _, entry := range redisDo(t, server, "XRANGE", "events", "-", "+").([]any) {
+		fields, err := redis.StringMap(entry.([]any)[1], nil)
+		check(t, err)
+		entries = append(entries, fields)
+	}
+	return entries
+}
+
+func streamEvents(t *testing.T, server *redisclient.Client) (events []*event) {
+	t.Helper()
+	for _, entry := range streamEntries(t, server) {
+		events = append(events, parseEvent(t, []byte(entry["event"])))
 	}
 	return events
 }
 
 func TestRedis_Refill(t *testing.T) {
 	url := servers.Redis(t).URL
-	run := func(name string, test func(t *testing.T, l *ledger, server *redis.Client, p analytics.Pipeline)) {
+	run := func(name string, test func(t *testing.T, l *ledger, server *redisclient.Client, p analytics.Pipeline)) {
 		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
 				l, server := newLedger(2), connectRedis(t, url)
-				check(t, server.FlushAll(t.Context()).Err())
+				redisDo(t, server, "FLUSHALL")
 				test(t, l, server, analytics.Pipeline{Name: "redis", Feed: l, Sink: &redissink.Sink{Client: server, Stream: "events", MaxLength: 160}})
 			})
 		})
 	}
-	run("only what the stream keeps", func(t *testing.T, l *ledger, server *redis.Client, p analytics.Pipeline) {
+	run("only what the stream keeps", func(t *testing.T, l *ledger, server *redisclient.Client, p analytics.Pipeline) {
 		service, stop := start(t, p)
 		defer stop()
 		pause(t, time.Minute)
@@ -56,7 +72,7 @@ func TestRedis_Refill(t *testing.T) {
 			}
 			l.add(1, make([]string, 18)...)
 		}
-		check(t, server.FlushAll(t.Context()).Err())
+		redisDo(t, server, "FLUSHALL")
 		l.change(func() { l.down = false })
 		pause(t, 2*time.Minute)
 		stored, status := idsOf(streamEvents(t, server)), service.Status()
@@ -70,7 +86,7 @@ func TestRedis_Refill(t *testing.T) {
 			t.Errorf("the status does not show the refill: %+v", status)
 		}
 	})
-	run("not before the pruned records", func(t *testing.T, l *ledger, server *redis.Client, p analytics.Pipeline) {
+	run("not before the pruned records", func(t *testing.T, l *ledger, server *redisclient.Client, p analytics.Pipeline) {
 		ids := l.add(1, deposits(300)...)
 		l.add(2, make([]string, 3000)...)
 		l.change(func() { l.now.shards[0].prunedTo = 201 })
@@ -81,7 +97,7 @@ func TestRedis_Refill(t *testing.T) {
 			t.Errorf("the status is %+v", service.Status())
 		}
 	})
-	run("from_head, and repeated loss", func(t *testing.T, l *ledger, server *redis.Client, p analytics.Pipeline) {
+	run("from_head, and repeated loss", func(t *testing.T, l *ledger, server *redisclient.Client, p analytics.Pipeline) {
 		l.add(1, deposits(5)...)
 		p.FromHead = true
 		service, stop := start(t, p)
@@ -95,13 +111,13 @@ func TestRedis_Refill(t *testing.T) {
 			if status := service.Status(); status.OK != (losses < 3) || strings.Contains(status.Sinks[0].Error, "lost its data") == status.OK {
 				t.Errorf("after %d losses: %+v", losses, status)
 			}
-			check(t, server.FlushAll(t.Context()).Err())
+			redisDo(t, server, "FLUSHALL")
 		}
 		if pause(t, 15*time.Minute); !service.Status().OK {
 			t.Errorf("long after the last loss: %+v", service.Status())
 		}
 	})
-	run("from_head, and a loss after the start is pruned", func(t *testing.T, l *ledger, server *redis.Client, p analytics.Pipeline) {
+	run("from_head, and a loss after the start is pruned", func(t *testing.T, l *ledger, server *redisclient.Client, p analytics.Pipeline) {
 		p.FromHead = true
 		service, stop := start(t, p)
 		defer stop()
@@ -109,7 +125,7 @@ func TestRedis_Refill(t *testing.T) {
 		ids := l.add(1, deposits(5)...)
 		pause(t, time.Minute)
 		l.change(func() { l.now.shards[0].prunedTo = 4 })
-		check(t, server.FlushAll(t.Context()).Err())
+		redisDo(t, server, "FLUSHALL")
 		pause(t, 2*time.Minute)
 		events := streamEvents(t, server)
 		if status := service.Status(); !status.OK || len(events) == 0 || events[0].GetKind() != "gap" {
@@ -117,26 +133,27 @@ func TestRedis_Refill(t *testing.T) {
 		}
 		wantIDs(t, "the stream after the gap", idsOf(events[1:]), ids[3:])
 	})
-	run("a stream of v0.3.0 continues", func(t *testing.T, l *ledger, server *redis.Client, p analytics.Pipeline) {
+	run("a stream of v0.3.0 continues", func(t *testing.T, l *ledger, server *redisclient.Client, p analytics.Pipeline) {
 		ids := slices.Concat(l.add(1, deposits(3)...), l.add(2, "block"))
-		check(t, server.XAdd(t.Context(), &redis.XAddArgs{Stream: "events", Values: []string{"event", `{"id":"` + ids[0] + `"}`}}).Err())
-		check(t, server.HSet(t.Context(), "{events}:cursors", "filled", 1, "1", "1:1:2:"+ids[0]).Err())
+		redisDo(t, server, "XADD", "events", "*", "event", `{"id":"`+ids[0]+`"}`)
+		redisDo(t, server, "HSET", "{events}:cursors", "filled", 1, "1", "1:1:2:"+ids[0])
 		p.FromHead = true
 		_, stop := start(t, p)
 		defer stop()
 		pause(t, time.Minute)
 		wantIDs(t, "the stream", sorted(idsOf(streamEvents(t, server))), sorted(ids))
 	})
-	run("a full server is trimmed", func(t *testing.T, l *ledger, server *redis.Client, p analytics.Pipeline) {
+	run("a full server is trimmed", func(t *testing.T, l *ledger, server *redisclient.Client, p analytics.Pipeline) {
 		sink := p.Sink.(*redissink.Sink)
 		sink.MaxLength = 10_000
 		_, stop := start(t, p)
 		l.add(1, deposits(3000)...)
 		pause(t, time.Minute)
 		stop()
-		used, err := strconv.Atoi(server.InfoMap(t.Context(), "memory").Item("Memory", "used_memory"))
+		_, info, _ := strings.Cut(string(redisDo(t, server, "INFO", "memory").([]byte)), "used_memory:")
+		used, err := strconv.Atoi(strings.Fields(info)[0])
 		check(t, err)
-		check(t, server.ConfigSet(t.Context(), "maxmemory", strconv.Itoa(used-500_000)).Err())
+		redisDo(t, server, "CONFIG", "SET", "maxmemory", strconv.Itoa(used-500_000))
 		last := l.add(1, "block")[0]
 		for _, sink.MaxLength = range []int64{10_000, 100} {
 			service, stop := start(t, p)

@@ -6,17 +6,13 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/redis/go-redis/v9"
-
 	"github.com/edgereel/edgereel/internal/analytics"
 	"github.com/edgereel/edgereel/internal/analytics/redissink"
 	"github.com/edgereel/edgereel/internal/testkit/servers"
 )
 
 func TestRedis(t *testing.T) {
-	server, err := redissink.Connect(servers.Redis(t).URL)
-	check(t, err)
-	defer server.Close()
+	server := connectRedis(t, servers.Redis(t).URL)
 	ctx, sink := t.Context(), &redissink.Sink{Client: server, Stream: "events", MaxLength: 1000}
 	// fill runs two instances, and returns the stream's ids with "rewind" for a rewind.
 	fill := func(h history) (ids []string) {
@@ -33,11 +29,11 @@ func TestRedis(t *testing.T) {
 			})
 		}
 		instances.Wait()
-		for _, entry := range server.XRange(ctx, "events", "-", "+").Val() {
-			if entry.Values["kind"] == "rewind" {
-				entry.Values["id"] = "rewind"
+		for _, entry := range streamEntries(t, server) {
+			if entry["kind"] == "rewind" {
+				entry["id"] = "rewind"
 			}
-			ids = append(ids, entry.Values["id"].(string))
+			ids = append(ids, entry["id"])
 		}
 		return ids
 	}
@@ -49,7 +45,7 @@ func TestRedis(t *testing.T) {
 	a := newHistory(100)
 	wantIDs(t, "the stream", fill(a), a.ids())
 	for _, loss := range [][]any{{"FLUSHALL"}, {"DEL", "events"}, {"DEL", "{events}:cursors"}} {
-		check(t, server.Do(ctx, loss...).Err())
+		redisDo(t, server, loss...)
 		wantIDs(t, "the refilled stream", fill(a), a.ids())
 	}
 	b := a.restored(90, "b", 95)
@@ -58,13 +54,13 @@ func TestRedis(t *testing.T) {
 	large := newHistory(4096)
 	large.batchSize, sink.Stream = 4096, "large"
 	check(t, large.copyTo(ctx, sink))
-	if n := server.XLen(ctx, "large").Val(); n < 1000 || n > 1200 {
+	if n := redisDo(t, server, "XLEN", "large").(int64); n < 1000 || n > 1200 {
 		t.Errorf("the stream has %d entries, want about 1000", n)
 	}
 
 	sink.Stream = "orders"
-	check(t, server.XAdd(ctx, &redis.XAddArgs{Stream: "orders", Values: []string{"order", "1"}}).Err())
-	if err := a.copyTo(ctx, sink); err == nil || server.XLen(ctx, "orders").Val() != 1 {
+	redisDo(t, server, "XADD", "orders", "*", "order", "1")
+	if err := a.copyTo(ctx, sink); err == nil || redisDo(t, server, "XLEN", "orders").(int64) != 1 {
 		t.Errorf("the sink changed another program's stream: %v", err)
 	}
 }

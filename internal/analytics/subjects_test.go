@@ -133,14 +133,14 @@ func redisSubject(t *testing.T, f *faults, server *servers.Server) func(*testing
 	proxy := faultyProxy(t, f, server.URL)
 	return func(t *testing.T, _ *ledger) subject {
 		direct := connectRedis(t, server.URL)
-		check(t, direct.FlushAll(t.Context()).Err())
+		redisDo(t, direct, "FLUSHALL")
 		return subject{
 			open: func(*atomic.Bool) (analytics.Sink, func()) {
 				client := connectRedis(t, proxy.String())
 				return &redissink.Sink{Client: client, Stream: "events", MaxLength: 10_000}, func() { client.Close() }
 			},
 			lose: func(rng *rand.Rand) {
-				check(t, direct.Do(t.Context(), [][]any{{"FLUSHALL"}, {"DEL", "events"}, {"DEL", "{events}:cursors"}}[rng.IntN(3)]...).Err())
+				redisDo(t, direct, [][]any{{"FLUSHALL"}, {"DEL", "events"}, {"DEL", "{events}:cursors"}}[rng.IntN(3)]...)
 			},
 			verify: func(want []*event) {
 				reader := consumer{notices: map[string]bool{}}

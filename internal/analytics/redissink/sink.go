@@ -8,33 +8,20 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/redis/go-redis/v9"
-	"github.com/redis/go-redis/v9/logging"
+	"github.com/gomodule/redigo/redis"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/analytics"
+	"github.com/edgereel/edgereel/internal/analytics/redisclient"
 )
-
-// The library would print failures to standard error, which the service already logs.
-func init() { logging.Disable() }
 
 // Sink implements analytics.Sink, analytics.Starting and analytics.Capped.
 type Sink struct {
-	Client *redis.Client
+	Client *redisclient.Client
 	Stream string
 	// MaxLength is the approximate number of entries that the stream keeps.
 	MaxLength int64
-}
-
-// Connect returns a client for a redis:// or rediss:// URL. It does not contact the server.
-func Connect(url string) (*redis.Client, error) {
-	options, err := redis.ParseURL(url)
-	if err != nil { // the error may quote the password
-		return nil, errors.New("it must have the form redis://[USER:PASSWORD@]HOST:PORT[/DATABASE], or rediss:// for TLS")
-	}
-	options.ContextTimeoutEnabled = true
-	return redis.NewClient(options), nil
 }
 
 // cursorsKey names the hash of cursors, which is in the same hash slot as the stream.
@@ -46,32 +33,34 @@ func (s *Sink) cursorsKey() string {
 }
 
 // Prepare implements analytics.Sink.
-func (s *Sink) Prepare(ctx context.Context, _ []uint32) error { return s.Client.Ping(ctx).Err() }
+func (s *Sink) Prepare(ctx context.Context, _ []uint32) error {
+	_, err := s.Client.Do(ctx, "PING")
+	return err
+}
 
 // Capacity implements analytics.Capped.
 func (s *Sink) Capacity() uint64 { return uint64(s.MaxLength) }
 
 // ClaimScope implements analytics.Scoped. It reads first, because a full server refuses HSETNX.
 func (s *Sink) ClaimScope(ctx context.Context, scope string) (string, error) {
-	if stored, err := s.Client.HGet(ctx, s.cursorsKey(), "scope").Result(); !errors.Is(err, redis.Nil) {
+	if stored, err := redis.String(s.Client.Do(ctx, "HGET", s.cursorsKey(), "scope")); !errors.Is(err, redis.ErrNil) {
 		return stored, err
 	}
-	if claimed, err := s.Client.HSetNX(ctx, s.cursorsKey(), "scope", scope).Result(); claimed || err != nil {
+	if claimed, err := redis.Bool(s.Client.Do(ctx, "HSETNX", s.cursorsKey(), "scope", scope)); claimed || err != nil {
 		return scope, err
 	}
-	return s.Client.HGet(ctx, s.cursorsKey(), "scope").Result()
+	return redis.String(s.Client.Do(ctx, "HGET", s.cursorsKey(), "scope"))
 }
 
 // read returns a field of the hash, or "". The hash of v0.3.0 has "filled", but no "starts".
 func (s *Sink) read(ctx context.Context, field string) (string, error) {
-	values, err := s.Client.HMGet(ctx, s.cursorsKey(), "starts", "filled", field).Result()
+	values, err := redis.ByteSlices(s.Client.Do(ctx, "HMGET", s.cursorsKey(), "starts", "filled", field))
 	if err != nil {
 		return "", err
 	} else if values[0] == nil && values[1] == nil {
 		return "", analytics.ErrEmpty
 	}
-	text, _ := values[2].(string)
-	return text, nil
+	return string(values[2]), nil
 }
 
 // Starts implements analytics.Starting.
@@ -111,7 +100,7 @@ if not filled and redis.call('XLEN', stream) > 0 then
 end
 `
 
-var startStream = redis.NewScript(prologue + `
+var startStream = redis.NewScript(2, prologue+`
 if not started then
   redis.call('HSET', cursors, unpack(ARGV))
 end
@@ -120,18 +109,18 @@ return 1
 
 // Start implements analytics.Starting.
 func (s *Sink) Start(ctx context.Context, cursors []*edgereelv1.Cursor) error {
-	args := []any{"starts", analytics.FormatStarts(cursors)}
+	args := []any{s.Stream, s.cursorsKey(), "starts", analytics.FormatStarts(cursors)}
 	for _, c := range cursors {
 		args = append(args, c.GetShard(), api.FormatCursor(c))
 	}
-	if err := startStream.Run(ctx, s.Client, []string{s.Stream, s.cursorsKey()}, args...).Err(); err != nil {
+	if _, err := s.Client.Run(ctx, startStream, args...); err != nil {
 		return fmt.Errorf("start stream %s: %w", s.Stream, err)
 	}
 	return nil
 }
 
 // appendBatch compares the cursor, appends the events and stores the new cursor.
-var appendBatch = redis.NewScript(prologue + `
+var appendBatch = redis.NewScript(2, prologue+`
 local shard, beginning, from, to, max_length = unpack(ARGV, 1, 5)
 if not started or (redis.call('HGET', cursors, shard) or beginning) ~= from then
   return 0
@@ -149,7 +138,7 @@ return 1
 // Write implements analytics.Sink.
 func (s *Sink) Write(ctx context.Context, batch analytics.Batch) error {
 	shard := batch.From.GetShard()
-	args := []any{shard, api.FormatCursor(&edgereelv1.Cursor{Shard: shard}), api.FormatCursor(batch.From), api.FormatCursor(batch.GetCursor()), s.MaxLength}
+	args := []any{s.Stream, s.cursorsKey(), shard, api.FormatCursor(&edgereelv1.Cursor{Shard: shard}), api.FormatCursor(batch.From), api.FormatCursor(batch.GetCursor()), s.MaxLength}
 	for _, e := range batch.Messages() {
 		text, err := analytics.EventJSON(e)
 		if err != nil {
@@ -157,10 +146,10 @@ func (s *Sink) Write(ctx context.Context, batch analytics.Batch) error {
 		}
 		args = append(args, e.GetId(), e.GetKind(), e.GetOperator(), []byte(text))
 	}
-	written, err := appendBatch.Run(ctx, s.Client, []string{s.Stream, s.cursorsKey()}, args...).Bool()
+	written, err := redis.Bool(s.Client.Run(ctx, appendBatch, args...))
 	if err != nil && strings.Contains(err.Error(), "OOM ") {
 		if err = s.trim(ctx); err == nil {
-			written, err = appendBatch.Run(ctx, s.Client, []string{s.Stream, s.cursorsKey()}, args...).Bool()
+			written, err = redis.Bool(s.Client.Run(ctx, appendBatch, args...))
 		}
 	}
 	if err != nil {
@@ -175,7 +164,7 @@ func (s *Sink) Write(ctx context.Context, batch analytics.Batch) error {
 // part of appendBatch, because the server ignores its memory limit once a script has written.
 func (s *Sink) trim(ctx context.Context) error {
 	for {
-		if dropped, err := s.Client.XTrimMaxLenApprox(ctx, s.Stream, s.MaxLength, 0).Result(); err != nil || dropped == 0 {
+		if dropped, err := redis.Int64(s.Client.Do(ctx, "XTRIM", s.Stream, "MAXLEN", "~", s.MaxLength)); err != nil || dropped == 0 {
 			return err
 		}
 	}

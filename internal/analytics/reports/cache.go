@@ -34,7 +34,10 @@ func lifetime(coverage *edgereelv1.ReportCoverage) time.Duration {
 
 type memoryCache struct{ entries *otter.Cache[string, []byte] }
 
-// NewMemoryCache returns a Cache that holds at most 64 MiB.
+// NewMemoryCache returns a Cache that holds at most 64 MiB. Inlining it would compile
+// otter's generic code again in the caller's package, which takes seconds.
+//
+//go:noinline
 func NewMemoryCache() Cache {
 	return memoryCache{otter.Must(&otter.Options[string, []byte]{
 		MaximumWeight: memoryCacheBytes,

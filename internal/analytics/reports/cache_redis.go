@@ -7,11 +7,14 @@ import (
 	"crypto/hkdf"
 	"crypto/sha256"
 	"errors"
+	"fmt"
 	"log/slog"
 	"sync/atomic"
 	"time"
 
-	"github.com/redis/go-redis/v9"
+	"github.com/gomodule/redigo/redis"
+
+	"github.com/edgereel/edgereel/internal/analytics/redisclient"
 )
 
 const (
@@ -24,7 +27,7 @@ const (
 // RedisCache is a Cache that instances share. Its values are encrypted, because the consumers
 // of the event streams may use the same server and must not be able to read or alter reports.
 type RedisCache struct {
-	client   *redis.Client
+	client   *redisclient.Client
 	aead     cipher.AEAD
 	logger   *slog.Logger
 	timeout  time.Duration
@@ -33,12 +36,10 @@ type RedisCache struct {
 
 // NewRedisCache returns a cache in the Redis or Valkey server at a URL. It does not connect.
 func NewRedisCache(url, secret string, logger *slog.Logger) (*RedisCache, error) {
-	options, err := redis.ParseURL(url)
+	client, err := redisclient.New(url)
 	if err != nil {
-		// The parser's error can contain the password.
-		return nil, errors.New("the cache's URL is not valid; write redis://[USER:PASSWORD@]HOST:PORT, or rediss:// for TLS")
+		return nil, fmt.Errorf("the cache's URL is not valid: %w", err)
 	}
-	options.ContextTimeoutEnabled, options.MaxRetries, options.DialerRetries = true, -1, 1
 	key, err := hkdf.Key(sha256.New, []byte(secret), nil, "edgereel-report-cache", 32)
 	if err != nil {
 		return nil, err
@@ -51,7 +52,7 @@ func NewRedisCache(url, secret string, logger *slog.Logger) (*RedisCache, error)
 	if err != nil {
 		return nil, err
 	}
-	return &RedisCache{client: redis.NewClient(options), aead: aead, logger: logger, timeout: redisTimeout}, nil
+	return &RedisCache{client: client, aead: aead, logger: logger, timeout: redisTimeout}, nil
 }
 
 // Close closes the connections.
@@ -61,7 +62,7 @@ func (c *RedisCache) Close() error { return c.client.Close() }
 func (c *RedisCache) Get(ctx context.Context, key string) ([]byte, bool) {
 	var sealed []byte
 	c.try(ctx, func(ctx context.Context) (err error) {
-		sealed, err = c.client.Get(ctx, redisPrefix+key).Bytes()
+		sealed, err = redis.Bytes(c.client.Do(ctx, "GET", redisPrefix+key))
 		return err
 	})
 	value, err := c.aead.Open(nil, nil, sealed, []byte(key))
@@ -71,7 +72,8 @@ func (c *RedisCache) Get(ctx context.Context, key string) ([]byte, bool) {
 // Set implements Cache.
 func (c *RedisCache) Set(ctx context.Context, key string, value []byte, useful time.Duration) {
 	c.try(ctx, func(ctx context.Context) error {
-		return c.client.Set(ctx, redisPrefix+key, c.aead.Seal(nil, nil, value, []byte(key)), useful).Err() //nolint:gosec // this AEAD generates its own nonces
+		_, err := c.client.Do(ctx, "SET", redisPrefix+key, c.aead.Seal(nil, nil, value, []byte(key)), "PX", useful.Milliseconds()) //nolint:gosec // this AEAD generates its own nonces
+		return err
 	})
 }
 
@@ -81,7 +83,7 @@ func (c *RedisCache) try(ctx context.Context, call func(context.Context) error) 
 	}
 	limited, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
-	if err := call(limited); err != nil && !errors.Is(err, redis.Nil) && ctx.Err() == nil {
+	if err := call(limited); err != nil && !errors.Is(err, redis.ErrNil) && ctx.Err() == nil {
 		c.failedAt.Store(new(time.Now()))
 		c.logger.WarnContext(ctx, "the report cache is unavailable, so reports come from the database", "error", err)
 	}

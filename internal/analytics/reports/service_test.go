@@ -153,14 +153,22 @@ func TestRedisCache(t *testing.T) {
 	f.checkCache()
 
 	f.wantTurnover(everyone, "today", 200, computed)
-	for _, key := range cache.client.Keys(t.Context(), "*").Val() {
-		if strings.Contains(cache.client.Get(t.Context(), key).Val(), "\x03EUR") || cache.client.TTL(t.Context(), key).Val() == -1 {
+	do := func(command string, args ...any) any {
+		reply, err := cache.client.Do(t.Context(), command, args...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return reply
+	}
+	for _, key := range do("KEYS", "*").([]any) {
+		value, _ := do("GET", key).([]byte) // it may have expired
+		if strings.Contains(string(value), "\x03EUR") || do("TTL", key) == int64(-1) {
 			t.Errorf("%s is readable or never expires", key)
 		}
-		cache.client.Set(t.Context(), key, "", 0) // the encoding of an empty report
+		do("SET", key, "") // the encoding of an empty report
 	}
 	f.wantTurnover(everyone, "today", 200, computed)
-	cache.client.FlushAll(t.Context())
+	do("FLUSHALL")
 	f.wantTurnover(everyone, "today", 200, computed)
 	f.wantTurnover(everyone, "today", 200, cached)
 	server.Stop()

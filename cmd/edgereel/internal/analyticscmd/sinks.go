@@ -8,6 +8,7 @@ import (
 
 	"github.com/edgereel/edgereel/internal/analytics"
 	"github.com/edgereel/edgereel/internal/analytics/parquetsink"
+	"github.com/edgereel/edgereel/internal/analytics/redisclient"
 	"github.com/edgereel/edgereel/internal/analytics/redissink"
 	"github.com/edgereel/edgereel/internal/analytics/settings"
 	"github.com/edgereel/edgereel/internal/analytics/webhook"
@@ -75,7 +76,7 @@ func (in *instance) openRedis() error {
 	if err != nil {
 		return fmt.Errorf("redis.url: %w", err)
 	}
-	server, err := redissink.Connect(url)
+	server, err := redisclient.New(url)
 	if err != nil {
 		return fmt.Errorf("redis.url: %w", err)
 	}
