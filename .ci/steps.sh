@@ -1,13 +1,31 @@
 # Functions that .ci/run and .ci/long share. Each of them defines the array STEPS and
 # the function run_step, and then calls main.
 
+# A missing tool fails a test instead of skipping it. With -trimpath, all clones share one
+# build cache. The linter runs the analyzers that "go test" would repeat.
+export CI=true EDGEREEL_TOOLCHAINS=required GOTOOLCHAIN=local GOFLAGS="${GOFLAGS:--buildvcs=false} -trimpath -vet=off"
+
+# .ci/run runs the race detector on these directories and on these tests of consensus, which
+# are the path of a request and a node's background work. .ci/long covers the rest.
+RACE_DIRECTORIES='client|node/(gateway|leader|router|internal/.*)|transport/(play|raftnet)'
+RACE_CONSENSUS_TESTS='^Test(Pipeline|WalletQueues|Machine|Guard)_'
+
+# packages DIRECTORIES [EXCEPT] prints the root module's packages that have tests and whose
+# directories match the first regular expression but not the second.
+packages() {
+	go list -f '{{if or .TestGoFiles .XTestGoFiles}}.{{slice .ImportPath (len .Module.Path)}}{{end}}' ./... |
+		grep -xE "\./($1)" | grep -vxE "\./(${2:-})"
+}
+
+# cache_dir creates and prints the directory for what outlasts a clone.
+cache_dir() {
+	local dir=${XDG_CACHE_HOME:-$HOME/.cache}/edgereel
+	mkdir -p "$dir" && echo "$dir"
+}
+
 # run_installer COMMAND... first waits for the installers of other runs, because apt and npm
 # fail if two install at once. A server that the command starts does not inherit the lock.
-run_installer() {
-	local cache=${XDG_CACHE_HOME:-$HOME/.cache}/edgereel
-	mkdir -p "$cache"
-	flock --close "$cache/install.lock" "$@"
-}
+run_installer() { flock --close "$(cache_dir)/install.lock" "$@"; }
 
 install_toolchains() {
 	run_installer sdk/install.sh all
@@ -19,29 +37,59 @@ install_toolchains() {
 	run_installer deploy/image/install.sh
 }
 
-# in_memory puts the tests' temporary files in /dev/shm until the step ends, if the
-# machine has plenty of memory. The tests then do not wait for a disk. The compiler, the
-# linker and the tests also collect garbage less often.
-in_memory() {
-	local room limit dir
-	room=$(df -k --output=avail /dev/shm 2>/dev/null | tail -n 1) || return 0
+# has_spare_memory succeeds if the machine has memory to trade for time.
+has_spare_memory() {
+	local limit
 	limit=$(cat /sys/fs/cgroup/memory.max 2>/dev/null) || limit=max
-	if [ "${room:-0}" -lt $((8 << 20)) ] || [ "$(awk '/^MemAvailable/ {print $2}' /proc/meminfo)" -lt $((12 << 20)) ] ||
-		{ [ "$limit" != max ] && [ "$limit" -lt $((16 << 30)) ]; }; then
-		return 0
-	fi
-	export GOGC=300
+	[ -r /proc/meminfo ] && [ "$(awk '/^MemAvailable/ {print $2}' /proc/meminfo)" -ge $((12 << 20)) ] &&
+		{ [ "$limit" = max ] || [ "$limit" -ge $((16 << 30)) ]; }
+}
+
+# collect_less makes Go programs, including the compiler, collect garbage less often until the step ends.
+collect_less() { ! has_spare_memory || export GOGC=300; }
+
+# in_memory is collect_less, and also puts the tests' temporary files in /dev/shm, so that
+# the tests do not wait for a disk. Build output stays on disk because of its size.
+in_memory() {
+	local room dir wrapper
+	collect_less
+	room=$(df -k --output=avail /dev/shm 2>/dev/null | tail -n 1) || return 0
+	has_spare_memory && [ "${room:-0}" -ge $((8 << 20)) ] || return 0
 	dir=$(mktemp -d /dev/shm/edgereel.XXXXXX)
 	trap "rm -rf '$dir'" EXIT
 	# Tests that run as root start PostgreSQL as another user.
 	chmod 711 "$dir"
-	# Build output stays on disk because of its size. Some tests execute files that
-	# they write, so check that the mount allows it.
-	printf '#!/bin/sh\nGOTMPDIR=%s TMPDIR=%s exec "$@"\n' "$dir" "$dir" >"$dir/run"
+	printf '#!/bin/sh\nGOTMPDIR=$STEP_TMPDIR TMPDIR=$STEP_TMPDIR exec "$@"\n' >"$dir/run"
 	chmod +x "$dir/run"
-	if "$dir/run" true; then
-		export GOFLAGS="$GOFLAGS -exec=$dir/run"
+	# Some tests execute files that they write, so check that the mount allows it.
+	"$dir/run" true || return 0
+	# The wrapper's path is part of every key of Go's test cache, so it must not change.
+	wrapper=$(cache_dir)/in-memory
+	[[ $wrapper != *[[:space:]]* ]] || return 0
+	cp "$dir/run" "$wrapper.$$"
+	mv "$wrapper.$$" "$wrapper"
+	export STEP_TMPDIR=$dir GOFLAGS="$GOFLAGS -exec=$wrapper"
+}
+
+# hash_files PATHSPEC... prints the names and hashes of the matching files that git does not ignore.
+hash_files() {
+	git ls-files -z --cached --others --exclude-standard -- "$@" | sort -zu |
+		while IFS= read -rd '' file; do [ ! -f "$file" ] || printf '%s\0' "$file"; done | xargs -0 -r sha256sum --
+}
+
+# cached INPUTS COMMAND... is for checks that Go's test cache does not cover. It skips the command if
+# it has passed in this clone with the same scripts and the same output of the function INPUTS.
+cached() {
+	local before record
+	before=$("$1" && hash_files .ci)
+	record=$(git rev-parse --git-path "edgereel-passed-$1")
+	if [[ $GOFLAGS != *-count=* && -f $record && $(<"$record") == "$* $before" ]]; then
+		echo "ok (cached)"
+		return
 	fi
+	rm -f "$record"
+	"${@:2}"
+	[ "$("$1" && hash_files .ci)" != "$before" ] || echo "$* $before" >"$record"
 }
 
 # go_test runs "go test -v" and also fails if no test passed, which happens when

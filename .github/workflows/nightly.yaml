@@ -33,7 +33,7 @@ jobs:
       matrix:
         step: ${{ fromJSON(needs.list.outputs.names) }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 60 # allows for cold caches
+    timeout-minutes: 60 # 45 for the step, and 15 for tools and cold caches
     container:
       image: golang:1.26.8-bookworm # tools/simdet patches this version of Go
       options: --privileged --init --shm-size 8g # see ci.yaml
@@ -48,7 +48,7 @@ jobs:
           STEP: ${{ matrix.step }}
           # Each step has its own runner here, so the budgets can be larger.
           EDGEREEL_FUZZ_SECONDS: 900
-          EDGEREEL_SIM_SECONDS: 1500
+          EDGEREEL_SIM_SECONDS: 1200
 
   vulnerabilities:
     runs-on: ubuntu-24.04

@@ -10,6 +10,11 @@ import (
 	"testing"
 )
 
+func stepsLibrary(t *testing.T) string {
+	t.Helper()
+	return filepath.Join(root(t), ".ci", "steps.sh")
+}
+
 // stepsScript has three steps. The second one runs the command in $SECOND.
 const stepsScript = `set -euo pipefail
 source "$LIBRARY"
@@ -21,10 +26,7 @@ func TestSteps_Resume(t *testing.T) {
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip(err)
 	}
-	library, err := filepath.Abs("../../.ci/steps.sh")
-	if err != nil {
-		t.Fatal(err)
-	}
+	library := stepsLibrary(t)
 	dir := t.TempDir()
 	const create = "git init -q; touch code; git add code; git -c user.name=test -c user.email=test@example.com commit -qm first"
 	for i, c := range []struct {
@@ -83,10 +85,7 @@ run_step() { simulations 1 1; }
 main`
 
 func TestSteps_InterruptWaitsForSimulations(t *testing.T) {
-	library, err := filepath.Abs("../../.ci/steps.sh")
-	if err != nil {
-		t.Fatal(err)
-	}
+	library := stepsLibrary(t)
 	// A background job ignores SIGINT, and bash would inherit that unless it is handled here.
 	ctx, stop := signal.NotifyContext(t.Context(), os.Interrupt)
 	defer stop()
@@ -114,14 +113,46 @@ func TestSteps_InstallerHoldsTheLockOnlyWhileItRuns(t *testing.T) {
 	if _, err := exec.LookPath("flock"); err != nil {
 		t.Skip(err)
 	}
-	library, err := filepath.Abs("../../.ci/steps.sh")
-	if err != nil {
-		t.Fatal(err)
-	}
+	library := stepsLibrary(t)
 	cmd := exec.CommandContext(t.Context(), "bash", "-c", installerScript)
 	cmd.Dir = t.TempDir()
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "LIBRARY=" + library, "XDG_CACHE_HOME=" + cmd.Dir}
 	if out, err := cmd.CombinedOutput(); err != nil || string(out) != "locked\nfree\n" {
 		t.Errorf("got %v and:\n%s", err, out)
+	}
+}
+
+const cachedScript = `set -euo pipefail
+source "$LIBRARY"
+inputs() { hash_files '*.ts' && [ ! -f unreadable ]; }
+check() { echo ran; eval "$CHECK"; true; }
+cached inputs check`
+
+func TestSteps_Cached(t *testing.T) {
+	if _, err := exec.LookPath("git"); err != nil {
+		t.Skip(err)
+	}
+	dir := t.TempDir()
+	for _, c := range []struct {
+		before, check string
+		ran, passed   bool
+	}{
+		{"git init -q; touch a.ts; git add a.ts", "false", true, false},
+		{"", "true", true, true},
+		{"touch a.ts other.go", "false", false, true},
+		{"echo change >a.ts", "true", true, true},
+		{"touch 'new file.ts'", "true", true, true},
+		{"rm a.ts", "true", true, true},
+		{"mkdir .ci; touch .ci/run", "true", true, true},
+		{"export GOFLAGS=-count=1", "false", true, false},
+		{"", "touch during.ts", true, true}, // the failure replaced the earlier pass
+		{"rm during.ts", "true", true, true},
+		{"touch unreadable", "true", false, false},
+	} {
+		cmd := exec.CommandContext(t.Context(), "bash", "-c", c.before+"\n"+cachedScript)
+		cmd.Dir, cmd.Env = dir, []string{"PATH=" + os.Getenv("PATH"), "LIBRARY=" + stepsLibrary(t), "CHECK=" + c.check}
+		if out, err := cmd.CombinedOutput(); strings.HasPrefix(string(out), "ran") != c.ran || (err == nil) != c.passed {
+			t.Fatalf("want %+v, got %v and:\n%s", c, err, out)
+		}
 	}
 }
