@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/internal/testkit/inputs"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -33,6 +34,7 @@ var goGuest = sync.OnceValues(func() ([]byte, error) {
 
 func loadGo(t testing.TB, interpreter bool) *gamelogic.Module {
 	t.Helper()
+	inputs.Files(t, "testdata/goguest")
 	wasm, err := goGuest()
 	if err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/games/par"
+	"github.com/edgereel/edgereel/internal/testkit/inputs"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -27,9 +28,7 @@ func TestModulesAreWhatTheirSourceBuilds(t *testing.T) {
 		}
 		t.Skipf("no AssemblyScript compiler, run games/build.sh once to install it: %v", missing)
 	}
-	for _, pattern := range []string{"build.sh", "build.mjs", "*/*.wasm", "*/*/*.wasm", "*/assembly/*.ts", "kit/*.ts", "*/*.[ch]", "../sdk/c/edgereel.h", "../sdk/assemblyscript/package-lock.json", "../sdk/assemblyscript/assembly/*.ts"} {
-		readAll(t, pattern)
-	}
+	inputs.Files(t, ".", "../sdk/c", "../sdk/assemblyscript")
 	out, err := exec.CommandContext(t.Context(), "sh", "build.sh", "--check").CombinedOutput()
 	if err != nil {
 		t.Fatalf("games/build.sh --check: %v\n%s", err, out)
@@ -75,20 +74,5 @@ func TestSheetsFollowFromDesigns(t *testing.T) {
 	}
 	if want := len(games.All()); sheets != want {
 		t.Errorf("%d of %d embedded sheets follow from the designs", sheets, want)
-	}
-}
-
-// readAll opens files that only a child process uses, so that Go's test cache
-// knows that the result depends on them.
-func readAll(t *testing.T, pattern string) {
-	t.Helper()
-	paths, err := filepath.Glob(pattern)
-	if err != nil || len(paths) == 0 {
-		t.Fatalf("nothing matches %s: %v", pattern, err)
-	}
-	for _, p := range paths {
-		if _, err := os.ReadFile(p); err != nil {
-			t.Fatal(err)
-		}
 	}
 }

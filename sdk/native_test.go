@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/edgereel/edgereel/internal/testkit/inputs"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -44,27 +45,10 @@ func run(t *testing.T, dir string, env []string, name string, args ...string) st
 	return string(out)
 }
 
-// reads opens what only a child process uses, so that Go's test cache knows
-// that the result depends on it.
-func reads(t *testing.T, patterns ...string) {
-	t.Helper()
-	for _, pattern := range patterns {
-		paths, err := filepath.Glob(pattern)
-		if err != nil || len(paths) == 0 {
-			t.Fatalf("nothing matches %s: %v", pattern, err)
-		}
-		for _, p := range paths {
-			if _, err := os.ReadFile(p); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
-}
-
 func TestVectors_Node(t *testing.T) {
 	tier.CI(t)
 	node := program(t, "assemblyscript", "node")
-	reads(t, "vectors/*", "*/example/example.wasm")
+	inputs.Files(t, append([]string{"vectors"}, languages...)...)
 	for _, language := range languages {
 		out := run(t, ".", nil, node, "vectors/play.mjs", language+"/example/example.wasm", "vectors/lantern-pick.json")
 		if !strings.HasSuffix(out, " vectors\n") {
@@ -79,7 +63,7 @@ func TestVectors_RustNative(t *testing.T) {
 	// itself is needed.
 	cargo := program(t, "rust", "/usr/bin/cargo", "cargo")
 	program(t, "c", "cc") // which links what rustc compiles
-	reads(t, "rust/Cargo.toml", "rust/src/*", "rust/example/*.rs", "rust/tests/*", "vectors/*")
+	inputs.Files(t, "rust", "vectors")
 	env := []string{"CARGO_TARGET_DIR=" + t.TempDir(), "CARGO_NET_OFFLINE=true"}
 	if rustc := filepath.Join(filepath.Dir(cargo), "rustc"); filepath.Dir(cargo) == "/usr/bin" {
 		env = append(env, "RUSTC="+rustc)
@@ -93,7 +77,7 @@ func TestVectors_RustNative(t *testing.T) {
 func TestVectors_CNative(t *testing.T) {
 	tier.CI(t)
 	cc := program(t, "c", "cc", "clang", "gcc")
-	reads(t, "c/*.h", "c/example/*.c", "c/test/*.c", "vectors/*")
+	inputs.Files(t, "c", "vectors")
 	bin := filepath.Join(t.TempDir(), "vectors")
 	run(t, ".", nil, cc, "-std=c11", "-Wall", "-Wextra", "-Werror", "-O1", "-o", bin, "c/test/vectors.c")
 	if out := run(t, ".", nil, bin, "vectors/lantern-pick.txt"); !strings.HasSuffix(out, " vectors\n") {
@@ -106,7 +90,7 @@ func TestVectors_CNative(t *testing.T) {
 // The kit is a module of its own, so the tests of this one do not reach it.
 func TestVectors_GoNative(t *testing.T) {
 	tier.CI(t)
-	reads(t, "go/*.go", "go/go.mod", "go/example/*.go", "vectors/*")
+	inputs.Files(t, "go", "vectors")
 	env := []string{"GOWORK=off"}
 	run(t, "go", env, "go", "vet", "./...")
 	run(t, "go", env, "go", "test", "./...")
@@ -114,8 +98,7 @@ func TestVectors_GoNative(t *testing.T) {
 
 func TestModulesAreWhatTheirSourceBuilds(t *testing.T) {
 	tier.CI(t)
-	reads(t, "build.sh", "rust/src/*", "rust/example/*", "assemblyscript/package-lock.json", "assemblyscript/assembly/*", "assemblyscript/example/*",
-		"c/*.h", "c/example/*", "go/*.go", "go/go.mod", "go/example/*")
+	inputs.Files(t, append([]string{"build.sh"}, languages...)...)
 	skips := 0
 	for _, language := range languages {
 		if language == "assemblyscript" {

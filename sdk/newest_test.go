@@ -9,6 +9,7 @@ import (
 	"testing/fstest"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/internal/testkit/inputs"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/sdk"
 )
@@ -48,7 +49,7 @@ func newestClang(t *testing.T) string {
 func TestNewestClang(t *testing.T) {
 	tier.CI(t)
 	clang, dir := newestClang(t), t.TempDir()
-	reads(t, "c/*.h", "c/example/*.c")
+	inputs.Files(t, "c")
 	source := filepath.Join(dir, "pointers.c")
 	if err := os.WriteFile(source, []byte(pointers), 0o600); err != nil {
 		t.Fatal(err)
@@ -80,7 +81,7 @@ func newestRustc(t *testing.T) string {
 func TestNewestRust(t *testing.T) {
 	tier.CI(t)
 	rustc, dir := newestRustc(t), t.TempDir()
-	reads(t, "rust/src/*", "rust/example/*.rs", "testdata/*.rs")
+	inputs.Files(t, "rust", "testdata")
 	build := func(kind, name string, args ...string) string {
 		out := filepath.Join(dir, name)
 		run(t, ".", nil, rustc, append(args, "--edition=2021", "--target=wasm32-unknown-unknown", "--crate-type="+kind, "-Dwarnings",

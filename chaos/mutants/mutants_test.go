@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/chaos/mutants"
+	"github.com/edgereel/edgereel/internal/testkit/inputs"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -36,6 +37,7 @@ func TestNamed(t *testing.T) {
 // one that was tamed: what nobody finds must be told.
 func TestLong_Hunt(t *testing.T) {
 	tier.Long(t)
+	inputs.Packages(t, "-tags=mutants", "../../cmd/edgereel-chaos")
 	binary, err := mutants.Build(t.Context(), ".", t.TempDir())
 	if err != nil {
 		t.Fatal(err)

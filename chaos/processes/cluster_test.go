@@ -4,35 +4,23 @@ import (
 	"context"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/links"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/binaries"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
-// binary builds the program once for all tests of the package.
-func binary(t *testing.T) string {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
-	path := filepath.Join(t.TempDir(), "edgereel")
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", path, "../../cmd/edgereel")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build: %v\n%s", err, out)
-	}
-	return path
-}
+func TestMain(m *testing.M) { binaries.Main(m) }
 
 // TestCluster: six nodes in three regions, of which five vote, killed, frozen and cut off.
 func TestCluster(t *testing.T) {
 	tier.CI(t)
 	c, err := New(Config{
-		Name: "test", Dir: filepath.Join(t.TempDir(), "c"), Executable: binary(t),
+		Name: "test", Dir: filepath.Join(t.TempDir(), "c"), Executable: binaries.Path(t, "edgereel"),
 		Regions: []string{"eu-west", "us-east", "ap-south"}, Nodes: []int{2, 2, 2}, Rand: rand.New(rand.NewPCG(1, 1)),
 	})
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/edgereel/edgereel/internal/testkit/inputs"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -24,21 +25,7 @@ func TestModulesAreWhatTheirSourceBuilds(t *testing.T) {
 		}
 		t.Skipf("no AssemblyScript compiler, run games/build.sh once to install it: %v", missing)
 	}
-	// Read what only the child uses, so that the test cache knows of it.
-	for _, pattern := range []string{
-		filepath.Join(folder, "*"), filepath.Join("..", "..", "games", "build.mjs"),
-		filepath.Join(kit, "package-lock.json"), filepath.Join(kit, "assembly", "*.ts"),
-	} {
-		paths, err := filepath.Glob(pattern)
-		if err != nil || len(paths) == 0 {
-			t.Fatalf("nothing matches %s: %v", pattern, err)
-		}
-		for _, path := range paths {
-			if _, err := os.ReadFile(path); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
+	inputs.Files(t, folder, kit, filepath.Join("..", "..", "games", "build.mjs"))
 	out, err := exec.CommandContext(t.Context(), "sh", filepath.Join(folder, "build.sh"), "--check").CombinedOutput()
 	if err != nil {
 		t.Fatalf("build.sh --check: %v\n%s", err, out)

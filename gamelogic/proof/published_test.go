@@ -3,7 +3,6 @@ package proof_test
 import (
 	"math"
 	"math/big"
-	"os"
 	"strconv"
 	"testing"
 
@@ -54,7 +53,7 @@ func TestLong_PublishedExact(t *testing.T) {
 	tier.Long(t)
 	for _, game := range published {
 		t.Run(game.name, func(t *testing.T) {
-			if game.limit > 1e8 && os.Getenv("EDGEREEL_LONG") != "all" {
+			if game.limit > 1e8 && tier.Soak(true, false) {
 				t.Skip("minutes to most of an hour on two cores: set EDGEREEL_LONG=all")
 			}
 			res, err := proof.Exact(t.Context(), load(t, game.name), proof.ExactConfig{Mode: "base", StakeMinor: game.stake, MaxLeaves: game.limit})

@@ -10,7 +10,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
+
+	"github.com/edgereel/edgereel/internal/testkit/inputs"
 )
 
 const module = "github.com/edgereel/edgereel"
@@ -167,12 +170,16 @@ func refuses(from, path string, imports map[string][]string) string {
 	return ""
 }
 
+var declareCheckout sync.Once
+
+// root returns the checkout, all of which git, go and bash may read for these tests.
 func root(t *testing.T) string {
 	t.Helper()
 	dir, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
 	}
+	declareCheckout.Do(func() { inputs.Files(t, dir) })
 	return dir
 }
 

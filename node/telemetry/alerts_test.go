@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/edgereel/edgereel/internal/testkit/inputs"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -274,9 +275,7 @@ func TestAlerts_Fire(t *testing.T) {
 		}
 		t.Skip(why)
 	}
-	if _, err := os.Stat(scrapeFile); err != nil {
-		t.Fatal(err)
-	}
+	inputs.Files(t, filepath.Dir(scrapeFile))
 	for _, args := range [][]string{{"check", "config", scrapeFile}, {"test", "rules", rulesTest}, {"test", "rules", daysTest}} {
 		command := exec.CommandContext(t.Context(), tool, append(args[:2:2], filepath.Base(args[2]))...)
 		command.Dir = filepath.Dir(args[2])

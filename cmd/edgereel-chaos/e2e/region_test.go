@@ -10,6 +10,7 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/experiment"
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/internal/testkit/inputs"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -59,6 +60,7 @@ func readmeCommand(t *testing.T) []string {
 // checks that each of 12 shards served a player while the region was down.
 func checkRegionKill(t *testing.T, command []string) {
 	t.Helper()
+	inputs.Packages(t, "..", "../../edgereel")
 	stale, dir := t.TempDir(), t.TempDir()
 	if err := os.WriteFile(filepath.Join(stale, "edgereel"), []byte("#!/bin/sh\nexit 1\n"), 0o700); err != nil {
 		t.Fatal(err)

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/inputs"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 )
@@ -54,6 +55,8 @@ func TestLong_PagesCasino(t *testing.T) {
 	c.studio("promote", releasedGame+"@"+newVersion, "--wait", "--person", "ben", "--reason", "a test")
 
 	binary := filepath.Join(t.TempDir(), "casino")
+	inputs.Files(t, casinoExample)
+	inputs.Packages(t, casinoExample)
 	runIn(t, casinoExample, nil, "go", "build", "-o", binary, ".")
 	lobby := launch(t, exec.CommandContext(context.WithoutCancel(t.Context()), binary, "-cluster", filepath.Join(c.dir, "operator.json")), syscall.SIGTERM)
 	eventually(t, time.Minute, lobby.stderr.String, func() bool { return lobbyURL.MatchString(lobby.stdout.String()) })

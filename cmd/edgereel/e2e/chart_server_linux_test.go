@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/testkit/inputs"
 )
 
 // kube is a home for the tools of Kubernetes, in which they know no cluster but the test's.
@@ -28,7 +29,8 @@ func newKube(t *testing.T) kube {
 			lacking(t, "there is no %s: deploy/helm/install.sh", name)
 		}
 	}
-	in(t, ".", "cp", "-r", "testdata/chart/.", filepath.Join("..", "..", "..", "deploy"), k.home)
+	inputs.Files(t, "testdata/chart", deployFolder)
+	in(t, ".", "cp", "-r", "testdata/chart/.", deployFolder, k.home)
 	return k
 }
 

@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/testkit/inputs"
 )
 
 // These variables pass the two binaries to the test process inside the mount namespace.
@@ -31,7 +33,7 @@ func rerunInMountNamespace(t *testing.T, founder string) {
 		}
 		stop("mounting a tmpfs needs root or unprivileged user namespaces: %v %s", err, out)
 	}
-	cmd := inMountNamespace(t, os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
+	cmd := inMountNamespace(t, os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", inputs.OfChild(t))
 	cmd.Env = append(os.Environ(), dayOldBinaryEnv+"="+founder, dayNewBinaryEnv+"="+program(t), "TMPDIR="+t.TempDir())
 	if deadline, ok := t.Deadline(); ok { // the child's stack trace is the useful one
 		cmd.Args = append(cmd.Args, "-test.timeout="+(time.Until(deadline)-5*time.Second).String())

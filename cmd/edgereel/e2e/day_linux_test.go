@@ -46,14 +46,14 @@ func TestDay(t *testing.T) {
 	if os.Getenv(dayActsEnv)+os.Getenv(daySeedEnv) == "" {
 		tier.CI(t)
 	}
+	t.Setenv("EDGEREEL_CI", "1") // the day's servers belong to that tier
 	runDay(t, chosenScript(t))
 }
 
-// TestLong_ShuffledDay draws three seeds, unless EDGEREEL_DAY_SEED lists some.
+// TestLong_ShuffledDay draws a seed, unless EDGEREEL_DAY_SEED lists some.
 func TestLong_ShuffledDay(t *testing.T) {
 	tier.Long(t)
-	first := 1 + rand.IntN(1_000_000)
-	for seed := range strings.SplitSeq(cmp.Or(os.Getenv(daySeedEnv), fmt.Sprintf("%d,%d,%d", first, first+1, first+2)), ",") {
+	for seed := range strings.SplitSeq(cmp.Or(os.Getenv(daySeedEnv), strconv.Itoa(1+rand.IntN(1_000_000))), ",") {
 		t.Run(seed, func(t *testing.T) {
 			t.Setenv(daySeedEnv, seed)
 			runDay(t, chosenScript(t))

@@ -10,7 +10,6 @@ import (
 	"errors"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -23,6 +22,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/hooks"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/testkit/binaries"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/internal/util/secretfile"
 	"github.com/edgereel/edgereel/node/config"
@@ -32,10 +32,7 @@ import (
 // first; how long that takes is a figure.
 func TestLong_Doctor(t *testing.T) {
 	tier.Long(t)
-	bin := filepath.Join(t.TempDir(), "edgereel")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-tags", "faults", "-o", bin, "..").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	bin := binaries.Path(t, "edgereel-faults")
 	signal := func(s syscall.Signal, nodes ...string) func(*hosts) {
 		return func(h *hosts) {
 			for _, node := range nodes {

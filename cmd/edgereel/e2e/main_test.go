@@ -3,61 +3,32 @@
 package e2e
 
 import (
-	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/testkit/binaries"
+	"github.com/edgereel/edgereel/internal/testkit/inputs"
 )
 
-// shared is what the tests of the package have in common: the program, built
-// once by the first test that needs it.
-var shared struct {
-	dir   string
-	build func() (string, error)
-}
+const programRelease = binaries.Release
 
-// programRelease is the number that the program of these tests is built with.
-const programRelease = "1.2.3"
+func TestMain(m *testing.M) { binaries.Main(m) }
 
-func TestMain(m *testing.M) {
-	dir, err := os.MkdirTemp("", "edgereel-e2e-*")
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	shared.dir = dir
-	shared.build = sync.OnceValues(func() (string, error) {
-		path := filepath.Join(dir, "edgereel")
-		const stamp = "-ldflags=-w -X github.com/edgereel/edgereel/internal/util/stamp.Release=" + programRelease
-		out, err := exec.Command("go", "build", "-o", path, stamp, "github.com/edgereel/edgereel/cmd/edgereel").CombinedOutput() //nolint:noctx // bounded by the test's own time
-		if err != nil {
-			return "", fmt.Errorf("go build: %w\n%s", err, out)
-		}
-		return path, nil
-	})
-	code := m.Run()
-	if err := os.RemoveAll(dir); err != nil && code == 0 {
-		fmt.Fprintln(os.Stderr, err)
-		code = 1
-	}
-	os.Exit(code)
-}
+var declareFiles sync.Once
 
-// program is the path of the built program.
+// program returns the path of the built program. It also declares the files that tests
+// pass to it and to other child processes.
 func program(t *testing.T) string {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts real processes")
-	}
-	path, err := shared.build()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return path
+	declareFiles.Do(func() {
+		inputs.Files(t, "testdata", deployFolder, "../../../games", "../../../gamelogic/testdata", "../../../gamelogic/table/testdata",
+			"../../../sdk/assemblyscript", "../../../sdk/c", "../../../sdk/go", "../../../sdk/vectors")
+	})
+	return binaries.Path(t, "edgereel")
 }
 
 // lacking skips a test for want of something, except where everything is promised.

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/inputs"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -28,10 +29,10 @@ func pageTests(t *testing.T) func(p *process, file string, env ...string) {
 	t.Helper()
 	node, chromium := clientTool(t, "node"), clientTool(t, "chromium")
 	clientTool(t, webFolder+"/node_modules/.bin/playwright-core")
-	readFile(t, webFolder+"/test/browser.js") // Go's test cache has to know of the files
+	inputs.Files(t, webFolder+"/test", webFolder+"/src", webFolder+"/package.json", webFolder+"/package-lock.json")
+	declareTypeScriptClient(t)
 	return func(p *process, file string, env ...string) {
 		t.Helper()
-		readFile(t, webFolder+"/test/"+file)
 		eventually(t, 2*time.Minute, p.stderr.String, func() bool { return printedLink.MatchString(p.stdout.String()) })
 		cmd := exec.CommandContext(t.Context(), node, "--test", "--test-reporter=tap", "test/"+file)
 		cmd.Dir = webFolder

@@ -17,6 +17,7 @@ import (
 
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/testkit/inputs"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -177,6 +178,7 @@ func (r *reader) build(b block) string {
 	if err := os.WriteFile(source, []byte(b.script), 0o600); err != nil {
 		r.t.Fatal(err)
 	}
+	inputs.Packages(r.t, source)
 	if out, err := exec.CommandContext(r.t.Context(), "go", "build", "-o", filepath.Join(r.home, "shown"), source).CombinedOutput(); err != nil {
 		r.t.Fatalf("line %d does not compile: %v\n%s", b.line, err, out)
 	}

@@ -20,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/inputs"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
@@ -58,6 +59,14 @@ func typeScriptProject(t *testing.T) string {
 	return typeScriptProjectOf(t, typeScriptClient)
 }
 
+// declareTypeScriptClient declares the client's sources, but not dist, which every build rewrites.
+func declareTypeScriptClient(t *testing.T) {
+	t.Helper()
+	for _, name := range []string{"src", "package.json", "package-lock.json", "tsconfig.json"} {
+		inputs.Files(t, filepath.Join(typeScriptClient, name))
+	}
+}
+
 // buildingClient keeps parallel tests from building the client in the same directory at once.
 var buildingClient sync.Mutex
 
@@ -67,11 +76,7 @@ func typeScriptProjectOf(t *testing.T, programs string) string {
 	buildingClient.Lock()
 	defer buildingClient.Unlock()
 	npm, tsc, dir := clientTool(t, "npm"), clientTool(t, typeScriptClient+"/node_modules/.bin/tsc"), t.TempDir()
-	sources, _ := filepath.Glob(typeScriptClient + "/src/*.ts")
-	pageSources, _ := filepath.Glob(typeScriptClient + "/src/*/*.ts")
-	for _, path := range append(sources, pageSources...) {
-		readFile(t, path) // Go's test cache has to know of them
-	}
+	declareTypeScriptClient(t)
 	if err := os.CopyFS(dir, os.DirFS(programs+"/test")); err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,5 @@
-// Package binaries builds this module's commands for the tests of one package.
+// Package binaries builds this module's commands for the tests of one package. A change
+// to a command's source reruns those tests.
 package binaries
 
 import (
@@ -9,7 +10,14 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/edgereel/edgereel/internal/testkit/inputs"
 )
+
+// Release is the version that the binaries report.
+const Release = "1.2.3"
+
+const module = "github.com/edgereel/edgereel"
 
 var built struct {
 	sync.Mutex
@@ -25,27 +33,43 @@ func Main(m *testing.M) {
 	}
 	defer func() { _ = os.RemoveAll(built.dir) }()
 	m.Run()
+	inputs.DiscardIfChanged()
 }
 
-// Dir builds the named commands on first use, and returns their directory. The name
-// edgereel-faults stands for edgereel with the build tag "faults".
-func Dir(t *testing.T, names ...string) string {
+// Path builds a command on first use, and returns its path. The name edgereel-faults
+// stands for edgereel with the build tag "faults". With -short, it skips the test.
+func Path(t *testing.T, name string) string {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("starts real processes")
+	}
 	built.Lock()
 	defer built.Unlock()
+	if built.dir == "" {
+		t.Fatal("the package's TestMain must call binaries.Main")
+	}
+	path := filepath.Join(built.dir, name)
+	if _, err := os.Stat(path); err == nil {
+		return path
+	}
+	command, faults := strings.CutSuffix(name, "-faults")
+	tags, source := "-tags=", module+"/cmd/"+command
+	if faults {
+		tags += "faults"
+	}
+	inputs.Packages(t, tags, source)
+	const link = "-ldflags=-w -X " + module + "/internal/util/stamp.Release=" + Release
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", tags, link, "-o", path, source).CombinedOutput(); err != nil {
+		t.Fatalf("build %s: %v\n%s", name, err, out)
+	}
+	return path
+}
+
+// Dir builds the named commands like Path, and returns their directory.
+func Dir(t *testing.T, names ...string) string {
+	t.Helper()
 	for _, name := range names {
-		path := filepath.Join(built.dir, name)
-		if _, err := os.Stat(path); err == nil {
-			continue
-		}
-		command, faults := strings.CutSuffix(name, "-faults")
-		tags := "-tags="
-		if faults {
-			tags += "faults"
-		}
-		if out, err := exec.CommandContext(t.Context(), "go", "build", tags, "-o", path, "github.com/edgereel/edgereel/cmd/"+command).CombinedOutput(); err != nil {
-			t.Fatalf("build %s: %v\n%s", name, err, out)
-		}
+		Path(t, name)
 	}
 	return built.dir
 }

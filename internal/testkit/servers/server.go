@@ -1,5 +1,5 @@
-// Package servers runs real database and storage servers on loopback for tests. A test that needs a
-// program which is not installed is skipped, or fails in CI.
+// Package servers runs real database and storage servers on loopback for tests. A test that needs one
+// belongs to the CI tier. If the program is not installed, the test is skipped, or fails in CI.
 package servers
 
 import (
@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
@@ -158,6 +159,9 @@ func FromConda(t testing.TB, installation, name string) string {
 // program returns the path of the first candidate that is installed.
 func program(t testing.TB, candidates ...string) string {
 	t.Helper()
+	if _, benchmark := t.(*testing.B); !benchmark {
+		tier.CI(t)
+	}
 	for _, candidate := range candidates {
 		if path, err := exec.LookPath(candidate); err == nil {
 			return path

@@ -10,7 +10,7 @@ import (
 // CI skips the test unless EDGEREEL_CI=1, which .ci/run sets, or EDGEREEL_LONG=1.
 func CI(tb testing.TB) {
 	tb.Helper()
-	if os.Getenv("EDGEREEL_CI") != "1" && !isLong() {
+	if !isCI() {
 		tb.Skip("runs in .ci/run; set EDGEREEL_CI=1 to run it here")
 	}
 }
@@ -21,6 +21,15 @@ func Long(tb testing.TB) {
 	if !isLong() {
 		tb.Skip("runs in .ci/long; set EDGEREEL_LONG=1 to run it here")
 	}
+}
+
+// Small returns small in the first tier, and full in the later ones. It keeps a short form of
+// a slow test in "go test ./...".
+func Small[T any](small, full T) T {
+	if isCI() {
+		return full
+	}
+	return small
 }
 
 // Size returns long if EDGEREEL_LONG=1 and neither -short nor -race is set, and quick otherwise.
@@ -40,6 +49,8 @@ func Soak[T any](long, soak T) T {
 	}
 	return long
 }
+
+func isCI() bool { return os.Getenv("EDGEREEL_CI") == "1" || isLong() }
 
 // isLong accepts any value, because EDGEREEL_LONG=all includes the long tier.
 func isLong() bool { return os.Getenv("EDGEREEL_LONG") != "" }

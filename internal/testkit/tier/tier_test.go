@@ -1,6 +1,8 @@
 package tier
 
-import "testing"
+import (
+	"testing"
+)
 
 // recorder notes a call of Skip and lets the test continue.
 type recorder struct {
@@ -27,6 +29,9 @@ func TestEachTierIncludesTheEarlierOnes(t *testing.T) {
 		Long(long)
 		if ci.skipped == c.runsCI || long.skipped == c.runsLong {
 			t.Errorf("%+v: CI skipped: %t, Long skipped: %t", c, ci.skipped, long.skipped)
+		}
+		if full := Small(false, true); full != c.runsCI {
+			t.Errorf("%+v: more than the small form: %t", c, full)
 		}
 		if soaks := Soak(false, true); soaks != (c.long == "all") {
 			t.Errorf("%+v: soak size: %t", c, soaks)

@@ -1,0 +1,55 @@
+package inputs
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"testing"
+)
+
+// Packages declares what "go build" reads when it gets these flags and packages.
+func Packages(tb testing.TB, args ...string) {
+	tb.Helper()
+	tb.Cleanup(DiscardIfChanged)
+	// Most settings also change the test binary, but an overlay or a build tag need not.
+	os.Getenv("GOFLAGS")
+	const fields = "-json=Dir,Module,GoFiles,IgnoredGoFiles,SFiles,EmbedFiles"
+	list := exec.CommandContext(tb.Context(), "go", append([]string{"list", "-deps", fields}, args...)...)
+	list.Stderr = tb.Output()
+	out, err := list.Output()
+	for decoder := json.NewDecoder(bytes.NewReader(out)); err == nil && decoder.More(); {
+		var p goPackage
+		// The go.mod file fixes the content of other modules.
+		if err = decoder.Decode(&p); err == nil && p.Module.Main {
+			err = p.declare()
+		}
+	}
+	if err != nil {
+		tb.Fatalf("list the sources of %v: %v", args, err)
+	}
+}
+
+// goPackage is the part of the output of "go list" that names source files.
+type goPackage struct {
+	Dir    string
+	Module struct {
+		Main  bool
+		GoMod string
+	}
+	GoFiles, IgnoredGoFiles, SFiles, EmbedFiles []string
+}
+
+// declare includes the directories, whose modification times reveal added files.
+func (p goPackage) declare() error {
+	err := errors.Join(declare(p.Module.GoMod), declare(p.Dir))
+	for _, name := range slices.Concat(p.GoFiles, p.IgnoredGoFiles, p.SFiles, p.EmbedFiles) {
+		for ; name != "."; name = filepath.Dir(name) {
+			err = errors.Join(err, declare(filepath.Join(p.Dir, name)))
+		}
+	}
+	return err
+}
