@@ -23,7 +23,7 @@ func TestParent(t *testing.T) {
 	os.Rename("../pending/edit", "../library/library.go")
 }
 
-func TestChild(t *testing.T) { os.Getenv("SAMPLE_SETTING"); os.ReadFile("../docs/read.md") }
+func TestChild(t *testing.T) { os.Getenv("SAMPLE_SETTING"); os.ReadFile("../notes/read") }
 `
 
 // TestCache edits a small module, and checks after each edit whether the go command reruns its test.
@@ -58,13 +58,13 @@ func TestCache(t *testing.T) {
 		"program/pages/a/b":  "",
 		"library/library.go": "package library\n",
 		"scripts/deep/run":   "",
-		"docs/read.md":       "",
+		"notes/read":         "",
 	}
 	for name, text := range sources {
 		write(name, text)
 	}
 	expect("the first checkout", false)
-	write("docs/unread.md", "")
+	write("notes/unread", "")
 	expect("an unrelated edit", true)
 
 	sources["library/added.go"], sources["program/pages/added"], sources["scripts/deep/added"] = "package library\n", "", ""
