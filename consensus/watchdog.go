@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -19,8 +20,10 @@ const (
 	// diskSlow is the write latency at which a leader tries to hand over leadership.
 	// One value suits all hardware: leadership moves only to a voter whose disk is
 	// faster than this, so uniformly slow disks cause no transfers.
-	diskSlow  = 250 * time.Millisecond
-	diskDead  = 2 * time.Second
+	diskSlow = 250 * time.Millisecond
+	// diskDead is the default of WatchdogConfig.Timeout. Shared storage can pause for
+	// seconds, and an exit then would restart every voter at once.
+	diskDead  = 20 * time.Second
 	lookEvery = wait.Tick
 	// processPaused detects a pause of the whole process. If two checks are further
 	// apart than this, the time between them does not count as disk latency.
@@ -33,7 +36,7 @@ const (
 	slowFor = 5 * time.Second
 )
 
-// WatchdogConfig configures Watch. All fields are required.
+// WatchdogConfig configures Watch. All fields but Timeout are required.
 type WatchdogConfig struct {
 	// Lag returns the age of the oldest pending write, and the latency within which
 	// nearly all writes complete.
@@ -44,6 +47,9 @@ type WatchdogConfig struct {
 	Logger *slog.Logger
 	// OnFatal is called once if the disk hangs. The process must then exit.
 	OnFatal func(error)
+	// Timeout is how long a write may be pending before the disk counts as hung. The
+	// default is 20 seconds.
+	Timeout time.Duration
 }
 
 // tenure records when a replica became the leader of a term, or last tried to give up
@@ -61,7 +67,8 @@ func Watch(ctx context.Context, cfg WatchdogConfig) {
 	defer tick.Stop()
 	tenures := make([]tenure, len(cfg.Groups))
 	last := time.Now()
-	awake := last.Add(-diskDead)
+	timeout := cmp.Or(cfg.Timeout, diskDead)
+	awake := last.Add(-timeout)
 	for {
 		select {
 		case <-ctx.Done():
@@ -76,7 +83,7 @@ func Watch(ctx context.Context, cfg WatchdogConfig) {
 		last = time.Now()
 		// Count only the time during which this process was running.
 		oldest = min(oldest, time.Since(awake))
-		if oldest > diskDead {
+		if oldest > timeout {
 			cfg.OnFatal(fmt.Errorf("the disk has not answered for %s", oldest.Round(time.Millisecond)))
 			return
 		}

@@ -164,12 +164,46 @@ func TestWatch_HangingDisk(t *testing.T) {
 		settle(6 * time.Second)
 
 		victim := c.leader("")
-		c.slow(victim.name, 5*time.Second)
+		c.slow(victim.name, diskDead+3*time.Second)
 		_, _ = victim.submit(deposit(id, "hangs", 1))
-		eventually(t, "the process of the hanging disk is told to end", 5*time.Second, func() bool { return len(victim.fatals()) > 0 })
+		eventually(t, "the process of the hanging disk is told to end", diskDead+3*time.Second, func() bool { return len(victim.fatals()) > 0 })
 		c.slow(victim.name, 0)
 		c.leader("").must(deposit(id, "goes on", 1))
 		settle(5 * time.Second)
+		c.agree()
+	})
+}
+
+// If shared storage pauses, nothing is acknowledged, no voter exits, and work resumes afterwards.
+func TestWatch_SharedStoragePauses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 265)
+		c.fault = c.stalling
+		c.allTimers(quick())
+		leader := c.start()
+		id := wallet.ID{1, 1}
+		c.wallet(id)
+		defer c.watched()()
+		settle(3 * time.Second)
+		const pause = 15 * time.Second
+		for _, name := range c.names {
+			c.slow(name, pause)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), pause-time.Second)
+		defer cancel()
+		if _, err := leader.group.Submit(ctx, deposit(id, "paused", 1)); err == nil {
+			t.Error("a deposit was acknowledged while no disk could write")
+		}
+		for _, name := range c.names {
+			c.slow(name, 0)
+		}
+		settle(diskDead)
+		for _, name := range c.names {
+			if errs := c.nodes[name].fatals(); len(errs) > 0 {
+				t.Fatalf("%s was told to exit: %v", name, errs)
+			}
+		}
+		c.leader("").must(deposit(id, "paused", 1))
 		c.agree()
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
@@ -182,7 +183,9 @@ func (h *replicaHost) publish() {
 	ctx, cancel := context.WithCancel(h.ctx)
 	var running sync.WaitGroup
 	running.Go(func() {
-		consensus.Watch(ctx, consensus.WatchdogConfig{Lag: h.store.Lag, Groups: groups, Logger: h.log, OnFatal: h.fatal})
+		consensus.Watch(ctx, consensus.WatchdogConfig{
+			Lag: h.store.Lag, Groups: groups, Logger: h.log, OnFatal: h.fatal, Timeout: time.Duration(h.cfg.Raft.DiskTimeoutMS) * time.Millisecond,
+		})
 	})
 	h.stopWatchdog = func() { cancel(); running.Wait() }
 }

@@ -172,7 +172,16 @@ func (in *existing) one(ctx context.Context, i scenario.Injection, node string) 
 	if heal, err = outside.Hold(ctx, in.Guard, step); err != nil {
 		return nil, err
 	}
-	return heal, in.caller().Put(ctx, in.Admins[node], f)
+	if f.Name != faults.DiskHang {
+		return heal, in.caller().Put(ctx, in.Admins[node], f)
+	}
+	// The node keeps running until its disk timeout, so the fault must be renewed and removed.
+	restart := heal
+	release, err := in.caller().Hold(ctx, []string{in.Admins[node]}, f)
+	if err != nil {
+		return restart, err
+	}
+	return func(ctx context.Context) error { return errors.Join(release(ctx), restart(ctx)) }, nil
 }
 
 // backLimit is how long a healed node may take to respond.

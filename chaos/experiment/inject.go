@@ -61,13 +61,14 @@ func injectors() map[string]injector {
 	for name := range linkRules() {
 		m[name] = injectLink
 	}
+	m[faults.DiskHang] = injectHungDisk
 	m["flap"] = injectFlap
 	m[faultWallet] = injectUnreliableWallet
 	m["dead_forwarder"] = injectDeadForwarder
 	for _, name := range []string{faults.ClockJump, faults.ClockDrift, faults.DiskSlow, faults.DiskShort, faults.Snapshot, faults.MoveLeader} {
 		m[name] = injectHooked
 	}
-	for _, name := range []string{faults.DiskHang, faults.DiskFull, faults.FsyncError, faults.LoseUnsynced, faults.TornWrite} {
+	for _, name := range []string{faults.DiskFull, faults.FsyncError, faults.LoseUnsynced, faults.TornWrite} {
 		m[name] = injectFatal
 	}
 	return m

@@ -41,6 +41,16 @@ func injectHooked(in *spawned, ctx context.Context, i scenario.Injection, nodes 
 	return effect{}, err
 }
 
+// injectHungDisk blocks the nodes' disks until the fault is healed. It then restarts the
+// nodes, whether or not they have reached their disk timeout and exited.
+func injectHungDisk(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
+	held, err := injectHooked(in, ctx, i, nodes)
+	if err != nil {
+		return held, err
+	}
+	return effect{heal: func(ctx context.Context) error { return errors.Join(held.heal(ctx), in.restartAll(nodes)(ctx)) }}, nil
+}
+
 // endLimit is how long a node may keep running after its disk has failed.
 const endLimit = 10 * time.Second
 

@@ -113,7 +113,8 @@ func (l *incarnation) watch() {
 		return l.store.Lag()
 	}
 	tasks.Go(func() {
-		consensus.Watch(ctx, consensus.WatchdogConfig{Lag: lag, Groups: groups, Logger: l.c.log, OnFatal: l.onFatal})
+		// With this timeout, nodes outlast some of the planned disk faults and exit during others.
+		consensus.Watch(ctx, consensus.WatchdogConfig{Lag: lag, Groups: groups, Logger: l.c.log, OnFatal: l.onFatal, Timeout: 5 * time.Second})
 	})
 }
 

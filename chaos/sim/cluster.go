@@ -88,6 +88,8 @@ func (cfg *ClusterConfig) setDefaults() {
 			// entries.
 			cfg.Raft = config.Raft{HeartbeatMS: cfg.Heartbeat.Milliseconds(), SnapshotEntries: 80, SnapshotCheckMS: 10_000, TrailingEntries: 30}
 		}
+		// Nodes then outlast some of the planned disk faults and exit during others.
+		cfg.Raft.DiskTimeoutMS = 4000
 	}
 	cfg.SegmentRecords = cmp.Or(cfg.SegmentRecords, 256)
 	cfg.LogLevel = cmp.Or(cfg.LogLevel, "warn")

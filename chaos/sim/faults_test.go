@@ -6,7 +6,24 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/sim"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/node/config"
 )
+
+// A leader's disk hangs for 12 seconds. Its players move on at once, and the node exits only
+// if its disk timeout is shorter than that.
+func TestHungDisk(t *testing.T) {
+	tier.CI(t)
+	for timeoutMS, exits := range map[int64]int{0: 0, 2000: 1} {
+		result := passes(t, sim.Config{
+			Seed: 1, Players: 6, Think: 500 * time.Millisecond,
+			Faults:  []sim.Fault{{Kind: sim.HungDisk, Shard: 1, Pause: 5 * time.Second, Hold: 12 * time.Second}},
+			Cluster: sim.ClusterConfig{Shards: 3, Raft: config.Raft{SnapshotEntries: 300, DiskTimeoutMS: timeoutMS}},
+		})
+		if result.Stopped != exits || result.LongestGap > time.Second {
+			t.Errorf("disk_timeout_ms %d: %d nodes exited, want %d; a player waited %s of virtual time", timeoutMS, result.Stopped, exits, result.LongestGap)
+		}
+	}
+}
 
 // TestLong_Kinds makes every kind of fault four times in a row: of the leader and
 // of a follower, in both of its forms.

@@ -242,6 +242,7 @@ func (c Config) validateNumbers(v *checks) {
 	v.want(r.LeaseMS >= 0 && (r.LeaseMS <= r.HeartbeatMS || r.HeartbeatMS == 0), "raft.lease_ms", "is %d; it must be positive and at most heartbeat_ms (%d)", r.LeaseMS, r.HeartbeatMS)
 	v.want(r.CommitMS >= 0, "raft.commit_ms", "is %d; it must be positive", r.CommitMS)
 	v.want(r.LeaseMS == 0 || r.LeaseMS >= minHeartbeatMS/2, "raft.lease_ms", "is %d; use at least %d, or leaders will time out on a busy machine", r.LeaseMS, minHeartbeatMS/2)
+	v.want(r.DiskTimeoutMS == 0 || r.DiskTimeoutMS >= 1000 && r.DiskTimeoutMS <= 3_600_000, "raft.disk_timeout_ms", "is %d; use 1000 (a second) to 3600000 (an hour)", r.DiskTimeoutMS)
 	v.want(r.SnapshotCheckMS > 0, "raft.snapshot_check_ms", "must be positive")
 	v.want(slices.Contains([]string{"debug", "info", "warn", "error"}, t.LogLevel), "telemetry.log_level", "%q is not debug, info, warn or error", t.LogLevel)
 	v.want(t.TraceRatio >= 0 && t.TraceRatio <= 1, "telemetry.trace_ratio", "is %v; it must be between 0 and 1", t.TraceRatio)

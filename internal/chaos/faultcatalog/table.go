@@ -38,7 +38,7 @@ var table = []Fault{
 	{"disk_slow", "slow disk", []Runner{Run, Live, Whole, Shards}, "slows down every fsync"},
 	{"disk_jitter", "restless disk", []Runner{Shards}, "gives every write a random latency"},
 	{"disk_short", "", []Runner{Run, Live}, "makes the node see only the given number of free megabytes"},
-	{"disk_hang", "hung disk", []Runner{Run, Live, Whole, Shards}, "blocks every fsync; the node must give up"},
+	{"disk_hang", "hung disk", []Runner{Run, Live, Whole, Shards}, "blocks every fsync; the node must give up leadership"},
 	{"fsync_error", "bad sync", []Runner{Run, Live, Whole, Shards}, "fails one fsync; the node must stop and may then restart"},
 	{"lose_unsynced", "", []Runner{Run}, "kills the node and discards its unsynced writes"},
 	{"torn_write", "", []Runner{Run}, "kills the node and leaves its last write incomplete"},
