@@ -1,7 +1,7 @@
 version: 1
 name: hung-disk
 proves: >-
-  A leader whose disk hangs gives up leadership, and the other nodes resume within seconds.
+  A leader whose disk hangs gives up leadership. The other nodes resume within seconds.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}
