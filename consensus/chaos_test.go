@@ -318,7 +318,7 @@ var (
 
 func histories(t *testing.T, sc scene, seeds ...uint64) {
 	t.Helper()
-	for _, seed := range seeds {
+	for _, seed := range tier.Small(seeds[:1], seeds) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { runChaos(t, sc, seed) })
 		})

@@ -15,6 +15,7 @@ import (
 // TestGroup_CompactsByBytes: fat entries make a snapshot worthwhile long before
 // their number does, and leave as few of them in the log as weigh as much.
 func TestGroup_CompactsByBytes(t *testing.T) {
+	tier.CI(t)
 	for _, kind := range []storage.LogKind{storage.LogBolt, storage.LogSegments} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newCluster(t, 80)

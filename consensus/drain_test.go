@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/transport/simnet"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -85,6 +86,7 @@ func TestGroup_AllDrainAtOnce(t *testing.T) {
 // Leadership goes home once home has been well for a while, and does not
 // follow a home that comes and goes.
 func TestGroup_HomeWithoutFlapping(t *testing.T) {
+	tier.CI(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 282)
 		c.home = "a"
@@ -127,7 +129,7 @@ func TestGroup_NoWayToADeadHome(t *testing.T) {
 		c.start()
 		id := wallet.ID{1, 1}
 		c.wallet(id)
-		for i := range 5 { // another moment between two looks for the home each time
+		for i := range tier.Small(1, 5) { // another moment between two looks for the home each time
 			eventually(t, "home leads", 3*time.Minute, c.nodes["a"].group.Leads)
 			settle(20*time.Second + time.Duration(i)*time.Second)
 			c.kill("a")

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/transport/simnet"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -120,6 +121,9 @@ func TestGroup_DeathHint(t *testing.T) {
 		"100 ms by timers": {50 * time.Millisecond, false, 1300 * time.Millisecond, 1800 * time.Millisecond},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "LAN" {
+				tier.CI(t)
+			}
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t, 250)
 				c.noHints = !tc.hints

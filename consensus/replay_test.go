@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -57,6 +58,9 @@ func TestReplay_ReadyVoterWinsTheElection(t *testing.T) {
 	for restarted, ready := range map[string]string{"b": "c", "c": "b"} {
 		for _, silent := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s restarted, silent %t", restarted, silent), func(t *testing.T) {
+				if restarted != "b" || !silent {
+					tier.CI(t)
+				}
 				synctest.Test(t, func(t *testing.T) {
 					c, id := longLog(t, nil)
 					c.crash(restarted, 0)

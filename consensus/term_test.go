@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -47,6 +48,7 @@ func TestGroup_ClockSteps(t *testing.T) {
 // TestGroup_PeerClockOff: the first peer to answer has a wrong clock, the other
 // a right one; the leader stays.
 func TestGroup_PeerClockOff(t *testing.T) {
+	tier.CI(t)
 	synctest.Test(t, func(t *testing.T) {
 		for _, skew := range []time.Duration{8 * time.Hour, -8 * time.Hour} {
 			c := newCluster(t, 65)
@@ -68,6 +70,7 @@ func TestGroup_PeerClockOff(t *testing.T) {
 // TestGroup_AnchorRenewed: time goes on over many anchors, and over a stretch
 // in which no clocks can be compared.
 func TestGroup_AnchorRenewed(t *testing.T) {
+	tier.CI(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 61)
 		leader := c.start()
@@ -99,6 +102,7 @@ func TestGroup_AnchorRenewed(t *testing.T) {
 // Its time goes on as it did until somebody says why they are right, and the ledger has
 // the reason.
 func TestGroup_ConfirmClocks(t *testing.T) {
+	tier.CI(t)
 	synctest.Test(t, func(t *testing.T) {
 		const year = 365 * 24 * time.Hour
 		// An idle shard stands at its last anchor. The next is due after a minute, and then has to commit.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/consensus/internal/strictraft"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -107,7 +108,7 @@ func TestTransfer_HomeReplays(t *testing.T) {
 // TestTransfer_StopWhileHomeInstalls: a leader that is to stop gives its office to the
 // voter that has the log, not to the home that has not.
 func TestTransfer_StopWhileHomeInstalls(t *testing.T) {
-	for seed := range uint64(3) {
+	for seed := range tier.Small[uint64](1, 3) {
 		synctest.Test(t, func(t *testing.T) {
 			c, leader := installingHome(t, 950+seed, 20*time.Second)
 			settle(2 * time.Second)

@@ -20,6 +20,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/meter"
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // go test ./gamelogic -run TestHostile_Corpus -update writes the corpus anew.
@@ -161,7 +162,7 @@ func TestHostile_Verdicts(t *testing.T) {
 		bytes        uint64
 		slow, hungry string
 	}
-	for _, interpreter := range []bool{false, true} {
+	for _, interpreter := range tier.Small([]bool{false}, []bool{false, true}) {
 		h, err := gamelogic.NewHost(t.Context(), gamelogic.HostConfig{Allow: allow, Interpreter: interpreter, MaxPerModule: 2})
 		if err != nil {
 			t.Fatal(err)

@@ -40,6 +40,7 @@ func loadModule(t *testing.T, g games.Game) (*gamelogic.Module, *par.Sheet) {
 // The whole tree of draws, walked through the module, gives the sheet's
 // fractions and every prize's weight: not closely, exactly.
 func TestExact(t *testing.T) {
+	tier.CI(t)
 	exact(t, func(id, mode string) bool { return id == "lantern-ways" && mode == "base" })
 }
 

@@ -37,6 +37,7 @@ func TestModulesAreWhatTheirSourceBuilds(t *testing.T) {
 
 // Every figure and every table of the modules' source follows from the designs.
 func TestSheetsFollowFromDesigns(t *testing.T) {
+	tier.CI(t)
 	designs, err := filepath.Glob("*/design.json")
 	if err != nil || len(designs) == 0 {
 		t.Fatalf("no designs: %v", err)

@@ -61,6 +61,7 @@ func values(draws [][2]uint32) (out []uint32) {
 
 // Compiling a Go module takes seconds, so what needs the host shares it.
 func TestHost(t *testing.T) {
+	tier.CI(t)
 	modules := map[string]*gamelogic.Module{}
 	for _, language := range languages {
 		modules[language] = load(t, exampleModule(t, language))

@@ -52,6 +52,9 @@ func TestGroup_Conformance(t *testing.T) {
 					if reopen && cache != 300 {
 						tier.Long(t)
 					}
+					if reopen || cache != 300 {
+						tier.CI(t)
+					}
 					logtest.Conform(t, openGroup(kind, cache), reopen)
 				})
 			}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage/memfs"
 )
 
@@ -141,7 +142,7 @@ func judge(t *testing.T, s *Store, h *history) {
 func TestStore_KilledAtEveryWrite(t *testing.T) {
 	t.Run("segments", func(t *testing.T) {
 		for k, more := 0, true; more; k++ {
-			for seed := range uint64(2) {
+			for seed := range tier.Small[uint64](1, 2) {
 				more = killSegments(t, k, seed)
 			}
 		}
@@ -201,7 +202,7 @@ func TestStore_SegmentFaultTable(t *testing.T) {
 	for _, persisted := range []bool{false, true} {
 		met := map[string]bool{}
 		for k, what := 0, "first"; what != ""; k++ {
-			for seed := range uint64(2) {
+			for seed := range tier.Small[uint64](1, 2) {
 				what = failSegments(t, k, persisted, seed)
 			}
 			met[what] = true

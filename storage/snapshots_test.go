@@ -15,6 +15,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage/memfs"
 )
 
@@ -155,14 +156,14 @@ func TestSnapshots_Damage(t *testing.T) {
 		}
 	}
 	r := rand.New(rand.NewPCG(5, 5))
-	for range 300 {
+	for range tier.Small(30, 300) {
 		at := r.IntN(len(good))
 		check(fmt.Sprintf("cut to %d", at), good[:at])
 		bad := bytes.Clone(good)
 		bad[at] ^= 1 << r.IntN(8)
 		check(fmt.Sprintf("bit flipped at %d", at), bad)
 	}
-	for at := range 200 { // the head, then the trailer
+	for at := range tier.Small(50, 200) { // the head, then the trailer
 		bad := bytes.Clone(good)
 		bad[at] ^= 4
 		check(fmt.Sprintf("bit flipped at %d", at), bad)

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -23,6 +24,7 @@ func sessionKey(what string, id wallet.ID, number uint64) string {
 // entry; both must give the same results, records and snapshots. So must a
 // follower that applies in memory it uses again, but for the results.
 func TestShard_Model(t *testing.T) {
+	tier.CI(t)
 	codes := map[wallet.Code]int{}
 	rapid.Check(t, func(t *rapid.T) { modelRun(t, codes) })
 	t.Logf("codes met: %v", codes)

@@ -14,7 +14,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-func TestShard_Naive(t *testing.T) { naiveRuns(t, 12, 2000) }
+func TestShard_Naive(t *testing.T) { naiveRuns(t, tier.Small[uint64](3, 12), 2000) }
 
 // TestShard_NaiveLong does so with more and longer runs.
 func TestShard_NaiveLong(t *testing.T) {
@@ -72,7 +72,7 @@ func naiveRuns(t *testing.T, runs uint64, ops int) {
 		"committed", "another seed", "code_used", "late", "clock denied", "clock back", "new epoch", "resolved by token", "paid by token", "unsupported_version",
 		"session swept", "round swept",
 	} {
-		if met[word] == 0 {
+		if met[word] == 0 && runs >= 12 { // fewer runs need not meet them all
 			t.Errorf("nothing ever led to %q: the test has lost its teeth", word)
 		}
 	}

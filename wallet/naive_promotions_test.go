@@ -12,7 +12,7 @@ import (
 
 // TestShard_NaivePromotions compares free rounds and chargebacks with a naive model that
 // forgets nothing, across retries, snapshots, blocks and new epochs.
-func TestShard_NaivePromotions(t *testing.T) { promotionRuns(t, 6) }
+func TestShard_NaivePromotions(t *testing.T) { promotionRuns(t, tier.Small[uint64](2, 6)) }
 
 func TestLongNaivePromotions(t *testing.T) {
 	tier.Long(t)

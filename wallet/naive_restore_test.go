@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -15,7 +16,7 @@ import (
 // snapshots and restores to earlier states. Two brands use the same transaction ids.
 func TestShard_NaiveRestores(t *testing.T) {
 	met := map[string]int{}
-	for seed := range uint64(30) {
+	for seed := range tier.Small[uint64](10, 30) {
 		m := &restoreModel{world: newWorld(t), r: rand.New(rand.NewPCG(seed, 49)), met: met}
 		m.now = naiveBooks{booked: map[naiveID]naivePayment{}, undone: map[naiveID]naivePayment{}}
 		m.must(&wallet.Activate{Version: wallet.Version}, &wallet.RequireTokens{})

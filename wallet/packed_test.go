@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -186,7 +187,7 @@ func damagedSnapshots(t *testing.T, snap []byte) {
 	entry := next.Encode()
 	accepted := 0
 	for _, body := range wallet.Sections(snap) {
-		for at := body[0]; at < body[1]; at++ {
+		for at := body[0]; at < body[1]; at += tier.Small(17, 1) {
 			for _, flip := range []byte{1, 2, 0x80, 0xff} {
 				b := bytes.Clone(snap)
 				b[at] ^= flip
@@ -207,7 +208,7 @@ func damagedSnapshots(t *testing.T, snap []byte) {
 	if accepted == 0 {
 		t.Error("every change was refused: the test has lost its teeth")
 	}
-	for cut := range snap {
+	for cut := 0; cut < len(snap); cut += tier.Small(17, 1) {
 		if _, err := wallet.Restore(snap[:cut]); err == nil {
 			t.Fatalf("a snapshot cut at %d was taken", cut)
 		}

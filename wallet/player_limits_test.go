@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -134,6 +135,7 @@ func TestLimits_AnotherWalletIsNotUnlimited(t *testing.T) {
 // The model has one clock for the player. The wallets exchange their state only when a leader
 // would: after a change of limits, and before a new session.
 func TestLimits_NaiveModelOfTimeInThreeWallets(t *testing.T) {
+	tier.CI(t)
 	w, rng, n, codes := limited(t), rand.New(rand.NewPCG(3, 4)), &naiveLimits{zone: time.UTC}, map[wallet.Code]int{}
 	ids := []wallet.ID{walletID(1), w.open(2, 1e9), w.open(3, 1e9)}
 	var sent []wallet.Op

@@ -7,6 +7,7 @@ import (
 	"time"
 	_ "time/tzdata"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -209,7 +210,7 @@ func (n *naiveLimits) run(t *testing.T, version uint8, firstLimit int) {
 	w.setSettings(set)
 	n.loss, n.open = map[string]int64{}, map[string]int64{}
 	var sent []wallet.Op
-	for i := range 20_000 {
+	for i := range tier.Small(4000, 20_000) {
 		w.pass(60_000 * (1 + rng.Int64N(15)))
 		switch draw := rng.IntN(100); {
 		case n.confirms && draw >= 90:

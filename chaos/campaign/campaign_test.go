@@ -92,8 +92,9 @@ func TestRun_Short(t *testing.T) {
 // TestRun_Pieces: shards pass, a piece that nobody can make is an error of its
 // own, and a process that dies is a violation; each leaves the others alone.
 func TestRun_Pieces(t *testing.T) {
+	virtual := tier.Small(time.Minute, 4*time.Minute)
 	cfg := campaign.Config{Parallel: 2, Command: piece, Pieces: []campaign.Piece{
-		{Stack: campaign.Shards, Seed: 9, Virtual: 4 * time.Minute},
+		{Stack: campaign.Shards, Seed: 9, Virtual: virtual},
 		{Stack: "cellar", Seed: 1, Virtual: time.Minute},
 	}}
 	total, err := campaign.Run(t.Context(), cfg)
@@ -101,7 +102,7 @@ func TestRun_Pieces(t *testing.T) {
 		t.Fatal(err)
 	}
 	shards, cellar := total.Pieces[0], total.Pieces[1]
-	if !shards.OK() || len(shards.Made) == 0 || shards.Acknowledged == 0 || shards.Virtual < 4*time.Minute || len(shards.Trace) != 64 || shards.Processor == 0 {
+	if !shards.OK() || len(shards.Made) == 0 || shards.Acknowledged == 0 || shards.Virtual < virtual || len(shards.Trace) != 64 || shards.Processor == 0 {
 		t.Errorf("shards: %+v", shards)
 	}
 	if !strings.Contains(cellar.Error, `"cellar"`) || len(cellar.Violations) != 0 || total.Errors != 1 {

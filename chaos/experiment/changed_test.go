@@ -10,6 +10,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // change is one thing done by hand to the files of a run that passed. The verdict
@@ -208,6 +209,7 @@ func historyChanged() []change {
 // TestVerify_Changed makes changes one by one to the files of a run that passed, and
 // wants each named.
 func TestVerify_Changed(t *testing.T) {
+	tier.CI(t)
 	for _, c := range slices.Concat(faultsChanged(), copiesChanged(), historyChanged()) {
 		t.Run(c.name, func(t *testing.T) {
 			f := copyRun(t, recorded)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/shardsim"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // TestShards_LostFolders is PROTOCOL 22: nodes come back on older copies of
@@ -16,7 +17,7 @@ import (
 func TestShards_LostFolders(t *testing.T) {
 	for _, seed := range seeds(t, 7, 1) {
 		var faults []shardsim.Fault
-		for i := range 12 {
+		for i := range tier.Small(4, 12) {
 			faults = append(faults, shardsim.Fault{
 				Kind: shardsim.OldFolder, Shard: 1, Follower: i%3 == 0, Persisted: i%2 == 0, KeepUnsynced: int64(i * 300),
 				Pause: 2 * time.Second, Hold: time.Duration(i%4) * 2 * time.Second,
@@ -32,7 +33,7 @@ func TestShards_LostFolders(t *testing.T) {
 func TestShards_Truncation(t *testing.T) {
 	for _, seed := range seeds(t, 1, 1) {
 		var faults []shardsim.Fault
-		for i := range 6 {
+		for i := range tier.Small(2, 6) {
 			faults = append(faults, shardsim.Fault{
 				Kind: shardsim.Truncate, Shard: 1, KeepUnsynced: int64(i * 600), Pause: 300 * time.Millisecond, Hold: 3 * time.Second,
 			})
@@ -47,7 +48,7 @@ func TestShards_Disks(t *testing.T) {
 	for _, seed := range seeds(t, 1, 2) {
 		rng := rand.New(rand.NewPCG(seed, 4))
 		var faults []shardsim.Fault
-		for range 10 {
+		for range tier.Small(3, 10) {
 			kinds := []shardsim.Kind{shardsim.FullDisk, shardsim.Rot, shardsim.BadSync, shardsim.Kill}
 			faults = append(faults, shardsim.Fault{
 				Kind: kinds[rng.IntN(len(kinds))], Shard: 1, Follower: rng.IntN(2) == 0, Persisted: rng.IntN(2) == 0, KeepUnsynced: rng.Int64N(4096),

@@ -102,7 +102,7 @@ func TestShards_HourOfFaults(t *testing.T) {
 func TestShards_Crowded(t *testing.T) {
 	for _, seed := range seeds(t, 50, 1) {
 		passes(t, shardsim.Config{
-			Seed: seed, Duration: time.Minute, Think: 100 * time.Millisecond, Wallets: 8, Dense: true,
+			Seed: seed, Duration: tier.Small(15*time.Second, time.Minute), Think: 100 * time.Millisecond, Wallets: 8, Dense: true,
 			Cluster: shardsim.ClusterConfig{Shards: 2},
 		})
 	}

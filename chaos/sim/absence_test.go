@@ -6,12 +6,14 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/sim"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // TestSim_LongAbsence takes a follower away for minutes. When it is back it must
 // be of use at once: the library alone would send it nothing for 10 s, and a
 // second failure meanwhile would stop the shard.
 func TestSim_LongAbsence(t *testing.T) {
+	tier.CI(t)
 	synctest.Test(t, func(t *testing.T) {
 		defer func() { <-time.After(sim.Settle) }() // a bubble's clock stops with this function
 		c, err := sim.NewCluster(t.Context(), sim.ClusterConfig{Dir: t.TempDir(), Seed: 1})

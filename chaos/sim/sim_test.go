@@ -73,7 +73,7 @@ func seeds(t *testing.T, first uint64, count int) []uint64 {
 // TestSim_LosesLeaderUnderLoad kills, freezes and cuts off leaders while people
 // play, and holds everything they were told against the ledger.
 func TestSim_LosesLeaderUnderLoad(t *testing.T) {
-	count, duration, least := tier.Size(1, 2), tier.Size(30*time.Second, 100*time.Second), tier.Size(2, 6)
+	count, duration, least := tier.Size(1, 2), tier.Size(tier.Small(15*time.Second, 30*time.Second), 100*time.Second), tier.Size(tier.Small(1, 2), 6)
 	for _, seed := range seeds(t, 1, count) {
 		result := passes(t, sim.Config{Seed: seed, Duration: duration, Players: 5, Think: time.Second})
 		if len(result.Faults) < least {

@@ -12,12 +12,14 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/chaos/sim"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // TestVerdict_SeesLostTail plants a disk that forgets what it had synced: every
 // node goes back to the files of an earlier moment. The replicas are equal then
 // and the books balance; only the clients remember.
 func TestVerdict_SeesLostTail(t *testing.T) {
+	tier.CI(t)
 	result := bubble(t, sim.Config{
 		Seed: 1, Players: 4, Faults: []sim.Fault{{Kind: sim.Rewind, Shard: 1, Pause: 5 * time.Second, Hold: 8 * time.Second}},
 	})
@@ -46,6 +48,9 @@ func TestVerdict_SeesAlteredHistory(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
+			if name != "balance" {
+				tier.CI(t)
+			}
 			result := bubble(t, sim.Config{
 				Seed: 3, Players: 3, Faults: []sim.Fault{{Kind: sim.Slow, Shard: 2, Pause: time.Second, Hold: time.Second}},
 				History: func(records []history.Record) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/internal/tiny"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 func oneIn(n int32) []byte { return tiny.Equal(tiny.Draw(n), tiny.I32(0)) }
@@ -25,6 +26,7 @@ func hasFinding(r *gate.Report, name string, verdict gate.Verdict) bool {
 // A cluster draws the seed of a check. With these seeds a figure of an honest game is
 // outside its interval after both runs.
 func TestCheck_HonestGamesPassWithUnluckySeeds(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		trial

@@ -375,6 +375,7 @@ func TestCheck_UnusualGames(t *testing.T) {
 
 // A range that one run in a thousand shows otherwise gets a second run, as all figures do.
 func TestCheck_RangeOutsideByChance(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	r := byChance(248).check(t)
 	if !r.Passed() || len(r.Modes[0].Simulated.Again) != 1 {

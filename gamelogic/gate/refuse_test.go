@@ -9,6 +9,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/internal/tiny"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // fails wants a failed check of a name whose detail says something.
@@ -101,6 +102,7 @@ func TestCheck_Contradictions(t *testing.T) {
 }
 
 func TestCheck_Sheet(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	wasm := coin().Build()
 	for name, c := range map[string]struct{ from, to, name, says string }{

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/table"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 func tableAndSheet(t *testing.T) (file, sheet []byte) {
@@ -37,7 +38,7 @@ func tableAndSheet(t *testing.T) (file, sheet []byte) {
 func TestCheck_Table(t *testing.T) {
 	t.Parallel()
 	file, sheet := tableAndSheet(t)
-	r, err := gate.Check(t.Context(), gate.Config{Wasm: file, PAR: sheet, Rounds: 20_000, Seed: 1})
+	r, err := gate.Check(t.Context(), gate.Config{Wasm: file, PAR: sheet, Rounds: tier.Small[uint64](5000, 20_000), Seed: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,6 +72,7 @@ func swapped(t *testing.T, file []byte) []byte {
 
 // A sheet that says something else than the weights does not pass.
 func TestCheck_TableRefuses(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	file, sheet := tableAndSheet(t)
 	for name, c := range map[string]struct {

@@ -12,6 +12,7 @@ import (
 )
 
 func TestCheck_PlayerWhoLooksBeatsTheHouse(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	for game, strategy := range map[string]string{"hi-lo": "higher if .card is 0, 1, 2", "open-boxes": "pick 2 if .gold is 2"} {
 		fails(t, run(t, fromFiles(t, game, game, "0.02")), "player-edge", strategy)
@@ -19,6 +20,7 @@ func TestCheck_PlayerWhoLooksBeatsTheHouse(t *testing.T) {
 }
 
 func TestCheck_ClosedBoxesPass(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	cfg := fromFiles(t, "closed-boxes", "closed-boxes", "0.05")
 	for leaves, says := range map[uint64]string{1000: "0.9600 to 0.9600 with any strategy; this is proved", 1: "openings were sampled"} {

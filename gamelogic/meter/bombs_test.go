@@ -114,6 +114,7 @@ func admit(t testing.TB, module []byte, limits Limits) int64 {
 // Their time depends on the machine, so BenchmarkCompile_Bombs has it. What bounds it is the
 // limit of the child process, which gatechild tests.
 func TestLong_CompileBombs(t *testing.T) {
+	tier.CI(t)
 	reduced := DefaultLimits()
 	reduced.Effort /= 10
 	profiles := tier.Size([]Limits{reduced}, []Limits{DefaultLimits(), RuntimeLimits()})

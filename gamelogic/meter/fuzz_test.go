@@ -203,7 +203,7 @@ func compareUnder(t testing.TB, wasm []byte, limits Limits, fine grain) (byMeter
 // Modules made at random behave the same with meters, pay for at least what
 // they run, and end the same way compiled and interpreted.
 func TestRewrite_Equivalent(t *testing.T) {
-	n := tier.Size(200, 1500)
+	n := tier.Size(tier.Small(50, 200), 1500)
 	rng := rand.New(rand.NewPCG(3, 14))
 	var byMeter, byTrap, results int
 	var saved savings

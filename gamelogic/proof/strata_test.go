@@ -50,6 +50,7 @@ func (g reels) Replay(ctx context.Context, s gamelogic.Step) (gamelogic.Outcome,
 // Rounds that are drawn in strata tell the return more exactly than as many others, and
 // what they say of their exactness holds.
 func TestSimulate_Strata(t *testing.T) {
+	tier.CI(t)
 	const truth = 0.975
 	cfg := proof.SimulateConfig{Mode: "base", StakeMinor: 1, Rounds: 4*proof.BlockRounds + 1000}
 	plain, err := proof.Simulate(t.Context(), reels{}, cfg)

@@ -26,7 +26,7 @@ func TestSimulate_TableGame(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		res, err := proof.Simulate(t.Context(), g, proof.SimulateConfig{Mode: mode.Name, StakeMinor: 100, Rounds: tier.Size[uint64](10_000, 50_000), Seed: 3})
+		res, err := proof.Simulate(t.Context(), g, proof.SimulateConfig{Mode: mode.Name, StakeMinor: 100, Rounds: tier.Size(tier.Small[uint64](3000, 10_000), 50_000), Seed: 3})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,11 +5,13 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic/internal/tiny"
 	"github.com/edgereel/edgereel/gamelogic/proof"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // Trees of every form are counted, whatever the path of zeros looks like and
 // however many workers share them.
 func TestExact_Forms(t *testing.T) {
+	tier.CI(t)
 	// throws goes on until a coin shows 1, at most 100 times.
 	throws := tiny.Join(tiny.I32(100), []byte{0x21, 1, 0x03, 0x40}, tiny.Draw(2), []byte{0x45, 0x04, 0x40}, // loop; if the coin shows 0
 		tiny.Keep(tiny.Add(tiny.Kept(), tiny.I32(-1))), tiny.Kept(), []byte{0x0d, 1, 0x0b, 0x0b}, tiny.Close(tiny.Equal(tiny.Kept(), tiny.I32(100))))

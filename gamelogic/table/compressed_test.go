@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"strings"
 	"testing"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 func TestImport_CompressedByOtherTools(t *testing.T) {
@@ -26,6 +28,7 @@ func TestImport_CompressedByOtherTools(t *testing.T) {
 }
 
 func TestImport_NamesTheLimitsOfBooks(t *testing.T) {
+	tier.CI(t)
 	for want, data := range map[string][]byte{
 		"without --long":                []byte("\x28\xb5\x2f\xfd\x00\xa8\x01\x00\x00"), // a window of 2 GiB
 		"line 2: is longer than 16 MiB": pack(t, "\n"+strings.Repeat("x", 17<<20)),

@@ -15,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/table"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // onDisk opens content as a file. overwrite changes that file in place.
@@ -119,6 +120,7 @@ func TestFile_ADiskFailureIsNoVerdict(t *testing.T) {
 }
 
 func TestFile_AResumedCheckDoesNotReadTheBooksAgain(t *testing.T) {
+	tier.CI(t)
 	const books = 1024
 	files := coin("", "", "base")
 	weights, lines := files["w.csv"], files["b.jsonl"]

@@ -54,12 +54,14 @@ func TestConformance(t *testing.T) {
 	} {
 		t.Run(kind.name, func(t *testing.T) {
 			switch kind.name {
+			case "parquet", "webhook from head":
+				tier.CI(t)
 			case "redis":
 				redis = servers.Redis(t)
 			case "postgres":
 				postgres = servers.Postgres(t)
 			}
-			for seed := range tier.Size[uint64](2, 20) {
+			for seed := range tier.Size(tier.Small[uint64](1, 2), 20) {
 				t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 					f := &faults{rng: rand.New(rand.NewPCG(seed, 1))}
 					build := kind.prepare(t, f)

@@ -72,7 +72,7 @@ func (s dyingStore) Delete(ctx context.Context, name string) error {
 // The lake checks after every write that no event is there twice, and that no marked date lacks one.
 func TestParquet_MergeSurvivesCrashes(t *testing.T) {
 	for first, restore := range []bool{false, true} {
-		for writes, crashed := int64(1+tier.Size(2, 0)*first), true; crashed; writes += tier.Size[int64](4, 1) {
+		for writes, crashed := int64(1+tier.Size(2, 0)*first), true; crashed; writes += tier.Size(tier.Small[int64](12, 4), 1) {
 			inVirtualTime(t, func(t *testing.T) {
 				l := newLedger(2)
 				lake, left := newWatchedLake(t, l), new(atomic.Int64)

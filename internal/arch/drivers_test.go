@@ -4,10 +4,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // The SQL drivers are slow to compile and link, so only the analytics service may use them.
 func TestSQLDrivers_StayInTheAnalyticsService(t *testing.T) {
+	tier.CI(t)
 	usesDriver := func(patterns ...string) bool {
 		packages, err := goList(t.Context(), root(t), append([]string{"-deps"}, patterns...)...)
 		if err != nil {

@@ -4,10 +4,13 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // TestFaults: what lets faults into a node is in no build without the tag.
 func TestFaults(t *testing.T) {
+	tier.CI(t)
 	for tags, want := range map[string]bool{"": false, "faults": true} {
 		list := exec.CommandContext(t.Context(), "go", "list", "-deps", "-tags="+tags, "./cmd/edgereel")
 		list.Dir = root(t)

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/internal/testkit/inputs"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 const module = "github.com/edgereel/edgereel"
@@ -184,7 +185,7 @@ func root(t *testing.T) string {
 }
 
 func TestImports(t *testing.T) {
-	for _, tags := range []string{"", "faults", "mutants"} {
+	for _, tags := range tier.Small([]string{""}, []string{"", "faults", "mutants"}) {
 		packages, err := goList(t.Context(), root(t), "-tags="+tags, "./...")
 		if err != nil {
 			t.Fatal(err)

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // permissive recognises a licence we may ship under by words only its text
@@ -72,6 +74,7 @@ func licenceFiles(dir string) ([]string, error) {
 // TestLicences reads every licence between each package we build or test with
 // and the root of its module. The linters of tools/ are never part of a build.
 func TestLicences(t *testing.T) {
+	tier.CI(t)
 	packages, err := goList(t.Context(), root(t), "-deps", "-test", "./...")
 	if err != nil {
 		t.Fatal(err)

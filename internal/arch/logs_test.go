@@ -12,12 +12,15 @@ import (
 	"testing"
 
 	"golang.org/x/tools/go/packages"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // TestLogKeys: a key of a log line has one type wherever it stands, for a log store that
 // has once seen a number drops lines with a text there. What each line of a node says
 // already stands in none a second time.
 func TestLogKeys(t *testing.T) {
+	tier.CI(t)
 	loaded, err := packages.Load(&packages.Config{
 		Dir: root(t), Mode: packages.NeedName | packages.NeedSyntax | packages.NeedTypes | packages.NeedTypesInfo | packages.NeedFiles | packages.NeedImports,
 	}, "./consensus/...", "./gamelogic/...", "./internal/cluster/replica", "./node/...", "./storage/...", "./transport/...")

@@ -45,7 +45,8 @@ func untidy(path string, content []byte) []string {
 	number := 0
 	for line := range bytes.Lines(content) {
 		number++
-		if machinePath.Match(line) || downloadURL.Match(line) {
+		has := func(text string) bool { return bytes.Contains(line, []byte(text)) } // much faster than the expressions
+		if has("/") && machinePath.Match(line) || (has(".org") || has(".dev")) && downloadURL.Match(line) {
 			report("line %d names a machine's path or a download host", number)
 		}
 		if bytes.Contains(line, []byte(outsideDir)) && !strings.HasPrefix(path, ".ci/") {

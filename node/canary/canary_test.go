@@ -12,6 +12,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/gate"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/canary"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -101,6 +102,7 @@ func alarmed(g game, w *canary.Watch, seed, most uint64) uint64 {
 }
 
 func TestTails_AreExact(t *testing.T) {
+	tier.CI(t)
 	for _, tc := range []struct {
 		n uint64
 		p *big.Rat
@@ -235,7 +237,7 @@ func TestLooks(t *testing.T) {
 func TestWatch_HealthyMillion(t *testing.T) {
 	for name, g := range map[string]game{"lines": lines(1), "volatile": volatile, "even": {{200, 0.48}}} {
 		l := g.law(t)
-		for seed := range uint64(100) {
+		for seed := range tier.Small[uint64](10, 100) {
 			w := canary.NewWatch(module, map[string]*canary.Law{"base": l}, 0)
 			if at := alarmed(g, w, seed, 1_000_000); at != 0 {
 				t.Errorf("%s, seed %d: alarm at %d rounds", name, seed, at)
@@ -246,6 +248,7 @@ func TestWatch_HealthyMillion(t *testing.T) {
 
 // All looks together spend at most alpha: measured with one that can be seen.
 func TestWatch_SpendsAtMostAlpha(t *testing.T) {
+	tier.CI(t)
 	const alpha, runs = 0.2, 400
 	for name, g := range map[string]game{"lines": lines(1), "volatile": volatile} {
 		l := g.law(t)
@@ -269,6 +272,7 @@ func TestWatch_SpendsAtMostAlpha(t *testing.T) {
 // A reel on which one symbol stands 5 % too often is found within the number of
 // rounds that was reckoned for 90 % power, in 90 % of the runs.
 func TestWatch_MisweightedReel(t *testing.T) {
+	tier.CI(t)
 	const power, runs = 0.9, 100
 	healthy, faulty := lines(1), lines(1.05)
 	l := healthy.law(t)

@@ -15,7 +15,7 @@ const yearRounds = 365 * 24 * 600
 
 // Healthy releases, each watched for a year with 50 to 20,000 players at once: at most one in
 // 10,000 is taken back.
-func TestWatch_Year(t *testing.T) { watchYears(t, 100, 0) }
+func TestWatch_Year(t *testing.T) { watchYears(t, tier.Small(8, 100), 0) }
 
 func TestLong_WatchYear(t *testing.T) {
 	tier.Long(t)

@@ -13,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/testkit/oneshard"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
@@ -57,7 +58,7 @@ func (j *gap) Scan(from, to uint64, fn func(storage.Record) error) error {
 // it did first or is left open. One that has links and is on the disk is found.
 func TestLookUpStep_NeverWrong(t *testing.T) {
 	const moves = 200
-	for seed := range uint64(6) {
+	for seed := range tier.Small[uint64](1, 6) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		h := &played{bench: newBenchAt(t, uint8(2+seed%3), &counted{}), present: map[string]*sitting{}}
 		own := h.depositor(t, oneshard.Operator, h.wallet)

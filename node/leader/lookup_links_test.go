@@ -11,6 +11,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/testkit/oneshard"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -73,7 +74,7 @@ func TestPlay_RepeatOnABusyShard(t *testing.T) {
 // and only a step that was never made is called so.
 func TestLookUpStep_AnyHistory(t *testing.T) {
 	const moves = 240
-	for seed := range uint64(6) {
+	for seed := range tier.Small[uint64](1, 6) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			h := newPlayed(t)

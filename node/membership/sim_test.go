@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/transport/simnet"
 )
@@ -52,7 +53,7 @@ func simulatedNetwork(t *testing.T, seed uint64, path simnet.Path) (*simnet.Netw
 // In virtual time the promise can be tested to the millisecond: on a LAN a
 // dead node is known everywhere within 5 s.
 func TestSim_DeathWithinFiveSeconds(t *testing.T) {
-	for seed := range uint64(10) {
+	for seed := range tier.Small[uint64](2, 10) {
 		synctest.Test(t, func(t *testing.T) {
 			network, _, nodes := simulated(t, seed, simnet.Path{Delay: 500 * time.Microsecond, Jitter: 200 * time.Microsecond, Loss: 0.001})
 			// Let the cluster settle, so that the death falls anywhere in a turn.
@@ -108,7 +109,7 @@ func TestSim_FarMembers(t *testing.T) {
 // The first probe of a far member may have to wait for the first connection, which takes
 // longer than a probe may. The member is alive all the same.
 func TestSim_FirstProbeOfFarMember(t *testing.T) {
-	for later := time.Duration(0); later < time.Second; later += 50 * time.Millisecond {
+	for later := time.Duration(0); later < time.Second; later += tier.Small[time.Duration](250, 50) * time.Millisecond {
 		synctest.Test(t, func(t *testing.T) {
 			network, c := simulatedNetwork(t, 1, simnet.Path{Delay: 200 * time.Millisecond})
 			var nodes []*node

@@ -19,6 +19,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/push"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage/blobs"
@@ -220,6 +221,7 @@ const (
 
 // TestPush takes a module in whole.
 func TestPush(t *testing.T) {
+	tier.CI(t)
 	s := newStand(t, func(cfg *push.Config) { cfg.Gate = &push.InProcess{} })
 	out := &stream{}
 	req := s.request(s.sign(s.statement(), studioKey))
@@ -475,6 +477,7 @@ func TestPush_BadRequest(t *testing.T) {
 // TestPush_Rejected: a module whose check fails is recorded as rejected with
 // its report, and nothing that could be played stays.
 func TestPush_Rejected(t *testing.T) {
+	tier.CI(t)
 	s := newStand(t, func(cfg *push.Config) { cfg.Gate, cfg.FloorRTP = &push.InProcess{}, "0.99" })
 	out := &stream{}
 	if err := s.push.Push(t.Context(), s.request(s.sign(s.statement(), studioKey)), out); err != nil {

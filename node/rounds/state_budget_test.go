@@ -7,11 +7,13 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/internal/testkit/samplesettings"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/wallet"
 )
 
 func TestEvaluate_AbandonedRoundsStopOnlyTheirOperator(t *testing.T) {
+	tier.CI(t)
 	const stateful, stateless = "comet-spins", "harbor-lines"
 	f, sh, wallets := newFixture(t, stateful, "base"), samplesettings.Shard(t), 0
 	apply := func(ops ...wallet.Op) { samplesettings.Apply(t, sh, ops...) }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage/internal/logtest"
 	"github.com/edgereel/edgereel/storage/memfs"
 )
@@ -72,6 +73,9 @@ func TestGroup_Conformance(t *testing.T) {
 	for _, reopen := range []bool{false, true} {
 		for _, cache := range []int{1, 300, 1 << 20} {
 			t.Run(fmt.Sprintf("reopen=%v,cache=%d", reopen, cache), func(t *testing.T) {
+				if cache != 300 {
+					tier.CI(t)
+				}
 				logtest.Conform(t, openMemory(cache), reopen)
 			})
 		}

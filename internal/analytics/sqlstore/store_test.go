@@ -68,7 +68,12 @@ func testStore(t *testing.T, database newDatabase) {
 		"pruned ledger": testPrunedLedger, "round opened in a gap": testRoundOpenedInGap, "pruned zone": testPrunedZone,
 		"restatement after an added shard": testRestatementAfterAddedShard, "opening balances": testOpeningBalances, "write-off before the balances": testWriteOffBeforeBalances,
 	} {
-		t.Run(name, func(t *testing.T) { test(t, database) })
+		t.Run(name, func(t *testing.T) {
+			if name == "opening balances" || name == "months" {
+				tier.CI(t)
+			}
+			test(t, database)
+		})
 	}
 }
 

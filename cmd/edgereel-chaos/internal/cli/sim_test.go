@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/chaos/plan"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // TestMain lets the simulation start this program again as the process of a
@@ -41,6 +42,7 @@ func TestSim_Refuses(t *testing.T) {
 
 // TestSim_JSON simulates a little and reads what a script reads.
 func TestSim_JSON(t *testing.T) {
+	tier.CI(t)
 	dir := filepath.Join(t.TempDir(), "out")
 	code, out, progress := call(t, "sim", "--stack", "shards", "--seed", "4", "--virtual", "2m", "--json", "--out", dir)
 	lines := strings.Split(strings.TrimSpace(out), "\n")

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/edgereel/edgereel/internal/testkit/released"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // outputOf runs a command line that must succeed, and returns its standard output.
@@ -36,6 +37,7 @@ func TestHelp_FitsOneScreen(t *testing.T) {
 // Following the help from the top must lead to every command. The compatibility tests
 // record a release's commands in the same way.
 func TestHelp_ReachesEveryCommand(t *testing.T) {
+	tier.CI(t)
 	var want, got []string
 	for _, command := range kong.Must(&commands{}).Model.Leaves(true) {
 		want = append(want, command.Path())

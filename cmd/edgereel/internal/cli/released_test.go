@@ -8,10 +8,14 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/internal/testkit/released"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // TestReleased_Verbs checks that every released command and flag still exists.
-func TestReleased_Verbs(t *testing.T) { released.Each(t, checkReleasedVerbs) }
+func TestReleased_Verbs(t *testing.T) {
+	tier.CI(t)
+	released.Each(t, checkReleasedVerbs)
+}
 
 func checkReleasedVerbs(t *testing.T, r released.Release) {
 	noted := released.Recorded(t, r, filepath.Join("../..", r.File("verbs.json")), func() []released.Verb {

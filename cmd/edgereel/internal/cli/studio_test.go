@@ -91,6 +91,7 @@ func mainRun(t *testing.T, args ...string) (code int, out, errs string) {
 }
 
 func TestStudio_ExitCodes(t *testing.T) {
+	tier.CI(t)
 	published := filepath.Join("..", "..", "..", "..", "gamelogic", "testdata", "published")
 	choice, columbus := filepath.Join(published, "choice.wasm"), filepath.Join(published, "columbus.wasm")
 	noModule := filepath.Join(published, "README.md")

@@ -20,6 +20,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/gatechild"
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/push"
 )
 
@@ -198,6 +199,7 @@ func TestAdmit_ChangedFile(t *testing.T) {
 }
 
 func TestProve(t *testing.T) {
+	tier.CI(t)
 	par, err := os.ReadFile("../../../../games/comet-spins/par.json")
 	if err != nil {
 		t.Fatal(err)
@@ -218,6 +220,7 @@ func TestProve(t *testing.T) {
 // TestChild_Limits: the kernel ends what does not keep to its limits, and the
 // module is blamed.
 func TestChild_Limits(t *testing.T) {
+	tier.CI(t)
 	if raceBuild {
 		t.Skip("the race detector maps more than any limit of memory")
 	}

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/push"
 )
 
@@ -27,6 +28,7 @@ type hostile struct {
 // what a host refuses is refused with the host's own words, what it takes is
 // taken, and no module comes near the limits or makes a child crash.
 func TestAdmit_Hostile(t *testing.T) {
+	tier.CI(t)
 	if raceBuild {
 		t.Skip("the race detector takes the time of many compilations, and finds nothing in a child")
 	}

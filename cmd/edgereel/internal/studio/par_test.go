@@ -16,6 +16,7 @@ import (
 // TestPar: the sheet that is written passes the check it is written for, and says more than
 // the manifest does.
 func TestPar(t *testing.T) {
+	tier.CI(t)
 	module := filepath.Join("..", "..", "..", "..", "sdk", "c", "example", "example.wasm")
 	par := Par{Module: module, Out: filepath.Join(t.TempDir(), "par.json"), MaxLeaves: 1e8}
 	if err := par.Do(t.Context(), io.Discard, &Progress{Out: io.Discard, Now: time.Now}); err != nil {

@@ -20,7 +20,7 @@ func TestReportedRestorePointIsRestorable(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				random, names := rand.New(rand.NewPCG(uint64(seed), 0)), []string{"a", "b", "c"}
 				c := newCluster(t, 90*time.Second, beforeActivation)
-				for range 50 {
+				for range tier.Small(15, 50) {
 					c.disturb(random, names[random.IntN(len(names))])
 					c.play(1 + random.IntN(8))
 					synctest.Wait()

@@ -14,6 +14,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/internal/util/objectstore"
 	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/storage"
@@ -23,6 +24,9 @@ func TestLostObjectsAreReplaced(t *testing.T) {
 	for _, pattern := range []string{"", "keys", "heads", "batches", "registry/head.json", "registry/snapshots", "registry/snapshots/*.age", "registry/entries", "registry/entries/*.age"} {
 		for _, how := range []string{"unasked", "unasked and compacted", "backup now"} {
 			t.Run(pattern+" "+how, func(t *testing.T) {
+				if how != "unasked" {
+					tier.CI(t)
+				}
 				synctest.Test(t, func(t *testing.T) {
 					c := newCluster(t, time.Hour)
 					c.start("a", c.dir) // which gives the batched entries their own object

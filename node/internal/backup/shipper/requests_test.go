@@ -145,6 +145,7 @@ func TestSlowCheckpointDoesNotDelayOtherGroups(t *testing.T) {
 }
 
 func TestRestoreReadsEachBatchOnce(t *testing.T) {
+	tier.CI(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, time.Hour, twelveShards(1))
 		c.run(8*time.Minute, true)

@@ -24,6 +24,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/cluster/settingsync"
 	"github.com/edgereel/edgereel/node/registry"
@@ -88,6 +89,7 @@ func (c *cluster) awaitKeyFiles(name string, files []wallet.KeyFile) {
 }
 
 func TestKeyFiles_SurviveLossMovesAndRecovery(t *testing.T) {
+	tier.CI(t)
 	run(t, 1, func(c *cluster) {
 		id := c.openWallet("ann", "eu")
 		c.stop("ap1")
@@ -217,6 +219,7 @@ func (b *backedUp) restoreAlone() (*restore.Result, keyfiles.Dir) {
 }
 
 func TestKeyFiles_AreBackedUpAndRestored(t *testing.T) {
+	tier.CI(t)
 	run(t, 1, func(c *cluster) {
 		b := c.startBackup()
 		id := c.openWallet("ann", "eu")
@@ -258,6 +261,7 @@ func (c *cluster) loseKeyFile(f wallet.KeyFile) (writeOff func()) {
 }
 
 func TestKeyFiles_WriteOffReachesTheBackup(t *testing.T) {
+	tier.CI(t)
 	run(t, 1, func(c *cluster) {
 		files := c.expireKeys(c.openWallet("ann", "eu"), 48)
 		writeOff := c.loseKeyFile(files[1])

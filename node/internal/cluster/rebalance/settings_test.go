@@ -15,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/internal/testkit/samplesettings"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
@@ -105,6 +106,7 @@ func (c *cluster) recoverAlone(shards uint32) {
 }
 
 func TestAddedShardGetsEverySetting(t *testing.T) {
+	tier.CI(t)
 	run(t, 2, func(c *cluster) {
 		c.commitSamples(1)
 		const players = 1100 // more than one page
@@ -193,6 +195,7 @@ func TestRecoverySpreadsBlocksThatOnlySomeShardsHold(t *testing.T) {
 
 // The registry gets the operator from shard 1, which has a revision that it lacks.
 func TestLeadersCopyTheRegistrysSettings(t *testing.T) {
+	tier.CI(t)
 	run(t, 2, func(c *cluster) {
 		c.commitSamples(1)
 		call(c, (*client.NodeCaller).RequireTokenApprovals, &edgereelv1.RequireTokenApprovalsRequest{Reason: "policy"})

@@ -60,6 +60,7 @@ func (t *table) volatile() int64 {
 // The real rate is too small to observe. So the test also lowers the threshold until alarms
 // occur, and holds them to the bound for that threshold. Every game returns exactly its limit.
 func TestFalseAlarmRate(t *testing.T) {
+	tier.CI(t)
 	const rounds, players = 500, 2
 	for name, round := range map[string]func(*table, int){
 		"skilled play": func(g *table, player int) { g.play(player, 100, g.win(8, 0.12)) },
@@ -123,7 +124,7 @@ func TestDetectsExploiters(t *testing.T) {
 		"one wallet after 50,000 honest rounds of its own":             {1, 0, 50_000, 20},
 	} {
 		var needed []int
-		for seed := range 11 {
+		for seed := range tier.Small(1, 11) {
 			g, rounds := newTable(seed, 0.98), 0
 			for range c.historyRounds {
 				g.play(0, c.stakeMinor, g.collect())
