@@ -17,15 +17,19 @@ packages() {
 		grep -xE "\./($1)" | grep -vxE "\./(${2:-})"
 }
 
-# cache_dir creates and prints the directory for what outlasts a clone.
-cache_dir() {
-	local dir=${XDG_CACHE_HOME:-$HOME/.cache}/edgereel
-	mkdir -p "$dir" && echo "$dir"
+# clone_dir creates and prints the directory for what the scripts remember about this clone.
+clone_dir() {
+	local dir
+	dir=$(git rev-parse --absolute-git-dir)/edgereel && mkdir -p "$dir" && echo "$dir"
 }
 
 # run_installer COMMAND... first waits for the installers of other runs, because apt and npm
 # fail if two install at once. A server that the command starts does not inherit the lock.
-run_installer() { flock --close "$(cache_dir)/install.lock" "$@"; }
+run_installer() {
+	local cache=${XDG_CACHE_HOME:-$HOME/.cache}/edgereel
+	mkdir -p "$cache"
+	flock --close "$cache/install.lock" "$@"
+}
 
 install_toolchains() {
 	run_installer sdk/install.sh all
@@ -64,7 +68,8 @@ in_memory() {
 	# Some tests execute files that they write, so check that the mount allows it.
 	"$dir/run" true || return 0
 	# The wrapper's path is part of every key of Go's test cache, so it must not change.
-	wrapper=$(cache_dir)/in-memory
+	# Each clone has its own, because clones would otherwise evict each other's results.
+	wrapper=$(clone_dir)/in-memory
 	[[ $wrapper != *[[:space:]]* ]] || return 0
 	cp "$dir/run" "$wrapper.$$"
 	mv "$wrapper.$$" "$wrapper"
@@ -82,7 +87,7 @@ hash_files() {
 cached() {
 	local before record
 	before=$("$1" && hash_files .ci)
-	record=$(git rev-parse --git-path "edgereel-passed-$1")
+	record=$(clone_dir)/passed-$1
 	if [[ $GOFLAGS != *-count=* && -f $record && $(<"$record") == "$* $before" ]]; then
 		echo "ok (cached)"
 		return

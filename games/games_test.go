@@ -28,6 +28,7 @@ func TestModulesAreWhatTheirSourceBuilds(t *testing.T) {
 		}
 		t.Skipf("no AssemblyScript compiler, run games/build.sh once to install it: %v", missing)
 	}
+	inputs.Variables("EDGEREEL_TOOLCHAINS")
 	inputs.Files(t, ".", "../sdk/c", "../sdk/assemblyscript")
 	out, err := exec.CommandContext(t.Context(), "sh", "build.sh", "--check").CombinedOutput()
 	if err != nil {

@@ -93,12 +93,13 @@ func TestVectors_GoNative(t *testing.T) {
 	inputs.Files(t, "go", "vectors")
 	env := []string{"GOWORK=off"}
 	run(t, "go", env, "go", "vet", "./...")
-	run(t, "go", env, "go", "test", "./...")
+	run(t, "go", env, "go", "test", "-count=1", "./...") // its cache ignores the vectors, which are outside its module
 }
 
 func TestModulesAreWhatTheirSourceBuilds(t *testing.T) {
 	tier.CI(t)
 	inputs.Files(t, append([]string{"build.sh"}, languages...)...)
+	inputs.Variables("EDGEREEL_TOOLCHAINS")
 	skips := 0
 	for _, language := range languages {
 		if language == "assemblyscript" {

@@ -171,7 +171,11 @@ func refuses(from, path string, imports map[string][]string) string {
 	return ""
 }
 
-var declareCheckout sync.Once
+var checkout struct {
+	sync.Once
+	files []string
+	err   error
+}
 
 // root returns the checkout, all of which git, go and bash may read for these tests.
 func root(t *testing.T) string {
@@ -180,7 +184,7 @@ func root(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	declareCheckout.Do(func() { inputs.Files(t, dir) })
+	checkout.Do(func() { checkout.files, checkout.err = inputs.Checkout(t, dir) })
 	return dir
 }
 

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -56,17 +55,16 @@ func untidy(path string, content []byte) []string {
 	return wrong
 }
 
+// committedFiles includes the files that "git add -A" would add.
 func committedFiles(t *testing.T) map[string][]byte {
 	t.Helper()
-	command := exec.CommandContext(t.Context(), "git", "ls-files", "-z")
-	command.Dir = root(t)
-	output, err := command.Output()
-	if err != nil {
-		t.Skipf("this is not a git checkout: %v", err)
+	dir := root(t)
+	if checkout.err != nil {
+		t.Skipf("this is not a git checkout: %v", checkout.err)
 	}
 	files := map[string][]byte{}
-	for path := range strings.SplitSeq(strings.TrimSuffix(string(output), "\x00"), "\x00") {
-		content, err := os.ReadFile(filepath.Join(root(t), path))
+	for _, path := range checkout.files {
+		content, err := os.ReadFile(filepath.Join(dir, path))
 		if err != nil {
 			continue // removed but not committed yet, or a link to nowhere
 		}

@@ -44,7 +44,7 @@ func newSite(t *testing.T, addressOf func(s *site, node, planned string) string)
 		lacking(t, "needs amd64 and podman: run deploy/image/install.sh")
 	}
 	s, source := &site{t: t, hub: newHub(t)}, t.TempDir()
-	inputs.Files(t, strings.TrimSpace(in(t, ".", "git", "rev-parse", "--git-path", "index")))
+	inputs.Unknown() // the test builds the last commit
 	in(t, filepath.Join("..", "..", ".."), "git", "clone", "-q", ".", source)
 	in(t, source, "deploy/release.sh", "1.0.0", "amd64")
 	in(t, source, "tar", "-xf", "dist/edgereel-1.0.0-linux-amd64.tar.gz")

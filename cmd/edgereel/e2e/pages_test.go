@@ -30,6 +30,7 @@ func pageTests(t *testing.T) func(p *process, file string, env ...string) {
 	node, chromium := clientTool(t, "node"), clientTool(t, "chromium")
 	clientTool(t, webFolder+"/node_modules/.bin/playwright-core")
 	inputs.Files(t, webFolder+"/test", webFolder+"/src", webFolder+"/package.json", webFolder+"/package-lock.json")
+	inputs.Variables("EDGEREEL_PAGE_SEED", "EDGEREEL_PAGE_MOVES", "EDGEREEL_SCREENSHOTS", "EDGEREEL_LONG")
 	declareTypeScriptClient(t)
 	return func(p *process, file string, env ...string) {
 		t.Helper()

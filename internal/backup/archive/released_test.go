@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/inputs"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
@@ -40,6 +41,7 @@ func writeWith(t *testing.T, r released.Release, dir, kind string) string {
 		must(t, err)
 		replace[filepath.Join(source, "cmd", "writer", name)] = path
 	}
+	inputs.Files(t, "testdata/writer")
 	overlay, err := json.Marshal(map[string]any{"Replace": replace})
 	must(t, err)
 	must(t, os.WriteFile(filepath.Join(dir, "overlay.json"), overlay, 0o600))

@@ -32,8 +32,7 @@ func Main(m *testing.M) {
 		os.Exit(1)
 	}
 	defer func() { _ = os.RemoveAll(built.dir) }()
-	m.Run()
-	inputs.DiscardIfChanged()
+	inputs.Watch(m).Run()
 }
 
 // Path builds a command on first use, and returns its path. The name edgereel-faults

@@ -14,12 +14,18 @@ const sampleTest = `package sample
 
 import ("os"; "os/exec"; "testing"; "example.com/m/inputs")
 
+func TestMain(m *testing.M) { inputs.Watch(m).Run() }
+
 func TestParent(t *testing.T) {
 	inputs.Packages(t, "../program")
 	inputs.Files(t, "../scripts")
+	inputs.Checkout(t, "../checkout")
 	if err := exec.Command(os.Args[0], "-test.run=Child", inputs.OfChild(t)).Run(); err != nil {
 		t.Fatal(err)
 	}
+}
+
+func TestParentLater(t *testing.T) {
 	os.Rename("../pending/edit", "../library/library.go")
 }
 
@@ -29,6 +35,7 @@ func TestChild(t *testing.T) { os.Getenv("SAMPLE_SETTING"); os.ReadFile("../note
 // TestCache edits a small module, and checks after each edit whether the go command reruns its test.
 func TestCache(t *testing.T) {
 	tier.CI(t)
+	t.Setenv("GOFLAGS", "-trimpath") // the caller's flags may disable the cache
 	dir := t.TempDir()
 	write := func(name, text string) {
 		t.Helper()
@@ -53,26 +60,34 @@ func TestCache(t *testing.T) {
 	}
 	write("sample/sample_test.go", sampleTest)
 	sources := map[string]string{
-		"go.mod":             "module example.com/m\ngo 1.26\n",
-		"program/main.go":    "package main\nimport (\"embed\"; _ \"example.com/m/library\")\n//go:embed pages\nvar pages embed.FS\nfunc main() {}\n",
-		"program/pages/a/b":  "",
-		"library/library.go": "package library\n",
-		"scripts/deep/run":   "",
-		"notes/read":         "",
+		"go.mod":              "module example.com/m\ngo 1.26\n",
+		"program/main.go":     "package main\nimport (\"embed\"; _ \"example.com/m/library\")\n//go:embed pages\nvar pages embed.FS\nfunc main() {}\n",
+		"program/pages/a/b":   "",
+		"library/library.go":  "package library\n",
+		"checkout/.gitignore": "dist",
+		"checkout/a/b":        "",
+		"scripts/deep/run":    "",
+		"notes/read":          "",
 	}
 	for name, text := range sources {
 		write(name, text)
 	}
+	write("checkout/dist/old", "")
+	if err := exec.CommandContext(t.Context(), "git", "init", "-q", dir).Run(); err != nil {
+		t.Fatal(err)
+	}
 	expect("the first checkout", false)
+	write("checkout/dist/new", "")
 	write("notes/unread", "")
 	expect("an unrelated edit", true)
 
+	sources["checkout/a/added"] = ""
 	sources["library/added.go"], sources["program/pages/added"], sources["scripts/deep/added"] = "package library\n", "", ""
 	for name, text := range sources {
 		write(name, text+"\n")
 		expect("an edit of "+name, false)
-		expect("no edit", true)
 	}
+	expect("no edit", true)
 	t.Setenv("SAMPLE_SETTING", "1")
 	expect("a change of the child's variable", false)
 

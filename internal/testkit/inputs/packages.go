@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"testing"
 )
@@ -14,9 +12,8 @@ import (
 // Packages declares what "go build" reads when it gets these flags and packages.
 func Packages(tb testing.TB, args ...string) {
 	tb.Helper()
-	tb.Cleanup(DiscardIfChanged)
 	// Most settings also change the test binary, but an overlay or a build tag need not.
-	os.Getenv("GOFLAGS")
+	Variables("GOFLAGS")
 	const fields = "-json=Dir,Module,GoFiles,IgnoredGoFiles,SFiles,EmbedFiles"
 	list := exec.CommandContext(tb.Context(), "go", append([]string{"list", "-deps", fields}, args...)...)
 	list.Stderr = tb.Output()
@@ -25,7 +22,7 @@ func Packages(tb testing.TB, args ...string) {
 		var p goPackage
 		// The go.mod file fixes the content of other modules.
 		if err = decoder.Decode(&p); err == nil && p.Module.Main {
-			err = p.declare()
+			err = errors.Join(declare(p.Module.GoMod), declareBelow(p.Dir, slices.Concat(p.GoFiles, p.IgnoredGoFiles, p.SFiles, p.EmbedFiles)))
 		}
 	}
 	if err != nil {
@@ -41,15 +38,4 @@ type goPackage struct {
 		GoMod string
 	}
 	GoFiles, IgnoredGoFiles, SFiles, EmbedFiles []string
-}
-
-// declare includes the directories, whose modification times reveal added files.
-func (p goPackage) declare() error {
-	err := errors.Join(declare(p.Module.GoMod), declare(p.Dir))
-	for _, name := range slices.Concat(p.GoFiles, p.IgnoredGoFiles, p.SFiles, p.EmbedFiles) {
-		for ; name != "."; name = filepath.Dir(name) {
-			err = errors.Join(err, declare(filepath.Join(p.Dir, name)))
-		}
-	}
-	return err
 }

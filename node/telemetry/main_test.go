@@ -1,0 +1,10 @@
+package telemetry_test
+
+import (
+	"os"
+	"testing"
+
+	"github.com/edgereel/edgereel/internal/testkit/inputs"
+)
+
+func TestMain(m *testing.M) { os.Exit(inputs.Watch(m).Run()) }
