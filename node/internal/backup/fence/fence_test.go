@@ -135,3 +135,51 @@ func TestFence_RecoveredCopyStaysACopy(t *testing.T) {
 		}
 	})
 }
+
+// A sidelined cluster may share its archive with production, so it must not prune.
+func TestFence_IsSidelined(t *testing.T) {
+	type records = []lineage.Record
+	restored := func(cluster, parent string, role lineage.Role) lineage.Record {
+		return lineage.Record{Cluster: cluster, Role: role, Origin: lineage.Origin{Parent: parent}}
+	}
+	staging, takeover := restored("staging", "prod", lineage.Copy), restored("next", "prod", lineage.Takeover)
+	for _, c := range []struct {
+		name, cluster, recoveredFrom string
+		declared                     records
+		want                         bool
+	}{
+		{"never restored", "prod", "", nil, false},
+		{"copy", "staging", "", records{staging}, true},
+		{"source of a copy", "prod", "", records{staging}, false},
+		{"takeover of a copy", "next", "", records{staging, restored("next", "staging", lineage.Takeover)}, true},
+		{"recovered from a copy", "next", "staging", records{staging}, true},
+		{"recovered from production", "next", "prod", records{staging}, false},
+		{"promoted copy", "staging", "", records{staging, {Cluster: "staging", Role: lineage.Takeover}}, false},
+		{"replaced", "prod", "", records{takeover}, true},
+		{"takeover", "next", "", records{takeover}, false},
+		{"reinstated", "prod", "", records{takeover, {Cluster: "prod", Role: lineage.Takeover}}, false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			var tree lineage.Tree
+			for _, r := range c.declared {
+				declared, err := tree.Declare(r, []string{"prod"})
+				if err != nil {
+					t.Fatal(err)
+				}
+				tree = tree.With(declared)
+			}
+			cfg := Config{Cluster: c.cluster, RecoveredFrom: c.recoveredFrom, DataDir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
+			f := New(cfg)
+			if _, err := f.Serve(tree.Encode()); err != nil || f.IsSidelined() != c.want {
+				t.Errorf("IsSidelined() = %t, want %t (%v)", f.IsSidelined(), c.want, err)
+			}
+			f.save()
+			if got := New(cfg).IsSidelined(); got != c.want {
+				t.Errorf("after a restart, IsSidelined() = %t, want %t", got, c.want)
+			}
+		})
+	}
+	if (*Fence)(nil).IsSidelined() {
+		t.Error("an edge, which has no fence, is sidelined")
+	}
+}
