@@ -50,6 +50,18 @@ traffic: {trusted_proxies: [192.0.2.0/24], player_per_second: 21, operator_per_s
 emulation:`,
 )
 
+// keysV040 adds the keys that v0.4.0 introduced to a file with those of v0.3.0.
+var keysV040 = strings.NewReplacer(
+	"log: bolt", "log: bolt, local_bytes: 200000000000, scrub_bytes_per_second: 2097152",
+	"retention_hours: 48", "retention_hours: 48\n  interval_seconds: 2.5",
+	"workers: 3", "workers: 3, suspend_overpaying: true",
+	"emulation:", `seamless_wallets:
+  - {operator: acme, url: "https://wallet.example/pam", key_file: tokens.json, ca_file: ca.pem, provider: reels, timeout_ms: 1500, max_pending: 64, repeat_cancel_seconds: 3600}
+restored_from:
+  - {cluster: former, target: {url: "s3://backups/former", endpoint: "https://s3.example", region: eu-3, credentials_file: tokens.json, ca_file: ca.pem}, segments: c2VhbGVk}
+emulation:`,
+)
+
 // askReleased prints a node.yaml as a release parses it.
 const askReleased = `package main
 
@@ -86,6 +98,9 @@ func checkReleasedFiles(t *testing.T, r released.Release) {
 	if !r.Before(released.V030) {
 		files["all keys"] = keysV030.Replace(files["all keys"])
 	}
+	if !r.Before(released.V040) {
+		files["all keys"] = keysV040.Replace(files["all keys"])
+	}
 	kept := released.Recorded(t, r, r.File("parsed.json"), func() map[string]any {
 		meant := map[string]any{}
 		for name, text := range files {
@@ -110,11 +125,15 @@ func checkReleasedFiles(t *testing.T, r released.Release) {
 			found = append(found, name+": "+difference)
 		}
 	}
-	const largeTables = "a node accepts larger files by default, and still accepts all that it did"
-	released.Judge(t, found, map[string]string{
-		"defaults: Limits.MaxBlobBytes: 17179869184 in place of 1073741824":   largeTables,
-		"defaults: Limits.MaxUploadBytes: 68719476736 in place of 4294967296": largeTables,
-	})
+	var accepted map[string]string
+	if r.Before(released.V040) {
+		const largeTables = "a node accepts larger files by default, and still accepts all that it did"
+		accepted = map[string]string{
+			"defaults: Limits.MaxBlobBytes: 17179869184 in place of 1073741824":   largeTables,
+			"defaults: Limits.MaxUploadBytes: 68719476736 in place of 4294967296": largeTables,
+		}
+	}
+	released.Judge(t, found, accepted)
 }
 
 // placeless puts a file's folder at the same place always.

@@ -32,6 +32,9 @@ const (
 func writeWith(t *testing.T, r released.Release, dir, kind string) string {
 	t.Helper()
 	files, archived := []string{"main.go"}, 0
+	if kind == "target" && r == released.V030 { // this package had another path
+		kind = "target_v030"
+	}
 	if kind != "disk" {
 		files, archived = append(files, "archiving.go", kind+".go"), storage.PackSegments
 	}
@@ -46,7 +49,7 @@ func writeWith(t *testing.T, r released.Release, dir, kind string) string {
 	must(t, err)
 	must(t, os.WriteFile(filepath.Join(dir, "overlay.json"), overlay, 0o600))
 	numbers := strings.Fields(fmt.Sprintln(r.LedgerVersion, releasedSegment, releasedRecords, archived))
-	cmd := exec.CommandContext(t.Context(), "go", append([]string{"-C", source, "run", "-overlay", filepath.Join(dir, "overlay.json"), "./cmd/writer", dir}, numbers...)...)
+	cmd := exec.CommandContext(t.Context(), "go", append([]string{"-C", source, "run", "-trimpath", "-overlay", filepath.Join(dir, "overlay.json"), "./cmd/writer", dir}, numbers...)...)
 	cmd.Stderr = t.Output()
 	out, err := cmd.Output()
 	must(t, err)

@@ -121,7 +121,7 @@ func (r Release) Run(t *testing.T, program string, args ...string) []byte {
 	if err := os.WriteFile(path, []byte(program), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return []byte(run(t, "go", append([]string{"-C", source, "run", path}, args...)...))
+	return []byte(run(t, "go", append([]string{"-C", source, "run", "-trimpath", path}, args...)...))
 }
 
 // RunOn is Run for a program that takes the path of a file and prints JSON.

@@ -8,6 +8,8 @@
 package released
 
 import (
+	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -33,7 +35,8 @@ var (
 	V010 = Release{Version: "0.1.0", Commit: "d713114", LedgerVersion: 4}
 	V020 = Release{Version: "0.2.0", Commit: "d6449d9", LedgerVersion: 5}
 	V030 = Release{Version: "0.3.0", Commit: "abb33be7", LedgerVersion: 6}
-	All  = []Release{V010, V020, V030}
+	V040 = Release{Version: "0.4.0", Commit: "30fa98f1", LedgerVersion: 7}
+	All  = []Release{V010, V020, V030, V040}
 )
 
 // Latest returns the newest release.
@@ -59,6 +62,14 @@ func Since(t *testing.T, first Release, test func(*testing.T, Release)) {
 	}
 }
 
+// Older is like Since, but leaves out the latest release.
+func Older(t *testing.T, first Release, test func(*testing.T, Release)) {
+	t.Helper()
+	for _, r := range All[slices.Index(All, first) : len(All)-1] {
+		t.Run(r.String(), func(t *testing.T) { test(t, r) })
+	}
+}
+
 // Program returns the path of the release's edgereel binary.
 func (r Release) Program(t *testing.T) string {
 	t.Helper()
@@ -70,11 +81,35 @@ func (r Release) Program(t *testing.T) string {
 // directory. The caller must not modify it.
 func (r Release) Binary(t *testing.T, name string) string {
 	t.Helper()
-	return r.cached(t, name, func(path string) {
-		// Up to v0.3.0 the package was internal/stamp. The linker ignores the name that does not exist.
-		stamp := fmt.Sprintf("-ldflags=-X %[1]s/stamp.Release=%[2]s -X %[1]s/util/stamp.Release=%[2]s", "github.com/edgereel/edgereel/internal", r.Version)
-		run(t, "go", "-C", r.Source(t), "build", "-buildvcs=false", stamp, "-o", path, "./cmd/"+name)
-	})
+	return r.cached(t, name, func(path string) { r.build(t, name, path) })
+}
+
+// PatchedProgram builds the release's edgereel binary with one text replaced in one source
+// file. It lets a test set an option that has no flag.
+func (r Release) PatchedProgram(t *testing.T, file, old, replacement string) string {
+	t.Helper()
+	dir, original := t.TempDir(), filepath.Join(r.Source(t), file)
+	content, err := os.ReadFile(original)
+	if err != nil || strings.Count(string(content), old) != 1 {
+		t.Fatalf("%s must contain %q once: %v", original, old, err)
+	}
+	patched, overlay, path := filepath.Join(dir, "patched.go"), filepath.Join(dir, "overlay.json"), filepath.Join(dir, "edgereel")
+	content = []byte(strings.Replace(string(content), old, replacement, 1))
+	files, err := json.Marshal(map[string]map[string]string{"Replace": {original: patched}})
+	if err := errors.Join(err, os.WriteFile(patched, content, 0o600), os.WriteFile(overlay, files, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	r.build(t, "edgereel", path, "-overlay", overlay)
+	return path
+}
+
+func (r Release) build(t *testing.T, name, path string, flags ...string) {
+	t.Helper()
+	// Up to v0.3.0 the package was internal/stamp. The linker ignores the name that does not exist.
+	stamp := fmt.Sprintf("-ldflags=-w -X %[1]s/stamp.Release=%[2]s -X %[1]s/util/stamp.Release=%[2]s", "github.com/edgereel/edgereel/internal", r.Version)
+	// With -trimpath, packages that have not changed since the release come from the build cache.
+	args := []string{"-C", r.Source(t), "build", "-trimpath", "-buildvcs=false", stamp, "-o", path}
+	run(t, "go", slices.Concat(args, flags, []string{"./cmd/" + name})...)
 }
 
 // Source returns a cached directory with the release's source. If the clone lacks

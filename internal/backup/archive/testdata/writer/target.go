@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/archive"
+	"github.com/edgereel/edgereel/internal/backup/archive"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/storage"
 )
