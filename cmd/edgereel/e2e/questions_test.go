@@ -228,3 +228,68 @@ var questionsV030 = []question{
 	{call: "StaffService/ReadAuditLog", body: `{"operator":"nova","limit":2}`},
 	{call: "StaffService/RequireTokenApprovals", body: `{"reason":"test"}`},
 }
+
+// questionsV040 are the calls that v0.4.0 added. They run after questionsV030, so an approval needs a personal token.
+var questionsV040 = []question{
+	// Rules, a player's history, and proofs.
+	{call: "LobbyService/GetRules", as: "nina", body: `{"digest":"2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824","language":"en"}`},
+	{call: "LobbyService/ListPlayerRounds", as: "nina", body: `{"wallet":"$third","game":"harbor-lines"}`},
+	{call: "LobbyService/ProveRound", as: "nina", body: `{"wallet":"$third","round":"$round"}`},
+	{call: "ProtectionService/SignOut", as: "nova", body: `{"player":"nina","key":"leave-1","reason":"test"}`},
+	{call: "AuditService/ExportRound", body: `{"round":"$round","with_proof":true}`},
+	{call: "AuditService/GetCheckpoint", body: `{"shard":1}`},
+	{run: "ledger watch checkpoints --json"},
+	{run: "play --game harbor-lines --rounds 1 --players 1 --json", keep: map[string]string{"fair": "prints.last_round"}},
+	{run: "ledger round $fair --proof", file: "proof.json"},
+	{run: "round verify --module $games/harbor-lines/harbor-lines.wasm --record proof.json --keys checkpoints/keys"},
+	{call: "OperatorService/RevealSeeds", body: `{"reason":"test"}`},
+
+	// Currencies, limits and narrow permissions.
+	{call: "BrandService/SetBrand", body: `{"operator":"demo","currencies":[{"currency":"GOLD","exponent":4,"min_stake_minor":10,"max_stake_minor":50000}],"reason":"test"}`},
+	{call: "OperatorService/OpenWallet", as: "nova", body: `{"player":"vera","currency":"GBP","home_region":"eu-west"}`, keep: map[string]string{"fourth": "answer.wallet.wallet"}},
+	{call: "StaffService/IssuePersonalToken", body: `{"subject":"sam","operator":"nova","roles":["support"],"ttl_seconds":3600,"person":"ann","reason":"test"}`, keep: map[string]string{"sam": "answer.token"}},
+	{call: "ProtectionService/SetLimits", as: "sam", body: `{"wallet":"$fourth","key":"limits-1","currency":"GBP","stake_cap_minor":20,"reality_check_interval_ms":300000,"higher_stakes":false,"reason":"test"}`},
+	{call: "ProtectionService/SetLimits", as: "sam", body: `{"wallet":"$fourth","key":"limits-2","currency":"GBP","stake_cap_minor":100,"confirm":true,"reason":"test"}`},
+	{call: "OperatorService/Deposit", as: "sam", body: `{"wallet":"$fourth","transaction_id":"in-1","amount_minor":100,"currency":"GBP"}`},
+	{call: "TrustService/Revoke", body: `{"holder":"nova/sam","tenant":"brand","person":"ann","reason":"test"}`},
+
+	// A correction and an erasure.
+	{call: "StaffService/IssuePersonalToken", body: `{"subject":"max","operator":"nova","roles":["operator"],"ttl_seconds":3600,"person":"ann","reason":"test"}`, keep: map[string]string{"max": "answer.token"}},
+	{call: "StaffService/ApprovePayment", as: "kim", body: `{"wallet":"$third","transaction_id":"fix-1","amount_minor":-100,"currency":"GBP","correction":true}`, keep: map[string]string{"approval": "answer.approval"}},
+	{call: "OperatorService/Correct", as: "max", body: `{"wallet":"$third","transaction_id":"fix-1","amount_minor":-100,"currency":"GBP","reason":"test"}`},
+	{call: "OperatorService/Correct", as: "max", body: `{"wallet":"$third","transaction_id":"fix-1","amount_minor":-100,"currency":"GBP","approval":"$approval","reason":"test"}`},
+	{call: "StaffService/ApprovePayment", as: "kim", body: `{"erased_player":"vera"}`, keep: map[string]string{"approval": "answer.approval"}},
+	{call: "ProtectionService/ErasePlayer", as: "max", body: `{"player":"vera","approval":"$approval"}`},
+
+	// A seamless brand. The stored data of a release has its rounds and an outbox item.
+	{call: "BrandService/SetBrand", body: `{"operator":"demo-seamless","create":true,"seamless":true,"jurisdiction":"demo","reason":"test"}`},
+	{run: "cluster token demo-seamless --role operator --json", keep: map[string]string{"casino": "prints.token"}},
+	{call: "LaunchService/Launch", as: "casino", body: `{"player":"sara","currency":"EUR","game":"harbor-lines","mode":"real","casino_token":"session-1","home_region":"eu-west","cashier_url":"https://casino.example/cashier"}`},
+	{call: "OperatorService/OpenWallet", as: "casino", body: `{"player":"sara","currency":"EUR","home_region":"eu-west"}`, keep: map[string]string{"fifth": "answer.wallet.wallet"}},
+	{call: "OperatorService/IssuePlayerToken", as: "casino", body: `{"player":"sara","wallet":"$fifth","casino_token":"session-2","ttl_seconds":3600}`},
+	{call: "OperatorService/Deposit", as: "casino", body: `{"wallet":"$fifth","transaction_id":"in-1","amount_minor":100,"currency":"EUR"}`},
+	{call: "OutboxService/ListOutbox", as: "casino", body: `{"status":"pending","limit":10}`},
+	{call: "OutboxService/SettleOutboxItem", as: "casino", body: `{"wallet":"$fifth","transaction_id":"5f0c2b8a8b7d663d33639ba1b41011ae-win","settlement":"remove","approver":"ann","reason":"test"}`},
+	{run: "operator outbox demo-seamless --json"},
+	{call: "BrandService/SetBrand", body: `{"operator":"demo-seamless","resume_outbox":true,"reason":"test"}`},
+
+	// Retention and legal holds.
+	{call: "HistoryService/SetRetention", body: `{"term_days":123,"person":"ann","reason":"test"}`},
+	{call: "HistoryService/SetRetention", body: `{"term_days":1830,"person":"ann","reason":"test"}`},
+	{call: "HistoryService/PlaceHold", body: `{"name":"case-17","operator":"nova","from_ms":1767225600000,"person":"ann","reason":"test"}`},
+	{call: "HistoryService/ReleaseHold", body: `{"name":"case-17","person":"ann","reason":"test"}`},
+	{call: "HistoryService/GetRetention", body: `{}`},
+	{run: "ledger retention show --json"},
+
+	// Reports, webhooks, placement and the lineage.
+	{call: "ReportService/GetRevenue", as: "nova", body: `{"group_by":["month"],"limit":1,"omit_players":true}`},
+	{call: "WebhookService/ListWebhooks", as: "nova", body: `{}`},
+	{call: "WebhookService/ListWebhookDeliveries", as: "nova", body: `{"webhook":"no-such","only_failed":true,"limit":5}`},
+	{call: "WebhookService/ReplayWebhook", as: "nova", body: `{"webhook":"no-such","since_ms":1767225600000}`},
+	{call: "WebhookService/ResolveDeadLetters", as: "nova", body: `{"webhook":"no-such","all":true,"discard":true}`},
+	{call: "WebhookService/ResumeWebhook", as: "nova", body: `{"webhook":"no-such"}`},
+	{call: "PlacementService/GetPlacement", body: `{"candidate":{"node":"eu-west-2","region":"eu-west","replaces":"eu-west-1"}}`},
+	{run: "cluster throttled --json"},
+	{call: "ClusterService/Status", body: `{}`, keep: map[string]string{"cluster": "answer.cluster"}},
+	{run: "backup declare $cluster --as takeover --target $data/dev-backup --identity $data/keys/backup-key.txt --yes --json"},
+}

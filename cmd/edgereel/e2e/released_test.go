@@ -18,8 +18,8 @@ var moving = []string{
 	"applied_index", "appliedIndex", "lag", "last_index", "lastIndex", "leader", "leads", "load_percent", "loadPercent", "node", "term", "voters",
 	"bytes", "fuel", "fuel_per_init", "input", "leaf", "maxWinX", "max_win_x", "moduleBytes", "module_bytes", "result", "rtp", "version",
 	"committed_first", "drawn_at_opening", "last_round", "ledger_version", "opened_seq", "roundTripUs", "shardSeq", "shard_seq",
-	"day", "from_day", "resetsAtMs", "to_day",
-	"about", "authorities", "meaning", "problem", "seed_problem", "token",
+	"day", "fromDay", "from_day", "lastDay", "last_day", "month", "resetsAtMs", "toDay", "to_day",
+	"about", "authorities", "checkpoint", "description", "meaning", "problem", "proofJson", "rulesJson", "seed_problem", "token",
 }
 
 // corrected are the released responses that were wrong.
@@ -68,7 +68,7 @@ func TestReleased_Answers(t *testing.T) {
 
 // questionsUpTo returns the calls that a release supports, oldest first.
 func questionsUpTo(r released.Release) []question {
-	added := [][]question{questionsV010, questionsV020, questionsV030}
+	added := [][]question{questionsV010, questionsV020, questionsV030, questionsV040}
 	return slices.Concat(added[:slices.Index(released.All, r)+1]...)
 }
 
