@@ -6,11 +6,12 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/released"
 )
 
 // exploitGame releases a game with a back door, which one player uses until the mode is suspended.
 func (d *day) exploitGame() {
-	if d.script.acts.has("upgrade") { // the founding release did not know the setting
+	if d.foundedBefore(released.V040) { // the founding release did not know the setting
 		d.addedSettings = append(d.addedSettings, daySuspendSetting)
 		for _, node := range d.voters {
 			d.configure(node, daySuspendSetting)

@@ -35,7 +35,7 @@ func foundDayCluster(t *testing.T, script dayScript) *day {
 	if d.foundedOnV020() {
 		d.shards, approvals = 3, ""
 	}
-	if !script.acts.has("upgrade") {
+	if !d.foundedBefore(released.V040) {
 		d.addedSettings = []string{daySuspendSetting}
 	}
 	d.writePlan("prod", approvals)
@@ -47,6 +47,10 @@ func foundDayCluster(t *testing.T, script dayScript) *day {
 }
 
 func (d *day) foundedOnV020() bool { return d.script.from == released.V020 }
+
+func (d *day) foundedBefore(r released.Release) bool {
+	return d.script.acts.has("upgrade") && d.script.from.Before(r)
+}
 
 // writePlan plans a cluster of d.voters on new addresses.
 func (d *day) writePlan(cluster, more string) {
@@ -87,7 +91,7 @@ func (d *day) startVoters() {
 	d.initialToken = d.readFile().OperatorToken
 	d.ok(d.run("cluster", "token", "sre", "--role", "admin,auditor", "--into", filepath.Join(d.dir, "cluster.json")))
 	actor := "admin:acme"
-	if d.restores == 0 && d.script.acts.has("upgrade") {
+	if d.restores == 0 && d.foundedBefore(released.V040) {
 		actor = "acme" // earlier releases record an administrator without the prefix
 	}
 	d.expectAudit(actor + ": token issued")

@@ -13,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // TestUpgrade upgrades a cluster of the latest release to this build under play, rolls
@@ -84,10 +85,20 @@ func rollThrough(t *testing.T, from released.Release, pause string, window time.
 	signalPID(t, p.pid(), syscall.SIGINT)
 	c.verify(p, p.finish(1))
 	h.ok(c.run("ledger", "verify", "--checkpoint", checkpoint))
+	c.downgradeAfterActivation(from)
+}
 
-	c.restart("eu-west-1", builds[from.Version])
-	if old := c.hand["eu-west-1"]; !old.await(time.Minute) || old.code() == 0 {
-		t.Errorf("%s still runs after the activation", from)
+// downgradeAfterActivation restarts a voter on a release. The voter must exit if the active
+// ledger version is too new for it, and must otherwise keep replicating.
+func (c *cluster) downgradeAfterActivation(to released.Release) {
+	c.t.Helper()
+	const voter = "eu-west-1"
+	c.restart(voter, to.Program(c.t))
+	if to.LedgerVersion == int(wallet.Version) {
+		c.deposit(c.client, c.openPurse("latecomer"), 100)
+		c.awaitCaughtUp(voter)
+	} else if old := c.hand[voter]; !old.await(time.Minute) || old.code() == 0 {
+		c.t.Errorf("%s still runs after the activation", to)
 	}
 }
 

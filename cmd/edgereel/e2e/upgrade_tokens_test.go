@@ -50,9 +50,14 @@ func TestUpgrade_NewTokens(t *testing.T) {
 	h.refused(c.run("cluster", "revoke", "holder", "kim", "--unlisted", "--tenant", "studio"), "unknown_field") // it must not revoke every tenant's
 	c.upgrade(programRelease, c.bin, "100ms", false)
 	h.refused(c.run("cluster", "token", "kim", "--operator", "demo", "--role", "support", "--within", "2s"), "not_activated")
+	// Unlike the latest release, v0.3.0 always has an older ledger version, which the hold must keep.
+	if _, response := s.call(question{call: "UpgradeService/Hold", body: `{"held":true}`}); !strings.Contains(strings.ReplaceAll(response, " ", ""), `"pending":[1,2,3`) {
+		t.Errorf("not every shard waits for the activation: %s", response)
+	}
 	h.ok(c.run("cluster", "activate"))
 	expect("TrustService/GetTrust", "trustSeq")(wide, nil)
 	if r := c.run("doctor"); !strings.Contains(r.stdout, "reads every brand") {
 		t.Errorf("doctor does not report the token:\n%s", r.stdout)
 	}
+	c.downgradeAfterActivation(released.V030)
 }
