@@ -15,35 +15,43 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
-// TestReleased_TypeScriptClient checks that a release's programs type-check and run with the
-// current client, and that the release's client works with the current nodes.
+// TestReleased_TypeScriptClient checks that the latest release's programs type-check and run with
+// the current client, and that the release's client works with the current nodes.
 func TestReleased_TypeScriptClient(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	released.Since(t, released.V030, func(t *testing.T, r released.Release) {
-		source, tsc := filepath.Join(r.Source(t), "sdk", "client", "typescript"), clientTool(t, typeScriptClient+"/node_modules/.bin/tsc")
-		project := typeScriptProjectOf(t, source)
-		// Inside its own directory, the package's name refers to the release's client.
-		old := filepath.Join(project, "released")
-		if err := os.CopyFS(old, os.DirFS(source)); err != nil {
-			t.Fatal(err)
-		}
-		runIn(t, old, nil, tsc)
-		write(t, filepath.Join(project, "core.ts"), exportsCheck(t, old, ""))
-		write(t, filepath.Join(project, "page.ts"), exportsCheck(t, old, "/page"))
-		// Parameters are compared in both directions, so that a message may gain fields.
-		runIn(t, project, nil, tsc, "--noEmit", "--strict", "--strictFunctionTypes", "false", "--target", "es2022", "--module", "nodenext", "core.ts", "page.ts")
+	checkTypeScriptClient(t, released.Latest())
+}
 
-		for name, dir := range map[string]string{"current client": project, "released client": filepath.Join(old, "test")} {
-			t.Run(name, func(t *testing.T) {
-				t.Parallel()
-				c := startClusterOf(t, program(t), t.TempDir(), nil, "--no-reports")
-				eventually(t, time.Minute, text("the ledger version is not active"), func() bool { return c.risen() >= len(c.file.Nodes) })
-				env := []string{"EDGEREEL_CLUSTER=" + c.file.Path, "NODE_EXTRA_CA_CERTS=" + filepath.Join(c.dir, "ca", "ca.pem")}
-				runIn(t, dir, env, clientTool(t, "node"), "--test", "cluster.test.js")
-			})
-		}
-	})
+// TestLong_ReleasedTypeScriptClient is TestReleased_TypeScriptClient for the older releases.
+func TestLong_ReleasedTypeScriptClient(t *testing.T) {
+	tier.Long(t)
+	released.Older(t, released.V030, checkTypeScriptClient)
+}
+
+func checkTypeScriptClient(t *testing.T, r released.Release) {
+	source, tsc := filepath.Join(r.Source(t), "sdk", "client", "typescript"), clientTool(t, typeScriptClient+"/node_modules/.bin/tsc")
+	project := typeScriptProjectOf(t, source)
+	// Inside its own directory, the package's name refers to the release's client.
+	old := filepath.Join(project, "released")
+	if err := os.CopyFS(old, os.DirFS(source)); err != nil {
+		t.Fatal(err)
+	}
+	runIn(t, old, nil, tsc)
+	write(t, filepath.Join(project, "core.ts"), exportsCheck(t, old, ""))
+	write(t, filepath.Join(project, "page.ts"), exportsCheck(t, old, "/page"))
+	// Parameters are compared in both directions, so that a message may gain fields.
+	runIn(t, project, nil, tsc, "--noEmit", "--strict", "--strictFunctionTypes", "false", "--target", "es2022", "--module", "nodenext", "core.ts", "page.ts")
+
+	for name, dir := range map[string]string{"current client": project, "released client": filepath.Join(old, "test")} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := startClusterOf(t, program(t), t.TempDir(), nil, "--no-reports")
+			eventually(t, time.Minute, text("the ledger version is not active"), func() bool { return c.risen() >= len(c.file.Nodes) })
+			env := []string{"EDGEREEL_CLUSTER=" + c.file.Path, "NODE_EXTRA_CA_CERTS=" + filepath.Join(c.dir, "ca", "ca.pem")}
+			runIn(t, dir, env, clientTool(t, "node"), "--test", "cluster.test.js")
+		})
+	}
 }
 
 // publicMembers compares classes without their private members, and makes optional fields
