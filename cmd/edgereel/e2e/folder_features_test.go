@@ -13,7 +13,7 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/unitgame"
 )
 
-// featureCalls leave the state that v0.3.0 introduced in a cluster. Each must succeed.
+// featureCalls leave the state that v0.3.0 and v0.4.0 introduced in a cluster. Each must succeed.
 var featureCalls = []question{
 	// A second brand with a profile, a catalogue and an access policy.
 	{call: "BrandService/SetBrand", body: `{"operator":"nova","create":true,"profile_name":"GB","time_zone":"Asia/Tokyo","frame_origins":["https://nova.example"],"abandoned_after_ms":86400000,"reason":"contract"}`},
@@ -45,6 +45,25 @@ var featureCalls = []question{
 	{call: "OperatorService/BlockPlayer", as: "nova", body: `{"player":"dora","key":"block-1","block_id":"aml-7","freeze_money":true,"person":"ann","reason":"source of funds"}`},
 	{call: "OperatorService/BlockPlayer", as: "nova", body: `{"player":"dora","key":"block-2","block_id":"case-8","self_exclusion":true,"until_ms":4070908800000,"person":"ann","reason":"request"}`},
 	{call: "OperatorService/BlockPlayer", as: "nova", body: `{"player":"erik","key":"block-3","self_exclusion":true,"person":"ann","reason":"register"}`},
+
+	// An added currency, a correction, a stake cap, a narrow token and an erased player.
+	{call: "BrandService/SetBrand", body: `{"operator":"demo","currencies":[{"currency":"GOLD","exponent":4,"min_stake_minor":10,"max_stake_minor":50000}],"reason":"coins"}`},
+	{call: "OperatorService/OpenWallet", body: `{"player":"gus","currency":"GOLD","home_region":"eu-west"}`, keep: map[string]string{"corrected": "answer.wallet.wallet"}},
+	{call: "OperatorService/Correct", body: `{"wallet":"$corrected","transaction_id":"fix-1","amount_minor":12345,"currency":"GOLD","approver":"ben","reason":"lost win"}`},
+	{call: "ProtectionService/SetLimits", body: `{"wallet":"$corrected","key":"limits-2","currency":"GOLD","stake_cap_minor":200,"reality_check_interval_ms":300000,"reason":"request"}`},
+	{run: "cluster token sam --operator nova --role support"},
+	{call: "OperatorService/OpenWallet", as: "nova", body: `{"player":"vera","currency":"GBP","home_region":"eu-west"}`, keep: map[string]string{"erased": "answer.wallet.wallet"}},
+	{call: "ProtectionService/ErasePlayer", as: "nova", body: `{"player":"vera","approver":"ben"}`},
+
+	// A retention term. The hold keeps the history, however old the tarball gets.
+	{run: "ledger retention hold case-17 --operator demo --person ann --reason court"},
+	{run: "ledger retention set 1830d --person ann --reason licence"},
+	{run: "ledger retention set 1830d --person ben --reason licence"},
+
+	// A seamless brand, which leaveWinInOutbox continues with.
+	{call: "BrandService/SetBrand", body: `{"operator":"demo-seamless","create":true,"seamless":true,"jurisdiction":"demo","reason":"contract"}`},
+	{run: "cluster token demo-seamless --role operator --json", keep: map[string]string{"casino": "prints.token"}},
+	{call: "OperatorService/OpenWallet", as: "casino", body: `{"player":"demo-eu","currency":"EUR","home_region":"eu-west"}`, keep: map[string]string{"seamless": "answer.wallet.wallet"}},
 
 	// The wallets that useFeatures continues with.
 	{call: "OperatorService/OpenWallet", body: `{"player":"olga","currency":"EUR","home_region":"us-east"}`, keep: map[string]string{"carrying": "answer.wallet.wallet"}},
@@ -92,6 +111,8 @@ func useFeatures(h *hosts) *script {
 func storedReads(wallets []string) []question {
 	reads := []question{
 		{call: "BrandService/GetBrand", body: `{"operator":"nova"}`},
+		{call: "BrandService/GetBrand", body: `{"operator":"demo"}`},
+		{call: "HistoryService/GetRetention", body: `{}`},
 		{call: "AccessService/GetAccess", body: `{"operator":"nova"}`},
 		{call: "StaffService/ReadAuditLog", body: `{}`},
 		{call: "PromotionService/ListFreeRounds", as: "nova", body: `{"wallet":"$limited"}`},
@@ -99,7 +120,7 @@ func storedReads(wallets []string) []question {
 		{call: "ProtectionService/ListBlocks", as: "nova", body: `{"player":"erik"}`},
 		{call: "OperatorService/Withdraw", as: "nova", body: `{"wallet":"$blocked","transaction_id":"out-1","amount_minor":1,"currency":"GBP"}`},
 	}
-	for brand, ids := range map[string][]string{"nova": {"$limited", "$blocked"}, "demo": append([]string{"$carrying", "$busy"}, wallets...)} {
+	for brand, ids := range map[string][]string{"nova": {"$limited", "$blocked", "$erased"}, "demo": append([]string{"$carrying", "$busy", "$corrected"}, wallets...)} {
 		for _, id := range ids {
 			body := fmt.Sprintf(`{"wallet":%q}`, id)
 			reads = append(reads, question{call: "OperatorService/GetWallet", as: brand, body: body}, question{call: "OperatorService/GetStatement", as: brand, body: body})
@@ -109,7 +130,10 @@ func storedReads(wallets []string) []question {
 }
 
 // clusterReads show the state that a restore replaces.
-var clusterReads = []question{{call: "PlacementService/GetPlacement", body: `{}`}}
+var clusterReads = []question{
+	{call: "PlacementService/GetPlacement", body: `{}`},
+	{call: "BrandService/GetBrand", body: `{"operator":"demo-seamless"}`},
+}
 
 // storedReports returns a call for each report. They name their days, so that they return
 // the same rows on any later date.
@@ -120,6 +144,7 @@ func storedReports() []question {
 	return []question{
 		{call: "ReportService/GetRevenue", body: `{` + filter + `,"group_by":["day","operator","game"]}`},
 		{call: "ReportService/GetRevenue", body: `{` + filter + `,"group_by":["hour"]}`},
+		{call: "ReportService/GetRevenue", body: `{` + filter + `,"group_by":["month","operator"]}`},
 		{call: "ReportService/GetReturns", body: `{` + filter + `}`},
 		{call: "ReportService/GetLiability", body: `{}`},
 		{call: "ReportService/ListLargeWins", body: `{` + filter + `}`},

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -19,17 +20,9 @@ type storedData string
 func (d storedData) folder() string          { return string(d) + ".tar.zst" }
 func (d storedData) part(name string) string { return filepath.Join(string(d), name+".tar.zst") }
 
-// eachStoredData runs test as a subtest for the data of each release from v0.3.0 on.
-func eachStoredData(t *testing.T, test func(*testing.T, storedData)) {
-	t.Helper()
-	backups, err := filepath.Glob(storedData("testdata/folders/*").part("backup"))
-	if err != nil || len(backups) == 0 {
-		t.Fatalf("found no stored data: %v", err)
-	}
-	for _, backup := range backups {
-		dir := filepath.Dir(backup)
-		t.Run(filepath.Base(dir), func(t *testing.T) { test(t, storedData(dir)) })
-	}
+// storedBy returns the data that a release wrote.
+func storedBy(r released.Release) storedData {
+	return storedData(fmt.Sprint("testdata/folders/ledger-", r.LedgerVersion))
 }
 
 // keptRead is a call that changes nothing, with the response that a release gave.
@@ -46,6 +39,8 @@ var unstable = map[string][]string{
 	"OperatorService/GetWallet":       {"sessions", "walletSeq", "nextCommitment", "freeRounds", "realityCheck", "used", "resetsAtMs"},
 	"OperatorService/GetStatement":    {"nextCursor"},
 	"PromotionService/ListFreeRounds": {"state", "roundsLeft"},
+	// What holds pruning back depends on the age of the history.
+	"HistoryService/GetRetention": {"heldBack", "deleting"},
 	// Equal wins are listed in any order.
 	"ReportService/ListLargeWins": {"round", "session", "wallet", "shard", "moduleDigest", "balanceMinor", "openedAtMs", "closedAtMs"},
 }

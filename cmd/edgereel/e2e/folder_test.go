@@ -4,7 +4,6 @@ package e2e
 
 import (
 	"encoding/json"
-	"fmt"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -31,7 +30,7 @@ type kept struct {
 	// RevokedToken is empty for v0.1.0, which had no revocations.
 	RevokedToken string `json:"revoked_token,omitempty"`
 
-	// The remaining fields are empty before v0.3.0.
+	// These fields are empty before v0.3.0.
 	AddedShards int `json:"added_shards,omitempty"`
 	// Reads also hold in a restored cluster, ClusterReads only in the original one, and
 	// Reports need the analytics service.
@@ -40,6 +39,11 @@ type kept struct {
 	Reports      []keptRead `json:"reports,omitempty"`
 	// Events holds the lines of `ledger follow` by event id.
 	Events map[string]any `json:"events,omitempty"`
+
+	// These fields are empty before v0.4.0. OwedWin is the outbox's only item, and Lineage is
+	// that of `backup list`.
+	OwedWin json.RawMessage `json:"owed_win,omitempty"`
+	Lineage []lineageRow    `json:"lineage,omitempty"`
 }
 
 // keptKey is a request that has its answer. Who has a player is that player's.
@@ -159,30 +163,36 @@ func TestOpensEarlierFolders(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
 	program(t)
-	archives, err := filepath.Glob("testdata/folders/*.tar.*")
-	if err != nil || len(archives) == 0 {
-		t.Fatalf("no folders: %v", err)
-	}
-	for _, archive := range archives {
-		name, _, _ := strings.Cut(filepath.Base(archive), ".")
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			dir, k := unpackFolder(t, archive)
-			c := startCluster(t, dir)
-			c.shards = 3 + k.AddedShards
-			c.keeps(k)
-			if name != fmt.Sprintf("ledger-%d", wallet.Version) {
-				eventually(t, time.Minute, text("the newest version is not active"), func() bool { return c.risen() == len(c.file.Nodes)+k.AddedShards })
-			}
-			c.awaitExpiry(k)
-			c.keeps(k)
-			goOn(c, k)
-			resumed := c.play(90, 3)
-			resumed.aged = k.agedSessions()
-			c.verify(resumed, resumed.finish(0))
-			c.stop()
-		})
-	}
+	released.Each(t, func(t *testing.T, r released.Release) {
+		t.Parallel()
+		tarballs, err := filepath.Glob(string(storedBy(r)) + ".tar.*")
+		if err != nil || len(tarballs) != 1 {
+			t.Fatalf("the release has the tarballs %q: %v", tarballs, err)
+		}
+		dir, k := unpackFolder(t, tarballs[0])
+		if !r.Before(released.V040) && len(bookingsOf(t, dir, k.owedWin(t))) > 0 {
+			t.Fatal("the stored casino has already booked the win in the outbox")
+		}
+		c := startCluster(t, dir)
+		c.shards = 3 + k.AddedShards
+		c.keeps(k)
+		if r.LedgerVersion < int(wallet.Version) {
+			eventually(t, time.Minute, text("the newest version is not active"), func() bool { return c.risen() == len(c.file.Nodes)+k.AddedShards })
+		}
+		c.awaitExpiry(k)
+		c.keeps(k)
+		goOn(c, k)
+		resumed := c.play(90, 3)
+		resumed.aged = k.agedSessions()
+		c.verify(resumed, resumed.finish(0))
+		if !r.Before(released.V040) {
+			h := &hosts{cluster: c}
+			h.expectDelivered(k.owedWin(t))
+			h.expectProofs(dir, "consistent")
+			h.expectLineage(dir, k.Lineage) // the target was empty, so the voters have written their own records to it
+		}
+		c.stop()
+	})
 }
 
 // unpackFolder unpacks a data directory, and returns its path and what it must contain.

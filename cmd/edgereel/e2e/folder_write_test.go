@@ -21,14 +21,23 @@ import (
 // transient names the files of a dev cluster that the next start does not need.
 var transient = []string{"dev.lock", "cluster.json", "node.log", "node.pid", "compiled", "dev-backup", "dev-analytics"}
 
-// TestWriteFolder has the latest release write a data directory, archives, a backup and
-// report databases for later builds to open; see testdata/folders/README.md.
-func TestWriteFolder(t *testing.T) {
+// newStoredData returns where to write the latest release's data, or skips the test.
+func newStoredData(t *testing.T) storedData {
+	t.Helper()
 	target := os.Getenv("EDGEREEL_WRITE_FOLDER")
 	if target == "" {
 		t.Skip("writes to the directory that EDGEREEL_WRITE_FOLDER names")
 	}
-	dir, stored := t.TempDir(), storedData(filepath.Join(target, fmt.Sprint("ledger-", released.Latest().LedgerVersion)))
+	return storedData(filepath.Join(target, fmt.Sprint("ledger-", released.Latest().LedgerVersion)))
+}
+
+// TestWriteFolder has the latest release write a data directory, archives, a backup and
+// report databases for later builds to open; see testdata/folders/README.md.
+func TestWriteFolder(t *testing.T) {
+	stored, dir := newStoredData(t), t.TempDir()
+	if err := os.Mkdir(filepath.Join(dir, sandboxDir), 0o700); err != nil { // dev then runs its sandbox wallet
+		t.Fatal(err)
+	}
 	c := startClusterOf(t, released.Latest().Program(t), dir, nil, "--shards", "3") // the flag leaves slots for added shards
 	a := &asker{c: c, players: map[string]*client.Player{}}
 	var k kept
@@ -130,6 +139,11 @@ func TestWriteFolder(t *testing.T) {
 		}
 	}
 	eventually(t, time.Minute, text("no snapshot"), func() bool { return len(snapshots()) > 0 })
+	k.OwedWin = encoded(t, leaveWinInOutbox(h, s))
+	k.Lineage = writeLineage(h)
+	audited := h.openPurse("paula")
+	h.deposit(h.client, audited, 100)
+	writeProofs(h, h.playFairRound(audited))
 	k.Wallets = c.views(wallets)
 	k.Keys = answered(k.Keys)
 	k.Reads, k.ClusterReads, k.Events = s.record(storedReads(wallets)), s.record(clusterReads), c.events()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -19,24 +20,34 @@ var archiveKinds = map[string]string{
 	"archive-target": "target: {url: ../../archive}",
 }
 
-// TestReleased_Archive reads history whose only copy is in an archive that a release wrote.
+// TestReleased_Archive reads history whose only copy is in an archive that v0.3.0 wrote.
+// TestReleased_AgedCluster opens the archives of later releases.
 func TestReleased_Archive(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	eachStoredData(t, func(t *testing.T, stored storedData) {
-		// dev has no setting for an archive, so it only renews the certificates and tokens.
-		dir, k := unpackFolder(t, stored.folder())
-		h := &hosts{cluster: startCluster(t, dir)}
-		h.stop()
-		for kind, setting := range archiveKinds {
-			t.Log("opening", kind)
-			h.withArchive(stored.part(kind), setting, func() {
-				h.expectReads(k.Reads)
-				h.expectEvents(k.Events)
-				h.ok(h.run("ledger", "verify"))
-			})
-		}
-	})
+	readArchives(t, released.V030)
+}
+
+// TestLong_ReleasedArchive is TestReleased_Archive for the later releases.
+func TestLong_ReleasedArchive(t *testing.T) {
+	tier.Long(t)
+	released.Since(t, released.V040, readArchives)
+}
+
+func readArchives(t *testing.T, r released.Release) {
+	stored := storedBy(r)
+	// dev has no setting for an archive, so it only renews the certificates and tokens.
+	dir, k := unpackFolder(t, stored.folder())
+	h := &hosts{cluster: startCluster(t, dir)}
+	h.stop()
+	for kind, setting := range archiveKinds {
+		t.Log("opening", kind)
+		h.withArchive(stored.part(kind), setting, func() {
+			h.expectReads(k.Reads)
+			h.expectEvents(k.Events)
+			h.ok(h.run("ledger", "verify"))
+		})
+	}
 }
 
 // writeArchives has a stopped dev cluster move its sealed segment to each kind of archive.

@@ -8,62 +8,115 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
-// TestReleased_Backup restores a release's backup, both as the release left it and after
-// the upgraded cluster has added to it.
+// TestReleased_Backup restores each release's backup as the release left it.
 func TestReleased_Backup(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	eachStoredData(t, func(t *testing.T, stored storedData) {
-		dir, k := unpackFolder(t, stored.folder())
-		unpack(t, stored.part("backup"), filepath.Join(dir, "dev-backup"))
-		t.Run("unchanged", func(t *testing.T) {
-			h := restoreDevBackup(t, dir)
-			h.expectReads(k.Reads)
-			h.expectEvents(k.Events)
-			h.ok(h.run("play", "--game", releasedGame, "--rounds", "9", "--players", "3", "--history", "history.jsonl"))
-			h.ok(h.run("ledger", "verify", "--history", "history.jsonl"))
-		})
-		t.Run("continued", func(t *testing.T) {
-			h := &hosts{cluster: startClusterOf(t, program(t), dir, nil, "--no-reports")}
-			history := filepath.Join(h.home, "history.jsonl")
-			h.ok(h.run("play", "--game", "harbor-lines", "--rounds", "9", "--players", "3", "--history", history))
-			h.ok(h.run("backup", "now"))
-			h.stop()
-			h = restoreDevBackup(t, dir)
-			h.expectEvents(k.Events)
-			h.ok(h.run("ledger", "verify", "--history", history))
-		})
+	released.Since(t, released.V030, func(t *testing.T, r released.Release) {
+		dir, k := unpackWithBackup(t, r)
+		h := restoreDevBackup(t, dir)
+		h.expectReads(k.Reads)
+		h.expectEvents(k.Events)
+		if !r.Before(released.V040) {
+			h.expectHeld(k.owedWin(t))
+			h.expectProofs(dir, "restored")
+			h.expectLineage(dir, k.Lineage)
+		}
+		h.ok(h.run("play", "--game", releasedGame, "--rounds", "9", "--players", "3", "--history", "history.jsonl"))
+		h.ok(h.run("ledger", "verify", "--history", "history.jsonl"))
 	})
 }
+
+// TestReleased_ContinuedBackup restores the latest release's backup after this build has added to it.
+func TestReleased_ContinuedBackup(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
+	continueBackup(t, released.Latest())
+}
+
+// TestLong_ReleasedContinuedBackup is TestReleased_ContinuedBackup for the older releases.
+func TestLong_ReleasedContinuedBackup(t *testing.T) {
+	tier.Long(t)
+	released.Older(t, released.V030, continueBackup)
+}
+
+func continueBackup(t *testing.T, r released.Release) {
+	dir, k := unpackWithBackup(t, r)
+	h := &hosts{cluster: startClusterOf(t, program(t), dir, nil, "--no-reports")}
+	history := filepath.Join(h.home, "history.jsonl")
+	h.ok(h.run("play", "--game", "harbor-lines", "--rounds", "9", "--players", "3", "--history", history))
+	h.ok(h.run("backup", "now"))
+	h.stop()
+	h = restoreDevBackup(t, dir)
+	h.expectEvents(k.Events)
+	h.ok(h.run("ledger", "verify", "--history", history))
+}
+
+func unpackWithBackup(t *testing.T, r released.Release) (dir string, k *kept) {
+	t.Helper()
+	dir, k = unpackFolder(t, storedBy(r).folder())
+	unpack(t, storedBy(r).part("backup"), devBackup(dir))
+	return dir, k
+}
+
+// devRegions are the regions of a dev cluster. A restored cluster names its voters after them.
+var devRegions = []string{"eu-west", "us-east", "ap-south"}
 
 // restoreDevBackup verifies the backup of the dev cluster in dir, and starts a new cluster from it.
 func restoreDevBackup(t *testing.T, dir string) *hosts {
 	t.Helper()
-	home, nodes := t.TempDir(), []string{"eu-west", "us-east", "ap-south"}
-	h := &hosts{cluster: &cluster{t: t, bin: program(t), home: home, dir: filepath.Join(home, "restored"), hand: map[string]*process{}}, addresses: map[string]string{}}
-	t.Cleanup(h.showLogs)
-	target, key := filepath.Join(dir, "dev-backup"), filepath.Join(dir, "keys", "backup-key.txt")
-	h.ok(h.runAny("backup", "verify", "--target", target, "--identity", key))
+	h := planHosts(t, program(t), "restored")
+	h.onBackup(dir, "verify")
+	h.restoreFrom(dir)
+	h.startRegions()
+	return h
+}
 
+// planHosts writes plan.yaml for a cluster with a voter in each of devRegions.
+func planHosts(t *testing.T, bin, id string) *hosts {
+	t.Helper()
+	home := t.TempDir()
+	h := &hosts{cluster: &cluster{t: t, bin: bin, home: home, dir: filepath.Join(home, id), hand: map[string]*process{}}, addresses: map[string]string{}}
+	t.Cleanup(h.showLogs)
 	var err error
-	h.port, err = provision.FreePorts(2 * len(nodes))
+	h.port, err = provision.FreePorts(2 * len(devRegions))
 	h.must(err)
-	plan := "cluster: restored\noperators: [{id: demo, jurisdiction: demo}]\nnodes:\n"
-	for _, node := range nodes {
+	plan := "cluster: " + id + "\noperators: [{id: demo, jurisdiction: demo}]\nnodes:\n"
+	for _, node := range devRegions {
 		plan += fmt.Sprintf("  - {node: %[1]s, region: %[1]s, address: %[2]q}\n", node, h.address(node))
 	}
 	write(t, filepath.Join(home, "plan.yaml"), []byte(plan))
-	h.ok(h.runAny("backup", "restore", "--target", target, "--identity", key, "--plan", "plan.yaml", "--out", h.dir, "--yes"))
-	for _, node := range nodes {
+	return h
+}
+
+func devBackup(dir string) string    { return filepath.Join(dir, "dev-backup") }
+func devBackupKey(dir string) string { return filepath.Join(dir, "keys", "backup-key.txt") }
+
+// onBackup runs a backup command on the target of the cluster in dir.
+func (h *hosts) onBackup(dir, command string, args ...string) {
+	h.t.Helper()
+	h.ok(h.runAny(append([]string{"backup", command, "--target", devBackup(dir), "--identity", devBackupKey(dir)}, args...)...))
+}
+
+// restoreFrom creates the planned cluster from the backup of the cluster in dir.
+func (h *hosts) restoreFrom(dir string, flags ...string) {
+	h.t.Helper()
+	h.onBackup(dir, "restore", append(flags, "--plan", "plan.yaml", "--out", h.dir, "--yes")...)
+}
+
+func (h *hosts) startRegions() {
+	h.t.Helper()
+	for _, node := range devRegions {
 		h.start(node)
 	}
-	for _, node := range nodes {
+	for _, node := range devRegions {
 		h.awaitLog(node, "node started")
 	}
-	h.awaitVoters(nodes...)
+	h.awaitVoters(devRegions...)
 	h.file = h.readFile()
-	return h
+	h.client = h.reach()
 }

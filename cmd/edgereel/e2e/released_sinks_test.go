@@ -21,6 +21,7 @@ import (
 	_ "modernc.org/sqlite"
 
 	"github.com/edgereel/edgereel/internal/analytics/sqlstore"
+	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/servers"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
@@ -31,71 +32,123 @@ var releasedTables = []string{
 	"daily_totals", "hourly_totals", "daily_returns", "daily_balances", "gaps", "time_zones",
 }
 
+// tablesV040 are the tables that v0.4.0 added.
+var tablesV040 = []string{"monthly_totals", "daily_brand_totals", "daily_escrow", "restatements", "opening_balances", "seamless_operators"}
+
 // TestReleased_Sinks runs the analytics service on the report databases and the Parquet
-// directory of a release.
+// directory of a release. PostgreSQL serves the cluster's reports.
 func TestReleased_Sinks(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	eachStoredData(t, func(t *testing.T, stored storedData) {
-		t.Run("PostgreSQL and the stored Parquet files", func(t *testing.T) {
-			sinks, url := t.TempDir(), servers.Postgres(t).URL
-			unpack(t, stored.part("sinks"), sinks)
-			runIn(t, sinks, nil, "psql", "--no-psqlrc", "--single-transaction", "--set", "ON_ERROR_STOP=1", "--file", "postgres.sql", url)
-			continueSinks(t, stored, "pgx", url, filepath.Join(sinks, "lake"))
-		})
-		t.Run("SQLite and new Parquet files", func(t *testing.T) {
-			sinks, lake := t.TempDir(), t.TempDir()
-			unpack(t, stored.part("sinks"), sinks)
-			s := continueSinks(t, stored, "sqlite", filepath.Join(sinks, "analytics.db"), lake)
-			s.expectParquet(filepath.Join(sinks, "lake"), lake)
-		})
+	released.Since(t, released.V030, func(t *testing.T, r released.Release) {
+		postgres, sqlite, lake := unpackSinks(t, r)
+		continueSinks(t, r, postgres, sqlite, lake)
 	})
 }
 
-// continueSinks starts the stored cluster with a release's database. The reports, columns and
-// rows must be as before, and new rounds must arrive exactly once.
-func continueSinks(t *testing.T, stored storedData, driver, database, lake string) *feedSinks {
+// TestLong_ReleasedSinks is TestReleased_Sinks with SQLite serving the reports.
+func TestLong_ReleasedSinks(t *testing.T) {
+	tier.Long(t)
+	released.Since(t, released.V030, func(t *testing.T, r released.Release) {
+		postgres, sqlite, lake := unpackSinks(t, r)
+		continueSinks(t, r, sqlite, postgres, lake)
+	})
+}
+
+// storedDatabase is a report database that a release wrote.
+type storedDatabase struct {
+	source string
+	db     *sql.DB
+	// rows maps a query of each table's released columns to the result that the release left.
+	rows map[string][]string
+}
+
+func unpackSinks(t *testing.T, r released.Release) (postgres, sqlite storedDatabase, lake string) {
 	t.Helper()
-	db, before := openDatabase(t, driver, database), map[string][]string{}
-	for _, table := range releasedTables {
-		columns, rows := queryDatabase(t, db, "SELECT * FROM "+table)
-		before["SELECT "+strings.Join(columns, ", ")+" FROM "+table] = rows
+	sinks, url, tables := t.TempDir(), servers.Postgres(t).URL, releasedTables
+	unpack(t, storedBy(r).part("sinks"), sinks)
+	runIn(t, sinks, nil, "psql", "--no-psqlrc", "--single-transaction", "--set", "ON_ERROR_STOP=1", "--file", "postgres.sql", url)
+	if !r.Before(released.V040) {
+		tables = slices.Concat(tables, tablesV040)
+		const seamlessInPartitions = "SELECT round FROM rounds JOIN seamless_operators USING (operator) WHERE rounds.tableoid <> 'rounds'::regclass"
+		if _, rows := queryDatabase(t, openDatabase(t, "pgx", url), seamlessInPartitions); len(rows) == 0 {
+			t.Fatal("the stored database has no partition with a seamless round")
+		}
 	}
-	dir, k := unpackFolder(t, stored.folder())
-	config := filepath.Join(dir, "sinks.yaml")
-	write(t, config, sinkSettings(database, lake))
+	open := func(driver, source string) storedDatabase {
+		d := storedDatabase{source: source, db: openDatabase(t, driver, source), rows: map[string][]string{}}
+		for _, table := range tables {
+			columns, rows := queryDatabase(t, d.db, "SELECT * FROM "+table)
+			d.rows["SELECT "+strings.Join(columns, ", ")+" FROM "+table] = rows
+		}
+		return d
+	}
+	return open("pgx", url), open("sqlite", filepath.Join(sinks, "analytics.db")), filepath.Join(sinks, "lake")
+}
+
+// continueSinks starts the stored cluster with one database and the stored Parquet files, and a
+// second service with the other database and new files. The reports, columns and rows must be as
+// before, and new rounds must arrive exactly once.
+func continueSinks(t *testing.T, r released.Release, serving, other storedDatabase, storedLake string) {
+	t.Helper()
+	dir, k := unpackFolder(t, storedBy(r).folder())
+	config, continuedLake, newLake := filepath.Join(dir, "sinks.yaml"), t.TempDir(), t.TempDir()
+	if err := os.CopyFS(continuedLake, os.DirFS(storedLake)); err != nil {
+		t.Fatal(err)
+	}
+	write(t, config, sinkSettings(serving.source, continuedLake))
 	s := &feedSinks{hosts: &hosts{cluster: startClusterOf(t, program(t), dir, nil, "--analytics", config)}}
+	service := s.startServiceWith(sinkSettings(other.source, newLake))
 	s.expectReads(k.Reports)
-	for query, want := range before {
-		_, rows := queryDatabase(t, db, query)
-		expectNoDifferences(t, query, missingFrom(rows, want))
+	s.awaitSchema(other.source)
+	for _, d := range []storedDatabase{serving, other} {
+		for query, want := range d.rows {
+			_, rows := queryDatabase(t, d.db, query)
+			expectNoDifferences(t, query, missingFrom(rows, want))
+		}
 	}
 	s.ok(s.run("play", "--game", "harbor-lines", "--rounds", "9", "--players", "3"))
-	s.awaitCopies(lake, db)
-	s.expectSameAsRebuilt(database, lake)
-	return s
+	s.awaitCopies(continuedLake, serving.db)
+	s.awaitCopies(newLake, other.db)
+	s.expectSameAsRebuilt(newLake, serving.source, other.source)
+	service.end(t, syscall.SIGTERM)
+	s.expectParquet(r, storedLake, newLake)
 }
 
-// expectSameAsRebuilt copies the ledger into an empty database, and compares the reports of the two.
-func (s *feedSinks) expectSameAsRebuilt(migrated, lake string) {
+func (s *feedSinks) startServiceWith(sinks []byte) *process {
 	s.t.Helper()
-	rebuilt := filepath.Join(s.t.TempDir(), "rebuilt.db")
-	write(s.t, filepath.Join(s.home, "analytics.yaml"), fmt.Appendf(nil, "cluster: %q\nadmin: 127.0.0.1:0\ndatabase: %q\n", filepath.Join(s.dir, "cluster.json"), rebuilt))
-	service := s.startService()
-	defer service.end(s.t, syscall.SIGTERM)
-	eventually(s.t, time.Minute, text("the empty database gets no tables"), func() bool {
-		_, err := reportsOf(s.t, rebuilt)
+	write(s.t, filepath.Join(s.home, "analytics.yaml"), fmt.Appendf(sinks, "cluster: %q\nadmin: 127.0.0.1:0\n", s.file.Path))
+	return s.startService()
+}
+
+// awaitSchema waits until a service has created or migrated a database.
+func (s *feedSinks) awaitSchema(database string) {
+	s.t.Helper()
+	var err error
+	eventually(s.t, time.Minute, func() string { return "the database has no reports: " + err.Error() }, func() bool {
+		_, err = reportsOf(s.t, database)
 		return err == nil
 	})
+}
+
+// expectSameAsRebuilt copies the ledger into an empty database, and compares its reports with the others'.
+func (s *feedSinks) expectSameAsRebuilt(lake string, migrated ...string) {
+	s.t.Helper()
+	rebuilt := filepath.Join(s.t.TempDir(), "rebuilt.db")
+	service := s.startServiceWith(fmt.Appendf(nil, "database: %q\n", rebuilt))
+	defer service.end(s.t, syscall.SIGTERM)
+	s.awaitSchema(rebuilt)
 	s.awaitCopies(lake, openDatabase(s.t, "sqlite", rebuilt))
-	var difference string
-	eventually(s.t, time.Minute, func() string { return "the reports differ (-rebuilt +migrated):\n" + difference }, func() bool {
-		got, gotErr := reportsOf(s.t, migrated)
-		want, wantErr := reportsOf(s.t, rebuilt)
-		s.must(errors.Join(gotErr, wantErr))
-		difference = cmp.Diff(want, got, protocmp.Transform())
-		return difference == ""
-	})
+	for _, database := range migrated {
+		var difference string
+		eventually(s.t, time.Minute, func() string { return "the reports differ (-rebuilt +migrated):\n" + difference }, func() bool {
+			got, gotErr := reportsOf(s.t, database)
+			want, wantErr := reportsOf(s.t, rebuilt)
+			s.must(errors.Join(gotErr, wantErr))
+			difference = cmp.Diff(want, got, protocmp.Transform())
+			return difference == ""
+		})
+	}
 }
 
 // reportsOf computes reports of the whole history.
@@ -127,8 +180,7 @@ func writeSinks(h *hosts) string {
 	s, sinks, url := &feedSinks{hosts: h}, h.t.TempDir(), servers.Postgres(h.t).URL
 	lake := filepath.Join(sinks, "lake")
 	h.must(os.Mkdir(lake, 0o700))
-	write(h.t, filepath.Join(h.home, "analytics.yaml"), fmt.Appendf(sinkSettings(url, lake), "cluster: %q\nadmin: 127.0.0.1:0\n", h.file.Path))
-	service := s.startService()
+	service := s.startServiceWith(sinkSettings(url, lake))
 	s.awaitCopies(lake, openDatabase(h.t, "pgx", url), openDatabase(h.t, "sqlite", filepath.Join(h.dir, "dev-analytics", "analytics.db")))
 	service.end(h.t, syscall.SIGTERM)
 
@@ -169,14 +221,16 @@ func (s *feedSinks) awaitCopies(lake string, databases ...*sql.DB) {
 }
 
 // expectParquet checks that new Parquet files have the columns, types and rows of a release's.
-func (s *feedSinks) expectParquet(releasedLake, lake string) {
+func (s *feedSinks) expectParquet(r released.Release, releasedLake, lake string) {
 	s.t.Helper()
 	columns := s.duckDB("SELECT column_name FROM (DESCRIBE FROM " + parquetEvents(releasedLake) + ")")
 	if !slices.Contains(columns, "id") {
 		s.t.Fatalf("the release's files have the columns %v", columns)
 	}
-	// The release had no mode in closing events, and no details in those of operators.
-	const asReleased = "(SELECT * REPLACE (if(opens_round, mode, NULL) AS mode, if(kind = 'operator', NULL, details) AS details) FROM %s)"
+	asReleased := "%s"
+	if r == released.V030 { // it had no mode in closing events, and no details in those of operators
+		asReleased = "(SELECT * REPLACE (if(opens_round, mode, NULL) AS mode, if(kind = 'operator', NULL, details) AS details) FROM %s)"
+	}
 	for _, query := range []string{"SELECT column_name, column_type FROM (DESCRIBE FROM %s)", `SELECT "` + strings.Join(columns, `", "`) + `" FROM ` + asReleased} {
 		expectNoDifferences(s.t, "Parquet", missingFrom(s.duckDB(fmt.Sprintf(query, parquetEvents(lake))), s.duckDB(fmt.Sprintf(query, parquetEvents(releasedLake)))))
 	}
