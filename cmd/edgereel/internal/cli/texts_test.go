@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -16,6 +17,8 @@ import (
 	"testing"
 
 	"github.com/alecthomas/kong"
+
+	"github.com/edgereel/edgereel/internal/testkit/inputs"
 )
 
 // named finds a command line in a text. It ends with its line, its quotation or its
@@ -43,12 +46,15 @@ func TestTexts_NameCommands(t *testing.T) {
 		}
 	}
 	root := filepath.Join("..", "..", "..", "..")
-	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+	paths, err := inputs.Checkout(t, root)
+	if err != nil {
+		t.Skipf("this is not a git checkout: %v", err)
+	}
+	checkFile := func(name string) error {
+		path := filepath.Join(root, name)
 		switch {
-		case err != nil:
-			return err
-		case entry.IsDir() && (entry.Name() == "testdata" || path != root && strings.HasPrefix(entry.Name(), ".")):
-			return filepath.SkipDir
+		case strings.Contains(name, "/testdata/") || strings.HasPrefix(name, "."):
+			return nil
 		case strings.HasSuffix(path, ".md"):
 			page, err := os.ReadFile(path)
 			check(path, string(page))
@@ -73,14 +79,18 @@ func TestTexts_NameCommands(t *testing.T) {
 			return !ok
 		})
 		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
+	}
+	for _, name := range paths {
+		if err := checkFile(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			t.Fatal(err)
+		}
 	}
 	if found < 200 {
 		t.Errorf("only %d commands were found", found)
 	}
 }
+
+func TestMain(m *testing.M) { os.Exit(inputs.Watch(m).Run()) }
 
 // literal is what an expression of texts says. What is not known before it runs reads
 // VALUE.
