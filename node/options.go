@@ -20,7 +20,7 @@ import (
 
 // Version is the version that a build from source reports. A build with fault
 // injection adds a suffix to it.
-const Version = "0.4.0-dev" + config.BuildMark
+const Version = "0.5.0-dev" + config.BuildMark
 
 // Build returns the version that a node reports in logs, metrics and status. It is the
 // release number, or Version for a build from source.
