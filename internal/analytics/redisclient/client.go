@@ -4,14 +4,16 @@ package redisclient
 import (
 	"context"
 	"errors"
+	"io"
 	"strings"
-	"time"
+	"syscall"
 
 	"github.com/gomodule/redigo/redis"
 )
 
-// Client is a pool of connections, and is safe for concurrent use. It does not retry a failed
-// command, because the analytics service retries its sinks and can do without its cache.
+// Client is a pool of connections, and is safe for concurrent use. It repeats a command only if
+// the server has closed the connection, so commands must be safe to repeat. After other
+// failures, the analytics service retries its sinks and does without its cache.
 type Client struct{ pool *redis.Pool }
 
 // New returns a client for a redis://, rediss:// or unix:// URL. It does not contact the
@@ -22,7 +24,7 @@ func New(url string) (*Client, error) {
 		return nil, err
 	}
 	return &Client{&redis.Pool{
-		DialContext: s.dial, TestOnBorrowContext: checkAlive, Wait: true,
+		DialContext: s.dial, Wait: true,
 		MaxActive: s.poolSize, MaxIdle: s.poolSize, IdleTimeout: s.maxIdleTime, MaxConnLifetime: s.maxLifetime,
 	}}, nil
 }
@@ -32,35 +34,39 @@ func (c *Client) Close() error { return c.pool.Close() }
 
 // Do runs a command. Functions such as redis.String convert its results.
 func (c *Client) Do(ctx context.Context, command string, args ...any) (any, error) {
-	conn, err := c.pool.GetContext(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = conn.Close() }() // this only returns it to the pool
-	return redis.DoContext(conn, ctx, command, args...)
+	return c.withConn(ctx, func(conn redis.Conn) (any, error) { return redis.DoContext(conn, ctx, command, args...) })
 }
 
 // Run runs a script.
 func (c *Client) Run(ctx context.Context, script *redis.Script, keysAndArgs ...any) (any, error) {
-	conn, err := c.pool.GetContext(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = conn.Close() }()
-	return script.DoContext(ctx, conn, keysAndArgs...)
+	return c.withConn(ctx, func(conn redis.Conn) (any, error) { return script.DoContext(ctx, conn, keysAndArgs...) })
 }
 
-// checkAlive finds the idle connections that the server has closed. Any response will do,
-// because an ACL may forbid PING.
-func checkAlive(ctx context.Context, conn redis.Conn, _ time.Time) error {
-	_, _ = redis.DoContext(conn, ctx, "PING")
-	return conn.Err()
+// withConn allows one retry for each idle connection, because a restart closes them all.
+func (c *Client) withConn(ctx context.Context, call func(redis.Conn) (any, error)) (any, error) {
+	for retries := c.pool.IdleCount(); ; retries-- {
+		conn, err := c.pool.GetContext(ctx)
+		if err != nil {
+			return nil, err
+		}
+		reply, err := call(conn)
+		_ = conn.Close() // this returns it to the pool, unless it has failed
+		if closed := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE); !closed || retries == 0 {
+			return reply, err
+		}
+	}
 }
 
 func (s settings) dial(ctx context.Context) (redis.Conn, error) {
-	conn, err := redis.DialContext(ctx, s.network, s.address,
-		redis.DialUsername(s.user), redis.DialPassword(s.password), redis.DialDatabase(s.database), redis.DialClientName(s.clientName),
-		redis.DialContextFunc(s.dialer()), redis.DialReadTimeout(s.readTimeout), redis.DialWriteTimeout(s.writeTimeout))
+	as := func(user string) (redis.Conn, error) {
+		return redis.DialContext(ctx, s.network, s.address,
+			redis.DialUsername(user), redis.DialPassword(s.password), redis.DialDatabase(s.database), redis.DialClientName(s.clientName),
+			redis.DialContextFunc(s.dialer()), redis.DialReadTimeout(s.readTimeout), redis.DialWriteTimeout(s.writeTimeout))
+	}
+	conn, err := as(s.user)
+	if err != nil && strings.Contains(err.Error(), "without any password configured") {
+		conn, err = as("default") // a named user without a password accepts any
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -63,7 +63,7 @@ func do(t *testing.T, c *Client, command string, args ...any) any {
 	return reply
 }
 
-func TestClient_KeepsTheConnectionOfAUserWhoMayNotPing(t *testing.T) {
+func TestClient_LogsInAsARestrictedUser(t *testing.T) {
 	url := servers.Redis(t).URL
 	do(t, connect(t, url), "ACL", "SETUSER", "ann", "on", ">p@ss", "+client", "+select")
 	c := connect(t, strings.Replace(url, "//", "//ann:p%40ss@", 1)+"/3?client_name=reports")
@@ -77,6 +77,10 @@ func TestClient_KeepsTheConnectionOfAUserWhoMayNotPing(t *testing.T) {
 	if do(t, c, "CLIENT", "ID") != first {
 		t.Error("the client reconnected")
 	}
+}
+
+func TestClient_PasswordForAServerWithoutOne(t *testing.T) {
+	do(t, connect(t, strings.Replace(servers.Redis(t).URL, "//", "//:secret@", 1)), "PING")
 }
 
 func TestClient_ReconnectsAfterARestart(t *testing.T) {
