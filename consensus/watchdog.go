@@ -21,6 +21,9 @@ const (
 	// One value suits all hardware: leadership moves only to a voter whose disk is
 	// faster than this, so uniformly slow disks cause no transfers.
 	diskSlow = 250 * time.Millisecond
+	// diskStalled replaces diskSlow for the groups that are not shards. They cannot probe
+	// the other voters' disks, so they wait until an election is unlikely to be wasted.
+	diskStalled = 2 * time.Second
 	// diskDead is the default of WatchdogConfig.Timeout. Shared storage can pause for
 	// seconds, and an exit then would restart every voter at once.
 	diskDead  = 20 * time.Second
@@ -36,7 +39,7 @@ const (
 	slowFor = 5 * time.Second
 )
 
-// WatchdogConfig configures Watch. All fields but Timeout are required.
+// WatchdogConfig configures Watch. All fields but Others and Timeout are required.
 type WatchdogConfig struct {
 	// Lag returns the age of the oldest pending write, and the latency within which
 	// nearly all writes complete.
@@ -44,6 +47,8 @@ type WatchdogConfig struct {
 	// Groups are the groups whose logs are on the disk. They must stay open until
 	// Watch returns.
 	Groups []*Group
+	// Others are further groups on the disk that are not shards, such as the registry.
+	Others []*Members
 	Logger *slog.Logger
 	// OnFatal is called once if the disk hangs. The process must then exit.
 	OnFatal func(error)
@@ -67,6 +72,7 @@ func Watch(ctx context.Context, cfg WatchdogConfig) {
 	defer tick.Stop()
 	tenures := make([]tenure, len(cfg.Groups))
 	last := time.Now()
+	var attempts int // to transfer the leadership of cfg.Others during the current stall
 	timeout := cmp.Or(cfg.Timeout, diskDead)
 	awake := last.Add(-timeout)
 	for {
@@ -86,6 +92,14 @@ func Watch(ctx context.Context, cfg WatchdogConfig) {
 		if oldest > timeout {
 			cfg.OnFatal(fmt.Errorf("the disk has not answered for %s", oldest.Round(time.Millisecond)))
 			return
+		}
+		if oldest < diskStalled {
+			attempts = 0
+		} else if int(oldest/diskStalled) > attempts {
+			for _, m := range cfg.Others {
+				m.stepAside(attempts, cfg.Logger)
+			}
+			attempts = int(oldest / diskStalled)
 		}
 		slow := oldest > diskSlow
 		for i, g := range cfg.Groups {
@@ -141,6 +155,22 @@ func (g *Group) stepAside() {
 	}
 	err := g.transport.TimeoutNow(raft.ServerID(target), raft.ServerAddress(target), strictraft.StandNow(g.cfg.Node), &raft.TimeoutNowResponse{})
 	g.cfg.Logger.Warn("leadership goes to a voter with a better disk", "shard", g.cfg.Shard, "peer", target, "error", err)
+}
+
+// stepAside asks another voter to start an election if this replica leads. The first attempt
+// asks the most up-to-date voter, and each later attempt the next one.
+func (m *Members) stepAside(attempt int, log *slog.Logger) {
+	voters := m.transport.Nearest(VotersOf(m.raft), m.node)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.closed || m.raft.State() != raft.Leader || len(voters) == 0 {
+		return
+	}
+	target := voters[attempt%len(voters)]
+	m.work.Go(func() {
+		err := m.transport.TimeoutNow(raft.ServerID(target), raft.ServerAddress(target), strictraft.StandNow(m.node), &raft.TimeoutNowResponse{})
+		log.Warn("the disk has stalled, so another voter is asked to lead", "peer", target, "error", err)
+	})
 }
 
 // stepAsideTarget returns the voter that should take over from this leader.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
@@ -160,7 +159,7 @@ func (h *replicaHost) close(r *replica.Replica) error {
 }
 
 func (h *replicaHost) closeAll() (errs error) {
-	h.stopWatchdog()
+	h.watchDisk(nil, nil) // closing waits for the disk too
 	for _, r := range h.replicas.All() {
 		if err := r.Close(); err != nil {
 			errs = errors.Join(errs, fmt.Errorf("shard %d: %w", r.Shard, err))
@@ -177,17 +176,28 @@ func (h *replicaHost) publish() {
 	}
 	h.groups.Store(&groups)
 	h.roster.GossipReplicas()
-	if h.stopWatchdog(); len(groups) == 0 && h.registryLog == nil {
-		return
+	var others []*consensus.Members
+	if h.registryLog != nil {
+		others = append(others, h.registryLog.Members())
 	}
+	if h.stopWatchdog(); len(groups)+len(others) > 0 {
+		h.watchDisk(groups, others)
+	}
+}
+
+// watchDisk replaces the disk watchdog. The last one runs until the node has closed.
+func (h *replicaHost) watchDisk(groups []*consensus.Group, others []*consensus.Members) {
+	h.stopWatchdog()
 	ctx, cancel := context.WithCancel(h.ctx)
-	var running sync.WaitGroup
-	running.Go(func() {
+	done := make(chan struct{})
+	h.wg.Go(func() {
+		defer close(done)
 		consensus.Watch(ctx, consensus.WatchdogConfig{
-			Lag: h.store.Lag, Groups: groups, Logger: h.log, OnFatal: h.fatal, Timeout: time.Duration(h.cfg.Raft.DiskTimeoutMS) * time.Millisecond,
+			Lag: h.store.Lag, Groups: groups, Others: others, Logger: h.log, OnFatal: h.fatal,
+			Timeout: time.Duration(h.cfg.Raft.DiskTimeoutMS) * time.Millisecond,
 		})
 	})
-	h.stopWatchdog = func() { cancel(); running.Wait() }
+	h.stopWatchdog = func() { cancel(); <-done }
 }
 
 // Journal returns the journal of this node's replica of a shard, or nil if it has none. Like

@@ -42,13 +42,29 @@ func injectHooked(in *spawned, ctx context.Context, i scenario.Injection, nodes 
 }
 
 // injectHungDisk blocks the nodes' disks until the fault is healed. It then restarts the
-// nodes, whether or not they have reached their disk timeout and exited.
+// nodes that have reached their disk timeout. The others must recover by themselves.
 func injectHungDisk(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	held, err := injectHooked(in, ctx, i, nodes)
 	if err != nil {
 		return held, err
 	}
-	return effect{heal: func(ctx context.Context) error { return errors.Join(held.heal(ctx), in.restartAll(nodes)(ctx)) }}, nil
+	return effect{heal: func(ctx context.Context) error {
+		errs := []error{held.heal(ctx)}
+		// A node that has just reached its timeout needs its disk to finish exiting.
+		exiting, cancel := context.WithTimeout(ctx, 2*time.Second)
+		defer cancel()
+		for _, name := range nodes {
+			p, err := in.cluster.Node(name)
+			if err == nil {
+				_ = p.Wait(exiting) // it fails if the node keeps running
+				if ended, _ := p.Ended(); ended {
+					err = in.cluster.Start(name)
+				}
+			}
+			errs = append(errs, err)
+		}
+		return errors.Join(errs...)
+	}}, nil
 }
 
 // endLimit is how long a node may keep running after its disk has failed.

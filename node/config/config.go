@@ -315,7 +315,8 @@ type Raft struct {
 	SnapshotCheckMS int64  `koanf:"snapshot_check_ms" yaml:"snapshot_check_ms,omitempty"`
 	TrailingEntries uint64 `koanf:"trailing_entries" yaml:"trailing_entries,omitempty"`
 	// DiskTimeoutMS is how long a write may be pending before the node exits; 0 selects
-	// 20 seconds. Leadership moves to a voter with a working disk after 250 ms regardless.
+	// 20 seconds. Leadership moves to other voters much earlier. With more than 30 seconds,
+	// a failed liveness probe can restart the node first.
 	DiskTimeoutMS int64 `koanf:"disk_timeout_ms" yaml:"disk_timeout_ms,omitempty"`
 }
 
