@@ -31,8 +31,8 @@ func TestHungDisk_RegistryLeader(t *testing.T) {
 			t.Fatal(err)
 		}
 		playing, stop := context.WithCancel(t.Context())
-		played := make(chan error)
-		go func() { played <- people.work(playing) }()
+		played := make(chan struct{})
+		go func() { defer close(played); _ = people.work(playing) }()
 		defer func() { stop(); <-played; _ = people.close() }()
 		leaderKnownTo := func(i int) int {
 			status, err := c.members[i].Node.Status(t.Context(), &edgereelv1.StatusRequest{})
@@ -51,8 +51,8 @@ func TestHungDisk_RegistryLeader(t *testing.T) {
 			t.Errorf("the node must give up the registry and keep running: %v", victim.Node.Err())
 		}
 
-		closed := make(chan error)
-		go func() { closed <- victim.Node.Close() }()
+		closed := make(chan struct{})
+		go func() { defer close(closed); _ = victim.Node.Close() }()
 		select {
 		case <-victim.Node.Failed():
 		case <-time.After(20 * time.Second):

@@ -96,7 +96,7 @@ func (r Release) PatchedProgram(t *testing.T, file, old, replacement string) str
 	patched, overlay, path := filepath.Join(dir, "patched.go"), filepath.Join(dir, "overlay.json"), filepath.Join(dir, "edgereel")
 	content = []byte(strings.Replace(string(content), old, replacement, 1))
 	files, err := json.Marshal(map[string]map[string]string{"Replace": {original: patched}})
-	if err := errors.Join(err, os.WriteFile(patched, content, 0o600), os.WriteFile(overlay, files, 0o600)); err != nil {
+	if err := errors.Join(err, os.WriteFile(patched, content, 0o600), os.WriteFile(overlay, files, 0o600)); err != nil { //nolint:gosec // the test's own directory
 		t.Fatal(err)
 	}
 	r.build(t, "edgereel", path, "-overlay", overlay)
