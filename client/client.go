@@ -112,7 +112,7 @@ func (n *node) operatorWallet(ctx context.Context, request *edgereelv1.OperatorG
 // Config.ProbeWait. It succeeds even if no node responds, because calls try every
 // node.
 func New(ctx context.Context, cfg Config) (*Client, error) {
-	cfg, err := cfg.withDefaults()
+	cfg, err := cfg.withDefaults(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("open client: %w", err)
 	}

@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/cluster/sockets"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -80,7 +81,7 @@ type Config struct {
 }
 
 // withDefaults validates the configuration and fills in defaults.
-func (cfg Config) withDefaults() (Config, error) {
+func (cfg Config) withDefaults(ctx context.Context) (Config, error) {
 	if len(cfg.Nodes) == 0 {
 		return cfg, errors.New("a client needs at least one node")
 	}
@@ -107,7 +108,7 @@ func (cfg Config) withDefaults() (Config, error) {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	if cfg.HTTP == nil {
-		reach, err := transport.NewHTTPClient(transport.HTTPConfig{Roots: cfg.CA, Now: cfg.Now})
+		reach, err := sockets.NewHTTPClient(ctx, transport.HTTPConfig{Roots: cfg.CA, Now: cfg.Now})
 		if err != nil {
 			return cfg, err
 		}

@@ -12,11 +12,11 @@ import (
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/cluster/sockets"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/telemetry"
 	"github.com/edgereel/edgereel/storage"
-	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -73,21 +73,21 @@ func newCluster(ctx context.Context, cfg ClusterConfig, backup config.Backup) (_
 			err = errors.Join(err, c.Close())
 		}
 	}()
-	sockets := make([]net.PacketConn, len(regions))
+	conns := make([]net.PacketConn, len(regions))
 	for i, region := range regions {
-		if sockets[i], err = transport.ListenUDP(provision.Loopback + ":0"); err != nil {
-			return nil, errors.Join(err, closeAll(sockets))
+		if conns[i], err = sockets.From(ctx).ListenUDP(provision.Loopback + ":0"); err != nil {
+			return nil, errors.Join(err, closeAll(conns))
 		}
-		c.members = append(c.members, member{name: region + "-1", region: region, address: sockets[i].LocalAddr().String()})
+		c.members = append(c.members, member{name: region + "-1", region: region, address: conns[i].LocalAddr().String()})
 	}
 	if err := c.layout(); err != nil {
-		return nil, errors.Join(err, closeAll(sockets))
+		return nil, errors.Join(err, closeAll(conns))
 	}
 	for i := range c.members {
-		socket := sockets[i]
-		sockets[i] = nil
+		socket := conns[i]
+		conns[i] = nil
 		if err := c.start(ctx, i, socket); err != nil {
-			return nil, errors.Join(err, closeAll(sockets))
+			return nil, errors.Join(err, closeAll(conns))
 		}
 	}
 	for shard := 1; shard <= cfg.Shards; shard++ {
@@ -98,9 +98,9 @@ func newCluster(ctx context.Context, cfg ClusterConfig, backup config.Backup) (_
 	return c, nil
 }
 
-func closeAll(sockets []net.PacketConn) error {
+func closeAll(conns []net.PacketConn) error {
 	var err error
-	for _, s := range sockets {
+	for _, s := range conns {
 		if s != nil {
 			err = errors.Join(err, s.Close())
 		}
@@ -143,7 +143,7 @@ func (c *Cluster) start(ctx context.Context, i int, socket net.PacketConn) error
 
 // Start restarts a stopped node with its previous files and address.
 func (c *Cluster) Start(ctx context.Context, i int) error {
-	socket, err := transport.ListenUDP(c.members[i].address)
+	socket, err := sockets.From(ctx).ListenUDP(c.members[i].address)
 	if err != nil {
 		return fmt.Errorf("start %s: %w", c.members[i].name, err)
 	}

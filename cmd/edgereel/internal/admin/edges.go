@@ -10,6 +10,7 @@ import (
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/cluster/sockets"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -27,7 +28,7 @@ func (c *Client) nodesToCall(ctx context.Context) ([]clusterfile.Node, error) {
 	if c.opts.Scope == AllNodes || len(voters) == len(file.Nodes) || !privileged {
 		return file.Nodes, nil
 	}
-	prober, err := transport.NewHTTPClient(transport.HTTPConfig{Roots: c.Roots})
+	prober, err := sockets.NewHTTPClient(ctx, transport.HTTPConfig{Roots: c.Roots})
 	if err != nil {
 		return nil, err
 	}

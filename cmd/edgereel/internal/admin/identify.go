@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/cluster/sockets"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -41,13 +42,11 @@ func (c *Client) confirmAddresses(ctx context.Context, discovered []Node, timeou
 
 // identify returns the name in the certificate of the node at an address.
 func (c *Client) identify(ctx context.Context, address string) (string, error) {
-	dialer := tls.Dialer{Config: &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: c.Roots, NextProtos: []string{"http/1.1"}}}
-	conn, err := dialer.DialContext(ctx, "tcp", address)
+	state, err := sockets.Handshake(ctx, address, &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: c.Roots, NextProtos: []string{"http/1.1"}})
 	if err != nil {
 		return "", err
 	}
-	defer func() { _ = conn.Close() }()
-	names := conn.(*tls.Conn).ConnectionState().PeerCertificates[0].URIs
+	names := state.PeerCertificates[0].URIs
 	if len(names) != 1 {
 		return "", errors.New("its certificate names no node")
 	}

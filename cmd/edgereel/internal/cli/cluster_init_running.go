@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/cluster/sockets"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -37,10 +38,7 @@ func refuseRunning(ctx context.Context, plan provision.Plan) error {
 // The node's CA is unknown, so nodeAt lets the TLS handshake fail and reads the node's
 // certificate from the verification error.
 func nodeAt(ctx context.Context, address string) (transport.Identity, bool) {
-	conn, err := (&tls.Dialer{Config: &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS13}}).DialContext(ctx, "tcp", address)
-	if err == nil {
-		_ = conn.Close()
-	}
+	_, err := sockets.Handshake(ctx, address, &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS13})
 	refused, ok := errors.AsType[*tls.CertificateVerificationError](err)
 	if !ok || len(refused.UnverifiedCertificates[0].URIs) != 1 {
 		return transport.Identity{}, false

@@ -20,6 +20,7 @@ import (
 	"github.com/edgereel/edgereel/internal/backup/restore"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/cluster/sockets"
 	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
@@ -123,7 +124,7 @@ func (d *Drill) start(ctx context.Context) (string, error) {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(ca)
 	// There is no other node to fail over to, so a busy host must not look like a dead one.
-	reach, err := transport.NewHTTPClient(transport.HTTPConfig{Roots: roots, QUICWait: callTimeout, IdleTimeout: callTimeout})
+	reach, err := sockets.NewHTTPClient(ctx, transport.HTTPConfig{Roots: roots, QUICWait: callTimeout, IdleTimeout: callTimeout})
 	if err != nil {
 		return "", err
 	}
@@ -162,13 +163,14 @@ func (s *scratch) startNode(ctx context.Context, cfg config.Config, segmentRecor
 	if err != nil {
 		return err
 	}
-	sockets, err := node.OpenSockets(cfg)
-	if err != nil {
+	// The admin port stays closed: it has no authentication, and this host may have other users.
+	var open node.Sockets
+	if open.Mesh, err = sockets.From(ctx).ListenUDP(cfg.Addresses.Mesh); err != nil {
 		return err
 	}
-	// The admin port has no authentication, and this host may have other users.
-	_ = sockets.Admin.Close()
-	sockets.Admin = nil
-	s.node, err = node.New(ctx, node.Options{Config: cfg, Telemetry: s.telemetry, Sockets: sockets, SegmentRecords: segmentRecords})
+	if open.PublicTCP, err = sockets.From(ctx).ListenTCP(cfg.Addresses.Public); err != nil {
+		return errors.Join(err, open.Close())
+	}
+	s.node, err = node.New(ctx, node.Options{Config: cfg, Telemetry: s.telemetry, Sockets: open, SegmentRecords: segmentRecords})
 	return err
 }
