@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/telemetry"
@@ -35,9 +36,10 @@ func NewNetwork(t *testing.T, random *rand.Rand) *simnet.Network {
 }
 
 // Launcher starts nodes that run until the test ends. The zero value starts them on the
-// addresses in their configurations, with the options of a real node.
+// addresses in their configurations, with the options of a real node. Under
+// [loopback.Simulate], those addresses are in memory.
 type Launcher struct {
-	// Network replaces the real network. Each node listens on the host with its name.
+	// Network replaces loopback. Each node listens on the host with its name.
 	Network *simnet.Network
 	// Telemetry and Options may change the settings of each node.
 	Telemetry func(*telemetry.Config)
@@ -88,12 +90,7 @@ func (l Launcher) Try(t *testing.T, cfg config.Config) (n *Node, err error) {
 		return n, err
 	}
 	options := node.Options{Config: cfg, Telemetry: n.Telemetry}
-	if l.Network != nil {
-		options.Sockets.Mesh, err = l.Network.ListenPacket(cfg.Node, Port)
-	} else {
-		options.Sockets, err = node.OpenSockets(cfg)
-	}
-	if err != nil {
+	if options.Sockets, err = l.listen(t, cfg); err != nil {
 		return n, err
 	}
 	if l.Options != nil {
@@ -101,6 +98,32 @@ func (l Launcher) Try(t *testing.T, cfg config.Config) (n *Node, err error) {
 	}
 	n.Node, err = node.New(t.Context(), options)
 	return n, err
+}
+
+func (l Launcher) listen(t *testing.T, cfg config.Config) (s node.Sockets, err error) {
+	if l.Network != nil {
+		s.Mesh, err = l.Network.ListenPacket(cfg.Node, Port)
+		return s, err
+	}
+	if !loopback.IsSimulated(t) {
+		return node.OpenSockets(cfg)
+	}
+	var errs [6]error
+	network := loopback.Of(t)
+	s.Mesh, errs[0] = network.ListenUDP(cfg.Addresses.Mesh)
+	s.PublicTCP, errs[1] = network.ListenTCP(cfg.Addresses.Public)
+	s.Admin, errs[2] = network.ListenTCP(cfg.Addresses.Admin)
+	if !cfg.SharesPort() {
+		s.Public, errs[3] = network.ListenUDP(cfg.Addresses.Public)
+	}
+	if cfg.Browser.Address != "" {
+		s.Browser, errs[4] = network.ListenUDP(cfg.Browser.Address)
+		s.BrowserTCP, errs[5] = network.ListenTCP(cfg.Browser.Address)
+	}
+	if err := errors.Join(errs[:]...); err != nil {
+		return s, errors.Join(err, s.Close())
+	}
+	return s, nil
 }
 
 func (n *Node) stop() (err error) {
