@@ -3,11 +3,17 @@ package transport
 import (
 	"context"
 	"crypto/x509"
+	"fmt"
+	"math/rand/v2"
 	"net"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"go.uber.org/goleak"
+
+	"github.com/edgereel/edgereel/transport/simnet"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -47,9 +53,37 @@ func (c *testCA) credentials(node string, role Role) *Credentials {
 	return creds
 }
 
+// simulated maps each test that simulate is running to the function that opens its sockets.
+var simulated sync.Map
+
+// simulate runs a test in virtual time, where each of its sockets is a host of a simulated
+// network. These tests cannot use testkit/loopback, because it imports this package.
+func simulate(t *testing.T, test func(*testing.T)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		network := simnet.New(simnet.Config{Rand: rand.New(rand.NewPCG(1, 2)), Default: simnet.Path{Delay: time.Millisecond}})
+		hosts := 0
+		simulated.Store(t, func() (net.PacketConn, error) {
+			hosts++
+			return network.ListenPacket(fmt.Sprint("host-", hosts), 1)
+		})
+		t.Cleanup(func() {
+			simulated.Delete(t)
+			network.Close()
+			pass(time.Minute) // the gossip library does not wait for its probes
+		})
+		test(t)
+	})
+}
+
+// loopback opens a UDP socket, which is real unless the test runs under simulate.
 func loopback(t testing.TB) net.PacketConn {
 	t.Helper()
-	conn, err := ListenUDP("127.0.0.1:0")
+	open := func() (net.PacketConn, error) { return ListenUDP("127.0.0.1:0") }
+	if inMemory, ok := simulated.Load(t); ok {
+		open = inMemory.(func() (net.PacketConn, error))
+	}
+	conn, err := open()
 	if err != nil {
 		t.Fatal(err)
 	}

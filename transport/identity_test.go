@@ -289,15 +289,17 @@ func TestEndpoint_Revoked(t *testing.T) {
 
 // A closed port is silent: the dial must end by its own clock, about a second.
 func TestEndpoint_DialSilence(t *testing.T) {
-	ca := newTestCA(t, "test")
-	silent := loopback(t)
-	defer silent.Close()
-	client := endpoint(t, EndpointConfig{Credentials: ca.credentials("n", RoleNode), HandshakeTimeout: time.Second})
-	ctx := testContext(t)
-	_, err := client.Dial(ctx, silent.LocalAddr().String(), ALPNRPC, AnyNode())
-	if err == nil || ctx.Err() != nil || !strings.Contains(err.Error(), "no response from that address") {
-		t.Errorf("dial of a silent port: %v (%v)", err, ctx.Err())
-	}
+	simulate(t, func(t *testing.T) {
+		ca := newTestCA(t, "test")
+		silent := loopback(t)
+		defer silent.Close()
+		client := endpoint(t, EndpointConfig{Credentials: ca.credentials("n", RoleNode), HandshakeTimeout: time.Second})
+		ctx := testContext(t)
+		_, err := client.Dial(ctx, silent.LocalAddr().String(), ALPNRPC, AnyNode())
+		if err == nil || ctx.Err() != nil || !strings.Contains(err.Error(), "no response from that address") {
+			t.Errorf("dial of a silent port: %v (%v)", err, ctx.Err())
+		}
+	})
 }
 
 // A connection that is being booked while trust changes gets the new one.

@@ -147,38 +147,42 @@ func TestRPC_Errors(t *testing.T) {
 // The handler's context must carry the caller's deadline, or a forwarded spin
 // would be worked on after its player was told "unknown".
 func TestRPC_HandlerSeesDeadline(t *testing.T) {
-	rpc, _ := rpcPair(t, func(ctx context.Context, _ Identity, _ string, _ []byte) ([]byte, error) {
-		deadline, ok := ctx.Deadline()
-		return fmt.Appendf(nil, "%v %v", ok, time.Until(deadline) <= 7*time.Second), nil
+	simulate(t, func(t *testing.T) {
+		rpc, _ := rpcPair(t, func(ctx context.Context, _ Identity, _ string, _ []byte) ([]byte, error) {
+			deadline, ok := ctx.Deadline()
+			return fmt.Appendf(nil, "%v %v", ok, time.Until(deadline) <= 7*time.Second), nil
+		})
+		ctx, cancel := context.WithTimeout(testContext(t), 7*time.Second)
+		defer cancel()
+		body, err := rpc.Call(ctx, "server", "m", nil)
+		if err != nil || string(body) != "true true" {
+			t.Fatalf("handler saw %q, %v", body, err)
+		}
 	})
-	ctx, cancel := context.WithTimeout(testContext(t), 7*time.Second)
-	defer cancel()
-	body, err := rpc.Call(ctx, "server", "m", nil)
-	if err != nil || string(body) != "true true" {
-		t.Fatalf("handler saw %q, %v", body, err)
-	}
 }
 
 func TestRPC_UnsentWhenPeerIsGone(t *testing.T) {
-	rpc, server := rpcPair(t, func(context.Context, Identity, string, []byte) ([]byte, error) { return nil, nil })
-	ctx := testContext(t)
-	if _, err := rpc.Call(ctx, "server", "m", nil); err != nil {
-		t.Fatal(err)
-	}
-	if err := server.endpoint.Close(); err != nil {
-		t.Fatal(err)
-	}
-	// The first call may still meet the dying connection; a new dial cannot.
-	for {
-		_, err := rpc.Call(ctx, "server", "m", nil)
-		var call *CallError
-		if !errors.As(err, &call) {
-			t.Fatalf("call to a closed endpoint: %v", err)
+	simulate(t, func(t *testing.T) {
+		rpc, server := rpcPair(t, func(context.Context, Identity, string, []byte) ([]byte, error) { return nil, nil })
+		ctx := testContext(t)
+		if _, err := rpc.Call(ctx, "server", "m", nil); err != nil {
+			t.Fatal(err)
 		}
-		if !call.Sent {
-			break
+		if err := server.endpoint.Close(); err != nil {
+			t.Fatal(err)
 		}
-	}
+		// The first call may still meet the dying connection; a new dial cannot.
+		for {
+			_, err := rpc.Call(ctx, "server", "m", nil)
+			var call *CallError
+			if !errors.As(err, &call) {
+				t.Fatalf("call to a closed endpoint: %v", err)
+			}
+			if !call.Sent {
+				break
+			}
+		}
+	})
 }
 
 func FuzzReadRequest(f *testing.F) {

@@ -64,36 +64,38 @@ func TestSharedWrites_GroupsSharePackets(t *testing.T) {
 }
 
 func TestSharedWrites_AStalledGroupDelaysNoOther(t *testing.T) {
-	dialed, accepted := raftStreams(t, 2)
-	var written bytes.Buffer
-	for i := 0; ; i++ {
-		data := bytes.Repeat([]byte{byte(i)}, maxSharedWriteBytes)
-		_ = dialed[0].SetWriteDeadline(time.Now().Add(100 * time.Millisecond))
-		n, err := dialed[0].Write(data)
-		if written.Write(data[:n]); errors.Is(err, os.ErrDeadlineExceeded) {
-			break
-		} else if err != nil || written.Len() > 64<<20 {
-			t.Fatalf("wrote %d bytes that nobody reads: %v", written.Len(), err)
+	simulate(t, func(t *testing.T) {
+		dialed, accepted := raftStreams(t, 2)
+		var written bytes.Buffer
+		for i := 0; ; i++ {
+			data := bytes.Repeat([]byte{byte(i)}, maxSharedWriteBytes)
+			_ = dialed[0].SetWriteDeadline(time.Now().Add(100 * time.Millisecond))
+			n, err := dialed[0].Write(data)
+			if written.Write(data[:n]); errors.Is(err, os.ErrDeadlineExceeded) {
+				break
+			} else if err != nil || written.Len() > 64<<20 {
+				t.Fatalf("wrote %d bytes that nobody reads: %v", written.Len(), err)
+			}
 		}
-	}
-	_ = dialed[0].SetWriteDeadline(time.Time{})
-	last := bytes.Repeat([]byte("z"), maxSharedWriteBytes)
-	var stalled sync.WaitGroup
-	defer stalled.Wait()
-	stalled.Go(func() {
-		if _, err := dialed[0].Write(last); err != nil {
+		_ = dialed[0].SetWriteDeadline(time.Time{})
+		last := bytes.Repeat([]byte("z"), maxSharedWriteBytes)
+		var stalled sync.WaitGroup
+		defer stalled.Wait()
+		stalled.Go(func() {
+			if _, err := dialed[0].Write(last); err != nil {
+				t.Error(err)
+			}
+		})
+		if _, err := dialed[1].Write([]byte("x")); err != nil {
 			t.Error(err)
 		}
+		if _, err := io.ReadFull(accepted[1], make([]byte, 1)); err != nil {
+			t.Error(err)
+		}
+		written.Write(last)
+		got := make([]byte, written.Len())
+		if _, err := io.ReadFull(accepted[0], got); err != nil || !bytes.Equal(got, written.Bytes()) {
+			t.Errorf("the stalled group did not read what was written: %v", err)
+		}
 	})
-	if _, err := dialed[1].Write([]byte("x")); err != nil {
-		t.Error(err)
-	}
-	if _, err := io.ReadFull(accepted[1], make([]byte, 1)); err != nil {
-		t.Error(err)
-	}
-	written.Write(last)
-	got := make([]byte, written.Len())
-	if _, err := io.ReadFull(accepted[0], got); err != nil || !bytes.Equal(got, written.Bytes()) {
-		t.Errorf("the stalled group did not read what was written: %v", err)
-	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/play"
 	"github.com/edgereel/edgereel/transport/simnet"
@@ -13,6 +14,7 @@ import (
 
 // TestOpen_AllAtOnce: players who come at the same moment all get in at their first try.
 func TestOpen_AllAtOnce(t *testing.T) {
+	tier.CI(t)
 	const players = 400
 	simRig(t, func(t *testing.T, r *rig, n *simnet.Network) {
 		n.SetLink("client", "node", simnet.Path{Delay: 20 * time.Millisecond}) // all as far

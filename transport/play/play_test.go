@@ -17,6 +17,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/play"
 	"github.com/edgereel/edgereel/transport/simnet"
@@ -98,7 +99,7 @@ func newRig(t testing.TB, cfg rigConfig) *rig {
 	must(t, err)
 	socket := cfg.node
 	if socket == nil {
-		socket, err = transport.ListenUDP("127.0.0.1:0")
+		socket, err = loopback.Of(t).ListenUDP("127.0.0.1:0")
 		must(t, err)
 	}
 	if cfg.accept == nil {
@@ -122,7 +123,7 @@ func newRig(t testing.TB, cfg rigConfig) *rig {
 		if cfg.client != nil {
 			return cfg.client, nil
 		}
-		return transport.ListenUDP("127.0.0.1:0")
+		return loopback.Of(t).ListenUDP("127.0.0.1:0")
 	}})
 	must(t, err)
 	t.Cleanup(func() { must(t, errors.Join(r.http.Close(), r.server.Close(), endpoint.Close(), <-ran)) })
@@ -157,93 +158,99 @@ func ask(ctx context.Context, c *play.Client, method uint32, token, body string)
 }
 
 func TestStream_AnswersCarryTheirRequests(t *testing.T) {
-	r := newRig(t, rigConfig{server: play.ServerConfig{MaxCredentials: 3, MaxInFlight: 8}})
-	c := r.open(t, "first")
-	var callers sync.WaitGroup
-	for caller := range 40 {
-		callers.Go(func() {
-			for turn := range 25 {
-				// Five tokens on three numbers: they are bound anew all the time.
-				token, body := fmt.Sprintf("token-%d", caller%5), fmt.Sprintf("%d/%d", caller, turn)
-				status, answer, err := ask(t.Context(), c, methodEcho, token, body)
-				if err != nil || status != play.StatusOK || answer != token+":"+body {
-					t.Errorf("status %d, answer %q, %v", status, answer, err)
-					return
+	loopback.Simulate(t, func(t *testing.T) {
+		r := newRig(t, rigConfig{server: play.ServerConfig{MaxCredentials: 3, MaxInFlight: 8}})
+		c := r.open(t, "first")
+		var callers sync.WaitGroup
+		for caller := range 40 {
+			callers.Go(func() {
+				for turn := range 25 {
+					// Five tokens on three numbers: they are bound anew all the time.
+					token, body := fmt.Sprintf("token-%d", caller%5), fmt.Sprintf("%d/%d", caller, turn)
+					status, answer, err := ask(t.Context(), c, methodEcho, token, body)
+					if err != nil || status != play.StatusOK || answer != token+":"+body {
+						t.Errorf("status %d, answer %q, %v", status, answer, err)
+						return
+					}
 				}
-			}
-		})
-	}
-	callers.Wait()
-	if status, answer, err := ask(t.Context(), c, methodFail, "first", ""); err != nil || status != play.StatusError || answer != "failed" {
-		t.Errorf("a failed request: %d %q %v", status, answer, err)
-	}
-	if status, answer, err := ask(t.Context(), c, methodPanic, "first", ""); err != nil || status != play.StatusError || answer != "refused 2" {
-		t.Errorf("a panic: %d %q %v", status, answer, err)
-	}
-	trace := play.Trace{TraceID: [16]byte{1}, SpanID: [8]byte{2}, Flags: 1}
-	if _, answer, err := c.Do(t.Context(), methodTrace, "first", trace, nil, nil); err != nil || string(answer) != fmt.Sprintf("%x", trace) {
-		t.Errorf("trace %s, %v", answer, err)
-	}
-	if _, answer, err := c.Do(t.Context(), methodBig, "first", trace, []byte{0, 50, 0, 0}, []byte("kept")); err != nil || len(answer) != 50<<16+4 {
-		t.Errorf("%d bytes, %v", len(answer), err)
-	}
-	if _, _, err := ask(t.Context(), c, methodEcho, "first", strings.Repeat("x", 64<<10+1)); !errors.Is(err, play.ErrTooLarge) {
-		t.Errorf("too large a request: %v", err)
-	}
+			})
+		}
+		callers.Wait()
+		if status, answer, err := ask(t.Context(), c, methodFail, "first", ""); err != nil || status != play.StatusError || answer != "failed" {
+			t.Errorf("a failed request: %d %q %v", status, answer, err)
+		}
+		if status, answer, err := ask(t.Context(), c, methodPanic, "first", ""); err != nil || status != play.StatusError || answer != "refused 2" {
+			t.Errorf("a panic: %d %q %v", status, answer, err)
+		}
+		trace := play.Trace{TraceID: [16]byte{1}, SpanID: [8]byte{2}, Flags: 1}
+		if _, answer, err := c.Do(t.Context(), methodTrace, "first", trace, nil, nil); err != nil || string(answer) != fmt.Sprintf("%x", trace) {
+			t.Errorf("trace %s, %v", answer, err)
+		}
+		if _, answer, err := c.Do(t.Context(), methodBig, "first", trace, []byte{0, 50, 0, 0}, []byte("kept")); err != nil || len(answer) != 50<<16+4 {
+			t.Errorf("%d bytes, %v", len(answer), err)
+		}
+		if _, _, err := ask(t.Context(), c, methodEcho, "first", strings.Repeat("x", 64<<10+1)); !errors.Is(err, play.ErrTooLarge) {
+			t.Errorf("too large a request: %v", err)
+		}
+	})
 }
 
 // TestStream_GivenUpTakesNoPlace: a full stream takes the request that comes right behind
 // the word that earlier ones were given up.
 func TestStream_GivenUpTakesNoPlace(t *testing.T) {
-	const places = 8
-	r := newRig(t, rigConfig{server: play.ServerConfig{MaxInFlight: places}})
-	c := r.open(t, "")
-	for turn := range 50 {
-		ctx, cancel := context.WithCancel(t.Context())
-		var hung sync.WaitGroup
-		for range places {
-			hung.Go(func() { _, _, _ = ask(ctx, c, methodHang, "", "") })
+	loopback.Simulate(t, func(t *testing.T) {
+		const places = 8
+		r := newRig(t, rigConfig{server: play.ServerConfig{MaxInFlight: places}})
+		c := r.open(t, "")
+		for turn := range 50 {
+			ctx, cancel := context.WithCancel(t.Context())
+			var hung sync.WaitGroup
+			for range places {
+				hung.Go(func() { _, _, _ = ask(ctx, c, methodHang, "", "") })
+			}
+			await(t, func() bool { return r.handler.started.Load() == int64((turn+1)*places+turn) })
+			cancel()
+			if status, answer, err := ask(t.Context(), c, methodEcho, "", "next"); err != nil || status != play.StatusOK {
+				t.Fatalf("turn %d: status %d, answer %q, %v", turn, status, answer, err)
+			}
+			hung.Wait()
 		}
-		await(t, func() bool { return r.handler.started.Load() == int64((turn+1)*places+turn) })
-		cancel()
-		if status, answer, err := ask(t.Context(), c, methodEcho, "", "next"); err != nil || status != play.StatusOK {
-			t.Fatalf("turn %d: status %d, answer %q, %v", turn, status, answer, err)
-		}
-		hung.Wait()
-	}
+	})
 }
 
 func TestStream_AnswersInAnyOrderAndCancels(t *testing.T) {
-	r := newRig(t, rigConfig{})
-	c := r.open(t, "")
-	ctx, cancel := context.WithCancel(t.Context())
-	hung := make(chan error, 1)
-	go func() {
-		_, _, err := ask(ctx, c, methodHang, "", "")
-		hung <- err
-	}()
-	await(t, func() bool { return r.handler.started.Load() == 1 })
-	if _, answer, err := ask(t.Context(), c, methodEcho, "", "later"); err != nil || answer != ":later" {
-		t.Errorf("behind a hanging request: %q, %v", answer, err)
-	}
-	cancel()
-	var failed *play.Error
-	if err := <-hung; !errors.As(err, &failed) || !failed.Sent || !errors.Is(err, context.Canceled) {
-		t.Errorf("a canceled request: %v", err)
-	}
-	await(t, func() bool { return r.handler.ended.Load() == 2 }) // the handler was told
-	// A budget travels with the request.
-	short, stop := context.WithTimeout(t.Context(), 30*time.Millisecond)
-	defer stop()
-	_, _, err := ask(short, c, methodHang, "", "")
-	if err != nil && !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("past its budget: %v", err)
-	}
-	await(t, func() bool { return r.handler.ended.Load() == 3 })
-	<-short.Done()
-	if _, _, err := ask(short, c, methodHang, "", ""); !errors.As(err, &failed) || failed.Sent {
-		t.Errorf("before it was sent: %v", err)
-	}
+	loopback.Simulate(t, func(t *testing.T) {
+		r := newRig(t, rigConfig{})
+		c := r.open(t, "")
+		ctx, cancel := context.WithCancel(t.Context())
+		hung := make(chan error, 1)
+		go func() {
+			_, _, err := ask(ctx, c, methodHang, "", "")
+			hung <- err
+		}()
+		await(t, func() bool { return r.handler.started.Load() == 1 })
+		if _, answer, err := ask(t.Context(), c, methodEcho, "", "later"); err != nil || answer != ":later" {
+			t.Errorf("behind a hanging request: %q, %v", answer, err)
+		}
+		cancel()
+		var failed *play.Error
+		if err := <-hung; !errors.As(err, &failed) || !failed.Sent || !errors.Is(err, context.Canceled) {
+			t.Errorf("a canceled request: %v", err)
+		}
+		await(t, func() bool { return r.handler.ended.Load() == 2 }) // the handler was told
+		// A budget travels with the request.
+		short, stop := context.WithTimeout(t.Context(), 30*time.Millisecond)
+		defer stop()
+		_, _, err := ask(short, c, methodHang, "", "")
+		if err != nil && !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("past its budget: %v", err)
+		}
+		await(t, func() bool { return r.handler.ended.Load() == 3 })
+		<-short.Done()
+		if _, _, err := ask(short, c, methodHang, "", ""); !errors.As(err, &failed) || failed.Sent {
+			t.Errorf("before it was sent: %v", err)
+		}
+	})
 }
 
 // await polls a condition that another goroutine brings about.
@@ -258,72 +265,80 @@ func await(t *testing.T, cond func() bool) {
 }
 
 func TestStream_BoundsInFlight(t *testing.T) {
-	r := newRig(t, rigConfig{server: play.ServerConfig{MaxInFlightTotal: 2}})
-	c := r.open(t, "")
-	var held sync.WaitGroup
-	for range 2 {
-		held.Go(func() { _, _, _ = ask(t.Context(), c, methodGate, "", "") })
-	}
-	await(t, func() bool { return r.handler.started.Load() == 2 })
-	if status, answer, err := ask(t.Context(), c, methodEcho, "", ""); err != nil || status != play.StatusError || answer != "refused 0" {
-		t.Errorf("one too many: %d %q %v", status, answer, err)
-	}
-	close(r.handler.gate)
-	held.Wait()
-	if _, answer, err := ask(t.Context(), c, methodEcho, "", "again"); err != nil || answer != ":again" {
-		t.Errorf("afterwards: %q %v", answer, err)
-	}
+	loopback.Simulate(t, func(t *testing.T) {
+		r := newRig(t, rigConfig{server: play.ServerConfig{MaxInFlightTotal: 2}})
+		c := r.open(t, "")
+		var held sync.WaitGroup
+		for range 2 {
+			held.Go(func() { _, _, _ = ask(t.Context(), c, methodGate, "", "") })
+		}
+		await(t, func() bool { return r.handler.started.Load() == 2 })
+		if status, answer, err := ask(t.Context(), c, methodEcho, "", ""); err != nil || status != play.StatusError || answer != "refused 0" {
+			t.Errorf("one too many: %d %q %v", status, answer, err)
+		}
+		close(r.handler.gate)
+		held.Wait()
+		if _, answer, err := ask(t.Context(), c, methodEcho, "", "again"); err != nil || answer != ":again" {
+			t.Errorf("afterwards: %q %v", answer, err)
+		}
+	})
 }
 
 func TestStream_BoundsConnectionsOfAPeer(t *testing.T) {
-	r := newRig(t, rigConfig{server: play.ServerConfig{MaxConnsPerPeer: 2}})
-	first, second := r.open(t, ""), r.open(t, "")
-	if link, err := r.http.DialLink(t.Context(), r.addr, transport.ALPNPlay); err == nil {
-		if c, err := play.Open(t.Context(), link, play.ClientConfig{}); err == nil {
-			c.Close()
-			t.Error("a third connection was served")
+	loopback.Simulate(t, func(t *testing.T) {
+		r := newRig(t, rigConfig{server: play.ServerConfig{MaxConnsPerPeer: 2}})
+		first, second := r.open(t, ""), r.open(t, "")
+		if link, err := r.http.DialLink(t.Context(), r.addr, transport.ALPNPlay); err == nil {
+			if c, err := play.Open(t.Context(), link, play.ClientConfig{}); err == nil {
+				c.Close()
+				t.Error("a third connection was served")
+			}
 		}
-	}
-	first.Close()
-	await(t, func() bool { return r.server.Stats().Conns == 1 })
-	r.open(t, "")
-	if _, _, err := ask(t.Context(), second, methodEcho, "", ""); err != nil {
-		t.Error(err)
-	}
+		first.Close()
+		await(t, func() bool { return r.server.Stats().Conns == 1 })
+		r.open(t, "")
+		if _, _, err := ask(t.Context(), second, methodEcho, "", ""); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func TestDial_NodeWithoutStreams(t *testing.T) {
-	r := newRig(t, rigConfig{accept: []string{transport.ALPNH3}})
-	_, err := r.http.DialLink(t.Context(), r.addr, transport.ALPNPlay)
-	if !errors.Is(err, transport.ErrNotServed) {
-		t.Errorf("dial: %v", err)
-	}
+	loopback.Simulate(t, func(t *testing.T) {
+		r := newRig(t, rigConfig{accept: []string{transport.ALPNH3}})
+		_, err := r.http.DialLink(t.Context(), r.addr, transport.ALPNPlay)
+		if !errors.Is(err, transport.ErrNotServed) {
+			t.Errorf("dial: %v", err)
+		}
+	})
 }
 
 // TestStream_LostConnection kills the connection under a request: what was
 // handed to the network is unknown, what comes later was not sent.
 func TestStream_LostConnection(t *testing.T) {
-	r := newRig(t, rigConfig{})
-	link := r.link(t)
-	c, err := play.Open(t.Context(), link, play.ClientConfig{})
-	must(t, err)
-	defer c.Close()
-	hung := make(chan error, 1)
-	go func() {
-		_, _, err := ask(t.Context(), c, methodHang, "", "")
-		hung <- err
-	}()
-	await(t, func() bool { return r.handler.started.Load() == 1 })
-	link.Close(0, "pulled")
-	var failed *play.Error
-	if err := <-hung; !errors.As(err, &failed) || !failed.Sent {
-		t.Errorf("the request in flight: %v", err)
-	}
-	<-c.Away()
-	if _, _, err := ask(t.Context(), c, methodEcho, "", ""); !errors.As(err, &failed) || failed.Sent || !errors.Is(err, play.ErrAway) {
-		t.Errorf("a later request: %v", err)
-	}
-	await(t, func() bool { return r.handler.ended.Load() == 1 })
+	loopback.Simulate(t, func(t *testing.T) {
+		r := newRig(t, rigConfig{})
+		link := r.link(t)
+		c, err := play.Open(t.Context(), link, play.ClientConfig{})
+		must(t, err)
+		defer c.Close()
+		hung := make(chan error, 1)
+		go func() {
+			_, _, err := ask(t.Context(), c, methodHang, "", "")
+			hung <- err
+		}()
+		await(t, func() bool { return r.handler.started.Load() == 1 })
+		link.Close(0, "pulled")
+		var failed *play.Error
+		if err := <-hung; !errors.As(err, &failed) || !failed.Sent {
+			t.Errorf("the request in flight: %v", err)
+		}
+		<-c.Away()
+		if _, _, err := ask(t.Context(), c, methodEcho, "", ""); !errors.As(err, &failed) || failed.Sent || !errors.Is(err, play.ErrAway) {
+			t.Errorf("a later request: %v", err)
+		}
+		await(t, func() bool { return r.handler.ended.Load() == 1 })
+	})
 }
 
 // simRig runs a test in a bubble, 20 ms and some loss apart.

@@ -14,6 +14,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 	"go.uber.org/goleak"
 
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/trunk"
 )
@@ -76,9 +77,9 @@ func (c *cluster) start(t testing.TB, name string, handler transport.Handler, ol
 	must(t, err)
 	credentials, err := issued.Credentials(nil)
 	must(t, err)
-	socket, err := transport.ListenUDP("127.0.0.1:0")
+	socket, err := loopback.Of(t).ListenUDP("127.0.0.1:0")
 	must(t, err)
-	cfg := transport.EndpointConfig{PacketConn: socket, Credentials: credentials, MeshIdleTimeout: 10 * time.Second, HandshakeTimeout: 3 * time.Second}
+	cfg := transport.EndpointConfig{PacketConn: socket, Credentials: credentials}
 	if older {
 		cfg.Accept = []string{transport.ALPNRaft, transport.ALPNGossip, transport.ALPNRPC}
 	}
@@ -144,113 +145,123 @@ func echo(ctx context.Context, peer transport.Identity, method string, body []by
 }
 
 func TestTrunk_CarriesWhatItMay(t *testing.T) {
-	c := newCluster(t)
-	a := c.start(t, "a", echo, false)
-	c.start(t, "b", echo, false)
-	span := trace.NewSpanContext(trace.SpanContextConfig{TraceID: trace.TraceID{1, 2}, SpanID: trace.SpanID{3}})
-	ctx := trace.ContextWithSpanContext(testContext(t), span)
-	want := "a " + span.TraceID().String() + " "
-	if got, err := a.trunk.Call(ctx, "b", "echo", []byte("first")); err != nil || string(got) != "call "+want+"first" {
-		t.Errorf("the first call waited for a trunk, or got lost: %q, %v", got, err)
-	}
-	if got := laid(t, ctx, a); got != "trunk "+want+"hello" {
-		t.Errorf("by trunk: %q", got)
-	}
-	large := bytes.Repeat([]byte{'x'}, 100<<10)
-	if got, err := a.trunk.Call(ctx, "b", "echo", large); err != nil || string(got) != "call "+want+string(large) {
-		t.Errorf("a large call: %d bytes, %v", len(got), err)
-	}
-	if got, err := a.trunk.Call(ctx, "b", "another", nil); err != nil || string(got) != "call "+want {
-		t.Errorf("a method that trunks do not carry: %q, %v", got, err)
-	}
+	loopback.Simulate(t, func(t *testing.T) {
+		c := newCluster(t)
+		a := c.start(t, "a", echo, false)
+		c.start(t, "b", echo, false)
+		span := trace.NewSpanContext(trace.SpanContextConfig{TraceID: trace.TraceID{1, 2}, SpanID: trace.SpanID{3}})
+		ctx := trace.ContextWithSpanContext(testContext(t), span)
+		want := "a " + span.TraceID().String() + " "
+		if got, err := a.trunk.Call(ctx, "b", "echo", []byte("first")); err != nil || string(got) != "call "+want+"first" {
+			t.Errorf("the first call waited for a trunk, or got lost: %q, %v", got, err)
+		}
+		if got := laid(t, ctx, a); got != "trunk "+want+"hello" {
+			t.Errorf("by trunk: %q", got)
+		}
+		large := bytes.Repeat([]byte{'x'}, 100<<10)
+		if got, err := a.trunk.Call(ctx, "b", "echo", large); err != nil || string(got) != "call "+want+string(large) {
+			t.Errorf("a large call: %d bytes, %v", len(got), err)
+		}
+		if got, err := a.trunk.Call(ctx, "b", "another", nil); err != nil || string(got) != "call "+want {
+			t.Errorf("a method that trunks do not carry: %q, %v", got, err)
+		}
+	})
 }
 
 // An error says the same whichever way the call took.
 func TestTrunk_ErrorsAreThoseOfCalls(t *testing.T) {
-	c := newCluster(t)
-	a := c.start(t, "a", echo, false)
-	c.start(t, "b", echo, false)
-	ctx := testContext(t)
-	laid(t, ctx, a)
-	for _, body := range []string{"plain", "coded", "late"} {
-		_, want := a.calls.Call(ctx, "b", "fail", []byte(body))
-		_, got := a.trunk.Call(ctx, "b", "fail", []byte(body))
-		if want == nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%s: %#v, by a call of its own %#v", body, got, want)
+	loopback.Simulate(t, func(t *testing.T) {
+		c := newCluster(t)
+		a := c.start(t, "a", echo, false)
+		c.start(t, "b", echo, false)
+		ctx := testContext(t)
+		laid(t, ctx, a)
+		for _, body := range []string{"plain", "coded", "late"} {
+			_, want := a.calls.Call(ctx, "b", "fail", []byte(body))
+			_, got := a.trunk.Call(ctx, "b", "fail", []byte(body))
+			if want == nil || !reflect.DeepEqual(got, want) {
+				t.Errorf("%s: %#v, by a call of its own %#v", body, got, want)
+			}
 		}
-	}
+	})
 }
 
 func TestTrunk_OlderBuildGetsCalls(t *testing.T) {
-	c := newCluster(t)
-	a := c.start(t, "a", echo, false)
-	c.start(t, "b", echo, true)
-	ctx := testContext(t)
-	for range 50 {
-		if got, err := a.trunk.Call(ctx, "b", "echo", nil); err != nil || !strings.HasPrefix(string(got), "call ") {
-			t.Fatalf("%q, %v", got, err)
+	loopback.Simulate(t, func(t *testing.T) {
+		c := newCluster(t)
+		a := c.start(t, "a", echo, false)
+		c.start(t, "b", echo, true)
+		ctx := testContext(t)
+		for range 50 {
+			if got, err := a.trunk.Call(ctx, "b", "echo", nil); err != nil || !strings.HasPrefix(string(got), "call ") {
+				t.Fatalf("%q, %v", got, err)
+			}
 		}
-	}
+	})
 }
 
 // A call that was sent when its line broke has an unknown outcome. The next one
 // reaches the node that is back, and a line is laid again.
 func TestTrunk_NodeEndsAndReturns(t *testing.T) {
-	c := newCluster(t)
-	started := make(chan struct{})
-	hang := func(ctx context.Context, peer transport.Identity, method string, body []byte) ([]byte, error) {
-		if method == "fail" {
-			close(started)
-			<-ctx.Done()
-			return nil, ctx.Err()
+	loopback.Simulate(t, func(t *testing.T) {
+		c := newCluster(t)
+		started := make(chan struct{})
+		hang := func(ctx context.Context, peer transport.Identity, method string, body []byte) ([]byte, error) {
+			if method == "fail" {
+				close(started)
+				<-ctx.Done()
+				return nil, ctx.Err()
+			}
+			return echo(ctx, peer, method, body)
 		}
-		return echo(ctx, peer, method, body)
-	}
-	a := c.start(t, "a", echo, false)
-	b := c.start(t, "b", hang, false)
-	ctx := testContext(t)
-	laid(t, ctx, a)
-	failed := make(chan error)
-	go func() {
-		_, err := a.trunk.Call(ctx, "b", "fail", nil)
-		failed <- err
-	}()
-	<-started
-	b.stop()
-	var lost *transport.CallError
-	if err := <-failed; !errors.As(err, &lost) || lost.NotExecuted() {
-		t.Errorf("a call that was under way: %v", err)
-	}
-	c.start(t, "b", echo, false)
-	laid(t, ctx, a)
+		a := c.start(t, "a", echo, false)
+		b := c.start(t, "b", hang, false)
+		ctx := testContext(t)
+		laid(t, ctx, a)
+		failed := make(chan error)
+		go func() {
+			_, err := a.trunk.Call(ctx, "b", "fail", nil)
+			failed <- err
+		}()
+		<-started
+		b.stop()
+		var lost *transport.CallError
+		if err := <-failed; !errors.As(err, &lost) || lost.NotExecuted() {
+			t.Errorf("a call that was under way: %v", err)
+		}
+		c.start(t, "b", echo, false)
+		laid(t, ctx, a)
+	})
 }
 
 // Who gives up a call ends its handler.
 func TestTrunk_GivenUp(t *testing.T) {
-	c := newCluster(t)
-	ended := make(chan struct{}, 1)
-	started := make(chan struct{}, 1)
-	hang := func(ctx context.Context, peer transport.Identity, method string, body []byte) ([]byte, error) {
-		if method == "fail" {
-			started <- struct{}{}
-			<-ctx.Done()
-			ended <- struct{}{}
-			return nil, ctx.Err()
+	loopback.Simulate(t, func(t *testing.T) {
+		c := newCluster(t)
+		ended := make(chan struct{}, 1)
+		started := make(chan struct{}, 1)
+		hang := func(ctx context.Context, peer transport.Identity, method string, body []byte) ([]byte, error) {
+			if method == "fail" {
+				started <- struct{}{}
+				<-ctx.Done()
+				ended <- struct{}{}
+				return nil, ctx.Err()
+			}
+			return echo(ctx, peer, method, body)
 		}
-		return echo(ctx, peer, method, body)
-	}
-	a := c.start(t, "a", echo, false)
-	c.start(t, "b", hang, false)
-	laid(t, testContext(t), a)
-	ctx, cancel := context.WithCancel(testContext(t))
-	go func() {
-		<-started
-		cancel()
-	}()
-	_, err := a.trunk.Call(ctx, "b", "fail", nil)
-	var lost *transport.CallError
-	if !errors.As(err, &lost) || lost.NotExecuted() || !errors.Is(err, context.Canceled) {
-		t.Errorf("a call that was given up: %v", err)
-	}
-	<-ended
+		a := c.start(t, "a", echo, false)
+		c.start(t, "b", hang, false)
+		laid(t, testContext(t), a)
+		ctx, cancel := context.WithCancel(testContext(t))
+		go func() {
+			<-started
+			cancel()
+		}()
+		_, err := a.trunk.Call(ctx, "b", "fail", nil)
+		var lost *transport.CallError
+		if !errors.As(err, &lost) || lost.NotExecuted() || !errors.Is(err, context.Canceled) {
+			t.Errorf("a call that was given up: %v", err)
+		}
+		<-ended
+	})
 }
