@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -25,11 +26,11 @@ type realNode struct {
 func listenOnBoth(t testing.TB) (net.PacketConn, net.Listener) {
 	t.Helper()
 	for tries := 0; ; tries++ {
-		socket, err := transport.ListenUDP("127.0.0.1:0")
+		socket, err := loopback.Of(t).ListenUDP("127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)
 		}
-		tcp, err := net.Listen("tcp", socket.LocalAddr().String())
+		tcp, err := loopback.Of(t).ListenTCP(socket.LocalAddr().String())
 		if err == nil {
 			return socket, tcp
 		}
@@ -66,7 +67,7 @@ func realCluster(t *testing.T, b *bank, configure func(*client.Config)) (*client
 	if configure != nil {
 		configure(&cfg)
 	}
-	c, err := client.New(t.Context(), cfg)
+	c, err := client.New(loopback.Context(t), cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,26 +87,28 @@ func ways() map[string]client.Stream {
 func TestPlay_OnLoopback(t *testing.T) {
 	for name, way := range ways() {
 		t.Run(name, func(t *testing.T) {
-			b := newBank(nil)
-			c, _ := realCluster(t, b, func(cfg *client.Config) { cfg.Stream = way })
-			player := c.Player("token", "w")
-			for number := range uint64(5) {
-				if _, err := player.Play(t.Context(), step(number+1)); err != nil {
-					t.Fatal(err)
+			loopback.Simulate(t, func(t *testing.T) {
+				b := newBank(nil)
+				c, _ := realCluster(t, b, func(cfg *client.Config) { cfg.Stream = way })
+				player := c.Player("token", "w")
+				for number := range uint64(5) {
+					if _, err := player.Play(t.Context(), step(number+1)); err != nil {
+						t.Fatal(err)
+					}
 				}
-			}
-			if balance, _ := b.money(); balance != 99_500 {
-				t.Errorf("balance %d", balance)
-			}
-			attempts := b.attempts("play")
-			if got := slices.Compact(nodesOf(attempts)); len(got) != 1 || got[0] != c.Nearest() {
-				t.Errorf("asked %v, nearest is %q", got, c.Nearest())
-			}
-			sameToken(t, attempts)
-			switch streamed := player.Stats().Streamed; {
-			case way == client.StreamOff && streamed != 0, way == client.StreamOnly && streamed != 5:
-				t.Errorf("%d of 5 steps over the stream", streamed)
-			}
+				if balance, _ := b.money(); balance != 99_500 {
+					t.Errorf("balance %d", balance)
+				}
+				attempts := b.attempts("play")
+				if got := slices.Compact(nodesOf(attempts)); len(got) != 1 || got[0] != c.Nearest() {
+					t.Errorf("asked %v, nearest is %q", got, c.Nearest())
+				}
+				sameToken(t, attempts)
+				switch streamed := player.Stats().Streamed; {
+				case way == client.StreamOff && streamed != 0, way == client.StreamOnly && streamed != 5:
+					t.Errorf("%d of 5 steps over the stream", streamed)
+				}
+			})
 		})
 	}
 }
@@ -122,21 +125,23 @@ func sameToken(t *testing.T, attempts []seen) {
 // TestPlay_AutoTakesToTheStream: the first calls go over HTTP, and the stream
 // takes over once it is open.
 func TestPlay_AutoTakesToTheStream(t *testing.T) {
-	c, _ := realCluster(t, newBank(nil), nil)
-	player := c.Player("token", "w")
-	for number := uint64(1); player.Stats().Streamed == 0; number++ {
-		if number > 10_000 {
-			t.Fatal("the stream was never used")
+	loopback.Simulate(t, func(t *testing.T) {
+		c, _ := realCluster(t, newBank(nil), nil)
+		player := c.Player("token", "w")
+		for number := uint64(1); player.Stats().Streamed == 0; number++ {
+			if number > 10_000 {
+				t.Fatal("the stream was never used")
+			}
+			if _, err := player.Play(t.Context(), step(number)); err != nil {
+				t.Fatal(err)
+			}
 		}
-		if _, err := player.Play(t.Context(), step(number)); err != nil {
-			t.Fatal(err)
+		// The same key answers the same, whichever way it comes.
+		first, err := player.Play(t.Context(), step(1))
+		if err != nil || first.GetBalanceMinor() != 99_900 {
+			t.Errorf("step 1 again: %v, %v", first, err)
 		}
-	}
-	// The same key answers the same, whichever way it comes.
-	first, err := player.Play(t.Context(), step(1))
-	if err != nil || first.GetBalanceMinor() != 99_900 {
-		t.Errorf("step 1 again: %v, %v", first, err)
-	}
+	})
 }
 
 // TestPlay_NodeDiesAfterApplying kills the node that applied the step before it
@@ -149,69 +154,72 @@ func TestPlay_NodeDiesAfterApplying(t *testing.T) {
 }
 
 func nodeDiesAfterApplying(t *testing.T, way client.Stream) {
-	var victim string
-	applied := make(chan struct{})
-	script := func(s *seen) action {
-		if s.key == "w-1/2" && victim == "" {
-			victim = s.node
-			close(applied)
-			return action{applied: true, silent: true}
+	loopback.Simulate(t, func(t *testing.T) {
+		var victim string
+		applied := make(chan struct{})
+		script := func(s *seen) action {
+			if s.key == "w-1/2" && victim == "" {
+				victim = s.node
+				close(applied)
+				return action{applied: true, silent: true}
+			}
+			return action{applied: true}
 		}
-		return action{applied: true}
-	}
-	b := newBank(script)
-	c, nodes := realCluster(t, b, func(cfg *client.Config) { cfg.Stream = way })
-	player := c.Player("token", "w")
-	if _, err := player.Play(t.Context(), step(1)); err != nil {
-		t.Fatal(err)
-	}
-	died := make(chan struct{})
-	go func() {
-		defer close(died)
-		<-applied
-		nodes[c.Nearest()].stop()
-	}()
-	played, err := player.Play(t.Context(), step(2))
-	<-died
-	if err != nil {
-		t.Fatal(err)
-	}
-	attempts := b.attempts("play")[1:]
-	sameAttempts(t, attempts, len(attempts))
-	if balance, seq := b.money(); balance != 99_800 || seq != 3 || played.GetBalanceMinor() != 99_800 {
-		t.Errorf("balance %d at %d, answer %v", balance, seq, played)
-	}
-	if last := attempts[len(attempts)-1].node; last == victim || player.Stats().Failovers == 0 {
-		t.Errorf("answered by %s with %d failovers, %s died", last, player.Stats().Failovers, victim)
-	}
+		b := newBank(script)
+		c, nodes := realCluster(t, b, func(cfg *client.Config) { cfg.Stream = way })
+		player := c.Player("token", "w")
+		if _, err := player.Play(t.Context(), step(1)); err != nil {
+			t.Fatal(err)
+		}
+		died := make(chan struct{})
+		go func() {
+			defer close(died)
+			<-applied
+			nodes[c.Nearest()].stop()
+		}()
+		played, err := player.Play(t.Context(), step(2))
+		<-died
+		if err != nil {
+			t.Fatal(err)
+		}
+		attempts := b.attempts("play")[1:]
+		sameAttempts(t, attempts, len(attempts))
+		if balance, seq := b.money(); balance != 99_800 || seq != 3 || played.GetBalanceMinor() != 99_800 {
+			t.Errorf("balance %d at %d, answer %v", balance, seq, played)
+		}
+		if last := attempts[len(attempts)-1].node; last == victim || player.Stats().Failovers == 0 {
+			t.Errorf("answered by %s with %d failovers, %s died", last, player.Stats().Failovers, victim)
+		}
+	})
 }
 
 // TestPlay_OverHTTP2 has no UDP at all.
 func TestPlay_OverHTTP2(t *testing.T) {
-	b := newBank(nil)
-	c, _ := realCluster(t, b, func(cfg *client.Config) {
-		reach, err := transport.NewHTTPClient(transport.HTTPConfig{
-			Roots: cfg.CA, QUICWait: time.Millisecond,
-			PacketConn: func() (net.PacketConn, error) {
-				socket, err := net.ListenPacket("udp", "127.0.0.1:0")
-				return deafSocket{socket}, err
-			},
+	loopback.Simulate(t, func(t *testing.T) {
+		b := newBank(nil)
+		c, _ := realCluster(t, b, func(cfg *client.Config) {
+			reach, err := transport.NewHTTPClient(transport.HTTPConfig{
+				Roots: cfg.CA, QUICWait: time.Millisecond, DialTCP: loopback.Of(t).DialContext,
+				PacketConn: func() (net.PacketConn, error) {
+					socket, err := loopback.Of(t).ListenUDP("127.0.0.1:0")
+					return deafSocket{socket}, err
+				},
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			cfg.HTTP = reach
 		})
-		if err != nil {
+		if c.Nearest() == "" {
+			t.Error("nobody measured the nodes over TCP")
+		}
+		if _, err := c.Player("token", "w").Play(t.Context(), step(1)); err != nil {
 			t.Fatal(err)
 		}
-		cfg.HTTP = reach
-		cfg.ProbeWait = 5 * time.Second
+		if balance, _ := b.money(); balance != 99_900 {
+			t.Errorf("balance %d", balance)
+		}
 	})
-	if c.Nearest() == "" {
-		t.Error("nobody measured the nodes over TCP")
-	}
-	if _, err := c.Player("token", "w").Play(t.Context(), step(1)); err != nil {
-		t.Fatal(err)
-	}
-	if balance, _ := b.money(); balance != 99_900 {
-		t.Errorf("balance %d", balance)
-	}
 }
 
 // deafSocket loses every packet it should send.
@@ -221,24 +229,26 @@ func (deafSocket) WriteTo(packet []byte, _ net.Addr) (int, error) { return len(p
 
 // TestPlay_NotSentIsNotUnknown asks for nodes that surely got nothing.
 func TestPlay_NotSentIsNotUnknown(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	closed := listener.Addr().String()
-	listener.Close()
-	c, err := client.New(t.Context(), client.Config{
-		Nodes: []client.Node{{Name: "n", Address: closed}}, ProbeWait: 10 * time.Millisecond,
-		AttemptTimeout: time.Second, Budget: 1500 * time.Millisecond,
+	loopback.Simulate(t, func(t *testing.T) {
+		listener, err := loopback.Of(t).ListenTCP("127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		closed := listener.Addr().String()
+		listener.Close()
+		c, err := client.New(loopback.Context(t), client.Config{
+			Nodes: []client.Node{{Name: "n", Address: closed}}, ProbeWait: 10 * time.Millisecond,
+			AttemptTimeout: time.Second, Budget: 1500 * time.Millisecond,
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		_, err = c.Player("token", "w").Play(t.Context(), step(1))
+		if client.EffectOf(err) != client.NotAppliedRetryable {
+			t.Errorf("nobody listens, so nothing was sent: %v", err)
+		}
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	_, err = c.Player("token", "w").Play(t.Context(), step(1))
-	if client.EffectOf(err) != client.NotAppliedRetryable {
-		t.Errorf("nobody listens, so nothing was sent: %v", err)
-	}
 }
 
 // trickster serves garbage: an answer nobody can read is no answer.
@@ -265,13 +275,15 @@ func (g *garbage) Read(p []byte) (int, error) {
 }
 
 func TestPlay_GarbageIsUnknown(t *testing.T) {
-	c, err := client.New(t.Context(), client.Config{Nodes: regions, HTTP: &trickster{}, Budget: 100 * time.Millisecond})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	_, err = c.Player("token", "w").Play(t.Context(), step(1))
-	if client.EffectOf(err) != client.Unknown {
-		t.Errorf("garbage must not be taken for an answer: %v", err)
-	}
+	loopback.Simulate(t, func(t *testing.T) {
+		c, err := client.New(loopback.Context(t), client.Config{Nodes: regions, HTTP: &trickster{}, Budget: 100 * time.Millisecond})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		_, err = c.Player("token", "w").Play(t.Context(), step(1))
+		if client.EffectOf(err) != client.Unknown {
+			t.Errorf("garbage must not be taken for an answer: %v", err)
+		}
+	})
 }

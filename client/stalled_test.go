@@ -10,12 +10,14 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // TestPlay_OneShardStalls: an operator's server plays for many players with one client,
 // and one shard has lost its leader. Its players take more places than a stream and a
 // connection have; those of the other shards notice nothing.
 func TestPlay_OneShardStalls(t *testing.T) {
+	tier.CI(t)
 	const stalled = 2 * maxInFlight
 	for name, way := range map[string]client.Stream{"auto": client.StreamAuto, "http": client.StreamOff} {
 		t.Run(name, func(t *testing.T) {
