@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -14,11 +13,12 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(tier.InMemory(m)) }
+func TestMain(m *testing.M) { goleak.VerifyTestMain(tier.Simulations(m)) }
 
 func logOf(t *testing.T) io.Writer {
 	if os.Getenv("EDGEREEL_LOG") == "" {
@@ -28,114 +28,122 @@ func logOf(t *testing.T) io.Writer {
 }
 
 func TestConsensus_Smoke(t *testing.T) {
-	parent := t.TempDir()
-	report, err := Consensus(t.Context(), ConsensusConfig{
-		ClusterConfig: ClusterConfig{Parent: parent, Shards: 2, Log: logOf(t)},
-		Clients:       12, Duration: 300 * time.Millisecond,
-		CPU: func() time.Duration { return time.Duration(time.Now().UnixNano()) },
+	loopback.Simulate(t, func(t *testing.T) {
+		parent := t.TempDir()
+		report, err := Consensus(loopback.Context(t), ConsensusConfig{
+			ClusterConfig: ClusterConfig{Parent: parent, Shards: 2, Log: logOf(t)},
+			Clients:       12, Duration: 300 * time.Millisecond,
+			CPU: func() time.Duration { return time.Duration(time.Now().UnixNano()) },
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if report.Operations == 0 || report.Verified < report.Operations || report.P99MS < report.P50MS || report.P50MS <= 0 ||
+			report.FsyncsPerS <= 0 || report.CPUUSPerOp <= 0 || report.OpsPerS <= 0 {
+			t.Errorf("%+v", report)
+		}
+		if left, err := filepath.Glob(filepath.Join(parent, "*")); err != nil || len(left) > 0 {
+			t.Errorf("left behind: %v, %v", left, err)
+		}
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if report.Operations == 0 || report.Verified < report.Operations || report.P99MS < report.P50MS || report.P50MS <= 0 ||
-		report.FsyncsPerS <= 0 || report.CPUUSPerOp <= 0 || report.OpsPerS <= 0 {
-		t.Errorf("%+v", report)
-	}
-	if left, err := filepath.Glob(filepath.Join(parent, "*")); err != nil || len(left) > 0 {
-		t.Errorf("left behind: %v, %v", left, err)
-	}
 }
 
 // TestVerify_FindsWhatIsWrong plants each fault the verdict is for.
 func TestVerify_FindsWhatIsWrong(t *testing.T) {
-	c, err := New(t.Context(), ClusterConfig{Parent: t.TempDir(), Shards: 1, Log: logOf(t)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		if err := c.Close(); err != nil {
-			t.Error(err)
-		}
-	}()
-	seats, err := c.openClients(t.Context(), 3)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for range 4 {
-		if err := each(seats, func(s *benchClient) error { return s.next(t.Context()) }); err != nil {
+	loopback.Simulate(t, func(t *testing.T) {
+		c, err := New(loopback.Context(t), ClusterConfig{Parent: t.TempDir(), Shards: 1, Log: logOf(t)})
+		if err != nil {
 			t.Fatal(err)
 		}
-	}
-	if err := c.verify(t.Context(), seats); err != nil {
-		t.Fatal(err)
-	}
-	for name, plant := range map[string]func(*benchClient){
-		"acknowledged and lost": func(s *benchClient) { s.balanceMinor += depositMinor },
-		"a cent too many":       func(s *benchClient) { s.balanceMinor-- },
-		"an operation too few":  func(s *benchClient) { s.operations += 2 },
-		"no such wallet":        func(s *benchClient) { s.id = walletID(1, 99) },
-	} {
-		wrong := *seats[1]
-		plant(&wrong)
-		if err := c.verify(t.Context(), []*benchClient{seats[0], &wrong}); !errors.Is(err, ErrLedger) {
-			t.Errorf("%s: %v", name, err)
+		defer func() {
+			if err := c.Close(); err != nil {
+				t.Error(err)
+			}
+		}()
+		seats, err := c.openClients(t.Context(), 3)
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
+		for range 4 {
+			if err := each(seats, func(s *benchClient) error { return s.next(t.Context()) }); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := c.verify(t.Context(), seats); err != nil {
+			t.Fatal(err)
+		}
+		for name, plant := range map[string]func(*benchClient){
+			"acknowledged and lost": func(s *benchClient) { s.balanceMinor += depositMinor },
+			"a cent too many":       func(s *benchClient) { s.balanceMinor-- },
+			"an operation too few":  func(s *benchClient) { s.operations += 2 },
+			"no such wallet":        func(s *benchClient) { s.id = walletID(1, 99) },
+		} {
+			wrong := *seats[1]
+			plant(&wrong)
+			if err := c.verify(t.Context(), []*benchClient{seats[0], &wrong}); !errors.Is(err, ErrLedger) {
+				t.Errorf("%s: %v", name, err)
+			}
+		}
+	})
 }
 
 func TestSeat_RepeatsUnderItsKey(t *testing.T) {
-	c, err := New(t.Context(), ClusterConfig{Parent: t.TempDir(), Shards: 1, Log: logOf(t)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		if err := c.Close(); err != nil {
-			t.Error(err)
+	loopback.Simulate(t, func(t *testing.T) {
+		c, err := New(loopback.Context(t), ClusterConfig{Parent: t.TempDir(), Shards: 1, Log: logOf(t)})
+		if err != nil {
+			t.Fatal(err)
 		}
-	}()
-	seats, err := c.openClients(t.Context(), 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := seats[0].next(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	again := *seats[0]
-	again.operations, again.balanceMinor = 0, 0
-	if err := again.next(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if err := c.verify(t.Context(), seats); err != nil {
-		t.Errorf("the same operation, asked for twice, counted twice: %v", err)
-	}
+		defer func() {
+			if err := c.Close(); err != nil {
+				t.Error(err)
+			}
+		}()
+		seats, err := c.openClients(t.Context(), 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := seats[0].next(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		again := *seats[0]
+		again.operations, again.balanceMinor = 0, 0
+		if err := again.next(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if err := c.verify(t.Context(), seats); err != nil {
+			t.Errorf("the same operation, asked for twice, counted twice: %v", err)
+		}
+	})
 }
 
 func TestStart_AfterStop(t *testing.T) {
-	c, err := New(t.Context(), ClusterConfig{Parent: t.TempDir(), Shards: 1, Log: logOf(t)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		if err := c.Close(); err != nil {
+	loopback.Simulate(t, func(t *testing.T) {
+		c, err := New(loopback.Context(t), ClusterConfig{Parent: t.TempDir(), Shards: 1, Log: logOf(t)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func() {
+			if err := c.Close(); err != nil {
+				t.Error(err)
+			}
+		}()
+		seats, err := c.openClients(t.Context(), 2)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := c.Stop(0); err != nil {
+			t.Fatal(err)
+		}
+		if err := seats[0].next(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if err := c.Start(loopback.Context(t), 0); err != nil {
+			t.Fatal(err)
+		}
+		if err := c.verify(t.Context(), seats); err != nil {
 			t.Error(err)
 		}
-	}()
-	seats, err := c.openClients(t.Context(), 2)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := c.Stop(0); err != nil {
-		t.Fatal(err)
-	}
-	if err := seats[0].next(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if err := c.Start(t.Context(), 0); err != nil {
-		t.Fatal(err)
-	}
-	if err := c.verify(t.Context(), seats); err != nil {
-		t.Error(err)
-	}
+	})
 }
 
 func TestConsensus_RefusesNonsense(t *testing.T) {
@@ -163,26 +171,18 @@ func TestQuantile(t *testing.T) {
 
 func TestWallets_Smoke(t *testing.T) {
 	tier.CI(t)
-	wallets, few := 4000, 400
-	if raceDetector { // each wallet has an opener of its own, and thousands leave Raft no time
-		wallets, few = 400, 100
-	}
-	cfg := WalletsConfig{
-		ConsensusConfig: ConsensusConfig{ClusterConfig: ClusterConfig{Parent: t.TempDir(), Log: logOf(t)}, Clients: 4, Duration: time.Second},
-		Wallets:         wallets, FewWallets: few,
-	}
-	r, err := Wallets(t.Context(), cfg)
-	// On a busy machine, a second can pass without an acknowledgement.
-	for err != nil && strings.HasSuffix(err.Error(), "measure for longer") && cfg.Duration < 16*time.Second {
-		cfg.Duration *= 4
-		r, err = Wallets(t.Context(), cfg)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	if r.OpsPerS <= 0 || r.FewOpsPerS <= 0 || r.Ratio <= 0 || r.RestartMS <= 0 || r.SnapshotMS <= 0 || r.FillPerS <= 0 || r.Verified == 0 {
-		t.Errorf("%+v", r)
-	}
+	loopback.Simulate(t, func(t *testing.T) {
+		r, err := Wallets(loopback.Context(t), WalletsConfig{
+			ConsensusConfig: ConsensusConfig{ClusterConfig: ClusterConfig{Parent: t.TempDir(), Log: logOf(t)}, Clients: 4, Duration: 300 * time.Millisecond, Now: loopback.TickingClock()},
+			Wallets:         4000, FewWallets: 400,
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r.OpsPerS <= 0 || r.FewOpsPerS <= 0 || r.Ratio <= 0 || r.RestartMS <= 0 || r.SnapshotMS <= 0 || r.FillPerS <= 0 || r.Verified == 0 {
+			t.Errorf("%+v", r)
+		}
+	})
 }
 
 func TestLongestPause(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/trio"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/bench"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -82,20 +83,22 @@ func TestBench_Usage(t *testing.T) {
 }
 
 func TestBenchConsensus_Smoke(t *testing.T) {
-	var out, progress strings.Builder
-	code := Main(t.Context(), []string{"bench", "consensus", "--clients", "4", "--seconds", "0.2", "--json", "--data", t.TempDir()}, nil, &out, &progress)
-	var report struct {
-		Schema     int     `json:"schema"`
-		Operations int     `json:"operations"`
-		OpsPerS    float64 `json:"ops_per_s"`
-		Verified   int     `json:"verified"`
-	}
-	if err := json.Unmarshal([]byte(out.String()), &report); err != nil || code != ExitOK {
-		t.Fatalf("exit code %d, %v: %s%s", code, err, out.String(), progress.String())
-	}
-	if report.Schema != 1 || report.Operations < 1 || report.OpsPerS <= 0 || report.Verified < report.Operations {
-		t.Errorf("%+v", report)
-	}
+	loopback.Simulate(t, func(t *testing.T) {
+		var out, progress strings.Builder
+		code := Main(loopback.Context(t), []string{"bench", "consensus", "--clients", "4", "--seconds", "0.2", "--json", "--data", t.TempDir()}, nil, &out, &progress)
+		var report struct {
+			Schema     int     `json:"schema"`
+			Operations int     `json:"operations"`
+			OpsPerS    float64 `json:"ops_per_s"`
+			Verified   int     `json:"verified"`
+		}
+		if err := json.Unmarshal([]byte(out.String()), &report); err != nil || code != ExitOK {
+			t.Fatalf("exit code %d, %v: %s%s", code, err, out.String(), progress.String())
+		}
+		if report.Schema != 1 || report.Operations < 1 || report.OpsPerS <= 0 || report.Verified < report.Operations {
+			t.Errorf("%+v", report)
+		}
+	})
 }
 
 func TestBench_RefusesNonsense(t *testing.T) {

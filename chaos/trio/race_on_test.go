@@ -1,5 +1,0 @@
-//go:build race
-
-package trio
-
-const raceDetector = true
