@@ -12,15 +12,12 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin/admintest"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 )
 
 func TestConnect_KeepsAdminTokensFromEdges(t *testing.T) {
 	t.Parallel()
-	server := httptest.NewUnstartedServer(http.NotFoundHandler()) // only its handshake is used
-	server.EnableHTTP2 = true
-	server.StartTLS()
-	t.Cleanup(server.Close)
-	up := server.Listener.Addr().String()
+	const up = "127.0.0.1:7443"
 	for name, test := range map[string]struct{ role, voter, want string }{
 		"administrator":         {"admin", up, "voter"},
 		"operator":              {"operator", up, "edge voter"},
@@ -28,20 +25,29 @@ func TestConnect_KeepsAdminTokensFromEdges(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			file := &clusterfile.File{
-				Nodes: []clusterfile.Node{{Node: "edge", API: up, Edge: true}, {Node: "voter", API: test.voter}}, OperatorToken: admintest.Token(test.role),
-			}
-			roots := x509.NewCertPool()
-			roots.AddCert(server.Certificate())
-			c, err := admin.Connect(t.Context(), file, client.Config{CA: roots}, admin.Options{})
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer c.Close()
-			_, err = c.Node("edge", file.OperatorToken)
-			if got := names(c); got != test.want || (err == nil) != strings.Contains(test.want, "edge") {
-				t.Errorf("commands call %q, want %q; asking the client for the edge returned %v", got, test.want, err)
-			}
+			loopback.Simulate(t, func(t *testing.T) {
+				listener, err := loopback.Of(t).ListenTCP(up)
+				if err != nil {
+					t.Fatal(err)
+				}
+				server := &httptest.Server{Listener: listener, EnableHTTP2: true, Config: &http.Server{Handler: http.NotFoundHandler()}}
+				server.StartTLS() // only its handshake is used
+				defer server.Close()
+				file := &clusterfile.File{
+					Nodes: []clusterfile.Node{{Node: "edge", API: up, Edge: true}, {Node: "voter", API: test.voter}}, OperatorToken: admintest.Token(test.role),
+				}
+				roots := x509.NewCertPool()
+				roots.AddCert(server.Certificate())
+				c, err := admin.Connect(loopback.Context(t), file, client.Config{CA: roots}, admin.Options{})
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer c.Close()
+				_, err = c.Node("edge", file.OperatorToken)
+				if got := names(c); got != test.want || (err == nil) != strings.Contains(test.want, "edge") {
+					t.Errorf("commands call %q, want %q; asking the client for the edge returned %v", got, test.want, err)
+				}
+			})
 		})
 	}
 }
