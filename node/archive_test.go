@@ -11,6 +11,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/backup/target"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/s3test"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
@@ -21,41 +22,43 @@ import (
 func TestNode_Archives(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	archive := t.TempDir()
-	c := newClusterWith(t, func(cfg *config.Config) {
-		cfg.Storage.Archive = config.Archive{Folder: archive, AfterHours: 1e-4}
-	})
-	p := c.newPlayer(t, "ann", "us-east", 5000)
-	c.depositUntilArchived(t, p.wallet, 0)
+	loopback.Simulate(t, func(t *testing.T) {
+		archive := t.TempDir()
+		c := newClusterWith(t, func(cfg *config.Config) {
+			cfg.Storage.Archive = config.Archive{Folder: archive, AfterHours: 1e-4}
+		})
+		p := c.newPlayer(t, "ann", "us-east", 5000)
+		c.depositUntilArchived(t, p.wallet, 0)
 
-	must(t, c.nodes[2].Close())
-	away := archive + ".away"
-	must(t, os.Rename(archive, away))
-	c.start(2)
-	eventually(t, "the node takes part without the archive", func(ctx context.Context) (struct{}, error) { return struct{}{}, c.takesPart(ctx, 2) })
-	_, err := c.audit(2).HashAt(t.Context(), &edgereelv1.HashAtRequest{Shard: 2, ShardSeq: 1})
-	if api.DetailOf(err).GetCode() != "archived" {
-		t.Errorf("an archived record: %v", err)
-	}
-	eventually(t, "the feed stops at an archived record", func(ctx context.Context) (any, error) {
-		if _, _, err := c.followToHead(ctx, 2, &edgereelv1.Cursor{Shard: 2}); api.DetailOf(err).GetCode() != "archived" {
-			return nil, fmt.Errorf("got %w", err)
+		must(t, c.nodes[2].Close())
+		away := archive + ".away"
+		must(t, os.Rename(archive, away))
+		c.start(2)
+		eventually(t, "the node takes part without the archive", func(ctx context.Context) (struct{}, error) { return struct{}{}, c.takesPart(ctx, 2) })
+		_, err := c.audit(2).HashAt(t.Context(), &edgereelv1.HashAtRequest{Shard: 2, ShardSeq: 1})
+		if api.DetailOf(err).GetCode() != "archived" {
+			t.Errorf("an archived record: %v", err)
 		}
-		return nil, nil
+		eventually(t, "the feed stops at an archived record", func(ctx context.Context) (any, error) {
+			if _, _, err := c.followToHead(ctx, 2, &edgereelv1.Cursor{Shard: 2}); api.DetailOf(err).GetCode() != "archived" {
+				return nil, fmt.Errorf("got %w", err)
+			}
+			return nil, nil
+		})
+		eventually(t, "the nodes report the archive", func(context.Context) (any, error) {
+			if failing := c.sumAll(t, "archive_failing"); failing != 3 {
+				return nil, fmt.Errorf("%v nodes do", failing)
+			}
+			return nil, nil
+		})
+		must(t, os.Rename(away, archive))
+		c.verify(t)
+		for i, n := range c.nodes {
+			if err := n.Err(); err != nil {
+				t.Errorf("node %d ended: %v", i, err)
+			}
+		}
 	})
-	eventually(t, "the nodes report the archive", func(context.Context) (any, error) {
-		if failing := c.sumAll(t, "archive_failing"); failing != 3 {
-			return nil, fmt.Errorf("%v nodes do", failing)
-		}
-		return nil, nil
-	})
-	must(t, os.Rename(away, archive))
-	c.verify(t)
-	for i, n := range c.nodes {
-		if err := n.Err(); err != nil {
-			t.Errorf("node %d ended: %v", i, err)
-		}
-	}
 }
 
 // depositUntilArchived makes 100 deposits on shard 2, waits until they are archived, and
@@ -86,7 +89,6 @@ func (c *cluster) depositUntilArchived(t *testing.T, wallet string, from int) {
 
 func TestNode_ArchiveMovesToS3(t *testing.T) {
 	tier.CI(t)
-	t.Parallel()
 	folder, bucket := t.TempDir(), s3test.Start(t)
 	c := newClusterWith(t, func(cfg *config.Config) {
 		cfg.Storage.Archive = config.Archive{Folder: folder, AfterHours: 1e-4}

@@ -19,6 +19,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/casino/signing"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
@@ -69,31 +70,33 @@ type publicCaller struct {
 func TestAuthorization(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	c := newClusterWith(t, func(cfg *config.Config) {
-		cfg.Limits.RatePerSecond, cfg.Limits.Burst = 1e6, 1e6
-	})
-	edge := c.startEdge(t, "edge", func(*config.Config) {})
-	ann, bob := c.newPlayer(t, "ann", "eu-west", 1000), c.newPlayer(t, "bob", "eu-west", 0)
-	c.newPlayer(t, "cleo", "eu-west", 0)
-	fill := strings.NewReplacer("$wallet", ann.wallet, "$session", c.openSession(t, ann, "harbor-lines", "first"))
-	callers := c.publicCallers(t, ann, bob)
-	c.checkSigningLifecycle(t, callers, edge, ann.wallet)
+	loopback.Simulate(t, func(t *testing.T) {
+		c := newClusterWith(t, func(cfg *config.Config) {
+			cfg.Limits.RatePerSecond, cfg.Limits.Burst = 1e6, 1e6
+		})
+		edge := c.startEdge(t, "edge", func(*config.Config) {})
+		ann, bob := c.newPlayer(t, "ann", "eu-west", 1000), c.newPlayer(t, "bob", "eu-west", 0)
+		c.newPlayer(t, "cleo", "eu-west", 0)
+		fill := strings.NewReplacer("$wallet", ann.wallet, "$session", c.openSession(t, ann, "harbor-lines", "first"))
+		callers := c.publicCallers(t, ann, bob)
+		c.checkSigningLifecycle(t, callers, edge, ann.wallet)
 
-	// These codes would mean that an allowed call was refused, or never got to its handler.
-	stopped := regexp.MustCompile(`^(token_.*|signature_.*|wrong_.*|unknown_(wallet|player|procedure|field)|malformed_request|rate_limited|.*_blocked|internal|unreachable|unresolved)$`)
-	procedures := schemaProcedures()
-	for _, name := range slices.Sorted(maps.Keys(procedures)) {
-		row := permissions[name]
-		for who, caller := range callers {
-			for place, node := range map[string]int{"a voter": 0, "an edge": edge} {
-				code := c.callAs(t, node, caller, name, fill.Replace("{"+row.request+"}"), procedures[name].IsStreamingServer())
-				allowed := allows(name, who)
-				if allowed && stopped.MatchString(code) || !allowed && !slices.Contains(strings.Fields(caller.refusals), code) {
-					t.Errorf("%s by %s at %s: got %s, want allowed = %t", name, who, place, code, allowed)
+		// These codes would mean that an allowed call was refused, or never got to its handler.
+		stopped := regexp.MustCompile(`^(token_.*|signature_.*|wrong_.*|unknown_(wallet|player|procedure|field)|malformed_request|rate_limited|.*_blocked|internal|unreachable|unresolved)$`)
+		procedures := schemaProcedures()
+		for _, name := range slices.Sorted(maps.Keys(procedures)) {
+			row := permissions[name]
+			for who, caller := range callers {
+				for place, node := range map[string]int{"a voter": 0, "an edge": edge} {
+					code := c.callAs(t, node, caller, name, fill.Replace("{"+row.request+"}"), procedures[name].IsStreamingServer())
+					allowed := allows(name, who)
+					if allowed && stopped.MatchString(code) || !allowed && !slices.Contains(strings.Fields(caller.refusals), code) {
+						t.Errorf("%s by %s at %s: got %s, want allowed = %t", name, who, place, code, allowed)
+					}
 				}
 			}
 		}
-	}
+	})
 }
 
 func (c *cluster) publicCallers(t *testing.T, ann, bob player) map[string]publicCaller {

@@ -7,45 +7,52 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/quic-go/quic-go"
 	"github.com/quic-go/webtransport-go"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/cluster/sockets"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/play"
 )
 
 func TestBrowsers(t *testing.T) {
-	addrs := freeAddrs(t, 3)
-	c := newClusterWith(t, func(cfg *config.Config) {
-		dir := t.TempDir()
-		cfg.Browser = config.Browser{Cert: filepath.Join(dir, "cert"), Key: filepath.Join(dir, "key"), OpenGames: []string{"harbor-lines"}}
-		cfg.CORS.AllowedOrigins = []string{"https://*.acme.example"}
-		for i := range cfg.Peers {
-			cfg.Peers[i].Browser = "https://" + addrs[i]
-			if cfg.Peers[i].Node == cfg.Node {
-				cfg.Browser.Address = addrs[i]
+	loopback.Simulate(t, func(t *testing.T) {
+		addrs := freeAddrs(t, 3)
+		c := newClusterWith(t, func(cfg *config.Config) {
+			dir := t.TempDir()
+			cfg.Browser = config.Browser{Cert: filepath.Join(dir, "cert"), Key: filepath.Join(dir, "key"), OpenGames: []string{"harbor-lines"}}
+			cfg.CORS.AllowedOrigins = []string{"https://*.acme.example"}
+			for i := range cfg.Peers {
+				cfg.Peers[i].Browser = "https://" + addrs[i]
+				if cfg.Peers[i].Node == cfg.Node {
+					cfg.Browser.Address = addrs[i]
+				}
 			}
-		}
-		showToBrowsers(t, cfg)
+			showToBrowsers(t, cfg)
+		})
+		loopback.Step(t, "origins", c.testOrigins)
+		loopback.Step(t, "each change once", c.testWatch)
+		loopback.Step(t, "who may watch", c.testWatchers)
+		loopback.Step(t, "modules", c.testModules)
+		loopback.Step(t, "console", c.testConsole)
+		loopback.Step(t, "certificates", c.testBrowserCertificate)
+		loopback.Step(t, "bound and stop", c.testWatchesEnd)
 	})
-	t.Run("origins", c.testOrigins)
-	t.Run("each change once", c.testWatch)
-	t.Run("who may watch", c.testWatchers)
-	t.Run("modules", c.testModules)
-	t.Run("console", c.testConsole)
-	t.Run("certificates", c.testBrowserCertificate)
-	t.Run("bound and stop", c.testWatchesEnd)
 }
 
 // showToBrowsers makes a copy of the node's own certificate the one for browsers.
@@ -73,7 +80,14 @@ func (l webLink) Close(uint64, string) { _ = l.session.CloseWithError(0, "") }
 // browse opens a play stream as a page of an origin does.
 func (c *cluster) browse(t *testing.T, i int, origin string) (*play.Client, error) {
 	t.Helper()
-	dialer := &webtransport.Transport{TLSClientConfig: c.trust()}
+	socket, err := loopback.Of(t).ListenUDP(":0")
+	must(t, err)
+	dialer := &webtransport.Transport{
+		TLSClientConfig: c.trust(),
+		DialAddr: func(ctx context.Context, addr string, trust *tls.Config, cfg *quic.Config) (*quic.Conn, error) {
+			return quic.DialEarly(ctx, socket, net.UDPAddrFromAddrPort(netip.MustParseAddrPort(addr)), trust, cfg)
+		},
+	}
 	_, session, err := dialer.Dial(t.Context(), c.configs[i].Self().Browser+transport.WebTransportPath, http.Header{"Origin": {origin}})
 	if err != nil {
 		return nil, err
@@ -198,10 +212,9 @@ func (c *cluster) testConsole(t *testing.T) {
 func (c *cluster) testBrowserCertificate(t *testing.T) {
 	cfg := &c.configs[0]
 	shown := func(addr string) []byte {
-		conn, err := (&tls.Dialer{Config: c.trust()}).DialContext(t.Context(), "tcp", addr)
+		state, err := sockets.Handshake(loopback.Context(t), addr, c.trust())
 		must(t, err)
-		defer conn.Close()
-		return conn.(*tls.Conn).ConnectionState().PeerCertificates[0].Raw
+		return state.PeerCertificates[0].Raw
 	}
 	old, dir := shown(cfg.Browser.Address), t.TempDir()
 	c.issue(t, c.authority, dir, transport.Identity{Cluster: cluster1, Region: cfg.Region, Node: cfg.Node, Role: transport.RoleNode}, time.Hour)

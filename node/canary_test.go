@@ -13,6 +13,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic/gate"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
@@ -52,65 +53,67 @@ func TestCanary(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts three nodes and plays a thousand rounds")
 	}
-	c := newCluster(t)
-	for i := range c.nodes {
-		eventually(t, "the registry is founded", func(context.Context) (bool, error) {
-			if c.nodes[i].Registry().State().Game(canaryGame) == nil {
-				return false, fmt.Errorf("node %d does not know the game", i)
-			}
-			return true, nil
-		})
-	}
-	first := c.nodes[0].Registry().State().Releases(canaryGame)[0]
-	wasm, _ := rebuilt(t, canaryGame, "canary")
-	public := ed25519.PublicKey(bytes.Repeat([]byte{8}, ed25519.PublicKeySize))
-	_, err := c.studio(t, 0).AddStudioKey(t.Context(), &edgereelv1.AddStudioKeyRequest{Studio: releases.BuiltinStudio, PublicKey: public, Person: "root", Reason: "the test"})
-	must(t, err)
-	r := *first
-	r.Version, r.KeyID, r.Module, r.ModuleBytes = "1.0.77", registry.KeyID(public), c.store(t, wasm), int64(len(wasm))
-	r.Envelope, r.ParSheet = c.store(t, []byte("envelope")), c.store(t, []byte("sheet"))
-	for _, op := range []registry.Op{
-		{ID: "push", Person: "ann", Draft: &registry.DraftOp{Release: r}},
-		{Person: "ann", Verdict: &registry.Verdict{Game: r.Game, Version: r.Version, Attempt: "push", Passed: true, Report: c.store(t, report(t, 0.48))}},
-		{Person: "ben", Move: &registry.Move{Game: r.Game, Version: r.Version, To: registry.Approved}},
-		{Person: "ben", Move: &registry.Move{Game: r.Game, Version: r.Version, To: registry.Canary, ShareX10000: wallet.ShareAll}},
-	} {
-		_, err := c.nodes[0].Registry().Submit(t.Context(), op)
+	loopback.Simulate(t, func(t *testing.T) {
+		c := newCluster(t)
+		for i := range c.nodes {
+			eventually(t, "the registry is founded", func(context.Context) (bool, error) {
+				if c.nodes[i].Registry().State().Game(canaryGame) == nil {
+					return false, fmt.Errorf("node %d does not know the game", i)
+				}
+				return true, nil
+			})
+		}
+		first := c.nodes[0].Registry().State().Releases(canaryGame)[0]
+		wasm, _ := rebuilt(t, canaryGame, "canary")
+		public := ed25519.PublicKey(bytes.Repeat([]byte{8}, ed25519.PublicKeySize))
+		_, err := c.studio(t, 0).AddStudioKey(t.Context(), &edgereelv1.AddStudioKeyRequest{Studio: releases.BuiltinStudio, PublicKey: public, Person: "root", Reason: "the test"})
 		must(t, err)
-	}
-	runs := func(what string, follows func(b wallet.GameBuilds) bool) {
-		t.Helper()
-		eventually(t, what, func(context.Context) (bool, error) {
-			for i, n := range c.nodes {
-				for _, s := range c.configs[i].Shards {
-					if b := n.Builds(s.ID, canaryGame); !follows(b) {
-						return false, fmt.Errorf("shard %d runs %+v on %s", s.ID, b, c.configs[i].Node)
+		r := *first
+		r.Version, r.KeyID, r.Module, r.ModuleBytes = "1.0.77", registry.KeyID(public), c.store(t, wasm), int64(len(wasm))
+		r.Envelope, r.ParSheet = c.store(t, []byte("envelope")), c.store(t, []byte("sheet"))
+		for _, op := range []registry.Op{
+			{ID: "push", Person: "ann", Draft: &registry.DraftOp{Release: r}},
+			{Person: "ann", Verdict: &registry.Verdict{Game: r.Game, Version: r.Version, Attempt: "push", Passed: true, Report: c.store(t, report(t, 0.48))}},
+			{Person: "ben", Move: &registry.Move{Game: r.Game, Version: r.Version, To: registry.Approved}},
+			{Person: "ben", Move: &registry.Move{Game: r.Game, Version: r.Version, To: registry.Canary, ShareX10000: wallet.ShareAll}},
+		} {
+			_, err := c.nodes[0].Registry().Submit(t.Context(), op)
+			must(t, err)
+		}
+		runs := func(what string, follows func(b wallet.GameBuilds) bool) {
+			t.Helper()
+			eventually(t, what, func(context.Context) (bool, error) {
+				for i, n := range c.nodes {
+					for _, s := range c.configs[i].Shards {
+						if b := n.Builds(s.ID, canaryGame); !follows(b) {
+							return false, fmt.Errorf("shard %d runs %+v on %s", s.ID, b, c.configs[i].Node)
+						}
 					}
 				}
-			}
-			return true, nil
-		})
-	}
-	runs("every shard runs the canary", func(b wallet.GameBuilds) bool { return b.Canary != nil && b.Canary.Version == r.Version })
-	c.playCanary(t, r.Module)
+				return true, nil
+			})
+		}
+		runs("every shard runs the canary", func(b wallet.GameBuilds) bool { return b.Canary != nil && b.Canary.Version == r.Version })
+		c.playCanary(t, r.Module)
 
-	back := eventually(t, "the canary is taken back", func(context.Context) (*registry.Release, error) {
-		if now := c.nodes[1].Registry().State().Release(canaryGame, r.Version); now.Phase == registry.RolledBack {
-			return now, nil
+		back := eventually(t, "the canary is taken back", func(context.Context) (*registry.Release, error) {
+			if now := c.nodes[1].Registry().State().Release(canaryGame, r.Version); now.Phase == registry.RolledBack {
+				return now, nil
+			}
+			return nil, fmt.Errorf("it still runs")
+		})
+		last := back.History[len(back.History)-1]
+		if last.Person != "canary-watcher" || !strings.Contains(last.Reason, `mode "base"`) {
+			t.Errorf("the last step is %+v", last)
 		}
-		return nil, fmt.Errorf("it still runs")
+		runs("every shard is back", func(b wallet.GameBuilds) bool { return b.Canary == nil && b.Live.Version == first.Version && b.Enabled })
+		for i := range c.logs {
+			if n := strings.Count(c.logs[i].String(), "canary rolled back"); n > 1 {
+				t.Errorf("a node tells %d times that it took the canary back", n)
+			}
+		}
+		c.verify(t)
 	})
-	last := back.History[len(back.History)-1]
-	if last.Person != "canary-watcher" || !strings.Contains(last.Reason, `mode "base"`) {
-		t.Errorf("the last step is %+v", last)
-	}
-	runs("every shard is back", func(b wallet.GameBuilds) bool { return b.Canary == nil && b.Live.Version == first.Version && b.Enabled })
-	for i := range c.logs {
-		if n := strings.Count(c.logs[i].String(), "canary rolled back"); n > 1 {
-			t.Errorf("a node tells %d times that it took the canary back", n)
-		}
-	}
-	c.verify(t)
 }
 
 // playCanary plays enough rounds, in every region, for the first look.

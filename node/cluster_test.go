@@ -9,29 +9,47 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
+
+// TestCluster_Small is the part of TestCluster that fits in the first tier.
+func TestCluster_Small(t *testing.T) {
+	t.Parallel()
+	loopback.Simulate(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.testPlays(t, 2)
+		loopback.Step(t, "block", c.testBlock)
+		loopback.Step(t, "protection", c.testProtection)
+		loopback.Step(t, "one trace", c.testTrace)
+		loopback.Step(t, "OpenAPI", c.testOpenAPI)
+	})
+}
 
 // TestCluster runs all cases against one cluster, the destructive ones last.
 func TestCluster(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
-	c := newCluster(t)
-	t.Run("plays across regions", c.testPlays)
-	t.Run("refusals", c.testRefusals)
-	t.Run("a decided key answers first", c.testDecidedKeyAnswersFirst)
-	t.Run("block", c.testBlock)
-	t.Run("protection", c.testProtection)
-	t.Run("metrics", c.testMetrics)
-	t.Run("one trace", c.testTrace)
-	t.Run("OpenAPI", c.testOpenAPI)
-	c.verify(t)
-	t.Run("planned stop", c.testPlannedStop)
-	t.Run("catching up", c.testCatchUp)
-	t.Run("no quorum", c.testNoQuorum)
+	loopback.Simulate(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.testPlays(t, 20)
+		loopback.Step(t, "refusals", c.testRefusals)
+		loopback.Step(t, "a decided key answers first", c.testDecidedKeyAnswersFirst)
+		loopback.Step(t, "block", c.testBlock)
+		loopback.Step(t, "protection", c.testProtection)
+		loopback.Step(t, "metrics", c.testMetrics)
+		loopback.Step(t, "one trace", c.testTrace)
+		loopback.Step(t, "OpenAPI", c.testOpenAPI)
+		c.verify(t)
+		loopback.Step(t, "planned stop", c.testPlannedStop)
+		loopback.Step(t, "catching up", c.testCatchUp)
+		loopback.Step(t, "no quorum", c.testNoQuorum)
+	})
 }
 
 // testPlays opens a wallet at home in one region, plays it through another
 // one's gateway, and checks that all replicas agree.
-func (c *cluster) testPlays(t *testing.T) {
+func (c *cluster) testPlays(t *testing.T, rounds int) {
 	ops := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
 	opened := eventually(t, "open wallet", func(ctx context.Context) (*edgereelv1.OpenWalletResponse, error) {
 		return ops.OpenWallet(ctx, &edgereelv1.OpenWalletRequest{Player: "ann", Currency: "EUR", HomeRegion: "us-east"})
@@ -58,7 +76,7 @@ func (c *cluster) testPlays(t *testing.T) {
 	for _, g := range games.GetGames() {
 		ses, err := player.OpenSession(t.Context(), &edgereelv1.OpenSessionRequest{Wallet: id, Game: g.GetId(), Key: "k-" + g.GetId(), ClientSeed: "luck"})
 		must(t, err)
-		playRounds(t, player, id, ses.GetSession().GetSession(), 20)
+		playRounds(t, player, id, ses.GetSession().GetSession(), rounds)
 		closed, err := player.CloseSession(t.Context(), &edgereelv1.CloseSessionRequest{Wallet: id, Session: ses.GetSession().GetSession()})
 		must(t, err)
 		if closed.GetCommitment() != ses.GetSession().GetCommitment() {

@@ -9,6 +9,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/node/gateway"
 )
 
@@ -57,7 +58,7 @@ func (c *cluster) testDecidedKeyAnswersFirst(t *testing.T) {
 		{name: "both", node: 1, player: oldPlayer, operator: oldOperator, status: 429, effect: "not_applied_retryable", code: "rate_limited"},
 	}
 	for _, tc := range cases {
-		t.Run(tc.name, func(t *testing.T) {
+		loopback.Step(t, tc.name, func(t *testing.T) {
 			as := player{name: p.name, wallet: p.wallet, token: tc.player}
 			again, err := c.plays(tc.node, as).Play(t.Context(), decided)
 			must(t, err)

@@ -9,6 +9,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -18,65 +19,67 @@ import (
 func TestNode_DisksFill(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	c := newCluster(t)
-	p := c.newPlayer(t, "ann", "us-east", 5000)
-	c.newPlayer(t, "bob", "us-east", 1)
-	leads := func() (string, error) {
-		for _, s := range c.status(t, 0).GetShards() {
-			if s.GetShard() == 2 && s.GetLeader() != "" {
-				return s.GetLeader(), nil
+	loopback.Simulate(t, func(t *testing.T) {
+		c := newCluster(t)
+		p := c.newPlayer(t, "ann", "us-east", 5000)
+		c.newPlayer(t, "bob", "us-east", 1)
+		leads := func() (string, error) {
+			for _, s := range c.status(t, 0).GetShards() {
+				if s.GetShard() == 2 && s.GetLeader() != "" {
+					return s.GetLeader(), nil
+				}
+			}
+			return "", errors.New("nobody leads")
+		}
+		first := eventually(t, "a leader", func(context.Context) (string, error) { return leads() })
+		c.free[c.index(first)].Store(900)
+		eventually(t, "another node leads", func(context.Context) (string, error) {
+			now, err := leads()
+			if err == nil && now == first {
+				err = fmt.Errorf("%s still leads", now)
+			}
+			return now, err
+		})
+
+		ops := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
+		deposit := func(ctx context.Context, id string) error {
+			_, err := ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: id, AmountMinor: 1, Currency: "EUR"})
+			return err
+		}
+		eventually(t, "a deposit", func(ctx context.Context) (any, error) { return nil, deposit(ctx, "before") })
+		// A node that has not looked at its disk yet would take the shard over, and the deposit.
+		c.fillDisks(t, 100)
+		tries := 0
+		eventually(t, "new work is refused", func(ctx context.Context) (any, error) {
+			tries++
+			err := deposit(ctx, fmt.Sprint("full-", tries))
+			if d := api.DetailOf(err); d.GetCode() != "disk_full" || d.GetEffect() != edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE {
+				return nil, fmt.Errorf("the deposit came to: %w", err)
+			}
+			return nil, nil //nolint:nilnil // only the refusal counts
+		})
+		if err := deposit(t.Context(), "before"); err != nil {
+			t.Errorf("a decided deposit is not answered: %v", err)
+		}
+		askedInVain(t, c, p, func() error { return deposit(t.Context(), fmt.Sprint("full-", tries)) })
+		// One that does not lead, and is not the home, has room again: the shard goes there.
+		full := eventually(t, "a leader", func(context.Context) (string, error) { return leads() })
+		for i, region := range regions() {
+			if i != c.index(full) && region != "us-east" {
+				c.free[i].Store(50_000)
+				break
 			}
 		}
-		return "", errors.New("nobody leads")
-	}
-	first := eventually(t, "a leader", func(context.Context) (string, error) { return leads() })
-	c.free[c.index(first)].Store(900)
-	eventually(t, "another node leads", func(context.Context) (string, error) {
-		now, err := leads()
-		if err == nil && now == first {
-			err = fmt.Errorf("%s still leads", now)
+		eventually(t, "work goes on", func(ctx context.Context) (any, error) { return nil, deposit(ctx, fmt.Sprint("full-", tries)) })
+		if now, err := leads(); now == full || err != nil {
+			t.Errorf("%s leads without room, though another has some: %v", now, err)
 		}
-		return now, err
+		for i, n := range c.nodes {
+			if err := n.Err(); err != nil {
+				t.Errorf("node %d ended: %v", i, err)
+			}
+		}
 	})
-
-	ops := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
-	deposit := func(ctx context.Context, id string) error {
-		_, err := ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: id, AmountMinor: 1, Currency: "EUR"})
-		return err
-	}
-	eventually(t, "a deposit", func(ctx context.Context) (any, error) { return nil, deposit(ctx, "before") })
-	// A node that has not looked at its disk yet would take the shard over, and the deposit.
-	c.fillDisks(t, 100)
-	tries := 0
-	eventually(t, "new work is refused", func(ctx context.Context) (any, error) {
-		tries++
-		err := deposit(ctx, fmt.Sprint("full-", tries))
-		if d := api.DetailOf(err); d.GetCode() != "disk_full" || d.GetEffect() != edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE {
-			return nil, fmt.Errorf("the deposit came to: %w", err)
-		}
-		return nil, nil //nolint:nilnil // only the refusal counts
-	})
-	if err := deposit(t.Context(), "before"); err != nil {
-		t.Errorf("a decided deposit is not answered: %v", err)
-	}
-	askedInVain(t, c, p, func() error { return deposit(t.Context(), fmt.Sprint("full-", tries)) })
-	// One that does not lead, and is not the home, has room again: the shard goes there.
-	full := eventually(t, "a leader", func(context.Context) (string, error) { return leads() })
-	for i, region := range regions() {
-		if i != c.index(full) && region != "us-east" {
-			c.free[i].Store(50_000)
-			break
-		}
-	}
-	eventually(t, "work goes on", func(ctx context.Context) (any, error) { return nil, deposit(ctx, fmt.Sprint("full-", tries)) })
-	if now, err := leads(); now == full || err != nil {
-		t.Errorf("%s leads without room, though another has some: %v", now, err)
-	}
-	for i, n := range c.nodes {
-		if err := n.Err(); err != nil {
-			t.Errorf("node %d ended: %v", i, err)
-		}
-	}
 }
 
 // fillDisks leaves little room on every disk, and waits until all nodes know of all.
@@ -134,14 +137,16 @@ func askedInVain(t *testing.T, c *cluster, p player, deposit func() error) {
 // room, but they are up.
 func TestNode_ReplacedWhileDisksAreShort(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t)
-	c.fillDisks(t, 900)
-	const gone = 2
-	must(t, c.nodes[gone].Close())
-	ops := edgereelv1connect.NewClusterServiceClient(c.client(0, c.operator))
-	for _, shard := range []uint32{0, 1} {
-		eventually(t, "the node leaves", func(ctx context.Context) (any, error) {
-			return ops.RemoveVoter(ctx, &edgereelv1.RemoveVoterRequest{Shard: shard, Node: c.configs[gone].Node})
-		})
-	}
+	loopback.Simulate(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.fillDisks(t, 900)
+		const gone = 2
+		must(t, c.nodes[gone].Close())
+		ops := edgereelv1connect.NewClusterServiceClient(c.client(0, c.operator))
+		for _, shard := range []uint32{0, 1} {
+			eventually(t, "the node leaves", func(ctx context.Context) (any, error) {
+				return ops.RemoveVoter(ctx, &edgereelv1.RemoveVoterRequest{Shard: shard, Node: c.configs[gone].Node})
+			})
+		}
+	})
 }

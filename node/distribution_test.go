@@ -9,6 +9,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic/meter"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/registry"
 )
@@ -21,31 +22,33 @@ func TestMoveRelease_ModuleNotSpread(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts three nodes")
 	}
-	c := newCluster(t)
-	first := eventually(t, "the registry is founded", func(context.Context) (*registry.Release, error) {
-		list := c.nodes[0].Registry().State().Releases(releaseGame)
-		if len(list) == 0 {
-			return nil, errors.New("it is not")
+	loopback.Simulate(t, func(t *testing.T) {
+		c := newCluster(t)
+		first := eventually(t, "the registry is founded", func(context.Context) (*registry.Release, error) {
+			list := c.nodes[0].Registry().State().Releases(releaseGame)
+			if len(list) == 0 {
+				return nil, errors.New("it is not")
+			}
+			return list[0], nil
+		})
+		must(t, c.nodes[1].AwaitMeter(t.Context(), meter.Version)) // all nodes are of this build
+		wasm, digest := rebuilt(t, releaseGame, "nowhere")
+		c.push(t, first, digest, wasm)
+		c.move(t, 1, "approved")
+		for _, machine := range []string{"canary-watcher", "Node  eu-west-1"} {
+			_, err := c.studio(t, 1).MoveRelease(t.Context(), &edgereelv1.MoveReleaseRequest{Game: releaseGame, Version: nextVersion, To: "retired", Person: machine})
+			if d := api.DetailOf(err); d.GetCode() != "invalid" || d.GetEffect() != edgereelv1.Effect_EFFECT_NOT_APPLIED {
+				t.Errorf("a person acts as %s: %v", machine, err)
+			}
 		}
-		return list[0], nil
+		for _, to := range []string{"canary", "live"} {
+			_, err := c.studio(t, 1).MoveRelease(t.Context(), &edgereelv1.MoveReleaseRequest{Game: releaseGame, Version: nextVersion, To: to, ShareX10000: 100, Person: "ben"})
+			if d := api.DetailOf(err); d.GetCode() != "module_not_spread" || d.GetEffect() != edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE {
+				t.Errorf("%s: %v", to, err)
+			}
+		}
+		must(t, c.nodes[0].Blobs().Put(digest, int64(len(wasm)), bytes.NewReader(wasm)))
+		c.moveUntil(t, 1, "live")
+		c.follows(t, nextVersion)
 	})
-	must(t, c.nodes[1].AwaitMeter(t.Context(), meter.Version)) // all nodes are of this build
-	wasm, digest := rebuilt(t, releaseGame, "nowhere")
-	c.push(t, first, digest, wasm)
-	c.move(t, 1, "approved")
-	for _, machine := range []string{"canary-watcher", "Node  eu-west-1"} {
-		_, err := c.studio(t, 1).MoveRelease(t.Context(), &edgereelv1.MoveReleaseRequest{Game: releaseGame, Version: nextVersion, To: "retired", Person: machine})
-		if d := api.DetailOf(err); d.GetCode() != "invalid" || d.GetEffect() != edgereelv1.Effect_EFFECT_NOT_APPLIED {
-			t.Errorf("a person acts as %s: %v", machine, err)
-		}
-	}
-	for _, to := range []string{"canary", "live"} {
-		_, err := c.studio(t, 1).MoveRelease(t.Context(), &edgereelv1.MoveReleaseRequest{Game: releaseGame, Version: nextVersion, To: to, ShareX10000: 100, Person: "ben"})
-		if d := api.DetailOf(err); d.GetCode() != "module_not_spread" || d.GetEffect() != edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE {
-			t.Errorf("%s: %v", to, err)
-		}
-	}
-	must(t, c.nodes[0].Blobs().Put(digest, int64(len(wasm)), bytes.NewReader(wasm)))
-	c.moveUntil(t, 1, "live")
-	c.follows(t, nextVersion)
 }

@@ -16,6 +16,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
@@ -68,7 +69,9 @@ func TestReplicaDiffers(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
 	for _, damaged := range []bool{false, true} {
-		t.Run(fmt.Sprint("node file damaged ", damaged), func(t *testing.T) { replicaDiffers(t, damaged) })
+		t.Run(fmt.Sprint("node file damaged ", damaged), func(t *testing.T) {
+			loopback.Simulate(t, func(t *testing.T) { replicaDiffers(t, damaged) })
+		})
 	}
 }
 
@@ -172,34 +175,36 @@ func (d stuckDisk) StoreLog(l *raft.Log) error { return d.StoreLogs([]*raft.Log{
 func TestReplicaStandsStill(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	const shard, still = 1, 2
-	freed, free := context.WithCancel(t.Context())
-	defer free()
-	c := newClusterOn(t, func(*config.Config) {}, func(i int, logs storage.GroupLog) storage.GroupLog {
-		if i == still {
-			return stuckDisk{logs, freed}
-		}
-		return logs
-	})
-	p := c.newPlayer(t, "ann", "eu-west", 100)
-	// The watchdog does not see this disk hang, so a leader on it would stay one.
-	c.awaitFollowing(t, still, shard)
-	ops := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
-	eventually(t, "deposit", func(ctx context.Context) (*edgereelv1.CashResponse, error) {
-		return ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: "stuck", AmountMinor: 1, Currency: "EUR"})
-	})
-	await := func(stands bool, logged string) {
-		t.Helper()
-		eventually(t, logged, func(ctx context.Context) (*edgereelv1.ShardStatus, error) {
-			s, err := c.standsAt(ctx, still, shard)
-			behind := c.scrape(t, still)[`edgereel_replica_still_operations{shard="1"}`]
-			if err == nil && (strings.Contains(s.GetTrouble(), "stalled") != stands || (behind > 0) != stands || !strings.Contains(c.logs[still].String(), logged)) {
-				err = fmt.Errorf("trouble %q, %v operations behind", s.GetTrouble(), behind)
+	loopback.Simulate(t, func(t *testing.T) {
+		const shard, still = 1, 2
+		freed, free := context.WithCancel(t.Context())
+		defer free()
+		c := newClusterOn(t, func(*config.Config) {}, func(i int, logs storage.GroupLog) storage.GroupLog {
+			if i == still {
+				return stuckDisk{logs, freed}
 			}
-			return s, err
+			return logs
 		})
-	}
-	await(true, "a replica is stalled while its leader commits")
-	free()
-	await(false, "a stalled replica is making progress again")
+		p := c.newPlayer(t, "ann", "eu-west", 100)
+		// The watchdog does not see this disk hang, so a leader on it would stay one.
+		c.awaitFollowing(t, still, shard)
+		ops := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
+		eventually(t, "deposit", func(ctx context.Context) (*edgereelv1.CashResponse, error) {
+			return ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: "stuck", AmountMinor: 1, Currency: "EUR"})
+		})
+		await := func(stands bool, logged string) {
+			t.Helper()
+			eventually(t, logged, func(ctx context.Context) (*edgereelv1.ShardStatus, error) {
+				s, err := c.standsAt(ctx, still, shard)
+				behind := c.scrape(t, still)[`edgereel_replica_still_operations{shard="1"}`]
+				if err == nil && (strings.Contains(s.GetTrouble(), "stalled") != stands || (behind > 0) != stands || !strings.Contains(c.logs[still].String(), logged)) {
+					err = fmt.Errorf("trouble %q, %v operations behind", s.GetTrouble(), behind)
+				}
+				return s, err
+			})
+		}
+		await(true, "a replica is stalled while its leader commits")
+		free()
+		await(false, "a stalled replica is making progress again")
+	})
 }

@@ -14,6 +14,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -26,43 +27,49 @@ func TestNode_FlippedByte(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a node for each kind of file")
 	}
-	const bent = 2
-	c := newCluster(t)
-	p := c.newPlayer(t, "ann", "us-east", 5000)
-	paid := 0
-	pay := func() {
-		t.Helper()
-		ops := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
-		for range 70 { // the others' logs keep 20 entries
-			paid++
-			eventually(t, "deposit", func(ctx context.Context) (struct{}, error) {
-				_, err := ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: fmt.Sprint("more-", paid), AmountMinor: 1, Currency: "EUR"})
-				return struct{}{}, err
+	loopback.Simulate(t, func(t *testing.T) {
+		const bent = 2
+		c := newCluster(t)
+		p := c.newPlayer(t, "ann", "us-east", 5000)
+		paid := 0
+		pay := func() {
+			t.Helper()
+			ops := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
+			for range 70 { // the others' logs keep 20 entries
+				paid++
+				eventually(t, "deposit", func(ctx context.Context) (struct{}, error) {
+					_, err := ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: fmt.Sprint("more-", paid), AmountMinor: 1, Currency: "EUR"})
+					return struct{}{}, err
+				})
+			}
+		}
+		pay()
+		c.verify(t)
+		must(t, c.nodes[bent].Close())
+		for _, kind := range kindsOfFiles(t, c.configs[bent].Data) {
+			loopback.Step(t, kind.name, func(t *testing.T) {
+				file := turnByte(t, c.configs[bent].Data, kind)
+				if file == "" {
+					t.Log("no such file has content now")
+					return
+				}
+				pay()
+				c.start(bent)
+				t.Log("turned a byte of", file)
+				eventually(t, "all replicas of the node take part", func(ctx context.Context) (struct{}, error) {
+					return struct{}{}, c.takesPart(ctx, bent)
+				})
+				c.verify(t)
+				for i, n := range c.nodes {
+					if err := n.Err(); err != nil {
+						t.Errorf("node %d ended: %v", i, err)
+					}
+				}
+				must(t, c.nodes[bent].Close())
 			})
 		}
-	}
-	pay()
-	c.verify(t)
-	must(t, c.nodes[bent].Close())
-	for _, kind := range kindsOfFiles(t, c.configs[bent].Data) {
-		t.Run(kind.name, func(t *testing.T) {
-			file := turnByte(t, c.configs[bent].Data, kind)
-			pay()
-			c.start(bent)
-			t.Log("turned a byte of", file)
-			eventually(t, "all replicas of the node take part", func(ctx context.Context) (struct{}, error) {
-				return struct{}{}, c.takesPart(ctx, bent)
-			})
-			c.verify(t)
-			for i, n := range c.nodes {
-				if err := n.Err(); err != nil {
-					t.Errorf("node %d ended: %v", i, err)
-				}
-			}
-			must(t, c.nodes[bent].Close())
-		})
-	}
-	c.start(bent)
+		c.start(bent)
+	})
 }
 
 // takesPart says what keeps a node from doing its part in some shard.
@@ -109,6 +116,7 @@ func kindsOfFiles(t *testing.T, dir string) (kinds []kindOfFile) {
 }
 
 // turnByte turns a byte in the middle of what is written in the largest file of a kind.
+// It returns that file, or "" if none has content.
 func turnByte(t *testing.T, dir string, kind kindOfFile) string {
 	t.Helper()
 	var largest string
@@ -121,7 +129,7 @@ func turnByte(t *testing.T, dir string, kind kindOfFile) string {
 		}
 	}
 	if largest == "" {
-		t.Skip("no such file has content now")
+		return ""
 	}
 	path := filepath.Join(dir, largest)
 	must(t, os.Chmod(path, 0o600))

@@ -25,6 +25,8 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/cluster/sockets"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/nodes"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
@@ -36,7 +38,8 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(tier.InMemory(m)) }
+// Tests that use real time must not be parallel, or they would share one thread with simulations.
+func TestMain(m *testing.M) { goleak.VerifyTestMain(tier.Simulations(m)) }
 
 const cluster1 = "test"
 
@@ -156,7 +159,8 @@ func (l *layout) issuer(t *testing.T, audience string, at time.Duration) token.I
 	return i
 }
 
-// cluster is three nodes of three regions in this process, on loopback.
+// cluster is three nodes of three regions in this process. Tests start it under
+// loopback.Simulate, unless they need a real server or block on a mutex.
 type cluster struct {
 	*layout
 	t        *testing.T
@@ -206,9 +210,9 @@ func newClusterOn(t *testing.T, change func(cfg *config.Config), disk func(i int
 		// Short segments and logs: a node that was away needs a snapshot and
 		// the journal's segments from its peers.
 		cfg.Raft = config.Raft{SnapshotEntries: 40, SnapshotCheckMS: 200, TrailingEntries: 20}
-		// These tests run in real time, and most do not retry. With the default timeouts,
-		// a busy machine would cause elections in the middle of them.
-		cfg.Raft.HeartbeatMS = 1000
+		if !loopback.IsSimulated(t) {
+			cfg.Raft.HeartbeatMS = 1000 // in real time, a busy machine would cause elections
+		}
 		change(cfg)
 		if i == 1 {
 			cfg.Limits.RatePerSecond, cfg.Limits.Burst, cfg.Limits.MaxBodyBytes = 0.001, smallBurst, 2048
@@ -219,10 +223,10 @@ func newClusterOn(t *testing.T, change func(cfg *config.Config), disk func(i int
 	must(t, err)
 	creds, err := transport.LoadCredentials(transport.LoadConfig{Dir: filepath.Join(c.dir, "eu-west-1")})
 	must(t, err)
-	c.http, err = transport.NewHTTPClient(transport.HTTPConfig{Roots: creds.Roots(), QUICWait: 5 * time.Second})
+	c.http, err = sockets.NewHTTPClient(loopback.Context(t), transport.HTTPConfig{Roots: creds.Roots()})
 	must(t, err)
 	t.Cleanup(func() { _ = c.http.Close() })
-	overTCP := &http.Transport{TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: creds.Roots()}, ForceAttemptHTTP2: true}
+	overTCP := &http.Transport{DialContext: loopback.Of(t).DialContext, TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: creds.Roots()}, ForceAttemptHTTP2: true}
 	c.tcp = &http.Client{Transport: overTCP}
 	t.Cleanup(overTCP.CloseIdleConnections)
 	for i := range c.configs {
@@ -265,6 +269,7 @@ func (c *cluster) start(i int) {
 		Options: func(opts *node.Options) {
 			opts.SegmentRecords, opts.RenewAfter, opts.BackupInterval = 32, time.Second, 100*time.Millisecond
 			opts.Now = func() time.Time { return time.Now().Add(time.Duration(c.clockAhead.Load())) }
+			opts.Storage = func(cfg *storage.Config) { cfg.Now = loopback.TickingClock() }
 			opts.FreeBytes = func(string) (free, size uint64, err error) { return c.free[i].Load() << 20, 100_000 << 20, nil }
 			if c.disk != nil {
 				opts.Logs = func(logs storage.GroupLog) storage.GroupLog { return c.disk(i, logs) }
@@ -357,10 +362,9 @@ func (c *cluster) newPlayerAt(t *testing.T, node int, name, home string, balance
 	})
 	p := player{name: name, wallet: opened.GetWallet().GetWallet()}
 	if balanceMinor > 0 {
-		_, err := ops.Deposit(t.Context(), &edgereelv1.DepositRequest{
+		retried(t, ops.Deposit, &edgereelv1.DepositRequest{
 			Wallet: p.wallet, TransactionId: "fund-" + name, AmountMinor: balanceMinor, Currency: "EUR",
 		})
-		must(t, err)
 	}
 	issued, err := ops.IssuePlayerToken(t.Context(), &edgereelv1.IssuePlayerTokenRequest{Player: name, Wallet: p.wallet, TtlSeconds: 600})
 	must(t, err)

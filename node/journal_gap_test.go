@@ -13,6 +13,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
@@ -78,55 +79,57 @@ func TestNode_JournalBehindGap(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := newCluster(t)
-			for _, i := range tc.nodes {
-				must(t, c.nodes[i].Close())
-				c.configs[i].Raft.SnapshotEntries, c.configs[i].Raft.TrailingEntries = 10_000, 10_000
-				c.start(i)
-			}
-			p := c.newPlayer(t, "ann", "us-east", 0)
-			ops := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
-			deposit := func(id string) int64 {
-				return eventually(t, "deposit "+id, func(ctx context.Context) (*edgereelv1.CashResponse, error) {
-					return ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: id, AmountMinor: 1, Currency: "EUR"})
-				}).GetBalanceMinor()
-			}
-			c.verify(t)
-			must(t, c.nodes[2].Group(gapShard).Snapshot())
-			deposit(gapID)
-			deposit("behind")
-			c.verify(t)
-			for _, i := range tc.nodes {
-				must(t, c.nodes[i].Close())
-				c.rejournal(t, i, tc.as)
-			}
-			for d := range tc.missed {
-				deposit(fmt.Sprint("missed-", d))
-			}
-			if tc.missed > 0 {
-				for _, n := range c.nodes[:2] {
-					_ = n.Group(gapShard).Snapshot() // it may just have taken one
+			loopback.Simulate(t, func(t *testing.T) {
+				c := newCluster(t)
+				for _, i := range tc.nodes {
+					must(t, c.nodes[i].Close())
+					c.configs[i].Raft.SnapshotEntries, c.configs[i].Raft.TrailingEntries = 10_000, 10_000
+					c.start(i)
 				}
-			}
-			for _, i := range tc.nodes {
-				c.start(i)
-				if kept, _ := filepath.Glob(filepath.Join(c.configs[i].Data, "cut-*")); (len(kept) == 0) != tc.stops {
-					t.Errorf("node %d keeps %v", i, kept)
+				p := c.newPlayer(t, "ann", "us-east", 0)
+				ops := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
+				deposit := func(id string) int64 {
+					return eventually(t, "deposit "+id, func(ctx context.Context) (*edgereelv1.CashResponse, error) {
+						return ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: id, AmountMinor: 1, Currency: "EUR"})
+					}).GetBalanceMinor()
 				}
-			}
-			if tc.stops {
-				eventually(t, "the node stops and says what to do", func(context.Context) (struct{}, error) {
-					if said := fmt.Sprint(c.nodes[2].Err()); !strings.Contains(said, "do not upgrade any other node") {
-						return struct{}{}, errors.New(said)
+				c.verify(t)
+				must(t, c.nodes[2].Group(gapShard).Snapshot())
+				deposit(gapID)
+				deposit("behind")
+				c.verify(t)
+				for _, i := range tc.nodes {
+					must(t, c.nodes[i].Close())
+					c.rejournal(t, i, tc.as)
+				}
+				for d := range tc.missed {
+					deposit(fmt.Sprint("missed-", d))
+				}
+				if tc.missed > 0 {
+					for _, n := range c.nodes[:2] {
+						_ = n.Group(gapShard).Snapshot() // it may just have taken one
 					}
-					return struct{}{}, nil
-				})
-				return
-			}
-			if got := deposit("last"); got != int64(3+tc.missed) {
-				t.Errorf("the balance is %d", got)
-			}
-			c.verify(t)
+				}
+				for _, i := range tc.nodes {
+					c.start(i)
+					if kept, _ := filepath.Glob(filepath.Join(c.configs[i].Data, "cut-*")); (len(kept) == 0) != tc.stops {
+						t.Errorf("node %d keeps %v", i, kept)
+					}
+				}
+				if tc.stops {
+					eventually(t, "the node stops and says what to do", func(context.Context) (struct{}, error) {
+						if said := fmt.Sprint(c.nodes[2].Err()); !strings.Contains(said, "do not upgrade any other node") {
+							return struct{}{}, errors.New(said)
+						}
+						return struct{}{}, nil
+					})
+					return
+				}
+				if got := deposit("last"); got != int64(3+tc.missed) {
+					t.Errorf("the balance is %d", got)
+				}
+				c.verify(t)
+			})
 		})
 	}
 }

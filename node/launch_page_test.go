@@ -18,9 +18,9 @@ func (c launchCluster) testRulesAndHistory(t *testing.T) {
 	launch := realLaunch("reader", "comet-spins")
 	launch.LobbyUrl, launch.CashierUrl = longURL(1024), longURL(512)
 	p := c.enter(t, c.operator, launch)
-	access := retried(t, c.launches(launchEdge, p.token).Renew, &edgereelv1.RenewRequest{}).GetAccess()
+	access := returns(t, "", c.launches(launchEdge, p.token).Renew, &edgereelv1.RenewRequest{}).GetAccess()
 	lobby := edgereelv1connect.NewLobbyServiceClient(c.client(launchEdge, p.token))
-	rules := retried(t, lobby.GetRules, &edgereelv1.GetRulesRequest{Digest: access.GetModuleDigest(), Language: "id-ID"})
+	rules := returns(t, "", lobby.GetRules, &edgereelv1.GetRulesRequest{Digest: access.GetModuleDigest(), Language: "id-ID"})
 	if access.GetCashierUrl() != launch.GetCashierUrl() || !strings.Contains(rules.GetRulesJson(), "Cara menang") {
 		t.Errorf("the cashier is %q, and the rules are %s", access.GetCashierUrl(), rules)
 	}
@@ -35,12 +35,12 @@ func (c launchCluster) testRulesAndHistory(t *testing.T) {
 		if !last.GetRoundOpen() {
 			req.Mode, req.StakeMinor = "buy", 10
 		}
-		last = retried(t, plays.Play, req)
+		last = returns(t, "", plays.Play, req)
 		wins[last.GetRound()] = last.GetRoundWinMinor()
 	}
 	ask := &edgereelv1.ListPlayerRoundsRequest{Wallet: p.wallet, Game: "comet-spins"}
 	for more := true; more; more = ask.GetCursor() != "" {
-		page := retried(t, lobby.ListPlayerRounds, ask)
+		page := returns(t, "", lobby.ListPlayerRounds, ask)
 		for _, round := range page.GetRounds() {
 			if win, played := wins[round.GetRound()]; !played || round.GetPaidMinor() != win || round.GetCostMinor() != 750 {
 				t.Errorf("got %s, want it once with a win of %d", round, win)

@@ -17,13 +17,13 @@ func (c launchCluster) testProofs(t *testing.T) {
 	c.newPlayer(t, "prover", "us-east", 10_000)
 	p := c.enter(t, c.operator, realLaunch("prover", launchGame))
 	plays := c.plays(launchEdge, p)
-	retried(t, plays.GetWallet, &edgereelv1.GetWalletRequest{Wallet: p.wallet, CommitNext: true})
+	returns(t, "", plays.GetWallet, &edgereelv1.GetWalletRequest{Wallet: p.wallet, CommitNext: true})
 	session := c.openSession(t, p, launchGame, "k")
-	round := retried(t, plays.Play, &edgereelv1.PlayRequest{Wallet: p.wallet, Session: session, Step: 1, Mode: "base", StakeMinor: 20}).GetRound()
-	closed := retried(t, plays.CloseSession, &edgereelv1.CloseSessionRequest{Wallet: p.wallet, Session: session})
+	round := returns(t, "", plays.Play, &edgereelv1.PlayRequest{Wallet: p.wallet, Session: session, Step: 1, Mode: "base", StakeMinor: 20}).GetRound()
+	closed := returns(t, "", plays.CloseSession, &edgereelv1.CloseSessionRequest{Wallet: p.wallet, Session: session})
 
 	ask := &edgereelv1.ProveRoundRequest{Wallet: p.wallet, Round: round}
-	proof := retried(t, edgereelv1connect.NewLobbyServiceClient(c.client(launchEdge, p.token)).ProveRound, ask).GetProofJson()
+	proof := returns(t, "", edgereelv1connect.NewLobbyServiceClient(c.client(launchEdge, p.token)).ProveRound, ask).GetProofJson()
 	stranger := edgereelv1connect.NewLobbyServiceClient(c.client(launchEdge, other.token))
 	returns(t, "wrong_wallet", stranger.ProveRound, ask)
 	returns(t, "wrong_wallet", stranger.ProveRound, &edgereelv1.ProveRoundRequest{Wallet: other.wallet, Round: round})
@@ -34,11 +34,11 @@ func (c launchCluster) testProofs(t *testing.T) {
 		return edgereelv1connect.NewAuditServiceClient(c.client(launchEdge, text))
 	}
 	export := &edgereelv1.ExportRoundRequest{Round: round, WithProof: true}
-	own, foreign := retried(t, auditorOf("acme").ExportRound, export), retried(t, auditorOf("rival").ExportRound, export)
+	own, foreign := returns(t, "", auditorOf("acme").ExportRound, export), retried(t, auditorOf("rival").ExportRound, export)
 	if own.GetProofJson() == "" || len(foreign.GetEntries()) > 0 || foreign.GetProofJson() != "" {
 		t.Errorf("the brand's auditor got %v, and another brand's %v", own, foreign)
 	}
-	keys := retried(t, auditorOf("rival").GetCheckpoint, &edgereelv1.GetCheckpointRequest{Shard: own.GetShard()}).GetKeys()
+	keys := returns(t, "", auditorOf("rival").GetCheckpoint, &edgereelv1.GetCheckpointRequest{Shard: own.GetShard()}).GetKeys()
 	proved, err := verify.CheckProof([]byte(proof), keys)
 	must(t, err)
 	if r := proved.Round; r.Seed != closed.GetSeed() || r.SeedFirst() != nil || !strings.HasPrefix(proved.Origin, cluster1+"/") {

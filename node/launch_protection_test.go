@@ -12,8 +12,8 @@ import (
 func (c launchCluster) enterIn(t *testing.T, name, currency, home string) player {
 	t.Helper()
 	office := edgereelv1connect.NewOperatorServiceClient(c.client(launchEdge, c.operator))
-	id := retried(t, office.OpenWallet, &edgereelv1.OpenWalletRequest{Player: name, Currency: currency, HomeRegion: home}).GetWallet().GetWallet()
-	retried(t, office.Deposit, &edgereelv1.DepositRequest{Wallet: id, TransactionId: "d", AmountMinor: 100_000, Currency: currency})
+	id := returns(t, "", office.OpenWallet, &edgereelv1.OpenWalletRequest{Player: name, Currency: currency, HomeRegion: home}).GetWallet().GetWallet()
+	returns(t, "", office.Deposit, &edgereelv1.DepositRequest{Wallet: id, TransactionId: "d", AmountMinor: 100_000, Currency: currency})
 	return c.enter(t, c.operator, &edgereelv1.LaunchRequest{Player: name, Currency: currency, Game: launchGame, Mode: "real"})
 }
 
@@ -25,8 +25,8 @@ func (c launchCluster) testLimitsFollowThePlayer(t *testing.T) {
 		return &edgereelv1.PlayRequest{Wallet: p.wallet, Session: c.openSessionAt(t, launchEdge, p, launchGame, "k"), Step: 1, Mode: "base", StakeMinor: 100}
 	}
 	firstSpin(pounds) // this game stays open
-	played := retried(t, c.plays(launchEdge, euros).Play, firstSpin(euros))
-	limit := retried(t, protection.SetLimits, &edgereelv1.SetLimitsRequest{
+	played := returns(t, "", c.plays(launchEdge, euros).Play, firstSpin(euros))
+	limit := returns(t, "", protection.SetLimits, &edgereelv1.SetLimitsRequest{
 		Wallet: euros.wallet, Key: "loss", Currency: "EUR", MonthlyLossMinor: new(int64(50)), RealityCheckIntervalMs: new(int64(600_000)),
 	}).GetWallet().GetLimits()[0]
 	sydney, err := time.LoadLocation("Australia/Sydney")
@@ -36,14 +36,14 @@ func (c launchCluster) testLimitsFollowThePlayer(t *testing.T) {
 	}
 	dollars := c.enterIn(t, "olga", "USD", "ap-south")
 	for _, p := range []player{pounds, dollars} {
-		seen := retried(t, c.plays(0, p).GetWallet, &edgereelv1.GetWalletRequest{Wallet: p.wallet}).GetWallet()
+		seen := returns(t, "", c.plays(0, p).GetWallet, &edgereelv1.GetWalletRequest{Wallet: p.wallet}).GetWallet()
 		if l := seen.GetLimits(); len(l) != 2 || l[0].GetLimitedIn() != "EUR" || l[1].GetValue() != 600_000 || seen.GetRealityCheck() == nil {
 			t.Errorf("the other wallet is {%v}", seen)
 		}
 		returns(t, "loss_limit", c.plays(launchEdge, p).Play, firstSpin(p))
 	}
-	retried(t, protection.SetLimits, &edgereelv1.SetLimitsRequest{Wallet: pounds.wallet, Key: "loss", Currency: "GBP", DailyLossMinor: new(int64(5000))})
-	retried(t, protection.SetLimits, &edgereelv1.SetLimitsRequest{Wallet: dollars.wallet, Key: "time", SessionTimeMs: new(int64(1))})
+	returns(t, "", protection.SetLimits, &edgereelv1.SetLimitsRequest{Wallet: pounds.wallet, Key: "loss", Currency: "GBP", DailyLossMinor: new(int64(5000))})
+	returns(t, "", protection.SetLimits, &edgereelv1.SetLimitsRequest{Wallet: dollars.wallet, Key: "time", SessionTimeMs: new(int64(1))})
 	returns(t, "time_limit", c.plays(launchEdge, pounds).Play, firstSpin(pounds))
 }
 
@@ -54,7 +54,7 @@ func (c launchCluster) testSignOut(t *testing.T) {
 	_, unused := c.launch(t, c.operator, realLaunch("sam", launchGame))
 	demo := c.enter(t, c.operator, &edgereelv1.LaunchRequest{Player: "sam", Currency: "EUR", Game: launchGame, Mode: "demo"})
 	signOut := &edgereelv1.SignOutRequest{Player: "sam", Key: "logout"}
-	if res := retried(t, protection.SignOut, signOut); len(res.GetWallets()) != 2 {
+	if res := returns(t, "", protection.SignOut, signOut); len(res.GetWallets()) != 2 {
 		t.Errorf("signed out of {%v}", res)
 	}
 	for _, p := range []player{euros, dollars, demo} {
@@ -63,15 +63,15 @@ func (c launchCluster) testSignOut(t *testing.T) {
 	returns(t, "token_revoked", c.launches(launchEdge, unused).Redeem, newRedeem())
 	returns(t, "token_revoked", c.plays(launchEdge, euros).Play, spin)
 	again := c.enter(t, c.operator, realLaunch("sam", launchGame))
-	retried(t, protection.SignOut, signOut) // a delayed retry
-	retried(t, c.plays(launchEdge, again).Play, spin)
+	returns(t, "", protection.SignOut, signOut) // a delayed retry
+	returns(t, "", c.plays(launchEdge, again).Play, spin)
 	returns(t, "invalid", protection.SignOut, &edgereelv1.SignOutRequest{Player: "sam"})
 }
 
 func (c launchCluster) testBlockedDemo(t *testing.T) {
 	demo := &edgereelv1.LaunchRequest{Player: "without a wallet", Currency: "EUR", Game: launchGame, Mode: "demo"}
 	c.enter(t, c.operator, demo)
-	retried(t, edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator)).BlockPlayer,
+	returns(t, "", edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator)).BlockPlayer,
 		&edgereelv1.BlockPlayerRequest{Player: demo.GetPlayer(), Key: "b", Person: "ann", Reason: "register", SelfExclusion: true})
 	for _, node := range []int{0, 2, launchEdge} { // testDemoAllowance needs the allowance of node 1
 		returns(t, "player_blocked", c.launches(node, c.operator).Launch, demo)

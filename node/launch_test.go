@@ -18,6 +18,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/transport/play"
@@ -34,35 +35,37 @@ type launchCluster struct{ *cluster }
 func TestLaunch(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	serveBrowsers := func(cfg *config.Config) {
-		dir, address := t.TempDir(), freeAddrs(t, 1)[0]
-		cfg.Browser = config.Browser{Address: address, Cert: filepath.Join(dir, "cert"), Key: filepath.Join(dir, "key"), GamesURL: "https://*.games.example"}
-		cfg.Limits.RatePerSecond, cfg.Limits.Burst = 1e6, 1e6
-		for i := range cfg.Peers {
-			if cfg.Peers[i].Node == cfg.Node {
-				cfg.Peers[i].Browser = "https://" + address
+	loopback.Simulate(t, func(t *testing.T) {
+		serveBrowsers := func(cfg *config.Config) {
+			dir, address := t.TempDir(), freeAddrs(t, 1)[0]
+			cfg.Browser = config.Browser{Address: address, Cert: filepath.Join(dir, "cert"), Key: filepath.Join(dir, "key"), GamesURL: "https://*.games.example"}
+			cfg.Limits.RatePerSecond, cfg.Limits.Burst = 1e6, 1e6
+			for i := range cfg.Peers {
+				if cfg.Peers[i].Node == cfg.Node {
+					cfg.Peers[i].Browser = "https://" + address
+				}
 			}
+			showToBrowsers(t, cfg)
 		}
-		showToBrowsers(t, cfg)
-	}
-	c := launchCluster{newClusterWith(t, serveBrowsers)}
-	c.startEdge(t, "edge", serveBrowsers)
-	c.newPlayer(t, "lena", "us-east", 10_000)
-	c.setBrand(t, &edgereelv1.SetBrandRequest{FrameOrigins: []string{"https://casino.example"}})
-	t.Run("refusals", c.testRefusals)
-	t.Run("single use", c.testSingleUse)
-	t.Run("bound to the game", c.testBinding)
-	t.Run("rules and history", c.testRulesAndHistory)
-	t.Run("proofs", c.testProofs)
-	t.Run("lifetimes", c.testLifetimes)
-	t.Run("revocation", c.testRevocation)
-	t.Run("limits follow the player", c.testLimitsFollowThePlayer)
-	t.Run("sign-out", c.testSignOut)
-	t.Run("blocked demo", c.testBlockedDemo)
-	t.Run("front ends", c.testFrontEnds)
-	t.Run("demo allowance", c.testDemoAllowance)
-	t.Run("catalogue", c.testCatalogue)
-	t.Run("demo and failover", c.testDemoAndFailover)
+		c := launchCluster{newClusterWith(t, serveBrowsers)}
+		c.startEdge(t, "edge", serveBrowsers)
+		c.newPlayer(t, "lena", "us-east", 10_000)
+		c.setBrand(t, &edgereelv1.SetBrandRequest{FrameOrigins: []string{"https://casino.example"}})
+		loopback.Step(t, "refusals", c.testRefusals)
+		loopback.Step(t, "single use", c.testSingleUse)
+		loopback.Step(t, "bound to the game", c.testBinding)
+		loopback.Step(t, "rules and history", c.testRulesAndHistory)
+		loopback.Step(t, "proofs", c.testProofs)
+		loopback.Step(t, "lifetimes", c.testLifetimes)
+		loopback.Step(t, "revocation", c.testRevocation)
+		loopback.Step(t, "limits follow the player", c.testLimitsFollowThePlayer)
+		loopback.Step(t, "sign-out", c.testSignOut)
+		loopback.Step(t, "blocked demo", c.testBlockedDemo)
+		loopback.Step(t, "front ends", c.testFrontEnds)
+		loopback.Step(t, "demo allowance", c.testDemoAllowance)
+		loopback.Step(t, "catalogue", c.testCatalogue)
+		loopback.Step(t, "demo and failover", c.testDemoAndFailover)
+	})
 }
 
 func (c launchCluster) setBrand(t *testing.T, req *edgereelv1.SetBrandRequest) {
@@ -259,8 +262,7 @@ func (c launchCluster) testDemoAllowance(t *testing.T) {
 		returns(t, "", lobby.Launch, demo)
 	}
 	returns(t, "rate_limited", lobby.Launch, demo)
-	// A real launch commits, so it can meet an election. The allowance does not refill during the retries.
-	retried(t, lobby.Launch, realLaunch("lena", launchGame))
+	returns(t, "", lobby.Launch, realLaunch("lena", launchGame))
 }
 
 func (c launchCluster) testDemoAndFailover(t *testing.T) {

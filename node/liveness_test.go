@@ -15,9 +15,9 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
+// This test runs in real time, because a goroutine that waits for a mutex stops the virtual clock.
 func TestLiveness_FailsWhileTheApplyLoopIsStalled(t *testing.T) {
 	tier.CI(t)
-	t.Parallel()
 	c := newCluster(t)
 	c.newPlayer(t, "ann", regions()[0], 100)
 	const shard, follower = 1, 2

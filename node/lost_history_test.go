@@ -11,6 +11,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
@@ -114,61 +115,63 @@ func isFirstSegment(ranges []*edgereelv1.SequenceRange) bool {
 func TestLostHistory_CostsOnlyItsRecords(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	archive := t.TempDir()
-	h := newHistoryRun(t, func(cfg *config.Config) { cfg.Storage.Archive = config.Archive{Folder: archive, AfterHours: 1e-4} })
-	for i := range h.nodes {
-		h.await(i, "archives", func(*edgereelv1.ShardStatus) bool {
-			local, _ := filepath.Glob(filepath.Join(h.journalDir(i), "*.seg"))
-			return len(local) <= 1
+	loopback.Simulate(t, func(t *testing.T) {
+		archive := t.TempDir()
+		h := newHistoryRun(t, func(cfg *config.Config) { cfg.Storage.Archive = config.Archive{Folder: archive, AfterHours: 1e-4} })
+		for i := range h.nodes {
+			h.await(i, "archives", func(*edgereelv1.ShardStatus) bool {
+				local, _ := filepath.Glob(filepath.Join(h.journalDir(i), "*.seg"))
+				return len(local) <= 1
+			})
+		}
+		h.awaitError("not_applied: not_lost", "intact copy", h.writeOff(1, 32, "by mistake"))
+		must(t, h.nodes[2].Close())
+		files, err := filepath.Glob(filepath.Join(archive, "00000002", "*", "*.seg"))
+		must(t, err)
+		intact, err := os.ReadFile(files[0])
+		must(t, err)
+		rewrite(t, files[0], func(b []byte) []byte { clear(b[200:]); return b })
+		h.awaitError("unknown: unresolved", "sequence", h.retryFirst)
+		h.awaitError("not_applied: not_lost", "could not be asked", h.writeOff(1, 32, "too early"))
+		for range 2 { // compacts the logs, so that node 2 needs a snapshot
+			h.depositMore(35)
+			_, _ = h.nodes[0].Group(2).Snapshot(), h.nodes[1].Group(2).Snapshot()
+		}
+		h.start(2)
+		h.await(2, "catches up and reports the loss", func(s *edgereelv1.ShardStatus) bool {
+			return isFirstSegment(s.GetLost()) && isFirstSegment(s.GetMissing())
 		})
-	}
-	h.awaitError("not_applied: not_lost", "intact copy", h.writeOff(1, 32, "by mistake"))
-	must(t, h.nodes[2].Close())
-	files, err := filepath.Glob(filepath.Join(archive, "00000002", "*", "*.seg"))
-	must(t, err)
-	intact, err := os.ReadFile(files[0])
-	must(t, err)
-	rewrite(t, files[0], func(b []byte) []byte { clear(b[200:]); return b })
-	h.awaitError("unknown: unresolved", "sequence", h.retryFirst)
-	h.awaitError("not_applied: not_lost", "could not be asked", h.writeOff(1, 32, "too early"))
-	for range 2 { // compacts the logs, so that node 2 needs a snapshot
-		h.depositMore(35)
-		_, _ = h.nodes[0].Group(2).Snapshot(), h.nodes[1].Group(2).Snapshot()
-	}
-	h.start(2)
-	h.await(2, "catches up and reports the loss", func(s *edgereelv1.ShardStatus) bool {
-		return isFirstSegment(s.GetLost()) && isFirstSegment(s.GetMissing())
+		if lost := h.sumAll(t, "journal_lost_operations"); lost < 32 {
+			t.Errorf("the metric counts %v lost operations", lost)
+		}
+
+		h.awaitError("not_applied: invalid", "reason", h.writeOff(1, 32, " "))
+		h.awaitError("not_applied: not_lost", "whole segments", h.writeOff(2, 32, "misaligned"))
+		h.awaitError("not_applied: not_lost", "33 to 64", h.writeOff(1, 64, "too much"))
+		for range 2 {
+			eventually(t, "write off", func(ctx context.Context) (any, error) { return nil, h.writeOff(1, 32, "bad sector")(ctx) })
+		}
+		h.restartWithoutJournal(2)
+		h.checkWrittenOff(t)
+		h.awaitFeed(2, &edgereelv1.Cursor{Shard: 2}, map[string]int{"gap 1-32": 1})
+		cursor := h.awaitFeed(0, &edgereelv1.Cursor{Shard: 2}, map[string]int{"gap 1-32": 1})
+
+		for _, n := range h.nodes {
+			must(t, n.Close())
+		}
+		_, _, err = node.Recover(h.configs[0], "test-2", 32)
+		must(t, err)
+		h.become("test-2")
+		h.start(0)
+		h.depositMore(1)
+		h.awaitError("unknown: written_off", "1 to 32", h.retryFirst)
+		h.awaitFeed(0, cursor, map[string]int{"new_epoch": 1, "rewind": 0})
+		must(t, os.WriteFile(filepath.Join(h.journalDir(0), fmt.Sprintf("%020d.seg", 1)), intact, 0o600))
+		must(t, h.nodes[0].Close())
+		h.start(0)
+		eventually(t, "a copy that turns up is used", func(ctx context.Context) (any, error) { return nil, h.retryFirst(ctx) })
+		h.depositMore(1)
 	})
-	if lost := h.sumAll(t, "journal_lost_operations"); lost < 32 {
-		t.Errorf("the metric counts %v lost operations", lost)
-	}
-
-	h.awaitError("not_applied: invalid", "reason", h.writeOff(1, 32, " "))
-	h.awaitError("not_applied: not_lost", "whole segments", h.writeOff(2, 32, "misaligned"))
-	h.awaitError("not_applied: not_lost", "33 to 64", h.writeOff(1, 64, "too much"))
-	for range 2 {
-		eventually(t, "write off", func(ctx context.Context) (any, error) { return nil, h.writeOff(1, 32, "bad sector")(ctx) })
-	}
-	h.restartWithoutJournal(2)
-	h.checkWrittenOff(t)
-	h.awaitFeed(2, &edgereelv1.Cursor{Shard: 2}, map[string]int{"gap 1-32": 1})
-	cursor := h.awaitFeed(0, &edgereelv1.Cursor{Shard: 2}, map[string]int{"gap 1-32": 1})
-
-	for _, n := range h.nodes {
-		must(t, n.Close())
-	}
-	_, _, err = node.Recover(h.configs[0], "test-2", 32)
-	must(t, err)
-	h.become("test-2")
-	h.start(0)
-	h.depositMore(1)
-	h.awaitError("unknown: written_off", "1 to 32", h.retryFirst)
-	h.awaitFeed(0, cursor, map[string]int{"new_epoch": 1, "rewind": 0})
-	must(t, os.WriteFile(filepath.Join(h.journalDir(0), fmt.Sprintf("%020d.seg", 1)), intact, 0o600))
-	must(t, h.nodes[0].Close())
-	h.start(0)
-	eventually(t, "a copy that turns up is used", func(ctx context.Context) (any, error) { return nil, h.retryFirst(ctx) })
-	h.depositMore(1)
 }
 
 func (h *historyRun) checkWrittenOff(t *testing.T) {
@@ -205,27 +208,29 @@ func (h *historyRun) checkWrittenOff(t *testing.T) {
 func TestLostHistory_LastCopyIsNotRemoved(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	h := newHistoryRun(t, func(*config.Config) {})
-	for i := range 2 {
-		h.free[i].Store(1500)
-		h.restartWithoutJournal(i)
-	}
-	admin, leaving := edgereelv1connect.NewClusterServiceClient(h.client(0, h.operator)), h.configs[2].Node
-	eventually(t, "drain", func(ctx context.Context) (any, error) {
-		return admin.Drain(ctx, &edgereelv1.DrainRequest{Node: leaving})
+	loopback.Simulate(t, func(t *testing.T) {
+		h := newHistoryRun(t, func(*config.Config) {})
+		for i := range 2 {
+			h.free[i].Store(1500)
+			h.restartWithoutJournal(i)
+		}
+		admin, leaving := edgereelv1connect.NewClusterServiceClient(h.client(0, h.operator)), h.configs[2].Node
+		eventually(t, "drain", func(ctx context.Context) (any, error) {
+			return admin.Drain(ctx, &edgereelv1.DrainRequest{Node: leaving})
+		})
+		h.depositMore(1)
+		h.awaitError("unknown: unresolved", "sequences 1 to 64", h.retryFirst)
+		remove := func(ctx context.Context) error {
+			_, err := admin.RemoveVoter(ctx, &edgereelv1.RemoveVoterRequest{Shard: 2, Node: leaving})
+			return err
+		}
+		h.awaitError("not_applied_retryable: last_copy", "1 to 64", remove)
+		h.awaitError("not_applied: not_lost", "intact copy", h.writeOff(1, 32, "by mistake"))
+		h.free[0].Store(50_000)
+		h.free[1].Store(50_000)
+		eventually(t, "remove the voter", func(ctx context.Context) (any, error) { return nil, remove(ctx) })
+		must(t, h.nodes[2].Close())
+		eventually(t, "retry", func(ctx context.Context) (any, error) { return nil, h.retryFirst(ctx) })
+		h.depositMore(1)
 	})
-	h.depositMore(1)
-	h.awaitError("unknown: unresolved", "sequences 1 to 64", h.retryFirst)
-	remove := func(ctx context.Context) error {
-		_, err := admin.RemoveVoter(ctx, &edgereelv1.RemoveVoterRequest{Shard: 2, Node: leaving})
-		return err
-	}
-	h.awaitError("not_applied_retryable: last_copy", "1 to 64", remove)
-	h.awaitError("not_applied: not_lost", "intact copy", h.writeOff(1, 32, "by mistake"))
-	h.free[0].Store(50_000)
-	h.free[1].Store(50_000)
-	eventually(t, "remove the voter", func(ctx context.Context) (any, error) { return nil, remove(ctx) })
-	must(t, h.nodes[2].Close())
-	eventually(t, "retry", func(ctx context.Context) (any, error) { return nil, h.retryFirst(ctx) })
-	h.depositMore(1)
 }

@@ -15,6 +15,8 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/cluster/sockets"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
@@ -40,7 +42,7 @@ func (c *cluster) become(id string) {
 	creds, err := transport.LoadCredentials(transport.LoadConfig{Dir: files})
 	must(c.t, err)
 	must(c.t, c.http.Close()) // the new one is closed in its place
-	c.http, err = transport.NewHTTPClient(transport.HTTPConfig{Roots: creds.Roots(), QUICWait: 5 * time.Second})
+	c.http, err = sockets.NewHTTPClient(loopback.Context(c.t), transport.HTTPConfig{Roots: creds.Roots()})
 	must(c.t, err)
 }
 
@@ -50,7 +52,9 @@ func TestRecover(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
 	for _, damaged := range []bool{false, true} {
-		t.Run(fmt.Sprint("old history damaged ", damaged), func(t *testing.T) { recoverLast(t, damaged) })
+		t.Run(fmt.Sprint("old history damaged ", damaged), func(t *testing.T) {
+			loopback.Simulate(t, func(t *testing.T) { recoverLast(t, damaged) })
+		})
 	}
 }
 
@@ -171,64 +175,68 @@ func recoverLast(t *testing.T, damaged bool) {
 // A replica that got its state as a snapshot has an empty log until the next entry
 // comes. It is what the cluster is recovered from if the others are lost then.
 func TestRemains_SnapshotWithoutLog(t *testing.T) {
-	l := newLoner(t)
-	store, err := storage.Open(storage.Config{Dir: l.cfg.Data, Cluster: l.cfg.Cluster, Node: l.cfg.Node})
-	must(t, err)
-	log := storage.Synchronous(store.Group(1))
-	first, err := log.FirstIndex()
-	must(t, err)
-	last, err := log.LastIndex()
-	must(t, err)
-	var entry raft.Log
-	must(t, log.GetLog(last, &entry))
-	snaps, err := storage.OpenSnapshots(storage.SnapshotConfig{Dir: store.SnapshotDir(1)})
-	must(t, err)
-	voters := raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(l.cfg.Node), Address: raft.ServerAddress(l.cfg.Node)}}}
-	sink, err := snaps.Create(1, last, entry.Term, voters, 1, nil)
-	must(t, err)
-	_, err = sink.Write([]byte("the state of all wallets"))
-	must(t, err)
-	must(t, sink.Close())
-	must(t, log.DeleteRange(first, last))
-	must(t, store.Close())
+	loopback.Simulate(t, func(t *testing.T) {
+		l := newLoner(t)
+		store, err := storage.Open(storage.Config{Dir: l.cfg.Data, Cluster: l.cfg.Cluster, Node: l.cfg.Node})
+		must(t, err)
+		log := storage.Synchronous(store.Group(1))
+		first, err := log.FirstIndex()
+		must(t, err)
+		last, err := log.LastIndex()
+		must(t, err)
+		var entry raft.Log
+		must(t, log.GetLog(last, &entry))
+		snaps, err := storage.OpenSnapshots(storage.SnapshotConfig{Dir: store.SnapshotDir(1)})
+		must(t, err)
+		voters := raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(l.cfg.Node), Address: raft.ServerAddress(l.cfg.Node)}}}
+		sink, err := snaps.Create(1, last, entry.Term, voters, 1, nil)
+		must(t, err)
+		_, err = sink.Write([]byte("the state of all wallets"))
+		must(t, err)
+		must(t, sink.Close())
+		must(t, log.DeleteRange(first, last))
+		must(t, store.Close())
 
-	remains, err := node.Remains(l.cfg, 0)
-	must(t, err)
-	if len(remains) != 2 || remains[0].Shard != 1 || remains[0].LastIndex != last || remains[0].LastTerm != entry.Term || !slices.Equal(remains[0].Voters, []string{l.cfg.Node}) {
-		t.Errorf("remains %+v, the snapshot is of entry %d", remains, last)
-	}
+		remains, err := node.Remains(l.cfg, 0)
+		must(t, err)
+		if len(remains) != 2 || remains[0].Shard != 1 || remains[0].LastIndex != last || remains[0].LastTerm != entry.Term || !slices.Equal(remains[0].Voters, []string{l.cfg.Node}) {
+			t.Errorf("remains %+v, the snapshot is of entry %d", remains, last)
+		}
 
-	// With the snapshot gone, too, only the journal tells that there was a shard.
-	must(t, os.RemoveAll(filepath.Join(l.cfg.Data, "snapshots", "00000001")))
-	for _, cluster := range []string{"", "test-2"} {
-		if cluster == "" {
-			_, err = node.Remains(l.cfg, 0)
-		} else {
-			_, _, err = node.Recover(l.cfg, cluster, 0)
+		// With the snapshot gone, too, only the journal tells that there was a shard.
+		must(t, os.RemoveAll(filepath.Join(l.cfg.Data, "snapshots", "00000001")))
+		for _, cluster := range []string{"", "test-2"} {
+			if cluster == "" {
+				_, err = node.Remains(l.cfg, 0)
+			} else {
+				_, _, err = node.Recover(l.cfg, cluster, 0)
+			}
+			if err == nil || !strings.Contains(err.Error(), "shard 1") {
+				t.Errorf("a shard without its state is passed over: %v", err)
+			}
 		}
-		if err == nil || !strings.Contains(err.Error(), "shard 1") {
-			t.Errorf("a shard without its state is passed over: %v", err)
-		}
-	}
+	})
 }
 
 // A shard of which the folder has nothing is never left out in silence.
 func TestRecover_ShardIsNotHere(t *testing.T) {
-	l := newLoner(t)
-	l.cfg.Shards = append(l.cfg.Shards, config.Shard{ID: 2, Home: l.cfg.Region, Voters: []string{l.cfg.Node}})
-	remains, err := node.Remains(l.cfg, 0)
-	must(t, err)
-	if len(remains) != 3 || remains[1].Shard != 2 || remains[1].LastIndex != 0 {
-		t.Errorf("remains %+v", remains)
-	}
-	if _, _, err := node.Recover(l.cfg, "test-2", 0); err == nil || !strings.Contains(err.Error(), "no data for shard 2") {
-		t.Errorf("recovered without shard 2: %v", err)
-	}
-	// Where the person says so, the others are taken over.
-	l.cfg.Shards = l.cfg.Shards[:1]
-	taken, _, err := node.Recover(l.cfg, "test-2", 0)
-	must(t, err)
-	if len(taken) != 2 {
-		t.Errorf("taken %+v", taken)
-	}
+	loopback.Simulate(t, func(t *testing.T) {
+		l := newLoner(t)
+		l.cfg.Shards = append(l.cfg.Shards, config.Shard{ID: 2, Home: l.cfg.Region, Voters: []string{l.cfg.Node}})
+		remains, err := node.Remains(l.cfg, 0)
+		must(t, err)
+		if len(remains) != 3 || remains[1].Shard != 2 || remains[1].LastIndex != 0 {
+			t.Errorf("remains %+v", remains)
+		}
+		if _, _, err := node.Recover(l.cfg, "test-2", 0); err == nil || !strings.Contains(err.Error(), "no data for shard 2") {
+			t.Errorf("recovered without shard 2: %v", err)
+		}
+		// Where the person says so, the others are taken over.
+		l.cfg.Shards = l.cfg.Shards[:1]
+		taken, _, err := node.Recover(l.cfg, "test-2", 0)
+		must(t, err)
+		if len(taken) != 2 {
+			t.Errorf("taken %+v", taken)
+		}
+	})
 }

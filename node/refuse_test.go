@@ -16,6 +16,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/openapitest"
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/seeds"
@@ -321,7 +322,7 @@ func (c *cluster) testRefusals(t *testing.T) {
 			case r.token != "":
 				authorization = r.token
 			}
-			t.Run(name, func(t *testing.T) {
+			loopback.Step(t, name, func(t *testing.T) {
 				h3 := c.post(t, c.http, 0, r.procedure, authorization, r.body)
 				h2 := c.post(t, c.tcp.Transport, 2, r.procedure, authorization, r.body)
 				if h3.proto != "HTTP/3.0" || h2.proto != "HTTP/2.0" {
@@ -335,7 +336,7 @@ func (c *cluster) testRefusals(t *testing.T) {
 			})
 		}
 	}
-	t.Run("what left the window is looked up", func(t *testing.T) {
+	loopback.Step(t, "what left the window is looked up", func(t *testing.T) {
 		for _, at := range []int{0, 2} {
 			found, err := c.plays(at, b.player).LookUpStep(t.Context(), &edgereelv1.LookUpStepRequest{Wallet: b.wallet, Session: b.lines, Step: 1})
 			must(t, err)
@@ -346,13 +347,13 @@ func (c *cluster) testRefusals(t *testing.T) {
 			}
 		}
 	})
-	t.Run("body above the node's own limit", func(t *testing.T) {
+	loopback.Step(t, "body above the node's own limit", func(t *testing.T) {
 		body := `{"mode":"` + strings.Repeat("x", 4096) + `"}`
 		for _, over := range []http.RoundTripper{c.http, c.tcp.Transport} {
 			c.post(t, over, 1, "PlayerService/Play", "Bearer "+b.token, body).check(t, 413, "not_applied", "request_too_large")
 		}
 	})
-	t.Run("errors of GET and other content", func(t *testing.T) { c.testNotRPC(t) })
+	loopback.Step(t, "errors of GET and other content", c.testNotRPC)
 }
 
 // sameAnswer compares all of two answers but who gave them.

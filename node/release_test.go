@@ -20,6 +20,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/registry"
@@ -95,85 +96,87 @@ func TestReleases(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts three nodes")
 	}
-	c := newCluster(t)
-	for i := range c.nodes {
-		eventually(t, "the registry is founded", func(context.Context) (bool, error) {
-			if c.nodes[i].Registry().State().Game(releaseGame) == nil {
-				return false, fmt.Errorf("node %d does not know the game", i)
-			}
-			return true, nil
-		})
-	}
-	first := c.nodes[0].Registry().State().Releases(releaseGame)[0]
-
-	// A round of several steps is left open on the first version.
-	p := c.newPlayer(t, "vera", "eu-west", 10_000_000)
-	session := c.openSession(t, p, releaseGame, "k1")
-	open := c.leaveOpen(t, p, session)
-
-	// Somebody pushes the next version to node 1.
-	wasm, digest := rebuilt(t, releaseGame, "second")
-	must(t, c.nodes[0].Blobs().Put(digest, int64(len(wasm)), bytes.NewReader(wasm)))
-	for i := 1; i < 3; i++ {
-		if c.nodes[i].Blobs().Has(digest) {
-			t.Fatalf("node %d has the module already", i)
+	loopback.Simulate(t, func(t *testing.T) {
+		c := newCluster(t)
+		for i := range c.nodes {
+			eventually(t, "the registry is founded", func(context.Context) (bool, error) {
+				if c.nodes[i].Registry().State().Game(releaseGame) == nil {
+					return false, fmt.Errorf("node %d does not know the game", i)
+				}
+				return true, nil
+			})
 		}
-	}
-	c.push(t, first, digest, wasm)
-	_, err := c.studio(t, 1).MoveRelease(t.Context(), &edgereelv1.MoveReleaseRequest{Game: releaseGame, Version: nextVersion, To: "approved", Person: "ann"})
-	if d := api.DetailOf(err); d.GetCode() != string(registry.CodeSamePerson) || connect.CodeOf(err) != connect.CodeFailedPrecondition {
-		t.Errorf("the pusher approved: %v", err)
-	}
-	c.move(t, 1, "approved")
-	for i, n := range c.nodes {
-		eventually(t, "a node fetches and loads the module", func(context.Context) (bool, error) {
-			if n.Releases().Game(digest) == nil {
-				return false, fmt.Errorf("%s: %+v", c.configs[i].Node, n.Releases().Status())
+		first := c.nodes[0].Registry().State().Releases(releaseGame)[0]
+
+		// A round of several steps is left open on the first version.
+		p := c.newPlayer(t, "vera", "eu-west", 10_000_000)
+		session := c.openSession(t, p, releaseGame, "k1")
+		open := c.leaveOpen(t, p, session)
+
+		// Somebody pushes the next version to node 1.
+		wasm, digest := rebuilt(t, releaseGame, "second")
+		must(t, c.nodes[0].Blobs().Put(digest, int64(len(wasm)), bytes.NewReader(wasm)))
+		for i := 1; i < 3; i++ {
+			if c.nodes[i].Blobs().Has(digest) {
+				t.Fatalf("node %d has the module already", i)
 			}
-			return true, nil
-		})
-	}
-
-	// The registry's leader dies before the release goes live.
-	var leader int
-	eventually(t, "the registry has a leader", func(context.Context) (bool, error) {
-		leader = c.index(c.nodes[0].Registry().Leader())
-		return leader >= 0, nil
-	})
-	must(t, c.nodes[leader].Close())
-	other := (leader + 1) % 3
-	c.moveUntil(t, other, "live")
-	c.start(leader)
-	t.Logf("every replica runs the new version after %v", c.follows(t, nextVersion))
-
-	// The open round goes on with its own module.
-	via := (leader + 2) % 3
-	if digests := c.finish(t, via, p, session, open); len(digests) != 1 || digests[first.Module.String()] == 0 {
-		t.Errorf("the round was finished on %v, not on %s", digests, first.Module)
-	}
-	if digests := c.anotherRound(t, via, p, session, open.step); digests[digest.String()] == 0 {
-		t.Errorf("the next round ran on %v, not on %s", digests, digest)
-	}
-	listed, err := c.plays(via, p).ListGames(t.Context(), &edgereelv1.ListGamesRequest{})
-	must(t, err)
-	for _, g := range listed.GetGames() {
-		if g.GetId() == releaseGame && (g.GetVersion() != nextVersion || !g.GetEnabled()) {
-			t.Errorf("listed as %v", g)
 		}
-	}
-	shown, err := c.studio(t, via).GetRelease(t.Context(), &edgereelv1.GetReleaseRequest{Game: releaseGame, Version: nextVersion})
-	must(t, err)
-	if len(shown.GetShards()) != 3 || shown.GetShards()[0].GetLiveVersion() != nextVersion || shown.GetRelease().GetState() != "live" {
-		t.Errorf("the release is told as %v", shown)
-	}
+		c.push(t, first, digest, wasm)
+		_, err := c.studio(t, 1).MoveRelease(t.Context(), &edgereelv1.MoveReleaseRequest{Game: releaseGame, Version: nextVersion, To: "approved", Person: "ann"})
+		if d := api.DetailOf(err); d.GetCode() != string(registry.CodeSamePerson) || connect.CodeOf(err) != connect.CodeFailedPrecondition {
+			t.Errorf("the pusher approved: %v", err)
+		}
+		c.move(t, 1, "approved")
+		for i, n := range c.nodes {
+			eventually(t, "a node fetches and loads the module", func(context.Context) (bool, error) {
+				if n.Releases().Game(digest) == nil {
+					return false, fmt.Errorf("%s: %+v", c.configs[i].Node, n.Releases().Status())
+				}
+				return true, nil
+			})
+		}
 
-	t.Run("way back", func(t *testing.T) {
-		c.move(t, via, "rolled_back")
-		t.Logf("every replica is back after %v", c.follows(t, first.Version))
+		// The registry's leader dies before the release goes live.
+		var leader int
+		eventually(t, "the registry has a leader", func(context.Context) (bool, error) {
+			leader = c.index(c.nodes[0].Registry().Leader())
+			return leader >= 0, nil
+		})
+		must(t, c.nodes[leader].Close())
+		other := (leader + 1) % 3
+		c.moveUntil(t, other, "live")
+		c.start(leader)
+		t.Logf("every replica runs the new version after %v", c.follows(t, nextVersion))
+
+		// The open round goes on with its own module.
+		via := (leader + 2) % 3
+		if digests := c.finish(t, via, p, session, open); len(digests) != 1 || digests[first.Module.String()] == 0 {
+			t.Errorf("the round was finished on %v, not on %s", digests, first.Module)
+		}
+		if digests := c.anotherRound(t, via, p, session, open.step); digests[digest.String()] == 0 {
+			t.Errorf("the next round ran on %v, not on %s", digests, digest)
+		}
+		listed, err := c.plays(via, p).ListGames(t.Context(), &edgereelv1.ListGamesRequest{})
+		must(t, err)
+		for _, g := range listed.GetGames() {
+			if g.GetId() == releaseGame && (g.GetVersion() != nextVersion || !g.GetEnabled()) {
+				t.Errorf("listed as %v", g)
+			}
+		}
+		shown, err := c.studio(t, via).GetRelease(t.Context(), &edgereelv1.GetReleaseRequest{Game: releaseGame, Version: nextVersion})
+		must(t, err)
+		if len(shown.GetShards()) != 3 || shown.GetShards()[0].GetLiveVersion() != nextVersion || shown.GetRelease().GetState() != "live" {
+			t.Errorf("the release is told as %v", shown)
+		}
+
+		loopback.Step(t, "way back", func(t *testing.T) {
+			c.move(t, via, "rolled_back")
+			t.Logf("every replica is back after %v", c.follows(t, first.Version))
+		})
+		loopback.Step(t, "damaged file", func(t *testing.T) { c.damage(t, via, digest) })
+		loopback.Step(t, "documents", func(t *testing.T) { c.documents(t, first) })
+		c.verify(t)
 	})
-	t.Run("damaged file", func(t *testing.T) { c.damage(t, via, digest) })
-	t.Run("documents", func(t *testing.T) { c.documents(t, first) })
-	c.verify(t)
 }
 
 // TestReleases_Learned: nodes without a vote in the registry learn it, change it
@@ -183,26 +186,28 @@ func TestReleases_Learned(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts three nodes")
 	}
-	c := newClusterWith(t, func(cfg *config.Config) { cfg.Registry.Voters = []string{"eu-west-1"} })
-	first := eventually(t, "a node without a vote knows the game", func(context.Context) (*registry.Release, error) {
-		list := c.nodes[2].Registry().State().Releases(releaseGame)
-		if len(list) == 0 {
-			return nil, errors.New("it does not")
+	loopback.Simulate(t, func(t *testing.T) {
+		c := newClusterWith(t, func(cfg *config.Config) { cfg.Registry.Voters = []string{"eu-west-1"} })
+		first := eventually(t, "a node without a vote knows the game", func(context.Context) (*registry.Release, error) {
+			list := c.nodes[2].Registry().State().Releases(releaseGame)
+			if len(list) == 0 {
+				return nil, errors.New("it does not")
+			}
+			return list[0], nil
+		})
+		for i, n := range c.nodes {
+			if n.Registry().Leads() != (i == 0) {
+				t.Errorf("node %d leads: %v", i, n.Registry().Leads())
+			}
 		}
-		return list[0], nil
+		wasm, digest := rebuilt(t, releaseGame, "learned")
+		must(t, c.nodes[0].Blobs().Put(digest, int64(len(wasm)), bytes.NewReader(wasm)))
+		c.push(t, first, digest, wasm)
+		c.move(t, 2, "approved")
+		c.move(t, 1, "live")
+		t.Logf("every replica runs the new version after %v", c.follows(t, nextVersion))
+		must(t, c.nodes[2].Drain(t.Context()))
 	})
-	for i, n := range c.nodes {
-		if n.Registry().Leads() != (i == 0) {
-			t.Errorf("node %d leads: %v", i, n.Registry().Leads())
-		}
-	}
-	wasm, digest := rebuilt(t, releaseGame, "learned")
-	must(t, c.nodes[0].Blobs().Put(digest, int64(len(wasm)), bytes.NewReader(wasm)))
-	c.push(t, first, digest, wasm)
-	c.move(t, 2, "approved")
-	c.move(t, 1, "live")
-	t.Logf("every replica runs the new version after %v", c.follows(t, nextVersion))
-	must(t, c.nodes[2].Drain(t.Context()))
 }
 
 // push records a checked version whose module is stored already, as package

@@ -19,6 +19,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/backup/target"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/s3test"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
@@ -26,7 +27,9 @@ import (
 
 func TestShipping_Directory(t *testing.T) {
 	tier.CI(t)
-	testShipping(t, config.Target{URL: t.TempDir()})
+	loopback.Simulate(t, func(t *testing.T) {
+		testShipping(t, config.Target{URL: t.TempDir()})
+	})
 }
 
 func TestLong_ShippingToS3(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 )
 
 func newSigningKey(t *testing.T) ed25519.PrivateKey {
@@ -31,7 +32,7 @@ func (c *cluster) clientAt(t *testing.T, node int, cfg client.Config) *client.Cl
 	t.Helper()
 	cfg.Nodes = []client.Node{{Name: c.configs[node].Node, Address: c.configs[node].Addresses.Public}}
 	cfg.CA = c.tcp.Transport.(*http.Transport).TLSClientConfig.RootCAs
-	opened, err := client.New(t.Context(), cfg)
+	opened, err := client.New(loopback.Context(t), cfg)
 	must(t, err)
 	t.Cleanup(func() { must(t, opened.Close()) })
 	return opened

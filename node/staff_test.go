@@ -13,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
@@ -29,27 +30,29 @@ type office struct {
 func TestStaff(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	o := &office{cluster: newClusterWith(t, func(cfg *config.Config) { cfg.Operators[0].SecondApprover = true })}
-	o.ann, o.bob = o.hire(t, "acme", "ann", "operator"), o.hire(t, "acme", "bob", "operator")
-	eventually(t, "the newest ledger version", func(context.Context) (bool, error) {
-		for shard := range uint32(3) {
-			if o.nodes[0].Group(shard+1).Status().Head.Version != wallet.Version {
-				return false, errors.New("not active")
+	loopback.Simulate(t, func(t *testing.T) {
+		o := &office{cluster: newClusterWith(t, func(cfg *config.Config) { cfg.Operators[0].SecondApprover = true })}
+		o.ann, o.bob = o.hire(t, "acme", "ann", "operator"), o.hire(t, "acme", "bob", "operator")
+		eventually(t, "the newest ledger version", func(context.Context) (bool, error) {
+			for shard := range uint32(3) {
+				if o.nodes[0].Group(shard+1).Status().Head.Version != wallet.Version {
+					return false, errors.New("not active")
+				}
 			}
-		}
-		return true, nil
+			return true, nil
+		})
+		loopback.Step(t, "OnePersonInTwoSpellings", o.spellings)
+		loopback.Step(t, "StudioSeesOnlyItsOwn", o.studios)
+		loopback.Step(t, "ResolutionNeedsTwoTokens", o.resolution)
+		loopback.Step(t, "PaymentNeedsTwoTokens", o.payment)
+		loopback.Step(t, "RevokeOnePerson", o.revocation)
+		loopback.Step(t, "AuditLog", o.auditLog)
+		loopback.Step(t, "LimitedAuditor", o.limitedAuditor)
+		loopback.Step(t, "BrandAdministrator", o.delegation)
+		loopback.Step(t, "OneNameForThreeTenants", o.namespaces)
+		loopback.Step(t, "SecondRoleKeepsThePolicy", o.secondRole)
+		loopback.Step(t, "NoActionWithoutTheAuditLog", o.withoutQuorum)
 	})
-	t.Run("OnePersonInTwoSpellings", o.spellings)
-	t.Run("StudioSeesOnlyItsOwn", o.studios)
-	t.Run("ResolutionNeedsTwoTokens", o.resolution)
-	t.Run("PaymentNeedsTwoTokens", o.payment)
-	t.Run("RevokeOnePerson", o.revocation)
-	t.Run("AuditLog", o.auditLog)
-	t.Run("LimitedAuditor", o.limitedAuditor)
-	t.Run("BrandAdministrator", o.delegation)
-	t.Run("OneNameForThreeTenants", o.namespaces)
-	t.Run("SecondRoleKeepsThePolicy", o.secondRole)
-	t.Run("NoActionWithoutTheAuditLog", o.withoutQuorum)
 }
 
 func (o *office) staff(token string) edgereelv1connect.StaffServiceClient {
@@ -248,28 +251,30 @@ func (o *office) withoutQuorum(t *testing.T) {
 
 func TestLongApprovals_NodeYAMLCannotSwitchBack(t *testing.T) {
 	tier.Long(t)
-	o := &office{cluster: newClusterWith(t, func(cfg *config.Config) {
-		if cfg.Operators[0].SecondApprover = true; cfg.Region == "ap-south" {
-			cfg.Approvals = config.ApprovalsByToken
+	loopback.Simulate(t, func(t *testing.T) {
+		o := &office{cluster: newClusterWith(t, func(cfg *config.Config) {
+			if cfg.Operators[0].SecondApprover = true; cfg.Region == "ap-south" {
+				cfg.Approvals = config.ApprovalsByToken
+			}
+		})}
+		id := o.newPlayer(t, "p", "eu-west", 1000).wallet
+		eventually(t, "the switch", func(context.Context) (switched bool, err error) {
+			if o.nodes[0].Group(1).View(func(s *wallet.Shard) { switched = s.RequiresTokens() }); !switched {
+				err = errors.New("not recorded")
+			}
+			return switched, err
+		})
+		for i, n := range o.nodes {
+			must(t, n.Close())
+			o.configs[i].Approvals = config.ApprovalsByName
+			o.start(i)
 		}
-	})}
-	id := o.newPlayer(t, "p", "eu-west", 1000).wallet
-	eventually(t, "the switch", func(context.Context) (switched bool, err error) {
-		if o.nodes[0].Group(1).View(func(s *wallet.Shard) { switched = s.RequiresTokens() }); !switched {
-			err = errors.New("not recorded")
-		}
-		return switched, err
-	})
-	for i, n := range o.nodes {
-		must(t, n.Close())
-		o.configs[i].Approvals = config.ApprovalsByName
-		o.start(i)
-	}
-	eventually(t, "a refusal", func(ctx context.Context) (bool, error) {
-		_, err := o.as(o.operator).Withdraw(ctx, &edgereelv1.WithdrawRequest{Wallet: id, TransactionId: "w", AmountMinor: 1, Currency: "EUR", Approver: "bob"})
-		if code := api.DetailOf(err).GetCode(); code != needsSecond {
-			return false, fmt.Errorf("got the code %q", code)
-		}
-		return true, nil
+		eventually(t, "a refusal", func(ctx context.Context) (bool, error) {
+			_, err := o.as(o.operator).Withdraw(ctx, &edgereelv1.WithdrawRequest{Wallet: id, TransactionId: "w", AmountMinor: 1, Currency: "EUR", Approver: "bob"})
+			if code := api.DetailOf(err).GetCode(); code != needsSecond {
+				return false, fmt.Errorf("got the code %q", code)
+			}
+			return true, nil
+		})
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/nodes"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
@@ -71,11 +72,11 @@ func (l *loner) ready(t *testing.T, n *node.Node) {
 // free checks that a failed start left none of its sockets open.
 func (l *loner) free(t *testing.T) {
 	t.Helper()
-	udp, err := transport.ListenUDP(l.cfg.Addresses.Public)
+	udp, err := loopback.Of(t).ListenUDP(l.cfg.Addresses.Public)
 	must(t, err)
 	must(t, udp.Close())
 	for _, addr := range []string{l.cfg.Addresses.Public, l.cfg.Addresses.Admin} {
-		tcp, err := net.Listen("tcp", addr)
+		tcp, err := loopback.Of(t).ListenTCP(addr)
 		must(t, err)
 		must(t, tcp.Close())
 	}
@@ -297,9 +298,15 @@ func TestStart_Refuses(t *testing.T) {
 			l.free(t)
 		})
 	}
-	t.Run("a torn tail is cut off and told", func(t *testing.T) { l.testTornTail(t) })
-	t.Run("a corrupt journal is rebuilt", func(t *testing.T) { l.testRebuild(t, flip(func(b []byte) int { return len(b) / 2 })) })
-	t.Run("a truncated journal is rebuilt", func(t *testing.T) { l.testRebuild(t, func(b []byte) []byte { return b[:len(b)/2] }) })
+}
+
+func TestStart_RepairsTheJournal(t *testing.T) {
+	loopback.Simulate(t, func(t *testing.T) {
+		l := newLoner(t)
+		loopback.Step(t, "a torn tail is cut off and told", l.testTornTail)
+		loopback.Step(t, "a corrupt journal is rebuilt", func(t *testing.T) { l.testRebuild(t, flip(func(b []byte) int { return len(b) / 2 })) })
+		loopback.Step(t, "a truncated journal is rebuilt", func(t *testing.T) { l.testRebuild(t, func(b []byte) []byte { return b[:len(b)/2] }) })
+	})
 }
 
 // testRebuild checks that even a sole voter restores its journal from the Raft log, byte for byte.
@@ -356,43 +363,47 @@ func TestStart_UnknownKey(t *testing.T) {
 // TestStart_EdgeWithoutSecrets starts a node that votes in no shard and holds
 // nothing but the public halves of the token keys.
 func TestStart_EdgeWithoutSecrets(t *testing.T) {
-	l := newLayout(t, func(i int, cfg *config.Config) {
-		cfg.Shards = []config.Shard{{ID: 1, Home: "us-east", Voters: []string{"us-east-1"}}}
-		if i != 1 {
-			cfg.Roles, cfg.Keys.Seeds, cfg.Keys.Directory = []config.Role{config.RoleEdge}, "", ""
+	loopback.Simulate(t, func(t *testing.T) {
+		l := newLayout(t, func(i int, cfg *config.Config) {
+			cfg.Shards = []config.Shard{{ID: 1, Home: "us-east", Voters: []string{"us-east-1"}}}
+			if i != 1 {
+				cfg.Roles, cfg.Keys.Seeds, cfg.Keys.Directory = []config.Role{config.RoleEdge}, "", ""
+			}
+		})
+		lone := &loner{layout: l, cfg: l.configs[0]}
+		lone.cfg.Keys.Tokens = copied(t, lone.cfg.Keys.Tokens, 0o600, func(b []byte) []byte {
+			return regexp.MustCompile(`(?m)^\s*"private": .*\n`).ReplaceAll(b, nil)
+		})
+		n, log, err := lone.start(t, lone.cfg)
+		must(t, err)
+		must(t, n.Close())
+		lone.free(t)
+		if !strings.Contains(log.String(), "can verify tokens but cannot issue them") {
+			t.Errorf("the log does not tell that tokens are not issued:\n%s", log)
 		}
 	})
-	lone := &loner{layout: l, cfg: l.configs[0]}
-	lone.cfg.Keys.Tokens = copied(t, lone.cfg.Keys.Tokens, 0o600, func(b []byte) []byte {
-		return regexp.MustCompile(`(?m)^\s*"private": .*\n`).ReplaceAll(b, nil)
-	})
-	n, log, err := lone.start(t, lone.cfg)
-	must(t, err)
-	must(t, n.Close())
-	lone.free(t)
-	if !strings.Contains(log.String(), "can verify tokens but cannot issue them") {
-		t.Errorf("the log does not tell that tokens are not issued:\n%s", log)
-	}
 }
 
 // TestRun_EndsWithTheReason: a node that may not go on stops serving, tells why,
 // and closes as a whole.
 func TestRun_EndsWithTheReason(t *testing.T) {
-	l := newLoner(t)
-	n, log, err := l.start(t, l.cfg)
-	must(t, err)
-	l.ready(t, n)
-	ended := make(chan error, 1)
-	go func() { ended <- n.Run(t.Context()) }()
-	n.Fatal(errors.New("fsync node.db: input/output error"))
-	if err := <-ended; err == nil || !strings.Contains(err.Error(), "the node must stop: fsync node.db") {
-		t.Errorf("ended with %v", err)
-	}
-	if !strings.Contains(log.String(), "fsync node.db") {
-		t.Error("the log does not say why")
-	}
-	l.free(t)
-	if err := n.Close(); err != nil {
-		t.Errorf("closing again: %v", err)
-	}
+	loopback.Simulate(t, func(t *testing.T) {
+		l := newLoner(t)
+		n, log, err := l.start(t, l.cfg)
+		must(t, err)
+		l.ready(t, n)
+		ended := make(chan error, 1)
+		go func() { ended <- n.Run(t.Context()) }()
+		n.Fatal(errors.New("fsync node.db: input/output error"))
+		if err := <-ended; err == nil || !strings.Contains(err.Error(), "the node must stop: fsync node.db") {
+			t.Errorf("ended with %v", err)
+		}
+		if !strings.Contains(log.String(), "fsync node.db") {
+			t.Error("the log does not say why")
+		}
+		l.free(t)
+		if err := n.Close(); err != nil {
+			t.Errorf("closing again: %v", err)
+		}
+	})
 }

@@ -114,9 +114,6 @@ func (c *cluster) testPlannedStop(t *testing.T) {
 // log, and starts it again: it installs a snapshot, fetches the segments of the
 // journal from its peers and then holds all that the others hold.
 func (c *cluster) testCatchUp(t *testing.T) {
-	if c.finn.wallet == "" {
-		t.Skip("no node was stopped")
-	}
 	session := c.openSessionAt(t, c.via, c.finn, "comet-spins", "finn-2")
 	for range 150 {
 		p := c.plays(c.via, c.finn)

@@ -13,6 +13,7 @@ import (
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 )
 
 // admin asks a node's admin address.
@@ -20,7 +21,7 @@ func (c *cluster) admin(t *testing.T, i int, path string) (int, string) {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+c.configs[i].Addresses.Admin+path, http.NoBody)
 	must(t, err)
-	transport := &http.Transport{DisableKeepAlives: true}
+	transport := &http.Transport{DialContext: loopback.Of(t).DialContext, DisableKeepAlives: true}
 	res, err := transport.RoundTrip(r)
 	must(t, err)
 	defer func() { must(t, res.Body.Close()) }()

@@ -12,6 +12,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
@@ -91,57 +92,61 @@ func (c *cluster) startsAgain(t *testing.T, i int) {
 func TestKeepCopy(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	c, deposit := newBentCluster(t)
-	must(t, c.nodes[0].Close())
-	want := deposit("as-committed").GetBalanceMinor()
-	c.awaitTrouble(t, bentLeader, "This replica was the leader")
-	c.awaitTrouble(t, bentNode, "This replica was a follower")
+	loopback.Simulate(t, func(t *testing.T) {
+		c, deposit := newBentCluster(t)
+		must(t, c.nodes[0].Close())
+		want := deposit("as-committed").GetBalanceMinor()
+		c.awaitTrouble(t, bentLeader, "This replica was the leader")
+		c.awaitTrouble(t, bentNode, "This replica was a follower")
 
-	c.disk = nil
-	must(t, c.nodes[bentNode].Close())
-	c.start(0)
-	c.start(bentNode)
-	c.awaitTrouble(t, bentNode, "cluster keep-copy --config FILE --shard 2")
-	if c.nodes[bentNode].Group(bentShard).TakesPart() {
-		t.Error("a restart lets the wrong replica take part")
-	}
+		c.disk = nil
+		must(t, c.nodes[bentNode].Close())
+		c.start(0)
+		c.start(bentNode)
+		c.awaitTrouble(t, bentNode, "cluster keep-copy --config FILE --shard 2")
+		if c.nodes[bentNode].Group(bentShard).TakesPart() {
+			t.Error("a restart lets the wrong replica take part")
+		}
 
-	must(t, c.nodes[bentLeader].Close())
-	if _, err := node.KeepCopy(c.configs[bentLeader], 1, false); err == nil {
-		t.Error("a copy is kept that is not stopped")
-	}
-	_, err := node.KeepCopy(c.configs[bentLeader], bentShard, false)
-	must(t, err)
-	c.start(bentLeader)
-	if got := deposit("as-committed").GetBalanceMinor(); got != want {
-		t.Errorf("the repeat of a deposit leaves %d, want %d", got, want)
-	}
-	c.awaitTrouble(t, bentNode, "replaces the replica")
+		must(t, c.nodes[bentLeader].Close())
+		if _, err := node.KeepCopy(c.configs[bentLeader], 1, false); err == nil {
+			t.Error("a copy is kept that is not stopped")
+		}
+		_, err := node.KeepCopy(c.configs[bentLeader], bentShard, false)
+		must(t, err)
+		c.start(bentLeader)
+		if got := deposit("as-committed").GetBalanceMinor(); got != want {
+			t.Errorf("the repeat of a deposit leaves %d, want %d", got, want)
+		}
+		c.awaitTrouble(t, bentNode, "replaces the replica")
+	})
 }
 
 // A replica that stopped without a majority goes on with its own copy once the others agree.
 func TestUndecided_FoundRight(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	c, deposit := newBentCluster(t)
-	deposit("first")
-	head := c.nodes[bentLeader].Group(bentShard).Status().Head
-	must(t, c.nodes[0].RememberDifference(bentShard, consensus.Difference{Epoch: head.Epoch, Seq: head.Seq, Own: head.Hash}))
-	must(t, c.nodes[0].Close())
-	c.start(0)
-	c.awaitTrouble(t, 0, "stopped, but correct")
-	c.startsAgain(t, 0)
-	deposit("second")
-	eventually(t, "it follows again", func(ctx context.Context) (*edgereelv1.ShardStatus, error) {
-		s, err := c.standsAt(ctx, 0, bentShard)
-		if err == nil && (s.GetTrouble() != "" || s.GetShardSeq() <= head.Seq) {
-			err = fmt.Errorf("it stands at %v", s)
+	loopback.Simulate(t, func(t *testing.T) {
+		c, deposit := newBentCluster(t)
+		deposit("first")
+		head := c.nodes[bentLeader].Group(bentShard).Status().Head
+		must(t, c.nodes[0].RememberDifference(bentShard, consensus.Difference{Epoch: head.Epoch, Seq: head.Seq, Own: head.Hash}))
+		must(t, c.nodes[0].Close())
+		c.start(0)
+		c.awaitTrouble(t, 0, "stopped, but correct")
+		c.startsAgain(t, 0)
+		deposit("second")
+		eventually(t, "it follows again", func(ctx context.Context) (*edgereelv1.ShardStatus, error) {
+			s, err := c.standsAt(ctx, 0, bentShard)
+			if err == nil && (s.GetTrouble() != "" || s.GetShardSeq() <= head.Seq) {
+				err = fmt.Errorf("it stands at %v", s)
+			}
+			return s, err
+		})
+		if strings.Contains(c.logs[0].String(), "replacing a ") {
+			t.Error("the copy that was right is replaced")
 		}
-		return s, err
 	})
-	if strings.Contains(c.logs[0].String(), "replacing a ") {
-		t.Error("the copy that was right is replaced")
-	}
 }
 
 func (c *cluster) awaitBentLog(t *testing.T, words string) {
@@ -159,84 +164,92 @@ func (c *cluster) awaitBentLog(t *testing.T, words string) {
 func TestRejoin_DiffersAgain(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()
-	c := newOutvotedCluster(t)
-	c.startsAgain(t, bentNode)
-	c.awaitTrouble(t, bentNode, "replaces the replica")
-	c.disk = nil
-	c.startsAgain(t, bentNode)
-	c.awaitBentLog(t, "replacing a diverged replica")
-	c.awaitBentLog(t, "the new replica is now a voter")
+	loopback.Simulate(t, func(t *testing.T) {
+		c := newOutvotedCluster(t)
+		c.startsAgain(t, bentNode)
+		c.awaitTrouble(t, bentNode, "replaces the replica")
+		c.disk = nil
+		c.startsAgain(t, bentNode)
+		c.awaitBentLog(t, "replacing a diverged replica")
+		c.awaitBentLog(t, "the new replica is now a voter")
+	})
 }
 
 // A node that was taken out of its shard does not let itself in again. An operator can.
 func TestRejoin_Decommissioned(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	c := newOutvotedCluster(t)
-	name := c.configs[bentNode].Node
-	eventually(t, "remove it", func(ctx context.Context) (*edgereelv1.RemoveVoterResponse, error) {
-		return c.nodes[0].RemoveVoter(ctx, &edgereelv1.RemoveVoterRequest{Shard: bentShard, Node: name})
+	loopback.Simulate(t, func(t *testing.T) {
+		c := newOutvotedCluster(t)
+		name := c.configs[bentNode].Node
+		eventually(t, "remove it", func(ctx context.Context) (*edgereelv1.RemoveVoterResponse, error) {
+			return c.nodes[0].RemoveVoter(ctx, &edgereelv1.RemoveVoterRequest{Shard: bentShard, Node: name})
+		})
+		c.disk = nil
+		c.startsAgain(t, bentNode)
+		c.awaitBentLog(t, "was removed from the group")
+		if voters := c.nodes[0].Group(bentShard).Voters(); slices.Contains(voters, name) {
+			t.Fatalf("it votes again: %v", voters)
+		}
+		eventually(t, "add it", func(ctx context.Context) (*edgereelv1.AddVoterResponse, error) {
+			return c.nodes[0].AddVoter(ctx, &edgereelv1.AddVoterRequest{Shard: bentShard, Node: name})
+		})
+		c.awaitBentLog(t, "the new replica is now a voter")
 	})
-	c.disk = nil
-	c.startsAgain(t, bentNode)
-	c.awaitBentLog(t, "was removed from the group")
-	if voters := c.nodes[0].Group(bentShard).Voters(); slices.Contains(voters, name) {
-		t.Fatalf("it votes again: %v", voters)
-	}
-	eventually(t, "add it", func(ctx context.Context) (*edgereelv1.AddVoterResponse, error) {
-		return c.nodes[0].AddVoter(ctx, &edgereelv1.AddVoterRequest{Shard: bentShard, Node: name})
-	})
-	c.awaitBentLog(t, "the new replica is now a voter")
 }
 
 // Nor does one whose fresh copy was taken out before it had its vote.
 func TestRejoin_RemovedWhileCatchingUp(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	c := newOutvotedCluster(t)
-	name := c.configs[bentNode].Node
-	freed, free := context.WithCancel(t.Context())
-	defer free()
-	ben := c.newPlayer(t, "ben", "us-east", 1)
-	eventually(t, "an entry that the fresh copy will not get past", func(ctx context.Context) (*edgereelv1.CashResponse, error) {
-		return edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator)).Deposit(ctx, &edgereelv1.DepositRequest{
-			Wallet: ben.wallet, TransactionId: "stuck", AmountMinor: 1, Currency: "EUR",
+	loopback.Simulate(t, func(t *testing.T) {
+		c := newOutvotedCluster(t)
+		name := c.configs[bentNode].Node
+		freed, free := context.WithCancel(t.Context())
+		defer free()
+		ben := c.newPlayer(t, "ben", "us-east", 1)
+		eventually(t, "an entry that the fresh copy will not get past", func(ctx context.Context) (*edgereelv1.CashResponse, error) {
+			return edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator)).Deposit(ctx, &edgereelv1.DepositRequest{
+				Wallet: ben.wallet, TransactionId: "stuck", AmountMinor: 1, Currency: "EUR",
+			})
 		})
-	})
-	c.disk = func(_ int, logs storage.GroupLog) storage.GroupLog { return stuckDisk{logs, freed} }
-	c.startsAgain(t, bentNode)
-	eventually(t, "the fresh copy is a member without a vote", func(context.Context) (struct{}, error) {
-		if !c.nodes[bentNode].CatchesUp(bentShard) {
-			return struct{}{}, errors.New("not yet")
-		}
-		return struct{}{}, nil
-	})
-	// A step of the node that is under way may add it once more.
-	eventually(t, "it stays out", func(ctx context.Context) (struct{}, error) {
-		_, err := c.nodes[0].RemoveVoter(ctx, &edgereelv1.RemoveVoterRequest{Shard: bentShard, Node: name})
-		if err == nil && !strings.Contains(c.logs[bentNode].String(), "was removed from the group") {
-			err = errors.New("it has not noticed")
-		}
-		return struct{}{}, err
+		c.disk = func(_ int, logs storage.GroupLog) storage.GroupLog { return stuckDisk{logs, freed} }
+		c.startsAgain(t, bentNode)
+		eventually(t, "the fresh copy is a member without a vote", func(context.Context) (struct{}, error) {
+			if !c.nodes[bentNode].CatchesUp(bentShard) {
+				return struct{}{}, errors.New("not yet")
+			}
+			return struct{}{}, nil
+		})
+		// A step of the node that is under way may add it once more.
+		eventually(t, "it stays out", func(ctx context.Context) (struct{}, error) {
+			_, err := c.nodes[0].RemoveVoter(ctx, &edgereelv1.RemoveVoterRequest{Shard: bentShard, Node: name})
+			if err == nil && !strings.Contains(c.logs[bentNode].String(), "was removed from the group") {
+				err = errors.New("it has not noticed")
+			}
+			return struct{}{}, err
+		})
 	})
 }
 
 // A copy that a majority has outvoted becomes a new cluster only on a person's word.
 func TestRecover_Outvoted(t *testing.T) {
 	t.Parallel()
-	c := newOutvotedCluster(t)
-	for _, n := range c.nodes {
-		must(t, n.Close())
-	}
-	cfg := c.configs[bentNode]
-	if _, _, err := node.Recover(cfg, "next", 32); err == nil || !strings.Contains(err.Error(), "--shard 2 --outvoted") {
-		t.Fatalf("recover says %v", err)
-	}
-	if _, err := node.KeepCopy(cfg, bentShard, false); err == nil {
-		t.Fatal("it is kept without the flag")
-	}
-	_, err := node.KeepCopy(cfg, bentShard, true)
-	must(t, err)
-	_, _, err = node.Recover(cfg, "next", 32)
-	must(t, err)
+	loopback.Simulate(t, func(t *testing.T) {
+		c := newOutvotedCluster(t)
+		for _, n := range c.nodes {
+			must(t, n.Close())
+		}
+		cfg := c.configs[bentNode]
+		if _, _, err := node.Recover(cfg, "next", 32); err == nil || !strings.Contains(err.Error(), "--shard 2 --outvoted") {
+			t.Fatalf("recover says %v", err)
+		}
+		if _, err := node.KeepCopy(cfg, bentShard, false); err == nil {
+			t.Fatal("it is kept without the flag")
+		}
+		_, err := node.KeepCopy(cfg, bentShard, true)
+		must(t, err)
+		_, _, err = node.Recover(cfg, "next", 32)
+		must(t, err)
+	})
 }

@@ -21,6 +21,8 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/cluster/sockets"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/transport"
@@ -122,53 +124,55 @@ func wrongs(foreign string) []wrong {
 // TestPublic_WrongRequests: whatever a node is sent over HTTP, its answer is one of ours,
 // with the status that HTTP libraries expect. One of two things that are wrong is named.
 func TestPublic_WrongRequests(t *testing.T) {
-	l := newLoner(t)
-	l.cfg.Limits.RatePerSecond, l.cfg.Limits.Burst = 1e6, 1e6
-	n, _, err := l.start(t, l.cfg)
-	must(t, err)
-	defer func() { must(t, n.Close()) }()
-	l.ready(t, n)
-	operator, err := l.issuer(t, cluster1, 0).Operator("acme", gateway.AllRoles(), time.Hour)
-	must(t, err)
-	const wallet = "01000000000000000000000000000000"
-	player, err := l.issuer(t, cluster1, 0).Player("acme", "ann", wallet, time.Hour)
-	must(t, err)
-	foreign, err := l.issuer(t, "elsewhere", 0).Operator("acme", gateway.AllRoles(), time.Hour)
-	must(t, err)
-	ways := l.ways(t, l.cfg)
+	loopback.Simulate(t, func(t *testing.T) {
+		l := newLoner(t)
+		l.cfg.Limits.RatePerSecond, l.cfg.Limits.Burst = 1e6, 1e6
+		n, _, err := l.start(t, l.cfg)
+		must(t, err)
+		defer func() { must(t, n.Close()) }()
+		l.ready(t, n)
+		operator, err := l.issuer(t, cluster1, 0).Operator("acme", gateway.AllRoles(), time.Hour)
+		must(t, err)
+		const wallet = "01000000000000000000000000000000"
+		player, err := l.issuer(t, cluster1, 0).Player("acme", "ann", wallet, time.Hour)
+		must(t, err)
+		foreign, err := l.issuer(t, "elsewhere", 0).Operator("acme", gateway.AllRoles(), time.Hour)
+		must(t, err)
+		ways := l.ways(t, l.cfg)
 
-	good := func(r *rand.Rand) *request {
-		q := &request{method: http.MethodPost, header: http.Header{"Content-Type": {"application/json"}, "Authorization": {"Bearer " + operator}}}
-		switch r.IntN(3) {
-		case 0:
-			q.path = "/edgereel.v1.PlayerService/Play"
-			q.fields = map[string]string{"wallet": `"` + wallet + `"`, "session": `"` + wallet + `-1"`, "step": `"1"`, "mode": `"base"`, "stake_minor": "5"}
-			q.header.Set("Authorization", "Bearer "+player)
-		case 1:
-			q.path = "/edgereel.v1.OperatorService/Deposit"
-			q.fields = map[string]string{"wallet": `"` + wallet + `"`, "transaction_id": `"t"`, "amount_minor": `"5"`, "currency": `"EUR"`}
-		case 2:
-			q.path = "/edgereel.v1.OperatorService/IssuePlayerToken"
-			q.fields = map[string]string{"wallet": `"` + wallet + `"`, "player": `"ann"`, "ttl_seconds": "60"}
+		good := func(r *rand.Rand) *request {
+			q := &request{method: http.MethodPost, header: http.Header{"Content-Type": {"application/json"}, "Authorization": {"Bearer " + operator}}}
+			switch r.IntN(3) {
+			case 0:
+				q.path = "/edgereel.v1.PlayerService/Play"
+				q.fields = map[string]string{"wallet": `"` + wallet + `"`, "session": `"` + wallet + `-1"`, "step": `"1"`, "mode": `"base"`, "stake_minor": "5"}
+				q.header.Set("Authorization", "Bearer "+player)
+			case 1:
+				q.path = "/edgereel.v1.OperatorService/Deposit"
+				q.fields = map[string]string{"wallet": `"` + wallet + `"`, "transaction_id": `"t"`, "amount_minor": `"5"`, "currency": `"EUR"`}
+			case 2:
+				q.path = "/edgereel.v1.OperatorService/IssuePlayerToken"
+				q.fields = map[string]string{"wallet": `"` + wallet + `"`, "player": `"ann"`, "ttl_seconds": "60"}
+			}
+			return q
 		}
-		return q
-	}
-	all := wrongs(foreign)
-	for seed := range uint64(600) {
-		r := rand.New(rand.NewPCG(seed, 1))
-		q := good(r)
-		first := all[int(seed)%len(all)]
-		first.make(r, q)
-		name, status := first.name, first.status
-		if second := all[r.IntN(len(all))]; seed%3 == 2 && second.name != first.name {
-			second.make(r, q)
-			name, status = name+" and "+second.name, slices.Concat(status, second.status)
+		all := wrongs(foreign)
+		for seed := range uint64(600) {
+			r := rand.New(rand.NewPCG(seed, 1))
+			q := good(r)
+			first := all[int(seed)%len(all)]
+			first.make(r, q)
+			name, status := first.name, first.status
+			if second := all[r.IntN(len(all))]; seed%3 == 2 && second.name != first.name {
+				second.make(r, q)
+				name, status = name+" and "+second.name, slices.Concat(status, second.status)
+			}
+			way := r.IntN(len(ways))
+			if problem := q.ask(t, ways[way], l.cfg.Addresses.Public, status); problem != "" {
+				t.Errorf("seed %d, way %d, %s: %s %.80s %v %.120q: %s", seed, way, name, q.method, q.path, q.header["Content-Type"], q.body, problem)
+			}
 		}
-		way := r.IntN(len(ways))
-		if problem := q.ask(t, ways[way], l.cfg.Addresses.Public, status); problem != "" {
-			t.Errorf("seed %d, way %d, %s: %s %.80s %v %.120q: %s", seed, way, name, q.method, q.path, q.header["Content-Type"], q.body, problem)
-		}
-	}
+	})
 }
 
 // ways are HTTP/1.1, HTTP/2 and HTTP/3.
@@ -177,9 +181,9 @@ func (l *loner) ways(t *testing.T, cfg config.Config) []http.RoundTripper {
 	creds, err := transport.LoadCredentials(transport.LoadConfig{Dir: filepath.Dir(cfg.Identity.CA)})
 	must(t, err)
 	trust := &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: creds.Roots()}
-	one := &http.Transport{TLSClientConfig: trust.Clone(), DisableCompression: true}
-	two := &http.Transport{TLSClientConfig: trust.Clone(), ForceAttemptHTTP2: true, DisableCompression: true}
-	three, err := transport.NewHTTPClient(transport.HTTPConfig{Roots: creds.Roots(), QUICWait: 5 * time.Second, IdleTimeout: 10 * time.Second})
+	one := &http.Transport{DialContext: loopback.Of(t).DialContext, TLSClientConfig: trust.Clone(), DisableCompression: true}
+	two := &http.Transport{DialContext: loopback.Of(t).DialContext, TLSClientConfig: trust.Clone(), ForceAttemptHTTP2: true, DisableCompression: true}
+	three, err := sockets.NewHTTPClient(loopback.Context(t), transport.HTTPConfig{Roots: creds.Roots()})
 	must(t, err)
 	t.Cleanup(func() {
 		one.CloseIdleConnections()
