@@ -18,6 +18,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/internal/util/objectstore"
 )
@@ -50,17 +51,20 @@ type lost struct {
 // TestBackup backs up one cluster. Each subtest gets its own copy of the target.
 func TestBackup(t *testing.T) {
 	tier.CI(t)
-	t.Parallel()
-	original := loseCluster(t)
+	original := newTarget(t)
+	lostAt := simulatePast(t, func(t *testing.T) { original = loseCluster(t, original) })
+	t.Run("Bucket", func(t *testing.T) { // in real time, because it needs an S3 server
+		testBucket(t, original.copy(t))
+	})
 	for name, test := range map[string]func(*testing.T, lost){
 		"DamagedBatches": testDamagedBatches,
 		"NoPlainText":    testNoPlainText, "Drill": testDrill, "Defects": testDefects, "AllowMissing": testAllowMissing,
 		"Refusals": testRefusals, "PointInTime": testPointInTime, "ShardEndsEarlier": testShardEndsEarlier, "NewRecipient": testNewRecipient,
-		"HistoryLater": testHistoryLater, "DrillSamplesHistory": testDrillSamplesHistory, "Bucket": testBucket, "UnevenEnds": testUnevenEnds,
+		"HistoryLater": testHistoryLater, "DrillSamplesHistory": testDrillSamplesHistory, "UnevenEnds": testUnevenEnds,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			test(t, original.copy(t))
+			loopback.SimulateFrom(t, lostAt, func(t *testing.T) { test(t, original.copy(t)) })
 		})
 	}
 }
@@ -72,9 +76,9 @@ func newTarget(t *testing.T) lost {
 	return l
 }
 
-func loseCluster(t *testing.T) lost {
+func loseCluster(t *testing.T, l lost) lost {
 	t.Helper()
-	l, dir := newTarget(t), t.TempDir()
+	dir := t.TempDir()
 	run(t, 0, "cluster", "init", "--offline", "--plan", l.plan(t, "prod"), "--out", dir)
 	c := startCluster(t, dir)
 	l.wallets[anna] = c.open(anna, "eu")
@@ -121,15 +125,6 @@ func loseCluster(t *testing.T) lost {
 		c.deposit(l.wallets["late-player-0"], fmt.Sprint("last-", i), 7)
 		l.await(t, "prod")
 	}
-	// On a slow machine, a second voter may upload another snapshot after `backup now`.
-	eventually(t, "entries after the newest snapshot", func() bool {
-		if entries := must(l.reader(t, "prod").Chain(t.Context(), 1, backup.Latest))(t).Entries; len(entries) >= 2 && entries[len(entries)-1].InBatch() {
-			return true
-		}
-		must(c.SetGame(t.Context(), &edgereelv1.SetGameRequest{Game: game, Reason: "under review"}))(t)
-		l.await(t, "prod")
-		return false
-	})
 	c.stop()
 	check(t, os.RemoveAll(dir))
 	return l

@@ -3,7 +3,6 @@ package drill_test
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -38,16 +37,9 @@ func upload(t *testing.T, l lost, server config.Target, prefix string) bucket {
 	server.URL, server.Region = server.URL+"/"+prefix, "us-east-1"
 	b := bucket{s3test.NewProxy(t, server), l, must(target.Open(server))(t)}
 	t.Cleanup(func() { check(t, b.store.Close()) })
-	// The cluster may be running, so the heads go first, before the objects that they cover.
-	from := objectstore.Dir{Root: l.target}
-	for _, heads := range []bool{true, false} {
-		for o, err := range from.List(t.Context(), "", "") {
-			if check(t, err); strings.Contains(o.Name, "/head") != heads {
-				continue
-			}
-			if content, err := objectstore.ReadAll(t.Context(), from, o.Name); !errors.Is(err, objectstore.ErrNotFound) {
-				check(t, errors.Join(err, b.store.Put(t.Context(), o.Name, bytes.NewReader(content))))
-			}
+	for name, content := range l.files(t) {
+		if !strings.Contains(name, "/.") { // which would be a temporary file
+			check(t, b.store.Put(t.Context(), name, bytes.NewReader(content)))
 		}
 	}
 	return b
@@ -139,7 +131,8 @@ func TestMain(m *testing.M) {
 	if os.Getenv(commandVariable) != "" {
 		os.Exit(cli.Main(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 	}
-	m.Run()
+	// Tests that use real time must not be parallel, or they would share one thread with simulations.
+	os.Exit(tier.Simulations(m).Run())
 }
 
 // A restore is killed, then gives up, and then finishes. The modules come after all shards.
@@ -182,7 +175,7 @@ func testCold(t *testing.T, b bucket) {
 	if v := runJSON[restore.Verification](t, 0, b.command("verify")...); v.Cold < 4 || !v.Restorable || len(v.NotChecked) == 0 {
 		t.Errorf("verify: %+v", v)
 	}
-	if out, _ := run(t, 0, b.command("drill")...); !strings.Contains(out, "in cold storage") {
+	if out, _ := run(t, 0, b.command("drill", "--max-age=0")...); !strings.Contains(out, "in cold storage") {
 		t.Errorf("the drill does not say what it skipped:\n%s", out)
 	}
 	dir, next := t.TempDir(), b.original
@@ -265,7 +258,7 @@ func testAsOf(t *testing.T, b bucket) {
 	run(t, 0, append([]string{"backup", "list", asOf}, b.access()...)...)
 	run(t, 0, b.command("verify", asOf)...)
 	if tier.Size(0, 1) == 1 {
-		run(t, 0, b.command("drill", asOf)...)
+		run(t, 0, b.command("drill", "--max-age=0", asOf)...)
 	}
 	section := fmt.Sprintf("backup: {recipients: [%s], target: {url: %q, endpoint: %q, credentials_file: %q}}\n", b.original.recipient, b.Target.URL, b.Target.Endpoint, b.Target.CredentialsFile)
 	out, _ := run(t, 0, b.command("restore", asOf, "--segments", "1", "--as", "takeover", "--plan", writePlan(t, "prod-5", section), "--out", dir, "--yes")...)

@@ -19,6 +19,7 @@ import (
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/internal/backup/restore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/nodes"
 	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node"
@@ -53,7 +54,7 @@ func must[T any](value T, err error) func(*testing.T) T {
 func run(t *testing.T, wantCode int, args ...string) (stdout, stderr string) {
 	t.Helper()
 	var out, errs strings.Builder
-	if code := cli.Main(t.Context(), args, strings.NewReader(""), &out, &errs); code != wantCode {
+	if code := cli.Main(loopback.Context(t), args, strings.NewReader(""), &out, &errs); code != wantCode {
 		t.Fatalf("%q: exit code %d, want %d\n%s%s", args, code, wantCode, &out, &errs)
 	}
 	return out.String(), errs.String()
@@ -75,6 +76,17 @@ func eventually(t *testing.T, what string, condition func() bool) {
 			t.Fatalf("timed out waiting for %s", what)
 		}
 	}
+}
+
+// simulatePast runs the common start of several subtests in virtual time, and returns when
+// it ended. That is shortly before the present, so a subtest can also continue in real time.
+func simulatePast(t *testing.T, prepare func(*testing.T)) (end time.Time) {
+	t.Helper()
+	loopback.SimulateFrom(t, time.Now().Add(-5*time.Minute), func(t *testing.T) {
+		prepare(t)
+		end = time.Now().Add(time.Second)
+	})
+	return end
 }
 
 // writePlan returns the path of a plan with three voters and extra lines.
@@ -150,7 +162,7 @@ func (c *cluster) connect() {
 	file := must(clusterfile.Read(c.file))(t)
 	cfg := must(file.ClientConfig())(t)
 	cfg.Budget = time.Minute
-	connected := must(client.New(t.Context(), cfg))(t)
+	connected := must(client.New(loopback.Context(t), cfg))(t)
 	t.Cleanup(func() { connected.Close() })
 	c.client, c.token, c.Operator = connected, file.OperatorToken, connected.Operator(file.OperatorToken)
 }

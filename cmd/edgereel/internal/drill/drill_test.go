@@ -16,6 +16,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/drill"
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/backup/restore"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 )
 
 func testDrill(t *testing.T, l lost) {
@@ -133,7 +134,7 @@ func testDefects(t *testing.T, l lost) {
 			must(d.writer(d.t).PutKeys(d.t.Context(), keys, time.Now().UnixMilli()))(d.t)
 		}},
 	} {
-		t.Run(name, func(t *testing.T) {
+		loopback.Step(t, name, func(t *testing.T) {
 			d, work := newDamage(t, l), t.TempDir()
 			series := d.reader(t, "prod").Series
 			c.seed(d)
@@ -149,7 +150,7 @@ func testDefects(t *testing.T, l lost) {
 			}
 		})
 	}
-	t.Run("before the newest snapshot, without the identity", func(t *testing.T) {
+	loopback.Step(t, "before the newest snapshot, without the identity", func(t *testing.T) {
 		d := newDamage(t, l)
 		d.flip(*l.early.Snapshot)
 		d.removeEntry(l.early.Index + 1)

@@ -9,18 +9,46 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/s3test"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 func TestRestore_GrownCluster(t *testing.T) {
 	tier.CI(t)
-	t.Parallel()
-	l, dir := newTarget(t), t.TempDir()
+	l, steps, copies := newTarget(t), tier.Size(4, 40)*segmentRecords, [2]string{t.TempDir(), t.TempDir()}
+	lostAt := simulatePast(t, func(t *testing.T) { growCluster(t, l, steps, copies) })
+	t.Run("BytesUntilServing", func(t *testing.T) { // in real time, because it needs an S3 server
+		server := s3test.Start(t)
+		var buckets []bucket
+		for i, dir := range copies {
+			copied := l
+			copied.target = dir
+			buckets = append(buckets, upload(t, copied, server, fmt.Sprint(i)))
+		}
+		young, youngSegments := readUntilServing(t, buckets[0])
+		old, oldSegments := readUntilServing(t, buckets[1])
+		run(t, 0, buckets[1].restoreInto(t, t.TempDir())...)
+		t.Logf("after %d steps: %+v; after ten times as many: %+v; without --segments: %+v", steps, young, old, buckets[1].Take())
+		if youngSegments == 0 || max(youngSegments, oldSegments) > 4 || old.ReadBytes > young.ReadBytes*3/2 {
+			t.Errorf("the restores read %d and %d segments, and %d and %d bytes", youngSegments, oldSegments, young.ReadBytes, old.ReadBytes)
+		}
+	})
+	t.Run("SixVoters", func(t *testing.T) {
+		loopback.SimulateFrom(t, lostAt, func(t *testing.T) { testSixVoters(t, l) })
+	})
+}
+
+// growCluster adds a shard and plays in it. It copies the target after the given number of
+// steps, and again after ten times as many.
+func growCluster(t *testing.T, l lost, steps int, copies [2]string) {
+	t.Helper()
+	dir := t.TempDir()
 	run(t, 0, "cluster", "init", "--offline", "--plan", l.plan(t, "prod"), "--out", dir)
 	c := startCluster(t, dir)
 	c.deposit(c.open(anna, "eu"), "first", 100)
@@ -34,10 +62,8 @@ func TestRestore_GrownCluster(t *testing.T) {
 	}
 	token := must(c.IssuePlayerToken(t.Context(), &edgereelv1.IssuePlayerTokenRequest{Wallet: l.wallets[boris], Player: player, TtlSeconds: 3600}))(t).GetToken()
 	session := must(c.client.Player(token, l.wallets[boris]).Sit(t.Context(), game, "seed"))(t)
-	steps, server := tier.Size(4, 40)*segmentRecords, s3test.Start(t)
 	var step *edgereelv1.PlayResponse
-	var buckets []bucket
-	for _, more := range []int{steps, 9 * steps} {
+	for i, more := range []int{steps, 9 * steps} {
 		for range more {
 			bet := client.Bet{Mode: "base", StakeMinor: 100}
 			if step.GetRoundOpen() {
@@ -46,19 +72,10 @@ func TestRestore_GrownCluster(t *testing.T) {
 			step = must(session.Play(t.Context(), bet))(t)
 		}
 		c.run("backup", "now")
-		buckets = append(buckets, upload(t, l, server, fmt.Sprint(more)))
+		synctest.Wait() // nothing writes to the target during the copy
+		check(t, os.CopyFS(copies[i], os.DirFS(l.target)))
 	}
 	c.stop()
-	t.Run("BytesUntilServing", func(t *testing.T) {
-		young, youngSegments := readUntilServing(t, buckets[0])
-		old, oldSegments := readUntilServing(t, buckets[1])
-		run(t, 0, buckets[1].restoreInto(t, t.TempDir())...)
-		t.Logf("after %d steps: %+v; after ten times as many: %+v; without --segments: %+v", steps, young, old, buckets[1].Take())
-		if youngSegments == 0 || max(youngSegments, oldSegments) > 4 || old.ReadBytes > young.ReadBytes*3/2 {
-			t.Errorf("the restores read %d and %d segments, and %d and %d bytes", youngSegments, oldSegments, young.ReadBytes, old.ReadBytes)
-		}
-	})
-	t.Run("SixVoters", func(t *testing.T) { testSixVoters(t, l) })
 }
 
 // readUntilServing restores a cluster, which must then serve without the target.

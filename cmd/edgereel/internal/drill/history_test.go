@@ -12,6 +12,7 @@ import (
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/backup/restore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -44,17 +45,15 @@ func testHistoryLater(t *testing.T, l lost) {
 		res, _ := c.Deposit(t.Context(), &edgereelv1.DepositRequest{Wallet: l.wallets[anna], TransactionId: "bank-transfer-20", AmountMinor: 10, Currency: "EUR"})
 		return res.GetRepeat()
 	})
-	t.Run("LongComplete", func(t *testing.T) {
-		tier.Long(t)
-		c.t = t
+	if tier.Size(false, true) {
 		eventually(t, "a complete ledger", func() bool {
-			return cli.Main(t.Context(), []string{"ledger", "verify", "--cluster", c.file}, strings.NewReader(""), io.Discard, io.Discard) == 0
+			return cli.Main(loopback.Context(t), []string{"ledger", "verify", "--cluster", c.file}, strings.NewReader(""), io.Discard, io.Discard) == 0
 		})
 		c.run("backup", "now")
 		c.stop()
 		(&damage{lost: l, t: t}).remove("prod")
 		l.refuses(t, cli.ExitFailed, "has been used before", "prod", "--yes", "--segments", "1")
-	})
+	}
 }
 
 func testDrillSamplesHistory(t *testing.T, l lost) {

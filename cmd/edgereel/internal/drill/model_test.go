@@ -18,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/cli"
 	"github.com/edgereel/edgereel/internal/backup/restore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -61,7 +62,7 @@ var modelSteps = map[string]func(*model){
 func TestRestore_Model(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	runModel(t, 1)
+	loopback.Simulate(t, func(t *testing.T) { runModel(t, 1) })
 }
 
 func TestLong_RestoreModel(t *testing.T) {
@@ -69,7 +70,7 @@ func TestLong_RestoreModel(t *testing.T) {
 	for seed := range uint64(4) {
 		t.Run(fmt.Sprint(seed+2), func(t *testing.T) {
 			t.Parallel()
-			runModel(t, seed+2)
+			loopback.Simulate(t, func(t *testing.T) { runModel(t, seed+2) })
 		})
 	}
 }
@@ -272,7 +273,7 @@ func (m *model) damageCopies() {
 	for _, kind := range []string{"/blobs/", "/segments/", "/keys/", "/snapshots/", "/entries/", "/batches/", "/head", "_lineage/", "/"} {
 		damaged := m.copy(t)
 		m.deleteOne(damaged, kind)
-		if cli.Main(t.Context(), damaged.command("verify", "--cluster-id", from.id), strings.NewReader(""), io.Discard, io.Discard) != 0 {
+		if cli.Main(loopback.Context(t), damaged.command("verify", "--cluster-id", from.id), strings.NewReader(""), io.Discard, io.Discard) != 0 {
 			t.Log("verify fails")
 		} else if got, complete := blocks(damaged); complete && got < want {
 			t.Errorf("the restore adds %d blocks instead of %d", got, want)

@@ -14,6 +14,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/cli"
 	"github.com/edgereel/edgereel/internal/backup/restore"
 	"github.com/edgereel/edgereel/internal/proofs/watch"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -34,13 +35,14 @@ type undoneDay struct {
 func TestReconcile(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	original := playUndoneDay(t)
+	original := undoneDay{lost: newTarget(t), watched: t.TempDir()}
+	lostAt := simulatePast(t, func(t *testing.T) { original = playUndoneDay(t, original) })
 	for name, test := range map[string]func(*testing.T, undoneDay){"Rebook": testRebook, "SeedsOfACopy": testSeedsOfACopy, "SeedsAfterTakeover": testSeedsAfterTakeover} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			d := original
 			d.lost = d.copy(t)
-			test(t, d)
+			loopback.SimulateFrom(t, lostAt, func(t *testing.T) { test(t, d) })
 		})
 	}
 }
@@ -83,9 +85,9 @@ func (c *cluster) divideTime(wallet string) string {
 }
 
 // playUndoneDay uses only wallets of shard 1, so that one clock orders all operations.
-func playUndoneDay(t *testing.T) undoneDay {
+func playUndoneDay(t *testing.T, d undoneDay) undoneDay {
 	t.Helper()
-	d, dir := undoneDay{lost: newTarget(t)}, t.TempDir()
+	dir := t.TempDir()
 	run(t, 0, "cluster", "init", "--offline", "--plan", d.plan(t, "prod"), "--out", dir)
 	c := startCluster(t, dir)
 	winner := c.open(boris, "eu")
@@ -118,7 +120,6 @@ func playUndoneDay(t *testing.T) undoneDay {
 	c.run("player", "block", anna, "--person", "ben", "--reason", "court order", "--freeze-money")
 	c.walletCommand("correct %s --transaction=fee --amount=-40 --approver=ben", late)
 	d.wallets[boris], d.wallets[anna] = winner, late
-	d.watched = t.TempDir()
 	c.run("ledger", "watch", d.watched)
 	c.run("backup", "now")
 	c.stop()

@@ -125,15 +125,13 @@ func testPointInTime(t *testing.T, l lost) {
 	c.unblock(dario)
 	c.deposit(l.wallets[dario], "after-the-restore", 99)
 	c.run("ledger", "verify")
-	t.Run("LongSecondRestore", func(t *testing.T) {
-		tier.Long(t)
-		c.t = t
+	if tier.Size(false, true) {
 		c.block(boris)
 		c.run("cluster", "rotate", "seeds")
 		c.run("backup", "now")
 		c.stop()
 		testSecondRestore(t, l)
-	})
+	}
 }
 
 // testSecondRestore needs a target with prod and its successor prod-2, which has blocked
@@ -204,17 +202,15 @@ func testAllowMissing(t *testing.T, l lost) {
 	if len(r.Backup.Missing) != 1 || !strings.Contains(r.Backup.Missing[0], "17 to 32") {
 		t.Errorf("missing: %q", r.Backup.Missing)
 	}
-	t.Run("LongStart", func(t *testing.T) {
-		tier.Long(t)
+	if tier.Size(false, true) {
 		if got := startCluster(t, r.dir).deposit(l.wallets["late-player-0"], "new", 1); got.GetBalanceMinor() != 15 {
 			t.Errorf("a deposit without the old segment: %v", got)
 		}
-	})
+	}
 }
 
 func TestRestore_FromS3(t *testing.T) {
 	tier.CI(t)
-	t.Parallel()
 	s3, l, dir := s3test.Start(t), newTarget(t), t.TempDir()
 	section := fmt.Sprintf("backup: {recipients: [%s], target: {url: %q, endpoint: %q, credentials_file: %q}}\n", l.recipient, s3.URL, s3.Endpoint, s3.CredentialsFile)
 	run(t, 0, "cluster", "init", "--offline", "--plan", writePlan(t, "prod", section), "--out", dir)

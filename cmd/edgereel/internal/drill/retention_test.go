@@ -23,6 +23,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/internal/proofs/watch"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node/config"
@@ -186,67 +187,69 @@ func oldFiles(t *testing.T, dir, pattern string, lastSeq uint64) []string {
 func TestRetention(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	a := playLongAgo(t)
-	stored := func(lastSeq uint64) []string {
-		return slices.Concat(oldFiles(t, a.dir, "nodes/*/data/journal/*1/*.seg", lastSeq), oldFiles(t, a.archive, "00000001/*/*", lastSeq),
-			oldFiles(t, a.target, "prod/*/shard-1/segments/*", lastSeq))
-	}
-	if len(oldFiles(t, a.target, "prod/*/shard-1/segments/*", segmentRecords)) == 0 {
-		t.Fatalf("the first segment is only in %q", stored(segmentRecords))
-	}
-	c := startCluster(t, a.dir)
-	c.run("cluster", "confirm-clocks", "--reason", "the cluster was stopped")
-	before, stop := c.show(a.anna).GetWallet().GetBalanceMinor(), c.keepPaying(a.anna)
-	boundary := c.awaitPruned(1)
-	eventually(t, "the deletion from the backup", func() bool { return len(stored(boundary)) == 0 })
-	if paid := stop(); c.show(a.anna).GetWallet().GetBalanceMinor() != before+paid || boundary < 5*segmentRecords {
-		t.Fatalf("the boundary is at %d, and the balance is not %d + %d", boundary, before, paid)
-	}
-	if s := c.showRetention().Shards[1]; s.PrunedSeq != 0 || !slices.Equal(s.HeldBack, []string{"the legal hold case-1"}) {
-		t.Fatalf("the held shard is at %+v", s)
-	}
-	t.Log(c.run("ledger", "retention", "show"))
-	reports := a.rebuildReports(c)
-	a.checkLiveWallets(c)
-	a.checkReconciliation(c, reports)
-	round := c.closedRound(anna, a.anna)
-	a.checkReaders(c, boundary, round)
-	a.checkErasure(c)
-	a.replaceVoter(c, boundary)
-
-	at := c.divideTime(a.anna)
-	c.deposit(a.anna, "undone", 5)
-	if out := c.retention("hold", "case-2", "--wallet", a.anna); !strings.Contains(out, "Shard 1 had already pruned") {
-		t.Error(out)
-	}
-	a.await(t, "prod")
-	c.stop()
-	a.checkBackup(t)
-	c = startCluster(t, a.restore(t, "prod-2", "--time", at, "--segments", "1", "--as", "takeover").dir)
-	if r := c.showRetention(); r.TermDays != 124 || len(r.Holds) != 2 || r.Shards[0].PrunedSeq != boundary {
-		t.Fatalf("the restored cluster has %+v", r)
-	}
-	a.checkReaders(c, boundary, round)
-	if c.retention("release", "case-1", "--person", "ann"); len(c.showRetention().Holds) != 2 {
-		t.Fatal("one approver has released a hold")
-	}
-	c.retention("release", "case-1", "--person", "ben")
-	c.awaitPruned(2)
-	c.run("ledger", "verify")
-	log := c.run("cluster", "audit-log")
-	for _, action := range []string{"retention proposed", "retention set", "legal hold placed", "legal hold release proposed", "legal hold released", "history pruned"} {
-		if !strings.Contains(log, action) {
-			t.Errorf("the audit log lacks %q:\n%s", action, log)
+	loopback.Simulate(t, func(t *testing.T) {
+		a := playLongAgo(t)
+		stored := func(lastSeq uint64) []string {
+			return slices.Concat(oldFiles(t, a.dir, "nodes/*/data/journal/*1/*.seg", lastSeq), oldFiles(t, a.archive, "00000001/*/*", lastSeq),
+				oldFiles(t, a.target, "prod/*/shard-1/segments/*", lastSeq))
 		}
-	}
+		if len(oldFiles(t, a.target, "prod/*/shard-1/segments/*", segmentRecords)) == 0 {
+			t.Fatalf("the first segment is only in %q", stored(segmentRecords))
+		}
+		c := startCluster(t, a.dir)
+		c.run("cluster", "confirm-clocks", "--reason", "the cluster was stopped")
+		before, stop := c.show(a.anna).GetWallet().GetBalanceMinor(), c.keepPaying(a.anna)
+		boundary := c.awaitPruned(1)
+		eventually(t, "the deletion from the backup", func() bool { return len(stored(boundary)) == 0 })
+		if paid := stop(); c.show(a.anna).GetWallet().GetBalanceMinor() != before+paid || boundary < 5*segmentRecords {
+			t.Fatalf("the boundary is at %d, and the balance is not %d + %d", boundary, before, paid)
+		}
+		if s := c.showRetention().Shards[1]; s.PrunedSeq != 0 || !slices.Equal(s.HeldBack, []string{"the legal hold case-1"}) {
+			t.Fatalf("the held shard is at %+v", s)
+		}
+		t.Log(c.run("ledger", "retention", "show"))
+		reports := a.rebuildReports(c)
+		a.checkLiveWallets(c)
+		a.checkReconciliation(c, reports)
+		round := c.closedRound(anna, a.anna)
+		a.checkReaders(c, boundary, round)
+		a.checkErasure(c)
+		a.replaceVoter(c, boundary)
 
-	// The original backup lacks the successor's hold, and the successor has released one of the original's.
-	c.retention("hold", "case-3", "--operator", "acme")
-	c.wantFailure(cli.ExitFailed, "legal hold", "player", "erase", "dora", "--approver", "ben")
-	c.run("backup", "now")
-	c.stop()
-	a.wantHolds(t, "prod", "case-1", "case-2", "case-3")
-	a.wantHolds(t, "prod-2", "case-2", "case-3")
+		at := c.divideTime(a.anna)
+		c.deposit(a.anna, "undone", 5)
+		if out := c.retention("hold", "case-2", "--wallet", a.anna); !strings.Contains(out, "Shard 1 had already pruned") {
+			t.Error(out)
+		}
+		a.await(t, "prod")
+		c.stop()
+		a.checkBackup(t)
+		c = startCluster(t, a.restore(t, "prod-2", "--time", at, "--segments", "1", "--as", "takeover").dir)
+		if r := c.showRetention(); r.TermDays != 124 || len(r.Holds) != 2 || r.Shards[0].PrunedSeq != boundary {
+			t.Fatalf("the restored cluster has %+v", r)
+		}
+		a.checkReaders(c, boundary, round)
+		if c.retention("release", "case-1", "--person", "ann"); len(c.showRetention().Holds) != 2 {
+			t.Fatal("one approver has released a hold")
+		}
+		c.retention("release", "case-1", "--person", "ben")
+		c.awaitPruned(2)
+		c.run("ledger", "verify")
+		log := c.run("cluster", "audit-log")
+		for _, action := range []string{"retention proposed", "retention set", "legal hold placed", "legal hold release proposed", "legal hold released", "history pruned"} {
+			if !strings.Contains(log, action) {
+				t.Errorf("the audit log lacks %q:\n%s", action, log)
+			}
+		}
+
+		// The original backup lacks the successor's hold, and the successor has released one of the original's.
+		c.retention("hold", "case-3", "--operator", "acme")
+		c.wantFailure(cli.ExitFailed, "legal hold", "player", "erase", "dora", "--approver", "ben")
+		c.run("backup", "now")
+		c.stop()
+		a.wantHolds(t, "prod", "case-1", "case-2", "case-3")
+		a.wantHolds(t, "prod-2", "case-2", "case-3")
+	})
 }
 
 // wantHolds restores a cluster, and reads the holds from a voter's trust record.
