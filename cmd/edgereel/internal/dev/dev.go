@@ -16,6 +16,9 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 )
 
+// defaultReadyTimeout is generous, because a node that exits fails the start at once.
+const defaultReadyTimeout = 3 * time.Minute
+
 // Options holds the flags of the dev command, and settings for tests and benchmarks.
 type Options struct {
 	Data      string `help:"Store the cluster in DIR and reuse it on later runs. By default, a temporary directory is used and removed on exit." placeholder:"DIR" type:"path"`
@@ -40,7 +43,7 @@ type Options struct {
 	NoBackup bool `kong:"-"`
 	// Quiet prevents this cluster from becoming the default cluster of other commands.
 	Quiet bool `kong:"-"`
-	// ReadyTimeout limits the startup time. Zero means 60 s.
+	// ReadyTimeout limits the startup time. Zero means three minutes.
 	ReadyTimeout time.Duration `kong:"-"`
 	// Out receives the output. If it is nil, standard output is used.
 	Out io.Writer `kong:"-"`
@@ -51,7 +54,7 @@ type Options struct {
 // Run starts the cluster, prints its events and stops it when ctx is done. It returns
 // an error if the cluster fails to become ready.
 func Run(ctx context.Context, o Options) error {
-	o.ReadyTimeout = cmp.Or(o.ReadyTimeout, time.Minute)
+	o.ReadyTimeout = cmp.Or(o.ReadyTimeout, defaultReadyTimeout)
 	if o.Out == nil {
 		o.Out = os.Stdout
 	}

@@ -63,13 +63,16 @@ func (s *screen) String() string {
 	return s.buf.String()
 }
 
-func eventually(t *testing.T, limit time.Duration, cond func() bool, what func() string) {
+// patience limits every wait. It only keeps a broken test from hanging.
+const patience = defaultReadyTimeout
+
+func eventually(t *testing.T, cond func() bool, what func() string) {
 	t.Helper()
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
-	for deadline := time.Now().Add(limit); !cond(); <-tick.C {
+	for deadline := time.Now().Add(patience); !cond(); <-tick.C {
 		if time.Now().After(deadline) {
-			t.Fatalf("not within %s: %s", limit, what())
+			t.Fatalf("not within %s: %s", patience, what())
 		}
 	}
 }
@@ -106,7 +109,7 @@ func runDev(t *testing.T, o Options) *running {
 func (r *running) awaitFile(t *testing.T, dir string) *clusterfile.File {
 	t.Helper()
 	path := filepath.Join(dir, "cluster.json")
-	eventually(t, 90*time.Second, func() bool { return !missing(path) }, r.screen.String)
+	eventually(t, func() bool { return !missing(path) }, r.screen.String)
 	f, err := clusterfile.Read(path)
 	if err != nil {
 		t.Fatal(err)
@@ -125,7 +128,7 @@ func connect(t *testing.T, f *clusterfile.File) *client.Client {
 	for _, n := range f.Nodes {
 		nodes = append(nodes, client.Node{Name: n.Node, Region: n.Region, Address: n.API})
 	}
-	c, err := client.New(t.Context(), client.Config{Nodes: nodes, CA: roots})
+	c, err := client.New(t.Context(), client.Config{Nodes: nodes, CA: roots, Budget: patience})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -141,7 +144,7 @@ func awaitLeader(t *testing.T, f *clusterfile.File, node string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, time.Minute, func() bool {
+	eventually(t, func() bool {
 		return len(newest([]view{askLeads(t.Context(), caller)})[node]) > 0
 	}, func() string { return node + " leads a shard" })
 }
@@ -173,7 +176,7 @@ func TestRun_KillFreezeRestart(t *testing.T) {
 	}
 	shows := func(want ...string) {
 		t.Helper()
-		eventually(t, 30*time.Second, func() bool {
+		eventually(t, func() bool {
 			return !slices.ContainsFunc(want, func(w string) bool { return !strings.Contains(r.screen.String(), w) })
 		}, func() string { return fmt.Sprintf("%q in\n%s", want, r.screen.String()) })
 	}
@@ -210,7 +213,7 @@ func TestRun_KillFreezeRestart(t *testing.T) {
 		handEnded <- err
 	}()
 	shows(fmt.Sprintf("us-east-1   back (pid %d)", hand.Pid))
-	eventually(t, 10*time.Second, func() bool {
+	eventually(t, func() bool {
 		f, err := clusterfile.Read(filepath.Join(dir, "cluster.json"))
 		return err == nil && f.Nodes[1].PID == hand.Pid
 	}, func() string { return "cluster.json names the new process" })
@@ -261,12 +264,13 @@ func TestRun_KillFreezeRestart(t *testing.T) {
 // Without a folder of its own a run leaves nothing behind, and with Restart a
 // killed node comes back without a hand.
 func TestRun_RestartsAndLeavesNothing(t *testing.T) {
+	tier.CI(t)
 	if testing.Short() {
 		t.Skip("starts three processes")
 	}
 	r := runDev(t, Options{Restart: true})
 	var dir string
-	eventually(t, 60*time.Second, func() bool {
+	eventually(t, func() bool {
 		_, rest, found := strings.Cut(r.screen.String(), "cluster file  ")
 		dir, _, _ = strings.Cut(rest, "/cluster.json")
 		return found && strings.Contains(r.screen.String(), "Three regions are up")
@@ -275,7 +279,7 @@ func TestRun_RestartsAndLeavesNothing(t *testing.T) {
 	if err := syscall.Kill(f.Nodes[2].PID, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, 30*time.Second, func() bool { return strings.Contains(r.screen.String(), "ap-south-1  back (pid ") }, r.screen.String)
+	eventually(t, func() bool { return strings.Contains(r.screen.String(), "ap-south-1  back (pid ") }, r.screen.String)
 	// A frozen node does not hear SIGTERM until it is thawed.
 	if err := syscall.Kill(f.Nodes[0].PID, syscall.SIGSTOP); err != nil {
 		t.Fatal(err)

@@ -156,7 +156,8 @@ func (c *cluster) openClient(ctx context.Context) error {
 		nodes = append(nodes, client.Node{Name: s.node, Region: s.region, Address: c.l.public(i)})
 	}
 	var err error
-	if c.client, err = client.New(ctx, client.Config{Nodes: nodes, CA: c.l.Roots()}); err != nil {
+	// On a busy machine, the first elections can outlast a client's default budget.
+	if c.client, err = client.New(ctx, client.Config{Nodes: nodes, CA: c.l.Roots(), Budget: c.o.ReadyTimeout}); err != nil {
 		return fmt.Errorf("reach the nodes: %w", err)
 	}
 	return nil

@@ -61,7 +61,7 @@ func Preview(ctx context.Context, game games.Game, frontEnd FrontEnd, webPort in
 		return err
 	}
 	defer func() { err = errors.Join(err, n.Close()) }()
-	c, err := client.New(ctx, client.Config{Nodes: []client.Node{{Name: previewSite.node, Region: previewSite.region, Address: address(port)}}, CA: made.Roots()})
+	c, err := client.New(ctx, client.Config{Nodes: []client.Node{{Name: previewSite.node, Region: previewSite.region, Address: address(port)}}, CA: made.Roots(), Budget: defaultReadyTimeout})
 	if err != nil {
 		return err
 	}

@@ -19,6 +19,7 @@ func TestRun_SeamlessSurvivesARestart(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		cfg.Budget = patience
 		p := file.Players[0]
 		played, err := load.Run(t.Context(), load.Config{
 			Client: cfg, Seats: []load.Seat{{Player: p.Player, Wallet: p.Wallet, Token: p.Token}}, Game: "harbor-lines", Mode: "base", StakeMinor: 100, Rounds: 5,
