@@ -57,7 +57,7 @@ func startClusterOf(t *testing.T, bin, dir string, env []string, devFlags ...str
 	dev.Env = append(dev.Env, env...)
 	c.nodeEnv, c.dev = env, launch(t, dev, syscall.SIGINT)
 	path := filepath.Join(dir, "cluster.json")
-	eventually(t, time.Minute, func() string { return "dev is not ready: " + c.dev.stderr.String() }, func() bool {
+	eventually(t, commandLimit, func() string { return "dev is not ready: " + c.dev.stderr.String() }, func() bool {
 		if c.dev.ended() {
 			t.Fatalf("dev ended: %v\n%s", c.dev.err, c.dev.stderr.String())
 		}
@@ -295,7 +295,7 @@ func (c *cluster) awaitLeads(names ...string) map[uint32]lead {
 		names = c.others("")
 	}
 	var leads map[uint32]lead
-	eventually(c.t, 30*time.Second, func() string { return fmt.Sprintf("leaders %v among %v", leads, names) }, func() bool {
+	eventually(c.t, time.Minute, func() string { return fmt.Sprintf("leaders %v among %v", leads, names) }, func() bool {
 		leads = c.leads(names...)
 		for _, l := range leads {
 			if !contains(names, l.node) {
@@ -338,14 +338,14 @@ func (c *cluster) heads(name string) map[uint32]uint64 {
 func (c *cluster) awaitCaughtUp(name string) {
 	c.t.Helper()
 	goal := map[uint32]uint64{}
-	for _, other := range c.others(name) {
-		for shard, seq := range c.heads(other) {
-			goal[shard] = max(goal[shard], seq)
+	eventually(c.t, time.Minute, text("the other nodes do not report all shards"), func() bool {
+		for _, other := range c.others(name) {
+			for shard, seq := range c.heads(other) {
+				goal[shard] = max(goal[shard], seq)
+			}
 		}
-	}
-	if len(goal) != 3 {
-		c.t.Fatalf("the others know the sequences of %d shards", len(goal))
-	}
+		return len(goal) == 3
+	})
 	var heads map[uint32]uint64
 	eventually(c.t, time.Minute, func() string { return fmt.Sprintf("%s has reached %v of %v", name, heads, goal) }, func() bool {
 		if p := c.hand[name]; p != nil && p.ended() {

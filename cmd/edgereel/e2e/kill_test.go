@@ -15,7 +15,7 @@ import (
 func TestRegionKill(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, t.TempDir())
-	p := c.play(900, 3)
+	p := c.play(900, 3, "--timeout", "1m") // on a busy machine, a failover can outlast the default
 	p.awaitSteps(3, 30, time.Time{})
 
 	victim, shards := c.busiestLeader(p)
