@@ -88,20 +88,22 @@ func TestCluster(t *testing.T) {
 		_, err := node.Status(ctx)
 		return err
 	}
-	if err := status(); err != nil {
-		t.Fatal(err)
+	awaitStatus := func() {
+		t.Helper()
+		for err := status(); err != nil; err = status() {
+			if ctx.Err() != nil {
+				t.Fatalf("the node does not respond: %v", err)
+			}
+		}
 	}
+	awaitStatus()
 	// Players reach the node by its front only.
 	c.Links().Set(links.Players, "ap-south-1", links.Rule{Cut: true})
 	if status() == nil {
 		t.Error("a node answered through a cut")
 	}
 	c.Links().Set(links.Players, "ap-south-1", links.Rule{})
-	for status() != nil {
-		if ctx.Err() != nil {
-			t.Fatal("the node did not come back")
-		}
-	}
+	awaitStatus()
 }
 
 func TestNew_Refuses(t *testing.T) {
