@@ -17,12 +17,6 @@ packages() {
 		grep -xE "\./($1)" | grep -vxE "\./(${2:-})"
 }
 
-# clone_dir creates and prints the directory for what the scripts remember about this clone.
-clone_dir() {
-	local dir
-	dir=$(git rev-parse --absolute-git-dir)/edgereel && mkdir -p "$dir" && echo "$dir"
-}
-
 # run_installer COMMAND... first waits for the installers of other runs, because apt and npm
 # fail if two install at once. A server that the command starts does not inherit the lock.
 run_installer() {
@@ -52,28 +46,26 @@ has_spare_memory() {
 # collect_less makes Go programs, including the compiler, collect garbage less often until the step ends.
 collect_less() { ! has_spare_memory || export GOGC=300; }
 
-# in_memory is collect_less, and also puts the tests' temporary files in /dev/shm, so that
-# the tests do not wait for a disk. Build output stays on disk because of its size.
+# in_memory NAME is collect_less, and also puts temporary files in /dev/shm, so that the tests
+# do not wait for a disk. Steps that can run at the same time need different names.
 in_memory() {
-	local room dir wrapper
+	local room dir
 	collect_less
 	room=$(df -k --output=avail /dev/shm 2>/dev/null | tail -n 1) || return 0
 	has_spare_memory && [ "${room:-0}" -ge $((8 << 20)) ] || return 0
-	dir=$(mktemp -d /dev/shm/edgereel.XXXXXX)
+	# TMPDIR is an input of most tests, so a random name would defeat the test cache. So would
+	# setting it through "go test -exec", which turns the cache off.
+	dir=/dev/shm/edgereel.$(echo "$UID $PWD $1" | sha256sum | cut -c 1-6)
+	mkdir -p "$dir" && [ -O "$dir" ] && [ ! -L "$dir" ] || return 0
 	trap "rm -rf '$dir'" EXIT
 	# Tests that run as root start PostgreSQL as another user.
 	chmod 711 "$dir"
-	printf '#!/bin/sh\nGOTMPDIR=$STEP_TMPDIR TMPDIR=$STEP_TMPDIR exec "$@"\n' >"$dir/run"
-	chmod +x "$dir/run"
-	# Some tests execute files that they write, so check that the mount allows it.
-	"$dir/run" true || return 0
-	# The wrapper's path is part of every key of Go's test cache, so it must not change.
-	# Each clone has its own, because clones would otherwise evict each other's results.
-	wrapper=$(clone_dir)/in-memory
-	[[ $wrapper != *[[:space:]]* ]] || return 0
-	cp "$dir/run" "$wrapper.$$"
-	mv "$wrapper.$$" "$wrapper"
-	export STEP_TMPDIR=$dir GOFLAGS="$GOFLAGS -exec=$wrapper"
+	# The test binaries run from there, so check that the mount allows it.
+	echo '#!/bin/sh' >"$dir/probe"
+	chmod +x "$dir/probe"
+	if "$dir/probe" 2>/dev/null; then
+		export TMPDIR=$dir GOTMPDIR=$dir
+	fi
 }
 
 # hash_files PATHSPEC... prints the names and hashes of the matching files that git does not ignore.
@@ -87,7 +79,7 @@ hash_files() {
 cached() {
 	local before record
 	before=$("$1" && hash_files .ci)
-	record=$(clone_dir)/passed-$1
+	record=$(git rev-parse --git-path "edgereel-passed-$1")
 	if [[ $GOFLAGS != *-count=* && -f $record && $(<"$record") == "$* $before" ]]; then
 		echo "ok (cached)"
 		return

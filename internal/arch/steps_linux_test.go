@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 func stepsLibrary(t *testing.T) string {
@@ -118,6 +120,23 @@ func TestSteps_InstallerHoldsTheLockOnlyWhileItRuns(t *testing.T) {
 	cmd.Dir = t.TempDir()
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "LIBRARY=" + library, "XDG_CACHE_HOME=" + cmd.Dir}
 	if out, err := cmd.CombinedOutput(); err != nil || string(out) != "locked\nfree\n" {
+		t.Errorf("got %v and:\n%s", err, out)
+	}
+}
+
+// goTestScript runs a test that uses a temporary directory twice, as two runs of a step would.
+const goTestScript = `set -euo pipefail
+source "$LIBRARY"
+echo 'module sample' >go.mod
+echo 'package sample; import "testing"; func Test(t *testing.T) { t.TempDir() }' >sample_test.go
+(in_memory test; go test . >/dev/null)
+(in_memory test; go test .)`
+
+func TestSteps_InMemoryKeepsTheTestCache(t *testing.T) {
+	tier.CI(t)
+	cmd := exec.CommandContext(t.Context(), "bash", "-c", goTestScript)
+	cmd.Dir, cmd.Env = t.TempDir(), append(os.Environ(), "GOFLAGS=", "LIBRARY="+stepsLibrary(t))
+	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "(cached)") {
 		t.Errorf("got %v and:\n%s", err, out)
 	}
 }
