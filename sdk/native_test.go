@@ -63,12 +63,18 @@ func TestVectors_RustNative(t *testing.T) {
 	// itself is needed.
 	cargo := program(t, "rust", "/usr/bin/cargo", "cargo")
 	program(t, "c", "cc") // which links what rustc compiles
-	inputs.Files(t, "rust", "vectors")
+	// Cargo writes a lock file, which in the checkout would invalidate cached test results.
+	dir := t.TempDir()
+	for _, name := range []string{"rust", "vectors"} {
+		if err := os.CopyFS(filepath.Join(dir, name), os.DirFS(name)); err != nil {
+			t.Fatal(err)
+		}
+	}
 	env := []string{"CARGO_TARGET_DIR=" + t.TempDir(), "CARGO_NET_OFFLINE=true"}
 	if rustc := filepath.Join(filepath.Dir(cargo), "rustc"); filepath.Dir(cargo) == "/usr/bin" {
 		env = append(env, "RUSTC="+rustc)
 	}
-	out := run(t, "rust", env, cargo, "test", "--quiet", "--test", "vectors", "--test", "kit")
+	out := run(t, filepath.Join(dir, "rust"), env, cargo, "test", "--quiet", "--test", "vectors", "--test", "kit")
 	if !strings.Contains(out, "1 passed") || !strings.Contains(out, "3 passed") {
 		t.Error(out)
 	}
