@@ -95,6 +95,8 @@ type HTTPClient struct {
 	// onGone is the callback set by OnGone.
 	onGone atomic.Pointer[func(host string)]
 
+	quicDials, tcpDials atomic.Uint64
+
 	ctx    context.Context
 	cancel context.CancelFunc
 	work   sync.WaitGroup // counts the dials in progress; do not add to it after Close
@@ -144,6 +146,12 @@ func NewHTTPClient(cfg HTTPConfig) (*HTTPClient, error) {
 // "port unreachable". ICMP can be forged, so the caller should try another node as
 // well, but keep waiting for pending responses. fn must not block.
 func (c *HTTPClient) OnGone(fn func(host string)) { c.onGone.Store(&fn) }
+
+// Handshakes returns how many connections the client has started, including probes and
+// connections that failed.
+func (c *HTTPClient) Handshakes() (overQUIC, overTCP uint64) {
+	return c.quicDials.Load(), c.tcpDials.Load()
+}
 
 // RoundTrip implements http.RoundTripper. It retries a request only if it was
 // definitely not sent.
@@ -248,6 +256,7 @@ func (c *HTTPClient) overTCP(req *http.Request, host string, quicErr error) (*ht
 // connection could otherwise leak, because net/http may finish a dial after the client
 // has been closed.
 func (c *HTTPClient) dialTCP(ctx context.Context, network, addr string) (net.Conn, error) {
+	c.tcpDials.Add(1)
 	conn, err := c.cfg.DialTCP(ctx, network, addr)
 	if err != nil {
 		return nil, err

@@ -80,6 +80,7 @@ func (c *HTTPClient) dialQUIC(ctx context.Context, host, alpn string, cfg *quic.
 		return nil, fmt.Errorf("connect to %s: %w", host, err)
 	}
 	c.gone.name(udp.AddrPort(), host) // record the address first, so that an ICMP error caused by the dial can be attributed to the host
+	c.quicDials.Add(1)
 	conn, err := c.quic.Dial(ctx, udp,
 		&tls.Config{MinVersion: tls.VersionTLS13, NextProtos: []string{alpn}, ServerName: name, RootCAs: c.cfg.Roots, Time: c.cfg.Now},
 		cfg)

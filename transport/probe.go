@@ -195,7 +195,7 @@ func (c *HTTPClient) probeTCP(ctx context.Context, addr string) (rtt, queued tim
 		return 0, 0, fmt.Errorf("probe %s: %w", addr, err)
 	}
 	start := time.Now()
-	raw, err := c.cfg.DialTCP(ctx, "tcp", addr)
+	raw, err := c.dialTCP(ctx, "tcp", addr)
 	if err != nil {
 		return 0, 0, fmt.Errorf("probe %s over TCP: %w", addr, err)
 	}
