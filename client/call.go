@@ -2,16 +2,13 @@ package client
 
 import (
 	"context"
-	"math/rand/v2"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 const (
@@ -20,6 +17,8 @@ const (
 	// firstPause and maxPause are the initial and maximum backoff between attempts.
 	firstPause = 20 * time.Millisecond
 	maxPause   = 250 * time.Millisecond
+	// maxOldPause is what maxPause grows to, as a quarter of the call's age.
+	maxOldPause = time.Second
 	// maxRefusals is the number of consecutive rejections after which a call tries
 	// another node.
 	maxRefusals = 3
@@ -75,6 +74,7 @@ type handle struct {
 	// inRound keeps the caller on its node while a game round is open, unless the node
 	// fails.
 	inRound bool
+	hedges  hedgeBudget
 	stats   Stats
 	lastAck time.Time
 }
@@ -109,17 +109,15 @@ type progress struct {
 	attempts int
 	// uncertain is set once an attempt has ended with an unknown outcome and may
 	// therefore commit at any later time.
-	//
-	// unheard counts the slow attempts that the call stopped waiting for (see hedge).
-	// They too may commit. An attempt is subtracted again if it ends with a definite
-	// rejection.
 	uncertain bool
-	unheard   atomic.Int32
-	refusals  int       // consecutive rejections from the current node
-	since     time.Time // when the current node was first tried
-	silences  int       // attempts without a response, on all nodes
-	visited   map[*node]bool
-	stayed    bool // stayed on the current node because the others seem to be down
+	// inFlight holds the attempts that have not ended. They too may commit.
+	inFlight []*flight
+	began    time.Time
+	refusals int       // consecutive rejections from the current node
+	since    time.Time // when the current node was first tried
+	silences int       // attempts without a response, on all nodes
+	visited  map[*node]bool
+	stayed   bool // stayed on the current node because the others seem to be down
 	// left lists the nodes that the call gave up on. late is set if the last of them
 	// returned the response after all.
 	left []int
@@ -130,7 +128,12 @@ type progress struct {
 }
 
 // unsure reports whether an earlier attempt may still commit.
-func (p *progress) unsure() bool { return p.uncertain || p.unheard.Load() > 0 }
+func (p *progress) unsure() bool { return p.uncertain || len(p.inFlight) > 0 }
+
+// waitsFor reports whether an attempt is in flight on n.
+func (p *progress) waitsFor(n *node) bool {
+	return slices.ContainsFunc(p.inFlight, func(f *flight) bool { return f.at == n })
+}
 
 // invoke runs an operation that sends a request to a procedure, such as (*node).Deposit.
 func invoke[Request, Response proto.Message](ctx context.Context, h *handle, op operation,
@@ -154,7 +157,7 @@ func (h *handle) run(ctx context.Context, op operation) (proto.Message, error) {
 	defer cancel()
 	h.c.wake(began)
 	h.settle(op)
-	p := &progress{uncertain: ctx.Value(repeatKey{}) != nil, since: began}
+	p := &progress{uncertain: ctx.Value(repeatKey{}) != nil, began: began, since: began}
 	response, failed := h.attempts(ctx, op, p)
 	h.finish(op, p, began, response, failed)
 	if failed != nil {
@@ -163,45 +166,32 @@ func (h *handle) run(ctx context.Context, op operation) (proto.Message, error) {
 	return response, nil
 }
 
-func (h *handle) attempts(ctx context.Context, op operation, p *progress) (proto.Message, *Error) {
-	for {
-		if ctx.Err() != nil {
-			return nil, p.giveUp(ctx, op)
+// resolve handles the failure in p.last. It returns nil twice if the call should be retried.
+func (h *handle) resolve(ctx context.Context, op operation, p *progress) (proto.Message, *Error) {
+	if isForgotten(p.last.detail.GetCode()) && p.last.effect == Unknown {
+		return nil, p.fail(Unknown) // no node remembers the result any more
+	}
+	if p.last.detail.GetCode() == codeAlreadyDecided && !op.read {
+		if op.lookUp == nil {
+			return nil, p.fail(Unknown)
 		}
+		p.uncertain = true // the result exists but is not known yet
 		p.attempts++
-		response, failed, over := h.ask(ctx, op, p)
-		if over != nil {
-			return over.response, over.failed
-		}
+		lookingUp, cancel := context.WithTimeout(ctx, h.attemptTime(p))
+		response, failed := h.c.send(lookingUp, h.at, h.token, op.lookUp, &h.stats)
+		cancel()
 		if failed == nil {
 			return response, nil
 		}
 		p.last = *failed
-		if isForgotten(p.last.detail.GetCode()) && p.last.effect == Unknown {
-			return nil, p.fail(Unknown) // no node remembers the result any more
+		if p.last.effect == NotApplied && p.last.detail.GetCode() == codeUnknownStep {
+			return nil, p.fail(NotApplied) // the session was closed before it played this step
 		}
-		if p.last.detail.GetCode() == codeAlreadyDecided && !op.read {
-			if op.lookUp == nil {
-				return nil, p.fail(Unknown)
-			}
-			p.uncertain = true // the result exists but is not known yet
-			p.attempts++
-			if response, failed = h.attempt(ctx, op.lookUp, h.attemptTime(op, p)); failed == nil {
-				return response, nil
-			}
-			p.last = *failed
-			if p.last.effect == NotApplied && p.last.detail.GetCode() == codeUnknownStep {
-				return nil, p.fail(NotApplied) // the session was closed before it played this step
-			}
-		}
-		if failed := h.judge(op, p); failed != nil {
-			return nil, failed
-		}
-		if op.once {
-			return nil, p.giveUp(ctx, op)
-		}
-		h.wait(ctx, p)
 	}
+	if failed := h.judge(op, p); failed != nil || !op.once {
+		return nil, failed
+	}
+	return nil, p.giveUp(ctx, op)
 }
 
 // judge handles a failed attempt. It returns an error if the call should end.
@@ -220,11 +210,12 @@ func (h *handle) judge(op operation, p *progress) *Error {
 		failed := p.fail(Unknown)
 		failed.refused = true
 		return failed
-	case p.last.effect == Unknown && !op.read:
-		p.uncertain = true
 	}
 	if p.last.silent {
-		h.silence(op, p)
+		p.silences++
+		p.leave(h.at)
+		h.c.suspect(h.at)
+		h.move(op, p)
 		return nil
 	}
 	p.refusals++
@@ -258,47 +249,6 @@ func (p *progress) leave(n *node) {
 	}
 }
 
-// silence marks the current node as suspect after it failed to respond, and moves to
-// another node.
-func (h *handle) silence(op operation, p *progress) {
-	p.silences++
-	p.leave(h.at)
-	h.c.suspect(h.at)
-	h.move(op, p)
-}
-
-// ask makes one attempt on the current node. If the node is slow, the call continues
-// on other nodes in parallel. In that case ask returns a non-nil hedge, which holds
-// the result of the whole call.
-func (h *handle) ask(ctx context.Context, op operation, p *progress) (response proto.Message, failed *failure, over *hedge) {
-	at, limit := h.at, h.attemptTime(op, p)
-	if !h.canHedge(op) {
-		response, failed = h.attempt(ctx, op.send, limit)
-		return response, failed, nil
-	}
-	sending, cancel := context.WithTimeout(ctx, lateTimes*limit)
-	defer cancel()
-	var own Stats
-	over = h.hedgeAfter(ctx, limit, op, p, cancel)
-	response, failed = h.c.send(sending, at, h.token, op.send, &own)
-	began := over.end(p, response, failed)
-	h.stats.Streamed += own.Streamed
-	if !began {
-		return response, failed, nil
-	}
-	if failed == nil {
-		h.at, p.late = at, true
-	}
-	return nil, nil, over
-}
-
-// attempt sends one request to the current node with the given timeout.
-func (h *handle) attempt(ctx context.Context, send func(context.Context, *node) (proto.Message, error), limit time.Duration) (proto.Message, *failure) {
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	return h.c.send(ctx, h.at, h.token, send, &h.stats)
-}
-
 // send makes one attempt on n and returns the response or the classified failure.
 func (c *Client) send(ctx context.Context, n *node, token string, call func(context.Context, *node) (proto.Message, error), stats *Stats) (proto.Message, *failure) {
 	a := &attempt{token: token}
@@ -317,30 +267,6 @@ func (c *Client) send(ctx context.Context, n *node, token string, call func(cont
 		failed.effect = NotAppliedRetryable
 	}
 	return nil, &failed
-}
-
-// slowTimes scales the attempt timeout with the load: a call waits this many times the
-// recent average latency before it tries another node. Otherwise a busy, slow cluster
-// would get every request twice.
-const slowTimes = 4
-
-// attemptTime returns the timeout for the next attempt. It grows after each attempt
-// without a response, so that a slow cluster can eventually respond. A node whose last
-// call had to fail over gets a shorter timeout, based on recent latency.
-func (h *handle) attemptTime(op operation, p *progress) time.Duration {
-	if op.timeout > 0 {
-		return op.timeout
-	}
-	rtt, struck := h.c.roundTrip(h.at)
-	usual := slowTimes * time.Duration(h.c.typical.Load())
-	limit := max(h.c.cfg.AttemptTimeout+4*rtt, usual)
-	if struck {
-		limit = min(limit, max(h.c.cfg.AttemptTimeout/6, usual)+4*rtt)
-	}
-	for range min(p.silences, 8) {
-		limit += limit / 2
-	}
-	return h.at.lane.bound(min(limit, maxAttemptTime))
 }
 
 // settle selects the node on which a call starts. It keeps the current node if
@@ -366,7 +292,7 @@ func (h *handle) learn(op operation, response proto.Message) {
 }
 
 // move switches to the best node that this call has not tried, and starts over once it
-// has tried them all.
+// has tried them all. It skips the nodes that have an attempt in flight.
 //
 // If all remaining nodes have been reported down, the call first stays on the current
 // node for one more try. After that it tries the remaining nodes anyway, because the
@@ -376,47 +302,42 @@ func (h *handle) move(op operation, p *progress) {
 	if op.pinned || len(h.c.nodes) == 1 {
 		return
 	}
-	if p.visited == nil || len(p.visited) >= len(h.c.nodes)-1 {
+	untried := func(n *node) bool { return n != h.at && !p.visited[n] && !p.waitsFor(n) }
+	if p.visited == nil || !slices.ContainsFunc(h.c.nodes, untried) {
 		p.visited = map[*node]bool{}
 	}
 	p.visited[h.at] = true
 	gone := func(n *node) bool { return h.c.cfg.Now().Sub(time.Unix(0, n.goneAt.Load())) < h.c.cfg.SuspectTime }
 	var next *node
-	for _, i := range h.c.order() {
-		if n := h.c.nodes[i]; !p.visited[n] && (next == nil || gone(next) && !gone(n)) {
+	for _, i := range h.c.failoverOrder(p.last.silent) {
+		if n := h.c.nodes[i]; untried(n) && (next == nil || gone(next) && !gone(n)) {
 			next = n
 		}
 	}
 	if next == nil {
 		return
 	}
-	if p.stayed = !p.stayed && gone(next) && !gone(h.at); p.stayed {
+	if p.stayed = !p.stayed && gone(next) && !gone(h.at) && !p.waitsFor(h.at); p.stayed {
 		return
 	}
 	h.at = next
 	h.stats.Failovers++
 }
 
-// wait sleeps before the next attempt, with exponential backoff and jitter. It does
-// not sleep after an unresponsive or draining node while other nodes remain to be
-// tried.
-func (h *handle) wait(ctx context.Context, p *progress) {
+// pause returns the delay before the next attempt, with exponential backoff and jitter. There
+// is none after an unresponsive or draining node while other nodes remain to be tried.
+func (h *handle) pause(p *progress) time.Duration {
 	if p.last.silent && p.silences < len(h.c.nodes) || p.last.unasked && p.attempts < len(h.c.nodes) {
-		return
+		return 0
 	}
-	limit := firstPause
-	for range min(p.attempts-1, 6) {
-		limit *= 2
+	limit := min(firstPause<<min(p.attempts-1, 6), max(maxPause, h.c.cfg.Now().Sub(p.began)/4), maxOldPause)
+	asked := time.Duration(p.last.detail.GetRetryAfterMs()) * time.Millisecond
+	if p.last.detail.GetCode() == codeTooFast {
+		return max(limit/2, asked) // each wallet has its own cycle
 	}
-	limit = min(limit, maxPause)
 	// The node's delay gets jitter too, or the callers that it refused together would
 	// return together.
-	asked := time.Duration(p.last.detail.GetRetryAfterMs()) * time.Millisecond
-	jitter := rand.N(max(limit/2, asked/4) + 1) //nolint:gosec // jitter is not security sensitive
-	if p.last.detail.GetCode() == codeTooFast {
-		jitter = 0 // each wallet has its own cycle
-	}
-	wait.For(ctx, max(limit/2, asked)+jitter)
+	return max(limit/2, asked) + jitter(max(limit/2, asked/4))
 }
 
 // giveUp returns the error for a call that was canceled or ran out of time or

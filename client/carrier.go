@@ -15,8 +15,8 @@ import (
 	"github.com/edgereel/edgereel/transport/play"
 )
 
-// carrier is the connect.Transport for one node. It uses the node's play stream if one
-// is open and supports the procedure, and HTTP otherwise.
+// carrier is the connect.Transport for one node. It uses the node's play stream if that
+// is available and supports the procedure, and HTTP otherwise.
 type carrier struct {
 	http connect.Transport
 	mode Stream
@@ -39,14 +39,7 @@ func (c *carrier) NewClientStream(ctx context.Context, spec connect.Spec) (conne
 		return c.overHTTP(ctx, spec)
 	}
 	a := attemptOf(ctx)
-	stream, wait, err := c.lane.get(a.token)
-	if wait != nil {
-		if err = c.lane.wait(ctx, wait); err != nil {
-			a.sure.Store(true)
-			return nil, errors.Join(errNoStream, err)
-		}
-		stream, _, err = c.lane.get(a.token)
-	}
+	stream, err := c.lane.connect(ctx, a.token)
 	switch {
 	case stream != nil:
 		if stream.Busy() {
@@ -55,9 +48,9 @@ func (c *carrier) NewClientStream(ctx context.Context, spec connect.Spec) (conne
 		return &frameCall{carrier: c, ctx: ctx, spec: spec, stream: stream, method: method, attempt: a}, nil
 	case errors.Is(err, errDrained):
 		return nil, c.drained()
-	case c.mode == StreamOnly:
+	case !c.lane.usesHTTP():
 		a.sure.Store(true)
-		return nil, errors.Join(errNoStream, err)
+		return nil, err
 	}
 	return c.overHTTP(ctx, spec)
 }
@@ -83,11 +76,12 @@ func (c *carrier) overHTTP(ctx context.Context, spec connect.Spec) (connect.Clie
 }
 
 // attempt holds the token and delivery status of one attempt. The caller sets the
-// token. The transport sets the other fields, which the caller reads afterwards.
+// first two fields. The transport sets the other fields, which the caller reads afterwards.
 type attempt struct {
-	token    string
-	sure     atomic.Bool // the request was definitely not sent
-	streamed atomic.Bool // the response came over a play stream
+	token      string
+	background bool        // no caller waits for the response
+	sure       atomic.Bool // the request was definitely not sent
+	streamed   atomic.Bool // the response came over a play stream
 }
 
 // attemptKey is the context key for the *attempt.
@@ -145,7 +139,9 @@ func (f *frameCall) Receive(message any) error {
 		f.attempt.sure.Store(true)
 		return fmt.Errorf("encode the request: %w", err)
 	}
+	stop := f.carrier.lane.watch(f.ctx)
 	status, body, err := f.stream.Do(f.ctx, f.method, f.attempt.token, play.TraceOf(f.ctx), buffer.request, buffer.answer[:0])
+	stop()
 	if err != nil {
 		return f.failed(err, response)
 	}
@@ -170,9 +166,6 @@ type frameBuffer struct{ request, answer []byte }
 func (f *frameCall) failed(err error, response proto.Message) error {
 	var failure *play.Error
 	if !errors.As(err, &failure) || failure.Sent {
-		if f.ctx.Err() != nil {
-			f.carrier.lane.silent(f.stream)
-		}
 		return err
 	}
 	f.attempt.sure.Store(true)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net/http"
 	"slices"
 	"sync"
@@ -44,7 +43,7 @@ type Client struct {
 	// Both are in Unix nanoseconds.
 	used, playing atomic.Int64
 	// playerAuth holds the credentials of an active player. They are used to open a
-	// stream to a second node, ready for a failover. playerAuth is nil until a player
+	// stream to each standby, ready for a failover. playerAuth is nil until a player
 	// has played.
 	playerAuth atomic.Pointer[playerAuth]
 
@@ -83,17 +82,20 @@ type node struct {
 
 	index int
 	lane  *lane // nil without play streams
+	// rtt is the result of the last probe that succeeded. Only measure uses it.
+	rtt time.Duration
 	// goneAt is when the node's port was last reported unreachable, in Unix
 	// nanoseconds.
 	goneAt atomic.Int64
 
-	// mu guards waiting and late. waiting holds the attempts in flight on this node
-	// whose request has not yet been resent to another node (see hedge).
-	mu      sync.Mutex
-	waiting map[*hedge]struct{}
-	// late holds the cancel functions of the slow attempts on this node whose calls
-	// have moved on to other nodes.
-	late map[*hedge]func()
+	// warming is set while a request keeps the standby connection open.
+	warming atomic.Bool
+
+	// mu guards gone and late. gone is closed and replaced when the node's port is reported
+	// unreachable. late holds the overdue attempts on this node.
+	mu   sync.Mutex
+	gone chan struct{}
+	late map[*flight]struct{}
 	// noRequestIDUntil is set if the node has rejected a request id; see sendStep.
 	noRequestIDUntil atomic.Pointer[time.Time]
 }
@@ -122,14 +124,16 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 	}}
 	c.used.Store(cfg.Now().UnixNano())
 	buffers := &sync.Pool{New: func() any { return new(frameBuffer) }}
+	udp := &udpCheck{turn: make(chan struct{}, 1)}
+	udp.fallback, _ = cfg.HTTP.(fallback)
 	for i, at := range cfg.Nodes {
+		c.rank.regions[i] = at.Region
 		carried := &carrier{
 			http: connecthttp.NewTransport(doer, "https://"+at.Address, connecthttp.WithReadMaxBytes(maxResponseBytes), connecthttp.WithConditionalOptions(feedOptions)),
 			mode: cfg.Stream, leaving: func() { c.leaving(i) }, busy: func() { signal(c.busy) }, buffers: buffers,
 		}
 		if streams, ok := cfg.HTTP.(Streams); ok && cfg.Stream != StreamOff {
 			carried.lane = newLane(at.Address, streams, cfg.Now)
-			carried.lane.alone = cfg.Stream == StreamOnly
 		}
 		caller := connect.NewClient(signer{carried, cfg.SigningKey, cfg.Now})
 		c.nodes = append(c.nodes, &node{
@@ -156,12 +160,13 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 			ReportServiceClient:     edgereelv1connect.NewReportServiceClient(caller),
 			WebhookServiceClient:    edgereelv1connect.NewWebhookServiceClient(caller),
 			StudioServiceClient:     edgereelv1connect.NewStudioServiceClient(caller),
-			waiting:                 map[*hedge]struct{}{}, late: map[*hedge]func(){},
+			gone:                    make(chan struct{}), late: map[*flight]struct{}{},
 		})
 		if carried.lane != nil {
 			carried.lane.full = c.nodes[i]
 			if cfg.Stream == StreamAuto {
-				carried.lane.fullWait = fullWait
+				carried.lane.fullWait, carried.lane.udp = fullWait, udp
+				udp.lanes = append(udp.lanes, carried.lane)
 			}
 		}
 	}
@@ -221,175 +226,36 @@ func (c *Client) NewKey() (string, error) {
 	return hex.EncodeToString(key[:]), nil
 }
 
-// restAfter is the idle time after which a client stops probing. Otherwise idle
-// players would cost the nodes more than active ones.
-const restAfter = time.Minute
-
-// wake records the start of a call. The first call after an idle period requests a new
-// ranking.
-func (c *Client) wake(now time.Time) {
-	switch pause := now.Sub(time.Unix(0, c.used.Swap(now.UnixNano()))); {
-	case pause >= restAfter:
-		c.ask()
-	case pause < standbyFor:
-		c.playing.Store(now.UnixNano())
-	}
-}
-
-func (c *Client) rests() bool { return c.since(&c.used) >= restAfter }
-
-// since returns the time elapsed since moment, which is in Unix nanoseconds.
-func (c *Client) since(moment *atomic.Int64) time.Duration {
-	return c.cfg.Now().Sub(time.Unix(0, moment.Load()))
-}
-
-// ask requests a new ranking of the nodes.
-func (c *Client) ask() { signal(c.probe) }
-
-// signal does a non-blocking send on a channel with capacity one.
-func signal(to chan struct{}) {
-	select {
-	case to <- struct{}{}:
-	default: // already signaled
-	}
-}
-
-// watch is the background loop that ranks the nodes and keeps a connection to a second
-// node open for a failover. It probes more often while a node is unresponsive, or
-// while a node that measured nearer needs a second measurement. It does not probe
-// while the client is idle.
-func (c *Client) watch(ctx context.Context, first chan<- struct{}) {
-	c.measure(ctx)
-	close(first)
-	ranking := time.NewTimer(c.pause())
-	defer ranking.Stop()
-	warming := time.NewTimer(max(c.cfg.WarmEvery, 0))
-	defer warming.Stop()
-	playerKnown, opened, alone := c.playerKnown, time.Time{}, false
-	if c.cfg.WarmEvery < 0 {
-		playerKnown = nil
-		warming.Stop()
-	}
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-c.probe:
-			// Delay the probe. Thousands of clients may be failing over at the same
-			// time.
-			ranking.Reset(c.cfg.SuspectTime/4 + rand.N(c.cfg.SuspectTime)) //nolint:gosec // jitter is not security sensitive
-			continue
-		case <-ranking.C:
-			if !c.rests() {
-				c.measure(ctx)
-			}
-		case <-playerKnown:
-			playerKnown = nil
-			warming.Reset(c.firstWarm())
-			continue
-		case <-c.busy:
-			if now := c.cfg.Now(); now.Sub(opened) >= c.cfg.SuspectTime {
-				opened = now
-				c.openHTTP(ctx)
-			}
-			continue
-		case <-warming.C:
-			var next time.Duration
-			alone, next = c.tend(ctx, alone)
-			warming.Reset(next)
-			continue
-		}
-		ranking.Reset(c.pause())
-	}
-}
-
-// pause returns the time until the next ranking. Jitter keeps the probes of many
-// clients from coinciding and distorting each other.
-func (c *Client) pause() time.Duration {
-	c.mu.Lock()
-	soon := c.rank.challenger >= 0 || slices.ContainsFunc(c.rank.health, func(s health) bool { return s.doubted })
-	c.mu.Unlock()
-	base := c.cfg.ProbeEvery
-	if soon {
-		base = c.cfg.SuspectTime
-	}
-	return base - base/10 + rand.N(base/5+1) //nolint:gosec // jitter is not security sensitive
-}
-
-// measure concurrently probes the nodes whose round-trip time is not known. It uses
-// three probes per node for a full ranking, and one when it only rechecks unresponsive
-// nodes.
-func (c *Client) measure(ctx context.Context) {
-	c.mu.Lock()
-	known := c.rank.known(c.cfg.Now(), c.cfg.ProbeEvery*4/5)
-	before, doubted := slices.Clone(c.rank.rtt), make([]bool, len(known))
-	for i, s := range c.rank.health {
-		doubted[i] = s.doubted
-	}
-	c.mu.Unlock()
-	tries := 3
-	if slices.Max(known) > 0 {
-		tries = 1
-	}
-	rtt, unsure := slices.Clone(known), make([]bool, len(known))
-	var probes sync.WaitGroup
-	for i, n := range c.nodes {
-		if !doubted[i] && before[i] == 0 {
-			rtt[i] = n.lane.roundTrip() // a call has reached the node since its probe failed
-		}
-		if doubted[i] && n.lane != nil {
-			if rtt[i], unsure[i] = n.lane.there(); rtt[i] == 0 && unsure[i] {
-				rtt[i] = before[i]
-				continue // the open stream will show whether the node is up, more cheaply than a handshake
-			}
-			unsure[i] = false
-		}
-		if rtt[i] == 0 {
-			probes.Go(func() { rtt[i] = c.nearest(ctx, n, tries) })
-		}
-	}
-	probes.Wait()
-	if ctx.Err() != nil {
-		return
-	}
-	now := c.cfg.Now()
-	c.mu.Lock()
-	for i := range rtt {
-		if known[i] == 0 && !unsure[i] { // only these nodes were checked
-			c.rank.health[i].probed(rtt[i] > 0, now, c.cfg.SuspectTime)
-		}
-	}
-	c.rank.measured(rtt)
-	c.mu.Unlock()
-}
-
-// nearest returns the shortest round-trip time of up to tries handshakes, or 0 if the
-// first one fails.
-func (c *Client) nearest(ctx context.Context, n *node, tries int) time.Duration {
-	ctx, cancel := context.WithTimeout(ctx, c.cfg.ProbeWait)
-	defer cancel()
-	var best time.Duration
-	for range tries {
-		rtt, err := c.cfg.HTTP.Probe(ctx, n.Address)
-		if err != nil {
-			c.cfg.Logger.Debug("node did not respond to a probe", "node", n.Name, "error", err)
-			break
-		}
-		if best == 0 || rtt < best {
-			best = max(rtt, 1)
-		}
-		if n.lane.started() {
-			break // the stream has taken the probe's connection, so the next try would open another
-		}
-	}
-	return best
-}
-
 func (c *Client) order() []int {
 	now := c.cfg.Now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.rank.order(now)
+}
+
+// failoverOrder is like order. After a node was silent, it puts the healthy nodes that need no
+// handshake first.
+func (c *Client) failoverOrder(afterSilence bool) []int {
+	order := c.order()
+	if !afterSilence {
+		return order
+	}
+	var ready, rest []int
+	for _, i := range order {
+		if c.nodes[i].lane.connected() && !c.avoids(i) {
+			ready = append(ready, i)
+		} else {
+			rest = append(rest, i)
+		}
+	}
+	return append(ready, rest...)
+}
+
+func (c *Client) avoids(node int) bool {
+	now := c.cfg.Now()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.rank.avoided(node, now)
 }
 
 // roundTrip returns the node's last measured round-trip time, or 0 if it did not
@@ -462,6 +328,9 @@ func (c *Client) gone(address string) {
 		if n.Address == address {
 			n.goneAt.Store(c.cfg.Now().UnixNano())
 			n.hurry()
+			if n.lane != nil {
+				n.lane.unreachable()
+			}
 		}
 	}
 }

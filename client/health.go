@@ -14,8 +14,8 @@ const (
 )
 
 // health is the client's view of whether a node is working. A node's count of failed
-// calls is reset only by a successful call, never by a probe. A probe is only a
-// handshake, which succeeds even on a node that is cut off from its cluster and cannot
+// calls is reset only by a successful call, never by a probe. A probe
+// succeeds even on a node that is cut off from its cluster and cannot
 // commit anything.
 type health struct {
 	// avoidUntil is when the node may be tried first again.
@@ -23,9 +23,9 @@ type health struct {
 	// leavingUntil is when a draining node may be tried first again.
 	leavingUntil time.Time
 	// greeted is the time of the last successful probe. doubted is set if the node has
-	// failed to respond since then.
-	greeted time.Time
-	doubted bool
+	// failed to respond since then, first at doubtedAt. Calls avoid it until a probe succeeds.
+	greeted, doubtedAt time.Time
+	doubted            bool
 	// strikes counts consecutive calls that another node had to complete. late counts
 	// consecutive responses that arrived after the attempt timeout.
 	strikes, late int
@@ -40,22 +40,24 @@ func (s *health) doubt(now time.Time, suspectTime time.Duration) (probe bool) {
 	if s.doubted || now.Sub(s.greeted) < suspectTime {
 		return false
 	}
-	s.doubted = true
-	s.avoid(now.Add(2 * suspectTime))
+	s.doubted, s.doubtedAt = true, now
 	return true
 }
 
 // probed records the result of a probe.
-func (s *health) probed(answered bool, now time.Time, suspectTime time.Duration) {
+func (s *health) probed(answered bool, now time.Time) {
 	switch {
-	case !answered:
-		s.doubted = true
-		s.avoid(now.Add(2 * suspectTime))
-	case s.strikes == 0:
-		s.greeted, s.doubted, s.avoidUntil = now, false, time.Time{}
-	default:
+	case answered:
 		s.greeted, s.doubted = now, false
+	case !s.doubted:
+		s.doubted, s.doubtedAt = true, now
 	}
+}
+
+// recheckAfter returns the interval between the probes of an unresponsive node. It grows with
+// the outage, which also spreads out the handshakes of the players who return afterwards.
+func (s *health) recheckAfter(now time.Time, suspectTime time.Duration) time.Duration {
+	return min(max(now.Sub(s.doubtedAt)/4, suspectTime), 10*suspectTime)
 }
 
 func (s *health) avoid(until time.Time) {

@@ -1,36 +1,42 @@
 package client
 
 import (
-	"context"
-	"errors"
+	"math/rand/v2"
 	"time"
-
-	"google.golang.org/protobuf/proto"
 )
 
-// lateTimes limits how long a slow attempt stays open while the call tries other
-// nodes: limit = lateTimes * attempt timeout. By then the slow node is certain to have
-// dropped the request.
-const lateTimes = 3
+// hedgeBudget limits the hedges of one caller that do not help, as gRPC's retry throttling does.
+// A slow cluster would otherwise get every request from every node. The value is the number of
+// successful calls that it takes to fill the budget again.
+type hedgeBudget int
 
-// errLate is recorded for an attempt that has timed out but is still in flight.
-var errLate = errors.New("the node did not respond in time")
+const (
+	// maxHedges lets a call reach each of the connected nodes without delay.
+	maxHedges = standbys
+	// callsPerHedge successful calls earn one hedge.
+	callsPerHedge = 10
+)
 
-// hedge continues a call on other nodes while a slow attempt is still in flight. The
-// first result wins, which is safe because an idempotency key has the same result on
-// every node. Without hedging, the client would discard a slow node's response and
-// then wait for the next node, which may be down.
-//
-// Once the hedge starts, its goroutine owns the handle and progress until done is
-// closed. Until then, timer is guarded by at.mu.
-type hedge struct {
-	at     *node
-	timer  *time.Timer
-	cancel context.CancelFunc
-	done   chan struct{}
+func (b *hedgeBudget) spend() bool {
+	if *b > (maxHedges-1)*callsPerHedge {
+		return false
+	}
+	*b += callsPerHedge
+	return true
+}
 
-	response proto.Message
-	failed   *Error
+func (b *hedgeBudget) earn() { *b = max(*b-1, 0) }
+
+// refund returns the hedges of a call that another node completed promptly.
+func (b *hedgeBudget) refund(hedges int) { *b = max(*b-hedgeBudget(hedges*callsPerHedge), 0) }
+
+// unpaidHedgeDelay returns how much longer a hedge waits if the budget is spent. It is never
+// dropped, because the slow node may be down.
+func unpaidHedgeDelay() time.Duration { return 2*time.Second + jitter(time.Second) }
+
+// jitter returns a random duration from 0 to limit.
+func jitter(limit time.Duration) time.Duration {
+	return rand.N(limit + 1) //nolint:gosec // jitter is not security sensitive
 }
 
 // canHedge reports whether op may be in flight on two nodes at once.
@@ -38,94 +44,60 @@ func (h *handle) canHedge(op operation) bool {
 	return !op.pinned && op.timeout == 0 && len(h.c.nodes) > 1
 }
 
-// hedgeAfter arranges for the call to continue on other nodes, in parallel with the
-// current attempt. The hedge starts when the time limit expires, or earlier if the
-// current node seems to be down. If the call finishes on another node, the hedge calls
-// stop to cancel the original attempt.
-func (h *handle) hedgeAfter(ctx context.Context, limit time.Duration, op operation, p *progress, stop func()) *hedge {
-	o := &hedge{at: h.at, done: make(chan struct{})}
-	ctx, o.cancel = context.WithCancel(ctx)
-	o.at.mu.Lock()
-	defer o.at.mu.Unlock()
-	o.at.waiting[o] = struct{}{}
-	o.timer = time.AfterFunc(limit, func() {
-		defer close(o.done)
-		defer stop()
-		o.at.overdue(o, stop)
-		defer o.at.overdue(o, nil)
-		p.unheard.Add(1)
-		p.last = failure{effect: Unknown, silent: true, err: errLate}
-		h.silence(op, p)
-		h.wait(ctx, p)
-		o.response, o.failed = h.attempts(ctx, op, p)
-	})
-	return o
+// slowTimes scales the attempt timeout with the load: a call waits this many times the
+// recent average latency before it tries another node.
+const slowTimes = 4
+
+// attemptTime returns how long a call waits for its current node before it hedges. The time
+// grows after each attempt without a response. A node whose last call had to fail over gets
+// less, based on recent latency.
+func (h *handle) attemptTime(p *progress) time.Duration {
+	rtt, struck := h.c.roundTrip(h.at)
+	usual := slowTimes * time.Duration(h.c.typical.Load())
+	limit := max(h.c.cfg.AttemptTimeout+4*rtt, usual)
+	if struck {
+		limit = min(limit, max(h.c.cfg.AttemptTimeout/6, usual)+4*rtt)
+	}
+	for range min(p.silences, 8) {
+		limit += limit / 2
+	}
+	return min(limit, maxAttemptTime)
 }
 
-// hurry makes all calls that are waiting for n try another node now, without waiting
-// for their attempt timeouts.
+// nextGone returns a channel that is closed when n's port is next reported unreachable.
+func (n *node) nextGone() <-chan struct{} {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.gone
+}
+
+// hurry makes all calls that are waiting for n try another node now.
 func (n *node) hurry() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for o := range n.waiting {
-		if o.timer.Stop() {
-			o.timer.Reset(0)
-		}
-	}
-	clear(n.waiting)
+	close(n.gone)
+	n.gone = make(chan struct{})
 }
 
-// overdue registers the cancel function of a slow attempt whose call has moved on to
-// other nodes, so that node.Full can cancel the attempt. Passing a nil function
-// removes the registration.
-func (n *node) overdue(o *hedge, stop func()) {
+// setLate adds or removes an attempt that Full may cancel.
+func (n *node) setLate(f *flight, late bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if stop == nil {
-		delete(n.late, o)
+	if late {
+		n.late[f] = struct{}{}
 	} else {
-		n.late[o] = stop
+		delete(n.late, f)
 	}
 }
 
-// Full is called when the stream to n is at its limit of requests in flight. It
-// cancels the slow attempts whose calls have already moved on to other nodes.
-// Otherwise requests for one unresponsive shard could fill the stream and block the
-// players of other shards.
+// Full is called when the stream to n is at its limit of requests in flight. It cancels the
+// overdue attempts. Otherwise requests for one unresponsive shard could fill the stream and
+// block the players of other shards.
 func (n *node) Full() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for _, stop := range n.late {
-		stop()
+	for f := range n.late {
+		f.cancel()
 	}
 	clear(n.late)
-}
-
-// stopTimer prevents the hedge from starting. It returns false if the hedge has
-// already started.
-func (o *hedge) stopTimer() bool {
-	o.at.mu.Lock()
-	defer o.at.mu.Unlock()
-	delete(o.at.waiting, o)
-	return o.timer.Stop()
-}
-
-// end handles the result of the original attempt and reports whether the hedge had
-// started. If so, o.response and o.failed hold the result of the call.
-func (o *hedge) end(p *progress, response proto.Message, failed *failure) (began bool) {
-	defer o.cancel()
-	if o.stopTimer() {
-		return false
-	}
-	if failed == nil {
-		o.cancel()
-		<-o.done
-		o.response, o.failed = response, nil
-		return true
-	}
-	if failed.effect != Unknown {
-		p.unheard.Add(-1) // this attempt can no longer commit
-	}
-	<-o.done
-	return true
 }

@@ -3,7 +3,8 @@ package client
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
+	"fmt"
+	"net"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,7 +20,7 @@ type Stream int
 
 // Stream modes.
 const (
-	// StreamAuto uses a node's play stream when it is open, and HTTP otherwise.
+	// StreamAuto uses a node's play stream, and HTTP if the node has none or UDP is blocked.
 	StreamAuto Stream = iota
 	// StreamOff uses only HTTP.
 	StreamOff
@@ -59,7 +60,7 @@ type Obituaries interface {
 // Stream timeouts and intervals.
 const (
 	// streamDial is the timeout for a dial, including the hello exchange. A node needs
-	// seconds if thousands of clients reconnect at once. Calls use HTTP meanwhile.
+	// seconds if thousands of clients reconnect at once.
 	streamDial = 10 * time.Second
 	// firstRedial and lastRedial are the initial and maximum backoff after a failed
 	// dial.
@@ -68,21 +69,8 @@ const (
 	// fullWait is how long a request waits on a full stream before it falls back to
 	// HTTP.
 	fullWait = 20 * time.Millisecond
-	// soonAgain is how often a request rechecks whether a dial is still worth waiting
-	// for.
-	soonAgain = 100 * time.Millisecond
-	// handoverWait is how long a request waits for a dial that is taking over the
-	// connection of a latency probe. See lane.wait.
-	handoverWait = 5 * time.Millisecond
-	// muteFor is how long a connection may receive no packets after a request before
-	// it is replaced.
-	muteFor = 2 * time.Second
-	// vouchFor limits how old the evidence that a node is up may be. Packets received
-	// after a request count as evidence only until the request is this old.
-	vouchFor = 2 * muteFor
-	// proveAfter is how long a new stream may stay unused before the client sends a
-	// request just to keep the node from closing it. See lane.prove.
-	proveAfter = time.Second
+	// muteFor is how long a connection may receive no packets before a call replaces it.
+	muteFor = 5 * time.Second
 	// unservedFor is the redial delay for a node that does not support streams.
 	unservedFor = 10 * time.Minute
 	// drainedFor is the redial delay for a draining node, and awayFor is how long that
@@ -91,20 +79,8 @@ const (
 	awayFor    = 10 * time.Second
 )
 
-// A connection counts as quiet if no packet arrives for too long after a request.
-// Calls then fall back to TCP. The limit is quietFor, plus four round trips, plus
-// random jitter of up to quietSpread.
-//
-// The limit is far above the 25 ms in which QUIC normally acknowledges, because a node
-// is much slower when thousands of clients arrive at once. A needless fallback would
-// add a handshake, which costs the node as much as twenty requests.
-const (
-	quietFor    = time.Second
-	quietSpread = 250 * time.Millisecond
-)
-
-// errQuiet means that the stream's connection is receiving no packets.
-var errQuiet = errors.New("the play stream is receiving no packets")
+// errUnreachable ends a dial that caused an ICMP "port unreachable".
+var errUnreachable = errors.New("connection refused")
 
 // errDrained means that the node has announced that it is shutting down.
 var errDrained = errors.New("the node is draining")
@@ -119,37 +95,30 @@ type lane struct {
 	// long that request waits. Both are set before first use.
 	full     play.Crowd
 	fullWait time.Duration
-	// quietFor is how long the connection may receive nothing after a request, not
-	// counting round trips. It is the constant of the same name plus random jitter.
-	quietFor time.Duration
-	// alone means that there is no HTTP fallback. It is set before first use.
-	alone bool
+	// udp is nil if there is no HTTP fallback. It is set before first use.
+	udp *udpCheck
 
 	ctx    context.Context
 	cancel context.CancelFunc
-	work   sync.WaitGroup // dial and prove goroutines; do not add after close
-	// probed is set if the current dial began while a probe's connection was available.
-	probed atomic.Bool
+	work   sync.WaitGroup // do not add after close
 	// proven is the last stream on which a request has succeeded.
 	proven atomic.Pointer[play.Client]
 
 	mu sync.Mutex
 	// stream is the current stream, or nil. Streams in old finish their pending
 	// requests.
-	stream  *play.Client
-	link    *transport.Link // the connection of stream, or of the dial in progress
-	heard   uint64          // packets received on link as of heardAt
-	heardAt time.Time
+	stream *play.Client
+	old    []*play.Client
+	link   *transport.Link // the connection of stream or of the dial in progress, or nil
 	// got is the number of packets that link had received when the last request was
-	// sent. asked is when a request first saw that number. If the count still equals
-	// got, nothing has arrived since then.
+	// sent. asked is when a request first saw that number, or when the dial began.
 	got     uint64
 	asked   time.Time
-	old     []*play.Client
-	dialing chan struct{} // closed when the current dial finishes; nil if not dialing
-	reached bool          // the current dial has connected and is exchanging hellos
-	proving bool          // prove has been called since the last dial began
-	err     error         // the error of the last dial
+	dialing chan struct{}           // closed when the current dial finishes; nil if not dialing
+	abort   context.CancelCauseFunc // ends the current dial
+	err     error                   // the error of the last dial
+	// overHTTP is set from evidence that HTTP will do better until a dial succeeds.
+	overHTTP bool
 	// notBefore is the earliest time for the next dial. failures counts consecutive
 	// failed dials.
 	notBefore time.Time
@@ -161,32 +130,66 @@ type lane struct {
 
 func newLane(address string, streams Streams, now func() time.Time) *lane {
 	l := &lane{address: address, streams: streams, now: now}
-	l.quietFor = quietFor + rand.N(quietSpread) //nolint:gosec // jitter is not security sensitive
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	return l
 }
 
+// connect returns the open stream, and dials if there is none. It waits even for a slow dial,
+// because a second connection would only add to the node's work. It does not wait if calls use HTTP.
+func (l *lane) connect(ctx context.Context, token string) (*play.Client, error) {
+	stream, dialed, err := l.get(token)
+	if dialed == nil {
+		return stream, err
+	}
+	if l.usesHTTP() {
+		return nil, errNoStream
+	}
+	defer l.watch(ctx)()
+	select {
+	case <-dialed:
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	if stream, dialed, err = l.get(token); dialed != nil {
+		err = errNoStream
+	}
+	if errors.Is(err, errUnreachable) && l.udp != nil && !l.usesHTTP() && l.udp.onlyTCP(ctx, l) {
+		l.fallBack()
+	}
+	return stream, err
+}
+
+// watch checks for blocked UDP if the attempt of ctx gets no packets.
+func (l *lane) watch(ctx context.Context) (stop func() bool) {
+	if l.udp == nil || attemptOf(ctx).background {
+		return func() bool { return false }
+	}
+	return l.udp.watch(ctx, l)
+}
+
 // get returns the open stream. If there is none, it starts a dial unless it is backing
 // off, and returns a channel that is closed when the dial finishes. If both stream and
-// wait are nil, err gives the reason.
-func (l *lane) get(token string) (stream *play.Client, wait <-chan struct{}, err error) {
+// dialed are nil, err gives the reason.
+func (l *lane) get(token string) (stream *play.Client, dialed <-chan struct{}, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.stream != nil {
-		select {
-		case <-l.stream.Away():
-			l.retire()
-		default:
-			if l.quiet() {
-				return nil, nil, errQuiet
-			}
+	now := l.now()
+	if l.closed {
+		return nil, nil, transport.ErrClosed
+	}
+	if l.isOpen() {
+		if got := l.link.Received(); got != l.got {
+			l.got, l.asked = got, now
+		}
+		if now.Sub(l.asked) < muteFor {
 			return l.stream, nil, nil
 		}
+		l.work.Go(l.stream.Close) // the connection's own timeout is much longer
 	}
-	now := l.now()
+	if l.stream != nil {
+		l.retire()
+	}
 	switch {
-	case l.closed:
-		return nil, nil, transport.ErrClosed
 	case now.Before(l.drained):
 		return nil, nil, errDrained
 	case l.dialing != nil:
@@ -194,72 +197,103 @@ func (l *lane) get(token string) (stream *play.Client, wait <-chan struct{}, err
 	case now.Before(l.notBefore):
 		return nil, nil, l.err
 	}
-	l.dialing, l.proving = make(chan struct{}), false
-	l.work.Go(func() { l.dial(token) })
+	ctx, abort := context.WithCancelCause(l.ctx)
+	l.dialing, l.abort, l.link, l.asked = make(chan struct{}), abort, nil, now
+	l.work.Go(func() {
+		defer abort(nil)
+		l.dial(ctx, token)
+	})
 	return nil, l.dialing, nil
 }
 
-// wait blocks until the dial finishes or ctx is done, in two cases:
-//   - There is no HTTP fallback.
-//   - The dial already has a connection, such as one left by a latency probe. Falling
-//     back to HTTP would need a new handshake and be no faster.
-//
-// Otherwise wait returns immediately, so that the call can use HTTP.
-func (l *lane) wait(ctx context.Context, dialed <-chan struct{}) error {
-	for handover := false; ; {
-		pause := soonAgain
-		switch {
-		case l.alone || l.soon():
-		case l.probed.Load() && !handover:
-			// The dial may have taken the probe's connection from the transport
-			// without having set l.reached yet, so that there seems to be no
-			// connection. Falling back to HTTP would cost the node a second handshake,
-			// so check once more.
-			handover, pause = true, handoverWait
-		default:
-			if handover {
-				l.probed.Store(false)
-			}
-			return nil
-		}
-		select {
-		case <-dialed:
-			return nil
-		case <-time.After(pause):
-		case <-ctx.Done():
-			return ctx.Err()
-		}
+// isOpen reports whether the stream accepts requests. The caller must hold the mutex.
+func (l *lane) isOpen() bool {
+	if l.stream == nil {
+		return false
+	}
+	select {
+	case <-l.stream.Away():
+		return false
+	default:
+		return true
 	}
 }
 
-func (l *lane) soon() bool {
-	l.mu.Lock()
-	reached, quiet := l.reached, l.reached && l.quiet()
-	l.mu.Unlock()
-	if reached {
-		return !quiet
+// connected reports whether a call would start no handshake for a stream.
+func (l *lane) connected() bool {
+	if l == nil {
+		return false
 	}
-	return l.hasProbeConnection()
+	l.mu.Lock()
+	open := l.isOpen()
+	l.mu.Unlock()
+	return open || l.hasProbeConnection()
 }
 
 // hasProbeConnection reports whether a dial would reuse the connection of a probe.
 func (l *lane) hasProbeConnection() bool {
+	if l == nil {
+		return false
+	}
 	greeter, ok := l.streams.(Greeter)
 	return ok && greeter.Linked(l.address)
 }
 
-// await dials if necessary and reports whether a stream is open afterwards.
-func (l *lane) await(ctx context.Context, token string) bool {
-	stream, wait, _ := l.get(token)
-	if wait == nil {
-		return stream != nil
+// usesHTTP reports whether calls use HTTP while no stream is open.
+func (l *lane) usesHTTP() bool {
+	l.mu.Lock()
+	overHTTP := l.overHTTP
+	l.mu.Unlock()
+	return l.udp != nil && (overHTTP || l.udp.usesTCP(l))
+}
+
+// silence returns how long a request or a dial has waited without any packet from the node, not
+// even an acknowledgement. ok is false if nothing waits. rtt is 0 before the handshake.
+func (l *lane) silence() (silent, rtt time.Duration, ok bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.link != nil {
+		rtt = max(l.link.MinRTT(), 1)
 	}
-	select {
-	case <-wait:
-		stream, _, _ = l.get(token)
-		return stream != nil
-	case <-ctx.Done():
-		return false
+	if l.dialing == nil && !l.isOpen() || l.link != nil && l.link.Received() != l.got {
+		return 0, rtt, false
+	}
+	return l.now().Sub(l.asked), rtt, true
+}
+
+// fallBack makes calls use TCP, and ends the attempts that wait for UDP.
+func (l *lane) fallBack() {
+	if greeter, ok := l.streams.(Greeter); ok {
+		greeter.Muted(l.address)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.overHTTP = true
+	if l.dialing != nil {
+		l.abort(errUDPBlocked)
+	}
+	if l.stream != nil && !l.closed {
+		l.work.Go(l.stream.Close)
+		l.retire()
+	}
+}
+
+// unreachable ends a handshake with a closed port. Its retransmissions back off, so a new dial
+// reaches a restarted node sooner.
+func (l *lane) unreachable() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.dialing != nil && l.link == nil {
+		l.abort(errUnreachable)
+	}
+}
+
+// background runs fn in a goroutine that close waits for, unless the lane is closed.
+func (l *lane) background(fn func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.closed {
+		l.work.Go(fn)
 	}
 }
 
@@ -275,155 +309,6 @@ func (l *lane) succeeded(stream *play.Client) {
 		l.proven.Store(stream)
 		l.link.Relieve()
 	}
-}
-
-// prove keeps a new stream open by calling request, unless a real call succeeds on the
-// stream within proveAfter. It does so once per dial.
-//
-// A node closes a new stream after 10 s if no request on it has succeeded. Without
-// prove, a player who pauses longer than that between steps would redial at every step
-// and never use the stream.
-func (l *lane) prove(request func(context.Context)) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.closed || l.proving {
-		return
-	}
-	l.proving = true
-	dialed := l.dialing
-	l.work.Go(func() {
-		if dialed != nil {
-			<-dialed // closing the lane cancels the dial
-		}
-		select {
-		case <-time.After(proveAfter):
-		case <-l.ctx.Done():
-			return
-		}
-		if l.unproven() {
-			request(l.ctx)
-		}
-	})
-}
-
-func (l *lane) unproven() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.stream != nil && l.stream != l.proven.Load()
-}
-
-// bound shortens an attempt's timeout if no packet has arrived since the last request.
-// The attempt then ends at the moment when calls would fall back to TCP (see quiet).
-func (l *lane) bound(limit time.Duration) time.Duration {
-	if l == nil || l.alone {
-		return limit
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.stream == nil || l.link.Received() != l.got {
-		return limit
-	}
-	if left := l.quietFor + 4*l.link.RTT() - l.now().Sub(l.asked); left > 0 {
-		limit = min(limit, left+time.Millisecond)
-	}
-	return limit
-}
-
-// quiet reports whether no packet, not even an acknowledgement, has arrived for too
-// long after a request or hello. If so, calls use HTTP over TCP until a packet
-// arrives.
-func (l *lane) quiet() bool {
-	now := l.now()
-	if got := l.link.Received(); got != l.got {
-		l.got, l.asked = got, now
-		return false
-	}
-	if l.alone || now.Sub(l.asked) <= l.quietFor+4*l.link.RTT() {
-		return false
-	}
-	if greeter, ok := l.streams.(Greeter); ok {
-		greeter.Muted(l.address)
-	}
-	return true
-}
-
-// there uses the open stream to check that the node is up, which saves a handshake. If
-// a packet has arrived after a recent request, it returns the round-trip time.
-// Otherwise rtt is 0, and open reports whether it is too early to tell.
-func (l *lane) there() (rtt time.Duration, open bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.stream == nil {
-		return 0, l.reached && l.now().Sub(l.asked) < muteFor // the response to the hello will tell
-	}
-	select {
-	case <-l.stream.Away():
-		return 0, false
-	default:
-	}
-	asked := l.now().Sub(l.asked)
-	if l.link.Received() != l.got && asked < vouchFor {
-		return l.link.MinRTT(), true
-	}
-	return 0, asked < muteFor
-}
-
-// roundTrip returns the round-trip time of the open stream, or 0.
-func (l *lane) roundTrip() time.Duration {
-	if l == nil {
-		return 0
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.stream == nil {
-		return 0
-	}
-	select {
-	case <-l.stream.Away():
-		return 0
-	default:
-		return l.link.MinRTT()
-	}
-}
-
-// started reports whether a stream is open or being dialed.
-func (l *lane) started() bool {
-	if l == nil {
-		return false
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.stream != nil || l.dialing != nil
-}
-
-// silent is called when a request on stream times out. It closes the connection if not
-// even acknowledgements are arriving, because the connection's own timeout is much
-// longer.
-func (l *lane) silent(stream *play.Client) {
-	if link := l.mute(stream); link != nil {
-		link.Close(0, "no packets received")
-	}
-}
-
-// mute checks whether stream has received no packet for muteFor. If so, it takes the
-// stream out of use and returns its connection for the caller to close. Otherwise it
-// returns nil.
-func (l *lane) mute(stream *play.Client) *transport.Link {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.stream != stream {
-		return nil
-	}
-	now := l.now()
-	if heard := l.link.Received(); heard != l.heard {
-		l.heard, l.heardAt = heard, now
-		return nil
-	}
-	if now.Sub(l.heardAt) < muteFor {
-		return nil
-	}
-	l.retire()
-	return l.link
 }
 
 // letGo closes the stream unless a request is in flight on it.
@@ -455,15 +340,14 @@ func (l *lane) retire() {
 	l.old, l.stream = append(kept, l.stream), nil
 }
 
-func (l *lane) dial(token string) {
-	ctx, cancel := context.WithTimeout(l.ctx, streamDial)
+func (l *lane) dial(ctx context.Context, token string) {
+	ctx, cancel := context.WithTimeout(ctx, streamDial)
 	defer cancel()
-	l.probed.Store(l.hasProbeConnection())
 	link, err := l.streams.DialLink(ctx, l.address, transport.ALPNPlay)
 	var stream *play.Client
 	if err == nil {
 		l.mu.Lock()
-		l.reached, l.link, l.got, l.asked = true, link, link.Received(), l.now()
+		l.link, l.got, l.asked = link, link.Received(), l.now()
 		l.mu.Unlock()
 		stream, err = play.Open(ctx, link, play.ClientConfig{
 			Token: token, MaxAnswerBytes: maxResponseBytes, HelloTimeout: streamDial, Crowd: l.full, FullWait: l.fullWait,
@@ -472,29 +356,38 @@ func (l *lane) dial(token string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	close(l.dialing)
-	l.dialing, l.reached = nil, false
+	l.dialing = nil
 	if err == nil {
-		l.stream, l.failures, l.err = stream, 0, nil
-		l.heard, l.heardAt = link.Received(), l.now()
+		l.stream, l.failures, l.err, l.overHTTP = stream, 0, nil, false
 		return
 	}
+	if ctx.Err() != nil {
+		err = fmt.Errorf("connect to %s: %w", l.address, context.Cause(ctx))
+	}
+	l.failed(err)
+}
+
+// failed decides when to dial again, and whether calls use HTTP until then. The caller must
+// hold the mutex.
+func (l *lane) failed(err error) {
 	l.err = err
 	l.failures++
-	pause := firstRedial
-	for range min(l.failures-1, 16) {
-		pause = min(2*pause, lastRedial)
-	}
-	pause += rand.N(pause/4 + 1) //nolint:gosec // jitter is not security sensitive
-	var away *play.AwayError
+	pause := min(firstRedial<<min(l.failures-1, 16), lastRedial)
+	away, refused := errors.AsType[*play.AwayError](err)
+	network, isNetwork := errors.AsType[net.Error](err)
 	switch {
-	case errors.Is(err, transport.ErrNotServed):
-		pause = unservedFor
-	case errors.As(err, &away) && away.Reason == play.ReasonVersion:
-		pause = unservedFor
-	case errors.As(err, &away) && away.Reason == play.ReasonDraining:
+	case errors.Is(err, transport.ErrNotServed), refused && away.Reason == play.ReasonVersion:
+		l.overHTTP, pause = true, unservedFor
+	case refused && away.Reason == play.ReasonDraining:
 		l.drained = l.now().Add(drainedFor)
+	case errors.Is(err, errUnreachable), isNetwork && network.Timeout(): // the node is down or busy
+	default:
+		l.overHTTP = true
 	}
-	l.notBefore = l.now().Add(pause)
+	if !l.overHTTP {
+		pause = firstRedial // calls need the dial, and have their own backoff
+	}
+	l.notBefore = l.now().Add(pause + jitter(pause/4))
 }
 
 // close closes all streams. Requests in flight fail with the effect unknown.

@@ -2,6 +2,7 @@ package client
 
 import (
 	"cmp"
+	"math/rand/v2"
 	"slices"
 	"time"
 )
@@ -20,6 +21,13 @@ type ranking struct {
 	// rtt holds each node's round-trip time, or 0 if its last probe failed.
 	rtt    []time.Duration
 	health []health
+	// regions holds each node's region. lots is a random order that decides between equally
+	// near nodes of a region. It never changes, so a node that starts later gets its share of
+	// the clients, and the others stay where they are.
+	regions []string
+	lots    []int
+	// byDistance lists the nodes by distance, and then by lot.
+	byDistance []int
 	// preferred is the node to use, or -1 until a node has responded.
 	preferred int
 	// challenger is a node that is significantly nearer than preferred, or -1. streak
@@ -30,32 +38,51 @@ type ranking struct {
 }
 
 func newRanking(nodes int) *ranking {
-	return &ranking{
+	r := &ranking{
 		rtt: make([]time.Duration, nodes), health: make([]health, nodes), preferred: -1, challenger: -1,
+		regions: make([]string, nodes), lots: rand.Perm(nodes), //nolint:gosec // not security sensitive
 	}
+	r.sort()
+	return r
 }
 
-// known returns the round-trip times that are still fresh, with 0 for each node that
-// needs a probe. While a node is unresponsive, only that node is probed repeatedly.
-// The other nodes are spared because they have taken over its players, and a probe's
-// handshake costs them more than a game step.
-func (r *ranking) known(now time.Time, every time.Duration) []time.Duration {
-	known := make([]time.Duration, len(r.rtt))
-	if r.preferred < 0 || r.challenger >= 0 || now.Sub(r.complete) >= every {
+// sort updates byDistance. Regions at the same distance keep their configured order.
+func (r *ranking) sort() {
+	type key struct{ distance, region, lot int64 }
+	keys := make([]key, len(r.rtt))
+	r.byDistance = r.byDistance[:0]
+	for i, region := range r.regions {
+		keys[i] = key{int64(r.distance(i)), int64(i), int64(r.lots[i])}
+		if region != "" {
+			keys[i].region = int64(slices.Index(r.regions, region))
+		}
+		r.byDistance = append(r.byDistance, i)
+	}
+	slices.SortFunc(r.byDistance, func(i, j int) int {
+		a, b := keys[i], keys[j]
+		return cmp.Or(cmp.Compare(a.distance, b.distance), cmp.Compare(a.region, b.region), cmp.Compare(a.lot, b.lot))
+	})
+}
+
+// due returns the nodes that need a probe. full is false if they are only the unresponsive ones.
+// The others are spared, because they have taken over those nodes' players.
+func (r *ranking) due(now time.Time, every time.Duration) (nodes []int, full bool) {
+	all := r.preferred < 0 || now.Sub(r.complete) >= every
+	if all {
 		r.complete = now
-		return known
 	}
 	for i, rtt := range r.rtt {
-		if !r.health[i].doubted {
-			known[i] = rtt
+		if all || rtt == 0 || r.health[i].doubted || r.challenger >= 0 && (i == r.challenger || i == r.preferred) {
+			nodes = append(nodes, i)
 		}
 	}
-	return known
+	return nodes, all || r.challenger >= 0
 }
 
 // measured records new round-trip times and updates the preferred node.
 func (r *ranking) measured(rtt []time.Duration) {
 	copy(r.rtt, rtt)
+	r.sort()
 	best := r.best()
 	switch {
 	case best < 0:
@@ -63,7 +90,7 @@ func (r *ranking) measured(rtt []time.Duration) {
 	case r.preferred < 0 || r.rtt[r.preferred] == 0:
 		r.prefer(best)
 	case !nearerByEnough(r.rtt[r.preferred], r.rtt[best]):
-		r.challenger, r.streak = -1, 0
+		r.prefer(r.preferred)
 	case r.challenger != best:
 		r.challenger, r.streak = best, 1
 	default:
@@ -74,8 +101,34 @@ func (r *ranking) measured(rtt []time.Duration) {
 	}
 }
 
+// prefer chooses node, or an equally near node of its region that has a better lot.
 func (r *ranking) prefer(node int) {
+	for i := range r.rtt {
+		if r.areNeighbors(node, i) && r.distance(i) == r.distance(node) && r.lots[i] < r.lots[node] {
+			node = i
+		}
+	}
 	r.preferred, r.challenger, r.streak = node, -1, 0
+}
+
+// areNeighbors reports whether two nodes are in one region and have both responded.
+func (r *ranking) areNeighbors(a, b int) bool {
+	return r.regions[a] != "" && r.regions[a] == r.regions[b] && r.rtt[a] > 0 && r.rtt[b] > 0
+}
+
+// distance returns a node's round-trip time, or that of its region's nearest node if the two
+// differ by less than minGain.
+func (r *ranking) distance(node int) time.Duration {
+	nearest := r.rtt[node]
+	for i, rtt := range r.rtt {
+		if rtt < nearest && r.areNeighbors(node, i) {
+			nearest = rtt
+		}
+	}
+	if r.rtt[node]-nearest < minGain {
+		return nearest
+	}
+	return r.rtt[node]
 }
 
 // best returns the nearest node that responded, or -1 if none did.
@@ -104,17 +157,15 @@ func (r *ranking) asNear(node, other int, now time.Time) bool {
 // avoided reports whether a node should be tried last, because it failed recently or
 // is draining.
 func (r *ranking) avoided(node int, now time.Time) bool {
-	return now.Before(r.health[node].avoidUntil) || now.Before(r.health[node].leavingUntil)
+	s := &r.health[node]
+	return s.doubted || now.Before(s.avoidUntil) || now.Before(s.leavingUntil)
 }
 
 // order returns all nodes in the order in which to try them. Healthy nodes come first,
 // starting with the preferred node and then by round-trip time. Suspect nodes that
 // also fail probes come last.
 func (r *ranking) order(now time.Time) []int {
-	nodes := make([]int, len(r.rtt))
-	for i := range nodes {
-		nodes[i] = i
-	}
+	nodes := slices.Clone(r.byDistance)
 	class := func(i int) int {
 		switch {
 		case r.avoided(i, now) && r.rtt[i] == 0:
@@ -128,8 +179,6 @@ func (r *ranking) order(now time.Time) []int {
 		}
 		return 2
 	}
-	slices.SortStableFunc(nodes, func(a, b int) int {
-		return cmp.Or(cmp.Compare(class(a), class(b)), cmp.Compare(r.rtt[a], r.rtt[b]))
-	})
+	slices.SortStableFunc(nodes, func(a, b int) int { return cmp.Compare(class(a), class(b)) })
 	return nodes
 }

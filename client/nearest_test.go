@@ -54,31 +54,31 @@ func TestRanking_Order(t *testing.T) {
 	}
 }
 
-// TestRanking_Known: while a node is silent the others are left alone, until
+// TestRanking_Due: while a node is silent the others are left alone, until
 // everybody is due again or somebody seems nearer.
-func TestRanking_Known(t *testing.T) {
+func TestRanking_Due(t *testing.T) {
 	const every, near, far = time.Minute, 10 * time.Millisecond, 50 * time.Millisecond
 	now := time.Unix(1000, 0)
 	r := newRanking(3)
-	expect := func(what string, want ...time.Duration) {
+	expect := func(what string, want ...int) {
 		t.Helper()
-		if got := r.known(now, every); !slices.Equal(got, want) {
-			t.Errorf("%s: known are %v, want %v", what, got, want)
+		if got, _ := r.due(now, every); !slices.Equal(got, want) {
+			t.Errorf("%s: due are %v, want %v", what, got, want)
 		}
 	}
-	expect("at first", 0, 0, 0)
+	expect("at first", 0, 1, 2)
 	r.measured([]time.Duration{near, far, far})
-	expect("after a ranking", near, far, far)
+	expect("after a ranking")
 	r.health[1].doubted = true
-	expect("one is suspect", near, 0, far)
+	expect("one is suspect", 1)
 	r.measured([]time.Duration{near, 0, far})
 	r.health[1].doubted = false
 	now = now.Add(2 * time.Second)
-	expect("it is still silent", near, 0, far)
+	expect("it is still silent", 1)
 	now = now.Add(every)
-	expect("all are due", 0, 0, 0)
+	expect("all are due", 0, 1, 2)
 	r.measured([]time.Duration{far, near, far})
-	expect("one seems nearer", 0, 0, 0)
+	expect("one seems nearer", 0, 1)
 }
 
 // TestRanking_WhoIsBlamed: a node is left once another one knew what it did not; where

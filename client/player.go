@@ -51,6 +51,7 @@ func (p *Player) OpenSession(ctx context.Context, game, key, clientSeed string) 
 // that seed, to be passed to OpenCommitted. NextCommitment is empty if the cluster
 // does not support this feature yet, or if the node runs v0.1.0.
 func (p *Player) CommitNext(ctx context.Context) (*edgereelv1.GetWalletResponse, error) {
+	p.c.rememberPlayer(p.token, p.wallet) // while the connections of the probes are still open
 	request := &edgereelv1.GetWalletRequest{Wallet: p.wallet, CommitNext: true}
 	found, err := invoke(ctx, &p.handle, operation{kind: "read"}, (*node).playerWallet, request)
 	if CodeOf(err) == codeUnknownField {
@@ -96,7 +97,6 @@ func (p *Player) play(ctx context.Context, request *edgereelv1.PlayRequest, yiel
 	request = proto.CloneOf(request)
 	request.Wallet = p.wallet
 	ask := &edgereelv1.LookUpStepRequest{Wallet: p.wallet, Session: request.GetSession(), Step: request.GetStep()}
-	streamed := p.stats.Streamed
 	played, err := invoke(ctx, &p.handle, operation{
 		kind: "play", yields: yields,
 		lookUp: func(ctx context.Context, n *node) (proto.Message, error) { return n.LookUpStep(ctx, ask) },
@@ -104,9 +104,6 @@ func (p *Player) play(ctx context.Context, request *edgereelv1.PlayRequest, yiel
 	if err == nil {
 		p.inRound = played.GetRoundOpen()
 		p.c.rememberPlayer(p.token, p.wallet)
-		if p.stats.Streamed == streamed {
-			p.c.keepStream(p.at, playerAuth{token: p.token, wallet: p.wallet})
-		}
 	}
 	return played, err
 }

@@ -2,8 +2,8 @@ package client
 
 import (
 	"context"
-	"math/rand/v2"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -15,25 +15,9 @@ type playerAuth struct{ token, wallet string }
 
 // read sends a stale wallet read, which the node serves locally.
 func (s playerAuth) read(ctx context.Context, n *node) error {
-	ctx = context.WithValue(ctx, attemptKey{}, &attempt{token: s.token})
+	ctx = context.WithValue(ctx, attemptKey{}, &attempt{token: s.token, background: true})
 	_, err := n.playerWallet(ctx, &edgereelv1.GetWalletRequest{Wallet: s.wallet, Stale: true})
 	return err
-}
-
-// keepStream is called after a player's step. If the step went over HTTP while the
-// stream to n was still opening, keepStream sends a wallet read on that stream, so
-// that the node does not close it as unused. See lane.prove.
-func (c *Client) keepStream(n *node, player playerAuth) {
-	if n.lane == nil {
-		return
-	}
-	n.lane.prove(func(ctx context.Context) {
-		ctx, cancel := context.WithTimeout(ctx, c.cfg.ProbeWait)
-		defer cancel()
-		if err := player.read(ctx, n); err != nil {
-			c.cfg.Logger.Debug("a new play stream did not respond", "node", n.Name, "error", err)
-		}
-	})
 }
 
 // rememberPlayer stores an active player's credentials if none are stored, and
@@ -49,17 +33,21 @@ func (c *Client) rememberPlayer(token, wallet string) {
 // The delay spreads out clients that start together. It is short, so that the stream
 // can still reuse the connection left by the latency probe.
 func (c *Client) firstWarm() time.Duration {
-	return rand.N(c.cfg.WarmEvery/20 + 1) //nolint:gosec // jitter is not security sensitive
+	return jitter(c.cfg.WarmEvery / 20)
 }
+
+// standbys is the number of other regions to which an active client keeps a connection. With
+// two, the loss of a region causes no handshake: the player still has a standby afterwards, and
+// reaches the shard's next leader wherever it is.
+const standbys = 2
 
 // standbyFor is the minimum time for which the standby stays open after the last call.
 // Even an idle connection costs a node about 50 KB.
 const standbyFor = 20 * time.Second
 
-// tend manages the standby, a connection to a second node that is ready for a
-// failover. It keeps the standby open while the client is active and closes it when
-// the client is idle. alone is true if the standby is closed. tend returns the new
-// value of alone and the delay until its next run.
+// tend keeps the standby connections open while the client is active, and closes them when it
+// is idle. alone is true if they are closed. tend returns the new value of alone and the delay
+// until its next run.
 //
 // Only continuous play reopens the standby, because a handshake costs a node as much
 // CPU as minutes of an open connection. Occasional players need no standby, since they
@@ -74,7 +62,9 @@ func (c *Client) tend(ctx context.Context, alone bool) (_ bool, next time.Durati
 	case !alone && idle >= standbyFor/2: // the player may have stopped
 		return false, standbyFor - idle
 	}
-	c.warm(ctx)
+	for _, n := range c.standbyNodes() {
+		c.warm(ctx, n)
+	}
 	return false, c.cfg.WarmEvery
 }
 
@@ -100,19 +90,44 @@ func (c *Client) letGo() {
 	}
 }
 
-// warm sends a request to the best node outside the current region, so that its
-// connection is open for a failover.
-func (c *Client) warm(ctx context.Context) {
-	region := c.nodes[c.inUse()].Region
+// standbyNodes returns the best node of each of the nearest regions, other than the one in use.
+func (c *Client) standbyNodes() (chosen []*node) {
+	regions := []string{c.nodes[c.inUse()].Region}
 	for _, i := range c.order() {
-		if c.nodes[i].Region == region || c.doubts(i) {
-			continue
+		// A handshake that is merely slow is taken over, or it would have to be repeated.
+		n := c.nodes[i]
+		if len(chosen) < standbys && !slices.Contains(regions, n.Region) && (!c.doubts(i) || n.lane.hasProbeConnection()) {
+			regions, chosen = append(regions, n.Region), append(chosen, n)
 		}
-		if err := c.touch(ctx, c.nodes[i]); err != nil {
-			c.cfg.Logger.Debug("standby did not respond", "node", c.nodes[i].Name, "error", err)
-		}
+	}
+	return chosen
+}
+
+// keepProbeConnections opens streams on the probes' connections that an active player will
+// need, for example to a node that has come back. The nodes would otherwise close them.
+func (c *Client) keepProbeConnections(ctx context.Context) {
+	if c.cfg.WarmEvery < 0 || c.playerAuth.Load() == nil || c.since(&c.playing) >= standbyFor {
 		return
 	}
+	for _, n := range append(c.standbyNodes(), c.nodes[c.order()[0]]) {
+		if n.lane.hasProbeConnection() {
+			c.warm(ctx, n)
+		}
+	}
+}
+
+// warm opens or keeps alive the connection to n, in the background.
+func (c *Client) warm(ctx context.Context, n *node) {
+	if !n.warming.CompareAndSwap(false, true) {
+		return
+	}
+	c.work.Go(func() {
+		defer n.warming.Store(false)
+		if err := c.touch(ctx, n); err != nil && classify(err).silent {
+			c.cfg.Logger.Debug("standby did not respond", "node", n.Name, "error", err)
+			c.suspect(n)
+		}
+	})
 }
 
 // doubts reports whether a node failed to respond when it was last contacted.
@@ -127,14 +142,17 @@ func (c *Client) doubts(node int) bool {
 // stream is already open when players fail over to n. Otherwise it uses HTTP and
 // accepts any response.
 func (c *Client) touch(ctx context.Context, n *node) error {
-	ctx, cancel := context.WithTimeout(ctx, c.cfg.ProbeWait)
+	ctx, cancel := context.WithTimeout(ctx, streamDial)
 	defer cancel()
-	if auth := c.playerAuth.Load(); auth != nil && n.lane != nil && n.lane.await(ctx, auth.token) {
+	if auth := c.playerAuth.Load(); auth != nil && n.lane != nil {
 		err := auth.read(ctx, n)
-		if err != nil {
+		if err != nil && classify(err).effect == NotApplied {
 			c.playerAuth.CompareAndSwap(auth, nil) // the token may have expired
 		}
 		return err
+	}
+	if n.lane.connected() {
+		return nil
 	}
 	return c.touchHTTP(ctx, n)
 }

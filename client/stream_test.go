@@ -280,7 +280,7 @@ func greetOnce(t *testing.T, way client.Stream) {
 		t.Fatal(err)
 	}
 	pass(2 * time.Second)
-	for name, streams := range map[string]int{"eu": 1, "us": 1, "ap": 0} {
+	for name, streams := range map[string]int{"eu": 1, "us": 1, "ap": 1} {
 		node := n.(*simulated).nodes[name]
 		if got := node.endpoint.Stats().Accepted; got != 1 || node.streams.Stats().Streams != streams {
 			t.Errorf("%d handshakes with %s, %+v", got, name, node.streams.Stats())

@@ -30,6 +30,8 @@ type publicHost struct {
 	// to ProbeFor.
 	spare    *h3Slot
 	linkless bool
+	// link is the connection that DialLink took last. Probes use it while it is open.
+	link *h3Slot
 	// greeted is the time of the last successful probe handshake.
 	greeted time.Time
 	// tcpUntil is the time at which to try QUIC again after falling back to TCP. It is
@@ -54,8 +56,12 @@ type h3Slot struct {
 	// is true once DialLink has taken it. began is when that dial started.
 	forLink, linked bool
 	began           time.Time
+	// reported is true once Probe has returned the result of this handshake.
+	reported bool
 	// turn is closed when a dial for DialLink has left probeQueue. It is nil for others.
 	turn chan struct{}
+	// stopDial ends a dial for DialLink, but not its connection.
+	stopDial context.CancelFunc
 	// overTCP is the probe that is running because this dial is slow, or nil.
 	overTCP *tcpProbe
 }
@@ -151,13 +157,16 @@ func (s *h3Slot) take() {
 }
 
 // open reports whether the connection is established and still open.
-func (s *h3Slot) open() bool {
+func (s *h3Slot) open() bool { return s.established() && s.conn.Context().Err() == nil }
+
+// established reports whether the handshake has succeeded.
+func (s *h3Slot) established() bool {
 	if s == nil {
 		return false
 	}
 	select {
 	case <-s.ready:
-		return s.err == nil && s.conn.Context().Err() == nil
+		return s.err == nil
 	default:
 		return false
 	}

@@ -58,6 +58,9 @@ func (c *HTTPClient) linkConn(ctx context.Context, addr, alpn string) (*quic.Con
 	if spare := c.takeSpare(ctx, addr, alpn); spare != nil {
 		return spare.conn, spare.err
 	}
+	if ctx.Err() != nil {
+		return nil, fmt.Errorf("connect to %s: %w", addr, ctx.Err())
+	}
 	return c.dialQUIC(ctx, addr, alpn, linkConfig())
 }
 

@@ -19,14 +19,23 @@ import (
 // Reuse saves work for the node, where one handshake costs more than ten requests.
 const greetedFor = 2 * time.Second
 
-// Probe measures the round-trip time to a node's public address (host:port) by
-// performing a handshake, which also verifies the node's certificate. It tries QUIC
-// and falls back to TCP. Probes in quick succession share one handshake.
+// Probe measures the round-trip time to a node's public address (host:port). It uses the
+// connection of an open Link. Otherwise it performs a handshake, over QUIC with a fallback to
+// TCP. Probes in quick succession share one handshake.
 //
 // If the client has no QUIC connection to the node yet, it keeps the probe's
 // connection for later requests. After a call to ProbeFor, it keeps the connection for
 // DialLink instead.
 func (c *HTTPClient) Probe(ctx context.Context, addr string) (time.Duration, error) {
+	if link := c.openLink(addr); link != nil {
+		rtt, err := link.ping(ctx)
+		if err == nil {
+			return rtt, nil
+		}
+		if link.open() {
+			return 0, fmt.Errorf("probe %s: %w", addr, err)
+		}
+	}
 	if rtt := c.spareTrip(addr); rtt > 0 {
 		return rtt, nil
 	}
@@ -35,7 +44,7 @@ func (c *HTTPClient) Probe(ctx context.Context, addr string) (time.Duration, err
 			return rtt, err
 		}
 	}
-	if c.isOverTCP(addr) {
+	if c.UsesTCP(addr) {
 		rtt, _, err := c.probeTCP(ctx, addr)
 		return rtt, err
 	}
@@ -177,7 +186,7 @@ func (c *HTTPClient) measured(addr string, slot *h3Slot, start time.Time) time.D
 		rtt = time.Since(start)
 	}
 	c.mu.Lock()
-	c.hosts[addr].greeted = c.cfg.Now()
+	c.hosts[addr].greeted, slot.reported = c.cfg.Now(), true
 	kept := c.hosts[addr].holds(slot) || c.hosts[addr].spare == slot || slot.linked
 	c.mu.Unlock()
 	if !kept {
@@ -210,7 +219,8 @@ func (c *HTTPClient) probeTCP(ctx context.Context, addr string) (rtt, queued tim
 	return rtt, handshake - rtt, nil
 }
 
-func (c *HTTPClient) isOverTCP(host string) bool {
+// UsesTCP reports whether requests to host (host:port) have fallen back to TCP.
+func (c *HTTPClient) UsesTCP(host string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	known := c.hosts[host]

@@ -2,7 +2,11 @@ package transport
 
 import (
 	"context"
+	"errors"
+	"io"
 	"time"
+
+	"github.com/quic-go/quic-go"
 )
 
 // ProbeFor makes latency probes negotiate the protocol alpn instead of HTTP/3, so that
@@ -40,28 +44,38 @@ func (c *HTTPClient) fresh(addr string, known *publicHost) bool {
 	return !c.gone.since(addr, known.spare.began)
 }
 
-// greet starts the handshake for a latency probe. If an earlier probe is still dialing
-// a connection for DialLink to reuse, greet returns that dial instead.
+// greet returns the handshake for a latency probe.
 func (c *HTTPClient) greet(addr string) (*h3Slot, error) {
 	c.mu.Lock()
-	known := c.hosts[addr]
-	if c.linkALPN == "" || c.closed || known != nil && known.linkless {
+	known := c.host(addr)
+	if c.linkALPN == "" || c.closed || known.linkless {
 		c.mu.Unlock()
 		return c.slot(addr, true)
 	}
 	defer c.mu.Unlock()
-	known = c.host(addr)
-	if known.spare.usable() && !known.spare.open() {
-		return known.spare, nil
+	if known.link.open() {
+		return known.link, nil
 	}
-	spare, alpn := &h3Slot{ready: make(chan struct{}), turn: make(chan struct{}), forLink: true, began: time.Now()}, c.linkALPN
-	if !c.fresh(addr, known) {
-		known.spare = spare
+	return c.dialSpare(addr, known), nil
+}
+
+// dialSpare returns the one handshake that probes and DialLink share, and starts it if
+// necessary. The caller must hold the mutex.
+func (c *HTTPClient) dialSpare(addr string, known *publicHost) *h3Slot {
+	if c.fresh(addr, known) {
+		return known.spare
 	}
+	if known.spare != nil {
+		known.spare.stopDial()
+	}
+	ctx, cancel := context.WithCancel(c.ctx)
+	spare, alpn := &h3Slot{ready: make(chan struct{}), turn: make(chan struct{}), forLink: true, began: time.Now(), stopDial: cancel}, c.linkALPN
+	known.spare = spare
 	c.work.Go(func() {
+		defer cancel()
 		probeQueue.await()
 		close(spare.turn)
-		spare.conn, spare.err = c.dialQUIC(c.ctx, addr, alpn, linkConfig())
+		spare.conn, spare.err = c.dialQUIC(ctx, addr, alpn, linkConfig())
 		if spare.err == nil {
 			c.mu.Lock()
 			known.greeted = c.cfg.Now()
@@ -69,7 +83,7 @@ func (c *HTTPClient) greet(addr string) (*h3Slot, error) {
 		}
 		close(spare.ready)
 	})
-	return spare, nil
+	return spare
 }
 
 // withoutLinks records that a node does not serve the protocol that was passed to
@@ -80,29 +94,72 @@ func (c *HTTPClient) withoutLinks(addr string) {
 	c.hosts[addr].linkless, c.hosts[addr].spare = true, nil
 }
 
-// spareTrip returns the round-trip time of the connection that a recent probe left
-// open, or 0 if there is none.
+// lateFor is how long the result of a handshake that outlasted its probe serves the next probe.
+const lateFor = 10 * time.Second
+
+// spareTrip returns the round-trip time of a recent handshake, or 0 if there is none. A busy
+// node would otherwise get a new handshake for each one that it completes too late.
 func (c *HTTPClient) spareTrip(addr string) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	known := c.hosts[addr]
-	if known == nil || !known.spare.open() || !c.fresh(addr, known) {
+	if known == nil || !known.spare.established() {
 		return 0
 	}
+	if late := !known.spare.reported && c.cfg.Now().Sub(known.greeted) < lateFor; !late && !c.fresh(addr, known) {
+		return 0
+	}
+	known.spare.reported = true
 	return known.spare.conn.ConnectionStats().MinRTT
 }
 
-// takeSpare waits for a probe's handshake and claims its connection for DialLink. It
-// returns nil if there is no such connection. It claims the connection only after the
+// openLink returns the connection of an open Link to addr, or nil.
+func (c *HTTPClient) openLink(addr string) *h3Slot {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if link := c.host(addr).link; link.open() {
+		return link
+	}
+	return nil
+}
+
+// pingBytes makes a ping large enough for a restarted node to respond with a stateless reset.
+const pingBytes = 32
+
+// ping measures a round trip on a Link's connection. It opens a stream that begins with an empty
+// frame, which nodes of every version reset at once.
+func (s *h3Slot) ping(ctx context.Context) (time.Duration, error) {
+	stream, err := s.conn.OpenStream()
+	if err != nil {
+		return 0, err
+	}
+	defer stream.CancelRead(codeDone)
+	defer context.AfterFunc(ctx, func() { _ = stream.SetDeadline(time.Now()) })()
+	start, buffer := time.Now(), make([]byte, pingBytes)
+	_, _ = stream.Write(buffer) // Read reports a failure
+	_ = stream.Close()
+	_, err = stream.Read(buffer)
+	if _, reset := errors.AsType[*quic.StreamError](err); !reset && err != nil && !errors.Is(err, io.EOF) {
+		return 0, errors.Join(ctx.Err(), err)
+	}
+	// Queueing has affected the minimum least, but it never grows if the client moves.
+	if time.Since(s.began) < time.Minute {
+		return max(s.conn.ConnectionStats().MinRTT, 1), nil
+	}
+	return max(time.Since(start), 1), nil
+}
+
+// takeSpare waits for the shared handshake and claims its connection for DialLink. It
+// returns nil if probes use another protocol. It claims the connection only after the
 // wait, so that concurrent probes can still find and share the handshake.
 func (c *HTTPClient) takeSpare(ctx context.Context, addr, alpn string) *h3Slot {
 	c.mu.Lock()
-	known := c.hosts[addr]
-	if known == nil || alpn != c.linkALPN || !c.fresh(addr, known) {
+	known := c.host(addr)
+	if alpn != c.linkALPN {
 		c.mu.Unlock()
 		return nil
 	}
-	spare := known.spare
+	spare := c.dialSpare(addr, known)
 	c.mu.Unlock()
 	select {
 	case <-spare.ready:
@@ -114,6 +171,6 @@ func (c *HTTPClient) takeSpare(ctx context.Context, addr, alpn string) *h3Slot {
 	if known.spare != spare {
 		return nil // the connection was claimed or replaced during the wait
 	}
-	known.spare, spare.linked = nil, true
+	known.spare, known.link, spare.linked = nil, spare, true
 	return spare
 }

@@ -50,7 +50,7 @@ func TestHTTPClient_LinkEndsTCP(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer link.Close(codeDone, "")
-	if c.isOverTCP(host) {
+	if c.UsesTCP(host) {
 		t.Error("the node is still one for TCP")
 	}
 }

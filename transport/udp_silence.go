@@ -27,6 +27,42 @@ func (c *HTTPClient) watch(ctx context.Context, slot *h3Slot) (_ context.Context
 	}
 }
 
+// pingWait, plus two round trips, is how long an idle node may take to respond to a ping.
+const pingWait = 100 * time.Millisecond
+
+// UDPBlocked reports whether a node responds over TCP while a Link to it, or the dial of one,
+// stays silent. A node that is down or busy is silent or slow over both. The check costs a
+// handshake, so use it only after a long silence.
+func (c *HTTPClient) UDPBlocked(ctx context.Context, addr string) bool {
+	if link := c.openLink(addr); link != nil {
+		rtt, queued, err := c.probeTCP(ctx, addr)
+		if err != nil {
+			return false
+		}
+		pinging, cancel := context.WithTimeout(ctx, pingWait+2*rtt+queued)
+		defer cancel()
+		_, err = link.ping(pinging)
+		return err != nil && link.open() && ctx.Err() == nil
+	}
+	c.mu.Lock()
+	dial := c.host(addr).spare
+	c.mu.Unlock()
+	switch {
+	case c.UsesTCP(addr):
+		return true
+	case dial == nil:
+		_, _, err := c.probeTCP(ctx, addr)
+		return err == nil
+	}
+	probe := c.startTCPProbe(addr, dial)
+	select {
+	case <-probe.done:
+		return probe.err == nil && !dial.established()
+	case <-ctx.Done():
+		return false
+	}
+}
+
 // muted discards a silent connection and switches the host to TCP, because a firewall
 // may have started to drop UDP. QUIC is retried in the background.
 func (c *HTTPClient) muted(host string, slot *h3Slot) {

@@ -1,0 +1,182 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+)
+
+// attemptLifetime is how long an attempt stays open. It exceeds the 5 s after which a node
+// gives up, because sending a request to a slow node again would only repeat its work.
+const attemptLifetime = 6 * time.Second
+
+// errLate is recorded for an attempt that is overdue but still in flight.
+var errLate = errors.New("the node did not respond in time")
+
+// flight is an attempt that runs in its own goroutine.
+type flight struct {
+	at     *node
+	cancel context.CancelFunc
+	// late is set once the call has stopped waiting for this attempt alone.
+	late bool
+
+	// The goroutine sets these fields before it sends the flight to retrier.ended.
+	response proto.Message
+	failed   *failure
+	stats    Stats
+}
+
+// retrier runs the attempts of one call, at most one at a time on each node. The first result
+// wins, which is safe because an idempotency key has the same result on every node. Only the
+// caller's goroutine uses it.
+type retrier struct {
+	*handle
+	op    operation
+	p     *progress
+	ended chan *flight
+	// timer expires when the awaited attempt is overdue or, without one, when the next is due.
+	timer   *time.Timer
+	awaited *flight
+	// gone is closed if the awaited attempt's node is reported unreachable.
+	gone <-chan struct{}
+	// width is the number of attempts that may be in flight at once, and spent is the number
+	// of hedges that the budget has paid for.
+	width, spent int
+}
+
+// attempts sends a request until its outcome is known or ctx is done.
+func (h *handle) attempts(ctx context.Context, op operation, p *progress) (proto.Message, *Error) {
+	if ctx.Err() != nil {
+		return nil, p.giveUp(ctx, op)
+	}
+	r := retrier{handle: h, op: op, p: p, ended: make(chan *flight), timer: time.NewTimer(time.Hour), width: 1}
+	defer r.timer.Stop()
+	r.start(ctx)
+	// Attempts end with ctx. Their results still decide the effect.
+	for done := ctx.Done(); done != nil || len(p.inFlight) > 0; {
+		select {
+		case <-done:
+			done = nil
+		case <-r.gone:
+			r.overdue(true)
+		case <-r.timer.C:
+			if r.awaited != nil {
+				r.overdue(false)
+			} else if ctx.Err() == nil {
+				r.start(ctx)
+			}
+		case f := <-r.ended:
+			r.land(f)
+			if response, failed := r.result(ctx, f); response != nil || failed != nil {
+				r.cancelRest()
+				return response, failed
+			}
+		}
+	}
+	return nil, p.giveUp(ctx, op)
+}
+
+// start sends the request to the current node, or to another if that one already has it.
+func (r *retrier) start(ctx context.Context) {
+	if r.p.waitsFor(r.at) {
+		if r.move(r.op, r.p); r.p.waitsFor(r.at) {
+			return
+		}
+	}
+	f, lifetime := &flight{at: r.at}, attemptLifetime
+	if r.op.timeout > 0 {
+		lifetime = r.op.timeout
+	}
+	r.timer.Stop()
+	if r.canHedge(r.op) {
+		r.gone = r.at.nextGone()
+		r.timer.Reset(r.attemptTime(r.p))
+	}
+	r.p.attempts++
+	r.p.inFlight, r.awaited = append(r.p.inFlight, f), f
+	r.width = max(r.width, len(r.p.inFlight))
+	ctx, f.cancel = context.WithTimeout(ctx, lifetime)
+	c, token, send, ended := r.c, r.token, r.op.send, r.ended
+	go func() {
+		f.response, f.failed = c.send(ctx, f.at, token, send, &f.stats)
+		ended <- f
+	}()
+}
+
+// overdue schedules a hedge for the awaited attempt, which stays in flight.
+func (r *retrier) overdue(unreachable bool) {
+	f := r.awaited
+	f.late, r.awaited, r.gone = true, nil, nil
+	f.at.setLate(f, true)
+	r.p.last = failure{effect: Unknown, silent: true, err: errLate}
+	r.p.silences++
+	r.p.leave(f.at)
+	_, onTrial := r.c.roundTrip(f.at)
+	switch {
+	case len(r.p.inFlight) == len(r.c.nodes):
+		r.timer.Stop()
+		return
+	case unreachable, onTrial, len(r.p.inFlight) < r.width:
+	case r.hedges.spend():
+		r.spent++
+	default:
+		r.timer.Reset(unpaidHedgeDelay())
+		return
+	}
+	r.c.suspect(f.at)
+	r.timer.Reset(r.pause(r.p))
+}
+
+// land records that an attempt has ended.
+func (r *retrier) land(f *flight) {
+	f.cancel()
+	r.p.inFlight = slices.DeleteFunc(r.p.inFlight, func(other *flight) bool { return other == f })
+	r.stats.Streamed += f.stats.Streamed
+	if f.late {
+		f.at.setLate(f, false)
+	} else {
+		r.awaited, r.gone = nil, nil
+	}
+	if f.failed != nil && f.failed.effect == Unknown && !r.op.read {
+		r.p.uncertain = true
+	}
+}
+
+// result returns the call's result if f decides it. Otherwise it schedules the next attempt and
+// returns nil twice.
+func (r *retrier) result(ctx context.Context, f *flight) (proto.Message, *Error) {
+	switch {
+	case f.failed == nil:
+		r.at, r.p.late = f.at, f.late
+		r.hedges.earn()
+		if !slices.Contains(r.p.left, f.at.index) {
+			r.hedges.refund(r.spent)
+		}
+		return f.response, nil
+	case r.awaited != nil: // a newer attempt may yet succeed
+		return nil, nil
+	}
+	r.at, r.p.last = f.at, *f.failed
+	// A late rejection is not judged while other attempts are open. They are probably about to
+	// be rejected too, which makes the effect certain.
+	if !f.late || f.failed.effect != NotApplied || len(r.p.inFlight) == 0 {
+		if response, failed := r.resolve(ctx, r.op, r.p); response != nil || failed != nil {
+			return response, failed
+		}
+	}
+	r.timer.Reset(r.pause(r.p))
+	return nil, nil
+}
+
+// cancelRest ends the attempts that are still in flight, and waits for them.
+func (r *retrier) cancelRest() {
+	for _, f := range r.p.inFlight {
+		f.cancel()
+	}
+	for len(r.p.inFlight) > 0 {
+		r.land(<-r.ended)
+	}
+}
