@@ -42,9 +42,8 @@ type retrier struct {
 	awaited *flight
 	// gone is closed if the awaited attempt's node is reported unreachable.
 	gone <-chan struct{}
-	// width is the number of attempts that may be in flight at once, and spent is the number
-	// of hedges that the budget has paid for.
-	width, spent int
+	// width is the number of attempts that may be in flight at once.
+	width int
 }
 
 // attempts sends a request until its outcome is known or ctx is done.
@@ -82,6 +81,7 @@ func (h *handle) attempts(ctx context.Context, op operation, p *progress) (proto
 // start sends the request to the current node, or to another if that one already has it.
 func (r *retrier) start(ctx context.Context) {
 	if r.p.waitsFor(r.at) {
+		r.c.suspect(r.at)
 		if r.move(r.op, r.p); r.p.waitsFor(r.at) {
 			return
 		}
@@ -114,20 +114,14 @@ func (r *retrier) overdue(unreachable bool) {
 	r.p.last = failure{effect: Unknown, silent: true, err: errLate}
 	r.p.silences++
 	r.p.leave(f.at)
-	_, onTrial := r.c.roundTrip(f.at)
 	switch {
 	case len(r.p.inFlight) == len(r.c.nodes):
 		r.timer.Stop()
-		return
-	case unreachable, onTrial, len(r.p.inFlight) < r.width:
-	case r.hedges.spend():
-		r.spent++
+	case unreachable || len(r.p.inFlight) < r.width || r.hedges.spend():
+		r.timer.Reset(r.pause(r.p))
 	default:
 		r.timer.Reset(unpaidHedgeDelay())
-		return
 	}
-	r.c.suspect(f.at)
-	r.timer.Reset(r.pause(r.p))
 }
 
 // land records that an attempt has ended.
@@ -153,7 +147,7 @@ func (r *retrier) result(ctx context.Context, f *flight) (proto.Message, *Error)
 		r.at, r.p.late = f.at, f.late
 		r.hedges.earn()
 		if !slices.Contains(r.p.left, f.at.index) {
-			r.hedges.refund(r.spent)
+			r.hedges.refund(r.width - 1)
 		}
 		return f.response, nil
 	case r.awaited != nil: // a newer attempt may yet succeed
