@@ -7,7 +7,7 @@
 //
 // # Concurrency
 //
-// Each player runs in a goroutine. Run waits for all of them.
+// Each player runs in a goroutine. Run and RunClients wait for all of them.
 package load
 
 import (
@@ -100,8 +100,40 @@ type Result struct {
 // with an error. The Result covers everything that was played, even if Run also
 // returns an error.
 func Run(ctx context.Context, cfg Config) (Result, error) {
+	w, err := newWorkload(cfg)
+	if err != nil {
+		return Result{}, err
+	}
+	c, err := client.New(ctx, w.cfg.Client)
+	if err != nil {
+		return Result{}, errors.Join(err, w.close())
+	}
+	errs := make([]error, len(cfg.Seats))
+	var players sync.WaitGroup
+	for i, seat := range cfg.Seats {
+		players.Go(func() {
+			if errs[i] = w.player(i, c).run(ctx); errs[i] != nil {
+				errs[i] = fmt.Errorf("player %s: %w", seat.Player, errs[i])
+			}
+		})
+	}
+	players.Wait()
+	err = errors.Join(errors.Join(errs...), c.Close(), w.close())
+	return w.total.result(), err
+}
+
+// workload is the state that the players of a load share.
+type workload struct {
+	cfg      Config
+	total    *tally
+	recorder *Recorder
+	out      *history.Writer
+	tickets  atomic.Int64
+}
+
+func newWorkload(cfg Config) (*workload, error) {
 	if len(cfg.Seats) == 0 || cfg.Rounds < 1 || cfg.Game == "" {
-		return Result{}, errors.New("a load needs a game, at least one player and at least one round")
+		return nil, errors.New("a load needs a game, at least one player and at least one round")
 	}
 	cfg.Mode = cmp.Or(cfg.Mode, "base")
 	cfg.Patience = cmp.Or(cfg.Patience, 4)
@@ -118,32 +150,22 @@ func Run(ctx context.Context, cfg Config) (Result, error) {
 	}
 	recorder := NewRecorder(record)
 	cfg.Client.Observe = recorder.Observe
-	c, err := client.New(ctx, cfg.Client)
-	if err != nil {
-		return Result{}, closeAll(err, out)
-	}
-	errs := make([]error, len(cfg.Seats))
-	var tickets atomic.Int64
-	var players sync.WaitGroup
-	for i, seat := range cfg.Seats {
-		players.Go(func() {
-			p := newPlayer(&cfg, i)
-			p.c, p.seat, p.handle, p.tickets, p.tally = c, seat, c.Player(seat.Token, seat.Wallet), &tickets, total
-			if errs[i] = p.run(ctx); errs[i] != nil {
-				errs[i] = fmt.Errorf("player %s: %w", seat.Player, errs[i])
-			}
-		})
-	}
-	players.Wait()
-	recorder.Flush()
-	return total.result(), closeAll(errors.Join(errors.Join(errs...), c.Close()), out)
+	return &workload{cfg: cfg, total: total, recorder: recorder, out: out}, nil
 }
 
-func closeAll(err error, out *history.Writer) error {
-	if out == nil {
-		return err
+func (w *workload) player(number int, c *client.Client) *player {
+	p, seat := newPlayer(&w.cfg, number), w.cfg.Seats[number]
+	p.c, p.seat, p.handle, p.tickets, p.tally = c, seat, c.Player(seat.Token, seat.Wallet), &w.tickets, w.total
+	return p
+}
+
+// close completes the history.
+func (w *workload) close() error {
+	w.recorder.Flush()
+	if w.out == nil {
+		return nil
 	}
-	return errors.Join(err, out.Close())
+	return w.out.Close()
 }
 
 // player is the state of one running test player. Only its goroutine uses it.
@@ -158,6 +180,9 @@ type player struct {
 	tally   *tally
 	session *client.Session
 	used    sessionUse
+	// alone is true for a player of RunClients, who calls seated once they have a session.
+	alone  bool
+	seated func()
 }
 
 func newPlayer(cfg *Config, number int) *player {
@@ -176,9 +201,16 @@ func (p *player) run(ctx context.Context) error {
 		return err
 	}
 	defer func() { p.tally.player(p.handle.Stats()) }()
+	if p.alone {
+		p.seated()
+	}
 	err := p.rounds(ctx)
 	if p.cfg.KeepSessions || p.session.Pending() || p.session.OpenRound() != nil {
 		return err
+	}
+	if p.alone {
+		// Thousands of sessions that close at once would be an overload of their own.
+		wait.For(calls, p.partOfThink())
 	}
 	_, closed := p.session.Close(calls)
 	return errors.Join(err, closed)
@@ -211,11 +243,18 @@ func (p *player) rounds(ctx context.Context) error {
 		if p.cfg.Progress != nil {
 			p.cfg.Progress(1)
 		}
-		if p.cfg.Think > 0 {
+		if p.alone {
+			wait.For(ctx, p.cfg.Think/2+p.partOfThink())
+		} else if p.cfg.Think > 0 {
 			wait.For(ctx, p.cfg.Think)
 		}
 	}
 	return nil
+}
+
+// partOfThink returns a random duration of up to Config.Think.
+func (p *player) partOfThink() time.Duration {
+	return time.Duration(p.rng.Float64() * float64(p.cfg.Think))
 }
 
 // round plays one round. It tops up the wallet if the funds are insufficient.
