@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/chaos/verify"
 )
@@ -54,6 +55,8 @@ type Timeline struct {
 	// BusyPercent is the share of the run during which some task on this machine
 	// waited for a CPU. It is 0 if the operating system does not report it.
 	BusyPercent float64 `json:"busy_percent,omitempty"`
+	// Clients is set if the scenario has load.own_clients.
+	Clients *load.Clients `json:"clients,omitempty"`
 }
 
 // Kinds of events.

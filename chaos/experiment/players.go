@@ -23,7 +23,8 @@ func usual(ctx context.Context, cfg load.Config) error {
 }
 
 // startPlayers opens the wallets of the scenario's players, who then play until ctx is
-// canceled. The channel receives the workload's result.
+// canceled. The channel receives the workload's result. If the players have their own
+// clients, it returns once all have arrived.
 func (r *run) startPlayers(ctx context.Context) <-chan error {
 	group := r.groups.Add(1)
 	seats, err := r.openPlayers(ctx, group)
@@ -35,7 +36,20 @@ func (r *run) startPlayers(ctx context.Context) <-chan error {
 		done <- err
 		return done
 	}
-	go func() { done <- usual(ctx, r.workload(group, seats, r.game())) }()
+	cfg, l := r.workload(group, seats, r.game()), r.cfg.Scenario.Load
+	if !l.OwnClients {
+		go func() { done <- usual(ctx, cfg) }()
+		return done
+	}
+	arrived := make(chan struct{})
+	go func() {
+		clients, err := load.RunClients(ctx, cfg, load.ClientsConfig{ArrivalsPerSecond: l.ArrivalsPerSecond, Arrived: arrived})
+		r.mu.Lock()
+		r.timeline.Clients = clients
+		r.mu.Unlock()
+		done <- err
+	}()
+	<-arrived
 	return done
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/chaos/internal/stats"
+	"github.com/edgereel/edgereel/chaos/load"
 )
 
 // Outage measures the effect of one fault on the players.
@@ -31,6 +32,9 @@ type Outage struct {
 	// Shards holds, for each shard, the longest times that a player waited between two
 	// acknowledgements.
 	Shards []Gap `json:"shards"`
+	// Clients is set if the scenario has load.own_clients. A player's recovery time is then
+	// their longest call, and no gaps are measured, because they would include the pauses.
+	Clients *load.Impact `json:"clients,omitempty"`
 }
 
 // Spread is a distribution of times.

@@ -10,6 +10,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/check"
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/chaos/internal/stats"
+	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/chaos/verify"
 )
@@ -70,6 +71,8 @@ type Result struct {
 	Problems   []check.Problem `json:"problems"`
 	// Seamless is set if the scenario has load.seamless.
 	Seamless *Seamless `json:"seamless,omitempty"`
+	// PerSecond is the activity in each second of the run if the scenario has load.own_clients.
+	PerSecond []load.Activity `json:"per_second,omitempty"`
 
 	// Timeline and Records (sorted by return time) are used for the HTML report. They
 	// are stored in their own files.
@@ -122,8 +125,12 @@ func (e *evidence) judge(ctx context.Context) (*Result, error) {
 	}
 	r.count(e.records)
 	r.Faults = outages(e.timeline, e.records)
+	if e.timeline.Clients != nil {
+		r.measureClients()
+	} else {
+		r.gaps()
+	}
 	r.RTO = SpreadOf(r.Faults)
-	r.gaps()
 	r.others(e.cluster().Shards)
 	if len(e.copies) > 0 {
 		report, err := verify.Ledger(ctx, verify.Config{Copies: e.copies, History: e.records, Complete: true, Opened: true, Alone: e.cluster().Own, Modules: modulesOf(e.scenario)})
@@ -270,6 +277,9 @@ func (r *Result) conclude(e *evidence) {
 		worse(NoSteadyState, "only %.0f %% of the operations were acknowledged, so the run is inconclusive", r.AckedPercent)
 	}
 	r.expectations(e, worse)
+	if e.scenario.Load.OwnClients {
+		r.judgeClients(e.scenario, worse)
+	}
 	r.Verdict, r.ExitCode = verdict, verdict.ExitCode()
 }
 

@@ -68,6 +68,7 @@ func (c *Cluster) files() error {
 	cfg := config.Config{
 		Operators: []config.Operator{{ID: operatorName, Jurisdiction: "test"}},
 		Raft:      c.cfg.Raft,
+		Traffic:   c.cfg.Traffic,
 		Limits:    config.Limits{RTPMargin: c.cfg.RTPMargin},
 		Faults:    config.Faults{Enabled: c.cfg.Faults},
 

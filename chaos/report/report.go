@@ -18,6 +18,7 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/experiment"
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/chaos/load"
 )
 
 //go:embed page.html
@@ -116,6 +117,7 @@ func draw(r *experiment.Result) *view {
 	v.bands(r.Timeline, x)
 	v.lanes(r.Timeline, x)
 	v.charts(r, span)
+	v.clientCharts(r.PerSecond)
 	for i := range 9 {
 		at := span * time.Duration(i) / 8
 		v.Ticks = append(v.Ticks, tick{x(r.Timeline.BeganNS + int64(at)), fmt.Sprintf("%.0f s", at.Seconds())})
@@ -135,6 +137,9 @@ func sentence(r *experiment.Result) string {
 	case experiment.MoneyBroken:
 		return "A money invariant was violated. See the table of invariants; the history and the ledgers in this directory are the evidence."
 	case experiment.SLOMissed:
+		if r.PerSecond != nil {
+			return "No money was lost, but the players' waits or handshakes exceeded the SLO."
+		}
 		return "No money was lost, but recovery took longer than the SLO allows."
 	case experiment.NoSteadyState:
 		return "The cluster was not in its steady state, so the run is inconclusive."
@@ -237,6 +242,26 @@ func (v *view) charts(result *experiment.Result, span time.Duration) {
 		line("99th percentile", "ms", p99),
 		line("Refused or unknown operations per second", "/s", failed),
 	}
+}
+
+// clientCharts shows the work of the players' own clients. If a point covers several
+// seconds, it shows the busiest.
+func (v *view) clientCharts(seconds []load.Activity) {
+	if len(seconds) == 0 {
+		return
+	}
+	add := func(title string, count func(load.Activity) float64) {
+		values := make([]float64, min(len(seconds), mostBuckets))
+		for i, a := range seconds {
+			at := i * len(values) / len(seconds)
+			values[at] = max(values[at], count(a))
+		}
+		v.Charts = append(v.Charts, line(title, "/s", values))
+	}
+	add("QUIC handshakes per second", func(a load.Activity) float64 { return float64(a.QUIC) })
+	add("TCP handshakes per second", func(a load.Activity) float64 { return float64(a.TCP) })
+	add("Attempts per second", func(a load.Activity) float64 { return float64(a.Attempts) })
+	add("Retries and hedges among those attempts", func(a load.Activity) float64 { return float64(max(a.Attempts-a.Calls, 0)) })
 }
 
 func line(title, unit string, values []float64) chart {

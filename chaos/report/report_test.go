@@ -11,6 +11,7 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/experiment"
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/chaos/suite"
 )
 
@@ -49,6 +50,22 @@ func TestDraw(t *testing.T) {
 	}
 	if len(v.Charts) != 4 || v.Charts[0].Max != "5 /s" || strings.Count(v.Charts[0].Line, ",") != 11 || v.Charts[1].Max != "10 ms" {
 		t.Errorf("charts %+v", v.Charts)
+	}
+}
+
+func TestWrite_OwnClients(t *testing.T) {
+	r := example()
+	r.PerSecond = make([]load.Activity, 1000)
+	r.PerSecond[500] = load.Activity{QUIC: 200, TCP: 50, Calls: 980, Attempts: 1000}
+	r.Faults[0].Clients = &load.Impact{QUICPerPlayer: 2.41}
+	for i, want := range []string{"200 /s", "50 /s", "1000 /s", "20 /s"} {
+		if c := draw(r).Charts[4+i]; c.Max != want {
+			t.Errorf("%s: the top line is %s, want %s", c.Title, c.Max, want)
+		}
+	}
+	var b bytes.Buffer
+	if err := Write(&b, r); err != nil || !strings.Contains(b.String(), ">2.41<") {
+		t.Errorf("the page lacks the handshakes per player: %v", err)
 	}
 }
 

@@ -63,6 +63,7 @@ func (s *Scenario) check() []Problem {
 		c.radius()
 		c.growth()
 		c.seamless()
+		c.ownClients()
 	}
 	return c.problems
 }

@@ -59,6 +59,13 @@ type Load struct {
 	// Seamless keeps the players' balances in a casino's wallet that the runner starts. The
 	// run then fails unless its books match the ledger. Players that a fault adds are not affected.
 	Seamless bool `yaml:"seamless"`
+	// OwnClients gives each player their own client and socket, and varies each pause from 50 % to
+	// 150 % of think. A player's recovery time is then their longest call during the fault or the
+	// 25 s after its start. The run fails if a player gives up or plays no step in that time.
+	OwnClients bool `yaml:"own_clients"`
+	// ArrivalsPerSecond is the rate at which players with their own clients start, by default 50.
+	// The schedule of the faults begins when all have arrived.
+	ArrivalsPerSecond int `yaml:"arrivals_per_second"`
 }
 
 // Hypothesis defines the steady state, that is, the performance of a healthy cluster.
@@ -130,6 +137,9 @@ type SLO struct {
 	// OthersP99 is the factor by which p99 latency may grow during the faults for
 	// players whose shard keeps its quorum.
 	OthersP99 float64 `yaml:"others_p99"`
+	// HandshakesPerPlayer limits the QUIC and TCP handshakes that players with their own clients
+	// start during a fault or the 25 s after its start. The default, 0, sets no limit.
+	HandshakesPerPlayer float64 `yaml:"handshakes_per_player"`
 }
 
 // Expect is what a majority of the shards must do under the faults.

@@ -150,6 +150,12 @@ func printResult(out io.Writer, dir string, r *experiment.Result) {
 	_ = w.Flush()
 	fmt.Fprintf(out, "\n%d acknowledged (%.1f %%), %d unknown, %d refused; lost %d operations; recovery p99 %.0f ms.\n",
 		r.Acknowledged, r.AckedPercent, r.Unknown, r.Refused, r.RPO.Operations, r.RTO.P99MS)
+	for _, f := range slowest {
+		if c := f.Clients; c != nil {
+			fmt.Fprintf(out, "Per player in the %.0f s after %s at %.1f s: %.2f QUIC and %.2f TCP handshakes, and %.2f attempts for %.2f calls.\n",
+				c.Seconds, f.Fault, f.AtSeconds, c.QUICPerPlayer, c.TCPPerPlayer, c.AttemptsPerPlayer, c.CallsPerPlayer)
+		}
+	}
 	if s := r.Seamless; s != nil {
 		fmt.Fprintf(out, "%d seamless rounds, %d cancellations and %d refunds; the casino's books differ in %d rounds, and the outbox has %d items.\n",
 			s.Rounds, s.Cancellations, s.Refunds, len(s.Differences), s.OutboxItems)

@@ -1,0 +1,45 @@
+package experiment
+
+import (
+	"time"
+
+	"github.com/edgereel/edgereel/chaos/scenario"
+)
+
+// impactTime is how long the players' own clients are measured after a shorter fault.
+const impactTime = 25 * time.Second
+
+// measureClients measures players who have their own clients. The time until their next
+// acknowledgement is mostly their own pause, so their longest call is their recovery time.
+func (r *Result) measureClients() {
+	t := &r.Timeline
+	r.PerSecond = t.Clients.PerSecond(r.Records, t.BeganNS, t.EndedNS)
+	for i := range r.Faults {
+		o := &r.Faults[i]
+		atNS := t.BeganNS + int64(o.AtSeconds*float64(time.Second))
+		span := min(max(time.Duration(o.Seconds*float64(time.Second)), impactTime), time.Duration(t.EndedNS-atNS))
+		o.Clients = new(t.Clients.Impact(r.Records, atNS, span))
+		o.WaitsMS, o.Shards = o.Clients.After.EachMS, []Gap{}
+		o.RTO = spread(o.WaitsMS)
+	}
+}
+
+// judgeClients checks that every player was measured and served, and limits the handshakes.
+func (r *Result) judgeClients(s *scenario.Scenario, worse func(Verdict, string, ...any)) {
+	c := r.Timeline.Clients
+	if c == nil || len(c.Wallets) != s.Load.Players || len(c.Handshakes) == 0 {
+		worse(Aborted, "the clients of the scenario's %d players were not all measured", s.Load.Players)
+		return
+	}
+	if c.GaveUp > 0 {
+		worse(SLOMissed, "%d of %d players gave up", c.GaveUp, len(c.Wallets))
+	}
+	for _, f := range r.Faults {
+		if f.Clients.Unserved > 0 {
+			worse(SLOMissed, "%d players played no step in the %.0f s after %s at %.1f s", f.Clients.Unserved, f.Clients.Seconds, f.Fault, f.AtSeconds)
+		}
+		if made, limit := f.Clients.QUICPerPlayer+f.Clients.TCPPerPlayer, s.SLO.HandshakesPerPlayer; limit > 0 && made > limit {
+			worse(SLOMissed, "the clients started %.2f handshakes per player after %s at %.1f s; the limit is %g", made, f.Fault, f.AtSeconds, limit)
+		}
+	}
+}
