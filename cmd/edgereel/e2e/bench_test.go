@@ -71,6 +71,20 @@ func TestBench_Failover(t *testing.T) {
 	}
 }
 
+func TestBench_FailoverOwnClients(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	var r struct {
+		Impact    struct{ Before, After struct{ Players int } }
+		PerSecond []any `json:"per_second"`
+		Verified  int
+	}
+	bench(t, &r, "failover", "--own-clients", "--players", "6", "--pause", "0.2", "--seconds", "5")
+	if r.Impact.Before.Players != 6 || r.Impact.After.Players != 6 || len(r.PerSecond) != 5 || r.Verified < 12 {
+		t.Errorf("%+v", r)
+	}
+}
+
 func TestBench_Backup(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/chaos/load"
 )
 
 func step(wallet, node string, shard uint32, callMS, returnMS int64) history.Record {
@@ -72,5 +73,25 @@ func TestInjector_RefusesUnknownFaults(t *testing.T) {
 	}
 	if _, err := p.injector("flood"); err == nil {
 		t.Error("an unknown fault was accepted")
+	}
+}
+
+func TestClientsReport_NormalAfter(t *testing.T) {
+	report := func(how string, gaveUp int, records ...history.Record) *ClientsReport {
+		return newClientsReport(ClientsConfig{How: how, Duration: 25 * time.Second}, &load.Clients{Wallets: []string{"w"}, GaveUp: gaveUp}, records, 1000e6)
+	}
+	slow := step("w", "a", 1, 2000, 4500)
+	for how, want := range map[string]float64{FaultFreeze: 3500, FaultFreezeAll: 500} {
+		if r := report(how, 0, slow); r.Err() != nil || r.NormalAfterMS == nil || *r.NormalAfterMS != want {
+			t.Errorf("%s: %+v, want normal calls after %v ms", how, r, want)
+		}
+	}
+	if r := report(FaultFreezeAll, 0, step("w", "a", 1, 20_000, 25_500)); r.NormalAfterMS != nil {
+		t.Errorf("calls were slow until the end: %+v", r)
+	}
+	for _, r := range []*ClientsReport{report(FaultKill, 1, slow), report(FaultKill, 0)} {
+		if r.Err() == nil || r.NormalAfterMS != nil {
+			t.Errorf("a player could not play: %+v", r)
+		}
 	}
 }

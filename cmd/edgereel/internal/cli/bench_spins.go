@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+
+	"github.com/alecthomas/kong"
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/bench"
 )
@@ -12,6 +15,8 @@ import (
 const (
 	maxBenchPlayers = 10_000
 	maxBenchFaults  = 1000
+	// The proxy of --how cut has a limited number of sockets, and each client needs three.
+	maxBenchCutClients = 1300
 )
 
 type benchSpins struct {
@@ -69,10 +74,15 @@ func (b *benchSpins) Run(ctx context.Context, std *streams) error {
 type benchFailover struct {
 	benchFlags
 	Kills   int    `help:"Number of leader failures (default ${default})." default:"10" placeholder:"N"`
-	How     string `help:"How the leader fails: kill (SIGKILL), freeze (SIGSTOP), cut (drop all its packets) or drain (planned stop) (default ${default})." default:"kill" enum:"kill,freeze,cut,drain" placeholder:"HOW"`
+	How     string `help:"How the leader fails: kill (SIGKILL), freeze (SIGSTOP), cut (drop all its packets) or drain (planned stop) (default ${default}). With --own-clients, freeze-all suspends every node for 3 s." default:"kill" enum:"kill,freeze,cut,drain,freeze-all" placeholder:"HOW"`
 	Players int    `help:"Concurrent players (default ${default})." default:"9" placeholder:"N"`
 	Shards  int    `help:"Number of shards (default 3)." placeholder:"N"`
 	Store   string `help:"Raft log store: bolt or segments (default: the same as for a new node)." placeholder:"STORE" enum:",bolt,segments" default:""`
+
+	OwnClients bool    `help:"Give each player their own client and socket, and measure one fault."`
+	Pause      float64 `help:"With --own-clients, the mean pause between a player's rounds (default ${default})." default:"3" placeholder:"SECONDS"`
+	Arrivals   int     `help:"With --own-clients, the players who arrive each second (default ${default})." default:"50" placeholder:"N"`
+	Seconds    float64 `help:"With --own-clients, how long to measure after the fault (default ${default})." default:"25" placeholder:"N"`
 }
 
 // Help is shown by --help.
@@ -86,17 +96,27 @@ acknowledgements, including retries. refused counts operations that were finally
 rejected, except when a session reached its limit of 10,000 rounds. With --how cut,
 each node runs behind a proxy, which also adds the delay of --rtt.
 
+With --own-clients, the players arrive gradually and pause between rounds. Up to 15 s
+after the last arrival, the first region fails for the whole measured time. The report
+shows each player's longest call before and after, the handshakes and attempts per
+player, and the time until calls are normal again. If a player gives up, the
+benchmark prints its report and then fails.
+
 At the end, all responses are compared with the ledger and all outcomes are
 re-evaluated. Any difference fails the benchmark.
 
 Examples:
   edgereel bench failover
   edgereel bench failover --how cut --rtt 100 --kills 20 --json
-  edgereel bench failover --how drain --shards 12`
+  edgereel bench failover --how drain --shards 12
+  edgereel bench failover --own-clients --players 1000 --shards 12 --how freeze`
 }
 
 // Run runs the benchmark and prints the results.
-func (b *benchFailover) Run(ctx context.Context, std *streams) error {
+func (b *benchFailover) Run(ctx context.Context, std *streams, line *kong.Context) error {
+	if err := b.checkClients(line); err != nil {
+		return err
+	}
 	if b.Players < 1 || b.Players > maxBenchPlayers || b.Kills < 1 || b.Kills > maxBenchFaults {
 		return usage("--players must be between 1 and %d, and --kills between 1 and %d", maxBenchPlayers, maxBenchFaults)
 	}
@@ -107,6 +127,9 @@ func (b *benchFailover) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	cluster.Shards = b.Shards
+	if b.OwnClients {
+		return errors.Join(b.runClients(ctx, cluster, std), end())
+	}
 	r, err := bench.Failover(ctx, bench.FailoverConfig{ClusterConfig: cluster, Players: b.Players, Faults: b.Kills, How: b.How})
 	if err = errors.Join(err, end()); err != nil {
 		return stopped(err)
@@ -114,4 +137,49 @@ func (b *benchFailover) Run(ctx context.Context, std *streams) error {
 	return b.print(std.out, r, "HOW\tKILLS\tMEDIAN_MS\tP99_MS\tMAX_MS\tREFUSED\tGAP_MEDIAN_MS\tGAP_MAX_MS",
 		fmt.Sprintf("%s\t%d\t%.0f\t%.0f\t%.0f\t%d\t%.0f\t%.0f", r.How, r.Kills, r.MedianMS, r.P99MS, r.MaxMS, r.Refused, r.GapMedianMS, r.GapMaxMS),
 		fmt.Sprintf("Verified %d operations against the ledger.", r.Verified))
+}
+
+// checkClients validates the flags that depend on --own-clients.
+func (b *benchFailover) checkClients(line *kong.Context) error {
+	given := func(names ...string) bool {
+		return slices.ContainsFunc(line.Path, func(p *kong.Path) bool { return p.Flag != nil && slices.Contains(names, p.Flag.Name) })
+	}
+	everyonePlays := b.Pause >= 0 && b.Seconds >= 2*b.Pause+bench.FreezeAllTime.Seconds()
+	switch {
+	case !b.OwnClients && (given("pause", "arrivals", "seconds") || b.How == bench.FaultFreezeAll):
+		return usage("--pause, --arrivals, --seconds and --how freeze-all need --own-clients")
+	case b.OwnClients && given("kills") && b.Kills != 1:
+		return usage("--own-clients measures one fault; omit --kills")
+	case b.OwnClients && b.How == bench.FaultCut && b.Players > maxBenchCutClients:
+		return usage("--how cut supports at most %d clients; use --how freeze for a silent loss", maxBenchCutClients)
+	case b.Arrivals < 1:
+		return usage("--arrivals must be at least 1")
+	case !everyonePlays || b.Seconds > maxBenchSeconds:
+		return usage("--pause must be at least 0, and --seconds between twice the pause plus 3 and %d", maxBenchSeconds)
+	}
+	return nil
+}
+
+func (b *benchFailover) runClients(ctx context.Context, cluster bench.ClusterConfig, std *streams) error {
+	r, err := bench.FailoverClients(ctx, bench.ClientsConfig{
+		ClusterConfig: cluster, Players: b.Players, ArrivalsPerSecond: b.Arrivals, How: b.How, Pause: seconds(b.Pause), Duration: seconds(b.Seconds),
+	})
+	if err != nil {
+		return stopped(err)
+	}
+	i, normal := r.Impact, "Calls did not return to normal for all players."
+	if r.NormalAfterMS != nil {
+		since := "the fault"
+		if b.How == bench.FaultFreezeAll {
+			since = "the nodes resumed"
+		}
+		normal = fmt.Sprintf("Calls were normal %.0f ms after %s.", *r.NormalAfterMS, since)
+	}
+	const row = "%s\t%d\t%.0f\t%.0f\t%.0f"
+	err = b.print(std.out, r, "LONGEST_WAIT\tPLAYERS\tP50_MS\tP99_MS\tMAX_MS",
+		fmt.Sprintf(row+"\n"+row,
+			"before", i.Before.Players, i.Before.P50MS, i.Before.P99MS, i.Before.MaxMS, "after", i.After.Players, i.After.P50MS, i.After.P99MS, i.After.MaxMS),
+		fmt.Sprintf("Per player in %g s: %.2f QUIC and %.2f TCP handshakes, and %.2f attempts for %.2f calls.\n%s\nVerified %d operations against the ledger.",
+			i.Seconds, i.QUICPerPlayer, i.TCPPerPlayer, i.AttemptsPerPlayer, i.CallsPerPlayer, normal, r.Verified))
+	return errors.Join(err, r.Err())
 }

@@ -145,6 +145,7 @@ func jsonOutputs() []jsonOutput {
 		{"bench overload", "", bench, "OverloadReport"},
 		{"bench seamless", "", bench, "SeamlessReport"},
 		{"bench failover", "", bench, "FailoverReport"},
+		{"bench-failover-clients", "`edgereel bench failover --own-clients --json`.", bench, "ClientsReport"},
 		{"bench idle", "", bench, "IdleReport"},
 		{"bench wasm", "Times are CPU time.", bench, "Report"},
 		{"chaos-run", "`edgereel-chaos run`, `live` and `verify` with `--json` print `result.json` from the run's directory. [Each verdict has its `exit_code`](operate/chaos.md#kill-the-leader-five-times).", "chaos/experiment", "Result"},

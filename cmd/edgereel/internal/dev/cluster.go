@@ -199,7 +199,7 @@ func (c *cluster) nodeEnded(e exit) {
 	n.running = false
 	c.showLost(e.site, e.reason)
 	if c.o.Restart {
-		n.restartAt = time.Now().Add(restartDelay)
+		n.restartAt = time.Now().Add(max(restartDelay, c.o.RestartDelay))
 		return
 	}
 	c.showMore("start it again: %s", c.nodeCommand(e.site))

@@ -39,6 +39,8 @@ type Options struct {
 	Store string `kong:"-"`
 	// Configure, if not nil, changes each node's configuration before it is written.
 	Configure func(*config.Config) `kong:"-"`
+	// RestartDelay lengthens the time for which Restart leaves a node down.
+	RestartDelay time.Duration `kong:"-"`
 	// NoBackup turns the continuous backup off.
 	NoBackup bool `kong:"-"`
 	// Quiet prevents this cluster from becoming the default cluster of other commands.
