@@ -330,12 +330,28 @@ func (c *Cluster) Statuses() []*edgereelv1.StatusResponse {
 // Client creates a client on a new simulated host that is 1 ms away from the given
 // region. The caller must close it.
 func (c *Cluster) Client(ctx context.Context, host, region string, cfg client.Config) (*client.Client, error) {
+	reach, err := c.clientTransport(host, region)
+	if err != nil {
+		return nil, err
+	}
+	cfg.Nodes, cfg.HTTP = append(cfg.Nodes, c.clientNodes()...), reach
+	return client.New(ctx, cfg)
+}
+
+func (c *Cluster) clientNodes() (nodes []client.Node) {
+	for _, m := range c.members {
+		nodes = append(nodes, client.Node{Name: m.Name, Region: m.Region, Address: m.config.Addresses.Public})
+	}
+	return nodes
+}
+
+// clientTransport adds a host to a region and opens a socket on it.
+func (c *Cluster) clientTransport(host, region string) (*transport.HTTPClient, error) {
 	c.network.AddHost(host)
 	for _, m := range c.members {
 		if m.Region == region {
 			c.network.SetLink(host, m.Name, simnet.Path{Delay: time.Millisecond, Jitter: 200 * time.Microsecond})
 		}
-		cfg.Nodes = append(cfg.Nodes, client.Node{Name: m.Name, Region: m.Region, Address: m.config.Addresses.Public})
 	}
 	reach, err := transport.NewHTTPClient(transport.HTTPConfig{
 		Roots: c.made.Roots(), LookupHost: c.network.LookupHost, IdleTimeout: 2 * c.cfg.Heartbeat,
@@ -347,8 +363,7 @@ func (c *Cluster) Client(ctx context.Context, host, region string, cfg client.Co
 	if err != nil {
 		return nil, fmt.Errorf("open a client on %s: %w", host, err)
 	}
-	cfg.HTTP = reach
-	return client.New(ctx, cfg)
+	return reach, nil
 }
 
 // Close stops all nodes and the network.
