@@ -3,7 +3,7 @@
 import type { Nodes, Ranked } from "./nodes.js";
 import { asNotApplied, type Failure, type NotApplied, type Result } from "./result.js";
 import { decidedCodes, finalCodes, type Position } from "./schema.js";
-import { first, within } from "./time.js";
+import { first, jitter, within } from "./time.js";
 import { noAnswer } from "./wire.js";
 
 export interface Call<T> {
@@ -21,6 +21,9 @@ export interface Call<T> {
 /** The timeout of one attempt. It exceeds the node's own timeout of 5 s. */
 const attemptLimitMS = 8000;
 
+/** How long a hedge waits if the budget does not pay for it, and how long retries avoid suspect nodes. */
+const lastResortMS = 2500;
+
 /** With these codes a healthy node asks the caller to slow down. Only every third one leads to another node. */
 const busyCodes = ["overloaded", "rate_limited"];
 const busyAttempts = 3;
@@ -34,7 +37,8 @@ const tooFastWaitMS = 500;
  */
 export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSignal): Promise<Result<T>> {
   const order = nodes.order(request.inRound);
-  const turns = [...order];
+  const turns = nodes.connected(request.inRound);
+  const beganMS = performance.now();
   const waiting = new Map<Ranked, Promise<[Ranked, Result<T>]>>();
   const failedWith = new Map<Ranked, string>();
   let unsure = request.unsure;
@@ -44,13 +48,27 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
   let busy = 0;
   let early = 0;
   let waitMS = 0;
+  // This many attempts may be in flight. A hedge adds one, whereas a retry replaces an attempt that failed.
+  let allowed = 1;
+  let delayed = false;
 
   while (!signal.aborted) {
     const answer = waitMS > 0 ? await first(waiting.values(), waitMS, signal) : undefined;
+    const ageMS = performance.now() - beganMS;
     if (!answer) {
       if (refusal || signal.aborted) break;
+      const free = turns.filter((node) => !waiting.has(node));
+      const next = free.find((node) => !node.suspect || ageMS > lastResortMS || last.code === "no_answer") ?? free[0];
+      if (next && waiting.size === allowed) {
+        // The budget pays for a hedge to a suspect node only if that is the best standby.
+        delayed = !delayed && ((next.suspect !== undefined && allowed > 1) || !nodes.spend());
+        if (delayed) {
+          waitMS = jitter(lastResortMS) - waitMS;
+          continue;
+        }
+        allowed++;
+      }
       waitMS = request.patienceMS;
-      const next = turns.find((node) => !waiting.has(node));
       if (!next) continue;
       turns.push(...turns.splice(turns.indexOf(next), 1));
       waiting.set(
@@ -63,14 +81,17 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
 
     const [node, result] = answer;
     waiting.delete(node);
+    delayed = false;
     if (result.effect === "applied" || result.effect === "not_applied") {
       // Do not blame another node for being busy, or for an error that this node also returned, such as "no_leader".
       const atFault = (other: Ranked) =>
+        (waiting.has(other) || failedWith.has(other)) &&
         !busyCodes.includes(failedWith.get(other) ?? "") &&
         (!failedWith.has(node) || failedWith.get(other) !== failedWith.get(node));
       nodes.answered(node, order.slice(0, order.indexOf(node)).filter(atFault));
     }
     if (result.effect === "applied") {
+      nodes.earn();
       const leader = (result.value as { position?: Position } | undefined)?.position?.node;
       if (leader && !request.reads) nodes.ledBy(leader);
       return result;
@@ -93,10 +114,14 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
     if (tooFast || (busyCodes.includes(result.code) && result.retryAfterMS && ++busy % busyAttempts !== 0)) {
       turns.unshift(...turns.splice(turns.indexOf(node), 1));
     }
+    // Only a node that is unreachable or keeps failing is a reason to connect to another one.
+    if (result.code === "no_answer" || (ageMS > attemptLimitMS && !tooFast && !busyCodes.includes(result.code))) {
+      turns.splice(turns.indexOf(node), 0, ...order.slice(turns.length, turns.length + 1));
+    }
     // After a rejection, send no more attempts, but wait for the responses to those in flight.
     if (refusal) waitMS = request.patienceMS;
     else if (tooFast) waitMS = Math.max(result.retryAfterMS ?? 0, early++ > 0 ? tooFastWaitMS : 0);
-    else waitMS = pauseMS(result, Math.floor(++failures / order.length));
+    else waitMS = pauseMS(result, Math.floor(++failures / turns.length), ageMS);
   }
 
   if (request.reads || (!unsure && waiting.size === 0)) return refusal ?? asNotApplied(last);
@@ -105,9 +130,11 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
 
 /**
  * Returns the delay before the next attempt. There is no backoff until every node has failed; it then doubles
- * with each pass over the nodes. Jitter keeps callers that were refused together from returning together.
+ * with each pass over the nodes, up to a quarter of the call's age, but to at least 100 ms and at most 1 s.
+ * Jitter keeps callers that were refused together from returning together.
  */
-function pauseMS(failure: Failure, laps: number): number {
-  const backOffMS = laps === 0 ? 0 : Math.min(20 * 2 ** laps, 400) * (0.5 + Math.random() / 2);
+function pauseMS(failure: Failure, laps: number, ageMS: number): number {
+  const backOffMS =
+    laps === 0 ? 0 : Math.min(20 * 2 ** laps, Math.max(ageMS / 4, 100), 1000) * (0.5 + Math.random() / 2);
   return Math.max(backOffMS, (failure.retryAfterMS ?? 0) * (1 + Math.random() / 4));
 }

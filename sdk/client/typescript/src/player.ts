@@ -5,7 +5,7 @@ import { type Applied, applied, asNotApplied, type NotApplied, type Options } fr
 import { type Game, type ListPlayerRoundsResponse, procedures, type Wallet, type WalletChange } from "./schema.js";
 import { type Ask, Session } from "./session.js";
 import { Stream } from "./stream.js";
-import { first, within } from "./time.js";
+import { first, jitter, within } from "./time.js";
 import { checkStep, fromFrame, type Procedure, post, type RequestOf } from "./wire.js";
 
 export interface PlayerConfig {
@@ -21,8 +21,9 @@ export interface PlayerConfig {
   readonly fetch?: typeof fetch;
 }
 
-const probeLimitMS = 3000;
-/** The timeout after which a request on the stream is retried over HTTPS, possibly at the same node. */
+/** This exceeds the 8 s for which a busy node queues a handshake, because aborting a fetch can discard its handshake. */
+const probeLimitMS = 10_000;
+/** If there is no healthy standby to hedge to, a request on the stream is retried over HTTPS after this time. */
 const streamLimitMS = 1000;
 const reopenAfterMS = 10_000;
 /** How much longer a response can take if the node has to call a casino's wallet. */
@@ -125,13 +126,15 @@ export class Player {
       const node = order[turn % order.length] as Node;
       const request = { wallet: this.#config.wallet, afterSeq };
       const read = await within(watchLimitMS, [signal, this.#closed.signal, moved], async (limit) => {
-        if (failures > 0) await first([], Math.min(250 * failures, 5000), limit);
+        if (failures > 0) await first([], jitter(Math.min(250 * failures, 5000)), limit);
         return this.#send(node, "WatchWallet", request, limit);
       });
       const casinoFailed = read.effect === "not_applied" && /^casino_(unavailable|refused)$/.test(read.code);
       if (read.effect === "not_applied" && !casinoFailed) return yield read;
       failures = read.effect === "applied" ? 0 : failures + 1;
       if (failures > 0) turn++;
+      // A busy node is no reason to connect to one that is not a standby.
+      if (read.effect === "not_applied_retryable") turn %= this.#nodes.connected(true).length;
       for (const change of read.effect === "applied" ? read.value.changes : []) {
         if (ended()) return;
         afterSeq = change.walletSeq;
@@ -162,7 +165,8 @@ export class Player {
     // A slow casino is no reason to fail over, because every node would have to wait for it.
     const casinoMS = procedure === "GetWallet" || "stakeMinor" in request ? this.#casinoMS : undefined;
     const patienceMS = usualMS + Math.min(casinoMS?.[procedure] ?? 0, casinoLimitMS);
-    const onStreamMS = Math.max(streamLimitMS + (casinoMS ? casinoLimitMS : 0), patienceMS);
+    const hasStandby = this.#nodes.connected(inRound).some((node, i) => i > 0 && !node.suspect);
+    const onStreamMS = hasStandby ? Infinity : Math.max(streamLimitMS + (casinoMS ? casinoLimitMS : 0), patienceMS);
     const { reads } = procedures[procedure];
     // Only the first attempt uses the stream, so a network that drops UDP causes only one timeout.
     let attempts = 0;
@@ -170,7 +174,10 @@ export class Player {
       const stream = attempts++ === 0 && procedures[procedure].frame ? this.#streamTo(node) : undefined;
       if (!stream) return this.#post(node, procedure, body, limit);
       const answer = await within(onStreamMS, [limit], (soon) => this.#send(node, procedure, body, soon));
-      if (answer.effect === "unknown" && answer.code === "no_answer" && !signal?.aborted) stream.close();
+      if (answer.effect === "unknown" && answer.code === "no_answer" && !signal?.aborted) {
+        const read = encode("GetWalletRequest", { wallet: this.#config.wallet, stale: true });
+        stream.pause(procedures.GetWallet.frame, read ?? []);
+      }
       return answer;
     };
     const send = async (node: Node, limit: AbortSignal) => {
@@ -181,12 +188,14 @@ export class Player {
       const tooOld = result.effect === "not_applied" && result.code === "unknown_field" && "requestId" in request;
       return tooOld ? attempt(node, { ...request, requestId: undefined }, limit) : result;
     };
-    this.#openStream();
-    void this.#nodes.tend();
+    if (!this.#stream) this.#openStream();
+    void this.#nodes.tend(this.transport === "webtransport");
+    const beganMS = performance.now();
     const result = await within(budgetMS, [signal, this.#closed.signal], (budget) =>
       call(this.#nodes, { send, reads, unsure, inRound, patienceMS }, budget),
     );
-    this.#openStream();
+    // A node that is slow should not get a handshake as well.
+    if (performance.now() - beganMS < patienceMS) this.#openStream();
     if (result.effect === "applied" && (result.value as { wallet?: Wallet }).wallet?.seamless) this.#casinoMS ??= {};
     const undecided = result.effect === "unknown" || result.effect === "not_applied_retryable";
     if (undecided && (signal?.aborted || this.#closed.signal.aborted)) {
@@ -195,11 +204,12 @@ export class Player {
     return result;
   };
 
-  readonly #probe = (node: Node): Promise<number> =>
+  readonly #probe = (node: Node, stale: boolean): Promise<number> =>
     within(probeLimitMS, [this.#closed.signal], async (limit) => {
       const beganMS = performance.now();
-      const read = await this.#post(node, "GetWallet", { wallet: this.#config.wallet, stale: true }, limit);
-      return read.effect === "unknown" ? Infinity : performance.now() - beganMS;
+      const read = await this.#post(node, "GetWallet", { wallet: this.#config.wallet, stale }, limit);
+      const failed = read.effect === "unknown" || (!stale && read.effect === "not_applied_retryable");
+      return failed ? Infinity : performance.now() - beganMS;
     });
 
   /** Opens a stream to the current node in the background, if one is needed. Requests do not wait for it. */
@@ -213,9 +223,13 @@ export class Player {
       (old.state !== "ended" || performance.now() < this.#reopenAtMS)
     )
       return;
+    // Keep the stream during a detour, unless a probe has confirmed that its node is unreachable.
+    if (old && old.node !== node && old.state !== "ended" && old.node.roundTripMS < Infinity) {
+      if (old.node.suspect || node !== this.#nodes.order(false)[0]) return;
+    }
     old?.close();
     this.#stream = new Stream(node, this.#token);
-    this.#reopenAtMS = performance.now() + reopenAfterMS;
+    this.#reopenAtMS = performance.now() + jitter(reopenAfterMS);
   }
 
   #streamTo(node: Node | undefined): Stream | undefined {

@@ -1,30 +1,30 @@
 // The play stream over WebTransport. transport/play/wire.go describes its frames.
 
-import type { Node } from "./nodes.js";
+import type { Ranked } from "./nodes.js";
 import { Reader, varint } from "./protobuf.js";
 import { fromHex } from "./seed.js";
 
 const frame = { hello: 1, request: 3, cancel: 4, welcome: 0x11, answer: 0x12, goaway: 0x13 };
-/** Safari may leave `ready` pending for ever. */
-const openLimitMS = 3000;
 
 export interface Answer {
   readonly ok: boolean;
   readonly body: Uint8Array;
 }
 
-/** A stream to one node, authenticated with one token. It cannot be reopened after it ends. */
+/**
+ * A stream to one node, authenticated with one token. It cannot be reopened after it ends. Its handshake has no
+ * timeout besides the browser's, because no request waits for it and a busy node may have queued it.
+ */
 export class Stream {
-  state: "opening" | "open" | "ended" = "opening";
+  state: "waiting" | "open" | "ended" = "waiting";
 
   readonly #waiting = new Map<number, (answer?: Answer) => void>();
-  readonly #limit = setTimeout(() => this.close(), openLimitMS);
   #transport: WebTransport | undefined;
   #writer: WritableStreamDefaultWriter | undefined;
   #lastID = 0;
 
   constructor(
-    readonly node: Node,
+    readonly node: Ranked,
     readonly token: string,
   ) {
     const close = () => this.close();
@@ -35,12 +35,12 @@ export class Stream {
    * Sends a request. It returns undefined if there is no response, in which case the request may still have
    * arrived.
    */
-  ask(method: number, body: number[], signal: AbortSignal): Promise<Answer | undefined> {
+  ask(method: number, body: number[], signal?: AbortSignal): Promise<Answer | undefined> {
     return new Promise((resolve) => {
-      if (signal.aborted) return resolve(undefined);
+      if (signal?.aborted) return resolve(undefined);
       const id = ++this.#lastID;
       this.#waiting.set(id, resolve);
-      signal.addEventListener("abort", () => {
+      signal?.addEventListener("abort", () => {
         if (this.#waiting.delete(id)) this.#send(frame.cancel, varint(id));
         resolve(undefined);
       });
@@ -48,9 +48,25 @@ export class Stream {
     });
   }
 
+  /**
+   * Cancels all requests, and takes the stream out of use until the node responds to the given one. A slow stream
+   * then resumes without a handshake, and the browser closes a dead one.
+   */
+  pause(method: number, body: number[]): void {
+    if (this.state !== "open") return;
+    this.state = "waiting";
+    for (const [id, resolve] of this.#waiting) {
+      this.#send(frame.cancel, varint(id));
+      resolve();
+    }
+    this.#waiting.clear();
+    void this.ask(method, body).then(() => {
+      if (this.state === "waiting") this.state = "open";
+    });
+  }
+
   close(): void {
     this.state = "ended";
-    clearTimeout(this.#limit);
     for (const resolve of this.#waiting.values()) resolve();
     this.#waiting.clear();
     this.#transport?.close();
@@ -90,7 +106,6 @@ export class Stream {
 
   #take(type: number | undefined, payload: Reader): void {
     if (type === frame.welcome) {
-      clearTimeout(this.#limit);
       this.state = "open";
     } else if (type === frame.answer) {
       const id = Number(payload.varint());

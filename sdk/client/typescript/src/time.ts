@@ -30,3 +30,8 @@ export function first<T>(promises: Iterable<Promise<T>>, limitMS: number, signal
     return Promise.race([...promises, ended]);
   });
 }
+
+/** Varies a delay by up to a fifth, so that players who were interrupted together do not return together. */
+export function jitter(ms: number): number {
+  return ms * (0.8 + 0.4 * Math.random());
+}

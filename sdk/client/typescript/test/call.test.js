@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setImmediate as turn } from "node:timers/promises";
 import { call } from "../dist/call.js";
 import { Nodes } from "../dist/nodes.js";
 import { within } from "../dist/time.js";
@@ -59,3 +60,46 @@ for (const [name, answers, effect, asked, options] of [
     assert.deepEqual([(await result).effect, sent], [effect, asked]);
   });
 }
+
+/** Returns a function that makes a call to six nodes in three regions, and lists its attempts as "node@time". */
+function caller(t) {
+  t.mock.timers.enable({ apis: ["setTimeout", "Date"] });
+  t.mock.method(performance, "now", () => Date.now());
+  t.mock.method(Math, "random", () => 0.5);
+  const listed = [..."abcABC"].map((name) => ({ name, region: name.toLowerCase() }));
+  const nodes = new Nodes(listed, undefined, () => 0);
+  return async (respond, budgetMS = 6000) => {
+    const [sent, beganMS] = [[], Date.now()];
+    const send = async ({ name }) => {
+      sent.push(`${name}@${Date.now() - beganMS}`);
+      return respond(name) ?? new Promise(() => {});
+    };
+    const result = within(budgetMS, [], (signal) => call(nodes, { send, patienceMS: 500 }, signal));
+    while (!(await Promise.race([result, turn()]))) t.mock.timers.tick(10);
+    return sent.join(" ");
+  };
+}
+
+test("hedges go only to standbys, and wait longer once the budget is spent", async (t) => {
+  const attempts = caller(t);
+  assert.equal(await attempts(() => {}), "a@0 b@500 c@1000");
+  for (let i = 0; i < 2; i++) await attempts(() => ok); // the first two calls refill the budget
+  assert.equal(await attempts(() => {}), "a@0 b@500 c@1000");
+  assert.equal(await attempts(() => {}), "a@0 b@2500 c@5000");
+  for (let i = 0; i < 10; i++) await attempts(() => ok);
+  assert.equal(await attempts(() => {}), "a@0 b@500 c@3000");
+});
+
+test("the retry of a failed hedge is free", async (t) => {
+  const attempts = caller(t);
+  assert.equal(await attempts((name) => ({ b: busy })[name], 900), "a@0 b@500 c@500");
+  assert.equal(await attempts(() => {}, 900), "a@0 b@500");
+});
+
+test("retries slow down, and reach further nodes only if the standbys are unreachable", async (t) => {
+  const attempts = caller(t);
+  const refused = await attempts(() => busy, 15_000);
+  assert.doesNotMatch(refused, /[ABC]/);
+  assert.ok(refused.split(" ").length <= 45, refused);
+  assert.match(await attempts((name) => (name === "A" ? ok : lost)), /A@0$/);
+});

@@ -18,6 +18,7 @@ async function measured(trips) {
     probe,
     () => w.nowMS,
   );
+  for (const [rank, node] of w.nodes.order().entries()) node.rank = rank;
   w.order = (inRound) =>
     w.nodes
       .order(inRound)
@@ -32,13 +33,13 @@ async function measured(trips) {
   return w;
 }
 
-test("the nearest node comes first, and its standby is in another region", async () => {
-  const w = await measured({ c: Infinity, b: 80, a2: 12, a1: 10 });
-  assert.equal(w.order(), "a1 b c a2");
+test("the nearest node comes first, and its standbys are in two other regions", async () => {
+  const w = await measured({ d: 120, c: 100, b2: 95, b1: 80, a2: 22, a1: 10 });
+  assert.equal(w.order(), "a1 b1 c a2 b2 d");
   await w.after(1000);
   assert.deepEqual(w.probed, []);
-  await w.after(20_000);
-  assert.deepEqual(w.probed, ["b"]);
+  await w.after(24_000);
+  assert.deepEqual(w.probed, ["c", "b1"]);
 });
 
 test("a player moves to the wallet's leader in the same region, after the round", async () => {
@@ -54,7 +55,9 @@ test("a player moves to the wallet's leader in the same region, after the round"
   assert.match(w.order(), /^a2/);
   const [leader, standby] = w.nodes.order();
   w.nodes.answered(standby, [leader]);
-  assert.match(w.order(), /^a1/);
+  assert.match(w.order(), /^b/);
+  await w.after(2400);
+  assert.match(w.order(), /^a2/);
   for (const elsewhere of ["a3", "b", "unlisted"]) {
     await committedBy(elsewhere);
     assert.match(w.order(), /^a1/);
@@ -74,23 +77,39 @@ test("a player moves to a node that is clearly nearer twice in a row, after the 
     [60, 20],
   ]) {
     Object.assign(w.trips, { a, b });
-    await w.after(300_000);
+    await w.after(360_000);
     assert.equal(w.order(), "a b", `${a} and ${b} ms`);
   }
-  await w.after(300_000);
+  await w.after(360_000);
   assert.deepEqual([w.order(), w.order(true)], ["b a", "a b"]);
 });
 
-test("a node that fails is tried again ever more seldom", async () => {
+test("a node that fails is rechecked with backoff, and is not used until it responds", async (t) => {
+  t.mock.method(Math, "random", () => 0.5);
   const w = await measured({ a: 10, b: 90 });
   const [a, b] = w.nodes.order();
+  w.trips.a = Infinity;
+  w.nodes.answered(b, [a]);
   for (const seconds of [2, 4, 8, 16, 32, 60, 60]) {
-    w.nodes.answered(b, [a]);
-    w.nowMS += seconds * 1000 - 1;
-    assert.equal(w.order(), "b a");
-    w.nowMS++;
-    assert.equal(w.order(), "a b");
+    await w.after(seconds * 1000 - 1);
+    assert.deepEqual(w.probed, []);
+    await w.after(1);
+    assert.deepEqual([w.probed, w.order()], [["a"], "b a"]);
   }
+  w.trips.a = 10;
+  await w.after(60_000);
+  assert.equal(w.order(), "a b");
+});
+
+test("a player returns to another node of the region once the first is known to be down", async () => {
+  const w = await measured({ a1: 10, a2: 12, b: 90 });
+  const [a1, b] = w.nodes.order();
+  w.trips.a1 = Infinity;
+  w.nodes.answered(b, [a1]);
+  await w.after(30_000);
+  assert.deepEqual([w.probed, w.order()], [["a1"], "b a1 a2"]);
+  await w.after(1);
+  assert.equal(w.order(), "a2 b a1");
 });
 
 const listed = [{ name: "a", region: "eu", url: "https://a.example", streamURL: "https://a.example/play" }];

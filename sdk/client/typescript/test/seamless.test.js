@@ -8,6 +8,7 @@ import { english, explain, needsRelaunch } from "../dist/page/index.js";
 function clock(t) {
   t.mock.timers.enable({ apis: ["setTimeout", "Date"] });
   t.mock.method(performance, "now", () => Date.now());
+  t.mock.method(Math, "random", () => 0.5);
   return async (forMS) => {
     for (let ms = 0; ms < forMS; ms += 50) {
       await new Promise(setImmediate);
@@ -33,7 +34,7 @@ test("the casino's refusals have their own sentences, and only an expired sessio
 
 for (const [seamless, sent] of [
   [true, 1],
-  [false, 3],
+  [false, 2],
 ]) {
   test(`after a slow round, the next goes to ${sent} of 3 nodes if seamless is ${seamless}`, async (t) => {
     const advance = clock(t);

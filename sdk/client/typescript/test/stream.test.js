@@ -76,12 +76,40 @@ test("answers find their requests, wherever the frames are split", async (t) => 
   }
 });
 
-test("no call waits for a stream that is never ready", async (t) => {
+test("no call waits for a stream that is never ready, and its handshake is not repeated", async (t) => {
   const made = transports(t, never);
-  assert.equal((await playerOf(t).wallet()).effect, "applied");
-  t.mock.timers.tick(3000);
-  assert.equal(made[0].close.mock.callCount(), 1);
+  const player = playerOf(t);
+  assert.equal((await player.wallet()).effect, "applied");
+  t.mock.timers.tick(60_000);
+  await player.wallet();
+  assert.deepEqual([made.length, made[0].close.mock.callCount()], [1, 0]);
 });
+
+for (const [count, waitMS] of [
+  [1, 1100],
+  [2, 500],
+]) {
+  test(`a silent stream to one of ${count} nodes costs one wait, and resumes without a handshake`, async (t) => {
+    const made = transports(t);
+    let nowMS = 0;
+    t.mock.method(performance, "now", () => nowMS);
+    t.mock.method(Math, "random", () => 0.5);
+    const player = playerOf(t, ({ step }) => ({ step }), count);
+    await player.wallet();
+    await turn();
+    const read = player.wallet();
+    for (; !(await Promise.race([read, turn()])); t.mock.timers.tick(100)) nowMS += 100;
+    assert.equal(nowMS, waitMS);
+    for (let i = 0; i < 3; i++, nowMS += 10_000) {
+      await turn();
+      assert.equal((await player.wallet()).effect, "applied");
+    }
+    assert.deepEqual([player.node, player.transport], ["a", "https"]);
+    made[0].push(...frame(0x12, 2, 0));
+    await turn();
+    assert.deepEqual([player.transport, made.length, made[0].close.mock.callCount()], ["webtransport", 1, 0]);
+  });
+}
 
 for (const [name, bytes] of [
   ["a goaway", frame(0x13, 0)],

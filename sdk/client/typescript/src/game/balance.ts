@@ -1,5 +1,6 @@
 import type { Player } from "../player.js";
 import type { Wallet } from "../schema.js";
+import { jitter } from "../time.js";
 
 const idleEveryMS = 20_000;
 /** A deposit is likely for a while after `expectDeposit`, so the balance is then read more often. */
@@ -38,7 +39,7 @@ export class CasinoBalance {
   postpone(): void {
     clearTimeout(this.#timer);
     if (this.#stopped.signal.aborted) return;
-    this.#timer = setTimeout(this.#readIfVisible, Date.now() < this.#eagerUntilMS ? eagerEveryMS : idleEveryMS);
+    this.#timer = setTimeout(this.#readIfVisible, jitter(Date.now() < this.#eagerUntilMS ? eagerEveryMS : idleEveryMS));
   }
 
   stop(): void {

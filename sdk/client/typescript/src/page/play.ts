@@ -1,7 +1,7 @@
 import type { Failure, Options, Result } from "../result.js";
 import { decidedCodes, type PlayResponse } from "../schema.js";
 import type { Bet, Session } from "../session.js";
-import { first } from "../time.js";
+import { first, jitter } from "../time.js";
 
 const retryPauseMS = 1000;
 const accessCodes = [
@@ -34,7 +34,7 @@ export function needsRelaunch(failure: Failure): boolean {
 export async function playUntilKnown(session: Session, bet: Bet, options: Options = {}): Promise<Result<PlayResponse>> {
   let result = await session.play(bet, options);
   while (result.effect === "unknown" && result.code !== "aborted" && !needsRelaunch(result)) {
-    await first([], retryPauseMS, options.signal ?? new AbortController().signal);
+    await first([], jitter(retryPauseMS), options.signal ?? new AbortController().signal);
     result = await session.settle(options);
   }
   return result;
