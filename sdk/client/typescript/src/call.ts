@@ -75,7 +75,9 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
         next,
         within(attemptLimitMS, [signal], async (limit) => [next, await request.send(next, limit)]),
       );
-      if (next.roundTripMS < Infinity) waitMS = Math.max(waitMS, 3 * next.roundTripMS);
+      // Probes that ran at a busy moment overstate the round trip, which would delay every hedge.
+      const roundTripMS = Math.min(next.roundTripMS, next.fastestMS ?? Infinity);
+      if (next.roundTripMS < Infinity) waitMS = Math.max(waitMS, 3 * roundTripMS);
       continue;
     }
 
@@ -92,6 +94,7 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
     }
     if (result.effect === "applied") {
       nodes.earn();
+      node.fastestMS = Math.min(node.fastestMS ?? Infinity, ageMS);
       const leader = (result.value as { position?: Position } | undefined)?.position?.node;
       if (leader && !request.reads) nodes.ledBy(leader);
       return result;

@@ -31,6 +31,8 @@ export function regionMap(urls: readonly string[], signal?: AbortSignal): Promis
 export interface Ranked extends Node {
   /** The lowest round-trip time of the latest probes, or Infinity if none got a response. */
   roundTripMS: number;
+  /** The duration of the fastest call since those probes. */
+  fastestMS?: number;
   /** A fixed random number. Among equally near nodes, the player prefers the one with the lowest. */
   readonly rank: number;
   /** If set, this node is tried last because that node failed. It is this node or another one in its region. */
@@ -186,6 +188,7 @@ export class Nodes {
     } else {
       if (survey || node.roundTripMS === Infinity) {
         node.roundTripMS = tookMS;
+        node.fastestMS = Infinity;
         for (let i = 1; i < probesEach && tookMS < Infinity; i++) {
           tookMS = await this.#probe(node, true);
           node.roundTripMS = Math.min(node.roundTripMS, tookMS);

@@ -62,12 +62,13 @@ for (const [name, answers, effect, asked, options] of [
 }
 
 /** Returns a function that makes a call to six nodes in three regions, and lists its attempts as "node@time". */
-function caller(t) {
+function caller(t, roundTripMS = Infinity) {
   t.mock.timers.enable({ apis: ["setTimeout", "Date"] });
   t.mock.method(performance, "now", () => Date.now());
   t.mock.method(Math, "random", () => 0.5);
   const listed = [..."abcABC"].map((name) => ({ name, region: name.toLowerCase() }));
   const nodes = new Nodes(listed, undefined, () => 0);
+  for (const node of nodes.order()) node.roundTripMS = roundTripMS;
   return async (respond, budgetMS = 6000) => {
     const [sent, beganMS] = [[], Date.now()];
     const send = async ({ name }) => {
@@ -88,6 +89,13 @@ test("hedges go only to standbys, and wait longer once the budget is spent", asy
   assert.equal(await attempts(() => {}), "a@0 b@2500 c@5000");
   for (let i = 0; i < 10; i++) await attempts(() => ok);
   assert.equal(await attempts(() => {}), "a@0 b@500 c@3000");
+});
+
+test("a quick call corrects a round trip that was measured at a busy moment", async (t) => {
+  const attempts = caller(t, 600);
+  assert.equal(await attempts(() => {}, 2000), "a@0 b@1800");
+  await attempts(() => ok);
+  assert.equal(await attempts(() => {}, 2000), "a@0 b@500");
 });
 
 test("the retry of a failed hedge is free", async (t) => {
