@@ -18,6 +18,7 @@ var errLate = errors.New("the node did not respond in time")
 
 // flight is an attempt that runs in its own goroutine.
 type flight struct {
+	attempt
 	at     *node
 	cancel context.CancelFunc
 	// late is set once the call has stopped waiting for this attempt alone.
@@ -99,9 +100,10 @@ func (r *retrier) start(ctx context.Context) {
 	r.p.inFlight, r.awaited = append(r.p.inFlight, f), f
 	r.width = max(r.width, len(r.p.inFlight))
 	ctx, f.cancel = context.WithTimeout(ctx, lifetime)
-	c, token, send, ended := r.c, r.token, r.op.send, r.ended
+	c, send, ended := r.c, r.op.send, r.ended
+	f.token, f.isPlayer = r.token, r.isPlayer
 	go func() {
-		f.response, f.failed = c.send(ctx, f.at, token, send, &f.stats)
+		f.response, f.failed = c.send(ctx, f.at, &f.attempt, send, &f.stats)
 		ended <- f
 	}()
 }
@@ -134,7 +136,10 @@ func (r *retrier) land(f *flight) {
 	} else {
 		r.awaited, r.gone = nil, nil
 	}
-	if f.failed != nil && f.failed.effect == Unknown && !r.op.read {
+	if f.resent.Load() {
+		r.p.attempts++
+	}
+	if f.failed != nil && (f.failed.effect == Unknown || f.resent.Load()) && !r.op.read {
 		r.p.uncertain = true
 	}
 }
@@ -145,9 +150,13 @@ func (r *retrier) result(ctx context.Context, f *flight) (proto.Message, *Error)
 	switch {
 	case f.failed == nil:
 		r.at, r.p.late = f.at, f.late
-		r.hedges.earn()
-		if !slices.Contains(r.p.left, f.at.index) {
-			r.hedges.refund(r.width - 1)
+		switch {
+		case r.p.silences == 0:
+			r.hedges.earn(promptCalls)
+		case slices.Contains(r.p.left, f.at.index):
+			r.hedges.earn(1)
+		default: // the hedges helped, so they are refunded
+			r.hedges.earn((r.width - 1) * callsPerHedge)
 		}
 		return f.response, nil
 	case r.awaited != nil: // a newer attempt may yet succeed

@@ -65,8 +65,9 @@ func AfterUnknown(ctx context.Context) context.Context {
 // handle holds one caller's access token and routing state. It is not safe for
 // concurrent use.
 type handle struct {
-	c     *Client
-	token string
+	c        *Client
+	token    string
+	isPlayer bool
 	// at is the node in use, nil before the first call.
 	at *node
 	// leads is the shard leader that committed the last operation, or nil if unknown.
@@ -178,7 +179,7 @@ func (h *handle) resolve(ctx context.Context, op operation, p *progress) (proto.
 		p.uncertain = true // the result exists but is not known yet
 		p.attempts++
 		lookingUp, cancel := context.WithTimeout(ctx, h.attemptTime(p))
-		response, failed := h.c.send(lookingUp, h.at, h.token, op.lookUp, &h.stats)
+		response, failed := h.c.send(lookingUp, h.at, &attempt{token: h.token, isPlayer: h.isPlayer}, op.lookUp, &h.stats)
 		cancel()
 		if failed == nil {
 			return response, nil
@@ -250,8 +251,7 @@ func (p *progress) leave(n *node) {
 }
 
 // send makes one attempt on n and returns the response or the classified failure.
-func (c *Client) send(ctx context.Context, n *node, token string, call func(context.Context, *node) (proto.Message, error), stats *Stats) (proto.Message, *failure) {
-	a := &attempt{token: token}
+func (c *Client) send(ctx context.Context, n *node, a *attempt, call func(context.Context, *node) (proto.Message, error), stats *Stats) (proto.Message, *failure) {
 	began := c.cfg.Now()
 	c.used.Store(began.UnixNano()) // keeps the standby connection open during a long call
 	response, err := call(context.WithValue(ctx, attemptKey{}, a), n)
@@ -259,7 +259,7 @@ func (c *Client) send(ctx context.Context, n *node, token string, call func(cont
 		stats.Streamed++
 	}
 	if err == nil {
-		c.took(c.cfg.Now().Sub(began))
+		c.took(n, began, a.streamed.Load())
 		return response, nil
 	}
 	failed := classify(err)

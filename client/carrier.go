@@ -39,7 +39,7 @@ func (c *carrier) NewClientStream(ctx context.Context, spec connect.Spec) (conne
 		return c.overHTTP(ctx, spec)
 	}
 	a := attemptOf(ctx)
-	stream, err := c.lane.connect(ctx, a.token)
+	stream, err := c.lane.connect(ctx, a)
 	switch {
 	case stream != nil:
 		if stream.Busy() {
@@ -48,7 +48,10 @@ func (c *carrier) NewClientStream(ctx context.Context, spec connect.Spec) (conne
 		return &frameCall{carrier: c, ctx: ctx, spec: spec, stream: stream, method: method, attempt: a}, nil
 	case errors.Is(err, errDrained):
 		return nil, c.drained()
-	case !c.lane.usesHTTP():
+	case c.lane.mayUseHTTP(a):
+	case isBusy(err):
+		return nil, errors.Join(errNotAsked, api.Refuse(codeOverloaded, "%v", err))
+	default:
 		a.sure.Store(true)
 		return nil, err
 	}
@@ -76,11 +79,13 @@ func (c *carrier) overHTTP(ctx context.Context, spec connect.Spec) (connect.Clie
 }
 
 // attempt holds the token and delivery status of one attempt. The caller sets the
-// first two fields. The transport sets the other fields, which the caller reads afterwards.
+// first three fields. The transport sets the other fields, which the caller reads afterwards.
 type attempt struct {
 	token      string
+	isPlayer   bool
 	background bool        // no caller waits for the response
 	sure       atomic.Bool // the request was definitely not sent
+	resent     atomic.Bool // HTTP repeated a request that may yet arrive over the stream
 	streamed   atomic.Bool // the response came over a play stream
 }
 
@@ -139,9 +144,13 @@ func (f *frameCall) Receive(message any) error {
 		f.attempt.sure.Store(true)
 		return fmt.Errorf("encode the request: %w", err)
 	}
-	stop := f.carrier.lane.watch(f.ctx)
-	status, body, err := f.stream.Do(f.ctx, f.method, f.attempt.token, play.TraceOf(f.ctx), buffer.request, buffer.answer[:0])
+	watched, stop := f.carrier.lane.watch(f.ctx)
+	status, body, err := f.stream.Do(watched, f.method, f.attempt.token, play.TraceOf(f.ctx), buffer.request, buffer.answer[:0])
 	stop()
+	if err != nil && errors.Is(context.Cause(watched), errUDPBlocked) {
+		f.attempt.resent.Store(true)
+		return f.overHTTP(response)
+	}
 	if err != nil {
 		return f.failed(err, response)
 	}
@@ -178,6 +187,10 @@ func (f *frameCall) failed(err error, response proto.Message) error {
 		return err
 	}
 	f.attempt.sure.Store(false)
+	return f.overHTTP(response)
+}
+
+func (f *frameCall) overHTTP(response proto.Message) (err error) {
 	if f.http, err = f.carrier.overHTTP(f.ctx, f.spec); err != nil {
 		return err
 	}

@@ -36,8 +36,9 @@ type Client struct {
 	playerKnown chan struct{} // signals that a player token is available
 	busy        chan struct{} // signals that a stream is nearly full
 
-	// typical is the moving average of response latency, in nanoseconds.
-	typical atomic.Int64
+	// typical is the moving average of response latency, in nanoseconds. sampled is when it
+	// was last updated, in Unix nanoseconds.
+	typical, sampled atomic.Int64
 	// used is when the last call or attempt began. playing is when a call last began
 	// less than standbyFor after the previous one, which indicates continuous play.
 	// Both are in Unix nanoseconds.
@@ -82,7 +83,7 @@ type node struct {
 
 	index int
 	lane  *lane // nil without play streams
-	// rtt is the result of the last probe that succeeded. Only measure uses it.
+	// rtt is the last known round-trip time, which outlasts a failed probe. Only measure uses it.
 	rtt time.Duration
 	// goneAt is when the node's port was last reported unreachable, in Unix
 	// nanoseconds.
@@ -287,11 +288,31 @@ func (c *Client) leaving(node int) {
 	c.mu.Unlock()
 }
 
-// took adds a latency sample to the moving average. A concurrent update may be lost,
-// which is harmless.
-func (c *Client) took(d time.Duration) {
-	before := c.typical.Load()
-	c.typical.Store(before + (int64(d)-before)/16)
+// latencyMemory is how soon faster responses replace the average latency. A lone player makes
+// few calls, and a slow moment must not delay their failovers for minutes.
+const latencyMemory = 3 * time.Second
+
+// took records the latency of a response from n. A concurrent update may be lost, which is harmless.
+func (c *Client) took(n *node, began time.Time, streamed bool) {
+	now, weight := c.cfg.Now(), 1.0/16
+	latency, typical := now.Sub(began), time.Duration(c.typical.Load())
+	if age := now.UnixNano() - c.sampled.Swap(now.UnixNano()); latency < typical {
+		weight = min(max(weight, float64(age)/float64(latencyMemory)), 1)
+	}
+	c.typical.Store(int64(typical) + int64(weight*float64(latency-typical)))
+	if streamed {
+		c.bound(n, latency)
+	}
+}
+
+// bound corrects a round-trip time that was measured at a busy moment: n has just responded sooner.
+func (c *Client) bound(n *node, latency time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if latency > 0 && latency < c.rank.rtt[n.index] {
+		c.rank.rtt[n.index] = latency
+		c.rank.sort()
+	}
 }
 
 // answered records the node that is in use.

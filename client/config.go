@@ -26,8 +26,8 @@ type Node struct {
 
 // HTTP sends requests to nodes and measures their latency. RoundTrip behaves as in
 // http.RoundTripper, and may return a *transport.HTTPError to report that the request
-// was definitely not sent. Probe measures the round-trip time to host:port with a new
-// handshake, and fails if there is no response.
+// was definitely not sent. Probe measures the round-trip time to host:port and fails
+// if there is no response. It should use an open connection if it has one.
 type HTTP interface {
 	RoundTrip(request *http.Request) (*http.Response, error)
 	Probe(ctx context.Context, address string) (time.Duration, error)
@@ -57,13 +57,14 @@ type Config struct {
 	// Budget is the timeout of a call, including all retries. The default is 15 s.
 	Budget time.Duration
 	// ProbeEvery is the interval between rankings of the nodes (default 5 min).
-	// SuspectTime is the interval between probes of a failed node (default 2 s).
+	// SuspectTime is the interval between probes of a failed node (default 2 s). It grows
+	// up to tenfold during a long outage.
 	ProbeEvery, SuspectTime time.Duration
 	// ProbeWait limits how long New waits for the first ranking. The default is 1 s.
 	ProbeWait time.Duration
-	// WarmEvery is the keep-alive interval of the standby connection, which an active
-	// client keeps open to a second node for a fast failover. The default is 20 s. A
-	// negative value disables the standby.
+	// WarmEvery is the keep-alive interval of the standby connections, which an active
+	// client keeps open to two other regions for a fast failover. The default is 20 s. A
+	// negative value disables the standbys.
 	WarmEvery time.Duration
 	// SigningKey, if set, returns an operator's private key, or nil if it has none. The
 	// client then signs each attempt of a call with that operator's token, and sends it

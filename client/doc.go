@@ -1,5 +1,5 @@
 // Package client is the Go SDK for players and operators. It finds the nearest healthy
-// node, keeps a standby connection open, fails over when a node dies, and retries each
+// node, keeps standby connections open, fails over when a node dies, and retries each
 // wallet operation with the same idempotency key until its outcome is known.
 //
 // A mutating call that returns nil was applied exactly once, however many attempts and
@@ -20,7 +20,10 @@
 //   - If there is no response within Config.AttemptTimeout, it sends a hedged request
 //     to the next node, and the first result wins. A late rejection still rules out
 //     its own attempt. The hedge starts immediately if the node's port is reported
-//     unreachable.
+//     unreachable. A node never gets a request that it is still working on.
+//   - Each Player or Operator has a budget of two hedges. A hedge that helps is free.
+//     Otherwise ten late calls, or two prompt ones, earn it back. If the budget is
+//     spent, a hedge waits 2 to 3 s longer.
 //   - After unknown, it retries immediately on the next node if the connection broke,
 //     or after a backoff if the node itself returned unknown.
 //   - After not_applied_retryable, it retries after a backoff.
@@ -43,27 +46,34 @@
 // If a node supports it, player calls and operator payments use a long-lived framed
 // QUIC stream that all callers of a client share. See package transport/play and
 // Config.Stream. The retry rules are the same as for HTTP. If a stream breaks, an
-// attempt's outcome is unknown unless none of it was sent. Calls use HTTP while the
-// stream is unavailable or receives no packets. A draining node notifies its streams,
-// and the client then switches to another node, even during a round.
+// attempt's outcome is unknown unless none of it was sent. A draining node notifies its
+// streams, and the client then switches to another node, even during a round.
 //
-// A handshake costs a node as much as twenty game steps. The first stream to a node
-// therefore reuses the connection of the latency probe. An active player also keeps a
-// second stream open to a standby node, so that thousands of players can fail over at
-// once without handshakes. The standby stream closes after 20 to 30 s of inactivity.
+// A handshake costs a node as much as twenty game steps, so slowness never causes one.
+// The first stream to a node reuses the connection of the latency probe, and later
+// probes reuse the stream's. An active player also keeps standby streams to two other
+// regions, so that thousands of players can fail over at once. They close after 20 to
+// 30 s of inactivity.
+//
+// A player's calls use HTTP only if the node has no stream for them, or responds over
+// TCP while UDP stays silent. An operator's calls also use it while a dial is slow. A
+// node that has no CPU time to spare refuses new players, whose calls keep trying and
+// finally fail with the code overloaded.
 //
 // # Nearest node
 //
-// Nodes are ranked by the best round-trip time of three QUIC handshakes, or over TCP
-// if UDP is blocked. A player moves to another node only if, in two consecutive
+// Nodes are ranked by the best round-trip time of three probes. Each client chooses at
+// random among a region's nodes that are within 10 ms of each other, so they share the
+// players. Otherwise a player moves to another node only if, in two consecutive
 // rankings, its round-trip time is below two thirds of the current one and at least 10
 // ms shorter. During an open round, only a failure moves a player. Responses name the
 // shard's leader, and later calls go directly to the leader if it is less than 10 ms
 // farther than the nearest node, which would have to forward them anyway.
 //
-// A handshake shows that a node is running, but not that it can commit anything. The
-// client therefore avoids a node as soon as another node has had to complete one of
-// its calls, whether it did not respond, rejected the call or was repeatedly late.
+// A silent node is avoided until it responds to a probe. That shows that the node is
+// running, but not that it can commit anything. The client therefore also avoids a
+// node as soon as another node has had to complete one of its calls, whether it did not
+// respond, rejected the call or was repeatedly late.
 // After a backoff that starts at 2 s and doubles up to a minute, one trial call goes
 // to the node. Other calls return only if that call succeeds. If a call fails on every
 // node, the shard is at fault and no node is penalized.

@@ -133,7 +133,7 @@ type failure struct {
 	detail *edgereelv1.ErrorDetail
 	// silent means that the node gave no usable response, so it may be down.
 	silent bool
-	// unasked means that the request was not sent because the node is draining.
+	// unasked means that the request was not sent because the node is draining or busy.
 	unasked bool
 	err     error
 }

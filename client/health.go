@@ -116,6 +116,7 @@ func (r *ranking) choose(leads int, now time.Time, suspectTime time.Duration) in
 // case only the slow node itself can be penalized.
 func (r *ranking) decided(by int, late bool, left []int, now time.Time, suspectTime time.Duration) {
 	s := &r.health[by]
+	s.doubted = false
 	switch {
 	case late && len(left) == 1:
 		if s.late++; s.late >= lateAnswers || s.onTrial {

@@ -15,6 +15,8 @@ const (
 	maxHedges = standbys
 	// callsPerHedge successful calls earn one hedge.
 	callsPerHedge = 10
+	// A call that was never late counts as promptCalls calls, because the slowness is over.
+	promptCalls = callsPerHedge / 2
 )
 
 func (b *hedgeBudget) spend() bool {
@@ -25,10 +27,7 @@ func (b *hedgeBudget) spend() bool {
 	return true
 }
 
-func (b *hedgeBudget) earn() { *b = max(*b-1, 0) }
-
-// refund returns the hedges of a call that another node completed promptly.
-func (b *hedgeBudget) refund(hedges int) { *b = max(*b-hedgeBudget(hedges*callsPerHedge), 0) }
+func (b *hedgeBudget) earn(calls int) { *b = max(*b-hedgeBudget(calls), 0) }
 
 // unpaidHedgeDelay returns how much longer a hedge waits if the budget is spent. It is never
 // dropped, because the slow node may be down.

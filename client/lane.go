@@ -69,6 +69,8 @@ const (
 	// fullWait is how long a request waits on a full stream before it falls back to
 	// HTTP.
 	fullWait = 20 * time.Millisecond
+	// operatorDialWait is how long an operator's call waits for a dial before it uses HTTP.
+	operatorDialWait = 200 * time.Millisecond
 	// muteFor is how long a connection may receive no packets before a call replaces it.
 	muteFor = 5 * time.Second
 	// unservedFor is the redial delay for a node that does not support streams.
@@ -81,6 +83,12 @@ const (
 
 // errUnreachable ends a dial that caused an ICMP "port unreachable".
 var errUnreachable = errors.New("connection refused")
+
+// isBusy reports whether a node has refused a dial because it has no CPU time for new players.
+func isBusy(err error) bool {
+	var busy interface{ Busy() }
+	return errors.As(err, &busy)
+}
 
 // errDrained means that the node has announced that it is shutting down.
 var errDrained = errors.New("the node is draining")
@@ -117,7 +125,7 @@ type lane struct {
 	dialing chan struct{}           // closed when the current dial finishes; nil if not dialing
 	abort   context.CancelCauseFunc // ends the current dial
 	err     error                   // the error of the last dial
-	// overHTTP is set from evidence that HTTP will do better until a dial succeeds.
+	// overHTTP is set from evidence that HTTP will do better until the node responds over UDP.
 	overHTTP bool
 	// notBefore is the earliest time for the next dial. failures counts consecutive
 	// failed dials.
@@ -134,23 +142,30 @@ func newLane(address string, streams Streams, now func() time.Time) *lane {
 	return l
 }
 
-// connect returns the open stream, and dials if there is none. It waits even for a slow dial,
-// because a second connection would only add to the node's work. It does not wait if calls use HTTP.
-func (l *lane) connect(ctx context.Context, token string) (*play.Client, error) {
-	stream, dialed, err := l.get(token)
+// connect returns the open stream, and dials if there is none. A player waits even for a slow
+// dial, because a second connection would only add to the node's work.
+func (l *lane) connect(ctx context.Context, a *attempt) (*play.Client, error) {
+	stream, dialed, err := l.get(a.token)
 	if dialed == nil {
 		return stream, err
 	}
-	if l.usesHTTP() {
+	var impatient <-chan time.Time
+	switch {
+	case l.usesHTTP():
 		return nil, errNoStream
+	case l.mayUseHTTP(a):
+		silent, rtt, _ := l.silence()
+		impatient = time.After(operatorDialWait + 2*rtt - silent)
 	}
-	defer l.watch(ctx)()
+	watched, stop := l.watch(ctx)
+	defer stop()
 	select {
 	case <-dialed:
-	case <-ctx.Done():
-		return nil, ctx.Err()
+	case <-impatient:
+	case <-watched.Done():
+		return nil, context.Cause(watched)
 	}
-	if stream, dialed, err = l.get(token); dialed != nil {
+	if stream, dialed, err = l.get(a.token); dialed != nil {
 		err = errNoStream
 	}
 	if errors.Is(err, errUnreachable) && l.udp != nil && !l.usesHTTP() && l.udp.onlyTCP(ctx, l) {
@@ -159,12 +174,17 @@ func (l *lane) connect(ctx context.Context, token string) (*play.Client, error) 
 	return stream, err
 }
 
-// watch checks for blocked UDP if the attempt of ctx gets no packets.
-func (l *lane) watch(ctx context.Context) (stop func() bool) {
+// watch returns a context that ends with errUDPBlocked if the attempt of ctx should use TCP.
+func (l *lane) watch(ctx context.Context) (_ context.Context, stop func()) {
 	if l.udp == nil || attemptOf(ctx).background {
-		return func() bool { return false }
+		return ctx, func() {}
 	}
-	return l.udp.watch(ctx, l)
+	ctx, cancel := context.WithCancelCause(ctx)
+	stopTimer := l.udp.watch(ctx, l, func() { cancel(errUDPBlocked) })
+	return ctx, func() {
+		stopTimer()
+		cancel(nil)
+	}
 }
 
 // get returns the open stream. If there is none, it starts a dial unless it is backing
@@ -179,12 +199,16 @@ func (l *lane) get(token string) (stream *play.Client, dialed <-chan struct{}, e
 	}
 	if l.isOpen() {
 		if got := l.link.Received(); got != l.got {
-			l.got, l.asked = got, now
+			l.got, l.asked, l.overHTTP = got, now, false
 		}
-		if now.Sub(l.asked) < muteFor {
+		switch {
+		case now.Sub(l.asked) >= muteFor:
+			l.work.Go(l.stream.Close) // the connection's own timeout is much longer
+		case l.overHTTP:
+			return nil, nil, errUDPBlocked
+		default:
 			return l.stream, nil, nil
 		}
-		l.work.Go(l.stream.Close) // the connection's own timeout is much longer
 	}
 	if l.stream != nil {
 		l.retire()
@@ -240,12 +264,27 @@ func (l *lane) hasProbeConnection() bool {
 }
 
 // usesHTTP reports whether calls use HTTP while no stream is open.
-func (l *lane) usesHTTP() bool {
+func (l *lane) usesHTTP() bool { return l.udp != nil && (l.hasFallenBack() || l.udp.usesTCP(l)) }
+
+func (l *lane) hasFallenBack() bool {
 	l.mu.Lock()
-	overHTTP := l.overHTTP
-	l.mu.Unlock()
-	return l.udp != nil && (overHTTP || l.udp.usesTCP(l))
+	defer l.mu.Unlock()
+	return l.overHTTP
 }
+
+// received returns the number of packets that the open stream's connection has received.
+func (l *lane) received() uint64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.stream == nil {
+		return 0
+	}
+	return l.link.Received()
+}
+
+// mayUseHTTP reports whether an attempt that finds no stream uses HTTP. An operator's payments
+// must not queue behind new players.
+func (l *lane) mayUseHTTP(a *attempt) bool { return l.udp != nil && !a.isPlayer || l.usesHTTP() }
 
 // silence returns how long a request or a dial has waited without any packet from the node, not
 // even an acknowledgement. ok is false if nothing waits. rtt is 0 before the handshake.
@@ -261,7 +300,7 @@ func (l *lane) silence() (silent, rtt time.Duration, ok bool) {
 	return l.now().Sub(l.asked), rtt, true
 }
 
-// fallBack makes calls use TCP, and ends the attempts that wait for UDP.
+// fallBack makes calls use TCP. The stream stays open, and is used again if a packet arrives.
 func (l *lane) fallBack() {
 	if greeter, ok := l.streams.(Greeter); ok {
 		greeter.Muted(l.address)
@@ -269,13 +308,7 @@ func (l *lane) fallBack() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.overHTTP = true
-	if l.dialing != nil {
-		l.abort(errUDPBlocked)
-	}
-	if l.stream != nil && !l.closed {
-		l.work.Go(l.stream.Close)
-		l.retire()
-	}
+	l.proven.Store(nil)
 }
 
 // unreachable ends a handshake with a closed port. Its retransmissions back off, so a new dial
@@ -380,6 +413,8 @@ func (l *lane) failed(err error) {
 		l.overHTTP, pause = true, unservedFor
 	case refused && away.Reason == play.ReasonDraining:
 		l.drained = l.now().Add(drainedFor)
+	case isBusy(err):
+		l.overHTTP = false
 	case errors.Is(err, errUnreachable), isNetwork && network.Timeout(): // the node is down or busy
 	default:
 		l.overHTTP = true

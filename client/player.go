@@ -19,7 +19,7 @@ type Player struct {
 
 // Player returns a Player for wallet that authenticates with token.
 func (c *Client) Player(token, wallet string) *Player {
-	return &Player{handle: handle{c: c, token: token}, wallet: wallet}
+	return &Player{handle: handle{c: c, token: token, isPlayer: true}, wallet: wallet}
 }
 
 // Wallet returns the ID of the player's wallet.

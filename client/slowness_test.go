@@ -129,10 +129,23 @@ func TestSlowness_ASpentBudgetStillFailsOver(t *testing.T) {
 		r.delay(1500 * time.Millisecond)
 		r.play(1)
 		r.delay(0)
-		r.play(2)
+		r.play(1)
 		r.queue.Store(int64(4 * time.Second))
 		r.kill("eu:1")
 		if c := r.play(3); c.slowSteps != 1 || c.longest < 2*time.Second || c.longest > 3500*time.Millisecond {
+			t.Errorf("%+v", c)
+		}
+	})
+}
+
+func TestSlowness_IsForgottenSoon(t *testing.T) {
+	withRegular(t, func(t *testing.T, r *regular) {
+		r.delay(2500 * time.Millisecond)
+		r.play(10)
+		r.delay(0)
+		r.play(5)
+		r.kill("eu:1")
+		if c := r.play(1); c.attempts != 2 || c.longest > 400*time.Millisecond {
 			t.Errorf("%+v", c)
 		}
 	})

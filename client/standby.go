@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"slices"
 	"sync"
@@ -15,7 +16,7 @@ type playerAuth struct{ token, wallet string }
 
 // read sends a stale wallet read, which the node serves locally.
 func (s playerAuth) read(ctx context.Context, n *node) error {
-	ctx = context.WithValue(ctx, attemptKey{}, &attempt{token: s.token, background: true})
+	ctx = context.WithValue(ctx, attemptKey{}, &attempt{token: s.token, isPlayer: true, background: true})
 	_, err := n.playerWallet(ctx, &edgereelv1.GetWalletRequest{Wallet: s.wallet, Stale: true})
 	return err
 }
@@ -123,7 +124,7 @@ func (c *Client) warm(ctx context.Context, n *node) {
 	}
 	c.work.Go(func() {
 		defer n.warming.Store(false)
-		if err := c.touch(ctx, n); err != nil && classify(err).silent {
+		if err := c.touch(ctx, n); err != nil && (classify(err).silent || errors.Is(err, errNotAsked)) {
 			c.cfg.Logger.Debug("standby did not respond", "node", n.Name, "error", err)
 			c.suspect(n)
 		}
@@ -145,7 +146,11 @@ func (c *Client) touch(ctx context.Context, n *node) error {
 	ctx, cancel := context.WithTimeout(ctx, streamDial)
 	defer cancel()
 	if auth := c.playerAuth.Load(); auth != nil && n.lane != nil {
+		began := c.cfg.Now()
 		err := auth.read(ctx, n)
+		if err == nil {
+			c.bound(n, c.cfg.Now().Sub(began))
+		}
 		if err != nil && classify(err).effect == NotApplied {
 			c.playerAuth.CompareAndSwap(auth, nil) // the token may have expired
 		}

@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"context"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -115,8 +114,11 @@ func (c *Client) pause() time.Duration {
 func (c *Client) measure(ctx context.Context) {
 	c.mu.Lock()
 	due, full := c.rank.due(c.cfg.Now(), c.cfg.ProbeEvery*4/5)
-	rtt := slices.Clone(c.rank.rtt)
+	for i, known := range c.rank.rtt {
+		c.nodes[i].rtt = cmp.Or(known, c.nodes[i].rtt)
+	}
 	c.mu.Unlock()
+	rtt := make([]time.Duration, len(c.nodes))
 	var probes sync.WaitGroup
 	for _, i := range due {
 		probes.Go(func() {
@@ -127,7 +129,6 @@ func (c *Client) measure(ctx context.Context) {
 				// A node that was just unresponsive is busy, which says nothing about its distance.
 				rtt[i] = min(c.nearest(ctx, n, 1), n.rtt)
 			}
-			n.rtt = cmp.Or(rtt[i], n.rtt)
 		})
 	}
 	probes.Wait()
@@ -139,8 +140,9 @@ func (c *Client) measure(ctx context.Context) {
 	defer c.mu.Unlock()
 	for _, i := range due {
 		c.rank.health[i].probed(rtt[i] > 0, now)
+		c.rank.rtt[i] = rtt[i]
 	}
-	c.rank.measured(rtt)
+	c.rank.measured(c.rank.rtt)
 }
 
 // nearest returns the shortest round-trip time of up to tries probes, or 0 if the

@@ -12,7 +12,7 @@ import (
 // A node that sends no packets is down, busy, or behind a firewall that drops UDP. TCP helps only
 // in the last case and harms in the second, so the client checks before it falls back.
 const (
-	// quietFor, plus four round trips, is how long a connection may be silent before the check.
+	// quietFor, plus a round trip, is how long a connection may be silent before the check.
 	// If only one node is down, a hedge has completed the call by then.
 	quietFor = 700 * time.Millisecond
 	// patientQuietFor replaces quietFor for patientFor after a check that found nothing.
@@ -56,48 +56,60 @@ func (u *udpCheck) due(l *lane) (left time.Duration, ok bool) {
 	case rtt == 0: // a first handshake
 		return quietFor/2 - silent, ok
 	}
-	return quietFor + 4*rtt - silent, ok
+	return quietFor + rtt - silent, ok
 }
 
-// watch checks l if it stays silent while the attempt of ctx waits for it.
-func (u *udpCheck) watch(ctx context.Context, l *lane) (stop func() bool) {
+// watch calls blocked if UDP turns out to be blocked while the attempt of ctx waits for l.
+func (u *udpCheck) watch(ctx context.Context, l *lane, blocked func()) (stop func() bool) {
 	left, _ := u.due(l)
+	heard := u.heardElsewhere(l)
 	return time.AfterFunc(left, func() {
 		l.background(func() {
-			for _, _, silent := l.silence(); silent && ctx.Err() == nil && l.ctx.Err() == nil; _, _, silent = l.silence() {
-				if u.check(ctx, l) {
+			ctx, cancel := context.WithCancel(ctx)
+			defer cancel()
+			defer context.AfterFunc(l.ctx, cancel)()
+			for !u.check(ctx, l, heard) {
+				if _, _, silent := l.silence(); !silent || !wait.For(ctx, recheckAfter) {
 					return
 				}
-				wait.For(ctx, recheckAfter)
 			}
+			blocked()
 		})
 	}).Stop
 }
 
-// check reports whether UDP to l is blocked. If so, it moves all lanes to TCP, because
-// the firewall is most likely near the client. A lane returns as soon as a dial succeeds.
-func (u *udpCheck) check(ctx context.Context, l *lane) bool {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(l.ctx, cancel)()
+// heardElsewhere returns a number that changes when a packet arrives from another node.
+func (u *udpCheck) heardElsewhere(l *lane) (packets uint64) {
+	for _, other := range u.lanes {
+		if other != l {
+			packets += other.received()
+		}
+	}
+	return packets
+}
+
+// check reports whether UDP to l is blocked, and if so moves l to TCP. A firewall is most likely
+// near the client, so packets from other nodes are a reason to wait longer.
+func (u *udpCheck) check(ctx context.Context, l *lane, heard uint64) bool {
 	select {
 	case u.turn <- struct{}{}:
 		defer func() { <-u.turn }()
 	case <-ctx.Done():
 		return false
 	}
-	if left, silent := u.due(l); !silent || left > 0 {
+	isDue := func() bool {
+		left, silent := u.due(l)
+		return silent && left <= 0 && (u.heardElsewhere(l) == heard || left <= -patientQuietFor)
+	}
+	switch {
+	case l.hasFallenBack():
+		return true
+	case !isDue():
 		return false
+	case u.onlyTCP(ctx, l) && isDue():
+		l.fallBack()
+		return true
 	}
-	blocked := u.onlyTCP(ctx, l)
-	if left, silent := u.due(l); !silent || left > 0 {
-		u.patientUntil.Store(l.now().Add(patientFor).UnixNano())
-		return false
-	}
-	if blocked {
-		for _, other := range u.lanes {
-			other.fallBack()
-		}
-	}
-	return blocked
+	u.patientUntil.Store(l.now().Add(patientFor).UnixNano())
+	return false
 }

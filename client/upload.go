@@ -184,7 +184,7 @@ func (u *upload) sendBatch(ctx context.Context, offset uint64, data []byte) (sum
 func (u *upload) send(ctx context.Context, offset uint64, data []byte, limit time.Duration) receipt {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	response, failed := u.s.c.send(ctx, u.to, u.s.token, func(ctx context.Context, n *node) (proto.Message, error) {
+	response, failed := u.s.c.send(ctx, u.to, &attempt{token: u.s.token}, func(ctx context.Context, n *node) (proto.Message, error) {
 		return n.UploadChunk(ctx, &edgereelv1.UploadChunkRequest{Digest: u.digest, Size: u.size, Offset: offset, Data: data})
 	}, &Stats{})
 	chunk, _ := response.(*edgereelv1.UploadChunkResponse)

@@ -30,9 +30,10 @@ func (n *Node) startTransport() error {
 	creds := n.keys.View().Credentials
 	n.policy = access.NewPolicy(n.keys, n.isRaftMember, n.log)
 	n.policy.Verified(creds.Identity(), creds.Leaf())
+	onBusy := func() { n.tel.Metrics.Limited("new_players") }
 	mesh := transport.EndpointConfig{
 		PacketConn: n.opts.Sockets.Mesh, Credentials: creds, MeshIdleTimeout: n.opts.MeshIdle, MeshKeepAlive: n.opts.MeshIdle / 4, Now: n.now, Logger: n.log,
-		OnRevoked: func() { n.fatal(transport.ErrRevoked) }, Policy: n.policy,
+		OnRevoked: func() { n.fatal(transport.ErrRevoked) }, Policy: n.policy, OnBusy: onBusy,
 	}
 	if n.opts.Sockets.Public != nil {
 		mesh.Accept = transport.MeshALPNs()
@@ -44,7 +45,7 @@ func (n *Node) startTransport() error {
 	public := endpoint
 	if n.opts.Sockets.Public != nil {
 		public, err = n.startEndpoint("public", transport.EndpointConfig{
-			PacketConn: n.opts.Sockets.Public, Credentials: creds, Accept: transport.PublicALPNs(), Now: n.now, Logger: n.log,
+			PacketConn: n.opts.Sockets.Public, Credentials: creds, Accept: transport.PublicALPNs(), OnBusy: onBusy, Now: n.now, Logger: n.log,
 		})
 		if err != nil {
 			return err
@@ -53,7 +54,7 @@ func (n *Node) startTransport() error {
 	n.endpoints = endpoints{mesh: endpoint, public: public}
 	if n.opts.Sockets.Browser != nil {
 		n.endpoints.browser, err = n.startEndpoint("browser", transport.EndpointConfig{
-			PacketConn: n.opts.Sockets.Browser, Credentials: creds, BrowserCertificate: n.certificates.BrowserCertificate, Accept: []string{transport.ALPNH3}, Now: n.now, Logger: n.log,
+			PacketConn: n.opts.Sockets.Browser, Credentials: creds, BrowserCertificate: n.certificates.BrowserCertificate, Accept: []string{transport.ALPNH3}, OnBusy: onBusy, Now: n.now, Logger: n.log,
 		})
 		if err != nil {
 			return err

@@ -62,6 +62,8 @@ type EndpointConfig struct {
 	// OnRevoked, if not nil, is called when a trusted peer rejects this process's
 	// certificate as revoked.
 	OnRevoked func()
+	// OnBusy, if not nil, is called when a new player is refused for lack of CPU time.
+	OnBusy func()
 	// LookupHost resolves host names. If nil, the system's resolver is used.
 	LookupHost func(ctx context.Context, host string) (netip.Addr, error)
 	// Now is the clock for checking certificate validity. If nil, time.Now is used.
@@ -112,6 +114,7 @@ type Endpoint struct {
 	quic        *quic.Transport
 	listener    *quic.Listener // nil when nothing is accepted
 	handshakes  handshakeQueue
+	newcomers   *newcomers
 	credentials atomic.Pointer[Credentials]
 	keyChanged  atomic.Bool // whether SetCredentials has ever replaced the private key
 	// onRefused is called with an address that reported "port unreachable". The mesh
@@ -156,7 +159,7 @@ func NewEndpoint(cfg EndpointConfig) (*Endpoint, error) {
 	cfg.setDefaults()
 	e := &Endpoint{
 		cfg: cfg, handlers: map[string]func(context.Context, *Conn){},
-		done: make(chan struct{}), running: make(chan struct{}), handshakes: newHandshakeQueue(),
+		done: make(chan struct{}), running: make(chan struct{}), handshakes: newHandshakeQueue(), newcomers: newNewcomers(),
 	}
 	e.credentials.Store(cfg.Credentials)
 	e.ctx, e.cancel = context.WithCancel(context.Background())

@@ -31,8 +31,9 @@ func newHandshakeQueue() handshakeQueue {
 }
 
 // probeQueue holds the latency probes of all clients in this process, such as those of a load test.
-// It is shared because the CPUs are.
-var probeQueue = newHandshakeQueue()
+// It is shared because the CPUs are, and it is narrow, because a node cannot see that the clients'
+// own handshakes delay their other calls.
+var probeQueue = make(handshakeQueue, runtime.GOMAXPROCS(0))
 
 // await blocks until it is the caller's turn. A place is held for one pass through the scheduler's
 // queue, which includes the work of the preceding handshakes, and never across a network wait.

@@ -2,6 +2,8 @@ package transport
 
 import (
 	"context"
+	"crypto/tls"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -32,6 +34,12 @@ type publicHost struct {
 	linkless bool
 	// link is the connection that DialLink took last. Probes use it while it is open.
 	link *h3Slot
+	// session resumes the TLS session of a Link, which lets it pass a busy node's newcomers.
+	session tls.ClientSessionCache
+	// overHTTP2 is the probe that is running on the TCP connection, or nil.
+	overHTTP2 *tcpProbe
+	// busy is true if the node refused the last dial for a Link.
+	busy bool
 	// greeted is the time of the last successful probe handshake.
 	greeted time.Time
 	// tcpUntil is the time at which to try QUIC again after falling back to TCP. It is
@@ -58,8 +66,10 @@ type h3Slot struct {
 	began           time.Time
 	// reported is true once Probe has returned the result of this handshake.
 	reported bool
-	// turn is closed when a dial for DialLink has left probeQueue. It is nil for others.
+	// turn is closed when a dial for DialLink has left probeQueue, at the time in sent. It is
+	// nil for others.
 	turn chan struct{}
+	sent time.Time
 	// stopDial ends a dial for DialLink, but not its connection.
 	stopDial context.CancelFunc
 	// overTCP is the probe that is running because this dial is slow, or nil.
@@ -70,7 +80,7 @@ type h3Slot struct {
 // the mutex.
 func (c *HTTPClient) host(addr string) *publicHost {
 	if c.hosts[addr] == nil {
-		c.hosts[addr] = &publicHost{}
+		c.hosts[addr] = &publicHost{session: tls.NewLRUClientSessionCache(1)}
 	}
 	return c.hosts[addr]
 }
@@ -167,6 +177,16 @@ func (s *h3Slot) established() bool {
 	select {
 	case <-s.ready:
 		return s.err == nil
+	default:
+		return false
+	}
+}
+
+// answered reports whether the dial has ended with a response from the node.
+func (s *h3Slot) answered() bool {
+	select {
+	case <-s.ready:
+		return s.err == nil || errors.Is(s.err, ErrNotServed) || errors.Is(s.err, busyError{})
 	default:
 		return false
 	}

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -37,8 +38,8 @@ type HTTPConfig struct {
 	// 10 min.
 	TCPFor time.Duration
 	// IdleTimeout is how long a server may be silent before its connection and
-	// requests fail. The default is 1 s. KeepAlive is the ping interval, and defaults
-	// to a quarter of IdleTimeout.
+	// requests fail. The default is 1 s over HTTP/3 and 8 s over TCP. KeepAlive is the
+	// ping interval of HTTP/3, and defaults to a quarter of IdleTimeout.
 	IdleTimeout, KeepAlive time.Duration
 	// UnusedTimeout closes connections without requests. The default is 30 s. See also Link.Relieve.
 	UnusedTimeout time.Duration
@@ -47,6 +48,9 @@ type HTTPConfig struct {
 }
 
 func (cfg *HTTPConfig) setDefaults() {
+	if cfg.DialTCP == nil {
+		cfg.DialTCP = (&net.Dialer{Timeout: cfg.tcpTimeout()}).DialContext
+	}
 	setDefault(&cfg.QUICWait, 300*time.Millisecond)
 	setDefault(&cfg.TCPFor, 10*time.Minute)
 	setDefault(&cfg.IdleTimeout, time.Second)
@@ -55,15 +59,18 @@ func (cfg *HTTPConfig) setDefaults() {
 	if cfg.PacketConn == nil {
 		cfg.PacketConn = func() (net.PacketConn, error) { return ListenUDP(":0") }
 	}
-	if cfg.DialTCP == nil {
-		cfg.DialTCP = (&net.Dialer{Timeout: cfg.IdleTimeout}).DialContext
-	}
 	if cfg.LookupHost == nil {
 		cfg.LookupHost = lookupHost
 	}
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
+}
+
+// tcpTimeout is long by default, because nothing is left to fall back to. Replacing a slow connection
+// would only give a busy node another handshake.
+func (cfg *HTTPConfig) tcpTimeout() time.Duration {
+	return cmp.Or(cfg.IdleTimeout, publicHandshakeTimeout)
 }
 
 // HTTPError is a request that got no response.
@@ -85,7 +92,7 @@ func (e *HTTPError) Unwrap() error { return e.Err }
 
 // HTTPClient is an http.RoundTripper for https URLs that speaks HTTP/3 and
 // falls back to HTTPS/2 where UDP does not get through. Its errors are
-// *HTTPError. The mutex guards hosts, linkALPN and closed.
+// *HTTPError. The mutex guards the fields below it.
 type HTTPClient struct {
 	cfg  HTTPConfig
 	quic *quic.Transport
@@ -105,11 +112,15 @@ type HTTPClient struct {
 	hosts map[string]*publicHost
 	// linkALPN is the protocol that probes negotiate. If empty, they use HTTP/3.
 	linkALPN string
+	// udpWorks is true from a response to a QUIC handshake until Muted.
+	udpWorks bool
+	backoff  busyBackoff
 	closed   bool
 }
 
 // NewHTTPClient opens the client's socket.
 func NewHTTPClient(cfg HTTPConfig) (*HTTPClient, error) {
+	tcpTimeout := cfg.tcpTimeout()
 	cfg.setDefaults()
 	socket, err := cfg.PacketConn()
 	if err != nil {
@@ -132,12 +143,12 @@ func NewHTTPClient(cfg HTTPConfig) (*HTTPClient, error) {
 	c.tcp = &http.Transport{
 		DialContext: c.dialTCP, ForceAttemptHTTP2: true, DisableCompression: true,
 		TLSClientConfig:     &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: cfg.Roots, Time: cfg.Now},
-		TLSHandshakeTimeout: cfg.IdleTimeout, IdleConnTimeout: cfg.UnusedTimeout,
+		TLSHandshakeTimeout: tcpTimeout, IdleConnTimeout: cfg.UnusedTimeout,
 		MaxResponseHeaderBytes: 64 << 10,
 		// MaxConnsPerHost is not set: it has no useful effect with HTTP/2 and can make
 		// requests hang (golang/go#34941). The pings detect a dead server, like QUIC's
 		// keep-alives.
-		HTTP2: &http.HTTP2Config{SendPingTimeout: cfg.IdleTimeout / 2, PingTimeout: cfg.IdleTimeout / 2},
+		HTTP2: &http.HTTP2Config{SendPingTimeout: tcpTimeout / 2, PingTimeout: tcpTimeout / 2},
 	}
 	return c, nil
 }

@@ -18,6 +18,10 @@ var ErrNotServed = errors.New("the node does not serve this protocol")
 // sends if it supports none of the offered ALPN protocols (RFC 7301).
 const alertNoApplicationProtocol = 0x100 + 120
 
+// alertInternalError is the code with which a busy node refuses a handshake. crypto/tls
+// offers no other.
+const alertInternalError = 0x100 + 80
+
 // Link is a dedicated connection to a node's public address, with a single stream.
 // Close may be called concurrently with Read and Write, and unblocks both.
 type Link struct {
@@ -84,12 +88,20 @@ func (c *HTTPClient) dialQUIC(ctx context.Context, host, alpn string, cfg *quic.
 	}
 	c.gone.name(udp.AddrPort(), host) // record the address first, so that an ICMP error caused by the dial can be attributed to the host
 	c.quicDials.Add(1)
-	conn, err := c.quic.Dial(ctx, udp,
-		&tls.Config{MinVersion: tls.VersionTLS13, NextProtos: []string{alpn}, ServerName: name, RootCAs: c.cfg.Roots, Time: c.cfg.Now},
-		cfg)
+	secure := &tls.Config{MinVersion: tls.VersionTLS13, NextProtos: []string{alpn}, ServerName: name, RootCAs: c.cfg.Roots, Time: c.cfg.Now}
+	if alpn == ALPNPlay {
+		c.mu.Lock()
+		secure.ClientSessionCache = c.host(host).session
+		c.mu.Unlock()
+	}
+	conn, err := c.quic.Dial(ctx, udp, secure, cfg) // Dial sends no 0-RTT data, which could be replayed
 	var alert *quic.TransportError
 	if errors.As(err, &alert) && alert.ErrorCode == alertNoApplicationProtocol {
 		return nil, fmt.Errorf("connect to %s for %s: %w: %w", host, alpn, ErrNotServed, err)
+	}
+	if alpn == ALPNPlay && alert != nil && alert.Remote && alert.ErrorCode == alertInternalError {
+		c.throughUDP(host)
+		return nil, fmt.Errorf("connect to %s: %w", host, busyError{})
 	}
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s over QUIC: %w", host, explain(err))

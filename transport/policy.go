@@ -57,7 +57,7 @@ func (e *Endpoint) serverTLS() *tls.Config {
 					return mesh, nil
 				}
 			}
-			return public, e.handshakes.admit(hello, publicHandshakeTimeout)
+			return public, e.admitHandshake(hello, publicHandshakeTimeout)
 		},
 	}
 }

@@ -2,17 +2,13 @@ package transport
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"time"
 
 	"github.com/quic-go/quic-go"
 	"github.com/quic-go/quic-go/http3"
-
-	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 // greetedFor is how long latency probes keep reusing a connection after its handshake.
@@ -45,8 +41,7 @@ func (c *HTTPClient) Probe(ctx context.Context, addr string) (time.Duration, err
 		}
 	}
 	if c.UsesTCP(addr) {
-		rtt, _, err := c.probeTCP(ctx, addr)
-		return rtt, err
+		return c.probeHTTP2(ctx, addr)
 	}
 	slot, err := c.greet(addr)
 	if err != nil {
@@ -76,9 +71,16 @@ func (c *HTTPClient) Probe(ctx context.Context, addr string) (time.Duration, err
 				c.withoutLinks(addr)
 				return c.Probe(ctx, addr)
 			}
+			if errors.Is(slot.err, busyError{}) {
+				return 0, fmt.Errorf("probe %s: %w", addr, slot.err)
+			}
 			ready, failed = nil, errors.Join(failed, slot.err)
 			left--
 		case <-late:
+			if delay := c.tcpDelay(slot); delay > 0 {
+				waited.Reset(delay)
+				continue
+			}
 		case <-tcpDone:
 			if overTCP.err == nil {
 				return overTCP.rtt, nil
@@ -94,58 +96,6 @@ func (c *HTTPClient) Probe(ctx context.Context, addr string) (time.Duration, err
 		}
 	}
 	return 0, fmt.Errorf("probe %s: %w", addr, failed)
-}
-
-// tcpProbe is a latency probe over TCP. Its result is set before done is closed.
-type tcpProbe struct {
-	done chan struct{}
-	rtt  time.Duration
-	err  error
-}
-
-// startTCPProbe probes over TCP in the background, because the QUIC handshake of slot is slow or
-// has failed. It returns the running probe if there is one. The probe ends as soon as the node
-// responds over QUIC. If TCP succeeds first, the client switches to TCP for this host, even if
-// Probe has already timed out.
-func (c *HTTPClient) startTCPProbe(addr string, slot *h3Slot) *tcpProbe {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if slot.overTCP != nil {
-		return slot.overTCP
-	}
-	probe := &tcpProbe{done: make(chan struct{})}
-	if c.closed {
-		probe.err = ErrClosed
-		close(probe.done)
-		return probe
-	}
-	slot.overTCP = probe
-	ctx, cancel := context.WithTimeout(c.ctx, max(2*c.cfg.IdleTimeout, publicHandshakeTimeout))
-	c.work.Go(func() {
-		select {
-		case <-slot.ready:
-			if slot.err == nil || errors.Is(slot.err, ErrNotServed) {
-				cancel()
-			}
-		case <-ctx.Done():
-		}
-	})
-	c.work.Go(func() {
-		defer cancel()
-		var queued time.Duration
-		if probe.rtt, queued, probe.err = c.probeTCP(ctx, addr); probe.err == nil && slot.usable() {
-			// If the node was slow over TCP too, it is busy, and UDP may well get through.
-			wait.For(ctx, queued)
-		}
-		if probe.err == nil && !slot.open() {
-			c.answeredOverTCP(addr)
-		}
-		c.mu.Lock()
-		slot.overTCP = nil
-		c.mu.Unlock()
-		close(probe.done)
-	})
-	return probe
 }
 
 // greeted returns the open connection to a node and reserves capacity on it for one
@@ -193,56 +143,4 @@ func (c *HTTPClient) measured(addr string, slot *h3Slot, start time.Time) time.D
 		_ = slot.conn.CloseWithError(quic.ApplicationErrorCode(http3.ErrCodeNoError), "probe")
 	}
 	return rtt
-}
-
-// probeTCP estimates the round-trip time as the shorter of the TCP and TLS handshakes.
-// Each can overestimate it: the TCP dial may include a DNS lookup, and the TLS
-// handshake includes CPU time. queued is how much longer than a round trip the TLS handshake took.
-func (c *HTTPClient) probeTCP(ctx context.Context, addr string) (rtt, queued time.Duration, err error) {
-	name, _, err := net.SplitHostPort(addr)
-	if err != nil {
-		return 0, 0, fmt.Errorf("probe %s: %w", addr, err)
-	}
-	start := time.Now()
-	raw, err := c.dialTCP(ctx, "tcp", addr)
-	if err != nil {
-		return 0, 0, fmt.Errorf("probe %s over TCP: %w", addr, err)
-	}
-	defer func() { _ = raw.Close() }() // the measurement is complete by then
-	connected := time.Now()
-	cfg := &tls.Config{MinVersion: tls.VersionTLS13, NextProtos: []string{"h2"}, ServerName: name, RootCAs: c.cfg.Roots, Time: c.cfg.Now}
-	if err := tls.Client(raw, cfg).HandshakeContext(ctx); err != nil {
-		return 0, 0, fmt.Errorf("probe %s over TCP: %w", addr, err)
-	}
-	handshake := time.Since(connected)
-	rtt = max(min(connected.Sub(start), handshake), 1)
-	return rtt, handshake - rtt, nil
-}
-
-// UsesTCP reports whether requests to host (host:port) have fallen back to TCP.
-func (c *HTTPClient) UsesTCP(host string) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	known := c.hosts[host]
-	return known != nil && !known.tcpUntil.IsZero()
-}
-
-// answeredOverTCP makes the client use TCP for a host during the next
-// HTTPConfig.TCPFor. It does nothing if a QUIC connection to the host is open.
-func (c *HTTPClient) answeredOverTCP(host string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if known := c.hosts[host]; !known.slot.open() {
-		known.tcpUntil = c.cfg.Now().Add(c.cfg.TCPFor)
-	}
-}
-
-// failedOverTCP makes the next request retry QUIC in the background, because the
-// client may have moved to another network.
-func (c *HTTPClient) failedOverTCP(host string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if known := c.hosts[host]; !known.tcpUntil.IsZero() {
-		known.tcpUntil = c.cfg.Now()
-	}
 }

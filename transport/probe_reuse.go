@@ -3,6 +3,7 @@ package transport
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"time"
 
@@ -71,15 +72,24 @@ func (c *HTTPClient) dialSpare(addr string, known *publicHost) *h3Slot {
 	ctx, cancel := context.WithCancel(c.ctx)
 	spare, alpn := &h3Slot{ready: make(chan struct{}), turn: make(chan struct{}), forLink: true, began: time.Now(), stopDial: cancel}, c.linkALPN
 	known.spare = spare
+	if known.busy && !c.backoff.allow() {
+		cancel()
+		spare.err, spare.turn = fmt.Errorf("connect to %s: %w", addr, busyError{}), nil
+		close(spare.ready)
+		return spare
+	}
 	c.work.Go(func() {
 		defer cancel()
 		probeQueue.await()
+		spare.sent = time.Now()
 		close(spare.turn)
 		spare.conn, spare.err = c.dialQUIC(ctx, addr, alpn, linkConfig())
-		if spare.err == nil {
-			c.mu.Lock()
-			known.greeted = c.cfg.Now()
-			c.mu.Unlock()
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if known.busy = errors.Is(spare.err, busyError{}); known.busy {
+			c.backoff.allow() // starts the backoff after a first refusal
+		} else if spare.err == nil {
+			known.greeted, c.backoff.attempts = c.cfg.Now(), 0
 		}
 		close(spare.ready)
 	})
@@ -168,6 +178,9 @@ func (c *HTTPClient) takeSpare(ctx context.Context, addr, alpn string) *h3Slot {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if spare.err != nil {
+		return spare
+	}
 	if known.spare != spare {
 		return nil // the connection was claimed or replaced during the wait
 	}

@@ -114,7 +114,7 @@ func (p *Public) start(overQUIC func(*quic.Conn) error, overTCP http.Handler) {
 			MinVersion: tls.VersionTLS13, Time: cfg.Endpoint.cfg.Now,
 			GetCertificate: cfg.Endpoint.certificate,
 			GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-				return nil, cfg.Endpoint.handshakes.admit(hello, cfg.HeaderTimeout)
+				return nil, cfg.Endpoint.admitHandshake(hello, cfg.HeaderTimeout)
 			},
 		},
 	}

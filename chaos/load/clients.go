@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -19,6 +20,8 @@ import (
 const (
 	defaultArrivals = 50
 	sampleInterval  = 100 * time.Millisecond
+	// admissionWait is how long a new player keeps trying while the nodes are too busy.
+	admissionWait = 2 * time.Minute
 )
 
 // ClientsConfig describes how the players of RunClients connect.
@@ -99,6 +102,7 @@ func RunClients(ctx context.Context, cfg Config, how ClientsConfig) (*Clients, e
 	go func() {
 		defer finished()
 		arriving.Wait()
+		runtime.GC() // A collection stalls all players at once, so it should not fall into the fault.
 		arrived()
 		players.Wait()
 	}()

@@ -197,14 +197,18 @@ func (p *player) run(ctx context.Context) error {
 		wait.For(ctx, p.cfg.Think*time.Duration(p.number)/time.Duration(len(p.cfg.Seats)))
 	}
 	calls := context.WithoutCancel(ctx)
-	if err := p.sit(calls); err != nil {
+	err := p.sit(calls)
+	for began := time.Now(); p.alone && client.EffectOf(err) == client.NotAppliedRetryable && ctx.Err() == nil && time.Since(began) < admissionWait; {
+		err = p.sit(calls)
+	}
+	if err != nil {
 		return err
 	}
 	defer func() { p.tally.player(p.handle.Stats()) }()
 	if p.alone {
 		p.seated()
 	}
-	err := p.rounds(ctx)
+	err = p.rounds(ctx)
 	if p.cfg.KeepSessions || p.session.Pending() || p.session.OpenRound() != nil {
 		return err
 	}

@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime/debug"
 	"slices"
 
 	"github.com/alecthomas/kong"
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/bench"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/heap"
 )
 
 // Upper limits of --players and --kills. Each player needs a goroutine and a wallet.
@@ -161,6 +163,9 @@ func (b *benchFailover) checkClients(line *kong.Context) error {
 }
 
 func (b *benchFailover) runClients(ctx context.Context, cluster bench.ClusterConfig, std *streams) error {
+	// Real players do not share a garbage collector.
+	defer heap.Room()()
+	defer debug.SetGCPercent(debug.SetGCPercent(200))
 	r, err := bench.FailoverClients(ctx, bench.ClientsConfig{
 		ClusterConfig: cluster, Players: b.Players, ArrivalsPerSecond: b.Arrivals, How: b.How, Pause: seconds(b.Pause), Duration: seconds(b.Seconds),
 	})
