@@ -41,6 +41,7 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
   const beganMS = performance.now();
   const waiting = new Map<Ranked, Promise<[Ranked, Result<T>]>>();
   const failedWith = new Map<Ranked, string>();
+  const late = new Set<Ranked>();
   let unsure = request.unsure;
   let last: Failure = noAnswer("no node responded in time");
   let refusal: NotApplied | undefined;
@@ -57,6 +58,7 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
     const ageMS = performance.now() - beganMS;
     if (!answer) {
       if (refusal || signal.aborted) break;
+      for (const node of waiting.keys()) late.add(node);
       const free = turns.filter((node) => !waiting.has(node));
       const next = free.find((node) => !node.suspect || ageMS > lastResortMS || last.code === "no_answer") ?? free[0];
       if (next && waiting.size === allowed) {
@@ -93,7 +95,9 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
       nodes.answered(node, order.slice(0, order.indexOf(node)).filter(atFault));
     }
     if (result.effect === "applied") {
-      nodes.earn();
+      // A prompt call shows that the slowness is over. Hedges that helped are refunded.
+      if (late.size === 0) nodes.earn(0.5);
+      else nodes.earn(late.has(node) ? 0.1 : allowed - 1);
       node.fastestMS = Math.min(node.fastestMS ?? Infinity, ageMS);
       const leader = (result.value as { position?: Position } | undefined)?.position?.node;
       if (leader && !request.reads) nodes.ledBy(leader);

@@ -54,7 +54,7 @@ const warmEveryMS = 20_000;
 const probesEach = 3;
 /** Nodes whose round-trip times differ by less than this count as equally near. */
 const minGainMS = 10;
-/** A hedge costs as much credit as ten successful calls earn, and a player can save up for two hedges. */
+/** Credit is counted in tenths of a hedge, and a player can save up for two hedges. */
 const hedgeCost = 10;
 const maxCredit = 2 * hedgeCost;
 
@@ -73,8 +73,6 @@ export class Nodes {
   #leader: Ranked | undefined;
   #surveyAtMS = 0;
   #credit = maxCredit;
-  /** The two calls that open a session compete with handshakes. Their hedges must not cost a quick failover. */
-  #refunds = 2;
 
   constructor(nodes: readonly Node[], probe: Probe, now: () => number) {
     this.#all = nodes.map((node) => ({
@@ -119,9 +117,9 @@ export class Nodes {
     return true;
   }
 
-  /** Adds a successful call to the budget for hedges. */
-  earn(): void {
-    this.#credit = this.#refunds-- > 0 ? maxCredit : Math.min(this.#credit + 1, maxCredit);
+  /** Adds a number of hedges, which may be a fraction, to the budget. */
+  earn(hedges: number): void {
+    this.#credit = Math.min(this.#credit + hedges * hedgeCost, maxCredit);
   }
 
   /**

@@ -84,10 +84,8 @@ function caller(t, roundTripMS = Infinity) {
 test("hedges go only to standbys, and wait longer once the budget is spent", async (t) => {
   const attempts = caller(t);
   assert.equal(await attempts(() => {}), "a@0 b@500 c@1000");
-  for (let i = 0; i < 2; i++) await attempts(() => ok); // the first two calls refill the budget
-  assert.equal(await attempts(() => {}), "a@0 b@500 c@1000");
   assert.equal(await attempts(() => {}), "a@0 b@2500 c@5000");
-  for (let i = 0; i < 10; i++) await attempts(() => ok);
+  for (let i = 0; i < 2; i++) await attempts(() => ok);
   assert.equal(await attempts(() => {}), "a@0 b@500 c@3000");
 });
 
@@ -110,4 +108,12 @@ test("retries slow down, and reach further nodes only if the standbys are unreac
   assert.doesNotMatch(refused, /[ABC]/);
   assert.ok(refused.split(" ").length <= 45, refused);
   assert.match(await attempts((name) => (name === "A" ? ok : lost)), /A@0$/);
+});
+
+test("a hedge that helped is refunded", async (t) => {
+  const attempts = caller(t);
+  for (let i = 0; i < 6; i++) {
+    let sent = 0;
+    assert.match(await attempts(() => (sent++ > 0 ? ok : undefined)), /^.@0 .@500$/);
+  }
 });

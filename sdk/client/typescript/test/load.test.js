@@ -154,3 +154,13 @@ test("an idle player sends nothing, even to recheck a node", async (t) => {
   const { attempts, reads } = await w.run(600_000);
   assert.equal(attempts + reads, 0);
 });
+
+test("a slow moment does not delay a failover 20 s later", async (t) => {
+  const w = await workload(t, sixNodes);
+  w.lagMS = 1500;
+  await w.run(5000);
+  w.lagMS = 0;
+  await w.run(20_000);
+  w.silent = ["a1", "a2"];
+  assert.ok((await w.run(10_000, "lost later")).longestMS < 1000);
+});
