@@ -28,6 +28,9 @@ const lastResortMS = 2500;
 const busyCodes = ["overloaded", "rate_limited"];
 const busyAttempts = 3;
 
+/** These codes describe only one node, so they are a reason to try any other. */
+const elsewhereCodes = ["no_answer", "draining", "not_here", "unavailable"];
+
 /** The shortest wait after a repeated "too_fast". Nodes of v0.2.0 do not report the time that is really left. */
 const tooFastWaitMS = 500;
 
@@ -60,7 +63,8 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
       if (refusal || signal.aborted) break;
       for (const node of waiting.keys()) late.add(node);
       const free = turns.filter((node) => !waiting.has(node));
-      const next = free.find((node) => !node.suspect || ageMS > lastResortMS || last.code === "no_answer") ?? free[0];
+      const anyNode = ageMS > lastResortMS || elsewhereCodes.includes(last.code);
+      const next = free.find((node) => anyNode || !node.suspect) ?? free[0];
       if (next && waiting.size === allowed) {
         // The budget pays for a hedge to a suspect node only if that is the best standby.
         delayed = !delayed && ((next.suspect !== undefined && allowed > 1) || !nodes.spend());
@@ -121,8 +125,9 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
     if (tooFast || (busyCodes.includes(result.code) && result.retryAfterMS && ++busy % busyAttempts !== 0)) {
       turns.unshift(...turns.splice(turns.indexOf(node), 1));
     }
-    // Only a node that is unreachable or keeps failing is a reason to connect to another one.
-    if (result.code === "no_answer" || (ageMS > attemptLimitMS && !tooFast && !busyCodes.includes(result.code))) {
+    // Only a node that cannot serve the player or keeps failing is a reason to connect to another one.
+    const keepsFailing = ageMS > attemptLimitMS && !tooFast && !busyCodes.includes(result.code);
+    if (elsewhereCodes.includes(result.code) || keepsFailing) {
       turns.splice(turns.indexOf(node), 0, ...order.slice(turns.length, turns.length + 1));
     }
     // After a rejection, send no more attempts, but wait for the responses to those in flight.

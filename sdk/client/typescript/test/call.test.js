@@ -117,3 +117,12 @@ test("a hedge that helped is refunded", async (t) => {
     assert.match(await attempts(() => (sent++ > 0 ? ok : undefined)), /^.@0 .@500$/);
   }
 });
+
+for (const code of ["draining", "not_here", "unavailable"]) {
+  test(`${code} leads at once to further nodes, and to suspect ones`, async (t) => {
+    const attempts = caller(t);
+    const only = (healthy) => (name) => (name === healthy ? ok : { ...busy, code });
+    assert.match(await attempts(only("A")), /A@0$/);
+    assert.match(await attempts(only("b")), /b@0$/);
+  });
+}
