@@ -25,7 +25,7 @@ const attemptLimitMS = 8000;
 const lastResortMS = 2500;
 
 /** With these codes a healthy node asks the caller to slow down. Only every third one leads to another node. */
-const busyCodes = ["overloaded", "rate_limited"];
+export const busyCodes = ["overloaded", "rate_limited"];
 const busyAttempts = 3;
 
 /** These codes describe only one node, so they are a reason to try any other. */

@@ -1,4 +1,4 @@
-import { call } from "./call.js";
+import { busyCodes, call } from "./call.js";
 import { type Node, Nodes } from "./nodes.js";
 import { encode } from "./protobuf.js";
 import { type Applied, applied, asNotApplied, type NotApplied, type Options } from "./result.js";
@@ -134,7 +134,7 @@ export class Player {
       failures = read.effect === "applied" ? 0 : failures + 1;
       if (failures > 0) turn++;
       // A busy node is no reason to connect to one that is not a standby.
-      if (read.effect === "not_applied_retryable") turn %= this.#nodes.connected(true).length;
+      if (read.effect !== "applied" && busyCodes.includes(read.code)) turn %= this.#nodes.connected(true).length;
       for (const change of read.effect === "applied" ? read.value.changes : []) {
         if (ended()) return;
         afterSeq = change.walletSeq;

@@ -159,3 +159,25 @@ test("changes stay with the node that answers, and end with the signal", async (
   }
   assert.equal(seen.join(""), "ab12b3");
 });
+
+for (const [code, expected] of [
+  ["draining", "abcd"],
+  ["no_leader", "abcd"],
+  ["overloaded", "abca"],
+]) {
+  test(`after ${code}, changes are requested from the nodes ${expected}`, async (t) => {
+    t.mock.timers.enable({ apis: ["setTimeout"] });
+    const value = Buffer.from(encode("ErrorDetail", { effect: 2, code })).toString("base64");
+    let asked = "";
+    const fetch = async (url) => {
+      asked += new URL(url).host[0];
+      return { ok: false, json: () => ({ details: [{ type: "edgereel.v1.ErrorDetail", value }] }) };
+    };
+    const listed = [..."abcde"].map((name) => ({ name, region: name, url: `https://${name}.invalid` }));
+    const player = new Player({ nodes: listed, wallet: "w", token: "t", fetch });
+    t.after(() => player.close());
+    void player.changes(0n).next();
+    for (; asked.length < 4; t.mock.timers.tick(100)) await turn();
+    assert.equal(asked, expected);
+  });
+}
