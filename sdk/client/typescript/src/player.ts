@@ -21,7 +21,7 @@ export interface PlayerConfig {
   readonly fetch?: typeof fetch;
 }
 
-/** This exceeds the 8 s for which a busy node queues a handshake, because aborting a fetch can discard its handshake. */
+/** This exceeds the 4 s for which a busy node queues a handshake, because aborting a fetch can discard its handshake. */
 const probeLimitMS = 10_000;
 /** If there is no healthy standby to hedge to, a request on the stream is retried over HTTPS after this time. */
 const streamLimitMS = 1000;
