@@ -170,7 +170,7 @@ test("a deposit at the casino reloads a game only if its balance is too low to p
     adapter.followCasino();
     await adapter.respond("/wallet/authenticate", "");
     wallet.balanceMinor += 900n;
-    t.mock.timers.tick(20_000);
+    t.mock.timers.tick(24_000); // The interval of 20 s varies by up to a fifth.
     await new Promise(setImmediate);
     assert.deepEqual([shown, adapter.status], [want, [`Balance at your casino ${wallet.balanceMinor} cents`]]);
     const { balance } = (await adapter.respond("/wallet/balance", "")).body;
