@@ -1,0 +1,116 @@
+package client_test
+
+import (
+	"context"
+	"net"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/transport"
+)
+
+// outage is a lone player whose UDP and TCP can fail separately.
+type outage struct {
+	*simulated
+	t      *testing.T
+	bank   *bank
+	cfg    client.Config
+	reach  *transport.HTTPClient
+	client *client.Client
+	player *client.Player
+	steps  uint64
+	// lost holds the addresses that are silent over TCP.
+	lost sync.Map
+}
+
+// lossyLine drops what the client writes to a lost node.
+type lossyLine struct {
+	net.Conn
+	isLost func() bool
+}
+
+func (l lossyLine) Write(b []byte) (int, error) {
+	if l.isLost() {
+		return len(b), nil
+	}
+	return l.Conn.Write(b)
+}
+
+func withOutage(t *testing.T, test func(*testing.T, *outage)) {
+	synctest.Test(t, func(t *testing.T) {
+		tcp, b := &lines{takes: time.Millisecond}, newBank(nil)
+		cfg, n := simulate(t, b, tcp)
+		o := &outage{simulated: n.(*simulated), t: t, bank: b, cfg: cfg}
+		err := cfg.HTTP.Close()
+		if err != nil {
+			t.Fatal(err)
+		}
+		o.reach, err = transport.NewHTTPClient(transport.HTTPConfig{
+			Roots: issue(t, o.authority, "eu", "eu").Roots(), LookupHost: o.net.LookupHost, PacketConn: o.playerSocket,
+			DialTCP: func(ctx context.Context, network, address string) (net.Conn, error) {
+				isLost := func() bool { _, lost := o.lost.Load(address); return lost }
+				for isLost() {
+					select {
+					case <-time.After(time.Second): // the SYN is sent again
+					case <-ctx.Done():
+						return nil, ctx.Err()
+					}
+				}
+				conn, err := tcp.dial(ctx, network, address)
+				return lossyLine{conn, isLost}, err
+			},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		o.cfg.Stream, o.cfg.HTTP = client.StreamAuto, o.reach
+		test(t, o)
+	})
+}
+
+// play returns how long each step took. The first step opens the client.
+func (o *outage) play(steps int) (took []time.Duration) {
+	o.t.Helper()
+	if o.client == nil {
+		var err error
+		if o.client, err = client.New(o.t.Context(), o.cfg); err != nil {
+			o.t.Fatal(err)
+		}
+		o.t.Cleanup(func() { _ = o.client.Close() })
+		o.player = o.client.Player("token", "w")
+	}
+	for range steps {
+		o.steps++
+		began := time.Now()
+		if _, err := o.player.Play(o.t.Context(), step(o.steps)); err != nil {
+			o.t.Error(err)
+		}
+		took = append(took, time.Since(began).Round(time.Millisecond))
+		pass(2 * time.Second)
+	}
+	return took
+}
+
+func (o *outage) blockUDP() {
+	for _, n := range regions {
+		o.kill(n.Address)
+	}
+}
+
+func (o *outage) lose(address string) {
+	o.kill(address)
+	o.lost.Store(address, true)
+}
+
+func TestOutage_DialsBackOffWhileUDPIsBlocked(t *testing.T) {
+	withOutage(t, func(t *testing.T, o *outage) {
+		o.blockUDP()
+		o.play(300)
+		if overQUIC, _ := o.reach.Handshakes(); overQUIC > 65 {
+			t.Errorf("%d QUIC dials in ten minutes", overQUIC)
+		}
+	})
+}
