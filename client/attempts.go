@@ -153,9 +153,9 @@ func (r *retrier) result(ctx context.Context, f *flight) (proto.Message, *Error)
 		switch {
 		case r.p.silences == 0:
 			r.hedges.earn(promptCalls)
-		case slices.Contains(r.p.left, f.at.index):
+		case slices.Contains(r.p.left, f.at.index) && !f.resent.Load():
 			r.hedges.earn(1)
-		default: // the hedges helped, so they are refunded
+		default: // the hedges are refunded, because they helped or UDP was blocked
 			r.hedges.earn((r.width - 1) * callsPerHedge)
 		}
 		return f.response, nil

@@ -114,3 +114,15 @@ func TestOutage_DialsBackOffWhileUDPIsBlocked(t *testing.T) {
 		}
 	})
 }
+
+func TestOutage_ANodeIsLostSoonAfterUDP(t *testing.T) {
+	withOutage(t, func(t *testing.T, o *outage) {
+		o.play(5)
+		o.blockUDP()
+		o.play(1)
+		o.lose("eu:1")
+		if took := o.play(1)[0]; took > 1600*time.Millisecond {
+			t.Errorf("the failover took %s", took)
+		}
+	})
+}

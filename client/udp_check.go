@@ -15,7 +15,7 @@ const (
 	// quietFor, plus a round trip, is how long a connection may be silent before the check.
 	// If only one node is down, a hedge has completed the call by then.
 	quietFor = 700 * time.Millisecond
-	// patientQuietFor replaces quietFor for patientFor after a check that found nothing.
+	// patientQuietFor replaces quietFor for patientFor after a false alarm.
 	patientQuietFor = 3 * time.Second
 	patientFor      = time.Minute
 	// recheckAfter is the pause after a check that reached nothing over TCP either.
@@ -110,6 +110,8 @@ func (u *udpCheck) check(ctx context.Context, l *lane, heard uint64) bool {
 		l.fallBack()
 		return true
 	}
-	u.patientUntil.Store(l.now().Add(patientFor).UnixNano())
+	if !isDue() { // a packet has arrived after all
+		u.patientUntil.Store(l.now().Add(patientFor).UnixNano())
+	}
 	return false
 }
