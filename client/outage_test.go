@@ -126,3 +126,14 @@ func TestOutage_ANodeIsLostSoonAfterUDP(t *testing.T) {
 		}
 	})
 }
+
+func TestOutage_ANodeIsLostTogetherWithUDP(t *testing.T) {
+	withOutage(t, func(t *testing.T, o *outage) {
+		o.play(5)
+		o.blockUDP()
+		o.lose("eu:1")
+		if took := o.play(1)[0]; took > 2*time.Second {
+			t.Errorf("the failover took %s", took)
+		}
+	})
+}

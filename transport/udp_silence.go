@@ -54,11 +54,11 @@ const pingWait = 300 * time.Millisecond
 // connection, so use it only after a long silence.
 func (c *HTTPClient) UDPBlocked(ctx context.Context, addr string) bool {
 	if link := c.openLink(addr); link != nil {
-		took, err := c.knock(ctx, addr)
+		rtt := link.conn.ConnectionStats().MinRTT
+		took, err := c.knock(ctx, addr, rtt)
 		if err != nil {
 			return false
 		}
-		rtt := link.conn.ConnectionStats().MinRTT
 		pinging, cancel := context.WithTimeout(ctx, pingWait+rtt+queueTimes*max(took-rtt, 0))
 		defer cancel()
 		_, err = link.ping(pinging)
@@ -95,8 +95,11 @@ func (c *HTTPClient) UDPBlocked(ctx context.Context, addr string) bool {
 
 // knock times how soon a node's process reacts over TCP, not counting the dial. It sends an
 // invalid TLS record, which the node rejects without the cost of a handshake.
-func (c *HTTPClient) knock(ctx context.Context, addr string) (time.Duration, error) {
-	conn, err := c.dialTCP(ctx, "tcp", addr)
+func (c *HTTPClient) knock(ctx context.Context, addr string, rtt time.Duration) (time.Duration, error) {
+	// Even a busy node's kernel accepts at once, and a lost node must not delay the checks of others.
+	dialing, cancel := context.WithTimeout(ctx, 2*(pingWait+rtt))
+	defer cancel()
+	conn, err := c.dialTCP(dialing, "tcp", addr)
 	if err != nil {
 		return 0, err
 	}
