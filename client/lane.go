@@ -300,6 +300,18 @@ func (l *lane) silence() (silent, rtt time.Duration, ok bool) {
 	return l.now().Sub(l.asked), rtt, true
 }
 
+// expectPacket starts to measure silence anew. It returns false if the stream is not open, or if
+// a recent request has already done so.
+func (l *lane) expectPacket() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.isOpen() || l.now().Sub(l.asked) < quietFor {
+		return false
+	}
+	l.got, l.asked = l.link.Received(), l.now()
+	return true
+}
+
 // fallBack makes calls use TCP. The stream stays open, and is used again if a packet arrives.
 func (l *lane) fallBack() {
 	if greeter, ok := l.streams.(Greeter); ok {

@@ -137,3 +137,46 @@ func TestOutage_ANodeIsLostTogetherWithUDP(t *testing.T) {
 		}
 	})
 }
+
+func TestOutage_TheOnlyNodeFailsAfterItsAcknowledgement(t *testing.T) {
+	for _, fault := range []string{"restart", "blocked UDP"} {
+		t.Run(fault, func(t *testing.T) {
+			withOutage(t, func(t *testing.T, o *outage) {
+				o.cfg.Nodes = regions[:1]
+				o.bank.script = func(*seen) action { return action{applied: true, after: 100 * time.Millisecond} }
+				fail := o.blockUDP
+				if fault == "restart" {
+					credentials := issue(t, o.authority, "eu", "eu")
+					fail = func() { o.restart("eu", credentials) }
+					fail() // stateless resets need the same credentials before and after
+				}
+				o.play(5)
+				var failing sync.WaitGroup
+				defer failing.Wait()
+				failing.Go(func() {
+					pass(60 * time.Millisecond)
+					fail()
+				})
+				if took := o.play(1)[0]; took > 2500*time.Millisecond {
+					t.Errorf("the step took %s", took)
+				}
+			})
+		})
+	}
+}
+
+// restart replaces a node without a word to its clients.
+func (o *outage) restart(name string, credentials *transport.Credentials) {
+	o.kill(name)
+	defer o.revive(name)
+	if err := o.nodes[name].stop(); err != nil {
+		o.t.Error(err)
+	}
+	pass(500 * time.Millisecond)
+	socket, err := o.net.ListenPacket(name, 1)
+	if err != nil {
+		o.t.Error(err)
+		return
+	}
+	*o.nodes[name] = *listen(o.t, &branch{bank: o.bank, node: name}, credentials, socket, nil)
+}

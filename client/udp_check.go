@@ -27,6 +27,7 @@ var errUDPBlocked = errors.New("the node responds over TCP but not over UDP")
 // fallback is the part of *transport.HTTPClient that tells blocked UDP from a slow node. With
 // another transport, silence alone makes calls use HTTP.
 type fallback interface {
+	Probe(ctx context.Context, address string) (time.Duration, error)
 	UsesTCP(address string) bool
 	UDPBlocked(ctx context.Context, address string) bool
 }
@@ -69,13 +70,30 @@ func (u *udpCheck) watch(ctx context.Context, l *lane, blocked func()) (stop fun
 			defer cancel()
 			defer context.AfterFunc(l.ctx, cancel)()
 			for !u.check(ctx, l, heard) {
-				if _, _, silent := l.silence(); !silent || !wait.For(ctx, recheckAfter) {
+				if _, _, silent := l.silence(); !silent {
+					if len(u.lanes) > 1 {
+						return // a hedge completes the call if the node fails now
+					}
+					u.ping(ctx, l)
+				}
+				if !wait.For(ctx, recheckAfter) {
 					return
 				}
 			}
 			blocked()
 		})
 	}).Stop
+}
+
+// ping asks for a packet from a node that has acknowledged a request but not responded. QUIC has
+// nothing to resend then, so it would notice neither a restart nor blocked UDP.
+func (u *udpCheck) ping(ctx context.Context, l *lane) {
+	if u.fallback == nil || ctx.Err() != nil || !l.expectPacket() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, quietFor/2)
+	defer cancel()
+	_, _ = u.fallback.Probe(ctx, l.address) // the lane counts the packets
 }
 
 // heardElsewhere returns a number that changes when a packet arrives from another node.
