@@ -189,7 +189,7 @@ func (h *handle) resolve(ctx context.Context, op operation, p *progress) (proto.
 			return nil, p.fail(NotApplied) // the session was closed before it played this step
 		}
 	}
-	if failed := h.judge(op, p); failed != nil || !op.once {
+	if failed := h.judge(op, p); failed != nil || !op.once && !h.c.closed.Load() {
 		return nil, failed
 	}
 	return nil, p.giveUp(ctx, op)

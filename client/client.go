@@ -36,6 +36,8 @@ type Client struct {
 	playerKnown chan struct{} // signals that a player token is available
 	busy        chan struct{} // signals that a stream is nearly full
 
+	// closed is set by Close, after which calls do not retry.
+	closed atomic.Bool
 	// typical is the moving average of response latency, in nanoseconds. sampled is when it
 	// was last updated, in Unix nanoseconds.
 	typical, sampled atomic.Int64
@@ -195,6 +197,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 // Close stops the background work and closes all connections. Calls in flight fail
 // with the effect unknown.
 func (c *Client) Close() error {
+	c.closed.Store(true)
 	c.cancel()
 	c.work.Wait()
 	for _, n := range c.nodes {

@@ -180,3 +180,16 @@ func (o *outage) restart(name string, credentials *transport.Credentials) {
 	}
 	*o.nodes[name] = *listen(o.t, &branch{bank: o.bank, node: name}, credentials, socket, nil)
 }
+
+func TestClose_EndsCallsInFlight(t *testing.T) {
+	withOutage(t, func(t *testing.T, o *outage) {
+		o.bank.script = func(s *seen) action { return action{applied: true, silent: s.number > 1} }
+		o.play(1)
+		time.AfterFunc(time.Second, func() { _ = o.client.Close() })
+		began := time.Now()
+		_, err := o.player.Play(t.Context(), step(2))
+		if took := time.Since(began); client.EffectOf(err) != client.Unknown || took > 1500*time.Millisecond {
+			t.Errorf("after %s: %v", took, err)
+		}
+	})
+}
