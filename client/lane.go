@@ -163,7 +163,7 @@ func (l *lane) connect(ctx context.Context, a *attempt) (*play.Client, error) {
 	case <-dialed:
 	case <-impatient:
 	case <-watched.Done():
-		return nil, context.Cause(watched)
+		return nil, fmt.Errorf("connect to %s: %w", l.address, context.Cause(watched))
 	}
 	if stream, dialed, err = l.get(a.token); dialed != nil {
 		err = errNoStream

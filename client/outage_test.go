@@ -3,6 +3,7 @@ package client_test
 import (
 	"context"
 	"net"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -190,6 +191,18 @@ func TestClose_EndsCallsInFlight(t *testing.T) {
 		_, err := o.player.Play(t.Context(), step(2))
 		if took := time.Since(began); client.EffectOf(err) != client.Unknown || took > 1500*time.Millisecond {
 			t.Errorf("after %s: %v", took, err)
+		}
+	})
+}
+
+func TestOutage_TheErrorNamesTheAddress(t *testing.T) {
+	withOutage(t, func(t *testing.T, o *outage) {
+		o.cfg.Nodes = regions[:1]
+		o.lose("eu:1")
+		o.play(0)
+		_, err := o.player.Play(t.Context(), step(1))
+		if client.EffectOf(err) != client.NotAppliedRetryable || !strings.Contains(err.Error(), "connect to eu:1") {
+			t.Error(err)
 		}
 	})
 }
