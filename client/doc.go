@@ -20,7 +20,7 @@
 //   - If there is no response within Config.AttemptTimeout, it sends a hedged request
 //     to the next node, and the first result wins. A late rejection still rules out
 //     its own attempt. The hedge starts immediately if the node's port is reported
-//     unreachable. A node never gets a request that it is still working on.
+//     unreachable. A call has at most one attempt open on each node, for up to 6 s.
 //   - Each Player or Operator has a budget of two hedges. A hedge that helps is free.
 //     Otherwise ten late calls, or two prompt ones, earn it back. If the budget is
 //     spent, a hedge waits 2 to 3 s longer.
@@ -49,11 +49,11 @@
 // attempt's outcome is unknown unless none of it was sent. A draining node notifies its
 // streams, and the client then switches to another node, even during a round.
 //
-// A handshake costs a node as much as twenty game steps, so slowness never causes one.
-// The first stream to a node reuses the connection of the latency probe, and later
-// probes reuse the stream's. An active player also keeps standby streams to two other
-// regions, so that thousands of players can fail over at once. They close after 20 to
-// 30 s of inactivity.
+// A handshake costs a node as much as twenty game steps, so a slow stream is replaced
+// only after 5 s without any packet. The first stream to a node reuses the connection
+// of the latency probe, and later probes reuse the stream's. An active player also keeps
+// standby streams to two other regions, so that thousands of players can fail over at
+// once. They close after 20 to 30 s of inactivity.
 //
 // A player's calls use HTTP only if the node has no stream for them, or responds over
 // TCP while UDP stays silent. An operator's calls also use it while a dial is slow. A
