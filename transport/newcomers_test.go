@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"sync/atomic"
@@ -27,7 +28,7 @@ func saturate(e *Endpoint) (relieve func()) {
 
 func TestNewcomers_OnlyNewPlayersWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		network := simnet.New(simnet.Config{Default: simnet.Path{Delay: 5 * time.Millisecond}})
+		network := simnet.New(simnet.Config{Rand: rand.New(rand.NewPCG(1, 2)), Default: simnet.Path{Delay: 5 * time.Millisecond}})
 		t.Cleanup(func() { network.Close() })
 		udp, err := network.ListenPacket("localhost", 1)
 		if err != nil {
