@@ -41,7 +41,7 @@ type retrier struct {
 	// timer expires when the awaited attempt is overdue or, without one, when the next is due.
 	timer   *time.Timer
 	awaited *flight
-	// gone is closed if the awaited attempt's node is reported unreachable.
+	// gone is closed if the latest attempt's node is reported unreachable.
 	gone <-chan struct{}
 	// width is the number of attempts that may be in flight at once.
 	width int
@@ -61,7 +61,11 @@ func (h *handle) attempts(ctx context.Context, op operation, p *progress) (proto
 		case <-done:
 			done = nil
 		case <-r.gone:
-			r.overdue(true)
+			if r.gone = nil; r.awaited != nil {
+				r.overdue(true)
+			} else {
+				r.timer.Reset(0) // the hedge no longer waits for the budget
+			}
 		case <-r.timer.C:
 			if r.awaited != nil {
 				r.overdue(false)
@@ -111,7 +115,7 @@ func (r *retrier) start(ctx context.Context) {
 // overdue schedules a hedge for the awaited attempt, which stays in flight.
 func (r *retrier) overdue(unreachable bool) {
 	f := r.awaited
-	f.late, r.awaited, r.gone = true, nil, nil
+	f.late, r.awaited = true, nil
 	f.at.setLate(f, true)
 	r.p.last = failure{effect: Unknown, silent: true, err: errLate}
 	r.p.silences++
@@ -160,6 +164,8 @@ func (r *retrier) result(ctx context.Context, f *flight) (proto.Message, *Error)
 		}
 		return f.response, nil
 	case r.awaited != nil: // a newer attempt may yet succeed
+		return nil, nil
+	case ctx.Err() != nil && f.sure.Load() && r.p.last.detail.GetCode() != "": // the earlier error says more
 		return nil, nil
 	}
 	r.at, r.p.last = f.at, *f.failed

@@ -425,9 +425,7 @@ func (l *lane) failed(err error) {
 		l.overHTTP, pause = true, unservedFor
 	case refused && away.Reason == play.ReasonDraining:
 		l.drained = l.now().Add(drainedFor)
-	case isBusy(err):
-		l.overHTTP = false
-	case errors.Is(err, errUnreachable), isNetwork && network.Timeout(): // the node is down or busy, or UDP is blocked
+	case isBusy(err), errors.Is(err, errUnreachable), isNetwork && network.Timeout(): // the node is down or busy, or UDP is blocked
 		l.overHTTP = l.overHTTP || l.udp != nil && l.udp.usesTCP(l)
 	default:
 		l.overHTTP = true

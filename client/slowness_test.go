@@ -129,6 +129,7 @@ func TestSlowness_ASpentBudgetStillFailsOver(t *testing.T) {
 		r.delay(1500 * time.Millisecond)
 		r.play(1)
 		r.delay(0)
+		pass(10 * time.Second) // for the probes to find all nodes healthy
 		r.play(1)
 		r.queue.Store(int64(4 * time.Second))
 		r.kill("eu:1")

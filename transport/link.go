@@ -100,7 +100,6 @@ func (c *HTTPClient) dialQUIC(ctx context.Context, host, alpn string, cfg *quic.
 		return nil, fmt.Errorf("connect to %s for %s: %w: %w", host, alpn, ErrNotServed, err)
 	}
 	if alpn == ALPNPlay && alert != nil && alert.Remote && alert.ErrorCode == alertInternalError {
-		c.throughUDP(host)
 		return nil, fmt.Errorf("connect to %s: %w", host, busyError{})
 	}
 	if err != nil {

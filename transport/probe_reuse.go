@@ -87,6 +87,7 @@ func (c *HTTPClient) dialSpare(addr string, known *publicHost) *h3Slot {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if known.busy = errors.Is(spare.err, busyError{}); known.busy {
+			c.udpWorks = true // but a player who is already on TCP stays there
 			c.backoff.allow() // starts the backoff after a first refusal
 		} else if spare.err == nil {
 			known.greeted, c.backoff.attempts = c.cfg.Now(), 0

@@ -62,7 +62,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 		freeStakes:    counter("free_stake_minor_total", "Stakes of free rounds, which the promotion account paid, in minor units.", "currency"),
 		freeWins:      counter("free_win_minor_total", "Wins of free rounds, in minor units. They are not part of win_minor_total.", "currency"),
 		refusals:      counter("refusals_total", "Refused calls by code and effect.", "code", "effect"),
-		limited:       counter("limited_total", "Calls and connections refused by a traffic limit, by its key in node.yaml, or `blocked`.", "limit"),
+		limited:       counter("limited_total", "Calls and connections refused by a traffic limit, by its key in node.yaml, or `blocked` or `new_players`.", "limit"),
 		leaderChanges: counter("leader_changes_total", "Changes of a shard's leader seen by this node.", "shard"),
 		evaluate:      seconds("evaluate_seconds", "Time to evaluate a step in its module.", "game"),
 		commit:        seconds("commit_seconds", "Time from proposing an entry to applying it.", "shard"),

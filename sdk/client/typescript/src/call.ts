@@ -41,6 +41,7 @@ const tooFastWaitMS = 500;
 export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSignal): Promise<Result<T>> {
   const order = nodes.order(request.inRound);
   const turns = nodes.connected(request.inRound);
+  const nextUnconnected = () => order.slice(turns.length, turns.length + 1);
   const beganMS = performance.now();
   const waiting = new Map<Ranked, Promise<[Ranked, Result<T>]>>();
   const failedWith = new Map<Ranked, string>();
@@ -62,6 +63,8 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
     if (!answer) {
       if (refusal || signal.aborted) break;
       for (const node of waiting.keys()) late.add(node);
+      // In a cluster of one or two regions, a third node stands in for the second standby.
+      if (waiting.size === 2 && turns.length === 2) turns.push(...nextUnconnected());
       const free = turns.filter((node) => !waiting.has(node));
       const anyNode = ageMS > lastResortMS || elsewhereCodes.includes(last.code);
       const next = free.find((node) => anyNode || !node.suspect) ?? free[0];
@@ -128,7 +131,7 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
     // Only a node that cannot serve the player or keeps failing is a reason to connect to another one.
     const keepsFailing = ageMS > attemptLimitMS && !tooFast && !busyCodes.includes(result.code);
     if (elsewhereCodes.includes(result.code) || keepsFailing) {
-      turns.splice(turns.indexOf(node), 0, ...order.slice(turns.length, turns.length + 1));
+      turns.splice(turns.indexOf(node), 0, ...nextUnconnected());
     }
     // After a rejection, send no more attempts, but wait for the responses to those in flight.
     if (refusal) waitMS = request.patienceMS;

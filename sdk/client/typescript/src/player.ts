@@ -208,7 +208,8 @@ export class Player {
     within(probeLimitMS, [this.#closed.signal], async (limit) => {
       const beganMS = performance.now();
       const read = await this.#post(node, "GetWallet", { wallet: this.#config.wallet, stale }, limit);
-      const failed = read.effect === "unknown" || (!stale && read.effect === "not_applied_retryable");
+      const cutOff = !stale && read.effect === "not_applied_retryable" && !busyCodes.includes(read.code);
+      const failed = read.effect === "unknown" || cutOff;
       return failed ? Infinity : performance.now() - beganMS;
     });
 
