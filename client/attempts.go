@@ -30,16 +30,25 @@ type flight struct {
 	stats    Stats
 }
 
+// events holds what a retrier waits on. Calls reuse it through Client.events.
+type events struct {
+	ended chan *flight
+	// timer expires when the awaited attempt is overdue or, without one, when the next is due.
+	timer *time.Timer
+	// flights is the storage for progress.inFlight.
+	flights [1 + maxHedges]*flight
+}
+
+func newEvents() any { return &events{ended: make(chan *flight), timer: time.NewTimer(time.Hour)} }
+
 // retrier runs the attempts of one call, at most one at a time on each node. The first result
 // wins, which is safe because an idempotency key has the same result on every node. Only the
 // caller's goroutine uses it.
 type retrier struct {
 	*handle
-	op    operation
-	p     *progress
-	ended chan *flight
-	// timer expires when the awaited attempt is overdue or, without one, when the next is due.
-	timer   *time.Timer
+	*events
+	op      operation
+	p       *progress
 	awaited *flight
 	// gone is closed if the latest attempt's node is reported unreachable.
 	gone <-chan struct{}
@@ -52,8 +61,9 @@ func (h *handle) attempts(ctx context.Context, op operation, p *progress) (proto
 	if ctx.Err() != nil {
 		return nil, p.giveUp(ctx, op)
 	}
-	r := retrier{handle: h, op: op, p: p, ended: make(chan *flight), timer: time.NewTimer(time.Hour), width: 1}
-	defer r.timer.Stop()
+	r := retrier{handle: h, op: op, p: p, events: h.c.events.Get().(*events), width: 1}
+	defer r.release()
+	p.inFlight = r.flights[:0]
 	r.start(ctx)
 	// Attempts end with ctx. Their results still decide the effect.
 	for done := ctx.Done(); done != nil || len(p.inFlight) > 0; {
@@ -81,6 +91,13 @@ func (h *handle) attempts(ctx context.Context, op operation, p *progress) (proto
 		}
 	}
 	return nil, p.giveUp(ctx, op)
+}
+
+// release lets another call use the events, unless a panic has left an attempt in flight.
+func (r *retrier) release() {
+	if r.timer.Stop(); len(r.p.inFlight) == 0 {
+		r.c.events.Put(r.events)
+	}
 }
 
 // start sends the request to the current node, or to another if that one already has it.

@@ -144,9 +144,9 @@ func (f *frameCall) Receive(message any) error {
 		f.attempt.sure.Store(true)
 		return fmt.Errorf("encode the request: %w", err)
 	}
-	watched, stop := f.carrier.lane.watch(f.ctx)
+	watched, w := f.carrier.lane.watch(f.ctx)
 	status, body, err := f.stream.Do(watched, f.method, f.attempt.token, play.TraceOf(f.ctx), buffer.request, buffer.answer[:0])
-	stop()
+	w.stop()
 	if err != nil && errors.Is(context.Cause(watched), errUDPBlocked) {
 		f.attempt.resent.Store(true)
 		return f.overHTTP(response)

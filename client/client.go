@@ -36,6 +36,7 @@ type Client struct {
 	playerKnown chan struct{} // signals that a player token is available
 	busy        chan struct{} // signals that a stream is nearly full
 
+	events sync.Pool // of *events
 	// closed is set by Close, after which calls do not retry.
 	closed atomic.Bool
 	// typical is the moving average of response latency, in nanoseconds. sampled is when it
@@ -122,6 +123,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 		return nil, fmt.Errorf("open client: %w", err)
 	}
 	c := &Client{cfg: cfg, probe: make(chan struct{}, 1), playerKnown: make(chan struct{}, 1), busy: make(chan struct{}, 1), rank: newRanking(len(cfg.Nodes)), served: -1}
+	c.events.New = newEvents
 	doer := &http.Client{Transport: watcher{cfg.HTTP}, CheckRedirect: func(*http.Request, []*http.Request) error {
 		return http.ErrUseLastResponse // a redirect could carry the token elsewhere
 	}}

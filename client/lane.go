@@ -157,8 +157,8 @@ func (l *lane) connect(ctx context.Context, a *attempt) (*play.Client, error) {
 		silent, rtt, _ := l.silence()
 		impatient = time.After(operatorDialWait + 2*rtt - silent)
 	}
-	watched, stop := l.watch(ctx)
-	defer stop()
+	watched, w := l.watch(ctx)
+	defer w.stop()
 	select {
 	case <-dialed:
 	case <-impatient:
@@ -175,16 +175,12 @@ func (l *lane) connect(ctx context.Context, a *attempt) (*play.Client, error) {
 }
 
 // watch returns a context that ends with errUDPBlocked if the attempt of ctx should use TCP.
-func (l *lane) watch(ctx context.Context) (_ context.Context, stop func()) {
+func (l *lane) watch(ctx context.Context) (context.Context, watching) {
 	if l.udp == nil || attemptOf(ctx).background {
-		return ctx, func() {}
+		return ctx, watching{}
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
-	stopTimer := l.udp.watch(ctx, l, func() { cancel(errUDPBlocked) })
-	return ctx, func() {
-		stopTimer()
-		cancel(nil)
-	}
+	return ctx, watching{l.udp.watch(ctx, l, cancel), cancel}
 }
 
 // get returns the open stream. If there is none, it starts a dial unless it is backing

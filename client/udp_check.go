@@ -60,8 +60,21 @@ func (u *udpCheck) due(l *lane) (left time.Duration, ok bool) {
 	return quietFor + rtt - silent, ok
 }
 
-// watch calls blocked if UDP turns out to be blocked while the attempt of ctx waits for l.
-func (u *udpCheck) watch(ctx context.Context, l *lane, blocked func()) (stop func() bool) {
+// watching is the check that is scheduled for one attempt. The zero value is no check.
+type watching struct {
+	timer  *time.Timer
+	cancel context.CancelCauseFunc
+}
+
+func (w watching) stop() {
+	if w.timer != nil {
+		w.timer.Stop()
+		w.cancel(nil)
+	}
+}
+
+// watch calls end if UDP turns out to be blocked while the attempt of ctx waits for l.
+func (u *udpCheck) watch(ctx context.Context, l *lane, end context.CancelCauseFunc) *time.Timer {
 	left, _ := u.due(l)
 	heard := u.heardElsewhere(l)
 	return time.AfterFunc(left, func() {
@@ -80,9 +93,9 @@ func (u *udpCheck) watch(ctx context.Context, l *lane, blocked func()) (stop fun
 					return
 				}
 			}
-			blocked()
+			end(errUDPBlocked)
 		})
-	}).Stop
+	})
 }
 
 // ping asks for a packet from a node that has acknowledged a request but not responded. QUIC has
