@@ -42,7 +42,7 @@ func TestAllocationsPerSpin(t *testing.T) {
 			member int
 			limit  float64
 		}{
-			{"direct", c.Leader(1), 168},              // usually 160 to 164
+			{"direct", c.Leader(1), 171},              // usually 163 to 167
 			{"forwarded", (c.Leader(1) + 1) % 3, 248}, // usually 235 to 242
 		} {
 			got := allocationsPerSpin(t, seatPlayers(t, c, route.name, c.Members()[route.member]))

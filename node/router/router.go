@@ -102,10 +102,13 @@ type state struct {
 	// answered is the last node that responded as the shard's leader. The router needs
 	// it only if this node has no replica to ask who leads.
 	answered finding
+	// pollers is a semaphore, and served is closed and replaced when a poller gets a result.
+	// See backoff.
+	pollers, served chan struct{}
 }
 
 func newState() *state {
-	st := &state{}
+	st := &state{pollers: make(chan struct{}, maxPollers), served: make(chan struct{})}
 	st.leaderCtx, st.end = context.WithCancel(context.Background())
 	return st
 }
@@ -165,7 +168,8 @@ func (r *Router) Call(ctx context.Context, shard Shard, procedure string, call l
 	defer release()
 	var unknown error
 	var search search
-	hint, pause := "", firstPause
+	hint, retry := "", backoff{router: r, shard: shard.ID, pause: firstPause}
+	defer retry.end(ctx)
 	for {
 		node, local, leaderCtx := r.target(shard, hint, &search)
 		err := r.attempt(ctx, node, local, leaderCtx, timeoutOf(procedure, unknown != nil), shard, procedure, call, res)
@@ -192,12 +196,8 @@ func (r *Router) Call(ctx context.Context, shard Shard, procedure string, call l
 		if hint == node {
 			hint = ""
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.wait(ctx, leaderCtx) {
 			return worst(err, unknown)
-		case <-leaderCtx.Done():
-		case <-time.After(pause):
-			pause = min(2*pause, longestPause)
 		}
 	}
 }
