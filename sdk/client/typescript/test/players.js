@@ -13,7 +13,8 @@ const cluster = JSON.parse(readFileSync(process.env.EDGEREEL_CLUSTER));
 const count = Number(process.env.EDGEREEL_TYPESCRIPT_PLAYERS || 300);
 const nodes = cluster.nodes.map(({ node, region, api }) => ({ name: node, region, url: `https://${api}` }));
 const secureContext = createSecureContext();
-const [pauseMS, arrivalMS, depositMinor] = [3000, 20, 100_000];
+// One thread makes the handshakes of all players, so they arrive slowly.
+const [pauseMS, arrivalMS, depositMinor] = [3000, 100, 100_000];
 
 const phases = {};
 let phase;
