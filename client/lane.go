@@ -72,6 +72,7 @@ const (
 	// operatorDialWait is how long an operator's call waits for a dial before it uses HTTP.
 	operatorDialWait = 200 * time.Millisecond
 	// muteFor is how long a connection may receive no packets before a call replaces it.
+	// A keep-alive replaces nothing, because the node is probably down and no player waits for it.
 	muteFor = 5 * time.Second
 	// unservedFor is the redial delay for a node that does not support streams.
 	unservedFor = 10 * time.Minute
@@ -145,7 +146,7 @@ func newLane(address string, streams Streams, now func() time.Time) *lane {
 // connect returns the open stream, and dials if there is none. A player waits even for a slow
 // dial, because a second connection would only add to the node's work.
 func (l *lane) connect(ctx context.Context, a *attempt) (*play.Client, error) {
-	stream, dialed, err := l.get(a.token)
+	stream, dialed, err := l.get(a)
 	if dialed == nil {
 		return stream, err
 	}
@@ -165,7 +166,7 @@ func (l *lane) connect(ctx context.Context, a *attempt) (*play.Client, error) {
 	case <-watched.Done():
 		return nil, fmt.Errorf("connect to %s: %w", l.address, context.Cause(watched))
 	}
-	if stream, dialed, err = l.get(a.token); dialed != nil {
+	if stream, dialed, err = l.get(a); dialed != nil {
 		err = errNoStream
 	}
 	if errors.Is(err, errUnreachable) && l.udp != nil && !l.usesHTTP() && l.udp.onlyTCP(ctx, l) {
@@ -186,7 +187,7 @@ func (l *lane) watch(ctx context.Context) (context.Context, watching) {
 // get returns the open stream. If there is none, it starts a dial unless it is backing
 // off, and returns a channel that is closed when the dial finishes. If both stream and
 // dialed are nil, err gives the reason.
-func (l *lane) get(token string) (stream *play.Client, dialed <-chan struct{}, err error) {
+func (l *lane) get(a *attempt) (stream *play.Client, dialed <-chan struct{}, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := l.now()
@@ -198,7 +199,7 @@ func (l *lane) get(token string) (stream *play.Client, dialed <-chan struct{}, e
 			l.got, l.asked, l.overHTTP = got, now, false
 		}
 		switch {
-		case now.Sub(l.asked) >= muteFor:
+		case now.Sub(l.asked) >= muteFor && !a.background:
 			l.work.Go(l.stream.Close) // the connection's own timeout is much longer
 		case l.overHTTP:
 			return nil, nil, errUDPBlocked
@@ -221,7 +222,7 @@ func (l *lane) get(token string) (stream *play.Client, dialed <-chan struct{}, e
 	l.dialing, l.abort, l.link, l.asked = make(chan struct{}), abort, nil, now
 	l.work.Go(func() {
 		defer abort(nil)
-		l.dial(ctx, token)
+		l.dial(ctx, a.token)
 	})
 	return nil, l.dialing, nil
 }

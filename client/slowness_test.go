@@ -107,6 +107,22 @@ func TestSlowness_ALostRegionCostsOneHedge(t *testing.T) {
 	})
 }
 
+// During an election, a hedge goes to the lost region, and the first attempt then wins.
+func TestSlowness_AHedgeToALostStandbyCostsNoHandshake(t *testing.T) {
+	withRegular(t, func(t *testing.T, r *regular) {
+		r.play(3) // so that the standby's next keep-alive is far away
+		r.kill("us:1")
+		r.delay(400 * time.Millisecond)
+		if c := r.play(1); c.attempts != 2 {
+			t.Fatalf("the slow step was not hedged once: %+v", c)
+		}
+		r.delay(0)
+		if c := r.play(9); c.slowSteps != 0 || c.overQUIC+c.overTCP != 0 {
+			t.Errorf("%+v", c)
+		}
+	})
+}
+
 func TestSlowness_LateNodesGetLittleExtraWork(t *testing.T) {
 	for _, by := range []time.Duration{500 * time.Millisecond, 1500 * time.Millisecond, 2500 * time.Millisecond} {
 		t.Run(by.String(), func(t *testing.T) {
