@@ -16,6 +16,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/reach"
 	"github.com/edgereel/edgereel/internal/proofs/tree"
 	"github.com/edgereel/edgereel/node/internal/backup/fence"
+	"github.com/edgereel/edgereel/node/internal/cluster/healthpoll"
 	"github.com/edgereel/edgereel/node/internal/cluster/members"
 	"github.com/edgereel/edgereel/node/internal/cluster/rebalance"
 	"github.com/edgereel/edgereel/node/internal/cluster/regionmap"
@@ -53,6 +54,7 @@ var meshMethods = map[string]func(*Node, meshCall) ([]byte, error){
 	fence.Method:           (*Node).serveLineage,
 	relay.MethodMessage:    func(n *Node, c meshCall) ([]byte, error) { return n.relay.ServeMessage(c.body) },
 	peers.MethodClock:      func(n *Node, _ meshCall) ([]byte, error) { return n.peers.ServeClock() },
+	healthpoll.Method:      func(n *Node, _ meshCall) ([]byte, error) { return n.health.Serve() },
 	reach.Method:           func(n *Node, c meshCall) ([]byte, error) { return n.callBack(c.ctx, c.peer) },
 	trust.Method:           func(n *Node, c meshCall) ([]byte, error) { return n.trust.Serve(c.ctx, c.peer, c.body) },
 	members.MethodOperate:  func(n *Node, c meshCall) ([]byte, error) { return n.cluster.ServeOperate(c.ctx, c.body) },

@@ -28,6 +28,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/backup/fence"
 	"github.com/edgereel/edgereel/node/internal/backup/shipper"
 	"github.com/edgereel/edgereel/node/internal/casino/wallets"
+	"github.com/edgereel/edgereel/node/internal/cluster/healthpoll"
 	"github.com/edgereel/edgereel/node/internal/cluster/members"
 	"github.com/edgereel/edgereel/node/internal/cluster/monitor"
 	"github.com/edgereel/edgereel/node/internal/cluster/rebalance"
@@ -93,6 +94,7 @@ type Node struct {
 	alarms       *alarms.Service
 	rebalance    *rebalance.Service
 	monitor      *monitor.Monitor
+	health       *healthpoll.Service
 	gossip       *membership.Membership
 	store        *storage.Store
 	archive      *archive.Archive
@@ -207,6 +209,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	}
 	n.watchLiveness()
 	n.watchReadiness()
+	n.runUntilClose("health reports", n.health.Run)
 	n.wg.Go(func() { n.monitor.Run(n.ctx) })
 	n.log.Info("node started", "build", Build(), "boot", n.store.Boot(), "public", n.cfg.Addresses.Public)
 	return n, nil

@@ -57,7 +57,7 @@ func (n *Node) watchReadiness() {
 		if !counts(r) {
 			return nil
 		}
-		return monitor.Ready(r, n.roster)
+		return n.health.Ready(r.Shard)
 	})
 	u := &monitor.Upstream{
 		Shards: n.roster.Shards, HasReplicas: func() bool { return slices.ContainsFunc(n.replicas.All(), counts) },

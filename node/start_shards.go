@@ -13,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/reach"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/internal/cluster/healthpoll"
 	"github.com/edgereel/edgereel/node/internal/cluster/members"
 	"github.com/edgereel/edgereel/node/internal/cluster/monitor"
 	"github.com/edgereel/edgereel/node/internal/games/catalog"
@@ -42,6 +43,7 @@ func (n *Node) startRoster() error {
 	n.roster = members.NewRoster(members.RosterConfig{
 		Config: &n.cfg, Placement: n.placement, Gossip: n.gossip, Replicas: n.replicas, Registry: n.registry, RegistryLog: n.registryLog, Trusts: n.policy.Trusts, Log: n.log,
 	})
+	n.health = &healthpoll.Service{Roster: n.roster, Mesh: n.rpc, DiskLag: n.store.Lag, Interval: n.opts.MeshIdle / 2, Now: n.now}
 	n.relay = &relay.Relay{
 		Mesh: n.rpc, Edge: func() bool { return !n.policy.IsVoter(n.cfg.Node) }, Voters: n.roster.RelayTargets, NewID: n.registry.NewID, Log: n.log,
 	}
@@ -72,7 +74,7 @@ func (n *Node) startShards() error {
 	n.onClose("restored backup", n.origin.Close)
 	n.cluster = &members.Service{
 		Config: &n.cfg, Roster: n.roster, Mesh: n.rpc, Releases: n.releases, DrainSelf: n.drainNode, Hold: n.hold, Log: n.log,
-		Build: Build(), Keys: n.keys, Metrics: n.tel.MetricsText,
+		Build: Build(), Keys: n.keys, Metrics: n.tel.MetricsText, Verdict: n.health.Verdict, NotReady: n.tel.Health.Ready.Failing,
 	}
 	followPlacement, err := n.openReplicas(slots.Free())
 	if err != nil {
@@ -81,7 +83,7 @@ func (n *Node) startShards() error {
 	n.tallies = &catalog.Tallies{Config: &n.cfg, Replicas: n.replicas, Roster: n.roster, Mesh: n.rpc, Times: n.times, Now: n.now, Log: n.log}
 	n.monitor = &monitor.Monitor{
 		Replicas: n.replicas, Roster: n.roster, TransferTargets: n.peers.TransferTargets, Gossip: n.gossip, Disk: n.disk,
-		QueueSize: n.cfg.Limits.Queue, Metrics: n.tel.Metrics, Now: n.now, Log: n.log,
+		Verdict: n.health.Verdict, QueueSize: n.cfg.Limits.Queue, Metrics: n.tel.Metrics, Now: n.now, Log: n.log,
 	}
 	n.trust = n.newTrust()
 	n.startHistory()

@@ -164,6 +164,45 @@ tests:
           - {labels: 'ALERTS{alertname="EdgereelQuorumAtRisk", alertstate="firing", cluster="differs", shard="1", severity="page"}', value: 1}
           - {labels: 'ALERTS{alertname="EdgereelReplicaDiffers", alertstate="firing", cluster="differs", node="c", shard="1", severity="page"}', value: 1}
 
+  - name: all replicas are up, but shard 1 has an unhealthy voter and shard 2 loses its verdict
+    interval: 30s
+    input_series:
+      - {series: 'edgereel_shard_voters{cluster="prod", node="a", region="a", shard="1"}', values: '3x60'}
+      - {series: 'edgereel_shard_sequence{cluster="prod", node="a", region="a", shard="1"}', values: '7x60'}
+      - {series: 'edgereel_shard_sequence{cluster="prod", node="b", region="b", shard="1"}', values: '7x60'}
+      - {series: 'edgereel_shard_sequence{cluster="prod", node="c", region="c", shard="1"}', values: '7x60'}
+      - {series: 'edgereel_shard_failure_tolerance{cluster="prod", node="a", region="a", shard="1"}', values: '1x10 0x50'}
+      - {series: 'edgereel_shard_voters{cluster="prod", node="a", region="a", shard="2"}', values: '3x60'}
+      - {series: 'edgereel_shard_sequence{cluster="prod", node="a", region="a", shard="2"}', values: '7x60'}
+      - {series: 'edgereel_shard_sequence{cluster="prod", node="b", region="b", shard="2"}', values: '7x60'}
+      - {series: 'edgereel_shard_sequence{cluster="prod", node="c", region="c", shard="2"}', values: '7x60'}
+      - {series: 'edgereel_shard_failure_tolerance{cluster="prod", node="a", region="a", shard="2"}', values: '1x10 stale'}
+    promql_expr_test:
+      - {eval_time: 5m, expr: 'ALERTS{alertname="EdgereelQuorumAtRisk"}'}
+      - eval_time: 20m
+        expr: 'ALERTS{alertname="EdgereelQuorumAtRisk"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelQuorumAtRisk", alertstate="firing", cluster="prod", shard="1", severity="page"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelQuorumAtRisk", alertstate="firing", cluster="prod", shard="2", severity="page"}', value: 1}
+
+  - name: one region gains the quorum, and a cluster has only one region
+    interval: 1m
+    input_series:
+      - {series: 'edgereel_shard_voters{cluster="prod", node="a", region="a", shard="1"}', values: '3x90'}
+      - {series: 'edgereel_shard_voters{cluster="prod", node="b", region="b", shard="1"}', values: '3x90'}
+      - {series: 'edgereel_shard_failure_tolerance{cluster="prod", node="a", region="a", shard="1"}', values: '1x90'}
+      - {series: 'edgereel_shard_needed_regions{cluster="prod", node="a", region="a", shard="1"}', values: '0x10 1x80'}
+      - {series: 'edgereel_shard_voters{cluster="local", node="a", region="a", shard="1"}', values: '3x90'}
+      - {series: 'edgereel_shard_voters{cluster="local", node="b", region="a", shard="1"}', values: '3x90'}
+      - {series: 'edgereel_shard_failure_tolerance{cluster="local", node="a", region="a", shard="1"}', values: '1x90'}
+      - {series: 'edgereel_shard_needed_regions{cluster="local", node="a", region="a", shard="1"}', values: '1x90'}
+    promql_expr_test:
+      - {eval_time: 5m, expr: 'ALERTS{alertname="EdgereelRegionAtRisk"}'}
+      - eval_time: 80m
+        expr: 'ALERTS{alertname="EdgereelRegionAtRisk"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelRegionAtRisk", alertstate="firing", cluster="prod", severity="ticket"}', value: 1}
+
   - name: one replica is a minute behind, one stands still
     interval: 30s
     input_series:

@@ -80,14 +80,30 @@ groups:
           action: "Run `edgereel cluster status` to find the unreachable nodes. Start them or repair the network. The shard resumes automatically once it has a quorum. Only if the quorum is permanently lost, see `edgereel cluster recover --help`."
 
       - alert: EdgereelQuorumAtRisk
+        # A shard without a verdict counts too, unless no node of its cluster gives any, as up to
+        # v0.4.0. Only the replicas that are up can be counted then.
         expr: |
-          count by (cluster, shard) (edgereel_shard_sequence unless edgereel_replica_differs == 1)
-            <= max by (cluster, shard) (edgereel_shard_voters) / 2 + 1
+          min by (cluster, shard) (edgereel_shard_failure_tolerance) < 1
+            or (
+              max by (cluster, shard) (edgereel_shard_voters) and on (cluster) edgereel_shard_failure_tolerance
+                or count by (cluster, shard) (edgereel_shard_sequence unless edgereel_replica_differs == 1)
+                  <= max by (cluster, shard) (edgereel_shard_voters) / 2 + 1
+            ) unless on (cluster, shard) edgereel_shard_failure_tolerance
         for: 10m
         labels: {severity: page}
         annotations:
-          summary: "Shard {{ $labels.shard }} of cluster {{ $labels.cluster }} has only {{ $value }} healthy replicas and cannot tolerate another failure."
-          action: "Run `edgereel cluster status` and restart the unreachable node. If its disk is lost, see `edgereel cluster invite --help`."
+          summary: "Shard {{ $labels.shard }} of cluster {{ $labels.cluster }} may not survive the loss of another voter."
+          action: "Run `edgereel doctor` to find the unhealthy voter or link, and stop no other voter. If a disk is lost, see `edgereel cluster invite --help`."
+
+      - alert: EdgereelRegionAtRisk
+        expr: |
+          count by (cluster) (edgereel_shard_needed_regions > 0 and edgereel_shard_failure_tolerance > 0)
+            and count by (cluster) (count by (cluster, region) (edgereel_shard_voters)) > 1
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "The loss of one region would stop {{ $value }} shards of cluster {{ $labels.cluster }}."
+          action: "Run `edgereel doctor`. Repair the unhealthy voter, or replace a voter of the region that has too many votes with one in another region."
 
       - alert: EdgereelReplicaDiffers
         expr: edgereel_replica_differs == 1
@@ -124,7 +140,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "Node {{ $labels.node }} ({{ $labels.instance }}) is not responding."
-          action: "Read the end of the node's log, and start the node. If it is permanently lost, run `edgereel cluster decommission NODE`."
+          action: "Read the end of the node's log, and start the node. If a voter is permanently lost, replace it in the same region or a new one; see `edgereel cluster invite --help`."
 
       - alert: EdgereelNodeUnreachable
         # Such a voter is ready, replicates and is scraped, so no other alert fires.

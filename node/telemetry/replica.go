@@ -1,10 +1,13 @@
 package telemetry
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"github.com/prometheus/client_golang/prometheus"
+)
 
 // ForgetReplica removes the gauges of a replica that has moved to another node. Alerts would
 // otherwise count it as a replica that has stalled.
 func (m *Metrics) ForgetReplica(shard uint32) {
+	m.ShardHealth(shard, nil)
 	for _, g := range []*prometheus.GaugeVec{m.stateBudget, m.idempotency.count, m.idempotency.failing} {
 		g.DeletePartialMatch(prometheus.Labels{"shard": label(shard)})
 	}

@@ -141,6 +141,7 @@ function cluster({
     shard: i + 1,
     voters: [...letters],
     leader: [...letters].find((n) => !dead.includes(n)),
+    health: { voters: [...letters].map((node) => ({ node })), neededRegions: letters.length < 3 ? [...letters] : [] },
   }));
   const members = [...names].map((node) => ({
     node,
@@ -209,6 +210,14 @@ for (const [page, when, setup, tone, text = /./] of [
     },
     "good",
     /1 of 2 moves done.*shard 2from a to d.*1,4002,100/,
+  ],
+  ["Regions", "the leader gives no verdict", { replica: () => ({ health: undefined }) }, "held", /No leader reports/],
+  [
+    "Regions",
+    "a voter responds to the browser but not to its leader",
+    { replica: () => ({ health: { voters: [{ node: "c", problem: "cut off" }], neededRegions: ["a", "b"] } }) },
+    "held",
+    /failed: a or b.*c is unhealthy in 1 shard: cut off/,
   ],
   ["Regions", "two of three are silent", { silent: "bc" }, "held"],
   ["Regions", "two of three are dead", { dead: "bc" }, "act"],

@@ -45,11 +45,10 @@ function shardsOf(answers: StatusResponse[], nodes: ReturnType<typeof nodesOf>) 
       const term = Math.max(...all.map((r) => Number(r.term)));
       const leader = nodes.find((n) => n.up && all.some((r) => Number(r.term) === term && r.leader === n.name));
       const troubled = all.filter((r) => r.trouble);
-      const healthy = nodes.filter(
+      const health = all.find((r) => r.node === leader?.name)?.health;
+      const running = nodes.filter(
         (n) => n.up && newest.voters.includes(n.name) && !troubled.some((r) => r.node === n.name),
       );
-      const majorityWithout = (region?: string) =>
-        2 * healthy.filter((n) => n.region !== region).length > newest.voters.length;
       return {
         ...newest,
         term,
@@ -57,13 +56,14 @@ function shardsOf(answers: StatusResponse[], nodes: ReturnType<typeof nodesOf>) 
         // A replica that is catching up applies operations faster than they arrive.
         load: (all.find((r) => r.node === leader?.name) ?? newest).load,
         copying: all.map((r) => r.node).filter((node) => !newest.voters.includes(node)),
-        // Gossip shows that such a node is alive, but not whether its replica is healthy.
-        unheard: healthy.some((n) => !n.own),
+        // The leader's verdict can be seconds old, so a voter that is silent now casts doubt on it.
+        unheard: newest.voters.some((name) => !answers.some((a) => a.node === name)),
         troubled,
-        healthy,
+        health,
+        unhealthy: health?.voters.filter((v) => v.problem) ?? [],
         lag: Math.max(0, ...all.filter((r) => newest.voters.includes(r.node)).map((r) => Number(r.lag))),
-        stopped: !majorityWithout(),
-        spare: healthy.every((n) => majorityWithout(n.region)),
+        stopped: 2 * running.length <= newest.voters.length,
+        spare: health?.neededRegions.length === 0,
       };
     })
     .sort((a, b) => a.shard - b.shard);
@@ -81,18 +81,28 @@ export function Regions({ api }: { api: Api }) {
   const regions = [...new Set(nodes.map((n) => n.region))];
   const [stopped, atRisk, led] = [
     shards.filter((s) => s.stopped),
-    shards.filter((s) => !s.spare),
+    shards.filter((s) => s.health && !s.spare),
     shards.filter((s) => s.leader && !s.stopped),
   ];
   const gap = leftOut(api, answers, shards);
+  const needed = [...new Set(atRisk.flatMap((s) => s.health?.neededRegions ?? []))].sort();
+  const unknown = shards.filter((s) => !s.health);
+  const unhealthy = groupBy(
+    shards.flatMap((s) => s.unhealthy.filter((v) => !s.troubled.some((r) => r.node === v.node))),
+    (v) => v.node,
+  );
   const verdict = (): [Tone, string] => {
     if (stopped.length > 0)
       return ["act", `${plural(stopped.length, "shard")} without a quorum. Restart the failed nodes.`];
     if (shards.some((s) => s.troubled.length > 0)) return ["act", "A replica is unhealthy."];
     if (atRisk.length > 0)
-      return ["held", `${plural(atRisk.length, "shard")} would lose quorum if another region failed.`];
+      return [
+        "held",
+        `${plural(atRisk.length, "shard")} would lose quorum if another region failed: ${needed.join(" or ")}.`,
+      ];
     if (gap || shards.some((s) => s.unheard)) return ["held", "This browser cannot reach every voter."];
-    return [led.length < shards.length ? "held" : "good", "Every shard keeps its quorum if any one region fails."];
+    if (unknown.length > 0) return ["held", `No leader reports the health of ${plural(unknown.length, "shard")}.`];
+    return [unhealthy.length > 0 ? "held" : "good", "Every shard keeps its quorum if any one region fails."];
   };
   const [tone, finding] = verdict();
   const listed = nodes.length > visibleNodes ? nodes.toSorted((a, b) => Number(!b.own) - Number(!a.own)) : nodes;
@@ -122,6 +132,13 @@ export function Regions({ api }: { api: Api }) {
             </State>
           </p>
         ))}
+      {unhealthy.map(([node, replicas]) => (
+        <p key={node}>
+          <State tone="held">
+            {node} is unhealthy in {plural(replicas.length, "shard")}: {replicas[0]?.problem}
+          </State>
+        </p>
+      ))}
       <Moves plan={plan} />
       <h2>Nodes</h2>
       <Table
@@ -182,7 +199,7 @@ export function Regions({ api }: { api: Api }) {
             ", ",
           ),
           <State tone={s.stopped ? "act" : s.spare && !s.unheard ? "good" : "held"}>
-            {s.healthy.length} of {s.voters.length}
+            {s.health ? `${s.health.voters.length - s.unhealthy.length} of ${s.health.voters.length}` : "unknown"}
           </State>,
           s.homeRegion,
           total([s], "operationsPerSecond"),

@@ -61,6 +61,9 @@ until it is restarted.
 LED/S and APPLIED/S are the ledger operations per second in the shards that a node
 leads, and in all of its replicas. A running rebalance is shown below the tables.
 
+The line "safe to lose now" lists the voters and regions of which any one may stop.
+Read it before you stop a voter.
+
 Examples:
   edgereel cluster status
   edgereel cluster status --json | jq -r '.shards[] | "\(.shard) \(.leader)"'`
@@ -75,6 +78,8 @@ type statusReport struct {
 	Registry    registryReport `json:"registry"`
 	Nodes       []nodeReport   `json:"nodes"`       // the nodes that responded
 	Unreachable []string       `json:"unreachable"` // the nodes that did not respond
+	// Health says which voters are unhealthy, and which voter or region may fail now.
+	Health admin.Health `json:"health"`
 	// UnseenShards lists the shards of which no replica responded.
 	UnseenShards []uint32 `json:"unseen_shards,omitempty"`
 	// Rebalance is absent unless shards are being moved.
@@ -184,6 +189,7 @@ func newStatusReport(nodes []admin.Node) (*statusReport, error) {
 		return nil, fmt.Errorf("no node responded: %w", errors.Join(errs...))
 	}
 	report.completeShards(view)
+	report.addHealth(view)
 	registry := view.Registry()
 	report.Registry = registryReport{Leader: registry.GetLeader(), RegistrySeq: registry.GetRegistrySeq(), Voters: notNil(registry.GetVoters())}
 	for _, m := range view[0].GetMembers() {
@@ -287,6 +293,10 @@ func (r *statusReport) print(out io.Writer) error {
 	}
 	leader := cmp.Or(r.Registry.Leader, "none")
 	fmt.Fprintf(table, "\nrelease registry: leader %s, sequence %d\n", leader, r.Registry.RegistrySeq)
+	fmt.Fprintln(table, r.Health.CanLose())
+	for _, u := range r.Health.Unhealthy {
+		fmt.Fprintln(table, u)
+	}
 	if r.Rebalance != nil {
 		r.Rebalance.printTo(table)
 	}
@@ -317,19 +327,3 @@ func (r *statusReport) print(out io.Writer) error {
 
 // faultsMark is the version suffix of a binary built with the "faults" tag.
 const faultsMark = "+faults"
-
-// lag lists the nodes that are behind in a shard.
-func (r *statusReport) lag(shard uint32) string {
-	var behind []string
-	for _, n := range r.Nodes {
-		for _, l := range n.Lag {
-			if l.Shard == shard && l.Lag > 0 {
-				behind = append(behind, fmt.Sprintf("%s %d", n.Node, l.Lag))
-			}
-		}
-	}
-	if len(behind) == 0 {
-		return "none"
-	}
-	return strings.Join(behind, ", ")
-}

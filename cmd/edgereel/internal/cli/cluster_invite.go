@@ -70,6 +70,9 @@ func (c *clusterInvite) Run(ctx context.Context, std *streams) error {
 		if err != nil {
 			return err
 		}
+		if groups := h.View().DependsOnRegion(c.Region, c.Replace); c.Replace != "" && len(groups) > 0 {
+			h.Tell("warning: once %s has joined, the loss of region %s will stop %s; replace it with a voter in another region when you can", c.Node, c.Region, admin.GroupNames(groups))
+		}
 		if c.JSON {
 			return printJSON(std.out, inviteReport{1, c.Node, res.GetExpiresAtMs(), word})
 		}

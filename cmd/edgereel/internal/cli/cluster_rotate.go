@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -25,6 +26,8 @@ type rotateReport struct {
 	KeyID  string `json:"key_id"` // the id of the key that is now active
 	// FormerKeys lists the token keys that are still accepted.
 	FormerKeys []formerKeyReport `json:"former_keys,omitempty"`
+	// StoppedNodes lists the nodes that were not running. After a rotation of the CA, they must join again.
+	StoppedNodes []string `json:"stopped_nodes,omitempty"`
 }
 
 type formerKeyReport struct {
@@ -43,7 +46,8 @@ func (c *clusterRotate) Validate() error {
 // Help is shown by --help.
 func (*clusterRotate) Help() string {
 	return `Replaces a key without interrupting play. Each step waits for every voter and every
-live node, and prints which nodes it is waiting for.
+live node, and prints which nodes it is waiting for. The result names the stopped
+edges, which must join again after a rotation of the CA.
 
   authority  The CA. Nodes trust the new CA, get new private keys and
              certificates, and then drop the old CA. Clients that trust
@@ -72,7 +76,7 @@ func (c *clusterRotate) Run(ctx context.Context, std *streams) error {
 			if err != nil {
 				return false, err
 			}
-			req.Rotation, report.KeyID = res.GetRotation(), res.GetKeyId()
+			req.Rotation, report.KeyID, report.StoppedNodes = res.GetRotation(), res.GetKeyId(), res.GetStoppedNodes()
 			for _, k := range res.GetFormerKeys() {
 				report.FormerKeys = append(report.FormerKeys, formerKeyReport{k.GetKeyId(), k.GetExpiresAtMs()})
 			}
@@ -94,9 +98,20 @@ func (c *clusterRotate) Run(ctx context.Context, std *streams) error {
 		if c.JSON {
 			return printJSON(std.out, report)
 		}
-		_, err = fmt.Fprintf(std.out, "All nodes use %s key %s now.\n", c.Kind, report.KeyID)
+		_, err = fmt.Fprintln(std.out, report.summary())
 		return err
 	})
+}
+
+func (r rotateReport) summary() string {
+	if len(r.StoppedNodes) == 0 {
+		return fmt.Sprintf("All nodes use %s key %s now.", r.Kind, r.KeyID)
+	}
+	fate := "learn of it when they start"
+	if r.Kind == "authority" {
+		fate = "are locked out until they join again (`edgereel cluster invite --help`)"
+	}
+	return fmt.Sprintf("The running nodes use %s key %s now.\nThese stopped nodes %s: %s", r.Kind, r.KeyID, fate, strings.Join(r.StoppedNodes, ", "))
 }
 
 // partly converts a timeout or cancellation into an error with the effect "unknown",

@@ -20,6 +20,8 @@ type doctorReport struct {
 	// Notes has the ages of the backup and its drill, or advice if they are not set up. It
 	// never affects ok.
 	Notes []finding.Finding `json:"notes"`
+	// Health is the same as in cluster status.
+	Health admin.Health `json:"health"`
 }
 
 // Help is shown by --help.
@@ -30,8 +32,9 @@ each problem with a suggested fix, the most likely cause first. A check that cou
 not run is a warning. The command requires the auditor role, changes nothing and
 takes a few seconds.
 
-It ends with the ages of the backup and of the last passed restore drill. A cluster
-without a backup gets advice, which does not change the exit code.
+It ends with the voters and regions that are safe to lose, and the ages of the backup
+and of the last passed restore drill. A cluster without a backup gets advice, which
+does not change the exit code.
 
 Exit codes: 0 no check failed, 1 the checks could not run, 2 usage, 10 a check
 failed.
@@ -51,6 +54,7 @@ func (d *doctorCommand) Run(ctx context.Context, std *streams) error {
 	nodes := doctor.Look(ctx, cluster)
 	report := doctorReport{Schema: 1, Findings: notNil(doctor.Diagnose(nodes, cluster.Revoked))}
 	report.Notes = notNil(doctor.Notes(nodes))
+	report.Health = doctor.View(nodes).Health()
 	report.OK = finding.OK(report.Findings)
 	switch {
 	case d.JSON:
@@ -59,6 +63,9 @@ func (d *doctorCommand) Run(ctx context.Context, std *streams) error {
 		_, err = fmt.Fprintf(std.out, "Nothing is wrong with the %d nodes of %s.\n", len(nodes), nodes[0].Status.GetCluster())
 	default:
 		err = finding.Print(std.out, report.Findings)
+	}
+	if err == nil && !d.JSON {
+		_, err = fmt.Fprintf(std.out, "\n%s\n", report.Health.CanLose())
 	}
 	if err == nil && !d.JSON && len(report.Notes) > 0 {
 		fmt.Fprintln(std.out)

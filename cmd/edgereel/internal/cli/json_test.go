@@ -100,7 +100,10 @@ func outputs() map[string]any {
 			[]string{"version.txt", "findings.json", "nodes/eu-west-1/status.json"},
 			[]string{"the status of us-east-1: no response from 10.0.2.10:7443"},
 		},
-		"doctor": &doctorReport{Schema: 1, Notes: []finding.Finding{}, Findings: []finding.Finding{{
+		"doctor": &doctorReport{Schema: 1, Health: admin.Health{
+			CanLoseNodes: []string{"us-east-1"}, CanLoseRegions: []string{"us-east"}, Unknown: []uint32{},
+			Unhealthy: []admin.Unhealthy{{Node: "us-east-1", Shards: []uint32{0, 1}, Problem: "it does not respond to the leader"}},
+		}, Notes: []finding.Finding{}, Findings: []finding.Finding{{
 			Check: "node us-east-1", State: finding.Failed, Says: "its host is up, but no process listens at 10.0.2.10:7443",
 			Do: "start the node; the end of its log shows why it exited",
 		}}},
@@ -109,7 +112,7 @@ func outputs() map[string]any {
 		"node-join":         &nodeJoinReport{1, "prod", "eu-west-2", true, "/var/lib/edgereel/node.yaml"},
 		"cluster-login":     &loginReport{1, "prod", "/prod/cluster.json", "ann", []string{"auditor"}, 1_805_512_436_000},
 		"cluster-use":       &useReport{1, []string{"prod", "staging"}, "prod"},
-		"cluster-rotate":    &rotateReport{1, "seeds", "0123456789ab", nil},
+		"cluster-rotate":    &rotateReport{1, "seeds", "0123456789ab", nil, nil},
 		"cluster-tokens":    &tokensReport{1, []issuedTokenReport{{7, "acme/carla", []string{"operator"}, 1790000000000, "ann", true, "brand"}}},
 		"cluster-approvals": &approvalsReport{1, "by-token"},
 		"cluster-audit-log": &auditLogReport{1, []auditEventReport{{9, 1790000000000, "acme/carla", "carla", true, "FreezeRound", `round="00f3-4"`, "ticket 7", "acme", "applied", "eu-west-1"}}, 9},

@@ -18,25 +18,22 @@ const (
 	clockLimit      = 2 * time.Second
 	leastFree       = 1 << 30
 	slowSync        = 50 * time.Millisecond
-	// maxLagEntries is a replication lag that a healthy replica exceeds only briefly.
-	maxLagEntries = 1000
 )
 
 // Diagnose returns the problems of a cluster. Failures come before warnings, and
 // causes before their symptoms. The result is empty only if every check ran and
 // passed. revoked lists the nodes of the cluster file that are no longer members.
 func Diagnose(nodes []Node, revoked []string) []finding.Finding {
-	c := &cluster{nodes: nodes, silent: map[string]bool{}}
+	c := &cluster{nodes: nodes, view: View(nodes), silent: map[string]bool{}}
 	for _, n := range nodes {
 		if n.Status == nil {
 			c.silent[n.Name] = true
-		} else {
-			c.view = append(c.view, n.Status)
 		}
 	}
 	for _, look := range []func(){
-		c.access, c.silence, c.addresses, c.unseenShards, c.certificates, c.keyProviders, c.rotations, c.clocks, c.disks, c.links, c.leaders, c.replicas, c.history, c.proofs,
-		c.rebalance, c.voterCounts, c.drained, c.modules, c.games, c.rtpAlarms, c.seamlessWallets, c.builds, c.refusals, c.backup, c.unchecked,
+		c.access, c.silence, c.addresses, c.unseenShards, c.certificates, c.keyProviders, c.rotations, c.clocks, c.disks, c.links, c.leaders, c.replicas,
+		c.voters, c.voterLinks, c.nonVoters, c.history, c.proofs, c.rebalance, c.voterCounts, c.regions, c.drained,
+		c.modules, c.games, c.rtpAlarms, c.seamlessWallets, c.builds, c.refusals, c.backup, c.unchecked, c.unjudged,
 	} {
 		look()
 	}
@@ -106,14 +103,6 @@ func (c *cluster) majority(voters []string) bool {
 		}
 	}
 	return 2*answer > len(voters)
-}
-
-func shards(numbers []uint32) string {
-	text := strings.Trim(strings.Join(strings.Fields(fmt.Sprint(numbers)), ", "), "[]")
-	if len(numbers) == 1 {
-		return "shard " + text
-	}
-	return "shards " + text
 }
 
 func (c *cluster) certificates() {
@@ -212,8 +201,6 @@ func (c *cluster) replicas() {
 			check := fmt.Sprintf("shard %d on %s", s.GetShard(), n.Name)
 			if s.GetTrouble() != "" {
 				c.fail(check, s.GetTrouble(), "in most cases, restart the node so that it rebuilds the replica; then run `edgereel ledger verify`")
-			} else if s.GetLag() > maxLagEntries {
-				c.warn(check, fmt.Sprintf("it is %d entries behind", s.GetLag()), "check the node's disk and CPU; if it does not catch up, restart it")
 			}
 		}
 	}

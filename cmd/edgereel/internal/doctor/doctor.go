@@ -68,5 +68,20 @@ func Look(ctx context.Context, c *admin.Client) []Node {
 		nodes[i].WideTokens, nodes[i].WideTokensErr = readWideTokens(ctx, c)
 	}
 	work.Wait()
+	for i, n := range nodes {
+		if n.Metrics != nil && n.Metrics.status != nil { // the leaders have had time to notice a change
+			nodes[i].Status = n.Metrics.status
+		}
+	}
 	return nodes
+}
+
+// View returns the status of the nodes that responded.
+func View(nodes []Node) (v admin.View) {
+	for _, n := range nodes {
+		if n.Status != nil {
+			v = append(v, n.Status)
+		}
+	}
+	return v
 }

@@ -35,6 +35,12 @@ func healthy(t *testing.T) []Node {
 		}
 		nodes = append(nodes, Node{Node: admin.Node{Name: name, Region: name, Status: status}, Metrics: metrics(t, nil)})
 	}
+	for _, s := range nodes[0].Status.GetShards() {
+		s.Health = &edgereelv1.GroupHealth{}
+		for _, name := range names {
+			s.Health.Voters = append(s.Health.Voters, &edgereelv1.VoterHealth{Node: name, Region: name})
+		}
+	}
 	return nodes
 }
 
@@ -155,7 +161,10 @@ func TestDiagnose(t *testing.T) {
 				n[i].Status.Shards[0].Missing, n[i].Status.Shards[0].Lost = lost, lost
 			}
 		}, "history of shard 1", "sequences 1 to 4096", 0},
-		{"a replica that is behind", func(_ *testing.T, n []Node) { n[2].Status.Shards[0].Lag = 5000 }, "shard 1 on ap", "5000 entries", 0},
+		{"a replica that is behind", func(_ *testing.T, n []Node) {
+			n[0].Status.Shards[0].Health.Voters[2].Problem = "5000 entries behind"
+		}, "node ap", "in shard 1: 5000 entries", 0},
+		{"a voter of v0.4.0", func(_ *testing.T, n []Node) { n[0].Status.Shards[1].Health = nil }, "health", "not checked in shard 2", 0},
 		{"a game whose module fails", func(t *testing.T, n []Node) {
 			n[0].Metrics = metrics(t, map[string]float64{`edgereel_incidents_total{game="comet-spins"}`: 3})
 		}, "game comet-spins", "is failing", 0},

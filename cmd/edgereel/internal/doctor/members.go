@@ -12,7 +12,7 @@ const updateFile = "`edgereel cluster login` updates the cluster file"
 
 // silence reports the nodes that did not respond. The finding is a failure, except in
 // two cases that get a warning:
-//   - The node is known to be a non-voter and is not in the cluster file.
+//   - The node is known to be a non-voter.
 //   - Gossip reports the node as alive, but another node responds at its address.
 func (c *cluster) silence() {
 	for _, n := range c.nodes {
@@ -25,13 +25,13 @@ func (c *cluster) silence() {
 			c.warn(check, "not checked: "+says, n.Silence.Do)
 		case len(c.view.Shards()) == 0 || c.view.Votes(n.Name):
 			if stopped := c.stoppedBy(n.Name); len(stopped) > 0 {
-				says += fmt.Sprintf("; without it there is no quorum in %s", shards(stopped))
+				says += fmt.Sprintf("; without it there is no quorum in %s", admin.GroupNames(stopped))
 			}
 			c.fail(check, says, n.Silence.Do)
 		case n.Unlisted:
 			c.warn(check, "not checked: "+says, n.Silence.Do)
 		default:
-			c.fail(check, says, n.Silence.Do+". If it was removed on purpose, "+updateFile)
+			c.warn(check, "not checked: "+says, n.Silence.Do+". If it was removed on purpose, "+updateFile)
 		}
 	}
 }
@@ -39,7 +39,7 @@ func (c *cluster) silence() {
 // unseenShards reports the shards for which no replica responded.
 func (c *cluster) unseenShards() {
 	if unseen := c.view.Unseen(); len(unseen) > 0 {
-		c.fail(shards(unseen), "not checked: no replica responded", "start the voters, or check the network path to them")
+		c.fail(admin.GroupNames(unseen), "not checked: no replica responded", "start the voters, or check the network path to them")
 	}
 }
 

@@ -13,7 +13,9 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
+	"github.com/edgereel/edgereel/internal/cluster/sockets"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
@@ -24,6 +26,8 @@ type Metrics struct {
 	before, after map[string]*dto.MetricFamily
 	// at is the local time of the second reading.
 	at time.Time
+	// status came with the second reading, unless that was a scrape.
+	status *edgereelv1.StatusResponse
 }
 
 // maxMetricsBytes limits a scrape. A node's metrics are far smaller.
@@ -36,7 +40,7 @@ func readMetrics(ctx context.Context, c *admin.Client, n admin.Node) (*Metrics, 
 		if i > 0 && !wait.For(ctx, interval) {
 			return nil, ctx.Err()
 		}
-		text, err := fetchMetrics(ctx, c, n)
+		text, err := m.fetch(ctx, c, n)
 		if err != nil {
 			return nil, err
 		}
@@ -52,11 +56,11 @@ func readMetrics(ctx context.Context, c *admin.Client, n admin.Node) (*Metrics, 
 	return m, nil
 }
 
-// fetchMetrics gets a node's metrics through the status call. It scrapes the admin
+// fetch gets a node's metrics through the status call. It scrapes the admin
 // address instead if the node returned no status or runs v0.2.0 or older. Those
 // releases reject the call's with_metrics field. They can be recognized because their
 // status has no shard IDs.
-func fetchMetrics(ctx context.Context, c *admin.Client, n admin.Node) ([]byte, error) {
+func (m *Metrics) fetch(ctx context.Context, c *admin.Client, n admin.Node) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	switch {
@@ -66,10 +70,15 @@ func fetchMetrics(ctx context.Context, c *admin.Client, n admin.Node) ([]byte, e
 			return nil, err
 		}
 		status, err := caller.StatusWithMetrics(ctx)
-		if err == nil && status.GetNode() != n.Name {
-			err = admin.ErrOtherNode
+		if err != nil {
+			return nil, err
 		}
-		return []byte(status.GetMetrics()), err
+		if status.GetNode() != n.Name {
+			return nil, admin.ErrOtherNode
+		}
+		text := []byte(status.GetMetrics())
+		m.status, status.Metrics = status, ""
+		return text, nil
 	case n.Admin != "":
 		return scrape(ctx, n.Admin)
 	case n.Status == nil:
@@ -83,7 +92,8 @@ func scrape(ctx context.Context, admin string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	response, err := http.DefaultClient.Do(request)
+	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, DialContext: sockets.From(ctx).DialContext, DisableKeepAlives: true}
+	response, err := (&http.Client{Transport: transport}).Do(request)
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
+	"github.com/edgereel/edgereel/internal/cluster/sockets"
 )
 
 // Silence describes why a node returned no status (Says) and how to fix that (Do).
@@ -42,7 +43,7 @@ func whySilent(ctx context.Context, address string, roots *x509.CertPool, failed
 	}
 	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	conn, err := sockets.From(ctx).DialContext(ctx, "tcp", address)
 	var timeout net.Error
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):

@@ -12,6 +12,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/cluster/placement"
 )
 
 const (
@@ -30,9 +31,11 @@ type node struct {
 	// down is the error if the node did not respond. In that case the status holds
 	// only its name.
 	down error
+	// stopped marks an edge that is not running, which blocks nothing.
+	stopped bool
 }
 
-func (n node) isDown() bool { return n.down != nil }
+func (n node) isDown() bool { return n.down != nil && !n.stopped }
 
 type nodes []node
 
@@ -52,6 +55,9 @@ func (r *Roll) awaitHealthy(ctx context.Context, w retryPolicy, serve func(nodes
 		if err := all.check(); err != nil {
 			return err
 		}
+		if err := all.checkVerdicts(); err != nil {
+			return err
+		}
 		if heads == nil {
 			heads = all.heads()
 		}
@@ -62,6 +68,11 @@ func (r *Roll) awaitHealthy(ctx context.Context, w retryPolicy, serve func(nodes
 
 func (r *Roll) ask(ctx context.Context) (all nodes, _ error) {
 	for _, caller := range r.Nodes {
+		silent := node{StatusResponse: &edgereelv1.StatusResponse{Node: caller.Name()}, caller: caller, down: fmt.Errorf("%s is not serving", caller.Name())}
+		if v := all.view(); slices.Contains(r.stopped, caller.Name()) && len(v) > 0 && v.Member(caller.Name()).GetState() != "alive" {
+			all = append(all, silent) // without waiting for another timeout
+			continue
+		}
 		limited, cancel := context.WithTimeout(ctx, askTime)
 		status, err := caller.Status(limited)
 		cancel()
@@ -69,11 +80,10 @@ func (r *Roll) ask(ctx context.Context) (all nodes, _ error) {
 			return nil, fmt.Errorf("%s rejects the token: it needs the admin role, and for nodes up to v0.2.0 also the auditor role: %w", caller.Name(), err)
 		}
 		if err != nil {
-			err = fmt.Errorf("%s is not serving (see its log; if it is an edge that was removed, run `edgereel cluster login`): %w", caller.Name(), err)
-			if refused(err) || slices.ContainsFunc(all, node.isDown) {
-				return nil, cmp.Or(all.serve(), err)
+			if silent.down = fmt.Errorf("%w (see its log): %w", silent.down, err); refused(err) {
+				return nil, silent.down
 			}
-			all = append(all, node{StatusResponse: &edgereelv1.StatusResponse{Node: caller.Name()}, caller: caller, down: err})
+			all = append(all, silent)
 			continue
 		}
 		told, err := caller.Telemetry(ctx)
@@ -82,6 +92,7 @@ func (r *Roll) ask(ctx context.Context) (all nodes, _ error) {
 		}
 		all = append(all, node{StatusResponse: status, metrics: told.GetMetrics(), caller: caller})
 	}
+	r.markStopped(all)
 	return all, nil
 }
 
@@ -120,6 +131,25 @@ func (all nodes) check() error {
 		}
 		if err := n.check(); err != nil {
 			return fmt.Errorf("%s: %w", n.GetNode(), err)
+		}
+	}
+	return nil
+}
+
+// checkVerdicts returns an error unless the leaders can do without any one voter. A voter that is
+// down is the next to be restarted, so it is enough that the others are healthy. Groups with a
+// voter of v0.4.0 or older have no verdict, and rely on check and agree alone.
+func (all nodes) checkVerdicts() error {
+	v := all.view()
+	for _, u := range v.Health().Unhealthy {
+		if v.Status(u.Node) != nil {
+			return errors.New(u.String())
+		}
+	}
+	verdicts := v.Verdicts()
+	for _, group := range slices.Sorted(maps.Keys(verdicts)) {
+		if needed := verdicts[group].GetNeededNodes(); len(needed) > 0 && all.serve() == nil {
+			return fmt.Errorf("%s would stop without %s: run `edgereel doctor`", placement.GroupName(group), needed[0])
 		}
 	}
 	return nil

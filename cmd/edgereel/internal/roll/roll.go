@@ -1,6 +1,6 @@
 // Package roll performs rolling upgrades and rollbacks, one node at a time.
 //
-// A node is restarted only while all other nodes are serving and their replicas agree.
+// A node is restarted only while all other voters are healthy and their replicas agree.
 // The cluster does not switch to a newer ledger version until Activate is called. The
 // caller is responsible for installing the binary on each node.
 package roll
@@ -43,6 +43,9 @@ type Roll struct {
 	// become healthy.
 	Pause, Within time.Duration
 	Tell          func(format string, args ...any)
+
+	// touched lists the nodes that this run has restarted, and stopped the edges that it ignores.
+	touched, stopped []string
 }
 
 // Order checks the cluster and returns the nodes that still need a restart, in restart
@@ -59,6 +62,7 @@ func (r *Roll) Order(ctx context.Context) (names []string, err error) {
 // restarted so far, even on error.
 func (r *Roll) Run(ctx context.Context) (restarted []string, err error) {
 	all, err := r.begin(ctx)
+	restarted = r.rollBackStopped(ctx, all)
 	for err == nil && len(all.todo(r.To)) > 0 {
 		next := all.todo(r.To)[0]
 		// Keep the cluster from activating a new ledger version during the restarts.
@@ -114,6 +118,7 @@ func (r *Roll) drain(ctx context.Context, name string) (nodes, error) {
 // begin waits until the restarts can start safely and returns the state of the
 // cluster.
 func (r *Roll) begin(ctx context.Context) (nodes, error) {
+	r.touched = nil
 	all, err := r.awaitHealthy(ctx, r.retry(), func(all nodes) error { return all.serveButOne(r.To) })
 	if err == nil {
 		err = all.mayGoTo(r.To)
@@ -127,6 +132,7 @@ func (r *Roll) begin(ctx context.Context) (nodes, error) {
 // restartNode restarts one node and returns the new status of all nodes. It detects
 // new failures by comparing with their status from before the restart.
 func (r *Roll) restartNode(ctx context.Context, name string, before nodes) (nodes, error) {
+	r.touched = append(r.touched, name)
 	limited, cancel := context.WithTimeout(ctx, r.Within)
 	defer cancel()
 	if err := r.Restart(limited, name); err != nil {
@@ -156,9 +162,10 @@ func (r *Roll) awaitOneRelease(ctx context.Context) (all nodes, release string, 
 	if all, err = r.awaitHealthy(ctx, r.retry(), nodes.serve); err != nil {
 		return nil, "", err
 	}
-	release = all[0].GetVersion()
+	first := all.view()[0]
+	release = first.GetVersion()
 	if others := all.todo(release); len(others) > 0 {
-		return nil, "", fmt.Errorf("%s runs %s and %s runs %s: finish `edgereel cluster upgrade` first", all[0].GetNode(), release, others[0].GetNode(), others[0].GetVersion())
+		return nil, "", fmt.Errorf("%s runs %s and %s runs %s: finish `edgereel cluster upgrade` first", first.GetNode(), release, others[0].GetNode(), others[0].GetVersion())
 	}
 	return all, release, nil
 }
@@ -248,7 +255,7 @@ func (w retryPolicy) until(ctx context.Context, look func() error) error {
 // node that is down comes first, because no other node can be restarted until it is
 // back. Edge nodes come next, and the nodes that lead the most shards come last.
 func (all nodes) todo(release string) nodes {
-	rest := slices.DeleteFunc(slices.Clone(all), func(n node) bool { return n.GetVersion() == release })
+	rest := slices.DeleteFunc(slices.Clone(all), func(n node) bool { return n.stopped || n.GetVersion() == release })
 	slices.SortStableFunc(rest, func(a, b node) int {
 		return cmp.Or(cmp.Compare(a.leads(), b.leads()), cmp.Compare(len(a.GetShards()), len(b.GetShards())))
 	})

@@ -203,3 +203,17 @@ func TestRun_NamesACommandThatTakesTooLong(t *testing.T) {
 		c.runs(t, "", "--timeout")
 	})
 }
+
+func TestRun_AStoppedEdgeBlocksNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newFake(later)
+		c.nodes["edge"].down = true
+		c.Nodes[0], c.Nodes[3] = c.Nodes[3], c.Nodes[0]
+		c.runs(t, "b c a", "")
+		if release, err := c.Activate(t.Context()); err != nil || release != later {
+			t.Errorf("activated %q: %v", release, err)
+		}
+		c.nodes["edge"].down = false
+		c.runs(t, "edge", "")
+	})
+}

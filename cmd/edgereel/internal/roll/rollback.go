@@ -16,16 +16,18 @@ func (all nodes) serveButOne(release string) error {
 	if i < 0 {
 		return nil
 	}
-	if len(all) == 1 {
+	v := all.view()
+	if len(v) == 0 || slices.ContainsFunc(all[i+1:], node.isDown) || !all.goBackTo(release) || v.Member(all[i].GetNode()).GetState() == "alive" {
 		return all[i].down
 	}
-	for k, n := range all {
-		back := n.GetVersion() == release || precedes(release, n.GetVersion())
-		if k != i && (!back || slices.Contains(n.alive(), all[i].GetNode())) {
-			return all[i].down
-		}
-	}
 	return nil
+}
+
+// goBackTo reports whether no running node has a release older than the given one.
+func (all nodes) goBackTo(release string) bool {
+	return !slices.ContainsFunc(all, func(n node) bool {
+		return n.down == nil && n.GetVersion() != release && !precedes(release, n.GetVersion())
+	})
 }
 
 // mayGoTo returns an error if it is too late to roll back to the given release. It is

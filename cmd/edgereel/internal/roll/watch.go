@@ -66,7 +66,7 @@ func (all nodes) forget(name string) nodes {
 // of the given error codes.
 func (all nodes) failedSince(before nodes, faults []string) error {
 	for i, n := range all {
-		if n.countersReset(before[i]) {
+		if !n.stopped && n.countersReset(before[i]) {
 			return fmt.Errorf("%s restarted unexpectedly: see its log", n.GetNode())
 		}
 		now, then := n.sums("edgereel_refusals_total", "code"), before[i].sums("edgereel_refusals_total", "code")

@@ -17,6 +17,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/recovery/history"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/releases"
+	"github.com/edgereel/edgereel/node/telemetry"
 )
 
 // MethodOperate is the mesh call that forwards an administrative request to a group's
@@ -42,6 +43,10 @@ type Service struct {
 	Metrics func() (string, error)
 	// Load returns the load on a local replica, or nil if it has not been measured.
 	Load func(shard uint32) *edgereelv1.ShardLoad
+	// Verdict judges a group that this node leads.
+	Verdict func(group uint32, voters []string) *edgereelv1.GroupHealth
+	// NotReady returns the reasons why the readiness probe fails.
+	NotReady func() []telemetry.Reason
 	// DrainSelf transfers all of this node's leaderships.
 	DrainSelf func(context.Context) error
 	Log       *slog.Logger

@@ -39,7 +39,7 @@ func (s *Service) Status(ctx context.Context, req *edgereelv1.StatusRequest) (*e
 		res.Shards = append(res.Shards, &edgereelv1.ShardStatus{
 			Shard: st.Shard, HomeRegion: shard.Home, Leader: st.Leader, Term: st.Term, AppliedIndex: st.AppliedIndex,
 			LastIndex: st.LastIndex, ShardSeq: st.Head.Seq, Lag: st.CommitIndex - min(st.AppliedIndex, st.CommitIndex), Voters: st.Voters,
-			Trouble: s.Roster.Trouble(shard.ID), Load: load,
+			Trouble: s.Roster.Trouble(shard.ID), Load: load, Health: s.verdict(shard.ID, st.Leader, st.Voters),
 		})
 		s.History.Describe(res.Shards[len(res.Shards)-1], r.Journal)
 	}
@@ -53,6 +53,10 @@ func (s *Service) Status(ctx context.Context, req *edgereelv1.StatusRequest) (*e
 	res.Registry = &edgereelv1.RegistryStatus{
 		Voters: s.Roster.RegistryVoters(), Leader: s.Roster.Registry.Leader(), RegistrySeq: s.Roster.Registry.State().Seq(),
 	}
+	res.Registry.Health = s.verdict(0, res.GetRegistry().GetLeader(), res.GetRegistry().GetVoters())
+	for _, r := range s.NotReady() {
+		res.NotReady = append(res.NotReady, r.Name+": "+r.Reason)
+	}
 	res.ShardIds = shards.ServingIDs()
 	res.RevokedNodes = s.Keys.View().RevokedNodes()
 	if req.GetWithMetrics() {
@@ -62,6 +66,13 @@ func (s *Service) Status(ctx context.Context, req *edgereelv1.StatusRequest) (*e
 		}
 	}
 	return res, nil
+}
+
+func (s *Service) verdict(group uint32, leader string, voters []string) *edgereelv1.GroupHealth {
+	if leader != s.Config.Node {
+		return nil
+	}
+	return s.Verdict(group, voters)
 }
 
 // InService reports whether this node's replica of a shard should be complete.

@@ -20,9 +20,8 @@ type Roster interface {
 	VotersOf(shard uint32, configured []string) []string
 	// InService is false while the replica is being copied.
 	InService(shard uint32) bool
-	// IsStopped reports whether the replica has diverged, and Trouble describes the problem.
+	// IsStopped reports whether the replica has diverged.
 	IsStopped(shard uint32) bool
-	Trouble(shard uint32) string
 }
 
 // Disk measures the free space in the data directory.
@@ -40,6 +39,8 @@ const watchEvery = 2 * time.Second
 type Monitor struct {
 	Replicas *replica.Set
 	Roster   Roster
+	// Verdict judges a group that this node leads.
+	Verdict func(group uint32, voters []string) *edgereelv1.GroupHealth
 	// TransferTargets returns the voters that could take over from this node.
 	TransferTargets func(voters []string) []string
 	Gossip          *membership.Membership
@@ -97,6 +98,11 @@ func (m *Monitor) UpdateMetrics() (loadPercent uint32, noLeader []uint32) {
 		}
 		m.Metrics.Shard(id, st.Head.Seq, st.CommitIndex-min(st.CommitIndex, st.AppliedIndex))
 		m.Metrics.Voters(id, len(st.Voters))
+		var verdict *edgereelv1.GroupHealth
+		if r.Group.Leads() {
+			verdict = m.Verdict(id, st.Voters)
+		}
+		m.Metrics.ShardHealth(id, verdict)
 		var budgets map[string]wallet.StateBudget
 		r.Group.View(func(sh *wallet.Shard) { budgets = sh.StateBudgets() })
 		for operator, b := range budgets {

@@ -2,7 +2,9 @@
 // 34). Whatever its table does not list is denied.
 package access
 
-import "github.com/edgereel/edgereel/transport"
+import (
+	"github.com/edgereel/edgereel/transport"
+)
 
 // Rule says which nodes may use a protocol or method.
 type Rule int
@@ -38,6 +40,7 @@ var table = map[string]Rule{
 
 	"compare":          Voters,
 	"has":              Voters,
+	"health":           Voters,
 	"history":          Voters,
 	"lineage":          Voters,
 	"marks":            Voters,

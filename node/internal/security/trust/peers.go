@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -153,6 +154,18 @@ func (s *Service) askLive(ctx context.Context) []nodeAnswer {
 	}
 	slices.Sort(nodes)
 	return s.askAll(ctx, slices.Compact(nodes), question{})
+}
+
+// absentFrom returns the founders and the joined nodes that askLive has left out.
+func (s *Service) absentFrom(asked []nodeAnswer, r *keystore.Record) []string {
+	nodes := slices.Collect(maps.Keys(r.Voters))
+	for _, p := range s.Store.Config().Peers {
+		nodes = append(nodes, p.Node)
+	}
+	slices.Sort(nodes)
+	return slices.DeleteFunc(slices.Compact(nodes), func(node string) bool {
+		return r.Out[node] || slices.ContainsFunc(asked, func(a nodeAnswer) bool { return a.node == node })
+	})
 }
 
 // behind describes why a node has not caught up with the given version of the trust

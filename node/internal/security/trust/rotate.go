@@ -65,7 +65,7 @@ func (s *Service) rotationStep(ctx context.Context, v *keystore.View, e keystore
 	case waits != "":
 		return &edgereelv1.RotateResponse{Progress: "waiting: " + waits}, nil
 	case r.Rotations[kind] >= req.GetRotation() && r.Find(kind, keystore.Active) != nil:
-		return &edgereelv1.RotateResponse{Done: true, KeyId: r.Find(kind, keystore.Active).ID, FormerKeys: s.formerTokenKeys(r, kind)}, nil
+		return &edgereelv1.RotateResponse{Done: true, KeyId: r.Find(kind, keystore.Active).ID, FormerKeys: s.formerTokenKeys(r, kind), StoppedNodes: s.absentFrom(all, r)}, nil
 	default:
 		if wrong := s.checkClock(all); wrong != nil && kind == keystore.KindAuthority {
 			return &edgereelv1.RotateResponse{Progress: fmt.Sprint("waiting: ", wrong)}, nil

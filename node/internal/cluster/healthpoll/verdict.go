@@ -1,0 +1,64 @@
+package healthpoll
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/cluster/health"
+)
+
+// Verdict judges a group that this node leads. It returns nil if a voter runs v0.4.0 or older,
+// because such a voter sends no reports.
+func (s *Service) Verdict(group uint32, voters []string) *edgereelv1.GroupHealth {
+	p := s.lastPoll()
+	own := peer{report: s.report(p, sample{group: s.state(group)}), responded: true}
+	var judged []*edgereelv1.VoterHealth
+	for _, name := range voters {
+		heard := p.peers[name]
+		switch {
+		case name == s.Roster.Config.Node:
+			heard = own
+		case heard.older:
+			return nil
+		case time.Since(p.began) > validIntervals*s.Interval:
+			heard = peer{}
+		}
+		v := &edgereelv1.VoterHealth{Node: name, Region: s.Roster.RegionOf(name), Problem: heard.problem(group, own.Replicas[group].DueIndex)}
+		if heard.responded {
+			v.Draining = heard.Draining
+			v.Unreached = slices.DeleteFunc(slices.Clone(voters), func(other string) bool { return other == name || slices.Contains(heard.Reached, other) })
+		}
+		judged = append(judged, v)
+	}
+	return health.Judge(judged)
+}
+
+func (p peer) problem(group uint32, dueIndex uint64) string {
+	replica, found := p.Replicas[group]
+	switch {
+	case !p.responded:
+		return "it does not respond to the leader"
+	case !found:
+		return "it has no replica"
+	case p.clockOffset > maxClockOffset:
+		return fmt.Sprintf("its clock differs from the leader's by more than %s", maxClockOffset)
+	}
+	return replica.Problem(dueIndex)
+}
+
+// Ready returns nil if this node's replica of a shard is healthy by its leader's last report. An
+// old report counts, because a busy leader must not take its followers out of service.
+func (s *Service) Ready(shard uint32) error {
+	st := s.state(shard)
+	leader := s.lastPoll().peers[st.Leader]
+	if problem := st.Problem(leader.Replicas[shard].DueIndex); problem != "" {
+		return errors.New(problem)
+	}
+	if st.Leader != s.Roster.Config.Node && leader.Replicas == nil && !leader.older {
+		return fmt.Errorf("the leader %s has not reported its position yet", st.Leader)
+	}
+	return nil
+}
