@@ -49,9 +49,16 @@ notices() {
 	done
 }
 
-# install_docs DIR installs the pages that help texts and errors name, under the same paths.
+# install_docs DIR installs the manual and the files that it links to, under the same paths.
 install_docs() {
-	(cd "$work/source" && find docs games/README.md -type f -exec install -D -m 644 {} "$1/{}" \;)
+	local linked path
+	(
+		cd "$work/source"
+		linked=$(grep -rohP '\]\((\.\./){2,}\K[^)#]+' docs | sort -u)
+		for path in docs $linked; do
+			[ ! -e "$path" ] || find "$path" -type f -exec install -D -m 644 {} "$1/{}" \;
+		done
+	)
 }
 
 # archive DIR FILE writes a tarball with a fixed file order, timestamps and owners.

@@ -43,7 +43,7 @@ type Config struct {
 	// Seed determines the players' actions and client seeds.
 	Seed uint64
 	// If OperatorToken is set, it is used to deposit TopUpMinor into a wallet that
-	// runs out of money.
+	// runs out of money. The amount doubles until it pays for the round.
 	OperatorToken string
 	TopUpMinor    int64
 	Currency      string
@@ -67,6 +67,9 @@ type Config struct {
 	// Progress is called for every finished round, possibly concurrently.
 	Progress func(rounds int)
 }
+
+// maxTopUps limits the deposits for one round.
+const maxTopUps = 16
 
 // casinoPause is how long a player waits after a bet that the casino's wallet did not confirm.
 const casinoPause = time.Second
@@ -265,8 +268,8 @@ func (p *player) partOfThink() time.Duration {
 func (p *player) round(ctx context.Context) error {
 	bet := client.Bet{Mode: p.cfg.Mode, StakeMinor: p.cfg.StakeMinor}
 	err := p.step(ctx, bet)
-	if client.CodeOf(err) == "insufficient_funds" && client.EffectOf(err) == client.NotApplied && p.cfg.OperatorToken != "" {
-		if err = p.topUp(ctx); err == nil {
+	for doubled := 0; doubled < maxTopUps && client.CodeOf(err) == "insufficient_funds" && client.EffectOf(err) == client.NotApplied && p.cfg.OperatorToken != ""; doubled++ {
+		if err = p.topUp(ctx, p.cfg.TopUpMinor<<doubled); err == nil {
 			err = p.step(ctx, bet)
 		}
 	}
@@ -325,12 +328,12 @@ func (p *player) step(ctx context.Context, bet client.Bet) error {
 	return err
 }
 
-func (p *player) topUp(ctx context.Context) error {
+func (p *player) topUp(ctx context.Context, amountMinor int64) error {
 	key, err := p.c.NewKey()
 	if err != nil {
 		return err
 	}
-	return Deposit(ctx, p.c.Operator(p.cfg.OperatorToken), p.seat.Wallet, key, p.cfg.Currency, p.cfg.TopUpMinor)
+	return Deposit(ctx, p.c.Operator(p.cfg.OperatorToken), p.seat.Wallet, key, p.cfg.Currency, amountMinor)
 }
 
 // tally accumulates a Result from history records. mu guards all fields.

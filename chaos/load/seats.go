@@ -25,6 +25,9 @@ type OpenConfig struct {
 	// CasinoToken is set for a seamless operator. It funds a player at the casino and returns
 	// their token for its wallet. AmountMinor is then ignored. It may be called concurrently.
 	CasinoToken func(player string) string
+	// ToppedUp, if set, makes AmountMinor the balance to reach instead of the amount to deposit.
+	// It is called after each deposit, possibly concurrently.
+	ToppedUp func(amountMinor int64)
 }
 
 // OpenSeats opens and funds wallets for the given number of test players, spread over
@@ -95,7 +98,18 @@ func fund(ctx context.Context, c *client.Client, operator *client.Operator, wall
 	if err != nil {
 		return err
 	}
-	return Deposit(ctx, operator, wallet, key, cfg.Currency, cfg.AmountMinor)
+	if cfg.ToppedUp == nil {
+		return Deposit(ctx, operator, wallet, key, cfg.Currency, cfg.AmountMinor)
+	}
+	shown, err := operator.GetWallet(ctx, wallet, false)
+	lackingMinor := cfg.AmountMinor - shown.GetWallet().GetBalanceMinor()
+	if err != nil || lackingMinor <= 0 {
+		return err
+	}
+	if err = Deposit(ctx, operator, wallet, key, cfg.Currency, lackingMinor); err == nil {
+		cfg.ToppedUp(lackingMinor)
+	}
+	return err
 }
 
 // Deposit credits a wallet, using key as the idempotency key.

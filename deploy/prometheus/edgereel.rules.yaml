@@ -61,7 +61,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "Play has stopped in cluster {{ $labels.cluster }}. The previous rate was {{ $value | humanize }} steps per second."
-          action: "Run `edgereel play --game GAME --rounds 20`. If it works, check the path from players to the nodes: DNS, certificates, load balancers and the operator's site."
+          action: "Run `edgereel doctor`, and open the URL from `edgereel player launch --demo --game GAME --currency EUR`. If the cluster is healthy, check the path from players to the nodes: DNS, certificates, load balancers and the operator's site."
 
   - name: edgereel-shards
     rules:

@@ -30,8 +30,8 @@ func TestLong_BeginOnThreeHosts(t *testing.T) {
 		hosts[n[1]], readers[n[1]] = hub.connect(ip), newReader(t, bin)
 	}
 	blocks, err := markedBlocks([]byte(section))
-	if err != nil || len(hosts) != 3 || len(blocks) < 3 || !strings.Contains(blocks[len(blocks)-1].script, "edgereel play") {
-		t.Fatalf("%d hosts and %d blocks, want three hosts and play at the end: %v", len(hosts), len(blocks), err)
+	if err != nil || len(hosts) != 3 || len(blocks) < 3 || !strings.Contains(blocks[len(blocks)-1].script, "edgereel doctor") {
+		t.Fatalf("%d hosts and %d blocks, want three hosts and doctor at the end: %v", len(hosts), len(blocks), err)
 	}
 
 	began := time.Now()
@@ -43,7 +43,7 @@ func TestLong_BeginOnThreeHosts(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, b := range blocks[1:] {
+	for _, b := range append(blocks[1:], firstPlayers) {
 		var typed []*process
 		for _, line := range lineOfNode.FindAllStringSubmatch(b.script, -1) {
 			typed = append(typed, hosts[line[1]].launch(readers[line[1]].command(block{kind: b.kind, script: line[0]})))

@@ -23,6 +23,9 @@ var continuations = map[string][]string{
 	"operate/backup.md": {"operate/disasters.md#Restore a backup", "operate/takeover.md", "operate/reconcile.md"},
 }
 
+// firstPlayers gives the cluster of the installation guide some history.
+var firstPlayers = block{script: "edgereel play --cluster prod/cluster.json --game comet-spins --rounds 20\n"}
+
 // guideSection returns a second-level section of a page under docs, without its heading.
 func guideSection(t *testing.T, page, title string) string {
 	t.Helper()
@@ -47,7 +50,7 @@ func guideBlocks(t *testing.T) map[string][]block {
 	for _, page := range pages {
 		all[page] = pageBlocks(t, page, "")
 	}
-	continued := map[string][]block{}
+	continued := map[string][]block{"operate/install.md": {firstPlayers}}
 	for first, parts := range continuations {
 		for _, part := range parts {
 			page, title, _ := strings.Cut(part, "#")

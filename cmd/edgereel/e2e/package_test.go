@@ -115,7 +115,7 @@ func TestPackages(t *testing.T) {
 	// Help texts name pages by their paths in the repository.
 	in(t, unpacked, "tar", "-xf", filepath.Join(dir, "dist", "edgereel-1.0.0-linux-amd64.tar.gz"))
 	for _, installed := range []string{"usr/share/doc/edgereel", "edgereel-1.0.0-linux-amd64"} {
-		for _, name := range []string{"docs", "games/README.md"} {
+		for _, name := range []string{"docs", "games/README.md", "deploy/prometheus/prometheus.yaml", "deploy/prometheus/edgereel.rules.yaml", "deploy/grafana", "deploy/helm/edgereel"} {
 			in(t, dir, "diff", "-r", name, filepath.Join(unpacked, installed, name))
 		}
 	}

@@ -148,6 +148,7 @@ func TestStudio_Replay(t *testing.T) {
       "closed": true`, `"win_minor": 6,
       "closed": true`), ExitVerdict, "step 2: the win is recorded as 6, but replays as 5"},
 		{"--module " + choice + " --record " + changed("kind", "edgereel.round", "edgereel.spin"), ExitFailed, `kind is "edgereel.spin"`},
+		{"--record " + path, ExitUsage, "not built in"},
 		{"--module " + choice, ExitUsage, "--record"},
 		{"--module " + choice + " --record " + filepath.Join(published, "none.json"), ExitFailed, "open the record"},
 	} {

@@ -7,10 +7,12 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"sync/atomic"
 	"syscall"
 	"text/tabwriter"
 	"time"
 
+	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
@@ -18,8 +20,7 @@ import (
 
 const (
 	playCurrency = "EUR"
-	// playFundsMinor is the minimum amount that the play command deposits when it
-	// opens a wallet or refills an empty one.
+	// playFundsMinor limits the balance that a long run starts with, unless the stake is high.
 	playFundsMinor = 10_000_000
 	playTokenTTL   = 24 * 60 * 60
 	// codeSeamless refuses a deposit, because the casino keeps the balance.
@@ -38,6 +39,8 @@ type playCommand struct {
 	History      string        `help:"Write one JSON line per operation to FILE, for edgereel ledger verify." placeholder:"FILE" type:"path"`
 	Pause        time.Duration `help:"How long a player waits between two rounds." placeholder:"DURATION"`
 	KeepSessions bool          `help:"Leave the sessions open, so that their seeds are not revealed."`
+
+	depositedMinor atomic.Int64
 }
 
 // Help is shown by --help.
@@ -45,6 +48,9 @@ func (*playCommand) Help() string {
 	return `Plays rounds on the nearest healthy node and prints a summary. If that node fails,
 the client fails over to another node and retries with the same idempotency keys.
 The exit code is 1 if a round was not played or an outcome is still unknown.
+
+The rounds are booked like any others, and the command deposits what its wallets lack
+for them. To check production without moving a brand's money, use edgereel doctor.
 
 Examples:
   edgereel play --game comet-spins --rounds 200
@@ -56,6 +62,8 @@ Examples:
 type playReport struct {
 	Schema int `json:"schema"`
 	load.Result
+	// DepositedMinor is the money that the command has created for its players.
+	DepositedMinor int64 `json:"deposited_minor"`
 }
 
 // Run plays the rounds and prints a summary.
@@ -75,21 +83,26 @@ func (p *playCommand) Run(ctx context.Context, std *streams) error {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	defer context.AfterFunc(ctx, stop)() // a second signal terminates the process
+	defer func() {
+		if sum := p.depositedMinor.Load(); sum > 0 && !p.JSON {
+			fmt.Fprintf(std.out, "Deposited %s for the test players. It is in the brand's ledger, but no payment provider knows it.\n", amount(sum, 2, playCurrency))
+		}
+	}()
 	seats, err := p.seats(ctx, file)
 	if client.CodeOf(err) == codeSeamless {
 		return usage("the casino keeps this operator's balances, so only the %d players in the cluster file can play: lower --players", len(file.Players))
 	} else if err != nil {
 		return err
 	}
-	history, closeHistory, err := createHistory(p.History)
+	lines, closeHistory, err := createHistory(p.History)
 	if err != nil {
 		return err
 	}
 	progress := startProgress(std.err, progressWords{"playing", "played", "rounds"}, p.Rounds, !p.JSON && isTerminal(std.err))
 	result, err := load.Run(ctx, load.Config{
 		Client: cfg, Seats: seats, Game: p.Game, Mode: p.Mode, StakeMinor: p.Stake, Rounds: p.Rounds, Seed: p.LoadSeed,
-		OperatorToken: file.OperatorToken, TopUpMinor: max(playFundsMinor, 100*p.Stake), Currency: playCurrency,
-		History: history, Think: p.Pause, KeepSessions: p.KeepSessions, Progress: progress.add,
+		OperatorToken: file.OperatorToken, TopUpMinor: p.fundsMinor(), Currency: playCurrency,
+		History: lines, Record: p.countDeposit, Think: p.Pause, KeepSessions: p.KeepSessions, Progress: progress.add,
 	})
 	progress.end()
 	if result.Steps+result.Unknown > 0 { // only game steps count as changes; opening a session moves no money
@@ -113,6 +126,17 @@ func (p *playCommand) Run(ctx context.Context, std *streams) error {
 	return nil
 }
 
+// fundsMinor returns the stakes of all rounds, because one player may play them all.
+func (p *playCommand) fundsMinor() int64 {
+	return p.Stake * min(int64(p.Rounds), max(playFundsMinor/max(p.Stake, 1), 100))
+}
+
+func (p *playCommand) countDeposit(r history.Record) {
+	if r.Kind == history.KindDeposit && r.Effect == history.Applied {
+		p.depositedMinor.Add(r.AmountMinor)
+	}
+}
+
 // seats returns the players of the run. It uses those in the cluster file first, and
 // opens wallets for the rest.
 func (p *playCommand) seats(ctx context.Context, file *clusterfile.File) ([]load.Seat, error) {
@@ -132,7 +156,8 @@ func (p *playCommand) seats(ctx context.Context, file *clusterfile.File) ([]load
 		return nil, err
 	}
 	defer c.Close()
-	open := load.OpenConfig{Currency: playCurrency, AmountMinor: max(playFundsMinor, 100*p.Stake), TTLSeconds: playTokenTTL}
+	open := load.OpenConfig{Currency: playCurrency, AmountMinor: p.fundsMinor(), TTLSeconds: playTokenTTL}
+	open.ToppedUp = func(amountMinor int64) { p.depositedMinor.Add(amountMinor) }
 	for _, n := range file.Nodes {
 		open.HomeRegions = append(open.HomeRegions, n.Region)
 	}
@@ -158,7 +183,7 @@ func createHistory(path string) (io.Writer, func() error, error) {
 
 func (p *playCommand) print(out io.Writer, r load.Result) error {
 	if p.JSON {
-		return printJSON(out, playReport{Schema: 1, Result: r})
+		return printJSON(out, playReport{Schema: 1, Result: r, DepositedMinor: p.depositedMinor.Load()})
 	}
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(table, "rounds\t%d in %d steps\n", r.Rounds, r.Steps)

@@ -3,6 +3,7 @@ package studio
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -12,12 +13,13 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/record"
+	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/internal/proofs/roundproof"
 )
 
 // Replay holds the flags of `edgereel studio replay`.
 type Replay struct {
-	Module string `help:"The module the round was played with." placeholder:"M.wasm" type:"existingfile" required:""`
+	Module string `help:"The module the round was played with. A built-in game needs none." placeholder:"M.wasm" type:"existingfile"`
 	Record string `help:"The round's record, as ledger round --json prints it; - is standard input." placeholder:"FILE" xor:"record"`
 	Seed   string `help:"The seed in hexadecimal, if the record was exported before it was revealed." placeholder:"HEX"`
 	JSON   bool   `help:"Print JSON, see docs/cli-json.md."`
@@ -130,12 +132,25 @@ func (p *Replay) Read(in io.Reader) (*record.Round, error) {
 	return r, nil
 }
 
+// loadModule loads --module, or else the built-in game with the given digest.
+func (p *Replay) loadModule(ctx context.Context, digest string) (gamelogic.Game, io.Closer, error) {
+	if p.Module != "" {
+		return load(ctx, p.Module)
+	}
+	for _, g := range games.All() {
+		if f := (gameFile{path: g.ID, digest: sha256.Sum256(g.Wasm), content: g.Wasm}); hex.EncodeToString(f.digest[:]) == digest {
+			return f.load(ctx)
+		}
+	}
+	return nil, nil, fmt.Errorf("%w: the module %.64q is not built in, so pass its file with --module", ErrFlag, digest)
+}
+
 // Do replays the recorded round and prints whether the results match.
 func (p *Replay) Do(ctx context.Context, out io.Writer, r *record.Round) error {
 	if p.Seed != "" {
 		r.Seed = strings.ToLower(p.Seed)
 	}
-	m, host, err := load(ctx, p.Module)
+	m, host, err := p.loadModule(ctx, r.ModuleDigest)
 	if err != nil {
 		return err
 	}
