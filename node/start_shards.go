@@ -83,7 +83,7 @@ func (n *Node) startShards() error {
 	n.tallies = &catalog.Tallies{Config: &n.cfg, Replicas: n.replicas, Roster: n.roster, Mesh: n.rpc, Times: n.times, Now: n.now, Log: n.log}
 	n.monitor = &monitor.Monitor{
 		Replicas: n.replicas, Roster: n.roster, TransferTargets: n.peers.TransferTargets, Gossip: n.gossip, Disk: n.disk,
-		Verdict: n.health.Verdict, QueueSize: n.cfg.Limits.Queue, Metrics: n.tel.Metrics, Now: n.now, Log: n.log,
+		Ready: n.health.Ready, Verdict: n.health.Verdict, QueueSize: n.cfg.Limits.Queue, Metrics: n.tel.Metrics, Now: n.now, Log: n.log,
 	}
 	n.trust = n.newTrust()
 	n.startHistory()

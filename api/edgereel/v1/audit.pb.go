@@ -1600,7 +1600,9 @@ type StatusResponse struct {
 	Metrics string `protobuf:"bytes,12,opt,name=metrics,proto3" json:"metrics,omitempty"`
 	// How approvers are identified: "by-name" or "by-token". Empty if the responding
 	// node runs v0.2.0 or older.
-	Approvals     string `protobuf:"bytes,13,opt,name=approvals,proto3" json:"approvals,omitempty"`
+	Approvals string `protobuf:"bytes,13,opt,name=approvals,proto3" json:"approvals,omitempty"`
+	// The reasons why the node's readiness probe fails.
+	NotReady      []string `protobuf:"bytes,14,rep,name=not_ready,json=notReady,proto3" json:"not_ready,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1726,6 +1728,164 @@ func (x *StatusResponse) GetApprovals() string {
 	return ""
 }
 
+func (x *StatusResponse) GetNotReady() []string {
+	if x != nil {
+		return x.NotReady
+	}
+	return nil
+}
+
+// GroupHealth is a leader's verdict on its shard or on the release registry.
+type GroupHealth struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Voters []*VoterHealth         `protobuf:"bytes,1,rep,name=voters,proto3" json:"voters,omitempty"`
+	// How many more voters may fail, whichever they are.
+	FailureTolerance uint32 `protobuf:"varint,2,opt,name=failure_tolerance,json=failureTolerance,proto3" json:"failure_tolerance,omitempty"`
+	// The voters and the regions whose loss would stop the group now.
+	NeededNodes   []string `protobuf:"bytes,3,rep,name=needed_nodes,json=neededNodes,proto3" json:"needed_nodes,omitempty"`
+	NeededRegions []string `protobuf:"bytes,4,rep,name=needed_regions,json=neededRegions,proto3" json:"needed_regions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GroupHealth) Reset() {
+	*x = GroupHealth{}
+	mi := &file_edgereel_v1_audit_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GroupHealth) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GroupHealth) ProtoMessage() {}
+
+func (x *GroupHealth) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_audit_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GroupHealth.ProtoReflect.Descriptor instead.
+func (*GroupHealth) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *GroupHealth) GetVoters() []*VoterHealth {
+	if x != nil {
+		return x.Voters
+	}
+	return nil
+}
+
+func (x *GroupHealth) GetFailureTolerance() uint32 {
+	if x != nil {
+		return x.FailureTolerance
+	}
+	return 0
+}
+
+func (x *GroupHealth) GetNeededNodes() []string {
+	if x != nil {
+		return x.NeededNodes
+	}
+	return nil
+}
+
+func (x *GroupHealth) GetNeededRegions() []string {
+	if x != nil {
+		return x.NeededRegions
+	}
+	return nil
+}
+
+// VoterHealth is what a leader has heard from a voter in the last seconds.
+type VoterHealth struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Node   string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Region string                 `protobuf:"bytes,2,opt,name=region,proto3" json:"region,omitempty"`
+	// Empty if the voter is healthy.
+	Problem string `protobuf:"bytes,3,opt,name=problem,proto3" json:"problem,omitempty"`
+	// The other voters that it cannot call.
+	Unreached []string `protobuf:"bytes,4,rep,name=unreached,proto3" json:"unreached,omitempty"`
+	// A draining voter votes but does not lead.
+	Draining      bool `protobuf:"varint,5,opt,name=draining,proto3" json:"draining,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VoterHealth) Reset() {
+	*x = VoterHealth{}
+	mi := &file_edgereel_v1_audit_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VoterHealth) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VoterHealth) ProtoMessage() {}
+
+func (x *VoterHealth) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_audit_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VoterHealth.ProtoReflect.Descriptor instead.
+func (*VoterHealth) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *VoterHealth) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *VoterHealth) GetRegion() string {
+	if x != nil {
+		return x.Region
+	}
+	return ""
+}
+
+func (x *VoterHealth) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
+func (x *VoterHealth) GetUnreached() []string {
+	if x != nil {
+		return x.Unreached
+	}
+	return nil
+}
+
+func (x *VoterHealth) GetDraining() bool {
+	if x != nil {
+		return x.Draining
+	}
+	return false
+}
+
 // ModuleStatus is the state of one game module on the responding node.
 type ModuleStatus struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -1742,7 +1902,7 @@ type ModuleStatus struct {
 
 func (x *ModuleStatus) Reset() {
 	*x = ModuleStatus{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[27]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1754,7 +1914,7 @@ func (x *ModuleStatus) String() string {
 func (*ModuleStatus) ProtoMessage() {}
 
 func (x *ModuleStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[27]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1767,7 +1927,7 @@ func (x *ModuleStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModuleStatus.ProtoReflect.Descriptor instead.
 func (*ModuleStatus) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{27}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ModuleStatus) GetDigest() string {
@@ -1803,15 +1963,17 @@ type RegistryStatus struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Voters []string               `protobuf:"bytes,1,rep,name=voters,proto3" json:"voters,omitempty"`
 	// Empty if no leader is known.
-	Leader        string `protobuf:"bytes,2,opt,name=leader,proto3" json:"leader,omitempty"`
-	RegistrySeq   uint64 `protobuf:"varint,3,opt,name=registry_seq,json=registrySeq,proto3" json:"registry_seq,omitempty"`
+	Leader      string `protobuf:"bytes,2,opt,name=leader,proto3" json:"leader,omitempty"`
+	RegistrySeq uint64 `protobuf:"varint,3,opt,name=registry_seq,json=registrySeq,proto3" json:"registry_seq,omitempty"`
+	// Set only by the leader, unless a voter runs v0.4.0 or older.
+	Health        *GroupHealth `protobuf:"bytes,4,opt,name=health,proto3" json:"health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RegistryStatus) Reset() {
 	*x = RegistryStatus{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[28]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1823,7 +1985,7 @@ func (x *RegistryStatus) String() string {
 func (*RegistryStatus) ProtoMessage() {}
 
 func (x *RegistryStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[28]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1836,7 +1998,7 @@ func (x *RegistryStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryStatus.ProtoReflect.Descriptor instead.
 func (*RegistryStatus) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{28}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RegistryStatus) GetVoters() []string {
@@ -1858,6 +2020,13 @@ func (x *RegistryStatus) GetRegistrySeq() uint64 {
 		return x.RegistrySeq
 	}
 	return 0
+}
+
+func (x *RegistryStatus) GetHealth() *GroupHealth {
+	if x != nil {
+		return x.Health
+	}
+	return nil
 }
 
 type Member struct {
@@ -1885,7 +2054,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[29]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1897,7 +2066,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[29]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1910,7 +2079,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{29}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Member) GetNode() string {
@@ -1999,7 +2168,8 @@ type ShardStatus struct {
 	AppliedIndex uint64                 `protobuf:"varint,5,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	LastIndex    uint64                 `protobuf:"varint,6,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
 	ShardSeq     uint64                 `protobuf:"varint,7,opt,name=shard_seq,json=shardSeq,proto3" json:"shard_seq,omitempty"`
-	// The number of committed entries by which this node trails its leader.
+	// The entries that this node knows to be committed and has not applied. It is 0 on a node
+	// that hears nothing, so use the leader's health to judge a replica.
 	Lag    uint64   `protobuf:"varint,8,opt,name=lag,proto3" json:"lag,omitempty"`
 	Voters []string `protobuf:"bytes,9,rep,name=voters,proto3" json:"voters,omitempty"`
 	// Describes the problem and its remedy if this node's replica has diverged or stalled.
@@ -2012,14 +2182,16 @@ type ShardStatus struct {
 	// Lost operations that an administrator has written off. They do not count as missing.
 	WrittenOff []*SequenceRange `protobuf:"bytes,13,rep,name=written_off,json=writtenOff,proto3" json:"written_off,omitempty"`
 	// Absent for a brand's auditor, or if the node runs v0.2.0 or older or has just opened the replica.
-	Load          *ShardLoad `protobuf:"bytes,20,opt,name=load,proto3" json:"load,omitempty"`
+	Load *ShardLoad `protobuf:"bytes,20,opt,name=load,proto3" json:"load,omitempty"`
+	// Set only by the leader, unless a voter runs v0.4.0 or older.
+	Health        *GroupHealth `protobuf:"bytes,21,opt,name=health,proto3" json:"health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ShardStatus) Reset() {
 	*x = ShardStatus{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[30]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2031,7 +2203,7 @@ func (x *ShardStatus) String() string {
 func (*ShardStatus) ProtoMessage() {}
 
 func (x *ShardStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[30]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2044,7 +2216,7 @@ func (x *ShardStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardStatus.ProtoReflect.Descriptor instead.
 func (*ShardStatus) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{30}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ShardStatus) GetShard() uint32 {
@@ -2145,6 +2317,13 @@ func (x *ShardStatus) GetLoad() *ShardLoad {
 	return nil
 }
 
+func (x *ShardStatus) GetHealth() *GroupHealth {
+	if x != nil {
+		return x.Health
+	}
+	return nil
+}
+
 // ShardLoad is measured on one replica every two seconds.
 type ShardLoad struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2159,7 +2338,7 @@ type ShardLoad struct {
 
 func (x *ShardLoad) Reset() {
 	*x = ShardLoad{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[31]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2171,7 +2350,7 @@ func (x *ShardLoad) String() string {
 func (*ShardLoad) ProtoMessage() {}
 
 func (x *ShardLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[31]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2184,7 +2363,7 @@ func (x *ShardLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardLoad.ProtoReflect.Descriptor instead.
 func (*ShardLoad) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{31}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ShardLoad) GetOperationsPerSecond() uint32 {
@@ -2328,7 +2507,7 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"\x0f\n" +
 	"\rDrainResponse\"2\n" +
 	"\rStatusRequest\x12!\n" +
-	"\fwith_metrics\x18\x01 \x01(\bR\vwithMetrics\"\xcd\x03\n" +
+	"\fwith_metrics\x18\x01 \x01(\bR\vwithMetrics\"\xea\x03\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
@@ -2343,16 +2522,29 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	" \x03(\rR\bshardIds\x12#\n" +
 	"\rrevoked_nodes\x18\v \x03(\tR\frevokedNodes\x12\x18\n" +
 	"\ametrics\x18\f \x01(\tR\ametrics\x12\x1c\n" +
-	"\tapprovals\x18\r \x01(\tR\tapprovals\"~\n" +
+	"\tapprovals\x18\r \x01(\tR\tapprovals\x12\x1b\n" +
+	"\tnot_ready\x18\x0e \x03(\tR\bnotReady\"\xb6\x01\n" +
+	"\vGroupHealth\x120\n" +
+	"\x06voters\x18\x01 \x03(\v2\x18.edgereel.v1.VoterHealthR\x06voters\x12+\n" +
+	"\x11failure_tolerance\x18\x02 \x01(\rR\x10failureTolerance\x12!\n" +
+	"\fneeded_nodes\x18\x03 \x03(\tR\vneededNodes\x12%\n" +
+	"\x0eneeded_regions\x18\x04 \x03(\tR\rneededRegions\"\x8d\x01\n" +
+	"\vVoterHealth\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
+	"\x06region\x18\x02 \x01(\tR\x06region\x12\x18\n" +
+	"\aproblem\x18\x03 \x01(\tR\aproblem\x12\x1c\n" +
+	"\tunreached\x18\x04 \x03(\tR\tunreached\x12\x1a\n" +
+	"\bdraining\x18\x05 \x01(\bR\bdraining\"~\n" +
 	"\fModuleStatus\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x16\n" +
 	"\x06loaded\x18\x02 \x01(\bR\x06loaded\x12\x18\n" +
 	"\atrouble\x18\x03 \x01(\tR\atrouble\x12$\n" +
-	"\x0everified_at_ms\x18\x04 \x01(\x03R\fverifiedAtMs\"c\n" +
+	"\x0everified_at_ms\x18\x04 \x01(\x03R\fverifiedAtMs\"\x95\x01\n" +
 	"\x0eRegistryStatus\x12\x16\n" +
 	"\x06voters\x18\x01 \x03(\tR\x06voters\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12!\n" +
-	"\fregistry_seq\x18\x03 \x01(\x04R\vregistrySeq\"\xc9\x02\n" +
+	"\fregistry_seq\x18\x03 \x01(\x04R\vregistrySeq\x120\n" +
+	"\x06health\x18\x04 \x01(\v2\x18.edgereel.v1.GroupHealthR\x06health\"\xc9\x02\n" +
 	"\x06Member\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
 	"\x06region\x18\x02 \x01(\tR\x06region\x12\x14\n" +
@@ -2367,7 +2559,7 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\aversion\x18\n" +
 	" \x01(\tR\aversion\x12\x1f\n" +
 	"\bdraining\x18\v \x01(\bH\x00R\bdraining\x88\x01\x01B\v\n" +
-	"\t_draining\"\xe4\x03\n" +
+	"\t_draining\"\x96\x04\n" +
 	"\vShardStatus\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x1f\n" +
 	"\vhome_region\x18\x02 \x01(\tR\n" +
@@ -2386,7 +2578,8 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x04lost\x18\f \x03(\v2\x1a.edgereel.v1.SequenceRangeR\x04lost\x12;\n" +
 	"\vwritten_off\x18\r \x03(\v2\x1a.edgereel.v1.SequenceRangeR\n" +
 	"writtenOff\x12*\n" +
-	"\x04load\x18\x14 \x01(\v2\x16.edgereel.v1.ShardLoadR\x04load\"~\n" +
+	"\x04load\x18\x14 \x01(\v2\x16.edgereel.v1.ShardLoadR\x04load\x120\n" +
+	"\x06health\x18\x15 \x01(\v2\x18.edgereel.v1.GroupHealthR\x06health\"~\n" +
 	"\tShardLoad\x122\n" +
 	"\x15operations_per_second\x18\x01 \x01(\rR\x13operationsPerSecond\x12\x18\n" +
 	"\awallets\x18\x02 \x01(\x04R\awallets\x12#\n" +
@@ -2416,7 +2609,7 @@ func file_edgereel_v1_audit_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_audit_proto_rawDescData
 }
 
-var file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
+var file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_edgereel_v1_audit_proto_goTypes = []any{
 	(*GetShardsRequest)(nil),      // 0: edgereel.v1.GetShardsRequest
 	(*GetShardsResponse)(nil),     // 1: edgereel.v1.GetShardsResponse
@@ -2445,11 +2638,13 @@ var file_edgereel_v1_audit_proto_goTypes = []any{
 	(*DrainResponse)(nil),         // 24: edgereel.v1.DrainResponse
 	(*StatusRequest)(nil),         // 25: edgereel.v1.StatusRequest
 	(*StatusResponse)(nil),        // 26: edgereel.v1.StatusResponse
-	(*ModuleStatus)(nil),          // 27: edgereel.v1.ModuleStatus
-	(*RegistryStatus)(nil),        // 28: edgereel.v1.RegistryStatus
-	(*Member)(nil),                // 29: edgereel.v1.Member
-	(*ShardStatus)(nil),           // 30: edgereel.v1.ShardStatus
-	(*ShardLoad)(nil),             // 31: edgereel.v1.ShardLoad
+	(*GroupHealth)(nil),           // 27: edgereel.v1.GroupHealth
+	(*VoterHealth)(nil),           // 28: edgereel.v1.VoterHealth
+	(*ModuleStatus)(nil),          // 29: edgereel.v1.ModuleStatus
+	(*RegistryStatus)(nil),        // 30: edgereel.v1.RegistryStatus
+	(*Member)(nil),                // 31: edgereel.v1.Member
+	(*ShardStatus)(nil),           // 32: edgereel.v1.ShardStatus
+	(*ShardLoad)(nil),             // 33: edgereel.v1.ShardLoad
 }
 var file_edgereel_v1_audit_proto_depIdxs = []int32{
 	2,  // 0: edgereel.v1.GetShardsResponse.shards:type_name -> edgereel.v1.ShardHead
@@ -2460,39 +2655,42 @@ var file_edgereel_v1_audit_proto_depIdxs = []int32{
 	13, // 5: edgereel.v1.ReplayResponse.mismatches:type_name -> edgereel.v1.ReplayMismatch
 	10, // 6: edgereel.v1.ExportRoundResponse.entries:type_name -> edgereel.v1.JournalEntry
 	18, // 7: edgereel.v1.GetCheckpointResponse.proofs:type_name -> edgereel.v1.ConsistencyProof
-	29, // 8: edgereel.v1.StatusResponse.members:type_name -> edgereel.v1.Member
-	30, // 9: edgereel.v1.StatusResponse.shards:type_name -> edgereel.v1.ShardStatus
-	27, // 10: edgereel.v1.StatusResponse.modules:type_name -> edgereel.v1.ModuleStatus
-	28, // 11: edgereel.v1.StatusResponse.registry:type_name -> edgereel.v1.RegistryStatus
-	4,  // 12: edgereel.v1.ShardStatus.missing:type_name -> edgereel.v1.SequenceRange
-	4,  // 13: edgereel.v1.ShardStatus.lost:type_name -> edgereel.v1.SequenceRange
-	4,  // 14: edgereel.v1.ShardStatus.written_off:type_name -> edgereel.v1.SequenceRange
-	31, // 15: edgereel.v1.ShardStatus.load:type_name -> edgereel.v1.ShardLoad
-	0,  // 16: edgereel.v1.AuditService.GetShards:input_type -> edgereel.v1.GetShardsRequest
-	6,  // 17: edgereel.v1.AuditService.HashAt:input_type -> edgereel.v1.HashAtRequest
-	8,  // 18: edgereel.v1.AuditService.ReadJournal:input_type -> edgereel.v1.ReadJournalRequest
-	11, // 19: edgereel.v1.AuditService.Replay:input_type -> edgereel.v1.ReplayRequest
-	14, // 20: edgereel.v1.AuditService.ExportRound:input_type -> edgereel.v1.ExportRoundRequest
-	16, // 21: edgereel.v1.AuditService.GetCheckpoint:input_type -> edgereel.v1.GetCheckpointRequest
-	25, // 22: edgereel.v1.ClusterService.Status:input_type -> edgereel.v1.StatusRequest
-	19, // 23: edgereel.v1.ClusterService.AddVoter:input_type -> edgereel.v1.AddVoterRequest
-	21, // 24: edgereel.v1.ClusterService.RemoveVoter:input_type -> edgereel.v1.RemoveVoterRequest
-	23, // 25: edgereel.v1.ClusterService.Drain:input_type -> edgereel.v1.DrainRequest
-	1,  // 26: edgereel.v1.AuditService.GetShards:output_type -> edgereel.v1.GetShardsResponse
-	7,  // 27: edgereel.v1.AuditService.HashAt:output_type -> edgereel.v1.HashAtResponse
-	9,  // 28: edgereel.v1.AuditService.ReadJournal:output_type -> edgereel.v1.ReadJournalResponse
-	12, // 29: edgereel.v1.AuditService.Replay:output_type -> edgereel.v1.ReplayResponse
-	15, // 30: edgereel.v1.AuditService.ExportRound:output_type -> edgereel.v1.ExportRoundResponse
-	17, // 31: edgereel.v1.AuditService.GetCheckpoint:output_type -> edgereel.v1.GetCheckpointResponse
-	26, // 32: edgereel.v1.ClusterService.Status:output_type -> edgereel.v1.StatusResponse
-	20, // 33: edgereel.v1.ClusterService.AddVoter:output_type -> edgereel.v1.AddVoterResponse
-	22, // 34: edgereel.v1.ClusterService.RemoveVoter:output_type -> edgereel.v1.RemoveVoterResponse
-	24, // 35: edgereel.v1.ClusterService.Drain:output_type -> edgereel.v1.DrainResponse
-	26, // [26:36] is the sub-list for method output_type
-	16, // [16:26] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	31, // 8: edgereel.v1.StatusResponse.members:type_name -> edgereel.v1.Member
+	32, // 9: edgereel.v1.StatusResponse.shards:type_name -> edgereel.v1.ShardStatus
+	29, // 10: edgereel.v1.StatusResponse.modules:type_name -> edgereel.v1.ModuleStatus
+	30, // 11: edgereel.v1.StatusResponse.registry:type_name -> edgereel.v1.RegistryStatus
+	28, // 12: edgereel.v1.GroupHealth.voters:type_name -> edgereel.v1.VoterHealth
+	27, // 13: edgereel.v1.RegistryStatus.health:type_name -> edgereel.v1.GroupHealth
+	4,  // 14: edgereel.v1.ShardStatus.missing:type_name -> edgereel.v1.SequenceRange
+	4,  // 15: edgereel.v1.ShardStatus.lost:type_name -> edgereel.v1.SequenceRange
+	4,  // 16: edgereel.v1.ShardStatus.written_off:type_name -> edgereel.v1.SequenceRange
+	33, // 17: edgereel.v1.ShardStatus.load:type_name -> edgereel.v1.ShardLoad
+	27, // 18: edgereel.v1.ShardStatus.health:type_name -> edgereel.v1.GroupHealth
+	0,  // 19: edgereel.v1.AuditService.GetShards:input_type -> edgereel.v1.GetShardsRequest
+	6,  // 20: edgereel.v1.AuditService.HashAt:input_type -> edgereel.v1.HashAtRequest
+	8,  // 21: edgereel.v1.AuditService.ReadJournal:input_type -> edgereel.v1.ReadJournalRequest
+	11, // 22: edgereel.v1.AuditService.Replay:input_type -> edgereel.v1.ReplayRequest
+	14, // 23: edgereel.v1.AuditService.ExportRound:input_type -> edgereel.v1.ExportRoundRequest
+	16, // 24: edgereel.v1.AuditService.GetCheckpoint:input_type -> edgereel.v1.GetCheckpointRequest
+	25, // 25: edgereel.v1.ClusterService.Status:input_type -> edgereel.v1.StatusRequest
+	19, // 26: edgereel.v1.ClusterService.AddVoter:input_type -> edgereel.v1.AddVoterRequest
+	21, // 27: edgereel.v1.ClusterService.RemoveVoter:input_type -> edgereel.v1.RemoveVoterRequest
+	23, // 28: edgereel.v1.ClusterService.Drain:input_type -> edgereel.v1.DrainRequest
+	1,  // 29: edgereel.v1.AuditService.GetShards:output_type -> edgereel.v1.GetShardsResponse
+	7,  // 30: edgereel.v1.AuditService.HashAt:output_type -> edgereel.v1.HashAtResponse
+	9,  // 31: edgereel.v1.AuditService.ReadJournal:output_type -> edgereel.v1.ReadJournalResponse
+	12, // 32: edgereel.v1.AuditService.Replay:output_type -> edgereel.v1.ReplayResponse
+	15, // 33: edgereel.v1.AuditService.ExportRound:output_type -> edgereel.v1.ExportRoundResponse
+	17, // 34: edgereel.v1.AuditService.GetCheckpoint:output_type -> edgereel.v1.GetCheckpointResponse
+	26, // 35: edgereel.v1.ClusterService.Status:output_type -> edgereel.v1.StatusResponse
+	20, // 36: edgereel.v1.ClusterService.AddVoter:output_type -> edgereel.v1.AddVoterResponse
+	22, // 37: edgereel.v1.ClusterService.RemoveVoter:output_type -> edgereel.v1.RemoveVoterResponse
+	24, // 38: edgereel.v1.ClusterService.Drain:output_type -> edgereel.v1.DrainResponse
+	29, // [29:39] is the sub-list for method output_type
+	19, // [19:29] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_audit_proto_init() }
@@ -2500,14 +2698,14 @@ func file_edgereel_v1_audit_proto_init() {
 	if File_edgereel_v1_audit_proto != nil {
 		return
 	}
-	file_edgereel_v1_audit_proto_msgTypes[29].OneofWrappers = []any{}
+	file_edgereel_v1_audit_proto_msgTypes[31].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_audit_proto_rawDesc), len(file_edgereel_v1_audit_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   32,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

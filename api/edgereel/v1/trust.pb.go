@@ -1094,7 +1094,9 @@ type RotateResponse struct {
 	// rotation.
 	Rotation uint64 `protobuf:"varint,4,opt,name=rotation,proto3" json:"rotation,omitempty"`
 	// The former token keys that are still accepted after a completed rotation of tokens.
-	FormerKeys    []*TrustKey `protobuf:"bytes,5,rep,name=former_keys,json=formerKeys,proto3" json:"former_keys,omitempty"`
+	FormerKeys []*TrustKey `protobuf:"bytes,5,rep,name=former_keys,json=formerKeys,proto3" json:"former_keys,omitempty"`
+	// The nodes that were not running when the rotation was completed.
+	StoppedNodes  []string `protobuf:"bytes,6,rep,name=stopped_nodes,json=stoppedNodes,proto3" json:"stopped_nodes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1160,6 +1162,13 @@ func (x *RotateResponse) GetRotation() uint64 {
 func (x *RotateResponse) GetFormerKeys() []*TrustKey {
 	if x != nil {
 		return x.FormerKeys
+	}
+	return nil
+}
+
+func (x *RotateResponse) GetStoppedNodes() []string {
+	if x != nil {
+		return x.StoppedNodes
 	}
 	return nil
 }
@@ -1512,14 +1521,15 @@ const file_edgereel_v1_trust_proto_rawDesc = "" +
 	"\brotation\x18\x02 \x01(\x04R\brotation\x12\x16\n" +
 	"\x06person\x18\x03 \x01(\tR\x06person\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12,\n" +
-	"\x12former_ttl_seconds\x18\x05 \x01(\rR\x10formerTtlSeconds\"\xab\x01\n" +
+	"\x12former_ttl_seconds\x18\x05 \x01(\rR\x10formerTtlSeconds\"\xd0\x01\n" +
 	"\x0eRotateResponse\x12\x12\n" +
 	"\x04done\x18\x01 \x01(\bR\x04done\x12\x15\n" +
 	"\x06key_id\x18\x02 \x01(\tR\x05keyId\x12\x1a\n" +
 	"\bprogress\x18\x03 \x01(\tR\bprogress\x12\x1a\n" +
 	"\brotation\x18\x04 \x01(\x04R\brotation\x126\n" +
 	"\vformer_keys\x18\x05 \x03(\v2\x15.edgereel.v1.TrustKeyR\n" +
-	"formerKeys\"\xe1\x01\n" +
+	"formerKeys\x12#\n" +
+	"\rstopped_nodes\x18\x06 \x03(\tR\fstoppedNodes\"\xe1\x01\n" +
 	"\rRevokeRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
 	"\x06holder\x18\x02 \x01(\tR\x06holder\x12\x1b\n" +

@@ -17,6 +17,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/cli"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/games"
@@ -78,6 +79,34 @@ func startCluster(t *testing.T, voters []string, edges ...string) *cluster {
 	return c
 }
 
+// replace loses a region's only voter for good, and gives its votes to a new node.
+func (c *cluster) replace(lost, name string) *cluster {
+	<-time.After(noticeTime)
+	c.stop(lost)
+	<-time.After(2 * noticeTime)
+	_, token, invited := c.main("cluster", "invite", name, "--role", "voter", "--region", regionOf(name), "--address", "127.0.0.1:7100", "--replace", lost, "--person", "ann", "--cluster", c.file)
+	dir := c.t.TempDir()
+	if code, _, joined := c.main("node", "join", strings.TrimSpace(token), "--out", dir); code != 0 {
+		c.t.Fatal(invited, joined)
+	}
+	cfg, err := config.Read(filepath.Join(dir, "node.yaml"))
+	c.must(err)
+	c.configs[name] = cfg
+	c.must(c.start(name))
+	c.voters = append(slices.DeleteFunc(slices.Clone(c.voters), func(v string) bool { return v == lost }), name)
+	c.regions = slices.DeleteFunc(c.regions, func(r string) bool { return r == regionOf(lost) })
+	for began := time.Now(); ; <-time.After(time.Second) {
+		var status struct{ Health admin.Health }
+		if c.ask(&status, "cluster", "status"); slices.Equal(status.Health.CanLoseNodes, slices.Sorted(slices.Values(c.voters))) {
+			break
+		} else if time.Since(began) > 2*time.Minute {
+			c.t.Fatalf("%s has not replaced %s: %+v", name, lost, status)
+		}
+	}
+	c.want(0, "", "cluster login")
+	return c
+}
+
 func (c *cluster) must(err error) {
 	c.t.Helper()
 	if err != nil {
@@ -114,8 +143,8 @@ func (c *cluster) start(name string) error {
 		c.must(o.Sockets.PublicTCP.Close()) // or a silent node would respond over TCP
 		o.Sockets.Mesh, o.Sockets.PublicTCP = faultySocket{o.Sockets.Mesh, c}, nil
 		o.Storage = func(s *storage.Config) {
-			s.NodeCommit = func(commit func() error) error { return commit() }
-			s.Commit = func(commit func() error) error {
+			s.NodeCommit = func(_ <-chan struct{}, commit func() error) error { return commit() }
+			s.Commit = func(_ <-chan struct{}, commit func() error) error {
 				if c.has("slow", name) {
 					wait.For(c.t.Context(), 15*time.Second)
 				}
@@ -126,7 +155,7 @@ func (c *cluster) start(name string) error {
 	if err == nil {
 		c.running[name] = n
 		go func() {
-			<-n.Done()
+			<-n.Failed()
 			_ = n.Close() // the launcher reports the error
 		}()
 	}

@@ -21,8 +21,13 @@ const noticeTime = 6 * time.Second
 
 var (
 	threeRegions = []string{"eu-1", "us-1", "ap-1"}
-	layouts      = [][]string{threeRegions, {"eu-1", "eu-2", "us-1"}, {"eu-1", "eu-2", "us-1", "us-2", "ap-1"}}
-	faultKinds   = []string{"none", "stopped", "silent", "cut off one way", "empty", "rolled back", "lagging"}
+	// layouts start clusters with one voter per region, with two of three in one region, and with five.
+	layouts = []func(*testing.T) *cluster{
+		func(t *testing.T) *cluster { return startCluster(t, threeRegions) },
+		func(t *testing.T) *cluster { return startCluster(t, threeRegions).replace("ap-1", "eu-2") },
+		func(t *testing.T) *cluster { return startCluster(t, []string{"eu-1", "eu-2", "us-1", "us-2", "ap-1"}) },
+	}
+	faultKinds = []string{"none", "stopped", "silent", "cut off one way", "empty", "rolled back", "lagging"}
 )
 
 // TestHealth_NoLossThatIsCalledSafeStopsAShard draws a state, asks every tool, and then takes
@@ -34,7 +39,7 @@ func TestHealth_NoLossThatIsCalledSafeStopsAShard(t *testing.T) {
 			t.Parallel()
 			loopback.Simulate(t, func(t *testing.T) {
 				random := rand.New(rand.NewPCG(uint64(seed), 67))
-				c := startCluster(t, layouts[seed/len(faultKinds)%len(layouts)])
+				c := layouts[seed/len(faultKinds)%len(layouts)](t)
 				kinds := []string{faultKinds[seed%len(faultKinds)]}
 				if seed >= len(faultKinds)*len(layouts) {
 					kinds = append(kinds, faultKinds[random.IntN(len(faultKinds))])
@@ -97,7 +102,7 @@ func (c *cluster) askTools(healthy bool) map[string][]string {
 		}
 	}
 	onEveryShard := func(metric, value string) bool {
-		return len(regexp.MustCompile(`(?m)^edgereel_shard_`+metric+`\{.*\} `+value+`$`).FindAllString(metrics, -1)) >= len(c.regions)
+		return len(regexp.MustCompile(`(?m)^edgereel_shard_`+metric+`\{.*\} `+value+`$`).FindAllString(metrics, -1)) >= len(c.wallets)
 	}
 	if onEveryShard("failure_tolerance", "[1-9]") {
 		says("metrics", c.voters...)

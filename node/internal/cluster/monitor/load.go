@@ -34,7 +34,7 @@ func (m *Monitor) measureLoad(samples map[uint32][]sample) {
 			load.OperationsPerSecond = uint32(math.Round(float64(now.seq-earlier[0].seq) / now.at.Sub(earlier[0].at).Seconds()))
 		}
 		loads[r.Shard], samples[r.Shard] = load, nil
-		if checkReplica(st) == nil { // otherwise loading a snapshot would count as operations
+		if m.Ready(r.Shard) == nil { // otherwise loading a snapshot would count as operations
 			samples[r.Shard] = append(earlier[max(0, len(earlier)+1-loadSamples):], now)
 		}
 	}

@@ -39,6 +39,8 @@ const watchEvery = 2 * time.Second
 type Monitor struct {
 	Replicas *replica.Set
 	Roster   Roster
+	// Ready returns nil if the local replica of a shard is healthy.
+	Ready func(shard uint32) error
 	// Verdict judges a group that this node leads.
 	Verdict func(group uint32, voters []string) *edgereelv1.GroupHealth
 	// TransferTargets returns the voters that could take over from this node.
