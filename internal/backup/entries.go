@@ -2,7 +2,9 @@ package backup
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/binary"
+	"encoding/hex"
 	"io"
 	"time"
 
@@ -37,6 +39,16 @@ func entriesWriter(m Manifest, get func(index uint64, into *raft.Log) error) fun
 		}
 		return nil
 	}
+}
+
+// EntryDigest returns a head's digest of a log entry, which is "" unless the entry is a command.
+func EntryDigest(get func(index uint64, into *raft.Log) error, index uint64) (digest string, found bool) {
+	var l raft.Log
+	if found = get(index, &l) == nil; !found || l.Type != raft.LogCommand {
+		return "", found
+	}
+	sum := sha256.Sum256(l.Data)
+	return hex.EncodeToString(sum[:8]), true
 }
 
 // Entries returns the Raft entries of one manifest, of all types, after verifying the

@@ -51,13 +51,18 @@ func (s Series) headReader(ctx context.Context) func(group uint32) (Head, error)
 }
 
 func (s Series) newestHeads(ctx context.Context) (Heads, error) {
+	return s.mergeHeads(ctx, func(err error) error { return err })
+}
+
+// mergeHeads skips a node's file if filter returns nil for its error.
+func (s Series) mergeHeads(ctx context.Context, filter func(error) error) (Heads, error) {
 	nodes, err := s.Nodes(ctx)
 	if err != nil {
 		return nil, err
 	}
 	newest := Heads{}
 	for heads, err := range inParallel(ctx, nodes, s.HeadsOf) {
-		if err != nil {
+		if filter(err) != nil {
 			return nil, err
 		}
 		for group, h := range heads {

@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"cmp"
 	"context"
 	"crypto/ed25519"
 	"crypto/sha256"
@@ -102,32 +101,4 @@ func (w *Writer) isIntact(ctx context.Context, o Object) (bool, error) {
 	digest := sha256.New()
 	_, err = io.Copy(digest, body)
 	return hex.EncodeToString(digest.Sum(nil)) == o.SHA256, err
-}
-
-// NewestKeys returns the manifest of the key bundle with the newest trust record. If
-// the nodes' files differed, it prefers the bundle with most shards, then most keys, and then the latest.
-func (s Series) NewestKeys(ctx context.Context) (best Manifest, err error) {
-	var newest []string
-	for name, err := range s.names(ctx, KindKeys, Registry, 0) {
-		if err != nil {
-			return best, err
-		}
-		if len(newest) > 0 && numbersIn(name)[0] > numbersIn(newest[0])[0] {
-			newest = nil
-		}
-		newest = append(newest, name)
-	}
-	if len(newest) == 0 {
-		return best, ErrMissingKey.errorf("%s has no key bundle", s.prefix())
-	}
-	for _, name := range newest {
-		m, err := s.Manifest(ctx, name)
-		if err != nil {
-			return best, err
-		}
-		if cmp.Or(len(m.Shards)-len(best.Shards), len(m.KeyIDs)-len(best.KeyIDs), cmp.Compare(m.ToMS, best.ToMS)) >= 0 {
-			best = m
-		}
-	}
-	return best, nil
 }

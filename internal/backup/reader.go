@@ -28,7 +28,7 @@ type ReaderConfig struct {
 type Reader struct {
 	Series
 
-	// Keys is the newest key bundle.
+	// Keys is the bundle that NewestKeys selects.
 	Keys Keys
 	// RestorePointMS was the oldest restore point of all groups when the reader was
 	// opened, or 0 if a group had none.

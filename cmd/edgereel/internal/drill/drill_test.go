@@ -131,7 +131,9 @@ func testDefects(t *testing.T, l lost) {
 		"lost rotated keys": {"missing_key", alsoVerify, func(d *damage) {
 			keys := d.reader(d.t, "prod").Keys
 			keys.Rotated = nil
-			must(d.writer(d.t).PutKeys(d.t.Context(), keys, time.Now().UnixMilli()))(d.t)
+			w := d.writer(d.t)
+			d.remove(must(w.NewestKeys(d.t.Context()))(d.t).Name)
+			must(w.PutKeys(d.t.Context(), keys, time.Now().UnixMilli()))(d.t)
 		}},
 	} {
 		loopback.Step(t, name, func(t *testing.T) {

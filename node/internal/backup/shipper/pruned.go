@@ -17,7 +17,8 @@ func (t *task) followBoundary(ctx context.Context) error {
 	if b.Seq == 0 || b.Seq == t.prunedSeq {
 		return nil
 	}
-	if _, err := t.uploadKeys(ctx); err != nil {
+	// A restore uses the bundle that the heads name, so wait for the next round to name this one.
+	if keys, err := t.uploadKeys(ctx); err != nil || keys.Name != t.head.Keys {
 		return err
 	}
 	if err := t.Writer.EnsureRoots(ctx, s.ID, b.Seq, s.segmentRecords(), s.Roots); err != nil {
