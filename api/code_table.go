@@ -157,7 +157,7 @@ var codes = []Code{
 	{"overloaded", retryable, connect.CodeUnavailable, plain, retrySoon},
 	{"no_leader", retryable, connect.CodeUnavailable, plain, retrySoon},
 	{"not_here", retryable, connect.CodeUnavailable, plain, "Retry the request on another node."},
-	{"cluster_replaced", retryable, connect.CodeFailedPrecondition, plain, "Send the same request to the cluster that has taken over, with a token of that cluster."},
+	{"cluster_replaced", retryable, connect.CodeFailedPrecondition, plain, "Send the same request to the cluster that has taken over, with a token of that cluster. If none has, wait for the restore."},
 	{"disk_full", retryable, connect.CodeUnavailable, plain, "Retry the same request later. An administrator must free disk space on the node."},
 	{"shards_left", unknown, connect.CodeUnavailable, plain, "Retry the same request until every shard has applied it. Shards that already have are not affected."},
 	{"unsupported_version", retryable, connect.CodeUnavailable, plain, "Upgrade every voter, run edgereel cluster activate, then retry the same request."},

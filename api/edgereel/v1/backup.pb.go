@@ -59,7 +59,7 @@ func (*GetBackupRequest) Descriptor() ([]byte, []int) {
 
 type GetBackupResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// False if this voter has no backup target. Only replaced_by and successors can then be set.
+	// False if this voter has no backup target. Only replaced_by, successors and behind can then be set.
 	Configured bool `protobuf:"varint,1,opt,name=configured,proto3" json:"configured,omitempty"`
 	// The target's URL or directory.
 	Target string `protobuf:"bytes,2,opt,name=target,proto3" json:"target,omitempty"`
@@ -82,7 +82,9 @@ type GetBackupResponse struct {
 	// Why this voter cannot check the target for a takeover, or empty.
 	LineageError string `protobuf:"bytes,22,opt,name=lineage_error,json=lineageError,proto3" json:"lineage_error,omitempty"`
 	// The clusters whose backups hold old segments that this backup lacks so far.
-	DependsOn     []string `protobuf:"bytes,23,rep,name=depends_on,json=dependsOn,proto3" json:"depends_on,omitempty"`
+	DependsOn []string `protobuf:"bytes,23,rep,name=depends_on,json=dependsOn,proto3" json:"depends_on,omitempty"`
+	// What this cluster lacks of its own backup, or empty. If it is set, the cluster refuses writes.
+	Behind        string `protobuf:"bytes,24,opt,name=behind,proto3" json:"behind,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -206,6 +208,13 @@ func (x *GetBackupResponse) GetDependsOn() []string {
 		return x.DependsOn
 	}
 	return nil
+}
+
+func (x *GetBackupResponse) GetBehind() string {
+	if x != nil {
+		return x.Behind
+	}
+	return ""
 }
 
 // BackupGroup is the state of one Raft group's backup.
@@ -482,7 +491,7 @@ var File_edgereel_v1_backup_proto protoreflect.FileDescriptor
 const file_edgereel_v1_backup_proto_rawDesc = "" +
 	"\n" +
 	"\x18edgereel/v1/backup.proto\x12\vedgereel.v1\"\x12\n" +
-	"\x10GetBackupRequest\"\xfa\x03\n" +
+	"\x10GetBackupRequest\"\x92\x04\n" +
 	"\x11GetBackupResponse\x12\x1e\n" +
 	"\n" +
 	"configured\x18\x01 \x01(\bR\n" +
@@ -505,7 +514,8 @@ const file_edgereel_v1_backup_proto_rawDesc = "" +
 	"successors\x12#\n" +
 	"\rlineage_error\x18\x16 \x01(\tR\flineageError\x12\x1d\n" +
 	"\n" +
-	"depends_on\x18\x17 \x03(\tR\tdependsOn\"\xf4\x01\n" +
+	"depends_on\x18\x17 \x03(\tR\tdependsOn\x12\x16\n" +
+	"\x06behind\x18\x18 \x01(\tR\x06behind\"\xf4\x01\n" +
 	"\vBackupGroup\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12(\n" +
