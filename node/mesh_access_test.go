@@ -110,7 +110,7 @@ func TestMesh_EveryProtocolAndMethodAgainstEveryIdentity(t *testing.T) {
 			"browser-url": edge, "clock": edge, "reach": edge, "registry-state": edge, "forward": edge, "relay": edge, "trust": edge,
 			"compare": voter, "has": voter, "marks": voter, "member": voter, "operate": voter, "placement": voter, "registry-command": voter,
 			"relay-message": voter, "retention": voter, "roots": voter, "key-file": voter, "segment": voter, "segment-index": voter, "history": voter, "shard-settings": voter, "tallies": voter, "timing": voter,
-			"lineage": voter, "release-check": voter, "testify": voter, // TestReadiness_EdgeNeedsALeader asks the one question that an edge may
+			"backup-end": voter, "lineage": voter, "release-check": voter, "testify": voter, // TestReadiness_EdgeNeedsALeader asks the one question that an edge may
 			"unknown": nobody,
 		}
 		for _, name := range slices.Concat(transport.MeshALPNs(), node.MeshMethods()) {

@@ -51,6 +51,7 @@ var meshMethods = map[string]func(*Node, meshCall) ([]byte, error){
 	keyfiles.Method:        (*Node).serveKeyFile,
 	retention.Method:       (*Node).serveRetention,
 	fence.Method:           (*Node).serveLineage,
+	fence.MethodEnd:        (*Node).serveBackupEnd,
 	relay.MethodMessage:    func(n *Node, c meshCall) ([]byte, error) { return n.relay.ServeMessage(c.body) },
 	peers.MethodClock:      func(n *Node, _ meshCall) ([]byte, error) { return n.peers.ServeClock() },
 	reach.Method:           func(n *Node, c meshCall) ([]byte, error) { return n.callBack(c.ctx, c.peer) },

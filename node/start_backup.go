@@ -26,11 +26,12 @@ func (n *Node) startBackup() error {
 	if err != nil {
 		return fmt.Errorf("start the backup: %w", err)
 	}
+	writer.Store = n.fence.Guard(writer.Store)
 	cfg := shipper.Config{
 		Node: n.cfg.Node, Writer: writer, Recipients: n.cfg.Backup.Recipients, Retention: n.cfg.Backup.Retention(),
 		Groups:   func() []uint32 { return append([]uint32{backup.Registry}, n.shardIDs()...) },
 		Keys:     &shipper.NodeKeys{Store: n.keys, SegmentRecords: n.opts.SegmentRecords, Placement: n.newestPlacement},
-		VotersOf: n.placedVoters, RegionOf: n.roster.RegionOf, Activated: n.sharesUploads,
+		VotersOf: n.placedVoters, RegionOf: n.roster.RegionOf, Activated: n.sharesUploads, Suspect: n.fence.Suspect,
 		Interval: cmp.Or(n.opts.BackupInterval, n.cfg.Backup.Interval()), Metrics: n.tel.Metrics, Now: n.now, Log: n.log,
 	}
 	n.backup.Shipper, n.backup.Origin, n.backupWriter = shipper.New(cfg), n.origin, writer

@@ -3,12 +3,13 @@ package node
 import (
 	"fmt"
 
+	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/backup/fence"
 	"github.com/edgereel/edgereel/node/internal/mesh/access"
 )
 
-// startFence looks for a takeover before the shards start to serve.
+// startFence looks for a takeover, and reads how far the backup reaches, before the shards start to serve.
 func (n *Node) startFence() error {
 	if !n.cfg.HasRole(config.RoleVoter) {
 		return nil
@@ -16,17 +17,29 @@ func (n *Node) startFence() error {
 	cfg := fence.Config{
 		Cluster: n.cfg.Cluster, DataDir: n.cfg.Data, RecoveredFrom: n.recovered, Interval: 4 * n.opts.BackupInterval,
 		Mesh: n.rpc, Peers: n.roster.AlivePeers, Metrics: n.tel.Metrics, Log: n.log,
+		Replica: n.comparedReplica, LeaderOf: n.roster.LeaderOf,
 	}
 	if n.cfg.Backup.Enabled() {
 		writer, err := n.openBackup()
 		if err != nil {
 			return fmt.Errorf("start the backup: %w", err)
 		}
+		cfg.Ends = writer.Ends
 		cfg.Store, cfg.SigningKey = writer.Store, n.keys.View().SharedKeys().Directory.BackupSigningKey()
 	}
 	n.fence = fence.New(cfg)
 	n.runUntilClose("check for a takeover", n.fence.Run)
 	n.fence.AwaitFirstCheck(n.ctx)
+	return nil
+}
+
+func (n *Node) comparedReplica(group uint32) fence.Replica {
+	if group == backup.Registry && n.registryLog != nil {
+		return fence.Registry{Group: n.registryLog, Seq: func() uint64 { return n.registry.State().Seq() }}
+	}
+	if r := n.replicas.Get(group); r != nil {
+		return fence.Shard{Group: r.Group, Journal: r.Journal}
+	}
 	return nil
 }
 
@@ -36,4 +49,12 @@ func (n *Node) serveLineage(c meshCall) ([]byte, error) {
 		return nil, access.Forbidden(c.peer, fence.Method)
 	}
 	return n.fence.Serve(c.body)
+}
+
+// serveBackupEnd rejects an edge like serveLineage.
+func (n *Node) serveBackupEnd(c meshCall) ([]byte, error) {
+	if !n.policy.IsVoter(c.peer) {
+		return nil, access.Forbidden(c.peer, fence.MethodEnd)
+	}
+	return n.fence.ServeEnd(c.ctx, c.body)
 }

@@ -25,7 +25,7 @@ func (n *Node) newKeyKeeper(r *replica.Replica) *keyfiles.Keeper {
 		HasSpace: func(bytes int64) bool {
 			return bytes < blobs.LargeBytes && n.disk.AllowsPack() || n.disk.HasSpace(bytes)
 		},
-		Paused: func() bool { return n.fence.ReplacedBy() != "" },
+		Paused: func() bool { return n.fence.ReplacedBy() != "" || n.fence.Refusal(r.Shard) != nil },
 		Report: func(s keyfiles.Status) { n.tel.Metrics.IdempotencyKeys(r.Shard, s.InMemory, s.InFiles, s.Unchecked) },
 		Call: func(ctx context.Context, node string, request []byte) ([]byte, error) {
 			return n.rpc.Call(ctx, node, keyfiles.Method, append(binary.BigEndian.AppendUint32(nil, r.Shard), request...))

@@ -118,6 +118,12 @@ func (n *Node) newLeaderService(r *replica.Replica, keyFiles leader.KeyFiles) (s
 		CallWallet: func(ctx context.Context, id wallet.ID, call leader.Call, res proto.Message) error {
 			return n.router.Call(ctx, n.router.Slots().Of(id.Slot()), leader.ProcedureOf(call.Request), call, res)
 		},
+		Fenced: func() error { return n.fence.Refusal(r.Shard) },
+		AwaitFence: func(ctx context.Context) {
+			if r.Group.Leads() {
+				n.fence.AwaitVerdicts(ctx, r.Shard)
+			}
+		},
 		// A follower must redirect the call to the leader, however full its own disk is.
 		Admit: func(request proto.Message) bool { return n.disk.Admits(request) || !r.Group.Leads() },
 	})

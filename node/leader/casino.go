@@ -107,7 +107,7 @@ func (s *Service) casinoBalance(ctx context.Context, call *Call, id wallet.ID) (
 
 func (s *Service) askBalance(ctx context.Context, box *wallet.Outbox, game string) (int64, error) {
 	casino := s.casinoOf(box.Operator)
-	if casino == nil || box.Held || s.replacedBy() != "" {
+	if casino == nil || box.Held || s.awaitFence(ctx) != nil {
 		return 0, notConnected()
 	}
 	release, err := casino.Admit(false)

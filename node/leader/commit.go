@@ -60,7 +60,7 @@ func (s *Service) propose(ctx context.Context, call *Call, id wallet.ID, p propo
 // without queueing. Such refusals must be cheap, and they are safe because they tell
 // the client to retry.
 func (s *Service) submit(ctx context.Context, call *Call, id wallet.ID, p proposal) (wallet.Result, error) {
-	t := task{call: call, proposal: p, replacedBy: s.replacedBy()}
+	t := task{call: call, proposal: p, fenced: s.awaitFence(ctx)}
 	if call.mayRepeat() {
 		if err := t.refuseEarly(s.cfg.Group.View); err != nil {
 			return wallet.Result{}, err
@@ -90,8 +90,8 @@ func (s *Service) submit(ctx context.Context, call *Call, id wallet.ID, p propos
 type task struct {
 	call     *Call
 	proposal proposal
-	// replacedBy, if not empty, allows only reads and retries of committed operations.
-	replacedBy string
+	// fenced, if not nil, refuses all but reads and retries of committed operations.
+	fenced error
 }
 
 func (t task) lookUp(view func(func(*wallet.Shard))) (res *wallet.Result, err error) {
@@ -138,12 +138,12 @@ func (t task) prepare(ctx context.Context, view func(func(*wallet.Shard))) (wall
 	if err := checkFieldSizes(t.call.Request); err != nil {
 		return nil, nil, err
 	}
-	if _, isSpin := t.proposal.(*spin); isSpin && t.replacedBy != "" {
-		return nil, nil, t.replaced() // before an outcome is computed
+	if _, isSpin := t.proposal.(*spin); isSpin && t.fenced != nil {
+		return nil, nil, t.fenced // before an outcome is computed
 	}
 	op, err := t.proposal.evaluate(ctx)
-	if err == nil && t.replacedBy != "" && !onlyReads(op) {
-		return nil, nil, t.replaced()
+	if err == nil && t.fenced != nil && !onlyReads(op) {
+		return nil, nil, t.fenced
 	}
 	return op, nil, err
 }

@@ -129,6 +129,10 @@ type Config struct {
 	Suspended func(game string, module wallet.Hash, mode string) (bool, error)
 	// ReplacedBy returns the cluster that has taken over from this one, or "". It must not block.
 	ReplacedBy func() string
+	// Fenced returns the refusal of all writes while the cluster is or may be behind its backup, or
+	// nil. It must not block. AwaitFence waits briefly for that to be decided.
+	Fenced     func() error
+	AwaitFence func(context.Context)
 	// Backlogged reports whether the shard's queue is long enough for priorities to matter.
 	Backlogged func() bool
 	// MaxWait returns how long a low-priority call may wait in that queue, or 0 for no limit.

@@ -64,7 +64,7 @@ func (d *sender) active() bool {
 	d.mu.Lock()
 	leads := d.leads
 	d.mu.Unlock()
-	return leads != nil && leads() && d.service.replacedBy() == ""
+	return leads != nil && leads() && d.service.fenced() == nil
 }
 
 // running returns a channel that is closed when the outbox's delivery ends, or nil if there is none.

@@ -82,7 +82,7 @@ func sweepCall() *Call { return &Call{Request: &emptypb.Empty{}} }
 // tick does a bounded amount of work and returns the time until the next tick.
 func (w *sweeper) tick(ctx context.Context) time.Duration {
 	cfg := &w.service.cfg
-	if w.service.replacedBy() != "" {
+	if w.service.fenced() != nil {
 		return sweepRest
 	}
 	if cfg.Backlogged != nil && cfg.Backlogged() || cfg.Admit != nil && !cfg.Admit(sweepCall().Request) {

@@ -20,7 +20,8 @@ const (
 	backupStale = 5 * time.Minute
 	drillStale  = 50 * time.Hour
 
-	checkTarget = "check that the target exists and has free space, and that the voters can reach, read and write it"
+	checkTarget   = "check that the target exists and has free space, and that the voters can reach, read and write it"
+	restoreBackup = "its disks were emptied or rolled back: keep the backup, stop the nodes, and run `edgereel backup restore --as takeover`; see docs/operate/backup.md#a-cluster-that-is-behind-its-backup"
 )
 
 // readBackup returns a voter's view of the backup.
@@ -63,6 +64,15 @@ type backupReview struct {
 
 func reviewBackup(nodes []Node) *backupReview {
 	r := &backupReview{groups: map[uint32]*edgereelv1.BackupGroup{}, reportersByError: map[string][]string{}}
+	for _, n := range nodes {
+		// The backup's age and the upload errors would suggest that the backup is at fault.
+		if lacks := n.Backup.GetBehind(); lacks != "" {
+			if n.Backup.GetReplacedBy() == "" { // otherwise it has been restored, which reviewLineage reports
+				r.problems = append(r.problems, finding.Fail("backup", "this cluster is behind its own backup, so it refuses writes: "+lacks, restoreBackup))
+			}
+			return r
+		}
+	}
 	var without []string
 	for _, n := range nodes {
 		switch {

@@ -32,6 +32,8 @@ func TestDiagnose_Backup(t *testing.T) {
 		"no drill":            {3, func(n *Node) { n.Backup.LastDrill, n.Backup.LastPassedDrill = nil, nil }, `^$`, `warning: none has run`},
 		"an old drill":        {3, func(n *Node) { n.Backup.LastDrill.FinishedMs -= 60 * hourMS }, `^warning: it last passed 62h`, ``},
 		"no response":         {3, func(n *Node) { n.Backup, n.BackupErr = nil, errors.New("timeout") }, `^warning: not checked`, `^$`},
+		"behind its backup":   {1, func(n *Node) { unreadable(n); n.Backup.Behind = "shard 1" }, `^failed: .*behind its own backup.*shard 1\n$`, `^$`},
+		"behind and replaced": {3, func(n *Node) { n.Backup.Behind, n.Backup.ReplacedBy = "shard 1", "next" }, `^failed: cluster next has taken over.*\n$`, `^$`},
 		"split over the hosts": {3, func(n *Node) {
 			lacking := n.Backup.Groups[map[string]int{"eu": 1}[n.Name]]
 			lacking.RestorePointMs, lacking.LastError = 0, "not shared"

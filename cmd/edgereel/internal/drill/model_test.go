@@ -54,6 +54,7 @@ type model struct {
 
 var modelSteps = map[string]func(*model){
 	"play": (*model).play, "move": (*model).moveShards, "return": (*model).bringBack, "damage": (*model).damageCopies, "expire": (*model).expire,
+	"empty": (*model).startEmpty, "rollback": (*model).startRolledBack,
 	"restore":  func(m *model) { m.restoreAs("") },
 	"takeover": func(m *model) { m.restoreAs("takeover") },
 	"copy":     func(m *model) { m.restoreAs("copy") },
@@ -196,6 +197,36 @@ func (m *model) bringBack() {
 		_, err := m.running.Withdraw(ctx, payout)
 		return err == nil || client.CodeOf(err) == "cluster_replaced"
 	})
+	m.wantBalance()
+}
+
+// startEmpty boots the founding cluster without its data. Restored voters would only wait for theirs.
+func (m *model) startEmpty() {
+	m.stop()
+	m.startBehind(m.clusters[0], nil)
+}
+
+// startRolledBack boots the current cluster from disks that lack its last run.
+func (m *model) startRolledBack() {
+	m.stop()
+	earlier := copyDisks(m.t, m.current.dir)
+	m.start(m.current)
+	m.protect()
+	m.wantBalance()
+	m.stop()
+	m.startBehind(m.current, earlier)
+}
+
+// startBehind runs a cluster on the wrong disks, and then continues with the right ones.
+func (m *model) startBehind(c *modelCluster, wrong disks) {
+	right, before := copyDisks(m.t, c.dir), m.backupFiles(m.t, c.id)
+	wrong.mount(m.t, c.dir)
+	behind := startCluster(m.t, c.dir)
+	behind.wantFenced()
+	behind.stop()
+	m.wantUnchanged(m.t, c.id, before)
+	right.mount(m.t, c.dir)
+	m.start(m.current)
 	m.wantBalance()
 }
 

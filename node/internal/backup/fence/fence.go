@@ -1,4 +1,5 @@
-// Package fence tells a voter whether a restored cluster has taken over from its own (PROTOCOL 46).
+// Package fence tells a voter whether its cluster must refuse writes, because a restored cluster has
+// taken over or because it is behind its own backup (PROTOCOL 46).
 //
 // A voter learns lineage records from its data directory, the backup target and the other voters,
 // and passes them on to all three. One voter that reaches the target therefore stops the whole
@@ -27,7 +28,8 @@ const Method = "lineage"
 
 const (
 	defaultInterval = 20 * time.Second
-	// startTimeout limits how long a starting node waits for the target.
+	// startTimeout limits how long a starting node waits for the target, and then for the
+	// verdicts on other groups.
 	startTimeout  = 5 * time.Second
 	targetTimeout = time.Minute
 	// peerInterval is the time between two attempts to tell a peer, and the timeout of each.
@@ -36,7 +38,7 @@ const (
 
 // Metrics receives the state of the fence.
 type Metrics interface {
-	Lineage(replaced bool, successors int, failing bool)
+	Lineage(fenced bool, successors int, failing bool)
 }
 
 // Config configures a Fence.
@@ -44,9 +46,13 @@ type Config struct {
 	Cluster, DataDir string
 	// RecoveredFrom is the cluster that this one was recovered from after quorum loss, or empty.
 	RecoveredFrom string
-	// Store and SigningKey are nil on a voter without a backup target.
+	// Store, SigningKey and Ends are nil on a voter without a backup target.
 	Store      objectstore.Store
 	SigningKey ed25519.PrivateKey
+	Ends       func(context.Context) ([]backup.End, error)
+	// Replica returns nil if this node does not hold the group. LeaderOf then gives a hint, or "".
+	Replica  func(group uint32) Replica
+	LeaderOf func(group uint32) string
 	// Interval, if not 0, replaces the default time between two reads of the target.
 	Interval time.Duration
 	Mesh     meshcall.Mesh
@@ -56,23 +62,35 @@ type Config struct {
 	Log     *slog.Logger
 }
 
-// State is what a voter knows about its cluster's successors.
+// State is what a voter knows about its cluster's successors and backup.
 type State struct {
 	ReplacedBy string
 	Successors []string
+	// Behind says what the cluster lacks of its own backup, or is empty.
+	Behind string
 	// Err is the reason why the last exchange with the target failed.
 	Err error
 
 	tree lineage.Tree
+	// doubts is replaced, never changed. unread is nil once the ends have been read.
+	doubts map[backup.End]doubt
+	unread error
+	// holdUntil is set by limitHold. olderPeer is true if a voter's build cannot give verdicts.
+	holdUntil time.Time
+	olderPeer bool
 }
 
 // Fence is safe for concurrent use.
 type Fence struct {
-	cfg     Config
-	state   atomic.Pointer[State]
-	checked chan struct{}
-	// saved is the number of records in the data directory. The publish goroutine owns it.
-	saved int
+	cfg   Config
+	state atomic.Pointer[State]
+	// checked and endsTried are closed after the first attempts to read the lineage and the ends.
+	checked, endsTried chan struct{}
+	raised             chan struct{}
+	// saved is the number of records in the data directory, and savedMissing has its ends. The
+	// publish goroutine owns both.
+	saved        int
+	savedMissing []backup.End
 }
 
 // New reads the data directory. It does not contact the target.
@@ -82,12 +100,15 @@ func New(cfg Config) *Fence {
 	if err != nil {
 		cfg.Log.Warn("the lineage file is unreadable; the backup target and the other voters will supply its records", "error", err)
 	}
-	f := &Fence{cfg: cfg, checked: make(chan struct{}), saved: tree.Len()}
+	f := &Fence{cfg: cfg, checked: make(chan struct{}), endsTried: make(chan struct{}), raised: make(chan struct{}, 1), saved: tree.Len()}
 	if cfg.RecoveredFrom != "" {
 		tree = tree.With(lineage.Record{Cluster: cfg.Cluster, Origin: lineage.Origin{Parent: cfg.RecoveredFrom}})
 	}
-	f.state.Store(&State{})
+	f.state.Store(&State{doubts: map[backup.End]doubt{}, unread: errComparing})
 	f.learn(tree)
+	if err := f.loadMissing(); err != nil {
+		cfg.Log.Warn("the last comparison with the backup is unreadable and will be repeated", "error", err)
+	}
 	return f
 }
 
@@ -102,11 +123,11 @@ func (f *Fence) State() State {
 // ReplacedBy returns the cluster that has taken over, or "".
 func (f *Fence) ReplacedBy() string { return f.State().ReplacedBy }
 
-// IsSidelined reports whether this cluster is a copy or has been replaced. The cluster that it was
-// restored from may then be serving players.
+// IsSidelined reports whether this cluster is a copy, has been replaced or is behind its backup.
+// Another cluster may then be serving players.
 func (f *Fence) IsSidelined() bool {
 	s := f.State()
-	return f != nil && (s.ReplacedBy != "" || s.tree.CopyOf(f.cfg.Cluster) != "")
+	return f != nil && (s.ReplacedBy != "" || s.Behind != "" || s.tree.CopyOf(f.cfg.Cluster) != "")
 }
 
 // Serve handles Method. The caller must be a voter.
@@ -141,7 +162,9 @@ func (f *Fence) Run(ctx context.Context) {
 	defer running.Wait()
 	if f.cfg.Store != nil {
 		running.Go(func() { f.watchTarget(ctx) })
+		running.Go(func() { f.readEnds(ctx, sync.OnceFunc(func() { close(f.endsTried) })) })
 	}
+	running.Go(func() { f.resolveDoubts(ctx) })
 	f.publish(ctx)
 }
 
@@ -150,11 +173,15 @@ func (f *Fence) AwaitFirstCheck(ctx context.Context) {
 	if f.cfg.Store == nil {
 		return
 	}
-	select {
-	case <-f.checked:
-	case <-ctx.Done():
-	case <-time.After(startTimeout):
-		f.cfg.Log.Warn("the backup target has not responded; starting without the check for a takeover")
+	timeout := time.After(startTimeout)
+	for _, done := range []chan struct{}{f.checked, f.endsTried} {
+		select {
+		case <-done:
+		case <-ctx.Done():
+		case <-timeout:
+			f.cfg.Log.Warn("the backup target has not responded; starting without the check for a takeover or lost data")
+			return
+		}
 	}
 }
 
@@ -198,7 +225,12 @@ func (f *Fence) publish(ctx context.Context) {
 }
 
 func (f *Fence) report(old, s State) {
-	f.cfg.Metrics.Lineage(s.ReplacedBy != "", len(s.Successors), s.Err != nil)
+	f.cfg.Metrics.Lineage(s.ReplacedBy != "" || s.Behind != "", len(s.Successors), s.Err != nil)
+	if s.Behind != "" && old.Behind == "" {
+		f.cfg.Log.Error("this cluster is behind its own backup and refuses writes; keep the backup, and run edgereel backup restore", "reason", s.Behind)
+	} else if s.Behind == "" && old.Behind != "" {
+		f.cfg.Log.Warn("this cluster is no longer behind its backup")
+	}
 	if s.ReplacedBy != old.ReplacedBy && s.ReplacedBy != "" {
 		f.cfg.Log.Error("another cluster has taken over; this cluster refuses writes", "successor", s.ReplacedBy)
 	} else if s.ReplacedBy != old.ReplacedBy {
@@ -213,6 +245,7 @@ func (f *Fence) report(old, s State) {
 }
 
 func (f *Fence) save() {
+	f.saveMissing()
 	tree := f.State().tree
 	if tree.Len() == f.saved {
 		return

@@ -1,6 +1,7 @@
 package fence
 
 import (
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"iter"
@@ -25,7 +26,10 @@ func (noMetrics) Lineage(bool, int, bool) {}
 
 type meshTo struct{ peer *Fence }
 
-func (m meshTo) Call(_ context.Context, _, _ string, body []byte) ([]byte, error) {
+func (m meshTo) Call(ctx context.Context, _, method string, body []byte) ([]byte, error) {
+	if method == MethodEnd {
+		return m.peer.ServeEnd(ctx, body)
+	}
 	return m.peer.Serve(body)
 }
 
@@ -40,8 +44,14 @@ func (hung) List(ctx context.Context, _, _ string) iter.Seq2[objectstore.Object,
 
 func start(t *testing.T, cfg Config, peer *Fence) (f *Fence, stop func()) {
 	t.Helper()
-	cfg.Cluster, cfg.SigningKey, cfg.Metrics, cfg.Log = "old", key, noMetrics{}, slog.New(slog.DiscardHandler)
-	cfg.Mesh, cfg.Peers = meshTo{peer}, func() []string { return []string{"peer"} }
+	cfg.Cluster, cfg.SigningKey, cfg.Metrics, cfg.Log = "old", key, cmp.Or[Metrics](cfg.Metrics, noMetrics{}), slog.New(slog.DiscardHandler)
+	cfg.Peers, cfg.LeaderOf = func() []string { return []string{"peer"} }, func(uint32) string { return "" }
+	if cfg.Mesh == nil {
+		cfg.Mesh = meshTo{peer}
+	}
+	if cfg.Ends == nil {
+		cfg.Ends = endsOf()
+	}
 	f = New(cfg)
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup

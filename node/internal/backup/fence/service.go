@@ -21,7 +21,7 @@ func (s Service) GetBackup(ctx context.Context, req *edgereelv1.GetBackupRequest
 		return nil, err
 	}
 	state := s.Fence.State()
-	res.ReplacedBy, res.Successors = state.ReplacedBy, state.Successors
+	res.ReplacedBy, res.Successors, res.Behind = state.ReplacedBy, state.Successors, state.Behind
 	if state.Err != nil {
 		res.LineageError = state.Err.Error()
 	}

@@ -52,7 +52,8 @@ func (u *uploader) upload(ctx context.Context, groups []*group) {
 		_ = each(updates, func(_ int, up *update) error { up.err = step(up); return nil })
 		updates = slices.DeleteFunc(updates, func(up *update) bool { return up.err != nil })
 	}
-	if stage(func(up *update) error { return up.awaitCheckpoint(ctx) }); len(updates) == 0 {
+	stage(func(up *update) error { return up.awaitCheckpoint(ctx) })
+	if stage(func(up *update) error { return up.replica.use(ctx, up.checkContinues) }); len(updates) == 0 {
 		return
 	}
 	keysErr := u.uploadKeys(ctx)

@@ -163,7 +163,12 @@ func TestOtherHistoryIsNotExtended(t *testing.T) {
 		wait.For(t.Context(), 4*time.Second)
 		last := c.last()
 		must(t, c.log.StoreLog(&raft.Log{Index: last, Data: []byte("other")}))
+		before := c.objects("")
+		c.keys.Store(&backup.Keys{KeyIDs: []string{"other"}, TrustSeq: 9})
 		c.play(15)
+		if c.objects("") != before || c.suspected.Load() != last {
+			t.Errorf("%d objects became %d, and the fence was asked about entry %d", before, c.objects(""), c.suspected.Load())
+		}
 		if st := c.status("a"); st.GetIndex() != last || !strings.Contains(st.GetLastError(), "different data") {
 			t.Errorf("status %v", st)
 		}

@@ -3,8 +3,6 @@ package shipper
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"time"
@@ -14,7 +12,7 @@ import (
 	"github.com/edgereel/edgereel/internal/backup"
 )
 
-var errOtherHistory = errors.New("the target has a backup of different data under this cluster ID: move it away, or choose another backup.target.url")
+var errOtherHistory = errors.New("the target has a backup of different data under this cluster ID: keep it, and run `edgereel doctor`")
 
 // update is one group's share of a round.
 type update struct {
@@ -29,9 +27,6 @@ type update struct {
 
 // prepare sets next and part, and uploads the entries that do not go into the batch.
 func (up *update) prepare(ctx context.Context, source Source) (err error) {
-	if err := checkContinues(source, up.head, up.at); err != nil {
-		return err
-	}
 	next := &up.next
 	if *next = up.head; next.Node == "" {
 		*next = backup.Head{StartedMS: up.at.RestorePointMS, Position: up.at, Since: up.at.Index}
@@ -56,7 +51,8 @@ func (up *update) prepare(ctx context.Context, source Source) (err error) {
 	if up.at.Index > next.Index {
 		next.ReplayObjects++
 	}
-	next.Node, next.Keys, next.Position, next.EntryDigest = up.Node, up.keys.Name, up.at, entryDigest(source, up.at.Index)
+	next.Node, next.Keys, next.Position = up.Node, up.keys.Name, up.at
+	next.EntryDigest, _ = backup.EntryDigest(source.Entry, up.at.Index)
 	if up.shared {
 		next.Serial, next.Rank = next.Serial+1, up.rank
 	}
@@ -164,28 +160,21 @@ func (up *update) entriesFrom(first uint64, fromMS int64) backup.Manifest {
 	return backup.Manifest{Group: up.id, Position: up.at, First: first, FromMS: fromMS, Since: up.next.Since, KeyIDs: up.keys.KeyIDs}
 }
 
-// checkContinues keeps a cluster from extending the backup of another one with the
-// same ID and keys, as after two restores with one plan.
-func checkContinues(source Source, head backup.Head, at backup.Position) error {
-	if head.Index > at.Index {
-		return fmt.Errorf("the backup is at entry %d and this replica at %d; if this persists, %w", head.Index, at.Index, errOtherHistory)
-	}
+// checkContinues keeps a replica from extending another history. It may only be lagging, so the
+// fence decides whether the whole cluster is behind.
+func (up *update) checkContinues(ctx context.Context, source Source) (err error) {
+	head := up.head
 	if head.Node == "" {
 		return nil
 	}
-	own := entryDigest(source, head.Index)
-	if own != "" && head.EntryDigest != "" && own != head.EntryDigest || source.Contradicts(head.Position) {
-		return errOtherHistory
+	switch own, found := backup.EntryDigest(source.Entry, head.Index); {
+	case head.Index > up.at.Index:
+		err = fmt.Errorf("the backup is at entry %d and this replica at %d; if this persists, %w", head.Index, up.at.Index, errOtherHistory)
+	case found && head.EntryDigest != "" && own != head.EntryDigest, source.Contradicts(head.Position):
+		err = errOtherHistory
+	default:
+		return nil
 	}
-	return nil
-}
-
-// entryDigest returns the digest of a command, or "" if the log has none at index.
-func entryDigest(source Source, index uint64) string {
-	var l raft.Log
-	if source.Entry(index, &l) != nil || l.Type != raft.LogCommand {
-		return ""
-	}
-	sum := sha256.Sum256(l.Data)
-	return hex.EncodeToString(sum[:8])
+	up.Suspect(ctx, head.End(up.id))
+	return err
 }

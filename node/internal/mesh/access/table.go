@@ -36,6 +36,7 @@ var table = map[string]Rule{
 	"testify": Limited, // whether this node leads a shard
 	"trust":   Limited, // the trust record and the edge's own renewal, but no secrets
 
+	"backup-end":       Voters,
 	"compare":          Voters,
 	"has":              Voters,
 	"history":          Voters,

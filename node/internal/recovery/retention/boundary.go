@@ -36,7 +36,7 @@ func (s *Service) survey(ctx context.Context, r keystore.Retention, shard uint32
 	}
 	// A copy may share the archive of a cluster that has placed a hold since.
 	if s.cfg.Sidelined() && cutoffMS != 0 {
-		cutoffMS, found.safeSeq, found.obstacles = 0, 0, []string{"this cluster is a test copy or has been replaced"}
+		cutoffMS, found.safeSeq, found.obstacles = 0, 0, []string{"this cluster is a test copy or refuses writes"}
 	}
 	answers, errs := make([]answer, len(found.voters)), make([]error, len(found.voters))
 	var asking sync.WaitGroup

@@ -54,7 +54,7 @@ type Config struct {
 	Mesh   meshcall.Mesh
 	// Leads reports whether this node leads the registry.
 	Leads func() bool
-	// Sidelined reports whether the cluster is a test copy or has been replaced.
+	// Sidelined reports whether the cluster is a test copy, has been replaced or is behind its backup.
 	Sidelined func() bool
 	// ByToken reports whether approvers are told apart by their tokens.
 	ByToken func() bool
