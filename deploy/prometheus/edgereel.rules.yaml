@@ -350,8 +350,8 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.cluster }} refuses writes, because a restored cluster has taken over."
-          action: "Run `edgereel doctor` to see which one. Send clients there and shut this cluster down, or undo the takeover with `edgereel backup declare`."
+          summary: "{{ $labels.cluster }} refuses writes, because a restored cluster has taken over or it is behind its own backup."
+          action: "Run `edgereel doctor` to see why. After a takeover, send clients to the new cluster and shut this one down, or undo it with `edgereel backup declare`. If the cluster is behind its backup, run `edgereel backup restore`."
 
       - alert: EdgereelUndeclaredSuccessor
         expr: max by (cluster) (edgereel_backup_undeclared_successors) > 0

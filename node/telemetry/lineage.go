@@ -8,7 +8,7 @@ type lineageMetrics struct{ replaced, successors, failing *prometheus.GaugeVec }
 // create initializes the metrics and returns them for registration.
 func (l *lineageMetrics) create() []prometheus.Collector {
 	*l = lineageMetrics{
-		replaced:   gauge("backup_cluster_replaced", "1 if a restored cluster has taken over, so that this one refuses writes."),
+		replaced:   gauge("backup_cluster_replaced", "1 if this cluster refuses writes, because a restored cluster has taken over or because it is behind its own backup."),
 		successors: gauge("backup_undeclared_successors", "Clusters that were restored later and declared neither a takeover nor a copy."),
 		failing:    gauge("backup_lineage_failing", "1 if this node cannot check the backup target for a takeover."),
 	}
