@@ -29,6 +29,7 @@ type backupStatusReport struct {
 	Groups            []backupGroupStatus `json:"groups"`
 	ReplacedBy        string              `json:"replaced_by,omitempty"` // the cluster that has taken over
 	Successors        []string            `json:"successors,omitempty"`  // later clusters that were not declared
+	Behind            string              `json:"behind,omitempty"`      // what the cluster lacks of its own backup
 	// DependsOn lists the clusters whose backups hold old segments that this one lacks so far.
 	DependsOn []string `json:"depends_on,omitempty"`
 }
@@ -80,7 +81,7 @@ func newBackupStatusReport(res *edgereelv1.GetBackupResponse) backupStatusReport
 	r := backupStatusReport{
 		Schema: 1, Target: res.GetTarget(), Signer: res.GetSigner(), Recipients: res.GetRecipients(), RestorePointMS: res.GetRestorePointMs(),
 		LastDrillMS: res.GetLastDrill().GetFinishedMs(), LastPassedDrillMS: res.GetLastPassedDrill().GetFinishedMs(),
-		ReplacedBy: res.GetReplacedBy(), Successors: res.GetSuccessors(),
+		ReplacedBy: res.GetReplacedBy(), Successors: res.GetSuccessors(), Behind: res.GetBehind(),
 	}
 	r.DependsOn = res.GetDependsOn()
 	for _, g := range res.GetGroups() {
@@ -100,6 +101,8 @@ func (r backupStatusReport) write(out io.Writer, asJSON bool) error {
 	}
 	if r.ReplacedBy != "" {
 		fmt.Fprintf(table, "Replaced by\t%s; this cluster refuses writes\n", r.ReplacedBy)
+	} else if r.Behind != "" {
+		fmt.Fprintf(table, "Behind the backup\t%s; this cluster refuses writes, see edgereel backup restore --help\n", r.Behind)
 	}
 	for _, successor := range r.Successors {
 		fmt.Fprintf(table, "Undeclared successor\t%s; see edgereel backup declare --help\n", successor)
