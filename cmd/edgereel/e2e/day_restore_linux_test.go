@@ -63,7 +63,7 @@ func (d *day) restore(flags ...string) {
 	cluster := fmt.Sprint("prod-", d.restores+1)
 	d.act = "restore as " + cluster
 	d.writePlan(cluster, "")
-	d.ok(d.runAny(slices.Concat([]string{"backup", "restore", "--cluster-id", d.backupOf, "--plan", "plan.yaml", "--out", cluster, "--as", "takeover", "--yes"}, d.backupFlags, flags)...))
+	d.ok(d.runAny(slices.Concat([]string{"backup", "restore", "--cluster-id", d.backupOf, "--plan", "plan.yaml", "--out", cluster, "--as", "takeover", "--wait=0s", "--yes"}, d.backupFlags, flags)...))
 	d.reconnectCasino()
 }
 

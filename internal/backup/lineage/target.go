@@ -3,9 +3,11 @@ package lineage
 import (
 	"context"
 	"crypto/ed25519"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/util/objectstore"
@@ -71,6 +73,17 @@ func (t *Target) Write(ctx context.Context, key ed25519.PrivateKey, tree Tree) e
 			return fmt.Errorf("write the lineage: %w", err)
 		}
 	}
+	return nil
+}
+
+// CheckWrite returns an error if the target would refuse a record. It uses a new name each time,
+// because a bucket may forbid overwriting.
+func (t *Target) CheckWrite(ctx context.Context) error {
+	name := Prefix + t.Signer + "/write-check-" + strings.ToLower(rand.Text())
+	if err := t.Store.Put(ctx, name, strings.NewReader("{}")); err != nil {
+		return err
+	}
+	_ = t.Store.Delete(ctx, name) // a takeover needs no right to delete, and Read ignores the object
 	return nil
 }
 

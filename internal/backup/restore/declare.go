@@ -52,7 +52,7 @@ func (r *run) origin() lineage.Origin {
 	return o
 }
 
-// recordLineage is the last phase, so that a failed restore stops no cluster. The new voters get the
+// recordLineage is the last phase, so that an unusable backup stops no cluster. The new voters get the
 // records too, and write them to their own target. Only a takeover therefore needs write access.
 func (r *run) recordLineage(ctx context.Context) error {
 	if r.cfg.Rehearsal {
@@ -60,6 +60,9 @@ func (r *run) recordLineage(ctx context.Context) error {
 	}
 	rel, origin := &r.relatives, r.origin()
 	if err := rel.read(ctx); err != nil { // the restore may have taken hours
+		return err
+	}
+	if err := r.checkNotReplaced(); err != nil {
 		return err
 	}
 	record, err := r.declaration(r.plan.Cluster, origin)

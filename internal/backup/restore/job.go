@@ -69,6 +69,10 @@ type Config struct {
 	OnlyHistory bool
 	// Role says what the new cluster is for.
 	Role lineage.Role
+	// Wait, if set, replaces the time for which a takeover waits for the old cluster's last uploads.
+	Wait *time.Duration
+	// Notify, if set, receives a sentence when a takeover waits or starts again.
+	Notify func(text string)
 	// Rehearsal leaves no record in the lineage. The result must not serve players.
 	Rehearsal bool
 	// NewRegistry returns an empty registry. SlotOwners returns the shard of each slot.
@@ -92,6 +96,12 @@ type source struct {
 // Job is a restore that has been planned. It runs once.
 type Job struct {
 	cfg Config
+	// given is cfg as the caller passed it.
+	given Config
+	// recorded is the new cluster's ID, if its takeover was recorded before this job was planned.
+	recorded string
+	// repeated is the job that Run has restored instead, because the backup had grown.
+	repeated *Job
 	// series has the cluster's series that the identities decrypt, newest first.
 	series []*backup.Reader
 	// wanted and newest are the same unless the restore stops at a time.
@@ -119,8 +129,10 @@ type Job struct {
 }
 
 // Open plans a restore.
-func Open(ctx context.Context, cfg Config) (*Job, error) {
-	j, beganMS := &Job{cfg: cfg, pointMS: backup.Latest}, cfg.Now().UnixMilli()
+func Open(ctx context.Context, cfg Config) (*Job, error) { return open(ctx, cfg, "") }
+
+func open(ctx context.Context, cfg Config, recorded string) (*Job, error) {
+	j, beganMS := &Job{cfg: cfg, given: cfg, recorded: recorded, pointMS: backup.Latest}, cfg.Now().UnixMilli()
 	j.cfg.Store = j.keepDownloads(cfg.Store)
 	readers, err := backup.OpenAll(ctx, j.cfg.ReaderConfig)
 	if err != nil {

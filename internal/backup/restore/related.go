@@ -142,7 +142,7 @@ func (j *Job) addRelated(ctx context.Context, cluster string, known lineage.Posi
 			return err
 		}
 	}
-	if len(covered) == 0 && known == nil && !j.relatives.precedes(cluster) {
+	if len(covered) == 0 && known == nil && cluster != j.recorded && !j.relatives.precedes(cluster) {
 		j.relatives.noteUnread("cluster %s has no backup in this target", cluster)
 	}
 	return nil

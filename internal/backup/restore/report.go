@@ -44,6 +44,11 @@ type ShardOutline struct {
 
 // Outline must not be called during Run, which can add to Missing.
 func (j *Job) Outline() Outline {
+	if j.repeated != nil {
+		o := j.repeated.Outline()
+		o.ReplacedBy = j.relatives.tree.ReplacedBy(j.cfg.Cluster) // as it was before this takeover
+		return o
+	}
 	o := Outline{
 		Cluster: j.cfg.Cluster, Signer: j.newest.Signer(), SignerPinned: j.cfg.Signer != "", RestorePointMS: j.pointMS,
 		KeyIDs: append([]string{}, j.newest.Keys.KeyIDs...), Related: []string{}, Missing: append([]string{}, j.missing...),

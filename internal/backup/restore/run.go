@@ -51,11 +51,25 @@ func (j *Job) Run(ctx context.Context, plan provision.Plan, dir string) (_ *Resu
 	if err != nil {
 		return nil, err
 	}
+	defer func() { err = staging.close(err) }()
+	build := j.build
+	if j.cfg.Role == lineage.Takeover && !j.cfg.Rehearsal {
+		build = j.takeOver
+	}
+	result, err := build(ctx, plan, staging)
+	if err != nil {
+		return nil, err
+	}
+	return result, staging.publish()
+}
+
+// build writes the new cluster's files to the staging directory, and records it in the lineage.
+func (j *Job) build(ctx context.Context, plan provision.Plan, staging staging) (_ *Result, err error) {
 	r := &run{Job: j, plan: plan, folder: provision.Folder(filepath.Join(staging.dir, clusterDir)), workDir: staging.dir}
 	if !j.cfg.Rehearsal {
 		j.downloads = filepath.Join(staging.dir, downloadsDir)
 	}
-	defer func() { j.downloads, err = "", staging.close(errors.Join(err, r.closeShards())) }()
+	defer func() { j.downloads, err = "", errors.Join(err, r.closeShards()) }()
 	for _, phase := range []func(context.Context) error{
 		r.load, r.spreadShards, r.referToHistory, r.carryHolds, r.provision, r.loadBlobs, r.loadRoots, r.carryForward,
 		r.writeSnapshots, r.fillVoters, r.recordLineage,
@@ -70,7 +84,7 @@ func (j *Job) Run(ctx context.Context, plan provision.Plan, dir string) (_ *Resu
 		r.result.CheckedPlayers += s.checkedPlayers
 	}
 	result := r.result // a copy, so that the caller does not keep the states in memory
-	return &result, staging.publish()
+	return &result, nil
 }
 
 func (r *run) eachShard(ctx context.Context, task func(context.Context, *shard) error) error {

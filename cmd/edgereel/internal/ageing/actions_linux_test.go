@@ -240,7 +240,7 @@ func (a *aged) restore() func() {
 	a.backUp()
 	a.close()
 	out, target := provision.Folder(a.path("prod-2")), a.path(remoteDir, "backup")
-	args := []string{"backup", "restore", "--target", target, "--identity", a.path("key.txt"), "--plan", a.writePlan("prod-2", ""), "--out", string(out), "--segments", "16", "--as", "takeover", "--yes"}
+	args := []string{"backup", "restore", "--target", target, "--identity", a.path("key.txt"), "--plan", a.writePlan("prod-2", ""), "--out", string(out), "--segments", "16", "--as", "takeover", "--wait=0s", "--yes"}
 	return a.lasting(func() {
 		var output strings.Builder
 		if code := cli.Main(a.Context(), args, strings.NewReader(""), &output, &output); code != 0 {

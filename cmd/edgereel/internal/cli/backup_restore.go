@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -23,16 +24,17 @@ import (
 // backupRestore is `edgereel backup restore`.
 type backupRestore struct {
 	targetFlags
-	Identity     string        `help:"File with a recipient's private key." required:"" placeholder:"FILE" type:"path"`
-	Plan         string        `help:"Plan of the new cluster, with a new cluster ID." required:"" placeholder:"FILE" type:"path"`
-	Out          string        `help:"Output directory. It must be new or empty, or hold an interrupted restore." required:"" placeholder:"DIR" type:"path"`
-	As           *lineage.Role `help:"What the new cluster is: a takeover stops the old one's writes, and a copy is for tests." enum:"takeover,copy" placeholder:"ROLE"`
-	Time         *string       `help:"Restore the operations up to this time, in UTC unless it has a zone (default: all)." placeholder:"TIME"`
-	Segments     uint64        `help:"Download only the newest N journal segments of each shard; the voters read the rest from the target (default: all)." placeholder:"N"`
-	DryRun       bool          `help:"Only print what would be restored."`
-	AllowMissing bool          `help:"Restore as much as possible from a damaged backup."`
-	Yes          bool          `help:"Do not ask for confirmation."`
-	JSON         bool          `help:"Print JSON, see docs/cli-json.md."`
+	Identity     string         `help:"File with a recipient's private key." required:"" placeholder:"FILE" type:"path"`
+	Plan         string         `help:"Plan of the new cluster, with a new cluster ID." required:"" placeholder:"FILE" type:"path"`
+	Out          string         `help:"Output directory. It must be new or empty, or hold an interrupted restore." required:"" placeholder:"DIR" type:"path"`
+	As           *lineage.Role  `help:"What the new cluster is: a takeover stops the old one's writes, and a copy is for tests." enum:"takeover,copy" placeholder:"ROLE"`
+	Time         *string        `help:"Restore the operations up to this time, in UTC unless it has a zone (default: all)." placeholder:"TIME"`
+	Segments     uint64         `help:"Download only the newest N journal segments of each shard; the voters read the rest from the target (default: all)." placeholder:"N"`
+	Wait         *time.Duration `help:"How long a takeover waits for the old hosts' last uploads (default: 32s plus their upload interval). Pass 0s only if you have stopped them all." placeholder:"DURATION"`
+	DryRun       bool           `help:"Only print what would be restored."`
+	AllowMissing bool           `help:"Restore as much as possible from a damaged backup."`
+	Yes          bool           `help:"Do not ask for confirmation."`
+	JSON         bool           `help:"Print JSON, see docs/cli-json.md."`
 }
 
 // restoreReport is the --json output of backup restore.
@@ -52,8 +54,9 @@ func (*backupRestore) Help() string {
 init, in which every voter has its data. The command starts nothing.
 
 To replace production, stop what is left of the old cluster and pass --as takeover. Its
-hosts then refuse writes if they return. For a test, pass --as copy. Without --as, the
-old cluster only raises an alert, and the new one's player blocks count as real.
+hosts then refuse writes if they return. For a test, pass --as copy. On a terminal, the
+command asks for an omitted --as unless you pass --yes. Otherwise the old cluster only
+raises an alert, and the new one's player blocks count as real.
 
 Player blocks, the player directory, releases and keys come from the end of the backup,
 even with --time. Later payments, rounds and grants are listed in DIR/undone-*.csv; see
@@ -78,6 +81,14 @@ func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 			return err
 		}
 	}
+	if b.Wait != nil && *b.Wait < 0 {
+		return usage("--wait must not be negative")
+	}
+	if in, ok := std.in.(*os.File); ok && isTerminal(in) {
+		if err := b.askRole(std); err != nil {
+			return err
+		}
+	}
 	plan, err := provision.ReadRestorePlan(b.Plan)
 	if err = errors.Join(err, restore.CheckOutput(b.Out)); err != nil {
 		return err
@@ -89,6 +100,7 @@ func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 	defer func() { _ = cfg.Store.Close() }()
 	var shown *progress
 	cfg.Segments = b.Segments
+	cfg.Wait, cfg.Notify = b.Wait, func(text string) { fmt.Fprintf(std.err, "\n%s\n", text) }
 	cfg.AtMS, cfg.AllowMissing, cfg.Progress = atMS, b.AllowMissing, func(done, total uint64) { shown.set(done, total) }
 	if b.As != nil {
 		cfg.Role = *b.As
@@ -114,6 +126,9 @@ func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 	report.Restored, err = job.Run(ctx, plan, b.Out)
 	if errors.Is(err, objectstore.ErrCold) && b.Segments == 0 {
 		err = fmt.Errorf("%w; with --segments 16, a restore needs no old segment", err)
+	}
+	if errors.Is(err, restore.ErrRecorded) {
+		noteChange(ctx)
 	}
 	if shown.end(); err != nil {
 		return explainDefect(err, b.AllowMissing)
@@ -145,6 +160,21 @@ func explainDefect(err error, allowMissing bool) error {
 		}
 		return fmt.Errorf("%w; `edgereel backup verify` lists all defects, and --allow-missing restores what is intact", err)
 	}
+}
+
+// askRole has no default, because either role does harm if the other was meant.
+func (b *backupRestore) askRole(std *streams) error {
+	if b.As != nil || b.Yes || b.DryRun {
+		return nil
+	}
+	fmt.Fprint(std.err, "A takeover replaces production, whose old hosts then refuse writes. A copy is for tests.\nType takeover or copy: ")
+	line, _ := bufio.NewReader(std.in).ReadString('\n')
+	role := lineage.Role(strings.ToLower(strings.TrimSpace(line)))
+	if role != lineage.Takeover && role != lineage.Copy {
+		return fmt.Errorf("%w: type takeover or copy, or pass it as --as", errNotConfirmed)
+	}
+	b.As = &role
+	return nil
 }
 
 func (b *backupRestore) confirm(std *streams, cluster string) error {
@@ -225,7 +255,7 @@ func (b *backupRestore) printRole(out io.Writer, o restore.Outline, replaces []s
 	if o.ReplacedBy != "" {
 		fmt.Fprintf(out, "Cluster %s has taken over from %s. To keep its payments, restore it instead: --cluster-id %[1]s\n", o.ReplacedBy, o.Cluster)
 	} else if time.Since(time.UnixMilli(o.RestorePointMS)) < activeBackupAge {
-		fmt.Fprintf(out, "Cluster %s may still be running. Stop it first, or its next payments and blocks are lost.\n", o.Cluster)
+		fmt.Fprintf(out, "Cluster %s may still be running. Stop it first, or its last payments and blocks may be lost.\n", o.Cluster)
 	}
 }
 

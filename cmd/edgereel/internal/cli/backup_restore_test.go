@@ -21,3 +21,19 @@ func TestBackupRestore_NextStepsFitTheRole(t *testing.T) {
 		}
 	}
 }
+
+func TestBackupRestore_AsksForTheRole(t *testing.T) {
+	for typed, want := range map[string]lineage.Role{"takeover\n": lineage.Takeover, " Copy\r\n": lineage.Copy, "\n": "", "yes\n": "", "": ""} {
+		var b backupRestore
+		err := b.askRole(&streams{in: strings.NewReader(typed), err: &strings.Builder{}})
+		if (err != nil) != (want == "") || err == nil && *b.As != want {
+			t.Errorf("%q gives %v, %v", typed, b.As, err)
+		}
+	}
+	for _, b := range []backupRestore{{Yes: true}, {DryRun: true}, {As: new(lineage.Copy)}} {
+		var prompt strings.Builder
+		if err := b.askRole(&streams{in: strings.NewReader(""), err: &prompt}); err != nil || prompt.Len() > 0 {
+			t.Errorf("%+v asks %q: %v", b, &prompt, err)
+		}
+	}
+}

@@ -79,9 +79,21 @@ func testBucket(t *testing.T, l lost) {
 	for _, step := range []struct {
 		name string
 		test func(*testing.T, bucket)
-	}{{"Outage", testOutage}, {"Resume", testResume}, {"Cold", testCold}, {"AsOf", testAsOf}} {
+	}{{"ReadOnly", testReadOnly}, {"Outage", testOutage}, {"Resume", testResume}, {"Cold", testCold}, {"AsOf", testAsOf}} {
 		b.Inject(nil)
 		t.Run(step.name, func(t *testing.T) { step.test(t, b) })
+	}
+}
+
+func testReadOnly(t *testing.T, b bucket) {
+	b.fail(s3test.Fault{Status: http.StatusForbidden, Code: "AccessDenied"}, func(r *http.Request) bool {
+		if isObject(r, "/snapshots/") {
+			t.Errorf("%s was downloaded", r.URL.Path)
+		}
+		return r.Method == http.MethodPut
+	})
+	if _, messages := run(t, cli.ExitFailed, b.restoreInto(t, t.TempDir(), "--as", "takeover")...); !strings.Contains(messages, "allow writes to _lineage/") {
+		t.Error(messages)
 	}
 }
 
@@ -261,14 +273,14 @@ func testAsOf(t *testing.T, b bucket) {
 		run(t, 0, b.command("drill", "--max-age=0", asOf)...)
 	}
 	section := fmt.Sprintf("backup: {recipients: [%s], target: {url: %q, endpoint: %q, credentials_file: %q}}\n", b.original.recipient, b.Target.URL, b.Target.Endpoint, b.Target.CredentialsFile)
-	out, _ := run(t, 0, b.command("restore", asOf, "--segments", "1", "--as", "takeover", "--plan", writePlan(t, "prod-5", section), "--out", dir, "--yes")...)
+	out, _ := run(t, 0, b.command("restore", asOf, "--segments", "1", "--as", "takeover", "--wait=0s", "--plan", writePlan(t, "prod-5", section), "--out", dir, "--yes")...)
 	b.wantComplete(t, out)
 	c := startCluster(t, dir)
 	c.wantHistory(b.original.wallets[boris], "bank-transfer", 1_000_000)
 	c.block(boris)
 	c.run("backup", "now")
 	c.stop()
-	again := runJSON[restored](t, 0, b.restoreInto(t, t.TempDir(), asOf, "--cluster-id", "prod", "--segments", "1", "--as", "takeover")...)
+	again := runJSON[restored](t, 0, b.restoreInto(t, t.TempDir(), asOf, "--cluster-id", "prod", "--segments", "1", "--as", "takeover", "--wait=0s")...)
 	if !slices.Contains(again.Backup.Related, "prod-5") || again.Restored.Shards[0].AddedBlocks == 0 {
 		t.Errorf("the successor's later block was not restored: %+v", again)
 	}

@@ -63,7 +63,7 @@ func (n *NodeKeys) build(v *keystore.View, p *placement.Placement) (*backup.Keys
 		Version: cfg.Version, Cluster: cfg.Cluster, Registry: config.Registry{Voters: cfg.Registry.Voters},
 		Operators: cfg.Operators, Limits: cfg.Limits, CORS: cfg.CORS, Traffic: cfg.Traffic, Raft: cfg.Raft,
 		Browser: config.Browser{GamesURL: cfg.Browser.GamesURL}, Analytics: cfg.Analytics.Inherited(), SlotsPerShard: cfg.SlotsPerShard,
-		RestoredFrom: cfg.RestoredFrom,
+		RestoredFrom: cfg.RestoredFrom, Backup: config.Backup{IntervalSeconds: cfg.Backup.IntervalSeconds},
 	}
 	// The bundle ignores the current voters, so that a move does not change it.
 	for _, s := range cfg.Shards {
