@@ -6,6 +6,8 @@ import (
 	"io"
 	"iter"
 	"maps"
+	"net/http"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -32,16 +34,26 @@ func AsOf(store objectstore.Store, atMS int64) (view objectstore.Store, ok bool)
 	if !ok {
 		return nil, false
 	}
-	return &earlier{s3: bucket, atMS: atMS, known: map[string]version{}}, true
+	return &earlier{s3: bucket, atMS: atMS, known: map[string]version{}, listings: map[string]*listing{}}, true
 }
 
-// earlier is the result of AsOf. mu guards known.
+// earlier is the result of AsOf. mu guards the fields below it.
 type earlier struct {
 	*s3
 
 	atMS  int64
 	mu    sync.Mutex
 	known map[string]version
+	// listings has the directories that were listed, and listed counts their objects.
+	listings map[string]*listing
+	listed   int
+}
+
+// listing is a directory as it was at the time. Only the holder of turn uses the other fields.
+type listing struct {
+	turn     chan struct{}
+	complete bool
+	objects  []version
 }
 
 // version is one version of an object, or a delete marker.
@@ -65,18 +77,16 @@ func (e *earlier) Stat(ctx context.Context, name string) (objectstore.Object, er
 	return v.Object, err
 }
 
-// List reads all versions before it yields any, because not every server sorts delete markers
-// among the other versions.
 func (e *earlier) List(ctx context.Context, prefix, after string) iter.Seq2[objectstore.Object, error] {
 	return func(yield func(objectstore.Object, error) bool) {
-		chosen, opts := map[string]version{}, e.listOptions(prefix, after, true)
-		if err := e.versions(ctx, opts, func(info minio.ObjectInfo) bool { e.choose(chosen, info); return true }); err != nil {
+		dir, _ := path.Split(prefix)
+		objects, err := e.listOnce(ctx, dir)
+		if err != nil {
 			yield(objectstore.Object{}, err)
 			return
 		}
-		for _, name := range slices.Sorted(maps.Keys(chosen)) {
-			v := chosen[name]
-			if v.deleted || name <= after || !strings.HasPrefix(name, prefix) || objectstore.CheckName(name) != nil {
+		for _, v := range objects {
+			if v.Name <= after || !strings.HasPrefix(v.Name, prefix) {
 				continue
 			}
 			if e.remember(v); !yield(v.Object, nil) {
@@ -84,6 +94,64 @@ func (e *earlier) List(ctx context.Context, prefix, after string) iter.Seq2[obje
 			}
 		}
 	}
+}
+
+// listOnce keeps its result, because the past does not change, and a day of play adds tens of
+// thousands of versions to the heads. Only the lineage is read as it is now.
+func (e *earlier) listOnce(ctx context.Context, dir string) (_ []version, err error) {
+	if dir == "" || strings.HasPrefix(dir, lineagePrefix) {
+		return e.listDirectory(ctx, dir)
+	}
+	l := e.listingOf(dir)
+	select {
+	case l.turn <- struct{}{}:
+		defer func() { <-l.turn }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	if !l.complete {
+		if l.objects, err = e.listDirectory(ctx, dir); err != nil {
+			return nil, err
+		}
+		l.complete = true
+		e.limitListings(dir, len(l.objects))
+	}
+	return l.objects, nil
+}
+
+func (e *earlier) listingOf(dir string) *listing {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.listings[dir] == nil {
+		e.listings[dir] = &listing{turn: make(chan struct{}, 1)}
+	}
+	return e.listings[dir]
+}
+
+// limitListings forgets a new listing if it is long and there is no space for it.
+func (e *earlier) limitListings(dir string, objects int) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if objects > maxPage && e.listed+objects > rememberedVersions {
+		delete(e.listings, dir)
+	} else {
+		e.listed += objects
+	}
+}
+
+// listDirectory reads all versions before it returns any, because not every server sorts delete
+// markers among the other versions.
+func (e *earlier) listDirectory(ctx context.Context, dir string) (objects []version, _ error) {
+	chosen := map[string]version{}
+	if err := e.versions(ctx, e.listOptions(dir, "", true), func(info minio.ObjectInfo) bool { e.choose(chosen, info); return true }); err != nil {
+		return nil, err
+	}
+	for _, name := range slices.Sorted(maps.Keys(chosen)) {
+		if v := chosen[name]; !v.deleted && objectstore.CheckName(name) == nil {
+			objects = append(objects, v)
+		}
+	}
+	return objects, nil
 }
 
 // Dirs also returns directories that had no objects at the time.
@@ -155,5 +223,9 @@ func (e *earlier) versions(ctx context.Context, opts minio.ListObjectsOptions, v
 		}
 		return ctx.Err() // minio-go ends a cancelled listing without an error
 	})
+	// minio-go has no error type for a listing in another format.
+	if err != nil && (minio.ToErrorResponse(err).StatusCode == http.StatusNotImplemented || strings.Contains(err.Error(), "unrecognized option")) {
+		err = fmt.Errorf("%w (this server does not list versions as Amazon S3 does: recover the objects with the provider's tools, and omit --as-of)", err)
+	}
 	return e.explain("list the versions of", strings.TrimPrefix(opts.Prefix, e.prefix), err)
 }

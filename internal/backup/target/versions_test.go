@@ -2,8 +2,13 @@ package target
 
 import (
 	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/edgereel/edgereel/internal/testkit/s3test"
@@ -34,6 +39,7 @@ func checkVersions(t *testing.T, cfg config.Target) {
 	want := []string{"_lineage/deleted", "_lineage/new", "a/kept", "a/replaced", "a/unversioned", "b/deleted"}
 	for _, live.pageSize = range []int{0, 2} {
 		clear(view.(*earlier).known)
+		clear(view.(*earlier).listings)
 		for _, name := range want {
 			wantContent(t, view, name, []byte("wanted"))
 		}
@@ -48,5 +54,44 @@ func checkVersions(t *testing.T, cfg config.Target) {
 		if dirs, err := view.Dirs(ctx, ""); err != nil || !slices.Equal(dirs, []string{"_lineage", "a", "b"}) {
 			t.Errorf("pages of %d: directories %q, %v", live.pageSize, dirs, err)
 		}
+	}
+}
+
+// viewOf returns the view of a server that has one response to every listing, and counts them.
+func viewOf(t *testing.T, entries string) (objectstore.Store, *atomic.Int64) {
+	t.Helper()
+	var listings atomic.Int64
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		listings.Add(1)
+		_, _ = io.WriteString(w, "<ListVersionsResult>"+entries+"</ListVersionsResult>")
+	}))
+	t.Cleanup(server.Close)
+	view, _ := AsOf(openAt(t, server.URL), 5000)
+	return view, &listings
+}
+
+func TestAsOf_ListsVersionsOnce(t *testing.T) {
+	view, listings := viewOf(t, "<Version><Key>heads/eu.json</Key><LastModified>1970-01-01T00:00:01Z</LastModified></Version>")
+	var readers sync.WaitGroup
+	for range 16 {
+		readers.Go(func() {
+			if names := namesIn(t, view, "heads/", ""); !slices.Equal(names, []string{"heads/eu.json"}) {
+				t.Errorf("listed %q", names)
+			}
+		})
+	}
+	if readers.Wait(); listings.Swap(0) != 1 {
+		t.Error("the heads were listed more than once")
+	}
+	namesIn(t, view, lineagePrefix, "")
+	if namesIn(t, view, lineagePrefix, ""); listings.Load() != 2 {
+		t.Error("a new takeover would be overlooked")
+	}
+}
+
+func TestAsOf_ExplainsAnotherListingFormat(t *testing.T) {
+	view, _ := viewOf(t, "<Marker></Marker>")
+	if _, err := view.Dirs(t.Context(), ""); err == nil || !strings.Contains(err.Error(), "omit --as-of") {
+		t.Errorf("got %v", err)
 	}
 }
