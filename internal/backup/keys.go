@@ -33,9 +33,12 @@ type Keys struct {
 	Added []AddedShard `json:"added,omitempty"`
 	// SegmentRecords is the journal's segment size, or 0 for the default.
 	SegmentRecords uint32 `json:"segment_records"`
-	// Settings is a node.yaml with only the cluster-wide keys: cluster, shards,
-	// registry, operators, limits, traffic, cors and raft.
+	// Settings is a node.yaml with only the keys that all nodes or all voters share.
 	Settings []byte `json:"settings"`
+	// Plan is a plan file with the cluster's current nodes. It may be empty.
+	Plan []byte `json:"plan,omitempty"`
+	// Authority is the active CA's key and the trusted CA certificates in PEM, if the voter has that key.
+	Authority []byte `json:"authority,omitempty"`
 }
 
 // AddedShard is a shard that was added to a running cluster.
