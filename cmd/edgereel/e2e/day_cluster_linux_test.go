@@ -70,7 +70,7 @@ func (d *day) writePlan(cluster, more string) {
 func (d *day) configureVoters() {
 	settings := append([]string{dayCheckSetting}, d.addedSettings...)
 	if d.script.acts.has("archive") {
-		d.must(os.Mkdir(d.archiveDir(), 0o700))
+		d.must(os.MkdirAll(d.archiveDir(), 0o700))
 		settings = append(settings, fmt.Sprintf(dayAgeingSettings, d.archiveDir()))
 	}
 	for _, node := range d.voters {

@@ -71,7 +71,7 @@ func (r *run) recordLineage(ctx context.Context) error {
 	}
 	tree := rel.tree.With(record)
 	for _, n := range r.plan.Nodes {
-		cfg, err := NodeConfig(r.folder, n.Node)
+		cfg, err := r.folder.Load(n.Node)
 		if err == nil && cfg.HasRole(config.RoleVoter) {
 			err = tree.Save(cfg.Data)
 		}

@@ -44,7 +44,7 @@ func (r *run) provision(context.Context) error {
 // writeTrust gives a node the newest trust record, and a voter the rotated keys. An edge
 // needs the record too, or it would accept a revoked token key until it reaches a voter.
 func (r *run) writeTrust(node string) error {
-	cfg, err := NodeConfig(r.folder, node)
+	cfg, err := r.folder.Load(node)
 	if err != nil {
 		return err
 	}

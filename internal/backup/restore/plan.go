@@ -1,9 +1,12 @@
 package restore
 
 import (
+	"errors"
 	"fmt"
 	"reflect"
+	"regexp"
 	"slices"
+	"strconv"
 
 	"go.yaml.in/yaml/v3"
 
@@ -11,6 +14,45 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/node/config"
 )
+
+// ErrNoPlan means that a restore needs a plan from the administrator.
+var ErrNoPlan = errors.New("the backup has no plan, because v0.4.0 or an earlier release wrote it, or its nodes have separate mesh addresses")
+
+// StoredPlan returns the old cluster's plan under the next unused ID, and its text.
+func (j *Job) StoredPlan() (provision.Plan, []byte, error) {
+	if len(j.newest.Keys.Plan) == 0 {
+		return provision.Plan{}, nil, ErrNoPlan
+	}
+	old, err := j.settings()
+	if err != nil {
+		return provision.Plan{}, nil, err
+	}
+	plan, text, err := provision.ParseStoredPlan(j.newest.Keys.Plan, nextID(j.cfg.Cluster, j.relatives.tree.Clusters(j.clusters...)))
+	if err != nil {
+		return plan, nil, fmt.Errorf("%w\nCorrect this plan, and pass it as --plan:\n%s", err, text)
+	}
+	for i := range plan.Nodes {
+		plan.Nodes[i].Config.Raft = old.Raft // only the same network needs the same timeouts
+	}
+	return plan, text, nil
+}
+
+var numberedID = regexp.MustCompile(`^(.+)-([1-9]\d{0,5})$`)
+
+// nextID turns prod into prod-2, and prod-2 into prod-3.
+func nextID(cluster string, used []string) string {
+	number := 1
+	if parts := numberedID.FindStringSubmatch(cluster); parts != nil {
+		cluster = parts[1]
+		number, _ = strconv.Atoi(parts[2]) // the expression admits only digits
+	}
+	for {
+		number++
+		if id := fmt.Sprintf("%s-%d", cluster, number); !slices.Contains(used, id) {
+			return id
+		}
+	}
+}
 
 // Fit returns the plan for Run. It has the backup's shards, because they determine where
 // wallets are stored, and the backup's operators and limits.
@@ -52,6 +94,14 @@ func (j *Job) Fit(plan provision.Plan) (provision.Plan, error) {
 		}
 		inherit(&cfg.CORS, old.CORS)
 		inherit(&cfg.Traffic, old.Traffic)
+		if j.cfg.Role == lineage.Takeover { // any other cluster must not write to production's archive
+			inherit(&cfg.Approvals, old.Approvals)
+			inherit(&cfg.ReleaseChecks, old.ReleaseChecks)
+			inherit(&cfg.Telemetry, old.Telemetry)
+			if cfg.Registry.Join {
+				inherit(&cfg.Storage, old.Storage)
+			}
+		}
 	}
 	return plan, nil
 }

@@ -107,7 +107,7 @@ func (r *run) fillVoters(ctx context.Context) error {
 }
 
 func (r *run) fillVoter(ctx context.Context, node string) (err error) {
-	cfg, err := NodeConfig(r.folder, node)
+	cfg, err := r.folder.Load(node)
 	if err != nil {
 		return err
 	}

@@ -9,10 +9,10 @@ import (
 
 // planBrowser holds the settings for browsers that all nodes of a plan share.
 type planBrowser struct {
-	GamesURL  string   `yaml:"games_url"`
-	Cert      string   `yaml:"cert"`
-	Key       string   `yaml:"key"`
-	OpenGames []string `yaml:"open_games"`
+	GamesURL  string   `yaml:"games_url,omitempty"`
+	Cert      string   `yaml:"cert,omitempty"`
+	Key       string   `yaml:"key,omitempty"`
+	OpenGames []string `yaml:"open_games,omitempty"`
 }
 
 // of returns a node's settings. A node that serves no browsers still launches games and

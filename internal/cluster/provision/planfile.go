@@ -20,27 +20,27 @@ import (
 type planFile struct {
 	Cluster   string            `yaml:"cluster"`
 	Operators []config.Operator `yaml:"operators"`
-	Approvals string            `yaml:"approvals"`
+	Approvals string            `yaml:"approvals,omitempty"`
 	Nodes     []planNode        `yaml:"nodes"`
-	Voters    []string          `yaml:"voters"`
-	Shards    *int              `yaml:"shards"`
-	Backup    config.Backup     `yaml:"backup"`
-	Analytics config.Analytics  `yaml:"analytics"`
-	Browser   planBrowser       `yaml:"browser"`
+	Voters    []string          `yaml:"voters,omitempty"`
+	Shards    *int              `yaml:"shards,omitempty"`
+	Backup    config.Backup     `yaml:"backup,omitempty"`
+	Analytics config.Analytics  `yaml:"analytics,omitempty"`
+	Browser   planBrowser       `yaml:"browser,omitempty"`
 
-	ReleaseChecks config.ReleaseChecks `yaml:"checks"`
+	ReleaseChecks config.ReleaseChecks `yaml:"checks,omitempty"`
 }
 
 type planNode struct {
 	Node    string `yaml:"node"`
 	Region  string `yaml:"region"`
-	Zone    string `yaml:"zone"`
+	Zone    string `yaml:"zone,omitempty"`
 	Address string `yaml:"address"`
-	Listen  string `yaml:"listen"`
-	Admin   string `yaml:"admin"`
+	Listen  string `yaml:"listen,omitempty"`
+	Admin   string `yaml:"admin,omitempty"`
 
-	Browser       string `yaml:"browser"`
-	BrowserListen string `yaml:"browser_listen"`
+	Browser       string `yaml:"browser,omitempty"`
+	BrowserListen string `yaml:"browser_listen,omitempty"`
 }
 
 // ReadPlan reads the plan for a multi-host cluster. If the plan is invalid, it returns
@@ -56,6 +56,10 @@ func readPlan(path string, grown bool) (Plan, error) {
 	if err != nil {
 		return Plan{}, fmt.Errorf("read the plan: %w", err)
 	}
+	return parsePlan(path, text, grown)
+}
+
+func parsePlan(path string, text []byte, grown bool) (Plan, error) {
 	var file planFile
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	decoder.KnownFields(true)

@@ -26,6 +26,8 @@ import (
 	"slices"
 	"time"
 
+	"go.yaml.in/yaml/v3"
+
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/internal/util/secretfile"
 	"github.com/edgereel/edgereel/node/config"
@@ -94,6 +96,25 @@ func (f Folder) Node(name string) string { return filepath.Join(string(f), "node
 
 // Config returns the path of a node's node.yaml.
 func (f Folder) Config(name string) string { return filepath.Join(f.Node(name), "node.yaml") }
+
+// Load returns the configuration that Prepare wrote for a node, to open its keys and its data
+// directory. It ignores the environment, and the files that only the node's host has.
+func (f Folder) Load(name string) (cfg config.Config, _ error) {
+	text, err := os.ReadFile(f.Config(name))
+	if err == nil {
+		err = yaml.Unmarshal(text, &cfg)
+	}
+	if err != nil {
+		return cfg, fmt.Errorf("read the configuration of %s: %w", name, err)
+	}
+	for _, path := range []*string{&cfg.Data, &cfg.Identity.CA, &cfg.Identity.Cert, &cfg.Identity.Key, &cfg.Keys.Seeds, &cfg.Keys.Tokens, &cfg.Keys.Directory, &cfg.Keys.Authority} {
+		if *path != "" && err == nil {
+			*path, err = filepath.Abs(filepath.Join(f.Node(name), *path))
+		}
+	}
+	err = errors.Join(err, cfg.Complete())
+	return cfg, err
+}
 
 // Remove removes what Prepare made, and with it the nodes' data.
 func (f Folder) Remove() error {

@@ -35,7 +35,7 @@ type targetFlags struct {
 	CredentialsFile string `help:"AWS credentials file (default: the AWS_* environment variables)." placeholder:"FILE" type:"path"`
 	IAMRole         bool   `help:"Use the IAM role of this instance or pod." name:"iam-role"`
 	CAFile          string `help:"CA certificate of the S3 server." name:"ca-file" placeholder:"FILE" type:"path"`
-	ClusterID       string `help:"ID of the backed-up cluster, if the target holds several." name:"cluster-id" placeholder:"ID"`
+	ClusterID       string `help:"ID of the backed-up cluster, if it is not the one that serves." name:"cluster-id" placeholder:"ID"`
 	Signer          string `help:"Accept only a backup that is signed with this fingerprint." placeholder:"HEX"`
 
 	AsOf     *string       `help:"Read a versioned bucket as it was at this time, such as before objects were deleted." placeholder:"TIME"`
@@ -80,18 +80,26 @@ func (f targetFlags) address() (t config.Target, cluster string, _ error) {
 	return t, cluster, nil
 }
 
-// onlyCluster returns the only cluster in a target.
-func onlyCluster(ctx context.Context, store objectstore.Store) (string, error) {
-	switch clusters, err := backup.Clusters(ctx, store); {
+// defaultCluster returns the only cluster in a target, or else the only one that is neither
+// replaced nor a copy.
+func defaultCluster(ctx context.Context, store objectstore.Store) (string, error) {
+	clusters, err := backup.Clusters(ctx, store)
+	switch {
 	case err != nil:
 		return "", err
 	case len(clusters) == 1:
 		return clusters[0], nil
 	case len(clusters) == 0:
 		return "", errNoBackupIn(store)
-	default:
+	}
+	serving, err := servingClusters(ctx, store, clusters)
+	if err != nil {
+		return "", err
+	}
+	if len(serving) != 1 {
 		return "", usage("%s holds backups of %s: choose one with --cluster-id", store, strings.Join(clusters, ", "))
 	}
+	return serving[0], nil
 }
 
 func errNoBackupIn(store objectstore.Store) error {

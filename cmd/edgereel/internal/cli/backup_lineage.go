@@ -9,7 +9,9 @@ import (
 	"slices"
 	"text/tabwriter"
 
+	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/backup/lineage"
+	"github.com/edgereel/edgereel/internal/util/objectstore"
 )
 
 // listedCluster is one row of a lineage. A parent comes before its children.
@@ -41,6 +43,25 @@ func readFamily(ctx context.Context, target *lineage.Target) (family, error) {
 	}
 	tree, err := target.Read(ctx)
 	return family{target, tree, slices.Sorted(maps.Keys(backups))}, err
+}
+
+// servingClusters drops the copies and the replaced clusters. It returns nothing if the clusters
+// have different signers, because they are then different ledgers.
+func servingClusters(ctx context.Context, store objectstore.Store, clusters []string) ([]string, error) {
+	target := lineage.Target{Store: store}
+	for _, cluster := range clusters {
+		series, err := backup.ListSeries(ctx, store, cluster)
+		if err != nil {
+			return nil, err
+		}
+		for _, s := range series {
+			if target.Signer = cmp.Or(target.Signer, s.Signer()); target.Signer != s.Signer() {
+				return nil, nil
+			}
+		}
+	}
+	tree, err := target.Read(ctx)
+	return slices.DeleteFunc(slices.Clone(clusters), func(c string) bool { return tree.CopyOf(c) != "" || tree.ReplacedBy(c) != "" }), err
 }
 
 func (f family) clusters() []string { return f.tree.Clusters(f.backedUp...) }

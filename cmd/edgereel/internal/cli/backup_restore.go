@@ -18,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/internal/backup/lineage"
 	"github.com/edgereel/edgereel/internal/backup/restore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/util/durable"
 	"github.com/edgereel/edgereel/internal/util/objectstore"
 )
 
@@ -25,11 +26,11 @@ import (
 type backupRestore struct {
 	targetFlags
 	Identity     string         `help:"File with a recipient's private key." required:"" placeholder:"FILE" type:"path"`
-	Plan         string         `help:"Plan of the new cluster, with a new cluster ID." required:"" placeholder:"FILE" type:"path"`
-	Out          string         `help:"Output directory. It must be new or empty, or hold an interrupted restore." required:"" placeholder:"DIR" type:"path"`
+	Plan         string         `help:"Plan of the new cluster, with a new cluster ID (default for a takeover: the plan in the backup, with the next ID)." placeholder:"FILE" type:"path"`
+	Out          string         `help:"Output directory. It must be new or empty, or hold an interrupted restore (default: the new cluster's ID)." placeholder:"DIR" type:"path"`
 	As           *lineage.Role  `help:"What the new cluster is: a takeover stops the old one's writes, and a copy is for tests." enum:"takeover,copy" placeholder:"ROLE"`
 	Time         *string        `help:"Restore the operations up to this time, in UTC unless it has a zone (default: all)." placeholder:"TIME"`
-	Segments     uint64         `help:"Download only the newest N journal segments of each shard; the voters read the rest from the target (default: all)." placeholder:"N"`
+	Segments     *uint64        `help:"Download only the newest N journal segments of each shard; the voters read the rest from the target. 0 downloads all (default: 16, or 0 with --plan)." placeholder:"N"`
 	Wait         *time.Duration `help:"How long a takeover waits for the old hosts' last uploads (default: 32s plus their upload interval). Pass 0s only if you have stopped them all." placeholder:"DURATION"`
 	DryRun       bool           `help:"Only print what would be restored."`
 	AllowMissing bool           `help:"Restore as much as possible from a damaged backup."`
@@ -41,6 +42,8 @@ type backupRestore struct {
 type restoreReport struct {
 	Schema int             `json:"schema"`
 	Backup restore.Outline `json:"backup"`
+	// Plan is the plan from the backup, as YAML. It is absent with --plan.
+	Plan string `json:"plan,omitempty"`
 	// Restored and Cluster are absent with --dry-run.
 	Restored *restore.Result `json:"restored,omitempty"`
 	// Undone is what operators must reconcile. It is absent after a dry run.
@@ -51,7 +54,9 @@ type restoreReport struct {
 // Help is shown by --help.
 func (*backupRestore) Help() string {
 	return `Creates a new cluster from a backup. The result is a directory like that of cluster
-init, in which every voter has its data. The command starts nothing.
+init, in which every voter has its data. The command starts nothing, and prints the
+remaining steps. A takeover finds the nodes and their settings in the backup. To change
+them, edit the plan that --dry-run prints, and pass it as --plan.
 
 To replace production, stop what is left of the old cluster and pass --as takeover. Its
 hosts then refuse writes if they return. For a test, pass --as copy. On a terminal, the
@@ -68,7 +73,7 @@ an interruption, repeat the command. It keeps what it has downloaded from S3.
 Exit codes: 0 done, 1 rejected or failed, 2 usage.
 
 Examples:
-  edgereel backup restore --target /mnt/backup --identity key.txt --plan plan.yaml --out prod-2 --as takeover --segments 16
+  edgereel backup restore --target /mnt/backup --identity key.txt --as takeover
   edgereel backup restore --target /mnt/backup --identity key.txt --plan plan.yaml --out prod-2 --time 2026-11-01T08:30:00Z --dry-run`
 }
 
@@ -89,8 +94,8 @@ func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 			return err
 		}
 	}
-	plan, err := provision.ReadRestorePlan(b.Plan)
-	if err = errors.Join(err, restore.CheckOutput(b.Out)); err != nil {
+	plan, err := b.readPlan()
+	if err != nil {
 		return err
 	}
 	cfg, err := b.openSource(ctx, b.Identity)
@@ -99,32 +104,37 @@ func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 	}
 	defer func() { _ = cfg.Store.Close() }()
 	var shown *progress
-	cfg.Segments = b.Segments
 	cfg.Wait, cfg.Notify = b.Wait, func(text string) { fmt.Fprintf(std.err, "\n%s\n", text) }
 	cfg.AtMS, cfg.AllowMissing, cfg.Progress = atMS, b.AllowMissing, func(done, total uint64) { shown.set(done, total) }
 	if b.As != nil {
 		cfg.Role = *b.As
 	}
-	job, err := restore.Open(ctx, cfg)
+	job, stored, err := b.open(ctx, cfg, &plan)
 	if err == nil {
 		plan, err = job.Fit(plan)
 	}
 	if err != nil {
 		return explainDefect(err, b.AllowMissing)
 	}
-	report := &restoreReport{Schema: 1, Backup: job.Outline()}
+	if b.Out, err = filepath.Abs(cmp.Or(b.Out, plan.Cluster)); err != nil {
+		return err
+	}
+	if err := restore.CheckOutput(b.Out); err != nil {
+		return fmt.Errorf("%w as --out", err)
+	}
+	report := &restoreReport{Schema: 1, Backup: job.Outline(), Plan: string(stored)}
 	switch {
 	case b.DryRun && b.JSON:
 		return printJSON(std.out, report)
 	case b.DryRun:
-		return b.printOutline(std.out, job, plan)
+		return b.printOutline(std.out, job, plan, stored)
 	}
-	if err := errors.Join(b.printOutline(std.err, job, plan), b.confirm(std, plan.Cluster)); err != nil {
+	if err := errors.Join(b.printOutline(std.err, job, plan, stored), b.confirm(std, plan.Cluster)); err != nil {
 		return err
 	}
 	shown = startProgress(std.err, progressWords{"restoring", "restored", "objects"}, 0, !b.JSON && isTerminal(std.err))
 	report.Restored, err = job.Run(ctx, plan, b.Out)
-	if errors.Is(err, objectstore.ErrCold) && b.Segments == 0 {
+	if errors.Is(err, objectstore.ErrCold) && *b.Segments == 0 {
 		err = fmt.Errorf("%w; with --segments 16, a restore needs no old segment", err)
 	}
 	if errors.Is(err, restore.ErrRecorded) {
@@ -135,13 +145,16 @@ func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 	}
 	noteChange(ctx)
 	report.Backup, report.Undone = job.Outline(), report.Restored.Undone
-	if report.Cluster, err = writeClusterFile(provision.Folder(b.Out), plan, time.Now()); err != nil {
+	if report.Cluster, err = writeClusterFile(provision.Folder(b.Out), plan, time.Now()); err == nil && stored != nil {
+		err = durable.WriteFile(filepath.Join(b.Out, "plan.yaml"), stored, 0o600)
+	}
+	if err != nil {
 		return fmt.Errorf("%w; remove %s and restore again", err, b.Out)
 	}
 	if b.JSON {
 		return printJSON(std.out, report)
 	}
-	return b.printResult(std.out, report)
+	return b.printResult(std.out, report, plan)
 }
 
 func explainDefect(err error, allowMissing bool) error {
@@ -198,7 +211,7 @@ const manySegments = 1000
 // activeBackupAge is the age below which a backup's cluster is probably still running.
 const activeBackupAge = 15 * time.Second
 
-func (b *backupRestore) printOutline(out io.Writer, job *restore.Job, plan provision.Plan) error {
+func (b *backupRestore) printOutline(out io.Writer, job *restore.Job, plan provision.Plan, stored []byte) error {
 	o := job.Outline()
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(table, "Restore of cluster %s as %s, into %s\n\nsigner\t%s\n", o.Cluster, plan.Cluster, b.Out, o.Signer)
@@ -215,8 +228,11 @@ func (b *backupRestore) printOutline(out io.Writer, job *restore.Job, plan provi
 		fmt.Fprintf(table, "%d\t%s\t%s\t%.1f MB\t%d\t%d\n", s.Shard, cmp.Or(homes[s.Shard], "(added)"), timeOf(s.SnapshotTimeMS), float64(s.ReplayBytes)/1e6, s.Segments, s.NewestSeq)
 	}
 	fmt.Fprintln(table)
-	if b.Segments == 0 && slices.ContainsFunc(o.Shards, func(s restore.ShardOutline) bool { return s.Segments > manySegments }) {
+	if *b.Segments == 0 && slices.ContainsFunc(o.Shards, func(s restore.ShardOutline) bool { return s.Segments > manySegments }) {
 		fmt.Fprintln(table, "The journal is long. To serve sooner, pass --segments 16; see docs/operate/disasters.md.")
+	}
+	if stored != nil {
+		fmt.Fprintf(table, "The backup has this plan. To change it, save it to a file and pass --plan.\n\n%s\n", stored)
 	}
 	printSources(table, o)
 	if !o.SignerPinned {
@@ -266,7 +282,7 @@ func printSources(out io.Writer, o restore.Outline) {
 	}
 	printDependsOn(out, o.DependsOn)
 	if o.NeedsHistoryCommand {
-		fmt.Fprintln(out, "Voters cannot decrypt the oldest segments. Omit --segments, or add them later with `edgereel backup history`.")
+		fmt.Fprintln(out, "Voters cannot decrypt the oldest segments. Pass --segments 0, or add them later with `edgereel backup history`.")
 	}
 }
 
@@ -296,7 +312,7 @@ func printStops(table io.Writer, result *restore.Result) {
 	}
 }
 
-func (b *backupRestore) printResult(out io.Writer, r *restoreReport) error {
+func (b *backupRestore) printResult(out io.Writer, r *restoreReport, plan provision.Plan) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	printStops(table, r.Restored)
 	var wallets, blocks, erasures, frozen int
@@ -311,6 +327,7 @@ func (b *backupRestore) printResult(out io.Writer, r *restoreReport) error {
 	if err := errors.Join(table.Flush(), r.Cluster.write(out)); err != nil {
 		return err
 	}
+	printHostNeeds(table, plan)
 	b.printNextSteps(table, r, frozen)
 	return table.Flush()
 }
@@ -322,6 +339,9 @@ func (b *backupRestore) printNextSteps(table io.Writer, r *restoreReport, frozen
 	} else {
 		fmt.Fprintln(table, "\nBefore players return:\n  - Issue new tokens for all clients: edgereel cluster token --help")
 		b.printReconciliationSteps(table, r)
+	}
+	if r.Plan != "" {
+		fmt.Fprintln(table, "  - Invite any edge that is not listed above: edgereel cluster invite --help")
 	}
 	for _, cluster := range r.Restored.HistoryIn {
 		fmt.Fprintf(table, "  - Check that the voters can read the backup of %s (restored_from in node.yaml), and keep it.\n", cluster)

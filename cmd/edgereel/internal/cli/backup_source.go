@@ -25,7 +25,7 @@ func (f targetFlags) openSource(ctx context.Context, identityFile string) (cfg r
 		cfg.Identities, err = backup.ReadIdentities(identityFile)
 	}
 	if err == nil && cfg.Cluster == "" {
-		cfg.Cluster, err = onlyCluster(ctx, cfg.Store)
+		cfg.Cluster, err = defaultCluster(ctx, cfg.Store)
 	}
 	if err != nil {
 		return cfg, errors.Join(err, cfg.Store.Close())

@@ -137,7 +137,7 @@ func (c *clusterInit) write(plan provision.Plan, now time.Time) (*initReport, er
 // writeClusterFile writes the administrators' cluster file. It takes the token key from a
 // voter, because a restored cluster may have rotated its keys.
 func writeClusterFile(made provision.Folder, plan provision.Plan, now time.Time) (*initReport, error) {
-	voter, err := config.LoadWith(made.Config(plan.Voters(0)[0]), nil)
+	voter, err := made.Load(plan.Voters(0)[0])
 	if err != nil {
 		return nil, err
 	}

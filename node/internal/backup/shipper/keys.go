@@ -1,6 +1,7 @@
 package shipper
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
+	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/node/config"
 )
 
@@ -21,20 +23,25 @@ type NodeKeys struct {
 	SegmentRecords uint32
 	// Placement must not lag behind the local replica of the registry.
 	Placement func() *placement.Placement
+	// Voters returns the cluster's current voters, with the addresses that gossip knows.
+	Voters func() []config.Peer
 
 	mu           sync.Mutex
 	view         *keystore.View
 	placementSeq uint64
+	voters       []config.Peer
 	bundle       *backup.Keys
 	err          error
 }
 
 // Bundle implements [Keys]. It fails while this node lacks a key that is in use.
 func (n *NodeKeys) Bundle() (*backup.Keys, error) {
+	voters := n.Voters()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if v, p := n.Store.View(), n.Placement(); v != n.view || p.Seq != n.placementSeq {
-		n.view, n.placementSeq = v, p.Seq
+	n.completeAddresses(voters)
+	if v, p := n.Store.View(), n.Placement(); v != n.view || p.Seq != n.placementSeq || !slices.Equal(voters, n.voters) {
+		n.view, n.placementSeq, n.voters = v, p.Seq, voters
 		n.bundle, n.err = n.build(v, p)
 	}
 	return n.bundle, n.err
@@ -64,6 +71,7 @@ func (n *NodeKeys) build(v *keystore.View, p *placement.Placement) (*backup.Keys
 		Operators: cfg.Operators, Limits: cfg.Limits, CORS: cfg.CORS, Traffic: cfg.Traffic, Raft: cfg.Raft,
 		Browser: config.Browser{GamesURL: cfg.Browser.GamesURL}, Analytics: cfg.Analytics.Inherited(), SlotsPerShard: cfg.SlotsPerShard,
 		RestoredFrom: cfg.RestoredFrom, Backup: config.Backup{IntervalSeconds: cfg.Backup.IntervalSeconds},
+		Storage: cfg.Storage, Approvals: cfg.Approvals, ReleaseChecks: cfg.ReleaseChecks, Telemetry: cfg.Telemetry,
 	}
 	// The bundle ignores the current voters, so that a move does not change it.
 	for _, s := range cfg.Shards {
@@ -78,11 +86,41 @@ func (n *NodeKeys) build(v *keystore.View, p *placement.Placement) (*backup.Keys
 		}
 	}
 	k.Shards = slices.Sorted(slices.Values(p.ServingIDs()))
-	var errs [5]error
+	var errs [6]error
 	k.Seeds, errs[0] = files.Ring.Encode()
 	k.Directory, errs[1] = files.Directory.Encode()
 	k.Tokens, errs[2] = files.Tokens.Encode()
 	k.TrustRecord, errs[3] = json.Marshal(record)
 	k.Settings, errs[4] = yaml.Marshal(settings)
+	k.Plan, errs[5] = n.plan(v)
 	return k, errors.Join(errs[:]...)
+}
+
+// completeAddresses gives a voter that is down its last known address.
+func (n *NodeKeys) completeAddresses(voters []config.Peer) {
+	for i, p := range voters {
+		listed, _ := n.Store.Config().Peer(p.Node)
+		if p.Public == "" {
+			last, _ := config.Config{Peers: n.voters}.Peer(p.Node)
+			p = cmp.Or(last, listed, p)
+		}
+		p.Browser = listed.Browser
+		voters[i] = p
+	}
+}
+
+// plan takes edges only from node.yaml. An edge can claim any address in gossip, and a restore
+// would issue a certificate for it.
+func (n *NodeKeys) plan(v *keystore.View) ([]byte, error) {
+	cfg, nodes := n.Store.Config(), slices.Clone(n.voters)
+	var voters []string
+	for _, p := range nodes {
+		voters = append(voters, p.Node)
+	}
+	for _, p := range cfg.Peers {
+		if voted, _ := v.Votes(p.Node); !voted && !v.Out(p.Node) && !slices.Contains(voters, p.Node) {
+			nodes = append(nodes, p)
+		}
+	}
+	return provision.StoredPlan(cfg, nodes, voters)
 }
