@@ -87,7 +87,8 @@ type Config struct {
 	// Staff and AuditLog may be nil.
 	Staff    edgereelv1connect.StaffServiceHandler
 	AuditLog AuditLog
-	// Policy, if set, returns an operator's access policy. Signatures must name ClusterID.
+	// Policy, if set, returns an operator's access policy. Signatures must name the cluster
+	// of their bearer token, or else ClusterID.
 	Policy    func(operator string) signing.Policy
 	ClusterID string
 	// Brands holds the profiles of operators. It may be nil.

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -76,8 +77,10 @@ func (g *Gateway) verifySignature(c *caller, policy signing.Policy, path string,
 	case !policy.Required && (!signed || len(policy.Keys) == 0):
 		return signing.Verified{}, nil
 	}
+	// A token that a takeover has kept names the earlier cluster, and so does its holder.
+	cluster := cmp.Or(signing.ClusterOf(c.credentials.GetToken()), g.cfg.ClusterID)
 	verified, err := policy.Verify(string(signature), signing.Request{
-		Cluster: g.cfg.ClusterID, Operator: c.claims.Operator, Token: c.credentials.GetToken(), Path: path, Body: body,
+		Cluster: cluster, Operator: c.claims.Operator, Token: c.credentials.GetToken(), Path: path, Body: body,
 	}, g.cfg.Now())
 	switch {
 	case errors.Is(err, signing.ErrNotYetValid):

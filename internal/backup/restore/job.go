@@ -69,6 +69,8 @@ type Config struct {
 	OnlyHistory bool
 	// Role says what the new cluster is for.
 	Role lineage.Role
+	// KeepCredentials lets the brands use a takeover with their tokens and the old CA certificate.
+	KeepCredentials bool
 	// Wait, if set, replaces the time for which a takeover waits for the old cluster's last uploads.
 	Wait *time.Duration
 	// Notify, if set, receives a sentence when a takeover waits or starts again.
@@ -109,6 +111,8 @@ type Job struct {
 	// related has the other backups whose player protections apply too.
 	related   []*source
 	relatives relatives
+	// credentials is set with KeepCredentials.
+	credentials credentials
 	// clusters lists all clusters in the target, of any signer.
 	clusters []string
 
@@ -171,6 +175,9 @@ func open(ctx context.Context, cfg Config, recorded string) (*Job, error) {
 		return nil, err
 	}
 	if err := j.findRelated(ctx); err != nil {
+		return nil, err
+	}
+	if err := j.findCredentials(ctx); err != nil {
 		return nil, err
 	}
 	return j, j.findRelatedNow(ctx)

@@ -33,6 +33,9 @@ func (r *run) provision(context.Context) error {
 	if _, err := provision.Prepare(r.folder, r.plan, r.cfg.Now()); err != nil {
 		return err
 	}
+	if err := r.keepCredentials(); err != nil {
+		return fmt.Errorf("keep the credentials: %w", err)
+	}
 	for _, n := range r.plan.Nodes {
 		if err := r.writeTrust(n.Node); err != nil {
 			return fmt.Errorf("write the keys of %s: %w", n.Node, err)

@@ -93,8 +93,8 @@ func (j *Job) checkNotReplaced() error {
 	return nil
 }
 
-// extends reports whether j has entries that an earlier job lacks. It ignores the groups that the
-// earlier job had beyond untilMS, because a replaced cluster still commits its clock readings.
+// extends reports whether j has entries or revocations that an earlier job lacks. It ignores the groups
+// that the earlier job had beyond untilMS, because a replaced cluster still commits its clock readings.
 func (j *Job) extends(earlier *Job, untilMS int64) bool {
 	known := earlier.ends()
 	for group, end := range j.ends() {
@@ -102,7 +102,7 @@ func (j *Job) extends(earlier *Job, untilMS int64) bool {
 			return true
 		}
 	}
-	return false
+	return j.credentials.changes > earlier.credentials.changes
 }
 
 type clusterGroup struct {

@@ -146,13 +146,15 @@ func (r *Record) lastingTokens() (tokens []issuedToken) {
 	return tokens
 }
 
-// inherited returns a function that reports whether a token was issued by the cluster
-// from which this cluster was recovered. Such tokens are no longer valid. The audit
+// inherited returns a function that reports whether a token is invalid because it was
+// issued by the cluster from which this one was recovered, and was not kept. The audit
 // log does not say which cluster issued a token, so the function checks whether the
 // token predates this cluster's first CA.
 func (v *View) inherited() func(issuedToken) bool {
 	a := v.firstAuthority()
-	return func(t issuedToken) bool { return a != nil && !a.MaxPathLenZero && t.logged.Before(a.NotBefore) }
+	return func(t issuedToken) bool {
+		return a != nil && !a.MaxPathLenZero && t.logged.Before(a.NotBefore) && !v.Record().Kept.includes(t)
+	}
 }
 
 // firstToken reconstructs the details of the administrator token in cluster.json,

@@ -1,6 +1,7 @@
 package keystore
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/edgereel/edgereel/api/token"
@@ -10,8 +11,16 @@ import (
 // These methods delegate to the current View, so the gateway and the shard leaders
 // pick up rotated keys automatically.
 
-// Verify calls [token.Verifier.Verify] with the current keys.
-func (s *Store) Verify(text string) (token.Claims, error) { return s.View().verifier.Verify(text) }
+// Verify calls [token.Verifier.Verify] with the current keys. It also accepts the tokens
+// that a takeover has kept.
+func (s *Store) Verify(text string) (token.Claims, error) {
+	v := s.View()
+	claims, err := v.verifier.Verify(text)
+	if errors.Is(err, token.ErrWrongAudience) {
+		return v.verifyKept(text)
+	}
+	return claims, err
+}
 
 // Revoked reports whether a verified token or its signing key has been revoked. A player's
 // token is revoked with the token that issued it. Shards check whether the player was blocked,

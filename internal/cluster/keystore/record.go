@@ -78,6 +78,8 @@ type Record struct {
 	CheckpointKeys []string `json:"checkpoint_keys,omitempty"`
 	// Retention has the retention term, the legal holds and the shards' boundaries.
 	Retention Retention `json:"retention,omitzero"`
+	// Kept has the credentials of earlier clusters that a takeover has kept valid.
+	Kept Kept `json:"kept,omitzero"`
 
 	// Origin is where this node got the record from. It is not stored or sent.
 	Origin Origin `json:"-"`
@@ -149,12 +151,17 @@ func decodeRecord(text []byte, cluster string, origin Origin) (*Record, error) {
 	if suspect && (len(r.Log) == 0 || r.Log[len(r.Log)-1].Seq != r.Seq) {
 		return nil, ErrSequenceMismatch
 	}
+	r.MoveTo(cluster)
+	return r, nil
+}
+
+// MoveTo drops what concerns the CA, the nodes and the tokens, if the record is another cluster's.
+func (r *Record) MoveTo(cluster string) {
 	if r.Cluster != cluster {
 		r.Cluster, r.Nodes, r.Holders, r.Invitations, r.Renewed, r.Out = cluster, nil, nil, nil, nil, nil
-		r.Voters = nil
+		r.Voters, r.Kept = nil, Kept{}
 		r.Keys = slices.DeleteFunc(r.Keys, func(k Key) bool { return k.Kind == KindAuthority })
 	}
-	return r, nil
 }
 
 // Next returns a modifiable copy with the next sequence number.
@@ -162,7 +169,7 @@ func (r *Record) Next() *Record {
 	return &Record{
 		Version: recordVersion, Seq: r.Seq + 1, RotatedSeq: r.RotatedSeq, Cluster: r.Cluster, Keys: slices.Clone(r.Keys), Log: slices.Clone(r.Log),
 		Policies: copied(r.Policies), Voters: copied(r.Voters), EdgesRestricted: r.EdgesRestricted, RestrictEdgesAtMS: r.RestrictEdgesAtMS,
-		WriteOffs: slices.Clone(r.WriteOffs), Placeholders: slices.Clone(r.Placeholders), CheckpointKeys: slices.Clone(r.CheckpointKeys), Retention: r.Retention.clone(),
+		WriteOffs: slices.Clone(r.WriteOffs), Placeholders: slices.Clone(r.Placeholders), CheckpointKeys: slices.Clone(r.CheckpointKeys), Retention: r.Retention.clone(), Kept: r.Kept,
 		Rotations: copied(r.Rotations), Nodes: copied(r.Nodes), Holders: copied(r.Holders), Invitations: copied(r.Invitations), Renewed: copied(r.Renewed), Out: copied(r.Out),
 	}
 }

@@ -132,7 +132,7 @@ func (v *View) credentials(cfg *config.Config, now func() time.Time) (*transport
 		}
 	}
 	if err != nil {
-		creds, err = check(v.from.identity.CertPEM)
+		creds, err = check(v.from.record.withKeptChain(v.from.identity.CertPEM))
 	}
 	if err != nil {
 		return nil, errors.Join(err, v.from.nodeKeysErr)
@@ -208,6 +208,9 @@ func (r *Record) crossSigned() (chain []byte) {
 			chain = append(chain, k.CrossSigned...)
 			shown++
 		}
+	}
+	if shown < crossSignedShown {
+		chain = append(chain, r.Kept.CrossSigned...)
 	}
 	return chain
 }

@@ -25,17 +25,18 @@ import (
 // backupRestore is `edgereel backup restore`.
 type backupRestore struct {
 	targetFlags
-	Identity     string         `help:"File with a recipient's private key." required:"" placeholder:"FILE" type:"path"`
-	Plan         string         `help:"Plan of the new cluster, with a new cluster ID (default for a takeover: the plan in the backup, with the next ID)." placeholder:"FILE" type:"path"`
-	Out          string         `help:"Output directory. It must be new or empty, or hold an interrupted restore (default: the new cluster's ID)." placeholder:"DIR" type:"path"`
-	As           *lineage.Role  `help:"What the new cluster is: a takeover stops the old one's writes, and a copy is for tests." enum:"takeover,copy" placeholder:"ROLE"`
-	Time         *string        `help:"Restore the operations up to this time, in UTC unless it has a zone (default: all)." placeholder:"TIME"`
-	Segments     *uint64        `help:"Download only the newest N journal segments of each shard; the voters read the rest from the target. 0 downloads all (default: 16, or 0 with --plan)." placeholder:"N"`
-	Wait         *time.Duration `help:"How long a takeover waits for the old hosts' last uploads (default: 32s plus their upload interval). Pass 0s only if you have stopped them all." placeholder:"DURATION"`
-	DryRun       bool           `help:"Only print what would be restored."`
-	AllowMissing bool           `help:"Restore as much as possible from a damaged backup."`
-	Yes          bool           `help:"Do not ask for confirmation."`
-	JSON         bool           `help:"Print JSON, see docs/cli-json.md."`
+	Identity        string         `help:"File with a recipient's private key." required:"" placeholder:"FILE" type:"path"`
+	Plan            string         `help:"Plan of the new cluster, with a new cluster ID (default for a takeover: the plan in the backup, with the next ID)." placeholder:"FILE" type:"path"`
+	Out             string         `help:"Output directory. It must be new or empty, or hold an interrupted restore (default: the new cluster's ID)." placeholder:"DIR" type:"path"`
+	As              *lineage.Role  `help:"What the new cluster is: a takeover stops the old one's writes, and a copy is for tests." enum:"takeover,copy" placeholder:"ROLE"`
+	KeepCredentials bool           `help:"Let casinos keep their tokens and the old CA certificate after a takeover. Do not pass it if a key may have leaked."`
+	Time            *string        `help:"Restore the operations up to this time, in UTC unless it has a zone (default: all)." placeholder:"TIME"`
+	Segments        *uint64        `help:"Download only the newest N journal segments of each shard; the voters read the rest from the target. 0 downloads all (default: 16, or 0 with --plan)." placeholder:"N"`
+	Wait            *time.Duration `help:"How long a takeover waits for the old hosts' last uploads (default: 32s plus their upload interval). Pass 0s only if you have stopped them all." placeholder:"DURATION"`
+	DryRun          bool           `help:"Only print what would be restored."`
+	AllowMissing    bool           `help:"Restore as much as possible from a damaged backup."`
+	Yes             bool           `help:"Do not ask for confirmation."`
+	JSON            bool           `help:"Print JSON, see docs/cli-json.md."`
 }
 
 // restoreReport is the --json output of backup restore.
@@ -65,7 +66,8 @@ raises an alert, and the new one's player blocks count as real.
 
 Player blocks, the player directory, releases and keys come from the end of the backup,
 even with --time. Later payments, rounds and grants are listed in DIR/undone-*.csv; see
-docs/operate/reconcile.md. All old tokens become invalid, and open rounds are frozen.
+docs/operate/reconcile.md. Open rounds are frozen. All old tokens become invalid, except
+those of the brands with --keep-credentials; see docs/operate/disasters.md.
 
 With --segments, the time to restore does not depend on the length of the history. After
 an interruption, repeat the command. It keeps what it has downloaded from S3.
@@ -94,6 +96,9 @@ func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 			return err
 		}
 	}
+	if b.KeepCredentials && !b.isTakeover() {
+		return usage("--keep-credentials needs --as takeover, because no other cluster may accept production's tokens")
+	}
 	plan, err := b.readPlan()
 	if err != nil {
 		return err
@@ -104,6 +109,7 @@ func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 	}
 	defer func() { _ = cfg.Store.Close() }()
 	var shown *progress
+	cfg.KeepCredentials = b.KeepCredentials
 	cfg.Wait, cfg.Notify = b.Wait, func(text string) { fmt.Fprintf(std.err, "\n%s\n", text) }
 	cfg.AtMS, cfg.AllowMissing, cfg.Progress = atMS, b.AllowMissing, func(done, total uint64) { shown.set(done, total) }
 	if b.As != nil {
@@ -267,6 +273,9 @@ func (b *backupRestore) printRole(out io.Writer, o restore.Outline, replaces []s
 		return
 	default:
 		fmt.Fprintf(out, "This is a takeover. These clusters will refuse writes: %s.\n", strings.Join(replaces, ", "))
+		if !b.KeepCredentials {
+			fmt.Fprintln(out, "Without --keep-credentials, every casino needs a new token and a new CA certificate.")
+		}
 	}
 	if o.ReplacedBy != "" {
 		fmt.Fprintf(out, "Cluster %s has taken over from %s. To keep its payments, restore it instead: --cluster-id %[1]s\n", o.ReplacedBy, o.Cluster)
@@ -337,7 +346,13 @@ func (b *backupRestore) printNextSteps(table io.Writer, r *restoreReport, frozen
 	if isCopy {
 		fmt.Fprintln(table, "\nTo use the test copy:\n  - Issue tokens for your tests: edgereel cluster token --help")
 	} else {
-		fmt.Fprintln(table, "\nBefore players return:\n  - Issue new tokens for all clients: edgereel cluster token --help")
+		fmt.Fprintln(table, "\nBefore players return:")
+		if b.KeepCredentials {
+			fmt.Fprintf(table, "  - The brands keep their tokens and CA certificate. Repeat any revocation since %s.\n", restore.TimeText(r.Backup.RestorePointMS))
+			fmt.Fprintln(table, "  - Issue new tokens for administrators, auditors and studios: edgereel cluster token --help")
+		} else {
+			fmt.Fprintln(table, "  - Issue new tokens for all clients, and send them out with ca/ca.pem: edgereel cluster token --help")
+		}
 		b.printReconciliationSteps(table, r)
 	}
 	if r.Plan != "" {

@@ -86,6 +86,7 @@ func (n *NodeKeys) build(v *keystore.View, p *placement.Placement) (*backup.Keys
 		}
 	}
 	k.Shards = slices.Sorted(slices.Values(p.ServingIDs()))
+	k.Authority = v.ExportAuthority()
 	var errs [6]error
 	k.Seeds, errs[0] = files.Ring.Encode()
 	k.Directory, errs[1] = files.Directory.Encode()
