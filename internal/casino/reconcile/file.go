@@ -1,4 +1,5 @@
-// Package reconcile compares a seamless operator's transaction file with the ledger.
+// Package reconcile compares a seamless operator's transaction file with the ledger, and reads
+// the payments that a restore has undone.
 package reconcile
 
 import (

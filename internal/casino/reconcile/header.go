@@ -68,21 +68,32 @@ func findHeader(text []byte, named map[string]string) (*csv.Reader, *header, err
 	if len(bytes.TrimSpace(text)) == 0 {
 		return nil, nil, errors.New("the file is empty")
 	}
+	records, h := scanForHeader(text, wanted, func(h *header) bool {
+		return h.has(roleAmount) && (h.has(roleID) || h.has(roleRound) && h.has(roleType))
+	})
+	if h != nil {
+		return records, h, h.check(named)
+	}
+	return nil, nil, errors.New("no line has the headings transaction_id and amount, separated by commas, semicolons or tabs: " +
+		"add a header, or name your headings with --column id=HEADING --column amount=HEADING")
+}
+
+// scanForHeader returns nil if none of the first lines is a sufficient header.
+func scanForHeader(text []byte, wanted map[string][]string, suffices func(*header) bool) (*csv.Reader, *header) {
 	number, offset := 0, 0
 	for line := range bytes.Lines(text) {
 		for _, separator := range ",;\t|" {
 			cells, _ := newRecords(line, separator).Read() // a blank line has no cells
-			if h := newHeader(cells, wanted); h.has(roleAmount) && (h.has(roleID) || h.has(roleRound) && h.has(roleType)) {
+			if h := newHeader(cells, wanted); suffices(h) {
 				// Blank lines replace the title and the header, so that rows keep their line numbers.
-				return newRecords(append(bytes.Repeat([]byte("\n"), number+1), text[offset+len(line):]...), separator), h, h.check(named)
+				return newRecords(append(bytes.Repeat([]byte("\n"), number+1), text[offset+len(line):]...), separator), h
 			}
 		}
 		if number, offset = number+1, offset+len(line); number == maxTitleLines {
 			break
 		}
 	}
-	return nil, nil, errors.New("no line has the headings transaction_id and amount, separated by commas, semicolons or tabs: " +
-		"add a header, or name your headings with --column id=HEADING --column amount=HEADING")
+	return nil, nil
 }
 
 func newHeader(cells []string, wanted map[string][]string) *header {

@@ -27,6 +27,11 @@ func Escape(text string) string {
 	return escaped
 }
 
+var apostrophe = regexp.MustCompile(`(^|[;\t\r\n])'`)
+
+// Unescape reverses Escape.
+func Unescape(text string) string { return apostrophe.ReplaceAllString(text, "$1") }
+
 // Writer writes rows as RFC 4180 describes, with line feeds. Unlike encoding/csv, it also
 // quotes semicolons and tabs, which spreadsheets take for separators.
 type Writer struct{ out *bufio.Writer }

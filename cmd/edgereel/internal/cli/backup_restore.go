@@ -389,7 +389,7 @@ Once the old cluster has stopped, do this for each (docs/casino/seamless-wallet.
 func (b *backupRestore) printReconciliationSteps(table io.Writer, r *restoreReport) {
 	fmt.Fprintf(table, "  - Have the operators repeat their payments and blocks since %s.\n", restore.TimeText(r.Backup.RestorePointMS))
 	if n := r.Restored.UndoneCash; n > 0 {
-		fmt.Fprintf(table, "  - Reconcile the undone payments (%d): %s\n", n, filepath.Join(b.Out, restore.UndoneCashFile))
+		fmt.Fprintf(table, "  - Cancel the undone payments (%d) that must not return, and repeat the others: edgereel wallet rebook %s\n", n, filepath.Join(b.Out, restore.UndoneCashFile))
 	}
 	if n := r.Restored.UndoneRounds; n > 0 {
 		fmt.Fprintf(table, "  - Review the undone rounds (%d): %s\n", n, filepath.Join(b.Out, restore.UndoneRoundsFile))

@@ -44,6 +44,7 @@ func jsonOutputs() []jsonOutput {
 		{"history", "`edgereel play --history FILE` writes one line for each operation, covering all its retries.", "chaos/history", "Record"},
 		{"wallet show", "", cli, "walletReport"},
 		{"wallet-reverse", "`edgereel wallet reverse`, `deposit`, `withdraw`, `chargeback` and `correct` with `--json`.", cli, "cashReport"},
+		{"wallet rebook", "", cli, "rebookReport"},
 		{"wallet transaction", "The exit code is 10 if the transaction was never seen.", cli, "transactionReport"},
 		{"wallet statement", "", cli, "statementReport"},
 		{"wallet free-rounds grant", "`cancel` prints the same. The exit code is 10 if `failed` or `not_sent` is not 0.", cli, "campaignReport"},

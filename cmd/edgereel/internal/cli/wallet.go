@@ -19,6 +19,7 @@ type walletGroup struct {
 	Reverse    walletReverse    `cmd:"" help:"Reverse a deposit, withdrawal or chargeback."`
 	Chargeback walletChargeback `cmd:"" help:"Record a chargeback, which may leave a debt."`
 	Correct    walletCorrect    `cmd:"" help:"Credit or debit any wallet, with two approvers."`
+	Rebook     walletRebook     `cmd:"" help:"Repeat the payments that a restore has undone."`
 	Approve    walletApprove    `cmd:"" help:"Approve a payment or a correction."`
 
 	Transaction walletTransaction `cmd:"" help:"Look up the state of a transaction."`

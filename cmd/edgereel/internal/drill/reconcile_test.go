@@ -37,7 +37,7 @@ func TestReconcile(t *testing.T) {
 	t.Parallel()
 	original := undoneDay{lost: newTarget(t), watched: t.TempDir()}
 	lostAt := simulatePast(t, func(t *testing.T) { original = playUndoneDay(t, original) })
-	for name, test := range map[string]func(*testing.T, undoneDay){"Rebook": testRebook, "SeedsOfACopy": testSeedsOfACopy, "SeedsAfterTakeover": testSeedsAfterTakeover} {
+	for name, test := range map[string]func(*testing.T, undoneDay){"Rebook": testRebook, "RebookFile": testRebookFile, "SeedsOfACopy": testSeedsOfACopy, "SeedsAfterTakeover": testSeedsAfterTakeover} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			d := original
@@ -215,6 +215,35 @@ func testRebook(t *testing.T, d undoneDay) {
 	c.checkProofsAfterRestore(d)
 	if c.seedOf(live) != "" {
 		t.Error("the seed of a live session is revealed")
+	}
+}
+
+func testRebookFile(t *testing.T, d undoneDay) {
+	dir := d.restore(t, "prod-2", "--time", d.before).dir
+	c, original := startCluster(t, dir), string(must(os.ReadFile(filepath.Join(dir, restore.UndoneCashFile)))(t))
+	saved := func(edits ...string) string {
+		lines := strings.Split(strings.NewReplacer(edits...).Replace(original), "\n")
+		slices.Reverse(lines[1:])
+		path := filepath.Join(t.TempDir(), "saved.csv")
+		check(t, os.WriteFile(path, []byte("\ufeff"+strings.ReplaceAll(strings.Join(lines, "\r\n"), ",", ";")), 0o600))
+		return path
+	}
+	want := func(text string, args ...string) {
+		t.Helper()
+		if out := c.run(append([]string{"wallet", "rebook"}, args...)...); !strings.Contains(out, text) {
+			t.Errorf("want %q in %s", text, out)
+		}
+	}
+	c.wantFailure(cli.ExitFailed, `no undone payment "1E+15"`, "wallet", "rebook", saved(",fee,", ",1E+15,"))
+	c.wantFailure(cli.ExitFailed, "no row belongs to acme", "wallet", "rebook", saved("acme", "other"))
+	want("7 to book", saved(), "--dry-run")
+	c.walletCommand("reverse %s --transaction=cancel --original=payout --approver=ben", d.wallets[boris])
+	c.wantFailure(cli.ExitFailed, "key_reused", "wallet", "rebook", saved(",50000,", ",500,"))
+	want("5 booked, 0 already booked, 1 cancelled.\nThe rows of other operators (1)", saved("acme,correction", "other,correction"))
+	want("1 booked, 5 already booked, 1 cancelled", saved())
+	want("0 booked, 6 already booked, 1 cancelled", saved())
+	if got := c.show(d.wallets[anna]).GetWallet(); got.GetBalanceMinor() != 50_000-2000-300-40 || got.GetDebtMinor() != 0 {
+		t.Errorf("the wallet is %v", got)
 	}
 }
 
