@@ -20,7 +20,28 @@ var continuations = map[string][]string{
 		"operate/members.md", "operate/keys.md", "operate/monitoring.md", "operate/backup.md#Copy a voter",
 		"operate/disasters.md#Restore a copy of a voter", "operate/disasters.md#Recover from quorum loss",
 	},
-	"operate/backup.md": {"operate/disasters.md#Restore a backup", "operate/takeover.md", "operate/reconcile.md"},
+	"operate/backup.md": {runbook, "operate/takeover.md", "operate/reconcile.md"},
+}
+
+const runbook = "operate/disasters.md#Restore a backup"
+
+// withDisaster surrounds the runbook. Before it, a casino logs in, and the hosts and the
+// administrators' files are lost. After it, the casino plays with that login.
+func withDisaster(t *testing.T, steps []block) []block {
+	t.Helper()
+	steps = append(steps, block{script: "edgereel play --cluster casino --game harbor-lines --rounds 3\n"})
+	commands := 0
+	for _, b := range steps {
+		commands += strings.Count(b.script, "\n") + strings.Count(b.script, "&&") + strings.Count(b.script, "|") + strings.Count(b.script, ";")
+	}
+	if commands > 8 {
+		t.Errorf("%s takes %d commands up to the first round, want at most 8", runbook, commands)
+	}
+	return slices.Concat([]block{
+		{script: "edgereel cluster token acme --role operator --login --cluster prod/cluster.json | edgereel cluster login - --name casino\n" +
+			"edgereel backup now --cluster prod/cluster.json\n"},
+		{kind: "stopped", script: "rm -r prod plan.yaml\n"},
+	}, steps, []block{{script: "edgereel ledger verify --cluster prod-2/cluster.json\n"}})
 }
 
 // guideSection returns a second-level section of a page under docs, without its heading.
@@ -54,6 +75,9 @@ func guideBlocks(t *testing.T) map[string][]block {
 			blocks := pageBlocks(t, page, title)
 			if len(blocks) == 0 {
 				t.Fatalf("%s has no block to run", part)
+			}
+			if part == runbook {
+				blocks = withDisaster(t, blocks)
 			}
 			continued[first] = append(continued[first], blocks...)
 			all[page] = slices.DeleteFunc(all[page], func(b block) bool { return slices.Contains(blocks, b) })
