@@ -57,6 +57,7 @@ var modelSteps = map[string]func(*model){
 	"restore":  func(m *model) { m.restoreAs("") },
 	"takeover": func(m *model) { m.restoreAs("takeover") },
 	"copy":     func(m *model) { m.restoreAs("copy") },
+	"overlap":  (*model).returnDuringTakeover,
 }
 
 func TestRestore_Model(t *testing.T) {

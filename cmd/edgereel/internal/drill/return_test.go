@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -49,6 +50,34 @@ func (l lost) takeOverWhile(t *testing.T, id string, at map[string]func(), flags
 	}
 	check(t, json.Unmarshal([]byte(out.String()), &r))
 	return r
+}
+
+// returnDuringTakeover is a step of the model. The hosts of a serving cluster boot while its
+// takeover is under way, protect a player and take a payment.
+func (m *model) returnDuringTakeover() {
+	m.stop()
+	serving := slices.DeleteFunc(slices.Clone(m.clusters), func(c *modelCluster) bool { return c.replaced })
+	from := serving[m.random.IntN(len(serving))]
+	next := &modelCluster{id: fmt.Sprint("c", len(m.clusters)), circle: from.circle}
+	next.dir = m.takeOverWhile(m.t, next.id, map[string]func(){
+		atPrompt: func() {
+			m.start(from)
+			m.protect()
+			m.running.deposit(m.wallets[boris], "during-"+next.id, 7)
+			from.balanceMinor += 7
+		},
+		atRecord: m.stop,
+	}, "--cluster-id", from.id).dir
+	for _, c := range m.clusters {
+		c.replaced = c.replaced || c.circle == next.circle
+	}
+	next.balanceMinor, m.clusters = from.balanceMinor, append(m.clusters, next)
+	m.start(next)
+	if got := m.protections(m.running); !maps.Equal(got, next.circle.protected) {
+		m.t.Errorf("%s protects %v, want %v", next.id, got, next.circle.protected)
+	}
+	m.wantBalance()
+	m.mark()
 }
 
 func TestTakeover_KeepsTheLastUploads(t *testing.T) {
