@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"text/tabwriter"
 	"time"
 
@@ -109,8 +110,12 @@ func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 	}
 	defer func() { _ = cfg.Store.Close() }()
 	var shown *progress
+	endProgress := sync.OnceFunc(func() { shown.end() })
 	cfg.KeepCredentials = b.KeepCredentials
-	cfg.Wait, cfg.Notify = b.Wait, func(text string) { fmt.Fprintf(std.err, "\n%s\n", text) }
+	cfg.Wait, cfg.Notify = b.Wait, func(text string) {
+		endProgress()
+		fmt.Fprintln(std.err, text)
+	}
 	cfg.AtMS, cfg.AllowMissing, cfg.Progress = atMS, b.AllowMissing, func(done, total uint64) { shown.set(done, total) }
 	if b.As != nil {
 		cfg.Role = *b.As
@@ -146,7 +151,7 @@ func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 	if errors.Is(err, restore.ErrRecorded) {
 		noteChange(ctx)
 	}
-	if shown.end(); err != nil {
+	if endProgress(); err != nil {
 		return explainDefect(err, b.AllowMissing)
 	}
 	noteChange(ctx)
@@ -333,10 +338,10 @@ func (b *backupRestore) printResult(out io.Writer, r *restoreReport, plan provis
 	if cause := r.Restored.RecordError; cause != "" {
 		fmt.Fprintf(table, "The target has no record of this restore (%s). The new voters write it to their own target.\n", cause)
 	}
+	printHostNeeds(table, plan)
 	if err := errors.Join(table.Flush(), r.Cluster.write(out)); err != nil {
 		return err
 	}
-	printHostNeeds(table, plan)
 	b.printNextSteps(table, r, frozen)
 	return table.Flush()
 }

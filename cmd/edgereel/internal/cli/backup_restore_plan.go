@@ -80,4 +80,5 @@ func printHostNeeds(out io.Writer, plan provision.Plan) {
 	for _, key := range slices.Sorted(maps.Keys(needs)) {
 		fmt.Fprintf(out, "  %s\t%s\n", key, needs[key])
 	}
+	fmt.Fprintln(out)
 }
