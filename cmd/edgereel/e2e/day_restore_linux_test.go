@@ -57,13 +57,14 @@ func (d *day) restore(flags ...string) {
 	}
 	clear(d.disks)
 	d.must(errors.Join(os.RemoveAll(d.dir), os.RemoveAll(d.archiveDir())))
+	d.must(os.Mkdir(d.archiveDir(), 0o700)) // the new voters inherit the setting
 	d.formerTokens, d.revokedTokens = slices.Concat(d.formerTokens, d.revokedTokens, []string{d.file.OperatorToken}), nil
 
 	d.restores++
 	cluster := fmt.Sprint("prod-", d.restores+1)
 	d.act = "restore as " + cluster
 	d.writePlan(cluster, "")
-	d.ok(d.runAny(slices.Concat([]string{"backup", "restore", "--cluster-id", d.backupOf, "--plan", "plan.yaml", "--out", cluster, "--as", "takeover", "--yes"}, d.backupFlags, flags)...))
+	d.ok(d.runAny(slices.Concat([]string{"backup", "restore", "--cluster-id", d.backupOf, "--plan", "plan.yaml", "--out", cluster, "--as", "takeover", "--wait=0s", "--yes"}, d.backupFlags, flags)...))
 	d.reconnectCasino()
 }
 

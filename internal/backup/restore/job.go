@@ -69,6 +69,12 @@ type Config struct {
 	OnlyHistory bool
 	// Role says what the new cluster is for.
 	Role lineage.Role
+	// KeepCredentials lets the brands use a takeover with their tokens and the old CA certificate.
+	KeepCredentials bool
+	// Wait, if set, replaces the time for which a takeover waits for the old cluster's last uploads.
+	Wait *time.Duration
+	// Notify, if set, receives a sentence when a takeover waits or starts again.
+	Notify func(text string)
 	// Rehearsal leaves no record in the lineage. The result must not serve players.
 	Rehearsal bool
 	// NewRegistry returns an empty registry. SlotOwners returns the shard of each slot.
@@ -92,6 +98,12 @@ type source struct {
 // Job is a restore that has been planned. It runs once.
 type Job struct {
 	cfg Config
+	// given is cfg as the caller passed it.
+	given Config
+	// recorded is the new cluster's ID, if its takeover was recorded before this job was planned.
+	recorded string
+	// repeated is the job that Run has restored instead, because the backup had grown.
+	repeated *Job
 	// series has the cluster's series that the identities decrypt, newest first.
 	series []*backup.Reader
 	// wanted and newest are the same unless the restore stops at a time.
@@ -99,6 +111,8 @@ type Job struct {
 	// related has the other backups whose player protections apply too.
 	related   []*source
 	relatives relatives
+	// credentials is set with KeepCredentials.
+	credentials credentials
 	// clusters lists all clusters in the target, of any signer.
 	clusters []string
 
@@ -119,8 +133,10 @@ type Job struct {
 }
 
 // Open plans a restore.
-func Open(ctx context.Context, cfg Config) (*Job, error) {
-	j, beganMS := &Job{cfg: cfg, pointMS: backup.Latest}, cfg.Now().UnixMilli()
+func Open(ctx context.Context, cfg Config) (*Job, error) { return open(ctx, cfg, "") }
+
+func open(ctx context.Context, cfg Config, recorded string) (*Job, error) {
+	j, beganMS := &Job{cfg: cfg, given: cfg, recorded: recorded, pointMS: backup.Latest}, cfg.Now().UnixMilli()
 	j.cfg.Store = j.keepDownloads(cfg.Store)
 	readers, err := backup.OpenAll(ctx, j.cfg.ReaderConfig)
 	if err != nil {
@@ -159,6 +175,9 @@ func Open(ctx context.Context, cfg Config) (*Job, error) {
 		return nil, err
 	}
 	if err := j.findRelated(ctx); err != nil {
+		return nil, err
+	}
+	if err := j.findCredentials(ctx); err != nil {
 		return nil, err
 	}
 	return j, j.findRelatedNow(ctx)

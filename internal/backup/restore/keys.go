@@ -33,6 +33,9 @@ func (r *run) provision(context.Context) error {
 	if _, err := provision.Prepare(r.folder, r.plan, r.cfg.Now()); err != nil {
 		return err
 	}
+	if err := r.keepCredentials(); err != nil {
+		return fmt.Errorf("keep the credentials: %w", err)
+	}
 	for _, n := range r.plan.Nodes {
 		if err := r.writeTrust(n.Node); err != nil {
 			return fmt.Errorf("write the keys of %s: %w", n.Node, err)
@@ -44,7 +47,7 @@ func (r *run) provision(context.Context) error {
 // writeTrust gives a node the newest trust record, and a voter the rotated keys. An edge
 // needs the record too, or it would accept a revoked token key until it reaches a voter.
 func (r *run) writeTrust(node string) error {
-	cfg, err := NodeConfig(r.folder, node)
+	cfg, err := r.folder.Load(node)
 	if err != nil {
 		return err
 	}

@@ -7,9 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"text/tabwriter"
 	"time"
 
@@ -17,28 +19,33 @@ import (
 	"github.com/edgereel/edgereel/internal/backup/lineage"
 	"github.com/edgereel/edgereel/internal/backup/restore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/util/durable"
 	"github.com/edgereel/edgereel/internal/util/objectstore"
 )
 
 // backupRestore is `edgereel backup restore`.
 type backupRestore struct {
 	targetFlags
-	Identity     string        `help:"File with a recipient's private key." required:"" placeholder:"FILE" type:"path"`
-	Plan         string        `help:"Plan of the new cluster, with a new cluster ID." required:"" placeholder:"FILE" type:"path"`
-	Out          string        `help:"Output directory. It must be new or empty, or hold an interrupted restore." required:"" placeholder:"DIR" type:"path"`
-	As           *lineage.Role `help:"What the new cluster is: a takeover stops the old one's writes, and a copy is for tests." enum:"takeover,copy" placeholder:"ROLE"`
-	Time         *string       `help:"Restore the operations up to this time, in UTC unless it has a zone (default: all)." placeholder:"TIME"`
-	Segments     uint64        `help:"Download only the newest N journal segments of each shard; the voters read the rest from the target (default: all)." placeholder:"N"`
-	DryRun       bool          `help:"Only print what would be restored."`
-	AllowMissing bool          `help:"Restore as much as possible from a damaged backup."`
-	Yes          bool          `help:"Do not ask for confirmation."`
-	JSON         bool          `help:"Print JSON, see docs/cli-json.md."`
+	Identity        string         `help:"File with a recipient's private key." required:"" placeholder:"FILE" type:"path"`
+	Plan            string         `help:"Plan of the new cluster, with a new cluster ID (default for a takeover: the plan in the backup, with the next ID)." placeholder:"FILE" type:"path"`
+	Out             string         `help:"Output directory. It must be new or empty, or hold an interrupted restore (default: the new cluster's ID)." placeholder:"DIR" type:"path"`
+	As              *lineage.Role  `help:"What the new cluster is: a takeover stops the old one's writes, and a copy is for tests." enum:"takeover,copy" placeholder:"ROLE"`
+	KeepCredentials bool           `help:"Let casinos keep their tokens and the old CA certificate after a takeover. Do not pass it if a key may have leaked."`
+	Time            *string        `help:"Restore the operations up to this time, in UTC unless it has a zone (default: all)." placeholder:"TIME"`
+	Segments        *uint64        `help:"Download only the newest N journal segments of each shard; the voters read the rest from the target. 0 downloads all (default: 16, or 0 with --plan)." placeholder:"N"`
+	Wait            *time.Duration `help:"How long a takeover waits for the old hosts' last uploads (default: 32s plus their upload interval). Pass 0s only if you have stopped them all." placeholder:"DURATION"`
+	DryRun          bool           `help:"Only print what would be restored."`
+	AllowMissing    bool           `help:"Restore as much as possible from a damaged backup."`
+	Yes             bool           `help:"Do not ask for confirmation."`
+	JSON            bool           `help:"Print JSON, see docs/cli-json.md."`
 }
 
 // restoreReport is the --json output of backup restore.
 type restoreReport struct {
 	Schema int             `json:"schema"`
 	Backup restore.Outline `json:"backup"`
+	// Plan is the plan from the backup, as YAML. It is absent with --plan.
+	Plan string `json:"plan,omitempty"`
 	// Restored and Cluster are absent with --dry-run.
 	Restored *restore.Result `json:"restored,omitempty"`
 	// Undone is what operators must reconcile. It is absent after a dry run.
@@ -49,15 +56,19 @@ type restoreReport struct {
 // Help is shown by --help.
 func (*backupRestore) Help() string {
 	return `Creates a new cluster from a backup. The result is a directory like that of cluster
-init, in which every voter has its data. The command starts nothing.
+init, in which every voter has its data. The command starts nothing, and prints the
+remaining steps. A takeover finds the nodes and their settings in the backup. To change
+them, edit the plan that --dry-run prints, and pass it as --plan.
 
 To replace production, stop what is left of the old cluster and pass --as takeover. Its
-hosts then refuse writes if they return. For a test, pass --as copy. Without --as, the
-old cluster only raises an alert, and the new one's player blocks count as real.
+hosts then refuse writes if they return. For a test, pass --as copy. On a terminal, the
+command asks for an omitted --as unless you pass --yes. Otherwise the old cluster only
+raises an alert, and the new one's player blocks count as real.
 
 Player blocks, the player directory, releases and keys come from the end of the backup,
 even with --time. Later payments, rounds and grants are listed in DIR/undone-*.csv; see
-docs/operate/reconcile.md. All old tokens become invalid, and open rounds are frozen.
+docs/operate/reconcile.md. Open rounds are frozen. All old tokens become invalid, except
+those of the brands with --keep-credentials; see docs/operate/disasters.md.
 
 With --segments, the time to restore does not depend on the length of the history. After
 an interruption, repeat the command. It keeps what it has downloaded from S3.
@@ -65,7 +76,7 @@ an interruption, repeat the command. It keeps what it has downloaded from S3.
 Exit codes: 0 done, 1 rejected or failed, 2 usage.
 
 Examples:
-  edgereel backup restore --target /mnt/backup --identity key.txt --plan plan.yaml --out prod-2 --as takeover --segments 16
+  edgereel backup restore --target /mnt/backup --identity key.txt --as takeover
   edgereel backup restore --target /mnt/backup --identity key.txt --plan plan.yaml --out prod-2 --time 2026-11-01T08:30:00Z --dry-run`
 }
 
@@ -78,8 +89,19 @@ func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 			return err
 		}
 	}
-	plan, err := provision.ReadRestorePlan(b.Plan)
-	if err = errors.Join(err, restore.CheckOutput(b.Out)); err != nil {
+	if b.Wait != nil && *b.Wait < 0 {
+		return usage("--wait must not be negative")
+	}
+	if in, ok := std.in.(*os.File); ok && isTerminal(in) {
+		if err := b.askRole(std); err != nil {
+			return err
+		}
+	}
+	if b.KeepCredentials && !b.isTakeover() {
+		return usage("--keep-credentials needs --as takeover, because no other cluster may accept production's tokens")
+	}
+	plan, err := b.readPlan()
+	if err != nil {
 		return err
 	}
 	cfg, err := b.openSource(ctx, b.Identity)
@@ -88,45 +110,62 @@ func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 	}
 	defer func() { _ = cfg.Store.Close() }()
 	var shown *progress
-	cfg.Segments = b.Segments
+	endProgress := sync.OnceFunc(func() { shown.end() })
+	cfg.KeepCredentials = b.KeepCredentials
+	cfg.Wait, cfg.Notify = b.Wait, func(text string) {
+		endProgress()
+		fmt.Fprintln(std.err, text)
+	}
 	cfg.AtMS, cfg.AllowMissing, cfg.Progress = atMS, b.AllowMissing, func(done, total uint64) { shown.set(done, total) }
 	if b.As != nil {
 		cfg.Role = *b.As
 	}
-	job, err := restore.Open(ctx, cfg)
+	job, stored, err := b.open(ctx, cfg, &plan)
 	if err == nil {
 		plan, err = job.Fit(plan)
 	}
 	if err != nil {
 		return explainDefect(err, b.AllowMissing)
 	}
-	report := &restoreReport{Schema: 1, Backup: job.Outline()}
+	if b.Out, err = filepath.Abs(cmp.Or(b.Out, plan.Cluster)); err != nil {
+		return err
+	}
+	if err := restore.CheckOutput(b.Out); err != nil {
+		return fmt.Errorf("%w as --out", err)
+	}
+	report := &restoreReport{Schema: 1, Backup: job.Outline(), Plan: string(stored)}
 	switch {
 	case b.DryRun && b.JSON:
 		return printJSON(std.out, report)
 	case b.DryRun:
-		return b.printOutline(std.out, job, plan)
+		return b.printOutline(std.out, job, plan, stored)
 	}
-	if err := errors.Join(b.printOutline(std.err, job, plan), b.confirm(std, plan.Cluster)); err != nil {
+	if err := errors.Join(b.printOutline(std.err, job, plan, stored), b.confirm(std, plan.Cluster)); err != nil {
 		return err
 	}
 	shown = startProgress(std.err, progressWords{"restoring", "restored", "objects"}, 0, !b.JSON && isTerminal(std.err))
 	report.Restored, err = job.Run(ctx, plan, b.Out)
-	if errors.Is(err, objectstore.ErrCold) && b.Segments == 0 {
+	if errors.Is(err, objectstore.ErrCold) && *b.Segments == 0 {
 		err = fmt.Errorf("%w; with --segments 16, a restore needs no old segment", err)
 	}
-	if shown.end(); err != nil {
+	if errors.Is(err, restore.ErrRecorded) {
+		noteChange(ctx)
+	}
+	if endProgress(); err != nil {
 		return explainDefect(err, b.AllowMissing)
 	}
 	noteChange(ctx)
 	report.Backup, report.Undone = job.Outline(), report.Restored.Undone
-	if report.Cluster, err = writeClusterFile(provision.Folder(b.Out), plan, time.Now()); err != nil {
+	if report.Cluster, err = writeClusterFile(provision.Folder(b.Out), plan, time.Now()); err == nil && stored != nil {
+		err = durable.WriteFile(filepath.Join(b.Out, "plan.yaml"), stored, 0o600)
+	}
+	if err != nil {
 		return fmt.Errorf("%w; remove %s and restore again", err, b.Out)
 	}
 	if b.JSON {
 		return printJSON(std.out, report)
 	}
-	return b.printResult(std.out, report)
+	return b.printResult(std.out, report, plan)
 }
 
 func explainDefect(err error, allowMissing bool) error {
@@ -145,6 +184,21 @@ func explainDefect(err error, allowMissing bool) error {
 		}
 		return fmt.Errorf("%w; `edgereel backup verify` lists all defects, and --allow-missing restores what is intact", err)
 	}
+}
+
+// askRole has no default, because either role does harm if the other was meant.
+func (b *backupRestore) askRole(std *streams) error {
+	if b.As != nil || b.Yes || b.DryRun {
+		return nil
+	}
+	fmt.Fprint(std.err, "A takeover replaces production, whose old hosts then refuse writes. A copy is for tests.\nType takeover or copy: ")
+	line, _ := bufio.NewReader(std.in).ReadString('\n')
+	role := lineage.Role(strings.ToLower(strings.TrimSpace(line)))
+	if role != lineage.Takeover && role != lineage.Copy {
+		return fmt.Errorf("%w: type takeover or copy, or pass it as --as", errNotConfirmed)
+	}
+	b.As = &role
+	return nil
 }
 
 func (b *backupRestore) confirm(std *streams, cluster string) error {
@@ -168,7 +222,7 @@ const manySegments = 1000
 // activeBackupAge is the age below which a backup's cluster is probably still running.
 const activeBackupAge = 15 * time.Second
 
-func (b *backupRestore) printOutline(out io.Writer, job *restore.Job, plan provision.Plan) error {
+func (b *backupRestore) printOutline(out io.Writer, job *restore.Job, plan provision.Plan, stored []byte) error {
 	o := job.Outline()
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(table, "Restore of cluster %s as %s, into %s\n\nsigner\t%s\n", o.Cluster, plan.Cluster, b.Out, o.Signer)
@@ -185,8 +239,11 @@ func (b *backupRestore) printOutline(out io.Writer, job *restore.Job, plan provi
 		fmt.Fprintf(table, "%d\t%s\t%s\t%.1f MB\t%d\t%d\n", s.Shard, cmp.Or(homes[s.Shard], "(added)"), timeOf(s.SnapshotTimeMS), float64(s.ReplayBytes)/1e6, s.Segments, s.NewestSeq)
 	}
 	fmt.Fprintln(table)
-	if b.Segments == 0 && slices.ContainsFunc(o.Shards, func(s restore.ShardOutline) bool { return s.Segments > manySegments }) {
+	if *b.Segments == 0 && slices.ContainsFunc(o.Shards, func(s restore.ShardOutline) bool { return s.Segments > manySegments }) {
 		fmt.Fprintln(table, "The journal is long. To serve sooner, pass --segments 16; see docs/operate/disasters.md.")
+	}
+	if stored != nil {
+		fmt.Fprintf(table, "The backup has this plan. To change it, save it to a file and pass --plan.\n\n%s\n", stored)
 	}
 	printSources(table, o)
 	if !o.SignerPinned {
@@ -221,11 +278,14 @@ func (b *backupRestore) printRole(out io.Writer, o restore.Outline, replaces []s
 		return
 	default:
 		fmt.Fprintf(out, "This is a takeover. These clusters will refuse writes: %s.\n", strings.Join(replaces, ", "))
+		if !b.KeepCredentials {
+			fmt.Fprintln(out, "Without --keep-credentials, every casino needs a new token and a new CA certificate.")
+		}
 	}
 	if o.ReplacedBy != "" {
 		fmt.Fprintf(out, "Cluster %s has taken over from %s. To keep its payments, restore it instead: --cluster-id %[1]s\n", o.ReplacedBy, o.Cluster)
 	} else if time.Since(time.UnixMilli(o.RestorePointMS)) < activeBackupAge {
-		fmt.Fprintf(out, "Cluster %s may still be running. Stop it first, or its next payments and blocks are lost.\n", o.Cluster)
+		fmt.Fprintf(out, "Cluster %s may still be running. Stop it first, or its last payments and blocks may be lost.\n", o.Cluster)
 	}
 }
 
@@ -236,7 +296,7 @@ func printSources(out io.Writer, o restore.Outline) {
 	}
 	printDependsOn(out, o.DependsOn)
 	if o.NeedsHistoryCommand {
-		fmt.Fprintln(out, "Voters cannot decrypt the oldest segments. Omit --segments, or add them later with `edgereel backup history`.")
+		fmt.Fprintln(out, "Voters cannot decrypt the oldest segments. Pass --segments 0, or add them later with `edgereel backup history`.")
 	}
 }
 
@@ -266,7 +326,7 @@ func printStops(table io.Writer, result *restore.Result) {
 	}
 }
 
-func (b *backupRestore) printResult(out io.Writer, r *restoreReport) error {
+func (b *backupRestore) printResult(out io.Writer, r *restoreReport, plan provision.Plan) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	printStops(table, r.Restored)
 	var wallets, blocks, erasures, frozen int
@@ -278,6 +338,7 @@ func (b *backupRestore) printResult(out io.Writer, r *restoreReport) error {
 	if cause := r.Restored.RecordError; cause != "" {
 		fmt.Fprintf(table, "The target has no record of this restore (%s). The new voters write it to their own target.\n", cause)
 	}
+	printHostNeeds(table, plan)
 	if err := errors.Join(table.Flush(), r.Cluster.write(out)); err != nil {
 		return err
 	}
@@ -290,8 +351,17 @@ func (b *backupRestore) printNextSteps(table io.Writer, r *restoreReport, frozen
 	if isCopy {
 		fmt.Fprintln(table, "\nTo use the test copy:\n  - Issue tokens for your tests: edgereel cluster token --help")
 	} else {
-		fmt.Fprintln(table, "\nBefore players return:\n  - Issue new tokens for all clients: edgereel cluster token --help")
+		fmt.Fprintln(table, "\nBefore players return:")
+		if b.KeepCredentials {
+			fmt.Fprintf(table, "  - The brands keep their tokens and CA certificate. Repeat any revocation since %s.\n", restore.TimeText(r.Backup.RestorePointMS))
+			fmt.Fprintln(table, "  - Issue new tokens for administrators, auditors and studios: edgereel cluster token --help")
+		} else {
+			fmt.Fprintln(table, "  - Issue new tokens for all clients, and send them out with ca/ca.pem: edgereel cluster token --help")
+		}
 		b.printReconciliationSteps(table, r)
+	}
+	if r.Plan != "" {
+		fmt.Fprintln(table, "  - Invite any edge that is not listed above: edgereel cluster invite --help")
 	}
 	for _, cluster := range r.Restored.HistoryIn {
 		fmt.Fprintf(table, "  - Check that the voters can read the backup of %s (restored_from in node.yaml), and keep it.\n", cluster)
@@ -324,7 +394,7 @@ Once the old cluster has stopped, do this for each (docs/casino/seamless-wallet.
 func (b *backupRestore) printReconciliationSteps(table io.Writer, r *restoreReport) {
 	fmt.Fprintf(table, "  - Have the operators repeat their payments and blocks since %s.\n", restore.TimeText(r.Backup.RestorePointMS))
 	if n := r.Restored.UndoneCash; n > 0 {
-		fmt.Fprintf(table, "  - Reconcile the undone payments (%d): %s\n", n, filepath.Join(b.Out, restore.UndoneCashFile))
+		fmt.Fprintf(table, "  - Cancel the undone payments (%d) that must not return, and repeat the others: edgereel wallet rebook %s\n", n, filepath.Join(b.Out, restore.UndoneCashFile))
 	}
 	if n := r.Restored.UndoneRounds; n > 0 {
 		fmt.Fprintf(table, "  - Review the undone rounds (%d): %s\n", n, filepath.Join(b.Out, restore.UndoneRoundsFile))
