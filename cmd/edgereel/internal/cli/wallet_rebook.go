@@ -68,7 +68,8 @@ func (w *walletRebook) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	operator, report := conn.Operator(file.OperatorToken), &rebookReport{Schema: 1, Operator: claims.Operator, DryRun: w.DryRun}
+	operator := func() *client.Operator { return conn.Operator(file.OperatorToken) } // one for each goroutine
+	report := &rebookReport{Schema: 1, Operator: claims.Operator, DryRun: w.DryRun}
 	due, err := report.findDue(ctx, operator, rows)
 	if err == nil && !w.DryRun {
 		err = rebookAll(ctx, operator, due)
@@ -104,14 +105,14 @@ func (w *walletRebook) read(stdin io.Reader) ([]reconcile.UndonePayment, error) 
 
 // findDue counts the rows, and returns the outstanding ones by wallet. It rejects an id that the
 // ledger has not reserved, such as 7 for 007, which would be booked as a second payment.
-func (r *rebookReport) findDue(ctx context.Context, o *client.Operator, rows []reconcile.UndonePayment) (map[string][]reconcile.UndonePayment, error) {
+func (r *rebookReport) findDue(ctx context.Context, operator func() *client.Operator, rows []reconcile.UndonePayment) (map[string][]reconcile.UndonePayment, error) {
 	found := make([]*edgereelv1.LookUpTransactionResponse, len(rows))
 	calls, ctx := errgroup.WithContext(ctx)
 	calls.SetLimit(rebookCalls)
 	for i, p := range rows {
 		if p.Operator == r.Operator {
 			calls.Go(func() (err error) {
-				if found[i], err = o.LookUpTransaction(ctx, &edgereelv1.LookUpTransactionRequest{Wallet: p.Wallet, TransactionId: p.TransactionID}); err != nil {
+				if found[i], err = operator().LookUpTransaction(ctx, &edgereelv1.LookUpTransactionRequest{Wallet: p.Wallet, TransactionId: p.TransactionID}); err != nil {
 					return fmt.Errorf("line %d: %w", p.Line, err)
 				}
 				return nil
@@ -144,7 +145,7 @@ func (r *rebookReport) findDue(ctx context.Context, o *client.Operator, rows []r
 }
 
 // rebookAll stops at the first failure, because a wallet's later payments may depend on that one.
-func rebookAll(ctx context.Context, o *client.Operator, due map[string][]reconcile.UndonePayment) error {
+func rebookAll(ctx context.Context, operator func() *client.Operator, due map[string][]reconcile.UndonePayment) error {
 	calls, failed := errgroup.WithContext(ctx)
 	calls.SetLimit(rebookCalls)
 	for _, payments := range due {
@@ -153,7 +154,7 @@ func rebookAll(ctx context.Context, o *client.Operator, due map[string][]reconci
 				if failed.Err() != nil { // calls in flight finish, so that their outcome is known
 					return errors.New("the command was interrupted: repeat it to book the rest")
 				}
-				if _, err := rebook(ctx, o, p); err != nil {
+				if _, err := rebook(ctx, operator(), p); err != nil {
 					return fmt.Errorf("line %d: %w", p.Line, err)
 				}
 				noteChange(ctx)
