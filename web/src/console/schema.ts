@@ -84,10 +84,12 @@ export interface DescribeFeedResponse { shards: number[]; operator: string }
 export interface StatusRequest { withMetrics: boolean }
 export interface Member { node: string; region: string; roles: string[]; state: string; apiAddress: string; meshAddress: string; leads: number[]; loadPercent: number; roundTripUs: number; version: string; draining: boolean }
 export interface ShardLoad { operationsPerSecond: number; wallets: string; journalBytes: string }
-export interface ShardStatus { shard: number; homeRegion: string; leader: string; term: string; appliedIndex: string; lastIndex: string; shardSeq: string; lag: string; voters: string[]; trouble: string; missing: SequenceRange[]; lost: SequenceRange[]; writtenOff: SequenceRange[]; load: ShardLoad }
+export interface VoterHealth { node: string; region: string; problem: string; unreached: string[]; draining: boolean }
+export interface GroupHealth { voters: VoterHealth[]; failureTolerance: number; neededNodes: string[]; neededRegions: string[] }
+export interface ShardStatus { shard: number; homeRegion: string; leader: string; term: string; appliedIndex: string; lastIndex: string; shardSeq: string; lag: string; voters: string[]; trouble: string; missing: SequenceRange[]; lost: SequenceRange[]; writtenOff: SequenceRange[]; load: ShardLoad; health: GroupHealth }
 export interface ModuleStatus { digest: string; loaded: boolean; trouble: string; verifiedAtMs: string }
-export interface RegistryStatus { voters: string[]; leader: string; registrySeq: string }
-export interface StatusResponse { cluster: string; node: string; region: string; version: string; members: Member[]; shards: ShardStatus[]; modules: ModuleStatus[]; registry: RegistryStatus; held: boolean; shardIds: number[]; revokedNodes: string[]; metrics: string; approvals: string }
+export interface RegistryStatus { voters: string[]; leader: string; registrySeq: string; health: GroupHealth }
+export interface StatusResponse { cluster: string; node: string; region: string; version: string; members: Member[]; shards: ShardStatus[]; modules: ModuleStatus[]; registry: RegistryStatus; held: boolean; shardIds: number[]; revokedNodes: string[]; metrics: string; approvals: string; notReady: string[] }
 export interface GetRetentionRequest {  }
 export interface RetentionApproval { person: string; expiresAtMs: string }
 export interface LegalHold { name: string; operator: string; wallet: string; fromMs: string; reason: string; person: string; placedAtMs: string; release: RetentionApproval }
