@@ -137,7 +137,7 @@ func (c *cluster) askTools(healthy bool) map[string][]string {
 // loseEach silences each voter and region in turn. In a healthy cluster, the tools must also
 // allow every loss that does no harm.
 func (c *cluster) loseEach(safe map[string][]string, healthy bool) {
-	const tools = 4
+	anyRegionNeeded := slices.ContainsFunc(c.regions, func(region string) bool { return len(safe[region]) == 0 })
 	results := map[string]error{}
 	for _, lost := range slices.Concat(c.voters, c.regions) {
 		names := slices.DeleteFunc(slices.Clone(c.voters), func(name string) bool { return !strings.HasPrefix(name, lost) })
@@ -147,6 +147,10 @@ func (c *cluster) loseEach(safe map[string][]string, healthy bool) {
 			results[fmt.Sprint(names)] = err
 		}
 		c.t.Logf("without %s, which %v call safe, every shard commits: %t", lost, safe[lost], err == nil)
+		tools := 4
+		if anyRegionNeeded && slices.Contains(c.regions, lost) {
+			tools-- // the metrics count the needed regions, but do not name them
+		}
 		if err != nil && len(safe[lost]) > 0 || err == nil && healthy && len(safe[lost]) != tools {
 			c.t.Errorf("the tools are wrong about %s: %v", lost, err)
 		}
