@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"cmp"
 	"context"
 	"crypto/ed25519"
 	"crypto/sha256"
@@ -33,9 +32,12 @@ type Keys struct {
 	Added []AddedShard `json:"added,omitempty"`
 	// SegmentRecords is the journal's segment size, or 0 for the default.
 	SegmentRecords uint32 `json:"segment_records"`
-	// Settings is a node.yaml with only the cluster-wide keys: cluster, shards,
-	// registry, operators, limits, traffic, cors and raft.
+	// Settings is a node.yaml with only the keys that all nodes or all voters share.
 	Settings []byte `json:"settings"`
+	// Plan is a plan file with the cluster's current nodes. It may be empty.
+	Plan []byte `json:"plan,omitempty"`
+	// Authority is the active CA's key and the trusted CA certificates in PEM, if the voter has that key.
+	Authority []byte `json:"authority,omitempty"`
 }
 
 // AddedShard is a shard that was added to a running cluster.
@@ -102,32 +104,4 @@ func (w *Writer) isIntact(ctx context.Context, o Object) (bool, error) {
 	digest := sha256.New()
 	_, err = io.Copy(digest, body)
 	return hex.EncodeToString(digest.Sum(nil)) == o.SHA256, err
-}
-
-// NewestKeys returns the manifest of the key bundle with the newest trust record. If
-// the nodes' files differed, it prefers the bundle with most shards, then most keys, and then the latest.
-func (s Series) NewestKeys(ctx context.Context) (best Manifest, err error) {
-	var newest []string
-	for name, err := range s.names(ctx, KindKeys, Registry, 0) {
-		if err != nil {
-			return best, err
-		}
-		if len(newest) > 0 && numbersIn(name)[0] > numbersIn(newest[0])[0] {
-			newest = nil
-		}
-		newest = append(newest, name)
-	}
-	if len(newest) == 0 {
-		return best, ErrMissingKey.errorf("%s has no key bundle", s.prefix())
-	}
-	for _, name := range newest {
-		m, err := s.Manifest(ctx, name)
-		if err != nil {
-			return best, err
-		}
-		if cmp.Or(len(m.Shards)-len(best.Shards), len(m.KeyIDs)-len(best.KeyIDs), cmp.Compare(m.ToMS, best.ToMS)) >= 0 {
-			best = m
-		}
-	}
-	return best, nil
 }

@@ -52,7 +52,7 @@ func (r *run) origin() lineage.Origin {
 	return o
 }
 
-// recordLineage is the last phase, so that a failed restore stops no cluster. The new voters get the
+// recordLineage is the last phase, so that an unusable backup stops no cluster. The new voters get the
 // records too, and write them to their own target. Only a takeover therefore needs write access.
 func (r *run) recordLineage(ctx context.Context) error {
 	if r.cfg.Rehearsal {
@@ -62,13 +62,16 @@ func (r *run) recordLineage(ctx context.Context) error {
 	if err := rel.read(ctx); err != nil { // the restore may have taken hours
 		return err
 	}
+	if err := r.checkNotReplaced(); err != nil {
+		return err
+	}
 	record, err := r.declaration(r.plan.Cluster, origin)
 	if err != nil {
 		return err
 	}
 	tree := rel.tree.With(record)
 	for _, n := range r.plan.Nodes {
-		cfg, err := NodeConfig(r.folder, n.Node)
+		cfg, err := r.folder.Load(n.Node)
 		if err == nil && cfg.HasRole(config.RoleVoter) {
 			err = tree.Save(cfg.Data)
 		}

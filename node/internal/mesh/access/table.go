@@ -2,7 +2,9 @@
 // 34). Whatever its table does not list is denied.
 package access
 
-import "github.com/edgereel/edgereel/transport"
+import (
+	"github.com/edgereel/edgereel/transport"
+)
 
 // Rule says which nodes may use a protocol or method.
 type Rule int
@@ -36,8 +38,10 @@ var table = map[string]Rule{
 	"testify": Limited, // whether this node leads a shard
 	"trust":   Limited, // the trust record and the edge's own renewal, but no secrets
 
+	"backup-end":       Voters,
 	"compare":          Voters,
 	"has":              Voters,
+	"health":           Voters,
 	"history":          Voters,
 	"lineage":          Voters,
 	"marks":            Voters,
