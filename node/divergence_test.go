@@ -208,3 +208,49 @@ func TestReplicaStandsStill(t *testing.T) {
 		await(false, "a stalled replica is making progress again")
 	})
 }
+
+// hangingDisk does not store the transaction "held-back" until ctx is done.
+type hangingDisk struct {
+	storage.GroupLog
+
+	ctx context.Context
+}
+
+func (d hangingDisk) StoreLogs(logs []*raft.Log) error {
+	if slices.ContainsFunc(logs, func(l *raft.Log) bool { return bytes.Contains(l.Data, []byte("held-back")) }) {
+		<-d.ctx.Done()
+	}
+	return d.GroupLog.StoreLogs(logs)
+}
+
+// Gossip calls a voter alive although its replica of another shard hangs.
+func TestReplicaDiffers_RestartWaitsForAnUnhealthyVoter(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
+	loopback.Simulate(t, func(t *testing.T) {
+		hanging, repair := context.WithCancel(t.Context())
+		defer repair()
+		c := newClusterOn(t, func(*config.Config) {}, func(i int, logs storage.GroupLog) storage.GroupLog {
+			return []storage.GroupLog{logs, hangingDisk{logs, hanging}, bentDisk{logs}}[i]
+		})
+		ann, ben := c.newPlayer(t, "ann", "eu-west", 5000), c.newPlayer(t, "ben", "us-east", 5000)
+		ops := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
+		deposit := func(wallet, id string) {
+			eventually(t, "deposit "+id, func(ctx context.Context) (any, error) {
+				return ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: wallet, TransactionId: id, AmountMinor: 1, Currency: "EUR"})
+			})
+		}
+		deposit(ann.wallet, "held-back")
+		<-time.After(6 * time.Second) // the manual allows this long to notice a fault
+		deposit(ben.wallet, "as-committed")
+		deposit(ben.wallet, "after")
+		c.awaitTrouble(t, bentNode, "restarts automatically")
+
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		time.AfterFunc(10*time.Second, repair)
+		if err := c.nodes[bentNode].Run(ctx); !errors.Is(err, node.ErrRenews) || hanging.Err() == nil {
+			t.Errorf("want a restart only after the repair: %v", err)
+		}
+	})
+}

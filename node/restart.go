@@ -21,7 +21,7 @@ var ErrRenews = errors.New("the node is restarting to recover a stopped replica"
 func (n *Node) scheduleRestart(after time.Duration) {
 	n.wg.Go(func() {
 		for pause := after; wait.For(n.ctx, pause); pause = restartPoll {
-			if n.roster.QuorumWithoutSelf() {
+			if n.roster.QuorumWithoutSelf(n.health.Verdict) {
 				n.restart()
 				return
 			}

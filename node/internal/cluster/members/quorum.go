@@ -3,12 +3,14 @@ package members
 import (
 	"slices"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/membership"
 )
 
 // QuorumWithoutSelf reports whether every group in which this node votes would still
-// have a quorum if the node stopped.
-func (ro *Roster) QuorumWithoutSelf() bool {
+// have a quorum if the node stopped. Gossip can only veto the verdicts: it covers voters of
+// v0.4.0, which send no health reports, and those that are about to stop.
+func (ro *Roster) QuorumWithoutSelf(verdict func(group uint32, voters []string) *edgereelv1.GroupHealth) bool {
 	voters := map[uint32][]string{}
 	if ro.RegistryLog != nil {
 		voters[0] = ro.RegistryLog.Voters()
@@ -18,21 +20,26 @@ func (ro *Roster) QuorumWithoutSelf() bool {
 			voters[shard] = r.Group.Voters()
 		}
 	}
+	for group, names := range voters {
+		if slices.Contains(verdict(group, names).GetNeededNodes(), ro.Config.Node) {
+			return false
+		}
+	}
 	return othersHaveQuorum(voters, ro.Gossip.Members())
 }
 
-// othersHaveQuorum reports whether the other healthy nodes are a majority of each
+// othersHaveQuorum reports whether the other running nodes are a majority of each
 // group's voters. Group 0 is the registry.
 func othersHaveQuorum(voters map[uint32][]string, members []membership.Member) bool {
 	for group, names := range voters {
-		healthy := 0
+		running := 0
 		for _, m := range members {
 			up := !m.Self && m.State == membership.StateAlive && !m.Draining
 			if up && slices.Contains(names, m.Node) && (group == 0 || slices.Contains(m.Keeps, group)) {
-				healthy++
+				running++
 			}
 		}
-		if 2*healthy <= len(names) {
+		if 2*running <= len(names) {
 			return false
 		}
 	}
