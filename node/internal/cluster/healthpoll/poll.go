@@ -56,8 +56,16 @@ type peer struct {
 	report
 	// responded is true if it arrived in this poll. older is true if the voter runs v0.4.0 or older.
 	responded, older bool
+	// known is true if either has ever been true.
+	known bool
 	// clockOffset is the least by which the voter's clock differs from this node's.
 	clockOffset time.Duration
+}
+
+// afterFailure returns what is still known about a voter after a call to it has failed.
+func (p peer) afterFailure(err error) peer {
+	older := meshcall.OlderBuild(err)
+	return peer{report: p.report, older: older, known: p.known || older}
 }
 
 func (s *Service) lastPoll() *poll {
@@ -93,7 +101,7 @@ func (s *Service) poll(ctx context.Context, before *poll) *poll {
 		calls.Go(func() {
 			var err error
 			if results[i], err = s.ask(ctx, name); err != nil {
-				results[i] = peer{report: before.peers[name].report, older: meshcall.OlderBuild(err)}
+				results[i] = before.peers[name].afterFailure(err)
 			}
 		})
 	}
@@ -114,6 +122,6 @@ func (s *Service) ask(ctx context.Context, name string) (p peer, err error) {
 		return p, fmt.Errorf("read a health report: %w", err)
 	}
 	theirs := time.UnixMilli(p.NowMS)
-	p.responded, p.clockOffset = true, max(sent.Sub(theirs), theirs.Sub(s.Now()))
+	p.responded, p.known, p.clockOffset = true, true, max(sent.Sub(theirs), theirs.Sub(s.Now()))
 	return p, nil
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/health"
 )
 
-// Verdict judges a group that this node leads. It returns nil if a voter runs v0.4.0 or older,
-// because such a voter sends no reports.
+// Verdict judges a group in which this node votes. Only the leader's verdict is published. It is
+// nil if a voter runs v0.4.0 or older, because such a voter sends no reports.
 func (s *Service) Verdict(group uint32, voters []string) *edgereelv1.GroupHealth {
 	p := s.lastPoll()
 	own := peer{report: s.report(p, sample{group: s.state(group)}), responded: true}
@@ -57,7 +57,7 @@ func (s *Service) Ready(shard uint32) error {
 	if problem := st.Problem(leader.Replicas[shard].DueIndex); problem != "" {
 		return errors.New(problem)
 	}
-	if st.Leader != s.Roster.Config.Node && leader.Replicas == nil && !leader.older {
+	if st.Leader != s.Roster.Config.Node && !leader.known {
 		return fmt.Errorf("the leader %s has not reported its position yet", st.Leader)
 	}
 	return nil
