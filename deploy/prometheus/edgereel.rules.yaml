@@ -61,7 +61,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "Play has stopped in cluster {{ $labels.cluster }}. The previous rate was {{ $value | humanize }} steps per second."
-          action: "Run `edgereel doctor`, and open the URL from `edgereel player launch --demo --game GAME --currency EUR`. If the cluster is healthy, check the path from players to the nodes: DNS, certificates, load balancers and the operator's site."
+          action: "Run `edgereel doctor`. If the cluster is healthy, open a game as a player would, and check the path from players to the nodes: DNS, certificates, load balancers and the operator's site."
 
   - name: edgereel-shards
     rules:
@@ -80,12 +80,15 @@ groups:
           action: "Run `edgereel cluster status` to find the unreachable nodes. Start them or repair the network. The shard resumes automatically once it has a quorum. Only if the quorum is permanently lost, see `edgereel cluster recover --help`."
 
       - alert: EdgereelQuorumAtRisk
-        # A shard without a verdict counts too, unless no node of its cluster gives any, as up to
-        # v0.4.0. Only the replicas that are up can be counted then.
+        # A shard without a verdict counts too, unless one of its voters may run v0.4.0 or older:
+        # no node gives a verdict, or the voters' builds differ. Its running replicas are counted then.
         expr: |
           min by (cluster, shard) (edgereel_shard_failure_tolerance) < 1
             or (
               max by (cluster, shard) (edgereel_shard_voters) and on (cluster) edgereel_shard_failure_tolerance
+                unless on (cluster) count by (cluster) (
+                  count by (cluster, build) (edgereel_build_info and on (cluster, node) edgereel_shard_voters)
+                ) > 1
                 or count by (cluster, shard) (edgereel_shard_sequence unless edgereel_replica_differs == 1)
                   <= max by (cluster, shard) (edgereel_shard_voters) / 2 + 1
             ) unless on (cluster, shard) edgereel_shard_failure_tolerance
