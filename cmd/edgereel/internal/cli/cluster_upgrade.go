@@ -66,6 +66,16 @@ type upgradeReport struct {
 	Schema  int      `json:"schema"`
 	Release string   `json:"release"`
 	Nodes   []string `json:"nodes"` // the nodes that were restarted, in order; with --dry-run, those that would be
+	// StoppedNodes lists the edges that were not running, so that their release is unknown.
+	StoppedNodes []string `json:"stopped_nodes,omitempty"`
+}
+
+// checkedNodes names the nodes whose release is known.
+func checkedNodes(r *roll.Roll) string {
+	if len(r.Stopped()) == 0 {
+		return "All nodes"
+	}
+	return "All nodes except the stopped edges (" + strings.Join(r.Stopped(), ", ") + ")"
 }
 
 // Help is shown by --help.
@@ -82,7 +92,7 @@ continue.
 Until you run edgereel cluster activate, you can roll back by passing the previous
 release to --to. A rollback starts with any node that did not come back.
 
-Exit codes: 0 all nodes run the release, 1 stopped, 2 usage.
+Exit codes: 0 all running nodes have the release, 1 stopped, 2 usage.
 
 Examples:
   edgereel cluster upgrade --to 1.1.0 --dry-run
@@ -113,11 +123,11 @@ func (c *clusterUpgrade) Run(ctx context.Context, std *streams) error {
 		}
 	case err != nil:
 	case c.JSON:
-		err = printJSON(std.out, upgradeReport{1, c.To, notNil(nodes)})
+		err = printJSON(std.out, upgradeReport{1, c.To, notNil(nodes), r.Stopped()})
 	case c.DryRun && len(nodes) > 0:
 		_, err = fmt.Fprintf(std.out, "The cluster is ready. The order is %s.\n", strings.Join(nodes, ", "))
 	default:
-		_, err = fmt.Fprintf(std.out, "All nodes run %s. Once you are sure that you will not roll back, run: edgereel cluster activate\n", c.To)
+		_, err = fmt.Fprintf(std.out, "%s run %s. Once you are sure that you will not roll back, run: edgereel cluster activate\n", checkedNodes(r), c.To)
 	}
 	return err
 }
@@ -157,11 +167,11 @@ func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	if c.JSON {
-		return printJSON(std.out, upgradeReport{1, release, []string{}})
+		return printJSON(std.out, upgradeReport{1, release, []string{}, r.Stopped()})
 	}
 	result := "The cluster follows the rules of %s.\n"
 	if c.DryRun {
-		result = "All nodes are healthy and run %s. Nothing was changed.\n"
+		result = checkedNodes(r) + " are healthy and run %s. Nothing was changed.\n"
 	}
 	_, err = fmt.Fprintf(std.out, result, release)
 	return err

@@ -69,8 +69,8 @@ func (r *Roll) awaitHealthy(ctx context.Context, w retryPolicy, serve func(nodes
 func (r *Roll) ask(ctx context.Context) (all nodes, _ error) {
 	for _, caller := range r.Nodes {
 		silent := node{StatusResponse: &edgereelv1.StatusResponse{Node: caller.Name()}, caller: caller, down: fmt.Errorf("%s is not serving", caller.Name())}
-		if v := all.view(); slices.Contains(r.stopped, caller.Name()) && len(v) > 0 && v.Member(caller.Name()).GetState() != "alive" {
-			all = append(all, silent) // without waiting for another timeout
+		if slices.Contains(r.stopped, caller.Name()) {
+			all = append(all, silent) // markStopped learns from gossip when it is back
 			continue
 		}
 		limited, cancel := context.WithTimeout(ctx, askTime)

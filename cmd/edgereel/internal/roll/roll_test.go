@@ -217,3 +217,28 @@ func TestRun_AStoppedEdgeBlocksNothing(t *testing.T) {
 		c.runs(t, "edge", "")
 	})
 }
+
+// countedCaller counts the requests for a node's status.
+type countedCaller struct {
+	Caller
+
+	calls int
+}
+
+func (c *countedCaller) Status(ctx context.Context) (*edgereelv1.StatusResponse, error) {
+	c.calls++
+	return c.Caller.Status(ctx)
+}
+
+// Each call to a stopped edge takes a whole timeout, during which nobody watches the cluster.
+func TestRun_AsksAStoppedEdgeOnlyOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newFake(later)
+		c.nodes["edge"].down = true
+		edge := &countedCaller{Caller: c.Nodes[3]}
+		c.Nodes[0], c.Nodes[3] = edge, c.Nodes[0]
+		if c.runs(t, "b c a", ""); edge.calls != 1 {
+			t.Errorf("it was asked %d times", edge.calls)
+		}
+	})
+}

@@ -16,6 +16,9 @@ func (all nodes) view() (v admin.View) {
 	return v
 }
 
+// Stopped returns the edges that were not running at the last check.
+func (r *Roll) Stopped() []string { return r.stopped }
+
 // markStopped marks the edges that are not running, as an autoscaler leaves them. An edge that
 // this run has restarted must keep running, because the new release may be at fault.
 func (r *Roll) markStopped(all nodes) {
