@@ -36,13 +36,19 @@ func (u Unhealthy) String() string {
 	return fmt.Sprintf("%s is unhealthy in %s: %s", u.Node, GroupNames(u.Shards), u.Problem)
 }
 
+func (h Health) isHealthy(node string) bool {
+	return !slices.ContainsFunc(h.Unhealthy, func(u Unhealthy) bool { return u.Node == node })
+}
+
 // CanLose says in one line what may fail now.
 func (h Health) CanLose() string {
 	switch {
 	case len(h.Unknown) > 0:
-		return "safe to lose now: nothing, because the health of " + GroupNames(h.Unknown) + " is unknown"
+		return "safe to lose now: nothing, because the health of " + GroupNames(h.Unknown) + " is unknown (no leader responds, or a voter runs v0.4.0 or older)"
 	case len(h.CanLoseNodes) == 0:
 		return "safe to lose now: no voter and no region"
+	case !slices.ContainsFunc(h.CanLoseNodes, h.isHealthy):
+		return "safe to lose now: no healthy voter, only " + strings.Join(h.CanLoseNodes, " or ")
 	}
 	regions := "but no region"
 	if len(h.CanLoseRegions) > 0 {
@@ -51,17 +57,24 @@ func (h Health) CanLose() string {
 	return fmt.Sprintf("safe to lose now: one voter (%s), %s", strings.Join(h.CanLoseNodes, ", "), regions)
 }
 
-// GroupNames names Raft groups, as in "shards 1, 2 and the registry".
+// GroupNames names Raft groups, as in "shards 1, 2, 5 to 12 and the registry".
 func GroupNames(groups []uint32) string {
+	shards := slices.DeleteFunc(slices.Clone(groups), func(group uint32) bool { return group == 0 })
 	var numbers, parts []string
-	for _, group := range groups {
-		if group != 0 {
-			numbers = append(numbers, fmt.Sprint(group))
+	for rest := shards; len(rest) > 0; {
+		run := 1
+		for run < len(rest) && rest[run] == rest[run-1]+1 {
+			run++
+		}
+		if run > 3 {
+			numbers, rest = append(numbers, fmt.Sprintf("%d to %d", rest[0], rest[run-1])), rest[run:]
+		} else {
+			numbers, rest = append(numbers, fmt.Sprint(rest[0])), rest[1:]
 		}
 	}
-	if len(numbers) == 1 {
+	if len(shards) == 1 {
 		parts = []string{"shard " + numbers[0]}
-	} else if len(numbers) > 1 {
+	} else if len(shards) > 1 {
 		parts = []string{"shards " + strings.Join(numbers, ", ")}
 	}
 	if slices.Contains(groups, 0) {
@@ -142,7 +155,9 @@ func (h *Health) addUnhealthy(voter *edgereelv1.VoterHealth, group uint32) {
 // neededSet maps nodes or regions to whether any group needs them.
 type neededSet map[string]bool
 
-func (s neededSet) add(name string, needed []string) { s[name] = s[name] || slices.Contains(needed, name) }
+func (s neededSet) add(name string, needed []string) {
+	s[name] = s[name] || slices.Contains(needed, name)
+}
 
 func (s neededSet) spare() []string {
 	return slices.DeleteFunc(append([]string{}, slices.Sorted(maps.Keys(s))...), func(name string) bool { return s[name] || name == "" })

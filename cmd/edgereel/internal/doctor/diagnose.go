@@ -41,6 +41,7 @@ func Diagnose(nodes []Node, revoked []string) []finding.Finding {
 		c.warn("cluster file", "it lists nodes that were revoked or replaced: "+strings.Join(revoked, ", "), updateFile)
 	}
 	c.wideTokens()
+	c.narrowToken()
 	c.approvals() // last, because it explains no fault
 	slices.SortStableFunc(c.found, func(a, b finding.Finding) int { return cmp.Compare(rank(a), rank(b)) })
 	return c.found
@@ -81,6 +82,22 @@ func (c *cluster) access() {
 			c.fail("cluster file", n.Name+": "+n.Silence.Says, n.Silence.Do)
 			return
 		}
+	}
+}
+
+// narrowToken merges the warnings about checks that the token may not run, because their own
+// advice would not help.
+func (c *cluster) narrowToken() {
+	var checks []string
+	c.found = slices.DeleteFunc(c.found, func(f finding.Finding) bool {
+		denied := f.State != finding.Failed && strings.Contains(f.Says, "not_applied: wrong_role:")
+		if denied {
+			checks = append(checks, f.Check)
+		}
+		return denied
+	})
+	if len(checks) > 0 {
+		c.warn("cluster file", "not checked, because its token is refused with wrong_role: "+strings.Join(checks, ", "), "use an auditor's token that is not limited to a brand")
 	}
 }
 

@@ -225,6 +225,17 @@ func TestDiagnose_NodesThatJoinedLater(t *testing.T) {
 	}
 }
 
+func TestDiagnose_AnEdgeMayStopButMustRespondWhileItRuns(t *testing.T) {
+	for state, ok := range map[string]bool{"left": true, "dead": true, "alive": false} {
+		nodes := append(healthy(t), Node{Node: admin.Node{Name: "edge"}})
+		silent(&nodes[3])
+		nodes[0].Status.Members = append(nodes[0].Status.Members, &edgereelv1.Member{Node: "edge", State: state})
+		if found := Diagnose(nodes, nil); len(found) != 1 || finding.OK(found) != ok {
+			t.Errorf("a silent edge that is %s: %+v", state, found)
+		}
+	}
+}
+
 // A process that is gone, one that stands still and one of another cluster are told apart.
 func TestWhySilent(t *testing.T) {
 	listen := func() net.Listener {

@@ -74,6 +74,6 @@ func (c *cluster) unjudged() {
 		}
 	}
 	if slices.Sort(groups); len(groups) > 0 {
-		c.warn("health", "not checked in "+admin.GroupNames(groups)+": a voter runs v0.4.0 or older", "upgrade the voters; until then, read /healthz/ready on all of them before you stop one")
+		c.warn("health", "not checked in "+admin.GroupNames(groups)+": a voter runs v0.4.0 or older", "upgrade the voters; until then, run `edgereel cluster upgrade --to RELEASE --dry-run` before you stop one")
 	}
 }

@@ -175,7 +175,8 @@ func TestHealth_NodesThatMissARotation(t *testing.T) {
 		<-time.After(2 * noticeTime)
 		c.want(0, "node eu-edge", "doctor")
 		c.want(0, "eu-edge is stopped", "cluster upgrade --to 9.0.0 --dry-run")
-		c.want(0, "", "cluster activate --dry-run")
+		c.want(0, "except the stopped edges (eu-edge)", "cluster activate --dry-run")
+		c.want(0, `"stopped_nodes":["eu-edge"]`, "cluster activate --json")
 		c.want(0, "until they join again (`edgereel cluster invite --help`): eu-edge", "cluster rotate authority --person ann")
 
 		c.must(c.start("eu-edge"))
@@ -185,8 +186,11 @@ func TestHealth_NodesThatMissARotation(t *testing.T) {
 		c.inject("empty", "ap-1", "") // its certificate from the new CA was in its data directory
 		<-time.After(noticeTime)
 		c.want(10, "ap-1 is unhealthy in shards 1, 2, 3 and the registry", "doctor")
-		c.want(0, "safe to lose now: one voter (ap-1), or one region (ap)", "cluster status")
+		c.want(0, "safe to lose now: no healthy voter, only ap-1", "cluster status")
 		c.want(0, "the loss of region eu will stop shards 1, 2, 3 and the registry",
 			"cluster invite eu-2 --role voter --region eu --address 127.0.0.1:7100 --replace ap-1 --person ann")
+
+		c.want(0, "", "cluster token kim --operator acme --role auditor --person ann --into "+c.file)
+		c.want(10, "use an auditor's token that is not limited to a brand", "doctor")
 	})
 }

@@ -12,7 +12,7 @@ const updateFile = "`edgereel cluster login` updates the cluster file"
 
 // silence reports the nodes that did not respond. The finding is a failure, except in
 // two cases that get a warning:
-//   - The node is known to be a non-voter.
+//   - The node is known to be a non-voter, and is stopped or not in the cluster file.
 //   - Gossip reports the node as alive, but another node responds at its address.
 func (c *cluster) silence() {
 	for _, n := range c.nodes {
@@ -30,6 +30,8 @@ func (c *cluster) silence() {
 			c.fail(check, says, n.Silence.Do)
 		case n.Unlisted:
 			c.warn(check, "not checked: "+says, n.Silence.Do)
+		case member.GetState() == "alive":
+			c.fail(check, says+", although the other nodes see it running", n.Silence.Do)
 		default:
 			c.warn(check, "not checked: "+says, n.Silence.Do+". If it was removed on purpose, "+updateFile)
 		}
