@@ -124,6 +124,12 @@ async function open(t, page, names, answer, roles = ["auditor"]) {
   };
 }
 
+const verdict = (voters, needed = "", cutOff = "") => ({
+  voters: [...voters].map((node) => ({ node, problem: node === cutOff ? "cut off" : "" })),
+  neededNodes: [...needed],
+  neededRegions: [...needed],
+});
+
 /** What nodes answer. Each shard is its voters' letters; the first that is alive leads. */
 function cluster({
   names = "abc",
@@ -135,13 +141,15 @@ function cluster({
   tally,
   shardIds,
   moves = [],
+  backup = {},
+  registry = { health: verdict("") },
   replica = () => ({}),
 }) {
   const all = shards.map((letters, i) => ({
     shard: i + 1,
     voters: [...letters],
     leader: [...letters].find((n) => !dead.includes(n)),
-    health: { voters: [...letters].map((node) => ({ node })), neededRegions: letters.length < 3 ? [...letters] : [] },
+    health: verdict(letters, letters.length < 3 ? letters : ""),
   }));
   const members = [...names].map((node) => ({
     node,
@@ -176,11 +184,12 @@ function cluster({
     if (procedure === "ListReleases") return { releases: [release] };
     if (procedure === "GetBlob") return { data: btoa(sheet), size: String(sheet.length) };
     if (procedure === "GetPlacement") return { moves, movesDone: moves.length > 0 ? 1 : 0 };
+    if (procedure === "GetBackup") return backup;
     if (procedure === "HashAt") return { shardHash: replica(node).earlierHash };
     if (procedure === "GetRelease")
       return { shards: all.filter((s) => s.leader && s.shard !== untold).map(({ shard }) => ({ shard, tallies })) };
     const own = all.filter((s) => s.voters.includes(node)).map((s) => ({ ...head, ...s, ...replica(node, s.shard) }));
-    return { node, region: node, members, shardIds, shards: own };
+    return { node, region: node, members, shardIds, registry, shards: own };
   };
   return [names, answer];
 }
@@ -215,10 +224,15 @@ for (const [page, when, setup, tone, text = /./] of [
   [
     "Regions",
     "a voter responds to the browser but not to its leader",
-    { replica: () => ({ health: { voters: [{ node: "c", problem: "cut off" }], neededRegions: ["a", "b"] } }) },
+    { replica: (n) => ({ health: verdict("abc", "ab", "c"), appliedIndex: n === "c" ? "2" : "779" }) },
     "held",
-    /failed: a or b.*c is unhealthy in 1 shard: cut off/,
+    /failed: a or b.*c is unhealthy in 1 shard: cut off.*upnoa.*upnob.*upyesc.*777Round-trip/,
   ],
+  ["Regions", "it is behind its backup", { backup: { behind: "shard 1" } }, "act", /behind its own backup: shard 1/],
+  ["Regions", "it was replaced", { backup: { replacedBy: "prod-2", behind: "x" } }, "act", /prod-2 has taken over/],
+  ["Regions", "the registry needs a node", { registry: { health: verdict("abc", "a") } }, "held", /registry.*upnoa/],
+  ["Regions", "the registry has no verdict", { registry: {} }, "held", /upunknowna/],
+  ["Regions", "the leader has not noticed a silent voter", { silent: "c" }, "held", /upunknowna.*unknownRound-trip/],
   ["Regions", "two of three are silent", { silent: "bc" }, "held"],
   ["Regions", "two of three are dead", { dead: "bc" }, "act"],
   ["Regions", "there is one node", { names: "a", shards: ["a"] }, "held"],
@@ -325,6 +339,9 @@ test("a backup is as old as its oldest shard, by the node that knows most", asyn
   assert.deepEqual(shown(node([2, 600], 60, 7200)), ["act: stale, 10 min", "act: the last drill failed, 2 h"]);
   assert.deepEqual(shown(node([2, null], null, null)), ["act: none yet, –", "held: never run, –"]);
   assert.equal(shown(node([2], 300_000, 300_000))[1], "held: overdue, 3 days");
+  const fenced = node([2], 60, 60);
+  fenced.metrics.push({ ...metric("", 0), name: "edgereel_backup_cluster_replaced", value: "1" });
+  assert.match(shown(fenced)[0], /^act: .*behind its backup/);
 });
 
 test("an action shows its token, and marks an unverified name", async () => {

@@ -1,6 +1,6 @@
 import { moment } from "../common/format";
 import type { Tone } from "../common/parts";
-import { groupBy } from "./api";
+import { type Api, groupBy } from "./api";
 import { named } from "./metrics";
 import type { GetTelemetryResponse } from "./schema";
 
@@ -15,9 +15,18 @@ function age(seconds: number): string {
   return `${Math.floor(seconds / 86_400)} days`;
 }
 
+/** Returns why the cluster refuses writes, or "". A brand's auditor is not allowed to ask. */
+export async function whyFenced(api: Api): Promise<string> {
+  const answers = api.can("cluster auditor") ? await api.each("BackupService/GetBackup") : [];
+  const [successor, lacks] = [answers.find((a) => a.replacedBy)?.replacedBy, answers.find((a) => a.behind)?.behind];
+  if (successor) return `cluster ${successor} has taken over`;
+  return lacks ? `it is behind its own backup: ${lacks}` : "";
+}
+
 /** Describes the backup and its drill, by the nodes' clocks. The result is empty if no node has a target. */
 export function backupRows(answers: GetTelemetryResponse[]) {
   const shards = groupBy(named(answers, "backup_restore_point_seconds"), (m) => m.labels.shard);
+  const fenced = named(answers, "backup_cluster_replaced").some((m) => m.value > 0);
   if (shards.length === 0) return [];
   const newest = (metrics: { value: number }[]) => Math.max(0, ...metrics.map((m) => m.value));
   const clocksMS = answers.map((a) => Number(a.timeMs)).sort((a, b) => a - b);
@@ -26,6 +35,7 @@ export function backupRows(answers: GetTelemetryResponse[]) {
   const passedS = newest(named(answers, "backup_last_passed_drill_seconds"));
 
   const backupState = (): [Tone, string] => {
+    if (fenced) return ["act", "the cluster was replaced or is behind its backup: run edgereel doctor"];
     if (backupS === 0) return ["act", "none yet"];
     if (nowS - backupS > backupStaleS) return ["act", "stale"];
     const history = groupBy(named(answers, "backup_history_complete"), (m) => m.labels.shard);

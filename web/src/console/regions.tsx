@@ -3,12 +3,13 @@ import { KillButton, State, Table, type Tone } from "../common/parts";
 import { usePoll } from "../common/poll";
 import { askDev } from "../common/site";
 import { type Api, groupBy, sum } from "./api";
+import { whyFenced } from "./backup";
 import { Claim, Unproved } from "./claim";
 import { leftOut } from "./coverage";
 import { Moves } from "./moves";
-import type { ShardLoad, StatusResponse } from "./schema";
+import type { GroupHealth, ShardLoad, StatusResponse } from "./schema";
 
-const promise = "The cluster survives the loss of any one region";
+const promise = "Can the cluster lose a region now?";
 /** The number of nodes that fit on the page without scrolling. */
 const visibleNodes = 10;
 
@@ -46,6 +47,10 @@ function shardsOf(answers: StatusResponse[], nodes: ReturnType<typeof nodesOf>) 
       const leader = nodes.find((n) => n.up && all.some((r) => Number(r.term) === term && r.leader === n.name));
       const troubled = all.filter((r) => r.trouble);
       const health = all.find((r) => r.node === leader?.name)?.health;
+      const unhealthy = health?.voters.filter((v) => v.problem) ?? [];
+      // An unhealthy replica may not know what is committed.
+      const lagOf = (r: typeof newest) =>
+        unhealthy.some((v) => v.node === r.node) ? Number(newest.appliedIndex) - Number(r.appliedIndex) : Number(r.lag);
       const running = nodes.filter(
         (n) => n.up && newest.voters.includes(n.name) && !troubled.some((r) => r.node === n.name),
       );
@@ -60,13 +65,20 @@ function shardsOf(answers: StatusResponse[], nodes: ReturnType<typeof nodesOf>) 
         unheard: newest.voters.some((name) => !answers.some((a) => a.node === name)),
         troubled,
         health,
-        unhealthy: health?.voters.filter((v) => v.problem) ?? [],
-        lag: Math.max(0, ...all.filter((r) => newest.voters.includes(r.node)).map((r) => Number(r.lag))),
+        unhealthy,
+        lag: Math.max(0, ...all.filter((r) => newest.voters.includes(r.node)).map(lagOf)),
         stopped: 2 * running.length <= newest.voters.length,
         spare: health?.neededRegions.length === 0,
       };
     })
     .sort((a, b) => a.shard - b.shard);
+}
+
+/** Says whether every group survives the loss of a node, by the leaders' verdicts. */
+function safeToLose(name: string, verdicts: (GroupHealth | undefined)[], answers: StatusResponse[]): string {
+  if (verdicts.some((h) => h?.neededNodes.includes(name))) return "no";
+  const current = verdicts.every((h) => h?.voters.every((v) => v.problem || answers.some((a) => a.node === v.node)));
+  return current ? "yes" : "unknown";
 }
 
 export function Regions({ api }: { api: Api }) {
@@ -75,6 +87,12 @@ export function Regions({ api }: { api: Api }) {
     api.site.demo?.kills ? askDev<string[]>("running") : undefined,
   ).value;
   const plan = usePoll("placement", 2000, () => api.any("PlacementService/GetPlacement", {})).value;
+  // Each call makes the voters read the backup target.
+  const fenced = usePoll<string>(
+    "fence",
+    (_, why) => (why === undefined ? 5000 : 60_000),
+    () => whyFenced(api),
+  ).value;
   if (answers.length === 0 && !error) return <Unproved promise={promise} error={error} />;
   const nodes = nodesOf(api, answers);
   const shards = shardsOf(answers, nodes);
@@ -85,6 +103,8 @@ export function Regions({ api }: { api: Api }) {
     shards.filter((s) => s.leader && !s.stopped),
   ];
   const gap = leftOut(api, answers, shards);
+  const registry = answers.find((a) => a.registry?.health)?.registry?.health;
+  const verdicts = gap ? [undefined] : [registry, ...shards.map((s) => s.health)];
   const needed = [...new Set(atRisk.flatMap((s) => s.health?.neededRegions ?? []))].sort();
   const unknown = shards.filter((s) => !s.health);
   const unhealthy = groupBy(
@@ -92,6 +112,7 @@ export function Regions({ api }: { api: Api }) {
     (v) => v.node,
   );
   const verdict = (): [Tone, string] => {
+    if (fenced) return ["act", `The cluster refuses writes, because ${fenced}. Run edgereel doctor.`];
     if (stopped.length > 0)
       return ["act", `${plural(stopped.length, "shard")} without a quorum. Restart the failed nodes.`];
     if (shards.some((s) => s.troubled.length > 0)) return ["act", "A replica is unhealthy."];
@@ -102,6 +123,8 @@ export function Regions({ api }: { api: Api }) {
       ];
     if (gap || shards.some((s) => s.unheard)) return ["held", "This browser cannot reach every voter."];
     if (unknown.length > 0) return ["held", `No leader reports the health of ${plural(unknown.length, "shard")}.`];
+    if (registry?.neededRegions.length !== 0)
+      return ["held", "The release registry may not survive the loss of a region. Run edgereel doctor."];
     return [unhealthy.length > 0 ? "held" : "good", "Every shard keeps its quorum if any one region fails."];
   };
   const [tone, finding] = verdict();
@@ -147,6 +170,7 @@ export function Regions({ api }: { api: Api }) {
           "Node",
           "State",
           ...(running ? ["Process"] : []),
+          "Safe to lose",
           "Region",
           "Leads",
           "#Replicas",
@@ -161,6 +185,7 @@ export function Regions({ api }: { api: Api }) {
             {own ? "up" : up ? "seen by peers" : error ? "unknown" : "down"}
           </State>,
           ...(running ? [<KillButton node={name} region={region} up={running.includes(name)} />] : []),
+          up ? safeToLose(name, verdicts, answers) : "–",
           region,
           led
             .filter((s) => s.leader === name)
@@ -207,7 +232,7 @@ export function Regions({ api }: { api: Api }) {
           total([s], "journalBytes", 2 ** 20),
           s.term,
           count(s.shardSeq),
-          count(s.lag),
+          s.unheard ? "unknown" : count(s.lag),
         ])}
       />
       <h2>Round-trip times (ms)</h2>
