@@ -136,6 +136,7 @@ type Node struct {
 	timing    *peers.Timing
 	gateway   *gateway.Gateway
 	maxWait   atomic.Int64 // traffic.max_wait_ms as a time.Duration
+	reloaded  atomic.Pointer[config.Config]
 	origins   origins
 	streams   *play.Server
 	endpoints endpoints

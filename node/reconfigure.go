@@ -1,6 +1,10 @@
 package node
 
-import "github.com/edgereel/edgereel/node/config"
+import (
+	"cmp"
+
+	"github.com/edgereel/edgereel/node/config"
+)
 
 // Reconfigure applies the settings that can change without a restart: the log level,
 // the traffic limits, the allowed origins and the seamless wallets.
@@ -13,8 +17,15 @@ func (n *Node) Reconfigure(next config.Config) error {
 	n.maxWait.Store(int64(next.Traffic.MaxWait()))
 	n.origins.configure(n.gateway, &next)
 	n.casinos.Configure(next.SeamlessWallets)
+	cfg := n.cfg
+	cfg.Telemetry.LogLevel, cfg.Limits.RatePerSecond, cfg.Limits.Burst = next.Telemetry.LogLevel, next.Limits.RatePerSecond, next.Limits.Burst
+	cfg.Traffic, cfg.CORS, cfg.SeamlessWallets = next.Traffic, next.CORS, next.SeamlessWallets
+	n.reloaded.Store(&cfg)
 	return nil
 }
+
+// configInForce returns the settings of the start, with the changes that Reconfigure has applied.
+func (n *Node) configInForce() *config.Config { return cmp.Or(n.reloaded.Load(), &n.cfg) }
 
 // Reload rereads the node's TLS files: its certificate, its private key, the trusted
 // CAs and the certificate for browsers. New connections use them immediately, and

@@ -30,7 +30,7 @@ func (n *Node) startBackup() error {
 	cfg := shipper.Config{
 		Node: n.cfg.Node, Writer: writer, Recipients: n.cfg.Backup.Recipients, Retention: n.cfg.Backup.Retention(),
 		Groups:   func() []uint32 { return append([]uint32{backup.Registry}, n.shardIDs()...) },
-		Keys:     &shipper.NodeKeys{Store: n.keys, SegmentRecords: n.opts.SegmentRecords, Placement: n.newestPlacement, Voters: n.currentVoters},
+		Keys:     &shipper.NodeKeys{Store: n.keys, Config: n.configInForce, SegmentRecords: n.opts.SegmentRecords, Placement: n.newestPlacement, Voters: n.currentVoters},
 		VotersOf: n.placedVoters, RegionOf: n.roster.RegionOf, Activated: n.sharesUploads, Suspect: n.fence.Suspect,
 		Interval: cmp.Or(n.opts.BackupInterval, n.cfg.Backup.Interval()), Metrics: n.tel.Metrics, Now: n.now, Log: n.log,
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // SeamlessWallet tells a voter how to call the wallet server of an operator that keeps its
-// players' balances. It is not replicated, so no backup, drill or restored cluster has it.
+// players' balances. It is not replicated. Only a takeover restores it, and no backup has the key.
 type SeamlessWallet struct {
 	// Operator is the id of an operator that was created as seamless.
 	Operator string `json:"operator" koanf:"operator" yaml:"operator"`

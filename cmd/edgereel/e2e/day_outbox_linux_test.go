@@ -69,7 +69,7 @@ func (d *day) watchCasino() (check func()) {
 	}
 }
 
-// reconnectCasino gives restored voters the casino's address, which the backup must not have.
+// reconnectCasino gives restored voters the casino's address, which their plan does not have.
 // From then on, only the hold keeps them from calling it.
 func (d *day) reconnectCasino() {
 	c := d.casino

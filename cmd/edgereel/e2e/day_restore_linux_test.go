@@ -57,7 +57,6 @@ func (d *day) restore(flags ...string) {
 	}
 	clear(d.disks)
 	d.must(errors.Join(os.RemoveAll(d.dir), os.RemoveAll(d.archiveDir())))
-	d.must(os.Mkdir(d.archiveDir(), 0o700)) // the new voters inherit the setting
 	d.formerTokens, d.revokedTokens = slices.Concat(d.formerTokens, d.revokedTokens, []string{d.file.OperatorToken}), nil
 
 	d.restores++

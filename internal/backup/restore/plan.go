@@ -94,16 +94,42 @@ func (j *Job) Fit(plan provision.Plan) (provision.Plan, error) {
 		}
 		inherit(&cfg.CORS, old.CORS)
 		inherit(&cfg.Traffic, old.Traffic)
-		if j.cfg.Role == lineage.Takeover { // any other cluster must not write to production's archive
-			inherit(&cfg.Approvals, old.Approvals)
+		if j.cfg.Role == lineage.Takeover {
 			inherit(&cfg.ReleaseChecks, old.ReleaseChecks)
-			inherit(&cfg.Telemetry, old.Telemetry)
-			if cfg.Registry.Join {
-				inherit(&cfg.Storage, old.Storage)
-			}
+		} else {
+			disconnect(cfg, old.Storage.Archive)
 		}
 	}
 	return plan, nil
+}
+
+// disconnect keeps a node away from the casinos (PROTOCOL 50) and from production's archive,
+// because the plan of a copy is often made from that of production.
+func disconnect(cfg *config.Config, production config.Archive) {
+	cfg.SeamlessWallets = nil
+	own := cfg.Storage.Archive
+	sameTarget := own.Target.URL != "" && own.Target.URL == production.Target.URL && own.Target.Endpoint == production.Target.Endpoint
+	if sameTarget || own.Folder != "" && own.Folder == production.Folder {
+		cfg.Storage.Archive, cfg.Storage.LocalBytes = config.Archive{}, 0
+	}
+}
+
+// Omitted returns what the old cluster had and a plan lacks: settings as lines for a plan file, and
+// the names of the edges that had joined by invitation.
+func (j *Job) Omitted(plan provision.Plan) (settings []byte, edges []string, _ error) {
+	old, settingsErr := j.settings()
+	record, err := recordOf(j.newest.Reader)
+	if err = errors.Join(settingsErr, err); err != nil {
+		return nil, nil, err
+	}
+	for name, votes := range record.Voters {
+		if !votes && !record.Out[name] && !slices.ContainsFunc(plan.Nodes, func(n provision.Node) bool { return n.Node == name }) {
+			edges = append(edges, name)
+		}
+	}
+	slices.Sort(edges)
+	settings, err = plan.Omitted(&old)
+	return settings, edges, err
 }
 
 // settings returns the cluster-wide part of the old cluster's node.yaml.

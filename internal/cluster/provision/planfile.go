@@ -29,6 +29,7 @@ type planFile struct {
 	Browser   planBrowser       `yaml:"browser,omitempty"`
 
 	ReleaseChecks config.ReleaseChecks `yaml:"checks,omitempty"`
+	Hosts         hostSettings         `yaml:",inline"`
 }
 
 type planNode struct {
@@ -127,6 +128,9 @@ func (f planFile) plan(grown bool) (p Plan, problems []config.Problem) {
 	voters := f.Voters
 	if len(voters) == 0 {
 		voters = p.voters(0)
+	}
+	for i, n := range p.Nodes {
+		f.Hosts.applyTo(&p.Nodes[i].Config, slices.Contains(voters, n.Node))
 	}
 	if first, more := p.splitVoters(voters); grown && p.checkVoters(voters) != "" && len(first) == 3 {
 		voters, p.MoreVoters = first, more

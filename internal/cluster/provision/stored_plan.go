@@ -20,6 +20,7 @@ func StoredPlan(voter *config.Config, nodes []config.Peer, voters []string) ([]b
 	f := planFile{
 		Cluster: voter.Cluster, Operators: voter.Operators, Approvals: voter.Approvals, Voters: voters, Backup: voter.Backup,
 		Analytics: voter.Analytics.Inherited(), ReleaseChecks: voter.ReleaseChecks, Browser: planBrowser{OpenGames: voter.Browser.OpenGames},
+		Hosts: hostSettingsOf(voter),
 	}
 	if slices.ContainsFunc(nodes, func(p config.Peer) bool { return p.Mesh != p.Public }) {
 		return nil, nil

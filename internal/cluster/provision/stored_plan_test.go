@@ -10,7 +10,10 @@ import (
 func TestStoredPlan_GivesEveryNodeItsSettings(t *testing.T) {
 	const common = "cluster: prod\napprovals: by-token\nchecks: {suspend_overpaying: true}\noperators: [{id: acme, jurisdiction: MT}]\nvoters: [a, b, c]\n"
 	for name, nodes := range map[string]string{
-		"defaults and an edge": `nodes:
+		"defaults and an edge": `storage: {log: bolt}
+telemetry: {log_level: warn}
+seamless_wallets: [{operator: nova, url: "https://wallet.example", key_file: /absent/nova.key}]
+nodes:
   - {node: a, region: eu, address: "192.0.2.1:7443"}
   - {node: b, region: us, address: "192.0.2.2:8443"}
   - {node: c, region: ap, address: "c.example:7443"}

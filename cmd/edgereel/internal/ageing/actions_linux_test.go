@@ -231,8 +231,8 @@ func (a *aged) replaceNode() func() {
 }
 
 // restore ends when the new cluster has served a session. The voters then copy the old history in
-// the background, which takes no virtual time. The backup and the archive are therefore hidden from
-// them, which also shows that they serve without those.
+// the background, which takes no virtual time. The backup is therefore hidden from them, which also
+// shows that they serve without it.
 func (a *aged) restore() func() {
 	_, err := a.playSession(3) // finishes a round that the spins may have left open, which a restore would freeze
 	a.must(err)
@@ -247,7 +247,6 @@ func (a *aged) restore() func() {
 			a.Fatalf("the restore exited with %d:\n%s", code, &output)
 		}
 		a.must(os.Rename(target, a.path("hidden")))
-		a.must(os.Rename(a.path(remoteDir, "archive"), a.path("hidden-archive")))
 		file, err := clusterfile.Read(a.path("prod-2", "cluster.json"))
 		a.must(err)
 		a.roots, err = file.Roots()

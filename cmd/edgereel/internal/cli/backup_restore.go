@@ -245,6 +245,9 @@ func (b *backupRestore) printOutline(out io.Writer, job *restore.Job, plan provi
 	if stored != nil {
 		fmt.Fprintf(table, "The backup has this plan. To change it, save it to a file and pass --plan.\n\n%s\n", stored)
 	}
+	if err := b.printOmitted(table, job, plan); err != nil {
+		return err
+	}
 	printSources(table, o)
 	if !o.SignerPinned {
 		fmt.Fprintln(table, "Compare the signer with your records, or pass it as --signer.")
@@ -342,11 +345,11 @@ func (b *backupRestore) printResult(out io.Writer, r *restoreReport, plan provis
 	if err := errors.Join(table.Flush(), r.Cluster.write(out)); err != nil {
 		return err
 	}
-	b.printNextSteps(table, r, frozen)
+	b.printNextSteps(table, r, plan, frozen)
 	return table.Flush()
 }
 
-func (b *backupRestore) printNextSteps(table io.Writer, r *restoreReport, frozen int) {
+func (b *backupRestore) printNextSteps(table io.Writer, r *restoreReport, plan provision.Plan, frozen int) {
 	isCopy := b.As != nil && *b.As == lineage.Copy
 	if isCopy {
 		fmt.Fprintln(table, "\nTo use the test copy:\n  - Issue tokens for your tests: edgereel cluster token --help")
@@ -360,8 +363,9 @@ func (b *backupRestore) printNextSteps(table io.Writer, r *restoreReport, frozen
 		}
 		b.printReconciliationSteps(table, r)
 	}
-	if r.Plan != "" {
+	if b.isTakeover() {
 		fmt.Fprintln(table, "  - Invite any edge that is not listed above: edgereel cluster invite --help")
+		fmt.Fprintln(table, "  - Each node's wrap-key.txt is next to its keys. If you used a key provider, set it again: edgereel node wrap --help")
 	}
 	for _, cluster := range r.Restored.HistoryIn {
 		fmt.Fprintf(table, "  - Check that the voters can read the backup of %s (restored_from in node.yaml), and keep it.\n", cluster)
@@ -377,17 +381,22 @@ func (b *backupRestore) printNextSteps(table io.Writer, r *restoreReport, frozen
 	case isCopy:
 		fmt.Fprintf(table, "A test copy never calls a casino's wallet, so these seamless operators take no bets: %s.\n", held)
 	default:
-		printHeldOutboxes(table, held)
+		printHeldOutboxes(table, r.Restored.HeldOperators, plan)
 	}
 }
 
-func printHeldOutboxes(out io.Writer, operators string) {
+func printHeldOutboxes(out io.Writer, operators []string, plan provision.Plan) {
 	fmt.Fprintf(out, `These seamless operators are held, so they take no bets and send no wins: %s.
 Once the old cluster has stopped, do this for each (docs/casino/seamless-wallet.md):
-  - Add it to seamless_wallets in each voter's node.yaml.
-  - Resume it: edgereel operator set OPERATOR --resume-outbox --reason TEXT
+`, strings.Join(operators, ", "))
+	for _, operator := range operators {
+		if !hasWallet(plan, operator) {
+			fmt.Fprintf(out, "  - Add %s to seamless_wallets in each voter's node.yaml.\n", operator)
+		}
+	}
+	fmt.Fprint(out, `  - Resume it: edgereel operator set OPERATOR --resume-outbox --reason TEXT
   - Compare the casino's transactions with the ledger: edgereel operator reconcile --help
-`, operators)
+`)
 }
 
 // printReconciliationSteps lists what the operators must book again. A test copy needs none of it.

@@ -8,6 +8,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/edgereel/edgereel/internal/backup/lineage"
 	"github.com/edgereel/edgereel/internal/backup/restore"
@@ -55,6 +56,27 @@ func (b *backupRestore) open(ctx context.Context, cfg restore.Config, plan *prov
 	return job, stored, err
 }
 
+// printOmitted names what a takeover with this plan would lose.
+func (b *backupRestore) printOmitted(out io.Writer, job *restore.Job, plan provision.Plan) error {
+	if !b.isTakeover() {
+		return nil
+	}
+	settings, edges, err := job.Omitted(plan)
+	if len(settings) > 0 {
+		fmt.Fprintf(out, "The plan lacks these settings of the old voters. To keep them, add them to the plan or to each voter's node.yaml.\n\n%s\n", settings)
+	}
+	if len(edges) > 0 {
+		fmt.Fprintf(out, "The plan lacks these edges, so invite them again afterwards: %s.\n", strings.Join(edges, ", "))
+	}
+	return err
+}
+
+func hasWallet(plan provision.Plan, operator string) bool {
+	return slices.ContainsFunc(plan.Nodes, func(n provision.Node) bool {
+		return slices.ContainsFunc(n.Config.SeamlessWallets, func(w config.SeamlessWallet) bool { return w.Operator == operator })
+	})
+}
+
 // printHostNeeds lists what the nodes' settings name and no backup contains.
 func printHostNeeds(out io.Writer, plan provision.Plan) {
 	needs := map[string]string{}
@@ -68,6 +90,10 @@ func printHostNeeds(out io.Writer, plan provision.Plan) {
 			note(key, t.URL)
 			note(key+".credentials_file", t.CredentialsFile)
 			note(key+".ca_file", t.CAFile)
+		}
+		for _, w := range n.Config.SeamlessWallets {
+			note("seamless_wallets["+w.Operator+"].key_file", w.KeyFile)
+			note("seamless_wallets["+w.Operator+"].ca_file", w.CAFile)
 		}
 		note("storage.archive.folder", n.Config.Storage.Archive.Folder)
 		note("analytics.secret_file", n.Config.Analytics.SecretFile)

@@ -84,6 +84,8 @@ a zone.
 "shards" is the number of wallet shards: at least one for each voting region, at
 most 48, and by default four for each. A cluster grows by moving whole shards.
 
+The sections "storage", "seamless_wallets" and "telemetry" are as in node.yaml.
+
 To back the cluster up, add a target and a key from edgereel backup keygen:
 
   backup:

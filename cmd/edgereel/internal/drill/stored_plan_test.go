@@ -2,6 +2,8 @@ package drill_test
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -24,9 +26,33 @@ func (l lost) takeOver(t *testing.T, flags ...string) string {
 	return dir
 }
 
+// admit adds a node in the first region, and starts it.
+func (c *cluster) admit(node string, flags ...string) {
+	t, folder := c.t, provision.Folder(filepath.Dir(c.file))
+	t.Helper()
+	address := fmt.Sprint("127.0.0.1:", must(provision.FreePorts(2))(t))
+	token := c.run(append([]string{"cluster", "invite", node, "--region", "eu", "--address", address}, flags...)...)
+	run(t, 0, "node", "join", strings.TrimSpace(token), "--out", folder.Node(node))
+	c.start(must(restore.NodeConfig(folder, node))(t))
+	eventually(t, "the admission", func() bool {
+		return len(runJSON[struct{ Invitations []any }](t, 0, "cluster", "trust", "--cluster", c.file).Invitations) == 0
+	})
+}
+
+func wantTexts(t *testing.T, output string, texts ...string) {
+	t.Helper()
+	for _, text := range texts {
+		if !strings.Contains(output, text) {
+			t.Errorf("want %q in\n%s", text, output)
+		}
+	}
+}
+
 func TestTakeover_NeedsNoPlan(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
+	server := httptest.NewServer(http.NotFoundHandler())
+	t.Cleanup(server.Close)
 	loopback.Simulate(t, func(t *testing.T) {
 		l, dir := newTarget(t), t.TempDir()
 		configOf := func(dir, node string) config.Config { return must(restore.NodeConfig(provision.Folder(dir), node))(t) }
@@ -39,23 +65,49 @@ func TestTakeover_NeedsNoPlan(t *testing.T) {
 		}
 		c := startCluster(t, dir)
 		wallet := c.funded(boris)
-		address := fmt.Sprint("127.0.0.1:", must(provision.FreePorts(2))(t))
-		token := c.run("cluster", "invite", "eu-2", "--role", "voter", "--region", "eu", "--address", address, "--empty")
-		run(t, 0, "node", "join", strings.TrimSpace(token), "--out", filepath.Join(dir, "nodes", "eu-2"))
-		c.start(configOf(dir, "eu-2"))
-		eventually(t, "the admission", func() bool {
-			return len(runJSON[struct{ Invitations []any }](t, 0, "cluster", "trust", "--cluster", c.file).Invitations) == 0
-		})
+		c.admit("eu-2", "--role", "voter", "--empty")
+		c.admit("eu-edge", "--role", "edge")
+
+		// A seamless brand goes live as its guide says, without a restart.
+		const casinoKey = "the-key-of-the-casino"
+		casino := config.SeamlessWallet{Operator: "nova", URL: server.URL, KeyFile: filepath.Join(t.TempDir(), "nova.key")}
+		check(t, os.WriteFile(casino.KeyFile, []byte(casinoKey), 0o600))
+		c.run("operator", "create", "nova", "--jurisdiction", "SE", "--seamless", "--reason", "contract")
+		c.run("backup", "now")
+		for _, node := range append([]string{"eu-2"}, regions...) {
+			cfg := configOf(dir, node)
+			cfg.SeamlessWallets, cfg.CORS.AllowedOrigins = []config.SeamlessWallet{casino}, []string{"https://nova.example"}
+			check(t, cfg.Write(provision.Folder(dir).Config(node)))
+			check(t, c.voters[node].Reconfigure(cfg))
+		}
 		c.run("backup", "now")
 		c.stop()
 
 		run(t, cli.ExitUsage, l.command("restore", "--as", "copy", "--yes")...)
-		for role, want := range map[string]bool{"copy": false, "takeover": true} {
-			if cfg := configOf(l.copy(t).restore(t, "moved", "--as", role).dir, "eu"); cfg.Storage.Archive.Enabled() != want || cfg.ReleaseChecks.SuspendOverpaying != want {
-				t.Errorf("a %s with its own plan has %+v and %+v", role, cfg.Storage, cfg.ReleaseChecks)
-			}
+		moved := t.TempDir()
+		steps, outline := run(t, 0, l.copy(t).command("restore", "--as", "takeover", "--plan", l.plan(t, "moved"), "--out", moved, "--yes")...)
+		wantTexts(t, outline+steps, "local_bytes", casino.URL, "afterwards: eu-edge.", "Add nova to seamless_wallets")
+		// A script for v0.4.0 appends the sections that its plan could not have.
+		file := provision.Folder(moved).Config("eu")
+		check(t, os.WriteFile(file, append(must(os.ReadFile(file))(t), "storage: {}\ntelemetry: {}\nseamless_wallets: []\n"...), 0o600))
+		if !configOf(moved, "eu").ReleaseChecks.SuspendOverpaying {
+			t.Error("a takeover with its own plan no longer suspends overpaying games")
 		}
-		next := l.takeOver(t)
+
+		next, staging, forCopy := t.TempDir(), t.TempDir(), l.copy(t)
+		steps, outline = run(t, 0, l.command("restore", "--as", "takeover", "--out", next, "--yes")...)
+		t.Log(outline, steps)
+		wantTexts(t, steps, casino.KeyFile, "--resume-outbox", "node wrap")
+		if strings.Contains(steps, "Add nova") || strings.Contains(outline, "lacks these settings") {
+			t.Error("the restore asks for settings that it has restored")
+		}
+		if keys := l.reader(t, "prod").Keys; strings.Contains(string(keys.Settings)+string(keys.Plan), casinoKey) {
+			t.Error("the backup has the key of the casino's wallet")
+		}
+		run(t, 0, forCopy.command("restore", "--as", "copy", "--plan", filepath.Join(next, "plan.yaml"), "--out", staging, "--yes")...)
+		if cfg := configOf(staging, "eu"); cfg.Storage.Archive.Enabled() || len(cfg.SeamlessWallets) > 0 {
+			t.Errorf("a copy with production's plan has %+v and %+v", cfg.Storage, cfg.SeamlessWallets)
+		}
 		for _, node := range append([]string{"eu-2"}, regions...) {
 			old, cfg := configOf(dir, node), configOf(next, node)
 			for _, change := range old.Changes(cfg) {
@@ -69,6 +121,7 @@ func TestTakeover_NeedsNoPlan(t *testing.T) {
 		}
 		c = startCluster(t, next)
 		c.deposit(wallet, "later", 1)
+		c.run("operator", "set", "nova", "--resume-outbox", "--reason", "the old cluster has stopped")
 		c.run("backup", "now")
 		c.stop()
 

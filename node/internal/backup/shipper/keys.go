@@ -21,12 +21,15 @@ import (
 type NodeKeys struct {
 	Store          *keystore.Store
 	SegmentRecords uint32
+	// Config returns the settings in force. A reload replaces the pointer.
+	Config func() *config.Config
 	// Placement must not lag behind the local replica of the registry.
 	Placement func() *placement.Placement
 	// Voters returns the cluster's current voters, with the addresses that gossip knows.
 	Voters func() []config.Peer
 
 	mu           sync.Mutex
+	cfg          *config.Config
 	view         *keystore.View
 	placementSeq uint64
 	voters       []config.Peer
@@ -40,8 +43,8 @@ func (n *NodeKeys) Bundle() (*backup.Keys, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.completeAddresses(voters)
-	if v, p := n.Store.View(), n.Placement(); v != n.view || p.Seq != n.placementSeq || !slices.Equal(voters, n.voters) {
-		n.view, n.placementSeq, n.voters = v, p.Seq, voters
+	if cfg, v, p := n.Config(), n.Store.View(), n.Placement(); cfg != n.cfg || v != n.view || p.Seq != n.placementSeq || !slices.Equal(voters, n.voters) {
+		n.cfg, n.view, n.placementSeq, n.voters = cfg, v, p.Seq, voters
 		n.bundle, n.err = n.build(v, p)
 	}
 	return n.bundle, n.err
@@ -65,13 +68,13 @@ func (n *NodeKeys) build(v *keystore.View, p *placement.Placement) (*backup.Keys
 		}
 	}
 	slices.Sort(k.KeyIDs)
-	cfg := n.Store.Config()
+	cfg := n.cfg
 	settings := config.Config{
 		Version: cfg.Version, Cluster: cfg.Cluster, Registry: config.Registry{Voters: cfg.Registry.Voters},
 		Operators: cfg.Operators, Limits: cfg.Limits, CORS: cfg.CORS, Traffic: cfg.Traffic, Raft: cfg.Raft,
 		Browser: config.Browser{GamesURL: cfg.Browser.GamesURL}, Analytics: cfg.Analytics.Inherited(), SlotsPerShard: cfg.SlotsPerShard,
 		RestoredFrom: cfg.RestoredFrom, Backup: config.Backup{IntervalSeconds: cfg.Backup.IntervalSeconds},
-		Storage: cfg.Storage, Approvals: cfg.Approvals, ReleaseChecks: cfg.ReleaseChecks, Telemetry: cfg.Telemetry,
+		Storage: cfg.Storage, SeamlessWallets: cfg.SeamlessWallets, ReleaseChecks: cfg.ReleaseChecks, Telemetry: cfg.Telemetry,
 	}
 	// The bundle ignores the current voters, so that a move does not change it.
 	for _, s := range cfg.Shards {
@@ -113,7 +116,7 @@ func (n *NodeKeys) completeAddresses(voters []config.Peer) {
 // plan takes edges only from node.yaml. An edge can claim any address in gossip, and a restore
 // would issue a certificate for it.
 func (n *NodeKeys) plan(v *keystore.View) ([]byte, error) {
-	cfg, nodes := n.Store.Config(), slices.Clone(n.voters)
+	cfg, nodes := n.cfg, slices.Clone(n.voters)
 	var voters []string
 	for _, p := range nodes {
 		voters = append(voters, p.Node)
