@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/backup/target"
@@ -33,6 +34,11 @@ func (n *Node) startBackup() error {
 		Keys:     &shipper.NodeKeys{Store: n.keys, Config: n.configInForce, SegmentRecords: n.opts.SegmentRecords, Placement: n.newestPlacement, Voters: n.currentVoters},
 		VotersOf: n.placedVoters, RegionOf: n.roster.RegionOf, Activated: n.sharesUploads, Suspect: n.fence.Suspect,
 		Interval: cmp.Or(n.opts.BackupInterval, n.cfg.Backup.Interval()), Metrics: n.tel.Metrics, Now: n.now, Log: n.log,
+	}
+	if !slices.Contains(n.cfg.Registry.Voters, n.cfg.Node) { // it has joined
+		if cfg.Announcer, err = n.openBackup(); err != nil {
+			return fmt.Errorf("start the backup: %w", err)
+		}
 	}
 	n.backup.Shipper, n.backup.Origin, n.backupWriter = shipper.New(cfg), n.origin, writer
 	if n.registryLog != nil {

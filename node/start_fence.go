@@ -38,7 +38,7 @@ func (n *Node) comparedReplica(group uint32) fence.Replica {
 		return fence.Registry{Group: n.registryLog, Seq: func() uint64 { return n.registry.State().Seq() }}
 	}
 	if r := n.replicas.Get(group); r != nil {
-		return fence.Shard{Group: r.Group, Journal: r.Journal}
+		return fence.Shard{Group: r.Group, Journal: r.Journal, Go: n.wg.Go}
 	}
 	return nil
 }

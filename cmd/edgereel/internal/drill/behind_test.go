@@ -232,3 +232,49 @@ func TestBehind_OneVoterStopsNothing(t *testing.T) {
 		}
 	})
 }
+
+// The voters start with disks from before a shard was added, and then with the right ones. The
+// fourth keeps its proof that the cluster was behind.
+func TestBehind_AddedShardAndTheRightDisksReturn(t *testing.T) {
+	tier.CI(t)
+	withBackedUpCluster(t, func(t *testing.T, l lost, dir string, c *cluster) {
+		c.admit("eu-2", "--role", "voter", "--empty")
+		if heads := must(l.reader(t, "prod").HeadsOf(t.Context(), "eu-2"))(t); heads == nil || len(heads) > 0 {
+			t.Errorf("a rebalance needs the empty heads of an admitted voter, which has %#v", heads)
+		}
+		c.stop()
+		earlier := copyDisks(t, dir)
+		c = startCluster(t, dir)
+		c.run("cluster", "rebalance", "--add-shards", "us=1", "--yes", "--pause", "10ms")
+		c.run("backup", "now")
+		c.stop()
+		c = startCluster(t, dir)
+		c.deposit(l.wallets[anna], "card-2", 100)
+		l.await(t, "prod")
+		c.stop()
+		right, before := copyDisks(t, dir), l.backupFiles(t, "prod")
+		if ends := must(l.writer(t).Ends(t.Context()))(t); len(ends) != 5 {
+			t.Fatalf("the backup must have the registry and four shards: %+v", ends)
+		}
+
+		fourth := filepath.Join(dir, "nodes", "eu-2", "data")
+		earlier.mount(t, dir)
+		c = startCluster(t, dir)
+		c.wantFenced()
+		eventually(t, "the fourth voter's proof about the registry", func() bool {
+			proof, _ := os.ReadFile(filepath.Join(fourth, "behind.json"))
+			return bytes.Contains(proof, []byte(`"group":0`))
+		})
+		c.stop()
+		l.wantUnchanged(t, "prod", before)
+
+		check(t, os.Rename(filepath.Join(fourth, "behind.json"), filepath.Join(right[fourth], "behind.json")))
+		right.mount(t, dir)
+		c = startCluster(t, dir)
+		c.deposit(l.wallets[anna], "card-3", 100)
+		eventually(t, "the end of the fourth voter's fence", func() bool {
+			return !bytes.Contains(must(os.ReadFile(filepath.Join(fourth, "behind.json")))(t), []byte(`"group"`))
+		})
+		c.run("backup", "now")
+	})
+}

@@ -62,6 +62,8 @@ type Shard struct {
 	*consensus.Group
 
 	Journal *storage.Journal
+	// Go runs a read of the journal, which may outlast its comparison, in a goroutine that the node waits for.
+	Go func(func())
 }
 
 // confirm submits a task that is refused. A refusal waits for a committed entry (PROTOCOL 20), and
@@ -97,13 +99,13 @@ func (s Shard) compare(ctx context.Context, end backup.End) verdict {
 		return undecided // the journal is written after the state
 	}
 	byJournal := make(chan verdict, 1)
-	go func() {
+	s.Go(func() {
 		if next, err := s.Journal.Get(end.Seq + 1); err == nil {
 			byJournal <- compareHash(next.Prev, end)
 		} else {
 			byJournal <- byEntry
 		}
-	}()
+	})
 	select {
 	case v := <-byJournal:
 		return v

@@ -30,11 +30,22 @@ func (u *uploader) announce(ctx context.Context) {
 	// An upload that seemed to fail may have stored heads.
 	heads, err := u.Writer.HeadsOf(ctx, u.Node)
 	if err == nil && heads == nil {
-		heads, err = backup.Heads{}, u.Writer.PutHeads(ctx, backup.Heads{})
+		heads, err = backup.Heads{}, u.announcer(ctx).PutHeads(ctx, backup.Heads{})
 	}
 	if u.presenceErr = err; err == nil {
 		u.heads[u.Node] = heads
 	}
+}
+
+// announcer lets a new voter announce itself before it is admitted and can ask for verdicts, or a
+// rebalance right after its admission would be refused. Empty heads add nothing to an existing series.
+func (u *uploader) announcer(ctx context.Context) *backup.Writer {
+	if u.Announcer != nil {
+		if nodes, err := u.Writer.Nodes(ctx); err == nil && len(nodes) > 0 {
+			return u.Announcer
+		}
+	}
+	return u.Writer
 }
 
 // checkShared returns an error if none of a group's voters writes to this node's target.

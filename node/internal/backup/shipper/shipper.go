@@ -82,6 +82,8 @@ type Config struct {
 	// therefore write format 2.
 	Activated func() bool
 	Keys      Keys
+	// Announcer, if not nil, is like Writer, but does not wait for the comparison with the backup.
+	Announcer *backup.Writer
 	// Suspect receives the end of a backup that the local replica does not continue.
 	Suspect func(context.Context, backup.End)
 	// Interval is the time between two uploads while there is work.
