@@ -22,7 +22,8 @@ type End struct {
 func (h Head) End(group uint32) End { return End{group, h.Index, h.Seq, h.Hash, h.EntryDigest} }
 
 // Ends returns the end of each group in each of the cluster's series, including the groups that
-// this node does not know. If a group has lost its head, its newest snapshot counts.
+// this node does not know. If a group has lost its head, its newest snapshot counts. After a failure,
+// it also returns the ends that it has read, because each of them can prove a loss.
 func (w *Writer) Ends(ctx context.Context) (ends []End, err error) {
 	all, err := w.ownSeries(ctx)
 	if err != nil {
@@ -31,12 +32,12 @@ func (w *Writer) Ends(ctx context.Context) (ends []End, err error) {
 	for _, s := range all {
 		heads, err := s.readableHeads(ctx)
 		if err != nil {
-			return nil, err
+			return ends, err
 		}
 		for group, h := range heads {
 			if h.Index == 0 {
 				if h.Position, err = s.newestSnapshot(ctx, group); err != nil {
-					return nil, err
+					return ends, err
 				}
 			}
 			if h.Index > 0 {

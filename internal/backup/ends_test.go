@@ -1,10 +1,15 @@
 package backup
 
 import (
+	"context"
+	"errors"
+	"io/fs"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/edgereel/edgereel/internal/util/objectstore"
 )
 
 func TestEnds(t *testing.T) {
@@ -26,4 +31,30 @@ func TestEnds(t *testing.T) {
 		must(t, f.Store.Put(ctx, name, strings.NewReader("corrupt")))
 	}
 	want("corrupt heads", "prod", 1, End{Index: 10})
+}
+
+// forbidding is a store that refuses to list one directory.
+type forbidding struct {
+	objectstore.Store
+
+	dir string
+}
+
+func (f forbidding) Dirs(ctx context.Context, prefix string) ([]string, error) {
+	if prefix == f.dir {
+		return nil, fs.ErrPermission
+	}
+	return f.Store.Dirs(ctx, prefix)
+}
+
+func TestEnds_AnUnreadableSeriesDoesNotHideTheCurrentOne(t *testing.T) {
+	old, ctx := newFixture(t), t.Context()
+	recipient, err := NewIdentity(filepath.Join(t.TempDir(), "key"))
+	must(t, err)
+	w, err := NewWriter(WriterConfig{Store: forbidding{old.Store, old.prefix()}, Cluster: "prod", Recipients: []string{recipient}, SigningKey: signingKey(1)})
+	must(t, err)
+	must(t, w.PutHead(ctx, Registry, Head{Position: Position{Index: 50}}))
+	if got, err := w.Ends(ctx); !errors.Is(err, fs.ErrPermission) || !slices.Equal(got, []End{{Index: 50}}) {
+		t.Errorf("got %v: %v", got, err)
+	}
 }
