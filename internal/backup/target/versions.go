@@ -1,6 +1,7 @@
 package target
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -139,12 +140,29 @@ func (e *earlier) limitListings(dir string, objects int) {
 	}
 }
 
-// listDirectory reads all versions before it returns any, because not every server sorts delete
-// markers among the other versions.
+// listDirectory skips the versions of an object that are more than a page older than the chosen one.
+// It cannot stop sooner, because not every server sorts a page's delete markers among its versions.
 func (e *earlier) listDirectory(ctx context.Context, dir string) (objects []version, _ error) {
 	chosen := map[string]version{}
-	if err := e.versions(ctx, e.listOptions(dir, "", true), func(info minio.ObjectInfo) bool { e.choose(chosen, info); return true }); err != nil {
-		return nil, err
+	for opts, more := e.listOptions(dir, "", true), true; more; {
+		var key string
+		var older int
+		more = false
+		err := e.versions(ctx, opts, func(info minio.ObjectInfo) bool {
+			e.choose(chosen, info)
+			if info.Key != key || info.IsLatest { // a failed listing starts again
+				key, older = info.Key, 0
+			}
+			if info.LastModified.UnixMilli() <= e.atMS && !strings.HasPrefix(key, e.prefix+lineagePrefix) {
+				older++
+			}
+			more = older > cmp.Or(e.pageSize, maxPage) && key > opts.StartAfter
+			return !more
+		})
+		if err != nil {
+			return nil, err
+		}
+		opts.StartAfter = key
 	}
 	for _, name := range slices.Sorted(maps.Keys(chosen)) {
 		if v := chosen[name]; !v.deleted && objectstore.CheckName(name) == nil {

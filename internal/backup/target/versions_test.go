@@ -27,7 +27,7 @@ func checkVersions(t *testing.T, cfg config.Target) {
 	}
 	put("wanted", "a/unversioned")
 	s3test.EnableVersioning(t, cfg)
-	put("early", "a/replaced", "a/expired")
+	put("early", slices.Repeat([]string{"a/replaced", "a/expired"}, 20)...)
 	s3test.NextSecond()
 	put("wanted", "a/replaced", "a/kept", "b/deleted", "_lineage/deleted")
 	must(t, live.Delete(ctx, "a/expired"))
@@ -54,6 +54,14 @@ func checkVersions(t *testing.T, cfg config.Target) {
 		if dirs, err := view.Dirs(ctx, ""); err != nil || !slices.Equal(dirs, []string{"_lineage", "a", "b"}) {
 			t.Errorf("pages of %d: directories %q, %v", live.pageSize, dirs, err)
 		}
+	}
+
+	proxy := s3test.NewProxy(t, cfg)
+	counted := open(t, proxy.Target).(*s3)
+	counted.pageSize = 2
+	view, _ = AsOf(counted, view.(*earlier).atMS)
+	if names, counts := namesIn(t, view, "a/", ""), proxy.Take(); !slices.Equal(names, want[2:5]) || counts.Reads+counts.Lists > 15 {
+		t.Errorf("the 20 pages of early versions must be skipped: listed %q with %+v", names, counts)
 	}
 }
 
