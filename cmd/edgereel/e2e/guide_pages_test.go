@@ -25,7 +25,7 @@ var continuations = map[string][]string{
 
 const runbook = "operate/disasters.md#Restore a backup"
 
-// withDisaster surrounds the runbook. Before it, a casino logs in, and the hosts and the
+// withDisaster surrounds the runbook. Before it, a casino logs in and plays, and the hosts and the
 // administrators' files are lost. After it, the casino plays with that login.
 func withDisaster(t *testing.T, steps []block) []block {
 	t.Helper()
@@ -39,6 +39,7 @@ func withDisaster(t *testing.T, steps []block) []block {
 	}
 	return slices.Concat([]block{
 		{script: "edgereel cluster token acme --role operator --login --cluster prod/cluster.json | edgereel cluster login - --name casino\n" +
+			"edgereel play --cluster casino --game harbor-lines --rounds 10\n" +
 			"edgereel backup now --cluster prod/cluster.json\n"},
 		{kind: "stopped", script: "rm -r prod plan.yaml\n"},
 	}, steps, []block{{script: "edgereel ledger verify --cluster prod-2/cluster.json\n"}})
