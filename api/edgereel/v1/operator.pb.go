@@ -2346,7 +2346,10 @@ type LookUpTransactionResponse struct {
 	// version 5.
 	Reversal *StatementLine `protobuf:"bytes,7,opt,name=reversal,proto3" json:"reversal,omitempty"`
 	// The position at which the shard was read.
-	Position      *Position `protobuf:"bytes,8,opt,name=position,proto3" json:"position,omitempty"`
+	Position *Position `protobuf:"bytes,8,opt,name=position,proto3" json:"position,omitempty"`
+	// Whether the state is NEVER_SEEN because a restore has undone the payment. Repeating the
+	// original call books it again.
+	Undone        bool `protobuf:"varint,9,opt,name=undone,proto3" json:"undone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2435,6 +2438,13 @@ func (x *LookUpTransactionResponse) GetPosition() *Position {
 		return x.Position
 	}
 	return nil
+}
+
+func (x *LookUpTransactionResponse) GetUndone() bool {
+	if x != nil {
+		return x.Undone
+	}
+	return false
 }
 
 type GetStatementRequest struct {
@@ -3331,7 +3341,7 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\x0esessions_ended\x18\x04 \x01(\rR\rsessionsEnded\"Y\n" +
 	"\x18LookUpTransactionRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12%\n" +
-	"\x0etransaction_id\x18\x02 \x01(\tR\rtransactionId\"\xe3\x02\n" +
+	"\x0etransaction_id\x18\x02 \x01(\tR\rtransactionId\"\xfb\x02\n" +
 	"\x19LookUpTransactionResponse\x123\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x1d.edgereel.v1.TransactionStateR\x05state\x12\x18\n" +
 	"\ameaning\x18\x02 \x01(\tR\ameaning\x12\x16\n" +
@@ -3340,7 +3350,8 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\bexponent\x18\x05 \x01(\rR\bexponent\x12<\n" +
 	"\vtransaction\x18\x06 \x01(\v2\x1a.edgereel.v1.StatementLineR\vtransaction\x126\n" +
 	"\breversal\x18\a \x01(\v2\x1a.edgereel.v1.StatementLineR\breversal\x121\n" +
-	"\bposition\x18\b \x01(\v2\x15.edgereel.v1.PositionR\bposition\"\xac\x01\n" +
+	"\bposition\x18\b \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12\x16\n" +
+	"\x06undone\x18\t \x01(\bR\x06undone\"\xac\x01\n" +
 	"\x13GetStatementRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x17\n" +
 	"\afrom_ms\x18\x02 \x01(\x03R\x06fromMs\x12\x13\n" +
