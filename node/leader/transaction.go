@@ -56,6 +56,7 @@ func (s *Service) describeTransaction(ctx context.Context, call *Call, req *edge
 		}
 	}
 	res.State, res.Meaning = meaning(t)
+	res.Undone = t.Undone
 	if at := cmp.Or(t.Seq, t.ReversedSeq); at != 0 {
 		r, err := records.read(at)
 		if err != nil {

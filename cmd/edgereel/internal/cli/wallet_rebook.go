@@ -47,9 +47,6 @@ id that the ledger does not know, nothing is booked. See docs/operate/reconcile.
   edgereel wallet rebook prod-2/undone-cash.csv`
 }
 
-// undoneMeaning begins the only part of a lookup that tells an undone id from an unknown one.
-const undoneMeaning = "A restore has undone it."
-
 // rebookCalls is the number of concurrent calls.
 const rebookCalls = 16
 
@@ -127,11 +124,11 @@ func (r *rebookReport) findDue(ctx context.Context, operator func() *client.Oper
 		switch state := found[i].GetState(); {
 		case p.Operator != r.Operator:
 			r.OtherOperators++
-		case strings.HasPrefix(found[i].GetMeaning(), undoneMeaning):
+		case found[i].GetUndone():
 			r.Booked++
 			due[p.Wallet] = append(due[p.Wallet], p)
 		case state == edgereelv1.TransactionState_TRANSACTION_STATE_NEVER_SEEN || cmp.Or(found[i].GetWallet(), p.Wallet) != p.Wallet:
-			return nil, fmt.Errorf("line %d: this cluster has no undone payment %q in that wallet: check --cluster, and if a spreadsheet has changed the id, import the column as text", p.Line, p.TransactionID)
+			return nil, fmt.Errorf("line %d: this cluster has no undone payment %q in that wallet: check --cluster and that its nodes are newer than v0.4.0, and if a spreadsheet has changed the id, import the column as text", p.Line, p.TransactionID)
 		case state == edgereelv1.TransactionState_TRANSACTION_STATE_CANCELLED:
 			r.Cancelled++
 		default:
