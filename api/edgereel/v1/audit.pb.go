@@ -1602,7 +1602,9 @@ type StatusResponse struct {
 	// node runs v0.2.0 or older.
 	Approvals string `protobuf:"bytes,13,opt,name=approvals,proto3" json:"approvals,omitempty"`
 	// The reasons why the node's readiness probe fails.
-	NotReady      []string `protobuf:"bytes,14,rep,name=not_ready,json=notReady,proto3" json:"not_ready,omitempty"`
+	NotReady []string `protobuf:"bytes,14,rep,name=not_ready,json=notReady,proto3" json:"not_ready,omitempty"`
+	// Absent until the node has read its binary, or if it runs v0.4.0 or older.
+	Digests       *NodeDigests `protobuf:"bytes,20,opt,name=digests,proto3" json:"digests,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1735,6 +1737,85 @@ func (x *StatusResponse) GetNotReady() []string {
 	return nil
 }
 
+func (x *StatusResponse) GetDigests() *NodeDigests {
+	if x != nil {
+		return x.Digests
+	}
+	return nil
+}
+
+// NodeDigests identifies what a node runs. Each digest is a SHA-256 in hexadecimal.
+type NodeDigests struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty if the node cannot read its binary.
+	Binary string `protobuf:"bytes,1,opt,name=binary,proto3" json:"binary,omitempty"`
+	// Covers the node.yaml in effect, and the environment variables that override it.
+	Settings     string `protobuf:"bytes,2,opt,name=settings,proto3" json:"settings,omitempty"`
+	MeasuredAtMs int64  `protobuf:"varint,3,opt,name=measured_at_ms,json=measuredAtMs,proto3" json:"measured_at_ms,omitempty"`
+	// "start", "reload" or "daily".
+	Occasion      string `protobuf:"bytes,4,opt,name=occasion,proto3" json:"occasion,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NodeDigests) Reset() {
+	*x = NodeDigests{}
+	mi := &file_edgereel_v1_audit_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeDigests) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeDigests) ProtoMessage() {}
+
+func (x *NodeDigests) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_audit_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeDigests.ProtoReflect.Descriptor instead.
+func (*NodeDigests) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *NodeDigests) GetBinary() string {
+	if x != nil {
+		return x.Binary
+	}
+	return ""
+}
+
+func (x *NodeDigests) GetSettings() string {
+	if x != nil {
+		return x.Settings
+	}
+	return ""
+}
+
+func (x *NodeDigests) GetMeasuredAtMs() int64 {
+	if x != nil {
+		return x.MeasuredAtMs
+	}
+	return 0
+}
+
+func (x *NodeDigests) GetOccasion() string {
+	if x != nil {
+		return x.Occasion
+	}
+	return ""
+}
+
 // GroupHealth is a leader's verdict on its shard or on the release registry.
 type GroupHealth struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -1750,7 +1831,7 @@ type GroupHealth struct {
 
 func (x *GroupHealth) Reset() {
 	*x = GroupHealth{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[27]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1762,7 +1843,7 @@ func (x *GroupHealth) String() string {
 func (*GroupHealth) ProtoMessage() {}
 
 func (x *GroupHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[27]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1775,7 +1856,7 @@ func (x *GroupHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupHealth.ProtoReflect.Descriptor instead.
 func (*GroupHealth) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{27}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *GroupHealth) GetVoters() []*VoterHealth {
@@ -1823,7 +1904,7 @@ type VoterHealth struct {
 
 func (x *VoterHealth) Reset() {
 	*x = VoterHealth{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[28]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1835,7 +1916,7 @@ func (x *VoterHealth) String() string {
 func (*VoterHealth) ProtoMessage() {}
 
 func (x *VoterHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[28]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1848,7 +1929,7 @@ func (x *VoterHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoterHealth.ProtoReflect.Descriptor instead.
 func (*VoterHealth) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{28}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *VoterHealth) GetNode() string {
@@ -1902,7 +1983,7 @@ type ModuleStatus struct {
 
 func (x *ModuleStatus) Reset() {
 	*x = ModuleStatus{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[29]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1914,7 +1995,7 @@ func (x *ModuleStatus) String() string {
 func (*ModuleStatus) ProtoMessage() {}
 
 func (x *ModuleStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[29]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1927,7 +2008,7 @@ func (x *ModuleStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModuleStatus.ProtoReflect.Descriptor instead.
 func (*ModuleStatus) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{29}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ModuleStatus) GetDigest() string {
@@ -1973,7 +2054,7 @@ type RegistryStatus struct {
 
 func (x *RegistryStatus) Reset() {
 	*x = RegistryStatus{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[30]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1985,7 +2066,7 @@ func (x *RegistryStatus) String() string {
 func (*RegistryStatus) ProtoMessage() {}
 
 func (x *RegistryStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[30]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1998,7 +2079,7 @@ func (x *RegistryStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryStatus.ProtoReflect.Descriptor instead.
 func (*RegistryStatus) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{30}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RegistryStatus) GetVoters() []string {
@@ -2054,7 +2135,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[31]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2066,7 +2147,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[31]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2079,7 +2160,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{31}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Member) GetNode() string {
@@ -2191,7 +2272,7 @@ type ShardStatus struct {
 
 func (x *ShardStatus) Reset() {
 	*x = ShardStatus{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[32]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2203,7 +2284,7 @@ func (x *ShardStatus) String() string {
 func (*ShardStatus) ProtoMessage() {}
 
 func (x *ShardStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[32]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2216,7 +2297,7 @@ func (x *ShardStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardStatus.ProtoReflect.Descriptor instead.
 func (*ShardStatus) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{32}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ShardStatus) GetShard() uint32 {
@@ -2338,7 +2419,7 @@ type ShardLoad struct {
 
 func (x *ShardLoad) Reset() {
 	*x = ShardLoad{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[33]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2350,7 +2431,7 @@ func (x *ShardLoad) String() string {
 func (*ShardLoad) ProtoMessage() {}
 
 func (x *ShardLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[33]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2363,7 +2444,7 @@ func (x *ShardLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardLoad.ProtoReflect.Descriptor instead.
 func (*ShardLoad) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{33}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ShardLoad) GetOperationsPerSecond() uint32 {
@@ -2507,7 +2588,7 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"\x0f\n" +
 	"\rDrainResponse\"2\n" +
 	"\rStatusRequest\x12!\n" +
-	"\fwith_metrics\x18\x01 \x01(\bR\vwithMetrics\"\xea\x03\n" +
+	"\fwith_metrics\x18\x01 \x01(\bR\vwithMetrics\"\x9e\x04\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
@@ -2523,7 +2604,13 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\rrevoked_nodes\x18\v \x03(\tR\frevokedNodes\x12\x18\n" +
 	"\ametrics\x18\f \x01(\tR\ametrics\x12\x1c\n" +
 	"\tapprovals\x18\r \x01(\tR\tapprovals\x12\x1b\n" +
-	"\tnot_ready\x18\x0e \x03(\tR\bnotReady\"\xb6\x01\n" +
+	"\tnot_ready\x18\x0e \x03(\tR\bnotReady\x122\n" +
+	"\adigests\x18\x14 \x01(\v2\x18.edgereel.v1.NodeDigestsR\adigests\"\x83\x01\n" +
+	"\vNodeDigests\x12\x16\n" +
+	"\x06binary\x18\x01 \x01(\tR\x06binary\x12\x1a\n" +
+	"\bsettings\x18\x02 \x01(\tR\bsettings\x12$\n" +
+	"\x0emeasured_at_ms\x18\x03 \x01(\x03R\fmeasuredAtMs\x12\x1a\n" +
+	"\boccasion\x18\x04 \x01(\tR\boccasion\"\xb6\x01\n" +
 	"\vGroupHealth\x120\n" +
 	"\x06voters\x18\x01 \x03(\v2\x18.edgereel.v1.VoterHealthR\x06voters\x12+\n" +
 	"\x11failure_tolerance\x18\x02 \x01(\rR\x10failureTolerance\x12!\n" +
@@ -2609,7 +2696,7 @@ func file_edgereel_v1_audit_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_audit_proto_rawDescData
 }
 
-var file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_edgereel_v1_audit_proto_goTypes = []any{
 	(*GetShardsRequest)(nil),      // 0: edgereel.v1.GetShardsRequest
 	(*GetShardsResponse)(nil),     // 1: edgereel.v1.GetShardsResponse
@@ -2638,13 +2725,14 @@ var file_edgereel_v1_audit_proto_goTypes = []any{
 	(*DrainResponse)(nil),         // 24: edgereel.v1.DrainResponse
 	(*StatusRequest)(nil),         // 25: edgereel.v1.StatusRequest
 	(*StatusResponse)(nil),        // 26: edgereel.v1.StatusResponse
-	(*GroupHealth)(nil),           // 27: edgereel.v1.GroupHealth
-	(*VoterHealth)(nil),           // 28: edgereel.v1.VoterHealth
-	(*ModuleStatus)(nil),          // 29: edgereel.v1.ModuleStatus
-	(*RegistryStatus)(nil),        // 30: edgereel.v1.RegistryStatus
-	(*Member)(nil),                // 31: edgereel.v1.Member
-	(*ShardStatus)(nil),           // 32: edgereel.v1.ShardStatus
-	(*ShardLoad)(nil),             // 33: edgereel.v1.ShardLoad
+	(*NodeDigests)(nil),           // 27: edgereel.v1.NodeDigests
+	(*GroupHealth)(nil),           // 28: edgereel.v1.GroupHealth
+	(*VoterHealth)(nil),           // 29: edgereel.v1.VoterHealth
+	(*ModuleStatus)(nil),          // 30: edgereel.v1.ModuleStatus
+	(*RegistryStatus)(nil),        // 31: edgereel.v1.RegistryStatus
+	(*Member)(nil),                // 32: edgereel.v1.Member
+	(*ShardStatus)(nil),           // 33: edgereel.v1.ShardStatus
+	(*ShardLoad)(nil),             // 34: edgereel.v1.ShardLoad
 }
 var file_edgereel_v1_audit_proto_depIdxs = []int32{
 	2,  // 0: edgereel.v1.GetShardsResponse.shards:type_name -> edgereel.v1.ShardHead
@@ -2655,42 +2743,43 @@ var file_edgereel_v1_audit_proto_depIdxs = []int32{
 	13, // 5: edgereel.v1.ReplayResponse.mismatches:type_name -> edgereel.v1.ReplayMismatch
 	10, // 6: edgereel.v1.ExportRoundResponse.entries:type_name -> edgereel.v1.JournalEntry
 	18, // 7: edgereel.v1.GetCheckpointResponse.proofs:type_name -> edgereel.v1.ConsistencyProof
-	31, // 8: edgereel.v1.StatusResponse.members:type_name -> edgereel.v1.Member
-	32, // 9: edgereel.v1.StatusResponse.shards:type_name -> edgereel.v1.ShardStatus
-	29, // 10: edgereel.v1.StatusResponse.modules:type_name -> edgereel.v1.ModuleStatus
-	30, // 11: edgereel.v1.StatusResponse.registry:type_name -> edgereel.v1.RegistryStatus
-	28, // 12: edgereel.v1.GroupHealth.voters:type_name -> edgereel.v1.VoterHealth
-	27, // 13: edgereel.v1.RegistryStatus.health:type_name -> edgereel.v1.GroupHealth
-	4,  // 14: edgereel.v1.ShardStatus.missing:type_name -> edgereel.v1.SequenceRange
-	4,  // 15: edgereel.v1.ShardStatus.lost:type_name -> edgereel.v1.SequenceRange
-	4,  // 16: edgereel.v1.ShardStatus.written_off:type_name -> edgereel.v1.SequenceRange
-	33, // 17: edgereel.v1.ShardStatus.load:type_name -> edgereel.v1.ShardLoad
-	27, // 18: edgereel.v1.ShardStatus.health:type_name -> edgereel.v1.GroupHealth
-	0,  // 19: edgereel.v1.AuditService.GetShards:input_type -> edgereel.v1.GetShardsRequest
-	6,  // 20: edgereel.v1.AuditService.HashAt:input_type -> edgereel.v1.HashAtRequest
-	8,  // 21: edgereel.v1.AuditService.ReadJournal:input_type -> edgereel.v1.ReadJournalRequest
-	11, // 22: edgereel.v1.AuditService.Replay:input_type -> edgereel.v1.ReplayRequest
-	14, // 23: edgereel.v1.AuditService.ExportRound:input_type -> edgereel.v1.ExportRoundRequest
-	16, // 24: edgereel.v1.AuditService.GetCheckpoint:input_type -> edgereel.v1.GetCheckpointRequest
-	25, // 25: edgereel.v1.ClusterService.Status:input_type -> edgereel.v1.StatusRequest
-	19, // 26: edgereel.v1.ClusterService.AddVoter:input_type -> edgereel.v1.AddVoterRequest
-	21, // 27: edgereel.v1.ClusterService.RemoveVoter:input_type -> edgereel.v1.RemoveVoterRequest
-	23, // 28: edgereel.v1.ClusterService.Drain:input_type -> edgereel.v1.DrainRequest
-	1,  // 29: edgereel.v1.AuditService.GetShards:output_type -> edgereel.v1.GetShardsResponse
-	7,  // 30: edgereel.v1.AuditService.HashAt:output_type -> edgereel.v1.HashAtResponse
-	9,  // 31: edgereel.v1.AuditService.ReadJournal:output_type -> edgereel.v1.ReadJournalResponse
-	12, // 32: edgereel.v1.AuditService.Replay:output_type -> edgereel.v1.ReplayResponse
-	15, // 33: edgereel.v1.AuditService.ExportRound:output_type -> edgereel.v1.ExportRoundResponse
-	17, // 34: edgereel.v1.AuditService.GetCheckpoint:output_type -> edgereel.v1.GetCheckpointResponse
-	26, // 35: edgereel.v1.ClusterService.Status:output_type -> edgereel.v1.StatusResponse
-	20, // 36: edgereel.v1.ClusterService.AddVoter:output_type -> edgereel.v1.AddVoterResponse
-	22, // 37: edgereel.v1.ClusterService.RemoveVoter:output_type -> edgereel.v1.RemoveVoterResponse
-	24, // 38: edgereel.v1.ClusterService.Drain:output_type -> edgereel.v1.DrainResponse
-	29, // [29:39] is the sub-list for method output_type
-	19, // [19:29] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	32, // 8: edgereel.v1.StatusResponse.members:type_name -> edgereel.v1.Member
+	33, // 9: edgereel.v1.StatusResponse.shards:type_name -> edgereel.v1.ShardStatus
+	30, // 10: edgereel.v1.StatusResponse.modules:type_name -> edgereel.v1.ModuleStatus
+	31, // 11: edgereel.v1.StatusResponse.registry:type_name -> edgereel.v1.RegistryStatus
+	27, // 12: edgereel.v1.StatusResponse.digests:type_name -> edgereel.v1.NodeDigests
+	29, // 13: edgereel.v1.GroupHealth.voters:type_name -> edgereel.v1.VoterHealth
+	28, // 14: edgereel.v1.RegistryStatus.health:type_name -> edgereel.v1.GroupHealth
+	4,  // 15: edgereel.v1.ShardStatus.missing:type_name -> edgereel.v1.SequenceRange
+	4,  // 16: edgereel.v1.ShardStatus.lost:type_name -> edgereel.v1.SequenceRange
+	4,  // 17: edgereel.v1.ShardStatus.written_off:type_name -> edgereel.v1.SequenceRange
+	34, // 18: edgereel.v1.ShardStatus.load:type_name -> edgereel.v1.ShardLoad
+	28, // 19: edgereel.v1.ShardStatus.health:type_name -> edgereel.v1.GroupHealth
+	0,  // 20: edgereel.v1.AuditService.GetShards:input_type -> edgereel.v1.GetShardsRequest
+	6,  // 21: edgereel.v1.AuditService.HashAt:input_type -> edgereel.v1.HashAtRequest
+	8,  // 22: edgereel.v1.AuditService.ReadJournal:input_type -> edgereel.v1.ReadJournalRequest
+	11, // 23: edgereel.v1.AuditService.Replay:input_type -> edgereel.v1.ReplayRequest
+	14, // 24: edgereel.v1.AuditService.ExportRound:input_type -> edgereel.v1.ExportRoundRequest
+	16, // 25: edgereel.v1.AuditService.GetCheckpoint:input_type -> edgereel.v1.GetCheckpointRequest
+	25, // 26: edgereel.v1.ClusterService.Status:input_type -> edgereel.v1.StatusRequest
+	19, // 27: edgereel.v1.ClusterService.AddVoter:input_type -> edgereel.v1.AddVoterRequest
+	21, // 28: edgereel.v1.ClusterService.RemoveVoter:input_type -> edgereel.v1.RemoveVoterRequest
+	23, // 29: edgereel.v1.ClusterService.Drain:input_type -> edgereel.v1.DrainRequest
+	1,  // 30: edgereel.v1.AuditService.GetShards:output_type -> edgereel.v1.GetShardsResponse
+	7,  // 31: edgereel.v1.AuditService.HashAt:output_type -> edgereel.v1.HashAtResponse
+	9,  // 32: edgereel.v1.AuditService.ReadJournal:output_type -> edgereel.v1.ReadJournalResponse
+	12, // 33: edgereel.v1.AuditService.Replay:output_type -> edgereel.v1.ReplayResponse
+	15, // 34: edgereel.v1.AuditService.ExportRound:output_type -> edgereel.v1.ExportRoundResponse
+	17, // 35: edgereel.v1.AuditService.GetCheckpoint:output_type -> edgereel.v1.GetCheckpointResponse
+	26, // 36: edgereel.v1.ClusterService.Status:output_type -> edgereel.v1.StatusResponse
+	20, // 37: edgereel.v1.ClusterService.AddVoter:output_type -> edgereel.v1.AddVoterResponse
+	22, // 38: edgereel.v1.ClusterService.RemoveVoter:output_type -> edgereel.v1.RemoveVoterResponse
+	24, // 39: edgereel.v1.ClusterService.Drain:output_type -> edgereel.v1.DrainResponse
+	30, // [30:40] is the sub-list for method output_type
+	20, // [20:30] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_audit_proto_init() }
@@ -2698,14 +2787,14 @@ func file_edgereel_v1_audit_proto_init() {
 	if File_edgereel_v1_audit_proto != nil {
 		return
 	}
-	file_edgereel_v1_audit_proto_msgTypes[31].OneofWrappers = []any{}
+	file_edgereel_v1_audit_proto_msgTypes[32].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_audit_proto_rawDesc), len(file_edgereel_v1_audit_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   34,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

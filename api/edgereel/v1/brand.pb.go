@@ -333,7 +333,9 @@ type CatalogueGame struct {
 	// If empty, every mode is offered.
 	Modes []string `protobuf:"bytes,2,rep,name=modes,proto3" json:"modes,omitempty"`
 	// They replace the catalogue's bets in the same currency.
-	Bets          []*Bets `protobuf:"bytes,3,rep,name=bets,proto3" json:"bets,omitempty"`
+	Bets []*Bets `protobuf:"bytes,3,rep,name=bets,proto3" json:"bets,omitempty"`
+	// If set, new rounds use only this release, whichever is live or a canary.
+	Version       string `protobuf:"bytes,4,opt,name=version,proto3" json:"version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -387,6 +389,13 @@ func (x *CatalogueGame) GetBets() []*Bets {
 		return x.Bets
 	}
 	return nil
+}
+
+func (x *CatalogueGame) GetVersion() string {
+	if x != nil {
+		return x.Version
+	}
+	return ""
 }
 
 // Bets holds the stakes of one currency.
@@ -475,8 +484,11 @@ type JurisdictionProfile struct {
 	Presentation           *PresentationRules `protobuf:"bytes,6,opt,name=presentation,proto3" json:"presentation,omitempty"`
 	// A looser player limit applies only if it is confirmed after its 24 hours.
 	ConfirmIncreases bool `protobuf:"varint,7,opt,name=confirm_increases,json=confirmIncreases,proto3" json:"confirm_increases,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Forbids simultaneous games: a round starts only this long after the wallet's last step in
+	// any other game. 0 allows them.
+	GameSwitchMs  int64 `protobuf:"varint,8,opt,name=game_switch_ms,json=gameSwitchMs,proto3" json:"game_switch_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *JurisdictionProfile) Reset() {
@@ -556,6 +568,13 @@ func (x *JurisdictionProfile) GetConfirmIncreases() bool {
 		return x.ConfirmIncreases
 	}
 	return false
+}
+
+func (x *JurisdictionProfile) GetGameSwitchMs() int64 {
+	if x != nil {
+		return x.GameSwitchMs
+	}
+	return 0
 }
 
 type RoundCostLimit struct {
@@ -1067,16 +1086,17 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\t_exponent\"d\n" +
 	"\tCatalogue\x12%\n" +
 	"\x04bets\x18\x01 \x03(\v2\x11.edgereel.v1.BetsR\x04bets\x120\n" +
-	"\x05games\x18\x02 \x03(\v2\x1a.edgereel.v1.CatalogueGameR\x05games\"`\n" +
+	"\x05games\x18\x02 \x03(\v2\x1a.edgereel.v1.CatalogueGameR\x05games\"z\n" +
 	"\rCatalogueGame\x12\x12\n" +
 	"\x04game\x18\x01 \x01(\tR\x04game\x12\x14\n" +
 	"\x05modes\x18\x02 \x03(\tR\x05modes\x12%\n" +
-	"\x04bets\x18\x03 \x03(\v2\x11.edgereel.v1.BetsR\x04bets\"\x9b\x01\n" +
+	"\x04bets\x18\x03 \x03(\v2\x11.edgereel.v1.BetsR\x04bets\x12\x18\n" +
+	"\aversion\x18\x04 \x01(\tR\aversion\"\x9b\x01\n" +
 	"\x04Bets\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12!\n" +
 	"\flevels_minor\x18\x02 \x03(\x03R\vlevelsMinor\x12#\n" +
 	"\rdefault_minor\x18\x03 \x01(\x03R\fdefaultMinor\x12/\n" +
-	"\x14max_round_cost_minor\x18\x04 \x01(\x03R\x11maxRoundCostMinor\"\xe6\x02\n" +
+	"\x14max_round_cost_minor\x18\x04 \x01(\x03R\x11maxRoundCostMinor\"\x8c\x03\n" +
 	"\x13JurisdictionProfile\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12 \n" +
 	"\fmin_cycle_ms\x18\x02 \x01(\x03R\n" +
@@ -1085,7 +1105,8 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\x0eno_feature_buy\x18\x04 \x01(\bR\fnoFeatureBuy\x129\n" +
 	"\x19reality_check_interval_ms\x18\x05 \x01(\x03R\x16realityCheckIntervalMs\x12B\n" +
 	"\fpresentation\x18\x06 \x01(\v2\x1e.edgereel.v1.PresentationRulesR\fpresentation\x12+\n" +
-	"\x11confirm_increases\x18\a \x01(\bR\x10confirmIncreases\"\x94\x01\n" +
+	"\x11confirm_increases\x18\a \x01(\bR\x10confirmIncreases\x12$\n" +
+	"\x0egame_switch_ms\x18\b \x01(\x03R\fgameSwitchMs\"\x94\x01\n" +
 	"\x0eRoundCostLimit\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12/\n" +
 	"\x14max_round_cost_minor\x18\x02 \x01(\x03R\x11maxRoundCostMinor\x125\n" +

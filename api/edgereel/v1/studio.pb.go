@@ -1080,7 +1080,9 @@ type Release struct {
 	// Set by GetRelease and Push if the report is available.
 	Review *ReleaseReview `protobuf:"bytes,20,opt,name=review,proto3" json:"review,omitempty"`
 	// The RTP alarms that have not been cleared.
-	Alarms        []*RtpAlarm `protobuf:"bytes,21,rep,name=alarms,proto3" json:"alarms,omitempty"`
+	Alarms []*RtpAlarm `protobuf:"bytes,21,rep,name=alarms,proto3" json:"alarms,omitempty"`
+	// Another release has replaced this one, but a catalogue keeps it in play.
+	Pinned        bool `protobuf:"varint,22,opt,name=pinned,proto3" json:"pinned,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1260,6 +1262,13 @@ func (x *Release) GetAlarms() []*RtpAlarm {
 		return x.Alarms
 	}
 	return nil
+}
+
+func (x *Release) GetPinned() bool {
+	if x != nil {
+		return x.Pinned
+	}
+	return false
 }
 
 // RtpAlarm reports that the rounds of a mode contradict what its release declares.
@@ -1564,8 +1573,10 @@ type ShardRelease struct {
 	Enabled           bool                   `protobuf:"varint,5,opt,name=enabled,proto3" json:"enabled,omitempty"`
 	Quarantined       bool                   `protobuf:"varint,6,opt,name=quarantined,proto3" json:"quarantined,omitempty"`
 	Tallies           []*ModeTally           `protobuf:"bytes,7,rep,name=tallies,proto3" json:"tallies,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The replaced versions that a catalogue keeps in play.
+	PinnedVersions []string `protobuf:"bytes,8,rep,name=pinned_versions,json=pinnedVersions,proto3" json:"pinned_versions,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ShardRelease) Reset() {
@@ -1643,6 +1654,13 @@ func (x *ShardRelease) GetQuarantined() bool {
 func (x *ShardRelease) GetTallies() []*ModeTally {
 	if x != nil {
 		return x.Tallies
+	}
+	return nil
+}
+
+func (x *ShardRelease) GetPinnedVersions() []string {
+	if x != nil {
+		return x.PinnedVersions
 	}
 	return nil
 }
@@ -2058,7 +2076,7 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\fshare_x10000\x18\x05 \x01(\rR\vshareX10000\x12\x14\n" +
 	"\x05actor\x18\x06 \x01(\tR\x05actor\x12'\n" +
 	"\x0fperson_verified\x18\a \x01(\bR\x0epersonVerified\x12'\n" +
-	"\x0faccepted_report\x18\b \x01(\tR\x0eacceptedReport\"\xb8\x05\n" +
+	"\x0faccepted_report\x18\b \x01(\tR\x0eacceptedReport\"\xd0\x05\n" +
 	"\aRelease\x12\x12\n" +
 	"\x04game\x18\x01 \x01(\tR\x04game\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +
@@ -2081,7 +2099,8 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\bunproved\x18\x12 \x01(\bR\bunproved\x120\n" +
 	"\x05check\x18\x13 \x01(\v2\x1a.edgereel.v1.CheckProgressR\x05check\x122\n" +
 	"\x06review\x18\x14 \x01(\v2\x1a.edgereel.v1.ReleaseReviewR\x06review\x12-\n" +
-	"\x06alarms\x18\x15 \x03(\v2\x15.edgereel.v1.RtpAlarmR\x06alarms\"}\n" +
+	"\x06alarms\x18\x15 \x03(\v2\x15.edgereel.v1.RtpAlarmR\x06alarms\x12\x16\n" +
+	"\x06pinned\x18\x16 \x01(\bR\x06pinned\"}\n" +
 	"\bRtpAlarm\x12\x12\n" +
 	"\x04mode\x18\x01 \x01(\tR\x04mode\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +
@@ -2099,7 +2118,7 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\x12GetReleaseResponse\x12.\n" +
 	"\arelease\x18\x01 \x01(\v2\x14.edgereel.v1.ReleaseR\arelease\x121\n" +
 	"\x06shards\x18\x02 \x03(\v2\x19.edgereel.v1.ShardReleaseR\x06shards\x12#\n" +
-	"\rsilent_shards\x18\x03 \x03(\rR\fsilentShards\"\x8c\x02\n" +
+	"\rsilent_shards\x18\x03 \x03(\rR\fsilentShards\"\xb5\x02\n" +
 	"\fShardRelease\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12!\n" +
 	"\flive_version\x18\x02 \x01(\tR\vliveVersion\x12%\n" +
@@ -2107,7 +2126,8 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\x13canary_share_x10000\x18\x04 \x01(\rR\x11canaryShareX10000\x12\x18\n" +
 	"\aenabled\x18\x05 \x01(\bR\aenabled\x12 \n" +
 	"\vquarantined\x18\x06 \x01(\bR\vquarantined\x120\n" +
-	"\atallies\x18\a \x03(\v2\x16.edgereel.v1.ModeTallyR\atallies\"\x98\x01\n" +
+	"\atallies\x18\a \x03(\v2\x16.edgereel.v1.ModeTallyR\atallies\x12'\n" +
+	"\x0fpinned_versions\x18\b \x03(\tR\x0epinnedVersions\"\x98\x01\n" +
 	"\tModeTally\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12\x12\n" +
 	"\x04mode\x18\x02 \x01(\tR\x04mode\x12\x16\n" +

@@ -35,9 +35,9 @@ export interface OpenRound { wallet: string; currency: string; exponent: number;
 export interface ListOpenRoundsResponse { rounds: OpenRound[]; total: string; positions: Position[] }
 export interface GetBrandRequest { operator: string }
 export interface RoundCostLimit { currency: string; maxRoundCostMinor: string; higherRoundCostMinor: string }
-export interface JurisdictionProfile { name: string; minCycleMs: string; roundCostLimits: RoundCostLimit[]; noFeatureBuy: boolean; realityCheckIntervalMs: string; presentation: PresentationRules; confirmIncreases: boolean }
+export interface JurisdictionProfile { name: string; minCycleMs: string; roundCostLimits: RoundCostLimit[]; noFeatureBuy: boolean; realityCheckIntervalMs: string; presentation: PresentationRules; confirmIncreases: boolean; gameSwitchMs: string }
 export interface Bets { currency: string; levelsMinor: string[]; defaultMinor: string; maxRoundCostMinor: string }
-export interface CatalogueGame { game: string; modes: string[]; bets: Bets[] }
+export interface CatalogueGame { game: string; modes: string[]; bets: Bets[]; version: string }
 export interface Catalogue { bets: Bets[]; games: CatalogueGame[] }
 export interface BrandCurrency { currency: string; exponent: number; minStakeMinor: string; maxStakeMinor: string }
 export interface Brand { operator: string; revision: string; jurisdiction: string; profile: JurisdictionProfile; minCycleMs: string; secondApprover: boolean; frameOrigins: string[]; timeZone: string; abandonedAfterMs: string; realityCheckIntervalMs: string; catalogue: Catalogue; hasCatalogue: boolean; changedAtMs: string; currencies: BrandCurrency[]; seamless: boolean; outboxHeld: boolean }
@@ -89,7 +89,8 @@ export interface GroupHealth { voters: VoterHealth[]; failureTolerance: number; 
 export interface ShardStatus { shard: number; homeRegion: string; leader: string; term: string; appliedIndex: string; lastIndex: string; shardSeq: string; lag: string; voters: string[]; trouble: string; missing: SequenceRange[]; lost: SequenceRange[]; writtenOff: SequenceRange[]; load: ShardLoad; health: GroupHealth }
 export interface ModuleStatus { digest: string; loaded: boolean; trouble: string; verifiedAtMs: string }
 export interface RegistryStatus { voters: string[]; leader: string; registrySeq: string; health: GroupHealth }
-export interface StatusResponse { cluster: string; node: string; region: string; version: string; members: Member[]; shards: ShardStatus[]; modules: ModuleStatus[]; registry: RegistryStatus; held: boolean; shardIds: number[]; revokedNodes: string[]; metrics: string; approvals: string; notReady: string[] }
+export interface NodeDigests { binary: string; settings: string; measuredAtMs: string; occasion: string }
+export interface StatusResponse { cluster: string; node: string; region: string; version: string; members: Member[]; shards: ShardStatus[]; modules: ModuleStatus[]; registry: RegistryStatus; held: boolean; shardIds: number[]; revokedNodes: string[]; metrics: string; approvals: string; notReady: string[]; digests: NodeDigests }
 export interface GetRetentionRequest {  }
 export interface RetentionApproval { person: string; expiresAtMs: string }
 export interface LegalHold { name: string; operator: string; wallet: string; fromMs: string; reason: string; person: string; placedAtMs: string; release: RetentionApproval }
@@ -160,11 +161,11 @@ export interface ReleaseStep { state: string; person: string; reason: string; at
 export interface CheckProgress { node: string; stage: string; done: string; total: string; remainingMs: string; exceedsBudget: boolean }
 export interface ReleaseReview { summary: string; shown: string[]; open: string[]; warnings: string[]; earlier: string[] }
 export interface RtpAlarm { mode: string; kind: string; reason: string; atMs: string; suspended: boolean }
-export interface Release { game: string; version: string; family: string; variant: string; studio: string; keyId: string; state: string; canaryShareX10000: number; module: string; envelope: string; parSheet: string; report: string; moduleBytes: string; modes: Mode[]; history: ReleaseStep[]; registrySeq: string; frontEnd: string; unproved: boolean; check: CheckProgress; review: ReleaseReview; alarms: RtpAlarm[] }
+export interface Release { game: string; version: string; family: string; variant: string; studio: string; keyId: string; state: string; canaryShareX10000: number; module: string; envelope: string; parSheet: string; report: string; moduleBytes: string; modes: Mode[]; history: ReleaseStep[]; registrySeq: string; frontEnd: string; unproved: boolean; check: CheckProgress; review: ReleaseReview; alarms: RtpAlarm[]; pinned: boolean }
 export interface ListReleasesResponse { releases: Release[]; registrySeq: string }
 export interface GetReleaseRequest { game: string; version: string }
 export interface ModeTally { version: string; mode: string; rounds: string; incidents: string; returnX1000000: string }
-export interface ShardRelease { shard: number; liveVersion: string; canaryVersion: string; canaryShareX10000: number; enabled: boolean; quarantined: boolean; tallies: ModeTally[] }
+export interface ShardRelease { shard: number; liveVersion: string; canaryVersion: string; canaryShareX10000: number; enabled: boolean; quarantined: boolean; tallies: ModeTally[]; pinnedVersions: string[] }
 export interface GetReleaseResponse { release: Release; shards: ShardRelease[]; silentShards: number[] }
 export interface GetBlobRequest { digest: string; offset: string }
 export interface GetBlobResponse { data: string; size: string }
