@@ -51,6 +51,9 @@ func (s *Service) play(ctx context.Context, call *Call, req *edgereelv1.PlayRequ
 		Action: req.GetAction(), Choice: req.GetChoice(), GrantID: req.GetGrantId(),
 	}}
 	res, err := s.proposeStep(ctx, p)
+	if p.step.Debit == (wallet.Debit{}) && s.hasLapsed(err) {
+		res, err = s.proposeStep(ctx, p)
+	}
 	if isCode(err, wallet.CodeAlreadyDecided) {
 		return s.playedLongAgo(ctx, *call, &p.step)
 	}
@@ -65,6 +68,15 @@ func (s *Service) play(ctx context.Context, call *Call, req *edgereelv1.PlayRequ
 	}
 	s.countStep(&res, p.step.Mode, p.evaluation.MinCycleMS)
 	return s.playResponse(&res, p.presentation), nil
+}
+
+// hasLapsed reports whether a refusal names a time that has already come. An idle shard decides by
+// the time of its last entry, and only the entry that confirms the refusal advances it.
+func (s *Service) hasLapsed(err error) (lapsed bool) {
+	if refusal, ok := errors.AsType[*wallet.Refusal](err); ok && refusal.Resume != nil && refusal.Resume.AtMS != 0 {
+		s.cfg.Group.View(func(sh *wallet.Shard) { lapsed = refusal.Resume.AtMS <= sh.Head().TimeMS })
+	}
+	return lapsed
 }
 
 // spin is the proposal for one step of a round.
