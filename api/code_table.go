@@ -84,6 +84,7 @@ var codes = []Code{
 	{"too_many_blocks", notApplied, connect.CodeFailedPrecondition, plain, "Lift one of the player's blocks first. A self-exclusion is always accepted."},
 	{"loss_limit", notApplied, connect.CodeFailedPrecondition, plain, "Lower the stake, or wait until resume_at_ms. Open rounds can still be finished."},
 	{"no_increase_due", notApplied, connect.CodeFailedPrecondition, plain, "Request the increase first, and confirm the same value after 24 hours."},
+	{"other_game_active", notApplied, connect.CodeFailedPrecondition, plain, "Stop playing the other game, and wait until resume_at_ms. Open rounds can still be finished."},
 	{"time_limit", notApplied, connect.CodeFailedPrecondition, plain, "Take a break until resume_at_ms. Open rounds can still be finished."},
 	{"second_approver_required", notApplied, connect.CodePermissionDenied, plain, "Have a second approver confirm the request."},
 	{"key_reused", notApplied, connect.CodeAlreadyExists, final, "Use a new idempotency key for a new request. A retry must have the same body as the original."},

@@ -39,7 +39,7 @@ func (n *Node) startPublic() error {
 		Node: n.cfg.Node, Router: n.router, Relay: n.relay, Keys: n.keys, Trust: n.trust, Upgrade: members.UpgradeService{Versions: n.hold, Roster: n.roster, RestrictEdges: n.trust.RestrictEdges, Log: n.log},
 		Games: n.games.List, Replica: n.readableReplica, Audit: auditor, ProveRound: auditor.ProveToPlayer, Cluster: n.cluster,
 		RatePerSecond: n.cfg.Limits.RatePerSecond, Burst: n.cfg.Limits.Burst, Now: n.now, Rand: n.opts.Rand,
-		Access: n.trust, Policy: n.keys.Policy, ClusterID: n.cfg.Cluster,
+		PinnedGame: n.games.Pinned, Access: n.trust, Policy: n.keys.Policy, ClusterID: n.cfg.Cluster,
 		Metrics: n.tel.Metrics, Logger: n.log,
 		Traffic: n.cfg.Traffic.WithDefaults(n.cfg.Limits.Queue), Limited: n.tel.Metrics.Limited,
 	}

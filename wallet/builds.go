@@ -23,9 +23,11 @@ type GameBuilds struct {
 	MinStakeMinor     int64
 	MaxStakeMinor     int64
 	StakeLimits       []StakeLimit
-	// Tallies holds the round statistics of the live and canary builds, sorted by
+	// Tallies holds the round statistics of the live, canary and pinned builds, sorted by
 	// digest and mode.
 	Tallies []Tally
+	// Pinned lists the replaced builds that a catalogue keeps in play.
+	Pinned []Build
 }
 
 // Builds returns a copy of every game's builds, sorted by game.
@@ -58,6 +60,10 @@ func (s *Shard) ReleaseOf(name string) (_ Release, halted bool) {
 	if r.Canary != nil {
 		r.Canary = new(r.Canary.clone())
 	}
+	r.Replaced = slices.Clone(r.Replaced)
+	for i := range r.Replaced {
+		r.Replaced[i] = r.Replaced[i].clone()
+	}
 	return r, g.halted
 }
 
@@ -78,8 +84,11 @@ func (s *Shard) buildsOf(g *game) GameBuilds {
 		v.Canary = &c
 		_, v.CanaryQuarantined = s.quarantined[c.Digest]
 		v.Tallies = append(v.Tallies, s.talliesOf(c.Digest)...)
-		slices.SortFunc(v.Tallies, func(a, b Tally) int { return tallyKey{a.Digest, a.Mode}.compare(tallyKey{b.Digest, b.Mode}) })
 	}
+	for _, b := range s.heldBack(r) {
+		v.Pinned, v.Tallies = append(v.Pinned, b.clone()), append(v.Tallies, s.talliesOf(b.Digest)...)
+	}
+	slices.SortFunc(v.Tallies, func(a, b Tally) int { return tallyKey{a.Digest, a.Mode}.compare(tallyKey{b.Digest, b.Mode}) })
 	return v
 }
 
@@ -113,7 +122,7 @@ func (s *Shard) Pinned() []Hash {
 		}
 	}
 	for _, g := range s.games {
-		for _, b := range g.release.builds() {
+		for _, b := range s.inPlay(&g.release) {
 			set[b.Digest] = struct{}{}
 		}
 	}
@@ -125,7 +134,7 @@ func (s *Shard) Pinned() []Hash {
 func (s *Shard) Users(digest Hash) []string {
 	set := map[string]struct{}{}
 	for name, g := range s.games {
-		if g.release.runs(digest) {
+		if slices.ContainsFunc(s.inPlay(&g.release), func(b *Build) bool { return b.Digest == digest }) {
 			set[name] = struct{}{}
 		}
 	}

@@ -37,8 +37,8 @@ func (s *Shard) UpdateDemo(demo *Shard, operator, game string, nowMS int64) {
 	}
 	demo.games[game] = new(*g)
 	clear(demo.quarantined)
-	for _, build := range []*Build{&g.release.Live, g.release.Canary} {
-		if build != nil && !s.usable(build) {
+	for _, build := range g.release.AllBuilds() {
+		if !s.usable(build) {
 			demo.quarantined[build.Digest] = struct{}{}
 		}
 	}

@@ -116,12 +116,19 @@ func InCanary(wallet ID, game string, canary Hash, shareX10000 uint32) bool {
 
 // buildFor returns the build for a wallet's next round, or nil if the wallet may not
 // start one. If the canary is quarantined, its wallets fall back to the live build.
-func (s *Shard) buildFor(wallet ID, g *game) *Build {
+// A pin has no fallback.
+func (s *Shard) buildFor(a *account, g *game) *Build {
 	r := &g.release
 	if g.halted || !r.Enabled {
 		return nil
 	}
-	if r.Canary != nil && s.usable(r.Canary) && InCanary(wallet, r.Game, r.Canary.Digest, r.CanaryShareX10000) {
+	if version := s.operators[a.operator].PinnedVersion(r.Game); version != "" {
+		if b := r.pinnable(version); b != nil && s.usable(b) {
+			return b
+		}
+		return nil
+	}
+	if r.Canary != nil && s.usable(r.Canary) && InCanary(a.id, r.Game, r.Canary.Digest, r.CanaryShareX10000) {
 		return r.Canary
 	}
 	if s.usable(&r.Live) {
@@ -131,7 +138,10 @@ func (s *Shard) buildFor(wallet ID, g *game) *Build {
 }
 
 // disabledError returns the refusal for a wallet for which buildFor returned nil.
-func (s *Shard) disabledError(g *game) error {
+func (s *Shard) disabledError(a *account, g *game) error {
+	if version := s.operators[a.operator].PinnedVersion(g.release.Game); version != "" {
+		return refuse(CodeGameDisabled, "the operator's catalogue pins game %q to version %s, which takes no new rounds", g.release.Game, version)
+	}
 	if r := &g.release; s.playable(g) {
 		return refuse(CodeGameDisabled, "game %q is in canary for %d.%02d %% of the wallets, and this one is not among them", r.Game, r.CanaryShareX10000/100, r.CanaryShareX10000%100)
 	}

@@ -35,7 +35,7 @@ func (s *Shard) GameRules(wallet ID, game string) (rules GameRules) {
 	rules.RealityCheckIntervalMS, rules.Presentation = s.realityCheckIntervalMS(a), profile.settings().Rules.Presentation
 	offer, offered := s.offerTo(a, game)
 	offer.Bets.MaxRoundCostMinor = stricterLimit(offer.Bets.MaxRoundCostMinor, s.current(a.limits.StakeCap).Value)
-	build := s.buildFor(wallet, g)
+	build := s.buildFor(a, g)
 	if !offered || build == nil {
 		return rules
 	}

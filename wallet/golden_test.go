@@ -18,7 +18,15 @@ var update = flag.Bool("update", false, "write golden files and histories instea
 
 // samples is one operation of each kind with every field set.
 func samples() []wallet.Op {
-	return slices.Concat(samplesV1(), samplesV2(), samplesV3(), samplesV5(), samplesV6(), samplesV7(), samplesSeamless(), samplesErasure(), samplesKeyFiles())
+	return slices.Concat(samplesV1(), samplesV2(), samplesV3(), samplesV5(), samplesV6(), samplesV7(), samplesSeamless(), samplesErasure(), samplesKeyFiles(), samplesV8())
+}
+
+// samplesV8 are operations with the parts that version 8 added.
+func samplesV8() []wallet.Op {
+	profile, game := operatorV7(), samplesV2()[0].(*wallet.Release)
+	profile.Settings.Rules.GameSwitchMS, profile.Settings.Catalogue.Games[0].Version = 10_000, "1.1.0"
+	game.Replaced, game.StakeLimits = []wallet.Build{build("1.1.0", canaryDigest)}, []wallet.StakeLimit{{Currency: "KWD", MinStakeMinor: 10, MaxStakeMinor: 1000}}
+	return []wallet.Op{profile, game}
 }
 
 // samplesV7 are the operations that version 7 added.
@@ -525,6 +533,19 @@ func TestGolden_V7(t *testing.T) {
 	}
 	if len(s.UndonePayments()) != 1 || !s.RevealsSeeds(1, startMS+hourMS) || !bytes.Equal(s.Snapshot(), b) || !bytes.Equal(w.s.Snapshot(), b) {
 		t.Error("the snapshot's encoding has changed")
+	}
+}
+
+func TestGolden_V8(t *testing.T) {
+	goldenOps(t, "v8", samplesV8())
+	w := newWorld(t)
+	w.must(&wallet.Activate{Version: 8}, oneGameAtATime(1, 10_000))
+	id := w.open(1, 100)
+	w.must(w.play(spin(id, w.session(id, "k", "lines"), 1, 10), outcome{}))
+	w.must(samplesV8()[1], pinning(2, "1.1.0"))
+	b := golden(t, "v8", "snapshot", w.s.Snapshot())
+	if s, err := wallet.Restore(b); err != nil || !bytes.Equal(s.Snapshot(), b) || !bytes.Equal(w.s.Snapshot(), b) {
+		t.Errorf("the snapshot's encoding has changed: %v", err)
 	}
 }
 

@@ -20,7 +20,7 @@ import (
 //     and DeclareEpoch. It also adds SignOut, SyncLimits and currencies, gives each
 //     operator a share of the state budget, and has seamless wallets. CloseWallet and
 //     EraseReasons let it erase a player, and OffloadKeys moves expired keys to files.
-//   - Version 8 adds the settings that certified play needs.
+//   - Version 8 lets a catalogue pin a release, and a jurisdiction forbid simultaneous games.
 const Version uint8 = 8
 
 // versionReleases is the first ledger version with the Release operation and with
@@ -53,6 +53,12 @@ const versionPlayerLimits = 7
 
 // versionSeedSeq is the first version in which a session's opening points to its CommitSeed.
 const versionSeedSeq = 7
+
+// versionPins is the first version in which a catalogue can pin a game to a release.
+const versionPins = 8
+
+// versionGameSwitch is the first version in which a jurisdiction can forbid simultaneous games.
+const versionGameSwitch = 8
 
 // Kind identifies the type of an operation. The values are stored in the log, and are
 // never changed or reused.

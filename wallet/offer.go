@@ -35,11 +35,10 @@ func (o *Operator) offer(game, currency string, higherStakes bool) (Offer, bool)
 	set := o.settings()
 	offer := Offer{noFeatureBuy: set.Rules.NoFeatureBuy}
 	if c := set.Catalogue; c != nil {
-		i, found := slices.BinarySearchFunc(c.Games, game, func(g OfferedGame, id string) int { return cmp.Compare(g.Game, id) })
-		if !found {
+		g := c.find(game)
+		if g == nil {
 			return Offer{}, false
 		}
-		g := &c.Games[i]
 		offer.modes = g.Modes
 		if bets := cmp.Or(findBets(g.Bets, currency), findBets(c.Bets, currency)); bets != nil {
 			offer.Bets = *bets
@@ -59,6 +58,17 @@ func (o *Operator) offer(game, currency string, higherStakes bool) (Offer, bool)
 		offer.Bets.MaxRoundCostMinor = stricterLimit(offer.Bets.MaxRoundCostMinor, limitMinor)
 	}
 	return offer, true
+}
+
+// find returns a game's entry, or nil. c may be nil.
+func (c *OperatorCatalogue) find(game string) *OfferedGame {
+	if c == nil {
+		return nil
+	}
+	if i, found := slices.BinarySearchFunc(c.Games, game, func(g OfferedGame, id string) int { return cmp.Compare(g.Game, id) }); found {
+		return &c.Games[i]
+	}
+	return nil
 }
 
 func findBets(list []Bets, currency string) *Bets {

@@ -64,6 +64,11 @@ func (o *Catalogue) apply(s *Shard) (*Result, error) {
 		}
 		delete(s.quarantined, o.Digest)
 	}
+	if governed && o.Enabled && o.Reason != "" {
+		for _, b := range s.heldBack(&held.release) {
+			delete(s.quarantined, b.Digest)
+		}
+	}
 	if governed {
 		held.halted = !o.Enabled
 	} else {

@@ -79,8 +79,8 @@ func (s *Shard) PrepareSession(wallet ID, key, game string) (SessionBasis, *Resu
 	if g == nil {
 		return SessionBasis{}, nil, refuse(CodeUnknownGame, "no game %q", game)
 	}
-	if s.buildFor(a.id, g) == nil {
-		return SessionBasis{}, nil, s.disabledError(g)
+	if s.buildFor(a, g) == nil {
+		return SessionBasis{}, nil, s.disabledError(a, g)
 	}
 	living := 0
 	for _, ses := range a.sessions {

@@ -45,6 +45,12 @@ func (o *Operator) decode(r *reader) {
 }
 
 func (o *Operator) fieldsVersion() uint8 {
+	if o.settings().Catalogue.hasPins() {
+		return versionPins
+	}
+	if o.settings().Rules.GameSwitchMS != 0 {
+		return versionGameSwitch
+	}
 	if len(o.Currencies()) != 0 {
 		return versionCurrencies
 	}
@@ -57,11 +63,20 @@ func (o *Operator) fieldsVersion() uint8 {
 	return versionActorsIf(o.Settings != nil)
 }
 
-// AtVersion6 returns a copy of the profile without the fields that ledger version 6 lacks.
-func (o *Operator) AtVersion6() *Operator {
+// AtVersion7 returns a copy of the profile without the fields that ledger version 7 lacks.
+func (o *Operator) AtVersion7() *Operator {
 	old := *o
 	if o.Settings != nil {
 		old.Settings = new(*o.Settings)
+		old.Settings.Rules.GameSwitchMS, old.Settings.Catalogue = 0, o.Settings.Catalogue.withoutPins()
+	}
+	return &old
+}
+
+// AtVersion6 returns a copy of the profile without the fields that ledger version 6 lacks.
+func (o *Operator) AtVersion6() *Operator {
+	old := o.AtVersion7()
+	if o.Settings != nil {
 		old.Settings.Currencies, old.Settings.ZoneOffsets, old.Settings.SeamlessCluster = nil, nil, ""
 		rules := &old.Settings.Rules
 		rules.ConfirmIncreases, rules.CostLimits = false, slices.Clone(rules.CostLimits)
@@ -69,7 +84,7 @@ func (o *Operator) AtVersion6() *Operator {
 			rules.CostLimits[i].HigherRoundCostMinor = 0
 		}
 	}
-	return &old
+	return old
 }
 
 func (o *Operator) apply(s *Shard) (*Result, error) {

@@ -121,6 +121,7 @@ func (o *Play) apply(s *Shard) (*Result, error) {
 	roundWinMinor := r.win.minor + credit.postedMinor
 	s.moveRound(a, ses, r, o, credit.roundWin, opens)
 	s.countStep(a, &o.PlayRequest, ev.CostMinor)
+	s.noteGame(a, ses.game, &o.PlayRequest)
 	if o.Closed {
 		s.countPayout(a, r, roundWinMinor)
 		s.countRound(r)

@@ -102,9 +102,9 @@ func (s *Shard) LaunchModule(wallet ID, game string) (Hash, error) {
 	if err := s.operators[a.operator].CheckOffered(game, a.currency.Code); err != nil {
 		return Hash{}, err
 	}
-	build := s.buildFor(wallet, g)
+	build := s.buildFor(a, g)
 	if build == nil {
-		return Hash{}, s.disabledError(g)
+		return Hash{}, s.disabledError(a, g)
 	}
 	return build.Digest, nil
 }

@@ -23,14 +23,33 @@ type Release struct {
 	// StakeLimits override MinStakeMinor and MaxStakeMinor for specific currencies
 	// and, optionally, operators. They require ledger version 5.
 	StakeLimits []StakeLimit
+	// Replaced lists the formerly live builds to which a catalogue may pin the game. It requires
+	// ledger version 8.
+	Replaced []Build
 }
 
 // Kind implements Op.
 func (*Release) Kind() Kind { return KindRelease }
 
-func (o *Release) encode(w *writer) { o.encodeBase(w); encodeStakeLimits(w, o.StakeLimits) }
+func (o *Release) encode(w *writer) { o.encodeBase(w); o.encodeOptional(w) }
 
-func (o *Release) decode(r *reader) { o.decodeBase(r); o.StakeLimits = decodeStakeLimits(r) }
+func (o *Release) decode(r *reader) { o.decodeBase(r); o.decodeOptional(r) }
+
+func (o *Release) encodeOptional(w *writer) {
+	if len(o.Replaced) != 0 {
+		w.byte(tagReplaced)
+		encodeEach(w, o.Replaced, func(w *writer, b Build) { b.encode(w) })
+	}
+	encodeStakeLimits(w, o.StakeLimits)
+}
+
+func (o *Release) decodeOptional(r *reader) {
+	if o.Replaced = nil; r.tagged(tagReplaced) {
+		o.Replaced = decodeEach(r, func(r *reader) (b Build) { b.decode(r); return b })
+		r.set(len(o.Replaced) != 0)
+	}
+	o.StakeLimits = decodeStakeLimits(r)
+}
 
 // encodeBase writes the fields that Release has had since version 2.
 func (o *Release) encodeBase(w *writer) {
@@ -59,11 +78,19 @@ func (o *Release) decodeBase(r *reader) {
 	o.CanaryShareX10000, o.MinStakeMinor, o.MaxStakeMinor = r.uint32(), r.int(), r.int()
 }
 
-func (o *Release) fieldsVersion() uint8 { return versionFairIf(len(o.StakeLimits) != 0) }
+func (o *Release) fieldsVersion() uint8 {
+	if len(o.Replaced) != 0 {
+		return versionPins
+	}
+	return versionFairIf(len(o.StakeLimits) != 0)
+}
 
 // apply installs the release. It does not lift a quarantine or resume a halted game,
 // and open rounds continue on the build they started with.
 func (o *Release) apply(s *Shard) (*Result, error) {
+	if len(o.Replaced) != 0 && s.version < versionPins {
+		return nil, refuseRetryable(CodeUnsupportedVersion, "replaced builds need ledger version %d, but version %d is active", versionPins, s.version)
+	}
 	if err := o.check(); err != nil {
 		return nil, err
 	}
@@ -78,7 +105,7 @@ func (o *Release) apply(s *Shard) (*Result, error) {
 		case o.RegistrySeq > old.RegistrySeq:
 		case !old.sameBuilds(o) && !s.onlyRaisesMeter(old, o):
 			return nil, refuse(CodeStaleRelease, "the shard already has a different release for registry sequence %d", o.RegistrySeq)
-		case old.sameBuilds(o) && old.sameLimits(o):
+		case old.sameBuilds(o) && old.sameLimits(o) && old.sameReplaced(o):
 			return &Result{
 				Kind: KindRelease, Effect: Applied, Epoch: s.epoch, Seq: s.seq, TimeMS: s.nowMS, Hash: s.chain,
 				Game: o.Game, Digest: o.Live.Digest, Repeat: true,
@@ -117,7 +144,7 @@ func (o *Release) check() error {
 	case o.Live.Digest.IsZero() && o.Canary == nil && o.Enabled:
 		return refuse(CodeInvalid, "an enabled game needs a build")
 	}
-	for _, b := range o.builds() {
+	for _, b := range o.AllBuilds() {
 		if b.Digest.IsZero() || !validName(b.Version) {
 			return refuse(CodeInvalid, "a build needs a digest and a version")
 		}
@@ -138,6 +165,21 @@ func (o *Release) builds() []*Build {
 		list = append(list, o.Canary)
 	}
 	return list
+}
+
+// AllBuilds returns the live, canary and replaced builds.
+func (o *Release) AllBuilds() []*Build {
+	list := o.builds()
+	for i := range o.Replaced {
+		list = append(list, &o.Replaced[i])
+	}
+	return list
+}
+
+// sameReplaced can be false at one registry sequence, because a shard gets its replaced builds
+// only once it has activated version 8.
+func (o *Release) sameReplaced(p *Release) bool {
+	return slices.EqualFunc(o.Replaced, p.Replaced, func(a, b Build) bool { return a.equal(&b) })
 }
 
 func (o *Release) runs(digest Hash) bool {

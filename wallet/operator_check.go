@@ -62,7 +62,10 @@ func (o *JurisdictionRules) check() error {
 			return refuse(CodeInvalid, "higher_round_cost_minor is less than max_round_cost_minor for currency %q", l.Currency)
 		}
 	}
-	return checkInterval("the profile's reality_check_interval_ms", o.RealityCheckIntervalMS, maxCycleMS)
+	return cmp.Or(
+		checkInterval("the profile's reality_check_interval_ms", o.RealityCheckIntervalMS, maxCycleMS),
+		checkInterval("game_switch_ms", o.GameSwitchMS, breakMS),
+	)
 }
 
 func (c *OperatorCatalogue) check() error {
@@ -76,6 +79,8 @@ func (c *OperatorCatalogue) check() error {
 		switch {
 		case !validName(g.Game) || len(g.Modes) > maxModes:
 			return refuse(CodeInvalid, "each game needs an id of 1 to %d bytes, and may have at most %d modes", maxNameBytes, maxModes)
+		case len(g.Version) > maxNameBytes:
+			return refuse(CodeInvalid, "the version of game %q has more than %d bytes", g.Game, maxNameBytes)
 		case i > 0 && g.Game <= c.Games[i-1].Game:
 			return refuse(CodeInvalid, "game %q is listed twice or out of order", g.Game)
 		}

@@ -24,6 +24,16 @@ func (o *OperatorSettings) encode(w *writer) {
 		w.byte(tagSeamlessCluster)
 		w.string(o.SeamlessCluster)
 	}
+	if o.Catalogue.hasPins() {
+		w.byte(tagPins)
+		for _, g := range o.Catalogue.Games {
+			w.string(g.Version)
+		}
+	}
+	if o.Rules.GameSwitchMS != 0 {
+		w.byte(tagGameSwitch)
+		w.int(o.Rules.GameSwitchMS)
+	}
 }
 
 func (o *OperatorSettings) decode(r *reader) {
@@ -41,6 +51,16 @@ func (o *OperatorSettings) decode(r *reader) {
 	if r.tagged(tagSeamlessCluster) {
 		o.SeamlessCluster = r.string()
 		r.set(o.SeamlessCluster != "")
+	}
+	if o.Catalogue != nil && r.tagged(tagPins) {
+		for i := range o.Catalogue.Games {
+			o.Catalogue.Games[i].Version = r.string()
+		}
+		r.set(o.Catalogue.hasPins())
+	}
+	if r.tagged(tagGameSwitch) {
+		o.Rules.GameSwitchMS = r.int()
+		r.set(o.Rules.GameSwitchMS != 0)
 	}
 }
 

@@ -42,6 +42,9 @@ type JurisdictionRules struct {
 	Presentation           PresentationRules
 	// ConfirmIncreases makes a looser limit wait for a confirmation. It requires version 7.
 	ConfirmIncreases bool
+	// GameSwitchMS is the shortest time from a step in one game to a new round in another, or 0.
+	// It requires version 8.
+	GameSwitchMS int64
 }
 
 // CostLimit is the most that a round may cost in one currency.
@@ -76,6 +79,8 @@ type OfferedGame struct {
 	Modes []string
 	// Bets replaces the catalogue's bets in the same currency. It is sorted by currency.
 	Bets []Bets
+	// Version pins the game to one release, unless it is empty. It requires ledger version 8.
+	Version string
 }
 
 // Bets holds the stakes of one currency. A field with the zero value restricts nothing.

@@ -196,6 +196,7 @@ func (a *account) pack(w *writer, n *names) {
 		w.bytes(a.packedRedemptions)
 	}
 	a.packProtection(w)
+	a.lastGame.pack(w, n)
 	if a.carryFraction != 0 {
 		w.byte(tagCarry)
 		w.fraction(a.carryFraction)
@@ -271,6 +272,7 @@ func (a *account) unpack(b []byte, list []string) error {
 		r.set(len(a.packedRedemptions) != 0)
 	}
 	a.unpackProtection(r)
+	a.lastGame.unpack(r, list)
 	if r.tagged(tagCarry) {
 		a.carryFraction = r.fraction()
 		r.set(a.carryFraction != 0)

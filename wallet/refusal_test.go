@@ -270,6 +270,11 @@ var refusals = []struct {
 		w.pass(2499)
 		return w.play(spin(id, 1, 2, 10), outcome{})
 	})},
+	{wallet.CodeOtherGameActive, wallet.NotApplied, one(func(w *world, id wallet.ID) wallet.Op {
+		w.must(&wallet.Activate{Version: 8}, oneGameAtATime(1, 5000))
+		w.must(w.play(spin(id, w.session(id, "a", "lines"), 1, 10), outcome{}))
+		return w.play(spin(id, w.session(id, "b", "spins"), 1, 10), outcome{})
+	})},
 	{wallet.CodeStateBudget, wallet.NotAppliedRetryable, one(func(w *world, id wallet.ID) wallet.Op {
 		w.session(id, "k", "lines")
 		w.s.FillStateBudget()
@@ -423,7 +428,7 @@ func TestCodes_AllProduced(t *testing.T) {
 		}
 		ast.Inspect(file, visit)
 	}
-	if found != 65 {
-		t.Errorf("%d codes in the source; this test knows 65", found)
+	if found != 66 {
+		t.Errorf("%d codes in the source; this test knows 66", found)
 	}
 }

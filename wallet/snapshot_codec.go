@@ -214,7 +214,7 @@ func (g *game) encode(w *writer) {
 	if w.format >= versionReleases {
 		g.release.encodeBase(w)
 		w.bool(g.halted)
-		encodeStakeLimits(w, g.release.StakeLimits)
+		g.release.encodeOptional(w)
 		return
 	}
 	c := g.catalogue()
@@ -226,7 +226,7 @@ func (g *game) decode(r *reader) {
 	if r.format >= versionReleases {
 		g.release.decodeBase(r)
 		g.halted = r.bool()
-		g.release.StakeLimits = decodeStakeLimits(r)
+		g.release.decodeOptional(r)
 		return
 	}
 	c := &Catalogue{}

@@ -120,6 +120,7 @@ type account struct {
 	hasLimits bool
 	limits    LimitState
 	sitting   sitting
+	lastGame  lastGame
 	// siblings holds the player's other wallets. lastBeforeBreak is the last session that a
 	// break has ended; see endedByBreak.
 	siblings        []storedSibling

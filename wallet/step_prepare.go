@@ -156,9 +156,9 @@ func (s *Shard) prepareStep(ev *Evaluation, r *round, req *PlayRequest) error {
 // prepareRound validates the first step of a new round, and fills in ev.
 func (s *Shard) prepareRound(ev *Evaluation, a *account, ses *session, req *PlayRequest) error {
 	game := s.games[ses.game]
-	build, g := s.buildFor(a.id, game), &game.release
+	build, g := s.buildFor(a, game), &game.release
 	if build == nil {
-		return s.disabledError(game)
+		return s.disabledError(a, game)
 	}
 	mode, ok := build.mode(req.Mode)
 	least, greatest := s.stakes(g, a)
@@ -195,6 +195,9 @@ func (s *Shard) prepareRound(ev *Evaluation, a *account, ses *session, req *Play
 	cost := -after.minor
 	ev.carryFraction, ev.fractionalCost = after.fraction, price.fraction != 0
 	if err := s.checkPlayerLimits(a, cost); err != nil {
+		return err
+	}
+	if err := s.checkGameSwitch(a, ses.game); err != nil {
 		return err
 	}
 	if err := s.checkFunds(ev, a, req, cost); err != nil {

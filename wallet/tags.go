@@ -12,6 +12,7 @@ const (
 	tagLimits         = 0x52
 	tagExtendedLimits = 0x53
 	tagSiblings       = 0x54
+	tagLastGame       = 0x56
 	tagCarry          = 0x58
 	tagSeedSeq        = 0x5a
 	tagSeamless       = 0x5c
@@ -30,7 +31,12 @@ const tagLimitRules = 0x68
 const (
 	tagCurrencies      = 0x70
 	tagSeamlessCluster = 0x78
+	tagPins            = 0x7a
+	tagGameSwitch      = 0x7c
 )
+
+// tagReplaced starts a release's replaced builds. They precede its stake limits, whose count is never 0.
+const tagReplaced = 0
 
 // tagged consumes the tag if it comes next, and reports whether it did. As with more, the
 // caller must reject a zero value.

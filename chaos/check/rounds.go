@@ -27,9 +27,8 @@ func (p prices) learn(op wallet.Op) {
 	case *wallet.Catalogue:
 		offer(o.Game, o.Digest, o.Modes)
 	case *wallet.Release:
-		offer(o.Game, o.Live.Digest, o.Live.Modes)
-		if o.Canary != nil {
-			offer(o.Game, o.Canary.Digest, o.Canary.Modes)
+		for _, b := range o.AllBuilds() {
+			offer(o.Game, b.Digest, b.Modes)
 		}
 	}
 }

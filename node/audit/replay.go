@@ -209,9 +209,8 @@ func (p *Replayer) Next(seq uint64, input, result []byte) (func(context.Context)
 			s.round = nil
 		}
 	case *wallet.Release:
-		p.budgets[o.Live.Digest] = budget{o.Live.MeterVersion, o.Live.FuelPerStep}
-		if o.Canary != nil {
-			p.budgets[o.Canary.Digest] = budget{o.Canary.MeterVersion, o.Canary.FuelPerStep}
+		for _, b := range o.AllBuilds() {
+			p.budgets[b.Digest] = budget{b.MeterVersion, b.FuelPerStep}
 		}
 	case *wallet.Play:
 		return p.step(seq, o.PlayRequest, o.Basis, op, o)

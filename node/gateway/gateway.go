@@ -95,6 +95,8 @@ type Config struct {
 	Brands *brands.Store
 	// Games lists the games that this node offers.
 	Games func() []Game
+	// PinnedGame describes one version of a game. It is required if Brands is set.
+	PinnedGame func(game, version string) Game
 	// Replica returns this node's replica of a shard, or nil.
 	Replica func(shard uint32) Replica
 	// History may be nil.

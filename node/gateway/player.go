@@ -85,9 +85,13 @@ func (g *Gateway) stale(by *edgereelv1.Principal, text string) (*edgereelv1.Wall
 
 func (p *players) ListGames(ctx context.Context, _ *edgereelv1.ListGamesRequest) (*edgereelv1.ListGamesResponse, error) {
 	res := &edgereelv1.ListGamesResponse{}
+	profile := p.cfg.Brands.Registered(admitted(ctx).principal.GetOperator())
 	for _, g := range p.cfg.Games() {
 		if bound := admitted(ctx).principal.GetGame(); bound != "" && g.ID != bound {
 			continue
+		}
+		if version := profile.PinnedVersion(g.ID); version != "" {
+			g = p.cfg.PinnedGame(g.ID, version)
 		}
 		m := &edgereelv1.Game{Id: g.ID, Version: g.Version, Digest: g.Digest, Enabled: g.Enabled}
 		for i, mode := range g.Modes {

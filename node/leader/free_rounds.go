@@ -24,13 +24,25 @@ func (s *Service) grantFreeRounds(ctx context.Context, call *Call, req *edgereel
 	}
 	var games []wallet.Catalogue
 	res, err := s.commitKeyed(ctx, call, id, op, func(sh *wallet.Shard) (*wallet.Result, error) {
-		games = sh.Games()
+		games = modulesFor(sh, op.Operator)
 		return sh.DecidedCash(op)
 	}, func() (wallet.Op, error) { return op, s.checkStakeMultiple(games, &op.GrantTerms) })
 	if err != nil {
 		return nil, err
 	}
 	return &edgereelv1.GrantFreeRoundsResponse{Position: s.position(&res), Repeat: res.Repeat, Wallet: id.String()}, nil
+}
+
+// modulesFor returns the shard's games, each with the digest that an operator's players get.
+func modulesFor(sh *wallet.Shard, operator string) []wallet.Catalogue {
+	games := sh.Games()
+	profile, _ := sh.OperatorProfile(operator)
+	for i, g := range games {
+		if version := profile.PinnedVersion(g.Game); version != "" {
+			games[i].Digest, _ = sh.PinnedModule(g.Game, version)
+		}
+	}
+	return games
 }
 
 // checkStakeMultiple refuses a stake that one of the grant's games would reject. The ledger

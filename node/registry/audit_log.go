@@ -11,6 +11,9 @@ const (
 	OutcomeApplied   = "applied"
 )
 
+// ActionNodeDigests is the action of an event that records which binary and settings a node runs.
+const ActionNodeDigests = "node digests"
+
 // Event is an entry in the audit log. AuditEvent in the API describes its fields.
 type Event struct {
 	Seq      uint64 `json:"seq"`
@@ -69,4 +72,14 @@ func (s *State) Events(afterSeq uint64) iter.Seq[Event] {
 			}
 		}
 	}
+}
+
+// CountRecent returns how many of the log's latest events since a time have the given actor and action.
+func (s *State) CountRecent(actor, action string, sinceMS int64) (count int) {
+	for seq := s.log.len(); seq > 0 && s.log.at(seq).AtMS >= sinceMS; seq-- {
+		if e := s.log.at(seq); e.Actor == actor && e.Action == action {
+			count++
+		}
+	}
+	return count
 }

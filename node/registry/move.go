@@ -34,7 +34,7 @@ func (e *editing) move(op *Move) *Refusal {
 	if !op.IfModule.IsZero() && op.IfModule != r.Module {
 		return refuse(CodeStale, "Check the release's current status.", "%s %s is module %s, not %s", op.Game, op.Version, r.Module, op.IfModule)
 	}
-	if !slices.Contains(movesFrom(op.To), r.Phase) {
+	if !slices.Contains(movesFrom(op.To), r.Phase) && (op.To != Retired || !e.canWithdrawReplaced(r)) {
 		return refuse(CodeWrongState, wrongStateHint(op.To), "%s %s is %s and cannot become %s", op.Game, op.Version, r.Phase, op.To)
 	}
 	if op.To == Approved || op.To == Canary || op.To == Live {
@@ -191,6 +191,8 @@ func (e *editing) retire(g *Game, r *Release) *Refusal {
 		if c := g.in(Canary); c != nil {
 			return otherCanary(g, c)
 		}
+	}
+	if r.Phase == Live || e.canWithdrawReplaced(r) {
 		g.ChangedSeq = e.seq
 	}
 	e.step(r, Retired)

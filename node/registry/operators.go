@@ -61,7 +61,10 @@ func (e *editing) putOperator(op *PutOperator) *Refusal {
 func (s *State) CanStore(profile *wallet.Operator) bool { return s.rules >= rulesOfProfile(profile) }
 
 func rulesOfProfile(profile *wallet.Operator) int {
-	if wallet.VersionOf(profile) >= 7 {
+	switch version := wallet.VersionOf(profile); {
+	case version >= 8:
+		return pinRules
+	case version == 7:
 		return alarmRules
 	}
 	return actorRules
@@ -75,11 +78,11 @@ func (op *PutOperator) rulesNeeded() int {
 	return rulesOfProfile(profile)
 }
 
-// operatorsAtVersion6 returns the profiles in the form that v0.3.0 can decode.
-func (s *State) operatorsAtVersion6() map[string]*wallet.Operator {
+// olderOperators returns the profiles in a form that an earlier release can decode.
+func (s *State) olderOperators(convert func(*wallet.Operator) *wallet.Operator) map[string]*wallet.Operator {
 	old := map[string]*wallet.Operator{}
 	for name, profile := range s.operators {
-		old[name] = profile.AtVersion6()
+		old[name] = convert(profile)
 	}
 	return old
 }

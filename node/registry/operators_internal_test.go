@@ -59,3 +59,22 @@ func TestPutOperator_CurrenciesStayAwayFromOlderNodes(t *testing.T) {
 		}
 	}
 }
+
+func TestPutOperator_Version8StaysAwayFromOlderNodes(t *testing.T) {
+	profile := &wallet.Operator{Operator: "acme", Settings: &wallet.OperatorSettings{
+		Revision: 1, Rules: wallet.JurisdictionRules{ConfirmIncreases: true, GameSwitchMS: 1000},
+		Catalogue: &wallet.OperatorCatalogue{Games: []wallet.OfferedGame{{Game: "reels", Version: "1"}}},
+	}}
+	op := &Op{Version: pinRules, ID: "1", Person: "test", PutOperator: &PutOperator{Profile: wallet.EncodeOp(profile), Summary: "test"}}
+	state, _ := NewState().Apply(op)
+	for rules, want := range map[int]uint8{actorRules: 6, alarmRules: 7, pinRules: 8} {
+		sent, _ := state.forLearner(uint32(rules))
+		learned, err := Restore(sent)
+		if err != nil || learned.rules != rules || wallet.VersionOf(learned.Operator("acme")) != want || learned.CanStore(profile) != (want == 8) {
+			t.Errorf("a node with rules %d got %s: %v", rules, sent, err)
+		}
+	}
+	if state.Operator("acme").PinnedVersion("reels") != "1" {
+		t.Error("the voter's own profile has changed")
+	}
+}

@@ -27,11 +27,14 @@ import (
 //
 // Rules 4 added RTP alarms and the profiles of ledger version 7.
 // Voters report them separately from their ledger version.
+//
+// Rules 5 added the profiles of ledger version 8, and the retirement of a replaced release.
 const (
 	firstRules  = 1
 	actorRules  = 3
 	alarmRules  = 4
-	newestRules = 4
+	pinRules    = 5
+	newestRules = 5
 )
 
 // SupportedRules returns the newest version of the rules that this build can apply.

@@ -257,9 +257,12 @@ func (s *State) Snapshot() ([]byte, error) {
 func (s *State) forLearner(rules uint32) ([]byte, error) {
 	c := *s
 	c.trust, c.log = nil, auditLog{}
+	if rules < pinRules {
+		c.rules, c.operators = min(c.rules, alarmRules), c.olderOperators((*wallet.Operator).AtVersion7)
+	}
 	if rules < alarmRules {
 		c = *c.withoutAlarms()
-		c.operators = c.operatorsAtVersion6()
+		c.operators = c.olderOperators((*wallet.Operator).AtVersion6)
 	}
 	if rules < actorRules || !s.AtLedger6() {
 		c.placement = nil

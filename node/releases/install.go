@@ -149,7 +149,7 @@ func (in *installer) loadsTableInPlay(state *registry.State, load []blobs.Digest
 	defer in.mu.Unlock()
 	return len(load) > 0 && slices.ContainsFunc(state.Releases(""), func(r *registry.Release) bool {
 		d := blobs.Digest(r.Module)
-		return r.InPlay() && r.ModuleBytes >= blobs.LargeBytes && slices.Contains(load, d) && in.failures[d] <= 1
+		return state.TakesRounds(r) && r.ModuleBytes >= blobs.LargeBytes && slices.Contains(load, d) && in.failures[d] <= 1
 	})
 }
 

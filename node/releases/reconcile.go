@@ -72,9 +72,15 @@ func (r *reconciler) compare(ctx context.Context, state *registry.State) {
 	}
 	desired, settings := state.AllDesired(), shardsettings.Settings{Games: map[string]shardsettings.Game{}}
 	for _, want := range desired {
-		order := r.release(&want)
+		least := leastStake(state, &want)
+		order := r.release(&want, least)
+		if version >= pinsVersion {
+			for _, b := range state.Replaced(want.Game) {
+				order.Replaced = append(order.Replaced, *buildOf(b))
+			}
+		}
 		if version >= stakesVersion {
-			order.StakeLimits = r.stakeLimits(leastStake(&want))
+			order.StakeLimits = r.stakeLimits(least)
 		}
 		if version == wallet.Version {
 			r.raiseMeters(order)
@@ -142,10 +148,11 @@ func (r *reconciler) overtake(ctx context.Context, have *wallet.GameBuilds) {
 	r.cfg.Logger.Warn("a shard's catalogue does not match the registry", "shard", r.shard.Shard(), "game", have.Game, "shard_seq", have.RegistrySeq, "error", err)
 }
 
-// The ledger versions that introduced releases and per-currency stake limits.
+// The ledger versions that introduced releases, per-currency stake limits and pins.
 const (
 	releaseVersion = 2
 	stakesVersion  = 5
+	pinsVersion    = 8
 )
 
 // stakeLimits returns the configured stake limits, combined with a game's minimum
@@ -158,20 +165,22 @@ func (r *reconciler) stakeLimits(leastMinor int64) []wallet.StakeLimit {
 	return limits
 }
 
-// leastStake returns the lower of the live and canary builds' minimum stakes. A shard
+// leastStake returns the lowest minimum stake of the builds in play. A shard
 // has only one minimum per game, so using the higher value would block stakes that are
 // valid for one of the builds. The lower value is safe, because each module rejects
 // stakes that it does not support.
-func leastStake(want *registry.Desired) int64 {
-	switch {
-	case want.Live == nil && want.Canary == nil:
-		return 1
-	case want.Live == nil:
-		return want.Canary.StakeMultipleMinor
-	case want.Canary == nil:
-		return want.Live.StakeMultipleMinor
+func leastStake(state *registry.State, want *registry.Desired) int64 {
+	pinned := slices.DeleteFunc(state.Replaced(want.Game), func(b *registry.Build) bool { return !state.IsPinned(want.Game, b.Version) })
+	var stakes []int64
+	for _, b := range append(pinned, want.Live, want.Canary) {
+		if b != nil {
+			stakes = append(stakes, b.StakeMultipleMinor)
+		}
 	}
-	return min(want.Live.StakeMultipleMinor, want.Canary.StakeMultipleMinor)
+	if len(stakes) == 0 {
+		return 1
+	}
+	return slices.Min(stakes)
 }
 
 // raiseMeters replaces obsolete fuel meter versions in a catalogue update. If this
@@ -181,8 +190,8 @@ func leastStake(want *registry.Desired) int64 {
 // Every voter must support the new meter. The caller ensures this by checking that the
 // shard's ledger version equals wallet.Version.
 func (r *reconciler) raiseMeters(order *wallet.Release) {
-	for _, b := range []*wallet.Build{&order.Live, order.Canary} {
-		if b == nil || b.MeterVersion >= meter.Oldest {
+	for _, b := range order.AllBuilds() {
+		if b.MeterVersion >= meter.Oldest {
 			continue
 		}
 		if game := r.Game(b.Digest); game != nil {
@@ -197,7 +206,7 @@ func (r *reconciler) raiseMeters(order *wallet.Release) {
 // in its registry sequence or fuel meters. An entry from the initial catalogue needs neither, and
 // a meter is raised only at the newest ledger version, when every voter supports it.
 func canStay(have *wallet.GameBuilds, order *wallet.Release, version uint8) bool {
-	founded := have.RegistrySeq == 0 && order.Canary == nil && order.Enabled
+	founded := have.RegistrySeq == 0 && order.Canary == nil && len(order.Replaced) == 0 && order.Enabled
 	return (founded || have.RegistrySeq == order.RegistrySeq && version < wallet.Version) && runs(have, order) &&
 		have.MinStakeMinor == order.MinStakeMinor && have.MaxStakeMinor == order.MaxStakeMinor && slices.Equal(have.StakeLimits, order.StakeLimits)
 }
@@ -262,7 +271,7 @@ func (r *reconciler) order(ctx context.Context, op *wallet.Release) {
 }
 
 // release builds the ledger operation that puts a shard into the desired state.
-func (r *reconciler) release(want *registry.Desired) *wallet.Release {
+func (r *reconciler) release(want *registry.Desired, leastMinor int64) *wallet.Release {
 	op := &wallet.Release{
 		Meta: wallet.Meta{Actor: r.cfg.Node, Reason: fmt.Sprintf("registry sequence %d", want.Seq)},
 		Game: want.Game, RegistrySeq: want.Seq, Enabled: want.Enabled, CanaryShareX10000: want.CanaryShareX10000,
@@ -275,7 +284,7 @@ func (r *reconciler) release(want *registry.Desired) *wallet.Release {
 	}
 	// If the game's minimum stake exceeds the cluster's maximum, the range shrinks to
 	// that maximum. The module rejects that stake, so the game cannot be played.
-	op.MinStakeMinor, op.MaxStakeMinor = min(leastStake(want), r.cfg.MaxStakeMinor), r.cfg.MaxStakeMinor
+	op.MinStakeMinor, op.MaxStakeMinor = min(leastMinor, r.cfg.MaxStakeMinor), r.cfg.MaxStakeMinor
 	return op
 }
 

@@ -19,9 +19,10 @@ type Catalogue struct {
 
 // Game is one game of a catalogue.
 type Game struct {
-	Game  string   `json:"game" yaml:"game"`
-	Modes []string `json:"modes" yaml:"modes,omitempty,flow"` // empty if every mode is offered
-	Bets  []Bets   `json:"bets" yaml:"bets,omitempty"`        // they replace the catalogue's bets in the same currency
+	Game    string   `json:"game" yaml:"game"`
+	Version string   `json:"version,omitempty" yaml:"version,omitempty"` // the pinned release, if any
+	Modes   []string `json:"modes" yaml:"modes,omitempty,flow"`          // empty if every mode is offered
+	Bets    []Bets   `json:"bets" yaml:"bets,omitempty"`                 // they replace the catalogue's bets in the same currency
 }
 
 // Bets holds the stakes of one currency.
@@ -46,7 +47,7 @@ func ReadCatalogue(r io.Reader) (*edgereelv1.Catalogue, error) {
 	return &edgereelv1.Catalogue{
 		Bets: convert(c.Bets, Bets.message),
 		Games: convert(c.Games, func(g Game) *edgereelv1.CatalogueGame {
-			return &edgereelv1.CatalogueGame{Game: g.Game, Modes: g.Modes, Bets: convert(g.Bets, Bets.message)}
+			return &edgereelv1.CatalogueGame{Game: g.Game, Version: g.Version, Modes: g.Modes, Bets: convert(g.Bets, Bets.message)}
 		}),
 	}, nil
 }
@@ -63,7 +64,7 @@ func CatalogueOf(m *edgereelv1.Catalogue) *Catalogue {
 	return &Catalogue{
 		Schema: schema, Bets: convert(m.GetBets(), betsOf),
 		Games: convert(m.GetGames(), func(g *edgereelv1.CatalogueGame) Game {
-			return Game{Game: g.GetGame(), Modes: append([]string{}, g.GetModes()...), Bets: convert(g.GetBets(), betsOf)}
+			return Game{Game: g.GetGame(), Version: g.GetVersion(), Modes: append([]string{}, g.GetModes()...), Bets: convert(g.GetBets(), betsOf)}
 		}),
 	}
 }

@@ -22,6 +22,7 @@ type Profile struct {
 	NoFeatureBuy           bool         `json:"no_feature_buy" yaml:"no_feature_buy"`
 	RealityCheckIntervalMS Integer      `json:"reality_check_interval_ms" yaml:"reality_check_interval_ms"`
 	ConfirmIncreases       bool         `json:"confirm_increases" yaml:"confirm_increases"`
+	GameSwitchMS           Integer      `json:"game_switch_ms,omitempty" yaml:"game_switch_ms,omitempty"` // absent if simultaneous games are allowed
 	Presentation           Presentation `json:"presentation" yaml:"presentation"`
 }
 
@@ -64,7 +65,7 @@ func ReadProfile(r io.Reader) (*edgereelv1.JurisdictionProfile, error) {
 		RoundCostLimits: convert(p.RoundCostLimits, func(l CostLimit) *edgereelv1.RoundCostLimit {
 			return &edgereelv1.RoundCostLimit{Currency: l.Currency, MaxRoundCostMinor: int64(l.MaxRoundCostMinor), HigherRoundCostMinor: int64(l.HigherRoundCostMinor)}
 		}),
-		ConfirmIncreases: p.ConfirmIncreases,
+		ConfirmIncreases: p.ConfirmIncreases, GameSwitchMs: int64(p.GameSwitchMS),
 		Presentation: &edgereelv1.PresentationRules{
 			NoAutoplay: shown.NoAutoplay, NoTurbo: shown.NoTurbo, NoLossCelebration: shown.NoLossCelebration,
 			ShowNetPosition: shown.ShowNetPosition, ShowElapsedTime: shown.ShowElapsedTime,
@@ -83,7 +84,7 @@ func ProfileOf(m *edgereelv1.JurisdictionProfile) *Profile {
 		RoundCostLimits: convert(m.GetRoundCostLimits(), func(l *edgereelv1.RoundCostLimit) CostLimit {
 			return CostLimit{Currency: l.GetCurrency(), MaxRoundCostMinor: Integer(l.GetMaxRoundCostMinor()), HigherRoundCostMinor: Integer(l.GetHigherRoundCostMinor())}
 		}),
-		ConfirmIncreases: m.GetConfirmIncreases(),
+		ConfirmIncreases: m.GetConfirmIncreases(), GameSwitchMS: Integer(m.GetGameSwitchMs()),
 		Presentation: Presentation{
 			NoAutoplay: shown.GetNoAutoplay(), NoTurbo: shown.GetNoTurbo(), NoLossCelebration: shown.GetNoLossCelebration(),
 			ShowNetPosition: shown.GetShowNetPosition(), ShowElapsedTime: shown.GetShowElapsedTime(),

@@ -89,7 +89,7 @@ func missingGames(sh *wallet.Shard, want Settings, meta wallet.Meta, quarantines
 }
 
 // lacksRelease reports whether the ledger would accept want in place of have. At the same
-// registry sequence, it accepts only other stake limits and newer fuel meters.
+// registry sequence, it accepts only other stake limits, other replaced builds and newer fuel meters.
 func lacksRelease(have, want wallet.Release) bool {
 	if want.RegistrySeq != have.RegistrySeq || want.RegistrySeq == 0 {
 		return want.RegistrySeq > have.RegistrySeq
@@ -99,7 +99,7 @@ func lacksRelease(have, want wallet.Release) bool {
 		return false
 	}
 	have.MinStakeMinor, have.MaxStakeMinor, have.StakeLimits = want.MinStakeMinor, want.MaxStakeMinor, want.StakeLimits
-	have.Live = raiseMeter(have.Live, want.Live)
+	have.Live, have.Replaced = raiseMeter(have.Live, want.Live), want.Replaced
 	if have.Canary != nil && want.Canary != nil {
 		have.Canary = new(raiseMeter(*have.Canary, *want.Canary))
 	}

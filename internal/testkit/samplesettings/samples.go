@@ -71,10 +71,10 @@ func operator() *wallet.Operator {
 		AbandonedAfterMS: 86_400_000, RealityCheckIntervalMS: 60_000,
 		Rules: wallet.JurisdictionRules{
 			Name: "de", MinCycleMS: 5000, CostLimits: []wallet.CostLimit{{Currency: "EUR", MaxRoundCostMinor: 100, HigherRoundCostMinor: 200}},
-			ConfirmIncreases: true, NoFeatureBuy: true, RealityCheckIntervalMS: 30_000,
+			ConfirmIncreases: true, NoFeatureBuy: true, RealityCheckIntervalMS: 30_000, GameSwitchMS: 10_000,
 			Presentation: wallet.PresentationRules{NoAutoplay: true, NoTurbo: true, NoLossCelebration: true, ShowNetPosition: true, ShowElapsedTime: true},
 		},
-		Catalogue:  &wallet.OperatorCatalogue{Bets: bets, Games: []wallet.OfferedGame{{Game: "released", Modes: []string{"base"}, Bets: bets}}},
+		Catalogue:  &wallet.OperatorCatalogue{Bets: bets, Games: []wallet.OfferedGame{{Game: "released", Version: "0.9", Modes: []string{"base"}, Bets: bets}}},
 		Currencies: []wallet.OperatorCurrency{{Currency: wallet.Currency{Code: "USDT", Exponent: 8}, MinStakeMinor: 1e7, MaxStakeMinor: 1e10}},
 
 		SeamlessCluster: "sample",
@@ -95,6 +95,7 @@ func release(game string, digest byte) *wallet.Release {
 	return &wallet.Release{
 		Meta: meta, Game: game, RegistrySeq: 4, Enabled: true, Live: build(digest), Canary: new(build(digest + 1)), CanaryShareX10000: 500,
 		MinStakeMinor: 2, MaxStakeMinor: 200, StakeLimits: stakeLimits,
+		Replaced: []wallet.Build{{Version: "0.9", Digest: wallet.Hash{digest, 1}, Modes: modes, MeterVersion: 1, FuelPerStep: 1000}},
 	}
 }
 

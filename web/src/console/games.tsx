@@ -73,7 +73,7 @@ function Overview({ api }: { api: Api }) {
   const auditor = api.roles.includes("auditor");
   const { value, error } = usePoll("releases", 5000, async () => {
     const { releases } = await api.any("StudioService/ListReleases", {});
-    const played = releases.filter(({ state }) => state === "live" || state === "canary");
+    const played = releases.filter(({ state, pinned }) => state === "live" || state === "canary" || pinned);
     const [returns, statuses] = await Promise.all([
       Promise.all(played.map((release) => returnsOf(api, release))),
       // GetRelease omits shards without a leader. Only an auditor can list the shards to detect that.

@@ -37,7 +37,7 @@ export function unwrap<T>(result: Result<T>): T {
 
 const errorCodes = {
   ERR_IPB: ["insufficient_funds"],
-  ERR_GLE: ["loss_limit", "time_limit", "player_blocked", "player_stopped", "too_fast"],
+  ERR_GLE: ["loss_limit", "time_limit", "other_game_active", "player_blocked", "player_stopped", "too_fast"],
   ERR_ATE: ["token_expired", "token_forged", "token_invalid", "token_missing", "token_revoked", "token_wrong_audience"],
   ERR_LOC: ["wrong_network"],
   ERR_MAINTENANCE: ["casino_unavailable", "game_disabled", "mode_suspended", "draining"],

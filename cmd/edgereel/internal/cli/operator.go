@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -197,12 +198,24 @@ func sendBrandChange(ctx context.Context, as *client.Operator, req *edgereelv1.S
 		if err == nil && len(res.GetBrand().GetCurrencies()) < len(req.GetCurrencies()) {
 			return nil, errors.New("the currency was not set, because the node is too old: upgrade every node, and run the command again")
 		}
+		if err == nil && dropsVersion8Keys(req, res.GetBrand()) {
+			return nil, errors.New("the change was stored without its version and game_switch_ms keys, because the node is too old: finish the upgrade, and run the command again")
+		}
 		return res.GetPositions(), err
 	}
 	res, err := as.SetOperator(ctx, &edgereelv1.SetOperatorRequest{
 		Operator: req.GetOperator(), Reason: req.GetReason(), Jurisdiction: req.Jurisdiction, MinCycleMs: req.MinCycleMs, SecondApprover: req.SecondApprover,
 	})
 	return res.GetPositions(), err
+}
+
+// dropsVersion8Keys reports whether a node has ignored the fields that v0.4.0 does not know.
+func dropsVersion8Keys(req *edgereelv1.SetBrandRequest, stored *edgereelv1.Brand) bool {
+	hasPins := func(c *edgereelv1.Catalogue) bool {
+		return slices.ContainsFunc(c.GetGames(), func(g *edgereelv1.CatalogueGame) bool { return g.GetVersion() != "" })
+	}
+	return hasPins(req.GetCatalogue()) && !hasPins(stored.GetCatalogue()) ||
+		req.GetProfile().GetGameSwitchMs() != 0 && stored.GetProfile().GetGameSwitchMs() == 0
 }
 
 func readBrandFile[T any](path string, read func(io.Reader) (*T, error)) (*T, error) {

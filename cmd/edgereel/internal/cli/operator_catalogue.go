@@ -77,6 +77,8 @@ games and 100 bet levels per currency. Amounts are in minor units:
     - game: comet-spins
       modes: [base]
 
+Add "version: 1.2.0" to a game to keep it on that release when another goes live.
+
 ` + brandExitCodes + `
 
 Examples:

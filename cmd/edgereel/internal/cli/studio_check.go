@@ -49,6 +49,8 @@ func (s *studioCheck) checkRelease(ctx context.Context, std *streams, name relea
 	}
 	err = s.Do(ctx, std.out, std.progress())
 	switch state := release.GetState(); {
+	case release.GetPinned() && errors.Is(err, studio.ErrNo):
+		fmt.Fprintf(std.err, "\n%[1]s failed the check, and a catalogue still pins it. To withdraw it: edgereel studio retire %[1]s --reason TEXT\n", name)
 	case state != "live" && state != "canary":
 	case errors.Is(err, studio.ErrNo):
 		fmt.Fprintf(std.err, "\n%[1]s failed the check, and is still in play. An administrator should withdraw it until the studio has pushed a corrected version:\n"+

@@ -113,7 +113,8 @@ Example:
 // Help is shown by --help.
 func (*studioRetire) Help() string {
 	return `Requires the admin role. The game accepts no new rounds unless another version is
-live. Open rounds can still be finished.
+live. Open rounds can still be finished. Retire a version that was already replaced
+to stop the catalogues that pin it.
 
 Example:
   edgereel studio retire comet-spins@1.1.0 --person Ben --reason "end of contract"`
@@ -216,7 +217,7 @@ func follows(s *edgereelv1.ShardRelease, asked *edgereelv1.MoveReleaseRequest) b
 	case "live":
 		return s.GetLiveVersion() == version && s.GetEnabled()
 	default: // rolled_back or retired: no new round may use the version
-		return s.GetCanaryVersion() != version && (s.GetLiveVersion() != version || !s.GetEnabled())
+		return s.GetCanaryVersion() != version && (s.GetLiveVersion() != version || !s.GetEnabled()) && !slices.Contains(s.GetPinnedVersions(), version)
 	}
 }
 

@@ -56,6 +56,7 @@ type releaseReport struct {
 	Failures          []string       `json:"failures"`                // a sentence for each failed check of this push
 	RegistrySeq       uint64         `json:"registry_seq"`            // the registry's sequence at the time of the read
 
+	Pinned   bool           `json:"pinned,omitempty"`   // true if it was replaced, but a catalogue keeps it in play
 	Unproved bool           `json:"unproved,omitempty"` // true if the check left open points, so that an approval needs --accept
 	Check    *checkProgress `json:"check,omitempty"`    // only while a draft is being checked
 	Review   *releaseReview `json:"review,omitempty"`   // only in studio push, and in studio release unless the release is in play
@@ -98,7 +99,7 @@ func newReleaseReport(m *edgereelv1.Release, shards []*edgereelv1.ShardRelease) 
 		Schema: 1, Game: m.GetGame(), Version: m.GetVersion(), Family: m.GetFamily(), Variant: m.GetVariant(), Studio: m.GetStudio(),
 		KeyID: m.GetKeyId(), State: m.GetState(), CanaryShareX10000: m.GetCanaryShareX10000(), Module: m.GetModule(), ModuleBytes: m.GetModuleBytes(),
 		Envelope: m.GetEnvelope(), ParSheet: m.GetParSheet(), FrontEnd: m.GetFrontEnd(), Report: m.GetReport(), RegistrySeq: m.GetRegistrySeq(),
-		Modes: []modeReport{}, History: []stepReport{}, Shards: []shardRelease{}, Failures: []string{},
+		Modes: []modeReport{}, History: []stepReport{}, Shards: []shardRelease{}, Failures: []string{}, Pinned: m.GetPinned(),
 	}
 	r.addCheck(m)
 	r.addAlarms(m)
@@ -252,6 +253,9 @@ func (r *releaseReport) lastStep() stepReport {
 
 // stateText returns the state, followed by a canary's share, alarms or the progress of a check.
 func (r *releaseReport) stateText() string {
+	if r.Pinned {
+		return r.State + ", pinned" + r.alarmsText()
+	}
 	if r.Check != nil {
 		return fmt.Sprintf("%s (%s)", r.State, r.Check)
 	}

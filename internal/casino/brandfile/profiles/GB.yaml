@@ -8,6 +8,9 @@ name: GB
 # RTS 14D: a game cycle lasts at least 2.5 seconds.
 min_cycle_ms: 2500
 
+# RTS 14C concerns simultaneous games. To have the ledger refuse them, set this in a copy:
+# game_switch_ms: 10000
+
 # The Gambling Act 2005 (Operating Licence Conditions) (Amendment) Regulations 2025 allow
 # 5.00 GBP per game cycle from the age of 25, and 2.00 GBP from 18 to 24. Edgereel does not
 # know a player's age, so call SetLimits with higher_stakes for those who are 25 or older.

@@ -53,6 +53,11 @@ func summary(req *edgereelv1.SetBrandRequest) string {
 	for _, c := range req.GetCurrencies() {
 		parts = append(parts, "currency="+c.GetCurrency())
 	}
+	for _, g := range req.GetCatalogue().GetGames() {
+		if g.GetVersion() != "" {
+			parts = append(parts, "pin="+g.GetGame()+"@"+g.GetVersion())
+		}
+	}
 	text := cmp.Or(strings.Join(parts, " "), "no change")
 	return strings.ToValidUTF8(text[:min(len(text), registry.MaxNoteBytes)], "")
 }

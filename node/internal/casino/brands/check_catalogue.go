@@ -27,6 +27,11 @@ func (s *Store) checkCatalogue(o *wallet.Operator) error {
 		if build == nil {
 			return fmt.Errorf("there is no released game %q: `edgereel games` lists them", g.Game)
 		}
+		if g.Version != "" {
+			if build, released.Canary = s.Registry.State().Pinnable(g.Game, g.Version), nil; build == nil {
+				return fmt.Errorf("game %s cannot be pinned to version %q, which has never been live or was withdrawn: choose another version, or remove the pin", g.Game, g.Version)
+			}
+		}
 		game := offeredGame{
 			OfferedGame: g, operator: o, modes: slices.Concat(build.Modes, cmp.Or(released.Canary, build).Modes),
 			limits: wallet.Release{MinStakeMinor: max(build.StakeMultipleMinor, 1), MaxStakeMinor: s.MaxStakeMinor, StakeLimits: s.Stakes},

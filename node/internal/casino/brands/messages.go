@@ -47,7 +47,7 @@ func (s *Store) Message(o *wallet.Operator) *edgereelv1.Brand {
 	}
 	m.Catalogue.Bets = betsMessages(o.Settings.Catalogue.Bets)
 	for _, g := range o.Settings.Catalogue.Games {
-		m.Catalogue.Games = append(m.Catalogue.Games, &edgereelv1.CatalogueGame{Game: g.Game, Modes: g.Modes, Bets: betsMessages(g.Bets)})
+		m.Catalogue.Games = append(m.Catalogue.Games, &edgereelv1.CatalogueGame{Game: g.Game, Version: g.Version, Modes: g.Modes, Bets: betsMessages(g.Bets)})
 	}
 	return m
 }
@@ -65,7 +65,7 @@ func rulesMessage(r wallet.JurisdictionRules) *edgereelv1.JurisdictionProfile {
 	}
 	m := &edgereelv1.JurisdictionProfile{
 		Name: r.Name, MinCycleMs: r.MinCycleMS, NoFeatureBuy: r.NoFeatureBuy, RealityCheckIntervalMs: r.RealityCheckIntervalMS,
-		Presentation: presentationMessage(r.Presentation), ConfirmIncreases: r.ConfirmIncreases,
+		Presentation: presentationMessage(r.Presentation), ConfirmIncreases: r.ConfirmIncreases, GameSwitchMs: r.GameSwitchMS,
 	}
 	for _, l := range r.CostLimits {
 		m.RoundCostLimits = append(m.RoundCostLimits, &edgereelv1.RoundCostLimit{Currency: l.Currency, MaxRoundCostMinor: l.MaxRoundCostMinor, HigherRoundCostMinor: l.HigherRoundCostMinor})
@@ -87,7 +87,7 @@ func catalogueOf(m *edgereelv1.Catalogue) *wallet.OperatorCatalogue {
 	}
 	c := &wallet.OperatorCatalogue{Bets: betsOf(m.GetBets())}
 	for _, g := range m.GetGames() {
-		c.Games = append(c.Games, wallet.OfferedGame{Game: g.GetGame(), Modes: g.GetModes(), Bets: betsOf(g.GetBets())})
+		c.Games = append(c.Games, wallet.OfferedGame{Game: g.GetGame(), Version: g.GetVersion(), Modes: g.GetModes(), Bets: betsOf(g.GetBets())})
 	}
 	slices.SortFunc(c.Games, func(a, b wallet.OfferedGame) int { return cmp.Compare(a.Game, b.Game) })
 	return c
@@ -105,7 +105,7 @@ func rulesOf(m *edgereelv1.JurisdictionProfile) wallet.JurisdictionRules {
 	shown := m.GetPresentation()
 	r := wallet.JurisdictionRules{
 		Name: m.GetName(), MinCycleMS: m.GetMinCycleMs(), NoFeatureBuy: m.GetNoFeatureBuy(), RealityCheckIntervalMS: m.GetRealityCheckIntervalMs(),
-		ConfirmIncreases: m.GetConfirmIncreases(),
+		ConfirmIncreases: m.GetConfirmIncreases(), GameSwitchMS: m.GetGameSwitchMs(),
 		Presentation: wallet.PresentationRules{
 			NoAutoplay: shown.GetNoAutoplay(), NoTurbo: shown.GetNoTurbo(), NoLossCelebration: shown.GetNoLossCelebration(),
 			ShowNetPosition: shown.GetShowNetPosition(), ShowElapsedTime: shown.GetShowElapsedTime(),

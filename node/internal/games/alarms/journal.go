@@ -86,7 +86,7 @@ func (f *follower) watchReleases() {
 	old := f.modes
 	f.state, f.modes = state, map[modeKey]*watchedMode{}
 	for _, r := range state.Releases("") {
-		if !r.InPlay() || r.Report.IsZero() {
+		if !state.TakesRounds(r) || r.Report.IsZero() {
 			continue
 		}
 		limits, err := f.service.limitsOf(r)

@@ -68,9 +68,10 @@ func (s *Service) Run(ctx context.Context, caughtUp func(context.Context) bool) 
 	s.awaitRegistry(ctx, caughtUp)
 	for {
 		var raised []telemetry.RTPAlarm
-		for _, r := range s.Registry.State().Releases("") {
+		state := s.Registry.State()
+		for _, r := range state.Releases("") {
 			for _, a := range r.Alarms {
-				if a.Kind != "" && r.InPlay() {
+				if a.Kind != "" && state.TakesRounds(r) {
 					raised = append(raised, telemetry.RTPAlarm{Game: r.Game, Version: r.Version, Mode: a.Mode, Kind: string(a.Kind), Suspended: a.Suspended})
 					s.raise(ctx, registry.RaiseAlarm{Game: r.Game, Version: r.Version, Mode: a.Mode, Kind: a.Kind, SinceMS: a.ClearedMS}, a.Reason)
 				}

@@ -37,18 +37,15 @@ func (r CanaryReleases) Canaries() []canary.Canary {
 	return list
 }
 
-// Live returns the live release of each enabled game. It omits releases that have no
+// Live returns the live and pinned releases of each enabled game. It omits those that have no
 // release check report.
 func (r CanaryReleases) Live() []canary.Canary {
 	var list []canary.Canary
 	state := r.Registry.State()
-	for _, d := range state.AllDesired() {
-		if d.Live == nil || !d.Enabled {
-			continue
-		}
+	for _, release := range state.Releases("") {
 		// Built-in games have no report.
-		if release := state.Release(d.Game, d.Live.Version); release != nil && !release.Report.IsZero() {
-			list = append(list, canary.Canary{Game: d.Game, Version: d.Live.Version, Module: wallet.Hash(d.Live.Digest)})
+		if state.TakesRounds(release) && release.Phase != registry.Canary && !release.Report.IsZero() {
+			list = append(list, canary.Canary{Game: release.Game, Version: release.Version, Module: wallet.Hash(release.Module)})
 		}
 	}
 	return list

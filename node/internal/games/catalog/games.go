@@ -70,6 +70,28 @@ func (c Games) List() []gateway.Game {
 	return list
 }
 
+// Pinned returns a game as the players of an operator that pins it to a version get it.
+func (c Games) Pinned(game, version string) gateway.Game {
+	g, state := gateway.Game{ID: game, Version: version}, c.Registry.State()
+	release := state.Release(game, version)
+	if release == nil {
+		return g
+	}
+	g.Digest, g.Modes = release.Module.String(), listedModes(release.Modes)
+	if loaded := c.Releases.Game(release.Module); loaded != nil {
+		g.Manifest = loaded.Manifest()
+	}
+	replicas := c.Replicas()
+	g.Enabled = len(replicas) == 0 && state.TakesRounds(release)
+	for _, r := range replicas {
+		r.Group.View(func(sh *wallet.Shard) {
+			_, playable := sh.PinnedModule(game, version)
+			g.Enabled = g.Enabled || playable
+		})
+	}
+	return g
+}
+
 func listedModes(modes []registry.Mode) (list []gateway.Mode) {
 	for _, m := range modes {
 		list = append(list, gateway.Mode{Name: m.Name, CostX100: uint32(m.CostX100), RTP: m.RTP, MaxWinX: uint64(m.MaxWinX)})

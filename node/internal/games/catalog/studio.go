@@ -159,7 +159,7 @@ func (s *StudioService) ListReleases(ctx context.Context, req *edgereelv1.ListRe
 		return nil, unknownRelease(game, "")
 	}
 	for _, r := range list {
-		m := push.Message(r, state.Seq())
+		m := releaseMessage(state, r)
 		m.Check = s.Progress(r)
 		res.Releases = append(res.Releases, m)
 	}
@@ -174,6 +174,12 @@ func unknownRelease(game, version string) error {
 	return api.RefuseWithHint(string(code), "List the releases.", "%s", what)
 }
 
+func releaseMessage(state *registry.State, r *registry.Release) *edgereelv1.Release {
+	m := push.Message(r, state.Seq())
+	m.Pinned = !r.InPlay() && state.TakesRounds(r)
+	return m
+}
+
 // GetRelease returns a release, and the versions of its game that each shard runs.
 func (s *StudioService) GetRelease(ctx context.Context, req *edgereelv1.GetReleaseRequest) (*edgereelv1.GetReleaseResponse, error) {
 	state := s.latest(ctx)
@@ -182,7 +188,7 @@ func (s *StudioService) GetRelease(ctx context.Context, req *edgereelv1.GetRelea
 		return nil, unknownRelease(req.GetGame(), req.GetVersion())
 	}
 	shards, silent := releasesIn(s.Tallies.Tallies(ctx, req.GetGame()), req.GetGame(), s.Tallies.Roster.Shards())
-	m := push.Message(r, state.Seq())
+	m := releaseMessage(state, r)
 	m.Check = s.Progress(r)
 	// Releases in play are polled often and need no approval, so their reports are not parsed.
 	if !r.InPlay() {
@@ -318,5 +324,5 @@ func (s *StudioService) change(ctx context.Context, req *edgereelv1.MoveReleaseR
 	if r == nil {
 		return nil, unknownRelease(req.GetGame(), req.GetVersion())
 	}
-	return &edgereelv1.MoveReleaseResponse{Release: push.Message(r, state.Seq())}, nil
+	return &edgereelv1.MoveReleaseResponse{Release: releaseMessage(state, r)}, nil
 }

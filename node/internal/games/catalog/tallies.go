@@ -137,10 +137,18 @@ func shardRelease(shard uint32, b *wallet.GameBuilds) *edgereelv1.ShardRelease {
 	if b.Canary != nil {
 		m.CanaryVersion = b.Canary.Version
 	}
+	for _, pinned := range b.Pinned {
+		m.PinnedVersions = append(m.PinnedVersions, pinned.Version)
+	}
 	for _, t := range b.Tallies {
 		version := b.Live.Version
 		if b.Canary != nil && t.Digest == b.Canary.Digest {
 			version = b.Canary.Version
+		}
+		for _, pinned := range b.Pinned {
+			if t.Digest == pinned.Digest {
+				version = pinned.Version
+			}
 		}
 		m.Tallies = append(m.Tallies, &edgereelv1.ModeTally{
 			Version: version, Mode: t.Mode, Rounds: t.Rounds, Incidents: t.Incidents, ReturnX1000000: t.ReturnX1000000,

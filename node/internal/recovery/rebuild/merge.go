@@ -59,7 +59,7 @@ func (cfg *Config) mergeBlobs(ctx context.Context, dir string, releases *registr
 		}
 	}
 	for _, r := range releases.Releases("") {
-		if (r.Phase == registry.Live || r.Phase == registry.Canary) && !have[blobs.Digest(r.Module)] {
+		if releases.TakesRounds(r) && !have[blobs.Digest(r.Module)] {
 			missing = append(missing, fmt.Sprintf("the module of %s %s", r.Game, r.Version))
 		}
 	}

@@ -15,7 +15,7 @@ interface Reason {
   readonly hint: string;
   /** How long the node asked the client to wait before a retry. */
   readonly retryAfterMS?: number;
-  /** With "loss_limit" and "time_limit", the kind of limit that was reached, such as "daily_loss". */
+  /** With "loss_limit", "time_limit" and "other_game_active", the kind of limit that was reached, such as "daily_loss". */
   readonly limit?: string;
   /** When a limit or block ends, in milliseconds since 1970. It is absent if waiting does not help. */
   readonly resumeAtMS?: number;

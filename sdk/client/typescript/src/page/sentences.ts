@@ -31,6 +31,7 @@ export const english = {
   no_launch: "Open this game from your casino's lobby.",
   not_offered: "This game or bet is not offered by your casino.",
   other_currency: "You have a loss limit in another currency. To play, set one for this currency at your casino.",
+  other_game_active: "You can play only one game at a time. Close the other game and wait. You were not charged.",
   player_blocked: "Your account cannot play at the moment. Please contact support.",
   round_frozen: "This round is on hold. Your stake and wins are saved. Please contact support.",
   round_open: "Finish your current round first.",
@@ -43,7 +44,7 @@ export const english = {
 };
 
 /** Newer sentences are optional, so that an existing translation still compiles. */
-export type Sentences = Omit<typeof english, "cluster_replaced" | "other_currency" | `casino_${string}`> &
+export type Sentences = Omit<typeof english, "cluster_replaced" | `other_${string}` | `casino_${string}`> &
   Partial<typeof english>;
 
 export interface ExplainOptions {
