@@ -29,6 +29,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/recovery/history"
 	"github.com/edgereel/edgereel/node/internal/recovery/repair"
 	"github.com/edgereel/edgereel/node/internal/recovery/retention"
+	"github.com/edgereel/edgereel/node/internal/security/digests"
 	"github.com/edgereel/edgereel/node/internal/security/trust"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/router"
@@ -68,6 +69,7 @@ var meshMethods = map[string]func(*Node, meshCall) ([]byte, error){
 	checks.Method:          func(n *Node, c meshCall) ([]byte, error) { return n.checks.Load().Serve(c.body) },
 	rebalance.Method:       func(n *Node, c meshCall) ([]byte, error) { return n.rebalance.Serve(c.ctx, c.body) },
 	history.Method:         func(n *Node, c meshCall) ([]byte, error) { return n.history.Serve(c.ctx, c.body) },
+	digests.Method:         func(n *Node, c meshCall) ([]byte, error) { return nil, n.digestLog.Serve(c.ctx, c.peer, c.body) },
 	regionmap.Method:       func(n *Node, _ meshCall) ([]byte, error) { return []byte(n.cfg.Self().Browser), nil },
 	peers.MethodSegment:    func(n *Node, c meshCall) ([]byte, error) { return peers.ServeSegment(n.replicas, c.body) },
 	peers.MethodSegmentIndex: func(n *Node, c meshCall) ([]byte, error) {

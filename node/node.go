@@ -41,6 +41,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/recovery/history"
 	"github.com/edgereel/edgereel/node/internal/recovery/repair"
 	"github.com/edgereel/edgereel/node/internal/recovery/retention"
+	"github.com/edgereel/edgereel/node/internal/security/digests"
 	"github.com/edgereel/edgereel/node/internal/security/identity"
 	"github.com/edgereel/edgereel/node/internal/security/trust"
 	"github.com/edgereel/edgereel/node/leader"
@@ -91,6 +92,8 @@ type Node struct {
 	cluster      *members.Service
 	history      *history.Service
 	tallies      *catalog.Tallies
+	digests      *digests.Reporter
+	digestLog    *digests.AuditLog
 	alarms       *alarms.Service
 	rebalance    *rebalance.Service
 	monitor      *monitor.Monitor
@@ -211,6 +214,9 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	n.watchReadiness()
 	n.runUntilClose("health reports", n.health.Run)
 	n.wg.Go(func() { n.monitor.Run(n.ctx) })
+	if opts.Binary != "" {
+		n.runUntilClose("digests", n.digests.Run)
+	}
 	n.log.Info("node started", "build", Build(), "boot", n.store.Boot(), "public", n.cfg.Addresses.Public)
 	return n, nil
 }

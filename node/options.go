@@ -156,6 +156,9 @@ type Options struct {
 	FreeBytes func(dir string) (free, size uint64, err error)
 	// CasinoTransport, if set, replaces the network between this node and seamless operators' wallets.
 	CasinoTransport http.RoundTripper
+	// Binary is the path of the running executable, and SettingsDigest comes from
+	// [config.LoadWithDigest]. The node records its digests only if Binary is set.
+	Binary, SettingsDigest string
 	// OnStore, if set, receives the open store and journals, so that a simulation can
 	// crash them.
 	OnStore func(*storage.Store, map[uint32]*storage.Journal)

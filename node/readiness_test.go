@@ -106,6 +106,7 @@ type pods struct {
 	ready   [3]http.Handler
 	logs    [3]*nodes.Log
 	games   []games.Game // built in; the default is none
+	binary  string       // if set, the nodes record their digests
 }
 
 // withPods makes the first nodes voters and the others edges. It starts none.
@@ -134,7 +135,7 @@ func (p *pods) start(t *testing.T, indexes ...int) {
 	launcher := nodes.Launcher{
 		Network:   p.network,
 		Telemetry: func(cfg *telemetry.Config) { cfg.LogLevel = "warn" },
-		Options:   func(opts *node.Options) { opts.Games = append([]games.Game{}, p.games...) },
+		Options:   func(opts *node.Options) { opts.Games, opts.Binary = append([]games.Game{}, p.games...), p.binary },
 	}
 	for _, i := range indexes {
 		n := launcher.Start(t, p.configs[i])[0]

@@ -72,8 +72,10 @@ func (n *Node) startShards() error {
 		return err
 	}
 	n.onClose("restored backup", n.origin.Close)
+	n.newDigests()
 	n.cluster = &members.Service{
-		Config: &n.cfg, Roster: n.roster, Mesh: n.rpc, Releases: n.releases, DrainSelf: n.drainNode, Hold: n.hold, Log: n.log,
+		Digests: n.digests.Latest,
+		Config:  &n.cfg, Roster: n.roster, Mesh: n.rpc, Releases: n.releases, DrainSelf: n.drainNode, Hold: n.hold, Log: n.log,
 		Build: Build(), Keys: n.keys, Metrics: n.tel.MetricsText, Verdict: n.health.Verdict, NotReady: n.tel.Health.Ready.Failing,
 	}
 	followPlacement, err := n.openReplicas(slots.Free())

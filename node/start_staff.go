@@ -14,11 +14,15 @@ func (n *Node) approvals() staff.Policy {
 	return staff.Policy{Config: &n.cfg, Registry: n.registry, Settings: n.shardSettings().Read, Log: n.log}
 }
 
+func (n *Node) hasAuditLog() bool {
+	return n.registryLog != nil && n.registryLog.Members().Lists(n.cfg.Node)
+}
+
 // startStaff adds StaffService and the audit log to the gateway's configuration.
 func (n *Node) startStaff(cfg *gateway.Config) {
 	cfg.Staff = &staff.Service{
 		Tokens: n.trust, Policy: n.approvals(), Keys: n.keys,
-		HasLog: func() bool { return n.registryLog != nil && n.registryLog.Members().Lists(n.cfg.Node) },
+		HasLog: n.hasAuditLog,
 	}
 	// An edge relays administrative calls to a voter, which logs them.
 	if slices.Contains(n.cfg.Roles, config.RoleVoter) {

@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -20,7 +21,7 @@ import (
 // is preserved. Join returns the loaded configuration. If the result would be invalid,
 // the file is not changed.
 func Join(path string, shards []uint32, registry bool) (Config, error) {
-	want, err := read(path, nil)
+	want, err := read(path, nil, io.Discard)
 	if err == nil {
 		err = want.join(shards, registry)
 	}
@@ -37,7 +38,7 @@ func Join(path string, shards []uint32, registry bool) (Config, error) {
 	}
 	// With YAML anchors and merges, an edit can miss a key or change a second one.
 	// Read the result back to verify it.
-	if got, err := read(temporary, nil); err != nil || !reflect.DeepEqual(got, want) {
+	if got, err := read(temporary, nil, io.Discard); err != nil || !reflect.DeepEqual(got, want) {
 		refusal := problem("", "join: true cannot be set without changing other keys; write shards and registry without anchors (&, *) and merges (<<)")
 		return Config{}, errors.Join(inFile(path, refusal), os.Remove(temporary))
 	}

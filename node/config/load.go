@@ -1,8 +1,10 @@
 package config
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -30,7 +32,21 @@ func Load(path string) (Config, error) { return LoadWith(path, os.Environ()) }
 
 // LoadWith is like Load but uses environ, which has the format of os.Environ.
 func LoadWith(path string, environ []string) (Config, error) {
-	c, err := read(path, environ)
+	return load(path, environ, io.Discard)
+}
+
+// LoadWithDigest is like LoadWith, and also returns a SHA-256 of what it has read: the line
+// "edgereel-settings", the file, and a sorted NAME=VALUE line for each variable that overrides it.
+// The first line makes the digest safe to publish, because the file's own authorizes a reload.
+func LoadWithDigest(path string, environ []string) (Config, string, error) {
+	sum := sha256.New()
+	fmt.Fprintln(sum, "edgereel-settings")
+	c, err := load(path, environ, sum)
+	return c, fmt.Sprintf("%x", sum.Sum(nil)), err
+}
+
+func load(path string, environ []string, sources io.Writer) (Config, error) {
+	c, err := read(path, environ, sources)
 	if err == nil {
 		err = errors.Join(c.Complete(), c.checkFiles())
 	}
@@ -48,7 +64,7 @@ func (c *Config) Complete() error {
 
 // Read is Load without the checks, for a file that is not complete yet.
 func Read(path string) (Config, error) {
-	c, err := read(path, os.Environ())
+	c, err := read(path, os.Environ(), io.Discard)
 	if err != nil {
 		return Config{}, inFile(path, err)
 	}
@@ -56,7 +72,8 @@ func Read(path string) (Config, error) {
 	return c, nil
 }
 
-func read(path string, environ []string) (Config, error) {
+// read copies the file and the variables that it uses to sources.
+func read(path string, environ []string, sources io.Writer) (Config, error) {
 	text, err := os.ReadFile(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -81,6 +98,8 @@ func read(path string, environ []string) (Config, error) {
 	if err := k.Load(provider, nil); err != nil {
 		return Config{}, problem("", "read the environment: %v", err)
 	}
+	slices.Sort(overlay.used)
+	fmt.Fprintf(sources, "%s%s", text, strings.Join(overlay.used, ""))
 	c, err := decode(k)
 	if err := errors.Join(append(overlay.problems, err)...); err != nil {
 		return Config{}, err
@@ -146,6 +165,7 @@ func envKinds() map[string]reflect.Kind {
 type envOverlay struct {
 	kinds    map[string]reflect.Kind
 	problems []error
+	used     []string
 }
 
 func (o *envOverlay) transform(name, value string) (string, any) {
@@ -170,6 +190,7 @@ func (o *envOverlay) transform(name, value string) (string, any) {
 		o.problems = append(o.problems, problem(name, "%v", err))
 		return "", nil
 	}
+	o.used = append(o.used, name+"="+value+"\n")
 	return key, parsed
 }
 

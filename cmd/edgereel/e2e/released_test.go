@@ -32,8 +32,9 @@ var corrected = map[released.Release]map[string]string{released.V010: {
 }}
 
 // auditEvents matches the one position that the audit log moves. The registry commits two
-// events for each of the three administrative calls that precede these responses.
-var auditEvents = regexp.MustCompile(`\.(registry_seq: 9 in place of 3|registrySeq: "9" in place of "3")$`)
+// events for each of the three administrative calls that precede these responses, and one for
+// each node that has started.
+var auditEvents = regexp.MustCompile(`\.(registry_seq: \d+ in place of [39]|registrySeq: "\d+" in place of "[39]")$`)
 
 // adminActor matches a corrected result: the audit log attributed the actions of the
 // administrators' token to the brand whose name it has.

@@ -60,6 +60,7 @@ until it is restarted.
 
 LED/S and APPLIED/S are the ledger operations per second in the shards that a node
 leads, and in all of its replicas. A running rebalance is shown below the tables.
+With --json, each node also has the digests of its binary and settings.
 
 The line "safe to lose now" lists the voters and regions of which any one may stop.
 Read it before you stop a voter.
@@ -131,6 +132,15 @@ type nodeReport struct {
 	Modules     []moduleReport `json:"modules"`
 	// Gaps lists the old operations that the node cannot read.
 	Gaps []gapReport `json:"gaps,omitempty"`
+	// Digests is absent on a node that has just started, or that runs v0.4.0 or older.
+	Digests *digestsReport `json:"digests,omitempty"`
+}
+
+// digestsReport identifies what a node runs.
+type digestsReport struct {
+	Binary       string `json:"binary"`   // the SHA-256 of the executable; empty if the node cannot read it
+	Settings     string `json:"settings"` // a SHA-256 that covers node.yaml and its overrides
+	MeasuredAtMS int64  `json:"measured_at_ms"`
 }
 
 // moduleReport is the state of one game module on one node.
@@ -230,6 +240,9 @@ func (r *statusReport) add(m *edgereelv1.StatusResponse) {
 	known := m.GetRegistry()
 	node := nodeReport{
 		Node: m.GetNode(), Region: m.GetRegion(), Version: m.GetVersion(), Lag: []lagReport{}, RegistrySeq: known.GetRegistrySeq(), Modules: []moduleReport{},
+	}
+	if d := m.GetDigests(); d != nil {
+		node.Digests = &digestsReport{d.GetBinary(), d.GetSettings(), d.GetMeasuredAtMs()}
 	}
 	for _, x := range m.GetModules() {
 		node.Modules = append(node.Modules, moduleReport{x.GetDigest(), x.GetLoaded(), x.GetTrouble(), x.GetVerifiedAtMs()})

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -12,6 +13,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
+	"github.com/edgereel/edgereel/node/registry"
 )
 
 // clusterAuditLog is `edgereel cluster audit-log`.
@@ -52,6 +54,8 @@ func (*clusterAuditLog) Help() string {
 resolved rounds, oldest first. The cluster never removes an event. Requires the auditor
 or admin role.
 
+The table leaves out the nodes' digests unless --action or --actor selects them.
+
 Exit codes: 0 listed, 1 rejected or cluster unreachable, 2 usage.
 
 Examples:
@@ -81,6 +85,9 @@ func (c *clusterAuditLog) Run(ctx context.Context, std *streams) error {
 	case c.JSON:
 		return printJSON(std.out, report)
 	}
+	if c.Action == "" && c.Actor == "" {
+		report.omitDigests(std.err)
+	}
 	return report.print(std.out)
 }
 
@@ -105,6 +112,15 @@ func (c *clusterAuditLog) collect(ctx context.Context, h *admin.Client, req *edg
 		if report.NextAfter == 0 || uint32(len(report.Events)) == c.Limit {
 			return report, nil
 		}
+	}
+}
+
+// omitDigests keeps routine records from burying what people did.
+func (r *auditLogReport) omitDigests(notes io.Writer) {
+	all := len(r.Events)
+	r.Events = slices.DeleteFunc(r.Events, func(e auditEventReport) bool { return e.Action == registry.ActionNodeDigests })
+	if omitted := all - len(r.Events); omitted > 0 {
+		fmt.Fprintf(notes, "Records of node digests are left out (%d). List them with --action digests.\n", omitted)
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -99,7 +100,7 @@ func Run(ctx context.Context, o Options) error { return RunWith(ctx, o, openNode
 
 // RunWith is like Run but uses the given function to create the node.
 func RunWith(ctx context.Context, o Options, open Open) error {
-	cfg, err := config.Load(o.Config)
+	cfg, digest, err := config.LoadWithDigest(o.Config, os.Environ())
 	if err != nil {
 		return err
 	}
@@ -113,7 +114,7 @@ func RunWith(ctx context.Context, o Options, open Open) error {
 	// the process.
 	defer context.AfterFunc(ctx, stop)()
 
-	p := &process{path: o.Config, cfg: cfg, open: open, hangups: hangups, endTime: cmp.Or(o.EndTime, endTime)}
+	p := &process{path: o.Config, cfg: cfg, digest: digest, open: open, hangups: hangups, endTime: cmp.Or(o.EndTime, endTime)}
 	stopping, notifyErr := notify.Start(ctx, os.Getenv, notify.Service{Ready: p.notReady, Live: p.notLive})
 	defer stopping()
 	p.notifyErr = notifyErr
@@ -136,6 +137,7 @@ const renewAfter = 3 * time.Minute
 type process struct {
 	path    string
 	cfg     config.Config
+	digest  string // of the sources of cfg
 	open    Open
 	hangups <-chan os.Signal
 	endTime time.Duration
@@ -207,7 +209,7 @@ func (p *process) runWith(ctx context.Context, tel *telemetry.Telemetry, renewAf
 	}
 	tel.Log.Info("the node starts", "build", node.Build(), "public", cfg.Addresses.Public, "mesh", cfg.Addresses.Mesh,
 		"admin", cfg.Addresses.Admin, "data", cfg.Data, "pid", os.Getpid())
-	n, err := open(ctx, node.Options{Config: cfg, Telemetry: tel, Sockets: sockets, RenewAfter: renewAfter})
+	n, err := open(ctx, node.Options{Config: cfg, Telemetry: tel, Sockets: sockets, RenewAfter: renewAfter, Binary: runningBinary(), SettingsDigest: p.digest})
 	if err != nil {
 		return fmt.Errorf("open node: %w", err)
 	}
@@ -223,6 +225,16 @@ func (p *process) runWith(ctx context.Context, tel *telemetry.Telemetry, renewAf
 		return fmt.Errorf("run node: %w", err)
 	}
 	return nil
+}
+
+// runningBinary returns the path of the executable. On Linux, it leads to the running file even
+// after an upgrade has installed another.
+func runningBinary() string {
+	path, err := os.Executable()
+	if err != nil || runtime.GOOS == "linux" {
+		return "/proc/self/exe"
+	}
+	return path
 }
 
 // reasons joins the failing conditions of a probe into one string.

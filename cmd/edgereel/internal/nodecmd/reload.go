@@ -105,7 +105,7 @@ func (p *process) reload(n Node, dryRun bool, log *slog.Logger) (r Reloaded) {
 }
 
 func (p *process) reconfigure(n Node, dryRun bool) ([]config.Change, error) {
-	next, err := config.Load(p.path)
+	next, digest, err := config.LoadWithDigest(p.path, os.Environ())
 	if err != nil {
 		return nil, err
 	}
@@ -123,6 +123,10 @@ func (p *process) reconfigure(n Node, dryRun bool) ([]config.Change, error) {
 		if err = live.Reconfigure(next); err == nil {
 			p.cfg = next
 		}
+	}
+	if records, ok := n.(interface{ SettingsReloaded(string) }); ok && err == nil && !dryRun {
+		p.digest = digest
+		records.SettingsReloaded(digest)
 	}
 	return changes, err
 }

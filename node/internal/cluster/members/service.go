@@ -29,6 +29,9 @@ const operateTimeout = 4 * time.Second
 
 // Service implements ClusterService, the API for cluster administrators.
 type Service struct {
+	// Digests returns what this node runs, or nil.
+	Digests func() *edgereelv1.NodeDigests
+
 	Config   *config.Config
 	Roster   *Roster
 	Mesh     meshcall.Mesh

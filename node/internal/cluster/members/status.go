@@ -57,6 +57,7 @@ func (s *Service) Status(ctx context.Context, req *edgereelv1.StatusRequest) (*e
 	for _, r := range s.NotReady() {
 		res.NotReady = append(res.NotReady, r.Name+": "+r.Reason)
 	}
+	res.Digests = s.Digests()
 	res.ShardIds = shards.ServingIDs()
 	res.RevokedNodes = s.Keys.View().RevokedNodes()
 	if req.GetWithMetrics() {

@@ -30,6 +30,7 @@ var table = map[string]Rule{
 
 	"browser-url":    Nodes,
 	"clock":          Nodes,
+	"digests":        Nodes, // a node reports only on itself, within a quota
 	"reach":          Nodes,
 	"registry-state": Nodes,
 

@@ -1,0 +1,23 @@
+package node
+
+import (
+	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/node/internal/security/digests"
+)
+
+// newDigests must precede the first mesh call and status call.
+func (n *Node) newDigests() {
+	n.digestLog = &digests.AuditLog{
+		Node: n.cfg.Node, Registry: n.registry, Voters: n.roster.RegistryVoters, Mesh: n.rpc, Now: n.now,
+		// A registry that is behind its backup must not catch up by recording starts (PROTOCOL 46).
+		MayWrite: func() bool {
+			return n.hasAuditLog() && n.fence.ReplacedBy() == "" && n.fence.Refusal(backup.Registry) == nil
+		},
+	}
+	n.digests = digests.NewReporter(digests.Config{
+		Binary: n.opts.Binary, Settings: n.opts.SettingsDigest, Record: n.digestLog.Record, Now: n.now, Log: n.log,
+	})
+}
+
+// SettingsReloaded records the digest of the settings that are in effect after a reload.
+func (n *Node) SettingsReloaded(digest string) { n.digests.Reloaded(digest) }
