@@ -15,6 +15,7 @@ type roundGroup struct {
 	Freeze  roundFreeze  `cmd:"" help:"Freeze a stuck round, so that it can be resolved."`
 	Resolve roundResolve `cmd:"" help:"Settle a frozen or abandoned round."`
 	Reveal  roundReveal  `cmd:"" help:"Reveal the seeds of sessions that a restore ended."`
+	Draws   roundDraws   `cmd:"" help:"Stream random draws for statistical tests."`
 }
 
 // roundResolve is `edgereel round resolve`.
