@@ -32,12 +32,16 @@ var corrected = map[released.Release]map[string]string{released.V010: {
 }}
 
 // auditEvents matches the one position that the audit log moves. The registry commits two
-// events for each of the three administrative calls that precede these responses.
-var auditEvents = regexp.MustCompile(`\.(registry_seq: 9 in place of 3|registrySeq: "9" in place of "3")$`)
+// events for each of the three administrative calls that precede these responses, and one for
+// each node that has started.
+var auditEvents = regexp.MustCompile(`\.(registry_seq: \d+ in place of [39]|registrySeq: "\d+" in place of "[39]")$`)
 
 // adminActor matches a corrected result: the audit log attributed the actions of the
 // administrators' token to the brand whose name it has.
 var adminActor = regexp.MustCompile(`\.(by|issuedBy|actor|person): "admin:demo" in place of "demo"$`)
+
+// drawAlgorithm matches a corrected result: algorithm 1 let the house influence the draws.
+var drawAlgorithm = regexp.MustCompile(`\.algorithm: 2 in place of 1$`)
 
 // TestReleased_Answers makes the calls of scripts and clients written for earlier
 // releases, and compares the responses with those that each release gave.
@@ -62,6 +66,7 @@ func TestReleased_Answers(t *testing.T) {
 			t.Errorf("only %d of %d calls have a recorded response", len(recorded), want)
 		}
 		found = slices.DeleteFunc(found, adminActor.MatchString)
+		found = slices.DeleteFunc(found, drawAlgorithm.MatchString)
 		released.Judge(t, slices.DeleteFunc(found, auditEvents.MatchString), corrected[r])
 	})
 }
