@@ -54,10 +54,12 @@ func (c *checker) manifestMode(m *gamelogic.Manifest, x gamelogic.Mode) {
 		return
 	}
 	// The average win cannot exceed the chance of winning (hit_frequency) times the
-	// maximum win (max_win_x). Check that the declared RTP is within that bound.
+	// maximum win (max_win_x). Check that the declared RTP is within that bound. A game
+	// with one prize is exactly at it, so allow for the rounding of both figures.
 	returned := new(big.Rat).Mul(rtp, big.NewRat(x.CostX100, 100))
 	most := new(big.Rat).Mul(hit, new(big.Rat).SetInt64(x.MaxWinX))
-	if returned.Cmp(most) > 0 {
+	rounding := float(tolerance(x.RTP))*float64(x.CostX100)/100 + float(tolerance(x.HitFrequency))*float64(x.MaxWinX)
+	if float(returned) > float(most)+rounding {
 		c.add(StageManifest, "manifest-max-win", x.Name, Fail, nil,
 			"mode %q contradicts itself: rtp %s at a cost of %.2f stakes is %s stakes a round, but hit_frequency %s with max_win_x %d gives at most %s",
 			x.Name, x.RTP, float64(x.CostX100)/100, returned.FloatString(4), x.HitFrequency, x.MaxWinX, most.FloatString(4))

@@ -5,9 +5,11 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/table"
@@ -16,7 +18,12 @@ import (
 
 func tableAndSheet(t *testing.T) (file, sheet []byte) {
 	t.Helper()
-	file, err := os.ReadFile("../table/testdata/copper-well-v1.table")
+	return sheetOfTable(t, "../table/testdata/copper-well-v1.table")
+}
+
+func sheetOfTable(t *testing.T, path string) (file, sheet []byte) {
+	t.Helper()
+	file, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,6 +55,24 @@ func TestCheck_Table(t *testing.T) {
 	// 0, 0.2 and 1.4 stakes at 70, 20 and 10 of 100.
 	if x := r.Modes[0]; x.Exact == nil || x.Exact.RTPNum != "9" || x.Exact.RTPDen != "50" || x.Distribution == nil || len(x.Distribution.Points) != 3 {
 		t.Errorf("mode %+v, exact %+v", x, x.Exact)
+	}
+}
+
+// The hit frequency of 1/21 is rounded down, so that it seems too low for the RTP.
+func TestCheck_TableWithOnePrize(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "dice.table")
+	content := fstest.MapFS{
+		"index.json": {Data: []byte(`{"modes":[{"name":"base","cost":1.0,"events":"b.jsonl","weights":"w.csv"}]}`)},
+		"b.jsonl":    {Data: []byte(`{"id":1,"payoutMultiplier":0,"events":[]}` + "\n" + `{"id":2,"payoutMultiplier":2000,"events":[]}` + "\n")},
+		"w.csv":      {Data: []byte("1,20,0\n2,1,2000\n")},
+	}
+	if err := table.Import(path, table.ImportConfig{Content: content, ID: "dice", Release: "1.0.0", Name: "Dice"}); err != nil {
+		t.Fatal(err)
+	}
+	file, sheet := sheetOfTable(t, path)
+	if r := run(t, gate.Config{Wasm: file, PAR: sheet, Rounds: 2000, Seed: 1}); !r.Passed() {
+		t.Errorf("the verdict is %s: %+v", r.Verdict, r.Failures())
 	}
 }
 
