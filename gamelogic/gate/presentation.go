@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"math/big"
 	"math/rand/v2"
 	"regexp"
 	"slices"
@@ -30,8 +31,39 @@ var brokenVersion1 = regexp.MustCompile(`^\s*\{\s*"v"\s*:\s*1\s*,\s*"grid"`)
 // which a browser does not.
 type shownFields map[string]json.RawMessage
 
-func (f shownFields) win() (int64, error) {
-	return strconv.ParseInt(string(bytes.Trim(f["win"], `"`)), 10, 64)
+func (f shownFields) win() (int64, error) { return f.amount("win") }
+
+func (f shownFields) amount(name string) (int64, error) {
+	return strconv.ParseInt(string(bytes.Trim(f[name], `"`)), 10, 64)
+}
+
+// listed returns the sum of the list of wins and the scatter win, or nil if the list is empty. ok is
+// false if an entry has no whole amount.
+func (f shownFields) listed() (sum *big.Int, ok bool) {
+	list := f["wins"]
+	if list == nil || string(list) == "null" {
+		list = f["lines"]
+	}
+	var entries []json.RawMessage
+	if json.Unmarshal(list, &entries) != nil || len(entries) == 0 { // "lines" may also be their number
+		return nil, true
+	}
+	sum = new(big.Int)
+	for _, raw := range entries {
+		var entry shownFields
+		if json.Unmarshal(raw, &entry) != nil {
+			return nil, false
+		}
+		win, err := entry.win()
+		if err != nil || win < 0 {
+			return nil, false
+		}
+		sum.Add(sum, big.NewInt(win))
+	}
+	if scatter, err := f.amount("scatter_win"); err == nil && scatter > 0 {
+		sum.Add(sum, big.NewInt(scatter))
+	}
+	return sum, true
 }
 
 // isVersion1 reports whether a step uses the format of games/README.md. "v" alone is not
@@ -65,7 +97,7 @@ func (w *shownWins) compare(s *sample) {
 	if err := json.Unmarshal(s.out.Presentation, &f); err != nil && len(s.out.Presentation) > 0 {
 		w.unreadable.set(s, "a presentation is not a valid JSON object, so a page cannot draw it: %v, in %#.120q", err, s.out.Presentation)
 	}
-	if string(f["v"]) != "1" || f["win"] == nil {
+	if string(f["v"]) != "1" {
 		return
 	}
 	paid := s.out.WinMinor
@@ -73,12 +105,22 @@ func (w *shownWins) compare(s *sample) {
 		paid /= s.step.StakeMinor / w.unitStake
 	}
 	switch win, err := f.win(); {
+	case f["win"] == nil:
 	case err != nil:
 		w.unreadable.set(s, "a step pays %d and shows the win %#.40q, which is not a whole amount", paid, []byte(f["win"]))
 	case win != paid:
 		w.wrong.set(s, `a step shows a win of %d but pays %d: "win" must be what that step pays`, win, paid)
 	default:
 		w.compared++
+	}
+	switch sum, ok := f.listed(); {
+	case !ok:
+		w.unreadable.set(s, `an entry in a step's list of wins has no whole amount as its "win", so their sum was not checked`)
+	case sum == nil:
+	case sum.Cmp(big.NewInt(paid)) < 0: // the rest may be shown in a field of the studio's own
+		w.unreadable.set(s, "a step pays %d but lists wins of only %d in total: add the rest to the list", paid, sum)
+	case sum.Cmp(big.NewInt(paid)) > 0 && string(f["limit_reached"]) != "true":
+		w.wrong.set(s, `a step lists wins of %d in total but pays %d: they must add up to what that step pays, or to more if "limit_reached" is true`, sum, paid)
 	}
 }
 
