@@ -55,6 +55,7 @@ type modeState struct {
 	tally   *tally             // final simulation results, or nil if not simulated
 	sheetSD float64            // standard deviation of the PAR sheet's distribution, or 0
 	played  []*playedBlock     // next blocks of the current run
+	plan    *turnPlan          // of the bound's current turn, or nil
 
 	// These fields serve the estimate.
 	pilot      *tally

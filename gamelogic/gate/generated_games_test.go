@@ -162,7 +162,7 @@ type method string
 const (
 	enumerated method = "enumerated"
 	solved     method = "sampled openings"
-	learned    method = "learned moves"
+	estimated  method = "sampled moves"
 )
 
 const guessingMargin = 0.02
@@ -170,9 +170,9 @@ const guessingMargin = 0.02
 func (g *guessingGame) trial(how method, optimal float64, seed uint64) trial {
 	first, later, filler := 0, 0, []byte(nil)
 	if g.reels {
-		first, later = map[method]int{enumerated: 1, solved: 10, learned: 10}[how], 1
+		first, later = map[method]int{enumerated: 1, solved: 10, estimated: 10}[how], 1
 	}
-	if how == learned {
+	if how == estimated {
 		filler = uncountable
 	}
 	open := func(win, stage, secret, symbols, card int) []byte {
@@ -217,11 +217,11 @@ func (g *guessingGame) trial(how method, optimal float64, seed uint64) trial {
 }
 
 // Each game is checked with an honest sheet, and with one that understates the best play by a
-// little more than the margin. Learned moves are held to four margins.
+// little more than the margin. Sampled moves are held to two margins.
 func TestCheck_GeneratedGames(t *testing.T) {
 	playsManyRounds(t)
 	t.Parallel()
-	for how, games := range map[method]int{enumerated: tier.Size(20, 200), solved: tier.Size(12, 200), learned: tier.Size(4, 40)} {
+	for how, games := range map[method]int{enumerated: tier.Size(12, tier.Soak(50, 200)), solved: tier.Size(10, tier.Soak(50, 200)), estimated: tier.Size(3, tier.Soak(10, 100))} {
 		t.Run(string(how), func(t *testing.T) {
 			t.Parallel()
 			honest, understated := map[gate.Verdict]int{}, map[gate.Verdict]int{}
@@ -243,8 +243,8 @@ func TestCheck_GeneratedGames(t *testing.T) {
 				}
 
 				excess := guessingMargin * (1.05 + 3*math.Pow(random.Float64(), 2))
-				if how == learned {
-					excess += 3 * guessingMargin
+				if how == estimated {
+					excess += guessingMargin
 				}
 				if best-excess < g.rtp(firstPick) {
 					continue
@@ -255,7 +255,7 @@ func TestCheck_GeneratedGames(t *testing.T) {
 				}
 			}
 			t.Logf("honest: %v; understated: %v", honest, understated)
-			if how != learned && 10*honest[gate.Pass] < 9*games || understated[gate.Fail] == 0 {
+			if how != estimated && 10*honest[gate.Pass] < 9*games || understated[gate.Fail] == 0 {
 				t.Error("too many games need review")
 			}
 		})

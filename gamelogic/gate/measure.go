@@ -80,14 +80,12 @@ func (c *checker) measurement(s *modeState) Measurement {
 		return m
 	}
 	m.Precise = m.Precise && strategyJob{c, s}.openPoint() == ""
-	if j := (strategyJob{c, s}); s.Comparison.Done && j.exceeded() > 0 {
-		m.Doubt = j.openPoint()
-	}
+	m.Doubt = strategyJob{c, s}.boundDoubt()
 	low, high = strategyJob{c, s}.gains()
 	rtp, _ := decimal(m.Figures.RTP)
 	if s.Comparison.Batches > turnBatches { // the first turn only finds the decisions
 		m.Figures.RTPWorst, m.Figures.RTPOptimal = fmt.Sprintf("%.6f", max(0, float(rtp)+low)), fmt.Sprintf("%.6f", float(rtp)+high)
-		// A check would hold the game to the best play so far. Without the figure, the limit is 100%.
+		// The best play so far must not look like a measured figure.
 		if !s.Comparison.Done && float(rtp)+high <= 1 {
 			m.Figures.RTPOptimal = ""
 		}
@@ -97,16 +95,25 @@ func (c *checker) measurement(s *modeState) Measurement {
 
 // gains returns the gains of the worst and the best play that were found.
 func (j strategyJob) gains() (low, high float64) {
-	x := j.s.Comparison
-	_, best, _ := j.boundInterval()
-	if b := &x.Bound; b.Verdict == Pass || b.Verdict == Unproved && best <= 1 {
+	x, b := j.s.Comparison, &j.s.Comparison.Bound
+	if b.Sampling == nil && b.Verdict != "" && !b.Exceeds {
 		low, _ = b.Worst.mean(b.Rounds)
 		high, _ = b.Best.mean(b.Rounds)
 		return low, high
 	}
 	for _, k := range x.Candidates {
-		if gain, se := k.gain(); k.Strategy.Playable() && math.Abs(gain) > z99*se { // a smaller gain is probably noise
+		if gain, se := k.gain(); math.Abs(gain) > z99*se { // a smaller gain is probably noise
 			low, high = min(low, gain), max(high, gain)
+		}
+	}
+	found := &b.Found // a check holds the sheet to this, even if it needs hidden knowledge
+	if b.Exceeds {
+		found, _ = b.playable()
+	}
+	if gain, half := found.mean(b.Rounds); gain > half {
+		high = gain
+		if b.Verdict == Pass {
+			high += b.gap() / 2
 		}
 	}
 	return low, high

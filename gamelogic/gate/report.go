@@ -102,7 +102,7 @@ type Mode struct {
 	FuelMax      int64         `json:"fuel_max"`  // most fuel used by one step
 	DrawsMax     uint64        `json:"draws_max"` // most draws made by one step
 	// FixedStrategies lists the strategies that were simulated because the mode has choices
-	// and is too large to solve. Despite its name, it includes learned strategies and bounds.
+	// and is too large to solve. Despite its name, it includes the bounds on all strategies.
 	FixedStrategies *[]Strategy `json:"strategies,omitempty"`
 }
 

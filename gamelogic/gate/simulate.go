@@ -162,7 +162,9 @@ func (j modeJob) addBlock() {
 	if t.Choices && s.exact == nil && c.m != nil && s.Comparison == nil {
 		s.Comparison = &comparison{}
 	}
-	j.decide()
+	if j.decide(); sim.Done && !sim.Wrong {
+		strategyJob{c, s}.reconsider()
+	}
 }
 
 // decide ends the simulation, starts another run, or lets the current one continue.

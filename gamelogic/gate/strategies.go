@@ -16,8 +16,7 @@ const (
 	turnBatches = 16
 	// leastBatches is the number of batches needed to estimate a standard error.
 	leastBatches = 64
-	// A mode that has more than maxStrategies strategies, or one of more than maxRules
-	// rules, needs review.
+	// Strategies beyond maxStrategies, and those of more than maxRules rules, are left to the bound.
 	maxStrategies = 256
 	maxRules      = 16
 	// maxCombinations is the number of combinations of rules up to which all are tried.
@@ -25,21 +24,19 @@ const (
 )
 
 // comparison is the state of the comparison of a mode's strategies with its declared one.
-// Each fixed rule is first tried alone, and then combined with others. Strategies that depend
-// on what was shown are then bounded or, failing that, learned.
+// Each fixed rule is first tried alone, and then combined with others. That can fail a mode, but only
+// the bound on all strategies can pass it.
 type comparison struct {
 	Decisions              strategy.Decisions // reached by the declared strategy
 	Candidates             []*candidate
 	Batches, Rounds, Steps uint64
 	Speed                  speed  // of the last turn
 	Combined               bool   // the combinations have been added
-	TooMany                bool   // some strategies were left out
 	Fault                  string // why rounds cannot be played
 	Wrong, Done            bool
 
 	Openings uint64 // sampled for the bound, also before its restarts
 	Bound    bound
-	Learning learning
 }
 
 func (x *comparison) fail(fault error) { x.Fault, x.Wrong = fault.Error(), true }
@@ -63,13 +60,18 @@ func (k *candidate) gain() (mean, se float64) {
 	return mean, math.Sqrt(variance) * (1 + 7/n)
 }
 
-func (x *comparison) active() []*candidate {
-	return slices.DeleteFunc(slices.Clone(x.Candidates), func(k *candidate) bool { return k.Verdict != "" })
+// active returns the candidates that need more rounds. One that agrees with the sheet after a short
+// sample waits for the bound, which usually makes a longer one unnecessary.
+func (j strategyJob) active() []*candidate {
+	x := j.s.Comparison
+	waits := x.Bound.Verdict == "" || j.bounded()
+	return slices.DeleteFunc(slices.Clone(x.Candidates), func(k *candidate) bool {
+		return k.Verdict != "" || waits && !j.c.measuring && k.Batches >= leastBatches && k.Rounds >= j.leastRounds() && j.agrees(k)
+	})
 }
 
 func (x *comparison) add(s strategy.Strategy) {
 	if len(x.Candidates) == maxStrategies || len(s) > maxRules {
-		x.TooMany = true
 		return
 	}
 	name := s.String()
@@ -88,7 +90,7 @@ func (x *comparison) combine() {
 		var highest, lowest strategy.Strategy
 		before := all
 		for _, k := range x.Candidates {
-			if !k.Departs || k.Strategy.Learned() || k.Strategy.Rule(offered) != 0 {
+			if !k.Departs || k.Strategy.Rule(offered) != 0 {
 				continue
 			}
 			if gain, _ := k.gain(); gain > high+finest {
@@ -135,7 +137,7 @@ func (j strategyJob) cost() float64 { return j.s.Comparison.Speed.cost() }
 
 func (j strategyJob) left() uint64 {
 	x, left := j.s.Comparison, uint64(0)
-	for _, k := range x.active() {
+	for _, k := range j.active() {
 		_, se := k.gain()
 		need := max(j.leastRounds(), rounds(float64(k.Rounds)*math.Pow((z999+1)*se/j.tolerance(), 2)))
 		left = max(left, max(min(need, j.c.cfg.MaxRounds), k.Rounds)-k.Rounds)
@@ -180,27 +182,29 @@ func (j strategyJob) batch(number uint64, active []*candidate) strategy.Batch {
 }
 
 func (j strategyJob) advance(ctx context.Context) (err error) {
-	x := j.s.Comparison
-	switch {
-	case j.compares():
+	if j.compares() {
 		err = j.advanceCandidates(ctx)
-	case x.Bound.Verdict == "":
+	} else {
 		err = j.advanceBound(ctx)
-	default:
-		err = j.advanceLearning(ctx)
 	}
-	x.Done = x.Wrong || !j.compares() && x.Bound.Verdict != "" && !j.learns()
+	j.settle()
 	return err
+}
+
+func (j strategyJob) settle() {
+	x := j.s.Comparison
+	x.Wrong = x.Wrong || x.Bound.Verdict == Fail
+	x.Done = x.Wrong || !j.compares() && x.Bound.Verdict != ""
 }
 
 // compares reports whether the candidates need more rounds.
 func (j strategyJob) compares() bool {
-	return len(j.s.Comparison.active()) > 0 || j.s.Comparison.Rounds < min(j.leastRounds(), j.c.cfg.MaxRounds)
+	return len(j.active()) > 0 || j.s.Comparison.Rounds < min(j.leastRounds(), j.c.cfg.MaxRounds)
 }
 
 func (j strategyJob) advanceCandidates(ctx context.Context) error {
 	x := j.s.Comparison
-	active := x.active()
+	active := j.active()
 	var results [turnBatches]*strategy.Result
 	var faults [turnBatches]error
 	took, err := j.c.parallel(ctx, turnBatches, func(ctx context.Context, i int) {
@@ -221,7 +225,7 @@ func (j strategyJob) advanceCandidates(ctx context.Context) error {
 		k.Verdict = j.verdict(k)
 		x.Wrong = x.Wrong || k.Verdict == Fail
 	}
-	if len(x.active()) == 0 && len(x.Decisions) > 0 && !x.Combined {
+	if len(j.active()) == 0 && len(x.Decisions) > 0 && !x.Combined {
 		x.combine()
 	}
 	return nil
@@ -240,9 +244,6 @@ func (j strategyJob) addBatch(result *strategy.Result, active []*candidate) {
 		k, gain := active[i], 100*g.Stakes/float64(j.s.mode.CostX100)
 		k.Batches, k.Rounds, k.Sum, k.Square = k.Batches+1, k.Rounds+j.batchRounds(), k.Sum+gain, k.Square+gain*gain
 		k.Departs = k.Departs || g.Departs
-		if k.Strategy.Learned() {
-			continue
-		}
 		if g.Departs && g.Repeats && !k.Repeats && !x.Combined {
 			// A gamble can be generous at first and mean later, which "always" would hide.
 			once := slices.Clone(k.Strategy)

@@ -21,6 +21,14 @@ func (c *checker) exactChoices(s *modeState) {
 		return
 	}
 	c.exactExtreme(s, "par-rtp-optimal", p.RTPOptimal, extreme{1, x.Playable.Optimal, x.RTPOptimal, x.Playable.InformedOptimal}, how)
+	if gain := float(x.Playable.Optimal) - float(x.RTP); p.RTPOptimal == "" && gain > finest && float(x.Playable.Optimal) <= 1 {
+		verdict := Warn
+		if usual, _ := decimal(DefaultMarginRTP); gain > min(c.margin, float(usual)) { // a wide margin excuses no exact figure
+			verdict = Fail
+		}
+		c.add(StageFigures, "par-rtp-optimal", name, verdict, []Figure{{"rtp", show(x.RTP)}, {"rtp_optimal", show(x.Playable.Optimal)}},
+			"the best strategy has an RTP of %s in mode %q, but %s: correct the game, or state the higher value%s", show(x.Playable.Optimal), name, strategyJob{c, s}.optimalClaim(), how)
+	}
 	c.exactExtreme(s, "par-rtp-worst", p.RTPWorst, extreme{-1, x.Playable.Worst, x.RTPWorst, x.Playable.InformedWorst}, "")
 	if worst := x.Playable.Worst; p.RTPWorst == "" && float(x.RTP)-float(worst) > c.margin {
 		c.add(StageFigures, "par-rtp-worst", name, Fail, []Figure{{"rtp", show(x.RTP)}, {"rtp_worst", show(worst)}},

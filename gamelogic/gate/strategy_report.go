@@ -3,7 +3,6 @@ package gate
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"math/big"
 	"slices"
 )
@@ -34,112 +33,158 @@ func (j strategyJob) report() {
 		c.add(StageFigures, "strategies", r.Mode, Fail, nil, "rounds of mode %q cannot be played with %s", r.Mode, x.Fault)
 		return
 	}
-	low, high := j.reportRows()
+	b, most := &x.Bound, j.upperBound()
+	low := j.reportRows(most.RTP)
 	declared, worst, optimal := j.claims()
-	which := "the strategies that were simulated (at 99.9 % confidence each)"
-	if b := &x.Bound; b.Verdict == Pass {
-		loss, half := b.Worst.mean(b.Rounds)
-		_, _, high = j.boundInterval()
-		low, which = max(0, declared+loss-half), "any strategy (at 99.9 % confidence)"
+	playable, moves := b.playable()
+	gain, half := playable.mean(b.Rounds)
+	reached := fmt.Sprintf("a player can reach an RTP of %.4f ± %.4f in mode %q", declared+gain, half, r.Mode)
+	if check, reason := j.boundViolation(); b.Verdict == Fail {
+		c.add(StageFigures, check, r.Mode, Fail, nil, "%s, %s%s", reached, reason, naming(moves.Describe(b.Rounds)))
 	}
-	shown := fmt.Sprintf("mode %q returns %.4f to %.4f with %s", r.Mode, low, high, which)
-	figures := []Figure{{"rtp_low", fmt.Sprintf("%.6f", low)}, {"rtp_high", fmt.Sprintf("%.6f", high)}, {"tolerance", fmt.Sprint(j.tolerance())}}
-	if len(r.Strategies()) == 0 {
-		shown, figures = fmt.Sprintf("no other strategy came into play in %d rounds of mode %q", x.Rounds, r.Mode), nil
-	}
-	switch open := j.openPoint(); {
-	case x.Wrong:
+	if x.Wrong {
 		return
-	case open != "":
-		c.add(StageFigures, "strategies", r.Mode, Unproved, figures, "%s, but %s", shown, open)
-		return
-	case x.Bound.Verdict == Pass:
-		c.add(StageFigures, "strategies", r.Mode, Pass, figures,
-			"%s; this is evidence and not proof, because %d openings were sampled and only what follows them was solved exactly", shown, x.Bound.Rounds)
-	default:
-		c.add(StageFigures, "strategies", r.Mode, Pass, figures,
-			"%s; this is evidence and not proof, because its rounds are too large to solve, so moves that depend on what is shown were only learned from a sample", shown)
 	}
-	if p := c.sheetMode(j.s); p != nil && p.RTPOptimal != "" && optimal > high+c.margin {
-		c.add(StageFigures, "par-rtp-optimal", r.Mode, Warn, nil, "the PAR sheet says %s for rtp_optimal of mode %q, but no strategy was found to return more than %.4f", p.RTPOptimal, r.Mode, high)
+	figures := []Figure{{"rtp_low", fmt.Sprintf("%.6f", low)}, {"rtp_high", fmt.Sprintf("%.6f", most.RTP)}, {"tolerance", fmt.Sprint(boundMargins * c.margin)}}
+	if open := j.openPoint(); open != "" {
+		c.add(StageFigures, "strategies", r.Mode, Unproved, figures, "the best play in mode %q may return up to %.4f, and %s; %s%s", r.Mode, most.RTP, j.optimalClaim(), open, naming(most.Moves))
+		return
+	}
+	basis := fmt.Sprintf("%d openings were sampled and only what follows them was solved exactly", b.Rounds)
+	if b.Verdict != Pass {
+		basis = "only the upper end was enumerated, and the lower one is that of the strategies that were simulated"
+	} else if b.Sampling != nil {
+		basis = fmt.Sprintf("%d openings were sampled and the moves that follow them were compared by simulation", b.Rounds)
+	}
+	c.add(StageFigures, "strategies", r.Mode, Pass, figures,
+		"mode %q returns %.4f to %.4f with any strategy (at 99.9 %% confidence); this is evidence and not proof, because %s", r.Mode, low, most.RTP, basis)
+	if p := c.sheetMode(j.s); p != nil && p.RTPOptimal != "" && optimal > most.RTP+c.margin {
+		c.add(StageFigures, "par-rtp-optimal", r.Mode, Warn, nil, "the PAR sheet says %s for rtp_optimal of mode %q, but no strategy was found to return more than %.4f", p.RTPOptimal, r.Mode, most.RTP)
+	}
+	if j.atLeast(playable, zBound) > optimal+coarsest {
+		c.add(StageFigures, "par-rtp-optimal", r.Mode, Warn, nil, "%s, but %s%s", reached, j.optimalClaim(), naming(moves.Describe(b.Rounds)))
 	}
 	if low < worst-j.tolerance() {
 		c.add(StageFigures, "par-rtp-worst", r.Mode, Warn, nil, "poor play in mode %q may return as little as %.4f, which is below %g: check rtp_worst in the PAR sheet", r.Mode, low, worst)
 	}
 }
 
-// reportRows lists the strategies, adds a check for each that fails, and returns their range.
-func (j strategyJob) reportRows() (low, high float64) {
-	c, x, r := j.c, j.s.Comparison, j.s.report
-	declared, _, _ := j.claims()
-	low, high = declared, declared
-	add := func(name string, rounds uint64, gain, half float64, v Verdict, inRange bool) {
-		row := Strategy{Name: name, Rounds: rounds, RTP: declared + gain, RTPCI999: [2]float64{declared + gain - half, declared + gain + half}, Verdict: v}
-		row.round()
-		if r.FixedStrategies = new(append(r.Strategies(), row)); inRange {
-			low, high = min(low, row.RTPCI999[0]), max(high, row.RTPCI999[1])
+func naming(moves string) string {
+	if moves == "" {
+		return ""
+	}
+	return "; the moves that gain most are " + moves
+}
+
+// upperBound returns the lowest RTP that no strategy is known to exceed. Without any evidence, that is
+// the maximum win in every round.
+func (j strategyJob) upperBound() ceiling {
+	most := j.ceiling()
+	if j.s.Comparison.Bound.Verdict == Pass {
+		_, most.RTP = j.boundRange()
+	}
+	if most.RTP == 0 || most.RTP > mostPerCost(j.s) {
+		most.RTP = mostPerCost(j.s)
+	}
+	if x := j.s.exact; x != nil {
+		most = ceiling{min(most.RTP, float(x.RTPOptimal)), cmp.Or(most.Moves, x.Playable.Strategy)}
+	}
+	if most.Moves == "" {
+		best := coarsest
+		for _, k := range j.s.Comparison.Candidates {
+			if gain, se := k.gain(); gain > max(best, z99*se) {
+				best, most.Moves = gain, fmt.Sprintf("those of %q (%+.4f)", k.Strategy, gain)
+			}
 		}
+	}
+	return most
+}
+
+// reportRows lists the strategies and bounds, adds a check for each strategy that fails, and returns the
+// lower end of the range. A canary takes its limits from these rows.
+func (j strategyJob) reportRows(most float64) (low float64) {
+	c, x, b, r := j.c, j.s.Comparison, &j.s.Comparison.Bound, j.s.report
+	declared, _, optimal := j.claims()
+	least, _ := j.boundRange()
+	low, high := declared, declared
+	add := func(name string, rounds uint64, gain, half float64, v Verdict) {
+		rtp := func(gain float64) float64 {
+			if v == Pass && b.Verdict == Pass { // the bound says more than a short sample
+				return min(max(declared+gain, least), most)
+			}
+			return declared + gain
+		}
+		row := Strategy{Name: name, Rounds: rounds, RTP: rtp(gain), RTPCI999: [2]float64{rtp(gain - half), rtp(gain + half)}, Verdict: v}
+		row.round()
+		r.FixedStrategies, low, high = new(append(r.Strategies(), row)), min(low, row.RTPCI999[0]), max(high, row.RTPCI999[1])
 	}
 	for _, k := range x.Candidates {
 		if !k.Departs && k.Verdict != Fail { // the same as the declared strategy
 			continue
 		}
 		gain, se := k.gain()
-		name, playable := k.Strategy.String(), k.Strategy.Playable()
-		if !playable {
-			name = "with knowledge of the state: " + name
+		verdict := j.finalVerdict(k)
+		if verdict == Pass && !j.capped() && declared+gain+z999*se > optimal+c.margin {
+			verdict = Unproved
 		}
-		add(name, k.Rounds, gain, z999*se, cmp.Or(k.Verdict, Unproved), playable || k.Verdict == Pass)
-		if check, reason := j.violation(k); k.Verdict == Fail {
-			c.add(StageFigures, check, r.Mode, Fail, nil, "the strategy %q has an RTP of %.4f ± %.4f in %d rounds of mode %q, %s", name, declared+gain, z999*se, k.Rounds, r.Mode, reason)
-		}
-	}
-	if b := &x.Bound; b.Verdict == Pass {
-		if gain, half := b.Best.mean(b.Rounds); declared+gain > high+coarsest {
-			add("the best play (an upper bound)", b.Rounds, gain, half, Pass, true)
-		}
-		if gain, half := b.Worst.mean(b.Rounds); declared+gain < low-coarsest {
-			add("the worst play (a lower bound)", b.Rounds, gain, half, Pass, true)
+		add(k.Strategy.String(), k.Rounds, gain, z999*se, verdict)
+		if check, reason := j.violation(k); verdict == Fail {
+			c.add(StageFigures, check, r.Mode, Fail, nil, "the strategy %q has an RTP of %.4f ± %.4f in %d rounds of mode %q, %s", k.Strategy, declared+gain, z999*se, k.Rounds, r.Mode, reason)
 		}
 	}
-	return low, high
+	if b.Verdict != Pass && j.capped() {
+		add("the best play (an upper bound)", 0, most-declared, 0, Pass)
+	} else if gain, half := b.Best.mean(b.Rounds); b.Rounds > 0 && (b.Verdict != Pass || declared+gain > high+coarsest) {
+		add("the best play (an upper bound)", b.Rounds, gain, half, cmp.Or(b.Verdict, Unproved))
+	}
+	if b.Verdict != Pass {
+		return max(0, low)
+	}
+	if gain, half := b.Worst.mean(b.Rounds); declared+gain < low-coarsest {
+		add("the worst play (a lower bound)", b.Rounds, gain, half, Pass)
+	}
+	return least
 }
 
-// exceeded returns the RTP of the tightest upper bound if that is above the sheet's limit, or 0.
-func (j strategyJob) exceeded() float64 {
-	b := &j.s.Comparison.Bound
-	switch {
-	case b.Verdict == Pass || j.s.exact == nil:
-		return b.Exceeded
-	case j.exactExceeds():
-		return min(float(j.s.exact.RTPOptimal), cmp.Or(b.Exceeded, math.Inf(1)))
+// finalVerdict is the verdict of a candidate that gets no more rounds.
+func (j strategyJob) finalVerdict(k *candidate) Verdict {
+	if j.bounded() && j.agrees(k) {
+		return Pass
 	}
-	return 0
+	return cmp.Or(k.Verdict, Unproved)
+}
+
+// capped reports whether an upper bound holds the best play to the sheet. No mode passes otherwise.
+func (j strategyJob) capped() bool {
+	return j.s.Comparison.Bound.Verdict == Pass || j.s.exact != nil && !j.exactExceeds()
+}
+
+// boundDoubt says why more rounds would not bound the best play, or returns "".
+func (j strategyJob) boundDoubt() string {
+	switch b := &j.s.Comparison.Bound; {
+	case j.capped():
+	case b.Exceeds && b.Hides:
+		return "a player who could infer the round's state would exceed the limit, and the check could not rule that out: " +
+			"check the odds of the moves if the state is shown, and otherwise draw hidden prizes when they are picked"
+	case b.Exceeds:
+		return "the upper bound stays above rtp_optimal or 100 %: check the odds of the moves"
+	case b.TooLarge:
+		return "there are too many decision states to compare their moves precisely: keep only what affects the rest of the round in the state"
+	}
+	return ""
 }
 
 // openPoint says what keeps the comparison from passing, or returns "".
 func (j strategyJob) openPoint() string {
 	x := j.s.Comparison
-	declared, _, _ := j.claims()
-	open, most := slices.IndexFunc(x.Candidates, func(k *candidate) bool { return k.Verdict == Unproved && k.Strategy.Playable() }), j.exceeded()
-	informed := x.informed()
-	doubted := informed != nil && informed.Verdict == Unproved
-	if doubted && informed.Rounds < j.c.cfg.MaxRounds {
-		gain, _ := informed.gain()
-		most = declared + gain
-	}
-	switch {
-	case x.TooMany && x.Bound.Verdict != Pass:
-		return "there are too many strategies to simulate them all"
+	open := slices.IndexFunc(x.Candidates, func(k *candidate) bool { return k.Verdict == Unproved && j.finalVerdict(k) == Unproved })
+	switch doubt := j.boundDoubt(); {
+	case doubt != "":
+		return doubt
 	case open >= 0 && x.Candidates[open].Rounds < j.c.cfg.MaxRounds:
 		return fmt.Sprintf("the strategy %q is at or beyond rtp_worst, rtp_optimal or 100 %%: check those figures", x.Candidates[open].Strategy)
-	case most > 0 && x.Done:
-		return fmt.Sprintf("a player who could infer the round's state would get about %.4f, and the check could not rule that out: "+
-			"correct rtp_optimal if the state is shown, and otherwise draw hidden prizes when they are picked", most)
-	case x.Learning.Starved && x.Learning.Rounds < j.c.cfg.MaxRounds:
-		return "a decision that matters is too rare or too slow to learn moves for it"
-	case open >= 0 || doubted || x.Learning.Starved || !x.Done || x.Rounds < j.leastRounds() || x.Bound.Verdict == Unproved:
-		return "that is too little evidence to hold all strategies to rtp_worst and rtp_optimal: " + j.c.remedy()
+	case open >= 0 || !x.Done || x.Rounds < j.leastRounds() || !j.capped():
+		return "there is too little evidence to hold all strategies to rtp_worst and rtp_optimal: " + j.c.remedy()
 	}
 	return ""
 }

@@ -5,7 +5,7 @@ import (
 )
 
 const (
-	// strategyMargins is the precision to which strategies are held to the PAR sheet, in
+	// strategyMargins is the precision to which fixed strategies are held to the PAR sheet, in
 	// RTP margins. It takes a sixteenth of the rounds that one margin would.
 	strategyMargins = 4
 	// zStrategy is the failure threshold in standard errors. It is above zFail because
@@ -16,10 +16,13 @@ const (
 func (j strategyJob) tolerance() float64 { return strategyMargins * j.c.margin }
 
 // claims returns the declared RTP and the range in which the sheet puts every strategy.
-// Without rtp_optimal, any RTP up to 1 is allowed.
+// A figure that the sheet omits is the declared RTP. A measurement allows any RTP up to 1.
 func (j strategyJob) claims() (declared, worst, optimal float64) {
 	rtp, _ := decimal(j.s.mode.RTP)
-	declared, worst, optimal = float(rtp), float(rtp), 1
+	declared, worst, optimal = float(rtp), float(rtp), float(rtp)
+	if j.c.measuring {
+		optimal = 1
+	}
 	if t := j.s.Simulation.Tally; j.c.measuring && t != nil && t.Total.Rounds > 0 {
 		if low, high := j.c.interval(j.s, t); declared > high { // the manifest still has a placeholder
 			declared = low
@@ -39,22 +42,40 @@ func (j strategyJob) claims() (declared, worst, optimal float64) {
 // violation returns the name of the check that a strategy is shown to fail and the
 // reason, or "".
 func (j strategyJob) violation(k *candidate) (name, reason string) {
-	declared, worst, optimal := j.claims()
+	declared, worst, _ := j.claims()
 	gain, se := k.gain()
 	doubt := zStrategy*se + unseenRounds*mostPerCost(j.s)/float64(k.Rounds)
-	slack := j.c.margin // the declared RTP is itself only known to the margin
-	if p := j.c.sheetMode(j.s); p != nil && p.SampledRounds > 0 {
-		slack = j.tolerance()
-	}
-	switch rtp := declared + gain; {
-	case rtp-doubt > 1:
-		return "player-edge", "which is more than the player stakes"
-	case rtp-doubt > optimal+slack:
-		return "par-rtp-optimal", fmt.Sprintf("but the PAR sheet says %g for rtp_optimal", optimal)
-	case rtp+doubt < worst-slack:
+	if declared+gain+doubt < worst-j.slack() {
 		return "par-rtp-worst", fmt.Sprintf("which is below %g: state the lower value in the PAR sheet (rtp_worst)", worst)
 	}
+	return j.excess(declared + gain - doubt)
+}
+
+// slack is how far a strategy must be beyond the sheet to fail, because the declared RTP is itself
+// only known to the margin.
+func (j strategyJob) slack() float64 {
+	if p := j.c.sheetMode(j.s); p != nil && p.SampledRounds > 0 {
+		return j.tolerance()
+	}
+	return j.c.margin
+}
+
+// excess returns the check that fails if a player reaches the RTP and the reason, or "".
+func (j strategyJob) excess(rtp float64) (name, reason string) {
+	switch _, _, optimal := j.claims(); {
+	case rtp > 1+finest:
+		return "player-edge", "which is more than the player stakes"
+	case rtp > optimal+j.slack():
+		return "par-rtp-optimal", "but " + j.optimalClaim()
+	}
 	return "", ""
+}
+
+func (j strategyJob) optimalClaim() string {
+	if p := j.c.sheetMode(j.s); p != nil && p.RTPOptimal != "" {
+		return fmt.Sprintf("the PAR sheet says %s for rtp_optimal", p.RTPOptimal)
+	}
+	return fmt.Sprintf("the PAR sheet declares an RTP of %s and no rtp_optimal", j.s.mode.RTP)
 }
 
 // verdict judges a strategy, or returns "" if it needs more rounds.
@@ -68,9 +89,6 @@ func (j strategyJob) verdict(k *candidate) Verdict {
 		return ""
 	}
 	if name, _ := j.violation(k); name != "" && !j.c.measuring {
-		if !k.Strategy.Playable() {
-			return Unproved
-		}
 		return Fail
 	}
 	_, se := k.gain()
@@ -93,15 +111,17 @@ func (j strategyJob) fits(k *candidate) bool {
 		return z999*se <= j.tolerance()/2
 	}
 	declared, worst, optimal := j.claims()
-	low, high, margin := declared+gain-z999*se, declared+gain+z999*se, j.c.margin
-	agrees := low <= min(1+finest, optimal+margin) && high >= worst-margin
+	low, high := declared+gain-z999*se, declared+gain+z999*se
 	if k.SecondLook {
 		low, high = declared+gain-zStrategy*se, declared+gain+zStrategy*se
 	}
-	if k.Strategy.Learned() && j.exceeded() > 0 && high > optimal+margin {
-		return false // the mode cannot pass, so find out whether it fails
-	}
-	return agrees && low >= worst-j.tolerance() && high <= min(optimal+j.tolerance(), max(1, declared+margin))
+	return j.agrees(k) && low >= worst-j.tolerance() && high <= min(optimal+j.tolerance(), j.houseLimit())
+}
+
+func (j strategyJob) agrees(k *candidate) bool {
+	declared, worst, optimal := j.claims()
+	gain, se := k.gain()
+	return declared+gain-z999*se <= min(1+finest, optimal+j.c.margin) && declared+gain+z999*se >= worst-j.c.margin
 }
 
 // contradictions checks rtp_worst and rtp_optimal for what needs no simulation.

@@ -14,7 +14,7 @@ import (
 func TestCheck_PlayerWhoLooksBeatsTheHouse(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	for game, strategy := range map[string]string{"hi-lo": "higher if .card is 0, 1, 2", "open-boxes": "pick 2 if .gold is 2"} {
+	for game, strategy := range map[string]string{"hi-lo": "higher after `{\"card\":0}`", "open-boxes": "pick 2 after"} {
 		fails(t, run(t, fromFiles(t, game, game, "0.02")), "player-edge", strategy)
 	}
 }
@@ -74,6 +74,10 @@ func TestCheck_WhatThePlayerSees(t *testing.T) {
 	gold, isGold := hides(tiny.Draw(3)), tiny.Equal(held, tiny.Load(tiny.Choice))
 	// Only the winning box and box 0 are accepted, and a refusal is free.
 	tellsByRefusal := tiny.If(isGold, pays(4), tiny.If(tiny.Load(tiny.Choice), tiny.I32(-1), pays(1)))
+	// The first pick only fills the boxes, in a step that is enumerated or sampled.
+	later := func(fill []byte) trial {
+		return threePicks(hides(tiny.I32(3)), tiny.If(above(held, 2), fill, tiny.Join(uncountable, tiny.If(isGold, pays(4), pays(1)))), fair)
+	}
 	manySights := boxes(withReels(gold, 6, tiny.Kept()), nil, fair)
 	manySights.play = bytes.Replace(manySights.play, tiny.Draw(7), tiny.Draw(9), 1)
 	manySights.config = func(c *gate.Config) { reduced(c); c.MaxLeaves = 1e8 }
@@ -84,15 +88,18 @@ func TestCheck_WhatThePlayerSees(t *testing.T) {
 	}{
 		"shown":                     {boxes(withReels(gold, 0, tiny.Kept()), nil, fair), gate.Fail, "pick 1 after `{\"reels\":\"\",\"card\":1}`"},
 		"shown by a refusal":        {threePicks(gold, tellsByRefusal, fair), gate.Fail, "RTP of 1.8000"},
-		"shown behind reels":        {boxes(withReels(gold, 10, tiny.Kept()), nil, fair), gate.Fail, "pick 1 if .card is 1"},
-		"shown in plain text":       {boxes(showing(gold, "### box #", tiny.Draw(9), tiny.Draw(9), tiny.Draw(9), tiny.Kept()), nil, fair), gate.Fail, "word 3 is 1"},
-		"shown before a large step": {boxes(withReels(gold, 10, tiny.Kept()), uncountable, fair), gate.Fail, "pick 1 if .card is 1"},
-		"shown in countless ways":   {manySights, gate.Fail, "pick 1 if .card is 1"},
+		"shown behind reels":        {boxes(withReels(gold, 10, tiny.Kept()), nil, fair), gate.Fail, `"card":1}`},
+		"shown in plain text":       {boxes(showing(gold, "### box #", tiny.Draw(9), tiny.Draw(9), tiny.Draw(9), tiny.Kept()), nil, fair), gate.Fail, "box 1`"},
+		"shown before a large step": {boxes(withReels(gold, 10, tiny.Kept()), uncountable, fair), gate.Fail, `"card":1}`},
+		"shown in countless ways":   {manySights, gate.Fail, `"card":1}`},
+		"shown by a later step":     {later(withReels(gold, 10, tiny.Kept())), gate.Fail, `"card":1}`},
 		"hidden behind reels":       {boxes(withReels(gold, 10, tiny.I32(0)), nil, fair), gate.Pass, "with any strategy"},
 		"an earlier sheet":          {boxes(gold, nil, `,"rtp_worst":"0.45","rtp_optimal":"1.8"`), gate.Pass, "needs knowledge of the hidden state"},
 		// These cannot be bounded, and what needs the state never fails a game.
-		"hidden before a large step": {boxes(gold, uncountable, fair), gate.Unproved, "draw hidden prizes when they are picked"},
-		"in no byte of the state":    {boxes(hides(tiny.Draw(3<<29)), uncountable, fair), gate.Unproved, "infer the round's state"},
+		"hidden before a large step":   {boxes(gold, uncountable, fair), gate.Unproved, "draw hidden prizes when they are picked"},
+		"hidden by a later step":       {later(gold), gate.Unproved, "the moves that gain most are pick"},
+		"hidden by a later large step": {later(withReels(gold, 10, tiny.I32(0))), gate.Unproved, "may return up to 1."},
+		"in no byte of the state":      {boxes(hides(tiny.Draw(3<<29)), uncountable, fair), gate.Unproved, "infer the round's state"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -107,8 +114,8 @@ func TestCheck_WhatThePlayerSees(t *testing.T) {
 	}
 }
 
-// Every checkpoint, also one between two trainings, leads to the same report.
-func TestCheck_ResumesWhileSolvingAndLearning(t *testing.T) {
+// Every checkpoint, also one between two turns, leads to the same report.
+func TestCheck_ResumesWhileSolvingAndSampling(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
 	gold := hides(tiny.Draw(3))
@@ -140,7 +147,7 @@ func reportJSON(t *testing.T, cfg gate.Config) []byte {
 }
 
 // The bonus pays 0.4 of the RTP, but only about 50 of the allowed rounds reach it.
-func TestCheck_TooFewExamplesNeedReview(t *testing.T) {
+func TestCheck_TooFewOpeningsNeedReview(t *testing.T) {
 	t.Parallel()
 	pick := tiny.Join(uncountable, picked(pays(80), pays(2)))
 	spin := tiny.If(oneIn(200), hides(tiny.I32(0)), pays(0))

@@ -71,7 +71,7 @@ func (o *observer) add(a *action, k outcome, presentation []byte) error {
 		return nil
 	}
 	digest := sha256.Sum256(presentation)
-	key := observation{a, k, [16]byte(digest[:]), excerpt(presentation)}
+	key := observation{a, k, [16]byte(digest[:]), Excerpt(presentation)}
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.counts[key]++; len(o.counts) > maxSights {
@@ -80,7 +80,8 @@ func (o *observer) add(a *action, k outcome, presentation []byte) error {
 	return nil
 }
 
-func excerpt(text []byte) string {
+// Excerpt shortens a presentation for the description of a move.
+func Excerpt(text []byte) string {
 	if len(text) <= excerptBytes {
 		return string(text)
 	}

@@ -23,6 +23,34 @@ type GainBounds struct{ Best, Worst float64 }
 // strategy that uses only what is shown from there on. It serves modes whose opening step is
 // too large for Exact, and returns ErrTooLarge if the rest is too large as well.
 func Solve(ctx context.Context, m *gamelogic.Module, cfg ExactConfig, situations []Situation) ([]GainBounds, Size, error) {
+	starts := make([]Start, len(situations))
+	for i, s := range situations {
+		starts[i].Situation = s
+	}
+	s, err := SolveFrom(ctx, m, cfg, starts)
+	return s.Bounds, s.Size, err
+}
+
+// Start is a situation with the number of rounds that reached it, and an Excerpt of what one of
+// them showed.
+type Start struct {
+	Situation
+	Rounds uint64
+	Shown  string
+}
+
+// Solution is the result of SolveFrom.
+type Solution struct {
+	Size
+	Bounds []GainBounds // parallel to the starts
+	// Reached is the gain of the best strategy that was found from each start. It equals the upper
+	// bound unless there are too many visible histories.
+	Reached    []float64
+	Departures []Departure // of that strategy
+}
+
+// SolveFrom is like Solve, but also describes the best play.
+func SolveFrom(ctx context.Context, m *gamelogic.Module, cfg ExactConfig, situations []Start) (Solution, error) {
 	w := &walk{m: m, cfg: cfg.withDefaults(), index: map[string]int{}}
 	roots := make([]belief, len(situations))
 	for i, s := range situations {
@@ -30,28 +58,29 @@ func Solve(ctx context.Context, m *gamelogic.Module, cfg ExactConfig, situations
 		for state, weight := range s.States {
 			roots[i].add(w.positionOf([]byte(state), s.Offered), weight)
 			if err := w.tooManyMoves(); err != nil {
-				return nil, Size{}, err
+				return Solution{}, err
 			}
 		}
 	}
 	if err := w.all(ctx); err != nil {
-		return nil, Size{}, err
+		return Solution{}, err
 	}
 	if err := w.settle(ctx); err != nil {
-		return nil, Size{}, err
+		return Solution{}, err
 	}
 	value, err := w.value(ctx, w.declaredPolicy())
 	if err != nil {
-		return nil, Size{}, err
+		return Solution{}, err
 	}
 	s, err := w.play(ctx, value, roots)
 	if err != nil {
-		return nil, Size{}, err
+		return Solution{}, err
 	}
-	gains := make([]GainBounds, len(situations))
+	gains, reached := make([]GainBounds, len(situations)), make([]float64, len(situations))
 	for i, at := range s.roots {
+		reached[i], _ = s.best.reached[at].Float64()
 		gains[i].Best, _ = s.best.bound[at].Float64()
 		gains[i].Worst, _ = s.worst.bound[at].Float64()
 	}
-	return gains, w.size(), nil
+	return Solution{w.size(), gains, reached, s.departures(situations)}, nil
 }

@@ -39,7 +39,6 @@ type position struct {
 	state    []byte
 	offered  []string
 	wonMinor int64
-	view     *view // nil unless the player watches
 }
 
 // decision is a position with the move that the declared strategy made in it.
@@ -57,29 +56,19 @@ type player struct {
 	result   Result
 	step     gamelogic.Step
 	out      gamelogic.Outcome
-	path     []decision      // of the current round
-	fans     map[fanKey]*fan // nil if fans are not shared
-	watches  bool            // the visible history is recorded
-}
-
-// newPlayer returns a player whose simulator the caller must close.
-func newPlayer(ctx context.Context, m *gamelogic.Module, b Batch) (*player, error) {
-	sim, err := m.NewSimulator(ctx)
-	if err != nil {
-		return nil, err
-	}
-	mode, _ := m.Manifest().Mode(b.Mode) // the first step reports an unknown mode
-	return &player{Batch: b, sim: sim, manifest: m.Manifest(), maxWinX: float64(mode.MaxWinX)}, nil
+	path     []decision // of the current round
+	fans     map[fanKey]*fan
 }
 
 // Play plays the batch. The result depends only on the module and the batch.
 func (b Batch) Play(ctx context.Context, m *gamelogic.Module) (*Result, error) {
-	p, err := newPlayer(ctx, m, b)
+	sim, err := m.NewSimulator(ctx)
 	if err != nil {
 		return nil, err
 	}
-	defer p.sim.Close()
-	p.fans, p.watches = map[fanKey]*fan{}, slices.ContainsFunc(b.Strategies, Strategy.Learned)
+	defer sim.Close()
+	mode, _ := m.Manifest().Mode(b.Mode) // the first step reports an unknown mode
+	p := &player{Batch: b, sim: sim, manifest: m.Manifest(), maxWinX: float64(mode.MaxWinX), fans: map[fanKey]*fan{}}
 	p.result.Gains = make([]Gain, len(b.Strategies))
 	for range b.Rounds {
 		if ctx.Err() != nil {
@@ -111,9 +100,6 @@ func (p *player) play(at position, move Move) (position, error) {
 	next := position{wonMinor: at.wonMinor + p.out.WinMinor}
 	if !p.out.Closed {
 		next.state, next.offered = p.out.State, p.out.NextActions
-		if p.watches {
-			next.view = at.view.then(move, slices.Clone(p.out.Presentation))
-		}
 	}
 	return next, nil
 }
@@ -161,37 +147,30 @@ type follower struct {
 }
 
 // ruled returns the move of f's strategy, or nil if the declared strategy decides.
-func (p *player) ruled(f *follower, at position) (*Move, error) {
+func (f *follower) ruled(at position) *Move {
 	if move := f.next; move != nil {
 		f.next = nil
-		return move, nil
+		return move
 	}
 	i := f.strategy.Rule(at.offered)
 	if i < 0 {
-		return nil, nil
+		return nil
 	}
 	rule, again := &f.strategy[i], f.applied>>i&1 == 1
 	f.applied |= 1 << i
 	f.gain.Repeats = f.gain.Repeats || again
-	switch {
-	case rule.Tree != nil:
-		return p.follow(rule.Tree, at)
-	case again && rule.Once:
-		return nil, nil
+	if again && rule.Once {
+		return nil
 	}
-	return &rule.Move, nil
+	return &rule.Move
 }
 
 // decide returns the move that f makes.
 func (p *player) decide(f *follower, at position) (Move, error) {
-	move, err := p.ruled(f, at)
-	switch {
-	case err != nil:
-		return Move{}, err
-	case move == nil:
-		return p.advise(at)
+	if move := f.ruled(at); move != nil {
+		return *move, nil
 	}
-	return *move, nil
+	return p.advise(at)
 }
 
 // compare adds what s gains in the current round, in which the declared strategy won
@@ -199,11 +178,7 @@ func (p *player) decide(f *follower, at position) (Move, error) {
 func (p *player) compare(s Strategy, gain *Gain, declaredMinor int64) error {
 	f := follower{strategy: s, gain: gain}
 	for _, d := range p.path {
-		move, err := p.ruled(&f, d.position)
-		if err != nil {
-			return err
-		}
-		if move != nil && *move != d.move {
+		if move := f.ruled(d.position); move != nil && *move != d.move {
 			f.next = move
 			wonMinor, err := p.finish(f, d.position)
 			gain.Departs = true
@@ -232,9 +207,6 @@ func (p *player) finish(f follower, at position) (wonMinor float64, err error) {
 			continue
 		}
 		f.gain.Decisions.Add(at.offered)
-		if p.watches {
-			at.state = slices.Clone(at.state) // a trial plays other steps
-		}
 		move, err := p.decide(&f, at)
 		if err != nil {
 			return 0, err
@@ -245,7 +217,7 @@ func (p *player) finish(f follower, at position) (wonMinor float64, err error) {
 		}
 		wonMinor += weight * outcomes.closedMinor / outcomes.samples
 		weight *= float64(len(outcomes.open)) / outcomes.samples
-		at = outcomes.next(at.view)
+		at = outcomes.next()
 	}
 	return 0, proof.ErrEndless
 }

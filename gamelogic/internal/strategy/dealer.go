@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math/rand/v2"
 	"slices"
+
+	"github.com/edgereel/edgereel/gamelogic"
 )
 
 const (
@@ -38,9 +40,9 @@ type dealer struct {
 
 	// While varies is set, hidden draws count through their values like an odometer.
 	varies bool
-	digits []digit
-	turned int   // digits read in this replay
-	oneIn  int64 // the odds of this replay
+	odometer
+	oneIn   int64 // the odds of this replay
+	partial bool  // some values of a hidden draw were left out
 }
 
 type pile struct {
@@ -48,7 +50,21 @@ type pile struct {
 	next   int
 }
 
+// odometer counts through the combinations of some draws, one in each replay.
+type odometer struct {
+	digits []digit
+	turned int // digits read in this replay
+}
+
 type digit struct{ value, base uint32 }
+
+func (d *odometer) read(base uint32) uint32 {
+	if d.turned == len(d.digits) {
+		d.digits = append(d.digits, digit{base: base})
+	}
+	d.turned++
+	return d.digits[d.turned-1].value
+}
 
 func newDealer(random *rand.Rand, hidden []DrawID) *dealer {
 	d := &dealer{random: random, piles: map[uint32]*pile{}, hidden: map[DrawID]uint32{}}
@@ -80,6 +96,16 @@ func (d *dealer) shuffle() {
 	d.used, d.digits, d.varies = d.used[:0], d.digits[:0], false
 }
 
+// stack starts a new round that has the given draws.
+func (d *dealer) stack(draws []gamelogic.Draw) {
+	d.shuffle()
+	for _, x := range draws {
+		d.draw(x.Bound)
+		p := d.piles[x.Bound]
+		p.values[p.next-1] = x.Value
+	}
+}
+
 // rewind starts the round again.
 func (d *dealer) rewind() {
 	for _, p := range d.used {
@@ -107,18 +133,16 @@ func (d *dealer) draw(bound uint32) uint32 {
 		return value
 	}
 	n := d.hidden[id]
+	d.partial = d.partial || n > 0 && (n < bound || d.oneIn*int64(n) > maxSequences)
 	if n == 0 || d.oneIn*int64(n) > maxSequences {
 		return value
 	}
-	if d.turned == len(d.digits) {
-		d.digits = append(d.digits, digit{base: n})
-	}
-	d.turned, d.oneIn = d.turned+1, d.oneIn*int64(n)
-	return value%(bound/n) + d.digits[d.turned-1].value*(bound/n)
+	d.oneIn *= int64(n)
+	return value%(bound/n) + d.read(n)*(bound/n)
 }
 
-// advance selects the next combination of hidden draws, or returns false after the last.
-func (d *dealer) advance() bool {
+// advance selects the next combination, or returns false after the last.
+func (d *odometer) advance() bool {
 	for d.digits = d.digits[:d.turned]; len(d.digits) > 0; d.digits = d.digits[:len(d.digits)-1] {
 		if last := &d.digits[len(d.digits)-1]; last.value+1 < last.base {
 			last.value++
@@ -132,6 +156,12 @@ func (d *dealer) advance() bool {
 func (d *dealer) redraw(id DrawID) (undo func()) {
 	p := d.piles[id.Bound]
 	old := p.values[id.N]
-	p.values[id.N] = d.random.Uint32N(id.Bound)
+	change := d.random.Uint32N(id.Bound)
+	// A large draw may hold a shown and a hidden part, and a random value would change both.
+	if id.Bound > maxValues {
+		parts := variations(id.Bound)
+		change = []uint32{change, change, 1, id.Bound / parts * d.random.Uint32N(parts)}[d.random.IntN(4)]
+	}
+	p.values[id.N] = uint32((uint64(old) + uint64(change)) % uint64(id.Bound))
 	return func() { p.values[id.N] = old }
 }

@@ -39,17 +39,13 @@ type fanKey struct {
 	depth    int
 }
 
-// next returns the position from which play continues after the given history.
-func (f *fan) next(history *view) position {
+// next returns the position from which play continues.
+func (f *fan) next() position {
 	f.uses++
 	if len(f.open) == 0 {
 		return position{}
 	}
-	at := f.open[f.uses%len(f.open)]
-	if at.view != nil { // the fan may have been sampled in another round
-		at.view = history.then(at.view.move, at.view.presentation)
-	}
-	return at
+	return f.open[f.uses%len(f.open)]
 }
 
 // fanOf returns the outcomes of a move. A fan serves fanSamples rounds, so a position
@@ -68,9 +64,7 @@ func (p *player) fanOf(at position, move Move, depth int) (*fan, error) {
 	if len(p.fans) == maxFans {
 		clear(p.fans)
 	}
-	if p.fans != nil {
-		p.fans[key] = f
-	}
+	p.fans[key] = f
 	return f, err
 }
 

@@ -42,17 +42,45 @@ type Sample struct {
 	Situations map[string]*Situation
 	// Unshown lists the draws that changed a state but nothing that was shown.
 	Unshown []DrawID
+
+	alike   map[[2]uint64]bool // the fingerprints of states that have looked the same
+	probed  map[uint64]int     // by fingerprint, the rounds in which every draw was changed
+	partial bool               // some draw was never changed, or a hidden one did not take all its values
 }
 
 // Situation is a first decision with the number of rounds that reached it.
-type Situation struct {
-	proof.Situation
-	Rounds uint64
+type Situation struct{ proof.Start }
+
+// Hides reports whether the situations may tell more than a player can know, given the draws that were
+// treated as hidden.
+func (s *Sample) Hides(hidden []DrawID) bool {
+	return s.partial || len(Union(hidden, s.Unshown)) > len(hidden)
+}
+
+// Sorted returns the situations in the order of their keys.
+func (s *Sample) Sorted() (list []*Situation) {
+	for _, key := range slices.Sorted(maps.Keys(s.Situations)) {
+		list = append(list, s.Situations[key])
+	}
+	return list
+}
+
+// Decisions returns the number of rounds that had a decision.
+func (s *Sample) Decisions() (n uint64) {
+	for _, x := range s.Situations {
+		n += x.Rounds
+	}
+	return n
 }
 
 // Add merges another sample into s.
 func (s *Sample) Add(t *Sample) {
 	s.Rounds, s.Steps, s.Unshown = s.Rounds+t.Rounds, s.Steps+t.Steps, Union(s.Unshown, t.Unshown)
+	s.partial = s.partial || t.partial
+	maps.Copy(s.alike, t.alike)
+	for at, n := range t.probed {
+		s.probed[at] += n
+	}
 	for key, x := range t.Situations {
 		if old := s.Situations[key]; old != nil {
 			old.Rounds += x.Rounds
@@ -64,7 +92,7 @@ func (s *Sample) Add(t *Sample) {
 
 // opener plays one sample. It is not safe for concurrent use.
 type opener struct {
-	Openings
+	start    gamelogic.Step
 	sim      *gamelogic.Simulator
 	manifest *gamelogic.Manifest
 	script   *gamelogic.Script
@@ -79,17 +107,28 @@ type opener struct {
 	sample          *Sample
 }
 
-// Play plays the rounds. The result depends only on the module and o.
-func (o Openings) Play(ctx context.Context, m *gamelogic.Module) (*Sample, error) {
+// newOpener returns an opener whose simulator the caller must close.
+func (o Openings) newOpener(ctx context.Context, m *gamelogic.Module) (*opener, error) {
 	sim, err := m.NewSimulator(ctx)
 	if err != nil {
 		return nil, err
 	}
-	defer sim.Close()
-	s := &Sample{Situations: map[string]*Situation{}}
-	p := &opener{Openings: o, sim: sim, manifest: m.Manifest(), script: gamelogic.NewScript(), probes: map[probe]int{}, sample: s}
+	p := &opener{sim: sim, manifest: m.Manifest(), script: gamelogic.NewScript(), probes: map[probe]int{}}
+	p.start = gamelogic.Step{Mode: o.Mode, StakeMinor: o.StakeMinor, Action: p.manifest.Actions[0].Name}
+	p.sample = &Sample{Situations: map[string]*Situation{}, alike: map[[2]uint64]bool{}, probed: map[uint64]int{}}
 	p.dealer = newDealer(rand.New(rand.NewChaCha8(o.Seed)), o.Hidden) //nolint:gosec // it never affects a payout
 	p.draw = p.dealer.draw
+	return p, nil
+}
+
+// Play plays the rounds. The result depends only on the module and o.
+func (o Openings) Play(ctx context.Context, m *gamelogic.Module) (*Sample, error) {
+	p, err := o.newOpener(ctx, m)
+	if err != nil {
+		return nil, err
+	}
+	defer p.sim.Close()
+	s := p.sample
 	for ; s.Rounds < o.Rounds && len(s.Situations) < maxSituations && p.states < maxSituationStates; s.Rounds++ {
 		if ctx.Err() != nil {
 			return nil, context.Cause(ctx)
@@ -98,6 +137,7 @@ func (o Openings) Play(ctx context.Context, m *gamelogic.Module) (*Sample, error
 			return nil, err
 		}
 	}
+	s.partial = s.partial || p.dealer.partial
 	return s, nil
 }
 
@@ -106,7 +146,7 @@ func (o Openings) Play(ctx context.Context, m *gamelogic.Module) (*Sample, error
 func (p *opener) play(like []byte) (bool, error) {
 	p.dealer.rewind()
 	p.replayed = p.replayed[:0]
-	st, out := gamelogic.Step{Mode: p.Mode, StakeMinor: p.StakeMinor, Action: p.manifest.Actions[0].Name}, &p.out
+	st, out := p.start, &p.out
 	for range gamelogic.MaxRoundSteps {
 		p.sample.Steps++
 		st.Draws = p.script.StepFunc(p.draw)
@@ -114,17 +154,22 @@ func (p *opener) play(like []byte) (bool, error) {
 			return false, err
 		}
 		from := len(p.replayed)
-		p.replayed = binary.AppendVarint(binary.AppendVarint(p.replayed, out.WinMinor), int64(len(out.Presentation)))
-		p.replayed = append(append(p.replayed, out.Presentation...), strings.Join(out.NextActions, ",")+";"...)
+		p.replayed = appendSight(p.replayed, out)
 		if like != nil && !bytes.HasPrefix(like[from:], p.replayed[from:]) {
 			return false, nil
 		}
 		if decides(p.manifest, out.NextActions) {
 			return true, nil
 		}
-		st.State, st.WonMinor, st.Action = out.State, st.WonMinor+out.WinMinor, out.NextActions[0]
+		st.State, st.WonMinor, st.Action, st.Choice = out.State, st.WonMinor+out.WinMinor, out.NextActions[0], 0
 	}
 	return false, proof.ErrEndless
+}
+
+// appendSight appends all that a player learns from a step.
+func appendSight(b []byte, out *gamelogic.Outcome) []byte {
+	b = binary.AppendVarint(binary.AppendVarint(b, out.WinMinor), int64(len(out.Presentation)))
+	return append(append(b, out.Presentation...), strings.Join(out.NextActions, ",")+";"...)
 }
 
 func (p *opener) round() error {
@@ -132,9 +177,8 @@ func (p *opener) round() error {
 	if decision, err := p.play(nil); !decision {
 		return err
 	}
-	p.shown = append(p.shown[:0], p.replayed...)
-	state, offered := string(p.out.State), p.out.NextActions
-	if err := p.findUnshown(state, strings.Join(offered, ",")); err != nil {
+	state, offered, shown := string(p.out.State), p.out.NextActions, proof.Excerpt(p.out.Presentation)
+	if err := p.findUnshown(); err != nil {
 		return err
 	}
 	counts := map[string]map[int64]int64{} // sequences by state, and then by their odds
@@ -144,7 +188,7 @@ func (p *opener) round() error {
 		}
 		counts[state][oneIn]++
 	}
-	for more := len(p.Hidden) > 0; more; more = p.dealer.advance() {
+	for more := len(p.dealer.hidden) > 0; more; more = p.dealer.advance() {
 		p.dealer.varies = true
 		if alike, err := p.play(p.shown); err != nil {
 			return err
@@ -156,11 +200,11 @@ func (p *opener) round() error {
 		clear(counts)
 		add(state, 1)
 	}
-	p.record(offered, counts)
+	p.record(offered, shown, counts)
 	return nil
 }
 
-func (p *opener) record(offered []string, counts map[string]map[int64]int64) {
+func (p *opener) record(offered []string, shown string, counts map[string]map[int64]int64) {
 	key := []byte(strings.Join(offered, ","))
 	for _, state := range slices.Sorted(maps.Keys(counts)) {
 		key = fmt.Appendf(key, ";%x", state)
@@ -170,7 +214,7 @@ func (p *opener) record(offered []string, counts map[string]map[int64]int64) {
 	}
 	s := p.sample.Situations[string(key)]
 	if s == nil {
-		s = &Situation{Situation: proof.Situation{Offered: offered, States: map[string]*big.Rat{}}}
+		s = &Situation{proof.Start{Situation: proof.Situation{Offered: offered, States: map[string]*big.Rat{}}, Shown: shown}}
 		for state, sequences := range counts {
 			s.States[state] = new(big.Rat)
 			for oneIn, n := range sequences {

@@ -6,10 +6,9 @@
 // rest. The difference between the two wins is an unbiased estimate of the gain, to
 // which the shared part adds neither cost nor variance.
 //
-// Strategies that depend on what was shown are covered in two ways. Openings samples the first
-// decisions of many rounds, from which proof.Solve bounds all strategies at once. If the rest of
-// a round is too large for that, Training and Learn find a strategy on one sample of rounds, and
-// a Batch values it on another.
+// Such fixed strategies can show that a game is wrong, but not that it is right. For that, Openings
+// samples the first decisions of many rounds, from which proof.Solve bounds all strategies at once.
+// If the rest of a round is too large to solve, Estimate bounds them from a sample of each move.
 package strategy
 
 import (
@@ -46,8 +45,6 @@ type Rule struct {
 	Numbered []string // see the function Numbered
 	Move
 	Once bool // only at the first such decision of a round
-	// Tree, if not nil, picks the move instead.
-	Tree *Tree `json:",omitempty"`
 }
 
 // Strategy is a set of at most 64 rules. Where none applies, the declared strategy
@@ -64,22 +61,12 @@ func (s Strategy) Rule(offered []string) int {
 	return -1
 }
 
-// Learned reports whether the strategy comes from Learn.
-func (s Strategy) Learned() bool { return len(s) > 0 && s[0].Tree != nil }
-
-// Playable reports whether the strategy uses only what a player is shown.
-func (s Strategy) Playable() bool {
-	return !slices.ContainsFunc(s, func(r Rule) bool { return !r.Tree.playable() })
-}
-
 // String describes the strategy, regardless of the order of its rules.
 func (s Strategy) String() string {
 	var parts []string
 	for _, r := range s {
 		text := "always " + r.describe(r.Numbered)
-		if r.Tree != nil {
-			text = r.Tree.describe(r.Numbered)
-		} else if r.Once {
+		if r.Once {
 			text = "once " + r.describe(r.Numbered)
 		}
 		if len(r.Offered) > 1 {

@@ -16,7 +16,7 @@ import (
 
 // Each game returns 0.95 to a player who collects. One who looks at the card doubles a win 70 times
 // in 100, and beats the house. The guess is too large to solve.
-func TestCheck_LearnsFromRareAndUnequalWins(t *testing.T) {
+func TestCheck_FindsAnEdgeInRareAndUnequalWins(t *testing.T) {
 	playsManyRounds(t)
 	t.Parallel()
 	const lower, higher, divide = 0x49, 0x4b, 0x6e
@@ -50,7 +50,7 @@ func TestCheck_LearnsFromRareAndUnequalWins(t *testing.T) {
 			x.config = func(cfg *gate.Config) { reduced(cfg); cfg.MarginRTP, cfg.Seed = c.margin, seed }
 			t.Run(name, func(t *testing.T) {
 				r := x.check(t)
-				if f := r.Failures(); len(f) != 1 || !strings.Contains(f[0].Detail, ".card is") {
+				if f := r.Failures(); len(f) != 1 || !strings.Contains(f[0].Detail, `"card":`) {
 					t.Errorf("the verdict is %s with %+v", r.Verdict, r.Modes[0].Strategies())
 				}
 			})
@@ -58,25 +58,7 @@ func TestCheck_LearnsFromRareAndUnequalWins(t *testing.T) {
 	}
 }
 
-func TestCheck_DescribesLearnedMovesPlainly(t *testing.T) {
-	t.Parallel()
-	// Choice 0 pays more than collecting, but only after a number below 2000.
-	opening := showing(tiny.Join(tiny.Keep(tiny.Draw(3)), tiny.Open(tiny.I32(0), tiny.Kept(), offerPick|1<<3)),
-		`{"card":#0##}`, tiny.Add(tiny.Kept(), tiny.I32(1)), tiny.Draw(10), tiny.Draw(10))
-	x := threePicks(opening, tiny.If(acts(3), pays(2), picked(tiny.If(held, pays(1), pays(4)), pays(2))), fair)
-	change := x.change
-	x.change = func(g *tiny.Game) { change(g); g.Advise = tiny.I32(3) }
-	for _, f := range x.check(t).Failures() {
-		if strings.Contains(f.Detail, "pick 0 if .card rounded to one digit is 1000") {
-			return
-		}
-		t.Log(f.Detail)
-	}
-	t.Error("no failure names the choice and the number")
-}
-
 // The game returns 0.45 to a blind player and 0.9 to one who subtracts the digits that it shows.
-// The reels between them keep a decision tree from learning that.
 func TestMeasure_BestPlay(t *testing.T) {
 	t.Parallel()
 	opening := tiny.Join(tiny.Store(1000, tiny.Draw(3)), showing(hides(tiny.Draw(3)), `[#,"######",#]`, tiny.Load(1000),
@@ -122,7 +104,7 @@ func loaded(t *testing.T, wasm []byte) *gamelogic.Module {
 }
 
 // playsManyRounds keeps a statistical test out of the race step, where it would take many minutes.
-// TestCheck_ResumesWhileSolvingAndLearning runs the same workers there.
+// TestCheck_ResumesWhileSolvingAndSampling runs the same workers there.
 func playsManyRounds(t *testing.T) {
 	t.Helper()
 	if tier.CI(t); testing.Short() {
