@@ -20,7 +20,8 @@ import (
 //     and DeclareEpoch. It also adds SignOut, SyncLimits and currencies, gives each
 //     operator a share of the state budget, and has seamless wallets. CloseWallet and
 //     EraseReasons let it erase a player, and OffloadKeys moves expired keys to files.
-const Version uint8 = 7
+//   - Version 8 adds the settings that certified play needs.
+const Version uint8 = 8
 
 // versionReleases is the first ledger version with the Release operation and with
 // statistics on each build's rounds.
