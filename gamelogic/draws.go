@@ -18,6 +18,30 @@ type Algorithm uint16
 // scales each word to its bound by multiplication, with rejection sampling.
 const AlgorithmHMACChaCha20 Algorithm = 1
 
+// AlgorithmSeedsAndStep is like AlgorithmHMACChaCha20, but its context omits the module and
+// the round number, which the house sets after it knows the client seed.
+const AlgorithmSeedsAndStep Algorithm = 2
+
+// seedPrefix starts the server seeds of AlgorithmSeedsAndStep. The commitment to a seed thus
+// fixes its algorithm too, and the house cannot pick the one whose outcomes it prefers.
+const seedPrefix = "ERDRAWS\x02"
+
+// Seed turns random bytes into a server seed of the algorithm. It keeps at least 192 of their bits.
+func (a Algorithm) Seed(random [32]byte) [32]byte {
+	if a == AlgorithmSeedsAndStep {
+		copy(random[:], seedPrefix)
+	}
+	return random
+}
+
+// AlgorithmOf returns the algorithm that a session with this server seed must use.
+func AlgorithmOf(seed [32]byte) Algorithm {
+	if string(seed[:len(seedPrefix)]) == seedPrefix {
+		return AlgorithmSeedsAndStep
+	}
+	return AlgorithmHMACChaCha20
+}
+
 // MaxClientSeed is the longest client seed in bytes.
 const MaxClientSeed = 64
 
@@ -42,7 +66,7 @@ type DrawContext struct {
 	ClientSeed []byte // fixed when the session opens, at most MaxClientSeed bytes, may be empty
 	Module     [32]byte
 	RoundID    uint64 // round number, counted per wallet
-	StepNonce  uint64 // step number, counted per wallet
+	StepNonce  uint64 // step number, counted per session
 }
 
 // encode serializes the context. Variable-length fields are length-prefixed, so
@@ -52,8 +76,10 @@ func (c DrawContext) encode() []byte {
 	b = field(b, []byte(domainDraws))
 	b = binary.BigEndian.AppendUint16(b, uint16(c.Algorithm))
 	b = field(b, c.ClientSeed)
-	b = field(b, c.Module[:])
-	b = binary.BigEndian.AppendUint64(b, c.RoundID)
+	if c.Algorithm == AlgorithmHMACChaCha20 {
+		b = field(b, c.Module[:])
+		b = binary.BigEndian.AppendUint64(b, c.RoundID)
+	}
 	return binary.BigEndian.AppendUint64(b, c.StepNonce)
 }
 
@@ -86,7 +112,7 @@ type Draws struct {
 // NewDraws derives the draws of one step. It keeps no reference to the seed. It fails
 // only if the algorithm is unknown or the client seed is too long.
 func NewDraws(seed [32]byte, c DrawContext) (*Draws, error) {
-	if c.Algorithm != AlgorithmHMACChaCha20 {
+	if c.Algorithm != AlgorithmHMACChaCha20 && c.Algorithm != AlgorithmSeedsAndStep {
 		return nil, fmt.Errorf("%w: unknown algorithm %d", ErrBadDraws, c.Algorithm)
 	}
 	if len(c.ClientSeed) > MaxClientSeed {

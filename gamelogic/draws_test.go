@@ -95,7 +95,12 @@ func array32(t *testing.T, s string) (a [32]byte) {
 // The vectors were computed by testdata/vectors.py, which shares no code with
 // this package.
 func TestDraws_KnownAnswers(t *testing.T) {
-	b, err := os.ReadFile("testdata/draws-v1.json")
+	checkVectors(t, "testdata/draws-v1.json", AlgorithmHMACChaCha20)
+	checkVectors(t, "testdata/draws-v2.json", AlgorithmSeedsAndStep)
+}
+
+func checkVectors(t *testing.T, path string, algorithm Algorithm) {
+	b, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,8 +117,11 @@ func TestDraws_KnownAnswers(t *testing.T) {
 		if got := Commitment(seed); got != array32(t, v.Commitment) {
 			t.Errorf("vector %d: commitment %x", i, got)
 		}
+		if AlgorithmOf(seed) != algorithm || algorithm.Seed(seed) != seed {
+			t.Errorf("vector %d: the seed is not one of algorithm %d", i, algorithm)
+		}
 		c := DrawContext{
-			Algorithm: AlgorithmHMACChaCha20, ClientSeed: client, Module: array32(t, v.Module), RoundID: v.RoundID, StepNonce: v.StepNonce,
+			Algorithm: algorithm, ClientSeed: client, Module: array32(t, v.Module), RoundID: v.RoundID, StepNonce: v.StepNonce,
 		}
 		if got := hex.EncodeToString(hmacSHA256(seed, c.encode())); got != v.Key {
 			t.Errorf("vector %d: key %s, want %s", i, got, v.Key)

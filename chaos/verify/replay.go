@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/edgereel/edgereel/gamelogic"
@@ -135,8 +134,8 @@ func (e *evaluator) step(ctx context.Context, s *session, seq uint64, round game
 		e.unknownModuleSteps++
 		return
 	}
-	if s.Algorithm > math.MaxUint16 {
-		e.fault(seq, fmt.Sprintf("the draws are of the unknown algorithm %d", s.Algorithm))
+	if want := gamelogic.AlgorithmOf(seed); s.Algorithm != uint32(want) {
+		e.fault(seq, fmt.Sprintf("the draws are of algorithm %d, but the seed commits to algorithm %d", s.Algorithm, want))
 		return
 	}
 	draws, err := gamelogic.NewDraws(seed, gamelogic.DrawContext{

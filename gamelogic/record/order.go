@@ -21,7 +21,7 @@ var (
 // outcomes. Otherwise SeedFirst returns ErrChosen or ErrUnshown.
 //
 // SeedFirst does not check the seed against the commitment; Replay does. Only the
-// player can confirm that they were shown this commitment.
+// player can confirm that they were shown this commitment, and that their seed was new.
 func (r *Round) SeedFirst() error {
 	switch {
 	case r.LedgerVersion == 0:

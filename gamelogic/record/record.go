@@ -34,8 +34,7 @@ type Round struct {
 	WinMinor     int64  `json:"win_minor"` // total of all steps
 	Closed       bool   `json:"closed"`
 	// LedgerVersion is the shard's ledger version when the session opened. OpenedSeq
-	// is the journal sequence number at which the client seed first appears in the
-	// session or one of the wallet's recent ones.
+	// is the journal sequence number of that opening, which holds the client seed.
 	// CommittedSeq is the sequence number of the advance seed commitment, or 0 if
 	// there was none. Records written by v0.1.0 have none of these fields.
 	LedgerVersion uint8  `json:"ledger_version,omitempty"`
@@ -89,7 +88,7 @@ func (r *Round) Paid(costMinor int64) int64 {
 type Step struct {
 	ShardSeq uint64 `json:"shard_seq"` // sequence number in the journal
 	Step     uint64 `json:"step"`      // step number within the session
-	Nonce    uint64 `json:"nonce"`     // the wallet's step nonce
+	Nonce    uint64 `json:"nonce"`     // enters the draws, and must equal step
 	Action   uint32 `json:"action"`
 	Choice   uint32 `json:"choice"`
 	// Person is the staff member who had the declared strategy play this step on the

@@ -58,7 +58,7 @@ func played(t *testing.T, m *gamelogic.Module) *record.Round {
 	}
 	st := gamelogic.Step{Mode: "base", Action: "spin", StakeMinor: 5}
 	for i, action := range []uint32{0, 2, 2} {
-		nonce := uint64(40 + 2*i)
+		nonce := uint64(9 + i)
 		draws, err := gamelogic.NewDraws(seed, gamelogic.DrawContext{Algorithm: 1, ClientSeed: []byte("mine"), Module: digest, RoundID: 7, StepNonce: nonce})
 		if err != nil {
 			t.Fatal(err)
@@ -154,11 +154,11 @@ func TestReplay_TellsWhatIsWrong(t *testing.T) {
 		"algorithm":    {func(r *record.Round) { r.Algorithm = 9 }, record.ErrRecord, "unknown algorithm 9"},
 		"no steps":     {func(r *record.Round) { r.Steps = nil }, record.ErrMissing, "has no steps"},
 		"first step":   {func(r *record.Round) { r.Steps = r.Steps[1:] }, record.ErrMissing, "begins with step 10"},
-		"middle step":  {func(r *record.Round) { r.Steps = append(r.Steps[:1], r.Steps[2]) }, record.ErrMissing, "step 9 of the session, nonce 40, is followed by"},
+		"middle step":  {func(r *record.Round) { r.Steps = append(r.Steps[:1], r.Steps[2]) }, record.ErrMissing, "step 9 of the session, nonce 9, is followed by"},
 		"last step":    {func(r *record.Round) { r.Steps = r.Steps[:2] }, record.ErrMissing, "its last step as closed false"},
 		"client seed":  {func(r *record.Round) { r.ClientSeed = "yours" }, nil, "step 1: the digest of the draws"},
 		"round":        {func(r *record.Round) { r.RoundID++ }, nil, "step 1: the digest of the draws"},
-		"nonce":        {func(r *record.Round) { r.Steps[1].Nonce++ }, nil, "step 2: the digest of the draws"},
+		"nonce":        {func(r *record.Round) { r.Steps[1].Nonce++ }, nil, "step 2: the nonce"},
 		"draws":        {func(r *record.Round) { r.Steps[2].Draws = 2 }, nil, "step 3: the number of draws is recorded as 2, but replays as 1"},
 		"win":          {func(r *record.Round) { r.Steps[1].WinMinor = 6 }, nil, "step 2: the win is recorded as 6, but replays as 5"},
 		"total":        {func(r *record.Round) { r.WinMinor = 6 }, nil, "the win of the round is recorded as 6, but replays as 5"},

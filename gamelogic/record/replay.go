@@ -7,7 +7,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"math"
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/meter"
@@ -99,8 +98,11 @@ func (r *Round) open(g gamelogic.Game) (seed [32]byte, err error) {
 	if got := g.Digest(); got != module {
 		return seed, fmt.Errorf("%w: the round was played by %s, this is %x", ErrModule, r.ModuleDigest, got)
 	}
-	if r.Algorithm > math.MaxUint16 {
-		return seed, fmt.Errorf("%w: unknown draw algorithm %d", ErrRecord, r.Algorithm)
+	if r.Algorithm == 0 || r.Algorithm > uint32(gamelogic.AlgorithmSeedsAndStep) {
+		return seed, fmt.Errorf("%w: unknown algorithm %d", ErrRecord, r.Algorithm)
+	}
+	if want := gamelogic.AlgorithmOf(seed); r.Algorithm != uint32(want) {
+		return seed, fmt.Errorf("%w: it commits to draw algorithm %d, but the session used %d", ErrSeed, want, r.Algorithm)
 	}
 	return seed, nil
 }
@@ -116,8 +118,11 @@ func (r *Round) complete() error {
 		if err != nil {
 			return fmt.Errorf("%w: the state of step %d is not hexadecimal", ErrRecord, i)
 		}
-		if i > 0 && (s.Step != r.Steps[i-1].Step+1 || s.Nonce <= r.Steps[i-1].Nonce) {
+		if i > 0 && s.Step != r.Steps[i-1].Step+1 {
 			return fmt.Errorf("%w: step %d of the session, nonce %d, is followed by step %d, nonce %d", ErrMissing, r.Steps[i-1].Step, r.Steps[i-1].Nonce, s.Step, s.Nonce)
+		}
+		if s.Nonce != s.Step {
+			return &MismatchError{i + 1, "the nonce", fmt.Sprint(s.Nonce), fmt.Sprint(s.Step)}
 		}
 		if want := stateHash(raw); s.StateHash != want {
 			if i == 0 {

@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
-"""Known answers for the draws of algorithm 1, from the standard library alone.
+"""Known answers for the draws of algorithms 1 and 2, from the standard library alone.
 
-Usage: python3 vectors.py > draws-v1.json
+Usage: python3 vectors.py 1 > draws-v1.json; python3 vectors.py 2 > draws-v2.json
 """
 import hashlib
 import hmac
 import json
 import struct
+import sys
+
+ALGORITHM = int(sys.argv[1]) if sys.argv[1:] else 1
 
 
 def field(b):
@@ -37,7 +40,12 @@ def words(key):
 
 
 def vector(seed, client, module, round_id, nonce, bounds):
-    context = field(b"edgereel/draws/1") + struct.pack(">H", 1) + field(client) + field(module) + struct.pack(">QQ", round_id, nonce)
+    context = field(b"edgereel/draws/1") + struct.pack(">H", ALGORITHM) + field(client)
+    if ALGORITHM == 1:
+        context += field(module) + struct.pack(">Q", round_id)
+    else:
+        seed = b"ERDRAWS\x02" + seed[8:]
+    context += struct.pack(">Q", nonce)
     key = hmac.new(seed, context, hashlib.sha256).digest()
     stream = words(key)
     values, log = [], b""
@@ -52,7 +60,7 @@ def vector(seed, client, module, round_id, nonce, bounds):
             rejects += 1
         values.append(product >> 32)
         log += struct.pack(">IIII", i, bound, product >> 32, rejects)
-    digest = hashlib.sha256(field(b"edgereel/draw-log/1") + struct.pack(">HI", 1, len(bounds)) + log).hexdigest()
+    digest = hashlib.sha256(field(b"edgereel/draw-log/1") + struct.pack(">HI", ALGORITHM, len(bounds)) + log).hexdigest()
     commitment = hashlib.sha256(field(b"edgereel/seed-commitment/1") + seed).hexdigest()
     return {
         "seed": seed.hex(), "client_seed": client.hex(), "module": module.hex(), "round_id": round_id, "step_nonce": nonce,

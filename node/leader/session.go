@@ -14,6 +14,17 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
+// versionSeedsAndStep is the first ledger version whose voters all know draw algorithm 2.
+const versionSeedsAndStep = 8
+
+// drawAlgorithm returns the algorithm of a shard's new seeds.
+func drawAlgorithm(sh *wallet.Shard) gamelogic.Algorithm {
+	if sh.Head().Version >= versionSeedsAndStep {
+		return gamelogic.AlgorithmSeedsAndStep
+	}
+	return gamelogic.AlgorithmHMACChaCha20
+}
+
 func (s *Service) getWallet(ctx context.Context, call *Call, req *edgereelv1.GetWalletRequest) (proto.Message, error) {
 	read := s.read
 	if req.GetCommitNext() {
@@ -49,6 +60,7 @@ func (s *Service) read(ctx context.Context, call *Call, text string) (*wallet.Re
 // cannot choose its seed after seeing the player's seed.
 func (s *Service) commitNext(ctx context.Context, call *Call, text string) (*wallet.Result, error) {
 	var basis wallet.SessionBasis
+	var algorithm gamelogic.Algorithm
 	present := true
 	return s.view(ctx, call, text, func(sh *wallet.Shard) (*wallet.Result, error) {
 		id, err := wallet.ParseID(text)
@@ -59,13 +71,14 @@ func (s *Service) commitNext(ctx context.Context, call *Call, text string) (*wal
 		// call only reads the wallet.
 		if err == nil && sh.Head().Version >= wallet.VersionOf(&wallet.CommitSeed{}) {
 			basis, present, err = sh.PrepareCommit(id)
+			algorithm = drawAlgorithm(sh)
 		}
 		return nil, err
 	}, func(id wallet.ID) (wallet.Op, error) {
 		if present {
 			return &wallet.Read{Wallet: id}, nil
 		}
-		seed, err := s.drawSeed(id, basis)
+		seed, err := s.drawSeed(id, basis, algorithm)
 		if err != nil {
 			return nil, err
 		}
@@ -103,10 +116,12 @@ func (s *Service) openSession(ctx context.Context, call *Call, req *edgereelv1.O
 		return nil, refuse(wallet.CodeInvalid, "%v", err)
 	}
 	var basis wallet.SessionBasis
+	var algorithm gamelogic.Algorithm
 	siblingsErr := s.askSiblings(ctx, call, id)
 	res, err := s.commitWithRoom(ctx, call, id, func(sh *wallet.Shard) (repeat *wallet.Result, err error) {
 		if err = call.own(sh, id); err == nil {
 			basis, repeat, err = sh.PrepareSession(id, req.GetKey(), req.GetGame())
+			algorithm = drawAlgorithm(sh)
 		}
 		if repeat == nil && err == nil {
 			err = checkCommitment(req.GetCommitment(), basis.Next)
@@ -115,7 +130,7 @@ func (s *Service) openSession(ctx context.Context, call *Call, req *edgereelv1.O
 			err = siblingsErr
 		}
 		return repeat, err
-	}, func() (wallet.Op, error) { return s.sealSession(call, id, req, basis) })
+	}, func() (wallet.Op, error) { return s.sealSession(call, id, req, basis, algorithm) })
 	if err != nil {
 		return nil, err
 	}
@@ -169,15 +184,17 @@ func (s *Service) reopened(ctx context.Context, res *wallet.Result, req *edgeree
 // sealSession builds an OpenSession operation. It uses the server seed that commitNext
 // fixed in advance. If there is no such seed, it generates one now. In either case,
 // the seed is fixed before the first wager.
-func (s *Service) sealSession(call *Call, id wallet.ID, req *edgereelv1.OpenSessionRequest, basis wallet.SessionBasis) (wallet.Op, error) {
+func (s *Service) sealSession(call *Call, id wallet.ID, req *edgereelv1.OpenSessionRequest, basis wallet.SessionBasis, algorithm gamelogic.Algorithm) (wallet.Op, error) {
 	seed := basis.Next
 	var err error
 	if seed == nil {
-		seed, err = s.drawSeed(id, basis)
+		seed, err = s.drawSeed(id, basis, algorithm)
 	} else {
 		// Check that this node can decrypt the seed, or the session could be neither
 		// played nor closed.
-		_, err = s.openSeed(seed.Sealed, seed.KeyID, id, basis.Session, basis.Epoch)
+		var plain [32]byte
+		plain, err = s.openSeed(seed.Sealed, seed.KeyID, id, basis.Session, basis.Epoch)
+		algorithm = gamelogic.AlgorithmOf(plain) // the seed may predate an upgrade
 	}
 	if err != nil {
 		return nil, err
@@ -185,16 +202,17 @@ func (s *Service) sealSession(call *Call, id wallet.ID, req *edgereelv1.OpenSess
 	return &wallet.OpenSession{
 		Meta: meta(call, ""), Wallet: id, Key: req.GetKey(), Game: req.GetGame(), ClientSeed: req.GetClientSeed(),
 		Session: basis.Session, Epoch: basis.Epoch, Commitment: seed.Commitment, Sealed: seed.Sealed, KeyID: seed.KeyID,
-		Algorithm: uint32(gamelogic.AlgorithmHMACChaCha20),
+		Algorithm: uint32(algorithm),
 	}, nil
 }
 
 // drawSeed generates a random server seed for a session and encrypts it.
-func (s *Service) drawSeed(id wallet.ID, basis wallet.SessionBasis) (*wallet.Committed, error) {
+func (s *Service) drawSeed(id wallet.ID, basis wallet.SessionBasis, algorithm gamelogic.Algorithm) (*wallet.Committed, error) {
 	var seed [32]byte
 	if _, err := io.ReadFull(s.cfg.Rand, seed[:]); err != nil {
 		return nil, notReady(errors.New("no entropy for a seed"))
 	}
+	seed = algorithm.Seed(seed)
 	sealed, keyID, err := s.cfg.Seeds.Seal(seed, id, basis.Session, basis.Epoch)
 	if err != nil {
 		return nil, notReady(fmt.Errorf("seal seed: %w", err))

@@ -8,11 +8,9 @@ const euro = { currency: "EUR", exponent: 2 };
 
 test("draws are those of the published vectors", async () => {
   const { Draws } = await load("verify/draws");
-  const text = readFileSync("../gamelogic/testdata/draws-v1.json", "utf8").replace(
-    /("(?:round_id|step_nonce)": )(\d+)/g,
-    '$1"$2"',
-  );
-  for (const v of JSON.parse(text)) {
+  const read = (algorithm) => readFileSync(`../gamelogic/testdata/draws-v${algorithm}.json`, "utf8");
+  const parse = (text) => JSON.parse(text.replace(/("(?:round_id|step_nonce)": )(\d+)/g, '$1"$2"'));
+  for (const v of [1, 2].map(read).flatMap(parse)) {
     const [seed, clientSeed, module] = [v.seed, v.client_seed, v.module].map((hex) => Buffer.from(hex, "hex"));
     const draws = await Draws.of({ seed, clientSeed, module, round: BigInt(v.round_id), nonce: BigInt(v.step_nonce) });
     assert.deepEqual(

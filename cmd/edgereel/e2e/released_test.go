@@ -39,6 +39,9 @@ var auditEvents = regexp.MustCompile(`\.(registry_seq: 9 in place of 3|registryS
 // administrators' token to the brand whose name it has.
 var adminActor = regexp.MustCompile(`\.(by|issuedBy|actor|person): "admin:demo" in place of "demo"$`)
 
+// drawAlgorithm matches a corrected result: algorithm 1 let the house influence the draws.
+var drawAlgorithm = regexp.MustCompile(`\.algorithm: 2 in place of 1$`)
+
 // TestReleased_Answers makes the calls of scripts and clients written for earlier
 // releases, and compares the responses with those that each release gave.
 func TestReleased_Answers(t *testing.T) {
@@ -62,6 +65,7 @@ func TestReleased_Answers(t *testing.T) {
 			t.Errorf("only %d of %d calls have a recorded response", len(recorded), want)
 		}
 		found = slices.DeleteFunc(found, adminActor.MatchString)
+		found = slices.DeleteFunc(found, drawAlgorithm.MatchString)
 		released.Judge(t, slices.DeleteFunc(found, auditEvents.MatchString), corrected[r])
 	})
 }

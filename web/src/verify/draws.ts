@@ -1,9 +1,12 @@
-// An independent implementation of draw algorithm 1, as specified in docs/reference/abi.md.
+// An independent implementation of the draw algorithms, as specified in docs/reference/abi.md.
 
 import { chacha20 } from "@noble/ciphers/chacha.js";
 import { bytesToHex, concatBytes, numberToBytesBE } from "@noble/ciphers/utils.js";
 
-const algorithm = numberToBytesBE(1, 2);
+/** The seed names its algorithm, so the server cannot pick one after it has committed to the seed. */
+export function algorithmOf(seedHex: string): 1 | 2 {
+  return seedHex.startsWith("4552445241575302") ? 2 : 1;
+}
 
 export function field(value: Uint8Array | string): Uint8Array {
   const bytes = typeof value === "string" ? new TextEncoder().encode(value) : value;
@@ -27,21 +30,24 @@ export class Draws {
   readonly #log: number[] = [];
   #words = 0;
 
-  private constructor(readonly key: Uint8Array) {}
+  private constructor(
+    readonly key: Uint8Array,
+    readonly algorithm: number,
+  ) {}
 
   static async of({ seed, clientSeed, module, round, nonce }: Context): Promise<Draws> {
+    const algorithm = algorithmOf(bytesToHex(seed));
     const context = concatBytes(
       field("edgereel/draws/1"),
-      algorithm,
+      numberToBytesBE(algorithm, 2),
       field(clientSeed),
-      field(module),
-      numberToBytesBE(round, 8),
+      ...(algorithm === 1 ? [field(module), numberToBytesBE(round, 8)] : []),
       numberToBytesBE(nonce, 8),
     );
     const key = await crypto.subtle.importKey("raw", Uint8Array.from(seed), { name: "HMAC", hash: "SHA-256" }, false, [
       "sign",
     ]);
-    return new Draws(new Uint8Array(await crypto.subtle.sign("HMAC", key, Uint8Array.from(context))));
+    return new Draws(new Uint8Array(await crypto.subtle.sign("HMAC", key, Uint8Array.from(context))), algorithm);
   }
 
   draw(bound: number): number {
@@ -56,6 +62,7 @@ export class Draws {
 
   async digest(): Promise<string> {
     const numbers = [this.#log.length / 4, ...this.#log].map((n) => numberToBytesBE(n, 4));
+    const algorithm = numberToBytesBE(this.algorithm, 2);
     return bytesToHex(await sha256(concatBytes(field("edgereel/draw-log/1"), algorithm, ...numbers)));
   }
 
