@@ -32,7 +32,8 @@ func (o *office) studios(t *testing.T) {
 	for holder, roles := range map[string][]string{releases.BuiltinStudio: {"auditor"}, "other": {"studio", "auditor"}} {
 		token, err := o.issuer(t, cluster1, 0).Operator(holder, roles, time.Hour)
 		must(t, err)
-		returns(t, "unknown_blob", edgereelv1connect.NewStudioServiceClient(o.client(0, token)).GetBlob, &edgereelv1.GetBlobRequest{Digest: played.String()})
+		s := edgereelv1connect.NewStudioServiceClient(o.client(0, token))
+		returns(t, map[string]string{"other": "unknown_blob"}[holder], s.GetBlob, &edgereelv1.GetBlobRequest{Digest: played.String()})
 	}
 	for token, own := range map[string]bool{
 		o.hire(t, releases.BuiltinStudio, "paul", "studio"): true, shared(releases.BuiltinStudio): true, shared("ci"): true,

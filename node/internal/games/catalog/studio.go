@@ -222,13 +222,13 @@ func releasesIn(replies []*edgereelv1.TalliesReply, game string, shards []placem
 }
 
 // GetBlob returns a chunk of a release's signature envelope, PAR sheet, front end or
-// check report. A module is the studio's property, so only its owners get it.
+// check report. A module is the studio's property, so only its owners and auditors get it.
 func (s *StudioService) GetBlob(ctx context.Context, req *edgereelv1.GetBlobRequest) (*edgereelv1.GetBlobResponse, error) {
 	digest, err := blobs.ParseDigest(req.GetDigest())
 	if err != nil {
 		return nil, api.Refuse("invalid", "%s", err.Error())
 	}
-	module := ownsModule(ctx, s.Registry.State(), registry.Digest(digest))
+	module := mayReadModule(ctx, s.Registry.State(), registry.Digest(digest))
 	if !module && !isDocument(ctx, s.Registry.State(), registry.Digest(digest)) && !isDocument(ctx, s.latest(ctx), registry.Digest(digest)) {
 		return nil, api.Refuse("unknown_blob", "no release has a document %s", digest)
 	}

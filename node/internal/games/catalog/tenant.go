@@ -56,9 +56,10 @@ func visibleReleases(ctx context.Context, state *registry.State, game string) []
 	return slices.DeleteFunc(state.Releases(game), func(r *registry.Release) bool { return !visible(r.Studio) })
 }
 
-// ownsModule reports whether the caller may download a module that has been played. That takes
-// the role admin, or the role studio for the module's own studio. The role auditor adds nothing.
-func ownsModule(ctx context.Context, state *registry.State, module registry.Digest) bool {
+// mayReadModule reports whether the caller may download a module that has been played. That takes
+// the role admin, an auditor of the whole cluster, or the module's own studio. A studio that is also
+// an auditor does not get its rivals' modules.
+func mayReadModule(ctx context.Context, state *registry.State, module registry.Digest) bool {
 	claims, caller := gateway.ClaimsOf(ctx), callerOf(ctx, state)
 	return slices.ContainsFunc(state.Releases(""), func(r *registry.Release) bool {
 		switch {
@@ -67,7 +68,7 @@ func ownsModule(ctx context.Context, state *registry.State, module registry.Dige
 		case claims.HasRole(token.RoleAdmin):
 			return true
 		case !claims.HasRole(token.RoleStudio):
-			return false
+			return claims.AuditsCluster()
 		case caller.Studio != "":
 			return caller.Studio == r.Studio
 		}
