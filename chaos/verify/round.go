@@ -33,6 +33,20 @@ const nodePatience = time.Second
 // lead to the round. It returns ErrNoRound if there is no such round, ErrShardUnread if a scan
 // could not read every shard, and ErrNoNode if no node responds.
 func Round(ctx context.Context, cfg Config, ref string) (*record.Round, error) {
+	round, _, err := RoundRecords(ctx, cfg, ref)
+	return round, err
+}
+
+// RoundRecords is like [Round], and also returns the journal records that make up the round.
+func RoundRecords(ctx context.Context, cfg Config, ref string) (*record.Round, []*edgereelv1.JournalEntry, error) {
+	x, err := findRound(ctx, cfg, ref)
+	if err != nil {
+		return nil, nil, err
+	}
+	return &x.round, x.records, nil
+}
+
+func findRound(ctx context.Context, cfg Config, ref string) (*extract, error) {
 	want, err := wallet.ParseRef(ref)
 	if err != nil {
 		return nil, err
@@ -49,8 +63,8 @@ func Round(ctx context.Context, cfg Config, ref string) (*record.Round, error) {
 	case res.GetNeedsScan() != "":
 		return scanForRound(ctx, cfg, want, res.GetShard())
 	}
-	round, _, err := assemble(want, res.GetEntries(), res.GetEpoch())
-	return round, err
+	x, _, err := assemble(want, res.GetEntries(), res.GetEpoch())
+	return x, err
 }
 
 type exported struct {

@@ -4,6 +4,8 @@ import (
 	"encoding/hex"
 	"fmt"
 
+	"google.golang.org/protobuf/proto"
+
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/record"
@@ -12,9 +14,9 @@ import (
 
 // assemble builds a round from the records that a node selected for it. epoch is the shard's
 // present epoch. It also returns the result of the session's opening.
-func assemble(want wallet.Ref, entries []*edgereelv1.JournalEntry, epoch uint32) (*record.Round, *wallet.Result, error) {
+func assemble(want wallet.Ref, entries []*edgereelv1.JournalEntry, epoch uint32) (*extract, *wallet.Result, error) {
 	x := &extract{want: want}
-	openings := map[uint64]*wallet.Result{}
+	results := map[uint64]*wallet.Result{}
 	for _, entry := range entries {
 		res, err := wallet.DecodeResult(entry.GetResult())
 		if err != nil {
@@ -23,24 +25,25 @@ func assemble(want wallet.Ref, entries []*edgereelv1.JournalEntry, epoch uint32)
 		if res.Wallet != want.Wallet {
 			return nil, nil, fmt.Errorf("record %d belongs to another wallet than round %s", entry.GetShardSeq(), want)
 		}
-		if res.Kind == wallet.KindOpenSession {
-			openings[res.Session], x.seeds.version = res, versionOf(res)
-		}
+		results[entry.GetShardSeq()] = res
 		if err := x.next(entry); err != nil {
 			return nil, nil, err
 		}
 	}
-	opening := openings[x.session]
+	opening := results[x.round.OpenedSeq]
 	if len(x.round.Steps) == 0 || opening == nil {
 		return nil, nil, fmt.Errorf("the records lack the steps of round %s or the opening of its session", want)
 	}
+	x.round.LedgerVersion = versionOf(opening, x.round.Algorithm)
 	x.round.SeedDiscarded = x.round.Seed == "" && opening.Epoch < epoch
-	return &x.round, opening, nil
+	return x, opening, nil
 }
 
 // versionOf tells the ledger version from the fields of a session's opening.
-func versionOf(opening *wallet.Result) uint8 {
+func versionOf(opening *wallet.Result, algorithm uint32) uint8 {
 	switch {
+	case algorithm == uint32(gamelogic.AlgorithmSeedsAndStep):
+		return 8
 	case opening.SeedSeq != 0:
 		return 7
 	case opening.Reality.Valid:
@@ -55,17 +58,20 @@ type extract struct {
 	sessions map[uint64]*wallet.OpenSession // the wallet's sessions, by number
 	seeds    seedOrder
 	openings map[uint64]*opening // indexed like sessions
-	openedAt map[uint64]uint64   // the sequence number of each session's opening
-	known    map[string]uint64   // maps each client seed of the wallet to the sequence number of its first use
+	// preludes holds each session's opening record, after its commitment if it has one.
+	preludes map[uint64][]*edgereelv1.JournalEntry
+	commit   *edgereelv1.JournalEntry // the wallet's latest CommitSeed
 	session  uint64
 	round    record.Round
+	// records are those from which round was built. No other record can affect a verdict.
+	records []*edgereelv1.JournalEntry
 }
 
 // mayOverlap reports whether the round was found, and a lost range may hold one of its
 // steps or the opening of its session.
 func (x *extract) mayOverlap(lost *edgereelv1.SequenceRange) bool {
 	steps := x.round.Steps
-	if len(steps) == 0 || lost.GetToSeq() < x.openedAt[x.session] {
+	if len(steps) == 0 || lost.GetToSeq() < x.round.OpenedSeq {
 		return false
 	}
 	ended := x.round.Closed || x.round.Resolution != ""
@@ -83,27 +89,29 @@ func (x *extract) next(entry *edgereelv1.JournalEntry) error {
 		return err
 	}
 	switch o := op.(type) {
+	case *wallet.CommitSeed:
+		if o.Wallet == x.want.Wallet {
+			x.commit = proto.CloneOf(entry)
+		}
 	case *wallet.OpenSession:
 		if o.Wallet == x.want.Wallet {
 			if x.sessions == nil {
-				x.sessions, x.openings, x.known = map[uint64]*wallet.OpenSession{}, map[uint64]*opening{}, map[string]uint64{}
-				x.openedAt = map[uint64]uint64{}
+				x.sessions, x.openings, x.preludes = map[uint64]*wallet.OpenSession{}, map[uint64]*opening{}, map[uint64][]*edgereelv1.JournalEntry{}
 			}
-			x.openedAt[o.Session], opened.seed = seq, entry.GetSeed()
-			if first, again := x.known[o.ClientSeed]; again {
-				opened.opened = first
-			} else {
-				x.known[o.ClientSeed] = seq
+			prelude := []*edgereelv1.JournalEntry{x.commit, proto.CloneOf(entry)}
+			if opened.committed == 0 {
+				prelude = prelude[1:]
 			}
+			x.preludes[o.Session], opened.seed = prelude, entry.GetSeed()
 			x.sessions[o.Session], x.openings[o.Session] = o, opened
 		}
 	case *wallet.Play:
 		if o.Wallet == x.want.Wallet && o.Round == x.want.Number {
-			return x.play(seq, o, result)
+			return x.play(entry, o)
 		}
 	case *wallet.Incident:
 		if o.Wallet == x.want.Wallet && o.Round == x.want.Number {
-			x.step(seq, o.PlayRequest, o.Basis, record.Step{Draws: o.Draws, DrawsDigest: o.DrawsDigest.String(), Incident: o.Trap})
+			x.step(entry, o.PlayRequest, o.Basis, record.Step{Draws: o.Draws, DrawsDigest: o.DrawsDigest.String(), Incident: o.Trap})
 		}
 	case *wallet.Resolve:
 		res, err := wallet.DecodeResult(result)
@@ -113,15 +121,22 @@ func (x *extract) next(entry *edgereelv1.JournalEntry) error {
 		if o.Wallet == x.want.Wallet && o.Round == x.want.Number && res.Resolved {
 			x.round.Resolution = fmt.Sprint(uint8(o.Resolution))
 			x.paid(res, res.WinMinor)
+			x.keep(entry)
 		}
 	case *wallet.NewEpoch:
 		x.round.SeedDiscarded = x.round.Seed == "" // the round's first step resets this
 	case *wallet.CloseSession:
 		if o.Wallet == x.want.Wallet && o.Session == x.session && len(x.round.Steps) > 0 {
 			x.round.Seed = hex.EncodeToString(o.Seed[:])
+			x.keep(entry)
 		}
 	}
 	return nil
+}
+
+// keep copies an entry, because a scan may reuse its memory.
+func (x *extract) keep(entry *edgereelv1.JournalEntry) {
+	x.records = append(x.records, proto.CloneOf(entry))
 }
 
 // paid records a payout that does not follow from the rest of the record. It leaves other rounds
@@ -133,8 +148,8 @@ func (x *extract) paid(res *wallet.Result, amountMinor int64) {
 	}
 }
 
-func (x *extract) play(seq uint64, o *wallet.Play, result []byte) error {
-	x.step(seq, o.PlayRequest, o.Basis, record.Step{
+func (x *extract) play(entry *edgereelv1.JournalEntry, o *wallet.Play) error {
+	x.step(entry, o.PlayRequest, o.Basis, record.Step{
 		WinMinor: o.WinMinor, WinFraction: o.WinFraction, Closed: o.Closed, NextActions: o.NextActions, State: hex.EncodeToString(o.State),
 		Draws: o.Draws, DrawsDigest: o.DrawsDigest.String(), Presentation: o.Presentation,
 	})
@@ -144,18 +159,18 @@ func (x *extract) play(seq uint64, o *wallet.Play, result []byte) error {
 	if x.round.Closed = o.Closed; !o.Closed {
 		return nil
 	}
-	res, err := wallet.DecodeResult(result)
+	res, err := wallet.DecodeResult(entry.GetResult())
 	if err != nil {
-		return fmt.Errorf("record %d: %w", seq, err)
+		return fmt.Errorf("record %d: %w", entry.GetShardSeq(), err)
 	}
 	x.paid(res, res.RoundWinMinor)
 	return nil
 }
 
 // step appends a step. The first step also fills in the round's header.
-func (x *extract) step(seq uint64, req wallet.PlayRequest, basis wallet.Basis, s record.Step) {
+func (x *extract) step(entry *edgereelv1.JournalEntry, req wallet.PlayRequest, basis wallet.Basis, s record.Step) {
 	if len(x.round.Steps) == 0 {
-		x.session = req.Session
+		x.session, x.records = req.Session, append(x.records, x.preludes[req.Session]...)
 		x.round = record.Round{
 			Schema: record.Version, Kind: record.Kind, Round: x.want.String(), RoundID: basis.Round, Session: wallet.Ref{Wallet: req.Wallet, Number: req.Session}.String(),
 			ModuleDigest: basis.Digest.String(), Mode: req.Mode, StakeMinor: req.StakeMinor,
@@ -167,7 +182,8 @@ func (x *extract) step(seq uint64, req wallet.PlayRequest, basis wallet.Basis, s
 			x.round.Seed = hex.EncodeToString(at.seed)
 		}
 	}
-	s.ShardSeq, s.Step, s.Nonce, s.Action, s.Choice, s.StateHash = seq, req.Step, basis.Nonce, req.Action, req.Choice, basis.StateHash.String()
+	s.ShardSeq, s.Step, s.Nonce, s.Action, s.Choice, s.StateHash = entry.GetShardSeq(), req.Step, basis.Nonce, req.Action, req.Choice, basis.StateHash.String()
 	s.Person = req.Person
 	x.round.Steps = append(x.round.Steps, s)
+	x.keep(entry)
 }

@@ -13,6 +13,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/gamelogic/record"
+	"github.com/edgereel/edgereel/internal/proofs/fairness"
 	"github.com/edgereel/edgereel/internal/proofs/tree"
 	"github.com/edgereel/edgereel/internal/testkit/memjournal"
 	"github.com/edgereel/edgereel/storage"
@@ -85,8 +86,12 @@ func (c *casino) commit(id wallet.ID) {
 func (c *casino) sit(id wallet.ID, game, clientSeed string) {
 	next := c.nextSession(id)
 	c.seeds[next.Session] = seedFor(next.Session)
+	algorithm := uint32(1)
+	if c.copies["eu"].shard.Head().Version >= 8 {
+		algorithm = 2
+	}
 	c.apply(&wallet.OpenSession{
-		Meta: byPlayer, Wallet: id, Key: fmt.Sprint(next.Session), Game: game, ClientSeed: clientSeed, Session: next.Session, Epoch: next.Epoch, Algorithm: 1,
+		Meta: byPlayer, Wallet: id, Key: fmt.Sprint(next.Session), Game: game, ClientSeed: clientSeed, Session: next.Session, Epoch: next.Epoch, Algorithm: algorithm,
 		Commitment: wallet.SeedCommitment(seedFor(next.Session)), Sealed: []byte{1}, KeyID: "k",
 	})
 }
@@ -243,7 +248,11 @@ func TestRound_LinksFindWhatAScanFinds(t *testing.T) {
 				t.Fatalf("version %d, round %d: %v", version, ref.Number, err)
 			}
 			got, _, err := assemble(ref, res.GetEntries(), res.GetEpoch())
-			if diff := cmp.Diff(c.scanned(ref), got); err != nil || diff != "" {
+			if err != nil {
+				t.Fatal(err)
+			}
+			err = fairness.CheckRecords(got.records)
+			if diff := cmp.Diff(c.scanned(ref), &got.round); err != nil || diff != "" {
 				t.Fatalf("version %d, round %d: %v\n%s", version, ref.Number, err, diff)
 			}
 		}

@@ -8,6 +8,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic/record"
+	"github.com/edgereel/edgereel/internal/proofs/fairness"
 	"github.com/edgereel/edgereel/internal/proofs/roundproof"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -32,42 +33,55 @@ type Proved struct {
 }
 
 // CheckProof checks that one of the verifier keys has signed a tree that includes the records of
-// a proof file, and that they make up a closed round. The caller still has to replay the round,
-// and to check the order of its seeds.
+// a proof file, and that they make up a closed round that paid its recorded wins. The caller still
+// has to replay the round, and to check its price and the order of its seeds.
 func CheckProof(text []byte, keys []string) (*Proved, error) {
-	file, signed, err := roundproof.Open(text, keys)
+	proved, records, err := OpenProof(text, keys)
+	if err == nil {
+		err = fairness.CheckRecords(records)
+	}
 	if err != nil {
 		return nil, err
 	}
+	return proved, nil
+}
+
+// OpenProof is like [CheckProof], but returns the round's records instead of checking their results.
+func OpenProof(text []byte, keys []string) (*Proved, []*edgereelv1.JournalEntry, error) {
+	file, signed, err := roundproof.Open(text, keys)
+	if err != nil {
+		return nil, nil, err
+	}
 	want, err := wallet.ParseRef(file.Round)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	var entries []*edgereelv1.JournalEntry
 	for _, r := range file.Records {
 		entries = append(entries, &edgereelv1.JournalEntry{Epoch: r.Epoch, ShardSeq: r.ShardSeq, Input: r.Input, Result: r.Result, Seed: file.Seed})
 	}
-	round, opening, err := assemble(want, entries, signed.Origin.Epoch)
+	x, opening, err := assemble(want, entries, signed.Origin.Epoch)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
+	round := &x.round
 	switch {
 	case round.Round != file.Round:
-		return nil, fmt.Errorf("the records are those of round %s", round.Round)
+		return nil, nil, fmt.Errorf("the records are those of round %s", round.Round)
 	case opening.SeedSeq != 0 && opening.SeedSeq != opening.Seq && opening.SeedSeq != round.CommittedSeq:
-		return nil, fmt.Errorf("the proof lacks record %d, which commits to the seed", opening.SeedSeq)
+		return nil, nil, fmt.Errorf("the proof lacks record %d, which commits to the seed", opening.SeedSeq)
 	case file.Seed != nil && (len(file.Seed) != len(wallet.Hash{}) || hex.EncodeToString(file.Seed) != round.Seed ||
 		wallet.SeedCommitment([32]byte(file.Seed)) != opening.Commitment):
-		return nil, errors.New("the seed does not match the session's commitment")
+		return nil, nil, errors.New("the seed does not match the session's commitment")
 	}
-	if err := checkWhole(round, entries); err != nil {
-		return nil, err
+	if err := checkWhole(round); err != nil {
+		return nil, nil, err
 	}
-	return &Proved{Round: round, Origin: signed.Origin.String(), Signer: signed.Signer, Size: signed.Size}, nil
+	return &Proved{Round: round, Origin: signed.Origin.String(), Signer: signed.Signer, Size: signed.Size}, x.records, nil
 }
 
 // checkWhole checks that no step is left out, which a replay would notice only if the seed is revealed.
-func checkWhole(r *record.Round, entries []*edgereelv1.JournalEntry) error {
+func checkWhole(r *record.Round) error {
 	first := r.Steps[0]
 	for i, s := range r.Steps {
 		if s.Step != first.Step+uint64(i) {
@@ -79,13 +93,6 @@ func checkWhole(r *record.Round, entries []*edgereelv1.JournalEntry) error {
 		return errors.New("the proof lacks the round's first step")
 	case !r.Closed && r.Resolution == "" && first.Incident == "":
 		return errors.New("the proof lacks the end of the round")
-	}
-	// A resolution does not name the last step, but its payment shows whether a win is missing.
-	for _, entry := range entries {
-		res, err := wallet.DecodeResult(entry.GetResult())
-		if err == nil && res.Resolved && !r.Refunded() && res.WinMinor != r.Paid(0) {
-			return fmt.Errorf("the round was resolved with a payment of %d, but the proof's steps win %d", res.WinMinor, r.Paid(0))
-		}
 	}
 	return nil
 }

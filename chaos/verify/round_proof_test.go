@@ -234,7 +234,7 @@ func TestProof_OfAResolvedRoundNeedsEveryWin(t *testing.T) {
 	if text, _ = json.Marshal(file); err == nil {
 		_, err = CheckProof(text, pinned)
 	}
-	if err == nil || !strings.Contains(err.Error(), "payment of 2") {
+	if err == nil || !strings.Contains(err.Error(), `BalanceMinor is "999992", but should be "999991"`) {
 		t.Errorf("without its last step: %v", err)
 	}
 }

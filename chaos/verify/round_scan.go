@@ -9,13 +9,12 @@ import (
 	"sync"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/gamelogic/record"
 	"github.com/edgereel/edgereel/wallet"
 )
 
 // scanForRound reads whole journals, each from the most advanced replica that responds. If
 // onlyShard is 0, it reads all of them.
-func scanForRound(ctx context.Context, cfg Config, want wallet.Ref, onlyShard uint32) (*record.Round, error) {
+func scanForRound(ctx context.Context, cfg Config, want wallet.Ref, onlyShard uint32) (*extract, error) {
 	replicas, err := meetAll(ctx, cfg)
 	if err != nil {
 		return nil, err
@@ -49,7 +48,7 @@ func scanForRound(ctx context.Context, cfg Config, want wallet.Ref, onlyShard ui
 			return nil, fmt.Errorf("round %s cannot be exported: it may begin in sequences 1 to %d of shard %d, which were pruned after the retention term", want, pruned.GetToSeq(), shard)
 		}
 		if len(x.round.Steps) > 0 {
-			return &x.round, nil
+			return x, nil
 		}
 	}
 	for _, r := range replicas {

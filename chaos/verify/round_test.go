@@ -188,15 +188,15 @@ func TestRound_SeedOrder(t *testing.T) {
 	}
 }
 
-// TestRound_SeedKnownAhead: who commits to a seed and knows the player's, because a session
-// had it before or because there is none, could have chosen it.
+// TestRound_SeedKnownAhead: who commits to a seed and knows the player's, because there is
+// none, could have chosen it. Only the player can tell that a seed was used before.
 func TestRound_SeedKnownAhead(t *testing.T) {
 	w := newWorld(t)
 	w.apply(&wallet.Activate{Version: wallet.Version})
 	for _, c := range []struct {
 		luck   string
 		chosen bool
-	}{{"mine", false}, {"other", false}, {"mine", true}, {"", true}} {
+	}{{"mine", false}, {"other", false}, {"mine", false}, {"", true}} {
 		seed := [32]byte{7, byte(w.session + 1)} // as openSession has it
 		w.apply(&wallet.CommitSeed{Wallet: w.id, Session: w.session + 1, Epoch: 1, Commitment: wallet.SeedCommitment(seed), Sealed: []byte{1}, KeyID: "k"})
 		w.luck = c.luck

@@ -13,9 +13,6 @@ import (
 )
 
 const (
-	// comparedSessions is how many of a wallet's earlier sessions are checked for the same
-	// client seed. The limit keeps an export's cost independent of the wallet's age.
-	comparedSessions = 5
 	// commitmentLife is how long a committed seed waits for its session (PROTOCOL 13).
 	commitmentLife = 24 * time.Hour
 	// maxUnlinkedRecords limits the search for a commitment that no link leads to.
@@ -26,15 +23,14 @@ var errCommitmentUnlinked = errors.New("the session predates ledger version 7, a
 
 // roundRecords holds the records of one round. Only opening and steps are always set.
 type roundRecords struct {
-	// reuse opened an earlier session with the same client seed.
-	reuse, commitment, opening *operation
+	commitment, opening *operation
 	// steps ends with the resolution, if staff ended the round.
 	steps   []*operation
 	closing *operation
 }
 
 func (r *roundRecords) all() []*operation {
-	all := slices.Concat([]*operation{r.reuse, r.commitment, r.opening}, r.steps, []*operation{r.closing})
+	all := slices.Concat([]*operation{r.commitment, r.opening}, r.steps, []*operation{r.closing})
 	return slices.DeleteFunc(all, func(o *operation) bool { return o == nil })
 }
 
@@ -61,7 +57,6 @@ func (h *history) round(number uint64, open []wallet.SessionView) (*roundRecords
 			return nil, err
 		}
 	}
-	r.reuse = h.reuse(r.opening)
 	return r, h.ctx.Err()
 }
 
@@ -181,20 +176,4 @@ func (h *history) scanForCommitment(opening *operation) (*operation, error) {
 // endsScan reports whether no earlier commitment can belong to the wallet's next session.
 func endsScan(kind wallet.Kind) bool {
 	return kind == wallet.KindCommitSeed || kind == wallet.KindOpenSession || kind == wallet.KindOpenWallet
-}
-
-// reuse returns the earliest of the wallet's recent openings that had the same client seed, or
-// nil. It stops at unreadable history, which a recent round must not depend on.
-func (h *history) reuse(opening *operation) (found *operation) {
-	clientSeed := func(o *operation) string { return o.op.(*wallet.OpenSession).ClientSeed }
-	o := opening
-	for range min(comparedSessions, opening.res.Session-1) {
-		if o, _ = h.opening(o, o.res.Session-1); o == nil {
-			break
-		}
-		if clientSeed(o) == clientSeed(opening) {
-			found = o
-		}
-	}
-	return found
 }

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/internal/testkit/oneshard"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/seeds"
@@ -135,4 +136,39 @@ func TestCloseSession_Forgotten(t *testing.T) {
 			t.Errorf("session %d closes as %v, was %v", i+1, again, ends[i])
 		}
 	}
+}
+
+// Until version 8 is active, a node that knows only algorithm 1 may become the leader. Afterwards, a
+// seed that the player was already shown must keep its algorithm.
+func TestCommitNext_FixesTheAlgorithm(t *testing.T) {
+	b := newBench(t, oneshard.Operator, nil)
+	b.Shard = oneshard.NewAt(t, 7)
+	b.Wallet(t, 1, oneshard.Operator, 100_000)
+	b.restart(nil)
+	visit := func(key, shown string, want gamelogic.Algorithm) {
+		t.Helper()
+		opened, err := b.openWith(key, key, shown)
+		if err != nil {
+			t.Fatal(err)
+		}
+		session := opened.GetSession().GetSession()
+		ref, _ := wallet.ParseRef(session)
+		var ev wallet.Evaluation
+		b.View(func(sh *wallet.Shard) {
+			ev, _, _ = sh.PreparePlay(wallet.PlayRequest{Wallet: b.wallet, Session: ref.Number, Step: 1, Mode: "base", StakeMinor: 100})
+		})
+		seed, err := wallet.ParseHash(b.close(t, session).GetSeed())
+		if err != nil || ev.Algorithm != uint32(want) || gamelogic.AlgorithmOf(seed) != want {
+			t.Errorf("%s: algorithm %d with the seed %s, want %d: %v", key, ev.Algorithm, seed, want, err)
+		}
+	}
+	visit("before", b.commitNext(t), gamelogic.AlgorithmHMACChaCha20)
+	visit("before, uncommitted", "", gamelogic.AlgorithmHMACChaCha20)
+	shown := b.commitNext(t)
+	if _, err := b.Apply(&wallet.Activate{Version: 8}); err != nil {
+		t.Fatal(err)
+	}
+	visit("across", shown, gamelogic.AlgorithmHMACChaCha20)
+	visit("after", b.commitNext(t), gamelogic.AlgorithmSeedsAndStep)
+	visit("after, uncommitted", "", gamelogic.AlgorithmSeedsAndStep)
 }

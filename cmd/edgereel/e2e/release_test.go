@@ -301,6 +301,7 @@ func TestRelease(t *testing.T) {
 	}
 	c.startNode(leader)
 	c.awaitCaughtUp(leader)
+	c.verifyWithDownloadedModule(kept)
 
 	c.say("back, in every region")
 	began := time.Now()
@@ -317,6 +318,31 @@ func TestRelease(t *testing.T) {
 	c.say("ledger")
 	if v := c.run("ledger", "verify"); v.code != 0 {
 		t.Errorf("the ledger is wrong\n%s%s", v.stdout, v.stderr)
+	}
+}
+
+// verifyWithDownloadedModule checks a round of a module that is not built in.
+func (c *cluster) verifyWithDownloadedModule(s *seat) {
+	played, err := s.session.Play(c.t.Context(), client.Bet{Mode: "buy", StakeMinor: 100})
+	if err == nil {
+		_, err = s.finish(c.t.Context())
+	}
+	if err == nil {
+		_, err = s.session.Close(c.t.Context())
+	}
+	if err == nil {
+		s.session, err = s.player.Sit(c.t.Context(), releasedGame, "")
+	}
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	round, module := played.GetRound(), filepath.Join(c.home, "played.wasm")
+	if r := c.run("round", "verify", "--round", round); !strings.Contains(r.stdout, "--save-module") {
+		c.t.Errorf("without the module: exit code %d\n%s%s", r.code, r.stdout, r.stderr)
+	}
+	c.ask(new(any), "ledger", "round", round, "--save-module", module)
+	if r := c.run("round", "verify", "--round", round, "--module", module); !strings.Contains(r.stdout, "bit for bit") {
+		c.t.Errorf("with the module: exit code %d\n%s%s", r.code, r.stdout, r.stderr)
 	}
 }
 

@@ -104,6 +104,7 @@ func (c *cluster) checkProof(round, module string) {
 	c.ask(new(any), "ledger", "watch", dir)
 	proof, file := c.run("ledger", "round", round, "--proof"), filepath.Join(dir, "proof.json")
 	t.Logf("the proof has %d records in %d bytes", strings.Count(proof.stdout, `"salt"`), len(proof.stdout))
+	c.ask(new(any), "round", "verify", "--round", round, "--keys", filepath.Join(dir, "keys"))
 	write(t, filepath.Join(dir, "none"), nil)
 	for _, tc := range []struct {
 		text, keys, says string

@@ -130,7 +130,7 @@ func jsonOutputs() []jsonOutput {
 		{"studio exact", "The exit code is 10 when `countable` is false.", studio, "ExactReport"},
 		{"studio check", "The exit code is 10 when `verdict` is `fail`, 11 when it is `unproved`. `edgereel studio report GAME@VERSION --json` prints what a push stored. The report contains no timestamp or host name, so the same module, PAR sheet and flags produce the same bytes.", "gamelogic/gate", "Report"},
 		{"studio import stake-engine", "", studio, "ImportReport"},
-		{"studio replay", "The exit code is 11 when `seed_discarded` is true, or else 12 when `sealed` is true, or else 10 when `same` is false. `edgereel round verify` prints the same; its exit code is 0 only when `seed_first` is true as well, and 11 if there is no proof that the server committed to its seed first.", studio, "ReplayReport"},
+		{"studio replay", "The exit code is 11 when `seed_discarded` is true, or else 12 when `sealed` is true, or else 10 when `same` is false. `edgereel round verify` prints the same, but its exit code follows the [`verdict`](data/proofs.md#verdicts).", studio, "ReplayReport"},
 		{"studio push", "Printed when the checks finish. The exit code is 10 if they failed. `approve`, `canary`, `promote`, `rollback` and `retire` print the same.", cli, "releaseReport"},
 		{"studio release", "As [studio push](#studio-push), with `shards`.", "", ""},
 		{"studio releases", "An array of what [studio push](#studio-push) prints, without `shards`.", "", ""},

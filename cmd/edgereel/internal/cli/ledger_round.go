@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/verify"
+	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/studio"
 	"github.com/edgereel/edgereel/gamelogic/record"
@@ -17,8 +19,9 @@ import (
 
 type ledgerRound struct {
 	reachFlags
-	Round string `arg:"" help:"The round, as play and wallet show print it." placeholder:"WALLET-NUMBER"`
-	Proof bool   `help:"Print a signed proof of a closed round, which round verify checks offline."`
+	Round      string `arg:"" help:"The round, as play and wallet show print it." placeholder:"WALLET-NUMBER"`
+	Proof      bool   `help:"Print a signed proof of a closed round, which round verify checks offline."`
+	SaveModule string `help:"Also save the module that played the round. A studio's module needs an auditor of the whole cluster." placeholder:"FILE" type:"path"`
 }
 
 // Help is shown by --help.
@@ -40,6 +43,9 @@ Examples:
 // Run exports a round.
 func (l *ledgerRound) Run(ctx context.Context, std *streams) error {
 	err := l.print(ctx, std.out)
+	if err == nil && l.SaveModule != "" {
+		_, err = fetchRound(ctx, l.reachFlags, l.Round, l.saveModule)
+	}
 	if errors.Is(err, verify.ErrNoRound) {
 		return &failure{ExitVerdict, err}
 	}
@@ -62,6 +68,28 @@ func (l *ledgerRound) print(ctx context.Context, out io.Writer) error {
 		return printJSON(out, r)
 	}
 	return printRound(out, r)
+}
+
+// saveModule fetches a round, and writes its module to the file that --save-module names.
+func (l *ledgerRound) saveModule(ctx context.Context, cfg verify.Config, ref string) (*record.Round, error) {
+	r, err := verify.Round(ctx, cfg, ref)
+	if err != nil {
+		return nil, err
+	}
+	partial := l.SaveModule + ".partial"
+	if wasm := studio.BuiltInModule(r.ModuleDigest); wasm != nil {
+		err = os.WriteFile(partial, wasm, 0o600)
+	} else {
+		err = download(ctx, cfg.Client.Studio(cfg.Token), r.ModuleDigest, partial, nil)
+	}
+	if call, ok := errors.AsType[*client.Error](err); ok && (call.Code == "unknown_blob" || call.Code == "wrong_role") {
+		call.Hint = "Use the token of an auditor of the whole cluster. The nodes must be newer than v0.4.0."
+	}
+	if err != nil {
+		_ = os.Remove(partial) // it may not exist
+		return nil, fmt.Errorf("the module %s was not saved: %w", r.ModuleDigest, err)
+	}
+	return r, os.Rename(partial, l.SaveModule)
 }
 
 // fetchRound connects to the cluster, and fetches the record or the proof of a round.
@@ -91,7 +119,7 @@ func printRound(out io.Writer, r *record.Round) error {
 	}
 	fmt.Fprintf(out, "round        %s of session %s, game %s\nmodule       %s\nmode         %s, stake %d\ncommitment   %s\nclient seed  %q\nseed         %s\n",
 		r.Round, r.Session, r.Game, r.ModuleDigest, r.Mode, r.StakeMinor, r.Commitment, r.ClientSeed, seed)
-	order := fmt.Sprintf("committed at sequence %d, before the client seed was known at %d", r.CommittedSeq, r.OpenedSeq)
+	order := fmt.Sprintf("committed at sequence %d, before the session opened at %d", r.CommittedSeq, r.OpenedSeq)
 	if err := r.SeedFirst(); err != nil {
 		order = strings.TrimPrefix(err.Error(), "record: ")
 	}

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -159,8 +160,7 @@ func TestStudio_Replay(t *testing.T) {
 	}
 }
 
-// TestRound_Verify: a round is fair for its player only where the ledger shows that the
-// house could not choose its seed.
+// TestRound_Verify: an unsigned record is never fair or unfair, but each check reports what it found.
 func TestRound_Verify(t *testing.T) {
 	published := filepath.Join(root, "gamelogic", "testdata", "published")
 	other := strings.Repeat("ab", 32)
@@ -171,18 +171,18 @@ func TestRound_Verify(t *testing.T) {
 		replay int // what studio replay says of it
 		says   string
 	}{
-		"committed first":               {func(*record.Round) {}, "", ExitOK, ExitOK, "committed to its seed before the player's was known"},
-		"as the player was shown it":    {func(*record.Round) {}, "its own", ExitOK, ExitOK, "before the player's was known"},
-		"the player was shown another":  {func(*record.Round) {}, other, ExitVerdict, ExitOK, "the player was shown the commitment " + other},
-		"drawn when it was known":       {func(r *record.Round) { r.CommittedSeq = 0 }, "", ExitVerdict, ExitOK, "the house could choose its seed: it generated the seed at sequence 8, when the client seed was already known"},
-		"committed when it was known":   {func(r *record.Round) { r.CommittedSeq = r.OpenedSeq + 1 }, "", ExitVerdict, ExitOK, "committed to the seed at sequence 9, but the client seed was already known at 8"},
+		"committed first":               {func(*record.Round) {}, "", ExitUnproved, ExitOK, "the record is unsigned"},
+		"as the player was shown it":    {func(*record.Round) {}, "its own", ExitUnproved, ExitOK, "the commitment precedes the session"},
+		"the player was shown another":  {func(*record.Round) {}, other, ExitUnproved, ExitOK, "the player was shown the commitment " + other},
+		"drawn when it was known":       {func(r *record.Round) { r.CommittedSeq = 0 }, "", ExitUnproved, ExitOK, "the house could choose its seed: it generated the seed at sequence 8, when the client seed was already known"},
+		"committed when it was known":   {func(r *record.Round) { r.CommittedSeq = r.OpenedSeq + 1 }, "", ExitUnproved, ExitOK, "committed to the seed at sequence 9, but the client seed was already known at 8"},
 		"a session of ledger version 4": {func(r *record.Round) { r.CommittedSeq, r.LedgerVersion = 0, 4 }, "", ExitUnproved, ExitOK, "opened under ledger version 4"},
 		"a record of the first release": {func(r *record.Round) { r.CommittedSeq, r.LedgerVersion, r.OpenedSeq = 0, 0, 0 }, "", ExitUnproved, ExitOK, "export the round again"},
 		"a sealed seed":                 {func(r *record.Round) { r.Seed = "" }, "", ExitNotYet, ExitNotYet, "cannot be verified yet"},
 		"a discarded seed":              {func(r *record.Round) { r.Seed, r.SeedDiscarded = "", true }, "", ExitUnproved, ExitUnproved, "a recovery"},
-		"a refund as v0.2.0 exports it": {func(r *record.Round) { r.Resolution, r.Steps, r.Closed, r.WinMinor = "1", r.Steps[:1], false, 0 }, "", ExitOK, ExitOK, "resolution refund, paid 5"},
-		"a capped free round":           {func(r *record.Round) { r.PaidMinor = new(int64(3)) }, "", ExitOK, ExitOK, "won 5, and the ledger paid 3"},
-		"another win":                   {func(r *record.Round) { r.WinMinor++ }, "", ExitVerdict, ExitVerdict, "NOT the same"},
+		"a refund as v0.2.0 exports it": {func(r *record.Round) { r.Resolution, r.Steps, r.Closed, r.WinMinor = "1", r.Steps[:1], false, 0 }, "", ExitUnproved, ExitOK, "resolution refund, paid 5"},
+		"a capped free round":           {func(r *record.Round) { r.PaidMinor = new(int64(3)) }, "", ExitUnproved, ExitOK, "does not show what was debited or paid"},
+		"another win":                   {func(r *record.Round) { r.WinMinor++ }, "", ExitUnproved, ExitVerdict, "the win of the round is recorded as"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := choiceRound(t)
@@ -212,5 +212,37 @@ func TestRound_Verify(t *testing.T) {
 				t.Errorf("studio replay ends with %d, want %d:\n%s%s", code, tc.replay, out, errs)
 			}
 		})
+	}
+}
+
+func TestRound_VerifyTheManualsProof(t *testing.T) {
+	page, err := os.ReadFile(filepath.Join(root, "docs", "data", "proofs.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	find := func(pattern string) string { return string(regexp.MustCompile(pattern).FindSubmatch(page)[1]) }
+	shown, seed := "--shown="+find(`commitment +(\w{64})`), "--client-seed="+find(`client seed "(.*)"`)
+	keys, published := filepath.Join(t.TempDir(), "keys"), filepath.Join(root, "gamelogic", "testdata", "published")
+	if err := os.WriteFile(keys, []byte(find(`\nkey +(.*)`)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	proof := "--record=" + filepath.Join(root, "docs", "data", "example-proof.json")
+	for _, tc := range []struct {
+		args []string
+		code int
+		says string
+	}{
+		{[]string{proof, shown, seed, "--strict"}, ExitOK, "The round is fair"},
+		{[]string{proof, shown, "--json"}, ExitOK, `"cost_minor":20,"verdict":"consistent"`},
+		{[]string{proof, "--strict"}, ExitUnproved, "The round is consistent"},
+		{[]string{proof, shown, "--client-seed=other"}, ExitVerdict, "NOT fair"},
+		{[]string{proof, "--shown=00", seed}, ExitVerdict, "NOT fair"},
+		{[]string{proof, "--module", filepath.Join(published, "choice.wasm")}, ExitUnproved, "the ledger debited 20 and paid"},
+		{[]string{"--record", filepath.Join(published, "choice-round.json")}, ExitUnproved, "unsigned"},
+	} {
+		code, out, errs := mainRun(t, append([]string{"round", "verify", "--keys", keys}, tc.args...)...)
+		if code != tc.code || !strings.Contains(out+errs, tc.says) {
+			t.Errorf("%v: exit code %d, want %d and %q\n%s%s", tc.args, code, tc.code, tc.says, out, errs)
+		}
 	}
 }

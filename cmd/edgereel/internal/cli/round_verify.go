@@ -8,57 +8,65 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/verify"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/studio"
+	"github.com/edgereel/edgereel/gamelogic/record"
 	"github.com/edgereel/edgereel/internal/proofs/checkpoint"
+	"github.com/edgereel/edgereel/internal/proofs/fairness"
 )
 
-// roundVerify is `edgereel round verify`. It replays a round and also checks that its
-// seed was chosen fairly.
+// roundVerify is `edgereel round verify`.
 type roundVerify struct {
 	studioReplay
-	Shown string `help:"The commitment that the player saw before sending their client seed (the wallet's next_commitment at that time)." placeholder:"HEX"`
-	Keys  string `help:"The voters' public keys, as ledger watch stores them. --record must then be a proof." placeholder:"FILE" type:"existingfile"`
+	Shown      string `help:"The commitment that the player saw before sending their client seed (the wallet's next_commitment at that time)." placeholder:"HEX"`
+	ClientSeed string `help:"The seed that the player chose after seeing that commitment, and had never used before." placeholder:"TEXT"`
+	Keys       string `help:"The voters' public keys, as ledger watch stores them. --record must then be a proof." placeholder:"FILE" type:"existingfile"`
+	Strict     bool   `help:"Exit with 11 if the round is only consistent."`
 }
 
 // Help is shown by --help.
 func (*roundVerify) Help() string {
-	return `Checks that the server committed to its seed before it knew the player's seed, that
-the revealed seed matches the commitment, and that the module reproduces every step
-bit for bit. With --shown, it also checks that the session used the commitment that
-the player saw. The Go client makes that check automatically when it opens a
-session.
+	return `Checks a round's signature, the order of its seeds, its draws, its outcome, the
+money that the ledger moved and its ending, and prints the result of each check.
+With --keys, it checks a proof from ledger round --proof or the play page offline.
 
-With --keys, --record is a proof from ledger round --proof or the play page. The
-command first checks, offline, that one of the keys has signed a ledger that includes
-the round. docs/data/proofs.md says what a proof does not show.
+A round is fair if every check passed, which needs --keys, --shown and --client-seed.
+It is consistent if a check rests on an assumption, which the output names. The check
+is incomplete if evidence is missing, such as the module or a record's signature.
+docs/data/proofs.md says what a proof does not show.
 
-Exit codes: 0 fair, 10 not fair or the proof is invalid, 11 there is no proof that the
-server committed first (as in sessions of ledger versions before 5), the seed awaits
-round reveal, or the proof's key is not in --keys, 12 the round cannot be verified yet
-because its seed is still sealed, 1 any other error.
+Exit codes: 0 fair or consistent, 10 not fair or the proof is invalid, 11 incomplete or
+the proof's key is not in --keys, 12 the round cannot be verified yet because its seed
+is still sealed, 1 any other error.
 
 Examples:
   edgereel round verify --module game.wasm --round 0cb30b8a8b7d663d33639ba1b41011ae-41
-  edgereel round verify --module game.wasm --record round.json --json
   edgereel round verify --module game.wasm --record proof.json --keys checkpoints/keys`
 }
 
 // Run verifies the round.
-func (v *roundVerify) Run(ctx context.Context, std *streams) error {
-	v.Replay.Fair, v.Replay.Shown = true, v.Shown
-	if v.Keys == "" {
-		return v.studioReplay.Run(ctx, std)
+func (v *roundVerify) Run(ctx context.Context, std *streams) (err error) {
+	e := fairness.Evidence{Shown: v.Shown, ClientSeed: v.ClientSeed}
+	var signed *studio.Signed
+	switch {
+	case v.Keys != "":
+		signed, err = v.openProof(ctx, std, &e)
+	case v.Round != "":
+		e.Round, err = fetchRound(ctx, reachFlags{Cluster: v.Cluster}, v.Round, func(ctx context.Context, cfg verify.Config, ref string) (r *record.Round, err error) {
+			r, e.Records, err = verify.RoundRecords(ctx, cfg, ref)
+			return r, err
+		})
+	default:
+		e.Round, err = v.find(ctx, std)
 	}
-	proved, err := v.checkProof(std)
 	if err != nil {
-		return err
+		return studioFailure(err)
 	}
-	v.Replay.Signed = &studio.Signed{Origin: proved.Origin, Size: proved.Size, Signer: proved.Signer}
-	return studioFailure(v.Do(ctx, std.out, proved.Round))
+	return studioFailure(v.Verify(ctx, std.out, e, signed, v.Strict))
 }
 
-func (v *roundVerify) checkProof(std *streams) (*verify.Proved, error) {
-	if v.Record == "" {
-		return nil, usage("--keys needs a proof in --record: export one with edgereel ledger round --proof")
+// openProof checks a proof's signature, and adds its contents to the evidence.
+func (v *roundVerify) openProof(ctx context.Context, std *streams, e *fairness.Evidence) (*studio.Signed, error) {
+	if v.Record == "" && v.Round == "" {
+		return nil, usage("--keys needs a proof in --record, or a round in --round")
 	}
 	text, err := os.ReadFile(v.Keys)
 	if err != nil {
@@ -68,15 +76,26 @@ func (v *roundVerify) checkProof(std *streams) (*verify.Proved, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", v.Keys, err)
 	}
-	if text, err = v.ReadText(std.in); err != nil {
+	if v.Round != "" {
+		text, err = fetchRound(ctx, reachFlags{Cluster: v.Cluster}, v.Round, verify.Proof)
+	} else {
+		text, err = v.ReadText(std.in)
+	}
+	if err != nil {
 		return nil, err
 	}
-	proved, err := verify.CheckProof(text, keys)
+	if _, err := record.Parse(text); err == nil {
+		return nil, &failure{ExitUnproved, errors.New("the check is incomplete, because the record is unsigned: export a proof with edgereel ledger round --proof")}
+	}
+	proved, records, err := verify.OpenProof(text, keys)
 	switch {
 	case errors.Is(err, checkpoint.ErrUnknownKey):
 		return nil, &failure{ExitUnproved, fmt.Errorf("the round is not proved: %w; get the present keys from a source that you trust", err)}
 	case err != nil:
 		return nil, &failure{ExitVerdict, fmt.Errorf("the proof is NOT valid: %w", err)}
+	case v.Round != "" && v.Round != proved.Round.Round:
+		return nil, &failure{ExitVerdict, fmt.Errorf("the proof is NOT valid: it is that of round %s", proved.Round.Round)}
 	}
-	return proved, nil
+	e.Round, e.Records, e.Signer = proved.Round, records, proved.Signer
+	return &studio.Signed{Origin: proved.Origin, Size: proved.Size, Signer: proved.Signer}, nil
 }

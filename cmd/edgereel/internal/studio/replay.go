@@ -14,6 +14,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/record"
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/proofs/fairness"
 	"github.com/edgereel/edgereel/internal/proofs/roundproof"
 )
 
@@ -23,12 +24,6 @@ type Replay struct {
 	Record string `help:"The round's record, as ledger round --json prints it; - is standard input." placeholder:"FILE" xor:"record"`
 	Seed   string `help:"The seed in hexadecimal, if the record was exported before it was revealed." placeholder:"HEX"`
 	JSON   bool   `help:"Print JSON, see docs/cli-json.md."`
-	// Fair also requires proof that the house committed to its seed first. Shown, if
-	// known, is the commitment that the player saw before the session opened.
-	Fair  bool   `kong:"-"`
-	Shown string `kong:"-"`
-	// Signed is set if the round comes from a verified proof.
-	Signed *Signed `kong:"-"`
 }
 
 // Signed describes the checkpoint of a proof.
@@ -48,7 +43,7 @@ type ReplayReport struct {
 	WinMinor      int64        `json:"win_minor"`
 	Same          bool         `json:"same"`           // whether the replay matches the record bit for bit
 	Problem       string       `json:"problem"`        // the first difference, with step, field and both values
-	SeedFirst     bool         `json:"seed_first"`     // whether the house committed to its seed before the player's was known
+	SeedFirst     bool         `json:"seed_first"`     // whether the commitment precedes the session's client seed in the ledger
 	SeedProblem   string       `json:"seed_problem"`   // why seed_first is false
 	Sealed        bool         `json:"sealed"`         // the seed is not revealed, so nothing was compared and same is false
 	SeedDiscarded bool         `json:"seed_discarded"` // a recovery ended the session, so it stays sealed until a takeover or round reveal
@@ -57,6 +52,9 @@ type ReplayReport struct {
 	Steps         []ReplayStep `json:"steps"`
 	WinFraction   int64        `json:"win_fraction,omitempty"` // win beyond win_minor, over 8799558768000000
 	Signed        *Signed      `json:"signed,omitempty"`       // only with round verify --keys: the checkpoint that includes the round
+	CostMinor     *int64       `json:"cost_minor,omitempty"`   // only with round verify, unless the record is unsigned: what the ledger debited
+	Verdict       string       `json:"verdict,omitempty"`      // only with round verify: fair, consistent, incomplete or unfair
+	Checks        []RoundCheck `json:"checks,omitempty"`       // only with round verify: what the verdict rests on
 }
 
 // ReplayStep is the result of replaying one step.
@@ -132,79 +130,99 @@ func (p *Replay) Read(in io.Reader) (*record.Round, error) {
 	return r, nil
 }
 
-// loadModule loads --module, or else the built-in game with the given digest.
-func (p *Replay) loadModule(ctx context.Context, digest string) (gamelogic.Game, io.Closer, error) {
-	if p.Module != "" {
-		return load(ctx, p.Module)
-	}
+// BuiltInModule returns the built-in module with the given digest, or nil.
+func BuiltInModule(digest string) []byte {
 	for _, g := range games.All() {
-		if f := (gameFile{path: g.ID, digest: sha256.Sum256(g.Wasm), content: g.Wasm}); hex.EncodeToString(f.digest[:]) == digest {
-			return f.load(ctx)
+		if digestText(sha256.Sum256(g.Wasm)) == digest {
+			return g.Wasm
 		}
-	}
-	return nil, nil, fmt.Errorf("%w: the module %.64q is not built in, so pass its file with --module", ErrFlag, digest)
-}
-
-// Do replays the recorded round and prints whether the results match.
-func (p *Replay) Do(ctx context.Context, out io.Writer, r *record.Round) error {
-	if p.Seed != "" {
-		r.Seed = strings.ToLower(p.Seed)
-	}
-	m, host, err := p.loadModule(ctx, r.ModuleDigest)
-	if err != nil {
-		return err
-	}
-	list, differs := record.Replay(ctx, m, r)
-	if err := errors.Join(host.Close(), ctx.Err()); err != nil {
-		return err
-	}
-	if errors.Is(differs, record.ErrRecord) {
-		return differs
-	}
-	report := newReplayReport(m.Digest(), r, list)
-	mode, _ := m.Manifest().Mode(r.Mode)
-	costMinor, _ := mode.CostMinor(r.StakeMinor) // the replay reports a wrong mode or stake
-	report.Resolution, report.PaidMinor, report.Signed = r.ResolutionName(), r.Paid(costMinor), p.Signed
-	if report.Same = differs == nil; differs != nil {
-		report.Problem = strings.TrimPrefix(differs.Error(), "record: ")
-	}
-	report.Sealed = errors.Is(differs, record.ErrSealed)
-	if report.SeedDiscarded = report.Sealed && r.SeedDiscarded; report.SeedDiscarded {
-		report.Problem = "a recovery of the cluster ended its session without revealing the seed"
-	}
-	order := p.order(r)
-	if report.SeedFirst = order == nil; order != nil {
-		report.SeedProblem = strings.TrimPrefix(order.Error(), "record: ")
-	}
-	if p.JSON {
-		err = printJSON(out, report)
-	} else {
-		err = report.print(out)
-	}
-	switch {
-	case err != nil:
-		return err
-	case !report.Same && !report.Sealed, p.Fair && errors.Is(order, record.ErrChosen):
-		return ErrNo
-	case report.Sealed && !report.SeedDiscarded:
-		return ErrNotYet
-	case report.SeedDiscarded, p.Fair && order != nil:
-		return ErrUnproved
 	}
 	return nil
 }
 
-// order returns an error unless the house committed to its seed before it knew the
-// client seed.
-func (p *Replay) order(r *record.Round) error {
-	if p.Shown != "" && !strings.EqualFold(p.Shown, r.Commitment) {
-		return fmt.Errorf("%w: the player was shown the commitment %.64s, but the session used %s", record.ErrChosen, p.Shown, r.Commitment)
+// loadModule loads --module, or else the built-in game with the given digest. The game is nil if
+// there is neither.
+func (p *Replay) loadModule(ctx context.Context, digest string) (gamelogic.Game, io.Closer, error) {
+	if p.Module != "" {
+		return load(ctx, p.Module)
 	}
-	return r.SeedFirst()
+	if wasm := BuiltInModule(digest); wasm != nil {
+		f := gameFile{path: digest, digest: sha256.Sum256(wasm), content: wasm}
+		return f.load(ctx)
+	}
+	return nil, closing(func() error { return nil }), nil
 }
 
-func newReplayReport(digest [32]byte, r *record.Round, list []record.Replayed) *ReplayReport {
-	report := &ReplayReport{Schema: 1, Round: r.Round, ModuleDigest: digestText(digest), Mode: r.Mode, StakeMinor: r.StakeMinor, Steps: []ReplayStep{}}
+// judge adds the module and --seed to the evidence, and replays the round.
+func (p *Replay) judge(ctx context.Context, e fairness.Evidence) (*ReplayReport, *fairness.Report, error) {
+	r := e.Round
+	// A verdict is about the seed that the ledger revealed, if there is one.
+	if p.Seed != "" && (len(e.Records) == 0 || r.Seed == "") {
+		r.Seed = strings.ToLower(p.Seed)
+	}
+	m, host, err := p.loadModule(ctx, r.ModuleDigest)
+	if err != nil {
+		return nil, nil, err
+	}
+	e.Game = m
+	judged := fairness.Judge(ctx, e)
+	if err := errors.Join(host.Close(), ctx.Err()); err != nil {
+		return nil, nil, err
+	}
+	if len(e.Records) == 0 && errors.Is(judged.ReplayErr, record.ErrRecord) {
+		return nil, nil, judged.ReplayErr
+	}
+	report := newReplayReport(r, judged.Replayed)
+	var costMinor int64
+	if m != nil {
+		mode, _ := m.Manifest().Mode(r.Mode)
+		costMinor, _ = mode.CostMinor(r.StakeMinor) // the replay reports a wrong mode or stake
+		report.ModuleDigest = digestText(m.Digest())
+	}
+	report.Resolution, report.PaidMinor = r.ResolutionName(), r.Paid(costMinor)
+	if report.Same = judged.ReplayErr == nil; !report.Same {
+		report.Problem = strings.TrimPrefix(judged.ReplayErr.Error(), "record: ")
+	}
+	report.Sealed = errors.Is(judged.ReplayErr, record.ErrSealed)
+	if report.SeedDiscarded = report.Sealed && r.SeedDiscarded; report.SeedDiscarded {
+		report.Problem = "a recovery of the cluster ended its session without revealing the seed"
+	}
+	if report.SeedFirst = judged.OrderErr == nil; !report.SeedFirst {
+		report.SeedProblem = strings.TrimPrefix(judged.OrderErr.Error(), "record: ")
+	}
+	return report, judged, nil
+}
+
+// Do replays the recorded round and prints whether the results match.
+func (p *Replay) Do(ctx context.Context, out io.Writer, r *record.Round) error {
+	if p.Module == "" && BuiltInModule(r.ModuleDigest) == nil {
+		return fmt.Errorf("%w: the module %.64q is not built in, so pass its file with --module", ErrFlag, r.ModuleDigest)
+	}
+	report, _, err := p.judge(ctx, fairness.Evidence{Round: r})
+	if err != nil {
+		return err
+	}
+	if p.JSON {
+		err = printJSON(out, report)
+	} else {
+		report.printSteps(out)
+		_, err = fmt.Fprintln(out, report.comparison())
+	}
+	switch {
+	case err != nil:
+		return err
+	case report.SeedDiscarded:
+		return ErrUnproved
+	case report.Sealed:
+		return ErrNotYet
+	case !report.Same:
+		return ErrNo
+	}
+	return nil
+}
+
+func newReplayReport(r *record.Round, list []record.Replayed) *ReplayReport {
+	report := &ReplayReport{Schema: 1, Round: r.Round, Mode: r.Mode, StakeMinor: r.StakeMinor, Steps: []ReplayStep{}}
 	var total gamelogic.Step
 	for _, x := range list {
 		s := ReplayStep{
@@ -221,8 +239,8 @@ func newReplayReport(digest [32]byte, r *record.Round, list []record.Replayed) *
 	return report
 }
 
-func (r *ReplayReport) print(out io.Writer) error {
-	fmt.Fprintf(out, "round      %s, mode %s, stake %d\nmodule     %s\n", r.Round, r.Mode, r.StakeMinor, r.ModuleDigest)
+func (r *ReplayReport) printSteps(out io.Writer) {
+	fmt.Fprintf(out, "round      %s, mode %s, stake %d\nmodule     %s\n", oneLine(r.Round), oneLine(r.Mode), r.StakeMinor, oneLine(r.ModuleDigest))
 	for i, s := range r.Steps {
 		fmt.Fprintf(out, "step %-5d %s: win %s, closed %t, %d fuel, presentation of %d bytes\n",
 			i+1, s.Action, AmountText(s.WinMinor, s.WinFraction), s.Closed, s.Fuel, len(s.Presentation))
@@ -241,20 +259,11 @@ func (r *ReplayReport) print(out io.Writer) error {
 		}
 	}
 	if r.Resolution != "" {
-		fmt.Fprintf(out, "resolution %s, paid %d\n", r.Resolution, r.PaidMinor)
+		fmt.Fprintf(out, "resolution %s, paid %d\n", oneLine(r.Resolution), r.PaidMinor)
 	}
-	if s := r.Signed; s != nil {
-		fmt.Fprintf(out, "The round is in the first %d records of the ledger %q, as signed by %s.\n", s.Size, s.Origin, s.Signer)
-	}
-	order := "The house committed to its seed before the player's was known."
-	if !r.SeedFirst {
-		order = "The order of the seeds: " + r.SeedProblem + "."
-	}
-	_, err := fmt.Fprintf(out, "%s\n%s\n", r.verdict(), order)
-	return err
 }
 
-func (r *ReplayReport) verdict() string {
+func (r *ReplayReport) comparison() string {
 	switch {
 	case r.SeedDiscarded:
 		return "The round cannot be verified: " + r.Problem + ". After a takeover, export it again once the cluster has run for 30 seconds; " +
@@ -264,10 +273,10 @@ func (r *ReplayReport) verdict() string {
 	case !r.Same:
 		return "The round is NOT the same: " + r.Problem
 	case r.WinFraction != 0:
-		return fmt.Sprintf("The round is the same, bit for bit: its steps won %s, and the ledger paid %d. The wallet carries fractions until they are whole.",
+		return fmt.Sprintf("The round is the same, bit for bit: its steps won %s, and the record says that %d was paid. The wallet carries fractions until they are whole.",
 			AmountText(r.WinMinor, r.WinFraction), r.PaidMinor)
 	case r.PaidMinor != r.WinMinor:
-		return fmt.Sprintf("The round is the same, bit for bit: its steps won %d, and the ledger paid %d.", r.WinMinor, r.PaidMinor)
+		return fmt.Sprintf("The round is the same, bit for bit: its steps won %d, and the record says that %d was paid.", r.WinMinor, r.PaidMinor)
 	}
 	return fmt.Sprintf("The round is the same, bit for bit: it pays %d.", r.WinMinor)
 }
