@@ -35,6 +35,9 @@ export interface Round {
   session: Session;
   sessionID: string | undefined;
   timeMS: bigint;
+  game: string;
+  /** Whether the session's previous step was played without this page. */
+  afterGap: boolean;
   steps: Step[];
   costMinor: Amount;
   winMinor: Amount;
@@ -128,11 +131,14 @@ export class PlayState {
     listedCostMinor: Amount,
     show: (played: PlayResponse | undefined, roundCostMinor: Amount) => Promise<void>,
   ): Promise<PlayResponse | undefined> {
+    const game = this.current?.game.id ?? "";
     const [from, beganMS] = [this.player.node, performance.now()];
     this.#set({ busy: true, trouble: "", waitingSinceMS: beganMS });
     this.#casino?.postpone();
     await this.#refreshed;
     const openBefore = session.openRound?.round;
+    const { walletSeq, balanceMinor } = this.#newest;
+    const before = this.wallet.seamless ? undefined : { walletSeq, balanceMinor };
     const result = await playUntilKnown(session, bet);
     const tookMS = performance.now() - beganMS;
     // Publish the duration to developer tools and observers, then clear it so that entries do not accumulate.
@@ -148,10 +154,10 @@ export class PlayState {
     // After a rejection, the rules or the open round may differ from what the page shows.
     if (result.effect === "not_applied" && !this.ended) await this.#reread(openBefore);
     const played = result.effect === "applied" ? result.value : undefined;
-    const round = played && this.#roundOf(session, played, listedCostMinor);
+    const round = played && this.#roundOf(game, session, played, listedCostMinor);
     if (played) this.lobby.played(played);
     await show(played, round?.costMinor ?? 0n);
-    if (round) this.#record(round, { bet, played });
+    if (round) this.#record(round, { bet, played, before });
     while (session.waitMS > 0) await new Promise((resolve) => setTimeout(resolve, session.waitMS));
     await this.launched?.followRelease();
     this.#set({ busy: false });
@@ -204,13 +210,16 @@ export class PlayState {
     this.#set(needsRelaunch(failure) ? { ended: text } : { trouble: text });
   }
 
-  #roundOf(session: Session, played: PlayResponse, listedCostMinor: Amount): Round {
+  #roundOf(game: string, session: Session, played: PlayResponse, listedCostMinor: Amount): Round {
+    const lastStep = this.rounds.find(({ sessionID }) => sessionID === session.id)?.steps.at(-1)?.played.step ?? 0n;
     return (
       this.rounds.find(({ id }) => id === played.round) ?? {
         id: played.round,
         session,
         sessionID: session.id,
         timeMS: played.position.shardTimeMs,
+        game,
+        afterGap: played.step !== lastStep + 1n,
         steps: [],
         costMinor: roundCost(played.costMinor, listedCostMinor),
         winMinor: 0n,

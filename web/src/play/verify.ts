@@ -1,5 +1,6 @@
 import type { Player } from "@edgereel/client";
 import type { Tone } from "../common/parts";
+import { algorithmOf } from "../verify/algorithm";
 import type { Job } from "../verify/replay";
 import type { Round } from "./state";
 import { t } from "./texts";
@@ -13,7 +14,7 @@ export interface Verdict {
 const workerLimitMS = 20_000;
 
 /** Replays a round in this browser. If the round's seed is still secret, it first closes the session to reveal it. */
-export async function verify(player: Player, { session, sessionID, steps }: Round): Promise<Verdict> {
+export async function verify(player: Player, { session, sessionID, game, afterGap, steps }: Round): Promise<Verdict> {
   const revealed = () => session.reveals.find((reveal) => reveal.session === sessionID);
   if (!revealed()) {
     if (session.openRound) return { tone: "none", text: t("verifyOpen") };
@@ -28,18 +29,18 @@ export async function verify(player: Player, { session, sessionID, steps }: Roun
   const wasm = await player.module(steps[0]?.played.moduleDigest ?? "");
   const { difference, error } =
     wasm.effect === "applied"
-      ? await inWorker({ wasm: wasm.value, seed, clientSeed, steps })
+      ? await inWorker({ game, wasm: wasm.value, seed, clientSeed, steps })
       : { error: t("verifyNoCode") };
   if (difference === undefined) return { tone: "none", seed, text: t("verifyNoReplay", { reason: String(error) }) };
   if (difference) return { tone: "act", seed, text: t("verifyFailed", { reason: difference }) };
   const order = reveal.committedFirst ? t("verifiedOrder") : t("verifiedNoOrder");
-  // The draws also depend on the round number and the game version, which this page cannot know in advance.
-  const trusted = t("verifiedTrusted");
-  return {
-    tone: "good",
-    seed,
-    text: `${t("verified")} ${order} ${trusted}`,
-  };
+  const assumed = [
+    algorithmOf(seed) === 1 && t("verifiedTrusted"),
+    afterGap && t("verifiedGap"),
+    steps.some(({ played }) => played.freeRound?.cappedMinor) && t("verifiedCapped"),
+  ].filter(Boolean);
+  const tone = reveal.committedFirst && assumed.length === 0 ? "good" : "none";
+  return { tone, seed, text: [t("verified"), order, ...assumed].join(" ") };
 }
 
 interface Computed {

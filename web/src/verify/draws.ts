@@ -2,11 +2,7 @@
 
 import { chacha20 } from "@noble/ciphers/chacha.js";
 import { bytesToHex, concatBytes, numberToBytesBE } from "@noble/ciphers/utils.js";
-
-/** The seed names its algorithm, so the server cannot pick one after it has committed to the seed. */
-export function algorithmOf(seedHex: string): 1 | 2 {
-  return seedHex.startsWith("4552445241575302") ? 2 : 1;
-}
+import { algorithmOf } from "./algorithm";
 
 export function field(value: Uint8Array | string): Uint8Array {
   const bytes = typeof value === "string" ? new TextEncoder().encode(value) : value;

@@ -9,9 +9,12 @@ import { wasi } from "./wasi";
 export interface Step {
   bet: Bet;
   played: PlayResponse;
+  /** The wallet as the page knew it before it sent the step, unless the casino keeps the balance. */
+  before?: { walletSeq: bigint; balanceMinor: bigint } | undefined;
 }
 
 export interface Job {
+  game: string;
   wasm: Uint8Array;
   seed: string;
   clientSeed: string;
@@ -19,6 +22,7 @@ export interface Job {
 }
 
 interface Manifest {
+  id: string;
   unit_stake?: number;
   modes: { id: number; name: string; cost_x100: number }[];
   actions: { id: number }[];
@@ -39,14 +43,15 @@ const headBytes = 32;
  * Returns the first difference between the replay and the node's responses, or "" if they match. It throws if
  * the round cannot be replayed.
  */
-export async function replay({ wasm, seed, clientSeed, steps }: Job): Promise<string> {
+export async function replay({ game, wasm, seed, clientSeed, steps }: Job): Promise<string> {
   const digest = await sha256(wasm);
-  if (steps.some(({ played }) => played.moduleDigest !== bytesToHex(digest)))
-    return "the module is not the one that was played";
+  const first = steps[0]?.played;
+  if (first?.moduleDigest !== bytesToHex(digest)) throw new Error("the module is not the one that was played");
   const module = await WebAssembly.compile(Uint8Array.from(wasm));
   const manifest = manifestOf(await instantiate(module, digest));
   const opening = steps[0]?.bet;
   if (!opening || "action" in opening) throw new Error("this page did not see the round begin");
+  if (manifest.id !== game) return "the module belongs to another game";
   const mode = manifest.modes.find(({ name }) => name === opening.mode);
   if (!mode) return "the module has no such mode";
   const scale = { unitStake: BigInt(manifest.unit_stake ?? 0), stakeMinor: opening.stakeMinor };
@@ -54,9 +59,10 @@ export async function replay({ wasm, seed, clientSeed, steps }: Job): Promise<st
 
   let state: Uint8Array = new Uint8Array();
   let wonUnits = 0n;
-  for (const [i, { bet, played }] of steps.entries()) {
+  for (const [i, { bet, played, before }] of steps.entries()) {
+    const previous = steps[i - 1]?.played;
     if (played.incident) throw new Error("the game failed in this round");
-    if (i > 0 && played.step - 1n !== steps[i - 1]?.played.step) throw new Error("this page did not see every step");
+    if (previous && played.step - 1n !== previous.step) throw new Error("this page did not see every step");
     const round = BigInt(played.round.split("-")[1] ?? "");
     const draws = await Draws.of({ seed: hexToBytes(seed), clientSeed, module: digest, round, nonce: played.step });
     const { action, choice = 0 } = "action" in bet ? bet : { action: manifest.actions[0]?.id ?? 0 };
@@ -65,25 +71,43 @@ export async function replay({ wasm, seed, clientSeed, steps }: Job): Promise<st
     wonUnits += out.winUnits;
     const same = {
       draws: (await draws.digest()) === played.drawsDigest,
-      stake: played.unitStake === scale.unitStake && (!scale.unitStake || played.stakeMinor === scale.stakeMinor),
-      cost: charged(played, i === 0 ? (fractionsOf(scale.stakeMinor) * BigInt(mode.cost_x100)) / 100n : 0n),
-      win: paid(played, steps[i - 1]?.played, fractionsOf(scaleAmount(wonUnits, scale))),
+      stake: played.unitStake === scale.unitStake && played.stakeMinor === (scale.unitStake && scale.stakeMinor),
+      cost: charged(played, previous, i === 0 ? (fractionsOf(scale.stakeMinor) * BigInt(mode.cost_x100)) / 100n : 0n),
+      win: paid(played, previous, fractionsOf(scaleAmount(wonUnits, scale))),
       screen: equalBytes(out.presentation, played.presentation),
       offer: out.nextActions === played.nextActions && out.closed !== played.roundOpen,
+      round: played.round === first.round && played.casinoRound === first.casinoRound,
+      module: played.moduleDigest === first.moduleDigest,
+      grant: (played.freeRound?.grantId ?? "") === (opening.grantId ?? "") && !(played.freeRound && played.costMinor),
+      balance: credited(played, before),
     };
     const [other] = Object.entries(same).find(([, equal]) => !equal) ?? [];
     if (other) return `step ${i + 1} differs in its ${other}`;
     state = out.state;
   }
+  if (steps.at(-1)?.played.roundOpen) throw new Error("this page did not see the round end");
   return "";
 }
 
+/**
+ * Reports whether the balance moved by the payout less the cost. The page cannot tell if the wallet did something else
+ * in between, or if an empty wallet has repaid a debt.
+ */
+function credited(played: PlayResponse, before: Step["before"]): boolean {
+  if (!before?.balanceMinor || played.position.walletSeq !== before.walletSeq + 1n) return true;
+  return (
+    played.balanceMinor === before.balanceMinor - played.costMinor + (played.roundOpen ? 0n : played.roundWinMinor)
+  );
+}
+
 /** Reports whether the debit fits the cost. The carry that this implies for before the step must be a fraction. */
-function charged(played: PlayResponse, costFractions: bigint): boolean {
+function charged(played: PlayResponse, previous: PlayResponse | undefined, costFractions: bigint): boolean {
   const added = played.roundOpen ? 0n : played.roundWinFraction;
   const afterCost = (played.carryFraction - added + fractionsPerMinor) % fractionsPerMinor;
   // In a free round the operator pays the stake.
   const before = afterCost + costFractions - fractionsOf(played.costMinor + (played.freeRound?.stakeMinor ?? 0n));
+  if (previous && played.position.walletSeq === previous.position.walletSeq + 1n)
+    return before === previous.carryFraction;
   return before >= 0n && before < fractionsPerMinor;
 }
 

@@ -1,0 +1,70 @@
+// The vectors are forgeries of real rounds, with the Go verifier's verdicts. chaos/verify/fair_test.go writes them.
+
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { load } from "./load.js";
+
+const { replay } = await load("verify/replay");
+const { commitmentOf } = await load("../../sdk/client/typescript/src/seed");
+
+/** What a proof contradicts, but the page has nothing to compare with. */
+const unknowable = [
+  [/^(?!released|steps)\w+ 1\.(round|casinoRound)$/, "labels, which draw algorithm 2 does not use"],
+  [/^seamless 1\.balanceMinor$/, "the casino keeps the balance"],
+  [/^(?!steps)\w+ 1\.carryFraction$/, "the page does not know the carry before a round, which is below one minor unit"],
+  [/\.walletSeq$/, "the wallet may have done something else in between"],
+];
+
+function stepOf(page, number) {
+  const text = (name) => page[`${number}.${name}`];
+  const big = (name) => BigInt(text(name));
+  const all = (read, names) => Object.fromEntries(names.split(" ").map((name) => [name, read(name)]));
+  const free = {
+    grantId: text("grantId"),
+    stakeMinor: big("freeStakeMinor"),
+    ...all(big, "cappedMinor roundCappedMinor"),
+  };
+  return {
+    bet: text("betMode")
+      ? { mode: text("betMode"), stakeMinor: big("betStake"), grantId: text("betGrant") }
+      : { action: Number(text("betAction")) },
+    before: { walletSeq: big("knownSeq"), balanceMinor: big("knownBalance") },
+    played: {
+      ...all(big, "winMinor costMinor balanceMinor step roundWinMinor unitStake stakeMinor"),
+      ...all(big, "roundWinFraction carriedMinor carryFraction"),
+      ...all(text, "moduleDigest drawsDigest incident casinoRound"),
+      round: `wallet-${text("round")}`,
+      roundOpen: text("roundOpen") === "true",
+      nextActions: Number(text("nextActions")),
+      presentation: Buffer.from(text("presentation"), "hex"),
+      position: { walletSeq: big("walletSeq") },
+      freeRound: Object.values(free).some(Boolean) ? free : undefined,
+    },
+  };
+}
+
+/** Returns "" if the page would call the round verified. */
+async function problemOf(page) {
+  const { game, seed, clientSeed, commitment } = page;
+  if (!seed || (await commitmentOf(seed)) !== commitment) return "the seed";
+  const numbers = Object.keys(page).flatMap((name) => (name.endsWith(".betStep") && page[name] ? [page[name]] : []));
+  const steps = numbers.sort((a, b) => a - b).map((number) => stepOf(page, number));
+  return replay({ game, wasm: readFileSync(`../games/${game}/${game}.wasm`), seed, clientSeed, steps }).catch(String);
+}
+
+test("the page accepts the rounds that the Go verifier accepts, and no others", async () => {
+  const lines = readFileSync("../chaos/verify/testdata/proofs/vectors.jsonl", "utf8").trim().split("\n");
+  const [honest, wrong] = [{}, []];
+  for (const { sample, change, verdict, page } of lines.map((line) => JSON.parse(line))) {
+    honest[sample] ??= page;
+    const problem = await problemOf({ ...honest[sample], ...page });
+    const excused = Object.keys(page).every((name) =>
+      unknowable.some(([pattern]) => pattern.test(`${sample} ${name}`)),
+    );
+    if (["fair", "consistent"].includes(verdict) ? problem : !problem && !excused)
+      wrong.push(`${sample}, ${change}: ${verdict}, but the page finds ${problem || "nothing"}`);
+  }
+  assert.deepEqual(wrong, []);
+  assert.ok(lines.length > 300);
+});
