@@ -21,6 +21,7 @@ import (
 //     operator a share of the state budget, and has seamless wallets. CloseWallet and
 //     EraseReasons let it erase a player, and OffloadKeys moves expired keys to files.
 //   - Version 8 lets a catalogue pin a release, and a jurisdiction forbid simultaneous games.
+//     Its new seeds use draw algorithm 2.
 const Version uint8 = 8
 
 // versionReleases is the first ledger version with the Release operation and with
