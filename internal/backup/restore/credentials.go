@@ -64,7 +64,7 @@ func (j *Job) addRevocations(ctx context.Context, own *keystore.Record, cluster 
 	case defect != "" && later:
 		return cannotKeep("the revocations of cluster %s are unreadable (%s)", cluster, defect)
 	case defect != "": // a predecessor's backup may have expired
-		return nil
+		return nil //nolint:nilerr // this cluster has inherited its revocations
 	case err != nil:
 		return err
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 // ActionCredentialsKept is a stored value of Event.Action.
-const ActionCredentialsKept = "credentials kept" //nolint:gosec // the name of an event
+const ActionCredentialsKept = "credentials kept"
 
 // Kept lets casinos use a restored cluster with the tokens and the CA certificate of the one that
 // it replaced (PROTOCOL 37). Only a restore sets it.
