@@ -131,7 +131,7 @@ type StudioServiceClient interface {
 	Push(context.Context, *v1.PushRequest) (StudioServicePushClientStream, error)
 	ListReleases(context.Context, *v1.ListReleasesRequest) (*v1.ListReleasesResponse, error)
 	GetRelease(context.Context, *v1.GetReleaseRequest) (*v1.GetReleaseResponse, error)
-	// GetBlob reads a chunk of a stored report, envelope or PAR sheet. An administrator or
+	// GetBlob reads a chunk of a stored report, envelope or PAR sheet. An administrator, an auditor or
 	// the game's own studio can also read the module of a release that has been played.
 	GetBlob(context.Context, *v1.GetBlobRequest) (*v1.GetBlobResponse, error)
 	// MoveRelease approves, rejects, promotes, rolls back or retires a release, or clears
@@ -185,7 +185,7 @@ type StudioServiceHandler interface {
 	Push(context.Context, *v1.PushRequest, StudioServicePushServerStream) error
 	ListReleases(context.Context, *v1.ListReleasesRequest) (*v1.ListReleasesResponse, error)
 	GetRelease(context.Context, *v1.GetReleaseRequest) (*v1.GetReleaseResponse, error)
-	// GetBlob reads a chunk of a stored report, envelope or PAR sheet. An administrator or
+	// GetBlob reads a chunk of a stored report, envelope or PAR sheet. An administrator, an auditor or
 	// the game's own studio can also read the module of a release that has been played.
 	GetBlob(context.Context, *v1.GetBlobRequest) (*v1.GetBlobResponse, error)
 	// MoveRelease approves, rejects, promotes, rolls back or retires a release, or clears
