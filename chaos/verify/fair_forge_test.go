@@ -35,6 +35,7 @@ func (h *house) drafts(file roundproof.File) (list []draft) {
 // sign builds a ledger around the records, and signs it with a trusted key.
 func (h *house) sign(file roundproof.File, list []draft) roundproof.File {
 	leaves := make([]tlog.Hash, file.Records[len(file.Records)-1].ShardSeq)
+	epoch := file.Records[len(file.Records)-1].Epoch
 	file.Records = nil
 	for _, d := range list {
 		d.Input, d.Result = wallet.EncodeOp(d.op), encodeResult(d.res)
@@ -64,7 +65,7 @@ func (h *house) sign(file roundproof.File, list []draft) roundproof.File {
 	succeed(h.t, err)
 	signer, err := voterKey("eu").CheckpointSigner(h.t.Context())
 	succeed(h.t, err)
-	file.Checkpoint, err = signed.Checkpoint{Origin: signed.Origin{Cluster: "c", Shard: 1, Epoch: 1}, Size: size, Root: root}.Sign(signer)
+	file.Checkpoint, err = signed.Checkpoint{Origin: signed.Origin{Cluster: "c", Shard: 1, Epoch: epoch}, Size: size, Root: root}.Sign(signer)
 	succeed(h.t, err)
 	return file
 }

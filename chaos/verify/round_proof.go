@@ -73,6 +73,9 @@ func OpenProof(text []byte, keys []string) (*Proved, []*edgereelv1.JournalEntry,
 	case file.Seed != nil && (len(file.Seed) != len(wallet.Hash{}) || hex.EncodeToString(file.Seed) != round.Seed ||
 		wallet.SeedCommitment([32]byte(file.Seed)) != opening.Commitment):
 		return nil, nil, errors.New("the seed does not match the session's commitment")
+	case file.Seed != nil && opening.Epoch >= signed.Origin.Epoch:
+		// Only a recovery ends a session without a record.
+		return nil, nil, errors.New("the proof has the seed, but not from the record that closes the session")
 	}
 	if err := checkWhole(round); err != nil {
 		return nil, nil, err

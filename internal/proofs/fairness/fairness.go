@@ -15,6 +15,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/record"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // The results of one check.
@@ -181,6 +182,8 @@ func (r *Report) ledger(entries []*edgereelv1.JournalEntry, manifest *gamelogic.
 	case !a.capped.isZero():
 		return Assumed, fmt.Sprintf("grant %q limited the win: its steps won %d, and the ledger paid %d. Compare that with the grant's maximum",
 			a.first.GrantID, a.won.plus(a.capped).minor, r.PaidMinor)
+	case a.previous.Kind != wallet.KindCloseSession:
+		return Assumed, "the amounts follow from the stake and the wins, but the session's closing record is absent and could contradict them"
 	case a.first != nil && !a.first.Debit.Bet.IsZero():
 		return Passed, fmt.Sprintf("the records agree, and the amounts that the casino had to book for bet %s follow from the stake and the wins", a.first.Debit.Bet)
 	}

@@ -53,6 +53,8 @@ type audit struct {
 	basis    wallet.Basis
 	previous *wallet.Result
 	ended    bool
+	// seamless and funded are true once any record has shown a casino's bet, or a balance.
+	seamless, funded bool
 
 	// won is what the player is owed so far, and capped is what a grant's maximum took from it.
 	price, won, capped      amount
@@ -82,8 +84,9 @@ func (a *audit) check(r decoded, earliest *wallet.Result) error {
 	if min(got.BalanceBeforeMinor, got.BalanceMinor, got.HeldMinor, got.DebtMinor, got.CostMinor, got.WinMinor, got.RoundWinMinor) < 0 {
 		return errors.New("an amount is negative")
 	}
-	if !got.Casino.Bet.IsZero() && got.BalanceBeforeMinor != 0 {
-		return errors.New("it leaves the payment to the casino, but the wallet has a balance of its own")
+	a.seamless = a.seamless || !got.Casino.Bet.IsZero()
+	if a.funded = a.funded || got.BalanceBeforeMinor != 0; a.seamless && a.funded {
+		return errors.New("the round leaves the payment to the casino, but the wallet has a balance of its own")
 	}
 	want := &wallet.Result{
 		Kind: r.op.Kind(), Effect: wallet.Applied, Epoch: r.epoch, Seq: r.seq, Wallet: earliest.Wallet, Currency: earliest.Currency,
