@@ -91,7 +91,7 @@ func TestCarry_Demo(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	demo := &world{t: t, s: shard, nowMS: w.nowMS, seq: shard.Head().Seq, chain: shard.Head().Hash}
+	demo := &world{t: t, s: shard, nowMS: w.nowMS, seq: shard.Head().Seq, chain: shard.Head().Hash, rounds: roundAudit{}}
 	demo.must(demo.scaledPlay(anteSpin(id, demo.session(id, "k", "lines"), 1), 510, 0))
 	if v := demo.view(id); v.BalanceMinor != 92 || v.CarryFraction != 60*hundredth || w.view(id).CarryFraction != 0 {
 		t.Errorf("the demo wallet is %+v, and the real one %+v", v, w.view(id))

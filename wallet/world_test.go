@@ -27,6 +27,7 @@ type world struct {
 	chain   wallet.Hash
 	seq     uint64
 	records []wallet.Record
+	rounds  roundAudit
 
 	inspector wallet.Inspector
 }
@@ -60,7 +61,7 @@ func newWorld(t tb) *world {
 }
 
 func emptyWorld(t tb) *world {
-	return &world{t: t, s: wallet.New(), nowMS: startMS, chain: wallet.Origin("c1", 3, 1)}
+	return &world{t: t, s: wallet.New(), nowMS: startMS, chain: wallet.Origin("c1", 3, 1), rounds: roundAudit{}}
 }
 
 func catalogue(game string, digest wallet.Hash) *wallet.Catalogue {
@@ -111,6 +112,9 @@ func (w *world) follow(records []wallet.Record) {
 		}
 		w.chain = wallet.ChainHash(r.Prev, r.Leaf)
 		w.records = append(w.records, *r)
+		if err := w.rounds.follow(r); err != nil {
+			w.t.Fatalf("the auditor's checker convicts an honest round: %v", err)
+		}
 	}
 	if h := w.s.Head(); h.Seq != w.seq || h.Seq > 0 && h.Hash != w.chain {
 		w.t.Fatalf("head is %d %s, the records say %d %s", h.Seq, h.Hash, w.seq, w.chain)
