@@ -114,6 +114,9 @@ func (ta *Tallies) local(game string, shards []uint32) *edgereelv1.TalliesReply 
 func shardTallies(sh *wallet.Shard, b *wallet.GameBuilds) *edgereelv1.ShardTallies {
 	head := sh.Head()
 	m := &edgereelv1.ShardTallies{Shard: head.Shard, ShardSeq: head.Seq, Game: b.Game, Release: shardRelease(head.Shard, b), CanaryQuarantined: b.CanaryQuarantined}
+	if slices.ContainsFunc(b.Pinned, func(pinned wallet.Build) bool { return slices.Contains(sh.Quarantined(), pinned.Digest) }) {
+		m.Release.Quarantined = true
+	}
 	for _, t := range b.Tallies {
 		m.Buckets = append(m.Buckets, bucketTally(t))
 		m.Begun = append(m.Begun, bucketTally(sh.Begun(t.Digest, t.Mode)))
