@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -85,8 +84,8 @@ func (c *clusterAuditLog) Run(ctx context.Context, std *streams) error {
 	case c.JSON:
 		return printJSON(std.out, report)
 	}
-	if c.Action == "" && c.Actor == "" {
-		report.omitDigests(std.err)
+	if c.omitsDigests() {
+		fmt.Fprintln(std.err, "Records of node digests are left out. List them with --action digests.")
 	}
 	return report.print(std.out)
 }
@@ -94,7 +93,7 @@ func (c *clusterAuditLog) Run(ctx context.Context, std *streams) error {
 func (c *clusterAuditLog) collect(ctx context.Context, h *admin.Client, req *edgereelv1.ReadAuditLogRequest) (*auditLogReport, error) {
 	report := &auditLogReport{Schema: 1, Events: []auditEventReport{}}
 	for {
-		if req.Limit = 500; c.Limit > 0 {
+		if req.Limit = 500; c.Limit > 0 && !c.omitsDigests() {
 			req.Limit = min(req.GetLimit(), c.Limit-uint32(len(report.Events)))
 		}
 		within, cancel := withDefaultTimeout(ctx, readTime)
@@ -104,25 +103,30 @@ func (c *clusterAuditLog) collect(ctx context.Context, h *admin.Client, req *edg
 			return nil, err
 		}
 		for _, e := range page.GetEvents() {
+			if c.omitsDigests() && e.GetAction() == registry.ActionNodeDigests {
+				continue
+			}
+			if c.isFull(report) {
+				report.NextAfter = e.GetSeq() - 1
+				return report, nil
+			}
 			report.Events = append(report.Events, auditEventReport{
 				e.GetSeq(), e.GetAtMs(), e.GetActor(), e.GetPerson(), e.GetPersonVerified(), e.GetAction(), e.GetAbout(), e.GetReason(), e.GetOperator(), e.GetOutcome(), e.GetNode(),
 			})
 		}
 		req.AfterSeq, report.NextAfter = page.GetNextAfterSeq(), page.GetNextAfterSeq()
-		if report.NextAfter == 0 || uint32(len(report.Events)) == c.Limit {
+		if report.NextAfter == 0 || c.isFull(report) {
 			return report, nil
 		}
 	}
 }
 
-// omitDigests keeps routine records from burying what people did.
-func (r *auditLogReport) omitDigests(notes io.Writer) {
-	all := len(r.Events)
-	r.Events = slices.DeleteFunc(r.Events, func(e auditEventReport) bool { return e.Action == registry.ActionNodeDigests })
-	if omitted := all - len(r.Events); omitted > 0 {
-		fmt.Fprintf(notes, "Records of node digests are left out (%d). List them with --action digests.\n", omitted)
-	}
+func (c *clusterAuditLog) isFull(r *auditLogReport) bool {
+	return c.Limit > 0 && uint32(len(r.Events)) == c.Limit
 }
+
+// omitsDigests keeps routine records from burying what people did.
+func (c *clusterAuditLog) omitsDigests() bool { return !c.JSON && c.Action == "" && c.Actor == "" }
 
 func (r *auditLogReport) print(out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)

@@ -1,6 +1,7 @@
 package drill_test
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -24,6 +25,12 @@ func TestDigests_AreNotRecordedBehindTheBackup(t *testing.T) {
 		}
 		if table := c.run("cluster", "audit-log"); strings.Contains(table, "binary=") {
 			t.Errorf("the default table is\n%s", table)
+		}
+		c.run("cluster", "token", "latecomer", "--role", "auditor")
+		whole := c.run("cluster", "audit-log")
+		rows := strconv.Itoa(strings.Count(whole, "\n") - 1)
+		if limited := c.run("cluster", "audit-log", "--limit", rows); !strings.HasPrefix(limited, whole) {
+			t.Errorf("hidden records count towards --limit %s:\n%s", rows, limited)
 		}
 		c.stop()
 		disks{}.mount(t, dir)
