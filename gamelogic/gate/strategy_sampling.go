@@ -35,6 +35,8 @@ type sampling struct {
 	Took   time.Duration // by this turn
 	// Scattered is set if most decisions of the last turn had a state of their own.
 	Scattered bool
+	// Full is the number of openings at which a sample ran out of room for situations, or 0.
+	Full uint64
 
 	Next      int          // the turn's next task
 	Turn      gainEvidence // replaces the bound's evidence when the turn is complete
@@ -176,6 +178,9 @@ func (j strategyJob) advanceSampling(ctx context.Context) (fault, err error) {
 		x.Speed = speed{rounds(float64(plan.sample.Rounds) * m.Effort), m.Took}
 		j.addOpenings(plan.sample)
 		m.Scattered = len(plan.sample.Situations) > max(leastDecisions, int(plan.sample.Decisions()/2))
+		if plan.sample.Rounds < m.Size {
+			m.Full = plan.sample.Rounds
+		}
 		m.Size = plan.sample.Rounds
 		j.judgeSampling()
 	}
@@ -236,8 +241,10 @@ func (j strategyJob) nextTurn(room float64) bool {
 	if !biased {
 		size = min(max(size, b.Rounds), c.cfg.MaxRounds-b.Rounds)
 	}
-	m.Size = min(size, rounds(work), c.cfg.MaxRounds, b.mostOpenings())
-	if !biased && m.Size == b.mostOpenings() {
+	// The effort would never grow if the work were spread over more openings than a sample can hold.
+	most := min(b.mostOpenings(), cmp.Or(m.Full, math.MaxUint64))
+	m.Size = min(size, rounds(work), c.cfg.MaxRounds, most)
+	if !biased && m.Size == most {
 		work = max(last, float64(m.Size))
 	}
 	if m.Effort = work / float64(m.Size); biased {
