@@ -37,33 +37,31 @@ func (f shownFields) amount(name string) (int64, error) {
 	return strconv.ParseInt(string(bytes.Trim(f[name], `"`)), 10, 64)
 }
 
-// listed returns the sum of the list of wins and the scatter win, or nil if the list is empty. ok is
-// false if an entry has no whole amount.
-func (f shownFields) listed() (sum *big.Int, ok bool) {
+// listed returns the sum of the list of wins and the scatter win, the length of the list, and the
+// number of its entries that have no whole amount.
+func (f shownFields) listed() (sum *big.Int, length, unreadable int) {
+	sum = new(big.Int)
+	if scatter, err := f.amount("scatter_win"); err == nil && scatter > 0 {
+		sum.SetInt64(scatter)
+	}
 	list := f["wins"]
 	if list == nil || string(list) == "null" {
 		list = f["lines"]
 	}
 	var entries []json.RawMessage
-	if json.Unmarshal(list, &entries) != nil || len(entries) == 0 { // "lines" may also be their number
-		return nil, true
+	if json.Unmarshal(list, &entries) != nil { // "lines" may also be their number
+		return sum, 0, 0
 	}
-	sum = new(big.Int)
 	for _, raw := range entries {
 		var entry shownFields
-		if json.Unmarshal(raw, &entry) != nil {
-			return nil, false
+		_ = json.Unmarshal(raw, &entry) // what is not an object has no win
+		if win, err := entry.win(); err == nil && win >= 0 {
+			sum.Add(sum, big.NewInt(win))
+		} else {
+			unreadable++
 		}
-		win, err := entry.win()
-		if err != nil || win < 0 {
-			return nil, false
-		}
-		sum.Add(sum, big.NewInt(win))
 	}
-	if scatter, err := f.amount("scatter_win"); err == nil && scatter > 0 {
-		sum.Add(sum, big.NewInt(scatter))
-	}
-	return sum, true
+	return sum, len(entries), unreadable
 }
 
 // isVersion1 reports whether a step uses the format of games/README.md. "v" alone is not
@@ -113,14 +111,13 @@ func (w *shownWins) compare(s *sample) {
 	default:
 		w.compared++
 	}
-	switch sum, ok := f.listed(); {
-	case !ok:
-		w.unreadable.set(s, `an entry in a step's list of wins has no whole amount as its "win", so their sum was not checked`)
-	case sum == nil:
-	case sum.Cmp(big.NewInt(paid)) < 0: // the rest may be shown in a field of the studio's own
-		w.unreadable.set(s, "a step pays %d but lists wins of only %d in total: add the rest to the list", paid, sum)
+	switch sum, length, unreadable := f.listed(); {
 	case sum.Cmp(big.NewInt(paid)) > 0 && string(f["limit_reached"]) != "true":
 		w.wrong.set(s, `a step lists wins of %d in total but pays %d: they must add up to what that step pays, or to more if "limit_reached" is true`, sum, paid)
+	case unreadable > 0:
+		w.unreadable.set(s, `an entry in a step's list of wins has no whole amount as its "win", so their sum was not checked`)
+	case length > 0 && sum.Cmp(big.NewInt(paid)) < 0: // the rest may be shown in a field of the studio's own
+		w.unreadable.set(s, "a step pays %d but lists wins of only %d in total: add the rest to the list", paid, sum)
 	}
 }
 
