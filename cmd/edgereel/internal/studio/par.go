@@ -179,7 +179,7 @@ func fill(f *gate.PARMode, res *proof.ExactResult, stakeMinor int64) {
 	if res.RTPOptimal != nil && res.RTPOptimal.Cmp(res.RTPWorst) != 0 {
 		f.RTPOptimal, f.RTPWorst = digits(res.RTPOptimal), digits(res.RTPWorst)
 		if !res.Solved() && res.RTPOptimal.Cmp(big.NewRat(1, 1)) > 0 {
-			f.RTPOptimal = "" // a mere bound must not declare that players beat the house
+			f.RTPOptimal = digits(res.Playable.Optimal) // a mere bound must not declare that players beat the house
 		}
 	}
 	if len(res.Wins) == 0 {

@@ -3,6 +3,7 @@ package studio
 import (
 	"errors"
 	"io"
+	"math/big"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
+	"github.com/edgereel/edgereel/gamelogic/proof"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -82,5 +84,17 @@ func TestPar_KeepsHonestFigures(t *testing.T) {
 		if failures := report.Failures(); len(failures) > 0 != (wantOptimal != "") {
 			t.Errorf("%s has the failures %+v", game, failures)
 		}
+	}
+}
+
+// The check fails a sheet without rtp_optimal if a player can beat the declared RTP.
+func TestPar_LooseBoundStatesWhatAPlayerReaches(t *testing.T) {
+	t.Parallel()
+	rtp := big.NewRat(9, 10)
+	res := proof.ExactResult{Playable: &proof.Playable{Optimal: big.NewRat(95, 100), Worst: rtp}}
+	res.RTP, res.HitFrequency, res.Variance, res.RTPWorst, res.RTPOptimal = rtp, rtp, rtp, rtp, big.NewRat(12, 5)
+	var figures gate.PARMode
+	if fill(&figures, &res, 1); figures.RTPOptimal != "0.95" {
+		t.Errorf("rtp_optimal is %q, want 0.95", figures.RTPOptimal)
 	}
 }
