@@ -236,6 +236,7 @@ func TestRound_VerifyTheManualsProof(t *testing.T) {
 		{[]string{proof, shown, "--json"}, ExitOK, `"cost_minor":20,"verdict":"consistent"`},
 		{[]string{proof, "--strict"}, ExitUnproved, "The round is consistent"},
 		{[]string{proof, shown, "--client-seed=other"}, ExitVerdict, "NOT fair"},
+		{[]string{proof, "--seed", strings.Repeat("00", 32)}, ExitUsage, "--seed does not match"},
 		{[]string{proof, "--shown=00", seed}, ExitVerdict, "NOT fair"},
 		{[]string{proof, "--module", filepath.Join(published, "choice.wasm")}, ExitUnproved, "the ledger debited 20 and paid"},
 		{[]string{"--record", filepath.Join(published, "choice-round.json")}, ExitUnproved, "unsigned"},

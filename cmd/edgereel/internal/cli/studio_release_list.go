@@ -82,7 +82,7 @@ type shardRelease struct {
 	CanaryVersion     string        `json:"canary_version"`
 	CanaryShareX10000 uint32        `json:"canary_share_x10000"`
 	Enabled           bool          `json:"enabled"`     // whether the game accepts new rounds
-	Quarantined       bool          `json:"quarantined"` // true if the canary had incidents on this shard and gets no new rounds
+	Quarantined       bool          `json:"quarantined"` // true if the canary or a pinned release had incidents on this shard and gets no new rounds
 	Tallies           []tallyReport `json:"tallies"`
 }
 
@@ -317,8 +317,10 @@ func (s *shardRelease) print(table io.Writer, version string) {
 	if s.CanaryVersion != "" {
 		canary = s.CanaryVersion + " " + Share(s.CanaryShareX10000).String()
 	}
-	if s.Quarantined {
+	if s.Quarantined && s.CanaryVersion != "" {
 		canary += ", quarantined"
+	} else if s.Quarantined {
+		takes = "except on a quarantined release"
 	}
 	if !s.Enabled {
 		takes = "no"

@@ -2,11 +2,13 @@ package studio
 
 import (
 	"context"
+	"encoding/hex"
 	"fmt"
 	"io"
 	"strings"
 	"unicode"
 
+	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/record"
 	"github.com/edgereel/edgereel/internal/proofs/fairness"
 )
@@ -28,6 +30,13 @@ var verdictTexts = map[string]string{
 // Verify judges a round and prints every check. signed is nil unless the round comes from a proof.
 // If strict is true, a verdict that rests on an assumption counts as unproved.
 func (p *Replay) Verify(ctx context.Context, out io.Writer, e fairness.Evidence, signed *Signed, strict bool) error {
+	if p.Seed != "" {
+		// Nobody has signed the flag, so a wrong one must not convict the house.
+		seed, err := hex.DecodeString(p.Seed)
+		if err != nil || len(seed) != 32 || digestText(gamelogic.Commitment([32]byte(seed))) != e.Round.Commitment {
+			return fmt.Errorf("%w: --seed does not match the commitment: correct it, or export the round again once its session is closed", ErrFlag)
+		}
+	}
 	report, judged, err := p.judge(ctx, e)
 	if err != nil {
 		return err
