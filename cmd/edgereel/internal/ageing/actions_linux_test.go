@@ -29,7 +29,7 @@ type action struct {
 	// perSegment and perKeyFile are what the action may cost for each old segment, and for each
 	// file of expired ids, besides its limits.
 	perSegment, perKeyFile cost
-	// slack is what chance may add.
+	// slack is what chance or a longer search may add.
 	slack cost
 }
 
@@ -47,6 +47,9 @@ var handover = cost{requests: 40}
 // copyKeyFile is the cost of downloading, storing and indexing a key file.
 var copyKeyFile = cost{opens: 4, requests: 2}
 
+// farLinks is the cost of the further links that lead back to the sampled rounds (see wallet.FindBack).
+var farLinks = cost{bytesRead: 600_000, opens: 500, requests: 250, heapBytes: 16 << 20}
+
 var everything = []int{bytesRead, opens, requests, sentBytes}
 
 // actions run in this order, so the look-ups begin with empty caches. The scrub of the disks ends
@@ -57,7 +60,7 @@ func actions() []action {
 	return []action{
 		{name: "start", prepare: (*aged).restart, uses: everything, slack: handover},
 		{name: "doctor", prepare: (*aged).diagnose, uses: []int{bytesRead, requests, sentBytes}, short: true},
-		{name: "round export", prepare: (*aged).exportRounds, uses: everything},
+		{name: "round export", prepare: (*aged).exportRounds, uses: everything, slack: farLinks},
 		{name: "statement page", prepare: (*aged).readStatements, uses: everything},
 		{name: "spin", prepare: (*aged).spin, uses: []int{opens, sentBytes}, short: true},
 		{name: "new retry", prepare: (*aged).retryNew, uses: []int{bytesRead, opens, sentBytes}, short: true, slack: anotherRun},
