@@ -138,7 +138,7 @@ func TestReplay_FindsWhatWasTampered(t *testing.T) {
 		"presentation":     {says: "the presentation differs", change: play(func(p *wallet.Play) { p.Presentation = append(p.Presentation, 1) })},
 		"state":            {says: "the round's state differs", open: true, change: play(func(p *wallet.Play) { p.State[0] ^= 1 })},
 		"next actions":     {says: "the round's state differs", open: true, change: play(func(p *wallet.Play) { p.NextActions ^= 4 })},
-		"round":            {says: "the draws differ", change: play(func(p *wallet.Play) { p.Round++ })},
+		"round":            {says: "different rounds", change: play(func(p *wallet.Play) { p.Round++ })},
 		"nonce":            {says: "the draws differ", change: play(func(p *wallet.Play) { p.Nonce++ })},
 		"state it was on":  {says: "not the one the step was evaluated on", open: true, change: play(func(p *wallet.Play) { p.StateHash[0] ^= 1 })},
 		"module":           {says: "cannot re-evaluate the step", change: play(func(p *wallet.Play) { p.Digest[0] ^= 1 })},

@@ -213,7 +213,11 @@ func (p *Replayer) Next(seq uint64, input, result []byte) (func(context.Context)
 			p.budgets[b.Digest] = budget{b.MeterVersion, b.FuelPerStep}
 		}
 	case *wallet.Play:
-		return p.step(seq, o.PlayRequest, o.Basis, op, o)
+		check, err := p.step(seq, o.PlayRequest, o.Basis, op, o)
+		if check != nil && o.Round != res.Round { // the draws would not show it
+			check = func(context.Context) string { return "the step and its result name different rounds" }
+		}
+		return check, err
 	case *wallet.Incident:
 		return p.step(seq, o.PlayRequest, o.Basis, op, nil)
 	}
