@@ -99,8 +99,18 @@ func (s *backDoorSession) exploit(ctx context.Context, mode string) error {
 	return errors.New("the mode was not suspended")
 }
 
-func (s *backDoorSession) expectSuspended(ctx context.Context) error {
-	if err := s.round(ctx, "base", 10); client.CodeOf(err) != "mode_suspended" {
+// expectSuspended repeats a step whose outcome is unknown. After an attempt on a connection to a
+// crashed node, no suspension can end the call, because that attempt could commit once it is lifted.
+func (s *backDoorSession) expectSuspended(ctx context.Context) (err error) {
+	for range 6 {
+		call, cancel := context.WithTimeout(ctx, 10*time.Second)
+		_, err = s.step(call, "base", 10)
+		cancel()
+		if failed, ok := errors.AsType[*client.Error](err); !ok || failed.Effect == client.NotApplied {
+			break
+		}
+	}
+	if client.CodeOf(err) != "mode_suspended" {
 		return errors.Join(errors.New("a new round was not refused as suspended"), err)
 	}
 	return nil
