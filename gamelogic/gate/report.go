@@ -118,7 +118,7 @@ func (m Mode) Strategies() []Strategy {
 type Strategy struct {
 	Name     string     `json:"name"`
 	Rounds   uint64     `json:"rounds"`
-	RTP      float64    `json:"rtp"` // the declared RTP plus the measured gain over the declared strategy
+	RTP      float64    `json:"rtp"` // the declared RTP plus the measured gain over the declared strategy, limited to the interval
 	RTPCI999 [2]float64 `json:"rtp_ci999"`
 	Verdict  Verdict    `json:"verdict"` // pass, fail or unproved
 }

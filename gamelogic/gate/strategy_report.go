@@ -108,13 +108,10 @@ func (j strategyJob) reportRows(most float64) (low float64) {
 	least, _ := j.boundRange()
 	low, high := declared, declared
 	add := func(name string, rounds uint64, gain, half float64, v Verdict) {
-		rtp := func(gain float64) float64 {
-			if v == Pass && b.Verdict == Pass { // the bound says more than a short sample
-				return min(max(declared+gain, least), most)
-			}
-			return declared + gain
+		row := Strategy{Name: name, Rounds: rounds, RTP: declared + gain, RTPCI999: [2]float64{declared + gain - half, declared + gain + half}, Verdict: v}
+		if v == Pass && b.Verdict == Pass {
+			row.narrow(least, most)
 		}
-		row := Strategy{Name: name, Rounds: rounds, RTP: rtp(gain), RTPCI999: [2]float64{rtp(gain - half), rtp(gain + half)}, Verdict: v}
 		row.round()
 		r.FixedStrategies, low, high = new(append(r.Strategies(), row)), min(low, row.RTPCI999[0]), max(high, row.RTPCI999[1])
 	}
@@ -144,6 +141,14 @@ func (j strategyJob) reportRows(most float64) (low float64) {
 		add("the worst play (a lower bound)", b.Rounds, gain, half, Pass)
 	}
 	return least
+}
+
+// narrow cuts a short sample's wide interval to the bounds on all strategies. A sample that
+// contradicts the bounds stays as it was measured.
+func (s *Strategy) narrow(least, most float64) {
+	if low, high := max(s.RTPCI999[0], least), min(s.RTPCI999[1], most); low <= high {
+		s.RTP, s.RTPCI999 = min(max(s.RTP, low), high), [2]float64{low, high}
+	}
 }
 
 // finalVerdict is the verdict of a candidate that gets no more rounds.

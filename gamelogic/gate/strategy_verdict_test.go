@@ -37,3 +37,17 @@ func TestStrategyVerdict_SecondLook(t *testing.T) {
 		}
 	}
 }
+
+func TestStrategy_BoundsNarrowASampleButHideNoContradiction(t *testing.T) {
+	for sample, want := range map[[3]float64][3]float64{
+		{0.90, 0.98, 1.06}: {0.94, 0.96, 0.96},
+		{0.97, 0.98, 0.99}: {0.97, 0.98, 0.99},
+		{0.91, 0.92, 0.93}: {0.91, 0.92, 0.93},
+	} {
+		s := Strategy{RTP: sample[1], RTPCI999: [2]float64{sample[0], sample[2]}}
+		s.narrow(0.94, 0.96)
+		if got := [3]float64{s.RTPCI999[0], s.RTP, s.RTPCI999[1]}; got != want {
+			t.Errorf("%v becomes %v, want %v", sample, got, want)
+		}
+	}
+}
