@@ -210,7 +210,7 @@ test("a round with a choice is played and verified", async (t) => {
   await buy(page);
   await spin(page, () => button(page, /^Bold/).click());
   await finishRound(page);
-  assert.match(await verifyNewest(page), /^Verified.*fixed before yours/);
+  assert.match(await verifyNewest(page), /^Verified.*fixed before yours was generated\.$/);
   await balanceIsLedgers(page, demo.players[0].wallet);
 });
 

@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { load } from "./load.js";
 
 const { replay } = await load("verify/replay");
+const { balanceCheckOf } = await load("verify/balance");
 const { commitmentOf } = await load("../../sdk/client/typescript/src/seed");
 
 /** What a proof contradicts, but the page has nothing to compare with. */
@@ -67,4 +68,16 @@ test("the page accepts the rounds that the Go verifier accepts, and no others", 
   }
   assert.deepEqual(wrong, []);
   assert.ok(lines.length > 300);
+});
+
+test("a withheld win never counts as a matching balance", () => {
+  const check = (before, walletSeq, balanceMinor) =>
+    balanceCheckOf({ before, played: { position: { walletSeq }, balanceMinor, costMinor: 0n, roundWinMinor: 50n } });
+  const funded = { walletSeq: 1n, balanceMinor: 100n };
+  assert.equal(check(funded, 2n, 150n), "matches");
+  assert.equal(check(funded, 3n, 150n), "matches");
+  assert.equal(check(funded, 2n, 100n), "differs");
+  assert.equal(check(funded, 3n, 100n), "unexplained");
+  assert.equal(check({ walletSeq: 1n, balanceMinor: 0n }, 2n, 0n), "unexplained");
+  assert.equal(check(undefined, 2n, 100n), "casino");
 });

@@ -1,6 +1,7 @@
 import type { Player } from "@edgereel/client";
 import type { Tone } from "../common/parts";
 import { algorithmOf } from "../verify/algorithm";
+import { balanceCheckOf } from "../verify/balance";
 import type { Job } from "../verify/replay";
 import type { Round } from "./state";
 import { t } from "./texts";
@@ -34,13 +35,16 @@ export async function verify(player: Player, { session, sessionID, game, afterGa
   if (difference === undefined) return { tone: "none", seed, text: t("verifyNoReplay", { reason: String(error) }) };
   if (difference) return { tone: "act", seed, text: t("verifyFailed", { reason: difference }) };
   const order = reveal.committedFirst ? t("verifiedOrder") : t("verifiedNoOrder");
+  const balances = steps.map(balanceCheckOf);
   const assumed = [
     algorithmOf(seed) === 1 && t("verifiedTrusted"),
     afterGap && t("verifiedGap"),
+    balances.includes("unexplained") && t("verifiedBalance"),
     steps.some(({ played }) => played.freeRound?.cappedMinor) && t("verifiedCapped"),
   ].filter(Boolean);
   const tone = reveal.committedFirst && assumed.length === 0 ? "good" : "none";
-  return { tone, seed, text: [t("verified"), order, ...assumed].join(" ") };
+  const outside = balances.includes("casino") ? [t("verifiedCasino")] : [];
+  return { tone, seed, text: [t("verified"), order, ...assumed, ...outside].join(" ") };
 }
 
 interface Computed {

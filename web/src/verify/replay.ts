@@ -3,6 +3,7 @@
 import type { Bet, PlayResponse } from "@edgereel/client";
 import { fractionsOf, fractionsPerMinor, roundWinOf, scaleAmount } from "@edgereel/client/page";
 import { bytesToHex, equalBytes, hexToBytes } from "@noble/ciphers/utils.js";
+import { balanceCheckOf } from "./balance";
 import { Draws, sha256 } from "./draws";
 import { wasi } from "./wasi";
 
@@ -79,7 +80,7 @@ export async function replay({ game, wasm, seed, clientSeed, steps }: Job): Prom
       round: played.round === first.round && played.casinoRound === first.casinoRound,
       module: played.moduleDigest === first.moduleDigest,
       grant: (played.freeRound?.grantId ?? "") === (opening.grantId ?? "") && !(played.freeRound && played.costMinor),
-      balance: credited(played, before),
+      balance: balanceCheckOf({ bet, played, before }) !== "differs",
     };
     const [other] = Object.entries(same).find(([, equal]) => !equal) ?? [];
     if (other) return `step ${i + 1} differs in its ${other}`;
@@ -87,17 +88,6 @@ export async function replay({ game, wasm, seed, clientSeed, steps }: Job): Prom
   }
   if (steps.at(-1)?.played.roundOpen) throw new Error("this page did not see the round end");
   return "";
-}
-
-/**
- * Reports whether the balance moved by the payout less the cost. The page cannot tell if the wallet did something else
- * in between, or if an empty wallet has repaid a debt.
- */
-function credited(played: PlayResponse, before: Step["before"]): boolean {
-  if (!before?.balanceMinor || played.position.walletSeq !== before.walletSeq + 1n) return true;
-  return (
-    played.balanceMinor === before.balanceMinor - played.costMinor + (played.roundOpen ? 0n : played.roundWinMinor)
-  );
 }
 
 /** Reports whether the debit fits the cost. The carry that this implies for before the step must be a fraction. */
