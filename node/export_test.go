@@ -60,3 +60,6 @@ func (n *Node) CatchesUp(shard uint32) bool {
 	st, err := replica.ReadState(n.store, shard)
 	return err == nil && st.Joins && !st.Renews && st.Member
 }
+
+// OnClose adds a component that Close stops first.
+func (n *Node) OnClose(stop func() error) { n.onClose("test", stop) }

@@ -157,7 +157,9 @@ type Node struct {
 	// started.
 	cleanup []cleanup
 
-	closing  sync.Once
+	// A second Close waits for closed. Waiting in a sync.Once would stop virtual time.
+	closing  atomic.Bool
+	closed   chan struct{}
 	closeErr error
 }
 
@@ -187,7 +189,8 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	}
 	n := &Node{
 		opts: opts, cfg: opts.Config, tel: opts.Telemetry, log: opts.Telemetry.Log, now: opts.Now,
-		replicas: replica.NewSet(), cores: consensus.NewCores(runtime.GOMAXPROCS(0)), times: leader.NewTimes(), restarting: make(chan struct{}),
+		replicas: replica.NewSet(), cores: consensus.NewCores(runtime.GOMAXPROCS(0)), times: leader.NewTimes(),
+		restarting: make(chan struct{}), closed: make(chan struct{}),
 	}
 	n.placement = placement.NewView(placement.Resolve(&n.cfg, nil))
 	n.maxWait.Store(int64(n.cfg.Traffic.MaxWait()))
@@ -296,20 +299,23 @@ func (n *Node) drainNode(ctx context.Context) error {
 
 // Close stops all components in reverse order and waits for them. It is idempotent.
 func (n *Node) Close() error {
-	n.closing.Do(func() {
-		// The servers wait for their calls, which may be waiting for the archive.
-		n.archive.StopReading()
-		n.origin.StopReading()
-		for _, c := range slices.Backward(n.cleanup) {
-			if err := c.close(); err != nil {
-				n.closeErr = errors.Join(n.closeErr, fmt.Errorf("close %s: %w", c.name, err))
-			}
+	if n.closing.Swap(true) {
+		<-n.closed
+		return n.closeErr
+	}
+	defer close(n.closed)
+	// The servers wait for their calls, which may be waiting for the archive.
+	n.archive.StopReading()
+	n.origin.StopReading()
+	for _, c := range slices.Backward(n.cleanup) {
+		if err := c.close(); err != nil {
+			n.closeErr = errors.Join(n.closeErr, fmt.Errorf("close %s: %w", c.name, err))
 		}
-		// Cancel last. The endpoints run under this context, and the other components
-		// need them to finish their calls.
-		n.cancel(nil)
-		n.wg.Wait()
-	})
+	}
+	// Cancel last. The endpoints run under this context, and the other components
+	// need them to finish their calls.
+	n.cancel(nil)
+	n.wg.Wait()
 	return n.closeErr
 }
 

@@ -407,3 +407,25 @@ func TestRun_EndsWithTheReason(t *testing.T) {
 		}
 	})
 }
+
+func TestClose_SecondCallWaitsInVirtualTime(t *testing.T) {
+	loopback.Simulate(t, func(t *testing.T) {
+		l := newLoner(t)
+		n, _, err := l.start(t, l.cfg)
+		must(t, err)
+		began, took := time.Now(), make(chan time.Duration)
+		n.OnClose(func() error {
+			<-time.After(time.Second)
+			return nil
+		})
+		for range 2 {
+			go func() {
+				_ = n.Close() // the launcher reports the error
+				took <- time.Since(began)
+			}()
+		}
+		if first, second := <-took, <-took; first < time.Second || first != second {
+			t.Errorf("the calls returned after %v and %v", first, second)
+		}
+	})
+}
