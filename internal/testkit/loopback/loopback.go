@@ -44,6 +44,7 @@ func Simulate(t *testing.T, test func(*testing.T)) {
 func SimulateFrom(t *testing.T, start time.Time, test func(*testing.T)) {
 	t.Helper()
 	initGlobals()
+	defer watchForHang(t.Name()).Stop()
 	synctest.Test(t, func(t *testing.T) {
 		<-time.After(time.Until(start))
 		n := newNetwork()
