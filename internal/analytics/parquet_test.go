@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"math/rand/v2"
 	"os"
@@ -155,6 +156,26 @@ func TestParquet_VoidsAFileBeyondTheBookmark(t *testing.T) {
 	check(t, copyToParquet(t.Context(), b, store, time.Hour))
 	wantIDs(t, "events", storedIDs(t, store, "events/"), b.ids())
 	wantIDs(t, "void events", storedIDs(t, store, "void/"), a.ids()[10:])
+}
+
+// The first restore went back too far, and the sink dies at each step of following it.
+func TestParquet_SecondRestoreBringsVoidEventsBack(t *testing.T) {
+	for writes, err := 1, errKilled; errors.Is(err, errKilled); writes++ {
+		store, a := newDir(t), newHistory(20)
+		for _, length := range []int{10, 15, 20} {
+			check(t, copyToParquet(t.Context(), newHistory(length), store, time.Hour))
+		}
+		if err = copyToParquet(t.Context(), a.restored(10, "b", 15), &mortalStore{store, writes}, time.Hour); !errors.Is(err, errKilled) {
+			check(t, err)
+		}
+		c := a.restored(20, "c", 25)
+		result := analytics.ErrCursorMoved
+		for errors.Is(result, analytics.ErrCursorMoved) { // it skips the files that were not voided
+			result = copyToParquet(t.Context(), c, store, time.Hour)
+		}
+		check(t, result)
+		wantIDs(t, fmt.Sprintf("events after %d writes", writes), storedIDs(t, store, "events/"), c.ids())
+	}
 }
 
 type overwritingStore struct{ objectstore.Dir }

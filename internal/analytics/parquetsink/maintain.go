@@ -55,7 +55,7 @@ func (s *Sink) finishDates(ctx context.Context, st *shardState, batch analytics.
 	stored, err := api.ParseCursor(st.bookmark)
 	epochs := batch.GetCursor().GetEpochs()
 	if err != nil || len(epochs) == 0 || stored.GetSeq() > 0 && !covers(batch.GetCursor(), stored.GetSeq(), stored.GetEpochs()) {
-		return err // after a rewind, the bookmark is void until the next file is written
+		return err // after a rewind, the bookmark is void until the new epoch begins
 	}
 	// This host's clock keeps a cluster whose clock is ahead from completing a date early.
 	before, cluster := dateOf(min(batch.GetWatermarkMs(), time.Now().UnixMilli())), epochs[len(epochs)-1].GetCluster()

@@ -150,7 +150,7 @@ func (s *Sink) Write(ctx context.Context, batch analytics.Batch) error {
 	// for a file that is beyond the bookmark.
 	for i, epoch := range epochs {
 		if i > 0 && epoch.GetFirstSeq() > batch.From.GetSeq() {
-			if err := s.voidLost(ctx, st.id, epochs[:i+1]); err != nil {
+			if err := s.voidLost(ctx, st, epochs[:i+1]); err != nil {
 				return fmt.Errorf("void the events that epoch %d has lost: %w", epoch.GetEpoch(), err)
 			}
 		}

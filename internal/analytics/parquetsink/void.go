@@ -1,6 +1,7 @@
 package parquetsink
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,8 +15,16 @@ import (
 
 // voidLost moves the rows that the last of the epochs has not inherited to voidDir. It can be
 // repeated, even while another instance is writing the new epoch.
-func (s *Sink) voidLost(ctx context.Context, shard uint32, epochs []*edgereelv1.EpochStart) error {
-	p, err := s.updateProgress(ctx, shard, func(p *progress) bool { return p.forgetLost(epochs) })
+func (s *Sink) voidLost(ctx context.Context, st *shardState, epochs []*edgereelv1.EpochStart) error {
+	shard := st.id
+	bookmark, err := s.readBookmark(ctx, shard)
+	if err == nil && forgetLost(&bookmark, epochs) {
+		err = s.writeBookmark(ctx, st, bookmark)
+	}
+	if err != nil {
+		return err
+	}
+	p, err := s.updateProgress(ctx, shard, func(p *progress) bool { return forgetLost(&p.Cursor, epochs) })
 	if err == nil && p.Merge != nil {
 		err = s.finishMerge(ctx, shard, p.Merge)
 	}
@@ -24,6 +33,7 @@ func (s *Sink) voidLost(ctx context.Context, shard uint32, epochs []*edgereelv1.
 	}
 	// Of the files that begin with an inherited row, only the last can end with lost ones, and
 	// a merged one that holds a date from both before and after a correction of the clock.
+	var lost []string
 	var last string
 	var lastSeq int64
 	for object, err := range s.store.List(ctx, eventsDir, "") {
@@ -33,11 +43,16 @@ func (s *Sink) voidLost(ctx context.Context, shard uint32, epochs []*edgereelv1.
 		switch first, end, ours := parseName(object.Name); {
 		case !ours || uint32(first.Shard) != shard:
 		case !inherited(epochs, &first) || !inherited(epochs, &end):
-			if err := s.voidFile(ctx, shard, object.Name, epochs); err != nil {
-				return err
-			}
+			lost = append(lost, object.Name)
 		case first.Seq > lastSeq:
 			last, lastSeq = object.Name, first.Seq
+		}
+	}
+	// The newest file goes first, so that an interruption leaves no hole in the chain.
+	slices.SortFunc(lost, func(a, b string) int { return cmp.Compare(firstSeqOf(b), firstSeqOf(a)) })
+	for _, name := range lost {
+		if err := s.voidFile(ctx, shard, name, epochs); err != nil {
+			return err
 		}
 	}
 	if last == "" {
@@ -46,10 +61,15 @@ func (s *Sink) voidLost(ctx context.Context, shard uint32, epochs []*edgereelv1.
 	return s.voidFile(ctx, shard, last, epochs)
 }
 
-// forgetLost moves the cursor back to where its history parts from the epochs, and reports
+func firstSeqOf(name string) int64 {
+	first, _, _ := parseName(name)
+	return first.Seq
+}
+
+// forgetLost moves a cursor back to where its history parts from the epochs, and reports
 // whether it had to. A later restore can deliver the void events again.
-func (p *progress) forgetLost(epochs []*edgereelv1.EpochStart) bool {
-	c := p.cursor()
+func forgetLost(cursor *string, epochs []*edgereelv1.EpochStart) bool {
+	c, _ := api.ParseCursor(*cursor) // nil has nothing to forget
 	kept, own := c.GetSeq(), c.GetEpochs()
 	for len(own) > 1 && own[0].GetEpoch() < epochs[0].GetEpoch() {
 		own = own[1:] // it has been pruned
@@ -66,7 +86,7 @@ func (p *progress) forgetLost(epochs []*edgereelv1.EpochStart) bool {
 	if kept == c.GetSeq() {
 		return false
 	}
-	p.Cursor = api.FormatCursor(analytics.BackTo(c, kept))
+	*cursor = api.FormatCursor(analytics.BackTo(c, kept))
 	return true
 }
 
