@@ -48,7 +48,11 @@ var handover = cost{requests: 40}
 var copyKeyFile = cost{opens: 4, requests: 2}
 
 // farLinks is the cost of the further links that lead back to the sampled rounds (see wallet.FindBack).
-var farLinks = cost{bytesRead: 600_000, opens: 500, requests: 250, heapBytes: 16 << 20}
+// Each request reads a segment, which is four times as large in the long tier.
+func farLinks() cost {
+	scale := tier.Size[int64](1, 4)
+	return cost{bytesRead: scale * 600_000, opens: 500, requests: 250, heapBytes: scale * 16 << 20}
+}
 
 var everything = []int{bytesRead, opens, requests, sentBytes}
 
@@ -60,7 +64,7 @@ func actions() []action {
 	return []action{
 		{name: "start", prepare: (*aged).restart, uses: everything, slack: handover},
 		{name: "doctor", prepare: (*aged).diagnose, uses: []int{bytesRead, requests, sentBytes}, short: true},
-		{name: "round export", prepare: (*aged).exportRounds, uses: everything, slack: farLinks},
+		{name: "round export", prepare: (*aged).exportRounds, uses: everything, slack: farLinks()},
 		{name: "statement page", prepare: (*aged).readStatements, uses: everything},
 		{name: "spin", prepare: (*aged).spin, uses: []int{opens, sentBytes}, short: true},
 		{name: "new retry", prepare: (*aged).retryNew, uses: []int{bytesRead, opens, sentBytes}, short: true, slack: anotherRun},
