@@ -267,15 +267,16 @@ func (m *model) restoreAs(role string) {
 
 // deleteOne deletes a file whose name contains all parts. Names vary between runs, so it
 // always draws one number.
-func (m *model) deleteOne(l lost, parts ...string) {
+func (m *model) deleteOne(l lost, parts ...string) (name string) {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(l.files(m.t))), func(name string) bool {
 		return slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(name, part) })
 	})
 	if share := m.random.Float64(); len(names) > 0 {
-		name := names[int(share*float64(len(names)))]
+		name = names[int(share*float64(len(names)))]
 		m.t.Log("deleting", name)
 		check(m.t, os.Remove(filepath.Join(l.target, name)))
 	}
+	return name
 }
 
 // expire deletes objects as a lifecycle rule would. The voters must replace them.
@@ -304,10 +305,11 @@ func (m *model) damageCopies() {
 	want, _ := blocks(m.copy(t))
 	for _, kind := range []string{"/blobs/", "/segments/", "/keys/", "/snapshots/", "/entries/", "/batches/", "/head", "_lineage/", "/"} {
 		damaged := m.copy(t)
-		m.deleteOne(damaged, kind)
+		// Without its record, a test copy's descendant counts as production, and its blocks go there.
+		splitsCopy := strings.HasPrefix(m.deleteOne(damaged, kind), "_lineage/") && from.circle != m.clusters[0].circle
 		if cli.Main(loopback.Context(t), damaged.command("verify", "--cluster-id", from.id), strings.NewReader(""), io.Discard, io.Discard) != 0 {
 			t.Log("verify fails")
-		} else if got, complete := blocks(damaged); complete && got < want {
+		} else if got, complete := blocks(damaged); complete && got < want && !splitsCopy {
 			t.Errorf("the restore adds %d blocks instead of %d", got, want)
 		}
 	}
