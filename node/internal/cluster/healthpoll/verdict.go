@@ -53,12 +53,29 @@ func (p peer) problem(group uint32, dueIndex uint64) string {
 // old report counts, because a busy leader must not take its followers out of service.
 func (s *Service) Ready(shard uint32) error {
 	st := s.state(shard)
-	leader := s.lastPoll().peers[st.Leader]
-	if problem := st.Problem(leader.Replicas[shard].DueIndex); problem != "" {
+	dueIndex, known := uint64(0), true
+	if st.Leader != s.Roster.Config.Node {
+		dueIndex, known = s.lastPoll().dueIndex(shard, st.Leader)
+	}
+	if problem := st.Problem(dueIndex); problem != "" {
 		return errors.New(problem)
 	}
-	if st.Leader != s.Roster.Config.Node && !leader.known {
+	if !known {
 		return fmt.Errorf("the leader %s has not reported its position yet", st.Leader)
 	}
 	return nil
+}
+
+// dueIndex returns the entry that a leader's followers must have applied. If the leader became a
+// voter after this poll, the shard's other voters stand in for it, so that a move makes nobody unready.
+func (p *poll) dueIndex(shard uint32, leader string) (index uint64, known bool) {
+	if heard, polled := p.peers[leader]; polled {
+		return heard.Replicas[shard].DueIndex, heard.known
+	}
+	for _, other := range p.peers {
+		if replica, found := other.Replicas[shard]; found {
+			index, known = max(index, replica.DueIndex), true
+		}
+	}
+	return index, known
 }
