@@ -44,6 +44,9 @@ var newVoter = cost{bytesRead: 1000, sentBytes: 200}
 // the timing of elections.
 var handover = cost{requests: 40}
 
+// strayRead allows for background work during an action that reads nothing itself.
+var strayRead = cost{bytesRead: 2048}
+
 // copyKeyFile is the cost of downloading, storing and indexing a key file.
 var copyKeyFile = cost{opens: 4, requests: 2}
 
@@ -66,7 +69,7 @@ func actions() []action {
 		{name: "doctor", prepare: (*aged).diagnose, uses: []int{bytesRead, requests, sentBytes}, short: true},
 		{name: "round export", prepare: (*aged).exportRounds, uses: everything, slack: farLinks()},
 		{name: "statement page", prepare: (*aged).readStatements, uses: everything},
-		{name: "spin", prepare: (*aged).spin, uses: []int{opens, sentBytes}, short: true},
+		{name: "spin", prepare: (*aged).spin, uses: []int{opens, sentBytes}, short: true, slack: strayRead},
 		{name: "new retry", prepare: (*aged).retryNew, uses: []int{bytesRead, opens, sentBytes}, short: true, slack: anotherRun},
 		{name: "old retry", prepare: (*aged).retryOld, uses: []int{bytesRead, opens, sentBytes}, short: true, slack: anotherRun},
 		{name: "snapshot", prepare: (*aged).snapshot, uses: []int{bytesRead, opens}, short: true},
