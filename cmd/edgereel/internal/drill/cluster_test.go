@@ -144,7 +144,7 @@ func (c *cluster) start(configs ...config.Config) {
 	launcher := nodes.Launcher{Options: func(opts *node.Options) {
 		opts.SegmentRecords, opts.Games, opts.BackupInterval = segmentRecords, builtin, 200*time.Millisecond
 		opts.Now = func() time.Time { return time.Now().Add(c.offset) }
-		opts.Gate, opts.Config.Limits.RTPMargin = &push.InProcess{}, "0.1"
+		opts.Gate = &push.InProcess{}
 		opts.Binary = os.DevNull // the nodes record their starts, as real ones do
 	}}
 	for i, n := range launcher.Start(c.t, configs...) {

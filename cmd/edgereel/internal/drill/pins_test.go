@@ -20,6 +20,10 @@ func TestPin_HoldsInAddedShardsAndAfterARestore(t *testing.T) {
 	loopback.Simulate(t, func(t *testing.T) {
 		l, dir, restored, catalogue := newTarget(t), t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "catalogue.yaml")
 		run(t, 0, "cluster", "init", "--offline", "--plan", l.plan(t, "prod"), "--out", dir)
+		for _, name := range regions {
+			path := filepath.Join(dir, "nodes", name, "node.yaml")
+			check(t, os.WriteFile(path, append(must(os.ReadFile(path))(t), `limits: {rtp_margin: "0.1"}`...), 0o600))
+		}
 		c := startCluster(t, dir)
 		certified := c.modulePlayedIn(1)
 		check(t, os.WriteFile(catalogue, fmt.Appendf(nil, "games: [{game: %s, version: 1.0.0}]", game), 0o600))
