@@ -75,12 +75,16 @@ func (f *Fence) isServed(end backup.End) bool {
 }
 
 // Suspect has the group's leader judge an end that the local replica does not continue. It waits
-// briefly for the verdict.
-func (f *Fence) Suspect(ctx context.Context, end backup.End) {
+// briefly for the verdict, and returns an error if the cluster is behind.
+func (f *Fence) Suspect(ctx context.Context, end backup.End) error {
 	if f.State().doubtOf(end.Group) == 0 {
 		f.raise(end, suspected)
 		f.await(ctx, func(s State) bool { return s.doubts[end] != suspected })
 	}
+	if s := f.State(); s.Behind != "" {
+		return s.uploadErr()
+	}
+	return nil
 }
 
 // raise records a doubt, and starts to resolve it if it is new.

@@ -169,7 +169,9 @@ func TestEnds_ProofLastsUntilItIsRefuted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, gauge := t.TempDir(), &fencedGauge{}
 		f, stop := voter(t, Config{DataDir: dir}, nil, leading(lacks))
-		f.Suspect(t.Context(), backup.End{Group: 1, Index: 9})
+		if f.Suspect(t.Context(), backup.End{Group: 1, Index: 9}) == nil {
+			t.Error("the backup's status would not say that the cluster is behind")
+		}
 		wantUploads(t, f, false)
 		stop()
 

@@ -149,7 +149,7 @@ func (c *cluster) start(name string, dir objectstore.Dir) {
 		Node: name, Writer: w, Retention: c.retention, Groups: c.groups, Keys: c, Metrics: c, Now: time.Now, Log: slog.New(slog.DiscardHandler),
 		VotersOf: func(id uint32) []string { return c.placed[id] }, RegionOf: func(node string) string { return node[:1] },
 		Activated: func() bool { return !c.held.Load() }, Interval: testInterval,
-		Suspect: func(_ context.Context, end backup.End) { c.suspected.Store(end.Index) },
+		Suspect: func(_ context.Context, end backup.End) error { c.suspected.Store(end.Index); return nil },
 	})}
 	ctx, cancel := context.WithCancel(c.t.Context())
 	var running sync.WaitGroup

@@ -84,8 +84,9 @@ type Config struct {
 	Keys      Keys
 	// Announcer, if not nil, is like Writer, but does not wait for the comparison with the backup.
 	Announcer *backup.Writer
-	// Suspect receives the end of a backup that the local replica does not continue.
-	Suspect func(context.Context, backup.End)
+	// Suspect receives the end of a backup that the local replica does not continue. It returns an
+	// error if the whole cluster is behind.
+	Suspect func(context.Context, backup.End) error
 	// Interval is the time between two uploads while there is work.
 	Interval time.Duration
 	Metrics  Metrics

@@ -175,6 +175,5 @@ func (up *update) checkContinues(ctx context.Context, source Source) (err error)
 	default:
 		return nil
 	}
-	up.Suspect(ctx, head.End(up.id))
-	return err
+	return cmp.Or(up.Suspect(ctx, head.End(up.id)), err)
 }
