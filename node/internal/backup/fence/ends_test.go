@@ -74,6 +74,7 @@ func voter(t *testing.T, cfg Config, peer *Fence, shards ...Replica) (*Fence, fu
 		return shards[group-1]
 	}
 	f, stop := start(t, cfg, peer)
+	synctest.Wait() // so that the first question always goes to the peer
 	open.Store(true)
 	advance(time.Second)
 	return f, stop
@@ -111,7 +112,8 @@ func TestEnds_OnlyAConfirmedLeaderProvesALoss(t *testing.T) {
 		"a lagging follower":               {lagging(), leading(includes), ""},
 		"a leader that is still replaying": {&scripted{leader: "self", local: lacks, confirmed: includes}, lagging(), ""},
 		"an unreadable record":             {leading(passed), lagging(), ""},
-		"a deposed leader":                 {&scripted{leader: "self", local: lacks}, leading(includes), consensus.CodeNotReady},
+		"a deposed leader":                 {&scripted{leader: "self", local: lacks}, lagging(), consensus.CodeNotReady},
+		"a deposed leader's successor":     {&scripted{leader: "self", local: lacks}, leading(includes), ""},
 		"no leader":                        {lagging(), lagging(), consensus.CodeNotReady},
 	} {
 		t.Run(name, func(t *testing.T) {
