@@ -64,8 +64,9 @@ func (o *Intent) apply(s *Shard) (*Result, error) {
 		return nil, refuse(CodeInvalid, "a bet needs a new id")
 	case slices.ContainsFunc(box.items, func(i OutboxItem) bool { return i.Kind == ItemBet && i.Epoch == s.epoch }):
 		return nil, refuseRetryable(CodeStaleEvaluation, "the wallet has another pending bet")
-	case len(box.items) >= MaxOutboxItems:
-		return nil, refuse(CodeCasinoUnavailable, "the casino has not acknowledged %d of this player's transactions", len(box.items))
+	}
+	if err := box.checkRoom(); err != nil {
+		return nil, err
 	}
 	box.items = append(box.items, OutboxItem{
 		ItemID: ItemID{o.Bet, ItemBet}, Game: ev.Game, GrantID: o.GrantID, AmountMinor: ev.CostMinor, Epoch: s.epoch, TimeMS: s.nowMS,
@@ -75,6 +76,14 @@ func (o *Intent) apply(s *Shard) (*Result, error) {
 	res := s.walletResult(a)
 	res.CostMinor, res.Casino.Bet = ev.CostMinor, o.Bet
 	return res, nil
+}
+
+// checkRoom refuses a new bet if the outbox is full.
+func (o *outbox) checkRoom() error {
+	if len(o.items) >= MaxOutboxItems {
+		return refuse(CodeCasinoUnavailable, "the casino has not acknowledged %d of this player's transactions", len(o.items))
+	}
+	return nil
 }
 
 // has reports whether an item or an open round belongs to a bet.

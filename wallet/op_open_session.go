@@ -72,15 +72,26 @@ func (s *Shard) PrepareSession(wallet ID, key, game string) (SessionBasis, *Resu
 		res.Wallet, res.Session = wallet, ses.number
 		return SessionBasis{}, res, nil
 	}
-	if err := a.blocked(BlockedPlay, s.nowMS); err != nil {
+	if err := s.checkNewSession(a, game); err != nil {
 		return SessionBasis{}, nil, err
+	}
+	basis := SessionBasis{Session: a.lastSession + 1, Epoch: s.epoch}
+	if next := s.committedNext(a); next != nil && !s.applying {
+		basis.Next = &Committed{Commitment: next.Commitment, Sealed: slices.Clone(next.Sealed), KeyID: next.KeyID}
+	}
+	return basis, nil, nil
+}
+
+func (s *Shard) checkNewSession(a *account, game string) error {
+	if err := a.blocked(BlockedPlay, s.nowMS); err != nil {
+		return err
 	}
 	g := s.games[game]
 	if g == nil {
-		return SessionBasis{}, nil, refuse(CodeUnknownGame, "no game %q", game)
+		return refuse(CodeUnknownGame, "no game %q", game)
 	}
 	if s.buildFor(a, g) == nil {
-		return SessionBasis{}, nil, s.disabledError(a, g)
+		return s.disabledError(a, g)
 	}
 	living := 0
 	for _, ses := range a.sessions {
@@ -89,22 +100,18 @@ func (s *Shard) PrepareSession(wallet ID, key, game string) (SessionBasis, *Resu
 		}
 		living++
 		if ses.game == game {
-			return SessionBasis{}, nil, refuse(CodeSessionExists, "session %s of game %q is open: continue or close it",
+			return refuse(CodeSessionExists, "session %s of game %q is open: continue or close it",
 				Ref{a.id, ses.number}, game)
 		}
 	}
 	// This comes after CodeSessionExists, which leads a client back to its open round.
 	if err := s.operators[a.operator].CheckOffered(game, a.currency.Code); err != nil {
-		return SessionBasis{}, nil, err
+		return err
 	}
 	if living >= maxSessions {
-		return SessionBasis{}, nil, refuse(CodeTooManySessions, "the wallet has %d open sessions", living)
+		return refuse(CodeTooManySessions, "the wallet has %d open sessions", living)
 	}
-	basis := SessionBasis{Session: a.lastSession + 1, Epoch: s.epoch}
-	if next := s.committedNext(a); next != nil && !s.applying {
-		basis.Next = &Committed{Commitment: next.Commitment, Sealed: slices.Clone(next.Sealed), KeyID: next.KeyID}
-	}
-	return basis, nil, nil
+	return nil
 }
 
 func (o *OpenSession) apply(s *Shard) (*Result, error) {
