@@ -37,6 +37,12 @@ func (o *Operator) ListOutbox(ctx context.Context, request *edgereelv1.ListOutbo
 	return invoke(ctx, &o.handle, operation{kind: "list_outbox", timeout: operateCall}, (*node).ListOutbox, request)
 }
 
+// CheckPlayers reports whether wallets of a seamless operator belong to the given players. Nodes up
+// to v0.4.0 reject the call with unknown_procedure.
+func (o *Operator) CheckPlayers(ctx context.Context, request *edgereelv1.CheckPlayersRequest) (*edgereelv1.CheckPlayersResponse, error) {
+	return invoke(ctx, &o.handle, operation{kind: "check_players", timeout: operateCall}, (*node).CheckPlayers, request)
+}
+
 // SettleOutboxItem submits one approver's decision on how to end an item. The second approver's
 // call ends it.
 func (o *Operator) SettleOutboxItem(ctx context.Context, request *edgereelv1.SettleOutboxItemRequest) (*edgereelv1.SettleOutboxItemResponse, error) {

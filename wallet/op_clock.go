@@ -96,6 +96,9 @@ func (s *Shard) agree(readings []int64, reason string) *Result {
 	return res
 }
 
+// WasSetBack reports whether shard time has ever moved back, so that the journal is not sorted by time.
+func (s *Shard) WasSetBack() bool { return s.setBackMS != 0 }
+
 func jumps(fromMS, toMS int64) bool { return toMS-fromMS > clockJumpMS || fromMS-toMS > clockJumpMS }
 
 // age returns the shard time that has passed since ms. A timestamp in the future was

@@ -28,9 +28,12 @@ func ReadDirectory(sh *wallet.Shard, req *edgereelv1.ReadDirectoryRequest) *edge
 	var digest wallet.Hash
 	for _, lookup := range req.GetLookups() {
 		copy(digest[:], lookup)
+		var found string
 		if id, ok := sh.Claimed(digest); ok {
-			res.Wallets = append(res.Wallets, id.String())
+			found = id.String()
+			res.Wallets = append(res.Wallets, found)
 		}
+		res.ByLookup = append(res.ByLookup, found)
 	}
 	if copy(digest[:], req.GetPerson()) == len(digest) {
 		blocks, err := sh.PlayerBlock(digest)

@@ -1,0 +1,61 @@
+package gateway
+
+import (
+	"cmp"
+	"context"
+	"sync"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+)
+
+const maxCheckedPlayers = 200
+
+// playerChecks implements ReconcileService.
+type playerChecks struct{ *Gateway }
+
+// CheckPlayers only confirms what the caller already knows, because its token may not read players.
+func (p playerChecks) CheckPlayers(ctx context.Context, req *edgereelv1.CheckPlayersRequest) (*edgereelv1.CheckPlayersResponse, error) {
+	claims, asked := ClaimsOf(ctx), req.GetWallets()
+	operator := cmp.Or(req.GetOperator(), claims.Operator)
+	switch {
+	case operator != claims.Operator && !claims.AuditsCluster():
+		return nil, notOwnBrand(claims.Operator)
+	case p.cfg.Directory == nil:
+		return nil, absent("the directory of players")
+	case len(asked) > maxCheckedPlayers:
+		return nil, invalid("the request has %d wallets: send at most %d", len(asked), maxCheckedPlayers)
+	case !p.cfg.Brands.IsSeamless(ctx, operator, true):
+		return nil, invalid("operator %.64q is not seamless", operator)
+	}
+	slots, lookups, places := p.cfg.Router.Slots(), map[uint32][][]byte{}, map[uint32][]int{}
+	for i, w := range asked {
+		lookup := p.cfg.Directory.Lookup(operator, w.GetPlayer(), w.GetCurrency())
+		id := slots.OfDirectory(int(lookup[0])).ID
+		lookups[id], places[id] = append(lookups[id], lookup[:]), append(places[id], i)
+	}
+	shards := slots.Shards()
+	matches, errs := make([]bool, len(asked)), make([]error, len(shards))
+	var work sync.WaitGroup
+	for i, shard := range shards {
+		if len(lookups[shard.ID]) == 0 {
+			continue
+		}
+		work.Go(func() {
+			res, err := p.readDirectory(ctx, shard, &edgereelv1.ReadDirectoryRequest{Lookups: lookups[shard.ID]}, leaderFirst)
+			found := res.GetByLookup()
+			if err != nil || len(found) != len(places[shard.ID]) {
+				errs[i] = cmp.Or[error](err, api.Refuse("unknown_procedure", "the leader of shard %d cannot check players until it is upgraded", shard.ID))
+				return
+			}
+			for k, place := range places[shard.ID] {
+				matches[place] = found[k] != "" && found[k] == asked[place].GetWallet()
+			}
+		})
+	}
+	work.Wait()
+	if err := cmp.Or(errs...); err != nil {
+		return nil, err
+	}
+	return &edgereelv1.CheckPlayersResponse{Matches: matches}, nil
+}
