@@ -185,6 +185,7 @@ var procedures = []Procedure{
 	{edgereelv1connect.PromotionServiceCancelFreeRoundsProcedure, promotions, Keyed, 0, Urgent},
 
 	{edgereelv1connect.ProtectionServiceListBlocksProcedure, readPlayers, Reads, 0, 0},
+	{edgereelv1connect.ProtectionServiceMatchPlayersProcedure, protection, Reads, 0, Costly},
 	{edgereelv1connect.ProtectionServiceSetLimitsProcedure, protection, Changes, 0, Urgent | NotLogged},
 	{edgereelv1connect.ProtectionServiceSignOutProcedure, protection, Changes, 0, Urgent | NotLogged},
 	{edgereelv1connect.ProtectionServiceErasePlayerProcedure, payments, Changes, 0, Costly},

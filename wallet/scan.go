@@ -94,6 +94,38 @@ func (s *Shard) ScanClaims(visit func(Claim) error) error {
 	})
 }
 
+// ClaimsAfter returns an operator's claims among the limit directory entries that follow a digest.
+// next is the digest to continue after, or zero at the end of the directory.
+func (s *Shard) ClaimsAfter(operator string, after Hash, limit int) (claims []Claim, next Hash, err error) {
+	full := errors.New("the page is full")
+	err = s.scanDirectory(after, func(c *Claim) error {
+		if compareHash(c.Lookup, after) <= 0 {
+			return nil
+		}
+		if !c.Wallet.IsZero() && c.Operator == operator {
+			claims = append(claims, *c)
+		}
+		if limit--; limit <= 0 {
+			next = c.Lookup
+			return full
+		}
+		return nil
+	})
+	if errors.Is(err, full) {
+		err = nil
+	}
+	return claims, next, err
+}
+
+// ClaimAt returns the claim with a digest, and reports whether there is one.
+func (s *Shard) ClaimAt(lookup Hash) (Claim, bool) {
+	c, err := s.claimed(lookup)
+	if c == nil || err != nil || c.Wallet.IsZero() {
+		return Claim{}, false
+	}
+	return *c, true
+}
+
 // scanDirectory visits the entries of the player directory in order. It may skip those before from.
 func (s *Shard) scanDirectory(from Hash, visit func(*Claim) error) error {
 	for _, lookup := range slices.SortedFunc(maps.Keys(s.directory), func(a, b Hash) int { return bytes.Compare(a[:], b[:]) }) {

@@ -65,7 +65,8 @@ func (c Claims) Covers(roles []string) bool {
 }
 
 // MovesMoney reports whether the token can make payments or stake players' money. If its brand
-// requires signatures, such a token must sign its requests.
+// requires signatures, such a token must sign all its requests. Other tokens must sign only grants
+// and money freezes.
 func (c Claims) MovesMoney() bool { return c.Can(RolePayments) || c.Can(RolePlayerTokens) }
 
 func areBrandRoles(roles []string) bool {
