@@ -117,6 +117,8 @@ const (
 
 	KindChecked     Kind = 42
 	KindOffloadKeys Kind = 44
+
+	KindCasinoBalance Kind = 45
 )
 
 // kinds is the table of ledger operations. Everything else about an operation is in its
@@ -170,12 +172,14 @@ var kinds = [math.MaxUint8 + 1]kindInfo{
 
 	KindChecked:     {"checked", typeOf[CheckedOp](), versionKeyFiles, unkeyed},
 	KindOffloadKeys: {"offload_keys", typeOf[OffloadKeys](), versionKeyFiles, unkeyed},
+
+	KindCasinoBalance: {"casino_balance", typeOf[CasinoBalance](), versionCasinoBalance, unkeyed},
 }
 
 // inStatement reports whether an operation on a wallet is linked into the wallet's statement.
 func (k Kind) inStatement() bool {
 	switch k {
-	case KindCommitSeed, KindRedeem, KindSyncLimits, KindCasinoToken, KindIntent, KindDelivery, KindSettleItem:
+	case KindCommitSeed, KindRedeem, KindSyncLimits, KindCasinoToken, KindIntent, KindDelivery, KindSettleItem, KindCasinoBalance:
 		return false
 	default:
 		return true

@@ -2,9 +2,9 @@ package wallet
 
 import "slices"
 
-// CasinoToken stores the player id and the token with which a seamless wallet's transactions
-// are sent. They outlive sessions, because a win can be due long afterwards. The operation is
-// not part of the wallet's statement, and requires version 7.
+// CasinoToken stores the player id and the token with which a seamless wallet's wins and
+// cancellations are sent. They outlive sessions, because a win can be due long afterwards. The
+// operation is not part of the wallet's statement, and requires version 7.
 type CasinoToken struct {
 	Meta
 	Wallet ID

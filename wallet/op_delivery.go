@@ -9,9 +9,8 @@ const (
 	BetNotBooked DeliveryOutcome = 1
 	// BetUncertain cancels a bet that the casino has booked, or may book at any time.
 	BetUncertain DeliveryOutcome = 2
-	// BetDeclined cancels a bet that was refused for lack of funds. A wallet also responds that
-	// way to the duplicate of a bet that took the whole balance. The cancellation is not repeated
-	// if it finds no bet.
+	// BetDeclined cancels a bet that the casino has refused. It may have booked the bet and refused
+	// a duplicate, for example at a limit. The cancellation is not repeated if it finds no bet.
 	BetDeclined DeliveryOutcome = 3
 )
 
@@ -21,7 +20,8 @@ const (
 	Acknowledged DeliveryOutcome = 4
 	// RefusedByCasino keeps the item, with the casino's error code.
 	RefusedByCasino DeliveryOutcome = 5
-	// BetNotFound keeps a cancellation, because its bet may still arrive.
+	// BetNotFound keeps a cancellation, because its bet may still arrive, or because the casino
+	// has not said whether it booked a bet that it declined.
 	BetNotFound DeliveryOutcome = 6
 	// BetNeverCame removes a cancellation that has been repeated for long enough, or whose bet was declined.
 	BetNeverCame DeliveryOutcome = 7

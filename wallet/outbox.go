@@ -117,7 +117,7 @@ type outbox struct {
 	items []OutboxItem
 	// open has the bet of each open round.
 	open []roundBet
-	// balanceMinor is the casino's balance after the last bet, plus the payouts since. It is only shown.
+	// balanceMinor is the casino's last recorded balance, plus the payouts since. It is only shown.
 	balanceMinor int64
 	// tokens is sorted from the oldest to the newest.
 	tokens []storedToken

@@ -1,6 +1,7 @@
 package wallet
 
 import (
+	"iter"
 	"maps"
 	"slices"
 )
@@ -32,7 +33,7 @@ type Outbox struct {
 	Held bool
 	// TimeMS is shard time.
 	TimeMS int64
-	// BalanceMinor is the casino's balance after the last bet, plus the payouts since. It is
+	// BalanceMinor is the casino's last recorded balance, plus the payouts since. It is
 	// valid if HasPlayed is true.
 	BalanceMinor int64
 	HasPlayed    bool
@@ -40,6 +41,9 @@ type Outbox struct {
 	epoch      uint32
 	byTokenSeq uint64
 	tokens     []storedToken
+	walletSeq  uint64
+	// followsBalance is true if a round is open, and the ledger's version has [CasinoBalance].
+	followsBalance bool
 }
 
 // Outbox returns a wallet's outbox, and reports whether the wallet exists and is seamless.
@@ -52,6 +56,7 @@ func (s *Shard) Outbox(id ID) (Outbox, bool) {
 	return Outbox{
 		Wallet: id, Operator: a.operator, Currency: a.currency, Items: box.items, Held: s.HoldsOutbox(a.operator), TimeMS: s.nowMS,
 		BalanceMinor: box.balanceMinor, HasPlayed: a.lastRound != 0, epoch: s.epoch, byTokenSeq: s.byTokenSeq, tokens: box.tokens,
+		walletSeq: a.seq, followsBalance: len(box.open) != 0 && s.version >= versionCasinoBalance,
 	}, true
 }
 
@@ -95,6 +100,17 @@ func (o *Outbox) Token(game string) (sealed, wrappedKey []byte) {
 	}
 	newest := o.tokens[len(o.tokens)-1]
 	return newest.sealed, newest.wrappedKey
+}
+
+// Tokens yields Sealed and WrappedKey of every stored [CasinoToken], newest first.
+func (o *Outbox) Tokens() iter.Seq2[[]byte, []byte] {
+	return func(yield func(sealed, wrappedKey []byte) bool) {
+		for _, t := range slices.Backward(o.tokens) {
+			if !yield(t.sealed, t.wrappedKey) {
+				return
+			}
+		}
+	}
 }
 
 // Outboxes returns up to limit outboxes that have items, in order of their wallets and starting

@@ -14,11 +14,16 @@ type issuedBy struct {
 
 // PlayerBy is like [Issuer.PlayerOf], but the token is revoked together with by.
 func (i Issuer) PlayerBy(by Claims, player, wallet string, generation uint64, ttl time.Duration) (string, error) {
+	return i.SeamlessPlayerBy(by, player, wallet, generation, nil, ttl)
+}
+
+// SeamlessPlayerBy is like [Issuer.PlayerBy], and also sets [Claims.SealedCasinoToken].
+func (i Issuer) SeamlessPlayerBy(by Claims, player, wallet string, generation uint64, sealedCasinoToken []byte, ttl time.Duration) (string, error) {
 	if player == "" || wallet == "" {
 		return "", errors.New("issue player token: player and wallet are required")
 	}
 	return i.issue(privateClaims{
-		Operator: by.Operator, Player: player, Wallet: wallet, Roles: []string{RolePlayer}, Generation: generation,
+		Operator: by.Operator, Player: player, Wallet: wallet, Roles: []string{RolePlayer}, Generation: generation, Casino: sealedCasinoToken,
 		By: &issuedBy{Subject: by.Subject, Number: by.Generation, Cluster: by.Tenant() == TenantCluster},
 	}, ttl)
 }

@@ -19,6 +19,8 @@ type Launch struct {
 	LobbyURL []byte `json:"lobby,omitempty"`
 	// CashierURL is where the player can deposit.
 	CashierURL []byte `json:"cashier,omitempty"`
+	// SealedCasinoToken becomes [Claims.SealedCasinoToken].
+	SealedCasinoToken []byte `json:"casino,omitempty"`
 	// DemoCurrency is set if Wallet holds play money.
 	DemoCurrency string `json:"demo,omitempty"`
 	// OwnerWallet is a real wallet of a demo's player, if they have one. The demo is not renewed
@@ -60,6 +62,7 @@ func (l *Launch) addTo(claims *Claims) error {
 		return ErrMalformed
 	}
 	claims.Launch, claims.Player, claims.Wallet, claims.Roles = l, l.Wallet, l.Wallet, []string{RolePlayer}
+	claims.SealedCasinoToken = l.SealedCasinoToken
 	if l.Code != 0 {
 		claims.Roles = []string{RoleLaunch}
 	}

@@ -103,6 +103,8 @@ type Claims struct {
 	Limited bool
 	// IssuedBy is set in a token from [Issuer.PlayerBy]. It serves only to check revocation.
 	IssuedBy *Claims
+	// SealedCasinoToken is the encrypted token with which a seamless wallet's bets are sent.
+	SealedCasinoToken []byte
 }
 
 // HasRole reports whether the token carries the role.
@@ -122,6 +124,7 @@ type privateClaims struct {
 	// Limited is set if Roles is only roleLimited.
 	Limited limitedRoles `json:"limited,omitempty"`
 	By      *issuedBy    `json:"by,omitempty"`
+	Casino  []byte       `json:"casino,omitempty"`
 }
 
 // Issuer signs tokens. All fields but Now are required.
@@ -265,6 +268,8 @@ func (v Verifier) accept(private privateClaims, public jwt.Claims, keyID string)
 		Generation: private.Generation,
 		KeyID:      keyID,
 		IssuedBy:   private.By.claims(private.Operator),
+
+		SealedCasinoToken: private.Casino,
 	}
 	if err := cmp.Or(private.Personal.addTo(&claims), private.Launch.addTo(&claims), private.Limited.addTo(&claims)); err != nil {
 		return Claims{}, err

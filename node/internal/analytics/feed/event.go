@@ -69,6 +69,8 @@ var audiences = map[wallet.Kind]audience{
 	wallet.KindDelivery:    nobody,
 	wallet.KindSettleItem:  nobody,
 
+	wallet.KindCasinoBalance: nobody,
+
 	wallet.KindCloseWallet:  walletOwner,
 	wallet.KindEraseReasons: nobody,
 	wallet.KindOffloadKeys:  nobody,
