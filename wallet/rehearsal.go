@@ -22,10 +22,9 @@ type Attempt struct {
 // Rehearse runs the checks that a player meets between launching a game and its first step, on a
 // copy of the wallet. It tries the game's open round if there is one. Otherwise it tries each
 // offered mode at its lowest stake, cheapest first, and then each grant. It returns at least one
-// attempt. stakeMultiple returns the positive amount that must divide a module's stakes.
-func (s *Shard) Rehearse(id ID, game string, stakeMultiple func(module Hash) int64) []Attempt {
-	module, err := s.LaunchModule(id, game)
-	if err != nil {
+// attempt. stakeMultiple returns the positive amount that must divide the stakes of a module's mode.
+func (s *Shard) Rehearse(id ID, game string, stakeMultiple func(module Hash, mode string) int64) []Attempt {
+	if _, err := s.LaunchModule(id, game); err != nil {
 		return []Attempt{{Err: err}}
 	}
 	a := *s.account(id)
@@ -42,7 +41,7 @@ func (s *Shard) Rehearse(id ID, game string, stakeMultiple func(module Hash) int
 	if err != nil {
 		return []Attempt{{Err: err}}
 	}
-	attempts := s.cheapestRounds(&a, game, stakeMultiple(module))
+	attempts := s.cheapestRounds(&a, game, stakeMultiple)
 	for i := range attempts {
 		s.rehearseStep(&a, ses, &attempts[i])
 	}
@@ -76,23 +75,24 @@ func (s *Shard) rehearseStep(a *account, ses *session, try *Attempt) {
 
 // cheapestRounds only chooses what to try. If no mode or stake fits, it returns one that does
 // not, so that the real checks give the reason.
-func (s *Shard) cheapestRounds(a *account, game string, multiple int64) (attempts []Attempt) {
+func (s *Shard) cheapestRounds(a *account, game string, stakeMultiple func(Hash, string) int64) (attempts []Attempt) {
 	g := s.games[game]
 	offer, _ := s.offerTo(a, game)
-	all := s.buildFor(a, g).Modes
-	modes := slices.DeleteFunc(slices.Clone(all), func(m Mode) bool { return !offer.AllowsMode(m.Name, m.CostX100) })
+	build := s.buildFor(a, g)
+	modes := slices.DeleteFunc(slices.Clone(build.Modes), func(m Mode) bool { return !offer.AllowsMode(m.Name, m.CostX100) })
 	if len(modes) == 0 {
-		modes = all[:1]
+		modes = build.Modes[:1]
 	}
 	least, _ := s.stakes(&g.release, a)
-	stakes := offer.Bets.LevelsMinor
-	if len(stakes) == 0 {
-		// Every mode has a whole cost at one of any hundred consecutive multiples.
-		for n := range int64(plainCostX100) {
-			stakes = append(stakes, ((least-1)/multiple+1+n)*multiple)
-		}
-	}
 	for _, mode := range modes {
+		stakes, multiple := offer.Bets.LevelsMinor, stakeMultiple(build.Digest, mode.Name)
+		if len(stakes) == 0 {
+			// Every mode has a whole cost at one of any hundred consecutive multiples.
+			stakes = make([]int64, plainCostX100)
+			for n := range stakes {
+				stakes[n] = ((least-1)/multiple + 1 + int64(n)) * multiple
+			}
+		}
 		stake := stakes[max(0, slices.IndexFunc(stakes, func(stake int64) bool {
 			_, err := s.roundCost(stake, mode)
 			return err == nil && stake >= least && stake%multiple == 0
