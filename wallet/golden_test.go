@@ -26,7 +26,7 @@ func samplesV8() []wallet.Op {
 	profile, game := operatorV7(), samplesV2()[0].(*wallet.Release)
 	profile.Settings.Rules.GameSwitchMS, profile.Settings.Catalogue.Games[0].Version = 10_000, "1.1.0"
 	game.Replaced, game.StakeLimits = []wallet.Build{build("1.1.0", canaryDigest)}, []wallet.StakeLimit{{Currency: "KWD", MinStakeMinor: 10, MaxStakeMinor: 1000}}
-	return []wallet.Op{profile, game}
+	return []wallet.Op{profile, game, &wallet.CasinoBalance{Meta: personal("bob"), Wallet: walletID(7), WalletSeq: 3, BalanceMinor: 900}}
 }
 
 // samplesV7 are the operations that version 7 added.

@@ -226,3 +226,23 @@ func TestSeamless_DemoHasPlayMoney(t *testing.T) {
 		t.Errorf("the demo wallet is %+v", v)
 	}
 }
+
+func TestSeamless_OpenRoundFollowsTheCasinosBalance(t *testing.T) {
+	w, id := seamlessWallet(t)
+	report := func(balanceMinor int64) *wallet.CasinoBalance {
+		box, _ := restored(t, w.s).Outbox(id)
+		return box.NewBalance(wallet.Meta{}, balanceMinor)
+	}
+	if report(5000) != nil {
+		t.Error("a balance is recorded without an open round")
+	}
+	w.must(w.play(w.bet(1, spin(id, w.session(id, "k2", "spins"), 1, 100)), outcome{next: 1, state: []byte{1}}))
+	w.refused(wallet.NotApplied, wallet.CodeInvalid, report(-1))
+	w.must(report(5000))
+	if report(5000) != nil {
+		t.Error("the same balance is recorded twice")
+	}
+	overtaken := report(6000)
+	w.must(w.play(w.bet(2, spin(id, 1, 1, 100)), outcome{win: 50}))
+	w.refused(wallet.NotAppliedRetryable, wallet.CodeStaleEvaluation, overtaken)
+}
