@@ -31,6 +31,9 @@ type SeamlessWallet struct {
 	// RepeatCancelSeconds is how long a cancellation that finds no bet is repeated, in case the bet
 	// arrives late. The default is a day.
 	RepeatCancelSeconds int64 `json:"repeat_cancel_seconds,omitempty" koanf:"repeat_cancel_seconds" yaml:"repeat_cancel_seconds,omitempty"`
+	// PromoTypes sends new free rounds as PROMOWITHDRAW, PROMODEPOSIT and PROMOCANCEL, as Valkyrie
+	// does. It takes effect once ledger version 8 is active.
+	PromoTypes bool `json:"promo_types,omitempty" koanf:"promo_types" yaml:"promo_types,omitempty"`
 }
 
 const (

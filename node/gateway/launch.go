@@ -26,8 +26,9 @@ const (
 
 	maxLobbyURLBytes = 1024
 	maxLanguageBytes = 35
-	// maxURLBytes limits both URLs together, so that the token fits into 4 KiB.
-	maxURLBytes = 1536
+	// maxURLBytes limits both URLs together, so that the token fits into maxTokenBytes.
+	maxURLBytes   = 1536
+	maxTokenBytes = 4 << 10
 )
 
 // launches implements LaunchService.
@@ -63,7 +64,7 @@ func (l launches) Launch(ctx context.Context, req *edgereelv1.LaunchRequest) (*e
 		err = l.bindDemo(ctx, req.GetPlayer(), &launch)
 	} else if _, err = l.linkWallet(ctx, req.GetPlayer(), launch.Wallet, anyReplica); err == nil {
 		login.Wallet = launch.Wallet
-		err = l.storeCasinoToken(ctx, login)
+		launch.SealedCasinoToken, err = l.storeCasinoToken(ctx, login)
 	}
 	if err != nil {
 		return nil, err
@@ -76,6 +77,12 @@ func (l launches) Launch(ctx context.Context, req *edgereelv1.LaunchRequest) (*e
 	launch.BySubject, launch.ByNumber, launch.ByKeyID, launch.ByCluster = by.Subject, by.Generation, by.KeyID, by.Tenant() == token.TenantCluster
 	issuer.Now = func() time.Time { return now }
 	code, err := issuer.Launched(by.Operator, launch, checked.GetTokenGeneration(), launchCodeTTL)
+	if len(code) > maxTokenBytes {
+		// This needs the URLs, the casino's token and several ids to be near their limits. v0.4.0 accepted that.
+		l.cfg.Logger.WarnContext(ctx, "a launch code has no space for the casino's token, so its bets use the stored one; shorten lobby_url", "operator", by.Operator)
+		launch.SealedCasinoToken = nil
+		code, err = issuer.Launched(by.Operator, launch, checked.GetTokenGeneration(), launchCodeTTL)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("sign a launch code: %w", err)
 	}

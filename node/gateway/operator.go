@@ -154,11 +154,12 @@ func (o *operators) IssuePlayerToken(ctx context.Context, req *edgereelv1.IssueP
 	if _, err := o.linkWallet(ctx, req.GetPlayer(), found.GetWallet().GetWallet(), anyReplica); err != nil {
 		return nil, err
 	}
-	if err := o.storeCasinoToken(ctx, login); err != nil {
+	sealed, err := o.storeCasinoToken(ctx, login)
+	if err != nil {
 		return nil, err
 	}
 	ttl := time.Duration(req.GetTtlSeconds()) * time.Second
-	text, err := issuer.PlayerBy(ClaimsOf(ctx), req.GetPlayer(), req.GetWallet(), found.GetTokenGeneration(), ttl)
+	text, err := issuer.SeamlessPlayerBy(ClaimsOf(ctx), req.GetPlayer(), req.GetWallet(), found.GetTokenGeneration(), sealed, ttl)
 	if err != nil {
 		return nil, fmt.Errorf("sign a player token: %w", err)
 	}

@@ -71,6 +71,6 @@ func (g *Gateway) permit(c *caller, procedure *api.Procedure, request any) (gran
 func principalOf(claims *token.Claims) *edgereelv1.Principal {
 	return &edgereelv1.Principal{
 		Operator: claims.Operator, Player: claims.Player, Wallet: claims.Wallet, Roles: claims.Roles, TokenGeneration: claims.Generation,
-		Subject: claims.Subject,
+		Subject: claims.Subject, SealedCasinoToken: claims.SealedCasinoToken,
 	}
 }

@@ -29,12 +29,13 @@ func (g *Gateway) checkCasinoToken(ctx context.Context, req *edgereelv1.SetCasin
 	return nil
 }
 
-// storeCasinoToken does nothing without a token.
-func (g *Gateway) storeCasinoToken(ctx context.Context, req *edgereelv1.SetCasinoTokenRequest) error {
-	if req.GetCasinoToken() == "" {
-		return nil
+// storeCasinoToken returns the encrypted copy for the player's token. It does nothing without a token.
+func (g *Gateway) storeCasinoToken(ctx context.Context, req *edgereelv1.SetCasinoTokenRequest) (sealed []byte, err error) {
+	res := &edgereelv1.SetCasinoTokenResponse{}
+	if req.GetCasinoToken() != "" {
+		err = g.route(ctx, req, res)
 	}
-	return g.route(ctx, req, &edgereelv1.SetCasinoTokenResponse{})
+	return res.GetSealedToken(), err
 }
 
 // openSeamless returns the wallet for a seamless operator's launch, and opens it if necessary.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"sync"
 	"time"
 
@@ -86,6 +85,9 @@ func (s *Service) proposeStep(ctx context.Context, p *spin) (res wallet.Result, 
 	if _, err := io.ReadFull(s.cfg.Rand, f.bet[:]); err != nil {
 		return res, notReady(fmt.Errorf("draw the id of a bet: %w", err))
 	}
+	if p.step.GrantID != "" && s.sendsPromoTypes(casino) {
+		f.bet = pam.WithPromoTypes(f.bet)
+	}
 	if mutantStepID {
 		f.bet = mutantIDOf(&p.step)
 	}
@@ -102,6 +104,16 @@ func (s *Service) proposeStep(ctx context.Context, p *spin) (res wallet.Result, 
 		return s.propose(ctx, p.call, id, p)
 	}
 	return s.openRound(ctx, p, casino, f.bet)
+}
+
+// versionPromoTypes is the first ledger version at which every voter knows [pam.WithPromoTypes].
+const versionPromoTypes = 8
+
+func (s *Service) sendsPromoTypes(casino CasinoWallet) (sends bool) {
+	if link, ok := casino.(interface{ PromoTypes() bool }); ok && link.PromoTypes() {
+		s.cfg.Group.View(func(sh *wallet.Shard) { sends = sh.Head().Version >= versionPromoTypes })
+	}
+	return sends
 }
 
 func isCasinoRefusal(err error) bool {
@@ -122,11 +134,11 @@ func (s *Service) openRound(ctx context.Context, p *spin, casino CasinoWallet, b
 		return s.refuseBet(ctx, p, refuse(wallet.CodeCasinoUnavailable, "%v", err))
 	}
 	defer release()
-	box, err := s.payDebts(ctx, p.step.Wallet)
-	if err != nil {
-		return s.refuseBet(ctx, p, err)
+	box := s.outboxOf(p.step.Wallet)
+	player, err := s.callingPlayer(p.call, &box, p.evaluation.Game)
+	if err == nil {
+		err = s.payDebts(ctx, p, casino, player)
 	}
-	player, err := s.casinoPlayer(&box, p.evaluation.Game)
 	if err != nil {
 		return s.refuseBet(ctx, p, err)
 	}
@@ -143,6 +155,9 @@ func (s *Service) openRound(ctx context.Context, p *spin, casino CasinoWallet, b
 	defer cancel()
 	transaction.AmountMinor = intent.CostMinor
 	receipt, err := casino.Book(ctx, player, transaction)
+	if code := pam.CodeOf(err); err == nil || code != "" && !code.IsSession() && !code.IsSetup() {
+		s.keepToken(ctx, p, player)
+	}
 	if err != nil {
 		s.abandonBet(ctx, p.step.Wallet, bet, betOutcome(err), pam.CodeOf(err))
 		if !mutantPlayAfterCancel {
@@ -180,15 +195,15 @@ func (s *Service) playDebited(ctx context.Context, p *spin, debit wallet.Debit) 
 	return res, nil
 }
 
+// betOutcome trusts no refusal, because it may be the response to a proxy's copy of a booked bet.
 func betOutcome(err error) wallet.DeliveryOutcome {
 	switch code := pam.CodeOf(err); {
-	case code.IsOverdraft():
-		return wallet.BetDeclined
-	case code == pam.Duplicate:
-	case code != "" || errors.Is(err, pam.ErrNotSent):
+	case errors.Is(err, pam.ErrNotSent):
 		return wallet.BetNotBooked
+	case code == "" || code == pam.Duplicate:
+		return wallet.BetUncertain
 	}
-	return wallet.BetUncertain
+	return wallet.BetDeclined
 }
 
 // abandonBet records that a bet will not be played. If that fails, the sender cancels it later.
@@ -196,40 +211,6 @@ func (s *Service) abandonBet(ctx context.Context, id wallet.ID, bet wallet.BetID
 	if s.recordDelivery(ctx, id, wallet.ItemID{Bet: bet, Kind: wallet.ItemBet}, outcome, code) == nil && outcome != wallet.BetNotBooked {
 		s.sender.start(id, afterCommit)
 	}
-}
-
-// payDebts delivers the wins and refunds that a player is owed, and returns their outbox. A player
-// who is still owed money places no new bet.
-func (s *Service) payDebts(ctx context.Context, id wallet.ID) (wallet.Outbox, error) {
-	box := s.outboxOf(id)
-	for _, reason := range []deliveryReason{onlyJoin, forPlayer} {
-		if !owesPlayer(&box) {
-			return box, nil
-		}
-		if err := await(ctx, s.sender.start(id, reason)); err != nil {
-			return box, err
-		}
-		box = s.outboxOf(id)
-	}
-	switch {
-	case !owesPlayer(&box):
-		return box, nil
-	case !s.sender.active():
-		return box, notReady(errNoBet)
-	}
-	return box, refuse(wallet.CodeCasinoUnavailable, "the casino has not yet confirmed an earlier win or refund")
-}
-
-func owesPlayer(box *wallet.Outbox) bool {
-	return slices.ContainsFunc(box.Items, func(item wallet.OutboxItem) bool { return isOwed(box, &item) })
-}
-
-// isOwed reports whether an item must leave the outbox before the next bet.
-func isOwed(box *wallet.Outbox, item *wallet.OutboxItem) bool {
-	if item.Kind == wallet.ItemWin {
-		return item.AmountMinor > 0
-	}
-	return box.Status(item) == wallet.ItemPending
 }
 
 // intention is the proposal of a step's Intent.

@@ -43,8 +43,11 @@ type casinoBench struct {
 	// intercept, if set, gets each transaction first, and reports whether it has responded.
 	intercept atomic.Pointer[interceptor]
 	players   byte
+	walletLog bytes.Buffer
 	group     faultyGroup
 	link      *wallets.Link
+	// setPromoTypes reloads the wallet's settings.
+	setPromoTypes func(bool)
 }
 
 // faultyGroup is a shard whose replica can lag, and whose proposer can stall.
@@ -99,8 +102,11 @@ func withCasino(t *testing.T, test func(*testing.T, *casinoBench)) {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		set := &wallets.Set{Transport: sandbox.InProcess{Handler: c}, Metrics: noCasinoMetrics{}, Now: time.Now, Log: slog.New(slog.DiscardHandler)}
-		set.Configure([]config.SeamlessWallet{{Operator: "nova", URL: "https://casino.invalid", KeyFile: keyFile, MaxPending: casinoMaxPending}})
+		set := &wallets.Set{Transport: sandbox.InProcess{Handler: c}, Metrics: noCasinoMetrics{}, Now: time.Now, Log: slog.New(slog.NewTextHandler(&c.walletLog, nil))}
+		c.setPromoTypes = func(on bool) {
+			set.Configure([]config.SeamlessWallet{{Operator: "nova", URL: "https://casino.invalid", KeyFile: keyFile, MaxPending: casinoMaxPending, PromoTypes: on}})
+		}
+		c.setPromoTypes(false)
 		c.group.Shard, c.link = c.Shard, set.Get("nova")
 		c.restart(func(cfg *leader.Config) {
 			cfg.Group, cfg.Now, cfg.OpenIdentity = &c.group, time.Now, c.Directory.OpenIdentity

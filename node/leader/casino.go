@@ -3,13 +3,8 @@ package leader
 import (
 	"context"
 	"errors"
-	"fmt"
-	"strings"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
-	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/casino/pam"
 	"github.com/edgereel/edgereel/wallet"
@@ -47,39 +42,6 @@ func (s *Service) outboxOf(id wallet.ID) (box wallet.Outbox) {
 	return box
 }
 
-// tokenSeparator is part of neither a player id nor a token.
-const tokenSeparator = "\n"
-
-// setCasinoToken stores the player id and the token for a seamless wallet's transactions.
-func (s *Service) setCasinoToken(ctx context.Context, call *Call, req *edgereelv1.SetCasinoTokenRequest) (proto.Message, error) {
-	id, err := wallet.ParseID(req.GetWallet())
-	if err != nil {
-		return nil, refuse(wallet.CodeInvalid, "%v", err)
-	}
-	_, err = s.commit(ctx, call, id, func(sh *wallet.Shard) (*wallet.Result, error) { return nil, call.own(sh, id) }, func() (wallet.Op, error) {
-		sealed, wrapped, err := s.cfg.Directory.SealIdentity(id, req.GetCasinoToken()+tokenSeparator+req.GetPlayer())
-		if err != nil {
-			return nil, notReady(err)
-		}
-		return &wallet.CasinoToken{Meta: meta(call, ""), Wallet: id, Game: req.GetGame(), Sealed: sealed, WrappedKey: wrapped}, nil
-	})
-	return &edgereelv1.SetCasinoTokenResponse{}, err
-}
-
-// casinoPlayer decrypts the player id and the token for a game.
-func (s *Service) casinoPlayer(box *wallet.Outbox, game string) (pam.Player, error) {
-	sealed, wrapped := box.Token(game)
-	if sealed == nil {
-		return pam.Player{}, refuse(CodeCasinoSessionExpired, "the wallet has no token from the casino")
-	}
-	text, err := s.cfg.OpenIdentity(box.Wallet, sealed, wrapped)
-	if err != nil {
-		return pam.Player{}, notReady(fmt.Errorf("decrypt the casino's token: %w", err))
-	}
-	token, id, _ := strings.Cut(text, tokenSeparator)
-	return pam.Player{ID: id, Token: token, Currency: box.Currency}, nil
-}
-
 // casinoRefusal converts the error of a bet or a balance call to what the player is told. It has
 // none of the casino's own text.
 func casinoRefusal(err error) error {
@@ -98,14 +60,15 @@ func casinoRefusal(err error) error {
 // one, so that an open round can still be finished.
 func (s *Service) casinoBalance(ctx context.Context, call *Call, id wallet.ID) (int64, error) {
 	box := s.outboxOf(id)
-	balanceMinor, err := s.askBalance(ctx, &box, call.Principal.GetGame())
+	balanceMinor, err := s.askBalance(ctx, call, &box)
 	if err != nil && box.HasPlayed {
 		return box.BalanceMinor, nil
 	}
-	return max(balanceMinor, 0), err
+	return balanceMinor, err
 }
 
-func (s *Service) askBalance(ctx context.Context, box *wallet.Outbox, game string) (int64, error) {
+// askBalance also records the balance if the next step of an open round would show another one.
+func (s *Service) askBalance(ctx context.Context, call *Call, box *wallet.Outbox) (int64, error) {
 	casino := s.casinoOf(box.Operator)
 	if casino == nil || box.Held || s.awaitFence(ctx) != nil {
 		return 0, notConnected()
@@ -115,18 +78,24 @@ func (s *Service) askBalance(ctx context.Context, box *wallet.Outbox, game strin
 		return 0, refuse(wallet.CodeCasinoUnavailable, "%v", err)
 	}
 	defer release()
-	player, err := s.casinoPlayer(box, game)
+	player, err := s.callingPlayer(call, box, call.Principal.GetGame())
 	if err != nil {
 		return 0, err
 	}
-	if owesPlayer(box) {
+	if awaitsMoney(box) {
 		if err := await(ctx, s.sender.running(box.Wallet)); err != nil {
 			return 0, err
 		}
 	}
+	before := s.outboxOf(box.Wallet)
 	balanceMinor, err := casino.Balance(ctx, player)
 	if err != nil {
 		return 0, casinoRefusal(err)
+	}
+	balanceMinor = max(balanceMinor, 0)
+	// The casino's balance may or may not include a win that it has not acknowledged.
+	if op := before.NewBalance(meta(call, ""), balanceMinor); op != nil && !owesPlayer(&before) {
+		_ = s.commitOutbox(ctx, box.Wallet, op) // the balance is only shown, and the next read tries again
 	}
 	return balanceMinor, nil
 }

@@ -167,6 +167,7 @@ func New(cfg Config) *Service {
 	s := &Service{cfg: cfg, started: cfg.Now(), cycles: cycles{until: map[wallet.ID]time.Time{}}, searching: make(chan struct{}, 1)}
 	s.flights.byWallet = map[wallet.ID]*flight{}
 	s.sender.service, s.sender.deliveries, s.sender.sentAt = s, map[wallet.ID]*delivery{}, map[wallet.ID]map[wallet.ItemID]time.Time{}
+	s.sender.lastErrors = map[wallet.ItemID]itemError{}
 	return s
 }
 

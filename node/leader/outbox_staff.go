@@ -30,7 +30,13 @@ func (s *Service) listOutbox(ctx context.Context, call *Call, req *edgereelv1.Li
 	if ctx.Err() != nil {
 		return nil, late()
 	}
-	return page.Response(), nil
+	res := page.Response()
+	for _, item := range res.GetItems() {
+		if id, err := wallet.ParseItemID(item.GetTransactionId()); err == nil {
+			item.LastError = s.sender.lastError(id)
+		}
+	}
+	return res, nil
 }
 
 // settleOutboxItem records one approver's decision about an item.

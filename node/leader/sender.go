@@ -2,6 +2,7 @@ package leader
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -32,6 +33,8 @@ const (
 	onlyJoin deliveryReason = iota
 	// afterCommit follows an operation on the wallet, so the local state is current.
 	afterCommit
+	// withNewToken is like afterCommit, and also ends the pauses between attempts.
+	withNewToken
 	// whenDue comes from the scan.
 	whenDue
 	// forPlayer sends what a waiting player is owed, without a pause or a further reservation.
@@ -51,12 +54,21 @@ type sender struct {
 	deliveries map[wallet.ID]*delivery
 	// sentAt has the time of the last attempt for each item that is still in an outbox.
 	sentAt map[wallet.ID]map[wallet.ItemID]time.Time
+	// lastErrors is not replicated, because the casino's message may name the player.
+	lastErrors map[wallet.ItemID]itemError
+}
+
+type itemError struct {
+	wallet wallet.ID
+	text   string
 }
 
 type delivery struct {
 	done chan struct{}
 	// again is true if the outbox may have gained an item since the goroutine read it.
 	again bool
+	// newToken is true if the wallet has stored a token since then.
+	newToken bool
 }
 
 // active reports whether this node may call casinos for the shard.
@@ -76,6 +88,7 @@ func (d *sender) start(id wallet.ID, reason deliveryReason) <-chan struct{} {
 	defer d.mu.Unlock()
 	if running := d.deliveries[id]; running != nil {
 		running.again = running.again || reason == afterCommit
+		running.newToken = running.newToken || reason == withNewToken
 		return running.done
 	}
 	if d.ctx == nil || reason == onlyJoin {
@@ -84,6 +97,9 @@ func (d *sender) start(id wallet.ID, reason deliveryReason) <-chan struct{} {
 	ctx, job, sentAt := d.ctx, &delivery{done: make(chan struct{})}, d.sentAt[id]
 	d.deliveries[id] = job
 	delete(d.sentAt, id) // the goroutine owns it
+	if reason == withNewToken {
+		reason, sentAt = afterCommit, nil
+	}
 	d.work.Go(func() {
 		pass := &outboxPass{service: d.service, id: id, reason: reason, sentAt: sentAt}
 		for pass.run(ctx); d.continues(id, job, pass.sentAt); pass.run(ctx) {
@@ -97,8 +113,11 @@ func (d *sender) start(id wallet.ID, reason deliveryReason) <-chan struct{} {
 func (d *sender) continues(id wallet.ID, job *delivery, sentAt map[wallet.ItemID]time.Time) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if job.again {
-		job.again = false
+	if job.newToken {
+		clear(sentAt)
+	}
+	if job.again || job.newToken {
+		job.again, job.newToken = false, false
 		return true
 	}
 	if len(sentAt) != 0 {
@@ -120,7 +139,7 @@ func (d *sender) startIfDue(box *wallet.Outbox) {
 	}
 }
 
-// forget drops the times of attempts, except for the outboxes that still have items.
+// forget drops the times and errors of attempts, except for the outboxes that still have items.
 func (d *sender) forget(keep map[wallet.ID]bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -129,6 +148,22 @@ func (d *sender) forget(keep map[wallet.ID]bool) {
 			delete(d.sentAt, id)
 		}
 	}
+	maps.DeleteFunc(d.lastErrors, func(_ wallet.ItemID, e itemError) bool { return !keep[e.wallet] })
+}
+
+// noteError remembers why an attempt has failed, or forgets that if err is nil.
+func (d *sender) noteError(id wallet.ID, item wallet.ItemID, err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if delete(d.lastErrors, item); err != nil {
+		d.lastErrors[item] = itemError{id, pam.Describe(err)}
+	}
+}
+
+func (d *sender) lastError(item wallet.ItemID) string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.lastErrors[item].text
 }
 
 // outboxPass sends the items of one outbox that are due.
@@ -177,6 +212,7 @@ func (p *outboxPass) run(ctx context.Context) {
 	for id := range p.sentAt {
 		if !slices.ContainsFunc(box.Items, func(item wallet.OutboxItem) bool { return item.ItemID == id }) {
 			delete(p.sentAt, id)
+			s.sender.noteError(p.id, id, nil)
 		}
 	}
 }
@@ -222,28 +258,36 @@ func (p *outboxPass) send(ctx context.Context, casino CasinoWallet, box *wallet.
 	if mutantDroppedWin && item.Kind == wallet.ItemWin && p.reason != afterCommit {
 		return s.recordDelivery(ctx, p.id, item.ItemID, wallet.Acknowledged, "")
 	}
-	player, err := s.casinoPlayer(box, item.Game)
+	err := s.bookWithAnyToken(ctx, casino, box, item)
+	s.sender.noteError(p.id, item.ItemID, err)
+	code, outcome := pam.CodeOf(err), wallet.Acknowledged
 	if err != nil {
-		s.cfg.Logger.WarnContext(ctx, "cannot send a transaction to a casino", "wallet", p.id.String(), "transaction", item.String(), "error", err)
-		return err
-	}
-	_, err = casino.Book(ctx, player, pam.Transaction{
-		ItemID: item.ItemID, Game: item.Game, GrantID: item.GrantID, AmountMinor: item.AmountMinor, Time: time.UnixMilli(item.TimeMS),
-	})
-	code, outcome := pam.CodeOf(err), wallet.RefusedByCasino
-	switch isCancel := item.Kind == wallet.ItemCancel; {
-	case err == nil, isCancel && code == pam.AlreadyCancelled:
-		outcome = wallet.Acknowledged
-	case code == "" || code.IsSetup():
-		return err
-	case isCancel && (code == pam.CancelNotFound || code == pam.TransactionNotFound):
-		if outcome = unmatchedOutcome(box, item, casino.RepeatCancel()); outcome == 0 {
+		if code == "" || code.IsSetup() {
+			return err
+		}
+		if outcome = refusalOutcome(box, item, code, casino.RepeatCancel()); outcome == 0 {
 			return nil
 		}
-	case string(code) == item.Refusal:
-		return nil
 	}
 	return s.recordDelivery(ctx, p.id, item.ItemID, outcome, code)
+}
+
+// refusalOutcome returns what to record for a refused win or cancellation, or 0 for nothing.
+func refusalOutcome(box *wallet.Outbox, item *wallet.OutboxItem, code pam.Code, repeat time.Duration) wallet.DeliveryOutcome {
+	switch isCancel := item.Kind == wallet.ItemCancel; {
+	case isCancel && code == pam.AlreadyCancelled:
+		return wallet.Acknowledged
+	case item.Declined && (code.RulesOutBet() || isExcess(box, item)):
+		return wallet.BetNeverCame
+	case item.Declined && (code.IsSession() || code == pam.BetNotAllowed || code.IsOverdraft()):
+		// The wallet treats the cancellation like a bet. A new token or the end of a limit may help.
+		return unmatchedOutcome(box, item, repeat)
+	case isCancel && (code == pam.CancelNotFound || code == pam.TransactionNotFound):
+		return unmatchedOutcome(box, item, repeat)
+	case string(code) == item.Refusal:
+		return 0
+	}
+	return wallet.RefusedByCasino
 }
 
 // unmatchedOutcome returns what to record for a cancellation that has found no bet, or 0 for nothing.
@@ -252,8 +296,6 @@ func unmatchedOutcome(box *wallet.Outbox, item *wallet.OutboxItem, repeat time.D
 		repeat = min(repeat, crowdedRepeat)
 	}
 	switch {
-	case item.Declined:
-		return wallet.BetNeverCame
 	case box.Status(item) != wallet.ItemUnmatched:
 		return wallet.BetNotFound
 	case box.TimeMS-item.TimeMS >= repeat.Milliseconds():

@@ -162,10 +162,10 @@ func (c *Client) call(ctx context.Context, p Player, resource, correlationID str
 		return nil, fmt.Errorf("the wallet did not respond: %w", err)
 	}
 	defer func() { _ = res.Body.Close() }()
-	return readResponse(res)
+	return c.readResponse(res, p)
 }
 
-func readResponse(res *http.Response) (*Response, error) {
+func (c *Client) readResponse(res *http.Response, p Player) (*Response, error) {
 	text, err := io.ReadAll(io.LimitReader(res.Body, maxResponseBytes+1))
 	switch {
 	case err != nil:
@@ -174,19 +174,32 @@ func readResponse(res *http.Response) (*Response, error) {
 		return nil, fmt.Errorf("the wallet's response has more than %d bytes", maxResponseBytes)
 	}
 	var body Response
-	unreadable := json.Unmarshal(text, &body)
-	switch status := res.StatusCode; {
-	case status/100 == 3:
-		return nil, fmt.Errorf("the wallet responded with HTTP status %d, and redirects are not followed", status)
-	case unreadable == nil && status/100 == 2 && body.Status == StatusOK && (body.Error == nil || body.Error.Code == ""):
+	readable := json.Unmarshal(text, &body) == nil
+	if readable && res.StatusCode/100 == 2 && body.Status == StatusOK && (body.Error == nil || body.Error.Code == "") {
 		return &body, nil
-	case unreadable == nil && status < 500 && strings.EqualFold(body.Status, StatusError) && body.Error != nil:
-		if body.Error.Code.definite() {
-			return nil, &Refusal{Code: body.Error.Code, Message: body.Error.Message}
-		}
-		return nil, fmt.Errorf("the wallet responded with the code %.64q, which leaves the outcome open", body.Error.Code)
-	case status/100 != 2:
-		return nil, fmt.Errorf("the wallet responded with HTTP status %d", status)
 	}
-	return nil, errors.New(`the wallet's response is not JSON with the status "OK", or with "ERROR" and a code`)
+	if !readable || body.Error == nil {
+		return nil, statusError(res.StatusCode)
+	}
+	secrets := strings.NewReplacer(p.Token, "[token]", c.cfg.Key, "[key]")
+	switch code := body.Error.Code; {
+	case res.StatusCode/100 == 3 || res.StatusCode >= 500 || !strings.EqualFold(body.Status, StatusError):
+		err = statusError(res.StatusCode)
+	case code.definite():
+		err = &Refusal{Code: code}
+	default:
+		err = fmt.Errorf("the wallet responded with the code %.64q, which leaves the outcome open", secrets.Replace(string(code)))
+	}
+	return nil, &explainedError{err, secrets.Replace(body.Error.Message)}
+}
+
+// statusError describes a response that has no code to rely on.
+func statusError(status int) error {
+	switch status / 100 {
+	case 2:
+		return errors.New(`the wallet's response is not JSON with the status "OK", or with "ERROR" and a code`)
+	case 3:
+		return fmt.Errorf("the wallet responded with HTTP status %d, and redirects are not followed", status)
+	}
+	return fmt.Errorf("the wallet responded with HTTP status %d", status)
 }

@@ -48,3 +48,13 @@ func (c Code) IsSession() bool { return c == SessionExpired || c == SessionNotFo
 
 // IsSetup reports whether the wallet rejects the provider's key or name, and thus every call.
 func (c Code) IsSetup() bool { return c == WrongKey || c == MissingProvider }
+
+// RulesOutBet reports whether the response to a cancellation shows that its bet is not booked.
+func (c Code) RulesOutBet() bool {
+	switch c {
+	case CancelNotFound, TransactionNotFound, RoundNotFound, GameNotFound, AccountNotFound, PlayerNotFound, WrongCurrency:
+		return true
+	default:
+		return false
+	}
+}

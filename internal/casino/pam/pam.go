@@ -46,11 +46,7 @@ type Receipt struct {
 var ErrNotSent = errors.New("the request was not sent")
 
 // Refusal is a definite error response.
-type Refusal struct {
-	Code Code
-	// Message is the casino's text. It may name the player.
-	Message string
-}
+type Refusal struct{ Code Code }
 
 func (r *Refusal) Error() string { return "the wallet responded with " + string(r.Code) }
 

@@ -1,6 +1,7 @@
 package pam
 
 import (
+	"bytes"
 	"encoding/json"
 	"time"
 
@@ -12,6 +13,8 @@ const (
 	TypeWithdraw = "WITHDRAW"
 	TypeDeposit  = "DEPOSIT"
 	TypeCancel   = "CANCEL"
+	// PromoPrefix turns each of these types into the one for a promotion.
+	PromoPrefix = "PROMO"
 
 	StatusOK    = "OK"
 	StatusError = "ERROR"
@@ -71,6 +74,16 @@ type Result struct {
 
 var types = map[wallet.ItemKind]string{wallet.ItemBet: TypeWithdraw, wallet.ItemWin: TypeDeposit, wallet.ItemCancel: TypeCancel}
 
+var promoSuffix = []byte{0xf4, 0xee, 0xf4, 0xee, 0xf4}
+
+// WithPromoTypes marks the id of a free round, so that its transactions get [PromoPrefix]. The id
+// decides, because settings change and differ between voters, and Valkyrie's own wallet pays a win
+// again if it is repeated with another type.
+func WithPromoTypes(id wallet.BetID) wallet.BetID {
+	copy(id[len(id)-len(promoSuffix):], promoSuffix)
+	return id
+}
+
 func newRequest(provider string, currency wallet.Currency, t *Transaction) *Request {
 	round := t.Bet.String()
 	r := &Request{
@@ -79,6 +92,9 @@ func newRequest(provider string, currency wallet.Currency, t *Transaction) *Requ
 		Time: t.Time.UTC(), GameOver: t.Kind != wallet.ItemBet,
 	}
 	if t.GrantID != "" {
+		if bytes.HasSuffix(t.Bet[:], promoSuffix) {
+			r.Type = PromoPrefix + r.Type
+		}
 		r.Promos = []Promo{{Type: "FREEROUNDS"}}
 		if len(t.GrantID) <= maxIDBytes {
 			r.Promos[0].Reference = t.GrantID

@@ -30,6 +30,7 @@ func (w *Wallet) ServeHTTP(out http.ResponseWriter, r *http.Request) {
 	case "POST transactions":
 		req = new(pam.Request)
 		err := json.NewDecoder(http.MaxBytesReader(out, r.Body, maxRequestBytes)).Decode(req)
+		req.Type = strings.TrimPrefix(req.Type, pam.PromoPrefix)
 		if err != nil || req.RoundID == "" || !slices.Contains([]string{pam.TypeWithdraw, pam.TypeDeposit, pam.TypeCancel}, req.Type) {
 			http.Error(out, "the body is not a bet, a win or a cancellation", http.StatusBadRequest)
 			return

@@ -32,7 +32,12 @@ type account struct {
 	player       string
 	currency     wallet.Currency
 	balanceMinor int64
-	expired      bool
+}
+
+// session is what a token stands for.
+type session struct {
+	*account
+	expired bool
 }
 
 // Wallet is an [net/http.Handler]. It is safe for concurrent use.
@@ -41,15 +46,16 @@ type Wallet struct {
 
 	mu sync.Mutex
 	// accounts is keyed by token. rounds has the entries of each round, by type.
-	accounts map[string]*account
+	accounts map[string]*session
 	rounds   map[string]map[string]Entry
 	entries  []Entry
 	requests int
+	strict   bool
 }
 
 // New returns a wallet without accounts that requires a bearer key.
 func New(key string) *Wallet {
-	return &Wallet{key: key, accounts: map[string]*account{}, rounds: map[string]map[string]Entry{}}
+	return &Wallet{key: key, accounts: map[string]*session{}, rounds: map[string]map[string]Entry{}}
 }
 
 // Token returns the token of a player's account in a currency.
@@ -61,10 +67,27 @@ func (w *Wallet) Deposit(player string, currency wallet.Currency, amountMinor in
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.accounts[token] == nil {
-		w.accounts[token] = &account{player: player, currency: currency}
+		w.accounts[token] = &session{account: &account{player: player, currency: currency}}
 	}
 	w.accounts[token].balanceMinor += amountMinor
 	return token
+}
+
+// Login returns another token for the account of a known token. The same name gives the same token.
+func (w *Wallet) Login(token, name string) string {
+	other := pamToken(token + name)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.accounts[other] = &session{account: w.accounts[token].account}
+	return other
+}
+
+// SetStrict makes the wallet also refuse wins and cancellations with an expired token, which
+// the protocol allows.
+func (w *Wallet) SetStrict(strict bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.strict = strict
 }
 
 // SetExpired makes a token invalid for bets and balances, or valid again.
@@ -101,7 +124,7 @@ func (w *Wallet) Requests() int {
 }
 
 // book applies a transaction, or returns the code of its refusal. The caller holds w.mu.
-func (w *Wallet) book(a *account, req *pam.Request, amountMinor int64) pam.Code {
+func (w *Wallet) book(a *session, req *pam.Request, amountMinor int64) pam.Code {
 	round := w.rounds[req.RoundID]
 	bet, hasBet := round[pam.TypeWithdraw]
 	_, repeated := round[req.Type]
@@ -112,7 +135,7 @@ func (w *Wallet) book(a *account, req *pam.Request, amountMinor int64) pam.Code 
 		return pam.WrongCurrency
 	case amountMinor < 0:
 		return pam.NegativeStake
-	case req.Type == pam.TypeWithdraw && a.expired:
+	case (req.Type == pam.TypeWithdraw || w.strict) && a.expired:
 		return pam.SessionExpired
 	case req.Type == pam.TypeWithdraw && amountMinor > a.balanceMinor:
 		return pam.CashOverdraft

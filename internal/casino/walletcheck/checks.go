@@ -20,8 +20,8 @@ type check struct {
 
 // problem is a broken rule. If it has no cure of its own, that of the check applies.
 type problem struct {
-	says, cure string
-	warning    bool
+	says, cure        string
+	warning, untested bool
 }
 
 const unitCure = "read and write cashAmount as a decimal number of major units, such as 1.01 for 101 cents, and do not round it"
@@ -40,7 +40,7 @@ var checks = []check{
 		"put a unique index on providerTransactionId, in the database transaction that changes the balance", (*run).checkConcurrentWins,
 	},
 	{"zero win", "a win of zero ends a round", "accept a DEPOSIT of 0: it ends every round that the player loses", (*run).checkZeroWin},
-	{"free round", "a bet of zero starts a round whose win is paid", "accept a WITHDRAW of 0 with a FREEROUNDS promo, and pay its win as cash", (*run).checkFreeRound},
+	{"free round", "a bet of zero starts a round whose win is paid", "accept a WITHDRAW of 0 with a FREEROUNDS promo, and pay its win as cash; with --promo-types, each type starts with PROMO", (*run).checkFreeRound},
 	{"cancellation", "a cancellation refunds its bet once", "refund the bet with the same providerBetRef once, and acknowledge every repeat of the CANCEL", (*run).checkCancellation},
 	{
 		"unknown cancellation", "the cancellation of an unknown bet moves nothing",
@@ -53,14 +53,23 @@ var checks = []check{
 	{"overdraft", "a bet above the balance is refused", "refuse a bet that the cash does not cover with " + string(pam.CashOverdraft) + ", and book nothing", (*run).checkOverdraft},
 	{"wrong key", "a call with a wrong key is refused", "check the bearer key of every call, and respond with " + string(pam.WrongKey), (*run).checkWrongKey},
 	{"wrong token", "a bet with a wrong player token is refused", "check " + pam.TokenHeader + " for every bet, and respond with " + string(pam.SessionNotFound), (*run).checkWrongToken},
+	{
+		"refused bet", "the cancellation of a refused bet moves nothing",
+		"respond with " + string(pam.CancelNotFound) + " to the CANCEL of a bet that you have refused, and refund nothing", (*run).checkRefusedBet,
+	},
+	{"expired token", "a bet with an expired token is refused", "check that --expired-token has expired, and refuse its bets with " + string(pam.SessionExpired), withExpiredToken((*run).checkExpiredBet)},
+	{"late win", "a win with an expired token is paid", lateCure, withExpiredToken((*run).checkLateWin)},
+	{"late cancellation", "a bet whose copy meets an expired token is still refunded", lateCure, withExpiredToken((*run).checkLateCancellation)},
 }
 
 func (c check) result(ctx context.Context, r *run) Result {
 	switch p := c.test(r, ctx); {
 	case r.unreadable != nil:
-		return fail(c.name, "the balance can no longer be read: "+describe(r.unreadable), cureOf(r.unreadable))
+		return fail(c.name, "the balance can no longer be read: "+pam.Describe(r.unreadable), cureOf(r.unreadable))
 	case p == nil:
 		return pass(c.name, c.passed)
+	case p.untested:
+		return Result{Check: c.name, State: Warning, Says: "not tested: " + p.says, Do: p.cure, Untested: true}
 	case p.warning:
 		return warn(c.name, p.says, cmp.Or(p.cure, c.cure))
 	default:
@@ -72,7 +81,7 @@ func (c check) result(ctx context.Context, r *run) Result {
 func (r *run) expect(what string, o outcome, wantMinor int64, tolerated ...pam.Code) *problem {
 	switch {
 	case o.err != nil && !slices.Contains(tolerated, pam.CodeOf(o.err)):
-		p := &problem{says: fmt.Sprintf("%s failed: %s (transaction %s)", what, describe(o.err), o.ItemID)}
+		p := &problem{says: fmt.Sprintf("%s failed: %s (transaction %s)", what, pam.Describe(o.err), o.ItemID)}
 		if pam.CodeOf(o.err) == pam.GameNotFound || pam.CodeOf(o.err) == pam.WrongCurrency {
 			p.cure = cureOf(o.err)
 		}
@@ -165,11 +174,21 @@ func (r *run) checkZeroWin(ctx context.Context) *problem {
 
 func (r *run) checkFreeRound(ctx context.Context) *problem {
 	bet := r.newBet(0)
-	bet.GrantID = "verify"
+	if bet.GrantID = "verify"; r.cfg.PromoTypes {
+		bet.Bet = pam.WithPromoTypes(bet.Bet)
+	}
 	if p := r.expect("a bet of zero", r.send(ctx, bet), 0); p != nil {
 		return p
 	}
-	return r.expect("the free round's win", r.send(ctx, winOf(bet, r.cfg.StakeMinor)), r.cfg.StakeMinor)
+	if p := r.expect("the free round's win", r.send(ctx, winOf(bet, r.cfg.StakeMinor)), r.cfg.StakeMinor); p != nil || !r.cfg.PromoTypes {
+		return p
+	}
+	if p := r.expect("the repeated PROMODEPOSIT", r.send(ctx, winOf(bet, r.cfg.StakeMinor)), 0); p != nil {
+		return p
+	}
+	bet.Bet = pam.WithPromoTypes(r.newBet(0).Bet)
+	r.send(ctx, bet)
+	return r.expect("a PROMOCANCEL", r.send(ctx, cancellationOf(bet)), 0)
 }
 
 func (r *run) checkCancellation(ctx context.Context) *problem {
@@ -212,7 +231,7 @@ func (r *run) checkOverdraft(ctx context.Context) *problem {
 	if pam.CodeOf(o.err).IsOverdraft() {
 		return nil
 	}
-	return &problem{says: fmt.Sprintf("%s was not booked, but the player is not told why: %s", what, describe(o.err)), warning: true}
+	return &problem{says: fmt.Sprintf("%s was not booked, but the player is not told why: %s", what, pam.Describe(o.err)), warning: true}
 }
 
 func (r *run) checkWrongKey(ctx context.Context) *problem {
@@ -228,14 +247,19 @@ func (r *run) checkWrongKey(ctx context.Context) *problem {
 }
 
 func (r *run) checkWrongToken(ctx context.Context) *problem {
-	stranger := r.cfg.Player
-	stranger.Token = (rand.Text() + rand.Text())[:32]
-	o := r.sendAs(ctx, r.client, stranger, r.newBet(r.cfg.StakeMinor))
+	o := r.sendAs(ctx, r.client, r.playerWith(wrongToken()), r.newBet(r.cfg.StakeMinor))
 	if o.err == nil || o.movedMinor != 0 {
 		return &problem{says: fmt.Sprintf("a bet with a wrong player token was accepted (transaction %s)", o.ItemID)}
 	}
+	return r.expectSessionError(o)
+}
+
+func wrongToken() string { return (rand.Text() + rand.Text())[:32] }
+
+// expectSessionError checks the response to a bet that was not booked because of its token.
+func (r *run) expectSessionError(o outcome) *problem {
 	if delete(r.unsettled, o.Bet); pam.CodeOf(o.err).IsSession() {
 		return nil
 	}
-	return &problem{says: "the bet was not booked, but the player is not told to launch the game again: " + describe(o.err), warning: true}
+	return &problem{says: "the bet was not booked, but the player is not told to launch the game again: " + pam.Describe(o.err), warning: true}
 }

@@ -4,18 +4,9 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 
 	"github.com/edgereel/edgereel/internal/casino/pam"
 )
-
-// describe returns the text of a call's error, with the casino's own message.
-func describe(err error) string {
-	if refusal, ok := errors.AsType[*pam.Refusal](err); ok && refusal.Message != "" {
-		return fmt.Sprintf("%v, %.200q", err, refusal.Message)
-	}
-	return err.Error()
-}
 
 // cureOf says what to do about the failure of an ordinary call.
 func cureOf(err error) string {

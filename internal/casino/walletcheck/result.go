@@ -15,8 +15,13 @@ type Result struct {
 	Check    string
 	State    State
 	Says, Do string
+	// Untested marks the warning of a check that could not run.
+	Untested bool
 }
 
-func pass(check, says string) Result     { return Result{check, Fine, says, ""} }
-func warn(check, says, do string) Result { return Result{check, Warning, says, do} }
-func fail(check, says, do string) Result { return Result{check, Failed, says, do} }
+func pass(check, says string) Result     { return Result{check, Fine, says, "", false} }
+func warn(check, says, do string) Result { return Result{check, Warning, says, do, false} }
+func fail(check, says, do string) Result { return Result{check, Failed, says, do, false} }
+
+// NeverTested names the part of the contract that no check can reach through the protocol.
+const NeverTested = "wins and cancellations of a player who is blocked or at a limit"

@@ -24,6 +24,10 @@ type Config struct {
 	StakeMinor int64
 	// BalanceMinor, if set, is the balance that the casino's back office shows.
 	BalanceMinor *int64
+	// ExpiredToken, if set, is a token of the same player whose session has ended.
+	ExpiredToken string
+	// PromoTypes is the setting promo_types of node.yaml.
+	PromoTypes bool
 }
 
 // Currency returns the currency with a code. decimals may be nil for one of ISO 4217.
@@ -151,7 +155,7 @@ func (r *run) checkBalance(ctx context.Context) Result {
 	r.readBalance(ctx)
 	switch want := r.cfg.BalanceMinor; {
 	case r.unreadable != nil:
-		return fail(name, "it cannot be read: "+describe(r.unreadable), cureOf(r.unreadable))
+		return fail(name, "it cannot be read: "+pam.Describe(r.unreadable), cureOf(r.unreadable))
 	case want != nil && *want != r.balanceMinor:
 		return fail(name, fmt.Sprintf("the wallet reports %s, but --balance is %s", r.money(r.balanceMinor), r.money(*want)), unitCure)
 	case r.balanceMinor/neededStakes < r.cfg.StakeMinor:
@@ -188,7 +192,7 @@ func (r *run) restore(ctx context.Context, openingMinor int64) Result {
 	correct := fmt.Sprintf("set the test player's balance to %s in the casino's back office", r.money(openingMinor))
 	switch {
 	case r.unreadable != nil:
-		return fail(name, "it cannot be read: "+describe(r.unreadable), correct)
+		return fail(name, "it cannot be read: "+pam.Describe(r.unreadable), correct)
 	case r.balanceMinor != openingMinor:
 		return fail(name, "the test player is left with "+r.money(r.balanceMinor), correct+", and check that nobody else uses the account")
 	}

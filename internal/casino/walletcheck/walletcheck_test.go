@@ -27,10 +27,10 @@ var euro = wallet.Currency{Code: "EUR", Exponent: 2}
 // call is a transaction on its way to the sandbox, which a fault may change or answer.
 type call struct {
 	*pam.Request
-	header           http.Header
-	amountMinor      int64
-	repeated, hasBet bool
-	books            *sandbox.Wallet
+	header                   http.Header
+	amountMinor              int64
+	repeated, hasBet, sawBet bool
+	books                    *sandbox.Wallet
 	// response, if set, replaces the sandbox's.
 	response string
 }
@@ -43,12 +43,14 @@ func (c *call) refuse(code pam.Code) {
 
 func withFault(books *sandbox.Wallet, fault func(*call)) http.HandlerFunc {
 	var mu sync.Mutex
+	sent := map[string]bool{}
 	return func(out http.ResponseWriter, r *http.Request) {
 		mu.Lock()
 		defer mu.Unlock()
 		c := &call{header: r.Header, books: books}
 		if json.NewDecoder(r.Body).Decode(&c.Request) == nil {
 			c.amountMinor, _, _ = pam.ParseAmount(c.Cash, euro.Exponent)
+			c.sawBet, sent[c.TransactionID] = sent[c.RoundID+"-bet"], true
 			for _, e := range books.Entries() {
 				c.repeated, c.hasBet = c.repeated || e.TransactionID == c.TransactionID, c.hasBet || e.RoundID == c.RoundID
 			}
@@ -64,9 +66,13 @@ func withFault(books *sandbox.Wallet, fault func(*call)) http.HandlerFunc {
 }
 
 func testConfig(books *sandbox.Wallet) Config {
+	token := books.Deposit("anna", euro, openingMinor)
+	expired := books.Login(token, "yesterday")
+	books.SetExpired(expired, true)
 	return Config{
+		ExpiredToken: expired, PromoTypes: true,
 		Wallet: pam.Config{URL: "http://localhost", Key: testKey, Transport: sandbox.InProcess{Handler: books}},
-		Player: pam.Player{ID: "anna", Token: books.Deposit("anna", euro, openingMinor), Currency: euro}, Game: "harbor-lines", StakeMinor: 101,
+		Player: pam.Player{ID: "anna", Token: token, Currency: euro}, Game: "harbor-lines", StakeMinor: 101,
 	}
 }
 
@@ -79,7 +85,7 @@ func TestRun_NamesEachFault(t *testing.T) {
 	}{
 		"the sandbox": {func(*call) bool { return false }, nil, "", ""},
 		"a repeated bet is debited twice": {
-			func(c *call) bool { return c.Type == pam.TypeWithdraw && c.repeated }, func(c *call) { c.credit(-c.amountMinor) }, "repeated bet", "known id",
+			func(c *call) bool { return c.Type == pam.TypeWithdraw && c.repeated }, func(c *call) { c.credit(-c.amountMinor) }, "repeated bet,late cancellation", "known id",
 		},
 		"a repeated win is paid twice": {
 			func(c *call) bool { return c.Type == pam.TypeDeposit && c.repeated }, func(c *call) { c.credit(c.amountMinor) }, "repeated win,concurrent wins", "move nothing",
@@ -88,13 +94,13 @@ func TestRun_NamesEachFault(t *testing.T) {
 			func(c *call) bool { return c.Type == pam.TypeDeposit && c.repeated }, func(c *call) { c.refuse(pam.Duplicate) }, "repeated win", "respond with OK",
 		},
 		"a cancellation is not refunded": {
-			func(c *call) bool { return c.Type == pam.TypeCancel && c.hasBet }, (*call).accept, "cancellation,late bet", "refund the bet",
+			func(c *call) bool { return c.Type == pam.TypeCancel && c.hasBet }, (*call).accept, "cancellation,late bet,late cancellation", "refund the bet",
 		},
 		"a repeated cancellation is refunded twice": {
 			func(c *call) bool { return c.Type == pam.TypeCancel && c.repeated }, func(c *call) { c.credit(c.amountMinor) }, "cancellation", "once",
 		},
 		"the cancellation of an unknown bet is credited": {
-			func(c *call) bool { return c.Type == pam.TypeCancel && !c.hasBet }, func(c *call) { c.credit(c.amountMinor) }, "unknown cancellation", "only a bet that you have booked",
+			func(c *call) bool { return c.Type == pam.TypeCancel && !c.hasBet }, func(c *call) { c.credit(c.amountMinor) }, "unknown cancellation,refused bet", "only a bet that you have booked",
 		},
 		"an early cancellation is acknowledged and forgotten": {
 			func(c *call) bool { return c.Type == pam.TypeCancel && !c.hasBet }, (*call).accept, "late bet", "remember the cancellation",
@@ -111,13 +117,29 @@ func TestRun_NamesEachFault(t *testing.T) {
 			func(*call) bool { return true }, func(c *call) { c.header.Set("Authorization", "Bearer "+testKey) }, "wrong key", "bearer key",
 		},
 		"a wrong token is accepted": {
-			func(*call) bool { return true }, func(c *call) { c.header.Set(pam.TokenHeader, sandbox.Token("anna", "EUR")) }, "wrong token", pam.TokenHeader,
+			func(*call) bool { return true }, func(c *call) { c.header.Set(pam.TokenHeader, sandbox.Token("anna", "EUR")) }, "wrong token,refused bet,expired token,late win,late cancellation", pam.TokenHeader,
 		},
 		"a zero win is refused": {
 			func(c *call) bool { return c.Type == pam.TypeDeposit && c.amountMinor == 0 }, func(c *call) { c.refuse(pam.NegativeStake) }, "zero win", "DEPOSIT of 0",
 		},
 		"a zero bet is refused": {
-			func(c *call) bool { return c.Type == pam.TypeWithdraw && c.amountMinor == 0 }, func(c *call) { c.refuse(pam.BetNotAllowed) }, "free round", "WITHDRAW of 0",
+			func(c *call) bool { return c.Type == "PROMOWITHDRAW" && c.amountMinor == 0 }, func(c *call) { c.refuse(pam.BetNotAllowed) }, "free round", "WITHDRAW of 0",
+		},
+		"a free round's win is paid twice": {
+			func(c *call) bool { return c.Type == "PROMODEPOSIT" && c.repeated }, func(c *call) { c.credit(c.amountMinor) }, "free round", "PROMO",
+		},
+		"PROMOCANCEL is unknown": {
+			func(c *call) bool { return c.Type == "PROMOCANCEL" }, func(c *call) { c.refuse("PAM_ERR_UNDEFINED") }, "free round", "PROMO",
+		},
+		"every call needs a session": {
+			func(*call) bool { return true }, func(c *call) { c.books.SetStrict(true) }, "late win,late cancellation", "only for bets",
+		},
+		"sessions never end": {
+			func(*call) bool { return true }, func(c *call) { c.books.SetExpired(c.header.Get(pam.TokenHeader), false) },
+			"expired token,late win,late cancellation", "--expired-token",
+		},
+		"a refused bet is refunded": {
+			func(c *call) bool { return c.Type == pam.TypeCancel && c.sawBet && !c.hasBet }, func(c *call) { c.credit(c.amountMinor) }, "refused bet", "refund nothing",
 		},
 		"amounts are read as cents": {
 			func(*call) bool { return true }, func(c *call) { c.Cash = pam.FormatAmount(c.amountMinor/100, 2) }, "bet,other checks", "major units",
@@ -175,5 +197,15 @@ func TestRun_ExplainsTheSetup(t *testing.T) {
 		if err != nil || len(found) != 1 || found[0].State != Failed || !strings.Contains(found[0].Do, cure) || len(books.Entries()) != 0 {
 			t.Errorf("got %+v, %v, want one failure with the cure %q", found, err, cure)
 		}
+	}
+}
+
+func TestRun_SaysWhatItDidNotTest(t *testing.T) {
+	cfg := testConfig(sandbox.New(testKey))
+	cfg.ExpiredToken, cfg.PromoTypes = "", false
+	found, err := Run(t.Context(), cfg)
+	found = slices.DeleteFunc(found, func(f Result) bool { return f.State == Fine || f.Check == "speed" })
+	if err != nil || len(found) != 3 || slices.ContainsFunc(found, func(f Result) bool { return !f.Untested || f.State != Warning }) {
+		t.Errorf("got %+v, %v, want three untested checks", found, err)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"strings"
 	"text/tabwriter"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -47,6 +48,7 @@ type outboxItemReport struct {
 	Refusal     string `json:"refusal"`    // the casino's error code, if it has refused the item
 	Approver    string `json:"approver"`   // the first approver of a settlement; empty if there is none
 	Settlement  string `json:"settlement"` // remove or cancel, if there is an approver
+	LastError   string `json:"last_error"` // why the last attempt failed, with the casino's message; empty until the current leader has made one
 }
 
 type outboxTotalReport struct {
@@ -141,7 +143,7 @@ func newOutboxReport(page *edgereelv1.ListOutboxResponse) *outboxReport {
 		report.Items = append(report.Items, outboxItemReport{
 			Transaction: i.GetTransactionId(), CasinoRound: i.GetCasinoRound(), Kind: i.GetKind(), Status: i.GetStatus(), Operator: i.GetOperator(),
 			Wallet: i.GetWallet(), Game: i.GetGame(), Round: i.GetRound(), Currency: i.GetCurrency(), Exponent: i.GetExponent(), AmountMinor: i.GetAmountMinor(),
-			CreatedAtMS: i.GetCreatedAtMs(), Refusal: i.GetRefusal(), Approver: i.GetApprover(), Settlement: i.GetSettlement(),
+			CreatedAtMS: i.GetCreatedAtMs(), Refusal: i.GetRefusal(), Approver: i.GetApprover(), Settlement: i.GetSettlement(), LastError: i.GetLastError(),
 		})
 	}
 	for _, t := range page.GetTotals() {
@@ -171,6 +173,9 @@ func (r *outboxReport) print(out io.Writer) error {
 		}
 		if i.Approver != "" {
 			status += fmt.Sprintf(", %s requested by %q", i.Settlement, i.Approver)
+		}
+		if i.LastError != "" {
+			status += " (" + printable(strings.ReplaceAll(i.LastError, `"`, "'")) + ")"
 		}
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", clockTime(i.CreatedAtMS), i.Operator, i.Transaction, i.Wallet, amount(i.AmountMinor, i.Exponent, i.Currency), status)
 	}

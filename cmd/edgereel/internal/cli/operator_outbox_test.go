@@ -21,6 +21,7 @@ func TestOperatorOutbox_PrintsItemsAndTotals(t *testing.T) {
 	report := newOutboxReport(&edgereelv1.ListOutboxResponse{
 		Items: []*edgereelv1.OutboxItem{{
 			TransactionId: exampleWallet + "-win", Currency: "EUR", Exponent: 2, AmountMinor: 250, Status: "refused", Refusal: "PAM_ERR_ACC_NOT_FOUND", Approver: "ann", Settlement: "remove",
+			LastError: "the account is closed",
 		}},
 		Totals:     []*edgereelv1.OutboxTotal{{Operator: "acme", Currency: "EUR", Exponent: 2, Kind: "win", Status: "refused", Items: 3, AmountMinor: 900}},
 		NextCursor: "1/x",
@@ -29,7 +30,7 @@ func TestOperatorOutbox_PrintsItemsAndTotals(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantTexts(t, out.String(), `2.50 EUR refused with PAM_ERR_ACC_NOT_FOUND, remove requested by "ann"`, "--cursor 1/x", "acme win refused 3 9.00 EUR")
+	wantTexts(t, out.String(), `2.50 EUR refused with PAM_ERR_ACC_NOT_FOUND, remove requested by "ann" (the account is closed)`, "--cursor 1/x", "acme win refused 3 9.00 EUR")
 }
 
 func TestWalletStatement_ShowsTheCasinosSide(t *testing.T) {

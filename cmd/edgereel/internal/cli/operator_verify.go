@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"os"
@@ -17,19 +18,21 @@ import (
 
 // operatorVerify is `edgereel operator verify`.
 type operatorVerify struct {
-	URL         string        `help:"The wallet's URL, up to /players. It must use https, unless its host is a loopback address." required:"" placeholder:"URL"`
-	KeyFile     string        `help:"File with the wallet's bearer key." required:"" placeholder:"FILE" type:"path"`
-	Player      string        `help:"Id of a test player whom nobody else uses." required:"" placeholder:"ID"`
-	CasinoToken string        `help:"The test player's token for the wallet." required:"" placeholder:"TOKEN"`
-	CAFile      string        `name:"ca-file" help:"File with the CAs that may sign the wallet's certificate (default: the system's)." placeholder:"FILE" type:"path"`
-	Provider    string        `help:"Name by which the casino knows you (default ${default})." default:"edgereel" placeholder:"NAME"`
-	Game        string        `help:"Id of a game that the casino has registered (default ${default})." default:"harbor-lines" placeholder:"ID"`
-	Currency    string        `help:"Currency of the player's account (default ${default})." default:"EUR" placeholder:"CODE"`
-	Decimals    *uint8        `help:"Decimals of the currency, if it is not in ISO 4217." placeholder:"N"`
-	Stake       int64         `help:"Test bet in minor units. The player needs 20 times as much (default ${default})." default:"101" placeholder:"MINOR"`
-	Balance     *int64        `help:"The player's balance in minor units, as the casino's back office shows it." placeholder:"MINOR"`
-	CallTimeout time.Duration `help:"Time limit of one call, like timeout_ms in node.yaml (default ${default})." default:"2s" placeholder:"DURATION"`
-	JSON        bool          `help:"Print JSON, see docs/cli-json.md."`
+	URL          string        `help:"The wallet's URL, up to /players. It must use https, unless its host is a loopback address." required:"" placeholder:"URL"`
+	KeyFile      string        `help:"File with the wallet's bearer key." required:"" placeholder:"FILE" type:"path"`
+	Player       string        `help:"Id of a test player whom nobody else uses." required:"" placeholder:"ID"`
+	CasinoToken  string        `help:"The test player's token for the wallet." required:"" placeholder:"TOKEN"`
+	ExpiredToken string        `help:"A token of the same player whose session has ended. Without it, late wins are not tested." placeholder:"TOKEN"`
+	PromoTypes   bool          `help:"Send free rounds as promo_types in node.yaml does."`
+	CAFile       string        `name:"ca-file" help:"File with the CAs that may sign the wallet's certificate (default: the system's)." placeholder:"FILE" type:"path"`
+	Provider     string        `help:"Name by which the casino knows you (default ${default})." default:"edgereel" placeholder:"NAME"`
+	Game         string        `help:"Id of a game that the casino has registered (default ${default})." default:"harbor-lines" placeholder:"ID"`
+	Currency     string        `help:"Currency of the player's account (default ${default})." default:"EUR" placeholder:"CODE"`
+	Decimals     *uint8        `help:"Decimals of the currency, if it is not in ISO 4217." placeholder:"N"`
+	Stake        int64         `help:"Test bet in minor units. The player needs 20 times as much (default ${default})." default:"101" placeholder:"MINOR"`
+	Balance      *int64        `help:"The player's balance in minor units, as the casino's back office shows it." placeholder:"MINOR"`
+	CallTimeout  time.Duration `help:"Time limit of one call, like timeout_ms in node.yaml (default ${default})." default:"2s" placeholder:"DURATION"`
+	JSON         bool          `help:"Print JSON, see docs/cli-json.md."`
 }
 
 // walletCheckReport is the --json output of operator verify.
@@ -37,6 +40,7 @@ type walletCheckReport struct {
 	Schema   int               `json:"schema"`
 	OK       bool              `json:"ok"`       // true if no check failed; there may be warnings
 	Findings []finding.Finding `json:"findings"` // one for each check that ran
+	Untested []string          `json:"untested"` // what the verdict does not cover
 }
 
 // Help is shown by --help.
@@ -44,9 +48,10 @@ func (*operatorVerify) Help() string {
 	return `Tests a casino's wallet server against the contract in docs/casino/seamless-wallet.md,
 and says how to fix each failure. It needs no cluster.
 
-It books about 20 small transactions in the test player's account, including repeated and
+It books about 30 small transactions in the test player's account, including repeated and
 invalid ones, and then restores the balance. If a fault prevents that, it says what to
-correct. Pass --balance to detect a wallet that uses the wrong unit in every amount.
+correct. Pass --balance to detect a wallet that uses the wrong unit in every amount. The
+last line names what was not tested.
 
 Exit codes: 0 no check failed, 1 the checks could not start, 2 usage, 10 a check failed.
 
@@ -75,14 +80,18 @@ func (o *operatorVerify) Run(ctx context.Context, std *streams) error {
 	}
 	noteChange(ctx)
 	var found []finding.Finding
+	var untested []string
 	for _, r := range results {
 		found = append(found, finding.Finding{Check: r.Check, State: finding.State(r.State), Says: r.Says, Do: r.Do})
+		if r.Untested {
+			untested = append(untested, r.Check)
+		}
 	}
-	report := walletCheckReport{Schema: 1, OK: finding.OK(found), Findings: found}
+	report := walletCheckReport{Schema: 1, OK: finding.OK(found), Findings: found, Untested: append(untested, walletcheck.NeverTested)}
 	if o.JSON {
 		err = printJSON(std.out, report)
 	} else if err = finding.Print(std.out, found); err == nil && report.OK {
-		_, err = fmt.Fprintln(std.out, "\nThe wallet passes.")
+		_, err = fmt.Fprintf(std.out, "\nThe wallet passes the checks that ran. Not tested: %s.\n", strings.Join(report.Untested, ", "))
 	}
 	if err == nil && !report.OK {
 		return errVerdict
@@ -98,6 +107,9 @@ func (o *operatorVerify) config() (cfg walletcheck.Config, err error) {
 	if o.Stake < 1 || o.Stake > math.MaxInt32 || o.CallTimeout <= 0 {
 		return cfg, fmt.Errorf("--stake must be 1 to %d, and --call-timeout must be positive", math.MaxInt32)
 	}
+	if o.ExpiredToken != "" && (o.ExpiredToken == o.CasinoToken || pam.CheckLogin("player", o.ExpiredToken, "") != nil) {
+		return cfg, errors.New("--expired-token must differ from --casino-token, and have up to 255 printable ASCII characters without spaces")
+	}
 	currency, err := walletcheck.Currency(strings.ToUpper(o.Currency), o.Decimals)
 	if err != nil {
 		return cfg, err
@@ -105,5 +117,6 @@ func (o *operatorVerify) config() (cfg walletcheck.Config, err error) {
 	return walletcheck.Config{
 		Wallet: pam.Config{URL: o.URL, Provider: o.Provider, CAFile: o.CAFile, Timeout: o.CallTimeout},
 		Player: pam.Player{ID: o.Player, Token: o.CasinoToken, Currency: currency}, Game: o.Game, StakeMinor: o.Stake, BalanceMinor: o.Balance,
+		ExpiredToken: o.ExpiredToken, PromoTypes: o.PromoTypes,
 	}, pam.CheckLogin(o.Player, o.CasinoToken, o.Game)
 }

@@ -80,6 +80,9 @@ func (l *Link) suspended() bool {
 // RepeatCancel returns how long a cancellation that finds no bet is repeated.
 func (l *Link) RepeatCancel() time.Duration { return l.cfg.RepeatCancel() }
 
+// PromoTypes reports whether new free rounds use the protocol's types for promotions.
+func (l *Link) PromoTypes() bool { return l.cfg.PromoTypes }
+
 // Balance returns a player's balance.
 func (l *Link) Balance(ctx context.Context, p pam.Player) (int64, error) {
 	began := time.Now()
