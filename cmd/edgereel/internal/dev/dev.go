@@ -31,6 +31,8 @@ type Options struct {
 	Reports   bool   `help:"Run the analytics service, with SQLite." default:"true" negatable:""`
 	Analytics string `help:"Add the sinks in this configuration file to the analytics service." placeholder:"FILE" type:"path"`
 	Seamless  bool   `help:"Play as a brand whose balances are kept by a sandbox of a casino's wallet server."`
+
+	Wallet OwnWallet `embed:"" prefix:"wallet-"`
 	// Front, if not nil, puts a proxy in front of each node. Peers and clients then
 	// use the proxy's address.
 	Front Front `kong:"-"`
@@ -92,6 +94,10 @@ func runIn(ctx context.Context, dir string, o Options, rtt []roundTrip) (keep bo
 	if err != nil {
 		return false, err
 	}
+	ownWallet, err := o.Wallet.settings(ctx)
+	if err != nil {
+		return false, err
+	}
 	casino, err := startSandbox(ctx, dir, o.Seamless)
 	if err != nil {
 		return false, err
@@ -100,7 +106,7 @@ func runIn(ctx context.Context, dir string, o Options, rtt []roundTrip) (keep bo
 	l, err := prepare(dir, o.BasePort, o.Shards, began, network{rtt: rtt, front: o.Front}, func(node *config.Config) {
 		node.Storage.Log = o.Store
 		node.Analytics = analytics
-		node.SeamlessWallets = casino.settings()
+		node.SeamlessWallets = append(casino.settings(), ownWallet...)
 		node.Browser.GamesURL = w.gamesOrigin()
 		if o.NoBackup {
 			node.Backup = config.Backup{}

@@ -13,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/casino/sandbox"
 	"github.com/edgereel/edgereel/node/gateway"
 )
 
@@ -47,7 +48,7 @@ func (c *cluster) fund(ctx context.Context) error {
 	if err := c.openClient(ctx); err != nil {
 		return err
 	}
-	if c.o.Seamless {
+	if c.brand() != operatorID {
 		if err := c.createSeamlessBrand(ctx, issuer); err != nil {
 			return err
 		}
@@ -66,23 +67,41 @@ func (c *cluster) fund(ctx context.Context) error {
 	return nil
 }
 
+// demoPlayer is a player of the cluster file. Only a seamless brand uses casinoToken.
+type demoPlayer struct{ id, region, currency, casinoToken string }
+
+func (s site) demoPlayer() demoPlayer {
+	return demoPlayer{s.player, s.region, currency, sandbox.Token(s.player, currency)}
+}
+
+func (c *cluster) demoPlayers() (players []demoPlayer) {
+	if c.o.Wallet.URL != "" {
+		return []demoPlayer{c.o.Wallet.player()}
+	}
+	for _, s := range sites {
+		players = append(players, s.demoPlayer())
+	}
+	return players
+}
+
 func (c *cluster) fundPlayers(ctx context.Context, issuer token.Issuer) error {
-	c.file.Players = make([]clusterfile.Player, len(sites))
-	failures := make([]error, len(sites))
+	players := c.demoPlayers()
+	c.file.Players = make([]clusterfile.Player, len(players))
+	failures := make([]error, len(players))
 	var work sync.WaitGroup
-	for i, s := range sites {
+	for i, p := range players {
 		work.Go(func() {
-			wallet, err := fundOne(ctx, c.client.Operator(c.file.OperatorToken), s)
+			wallet, err := fundOne(ctx, c.client.Operator(c.file.OperatorToken), p)
 			if err != nil {
-				failures[i] = fmt.Errorf("fund %s: %w", s.player, err)
+				failures[i] = fmt.Errorf("fund %s: %w", p.id, err)
 				return
 			}
-			token, err := issuer.Player(c.brand(), s.player, wallet, tokenLife)
+			token, err := issuer.Player(c.brand(), p.id, wallet, tokenLife)
 			if err != nil {
-				failures[i] = fmt.Errorf("issue token of %s: %w", s.player, err)
+				failures[i] = fmt.Errorf("issue token of %s: %w", p.id, err)
 				return
 			}
-			c.file.Players[i] = clusterfile.Player{Player: s.player, Wallet: wallet, Token: token}
+			c.file.Players[i] = clusterfile.Player{Player: p.id, Wallet: wallet, Token: token}
 		})
 	}
 	work.Wait()
@@ -163,19 +182,19 @@ func (c *cluster) openClient(ctx context.Context) error {
 	return nil
 }
 
-func fundOne(ctx context.Context, operator *client.Operator, s site) (wallet string, err error) {
+func fundOne(ctx context.Context, operator *client.Operator, p demoPlayer) (wallet string, err error) {
 	opened, err := operator.OpenWallet(ctx, &edgereelv1.OpenWalletRequest{
-		Player: s.player, Currency: currency, HomeRegion: s.region,
+		Player: p.id, Currency: p.currency, HomeRegion: p.region,
 	})
 	if err != nil {
 		return "", err
 	}
 	wallet = opened.GetWallet().GetWallet()
-	if opened.GetWallet().GetSeamless() { // the sandbox has the money
-		return wallet, storeCasinoToken(ctx, operator, s.player, wallet)
+	if opened.GetWallet().GetSeamless() { // the casino has the money
+		return wallet, storeCasinoToken(ctx, operator, p, wallet)
 	}
 	_, err = operator.Deposit(ctx, &edgereelv1.DepositRequest{
-		Wallet: wallet, TransactionId: "dev-funding-" + s.player,
+		Wallet: wallet, TransactionId: "dev-funding-" + p.id,
 		AmountMinor: fundingMinor, Currency: currency, Reason: "demo funds",
 	})
 	if err != nil && client.CodeOf(err) != codeKeyExpired {

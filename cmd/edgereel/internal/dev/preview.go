@@ -116,7 +116,7 @@ func fundPreview(ctx context.Context, made *provision.Cluster, c *client.Client)
 		return d, err
 	}
 	p := clusterfile.Player{Player: previewSite.player}
-	if p.Wallet, err = fundOne(ctx, c.Operator(d.Token), previewSite); err == nil {
+	if p.Wallet, err = fundOne(ctx, c.Operator(d.Token), previewSite.demoPlayer()); err == nil {
 		p.Token, err = issuer.Player(operatorID, p.Player, p.Wallet, tokenLife)
 	}
 	d.Players = append(d.Players, p)

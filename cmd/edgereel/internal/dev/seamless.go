@@ -103,7 +103,10 @@ func (s *sandboxWallet) show(out io.Writer) {
 
 // brand returns the operator of the cluster file and the pages.
 func (c *cluster) brand() string {
-	if c.o.Seamless {
+	switch {
+	case c.o.Wallet.URL != "":
+		return ownWalletOperatorID
+	case c.o.Seamless:
 		return seamlessOperatorID
 	}
 	return operatorID
@@ -117,21 +120,21 @@ func (c *cluster) createSeamlessBrand(ctx context.Context, issuer token.Issuer) 
 	}
 	admin := c.client.Operator(adminToken)
 	brands, err := admin.Brands(ctx)
-	if err == nil && !slices.ContainsFunc(brands, func(b *edgereelv1.Brand) bool { return b.GetOperator() == seamlessOperatorID }) {
+	if err == nil && !slices.ContainsFunc(brands, func(b *edgereelv1.Brand) bool { return b.GetOperator() == c.brand() }) {
 		_, err = admin.SetBrand(ctx, &edgereelv1.SetBrandRequest{
-			Operator: seamlessOperatorID, Create: true, Seamless: true, Jurisdiction: new("demo"), Reason: "edgereel dev --seamless",
+			Operator: c.brand(), Create: true, Seamless: true, Jurisdiction: new("demo"), Reason: "edgereel dev",
 		})
 	}
 	if err != nil {
-		return fmt.Errorf("create the brand %s: %w", seamlessOperatorID, err)
+		return fmt.Errorf("create the brand %s: %w", c.brand(), err)
 	}
 	return nil
 }
 
-// storeCasinoToken gives a wallet the token by which the sandbox knows its player.
-func storeCasinoToken(ctx context.Context, operator *client.Operator, player, id string) error {
+// storeCasinoToken gives a wallet the token by which the casino knows its player.
+func storeCasinoToken(ctx context.Context, operator *client.Operator, p demoPlayer, id string) error {
 	_, err := operator.IssuePlayerToken(ctx, &edgereelv1.IssuePlayerTokenRequest{
-		Player: player, Wallet: id, TtlSeconds: 1, CasinoToken: sandbox.Token(player, currency),
+		Player: p.id, Wallet: id, TtlSeconds: 1, CasinoToken: p.casinoToken,
 	})
 	if client.CodeOf(err) == "player_blocked" {
 		return nil // the user has blocked the player since an earlier run stored the token

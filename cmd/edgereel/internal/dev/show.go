@@ -52,7 +52,11 @@ func (c *cluster) showGuide(took time.Duration, site *web) {
 	for _, p := range c.file.Players {
 		players = append(players, p.Player)
 	}
-	fmt.Fprintf(w, "  players       %s, funded once with %d.%02d %s each\n", strings.Join(players, ", "), fundingMinor/100, fundingMinor%100, currency)
+	if own := c.o.Wallet; own.URL != "" {
+		fmt.Fprintf(w, "  player        %s of the brand %s, whose balance is kept by %s\n", own.Player, c.brand(), own.URL)
+	} else {
+		fmt.Fprintf(w, "  players       %s, funded once with %d.%02d %s each\n", strings.Join(players, ", "), fundingMinor/100, fundingMinor%100, currency)
+	}
 	fmt.Fprintf(w, "\nTry next, in a second terminal:\n  %s play --game %s --rounds 200\n", c.self(), game)
 	fmt.Fprintf(w, "  kill -9 %d    # take down %s during play\n", c.nodes[0].pid, sites[0].region)
 	if c.o.Reports {
