@@ -49,7 +49,7 @@ var dayActs = actList{
 	{name: "staff", run: (*day).hireStaff, check: (*day).checkNamesDoNotApprove},
 	{name: "isolation", run: (*day).checkBrandIsolation, check: (*day).checkBrandIsolation, repeatable: true},
 	{name: "brand", run: (*day).addBrand, check: (*day).checkAddedBrand},
-	{name: "seamless", run: (*day).addSeamlessBrand, check: (*day).checkSeamlessBrand},
+	{name: "seamless", run: (*day).addSeamlessBrand, needs: "backup", check: (*day).checkSeamlessBrand},
 	{name: "currency", run: (*day).addCurrency, needs: "backup", check: (*day).checkAddedCurrency},
 	{name: "bulk-credit", run: (*day).bulkCredit},
 	{name: "kill-analytics", run: (*day).killAnalytics, needs: "analytics", repeatable: true},

@@ -45,6 +45,7 @@ func (d *day) addSeamlessBrand() {
 	grant.Rounds = 100 // each check plays one
 	_, err = d.clerk(c.promoted).GrantFreeRounds(d.ctx, grant)
 	d.must(err)
+	d.payLateWin()
 	d.openSeamlessRound()
 	d.checkSeamlessBrand()
 }
@@ -87,6 +88,7 @@ func (d *day) connectCasino(node string) {
 	wallets := d.casino.Settings(daySeamlessOperator)
 	// This wallet delays no bet, but the machine may be busy.
 	wallets[0].TimeoutMS, wallets[0].RepeatCancelSeconds = 4000, 5
+	wallets[0].PromoTypes = true
 	document, err := yaml.Marshal(map[string]any{"seamless_wallets": wallets})
 	d.must(err)
 	d.configure(node, string(document))
