@@ -86,8 +86,8 @@ function Summary({ totals }: { totals: OutboxTotal[] }) {
   );
 }
 
-function noteOf({ refusal, approver, settlement }: OutboxItem): string {
-  return [refusal, approver && `${approver} has approved "${settlement}"`].filter(Boolean).join("\n");
+function noteOf({ refusal, lastError, approver, settlement }: OutboxItem): string {
+  return [lastError || refusal, approver && `${approver} has approved "${settlement}"`].filter(Boolean).join("\n");
 }
 
 function Items({ api, items, onSettle }: { api: Api; items: OutboxItem[]; onSettle?: (item: OutboxItem) => void }) {
