@@ -87,6 +87,13 @@ func cash(id string, amountMinor int64) wallet.Cash {
 
 // restored returns a new cluster that has the records up to seq.
 func (l *ledger) restored(seq int, cluster string) *ledger {
+	r := l.restoredOffline(seq, cluster)
+	r.apply(&wallet.Clock{ReadingsMS: []int64{startMS}})
+	return r
+}
+
+// restoredOffline is like restored, for a cluster that has not had a leader yet.
+func (l *ledger) restoredOffline(seq int, cluster string) *ledger {
 	r := &ledger{t: l.t, shard: wallet.New()}
 	r.apply(l.ops[:seq]...)
 	r.apply(&wallet.NewEpoch{Meta: wallet.Meta{Actor: "token:platform"}, Cluster: cluster, Epoch: r.shard.Head().Epoch + 1})

@@ -29,7 +29,9 @@ type reader struct {
 	wantsBalances bool
 	balances      *balances
 
-	epochs lineage
+	// confirmed is the last record that a response may depend on.
+	confirmed uint64
+	epochs    lineage
 	// seq is the last record that was read. Its hash and time are zero if they are unknown.
 	seq    uint64
 	hash   wallet.Hash
@@ -166,6 +168,9 @@ func (r *reader) visit(response *edgereelv1.FollowResponse, rec *storage.Record)
 	if err != nil {
 		return err
 	}
+	if res.Kind == wallet.KindUndonePayment {
+		return r.addVoided(response, rec)
+	}
 	audience, setBack := audiences[res.Kind], res.TimeMS < watermarkMS
 	if setBack {
 		audience = everyone
@@ -192,6 +197,11 @@ func (r *reader) visit(response *edgereelv1.FollowResponse, rec *storage.Record)
 	e := eventOf(op, res, operator)
 	e.Shard, e.Exponent = r.shard, uint32(currency.Exponent)
 	r.addMode(e, res)
+	if res.Kind == wallet.KindNewEpoch {
+		if err := r.addLostInterval(e, watermarkMS); err != nil {
+			return err
+		}
+	}
 	if setBack {
 		e.Kind = "clock_set_back"
 	}

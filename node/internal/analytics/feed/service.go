@@ -171,6 +171,7 @@ func (s *Service) stream(ctx context.Context, r *reader, req *edgereelv1.FollowR
 
 // fill adds what comes next to a response, if anything does.
 func (s *Service) fill(ctx context.Context, r *reader, res *edgereelv1.FollowResponse, confirmed uint64) (err error) {
+	r.confirmed = confirmed
 	behind := confirmed > r.seq+batchRecords
 	counts := r.wantsBalances && r.balances == nil && !behind
 	if behind || counts {
