@@ -136,6 +136,9 @@ func (s *Service) copyShards(ctx context.Context, p Pipeline, shards []uint32) {
 	ctx, restart := context.WithCancel(ctx)
 	defer restart()
 	var work sync.WaitGroup
+	if sink, ok := p.Sink.(Restating); ok && len(shards) > 0 {
+		work.Go(func() { s.completeRestores(ctx, p, sink, shards) })
+	}
 	for _, shard := range shards {
 		key := progressKey{p.Name, shard}
 		work.Go(func() {

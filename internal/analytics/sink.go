@@ -79,6 +79,15 @@ type Accounting interface {
 	NeedsBalances(ctx context.Context, shard uint32) (bool, error)
 }
 
+// Restating is a Sink that keeps what the feed says about restores. It lacks that for an epoch whose
+// beginning an earlier release has copied or served. These methods run concurrently with the others.
+type Restating interface {
+	// UnreadRestores returns the cursor before each such epoch.
+	UnreadRestores(ctx context.Context, shard uint32) ([]*edgereelv1.Cursor, error)
+	// WriteRestores stores only a response's lost intervals and voided payments. It can be repeated.
+	WriteRestores(ctx context.Context, res *edgereelv1.FollowResponse) error
+}
+
 // Reporting is a Sink whose cursor does not tell all about what it has stored.
 type Reporting interface {
 	// Condition describes a shard as of the last call of Cursor or Write. It does no I/O.

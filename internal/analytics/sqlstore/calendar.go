@@ -33,6 +33,14 @@ func (c calendar) day(timeMS int64) string {
 	return time.UnixMilli(timeMS).UTC().Format(time.DateOnly)
 }
 
+// before returns the calendar as it was before a sequence. It keeps at least the first zone.
+func (c calendar) before(seq int64) calendar {
+	for len(c) > 1 && c[len(c)-1].seq >= seq {
+		c = c[:len(c)-1]
+	}
+	return c
+}
+
 // calendars holds the calendars by operator and shard.
 type calendars map[string]map[int64]calendar
 

@@ -57,7 +57,7 @@ func (s *Store) ingest(ctx context.Context, tx dbTx, shard int64, events []*edge
 		case e.GetRound() != "":
 			c.addStep(open, e, op)
 		case e.GetTransactionId() != "", e.GetChangeMinor() != 0:
-			c.transactions = append(c.transactions, transaction{op, e.GetAmountMinor(), e.GetTransactionId(), e.GetOriginalTransactionId(), e.GetActor()})
+			c.transactions = append(c.transactions, transactionOf(e, op))
 		}
 	}
 	if err := zones.store(ctx); err != nil {
@@ -91,6 +91,10 @@ func operationOf(e *edgereelv1.FeedEvent, day string) operation {
 		day: day, kind: e.GetKind(), operator: storable(e.GetOperator()), wallet: e.GetWallet(),
 		currency: storable(e.GetCurrency()), exponent: int64(e.GetExponent()), changeMinor: e.GetChangeMinor(), balanceMinor: e.GetBalanceMinor(),
 	}
+}
+
+func transactionOf(e *edgereelv1.FeedEvent, op operation) transaction {
+	return transaction{operation: op, amountMinor: e.GetAmountMinor(), id: e.GetTransactionId(), originalID: e.GetOriginalTransactionId(), actor: e.GetActor()}
 }
 
 // takeOpenRounds deletes and returns the open rounds that the events continue.

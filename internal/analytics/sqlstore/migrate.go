@@ -14,6 +14,9 @@ import (
 //go:embed migrations/*.sql
 var migrations embed.FS
 
+//go:embed additions.sql
+var additions string
+
 var errNotMigrated = errors.New("the database had not been migrated when the report began")
 
 // checkMigrated refuses a snapshot that lacks a migration. PostgreSQL takes the snapshot before a
@@ -58,5 +61,5 @@ func migrate(ctx context.Context, tx dbTx) error {
 			return err
 		}
 	}
-	return nil
+	return tx.exec(ctx, additions)
 }

@@ -1,8 +1,10 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
@@ -78,4 +80,40 @@ func (v *View) restatements(ctx context.Context, f Filter, cumulative bool) (lis
 		})
 	})
 	return list, err
+}
+
+// addLostIntervals restates each day of the period that ended in a lost interval, because the old
+// cluster may have reported it as final. Without a period, it lists every interval.
+func (v *View) addLostIntervals(ctx context.Context, c *edgereelv1.ReportCoverage, f Filter) error {
+	intervals, err := readLostIntervals(ctx, v.tx)
+	ended := map[uint32]map[string]bool{}
+	var all []*edgereelv1.LostInterval
+	for _, l := range intervals {
+		epoch := uint32(l.epoch)
+		if ended[epoch] == nil {
+			ended[epoch], all = map[string]bool{}, append(all, &edgereelv1.LostInterval{Epoch: epoch, FromMs: l.fromMS})
+		}
+		whole := all[len(all)-1]
+		whole.FromMs, whole.UntilMs = min(whole.GetFromMs(), l.fromMS), max(whole.GetUntilMs(), l.untilMS)
+		for _, operator := range v.calendars.operators(f.Operator) {
+			// A restore repeats a lost change of zone at the beginning of the interval.
+			zones := v.calendars.of(operator, l.shard)
+			for day, end := max(f.FromDay, zones.before(l.seq).day(l.fromMS)), zones.day(l.untilMS); day < end && day <= f.ToDay; day = AddDays(day, 1) {
+				ended[epoch][day] = true
+			}
+		}
+	}
+	c.LostIntervals = slices.DeleteFunc(all, func(l *edgereelv1.LostInterval) bool { return f.ToDay != "" && len(ended[l.GetEpoch()]) == 0 })
+	for _, r := range c.GetRestatements() {
+		delete(ended[r.GetEpoch()], r.GetDay())
+	}
+	for epoch, days := range ended {
+		for day := range days {
+			c.Restatements = append(c.Restatements, &edgereelv1.Restatement{Day: day, Epoch: epoch})
+		}
+	}
+	slices.SortStableFunc(c.GetRestatements(), func(a, b *edgereelv1.Restatement) int {
+		return cmp.Or(cmp.Compare(a.GetDay(), b.GetDay()), cmp.Compare(a.GetEpoch(), b.GetEpoch()))
+	})
+	return err
 }

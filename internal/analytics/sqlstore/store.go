@@ -210,6 +210,9 @@ func (s *Store) writeBatch(ctx context.Context, tx dbTx, batch analytics.Batch, 
 	case len(batch.GetEvents()) > 0:
 		err = s.ingest(ctx, tx, shard, batch.GetEvents(), zones)
 	}
+	if err == nil {
+		err = storeRestores(ctx, tx, batch.FollowResponse)
+	}
 	if err == nil && watermarkMS == 0 {
 		err = tx.exec(ctx, "UPDATE gaps SET before_ms = $2 WHERE shard = $1 AND before_ms = 0", shard, batch.GetWatermarkMs())
 	}

@@ -171,5 +171,8 @@ func (v *View) Coverage(ctx context.Context, f Filter, cumulative bool) (*edgere
 	if err == nil && f.ToDay != "" {
 		c.Restatements, err = v.restatements(ctx, f, cumulative)
 	}
+	if err == nil && (f.ToDay != "" || f.OnlyPayments) {
+		err = v.addLostIntervals(ctx, c, f)
+	}
 	return c, err
 }

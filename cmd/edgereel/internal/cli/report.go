@@ -227,7 +227,10 @@ func (*reportTransactions) Help() string {
 
 // Run prints the payments page by page.
 func (c *reportTransactions) Run(ctx context.Context, std *streams) error {
-	layout := reportLayout{list: "transactions", columns: "time_ms operator kind transaction_id wallet currency amount_minor balance_minor", omitted: []string{"voided_by_epoch"}}
+	layout := reportLayout{
+		list: "transactions", columns: "time_ms operator kind transaction_id wallet currency amount_minor balance_minor reversed_kind",
+		omitted: []string{"voided_by_epoch"}, added: []string{"reversed_kind"},
+	}
 	req := &edgereelv1.ListTransactionsRequest{Filter: c.filter(""), TransactionId: c.ID, Limit: 1000}
 	return c.run(ctx, std, c.Final, layout, func(r *reportRun) error {
 		return r.printPages(req.GetFilter(), func(token string) (pagedReport, error) {

@@ -43,6 +43,8 @@ func (p *reportPrinter) finish() error {
 		return nil
 	case c == nil:
 		text = "Nothing is undelivered."
+	case p.rows == 0 && !lacksRows && c.GetToDay() == "" && len(c.GetLostIntervals()) > 0:
+		text = "The ledger has no such payment now. " + text
 	case p.rows == 0 && !lacksRows:
 		text = "No activity. " + text
 	}
@@ -90,17 +92,23 @@ func describeCoverage(c *edgereelv1.ReportCoverage) string {
 	case period == "" && c.GetDetailsFromDay() != "":
 		text += " The database no longer has the rows from before " + c.GetDetailsFromDay() + "."
 	}
-	return text + describeRestatements(c.GetRestatements())
+	return text + describeRestores(c)
 }
 
-func describeRestatements(list []*edgereelv1.Restatement) string {
+func describeRestores(c *edgereelv1.ReportCoverage) string {
 	var text strings.Builder
+	for _, l := range c.GetLostIntervals() {
+		fmt.Fprintf(&text, "\nThe restore to epoch %d lost any operations between %s and %s UTC.", l.GetEpoch(), clockTime(l.GetFromMs()), clockTime(l.GetUntilMs()))
+	}
+	list := c.GetRestatements()
 	for _, r := range list[:min(len(list), maxNamedRestatements)] {
-		fmt.Fprintf(&text, "\nThe restore to epoch %d changed %s after it was final.", r.GetEpoch(), r.GetDay())
-		if money := func(minor int64) string { return amount(minor, r.GetExponent(), printable(r.GetCurrency())) }; r.GetOperator() != "" {
-			fmt.Fprintf(&text, " Brand %s lost %d operations, with payments of %s, stakes of %s and wins of %s.",
-				printable(r.GetOperator()), r.GetOperations(), money(r.GetPaymentsMinor()), money(r.GetStakesMinor()), money(r.GetWinsMinor()))
+		if r.GetOperator() == "" {
+			fmt.Fprintf(&text, "\nThe restore to epoch %d may have changed %s after it was final.", r.GetEpoch(), r.GetDay())
+			continue
 		}
+		money := func(minor int64) string { return amount(minor, r.GetExponent(), printable(r.GetCurrency())) }
+		fmt.Fprintf(&text, "\nThe restore to epoch %d changed %s after it was final. Brand %s lost %d operations, with payments of %s, stakes of %s and wins of %s.",
+			r.GetEpoch(), r.GetDay(), printable(r.GetOperator()), r.GetOperations(), money(r.GetPaymentsMinor()), money(r.GetStakesMinor()), money(r.GetWinsMinor()))
 	}
 	if more := len(list) - maxNamedRestatements; more > 0 {
 		fmt.Fprintf(&text, "\nAdd --json to see %d more restatements.", more)

@@ -123,9 +123,10 @@ func (p *reportPrinter) printCSV(page protoreflect.Message, withHeader bool) err
 				at--
 			}
 		}
-		header = slices.Insert(header, at, "provisional")
+		header = append(slices.Insert(header, at, "provisional"), "restated")
 		for i := range rows {
 			rows[i] = slices.Insert(rows[i], at, strconv.FormatBool(p.coverage.GetProvisional()))
+			rows[i] = append(rows[i], strconv.FormatBool(len(p.coverage.GetRestatements()) > 0))
 		}
 	}
 	if withHeader {

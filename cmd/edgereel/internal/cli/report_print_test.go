@@ -65,6 +65,14 @@ func TestReportPrinter_Coverage(t *testing.T) {
 			printer: reportPrinter{onlyFinal: true}, pages: []*coverage{restated},
 			stdout: "No activity. Final for 2026-03-01, but restated.\nThe restore to epoch 2 changed 2026-03-01 after it was final. Brand acme lost 3 operations, with payments of 1.50 EUR",
 		},
+		"restated in a rebuilt database": {
+			pages:  []*coverage{{FromDay: day, ToDay: day, Restatements: []*edgereelv1.Restatement{{Day: day, Epoch: 2}}}},
+			stdout: "No activity. Final for 2026-03-01, but restated.\nThe restore to epoch 2 may have changed 2026-03-01",
+		},
+		"a search after a restore": {
+			pages:  []*coverage{{LostIntervals: []*edgereelv1.LostInterval{{Epoch: 2, FromMs: 1000, UntilMs: 2000}}}},
+			stdout: "The ledger has no such payment now. Some shards have not been read yet.\nThe restore to epoch 2 lost any operations between 1970-01-01",
+		},
 		"restated between pages": {pages: []*coverage{complete, restated}, err: "run the command again"},
 	} {
 		var stdout, stderr strings.Builder
@@ -93,7 +101,12 @@ func TestReportPrinter_CSVColumns(t *testing.T) {
 		{
 			reportLayout{list: "rows", added: reconciliationLayout.added, omitted: []string{"last_day"}},
 			&edgereelv1.GetReconciliationResponse{Coverage: &edgereelv1.ReportCoverage{}, Rows: []*edgereelv1.ReconciliationRow{{FromCasinoMinor: 5, ToCasinoMinor: -3}}},
-			[]string{",closing,transactions,provisional,from_casino,to_casino,opening_escrow,", ",refund_rounding\n", ",0,false,5,-3,0,"},
+			[]string{",closing,transactions,provisional,from_casino,to_casino,opening_escrow,", ",refund_rounding,corrections_split,", ",0,false,5,-3,0,", ",false\n"},
+		},
+		{
+			reportLayout{list: "rows"},
+			&edgereelv1.GetRevenueResponse{Coverage: &edgereelv1.ReportCoverage{Restatements: []*edgereelv1.Restatement{{}}}, Rows: []*edgereelv1.RevenueRow{{}}},
+			[]string{",provisional,restated\n", ",false,true\n"},
 		},
 		{
 			undeliveredLayout,

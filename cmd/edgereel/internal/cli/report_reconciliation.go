@@ -23,13 +23,15 @@ A second table follows the stakes through the escrow of open rounds into the rev
   edgereel report reconciliation --month 2026-11 --by month --final`)
 }
 
+const correctionParts = "chargebacks_minor manual_corrections_minor reversed_deposits_minor reversed_withdrawals_minor"
+
 var reconciliationLayout = reportLayout{
 	list:    "rows",
 	columns: "day last_day operator currency opening_minor deposits_minor withdrawals_minor corrections_minor stakes_minor wins_minor debt_change_minor closing_minor",
 	secondColumns: "day last_day operator currency opening_escrow_minor open_wins_change_minor refund_rounding_minor closing_escrow_minor " +
 		"opening_debt_minor closing_debt_minor turnover_minor free_wins_minor ggr_minor",
 	added: strings.Fields(`from_casino_minor to_casino_minor opening_escrow_minor closing_escrow_minor opening_debt_minor closing_debt_minor
-		turnover_minor ggr_minor free_wins_minor open_wins_change_minor refund_rounding_minor last_day`),
+		turnover_minor ggr_minor free_wins_minor open_wins_change_minor refund_rounding_minor last_day corrections_split ` + correctionParts),
 }
 
 // Run prints the report.
