@@ -95,6 +95,7 @@ func TestReports(t *testing.T) {
 	wantReport(t, brand("reconciliation --day today"), 0, "CLOSING")
 	wantReport(t, brand("reconciliation --day today --final"), 11, "Provisional")
 	wantReport(t, brand("reconciliation --by month"), 0, "CLOSING ESCROW")
+	wantReport(t, brand("reconciliation"), 0, "CHARGEBACKS")
 	wantReport(t, brand("reconciliation --month 2024-02 --by month --final --csv"), 0, "Final for 2024-02-01 to 2024-02-29")
 	wantReport(t, brand("revenue --by month,game --no-players --game comet-spins"), 0, "MONTH")
 	wantReport(t, brand("revenue --month 2024-13"), 2, "is not a month")

@@ -11,3 +11,18 @@ CREATE TABLE IF NOT EXISTS lost_intervals (
     until_ms BIGINT NOT NULL,
     PRIMARY KEY (shard, epoch, cluster)
 );
+
+-- The parts of daily_balances.corrections_minor. They are complete if both tables count the same
+-- transactions, and the parts add up.
+CREATE TABLE IF NOT EXISTS daily_corrections (
+    day TEXT NOT NULL,
+    operator TEXT NOT NULL,
+    currency TEXT NOT NULL,
+    exponent BIGINT NOT NULL,
+    transactions BIGINT NOT NULL,
+    chargebacks_minor NUMERIC NOT NULL,
+    manual_corrections_minor NUMERIC NOT NULL,
+    reversed_deposits_minor NUMERIC NOT NULL,
+    reversed_withdrawals_minor NUMERIC NOT NULL,
+    PRIMARY KEY (day, operator, currency, exponent)
+);

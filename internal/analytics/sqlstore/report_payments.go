@@ -39,6 +39,9 @@ func (v *View) Transactions(ctx context.Context, f Filter, id, pageToken string,
 		last := rows[limit-1]
 		rows, lastDay, res.NextPageToken = rows[:limit], last.day, fmt.Sprintf(pageFormat, last.shard, last.seq, last.day)
 	}
+	if err := findReversedKinds(ctx, v.tx, rows); err != nil {
+		return nil, err
+	}
 	for i := range rows {
 		res.Transactions = append(res.Transactions, rows[i].reported())
 	}
@@ -69,5 +72,6 @@ func (t *transaction) reported() *edgereelv1.ReportedTransaction {
 	return &edgereelv1.ReportedTransaction{
 		TransactionId: t.id, OriginalTransactionId: t.originalID, Kind: t.kind, Operator: t.operator, Wallet: t.wallet, Currency: t.currency, Exponent: uint32(t.exponent),
 		AmountMinor: t.amountMinor, BalanceMinor: t.balanceMinor, Actor: t.actor, TimeMs: t.timeMS, Day: t.day, Shard: uint32(t.shard), Seq: uint64(t.seq),
+		ReversedKind: t.reversedKind,
 	}
 }

@@ -38,8 +38,8 @@ type accountPeriod struct {
 	period string
 }
 
-// movements holds the sums of dailyBalances, dailyBrandTotals and dailyEscrow.
-type movements struct{ balances, revenue, escrow sums }
+// movements holds the sums of dailyBalances, dailyBrandTotals, dailyEscrow and dailyCorrections.
+type movements struct{ balances, revenue, escrow, corrections sums }
 
 // Reconciliation returns a row for each day, operator and currency, even without activity.
 func (v *View) Reconciliation(ctx context.Context, f Filter) (*edgereelv1.GetReconciliationResponse, error) {
@@ -123,6 +123,7 @@ func (p *position) advance(m movements, seamless bool) (*edgereelv1.Reconciliati
 		TurnoverMinor: revenue.GetTurnoverMinor(), GgrMinor: revenue.GetGgrMinor(), FreeWinsMinor: revenue.GetFreeWinsMinor(),
 		ClosingMinor: closing[0], ClosingEscrowMinor: closing[1], ClosingDebtMinor: closing[2],
 	}
+	splitCorrections(row, m.corrections)
 	*p = position{closing[0], closing[1], closing[2]}
 	return row, nil
 }
@@ -172,7 +173,7 @@ func (v *View) movements(ctx context.Context, f Filter, by Grouping) (map[accoun
 	var key accountPeriod
 	var m movements
 	moved := map[accountPeriod]movements{}
-	for table, into := range map[*totalsTable]*sums{dailyBalances: &m.balances, dailyBrandTotals: &m.revenue, dailyEscrow: &m.escrow} {
+	for table, into := range map[*totalsTable]*sums{dailyBalances: &m.balances, dailyBrandTotals: &m.revenue, dailyEscrow: &m.escrow, dailyCorrections: &m.corrections} {
 		q := sumQuery{source: table.name, sums: table.sums, where: f.conditions(), columns: accountColumns + ", " + period, keys: key.fields(&key.period)}
 		_, err := v.sum(ctx, q, func(s sums) {
 			m = moved[key]

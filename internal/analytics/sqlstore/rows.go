@@ -69,6 +69,8 @@ type transaction struct {
 
 	amountMinor           int64
 	id, originalID, actor string
+	// reversedKind is not a column; see findReversedKinds.
+	reversedKind string
 }
 
 func (t *transaction) fields() []any {

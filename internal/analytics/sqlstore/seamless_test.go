@@ -24,6 +24,7 @@ func testSeamless(t *testing.T, database newDatabase) {
 		row.Day, row.Currency = "2026-03-01", "EUR"
 		f.view(func(ctx context.Context, v *View) {
 			got := must(v.Reconciliation(ctx, Filter{FromDay: row.GetDay(), ToDay: row.GetDay(), Operator: row.GetOperator()}))
+			row.CorrectionsSplit = true
 			equal(t, when, got.GetRows(), []*edgereelv1.ReconciliationRow{row})
 		})
 	}

@@ -98,7 +98,10 @@ func (s *Store) Prepare(ctx context.Context, shards []uint32) error {
 		if err := tx.exec(ctx, "UPDATE store_state SET final_ms = $1 WHERE final_ms < $1", finalMS); err != nil {
 			return err
 		}
-		return revise(ctx, tx)
+		if err := revise(ctx, tx); err != nil {
+			return err
+		}
+		return completeCorrections(ctx, tx)
 	})
 	if err == nil {
 		s.partitionTables(ctx)

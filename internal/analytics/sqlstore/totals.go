@@ -143,6 +143,7 @@ func (in increments) addTransaction(t *transaction) {
 		correction = t.amountMinor
 	}
 	in.add(dailyBalances, t.balanceKey(), sums{1, t.changeMinor, 0, 0, 1, deposit, withdrawal, correction})
+	in.addCorrection(t)
 	in.addMovement(&t.operation, t.amountMinor)
 }
 
@@ -157,6 +158,9 @@ func (c *changes) updateTotals(ctx context.Context, tx dbTx, sign int64, players
 		in.addStep(s)
 	}
 	in.addEscrow(c)
+	if err := findReversedKinds(ctx, tx, c.transactions); err != nil {
+		return err
+	}
 	for i := range c.transactions {
 		in.addTransaction(&c.transactions[i])
 	}

@@ -34,10 +34,10 @@ type reportLayout struct {
 	list protoreflect.Name
 	// columns lists the fields of the table, separated by spaces. CSV has all fields.
 	columns string
-	// secondColumns lists the fields of a second table of the same rows.
-	secondColumns string
-	omitted       []string
-	withTotals    bool
+	// moreTables lists the columns of further tables of the same rows.
+	moreTables []string
+	omitted    []string
+	withTotals bool
 	// added lists the fields that follow "provisional" in CSV, so that released columns keep their places.
 	added []string
 }
@@ -99,11 +99,14 @@ func (p *reportPrinter) printPage(page reportPage, err error) error {
 	case p.asCSV:
 		return p.printCSV(message, first)
 	default:
-		if err := p.printTable(message, p.layout.columns); err != nil || p.layout.secondColumns == "" || p.rows == 0 {
-			return err
+		err := p.printTable(message, p.layout.columns)
+		for _, columns := range p.layout.moreTables {
+			if err == nil && p.rows > 0 {
+				fmt.Fprintln(p.std.out)
+				err = p.printTable(message, columns)
+			}
 		}
-		fmt.Fprintln(p.std.out)
-		return p.printTable(message, p.layout.secondColumns)
+		return err
 	}
 }
 
@@ -180,6 +183,10 @@ func (p *reportPrinter) cells(page protoreflect.Message, list protoreflect.Name,
 func (p *reportPrinter) format(row protoreflect.Message, name string) string {
 	field := row.Descriptor().Fields().ByName(protoreflect.Name(name))
 	switch value, isTime := row.Get(field), strings.HasSuffix(name, "_ms"); {
+	case isUnsplit(row.Interface(), name) && p.asCSV:
+		return ""
+	case isUnsplit(row.Interface(), name):
+		return "not split"
 	case strings.HasSuffix(name, "_minor"):
 		exponent := p.exponent
 		if own, ok := row.Interface().(interface{ GetExponent() uint32 }); ok {

@@ -101,7 +101,12 @@ func TestReportPrinter_CSVColumns(t *testing.T) {
 		{
 			reportLayout{list: "rows", added: reconciliationLayout.added, omitted: []string{"last_day"}},
 			&edgereelv1.GetReconciliationResponse{Coverage: &edgereelv1.ReportCoverage{}, Rows: []*edgereelv1.ReconciliationRow{{FromCasinoMinor: 5, ToCasinoMinor: -3}}},
-			[]string{",closing,transactions,provisional,from_casino,to_casino,opening_escrow,", ",refund_rounding,corrections_split,", ",0,false,5,-3,0,", ",false\n"},
+			[]string{",closing,transactions,provisional,from_casino,to_casino,opening_escrow,", ",refund_rounding,corrections_split,", ",0,false,5,-3,0,", ",false,,,,,false\n"},
+		},
+		{
+			reconciliationLayout,
+			&edgereelv1.GetReconciliationResponse{Coverage: &edgereelv1.ReportCoverage{}, Rows: []*edgereelv1.ReconciliationRow{{CorrectionsSplit: true, ChargebacksMinor: -7}}},
+			[]string{",last_day,corrections_split,chargebacks,manual_corrections,reversed_deposits,reversed_withdrawals,restated\n", ",true,-7,0,0,0,false\n"},
 		},
 		{
 			reportLayout{list: "rows"},

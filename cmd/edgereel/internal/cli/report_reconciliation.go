@@ -18,7 +18,8 @@ func (*reportReconciliation) Help() string {
 	return reportHelp(`The sum of the players' opening balances, plus the signed amounts, is the closing sum.
 Money counts on the day on which it moves, even if its round is still open.
 A seamless brand's stakes come from the casino, and its wins go to the casino.
-A second table follows the stakes through the escrow of open rounds into the revenue.`,
+A second table follows the stakes through the escrow of open rounds into the revenue.
+A third splits the corrections into chargebacks, manual corrections and reversals.`,
 		`  edgereel report reconciliation --day yesterday --final --csv > balances.csv
   edgereel report reconciliation --month 2026-11 --by month --final`)
 }
@@ -28,10 +29,19 @@ const correctionParts = "chargebacks_minor manual_corrections_minor reversed_dep
 var reconciliationLayout = reportLayout{
 	list:    "rows",
 	columns: "day last_day operator currency opening_minor deposits_minor withdrawals_minor corrections_minor stakes_minor wins_minor debt_change_minor closing_minor",
-	secondColumns: "day last_day operator currency opening_escrow_minor open_wins_change_minor refund_rounding_minor closing_escrow_minor " +
-		"opening_debt_minor closing_debt_minor turnover_minor free_wins_minor ggr_minor",
+	moreTables: []string{
+		"day last_day operator currency opening_escrow_minor open_wins_change_minor refund_rounding_minor closing_escrow_minor " +
+			"opening_debt_minor closing_debt_minor turnover_minor free_wins_minor ggr_minor",
+		"day last_day operator currency " + correctionParts + " corrections_minor",
+	},
 	added: strings.Fields(`from_casino_minor to_casino_minor opening_escrow_minor closing_escrow_minor opening_debt_minor closing_debt_minor
 		turnover_minor ggr_minor free_wins_minor open_wins_change_minor refund_rounding_minor last_day corrections_split ` + correctionParts),
+}
+
+// isUnsplit reports whether a field is a part of the corrections that the service does not know.
+func isUnsplit(row any, field string) bool {
+	r, ok := row.(*edgereelv1.ReconciliationRow)
+	return ok && !r.GetCorrectionsSplit() && slices.Contains(strings.Fields(correctionParts), field)
 }
 
 // Run prints the report.

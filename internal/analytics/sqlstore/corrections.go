@@ -1,0 +1,122 @@
+package sqlstore
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+)
+
+// dailyCorrections counts every payment that it could classify, including deposits and withdrawals.
+// A comparison with dailyBalances thus finds a missing one even if the amounts cancel out.
+var dailyCorrections = &totalsTable{
+	name: "daily_corrections", keys: accountKeys, keyValues: accountValues, isEmpty: "transactions = 0",
+	sums: "transactions, chargebacks_minor, manual_corrections_minor, reversed_deposits_minor, reversed_withdrawals_minor",
+}
+
+// addCorrection needs the result of findReversedKinds.
+func (in increments) addCorrection(t *transaction) {
+	s := sums{1}
+	switch {
+	case t.kind == "deposit", t.kind == "withdraw", t.amountMinor == 0:
+	case t.kind == "chargeback", t.reversedKind == "chargeback":
+		s[1] = t.amountMinor
+	case t.kind == "correction":
+		s[2] = t.amountMinor
+	case t.reversedKind == "deposit":
+		s[3] = t.amountMinor
+	case t.reversedKind == "withdraw":
+		s[4] = t.amountMinor
+	default:
+		return
+	}
+	in.add(dailyCorrections, t.balanceKey(), s)
+}
+
+// splitCorrections adds the sums of dailyCorrections to a row, unless they are incomplete.
+func splitCorrections(row *edgereelv1.ReconciliationRow, s sums) {
+	if row.CorrectionsSplit = s[0] == row.GetTransactions() && s[1]+s[2]+s[3]+s[4] == row.GetCorrectionsMinor(); row.GetCorrectionsSplit() {
+		row.ChargebacksMinor, row.ManualCorrectionsMinor, row.ReversedDepositsMinor, row.ReversedWithdrawalsMinor = s[1], s[2], s[3], s[4]
+	}
+}
+
+// findReversedKinds sets what each reversal undid, which its ledger record does not say. It also
+// looks among the rows themselves, because a rewind has already deleted them.
+func findReversedKinds(ctx context.Context, tx dbTx, rows []transaction) error {
+	kinds := map[[2]string]string{}
+	for i := range rows {
+		kinds[[2]string{rows[i].wallet, rows[i].id}] = rows[i].kind
+	}
+	var unknown []*transaction
+	var originals [][]any
+	for i := range rows {
+		switch t := &rows[i]; {
+		case t.kind != "reverse" || t.amountMinor == 0:
+		case t.amountMinor < 0:
+			t.reversedKind = "deposit"
+		default:
+			if t.reversedKind = kinds[[2]string{t.wallet, t.originalID}]; t.reversedKind == "" {
+				unknown, originals = append(unknown, t), append(originals, []any{storable(t.originalID), t.wallet, -t.amountMinor})
+			}
+		}
+	}
+	var kind string
+	return tx.queryEach(ctx, "SELECT kind FROM transactions WHERE transaction_id = $1 AND wallet = $2 AND amount_minor = $3", originals, []any{&kind},
+		func(i int) { unknown[i].reversedKind = kind })
+}
+
+// completeCorrections derives the sums that an earlier release has not kept from the payments. It
+// needs the lock on store_state.
+func completeCorrections(ctx context.Context, tx dbTx) error {
+	var a accountPeriod
+	outdated := map[string]map[account]bool{}
+	parts := "0"
+	for _, column := range []string{"chargebacks_minor", "manual_corrections_minor", "reversed_deposits_minor", "reversed_withdrawals_minor"} {
+		parts = tx.plus(parts, "COALESCE("+column+", 0)")
+	}
+	err := tx.query(ctx, "SELECT "+accountColumns+", day FROM daily_balances AS b FULL JOIN daily_corrections AS c USING ("+accountKeys+
+		") WHERE day >= (SELECT details_from_day FROM store_state) AND (COALESCE(b.transactions, 0) <> COALESCE(c.transactions, 0) OR COALESCE(corrections_minor, 0) <> "+parts+")",
+		nil, a.fields(&a.period), func() {
+			if outdated[a.period] == nil {
+				outdated[a.period] = map[account]bool{}
+			}
+			outdated[a.period][a.account] = true
+		})
+	for _, day := range slices.Sorted(maps.Keys(outdated)) {
+		if err == nil {
+			err = recountCorrections(ctx, tx, day, outdated[day])
+		}
+	}
+	return err
+}
+
+func recountCorrections(ctx context.Context, tx dbTx, day string, accounts map[account]bool) error {
+	rows, err := selectRows[transaction](ctx, tx, "SELECT "+transactionColumns+" FROM transactions WHERE day = $1 AND kind NOT IN ('deposit', 'withdraw')", day)
+	if err != nil {
+		return err
+	}
+	if err := findReversedKinds(ctx, tx, rows); err != nil {
+		return err
+	}
+	in, key := increments{}, totalKey{cell: cell{day: day}}
+	for i := range rows {
+		in.addCorrection(&rows[i])
+	}
+	var count int64
+	err = tx.query(ctx, "SELECT "+accountColumns+", COUNT(*) FROM transactions WHERE day = $1 AND kind IN ('deposit', 'withdraw') GROUP BY "+accountColumns,
+		[]any{day}, []any{&key.operator, &key.currency, &key.exponent, &count}, func() { in.add(dailyCorrections, key, sums{count}) })
+	if err != nil {
+		return err
+	}
+	// The other accounts' sums are complete, even if their payments have been deleted since.
+	maps.DeleteFunc(in[dailyCorrections], func(k totalKey, _ []sums) bool { return !accounts[account{k.operator, k.currency, k.exponent}] })
+	var keys [][]any
+	for a := range accounts {
+		keys = append(keys, []any{day, a.operator, a.currency, a.exponent})
+	}
+	if err := tx.execEach(ctx, "DELETE FROM daily_corrections WHERE ("+accountKeys+") = ($1, $2, $3, $4)", keys); err != nil {
+		return err
+	}
+	return dailyCorrections.update(ctx, tx, add, in[dailyCorrections])
+}
