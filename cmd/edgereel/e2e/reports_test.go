@@ -68,6 +68,7 @@ func TestReports(t *testing.T) {
 	c := startCluster(t, t.TempDir())
 	var played reportedPlay
 	c.ask(new(any), "operator", "create", "zenith", "--jurisdiction", "demo", "--time-zone", "Pacific/Kiritimati", "--reason", "test")
+	c.ask(new(any), "operator", "set", "zenith", "--currency", "BTC", "--decimals", "8", "--max-stake-minor", "100000", "--reason", "test")
 	c.ask(new(any), "wallet", "deposit", "demo-eu", "--transaction", "=1+1", "--amount", "150", "--reason", "test")
 	c.ask(&played, "play", "--game", "comet-spins", "--rounds", "60")
 	c.awaitRevenue(played)
@@ -102,9 +103,16 @@ func TestReports(t *testing.T) {
 	wantReport(t, brand("liability --day today --final"), 11, "Provisional")
 	wantReport(t, brand("revenue --game harbor-lines"), 0, "No activity")
 	wantReport(t, brand("revenue --game comet-spin"), 1, "unknown_game")
+	wantReport(t, brand("revenue --currency jpy"), 0, "No activity")
+	wantReport(t, brand("revenue --day 2024-02-01 --final --currency EURO"), 1, "unknown_currency")
+	wantReport(t, brand("reconciliation --currency BTC"), 1, "unknown_currency")
+	wantReport(t, brand("liability --undelivered --currency EURO"), 1, "unknown_currency")
 
 	other := c.reportsAs("omar --operator zenith --role auditor")
 	wantReport(t, other("revenue"), 0, "No activity")
+	wantReport(t, other("reconciliation --currency BTC"), 0, "No activity")
+	wantReport(t, other("liability --undelivered --currency btc"), 0, "Nothing is undelivered")
+	wantReport(t, c.run("report", "revenue", "--currency", "BTC"), 0, "No activity")
 	wantReport(t, other("round "+played.LastRound), 1, "unknown_round")
 
 	studio := c.reportsAs("paul --studio edgereel --role studio")

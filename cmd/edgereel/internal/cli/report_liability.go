@@ -4,8 +4,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 type reportLiability struct {
@@ -34,11 +37,17 @@ func (c *reportLiability) Run(ctx context.Context, std *streams) error {
 	if c.Final && c.Day == "" {
 		return usage("--final needs --day, because the rounds that are open now can still change")
 	}
+	c.Currency = strings.ToUpper(c.Currency)
 	if c.Undelivered {
 		if c.Game != "" {
 			return usage("--undelivered covers all games, so it cannot be combined with --game")
 		}
-		return c.run(ctx, std, false, undeliveredLayout, func(r *reportRun) error { return r.printPage(c.readUndelivered(ctx, r)) })
+		return c.run(ctx, std, false, undeliveredLayout, func(r *reportRun) error {
+			if err := c.checkCurrency(ctx, r); err != nil {
+				return err
+			}
+			return r.printPage(c.readUndelivered(ctx, r))
+		})
 	}
 	layout := reportLayout{list: "rows", columns: "operator game currency open_rounds stakes_minor wins_minor liability_minor oldest_opened_at_ms"}
 	req := &edgereelv1.GetLiabilityRequest{Filter: &edgereelv1.ReportFilter{Operator: c.Operator, Currency: c.Currency, Game: c.Game}, Day: c.Day}
@@ -55,6 +64,20 @@ func (c *reportLiability) Run(ctx context.Context, std *streams) error {
 		}
 		return c.addUndelivered(ctx, r)
 	})
+}
+
+// checkCurrency is needed because the command filters the outbox's totals itself.
+func (c *reportLiability) checkCurrency(ctx context.Context, r *reportRun) error {
+	if _, builtIn := wallet.LookUpCurrency(c.Currency); builtIn || c.Currency == "" {
+		return nil
+	}
+	brands, err := r.operator.Brands(ctx)
+	if err != nil || slices.ContainsFunc(brands, func(b *edgereelv1.Brand) bool {
+		return slices.ContainsFunc(b.GetCurrencies(), func(added *edgereelv1.BrandCurrency) bool { return added.GetCurrency() == c.Currency })
+	}) {
+		return err
+	}
+	return &client.Error{Effect: client.NotApplied, Code: "unknown_currency", Hint: "Check the code, or omit --currency.", Err: fmt.Errorf("the reports have no currency %.16q", c.Currency)}
 }
 
 // addUndelivered only warns if the outboxes cannot be read, because the open rounds are available

@@ -4,10 +4,12 @@
 package reporting
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -92,14 +94,10 @@ func (r *Relay) scopeOf(claims token.Claims) (scope reportscope.Scope) {
 
 // checkGame keeps a misspelled game from getting a final report without activity. Every shard
 // lists all games that were ever released, so a node without a replica checks only a studio's.
-func (r *Relay) checkGame(scope reportscope.Scope, req any) error {
-	filtered, ok := req.(interface {
-		GetFilter() *edgereelv1.ReportFilter
-	})
-	if !ok || filtered.GetFilter().GetGame() == "" {
+func (r *Relay) checkGame(scope reportscope.Scope, game string) error {
+	if game == "" {
 		return nil
 	}
-	game := filtered.GetFilter().GetGame()
 	known := slices.Contains(scope.Games, game)
 	if !scope.IsStudio() {
 		replicas := r.Replicas()
@@ -114,6 +112,32 @@ func (r *Relay) checkGame(scope reportscope.Scope, req any) error {
 	return nil
 }
 
+// checkCurrency does the same for a currency. A brand does not learn what other brands have added.
+func (r *Relay) checkCurrency(scope reportscope.Scope, code string) error {
+	if _, builtIn := wallet.LookUpCurrency(code); builtIn || code == "" {
+		return nil
+	}
+	hasAdded := func(o *wallet.Operator) bool {
+		_, ok := o.OwnCurrency(code)
+		return ok && (scope.Operator == "" || scope.Operator == o.Operator)
+	}
+	// The registry can be older than the shards after a restore.
+	inShard := func(local *replica.Replica) (found bool) {
+		local.Group.View(func(s *wallet.Shard) {
+			found = slices.ContainsFunc(s.OperatorProfiles(), func(o wallet.Operator) bool { return hasAdded(&o) })
+		})
+		return found
+	}
+	if slices.ContainsFunc(r.Registry().Operators(), hasAdded) || slices.ContainsFunc(r.Replicas(), inShard) {
+		return nil
+	}
+	return api.RefuseWithHint("unknown_currency", "Check the code. A report without a currency lists those that were used.", "the reports have no currency %.16q", code)
+}
+
+type filteredRequest interface {
+	GetFilter() *edgereelv1.ReportFilter
+}
+
 func relay[Request, Response any](ctx context.Context, r *Relay, call func(context.Context, *Request) (*Response, error), req *Request) (*Response, error) {
 	if r.cfg.URL == "" {
 		return nil, api.Refuse("reports_not_configured", "this node knows no analytics service")
@@ -125,8 +149,11 @@ func relay[Request, Response any](ctx context.Context, r *Relay, call func(conte
 			"this node cannot use its analytics.secret_file; its log has the cause")
 	}
 	scope := r.scopeOf(gateway.ClaimsOf(ctx))
-	if err := r.checkGame(scope, req); err != nil {
-		return nil, err
+	if filtered, ok := any(req).(filteredRequest); ok {
+		f := filtered.GetFilter()
+		if err := cmp.Or(r.checkGame(scope, f.GetGame()), r.checkCurrency(scope, strings.ToUpper(f.GetCurrency()))); err != nil {
+			return nil, err
+		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
