@@ -33,6 +33,10 @@ func (b Batch) Messages() []*edgereelv1.FeedEvent {
 	return []*edgereelv1.FeedEvent{notice}
 }
 
+// Advances reports whether the batch moves the cursor. Otherwise its watermark says nothing about
+// a lag, because that of an idle shard can be a minute old.
+func (b Batch) Advances() bool { return b.GetCursor().GetSeq() != b.From.GetSeq() }
+
 // CursorAfter returns the cursor from which the feed continues after one of the batch's messages.
 func (b Batch) CursorAfter(e *edgereelv1.FeedEvent) *edgereelv1.Cursor {
 	if e.GetSeq() == b.GetCursor().GetSeq() {

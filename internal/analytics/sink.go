@@ -6,6 +6,7 @@ package analytics
 import (
 	"context"
 	"errors"
+	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
@@ -103,4 +104,6 @@ type Condition struct {
 	Replays, SkippedSeqs uint64
 	// DeadLetters is the number of events before the cursor that are still undelivered.
 	DeadLetters uint64
+	// MaxLag is the lag beyond which the sink counts as behind, or 0 if it has no limit.
+	MaxLag time.Duration
 }

@@ -17,7 +17,7 @@ const (
 // Status describes one instance of the service.
 type Status struct {
 	Schema int `json:"schema"`
-	// OK is true if every sink has started, and none is failing, has dead letters or keeps losing its data.
+	// OK is true if every sink has started, and none is failing, is behind, has dead letters or keeps losing its data.
 	OK    bool         `json:"ok"`
 	Sinks []SinkStatus `json:"sinks"`
 }
@@ -32,9 +32,11 @@ type SinkStatus struct {
 	Seq     uint64 `json:"seq"`
 	HeadSeq uint64 `json:"head_seq"`
 	// LagMS is the age of the oldest event that the sink may lack.
-	LagMS    int64  `json:"lag_ms"`
-	Events   uint64 `json:"events"`
-	Failures uint64 `json:"failures"`
+	LagMS int64 `json:"lag_ms"`
+	// BehindSinceMS is the time of that event, if the sink is a webhook and lags by more than a minute.
+	BehindSinceMS int64  `json:"behind_since_ms,omitempty"`
+	Events        uint64 `json:"events"`
+	Failures      uint64 `json:"failures"`
 	// Rewinds counts the restores that voided events.
 	Rewinds uint64 `json:"rewinds"`
 	// Gaps counts the written-off or pruned ranges that were passed.
@@ -80,6 +82,9 @@ func (p *progress) row() SinkStatus {
 	row, c := p.SinkStatus, cmp.Or(p.condition, &Condition{})
 	row.LagMS, row.Error = max(0, time.Since(p.completeTo).Milliseconds()), cmp.Or(row.Error, c.Failure)
 	row.Replays, row.DeadLetters, row.SkippedSeqs = c.Replays, c.DeadLetters, row.SkippedSeqs+c.SkippedSeqs
+	if c.MaxLag != 0 && row.LagMS > c.MaxLag.Milliseconds() {
+		row.BehindSinceMS = p.completeTo.UnixMilli()
+	}
 	switch {
 	case row.Error != "":
 	case p.keepsRepeating():
@@ -129,7 +134,7 @@ func (p *progress) measureLag(batch Batch, pendingMS int64) {
 		p.completeTo = time.UnixMilli(pendingMS)
 	case batch.GetCursor().GetSeq() >= p.HeadSeq:
 		p.completeTo = time.Now()
-	case batch.GetWatermarkMs() != 0:
+	case batch.GetWatermarkMs() != 0 && batch.Advances():
 		p.completeTo = time.UnixMilli(batch.GetWatermarkMs())
 	}
 }
@@ -175,7 +180,7 @@ func (s *Service) Status() Status {
 	for key, p := range s.progress {
 		row := p.row()
 		row.Sink, row.Shard = key.sink, key.shard
-		status.OK = status.OK && row.Error == "" && row.HeadSeq != 0
+		status.OK = status.OK && row.Error == "" && row.BehindSinceMS == 0 && row.HeadSeq != 0
 		status.Sinks = append(status.Sinks, row)
 	}
 	slices.SortFunc(status.Sinks, func(a, b SinkStatus) int { return cmp.Or(cmp.Compare(a.Sink, b.Sink), cmp.Compare(a.Shard, b.Shard)) })

@@ -60,3 +60,37 @@ func TestWebhook_ListsAShardThatItHasNeverRead(t *testing.T) {
 		}
 	})
 }
+
+func TestWebhook_SaysSinceWhenItIsBehind(t *testing.T) {
+	// The virtual clock stops while the receiver holds a request.
+	arrived, accept := make(chan struct{}), make(chan struct{})
+	url := serveOnce(t, func(http.ResponseWriter, *event) {
+		arrived <- struct{}{}
+		<-accept
+	})
+	withBrand(t, func(t *testing.T, b *brand) {
+		b.cfg.URL = settings.Secret{Value: url}
+		service, stop := b.start()
+		defer stop()
+		want := func(when string, sinceMS int64) {
+			t.Helper()
+			status, shards := service.Status(), b.shards()
+			if status.OK != (sinceMS == 0) || status.Sinks[0].BehindSinceMS != sinceMS || shards[0].GetBehindSinceMs() != sinceMS || shards[1].GetBehindSinceMs() != 0 {
+				t.Errorf("%s, want %d: the administrator sees %+v, and the brand %v", when, sinceMS, status, shards)
+			}
+		}
+		pause(t, 5*time.Minute)
+		for _, age := range []time.Duration{70 * time.Second, 50 * time.Second} {
+			at := time.Now().Add(-age)
+			b.ledger.change(func() { b.ledger.record(1, "block", at) })
+			if <-arrived; age > time.Minute {
+				want("during a late delivery", at.UnixMilli())
+			} else {
+				want("during a timely delivery", 0)
+			}
+			accept <- struct{}{}
+			pause(t, 5*time.Minute)
+			want("while the shard is idle", 0)
+		}
+	})
+}

@@ -43,7 +43,7 @@ func (s *Sink) Write(ctx context.Context, batch analytics.Batch) error {
 		if len(s.cfg.Kinds) > 0 && !slices.Contains(s.cfg.Kinds, e.GetKind()) && !slices.Contains(alwaysSent, e.GetKind()) {
 			continue
 		}
-		if err := s.checkpointIfDue(ctx, p); err != nil {
+		if err := s.notePending(ctx, p, e.GetTimeMs()); err != nil {
 			return err
 		}
 		if err := s.send(ctx, p, e, batch.CursorAfter(e)); err != nil {
@@ -52,6 +52,22 @@ func (s *Sink) Write(ctx context.Context, batch analytics.Batch) error {
 	}
 	if err := s.advance(ctx, p, batch.GetCursor(), ""); err != nil {
 		return err
+	}
+	if batch.GetCursor().GetSeq() >= batch.GetHeadSeq() {
+		p.state.PendingMS = 0
+	} else if batch.Advances() {
+		p.state.PendingMS = batch.GetWatermarkMs()
+	}
+	return s.checkpointIfDue(ctx, p)
+}
+
+// notePending records the time of the next event. A batch that has waited in the stream has an
+// outdated head, so the last checkpoint can wrongly say that nothing is pending. That is corrected
+// at once if the shard can be behind before the request ends.
+func (s *Sink) notePending(ctx context.Context, p *position, timeMS int64) error {
+	p.state.PendingMS = timeMS
+	if p.stored.PendingMS == 0 && time.Since(time.UnixMilli(timeMS)) > maxLag-requestTimeout {
+		return s.checkpoint(ctx, p, leaseDuration)
 	}
 	return s.checkpointIfDue(ctx, p)
 }

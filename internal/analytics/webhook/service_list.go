@@ -76,6 +76,9 @@ func (s *Service) describe(ctx context.Context, w settings.Webhook, clusterShard
 		row := &edgereelv1.WebhookShard{
 			Shard: shard, Seq: seqOf(st.Cursor), DeadLetters: uint32(st.DeadLetters), SkippedSeqs: st.SkippedSeqs, Active: time.Since(st.LeaseEnd) < idleAfter,
 		}
+		if time.Since(time.UnixMilli(st.PendingMS)) > maxLag {
+			row.BehindSinceMs = st.PendingMS
+		}
 		if st.Failing.ID != "" {
 			row.Failing = st.Failing.message()
 		}

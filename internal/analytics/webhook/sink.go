@@ -26,6 +26,8 @@ const (
 	checkpointInterval = time.Second
 	leaseDuration      = 2 * requestTimeout
 	closeTimeout       = 5 * time.Second
+	// maxLag is how old an undelivered event can be before its shard counts as behind.
+	maxLag = time.Minute
 	// leasePause is longer than an instance usually takes from reading a free lease to writing it.
 	leasePause = 250 * time.Millisecond
 )
@@ -99,7 +101,7 @@ func (s *Sink) Cursor(ctx context.Context, shard uint32) (*edgereelv1.Cursor, er
 // Condition implements analytics.Reporting.
 func (s *Sink) Condition(shard uint32) analytics.Condition {
 	p := s.shards[shard]
-	c := analytics.Condition{Replays: p.state.Replays, SkippedSeqs: p.state.SkippedSeqs, DeadLetters: p.state.DeadLetters}
+	c := analytics.Condition{Replays: p.state.Replays, SkippedSeqs: p.state.SkippedSeqs, DeadLetters: p.state.DeadLetters, MaxLag: maxLag}
 	if p.letters != nil {
 		c.DeadLetters = uint64(len(p.letters))
 	}

@@ -95,6 +95,8 @@ type state struct {
 	// so it need not be exclusive.
 	Owner    string    `json:"owner,omitempty"`
 	LeaseEnd time.Time `json:"lease_end,omitzero"`
+	// PendingMS is the time of the oldest event that the receiver may lack, or 0 if it has all.
+	PendingMS int64 `json:"pending_ms,omitempty"`
 	// Failing is the delivery for which the later events wait.
 	Failing delivery `json:"failing,omitzero"`
 	// Announcement is a rewind or a new epoch that the cursor has passed, but the receiver has not accepted yet.

@@ -85,7 +85,7 @@ type analyticsStatus struct {
 // Help is shown by --help.
 func (*analyticsStatus) Help() string {
 	return `Exit codes: 0 all sinks work, 10 a sink is failing, has dead letters or has not
-started, 1 the service does not respond.
+started, or a webhook is over a minute behind, 1 the service does not respond.
 
 Example:
 
@@ -138,9 +138,12 @@ func printSinks(out io.Writer, sinks []analytics.SinkStatus) error {
 	fmt.Fprintln(table, "SINK\tSHARD\tSTORED\tHEAD\tLAG\tREWINDS\tGAPS\tSTART\tREPEATS\tSKIPPED\tSTATE")
 	for _, s := range sinks {
 		state := "ok"
-		if s.Error != "" {
-			state = strings.Join(strings.Fields(s.Error), " ")
-		} else if s.HeadSeq == 0 {
+		switch failure := strings.Join(strings.Fields(s.Error), " "); {
+		case s.BehindSinceMS != 0:
+			state = strings.TrimSuffix("behind since "+clockTime(s.BehindSinceMS)+" UTC: "+failure, ": ")
+		case failure != "":
+			state = failure
+		case s.HeadSeq == 0:
 			state = "starting"
 		}
 		fmt.Fprintf(table, "%s\t%d\t%d\t%d\t%s\t%d\t%d\t%d\t%d\t%d\t%s\n", s.Sink, s.Shard, s.Seq, s.HeadSeq, time.Duration(s.LagMS/1000)*time.Second,

@@ -47,7 +47,7 @@ type analyticsWebhooks struct{ webhookFlags }
 
 type webhooksReport struct {
 	Schema int `json:"schema"`
-	// OK is true if every webhook is delivering all its shards and has no dead letters.
+	// OK is true if every webhook is delivering all its shards in time and has no dead letters.
 	OK bool `json:"ok"`
 	// Shards has an entry for each webhook and shard.
 	Shards []webhookShardReport `json:"shards"`
@@ -60,10 +60,12 @@ type webhookShardReport struct {
 	Shard uint32 `json:"shard"`
 	// Seq is the sequence up to which every event was delivered, skipped or set aside.
 	Seq uint64 `json:"seq"`
-	// State is `ok`, `dead_letters`, `failing`, `waiting` (for Retry-After), `disabled` (by status 410) or `stopped`.
+	// State is `ok`, `behind`, `dead_letters`, `failing`, `waiting` (for Retry-After), `disabled` (by status 410) or `stopped`.
 	State       string `json:"state"`
 	DeadLetters uint32 `json:"dead_letters"`
 	SkippedSeqs uint64 `json:"skipped_seqs"`
+	// BehindSinceMS is the time of the oldest undelivered event, if that is over a minute ago.
+	BehindSinceMS int64 `json:"behind_since_ms,omitempty"`
 	// Detail explains the state, and says what to do.
 	Detail string `json:"detail,omitempty"`
 }
@@ -72,8 +74,8 @@ type webhookShardReport struct {
 func (*analyticsWebhooks) Help() string {
 	return `A brand's token shows only that brand's webhooks.
 
-Exit codes: 0 all are delivering, 10 one is failing, disabled or stopped, or has
-dead letters, 1 failed.
+Exit codes: 0 all are delivering, 10 one is over a minute behind, failing, disabled
+or stopped, or has dead letters, 1 failed.
 
 Example:
 
@@ -96,7 +98,9 @@ func (c *analyticsWebhooks) Run(ctx context.Context, std *streams, service Analy
 			for _, s := range shards {
 				state, detail := webhookState(w, s)
 				report.OK = report.OK && state == "ok"
-				report.Shards = append(report.Shards, webhookShardReport{w.GetName(), w.GetOperator(), s.GetShard(), s.GetSeq(), state, s.GetDeadLetters(), s.GetSkippedSeqs(), detail})
+				report.Shards = append(report.Shards, webhookShardReport{
+					w.GetName(), w.GetOperator(), s.GetShard(), s.GetSeq(), state, s.GetDeadLetters(), s.GetSkippedSeqs(), s.GetBehindSinceMs(), detail,
+				})
 			}
 		}
 		if c.JSON {
@@ -123,6 +127,8 @@ func webhookState(w *edgereelv1.Webhook, s *edgereelv1.WebhookShard) (state, det
 		return "failing", fmt.Sprintf("attempt %d of %s %d:%d: %s", d.GetAttempts(), d.GetKind(), d.GetShard(), d.GetSeq(), describeResponse(d))
 	case s.GetDeadLetters() > 0:
 		return "dead_letters", "list them with `edgereel analytics deliveries --dead-letters`"
+	case s.GetBehindSinceMs() != 0:
+		return "behind", "if it does not catch up, make the receiver faster or select fewer kinds"
 	}
 	return "ok", ""
 }
@@ -145,6 +151,12 @@ func printWebhooks(out io.Writer, shards []webhookShardReport) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "WEBHOOK\tBRAND\tSHARD\tSEQ\tSKIPPED\tDEAD LETTERS\tSTATE")
 	for _, s := range shards {
+		if s.BehindSinceMS != 0 {
+			if s.State != "behind" {
+				s.State += ", behind"
+			}
+			s.State += " since " + clockTime(s.BehindSinceMS) + " UTC"
+		}
 		if s.Detail != "" {
 			s.State += ": " + s.Detail
 		}
