@@ -53,6 +53,7 @@ type shardState struct {
 	draft    *draft
 	// firstHeadSeq is the head when the stream began. Until then, rows of a lost epoch may remain.
 	firstHeadSeq uint64
+	leftover     leftover
 	upkeep
 }
 
@@ -120,7 +121,7 @@ func (s *Sink) Cursor(ctx context.Context, shard uint32) (*edgereelv1.Cursor, er
 		return nil, err
 	}
 	st := s.shards[shard]
-	st.bookmark, st.draft, st.firstHeadSeq = bookmark, nil, 0
+	st.bookmark, st.draft, st.firstHeadSeq, st.leftover = bookmark, nil, 0, leftover{}
 	return api.ParseCursor(bookmark)
 }
 
@@ -201,6 +202,12 @@ func (s *Sink) collect(ctx context.Context, st *shardState, batch analytics.Batc
 		if st.draft == nil {
 			if err := s.admit(ctx, st, &rows[0], batch.GetCursor().GetEpochs()); err != nil {
 				return err
+			}
+			if n, err := s.skipLeftover(ctx, st, rows, batch.GetCursor()); err != nil {
+				return err
+			} else if n > 0 {
+				rows = rows[n:]
+				continue
 			}
 			st.draft = newDraft(rows[0])
 		}

@@ -17,6 +17,7 @@ import (
 // repeated, even while another instance is writing the new epoch.
 func (s *Sink) voidLost(ctx context.Context, st *shardState, epochs []*edgereelv1.EpochStart) error {
 	shard := st.id
+	st.leftover = leftover{}
 	bookmark, err := s.readBookmark(ctx, shard)
 	if err == nil && forgetLost(&bookmark, epochs) {
 		err = s.writeBookmark(ctx, st, bookmark)
