@@ -78,6 +78,7 @@ test("new rounds reach the liability, RTP, reconciliation and large wins", async
   await audit(page, "reports-rtp");
   await go(page, "Reconciliation");
   const amounts = (await download(page, "Reconciliation")).lines[1].replaceAll(".", "").split(",").slice(3).map(Number);
+  assert.deepEqual(amounts.splice(-4), [0, 0, 0, 0], "the parts of the corrections");
   const closing = amounts.pop();
   assert.ok(closing > 99_000 && closing === amounts.reduce((a, b) => a + b), String([...amounts, closing]));
   await audit(page, "reports-reconciliation");

@@ -24,7 +24,7 @@ export function Coverage({ of }: { of: ReportCoverage }) {
         <State tone="act">Rows of these days were deleted from the database: {deletedDays.join(", ")}.</State>
       )}{" "}
       {restated.length > 0 && (
-        <State tone="act">A restore changed these days after they were final: {restated.join(", ")}.</State>
+        <State tone="act">A restore may have changed these days after they were final: {restated.join(", ")}.</State>
       )}
     </p>
   );
@@ -41,13 +41,14 @@ interface Props<Row> {
 /** A report's table, with a button that downloads it. */
 export function Sheet<Row>({ title, coverage, rows, columns, note }: Props<Row>) {
   const download = () => {
-    const { fromDay, toDay, provisional, missingRecords } = coverage;
+    const { fromDay, toDay, provisional, missingRecords, restatements } = coverage;
     const name = [
       title.toLowerCase().replace(/\W+/g, "-"),
       fromDay,
       toDay,
       provisional && "provisional",
       missingRecords !== "0" && "incomplete",
+      restatements.length > 0 && "restated",
     ];
     const href = URL.createObjectURL(new Blob([toCSV(columns, rows)], { type: "text/csv" }));
     Object.assign(document.createElement("a"), { href, download: `${name.filter(Boolean).join("_")}.csv` }).click();

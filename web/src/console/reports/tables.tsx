@@ -5,7 +5,7 @@ import { State } from "../../common/parts";
 import type { Api } from "../api";
 import { roundLink } from "../route";
 import type { LiabilityRow, ReconciliationRow, ReportedRound, ReportFilter, ReturnRow } from "../schema";
-import { decimal, fraction, integer, text } from "./columns";
+import { type Column, decimal, fraction, integer, text } from "./columns";
 import { Coverage, Sheet } from "./sheet";
 import { undelivered } from "./undelivered";
 
@@ -114,11 +114,19 @@ export async function reconciliation(api: Api, filter: ReportFilter) {
     decimal<ReconciliationRow>("From casino", (r) => r.fromCasinoMinor),
     decimal<ReconciliationRow>("To casino", (r) => r.toCasinoMinor),
   ];
+  const part = (name: string, minor: (row: ReconciliationRow) => string): Column<ReconciliationRow> => {
+    const column = decimal(name, minor);
+    return {
+      ...column,
+      value: (r) => (r.correctionsSplit ? column.value(r) : ""),
+      show: (r) => (r.correctionsSplit ? column.show(r) : "not split"),
+    };
+  };
   const seamless = rows.some((r) => BigInt(r.fromCasinoMinor ?? 0) || BigInt(r.toCasinoMinor ?? 0));
   return (
     <SingleSheet<ReconciliationRow>
       title="Reconciliation"
-      note="The players' opening balance plus the amounts after it is their closing balance. It covers all games."
+      note="The players' opening balance plus the amounts after it is their closing balance. The last four columns split the corrections. It covers all games."
       coverage={coverage}
       rows={rows.toSorted((a, b) => b.day.localeCompare(a.day))}
       columns={[
@@ -134,6 +142,10 @@ export async function reconciliation(api: Api, filter: ReportFilter) {
         decimal("Debt change", (r) => r.debtChangeMinor),
         ...(seamless ? casinoColumns : []),
         decimal("Closing", (r) => r.closingMinor),
+        part("Chargebacks", (r) => r.chargebacksMinor),
+        part("Manual corrections", (r) => r.manualCorrectionsMinor),
+        part("Reversed deposits", (r) => r.reversedDepositsMinor),
+        part("Reversed withdrawals", (r) => r.reversedWithdrawalsMinor),
       ]}
     />
   );

@@ -17,6 +17,7 @@ const live = {
   deletedDays: [],
   detailsFromDay: "",
   restatements: [],
+  lostIntervals: [],
 };
 
 async function read(api: Api, { operator, currency }: ReportFilter) {
