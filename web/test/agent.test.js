@@ -26,7 +26,8 @@ before(async () => {
   await (await ann.openSession("comet-spins"))({ mode: "buy" });
   play = await ann.openSession("harbor-lines");
   const addKeys = [generateKeyPairSync("ed25519").publicKey.export({ type: "spki", format: "pem" })];
-  await operate("AccessService/UpdateAccess", { addKeys, requireSignatures: true });
+  const unsignedGrants = [{ currency: "EUR", dailyStakesMinor: "50000" }];
+  await operate("AccessService/UpdateAccess", { addKeys, requireSignatures: true, unsignedGrants });
 });
 
 test("support sets a limit, sees why the player cannot play, and excludes them", async (t) => {
