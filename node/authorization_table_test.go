@@ -60,10 +60,11 @@ var permissions = map[string]struct{ allowed, request string }{
 	"PromotionService/ListFreeRounds":   {owningOperator, `"wallet":"$wallet"`},
 	"PromotionService/CancelFreeRounds": {owningOperator, `"wallet":"$wallet","grant_id":"g"`},
 
-	"ProtectionService/ListBlocks":  {anyOperator, `"player":"cleo"`},
-	"ProtectionService/SignOut":     {anyOperator, `"player":"cleo","key":"s"`},
-	"ProtectionService/ErasePlayer": {anyOperator, `"player":"nobody","approver":"ben"`},
-	"ProtectionService/SetLimits":   {owningOperator, `"wallet":"$wallet","key":"l","session_time_ms":3600000`},
+	"ProtectionService/ListBlocks":   {anyOperator, `"player":"cleo"`},
+	"ProtectionService/MatchPlayers": {anyOperator, `"players":["cleo"],"list_id":"l"`},
+	"ProtectionService/SignOut":      {anyOperator, `"player":"cleo","key":"s"`},
+	"ProtectionService/ErasePlayer":  {anyOperator, `"player":"nobody","approver":"ben"`},
+	"ProtectionService/SetLimits":    {owningOperator, `"wallet":"$wallet","key":"l","session_time_ms":3600000`},
 
 	"AuditService/GetShards":   {"auditor limited-auditor", ``},
 	"AuditService/HashAt":      {"auditor limited-auditor admin", `"shard":1`},
@@ -161,7 +162,7 @@ var narrowRoles = map[string]string{
 const (
 	anyNarrowRole     = "Login ListGames GetBrand ListBrands"
 	readingPlayers    = "OperatorService/GetWallet LookUpTransaction GetStatement ListOpenRounds ListFreeRounds ListBlocks ListTransactions ListRounds GetRound ListOutbox"
-	protectingPlayers = "BlockPlayer UnblockPlayer FreezeRound SetLimits SignOut"
+	protectingPlayers = "BlockPlayer UnblockPlayer FreezeRound SetLimits SignOut MatchPlayers"
 )
 
 // allows reports whether the tables let a kind of caller call a procedure.

@@ -65,8 +65,12 @@ func (o *operators) order(ctx context.Context, player string, allowUnknown bool,
 			return nil, err
 		}
 	}
+	order.Unsigned = admitted(ctx).unsigned()
 	decided := &edgereelv1.FindPlayerResponse{}
 	if err := o.routeTo(ctx, home, &edgereelv1.FindPlayerRequest{Player: player, Order: order}, decided); err != nil {
+		if d := api.DetailOf(err); d.GetCode() == "signature_missing" && d.GetEffect() == edgereelv1.Effect_EFFECT_NOT_APPLIED {
+			return nil, unsignedFreeze(order)
+		}
 		// An interrupted call with another key may have lifted the block in only some shards.
 		if code := wallet.Code(api.DetailOf(err).GetCode()); newest.GetBlocksNumber() != 0 && (code == wallet.CodeUnknownBlock || code == wallet.CodeSelfExcluded) {
 			if _, left := o.spread(ctx, player, repairOrder(order, newest)); left != nil {
@@ -80,6 +84,18 @@ func (o *operators) order(ctx context.Context, player string, allowUnknown bool,
 	}
 	wallets, err := o.spread(ctx, player, order)
 	return &edgereelv1.BlockPlayerResponse{Wallets: wallets, Blocks: activeBlocks(decided)}, err
+}
+
+// unsignedFreeze explains the refusal to staff, who have no key to sign with.
+func unsignedFreeze(order *edgereelv1.PlayerOrder) error {
+	if order.GetPlay() {
+		return api.RefuseWithHint("signature_missing",
+			"Block the player without a freeze now, and ask someone with the brand's signing key to run `edgereel player block --freeze-money`.",
+			"the brand requires a signature to freeze a player's money")
+	}
+	return api.RefuseWithHint("signature_missing",
+		"Ask someone with the brand's signing key to run `edgereel player unblock`. You can lift the player's other blocks by their ids.",
+		"the brand requires a signature to lift a block that freezes money")
 }
 
 // decidingShard returns the index of the shard that numbers the changes to a player's blocks.

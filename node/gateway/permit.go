@@ -28,6 +28,10 @@ type grant struct {
 	demo bool
 }
 
+// unsigned reports whether the call has no signature although its operator requires them. Such a
+// call may not create or release money.
+func (g *grant) unsigned() bool { return g.policy.Required && g.signingKey == "" }
+
 // permit decides whether a caller may make a public request. The node that receives the
 // request calls it, and if that node is an edge, a voter calls it again. It must
 // therefore depend only on the caller's credentials, the request and the cluster's state.

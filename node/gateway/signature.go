@@ -55,15 +55,12 @@ func (k bodyKeeper) UnmarshalRead(ctx context.Context, src io.Reader, message an
 	return err
 }
 
-// policyFor returns the access policy for a call. Staff who cannot move money need not sign,
-// so that they can use the console.
+// policyFor returns the access policy for a call.
 func (g *Gateway) policyFor(claims *token.Claims, procedure *api.Procedure) signing.Policy {
 	if g.cfg.Policy == nil || !procedure.UnderPolicy(claims) {
 		return signing.Policy{}
 	}
-	policy := g.cfg.Policy(claims.Operator)
-	policy.Required = policy.Required && claims.MovesMoney()
-	return policy
+	return g.cfg.Policy(claims.Operator)
 }
 
 // verifySignature returns the zero value for an unsigned request that needs no signature.
@@ -71,10 +68,11 @@ func (g *Gateway) policyFor(claims *token.Claims, procedure *api.Procedure) sign
 // requires signatures.
 func (g *Gateway) verifySignature(c *caller, policy signing.Policy, path string, request any) (signing.Verified, error) {
 	signature, body, signed := bytes.Cut(c.credentials.GetSignedRequest(), []byte(signatureEnd))
+	required := policy.Required && c.claims.MovesMoney() // other staff must be able to use the console
 	switch {
-	case policy.Required && !signed:
+	case required && !signed:
 		return signing.Verified{}, api.Refuse("signature_missing", "operator %s requires signed requests", c.claims.Operator)
-	case !policy.Required && (!signed || len(policy.Keys) == 0):
+	case !required && (!signed || len(policy.Keys) == 0):
 		return signing.Verified{}, nil
 	}
 	// A token that a takeover has kept names the earlier cluster, and so does its holder.

@@ -56,10 +56,14 @@ func originOf(line *edgereelv1.StatementLine) wallet.BlockOrigin {
 // commit are returned for the caller to block, and later wallets inherit the block.
 func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.FindPlayerRequest) (proto.Message, error) {
 	var op wallet.Op = &wallet.Read{}
+	decide := undecided
 	person := wallet.Hash(s.cfg.Directory.Lookup(call.Principal.GetOperator(), req.GetPlayer(), ""))
 	if req.GetOrder() != nil {
 		b := order(call, req.GetOrder())
 		b.Lookup, op = person, b
+		if req.GetOrder().GetUnsigned() && b.Copy == nil {
+			decide = func(sh *wallet.Shard) (*wallet.Result, error) { return nil, checkUnsigned(sh, b) }
+		}
 		if b.Change != nil && b.Copy == nil {
 			var err error
 			if _, b.Change.Legacy, err = s.directoryBlocks(ctx, person); err != nil {
@@ -67,7 +71,7 @@ func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.Fi
 			}
 		}
 	}
-	noted, err := s.commitKeyed(ctx, call, wallet.ID(person[:16]), op, undecided, func() (wallet.Op, error) { return op, nil })
+	noted, err := s.commitKeyed(ctx, call, wallet.ID(person[:16]), op, decide, func() (wallet.Op, error) { return op, nil })
 	// An order that changes nothing repeats the one in force, whose record may be pruned.
 	repeated := storage.IsPruned(err)
 	if err != nil && !repeated && (req.GetOrder() != nil || !isCode(err, wallet.CodeUnknownWallet)) { // the empty read is only a barrier, and always fails with this code
@@ -80,6 +84,16 @@ func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.Fi
 		}
 	}
 	return res, err
+}
+
+// checkUnsigned runs in the proposer, which takes a player's orders one at a time. A check in the
+// gateway would miss a freeze that is committed just after it.
+func checkUnsigned(sh *wallet.Shard, order *wallet.Block) error {
+	touches, err := sh.TouchesFreeze(order)
+	if touches {
+		return refuse("signature_missing", "placing or lifting a money freeze needs a signature")
+	}
+	return err
 }
 
 // playerEntries returns what this replica's directory holds about a player.

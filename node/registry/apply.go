@@ -88,6 +88,11 @@ func (e *editing) apply() *Refusal {
 		return e.raiseAlarm(op.RaiseAlarm)
 	case op.ClearAlarm != nil:
 		return e.clearAlarm(op.ClearAlarm)
+	case op.ReserveGrant != nil:
+		return e.reserveGrant(op.ReserveGrant)
+	case op.ReleaseGrant != nil:
+		e.releaseGrant(op.ReleaseGrant)
+		return nil
 	case op.Overtake != nil:
 		return e.overtake(op.Overtake)
 	default:
@@ -264,8 +269,9 @@ func (e *editing) draft(op *DraftOp) *Refusal {
 // in one message. Existing releases can still change phase.
 func (e *editing) checkSize() *Refusal {
 	sent := *e.State
-	sent.log = auditLog{} // it is never sent in one message
-	sent.operators = nil  // they have their own limit
+	sent.log = auditLog{}   // it is never sent in one message
+	sent.operators = nil    // they have their own limit
+	sent.reservations = nil // they are not sent
 	b, err := sent.Snapshot()
 	if err != nil || len(b) > maxBytes {
 		return refuse(CodeTooMany, "Use a separate cluster for further games.", "the registry holds %d bytes; the limit is %d", len(b), maxBytes)

@@ -50,6 +50,9 @@ type Op struct {
 	// RaiseAlarm and ClearAlarm require version 4.
 	RaiseAlarm *RaiseAlarm `json:"raise_alarm,omitempty"`
 	ClearAlarm *ClearAlarm `json:"clear_alarm,omitempty"`
+	// ReserveGrant and ReleaseGrant require version 5.
+	ReserveGrant *ReserveGrant `json:"reserve_grant,omitempty"`
+	ReleaseGrant *ReleaseGrant `json:"release_grant,omitempty"`
 }
 
 // Found is the operation that initializes (founds) the registry by recording the
@@ -120,6 +123,8 @@ func (op *Op) Encode() ([]byte, error) {
 // rulesNeeded returns the first version of the rules that has all the fields in use.
 func (op *Op) rulesNeeded() int {
 	switch {
+	case op.ReserveGrant != nil || op.ReleaseGrant != nil:
+		return pinRules
 	case op.usesAlarms():
 		return alarmRules
 	case op.PutOperator != nil:

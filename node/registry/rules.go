@@ -28,7 +28,8 @@ import (
 // Rules 4 added RTP alarms and the profiles of ledger version 7.
 // Voters report them separately from their ledger version.
 //
-// Rules 5 added the profiles of ledger version 8, and the retirement of a replaced release.
+// Rules 5 added the profiles of ledger version 8, the retirement of a replaced release, and the
+// count of unsigned grants.
 const (
 	firstRules  = 1
 	actorRules  = 3

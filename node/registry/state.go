@@ -30,6 +30,8 @@ type State struct {
 	// operators is shared between states, so a change replaces the map.
 	operators map[string]*wallet.Operator
 	placement *placement.Placement
+	// reservations holds each operator's unsigned grants. It is shared like operators.
+	reservations map[string][]reservation
 	// recent are the last applied operations, oldest first.
 	recent []applied
 	known  map[string]applied
@@ -236,6 +238,8 @@ type document struct {
 	// Operators holds the encoded profiles, sorted by name.
 	Operators [][]byte             `json:"operators,omitempty"`
 	Placement *placement.Placement `json:"placement,omitempty"`
+	// Reservations is encoded in the order of its keys.
+	Reservations map[string][]reservation `json:"reservations,omitempty"`
 }
 
 // Snapshot encodes the state. Equal states produce identical bytes.
@@ -245,6 +249,7 @@ func (s *State) Snapshot() ([]byte, error) {
 		doc.Version, doc.Rules = min(s.rules, newestDoc), s.rules
 	}
 	doc.Log, doc.ByToken, doc.Operators = slices.Collect(s.Events(0)), s.byToken, s.encodeOperators()
+	doc.Reservations = s.reservations
 	b, err := json.Marshal(doc)
 	if err != nil {
 		return nil, fmt.Errorf("encode registry: %w", err)
@@ -253,10 +258,10 @@ func (s *State) Snapshot() ([]byte, error) {
 }
 
 // forLearner encodes the registry for a non-voter that supports the given rules. It omits
-// the trust record, the audit log and whatever that node could not decode.
+// the trust record, the audit log, the reservations and whatever that node could not decode.
 func (s *State) forLearner(rules uint32) ([]byte, error) {
 	c := *s
-	c.trust, c.log = nil, auditLog{}
+	c.trust, c.log, c.reservations = nil, auditLog{}, nil
 	if rules < pinRules {
 		c.rules, c.operators = min(c.rules, alarmRules), c.olderOperators((*wallet.Operator).AtVersion7)
 	}
@@ -283,7 +288,7 @@ func Restore(b []byte) (*State, error) {
 	s := NewState()
 	s.rules, s.seq, s.atMS, s.recent = max(doc.Rules, firstRules), doc.Seq, doc.AtMS, doc.Recent
 	s.trust, s.log, s.byToken = doc.Trust, s.log.with(doc.Log...), doc.ByToken
-	s.placement = doc.Placement
+	s.placement, s.reservations = doc.Placement, doc.Reservations
 	if err := s.restoreOperators(doc.Operators); err != nil {
 		return nil, fmt.Errorf("read registry: %w", err)
 	}

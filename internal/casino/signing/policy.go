@@ -21,6 +21,9 @@ type Policy struct {
 	Keys     []Key          `json:"keys,omitempty"`
 	Required bool           `json:"required,omitempty"`
 	Networks []netip.Prefix `json:"networks,omitempty"`
+	// GrantCeilings holds, by currency and in minor units, the most that the stakes of unsigned
+	// grants may add up to in 24 hours. It applies only if signatures are required.
+	GrantCeilings map[string]int64 `json:"grant_ceilings,omitempty"`
 	// ChangedAtMS holds the times of the operator's own recent changes, to limit their rate.
 	ChangedAtMS []int64 `json:"changed_at_ms,omitempty"`
 }

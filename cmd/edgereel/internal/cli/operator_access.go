@@ -3,9 +3,11 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -22,17 +24,24 @@ type operatorAccess struct {
 	RemoveKey         []string `help:"Remove the key with this id, or the key in this file." placeholder:"ID|FILE" sep:"none"`
 	RequireSignatures string   `help:"Whether unsigned requests are rejected: true or false." enum:",true,false" default:"" placeholder:"BOOL"`
 	Networks          []string `help:"Replace the allowed addresses and CIDR ranges, or allow \"any\"." placeholder:"CIDR"`
+	UnsignedGrants    []string `help:"Total stakes of the free rounds that all staff may grant without a signature in 24 hours, in minor units. 0 removes a currency." placeholder:"CODE=MINOR"`
 }
 
 // accessReport is the --json output of operator access.
 type accessReport struct {
-	Schema            int                `json:"schema"`
-	Operator          string             `json:"operator"`
-	Revision          uint64             `json:"revision"`
-	RequireSignatures bool               `json:"require_signatures"`
-	Keys              []signingKeyReport `json:"keys"`          // the oldest first
-	Networks          []string           `json:"networks"`      // empty if every address is allowed
-	PendingNodes      []string           `json:"pending_nodes"` // the nodes that have not confirmed this change yet
+	Schema            int                  `json:"schema"`
+	Operator          string               `json:"operator"`
+	Revision          uint64               `json:"revision"`
+	RequireSignatures bool                 `json:"require_signatures"`
+	Keys              []signingKeyReport   `json:"keys"`            // the oldest first
+	Networks          []string             `json:"networks"`        // empty if every address is allowed
+	PendingNodes      []string             `json:"pending_nodes"`   // the nodes that have not confirmed this change yet
+	UnsignedGrants    []grantCeilingReport `json:"unsigned_grants"` // what staff may grant unsigned if signatures are required
+}
+
+type grantCeilingReport struct {
+	Currency         string `json:"currency"`
+	DailyStakesMinor int64  `json:"daily_stakes_minor"`
 }
 
 type signingKeyReport struct {
@@ -52,6 +61,7 @@ Exit codes: 0 done, 1 rejected or timed out (run it again), 2 usage.
 Examples:
   edgereel operator access --add-key signing.pub.pem
   edgereel operator access --require-signatures true --networks 192.0.2.0/24
+  edgereel operator access --unsigned-grants EUR=50000,GBP=20000
   edgereel operator access acme --add-key new.pub.pem --remove-key lost.pub.pem`
 }
 
@@ -78,15 +88,27 @@ func (o *operatorAccess) Run(ctx context.Context, std *streams) error {
 			return err
 		}
 	}
+	if err := checkCeilingsStored(req, res.GetPolicy()); err != nil {
+		return err
+	}
 	if o.JSON {
 		return printJSON(std.out, newAccessReport(res))
 	}
 	return newAccessReport(res).write(std.out)
 }
 
+// checkCeilingsStored notices a v0.4.0 node that has ignored the ceilings.
+func checkCeilingsStored(req *edgereelv1.UpdateAccessRequest, policy *edgereelv1.AccessPolicy) error {
+	sets := slices.ContainsFunc(req.GetUnsignedGrants(), func(c *edgereelv1.GrantCeiling) bool { return c.GetDailyStakesMinor() > 0 })
+	if sets && len(policy.GetUnsignedGrants()) == 0 {
+		return errors.New("the node ignored --unsigned-grants: finish the upgrade, and run the command again")
+	}
+	return nil
+}
+
 // request returns nil if no flag asks for a change.
 func (o *operatorAccess) request() (_ *edgereelv1.UpdateAccessRequest, err error) {
-	if len(o.AddKey)+len(o.RemoveKey)+len(o.Networks) == 0 && o.RequireSignatures == "" {
+	if len(o.AddKey)+len(o.RemoveKey)+len(o.Networks)+len(o.UnsignedGrants) == 0 && o.RequireSignatures == "" {
 		return nil, nil
 	}
 	if _, err := signing.ParseNetworks(o.Networks); err != nil {
@@ -95,6 +117,14 @@ func (o *operatorAccess) request() (_ *edgereelv1.UpdateAccessRequest, err error
 	req := &edgereelv1.UpdateAccessRequest{Operator: o.Operator, Networks: o.Networks, Reason: o.Reason}
 	if required, err := strconv.ParseBool(o.RequireSignatures); err == nil {
 		req.RequireSignatures = &required
+	}
+	for _, text := range o.UnsignedGrants {
+		currency, number, _ := strings.Cut(text, "=")
+		minor, err := strconv.ParseInt(number, 10, 64)
+		if err != nil || minor < 0 {
+			return nil, usage("--unsigned-grants: %q is not a currency and an amount in minor units, such as EUR=50000", text)
+		}
+		req.UnsignedGrants = append(req.UnsignedGrants, &edgereelv1.GrantCeiling{Currency: currency, DailyStakesMinor: minor})
 	}
 	for _, path := range o.AddKey {
 		text, _, err := readOperatorKey(path)
@@ -130,7 +160,10 @@ func readOperatorKey(path string) (text, id string, err error) {
 
 func newAccessReport(res *edgereelv1.UpdateAccessResponse) accessReport {
 	p := res.GetPolicy()
-	r := accessReport{1, p.GetOperator(), p.GetRevision(), p.GetRequireSignatures(), []signingKeyReport{}, notNil(p.GetNetworks()), notNil(res.GetPendingNodes())}
+	r := accessReport{1, p.GetOperator(), p.GetRevision(), p.GetRequireSignatures(), []signingKeyReport{}, notNil(p.GetNetworks()), notNil(res.GetPendingNodes()), []grantCeilingReport{}}
+	for _, c := range p.GetUnsignedGrants() {
+		r.UnsignedGrants = append(r.UnsignedGrants, grantCeilingReport{c.GetCurrency(), c.GetDailyStakesMinor()})
+	}
 	for _, k := range p.GetKeys() {
 		r.Keys = append(r.Keys, signingKeyReport{k.GetKeyId(), k.GetAddedAtMs()})
 	}
@@ -145,6 +178,13 @@ func (r accessReport) write(out io.Writer) error {
 	text := fmt.Sprintf("operator    %s\nsignatures  %s\nnetworks    %s\n", r.Operator, signatures, cmp.Or(strings.Join(r.Networks, ", "), "any"))
 	for _, k := range r.Keys {
 		text += fmt.Sprintf("key         %s (added %s)\n", k.KeyID, timeOf(k.AddedAtMS))
+	}
+	for _, c := range r.UnsignedGrants {
+		text += fmt.Sprintf("grants      unsigned up to %d minor units of %s in 24 hours", c.DailyStakesMinor, c.Currency)
+		if !r.RequireSignatures {
+			text += " (not enforced while signatures are optional)"
+		}
+		text += "\n"
 	}
 	if len(r.PendingNodes) > 0 {
 		text += "These nodes will apply the change once they reach the voters: " + strings.Join(r.PendingNodes, ", ") + "\n"

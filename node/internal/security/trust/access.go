@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/edgereel/edgereel/api"
@@ -14,6 +16,7 @@ import (
 	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/internal/security/clientaddr"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // spreadTime is how long UpdateAccess waits for all nodes to use a new policy.
@@ -46,6 +49,9 @@ func (s *Service) UpdateAccess(ctx context.Context, req *edgereelv1.UpdateAccess
 	}
 	change.byAdmin, change.signedWith, change.from = gateway.ClaimsOf(ctx).HasRole(token.RoleAdmin), gateway.SigningKeyOf(ctx), clientaddr.From(ctx)
 	if err := s.checkEnforced(ctx, change); err != nil {
+		return nil, err
+	}
+	if err := s.checkCeilings(operator, req.GetUnsignedGrants()); err != nil {
 		return nil, err
 	}
 	e := eventOf(ctx, req)
@@ -97,6 +103,23 @@ func (s *Service) checkEnforced(ctx context.Context, change policyChange) error 
 	return nil
 }
 
+// checkCeilings refuses a mistyped currency, and a ceiling that a v0.4.0 voter would drop.
+func (s *Service) checkCeilings(operator string, ceilings []*edgereelv1.GrantCeiling) error {
+	state, known := s.Registry.State(), wallet.CurrencyCodes()
+	for _, added := range state.Operator(operator).Currencies() {
+		known = append(known, added.Code)
+	}
+	for _, ceiling := range ceilings {
+		switch {
+		case !state.CountsGrants():
+			return api.Refuse("not_activated", "a ceiling for unsigned grants needs ledger version 8")
+		case !slices.Contains(known, ceiling.GetCurrency()):
+			return api.Refuse("invalid", "operator %s has no currency %.16q: use a code such as EUR", operator, ceiling.GetCurrency())
+		}
+	}
+	return nil
+}
+
 // awaitEnforced waits briefly until all nodes use a version of the trust record, and
 // returns those that do not.
 func (s *Service) awaitEnforced(ctx context.Context, seq uint64) (pending []string) {
@@ -120,6 +143,9 @@ func policyMessage(operator string, p signing.Policy) *edgereelv1.AccessPolicy {
 	}
 	for _, n := range p.Networks {
 		m.Networks = append(m.Networks, n.String())
+	}
+	for _, currency := range slices.Sorted(maps.Keys(p.GrantCeilings)) {
+		m.UnsignedGrants = append(m.UnsignedGrants, &edgereelv1.GrantCeiling{Currency: currency, DailyStakesMinor: p.GrantCeilings[currency]})
 	}
 	return m
 }

@@ -2,6 +2,7 @@ package trust
 
 import (
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -24,6 +25,7 @@ type policyChange struct {
 	require      *bool
 	setsNetworks bool
 	networks     []netip.Prefix
+	ceilings     map[string]int64
 
 	byAdmin    bool
 	signedWith string
@@ -51,6 +53,13 @@ func parsePolicyChange(req *edgereelv1.UpdateAccessRequest) (c policyChange, err
 		}
 		c.add = append(c.add, signing.Key{ID: id, Public: key})
 	}
+	c.ceilings = map[string]int64{}
+	for _, ceiling := range req.GetUnsignedGrants() {
+		if _, twice := c.ceilings[ceiling.GetCurrency()]; twice || ceiling.GetDailyStakesMinor() < 0 {
+			return c, fmt.Errorf("currency %.16q needs one ceiling, of 0 or more", ceiling.GetCurrency())
+		}
+		c.ceilings[ceiling.GetCurrency()] = ceiling.GetDailyStakesMinor()
+	}
 	c.networks, err = signing.ParseNetworks(req.GetNetworks())
 	return c, err
 }
@@ -75,6 +84,9 @@ func (c policyChange) String() string {
 	} else if c.setsNetworks {
 		parts = append(parts, "networks: any")
 	}
+	for _, currency := range slices.Sorted(maps.Keys(c.ceilings)) {
+		parts = append(parts, fmt.Sprintf("unsigned grants: %s=%d", currency, c.ceilings[currency]))
+	}
 	return strings.Join(parts, "; ")
 }
 
@@ -87,7 +99,7 @@ func (c policyChange) apply(old signing.Policy, now time.Time) (signing.Policy, 
 	switch {
 	case unknown >= 0 && c.revision >= old.Revision: // a retry has an older revision
 		return old, api.Refuse("invalid", "the operator has no key %s", c.remove[unknown])
-	case sameKeys && old.Required == next.Required && slices.Equal(old.Networks, next.Networks):
+	case sameKeys && old.Required == next.Required && slices.Equal(old.Networks, next.Networks) && maps.Equal(old.GrantCeilings, next.GrantCeilings):
 		return old, errUnchanged
 	case c.revision != old.Revision:
 		return old, api.Refuse("stale_revision", "the policy is at revision %d", old.Revision)
@@ -123,6 +135,13 @@ func (c policyChange) edited(p signing.Policy, now time.Time) signing.Policy {
 	}
 	if c.setsNetworks {
 		p.Networks = c.networks
+	}
+	if len(c.ceilings) > 0 {
+		ceilings := map[string]int64{}
+		maps.Copy(ceilings, p.GrantCeilings)
+		maps.Copy(ceilings, c.ceilings)
+		maps.DeleteFunc(ceilings, func(_ string, minor int64) bool { return minor == 0 })
+		p.GrantCeilings = ceilings
 	}
 	return p
 }
