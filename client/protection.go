@@ -13,6 +13,11 @@ func (o *Operator) ListBlocks(ctx context.Context, player string) (*edgereelv1.L
 	return invoke(ctx, &o.handle, operation{kind: "list_blocks", timeout: operateCall}, (*node).ListBlocks, &edgereelv1.ListBlocksRequest{Player: player})
 }
 
+// MatchPlayers reports which player IDs have a wallet, and which resemble an ID that has one.
+func (o *Operator) MatchPlayers(ctx context.Context, request *edgereelv1.MatchPlayersRequest) (*edgereelv1.MatchPlayersResponse, error) {
+	return invoke(ctx, &o.handle, operation{kind: "match_players", timeout: operateCall}, (*node).MatchPlayers, request)
+}
+
 // SetLimits changes a wallet's loss and time limits. A stricter limit applies at once, and
 // a looser one after 24 hours. GetWallet lists them.
 func (o *Operator) SetLimits(ctx context.Context, request *edgereelv1.SetLimitsRequest) (*edgereelv1.SetLimitsResponse, error) {

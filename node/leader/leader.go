@@ -156,6 +156,7 @@ type Service struct {
 	searching chan struct{}
 	links     linkCache
 	flights   flights
+	players   playerIndexes
 	sender    sender
 }
 
@@ -165,6 +166,7 @@ func New(cfg Config) *Service {
 		cfg.ModuleWait = defaultModuleWait
 	}
 	s := &Service{cfg: cfg, started: cfg.Now(), cycles: cycles{until: map[wallet.ID]time.Time{}}, searching: make(chan struct{}, 1)}
+	s.players = playerIndexes{lock: make(chan struct{}, 1), byOperator: map[string]*playerIndex{}}
 	s.flights.byWallet = map[wallet.ID]*flight{}
 	s.sender.service, s.sender.deliveries, s.sender.sentAt = s, map[wallet.ID]*delivery{}, map[wallet.ID]map[wallet.ItemID]time.Time{}
 	s.sender.lastErrors = map[wallet.ItemID]itemError{}

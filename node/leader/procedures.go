@@ -57,6 +57,7 @@ var procedures = byName(
 	answers((*Service).lookUpTransaction, searches),
 	answers((*Service).getStatement, searches),
 	answers((*Service).findPlayer, ends),
+	answers((*Service).matchPlayers, searches|ends),
 	answers((*Service).blockWallet, ends),
 	answers((*Service).setLimits, ends|fansOut),
 	answers((*Service).linkWallets, ends|fansOut),

@@ -1,15 +1,20 @@
 package cli
 
 import (
+	"bufio"
 	"context"
 	"crypto/rand"
 	"fmt"
+	"os"
+	"strconv"
 	"strings"
 	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/casino/playerid"
 )
 
 type playerExclude struct {
@@ -19,24 +24,24 @@ type playerExclude struct {
 	ID      string `help:"Id of each player's block (default ${default})." default:"exclusion-list" placeholder:"ID"`
 	Person  string `help:"Name of the person who requests this. Required unless your token is personal." placeholder:"NAME"`
 	Reason  string `help:"Reason to record in the ledger." required:"" placeholder:"TEXT"`
+	DryRun  bool   `help:"Only compare the list with the players who have a wallet."`
+	Yes     bool   `help:"Do not ask for confirmation on a terminal."`
+
+	AllowSimilar bool `help:"Succeed although some ids resemble those of other players, who stay free to play."`
 }
 
 // Help is shown by --help.
 func (*playerExclude) Help() string {
-	return `Nobody can lift these self-exclusions early. The players need no wallets. Loading a
+	return `Nobody can lift these self-exclusions early. The players need no wallets. The command
+names those without one, and the ids that a spreadsheet has probably changed. Loading a
 list again is safe: it can extend a term, but never shortens one.
 
-Exit codes: 0 all excluded, 1 rejected or incomplete (run it again), 2 usage.
+Exit codes: 0 all excluded, 10 some ids were probably changed (the others are excluded),
+11 excluded but not compared, 1 rejected or incomplete (run it again), 2 usage.
 
 Examples:
+  edgereel player exclude list.txt --until 2035-01-01 --person ben --reason "register" --dry-run
   edgereel player exclude list.txt --until 2035-01-01 --person ben --reason "register"`
-}
-
-// exclusionReport is the --json output of player exclude.
-type exclusionReport struct {
-	Schema        int   `json:"schema"`
-	Players       int   `json:"players"`
-	WithoutWallet int64 `json:"without_wallet"`
 }
 
 // Run excludes the listed players.
@@ -45,7 +50,7 @@ func (p *playerExclude) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	players, err := p.read(std)
+	ids, err := p.read(std)
 	if err != nil {
 		return err
 	}
@@ -54,47 +59,104 @@ func (p *playerExclude) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	defer closeClient(c)
+	operator := c.Operator(file.OperatorToken)
+	// A failed comparison must not keep the players from being excluded.
+	matches, err := matchPlayers(ctx, operator, ids)
+	if err != nil && p.DryRun {
+		return err
+	}
+	list := newExclusionList(ids, matches, err)
+	if len(list.players)+len(list.doubts) == 0 {
+		return usage("the list has only the header %q; if that is a player, use `edgereel player block --self-exclusion`", list.header)
+	}
+	if in, ok := std.in.(*os.File); ok && isTerminal(in) && isTerminal(std.out) && isTerminal(std.err) && !p.Yes && !p.DryRun {
+		if err := confirmExclusion(ctx, std, list.report(true), untilMS); err != nil {
+			return err
+		}
+	}
+	if !p.DryRun {
+		if err := p.exclude(ctx, std, operator, list.players, untilMS); err != nil {
+			return err
+		}
+	}
+	report := list.report(p.DryRun)
+	if p.JSON {
+		err = printJSON(std.out, report)
+	} else {
+		err = report.print(std.out)
+	}
+	if err != nil {
+		return err
+	}
+	return list.verdict(p.AllowSimilar)
+}
+
+// confirmExclusion asks for the number of players, which a wrong file is unlikely to share.
+func confirmExclusion(ctx context.Context, std *streams, preview *exclusionReport, untilMS int64) error {
+	if err := preview.print(std.err); err != nil {
+		return err
+	}
+	term := "forever"
+	if untilMS != 0 {
+		term = "until at least " + timeOf(untilMS)
+	}
+	fmt.Fprintf(std.err, "They will be excluded %s, and nobody can undo that.\nType the number of players to continue: ", term)
+	typed := make(chan string, 1)
+	go func() {
+		line, _ := bufio.NewReader(std.in).ReadString('\n')
+		typed <- strings.TrimSpace(line)
+	}()
+	select {
+	case line := <-typed:
+		if line == strconv.Itoa(preview.Players) {
+			return nil
+		}
+	case <-ctx.Done():
+	}
+	return fmt.Errorf("%w: type %d, or pass --yes to run without a prompt", errNotConfirmed, preview.Players)
+}
+
+// exclude blocks the players, and notes which of them have no wallet at that time.
+func (p *playerExclude) exclude(ctx context.Context, std *streams, operator *client.Operator, players []listedPlayer, untilMS int64) error {
 	const concurrentCalls = 16
 	calls, running := errgroup.WithContext(ctx)
 	calls.SetLimit(concurrentCalls)
 	shown := startProgress(std.err, progressWords{"excluding", "excluded", "players"}, len(players), !p.JSON && isTerminal(std.err))
-	var done, withoutWallet atomic.Int64
-	for _, player := range players {
+	defer shown.end()
+	var done atomic.Int64
+	for i, player := range players {
 		calls.Go(func() error {
 			if err := running.Err(); err != nil {
 				return err
 			}
-			res, err := c.Operator(file.OperatorToken).BlockPlayer(ctx, &edgereelv1.BlockPlayerRequest{
-				Player: player, Key: rand.Text(), Person: p.Person, Reason: p.Reason, BlockId: p.ID, UntilMs: untilMS, SelfExclusion: true,
+			res, err := operator.BlockPlayer(ctx, &edgereelv1.BlockPlayerRequest{
+				Player: player.id, Key: rand.Text(), Person: p.Person, Reason: p.Reason, BlockId: p.ID, UntilMs: untilMS, SelfExclusion: true,
 			})
 			if err != nil {
-				return fmt.Errorf("%w (player %q)", err, player)
+				return fmt.Errorf("%w (player %q)", err, player.id)
 			}
-			if len(res.GetWallets()) == 0 {
-				withoutWallet.Add(1)
-			}
+			players[i].noWallet = len(res.GetWallets()) == 0
 			done.Add(1)
 			shown.add(1)
 			return nil
 		})
 	}
-	err = calls.Wait()
-	shown.end()
-	if err != nil {
+	if err := calls.Wait(); err != nil {
 		return fmt.Errorf("%w; %d of %d players were excluded, so load the list again", err, done.Load(), len(players))
 	}
-	if p.JSON {
-		return printJSON(std.out, &exclusionReport{1, len(players), withoutWallet.Load()})
-	}
-	_, err = fmt.Fprintf(std.out, "Players excluded: %d (%d without a wallet).\n", len(players), withoutWallet.Load())
-	return err
+	return nil
 }
 
 func (p *playerExclude) read(std *streams) ([]string, error) {
 	if p.Person = p.orSubject(p.Person); strings.TrimSpace(p.Person) == "" || strings.TrimSpace(p.Reason) == "" {
 		return nil, usage("--person and --reason must not be empty")
 	}
-	players, err := readPlayerList(p.Players, std.in)
+	players, err := readPlayerLines(p.Players, std.in, func(id string) string {
+		if playerid.IsExponent(id) {
+			return "" // it is reported after the other players have been excluded
+		}
+		return playerLineProblem(id)
+	})
 	if err != nil {
 		return nil, usage("%w", err)
 	}

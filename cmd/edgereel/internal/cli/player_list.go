@@ -18,6 +18,11 @@ import (
 // readPlayerList reads one player id per line from a file, or from stdin if path is "-". It
 // skips blank lines, duplicates, and comments that start with "# ".
 func readPlayerList(path string, stdin io.Reader) ([]string, error) {
+	return readPlayerLines(path, stdin, playerLineProblem)
+}
+
+// readPlayerLines is like readPlayerList, with the caller's own check of each line.
+func readPlayerLines(path string, stdin io.Reader, problemOf func(id string) string) ([]string, error) {
 	const maxPlayers = 1_000_000
 	in := stdin
 	if path != "-" {
@@ -36,7 +41,7 @@ func readPlayerList(path string, stdin io.Reader) ([]string, error) {
 		if id == "" || strings.HasPrefix(id+" ", "# ") || seen[id] {
 			continue
 		}
-		if problem := playerLineProblem(id); problem != "" {
+		if problem := problemOf(id); problem != "" {
 			return nil, fmt.Errorf("line %d %s", number, problem)
 		}
 		if len(players) == maxPlayers {

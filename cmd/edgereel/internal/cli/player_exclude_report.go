@@ -1,0 +1,156 @@
+package cli
+
+import (
+	"bufio"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"io"
+	"slices"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/casino/playerid"
+)
+
+// exclusionReport is the --json output of player exclude.
+type exclusionReport struct {
+	Schema           int          `json:"schema"`
+	Players          int          `json:"players"` // the number of ids that were or would be excluded
+	WithoutWallet    int          `json:"without_wallet"`
+	WithoutWalletIDs []string     `json:"without_wallet_ids"` // in the order of the file
+	Doubtful         []doubtfulID `json:"doubtful"`           // the ids that a spreadsheet may have changed
+	Header           string       `json:"header"`             // the first line, if it was skipped
+	NotCompared      string       `json:"not_compared"`       // empty, or why similar ids could not be looked for
+	DryRun           bool         `json:"dry_run"`
+}
+
+type doubtfulID struct {
+	ID        string   `json:"id"`
+	HasWallet bool     `json:"has_wallet"`
+	Rounded   bool     `json:"rounded"` // true if it is in exponent form, and was skipped
+	Similar   []string `json:"similar"` // similar ids that have a wallet and are not on the list
+}
+
+// exclusionList is a list that has been compared with the player directory.
+type exclusionList struct {
+	header      string
+	players     []listedPlayer
+	doubts      []doubtfulID
+	notCompared error
+}
+
+type listedPlayer struct {
+	id       string
+	noWallet bool
+}
+
+// matchPlayers returns one element for each id. After an error, the remaining ones are nil.
+func matchPlayers(ctx context.Context, operator *client.Operator, ids []string) ([]*edgereelv1.PlayerMatch, error) {
+	const idsPerCall = 400 // so many of the longest ids fit into a request
+	matches, listID, done := make([]*edgereelv1.PlayerMatch, len(ids)), rand.Text(), 0
+	for part := range slices.Chunk(ids, idsPerCall) {
+		res, err := operator.MatchPlayers(ctx, &edgereelv1.MatchPlayersRequest{Players: part, ListId: listID})
+		if err != nil {
+			return matches, err
+		}
+		if len(res.GetMatches()) != len(part) {
+			return matches, fmt.Errorf("the node compared %d of %d ids", len(res.GetMatches()), len(part))
+		}
+		done += copy(matches[done:], res.GetMatches())
+	}
+	return matches, nil
+}
+
+// newExclusionList keeps an id that resembles another player's, because it may be right. It never
+// adds that other player, because an exclusion cannot be undone.
+func newExclusionList(ids []string, matches []*edgereelv1.PlayerMatch, notCompared error) *exclusionList {
+	list, listed := &exclusionList{notCompared: notCompared}, make(map[string]bool, len(ids))
+	for _, id := range ids {
+		listed[id] = true
+	}
+	for i, id := range ids {
+		hasWallet := matches[i].GetHasWallet()
+		similar := slices.DeleteFunc(slices.Clone(matches[i].GetSimilar()), func(other string) bool { return listed[other] })
+		if i == 0 && !hasWallet && len(similar) == 0 && playerid.HasHeader(ids) {
+			list.header = id
+			continue
+		}
+		rounded := !hasWallet && playerid.IsExponent(id)
+		if rounded || len(similar) > 0 {
+			list.doubts = append(list.doubts, doubtfulID{id, hasWallet, rounded, notNil(similar)})
+		}
+		if !rounded {
+			list.players = append(list.players, listedPlayer{id, matches[i] != nil && !hasWallet})
+		}
+	}
+	return list
+}
+
+// verdict returns nil unless someone on the list may still be able to play.
+func (l *exclusionList) verdict(allowSimilar bool) error {
+	if slices.ContainsFunc(l.doubts, func(d doubtfulID) bool { return d.Rounded || !d.HasWallet && !allowSimilar }) {
+		return errVerdict
+	}
+	// A v0.4.0 node cannot compare ids, and scripts must keep working until it is upgraded.
+	if l.notCompared == nil || client.CodeOf(l.notCompared) == "unknown_procedure" {
+		return nil
+	}
+	if l.header != "" || slices.ContainsFunc(l.players, func(p listedPlayer) bool { return p.noWallet }) {
+		return errUnproved
+	}
+	return nil
+}
+
+func (l *exclusionList) report(dryRun bool) *exclusionReport {
+	r := &exclusionReport{Schema: 1, Players: len(l.players), WithoutWalletIDs: []string{}, Doubtful: notNil(l.doubts), Header: l.header, DryRun: dryRun}
+	for _, p := range l.players {
+		if p.noWallet {
+			r.WithoutWallet++
+			r.WithoutWalletIDs = append(r.WithoutWalletIDs, p.id)
+		}
+	}
+	if l.notCompared != nil {
+		r.NotCompared = l.notCompared.Error()
+	}
+	return r
+}
+
+// print puts the doubts after the ids without a wallet, which can fill many screens.
+func (r *exclusionReport) print(to io.Writer) error {
+	out := bufio.NewWriter(to)
+	for _, id := range r.WithoutWalletIDs {
+		fmt.Fprintf(out, "No wallet: %s\n", printable(id))
+	}
+	if r.Header != "" {
+		fmt.Fprintf(out, "Skipped the header %q.\n", r.Header)
+	}
+	for _, d := range r.Doubtful {
+		// The escapes tell apart two ids that look the same.
+		switch {
+		case d.Rounded:
+			fmt.Fprintf(out, "NOT EXCLUDED: the player behind %q, which a spreadsheet has rounded.\n", d.ID)
+		case d.HasWallet:
+			fmt.Fprintf(out, "Check that the list means %+q and not %+q. Each has a wallet.\n", d.ID, d.Similar[0])
+		default:
+			for _, other := range d.Similar {
+				fmt.Fprintf(out, "NOT EXCLUDED: %+q, who has a wallet. The list has %+q.\n", other, d.ID)
+			}
+		}
+	}
+	if slices.ContainsFunc(r.Doubtful, func(d doubtfulID) bool { return !d.HasWallet }) {
+		fmt.Fprintln(out, "Export the ids as text, and load the list again. If similar ids are different people, pass --allow-similar.")
+	}
+	if r.NotCompared != "" {
+		fmt.Fprintf(out, "The ids could not be checked for a spreadsheet's changes, so load the list again later: %s\n", r.NotCompared)
+	}
+	switch {
+	case !r.DryRun:
+		fmt.Fprintf(out, "Players excluded: %d (%d without a wallet).\n", r.Players, r.WithoutWallet)
+	case r.NotCompared != "":
+		fmt.Fprintf(out, "Players to exclude: %d. Nothing has changed yet.\n", r.Players)
+	default:
+		fmt.Fprintf(out, "Players to exclude: %d (%d without a wallet). Nothing has changed yet.\n", r.Players, r.WithoutWallet)
+	}
+	return out.Flush()
+}

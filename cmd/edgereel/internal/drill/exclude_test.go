@@ -1,0 +1,76 @@
+package drill_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/cli"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
+)
+
+func TestPlayerExclude_ListFromASpreadsheet(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
+	loopback.Simulate(t, func(t *testing.T) {
+		dir := t.TempDir()
+		run(t, 0, "cluster", "init", "--offline", "--plan", writePlan(t, "prod", ""), "--out", dir)
+		c, players := startCluster(t, dir), []string{"0077001", "1277003", "McKay", "José", "user", "07", "7"}
+		for i, player := range players {
+			c.open(player, regions[i%len(regions)])
+		}
+		command := func(lines string, flags ...string) []string {
+			path := filepath.Join(dir, "list.txt")
+			check(t, os.WriteFile(path, []byte(strings.ReplaceAll(lines, "|", "\r\n")), 0o600))
+			return append([]string{"player", "exclude", path, "--until", "forever", "--person", "ben", "--reason", "register", "--cluster", c.file}, flags...)
+		}
+		wantBlocked := func(want ...string) {
+			t.Helper()
+			for _, player := range append([]string{"Customer ID", "1.23457E+11", "newcomer"}, players...) {
+				if blocks := must(c.ListBlocks(t.Context(), player))(t).GetBlocks(); (len(blocks) > 0) != slices.Contains(want, player) {
+					t.Errorf("%s has the blocks %v", player, blocks)
+				}
+			}
+		}
+		wantOutput := func(code int, args []string, want string) {
+			t.Helper()
+			if out, _ := run(t, code, args...); !strings.Contains(out, want) {
+				t.Errorf("want %q in:\n%s", want, out)
+			}
+		}
+		type report struct {
+			Players  int
+			Header   string
+			IDs      []string `json:"without_wallet_ids"`
+			Doubtful []struct {
+				ID      string
+				Similar []string
+			}
+		}
+
+		const spoiled = "Customer ID|77001|1277003|MCKAY|Jose\u0301|1.23457E+11|newcomer"
+		const want = "{5 Customer ID [77001 MCKAY Jose\u0301 newcomer] [{77001 [0077001]} {MCKAY [McKay]} {Jose\u0301 [José]} {1.23457E+11 []}]}"
+		for _, flags := range [][]string{{"--dry-run"}, nil} {
+			wantBlocked()
+			if got := fmt.Sprint(runJSON[report](t, cli.ExitVerdict, command(spoiled, flags...)...)); got != want {
+				t.Errorf("with %q, got %s, want %s", flags, got, want)
+			}
+		}
+		wantOutput(0, command("newcomer|1277003"), "No wallet: newcomer\nPlayers excluded: 2 (1 without a wallet).\n")
+		wantOutput(0, command("77001", "--allow-similar"), `NOT EXCLUDED: "0077001"`)
+		wantOutput(cli.ExitVerdict, command("1.23457E+11", "--allow-similar"), "rounded")
+		var long strings.Builder
+		for i := range 1000 {
+			fmt.Fprintf(&long, "x%0127d|", i)
+		}
+		wantOutput(cli.ExitVerdict, command(long.String()+"jose", "--dry-run"), `The list has "jose"`)
+		wantBlocked("1277003", "newcomer")
+
+		wantOutput(0, command("user|77001|0077001|McKay|José|7"), `means "7" and not "07"`)
+		wantBlocked("1277003", "newcomer", "user", "0077001", "McKay", "José", "7")
+	})
+}

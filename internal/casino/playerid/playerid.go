@@ -1,0 +1,88 @@
+// Package playerid recognizes player IDs that a spreadsheet has changed.
+package playerid
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/unicode/norm"
+)
+
+// exactDigits is the precision of a spreadsheet's numbers.
+const exactDigits = 15
+
+var (
+	wholeNumber = regexp.MustCompile(`^\+?0*(\d+)(?:\.0+)?$`)
+	exponent    = regexp.MustCompile(`^\d([.,]\d+[Ee][+-]?|[Ee][+-])\d+$`)
+	columnName  = regexp.MustCompile(`^(external|excluded|casino)?(player|customer|user|account|client|member|spieler|kunden?)?s?` +
+		`(ids?|uuid|guid|identifier|name|login|email|number|no|nr|nummer|ref|reference)?$`)
+
+	// plainLetters replaces the letters that Unicode does not decompose.
+	plainLetters = strings.NewReplacer("ß", "ss", "ø", "o", "ł", "l", "đ", "d", "æ", "ae", "œ", "oe")
+	separators   = strings.NewReplacer(" ", "", "_", "", "-", "", ".", "", "#", "", ":", "")
+)
+
+// Fold returns an ID without its case, accents and number format.
+func Fold(id string) string {
+	// This undoes the reading of UTF-8 as Windows-1252.
+	if raw, err := charmap.Windows1252.NewEncoder().String(id); err == nil && utf8.ValidString(raw) {
+		id = raw
+	}
+	id = plainLetters.Replace(strings.Map(func(r rune) rune {
+		if unicode.Is(unicode.Mn, r) {
+			return -1
+		}
+		return unicode.ToLower(unicode.ToUpper(r))
+	}, norm.NFKD.String(id)))
+	id = strings.TrimPrefix(strings.TrimSpace(id), "'")
+	if number := wholeNumber.FindStringSubmatch(id); number != nil {
+		return number[1]
+	}
+	return id
+}
+
+// Forms returns the results of [Fold] for a true ID and for what a spreadsheet may make of it.
+func Forms(id string) []string {
+	folded := Fold(id)
+	forms := []string{folded}
+	if len(folded) > exactDigits && wholeNumber.MatchString(folded) {
+		// Some spreadsheets drop the further digits, and others round them.
+		zeros := strings.Repeat("0", len(folded)-exactDigits)
+		forms = append(forms, folded[:exactDigits]+zeros)
+		if kept, err := strconv.ParseUint(folded[:exactDigits], 10, 64); err == nil && folded[exactDigits] >= '5' {
+			forms = append(forms, strconv.FormatUint(kept+1, 10)+zeros)
+		}
+	}
+	if ascii := strings.Map(asASCII, id); ascii != id {
+		forms = append(forms, Fold(ascii))
+	}
+	return slices.Compact(forms)
+}
+
+func asASCII(r rune) rune {
+	if r > unicode.MaxASCII {
+		return '?'
+	}
+	return r
+}
+
+// IsExponent reports whether an ID is a number such as 1.23457E+11, which has lost digits.
+func IsExponent(id string) bool { return exponent.MatchString(id) }
+
+// HasHeader reports whether a list starts with a usual column name, or with a phrase above IDs
+// that all have digits.
+func HasHeader(list []string) bool {
+	if len(list) == 0 {
+		return false
+	}
+	if name := separators.Replace(Fold(list[0])); len(name) > 1 && columnName.MatchString(name) {
+		return true
+	}
+	lacksDigits := func(id string) bool { return !strings.ContainsFunc(id, unicode.IsDigit) }
+	return len(list) > 1 && strings.Contains(list[0], " ") && lacksDigits(list[0]) && !slices.ContainsFunc(list[1:], lacksDigits)
+}
