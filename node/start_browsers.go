@@ -23,7 +23,9 @@ func (n *Node) startBrowsers(g *gateway.Gateway, calls http.Handler) error {
 	}
 	mux := http.NewServeMux()
 	mux.Handle("/", calls)
-	mux.Handle("GET /", n.startPages())
+	site := n.startPages()
+	mux.Handle("GET /", site)
+	mux.Handle(pages.SignInRoute, site)
 	server, err := transport.ServeBrowsers(transport.BrowserConfig{
 		Public: transport.PublicConfig{
 			Endpoint: n.endpoints.browser, Listener: n.opts.Sockets.BrowserTCP, Handler: openapi.Handler("/", mux), MaxBodyBytes: n.cfg.Limits.MaxBodyBytes, Logger: n.log,

@@ -96,7 +96,7 @@ func (o *operators) surrogate(slots []int, region string) (wallet.ID, error) {
 }
 
 func (o *operators) GetWallet(ctx context.Context, req *edgereelv1.OperatorGetWalletRequest) (*edgereelv1.OperatorGetWalletResponse, error) {
-	if req.GetStale() {
+	if req.GetStale() && !req.GetCheckPlay() {
 		if w, pos := o.stale(admitted(ctx).principal, req.GetWallet()); w != nil {
 			return &edgereelv1.OperatorGetWalletResponse{Wallet: w, Position: pos, Stale: true}, nil
 		}

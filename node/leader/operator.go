@@ -17,9 +17,13 @@ func (s *Service) operatorGetWallet(ctx context.Context, call *Call, req *edgere
 	if err != nil {
 		return nil, err
 	}
+	var check *edgereelv1.PlayCheck
+	if req.GetCheckPlay() {
+		check = s.checkPlay(ctx, res.View)
+	}
 	block, err := s.playerBlock(ctx, res.View)
 	return &edgereelv1.OperatorGetWalletResponse{
-		Wallet: WalletMessage(res.View), Position: s.position(res), Block: block, TokenGeneration: res.View.Tokens,
+		Wallet: WalletMessage(res.View), Position: s.position(res), Block: block, TokenGeneration: res.View.Tokens, PlayCheck: check,
 	}, err
 }
 

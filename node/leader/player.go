@@ -109,11 +109,9 @@ func (p *spin) lookUp(sh *wallet.Shard) (committed *wallet.Result, err error) {
 
 // evaluate decrypts the session's seed and runs the module.
 func (p *spin) evaluate(ctx context.Context) (wallet.Op, error) {
-	switch err := p.check(); {
+	switch err := p.admit(); {
 	case err != nil:
 		return nil, err
-	case p.evaluation.NeedsBet && p.service.casinoOf(p.call.Principal.GetOperator()) == nil:
-		return nil, notConnected()
 	case p.evaluation.NeedsBet:
 		return nil, notReady(errNoBet)
 	}
@@ -123,6 +121,15 @@ func (p *spin) evaluate(ctx context.Context) (wallet.Op, error) {
 		p.presentation = play.Presentation
 	}
 	return op, err
+}
+
+// admit is like check, and also refuses a bet that this node cannot place.
+func (p *spin) admit() error {
+	err := p.check()
+	if err == nil && p.evaluation.NeedsBet && p.service.casinoOf(p.call.Principal.GetOperator()) == nil {
+		return notConnected()
+	}
+	return err
 }
 
 // check refuses a malformed request, and the first step of a round in a suspended mode (PROTOCOL 45).

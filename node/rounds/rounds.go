@@ -121,6 +121,13 @@ func admit(ctx context.Context, modules Modules, req *wallet.PlayRequest, ev *wa
 	if unit := module.Manifest().StakeMultipleMinor; opens(ev) && ev.StakeMinor%unit != 0 {
 		return nil, refusal(wallet.CodeBadStake, fmt.Errorf("the stake is %d; the game takes multiples of %d", ev.StakeMinor, unit))
 	}
+	for _, mode := range module.Manifest().Modes {
+		if mode.ID == ev.ModeID && opens(ev) {
+			if _, _, err := module.Manifest().Cost(mode, ev.StakeMinor); err != nil {
+				return nil, refusal(wallet.CodeBadStake, err)
+			}
+		}
+	}
 	return module, nil
 }
 

@@ -146,7 +146,7 @@ test("the console shows refused wins, and two approvers settle one", async (t) =
   await go(lee, "Support");
   await search(lee, "ann");
   await sees(lee, "The casino keeps this player's balance");
-  await sees(lee, "No block or limit stops the player.");
+  await sees(lee, "The casino was not asked.");
   await rows(lee, "Rounds").getByText("at the casino").first().waitFor();
   const casinoRound = (await cells(lee, "Ledger entries")).find((entry) => entry[1] === "play")[7];
   assert.ok(casinoRound);

@@ -12,6 +12,7 @@ import (
 
 	_ "modernc.org/sqlite" // registers the driver
 
+	"github.com/edgereel/edgereel/internal/testkit/inputs"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -35,13 +36,29 @@ func TestPages_SupportAgent(t *testing.T) {
 	run := pageTests(t)
 	c := startCluster(t, t.TempDir())
 	eventually(t, time.Minute, text("the ledger version is not active"), func() bool { return c.risen() >= len(c.file.Nodes) })
-	run(c.dev, "agent.test.js", c.consoleTokens(t, map[string]string{
-		"SUPPORT":    "carla --operator demo --role support",
+	inputs.Files(t, "../../../docs/casino/staff.md")
+	env := c.consoleTokens(t, map[string]string{
+		"SUPPORT":    "carla --operator demo --role support --login",
 		"PROMOTIONS": "pat --operator demo --role read-players,promotions",
 		"REPORTS":    "fay --operator demo --role reports",
 		"AUDITOR":    "demo --role auditor",
 		"OPERATOR":   "lee --operator demo --role operator,auditor",
-	})...)
+		"PORTAL":     "portal --operator demo --role support,staff-tokens --for 9h",
+	})
+	run(c.dev, "agent.test.js", env...)
+
+	h, dir := &hosts{cluster: c}, t.TempDir()
+	h.ok(c.runAny("cluster", "login", h.ok(c.run("cluster", "token", "lead", "--operator", "demo", "--role", "support,staff-tokens", "--for", "9h", "--login")), "--out", dir))
+	file := filepath.Join(dir, "cluster.json")
+	for life, shortened := range map[string]bool{"8h": false, "10h": true} {
+		r := c.runAny("cluster", "token", "maya", "--operator", "demo", "--role", "support", "--for", life, "--cluster", file)
+		if r.code != 0 || strings.Contains(r.stderr, "sooner than requested") != shortened {
+			t.Errorf("a token for %s: exit code %d: %s", life, r.code, r.stderr)
+		}
+	}
+	if shown := h.ok(c.runAny("wallet", "show", c.file.Players[0].Wallet, "--cluster", file)); !strings.Contains(shown, "can start a paid round in every game") {
+		t.Errorf("wallet show does not say that the player can play:\n%s", shown)
+	}
 }
 
 // TestLong_PagesBackOffice covers the console's Support and Reports pages with two brands.

@@ -46,6 +46,10 @@ func TestUpgrade_NewTokens(t *testing.T) {
 	expect("BrandService/ListBrands", `"demo"`)(issuer.Brand("demo", []string{"operator"}, 0, time.Hour))
 	expect("PlayerService/ListGames", "harbor-lines")(issuer.PlayerBy(token.Claims{Operator: "demo"}, "ann", strings.Repeat("a", 32), 0, time.Hour))
 
+	if shown := h.ok(c.run("wallet", "show", c.file.Players[0].Player)); !strings.Contains(shown, "too old to check") {
+		t.Errorf("wallet show does not report that the nodes cannot check play:\n%s", shown)
+	}
+
 	wide := h.ok(c.run("cluster", "token", "demo", "--role", "auditor"))
 	h.refused(c.run("cluster", "revoke", "holder", "kim", "--unlisted", "--tenant", "studio"), "unknown_field") // it must not revoke every tenant's
 	c.upgrade(programRelease, c.bin, "100ms", false)

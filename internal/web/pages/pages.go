@@ -49,6 +49,7 @@ func Handler(m RegionMap) http.Handler {
 	mux, policy := m.playFiles(), m.policy(nil)
 	mux.Handle("GET /{$}", file("play.html", policy))
 	mux.Handle("GET /console", file("console.html", policy))
+	mux.Handle(SignInRoute, signIn(policy))
 	mux.Handle("GET /console/{$}", http.RedirectHandler("/console", http.StatusMovedPermanently))
 	mux.Handle("GET /console.js", file("console.js", policy))
 	mux.Handle("GET /console.css", file("console.css", policy))
@@ -97,21 +98,27 @@ type embeddedFile struct {
 	digest [sha256.Size]byte
 }
 
-func embedded(name string) embeddedFile {
+func embedded(name string) embeddedFile { return embeddedFile{name, sha256.Sum256(readEmbedded(name))} }
+
+func readEmbedded(name string) []byte {
 	content, err := files.ReadFile("dist/" + name)
 	if err != nil {
 		panic("pages: " + err.Error()) // the file is embedded at compile time
 	}
-	return embeddedFile{name, sha256.Sum256(content)}
+	return content
+}
+
+func protect(h http.Header, policy string) {
+	h.Set("Content-Security-Policy", policy)
+	h.Set("X-Content-Type-Options", "nosniff")
+	h.Set("Referrer-Policy", "no-referrer")
 }
 
 func (f embeddedFile) withPolicy(policy string) http.Handler {
 	tag := fmt.Sprintf(`W/"%.12x"`, sha256.Sum256(append(f.digest[:], policy...)))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
-		h.Set("Content-Security-Policy", policy)
-		h.Set("X-Content-Type-Options", "nosniff")
-		h.Set("Referrer-Policy", "no-referrer")
+		protect(h, policy)
 		h.Set("Cache-Control", "no-cache")
 		h.Set("Etag", tag)
 		http.ServeFileFS(w, r, files, "dist/"+f.name)

@@ -36,3 +36,26 @@ func TestHandler_LightAndClosed(t *testing.T) {
 		}
 	}
 }
+
+func TestHandler_SignIn(t *testing.T) {
+	handler := pages.Handler(pages.RegionMap{})
+	for _, c := range []struct {
+		name, query, body, want string
+		status                  int
+	}{
+		{"a token", "", "token=a.b.c", `<meta name="token" content="a.b.c"></head>`, http.StatusOK},
+		{"markup", "", "token=%22%3E%3Cb%3E", `content="&#34;&gt;&lt;b&gt;">`, http.StatusOK},
+		{"a token in the URL", "?token=a.b.c", "", "Not signed in", http.StatusBadRequest},
+		{"a large body", "", "token=" + strings.Repeat("a", 1<<20), "Not signed in", http.StatusBadRequest},
+	} {
+		w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/console"+c.query, strings.NewReader(c.body))
+		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+		handler.ServeHTTP(w, r)
+		if w.Code != c.status || !strings.Contains(w.Body.String(), c.want) {
+			t.Errorf("%s: status %d with %.600s", c.name, w.Code, w.Body)
+		}
+		if h := w.Header(); h.Get("Cache-Control") != "no-store" || !strings.Contains(h.Get("Content-Security-Policy"), "frame-ancestors 'none'") {
+			t.Errorf("%s: the headers are %v", c.name, h)
+		}
+	}
+}

@@ -1,9 +1,10 @@
-import { useRef, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { moment, money, plural } from "../common/format";
 import { usePoll } from "../common/poll";
 import { type Api, Refusal } from "./api";
 import { Change } from "./change";
-import { isTime, limitName, limitValue } from "./limits";
+import { Offer } from "./desk";
+import { isTime, limitFields, limitName, limitValue, setLimit } from "./limits";
 import { Missing } from "./missing";
 import type { Wallet } from "./schema";
 
@@ -35,6 +36,25 @@ const termDays = {
   "No end": 0,
 };
 
+/** The player's id comes from the link, which could name someone else. */
+async function checkOwner(api: Api, wallet: Wallet, player: string) {
+  const { wallets } = await api.any("ProtectionService/ListBlocks", { player });
+  if (!wallets.includes(wallet.wallet)) throw new Refusal("the wallet is another player's", "wrong_player");
+}
+
+function blockTerms(selfExclusion: boolean, untilMs: string): [term: string, ending: string] {
+  const until = `until ${moment(untilMs)} UTC`;
+  if (!selfExclusion)
+    return untilMs === "0"
+      ? ["with no end", "Staff can lift this block."]
+      : [until, "This block then ends by itself, and staff can lift it earlier."];
+  if (untilMs === "0") return ["permanently", "Nobody can undo this self-exclusion."];
+  return [
+    `at least ${until}`,
+    "Nobody can undo or shorten a self-exclusion. It does not end by itself: after its term, it lasts until staff lift it.",
+  ];
+}
+
 function Exclude({ api, wallet, player, ...form }: Props) {
   return (
     <Change
@@ -42,18 +62,16 @@ function Exclude({ api, wallet, player, ...form }: Props) {
       prepare={(field, key) => {
         const [days, selfExclusion] = [Number(field("days")), field("kind") === "self"];
         const untilMs = String(days && Date.now() + days * dayMS);
-        const term = days ? `until ${moment(untilMs)} UTC` : "with no end";
+        const [term, ending] = blockTerms(selfExclusion, untilMs);
         return {
-          question: selfExclusion
-            ? `Exclude ${player} ${term}? Nobody can undo or shorten a self-exclusion.`
-            : `Block ${player} ${term}?`,
+          question: `${selfExclusion ? "Exclude" : "Block"} ${player} from play and deposits ${term}? ${ending}`,
           send: async () => {
-            // The player's id comes from the link, which could name someone else.
-            const { wallets } = await api.any("ProtectionService/ListBlocks", { player });
-            if (!wallets.includes(wallet.wallet)) throw new Refusal("the wallet is another player's", "wrong_player");
+            await checkOwner(api, wallet, player);
             const by = { person: api.claims.person, reason: field("reason") };
-            await api.any("OperatorService/BlockPlayer", { player, key, untilMs, selfExclusion, ...by });
-            return `The player is ${selfExclusion ? "excluded" : "blocked"} ${term}.`;
+            const request = { player, key, untilMs, selfExclusion, ...by };
+            const { blocks } = await api.any("OperatorService/BlockPlayer", request);
+            const others = blocks.length > 1 ? ` The player also has ${plural(blocks.length - 1, "other block")}.` : "";
+            return `The player is ${selfExclusion ? "excluded" : "blocked"} ${term}. ${ending}${others}`;
           },
         };
       }}
@@ -80,17 +98,8 @@ function Exclude({ api, wallet, player, ...form }: Props) {
   );
 }
 
-const limitFields = {
-  daily_loss: "dailyLossMinor",
-  weekly_loss: "weeklyLossMinor",
-  monthly_loss: "monthlyLossMinor",
-  session_time: "sessionTimeMs",
-  stake_cap: "stakeCapMinor",
-  reality_check_interval: "realityCheckIntervalMs",
-} as const;
-
 function SetLimit({ api, wallet, title, onClose }: Props) {
-  const [kind, setKind] = useState<keyof typeof limitFields>("daily_loss");
+  const [kind, setKind] = useState("daily_loss");
   return (
     <Change
       title={title}
@@ -98,22 +107,20 @@ function SetLimit({ api, wallet, title, onClose }: Props) {
       prepare={(field, key) => {
         const [text, name] = [field("value"), limitName(kind).toLowerCase()];
         const value = String(isTime(kind) ? parseDecimal(text, 0) * 60_000n : parseDecimal(text, wallet.exponent));
-        const request = { wallet: wallet.wallet, currency: wallet.currency, key, reason: field("reason") };
+        const change = value === "0" ? `Remove the ${name}?` : `Set the ${name} to ${limitValue(kind, value, wallet)}?`;
+        const when =
+          kind === "reality_check_interval"
+            ? "The change applies at once."
+            : "A stricter limit applies at once. Raising or removing a limit takes at least 24 hours.";
         return {
-          question: value === "0" ? `Remove the ${name}?` : `Set the ${name} to ${limitValue(kind, value, wallet)}?`,
-          send: async () => {
-            const after = await api.any("ProtectionService/SetLimits", { ...request, [limitFields[kind]]: value });
-            const limit = after.wallet.limits.find((l) => l.kind === kind);
-            return limit && limit.pendingAtMs !== "0"
-              ? `The change allows more play, so it cannot apply before ${moment(limit.pendingAtMs)} UTC.`
-              : `The ${name} is now ${limitValue(kind, limit?.value ?? "0", wallet)}.`;
-          },
+          question: `${change} ${when}`,
+          send: () => setLimit(api, wallet, kind, value, { key, reason: field("reason") }),
         };
       }}
     >
       <label>
         Kind
-        <select value={kind} onChange={(event) => setKind(event.currentTarget.value as typeof kind)}>
+        <select value={kind} onChange={(event) => setKind(event.currentTarget.value)}>
           {Object.keys(limitFields).map((one) => (
             <option key={one} value={one}>
               {limitName(one)}
@@ -178,36 +185,45 @@ function Grant({ api, wallet, title, onClose }: Props) {
   );
 }
 
+function SignOut({ api, wallet, player, ...form }: Props) {
+  return (
+    <Change
+      {...form}
+      prepare={(field, key) => ({
+        question: `Sign ${player} out of all games? This does not sign them out of the casino, or stop a new launch.`,
+        send: async () => {
+          await checkOwner(api, wallet, player);
+          await api.any("ProtectionService/SignOut", { player, key, reason: field("reason") });
+          return "The player is signed out of all games. Unfinished rounds continue at the next launch.";
+        },
+      })}
+    />
+  );
+}
+
 const actions = [
-  { title: "Exclude the player", permission: "protection", Form: Exclude },
-  { title: "Set a limit", permission: "protection", Form: SetLimit },
-  { title: "Grant free rounds", permission: "promotions", Form: Grant },
+  { title: "Exclude the player", permission: "protection", needsPlayer: true, Form: Exclude },
+  { title: "Sign the player out", permission: "protection", needsPlayer: true, Form: SignOut },
+  { title: "Set a limit", permission: "protection", needsPlayer: false, Form: SetLimit },
+  { title: "Grant free rounds", permission: "promotions", needsPlayer: false, Form: Grant },
 ] as const;
 
-/** The changes that the token may make. `current` is undefined while the wallet cannot be read. */
-export function Actions({ api, current, player }: { api: Api; current: Wallet | undefined; player: string }) {
-  const [open, setOpen] = useState<(typeof actions)[number]>();
-  const [result, setResult] = useState("");
-  // A form must outlast a failover, or its idempotency key would be lost.
-  const last = useRef(current);
-  last.current = current ?? last.current;
-  if (!last.current) return null;
-  const close = (text: string) => {
-    setResult(text);
-    setOpen(undefined);
-  };
-  if (open) return <open.Form api={api} wallet={last.current} player={player} title={open.title} onClose={close} />;
+/** The changes that the token may make. */
+export function Actions({ api, wallet, player }: Pick<Props, "api" | "wallet" | "player">) {
   return (
     <div class="row">
       {actions
-        .filter(({ permission, Form }) => api.can(permission) && (player || Form !== Exclude))
-        .map((action) => (
-          <button key={action.title} type="button" onClick={() => setOpen(action)}>
-            {action.title}
-          </button>
+        .filter(({ permission, needsPlayer }) => api.can(permission) && (player || !needsPlayer))
+        .map(({ title, Form }) => (
+          <Offer
+            key={title}
+            label={title}
+            form={(onClose) => <Form api={api} wallet={wallet} player={player} title={title} onClose={onClose} />}
+          />
         ))}
-      {!player && api.can("protection") && <span class="quiet">To exclude the player, search for their id.</span>}
-      <span role="status">{result}</span>
+      {!player && api.can("protection") && (
+        <span class="quiet">To exclude or sign out the player, or to lift a block, search for their id.</span>
+      )}
     </div>
   );
 }

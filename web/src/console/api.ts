@@ -26,10 +26,12 @@ export class Api {
   constructor(
     readonly site: Site,
     readonly token: string,
+    /** Called when a node reports that the token has expired or is revoked. */
+    readonly onEnded?: (why: string) => void,
   ) {}
 
   /** What the token claims. Only the nodes verify it. */
-  get claims(): { roles: string[]; limited: boolean; person: string; personal?: boolean; operator?: string } {
+  get claims(): { roles: string[]; limited: boolean; person: string; personal?: boolean; operator?: string; expiresMS?: number } {
     try {
       const payload = JSON.parse(atob((this.token.split(".")[1] ?? "").replaceAll("-", "+").replaceAll("_", "/")));
       const limitedRoles = payload.personal?.roles ?? payload.limited;
@@ -41,6 +43,7 @@ export class Api {
         person,
         personal: !!payload.personal,
         operator: payload.operator,
+        expiresMS: payload.exp * 1000,
       };
     } catch {
       return { roles: [], limited: false, person: "" };
@@ -79,6 +82,8 @@ export class Api {
     if (answer && response?.ok) return answer;
     const message = String(answer?.message ?? `${node.name} did not respond`);
     const [, effect, code = "", text = message] = /^(\w+): (\w+): (.*)/s.exec(message) ?? [];
+    if (code === "token_expired") this.onEnded?.("the token has expired");
+    if (code === "token_revoked") this.onEnded?.("the token was revoked");
     throw effect === "not_applied" ? new Refusal(text, code) : new Error(text);
   }
 

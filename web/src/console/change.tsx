@@ -18,6 +18,11 @@ interface Props {
   children?: ComponentChildren;
 }
 
+function explain(cause: unknown): string {
+  if (!(cause instanceof Refusal && cause.code === "signature_missing")) return messageOf(cause);
+  return `${cause.message}. The console cannot sign, so ask someone who has the brand's signing key.`;
+}
+
 /** A form that asks for a reason and a confirmation. If the outcome is unknown, it retries the identical request. */
 export function Change({ title, prepare, onClose, children }: Props) {
   const [prepared, setPrepared] = useState<Prepared>();
@@ -39,7 +44,7 @@ export function Change({ title, prepare, onClose, children }: Props) {
     const refused = cause instanceof Refusal && !cause.afterUnknown && !unknown;
     setSending(false);
     setUnknown(!refused);
-    setError(`${refused ? "Not applied" : "The outcome is unknown, and it is safe to retry"}: ${messageOf(cause)}`);
+    setError(`${refused ? "Not applied" : "The outcome is unknown, and it is safe to retry"}: ${explain(cause)}`);
     if (refused) setPrepared(undefined);
   };
   const send = () => {

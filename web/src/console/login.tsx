@@ -1,4 +1,4 @@
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { messageOf, type Site } from "../common/site";
 import { Api, Refusal } from "./api";
 
@@ -15,21 +15,44 @@ async function check(api: Api): Promise<void> {
   }
 }
 
-export function Login({ site, onToken }: { site: Site; onToken: (token: string) => void }) {
-  const [error, setError] = useState("");
-  const submit = (event: SubmitEvent) => {
-    event.preventDefault();
-    const token = String(new FormData(event.target as HTMLFormElement).get("token")).trim();
+/** A token from `cluster token --login` starts with addresses and certificates, which a browser does not need. */
+const accessToken = (text: string) => text.replace(/\s/g, "").split(".").slice(-3).join(".");
+
+interface Props {
+  site: Site;
+  notice: string;
+  takePosted: () => string | undefined;
+  onToken: (token: string) => void;
+}
+
+export function Login({ site, notice, takePosted, onToken }: Props) {
+  const [posted] = useState(takePosted);
+  const [error, setError] = useState(notice);
+  const signIn = (text: string) => {
+    const token = accessToken(text);
     check(new Api(site, token)).then(
       () => onToken(token),
       (cause) => setError(`Not signed in: ${messageOf(cause)}`),
     );
   };
+  const submit = (event: SubmitEvent) => {
+    event.preventDefault();
+    signIn(String(new FormData(event.target as HTMLFormElement).get("token")));
+  };
+  useEffect(() => {
+    if (posted) signIn(posted);
+  }, []);
+  if (posted && !error)
+    return (
+      <main class="narrow">
+        <h1>Signing in …</h1>
+      </main>
+    );
   return (
     <main class="narrow">
       <h1>Sign in to {site.cluster}</h1>
       <p class="quiet">
-        Create a token with <code>edgereel cluster token</code>. Its roles determine what you can see. The token is
+        Open the console from your brand's own sign-in page, or create a token with <code>edgereel cluster token</code>. Its roles determine what you can see. The token is
         stored only in this tab.
       </p>
       <form class="row" onSubmit={submit}>

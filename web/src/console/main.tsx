@@ -1,8 +1,8 @@
-import { useMemo, useState } from "preact/hooks";
+import { moment } from "../common/format";
 import { Header } from "../common/parts";
 import { usePoll } from "../common/poll";
 import { type Site, start, useRoute } from "../common/site";
-import { Api } from "./api";
+import type { Api } from "./api";
 import { Claim } from "./claim";
 import { Games } from "./games";
 import { Login } from "./login";
@@ -13,6 +13,7 @@ import { Regions } from "./regions";
 import { Reports } from "./reports";
 import { parseRoute } from "./route";
 import type { Brand } from "./schema";
+import { takePostedToken, useSession } from "./session";
 import { Support } from "./support";
 import "./console.css";
 
@@ -27,20 +28,31 @@ const pages = [
   { name: "Outbox", roles: outboxRoles, View: Outbox },
 ] as const;
 
+/** Names the token's holder, and the brand or studio for which it acts. */
+function Holder({ api }: { api: Api }) {
+  const { person, personal, limited, operator, expiresMS = 0 } = api.claims;
+  const shared = limited || api.can("operator");
+  return (
+    <span>
+      <b>{personal ? `${person} at ${operator}` : shared ? `Shared token of ${operator}` : person}</b> until{" "}
+      {moment(String(expiresMS)).slice(0, -3)} UTC
+    </span>
+  );
+}
+
+/** It is emptied by its first use, so that signing out does not sign in again. */
+const posted = [takePostedToken()];
+
 function Console({ site }: { site: Site }) {
-  const [token, setToken] = useState(sessionStorage.getItem("console") ?? site.demo?.token ?? "");
-  const api = useMemo(() => new Api(site, token), [token]);
+  const { api, notice, keep } = useSession(site);
+  const { token } = api;
   const route = parseRoute(useRoute().join("/"));
   const seamless = usePoll<Brand[]>(
     token,
     (_, brands) => (brands ? 60_000 : 10_000),
     () => seamlessBrands(api),
   );
-  const keep = (next: string) => {
-    sessionStorage.setItem("console", next);
-    setToken(next);
-  };
-  if (!token) return <Login site={site} onToken={keep} />;
+  if (!token) return <Login site={site} notice={notice} takePosted={() => posted.pop()} onToken={keep} />;
   const allowed = pages.filter(({ roles }) => api.can(...roles));
   const isBrandStaff = api.claims.limited && !api.roles.includes("studio");
   const asked = route.page || (isBrandStaff && allowed[0]?.View !== Outbox ? "support" : "");
@@ -58,7 +70,7 @@ function Console({ site }: { site: Site }) {
           {site.demo && <a href="/">Play</a>}
         </nav>
         <span class="quiet">
-          {site.cluster} ·{" "}
+          <Holder api={api} /> · {site.cluster} ·{" "}
           <button type="button" class="link" onClick={() => keep("")}>
             Sign out
           </button>

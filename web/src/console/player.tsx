@@ -2,8 +2,10 @@ import { moment, money } from "../common/format";
 import { State, Table } from "../common/parts";
 import { usePoll } from "../common/poll";
 import type { Api } from "./api";
+import { useFreshKey } from "./desk";
 import { Missing } from "./missing";
 import { walletLink } from "./route";
+import { LiftBlock } from "./row-actions";
 import type { BlockRecord } from "./schema";
 
 export const blockedActions = ({ deposits, withdrawals }: { deposits: boolean; withdrawals: boolean }) =>
@@ -16,7 +18,7 @@ function endOf({ untilMs, expires, selfExclusion }: BlockRecord): string {
 
 /** A player's wallets and blocks. The name comes from the link, so it is checked against `wallet`. */
 export function Player({ api, player, wallet }: { api: Api; player: string; wallet: string }) {
-  const polled = usePoll(player, 10_000, async () => {
+  const polled = usePoll(useFreshKey(player), 10_000, async () => {
     const { blocks, wallets } = await api.any("ProtectionService/ListBlocks", { player });
     if (wallet && !wallets.includes(wallet)) throw new Error("the wallet does not belong to the player in the link");
     const balances = wallets.map((id) =>
@@ -43,7 +45,7 @@ export function Player({ api, player, wallet }: { api: Api; player: string; wall
       </nav>
       <Table
         label="Blocks"
-        head={["Block", "Refuses", "Since (UTC)", "Ends (UTC)", "Reason", "By", "Id"]}
+        head={["Block", "Refuses", "Since (UTC)", "Ends (UTC)", "Reason", "By", "Action", "Id"]}
         empty="The player has no blocks."
         rows={blocks.map((block) => [
           block.blockId,
@@ -53,6 +55,7 @@ export function Player({ api, player, wallet }: { api: Api; player: string; wall
           endOf(block),
           <span class="prose">{block.reason}</span>,
           block.person,
+          <LiftBlock api={api} player={player} block={block} />,
           block.blockId,
         ])}
       />

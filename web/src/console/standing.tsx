@@ -4,34 +4,24 @@ import { State, Table } from "../common/parts";
 import { usePoll } from "../common/poll";
 import { Actions } from "./actions";
 import type { Api } from "./api";
+import { OpenForm, useFreshKey } from "./desk";
 import { Facts } from "./facts";
 import { Limits } from "./limits";
 import { Missing } from "./missing";
-import { obstaclesOf } from "./obstacles";
 import { blockedActions } from "./player";
 import { roundLink } from "./route";
+import { CancelGrant, LimitActions } from "./row-actions";
 import type { OperatorGetWalletResponse, Wallet } from "./schema";
+import { checkPlay, Verdict } from "./verdict";
 
 function Summary({ found }: { found: OperatorGetWalletResponse }) {
   const { wallet, block } = found;
-  const obstacles = obstaclesOf(found);
-  const stopped = obstacles.some(({ stops }) => stops);
-  const restricted = stopped ? "The player cannot start a paid round." : "Some stakes or games may be refused.";
   return (
     <>
-      <section class="standing" aria-label="Can the player play?">
-        <State tone={obstacles.length > 0 ? "held" : "good"}>
-          <b>{obstacles.length > 0 ? restricted : "No block or limit stops the player."}</b>
-        </State>
-        <ul>
-          {obstacles.map(({ text }) => (
-            <li key={text}>{text}</li>
-          ))}
-        </ul>
-      </section>
+      <Verdict check={found.playCheck} />
       {wallet.seamless && (
         <p>
-          The casino keeps this player's balance, and can also refuse a bet. Wins and refunds that it has not
+          The casino keeps this player's balance. Wins and refunds that it has not
           acknowledged are in the <a href="#outbox">outbox</a>.
         </p>
       )}
@@ -50,12 +40,12 @@ function Summary({ found }: { found: OperatorGetWalletResponse }) {
 
 function Grants({ api, wallet }: { api: Api; wallet: Wallet }) {
   const id = wallet.wallet;
-  const polled = usePoll(id, 3000, () => api.any("PromotionService/ListFreeRounds", { wallet: id }));
+  const polled = usePoll(useFreshKey(id), 3000, () => api.any("PromotionService/ListFreeRounds", { wallet: id }));
   if (!polled.value) return <Missing from={polled} what="The free rounds are not available" />;
   return (
     <Table
       label="Free rounds"
-      head={["State", "Games", "#Left", "#Stake", "#Won", "#Maximum win", "Expires (UTC)", "Grant"]}
+      head={["State", "Games", "#Left", "#Stake", "#Won", "#Maximum win", "Expires (UTC)", "Action", "Grant"]}
       empty="The wallet has no free rounds."
       rows={polled.value.grants
         .toReversed()
@@ -68,6 +58,7 @@ function Grants({ api, wallet }: { api: Api; wallet: Wallet }) {
           amount(grant.wonMinor, wallet),
           grant.maxWinMinor === "0" ? "none" : amount(grant.maxWinMinor, wallet),
           moment(grant.expiresAtMs),
+          <CancelGrant api={api} wallet={id} grant={grant} />,
           grant.grantId,
         ])}
     />
@@ -133,17 +124,18 @@ interface Props {
 
 /** Whether a wallet's player can play, why not, and what staff can do about it. */
 export function Standing({ api, wallet: id, player, children }: Props) {
-  const polled = usePoll(id, 3000, () => api.any("OperatorService/GetWallet", { wallet: id }));
+  const polled = usePoll(useFreshKey(id), 3000, () => checkPlay(api, id));
   const wallet = polled.value?.wallet;
   return (
     <>
       {polled.value ? <Summary found={polled.value} /> : <Missing from={polled} what="The balance is not available" />}
-      <Actions api={api} current={wallet} player={player} />
+      {wallet && <Actions api={api} wallet={wallet} player={player} />}
+      <OpenForm />
       {children}
       {wallet && (
         <>
           <h2>Limits</h2>
-          <Limits wallet={wallet} />
+          <Limits wallet={wallet} actions={(limit) => <LimitActions api={api} wallet={wallet} limit={limit} />} />
           <h2>Free rounds</h2>
           <Grants api={api} wallet={wallet} />
           <h2>Open rounds</h2>

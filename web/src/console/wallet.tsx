@@ -2,6 +2,7 @@ import { amount, moment, money } from "../common/format";
 import { Table } from "../common/parts";
 import { usePoll } from "../common/poll";
 import type { Api } from "./api";
+import { Desk, OpenForm } from "./desk";
 import { statusOf } from "./marks";
 import { Missing } from "./missing";
 import { usePager } from "./pager";
@@ -50,10 +51,11 @@ function Rounds({ api, wallet }: Props) {
 export function Wallet({ api, wallet, player, transaction }: Props & { player: string; transaction: string }) {
   if (!wallet)
     return (
-      <>
+      <Desk>
         <h1>No wallet</h1>
+        <OpenForm />
         <Player api={api} player={player} wallet="" />
-      </>
+      </Desk>
     );
   const readsPlayers = api.can("read-players");
   return (
@@ -62,10 +64,12 @@ export function Wallet({ api, wallet, player, transaction }: Props & { player: s
         Wallet <code>{wallet}</code>
       </h1>
       {readsPlayers && (
-        <Standing api={api} wallet={wallet} player={player}>
+        <Desk>
+<Standing api={api} wallet={wallet} player={player}>
           {player && <Player api={api} player={player} wallet={wallet} />}
           {transaction && <Transaction api={api} wallet={wallet} id={transaction} />}
         </Standing>
+</Desk>
       )}
       <h2>Rounds</h2>
       <Rounds api={api} wallet={wallet} />

@@ -25,7 +25,7 @@ type clusterToken struct {
 	Operator string        `help:"Issue a personal token that is limited to this operator." placeholder:"ID" xor:"tenant"`
 	Studio   string        `help:"Issue a personal token that is limited to this studio." placeholder:"NAME" xor:"tenant"`
 	Config   string        `help:"Sign offline with the keys of the voter that has this configuration." placeholder:"FILE" type:"path" xor:"online"`
-	Login    bool          `help:"Print a token for edgereel cluster login." xor:"online,out"`
+	Login    bool          `help:"Print a token for edgereel cluster login. The console accepts it too." xor:"online,out"`
 	Role     []string      `help:"Roles to grant, from the lists above." required:"" enum:"operator,auditor,admin,studio,support,read-players,protection,payments,promotions,player-tokens,reports,settings,access-policy,staff-tokens" placeholder:"ROLE"`
 	For      time.Duration `help:"Validity period of the token (default 90 days)." placeholder:"DURATION"`
 	Into     string        `help:"Write the token to this cluster file instead of printing it." placeholder:"FILE" type:"path" xor:"out"`
@@ -39,6 +39,8 @@ type tokenReport struct {
 	ExpiresAtMS int64    `json:"expires_at_ms"`
 	Token       string   `json:"token"`  // empty with --into
 	Number      uint64   `json:"number"` // the token's serial number, for cluster revoke --before
+
+	Shortened bool `json:"shortened,omitempty"` // true if the token expires sooner than requested, with the caller's own
 }
 
 // Help is shown by --help.
@@ -101,6 +103,9 @@ func (c *clusterToken) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
+	if report.Shortened {
+		fmt.Fprintf(std.err, "The token expires sooner than requested, at %s, because it cannot outlast your own.\nFor a longer one, have your own token replaced first.\n", timeOf(report.ExpiresAtMS))
+	}
 	if c.Into != "" {
 		file, err := clusterfile.Read(c.Into)
 		if err != nil {
@@ -126,6 +131,7 @@ func (c *clusterToken) Run(ctx context.Context, std *streams) error {
 func (c *clusterToken) ask(ctx context.Context, h *admin.Client, report *tokenReport, life time.Duration) error {
 	res, err := c.issue(ctx, h, uint32(min(life/time.Second, math.MaxUint32)))
 	report.Token, report.Number, report.ExpiresAtMS = res.GetToken(), res.GetNumber(), res.GetExpiresAtMs()
+	report.Shortened = res.GetShortened()
 	if err == nil && c.Login {
 		report.Token, err = ticketWord(ctx, h, report.Token)
 	}

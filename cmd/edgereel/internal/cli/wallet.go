@@ -13,7 +13,7 @@ import (
 
 // walletGroup is `edgereel wallet`.
 type walletGroup struct {
-	Show       walletShow       `cmd:"" help:"Show a wallet with its open sessions."`
+	Show       walletShow       `cmd:"" help:"Show a wallet, and whether its player can play."`
 	Deposit    walletDeposit    `cmd:"" help:"Deposit money into a wallet."`
 	Withdraw   walletWithdraw   `cmd:"" help:"Withdraw money from a wallet."`
 	Reverse    walletReverse    `cmd:"" help:"Reverse a deposit, withdrawal or chargeback."`
@@ -38,6 +38,9 @@ type walletShow struct {
 func (*walletShow) Help() string {
 	return `Reads the wallet through its shard's Raft log, so the result includes every
 operation that was acknowledged before the call.
+
+Without --stale, it also shows whether each game would accept the player's cheapest
+round, and if not, why. The node makes the checks of a real round, but plays none.
 
 Examples:
   edgereel wallet show demo-eu
@@ -69,6 +72,8 @@ type walletReport struct {
 	CarryFraction int64 `json:"carry_fraction,omitempty"` // the part of a minor unit beyond the balance, over 8799558768000000
 
 	Seamless bool `json:"seamless,omitempty"` // true if the casino keeps the balance, so that balance_minor is 0
+
+	Play *playCheckReport `json:"play,omitempty"` // whether the player can play; absent with --stale
 }
 
 type sessionReport struct {
@@ -98,13 +103,19 @@ func (w *walletShow) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	defer closeClient(c)
-	found, err := c.Operator(file.OperatorToken).GetWallet(ctx, file.Wallet(w.Wallet), w.Stale)
+	var found *edgereelv1.OperatorGetWalletResponse
+	if w.Stale {
+		found, err = c.Operator(file.OperatorToken).GetWallet(ctx, file.Wallet(w.Wallet), true)
+	} else {
+		found, err = c.Operator(file.OperatorToken).CheckPlay(ctx, file.Wallet(w.Wallet))
+	}
 	if err != nil {
 		return err
 	}
 	report := newWalletReport(found)
 	if !w.Stale { // lastRound needs the shard's leader, and --stale must work without one
 		report.LastRound = lastRound(ctx, c.Operator(file.OperatorToken), report.Wallet)
+		report.Play = newPlayCheckReport(found.GetPlayCheck())
 	}
 	if w.JSON {
 		return printJSON(std.out, report)
@@ -179,6 +190,9 @@ func (r *walletReport) print(out io.Writer) error {
 	}
 	if b := r.Blocked; b != nil {
 		fmt.Fprintf(table, "blocked\tfrom %s since %s (UTC), by %s: %s\n", b.from(), clockTime(b.TimeMS), printable(b.Person), printable(b.Reason))
+	}
+	if r.Play != nil {
+		r.Play.print(table)
 	}
 	if r.Stale {
 		fmt.Fprintf(table, "note\tstale: node %s as of this sequence\n", r.Node)

@@ -84,7 +84,9 @@ func (w *web) serve(m pages.RegionMap, roots *x509.CertPool, d demo, c *cluster)
 	w.serveGames(m)
 	m = w.proxyNodes(mux, m, w.origin())
 	m.Dev, d.Kills = true, c != nil
-	mux.Handle("GET /", pages.Handler(m))
+	site := pages.Handler(m)
+	mux.Handle("GET /", site)
+	mux.Handle(pages.SignInRoute, site)
 	mux.Handle("POST /dev/demo", w.keyed(func(*http.Request) (any, error) { return d, nil }))
 	if d.Kills {
 		mux.Handle("POST /dev/running", w.keyed(func(r *http.Request) (any, error) { return c.running(r.Context()) }))

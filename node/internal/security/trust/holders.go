@@ -110,6 +110,7 @@ func (s *Service) issue(ctx context.Context, req signed, claims token.Claims, li
 			return nil, err
 		}
 	}
+	requested := life
 	if caller := gateway.ClaimsOf(ctx); !caller.HasRole(token.RoleAdmin) {
 		// The time until the token is signed must not take it past the caller's expiry.
 		if life = min(life, caller.Expires.Sub(s.Store.Now())-changeTimeout); life < time.Second {
@@ -121,7 +122,7 @@ func (s *Service) issue(ctx context.Context, req signed, claims token.Claims, li
 	if claims.Tenant() == token.TenantBrand {
 		e.Operator = claims.Operator
 	}
-	res := &edgereelv1.IssueTokenResponse{ExpiresAtMs: end.UnixMilli()}
+	res := &edgereelv1.IssueTokenResponse{ExpiresAtMs: end.UnixMilli(), Shortened: life < requested}
 	err := s.changeAsked(ctx, e, func(v *keystore.View, next *keystore.Record) (err error) {
 		if err := check(v); err != nil {
 			return err

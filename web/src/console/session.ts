@@ -1,0 +1,56 @@
+// A session is a token in this tab's storage. Ending it forgets the token, but does not revoke it.
+
+import { useEffect, useMemo, useState } from "preact/hooks";
+import type { Site } from "../common/site";
+import { Api } from "./api";
+
+const idleMinutes = 15;
+const idleNotice = `You were signed out after ${idleMinutes} minutes without activity.`;
+const inputs = ["pointerdown", "pointermove", "keydown", "wheel"];
+
+// Timers stop while a computer sleeps or a tab is closed, so the time of the last input is stored.
+const noteInput = () => sessionStorage.setItem("console-input", String(Date.now()));
+const isIdle = () => Date.now() - Number(sessionStorage.getItem("console-input")) >= idleMinutes * 60_000;
+
+/** Removes and returns the token that a brand's sign-in page has posted, if any. It ends an earlier session. */
+export function takePostedToken(): string {
+  const meta = document.querySelector<HTMLMetaElement>("meta[name=token]");
+  if (!meta) return "";
+  meta.remove();
+  // This drops the form's data from the history entry, which a reload would otherwise post again.
+  history.replaceState(null, "", location.href);
+  sessionStorage.setItem("console", "");
+  return meta.content;
+}
+
+function resume(site: Site) {
+  const stored = sessionStorage.getItem("console");
+  if (!stored || !isIdle()) return { token: stored ?? site.demo?.token ?? "", notice: "" };
+  sessionStorage.setItem("console", "");
+  return { token: "", notice: idleNotice };
+}
+
+/** `keep("")` signs out. `notice` says why the last session ended by itself. */
+export function useSession(site: Site) {
+  const [{ token, notice }, setState] = useState(() => resume(site));
+  const keep = (next: string, why = "") => {
+    sessionStorage.setItem("console", next);
+    noteInput();
+    setState({ token: next, notice: why });
+  };
+  const onEnded = (why: string) => {
+    if (sessionStorage.getItem("console") === token) keep("", `You were signed out: ${why}.`);
+  };
+  const api = useMemo(() => new Api(site, token, onEnded), [token]);
+  useEffect(() => {
+    if (!token || token === site.demo?.token) return;
+    const onInput = () => (isIdle() ? keep("", idleNotice) : noteInput());
+    const timer = setInterval(() => isIdle() && keep("", idleNotice), 1000);
+    for (const name of inputs) addEventListener(name, onInput, { capture: true, passive: true });
+    return () => {
+      clearInterval(timer);
+      for (const name of inputs) removeEventListener(name, onInput, { capture: true });
+    };
+  }, [token]);
+  return { api, notice, keep };
+}

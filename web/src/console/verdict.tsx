@@ -1,0 +1,52 @@
+import { plural } from "../common/format";
+import { State } from "../common/parts";
+import { type Api, groupBy, Refusal } from "./api";
+import type { PlayCheck, RoundCheck } from "./schema";
+
+/** Reads a wallet with the node's verdict. During an upgrade, an older node returns the wallet alone. */
+export async function checkPlay(api: Api, wallet: string) {
+  try {
+    return await api.any("OperatorService/GetWallet", { wallet, checkPlay: true });
+  } catch (error) {
+    if (!(error instanceof Refusal && error.code === "unknown_field")) throw error;
+    return api.any("OperatorService/GetWallet", { wallet });
+  }
+}
+
+const maxGamesInLine = 6;
+
+function Games({ rounds }: { rounds: RoundCheck[] }) {
+  const games = [...new Set(rounds.map(({ game }) => game))];
+  if (games.length <= maxGamesInLine) return <span class="quiet">({games.join(", ")})</span>;
+  return (
+    <details class="quiet">
+      <summary>{plural(games.length, "game")}</summary>
+      {games.join(", ")}
+    </details>
+  );
+}
+
+/** The node's answer to whether the player can play. It is green only if no game refuses them. */
+export function Verdict({ check }: { check: PlayCheck | undefined }) {
+  const { verdict = "unknown", rounds = [], unchecked = [] } = check ?? {};
+  const refused = rounds.filter((round) => round.verdict === "no");
+  const others = rounds.filter((round) => round.verdict !== "no");
+  const certain = verdict === "yes" && rounds.every((round) => round.verdict === "yes");
+  return (
+    <section class="standing" aria-label="Can the player play?">
+      <State tone={certain ? "good" : verdict === "unknown" && refused.length === 0 ? "none" : "held"}>
+        <b>{check?.summary ?? "Whether the player can play is unknown, because a node is too old to check it."}</b>
+      </State>
+      <ul>
+        {groupBy([...refused, ...others], (round) => round.explanation).map(([text, same]) => (
+          <li key={text}>
+            {text} <Games rounds={same} />
+          </li>
+        ))}
+        {unchecked.map((text) => (
+          <li key={text}>{text}</li>
+        ))}
+      </ul>
+    </section>
+  );
+}
