@@ -29,9 +29,11 @@ type AccessPolicy struct {
 	Keys              []*SigningKey `protobuf:"bytes,3,rep,name=keys,proto3" json:"keys,omitempty"`
 	RequireSignatures bool          `protobuf:"varint,4,opt,name=require_signatures,json=requireSignatures,proto3" json:"require_signatures,omitempty"`
 	// In CIDR notation. If empty, every address is allowed.
-	Networks      []string `protobuf:"bytes,5,rep,name=networks,proto3" json:"networks,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Networks []string `protobuf:"bytes,5,rep,name=networks,proto3" json:"networks,omitempty"`
+	// Sorted by currency. If signatures are required, a grant in any other currency needs one.
+	UnsignedGrants []*GrantCeiling `protobuf:"bytes,6,rep,name=unsigned_grants,json=unsignedGrants,proto3" json:"unsigned_grants,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *AccessPolicy) Reset() {
@@ -99,6 +101,67 @@ func (x *AccessPolicy) GetNetworks() []string {
 	return nil
 }
 
+func (x *AccessPolicy) GetUnsignedGrants() []*GrantCeiling {
+	if x != nil {
+		return x.UnsignedGrants
+	}
+	return nil
+}
+
+// GrantCeiling limits the free rounds that an operator's staff grant without a signature.
+type GrantCeiling struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Currency string                 `protobuf:"bytes,1,opt,name=currency,proto3" json:"currency,omitempty"`
+	// The most that their stakes may add up to in any 24 hours, over all staff and players.
+	DailyStakesMinor int64 `protobuf:"varint,2,opt,name=daily_stakes_minor,json=dailyStakesMinor,proto3" json:"daily_stakes_minor,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *GrantCeiling) Reset() {
+	*x = GrantCeiling{}
+	mi := &file_edgereel_v1_access_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GrantCeiling) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GrantCeiling) ProtoMessage() {}
+
+func (x *GrantCeiling) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_access_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GrantCeiling.ProtoReflect.Descriptor instead.
+func (*GrantCeiling) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_access_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *GrantCeiling) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *GrantCeiling) GetDailyStakesMinor() int64 {
+	if x != nil {
+		return x.DailyStakesMinor
+	}
+	return 0
+}
+
 type SigningKey struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The key's JWK thumbprint (RFC 7638), which signatures carry as "kid".
@@ -110,7 +173,7 @@ type SigningKey struct {
 
 func (x *SigningKey) Reset() {
 	*x = SigningKey{}
-	mi := &file_edgereel_v1_access_proto_msgTypes[1]
+	mi := &file_edgereel_v1_access_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -122,7 +185,7 @@ func (x *SigningKey) String() string {
 func (*SigningKey) ProtoMessage() {}
 
 func (x *SigningKey) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_access_proto_msgTypes[1]
+	mi := &file_edgereel_v1_access_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -135,7 +198,7 @@ func (x *SigningKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SigningKey.ProtoReflect.Descriptor instead.
 func (*SigningKey) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_access_proto_rawDescGZIP(), []int{1}
+	return file_edgereel_v1_access_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *SigningKey) GetKeyId() string {
@@ -162,7 +225,7 @@ type GetAccessRequest struct {
 
 func (x *GetAccessRequest) Reset() {
 	*x = GetAccessRequest{}
-	mi := &file_edgereel_v1_access_proto_msgTypes[2]
+	mi := &file_edgereel_v1_access_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -174,7 +237,7 @@ func (x *GetAccessRequest) String() string {
 func (*GetAccessRequest) ProtoMessage() {}
 
 func (x *GetAccessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_access_proto_msgTypes[2]
+	mi := &file_edgereel_v1_access_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -187,7 +250,7 @@ func (x *GetAccessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAccessRequest.ProtoReflect.Descriptor instead.
 func (*GetAccessRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_access_proto_rawDescGZIP(), []int{2}
+	return file_edgereel_v1_access_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *GetAccessRequest) GetOperator() string {
@@ -206,7 +269,7 @@ type GetAccessResponse struct {
 
 func (x *GetAccessResponse) Reset() {
 	*x = GetAccessResponse{}
-	mi := &file_edgereel_v1_access_proto_msgTypes[3]
+	mi := &file_edgereel_v1_access_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -218,7 +281,7 @@ func (x *GetAccessResponse) String() string {
 func (*GetAccessResponse) ProtoMessage() {}
 
 func (x *GetAccessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_access_proto_msgTypes[3]
+	mi := &file_edgereel_v1_access_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -231,7 +294,7 @@ func (x *GetAccessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAccessResponse.ProtoReflect.Descriptor instead.
 func (*GetAccessResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_access_proto_rawDescGZIP(), []int{3}
+	return file_edgereel_v1_access_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *GetAccessResponse) GetPolicy() *AccessPolicy {
@@ -253,16 +316,18 @@ type UpdateAccessRequest struct {
 	RequireSignatures *bool    `protobuf:"varint,5,opt,name=require_signatures,json=requireSignatures,proto3,oneof" json:"require_signatures,omitempty"`
 	// Addresses or CIDR ranges that replace the allowed networks. The single value "any"
 	// removes the restriction. If empty, the networks do not change.
-	Networks      []string `protobuf:"bytes,6,rep,name=networks,proto3" json:"networks,omitempty"`
-	Person        string   `protobuf:"bytes,7,opt,name=person,proto3" json:"person,omitempty"`
-	Reason        string   `protobuf:"bytes,8,opt,name=reason,proto3" json:"reason,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Networks []string `protobuf:"bytes,6,rep,name=networks,proto3" json:"networks,omitempty"`
+	Person   string   `protobuf:"bytes,7,opt,name=person,proto3" json:"person,omitempty"`
+	Reason   string   `protobuf:"bytes,8,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Ceilings to set. An amount of 0 removes one, and those of other currencies stay.
+	UnsignedGrants []*GrantCeiling `protobuf:"bytes,9,rep,name=unsigned_grants,json=unsignedGrants,proto3" json:"unsigned_grants,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *UpdateAccessRequest) Reset() {
 	*x = UpdateAccessRequest{}
-	mi := &file_edgereel_v1_access_proto_msgTypes[4]
+	mi := &file_edgereel_v1_access_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -274,7 +339,7 @@ func (x *UpdateAccessRequest) String() string {
 func (*UpdateAccessRequest) ProtoMessage() {}
 
 func (x *UpdateAccessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_access_proto_msgTypes[4]
+	mi := &file_edgereel_v1_access_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -287,7 +352,7 @@ func (x *UpdateAccessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateAccessRequest.ProtoReflect.Descriptor instead.
 func (*UpdateAccessRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_access_proto_rawDescGZIP(), []int{4}
+	return file_edgereel_v1_access_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *UpdateAccessRequest) GetOperator() string {
@@ -346,6 +411,13 @@ func (x *UpdateAccessRequest) GetReason() string {
 	return ""
 }
 
+func (x *UpdateAccessRequest) GetUnsignedGrants() []*GrantCeiling {
+	if x != nil {
+		return x.UnsignedGrants
+	}
+	return nil
+}
+
 type UpdateAccessResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Policy *AccessPolicy          `protobuf:"bytes,1,opt,name=policy,proto3" json:"policy,omitempty"`
@@ -357,7 +429,7 @@ type UpdateAccessResponse struct {
 
 func (x *UpdateAccessResponse) Reset() {
 	*x = UpdateAccessResponse{}
-	mi := &file_edgereel_v1_access_proto_msgTypes[5]
+	mi := &file_edgereel_v1_access_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -369,7 +441,7 @@ func (x *UpdateAccessResponse) String() string {
 func (*UpdateAccessResponse) ProtoMessage() {}
 
 func (x *UpdateAccessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_access_proto_msgTypes[5]
+	mi := &file_edgereel_v1_access_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -382,7 +454,7 @@ func (x *UpdateAccessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateAccessResponse.ProtoReflect.Descriptor instead.
 func (*UpdateAccessResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_access_proto_rawDescGZIP(), []int{5}
+	return file_edgereel_v1_access_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *UpdateAccessResponse) GetPolicy() *AccessPolicy {
@@ -403,13 +475,17 @@ var File_edgereel_v1_access_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_access_proto_rawDesc = "" +
 	"\n" +
-	"\x18edgereel/v1/access.proto\x12\vedgereel.v1\"\xbe\x01\n" +
+	"\x18edgereel/v1/access.proto\x12\vedgereel.v1\"\x82\x02\n" +
 	"\fAccessPolicy\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12+\n" +
 	"\x04keys\x18\x03 \x03(\v2\x17.edgereel.v1.SigningKeyR\x04keys\x12-\n" +
 	"\x12require_signatures\x18\x04 \x01(\bR\x11requireSignatures\x12\x1a\n" +
-	"\bnetworks\x18\x05 \x03(\tR\bnetworks\"C\n" +
+	"\bnetworks\x18\x05 \x03(\tR\bnetworks\x12B\n" +
+	"\x0funsigned_grants\x18\x06 \x03(\v2\x19.edgereel.v1.GrantCeilingR\x0eunsignedGrants\"X\n" +
+	"\fGrantCeiling\x12\x1a\n" +
+	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12,\n" +
+	"\x12daily_stakes_minor\x18\x02 \x01(\x03R\x10dailyStakesMinor\"C\n" +
 	"\n" +
 	"SigningKey\x12\x15\n" +
 	"\x06key_id\x18\x01 \x01(\tR\x05keyId\x12\x1e\n" +
@@ -417,7 +493,7 @@ const file_edgereel_v1_access_proto_rawDesc = "" +
 	"\x10GetAccessRequest\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\"F\n" +
 	"\x11GetAccessResponse\x121\n" +
-	"\x06policy\x18\x01 \x01(\v2\x19.edgereel.v1.AccessPolicyR\x06policy\"\xa5\x02\n" +
+	"\x06policy\x18\x01 \x01(\v2\x19.edgereel.v1.AccessPolicyR\x06policy\"\xe9\x02\n" +
 	"\x13UpdateAccessRequest\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x19\n" +
@@ -426,7 +502,8 @@ const file_edgereel_v1_access_proto_rawDesc = "" +
 	"\x12require_signatures\x18\x05 \x01(\bH\x00R\x11requireSignatures\x88\x01\x01\x12\x1a\n" +
 	"\bnetworks\x18\x06 \x03(\tR\bnetworks\x12\x16\n" +
 	"\x06person\x18\a \x01(\tR\x06person\x12\x16\n" +
-	"\x06reason\x18\b \x01(\tR\x06reasonB\x15\n" +
+	"\x06reason\x18\b \x01(\tR\x06reason\x12B\n" +
+	"\x0funsigned_grants\x18\t \x03(\v2\x19.edgereel.v1.GrantCeilingR\x0eunsignedGrantsB\x15\n" +
 	"\x13_require_signatures\"n\n" +
 	"\x14UpdateAccessResponse\x121\n" +
 	"\x06policy\x18\x01 \x01(\v2\x19.edgereel.v1.AccessPolicyR\x06policy\x12#\n" +
@@ -447,28 +524,31 @@ func file_edgereel_v1_access_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_access_proto_rawDescData
 }
 
-var file_edgereel_v1_access_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_edgereel_v1_access_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_edgereel_v1_access_proto_goTypes = []any{
 	(*AccessPolicy)(nil),         // 0: edgereel.v1.AccessPolicy
-	(*SigningKey)(nil),           // 1: edgereel.v1.SigningKey
-	(*GetAccessRequest)(nil),     // 2: edgereel.v1.GetAccessRequest
-	(*GetAccessResponse)(nil),    // 3: edgereel.v1.GetAccessResponse
-	(*UpdateAccessRequest)(nil),  // 4: edgereel.v1.UpdateAccessRequest
-	(*UpdateAccessResponse)(nil), // 5: edgereel.v1.UpdateAccessResponse
+	(*GrantCeiling)(nil),         // 1: edgereel.v1.GrantCeiling
+	(*SigningKey)(nil),           // 2: edgereel.v1.SigningKey
+	(*GetAccessRequest)(nil),     // 3: edgereel.v1.GetAccessRequest
+	(*GetAccessResponse)(nil),    // 4: edgereel.v1.GetAccessResponse
+	(*UpdateAccessRequest)(nil),  // 5: edgereel.v1.UpdateAccessRequest
+	(*UpdateAccessResponse)(nil), // 6: edgereel.v1.UpdateAccessResponse
 }
 var file_edgereel_v1_access_proto_depIdxs = []int32{
-	1, // 0: edgereel.v1.AccessPolicy.keys:type_name -> edgereel.v1.SigningKey
-	0, // 1: edgereel.v1.GetAccessResponse.policy:type_name -> edgereel.v1.AccessPolicy
-	0, // 2: edgereel.v1.UpdateAccessResponse.policy:type_name -> edgereel.v1.AccessPolicy
-	2, // 3: edgereel.v1.AccessService.GetAccess:input_type -> edgereel.v1.GetAccessRequest
-	4, // 4: edgereel.v1.AccessService.UpdateAccess:input_type -> edgereel.v1.UpdateAccessRequest
-	3, // 5: edgereel.v1.AccessService.GetAccess:output_type -> edgereel.v1.GetAccessResponse
-	5, // 6: edgereel.v1.AccessService.UpdateAccess:output_type -> edgereel.v1.UpdateAccessResponse
-	5, // [5:7] is the sub-list for method output_type
-	3, // [3:5] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	2, // 0: edgereel.v1.AccessPolicy.keys:type_name -> edgereel.v1.SigningKey
+	1, // 1: edgereel.v1.AccessPolicy.unsigned_grants:type_name -> edgereel.v1.GrantCeiling
+	0, // 2: edgereel.v1.GetAccessResponse.policy:type_name -> edgereel.v1.AccessPolicy
+	1, // 3: edgereel.v1.UpdateAccessRequest.unsigned_grants:type_name -> edgereel.v1.GrantCeiling
+	0, // 4: edgereel.v1.UpdateAccessResponse.policy:type_name -> edgereel.v1.AccessPolicy
+	3, // 5: edgereel.v1.AccessService.GetAccess:input_type -> edgereel.v1.GetAccessRequest
+	5, // 6: edgereel.v1.AccessService.UpdateAccess:input_type -> edgereel.v1.UpdateAccessRequest
+	4, // 7: edgereel.v1.AccessService.GetAccess:output_type -> edgereel.v1.GetAccessResponse
+	6, // 8: edgereel.v1.AccessService.UpdateAccess:output_type -> edgereel.v1.UpdateAccessResponse
+	7, // [7:9] is the sub-list for method output_type
+	5, // [5:7] is the sub-list for method input_type
+	5, // [5:5] is the sub-list for extension type_name
+	5, // [5:5] is the sub-list for extension extendee
+	0, // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_access_proto_init() }
@@ -476,14 +556,14 @@ func file_edgereel_v1_access_proto_init() {
 	if File_edgereel_v1_access_proto != nil {
 		return
 	}
-	file_edgereel_v1_access_proto_msgTypes[4].OneofWrappers = []any{}
+	file_edgereel_v1_access_proto_msgTypes[5].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_access_proto_rawDesc), len(file_edgereel_v1_access_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -21,6 +21,73 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type SeamlessRecord_Kind int32
+
+const (
+	SeamlessRecord_KIND_UNSPECIFIED SeamlessRecord_Kind = 0
+	// The bet is about to be sent.
+	SeamlessRecord_KIND_INTENT SeamlessRecord_Kind = 1
+	// The round has opened.
+	SeamlessRecord_KIND_BET SeamlessRecord_Kind = 2
+	// The round has ended.
+	SeamlessRecord_KIND_WIN SeamlessRecord_Kind = 3
+	// The casino has acknowledged the win, or staff have removed it from the outbox.
+	SeamlessRecord_KIND_WIN_DELIVERED SeamlessRecord_Kind = 4
+	// The casino has acknowledged the cancellation, or staff have removed it or its bet.
+	SeamlessRecord_KIND_CANCELLED SeamlessRecord_Kind = 5
+	// The bet was not sent, or the casino has said that it has not booked it.
+	SeamlessRecord_KIND_NOT_BOOKED SeamlessRecord_Kind = 6
+)
+
+// Enum value maps for SeamlessRecord_Kind.
+var (
+	SeamlessRecord_Kind_name = map[int32]string{
+		0: "KIND_UNSPECIFIED",
+		1: "KIND_INTENT",
+		2: "KIND_BET",
+		3: "KIND_WIN",
+		4: "KIND_WIN_DELIVERED",
+		5: "KIND_CANCELLED",
+		6: "KIND_NOT_BOOKED",
+	}
+	SeamlessRecord_Kind_value = map[string]int32{
+		"KIND_UNSPECIFIED":   0,
+		"KIND_INTENT":        1,
+		"KIND_BET":           2,
+		"KIND_WIN":           3,
+		"KIND_WIN_DELIVERED": 4,
+		"KIND_CANCELLED":     5,
+		"KIND_NOT_BOOKED":    6,
+	}
+)
+
+func (x SeamlessRecord_Kind) Enum() *SeamlessRecord_Kind {
+	p := new(SeamlessRecord_Kind)
+	*p = x
+	return p
+}
+
+func (x SeamlessRecord_Kind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (SeamlessRecord_Kind) Descriptor() protoreflect.EnumDescriptor {
+	return file_edgereel_v1_feed_proto_enumTypes[0].Descriptor()
+}
+
+func (SeamlessRecord_Kind) Type() protoreflect.EnumType {
+	return &file_edgereel_v1_feed_proto_enumTypes[0]
+}
+
+func (x SeamlessRecord_Kind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use SeamlessRecord_Kind.Descriptor instead.
+func (SeamlessRecord_Kind) EnumDescriptor() ([]byte, []int) {
+	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{5, 0}
+}
+
 type DescribeFeedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -122,7 +189,9 @@ type FollowRequest struct {
 	// Includes FeedEvent.output.
 	WithOutput bool `protobuf:"varint,4,opt,name=with_output,json=withOutput,proto3" json:"with_output,omitempty"`
 	// Asks for FollowResponse.balances. Each stream sends them once, when it has caught up.
-	WithBalances  bool `protobuf:"varint,5,opt,name=with_balances,json=withBalances,proto3" json:"with_balances,omitempty"`
+	WithBalances bool `protobuf:"varint,5,opt,name=with_balances,json=withBalances,proto3" json:"with_balances,omitempty"`
+	// Asks for FollowResponse.seamless instead of events. Nodes up to v0.4.0 ignore it.
+	Seamless      *SeamlessPeriod `protobuf:"bytes,6,opt,name=seamless,proto3" json:"seamless,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -192,6 +261,245 @@ func (x *FollowRequest) GetWithBalances() bool {
 	return false
 }
 
+func (x *FollowRequest) GetSeamless() *SeamlessPeriod {
+	if x != nil {
+		return x.Seamless
+	}
+	return nil
+}
+
+// SeamlessPeriod is the range [from_ms, to_ms) of shard time. A stream without a cursor starts at
+// from_ms, and needs no older history. Its cursors list no epochs, so a restore ends it with an
+// error instead of a rewind. Its old_rounds are those that may have opened before to_ms.
+type SeamlessPeriod struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	FromMs        int64                  `protobuf:"varint,1,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	ToMs          int64                  `protobuf:"varint,2,opt,name=to_ms,json=toMs,proto3" json:"to_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SeamlessPeriod) Reset() {
+	*x = SeamlessPeriod{}
+	mi := &file_edgereel_v1_feed_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SeamlessPeriod) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SeamlessPeriod) ProtoMessage() {}
+
+func (x *SeamlessPeriod) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_feed_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SeamlessPeriod.ProtoReflect.Descriptor instead.
+func (*SeamlessPeriod) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *SeamlessPeriod) GetFromMs() int64 {
+	if x != nil {
+		return x.FromMs
+	}
+	return 0
+}
+
+func (x *SeamlessPeriod) GetToMs() int64 {
+	if x != nil {
+		return x.ToMs
+	}
+	return 0
+}
+
+// SeamlessRecords is a part of what the ledger knows about the calls to casinos' wallets.
+type SeamlessRecords struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// They can repeat and lie outside the period. A win that leaves the outbox in the period comes
+	// with its "win" record however old that is, if it can be read.
+	Records []*SeamlessRecord `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
+	// Set if the stream has passed the end of the period.
+	Ended bool `protobuf:"varint,2,opt,name=ended,proto3" json:"ended,omitempty"`
+	// Set if the stream began with the oldest record that the shard keeps.
+	FromBeginning bool `protobuf:"varint,3,opt,name=from_beginning,json=fromBeginning,proto3" json:"from_beginning,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SeamlessRecords) Reset() {
+	*x = SeamlessRecords{}
+	mi := &file_edgereel_v1_feed_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SeamlessRecords) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SeamlessRecords) ProtoMessage() {}
+
+func (x *SeamlessRecords) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_feed_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SeamlessRecords.ProtoReflect.Descriptor instead.
+func (*SeamlessRecords) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *SeamlessRecords) GetRecords() []*SeamlessRecord {
+	if x != nil {
+		return x.Records
+	}
+	return nil
+}
+
+func (x *SeamlessRecords) GetEnded() bool {
+	if x != nil {
+		return x.Ended
+	}
+	return false
+}
+
+func (x *SeamlessRecords) GetFromBeginning() bool {
+	if x != nil {
+		return x.FromBeginning
+	}
+	return false
+}
+
+// SeamlessRecord is one fact about a bet.
+type SeamlessRecord struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Kind        SeamlessRecord_Kind    `protobuf:"varint,1,opt,name=kind,proto3,enum=edgereel.v1.SeamlessRecord_Kind" json:"kind,omitempty"`
+	CasinoRound string                 `protobuf:"bytes,2,opt,name=casino_round,json=casinoRound,proto3" json:"casino_round,omitempty"`
+	TimeMs      int64                  `protobuf:"varint,3,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	Wallet      string                 `protobuf:"bytes,4,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// Set for a bet and a win.
+	Round    string `protobuf:"bytes,5,opt,name=round,proto3" json:"round,omitempty"`
+	Currency string `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
+	Exponent uint32 `protobuf:"varint,7,opt,name=exponent,proto3" json:"exponent,omitempty"`
+	// Set for an intent, a bet and a win.
+	AmountMinor int64 `protobuf:"varint,8,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	// Set if the wallet's player has been erased since.
+	Erased        bool `protobuf:"varint,9,opt,name=erased,proto3" json:"erased,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SeamlessRecord) Reset() {
+	*x = SeamlessRecord{}
+	mi := &file_edgereel_v1_feed_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SeamlessRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SeamlessRecord) ProtoMessage() {}
+
+func (x *SeamlessRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_feed_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SeamlessRecord.ProtoReflect.Descriptor instead.
+func (*SeamlessRecord) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *SeamlessRecord) GetKind() SeamlessRecord_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return SeamlessRecord_KIND_UNSPECIFIED
+}
+
+func (x *SeamlessRecord) GetCasinoRound() string {
+	if x != nil {
+		return x.CasinoRound
+	}
+	return ""
+}
+
+func (x *SeamlessRecord) GetTimeMs() int64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *SeamlessRecord) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *SeamlessRecord) GetRound() string {
+	if x != nil {
+		return x.Round
+	}
+	return ""
+}
+
+func (x *SeamlessRecord) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *SeamlessRecord) GetExponent() uint32 {
+	if x != nil {
+		return x.Exponent
+	}
+	return 0
+}
+
+func (x *SeamlessRecord) GetAmountMinor() int64 {
+	if x != nil {
+		return x.AmountMinor
+	}
+	return 0
+}
+
+func (x *SeamlessRecord) GetErased() bool {
+	if x != nil {
+		return x.Erased
+	}
+	return false
+}
+
 // FollowResponse has events, a rewind, a gap or balances, but never two of them. A response
 // with none is a heartbeat, which can still advance the cursor.
 type FollowResponse struct {
@@ -214,15 +522,20 @@ type FollowResponse struct {
 	ShardCount uint32 `protobuf:"varint,7,opt,name=shard_count,json=shardCount,proto3" json:"shard_count,omitempty"`
 	// Set if gap is the history that was deleted after the retention term. Only a caller that
 	// starts at the beginning gets such a gap. A cursor inside it is refused with "pruned".
-	Pruned        *PrunedHistory `protobuf:"bytes,8,opt,name=pruned,proto3" json:"pruned,omitempty"`
-	Balances      *ShardBalances `protobuf:"bytes,9,opt,name=balances,proto3" json:"balances,omitempty"`
+	Pruned   *PrunedHistory `protobuf:"bytes,8,opt,name=pruned,proto3" json:"pruned,omitempty"`
+	Balances *ShardBalances `protobuf:"bytes,9,opt,name=balances,proto3" json:"balances,omitempty"`
+	// The payments that a restore found in the backup and undid. They follow its "new_epoch"
+	// event, in the same response or in later ones. They move no money.
+	VoidedPayments []*VoidedPayment `protobuf:"bytes,10,rep,name=voided_payments,json=voidedPayments,proto3" json:"voided_payments,omitempty"`
+	// Set in every response if the request has asked for it.
+	Seamless      *SeamlessRecords `protobuf:"bytes,12,opt,name=seamless,proto3" json:"seamless,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FollowResponse) Reset() {
 	*x = FollowResponse{}
-	mi := &file_edgereel_v1_feed_proto_msgTypes[3]
+	mi := &file_edgereel_v1_feed_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -234,7 +547,7 @@ func (x *FollowResponse) String() string {
 func (*FollowResponse) ProtoMessage() {}
 
 func (x *FollowResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_feed_proto_msgTypes[3]
+	mi := &file_edgereel_v1_feed_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -247,7 +560,7 @@ func (x *FollowResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowResponse.ProtoReflect.Descriptor instead.
 func (*FollowResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{3}
+	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *FollowResponse) GetEvents() []*FeedEvent {
@@ -313,6 +626,74 @@ func (x *FollowResponse) GetBalances() *ShardBalances {
 	return nil
 }
 
+func (x *FollowResponse) GetVoidedPayments() []*VoidedPayment {
+	if x != nil {
+		return x.VoidedPayments
+	}
+	return nil
+}
+
+func (x *FollowResponse) GetSeamless() *SeamlessRecords {
+	if x != nil {
+		return x.Seamless
+	}
+	return nil
+}
+
+type VoidedPayment struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The event as the old cluster sent it, without its id, jurisdiction and wallet state.
+	Payment *FeedEvent `protobuf:"bytes,1,opt,name=payment,proto3" json:"payment,omitempty"`
+	// The epoch that the restore began.
+	VoidedByEpoch uint32 `protobuf:"varint,2,opt,name=voided_by_epoch,json=voidedByEpoch,proto3" json:"voided_by_epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VoidedPayment) Reset() {
+	*x = VoidedPayment{}
+	mi := &file_edgereel_v1_feed_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VoidedPayment) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VoidedPayment) ProtoMessage() {}
+
+func (x *VoidedPayment) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_feed_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VoidedPayment.ProtoReflect.Descriptor instead.
+func (*VoidedPayment) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *VoidedPayment) GetPayment() *FeedEvent {
+	if x != nil {
+		return x.Payment
+	}
+	return nil
+}
+
+func (x *VoidedPayment) GetVoidedByEpoch() uint32 {
+	if x != nil {
+		return x.VoidedByEpoch
+	}
+	return 0
+}
+
 // ShardBalances is a shard's money at the cursor. A consumer that starts after pruned history
 // derives its opening balances from it.
 type ShardBalances struct {
@@ -329,7 +710,7 @@ type ShardBalances struct {
 
 func (x *ShardBalances) Reset() {
 	*x = ShardBalances{}
-	mi := &file_edgereel_v1_feed_proto_msgTypes[4]
+	mi := &file_edgereel_v1_feed_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -341,7 +722,7 @@ func (x *ShardBalances) String() string {
 func (*ShardBalances) ProtoMessage() {}
 
 func (x *ShardBalances) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_feed_proto_msgTypes[4]
+	mi := &file_edgereel_v1_feed_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -354,7 +735,7 @@ func (x *ShardBalances) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardBalances.ProtoReflect.Descriptor instead.
 func (*ShardBalances) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{4}
+	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ShardBalances) GetOldRounds() []*FeedEvent {
@@ -393,7 +774,7 @@ type BalanceTotal struct {
 
 func (x *BalanceTotal) Reset() {
 	*x = BalanceTotal{}
-	mi := &file_edgereel_v1_feed_proto_msgTypes[5]
+	mi := &file_edgereel_v1_feed_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -405,7 +786,7 @@ func (x *BalanceTotal) String() string {
 func (*BalanceTotal) ProtoMessage() {}
 
 func (x *BalanceTotal) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_feed_proto_msgTypes[5]
+	mi := &file_edgereel_v1_feed_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -418,7 +799,7 @@ func (x *BalanceTotal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BalanceTotal.ProtoReflect.Descriptor instead.
 func (*BalanceTotal) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{5}
+	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *BalanceTotal) GetOperator() string {
@@ -473,7 +854,7 @@ type Cursor struct {
 
 func (x *Cursor) Reset() {
 	*x = Cursor{}
-	mi := &file_edgereel_v1_feed_proto_msgTypes[6]
+	mi := &file_edgereel_v1_feed_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -485,7 +866,7 @@ func (x *Cursor) String() string {
 func (*Cursor) ProtoMessage() {}
 
 func (x *Cursor) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_feed_proto_msgTypes[6]
+	mi := &file_edgereel_v1_feed_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -498,7 +879,7 @@ func (x *Cursor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cursor.ProtoReflect.Descriptor instead.
 func (*Cursor) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{6}
+	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Cursor) GetShard() uint32 {
@@ -548,7 +929,7 @@ type EpochStart struct {
 
 func (x *EpochStart) Reset() {
 	*x = EpochStart{}
-	mi := &file_edgereel_v1_feed_proto_msgTypes[7]
+	mi := &file_edgereel_v1_feed_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -560,7 +941,7 @@ func (x *EpochStart) String() string {
 func (*EpochStart) ProtoMessage() {}
 
 func (x *EpochStart) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_feed_proto_msgTypes[7]
+	mi := &file_edgereel_v1_feed_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -573,7 +954,7 @@ func (x *EpochStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EpochStart.ProtoReflect.Descriptor instead.
 func (*EpochStart) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{7}
+	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *EpochStart) GetEpoch() uint32 {
@@ -614,7 +995,7 @@ type Rewind struct {
 
 func (x *Rewind) Reset() {
 	*x = Rewind{}
-	mi := &file_edgereel_v1_feed_proto_msgTypes[8]
+	mi := &file_edgereel_v1_feed_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -626,7 +1007,7 @@ func (x *Rewind) String() string {
 func (*Rewind) ProtoMessage() {}
 
 func (x *Rewind) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_feed_proto_msgTypes[8]
+	mi := &file_edgereel_v1_feed_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -639,7 +1020,7 @@ func (x *Rewind) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rewind.ProtoReflect.Descriptor instead.
 func (*Rewind) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{8}
+	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Rewind) GetKeptSeq() uint64 {
@@ -750,7 +1131,7 @@ type FeedEvent struct {
 
 func (x *FeedEvent) Reset() {
 	*x = FeedEvent{}
-	mi := &file_edgereel_v1_feed_proto_msgTypes[9]
+	mi := &file_edgereel_v1_feed_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -762,7 +1143,7 @@ func (x *FeedEvent) String() string {
 func (*FeedEvent) ProtoMessage() {}
 
 func (x *FeedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_feed_proto_msgTypes[9]
+	mi := &file_edgereel_v1_feed_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -775,7 +1156,7 @@ func (x *FeedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedEvent.ProtoReflect.Descriptor instead.
 func (*FeedEvent) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{9}
+	return file_edgereel_v1_feed_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *FeedEvent) GetVersion() uint32 {
@@ -1080,14 +1461,40 @@ const file_edgereel_v1_feed_proto_rawDesc = "" +
 	"\x13DescribeFeedRequest\"J\n" +
 	"\x14DescribeFeedResponse\x12\x16\n" +
 	"\x06shards\x18\x01 \x03(\rR\x06shards\x12\x1a\n" +
-	"\boperator\x18\x02 \x01(\tR\boperator\"\xb9\x01\n" +
+	"\boperator\x18\x02 \x01(\tR\boperator\"\xf2\x01\n" +
 	"\rFollowRequest\x12)\n" +
 	"\x05after\x18\x01 \x01(\v2\x13.edgereel.v1.CursorR\x05after\x12\x1b\n" +
 	"\tfrom_head\x18\x02 \x01(\bR\bfromHead\x12\x1a\n" +
 	"\boperator\x18\x03 \x01(\tR\boperator\x12\x1f\n" +
 	"\vwith_output\x18\x04 \x01(\bR\n" +
 	"withOutput\x12#\n" +
-	"\rwith_balances\x18\x05 \x01(\bR\fwithBalances\"\x93\x03\n" +
+	"\rwith_balances\x18\x05 \x01(\bR\fwithBalances\x127\n" +
+	"\bseamless\x18\x06 \x01(\v2\x1b.edgereel.v1.SeamlessPeriodR\bseamless\">\n" +
+	"\x0eSeamlessPeriod\x12\x17\n" +
+	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x13\n" +
+	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\"\x85\x01\n" +
+	"\x0fSeamlessRecords\x125\n" +
+	"\arecords\x18\x01 \x03(\v2\x1b.edgereel.v1.SeamlessRecordR\arecords\x12\x14\n" +
+	"\x05ended\x18\x02 \x01(\bR\x05ended\x12%\n" +
+	"\x0efrom_beginning\x18\x03 \x01(\bR\rfromBeginning\"\xb0\x03\n" +
+	"\x0eSeamlessRecord\x124\n" +
+	"\x04kind\x18\x01 \x01(\x0e2 .edgereel.v1.SeamlessRecord.KindR\x04kind\x12!\n" +
+	"\fcasino_round\x18\x02 \x01(\tR\vcasinoRound\x12\x17\n" +
+	"\atime_ms\x18\x03 \x01(\x03R\x06timeMs\x12\x16\n" +
+	"\x06wallet\x18\x04 \x01(\tR\x06wallet\x12\x14\n" +
+	"\x05round\x18\x05 \x01(\tR\x05round\x12\x1a\n" +
+	"\bcurrency\x18\x06 \x01(\tR\bcurrency\x12\x1a\n" +
+	"\bexponent\x18\a \x01(\rR\bexponent\x12!\n" +
+	"\famount_minor\x18\b \x01(\x03R\vamountMinor\x12\x16\n" +
+	"\x06erased\x18\t \x01(\bR\x06erased\"\x8a\x01\n" +
+	"\x04Kind\x12\x14\n" +
+	"\x10KIND_UNSPECIFIED\x10\x00\x12\x0f\n" +
+	"\vKIND_INTENT\x10\x01\x12\f\n" +
+	"\bKIND_BET\x10\x02\x12\f\n" +
+	"\bKIND_WIN\x10\x03\x12\x16\n" +
+	"\x12KIND_WIN_DELIVERED\x10\x04\x12\x12\n" +
+	"\x0eKIND_CANCELLED\x10\x05\x12\x13\n" +
+	"\x0fKIND_NOT_BOOKED\x10\x06\"\x92\x04\n" +
 	"\x0eFollowResponse\x12.\n" +
 	"\x06events\x18\x01 \x03(\v2\x16.edgereel.v1.FeedEventR\x06events\x12+\n" +
 	"\x06rewind\x18\x02 \x01(\v2\x13.edgereel.v1.RewindR\x06rewind\x12,\n" +
@@ -1098,7 +1505,13 @@ const file_edgereel_v1_feed_proto_rawDesc = "" +
 	"\vshard_count\x18\a \x01(\rR\n" +
 	"shardCount\x122\n" +
 	"\x06pruned\x18\b \x01(\v2\x1a.edgereel.v1.PrunedHistoryR\x06pruned\x126\n" +
-	"\bbalances\x18\t \x01(\v2\x1a.edgereel.v1.ShardBalancesR\bbalances\"\x8d\x01\n" +
+	"\bbalances\x18\t \x01(\v2\x1a.edgereel.v1.ShardBalancesR\bbalances\x12C\n" +
+	"\x0fvoided_payments\x18\n" +
+	" \x03(\v2\x1a.edgereel.v1.VoidedPaymentR\x0evoidedPayments\x128\n" +
+	"\bseamless\x18\f \x01(\v2\x1c.edgereel.v1.SeamlessRecordsR\bseamless\"i\n" +
+	"\rVoidedPayment\x120\n" +
+	"\apayment\x18\x01 \x01(\v2\x16.edgereel.v1.FeedEventR\apayment\x12&\n" +
+	"\x0fvoided_by_epoch\x18\x02 \x01(\rR\rvoidedByEpoch\"\x8d\x01\n" +
 	"\rShardBalances\x125\n" +
 	"\n" +
 	"old_rounds\x18\x01 \x03(\v2\x16.edgereel.v1.FeedEventR\toldRounds\x12\x12\n" +
@@ -1199,43 +1612,55 @@ func file_edgereel_v1_feed_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_feed_proto_rawDescData
 }
 
-var file_edgereel_v1_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_edgereel_v1_feed_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_edgereel_v1_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_edgereel_v1_feed_proto_goTypes = []any{
-	(*DescribeFeedRequest)(nil),  // 0: edgereel.v1.DescribeFeedRequest
-	(*DescribeFeedResponse)(nil), // 1: edgereel.v1.DescribeFeedResponse
-	(*FollowRequest)(nil),        // 2: edgereel.v1.FollowRequest
-	(*FollowResponse)(nil),       // 3: edgereel.v1.FollowResponse
-	(*ShardBalances)(nil),        // 4: edgereel.v1.ShardBalances
-	(*BalanceTotal)(nil),         // 5: edgereel.v1.BalanceTotal
-	(*Cursor)(nil),               // 6: edgereel.v1.Cursor
-	(*EpochStart)(nil),           // 7: edgereel.v1.EpochStart
-	(*Rewind)(nil),               // 8: edgereel.v1.Rewind
-	(*FeedEvent)(nil),            // 9: edgereel.v1.FeedEvent
-	nil,                          // 10: edgereel.v1.FeedEvent.DetailsEntry
-	(*SequenceRange)(nil),        // 11: edgereel.v1.SequenceRange
-	(*PrunedHistory)(nil),        // 12: edgereel.v1.PrunedHistory
+	(SeamlessRecord_Kind)(0),     // 0: edgereel.v1.SeamlessRecord.Kind
+	(*DescribeFeedRequest)(nil),  // 1: edgereel.v1.DescribeFeedRequest
+	(*DescribeFeedResponse)(nil), // 2: edgereel.v1.DescribeFeedResponse
+	(*FollowRequest)(nil),        // 3: edgereel.v1.FollowRequest
+	(*SeamlessPeriod)(nil),       // 4: edgereel.v1.SeamlessPeriod
+	(*SeamlessRecords)(nil),      // 5: edgereel.v1.SeamlessRecords
+	(*SeamlessRecord)(nil),       // 6: edgereel.v1.SeamlessRecord
+	(*FollowResponse)(nil),       // 7: edgereel.v1.FollowResponse
+	(*VoidedPayment)(nil),        // 8: edgereel.v1.VoidedPayment
+	(*ShardBalances)(nil),        // 9: edgereel.v1.ShardBalances
+	(*BalanceTotal)(nil),         // 10: edgereel.v1.BalanceTotal
+	(*Cursor)(nil),               // 11: edgereel.v1.Cursor
+	(*EpochStart)(nil),           // 12: edgereel.v1.EpochStart
+	(*Rewind)(nil),               // 13: edgereel.v1.Rewind
+	(*FeedEvent)(nil),            // 14: edgereel.v1.FeedEvent
+	nil,                          // 15: edgereel.v1.FeedEvent.DetailsEntry
+	(*SequenceRange)(nil),        // 16: edgereel.v1.SequenceRange
+	(*PrunedHistory)(nil),        // 17: edgereel.v1.PrunedHistory
 }
 var file_edgereel_v1_feed_proto_depIdxs = []int32{
-	6,  // 0: edgereel.v1.FollowRequest.after:type_name -> edgereel.v1.Cursor
-	9,  // 1: edgereel.v1.FollowResponse.events:type_name -> edgereel.v1.FeedEvent
-	8,  // 2: edgereel.v1.FollowResponse.rewind:type_name -> edgereel.v1.Rewind
-	11, // 3: edgereel.v1.FollowResponse.gap:type_name -> edgereel.v1.SequenceRange
-	6,  // 4: edgereel.v1.FollowResponse.cursor:type_name -> edgereel.v1.Cursor
-	12, // 5: edgereel.v1.FollowResponse.pruned:type_name -> edgereel.v1.PrunedHistory
-	4,  // 6: edgereel.v1.FollowResponse.balances:type_name -> edgereel.v1.ShardBalances
-	9,  // 7: edgereel.v1.ShardBalances.old_rounds:type_name -> edgereel.v1.FeedEvent
-	5,  // 8: edgereel.v1.ShardBalances.totals:type_name -> edgereel.v1.BalanceTotal
-	7,  // 9: edgereel.v1.Cursor.epochs:type_name -> edgereel.v1.EpochStart
-	10, // 10: edgereel.v1.FeedEvent.details:type_name -> edgereel.v1.FeedEvent.DetailsEntry
-	2,  // 11: edgereel.v1.FeedService.Follow:input_type -> edgereel.v1.FollowRequest
-	0,  // 12: edgereel.v1.FeedService.DescribeFeed:input_type -> edgereel.v1.DescribeFeedRequest
-	3,  // 13: edgereel.v1.FeedService.Follow:output_type -> edgereel.v1.FollowResponse
-	1,  // 14: edgereel.v1.FeedService.DescribeFeed:output_type -> edgereel.v1.DescribeFeedResponse
-	13, // [13:15] is the sub-list for method output_type
-	11, // [11:13] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	11, // 0: edgereel.v1.FollowRequest.after:type_name -> edgereel.v1.Cursor
+	4,  // 1: edgereel.v1.FollowRequest.seamless:type_name -> edgereel.v1.SeamlessPeriod
+	6,  // 2: edgereel.v1.SeamlessRecords.records:type_name -> edgereel.v1.SeamlessRecord
+	0,  // 3: edgereel.v1.SeamlessRecord.kind:type_name -> edgereel.v1.SeamlessRecord.Kind
+	14, // 4: edgereel.v1.FollowResponse.events:type_name -> edgereel.v1.FeedEvent
+	13, // 5: edgereel.v1.FollowResponse.rewind:type_name -> edgereel.v1.Rewind
+	16, // 6: edgereel.v1.FollowResponse.gap:type_name -> edgereel.v1.SequenceRange
+	11, // 7: edgereel.v1.FollowResponse.cursor:type_name -> edgereel.v1.Cursor
+	17, // 8: edgereel.v1.FollowResponse.pruned:type_name -> edgereel.v1.PrunedHistory
+	9,  // 9: edgereel.v1.FollowResponse.balances:type_name -> edgereel.v1.ShardBalances
+	8,  // 10: edgereel.v1.FollowResponse.voided_payments:type_name -> edgereel.v1.VoidedPayment
+	5,  // 11: edgereel.v1.FollowResponse.seamless:type_name -> edgereel.v1.SeamlessRecords
+	14, // 12: edgereel.v1.VoidedPayment.payment:type_name -> edgereel.v1.FeedEvent
+	14, // 13: edgereel.v1.ShardBalances.old_rounds:type_name -> edgereel.v1.FeedEvent
+	10, // 14: edgereel.v1.ShardBalances.totals:type_name -> edgereel.v1.BalanceTotal
+	12, // 15: edgereel.v1.Cursor.epochs:type_name -> edgereel.v1.EpochStart
+	15, // 16: edgereel.v1.FeedEvent.details:type_name -> edgereel.v1.FeedEvent.DetailsEntry
+	3,  // 17: edgereel.v1.FeedService.Follow:input_type -> edgereel.v1.FollowRequest
+	1,  // 18: edgereel.v1.FeedService.DescribeFeed:input_type -> edgereel.v1.DescribeFeedRequest
+	7,  // 19: edgereel.v1.FeedService.Follow:output_type -> edgereel.v1.FollowResponse
+	2,  // 20: edgereel.v1.FeedService.DescribeFeed:output_type -> edgereel.v1.DescribeFeedResponse
+	19, // [19:21] is the sub-list for method output_type
+	17, // [17:19] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_feed_proto_init() }
@@ -1249,13 +1674,14 @@ func file_edgereel_v1_feed_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_feed_proto_rawDesc), len(file_edgereel_v1_feed_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   11,
+			NumEnums:      1,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
 		GoTypes:           file_edgereel_v1_feed_proto_goTypes,
 		DependencyIndexes: file_edgereel_v1_feed_proto_depIdxs,
+		EnumInfos:         file_edgereel_v1_feed_proto_enumTypes,
 		MessageInfos:      file_edgereel_v1_feed_proto_msgTypes,
 	}.Build()
 	File_edgereel_v1_feed_proto = out.File

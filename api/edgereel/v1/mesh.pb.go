@@ -598,7 +598,10 @@ type PlayerOrder struct {
 	// Add or lift one block, in the directory that assigns sequence numbers.
 	Change *BlockChange `protobuf:"bytes,8,opt,name=change,proto3" json:"change,omitempty"`
 	// Store the result of such a change, in another directory or in a wallet.
-	Copy          *BlockRecords `protobuf:"bytes,9,opt,name=copy,proto3" json:"copy,omitempty"`
+	Copy *BlockRecords `protobuf:"bytes,9,opt,name=copy,proto3" json:"copy,omitempty"`
+	// The request lacks a signature that its operator requires, so it must not place or lift a
+	// money freeze.
+	Unsigned      bool `protobuf:"varint,10,opt,name=unsigned,proto3" json:"unsigned,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -694,6 +697,13 @@ func (x *PlayerOrder) GetCopy() *BlockRecords {
 		return x.Copy
 	}
 	return nil
+}
+
+func (x *PlayerOrder) GetUnsigned() bool {
+	if x != nil {
+		return x.Unsigned
+	}
+	return false
 }
 
 // BlockChange has the fields of BlockPlayerRequest that need ledger version 6.
@@ -1008,9 +1018,11 @@ type Principal struct {
 	// The only game that a launched player may play. Empty in other tokens.
 	Game string `protobuf:"bytes,7,opt,name=game,proto3" json:"game,omitempty"`
 	// Set if the wallet is a demo wallet, which exists only in the leader's memory.
-	DemoCurrency  string `protobuf:"bytes,8,opt,name=demo_currency,json=demoCurrency,proto3" json:"demo_currency,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	DemoCurrency string `protobuf:"bytes,8,opt,name=demo_currency,json=demoCurrency,proto3" json:"demo_currency,omitempty"`
+	// The SetCasinoTokenResponse.sealed_token that a player's token carries, if any.
+	SealedCasinoToken []byte `protobuf:"bytes,9,opt,name=sealed_casino_token,json=sealedCasinoToken,proto3" json:"sealed_casino_token,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Principal) Reset() {
@@ -1097,6 +1109,13 @@ func (x *Principal) GetDemoCurrency() string {
 		return x.DemoCurrency
 	}
 	return ""
+}
+
+func (x *Principal) GetSealedCasinoToken() []byte {
+	if x != nil {
+		return x.SealedCasinoToken
+	}
+	return nil
 }
 
 // ForwardedReply answers a Forwarded call: a response or an error, never both.
@@ -2792,9 +2811,11 @@ func (x *ReadDirectoryRequest) GetPerson() []byte {
 }
 
 type ReadDirectoryResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Wallets       []string               `protobuf:"bytes,1,rep,name=wallets,proto3" json:"wallets,omitempty"`
-	Blocked       bool                   `protobuf:"varint,2,opt,name=blocked,proto3" json:"blocked,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Wallets []string               `protobuf:"bytes,1,rep,name=wallets,proto3" json:"wallets,omitempty"`
+	Blocked bool                   `protobuf:"varint,2,opt,name=blocked,proto3" json:"blocked,omitempty"`
+	// The wallet of each lookup digest, or "" if it has none. Nodes up to v0.4.0 omit the list.
+	ByLookup      []string `protobuf:"bytes,5,rep,name=by_lookup,json=byLookup,proto3" json:"by_lookup,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2841,6 +2862,13 @@ func (x *ReadDirectoryResponse) GetBlocked() bool {
 		return x.Blocked
 	}
 	return false
+}
+
+func (x *ReadDirectoryResponse) GetByLookup() []string {
+	if x != nil {
+		return x.ByLookup
+	}
+	return nil
 }
 
 // LinkWalletsRequest makes a wallet exchange its limits with the other wallets of its player.
@@ -3404,7 +3432,10 @@ func (x *SetCasinoTokenRequest) GetGame() string {
 }
 
 type SetCasinoTokenResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The casino's token for the player's own token to carry. Only voters can decrypt it, and only
+	// for this wallet. A leader that runs v0.4.0 returns none.
+	SealedToken   []byte `protobuf:"bytes,1,opt,name=sealed_token,json=sealedToken,proto3" json:"sealed_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3437,6 +3468,13 @@ func (x *SetCasinoTokenResponse) ProtoReflect() protoreflect.Message {
 // Deprecated: Use SetCasinoTokenResponse.ProtoReflect.Descriptor instead.
 func (*SetCasinoTokenResponse) Descriptor() ([]byte, []int) {
 	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{50}
+}
+
+func (x *SetCasinoTokenResponse) GetSealedToken() []byte {
+	if x != nil {
+		return x.SealedToken
+	}
+	return nil
 }
 
 var File_edgereel_v1_mesh_proto protoreflect.FileDescriptor
@@ -3484,7 +3522,7 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\x04slot\x18\x04 \x01(\rR\x04slot\x121\n" +
 	"\x06blocks\x18\x05 \x01(\v2\x19.edgereel.v1.BlockRecordsR\x06blocks\x12#\n" +
 	"\rblocks_number\x18\x06 \x01(\x04R\fblocksNumber\x12-\n" +
-	"\x12independent_blocks\x18\a \x01(\bR\x11independentBlocks\"\x9a\x02\n" +
+	"\x12independent_blocks\x18\a \x01(\bR\x11independentBlocks\"\xb6\x02\n" +
 	"\vPlayerOrder\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x16\n" +
 	"\x06person\x18\x02 \x01(\tR\x06person\x12\x16\n" +
@@ -3494,7 +3532,9 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\vwithdrawals\x18\x06 \x01(\bR\vwithdrawals\x12\x16\n" +
 	"\x06number\x18\a \x01(\x04R\x06number\x120\n" +
 	"\x06change\x18\b \x01(\v2\x18.edgereel.v1.BlockChangeR\x06change\x12-\n" +
-	"\x04copy\x18\t \x01(\v2\x19.edgereel.v1.BlockRecordsR\x04copy\"j\n" +
+	"\x04copy\x18\t \x01(\v2\x19.edgereel.v1.BlockRecordsR\x04copy\x12\x1a\n" +
+	"\bunsigned\x18\n" +
+	" \x01(\bR\bunsigned\"j\n" +
 	"\vBlockChange\x12\x19\n" +
 	"\bblock_id\x18\x01 \x01(\tR\ablockId\x12\x19\n" +
 	"\buntil_ms\x18\x02 \x01(\x03R\auntilMs\x12%\n" +
@@ -3513,7 +3553,7 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\x13CheckLaunchResponse\x12#\n" +
 	"\rmodule_digest\x18\x01 \x01(\tR\fmoduleDigest\x12)\n" +
 	"\x10token_generation\x18\x02 \x01(\x04R\x0ftokenGeneration\x121\n" +
-	"\bposition\x18\x03 \x01(\v2\x15.edgereel.v1.PositionR\bposition\"\xeb\x01\n" +
+	"\bposition\x18\x03 \x01(\v2\x15.edgereel.v1.PositionR\bposition\"\x9b\x02\n" +
 	"\tPrincipal\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x16\n" +
 	"\x06player\x18\x02 \x01(\tR\x06player\x12\x16\n" +
@@ -3522,7 +3562,8 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\x10token_generation\x18\x05 \x01(\x04R\x0ftokenGeneration\x12\x18\n" +
 	"\asubject\x18\x06 \x01(\tR\asubject\x12\x12\n" +
 	"\x04game\x18\a \x01(\tR\x04game\x12#\n" +
-	"\rdemo_currency\x18\b \x01(\tR\fdemoCurrency\"y\n" +
+	"\rdemo_currency\x18\b \x01(\tR\fdemoCurrency\x12.\n" +
+	"\x13sealed_casino_token\x18\t \x01(\fR\x11sealedCasinoToken\"y\n" +
 	"\x0eForwardedReply\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1a\n" +
 	"\bresponse\x18\x02 \x01(\fR\bresponse\x121\n" +
@@ -3654,10 +3695,11 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\"H\n" +
 	"\x14ReadDirectoryRequest\x12\x18\n" +
 	"\alookups\x18\x01 \x03(\fR\alookups\x12\x16\n" +
-	"\x06person\x18\x02 \x01(\fR\x06person\"K\n" +
+	"\x06person\x18\x02 \x01(\fR\x06person\"h\n" +
 	"\x15ReadDirectoryResponse\x12\x18\n" +
 	"\awallets\x18\x01 \x03(\tR\awallets\x12\x18\n" +
-	"\ablocked\x18\x02 \x01(\bR\ablocked\"H\n" +
+	"\ablocked\x18\x02 \x01(\bR\ablocked\x12\x1b\n" +
+	"\tby_lookup\x18\x05 \x03(\tR\bbyLookup\"H\n" +
 	"\x12LinkWalletsRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bsiblings\x18\x02 \x03(\tR\bsiblings\"\x15\n" +
@@ -3688,8 +3730,9 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x16\n" +
 	"\x06player\x18\x02 \x01(\tR\x06player\x12!\n" +
 	"\fcasino_token\x18\x03 \x01(\tR\vcasinoToken\x12\x12\n" +
-	"\x04game\x18\x04 \x01(\tR\x04game\"\x18\n" +
-	"\x16SetCasinoTokenResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
+	"\x04game\x18\x04 \x01(\tR\x04game\";\n" +
+	"\x16SetCasinoTokenResponse\x12!\n" +
+	"\fsealed_token\x18\x01 \x01(\fR\vsealedTokenB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
 
 var (
 	file_edgereel_v1_mesh_proto_rawDescOnce sync.Once

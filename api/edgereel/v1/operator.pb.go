@@ -268,9 +268,11 @@ func (x *OpenWalletResponse) GetHomeRegion() string {
 }
 
 type OperatorGetWalletRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Wallet        string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	Stale         bool                   `protobuf:"varint,2,opt,name=stale,proto3" json:"stale,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Stale  bool                   `protobuf:"varint,2,opt,name=stale,proto3" json:"stale,omitempty"`
+	// Also report whether the player can play. The shard's leader responds, even if stale is set.
+	CheckPlay     bool `protobuf:"varint,3,opt,name=check_play,json=checkPlay,proto3" json:"check_play,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -319,6 +321,13 @@ func (x *OperatorGetWalletRequest) GetStale() bool {
 	return false
 }
 
+func (x *OperatorGetWalletRequest) GetCheckPlay() bool {
+	if x != nil {
+		return x.CheckPlay
+	}
+	return false
+}
+
 type OperatorGetWalletResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Wallet   *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -329,8 +338,10 @@ type OperatorGetWalletResponse struct {
 	// The number of times a block has revoked this wallet's tokens. New tokens carry this
 	// number.
 	TokenGeneration uint64 `protobuf:"varint,5,opt,name=token_generation,json=tokenGeneration,proto3" json:"token_generation,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Absent without check_play, and if the shard's leader is too old to know that field.
+	PlayCheck     *PlayCheck `protobuf:"bytes,6,opt,name=play_check,json=playCheck,proto3" json:"play_check,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OperatorGetWalletResponse) Reset() {
@@ -398,6 +409,193 @@ func (x *OperatorGetWalletResponse) GetTokenGeneration() uint64 {
 	return 0
 }
 
+func (x *OperatorGetWalletResponse) GetPlayCheck() *PlayCheck {
+	if x != nil {
+		return x.PlayCheck
+	}
+	return nil
+}
+
+// PlayCheck reports what would happen if the player launched each of the brand's games now. It
+// comes from the checks of a real round, but runs no game and changes nothing.
+type PlayCheck struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// "yes" if a paid round would be accepted, "limited" if only a free or an open round would,
+	// "no" if none would, and "unknown" if that depends on something in unchecked.
+	Verdict string `protobuf:"bytes,1,opt,name=verdict,proto3" json:"verdict,omitempty"`
+	// The verdict in a sentence for staff.
+	Summary string `protobuf:"bytes,2,opt,name=summary,proto3" json:"summary,omitempty"`
+	// For each game, its open round, or else its cheapest paid round and its free rounds.
+	Rounds []*RoundCheck `protobuf:"bytes,3,rep,name=rounds,proto3" json:"rounds,omitempty"`
+	// What the node cannot know, in sentences for staff.
+	Unchecked     []string `protobuf:"bytes,4,rep,name=unchecked,proto3" json:"unchecked,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlayCheck) Reset() {
+	*x = PlayCheck{}
+	mi := &file_edgereel_v1_operator_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlayCheck) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlayCheck) ProtoMessage() {}
+
+func (x *PlayCheck) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_operator_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlayCheck.ProtoReflect.Descriptor instead.
+func (*PlayCheck) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *PlayCheck) GetVerdict() string {
+	if x != nil {
+		return x.Verdict
+	}
+	return ""
+}
+
+func (x *PlayCheck) GetSummary() string {
+	if x != nil {
+		return x.Summary
+	}
+	return ""
+}
+
+func (x *PlayCheck) GetRounds() []*RoundCheck {
+	if x != nil {
+		return x.Rounds
+	}
+	return nil
+}
+
+func (x *PlayCheck) GetUnchecked() []string {
+	if x != nil {
+		return x.Unchecked
+	}
+	return nil
+}
+
+type RoundCheck struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Game  string                 `protobuf:"bytes,1,opt,name=game,proto3" json:"game,omitempty"`
+	// "paid", "free" or "open".
+	Kind string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
+	// The mode and the stake are unset for an open round, and if the game cannot be opened.
+	Mode       string `protobuf:"bytes,3,opt,name=mode,proto3" json:"mode,omitempty"`
+	StakeMinor int64  `protobuf:"varint,4,opt,name=stake_minor,json=stakeMinor,proto3" json:"stake_minor,omitempty"`
+	GrantId    string `protobuf:"bytes,5,opt,name=grant_id,json=grantId,proto3" json:"grant_id,omitempty"`
+	// "yes", "no" or "unknown".
+	Verdict string `protobuf:"bytes,6,opt,name=verdict,proto3" json:"verdict,omitempty"`
+	// The error that the player would get, if the verdict is "no".
+	Refusal *ErrorDetail `protobuf:"bytes,7,opt,name=refusal,proto3" json:"refusal,omitempty"`
+	// The verdict and its reason, in sentences for staff.
+	Explanation   string `protobuf:"bytes,8,opt,name=explanation,proto3" json:"explanation,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RoundCheck) Reset() {
+	*x = RoundCheck{}
+	mi := &file_edgereel_v1_operator_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RoundCheck) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RoundCheck) ProtoMessage() {}
+
+func (x *RoundCheck) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_operator_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RoundCheck.ProtoReflect.Descriptor instead.
+func (*RoundCheck) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *RoundCheck) GetGame() string {
+	if x != nil {
+		return x.Game
+	}
+	return ""
+}
+
+func (x *RoundCheck) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *RoundCheck) GetMode() string {
+	if x != nil {
+		return x.Mode
+	}
+	return ""
+}
+
+func (x *RoundCheck) GetStakeMinor() int64 {
+	if x != nil {
+		return x.StakeMinor
+	}
+	return 0
+}
+
+func (x *RoundCheck) GetGrantId() string {
+	if x != nil {
+		return x.GrantId
+	}
+	return ""
+}
+
+func (x *RoundCheck) GetVerdict() string {
+	if x != nil {
+		return x.Verdict
+	}
+	return ""
+}
+
+func (x *RoundCheck) GetRefusal() *ErrorDetail {
+	if x != nil {
+		return x.Refusal
+	}
+	return nil
+}
+
+func (x *RoundCheck) GetExplanation() string {
+	if x != nil {
+		return x.Explanation
+	}
+	return ""
+}
+
 type DepositRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -413,7 +611,7 @@ type DepositRequest struct {
 
 func (x *DepositRequest) Reset() {
 	*x = DepositRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[4]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -425,7 +623,7 @@ func (x *DepositRequest) String() string {
 func (*DepositRequest) ProtoMessage() {}
 
 func (x *DepositRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[4]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -438,7 +636,7 @@ func (x *DepositRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DepositRequest.ProtoReflect.Descriptor instead.
 func (*DepositRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{4}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *DepositRequest) GetWallet() string {
@@ -493,7 +691,7 @@ type WithdrawRequest struct {
 
 func (x *WithdrawRequest) Reset() {
 	*x = WithdrawRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[5]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -505,7 +703,7 @@ func (x *WithdrawRequest) String() string {
 func (*WithdrawRequest) ProtoMessage() {}
 
 func (x *WithdrawRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[5]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -518,7 +716,7 @@ func (x *WithdrawRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawRequest.ProtoReflect.Descriptor instead.
 func (*WithdrawRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{5}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *WithdrawRequest) GetWallet() string {
@@ -586,7 +784,7 @@ type ReverseRequest struct {
 
 func (x *ReverseRequest) Reset() {
 	*x = ReverseRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[6]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -598,7 +796,7 @@ func (x *ReverseRequest) String() string {
 func (*ReverseRequest) ProtoMessage() {}
 
 func (x *ReverseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[6]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -611,7 +809,7 @@ func (x *ReverseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReverseRequest.ProtoReflect.Descriptor instead.
 func (*ReverseRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{6}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ReverseRequest) GetWallet() string {
@@ -677,7 +875,7 @@ type ChargebackRequest struct {
 
 func (x *ChargebackRequest) Reset() {
 	*x = ChargebackRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[7]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -689,7 +887,7 @@ func (x *ChargebackRequest) String() string {
 func (*ChargebackRequest) ProtoMessage() {}
 
 func (x *ChargebackRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[7]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -702,7 +900,7 @@ func (x *ChargebackRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargebackRequest.ProtoReflect.Descriptor instead.
 func (*ChargebackRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{7}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ChargebackRequest) GetWallet() string {
@@ -779,7 +977,7 @@ type CorrectRequest struct {
 
 func (x *CorrectRequest) Reset() {
 	*x = CorrectRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[8]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -791,7 +989,7 @@ func (x *CorrectRequest) String() string {
 func (*CorrectRequest) ProtoMessage() {}
 
 func (x *CorrectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[8]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -804,7 +1002,7 @@ func (x *CorrectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CorrectRequest.ProtoReflect.Descriptor instead.
 func (*CorrectRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{8}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CorrectRequest) GetWallet() string {
@@ -877,7 +1075,7 @@ type CashResponse struct {
 
 func (x *CashResponse) Reset() {
 	*x = CashResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[9]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -889,7 +1087,7 @@ func (x *CashResponse) String() string {
 func (*CashResponse) ProtoMessage() {}
 
 func (x *CashResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[9]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -902,7 +1100,7 @@ func (x *CashResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CashResponse.ProtoReflect.Descriptor instead.
 func (*CashResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{9}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CashResponse) GetBalanceMinor() int64 {
@@ -968,7 +1166,7 @@ type IssuePlayerTokenRequest struct {
 
 func (x *IssuePlayerTokenRequest) Reset() {
 	*x = IssuePlayerTokenRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[10]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -980,7 +1178,7 @@ func (x *IssuePlayerTokenRequest) String() string {
 func (*IssuePlayerTokenRequest) ProtoMessage() {}
 
 func (x *IssuePlayerTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[10]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -993,7 +1191,7 @@ func (x *IssuePlayerTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssuePlayerTokenRequest.ProtoReflect.Descriptor instead.
 func (*IssuePlayerTokenRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{10}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *IssuePlayerTokenRequest) GetPlayer() string {
@@ -1034,7 +1232,7 @@ type IssuePlayerTokenResponse struct {
 
 func (x *IssuePlayerTokenResponse) Reset() {
 	*x = IssuePlayerTokenResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[11]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1046,7 +1244,7 @@ func (x *IssuePlayerTokenResponse) String() string {
 func (*IssuePlayerTokenResponse) ProtoMessage() {}
 
 func (x *IssuePlayerTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[11]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1059,7 +1257,7 @@ func (x *IssuePlayerTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssuePlayerTokenResponse.ProtoReflect.Descriptor instead.
 func (*IssuePlayerTokenResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{11}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *IssuePlayerTokenResponse) GetToken() string {
@@ -1087,7 +1285,7 @@ type SetGameRequest struct {
 
 func (x *SetGameRequest) Reset() {
 	*x = SetGameRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[12]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1099,7 +1297,7 @@ func (x *SetGameRequest) String() string {
 func (*SetGameRequest) ProtoMessage() {}
 
 func (x *SetGameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[12]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1112,7 +1310,7 @@ func (x *SetGameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGameRequest.ProtoReflect.Descriptor instead.
 func (*SetGameRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{12}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SetGameRequest) GetGame() string {
@@ -1145,7 +1343,7 @@ type SetGameResponse struct {
 
 func (x *SetGameResponse) Reset() {
 	*x = SetGameResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[13]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1157,7 +1355,7 @@ func (x *SetGameResponse) String() string {
 func (*SetGameResponse) ProtoMessage() {}
 
 func (x *SetGameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[13]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1170,7 +1368,7 @@ func (x *SetGameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGameResponse.ProtoReflect.Descriptor instead.
 func (*SetGameResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{13}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SetGameResponse) GetPositions() []*Position {
@@ -1196,7 +1394,7 @@ type SetOperatorRequest struct {
 
 func (x *SetOperatorRequest) Reset() {
 	*x = SetOperatorRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[14]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1208,7 +1406,7 @@ func (x *SetOperatorRequest) String() string {
 func (*SetOperatorRequest) ProtoMessage() {}
 
 func (x *SetOperatorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[14]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1221,7 +1419,7 @@ func (x *SetOperatorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetOperatorRequest.ProtoReflect.Descriptor instead.
 func (*SetOperatorRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{14}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SetOperatorRequest) GetOperator() string {
@@ -1268,7 +1466,7 @@ type SetOperatorResponse struct {
 
 func (x *SetOperatorResponse) Reset() {
 	*x = SetOperatorResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[15]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1280,7 +1478,7 @@ func (x *SetOperatorResponse) String() string {
 func (*SetOperatorResponse) ProtoMessage() {}
 
 func (x *SetOperatorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[15]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1293,7 +1491,7 @@ func (x *SetOperatorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetOperatorResponse.ProtoReflect.Descriptor instead.
 func (*SetOperatorResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{15}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SetOperatorResponse) GetPositions() []*Position {
@@ -1315,7 +1513,7 @@ type ListOpenRoundsRequest struct {
 
 func (x *ListOpenRoundsRequest) Reset() {
 	*x = ListOpenRoundsRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[16]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1327,7 +1525,7 @@ func (x *ListOpenRoundsRequest) String() string {
 func (*ListOpenRoundsRequest) ProtoMessage() {}
 
 func (x *ListOpenRoundsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[16]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1340,7 +1538,7 @@ func (x *ListOpenRoundsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOpenRoundsRequest.ProtoReflect.Descriptor instead.
 func (*ListOpenRoundsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{16}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListOpenRoundsRequest) GetMinAgeSeconds() int64 {
@@ -1370,7 +1568,7 @@ type ListOpenRoundsResponse struct {
 
 func (x *ListOpenRoundsResponse) Reset() {
 	*x = ListOpenRoundsResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[17]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1382,7 +1580,7 @@ func (x *ListOpenRoundsResponse) String() string {
 func (*ListOpenRoundsResponse) ProtoMessage() {}
 
 func (x *ListOpenRoundsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[17]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1395,7 +1593,7 @@ func (x *ListOpenRoundsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOpenRoundsResponse.ProtoReflect.Descriptor instead.
 func (*ListOpenRoundsResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{17}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ListOpenRoundsResponse) GetRounds() []*OpenRound {
@@ -1442,7 +1640,7 @@ type OpenRound struct {
 
 func (x *OpenRound) Reset() {
 	*x = OpenRound{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[18]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1454,7 +1652,7 @@ func (x *OpenRound) String() string {
 func (*OpenRound) ProtoMessage() {}
 
 func (x *OpenRound) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[18]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1467,7 +1665,7 @@ func (x *OpenRound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenRound.ProtoReflect.Descriptor instead.
 func (*OpenRound) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{18}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *OpenRound) GetWallet() string {
@@ -1555,7 +1753,7 @@ type ResolveRoundRequest struct {
 
 func (x *ResolveRoundRequest) Reset() {
 	*x = ResolveRoundRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[19]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1567,7 +1765,7 @@ func (x *ResolveRoundRequest) String() string {
 func (*ResolveRoundRequest) ProtoMessage() {}
 
 func (x *ResolveRoundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[19]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1580,7 +1778,7 @@ func (x *ResolveRoundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRoundRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRoundRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{19}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ResolveRoundRequest) GetWallet() string {
@@ -1637,7 +1835,7 @@ type ResolveRoundResponse struct {
 
 func (x *ResolveRoundResponse) Reset() {
 	*x = ResolveRoundResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[20]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1649,7 +1847,7 @@ func (x *ResolveRoundResponse) String() string {
 func (*ResolveRoundResponse) ProtoMessage() {}
 
 func (x *ResolveRoundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[20]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1662,7 +1860,7 @@ func (x *ResolveRoundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRoundResponse.ProtoReflect.Descriptor instead.
 func (*ResolveRoundResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{20}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ResolveRoundResponse) GetResolved() bool {
@@ -1699,7 +1897,7 @@ type FreezeRoundRequest struct {
 
 func (x *FreezeRoundRequest) Reset() {
 	*x = FreezeRoundRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[21]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1711,7 +1909,7 @@ func (x *FreezeRoundRequest) String() string {
 func (*FreezeRoundRequest) ProtoMessage() {}
 
 func (x *FreezeRoundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[21]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1724,7 +1922,7 @@ func (x *FreezeRoundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FreezeRoundRequest.ProtoReflect.Descriptor instead.
 func (*FreezeRoundRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{21}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *FreezeRoundRequest) GetWallet() string {
@@ -1766,7 +1964,7 @@ type FreezeRoundResponse struct {
 
 func (x *FreezeRoundResponse) Reset() {
 	*x = FreezeRoundResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[22]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1778,7 +1976,7 @@ func (x *FreezeRoundResponse) String() string {
 func (*FreezeRoundResponse) ProtoMessage() {}
 
 func (x *FreezeRoundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[22]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1791,7 +1989,7 @@ func (x *FreezeRoundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FreezeRoundResponse.ProtoReflect.Descriptor instead.
 func (*FreezeRoundResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{22}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *FreezeRoundResponse) GetHeldMinor() int64 {
@@ -1825,7 +2023,7 @@ type PlayerBlock struct {
 
 func (x *PlayerBlock) Reset() {
 	*x = PlayerBlock{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[23]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1837,7 +2035,7 @@ func (x *PlayerBlock) String() string {
 func (*PlayerBlock) ProtoMessage() {}
 
 func (x *PlayerBlock) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[23]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1850,7 +2048,7 @@ func (x *PlayerBlock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlayerBlock.ProtoReflect.Descriptor instead.
 func (*PlayerBlock) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{23}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PlayerBlock) GetPlay() bool {
@@ -1923,7 +2121,7 @@ type BlockPlayerRequest struct {
 
 func (x *BlockPlayerRequest) Reset() {
 	*x = BlockPlayerRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[24]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1935,7 +2133,7 @@ func (x *BlockPlayerRequest) String() string {
 func (*BlockPlayerRequest) ProtoMessage() {}
 
 func (x *BlockPlayerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[24]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1948,7 +2146,7 @@ func (x *BlockPlayerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockPlayerRequest.ProtoReflect.Descriptor instead.
 func (*BlockPlayerRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{24}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *BlockPlayerRequest) GetPlayer() string {
@@ -2032,7 +2230,7 @@ type BlockPlayerResponse struct {
 
 func (x *BlockPlayerResponse) Reset() {
 	*x = BlockPlayerResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[25]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2044,7 +2242,7 @@ func (x *BlockPlayerResponse) String() string {
 func (*BlockPlayerResponse) ProtoMessage() {}
 
 func (x *BlockPlayerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[25]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2057,7 +2255,7 @@ func (x *BlockPlayerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockPlayerResponse.ProtoReflect.Descriptor instead.
 func (*BlockPlayerResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{25}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *BlockPlayerResponse) GetWallets() []*BlockedWallet {
@@ -2090,7 +2288,7 @@ type UnblockPlayerRequest struct {
 
 func (x *UnblockPlayerRequest) Reset() {
 	*x = UnblockPlayerRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[26]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2102,7 +2300,7 @@ func (x *UnblockPlayerRequest) String() string {
 func (*UnblockPlayerRequest) ProtoMessage() {}
 
 func (x *UnblockPlayerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[26]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2115,7 +2313,7 @@ func (x *UnblockPlayerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnblockPlayerRequest.ProtoReflect.Descriptor instead.
 func (*UnblockPlayerRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{26}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *UnblockPlayerRequest) GetPlayer() string {
@@ -2164,7 +2362,7 @@ type UnblockPlayerResponse struct {
 
 func (x *UnblockPlayerResponse) Reset() {
 	*x = UnblockPlayerResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[27]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2176,7 +2374,7 @@ func (x *UnblockPlayerResponse) String() string {
 func (*UnblockPlayerResponse) ProtoMessage() {}
 
 func (x *UnblockPlayerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[27]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2189,7 +2387,7 @@ func (x *UnblockPlayerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnblockPlayerResponse.ProtoReflect.Descriptor instead.
 func (*UnblockPlayerResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{27}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *UnblockPlayerResponse) GetWallets() []*BlockedWallet {
@@ -2223,7 +2421,7 @@ type BlockedWallet struct {
 
 func (x *BlockedWallet) Reset() {
 	*x = BlockedWallet{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[28]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2235,7 +2433,7 @@ func (x *BlockedWallet) String() string {
 func (*BlockedWallet) ProtoMessage() {}
 
 func (x *BlockedWallet) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[28]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2248,7 +2446,7 @@ func (x *BlockedWallet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedWallet.ProtoReflect.Descriptor instead.
 func (*BlockedWallet) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{28}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *BlockedWallet) GetWallet() *Wallet {
@@ -2289,7 +2487,7 @@ type LookUpTransactionRequest struct {
 
 func (x *LookUpTransactionRequest) Reset() {
 	*x = LookUpTransactionRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[29]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2301,7 +2499,7 @@ func (x *LookUpTransactionRequest) String() string {
 func (*LookUpTransactionRequest) ProtoMessage() {}
 
 func (x *LookUpTransactionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[29]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2314,7 +2512,7 @@ func (x *LookUpTransactionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookUpTransactionRequest.ProtoReflect.Descriptor instead.
 func (*LookUpTransactionRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{29}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *LookUpTransactionRequest) GetWallet() string {
@@ -2356,7 +2554,7 @@ type LookUpTransactionResponse struct {
 
 func (x *LookUpTransactionResponse) Reset() {
 	*x = LookUpTransactionResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[30]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2368,7 +2566,7 @@ func (x *LookUpTransactionResponse) String() string {
 func (*LookUpTransactionResponse) ProtoMessage() {}
 
 func (x *LookUpTransactionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[30]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2381,7 +2579,7 @@ func (x *LookUpTransactionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookUpTransactionResponse.ProtoReflect.Descriptor instead.
 func (*LookUpTransactionResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{30}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *LookUpTransactionResponse) GetState() TransactionState {
@@ -2465,7 +2663,7 @@ type GetStatementRequest struct {
 
 func (x *GetStatementRequest) Reset() {
 	*x = GetStatementRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[31]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2477,7 +2675,7 @@ func (x *GetStatementRequest) String() string {
 func (*GetStatementRequest) ProtoMessage() {}
 
 func (x *GetStatementRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[31]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2490,7 +2688,7 @@ func (x *GetStatementRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatementRequest.ProtoReflect.Descriptor instead.
 func (*GetStatementRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{31}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *GetStatementRequest) GetWallet() string {
@@ -2562,7 +2760,7 @@ type GetStatementResponse struct {
 
 func (x *GetStatementResponse) Reset() {
 	*x = GetStatementResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[32]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2574,7 +2772,7 @@ func (x *GetStatementResponse) String() string {
 func (*GetStatementResponse) ProtoMessage() {}
 
 func (x *GetStatementResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[32]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2587,7 +2785,7 @@ func (x *GetStatementResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatementResponse.ProtoReflect.Descriptor instead.
 func (*GetStatementResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{32}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *GetStatementResponse) GetWallet() string {
@@ -2730,7 +2928,7 @@ type StatementLine struct {
 
 func (x *StatementLine) Reset() {
 	*x = StatementLine{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[33]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2742,7 +2940,7 @@ func (x *StatementLine) String() string {
 func (*StatementLine) ProtoMessage() {}
 
 func (x *StatementLine) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[33]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2755,7 +2953,7 @@ func (x *StatementLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementLine.ProtoReflect.Descriptor instead.
 func (*StatementLine) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{33}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *StatementLine) GetWalletSeq() uint64 {
@@ -2984,7 +3182,7 @@ type ConfirmClocksRequest struct {
 
 func (x *ConfirmClocksRequest) Reset() {
 	*x = ConfirmClocksRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[34]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2996,7 +3194,7 @@ func (x *ConfirmClocksRequest) String() string {
 func (*ConfirmClocksRequest) ProtoMessage() {}
 
 func (x *ConfirmClocksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[34]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3009,7 +3207,7 @@ func (x *ConfirmClocksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmClocksRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmClocksRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{34}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ConfirmClocksRequest) GetReason() string {
@@ -3028,7 +3226,7 @@ type ConfirmClocksResponse struct {
 
 func (x *ConfirmClocksResponse) Reset() {
 	*x = ConfirmClocksResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[35]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3040,7 +3238,7 @@ func (x *ConfirmClocksResponse) String() string {
 func (*ConfirmClocksResponse) ProtoMessage() {}
 
 func (x *ConfirmClocksResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[35]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3053,7 +3251,7 @@ func (x *ConfirmClocksResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmClocksResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmClocksResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{35}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ConfirmClocksResponse) GetPositions() []*Position {
@@ -3075,7 +3273,7 @@ type RevealSeedsRequest struct {
 
 func (x *RevealSeedsRequest) Reset() {
 	*x = RevealSeedsRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[36]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3087,7 +3285,7 @@ func (x *RevealSeedsRequest) String() string {
 func (*RevealSeedsRequest) ProtoMessage() {}
 
 func (x *RevealSeedsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[36]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3100,7 +3298,7 @@ func (x *RevealSeedsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevealSeedsRequest.ProtoReflect.Descriptor instead.
 func (*RevealSeedsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{36}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RevealSeedsRequest) GetReason() string {
@@ -3127,7 +3325,7 @@ type RevealSeedsResponse struct {
 
 func (x *RevealSeedsResponse) Reset() {
 	*x = RevealSeedsResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[37]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3139,7 +3337,7 @@ func (x *RevealSeedsResponse) String() string {
 func (*RevealSeedsResponse) ProtoMessage() {}
 
 func (x *RevealSeedsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[37]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3152,7 +3350,7 @@ func (x *RevealSeedsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevealSeedsResponse.ProtoReflect.Descriptor instead.
 func (*RevealSeedsResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{37}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RevealSeedsResponse) GetPositions() []*Position {
@@ -3176,16 +3374,36 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\x06wallet\x18\x01 \x01(\v2\x13.edgereel.v1.WalletR\x06wallet\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12\x1f\n" +
 	"\vhome_region\x18\x03 \x01(\tR\n" +
-	"homeRegion\"H\n" +
+	"homeRegion\"g\n" +
 	"\x18OperatorGetWalletRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x14\n" +
-	"\x05stale\x18\x02 \x01(\bR\x05stale\"\xec\x01\n" +
+	"\x05stale\x18\x02 \x01(\bR\x05stale\x12\x1d\n" +
+	"\n" +
+	"check_play\x18\x03 \x01(\bR\tcheckPlay\"\xa3\x02\n" +
 	"\x19OperatorGetWalletResponse\x12+\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x13.edgereel.v1.WalletR\x06wallet\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12\x14\n" +
 	"\x05stale\x18\x03 \x01(\bR\x05stale\x12.\n" +
 	"\x05block\x18\x04 \x01(\v2\x18.edgereel.v1.PlayerBlockR\x05block\x12)\n" +
-	"\x10token_generation\x18\x05 \x01(\x04R\x0ftokenGeneration\"\xa6\x01\n" +
+	"\x10token_generation\x18\x05 \x01(\x04R\x0ftokenGeneration\x125\n" +
+	"\n" +
+	"play_check\x18\x06 \x01(\v2\x16.edgereel.v1.PlayCheckR\tplayCheck\"\x8e\x01\n" +
+	"\tPlayCheck\x12\x18\n" +
+	"\averdict\x18\x01 \x01(\tR\averdict\x12\x18\n" +
+	"\asummary\x18\x02 \x01(\tR\asummary\x12/\n" +
+	"\x06rounds\x18\x03 \x03(\v2\x17.edgereel.v1.RoundCheckR\x06rounds\x12\x1c\n" +
+	"\tunchecked\x18\x04 \x03(\tR\tunchecked\"\xf4\x01\n" +
+	"\n" +
+	"RoundCheck\x12\x12\n" +
+	"\x04game\x18\x01 \x01(\tR\x04game\x12\x12\n" +
+	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x12\n" +
+	"\x04mode\x18\x03 \x01(\tR\x04mode\x12\x1f\n" +
+	"\vstake_minor\x18\x04 \x01(\x03R\n" +
+	"stakeMinor\x12\x19\n" +
+	"\bgrant_id\x18\x05 \x01(\tR\agrantId\x12\x18\n" +
+	"\averdict\x18\x06 \x01(\tR\averdict\x122\n" +
+	"\arefusal\x18\a \x01(\v2\x18.edgereel.v1.ErrorDetailR\arefusal\x12 \n" +
+	"\vexplanation\x18\b \x01(\tR\vexplanation\"\xa6\x01\n" +
 	"\x0eDepositRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12%\n" +
 	"\x0etransaction_id\x18\x02 \x01(\tR\rtransactionId\x12!\n" +
@@ -3475,7 +3693,7 @@ func file_edgereel_v1_operator_proto_rawDescGZIP() []byte {
 }
 
 var file_edgereel_v1_operator_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_edgereel_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
+var file_edgereel_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_edgereel_v1_operator_proto_goTypes = []any{
 	(Resolution)(0),                   // 0: edgereel.v1.Resolution
 	(TransactionState)(0),             // 1: edgereel.v1.TransactionState
@@ -3483,120 +3701,126 @@ var file_edgereel_v1_operator_proto_goTypes = []any{
 	(*OpenWalletResponse)(nil),        // 3: edgereel.v1.OpenWalletResponse
 	(*OperatorGetWalletRequest)(nil),  // 4: edgereel.v1.OperatorGetWalletRequest
 	(*OperatorGetWalletResponse)(nil), // 5: edgereel.v1.OperatorGetWalletResponse
-	(*DepositRequest)(nil),            // 6: edgereel.v1.DepositRequest
-	(*WithdrawRequest)(nil),           // 7: edgereel.v1.WithdrawRequest
-	(*ReverseRequest)(nil),            // 8: edgereel.v1.ReverseRequest
-	(*ChargebackRequest)(nil),         // 9: edgereel.v1.ChargebackRequest
-	(*CorrectRequest)(nil),            // 10: edgereel.v1.CorrectRequest
-	(*CashResponse)(nil),              // 11: edgereel.v1.CashResponse
-	(*IssuePlayerTokenRequest)(nil),   // 12: edgereel.v1.IssuePlayerTokenRequest
-	(*IssuePlayerTokenResponse)(nil),  // 13: edgereel.v1.IssuePlayerTokenResponse
-	(*SetGameRequest)(nil),            // 14: edgereel.v1.SetGameRequest
-	(*SetGameResponse)(nil),           // 15: edgereel.v1.SetGameResponse
-	(*SetOperatorRequest)(nil),        // 16: edgereel.v1.SetOperatorRequest
-	(*SetOperatorResponse)(nil),       // 17: edgereel.v1.SetOperatorResponse
-	(*ListOpenRoundsRequest)(nil),     // 18: edgereel.v1.ListOpenRoundsRequest
-	(*ListOpenRoundsResponse)(nil),    // 19: edgereel.v1.ListOpenRoundsResponse
-	(*OpenRound)(nil),                 // 20: edgereel.v1.OpenRound
-	(*ResolveRoundRequest)(nil),       // 21: edgereel.v1.ResolveRoundRequest
-	(*ResolveRoundResponse)(nil),      // 22: edgereel.v1.ResolveRoundResponse
-	(*FreezeRoundRequest)(nil),        // 23: edgereel.v1.FreezeRoundRequest
-	(*FreezeRoundResponse)(nil),       // 24: edgereel.v1.FreezeRoundResponse
-	(*PlayerBlock)(nil),               // 25: edgereel.v1.PlayerBlock
-	(*BlockPlayerRequest)(nil),        // 26: edgereel.v1.BlockPlayerRequest
-	(*BlockPlayerResponse)(nil),       // 27: edgereel.v1.BlockPlayerResponse
-	(*UnblockPlayerRequest)(nil),      // 28: edgereel.v1.UnblockPlayerRequest
-	(*UnblockPlayerResponse)(nil),     // 29: edgereel.v1.UnblockPlayerResponse
-	(*BlockedWallet)(nil),             // 30: edgereel.v1.BlockedWallet
-	(*LookUpTransactionRequest)(nil),  // 31: edgereel.v1.LookUpTransactionRequest
-	(*LookUpTransactionResponse)(nil), // 32: edgereel.v1.LookUpTransactionResponse
-	(*GetStatementRequest)(nil),       // 33: edgereel.v1.GetStatementRequest
-	(*GetStatementResponse)(nil),      // 34: edgereel.v1.GetStatementResponse
-	(*StatementLine)(nil),             // 35: edgereel.v1.StatementLine
-	(*ConfirmClocksRequest)(nil),      // 36: edgereel.v1.ConfirmClocksRequest
-	(*ConfirmClocksResponse)(nil),     // 37: edgereel.v1.ConfirmClocksResponse
-	(*RevealSeedsRequest)(nil),        // 38: edgereel.v1.RevealSeedsRequest
-	(*RevealSeedsResponse)(nil),       // 39: edgereel.v1.RevealSeedsResponse
-	nil,                               // 40: edgereel.v1.StatementLine.LimitsEntry
-	(*Wallet)(nil),                    // 41: edgereel.v1.Wallet
-	(*Position)(nil),                  // 42: edgereel.v1.Position
-	(*Round)(nil),                     // 43: edgereel.v1.Round
-	(*BlockRecord)(nil),               // 44: edgereel.v1.BlockRecord
+	(*PlayCheck)(nil),                 // 6: edgereel.v1.PlayCheck
+	(*RoundCheck)(nil),                // 7: edgereel.v1.RoundCheck
+	(*DepositRequest)(nil),            // 8: edgereel.v1.DepositRequest
+	(*WithdrawRequest)(nil),           // 9: edgereel.v1.WithdrawRequest
+	(*ReverseRequest)(nil),            // 10: edgereel.v1.ReverseRequest
+	(*ChargebackRequest)(nil),         // 11: edgereel.v1.ChargebackRequest
+	(*CorrectRequest)(nil),            // 12: edgereel.v1.CorrectRequest
+	(*CashResponse)(nil),              // 13: edgereel.v1.CashResponse
+	(*IssuePlayerTokenRequest)(nil),   // 14: edgereel.v1.IssuePlayerTokenRequest
+	(*IssuePlayerTokenResponse)(nil),  // 15: edgereel.v1.IssuePlayerTokenResponse
+	(*SetGameRequest)(nil),            // 16: edgereel.v1.SetGameRequest
+	(*SetGameResponse)(nil),           // 17: edgereel.v1.SetGameResponse
+	(*SetOperatorRequest)(nil),        // 18: edgereel.v1.SetOperatorRequest
+	(*SetOperatorResponse)(nil),       // 19: edgereel.v1.SetOperatorResponse
+	(*ListOpenRoundsRequest)(nil),     // 20: edgereel.v1.ListOpenRoundsRequest
+	(*ListOpenRoundsResponse)(nil),    // 21: edgereel.v1.ListOpenRoundsResponse
+	(*OpenRound)(nil),                 // 22: edgereel.v1.OpenRound
+	(*ResolveRoundRequest)(nil),       // 23: edgereel.v1.ResolveRoundRequest
+	(*ResolveRoundResponse)(nil),      // 24: edgereel.v1.ResolveRoundResponse
+	(*FreezeRoundRequest)(nil),        // 25: edgereel.v1.FreezeRoundRequest
+	(*FreezeRoundResponse)(nil),       // 26: edgereel.v1.FreezeRoundResponse
+	(*PlayerBlock)(nil),               // 27: edgereel.v1.PlayerBlock
+	(*BlockPlayerRequest)(nil),        // 28: edgereel.v1.BlockPlayerRequest
+	(*BlockPlayerResponse)(nil),       // 29: edgereel.v1.BlockPlayerResponse
+	(*UnblockPlayerRequest)(nil),      // 30: edgereel.v1.UnblockPlayerRequest
+	(*UnblockPlayerResponse)(nil),     // 31: edgereel.v1.UnblockPlayerResponse
+	(*BlockedWallet)(nil),             // 32: edgereel.v1.BlockedWallet
+	(*LookUpTransactionRequest)(nil),  // 33: edgereel.v1.LookUpTransactionRequest
+	(*LookUpTransactionResponse)(nil), // 34: edgereel.v1.LookUpTransactionResponse
+	(*GetStatementRequest)(nil),       // 35: edgereel.v1.GetStatementRequest
+	(*GetStatementResponse)(nil),      // 36: edgereel.v1.GetStatementResponse
+	(*StatementLine)(nil),             // 37: edgereel.v1.StatementLine
+	(*ConfirmClocksRequest)(nil),      // 38: edgereel.v1.ConfirmClocksRequest
+	(*ConfirmClocksResponse)(nil),     // 39: edgereel.v1.ConfirmClocksResponse
+	(*RevealSeedsRequest)(nil),        // 40: edgereel.v1.RevealSeedsRequest
+	(*RevealSeedsResponse)(nil),       // 41: edgereel.v1.RevealSeedsResponse
+	nil,                               // 42: edgereel.v1.StatementLine.LimitsEntry
+	(*Wallet)(nil),                    // 43: edgereel.v1.Wallet
+	(*Position)(nil),                  // 44: edgereel.v1.Position
+	(*ErrorDetail)(nil),               // 45: edgereel.v1.ErrorDetail
+	(*Round)(nil),                     // 46: edgereel.v1.Round
+	(*BlockRecord)(nil),               // 47: edgereel.v1.BlockRecord
 }
 var file_edgereel_v1_operator_proto_depIdxs = []int32{
-	41, // 0: edgereel.v1.OpenWalletResponse.wallet:type_name -> edgereel.v1.Wallet
-	42, // 1: edgereel.v1.OpenWalletResponse.position:type_name -> edgereel.v1.Position
-	41, // 2: edgereel.v1.OperatorGetWalletResponse.wallet:type_name -> edgereel.v1.Wallet
-	42, // 3: edgereel.v1.OperatorGetWalletResponse.position:type_name -> edgereel.v1.Position
-	25, // 4: edgereel.v1.OperatorGetWalletResponse.block:type_name -> edgereel.v1.PlayerBlock
-	42, // 5: edgereel.v1.CashResponse.position:type_name -> edgereel.v1.Position
-	42, // 6: edgereel.v1.SetGameResponse.positions:type_name -> edgereel.v1.Position
-	42, // 7: edgereel.v1.SetOperatorResponse.positions:type_name -> edgereel.v1.Position
-	20, // 8: edgereel.v1.ListOpenRoundsResponse.rounds:type_name -> edgereel.v1.OpenRound
-	42, // 9: edgereel.v1.ListOpenRoundsResponse.positions:type_name -> edgereel.v1.Position
-	43, // 10: edgereel.v1.OpenRound.round:type_name -> edgereel.v1.Round
-	0,  // 11: edgereel.v1.ResolveRoundRequest.resolution:type_name -> edgereel.v1.Resolution
-	42, // 12: edgereel.v1.ResolveRoundResponse.position:type_name -> edgereel.v1.Position
-	42, // 13: edgereel.v1.FreezeRoundResponse.position:type_name -> edgereel.v1.Position
-	30, // 14: edgereel.v1.BlockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
-	44, // 15: edgereel.v1.BlockPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
-	30, // 16: edgereel.v1.UnblockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
-	44, // 17: edgereel.v1.UnblockPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
-	41, // 18: edgereel.v1.BlockedWallet.wallet:type_name -> edgereel.v1.Wallet
-	42, // 19: edgereel.v1.BlockedWallet.position:type_name -> edgereel.v1.Position
-	25, // 20: edgereel.v1.BlockedWallet.block:type_name -> edgereel.v1.PlayerBlock
-	1,  // 21: edgereel.v1.LookUpTransactionResponse.state:type_name -> edgereel.v1.TransactionState
-	35, // 22: edgereel.v1.LookUpTransactionResponse.transaction:type_name -> edgereel.v1.StatementLine
-	35, // 23: edgereel.v1.LookUpTransactionResponse.reversal:type_name -> edgereel.v1.StatementLine
-	42, // 24: edgereel.v1.LookUpTransactionResponse.position:type_name -> edgereel.v1.Position
-	35, // 25: edgereel.v1.GetStatementResponse.lines:type_name -> edgereel.v1.StatementLine
-	42, // 26: edgereel.v1.GetStatementResponse.position:type_name -> edgereel.v1.Position
-	40, // 27: edgereel.v1.StatementLine.limits:type_name -> edgereel.v1.StatementLine.LimitsEntry
-	42, // 28: edgereel.v1.ConfirmClocksResponse.positions:type_name -> edgereel.v1.Position
-	42, // 29: edgereel.v1.RevealSeedsResponse.positions:type_name -> edgereel.v1.Position
-	2,  // 30: edgereel.v1.OperatorService.OpenWallet:input_type -> edgereel.v1.OpenWalletRequest
-	4,  // 31: edgereel.v1.OperatorService.GetWallet:input_type -> edgereel.v1.OperatorGetWalletRequest
-	6,  // 32: edgereel.v1.OperatorService.Deposit:input_type -> edgereel.v1.DepositRequest
-	7,  // 33: edgereel.v1.OperatorService.Withdraw:input_type -> edgereel.v1.WithdrawRequest
-	8,  // 34: edgereel.v1.OperatorService.Reverse:input_type -> edgereel.v1.ReverseRequest
-	9,  // 35: edgereel.v1.OperatorService.Chargeback:input_type -> edgereel.v1.ChargebackRequest
-	10, // 36: edgereel.v1.OperatorService.Correct:input_type -> edgereel.v1.CorrectRequest
-	12, // 37: edgereel.v1.OperatorService.IssuePlayerToken:input_type -> edgereel.v1.IssuePlayerTokenRequest
-	14, // 38: edgereel.v1.OperatorService.SetGame:input_type -> edgereel.v1.SetGameRequest
-	18, // 39: edgereel.v1.OperatorService.ListOpenRounds:input_type -> edgereel.v1.ListOpenRoundsRequest
-	21, // 40: edgereel.v1.OperatorService.ResolveRound:input_type -> edgereel.v1.ResolveRoundRequest
-	23, // 41: edgereel.v1.OperatorService.FreezeRound:input_type -> edgereel.v1.FreezeRoundRequest
-	16, // 42: edgereel.v1.OperatorService.SetOperator:input_type -> edgereel.v1.SetOperatorRequest
-	31, // 43: edgereel.v1.OperatorService.LookUpTransaction:input_type -> edgereel.v1.LookUpTransactionRequest
-	33, // 44: edgereel.v1.OperatorService.GetStatement:input_type -> edgereel.v1.GetStatementRequest
-	26, // 45: edgereel.v1.OperatorService.BlockPlayer:input_type -> edgereel.v1.BlockPlayerRequest
-	28, // 46: edgereel.v1.OperatorService.UnblockPlayer:input_type -> edgereel.v1.UnblockPlayerRequest
-	36, // 47: edgereel.v1.OperatorService.ConfirmClocks:input_type -> edgereel.v1.ConfirmClocksRequest
-	38, // 48: edgereel.v1.OperatorService.RevealSeeds:input_type -> edgereel.v1.RevealSeedsRequest
-	3,  // 49: edgereel.v1.OperatorService.OpenWallet:output_type -> edgereel.v1.OpenWalletResponse
-	5,  // 50: edgereel.v1.OperatorService.GetWallet:output_type -> edgereel.v1.OperatorGetWalletResponse
-	11, // 51: edgereel.v1.OperatorService.Deposit:output_type -> edgereel.v1.CashResponse
-	11, // 52: edgereel.v1.OperatorService.Withdraw:output_type -> edgereel.v1.CashResponse
-	11, // 53: edgereel.v1.OperatorService.Reverse:output_type -> edgereel.v1.CashResponse
-	11, // 54: edgereel.v1.OperatorService.Chargeback:output_type -> edgereel.v1.CashResponse
-	11, // 55: edgereel.v1.OperatorService.Correct:output_type -> edgereel.v1.CashResponse
-	13, // 56: edgereel.v1.OperatorService.IssuePlayerToken:output_type -> edgereel.v1.IssuePlayerTokenResponse
-	15, // 57: edgereel.v1.OperatorService.SetGame:output_type -> edgereel.v1.SetGameResponse
-	19, // 58: edgereel.v1.OperatorService.ListOpenRounds:output_type -> edgereel.v1.ListOpenRoundsResponse
-	22, // 59: edgereel.v1.OperatorService.ResolveRound:output_type -> edgereel.v1.ResolveRoundResponse
-	24, // 60: edgereel.v1.OperatorService.FreezeRound:output_type -> edgereel.v1.FreezeRoundResponse
-	17, // 61: edgereel.v1.OperatorService.SetOperator:output_type -> edgereel.v1.SetOperatorResponse
-	32, // 62: edgereel.v1.OperatorService.LookUpTransaction:output_type -> edgereel.v1.LookUpTransactionResponse
-	34, // 63: edgereel.v1.OperatorService.GetStatement:output_type -> edgereel.v1.GetStatementResponse
-	27, // 64: edgereel.v1.OperatorService.BlockPlayer:output_type -> edgereel.v1.BlockPlayerResponse
-	29, // 65: edgereel.v1.OperatorService.UnblockPlayer:output_type -> edgereel.v1.UnblockPlayerResponse
-	37, // 66: edgereel.v1.OperatorService.ConfirmClocks:output_type -> edgereel.v1.ConfirmClocksResponse
-	39, // 67: edgereel.v1.OperatorService.RevealSeeds:output_type -> edgereel.v1.RevealSeedsResponse
-	49, // [49:68] is the sub-list for method output_type
-	30, // [30:49] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	43, // 0: edgereel.v1.OpenWalletResponse.wallet:type_name -> edgereel.v1.Wallet
+	44, // 1: edgereel.v1.OpenWalletResponse.position:type_name -> edgereel.v1.Position
+	43, // 2: edgereel.v1.OperatorGetWalletResponse.wallet:type_name -> edgereel.v1.Wallet
+	44, // 3: edgereel.v1.OperatorGetWalletResponse.position:type_name -> edgereel.v1.Position
+	27, // 4: edgereel.v1.OperatorGetWalletResponse.block:type_name -> edgereel.v1.PlayerBlock
+	6,  // 5: edgereel.v1.OperatorGetWalletResponse.play_check:type_name -> edgereel.v1.PlayCheck
+	7,  // 6: edgereel.v1.PlayCheck.rounds:type_name -> edgereel.v1.RoundCheck
+	45, // 7: edgereel.v1.RoundCheck.refusal:type_name -> edgereel.v1.ErrorDetail
+	44, // 8: edgereel.v1.CashResponse.position:type_name -> edgereel.v1.Position
+	44, // 9: edgereel.v1.SetGameResponse.positions:type_name -> edgereel.v1.Position
+	44, // 10: edgereel.v1.SetOperatorResponse.positions:type_name -> edgereel.v1.Position
+	22, // 11: edgereel.v1.ListOpenRoundsResponse.rounds:type_name -> edgereel.v1.OpenRound
+	44, // 12: edgereel.v1.ListOpenRoundsResponse.positions:type_name -> edgereel.v1.Position
+	46, // 13: edgereel.v1.OpenRound.round:type_name -> edgereel.v1.Round
+	0,  // 14: edgereel.v1.ResolveRoundRequest.resolution:type_name -> edgereel.v1.Resolution
+	44, // 15: edgereel.v1.ResolveRoundResponse.position:type_name -> edgereel.v1.Position
+	44, // 16: edgereel.v1.FreezeRoundResponse.position:type_name -> edgereel.v1.Position
+	32, // 17: edgereel.v1.BlockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
+	47, // 18: edgereel.v1.BlockPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
+	32, // 19: edgereel.v1.UnblockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
+	47, // 20: edgereel.v1.UnblockPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
+	43, // 21: edgereel.v1.BlockedWallet.wallet:type_name -> edgereel.v1.Wallet
+	44, // 22: edgereel.v1.BlockedWallet.position:type_name -> edgereel.v1.Position
+	27, // 23: edgereel.v1.BlockedWallet.block:type_name -> edgereel.v1.PlayerBlock
+	1,  // 24: edgereel.v1.LookUpTransactionResponse.state:type_name -> edgereel.v1.TransactionState
+	37, // 25: edgereel.v1.LookUpTransactionResponse.transaction:type_name -> edgereel.v1.StatementLine
+	37, // 26: edgereel.v1.LookUpTransactionResponse.reversal:type_name -> edgereel.v1.StatementLine
+	44, // 27: edgereel.v1.LookUpTransactionResponse.position:type_name -> edgereel.v1.Position
+	37, // 28: edgereel.v1.GetStatementResponse.lines:type_name -> edgereel.v1.StatementLine
+	44, // 29: edgereel.v1.GetStatementResponse.position:type_name -> edgereel.v1.Position
+	42, // 30: edgereel.v1.StatementLine.limits:type_name -> edgereel.v1.StatementLine.LimitsEntry
+	44, // 31: edgereel.v1.ConfirmClocksResponse.positions:type_name -> edgereel.v1.Position
+	44, // 32: edgereel.v1.RevealSeedsResponse.positions:type_name -> edgereel.v1.Position
+	2,  // 33: edgereel.v1.OperatorService.OpenWallet:input_type -> edgereel.v1.OpenWalletRequest
+	4,  // 34: edgereel.v1.OperatorService.GetWallet:input_type -> edgereel.v1.OperatorGetWalletRequest
+	8,  // 35: edgereel.v1.OperatorService.Deposit:input_type -> edgereel.v1.DepositRequest
+	9,  // 36: edgereel.v1.OperatorService.Withdraw:input_type -> edgereel.v1.WithdrawRequest
+	10, // 37: edgereel.v1.OperatorService.Reverse:input_type -> edgereel.v1.ReverseRequest
+	11, // 38: edgereel.v1.OperatorService.Chargeback:input_type -> edgereel.v1.ChargebackRequest
+	12, // 39: edgereel.v1.OperatorService.Correct:input_type -> edgereel.v1.CorrectRequest
+	14, // 40: edgereel.v1.OperatorService.IssuePlayerToken:input_type -> edgereel.v1.IssuePlayerTokenRequest
+	16, // 41: edgereel.v1.OperatorService.SetGame:input_type -> edgereel.v1.SetGameRequest
+	20, // 42: edgereel.v1.OperatorService.ListOpenRounds:input_type -> edgereel.v1.ListOpenRoundsRequest
+	23, // 43: edgereel.v1.OperatorService.ResolveRound:input_type -> edgereel.v1.ResolveRoundRequest
+	25, // 44: edgereel.v1.OperatorService.FreezeRound:input_type -> edgereel.v1.FreezeRoundRequest
+	18, // 45: edgereel.v1.OperatorService.SetOperator:input_type -> edgereel.v1.SetOperatorRequest
+	33, // 46: edgereel.v1.OperatorService.LookUpTransaction:input_type -> edgereel.v1.LookUpTransactionRequest
+	35, // 47: edgereel.v1.OperatorService.GetStatement:input_type -> edgereel.v1.GetStatementRequest
+	28, // 48: edgereel.v1.OperatorService.BlockPlayer:input_type -> edgereel.v1.BlockPlayerRequest
+	30, // 49: edgereel.v1.OperatorService.UnblockPlayer:input_type -> edgereel.v1.UnblockPlayerRequest
+	38, // 50: edgereel.v1.OperatorService.ConfirmClocks:input_type -> edgereel.v1.ConfirmClocksRequest
+	40, // 51: edgereel.v1.OperatorService.RevealSeeds:input_type -> edgereel.v1.RevealSeedsRequest
+	3,  // 52: edgereel.v1.OperatorService.OpenWallet:output_type -> edgereel.v1.OpenWalletResponse
+	5,  // 53: edgereel.v1.OperatorService.GetWallet:output_type -> edgereel.v1.OperatorGetWalletResponse
+	13, // 54: edgereel.v1.OperatorService.Deposit:output_type -> edgereel.v1.CashResponse
+	13, // 55: edgereel.v1.OperatorService.Withdraw:output_type -> edgereel.v1.CashResponse
+	13, // 56: edgereel.v1.OperatorService.Reverse:output_type -> edgereel.v1.CashResponse
+	13, // 57: edgereel.v1.OperatorService.Chargeback:output_type -> edgereel.v1.CashResponse
+	13, // 58: edgereel.v1.OperatorService.Correct:output_type -> edgereel.v1.CashResponse
+	15, // 59: edgereel.v1.OperatorService.IssuePlayerToken:output_type -> edgereel.v1.IssuePlayerTokenResponse
+	17, // 60: edgereel.v1.OperatorService.SetGame:output_type -> edgereel.v1.SetGameResponse
+	21, // 61: edgereel.v1.OperatorService.ListOpenRounds:output_type -> edgereel.v1.ListOpenRoundsResponse
+	24, // 62: edgereel.v1.OperatorService.ResolveRound:output_type -> edgereel.v1.ResolveRoundResponse
+	26, // 63: edgereel.v1.OperatorService.FreezeRound:output_type -> edgereel.v1.FreezeRoundResponse
+	19, // 64: edgereel.v1.OperatorService.SetOperator:output_type -> edgereel.v1.SetOperatorResponse
+	34, // 65: edgereel.v1.OperatorService.LookUpTransaction:output_type -> edgereel.v1.LookUpTransactionResponse
+	36, // 66: edgereel.v1.OperatorService.GetStatement:output_type -> edgereel.v1.GetStatementResponse
+	29, // 67: edgereel.v1.OperatorService.BlockPlayer:output_type -> edgereel.v1.BlockPlayerResponse
+	31, // 68: edgereel.v1.OperatorService.UnblockPlayer:output_type -> edgereel.v1.UnblockPlayerResponse
+	39, // 69: edgereel.v1.OperatorService.ConfirmClocks:output_type -> edgereel.v1.ConfirmClocksResponse
+	41, // 70: edgereel.v1.OperatorService.RevealSeeds:output_type -> edgereel.v1.RevealSeedsResponse
+	52, // [52:71] is the sub-list for method output_type
+	33, // [33:52] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_operator_proto_init() }
@@ -3606,15 +3830,15 @@ func file_edgereel_v1_operator_proto_init() {
 	}
 	file_edgereel_v1_common_proto_init()
 	file_edgereel_v1_protection_proto_init()
-	file_edgereel_v1_operator_proto_msgTypes[9].OneofWrappers = []any{}
-	file_edgereel_v1_operator_proto_msgTypes[14].OneofWrappers = []any{}
+	file_edgereel_v1_operator_proto_msgTypes[11].OneofWrappers = []any{}
+	file_edgereel_v1_operator_proto_msgTypes[16].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_operator_proto_rawDesc), len(file_edgereel_v1_operator_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   39,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -21,6 +21,165 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type CheckPlayersRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The default is the token's operator.
+	Operator string `protobuf:"bytes,1,opt,name=operator,proto3" json:"operator,omitempty"`
+	// At most 200.
+	Wallets       []*WalletOfPlayer `protobuf:"bytes,2,rep,name=wallets,proto3" json:"wallets,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckPlayersRequest) Reset() {
+	*x = CheckPlayersRequest{}
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckPlayersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckPlayersRequest) ProtoMessage() {}
+
+func (x *CheckPlayersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckPlayersRequest.ProtoReflect.Descriptor instead.
+func (*CheckPlayersRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_outbox_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *CheckPlayersRequest) GetOperator() string {
+	if x != nil {
+		return x.Operator
+	}
+	return ""
+}
+
+func (x *CheckPlayersRequest) GetWallets() []*WalletOfPlayer {
+	if x != nil {
+		return x.Wallets
+	}
+	return nil
+}
+
+type WalletOfPlayer struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Wallet        string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Player        string                 `protobuf:"bytes,2,opt,name=player,proto3" json:"player,omitempty"`
+	Currency      string                 `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WalletOfPlayer) Reset() {
+	*x = WalletOfPlayer{}
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WalletOfPlayer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WalletOfPlayer) ProtoMessage() {}
+
+func (x *WalletOfPlayer) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WalletOfPlayer.ProtoReflect.Descriptor instead.
+func (*WalletOfPlayer) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_outbox_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *WalletOfPlayer) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *WalletOfPlayer) GetPlayer() string {
+	if x != nil {
+		return x.Player
+	}
+	return ""
+}
+
+func (x *WalletOfPlayer) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+type CheckPlayersResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One for each wallet of the request. It is false for an erased player.
+	Matches       []bool `protobuf:"varint,1,rep,packed,name=matches,proto3" json:"matches,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckPlayersResponse) Reset() {
+	*x = CheckPlayersResponse{}
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckPlayersResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckPlayersResponse) ProtoMessage() {}
+
+func (x *CheckPlayersResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckPlayersResponse.ProtoReflect.Descriptor instead.
+func (*CheckPlayersResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_outbox_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *CheckPlayersResponse) GetMatches() []bool {
+	if x != nil {
+		return x.Matches
+	}
+	return nil
+}
+
 type ListOutboxRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The default is every operator that the token may see.
@@ -37,7 +196,7 @@ type ListOutboxRequest struct {
 
 func (x *ListOutboxRequest) Reset() {
 	*x = ListOutboxRequest{}
-	mi := &file_edgereel_v1_outbox_proto_msgTypes[0]
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -49,7 +208,7 @@ func (x *ListOutboxRequest) String() string {
 func (*ListOutboxRequest) ProtoMessage() {}
 
 func (x *ListOutboxRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_outbox_proto_msgTypes[0]
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -62,7 +221,7 @@ func (x *ListOutboxRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOutboxRequest.ProtoReflect.Descriptor instead.
 func (*ListOutboxRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_outbox_proto_rawDescGZIP(), []int{0}
+	return file_edgereel_v1_outbox_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ListOutboxRequest) GetOperator() string {
@@ -106,7 +265,7 @@ type ListOutboxResponse struct {
 
 func (x *ListOutboxResponse) Reset() {
 	*x = ListOutboxResponse{}
-	mi := &file_edgereel_v1_outbox_proto_msgTypes[1]
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -118,7 +277,7 @@ func (x *ListOutboxResponse) String() string {
 func (*ListOutboxResponse) ProtoMessage() {}
 
 func (x *ListOutboxResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_outbox_proto_msgTypes[1]
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -131,7 +290,7 @@ func (x *ListOutboxResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOutboxResponse.ProtoReflect.Descriptor instead.
 func (*ListOutboxResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_outbox_proto_rawDescGZIP(), []int{1}
+	return file_edgereel_v1_outbox_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ListOutboxResponse) GetItems() []*OutboxItem {
@@ -177,15 +336,18 @@ type OutboxItem struct {
 	// The casino's error code, if it has refused the item.
 	Refusal string `protobuf:"bytes,13,opt,name=refusal,proto3" json:"refusal,omitempty"`
 	// The first approval of a settlement, if there is one.
-	Approver      string `protobuf:"bytes,14,opt,name=approver,proto3" json:"approver,omitempty"`
-	Settlement    string `protobuf:"bytes,15,opt,name=settlement,proto3" json:"settlement,omitempty"`
+	Approver   string `protobuf:"bytes,14,opt,name=approver,proto3" json:"approver,omitempty"`
+	Settlement string `protobuf:"bytes,15,opt,name=settlement,proto3" json:"settlement,omitempty"`
+	// Why the last attempt failed, with the casino's message. Only the shard's leader remembers it, so
+	// it is empty after a failover until the next attempt.
+	LastError     string `protobuf:"bytes,16,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OutboxItem) Reset() {
 	*x = OutboxItem{}
-	mi := &file_edgereel_v1_outbox_proto_msgTypes[2]
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -197,7 +359,7 @@ func (x *OutboxItem) String() string {
 func (*OutboxItem) ProtoMessage() {}
 
 func (x *OutboxItem) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_outbox_proto_msgTypes[2]
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -210,7 +372,7 @@ func (x *OutboxItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxItem.ProtoReflect.Descriptor instead.
 func (*OutboxItem) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_outbox_proto_rawDescGZIP(), []int{2}
+	return file_edgereel_v1_outbox_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *OutboxItem) GetTransactionId() string {
@@ -318,6 +480,13 @@ func (x *OutboxItem) GetSettlement() string {
 	return ""
 }
 
+func (x *OutboxItem) GetLastError() string {
+	if x != nil {
+		return x.LastError
+	}
+	return ""
+}
+
 type OutboxTotal struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
 	Operator          string                 `protobuf:"bytes,1,opt,name=operator,proto3" json:"operator,omitempty"`
@@ -334,7 +503,7 @@ type OutboxTotal struct {
 
 func (x *OutboxTotal) Reset() {
 	*x = OutboxTotal{}
-	mi := &file_edgereel_v1_outbox_proto_msgTypes[3]
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -346,7 +515,7 @@ func (x *OutboxTotal) String() string {
 func (*OutboxTotal) ProtoMessage() {}
 
 func (x *OutboxTotal) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_outbox_proto_msgTypes[3]
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -359,7 +528,7 @@ func (x *OutboxTotal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxTotal.ProtoReflect.Descriptor instead.
 func (*OutboxTotal) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_outbox_proto_rawDescGZIP(), []int{3}
+	return file_edgereel_v1_outbox_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *OutboxTotal) GetOperator() string {
@@ -434,7 +603,7 @@ type SettleOutboxItemRequest struct {
 
 func (x *SettleOutboxItemRequest) Reset() {
 	*x = SettleOutboxItemRequest{}
-	mi := &file_edgereel_v1_outbox_proto_msgTypes[4]
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -446,7 +615,7 @@ func (x *SettleOutboxItemRequest) String() string {
 func (*SettleOutboxItemRequest) ProtoMessage() {}
 
 func (x *SettleOutboxItemRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_outbox_proto_msgTypes[4]
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -459,7 +628,7 @@ func (x *SettleOutboxItemRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleOutboxItemRequest.ProtoReflect.Descriptor instead.
 func (*SettleOutboxItemRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_outbox_proto_rawDescGZIP(), []int{4}
+	return file_edgereel_v1_outbox_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SettleOutboxItemRequest) GetWallet() string {
@@ -508,7 +677,7 @@ type SettleOutboxItemResponse struct {
 
 func (x *SettleOutboxItemResponse) Reset() {
 	*x = SettleOutboxItemResponse{}
-	mi := &file_edgereel_v1_outbox_proto_msgTypes[5]
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -520,7 +689,7 @@ func (x *SettleOutboxItemResponse) String() string {
 func (*SettleOutboxItemResponse) ProtoMessage() {}
 
 func (x *SettleOutboxItemResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_outbox_proto_msgTypes[5]
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -533,7 +702,7 @@ func (x *SettleOutboxItemResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleOutboxItemResponse.ProtoReflect.Descriptor instead.
 func (*SettleOutboxItemResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_outbox_proto_rawDescGZIP(), []int{5}
+	return file_edgereel_v1_outbox_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SettleOutboxItemResponse) GetSettled() bool {
@@ -554,7 +723,16 @@ var File_edgereel_v1_outbox_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_outbox_proto_rawDesc = "" +
 	"\n" +
-	"\x18edgereel/v1/outbox.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\"u\n" +
+	"\x18edgereel/v1/outbox.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\"h\n" +
+	"\x13CheckPlayersRequest\x12\x1a\n" +
+	"\boperator\x18\x01 \x01(\tR\boperator\x125\n" +
+	"\awallets\x18\x02 \x03(\v2\x1b.edgereel.v1.WalletOfPlayerR\awallets\"\\\n" +
+	"\x0eWalletOfPlayer\x12\x16\n" +
+	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x16\n" +
+	"\x06player\x18\x02 \x01(\tR\x06player\x12\x1a\n" +
+	"\bcurrency\x18\x03 \x01(\tR\bcurrency\"0\n" +
+	"\x14CheckPlayersResponse\x12\x18\n" +
+	"\amatches\x18\x01 \x03(\bR\amatches\"u\n" +
 	"\x11ListOutboxRequest\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x16\n" +
@@ -564,7 +742,7 @@ const file_edgereel_v1_outbox_proto_rawDesc = "" +
 	"\x05items\x18\x01 \x03(\v2\x17.edgereel.v1.OutboxItemR\x05items\x120\n" +
 	"\x06totals\x18\x02 \x03(\v2\x18.edgereel.v1.OutboxTotalR\x06totals\x12\x1f\n" +
 	"\vnext_cursor\x18\x03 \x01(\tR\n" +
-	"nextCursor\"\xb5\x03\n" +
+	"nextCursor\"\xd4\x03\n" +
 	"\n" +
 	"OutboxItem\x12%\n" +
 	"\x0etransaction_id\x18\x01 \x01(\tR\rtransactionId\x12!\n" +
@@ -584,7 +762,9 @@ const file_edgereel_v1_outbox_proto_rawDesc = "" +
 	"\bapprover\x18\x0e \x01(\tR\bapprover\x12\x1e\n" +
 	"\n" +
 	"settlement\x18\x0f \x01(\tR\n" +
-	"settlement\"\xf7\x01\n" +
+	"settlement\x12\x1d\n" +
+	"\n" +
+	"last_error\x18\x10 \x01(\tR\tlastError\"\xf7\x01\n" +
 	"\vOutboxTotal\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1a\n" +
@@ -608,7 +788,9 @@ const file_edgereel_v1_outbox_proto_rawDesc = "" +
 	"\rOutboxService\x12M\n" +
 	"\n" +
 	"ListOutbox\x12\x1e.edgereel.v1.ListOutboxRequest\x1a\x1f.edgereel.v1.ListOutboxResponse\x12_\n" +
-	"\x10SettleOutboxItem\x12$.edgereel.v1.SettleOutboxItemRequest\x1a%.edgereel.v1.SettleOutboxItemResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
+	"\x10SettleOutboxItem\x12$.edgereel.v1.SettleOutboxItemRequest\x1a%.edgereel.v1.SettleOutboxItemResponse2g\n" +
+	"\x10ReconcileService\x12S\n" +
+	"\fCheckPlayers\x12 .edgereel.v1.CheckPlayersRequest\x1a!.edgereel.v1.CheckPlayersResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
 
 var (
 	file_edgereel_v1_outbox_proto_rawDescOnce sync.Once
@@ -622,29 +804,35 @@ func file_edgereel_v1_outbox_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_outbox_proto_rawDescData
 }
 
-var file_edgereel_v1_outbox_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_edgereel_v1_outbox_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_edgereel_v1_outbox_proto_goTypes = []any{
-	(*ListOutboxRequest)(nil),        // 0: edgereel.v1.ListOutboxRequest
-	(*ListOutboxResponse)(nil),       // 1: edgereel.v1.ListOutboxResponse
-	(*OutboxItem)(nil),               // 2: edgereel.v1.OutboxItem
-	(*OutboxTotal)(nil),              // 3: edgereel.v1.OutboxTotal
-	(*SettleOutboxItemRequest)(nil),  // 4: edgereel.v1.SettleOutboxItemRequest
-	(*SettleOutboxItemResponse)(nil), // 5: edgereel.v1.SettleOutboxItemResponse
-	(*Position)(nil),                 // 6: edgereel.v1.Position
+	(*CheckPlayersRequest)(nil),      // 0: edgereel.v1.CheckPlayersRequest
+	(*WalletOfPlayer)(nil),           // 1: edgereel.v1.WalletOfPlayer
+	(*CheckPlayersResponse)(nil),     // 2: edgereel.v1.CheckPlayersResponse
+	(*ListOutboxRequest)(nil),        // 3: edgereel.v1.ListOutboxRequest
+	(*ListOutboxResponse)(nil),       // 4: edgereel.v1.ListOutboxResponse
+	(*OutboxItem)(nil),               // 5: edgereel.v1.OutboxItem
+	(*OutboxTotal)(nil),              // 6: edgereel.v1.OutboxTotal
+	(*SettleOutboxItemRequest)(nil),  // 7: edgereel.v1.SettleOutboxItemRequest
+	(*SettleOutboxItemResponse)(nil), // 8: edgereel.v1.SettleOutboxItemResponse
+	(*Position)(nil),                 // 9: edgereel.v1.Position
 }
 var file_edgereel_v1_outbox_proto_depIdxs = []int32{
-	2, // 0: edgereel.v1.ListOutboxResponse.items:type_name -> edgereel.v1.OutboxItem
-	3, // 1: edgereel.v1.ListOutboxResponse.totals:type_name -> edgereel.v1.OutboxTotal
-	6, // 2: edgereel.v1.SettleOutboxItemResponse.position:type_name -> edgereel.v1.Position
-	0, // 3: edgereel.v1.OutboxService.ListOutbox:input_type -> edgereel.v1.ListOutboxRequest
-	4, // 4: edgereel.v1.OutboxService.SettleOutboxItem:input_type -> edgereel.v1.SettleOutboxItemRequest
-	1, // 5: edgereel.v1.OutboxService.ListOutbox:output_type -> edgereel.v1.ListOutboxResponse
-	5, // 6: edgereel.v1.OutboxService.SettleOutboxItem:output_type -> edgereel.v1.SettleOutboxItemResponse
-	5, // [5:7] is the sub-list for method output_type
-	3, // [3:5] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	1, // 0: edgereel.v1.CheckPlayersRequest.wallets:type_name -> edgereel.v1.WalletOfPlayer
+	5, // 1: edgereel.v1.ListOutboxResponse.items:type_name -> edgereel.v1.OutboxItem
+	6, // 2: edgereel.v1.ListOutboxResponse.totals:type_name -> edgereel.v1.OutboxTotal
+	9, // 3: edgereel.v1.SettleOutboxItemResponse.position:type_name -> edgereel.v1.Position
+	3, // 4: edgereel.v1.OutboxService.ListOutbox:input_type -> edgereel.v1.ListOutboxRequest
+	7, // 5: edgereel.v1.OutboxService.SettleOutboxItem:input_type -> edgereel.v1.SettleOutboxItemRequest
+	0, // 6: edgereel.v1.ReconcileService.CheckPlayers:input_type -> edgereel.v1.CheckPlayersRequest
+	4, // 7: edgereel.v1.OutboxService.ListOutbox:output_type -> edgereel.v1.ListOutboxResponse
+	8, // 8: edgereel.v1.OutboxService.SettleOutboxItem:output_type -> edgereel.v1.SettleOutboxItemResponse
+	2, // 9: edgereel.v1.ReconcileService.CheckPlayers:output_type -> edgereel.v1.CheckPlayersResponse
+	7, // [7:10] is the sub-list for method output_type
+	4, // [4:7] is the sub-list for method input_type
+	4, // [4:4] is the sub-list for extension type_name
+	4, // [4:4] is the sub-list for extension extendee
+	0, // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_outbox_proto_init() }
@@ -659,9 +847,9 @@ func file_edgereel_v1_outbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_outbox_proto_rawDesc), len(file_edgereel_v1_outbox_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   9,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_edgereel_v1_outbox_proto_goTypes,
 		DependencyIndexes: file_edgereel_v1_outbox_proto_depIdxs,

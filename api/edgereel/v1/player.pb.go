@@ -771,7 +771,7 @@ type PlayResponse struct {
 	// Wallet.carry_fraction after this step.
 	CarryFraction int64 `protobuf:"varint,20,opt,name=carry_fraction,json=carryFraction,proto3" json:"carry_fraction,omitempty"`
 	// The id by which the casino knows the round, if the wallet is seamless. balance_minor is then
-	// the casino's balance after the bet, plus the payouts since.
+	// the casino's balance at the last bet or GetWallet, plus the payouts since.
 	CasinoRound   string `protobuf:"bytes,21,opt,name=casino_round,json=casinoRound,proto3" json:"casino_round,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

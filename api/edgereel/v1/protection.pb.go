@@ -247,6 +247,159 @@ func (x *ListBlocksResponse) GetWallets() []string {
 	return nil
 }
 
+type MatchPlayersRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// 1 to 2,000 player IDs.
+	Players []string `protobuf:"bytes,1,rep,name=players,proto3" json:"players,omitempty"`
+	// A random text of 1 to 64 bytes, which all parts of one list repeat. The player directory is
+	// read once for a list, so a later part may miss a wallet that was opened after the first.
+	ListId        string `protobuf:"bytes,2,opt,name=list_id,json=listId,proto3" json:"list_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MatchPlayersRequest) Reset() {
+	*x = MatchPlayersRequest{}
+	mi := &file_edgereel_v1_protection_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MatchPlayersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MatchPlayersRequest) ProtoMessage() {}
+
+func (x *MatchPlayersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_protection_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MatchPlayersRequest.ProtoReflect.Descriptor instead.
+func (*MatchPlayersRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_protection_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *MatchPlayersRequest) GetPlayers() []string {
+	if x != nil {
+		return x.Players
+	}
+	return nil
+}
+
+func (x *MatchPlayersRequest) GetListId() string {
+	if x != nil {
+		return x.ListId
+	}
+	return ""
+}
+
+type MatchPlayersResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One for each player, in the request's order.
+	Matches       []*PlayerMatch `protobuf:"bytes,1,rep,name=matches,proto3" json:"matches,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MatchPlayersResponse) Reset() {
+	*x = MatchPlayersResponse{}
+	mi := &file_edgereel_v1_protection_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MatchPlayersResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MatchPlayersResponse) ProtoMessage() {}
+
+func (x *MatchPlayersResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_protection_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MatchPlayersResponse.ProtoReflect.Descriptor instead.
+func (*MatchPlayersResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_protection_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *MatchPlayersResponse) GetMatches() []*PlayerMatch {
+	if x != nil {
+		return x.Matches
+	}
+	return nil
+}
+
+type PlayerMatch struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	HasWallet bool                   `protobuf:"varint,1,opt,name=has_wallet,json=hasWallet,proto3" json:"has_wallet,omitempty"`
+	// Up to 4 other IDs with a wallet that differ only in case, accents or the form of a number.
+	Similar       []string `protobuf:"bytes,2,rep,name=similar,proto3" json:"similar,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlayerMatch) Reset() {
+	*x = PlayerMatch{}
+	mi := &file_edgereel_v1_protection_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlayerMatch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlayerMatch) ProtoMessage() {}
+
+func (x *PlayerMatch) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_protection_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlayerMatch.ProtoReflect.Descriptor instead.
+func (*PlayerMatch) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_protection_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *PlayerMatch) GetHasWallet() bool {
+	if x != nil {
+		return x.HasWallet
+	}
+	return false
+}
+
+func (x *PlayerMatch) GetSimilar() []string {
+	if x != nil {
+		return x.Similar
+	}
+	return nil
+}
+
 // An absent limit stays as it is, and 0 removes a limit.
 type SetLimitsRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -277,7 +430,7 @@ type SetLimitsRequest struct {
 
 func (x *SetLimitsRequest) Reset() {
 	*x = SetLimitsRequest{}
-	mi := &file_edgereel_v1_protection_proto_msgTypes[3]
+	mi := &file_edgereel_v1_protection_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -289,7 +442,7 @@ func (x *SetLimitsRequest) String() string {
 func (*SetLimitsRequest) ProtoMessage() {}
 
 func (x *SetLimitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_protection_proto_msgTypes[3]
+	mi := &file_edgereel_v1_protection_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -302,7 +455,7 @@ func (x *SetLimitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLimitsRequest.ProtoReflect.Descriptor instead.
 func (*SetLimitsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_protection_proto_rawDescGZIP(), []int{3}
+	return file_edgereel_v1_protection_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SetLimitsRequest) GetWallet() string {
@@ -400,7 +553,7 @@ type SetLimitsResponse struct {
 
 func (x *SetLimitsResponse) Reset() {
 	*x = SetLimitsResponse{}
-	mi := &file_edgereel_v1_protection_proto_msgTypes[4]
+	mi := &file_edgereel_v1_protection_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -412,7 +565,7 @@ func (x *SetLimitsResponse) String() string {
 func (*SetLimitsResponse) ProtoMessage() {}
 
 func (x *SetLimitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_protection_proto_msgTypes[4]
+	mi := &file_edgereel_v1_protection_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -425,7 +578,7 @@ func (x *SetLimitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLimitsResponse.ProtoReflect.Descriptor instead.
 func (*SetLimitsResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_protection_proto_rawDescGZIP(), []int{4}
+	return file_edgereel_v1_protection_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SetLimitsResponse) GetWallet() *Wallet {
@@ -454,7 +607,7 @@ type SignOutRequest struct {
 
 func (x *SignOutRequest) Reset() {
 	*x = SignOutRequest{}
-	mi := &file_edgereel_v1_protection_proto_msgTypes[5]
+	mi := &file_edgereel_v1_protection_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -466,7 +619,7 @@ func (x *SignOutRequest) String() string {
 func (*SignOutRequest) ProtoMessage() {}
 
 func (x *SignOutRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_protection_proto_msgTypes[5]
+	mi := &file_edgereel_v1_protection_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -479,7 +632,7 @@ func (x *SignOutRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOutRequest.ProtoReflect.Descriptor instead.
 func (*SignOutRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_protection_proto_rawDescGZIP(), []int{5}
+	return file_edgereel_v1_protection_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SignOutRequest) GetPlayer() string {
@@ -513,7 +666,7 @@ type SignOutResponse struct {
 
 func (x *SignOutResponse) Reset() {
 	*x = SignOutResponse{}
-	mi := &file_edgereel_v1_protection_proto_msgTypes[6]
+	mi := &file_edgereel_v1_protection_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -525,7 +678,7 @@ func (x *SignOutResponse) String() string {
 func (*SignOutResponse) ProtoMessage() {}
 
 func (x *SignOutResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_protection_proto_msgTypes[6]
+	mi := &file_edgereel_v1_protection_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -538,7 +691,7 @@ func (x *SignOutResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOutResponse.ProtoReflect.Descriptor instead.
 func (*SignOutResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_protection_proto_rawDescGZIP(), []int{6}
+	return file_edgereel_v1_protection_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SignOutResponse) GetWallets() []string {
@@ -562,7 +715,7 @@ type ErasePlayerRequest struct {
 
 func (x *ErasePlayerRequest) Reset() {
 	*x = ErasePlayerRequest{}
-	mi := &file_edgereel_v1_protection_proto_msgTypes[7]
+	mi := &file_edgereel_v1_protection_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -574,7 +727,7 @@ func (x *ErasePlayerRequest) String() string {
 func (*ErasePlayerRequest) ProtoMessage() {}
 
 func (x *ErasePlayerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_protection_proto_msgTypes[7]
+	mi := &file_edgereel_v1_protection_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -587,7 +740,7 @@ func (x *ErasePlayerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasePlayerRequest.ProtoReflect.Descriptor instead.
 func (*ErasePlayerRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_protection_proto_rawDescGZIP(), []int{7}
+	return file_edgereel_v1_protection_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ErasePlayerRequest) GetPlayer() string {
@@ -625,7 +778,7 @@ type ErasePlayerResponse struct {
 
 func (x *ErasePlayerResponse) Reset() {
 	*x = ErasePlayerResponse{}
-	mi := &file_edgereel_v1_protection_proto_msgTypes[8]
+	mi := &file_edgereel_v1_protection_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -637,7 +790,7 @@ func (x *ErasePlayerResponse) String() string {
 func (*ErasePlayerResponse) ProtoMessage() {}
 
 func (x *ErasePlayerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_protection_proto_msgTypes[8]
+	mi := &file_edgereel_v1_protection_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -650,7 +803,7 @@ func (x *ErasePlayerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasePlayerResponse.ProtoReflect.Descriptor instead.
 func (*ErasePlayerResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_protection_proto_rawDescGZIP(), []int{8}
+	return file_edgereel_v1_protection_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ErasePlayerResponse) GetWallets() []string {
@@ -688,7 +841,7 @@ type Remainder struct {
 
 func (x *Remainder) Reset() {
 	*x = Remainder{}
-	mi := &file_edgereel_v1_protection_proto_msgTypes[9]
+	mi := &file_edgereel_v1_protection_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -700,7 +853,7 @@ func (x *Remainder) String() string {
 func (*Remainder) ProtoMessage() {}
 
 func (x *Remainder) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_protection_proto_msgTypes[9]
+	mi := &file_edgereel_v1_protection_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -713,7 +866,7 @@ func (x *Remainder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Remainder.ProtoReflect.Descriptor instead.
 func (*Remainder) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_protection_proto_rawDescGZIP(), []int{9}
+	return file_edgereel_v1_protection_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Remainder) GetKind() string {
@@ -759,7 +912,16 @@ const file_edgereel_v1_protection_proto_rawDesc = "" +
 	"\x06player\x18\x01 \x01(\tR\x06player\"`\n" +
 	"\x12ListBlocksResponse\x120\n" +
 	"\x06blocks\x18\x01 \x03(\v2\x18.edgereel.v1.BlockRecordR\x06blocks\x12\x18\n" +
-	"\awallets\x18\x02 \x03(\tR\awallets\"\xfb\x04\n" +
+	"\awallets\x18\x02 \x03(\tR\awallets\"H\n" +
+	"\x13MatchPlayersRequest\x12\x18\n" +
+	"\aplayers\x18\x01 \x03(\tR\aplayers\x12\x17\n" +
+	"\alist_id\x18\x02 \x01(\tR\x06listId\"J\n" +
+	"\x14MatchPlayersResponse\x122\n" +
+	"\amatches\x18\x01 \x03(\v2\x18.edgereel.v1.PlayerMatchR\amatches\"F\n" +
+	"\vPlayerMatch\x12\x1d\n" +
+	"\n" +
+	"has_wallet\x18\x01 \x01(\bR\thasWallet\x12\x18\n" +
+	"\asimilar\x18\x02 \x03(\tR\asimilar\"\xfb\x04\n" +
 	"\x10SetLimitsRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -801,10 +963,11 @@ const file_edgereel_v1_protection_proto_rawDesc = "" +
 	"\tRemainder\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12 \n" +
 	"\vdescription\x18\x02 \x01(\tR\vdescription\x12\x19\n" +
-	"\buntil_ms\x18\x03 \x01(\x03R\auntilMs2\xc6\x02\n" +
+	"\buntil_ms\x18\x03 \x01(\x03R\auntilMs2\x9b\x03\n" +
 	"\x11ProtectionService\x12M\n" +
 	"\n" +
-	"ListBlocks\x12\x1e.edgereel.v1.ListBlocksRequest\x1a\x1f.edgereel.v1.ListBlocksResponse\x12J\n" +
+	"ListBlocks\x12\x1e.edgereel.v1.ListBlocksRequest\x1a\x1f.edgereel.v1.ListBlocksResponse\x12S\n" +
+	"\fMatchPlayers\x12 .edgereel.v1.MatchPlayersRequest\x1a!.edgereel.v1.MatchPlayersResponse\x12J\n" +
 	"\tSetLimits\x12\x1d.edgereel.v1.SetLimitsRequest\x1a\x1e.edgereel.v1.SetLimitsResponse\x12D\n" +
 	"\aSignOut\x12\x1b.edgereel.v1.SignOutRequest\x1a\x1c.edgereel.v1.SignOutResponse\x12P\n" +
 	"\vErasePlayer\x12\x1f.edgereel.v1.ErasePlayerRequest\x1a .edgereel.v1.ErasePlayerResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
@@ -821,40 +984,46 @@ func file_edgereel_v1_protection_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_protection_proto_rawDescData
 }
 
-var file_edgereel_v1_protection_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_edgereel_v1_protection_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_edgereel_v1_protection_proto_goTypes = []any{
-	(*BlockRecord)(nil),         // 0: edgereel.v1.BlockRecord
-	(*ListBlocksRequest)(nil),   // 1: edgereel.v1.ListBlocksRequest
-	(*ListBlocksResponse)(nil),  // 2: edgereel.v1.ListBlocksResponse
-	(*SetLimitsRequest)(nil),    // 3: edgereel.v1.SetLimitsRequest
-	(*SetLimitsResponse)(nil),   // 4: edgereel.v1.SetLimitsResponse
-	(*SignOutRequest)(nil),      // 5: edgereel.v1.SignOutRequest
-	(*SignOutResponse)(nil),     // 6: edgereel.v1.SignOutResponse
-	(*ErasePlayerRequest)(nil),  // 7: edgereel.v1.ErasePlayerRequest
-	(*ErasePlayerResponse)(nil), // 8: edgereel.v1.ErasePlayerResponse
-	(*Remainder)(nil),           // 9: edgereel.v1.Remainder
-	(*Wallet)(nil),              // 10: edgereel.v1.Wallet
-	(*Position)(nil),            // 11: edgereel.v1.Position
+	(*BlockRecord)(nil),          // 0: edgereel.v1.BlockRecord
+	(*ListBlocksRequest)(nil),    // 1: edgereel.v1.ListBlocksRequest
+	(*ListBlocksResponse)(nil),   // 2: edgereel.v1.ListBlocksResponse
+	(*MatchPlayersRequest)(nil),  // 3: edgereel.v1.MatchPlayersRequest
+	(*MatchPlayersResponse)(nil), // 4: edgereel.v1.MatchPlayersResponse
+	(*PlayerMatch)(nil),          // 5: edgereel.v1.PlayerMatch
+	(*SetLimitsRequest)(nil),     // 6: edgereel.v1.SetLimitsRequest
+	(*SetLimitsResponse)(nil),    // 7: edgereel.v1.SetLimitsResponse
+	(*SignOutRequest)(nil),       // 8: edgereel.v1.SignOutRequest
+	(*SignOutResponse)(nil),      // 9: edgereel.v1.SignOutResponse
+	(*ErasePlayerRequest)(nil),   // 10: edgereel.v1.ErasePlayerRequest
+	(*ErasePlayerResponse)(nil),  // 11: edgereel.v1.ErasePlayerResponse
+	(*Remainder)(nil),            // 12: edgereel.v1.Remainder
+	(*Wallet)(nil),               // 13: edgereel.v1.Wallet
+	(*Position)(nil),             // 14: edgereel.v1.Position
 }
 var file_edgereel_v1_protection_proto_depIdxs = []int32{
 	0,  // 0: edgereel.v1.ListBlocksResponse.blocks:type_name -> edgereel.v1.BlockRecord
-	10, // 1: edgereel.v1.SetLimitsResponse.wallet:type_name -> edgereel.v1.Wallet
-	11, // 2: edgereel.v1.SetLimitsResponse.position:type_name -> edgereel.v1.Position
-	0,  // 3: edgereel.v1.ErasePlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
-	9,  // 4: edgereel.v1.ErasePlayerResponse.remains:type_name -> edgereel.v1.Remainder
-	1,  // 5: edgereel.v1.ProtectionService.ListBlocks:input_type -> edgereel.v1.ListBlocksRequest
-	3,  // 6: edgereel.v1.ProtectionService.SetLimits:input_type -> edgereel.v1.SetLimitsRequest
-	5,  // 7: edgereel.v1.ProtectionService.SignOut:input_type -> edgereel.v1.SignOutRequest
-	7,  // 8: edgereel.v1.ProtectionService.ErasePlayer:input_type -> edgereel.v1.ErasePlayerRequest
-	2,  // 9: edgereel.v1.ProtectionService.ListBlocks:output_type -> edgereel.v1.ListBlocksResponse
-	4,  // 10: edgereel.v1.ProtectionService.SetLimits:output_type -> edgereel.v1.SetLimitsResponse
-	6,  // 11: edgereel.v1.ProtectionService.SignOut:output_type -> edgereel.v1.SignOutResponse
-	8,  // 12: edgereel.v1.ProtectionService.ErasePlayer:output_type -> edgereel.v1.ErasePlayerResponse
-	9,  // [9:13] is the sub-list for method output_type
-	5,  // [5:9] is the sub-list for method input_type
-	5,  // [5:5] is the sub-list for extension type_name
-	5,  // [5:5] is the sub-list for extension extendee
-	0,  // [0:5] is the sub-list for field type_name
+	5,  // 1: edgereel.v1.MatchPlayersResponse.matches:type_name -> edgereel.v1.PlayerMatch
+	13, // 2: edgereel.v1.SetLimitsResponse.wallet:type_name -> edgereel.v1.Wallet
+	14, // 3: edgereel.v1.SetLimitsResponse.position:type_name -> edgereel.v1.Position
+	0,  // 4: edgereel.v1.ErasePlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
+	12, // 5: edgereel.v1.ErasePlayerResponse.remains:type_name -> edgereel.v1.Remainder
+	1,  // 6: edgereel.v1.ProtectionService.ListBlocks:input_type -> edgereel.v1.ListBlocksRequest
+	3,  // 7: edgereel.v1.ProtectionService.MatchPlayers:input_type -> edgereel.v1.MatchPlayersRequest
+	6,  // 8: edgereel.v1.ProtectionService.SetLimits:input_type -> edgereel.v1.SetLimitsRequest
+	8,  // 9: edgereel.v1.ProtectionService.SignOut:input_type -> edgereel.v1.SignOutRequest
+	10, // 10: edgereel.v1.ProtectionService.ErasePlayer:input_type -> edgereel.v1.ErasePlayerRequest
+	2,  // 11: edgereel.v1.ProtectionService.ListBlocks:output_type -> edgereel.v1.ListBlocksResponse
+	4,  // 12: edgereel.v1.ProtectionService.MatchPlayers:output_type -> edgereel.v1.MatchPlayersResponse
+	7,  // 13: edgereel.v1.ProtectionService.SetLimits:output_type -> edgereel.v1.SetLimitsResponse
+	9,  // 14: edgereel.v1.ProtectionService.SignOut:output_type -> edgereel.v1.SignOutResponse
+	11, // 15: edgereel.v1.ProtectionService.ErasePlayer:output_type -> edgereel.v1.ErasePlayerResponse
+	11, // [11:16] is the sub-list for method output_type
+	6,  // [6:11] is the sub-list for method input_type
+	6,  // [6:6] is the sub-list for extension type_name
+	6,  // [6:6] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_protection_proto_init() }
@@ -863,14 +1032,14 @@ func file_edgereel_v1_protection_proto_init() {
 		return
 	}
 	file_edgereel_v1_common_proto_init()
-	file_edgereel_v1_protection_proto_msgTypes[3].OneofWrappers = []any{}
+	file_edgereel_v1_protection_proto_msgTypes[6].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_protection_proto_rawDesc), len(file_edgereel_v1_protection_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -28,7 +28,7 @@ type ReportFilter struct {
 	// to today, and the first to 29 days before the last. At most 366 days.
 	FromDay string `protobuf:"bytes,1,opt,name=from_day,json=fromDay,proto3" json:"from_day,omitempty"`
 	ToDay   string `protobuf:"bytes,2,opt,name=to_day,json=toDay,proto3" json:"to_day,omitempty"`
-	// Each of these is optional. An unknown operator or game is an error.
+	// Each of these is optional. An unknown operator, game or currency is an error.
 	Operator      string `protobuf:"bytes,3,opt,name=operator,proto3" json:"operator,omitempty"`
 	Game          string `protobuf:"bytes,4,opt,name=game,proto3" json:"game,omitempty"`
 	Currency      string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
@@ -119,8 +119,10 @@ type ReportCoverage struct {
 	DeletedDays []string `protobuf:"bytes,6,rep,name=deleted_days,json=deletedDays,proto3" json:"deleted_days,omitempty"`
 	// Set in a report of rounds or payments if those of earlier days have been deleted.
 	DetailsFromDay string `protobuf:"bytes,7,opt,name=details_from_day,json=detailsFromDay,proto3" json:"details_from_day,omitempty"`
-	// The restores that have changed the report after it was final.
-	Restatements  []*Restatement `protobuf:"bytes,8,rep,name=restatements,proto3" json:"restatements,omitempty"`
+	// The restores that have changed the report after it was final, or may have.
+	Restatements []*Restatement `protobuf:"bytes,8,rep,name=restatements,proto3" json:"restatements,omitempty"`
+	// The intervals that include the end of a day of the period. A search for a payment has all.
+	LostIntervals []*LostInterval `protobuf:"bytes,9,rep,name=lost_intervals,json=lostIntervals,proto3" json:"lost_intervals,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -211,8 +213,78 @@ func (x *ReportCoverage) GetRestatements() []*Restatement {
 	return nil
 }
 
-// Restatement is what a restore has removed from a final day, in all games. A studio gets
-// only the day and the epoch.
+func (x *ReportCoverage) GetLostIntervals() []*LostInterval {
+	if x != nil {
+		return x.LostIntervals
+	}
+	return nil
+}
+
+// LostInterval lasts from the last operation that a restore or a recovery kept until the new
+// cluster started. The ledger lacks whatever the old cluster did in that time.
+type LostInterval struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The epoch that the restore began.
+	Epoch         uint32 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	FromMs        int64  `protobuf:"varint,2,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	UntilMs       int64  `protobuf:"varint,3,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LostInterval) Reset() {
+	*x = LostInterval{}
+	mi := &file_edgereel_v1_report_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LostInterval) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LostInterval) ProtoMessage() {}
+
+func (x *LostInterval) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_report_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LostInterval.ProtoReflect.Descriptor instead.
+func (*LostInterval) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *LostInterval) GetEpoch() uint32 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *LostInterval) GetFromMs() int64 {
+	if x != nil {
+		return x.FromMs
+	}
+	return 0
+}
+
+func (x *LostInterval) GetUntilMs() int64 {
+	if x != nil {
+		return x.UntilMs
+	}
+	return 0
+}
+
+// Restatement is what a restore has removed from a final day, in all games. It has only the day
+// and the epoch if the database never held the lost operations, or if the caller is a studio.
 type Restatement struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Day   string                 `protobuf:"bytes,1,opt,name=day,proto3" json:"day,omitempty"`
@@ -232,7 +304,7 @@ type Restatement struct {
 
 func (x *Restatement) Reset() {
 	*x = Restatement{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[2]
+	mi := &file_edgereel_v1_report_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -244,7 +316,7 @@ func (x *Restatement) String() string {
 func (*Restatement) ProtoMessage() {}
 
 func (x *Restatement) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[2]
+	mi := &file_edgereel_v1_report_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -257,7 +329,7 @@ func (x *Restatement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Restatement.ProtoReflect.Descriptor instead.
 func (*Restatement) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{2}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Restatement) GetDay() string {
@@ -340,7 +412,7 @@ type GetRevenueRequest struct {
 
 func (x *GetRevenueRequest) Reset() {
 	*x = GetRevenueRequest{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[3]
+	mi := &file_edgereel_v1_report_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -352,7 +424,7 @@ func (x *GetRevenueRequest) String() string {
 func (*GetRevenueRequest) ProtoMessage() {}
 
 func (x *GetRevenueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[3]
+	mi := &file_edgereel_v1_report_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -365,7 +437,7 @@ func (x *GetRevenueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRevenueRequest.ProtoReflect.Descriptor instead.
 func (*GetRevenueRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{3}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *GetRevenueRequest) GetFilter() *ReportFilter {
@@ -417,7 +489,7 @@ type GetRevenueResponse struct {
 
 func (x *GetRevenueResponse) Reset() {
 	*x = GetRevenueResponse{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[4]
+	mi := &file_edgereel_v1_report_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -429,7 +501,7 @@ func (x *GetRevenueResponse) String() string {
 func (*GetRevenueResponse) ProtoMessage() {}
 
 func (x *GetRevenueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[4]
+	mi := &file_edgereel_v1_report_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -442,7 +514,7 @@ func (x *GetRevenueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRevenueResponse.ProtoReflect.Descriptor instead.
 func (*GetRevenueResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{4}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *GetRevenueResponse) GetCoverage() *ReportCoverage {
@@ -507,7 +579,7 @@ type RevenueRow struct {
 
 func (x *RevenueRow) Reset() {
 	*x = RevenueRow{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[5]
+	mi := &file_edgereel_v1_report_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -519,7 +591,7 @@ func (x *RevenueRow) String() string {
 func (*RevenueRow) ProtoMessage() {}
 
 func (x *RevenueRow) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[5]
+	mi := &file_edgereel_v1_report_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -532,7 +604,7 @@ func (x *RevenueRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevenueRow.ProtoReflect.Descriptor instead.
 func (*RevenueRow) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{5}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RevenueRow) GetDay() string {
@@ -673,7 +745,7 @@ type GetReturnsRequest struct {
 
 func (x *GetReturnsRequest) Reset() {
 	*x = GetReturnsRequest{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[6]
+	mi := &file_edgereel_v1_report_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -685,7 +757,7 @@ func (x *GetReturnsRequest) String() string {
 func (*GetReturnsRequest) ProtoMessage() {}
 
 func (x *GetReturnsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[6]
+	mi := &file_edgereel_v1_report_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -698,7 +770,7 @@ func (x *GetReturnsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReturnsRequest.ProtoReflect.Descriptor instead.
 func (*GetReturnsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{6}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GetReturnsRequest) GetFilter() *ReportFilter {
@@ -734,7 +806,7 @@ type GetReturnsResponse struct {
 
 func (x *GetReturnsResponse) Reset() {
 	*x = GetReturnsResponse{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[7]
+	mi := &file_edgereel_v1_report_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -746,7 +818,7 @@ func (x *GetReturnsResponse) String() string {
 func (*GetReturnsResponse) ProtoMessage() {}
 
 func (x *GetReturnsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[7]
+	mi := &file_edgereel_v1_report_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -759,7 +831,7 @@ func (x *GetReturnsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReturnsResponse.ProtoReflect.Descriptor instead.
 func (*GetReturnsResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{7}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetReturnsResponse) GetCoverage() *ReportCoverage {
@@ -811,7 +883,7 @@ type ReturnRow struct {
 
 func (x *ReturnRow) Reset() {
 	*x = ReturnRow{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[8]
+	mi := &file_edgereel_v1_report_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -823,7 +895,7 @@ func (x *ReturnRow) String() string {
 func (*ReturnRow) ProtoMessage() {}
 
 func (x *ReturnRow) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[8]
+	mi := &file_edgereel_v1_report_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -836,7 +908,7 @@ func (x *ReturnRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReturnRow.ProtoReflect.Descriptor instead.
 func (*ReturnRow) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{8}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ReturnRow) GetGame() string {
@@ -956,7 +1028,7 @@ type GetLiabilityRequest struct {
 
 func (x *GetLiabilityRequest) Reset() {
 	*x = GetLiabilityRequest{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[9]
+	mi := &file_edgereel_v1_report_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -968,7 +1040,7 @@ func (x *GetLiabilityRequest) String() string {
 func (*GetLiabilityRequest) ProtoMessage() {}
 
 func (x *GetLiabilityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[9]
+	mi := &file_edgereel_v1_report_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -981,7 +1053,7 @@ func (x *GetLiabilityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLiabilityRequest.ProtoReflect.Descriptor instead.
 func (*GetLiabilityRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{9}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetLiabilityRequest) GetFilter() *ReportFilter {
@@ -1008,7 +1080,7 @@ type GetLiabilityResponse struct {
 
 func (x *GetLiabilityResponse) Reset() {
 	*x = GetLiabilityResponse{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[10]
+	mi := &file_edgereel_v1_report_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1020,7 +1092,7 @@ func (x *GetLiabilityResponse) String() string {
 func (*GetLiabilityResponse) ProtoMessage() {}
 
 func (x *GetLiabilityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[10]
+	mi := &file_edgereel_v1_report_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1033,7 +1105,7 @@ func (x *GetLiabilityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLiabilityResponse.ProtoReflect.Descriptor instead.
 func (*GetLiabilityResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{10}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetLiabilityResponse) GetCoverage() *ReportCoverage {
@@ -1069,7 +1141,7 @@ type LiabilityRow struct {
 
 func (x *LiabilityRow) Reset() {
 	*x = LiabilityRow{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[11]
+	mi := &file_edgereel_v1_report_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1081,7 +1153,7 @@ func (x *LiabilityRow) String() string {
 func (*LiabilityRow) ProtoMessage() {}
 
 func (x *LiabilityRow) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[11]
+	mi := &file_edgereel_v1_report_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1094,7 +1166,7 @@ func (x *LiabilityRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiabilityRow.ProtoReflect.Descriptor instead.
 func (*LiabilityRow) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{11}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *LiabilityRow) GetOperator() string {
@@ -1173,7 +1245,7 @@ type ListLargeWinsRequest struct {
 
 func (x *ListLargeWinsRequest) Reset() {
 	*x = ListLargeWinsRequest{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[12]
+	mi := &file_edgereel_v1_report_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1185,7 +1257,7 @@ func (x *ListLargeWinsRequest) String() string {
 func (*ListLargeWinsRequest) ProtoMessage() {}
 
 func (x *ListLargeWinsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[12]
+	mi := &file_edgereel_v1_report_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1198,7 +1270,7 @@ func (x *ListLargeWinsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLargeWinsRequest.ProtoReflect.Descriptor instead.
 func (*ListLargeWinsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{12}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListLargeWinsRequest) GetFilter() *ReportFilter {
@@ -1232,7 +1304,7 @@ type ListLargeWinsResponse struct {
 
 func (x *ListLargeWinsResponse) Reset() {
 	*x = ListLargeWinsResponse{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[13]
+	mi := &file_edgereel_v1_report_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1244,7 +1316,7 @@ func (x *ListLargeWinsResponse) String() string {
 func (*ListLargeWinsResponse) ProtoMessage() {}
 
 func (x *ListLargeWinsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[13]
+	mi := &file_edgereel_v1_report_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1257,7 +1329,7 @@ func (x *ListLargeWinsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLargeWinsResponse.ProtoReflect.Descriptor instead.
 func (*ListLargeWinsResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{13}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ListLargeWinsResponse) GetCoverage() *ReportCoverage {
@@ -1309,7 +1381,7 @@ type ReportedRound struct {
 
 func (x *ReportedRound) Reset() {
 	*x = ReportedRound{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[14]
+	mi := &file_edgereel_v1_report_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1321,7 +1393,7 @@ func (x *ReportedRound) String() string {
 func (*ReportedRound) ProtoMessage() {}
 
 func (x *ReportedRound) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[14]
+	mi := &file_edgereel_v1_report_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1334,7 +1406,7 @@ func (x *ReportedRound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportedRound.ProtoReflect.Descriptor instead.
 func (*ReportedRound) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{14}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ReportedRound) GetRound() string {
@@ -1492,7 +1564,7 @@ type GetReconciliationRequest struct {
 
 func (x *GetReconciliationRequest) Reset() {
 	*x = GetReconciliationRequest{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[15]
+	mi := &file_edgereel_v1_report_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1504,7 +1576,7 @@ func (x *GetReconciliationRequest) String() string {
 func (*GetReconciliationRequest) ProtoMessage() {}
 
 func (x *GetReconciliationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[15]
+	mi := &file_edgereel_v1_report_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1517,7 +1589,7 @@ func (x *GetReconciliationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReconciliationRequest.ProtoReflect.Descriptor instead.
 func (*GetReconciliationRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{15}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GetReconciliationRequest) GetFilter() *ReportFilter {
@@ -1560,7 +1632,7 @@ type GetReconciliationResponse struct {
 
 func (x *GetReconciliationResponse) Reset() {
 	*x = GetReconciliationResponse{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[16]
+	mi := &file_edgereel_v1_report_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1572,7 +1644,7 @@ func (x *GetReconciliationResponse) String() string {
 func (*GetReconciliationResponse) ProtoMessage() {}
 
 func (x *GetReconciliationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[16]
+	mi := &file_edgereel_v1_report_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1585,7 +1657,7 @@ func (x *GetReconciliationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReconciliationResponse.ProtoReflect.Descriptor instead.
 func (*GetReconciliationResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{16}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *GetReconciliationResponse) GetCoverage() *ReportCoverage {
@@ -1615,6 +1687,7 @@ func (x *GetReconciliationResponse) GetNextPageToken() string {
 //	closing_escrow = opening_escrow - stakes - turnover - refund_rounding + open_wins_change
 //	closing_debt = opening_debt + debt_change
 //	ggr = turnover - (wins - free_wins)
+//	corrections = chargebacks + manual_corrections + reversed_deposits + reversed_withdrawals, if corrections_split
 type ReconciliationRow struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The first day that the row covers.
@@ -1653,14 +1726,22 @@ type ReconciliationRow struct {
 	// What refunded rounds had debited, less what was refunded. The difference is in the wallets' carry.
 	RefundRoundingMinor int64 `protobuf:"varint,24,opt,name=refund_rounding_minor,json=refundRoundingMinor,proto3" json:"refund_rounding_minor,omitempty"`
 	// The last day that the row covers, if the request has by_month.
-	LastDay       string `protobuf:"bytes,25,opt,name=last_day,json=lastDay,proto3" json:"last_day,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	LastDay string `protobuf:"bytes,25,opt,name=last_day,json=lastDay,proto3" json:"last_day,omitempty"`
+	// Whether the next four fields are known. They are not if the database lacked a payment that it needed for them.
+	CorrectionsSplit bool `protobuf:"varint,26,opt,name=corrections_split,json=correctionsSplit,proto3" json:"corrections_split,omitempty"`
+	// Net of the chargebacks that were reversed.
+	ChargebacksMinor int64 `protobuf:"varint,27,opt,name=chargebacks_minor,json=chargebacksMinor,proto3" json:"chargebacks_minor,omitempty"`
+	// Credits less debits. A correction is undone by another one.
+	ManualCorrectionsMinor   int64 `protobuf:"varint,28,opt,name=manual_corrections_minor,json=manualCorrectionsMinor,proto3" json:"manual_corrections_minor,omitempty"`
+	ReversedDepositsMinor    int64 `protobuf:"varint,29,opt,name=reversed_deposits_minor,json=reversedDepositsMinor,proto3" json:"reversed_deposits_minor,omitempty"`
+	ReversedWithdrawalsMinor int64 `protobuf:"varint,30,opt,name=reversed_withdrawals_minor,json=reversedWithdrawalsMinor,proto3" json:"reversed_withdrawals_minor,omitempty"`
+	unknownFields            protoimpl.UnknownFields
+	sizeCache                protoimpl.SizeCache
 }
 
 func (x *ReconciliationRow) Reset() {
 	*x = ReconciliationRow{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[17]
+	mi := &file_edgereel_v1_report_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1672,7 +1753,7 @@ func (x *ReconciliationRow) String() string {
 func (*ReconciliationRow) ProtoMessage() {}
 
 func (x *ReconciliationRow) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[17]
+	mi := &file_edgereel_v1_report_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1685,7 +1766,7 @@ func (x *ReconciliationRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconciliationRow.ProtoReflect.Descriptor instead.
 func (*ReconciliationRow) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{17}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ReconciliationRow) GetDay() string {
@@ -1863,6 +1944,41 @@ func (x *ReconciliationRow) GetLastDay() string {
 	return ""
 }
 
+func (x *ReconciliationRow) GetCorrectionsSplit() bool {
+	if x != nil {
+		return x.CorrectionsSplit
+	}
+	return false
+}
+
+func (x *ReconciliationRow) GetChargebacksMinor() int64 {
+	if x != nil {
+		return x.ChargebacksMinor
+	}
+	return 0
+}
+
+func (x *ReconciliationRow) GetManualCorrectionsMinor() int64 {
+	if x != nil {
+		return x.ManualCorrectionsMinor
+	}
+	return 0
+}
+
+func (x *ReconciliationRow) GetReversedDepositsMinor() int64 {
+	if x != nil {
+		return x.ReversedDepositsMinor
+	}
+	return 0
+}
+
+func (x *ReconciliationRow) GetReversedWithdrawalsMinor() int64 {
+	if x != nil {
+		return x.ReversedWithdrawalsMinor
+	}
+	return 0
+}
+
 type ListTransactionsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// It must have no game, and no days if transaction_id is set.
@@ -1878,7 +1994,7 @@ type ListTransactionsRequest struct {
 
 func (x *ListTransactionsRequest) Reset() {
 	*x = ListTransactionsRequest{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[18]
+	mi := &file_edgereel_v1_report_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1890,7 +2006,7 @@ func (x *ListTransactionsRequest) String() string {
 func (*ListTransactionsRequest) ProtoMessage() {}
 
 func (x *ListTransactionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[18]
+	mi := &file_edgereel_v1_report_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1903,7 +2019,7 @@ func (x *ListTransactionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTransactionsRequest.ProtoReflect.Descriptor instead.
 func (*ListTransactionsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{18}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ListTransactionsRequest) GetFilter() *ReportFilter {
@@ -1942,7 +2058,7 @@ type ListTransactionsResponse struct {
 	// Empty on the last page.
 	NextPageToken string `protobuf:"bytes,3,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	// With transaction_id, the first page lists here the matching payments that a restore has
-	// lost. They are not in the ledger.
+	// lost. They are not in the ledger. Their balance is 0 if the database was filled after the restore.
 	Voided        []*ReportedTransaction `protobuf:"bytes,4,rep,name=voided,proto3" json:"voided,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1950,7 +2066,7 @@ type ListTransactionsResponse struct {
 
 func (x *ListTransactionsResponse) Reset() {
 	*x = ListTransactionsResponse{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[19]
+	mi := &file_edgereel_v1_report_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1962,7 +2078,7 @@ func (x *ListTransactionsResponse) String() string {
 func (*ListTransactionsResponse) ProtoMessage() {}
 
 func (x *ListTransactionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[19]
+	mi := &file_edgereel_v1_report_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1975,7 +2091,7 @@ func (x *ListTransactionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTransactionsResponse.ProtoReflect.Descriptor instead.
 func (*ListTransactionsResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{19}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListTransactionsResponse) GetCoverage() *ReportCoverage {
@@ -2025,13 +2141,16 @@ type ReportedTransaction struct {
 	Seq          uint64 `protobuf:"varint,14,opt,name=seq,proto3" json:"seq,omitempty"`
 	// For a voided payment, the epoch that the restore began.
 	VoidedByEpoch uint32 `protobuf:"varint,15,opt,name=voided_by_epoch,json=voidedByEpoch,proto3" json:"voided_by_epoch,omitempty"`
+	// What a reversal undid: "deposit", "withdraw" or "chargeback". It is empty if the reversal moved
+	// nothing or was voided, or if the database lacks the original.
+	ReversedKind  string `protobuf:"bytes,16,opt,name=reversed_kind,json=reversedKind,proto3" json:"reversed_kind,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReportedTransaction) Reset() {
 	*x = ReportedTransaction{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[20]
+	mi := &file_edgereel_v1_report_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2043,7 +2162,7 @@ func (x *ReportedTransaction) String() string {
 func (*ReportedTransaction) ProtoMessage() {}
 
 func (x *ReportedTransaction) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[20]
+	mi := &file_edgereel_v1_report_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2056,7 +2175,7 @@ func (x *ReportedTransaction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportedTransaction.ProtoReflect.Descriptor instead.
 func (*ReportedTransaction) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{20}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ReportedTransaction) GetTransactionId() string {
@@ -2164,6 +2283,13 @@ func (x *ReportedTransaction) GetVoidedByEpoch() uint32 {
 	return 0
 }
 
+func (x *ReportedTransaction) GetReversedKind() string {
+	if x != nil {
+		return x.ReversedKind
+	}
+	return ""
+}
+
 type ListRoundsRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -2176,7 +2302,7 @@ type ListRoundsRequest struct {
 
 func (x *ListRoundsRequest) Reset() {
 	*x = ListRoundsRequest{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[21]
+	mi := &file_edgereel_v1_report_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2188,7 +2314,7 @@ func (x *ListRoundsRequest) String() string {
 func (*ListRoundsRequest) ProtoMessage() {}
 
 func (x *ListRoundsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[21]
+	mi := &file_edgereel_v1_report_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2201,7 +2327,7 @@ func (x *ListRoundsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRoundsRequest.ProtoReflect.Descriptor instead.
 func (*ListRoundsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{21}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ListRoundsRequest) GetWallet() string {
@@ -2237,7 +2363,7 @@ type ListRoundsResponse struct {
 
 func (x *ListRoundsResponse) Reset() {
 	*x = ListRoundsResponse{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[22]
+	mi := &file_edgereel_v1_report_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2249,7 +2375,7 @@ func (x *ListRoundsResponse) String() string {
 func (*ListRoundsResponse) ProtoMessage() {}
 
 func (x *ListRoundsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[22]
+	mi := &file_edgereel_v1_report_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2262,7 +2388,7 @@ func (x *ListRoundsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRoundsResponse.ProtoReflect.Descriptor instead.
 func (*ListRoundsResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{22}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListRoundsResponse) GetCoverage() *ReportCoverage {
@@ -2297,7 +2423,7 @@ type GetRoundRequest struct {
 
 func (x *GetRoundRequest) Reset() {
 	*x = GetRoundRequest{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[23]
+	mi := &file_edgereel_v1_report_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2309,7 +2435,7 @@ func (x *GetRoundRequest) String() string {
 func (*GetRoundRequest) ProtoMessage() {}
 
 func (x *GetRoundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[23]
+	mi := &file_edgereel_v1_report_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2322,7 +2448,7 @@ func (x *GetRoundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRoundRequest.ProtoReflect.Descriptor instead.
 func (*GetRoundRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{23}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *GetRoundRequest) GetRound() string {
@@ -2354,7 +2480,7 @@ type GetRoundResponse struct {
 
 func (x *GetRoundResponse) Reset() {
 	*x = GetRoundResponse{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[24]
+	mi := &file_edgereel_v1_report_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2366,7 +2492,7 @@ func (x *GetRoundResponse) String() string {
 func (*GetRoundResponse) ProtoMessage() {}
 
 func (x *GetRoundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[24]
+	mi := &file_edgereel_v1_report_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2379,7 +2505,7 @@ func (x *GetRoundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRoundResponse.ProtoReflect.Descriptor instead.
 func (*GetRoundResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{24}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *GetRoundResponse) GetCoverage() *ReportCoverage {
@@ -2443,7 +2569,7 @@ type ReportedStep struct {
 
 func (x *ReportedStep) Reset() {
 	*x = ReportedStep{}
-	mi := &file_edgereel_v1_report_proto_msgTypes[25]
+	mi := &file_edgereel_v1_report_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2455,7 +2581,7 @@ func (x *ReportedStep) String() string {
 func (*ReportedStep) ProtoMessage() {}
 
 func (x *ReportedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_report_proto_msgTypes[25]
+	mi := &file_edgereel_v1_report_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2468,7 +2594,7 @@ func (x *ReportedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportedStep.ProtoReflect.Descriptor instead.
 func (*ReportedStep) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{25}
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ReportedStep) GetEpoch() uint32 {
@@ -2572,7 +2698,7 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\x06to_day\x18\x02 \x01(\tR\x05toDay\x12\x1a\n" +
 	"\boperator\x18\x03 \x01(\tR\boperator\x12\x12\n" +
 	"\x04game\x18\x04 \x01(\tR\x04game\x12\x1a\n" +
-	"\bcurrency\x18\x05 \x01(\tR\bcurrency\"\xbb\x02\n" +
+	"\bcurrency\x18\x05 \x01(\tR\bcurrency\"\xfd\x02\n" +
 	"\x0eReportCoverage\x12\x19\n" +
 	"\bfrom_day\x18\x01 \x01(\tR\afromDay\x12\x15\n" +
 	"\x06to_day\x18\x02 \x01(\tR\x05toDay\x12 \n" +
@@ -2581,7 +2707,12 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\x0fmissing_records\x18\x05 \x01(\x04R\x0emissingRecords\x12!\n" +
 	"\fdeleted_days\x18\x06 \x03(\tR\vdeletedDays\x12(\n" +
 	"\x10details_from_day\x18\a \x01(\tR\x0edetailsFromDay\x12<\n" +
-	"\frestatements\x18\b \x03(\v2\x18.edgereel.v1.RestatementR\frestatements\"\x92\x02\n" +
+	"\frestatements\x18\b \x03(\v2\x18.edgereel.v1.RestatementR\frestatements\x12@\n" +
+	"\x0elost_intervals\x18\t \x03(\v2\x19.edgereel.v1.LostIntervalR\rlostIntervals\"X\n" +
+	"\fLostInterval\x12\x14\n" +
+	"\x05epoch\x18\x01 \x01(\rR\x05epoch\x12\x17\n" +
+	"\afrom_ms\x18\x02 \x01(\x03R\x06fromMs\x12\x19\n" +
+	"\buntil_ms\x18\x03 \x01(\x03R\auntilMs\"\x92\x02\n" +
 	"\vRestatement\x12\x10\n" +
 	"\x03day\x18\x01 \x01(\tR\x03day\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\rR\x05epoch\x12\x1a\n" +
@@ -2719,7 +2850,7 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\x19GetReconciliationResponse\x127\n" +
 	"\bcoverage\x18\x01 \x01(\v2\x1b.edgereel.v1.ReportCoverageR\bcoverage\x122\n" +
 	"\x04rows\x18\x02 \x03(\v2\x1e.edgereel.v1.ReconciliationRowR\x04rows\x12&\n" +
-	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\"\xda\a\n" +
+	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\"\xe4\t\n" +
 	"\x11ReconciliationRow\x12\x10\n" +
 	"\x03day\x18\x01 \x01(\tR\x03day\x12\x1a\n" +
 	"\boperator\x18\x02 \x01(\tR\boperator\x12\x1a\n" +
@@ -2747,7 +2878,12 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\x0ffree_wins_minor\x18\x16 \x01(\x03R\rfreeWinsMinor\x123\n" +
 	"\x16open_wins_change_minor\x18\x17 \x01(\x03R\x13openWinsChangeMinor\x122\n" +
 	"\x15refund_rounding_minor\x18\x18 \x01(\x03R\x13refundRoundingMinor\x12\x19\n" +
-	"\blast_day\x18\x19 \x01(\tR\alastDay\"\xa8\x01\n" +
+	"\blast_day\x18\x19 \x01(\tR\alastDay\x12+\n" +
+	"\x11corrections_split\x18\x1a \x01(\bR\x10correctionsSplit\x12+\n" +
+	"\x11chargebacks_minor\x18\x1b \x01(\x03R\x10chargebacksMinor\x128\n" +
+	"\x18manual_corrections_minor\x18\x1c \x01(\x03R\x16manualCorrectionsMinor\x126\n" +
+	"\x17reversed_deposits_minor\x18\x1d \x01(\x03R\x15reversedDepositsMinor\x12<\n" +
+	"\x1areversed_withdrawals_minor\x18\x1e \x01(\x03R\x18reversedWithdrawalsMinor\"\xa8\x01\n" +
 	"\x17ListTransactionsRequest\x121\n" +
 	"\x06filter\x18\x01 \x01(\v2\x19.edgereel.v1.ReportFilterR\x06filter\x12%\n" +
 	"\x0etransaction_id\x18\x02 \x01(\tR\rtransactionId\x12\x14\n" +
@@ -2758,7 +2894,7 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\bcoverage\x18\x01 \x01(\v2\x1b.edgereel.v1.ReportCoverageR\bcoverage\x12D\n" +
 	"\ftransactions\x18\x02 \x03(\v2 .edgereel.v1.ReportedTransactionR\ftransactions\x12&\n" +
 	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\x128\n" +
-	"\x06voided\x18\x04 \x03(\v2 .edgereel.v1.ReportedTransactionR\x06voided\"\xcd\x03\n" +
+	"\x06voided\x18\x04 \x03(\v2 .edgereel.v1.ReportedTransactionR\x06voided\"\xf2\x03\n" +
 	"\x13ReportedTransaction\x12%\n" +
 	"\x0etransaction_id\x18\x01 \x01(\tR\rtransactionId\x126\n" +
 	"\x17original_transaction_id\x18\x02 \x01(\tR\x15originalTransactionId\x12\x12\n" +
@@ -2775,7 +2911,8 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\x03day\x18\f \x01(\tR\x03day\x12\x14\n" +
 	"\x05shard\x18\r \x01(\rR\x05shard\x12\x10\n" +
 	"\x03seq\x18\x0e \x01(\x04R\x03seq\x12&\n" +
-	"\x0fvoided_by_epoch\x18\x0f \x01(\rR\rvoidedByEpoch\"`\n" +
+	"\x0fvoided_by_epoch\x18\x0f \x01(\rR\rvoidedByEpoch\x12#\n" +
+	"\rreversed_kind\x18\x10 \x01(\tR\freversedKind\"`\n" +
 	"\x11ListRoundsRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x1d\n" +
@@ -2836,83 +2973,85 @@ func file_edgereel_v1_report_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_report_proto_rawDescData
 }
 
-var file_edgereel_v1_report_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_edgereel_v1_report_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_edgereel_v1_report_proto_goTypes = []any{
 	(*ReportFilter)(nil),              // 0: edgereel.v1.ReportFilter
 	(*ReportCoverage)(nil),            // 1: edgereel.v1.ReportCoverage
-	(*Restatement)(nil),               // 2: edgereel.v1.Restatement
-	(*GetRevenueRequest)(nil),         // 3: edgereel.v1.GetRevenueRequest
-	(*GetRevenueResponse)(nil),        // 4: edgereel.v1.GetRevenueResponse
-	(*RevenueRow)(nil),                // 5: edgereel.v1.RevenueRow
-	(*GetReturnsRequest)(nil),         // 6: edgereel.v1.GetReturnsRequest
-	(*GetReturnsResponse)(nil),        // 7: edgereel.v1.GetReturnsResponse
-	(*ReturnRow)(nil),                 // 8: edgereel.v1.ReturnRow
-	(*GetLiabilityRequest)(nil),       // 9: edgereel.v1.GetLiabilityRequest
-	(*GetLiabilityResponse)(nil),      // 10: edgereel.v1.GetLiabilityResponse
-	(*LiabilityRow)(nil),              // 11: edgereel.v1.LiabilityRow
-	(*ListLargeWinsRequest)(nil),      // 12: edgereel.v1.ListLargeWinsRequest
-	(*ListLargeWinsResponse)(nil),     // 13: edgereel.v1.ListLargeWinsResponse
-	(*ReportedRound)(nil),             // 14: edgereel.v1.ReportedRound
-	(*GetReconciliationRequest)(nil),  // 15: edgereel.v1.GetReconciliationRequest
-	(*GetReconciliationResponse)(nil), // 16: edgereel.v1.GetReconciliationResponse
-	(*ReconciliationRow)(nil),         // 17: edgereel.v1.ReconciliationRow
-	(*ListTransactionsRequest)(nil),   // 18: edgereel.v1.ListTransactionsRequest
-	(*ListTransactionsResponse)(nil),  // 19: edgereel.v1.ListTransactionsResponse
-	(*ReportedTransaction)(nil),       // 20: edgereel.v1.ReportedTransaction
-	(*ListRoundsRequest)(nil),         // 21: edgereel.v1.ListRoundsRequest
-	(*ListRoundsResponse)(nil),        // 22: edgereel.v1.ListRoundsResponse
-	(*GetRoundRequest)(nil),           // 23: edgereel.v1.GetRoundRequest
-	(*GetRoundResponse)(nil),          // 24: edgereel.v1.GetRoundResponse
-	(*ReportedStep)(nil),              // 25: edgereel.v1.ReportedStep
+	(*LostInterval)(nil),              // 2: edgereel.v1.LostInterval
+	(*Restatement)(nil),               // 3: edgereel.v1.Restatement
+	(*GetRevenueRequest)(nil),         // 4: edgereel.v1.GetRevenueRequest
+	(*GetRevenueResponse)(nil),        // 5: edgereel.v1.GetRevenueResponse
+	(*RevenueRow)(nil),                // 6: edgereel.v1.RevenueRow
+	(*GetReturnsRequest)(nil),         // 7: edgereel.v1.GetReturnsRequest
+	(*GetReturnsResponse)(nil),        // 8: edgereel.v1.GetReturnsResponse
+	(*ReturnRow)(nil),                 // 9: edgereel.v1.ReturnRow
+	(*GetLiabilityRequest)(nil),       // 10: edgereel.v1.GetLiabilityRequest
+	(*GetLiabilityResponse)(nil),      // 11: edgereel.v1.GetLiabilityResponse
+	(*LiabilityRow)(nil),              // 12: edgereel.v1.LiabilityRow
+	(*ListLargeWinsRequest)(nil),      // 13: edgereel.v1.ListLargeWinsRequest
+	(*ListLargeWinsResponse)(nil),     // 14: edgereel.v1.ListLargeWinsResponse
+	(*ReportedRound)(nil),             // 15: edgereel.v1.ReportedRound
+	(*GetReconciliationRequest)(nil),  // 16: edgereel.v1.GetReconciliationRequest
+	(*GetReconciliationResponse)(nil), // 17: edgereel.v1.GetReconciliationResponse
+	(*ReconciliationRow)(nil),         // 18: edgereel.v1.ReconciliationRow
+	(*ListTransactionsRequest)(nil),   // 19: edgereel.v1.ListTransactionsRequest
+	(*ListTransactionsResponse)(nil),  // 20: edgereel.v1.ListTransactionsResponse
+	(*ReportedTransaction)(nil),       // 21: edgereel.v1.ReportedTransaction
+	(*ListRoundsRequest)(nil),         // 22: edgereel.v1.ListRoundsRequest
+	(*ListRoundsResponse)(nil),        // 23: edgereel.v1.ListRoundsResponse
+	(*GetRoundRequest)(nil),           // 24: edgereel.v1.GetRoundRequest
+	(*GetRoundResponse)(nil),          // 25: edgereel.v1.GetRoundResponse
+	(*ReportedStep)(nil),              // 26: edgereel.v1.ReportedStep
 }
 var file_edgereel_v1_report_proto_depIdxs = []int32{
-	2,  // 0: edgereel.v1.ReportCoverage.restatements:type_name -> edgereel.v1.Restatement
-	0,  // 1: edgereel.v1.GetRevenueRequest.filter:type_name -> edgereel.v1.ReportFilter
-	1,  // 2: edgereel.v1.GetRevenueResponse.coverage:type_name -> edgereel.v1.ReportCoverage
-	5,  // 3: edgereel.v1.GetRevenueResponse.rows:type_name -> edgereel.v1.RevenueRow
-	5,  // 4: edgereel.v1.GetRevenueResponse.totals:type_name -> edgereel.v1.RevenueRow
-	0,  // 5: edgereel.v1.GetReturnsRequest.filter:type_name -> edgereel.v1.ReportFilter
-	1,  // 6: edgereel.v1.GetReturnsResponse.coverage:type_name -> edgereel.v1.ReportCoverage
-	8,  // 7: edgereel.v1.GetReturnsResponse.rows:type_name -> edgereel.v1.ReturnRow
-	0,  // 8: edgereel.v1.GetLiabilityRequest.filter:type_name -> edgereel.v1.ReportFilter
-	1,  // 9: edgereel.v1.GetLiabilityResponse.coverage:type_name -> edgereel.v1.ReportCoverage
-	11, // 10: edgereel.v1.GetLiabilityResponse.rows:type_name -> edgereel.v1.LiabilityRow
-	0,  // 11: edgereel.v1.ListLargeWinsRequest.filter:type_name -> edgereel.v1.ReportFilter
-	1,  // 12: edgereel.v1.ListLargeWinsResponse.coverage:type_name -> edgereel.v1.ReportCoverage
-	14, // 13: edgereel.v1.ListLargeWinsResponse.rounds:type_name -> edgereel.v1.ReportedRound
-	0,  // 14: edgereel.v1.GetReconciliationRequest.filter:type_name -> edgereel.v1.ReportFilter
-	1,  // 15: edgereel.v1.GetReconciliationResponse.coverage:type_name -> edgereel.v1.ReportCoverage
-	17, // 16: edgereel.v1.GetReconciliationResponse.rows:type_name -> edgereel.v1.ReconciliationRow
-	0,  // 17: edgereel.v1.ListTransactionsRequest.filter:type_name -> edgereel.v1.ReportFilter
-	1,  // 18: edgereel.v1.ListTransactionsResponse.coverage:type_name -> edgereel.v1.ReportCoverage
-	20, // 19: edgereel.v1.ListTransactionsResponse.transactions:type_name -> edgereel.v1.ReportedTransaction
-	20, // 20: edgereel.v1.ListTransactionsResponse.voided:type_name -> edgereel.v1.ReportedTransaction
-	1,  // 21: edgereel.v1.ListRoundsResponse.coverage:type_name -> edgereel.v1.ReportCoverage
-	14, // 22: edgereel.v1.ListRoundsResponse.rounds:type_name -> edgereel.v1.ReportedRound
-	1,  // 23: edgereel.v1.GetRoundResponse.coverage:type_name -> edgereel.v1.ReportCoverage
-	14, // 24: edgereel.v1.GetRoundResponse.round:type_name -> edgereel.v1.ReportedRound
-	25, // 25: edgereel.v1.GetRoundResponse.steps:type_name -> edgereel.v1.ReportedStep
-	3,  // 26: edgereel.v1.ReportService.GetRevenue:input_type -> edgereel.v1.GetRevenueRequest
-	6,  // 27: edgereel.v1.ReportService.GetReturns:input_type -> edgereel.v1.GetReturnsRequest
-	9,  // 28: edgereel.v1.ReportService.GetLiability:input_type -> edgereel.v1.GetLiabilityRequest
-	12, // 29: edgereel.v1.ReportService.ListLargeWins:input_type -> edgereel.v1.ListLargeWinsRequest
-	15, // 30: edgereel.v1.ReportService.GetReconciliation:input_type -> edgereel.v1.GetReconciliationRequest
-	18, // 31: edgereel.v1.ReportService.ListTransactions:input_type -> edgereel.v1.ListTransactionsRequest
-	21, // 32: edgereel.v1.ReportService.ListRounds:input_type -> edgereel.v1.ListRoundsRequest
-	23, // 33: edgereel.v1.ReportService.GetRound:input_type -> edgereel.v1.GetRoundRequest
-	4,  // 34: edgereel.v1.ReportService.GetRevenue:output_type -> edgereel.v1.GetRevenueResponse
-	7,  // 35: edgereel.v1.ReportService.GetReturns:output_type -> edgereel.v1.GetReturnsResponse
-	10, // 36: edgereel.v1.ReportService.GetLiability:output_type -> edgereel.v1.GetLiabilityResponse
-	13, // 37: edgereel.v1.ReportService.ListLargeWins:output_type -> edgereel.v1.ListLargeWinsResponse
-	16, // 38: edgereel.v1.ReportService.GetReconciliation:output_type -> edgereel.v1.GetReconciliationResponse
-	19, // 39: edgereel.v1.ReportService.ListTransactions:output_type -> edgereel.v1.ListTransactionsResponse
-	22, // 40: edgereel.v1.ReportService.ListRounds:output_type -> edgereel.v1.ListRoundsResponse
-	24, // 41: edgereel.v1.ReportService.GetRound:output_type -> edgereel.v1.GetRoundResponse
-	34, // [34:42] is the sub-list for method output_type
-	26, // [26:34] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	3,  // 0: edgereel.v1.ReportCoverage.restatements:type_name -> edgereel.v1.Restatement
+	2,  // 1: edgereel.v1.ReportCoverage.lost_intervals:type_name -> edgereel.v1.LostInterval
+	0,  // 2: edgereel.v1.GetRevenueRequest.filter:type_name -> edgereel.v1.ReportFilter
+	1,  // 3: edgereel.v1.GetRevenueResponse.coverage:type_name -> edgereel.v1.ReportCoverage
+	6,  // 4: edgereel.v1.GetRevenueResponse.rows:type_name -> edgereel.v1.RevenueRow
+	6,  // 5: edgereel.v1.GetRevenueResponse.totals:type_name -> edgereel.v1.RevenueRow
+	0,  // 6: edgereel.v1.GetReturnsRequest.filter:type_name -> edgereel.v1.ReportFilter
+	1,  // 7: edgereel.v1.GetReturnsResponse.coverage:type_name -> edgereel.v1.ReportCoverage
+	9,  // 8: edgereel.v1.GetReturnsResponse.rows:type_name -> edgereel.v1.ReturnRow
+	0,  // 9: edgereel.v1.GetLiabilityRequest.filter:type_name -> edgereel.v1.ReportFilter
+	1,  // 10: edgereel.v1.GetLiabilityResponse.coverage:type_name -> edgereel.v1.ReportCoverage
+	12, // 11: edgereel.v1.GetLiabilityResponse.rows:type_name -> edgereel.v1.LiabilityRow
+	0,  // 12: edgereel.v1.ListLargeWinsRequest.filter:type_name -> edgereel.v1.ReportFilter
+	1,  // 13: edgereel.v1.ListLargeWinsResponse.coverage:type_name -> edgereel.v1.ReportCoverage
+	15, // 14: edgereel.v1.ListLargeWinsResponse.rounds:type_name -> edgereel.v1.ReportedRound
+	0,  // 15: edgereel.v1.GetReconciliationRequest.filter:type_name -> edgereel.v1.ReportFilter
+	1,  // 16: edgereel.v1.GetReconciliationResponse.coverage:type_name -> edgereel.v1.ReportCoverage
+	18, // 17: edgereel.v1.GetReconciliationResponse.rows:type_name -> edgereel.v1.ReconciliationRow
+	0,  // 18: edgereel.v1.ListTransactionsRequest.filter:type_name -> edgereel.v1.ReportFilter
+	1,  // 19: edgereel.v1.ListTransactionsResponse.coverage:type_name -> edgereel.v1.ReportCoverage
+	21, // 20: edgereel.v1.ListTransactionsResponse.transactions:type_name -> edgereel.v1.ReportedTransaction
+	21, // 21: edgereel.v1.ListTransactionsResponse.voided:type_name -> edgereel.v1.ReportedTransaction
+	1,  // 22: edgereel.v1.ListRoundsResponse.coverage:type_name -> edgereel.v1.ReportCoverage
+	15, // 23: edgereel.v1.ListRoundsResponse.rounds:type_name -> edgereel.v1.ReportedRound
+	1,  // 24: edgereel.v1.GetRoundResponse.coverage:type_name -> edgereel.v1.ReportCoverage
+	15, // 25: edgereel.v1.GetRoundResponse.round:type_name -> edgereel.v1.ReportedRound
+	26, // 26: edgereel.v1.GetRoundResponse.steps:type_name -> edgereel.v1.ReportedStep
+	4,  // 27: edgereel.v1.ReportService.GetRevenue:input_type -> edgereel.v1.GetRevenueRequest
+	7,  // 28: edgereel.v1.ReportService.GetReturns:input_type -> edgereel.v1.GetReturnsRequest
+	10, // 29: edgereel.v1.ReportService.GetLiability:input_type -> edgereel.v1.GetLiabilityRequest
+	13, // 30: edgereel.v1.ReportService.ListLargeWins:input_type -> edgereel.v1.ListLargeWinsRequest
+	16, // 31: edgereel.v1.ReportService.GetReconciliation:input_type -> edgereel.v1.GetReconciliationRequest
+	19, // 32: edgereel.v1.ReportService.ListTransactions:input_type -> edgereel.v1.ListTransactionsRequest
+	22, // 33: edgereel.v1.ReportService.ListRounds:input_type -> edgereel.v1.ListRoundsRequest
+	24, // 34: edgereel.v1.ReportService.GetRound:input_type -> edgereel.v1.GetRoundRequest
+	5,  // 35: edgereel.v1.ReportService.GetRevenue:output_type -> edgereel.v1.GetRevenueResponse
+	8,  // 36: edgereel.v1.ReportService.GetReturns:output_type -> edgereel.v1.GetReturnsResponse
+	11, // 37: edgereel.v1.ReportService.GetLiability:output_type -> edgereel.v1.GetLiabilityResponse
+	14, // 38: edgereel.v1.ReportService.ListLargeWins:output_type -> edgereel.v1.ListLargeWinsResponse
+	17, // 39: edgereel.v1.ReportService.GetReconciliation:output_type -> edgereel.v1.GetReconciliationResponse
+	20, // 40: edgereel.v1.ReportService.ListTransactions:output_type -> edgereel.v1.ListTransactionsResponse
+	23, // 41: edgereel.v1.ReportService.ListRounds:output_type -> edgereel.v1.ListRoundsResponse
+	25, // 42: edgereel.v1.ReportService.GetRound:output_type -> edgereel.v1.GetRoundResponse
+	35, // [35:43] is the sub-list for method output_type
+	27, // [27:35] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_report_proto_init() }
@@ -2926,7 +3065,7 @@ func file_edgereel_v1_report_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_report_proto_rawDesc), len(file_edgereel_v1_report_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   26,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

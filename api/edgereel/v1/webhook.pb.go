@@ -201,7 +201,9 @@ type WebhookShard struct {
 	// The time before which the receiver asked for no retry, or 0.
 	RetryAfterMs int64 `protobuf:"varint,6,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
 	// False if no instance of the analytics service is delivering this shard.
-	Active        bool `protobuf:"varint,7,opt,name=active,proto3" json:"active,omitempty"`
+	Active bool `protobuf:"varint,7,opt,name=active,proto3" json:"active,omitempty"`
+	// The time of the oldest event that the receiver may lack, if that is over a minute ago. Otherwise 0.
+	BehindSinceMs int64 `protobuf:"varint,8,opt,name=behind_since_ms,json=behindSinceMs,proto3" json:"behind_since_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -283,6 +285,13 @@ func (x *WebhookShard) GetActive() bool {
 		return x.Active
 	}
 	return false
+}
+
+func (x *WebhookShard) GetBehindSinceMs() int64 {
+	if x != nil {
+		return x.BehindSinceMs
+	}
+	return 0
 }
 
 // WebhookDelivery describes consecutive attempts to deliver one event.
@@ -875,7 +884,7 @@ const file_edgereel_v1_webhook_proto_rawDesc = "" +
 	"\x12keeps_dead_letters\x18\x04 \x01(\bR\x10keepsDeadLetters\x12\x1f\n" +
 	"\vdisabled_ms\x18\x05 \x01(\x03R\n" +
 	"disabledMs\x121\n" +
-	"\x06shards\x18\x06 \x03(\v2\x19.edgereel.v1.WebhookShardR\x06shards\"\xf2\x01\n" +
+	"\x06shards\x18\x06 \x03(\v2\x19.edgereel.v1.WebhookShardR\x06shards\"\x9a\x02\n" +
 	"\fWebhookShard\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12!\n" +
@@ -883,7 +892,8 @@ const file_edgereel_v1_webhook_proto_rawDesc = "" +
 	"\fskipped_seqs\x18\x04 \x01(\x04R\vskippedSeqs\x126\n" +
 	"\afailing\x18\x05 \x01(\v2\x1c.edgereel.v1.WebhookDeliveryR\afailing\x12$\n" +
 	"\x0eretry_after_ms\x18\x06 \x01(\x03R\fretryAfterMs\x12\x16\n" +
-	"\x06active\x18\a \x01(\bR\x06active\"\xa9\x02\n" +
+	"\x06active\x18\a \x01(\bR\x06active\x12&\n" +
+	"\x0fbehind_since_ms\x18\b \x01(\x03R\rbehindSinceMs\"\xa9\x02\n" +
 	"\x0fWebhookDelivery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x14\n" +

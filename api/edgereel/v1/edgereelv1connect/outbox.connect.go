@@ -14,6 +14,8 @@ import (
 const (
 	// OutboxServiceName is the fully-qualified name of the OutboxService service.
 	OutboxServiceName = "edgereel.v1.OutboxService"
+	// ReconcileServiceName is the fully-qualified name of the ReconcileService service.
+	ReconcileServiceName = "edgereel.v1.ReconcileService"
 )
 
 // These constants are the procedure names of the RPCs defined in this package. They're exposed at
@@ -29,6 +31,9 @@ const (
 	// OutboxServiceSettleOutboxItemProcedure is the procedure name of the OutboxService's
 	// SettleOutboxItem RPC.
 	OutboxServiceSettleOutboxItemProcedure = "/edgereel.v1.OutboxService/SettleOutboxItem"
+	// ReconcileServiceCheckPlayersProcedure is the procedure name of the ReconcileService's
+	// CheckPlayers RPC.
+	ReconcileServiceCheckPlayersProcedure = "/edgereel.v1.ReconcileService/CheckPlayers"
 )
 
 var (
@@ -135,6 +140,78 @@ func (h outboxServiceHandler) settleOutboxItem(ctx context.Context, _ connect.Sp
 		return err
 	}
 	res, err := h.svc.SettleOutboxItem(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+var (
+	reconcileServiceCheckPlayersSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_outbox_proto.Services().ByName("ReconcileService").Methods().ByName("CheckPlayers"),
+			Procedure:  ReconcileServiceCheckPlayersProcedure,
+		}
+	})
+)
+
+// ReconcileServiceClient is a client for the edgereel.v1.ReconcileService service.
+type ReconcileServiceClient interface {
+	// CheckPlayers reports whether wallets of a seamless operator belong to the players that the
+	// casino's records name. It returns neither a player id nor a wallet.
+	CheckPlayers(context.Context, *v1.CheckPlayersRequest) (*v1.CheckPlayersResponse, error)
+}
+
+// NewReconcileServiceClient constructs a client for the edgereel.v1.ReconcileService service.
+// Multiple service clients may share a single connect.Client.
+func NewReconcileServiceClient(client *connect.Client) ReconcileServiceClient {
+	return &reconcileServiceClient{client: client}
+}
+
+// ReconcileServiceHandler is an implementation of the edgereel.v1.ReconcileService service.
+type ReconcileServiceHandler interface {
+	// CheckPlayers reports whether wallets of a seamless operator belong to the players that the
+	// casino's records name. It returns neither a player id nor a wallet.
+	CheckPlayers(context.Context, *v1.CheckPlayersRequest) (*v1.CheckPlayersResponse, error)
+}
+
+// RegisterReconcileServiceHandler registers svc as the edgereel.v1.ReconcileService implementation
+// on server.
+func RegisterReconcileServiceHandler(server *connect.Server, svc ReconcileServiceHandler) {
+	adapter := reconcileServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: reconcileServiceCheckPlayersSpec(), Handler: adapter.checkPlayers},
+	)
+}
+
+// UnimplementedReconcileServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedReconcileServiceHandler struct{}
+
+func (UnimplementedReconcileServiceHandler) CheckPlayers(context.Context, *v1.CheckPlayersRequest) (*v1.CheckPlayersResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.ReconcileService.CheckPlayers is not implemented")
+}
+
+type reconcileServiceClient struct {
+	client *connect.Client
+}
+
+func (c *reconcileServiceClient) CheckPlayers(ctx context.Context, req *v1.CheckPlayersRequest) (*v1.CheckPlayersResponse, error) {
+	var res v1.CheckPlayersResponse
+	if err := c.client.CallUnary(ctx, reconcileServiceCheckPlayersSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type reconcileServiceHandler struct{ svc ReconcileServiceHandler }
+
+func (h reconcileServiceHandler) checkPlayers(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CheckPlayersRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CheckPlayers(ctx, &req)
 	if err != nil {
 		return err
 	}

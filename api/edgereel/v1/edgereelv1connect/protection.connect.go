@@ -27,6 +27,9 @@ const (
 	// ProtectionServiceListBlocksProcedure is the procedure name of the ProtectionService's ListBlocks
 	// RPC.
 	ProtectionServiceListBlocksProcedure = "/edgereel.v1.ProtectionService/ListBlocks"
+	// ProtectionServiceMatchPlayersProcedure is the procedure name of the ProtectionService's
+	// MatchPlayers RPC.
+	ProtectionServiceMatchPlayersProcedure = "/edgereel.v1.ProtectionService/MatchPlayers"
 	// ProtectionServiceSetLimitsProcedure is the procedure name of the ProtectionService's SetLimits
 	// RPC.
 	ProtectionServiceSetLimitsProcedure = "/edgereel.v1.ProtectionService/SetLimits"
@@ -43,6 +46,13 @@ var (
 			StreamType: connect.StreamTypeUnary,
 			Schema:     v1.File_edgereel_v1_protection_proto.Services().ByName("ProtectionService").Methods().ByName("ListBlocks"),
 			Procedure:  ProtectionServiceListBlocksProcedure,
+		}
+	})
+	protectionServiceMatchPlayersSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_protection_proto.Services().ByName("ProtectionService").Methods().ByName("MatchPlayers"),
+			Procedure:  ProtectionServiceMatchPlayersProcedure,
 		}
 	})
 	protectionServiceSetLimitsSpec = sync.OnceValue(func() connect.Spec {
@@ -72,6 +82,9 @@ var (
 type ProtectionServiceClient interface {
 	// ListBlocks returns a player's blocks that are in force. The player needs no wallet.
 	ListBlocks(context.Context, *v1.ListBlocksRequest) (*v1.ListBlocksResponse, error)
+	// MatchPlayers compares a list of player IDs with those that have a wallet, and finds the IDs
+	// that a spreadsheet may have changed.
+	MatchPlayers(context.Context, *v1.MatchPlayersRequest) (*v1.MatchPlayersResponse, error)
 	// SetLimits changes a wallet's limits. A stricter limit applies at once, and a looser
 	// one after 24 hours. Times apply to all wallets of the player. Once one wallet has a loss
 	// limit, those without one take no paid rounds.
@@ -95,6 +108,9 @@ func NewProtectionServiceClient(client *connect.Client) ProtectionServiceClient 
 type ProtectionServiceHandler interface {
 	// ListBlocks returns a player's blocks that are in force. The player needs no wallet.
 	ListBlocks(context.Context, *v1.ListBlocksRequest) (*v1.ListBlocksResponse, error)
+	// MatchPlayers compares a list of player IDs with those that have a wallet, and finds the IDs
+	// that a spreadsheet may have changed.
+	MatchPlayers(context.Context, *v1.MatchPlayersRequest) (*v1.MatchPlayersResponse, error)
 	// SetLimits changes a wallet's limits. A stricter limit applies at once, and a looser
 	// one after 24 hours. Times apply to all wallets of the player. Once one wallet has a loss
 	// limit, those without one take no paid rounds.
@@ -114,6 +130,7 @@ func RegisterProtectionServiceHandler(server *connect.Server, svc ProtectionServ
 	adapter := protectionServiceHandler{svc: svc}
 	server.Register(
 		connect.Method{Spec: protectionServiceListBlocksSpec(), Handler: adapter.listBlocks},
+		connect.Method{Spec: protectionServiceMatchPlayersSpec(), Handler: adapter.matchPlayers},
 		connect.Method{Spec: protectionServiceSetLimitsSpec(), Handler: adapter.setLimits},
 		connect.Method{Spec: protectionServiceSignOutSpec(), Handler: adapter.signOut},
 		connect.Method{Spec: protectionServiceErasePlayerSpec(), Handler: adapter.erasePlayer},
@@ -125,6 +142,10 @@ type UnimplementedProtectionServiceHandler struct{}
 
 func (UnimplementedProtectionServiceHandler) ListBlocks(context.Context, *v1.ListBlocksRequest) (*v1.ListBlocksResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.ProtectionService.ListBlocks is not implemented")
+}
+
+func (UnimplementedProtectionServiceHandler) MatchPlayers(context.Context, *v1.MatchPlayersRequest) (*v1.MatchPlayersResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.ProtectionService.MatchPlayers is not implemented")
 }
 
 func (UnimplementedProtectionServiceHandler) SetLimits(context.Context, *v1.SetLimitsRequest) (*v1.SetLimitsResponse, error) {
@@ -146,6 +167,14 @@ type protectionServiceClient struct {
 func (c *protectionServiceClient) ListBlocks(ctx context.Context, req *v1.ListBlocksRequest) (*v1.ListBlocksResponse, error) {
 	var res v1.ListBlocksResponse
 	if err := c.client.CallUnary(ctx, protectionServiceListBlocksSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *protectionServiceClient) MatchPlayers(ctx context.Context, req *v1.MatchPlayersRequest) (*v1.MatchPlayersResponse, error) {
+	var res v1.MatchPlayersResponse
+	if err := c.client.CallUnary(ctx, protectionServiceMatchPlayersSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -183,6 +212,18 @@ func (h protectionServiceHandler) listBlocks(ctx context.Context, _ connect.Spec
 		return err
 	}
 	res, err := h.svc.ListBlocks(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h protectionServiceHandler) matchPlayers(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.MatchPlayersRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.MatchPlayers(ctx, &req)
 	if err != nil {
 		return err
 	}
