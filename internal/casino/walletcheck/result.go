@@ -1,5 +1,7 @@
 package walletcheck
 
+import "slices"
+
 // State is the outcome of a check.
 type State string
 
@@ -23,5 +25,13 @@ func pass(check, says string) Result     { return Result{check, Fine, says, "", 
 func warn(check, says, do string) Result { return Result{check, Warning, says, do, false} }
 func fail(check, says, do string) Result { return Result{check, Failed, says, do, false} }
 
-// NeverTested names the part of the contract that no check can reach through the protocol.
-const NeverTested = "wins and cancellations of a player who is blocked or at a limit"
+// Untested names the checks that results do not cover, and the part of the contract that no check
+// can reach through the protocol.
+func Untested(results []Result) (names []string) {
+	for _, c := range checks {
+		if !slices.ContainsFunc(results, func(r Result) bool { return r.Check == c.name && !r.Untested }) {
+			names = append(names, c.name)
+		}
+	}
+	return append(names, "wins and cancellations of a player who is blocked or at a limit")
+}

@@ -39,7 +39,7 @@ type operatorVerify struct {
 type walletCheckReport struct {
 	Schema   int               `json:"schema"`
 	OK       bool              `json:"ok"`       // true if no check failed; there may be warnings
-	Findings []finding.Finding `json:"findings"` // one for each check that ran
+	Findings []finding.Finding `json:"findings"` // one for each check
 	Untested []string          `json:"untested"` // what the verdict does not cover
 }
 
@@ -80,18 +80,18 @@ func (o *operatorVerify) Run(ctx context.Context, std *streams) error {
 	}
 	noteChange(ctx)
 	var found []finding.Finding
-	var untested []string
 	for _, r := range results {
 		found = append(found, finding.Finding{Check: r.Check, State: finding.State(r.State), Says: r.Says, Do: r.Do})
-		if r.Untested {
-			untested = append(untested, r.Check)
-		}
 	}
-	report := walletCheckReport{Schema: 1, OK: finding.OK(found), Findings: found, Untested: append(untested, walletcheck.NeverTested)}
+	report := walletCheckReport{Schema: 1, OK: finding.OK(found), Findings: found, Untested: walletcheck.Untested(results)}
 	if o.JSON {
 		err = printJSON(std.out, report)
-	} else if err = finding.Print(std.out, found); err == nil && report.OK {
-		_, err = fmt.Fprintf(std.out, "\nThe wallet passes the checks that ran. Not tested: %s.\n", strings.Join(report.Untested, ", "))
+	} else if err = finding.Print(std.out, found); err == nil {
+		verdict := "fails"
+		if report.OK {
+			verdict = "passes the checks that ran"
+		}
+		_, err = fmt.Fprintf(std.out, "\nThe wallet %s. Not tested: %s.\n", verdict, strings.Join(report.Untested, "; "))
 	}
 	if err == nil && !report.OK {
 		return errVerdict
