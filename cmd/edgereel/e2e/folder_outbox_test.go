@@ -52,6 +52,7 @@ func leaveWinInOutbox(h *hosts, s *script) *edgereelv1.OutboxItem {
 	if len(items) != 1 || items[0].GetAmountMinor() == 0 {
 		h.t.Fatalf("the outbox has %v, want one win above 0", items)
 	}
+	items[0].LastError = "" // it is not stored
 	return items[0]
 }
 
