@@ -16,7 +16,8 @@ const (
 	CodeCasinoSessionExpired wallet.Code = "casino_session_expired"
 )
 
-// CasinoWallet is the wallet server of an operator that keeps its players' balances.
+// CasinoWallet is the wallet server of an operator that keeps its players' balances. If it also has
+// a method PromoTypes that returns true, new free rounds use the protocol's types for promotions.
 type CasinoWallet interface {
 	// Admit reserves a place for a player's call, and Reserve one for delivering an outbox.
 	// Neither blocks. Reserve returns nil if there is no place.

@@ -55,6 +55,9 @@ func (s *Service) storeToken(ctx context.Context, call *Call, id wallet.ID, game
 // keepToken stores a spin's token again if another launch has replaced it, so that a win follows
 // its bet. It must not be given a token that the casino has rejected, which could replace a valid one.
 func (s *Service) keepToken(ctx context.Context, p *spin, player pam.Player) {
+	if len(p.call.Principal.GetSealedCasinoToken()) == 0 {
+		return // the caller uses whichever token is stored
+	}
 	box, game := s.outboxOf(p.step.Wallet), p.evaluation.Game
 	if stored, err := s.storedPlayer(&box, game); err == nil && stored != player {
 		call := &Call{Principal: p.call.Principal, Request: &edgereelv1.SetCasinoTokenRequest{}, urgent: true}

@@ -77,6 +77,27 @@ func TestBet_CarriesItsOwnToken(t *testing.T) {
 	})
 }
 
+// A page of v0.4.0 relies on the stored token, which a launch can replace at any moment.
+func TestBet_StoredTokenDoesNotUndoALaunch(t *testing.T) {
+	withCasino(t, func(t *testing.T, c *casinoBench) {
+		old := c.player(t, casinoFundsMinor)
+		launched, played := make(chan struct{}), make(chan error, 1)
+		c.on(func(http.ResponseWriter, *http.Request, string) bool { <-launched; return false })
+		go func() {
+			_, err := old.play(old.session, 1, "")
+			played <- err
+		}()
+		synctest.Wait()
+		c.launch(t, old, "phone", "harbor-lines")
+		close(launched)
+		if err := <-played; err != nil {
+			t.Fatal(err)
+		}
+		c.books.SetExpired(old.token, true)
+		old.mustPlay(t, baseSpin(2))
+	})
+}
+
 // leaveWin plays until a win is undelivered, and returns its step.
 func (c *casinoBench) leaveWin(t *testing.T, p *casinoPlayer) (won *edgereelv1.PlayResponse) {
 	t.Helper()
@@ -123,7 +144,7 @@ func TestSender_LateWinUsesATokenThatWorks(t *testing.T) {
 // The casino books a bet, and then refuses a proxy's copy and every other call for a while.
 func TestBet_RefusedCopyIsRefunded(t *testing.T) {
 	withCasino(t, func(t *testing.T, c *casinoBench) {
-		for _, code := range []pam.Code{pam.BetNotAllowed, pam.SessionExpired, pam.SessionNotFound, pam.CashOverdraft, pam.NegativeStake, pam.WrongKey} {
+		for _, code := range []pam.Code{pam.BetNotAllowed, pam.SessionExpired, pam.SessionNotFound, pam.CashOverdraft, pam.AccountNotFound, pam.GameNotFound, pam.NegativeStake, pam.WrongKey} {
 			p := c.player(t, casinoFundsMinor)
 			c.on(func(w http.ResponseWriter, r *http.Request, kind string) bool {
 				if kind == pam.TypeWithdraw {
@@ -147,7 +168,7 @@ func TestBet_RefusalsNeitherPileUpNorStopPlay(t *testing.T) {
 		for _, test := range []struct {
 			cancellation   pam.Code
 			bets, wantLeft int
-		}{{pam.GameNotFound, 70, 0}, {pam.SessionExpired, 70, 8}, {pam.BetNotAllowed, 70, 8}, {"PAM_ERR_UNDEFINED", 8, 8}} {
+		}{{pam.CancelNotFound, 70, 0}, {pam.SessionExpired, 70, 8}, {pam.BetNotAllowed, 70, 8}, {"PAM_ERR_UNDEFINED", 8, 8}} {
 			p := c.player(t, casinoFundsMinor)
 			c.on(func(w http.ResponseWriter, _ *http.Request, kind string) bool {
 				return kind == pam.TypeCancel && respondWith(w, test.cancellation, "")

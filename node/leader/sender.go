@@ -279,7 +279,7 @@ func refusalOutcome(box *wallet.Outbox, item *wallet.OutboxItem, code pam.Code, 
 		return wallet.Acknowledged
 	case item.Declined && (code.RulesOutBet() || isExcess(box, item)):
 		return wallet.BetNeverCame
-	case item.Declined && (code.IsSession() || code == pam.BetNotAllowed || code.IsOverdraft()):
+	case item.Declined && code.BarsPlay():
 		// The wallet treats the cancellation like a bet. A new token or the end of a limit may help.
 		return unmatchedOutcome(box, item, repeat)
 	case isCancel && (code == pam.CancelNotFound || code == pam.TransactionNotFound):

@@ -51,10 +51,16 @@ func (c Code) IsSetup() bool { return c == WrongKey || c == MissingProvider }
 
 // RulesOutBet reports whether the response to a cancellation shows that its bet is not booked.
 func (c Code) RulesOutBet() bool {
+	return c == CancelNotFound || c == TransactionNotFound || c == RoundNotFound
+}
+
+// BarsPlay reports whether the wallet objects to the player or the game. It may check those before
+// it looks up a transaction, so the code says nothing about what is booked.
+func (c Code) BarsPlay() bool {
 	switch c {
-	case CancelNotFound, TransactionNotFound, RoundNotFound, GameNotFound, AccountNotFound, PlayerNotFound, WrongCurrency:
+	case BetNotAllowed, GameNotFound, AccountNotFound, PlayerNotFound, WrongCurrency:
 		return true
 	default:
-		return false
+		return c.IsSession() || c.IsOverdraft()
 	}
 }
