@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/edgereel/edgereel/internal/casino/pam"
+	"github.com/edgereel/edgereel/internal/casino/walletcheck"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/wallet"
 )
 
 // ownWalletOperatorID differs from the sandbox's brand, so that neither wallet gets the other's outbox.
@@ -31,7 +31,7 @@ type OwnWallet struct {
 // CheckWallet returns an error if the flags that describe a wallet are incomplete or invalid.
 func (o *Options) CheckWallet() error {
 	w := &o.Wallet
-	_, known := wallet.LookUpCurrency(w.player().currency)
+	_, badCurrency := walletcheck.Currency(w.player().currency, nil)
 	switch {
 	case *w == OwnWallet{}:
 		return nil
@@ -39,7 +39,7 @@ func (o *Options) CheckWallet() error {
 		return errors.New("--seamless uses the sandbox, so omit it to use your own wallet")
 	case w.URL == "" || w.KeyFile == "" || w.Player == "" || w.Token == "":
 		return errors.New("your own wallet needs --wallet-url, --wallet-key-file, --wallet-player and --wallet-token")
-	case !known:
+	case badCurrency != nil:
 		return errors.New("--wallet-currency must be an ISO 4217 code")
 	}
 	if err := pam.CheckURL(w.URL); err != nil {
