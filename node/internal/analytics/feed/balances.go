@@ -38,7 +38,7 @@ func (r *reader) countBalances() (*balances, error) {
 		t.BalanceMinor += h.BalanceMinor
 		t.DebtMinor += h.DebtMinor
 		for _, open := range rounds {
-			if boundary.Seq != 0 && open.OpenedMS <= boundary.BeginsMS {
+			if boundary.Seq != 0 && open.OpenedMS <= boundary.BeginsMS || r.period != nil && open.OpenedMS < r.period.toMS {
 				b.oldRounds = append(b.oldRounds, r.openingOf(h, open))
 			}
 		}

@@ -28,6 +28,7 @@ type reader struct {
 	// stops at their record.
 	wantsBalances bool
 	balances      *balances
+	period        *period
 
 	// confirmed is the last record that a response may depend on.
 	confirmed uint64
@@ -43,6 +44,9 @@ type reader struct {
 func (r *reader) cursor() *edgereelv1.Cursor {
 	epochs := api.EpochsUpTo(r.epochs, r.seq)
 	c := &edgereelv1.Cursor{Shard: r.shard, Seq: r.seq, Epoch: lineage(epochs).newest().GetEpoch(), Epochs: epochs}
+	if r.period != nil {
+		c.Epoch, c.Epochs = 0, nil
+	}
 	if r.hash != (wallet.Hash{}) {
 		c.Hash = r.hash.String()
 	}
@@ -65,10 +69,12 @@ func (r *reader) seek(req *edgereelv1.FollowRequest, confirmed uint64) (rewind *
 	if b := audit.BoundaryOf(r.replica.Journal); after.GetSeq() != 0 && after.GetSeq() < b.Seq {
 		return nil, r.overtaken(after.GetSeq(), b)
 	}
-	if r.epochs, err = r.replica.lineage(after, confirmed); err != nil {
-		return nil, err
+	if req.GetSeamless() != nil {
+		r.seq, err = r.beginPeriod(req, confirmed)
+	} else if r.epochs, err = r.replica.lineage(after, confirmed); err == nil {
+		r.seq, err = r.epochs.sharedSeq(after)
 	}
-	if r.seq, err = r.epochs.sharedSeq(after); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	switch now := r.epochs.newest(); {
@@ -124,7 +130,7 @@ func (r *reader) read(res *edgereelv1.FollowResponse, to uint64) error {
 		if failed = r.visit(res, &rec); failed != nil {
 			return failed
 		}
-		if size += len(rec.Input) + len(rec.Result); size >= batchBytes {
+		if size += len(rec.Input) + len(rec.Result); size >= batchBytes || r.period.endsBatchAt(r.timeMS) {
 			return errBatchFull
 		}
 		return nil
@@ -167,6 +173,9 @@ func (r *reader) visit(response *edgereelv1.FollowResponse, rec *storage.Record)
 	res, err := r.advance(rec)
 	if err != nil {
 		return err
+	}
+	if r.period != nil {
+		return r.addSeamless(rec.Input, res)
 	}
 	if res.Kind == wallet.KindUndonePayment {
 		return r.addVoided(response, rec)

@@ -154,10 +154,10 @@ func (s *Service) stream(ctx context.Context, r *reader, req *edgereelv1.FollowR
 			}
 		}
 		if r.seq != before || res.GetBalances() != nil || time.Since(sent) >= heartbeatInterval {
-			res.Cursor, res.WatermarkMs = r.cursor(), r.timeMS
+			res.Cursor, res.WatermarkMs, res.Seamless = r.cursor(), r.timeMS, r.period.take(r.timeMS)
 			res.HeadSeq, _ = r.replica.Journal.Last()
 			res.ShardCount = uint32(len(s.cfg.Shards()))
-			if err := send(res); err != nil {
+			if err := send(res); err != nil || res.GetSeamless().GetEnded() {
 				return err
 			}
 			sent = time.Now()
