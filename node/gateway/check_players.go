@@ -14,7 +14,7 @@ const maxCheckedPlayers = 200
 // playerChecks implements ReconcileService.
 type playerChecks struct{ *Gateway }
 
-// CheckPlayers only confirms what the caller already knows, because its token may not read players.
+// CheckPlayers reads each shard's part of the directory once for the whole request.
 func (p playerChecks) CheckPlayers(ctx context.Context, req *edgereelv1.CheckPlayersRequest) (*edgereelv1.CheckPlayersResponse, error) {
 	claims, asked := ClaimsOf(ctx), req.GetWallets()
 	operator := cmp.Or(req.GetOperator(), claims.Operator)
