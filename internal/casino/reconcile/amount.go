@@ -1,7 +1,9 @@
 package reconcile
 
 import (
+	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -14,6 +16,7 @@ var (
 	// writtenAmount finds the digits between any signs, parentheses and currency symbols. The id
 	// gives the direction, and casinos disagree about which one is negative.
 	writtenAmount = regexp.MustCompile(`^(?:[-+−(\p{Sc}\p{Zs}]|[A-Z]{3}|[A-Z]{1,2}\$)*([.,]?\d(?:[\d.,'’\p{Zs}]*\d)?)(?:[-)\p{Sc}\p{Zs}]|[A-Z]{3})*$`)
+	currencyCode  = regexp.MustCompile(`[A-Z]{3}`)
 	groupSpace    = regexp.MustCompile(`['’\p{Zs}]`)
 	// numberWith matches the numbers that are valid with each decimal mark.
 	numberWith = map[string]*regexp.Regexp{
@@ -22,6 +25,38 @@ var (
 	}
 )
 
+// readAmount returns a row's amount as it is written, and sets the row's unit.
+func (f *File) readAmount(h *header, cells []string, row *Row) (string, error) {
+	if h.has(roleAmount) {
+		row.inMinor = h.inMinor(roleAmount)
+		return h.cell(cells, roleAmount), nil
+	}
+	side, other := roleDebit, roleCredit
+	if isNoAmount(h.cell(cells, side)) {
+		side, other = other, side
+	}
+	switch {
+	case isNoAmount(h.cell(cells, side)):
+		return "0", nil
+	case !isNoAmount(h.cell(cells, other)):
+		return "", errors.New("it has both a debit and a credit: export one row for each transaction, or pass --column amount=HEADING")
+	case row.Kind != wallet.ItemCancel: // which may be a negative bet
+		betSide := side
+		if row.Kind == wallet.ItemWin {
+			betSide = other
+		}
+		if f.betSide = cmp.Or(f.betSide, betSide); f.betSide != betSide {
+			return "", fmt.Errorf("this %s is a %s, which contradicts the earlier rows: ask the casino which of them it has booked in the wrong direction", row.Kind, side)
+		}
+	}
+	row.inMinor = h.inMinor(side)
+	return h.cell(cells, side), nil
+}
+
+func isNoAmount(text string) bool {
+	return text == "" || text == "-" || writtenAmount.MatchString(text) && !strings.ContainsAny(text, "123456789")
+}
+
 // setAmounts parses the rows' amounts. Unless mark is set, the first amount that is valid with
 // only one decimal mark decides for the whole file, so that 1,500 is never guessed.
 func setAmounts(rows []Row, written []string, mark string) error {
@@ -29,7 +64,12 @@ func setAmounts(rows []Row, written []string, mark string) error {
 	for i, text := range written {
 		match := writtenAmount.FindStringSubmatch(text)
 		if match == nil {
-			return fmt.Errorf("line %d: %.40q is not an amount: write a plain number such as 12.50", rows[i].Line, text)
+			return fmt.Errorf("line %d: %.40q is not an amount: write a plain number such as 12.50, or pass --column amount=HEADING", rows[i].Line, text)
+		}
+		if code := currencyCode.FindString(text); code != "" {
+			if rows[i].Currency = cmp.Or(rows[i].Currency, code); rows[i].Currency != code {
+				return fmt.Errorf("line %d: %.40q is not in the row's currency %.20s: pass --column amount=HEADING or --column currency=HEADING", rows[i].Line, text, rows[i].Currency)
+			}
 		}
 		numbers[i] = groupSpace.ReplaceAllString(match[1], " ")
 		if mark != "" {
@@ -46,7 +86,7 @@ func setAmounts(rows []Row, written []string, mark string) error {
 		case mark == "" && strings.ContainsAny(number, ".,"):
 			return fmt.Errorf("line %d: %.40q could have decimals or thousands: pass --decimal-mark point or --decimal-mark comma", rows[i].Line, written[i])
 		case mark != "" && !numberWith[mark].MatchString(number):
-			return fmt.Errorf("line %d: %.40q is not an amount with the decimal mark %q: write all amounts in the same way", rows[i].Line, written[i], mark)
+			return fmt.Errorf("line %d: %.40q is not an amount with the decimal mark %q: check --decimal-mark, and write all amounts in the same way", rows[i].Line, written[i], mark)
 		}
 		whole, fraction := number, ""
 		if mark != "" {
@@ -71,7 +111,7 @@ func (r *Row) minor(currency wallet.Currency) (int64, error) {
 	}
 	minor, exact, err := pam.ParseAmount(r.amount, currency.Exponent)
 	if err != nil || !exact {
-		return 0, fmt.Errorf("line %d: the amount is not a whole number of minor units of %s: check the currency and the decimal mark", r.Line, currency.Code)
+		return 0, fmt.Errorf("line %d: the amount is not a whole number of minor units of %s: check the currency and --decimal-mark", r.Line, currency.Code)
 	}
 	return minor, nil
 }

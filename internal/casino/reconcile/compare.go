@@ -22,9 +22,12 @@ type Report struct {
 	MatchedRounds int     `json:"matched_rounds"`
 	Skipped       Skipped `json:"skipped"`
 	Differences   []Entry `json:"differences"`
-	// Undecided has the transactions that are still being sent or may be in a neighbouring file.
+	// Undecided has the transactions that are still being sent, may be in a neighbouring file, or could not be compared.
 	Undecided  []Entry  `json:"undecided"`
-	Incomplete []string `json:"incomplete"` // why the ledger's side may lack rounds
+	Incomplete []string `json:"incomplete"` // why the ledger's side may lack rounds or amounts
+	// NotCompared says what the verdict does not cover, such as players if the file has none.
+	NotCompared []string `json:"not_compared"`
+	Columns     []Column `json:"columns"`
 }
 
 // Entry is one transaction that the two sides do not both have in the same form.
@@ -58,21 +61,28 @@ type roundCheck struct {
 	id     wallet.BetID
 	period Period
 	// hasLosses is true if the file has any win of 0.
-	hasLosses bool
+	hasLosses    bool
+	lacksIntents bool
 	// booked has the file's first row of each kind.
 	booked map[wallet.ItemKind]*booking
 	found  []Entry
 }
 
 // Report compares the two sides. It fails if a row's amount does not fit its currency.
-func (c *Comparison) Report(operator string) (*Report, error) {
+func (c *Comparison) Report() (*Report, error) {
 	report := &Report{
-		Schema: 1, Operator: operator, FromMS: c.period.FromMS, ToMS: c.period.ToMS, Rows: len(c.file.Rows), Skipped: c.file.Skipped,
-		Differences: []Entry{}, Undecided: []Entry{}, Incomplete: append([]string{}, slices.Compact(c.incomplete)...),
+		Schema: 1, Operator: c.operator, FromMS: c.period.FromMS, ToMS: c.period.ToMS, Rows: len(c.file.Rows), Skipped: c.file.Skipped,
+		Differences: []Entry{}, Undecided: []Entry{}, NotCompared: append([]string{}, c.notCompared...), Columns: c.file.Columns,
+	}
+	if !c.file.hasColumn(roleStatus) {
+		report.NotCompared = append(report.NotCompared, "Every row counts as booked. If the file has statuses, pass --column status=HEADING.")
+	}
+	if c.lacksIntents {
+		report.NotCompared = append(report.NotCompared, "Cancellations were compared only with the file's own bets and the outbox, because a node runs v0.4.0.")
 	}
 	hasLosses := slices.ContainsFunc(c.file.Rows, isLoss)
 	for id, r := range c.rounds {
-		check := &roundCheck{round: r, id: id, period: c.period, hasLosses: hasLosses, booked: map[wallet.ItemKind]*booking{}}
+		check := &roundCheck{round: r, id: id, period: c.period, hasLosses: hasLosses, lacksIntents: c.lacksIntents, booked: map[wallet.ItemKind]*booking{}}
 		for _, row := range r.rows {
 			currency, err := c.currencyOf(row, r)
 			if err != nil {
@@ -84,11 +94,14 @@ func (c *Comparison) Report(operator string) (*Report, error) {
 			}
 			check.book(&booking{row, currency, minor})
 		}
-		if check.compare(); len(check.found) == 0 {
+		if check.compare(c.wrongOwners); len(check.found) == 0 && check.inPeriod() {
 			report.MatchedRounds++
 		}
 		for _, e := range check.found {
-			if e.Kind == InOutbox || e.Kind == NearEdge {
+			if e.Kind == NotCompared {
+				c.noteIncomplete("Some transactions could not be compared. They are listed as %s.", NotCompared)
+			}
+			if e.Kind == InOutbox || e.Kind == NearEdge || e.Kind == NotCompared {
 				report.Undecided = append(report.Undecided, e)
 			} else {
 				report.Differences = append(report.Differences, e)
@@ -100,8 +113,14 @@ func (c *Comparison) Report(operator string) (*Report, error) {
 			return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Do, b.Do), cmp.Compare(a.Line, b.Line), cmp.Compare(a.Transaction, b.Transaction))
 		})
 	}
+	report.Incomplete = append([]string{}, c.incomplete...)
 	report.OK = len(report.Differences)+len(report.Incomplete) == 0
 	return report, nil
+}
+
+// inPeriod reports whether either side has a transaction of the round in the period.
+func (r *roundCheck) inPeriod() bool {
+	return len(r.rows) > 0 || r.bet != nil && r.period.has(r.bet.timeMS) || r.win != nil && r.period.has(r.win.timeMS)
 }
 
 func (r *roundCheck) book(b *booking) {
@@ -144,21 +163,27 @@ func (r *roundCheck) add(kind Kind, of wallet.ItemKind, format string, args ...a
 	}
 	if p := r.posted(of); p != nil {
 		e.LedgerMinor = &p.amountMinor
-	} else if item := r.item(of); item != nil {
-		e.LedgerMinor = new(item.GetAmountMinor())
+	} else if r.intent != nil && of != wallet.ItemWin && !r.played() {
+		e.LedgerMinor = &r.intent.amountMinor
 	}
 	e.Currency, e.Exponent = currency.Code, currency.Exponent
 	r.found = append(r.found, e)
 	return &r.found[len(r.found)-1]
 }
 
-func (r *roundCheck) compare() {
-	if r.bet != nil || r.win != nil {
+func (r *roundCheck) compare(wrongOwners map[owner]bool) {
+	if kind := r.lacksAmount(r.period); kind != 0 {
+		r.add(NotCompared, kind, "the ledger has this transaction, but its amount is in history that could not be read")
+	}
+	if r.played() {
 		r.comparePlayed()
-	} else if r.item(wallet.ItemBet) == nil && r.item(wallet.ItemWin) == nil {
+	} else if r.item(wallet.ItemBet) == nil {
 		r.compareUnplayed()
 	}
 	for _, kind := range []wallet.ItemKind{wallet.ItemBet, wallet.ItemWin, wallet.ItemCancel} {
+		if b := r.booked[kind]; b != nil && wrongOwners[r.ownerIn(b.Row)] {
+			r.add(PlayerDiffers, kind, "the casino has booked the %s of %s for %q, who is not the player of wallet %s", kind, b, b.Player, r.wallet)
+		}
 		if item := r.item(kind); item != nil && (kind != wallet.ItemBet || r.bet == nil) {
 			r.describeItem(kind, item)
 		}
@@ -169,7 +194,7 @@ func (r *roundCheck) compare() {
 func (r *roundCheck) comparePlayed() {
 	r.comparePosting(wallet.ItemBet, MissingBet, BetDiffers)
 	r.comparePosting(wallet.ItemWin, MissingWin, WinDiffers)
-	if win := r.booked[wallet.ItemWin]; win != nil && r.win == nil {
+	if win := r.booked[wallet.ItemWin]; win != nil && r.win == nil && r.deliveredMS == 0 {
 		r.add(SettledOpenRound, wallet.ItemWin, "the casino has paid %s, but round %s is still open", win, r.number)
 	}
 	if refund := r.booked[wallet.ItemCancel]; refund != nil {
@@ -184,35 +209,25 @@ func (r *roundCheck) comparePosting(kind wallet.ItemKind, missing, differs Kind)
 		if b.amountMinor != p.amountMinor || b.currency.Code != r.currency.Code {
 			r.add(differs, kind, "the casino has a %s of %s, and the ledger one of %s", kind, b, moneytext.Of(p.amountMinor, r.currency))
 		}
-	case !r.period.has(p.timeMS), kind == wallet.ItemWin && r.item(kind) != nil:
+	case !r.period.has(p.timeMS) && !r.period.has(r.dueMS(kind)), kind == wallet.ItemWin && r.item(kind) != nil:
 	case p.amountMinor == 0:
 		// Many casinos export only the transactions that moved money.
-	case r.period.nearStart(p.timeMS), r.period.nearEnd(p.timeMS):
+	case r.period.nearStart(r.dueMS(kind)), r.period.nearEnd(r.dueMS(kind)):
 		r.add(NearEdge, kind, "the file lacks a %s of %s", kind, moneytext.Of(p.amountMinor, r.currency))
+	case p.timeMS < r.period.FromMS:
+		r.add(missing, kind, "the file lacks the late %s of %s in round %s, which ended at %s", kind, moneytext.Of(p.amountMinor, r.currency), r.number, timeText(p.timeMS))
 	default:
 		r.add(missing, kind, "the file lacks the %s of %s in round %s", kind, moneytext.Of(p.amountMinor, r.currency), r.number)
 	}
 }
 
-// compareUnplayed compares a round that the ledger has cancelled or has lost. A cancellation
-// alone is no difference, because its bet is in an earlier file or never arrived.
-func (r *roundCheck) compareUnplayed() {
-	switch bet, win, refund := r.booked[wallet.ItemBet], r.booked[wallet.ItemWin], r.booked[wallet.ItemCancel]; {
-	case win != nil && bet != nil:
-		r.add(UnknownRound, wallet.ItemWin, "the casino has a bet of %s and a win of %s in a round that the ledger does not have", bet, win)
-	case win != nil:
-		r.add(UnknownRound, wallet.ItemWin, "the casino has a win of %s in a round that the ledger does not have", win)
-	case bet == nil:
-	case refund != nil:
-		if refund.amountMinor != bet.amountMinor || refund.currency != bet.currency {
-			r.add(RefundDiffers, wallet.ItemCancel, "the casino has refunded %s for a bet of %s", refund, bet)
-		}
-	case r.item(wallet.ItemCancel) != nil, bet.amountMinor == 0:
-	case bet.TimeMS != 0 && r.period.nearEnd(bet.TimeMS):
-		r.add(NearEdge, wallet.ItemBet, "the file lacks the cancellation of a bet of %s that was not played", bet)
-	default:
-		r.add(UnknownBet, wallet.ItemBet, "the casino has taken %s for a round that the ledger does not have, and has not refunded it", bet)
+// dueMS returns the time by which the casino has booked a posting. A late win thus belongs to the
+// file of its delivery.
+func (r *roundCheck) dueMS(kind wallet.ItemKind) int64 {
+	if kind == wallet.ItemBet || r.lacksIntents && r.deliveredMS == 0 {
+		return r.posted(kind).timeMS
 	}
+	return cmp.Or(r.deliveredMS, forever)
 }
 
 func (r *roundCheck) describeItem(kind wallet.ItemKind, item *edgereelv1.OutboxItem) {
@@ -235,6 +250,9 @@ func (r *roundCheck) describeItem(kind wallet.ItemKind, item *edgereelv1.OutboxI
 			r.add(InDoubt, kind, "the bet of %s is from before a restore, %s, and its round has no win or refund", amount, atCasino)
 		}
 	default:
+		if slices.ContainsFunc(r.found, func(e Entry) bool { return e.Kind == RefundWithoutBet }) {
+			return // the advice to do nothing would contradict that entry
+		}
 		r.add(InOutbox, kind, "the %s of %s is in the outbox with the status %s, and %s", kind, amount, item.GetStatus(), atCasino)
 	}
 }

@@ -22,7 +22,7 @@ import (
 	"golang.org/x/text/transform"
 
 	"github.com/edgereel/edgereel/internal/casino/walletcheck"
-	"github.com/edgereel/edgereel/internal/util/timetext"
+	"github.com/edgereel/edgereel/internal/util/csvtext"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -30,10 +30,14 @@ const maxFileBytes = 1 << 30
 
 // Format holds what a file cannot say about itself. The zero value suits most files.
 type Format struct {
-	// Columns maps a role, such as "amount", to the heading of its column.
+	// Columns maps a role, such as "amount", to the heading of its column, or to "" if it has none.
 	Columns map[string]string
 	// DecimalMark is "." or ",". By default, the file's amounts show which it is.
 	DecimalMark string
+	// DateOrder is "dmy" or "mdy". By default, the file's dates show which it is.
+	DateOrder string
+	// Booked and NotBooked explain statuses.
+	Booked, NotBooked []string
 	// Zone is the time zone of times that have none. The default is UTC.
 	Zone *time.Location
 	// SkipForeign skips the rows whose id is not Edgereel's, instead of failing.
@@ -44,6 +48,14 @@ type Format struct {
 type File struct {
 	Rows    []Row
 	Skipped Skipped
+	Columns []Column
+
+	// betSide is the role of the column with the bets, if the file has debits and credits.
+	betSide string
+}
+
+func (f *File) hasColumn(role string) bool {
+	return slices.ContainsFunc(f.Columns, func(c Column) bool { return c.Role == role })
 }
 
 // Skipped counts the rows that are not compared.
@@ -57,13 +69,15 @@ type Skipped struct {
 type Row struct {
 	wallet.ItemID
 	Line int
-	// Currency is empty and TimeMS is 0 if the file does not have them in a known form.
-	Currency string
-	TimeMS   int64
+	// Currency and Player are empty and TimeMS is 0 if the file does not have them.
+	Currency, Player string
+	TimeMS           int64
 
 	// amount has no sign. It is in major units unless inMinor is true.
 	amount  json.Number
 	inMinor bool
+	// hasClock is false if the row has at most a date.
+	hasClock bool
 }
 
 // ReadFile reads CSV text in the encodings, separators and number formats that spreadsheets save.
@@ -76,23 +90,27 @@ func ReadFile(in io.Reader, format Format) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	file := &File{}
-	var amounts []string
+	file := &File{Columns: header.describe()}
+	var amounts, times []string
 	for {
 		cells, err := records.Read()
 		if errors.Is(err, io.EOF) {
-			return file, setAmounts(file.Rows, amounts, format.DecimalMark)
+			return file, cmp.Or(setAmounts(file.Rows, amounts, format.DecimalMark), setTimes(file.Rows, times, format))
 		} else if err != nil {
 			return nil, err
 		}
 		line, _ := records.FieldPos(0)
 		row, err := file.readRow(header, cells, format)
+		var amount string
+		if row != nil && err == nil {
+			amount, err = file.readAmount(header, cells, row)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", line, err)
 		}
 		if row != nil {
 			row.Line = line
-			file.Rows, amounts = append(file.Rows, *row), append(amounts, strings.Clone(header.cell(cells, roleAmount)))
+			file.Rows, amounts, times = append(file.Rows, *row), append(amounts, strings.Clone(amount)), append(times, header.writtenTime(cells))
 		}
 	}
 }
@@ -135,15 +153,15 @@ func newRecords(text []byte, separator rune) *csv.Reader {
 }
 
 var (
-	roundID = regexp.MustCompile(`(?i)[0-9a-f]{32}`)
+	roundID   = regexp.MustCompile(`(?i)[0-9a-f]{32}`)
+	rowNumber = regexp.MustCompile(`^#\d+$`)
 	// footer matches the start of a line that sums or describes the rows.
 	footer = regexp.MustCompile(`(?i)^(#|(grand |sub)?totals?\b|sum\b|summe\b|source\b|notes?\b|exported\b|generated\b|\(?\d+ rows?\b|[-=+ ]+$)`)
 
-	declinedStatuses = []string{"failed", "declined", "rejected", "refused", "denied", "error"}
-	kindsByType      = map[string]string{
-		"bet": "bet", "withdraw": "bet", "debit": "bet", "stake": "bet",
-		"win": "win", "deposit": "win", "credit": "win", "payout": "win",
-		"cancel": "cancel", "rollback": "cancel", "refund": "cancel",
+	kindsByType = map[string]string{
+		"bet": "bet", "withdraw": "bet", "debit": "bet", "stake": "bet", "promowithdraw": "bet",
+		"win": "win", "deposit": "win", "credit": "win", "payout": "win", "promodeposit": "win",
+		"cancel": "cancel", "rollback": "cancel", "refund": "cancel", "promocancel": "cancel",
 	}
 )
 
@@ -169,7 +187,7 @@ func (f *File) readRow(h *header, cells []string, format Format) (*Row, error) {
 	text := strings.TrimSpace(strings.Join(cells, " "))
 	id, err := h.itemID(cells)
 	switch {
-	case text == "", strings.HasPrefix(text, "#"), err != nil && (h.isRepeatedBy(cells) || footer.MatchString(text) && !roundID.MatchString(text)):
+	case text == "", strings.HasPrefix(text, "# "), err != nil && (text[0] == '#' && !rowNumber.MatchString(cells[0]) || h.isRepeatedBy(cells) || footer.MatchString(text) && !roundID.MatchString(text)):
 	case err != nil && format.SkipForeign:
 		f.Skipped.Foreign++
 	case err != nil:
@@ -178,34 +196,40 @@ func (f *File) readRow(h *header, cells []string, format Format) (*Row, error) {
 		return nil, errors.New("it has more cells than the header: put quotes around amounts and text that contain the separator")
 	case walletcheck.IsTestRound(id.Bet):
 		f.Skipped.Test++
-	case slices.Contains(declinedStatuses, normalize(h.cell(cells, roleStatus))):
-		f.Skipped.Declined++
 	default:
-		currency := strings.Clone(strings.ToUpper(h.cell(cells, roleCurrency)))
-		return &Row{ItemID: id, Currency: currency, TimeMS: parseTimeMS(h.cell(cells, roleTime), format.Zone), inMinor: h.inMinor()}, nil
+		if booked, err := format.isBooked(h, cells); err != nil {
+			return nil, err
+		} else if booked {
+			currency := strings.Clone(strings.ToUpper(h.cell(cells, roleCurrency)))
+			return &Row{ItemID: id, Currency: currency, Player: h.player(cells)}, checkType(id, h.cell(cells, roleType))
+		}
+		f.Skipped.Declined++
 	}
 	return nil, nil
 }
 
-var unixSeconds = regexp.MustCompile(`^\d{10}$`)
+// checkType fails if a row's type contradicts its id, as in a rollback under the id of a win.
+func checkType(id wallet.ItemID, written string) error {
+	switch word := normalize(written); {
+	case kindsByType[word] == "", kindsByType[word] == id.Kind.String():
+	case word == "debit", word == "credit": // they may be from the casino's side
+	case id.Kind == wallet.ItemCancel && kindsByType[word] == "win", id.Kind == wallet.ItemWin && word == "refund":
+	default:
+		return fmt.Errorf("the type %q contradicts the id %s: pass --column id= to go by the round and the type, or --column type= to go by the id", written, id)
+	}
+	return nil
+}
 
-// parseTimeMS returns 0 for a time that it cannot read, such as 01/02/2026. That is no error,
-// because a row's time only excuses a bet at the end of the range.
-func parseTimeMS(text string, zone *time.Location) int64 {
-	switch {
-	case !strings.Contains(text, ":") && len(text) != 13 && !unixSeconds.MatchString(text):
-		return 0
-	case unixSeconds.MatchString(text):
-		text += "000"
+// player keeps the quotes and equals signs that can be part of an id. It shortens text that is too
+// long for one.
+func (h *header) player(cells []string) string {
+	i, ok := h.columns[rolePlayer]
+	if !ok || i >= len(cells) {
+		return ""
 	}
-	zone = cmp.Or(zone, time.UTC)
-	for _, layout := range []string{time.DateTime, "2006-01-02T15:04:05", "2006-01-02 15:04", "2.1.2006 15:04:05", "2.1.2006 15:04", "2006/1/2 15:04:05"} {
-		if at, err := time.ParseInLocation(layout, text, zone); err == nil {
-			return at.UnixMilli()
-		}
+	text := strings.TrimSpace(cells[i])
+	if quoted, isFormula := strings.CutPrefix(text, `="`); isFormula {
+		text = strings.TrimSuffix(quoted, `"`)
 	}
-	if at, err := timetext.Time(text, time.UnixMilli(0)); err == nil {
-		return at.UnixMilli()
-	}
-	return 0
+	return fmt.Sprintf("%.64s", csvtext.Unescape(text))
 }

@@ -1,8 +1,10 @@
 package reconcile
 
 import (
+	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestReadFile_UsesRoundAndTypeBesideTheCasinosOwnID(t *testing.T) {
@@ -15,5 +17,45 @@ func TestReadFile_UsesRoundAndTypeBesideTheCasinosOwnID(t *testing.T) {
 	}
 	if _, err := ReadFile(strings.NewReader(text), Format{}); err == nil || !strings.Contains(err.Error(), `"17" is not`) {
 		t.Errorf("without any id of Edgereel's, got %v", err)
+	}
+}
+
+func TestReadFile_StopsWithTheFlag(t *testing.T) {
+	for text, want := range map[string]string{
+		"id,amount,status\n@-win,1,pending\n":        `--not-booked="pending"`,
+		"id,amount,status\n@-win,1,\n":               `--booked=""`,
+		"id,amount,status,result\n@-win,1,ok,7\n":    `--booked="7"`,
+		"id,amount,Ergebnis\n@-win,1,failed\n":       `--column status="Ergebnis"`,
+		"id,amount,Buchungsstatus\n@-win,1,0\n":      `--column status="Buchungsstatus"`,
+		"id,amount,time\n@-win,1,46327.5\n":          "--column time=",
+		"id,amount,time\n@-win,1,31/02/2026 10:00\n": "--column time=",
+		"id,amount,type\n@-win,1,rollback\n":         "--column type=",
+		"id,debit,credit\n@-win,1,2\n":               "--column amount=",
+		"id,debit,credit\n@-bet,1,\n@-win,2,\n":      "wrong direction",
+		"id,amount,currency\n@-win,1.00 USD,EUR\n":   "--column currency=",
+	} {
+		if _, err := ReadFile(strings.NewReader(withRound(text)), Format{}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %q", text, err, want)
+		}
+	}
+}
+
+func TestReadFile_ReadsTimes(t *testing.T) {
+	want := time.Date(2027, 1, 31, 15, 50, 0, 0, time.UTC).UnixMilli()
+	for _, text := range []string{
+		"2027-01-31T16:50:00.000+01:00", "2027-01-31 15:50:00+00", "2027-01-31 15:50:00 UTC", "2027-01-31T16:50:00+0100", "2027/1/31 15:50",
+		"31/01/2027 15:50", "31.1.2027, 15:50:00", "1/31/2027 3:50 pm", "31-Jan-2027 15:50", "January 31, 2027 3:50:00 PM", "1801410600", "1801410600000",
+	} {
+		if file, err := ReadFile(strings.NewReader(withRound("id;amount;time\n@-bet;1;"+text)), Format{}); err != nil || file.Rows[0].TimeMS != want {
+			t.Errorf("%s: got %+v, %v", text, file, err)
+		}
+	}
+}
+
+func TestReadFile_ListsTheColumns(t *testing.T) {
+	file, err := ReadFile(strings.NewReader("ID,External ID,Betrag,Amount,State,User\n"), Format{Columns: map[string]string{"amount": "Betrag", "player": ""}})
+	want := []Column{{"ID", ""}, {"External ID", "id"}, {"Betrag", "amount"}, {"Amount", ""}, {"State", "status"}, {"User", ""}}
+	if err != nil || !slices.Equal(file.Columns, want) {
+		t.Errorf("got %+v, %v", file, err)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"unicode"
 )
 
-// The roles of columns. A file needs an amount, and either an id or a round and a type.
+// The roles of columns. A file needs an amount or both a debit and a credit, and either an id or a round and a type.
 const (
 	roleID       = "id"
 	roleRound    = "round"
@@ -20,6 +20,10 @@ const (
 	roleCurrency = "currency"
 	roleTime     = "time"
 	roleStatus   = "status"
+	rolePlayer   = "player"
+	roleDate     = "date"
+	roleDebit    = "debit"
+	roleCredit   = "credit"
 )
 
 // headings lists the usual normalized headings of each role. The provider's ids come first,
@@ -30,8 +34,15 @@ var headings = map[string][]string{
 	roleType:     {"transactiontype", "type", "kind"},
 	roleAmount:   {"cashamount", "amount", "amountminor", "amountcents"},
 	roleCurrency: {"currency", "currencycode"},
-	roleTime:     {"transactiondatetime", "time", "timeutc", "timestamp", "datetime", "createdat", "date"},
-	roleStatus:   {"status"},
+	roleTime:     {"transactiondatetime", "time", "timeutc", "timestamp", "datetime", "createdat"},
+	roleDate:     {"date"},
+	roleStatus: {
+		"status", "state", "result", "outcome", "success", "statuscode", "resultcode",
+		"transactionstatus", "transactionstate", "transactionresult", "txstatus", "txnstatus", "bookingstatus",
+	},
+	rolePlayer: {"providerplayerid", "externalplayerid", "playerid", "player", "userid", "user"},
+	roleDebit:  {"debit", "debitamount", "debitminor", "debitcents"},
+	roleCredit: {"credit", "creditamount", "creditminor", "creditcents"},
 }
 
 // maxTitleLines limits the search for the header.
@@ -39,8 +50,17 @@ const maxTitleLines = 50
 
 // header maps roles to columns.
 type header struct {
-	names   []string
-	columns map[string]int
+	// titles are the headings as written, and names are normalized.
+	titles, names []string
+	columns       map[string]int
+	// statuses has every column with a status, because any of them can say that a row has failed.
+	statuses, ignored []int
+}
+
+// Column says how a column of the file was used.
+type Column struct {
+	Heading string `json:"heading"`
+	Role    string `json:"role"` // as in --column; empty if the column was ignored
 }
 
 // normalize keeps only the letters and digits, in lower case.
@@ -57,10 +77,23 @@ func normalize(text string) string {
 func findHeader(text []byte, named map[string]string) (*csv.Reader, *header, error) {
 	wanted := maps.Clone(headings)
 	for role, heading := range named {
-		if wanted[role] == nil {
+		if headings[role] == nil {
 			return nil, nil, fmt.Errorf("--column %.20s: the role must be one of %s", role, strings.Join(slices.Sorted(maps.Keys(headings)), ", "))
 		}
-		wanted[role] = []string{normalize(heading)}
+		if wanted[role] = nil; heading != "" {
+			wanted[role] = []string{normalize(heading)}
+		}
+		for other, usual := range wanted {
+			if _, chosen := named[other]; !chosen {
+				wanted[other] = slices.DeleteFunc(slices.Clone(usual), func(name string) bool { return name == normalize(heading) })
+			}
+		}
+	}
+	if heading, chosen := named[roleTime]; chosen && heading == "" && named[roleDate] == "" {
+		delete(wanted, roleDate)
+	}
+	if named[roleDebit]+named[roleCredit] != "" && named[roleAmount] == "" {
+		delete(wanted, roleAmount)
 	}
 	if named[roleRound] != "" && named[roleID] == "" {
 		delete(wanted, roleID)
@@ -69,7 +102,7 @@ func findHeader(text []byte, named map[string]string) (*csv.Reader, *header, err
 		return nil, nil, errors.New("the file is empty")
 	}
 	records, h := scanForHeader(text, wanted, func(h *header) bool {
-		return h.has(roleAmount) && (h.has(roleID) || h.has(roleRound) && h.has(roleType))
+		return (h.has(roleAmount) || h.has(roleDebit) && h.has(roleCredit)) && (h.has(roleID) || h.has(roleRound) && h.has(roleType))
 	})
 	if h != nil {
 		return records, h, h.check(named)
@@ -98,8 +131,11 @@ func scanForHeader(text []byte, wanted map[string][]string, suffices func(*heade
 
 func newHeader(cells []string, wanted map[string][]string) *header {
 	h := &header{columns: map[string]int{}}
-	for _, cell := range cells {
-		h.names = append(h.names, normalize(cell))
+	for i, cell := range cells {
+		h.titles, h.names = append(h.titles, cellAt(cells, i)), append(h.names, normalize(cell))
+		if slices.Contains(wanted[roleStatus], h.names[i]) {
+			h.statuses = append(h.statuses, i)
+		}
 	}
 	for role, names := range wanted {
 		for _, name := range slices.Backward(names) {
@@ -108,12 +144,43 @@ func newHeader(cells []string, wanted map[string][]string) *header {
 			}
 		}
 	}
+	if h.has(roleAmount) {
+		delete(h.columns, roleDebit)
+		delete(h.columns, roleCredit)
+	}
+	if !h.has(roleType) {
+		delete(h.columns, roleRound)
+	}
+	for i := range cells {
+		if h.roleOf(i) == "" {
+			h.ignored = append(h.ignored, i)
+		}
+	}
 	return h
+}
+
+func (h *header) roleOf(column int) string {
+	if slices.Contains(h.statuses, column) {
+		return roleStatus
+	}
+	for _, role := range slices.Sorted(maps.Keys(h.columns)) {
+		if h.columns[role] == column {
+			return role
+		}
+	}
+	return ""
+}
+
+func (h *header) describe() (columns []Column) {
+	for i, title := range h.titles {
+		columns = append(columns, Column{title, h.roleOf(i)})
+	}
+	return columns
 }
 
 func (h *header) check(named map[string]string) error {
 	for role, heading := range named {
-		if !h.has(role) {
+		if heading != "" && !slices.Contains(h.names, normalize(heading)) {
 			return fmt.Errorf("--column %s: the header has no heading %q", role, heading)
 		}
 	}
@@ -131,8 +198,8 @@ func (h *header) has(role string) bool {
 }
 
 // inMinor reports whether the heading says that amounts are in minor units.
-func (h *header) inMinor() bool {
-	name := h.names[h.columns[roleAmount]]
+func (h *header) inMinor(role string) bool {
+	name := h.names[h.columns[role]]
 	return strings.HasSuffix(name, "minor") || strings.HasSuffix(name, "cents")
 }
 
@@ -143,8 +210,14 @@ func (h *header) isRepeatedBy(cells []string) bool {
 // cell returns a row's cell without padding, and without the marks that keep text from becoming
 // a number or a formula in a spreadsheet. It returns "" if there is no such cell.
 func (h *header) cell(cells []string, role string) string {
-	i, ok := h.columns[role]
-	if !ok || i >= len(cells) {
+	if i, ok := h.columns[role]; ok {
+		return cellAt(cells, i)
+	}
+	return ""
+}
+
+func cellAt(cells []string, i int) string {
+	if i >= len(cells) {
 		return ""
 	}
 	return strings.TrimFunc(cells[i], func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune("'\"=\u200b\ufeff", r) })

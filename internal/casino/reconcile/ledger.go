@@ -1,10 +1,9 @@
 package reconcile
 
 import (
-	"context"
-	"errors"
+	"cmp"
 	"fmt"
-	"iter"
+	"slices"
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -24,31 +23,49 @@ func (p Period) nearStart(ms int64) bool { return ms < p.FromMS+p.Margin.Millise
 func (p Period) nearEnd(ms int64) bool   { return ms >= p.ToMS-p.Margin.Milliseconds() }
 
 // Comparison collects both sides' records of an operator's rounds. Add the outbox before the
-// feed, so that a bet that is played in between is in at least one of them.
+// ledger, so that a bet that is played in between is in at least one of them.
 type Comparison struct {
-	period Period
-	file   *File
-	rounds map[wallet.BetID]*round
+	operator string
+	period   Period
+	file     *File
+	rounds   map[wallet.BetID]*round
 	// currencies has the brand's own currencies, and used those of its rounds.
 	currencies, used map[string]wallet.Currency
-	incomplete       []string
+	wrongOwners      map[owner]bool
+	// lacksIntents is set if a node up to v0.4.0 has sent only the rounds that were played.
+	lacksIntents            bool
+	incomplete, notCompared []string
 }
 
 // round has everything that is known about one casino round.
 type round struct {
 	rows  []*Row
 	items []*edgereelv1.OutboxItem
-	// bet and win are the ledger's. A round that is not in the file has only those in the period.
-	bet, win       *posting
+	// intent, bet and win are the ledger's.
+	intent, bet, win *posting
+	// deliveredMS is when the win left the outbox, and abandonedMS when an unplayed bet or its
+	// cancellation did. notBooked is set if that was without a refund.
+	deliveredMS, abandonedMS int64
+	notBooked, erased        bool
+	// wallet is empty if the ledger does not know the bet, and shard is 0 if only the outbox does.
 	wallet, number string
+	shard          uint32
 	currency       wallet.Currency
 }
 
 type posting struct{ amountMinor, timeMS int64 }
 
+// earlierMS is the time of a posting whose record precedes what has been read.
+const earlierMS = -1
+
+func (r *round) played() bool { return r.bet != nil || r.win != nil || r.deliveredMS != 0 }
+
 // NewComparison returns a comparison with an empty ledger.
 func NewComparison(file *File, brand *edgereelv1.Brand, period Period) *Comparison {
-	c := &Comparison{period: period, file: file, rounds: map[wallet.BetID]*round{}, currencies: map[string]wallet.Currency{}, used: map[string]wallet.Currency{}}
+	c := &Comparison{
+		operator: brand.GetOperator(), period: period, file: file, rounds: map[wallet.BetID]*round{},
+		wrongOwners: map[owner]bool{}, currencies: map[string]wallet.Currency{}, used: map[string]wallet.Currency{},
+	}
 	for _, own := range brand.GetCurrencies() {
 		c.currencies[own.GetCurrency()] = wallet.Currency{Code: own.GetCurrency(), Exponent: uint8(own.GetExponent())}
 	}
@@ -73,70 +90,46 @@ func (c *Comparison) AddItem(item *edgereelv1.OutboxItem) error {
 		r := c.round(id.Bet)
 		r.items, r.wallet, r.number = append(r.items, item), item.GetWallet(), item.GetRound()
 		r.currency = wallet.Currency{Code: item.GetCurrency(), Exponent: uint8(item.GetExponent())}
+		if id.Kind == wallet.ItemWin {
+			r.win = &posting{item.GetAmountMinor(), item.GetCreatedAtMs()}
+		} else {
+			r.intent = &posting{item.GetAmountMinor(), earlierMS}
+		}
 	}
 	return err
 }
 
-// maxWatermarkAge is well above the interval at which an idle shard's watermark advances.
-const maxWatermarkAge = 3 * time.Minute
-
-// AddShard reads a shard's feed from its beginning to its present head. The whole history is
-// needed, because a round can stay open for any time.
-func (c *Comparison) AddShard(ctx context.Context, shard uint32, feed iter.Seq2[*edgereelv1.FollowResponse, error]) error {
-	var head uint64
-	for res, err := range feed {
-		switch {
-		case err != nil:
-			return fmt.Errorf("read the feed of shard %d: %w", shard, err)
-		case res.GetRewind() != nil:
-			return errors.New("the cluster was restored while its feed was read: run the command again")
-		case res.GetPruned() != nil:
-			if beginsMS := res.GetPruned().GetBeginsMs(); c.period.FromMS < beginsMS {
-				c.incomplete = append(c.incomplete, fmt.Sprintf("Shard %d has deleted its history before %s UTC after the retention term. Earlier rounds count as unknown to the ledger.",
-					shard, time.UnixMilli(beginsMS).UTC().Format(time.DateTime)))
-			}
-		case res.GetGap() != nil:
-			c.incomplete = append(c.incomplete, fmt.Sprintf("Shard %d has written off part of its history. The rounds in that part count as unknown to the ledger.", shard))
-		}
-		for _, e := range res.GetEvents() {
-			if err := c.addEvent(e); err != nil {
-				return err
-			}
-		}
-		if head == 0 {
-			head = res.GetHeadSeq()
-		}
-		if res.GetCursor().GetSeq() < head {
-			continue
-		}
-		if at := res.GetWatermarkMs(); at != 0 && at < c.period.ToMS-maxWatermarkAge.Milliseconds() {
-			c.incomplete = append(c.incomplete, fmt.Sprintf("The voter that served shard %d has no records after %s UTC. Run `edgereel doctor`, and then this command again.",
-				shard, time.UnixMilli(at).UTC().Format(time.DateTime)))
-		}
-		return nil
+func (c *Comparison) noteIncomplete(format string, args ...any) {
+	if reason := fmt.Sprintf(format, args...); !slices.Contains(c.incomplete, reason) {
+		c.incomplete = append(c.incomplete, reason)
 	}
-	return errors.Join(fmt.Errorf("the feed of shard %d ended early", shard), ctx.Err())
 }
 
-func (c *Comparison) addEvent(e *edgereelv1.FeedEvent) error {
-	if e.GetCasinoRound() == "" || !e.GetOpensRound() && !e.GetClosesRound() {
-		return nil
-	}
-	id, err := wallet.ParseItemID(e.GetCasinoRound() + "-bet")
+// addRecord adds a record of a shard. Records may repeat.
+func (c *Comparison) addRecord(shard uint32, record *edgereelv1.SeamlessRecord) error {
+	id, err := wallet.ParseItemID(record.GetCasinoRound() + "-bet")
 	if err != nil {
 		return err
 	}
-	currency := wallet.Currency{Code: e.GetCurrency(), Exponent: uint8(e.GetExponent())}
-	if c.used[currency.Code] = currency; c.rounds[id.Bet] == nil && !c.period.has(e.GetTimeMs()) {
+	currency, p := wallet.Currency{Code: record.GetCurrency(), Exponent: uint8(record.GetExponent())}, &posting{record.GetAmountMinor(), record.GetTimeMs()}
+	if c.used[currency.Code] = currency; c.rounds[id.Bet] == nil && !c.period.has(p.timeMS) {
 		return nil
 	}
 	r := c.round(id.Bet)
-	r.wallet, r.number, r.currency = e.GetWallet(), e.GetRound(), currency
-	if e.GetOpensRound() {
-		r.bet = &posting{e.GetCostMinor(), e.GetTimeMs()}
-	}
-	if e.GetClosesRound() { // a refund is a negative cost, which reaches the casino as the win
-		r.win = &posting{e.GetWinMinor() - min(e.GetCostMinor(), 0), e.GetTimeMs()}
+	r.shard, r.wallet, r.number, r.currency, r.erased = shard, record.GetWallet(), cmp.Or(record.GetRound(), r.number), currency, record.GetErased()
+	switch kind := record.GetKind(); kind {
+	case edgereelv1.SeamlessRecord_KIND_INTENT:
+		r.intent = p
+	case edgereelv1.SeamlessRecord_KIND_BET:
+		r.bet = p
+	case edgereelv1.SeamlessRecord_KIND_WIN:
+		r.win = p
+	case edgereelv1.SeamlessRecord_KIND_WIN_DELIVERED:
+		r.deliveredMS = p.timeMS
+	case edgereelv1.SeamlessRecord_KIND_CANCELLED, edgereelv1.SeamlessRecord_KIND_NOT_BOOKED:
+		r.abandonedMS, r.notBooked = p.timeMS, kind == edgereelv1.SeamlessRecord_KIND_NOT_BOOKED
+	default:
+		c.noteIncomplete("Shard %d has records of a kind that this command does not know. Use the cluster's version of edgereel.", shard)
 	}
 	return nil
 }
@@ -153,11 +146,11 @@ func (c *Comparison) currencyOf(row *Row, r *round) (wallet.Currency, error) {
 		if known, ok := wallet.LookUpCurrency(row.Currency); ok {
 			return known, nil
 		}
-		return wallet.Currency{}, fmt.Errorf("line %d: %.20q is not one of the operator's currencies: write a code such as EUR", row.Line, row.Currency)
+		return wallet.Currency{}, fmt.Errorf("line %d: %.20q is not one of the operator's currencies: write a code such as EUR, or pass --column currency=HEADING", row.Line, row.Currency)
 	case len(c.used) == 1:
 		for _, only := range c.used {
 			return only, nil
 		}
 	}
-	return wallet.Currency{}, fmt.Errorf("line %d: the ledger does not know this round, so the file must give its currency: add a column with the heading currency", row.Line)
+	return wallet.Currency{}, fmt.Errorf("line %d: the ledger does not know this round, so the file must give its currency: add a column with the heading currency, or pass --column currency=HEADING", row.Line)
 }

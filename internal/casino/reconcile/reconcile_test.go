@@ -1,7 +1,9 @@
 package reconcile
 
 import (
+	"context"
 	"fmt"
+	"iter"
 	"strings"
 	"testing"
 	"time"
@@ -82,13 +84,23 @@ func TestReadFile_FollowsTheFormat(t *testing.T) {
 type event = edgereelv1.FeedEvent
 
 func at(offset time.Duration, e *event) *event {
-	e.CasinoRound, e.Currency, e.Exponent, e.TimeMs = testRound, "EUR", 2, noon.Add(offset).UnixMilli()
+	e.CasinoRound, e.Wallet, e.Currency, e.Exponent, e.TimeMs = testRound, "w", "EUR", 2, noon.Add(offset).UnixMilli()
 	return e
 }
 
 func opened(offset time.Duration) *event { return at(offset, &event{OpensRound: true, CostMinor: 100}) }
 
 func closed(offset time.Duration) *event { return at(offset, &event{ClosesRound: true, WinMinor: 250}) }
+
+// oldFeed is a node of v0.4.0, which sends events whatever it is asked for. The tests of
+// node/internal/analytics/feed compare files with the present feed.
+type oldFeed struct{ res *edgereelv1.FollowResponse }
+
+func (oldFeed) Shards(context.Context) ([]uint32, error) { return []uint32{1}, nil }
+
+func (f oldFeed) Follow(context.Context, *edgereelv1.FollowRequest) iter.Seq2[*edgereelv1.FollowResponse, error] {
+	return func(yield func(*edgereelv1.FollowResponse, error) bool) { yield(f.res, nil) }
+}
 
 func compare(t *testing.T, rows, item string, res *edgereelv1.FollowResponse) *Report {
 	t.Helper()
@@ -98,15 +110,17 @@ func compare(t *testing.T, rows, item string, res *edgereelv1.FollowResponse) *R
 	}
 	c := NewComparison(file, nil, testPeriod)
 	if kind, status, ok := strings.Cut(item, " "); ok {
-		err = c.AddItem(&edgereelv1.OutboxItem{TransactionId: testRound + "-" + kind, Kind: kind, Status: status, Currency: "EUR", Exponent: 2, CreatedAtMs: noon.UnixMilli()})
+		err = c.AddItem(&edgereelv1.OutboxItem{
+			TransactionId: testRound + "-" + kind, Kind: kind, Status: status, Wallet: "w", AmountMinor: 100, Currency: "EUR", Exponent: 2, CreatedAtMs: noon.UnixMilli(),
+		})
 	}
 	if err == nil {
-		err = c.AddShard(t.Context(), 1, func(yield func(*edgereelv1.FollowResponse, error) bool) { yield(res, nil) })
+		err = c.AddLedger(t.Context(), oldFeed{res}, nil)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	report, err := c.Report("acme")
+	report, err := c.Report()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -123,33 +137,35 @@ func TestReport_NamesEachDifference(t *testing.T) {
 		// want lists the differences, and then the undecided entries. do is part of the advice.
 		want, do string
 	}{
-		"equal":                       {bet + win, played, "", "[] []", ""},
-		"a refunded round":            {bet + "@-win,1,EUR\n", []*event{opened(0), at(0, &event{ClosesRound: true, CostMinor: -100})}, "", "[] []", ""},
-		"a loss without a row":        {bet, []*event{opened(0), at(0, &event{ClosesRound: true})}, "", "[] []", ""},
-		"an open round":               {bet, played[:1], "", "[] []", ""},
-		"a cancelled bet":             {bet + cancel, nil, "", "[] []", ""},
-		"a failed first step":         {bet + cancel, []*event{at(0, &event{Kind: "incident"})}, "", "[] []", ""},
-		"an earlier bet is cancelled": {cancel, nil, "", "[] []", ""},
-		"opened before the range":     {win, []*event{opened(-48 * time.Hour), closed(0)}, "", "[] []", ""},
-		"closed after the range":      {bet, []*event{opened(0), closed(2 * time.Hour)}, "", "[] []", ""},
-		"a late win":                  {win, []*event{opened(-2 * time.Hour), closed(-2 * time.Hour)}, "", "[] []", ""},
-		"at the start":                {"", []*event{opened(-2 * time.Hour), closed(-time.Hour)}, "", "[] [near_edge]", ""},
-		"at the end":                  {bet, []*event{opened(0), closed(time.Hour - time.Second)}, "", "[] [near_edge]", ""},
-		"cancelled after the end":     {"@-bet,1.00,EUR,2026-11-01T12:59:59Z\n", nil, "", "[] [near_edge]", ""},
-		"a pending win":               {bet, played, "win pending", "[] [in_outbox]", ""},
-		"a held cancellation":         {bet, nil, "cancel held", "[] [in_outbox]", ""},
-		"a bet in flight":             {bet, nil, "bet pending", "[] [in_outbox]", ""},
-		"a lost bet":                  {"@-bet,1.00,EUR,2026-11-01T12:00:00Z\n", nil, "", "[unknown_bet] []", "refund the bet"},
-		"a lost round":                {bet + win, nil, "", "[unknown_round] []", "Move no money"},
-		"no rows":                     {"", played, "", "[missing_bet missing_win] []", ""},
-		"other amounts":               {"@-bet,100,EUR\n@-win,2.50,USD\n", played, "", "[bet_differs win_differs] []", ""},
-		"a short refund":              {bet + "@-cancel,0.50,EUR\n", nil, "", "[refund_differs] []", ""},
-		"played and cancelled":        {bet + win + cancel, played, "", "[cancelled_round] []", ""},
-		"settled only at the casino":  {bet + win, played[:1], "", "[settled_open_round] []", "round resolve"},
-		"a row twice":                 {bet + win + win, played, "", "[duplicate] []", ""},
-		"a refused win":               {bet, played, "win refused", "[refused] []", ""},
-		"in doubt and unsettled":      {bet, nil, "bet in_doubt", "[in_doubt] []", "--as cancel"},
-		"in doubt and paid":           {bet + win, nil, "bet in_doubt", "[in_doubt] []", "--as remove"},
+		"equal":                      {bet + win, played, "", "[] []", ""},
+		"a refunded round":           {bet + "@-win,1,EUR\n", []*event{opened(0), at(0, &event{ClosesRound: true, CostMinor: -100})}, "", "[] []", ""},
+		"a loss without a row":       {bet, []*event{opened(0), at(0, &event{ClosesRound: true})}, "", "[] []", ""},
+		"an open round":              {bet, played[:1], "", "[] []", ""},
+		"a cancelled bet":            {bet + cancel, nil, "", "[] []", ""},
+		"a failed first step":        {bet + cancel, []*event{at(0, &event{Kind: "incident"})}, "", "[] []", ""},
+		"a refund alone":             {cancel, nil, "", "[] [not_compared]", "by hand"},
+		"an unmatched refund":        {cancel, nil, "cancel unmatched", "[refund_without_bet] []", "not due"},
+		"a win alone":                {win, nil, "", "[unknown_round] []", "earlier files"},
+		"opened before the range":    {win, []*event{opened(-48 * time.Hour), closed(0)}, "", "[] []", ""},
+		"closed after the range":     {bet, []*event{opened(0), closed(2 * time.Hour)}, "", "[] []", ""},
+		"a late win":                 {win, []*event{opened(-2 * time.Hour), closed(-2 * time.Hour)}, "", "[] []", ""},
+		"at the start":               {"", []*event{opened(-2 * time.Hour), closed(-time.Hour)}, "", "[] [near_edge]", ""},
+		"at the end":                 {bet, []*event{opened(0), closed(time.Hour - time.Second)}, "", "[] [near_edge]", ""},
+		"cancelled after the end":    {"@-bet,1.00,EUR,2026-11-01T12:59:59Z\n", nil, "", "[] [near_edge]", ""},
+		"a pending win":              {bet, played, "win pending", "[] [in_outbox]", ""},
+		"a held cancellation":        {bet, nil, "cancel held", "[] [in_outbox]", ""},
+		"a bet in flight":            {bet, nil, "bet pending", "[] [in_outbox]", ""},
+		"a lost bet":                 {"@-bet,1.00,EUR,2026-11-01T12:00:00Z\n", nil, "", "[unknown_bet] []", "refund the bet"},
+		"a lost round":               {bet + win, nil, "", "[unknown_round] []", "Move no money"},
+		"no rows":                    {"", played, "", "[missing_bet missing_win] []", ""},
+		"other amounts":              {"@-bet,100,EUR\n@-win,2.50,USD\n", played, "", "[bet_differs win_differs] []", ""},
+		"a short refund":             {bet + "@-cancel,0.50,EUR\n", nil, "", "[refund_differs] []", ""},
+		"played and cancelled":       {bet + win + cancel, played, "", "[cancelled_round] []", ""},
+		"settled only at the casino": {bet + win, played[:1], "", "[settled_open_round] []", "round resolve"},
+		"a row twice":                {bet + win + win, played, "", "[duplicate] []", ""},
+		"a refused win":              {bet, played, "win refused", "[refused] []", ""},
+		"in doubt and unsettled":     {bet, nil, "bet in_doubt", "[in_doubt] []", "--as cancel"},
+		"in doubt and paid":          {bet + win, nil, "bet in_doubt", "[in_doubt] []", "--as remove"},
 	} {
 		r := compare(t, test.rows, test.item, &edgereelv1.FollowResponse{Events: test.events})
 		kinds := func(list []Entry) (all []Kind) {
@@ -160,7 +176,7 @@ func TestReport_NamesEachDifference(t *testing.T) {
 			}
 			return all
 		}
-		if got := fmt.Sprint(kinds(r.Differences), kinds(r.Undecided)); got != test.want || r.OK != strings.HasPrefix(got, "[]") {
+		if got := fmt.Sprint(kinds(r.Differences), kinds(r.Undecided)); got != test.want || r.OK != (strings.HasPrefix(got, "[]") && !strings.Contains(got, string(NotCompared))) {
 			t.Errorf("%s: got %s, ok %t, want %s", name, got, r.OK, test.want)
 		}
 	}

@@ -1,13 +1,15 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"os"
+	"slices"
+	"strings"
 	"time"
 
-	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/casino/reconcile"
 )
@@ -19,7 +21,10 @@ type operatorReconcile struct {
 	rangeFlags
 	Operator    string            `help:"Operator id (default: that of your token)." placeholder:"ID"`
 	Margin      time.Duration     `help:"A transaction this close to an end of the range may be in a neighbouring file (default ${default})." default:"1m" placeholder:"DURATION"`
-	Column      map[string]string `help:"Heading of the column with a role: id, amount, currency, time, status, round or type. May be repeated." mapsep:"none" placeholder:"ROLE=HEADING"`
+	Column      map[string]string `help:"Heading of the column with a role: id, amount, debit, credit, currency, player, time, date, status, round or type. An empty heading means none. May be repeated." mapsep:"none" placeholder:"ROLE=HEADING"`
+	Booked      []string          `help:"A status that means that the row has changed the player's balance. May be repeated." sep:"none" placeholder:"STATUS"`
+	NotBooked   []string          `help:"A status that means that it has not. May be repeated." sep:"none" placeholder:"STATUS"`
+	DateOrder   string            `help:"dmy or mdy, for dates such as 01/02/2026 (default: as the file's dates show)." enum:",dmy,mdy" default:"" placeholder:"ORDER"`
 	DecimalMark string            `help:"point or comma (default: as the file's amounts show)." enum:",point,comma" default:"" placeholder:"MARK"`
 	TimeZone    string            `help:"IANA time zone of the file's times, if they have none (default: UTC)." placeholder:"ZONE"`
 	SkipForeign bool              `help:"Skip the rows whose id is not Edgereel's, such as those of other providers."`
@@ -29,14 +34,16 @@ type operatorReconcile struct {
 func (*operatorReconcile) Help() string {
 	return `Compares a seamless operator's own list of transactions with the ledger and the outbox,
 and says what to do about each difference. Pass the range that the file covers. The command
-changes nothing. It reads the operator's whole change feed, which can take minutes.
+changes nothing. It reads the history of that range, and more only to explain a row. The token
+needs the permission reports, and read-players to compare players.
 
-The file needs the columns transaction_id and amount, and should have currency and time.
+The file needs the columns transaction_id and amount, and should have currency, player and time.
+If it has statuses, a row counts only if its status is known to mean that it was booked.
 Amounts are in major units, unless their heading ends in minor or cents. Their signs are
 ignored. See docs/casino/seamless-wallet.md for other headings and the kinds of differences.
 
 Exit codes: 0 no differences, 1 the file or the cluster cannot be read, 2 usage, 10 there
-are differences, 11 there are none but the ledger could not be read completely.
+are differences, 11 there are none but the comparison is incomplete.
 
 Examples:
   edgereel operator reconcile transactions.csv --day yesterday
@@ -68,7 +75,7 @@ func (o *operatorReconcile) Run(ctx context.Context, std *streams) error {
 	if err := addLedger(ctx, comparison, c, file.OperatorToken, brand.GetOperator()); err != nil {
 		return err
 	}
-	report, err := comparison.Report(brand.GetOperator())
+	report, err := comparison.Report()
 	switch {
 	case err != nil:
 		return fmt.Errorf("%s: %w", o.File, err)
@@ -117,7 +124,9 @@ func (o *operatorReconcile) readFile(in io.Reader) (*reconcile.File, error) {
 		in = file
 	}
 	mark := map[string]string{"point": ".", "comma": ","}[o.DecimalMark]
-	rows, err := reconcile.ReadFile(in, reconcile.Format{Columns: o.Column, DecimalMark: mark, Zone: zone, SkipForeign: o.SkipForeign})
+	rows, err := reconcile.ReadFile(in, reconcile.Format{
+		Columns: o.Column, DecimalMark: mark, DateOrder: o.DateOrder, Booked: o.Booked, NotBooked: o.NotBooked, Zone: zone, SkipForeign: o.SkipForeign,
+	})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", o.File, err)
 	}
@@ -133,23 +142,17 @@ func addLedger(ctx context.Context, to *reconcile.Comparison, c *client.Client, 
 			return err
 		}
 	}
-	feed := c.Feed(func() (string, error) { return token, nil })
-	shards, err := feed.Shards(ctx)
-	for _, shard := range shards {
-		if err == nil {
-			err = to.AddShard(ctx, shard, feed.Follow(ctx, &edgereelv1.FollowRequest{After: &edgereelv1.Cursor{Shard: shard}, Operator: operator}))
-		}
-	}
-	return err
+	return to.AddLedger(ctx, c.Feed(func() (string, error) { return token, nil }), c.Operator(token))
 }
 
-// maxUndecidedShown limits each group of entries that need no action.
+// maxUndecidedShown limits each group of undecided entries.
 const maxUndecidedShown = 10
 
 func printReconciliation(out io.Writer, r *reconcile.Report) error {
 	printEntries(out, r.Differences, len(r.Differences))
 	printEntries(out, r.Undecided, maxUndecidedShown)
-	for _, reason := range r.Incomplete {
+	printColumnRoles(out, r.Columns)
+	for _, reason := range slices.Concat(r.NotCompared, r.Incomplete) {
 		fmt.Fprintln(out, reason)
 	}
 	if s := r.Skipped; s != (reconcile.Skipped{}) {
@@ -157,6 +160,18 @@ func printReconciliation(out io.Writer, r *reconcile.Report) error {
 	}
 	_, err := fmt.Fprintf(out, "Rows: %d. Matching rounds: %d. Differences: %d. Undecided: %d.\n", r.Rows, r.MatchedRounds, len(r.Differences), len(r.Undecided))
 	return err
+}
+
+func printColumnRoles(out io.Writer, columns []reconcile.Column) {
+	var used, ignored []string
+	for _, c := range columns {
+		if c.Role == "" {
+			ignored = append(ignored, fmt.Sprintf("%q", c.Heading))
+		} else {
+			used = append(used, fmt.Sprintf("%s=%q", c.Role, c.Heading))
+		}
+	}
+	fmt.Fprintf(out, "Columns used: %s.\nColumns ignored: %s.\n", strings.Join(used, ", "), cmp.Or(strings.Join(ignored, ", "), "none"))
 }
 
 // printEntries prints up to limit entries of each group that has the same advice, and then that advice.
