@@ -47,12 +47,16 @@ func newLedger(t *testing.T, cluster string, version uint8) *ledger {
 	}
 	l.apply(&wallet.Clock{ReadingsMS: []int64{startMS}},
 		&wallet.Operator{Operator: "acme", Jurisdiction: "MT"}, &wallet.Operator{Operator: "rival", Jurisdiction: "MT"},
-		&wallet.Catalogue{
-			Game: "slots", Version: "1.0.0", Digest: wallet.Hash{7}, Enabled: true, MinStakeMinor: 1, MaxStakeMinor: 1000,
-			Modes: []wallet.Mode{{Name: "buy", CostX100: 200, MaxWinX: 100}},
-		},
+		slotsEntry(),
 		&wallet.OpenWallet{Operator: "acme", Currency: "EUR", Wallet: acmeWallet}, &wallet.OpenWallet{Operator: "rival", Currency: "JPY", Wallet: rivalWallet})
 	return l
+}
+
+func slotsEntry() *wallet.Catalogue {
+	return &wallet.Catalogue{
+		Game: "slots", Version: "1.0.0", Digest: wallet.Hash{7}, Enabled: true, MinStakeMinor: 1, MaxStakeMinor: 1000,
+		Modes: []wallet.Mode{{Name: "buy", CostX100: 200, MaxWinX: 100}, {ID: 1, Name: "base", CostX100: 100, MaxWinX: 100}},
+	}
 }
 
 func (l *ledger) apply(ops ...wallet.Op) {
