@@ -50,6 +50,7 @@ func (d *day) reconcile() {
 	}
 	d.t.Logf("%d wallets match the books, %d of them in debt", len(d.accounts), debtors.Load())
 	d.reconcileCasino()
+	d.reconcileExport()
 }
 
 // verifyLedger checks all replicas, and the archive, against the day's history and

@@ -12,6 +12,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/cli"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/doctor"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/casino/reconcile"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
@@ -57,6 +58,12 @@ func farLinks() cost {
 	return cost{bytesRead: scale * 600_000, opens: 500, requests: 250, heapBytes: scale * 16 << 20}
 }
 
+// findDay is the cost of the archived segments that the search for a day's first record happens to read.
+func findDay() cost {
+	scale := tier.Size[int64](1, 4)
+	return cost{bytesRead: scale * 100_000, opens: 40, requests: 40, sentBytes: 8000, heapBytes: scale * 2 << 20}
+}
+
 var everything = []int{bytesRead, opens, requests, sentBytes}
 
 // actions run in this order, so the look-ups begin with empty caches. The scrub of the disks ends
@@ -69,6 +76,7 @@ func actions() []action {
 		{name: "doctor", prepare: (*aged).diagnose, uses: []int{bytesRead, requests, sentBytes}, short: true},
 		{name: "round export", prepare: (*aged).exportRounds, uses: everything, slack: farLinks()},
 		{name: "statement page", prepare: (*aged).readStatements, uses: everything},
+		{name: "reconcile a day", prepare: (*aged).reconcileDay, uses: []int{bytesRead, opens, sentBytes}, slack: findDay()},
 		{name: "spin", prepare: (*aged).spin, uses: []int{opens, sentBytes}, short: true, slack: strayRead},
 		{name: "new retry", prepare: (*aged).retryNew, uses: []int{bytesRead, opens, sentBytes}, short: true, slack: anotherRun},
 		{name: "old retry", prepare: (*aged).retryOld, uses: []int{bytesRead, opens, sentBytes}, short: true, slack: anotherRun},
@@ -176,6 +184,22 @@ func (a *aged) readStatements() func() {
 			if lines := page.GetLines(); len(lines) != limit || lines[0].GetTimeMs() > s.endMS {
 				a.Fatalf("the page is %v: %v", page, err)
 			}
+		}
+	}
+}
+
+// reconcileDay compares the day since the absence. The cost is that of the shard's records, whichever
+// brand they belong to. The file has a bet that the ledger lacks, which widens the search.
+func (a *aged) reconcileDay() func() {
+	now := time.Now()
+	text := "id,amount,currency,time\n5f0c2b8a8b7d663d33639ba1b41011ae-bet,1,EUR," + now.Format(time.RFC3339)
+	file, err := reconcile.ReadFile(strings.NewReader(text), reconcile.Format{})
+	a.must(err)
+	return func() {
+		c := reconcile.NewComparison(file, &edgereelv1.Brand{Operator: "acme"}, reconcile.Period{FromMS: now.Add(-23 * time.Hour).UnixMilli(), ToMS: now.UnixMilli()})
+		a.must(c.AddLedger(a.Context(), a.client.Feed(func() (string, error) { return a.token, nil }), a.operator()))
+		if report, err := c.Report(); err != nil || len(report.Differences) != 1 || len(report.Incomplete) != 0 {
+			a.Fatalf("the report is %+v: %v", report, err)
 		}
 	}
 }
