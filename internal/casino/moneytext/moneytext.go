@@ -21,3 +21,9 @@ func OfCode(minor int64, code string) string {
 	}
 	return fmt.Sprintf("%d minor units of %s", minor, code)
 }
+
+// IsBuiltIn reports whether every operator has the currency with this code.
+func IsBuiltIn(code string) bool {
+	_, ok := wallet.LookUpCurrency(code)
+	return ok
+}

@@ -8,7 +8,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/wallet"
+	"github.com/edgereel/edgereel/internal/casino/moneytext"
 )
 
 type reportLiability struct {
@@ -68,7 +68,7 @@ func (c *reportLiability) Run(ctx context.Context, std *streams) error {
 
 // checkCurrency is needed because the command filters the outbox's totals itself.
 func (c *reportLiability) checkCurrency(ctx context.Context, r *reportRun) error {
-	if _, builtIn := wallet.LookUpCurrency(c.Currency); builtIn || c.Currency == "" {
+	if c.Currency == "" || moneytext.IsBuiltIn(c.Currency) {
 		return nil
 	}
 	brands, err := r.operator.Brands(ctx)
