@@ -21,7 +21,7 @@ export function filterOf(query: Route["query"], ignored: string[]): ReportFilter
     toDay: get("to"),
     operator: get("brand"),
     game: get("game"),
-    currency: get("currency"),
+    currency: get("currency").toUpperCase(),
   };
 }
 
