@@ -20,6 +20,7 @@ import (
 	"google.golang.org/protobuf/testing/protocmp"
 	_ "modernc.org/sqlite"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/analytics/sqlstore"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/servers"
@@ -106,6 +107,7 @@ func continueSinks(t *testing.T, r released.Release, serving, other storedDataba
 			_, rows := queryDatabase(t, d.db, query)
 			expectNoDifferences(t, query, missingFrom(rows, want))
 		}
+		d.expectCorrections(t, r)
 	}
 	s.ok(s.run("play", "--game", "harbor-lines", "--rounds", "9", "--players", "3"))
 	s.awaitCopies(continuedLake, serving.db)
@@ -113,6 +115,26 @@ func continueSinks(t *testing.T, r released.Release, serving, other storedDataba
 	s.expectSameAsRebuilt(newLake, serving.source, other.source)
 	service.end(t, syscall.SIGTERM)
 	s.expectParquet(r, storedLake, newLake)
+}
+
+// expectCorrections checks that the migration has split the corrections of the stored cluster.
+func (d storedDatabase) expectCorrections(t *testing.T, r released.Release) {
+	t.Helper()
+	want := corrections{chargebacks: -1000, reversedDeposits: -60_000, reversedWithdrawals: 16_000}
+	if !r.Before(released.V040) {
+		want.manual = 12_345
+	}
+	want.all = want.chargebacks + want.manual + want.reversedDeposits + want.reversedWithdrawals
+	var got corrections
+	reports, err := reportsOf(t, d.source)
+	for _, report := range reports {
+		if res, ok := report.(*edgereelv1.GetReconciliationResponse); ok {
+			got = correctionsOf(res)
+		}
+	}
+	if err != nil || got != want {
+		t.Errorf("%s has the corrections %+v, want %+v: %v", d.source, got, want, err)
+	}
 }
 
 func (s *feedSinks) startServiceWith(sinks []byte) *process {

@@ -96,7 +96,6 @@ func TestReports(t *testing.T) {
 	wantReport(t, brand("reconciliation --day today"), 0, "CLOSING")
 	wantReport(t, brand("reconciliation --day today --final"), 11, "Provisional")
 	wantReport(t, brand("reconciliation --by month"), 0, "CLOSING ESCROW")
-	wantReport(t, brand("reconciliation"), 0, "CHARGEBACKS")
 	wantReport(t, brand("reconciliation --month 2024-02 --by month --final --csv"), 0, "Final for 2024-02-01 to 2024-02-29")
 	wantReport(t, brand("revenue --by month,game --no-players --game comet-spins"), 0, "MONTH")
 	wantReport(t, brand("revenue --month 2024-13"), 2, "is not a month")
@@ -107,6 +106,8 @@ func TestReports(t *testing.T) {
 	wantReport(t, brand("revenue --day 2024-02-01 --final --currency EURO"), 1, "unknown_currency")
 	wantReport(t, brand("reconciliation --currency BTC"), 1, "unknown_currency")
 	wantReport(t, brand("liability --undelivered --currency EURO"), 1, "unknown_currency")
+
+	c.checkCorrections(brand)
 
 	other := c.reportsAs("omar --operator zenith --role auditor")
 	wantReport(t, other("revenue"), 0, "No activity")
@@ -126,6 +127,44 @@ func TestReports(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantReport(t, brand("transactions --csv"), 11, "were deleted")
+}
+
+// checkCorrections books each kind of correction. The won dispute exceeds the balance, so it leaves a debt at first.
+func (c *cluster) checkCorrections(report func(args string) result) {
+	for _, payment := range []string{
+		"deposit demo-eu --transaction in --amount 7777",
+		"withdraw demo-eu --transaction out --amount 4444",
+		"chargeback demo-eu --transaction won --amount 90000000 --approver ben",
+		"chargeback demo-eu --transaction lost --amount 300 --approver ben",
+		"reverse demo-eu --transaction in-back --original in --approver ben",
+		"reverse demo-eu --transaction out-back --original out --approver ben",
+		"reverse demo-eu --transaction won-back --original won --approver ben",
+		"correct demo-eu --transaction fee --amount=-900 --approver ben",
+	} {
+		c.ask(new(any), strings.Fields("wallet "+payment+" --reason test")...)
+	}
+	var last result
+	eventually(c.t, time.Minute, func() string { return fmt.Sprintf("the corrections are %+v", last) }, func() bool {
+		var res edgereelv1.GetReconciliationResponse
+		last = report("reconciliation --currency EUR --json")
+		return json.Unmarshal([]byte(last.stdout), &res) == nil && correctionsOf(&res) == corrections{-4533, -300, -900, -7777, 4444}
+	})
+	wantReport(c.t, report("reconciliation"), 0, "CHARGEBACKS")
+	wantReport(c.t, report("transactions --id won-back --csv"), 0, ",chargeback,false\n")
+}
+
+type corrections struct{ all, chargebacks, manual, reversedDeposits, reversedWithdrawals int64 }
+
+// correctionsOf adds up all rows, because a test can run past midnight.
+func correctionsOf(res *edgereelv1.GetReconciliationResponse) (sum corrections) {
+	for _, row := range res.GetRows() {
+		sum.all += row.GetCorrectionsMinor()
+		sum.chargebacks += row.GetChargebacksMinor()
+		sum.manual += row.GetManualCorrectionsMinor()
+		sum.reversedDeposits += row.GetReversedDepositsMinor()
+		sum.reversedWithdrawals += row.GetReversedWithdrawalsMinor()
+	}
+	return sum
 }
 
 // Two instances copy the same cluster into one database during play, and are killed in turn.
