@@ -60,7 +60,7 @@ func TestBackup(t *testing.T) {
 		"DamagedBatches": testDamagedBatches,
 		"NoPlainText":    testNoPlainText, "Drill": testDrill, "Defects": testDefects, "AllowMissing": testAllowMissing,
 		"Refusals": testRefusals, "PointInTime": testPointInTime, "ShardEndsEarlier": testShardEndsEarlier, "NewRecipient": testNewRecipient,
-		"HistoryLater": testHistoryLater, "DrillSamplesHistory": testDrillSamplesHistory, "UnevenEnds": testUnevenEnds,
+		"HistoryLater": testHistoryLater, "DrillSamplesHistory": testDrillSamplesHistory, "UnevenEnds": testUnevenEnds, "RestatedReports": testRestatedReports,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

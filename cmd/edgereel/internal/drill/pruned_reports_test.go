@@ -30,6 +30,17 @@ func (a *aged) checkReconciliation(c *cluster, store *sqlstore.Store) {
 	// The day on which history begins is incomplete. That is today if the old records fill their last segment.
 	retention := must(must(c.client.Node("eu", c.token))(c.t).GetRetention(c.t.Context(), &edgereelv1.GetRetentionRequest{}))(c.t)
 	firstWholeDay := time.UnixMilli(retention.GetShards()[0].GetPruned().GetBeginsMs()).UTC().AddDate(0, 0, 1).Format(time.DateOnly)
+	c.copyFeedUntil(store, "a reconciliation that closes", func(ctx context.Context, v *sqlstore.View) bool {
+		day := max(time.Now().UTC().Format(time.DateOnly), firstWholeDay)
+		filter := sqlstore.Filter{FromDay: day, ToDay: day}
+		rows := must(v.Reconciliation(ctx, filter))(c.t).GetRows()
+		return len(rows) == 1 && [2]int64{rows[0].GetClosingMinor(), rows[0].GetClosingEscrowMinor()} == want &&
+			must(v.Coverage(ctx, filter, true))(c.t).GetMissingRecords() == 0
+	})
+}
+
+// copyFeedUntil runs the analytics service until the database meets a condition.
+func (c *cluster) copyFeedUntil(store *sqlstore.Store, what string, condition func(context.Context, *sqlstore.View) bool) {
 	ctx, cancel := context.WithCancel(c.t.Context())
 	var copying sync.WaitGroup
 	defer copying.Wait()
@@ -38,15 +49,11 @@ func (a *aged) checkReconciliation(c *cluster, store *sqlstore.Store) {
 	copying.Go(func() {
 		analytics.New(slog.New(slog.DiscardHandler), analytics.Pipeline{Name: "reports", Feed: feed, Sink: store}).Run(ctx)
 	})
-	eventually(c.t, "a reconciliation that closes", func() (closes bool) {
-		day := max(time.Now().UTC().Format(time.DateOnly), firstWholeDay)
-		filter := sqlstore.Filter{FromDay: day, ToDay: day}
+	eventually(c.t, what, func() (met bool) {
 		_ = store.Read(ctx, func(v *sqlstore.View) error { // it fails until the schema exists
-			rows := must(v.Reconciliation(ctx, filter))(c.t).GetRows()
-			closes = len(rows) == 1 && [2]int64{rows[0].GetClosingMinor(), rows[0].GetClosingEscrowMinor()} == want &&
-				must(v.Coverage(ctx, filter, true))(c.t).GetMissingRecords() == 0
+			met = condition(ctx, v)
 			return nil
 		})
-		return closes
+		return met
 	})
 }
