@@ -120,7 +120,7 @@ func continueSinks(t *testing.T, r released.Release, serving, other storedDataba
 // expectCorrections checks that the migration has split the corrections of the stored cluster.
 func (d storedDatabase) expectCorrections(t *testing.T, r released.Release) {
 	t.Helper()
-	want := corrections{chargebacks: -1000, reversedDeposits: -60_000, reversedWithdrawals: 16_000}
+	want := corrections{chargebacks: -1000, reversedDeposits: -60_000, reversedWithdrawals: 9 * 2000}
 	if !r.Before(released.V040) {
 		want.manual = 12_345
 	}
