@@ -63,6 +63,7 @@ var dayActs = actList{
 	{name: "chargebacks", run: (*day).chargebacks, needs: "staff bulk-credit"},
 	{name: "promotion", run: (*day).runPromotion, needs: "staff", check: (*day).retryPromotion},
 	{name: "protection", run: (*day).protectPlayers, needs: "promotion", check: (*day).checkProtection},
+	{name: "goodwill", run: (*day).grantUnsigned, needs: "signatures staff", check: (*day).checkUnsignedStaff},
 	{name: "late-limits", run: (*day).limitLate, needs: "staff", check: (*day).checkSecondCurrency},
 	{name: "erasure", run: (*day).erasePlayers, needs: "staff", check: (*day).checkErased},
 	{name: "move-shards", run: (*day).moveShards, slow: true},

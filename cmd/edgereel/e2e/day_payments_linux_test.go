@@ -119,11 +119,11 @@ func (d *day) checkBrandIsolation() {
 // refusalOf returns the error of a payment that the cluster must refuse. A refusal covers
 // only its own attempt (PROTOCOL 10), so a call that also lost a response ends as unknown.
 // It is then repeated with the same transaction id, as a brand would do.
-func refusalOf[Request any](ctx context.Context, pay func(context.Context, Request) (*edgereelv1.CashResponse, error), req Request) (err error) {
+func refusalOf[Request, Response any](ctx context.Context, send func(context.Context, Request) (Response, error), req Request) (err error) {
 	const callTimeout = 5 * time.Second
 	for range dayTimeout / callTimeout {
 		call, cancel := context.WithTimeout(ctx, callTimeout)
-		_, err = pay(call, req)
+		_, err = send(call, req)
 		cancel()
 		if err == nil || client.EffectOf(err) == client.NotApplied {
 			break

@@ -1,8 +1,11 @@
 package e2e
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
@@ -44,5 +47,18 @@ func (d *day) checkProtection() {
 			return errors.Join(fmt.Errorf("the limits are %v and the blocks {%v}", l, listed), readErr, listErr)
 		}
 		return nil
+	})
+	d.checkChangedID(d.promoted[0])
+}
+
+// checkChangedID has support look up a player's id as a spreadsheet may have changed it.
+func (d *day) checkChangedID(a *account) {
+	req := &edgereelv1.MatchPlayersRequest{Players: []string{strings.ToUpper(a.player)}, ListId: rand.Text()}
+	d.await("the comparison of a list", func() error {
+		res, err := d.support(a).MatchPlayers(d.ctx, req)
+		if err == nil && !slices.Contains(res.GetMatches()[0].GetSimilar(), a.player) {
+			d.t.Fatalf("the list %q matches {%v}", req.GetPlayers(), res)
+		}
+		return err
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
@@ -81,6 +82,46 @@ func (d *day) checkTokensAloneFail() {
 			return nil
 		})
 		unsigned.Close()
+	}
+}
+
+// grantUnsigned has an agent without a key use up the brand's ceiling, and a clerk freeze a
+// player's money.
+func (d *day) grantUnsigned() {
+	a, unsigned := d.promoted[0], d.reach(d.members()...)
+	defer unsigned.Close()
+	agent, grant := unsigned.Operator(d.brands[a.brand].agent), goodwill(a, "goodwill")
+	d.ok(d.run("operator", "access", dayBrands[a.brand], "--unsigned-grants", fmt.Sprint(a.currency, "=", dayStakeMinor), "--reason", "goodwill"))
+	d.await("the ceiling", func() error {
+		_, err := agent.GrantFreeRounds(d.ctx, grant)
+		return err
+	})
+	_, err := agent.CancelFreeRounds(d.ctx, &edgereelv1.CancelFreeRoundsRequest{Wallet: a.wallet, GrantId: grant.GetGrantId()})
+	d.must(err)
+	_, err = d.clerk(a).BlockPlayer(d.ctx, &edgereelv1.BlockPlayerRequest{
+		Player: "suspect", Key: "freeze", BlockId: "aml", FreezeMoney: true, AllowUnknownPlayer: true, Reason: "source of funds",
+	})
+	d.must(err)
+	d.checkUnsignedStaff()
+}
+
+func goodwill(a *account, id string) *edgereelv1.GrantFreeRoundsRequest {
+	grant := dayGrant(a, time.Now().Add(time.Hour).UnixMilli())
+	grant.GrantId, grant.Rounds = id, 1
+	return grant
+}
+
+// checkUnsignedStaff expects that the ceiling is still used up, and that the freeze holds.
+func (d *day) checkUnsignedStaff() {
+	a, unsigned := d.promoted[0], d.reach(d.voters...)
+	defer unsigned.Close()
+	agent := unsigned.Operator(d.brands[a.brand].agent)
+	if err := refusalOf(d.ctx, agent.GrantFreeRounds, goodwill(a, "more")); client.CodeOf(err) != "signature_missing" || !strings.Contains(err.Error(), "only 0 of") {
+		d.t.Fatalf("%s: an unsigned grant above the ceiling returned %v", d.act, err)
+	}
+	lift := &edgereelv1.UnblockPlayerRequest{Player: "suspect", Key: "lift", BlockId: "aml", Reason: "they asked"}
+	if err := refusalOf(d.ctx, agent.UnblockPlayer, lift); client.CodeOf(err) != "signature_missing" {
+		d.t.Fatalf("%s: lifting a freeze without a signature returned %v", d.act, err)
 	}
 }
 

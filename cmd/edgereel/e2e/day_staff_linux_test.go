@@ -46,12 +46,12 @@ func (d *day) issueStaffTokens() {
 	}
 }
 
-// hireAgent has a brand's own administrator issue a support token.
+// hireAgent has a brand's own administrator issue a token for support and promotions.
 func (d *day) hireAgent(operator string) string {
-	lead, dir := d.ok(d.run("cluster", "token", "lead", "--operator", operator, "--role", "support,staff-tokens", "--login")), d.t.TempDir()
+	lead, dir := d.ok(d.run("cluster", "token", "lead", "--operator", operator, "--role", "support,promotions,staff-tokens", "--login")), d.t.TempDir()
 	d.ok(d.runAny("cluster", "login", lead, "--out", dir))
 	d.expectAudit(operator + "/lead: token issued")
-	return d.ok(d.runAny("cluster", "token", "agent", "--operator", operator, "--role", "support", "--cluster", filepath.Join(dir, "cluster.json")))
+	return d.ok(d.runAny("cluster", "token", "agent", "--operator", operator, "--role", "support,promotions", "--cluster", filepath.Join(dir, "cluster.json")))
 }
 
 func (d *day) support(a *account) *client.Operator { return d.office.Operator(d.brands[a.brand].agent) }

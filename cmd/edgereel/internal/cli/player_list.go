@@ -18,11 +18,6 @@ import (
 // readPlayerList reads one player id per line from a file, or from stdin if path is "-". It
 // skips blank lines, duplicates, and comments that start with "# ".
 func readPlayerList(path string, stdin io.Reader) ([]string, error) {
-	return readPlayerLines(path, stdin, playerLineProblem)
-}
-
-// readPlayerLines is like readPlayerList, with the caller's own check of each line.
-func readPlayerLines(path string, stdin io.Reader, problemOf func(id string) string) ([]string, error) {
 	const maxPlayers = 1_000_000
 	in := stdin
 	if path != "-" {
@@ -41,7 +36,7 @@ func readPlayerLines(path string, stdin io.Reader, problemOf func(id string) str
 		if id == "" || strings.HasPrefix(id+" ", "# ") || seen[id] {
 			continue
 		}
-		if problem := problemOf(id); problem != "" {
+		if problem := playerLineProblem(id); problem != "" {
 			return nil, fmt.Errorf("line %d %s", number, problem)
 		}
 		if len(players) == maxPlayers {
