@@ -24,8 +24,8 @@ var moneyCalls = map[string]string{
 // harmlessCalls lists the other procedures that a brand may call, by the reason why.
 var harmlessCalls = map[string]string{
 	"it only reads": `ListGames GetWallet LookUpTransaction GetStatement ListOpenRounds GetBrand ListBrands GetAccess ListFreeRounds
-		ListBlocks MatchPlayers CheckPlayers ListOutbox Follow DescribeFeed GetRevenue GetReturns GetLiability ListLargeWins GetReconciliation
-		ListTransactions ListRounds GetRound ListWebhooks ListWebhookDeliveries Login ListTokens`,
+		ListBlocks MatchPlayers ListOutbox Follow DescribeFeed GetRevenue GetReturns GetLiability ListLargeWins GetReconciliation
+		ListTransactions ListRounds GetRound ListWebhooks ListWebhookDeliveries Login ListTokens CheckPlayers`,
 	"it only stops something":                     "CancelFreeRounds FreezeRound SignOut Revoke",
 	"it sets the terms of the players' own bets":  "SetLimits SetBrand",
 	"it delivers events that are already booked":  "ReplayWebhook ResolveDeadLetters ResumeWebhook",
