@@ -3,11 +3,9 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -88,22 +86,10 @@ func (o *operatorAccess) Run(ctx context.Context, std *streams) error {
 			return err
 		}
 	}
-	if err := checkCeilingsStored(req, res.GetPolicy()); err != nil {
-		return err
-	}
 	if o.JSON {
 		return printJSON(std.out, newAccessReport(res))
 	}
 	return newAccessReport(res).write(std.out)
-}
-
-// checkCeilingsStored notices a v0.4.0 node that has ignored the ceilings.
-func checkCeilingsStored(req *edgereelv1.UpdateAccessRequest, policy *edgereelv1.AccessPolicy) error {
-	sets := slices.ContainsFunc(req.GetUnsignedGrants(), func(c *edgereelv1.GrantCeiling) bool { return c.GetDailyStakesMinor() > 0 })
-	if sets && len(policy.GetUnsignedGrants()) == 0 {
-		return errors.New("the node ignored --unsigned-grants: finish the upgrade, and run the command again")
-	}
-	return nil
 }
 
 // request returns nil if no flag asks for a change.
