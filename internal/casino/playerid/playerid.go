@@ -18,13 +18,11 @@ const exactDigits = 15
 
 var (
 	wholeNumber = regexp.MustCompile(`^\+?0*(\d+)(?:\.0+)?$`)
-	exponent    = regexp.MustCompile(`^\d([.,]\d+[Ee][+-]?|[Ee][+-])\d+$`)
-	columnName  = regexp.MustCompile(`^(external|excluded|casino)?(player|customer|user|account|client|member|spieler|kunden?)?s?` +
-		`(ids?|uuid|guid|identifier|name|login|email|number|no|nr|nummer|ref|reference)?$`)
+	grouped     = regexp.MustCompile(`^\d{1,3}([. ']\d{3})+$`)
 
 	// plainLetters replaces the letters that Unicode does not decompose.
 	plainLetters = strings.NewReplacer("ß", "ss", "ø", "o", "ł", "l", "đ", "d", "æ", "ae", "œ", "oe")
-	separators   = strings.NewReplacer(" ", "", "_", "", "-", "", ".", "", "#", "", ":", "")
+	separators   = strings.NewReplacer(".", "", " ", "", "'", "")
 )
 
 // Fold returns an ID without its case, accents and number format.
@@ -40,6 +38,9 @@ func Fold(id string) string {
 		return unicode.ToLower(unicode.ToUpper(r))
 	}, norm.NFKD.String(id)))
 	id = strings.TrimPrefix(strings.TrimSpace(id), "'")
+	if grouped.MatchString(id) {
+		id = separators.Replace(id)
+	}
 	if number := wholeNumber.FindStringSubmatch(id); number != nil {
 		return number[1]
 	}
@@ -69,20 +70,4 @@ func asASCII(r rune) rune {
 		return '?'
 	}
 	return r
-}
-
-// IsExponent reports whether an ID is a number such as 1.23457E+11, which has lost digits.
-func IsExponent(id string) bool { return exponent.MatchString(id) }
-
-// HasHeader reports whether a list starts with a usual column name, or with a phrase above IDs
-// that all have digits.
-func HasHeader(list []string) bool {
-	if len(list) == 0 {
-		return false
-	}
-	if name := separators.Replace(Fold(list[0])); len(name) > 1 && columnName.MatchString(name) {
-		return true
-	}
-	lacksDigits := func(id string) bool { return !strings.ContainsFunc(id, unicode.IsDigit) }
-	return len(list) > 1 && strings.Contains(list[0], " ") && lacksDigits(list[0]) && !slices.ContainsFunc(list[1:], lacksDigits)
 }

@@ -42,7 +42,7 @@ func TestCampaign_StopsOnlyIfEverybodyWouldFail(t *testing.T) {
 
 func TestReadPlayerList_RefusesWhatWouldNameAnotherPlayer(t *testing.T) {
 	for line, want := range map[string]string{
-		"erik # by phone": "comment", "erik;2027": "columns", `"erik"`: "quotes", "1.23457E+11": "rounded",
+		"erik # by phone": "comment", "erik;2027": "columns", `"erik"`: "quotes", "1.23457E+11": "rounded", "1,2e+11": "rounded", "1.2E11": "rounded",
 		"j\xfcrgen": "UTF-8", "erik\u200b": "invisible", "erik\rfrida": "line endings",
 	} {
 		players, err := readPlayerList("-", strings.NewReader("\ufeffauth0|7e12\n"+line))

@@ -14,7 +14,6 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/casino/playerid"
 )
 
 type playerExclude struct {
@@ -62,13 +61,10 @@ func (p *playerExclude) Run(ctx context.Context, std *streams) error {
 	operator := c.Operator(file.OperatorToken)
 	// A failed comparison must not keep the players from being excluded.
 	matches, err := matchPlayers(ctx, operator, ids)
-	if err != nil && p.DryRun {
+	if err != nil && (p.DryRun || ctx.Err() != nil) {
 		return err
 	}
 	list := newExclusionList(ids, matches, err)
-	if len(list.players)+len(list.doubts) == 0 {
-		return usage("the list has only the header %q; if that is a player, use `edgereel player block --self-exclusion`", list.header)
-	}
 	if in, ok := std.in.(*os.File); ok && isTerminal(in) && isTerminal(std.out) && isTerminal(std.err) && !p.Yes && !p.DryRun {
 		if err := confirmExclusion(ctx, std, list.report(true), untilMS); err != nil {
 			return err
@@ -151,12 +147,7 @@ func (p *playerExclude) read(std *streams) ([]string, error) {
 	if p.Person = p.orSubject(p.Person); strings.TrimSpace(p.Person) == "" || strings.TrimSpace(p.Reason) == "" {
 		return nil, usage("--person and --reason must not be empty")
 	}
-	players, err := readPlayerLines(p.Players, std.in, func(id string) string {
-		if playerid.IsExponent(id) {
-			return "" // it is reported after the other players have been excluded
-		}
-		return playerLineProblem(id)
-	})
+	players, err := readPlayerList(p.Players, std.in)
 	if err != nil {
 		return nil, usage("%w", err)
 	}

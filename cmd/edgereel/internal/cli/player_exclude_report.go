@@ -10,7 +10,6 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/casino/playerid"
 )
 
 // exclusionReport is the --json output of player exclude.
@@ -20,7 +19,6 @@ type exclusionReport struct {
 	WithoutWallet    int          `json:"without_wallet"`
 	WithoutWalletIDs []string     `json:"without_wallet_ids"` // in the order of the file
 	Doubtful         []doubtfulID `json:"doubtful"`           // the ids that a spreadsheet may have changed
-	Header           string       `json:"header"`             // the first line, if it was skipped
 	NotCompared      string       `json:"not_compared"`       // empty, or why similar ids could not be looked for
 	DryRun           bool         `json:"dry_run"`
 }
@@ -28,13 +26,13 @@ type exclusionReport struct {
 type doubtfulID struct {
 	ID        string   `json:"id"`
 	HasWallet bool     `json:"has_wallet"`
-	Rounded   bool     `json:"rounded"` // true if it is in exponent form, and was skipped
 	Similar   []string `json:"similar"` // similar ids that have a wallet and are not on the list
 }
 
+func (d doubtfulID) probablyChanged() bool { return !d.HasWallet }
+
 // exclusionList is a list that has been compared with the player directory.
 type exclusionList struct {
-	header      string
 	players     []listedPlayer
 	doubts      []doubtfulID
 	notCompared error
@@ -72,38 +70,31 @@ func newExclusionList(ids []string, matches []*edgereelv1.PlayerMatch, notCompar
 	for i, id := range ids {
 		hasWallet := matches[i].GetHasWallet()
 		similar := slices.DeleteFunc(slices.Clone(matches[i].GetSimilar()), func(other string) bool { return listed[other] })
-		if i == 0 && !hasWallet && len(similar) == 0 && playerid.HasHeader(ids) {
-			list.header = id
-			continue
+		if len(similar) > 0 {
+			list.doubts = append(list.doubts, doubtfulID{id, hasWallet, similar})
 		}
-		rounded := !hasWallet && playerid.IsExponent(id)
-		if rounded || len(similar) > 0 {
-			list.doubts = append(list.doubts, doubtfulID{id, hasWallet, rounded, notNil(similar)})
-		}
-		if !rounded {
-			list.players = append(list.players, listedPlayer{id, matches[i] != nil && !hasWallet})
-		}
+		list.players = append(list.players, listedPlayer{id, matches[i] != nil && !hasWallet})
 	}
 	return list
 }
 
 // verdict returns nil unless someone on the list may still be able to play.
 func (l *exclusionList) verdict(allowSimilar bool) error {
-	if slices.ContainsFunc(l.doubts, func(d doubtfulID) bool { return d.Rounded || !d.HasWallet && !allowSimilar }) {
+	if !allowSimilar && slices.ContainsFunc(l.doubts, doubtfulID.probablyChanged) {
 		return errVerdict
 	}
 	// A v0.4.0 node cannot compare ids, and scripts must keep working until it is upgraded.
 	if l.notCompared == nil || client.CodeOf(l.notCompared) == "unknown_procedure" {
 		return nil
 	}
-	if l.header != "" || slices.ContainsFunc(l.players, func(p listedPlayer) bool { return p.noWallet }) {
+	if slices.ContainsFunc(l.players, func(p listedPlayer) bool { return p.noWallet }) {
 		return errUnproved
 	}
 	return nil
 }
 
 func (l *exclusionList) report(dryRun bool) *exclusionReport {
-	r := &exclusionReport{Schema: 1, Players: len(l.players), WithoutWalletIDs: []string{}, Doubtful: notNil(l.doubts), Header: l.header, DryRun: dryRun}
+	r := &exclusionReport{Schema: 1, Players: len(l.players), WithoutWalletIDs: []string{}, Doubtful: notNil(l.doubts), DryRun: dryRun}
 	for _, p := range l.players {
 		if p.noWallet {
 			r.WithoutWallet++
@@ -122,23 +113,17 @@ func (r *exclusionReport) print(to io.Writer) error {
 	for _, id := range r.WithoutWalletIDs {
 		fmt.Fprintf(out, "No wallet: %s\n", printable(id))
 	}
-	if r.Header != "" {
-		fmt.Fprintf(out, "Skipped the header %q.\n", r.Header)
-	}
 	for _, d := range r.Doubtful {
-		// The escapes tell apart two ids that look the same.
-		switch {
-		case d.Rounded:
-			fmt.Fprintf(out, "NOT EXCLUDED: the player behind %q, which a spreadsheet has rounded.\n", d.ID)
-		case d.HasWallet:
-			fmt.Fprintf(out, "Check that the list means %+q and not %+q. Each has a wallet.\n", d.ID, d.Similar[0])
-		default:
-			for _, other := range d.Similar {
+		for _, other := range d.Similar {
+			// The escapes tell apart two ids that look the same.
+			if d.probablyChanged() {
 				fmt.Fprintf(out, "NOT EXCLUDED: %+q, who has a wallet. The list has %+q.\n", other, d.ID)
+			} else {
+				fmt.Fprintf(out, "Check that the list means %+q and not %+q. Each has a wallet.\n", d.ID, other)
 			}
 		}
 	}
-	if slices.ContainsFunc(r.Doubtful, func(d doubtfulID) bool { return !d.HasWallet }) {
+	if slices.ContainsFunc(r.Doubtful, doubtfulID.probablyChanged) {
 		fmt.Fprintln(out, "Export the ids as text, and load the list again. If similar ids are different people, pass --allow-similar.")
 	}
 	if r.NotCompared != "" {

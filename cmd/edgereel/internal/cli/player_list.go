@@ -53,7 +53,7 @@ func readPlayerList(path string, stdin io.Reader) ([]string, error) {
 	return players, nil
 }
 
-var roundedNumber = regexp.MustCompile(`^\d([.,]\d+)?[Ee]\+\d+$`)
+var roundedNumber = regexp.MustCompile(`^\d([.,]\d+[Ee][+-]?|[Ee]\+)\d+$`)
 
 // playerLineProblem explains why a line is probably not just a player id, or returns "". An
 // exclusion needs no wallet, so a misread line would succeed and leave its player free to play.

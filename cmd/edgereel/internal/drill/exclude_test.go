@@ -30,7 +30,7 @@ func TestPlayerExclude_ListFromASpreadsheet(t *testing.T) {
 		}
 		wantBlocked := func(want ...string) {
 			t.Helper()
-			for _, player := range append([]string{"Customer ID", "1.23457E+11", "newcomer"}, players...) {
+			for _, player := range append([]string{"newcomer"}, players...) {
 				if blocks := must(c.ListBlocks(t.Context(), player))(t).GetBlocks(); (len(blocks) > 0) != slices.Contains(want, player) {
 					t.Errorf("%s has the blocks %v", player, blocks)
 				}
@@ -44,7 +44,6 @@ func TestPlayerExclude_ListFromASpreadsheet(t *testing.T) {
 		}
 		type report struct {
 			Players  int
-			Header   string
 			IDs      []string `json:"without_wallet_ids"`
 			Doubtful []struct {
 				ID      string
@@ -52,8 +51,8 @@ func TestPlayerExclude_ListFromASpreadsheet(t *testing.T) {
 			}
 		}
 
-		const spoiled = "Customer ID|77001|1277003|MCKAY|Jose\u0301|1.23457E+11|newcomer"
-		const want = "{5 Customer ID [77001 MCKAY Jose\u0301 newcomer] [{77001 [0077001]} {MCKAY [McKay]} {Jose\u0301 [José]} {1.23457E+11 []}]}"
+		const spoiled = "Customer ID|77001|1277003|MCKAY|Jose\u0301|newcomer"
+		const want = "{6 [Customer ID 77001 MCKAY Jose\u0301 newcomer] [{77001 [0077001]} {MCKAY [McKay]} {Jose\u0301 [José]}]}"
 		for _, flags := range [][]string{{"--dry-run"}, nil} {
 			wantBlocked()
 			if got := fmt.Sprint(runJSON[report](t, cli.ExitVerdict, command(spoiled, flags...)...)); got != want {
@@ -62,7 +61,7 @@ func TestPlayerExclude_ListFromASpreadsheet(t *testing.T) {
 		}
 		wantOutput(0, command("newcomer|1277003"), "No wallet: newcomer\nPlayers excluded: 2 (1 without a wallet).\n")
 		wantOutput(0, command("77001", "--allow-similar"), `NOT EXCLUDED: "0077001"`)
-		wantOutput(cli.ExitVerdict, command("1.23457E+11", "--allow-similar"), "rounded")
+		run(t, cli.ExitUsage, command("user|1.23457E+11", "--allow-similar")...)
 		var long strings.Builder
 		for i := range 1000 {
 			fmt.Fprintf(&long, "x%0127d|", i)
