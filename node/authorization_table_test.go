@@ -53,7 +53,7 @@ var permissions = map[string]struct{ allowed, request string }{
 	"OutboxService/ListOutbox":       {"admin auditor limited-auditor " + owningOperator, `"operator":"acme"`},
 	"OutboxService/SettleOutboxItem": {owningOperator, `"wallet":"$wallet","transaction_id":"00000000000000000000000000000001-win","settlement":"remove","approver":"carla","reason":"r"`},
 
-	"ReconcileService/CheckPlayers": {"auditor limited-auditor " + owningOperator, `"operator":"acme"`},
+	"ReconcileService/CheckPlayers": {owningOperator, `"operator":"acme"`},
 
 	"AccessService/GetAccess":    {"admin " + owningOperator, `"operator":"acme"`},
 	"AccessService/UpdateAccess": {"admin " + owningOperator, `"operator":"acme","networks":["none"]`},
@@ -155,7 +155,7 @@ var narrowRoles = map[string]string{
 	"payments":      "OpenWallet Deposit Withdraw Reverse Chargeback Correct ResolveRound ApprovePayment ListOutbox SettleOutboxItem ErasePlayer",
 	"promotions":    "GrantFreeRounds ListFreeRounds CancelFreeRounds",
 	"player-tokens": "OpenWallet Launch IssuePlayerToken",
-	"reports":       "GetRevenue GetReturns GetLiability ListLargeWins GetReconciliation ListTransactions ListRounds GetRound Follow DescribeFeed ListOutbox ListWebhooks ListWebhookDeliveries CheckPlayers",
+	"reports":       "GetRevenue GetReturns GetLiability ListLargeWins GetReconciliation ListTransactions ListRounds GetRound Follow DescribeFeed ListOutbox ListWebhooks ListWebhookDeliveries",
 	"settings":      "SetBrand ListWebhooks ReplayWebhook ResolveDeadLetters ResumeWebhook",
 	"access-policy": "GetAccess UpdateAccess",
 	"staff-tokens":  "IssuePersonalToken ListTokens Revoke",
@@ -163,7 +163,7 @@ var narrowRoles = map[string]string{
 
 const (
 	anyNarrowRole     = "Login ListGames GetBrand ListBrands"
-	readingPlayers    = "OperatorService/GetWallet LookUpTransaction GetStatement ListOpenRounds ListFreeRounds ListBlocks ListTransactions ListRounds GetRound ListOutbox"
+	readingPlayers    = "OperatorService/GetWallet LookUpTransaction GetStatement ListOpenRounds ListFreeRounds ListBlocks ListTransactions ListRounds GetRound ListOutbox CheckPlayers"
 	protectingPlayers = "BlockPlayer UnblockPlayer FreezeRound SetLimits SignOut MatchPlayers"
 )
 

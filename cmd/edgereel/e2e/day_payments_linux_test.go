@@ -116,9 +116,9 @@ func (d *day) checkBrandIsolation() {
 	}
 }
 
-// refusalOf returns the error of a payment that the cluster must refuse. A refusal covers
+// refusalOf returns the error of a request that the cluster must refuse. A refusal covers
 // only its own attempt (PROTOCOL 10), so a call that also lost a response ends as unknown.
-// It is then repeated with the same transaction id, as a brand would do.
+// It is then repeated with the same idempotency key, as a brand would do.
 func refusalOf[Request, Response any](ctx context.Context, send func(context.Context, Request) (Response, error), req Request) (err error) {
 	const callTimeout = 5 * time.Second
 	for range dayTimeout / callTimeout {

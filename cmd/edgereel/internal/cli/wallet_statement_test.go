@@ -41,7 +41,7 @@ func operatorOutputs() map[string]any {
 			Block:  exampleBlock(), SessionsEnded: 1,
 		}}, block),
 		"player-blocks":          &blocksReport{1, "anna", []string{exampleWallet}, newBlockRecordReports([]*edgereelv1.BlockRecord{block})},
-		"player-exclude":         &exclusionReport{1, 1200, 950},
+		"player-exclude":         &exclusionReport{1, 1200, 1, []string{"77001"}, []doubtfulID{{"77001", false, []string{"0077001"}}}, "", false},
 		"wallet-limits":          &playerLimitsReport{1, exampleWallet, "EUR", 2, []playerLimitReport{{Kind: "daily_loss", Value: 5000, Used: 350, ResetsAtMS: 1_796_083_200_000}}},
 		"round-reveal":           &revealReport{1, []uint32{1, 2, 3}},
 		"cluster-confirm-clocks": newClocksReport(&edgereelv1.ConfirmClocksResponse{Positions: []*edgereelv1.Position{{Shard: 1, ShardTimeMs: 1_795_362_368_986}}}),
