@@ -131,9 +131,14 @@ func (d *day) recordedClient(nodes ...string) *client.Client {
 // signingClient returns a client of the given nodes that signs with the brands' keys.
 func (d *day) signingClient(observe func(client.Call), nodes ...string) *client.Client {
 	d.t.Helper()
+	return d.clientWith(client.Config{Observe: observe, SigningKey: d.signingKey}, nodes...)
+}
+
+func (d *day) clientWith(cfg client.Config, nodes ...string) *client.Client {
+	d.t.Helper()
 	roots, err := d.file.Roots()
 	d.must(err)
-	cfg := client.Config{CA: roots, Budget: dayTimeout, Observe: observe, SigningKey: d.signingKey}
+	cfg.CA, cfg.Budget = roots, dayTimeout
 	for _, node := range nodes {
 		cfg.Nodes = append(cfg.Nodes, client.Node{Name: node, Region: regionOf(node), Address: d.address(node)})
 	}

@@ -88,7 +88,7 @@ func (d *day) checkTokensAloneFail() {
 // grantUnsigned has an agent without a key use up the brand's ceiling, and a clerk freeze a
 // player's money.
 func (d *day) grantUnsigned() {
-	a, unsigned := d.promoted[0], d.reach(d.members()...)
+	a, unsigned := d.promoted[0], d.clientWith(client.Config{Observe: d.recorder.Observe}, d.members()...)
 	defer unsigned.Close()
 	agent, grant := unsigned.Operator(d.brands[a.brand].agent), goodwill(a, "goodwill")
 	d.ok(d.run("operator", "access", dayBrands[a.brand], "--unsigned-grants", fmt.Sprint(a.currency, "=", dayStakeMinor), "--reason", "goodwill"))
