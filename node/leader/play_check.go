@@ -68,7 +68,7 @@ func (s *Service) gamesOf(v *wallet.View) (games []string) {
 // uncheckedFor lists what can refuse a new round, but is found out only by trying.
 func (s *Service) uncheckedFor(v *wallet.View) (unchecked []string) {
 	if v.Seamless {
-		unchecked = append(unchecked, "The casino was not asked. It can refuse a bet because of the player's balance, their login or its own rules.")
+		unchecked = append(unchecked, "The casino was not asked. It may be unreachable, or refuse a bet because of the player's balance, their login or its own rules.")
 	}
 	if box := s.outboxOf(v.Wallet); owesPlayer(&box) {
 		unchecked = append(unchecked, "The casino has not confirmed an earlier win or refund. No bet is placed until it does.")

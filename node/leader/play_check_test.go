@@ -172,6 +172,10 @@ func codeOrNone(err error) string {
 // compare holds the check's line for one game and one way to pay against real attempts.
 func (v *visitor) compare() (outcome string) {
 	found, m := v.checkPlay(v.t), oneOf(v, v.Modules...).Manifest()
+	paid := func(l *edgereelv1.RoundCheck) bool { return l.GetKind() == "paid" && l.GetVerdict() == "yes" }
+	if check := found.GetPlayCheck(); check.GetVerdict() == "yes" && !slices.ContainsFunc(check.GetRounds(), paid) {
+		v.t.Fatalf("the verdict of wallet %s has no round to show for it: %v", v.wallet, check)
+	}
 	lines := slices.DeleteFunc(found.GetPlayCheck().GetRounds(), func(l *edgereelv1.RoundCheck) bool { return l.GetGame() != m.ID })
 	grantID := oneOf(v, append(found.GetWallet().GetFreeRounds(), nil)...).GetGrantId()
 	var line *edgereelv1.RoundCheck // without a line, no round may be possible
@@ -195,6 +199,9 @@ func (v *visitor) compare() (outcome string) {
 	err := v.try(m.ID, line.GetMode(), line.GetStakeMinor(), grantID)
 	if (err == nil) != (line.GetVerdict() == "yes") || err != nil && !proto.Equal(api.DetailOf(err), line.GetRefusal()) {
 		v.t.Fatalf("wallet %s got %v, but the check said %v", v.wallet, err, line)
+	}
+	if verdict := found.GetPlayCheck().GetVerdict(); err == nil && verdict != "yes" && (verdict != "limited" || line.GetKind() == "paid") {
+		v.t.Fatalf("wallet %s played %v, but the verdict was %s", v.wallet, line, verdict)
 	}
 	return cmp.Or(codeOrNone(err), line.GetKind())
 }
@@ -308,7 +315,14 @@ func TestPlayCheck_DoesNotSpeakForTheCasino(t *testing.T) {
 			return false
 		})
 		p.wantPlayCheck(t, "unknown", "The casino was not asked")
-		p.restart(nil)
-		p.wantPlayCheck(t, "no", "does not call the casino's wallet")
+		unconnected := p.bench
+		unconnected.restart(nil)
+		unconnected.wantPlayCheck(t, "no", "does not call the casino's wallet")
+
+		// The ledger's own refusals are certain, whatever the casino would say.
+		p.apply(t, &wallet.Block{Wallet: p.wallet, Key: "block", Person: "kim", Number: 1, Meta: wallet.Meta{Reason: "test"}, Copy: &wallet.BlockRecords{{ID: "b", Blocked: wallet.BlockedPlay}}})
+		p.backOffice()
+		p.who.Operator = "nova"
+		p.wantPlayCheck(t, "no", "has blocked the player")
 	})
 }

@@ -34,6 +34,10 @@ let play;
 before(async () => {
   ann = await newCustomer("ann");
   await newCustomer("bob");
+  await newCustomer("eli");
+  await operate("BlockPlayer", { player: "eli", key: "aml", person: "compliance", reason: "Source of funds", freezeMoney: true });
+  const { wallet } = await newCustomer("fin");
+  await operate("Withdraw", { wallet, transactionId: "everything", amountMinor: 100_000, currency: "EUR" });
   await ann.grant("welcome", "harbor-lines", 5);
   await (await ann.openSession("comet-spins"))({ mode: "buy" });
   play = await ann.openSession("harbor-lines");
@@ -151,6 +155,26 @@ test("support signs a player out, and lifts what it has placed", async (t) => {
   await change(page, button(page, "Cancel increase"), {}, "waits 24 hours again", "The stake cap is now 0.05 EUR.");
 });
 
+test("only a node's yes is green, and a money freeze stays without a signature", async (t) => {
+  const page = await consoleAs(t, "SUPPORT");
+  const green = async (player, text) => {
+    await search(page, player);
+    await sees(page, text);
+    return page.locator(".standing .good").count();
+  };
+  assert.equal(await green("bob", "can start a paid round in every game"), 1);
+  assert.equal(await green("fin", "costs 0.10 EUR, and the balance is 0.00 EUR"), 0);
+  assert.equal(await green("eli", "has blocked the player"), 0);
+  await change(page, button(page, "Lift"), {}, "Lift the money freeze", /Not applied: .*signature.*cannot sign/);
+
+  // The node rejects the renamed field, as an earlier release rejects the real one.
+  await page.evaluate(() => {
+    const original = self.fetch;
+    self.fetch = (url, init) => original(url, { ...init, body: init.body.replace("checkPlay", "laterField") });
+  });
+  assert.equal(await green("bob", "a node is too old"), 0);
+});
+
 test("the guide's sign-in page opens the console, and the token leaves with the session", async (t) => {
   const [, source] = /```js\n(.*?)```/s.exec(readFileSync("../docs/casino/staff.md", "utf8"));
   const { consolePage } = await import(`data:text/javascript,${encodeURIComponent(source)}`);
@@ -182,6 +206,11 @@ test("the guide's sign-in page opens the console, and the token leaves with the 
   const history = JSON.stringify(await (await page.context().newCDPSession(page)).send("Page.getNavigationHistory"));
   assert.ok(!String([requests, history, await kept()]).includes(token));
   assert.ok(!history.includes(`"url":"${portal}"`), "Back must not sign in again");
+
+  // The browser under test keeps no pages for the Back button, so this acts as if it had restored one.
+  await enter();
+  await page.evaluate(`sessionStorage.console = ""; dispatchEvent(new Event("pageshow"))`);
+  await button(page, "Sign in").waitFor();
 
   await enter();
   await operate("TrustService/Revoke", { holder: "demo/dana@demo.example" }, portalToken);

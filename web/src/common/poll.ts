@@ -6,7 +6,7 @@ export interface Polled<T> {
   error?: string;
 }
 
-/** Returns the polling interval for a call that scans all wallets. Slower calls are polled less often. */
+/** Returns the polling interval for a call that scans all wallets or games. Slower calls are polled less often. */
 export const sparingly = (tookMS: number) => Math.min(3000 + 20 * tookMS, 30_000);
 
 /** How long the previous value stays visible during a slow read, such as one that tries several unresponsive nodes. */

@@ -33,7 +33,8 @@ export class Api {
   /** What the token claims. Only the nodes verify it. */
   get claims(): { roles: string[]; limited: boolean; person: string; personal?: boolean; operator?: string; expiresMS?: number } {
     try {
-      const payload = JSON.parse(atob((this.token.split(".")[1] ?? "").replaceAll("-", "+").replaceAll("_", "/")));
+      const bytes = atob((this.token.split(".")[1] ?? "").replaceAll("-", "+").replaceAll("_", "/"));
+      const payload = JSON.parse(new TextDecoder().decode(Uint8Array.from(bytes, (byte) => byte.charCodeAt(0))));
       const limitedRoles = payload.personal?.roles ?? payload.limited;
       const person = payload.personal?.subject ?? payload.operator;
       const roles = [...(limitedRoles ?? payload.roles)];

@@ -1,6 +1,6 @@
 // A session is a token in this tab's storage. Ending it forgets the token, but does not revoke it.
 
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import type { Site } from "../common/site";
 import { Api } from "./api";
 
@@ -42,13 +42,17 @@ export function useSession(site: Site) {
     if (sessionStorage.getItem("console") === token) keep("", `You were signed out: ${why}.`);
   };
   const api = useMemo(() => new Api(site, token, onEnded), [token]);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (!token || token === site.demo?.token) return;
     const onInput = () => (isIdle() ? keep("", idleNotice) : noteInput());
     const timer = setInterval(() => isIdle() && keep("", idleNotice), 1000);
+    // The Back button can restore this page with its memory, after a later page has ended the session.
+    const onShow = () => setState(resume(site));
+    addEventListener("pageshow", onShow);
     for (const name of inputs) addEventListener(name, onInput, { capture: true, passive: true });
     return () => {
       clearInterval(timer);
+      removeEventListener("pageshow", onShow);
       for (const name of inputs) removeEventListener(name, onInput, { capture: true });
     };
   }, [token]);

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { amount, moment, money } from "../common/format";
 import { State, Table } from "../common/parts";
-import { usePoll } from "../common/poll";
+import { sparingly, usePoll } from "../common/poll";
 import { Actions } from "./actions";
 import type { Api } from "./api";
 import { OpenForm, useFreshKey } from "./desk";
@@ -124,7 +124,7 @@ interface Props {
 
 /** Whether a wallet's player can play, why not, and what staff can do about it. */
 export function Standing({ api, wallet: id, player, children }: Props) {
-  const polled = usePoll(useFreshKey(id), 3000, () => checkPlay(api, id));
+  const polled = usePoll(useFreshKey(id), sparingly, () => checkPlay(api, id));
   const wallet = polled.value?.wallet;
   return (
     <>
