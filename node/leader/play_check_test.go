@@ -49,6 +49,7 @@ type visitor struct {
 	currency  string
 	serial    uint64
 	suspended string
+	favourite *gamelogic.Module
 }
 
 var visitorStakes = []int64{1, 5, 10, 20, 25, 40, 50, 100, 200}
@@ -59,9 +60,23 @@ func someOf[T any](v *visitor, values ...T) []T {
 	return slices.DeleteFunc(slices.Clone(values), func(T) bool { return v.rand.IntN(3) == 0 })
 }
 
+// game prefers one game, so that grants, open rounds and attempts often meet.
+func (v *visitor) game() *gamelogic.Module {
+	return oneOf(v, v.favourite, v.favourite, v.favourite, oneOf(v, v.Modules...))
+}
+
 func (v *visitor) key() string {
 	v.serial++
 	return fmt.Sprint("key-", v.serial)
+}
+
+func (v *visitor) payIn(minor int64) wallet.Op {
+	return &wallet.Deposit{Cash: wallet.Cash{Operator: oneshard.Operator, Wallet: v.wallet, TransactionID: v.key(), AmountMinor: minor, Currency: v.currency}}
+}
+
+func (v *visitor) setBlocks(records wallet.BlockRecords) {
+	key := v.key()
+	v.apply(v.t, &wallet.Block{Wallet: v.wallet, Key: key, Person: "kim", Number: v.serial, Meta: wallet.Meta{Reason: "test"}, Copy: &records})
 }
 
 func (v *visitor) changeBrand() {
@@ -91,7 +106,7 @@ func (v *visitor) changeSomething() {
 	var view wallet.View
 	var nowMS int64
 	v.View(func(sh *wallet.Shard) { view, _ = sh.View(v.wallet); nowMS = sh.Head().TimeMS })
-	switch module := oneOf(v, v.Modules...); v.rand.IntN(12) {
+	switch module := v.game(); v.rand.IntN(14) {
 	case 0:
 		v.changeBrand()
 	case 1:
@@ -108,8 +123,8 @@ func (v *visitor) changeSomething() {
 	case 5:
 		op = &wallet.SetLimits{Wallet: v.wallet, Key: v.key(), Changes: []wallet.LimitChange{{Kind: wallet.SessionTime, Value: 60_000}}}
 	case 6:
-		key, record := v.key(), wallet.BlockRecord{ID: "b", Blocked: wallet.BlockedPlay, UntilMS: nowMS + 60_000, NeedsID: true, Expires: oneOf(v, true, false)}
-		op = &wallet.Block{Wallet: v.wallet, Key: key, Person: "kim", Number: v.serial, Meta: wallet.Meta{Reason: "test"}, Copy: oneOf(v, &wallet.BlockRecords{}, &wallet.BlockRecords{record})}
+		record := wallet.BlockRecord{ID: "b", Blocked: wallet.BlockedPlay, UntilMS: nowMS + 60_000, NeedsID: true, Expires: oneOf(v, true, false)}
+		v.setBlocks(oneOf(v, nil, wallet.BlockRecords{record}))
 	case 7, 8:
 		op = &wallet.GrantFreeRounds{Operator: oneshard.Operator, Wallet: v.wallet, Currency: v.currency, GrantTerms: wallet.GrantTerms{
 			GrantID: v.key(), Games: []string{module.Manifest().ID}, StakeMinor: oneOf(v, visitorStakes...), Rounds: 1, ExpiresAtMS: nowMS + 600_000,
@@ -117,13 +132,14 @@ func (v *visitor) changeSomething() {
 	case 9:
 		for _, ses := range view.Sessions {
 			if ses.Round != nil {
+				v.Advance(v.t, 25*time.Hour) // only a stalled round can be frozen
 				op = &wallet.Resolve{Meta: wallet.Meta{Reason: "test"}, Wallet: v.wallet, Round: ses.Round.Round, Approver: "kim", Resolution: wallet.Freeze}
 			}
 		}
+	case 10, 11:
+		_ = v.try(module.Manifest().ID, "buy", oneOf[int64](v, 10, 20), "") // leaves a round open
 	default:
-		op = &wallet.Deposit{Cash: wallet.Cash{
-			Operator: oneshard.Operator, Wallet: v.wallet, TransactionID: v.key(), AmountMinor: oneOf[int64](v, 9, 10, 15, 20_000, 20_000), Currency: v.currency,
-		}}
+		op = v.payIn(oneOf[int64](v, 9, 10, 15, 20_000))
 	}
 	if op != nil {
 		_, _ = v.Apply(op)
@@ -171,7 +187,7 @@ func codeOrNone(err error) string {
 
 // compare holds the check's line for one game and one way to pay against real attempts.
 func (v *visitor) compare() (outcome string) {
-	found, m := v.checkPlay(v.t), oneOf(v, v.Modules...).Manifest()
+	found, m := v.checkPlay(v.t), v.game().Manifest()
 	paid := func(l *edgereelv1.RoundCheck) bool { return l.GetKind() == "paid" && l.GetVerdict() == "yes" }
 	if check := found.GetPlayCheck(); check.GetVerdict() == "yes" && !slices.ContainsFunc(check.GetRounds(), paid) {
 		v.t.Fatalf("the verdict of wallet %s has no round to show for it: %v", v.wallet, check)
@@ -200,6 +216,9 @@ func (v *visitor) compare() (outcome string) {
 	if (err == nil) != (line.GetVerdict() == "yes") || err != nil && !proto.Equal(api.DetailOf(err), line.GetRefusal()) {
 		v.t.Fatalf("wallet %s got %v, but the check said %v", v.wallet, err, line)
 	}
+	if strings.Contains(line.GetExplanation(), " until ") != (line.GetRefusal().GetResumeAtMs() != 0) {
+		v.t.Fatalf("the explanation must name the end of a refusal if it has one: %v", line)
+	}
 	if verdict := found.GetPlayCheck().GetVerdict(); err == nil && verdict != "yes" && (verdict != "limited" || line.GetKind() == "paid") {
 		v.t.Fatalf("wallet %s played %v, but the verdict was %s", v.wallet, line, verdict)
 	}
@@ -216,9 +235,15 @@ func TestPlayCheck_AgreesWithPlay(t *testing.T) {
 	})
 	v.backOffice()
 	seen := map[string]int{}
-	for n := range tier.Small(150, 400) {
+	for n := range tier.Small(100, 300) {
 		v.wallet, v.currency = wallet.ID{2, byte(n), byte(n >> 8)}, oneOf(v, "EUR", "EUR", "EUR", "USD")
 		v.apply(t, &wallet.OpenWallet{Operator: oneshard.Operator, Currency: v.currency, Wallet: v.wallet})
+		v.favourite = oneOf(v, v.Modules...)
+		if n%2 == 0 { // half of the players start with money, at a brand that offers everything
+			v.serial++
+			v.apply(t, &wallet.Operator{Operator: oneshard.Operator, Settings: &wallet.OperatorSettings{Revision: v.serial, Rules: wallet.JurisdictionRules{GameSwitchMS: oneOf[int64](v, 0, 60_000)}}})
+			v.apply(t, v.payIn(20_000))
+		}
 		for range 20 {
 			v.changeSomething()
 			seen[v.compare()]++
@@ -321,8 +346,7 @@ func TestPlayCheck_DoesNotSpeakForTheCasino(t *testing.T) {
 
 		// The ledger's own refusals are certain, whatever the casino would say.
 		p.apply(t, &wallet.Block{Wallet: p.wallet, Key: "block", Person: "kim", Number: 1, Meta: wallet.Meta{Reason: "test"}, Copy: &wallet.BlockRecords{{ID: "b", Blocked: wallet.BlockedPlay}}})
-		p.backOffice()
-		p.who.Operator = "nova"
+		p.who = &edgereelv1.Principal{Operator: "nova", Roles: []string{"support"}}
 		p.wantPlayCheck(t, "no", "has blocked the player")
 	})
 }
