@@ -3,7 +3,21 @@ import assert from "node:assert/strict";
 import { generateKeyPairSync } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { before, test } from "node:test";
-import { audit, button, cells, consoleAs, go, nodes, operate, rows, search, sees, serve, signIn, tab } from "./browser.js";
+import {
+  audit,
+  button,
+  cells,
+  consoleAs,
+  go,
+  nodes,
+  operate,
+  rows,
+  search,
+  sees,
+  serve,
+  signIn,
+  tab,
+} from "./browser.js";
 import { newCustomer } from "./customer.js";
 
 const tabs = (page) => page.locator("header nav a").allInnerTexts();
@@ -35,7 +49,13 @@ before(async () => {
   ann = await newCustomer("ann");
   await newCustomer("bob");
   await newCustomer("eli");
-  await operate("BlockPlayer", { player: "eli", key: "aml", person: "compliance", reason: "Source of funds", freezeMoney: true });
+  await operate("BlockPlayer", {
+    player: "eli",
+    key: "aml",
+    person: "compliance",
+    reason: "Source of funds",
+    freezeMoney: true,
+  });
   const { wallet } = await newCustomer("fin");
   await operate("Withdraw", { wallet, transactionId: "everything", amountMinor: 100_000, currency: "EUR" });
   await ann.grant("welcome", "harbor-lines", 5);
@@ -60,7 +80,10 @@ test("support sets a limit, sees why the player cannot play, and excludes them",
   await sees(page, "Set the daily loss limit to 5.00 EUR?");
   await button(page, "Confirm").click();
   await sees(page, "The player cannot start a paid round, but");
-  assert.match(String(await reasons(page)), /0.00 EUR is left of the daily loss limit of 5.00 EUR.*unfinished round[^(]*\(comet-spins/);
+  assert.match(
+    String(await reasons(page)),
+    /0.00 EUR is left of the daily loss limit of 5.00 EUR.*unfinished round[^(]*\(comet-spins/,
+  );
   await assert.rejects(play(), /loss_limit/);
   assert.match(String(await cells(page, "Limits")), /^Daily loss limit,5.00 EUR,7.50 EUR,/);
   assert.match(String(await cells(page, "Free rounds")), /^active,harbor-lines,5 of 5,0.10 EUR/);
@@ -130,8 +153,16 @@ test("support signs a player out, and lifts what it has placed", async (t) => {
   // The term doubles until the node receives the request in time.
   const token = process.env.EDGEREEL_PORTAL_TOKEN;
   for (let termMS = 500, placed; !placed; termMS *= 2) {
-    const request = { player: "cem", key: `day-off-${termMS}`, person: "portal", reason: "A day off", selfExclusion: true };
-    placed = await operate("BlockPlayer", { ...request, untilMs: Date.now() + termMS }, token).catch((error) => assert.match(error.message, /future time/));
+    const request = {
+      player: "cem",
+      key: `day-off-${termMS}`,
+      person: "portal",
+      reason: "A day off",
+      selfExclusion: true,
+    };
+    placed = await operate("BlockPlayer", { ...request, untilMs: Date.now() + termMS }, token).catch((error) =>
+      assert.match(error.message, /future time/),
+    );
   }
   const block = { Kind: "Block that staff can lift", Term: "1 day" };
   await change(page, button(page, "Exclude the player"), block, "then ends by itself", "also has 1 other block");
@@ -143,14 +174,21 @@ test("support signs a player out, and lifts what it has placed", async (t) => {
   await change(page, lift("A day off"), {}, "only if the player has asked", "has no other block");
   await sees(page, "The player can start a paid round in every game.");
 
-  const cap = (EUR, result) => change(page, button(page, "Set a limit"), { Kind: "Stake cap", EUR }, "24 hours", result);
+  const cap = (EUR, result) =>
+    change(page, button(page, "Set a limit"), { Kind: "Stake cap", EUR }, "24 hours", result);
   await cap("0.05", "the player's stake cap is 0.05 EUR");
   await cap("2", "must confirm it");
   // Only this browser thinks that the increase is due, and the node has the last word.
   await button(page, "Sign out").click();
   await page.clock.setSystemTime(Date.now() + 25 * 3_600_000);
   await signIn(page, process.env.EDGEREEL_SUPPORT_TOKEN);
-  await change(page, button(page, "Confirm increase"), {}, "stake cap to 2.00 EUR", /Not applied: .* can be confirmed from/);
+  await change(
+    page,
+    button(page, "Confirm increase"),
+    {},
+    "stake cap to 2.00 EUR",
+    /Not applied: .* can be confirmed from/,
+  );
   await button(page, "Cancel").click();
   await change(page, button(page, "Cancel increase"), {}, "waits 24 hours again", "The stake cap is now 0.05 EUR.");
 });
@@ -189,7 +227,8 @@ test("the guide's sign-in page opens the console, and the token leaves with the 
     await page.goto(portal, { waitUntil: "commit" });
     await sees(page, "dana@demo.example at demo");
   };
-  const kept = () => page.evaluate("JSON.stringify([sessionStorage, localStorage, document.cookie, document.head.outerHTML])");
+  const kept = () =>
+    page.evaluate("JSON.stringify([sessionStorage, localStorage, document.cookie, document.head.outerHTML])");
 
   await enter();
   assert.equal(page.url(), settings.consoleURL);

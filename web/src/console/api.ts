@@ -31,7 +31,14 @@ export class Api {
   ) {}
 
   /** What the token claims. Only the nodes verify it. */
-  get claims(): { roles: string[]; limited: boolean; person: string; personal?: boolean; operator?: string; expiresMS?: number } {
+  get claims(): {
+    roles: string[];
+    limited: boolean;
+    person: string;
+    personal?: boolean;
+    operator?: string;
+    expiresMS?: number;
+  } {
     try {
       const bytes = atob((this.token.split(".")[1] ?? "").replaceAll("-", "+").replaceAll("_", "/"));
       const payload = JSON.parse(new TextDecoder().decode(Uint8Array.from(bytes, (byte) => byte.charCodeAt(0))));

@@ -41,7 +41,8 @@ export function OpenForm() {
   const { form, result } = useContext(Context);
   const box = useRef<HTMLDivElement>(null);
   useEffect(() => {
-    if (!box.current?.contains(document.activeElement)) box.current?.querySelector<HTMLElement>("input, select")?.focus();
+    if (!box.current?.contains(document.activeElement))
+      box.current?.querySelector<HTMLElement>("input, select")?.focus();
   }, [form]);
   return (
     <div ref={box} class="desk">

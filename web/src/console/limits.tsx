@@ -35,10 +35,17 @@ export const limitFields: Record<string, string> = {
 };
 
 /** A wallet that another one's loss limit closes also lists the pending end of that limit. */
-export const hasOwnIncrease = (limit: PlayerLimit) => limit.pendingAtMs !== "0" && !(limit.limitedIn && limit.pendingValue === "0");
+export const hasOwnIncrease = (limit: PlayerLimit) =>
+  limit.pendingAtMs !== "0" && !(limit.limitedIn && limit.pendingValue === "0");
 
 /** Requests a value for a limit, and describes what the node made of it. */
-export async function setLimit(api: Api, wallet: Wallet, kind: string, value: string, request: { key: string; reason: string; confirm?: boolean }): Promise<string> {
+export async function setLimit(
+  api: Api,
+  wallet: Wallet,
+  kind: string,
+  value: string,
+  request: { key: string; reason: string; confirm?: boolean },
+): Promise<string> {
   const change = { wallet: wallet.wallet, currency: wallet.currency, [limitFields[kind] ?? kind]: value };
   const after = await api.any("ProtectionService/SetLimits", { ...change, ...request });
   const limit = after.wallet.limits.find((l) => l.kind === kind);

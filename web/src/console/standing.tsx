@@ -21,8 +21,8 @@ function Summary({ found }: { found: OperatorGetWalletResponse }) {
       <Verdict check={found.playCheck} />
       {wallet.seamless && (
         <p>
-          The casino keeps this player's balance. Wins and refunds that it has not
-          acknowledged are in the <a href="#outbox">outbox</a>.
+          The casino keeps this player's balance. Wins and refunds that it has not acknowledged are in the{" "}
+          <a href="#outbox">outbox</a>.
         </p>
       )}
       <Facts

@@ -15,8 +15,10 @@ export async function checkPlay(api: Api, wallet: string) {
 
 const maxGamesInLine = 6;
 
-function Games({ rounds }: { rounds: RoundCheck[] }) {
-  const games = [...new Set(rounds.map(({ game }) => game))];
+const gamesOf = (rounds: RoundCheck[]) => [...new Set(rounds.map(({ game }) => game))];
+
+function Games({ games, total }: { games: string[]; total: number }) {
+  if (games.length === total) return null;
   if (games.length <= maxGamesInLine) return <span class="quiet">({games.join(", ")})</span>;
   return (
     <details class="quiet">
@@ -40,7 +42,7 @@ export function Verdict({ check }: { check: PlayCheck | undefined }) {
       <ul>
         {groupBy([...refused, ...others], (round) => round.explanation).map(([text, same]) => (
           <li key={text}>
-            {text} <Games rounds={same} />
+            {text} <Games games={gamesOf(same)} total={gamesOf(rounds).length} />
           </li>
         ))}
         {unchecked.map((text) => (

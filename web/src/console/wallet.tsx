@@ -65,11 +65,11 @@ export function Wallet({ api, wallet, player, transaction }: Props & { player: s
       </h1>
       {readsPlayers && (
         <Desk>
-<Standing api={api} wallet={wallet} player={player}>
-          {player && <Player api={api} player={player} wallet={wallet} />}
-          {transaction && <Transaction api={api} wallet={wallet} id={transaction} />}
-        </Standing>
-</Desk>
+          <Standing api={api} wallet={wallet} player={player}>
+            {player && <Player api={api} player={player} wallet={wallet} />}
+            {transaction && <Transaction api={api} wallet={wallet} id={transaction} />}
+          </Standing>
+        </Desk>
       )}
       <h2>Rounds</h2>
       <Rounds api={api} wallet={wallet} />

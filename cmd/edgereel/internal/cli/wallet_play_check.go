@@ -41,8 +41,9 @@ func newPlayCheckReport(check *edgereelv1.PlayCheck) *playCheckReport {
 func (r *playCheckReport) print(table io.Writer) {
 	fmt.Fprintf(table, "play\t%s\n", r.Summary)
 	var texts []string
-	games := map[string][]string{}
+	games, all := map[string][]string{}, map[string]bool{}
 	for _, line := range r.Rounds {
+		all[line.Game] = true
 		known := games[line.Explanation]
 		if known == nil {
 			texts = append(texts, line.Explanation)
@@ -52,7 +53,10 @@ func (r *playCheckReport) print(table io.Writer) {
 		}
 	}
 	for _, text := range texts {
-		fmt.Fprintf(table, "\t%s (%s)\n", text, strings.Join(games[text], ", "))
+		if some := games[text]; len(some) < len(all) {
+			text += " (" + strings.Join(some, ", ") + ")"
+		}
+		fmt.Fprintf(table, "\t%s\n", text)
 	}
 	for _, text := range r.Unchecked {
 		fmt.Fprintf(table, "not checked\t%s\n", text)
