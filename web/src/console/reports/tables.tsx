@@ -126,7 +126,7 @@ export async function reconciliation(api: Api, filter: ReportFilter) {
   return (
     <SingleSheet<ReconciliationRow>
       title="Reconciliation"
-      note="The players' opening balance plus the amounts after it is their closing balance. The last four columns split the corrections. It covers all games."
+      note="The players' opening balance plus the amounts after it is their closing balance. It covers all games. The columns after Closing split the corrections."
       coverage={coverage}
       rows={rows.toSorted((a, b) => b.day.localeCompare(a.day))}
       columns={[
