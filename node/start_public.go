@@ -18,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/backup/shipper"
 	"github.com/edgereel/edgereel/node/internal/cluster/members"
 	"github.com/edgereel/edgereel/node/internal/cluster/regionmap"
+	"github.com/edgereel/edgereel/node/internal/cluster/spans"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/play"
 )
@@ -65,14 +66,15 @@ func (n *Node) startPublic() error {
 	reports.Open(n.cfg.Analytics)
 	n.onClose("reports", reports.Close)
 	cfg.Reports, cfg.Webhooks = reports, reports.Webhooks()
+	cfg.Called = n.tel.Metrics.Called
 	cfg.Brands = n.startBrands()
 	n.startStaff(&cfg)
 	g := gateway.New(cfg)
 	n.gateway = g
 	n.origins.configure(g, &n.cfg)
 	n.gatewayStarted.Store(true)
-	handler := otelhttp.NewHandler(g.Handler(), "gateway", otelhttp.WithTracerProvider(n.tel.TracerProvider),
-		otelhttp.WithPropagators(n.tel.Propagator), otelhttp.WithSpanNameFormatter(func(operation string, _ *http.Request) string { return operation }),
+	handler := otelhttp.NewHandler(g.Handler(), spans.Gateway, otelhttp.WithTracerProvider(n.tel.TracerProvider),
+		otelhttp.WithPropagators(n.tel.Propagator), otelhttp.WithSpanNameFormatter(func(_ string, r *http.Request) string { return spans.Name(r.URL.Path) }),
 		otelhttp.WithMeterProvider(noop.NewMeterProvider()))
 	public, err := transport.ServePublic(transport.PublicConfig{
 		Endpoint: n.endpoints.public, Listener: n.opts.Sockets.PublicTCP, Handler: openapi.Handler("/", handler), MaxBodyBytes: n.cfg.Limits.MaxBodyBytes, Logger: n.log,

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -134,6 +135,9 @@ func (c *cluster) checkScrape(t *testing.T, i int) {
 	if alive := s.sum("edgereel_members", `state="alive"`); alive != 3 {
 		t.Errorf("node %d sees %v members alive", i, alive)
 	}
+	if calls, led := s.sum("edgereel_calls_total"), s.sum("edgereel_shard_has_leader"); calls == 0 || led != 3 {
+		t.Errorf("node %d has counted %v calls, and knows %v leaders", i, calls, led)
+	}
 	if n, took := s.sum("edgereel_fsync_seconds_count"), s.sum("edgereel_fsync_seconds_sum"); n == 0 || took <= 0 || took > 10*n {
 		t.Errorf("node %d: %v syncs took %v s", i, n, took)
 	}
@@ -173,9 +177,43 @@ func (c *cluster) testTrace(t *testing.T) {
 			}
 			return nil, err
 		})
+		c.checkAttributes(t, id, p.wallet)
+
+		id = fmt.Sprintf("%031x%d", 0xdef, i+1)
+		body = fmt.Sprintf(`{"wallet":%q,"session":%q,"step":"%d","mode":"base"}`, p.wallet, session, i+2)
+		c.post(t, traced{c.http, "00-" + id + "-00f067aa0ba902b7-01"}, i, "PlayerService/Play", "Bearer "+p.token, body)
+		c.checkAttributes(t, id, p.wallet, "edgereel.error.code=bad_stake", "rpc.response.status_code=")
 	}
 	if forwarded < 2 {
 		t.Errorf("%d of 3 spins were forwarded", forwarded)
+	}
+}
+
+const playSpan = "edgereel.v1.PlayerService/Play"
+
+// checkAttributes checks that the trace of one of emma's spins describes it without naming the player.
+func (c *cluster) checkAttributes(t *testing.T, trace, wallet string, wants ...string) {
+	t.Helper()
+	wants = append(wants, "rpc.method="+playSpan, "edgereel.shard=", "edgereel.game=harbor-lines")
+	all := eventually(t, "attributes of one spin", func(context.Context) (string, error) {
+		var text strings.Builder
+		for _, stubs := range c.flush(t) {
+			for _, s := range stubs {
+				if s.SpanContext.TraceID().String() == trace {
+					set := attribute.NewSet(s.Attributes...)
+					fmt.Fprintln(&text, s.Name, s.Status, s.Events, set.Encoded(attribute.DefaultEncoder()))
+				}
+			}
+		}
+		for _, want := range wants {
+			if !strings.Contains(text.String(), want) {
+				return "", fmt.Errorf("no %s in\n%s", want, &text)
+			}
+		}
+		return text.String(), nil
+	})
+	if strings.Contains(all, wallet) || strings.Contains(all, "emma") {
+		t.Errorf("the trace names the player:\n%s", all)
 	}
 }
 
@@ -211,14 +249,14 @@ func chain(spans map[string]tracetest.SpanStubs, trace, gatewayNode string) (for
 			found[s.Name] = place{node, s}
 		}
 	}
-	above := "gateway"
+	above := playSpan
 	if _, forwarded = found["forwarded"]; forwarded {
 		above = "forwarded"
 		if found["evaluate"].node == gatewayNode {
 			return forwarded, fmt.Errorf("evaluated on %s, which forwarded the call", gatewayNode)
 		}
 	}
-	for name, parent := range map[string]string{"forwarded": "gateway", "evaluate": above, "commit": above, "apply": "commit"} {
+	for name, parent := range map[string]string{"forwarded": playSpan, "evaluate": above, "commit": above, "apply": "commit"} {
 		s, ok := found[name]
 		if !ok && name == "forwarded" && !forwarded {
 			continue
@@ -230,8 +268,8 @@ func chain(spans map[string]tracetest.SpanStubs, trace, gatewayNode string) (for
 			return forwarded, fmt.Errorf("span %s ends before it starts", name)
 		}
 	}
-	if found["gateway"].node != gatewayNode {
-		return forwarded, fmt.Errorf("the gateway's span is on %q", found["gateway"].node)
+	if found[playSpan].node != gatewayNode {
+		return forwarded, fmt.Errorf("the gateway's span is on %q", found[playSpan].node)
 	}
 	return forwarded, nil
 }

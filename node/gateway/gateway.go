@@ -33,6 +33,7 @@ import (
 	"github.com/edgereel/edgereel/internal/casino/signing"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/casino/brands"
+	"github.com/edgereel/edgereel/node/internal/cluster/spans"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/router"
 	"github.com/edgereel/edgereel/wallet"
@@ -143,6 +144,8 @@ type Config struct {
 	// that has refused a call or a connection.
 	Traffic config.Traffic
 	Limited func(limit string)
+	// Called, if set, is called for every call that has ended, whatever its result.
+	Called func()
 }
 
 // Gateway serves players and operators.
@@ -237,12 +240,20 @@ func (g *Gateway) serve() *connect.Server {
 	return server
 }
 
-// count records every failed call in the metrics.
+// count records every call in the metrics and in its span.
 func (g *Gateway) count(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
 		err := next(ctx, spec, stream)
+		if isBehindEdge(ctx) { // the edge records its own calls
+			return err
+		}
+		spans.SetProcedure(ctx, spec.Procedure)
+		if g.cfg.Called != nil {
+			g.cfg.Called()
+		}
 		hungUp := spec.StreamType != connect.StreamTypeUnary && errors.Is(ctx.Err(), context.Canceled) // as every follower of a feed does
-		if err != nil && !hungUp && !isBehindEdge(ctx) {                                               // the edge counts its own calls
+		if err != nil && !hungUp {
+			spans.SetError(ctx, err)
 			d := api.DetailOf(err)
 			g.cfg.Metrics.Refused(d.GetCode(), api.EffectWord(d.GetEffect()))
 		}
@@ -281,7 +292,9 @@ func (g *Gateway) route(ctx context.Context, req walletRequest, res proto.Messag
 	if err != nil {
 		return invalid("%s", err)
 	}
-	return g.routeTo(ctx, g.cfg.Router.Slots().Of(id.Slot()), req, res)
+	shard := g.cfg.Router.Slots().Of(id.Slot())
+	spans.SetShard(ctx, shard.ID)
+	return g.routeTo(ctx, shard, req, res)
 }
 
 func (g *Gateway) routeTo(ctx context.Context, shard router.Shard, req, res proto.Message) (err error) {

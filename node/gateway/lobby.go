@@ -7,8 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"go.opentelemetry.io/otel/trace"
-
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
@@ -80,7 +78,6 @@ func (g *Gateway) EndWatches() { g.watches.end() }
 type lobby struct{ *Gateway }
 
 func (l *lobby) WatchWallet(ctx context.Context, req *edgereelv1.WatchWalletRequest) (*edgereelv1.WatchWalletResponse, error) {
-	trace.SpanFromContext(ctx).SetName("watch") // rename the span so that the long poll does not count as gateway latency
 	if req.GetAfterSeq() > math.MaxInt64 {
 		return nil, invalid("after_seq is not a valid wallet sequence")
 	}

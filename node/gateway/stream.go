@@ -11,6 +11,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/node/internal/cluster/spans"
 	"github.com/edgereel/edgereel/node/internal/security/clientaddr"
 	"github.com/edgereel/edgereel/transport/play"
 )
@@ -91,7 +92,7 @@ func (s *Streams) Serve(ctx context.Context, r *play.Request) (play.Status, []by
 	if !ok {
 		return play.StatusError, append(r.Out, s.Refuse(play.RefusedPanicked)...) // unreachable: Credential returns no other type
 	}
-	ctx, span := s.tracer.Start(r.Trace.In(ctx), "gateway", trace.WithSpanKind(trace.SpanKindServer))
+	ctx, span := s.tracer.Start(r.Trace.In(ctx), spans.Gateway, trace.WithSpanKind(trace.SpanKindServer))
 	defer span.End()
 	ctx = clientaddr.With(ctx, clientaddr.OfPeer(r.Peer))
 	ctx = context.WithValue(ctx, callerKey{}, held.now(ctx, s.g))
@@ -105,6 +106,9 @@ func (s *Streams) Serve(ctx context.Context, r *play.Request) (play.Status, []by
 // Refuse counts an error raised by the stream server and returns its encoding.
 func (s *Streams) Refuse(why play.Refusal) []byte {
 	r := s.refusals[why]
+	if s.g.cfg.Called != nil {
+		s.g.cfg.Called()
+	}
 	s.g.cfg.Metrics.Refused(r.code, r.effect)
 	return r.body
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/codes"
 	"go.opentelemetry.io/otel/propagation"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
@@ -193,9 +195,52 @@ func TestStreams_Trace(t *testing.T) {
 		Method: 4, Credential: streams.Credential(d.player(t)), Trace: play.Trace{TraceID: [16]byte{1}, SpanID: [8]byte{2}, Flags: 1},
 	})
 	got := spans.GetSpans()
-	if len(got) != 1 || got[0].Name != "gateway" || got[0].SpanKind != trace.SpanKindServer || got[0].Parent.SpanID() != (trace.SpanID{2}) ||
+	if len(got) != 1 || got[0].Name != api.FrameProcedure(4)[1:] || got[0].SpanKind != trace.SpanKindServer || got[0].Parent.SpanID() != (trace.SpanID{2}) ||
 		got[0].SpanContext.TraceID() != (trace.TraceID{1}) || !got[0].Parent.IsRemote() {
 		t.Errorf("%s spans %+v", propagation.TraceContext{}.Fields(), got)
+	}
+}
+
+// The attributes are compared in full, so that none can name the player.
+func TestStreams_TraceDescribesCall(t *testing.T) {
+	d := newDoor(t, nil)
+	spans := tracetest.NewInMemoryExporter()
+	streams := d.gate.Streams(sdktrace.NewTracerProvider(sdktrace.WithSyncer(spans)).Tracer("t"))
+	body, err := proto.Marshal(&edgereelv1.PlayRequest{Wallet: euWallet})
+	if err != nil {
+		t.Fatal(err)
+	}
+	const method = "edgereel.v1.PlayerService/Play"
+	spin := api.FrameMethod("/" + method)
+	for _, c := range []struct {
+		method uint32
+		err    error
+		status codes.Code
+		want   string
+	}{
+		{spin, nil, codes.Unset, "edgereel.shard=1,rpc.method=" + method},
+		{
+			spin, api.Refuse("insufficient_funds", "%s is empty", euWallet), codes.Unset,
+			"edgereel.error.code=insufficient_funds,edgereel.error.effect=not_applied,edgereel.shard=1,rpc.method=" + method + ",rpc.response.status_code=failed_precondition",
+		},
+		{
+			spin, api.Refuse("unreachable", "%s has no leader", euWallet), codes.Error,
+			"edgereel.error.code=unreachable,edgereel.error.effect=not_applied_retryable,edgereel.shard=1,error.type=unavailable,rpc.method=" + method + ",rpc.response.status_code=unavailable",
+		},
+		{
+			9999, nil, codes.Error,
+			"edgereel.error.code=unknown_procedure,edgereel.error.effect=not_applied,error.type=unimplemented,rpc.method=_OTHER,rpc.response.status_code=unimplemented",
+		},
+	} {
+		spans.Reset()
+		d.shards.answer = func(proto.Message) error { return c.err }
+		streams.Serve(t.Context(), &play.Request{Method: c.method, Credential: streams.Credential(d.player(t)), Body: body})
+		span := spans.GetSpans()[0]
+		set := attribute.NewSet(span.Attributes...)
+		got, want := set.Encoded(attribute.DefaultEncoder()), c.want+",rpc.system.name=connectrpc"
+		if got != want || span.Status != (sdktrace.Status{Code: c.status}) || len(span.Events) > 0 {
+			t.Errorf("the span has the status %v, the events %v and\n%s, want\n%s", span.Status, span.Events, got, want)
+		}
 	}
 }
 

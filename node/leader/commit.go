@@ -74,7 +74,7 @@ func (s *Service) submit(ctx context.Context, call *Call, id wallet.ID, p propos
 		}
 		ans = consensus.Answer{Result: *committed}
 	}
-	record(ctx, &ans)
+	record(ctx, s.cfg.Shard, &ans)
 	if ans.FillsOutbox() {
 		s.sender.start(id, afterCommit)
 	}

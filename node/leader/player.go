@@ -54,6 +54,7 @@ func (s *Service) play(ctx context.Context, call *Call, req *edgereelv1.PlayRequ
 	if p.step.Debit == (wallet.Debit{}) && s.hasLapsed(err) {
 		res, err = s.proposeStep(ctx, p)
 	}
+	s.traceGame(ctx, sess, res.Game)
 	if isCode(err, wallet.CodeAlreadyDecided) {
 		return s.playedLongAgo(ctx, *call, &p.step)
 	}

@@ -9,6 +9,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/node/internal/cluster/spans"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -86,7 +87,7 @@ func (s *Service) playResponse(r *wallet.Result, presentation []byte) *edgereelv
 
 // record adds two trace spans for an operation: "commit", from its proposal to its
 // commit, and the nested "apply".
-func record(ctx context.Context, a *consensus.Answer) {
+func record(ctx context.Context, shard uint32, a *consensus.Answer) {
 	span := trace.SpanFromContext(ctx)
 	if a.Proposed.IsZero() || !span.IsRecording() {
 		return
@@ -94,7 +95,27 @@ func record(ctx context.Context, a *consensus.Answer) {
 	tracer := span.TracerProvider().Tracer("edgereel/consensus")
 	commitCtx, commit := tracer.Start(ctx, "commit", trace.WithTimestamp(a.Proposed),
 		trace.WithAttributes(attribute.String("shard_seq", strconv.FormatUint(a.Seq, 10))))
+	spans.SetShard(commitCtx, shard)
+	spans.SetGame(ctx, a.Game)
 	_, apply := tracer.Start(commitCtx, "apply", trace.WithTimestamp(a.Applying))
 	apply.End(trace.WithTimestamp(a.Applied))
 	commit.End(trace.WithTimestamp(a.Committed))
+}
+
+// traceGame adds a step's game to its span. A refused step has no result that names the game.
+func (s *Service) traceGame(ctx context.Context, sess wallet.Ref, game string) {
+	if !trace.SpanFromContext(ctx).IsRecording() {
+		return
+	}
+	if game != "" {
+		spans.SetGame(ctx, game)
+		return
+	}
+	in := inspectors.Get().(*wallet.Inspector)
+	defer inspectors.Put(in)
+	s.cfg.Group.View(func(sh *wallet.Shard) {
+		if in.Load(sh, sess.Wallet) {
+			spans.SetGame(ctx, in.Game(sess.Number))
+		}
+	})
 }

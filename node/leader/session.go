@@ -11,6 +11,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/node/internal/cluster/spans"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -117,6 +118,7 @@ func (s *Service) openSession(ctx context.Context, call *Call, req *edgereelv1.O
 	}
 	var basis wallet.SessionBasis
 	var algorithm gamelogic.Algorithm
+	spans.SetGame(ctx, req.GetGame())
 	siblingsErr := s.askSiblings(ctx, call, id)
 	res, err := s.commitWithRoom(ctx, call, id, func(sh *wallet.Shard) (repeat *wallet.Result, err error) {
 		if err = call.own(sh, id); err == nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/node/internal/cluster/spans"
 	"github.com/edgereel/edgereel/node/internal/mesh/forward"
 	"github.com/edgereel/edgereel/node/leader"
 )
@@ -46,7 +47,10 @@ func (r *Router) ServeThrough(ctx context.Context, body []byte, authorize Author
 	ctx, span := r.cfg.Tracer.Start(ctx, "forwarded", trace.WithSpanKind(trace.SpanKindServer))
 	defer span.End()
 	answer := func(ctx context.Context, head *edgereelv1.Forwarded, req proto.Message) (proto.Message, error) {
-		return r.answer(ctx, head, req, authorize)
+		res, err := r.answer(ctx, head, req, authorize)
+		spans.SetShard(ctx, head.GetShard())
+		spans.SetError(ctx, err)
+		return res, err
 	}
 	return forward.Server{NewRequest: NewRequest, Answer: answer}.Serve(ctx, body)
 }

@@ -24,6 +24,7 @@ const (
 	rulesFile     = "../../deploy/prometheus/edgereel.rules.yaml"
 	rulesTest     = "../../deploy/prometheus/edgereel.rules.test.yaml"
 	daysTest      = "../../deploy/prometheus/edgereel.rules.days.test.yaml"
+	podsTest      = "../../deploy/prometheus/edgereel.rules.kubernetes.test.yaml"
 	scrapeFile    = "../../deploy/prometheus/prometheus.yaml"
 	dashboardFile = "../../deploy/grafana/edgereel.json"
 	manualPage    = "../../docs/operate/monitoring.md"
@@ -85,7 +86,7 @@ func readDashboard(t *testing.T) (panels []panel) {
 
 // Parts of an expression that hold no metric, and what is left of it.
 var (
-	matchers  = regexp.MustCompile(`\{(?:"[^"]*"|[^"}])*\}|\[[^\]]*\]`)
+	matchers  = regexp.MustCompile(`\{(?:"[^"]*"|[^"}])*\}|\[[^\]]*\]|"[^"]*"`)
 	labelList = regexp.MustCompile(`\b(?:by|without|on|ignoring|group_left|group_right)\s*\([^)]*\)`)
 	word      = regexp.MustCompile(`[\w:.]+\s*\(?`)
 	operators = []string{"and", "or", "unless", "offset", "bool"}
@@ -152,10 +153,12 @@ func TestAlerts_KnowTheirMetrics(t *testing.T) {
 		}
 	}
 	for _, r := range readRules(t) {
-		check(r.Alert+r.Record, r.Expr)
 		if r.Record != "" {
 			known[r.Record] = true
 		}
+	}
+	for _, r := range readRules(t) {
+		check(r.Alert+r.Record, r.Expr)
 	}
 	for _, p := range readDashboard(t) {
 		for _, target := range p.Targets {
@@ -238,7 +241,7 @@ func TestAlerts_SayWhatToDo(t *testing.T) {
 func TestAlerts_Fire(t *testing.T) {
 	tier.CI(t)
 	// Each alert is seen to fire, and looked for where it must not.
-	var tests, days struct {
+	var tests, days, pods struct {
 		Tests []struct {
 			Queries []struct {
 				Expr    string
@@ -248,9 +251,10 @@ func TestAlerts_Fire(t *testing.T) {
 	}
 	readYAML(t, rulesTest, &tests)
 	readYAML(t, daysTest, &days)
+	readYAML(t, podsTest, &pods)
 	fires, silent := map[string]bool{}, map[string]bool{}
 	name := regexp.MustCompile(`alertname=~?"([^"]+)"`)
-	for _, one := range slices.Concat(tests.Tests, days.Tests) {
+	for _, one := range slices.Concat(tests.Tests, days.Tests, pods.Tests) {
 		for _, query := range one.Queries {
 			for _, sample := range query.Samples {
 				fires[name.FindStringSubmatch(sample.Labels)[1]] = true
@@ -276,7 +280,7 @@ func TestAlerts_Fire(t *testing.T) {
 		t.Skip(why)
 	}
 	inputs.Files(t, filepath.Dir(scrapeFile))
-	for _, args := range [][]string{{"check", "config", scrapeFile}, {"test", "rules", rulesTest}, {"test", "rules", daysTest}} {
+	for _, args := range [][]string{{"check", "config", scrapeFile}, {"test", "rules", rulesTest}, {"test", "rules", daysTest}, {"test", "rules", podsTest}} {
 		command := exec.CommandContext(t.Context(), tool, append(args[:2:2], filepath.Base(args[2]))...)
 		command.Dir = filepath.Dir(args[2])
 		if said, err := command.CombinedOutput(); err != nil {

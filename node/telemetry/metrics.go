@@ -29,6 +29,7 @@ type Metrics struct {
 	differs, still           *prometheus.GaugeVec
 	trust                    prometheus.Gauge
 	modules                  *prometheus.GaugeVec
+	calls                    prometheus.Counter
 	damaged, segments        prometheus.Counter
 	free                     prometheus.Gauge
 	idempotency              keyMetrics
@@ -99,6 +100,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 		canaryRollbacks: counter("canary_rollbacks_total", "Canaries that this node rolled back.", "game"),
 		liveAlarms:      counter("live_alarms_total", "Live versions whose results did not match their report.", "game"),
 	}
+	calls := counter("calls_total", "Calls that clients sent to this node, whatever their result.")
 	damaged := counter("damaged_blobs_total", "Stored blobs whose bytes no longer matched their digest.")
 	segments := counter("damaged_segments_total", "Journal segments found corrupt or unreadable; each is replaced from a peer.")
 	free := gauge("disk_free_bytes", "Free space on the disk of this node's data directory.")
@@ -110,7 +112,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 	build := gauge("build_info", "Constant 1, labelled with the node's build and identity.", "build", "cluster", "node", "region")
 	all := append(runtimeCollectors(), m.rounds, m.steps, m.incidents, m.stakes, m.wins, m.freeStakes, m.freeWins, m.refusals, m.limited, m.leaderChanges,
 		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, damaged, segments, free, m.journal, m.stateBudget, m.missing, m.lost, trust, clock, build,
-		m.canaryRounds, m.canaryReturn, m.canaryRollbacks, m.liveAlarms, m.keyProviders, m.authorityEnd, m.browserEnd, m.browserLife, m.tokenEnds, m.addressFailures)
+		m.canaryRounds, m.canaryReturn, m.canaryRollbacks, m.liveAlarms, m.keyProviders, m.authorityEnd, m.browserEnd, m.browserLife, m.tokenEnds, m.addressFailures, calls)
 	all = append(all, m.alarms.create()...)
 	all = append(all, m.verdict.create()...)
 	all = append(all, m.sweep.create()...)
@@ -126,6 +128,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 		}
 	}
 	m.trust = trust.WithLabelValues()
+	m.calls = calls.WithLabelValues()
 	m.damaged = damaged.WithLabelValues()
 	m.segments = segments.WithLabelValues()
 	m.free = free.WithLabelValues()
@@ -179,6 +182,9 @@ func (m *Metrics) FreeStep(currency string, stakeMinor, winMinor int64) {
 
 // Incident counts a step whose module failed.
 func (m *Metrics) Incident(game string) { m.incidents.WithLabelValues(game).Inc() }
+
+// Called counts a client's call.
+func (m *Metrics) Called() { m.calls.Inc() }
 
 // Refused counts a refused call. Both labels come from fixed lists.
 func (m *Metrics) Refused(code, effect string) { m.refusals.WithLabelValues(code, effect).Inc() }

@@ -14,6 +14,7 @@ import (
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/node/internal/cluster/spans"
 )
 
 const (
@@ -140,12 +141,12 @@ func (s watchedSampler) ShouldSample(p sdktrace.SamplingParameters) sdktrace.Sam
 }
 
 // ExportSpans stores finished spans for the web console to display.
-func (r *recent) ExportSpans(_ context.Context, spans []sdktrace.ReadOnlySpan) error {
+func (r *recent) ExportSpans(_ context.Context, finished []sdktrace.ReadOnlySpan) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, s := range spans {
+	for _, s := range finished {
 		r.spans = keep(r.spans, &edgereelv1.Span{
-			Trace: s.SpanContext().TraceID().String(), Name: s.Name(), StartUs: s.StartTime().UnixMicro(), DurationUs: s.EndTime().Sub(s.StartTime()).Microseconds(),
+			Trace: s.SpanContext().TraceID().String(), Name: spans.Stage(s.Name()), StartUs: s.StartTime().UnixMicro(), DurationUs: s.EndTime().Sub(s.StartTime()).Microseconds(),
 		})
 	}
 	return nil

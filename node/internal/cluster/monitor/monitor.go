@@ -100,6 +100,7 @@ func (m *Monitor) UpdateMetrics() (loadPercent uint32, noLeader []uint32) {
 		}
 		m.Metrics.Shard(id, st.Head.Seq, st.CommitIndex-min(st.CommitIndex, st.AppliedIndex))
 		m.Metrics.Voters(id, len(st.Voters))
+		m.Metrics.HasLeader(id, st.Leader != "" && !m.Roster.IsStopped(id))
 		var verdict *edgereelv1.GroupHealth
 		if r.Group.Leads() {
 			verdict = m.Verdict(id, st.Voters)
