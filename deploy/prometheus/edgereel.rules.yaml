@@ -2,6 +2,8 @@
 #
 # Each target needs the labels cluster, region and node; see prometheus.yaml. The severity
 # is "page" if someone must act now, and "ticket" if the next working day is soon enough.
+#
+# A Prometheus must scrape either all nodes of a cluster, or all nodes of one region.
 
 groups:
   - name: edgereel-players
@@ -9,7 +11,10 @@ groups:
       # The SLO is that 99.9% of calls succeed, so the error budget is 0.001. Errors caused
       # by the caller do not count as failures.
       - record: edgereel:calls:rate2m
-        expr: sum by (cluster) (rate(edgereel_refusals_total[2m]) or rate(edgereel_batch_operations_sum[2m]))
+        # A region's calls may be committed elsewhere, so a region counts them where they arrive.
+        expr: |
+          sum by (cluster) (rate(edgereel_calls_total[2m])) and edgereel:regional
+            or sum by (cluster) (rate(edgereel_refusals_total[2m]) or rate(edgereel_batch_operations_sum[2m]))
       - record: edgereel:failures:rate2m
         expr: |
           sum by (cluster) (rate(edgereel_refusals_total{
@@ -54,9 +59,15 @@ groups:
           action: "Run `edgereel cluster throttled` to see who is blocked. If the traffic is legitimate, raise that limit in node.yaml and run `edgereel node reload`."
 
       - alert: EdgereelNobodyPlays
+        # Leaders count the steps, so a region's count also stops if its busy shards are led elsewhere.
         expr: |
           sum by (cluster) (rate(edgereel_steps_total[1h] offset 10m)) > 1
             unless sum by (cluster) (rate(edgereel_steps_total[5m])) > 0
+            unless on (cluster) (
+              max_over_time(edgereel_shard_leads[70m]) == 1 and on (cluster) edgereel:regional
+                unless on (cluster, shard) edgereel_shard_leads == 1
+                unless on (cluster, shard) max by (cluster, shard) (changes(edgereel_shard_sequence[5m])) == 0
+            )
         for: 2m
         labels: {severity: page}
         annotations:
@@ -65,18 +76,30 @@ groups:
 
   - name: edgereel-shards
     rules:
+      # This series exists if the targets are in one region, and know of running nodes that are
+      # not scraped, unless those can only be edges. A missing leader or replica is then no sign of a fault.
+      - record: edgereel:regional
+        expr: |
+          count by (cluster) (count by (cluster, region) (last_over_time(edgereel_build_info[1d]))) == 1
+            and max by (cluster) (edgereel_members{state="alive"}) > count by (cluster) (edgereel_build_info)
+            unless on (cluster) count by (cluster, shard) (edgereel_shard_voters) >= max by (cluster, shard) (edgereel_shard_voters > 2)
+
       - alert: EdgereelNoLeader
         # If replicas still apply operations, there is a leader that Prometheus cannot
         # scrape. The range keeps a shard whose voters are all down while other shards run.
         expr: |
-          max by (cluster, shard) (last_over_time(edgereel_shard_sequence[1d]))
+          max by (cluster, shard) (
+            last_over_time(edgereel_shard_sequence[1d]) unless on (cluster) edgereel:regional
+              or edgereel_shard_sequence unless edgereel_replica_differs == 1
+          )
             and on (cluster) edgereel_shard_sequence
             unless on (cluster, shard) edgereel_shard_leads == 1
+            unless on (cluster, shard) (edgereel_shard_has_leader == 1 and on (cluster) edgereel:regional)
             unless on (cluster, shard) changes(edgereel_shard_sequence[1m]) > 0
         for: 30s
         labels: {severity: page}
         annotations:
-          summary: "Shard {{ $labels.shard }} of cluster {{ $labels.cluster }} has no leader, so its wallets are unavailable."
+          summary: "Shard {{ $labels.shard }} of cluster {{ $labels.cluster }} has no leader that the scraped nodes can reach, so they cannot serve its wallets."
           action: "Run `edgereel cluster status` to find the unreachable nodes. Start them or repair the network. The shard resumes automatically once it has a quorum. Only if the quorum is permanently lost, see `edgereel cluster recover --help`."
 
       - alert: EdgereelQuorumAtRisk
@@ -92,16 +115,30 @@ groups:
                 or count by (cluster, shard) (edgereel_shard_sequence unless edgereel_replica_differs == 1)
                   <= max by (cluster, shard) (edgereel_shard_voters) / 2 + 1
             ) unless on (cluster, shard) edgereel_shard_failure_tolerance
+              unless on (cluster) edgereel:regional
         for: 10m
         labels: {severity: page}
         annotations:
           summary: "Shard {{ $labels.shard }} of cluster {{ $labels.cluster }} may not survive the loss of another voter."
           action: "Run `edgereel doctor` to find the unhealthy voter or link, and stop no other voter. If a disk is lost, see `edgereel cluster invite --help`."
 
+      # The leaders also report a voter that has no target, such as a pod that cannot be scheduled.
+      - record: edgereel:voter_healthy
+        expr: min by (cluster, node) (label_replace(edgereel_shard_voter_healthy, "node", "$1", "voter", "(.*)"))
+
+      - alert: EdgereelVoterUnhealthy
+        # The average keeps the alert active while a crashing voter is briefly back.
+        expr: avg_over_time(edgereel:voter_healthy[5m]) < 0.5 and edgereel:voter_healthy
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "Voter {{ $labels.node }} of cluster {{ $labels.cluster }} is down, keeps crashing or cannot keep up."
+          action: "Run `edgereel doctor` for the cause, and read the end of the voter's log. Silence this alert before you stop a voter for more than five minutes."
+
       - alert: EdgereelRegionAtRisk
         expr: |
           count by (cluster) (edgereel_shard_needed_regions > 0 and edgereel_shard_failure_tolerance > 0)
-            and count by (cluster) (count by (cluster, region) (edgereel_shard_voters)) > 1
+            and (count by (cluster) (count by (cluster, region) (edgereel_shard_voters)) > 1 or edgereel:regional)
         for: 1h
         labels: {severity: ticket}
         annotations:
@@ -127,10 +164,22 @@ groups:
 
   - name: edgereel-nodes
     rules:
-      - alert: EdgereelUnseen
+      # A target is a node if the chart labels it as one, or if a node has responded under its name
+      # or at its address. A node's old address does not count once it responds at a new one.
+      - record: edgereel:node_up
         expr: |
-          avg by (cluster) (up and on (job, instance) last_over_time(edgereel_build_info[1w])) <= 0.5
-            or on () absent(edgereel_build_info)
+          (
+            up{job="edgereel", component=~"voter|edge"}
+              or up{node!=""} and on (job, cluster, node) last_over_time(edgereel_build_info[1w])
+              or up and on (job, instance) last_over_time(edgereel_build_info[1w])
+          ) unless (up{node!=""} == 0 and on (job, cluster, node) edgereel_build_info)
+
+      - alert: EdgereelUnseen
+        # One node can be half of a region or all of it, and replacing its pod must not page.
+        expr: |
+          avg by (cluster) (edgereel:node_up) <= 0.5 and count by (cluster) (edgereel:node_up == 0) > 1
+            or max by (cluster) (max_over_time(edgereel:node_up[3m])) == 0
+            or on () absent_over_time(edgereel_build_info[3m])
         for: 2m
         labels: {severity: page}
         annotations:
@@ -138,7 +187,7 @@ groups:
           action: "Run `edgereel cluster status`. If the nodes respond, Prometheus cannot reach `addresses.admin`: check routes and firewalls. Other alerts are unreliable until this is fixed."
 
       - alert: EdgereelNodeDown
-        expr: up == 0 and on (job, instance) last_over_time(edgereel_build_info[1w])
+        expr: edgereel:node_up == 0
         for: 5m
         labels: {severity: ticket}
         annotations:
@@ -155,7 +204,11 @@ groups:
           action: "Check the load balancer, firewall and DNS name in front of the node, for both UDP and TCP. It still votes, but does not lead while a majority cannot reach it."
 
       - alert: EdgereelNodeRestarts
-        expr: changes(process_start_time_seconds[1h]) > 3 and on (job, instance) edgereel_build_info
+        # An edge that the autoscaler stopped had no target meanwhile, so it has fewer samples.
+        expr: |
+          changes(process_start_time_seconds[1h]) > 3 and on (job, instance) edgereel_build_info
+            unless count_over_time(up{job="edgereel", component="edge"}[1h]) + 3
+              < on (cluster, region) group_left () max by (cluster, region) (count_over_time(up{job="edgereel"}[1h]))
         labels: {severity: ticket}
         annotations:
           summary: "Node {{ $labels.node }} has started {{ $value }} times within an hour."
@@ -163,11 +216,14 @@ groups:
 
       - alert: EdgereelClockOff
         # Clocks are compared with the cluster's median, so Prometheus's own clock does not
-        # matter.
+        # matter. Only a region with too few nodes for a median relies on it.
         expr: |
           abs(
             (edgereel_clock_seconds - timestamp(edgereel_clock_seconds))
-              - on (cluster) group_left () quantile by (cluster) (0.5, edgereel_clock_seconds - timestamp(edgereel_clock_seconds))
+              - on (cluster) group_left () (
+                0 * edgereel:regional and count by (cluster) (edgereel_clock_seconds) < 3
+                  or quantile by (cluster) (0.5, edgereel_clock_seconds - timestamp(edgereel_clock_seconds))
+              )
           ) > 0.5
         for: 5m
         labels: {severity: ticket}
@@ -266,10 +322,10 @@ groups:
     rules:
       - alert: EdgereelDiskFull
         # The prediction needs an hour of data, because a new node's initial sync distorts
-        # the trend.
+        # the trend. It ends when the node stops.
         expr: |
           edgereel_disk_free_bytes < 2 ^ 30
-            or predict_linear(edgereel_disk_free_bytes[1h], 4 * 3600) < 2 ^ 30 and edgereel_disk_free_bytes offset 1h
+            or predict_linear(edgereel_disk_free_bytes[1h], 4 * 3600) < 2 ^ 30 and edgereel_disk_free_bytes offset 1h and edgereel_disk_free_bytes
         for: 5m
         labels: {severity: page}
         annotations:
@@ -277,7 +333,7 @@ groups:
           action: "Free up disk space or enlarge the disk. If you must stop the node, run `edgereel cluster drain NODE` first. A node stops leading shards below 1 GiB of free space, and rejects new work below 256 MiB."
 
       - alert: EdgereelDiskFills
-        expr: predict_linear(edgereel_disk_free_bytes[1d], 7 * 86400) < 2 ^ 30 and edgereel_disk_free_bytes offset 6h
+        expr: predict_linear(edgereel_disk_free_bytes[1d], 7 * 86400) < 2 ^ 30 and edgereel_disk_free_bytes offset 6h and edgereel_disk_free_bytes
         for: 30m
         labels: {severity: ticket}
         annotations:

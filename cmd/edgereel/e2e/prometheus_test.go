@@ -32,6 +32,7 @@ func TestLong_Prometheus(t *testing.T) {
 	h.ok(c.run("backup", "now"))
 	h.ok(c.runAny("backup", "drill", "--target", filepath.Join(c.dir, "dev-backup"), "--identity", filepath.Join(c.dir, "keys", "backup-key.txt")))
 	h.ok(c.run("backup", "status")) // makes a voter read the result now
+	regional := startPrometheus(t, c, "us-east", "ap-south")
 	playing := c.play(100_000_000, 3, "--pause", "20ms")
 
 	// These have nothing to show while all is well.
@@ -56,20 +57,21 @@ func TestLong_Prometheus(t *testing.T) {
 			})
 		}
 	}
-	eventually(t, time.Minute, func() string { return fmt.Sprint("a healthy cluster has the alerts ", p.query("ALERTS")) }, func() bool {
-		// The disk of this machine is what it is.
-		return len(p.query(`ALERTS{alertname!~"EdgereelDisk(Full|Stalls)"}`)) == 0
-	})
+	p.awaitSilence()
 	signalPID(t, playing.pid(), syscall.SIGINT)
 	playing.finish(1)
+	eventually(t, time.Minute, text("the rules do not detect a single region"), func() bool { return len(regional.query("edgereel:regional offset 5s")) == 1 })
+	regional.awaitSilence()
 
 	kill(t, c.pidOf("us-east-1"))
 	p.awaitAlert("EdgereelQuorumAtRisk", "pending", 3)
 	p.awaitAlert("EdgereelNodeDown", "pending", 1)
+	p.awaitAlert("EdgereelVoterUnhealthy", "pending", 1)
 	kill(t, c.pidOf("ap-south-1"))
 	began := time.Now()
 	p.awaitAlert("EdgereelNoLeader", "firing", 3)
 	t.Logf("EdgereelNoLeader fires %.0f s after the majority was lost", time.Since(began).Seconds())
+	regional.awaitAlert("EdgereelNoLeader", "firing", 3)
 	if failures := p.query("prometheus_rule_evaluation_failures_total > 0"); len(failures) > 0 || len(p.query("prometheus_rule_evaluations_total")) == 0 {
 		t.Errorf("rules fail, or none was evaluated: %v", failures)
 	}
@@ -83,8 +85,8 @@ type prometheus struct {
 }
 
 // startPrometheus takes the example's configuration, with the cluster's addresses and a
-// faster beat.
-func startPrometheus(t *testing.T, c *cluster) prometheus {
+// faster beat. It does not scrape the omitted regions.
+func startPrometheus(t *testing.T, c *cluster, omitted ...string) prometheus {
 	t.Helper()
 	if _, err := exec.LookPath("prometheus"); err != nil {
 		lacking(t, "there is no prometheus: run deploy/prometheus/install.sh")
@@ -102,6 +104,9 @@ func startPrometheus(t *testing.T, c *cluster) prometheus {
 		"15s", "1s", "10.0.1.5:7444", c.node("eu-west-1").Admin, "10.0.2.5:7444", c.node("us-east-1").Admin, "10.0.3.5:7444", c.node("ap-south-1").Admin,
 	).Replace(string(readFile(t, path)))
 	config = regexp.MustCompile(`(?m)^ *#.*\n`).ReplaceAllString(config, "") // a comment has an example target
+	for _, region := range omitted {
+		config = regexp.MustCompile(`.*region: `+region+`.*\n`).ReplaceAllString(config, "")
+	}
 	if strings.Count(config, "targets:") != strings.Count(config, `targets: ["127.0.0.1:`) {
 		t.Fatalf("a target is not the test's own:\n%s", config)
 	}
@@ -140,6 +145,14 @@ func (p prometheus) query(expr string) (series []map[string]string) {
 		series = append(series, r.Metric)
 	}
 	return series
+}
+
+func (p prometheus) awaitSilence() {
+	p.t.Helper()
+	eventually(p.t, time.Minute, func() string { return fmt.Sprint("a healthy cluster has the alerts ", p.query("ALERTS")) }, func() bool {
+		// The disk of this machine is what it is.
+		return len(p.query(`ALERTS{alertname!~"EdgereelDisk(Full|Stalls)"}`)) == 0
+	})
 }
 
 func (p prometheus) awaitAlert(name, state string, count int) {
