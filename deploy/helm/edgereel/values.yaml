@@ -96,6 +96,15 @@ analytics:
   # NetworkPolicy `from` entries for the report port, besides this release's voters.
   reportsFrom: []
 
+# See docs/operate/kubernetes.md#monitor. Prometheus also needs networkPolicy.adminFrom.
+metrics:
+  # Creates the ConfigMap RELEASE-scrape, with a scrape configuration for a plain Prometheus.
+  scrapeConfig: false
+  # Creates a PodMonitor for the Prometheus Operator.
+  podMonitor: false
+  # The labels by which your Prometheus selects PodMonitors.
+  podMonitorLabels: {}
+
 networkPolicy:
   # NetworkPolicy `from` entries for ports 7444 and 9481, which serve metrics without
   # authentication. An empty list denies all access.
