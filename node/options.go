@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -44,12 +45,17 @@ type Sockets struct {
 	// Browser and BrowserTCP listen on browser.address. They are nil if it is not set.
 	Browser    net.PacketConn
 	BrowserTCP net.Listener
+	// Dialer reaches the voters' public TCP addresses. If it is nil, an edge cannot replace a
+	// certificate that has expired or whose CA was rotated.
+	Dialer interface {
+		DialContext(ctx context.Context, network, address string) (net.Conn, error)
+	}
 }
 
 // OpenSockets listens on the configured addresses. An error names the setting whose
 // address failed.
 func OpenSockets(cfg config.Config) (Sockets, error) {
-	var s Sockets
+	s := Sockets{Dialer: &net.Dialer{}}
 	var err error
 	if s.Mesh, err = transport.ListenUDP(cfg.Addresses.Mesh); err != nil {
 		return s, inUse("addresses.mesh", cfg.Addresses.Mesh, err)
@@ -154,6 +160,9 @@ type Options struct {
 	// FreeBytes returns the free space and total size of the disk that holds dir. If
 	// nil, the operating system is asked.
 	FreeBytes func(dir string) (free, size uint64, err error)
+	// MemoryBytes is the memory that the node may use, or 0 if that is unknown. It lowers an edge's
+	// default connection limits.
+	MemoryBytes int64
 	// CasinoTransport, if set, replaces the network between this node and seamless operators' wallets.
 	CasinoTransport http.RoundTripper
 	// Binary is the path of the running executable, and SettingsDigest comes from

@@ -24,7 +24,7 @@ import (
 func (n *Node) startTransport() error {
 	n.certificates = &identity.Certificates{Config: &n.cfg, Keys: n.keys, SetCredentials: n.endpoints.setCredentials, Metrics: n.tel.Metrics, Log: n.log}
 	before := n.certificates.ReadFiles()
-	if err := errors.Join(n.keys.ReadIdentity(), n.certificates.LoadForBrowsers()); err != nil {
+	if err := errors.Join(n.loadIdentity(), n.certificates.LoadForBrowsers()); err != nil {
 		return err
 	}
 	creds := n.keys.View().Credentials

@@ -1,7 +1,10 @@
 package node
 
 import (
+	"errors"
+
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
+	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/cluster/members"
 	"github.com/edgereel/edgereel/node/internal/security/identity"
 	"github.com/edgereel/edgereel/node/internal/security/trust"
@@ -13,11 +16,31 @@ func (n *Node) startSecrets() (err error) {
 	return err
 }
 
+// loadIdentity reads the node's certificate. An edge without a valid one asks the voters for it.
+func (n *Node) loadIdentity() error {
+	if err := n.keys.LoadIdentity(); err != nil {
+		return err
+	}
+	if unfit, dialer := n.keys.View().Unfit, n.readmissionDialer(); unfit != nil && dialer != nil {
+		if err := trust.Readmit(n.ctx, n.keys, dialer); err != nil {
+			return errors.Join(unfit, err)
+		}
+	}
+	return n.keys.View().Unfit
+}
+
+func (n *Node) readmissionDialer() trust.Dialer {
+	if n.cfg.HasRole(config.RoleVoter) {
+		return nil
+	}
+	return n.opts.Sockets.Dialer
+}
+
 func (n *Node) newTrust() *trust.Service {
 	return &trust.Service{
 		Store: n.keys, Registry: n.registry, Members: members.AllGroups{Service: n.cluster}, Mesh: n.rpc, Apply: n.certificates.Apply, Fatal: n.fatal, Rand: n.opts.Rand, Logger: n.log,
 		Trusts: n.policy.Trusts, RaftVoters: n.roster.RaftVoters,
-		Follows: n.roster.FollowsRegistry,
+		Follows: n.roster.FollowsRegistry, Dialer: n.readmissionDialer(),
 	}
 }
 

@@ -67,7 +67,7 @@ type Record struct {
 	Out map[string]bool `json:"out"`
 	// Policies holds the access policy of each operator that has set one.
 	Policies map[string]signing.Policy `json:"policies,omitempty"`
-	// Renewed has the newest renewed certificate of each node, in PEM.
+	// Renewed has the newest certificate of each node that has renewed one or joined as an edge, in PEM.
 	Renewed map[string][]byte `json:"renewed"`
 	// WriteOffs lists the journal segments that were declared lost.
 	WriteOffs []WriteOff `json:"write_offs,omitempty"`
@@ -97,6 +97,9 @@ type Key struct {
 	// certificate signed by the previous CA.
 	Public      []byte `json:"public,omitempty"`
 	CrossSigned []byte `json:"cross_signed,omitempty"`
+	// ReadmitsEdges is set on a CA that certifies the edges that missed the rotation to it. v0.4.0
+	// neither sets nor keeps it, which locks them out.
+	ReadmitsEdges bool `json:"readmits_edges,omitempty"`
 }
 
 // Needed reports whether voters must hold the key's secret. A former encryption key is
@@ -211,13 +214,13 @@ func (r *Record) RevokeNode(node string) {
 	delete(r.Voters, node)
 }
 
-// NoteRenewed records the leaf certificate of a renewed chain and drops expired
-// certificates.
+// NoteRenewed records the leaf certificate of a renewed chain and drops the expired
+// certificates of revoked nodes. The others show which key may ask for a readmission.
 func (r *Record) NoteRenewed(node string, chain []byte, now time.Time) {
 	_, rest := pem.Decode(chain)
 	r.Renewed[node] = chain[:len(chain)-len(rest)]
-	maps.DeleteFunc(r.Renewed, func(_ string, text []byte) bool {
+	maps.DeleteFunc(r.Renewed, func(name string, text []byte) bool {
 		certs, err := transport.ParseCertificates(text)
-		return err != nil || certs[0].NotAfter.Before(now)
+		return err != nil || r.Out[name] && certs[0].NotAfter.Before(now)
 	})
 }

@@ -110,6 +110,7 @@ func (l Launcher) listen(t *testing.T, cfg config.Config) (s node.Sockets, err e
 	}
 	var errs [6]error
 	network := loopback.Of(t)
+	s.Dialer = network
 	s.Mesh, errs[0] = network.ListenUDP(cfg.Addresses.Mesh)
 	s.PublicTCP, errs[1] = network.ListenTCP(cfg.Addresses.Public)
 	s.Admin, errs[2] = network.ListenTCP(cfg.Addresses.Admin)

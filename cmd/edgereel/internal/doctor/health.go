@@ -10,7 +10,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 )
 
-const rejoin = "if it has lost its data or missed a CA rotation, join it again (`edgereel cluster invite --help`)"
+const rejoin = "if it has lost its data or a CA rotation has locked it out, join it again (`edgereel cluster invite --help`)"
 
 // voters reports the running voters that their leaders find unhealthy.
 func (c *cluster) voters() {

@@ -71,7 +71,7 @@ func (u *Upstream) Run(ctx context.Context) {
 		case ctx.Err() == nil && time.Since(reached) >= upstreamGrace:
 			if time.Since(warned) >= upstreamWarnEvery {
 				warned = time.Now()
-				u.Log.Warn("this node reaches no shard's leader and is not ready: check the voters and the network, and join it again if it missed a CA rotation", "error", err)
+				u.Log.Warn("this node reaches no shard's leader and is not ready: check the voters and the network, and join it again if a CA rotation has locked it out", "error", err)
 			}
 			u.Ready.Set(upstreamCheck, fmt.Errorf("%w: %w", errNoUpstream, err))
 		}

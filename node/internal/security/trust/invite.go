@@ -20,6 +20,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/transport"
 )
 
 // Invite records an invitation for a new node and returns its join token. The
@@ -150,7 +151,9 @@ func (s *Service) Join(ctx context.Context, req *edgereelv1.JoinRequest) (res *e
 		next.Invitations[node], next.Nodes[node] = i, i.Number
 		next.Voters[node] = i.Votes()
 		delete(next.Out, node)
-		res, err = s.welcome(v, node, i, request.PublicKey)
+		if res, err = s.welcome(v, node, i, request.PublicKey); err == nil && !i.Votes() {
+			next.NoteRenewed(node, res.GetFiles()[transport.CertFile], s.Store.Now())
+		}
 		return err
 	})
 	if err != nil {

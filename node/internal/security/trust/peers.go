@@ -242,7 +242,9 @@ func (s *Service) Learn(ctx context.Context) (err error) {
 	if r := s.Store.View().Record(); r.Origin != keystore.FromUncheckedFile {
 		known = r.Seq
 	}
-	for _, st := range s.askAll(ctx, s.Members.Voters(), question{After: &known}) {
+	all := s.askAll(ctx, s.Members.Voters(), question{After: &known})
+	s.cutOff.Store(!slices.ContainsFunc(all, func(st nodeAnswer) bool { return st.err == nil }))
+	for _, st := range all {
 		if st.Record == nil {
 			continue
 		}

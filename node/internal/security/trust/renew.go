@@ -142,16 +142,23 @@ func (s *Service) renewFor(ctx context.Context, peer string, der []byte, newKey 
 		if allowed = allowed || s.allowRenewal(peer, cert); !allowed {
 			return fmt.Errorf("%s has renewed its certificate too often; it can retry in a minute", peer)
 		}
-		chain, err = v.Sign(transport.IssueConfig{
-			Identity: id, Generation: transport.GenerationOf(cert), NotBefore: now.Add(-provision.Slack), NotAfter: now.Add(lifeOf(cert)),
-			Voter: transport.CertifiesVoter(cert) || next.Voters[peer],
-			// Leave out localhost and the loopback addresses, because the CA adds them
-			// when it signs.
-			DNSNames: slices.DeleteFunc(slices.Clone(cert.DNSNames), func(name string) bool { return name == "localhost" }),
-			IPs:      slices.DeleteFunc(slices.Clone(cert.IPAddresses), func(ip net.IP) bool { return ip.Equal(net.IPv4(127, 0, 0, 1)) || ip.Equal(net.IPv6loopback) }),
-		}, public)
+		issue := successorOf(cert, id, now)
+		issue.Voter = transport.CertifiesVoter(cert) || next.Voters[peer]
+		chain, err = v.Sign(issue, public)
 		next.NoteRenewed(peer, chain, now)
 		return err
 	})
 	return chain, err
+}
+
+// successorOf describes a certificate with the same names, generation and lifetime as cert. It
+// does not certify a voter.
+func successorOf(cert *x509.Certificate, id transport.Identity, now time.Time) transport.IssueConfig {
+	return transport.IssueConfig{
+		Identity: id, Generation: transport.GenerationOf(cert), NotBefore: now.Add(-provision.Slack), NotAfter: now.Add(lifeOf(cert)),
+		// Leave out localhost and the loopback addresses, because the CA adds them
+		// when it signs.
+		DNSNames: slices.DeleteFunc(slices.Clone(cert.DNSNames), func(name string) bool { return name == "localhost" }),
+		IPs:      slices.DeleteFunc(slices.Clone(cert.IPAddresses), func(ip net.IP) bool { return ip.Equal(net.IPv4(127, 0, 0, 1)) || ip.Equal(net.IPv6loopback) }),
+	}
 }

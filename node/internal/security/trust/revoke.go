@@ -61,7 +61,7 @@ func (s *Service) revokeNode(ctx context.Context, e keystore.Event, node string)
 func (s *Service) knows(r *keystore.Record, node string) bool {
 	_, listed := s.Store.Config().Peer(node)
 	_, invited := r.Invitations[node]
-	return listed || invited || r.Nodes[node] > 0 || s.alive(node) || slices.Contains(s.Members.Voters(), node)
+	return listed || invited || r.Nodes[node] > 0 || r.Renewed[node] != nil || s.alive(node) || slices.Contains(s.Members.Voters(), node)
 }
 
 func (s *Service) revokeKey(ctx context.Context, e keystore.Event, id string) error {

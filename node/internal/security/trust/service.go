@@ -46,8 +46,8 @@ type Members interface {
 	Expel(ctx context.Context, node string) error
 }
 
-// Service keeps a node's Store up to date and implements TrustService. All fields are
-// required.
+// Service keeps a node's Store up to date and implements TrustService. All fields except
+// Dialer are required.
 type Service struct {
 	Store    *keystore.Store
 	Registry *registry.Service
@@ -59,6 +59,8 @@ type Service struct {
 	RaftVoters func() []string
 	Members    Members
 	Mesh       registry.Caller
+	// Dialer lets an edge ask for its readmission. It is nil on a voter.
+	Dialer Dialer
 	// Apply makes the node use the Store's current keys and certificates. Fatal stops
 	// a node that has been revoked.
 	Apply  func()
@@ -66,6 +68,8 @@ type Service struct {
 	Rand   io.Reader
 	Logger *slog.Logger
 
+	// cutOff is true if no voter responded to the last request for the trust record.
+	cutOff atomic.Bool
 	// renewals maps node names to a *rate.Limiter.
 	renewals sync.Map
 	// checkpointKey is nil until it is first needed. preparing lets one call at a time load it.
@@ -80,7 +84,7 @@ func (s *Service) Run(ctx context.Context) {
 	defer jobs.Wait()
 	jobs.Go(func() { s.repeat(ctx, "learn the trust record", s.learn) })
 	jobs.Go(func() { s.repeat(ctx, "store keys", s.keep) })
-	jobs.Go(func() { s.repeat(ctx, "renew the certificate", s.renewal()) })
+	jobs.Go(func() { s.repeat(ctx, "renew the certificate", s.certification()) })
 	jobs.Go(func() { s.repeat(ctx, "admit invited nodes", s.admit) })
 	jobs.Go(func() { s.repeat(ctx, "record the voters", s.recordVoters) })
 	jobs.Go(func() { s.repeat(ctx, "restrict edges", s.restriction()) })
