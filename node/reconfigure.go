@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/internal/security/traffic"
 )
 
 // Reconfigure applies the settings that can change without a restart: the log level,
@@ -13,7 +14,7 @@ func (n *Node) Reconfigure(next config.Config) error {
 	if err := n.tel.SetLogLevel(next.Telemetry.LogLevel); err != nil {
 		return err
 	}
-	n.gateway.SetLimits(next.Limits.RatePerSecond, next.Limits.Burst, next.Traffic.WithDefaults(n.cfg.Limits.Queue))
+	n.gateway.SetLimits(next.Limits.RatePerSecond, next.Limits.Burst, n.trafficLimits(next.Traffic))
 	n.maxWait.Store(int64(next.Traffic.MaxWait()))
 	n.origins.configure(n.gateway, &next)
 	n.casinos.Configure(next.SeamlessWallets)
@@ -22,6 +23,16 @@ func (n *Node) Reconfigure(next config.Config) error {
 	cfg.Traffic, cfg.CORS, cfg.SeamlessWallets = next.Traffic, next.CORS, next.SeamlessWallets
 	n.reloaded.Store(&cfg)
 	return nil
+}
+
+// trafficLimits fills in the unset limits. A voter's memory is mostly for its shards, so only an
+// edge derives limits from it.
+func (n *Node) trafficLimits(t config.Traffic) config.Traffic {
+	if memory := n.opts.MemoryBytes; memory > 0 && !n.cfg.HasRole(config.RoleVoter) {
+		t = traffic.FitConnections(t, memory)
+		n.log.Info("this edge limits its connections", "memory_bytes", memory, "stream_connections", t.StreamConnections, "http_connections", t.HTTPConnections)
+	}
+	return t.WithDefaults(n.cfg.Limits.Queue)
 }
 
 // configInForce returns the settings of the start, with the changes that Reconfigure has applied.

@@ -42,7 +42,7 @@ func (n *Node) startPublic() error {
 		RatePerSecond: n.cfg.Limits.RatePerSecond, Burst: n.cfg.Limits.Burst, Now: n.now, Rand: n.opts.Rand,
 		PinnedGame: n.games.Pinned, Access: n.trust, Policy: n.keys.Policy, ClusterID: n.cfg.Cluster,
 		Metrics: n.tel.Metrics, Logger: n.log,
-		Traffic: n.cfg.Traffic.WithDefaults(n.cfg.Limits.Queue), Limited: n.tel.Metrics.Limited,
+		Traffic: n.trafficLimits(n.cfg.Traffic), Limited: n.tel.Metrics.Limited,
 	}
 	if n.keys.View().Directory != nil {
 		cfg.Directory = n.keys
@@ -77,7 +77,7 @@ func (n *Node) startPublic() error {
 		otelhttp.WithPropagators(n.tel.Propagator), otelhttp.WithSpanNameFormatter(func(_ string, r *http.Request) string { return spans.Name(r.URL.Path) }),
 		otelhttp.WithMeterProvider(noop.NewMeterProvider()))
 	public, err := transport.ServePublic(transport.PublicConfig{
-		Endpoint: n.endpoints.public, Listener: n.opts.Sockets.PublicTCP, Handler: openapi.Handler("/", handler), MaxBodyBytes: n.cfg.Limits.MaxBodyBytes, Logger: n.log,
+		Endpoint: n.endpoints.public, Listener: n.opts.Sockets.PublicTCP, Handler: n.trust.ReadmitEdges(openapi.Handler("/", handler)), MaxBodyBytes: n.cfg.Limits.MaxBodyBytes, Logger: n.log,
 		Connections: g.HTTPConnections(),
 	})
 	if err != nil {

@@ -38,7 +38,7 @@ type Traffic struct {
 	StreamConnections           int `koanf:"stream_connections" yaml:"stream_connections,omitempty"`
 	StreamConnectionsPerAddress int `koanf:"stream_connections_per_address" yaml:"stream_connections_per_address,omitempty"`
 	// HTTPConnections and HTTPConnectionsPerAddress do the same for HTTP/1.1, HTTP/2 and
-	// HTTP/3 together.
+	// HTTP/3 together. An edge lowers both default totals to what its memory holds.
 	HTTPConnections           int `koanf:"http_connections" yaml:"http_connections,omitempty"`
 	HTTPConnectionsPerAddress int `koanf:"http_connections_per_address" yaml:"http_connections_per_address,omitempty"`
 	// CallsPerShard is the number of calls in flight from this node to one shard at which

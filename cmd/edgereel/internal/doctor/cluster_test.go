@@ -43,11 +43,18 @@ type cluster struct {
 	wallets         []string
 	// faults has the keys "silent ADDRESS", "cut FROM TO" and "slow NODE".
 	faults sync.Map
+	// These apply to the nodes that start next. With servesTCP, a silent node responds over TCP.
+	servesTCP   bool
+	memoryBytes int64
 }
 
 func regionOf(name string) string { return name[:2] }
 
 func startCluster(t *testing.T, voters []string, edges ...string) *cluster {
+	return planCluster(t, voters, edges).run(slices.Concat(voters, edges))
+}
+
+func planCluster(t *testing.T, voters, edges []string) *cluster {
 	dir := t.TempDir()
 	c := &cluster{t: t, file: filepath.Join(dir, "prod", "cluster.json"), voters: voters, configs: map[string]config.Config{}, running: map[string]*nodes.Node{}}
 	all := slices.Concat(voters, edges)
@@ -67,6 +74,13 @@ func startCluster(t *testing.T, voters []string, edges ...string) *cluster {
 		cfg, err := config.Read(filepath.Join(dir, "prod", "nodes", name, "node.yaml"))
 		c.must(err)
 		c.configs[name] = cfg
+	}
+	return c
+}
+
+// run starts nodes, and opens a wallet in each region.
+func (c *cluster) run(names []string) *cluster {
+	for _, name := range names {
 		c.must(c.start(name))
 	}
 	c.asOperator(time.Minute, func(ctx context.Context, o *client.Operator) {
@@ -140,8 +154,11 @@ func (c *cluster) start(name string) error {
 	n, err := nodes.Launcher{Options: func(o *node.Options) {
 		o.Games = games.All()[:1]
 		o.FreeBytes = func(string) (free, size uint64, err error) { return 1 << 36, 1 << 37, nil }
-		c.must(o.Sockets.PublicTCP.Close()) // or a silent node would respond over TCP
-		o.Sockets.Mesh, o.Sockets.PublicTCP = faultySocket{o.Sockets.Mesh, c}, nil
+		if !c.servesTCP {
+			c.must(o.Sockets.PublicTCP.Close())
+			o.Sockets.PublicTCP = nil
+		}
+		o.Sockets.Mesh, o.MemoryBytes = faultySocket{o.Sockets.Mesh, c}, c.memoryBytes
 		o.Storage = func(s *storage.Config) {
 			s.NodeCommit = func(_ <-chan struct{}, commit func() error) error { return commit() }
 			s.Commit = func(_ <-chan struct{}, commit func() error) error {

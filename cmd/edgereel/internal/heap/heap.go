@@ -1,5 +1,5 @@
 // Package heap provides a memory ballast that makes garbage collection less frequent,
-// and requests huge pages for the heap.
+// requests huge pages for the heap, and limits it to the available memory.
 package heap
 
 import "runtime"

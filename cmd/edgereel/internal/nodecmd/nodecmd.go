@@ -209,7 +209,13 @@ func (p *process) runWith(ctx context.Context, tel *telemetry.Telemetry, renewAf
 	}
 	tel.Log.Info("the node starts", "build", node.Build(), "public", cfg.Addresses.Public, "mesh", cfg.Addresses.Mesh,
 		"admin", cfg.Addresses.Admin, "data", cfg.Data, "pid", os.Getpid())
-	n, err := open(ctx, node.Options{Config: cfg, Telemetry: tel, Sockets: sockets, RenewAfter: renewAfter, Binary: runningBinary(), SettingsDigest: p.digest})
+	options := node.Options{Config: cfg, Telemetry: tel, Sockets: sockets, RenewAfter: renewAfter, Binary: runningBinary(), SettingsDigest: p.digest}
+	if !cfg.HasRole(config.RoleVoter) {
+		bytes, restore := heap.Limit(os.DirFS("/"))
+		defer restore()
+		options.MemoryBytes = bytes
+	}
+	n, err := open(ctx, options)
 	if err != nil {
 		return fmt.Errorf("open node: %w", err)
 	}

@@ -1,12 +1,32 @@
 package traffic
 
 import (
+	"cmp"
 	"net"
 	"net/netip"
 	"sync"
 
+	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/security/clientaddr"
 )
+
+const (
+	// reservedBytes is an edge's memory for everything but connections.
+	reservedBytes = 128 << 20
+	// playerBytes covers a play stream and two HTTP connections, as a browser has. They use about
+	// 170 KB, and the rest is for requests and garbage.
+	playerBytes = 256 << 10
+	minPlayers  = 64
+)
+
+// FitConnections sets the unset connection limits to what an edge's memory holds, up to their
+// usual defaults.
+func FitConnections(t config.Traffic, memoryBytes int64) config.Traffic {
+	players, usual := max((memoryBytes-reservedBytes)/playerBytes, minPlayers), t.WithDefaults(0)
+	t.StreamConnections = cmp.Or(t.StreamConnections, int(min(players, int64(usual.StreamConnections))))
+	t.HTTPConnections = cmp.Or(t.HTTPConnections, int(min(2*players, int64(usual.HTTPConnections))))
+	return t
+}
 
 // Connections caps open connections, in total and by client network. The mutex guards the
 // fields below it.
