@@ -7,7 +7,7 @@ export interface Game { id: string; version: string; digest: string; modes: Mode
 export interface ListGamesResponse { games: Game[] }
 export interface LaunchRequest { player: string; currency: string; game: string; language: string; lobbyUrl: string; mode: string; demoRegion: string; cashierUrl: string; casinoToken: string; homeRegion: string }
 export interface LaunchResponse { url: string; expiresAtMs: string }
-export interface OperatorGetWalletRequest { wallet: string; stale: boolean }
+export interface OperatorGetWalletRequest { wallet: string; stale: boolean; checkPlay: boolean }
 export interface Round { round: string; moduleDigest: string; mode: string; stakeMinor: string; winSoFarMinor: string; nextActions: number; frozen: boolean; grantId: string; winSoFarFraction: string; casinoRound: string }
 export interface PresentationRules { noAutoplay: boolean; noTurbo: boolean; noLossCelebration: boolean; showNetPosition: boolean; showElapsedTime: boolean }
 export interface GameRules { betLevelsMinor: string[]; defaultBetMinor: string; minStakeMinor: string; maxStakeMinor: string; maxRoundCostMinor: string; modes: string[]; minCycleMs: string; realityCheckIntervalMs: string; presentation: PresentationRules }
@@ -18,7 +18,10 @@ export interface PlayerLimit { kind: string; value: string; used: string; resets
 export interface Wallet { wallet: string; currency: string; exponent: number; balanceMinor: string; heldMinor: string; walletSeq: string; sessions: Session[]; debtMinor: string; nextCommitment: string; freeRounds: FreeRounds[]; realityCheck: RealityCheck; limits: PlayerLimit[]; carryFraction: string; seamless: boolean }
 export interface Position { shard: number; epoch: number; shardSeq: string; shardHash: string; walletSeq: string; shardTimeMs: string; receiptSalt: string; node: string }
 export interface PlayerBlock { play: boolean; deposits: boolean; withdrawals: boolean; reason: string; person: string; timeMs: string }
-export interface OperatorGetWalletResponse { wallet: Wallet; position: Position; stale: boolean; block: PlayerBlock; tokenGeneration: string }
+export interface ErrorDetail { effect: string; code: string; hint: string; retryAfterMs: string; limit: string; resumeAtMs: string }
+export interface RoundCheck { game: string; kind: string; mode: string; stakeMinor: string; grantId: string; verdict: string; refusal: ErrorDetail; explanation: string }
+export interface PlayCheck { verdict: string; summary: string; rounds: RoundCheck[]; unchecked: string[] }
+export interface OperatorGetWalletResponse { wallet: Wallet; position: Position; stale: boolean; block: PlayerBlock; tokenGeneration: string; playCheck: PlayCheck }
 export interface IssuePlayerTokenRequest { player: string; wallet: string; ttlSeconds: string; casinoToken: string }
 export interface IssuePlayerTokenResponse { token: string; expiresAtMs: string }
 export interface LookUpTransactionRequest { wallet: string; transactionId: string }
@@ -30,6 +33,8 @@ export interface BlockPlayerRequest { player: string; key: string; person: strin
 export interface BlockedWallet { wallet: Wallet; position: Position; block: PlayerBlock; sessionsEnded: number }
 export interface BlockRecord { blockId: string; deposits: boolean; withdrawals: boolean; selfExclusion: boolean; untilMs: string; reason: string; person: string; timeMs: string; needsId: boolean; expires: boolean; active: boolean }
 export interface BlockPlayerResponse { wallets: BlockedWallet[]; blocks: BlockRecord[] }
+export interface UnblockPlayerRequest { player: string; key: string; person: string; reason: string; blockId: string }
+export interface UnblockPlayerResponse { wallets: BlockedWallet[]; blocks: BlockRecord[] }
 export interface ListOpenRoundsRequest { minAgeSeconds: string; limit: number }
 export interface OpenRound { wallet: string; currency: string; exponent: number; session: string; game: string; round: Round; heldMinor: string; sessionOpenedAtMs: string; abandoned: boolean; approver: string }
 export interface ListOpenRoundsResponse { rounds: OpenRound[]; total: string; positions: Position[] }
@@ -46,18 +51,26 @@ export interface ListBrandsRequest {  }
 export interface ListBrandsResponse { brands: Brand[] }
 export interface GetAccessRequest { operator: string }
 export interface SigningKey { keyId: string; addedAtMs: string }
-export interface AccessPolicy { operator: string; revision: string; keys: SigningKey[]; requireSignatures: boolean; networks: string[] }
+export interface GrantCeiling { currency: string; dailyStakesMinor: string }
+export interface AccessPolicy { operator: string; revision: string; keys: SigningKey[]; requireSignatures: boolean; networks: string[]; unsignedGrants: GrantCeiling[] }
 export interface GetAccessResponse { policy: AccessPolicy }
 export interface GrantFreeRoundsRequest { wallet: string; grantId: string; games: string[]; stakeMinor: string; currency: string; rounds: number; expiresAtMs: string; maxWinMinor: string; reason: string; player: string }
 export interface GrantFreeRoundsResponse { position: Position; repeat: boolean; wallet: string }
 export interface ListFreeRoundsRequest { wallet: string }
 export interface ListFreeRoundsResponse { grants: FreeRounds[]; currency: string; exponent: number; position: Position }
+export interface CancelFreeRoundsRequest { wallet: string; grantId: string; reason: string; player: string; currency: string }
+export interface CancelFreeRoundsResponse { roundsCancelled: number; position: Position; repeat: boolean; wallet: string }
 export interface ListBlocksRequest { player: string }
 export interface ListBlocksResponse { blocks: BlockRecord[]; wallets: string[] }
+export interface MatchPlayersRequest { players: string[]; listId: string }
+export interface PlayerMatch { hasWallet: boolean; similar: string[] }
+export interface MatchPlayersResponse { matches: PlayerMatch[] }
 export interface SetLimitsRequest { wallet: string; key: string; reason: string; currency: string; dailyLossMinor: string; weeklyLossMinor: string; monthlyLossMinor: string; sessionTimeMs: string; stakeCapMinor: string; realityCheckIntervalMs: string; higherStakes: boolean; confirm: boolean }
 export interface SetLimitsResponse { wallet: Wallet; position: Position }
+export interface SignOutRequest { player: string; key: string; reason: string }
+export interface SignOutResponse { wallets: string[] }
 export interface ListOutboxRequest { operator: string; limit: number; cursor: string; status: string }
-export interface OutboxItem { transactionId: string; casinoRound: string; kind: string; status: string; operator: string; wallet: string; game: string; round: string; currency: string; exponent: number; amountMinor: string; createdAtMs: string; refusal: string; approver: string; settlement: string }
+export interface OutboxItem { transactionId: string; casinoRound: string; kind: string; status: string; operator: string; wallet: string; game: string; round: string; currency: string; exponent: number; amountMinor: string; createdAtMs: string; refusal: string; approver: string; settlement: string; lastError: string }
 export interface OutboxTotal { operator: string; currency: string; exponent: number; kind: string; status: string; items: string; amountMinor: string; oldestCreatedAtMs: string }
 export interface ListOutboxResponse { items: OutboxItem[]; totals: OutboxTotal[]; nextCursor: string }
 export interface SettleOutboxItemRequest { wallet: string; transactionId: string; settlement: string; approver: string; reason: string }
@@ -81,6 +94,9 @@ export interface ConsistencyProof { hashes: string[] }
 export interface GetCheckpointResponse { checkpoint: string; proofs: ConsistencyProof[]; keys: string[] }
 export interface DescribeFeedRequest {  }
 export interface DescribeFeedResponse { shards: number[]; operator: string }
+export interface WalletOfPlayer { wallet: string; player: string; currency: string }
+export interface CheckPlayersRequest { operator: string; wallets: WalletOfPlayer[] }
+export interface CheckPlayersResponse { matches: boolean[] }
 export interface StatusRequest { withMetrics: boolean }
 export interface Member { node: string; region: string; roles: string[]; state: string; apiAddress: string; meshAddress: string; leads: number[]; loadPercent: number; roundTripUs: number; version: string; draining: boolean }
 export interface ShardLoad { operationsPerSecond: number; wallets: string; journalBytes: string }
@@ -115,7 +131,8 @@ export interface GetTelemetryResponse { node: string; timeMs: string; metrics: M
 export interface ReportFilter { fromDay: string; toDay: string; operator: string; game: string; currency: string }
 export interface GetRevenueRequest { filter: ReportFilter; groupBy: string[]; limit: number; pageToken: string; omitPlayers: boolean }
 export interface Restatement { day: string; epoch: number; operator: string; currency: string; exponent: number; operations: string; paymentsMinor: string; stakesMinor: string; winsMinor: string }
-export interface ReportCoverage { fromDay: string; toDay: string; provisional: boolean; watermarkMs: string; missingRecords: string; deletedDays: string[]; detailsFromDay: string; restatements: Restatement[] }
+export interface LostInterval { epoch: number; fromMs: string; untilMs: string }
+export interface ReportCoverage { fromDay: string; toDay: string; provisional: boolean; watermarkMs: string; missingRecords: string; deletedDays: string[]; detailsFromDay: string; restatements: Restatement[]; lostIntervals: LostInterval[] }
 export interface RevenueRow { day: string; hourMs: string; operator: string; game: string; currency: string; exponent: number; players: string; rounds: string; turnoverMinor: string; winsMinor: string; ggrMinor: string; freeRounds: string; freeStakesMinor: string; freeWinsMinor: string; netMinor: string; refundedRounds: string; refundsMinor: string; month: string }
 export interface GetRevenueResponse { coverage: ReportCoverage; rows: RevenueRow[]; totals: RevenueRow[]; nextPageToken: string }
 export interface GetReturnsRequest { filter: ReportFilter; limit: number; pageToken: string }
@@ -128,10 +145,10 @@ export interface ListLargeWinsRequest { filter: ReportFilter; minWinMinor: strin
 export interface ReportedRound { round: string; operator: string; wallet: string; session: string; game: string; moduleDigest: string; mode: string; currency: string; exponent: number; betMinor: string; costMinor: string; winMinor: string; balanceMinor: string; grant: string; status: string; resolution: string; openedAtMs: string; closedAtMs: string; day: string; shard: number }
 export interface ListLargeWinsResponse { coverage: ReportCoverage; rounds: ReportedRound[] }
 export interface GetReconciliationRequest { filter: ReportFilter; byMonth: boolean; limit: number; pageToken: string }
-export interface ReconciliationRow { day: string; operator: string; currency: string; exponent: number; openingMinor: string; depositsMinor: string; withdrawalsMinor: string; correctionsMinor: string; stakesMinor: string; winsMinor: string; debtChangeMinor: string; closingMinor: string; transactions: string; fromCasinoMinor: string; toCasinoMinor: string; openingEscrowMinor: string; closingEscrowMinor: string; openingDebtMinor: string; closingDebtMinor: string; turnoverMinor: string; ggrMinor: string; freeWinsMinor: string; openWinsChangeMinor: string; refundRoundingMinor: string; lastDay: string }
+export interface ReconciliationRow { day: string; operator: string; currency: string; exponent: number; openingMinor: string; depositsMinor: string; withdrawalsMinor: string; correctionsMinor: string; stakesMinor: string; winsMinor: string; debtChangeMinor: string; closingMinor: string; transactions: string; fromCasinoMinor: string; toCasinoMinor: string; openingEscrowMinor: string; closingEscrowMinor: string; openingDebtMinor: string; closingDebtMinor: string; turnoverMinor: string; ggrMinor: string; freeWinsMinor: string; openWinsChangeMinor: string; refundRoundingMinor: string; lastDay: string; correctionsSplit: boolean; chargebacksMinor: string; manualCorrectionsMinor: string; reversedDepositsMinor: string; reversedWithdrawalsMinor: string }
 export interface GetReconciliationResponse { coverage: ReportCoverage; rows: ReconciliationRow[]; nextPageToken: string }
 export interface ListTransactionsRequest { filter: ReportFilter; transactionId: string; limit: number; pageToken: string }
-export interface ReportedTransaction { transactionId: string; originalTransactionId: string; kind: string; operator: string; wallet: string; currency: string; exponent: number; amountMinor: string; balanceMinor: string; actor: string; timeMs: string; day: string; shard: number; seq: string; voidedByEpoch: number }
+export interface ReportedTransaction { transactionId: string; originalTransactionId: string; kind: string; operator: string; wallet: string; currency: string; exponent: number; amountMinor: string; balanceMinor: string; actor: string; timeMs: string; day: string; shard: number; seq: string; voidedByEpoch: number; reversedKind: string }
 export interface ListTransactionsResponse { coverage: ReportCoverage; transactions: ReportedTransaction[]; nextPageToken: string; voided: ReportedTransaction[] }
 export interface ListRoundsRequest { wallet: string; limit: number; pageToken: string }
 export interface ListRoundsResponse { coverage: ReportCoverage; rounds: ReportedRound[]; nextPageToken: string }
@@ -140,7 +157,7 @@ export interface ReportedStep { epoch: number; seq: string; kind: string; timeMs
 export interface GetRoundResponse { coverage: ReportCoverage; round: ReportedRound; steps: ReportedStep[]; nextPageToken: string; casinoRound: string }
 export interface ListWebhooksRequest {  }
 export interface WebhookDelivery { id: string; kind: string; shard: number; seq: string; cursor: string; outcome: string; attempts: number; timeMs: string; durationMs: string; status: number; reason: string; body: string }
-export interface WebhookShard { shard: number; seq: string; deadLetters: number; skippedSeqs: string; failing: WebhookDelivery; retryAfterMs: string; active: boolean }
+export interface WebhookShard { shard: number; seq: string; deadLetters: number; skippedSeqs: string; failing: WebhookDelivery; retryAfterMs: string; active: boolean; behindSinceMs: string }
 export interface Webhook { name: string; operator: string; kinds: string[]; keepsDeadLetters: boolean; disabledMs: string; shards: WebhookShard[] }
 export interface ListWebhooksResponse { webhooks: Webhook[] }
 export interface ListWebhookDeliveriesRequest { webhook: string; deadLetters: boolean; onlyFailed: boolean; limit: number; pageToken: string }
@@ -199,14 +216,18 @@ export interface Procedures {
   "OperatorService/LookUpTransaction": [LookUpTransactionRequest, LookUpTransactionResponse];
   "OperatorService/GetStatement": [GetStatementRequest, GetStatementResponse];
   "OperatorService/BlockPlayer": [BlockPlayerRequest, BlockPlayerResponse];
+  "OperatorService/UnblockPlayer": [UnblockPlayerRequest, UnblockPlayerResponse];
   "OperatorService/ListOpenRounds": [ListOpenRoundsRequest, ListOpenRoundsResponse];
   "BrandService/GetBrand": [GetBrandRequest, GetBrandResponse];
   "BrandService/ListBrands": [ListBrandsRequest, ListBrandsResponse];
   "AccessService/GetAccess": [GetAccessRequest, GetAccessResponse];
   "PromotionService/GrantFreeRounds": [GrantFreeRoundsRequest, GrantFreeRoundsResponse];
   "PromotionService/ListFreeRounds": [ListFreeRoundsRequest, ListFreeRoundsResponse];
+  "PromotionService/CancelFreeRounds": [CancelFreeRoundsRequest, CancelFreeRoundsResponse];
   "ProtectionService/ListBlocks": [ListBlocksRequest, ListBlocksResponse];
+  "ProtectionService/MatchPlayers": [MatchPlayersRequest, MatchPlayersResponse];
   "ProtectionService/SetLimits": [SetLimitsRequest, SetLimitsResponse];
+  "ProtectionService/SignOut": [SignOutRequest, SignOutResponse];
   "OutboxService/ListOutbox": [ListOutboxRequest, ListOutboxResponse];
   "OutboxService/SettleOutboxItem": [SettleOutboxItemRequest, SettleOutboxItemResponse];
   "AuditService/GetShards": [GetShardsRequest, GetShardsResponse];
@@ -215,6 +236,7 @@ export interface Procedures {
   "AuditService/ExportRound": [ExportRoundRequest, ExportRoundResponse];
   "AuditService/GetCheckpoint": [GetCheckpointRequest, GetCheckpointResponse];
   "FeedService/DescribeFeed": [DescribeFeedRequest, DescribeFeedResponse];
+  "ReconcileService/CheckPlayers": [CheckPlayersRequest, CheckPlayersResponse];
   "ClusterService/Status": [StatusRequest, StatusResponse];
   "HistoryService/GetRetention": [GetRetentionRequest, GetRetentionResponse];
   "PlacementService/GetPlacement": [GetPlacementRequest, GetPlacementResponse];
