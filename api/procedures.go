@@ -191,6 +191,7 @@ var procedures = []Procedure{
 	{edgereelv1connect.ProtectionServiceErasePlayerProcedure, payments, Changes, 0, Costly},
 
 	{edgereelv1connect.OutboxServiceListOutboxProcedure, or(overseers, readPlayers, reports, payments), Reads, 0, Costly | PerOperator},
+	{edgereelv1connect.OutboxServiceCheckPlayersProcedure, readPlayers, Reads, 0, Costly},
 	{edgereelv1connect.OutboxServiceSettleOutboxItemProcedure, payments, Changes, 0, Costly},
 
 	{edgereelv1connect.AuditServiceGetShardsProcedure, auditors, Reads, 0, Local | PerOperator},
@@ -202,8 +203,6 @@ var procedures = []Procedure{
 
 	{edgereelv1connect.FeedServiceFollowProcedure, or(auditors, reports), Reads, 0, Local | NeedsReplica | Live | Costly | PerOperator},
 	{edgereelv1connect.FeedServiceDescribeFeedProcedure, or(auditors, reports), Reads, 0, Local | PerOperator},
-
-	{edgereelv1connect.ReconcileServiceCheckPlayersProcedure, readPlayers, Reads, 0, Costly},
 
 	{edgereelv1connect.ClusterServiceStatusProcedure, overseers, Reads, 0, Local | PerOperator},
 	{edgereelv1connect.ClusterServiceAddVoterProcedure, admins, Changes, 0, 0},

@@ -67,7 +67,6 @@ type node struct {
 	edgereelv1connect.ProtectionServiceClient
 	edgereelv1connect.BrandServiceClient
 	edgereelv1connect.OutboxServiceClient
-	edgereelv1connect.ReconcileServiceClient
 	edgereelv1connect.AccessServiceClient
 	edgereelv1connect.AuditServiceClient
 	edgereelv1connect.PromotionServiceClient
@@ -150,7 +149,6 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 			ProtectionServiceClient: edgereelv1connect.NewProtectionServiceClient(caller),
 			BrandServiceClient:      edgereelv1connect.NewBrandServiceClient(caller),
 			OutboxServiceClient:     edgereelv1connect.NewOutboxServiceClient(caller),
-			ReconcileServiceClient:  edgereelv1connect.NewReconcileServiceClient(caller),
 			AccessServiceClient:     edgereelv1connect.NewAccessServiceClient(caller),
 			AuditServiceClient:      edgereelv1connect.NewAuditServiceClient(caller),
 			PromotionServiceClient:  edgereelv1connect.NewPromotionServiceClient(caller),

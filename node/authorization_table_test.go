@@ -52,8 +52,7 @@ var permissions = map[string]struct{ allowed, request string }{
 
 	"OutboxService/ListOutbox":       {"admin auditor limited-auditor " + owningOperator, `"operator":"acme"`},
 	"OutboxService/SettleOutboxItem": {owningOperator, `"wallet":"$wallet","transaction_id":"00000000000000000000000000000001-win","settlement":"remove","approver":"carla","reason":"r"`},
-
-	"ReconcileService/CheckPlayers": {owningOperator, `"operator":"acme"`},
+	"OutboxService/CheckPlayers":     {owningOperator, `"operator":"acme"`},
 
 	"AccessService/GetAccess":    {"admin " + owningOperator, `"operator":"acme"`},
 	"AccessService/UpdateAccess": {"admin " + owningOperator, `"operator":"acme","networks":["none"]`},

@@ -11,26 +11,23 @@ import (
 
 const maxCheckedPlayers = 200
 
-// playerChecks implements ReconcileService.
-type playerChecks struct{ *Gateway }
-
 // CheckPlayers reads each shard's part of the directory once for the whole request.
-func (p playerChecks) CheckPlayers(ctx context.Context, req *edgereelv1.CheckPlayersRequest) (*edgereelv1.CheckPlayersResponse, error) {
+func (o outboxes) CheckPlayers(ctx context.Context, req *edgereelv1.CheckPlayersRequest) (*edgereelv1.CheckPlayersResponse, error) {
 	claims, asked := ClaimsOf(ctx), req.GetWallets()
 	operator := cmp.Or(req.GetOperator(), claims.Operator)
 	switch {
 	case operator != claims.Operator && !claims.AuditsCluster():
 		return nil, notOwnBrand(claims.Operator)
-	case p.cfg.Directory == nil:
+	case o.cfg.Directory == nil:
 		return nil, absent("the directory of players")
 	case len(asked) > maxCheckedPlayers:
 		return nil, invalid("the request has %d wallets: send at most %d", len(asked), maxCheckedPlayers)
-	case !p.cfg.Brands.IsSeamless(ctx, operator, true):
+	case !o.cfg.Brands.IsSeamless(ctx, operator, true):
 		return nil, invalid("operator %.64q is not seamless", operator)
 	}
-	slots, lookups, places := p.cfg.Router.Slots(), map[uint32][][]byte{}, map[uint32][]int{}
+	slots, lookups, places := o.cfg.Router.Slots(), map[uint32][][]byte{}, map[uint32][]int{}
 	for i, w := range asked {
-		lookup := p.cfg.Directory.Lookup(operator, w.GetPlayer(), w.GetCurrency())
+		lookup := o.cfg.Directory.Lookup(operator, w.GetPlayer(), w.GetCurrency())
 		id := slots.OfDirectory(int(lookup[0])).ID
 		lookups[id], places[id] = append(lookups[id], lookup[:]), append(places[id], i)
 	}
@@ -42,7 +39,7 @@ func (p playerChecks) CheckPlayers(ctx context.Context, req *edgereelv1.CheckPla
 			continue
 		}
 		work.Go(func() {
-			res, err := p.readDirectory(ctx, shard, &edgereelv1.ReadDirectoryRequest{Lookups: lookups[shard.ID]}, leaderFirst)
+			res, err := o.readDirectory(ctx, shard, &edgereelv1.ReadDirectoryRequest{Lookups: lookups[shard.ID]}, leaderFirst)
 			found := res.GetByLookup()
 			if err != nil || len(found) != len(places[shard.ID]) {
 				errs[i] = cmp.Or[error](err, api.Refuse("unknown_procedure", "the leader of shard %d cannot check players until it is upgraded", shard.ID))

@@ -192,7 +192,6 @@ func (g *Gateway) serve() *connect.Server {
 	edgereelv1connect.RegisterProtectionServiceHandler(server, protection{g})
 	edgereelv1connect.RegisterPromotionServiceHandler(server, promotions{g})
 	edgereelv1connect.RegisterOutboxServiceHandler(server, outboxes{g})
-	edgereelv1connect.RegisterReconcileServiceHandler(server, playerChecks{g})
 	edgereelv1connect.RegisterAuditServiceHandler(server, g.cfg.Audit)
 	edgereelv1connect.RegisterClusterServiceHandler(server, g.cfg.Cluster)
 	edgereelv1connect.RegisterLaunchServiceHandler(server, launches{g})

@@ -91,6 +91,10 @@ func callWell(t *testing.T, p api.Procedure) (request protoreflect.FullName, rou
 	if player := req.Descriptor().Fields().ByName("player"); player != nil && strings.Contains(p.Path, ".PromotionService/") {
 		req.Clear(player) // these requests name a wallet or a player, but not both
 	}
+	if fields := req.Descriptor().Fields(); req.Descriptor().Name() == "MatchPlayersRequest" {
+		req.Mutable(fields.ByName("players")).List().Append(protoreflect.ValueOf("ann"))
+		req.Set(fields.ByName("list_id"), protoreflect.ValueOf("list"))
+	}
 	body, err := protojson.Marshal(req)
 	if err != nil {
 		t.Fatal(err)
@@ -104,6 +108,8 @@ func callWell(t *testing.T, p api.Procedure) (request protoreflect.FullName, rou
 			res.Wallets, res.Currencies = []string{euWallet}, []string{"EUR"}
 		case *edgereelv1.ReadDirectoryResponse:
 			res.Wallets = []string{euWallet, strings.Repeat("7", len(euWallet))}
+		case *edgereelv1.MatchPlayersResponse:
+			res.Matches = []*edgereelv1.PlayerMatch{{}}
 		case *edgereelv1.GetStatementResponse:
 			res.Lines = []*edgereelv1.StatementLine{{WalletSeq: 1}} // or a watch would wait
 		}

@@ -192,7 +192,7 @@ func (r *walletReport) print(out io.Writer) error {
 		fmt.Fprintf(table, "blocked\tfrom %s since %s (UTC), by %s: %s\n", b.from(), clockTime(b.TimeMS), printable(b.Person), printable(b.Reason))
 	}
 	if r.Play != nil {
-		r.Play.print(table)
+		r.Play.addRows(table)
 	}
 	if r.Stale {
 		fmt.Fprintf(table, "note\tstale: node %s as of this sequence\n", r.Node)

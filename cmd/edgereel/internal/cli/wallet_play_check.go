@@ -38,7 +38,7 @@ func newPlayCheckReport(check *edgereelv1.PlayCheck) *playCheckReport {
 }
 
 // print writes rows of wallet show's table. Games with the same explanation share a row.
-func (r *playCheckReport) print(table io.Writer) {
+func (r *playCheckReport) addRows(table io.Writer) {
 	fmt.Fprintf(table, "play\t%s\n", r.Summary)
 	var texts []string
 	games, all := map[string][]string{}, map[string]bool{}

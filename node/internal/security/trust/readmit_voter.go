@@ -42,7 +42,7 @@ func (s *Service) ReadmitEdges(next http.Handler) http.Handler {
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")
-		_, _ = w.Write(res) // the edge asks again
+		_, _ = w.Write(res) //nolint:gosec // it is JSON, and the edge retries after an error
 	})
 }
 
