@@ -784,12 +784,11 @@ const file_edgereel_v1_outbox_proto_rawDesc = "" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\"g\n" +
 	"\x18SettleOutboxItemResponse\x12\x18\n" +
 	"\asettled\x18\x01 \x01(\bR\asettled\x121\n" +
-	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition2\xbf\x01\n" +
+	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition2\x94\x02\n" +
 	"\rOutboxService\x12M\n" +
 	"\n" +
 	"ListOutbox\x12\x1e.edgereel.v1.ListOutboxRequest\x1a\x1f.edgereel.v1.ListOutboxResponse\x12_\n" +
-	"\x10SettleOutboxItem\x12$.edgereel.v1.SettleOutboxItemRequest\x1a%.edgereel.v1.SettleOutboxItemResponse2g\n" +
-	"\x10ReconcileService\x12S\n" +
+	"\x10SettleOutboxItem\x12$.edgereel.v1.SettleOutboxItemRequest\x1a%.edgereel.v1.SettleOutboxItemResponse\x12S\n" +
 	"\fCheckPlayers\x12 .edgereel.v1.CheckPlayersRequest\x1a!.edgereel.v1.CheckPlayersResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
 
 var (
@@ -824,10 +823,10 @@ var file_edgereel_v1_outbox_proto_depIdxs = []int32{
 	9, // 3: edgereel.v1.SettleOutboxItemResponse.position:type_name -> edgereel.v1.Position
 	3, // 4: edgereel.v1.OutboxService.ListOutbox:input_type -> edgereel.v1.ListOutboxRequest
 	7, // 5: edgereel.v1.OutboxService.SettleOutboxItem:input_type -> edgereel.v1.SettleOutboxItemRequest
-	0, // 6: edgereel.v1.ReconcileService.CheckPlayers:input_type -> edgereel.v1.CheckPlayersRequest
+	0, // 6: edgereel.v1.OutboxService.CheckPlayers:input_type -> edgereel.v1.CheckPlayersRequest
 	4, // 7: edgereel.v1.OutboxService.ListOutbox:output_type -> edgereel.v1.ListOutboxResponse
 	8, // 8: edgereel.v1.OutboxService.SettleOutboxItem:output_type -> edgereel.v1.SettleOutboxItemResponse
-	2, // 9: edgereel.v1.ReconcileService.CheckPlayers:output_type -> edgereel.v1.CheckPlayersResponse
+	2, // 9: edgereel.v1.OutboxService.CheckPlayers:output_type -> edgereel.v1.CheckPlayersResponse
 	7, // [7:10] is the sub-list for method output_type
 	4, // [4:7] is the sub-list for method input_type
 	4, // [4:4] is the sub-list for extension type_name
@@ -849,7 +848,7 @@ func file_edgereel_v1_outbox_proto_init() {
 			NumEnums:      0,
 			NumMessages:   9,
 			NumExtensions: 0,
-			NumServices:   2,
+			NumServices:   1,
 		},
 		GoTypes:           file_edgereel_v1_outbox_proto_goTypes,
 		DependencyIndexes: file_edgereel_v1_outbox_proto_depIdxs,

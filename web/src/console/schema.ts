@@ -73,6 +73,9 @@ export interface ListOutboxRequest { operator: string; limit: number; cursor: st
 export interface OutboxItem { transactionId: string; casinoRound: string; kind: string; status: string; operator: string; wallet: string; game: string; round: string; currency: string; exponent: number; amountMinor: string; createdAtMs: string; refusal: string; approver: string; settlement: string; lastError: string }
 export interface OutboxTotal { operator: string; currency: string; exponent: number; kind: string; status: string; items: string; amountMinor: string; oldestCreatedAtMs: string }
 export interface ListOutboxResponse { items: OutboxItem[]; totals: OutboxTotal[]; nextCursor: string }
+export interface WalletOfPlayer { wallet: string; player: string; currency: string }
+export interface CheckPlayersRequest { operator: string; wallets: WalletOfPlayer[] }
+export interface CheckPlayersResponse { matches: boolean[] }
 export interface SettleOutboxItemRequest { wallet: string; transactionId: string; settlement: string; approver: string; reason: string }
 export interface SettleOutboxItemResponse { settled: boolean; position: Position }
 export interface GetShardsRequest {  }
@@ -94,9 +97,6 @@ export interface ConsistencyProof { hashes: string[] }
 export interface GetCheckpointResponse { checkpoint: string; proofs: ConsistencyProof[]; keys: string[] }
 export interface DescribeFeedRequest {  }
 export interface DescribeFeedResponse { shards: number[]; operator: string }
-export interface WalletOfPlayer { wallet: string; player: string; currency: string }
-export interface CheckPlayersRequest { operator: string; wallets: WalletOfPlayer[] }
-export interface CheckPlayersResponse { matches: boolean[] }
 export interface StatusRequest { withMetrics: boolean }
 export interface Member { node: string; region: string; roles: string[]; state: string; apiAddress: string; meshAddress: string; leads: number[]; loadPercent: number; roundTripUs: number; version: string; draining: boolean }
 export interface ShardLoad { operationsPerSecond: number; wallets: string; journalBytes: string }
@@ -229,6 +229,7 @@ export interface Procedures {
   "ProtectionService/SetLimits": [SetLimitsRequest, SetLimitsResponse];
   "ProtectionService/SignOut": [SignOutRequest, SignOutResponse];
   "OutboxService/ListOutbox": [ListOutboxRequest, ListOutboxResponse];
+  "OutboxService/CheckPlayers": [CheckPlayersRequest, CheckPlayersResponse];
   "OutboxService/SettleOutboxItem": [SettleOutboxItemRequest, SettleOutboxItemResponse];
   "AuditService/GetShards": [GetShardsRequest, GetShardsResponse];
   "AuditService/HashAt": [HashAtRequest, HashAtResponse];
@@ -236,7 +237,6 @@ export interface Procedures {
   "AuditService/ExportRound": [ExportRoundRequest, ExportRoundResponse];
   "AuditService/GetCheckpoint": [GetCheckpointRequest, GetCheckpointResponse];
   "FeedService/DescribeFeed": [DescribeFeedRequest, DescribeFeedResponse];
-  "ReconcileService/CheckPlayers": [CheckPlayersRequest, CheckPlayersResponse];
   "ClusterService/Status": [StatusRequest, StatusResponse];
   "HistoryService/GetRetention": [GetRetentionRequest, GetRetentionResponse];
   "PlacementService/GetPlacement": [GetPlacementRequest, GetPlacementResponse];

@@ -14,8 +14,6 @@ import (
 const (
 	// OutboxServiceName is the fully-qualified name of the OutboxService service.
 	OutboxServiceName = "edgereel.v1.OutboxService"
-	// ReconcileServiceName is the fully-qualified name of the ReconcileService service.
-	ReconcileServiceName = "edgereel.v1.ReconcileService"
 )
 
 // These constants are the procedure names of the RPCs defined in this package. They're exposed at
@@ -31,9 +29,8 @@ const (
 	// OutboxServiceSettleOutboxItemProcedure is the procedure name of the OutboxService's
 	// SettleOutboxItem RPC.
 	OutboxServiceSettleOutboxItemProcedure = "/edgereel.v1.OutboxService/SettleOutboxItem"
-	// ReconcileServiceCheckPlayersProcedure is the procedure name of the ReconcileService's
-	// CheckPlayers RPC.
-	ReconcileServiceCheckPlayersProcedure = "/edgereel.v1.ReconcileService/CheckPlayers"
+	// OutboxServiceCheckPlayersProcedure is the procedure name of the OutboxService's CheckPlayers RPC.
+	OutboxServiceCheckPlayersProcedure = "/edgereel.v1.OutboxService/CheckPlayers"
 )
 
 var (
@@ -51,6 +48,13 @@ var (
 			Procedure:  OutboxServiceSettleOutboxItemProcedure,
 		}
 	})
+	outboxServiceCheckPlayersSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_outbox_proto.Services().ByName("OutboxService").Methods().ByName("CheckPlayers"),
+			Procedure:  OutboxServiceCheckPlayersProcedure,
+		}
+	})
 )
 
 // OutboxServiceClient is a client for the edgereel.v1.OutboxService service.
@@ -61,6 +65,9 @@ type OutboxServiceClient interface {
 	// been pending for an hour, or that is from before a restore. The second approver's call ends
 	// it. After the first, the item is no longer sent.
 	SettleOutboxItem(context.Context, *v1.SettleOutboxItemRequest) (*v1.SettleOutboxItemResponse, error)
+	// CheckPlayers reports whether wallets of a seamless operator belong to the players that the
+	// casino's records name. It returns neither a player id nor a wallet.
+	CheckPlayers(context.Context, *v1.CheckPlayersRequest) (*v1.CheckPlayersResponse, error)
 }
 
 // NewOutboxServiceClient constructs a client for the edgereel.v1.OutboxService service. Multiple
@@ -77,6 +84,9 @@ type OutboxServiceHandler interface {
 	// been pending for an hour, or that is from before a restore. The second approver's call ends
 	// it. After the first, the item is no longer sent.
 	SettleOutboxItem(context.Context, *v1.SettleOutboxItemRequest) (*v1.SettleOutboxItemResponse, error)
+	// CheckPlayers reports whether wallets of a seamless operator belong to the players that the
+	// casino's records name. It returns neither a player id nor a wallet.
+	CheckPlayers(context.Context, *v1.CheckPlayersRequest) (*v1.CheckPlayersResponse, error)
 }
 
 // RegisterOutboxServiceHandler registers svc as the edgereel.v1.OutboxService implementation on
@@ -86,6 +96,7 @@ func RegisterOutboxServiceHandler(server *connect.Server, svc OutboxServiceHandl
 	server.Register(
 		connect.Method{Spec: outboxServiceListOutboxSpec(), Handler: adapter.listOutbox},
 		connect.Method{Spec: outboxServiceSettleOutboxItemSpec(), Handler: adapter.settleOutboxItem},
+		connect.Method{Spec: outboxServiceCheckPlayersSpec(), Handler: adapter.checkPlayers},
 	)
 }
 
@@ -98,6 +109,10 @@ func (UnimplementedOutboxServiceHandler) ListOutbox(context.Context, *v1.ListOut
 
 func (UnimplementedOutboxServiceHandler) SettleOutboxItem(context.Context, *v1.SettleOutboxItemRequest) (*v1.SettleOutboxItemResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.OutboxService.SettleOutboxItem is not implemented")
+}
+
+func (UnimplementedOutboxServiceHandler) CheckPlayers(context.Context, *v1.CheckPlayersRequest) (*v1.CheckPlayersResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.OutboxService.CheckPlayers is not implemented")
 }
 
 type outboxServiceClient struct {
@@ -115,6 +130,14 @@ func (c *outboxServiceClient) ListOutbox(ctx context.Context, req *v1.ListOutbox
 func (c *outboxServiceClient) SettleOutboxItem(ctx context.Context, req *v1.SettleOutboxItemRequest) (*v1.SettleOutboxItemResponse, error) {
 	var res v1.SettleOutboxItemResponse
 	if err := c.client.CallUnary(ctx, outboxServiceSettleOutboxItemSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *outboxServiceClient) CheckPlayers(ctx context.Context, req *v1.CheckPlayersRequest) (*v1.CheckPlayersResponse, error) {
+	var res v1.CheckPlayersResponse
+	if err := c.client.CallUnary(ctx, outboxServiceCheckPlayersSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -146,67 +169,7 @@ func (h outboxServiceHandler) settleOutboxItem(ctx context.Context, _ connect.Sp
 	return stream.Send(res)
 }
 
-var (
-	reconcileServiceCheckPlayersSpec = sync.OnceValue(func() connect.Spec {
-		return connect.Spec{
-			StreamType: connect.StreamTypeUnary,
-			Schema:     v1.File_edgereel_v1_outbox_proto.Services().ByName("ReconcileService").Methods().ByName("CheckPlayers"),
-			Procedure:  ReconcileServiceCheckPlayersProcedure,
-		}
-	})
-)
-
-// ReconcileServiceClient is a client for the edgereel.v1.ReconcileService service.
-type ReconcileServiceClient interface {
-	// CheckPlayers reports whether wallets of a seamless operator belong to the players that the
-	// casino's records name. It returns neither a player id nor a wallet.
-	CheckPlayers(context.Context, *v1.CheckPlayersRequest) (*v1.CheckPlayersResponse, error)
-}
-
-// NewReconcileServiceClient constructs a client for the edgereel.v1.ReconcileService service.
-// Multiple service clients may share a single connect.Client.
-func NewReconcileServiceClient(client *connect.Client) ReconcileServiceClient {
-	return &reconcileServiceClient{client: client}
-}
-
-// ReconcileServiceHandler is an implementation of the edgereel.v1.ReconcileService service.
-type ReconcileServiceHandler interface {
-	// CheckPlayers reports whether wallets of a seamless operator belong to the players that the
-	// casino's records name. It returns neither a player id nor a wallet.
-	CheckPlayers(context.Context, *v1.CheckPlayersRequest) (*v1.CheckPlayersResponse, error)
-}
-
-// RegisterReconcileServiceHandler registers svc as the edgereel.v1.ReconcileService implementation
-// on server.
-func RegisterReconcileServiceHandler(server *connect.Server, svc ReconcileServiceHandler) {
-	adapter := reconcileServiceHandler{svc: svc}
-	server.Register(
-		connect.Method{Spec: reconcileServiceCheckPlayersSpec(), Handler: adapter.checkPlayers},
-	)
-}
-
-// UnimplementedReconcileServiceHandler returns CodeUnimplemented from all methods.
-type UnimplementedReconcileServiceHandler struct{}
-
-func (UnimplementedReconcileServiceHandler) CheckPlayers(context.Context, *v1.CheckPlayersRequest) (*v1.CheckPlayersResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.ReconcileService.CheckPlayers is not implemented")
-}
-
-type reconcileServiceClient struct {
-	client *connect.Client
-}
-
-func (c *reconcileServiceClient) CheckPlayers(ctx context.Context, req *v1.CheckPlayersRequest) (*v1.CheckPlayersResponse, error) {
-	var res v1.CheckPlayersResponse
-	if err := c.client.CallUnary(ctx, reconcileServiceCheckPlayersSpec(), req, &res); err != nil {
-		return nil, err
-	}
-	return &res, nil
-}
-
-type reconcileServiceHandler struct{ svc ReconcileServiceHandler }
-
-func (h reconcileServiceHandler) checkPlayers(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+func (h outboxServiceHandler) checkPlayers(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
 	var req v1.CheckPlayersRequest
 	if err := stream.Receive(&req); err != nil {
 		return err
