@@ -59,9 +59,11 @@ func TestProcedures_AgreeWithTheShards(t *testing.T) {
 }
 
 // onlyAsks is true of a claim that offers no wallet, and of a search that names only a player.
-// Linking wallets only copies what the ledger already has, so it is as safe to retry.
+// Linking wallets only copies what the ledger already has, so it is as safe to retry. Matching players
+// has the priority of a block only because an exclusion waits for it.
 func onlyAsks(request proto.Message) bool {
-	if _, links := request.(*edgereelv1.LinkWalletsRequest); links {
+	switch request.(type) {
+	case *edgereelv1.LinkWalletsRequest, *edgereelv1.MatchPlayersRequest:
 		return true
 	}
 	claim, ok := request.(*edgereelv1.ClaimRequest)
