@@ -52,6 +52,8 @@ type File struct {
 
 	// betSide is the role of the column with the bets, if the file has debits and credits.
 	betSide string
+	// ownRounds is set only if foreign rows are skipped.
+	ownRounds map[string]bool
 }
 
 func (f *File) hasColumn(role string) bool {
@@ -91,6 +93,11 @@ func ReadFile(in io.Reader, format Format) (*File, error) {
 		return nil, err
 	}
 	file := &File{Columns: header.describe()}
+	if format.SkipForeign {
+		if file.ownRounds, err = findOwnRounds(text, format); err != nil {
+			return nil, err
+		}
+	}
 	var amounts, times []string
 	for {
 		cells, err := records.Read()
@@ -188,8 +195,8 @@ func (f *File) readRow(h *header, cells []string, format Format) (*Row, error) {
 	id, err := h.itemID(cells)
 	switch {
 	case text == "", strings.HasPrefix(text, "# "), err != nil && (text[0] == '#' && !rowNumber.MatchString(cells[0]) || h.isRepeatedBy(cells) || footer.MatchString(text) && !roundID.MatchString(text)):
-	case err != nil && format.SkipForeign:
-		f.Skipped.Foreign++
+	case format.SkipForeign && (err != nil || !f.ownRounds[id.Bet.String()]):
+		return nil, f.skipForeign(h, cells, format)
 	case err != nil:
 		return nil, fmt.Errorf("%w; if another column has Edgereel's ids, pass --column id=HEADING, and to skip other providers' rows, --skip-foreign", err)
 	case strings.TrimSpace(strings.Join(cells[min(len(cells), len(h.names)):], "")) != "":
