@@ -250,7 +250,7 @@ func (r *roundCheck) describeItem(kind wallet.ItemKind, item *edgereelv1.OutboxI
 			r.add(InDoubt, kind, "the bet of %s is from before a restore, %s, and its round has no win or refund", amount, atCasino)
 		}
 	default:
-		if slices.ContainsFunc(r.found, func(e Entry) bool { return e.Kind == RefundWithoutBet }) {
+		if slices.ContainsFunc(r.found, func(e Entry) bool { return e.Kind == RefundWithoutBet || e.Kind == MissingRefund }) {
 			return // the advice to do nothing would contradict that entry
 		}
 		r.add(InOutbox, kind, "the %s of %s is in the outbox with the status %s, and %s", kind, amount, item.GetStatus(), atCasino)

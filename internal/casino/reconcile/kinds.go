@@ -57,6 +57,8 @@ var advice = map[Kind]string{
 const (
 	removeItem      = "Move no money. End the item with `edgereel operator settle ID --as remove`."
 	widenForInDoubt = "Compare a file and a range that begin before this bet."
+	awaitUnmatched  = "Ask the casino to accept the cancellation, which is repeated for a limited time. Refund nothing by hand while `edgereel operator outbox` lists it. " +
+		"Once it has left the outbox, compare a file that reaches from this bet until then."
 )
 
 // findTheBet is the advice for an unknown win alone, which may also repeat one that was delivered long ago.

@@ -152,6 +152,8 @@ func TestReport_NamesEachDifference(t *testing.T) {
 		"at the start":               {"", []*event{opened(-2 * time.Hour), closed(-time.Hour)}, "", "[] [near_edge]", ""},
 		"at the end":                 {bet, []*event{opened(0), closed(time.Hour - time.Second)}, "", "[] [near_edge]", ""},
 		"cancelled after the end":    {"@-bet,1.00,EUR,2026-11-01T12:59:59Z\n", nil, "", "[] [near_edge]", ""},
+		"a stake that is kept":       {bet, nil, "cancel unmatched", "[missing_refund] []", "Refund nothing by hand"},
+		"a bet that never came":      {"", nil, "cancel unmatched", "[] [in_outbox]", ""},
 		"a pending win":              {bet, played, "win pending", "[] [in_outbox]", ""},
 		"a held cancellation":        {bet, nil, "cancel held", "[] [in_outbox]", ""},
 		"a bet in flight":            {bet, nil, "bet pending", "[] [in_outbox]", ""},

@@ -49,7 +49,11 @@ func (r *roundCheck) compareRefundedBet(bet, refund *booking) {
 
 func (r *roundCheck) compareLoneBet(bet *booking) {
 	switch known := r.wallet != ""; {
-	case !r.matchesIntent(bet, BetDiffers), r.item(wallet.ItemCancel) != nil, bet.amountMinor == 0:
+	case !r.matchesIntent(bet, BetDiffers), bet.amountMinor == 0:
+	case r.item(wallet.ItemCancel).GetStatus() == string(wallet.ItemUnmatched):
+		// The item expires without an alert, and the next day's file no longer has the bet.
+		r.add(MissingRefund, wallet.ItemBet, "the casino has taken %s for a bet that was not played, and has rejected its cancellation", bet).Do = awaitUnmatched
+	case r.item(wallet.ItemCancel) != nil:
 	case known && !r.notBooked && (r.abandonedMS == 0 || r.period.nearEnd(r.abandonedMS)),
 		!known && r.lacksIntents && bet.hasClock && r.period.nearEnd(bet.TimeMS):
 		r.add(NearEdge, wallet.ItemBet, "the file lacks the cancellation of a bet of %s that was not played", bet)
