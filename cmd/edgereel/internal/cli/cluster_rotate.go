@@ -18,7 +18,7 @@ type clusterRotate struct {
 	Kind      string        `arg:"" help:"Key to rotate: ${enum}." enum:"authority,seeds,tokens,directory"`
 	FormerFor time.Duration `help:"For tokens: how long former keys stay valid, at least 1h. The default is 90 days, or until the last token that the cluster has issued with a key expires." placeholder:"DURATION"`
 
-	LockOutStopped bool `help:"For authority: do not readmit the edges that are stopped now. Use it if a key may have leaked."`
+	ReadmitStopped bool `help:"For authority: let the edges that are stopped now return with their old keys. Do not use it if a key may have leaked."`
 }
 
 // rotateReport is the --json output of cluster rotate.
@@ -28,7 +28,7 @@ type rotateReport struct {
 	KeyID  string `json:"key_id"` // the id of the key that is now active
 	// FormerKeys lists the token keys that are still accepted.
 	FormerKeys []formerKeyReport `json:"former_keys,omitempty"`
-	// StoppedNodes lists the nodes that were not running. After --lock-out-stopped, they must join again.
+	// StoppedNodes lists the nodes that were not running. After a rotation of the CA without --readmit-stopped, they must join again.
 	StoppedNodes []string `json:"stopped_nodes,omitempty"`
 }
 
@@ -42,8 +42,8 @@ func (c *clusterRotate) Validate() error {
 	if c.FormerFor != 0 && (c.Kind != "tokens" || c.FormerFor < time.Hour || c.FormerFor > 100*365*24*time.Hour) {
 		return errors.New("--former-for applies only to tokens, and must be between 1h and 100 years")
 	}
-	if c.LockOutStopped && c.Kind != "authority" {
-		return errors.New("--lock-out-stopped applies only to authority")
+	if c.ReadmitStopped && c.Kind != "authority" {
+		return errors.New("--readmit-stopped applies only to authority")
 	}
 	return nil
 }
@@ -52,12 +52,12 @@ func (c *clusterRotate) Validate() error {
 func (*clusterRotate) Help() string {
 	return `Replaces a key without interrupting play. Each step waits for every voter and every
 live node, and prints which nodes it is waiting for. The result names the stopped
-edges, which catch up when they start.
+edges, which must join again after a rotation of the CA without --readmit-stopped.
 
   authority  The CA. Nodes trust the new CA, get new private keys and
              certificates, and then drop the old CA. Clients that trust
              only the old CA keep working for three rotations. Rotate it
-             first, with --lock-out-stopped, when somebody with access
+             first, without --readmit-stopped, when somebody with access
              has left.
   seeds      New sessions use the new key. Former keys still decrypt the
              seeds that they encrypted.
@@ -75,7 +75,7 @@ Examples:
 // Run advances the key rotation step by step until the key is replaced.
 func (c *clusterRotate) Run(ctx context.Context, std *streams) error {
 	return c.with(ctx, std, func(ctx context.Context, h *admin.Client) error {
-		req := &edgereelv1.RotateRequest{Kind: c.Kind, Person: c.Person, Reason: c.Reason, FormerTtlSeconds: uint32(c.FormerFor / time.Second), LockOutStopped: c.LockOutStopped}
+		req := &edgereelv1.RotateRequest{Kind: c.Kind, Person: c.Person, Reason: c.Reason, FormerTtlSeconds: uint32(c.FormerFor / time.Second), ReadmitStopped: c.ReadmitStopped}
 		report := rotateReport{Schema: 1, Kind: c.Kind}
 		err := h.Until(ctx, func(n *client.NodeCaller) (bool, error) {
 			res, err := n.Rotate(ctx, req)
@@ -104,20 +104,20 @@ func (c *clusterRotate) Run(ctx context.Context, std *streams) error {
 		if c.JSON {
 			return printJSON(std.out, report)
 		}
-		_, err = fmt.Fprintln(std.out, report.summary(c.LockOutStopped))
+		_, err = fmt.Fprintln(std.out, report.summary(c.ReadmitStopped))
 		return err
 	})
 }
 
-func (r rotateReport) summary(lockedOut bool) string {
+func (r rotateReport) summary(readmitted bool) string {
 	if len(r.StoppedNodes) == 0 {
 		return fmt.Sprintf("All nodes use %s key %s now.", r.Kind, r.KeyID)
 	}
 	fate := "learn of it when they start"
-	if lockedOut {
+	if r.Kind == "authority" && !readmitted {
 		fate = "are locked out until they join again (`edgereel cluster invite --help`)"
-	} else if r.Kind == "authority" {
-		fate = "can use their old keys to get a new certificate when they start (if a key has leaked, rotate again with --lock-out-stopped)"
+	} else if readmitted {
+		fate = "can use their old keys to get a new certificate when they start (if a key has leaked, rotate again without --readmit-stopped)"
 	}
 	return fmt.Sprintf("The running nodes use %s key %s now.\nThese stopped nodes %s: %s", r.Kind, r.KeyID, fate, strings.Join(r.StoppedNodes, ", "))
 }

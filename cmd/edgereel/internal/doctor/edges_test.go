@@ -24,7 +24,7 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-const rotateCA = "cluster rotate authority --person ann"
+const rotateCA = "cluster rotate authority --readmit-stopped --person ann"
 
 // withStoppedEdges runs three voters, whose plan also has edges that have never started.
 func withStoppedEdges(t *testing.T, edges []string, test func(*cluster)) {
@@ -138,7 +138,7 @@ func TestEdge_ReturnsAfterRotations(t *testing.T) {
 		c.certify(c.configs["eu-new"], time.Now().AddDate(-1, 0, 0), provision.CertificateLife)
 
 		c.scaleOut("eu-old")
-		c.want(0, "--lock-out-stopped): eu-joined, eu-new", rotateCA)
+		c.want(0, "--readmit-stopped): eu-joined, eu-new", rotateCA)
 		c.scaleIn("eu-old")
 		c.want(0, "eu-old", rotateCA)
 		c.want(0, "", rotateCA)
@@ -179,7 +179,7 @@ func TestEdge_StaysOutIfRevokedOrLockedOut(t *testing.T) {
 
 		c.scaleOut("eu-running")
 		c.awaitNewKey("eu-running")
-		c.want(0, "--help`): eu-stopped", rotateCA+" --lock-out-stopped")
+		c.want(0, "--help`): eu-stopped", "cluster rotate authority --person ann")
 		c.staysOut("eu-stopped", "403 Forbidden: the certificate is from another CA, or a rotation has locked it out")
 		c.scaleIn("eu-running")
 		c.want(0, "", rotateCA)

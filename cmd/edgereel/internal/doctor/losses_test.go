@@ -177,7 +177,7 @@ func TestHealth_NodesThatMissARotation(t *testing.T) {
 		c.want(0, "eu-edge is stopped", "cluster upgrade --to 9.0.0 --dry-run")
 		c.want(0, "except the stopped edges (eu-edge)", "cluster activate --dry-run")
 		c.want(0, `"stopped_nodes":["eu-edge"]`, "cluster activate --json")
-		c.want(0, "until they join again (`edgereel cluster invite --help`): eu-edge", "cluster rotate authority --lock-out-stopped --person ann")
+		c.want(0, "until they join again (`edgereel cluster invite --help`): eu-edge", "cluster rotate authority --person ann")
 
 		c.must(c.start("eu-edge"))
 		c.want(10, "reaches no shard's leader", "doctor")

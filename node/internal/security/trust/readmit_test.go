@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/node/config"
@@ -49,6 +50,28 @@ func (c *trio) refuses(claim keystore.Claim, reason string) {
 	}
 }
 
+func (c *trio) rotateReadmitting() {
+	c.t.Helper()
+	req := &edgereelv1.RotateRequest{Kind: keystore.KindAuthority, ReadmitStopped: true}
+	for range 20 {
+		res, err := c.nodes["a"].rotate(c.t.Context(), keystore.Event{}, req)
+		c.must(err)
+		if res.GetDone() {
+			return
+		}
+		req.Rotation = res.GetRotation()
+		c.work()
+	}
+	c.t.Fatal("the rotation does not finish")
+}
+
+// The command of v0.4.0 asks for such a rotation, and reports that the stopped edges are locked out.
+func TestReadmit_NotAfterAPlainRotation(t *testing.T) {
+	c := newTrioWithEdge(t)
+	c.rotate(keystore.KindAuthority)
+	c.refuses(c.claim("e", transport.IssueConfig{}), "locked it out")
+}
+
 func TestReadmit_GrantsOnlyAKnownEdgesIdentity(t *testing.T) {
 	c := newTrioWithEdge(t)
 	renamed := c.claim("x", transport.IssueConfig{})
@@ -56,7 +79,7 @@ func TestReadmit_GrantsOnlyAKnownEdgesIdentity(t *testing.T) {
 	c.refuses(renamed, "no such edge")
 	c.refuses(keystore.Claim{}, "read the edge's certificate")
 	c.refuses(c.claim("b", transport.IssueConfig{}), "voter's rights")
-	c.rotate(keystore.KindAuthority)
+	c.rotateReadmitting()
 	voter, err := c.view("b").Claim("b", testChallenge())
 	c.must(err)
 	c.refuses(voter, "voter's rights")
@@ -91,7 +114,7 @@ func TestReadmit_GrantsOnlyAKnownEdgesIdentity(t *testing.T) {
 func TestReadmit_EndsAfterThreeRotations(t *testing.T) {
 	c := newTrioWithEdge(t)
 	for range 4 {
-		c.rotate(keystore.KindAuthority)
+		c.rotateReadmitting()
 	}
 	c.refuses(c.claim("e", transport.IssueConfig{}), "locked it out")
 }

@@ -41,8 +41,8 @@ func (s *Service) rotate(ctx context.Context, e keystore.Event, req *edgereelv1.
 		return nil, api.Refuse("invalid", "only a former token key has a lifetime, of at least one hour: `edgereel cluster revoke token-key` ends it at once")
 	case life != 0 && !s.Registry.State().AtLedger6():
 		return nil, api.Refuse("not_activated", "former token keys cannot expire under the rules of an earlier release")
-	case req.GetLockOutStopped() && kind != keystore.KindAuthority:
-		return nil, api.Refuse("invalid", "only a rotation of the CA can lock out stopped edges")
+	case req.GetReadmitStopped() && kind != keystore.KindAuthority:
+		return nil, api.Refuse("invalid", "only a rotation of the CA can readmit stopped edges")
 	case req.GetRotation() == 0:
 		return &edgereelv1.RotateResponse{Rotation: next}, nil
 	case req.GetRotation() > next:
@@ -81,9 +81,10 @@ func (s *Service) rotationStep(ctx context.Context, v *keystore.View, e keystore
 		k.SinceMS, e.Action = s.Store.Now().UnixMilli(), "key "+k.State
 	}
 	e.About, next.RotatedSeq = k.Kind+" "+k.ID, next.Seq
-	if req.GetLockOutStopped() {
+	if req.GetReadmitStopped() {
+		e.About += ", readmitting stopped edges"
+	} else if kind == keystore.KindAuthority {
 		next.LockOutStoppedEdges()
-		e.About += ", locking out stopped edges"
 	}
 	if err = s.commit(ctx, e, next); errors.Is(err, errOvertaken) {
 		return &edgereelv1.RotateResponse{Progress: "waiting: " + err.Error()}, nil
