@@ -193,6 +193,7 @@ func (r *Record) Find(kind, state string) *Key {
 // log output.
 func (r *Record) Note(e Event) ([]byte, error) {
 	r.Log = append(r.Log, e)
+	r.dropOldSignIns()
 	for {
 		text, err := json.Marshal(r)
 		if err != nil || len(r.Log) == 1 || len(r.Log) <= maxEvents && len(text) <= maxRecordBytes {
