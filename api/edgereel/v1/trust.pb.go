@@ -1024,8 +1024,8 @@ type RotateRequest struct {
 	// How long the replaced token key stays valid. 0 means 90 days, or until the last
 	// token that the cluster has issued expires if that is later.
 	FormerTtlSeconds uint32 `protobuf:"varint,5,opt,name=former_ttl_seconds,json=formerTtlSeconds,proto3" json:"former_ttl_seconds,omitempty"`
-	// For a rotation of the CA after a leak: the edges that miss it need a new invitation.
-	LockOutStopped bool `protobuf:"varint,6,opt,name=lock_out_stopped,json=lockOutStopped,proto3" json:"lock_out_stopped,omitempty"`
+	// For a routine rotation of the CA: the edges that miss it need no new invitation.
+	ReadmitStopped bool `protobuf:"varint,6,opt,name=readmit_stopped,json=readmitStopped,proto3" json:"readmit_stopped,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1095,9 +1095,9 @@ func (x *RotateRequest) GetFormerTtlSeconds() uint32 {
 	return 0
 }
 
-func (x *RotateRequest) GetLockOutStopped() bool {
+func (x *RotateRequest) GetReadmitStopped() bool {
 	if x != nil {
-		return x.LockOutStopped
+		return x.ReadmitStopped
 	}
 	return false
 }
@@ -1534,14 +1534,14 @@ const file_edgereel_v1_trust_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\x1a:\n" +
 	"\fSecretsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\xc7\x01\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\xc6\x01\n" +
 	"\rRotateRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1a\n" +
 	"\brotation\x18\x02 \x01(\x04R\brotation\x12\x16\n" +
 	"\x06person\x18\x03 \x01(\tR\x06person\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12,\n" +
-	"\x12former_ttl_seconds\x18\x05 \x01(\rR\x10formerTtlSeconds\x12(\n" +
-	"\x10lock_out_stopped\x18\x06 \x01(\bR\x0elockOutStopped\"\xd0\x01\n" +
+	"\x12former_ttl_seconds\x18\x05 \x01(\rR\x10formerTtlSeconds\x12'\n" +
+	"\x0freadmit_stopped\x18\x06 \x01(\bR\x0ereadmitStopped\"\xd0\x01\n" +
 	"\x0eRotateResponse\x12\x12\n" +
 	"\x04done\x18\x01 \x01(\bR\x04done\x12\x15\n" +
 	"\x06key_id\x18\x02 \x01(\tR\x05keyId\x12\x1a\n" +
