@@ -72,6 +72,20 @@ func TestReadmit_NotAfterAPlainRotation(t *testing.T) {
 	c.refuses(c.claim("e", transport.IssueConfig{}), "locked it out")
 }
 
+func TestReadmit_NotByResumingAPlainRotation(t *testing.T) {
+	c := newTrioWithEdge(t)
+	req := &edgereelv1.RotateRequest{Kind: keystore.KindAuthority, Rotation: 1}
+	_, err := c.nodes["a"].rotate(t.Context(), keystore.Event{}, req)
+	c.must(err)
+	c.work()
+	req.ReadmitStopped = true
+	if res, err := c.nodes["a"].rotate(t.Context(), keystore.Event{}, req); err == nil || !strings.Contains(err.Error(), "cannot readmit") {
+		t.Fatalf("the resumed rotation returns %v, %v", res, err)
+	}
+	c.rotate(keystore.KindAuthority)
+	c.refuses(c.claim("e", transport.IssueConfig{}), "locked it out")
+}
+
 func TestReadmit_GrantsOnlyAKnownEdgesIdentity(t *testing.T) {
 	c := newTrioWithEdge(t)
 	renamed := c.claim("x", transport.IssueConfig{})

@@ -1,6 +1,7 @@
 package trust
 
 import (
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"errors"
@@ -74,6 +75,10 @@ func (s *Service) rotationStep(ctx context.Context, v *keystore.View, e keystore
 		}
 		if k, err = s.advance(v, next, kind); err != nil {
 			return nil, err
+		}
+		if req.GetReadmitStopped() && !cmp.Or(next.Find(kind, keystore.Staged), next.Find(kind, keystore.Active), k).ReadmitsEdges {
+			return nil, api.RefuseWithHint("invalid", "Run the command without --readmit-stopped, and join the stopped edges again.",
+				"this rotation cannot readmit stopped edges, because it began without that or the cluster's upgrade is unfinished")
 		}
 		if kind == keystore.KindTokens && k.State == keystore.Active && s.Registry.State().AtLedger6() {
 			v.ExpireFormerKeys(next, s.Store.Now(), formerLife(req))
