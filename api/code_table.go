@@ -129,6 +129,8 @@ var codes = []Code{
 	{"already_decided", unknown, connect.CodeFailedPrecondition, decided, "Call LookUpStep to get the result. If it returns the same error, the operator can find the step in the ledger."},
 	{"too_fast", retryable, connect.CodeUnavailable, plain, "Wait for retry_after_ms, then retry at the same node."},
 	{"stale_evaluation", retryable, connect.CodeUnavailable, plain, retrySoon},
+	{"jackpot_pending", unknown, connect.CodeUnavailable, plain, "The round is waiting for its jackpot. Retry the same request to get its result."},
+	{"jackpot_busy", retryable, connect.CodeUnavailable, plain, retrySoon},
 	{"state_budget", retryable, connect.CodeUnavailable, plain, "Retry the same request later. The operator can free capacity by resolving abandoned rounds."},
 	{"unknown_round", notApplied, connect.CodeNotFound, plain, "List the open rounds with ListOpenRounds."},
 	{"round_open", notApplied, connect.CodeFailedPrecondition, plain, "Finish the open round first."},

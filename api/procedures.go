@@ -148,6 +148,7 @@ var procedures = []Procedure{
 	{edgereelv1connect.LobbyServiceGetRulesProcedure, players, Reads, 0, 0},
 	{edgereelv1connect.LobbyServiceListPlayerRoundsProcedure, players, Reads, 0, Costly},
 	{edgereelv1connect.LobbyServiceProveRoundProcedure, players, Reads, 0, NeedsReplica | Costly},
+	{edgereelv1connect.LobbyServiceGetJackpotsProcedure, players, Reads, 0, Local},
 
 	{edgereelv1connect.LaunchServiceLaunchProcedure, launches, Reads, 0, 0},
 	{edgereelv1connect.LaunchServiceRedeemProcedure, launching, Keyed, 0, 0},
@@ -176,6 +177,8 @@ var procedures = []Procedure{
 	{edgereelv1connect.BrandServiceSetBrandProcedure, or(admins, settings), Changes, 0, Costly | SelfLogged},
 	{edgereelv1connect.BrandServiceGetBrandProcedure, or(admins, anyPermission, auditors), Reads, 0, PerOperator},
 	{edgereelv1connect.BrandServiceListBrandsProcedure, or(admins, anyPermission, auditors), Reads, 0, PerOperator},
+	{edgereelv1connect.BrandServiceListJackpotsProcedure, or(admins, anyPermission, auditors), Reads, 0, PerOperator},
+	{edgereelv1connect.BrandServiceAdjustJackpotProcedure, admins, Changes, 0, SelfLogged},
 
 	{edgereelv1connect.AccessServiceGetAccessProcedure, or(admins, accessPolicy), Reads, 0, Local | Costly},
 	{edgereelv1connect.AccessServiceUpdateAccessProcedure, or(admins, accessPolicy), Changes, 0, Local | Costly | SelfLogged},
@@ -227,6 +230,7 @@ var procedures = []Procedure{
 	{edgereelv1connect.ReportServiceGetLiabilityProcedure, or(auditors, reports), Reads, 0, Costly | PerOperator},
 	{edgereelv1connect.ReportServiceListLargeWinsProcedure, or(auditors, reports), Reads, 0, Costly | PerOperator},
 	{edgereelv1connect.ReportServiceGetReconciliationProcedure, or(auditors, reports), Reads, 0, Costly | PerOperator},
+	{edgereelv1connect.ReportServiceGetJackpotReportProcedure, or(auditors, reports), Reads, 0, Costly | PerOperator},
 	{edgereelv1connect.ReportServiceListTransactionsProcedure, or(auditors, readPlayers, reports), Reads, 0, Costly | PerOperator},
 	{edgereelv1connect.ReportServiceListRoundsProcedure, or(auditors, readPlayers, reports), Reads, 0, Costly | PerOperator},
 	{edgereelv1connect.ReportServiceGetRoundProcedure, or(auditors, readPlayers, reports), Reads, 0, NeedsReplica | Costly | PerOperator},

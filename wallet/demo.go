@@ -4,6 +4,7 @@ package wallet
 // and shares no mutable state with s. It must never be replicated or stored.
 func (s *Shard) NewDemo(open *OpenWallet, game string, balanceMinor int64) (*Shard, error) {
 	demo := New()
+	demo.demo = true
 	demo.cluster, demo.number, demo.epoch, demo.version = s.cluster, s.number, s.epoch, s.version
 	s.UpdateDemo(demo, open.Operator, game, s.nowMS)
 	entry := Entry{Version: 1, Ops: []Op{open}}

@@ -37,6 +37,7 @@ type Frozen struct {
 	unlinked  tree
 	inRound   tree
 	operators map[string]*Operator
+	jackpots  JackpotReport
 
 	released bool
 }
@@ -51,6 +52,7 @@ func (s *Shard) Freeze() *Frozen {
 		return f
 	}
 	f.house, f.inRound, f.operators = s.house(), s.inRound, maps.Clone(s.operators)
+	f.jackpots = s.JackpotReport()
 	s.generations.frozen = s.generations.now
 	s.generations.now++
 	return f

@@ -20,6 +20,8 @@ type GameRules struct {
 	MinCycleMS             int64
 	RealityCheckIntervalMS int64
 	Presentation           PresentationRules
+	// Pool is the active pool of paid rounds, or nil. Callers must not modify it.
+	Pool *JackpotPool
 }
 
 // GameRules combines the limits of a game, the player, their operator and its jurisdiction.
@@ -39,6 +41,7 @@ func (s *Shard) GameRules(wallet ID, game string) (rules GameRules) {
 	if !offered || build == nil {
 		return rules
 	}
+	rules.Pool = s.poolOf(a, game)
 	least, greatest := s.stakes(&g.release, a)
 	levels := offer.Bets.LevelsMinor
 	if len(levels) > 0 {

@@ -21,7 +21,7 @@ import (
 //     operator a share of the state budget, and has seamless wallets. CloseWallet and
 //     EraseReasons let it erase a player, and OffloadKeys moves expired keys to files.
 //   - Version 8 lets a catalogue pin a release, and a jurisdiction forbid simultaneous games.
-//     Its new seeds use draw algorithm 2.
+//     Its new seeds use draw algorithm 2. It adds jackpots and PayJackpot.
 const Version uint8 = 8
 
 // versionReleases is the first ledger version with the Release operation and with
@@ -119,6 +119,7 @@ const (
 	KindOffloadKeys Kind = 44
 
 	KindCasinoBalance Kind = 45
+	KindPayJackpot    Kind = 46
 )
 
 // kinds is the table of ledger operations. Everything else about an operation is in its
@@ -174,6 +175,7 @@ var kinds = [math.MaxUint8 + 1]kindInfo{
 	KindOffloadKeys: {"offload_keys", typeOf[OffloadKeys](), versionKeyFiles, unkeyed},
 
 	KindCasinoBalance: {"casino_balance", typeOf[CasinoBalance](), versionCasinoBalance, unkeyed},
+	KindPayJackpot:    {"pay_jackpot", typeOf[PayJackpot](), versionJackpots, unkeyed},
 }
 
 // inStatement reports whether an operation on a wallet is linked into the wallet's statement.

@@ -66,7 +66,7 @@ func (o *Incident) apply(s *Shard) (*Result, error) {
 		r.frozen, r.stopped = true, false // the failed step must never be played again
 		r.voidApproval()
 		res.Carry.RoundWinFraction = r.win.fraction
-		res.RoundWinMinor, res.Free = r.win.minor, s.freeResult(a, r.grantID, r.capped.minor)
+		res.RoundWinMinor, res.Jackpot, res.Free = r.wonMinor(), r.jackpot, s.freeResult(a, r.grantID, r.capped.minor)
 		res.Casino = s.followRound(a, roundChange{game: ses.game, round: r})
 	} else {
 		a.lastRound, res.Free, res.Casino = ev.Round, s.freeResult(a, o.GrantID, 0), s.cancelDebit(a, o.Debit)

@@ -45,6 +45,9 @@ func (o *Operator) decode(r *reader) {
 }
 
 func (o *Operator) fieldsVersion() uint8 {
+	if o.settings().hasJackpots() {
+		return versionJackpots
+	}
 	if o.settings().Catalogue.hasPins() {
 		return versionPins
 	}
@@ -69,6 +72,7 @@ func (o *Operator) AtVersion7() *Operator {
 	if o.Settings != nil {
 		old.Settings = new(*o.Settings)
 		old.Settings.Rules.GameSwitchMS, old.Settings.Catalogue = 0, o.Settings.Catalogue.withoutPins()
+		old.Settings.Jackpots, old.Settings.JackpotCluster = nil, ""
 	}
 	return &old
 }

@@ -17,6 +17,9 @@ type Play struct {
 	// WinMinor. Both require version 6.
 	UnitStake   int64
 	WinFraction int64
+	// Jackpot is set if and only if Evaluation.Pool is. A hit keeps the round open until
+	// [PayJackpot], even if Closed is true. It requires version 8.
+	Jackpot JackpotDraw
 }
 
 // Kind implements Op.
@@ -33,15 +36,18 @@ func (o *Play) encode(w *writer) {
 	w.hash(o.DrawsDigest)
 	w.uint(uint64(o.Draws))
 	w.bytes(o.Presentation)
-	encodeLater(w, &o.Basis, &o.PlayRequest, o.scaled())
+	encodeLater(w, &o.Basis, &o.PlayRequest, o.scaled() || o.Jackpot.isSet())
 	if o.scaled() {
 		w.byte(tagCarry)
 		w.int(o.UnitStake)
 		w.fraction(o.WinFraction)
 	}
+	o.Jackpot.encode(w)
 }
 
 func (o *Play) scaled() bool { return o.UnitStake != 0 || o.WinFraction != 0 }
+
+func (o *Play) closes() bool { return o.Closed && o.Jackpot.Tier == 0 }
 
 func (o *Play) win() exact { return exact{o.WinMinor, o.WinFraction} }
 
@@ -56,9 +62,13 @@ func (o *Play) decode(r *reader) {
 		o.UnitStake, o.WinFraction = r.int(), r.uncheckedFraction()
 		r.set(o.scaled())
 	}
+	o.Jackpot.decode(r)
 }
 
 func (o *Play) fieldsVersion() uint8 {
+	if o.Jackpot.isSet() {
+		return versionJackpots
+	}
 	if o.scaled() {
 		return max(versionCarry, stepVersion(&o.Basis, &o.PlayRequest))
 	}
@@ -104,11 +114,11 @@ func (o *Play) apply(s *Shard) (*Result, error) {
 		}
 	}
 	var free FreeResult
-	credit := r.credit(s.payableWin(a, r, o.win()), o.Closed, ev.carryFraction)
+	credit := r.credit(s.payableWin(a, r, o.win()), o.closes(), ev.carryFraction)
 	if r.grantID != "" {
 		free, err = s.postFreeStep(a, r, o, &credit)
 	} else {
-		err = s.postPaidStep(a, r, credit.postedMinor, opens, o.Closed)
+		err = s.postPaidStep(a, r, credit.postedMinor, opens, o.closes())
 	}
 	if err != nil {
 		return nil, err
@@ -118,11 +128,12 @@ func (o *Play) apply(s *Shard) (*Result, error) {
 		carry.UnitStake, carry.StakeMinor = o.UnitStake, r.stakeMinor
 	}
 	a.carryFraction = credit.carryFraction
-	roundWinMinor := r.win.minor + credit.postedMinor
+	roundWinMinor := r.wonMinor() + credit.postedMinor
+	s.countDraw(a, r, ev.Pool, &o.Jackpot)
 	s.moveRound(a, ses, r, o, credit.roundWin, opens)
 	s.countStep(a, &o.PlayRequest, ev.CostMinor)
 	s.noteGame(a, ses.game, &o.PlayRequest)
-	if o.Closed {
+	if o.closes() {
 		s.countPayout(a, r, roundWinMinor)
 		s.countRound(r)
 		if o.Person != "" {
@@ -133,10 +144,10 @@ func (o *Play) apply(s *Shard) (*Result, error) {
 	a.seq++
 	res := s.walletResult(a)
 	res.BalanceBeforeMinor, res.CostMinor, res.WinMinor, res.RoundWinMinor = before, ev.CostMinor, credit.postedMinor, roundWinMinor
-	res.Free, res.Reality, res.Carry = free, s.realityCheck(a), carry
-	res.Casino = s.followRound(a, roundChange{ses.game, r, o.Debit, o.Closed, roundWinMinor})
+	res.Free, res.Reality, res.Carry, res.Jackpot = free, s.realityCheck(a), carry, r.jackpot
+	res.Casino = s.followRound(a, roundChange{ses.game, r, o.Debit, o.closes(), roundWinMinor})
 	res.Game, res.Session, res.Round, res.Step, res.Nonce = ses.game, ses.number, r.number, o.Step, ev.Nonce
-	res.RoundOpen, res.NextActions, res.Digest, res.DrawsDigest = !o.Closed, r.nextActions, ev.Digest, o.DrawsDigest
+	res.RoundOpen, res.NextActions, res.Digest, res.DrawsDigest = !o.closes(), r.nextActions, ev.Digest, o.DrawsDigest
 	return res, nil
 }
 
@@ -152,7 +163,7 @@ func (s *Shard) postPaidStep(a *account, r *round, winMinor int64, opens, closes
 		return s.post(posting{account: a, delta: -r.costMinor}, posting{house: escrow, delta: r.costMinor + winMinor},
 			posting{house: game, delta: -winMinor})
 	case closes:
-		return s.payOut(a, r.costMinor+r.win.minor, r.win.minor+winMinor, 0)
+		return s.payOut(a, r.costMinor+r.wonMinor(), r.wonMinor()+winMinor, 0)
 	}
 	return s.post(posting{house: escrow, delta: winMinor}, posting{house: game, delta: -winMinor})
 }
@@ -171,7 +182,7 @@ func checkOutcome(o *Play, ev *Evaluation) error {
 	case !o.Closed && o.NextActions == 0:
 		return refuse(CodeInvalid, "an open round must allow at least one next action")
 	}
-	return nil
+	return o.Jackpot.check(ev.Pool)
 }
 
 // moveRound opens, continues or ends the round of a session.
@@ -181,13 +192,16 @@ func (s *Shard) moveRound(a *account, ses *session, r *round, o *Play, roundWin 
 		a.lastRound, a.lastRoundMS = r.number, s.nowMS
 		ses.rounds++
 	} else {
-		heldBefore = r.costMinor + r.win.minor
+		heldBefore = r.costMinor + r.wonMinor()
 		s.dropRound(a, r)
 	}
 	r.win = roundWin
 	r.nextActions, r.state = o.NextActions, o.State
 	if o.Closed {
-		r.nextActions, ses.round = 0, nil
+		r.nextActions = 0
+	}
+	if o.closes() {
+		ses.round = nil
 		a.held -= heldBefore
 		return
 	}
@@ -197,7 +211,7 @@ func (s *Shard) moveRound(a *account, ses *session, r *round, o *Play, roundWin 
 	if s.version >= versionFair && (o.Person == "" || s.version < versionExpiry) {
 		r.steppedMS = s.nowMS
 	}
-	a.held += r.costMinor + r.win.minor - heldBefore
+	a.held += r.costMinor + r.wonMinor() - heldBefore
 	if opens {
 		s.join(r)
 	}
@@ -208,7 +222,7 @@ func (s *Shard) moveRound(a *account, ses *session, r *round, o *Play, roundWin 
 func (o *round) winnable() int64 {
 	// Overflow was ruled out when the round opened.
 	limit, _ := Mul(o.stakeMinor, o.mode.MaxWinX)
-	return limit - o.win.minor
+	return limit - o.win.minor + o.reservedMinor()
 }
 
 // holdRound adds an open round to the shard's running totals: the number of open

@@ -10,7 +10,7 @@ type Resolution uint8
 
 // Resolutions. Values are written into the log.
 const (
-	// Refund returns the round's cost and voids its wins.
+	// Refund returns the round's cost and voids its wins, except for a jackpot prize.
 	Refund Resolution = 1
 	// PayWinSoFar pays what the round has won.
 	PayWinSoFar Resolution = 2
@@ -69,6 +69,9 @@ func (o *Resolve) apply(s *Shard) (*Result, error) {
 	if ses == nil {
 		return nil, a.notOpenError(o.Round)
 	}
+	if ses.round.jackpot.Pending {
+		return nil, waitingError(a.id, ses.round)
+	}
 	if o.Resolution == Freeze {
 		return s.freeze(a, ses, o)
 	}
@@ -90,7 +93,7 @@ func (o *Resolve) apply(s *Shard) (*Result, error) {
 		return nil, refuse(CodeInvalid, "round %s must pay the greater of its cost and its win, %d: choose the other resolution, or play it on", Ref{o.Wallet, o.Round}, other.minor)
 	}
 	res := s.walletResult(a)
-	res.Game, res.Session, res.Round = ses.game, ses.number, r.number
+	res.Game, res.Session, res.Round, res.Jackpot = ses.game, ses.number, r.number, r.jackpot
 	res.Free = s.freeResult(a, r.grantID, r.capped.minor)
 	given := s.approvalOf(o)
 	if first := r.firstApprover(s.byTokenSeq); first == "" || first == o.Approver {
@@ -107,9 +110,9 @@ func (o *Resolve) apply(s *Shard) (*Result, error) {
 	if r.resolution != o.Resolution {
 		return nil, refuse(CodeResolutionMismatch, "the first person asked for another resolution")
 	}
-	held := r.costMinor + r.win.minor
+	held := r.costMinor + r.wonMinor()
 	total := due.plus(exact{fraction: a.carryFraction})
-	pay := total.minor
+	pay := total.minor + r.jackpot.PrizeMinor
 	var err error
 	if r.grantID != "" && o.Resolution == Refund {
 		res.Free, err = s.refundFreeRound(a, r)
@@ -119,7 +122,7 @@ func (o *Resolve) apply(s *Shard) (*Result, error) {
 	if err != nil {
 		return nil, fmt.Errorf("resolve round: %w", err)
 	}
-	res.Carry = CarryResult{BeforeFraction: a.carryFraction, Fraction: total.fraction, RoundWinFraction: r.win.fraction, CarriedMinor: pay - postedMinor}
+	res.Carry = CarryResult{BeforeFraction: a.carryFraction, Fraction: total.fraction, RoundWinFraction: r.win.fraction, CarriedMinor: total.minor - postedMinor}
 	a.held, a.carryFraction = a.held-held, total.fraction
 	res.Casino = s.followRound(a, roundChange{game: ses.game, round: r, closed: true, paidMinor: pay})
 	s.countPayout(a, r, pay)
@@ -188,7 +191,7 @@ func (s *Shard) freeze(a *account, ses *session, o *Resolve) (*Result, error) {
 	a.seq++
 	a.keepApproval(s.approvalOf(o))
 	res := s.walletResult(a)
-	res.Game, res.Session, res.Round, res.RoundOpen = ses.game, ses.number, r.number, true
+	res.Game, res.Session, res.Round, res.RoundOpen, res.Jackpot = ses.game, ses.number, r.number, true, r.jackpot
 	return res, nil
 }
 

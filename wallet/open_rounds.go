@@ -66,7 +66,7 @@ func (f *Frozen) openRound(a *account, ses *session) OpenRound {
 	r, old := ses.round, age(ses.openedMS, f.head.TimeMS, f.setBackMS) >= abandonedMS || a.blocked(BlockedPlay, f.head.TimeMS) != nil
 	old = old || ses.pastTerm(f.operators[a.operator], f.head.TimeMS, f.setBackMS)
 	return OpenRound{
-		Wallet: a.id, Currency: a.currency, Session: ses.number, Game: ses.game, HeldMinor: r.costMinor + r.win.minor, OpenedMS: ses.openedMS,
+		Wallet: a.id, Currency: a.currency, Session: ses.number, Game: ses.game, HeldMinor: r.costMinor + r.wonMinor(), OpenedMS: ses.openedMS,
 		Abandoned: f.head.Version >= versionFair && old && !r.frozen, Approver: r.firstApprover(f.byTokenSeq), RoundView: *r.view(a),
 	}
 }

@@ -40,6 +40,7 @@ func (o *Operator) Check() error {
 		set.Rules.check(),
 		set.Catalogue.check(),
 		checkCurrencies(set.Currencies),
+		checkPools(set.Jackpots),
 	)
 }
 

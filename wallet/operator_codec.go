@@ -34,6 +34,11 @@ func (o *OperatorSettings) encode(w *writer) {
 		w.byte(tagGameSwitch)
 		w.int(o.Rules.GameSwitchMS)
 	}
+	if o.hasJackpots() {
+		w.byte(tagPools)
+		w.string(o.JackpotCluster)
+		encodeEach(w, o.Jackpots, encodePool)
+	}
 }
 
 func (o *OperatorSettings) decode(r *reader) {
@@ -61,6 +66,10 @@ func (o *OperatorSettings) decode(r *reader) {
 	if r.tagged(tagGameSwitch) {
 		o.Rules.GameSwitchMS = r.int()
 		r.set(o.Rules.GameSwitchMS != 0)
+	}
+	if r.tagged(tagPools) {
+		o.JackpotCluster, o.Jackpots = r.string(), decodeEach(r, decodePool)
+		r.set(o.hasJackpots())
 	}
 }
 

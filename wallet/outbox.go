@@ -106,6 +106,8 @@ type OutboxItem struct {
 	// Approver and Settlement describe the first approval of a pending [SettleItem].
 	Approver   string
 	Settlement Settlement
+	// Jackpot is the prize that a win includes.
+	Jackpot JackpotResult
 
 	// request is the truncated digest of the step that a bet pays for.
 	request     string
@@ -199,7 +201,17 @@ func (o *outbox) pack() []byte {
 	encodeEach(w, o.open, func(w *writer, r roundBet) { w.uint(r.round); w.id(ID(r.bet)) })
 	w.int(o.balanceMinor)
 	encodeEach(w, o.tokens, func(w *writer, t storedToken) { w.string(t.game); w.bytes(t.sealed); w.bytes(t.wrappedKey) })
+	if o.hasPrize() {
+		w.byte(tagJackpot)
+		for i := range o.items {
+			o.items[i].Jackpot.encode(w)
+		}
+	}
 	return w.b
+}
+
+func (o *outbox) hasPrize() bool {
+	return slices.ContainsFunc(o.items, func(i OutboxItem) bool { return i.Jackpot.isSet() })
 }
 
 func unpackOutbox(packed []byte) (o outbox, err error) {
@@ -208,6 +220,12 @@ func unpackOutbox(packed []byte) (o outbox, err error) {
 	o.open = decodeEach(r, func(r *reader) roundBet { return roundBet{r.uint(), BetID(r.id())} })
 	o.balanceMinor = r.int()
 	o.tokens = decodeEach(r, func(r *reader) storedToken { return storedToken{r.string(), r.limited(), r.limited()} })
+	if r.tagged(tagJackpot) {
+		for i := range o.items {
+			o.items[i].Jackpot.decode(r)
+		}
+		r.set(o.hasPrize())
+	}
 	return o, r.done()
 }
 

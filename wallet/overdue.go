@@ -43,7 +43,7 @@ func (s *Shard) FindOverdue(from ID, limit int) (found []Overdue, next ID) {
 			switch {
 			case ses.round == nil && s.age(ses.openedMS) >= sessionAgeMS:
 				found = append(found, Overdue{Session: Ref{id, ses.number}})
-			case ses.round != nil && s.pastTerm(&a, ses):
+			case ses.round != nil && !ses.round.jackpot.Pending && s.pastTerm(&a, ses):
 				found = append(found, Overdue{Session: Ref{id, ses.number}, Round: ses.round.number})
 			}
 		}

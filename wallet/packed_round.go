@@ -27,6 +27,9 @@ func (o *round) pack(w *writer, n *names) {
 		w.fraction(o.win.fraction)
 		w.fraction(o.capped.fraction)
 	}
+	if o.jackpot.isSet() {
+		o.jackpot.encode(w)
+	}
 	w.uint(uint64(o.meter))
 	w.uint(o.fuel)
 	w.string(o.approver)
@@ -48,6 +51,8 @@ const (
 	roundFree = 0x10
 	// roundFractions means that the fractions of the win and of the capped win follow.
 	roundFractions = 0x20
+	// roundJackpot means that the round's claim or prize follows.
+	roundJackpot = 0x40
 )
 
 func (o *round) flags() (bits byte) {
@@ -68,6 +73,9 @@ func (o *round) flags() (bits byte) {
 	}
 	if o.win.fraction != 0 || o.capped.fraction != 0 {
 		bits |= roundFractions
+	}
+	if o.jackpot.isSet() {
+		bits |= roundJackpot
 	}
 	return bits
 }
@@ -90,6 +98,9 @@ func (o *round) unpack(r *reader, list []string) {
 	}
 	if bits&roundFractions != 0 {
 		o.win.fraction, o.capped.fraction = r.fraction(), r.fraction()
+	}
+	if bits&roundJackpot != 0 {
+		o.jackpot.decode(r)
 	}
 	o.stopped = bits&roundStopped != 0
 	if o.flags() != bits {

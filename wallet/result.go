@@ -71,6 +71,8 @@ type Result struct {
 	// fixed the session's seed: its CommitSeed, or else the opening itself. It is 0 if the
 	// CommitSeed predates version 7.
 	SeedSeq uint64
+	// Jackpot is set for a hit, its PayJackpot, and the later operations of a round with a prize.
+	Jackpot JackpotResult
 
 	// The remaining fields are not encoded. Hash is the chain hash after the
 	// operation, Salt is the salt of its leaf, Detail explains a refusal, and View is

@@ -108,6 +108,10 @@ func (r *Result) encodeBrief(w *writer) {
 		w.id(ID(r.Casino.Bet))
 		w.int(r.Casino.BalanceMinor)
 	}
+	if r.Jackpot.isSet() {
+		w.byte(tagJackpot)
+		r.Jackpot.encode(w)
+	}
 }
 
 // sparseReader decodes the output of sparse. It rejects a field that is present but
@@ -206,5 +210,9 @@ func (r *Result) decodeBrief(rd *reader) {
 	if rd.tagged(tagSeamless) {
 		r.Casino = CasinoResult{BetID(rd.id()), rd.int()}
 		s.check(!r.Casino.Bet.IsZero())
+	}
+	if rd.tagged(tagJackpot) {
+		r.Jackpot.decode(rd)
+		s.check(r.Jackpot.isSet())
 	}
 }

@@ -101,6 +101,7 @@ func (s *Shard) followRound(a *account, c roundChange) CasinoResult {
 	if c.closed {
 		box.items = append(box.items, OutboxItem{
 			ItemID: ItemID{bet, ItemWin}, Game: c.game, GrantID: c.round.grantID, AmountMinor: c.paidMinor, Round: c.round.number, Epoch: s.epoch, TimeMS: s.nowMS,
+			Jackpot: c.round.jackpot,
 		})
 		box.balanceMinor = saturatingAdd(box.balanceMinor, c.paidMinor)
 	} else {

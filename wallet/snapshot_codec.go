@@ -37,6 +37,7 @@ func (s *Shard) encodeHead(w *writer) {
 			s.keyFiles[i].encode(w)
 		}
 	}
+	s.encodePots(w)
 }
 
 func (s *Shard) decodeHead(r *reader) {
@@ -65,6 +66,7 @@ func (s *Shard) decodeHead(r *reader) {
 		}
 		r.set(len(s.keyFiles) != 0)
 	}
+	s.decodePots(r)
 	if r.err == nil && s.version > Version {
 		r.fail(fmt.Errorf("ledger version %d: %w", s.version, ErrUnsupported))
 	}

@@ -266,7 +266,7 @@ func (d *streamReader) finish(number int) error {
 	if _, err := d.in.ReadByte(); !errors.Is(err, io.EOF) {
 		return fmt.Errorf("bytes after the end: %w", errors.Join(err, ErrDamaged))
 	}
-	return nil
+	return d.s.checkClaims()
 }
 
 // restoreWallet validates a packed wallet and adds its open rounds to the derived
@@ -286,7 +286,7 @@ func (s *Shard) restoreWallet(a *account, value []byte) error {
 			return errors.New("open session of an unknown game")
 		}
 		if r := ses.round; r != nil {
-			if r.flags()&^roundFrozen != 0 && s.version < versionFair {
+			if r.flags()&^roundFrozen != 0 && s.version < versionFair || r.flags()&roundJackpot != 0 && s.version < versionJackpots {
 				return errors.New("an open round has a field of a newer version")
 			}
 			s.holdRound(a, r)

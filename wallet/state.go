@@ -48,6 +48,12 @@ type Shard struct {
 	// tallies holds statistics on finished rounds, since version 2.
 	tallies map[tallyKey]*tally
 
+	// pots holds the jackpots' counters, and claims the hits that wait for the registry, oldest first.
+	pots   map[PotID]*PotCounter
+	claims []JackpotClaim
+	// demo is true for a shard from NewDemo.
+	demo bool
+
 	// openRounds, stateBytes and pins are derived from the wallets' open rounds. pins
 	// is keyed by module digest.
 	openRounds int
@@ -225,6 +231,9 @@ type round struct {
 	// won beyond the grant's maximum, which win excludes.
 	grantID string
 	capped  exact
+	// jackpot is the round's claim or prize, which win excludes. While the claim is pending,
+	// nextActions is 0 if the module has closed the round.
+	jackpot JackpotResult
 	// stopped is true if staff froze the round with Freeze. steppedMS is the time of
 	// the last step, or 0 if that step predates version 5. Since version 6, only the
 	// player's own steps count.
@@ -289,6 +298,7 @@ func New() *Shard {
 		expired:     map[Hash]struct{}{},
 		tallies:     map[tallyKey]*tally{},
 		pins:        map[Hash]*pin{},
+		pots:        map[PotID]*PotCounter{},
 
 		stateBytesOf: map[string]int{},
 	}

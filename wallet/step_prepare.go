@@ -41,6 +41,8 @@ type Evaluation struct {
 	// NeedsBet is true if the step opens a seamless wallet's round and has no Debit. It must not
 	// be evaluated: commit an [Intent], and prepare it again once the casino has confirmed the bet.
 	NeedsBet bool
+	// Pool is the jackpot that the step must draw for, or nil. Callers must not modify it.
+	Pool *JackpotPool
 
 	mode Mode
 	// carryFraction is the wallet's carry once the step's cost is paid.
@@ -124,6 +126,8 @@ func (s *Shard) lookUpStep(a *account, req *PlayRequest) (*session, *Result, err
 // prepareStep validates a step that continues an open round, and fills in ev.
 func (s *Shard) prepareStep(ev *Evaluation, r *round, req *PlayRequest) error {
 	switch {
+	case r.jackpot.Pending:
+		return waitingError(req.Wallet, r)
 	case r.frozen && (req.Person == "" || !s.canPlayOn(r)):
 		return refuse(CodeRoundFrozen, "round %s waits for its resolution", Ref{req.Wallet, r.number})
 	case req.StakeMinor != 0 || req.Debit != Debit{}:
@@ -207,6 +211,9 @@ func (s *Shard) prepareRound(ev *Evaluation, a *account, ses *session, req *Play
 	if err != nil || !s.hasRoom(a, cost, limit) {
 		return refuse(CodeOverflow, "the maximum win would overflow 64 bits")
 	}
+	if err := s.preparePool(ev, a, cost, limit); err != nil {
+		return err
+	}
 	if p := s.operators[a.operator]; p != nil && p.MinCycleMS > 0 {
 		ev.MinCycleMS = p.MinCycleMS
 		if a.lastRoundMS != 0 && s.age(a.lastRoundMS) < p.MinCycleMS {
@@ -237,7 +244,7 @@ func (a *account) exposure() int64 {
 		if r := ses.round; r != nil {
 			// Overflow was ruled out when the round opened.
 			limit, _ := Mul(r.stakeMinor, r.mode.MaxWinX)
-			total += r.costMinor + limit
+			total += r.costMinor + limit + r.jackpot.PrizeMinor + r.reservedMinor()
 		}
 	}
 	return total

@@ -16,12 +16,14 @@ const (
 	tagCarry          = 0x58
 	tagSeedSeq        = 0x5a
 	tagSeamless       = 0x5c
+	tagJackpot        = 0x5e
 )
 
 // Since version 7, the head of a snapshot ends with tagged fields too.
 const (
 	tagEpochs   = 0x60
 	tagKeyFiles = 0x62
+	tagPots     = 0x64
 )
 
 // tagLimitRules starts the fields of an operator's settings that concern player limits.
@@ -33,6 +35,7 @@ const (
 	tagSeamlessCluster = 0x78
 	tagPins            = 0x7a
 	tagGameSwitch      = 0x7c
+	tagPools           = 0x7e
 )
 
 // tagReplaced starts a release's replaced builds. They precede its stake limits, whose count is never 0.

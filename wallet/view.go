@@ -66,6 +66,8 @@ type RoundView struct {
 	WinFraction int64
 	// Bet is zero unless the wallet is seamless.
 	Bet BetID
+	// WinMinor includes Jackpot.PrizeMinor.
+	Jackpot JackpotResult
 }
 
 // Head summarises a shard's identity, ledger position and size.
@@ -213,7 +215,7 @@ func (s *Shard) View(id ID) (View, bool) {
 
 func (o *round) view(of *account) *RoundView {
 	return &RoundView{
-		Round: o.number, Digest: o.digest, Mode: o.mode.Name, StakeMinor: o.stakeMinor, WinMinor: o.win.minor,
+		Round: o.number, Digest: o.digest, Mode: o.mode.Name, StakeMinor: o.stakeMinor, WinMinor: o.wonMinor(), Jackpot: o.jackpot,
 		NextActions: o.nextActions, Frozen: o.frozen, GrantID: o.grantID, WinFraction: o.win.fraction, Bet: betOf(of, o.number),
 	}
 }

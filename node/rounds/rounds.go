@@ -16,6 +16,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/meter"
+	"github.com/edgereel/edgereel/internal/casino/jackpot"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -266,6 +267,7 @@ func evaluate(ctx context.Context, module gamelogic.Game, play Player, meta wall
 		WinMinor: out.WinMinor, Closed: out.Closed, NextActions: maskOf(module, out.NextActions), State: out.State,
 		DrawsDigest: out.DrawsDigest, Draws: uint32(out.DrawCount), Presentation: out.Presentation,
 		UnitStake: module.Manifest().UnitStake, WinFraction: out.WinFraction,
+		Jackpot: jackpot.Draw(ev.Pool, seed, ev.ClientSeed, ev.Nonce, ev.CostMinor),
 	}, nil
 }
 

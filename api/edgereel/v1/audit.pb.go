@@ -63,9 +63,13 @@ type GetShardsResponse struct {
 	// The shards of which this node has a replica.
 	Shards []*ShardHead `protobuf:"bytes,2,rep,name=shards,proto3" json:"shards,omitempty"`
 	// The cluster's other shards. Ask the other voters for their heads.
-	OtherShards   []uint32 `protobuf:"varint,3,rep,packed,name=other_shards,json=otherShards,proto3" json:"other_shards,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	OtherShards []uint32 `protobuf:"varint,3,rep,packed,name=other_shards,json=otherShards,proto3" json:"other_shards,omitempty"`
+	// The pots in this node's replica of the registry.
+	Jackpots []*JackpotAccount `protobuf:"bytes,4,rep,name=jackpots,proto3" json:"jackpots,omitempty"`
+	// As ListJackpotsResponse.restoring.
+	JackpotsRestoring bool `protobuf:"varint,5,opt,name=jackpots_restoring,json=jackpotsRestoring,proto3" json:"jackpots_restoring,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *GetShardsResponse) Reset() {
@@ -119,6 +123,20 @@ func (x *GetShardsResponse) GetOtherShards() []uint32 {
 	return nil
 }
 
+func (x *GetShardsResponse) GetJackpots() []*JackpotAccount {
+	if x != nil {
+		return x.Jackpots
+	}
+	return nil
+}
+
+func (x *GetShardsResponse) GetJackpotsRestoring() bool {
+	if x != nil {
+		return x.JackpotsRestoring
+	}
+	return false
+}
+
 type ShardHead struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Shard     uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
@@ -134,7 +152,8 @@ type ShardHead struct {
 	// The parts of the journal that were lost and written off, in order.
 	WrittenOff []*SequenceRange `protobuf:"bytes,9,rep,name=written_off,json=writtenOff,proto3" json:"written_off,omitempty"`
 	// Absent if nothing has been pruned.
-	Pruned        *PrunedHistory `protobuf:"bytes,10,opt,name=pruned,proto3" json:"pruned,omitempty"`
+	Pruned        *PrunedHistory    `protobuf:"bytes,10,opt,name=pruned,proto3" json:"pruned,omitempty"`
+	Jackpots      []*JackpotCounter `protobuf:"bytes,11,rep,name=jackpots,proto3" json:"jackpots,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -235,6 +254,13 @@ func (x *ShardHead) GetWrittenOff() []*SequenceRange {
 func (x *ShardHead) GetPruned() *PrunedHistory {
 	if x != nil {
 		return x.Pruned
+	}
+	return nil
+}
+
+func (x *ShardHead) GetJackpots() []*JackpotCounter {
+	if x != nil {
+		return x.Jackpots
 	}
 	return nil
 }
@@ -2472,12 +2498,14 @@ var File_edgereel_v1_audit_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\n" +
-	"\x17edgereel/v1/audit.proto\x12\vedgereel.v1\"\x12\n" +
-	"\x10GetShardsRequest\"z\n" +
+	"\x17edgereel/v1/audit.proto\x12\vedgereel.v1\x1a\x19edgereel/v1/jackpot.proto\"\x12\n" +
+	"\x10GetShardsRequest\"\xe2\x01\n" +
 	"\x11GetShardsResponse\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12.\n" +
 	"\x06shards\x18\x02 \x03(\v2\x16.edgereel.v1.ShardHeadR\x06shards\x12!\n" +
-	"\fother_shards\x18\x03 \x03(\rR\votherShards\"\xea\x02\n" +
+	"\fother_shards\x18\x03 \x03(\rR\votherShards\x127\n" +
+	"\bjackpots\x18\x04 \x03(\v2\x1b.edgereel.v1.JackpotAccountR\bjackpots\x12-\n" +
+	"\x12jackpots_restoring\x18\x05 \x01(\bR\x11jackpotsRestoring\"\xa3\x03\n" +
 	"\tShardHead\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\rR\x05epoch\x12\x1b\n" +
@@ -2492,7 +2520,8 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\vwritten_off\x18\t \x03(\v2\x1a.edgereel.v1.SequenceRangeR\n" +
 	"writtenOff\x122\n" +
 	"\x06pruned\x18\n" +
-	" \x01(\v2\x1a.edgereel.v1.PrunedHistoryR\x06pruned\"W\n" +
+	" \x01(\v2\x1a.edgereel.v1.PrunedHistoryR\x06pruned\x127\n" +
+	"\bjackpots\x18\v \x03(\v2\x1b.edgereel.v1.JackpotCounterR\bjackpots\"W\n" +
 	"\rPrunedHistory\x12\x15\n" +
 	"\x06to_seq\x18\x01 \x01(\x04R\x05toSeq\x12\x12\n" +
 	"\x04hash\x18\x02 \x01(\tR\x04hash\x12\x1b\n" +
@@ -2733,53 +2762,57 @@ var file_edgereel_v1_audit_proto_goTypes = []any{
 	(*Member)(nil),                // 32: edgereel.v1.Member
 	(*ShardStatus)(nil),           // 33: edgereel.v1.ShardStatus
 	(*ShardLoad)(nil),             // 34: edgereel.v1.ShardLoad
+	(*JackpotAccount)(nil),        // 35: edgereel.v1.JackpotAccount
+	(*JackpotCounter)(nil),        // 36: edgereel.v1.JackpotCounter
 }
 var file_edgereel_v1_audit_proto_depIdxs = []int32{
 	2,  // 0: edgereel.v1.GetShardsResponse.shards:type_name -> edgereel.v1.ShardHead
-	5,  // 1: edgereel.v1.ShardHead.sums:type_name -> edgereel.v1.CurrencySum
-	4,  // 2: edgereel.v1.ShardHead.written_off:type_name -> edgereel.v1.SequenceRange
-	3,  // 3: edgereel.v1.ShardHead.pruned:type_name -> edgereel.v1.PrunedHistory
-	10, // 4: edgereel.v1.ReadJournalResponse.entries:type_name -> edgereel.v1.JournalEntry
-	13, // 5: edgereel.v1.ReplayResponse.mismatches:type_name -> edgereel.v1.ReplayMismatch
-	10, // 6: edgereel.v1.ExportRoundResponse.entries:type_name -> edgereel.v1.JournalEntry
-	18, // 7: edgereel.v1.GetCheckpointResponse.proofs:type_name -> edgereel.v1.ConsistencyProof
-	32, // 8: edgereel.v1.StatusResponse.members:type_name -> edgereel.v1.Member
-	33, // 9: edgereel.v1.StatusResponse.shards:type_name -> edgereel.v1.ShardStatus
-	30, // 10: edgereel.v1.StatusResponse.modules:type_name -> edgereel.v1.ModuleStatus
-	31, // 11: edgereel.v1.StatusResponse.registry:type_name -> edgereel.v1.RegistryStatus
-	27, // 12: edgereel.v1.StatusResponse.digests:type_name -> edgereel.v1.NodeDigests
-	29, // 13: edgereel.v1.GroupHealth.voters:type_name -> edgereel.v1.VoterHealth
-	28, // 14: edgereel.v1.RegistryStatus.health:type_name -> edgereel.v1.GroupHealth
-	4,  // 15: edgereel.v1.ShardStatus.missing:type_name -> edgereel.v1.SequenceRange
-	4,  // 16: edgereel.v1.ShardStatus.lost:type_name -> edgereel.v1.SequenceRange
-	4,  // 17: edgereel.v1.ShardStatus.written_off:type_name -> edgereel.v1.SequenceRange
-	34, // 18: edgereel.v1.ShardStatus.load:type_name -> edgereel.v1.ShardLoad
-	28, // 19: edgereel.v1.ShardStatus.health:type_name -> edgereel.v1.GroupHealth
-	0,  // 20: edgereel.v1.AuditService.GetShards:input_type -> edgereel.v1.GetShardsRequest
-	6,  // 21: edgereel.v1.AuditService.HashAt:input_type -> edgereel.v1.HashAtRequest
-	8,  // 22: edgereel.v1.AuditService.ReadJournal:input_type -> edgereel.v1.ReadJournalRequest
-	11, // 23: edgereel.v1.AuditService.Replay:input_type -> edgereel.v1.ReplayRequest
-	14, // 24: edgereel.v1.AuditService.ExportRound:input_type -> edgereel.v1.ExportRoundRequest
-	16, // 25: edgereel.v1.AuditService.GetCheckpoint:input_type -> edgereel.v1.GetCheckpointRequest
-	25, // 26: edgereel.v1.ClusterService.Status:input_type -> edgereel.v1.StatusRequest
-	19, // 27: edgereel.v1.ClusterService.AddVoter:input_type -> edgereel.v1.AddVoterRequest
-	21, // 28: edgereel.v1.ClusterService.RemoveVoter:input_type -> edgereel.v1.RemoveVoterRequest
-	23, // 29: edgereel.v1.ClusterService.Drain:input_type -> edgereel.v1.DrainRequest
-	1,  // 30: edgereel.v1.AuditService.GetShards:output_type -> edgereel.v1.GetShardsResponse
-	7,  // 31: edgereel.v1.AuditService.HashAt:output_type -> edgereel.v1.HashAtResponse
-	9,  // 32: edgereel.v1.AuditService.ReadJournal:output_type -> edgereel.v1.ReadJournalResponse
-	12, // 33: edgereel.v1.AuditService.Replay:output_type -> edgereel.v1.ReplayResponse
-	15, // 34: edgereel.v1.AuditService.ExportRound:output_type -> edgereel.v1.ExportRoundResponse
-	17, // 35: edgereel.v1.AuditService.GetCheckpoint:output_type -> edgereel.v1.GetCheckpointResponse
-	26, // 36: edgereel.v1.ClusterService.Status:output_type -> edgereel.v1.StatusResponse
-	20, // 37: edgereel.v1.ClusterService.AddVoter:output_type -> edgereel.v1.AddVoterResponse
-	22, // 38: edgereel.v1.ClusterService.RemoveVoter:output_type -> edgereel.v1.RemoveVoterResponse
-	24, // 39: edgereel.v1.ClusterService.Drain:output_type -> edgereel.v1.DrainResponse
-	30, // [30:40] is the sub-list for method output_type
-	20, // [20:30] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	35, // 1: edgereel.v1.GetShardsResponse.jackpots:type_name -> edgereel.v1.JackpotAccount
+	5,  // 2: edgereel.v1.ShardHead.sums:type_name -> edgereel.v1.CurrencySum
+	4,  // 3: edgereel.v1.ShardHead.written_off:type_name -> edgereel.v1.SequenceRange
+	3,  // 4: edgereel.v1.ShardHead.pruned:type_name -> edgereel.v1.PrunedHistory
+	36, // 5: edgereel.v1.ShardHead.jackpots:type_name -> edgereel.v1.JackpotCounter
+	10, // 6: edgereel.v1.ReadJournalResponse.entries:type_name -> edgereel.v1.JournalEntry
+	13, // 7: edgereel.v1.ReplayResponse.mismatches:type_name -> edgereel.v1.ReplayMismatch
+	10, // 8: edgereel.v1.ExportRoundResponse.entries:type_name -> edgereel.v1.JournalEntry
+	18, // 9: edgereel.v1.GetCheckpointResponse.proofs:type_name -> edgereel.v1.ConsistencyProof
+	32, // 10: edgereel.v1.StatusResponse.members:type_name -> edgereel.v1.Member
+	33, // 11: edgereel.v1.StatusResponse.shards:type_name -> edgereel.v1.ShardStatus
+	30, // 12: edgereel.v1.StatusResponse.modules:type_name -> edgereel.v1.ModuleStatus
+	31, // 13: edgereel.v1.StatusResponse.registry:type_name -> edgereel.v1.RegistryStatus
+	27, // 14: edgereel.v1.StatusResponse.digests:type_name -> edgereel.v1.NodeDigests
+	29, // 15: edgereel.v1.GroupHealth.voters:type_name -> edgereel.v1.VoterHealth
+	28, // 16: edgereel.v1.RegistryStatus.health:type_name -> edgereel.v1.GroupHealth
+	4,  // 17: edgereel.v1.ShardStatus.missing:type_name -> edgereel.v1.SequenceRange
+	4,  // 18: edgereel.v1.ShardStatus.lost:type_name -> edgereel.v1.SequenceRange
+	4,  // 19: edgereel.v1.ShardStatus.written_off:type_name -> edgereel.v1.SequenceRange
+	34, // 20: edgereel.v1.ShardStatus.load:type_name -> edgereel.v1.ShardLoad
+	28, // 21: edgereel.v1.ShardStatus.health:type_name -> edgereel.v1.GroupHealth
+	0,  // 22: edgereel.v1.AuditService.GetShards:input_type -> edgereel.v1.GetShardsRequest
+	6,  // 23: edgereel.v1.AuditService.HashAt:input_type -> edgereel.v1.HashAtRequest
+	8,  // 24: edgereel.v1.AuditService.ReadJournal:input_type -> edgereel.v1.ReadJournalRequest
+	11, // 25: edgereel.v1.AuditService.Replay:input_type -> edgereel.v1.ReplayRequest
+	14, // 26: edgereel.v1.AuditService.ExportRound:input_type -> edgereel.v1.ExportRoundRequest
+	16, // 27: edgereel.v1.AuditService.GetCheckpoint:input_type -> edgereel.v1.GetCheckpointRequest
+	25, // 28: edgereel.v1.ClusterService.Status:input_type -> edgereel.v1.StatusRequest
+	19, // 29: edgereel.v1.ClusterService.AddVoter:input_type -> edgereel.v1.AddVoterRequest
+	21, // 30: edgereel.v1.ClusterService.RemoveVoter:input_type -> edgereel.v1.RemoveVoterRequest
+	23, // 31: edgereel.v1.ClusterService.Drain:input_type -> edgereel.v1.DrainRequest
+	1,  // 32: edgereel.v1.AuditService.GetShards:output_type -> edgereel.v1.GetShardsResponse
+	7,  // 33: edgereel.v1.AuditService.HashAt:output_type -> edgereel.v1.HashAtResponse
+	9,  // 34: edgereel.v1.AuditService.ReadJournal:output_type -> edgereel.v1.ReadJournalResponse
+	12, // 35: edgereel.v1.AuditService.Replay:output_type -> edgereel.v1.ReplayResponse
+	15, // 36: edgereel.v1.AuditService.ExportRound:output_type -> edgereel.v1.ExportRoundResponse
+	17, // 37: edgereel.v1.AuditService.GetCheckpoint:output_type -> edgereel.v1.GetCheckpointResponse
+	26, // 38: edgereel.v1.ClusterService.Status:output_type -> edgereel.v1.StatusResponse
+	20, // 39: edgereel.v1.ClusterService.AddVoter:output_type -> edgereel.v1.AddVoterResponse
+	22, // 40: edgereel.v1.ClusterService.RemoveVoter:output_type -> edgereel.v1.RemoveVoterResponse
+	24, // 41: edgereel.v1.ClusterService.Drain:output_type -> edgereel.v1.DrainResponse
+	32, // [32:42] is the sub-list for method output_type
+	22, // [22:32] is the sub-list for method input_type
+	22, // [22:22] is the sub-list for extension type_name
+	22, // [22:22] is the sub-list for extension extendee
+	0,  // [0:22] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_audit_proto_init() }
@@ -2787,6 +2820,7 @@ func file_edgereel_v1_audit_proto_init() {
 	if File_edgereel_v1_audit_proto != nil {
 		return
 	}
+	file_edgereel_v1_jackpot_proto_init()
 	file_edgereel_v1_audit_proto_msgTypes[32].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -50,7 +50,10 @@ type Brand struct {
 	// Whether the operator keeps its players' balances.
 	Seamless bool `protobuf:"varint,31,opt,name=seamless,proto3" json:"seamless,omitempty"`
 	// Whether this cluster does not call the operator's wallet, because it was restored or recovered.
-	OutboxHeld    bool `protobuf:"varint,32,opt,name=outbox_held,json=outboxHeld,proto3" json:"outbox_held,omitempty"`
+	OutboxHeld bool `protobuf:"varint,32,opt,name=outbox_held,json=outboxHeld,proto3" json:"outbox_held,omitempty"`
+	// Whether the pools take no rounds, because the cluster was restored or recovered.
+	JackpotsHeld  bool           `protobuf:"varint,33,opt,name=jackpots_held,json=jackpotsHeld,proto3" json:"jackpots_held,omitempty"`
+	Jackpots      []*JackpotPool `protobuf:"bytes,34,rep,name=jackpots,proto3" json:"jackpots,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -195,6 +198,20 @@ func (x *Brand) GetOutboxHeld() bool {
 		return x.OutboxHeld
 	}
 	return false
+}
+
+func (x *Brand) GetJackpotsHeld() bool {
+	if x != nil {
+		return x.JackpotsHeld
+	}
+	return false
+}
+
+func (x *Brand) GetJackpots() []*JackpotPool {
+	if x != nil {
+		return x.Jackpots
+	}
+	return nil
 }
 
 // BrandCurrency is an added currency, or an ISO 4217 currency with its own range of stakes.
@@ -668,7 +685,11 @@ type SetBrandRequest struct {
 	Seamless bool `protobuf:"varint,31,opt,name=seamless,proto3" json:"seamless,omitempty"`
 	// Let this cluster call a seamless operator's wallet after a restore or a recovery. This needs
 	// the admin role.
-	ResumeOutbox  bool `protobuf:"varint,32,opt,name=resume_outbox,json=resumeOutbox,proto3" json:"resume_outbox,omitempty"`
+	ResumeOutbox bool `protobuf:"varint,32,opt,name=resume_outbox,json=resumeOutbox,proto3" json:"resume_outbox,omitempty"`
+	// Let the pools take rounds after a restore or a recovery. This needs the admin role.
+	ResumeJackpots bool `protobuf:"varint,33,opt,name=resume_jackpots,json=resumeJackpots,proto3" json:"resume_jackpots,omitempty"`
+	// They replace all pools. The pots of the others remain until two approvers move them.
+	Jackpots      *JackpotPools `protobuf:"bytes,34,opt,name=jackpots,proto3" json:"jackpots,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -829,11 +850,27 @@ func (x *SetBrandRequest) GetResumeOutbox() bool {
 	return false
 }
 
+func (x *SetBrandRequest) GetResumeJackpots() bool {
+	if x != nil {
+		return x.ResumeJackpots
+	}
+	return false
+}
+
+func (x *SetBrandRequest) GetJackpots() *JackpotPools {
+	if x != nil {
+		return x.Jackpots
+	}
+	return nil
+}
+
 type SetBrandResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Brand *Brand                 `protobuf:"bytes,1,opt,name=brand,proto3" json:"brand,omitempty"`
 	// One for each shard.
-	Positions     []*Position `protobuf:"bytes,2,rep,name=positions,proto3" json:"positions,omitempty"`
+	Positions []*Position `protobuf:"bytes,2,rep,name=positions,proto3" json:"positions,omitempty"`
+	// What the operator should know about the accepted settings.
+	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -878,6 +915,13 @@ func (x *SetBrandResponse) GetBrand() *Brand {
 func (x *SetBrandResponse) GetPositions() []*Position {
 	if x != nil {
 		return x.Positions
+	}
+	return nil
+}
+
+func (x *SetBrandResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
 	}
 	return nil
 }
@@ -1051,11 +1095,284 @@ func (x *ListBrandsResponse) GetBrands() []*Brand {
 	return nil
 }
 
+type ListJackpotsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The default is every operator that the token may see.
+	Operator string `protobuf:"bytes,1,opt,name=operator,proto3" json:"operator,omitempty"`
+	// Also ask every shard, and set unread_shards, waiting_claims and oldest_claim_at_ms.
+	WithShards    bool `protobuf:"varint,2,opt,name=with_shards,json=withShards,proto3" json:"with_shards,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListJackpotsRequest) Reset() {
+	*x = ListJackpotsRequest{}
+	mi := &file_edgereel_v1_brand_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListJackpotsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListJackpotsRequest) ProtoMessage() {}
+
+func (x *ListJackpotsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_brand_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListJackpotsRequest.ProtoReflect.Descriptor instead.
+func (*ListJackpotsRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *ListJackpotsRequest) GetOperator() string {
+	if x != nil {
+		return x.Operator
+	}
+	return ""
+}
+
+func (x *ListJackpotsRequest) GetWithShards() bool {
+	if x != nil {
+		return x.WithShards
+	}
+	return false
+}
+
+type ListJackpotsResponse struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Jackpots []*Jackpot             `protobuf:"bytes,1,rep,name=jackpots,proto3" json:"jackpots,omitempty"`
+	// They include the pots of ended pools.
+	Accounts []*JackpotAccount `protobuf:"bytes,2,rep,name=accounts,proto3" json:"accounts,omitempty"`
+	// The latest wins, newest first.
+	Wins []*JackpotWin `protobuf:"bytes,3,rep,name=wins,proto3" json:"wins,omitempty"`
+	// The pending and the latest adjustments.
+	Adjustments []*JackpotAdjustmentStatus `protobuf:"bytes,4,rep,name=adjustments,proto3" json:"adjustments,omitempty"`
+	// As in GetJackpotsResponse.
+	Stale bool `protobuf:"varint,5,opt,name=stale,proto3" json:"stale,omitempty"`
+	// Set until the pots have been compared with every shard of a restored cluster.
+	Restoring    bool     `protobuf:"varint,6,opt,name=restoring,proto3" json:"restoring,omitempty"`
+	UnreadShards []uint32 `protobuf:"varint,7,rep,packed,name=unread_shards,json=unreadShards,proto3" json:"unread_shards,omitempty"`
+	// The rounds that are waiting for a jackpot's decision.
+	WaitingClaims   uint32 `protobuf:"varint,8,opt,name=waiting_claims,json=waitingClaims,proto3" json:"waiting_claims,omitempty"`
+	OldestClaimAtMs int64  `protobuf:"varint,9,opt,name=oldest_claim_at_ms,json=oldestClaimAtMs,proto3" json:"oldest_claim_at_ms,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *ListJackpotsResponse) Reset() {
+	*x = ListJackpotsResponse{}
+	mi := &file_edgereel_v1_brand_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListJackpotsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListJackpotsResponse) ProtoMessage() {}
+
+func (x *ListJackpotsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_brand_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListJackpotsResponse.ProtoReflect.Descriptor instead.
+func (*ListJackpotsResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *ListJackpotsResponse) GetJackpots() []*Jackpot {
+	if x != nil {
+		return x.Jackpots
+	}
+	return nil
+}
+
+func (x *ListJackpotsResponse) GetAccounts() []*JackpotAccount {
+	if x != nil {
+		return x.Accounts
+	}
+	return nil
+}
+
+func (x *ListJackpotsResponse) GetWins() []*JackpotWin {
+	if x != nil {
+		return x.Wins
+	}
+	return nil
+}
+
+func (x *ListJackpotsResponse) GetAdjustments() []*JackpotAdjustmentStatus {
+	if x != nil {
+		return x.Adjustments
+	}
+	return nil
+}
+
+func (x *ListJackpotsResponse) GetStale() bool {
+	if x != nil {
+		return x.Stale
+	}
+	return false
+}
+
+func (x *ListJackpotsResponse) GetRestoring() bool {
+	if x != nil {
+		return x.Restoring
+	}
+	return false
+}
+
+func (x *ListJackpotsResponse) GetUnreadShards() []uint32 {
+	if x != nil {
+		return x.UnreadShards
+	}
+	return nil
+}
+
+func (x *ListJackpotsResponse) GetWaitingClaims() uint32 {
+	if x != nil {
+		return x.WaitingClaims
+	}
+	return 0
+}
+
+func (x *ListJackpotsResponse) GetOldestClaimAtMs() int64 {
+	if x != nil {
+		return x.OldestClaimAtMs
+	}
+	return 0
+}
+
+type AdjustJackpotRequest struct {
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Adjustment *JackpotAdjustment     `protobuf:"bytes,1,opt,name=adjustment,proto3" json:"adjustment,omitempty"`
+	Person     string                 `protobuf:"bytes,2,opt,name=person,proto3" json:"person,omitempty"`
+	// Required.
+	Reason        string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AdjustJackpotRequest) Reset() {
+	*x = AdjustJackpotRequest{}
+	mi := &file_edgereel_v1_brand_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AdjustJackpotRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AdjustJackpotRequest) ProtoMessage() {}
+
+func (x *AdjustJackpotRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_brand_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AdjustJackpotRequest.ProtoReflect.Descriptor instead.
+func (*AdjustJackpotRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *AdjustJackpotRequest) GetAdjustment() *JackpotAdjustment {
+	if x != nil {
+		return x.Adjustment
+	}
+	return nil
+}
+
+func (x *AdjustJackpotRequest) GetPerson() string {
+	if x != nil {
+		return x.Person
+	}
+	return ""
+}
+
+func (x *AdjustJackpotRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+type AdjustJackpotResponse struct {
+	state         protoimpl.MessageState   `protogen:"open.v1"`
+	Status        *JackpotAdjustmentStatus `protobuf:"bytes,1,opt,name=status,proto3" json:"status,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AdjustJackpotResponse) Reset() {
+	*x = AdjustJackpotResponse{}
+	mi := &file_edgereel_v1_brand_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AdjustJackpotResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AdjustJackpotResponse) ProtoMessage() {}
+
+func (x *AdjustJackpotResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_brand_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AdjustJackpotResponse.ProtoReflect.Descriptor instead.
+func (*AdjustJackpotResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *AdjustJackpotResponse) GetStatus() *JackpotAdjustmentStatus {
+	if x != nil {
+		return x.Status
+	}
+	return nil
+}
+
 var File_edgereel_v1_brand_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\n" +
-	"\x17edgereel/v1/brand.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\"\x8d\x05\n" +
+	"\x17edgereel/v1/brand.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\x1a\x19edgereel/v1/jackpot.proto\"\xe8\x05\n" +
 	"\x05Brand\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\"\n" +
@@ -1077,7 +1394,9 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"currencies\x12\x1a\n" +
 	"\bseamless\x18\x1f \x01(\bR\bseamless\x12\x1f\n" +
 	"\voutbox_held\x18  \x01(\bR\n" +
-	"outboxHeld\"\xa9\x01\n" +
+	"outboxHeld\x12#\n" +
+	"\rjackpots_held\x18! \x01(\bR\fjackpotsHeld\x124\n" +
+	"\bjackpots\x18\" \x03(\v2\x18.edgereel.v1.JackpotPoolR\bjackpots\"\xa9\x01\n" +
 	"\rBrandCurrency\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12\x1f\n" +
 	"\bexponent\x18\x02 \x01(\rH\x00R\bexponent\x88\x01\x01\x12&\n" +
@@ -1110,7 +1429,7 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\x0eRoundCostLimit\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12/\n" +
 	"\x14max_round_cost_minor\x18\x02 \x01(\x03R\x11maxRoundCostMinor\x125\n" +
-	"\x17higher_round_cost_minor\x18\x03 \x01(\x03R\x14higherRoundCostMinor\"\x81\a\n" +
+	"\x17higher_round_cost_minor\x18\x03 \x01(\x03R\x14higherRoundCostMinor\"\xe1\a\n" +
 	"\x0fSetBrandRequest\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12$\n" +
@@ -1134,7 +1453,9 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"currencies\x18\x1e \x03(\v2\x1a.edgereel.v1.BrandCurrencyR\n" +
 	"currencies\x12\x1a\n" +
 	"\bseamless\x18\x1f \x01(\bR\bseamless\x12#\n" +
-	"\rresume_outbox\x18  \x01(\bR\fresumeOutboxB\x0e\n" +
+	"\rresume_outbox\x18  \x01(\bR\fresumeOutbox\x12'\n" +
+	"\x0fresume_jackpots\x18! \x01(\bR\x0eresumeJackpots\x125\n" +
+	"\bjackpots\x18\" \x01(\v2\x19.edgereel.v1.JackpotPoolsR\bjackpotsB\x0e\n" +
 	"\f_if_revisionB\x0f\n" +
 	"\r_jurisdictionB\x0f\n" +
 	"\r_min_cycle_msB\x12\n" +
@@ -1142,22 +1463,47 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\n" +
 	"_time_zoneB\x15\n" +
 	"\x13_abandoned_after_msB\x1c\n" +
-	"\x1a_reality_check_interval_ms\"q\n" +
+	"\x1a_reality_check_interval_ms\"\x8d\x01\n" +
 	"\x10SetBrandResponse\x12(\n" +
 	"\x05brand\x18\x01 \x01(\v2\x12.edgereel.v1.BrandR\x05brand\x123\n" +
-	"\tpositions\x18\x02 \x03(\v2\x15.edgereel.v1.PositionR\tpositions\"-\n" +
+	"\tpositions\x18\x02 \x03(\v2\x15.edgereel.v1.PositionR\tpositions\x12\x1a\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"-\n" +
 	"\x0fGetBrandRequest\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\"<\n" +
 	"\x10GetBrandResponse\x12(\n" +
 	"\x05brand\x18\x01 \x01(\v2\x12.edgereel.v1.BrandR\x05brand\"\x13\n" +
 	"\x11ListBrandsRequest\"@\n" +
 	"\x12ListBrandsResponse\x12*\n" +
-	"\x06brands\x18\x01 \x03(\v2\x12.edgereel.v1.BrandR\x06brands2\xef\x01\n" +
+	"\x06brands\x18\x01 \x03(\v2\x12.edgereel.v1.BrandR\x06brands\"R\n" +
+	"\x13ListJackpotsRequest\x12\x1a\n" +
+	"\boperator\x18\x01 \x01(\tR\boperator\x12\x1f\n" +
+	"\vwith_shards\x18\x02 \x01(\bR\n" +
+	"withShards\"\xa3\x03\n" +
+	"\x14ListJackpotsResponse\x120\n" +
+	"\bjackpots\x18\x01 \x03(\v2\x14.edgereel.v1.JackpotR\bjackpots\x127\n" +
+	"\baccounts\x18\x02 \x03(\v2\x1b.edgereel.v1.JackpotAccountR\baccounts\x12+\n" +
+	"\x04wins\x18\x03 \x03(\v2\x17.edgereel.v1.JackpotWinR\x04wins\x12F\n" +
+	"\vadjustments\x18\x04 \x03(\v2$.edgereel.v1.JackpotAdjustmentStatusR\vadjustments\x12\x14\n" +
+	"\x05stale\x18\x05 \x01(\bR\x05stale\x12\x1c\n" +
+	"\trestoring\x18\x06 \x01(\bR\trestoring\x12#\n" +
+	"\runread_shards\x18\a \x03(\rR\funreadShards\x12%\n" +
+	"\x0ewaiting_claims\x18\b \x01(\rR\rwaitingClaims\x12+\n" +
+	"\x12oldest_claim_at_ms\x18\t \x01(\x03R\x0foldestClaimAtMs\"\x86\x01\n" +
+	"\x14AdjustJackpotRequest\x12>\n" +
+	"\n" +
+	"adjustment\x18\x01 \x01(\v2\x1e.edgereel.v1.JackpotAdjustmentR\n" +
+	"adjustment\x12\x16\n" +
+	"\x06person\x18\x02 \x01(\tR\x06person\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"U\n" +
+	"\x15AdjustJackpotResponse\x12<\n" +
+	"\x06status\x18\x01 \x01(\v2$.edgereel.v1.JackpotAdjustmentStatusR\x06status2\x9c\x03\n" +
 	"\fBrandService\x12G\n" +
 	"\bSetBrand\x12\x1c.edgereel.v1.SetBrandRequest\x1a\x1d.edgereel.v1.SetBrandResponse\x12G\n" +
 	"\bGetBrand\x12\x1c.edgereel.v1.GetBrandRequest\x1a\x1d.edgereel.v1.GetBrandResponse\x12M\n" +
 	"\n" +
-	"ListBrands\x12\x1e.edgereel.v1.ListBrandsRequest\x1a\x1f.edgereel.v1.ListBrandsResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
+	"ListBrands\x12\x1e.edgereel.v1.ListBrandsRequest\x1a\x1f.edgereel.v1.ListBrandsResponse\x12S\n" +
+	"\fListJackpots\x12 .edgereel.v1.ListJackpotsRequest\x1a!.edgereel.v1.ListJackpotsResponse\x12V\n" +
+	"\rAdjustJackpot\x12!.edgereel.v1.AdjustJackpotRequest\x1a\".edgereel.v1.AdjustJackpotResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
 
 var (
 	file_edgereel_v1_brand_proto_rawDescOnce sync.Once
@@ -1171,51 +1517,74 @@ func file_edgereel_v1_brand_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_brand_proto_rawDescData
 }
 
-var file_edgereel_v1_brand_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_edgereel_v1_brand_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_edgereel_v1_brand_proto_goTypes = []any{
-	(*Brand)(nil),               // 0: edgereel.v1.Brand
-	(*BrandCurrency)(nil),       // 1: edgereel.v1.BrandCurrency
-	(*Catalogue)(nil),           // 2: edgereel.v1.Catalogue
-	(*CatalogueGame)(nil),       // 3: edgereel.v1.CatalogueGame
-	(*Bets)(nil),                // 4: edgereel.v1.Bets
-	(*JurisdictionProfile)(nil), // 5: edgereel.v1.JurisdictionProfile
-	(*RoundCostLimit)(nil),      // 6: edgereel.v1.RoundCostLimit
-	(*SetBrandRequest)(nil),     // 7: edgereel.v1.SetBrandRequest
-	(*SetBrandResponse)(nil),    // 8: edgereel.v1.SetBrandResponse
-	(*GetBrandRequest)(nil),     // 9: edgereel.v1.GetBrandRequest
-	(*GetBrandResponse)(nil),    // 10: edgereel.v1.GetBrandResponse
-	(*ListBrandsRequest)(nil),   // 11: edgereel.v1.ListBrandsRequest
-	(*ListBrandsResponse)(nil),  // 12: edgereel.v1.ListBrandsResponse
-	(*PresentationRules)(nil),   // 13: edgereel.v1.PresentationRules
-	(*Position)(nil),            // 14: edgereel.v1.Position
+	(*Brand)(nil),                   // 0: edgereel.v1.Brand
+	(*BrandCurrency)(nil),           // 1: edgereel.v1.BrandCurrency
+	(*Catalogue)(nil),               // 2: edgereel.v1.Catalogue
+	(*CatalogueGame)(nil),           // 3: edgereel.v1.CatalogueGame
+	(*Bets)(nil),                    // 4: edgereel.v1.Bets
+	(*JurisdictionProfile)(nil),     // 5: edgereel.v1.JurisdictionProfile
+	(*RoundCostLimit)(nil),          // 6: edgereel.v1.RoundCostLimit
+	(*SetBrandRequest)(nil),         // 7: edgereel.v1.SetBrandRequest
+	(*SetBrandResponse)(nil),        // 8: edgereel.v1.SetBrandResponse
+	(*GetBrandRequest)(nil),         // 9: edgereel.v1.GetBrandRequest
+	(*GetBrandResponse)(nil),        // 10: edgereel.v1.GetBrandResponse
+	(*ListBrandsRequest)(nil),       // 11: edgereel.v1.ListBrandsRequest
+	(*ListBrandsResponse)(nil),      // 12: edgereel.v1.ListBrandsResponse
+	(*ListJackpotsRequest)(nil),     // 13: edgereel.v1.ListJackpotsRequest
+	(*ListJackpotsResponse)(nil),    // 14: edgereel.v1.ListJackpotsResponse
+	(*AdjustJackpotRequest)(nil),    // 15: edgereel.v1.AdjustJackpotRequest
+	(*AdjustJackpotResponse)(nil),   // 16: edgereel.v1.AdjustJackpotResponse
+	(*JackpotPool)(nil),             // 17: edgereel.v1.JackpotPool
+	(*PresentationRules)(nil),       // 18: edgereel.v1.PresentationRules
+	(*JackpotPools)(nil),            // 19: edgereel.v1.JackpotPools
+	(*Position)(nil),                // 20: edgereel.v1.Position
+	(*Jackpot)(nil),                 // 21: edgereel.v1.Jackpot
+	(*JackpotAccount)(nil),          // 22: edgereel.v1.JackpotAccount
+	(*JackpotWin)(nil),              // 23: edgereel.v1.JackpotWin
+	(*JackpotAdjustmentStatus)(nil), // 24: edgereel.v1.JackpotAdjustmentStatus
+	(*JackpotAdjustment)(nil),       // 25: edgereel.v1.JackpotAdjustment
 }
 var file_edgereel_v1_brand_proto_depIdxs = []int32{
 	5,  // 0: edgereel.v1.Brand.profile:type_name -> edgereel.v1.JurisdictionProfile
 	2,  // 1: edgereel.v1.Brand.catalogue:type_name -> edgereel.v1.Catalogue
 	1,  // 2: edgereel.v1.Brand.currencies:type_name -> edgereel.v1.BrandCurrency
-	4,  // 3: edgereel.v1.Catalogue.bets:type_name -> edgereel.v1.Bets
-	3,  // 4: edgereel.v1.Catalogue.games:type_name -> edgereel.v1.CatalogueGame
-	4,  // 5: edgereel.v1.CatalogueGame.bets:type_name -> edgereel.v1.Bets
-	6,  // 6: edgereel.v1.JurisdictionProfile.round_cost_limits:type_name -> edgereel.v1.RoundCostLimit
-	13, // 7: edgereel.v1.JurisdictionProfile.presentation:type_name -> edgereel.v1.PresentationRules
-	5,  // 8: edgereel.v1.SetBrandRequest.profile:type_name -> edgereel.v1.JurisdictionProfile
-	2,  // 9: edgereel.v1.SetBrandRequest.catalogue:type_name -> edgereel.v1.Catalogue
-	1,  // 10: edgereel.v1.SetBrandRequest.currencies:type_name -> edgereel.v1.BrandCurrency
-	0,  // 11: edgereel.v1.SetBrandResponse.brand:type_name -> edgereel.v1.Brand
-	14, // 12: edgereel.v1.SetBrandResponse.positions:type_name -> edgereel.v1.Position
-	0,  // 13: edgereel.v1.GetBrandResponse.brand:type_name -> edgereel.v1.Brand
-	0,  // 14: edgereel.v1.ListBrandsResponse.brands:type_name -> edgereel.v1.Brand
-	7,  // 15: edgereel.v1.BrandService.SetBrand:input_type -> edgereel.v1.SetBrandRequest
-	9,  // 16: edgereel.v1.BrandService.GetBrand:input_type -> edgereel.v1.GetBrandRequest
-	11, // 17: edgereel.v1.BrandService.ListBrands:input_type -> edgereel.v1.ListBrandsRequest
-	8,  // 18: edgereel.v1.BrandService.SetBrand:output_type -> edgereel.v1.SetBrandResponse
-	10, // 19: edgereel.v1.BrandService.GetBrand:output_type -> edgereel.v1.GetBrandResponse
-	12, // 20: edgereel.v1.BrandService.ListBrands:output_type -> edgereel.v1.ListBrandsResponse
-	18, // [18:21] is the sub-list for method output_type
-	15, // [15:18] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	17, // 3: edgereel.v1.Brand.jackpots:type_name -> edgereel.v1.JackpotPool
+	4,  // 4: edgereel.v1.Catalogue.bets:type_name -> edgereel.v1.Bets
+	3,  // 5: edgereel.v1.Catalogue.games:type_name -> edgereel.v1.CatalogueGame
+	4,  // 6: edgereel.v1.CatalogueGame.bets:type_name -> edgereel.v1.Bets
+	6,  // 7: edgereel.v1.JurisdictionProfile.round_cost_limits:type_name -> edgereel.v1.RoundCostLimit
+	18, // 8: edgereel.v1.JurisdictionProfile.presentation:type_name -> edgereel.v1.PresentationRules
+	5,  // 9: edgereel.v1.SetBrandRequest.profile:type_name -> edgereel.v1.JurisdictionProfile
+	2,  // 10: edgereel.v1.SetBrandRequest.catalogue:type_name -> edgereel.v1.Catalogue
+	1,  // 11: edgereel.v1.SetBrandRequest.currencies:type_name -> edgereel.v1.BrandCurrency
+	19, // 12: edgereel.v1.SetBrandRequest.jackpots:type_name -> edgereel.v1.JackpotPools
+	0,  // 13: edgereel.v1.SetBrandResponse.brand:type_name -> edgereel.v1.Brand
+	20, // 14: edgereel.v1.SetBrandResponse.positions:type_name -> edgereel.v1.Position
+	0,  // 15: edgereel.v1.GetBrandResponse.brand:type_name -> edgereel.v1.Brand
+	0,  // 16: edgereel.v1.ListBrandsResponse.brands:type_name -> edgereel.v1.Brand
+	21, // 17: edgereel.v1.ListJackpotsResponse.jackpots:type_name -> edgereel.v1.Jackpot
+	22, // 18: edgereel.v1.ListJackpotsResponse.accounts:type_name -> edgereel.v1.JackpotAccount
+	23, // 19: edgereel.v1.ListJackpotsResponse.wins:type_name -> edgereel.v1.JackpotWin
+	24, // 20: edgereel.v1.ListJackpotsResponse.adjustments:type_name -> edgereel.v1.JackpotAdjustmentStatus
+	25, // 21: edgereel.v1.AdjustJackpotRequest.adjustment:type_name -> edgereel.v1.JackpotAdjustment
+	24, // 22: edgereel.v1.AdjustJackpotResponse.status:type_name -> edgereel.v1.JackpotAdjustmentStatus
+	7,  // 23: edgereel.v1.BrandService.SetBrand:input_type -> edgereel.v1.SetBrandRequest
+	9,  // 24: edgereel.v1.BrandService.GetBrand:input_type -> edgereel.v1.GetBrandRequest
+	11, // 25: edgereel.v1.BrandService.ListBrands:input_type -> edgereel.v1.ListBrandsRequest
+	13, // 26: edgereel.v1.BrandService.ListJackpots:input_type -> edgereel.v1.ListJackpotsRequest
+	15, // 27: edgereel.v1.BrandService.AdjustJackpot:input_type -> edgereel.v1.AdjustJackpotRequest
+	8,  // 28: edgereel.v1.BrandService.SetBrand:output_type -> edgereel.v1.SetBrandResponse
+	10, // 29: edgereel.v1.BrandService.GetBrand:output_type -> edgereel.v1.GetBrandResponse
+	12, // 30: edgereel.v1.BrandService.ListBrands:output_type -> edgereel.v1.ListBrandsResponse
+	14, // 31: edgereel.v1.BrandService.ListJackpots:output_type -> edgereel.v1.ListJackpotsResponse
+	16, // 32: edgereel.v1.BrandService.AdjustJackpot:output_type -> edgereel.v1.AdjustJackpotResponse
+	28, // [28:33] is the sub-list for method output_type
+	23, // [23:28] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_brand_proto_init() }
@@ -1224,6 +1593,7 @@ func file_edgereel_v1_brand_proto_init() {
 		return
 	}
 	file_edgereel_v1_common_proto_init()
+	file_edgereel_v1_jackpot_proto_init()
 	file_edgereel_v1_brand_proto_msgTypes[1].OneofWrappers = []any{}
 	file_edgereel_v1_brand_proto_msgTypes[7].OneofWrappers = []any{}
 	type x struct{}
@@ -1232,7 +1602,7 @@ func file_edgereel_v1_brand_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_brand_proto_rawDesc), len(file_edgereel_v1_brand_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

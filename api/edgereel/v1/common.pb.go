@@ -743,8 +743,10 @@ type GameRules struct {
 	// 0 means no reality checks.
 	RealityCheckIntervalMs int64              `protobuf:"varint,8,opt,name=reality_check_interval_ms,json=realityCheckIntervalMs,proto3" json:"reality_check_interval_ms,omitempty"`
 	Presentation           *PresentationRules `protobuf:"bytes,9,opt,name=presentation,proto3" json:"presentation,omitempty"`
-	unknownFields          protoimpl.UnknownFields
-	sizeCache              protoimpl.SizeCache
+	// The active pool in which paid rounds take part. LobbyService.GetJackpots has its amounts.
+	Jackpot       *Jackpot `protobuf:"bytes,10,opt,name=jackpot,proto3" json:"jackpot,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GameRules) Reset() {
@@ -836,6 +838,13 @@ func (x *GameRules) GetRealityCheckIntervalMs() int64 {
 func (x *GameRules) GetPresentation() *PresentationRules {
 	if x != nil {
 		return x.Presentation
+	}
+	return nil
+}
+
+func (x *GameRules) GetJackpot() *Jackpot {
+	if x != nil {
+		return x.Jackpot
 	}
 	return nil
 }
@@ -935,9 +944,13 @@ type Round struct {
 	// What the round has won beyond win_so_far_minor. See Wallet.carry_fraction.
 	WinSoFarFraction int64 `protobuf:"varint,9,opt,name=win_so_far_fraction,json=winSoFarFraction,proto3" json:"win_so_far_fraction,omitempty"`
 	// The id by which the casino knows the round, if the wallet is seamless.
-	CasinoRound   string `protobuf:"bytes,10,opt,name=casino_round,json=casinoRound,proto3" json:"casino_round,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	CasinoRound string `protobuf:"bytes,10,opt,name=casino_round,json=casinoRound,proto3" json:"casino_round,omitempty"`
+	// It is part of win_so_far_minor, and is paid however the round ends.
+	Jackpot *JackpotPrize `protobuf:"bytes,11,opt,name=jackpot,proto3" json:"jackpot,omitempty"`
+	// The first step is waiting for a jackpot's decision. Retry or look up that step.
+	JackpotPending bool `protobuf:"varint,12,opt,name=jackpot_pending,json=jackpotPending,proto3" json:"jackpot_pending,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Round) Reset() {
@@ -1038,6 +1051,20 @@ func (x *Round) GetCasinoRound() string {
 		return x.CasinoRound
 	}
 	return ""
+}
+
+func (x *Round) GetJackpot() *JackpotPrize {
+	if x != nil {
+		return x.Jackpot
+	}
+	return nil
+}
+
+func (x *Round) GetJackpotPending() bool {
+	if x != nil {
+		return x.JackpotPending
+	}
+	return false
 }
 
 // FreeRounds is a grant of rounds whose stake the operator pays.
@@ -1166,7 +1193,7 @@ var File_edgereel_v1_common_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\n" +
-	"\x18edgereel/v1/common.proto\x12\vedgereel.v1\"\xc0\x01\n" +
+	"\x18edgereel/v1/common.proto\x12\vedgereel.v1\x1a\x19edgereel/v1/jackpot.proto\"\xc0\x01\n" +
 	"\vErrorDetail\x12+\n" +
 	"\x06effect\x18\x01 \x01(\x0e2\x13.edgereel.v1.EffectR\x06effect\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x12\n" +
@@ -1234,7 +1261,7 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\n" +
 	"open_round\x18\a \x01(\v2\x12.edgereel.v1.RoundR\topenRound\x12\x16\n" +
 	"\x06closed\x18\b \x01(\bR\x06closed\x12,\n" +
-	"\x05rules\x18\t \x01(\v2\x16.edgereel.v1.GameRulesR\x05rules\"\x99\x03\n" +
+	"\x05rules\x18\t \x01(\v2\x16.edgereel.v1.GameRulesR\x05rules\"\xc9\x03\n" +
 	"\tGameRules\x12(\n" +
 	"\x10bet_levels_minor\x18\x01 \x03(\x03R\x0ebetLevelsMinor\x12*\n" +
 	"\x11default_bet_minor\x18\x02 \x01(\x03R\x0fdefaultBetMinor\x12&\n" +
@@ -1245,14 +1272,16 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\fmin_cycle_ms\x18\a \x01(\x03R\n" +
 	"minCycleMs\x129\n" +
 	"\x19reality_check_interval_ms\x18\b \x01(\x03R\x16realityCheckIntervalMs\x12B\n" +
-	"\fpresentation\x18\t \x01(\v2\x1e.edgereel.v1.PresentationRulesR\fpresentation\"\xd7\x01\n" +
+	"\fpresentation\x18\t \x01(\v2\x1e.edgereel.v1.PresentationRulesR\fpresentation\x12.\n" +
+	"\ajackpot\x18\n" +
+	" \x01(\v2\x14.edgereel.v1.JackpotR\ajackpot\"\xd7\x01\n" +
 	"\x11PresentationRules\x12\x1f\n" +
 	"\vno_autoplay\x18\x01 \x01(\bR\n" +
 	"noAutoplay\x12\x19\n" +
 	"\bno_turbo\x18\x02 \x01(\bR\anoTurbo\x12.\n" +
 	"\x13no_loss_celebration\x18\x03 \x01(\bR\x11noLossCelebration\x12*\n" +
 	"\x11show_net_position\x18\x04 \x01(\bR\x0fshowNetPosition\x12*\n" +
-	"\x11show_elapsed_time\x18\x05 \x01(\bR\x0fshowElapsedTime\"\xc8\x02\n" +
+	"\x11show_elapsed_time\x18\x05 \x01(\bR\x0fshowElapsedTime\"\xa6\x03\n" +
 	"\x05Round\x12\x14\n" +
 	"\x05round\x18\x01 \x01(\tR\x05round\x12#\n" +
 	"\rmodule_digest\x18\x02 \x01(\tR\fmoduleDigest\x12\x12\n" +
@@ -1265,7 +1294,9 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\bgrant_id\x18\b \x01(\tR\agrantId\x12-\n" +
 	"\x13win_so_far_fraction\x18\t \x01(\x03R\x10winSoFarFraction\x12!\n" +
 	"\fcasino_round\x18\n" +
-	" \x01(\tR\vcasinoRound\"\xb7\x02\n" +
+	" \x01(\tR\vcasinoRound\x123\n" +
+	"\ajackpot\x18\v \x01(\v2\x19.edgereel.v1.JackpotPrizeR\ajackpot\x12'\n" +
+	"\x0fjackpot_pending\x18\f \x01(\bR\x0ejackpotPending\"\xb7\x02\n" +
 	"\n" +
 	"FreeRounds\x12\x19\n" +
 	"\bgrant_id\x18\x01 \x01(\tR\agrantId\x12\x14\n" +
@@ -1313,6 +1344,8 @@ var file_edgereel_v1_common_proto_goTypes = []any{
 	(*PresentationRules)(nil), // 8: edgereel.v1.PresentationRules
 	(*Round)(nil),             // 9: edgereel.v1.Round
 	(*FreeRounds)(nil),        // 10: edgereel.v1.FreeRounds
+	(*Jackpot)(nil),           // 11: edgereel.v1.Jackpot
+	(*JackpotPrize)(nil),      // 12: edgereel.v1.JackpotPrize
 }
 var file_edgereel_v1_common_proto_depIdxs = []int32{
 	0,  // 0: edgereel.v1.ErrorDetail.effect:type_name -> edgereel.v1.Effect
@@ -1323,11 +1356,13 @@ var file_edgereel_v1_common_proto_depIdxs = []int32{
 	9,  // 5: edgereel.v1.Session.open_round:type_name -> edgereel.v1.Round
 	7,  // 6: edgereel.v1.Session.rules:type_name -> edgereel.v1.GameRules
 	8,  // 7: edgereel.v1.GameRules.presentation:type_name -> edgereel.v1.PresentationRules
-	8,  // [8:8] is the sub-list for method output_type
-	8,  // [8:8] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	11, // 8: edgereel.v1.GameRules.jackpot:type_name -> edgereel.v1.Jackpot
+	12, // 9: edgereel.v1.Round.jackpot:type_name -> edgereel.v1.JackpotPrize
+	10, // [10:10] is the sub-list for method output_type
+	10, // [10:10] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_common_proto_init() }
@@ -1335,6 +1370,7 @@ func file_edgereel_v1_common_proto_init() {
 	if File_edgereel_v1_common_proto != nil {
 		return
 	}
+	file_edgereel_v1_jackpot_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -702,8 +702,10 @@ type ShardBalances struct {
 	// it, with its win so far and the time at which its session opened. It has no id or sequence.
 	OldRounds []*FeedEvent `protobuf:"bytes,1,rep,name=old_rounds,json=oldRounds,proto3" json:"old_rounds,omitempty"`
 	// Set if the next response has further old rounds. Only the last one has the totals.
-	More          bool            `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
-	Totals        []*BalanceTotal `protobuf:"bytes,3,rep,name=totals,proto3" json:"totals,omitempty"`
+	More   bool            `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
+	Totals []*BalanceTotal `protobuf:"bytes,3,rep,name=totals,proto3" json:"totals,omitempty"`
+	// Only the last response has these.
+	Jackpots      []*JackpotCounter `protobuf:"bytes,4,rep,name=jackpots,proto3" json:"jackpots,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -755,6 +757,13 @@ func (x *ShardBalances) GetMore() bool {
 func (x *ShardBalances) GetTotals() []*BalanceTotal {
 	if x != nil {
 		return x.Totals
+	}
+	return nil
+}
+
+func (x *ShardBalances) GetJackpots() []*JackpotCounter {
+	if x != nil {
+		return x.Jackpots
 	}
 	return nil
 }
@@ -1124,9 +1133,16 @@ type FeedEvent struct {
 	UnitStake int64 `protobuf:"varint,41,opt,name=unit_stake,json=unitStake,proto3" json:"unit_stake,omitempty"`
 	// The id by which the casino knows a seamless wallet's round. The casino pays cost_minor and
 	// receives win_minor, so change_minor and balance_minor are 0.
-	CasinoRound   string `protobuf:"bytes,42,opt,name=casino_round,json=casinoRound,proto3" json:"casino_round,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	CasinoRound string `protobuf:"bytes,42,opt,name=casino_round,json=casinoRound,proto3" json:"casino_round,omitempty"`
+	// The prize that this event adds to round_win_minor, and the part of it that is the seed.
+	Jackpot          *JackpotPrize `protobuf:"bytes,43,opt,name=jackpot,proto3" json:"jackpot,omitempty"`
+	JackpotSeedMinor int64         `protobuf:"varint,44,opt,name=jackpot_seed_minor,json=jackpotSeedMinor,proto3" json:"jackpot_seed_minor,omitempty"`
+	// The parts of cost_minor that went into pots, on the event that opens a round.
+	JackpotContributions []*JackpotContribution `protobuf:"bytes,45,rep,name=jackpot_contributions,json=jackpotContributions,proto3" json:"jackpot_contributions,omitempty"`
+	// The part of win_minor that is a jackpot prize.
+	JackpotWinMinor int64 `protobuf:"varint,46,opt,name=jackpot_win_minor,json=jackpotWinMinor,proto3" json:"jackpot_win_minor,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *FeedEvent) Reset() {
@@ -1453,11 +1469,39 @@ func (x *FeedEvent) GetCasinoRound() string {
 	return ""
 }
 
+func (x *FeedEvent) GetJackpot() *JackpotPrize {
+	if x != nil {
+		return x.Jackpot
+	}
+	return nil
+}
+
+func (x *FeedEvent) GetJackpotSeedMinor() int64 {
+	if x != nil {
+		return x.JackpotSeedMinor
+	}
+	return 0
+}
+
+func (x *FeedEvent) GetJackpotContributions() []*JackpotContribution {
+	if x != nil {
+		return x.JackpotContributions
+	}
+	return nil
+}
+
+func (x *FeedEvent) GetJackpotWinMinor() int64 {
+	if x != nil {
+		return x.JackpotWinMinor
+	}
+	return 0
+}
+
 var File_edgereel_v1_feed_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_feed_proto_rawDesc = "" +
 	"\n" +
-	"\x16edgereel/v1/feed.proto\x12\vedgereel.v1\x1a\x17edgereel/v1/audit.proto\"\x15\n" +
+	"\x16edgereel/v1/feed.proto\x12\vedgereel.v1\x1a\x17edgereel/v1/audit.proto\x1a\x19edgereel/v1/jackpot.proto\"\x15\n" +
 	"\x13DescribeFeedRequest\"J\n" +
 	"\x14DescribeFeedResponse\x12\x16\n" +
 	"\x06shards\x18\x01 \x03(\rR\x06shards\x12\x1a\n" +
@@ -1511,12 +1555,13 @@ const file_edgereel_v1_feed_proto_rawDesc = "" +
 	"\bseamless\x18\f \x01(\v2\x1c.edgereel.v1.SeamlessRecordsR\bseamless\"i\n" +
 	"\rVoidedPayment\x120\n" +
 	"\apayment\x18\x01 \x01(\v2\x16.edgereel.v1.FeedEventR\apayment\x12&\n" +
-	"\x0fvoided_by_epoch\x18\x02 \x01(\rR\rvoidedByEpoch\"\x8d\x01\n" +
+	"\x0fvoided_by_epoch\x18\x02 \x01(\rR\rvoidedByEpoch\"\xc6\x01\n" +
 	"\rShardBalances\x125\n" +
 	"\n" +
 	"old_rounds\x18\x01 \x03(\v2\x16.edgereel.v1.FeedEventR\toldRounds\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x121\n" +
-	"\x06totals\x18\x03 \x03(\v2\x19.edgereel.v1.BalanceTotalR\x06totals\"\xa6\x01\n" +
+	"\x06totals\x18\x03 \x03(\v2\x19.edgereel.v1.BalanceTotalR\x06totals\x127\n" +
+	"\bjackpots\x18\x04 \x03(\v2\x1b.edgereel.v1.JackpotCounterR\bjackpots\"\xa6\x01\n" +
 	"\fBalanceTotal\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1a\n" +
@@ -1539,8 +1584,7 @@ const file_edgereel_v1_feed_proto_rawDesc = "" +
 	"\bkept_seq\x18\x01 \x01(\x04R\akeptSeq\x12\x1e\n" +
 	"\vlost_to_seq\x18\x02 \x01(\x04R\tlostToSeq\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\rR\x05epoch\x12\x18\n" +
-	"\acluster\x18\x04 \x01(\tR\acluster\"\xce\n" +
-	"\n" +
+	"\acluster\x18\x04 \x01(\tR\acluster\"\xb4\f\n" +
 	"\tFeedEvent\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x14\n" +
@@ -1592,7 +1636,11 @@ const file_edgereel_v1_feed_proto_rawDesc = "" +
 	"\x15carry_change_fraction\x18( \x01(\x03R\x13carryChangeFraction\x12\x1d\n" +
 	"\n" +
 	"unit_stake\x18) \x01(\x03R\tunitStake\x12!\n" +
-	"\fcasino_round\x18* \x01(\tR\vcasinoRound\x1a:\n" +
+	"\fcasino_round\x18* \x01(\tR\vcasinoRound\x123\n" +
+	"\ajackpot\x18+ \x01(\v2\x19.edgereel.v1.JackpotPrizeR\ajackpot\x12,\n" +
+	"\x12jackpot_seed_minor\x18, \x01(\x03R\x10jackpotSeedMinor\x12U\n" +
+	"\x15jackpot_contributions\x18- \x03(\v2 .edgereel.v1.JackpotContributionR\x14jackpotContributions\x12*\n" +
+	"\x11jackpot_win_minor\x18. \x01(\x03R\x0fjackpotWinMinor\x1a:\n" +
 	"\fDetailsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x012\xa7\x01\n" +
@@ -1633,6 +1681,9 @@ var file_edgereel_v1_feed_proto_goTypes = []any{
 	nil,                          // 15: edgereel.v1.FeedEvent.DetailsEntry
 	(*SequenceRange)(nil),        // 16: edgereel.v1.SequenceRange
 	(*PrunedHistory)(nil),        // 17: edgereel.v1.PrunedHistory
+	(*JackpotCounter)(nil),       // 18: edgereel.v1.JackpotCounter
+	(*JackpotPrize)(nil),         // 19: edgereel.v1.JackpotPrize
+	(*JackpotContribution)(nil),  // 20: edgereel.v1.JackpotContribution
 }
 var file_edgereel_v1_feed_proto_depIdxs = []int32{
 	11, // 0: edgereel.v1.FollowRequest.after:type_name -> edgereel.v1.Cursor
@@ -1650,17 +1701,20 @@ var file_edgereel_v1_feed_proto_depIdxs = []int32{
 	14, // 12: edgereel.v1.VoidedPayment.payment:type_name -> edgereel.v1.FeedEvent
 	14, // 13: edgereel.v1.ShardBalances.old_rounds:type_name -> edgereel.v1.FeedEvent
 	10, // 14: edgereel.v1.ShardBalances.totals:type_name -> edgereel.v1.BalanceTotal
-	12, // 15: edgereel.v1.Cursor.epochs:type_name -> edgereel.v1.EpochStart
-	15, // 16: edgereel.v1.FeedEvent.details:type_name -> edgereel.v1.FeedEvent.DetailsEntry
-	3,  // 17: edgereel.v1.FeedService.Follow:input_type -> edgereel.v1.FollowRequest
-	1,  // 18: edgereel.v1.FeedService.DescribeFeed:input_type -> edgereel.v1.DescribeFeedRequest
-	7,  // 19: edgereel.v1.FeedService.Follow:output_type -> edgereel.v1.FollowResponse
-	2,  // 20: edgereel.v1.FeedService.DescribeFeed:output_type -> edgereel.v1.DescribeFeedResponse
-	19, // [19:21] is the sub-list for method output_type
-	17, // [17:19] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	18, // 15: edgereel.v1.ShardBalances.jackpots:type_name -> edgereel.v1.JackpotCounter
+	12, // 16: edgereel.v1.Cursor.epochs:type_name -> edgereel.v1.EpochStart
+	15, // 17: edgereel.v1.FeedEvent.details:type_name -> edgereel.v1.FeedEvent.DetailsEntry
+	19, // 18: edgereel.v1.FeedEvent.jackpot:type_name -> edgereel.v1.JackpotPrize
+	20, // 19: edgereel.v1.FeedEvent.jackpot_contributions:type_name -> edgereel.v1.JackpotContribution
+	3,  // 20: edgereel.v1.FeedService.Follow:input_type -> edgereel.v1.FollowRequest
+	1,  // 21: edgereel.v1.FeedService.DescribeFeed:input_type -> edgereel.v1.DescribeFeedRequest
+	7,  // 22: edgereel.v1.FeedService.Follow:output_type -> edgereel.v1.FollowResponse
+	2,  // 23: edgereel.v1.FeedService.DescribeFeed:output_type -> edgereel.v1.DescribeFeedResponse
+	22, // [22:24] is the sub-list for method output_type
+	20, // [20:22] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_feed_proto_init() }
@@ -1669,6 +1723,7 @@ func file_edgereel_v1_feed_proto_init() {
 		return
 	}
 	file_edgereel_v1_audit_proto_init()
+	file_edgereel_v1_jackpot_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -127,6 +127,7 @@ type WalletChange struct {
 	Kind          string                 `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
 	ChangeMinor   int64                  `protobuf:"varint,4,opt,name=change_minor,json=changeMinor,proto3" json:"change_minor,omitempty"`
 	BalanceMinor  int64                  `protobuf:"varint,5,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
+	Jackpot       *JackpotPrize          `protobuf:"bytes,6,opt,name=jackpot,proto3" json:"jackpot,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -194,6 +195,13 @@ func (x *WalletChange) GetBalanceMinor() int64 {
 		return x.BalanceMinor
 	}
 	return 0
+}
+
+func (x *WalletChange) GetJackpot() *JackpotPrize {
+	if x != nil {
+		return x.Jackpot
+	}
+	return nil
 }
 
 type GetModuleRequest struct {
@@ -512,7 +520,9 @@ type PlayerRound struct {
 	// How the round ended without its player: "refund", "pay_win_so_far" or "play_on".
 	Resolution string `protobuf:"bytes,6,opt,name=resolution,proto3" json:"resolution,omitempty"`
 	// Set if the round began before this page. A later page lists it again with its cost.
-	Partial       bool `protobuf:"varint,7,opt,name=partial,proto3" json:"partial,omitempty"`
+	Partial bool `protobuf:"varint,7,opt,name=partial,proto3" json:"partial,omitempty"`
+	// It is part of paid_minor.
+	Jackpot       *JackpotPrize `protobuf:"bytes,8,opt,name=jackpot,proto3" json:"jackpot,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -594,6 +604,13 @@ func (x *PlayerRound) GetPartial() bool {
 		return x.Partial
 	}
 	return false
+}
+
+func (x *PlayerRound) GetJackpot() *JackpotPrize {
+	if x != nil {
+		return x.Jackpot
+	}
+	return nil
 }
 
 type ProveRoundRequest struct {
@@ -693,23 +710,130 @@ func (x *ProveRoundResponse) GetProofJson() string {
 	return ""
 }
 
+type GetJackpotsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Both filters are optional.
+	Game          string `protobuf:"bytes,1,opt,name=game,proto3" json:"game,omitempty"`
+	Currency      string `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetJackpotsRequest) Reset() {
+	*x = GetJackpotsRequest{}
+	mi := &file_edgereel_v1_lobby_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetJackpotsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetJackpotsRequest) ProtoMessage() {}
+
+func (x *GetJackpotsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_lobby_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetJackpotsRequest.ProtoReflect.Descriptor instead.
+func (*GetJackpotsRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_lobby_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *GetJackpotsRequest) GetGame() string {
+	if x != nil {
+		return x.Game
+	}
+	return ""
+}
+
+func (x *GetJackpotsRequest) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+type GetJackpotsResponse struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Jackpots []*Jackpot             `protobuf:"bytes,1,rep,name=jackpots,proto3" json:"jackpots,omitempty"`
+	// Set if the amounts may be out of date. Rounds still contribute and can win.
+	Stale         bool `protobuf:"varint,2,opt,name=stale,proto3" json:"stale,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetJackpotsResponse) Reset() {
+	*x = GetJackpotsResponse{}
+	mi := &file_edgereel_v1_lobby_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetJackpotsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetJackpotsResponse) ProtoMessage() {}
+
+func (x *GetJackpotsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_lobby_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetJackpotsResponse.ProtoReflect.Descriptor instead.
+func (*GetJackpotsResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_lobby_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *GetJackpotsResponse) GetJackpots() []*Jackpot {
+	if x != nil {
+		return x.Jackpots
+	}
+	return nil
+}
+
+func (x *GetJackpotsResponse) GetStale() bool {
+	if x != nil {
+		return x.Stale
+	}
+	return false
+}
+
 var File_edgereel_v1_lobby_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_lobby_proto_rawDesc = "" +
 	"\n" +
-	"\x17edgereel/v1/lobby.proto\x12\vedgereel.v1\"I\n" +
+	"\x17edgereel/v1/lobby.proto\x12\vedgereel.v1\x1a\x19edgereel/v1/jackpot.proto\"I\n" +
 	"\x12WatchWalletRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1b\n" +
 	"\tafter_seq\x18\x02 \x01(\x04R\bafterSeq\"J\n" +
 	"\x13WatchWalletResponse\x123\n" +
-	"\achanges\x18\x01 \x03(\v2\x19.edgereel.v1.WalletChangeR\achanges\"\xa2\x01\n" +
+	"\achanges\x18\x01 \x03(\v2\x19.edgereel.v1.WalletChangeR\achanges\"\xd7\x01\n" +
 	"\fWalletChange\x12\x1d\n" +
 	"\n" +
 	"wallet_seq\x18\x01 \x01(\x04R\twalletSeq\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12\x12\n" +
 	"\x04kind\x18\x03 \x01(\tR\x04kind\x12!\n" +
 	"\fchange_minor\x18\x04 \x01(\x03R\vchangeMinor\x12#\n" +
-	"\rbalance_minor\x18\x05 \x01(\x03R\fbalanceMinor\"*\n" +
+	"\rbalance_minor\x18\x05 \x01(\x03R\fbalanceMinor\x123\n" +
+	"\ajackpot\x18\x06 \x01(\v2\x19.edgereel.v1.JackpotPrizeR\ajackpot\"*\n" +
 	"\x10GetModuleRequest\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\"'\n" +
 	"\x11GetModuleResponse\x12\x12\n" +
@@ -727,7 +851,7 @@ const file_edgereel_v1_lobby_proto_rawDesc = "" +
 	"\x18ListPlayerRoundsResponse\x120\n" +
 	"\x06rounds\x18\x01 \x03(\v2\x18.edgereel.v1.PlayerRoundR\x06rounds\x12\x1f\n" +
 	"\vnext_cursor\x18\x02 \x01(\tR\n" +
-	"nextCursor\"\xcf\x01\n" +
+	"nextCursor\"\x84\x02\n" +
 	"\vPlayerRound\x12\x14\n" +
 	"\x05round\x18\x01 \x01(\tR\x05round\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12\x1d\n" +
@@ -739,20 +863,28 @@ const file_edgereel_v1_lobby_proto_rawDesc = "" +
 	"\n" +
 	"resolution\x18\x06 \x01(\tR\n" +
 	"resolution\x12\x18\n" +
-	"\apartial\x18\a \x01(\bR\apartial\"A\n" +
+	"\apartial\x18\a \x01(\bR\apartial\x123\n" +
+	"\ajackpot\x18\b \x01(\v2\x19.edgereel.v1.JackpotPrizeR\ajackpot\"A\n" +
 	"\x11ProveRoundRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x14\n" +
 	"\x05round\x18\x02 \x01(\tR\x05round\"3\n" +
 	"\x12ProveRoundResponse\x12\x1d\n" +
 	"\n" +
-	"proof_json\x18\x01 \x01(\tR\tproofJson2\xa5\x03\n" +
+	"proof_json\x18\x01 \x01(\tR\tproofJson\"D\n" +
+	"\x12GetJackpotsRequest\x12\x12\n" +
+	"\x04game\x18\x01 \x01(\tR\x04game\x12\x1a\n" +
+	"\bcurrency\x18\x02 \x01(\tR\bcurrency\"]\n" +
+	"\x13GetJackpotsResponse\x120\n" +
+	"\bjackpots\x18\x01 \x03(\v2\x14.edgereel.v1.JackpotR\bjackpots\x12\x14\n" +
+	"\x05stale\x18\x02 \x01(\bR\x05stale2\xf7\x03\n" +
 	"\fLobbyService\x12P\n" +
 	"\vWatchWallet\x12\x1f.edgereel.v1.WatchWalletRequest\x1a .edgereel.v1.WatchWalletResponse\x12J\n" +
 	"\tGetModule\x12\x1d.edgereel.v1.GetModuleRequest\x1a\x1e.edgereel.v1.GetModuleResponse\x12G\n" +
 	"\bGetRules\x12\x1c.edgereel.v1.GetRulesRequest\x1a\x1d.edgereel.v1.GetRulesResponse\x12_\n" +
 	"\x10ListPlayerRounds\x12$.edgereel.v1.ListPlayerRoundsRequest\x1a%.edgereel.v1.ListPlayerRoundsResponse\x12M\n" +
 	"\n" +
-	"ProveRound\x12\x1e.edgereel.v1.ProveRoundRequest\x1a\x1f.edgereel.v1.ProveRoundResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
+	"ProveRound\x12\x1e.edgereel.v1.ProveRoundRequest\x1a\x1f.edgereel.v1.ProveRoundResponse\x12P\n" +
+	"\vGetJackpots\x12\x1f.edgereel.v1.GetJackpotsRequest\x1a .edgereel.v1.GetJackpotsResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
 
 var (
 	file_edgereel_v1_lobby_proto_rawDescOnce sync.Once
@@ -766,7 +898,7 @@ func file_edgereel_v1_lobby_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_lobby_proto_rawDescData
 }
 
-var file_edgereel_v1_lobby_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_edgereel_v1_lobby_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_edgereel_v1_lobby_proto_goTypes = []any{
 	(*WatchWalletRequest)(nil),       // 0: edgereel.v1.WatchWalletRequest
 	(*WatchWalletResponse)(nil),      // 1: edgereel.v1.WatchWalletResponse
@@ -780,25 +912,34 @@ var file_edgereel_v1_lobby_proto_goTypes = []any{
 	(*PlayerRound)(nil),              // 9: edgereel.v1.PlayerRound
 	(*ProveRoundRequest)(nil),        // 10: edgereel.v1.ProveRoundRequest
 	(*ProveRoundResponse)(nil),       // 11: edgereel.v1.ProveRoundResponse
+	(*GetJackpotsRequest)(nil),       // 12: edgereel.v1.GetJackpotsRequest
+	(*GetJackpotsResponse)(nil),      // 13: edgereel.v1.GetJackpotsResponse
+	(*JackpotPrize)(nil),             // 14: edgereel.v1.JackpotPrize
+	(*Jackpot)(nil),                  // 15: edgereel.v1.Jackpot
 }
 var file_edgereel_v1_lobby_proto_depIdxs = []int32{
 	2,  // 0: edgereel.v1.WatchWalletResponse.changes:type_name -> edgereel.v1.WalletChange
-	9,  // 1: edgereel.v1.ListPlayerRoundsResponse.rounds:type_name -> edgereel.v1.PlayerRound
-	0,  // 2: edgereel.v1.LobbyService.WatchWallet:input_type -> edgereel.v1.WatchWalletRequest
-	3,  // 3: edgereel.v1.LobbyService.GetModule:input_type -> edgereel.v1.GetModuleRequest
-	5,  // 4: edgereel.v1.LobbyService.GetRules:input_type -> edgereel.v1.GetRulesRequest
-	7,  // 5: edgereel.v1.LobbyService.ListPlayerRounds:input_type -> edgereel.v1.ListPlayerRoundsRequest
-	10, // 6: edgereel.v1.LobbyService.ProveRound:input_type -> edgereel.v1.ProveRoundRequest
-	1,  // 7: edgereel.v1.LobbyService.WatchWallet:output_type -> edgereel.v1.WatchWalletResponse
-	4,  // 8: edgereel.v1.LobbyService.GetModule:output_type -> edgereel.v1.GetModuleResponse
-	6,  // 9: edgereel.v1.LobbyService.GetRules:output_type -> edgereel.v1.GetRulesResponse
-	8,  // 10: edgereel.v1.LobbyService.ListPlayerRounds:output_type -> edgereel.v1.ListPlayerRoundsResponse
-	11, // 11: edgereel.v1.LobbyService.ProveRound:output_type -> edgereel.v1.ProveRoundResponse
-	7,  // [7:12] is the sub-list for method output_type
-	2,  // [2:7] is the sub-list for method input_type
-	2,  // [2:2] is the sub-list for extension type_name
-	2,  // [2:2] is the sub-list for extension extendee
-	0,  // [0:2] is the sub-list for field type_name
+	14, // 1: edgereel.v1.WalletChange.jackpot:type_name -> edgereel.v1.JackpotPrize
+	9,  // 2: edgereel.v1.ListPlayerRoundsResponse.rounds:type_name -> edgereel.v1.PlayerRound
+	14, // 3: edgereel.v1.PlayerRound.jackpot:type_name -> edgereel.v1.JackpotPrize
+	15, // 4: edgereel.v1.GetJackpotsResponse.jackpots:type_name -> edgereel.v1.Jackpot
+	0,  // 5: edgereel.v1.LobbyService.WatchWallet:input_type -> edgereel.v1.WatchWalletRequest
+	3,  // 6: edgereel.v1.LobbyService.GetModule:input_type -> edgereel.v1.GetModuleRequest
+	5,  // 7: edgereel.v1.LobbyService.GetRules:input_type -> edgereel.v1.GetRulesRequest
+	7,  // 8: edgereel.v1.LobbyService.ListPlayerRounds:input_type -> edgereel.v1.ListPlayerRoundsRequest
+	10, // 9: edgereel.v1.LobbyService.ProveRound:input_type -> edgereel.v1.ProveRoundRequest
+	12, // 10: edgereel.v1.LobbyService.GetJackpots:input_type -> edgereel.v1.GetJackpotsRequest
+	1,  // 11: edgereel.v1.LobbyService.WatchWallet:output_type -> edgereel.v1.WatchWalletResponse
+	4,  // 12: edgereel.v1.LobbyService.GetModule:output_type -> edgereel.v1.GetModuleResponse
+	6,  // 13: edgereel.v1.LobbyService.GetRules:output_type -> edgereel.v1.GetRulesResponse
+	8,  // 14: edgereel.v1.LobbyService.ListPlayerRounds:output_type -> edgereel.v1.ListPlayerRoundsResponse
+	11, // 15: edgereel.v1.LobbyService.ProveRound:output_type -> edgereel.v1.ProveRoundResponse
+	13, // 16: edgereel.v1.LobbyService.GetJackpots:output_type -> edgereel.v1.GetJackpotsResponse
+	11, // [11:17] is the sub-list for method output_type
+	5,  // [5:11] is the sub-list for method input_type
+	5,  // [5:5] is the sub-list for extension type_name
+	5,  // [5:5] is the sub-list for extension extendee
+	0,  // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_lobby_proto_init() }
@@ -806,13 +947,14 @@ func file_edgereel_v1_lobby_proto_init() {
 	if File_edgereel_v1_lobby_proto != nil {
 		return
 	}
+	file_edgereel_v1_jackpot_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_lobby_proto_rawDesc), len(file_edgereel_v1_lobby_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

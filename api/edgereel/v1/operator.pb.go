@@ -2922,8 +2922,10 @@ type StatementLine struct {
 	// was shown. change_minor and balance_minor are 0 in such a wallet.
 	CasinoRound        string `protobuf:"bytes,41,opt,name=casino_round,json=casinoRound,proto3" json:"casino_round,omitempty"`
 	CasinoBalanceMinor int64  `protobuf:"varint,42,opt,name=casino_balance_minor,json=casinoBalanceMinor,proto3" json:"casino_balance_minor,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// The round's prize. It is part of win_minor on the "pay_jackpot" line, and of paid_minor.
+	Jackpot       *JackpotPrize `protobuf:"bytes,43,opt,name=jackpot,proto3" json:"jackpot,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatementLine) Reset() {
@@ -3173,6 +3175,13 @@ func (x *StatementLine) GetCasinoBalanceMinor() int64 {
 	return 0
 }
 
+func (x *StatementLine) GetJackpot() *JackpotPrize {
+	if x != nil {
+		return x.Jackpot
+	}
+	return nil
+}
+
 type ConfirmClocksRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Reason        string                 `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
@@ -3364,7 +3373,7 @@ var File_edgereel_v1_operator_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\n" +
-	"\x1aedgereel/v1/operator.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\x1a\x1cedgereel/v1/protection.proto\"h\n" +
+	"\x1aedgereel/v1/operator.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\x1a\x19edgereel/v1/jackpot.proto\x1a\x1cedgereel/v1/protection.proto\"h\n" +
 	"\x11OpenWalletRequest\x12\x16\n" +
 	"\x06player\x18\x01 \x01(\tR\x06player\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1f\n" +
@@ -3590,7 +3599,7 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\bposition\x18\t \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12\x1a\n" +
 	"\bseamless\x18\n" +
 	" \x01(\bR\bseamless\x12\x1b\n" +
-	"\tbegins_ms\x18\v \x01(\x03R\bbeginsMs\"\xcd\b\n" +
+	"\tbegins_ms\x18\v \x01(\x03R\bbeginsMs\"\x82\t\n" +
 	"\rStatementLine\x12\x1d\n" +
 	"\n" +
 	"wallet_seq\x18\x01 \x01(\x04R\twalletSeq\x12\x17\n" +
@@ -3631,7 +3640,8 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\x15carry_change_fraction\x18\x1c \x01(\x03R\x13carryChangeFraction\x12>\n" +
 	"\x06limits\x18( \x03(\v2&.edgereel.v1.StatementLine.LimitsEntryR\x06limits\x12!\n" +
 	"\fcasino_round\x18) \x01(\tR\vcasinoRound\x120\n" +
-	"\x14casino_balance_minor\x18* \x01(\x03R\x12casinoBalanceMinor\x1a9\n" +
+	"\x14casino_balance_minor\x18* \x01(\x03R\x12casinoBalanceMinor\x123\n" +
+	"\ajackpot\x18+ \x01(\v2\x19.edgereel.v1.JackpotPrizeR\ajackpot\x1a9\n" +
 	"\vLimitsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\".\n" +
@@ -3743,6 +3753,7 @@ var file_edgereel_v1_operator_proto_goTypes = []any{
 	(*ErrorDetail)(nil),               // 45: edgereel.v1.ErrorDetail
 	(*Round)(nil),                     // 46: edgereel.v1.Round
 	(*BlockRecord)(nil),               // 47: edgereel.v1.BlockRecord
+	(*JackpotPrize)(nil),              // 48: edgereel.v1.JackpotPrize
 }
 var file_edgereel_v1_operator_proto_depIdxs = []int32{
 	43, // 0: edgereel.v1.OpenWalletResponse.wallet:type_name -> edgereel.v1.Wallet
@@ -3776,51 +3787,52 @@ var file_edgereel_v1_operator_proto_depIdxs = []int32{
 	37, // 28: edgereel.v1.GetStatementResponse.lines:type_name -> edgereel.v1.StatementLine
 	44, // 29: edgereel.v1.GetStatementResponse.position:type_name -> edgereel.v1.Position
 	42, // 30: edgereel.v1.StatementLine.limits:type_name -> edgereel.v1.StatementLine.LimitsEntry
-	44, // 31: edgereel.v1.ConfirmClocksResponse.positions:type_name -> edgereel.v1.Position
-	44, // 32: edgereel.v1.RevealSeedsResponse.positions:type_name -> edgereel.v1.Position
-	2,  // 33: edgereel.v1.OperatorService.OpenWallet:input_type -> edgereel.v1.OpenWalletRequest
-	4,  // 34: edgereel.v1.OperatorService.GetWallet:input_type -> edgereel.v1.OperatorGetWalletRequest
-	8,  // 35: edgereel.v1.OperatorService.Deposit:input_type -> edgereel.v1.DepositRequest
-	9,  // 36: edgereel.v1.OperatorService.Withdraw:input_type -> edgereel.v1.WithdrawRequest
-	10, // 37: edgereel.v1.OperatorService.Reverse:input_type -> edgereel.v1.ReverseRequest
-	11, // 38: edgereel.v1.OperatorService.Chargeback:input_type -> edgereel.v1.ChargebackRequest
-	12, // 39: edgereel.v1.OperatorService.Correct:input_type -> edgereel.v1.CorrectRequest
-	14, // 40: edgereel.v1.OperatorService.IssuePlayerToken:input_type -> edgereel.v1.IssuePlayerTokenRequest
-	16, // 41: edgereel.v1.OperatorService.SetGame:input_type -> edgereel.v1.SetGameRequest
-	20, // 42: edgereel.v1.OperatorService.ListOpenRounds:input_type -> edgereel.v1.ListOpenRoundsRequest
-	23, // 43: edgereel.v1.OperatorService.ResolveRound:input_type -> edgereel.v1.ResolveRoundRequest
-	25, // 44: edgereel.v1.OperatorService.FreezeRound:input_type -> edgereel.v1.FreezeRoundRequest
-	18, // 45: edgereel.v1.OperatorService.SetOperator:input_type -> edgereel.v1.SetOperatorRequest
-	33, // 46: edgereel.v1.OperatorService.LookUpTransaction:input_type -> edgereel.v1.LookUpTransactionRequest
-	35, // 47: edgereel.v1.OperatorService.GetStatement:input_type -> edgereel.v1.GetStatementRequest
-	28, // 48: edgereel.v1.OperatorService.BlockPlayer:input_type -> edgereel.v1.BlockPlayerRequest
-	30, // 49: edgereel.v1.OperatorService.UnblockPlayer:input_type -> edgereel.v1.UnblockPlayerRequest
-	38, // 50: edgereel.v1.OperatorService.ConfirmClocks:input_type -> edgereel.v1.ConfirmClocksRequest
-	40, // 51: edgereel.v1.OperatorService.RevealSeeds:input_type -> edgereel.v1.RevealSeedsRequest
-	3,  // 52: edgereel.v1.OperatorService.OpenWallet:output_type -> edgereel.v1.OpenWalletResponse
-	5,  // 53: edgereel.v1.OperatorService.GetWallet:output_type -> edgereel.v1.OperatorGetWalletResponse
-	13, // 54: edgereel.v1.OperatorService.Deposit:output_type -> edgereel.v1.CashResponse
-	13, // 55: edgereel.v1.OperatorService.Withdraw:output_type -> edgereel.v1.CashResponse
-	13, // 56: edgereel.v1.OperatorService.Reverse:output_type -> edgereel.v1.CashResponse
-	13, // 57: edgereel.v1.OperatorService.Chargeback:output_type -> edgereel.v1.CashResponse
-	13, // 58: edgereel.v1.OperatorService.Correct:output_type -> edgereel.v1.CashResponse
-	15, // 59: edgereel.v1.OperatorService.IssuePlayerToken:output_type -> edgereel.v1.IssuePlayerTokenResponse
-	17, // 60: edgereel.v1.OperatorService.SetGame:output_type -> edgereel.v1.SetGameResponse
-	21, // 61: edgereel.v1.OperatorService.ListOpenRounds:output_type -> edgereel.v1.ListOpenRoundsResponse
-	24, // 62: edgereel.v1.OperatorService.ResolveRound:output_type -> edgereel.v1.ResolveRoundResponse
-	26, // 63: edgereel.v1.OperatorService.FreezeRound:output_type -> edgereel.v1.FreezeRoundResponse
-	19, // 64: edgereel.v1.OperatorService.SetOperator:output_type -> edgereel.v1.SetOperatorResponse
-	34, // 65: edgereel.v1.OperatorService.LookUpTransaction:output_type -> edgereel.v1.LookUpTransactionResponse
-	36, // 66: edgereel.v1.OperatorService.GetStatement:output_type -> edgereel.v1.GetStatementResponse
-	29, // 67: edgereel.v1.OperatorService.BlockPlayer:output_type -> edgereel.v1.BlockPlayerResponse
-	31, // 68: edgereel.v1.OperatorService.UnblockPlayer:output_type -> edgereel.v1.UnblockPlayerResponse
-	39, // 69: edgereel.v1.OperatorService.ConfirmClocks:output_type -> edgereel.v1.ConfirmClocksResponse
-	41, // 70: edgereel.v1.OperatorService.RevealSeeds:output_type -> edgereel.v1.RevealSeedsResponse
-	52, // [52:71] is the sub-list for method output_type
-	33, // [33:52] is the sub-list for method input_type
-	33, // [33:33] is the sub-list for extension type_name
-	33, // [33:33] is the sub-list for extension extendee
-	0,  // [0:33] is the sub-list for field type_name
+	48, // 31: edgereel.v1.StatementLine.jackpot:type_name -> edgereel.v1.JackpotPrize
+	44, // 32: edgereel.v1.ConfirmClocksResponse.positions:type_name -> edgereel.v1.Position
+	44, // 33: edgereel.v1.RevealSeedsResponse.positions:type_name -> edgereel.v1.Position
+	2,  // 34: edgereel.v1.OperatorService.OpenWallet:input_type -> edgereel.v1.OpenWalletRequest
+	4,  // 35: edgereel.v1.OperatorService.GetWallet:input_type -> edgereel.v1.OperatorGetWalletRequest
+	8,  // 36: edgereel.v1.OperatorService.Deposit:input_type -> edgereel.v1.DepositRequest
+	9,  // 37: edgereel.v1.OperatorService.Withdraw:input_type -> edgereel.v1.WithdrawRequest
+	10, // 38: edgereel.v1.OperatorService.Reverse:input_type -> edgereel.v1.ReverseRequest
+	11, // 39: edgereel.v1.OperatorService.Chargeback:input_type -> edgereel.v1.ChargebackRequest
+	12, // 40: edgereel.v1.OperatorService.Correct:input_type -> edgereel.v1.CorrectRequest
+	14, // 41: edgereel.v1.OperatorService.IssuePlayerToken:input_type -> edgereel.v1.IssuePlayerTokenRequest
+	16, // 42: edgereel.v1.OperatorService.SetGame:input_type -> edgereel.v1.SetGameRequest
+	20, // 43: edgereel.v1.OperatorService.ListOpenRounds:input_type -> edgereel.v1.ListOpenRoundsRequest
+	23, // 44: edgereel.v1.OperatorService.ResolveRound:input_type -> edgereel.v1.ResolveRoundRequest
+	25, // 45: edgereel.v1.OperatorService.FreezeRound:input_type -> edgereel.v1.FreezeRoundRequest
+	18, // 46: edgereel.v1.OperatorService.SetOperator:input_type -> edgereel.v1.SetOperatorRequest
+	33, // 47: edgereel.v1.OperatorService.LookUpTransaction:input_type -> edgereel.v1.LookUpTransactionRequest
+	35, // 48: edgereel.v1.OperatorService.GetStatement:input_type -> edgereel.v1.GetStatementRequest
+	28, // 49: edgereel.v1.OperatorService.BlockPlayer:input_type -> edgereel.v1.BlockPlayerRequest
+	30, // 50: edgereel.v1.OperatorService.UnblockPlayer:input_type -> edgereel.v1.UnblockPlayerRequest
+	38, // 51: edgereel.v1.OperatorService.ConfirmClocks:input_type -> edgereel.v1.ConfirmClocksRequest
+	40, // 52: edgereel.v1.OperatorService.RevealSeeds:input_type -> edgereel.v1.RevealSeedsRequest
+	3,  // 53: edgereel.v1.OperatorService.OpenWallet:output_type -> edgereel.v1.OpenWalletResponse
+	5,  // 54: edgereel.v1.OperatorService.GetWallet:output_type -> edgereel.v1.OperatorGetWalletResponse
+	13, // 55: edgereel.v1.OperatorService.Deposit:output_type -> edgereel.v1.CashResponse
+	13, // 56: edgereel.v1.OperatorService.Withdraw:output_type -> edgereel.v1.CashResponse
+	13, // 57: edgereel.v1.OperatorService.Reverse:output_type -> edgereel.v1.CashResponse
+	13, // 58: edgereel.v1.OperatorService.Chargeback:output_type -> edgereel.v1.CashResponse
+	13, // 59: edgereel.v1.OperatorService.Correct:output_type -> edgereel.v1.CashResponse
+	15, // 60: edgereel.v1.OperatorService.IssuePlayerToken:output_type -> edgereel.v1.IssuePlayerTokenResponse
+	17, // 61: edgereel.v1.OperatorService.SetGame:output_type -> edgereel.v1.SetGameResponse
+	21, // 62: edgereel.v1.OperatorService.ListOpenRounds:output_type -> edgereel.v1.ListOpenRoundsResponse
+	24, // 63: edgereel.v1.OperatorService.ResolveRound:output_type -> edgereel.v1.ResolveRoundResponse
+	26, // 64: edgereel.v1.OperatorService.FreezeRound:output_type -> edgereel.v1.FreezeRoundResponse
+	19, // 65: edgereel.v1.OperatorService.SetOperator:output_type -> edgereel.v1.SetOperatorResponse
+	34, // 66: edgereel.v1.OperatorService.LookUpTransaction:output_type -> edgereel.v1.LookUpTransactionResponse
+	36, // 67: edgereel.v1.OperatorService.GetStatement:output_type -> edgereel.v1.GetStatementResponse
+	29, // 68: edgereel.v1.OperatorService.BlockPlayer:output_type -> edgereel.v1.BlockPlayerResponse
+	31, // 69: edgereel.v1.OperatorService.UnblockPlayer:output_type -> edgereel.v1.UnblockPlayerResponse
+	39, // 70: edgereel.v1.OperatorService.ConfirmClocks:output_type -> edgereel.v1.ConfirmClocksResponse
+	41, // 71: edgereel.v1.OperatorService.RevealSeeds:output_type -> edgereel.v1.RevealSeedsResponse
+	53, // [53:72] is the sub-list for method output_type
+	34, // [34:53] is the sub-list for method input_type
+	34, // [34:34] is the sub-list for extension type_name
+	34, // [34:34] is the sub-list for extension extendee
+	0,  // [0:34] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_operator_proto_init() }
@@ -3829,6 +3841,7 @@ func file_edgereel_v1_operator_proto_init() {
 		return
 	}
 	file_edgereel_v1_common_proto_init()
+	file_edgereel_v1_jackpot_proto_init()
 	file_edgereel_v1_protection_proto_init()
 	file_edgereel_v1_operator_proto_msgTypes[11].OneofWrappers = []any{}
 	file_edgereel_v1_operator_proto_msgTypes[16].OneofWrappers = []any{}

@@ -340,7 +340,9 @@ type OutboxItem struct {
 	Settlement string `protobuf:"bytes,15,opt,name=settlement,proto3" json:"settlement,omitempty"`
 	// Why the last attempt failed, with the casino's message. Only the shard's leader remembers it, so
 	// it is empty after a failover until the next attempt.
-	LastError     string `protobuf:"bytes,16,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`
+	LastError string `protobuf:"bytes,16,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`
+	// It is part of a win's amount_minor.
+	Jackpot       *JackpotPrize `protobuf:"bytes,17,opt,name=jackpot,proto3" json:"jackpot,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -485,6 +487,13 @@ func (x *OutboxItem) GetLastError() string {
 		return x.LastError
 	}
 	return ""
+}
+
+func (x *OutboxItem) GetJackpot() *JackpotPrize {
+	if x != nil {
+		return x.Jackpot
+	}
+	return nil
 }
 
 type OutboxTotal struct {
@@ -723,7 +732,7 @@ var File_edgereel_v1_outbox_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_outbox_proto_rawDesc = "" +
 	"\n" +
-	"\x18edgereel/v1/outbox.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\"h\n" +
+	"\x18edgereel/v1/outbox.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\x1a\x19edgereel/v1/jackpot.proto\"h\n" +
 	"\x13CheckPlayersRequest\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x125\n" +
 	"\awallets\x18\x02 \x03(\v2\x1b.edgereel.v1.WalletOfPlayerR\awallets\"\\\n" +
@@ -742,7 +751,7 @@ const file_edgereel_v1_outbox_proto_rawDesc = "" +
 	"\x05items\x18\x01 \x03(\v2\x17.edgereel.v1.OutboxItemR\x05items\x120\n" +
 	"\x06totals\x18\x02 \x03(\v2\x18.edgereel.v1.OutboxTotalR\x06totals\x12\x1f\n" +
 	"\vnext_cursor\x18\x03 \x01(\tR\n" +
-	"nextCursor\"\xd4\x03\n" +
+	"nextCursor\"\x89\x04\n" +
 	"\n" +
 	"OutboxItem\x12%\n" +
 	"\x0etransaction_id\x18\x01 \x01(\tR\rtransactionId\x12!\n" +
@@ -764,7 +773,8 @@ const file_edgereel_v1_outbox_proto_rawDesc = "" +
 	"settlement\x18\x0f \x01(\tR\n" +
 	"settlement\x12\x1d\n" +
 	"\n" +
-	"last_error\x18\x10 \x01(\tR\tlastError\"\xf7\x01\n" +
+	"last_error\x18\x10 \x01(\tR\tlastError\x123\n" +
+	"\ajackpot\x18\x11 \x01(\v2\x19.edgereel.v1.JackpotPrizeR\ajackpot\"\xf7\x01\n" +
 	"\vOutboxTotal\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1a\n" +
@@ -814,24 +824,26 @@ var file_edgereel_v1_outbox_proto_goTypes = []any{
 	(*OutboxTotal)(nil),              // 6: edgereel.v1.OutboxTotal
 	(*SettleOutboxItemRequest)(nil),  // 7: edgereel.v1.SettleOutboxItemRequest
 	(*SettleOutboxItemResponse)(nil), // 8: edgereel.v1.SettleOutboxItemResponse
-	(*Position)(nil),                 // 9: edgereel.v1.Position
+	(*JackpotPrize)(nil),             // 9: edgereel.v1.JackpotPrize
+	(*Position)(nil),                 // 10: edgereel.v1.Position
 }
 var file_edgereel_v1_outbox_proto_depIdxs = []int32{
-	1, // 0: edgereel.v1.CheckPlayersRequest.wallets:type_name -> edgereel.v1.WalletOfPlayer
-	5, // 1: edgereel.v1.ListOutboxResponse.items:type_name -> edgereel.v1.OutboxItem
-	6, // 2: edgereel.v1.ListOutboxResponse.totals:type_name -> edgereel.v1.OutboxTotal
-	9, // 3: edgereel.v1.SettleOutboxItemResponse.position:type_name -> edgereel.v1.Position
-	3, // 4: edgereel.v1.OutboxService.ListOutbox:input_type -> edgereel.v1.ListOutboxRequest
-	7, // 5: edgereel.v1.OutboxService.SettleOutboxItem:input_type -> edgereel.v1.SettleOutboxItemRequest
-	0, // 6: edgereel.v1.OutboxService.CheckPlayers:input_type -> edgereel.v1.CheckPlayersRequest
-	4, // 7: edgereel.v1.OutboxService.ListOutbox:output_type -> edgereel.v1.ListOutboxResponse
-	8, // 8: edgereel.v1.OutboxService.SettleOutboxItem:output_type -> edgereel.v1.SettleOutboxItemResponse
-	2, // 9: edgereel.v1.OutboxService.CheckPlayers:output_type -> edgereel.v1.CheckPlayersResponse
-	7, // [7:10] is the sub-list for method output_type
-	4, // [4:7] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	1,  // 0: edgereel.v1.CheckPlayersRequest.wallets:type_name -> edgereel.v1.WalletOfPlayer
+	5,  // 1: edgereel.v1.ListOutboxResponse.items:type_name -> edgereel.v1.OutboxItem
+	6,  // 2: edgereel.v1.ListOutboxResponse.totals:type_name -> edgereel.v1.OutboxTotal
+	9,  // 3: edgereel.v1.OutboxItem.jackpot:type_name -> edgereel.v1.JackpotPrize
+	10, // 4: edgereel.v1.SettleOutboxItemResponse.position:type_name -> edgereel.v1.Position
+	3,  // 5: edgereel.v1.OutboxService.ListOutbox:input_type -> edgereel.v1.ListOutboxRequest
+	7,  // 6: edgereel.v1.OutboxService.SettleOutboxItem:input_type -> edgereel.v1.SettleOutboxItemRequest
+	0,  // 7: edgereel.v1.OutboxService.CheckPlayers:input_type -> edgereel.v1.CheckPlayersRequest
+	4,  // 8: edgereel.v1.OutboxService.ListOutbox:output_type -> edgereel.v1.ListOutboxResponse
+	8,  // 9: edgereel.v1.OutboxService.SettleOutboxItem:output_type -> edgereel.v1.SettleOutboxItemResponse
+	2,  // 10: edgereel.v1.OutboxService.CheckPlayers:output_type -> edgereel.v1.CheckPlayersResponse
+	8,  // [8:11] is the sub-list for method output_type
+	5,  // [5:8] is the sub-list for method input_type
+	5,  // [5:5] is the sub-list for extension type_name
+	5,  // [5:5] is the sub-list for extension extendee
+	0,  // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_outbox_proto_init() }
@@ -840,6 +852,7 @@ func file_edgereel_v1_outbox_proto_init() {
 		return
 	}
 	file_edgereel_v1_common_proto_init()
+	file_edgereel_v1_jackpot_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

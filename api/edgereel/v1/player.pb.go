@@ -240,7 +240,10 @@ type Game struct {
 	Actions            []*Action `protobuf:"bytes,9,rep,name=actions,proto3" json:"actions,omitempty"`
 	// If set, the game takes any stake, even if a mode then costs a fraction of a minor unit.
 	// Scale a presentation by PlayResponse.unit_stake, because a round may use another release.
-	UnitStake     int64 `protobuf:"varint,10,opt,name=unit_stake,json=unitStake,proto3" json:"unit_stake,omitempty"`
+	UnitStake int64 `protobuf:"varint,10,opt,name=unit_stake,json=unitStake,proto3" json:"unit_stake,omitempty"`
+	// The game's active pool, and the part of rtp that it adds.
+	JackpotPool   string `protobuf:"bytes,11,opt,name=jackpot_pool,json=jackpotPool,proto3" json:"jackpot_pool,omitempty"`
+	JackpotRtp    string `protobuf:"bytes,12,opt,name=jackpot_rtp,json=jackpotRtp,proto3" json:"jackpot_rtp,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -343,6 +346,20 @@ func (x *Game) GetUnitStake() int64 {
 		return x.UnitStake
 	}
 	return 0
+}
+
+func (x *Game) GetJackpotPool() string {
+	if x != nil {
+		return x.JackpotPool
+	}
+	return ""
+}
+
+func (x *Game) GetJackpotRtp() string {
+	if x != nil {
+		return x.JackpotRtp
+	}
+	return ""
 }
 
 type Action struct {
@@ -772,7 +789,12 @@ type PlayResponse struct {
 	CarryFraction int64 `protobuf:"varint,20,opt,name=carry_fraction,json=carryFraction,proto3" json:"carry_fraction,omitempty"`
 	// The id by which the casino knows the round, if the wallet is seamless. balance_minor is then
 	// the casino's balance at the last bet or GetWallet, plus the payouts since.
-	CasinoRound   string `protobuf:"bytes,21,opt,name=casino_round,json=casinoRound,proto3" json:"casino_round,omitempty"`
+	CasinoRound string `protobuf:"bytes,21,opt,name=casino_round,json=casinoRound,proto3" json:"casino_round,omitempty"`
+	// Set in every step of a round that has won a jackpot. The prize is part of round_win_minor, and
+	// of the first step's win_minor. The presentation does not include it.
+	Jackpot *JackpotPrize `protobuf:"bytes,22,opt,name=jackpot,proto3" json:"jackpot,omitempty"`
+	// The encoded tiers that this step was drawn against, for verifiers; see wallet/FORMAT.md.
+	JackpotTerms  []byte `protobuf:"bytes,23,opt,name=jackpot_terms,json=jackpotTerms,proto3" json:"jackpot_terms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -952,6 +974,20 @@ func (x *PlayResponse) GetCasinoRound() string {
 		return x.CasinoRound
 	}
 	return ""
+}
+
+func (x *PlayResponse) GetJackpot() *JackpotPrize {
+	if x != nil {
+		return x.Jackpot
+	}
+	return nil
+}
+
+func (x *PlayResponse) GetJackpotTerms() []byte {
+	if x != nil {
+		return x.JackpotTerms
+	}
+	return nil
 }
 
 // FreeRoundStep describes a step of a free round.
@@ -1212,7 +1248,7 @@ var File_edgereel_v1_player_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_player_proto_rawDesc = "" +
 	"\n" +
-	"\x18edgereel/v1/player.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\"a\n" +
+	"\x18edgereel/v1/player.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\x1a\x19edgereel/v1/jackpot.proto\"a\n" +
 	"\x10GetWalletRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x14\n" +
 	"\x05stale\x18\x02 \x01(\bR\x05stale\x12\x1f\n" +
@@ -1224,7 +1260,7 @@ const file_edgereel_v1_player_proto_rawDesc = "" +
 	"\x05stale\x18\x03 \x01(\bR\x05stale\"\x12\n" +
 	"\x10ListGamesRequest\"<\n" +
 	"\x11ListGamesResponse\x12'\n" +
-	"\x05games\x18\x01 \x03(\v2\x11.edgereel.v1.GameR\x05games\"\xb1\x02\n" +
+	"\x05games\x18\x01 \x03(\v2\x11.edgereel.v1.GameR\x05games\"\xf5\x02\n" +
 	"\x04Game\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +
@@ -1237,7 +1273,10 @@ const file_edgereel_v1_player_proto_rawDesc = "" +
 	"\aactions\x18\t \x03(\v2\x13.edgereel.v1.ActionR\aactions\x12\x1d\n" +
 	"\n" +
 	"unit_stake\x18\n" +
-	" \x01(\x03R\tunitStake\"F\n" +
+	" \x01(\x03R\tunitStake\x12!\n" +
+	"\fjackpot_pool\x18\v \x01(\tR\vjackpotPool\x12\x1f\n" +
+	"\vjackpot_rtp\x18\f \x01(\tR\n" +
+	"jackpotRtp\"F\n" +
 	"\x06Action\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -1271,7 +1310,7 @@ const file_edgereel_v1_player_proto_rawDesc = "" +
 	"\x06choice\x18\a \x01(\rR\x06choice\x12\x19\n" +
 	"\bgrant_id\x18\b \x01(\tR\agrantId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\t \x01(\tR\trequestId\"\x96\x06\n" +
+	"request_id\x18\t \x01(\tR\trequestId\"\xf0\x06\n" +
 	"\fPlayResponse\x12\x1b\n" +
 	"\twin_minor\x18\x01 \x01(\x03R\bwinMinor\x12#\n" +
 	"\rbalance_minor\x18\x02 \x01(\x03R\fbalanceMinor\x121\n" +
@@ -1299,7 +1338,9 @@ const file_edgereel_v1_player_proto_rawDesc = "" +
 	"\x12round_win_fraction\x18\x12 \x01(\x03R\x10roundWinFraction\x12#\n" +
 	"\rcarried_minor\x18\x13 \x01(\x03R\fcarriedMinor\x12%\n" +
 	"\x0ecarry_fraction\x18\x14 \x01(\x03R\rcarryFraction\x12!\n" +
-	"\fcasino_round\x18\x15 \x01(\tR\vcasinoRound\"\xbd\x01\n" +
+	"\fcasino_round\x18\x15 \x01(\tR\vcasinoRound\x123\n" +
+	"\ajackpot\x18\x16 \x01(\v2\x19.edgereel.v1.JackpotPrizeR\ajackpot\x12#\n" +
+	"\rjackpot_terms\x18\x17 \x01(\fR\fjackpotTerms\"\xbd\x01\n" +
 	"\rFreeRoundStep\x12\x19\n" +
 	"\bgrant_id\x18\x01 \x01(\tR\agrantId\x12\x1f\n" +
 	"\vrounds_left\x18\x02 \x01(\rR\n" +
@@ -1363,6 +1404,7 @@ var file_edgereel_v1_player_proto_goTypes = []any{
 	(*Position)(nil),             // 16: edgereel.v1.Position
 	(*Session)(nil),              // 17: edgereel.v1.Session
 	(*RealityCheck)(nil),         // 18: edgereel.v1.RealityCheck
+	(*JackpotPrize)(nil),         // 19: edgereel.v1.JackpotPrize
 }
 var file_edgereel_v1_player_proto_depIdxs = []int32{
 	15, // 0: edgereel.v1.GetWalletResponse.wallet:type_name -> edgereel.v1.Wallet
@@ -1376,24 +1418,25 @@ var file_edgereel_v1_player_proto_depIdxs = []int32{
 	16, // 8: edgereel.v1.PlayResponse.position:type_name -> edgereel.v1.Position
 	11, // 9: edgereel.v1.PlayResponse.free_round:type_name -> edgereel.v1.FreeRoundStep
 	18, // 10: edgereel.v1.PlayResponse.reality_check:type_name -> edgereel.v1.RealityCheck
-	16, // 11: edgereel.v1.CloseSessionResponse.position:type_name -> edgereel.v1.Position
-	0,  // 12: edgereel.v1.PlayerService.GetWallet:input_type -> edgereel.v1.GetWalletRequest
-	2,  // 13: edgereel.v1.PlayerService.ListGames:input_type -> edgereel.v1.ListGamesRequest
-	7,  // 14: edgereel.v1.PlayerService.OpenSession:input_type -> edgereel.v1.OpenSessionRequest
-	9,  // 15: edgereel.v1.PlayerService.Play:input_type -> edgereel.v1.PlayRequest
-	12, // 16: edgereel.v1.PlayerService.LookUpStep:input_type -> edgereel.v1.LookUpStepRequest
-	13, // 17: edgereel.v1.PlayerService.CloseSession:input_type -> edgereel.v1.CloseSessionRequest
-	1,  // 18: edgereel.v1.PlayerService.GetWallet:output_type -> edgereel.v1.GetWalletResponse
-	3,  // 19: edgereel.v1.PlayerService.ListGames:output_type -> edgereel.v1.ListGamesResponse
-	8,  // 20: edgereel.v1.PlayerService.OpenSession:output_type -> edgereel.v1.OpenSessionResponse
-	10, // 21: edgereel.v1.PlayerService.Play:output_type -> edgereel.v1.PlayResponse
-	10, // 22: edgereel.v1.PlayerService.LookUpStep:output_type -> edgereel.v1.PlayResponse
-	14, // 23: edgereel.v1.PlayerService.CloseSession:output_type -> edgereel.v1.CloseSessionResponse
-	18, // [18:24] is the sub-list for method output_type
-	12, // [12:18] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	19, // 11: edgereel.v1.PlayResponse.jackpot:type_name -> edgereel.v1.JackpotPrize
+	16, // 12: edgereel.v1.CloseSessionResponse.position:type_name -> edgereel.v1.Position
+	0,  // 13: edgereel.v1.PlayerService.GetWallet:input_type -> edgereel.v1.GetWalletRequest
+	2,  // 14: edgereel.v1.PlayerService.ListGames:input_type -> edgereel.v1.ListGamesRequest
+	7,  // 15: edgereel.v1.PlayerService.OpenSession:input_type -> edgereel.v1.OpenSessionRequest
+	9,  // 16: edgereel.v1.PlayerService.Play:input_type -> edgereel.v1.PlayRequest
+	12, // 17: edgereel.v1.PlayerService.LookUpStep:input_type -> edgereel.v1.LookUpStepRequest
+	13, // 18: edgereel.v1.PlayerService.CloseSession:input_type -> edgereel.v1.CloseSessionRequest
+	1,  // 19: edgereel.v1.PlayerService.GetWallet:output_type -> edgereel.v1.GetWalletResponse
+	3,  // 20: edgereel.v1.PlayerService.ListGames:output_type -> edgereel.v1.ListGamesResponse
+	8,  // 21: edgereel.v1.PlayerService.OpenSession:output_type -> edgereel.v1.OpenSessionResponse
+	10, // 22: edgereel.v1.PlayerService.Play:output_type -> edgereel.v1.PlayResponse
+	10, // 23: edgereel.v1.PlayerService.LookUpStep:output_type -> edgereel.v1.PlayResponse
+	14, // 24: edgereel.v1.PlayerService.CloseSession:output_type -> edgereel.v1.CloseSessionResponse
+	19, // [19:25] is the sub-list for method output_type
+	13, // [13:19] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_player_proto_init() }
@@ -1402,6 +1445,7 @@ func file_edgereel_v1_player_proto_init() {
 		return
 	}
 	file_edgereel_v1_common_proto_init()
+	file_edgereel_v1_jackpot_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

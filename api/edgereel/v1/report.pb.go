@@ -572,9 +572,11 @@ type RevenueRow struct {
 	RefundedRounds int64 `protobuf:"varint,16,opt,name=refunded_rounds,json=refundedRounds,proto3" json:"refunded_rounds,omitempty"`
 	RefundsMinor   int64 `protobuf:"varint,17,opt,name=refunds_minor,json=refundsMinor,proto3" json:"refunds_minor,omitempty"`
 	// YYYY-MM, if the rows are grouped by month.
-	Month         string `protobuf:"bytes,18,opt,name=month,proto3" json:"month,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Month string `protobuf:"bytes,18,opt,name=month,proto3" json:"month,omitempty"`
+	// The part of wins_minor that jackpots paid.
+	JackpotWinsMinor int64 `protobuf:"varint,19,opt,name=jackpot_wins_minor,json=jackpotWinsMinor,proto3" json:"jackpot_wins_minor,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *RevenueRow) Reset() {
@@ -733,6 +735,13 @@ func (x *RevenueRow) GetMonth() string {
 	return ""
 }
 
+func (x *RevenueRow) GetJackpotWinsMinor() int64 {
+	if x != nil {
+		return x.JackpotWinsMinor
+	}
+	return 0
+}
+
 type GetReturnsRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Filter *ReportFilter          `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
@@ -856,6 +865,7 @@ func (x *GetReturnsResponse) GetNextPageToken() string {
 }
 
 // ReturnRow covers the paid rounds of one mode of one module. Returns are decimal fractions.
+// It leaves out jackpot prizes.
 type ReturnRow struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Game          string                 `protobuf:"bytes,1,opt,name=game,proto3" json:"game,omitempty"`
@@ -1372,9 +1382,11 @@ type ReportedRound struct {
 	Resolution string `protobuf:"bytes,16,opt,name=resolution,proto3" json:"resolution,omitempty"`
 	OpenedAtMs int64  `protobuf:"varint,17,opt,name=opened_at_ms,json=openedAtMs,proto3" json:"opened_at_ms,omitempty"`
 	// 0 and empty while the round is open.
-	ClosedAtMs    int64  `protobuf:"varint,18,opt,name=closed_at_ms,json=closedAtMs,proto3" json:"closed_at_ms,omitempty"`
-	Day           string `protobuf:"bytes,19,opt,name=day,proto3" json:"day,omitempty"`
-	Shard         uint32 `protobuf:"varint,20,opt,name=shard,proto3" json:"shard,omitempty"`
+	ClosedAtMs int64  `protobuf:"varint,18,opt,name=closed_at_ms,json=closedAtMs,proto3" json:"closed_at_ms,omitempty"`
+	Day        string `protobuf:"bytes,19,opt,name=day,proto3" json:"day,omitempty"`
+	Shard      uint32 `protobuf:"varint,20,opt,name=shard,proto3" json:"shard,omitempty"`
+	// The part of win_minor that a jackpot paid. A refunded round keeps it.
+	JackpotMinor  int64 `protobuf:"varint,21,opt,name=jackpot_minor,json=jackpotMinor,proto3" json:"jackpot_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1545,6 +1557,13 @@ func (x *ReportedRound) GetDay() string {
 func (x *ReportedRound) GetShard() uint32 {
 	if x != nil {
 		return x.Shard
+	}
+	return 0
+}
+
+func (x *ReportedRound) GetJackpotMinor() int64 {
+	if x != nil {
+		return x.JackpotMinor
 	}
 	return 0
 }
@@ -2560,9 +2579,10 @@ type ReportedStep struct {
 	Choice uint32 `protobuf:"varint,9,opt,name=choice,proto3" json:"choice,omitempty"`
 	Output []byte `protobuf:"bytes,10,opt,name=output,proto3" json:"output,omitempty"`
 	// As in PlayResponse.
-	UnitStake        int64 `protobuf:"varint,11,opt,name=unit_stake,json=unitStake,proto3" json:"unit_stake,omitempty"`
-	RoundWinFraction int64 `protobuf:"varint,12,opt,name=round_win_fraction,json=roundWinFraction,proto3" json:"round_win_fraction,omitempty"`
-	CarriedMinor     int64 `protobuf:"varint,13,opt,name=carried_minor,json=carriedMinor,proto3" json:"carried_minor,omitempty"`
+	UnitStake        int64         `protobuf:"varint,11,opt,name=unit_stake,json=unitStake,proto3" json:"unit_stake,omitempty"`
+	RoundWinFraction int64         `protobuf:"varint,12,opt,name=round_win_fraction,json=roundWinFraction,proto3" json:"round_win_fraction,omitempty"`
+	CarriedMinor     int64         `protobuf:"varint,13,opt,name=carried_minor,json=carriedMinor,proto3" json:"carried_minor,omitempty"`
+	Jackpot          *JackpotPrize `protobuf:"bytes,14,opt,name=jackpot,proto3" json:"jackpot,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -2688,11 +2708,295 @@ func (x *ReportedStep) GetCarriedMinor() int64 {
 	return 0
 }
 
+func (x *ReportedStep) GetJackpot() *JackpotPrize {
+	if x != nil {
+		return x.Jackpot
+	}
+	return nil
+}
+
+type GetJackpotReportRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// It must have no game.
+	Filter *ReportFilter `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
+	// As in GetReconciliationRequest.
+	ByMonth bool `protobuf:"varint,2,opt,name=by_month,json=byMonth,proto3" json:"by_month,omitempty"`
+	// The node replaces this with the registry's pots when it calls the analytics service.
+	Accounts      []*JackpotAccount `protobuf:"bytes,3,rep,name=accounts,proto3" json:"accounts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetJackpotReportRequest) Reset() {
+	*x = GetJackpotReportRequest{}
+	mi := &file_edgereel_v1_report_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetJackpotReportRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetJackpotReportRequest) ProtoMessage() {}
+
+func (x *GetJackpotReportRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_report_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetJackpotReportRequest.ProtoReflect.Descriptor instead.
+func (*GetJackpotReportRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *GetJackpotReportRequest) GetFilter() *ReportFilter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
+func (x *GetJackpotReportRequest) GetByMonth() bool {
+	if x != nil {
+		return x.ByMonth
+	}
+	return false
+}
+
+func (x *GetJackpotReportRequest) GetAccounts() []*JackpotAccount {
+	if x != nil {
+		return x.Accounts
+	}
+	return nil
+}
+
+type GetJackpotReportResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Coverage      *ReportCoverage        `protobuf:"bytes,1,opt,name=coverage,proto3" json:"coverage,omitempty"`
+	Rows          []*JackpotRow          `protobuf:"bytes,2,rep,name=rows,proto3" json:"rows,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetJackpotReportResponse) Reset() {
+	*x = GetJackpotReportResponse{}
+	mi := &file_edgereel_v1_report_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetJackpotReportResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetJackpotReportResponse) ProtoMessage() {}
+
+func (x *GetJackpotReportResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_report_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetJackpotReportResponse.ProtoReflect.Descriptor instead.
+func (*GetJackpotReportResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *GetJackpotReportResponse) GetCoverage() *ReportCoverage {
+	if x != nil {
+		return x.Coverage
+	}
+	return nil
+}
+
+func (x *GetJackpotReportResponse) GetRows() []*JackpotRow {
+	if x != nil {
+		return x.Rows
+	}
+	return nil
+}
+
+// JackpotRow is one pot without its seed, as in JackpotAccount.fund_minor. Prizes are negative.
+//
+//	closing = opening + contributions + seeds + prizes + adjustments + restores
+type JackpotRow struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in ReconciliationRow.
+	Day                string `protobuf:"bytes,1,opt,name=day,proto3" json:"day,omitempty"`
+	LastDay            string `protobuf:"bytes,2,opt,name=last_day,json=lastDay,proto3" json:"last_day,omitempty"`
+	Operator           string `protobuf:"bytes,3,opt,name=operator,proto3" json:"operator,omitempty"`
+	Pool               string `protobuf:"bytes,4,opt,name=pool,proto3" json:"pool,omitempty"`
+	Tier               string `protobuf:"bytes,5,opt,name=tier,proto3" json:"tier,omitempty"`
+	Currency           string `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
+	Exponent           uint32 `protobuf:"varint,7,opt,name=exponent,proto3" json:"exponent,omitempty"`
+	OpeningMinor       int64  `protobuf:"varint,8,opt,name=opening_minor,json=openingMinor,proto3" json:"opening_minor,omitempty"`
+	ContributionsMinor int64  `protobuf:"varint,9,opt,name=contributions_minor,json=contributionsMinor,proto3" json:"contributions_minor,omitempty"`
+	// What the operator has added to the prizes.
+	SeedsMinor       int64 `protobuf:"varint,10,opt,name=seeds_minor,json=seedsMinor,proto3" json:"seeds_minor,omitempty"`
+	PrizesMinor      int64 `protobuf:"varint,11,opt,name=prizes_minor,json=prizesMinor,proto3" json:"prizes_minor,omitempty"`
+	AdjustmentsMinor int64 `protobuf:"varint,12,opt,name=adjustments_minor,json=adjustmentsMinor,proto3" json:"adjustments_minor,omitempty"`
+	// The contributions less the prizes that a restore has undone in the ledger, but not in the pot.
+	RestoresMinor int64 `protobuf:"varint,13,opt,name=restores_minor,json=restoresMinor,proto3" json:"restores_minor,omitempty"`
+	ClosingMinor  int64 `protobuf:"varint,14,opt,name=closing_minor,json=closingMinor,proto3" json:"closing_minor,omitempty"`
+	Wins          int64 `protobuf:"varint,15,opt,name=wins,proto3" json:"wins,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JackpotRow) Reset() {
+	*x = JackpotRow{}
+	mi := &file_edgereel_v1_report_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JackpotRow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JackpotRow) ProtoMessage() {}
+
+func (x *JackpotRow) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_report_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JackpotRow.ProtoReflect.Descriptor instead.
+func (*JackpotRow) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_report_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *JackpotRow) GetDay() string {
+	if x != nil {
+		return x.Day
+	}
+	return ""
+}
+
+func (x *JackpotRow) GetLastDay() string {
+	if x != nil {
+		return x.LastDay
+	}
+	return ""
+}
+
+func (x *JackpotRow) GetOperator() string {
+	if x != nil {
+		return x.Operator
+	}
+	return ""
+}
+
+func (x *JackpotRow) GetPool() string {
+	if x != nil {
+		return x.Pool
+	}
+	return ""
+}
+
+func (x *JackpotRow) GetTier() string {
+	if x != nil {
+		return x.Tier
+	}
+	return ""
+}
+
+func (x *JackpotRow) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *JackpotRow) GetExponent() uint32 {
+	if x != nil {
+		return x.Exponent
+	}
+	return 0
+}
+
+func (x *JackpotRow) GetOpeningMinor() int64 {
+	if x != nil {
+		return x.OpeningMinor
+	}
+	return 0
+}
+
+func (x *JackpotRow) GetContributionsMinor() int64 {
+	if x != nil {
+		return x.ContributionsMinor
+	}
+	return 0
+}
+
+func (x *JackpotRow) GetSeedsMinor() int64 {
+	if x != nil {
+		return x.SeedsMinor
+	}
+	return 0
+}
+
+func (x *JackpotRow) GetPrizesMinor() int64 {
+	if x != nil {
+		return x.PrizesMinor
+	}
+	return 0
+}
+
+func (x *JackpotRow) GetAdjustmentsMinor() int64 {
+	if x != nil {
+		return x.AdjustmentsMinor
+	}
+	return 0
+}
+
+func (x *JackpotRow) GetRestoresMinor() int64 {
+	if x != nil {
+		return x.RestoresMinor
+	}
+	return 0
+}
+
+func (x *JackpotRow) GetClosingMinor() int64 {
+	if x != nil {
+		return x.ClosingMinor
+	}
+	return 0
+}
+
+func (x *JackpotRow) GetWins() int64 {
+	if x != nil {
+		return x.Wins
+	}
+	return 0
+}
+
 var File_edgereel_v1_report_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\n" +
-	"\x18edgereel/v1/report.proto\x12\vedgereel.v1\"\x8c\x01\n" +
+	"\x18edgereel/v1/report.proto\x12\vedgereel.v1\x1a\x19edgereel/v1/jackpot.proto\"\x8c\x01\n" +
 	"\fReportFilter\x12\x19\n" +
 	"\bfrom_day\x18\x01 \x01(\tR\afromDay\x12\x15\n" +
 	"\x06to_day\x18\x02 \x01(\tR\x05toDay\x12\x1a\n" +
@@ -2737,7 +3041,7 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\bcoverage\x18\x01 \x01(\v2\x1b.edgereel.v1.ReportCoverageR\bcoverage\x12+\n" +
 	"\x04rows\x18\x02 \x03(\v2\x17.edgereel.v1.RevenueRowR\x04rows\x12/\n" +
 	"\x06totals\x18\x03 \x03(\v2\x17.edgereel.v1.RevenueRowR\x06totals\x12&\n" +
-	"\x0fnext_page_token\x18\x04 \x01(\tR\rnextPageToken\"\xaa\x04\n" +
+	"\x0fnext_page_token\x18\x04 \x01(\tR\rnextPageToken\"\xd8\x04\n" +
 	"\n" +
 	"RevenueRow\x12\x10\n" +
 	"\x03day\x18\x01 \x01(\tR\x03day\x12\x17\n" +
@@ -2760,7 +3064,8 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\tnet_minor\x18\x0f \x01(\x03R\bnetMinor\x12'\n" +
 	"\x0frefunded_rounds\x18\x10 \x01(\x03R\x0erefundedRounds\x12#\n" +
 	"\rrefunds_minor\x18\x11 \x01(\x03R\frefundsMinor\x12\x14\n" +
-	"\x05month\x18\x12 \x01(\tR\x05month\"{\n" +
+	"\x05month\x18\x12 \x01(\tR\x05month\x12,\n" +
+	"\x12jackpot_wins_minor\x18\x13 \x01(\x03R\x10jackpotWinsMinor\"{\n" +
 	"\x11GetReturnsRequest\x121\n" +
 	"\x06filter\x18\x01 \x01(\v2\x19.edgereel.v1.ReportFilterR\x06filter\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x1d\n" +
@@ -2813,7 +3118,7 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\"\x84\x01\n" +
 	"\x15ListLargeWinsResponse\x127\n" +
 	"\bcoverage\x18\x01 \x01(\v2\x1b.edgereel.v1.ReportCoverageR\bcoverage\x122\n" +
-	"\x06rounds\x18\x02 \x03(\v2\x1a.edgereel.v1.ReportedRoundR\x06rounds\"\xb0\x04\n" +
+	"\x06rounds\x18\x02 \x03(\v2\x1a.edgereel.v1.ReportedRoundR\x06rounds\"\xd5\x04\n" +
 	"\rReportedRound\x12\x14\n" +
 	"\x05round\x18\x01 \x01(\tR\x05round\x12\x1a\n" +
 	"\boperator\x18\x02 \x01(\tR\boperator\x12\x16\n" +
@@ -2840,7 +3145,8 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\fclosed_at_ms\x18\x12 \x01(\x03R\n" +
 	"closedAtMs\x12\x10\n" +
 	"\x03day\x18\x13 \x01(\tR\x03day\x12\x14\n" +
-	"\x05shard\x18\x14 \x01(\rR\x05shard\"\x9d\x01\n" +
+	"\x05shard\x18\x14 \x01(\rR\x05shard\x12#\n" +
+	"\rjackpot_minor\x18\x15 \x01(\x03R\fjackpotMinor\"\x9d\x01\n" +
 	"\x18GetReconciliationRequest\x121\n" +
 	"\x06filter\x18\x01 \x01(\v2\x19.edgereel.v1.ReportFilterR\x06filter\x12\x19\n" +
 	"\bby_month\x18\x02 \x01(\bR\abyMonth\x12\x14\n" +
@@ -2931,7 +3237,7 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\x05round\x18\x02 \x01(\v2\x1a.edgereel.v1.ReportedRoundR\x05round\x12/\n" +
 	"\x05steps\x18\x03 \x03(\v2\x19.edgereel.v1.ReportedStepR\x05steps\x12&\n" +
 	"\x0fnext_page_token\x18\x04 \x01(\tR\rnextPageToken\x12!\n" +
-	"\fcasino_round\x18\x05 \x01(\tR\vcasinoRound\"\xfe\x02\n" +
+	"\fcasino_round\x18\x05 \x01(\tR\vcasinoRound\"\xb3\x03\n" +
 	"\fReportedStep\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\rR\x05epoch\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x12\n" +
@@ -2947,7 +3253,34 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\n" +
 	"unit_stake\x18\v \x01(\x03R\tunitStake\x12,\n" +
 	"\x12round_win_fraction\x18\f \x01(\x03R\x10roundWinFraction\x12#\n" +
-	"\rcarried_minor\x18\r \x01(\x03R\fcarriedMinor2\xb7\x05\n" +
+	"\rcarried_minor\x18\r \x01(\x03R\fcarriedMinor\x123\n" +
+	"\ajackpot\x18\x0e \x01(\v2\x19.edgereel.v1.JackpotPrizeR\ajackpot\"\xa0\x01\n" +
+	"\x17GetJackpotReportRequest\x121\n" +
+	"\x06filter\x18\x01 \x01(\v2\x19.edgereel.v1.ReportFilterR\x06filter\x12\x19\n" +
+	"\bby_month\x18\x02 \x01(\bR\abyMonth\x127\n" +
+	"\baccounts\x18\x03 \x03(\v2\x1b.edgereel.v1.JackpotAccountR\baccounts\"\x80\x01\n" +
+	"\x18GetJackpotReportResponse\x127\n" +
+	"\bcoverage\x18\x01 \x01(\v2\x1b.edgereel.v1.ReportCoverageR\bcoverage\x12+\n" +
+	"\x04rows\x18\x02 \x03(\v2\x17.edgereel.v1.JackpotRowR\x04rows\"\xdc\x03\n" +
+	"\n" +
+	"JackpotRow\x12\x10\n" +
+	"\x03day\x18\x01 \x01(\tR\x03day\x12\x19\n" +
+	"\blast_day\x18\x02 \x01(\tR\alastDay\x12\x1a\n" +
+	"\boperator\x18\x03 \x01(\tR\boperator\x12\x12\n" +
+	"\x04pool\x18\x04 \x01(\tR\x04pool\x12\x12\n" +
+	"\x04tier\x18\x05 \x01(\tR\x04tier\x12\x1a\n" +
+	"\bcurrency\x18\x06 \x01(\tR\bcurrency\x12\x1a\n" +
+	"\bexponent\x18\a \x01(\rR\bexponent\x12#\n" +
+	"\ropening_minor\x18\b \x01(\x03R\fopeningMinor\x12/\n" +
+	"\x13contributions_minor\x18\t \x01(\x03R\x12contributionsMinor\x12\x1f\n" +
+	"\vseeds_minor\x18\n" +
+	" \x01(\x03R\n" +
+	"seedsMinor\x12!\n" +
+	"\fprizes_minor\x18\v \x01(\x03R\vprizesMinor\x12+\n" +
+	"\x11adjustments_minor\x18\f \x01(\x03R\x10adjustmentsMinor\x12%\n" +
+	"\x0erestores_minor\x18\r \x01(\x03R\rrestoresMinor\x12#\n" +
+	"\rclosing_minor\x18\x0e \x01(\x03R\fclosingMinor\x12\x12\n" +
+	"\x04wins\x18\x0f \x01(\x03R\x04wins2\x98\x06\n" +
 	"\rReportService\x12M\n" +
 	"\n" +
 	"GetRevenue\x12\x1e.edgereel.v1.GetRevenueRequest\x1a\x1f.edgereel.v1.GetRevenueResponse\x12M\n" +
@@ -2959,7 +3292,8 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\x10ListTransactions\x12$.edgereel.v1.ListTransactionsRequest\x1a%.edgereel.v1.ListTransactionsResponse\x12M\n" +
 	"\n" +
 	"ListRounds\x12\x1e.edgereel.v1.ListRoundsRequest\x1a\x1f.edgereel.v1.ListRoundsResponse\x12G\n" +
-	"\bGetRound\x12\x1c.edgereel.v1.GetRoundRequest\x1a\x1d.edgereel.v1.GetRoundResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
+	"\bGetRound\x12\x1c.edgereel.v1.GetRoundRequest\x1a\x1d.edgereel.v1.GetRoundResponse\x12_\n" +
+	"\x10GetJackpotReport\x12$.edgereel.v1.GetJackpotReportRequest\x1a%.edgereel.v1.GetJackpotReportResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
 
 var (
 	file_edgereel_v1_report_proto_rawDescOnce sync.Once
@@ -2973,7 +3307,7 @@ func file_edgereel_v1_report_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_report_proto_rawDescData
 }
 
-var file_edgereel_v1_report_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_edgereel_v1_report_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_edgereel_v1_report_proto_goTypes = []any{
 	(*ReportFilter)(nil),              // 0: edgereel.v1.ReportFilter
 	(*ReportCoverage)(nil),            // 1: edgereel.v1.ReportCoverage
@@ -3002,6 +3336,11 @@ var file_edgereel_v1_report_proto_goTypes = []any{
 	(*GetRoundRequest)(nil),           // 24: edgereel.v1.GetRoundRequest
 	(*GetRoundResponse)(nil),          // 25: edgereel.v1.GetRoundResponse
 	(*ReportedStep)(nil),              // 26: edgereel.v1.ReportedStep
+	(*GetJackpotReportRequest)(nil),   // 27: edgereel.v1.GetJackpotReportRequest
+	(*GetJackpotReportResponse)(nil),  // 28: edgereel.v1.GetJackpotReportResponse
+	(*JackpotRow)(nil),                // 29: edgereel.v1.JackpotRow
+	(*JackpotPrize)(nil),              // 30: edgereel.v1.JackpotPrize
+	(*JackpotAccount)(nil),            // 31: edgereel.v1.JackpotAccount
 }
 var file_edgereel_v1_report_proto_depIdxs = []int32{
 	3,  // 0: edgereel.v1.ReportCoverage.restatements:type_name -> edgereel.v1.Restatement
@@ -3031,27 +3370,34 @@ var file_edgereel_v1_report_proto_depIdxs = []int32{
 	1,  // 24: edgereel.v1.GetRoundResponse.coverage:type_name -> edgereel.v1.ReportCoverage
 	15, // 25: edgereel.v1.GetRoundResponse.round:type_name -> edgereel.v1.ReportedRound
 	26, // 26: edgereel.v1.GetRoundResponse.steps:type_name -> edgereel.v1.ReportedStep
-	4,  // 27: edgereel.v1.ReportService.GetRevenue:input_type -> edgereel.v1.GetRevenueRequest
-	7,  // 28: edgereel.v1.ReportService.GetReturns:input_type -> edgereel.v1.GetReturnsRequest
-	10, // 29: edgereel.v1.ReportService.GetLiability:input_type -> edgereel.v1.GetLiabilityRequest
-	13, // 30: edgereel.v1.ReportService.ListLargeWins:input_type -> edgereel.v1.ListLargeWinsRequest
-	16, // 31: edgereel.v1.ReportService.GetReconciliation:input_type -> edgereel.v1.GetReconciliationRequest
-	19, // 32: edgereel.v1.ReportService.ListTransactions:input_type -> edgereel.v1.ListTransactionsRequest
-	22, // 33: edgereel.v1.ReportService.ListRounds:input_type -> edgereel.v1.ListRoundsRequest
-	24, // 34: edgereel.v1.ReportService.GetRound:input_type -> edgereel.v1.GetRoundRequest
-	5,  // 35: edgereel.v1.ReportService.GetRevenue:output_type -> edgereel.v1.GetRevenueResponse
-	8,  // 36: edgereel.v1.ReportService.GetReturns:output_type -> edgereel.v1.GetReturnsResponse
-	11, // 37: edgereel.v1.ReportService.GetLiability:output_type -> edgereel.v1.GetLiabilityResponse
-	14, // 38: edgereel.v1.ReportService.ListLargeWins:output_type -> edgereel.v1.ListLargeWinsResponse
-	17, // 39: edgereel.v1.ReportService.GetReconciliation:output_type -> edgereel.v1.GetReconciliationResponse
-	20, // 40: edgereel.v1.ReportService.ListTransactions:output_type -> edgereel.v1.ListTransactionsResponse
-	23, // 41: edgereel.v1.ReportService.ListRounds:output_type -> edgereel.v1.ListRoundsResponse
-	25, // 42: edgereel.v1.ReportService.GetRound:output_type -> edgereel.v1.GetRoundResponse
-	35, // [35:43] is the sub-list for method output_type
-	27, // [27:35] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	30, // 27: edgereel.v1.ReportedStep.jackpot:type_name -> edgereel.v1.JackpotPrize
+	0,  // 28: edgereel.v1.GetJackpotReportRequest.filter:type_name -> edgereel.v1.ReportFilter
+	31, // 29: edgereel.v1.GetJackpotReportRequest.accounts:type_name -> edgereel.v1.JackpotAccount
+	1,  // 30: edgereel.v1.GetJackpotReportResponse.coverage:type_name -> edgereel.v1.ReportCoverage
+	29, // 31: edgereel.v1.GetJackpotReportResponse.rows:type_name -> edgereel.v1.JackpotRow
+	4,  // 32: edgereel.v1.ReportService.GetRevenue:input_type -> edgereel.v1.GetRevenueRequest
+	7,  // 33: edgereel.v1.ReportService.GetReturns:input_type -> edgereel.v1.GetReturnsRequest
+	10, // 34: edgereel.v1.ReportService.GetLiability:input_type -> edgereel.v1.GetLiabilityRequest
+	13, // 35: edgereel.v1.ReportService.ListLargeWins:input_type -> edgereel.v1.ListLargeWinsRequest
+	16, // 36: edgereel.v1.ReportService.GetReconciliation:input_type -> edgereel.v1.GetReconciliationRequest
+	19, // 37: edgereel.v1.ReportService.ListTransactions:input_type -> edgereel.v1.ListTransactionsRequest
+	22, // 38: edgereel.v1.ReportService.ListRounds:input_type -> edgereel.v1.ListRoundsRequest
+	24, // 39: edgereel.v1.ReportService.GetRound:input_type -> edgereel.v1.GetRoundRequest
+	27, // 40: edgereel.v1.ReportService.GetJackpotReport:input_type -> edgereel.v1.GetJackpotReportRequest
+	5,  // 41: edgereel.v1.ReportService.GetRevenue:output_type -> edgereel.v1.GetRevenueResponse
+	8,  // 42: edgereel.v1.ReportService.GetReturns:output_type -> edgereel.v1.GetReturnsResponse
+	11, // 43: edgereel.v1.ReportService.GetLiability:output_type -> edgereel.v1.GetLiabilityResponse
+	14, // 44: edgereel.v1.ReportService.ListLargeWins:output_type -> edgereel.v1.ListLargeWinsResponse
+	17, // 45: edgereel.v1.ReportService.GetReconciliation:output_type -> edgereel.v1.GetReconciliationResponse
+	20, // 46: edgereel.v1.ReportService.ListTransactions:output_type -> edgereel.v1.ListTransactionsResponse
+	23, // 47: edgereel.v1.ReportService.ListRounds:output_type -> edgereel.v1.ListRoundsResponse
+	25, // 48: edgereel.v1.ReportService.GetRound:output_type -> edgereel.v1.GetRoundResponse
+	28, // 49: edgereel.v1.ReportService.GetJackpotReport:output_type -> edgereel.v1.GetJackpotReportResponse
+	41, // [41:50] is the sub-list for method output_type
+	32, // [32:41] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_report_proto_init() }
@@ -3059,13 +3405,14 @@ func file_edgereel_v1_report_proto_init() {
 	if File_edgereel_v1_report_proto != nil {
 		return
 	}
+	file_edgereel_v1_jackpot_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_report_proto_rawDesc), len(file_edgereel_v1_report_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   27,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -30,6 +30,10 @@ const (
 	BrandServiceGetBrandProcedure = "/edgereel.v1.BrandService/GetBrand"
 	// BrandServiceListBrandsProcedure is the procedure name of the BrandService's ListBrands RPC.
 	BrandServiceListBrandsProcedure = "/edgereel.v1.BrandService/ListBrands"
+	// BrandServiceListJackpotsProcedure is the procedure name of the BrandService's ListJackpots RPC.
+	BrandServiceListJackpotsProcedure = "/edgereel.v1.BrandService/ListJackpots"
+	// BrandServiceAdjustJackpotProcedure is the procedure name of the BrandService's AdjustJackpot RPC.
+	BrandServiceAdjustJackpotProcedure = "/edgereel.v1.BrandService/AdjustJackpot"
 )
 
 var (
@@ -54,6 +58,20 @@ var (
 			Procedure:  BrandServiceListBrandsProcedure,
 		}
 	})
+	brandServiceListJackpotsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_brand_proto.Services().ByName("BrandService").Methods().ByName("ListJackpots"),
+			Procedure:  BrandServiceListJackpotsProcedure,
+		}
+	})
+	brandServiceAdjustJackpotSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_brand_proto.Services().ByName("BrandService").Methods().ByName("AdjustJackpot"),
+			Procedure:  BrandServiceAdjustJackpotProcedure,
+		}
+	})
 )
 
 // BrandServiceClient is a client for the edgereel.v1.BrandService service.
@@ -66,6 +84,11 @@ type BrandServiceClient interface {
 	GetBrand(context.Context, *v1.GetBrandRequest) (*v1.GetBrandResponse, error)
 	// ListBrands returns the operators that the token may see, without their catalogues.
 	ListBrands(context.Context, *v1.ListBrandsRequest) (*v1.ListBrandsResponse, error)
+	// ListJackpots returns the pools, the accounts of their pots and the latest winners.
+	ListJackpots(context.Context, *v1.ListJackpotsRequest) (*v1.ListJackpotsResponse, error)
+	// AdjustJackpot records one approval of an adjustment. It takes effect when a second approver
+	// asks for the same one within a day. It is safe to retry.
+	AdjustJackpot(context.Context, *v1.AdjustJackpotRequest) (*v1.AdjustJackpotResponse, error)
 }
 
 // NewBrandServiceClient constructs a client for the edgereel.v1.BrandService service. Multiple
@@ -84,6 +107,11 @@ type BrandServiceHandler interface {
 	GetBrand(context.Context, *v1.GetBrandRequest) (*v1.GetBrandResponse, error)
 	// ListBrands returns the operators that the token may see, without their catalogues.
 	ListBrands(context.Context, *v1.ListBrandsRequest) (*v1.ListBrandsResponse, error)
+	// ListJackpots returns the pools, the accounts of their pots and the latest winners.
+	ListJackpots(context.Context, *v1.ListJackpotsRequest) (*v1.ListJackpotsResponse, error)
+	// AdjustJackpot records one approval of an adjustment. It takes effect when a second approver
+	// asks for the same one within a day. It is safe to retry.
+	AdjustJackpot(context.Context, *v1.AdjustJackpotRequest) (*v1.AdjustJackpotResponse, error)
 }
 
 // RegisterBrandServiceHandler registers svc as the edgereel.v1.BrandService implementation on
@@ -94,6 +122,8 @@ func RegisterBrandServiceHandler(server *connect.Server, svc BrandServiceHandler
 		connect.Method{Spec: brandServiceSetBrandSpec(), Handler: adapter.setBrand},
 		connect.Method{Spec: brandServiceGetBrandSpec(), Handler: adapter.getBrand},
 		connect.Method{Spec: brandServiceListBrandsSpec(), Handler: adapter.listBrands},
+		connect.Method{Spec: brandServiceListJackpotsSpec(), Handler: adapter.listJackpots},
+		connect.Method{Spec: brandServiceAdjustJackpotSpec(), Handler: adapter.adjustJackpot},
 	)
 }
 
@@ -110,6 +140,14 @@ func (UnimplementedBrandServiceHandler) GetBrand(context.Context, *v1.GetBrandRe
 
 func (UnimplementedBrandServiceHandler) ListBrands(context.Context, *v1.ListBrandsRequest) (*v1.ListBrandsResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.BrandService.ListBrands is not implemented")
+}
+
+func (UnimplementedBrandServiceHandler) ListJackpots(context.Context, *v1.ListJackpotsRequest) (*v1.ListJackpotsResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.BrandService.ListJackpots is not implemented")
+}
+
+func (UnimplementedBrandServiceHandler) AdjustJackpot(context.Context, *v1.AdjustJackpotRequest) (*v1.AdjustJackpotResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.BrandService.AdjustJackpot is not implemented")
 }
 
 type brandServiceClient struct {
@@ -135,6 +173,22 @@ func (c *brandServiceClient) GetBrand(ctx context.Context, req *v1.GetBrandReque
 func (c *brandServiceClient) ListBrands(ctx context.Context, req *v1.ListBrandsRequest) (*v1.ListBrandsResponse, error) {
 	var res v1.ListBrandsResponse
 	if err := c.client.CallUnary(ctx, brandServiceListBrandsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *brandServiceClient) ListJackpots(ctx context.Context, req *v1.ListJackpotsRequest) (*v1.ListJackpotsResponse, error) {
+	var res v1.ListJackpotsResponse
+	if err := c.client.CallUnary(ctx, brandServiceListJackpotsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *brandServiceClient) AdjustJackpot(ctx context.Context, req *v1.AdjustJackpotRequest) (*v1.AdjustJackpotResponse, error) {
+	var res v1.AdjustJackpotResponse
+	if err := c.client.CallUnary(ctx, brandServiceAdjustJackpotSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -172,6 +226,30 @@ func (h brandServiceHandler) listBrands(ctx context.Context, _ connect.Spec, str
 		return err
 	}
 	res, err := h.svc.ListBrands(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h brandServiceHandler) listJackpots(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListJackpotsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListJackpots(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h brandServiceHandler) adjustJackpot(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.AdjustJackpotRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.AdjustJackpot(ctx, &req)
 	if err != nil {
 		return err
 	}

@@ -35,6 +35,8 @@ const (
 	LobbyServiceListPlayerRoundsProcedure = "/edgereel.v1.LobbyService/ListPlayerRounds"
 	// LobbyServiceProveRoundProcedure is the procedure name of the LobbyService's ProveRound RPC.
 	LobbyServiceProveRoundProcedure = "/edgereel.v1.LobbyService/ProveRound"
+	// LobbyServiceGetJackpotsProcedure is the procedure name of the LobbyService's GetJackpots RPC.
+	LobbyServiceGetJackpotsProcedure = "/edgereel.v1.LobbyService/GetJackpots"
 )
 
 var (
@@ -73,6 +75,13 @@ var (
 			Procedure:  LobbyServiceProveRoundProcedure,
 		}
 	})
+	lobbyServiceGetJackpotsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_lobby_proto.Services().ByName("LobbyService").Methods().ByName("GetJackpots"),
+			Procedure:  LobbyServiceGetJackpotsProcedure,
+		}
+	})
 )
 
 // LobbyServiceClient is a client for the edgereel.v1.LobbyService service.
@@ -92,6 +101,8 @@ type LobbyServiceClient interface {
 	// ProveRound returns a file with which anyone can check one of the wallet's closed rounds
 	// offline. It holds the seed only if the round's session is closed. A demo has no proofs.
 	ProveRound(context.Context, *v1.ProveRoundRequest) (*v1.ProveRoundResponse, error)
+	// GetJackpots returns the pools of the player's operator. Pots grow every five seconds.
+	GetJackpots(context.Context, *v1.GetJackpotsRequest) (*v1.GetJackpotsResponse, error)
 }
 
 // NewLobbyServiceClient constructs a client for the edgereel.v1.LobbyService service. Multiple
@@ -117,6 +128,8 @@ type LobbyServiceHandler interface {
 	// ProveRound returns a file with which anyone can check one of the wallet's closed rounds
 	// offline. It holds the seed only if the round's session is closed. A demo has no proofs.
 	ProveRound(context.Context, *v1.ProveRoundRequest) (*v1.ProveRoundResponse, error)
+	// GetJackpots returns the pools of the player's operator. Pots grow every five seconds.
+	GetJackpots(context.Context, *v1.GetJackpotsRequest) (*v1.GetJackpotsResponse, error)
 }
 
 // RegisterLobbyServiceHandler registers svc as the edgereel.v1.LobbyService implementation on
@@ -129,6 +142,7 @@ func RegisterLobbyServiceHandler(server *connect.Server, svc LobbyServiceHandler
 		connect.Method{Spec: lobbyServiceGetRulesSpec(), Handler: adapter.getRules},
 		connect.Method{Spec: lobbyServiceListPlayerRoundsSpec(), Handler: adapter.listPlayerRounds},
 		connect.Method{Spec: lobbyServiceProveRoundSpec(), Handler: adapter.proveRound},
+		connect.Method{Spec: lobbyServiceGetJackpotsSpec(), Handler: adapter.getJackpots},
 	)
 }
 
@@ -153,6 +167,10 @@ func (UnimplementedLobbyServiceHandler) ListPlayerRounds(context.Context, *v1.Li
 
 func (UnimplementedLobbyServiceHandler) ProveRound(context.Context, *v1.ProveRoundRequest) (*v1.ProveRoundResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.LobbyService.ProveRound is not implemented")
+}
+
+func (UnimplementedLobbyServiceHandler) GetJackpots(context.Context, *v1.GetJackpotsRequest) (*v1.GetJackpotsResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.LobbyService.GetJackpots is not implemented")
 }
 
 type lobbyServiceClient struct {
@@ -194,6 +212,14 @@ func (c *lobbyServiceClient) ListPlayerRounds(ctx context.Context, req *v1.ListP
 func (c *lobbyServiceClient) ProveRound(ctx context.Context, req *v1.ProveRoundRequest) (*v1.ProveRoundResponse, error) {
 	var res v1.ProveRoundResponse
 	if err := c.client.CallUnary(ctx, lobbyServiceProveRoundSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *lobbyServiceClient) GetJackpots(ctx context.Context, req *v1.GetJackpotsRequest) (*v1.GetJackpotsResponse, error) {
+	var res v1.GetJackpotsResponse
+	if err := c.client.CallUnary(ctx, lobbyServiceGetJackpotsSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -255,6 +281,18 @@ func (h lobbyServiceHandler) proveRound(ctx context.Context, _ connect.Spec, str
 		return err
 	}
 	res, err := h.svc.ProveRound(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h lobbyServiceHandler) getJackpots(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetJackpotsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetJackpots(ctx, &req)
 	if err != nil {
 		return err
 	}

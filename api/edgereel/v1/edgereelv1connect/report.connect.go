@@ -43,6 +43,9 @@ const (
 	ReportServiceListRoundsProcedure = "/edgereel.v1.ReportService/ListRounds"
 	// ReportServiceGetRoundProcedure is the procedure name of the ReportService's GetRound RPC.
 	ReportServiceGetRoundProcedure = "/edgereel.v1.ReportService/GetRound"
+	// ReportServiceGetJackpotReportProcedure is the procedure name of the ReportService's
+	// GetJackpotReport RPC.
+	ReportServiceGetJackpotReportProcedure = "/edgereel.v1.ReportService/GetJackpotReport"
 )
 
 var (
@@ -102,6 +105,13 @@ var (
 			Procedure:  ReportServiceGetRoundProcedure,
 		}
 	})
+	reportServiceGetJackpotReportSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_report_proto.Services().ByName("ReportService").Methods().ByName("GetJackpotReport"),
+			Procedure:  ReportServiceGetJackpotReportProcedure,
+		}
+	})
 )
 
 // ReportServiceClient is a client for the edgereel.v1.ReportService service.
@@ -125,6 +135,8 @@ type ReportServiceClient interface {
 	ListRounds(context.Context, *v1.ListRoundsRequest) (*v1.ListRoundsResponse, error)
 	// GetRound returns a round with the game's output for each step.
 	GetRound(context.Context, *v1.GetRoundRequest) (*v1.GetRoundResponse, error)
+	// GetJackpotReport explains each day's or month's change in the jackpots.
+	GetJackpotReport(context.Context, *v1.GetJackpotReportRequest) (*v1.GetJackpotReportResponse, error)
 }
 
 // NewReportServiceClient constructs a client for the edgereel.v1.ReportService service. Multiple
@@ -154,6 +166,8 @@ type ReportServiceHandler interface {
 	ListRounds(context.Context, *v1.ListRoundsRequest) (*v1.ListRoundsResponse, error)
 	// GetRound returns a round with the game's output for each step.
 	GetRound(context.Context, *v1.GetRoundRequest) (*v1.GetRoundResponse, error)
+	// GetJackpotReport explains each day's or month's change in the jackpots.
+	GetJackpotReport(context.Context, *v1.GetJackpotReportRequest) (*v1.GetJackpotReportResponse, error)
 }
 
 // RegisterReportServiceHandler registers svc as the edgereel.v1.ReportService implementation on
@@ -169,6 +183,7 @@ func RegisterReportServiceHandler(server *connect.Server, svc ReportServiceHandl
 		connect.Method{Spec: reportServiceListTransactionsSpec(), Handler: adapter.listTransactions},
 		connect.Method{Spec: reportServiceListRoundsSpec(), Handler: adapter.listRounds},
 		connect.Method{Spec: reportServiceGetRoundSpec(), Handler: adapter.getRound},
+		connect.Method{Spec: reportServiceGetJackpotReportSpec(), Handler: adapter.getJackpotReport},
 	)
 }
 
@@ -205,6 +220,10 @@ func (UnimplementedReportServiceHandler) ListRounds(context.Context, *v1.ListRou
 
 func (UnimplementedReportServiceHandler) GetRound(context.Context, *v1.GetRoundRequest) (*v1.GetRoundResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.ReportService.GetRound is not implemented")
+}
+
+func (UnimplementedReportServiceHandler) GetJackpotReport(context.Context, *v1.GetJackpotReportRequest) (*v1.GetJackpotReportResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.ReportService.GetJackpotReport is not implemented")
 }
 
 type reportServiceClient struct {
@@ -270,6 +289,14 @@ func (c *reportServiceClient) ListRounds(ctx context.Context, req *v1.ListRounds
 func (c *reportServiceClient) GetRound(ctx context.Context, req *v1.GetRoundRequest) (*v1.GetRoundResponse, error) {
 	var res v1.GetRoundResponse
 	if err := c.client.CallUnary(ctx, reportServiceGetRoundSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *reportServiceClient) GetJackpotReport(ctx context.Context, req *v1.GetJackpotReportRequest) (*v1.GetJackpotReportResponse, error) {
+	var res v1.GetJackpotReportResponse
+	if err := c.client.CallUnary(ctx, reportServiceGetJackpotReportSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -367,6 +394,18 @@ func (h reportServiceHandler) getRound(ctx context.Context, _ connect.Spec, stre
 		return err
 	}
 	res, err := h.svc.GetRound(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h reportServiceHandler) getJackpotReport(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetJackpotReportRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetJackpotReport(ctx, &req)
 	if err != nil {
 		return err
 	}
