@@ -96,7 +96,7 @@ type exactRound struct{ Cost, Win amount }
 
 // follow checks the wallet's next operation. It describes the violation, or returns "".
 func (c *carry) follow(f *Fact) string {
-	if f.Class != classStep && !f.Resolved && f.Kind != wallet.KindOpenWallet {
+	if f.Class != classStep && !f.Resolved && f.Kind != wallet.KindOpenWallet && f.Kind != wallet.KindPayJackpot {
 		return ""
 	}
 	wrong := c.followRound(f)
@@ -116,12 +116,18 @@ func (c *carry) followRound(f *Fact) string {
 	case f.Resolved && open:
 		due := r.Win
 		if f.fractions().refund {
-			due = r.Cost
+			due = r.Cost.plus(amount{Minor: f.prizeMinor()})
 		}
 		if f.payout() != due {
 			return fmt.Sprintf("the resolution paid %s, want %s", f.payout(), due)
 		}
 		return ""
+	case f.Kind == wallet.KindPayJackpot && open:
+		prize := amount{Minor: f.prizeMinor()}
+		if f.RoundOpen {
+			c.Open[f.round] = exactRound{r.Cost, r.Win.plus(prize)}
+		}
+		return f.checkWin(r.Win, prize)
 	case f.Kind != wallet.KindPlay || f.carry == nil || f.free != nil || !open && f.StakeMinor == 0:
 		return ""
 	case f.RoundOpen && f.carry.UnitStake != 0:

@@ -74,6 +74,12 @@ func differs(r *history.Record, f *Fact) string {
 	if got := rules[f.Kind].history; got == "" || got != r.Kind {
 		return fmt.Sprintf("the journal holds a %s under this key", f.Kind)
 	}
+	if f.isClaim() {
+		if f.prize.payment == nil {
+			return "acknowledged, but the journal has no payment of its jackpot claim"
+		}
+		f = f.withPayment()
+	}
 	if why := numbersDiffer(r, f); why != "" {
 		return why
 	}
@@ -105,6 +111,7 @@ func numbersDiffer(r *history.Record, f *Fact) string {
 		{"round win", r.RoundWinMinor, f.RoundWinMinor},
 		{"step", int64(r.Step), int64(f.Step)},
 		{"carry", cmp.Or(r.CarryFraction, f.fractions().Fraction), f.fractions().Fraction}, // older clients do not record it
+		{"jackpot prize", cmp.Or(r.PrizeMinor, f.prizeMinor()), f.prizeMinor()},            // nor this, but it is part of the win
 	}
 	told := places[:]
 	if omitsBalance(r) {

@@ -31,7 +31,9 @@ func (e *Evidence) withExpiry(settled []*history.Record) []*history.Record {
 		}
 	}
 	for _, f := range e.ledger.keyless {
-		expiries[f.Wallet] = append(expiries[f.Wallet], f)
+		if !e.paysRecordedClaim(f) {
+			expiries[f.Wallet] = append(expiries[f.Wallet], f)
+		}
 	}
 	if len(expiries) == 0 {
 		return settled

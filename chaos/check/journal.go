@@ -45,6 +45,7 @@ type Fact struct {
 	unapproved string
 	free       *freeFact
 	carry      *carryFact
+	prize      *prizeFact
 	// operatorWide is true if the transaction ID must be unique per operator and
 	// shard, rather than per wallet.
 	operatorWide bool
@@ -240,7 +241,7 @@ func newFact(shard uint32, r *wallet.Record, op wallet.Op, res *wallet.Result, h
 	if wallet.MetaOf(op).Actor == wallet.ExpiryActor {
 		f.Actor = wallet.ExpiryActor
 	}
-	f.free, f.carry = newFreeFact(op, res), newCarryFact(op, res)
+	f.free, f.carry, f.prize = newFreeFact(op, res), newCarryFact(op, res), newPrizeFact(op, res)
 	if rule.describe != nil {
 		rule.describe(f, op)
 	}

@@ -136,7 +136,8 @@ var rules = map[wallet.Kind]rule{
 			f.Class, f.Key = classClose, f.Session
 		}),
 	},
-	wallet.KindResolve: {delta: func(f *Fact) int64 { return f.WinMinor }},
+	wallet.KindPayJackpot: {delta: playDelta},
+	wallet.KindResolve:    {delta: func(f *Fact) int64 { return f.WinMinor }},
 	wallet.KindSetLimits: {
 		history: history.KindSetLimits,
 		delta:   noMoney,

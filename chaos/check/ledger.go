@@ -38,6 +38,7 @@ type walletState struct {
 	rounds  rounds
 	grants  grants
 	carry   carry
+	claims  claims
 }
 
 // NewLedger returns an empty Ledger. The filter selects the wallets whose operations
@@ -58,6 +59,7 @@ func (l *Ledger) Add(f *Fact) {
 	}
 	if f.Class == "" {
 		l.keyless = append(l.keyless, f)
+		l.linkPayment(f)
 		return
 	}
 	at := key{f.Wallet, f.Class, f.Key}
@@ -140,7 +142,7 @@ func (l *Ledger) follow(f *Fact) {
 	if f.unapproved != "" {
 		l.problems = append(l.problems, Problem{Check: Approval, Wallet: f.Wallet, Key: f.Key, Shard: f.Shard, Seq: f.Seq, Detail: f.unapproved})
 	}
-	for _, wrong := range []string{f.fault, before.rounds.follow(f), before.grants.follow(f), before.carry.follow(f)} {
+	for _, wrong := range []string{f.fault, before.rounds.follow(f), before.grants.follow(f), before.carry.follow(f), before.claims.follow(f, l.partial)} {
 		if wrong != "" {
 			l.problems = append(l.problems, Problem{Check: Round, Wallet: f.Wallet, Key: f.Key, Shard: f.Shard, Seq: f.Seq, Detail: wrong})
 		}

@@ -54,7 +54,7 @@ func (e *Evidence) Settle() []*history.Record {
 		}
 		return len(facts) == 0
 	})
-	return e.withExpiry(settled)
+	return e.withExpiry(e.splitClaims(settled))
 }
 
 // merge combines two history records that share an idempotency key. The result has the

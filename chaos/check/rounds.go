@@ -86,7 +86,7 @@ func (r *rounds) follow(f *Fact) string {
 	case f.Kind == wallet.KindOpenWallet:
 		r.known = true
 		return ""
-	case f.Resolved:
+	case f.Resolved, f.Kind == wallet.KindPayJackpot && !f.RoundOpen:
 		delete(r.open, f.round)
 		return ""
 	case f.Class != classStep:

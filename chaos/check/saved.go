@@ -36,6 +36,7 @@ type (
 		OpenRounds                 map[uint64]wallet.Hash
 		Grants                     grants
 		Carry                      carry
+		Claims                     claims
 	}
 )
 
@@ -69,7 +70,7 @@ func (l *Ledger) Save(to *gob.Encoder) error {
 	}
 	for id, w := range l.last {
 		err := to.Encode(savedWallet{
-			ID: id, Shard: w.shard, Seq: w.seq, BalanceMinor: w.balance, DebtMinor: w.debt, Grants: w.grants, Carry: w.carry,
+			ID: id, Shard: w.shard, Seq: w.seq, BalanceMinor: w.balance, DebtMinor: w.debt, Grants: w.grants, Carry: w.carry, Claims: w.claims,
 			LastRound: w.rounds.last, RoundsKnown: w.rounds.known, RoundsPartial: w.rounds.partial, OpenRounds: w.rounds.open,
 		})
 		if err != nil {
@@ -92,7 +93,7 @@ func (l *Ledger) Load(from *gob.Decoder) error {
 			return err
 		}
 		l.last[w.ID] = &walletState{
-			shard: w.Shard, seq: w.Seq, balance: w.BalanceMinor, debt: w.DebtMinor, grants: w.Grants, carry: w.Carry,
+			shard: w.Shard, seq: w.Seq, balance: w.BalanceMinor, debt: w.DebtMinor, grants: w.Grants, carry: w.Carry, claims: w.Claims,
 			rounds: rounds{last: w.LastRound, known: w.RoundsKnown, partial: w.RoundsPartial, open: w.OpenRounds},
 		}
 	}

@@ -102,6 +102,8 @@ type Record struct {
 	ShortfallMinor int64 `json:"shortfall_minor,omitempty"` // the part of a withdrawal that became a debt
 	// CasinoRound is set for a step of a seamless wallet. BalanceMinor is then the ledger's, which is 0.
 	CasinoRound string `json:"casino_round,omitempty"`
+	// PrizeMinor is the part of RoundWinMinor that a jackpot pays.
+	PrizeMinor int64 `json:"prize_minor,omitempty"`
 }
 
 // Mutating reports whether the operation can change the ledger.

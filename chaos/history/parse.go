@@ -192,6 +192,8 @@ func (r *Record) number(name, value string) bool {
 		r.CarryFraction = v
 	case "shortfall_minor":
 		r.ShortfallMinor = v
+	case "prize_minor":
+		r.PrizeMinor = v
 	case "attempts":
 		r.Attempts = int(v)
 	default:

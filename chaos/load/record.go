@@ -146,6 +146,7 @@ func response(r *history.Record, call client.Call) bool {
 		if r.CasinoRound = a.GetCasinoRound(); r.CasinoRound != "" {
 			r.BalanceMinor = 0
 		}
+		r.PrizeMinor = a.GetJackpot().GetPrizeMinor()
 		r.ModuleDigest, r.DrawsDigest, r.Incident = a.GetModuleDigest(), a.GetDrawsDigest(), a.GetIncident()
 		place(r, a.GetPosition())
 	case *edgereelv1.OpenSessionResponse:

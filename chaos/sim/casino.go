@@ -189,7 +189,7 @@ func (r *Result) compareCasino(ctx context.Context, c *Cluster, asker *client.Cl
 		}
 		err = node.ReadJournal(ctx, s.Shard, 1, s.ShardSeq, func(entry *edgereelv1.JournalEntry) error {
 			res, err := wallet.DecodeResult(entry.GetResult())
-			if err == nil && res.Kind == wallet.KindPlay && !res.Casino.Bet.IsZero() {
+			if err == nil && (res.Kind == wallet.KindPlay || res.Kind == wallet.KindPayJackpot) && !res.Casino.Bet.IsZero() {
 				id := res.Casino.Bet.String()
 				rounds[id] = sandbox.Round{CostMinor: rounds[id].CostMinor + res.CostMinor, PaidMinor: res.RoundWinMinor, Open: res.RoundOpen}
 			}
