@@ -15,6 +15,8 @@ type Amounts struct {
 	StakeMinor int64
 	// PaidMinor is a round's whole win. It is set only by the operation that ends the round.
 	PaidMinor int64
+	// JackpotMinor is the part of PaidMinor that is a jackpot prize. A refund still pays it.
+	JackpotMinor int64
 	// StepWinMinor is the win of one step, which a refund may still void.
 	StepWinMinor int64
 	// CarryChangeFraction is the change in the part of a minor unit that the wallet carries. The
@@ -30,7 +32,7 @@ type Amounts struct {
 	CappedMinor int64
 
 	OpensRound, EndsRound bool
-	// Refunded is true if the round ended with its stake returned and its wins voided.
+	// Refunded is true if the round ended with its stake returned and the game's wins voided.
 	Refunded bool
 }
 
@@ -46,16 +48,20 @@ func Of(op wallet.Op, res *wallet.Result) Amounts {
 		if a.EndsRound {
 			a.PaidMinor = res.RoundWinMinor
 		}
+	case *wallet.PayJackpot:
+		if a.StepWinMinor, a.EndsRound = res.WinMinor, !res.RoundOpen; a.EndsRound {
+			a.PaidMinor = res.RoundWinMinor
+		}
 	case *wallet.Resolve:
 		a.EndsRound, a.Refunded = res.Resolved, res.Resolved && o.Resolution == wallet.Refund
 		if a.Refunded {
-			a.StakeMinor = -res.WinMinor
+			a.StakeMinor, a.PaidMinor = res.Jackpot.PrizeMinor-res.WinMinor, res.Jackpot.PrizeMinor
 		} else {
 			a.PaidMinor = res.WinMinor
 		}
 	}
 	if a.EndsRound {
-		a.CappedMinor = res.Free.RoundCappedMinor
+		a.CappedMinor, a.JackpotMinor = res.Free.RoundCappedMinor, res.Jackpot.PrizeMinor
 	}
 	return a
 }
