@@ -83,6 +83,7 @@ type node struct {
 	edgereelv1connect.ReportServiceClient
 	edgereelv1connect.WebhookServiceClient
 	edgereelv1connect.StudioServiceClient
+	lobby edgereelv1connect.LobbyServiceClient
 
 	index int
 	lane  *lane // nil without play streams
@@ -142,7 +143,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 		}
 		caller := connect.NewClient(signer{carried, cfg.SigningKey, cfg.Now})
 		c.nodes = append(c.nodes, &node{
-			Node: at, index: i, lane: carried.lane,
+			Node: at, index: i, lane: carried.lane, lobby: edgereelv1connect.NewLobbyServiceClient(caller),
 			PlayerServiceClient:     edgereelv1connect.NewPlayerServiceClient(caller),
 			LaunchServiceClient:     edgereelv1connect.NewLaunchServiceClient(caller),
 			OperatorServiceClient:   edgereelv1connect.NewOperatorServiceClient(caller),

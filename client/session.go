@@ -156,6 +156,9 @@ func (s *Session) Play(ctx context.Context, bet Bet) (*edgereelv1.PlayResponse, 
 			Err: fmt.Errorf("step %d has no outcome yet", s.pending.GetStep()),
 		}
 	}
+	if err := s.awaitJackpot(ctx); err != nil {
+		return nil, err
+	}
 	if s.OpenRound() != nil && bet.StakeMinor != 0 {
 		if err := s.refuseStake(ctx); err != nil {
 			return nil, err
@@ -184,6 +187,17 @@ func (s *Session) Play(ctx context.Context, bet Bet) (*edgereelv1.PlayResponse, 
 			return played, err
 		}
 	}
+}
+
+// awaitJackpot refreshes a round that was resumed during a jackpot's decision, which may have closed it.
+func (s *Session) awaitJackpot(ctx context.Context) error {
+	if !s.OpenRound().GetJackpotPending() {
+		return nil
+	}
+	if s.catchUp(ctx); !s.OpenRound().GetJackpotPending() {
+		return nil
+	}
+	return &Error{Effect: NotAppliedRetryable, Code: CodeJackpotBusy, Hint: "Try again later.", Err: errors.New("the last round is waiting for a jackpot's decision")}
 }
 
 // taken reports whether another request has used a step's number, which proves that no
@@ -318,7 +332,7 @@ func (s *Session) after(request *edgereelv1.PlayRequest, played *edgereelv1.Play
 		s.state.OpenRound = round
 		s.state.Rounds++
 	}
-	round.WinSoFarFraction = played.GetRoundWinFraction()
+	round.WinSoFarFraction, round.Jackpot = played.GetRoundWinFraction(), played.GetJackpot()
 	round.WinSoFarMinor, round.NextActions = played.GetRoundWinMinor(), played.GetNextActions()
 	round.Frozen = played.GetIncident() != ""
 }

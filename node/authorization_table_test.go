@@ -18,6 +18,7 @@ var permissions = map[string]struct{ allowed, request string }{
 	"LobbyService/WatchWallet":   {"player", `"wallet":"$wallet"`},
 	"LobbyService/GetModule":     {"player other-player", ``},
 
+	"LobbyService/GetJackpots":      {"player other-player", ``},
 	"LobbyService/GetRules":         {"player other-player", ``},
 	"LobbyService/ListPlayerRounds": {"player", `"wallet":"$wallet","game":"harbor-lines"`},
 	"LobbyService/ProveRound":       {"player", `"wallet":"$wallet","round":"$wallet-9"`},
@@ -46,9 +47,11 @@ var permissions = map[string]struct{ allowed, request string }{
 	"OperatorService/RevealSeeds":       {"admin", ``},
 	"OperatorService/ConfirmClocks":     {"admin", ``},
 
-	"BrandService/SetBrand":   {"admin " + owningOperator, `"operator":"acme","time_zone":"none"`},
-	"BrandService/GetBrand":   {"admin auditor limited-auditor " + owningOperator, `"operator":"acme"`},
-	"BrandService/ListBrands": {"admin auditor limited-auditor " + anyOperator, ``},
+	"BrandService/SetBrand":      {"admin " + owningOperator, `"operator":"acme","time_zone":"none"`},
+	"BrandService/GetBrand":      {"admin auditor limited-auditor " + owningOperator, `"operator":"acme"`},
+	"BrandService/ListJackpots":  {"admin auditor limited-auditor " + anyOperator, ``},
+	"BrandService/AdjustJackpot": {"admin", ``},
+	"BrandService/ListBrands":    {"admin auditor limited-auditor " + anyOperator, ``},
 
 	"OutboxService/ListOutbox":       {"admin auditor limited-auditor " + owningOperator, `"operator":"acme"`},
 	"OutboxService/SettleOutboxItem": {owningOperator, `"wallet":"$wallet","transaction_id":"00000000000000000000000000000001-win","settlement":"remove","approver":"carla","reason":"r"`},
@@ -96,6 +99,7 @@ var permissions = map[string]struct{ allowed, request string }{
 	"ReportService/GetReturns":        {"auditor limited-auditor studio " + anyOperator, ``},
 	"ReportService/GetLiability":      {"auditor limited-auditor " + anyOperator, ``},
 	"ReportService/ListLargeWins":     {"auditor limited-auditor " + anyOperator, ``},
+	"ReportService/GetJackpotReport":  {"auditor limited-auditor " + anyOperator, ``},
 	"ReportService/GetReconciliation": {"auditor limited-auditor " + anyOperator, ``},
 	"ReportService/ListTransactions":  {"auditor limited-auditor " + anyOperator, ``},
 	"ReportService/ListRounds":        {"auditor limited-auditor " + anyOperator, ``},
@@ -154,14 +158,14 @@ var narrowRoles = map[string]string{
 	"payments":      "OpenWallet Deposit Withdraw Reverse Chargeback Correct ResolveRound ApprovePayment ListOutbox SettleOutboxItem ErasePlayer",
 	"promotions":    "GrantFreeRounds ListFreeRounds CancelFreeRounds",
 	"player-tokens": "OpenWallet Launch IssuePlayerToken",
-	"reports":       "GetRevenue GetReturns GetLiability ListLargeWins GetReconciliation ListTransactions ListRounds GetRound Follow DescribeFeed ListOutbox ListWebhooks ListWebhookDeliveries",
+	"reports":       "GetRevenue GetReturns GetLiability ListLargeWins GetReconciliation GetJackpotReport ListTransactions ListRounds GetRound Follow DescribeFeed ListOutbox ListWebhooks ListWebhookDeliveries",
 	"settings":      "SetBrand ListWebhooks ReplayWebhook ResolveDeadLetters ResumeWebhook",
 	"access-policy": "GetAccess UpdateAccess",
 	"staff-tokens":  "IssuePersonalToken ListTokens Revoke",
 }
 
 const (
-	anyNarrowRole     = "Login ListGames GetBrand ListBrands"
+	anyNarrowRole     = "Login ListGames GetBrand ListBrands ListJackpots"
 	readingPlayers    = "OperatorService/GetWallet LookUpTransaction GetStatement ListOpenRounds ListFreeRounds ListBlocks ListTransactions ListRounds GetRound ListOutbox CheckPlayers"
 	protectingPlayers = "BlockPlayer UnblockPlayer FreezeRound SetLimits SignOut MatchPlayers"
 )

@@ -111,6 +111,7 @@ func TestMesh_EveryProtocolAndMethodAgainstEveryIdentity(t *testing.T) {
 			"compare": voter, "has": voter, "health": voter, "marks": voter, "member": voter, "operate": voter, "placement": voter, "registry-command": voter,
 			"relay-message": voter, "retention": voter, "roots": voter, "key-file": voter, "segment": voter, "segment-index": voter, "history": voter, "shard-settings": voter, "tallies": voter, "timing": voter,
 			"backup-end": voter, "lineage": voter, "release-check": voter, "testify": voter, // TestReadiness_EdgeNeedsALeader asks the one question that an edge may
+			"jackpot-pots": edge, "jackpot-reports": voter,
 			"unknown": nobody,
 		}
 		for _, name := range slices.Concat(transport.MeshALPNs(), node.MeshMethods()) {

@@ -16,6 +16,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/reach"
 	"github.com/edgereel/edgereel/internal/proofs/tree"
 	"github.com/edgereel/edgereel/node/internal/backup/fence"
+	"github.com/edgereel/edgereel/node/internal/casino/pots"
 	"github.com/edgereel/edgereel/node/internal/cluster/healthpoll"
 	"github.com/edgereel/edgereel/node/internal/cluster/members"
 	"github.com/edgereel/edgereel/node/internal/cluster/rebalance"
@@ -66,6 +67,8 @@ var meshMethods = map[string]func(*Node, meshCall) ([]byte, error){
 	registry.MethodCommand: func(n *Node, c meshCall) ([]byte, error) { return n.registry.ServeCommand(c.ctx, c.body) },
 	registry.MethodState:   func(n *Node, c meshCall) ([]byte, error) { return n.registry.ServeState(c.body) },
 	catalog.MethodTallies:  func(n *Node, c meshCall) ([]byte, error) { return n.tallies.Serve(c.body) },
+	pots.MethodReports:     func(n *Node, _ meshCall) ([]byte, error) { return n.pots.ServeReports() },
+	pots.MethodPots:        func(n *Node, c meshCall) ([]byte, error) { return n.pots.ServePots(c.body, n.policy.Trusts(c.peer)) },
 	checks.Method:          func(n *Node, c meshCall) ([]byte, error) { return n.checks.Load().Serve(c.body) },
 	rebalance.Method:       func(n *Node, c meshCall) ([]byte, error) { return n.rebalance.Serve(c.ctx, c.body) },
 	history.Method:         func(n *Node, c meshCall) ([]byte, error) { return n.history.Serve(c.ctx, c.body) },

@@ -27,6 +27,7 @@ import (
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/internal/backup/fence"
 	"github.com/edgereel/edgereel/node/internal/backup/shipper"
+	"github.com/edgereel/edgereel/node/internal/casino/pots"
 	"github.com/edgereel/edgereel/node/internal/casino/wallets"
 	"github.com/edgereel/edgereel/node/internal/cluster/healthpoll"
 	"github.com/edgereel/edgereel/node/internal/cluster/members"
@@ -95,6 +96,7 @@ type Node struct {
 	digests      *digests.Reporter
 	digestLog    *digests.AuditLog
 	alarms       *alarms.Service
+	pots         *pots.Service
 	rebalance    *rebalance.Service
 	monitor      *monitor.Monitor
 	health       *healthpoll.Service

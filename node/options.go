@@ -168,6 +168,10 @@ type Options struct {
 	// Binary is the path of the running executable, and SettingsDigest comes from
 	// [config.LoadWithDigest]. The node records its digests only if Binary is set.
 	Binary, SettingsDigest string
+	// OnJackpotStep, if set, lets a simulation crash the node during a jackpot win. It may block until
+	// ctx ends. The shard's leader reports "drawn", "claimed", "awarded" and "paid". The registry's
+	// leader reports "awarding" and "recorded", and "polled" with shard 0 before it commits counters.
+	OnJackpotStep func(ctx context.Context, step string, shard uint32)
 	// OnStore, if set, receives the open store and journals, so that a simulation can
 	// crash them.
 	OnStore func(*storage.Store, map[uint32]*storage.Journal)

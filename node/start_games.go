@@ -26,7 +26,7 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// Raft settings of the registry, which changes a few times an hour.
+// Raft settings of the registry, which changes every few seconds if it has jackpots, and rarely otherwise.
 const (
 	registrySnapshotEntries = 256
 	registryTrailingEntries = 256
@@ -38,6 +38,7 @@ func (n *Node) startRegistry() error {
 	machine := registry.NewMachine()
 	cfg := registry.Config{
 		Node: n.cfg.Node, Voters: n.cfg.Registry.Voters, Presumed: n.presumedVoters, Machine: machine, Mesh: n.rpc, Now: n.now, Rand: n.opts.Rand, Logger: n.log,
+		OnJackpotStep: n.opts.OnJackpotStep,
 	}
 	if n.cfg.Registry.Join || slices.Contains(cfg.Voters, n.cfg.Node) {
 		if err := n.openRegistryLog(machine); err != nil {
@@ -53,8 +54,8 @@ func (n *Node) startRegistry() error {
 	return nil
 }
 
-// registryHeartbeat is the registry's minimum heartbeat timeout. The registry rarely
-// changes, so it can fail over more slowly than a shard.
+// registryHeartbeat is the registry's minimum heartbeat timeout. No ordinary spin waits
+// for the registry, so it can fail over more slowly than a shard.
 const registryHeartbeat = 300 * time.Millisecond
 
 func (n *Node) openRegistryLog(machine *registry.Machine) (err error) {

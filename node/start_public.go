@@ -42,7 +42,7 @@ func (n *Node) startPublic() error {
 		RatePerSecond: n.cfg.Limits.RatePerSecond, Burst: n.cfg.Limits.Burst, Now: n.now, Rand: n.opts.Rand,
 		PinnedGame: n.games.Pinned, Access: n.trust, Policy: n.keys.Policy, ClusterID: n.cfg.Cluster,
 		Metrics: n.tel.Metrics, Logger: n.log,
-		Traffic: n.trafficLimits(n.cfg.Traffic), Limited: n.tel.Metrics.Limited,
+		Traffic: n.trafficLimits(n.cfg.Traffic), Limited: n.tel.Metrics.Limited, Pots: n.pots,
 	}
 	if n.keys.View().Directory != nil {
 		cfg.Directory = n.keys

@@ -116,6 +116,7 @@ func (h *replicaHost) open(shard placement.Shard) error {
 	service := h.newLeaderService(r, keys)
 	h.run(r, func(ctx context.Context) { service.Sweep(ctx, r.Group.Leads, h.tel.Metrics) })
 	h.run(r, func(ctx context.Context) { service.Deliver(ctx, r.Group.Leads, h.tel.Metrics) })
+	h.run(r, func(ctx context.Context) { service.PayJackpots(ctx, r.Group.Leads, h.tel.Metrics) })
 	h.run(r, func(ctx context.Context) { h.scrubber.Run(ctx, journalOf(r)) })
 	h.run(r, func(ctx context.Context) { r.Journal.CopyOrigin(ctx, h.allowHistory) })
 	h.run(r, comparer.AwaitVerdict)

@@ -73,6 +73,7 @@ func (n *Node) startShards() error {
 	}
 	n.onClose("restored backup", n.origin.Close)
 	n.newDigests()
+	n.pots = n.newPots()
 	n.cluster = &members.Service{
 		Digests: n.digests.Latest,
 		Config:  &n.cfg, Roster: n.roster, Mesh: n.rpc, Releases: n.releases, DrainSelf: n.drainNode, Hold: n.hold, Log: n.log,
@@ -94,6 +95,7 @@ func (n *Node) startShards() error {
 	followPlacement()
 	n.startReleases()
 	n.startAlarms()
+	n.runUntilClose("jackpots", n.pots.Run)
 	return n.startCanary()
 }
 
@@ -116,6 +118,7 @@ func (n *Node) newLeaderService(r *replica.Replica, keyFiles leader.KeyFiles) (s
 		Tokens: n.keys, ByToken: n.approvals().ByToken, CasinoWallet: n.casinoWallet, OpenIdentity: n.keys.OpenIdentity,
 		Backlogged: r.Group.Backlogged, MaxWait: func() time.Duration { return time.Duration(n.maxWait.Load()) },
 		Fetch: n.releases.Want, Times: n.times, Suspended: n.alarms.Suspended, ReplacedBy: n.fence.ReplacedBy,
+		Award: n.pots.Award, OnJackpotStep: n.opts.OnJackpotStep,
 		GiveAway:      func() { n.wg.Go(func() { n.peers.TransferIfMissing(n.ctx, r, service.Overdue(), n.log) }) },
 		Owns:          func(slot int) bool { return n.router.Slots().Of(slot).ID == r.Shard },
 		OwnsDirectory: func(slot int) bool { return n.router.Slots().OfDirectory(slot).ID == r.Shard },

@@ -24,7 +24,7 @@ var moneyCalls = map[string]string{
 // harmlessCalls lists the other procedures that a brand may call, by the reason why.
 var harmlessCalls = map[string]string{
 	"it only reads": `ListGames GetWallet LookUpTransaction GetStatement ListOpenRounds GetBrand ListBrands GetAccess ListFreeRounds
-		ListBlocks MatchPlayers ListOutbox Follow DescribeFeed GetRevenue GetReturns GetLiability ListLargeWins GetReconciliation
+		ListBlocks MatchPlayers ListOutbox Follow DescribeFeed GetRevenue GetReturns GetLiability ListLargeWins GetReconciliation GetJackpotReport ListJackpots
 		ListTransactions ListRounds GetRound ListWebhooks ListWebhookDeliveries Login ListTokens CheckPlayers`,
 	"it only stops something":                     "CancelFreeRounds FreezeRound SignOut Revoke",
 	"it sets the terms of the players' own bets":  "SetLimits SetBrand",

@@ -704,3 +704,19 @@ tests:
           - {labels: 'ALERTS{alertname="EdgereelOutboxNeedsStaff", alertstate="firing", cluster="prod", operator="acme", status="refused", severity="ticket"}', value: 1}
           - {labels: 'ALERTS{alertname="EdgereelOutboxNeedsStaff", alertstate="firing", cluster="prod", operator="acme", status="in_doubt", severity="ticket"}', value: 1}
       - {eval_time: 18m, expr: 'ALERTS{alertname=~"EdgereelOutboxStuck|EdgereelOutboxNeedsStaff"}'}
+
+  - name: a waiting winner, frozen pots and held pools alert, but a failover does not
+    interval: 1m
+    input_series:
+      - {series: 'edgereel_jackpot_claim_wait_seconds{cluster="prod", node="a", shard="1"}', values: '3x5 60+60x14 0x5'}
+      - {series: 'edgereel_jackpot_age_seconds{cluster="prod", node="a"}', values: '12x5 60+60x14 4x5'}
+      - {series: 'edgereel_jackpots_held{cluster="prod", node="a", operator="acme"}', values: '1x20 0x5'}
+    promql_expr_test:
+      - {eval_time: 5m, expr: 'ALERTS{alertname=~"EdgereelJackpotWinnerWaiting|EdgereelJackpotFrozen|EdgereelJackpotsHeld", alertstate="firing"}'}
+      - eval_time: 18m
+        expr: 'ALERTS{alertname=~"EdgereelJackpotWinnerWaiting|EdgereelJackpotFrozen|EdgereelJackpotsHeld"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelJackpotWinnerWaiting", alertstate="firing", cluster="prod", severity="page"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelJackpotFrozen", alertstate="firing", cluster="prod", severity="ticket"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelJackpotsHeld", alertstate="firing", cluster="prod", operator="acme", severity="ticket"}', value: 1}
+      - {eval_time: 24m, expr: 'ALERTS{alertname=~"EdgereelJackpotWinnerWaiting|EdgereelJackpotFrozen|EdgereelJackpotsHeld"}'}

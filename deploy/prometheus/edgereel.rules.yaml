@@ -590,6 +590,32 @@ groups:
           summary: "{{ $labels.cluster }} was restored or recovered, and takes no bets for {{ $labels.operator }}."
           action: "Once the old cluster has stopped, give each voter its `seamless_wallets` and run `edgereel operator set OPERATOR --resume-outbox`. Silence the alert for a test copy."
 
+  - name: edgereel-jackpots
+    rules:
+      - alert: EdgereelJackpotWinnerWaiting
+        expr: max by (cluster) (edgereel_jackpot_claim_wait_seconds) > 30
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "A round in {{ $labels.cluster }} has waited {{ $value | humanizeDuration }} for a jackpot's decision."
+          action: "Run `edgereel doctor`, and restore the registry's quorum. The prize is then paid without further action."
+
+      - alert: EdgereelJackpotFrozen
+        expr: max by (cluster) (edgereel_jackpot_age_seconds) > 30
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The pots that {{ $labels.cluster }} shows are {{ $value | humanizeDuration }} old."
+          action: "Run `edgereel doctor` to find the shard, registry or node that cannot be reached. Rounds still contribute and can win."
+
+      - alert: EdgereelJackpotsHeld
+        expr: max by (cluster, operator) (edgereel_jackpots_held) == 1
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.cluster }} was restored or recovered, and the jackpots of {{ $labels.operator }} take no rounds."
+          action: "Check the pots with `edgereel operator jackpots list`, and run `edgereel operator set OPERATOR --resume-jackpots`. Silence the alert for a test copy."
+
   - name: edgereel-analytics
     rules:
       - alert: EdgereelAnalyticsLagging

@@ -66,6 +66,7 @@ func TestAuthorize_EveryProcedure(t *testing.T) {
 		d.now = d.now.Add(2 * time.Hour)
 		switch text := d.ask(t, p.Path, tokens[p.Roles[0]]); {
 		case p.Roles[0] == token.RolePlayer && p.Path != edgereelv1connect.LobbyServiceGetModuleProcedure && p.Path != edgereelv1connect.LobbyServiceGetRulesProcedure &&
+			p.Path != edgereelv1connect.LobbyServiceGetJackpotsProcedure &&
 			p.Path != edgereelv1connect.LaunchServiceRenewProcedure: // they name no wallet
 			if !strings.Contains(text, "wrong_wallet") {
 				t.Errorf("%s for no wallet: %s", p.Path, text)

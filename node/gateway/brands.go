@@ -33,6 +33,11 @@ func (b brandService) SetBrand(ctx context.Context, req *edgereelv1.SetBrandRequ
 			return nil, api.Refuse("wrong_role", "only an administrator may set %s", strings.Join(fields, ", "))
 		}
 	}
+	if req.GetResumeJackpots() && b.cfg.Pots != nil {
+		if err := b.cfg.Pots.CheckOpen(ctx); err != nil {
+			return nil, err
+		}
+	}
 	committed, err := b.cfg.Brands.Commit(ctx, brands.Change{
 		Operator: operator, Request: req, ByAdmin: claims.HasRole(token.RoleAdmin), Holder: claims.Actor(), Actor: wallet.TokenActor(claims.Operator, claims.Subject),
 		ReadShards: func(ctx context.Context) (*wallet.Operator, error) { return b.readShards(ctx, operator) },

@@ -90,6 +90,7 @@ func (g *Gateway) serveWatch(ctx context.Context, credentials *edgereelv1.Creden
 	for _, line := range page.GetLines() {
 		shown := &edgereelv1.StatementLine{
 			WalletSeq: line.GetWalletSeq(), TimeMs: line.GetTimeMs(), Kind: line.GetKind(), ChangeMinor: line.GetChangeMinor(), BalanceMinor: line.GetBalanceMinor(),
+			Jackpot: line.GetJackpot(),
 		}
 		if page.GetSeamless() { // for showCasinoBalance
 			shown.Step, shown.CostMinor, shown.PaidMinor = line.GetStep(), line.GetCostMinor(), line.GetPaidMinor()

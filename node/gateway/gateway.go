@@ -33,6 +33,7 @@ import (
 	"github.com/edgereel/edgereel/internal/casino/signing"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/casino/brands"
+	"github.com/edgereel/edgereel/node/internal/casino/pots"
 	"github.com/edgereel/edgereel/node/internal/cluster/spans"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/router"
@@ -94,6 +95,8 @@ type Config struct {
 	ClusterID string
 	// Brands holds the profiles of operators. It may be nil.
 	Brands *brands.Store
+	// Pots serves jackpots. It may be nil.
+	Pots *pots.Service
 	// Games lists the games that this node offers.
 	Games func() []Game
 	// PinnedGame describes one version of a game. It is required if Brands is set.

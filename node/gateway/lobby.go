@@ -132,6 +132,7 @@ func (l *lobby) changes(ctx context.Context, req *edgereelv1.WatchWalletRequest)
 	for _, line := range page.GetLines() {
 		res.Changes = append(res.Changes, &edgereelv1.WalletChange{
 			WalletSeq: line.GetWalletSeq(), TimeMs: line.GetTimeMs(), Kind: line.GetKind(), ChangeMinor: line.GetChangeMinor(), BalanceMinor: line.GetBalanceMinor(),
+			Jackpot: line.GetJackpot(),
 		})
 	}
 	if page.GetSeamless() && len(page.GetLines()) > 0 {

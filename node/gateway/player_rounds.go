@@ -47,6 +47,7 @@ func playerRounds(page *edgereelv1.GetStatementResponse, game string) *edgereelv
 		round.CostMinor += max(line.GetCostMinor(), 0)
 		round.PaidMinor += line.GetPaidMinor() - min(line.GetCostMinor(), 0) // a refund has a negative cost
 		round.GrantId, round.Resolution = cmp.Or(round.GetGrantId(), line.GetGrantId()), cmp.Or(round.GetResolution(), line.GetResolution())
+		round.Jackpot = cmp.Or(round.GetJackpot(), line.GetJackpot())
 		staked = staked || line.GetCostMinor() > 0 || line.GetFreeStakeMinor() > 0
 	}
 	switch n := len(res.GetRounds()); {

@@ -191,7 +191,7 @@ func (s *Service) playDebited(ctx context.Context, p *spin, debit wallet.Debit) 
 		s.abandonBet(ctx, p.step.Wallet, debit.Bet, wallet.BetUncertain, "")
 		return res, err
 	}
-	p.evaluation, p.presentation = debited.evaluation, debited.presentation
+	p.evaluation, p.op = debited.evaluation, debited.op
 	return res, nil
 }
 

@@ -96,7 +96,7 @@ func (s *Service) askBalance(ctx context.Context, call *Call, box *wallet.Outbox
 	balanceMinor = max(balanceMinor, 0)
 	// The casino's balance may or may not include a win that it has not acknowledged.
 	if op := before.NewBalance(meta(call, ""), balanceMinor); op != nil && !owesPlayer(&before) {
-		_ = s.commitOutbox(ctx, box.Wallet, op) // the balance is only shown, and the next read tries again
+		_ = s.commitUrgent(ctx, box.Wallet, op) // the balance is only shown, and the next read tries again
 	}
 	return balanceMinor, nil
 }

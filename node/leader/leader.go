@@ -23,6 +23,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/casino/jackpot"
 	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
@@ -141,6 +142,10 @@ type Config struct {
 	// settings for it. It must not block. OpenIdentity reverses Directory.SealIdentity.
 	CasinoWallet func(operator string) CasinoWallet
 	OpenIdentity func(wallet [16]byte, identity, wrappedKey []byte) (string, error)
+	// Award decides the first claim in a report. [Service.PayJackpots] needs it.
+	Award func(ctx context.Context, report wallet.JackpotReport) (jackpot.Award, error)
+	// OnJackpotStep is described in node.Options.
+	OnJackpotStep func(ctx context.Context, step string, shard uint32)
 }
 
 // Service handles the calls for one shard.
@@ -158,6 +163,7 @@ type Service struct {
 	flights   flights
 	players   playerIndexes
 	sender    sender
+	payer     payer
 }
 
 // New makes the service of one shard.
@@ -170,6 +176,7 @@ func New(cfg Config) *Service {
 	s.flights.byWallet = map[wallet.ID]*flight{}
 	s.sender.service, s.sender.deliveries, s.sender.sentAt = s, map[wallet.ID]*delivery{}, map[wallet.ID]map[wallet.ItemID]time.Time{}
 	s.sender.lastErrors = map[wallet.ItemID]itemError{}
+	s.payer.wakeUp = make(chan struct{}, 1)
 	return s
 }
 

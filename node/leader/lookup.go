@@ -39,11 +39,11 @@ func (s *Service) lookUpStep(ctx context.Context, call *Call, req *edgereelv1.Lo
 	if err != nil {
 		return nil, err
 	}
-	shown, err := s.presentation(ctx, res.Seq)
+	op, err := s.stepOp(ctx, res)
 	if err != nil {
 		return nil, err
 	}
-	return s.playResponse(res, shown), nil
+	return s.stepResponse(ctx, res, op)
 }
 
 // findStep returns a step's result from the journal. It first does a linearizable
@@ -231,7 +231,10 @@ func (f *finder) meet(res *wallet.Result) {
 	switch res.Kind {
 	case wallet.KindCloseSession:
 		at.Step = math.MaxUint64
-	case wallet.KindOpenSession, wallet.KindPlay, wallet.KindIncident:
+	case wallet.KindOpenSession, wallet.KindPlay, wallet.KindIncident, wallet.KindPayJackpot:
+		if res.Jackpot.Pending && at.Step == f.step {
+			at.Step-- // the record that completes the step is the later PayJackpot
+		}
 	default:
 		return // a resolution has no step number
 	}

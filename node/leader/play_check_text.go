@@ -63,6 +63,8 @@ func explainRefusal(v *wallet.View, attempt *wallet.Attempt, refusal *wallet.Ref
 		return strings.ToUpper(refusal.Detail[:1]) + refusal.Detail[1:] + "."
 	case code == wallet.CodeRoundFrozen:
 		text = "A round is frozen, and staff must resolve it."
+	case code == wallet.CodeJackpotBusy:
+		text = "A round is waiting for a jackpot's decision. If that lasts, an administrator should run edgereel doctor."
 	case code == wallet.CodeOtherGameActive:
 		text = "Only one game may be played at a time, and the player has just played another."
 	case code == wallet.CodeNotOffered && attempt.Request.Mode == "":

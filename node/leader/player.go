@@ -68,7 +68,7 @@ func (s *Service) play(ctx context.Context, call *Call, req *edgereelv1.PlayRequ
 		return s.repeatStep(ctx, &res, p.step)
 	}
 	s.countStep(&res, p.step.Mode, p.evaluation.MinCycleMS)
-	return s.playResponse(&res, p.presentation), nil
+	return s.stepResponse(ctx, &res, p.op)
 }
 
 // hasLapsed reports whether a refusal names a time that has already come. An idle shard decides by
@@ -87,8 +87,8 @@ type spin struct {
 	step      wallet.PlayRequest
 	requestID string
 
-	evaluation   wallet.Evaluation // set by lookUp
-	presentation []byte            // set by evaluate; nil after an incident
+	evaluation wallet.Evaluation // set by lookUp
+	op         wallet.Op         // set by evaluate
 }
 
 // lookUp checks the owner, the idempotency key and the limits.
@@ -117,9 +117,9 @@ func (p *spin) evaluate(ctx context.Context) (wallet.Op, error) {
 		return nil, notReady(errNoBet)
 	}
 	op, err := p.service.evaluate(ctx, meta(p.call, ""), p.step, p.evaluation)
-	p.presentation = nil
-	if play, ok := op.(*wallet.Play); ok {
-		p.presentation = play.Presentation
+	p.op = op
+	if play, ok := op.(*wallet.Play); ok && play.Jackpot.Tier != 0 {
+		p.service.jackpotStep(ctx, "drawn")
 	}
 	return op, err
 }
@@ -275,12 +275,11 @@ func (s *Service) countStep(r *wallet.Result, mode string, minCycleMS int64) {
 	s.cfg.Metrics.Step(r.Game, mode, r.Currency, opened, r.CostMinor, r.WinMinor)
 }
 
-// presentation reads from the journal the display data that the game produced for a
-// committed step, so that a retry returns the same bytes as the first response.
-func (s *Service) presentation(ctx context.Context, seq uint64) ([]byte, error) {
-	op, err := s.decidedOp(ctx, seq)
-	if p, ok := op.(*wallet.Play); ok {
-		return p.Presentation, nil
+// stepOp reads the operation of a committed step from the journal, so that a retry returns the
+// same bytes as the first response.
+func (s *Service) stepOp(ctx context.Context, res *wallet.Result) (wallet.Op, error) {
+	if res.Kind == wallet.KindPayJackpot {
+		return s.decidedOp(ctx, res.Jackpot.ClaimSeq)
 	}
-	return nil, err
+	return s.decidedOp(ctx, res.Seq)
 }

@@ -30,15 +30,14 @@ func requestDigest(sh *wallet.Shard, id string) uint64 {
 // client's own. A missing id proves nothing, because any attempt may have lost its id at a
 // node or shard of an older version (PROTOCOL 7).
 func (s *Service) repeatStep(ctx context.Context, res *wallet.Result, retry wallet.PlayRequest) (proto.Message, error) {
-	op, err := s.decidedOp(ctx, res.Seq)
+	op, err := s.stepOp(ctx, res)
 	if err != nil {
 		return nil, err
 	}
 	var first wallet.PlayRequest
-	var presentation []byte
 	switch o := op.(type) {
 	case *wallet.Play:
-		first, presentation = o.PlayRequest, o.Presentation
+		first = o.PlayRequest
 	case *wallet.Incident:
 		first = o.PlayRequest
 	}
@@ -48,5 +47,5 @@ func (s *Service) repeatStep(ctx context.Context, res *wallet.Result, retry wall
 	if first.Person, first.RequestID, first.Debit = "", retry.RequestID, (wallet.Debit{}); first != retry {
 		return nil, refuse(wallet.CodeKeyReused, "step %d was asked with another body", retry.Step)
 	}
-	return s.playResponse(res, presentation), nil
+	return s.stepResponse(ctx, res, op)
 }

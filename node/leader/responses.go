@@ -6,9 +6,11 @@ import (
 
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/trace"
+	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/casino/jackpot"
 	"github.com/edgereel/edgereel/node/internal/cluster/spans"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -49,7 +51,7 @@ func roundMessage(id wallet.ID, r *wallet.RoundView) *edgereelv1.Round {
 	return &edgereelv1.Round{
 		Round: ref(id, r.Round), ModuleDigest: r.Digest.String(), Mode: r.Mode, StakeMinor: r.StakeMinor,
 		WinSoFarMinor: r.WinMinor, WinSoFarFraction: r.WinFraction, NextActions: r.NextActions, Frozen: r.Frozen, GrantId: r.GrantID,
-		CasinoRound: casinoRound(r.Bet),
+		CasinoRound: casinoRound(r.Bet), Jackpot: jackpot.PrizeMessage(r.Jackpot), JackpotPending: r.Jackpot.Pending,
 	}
 }
 
@@ -62,9 +64,18 @@ func casinoRound(bet wallet.BetID) string {
 
 func ref(id wallet.ID, number uint64) string { return wallet.Ref{Wallet: id, Number: number}.String() }
 
+// stepResponse responds to a committed step, once any jackpot that it has claimed is decided.
+func (s *Service) stepResponse(ctx context.Context, res *wallet.Result, op wallet.Op) (proto.Message, error) {
+	res, err := s.withPrize(ctx, res)
+	if err != nil {
+		return nil, err
+	}
+	return s.playResponse(res, op), nil
+}
+
 // playResponse builds the response to a step. It is identical for the first execution
 // and every retry.
-func (s *Service) playResponse(r *wallet.Result, presentation []byte) *edgereelv1.PlayResponse {
+func (s *Service) playResponse(r *wallet.Result, op wallet.Op) *edgereelv1.PlayResponse {
 	// One allocation holds both messages.
 	both := &struct {
 		response edgereelv1.PlayResponse
@@ -74,9 +85,13 @@ func (s *Service) playResponse(r *wallet.Result, presentation []byte) *edgereelv
 		WinMinor: r.WinMinor, CostMinor: r.CostMinor, BalanceMinor: r.ShownBalanceMinor(), Position: s.position(r),
 		Round: ref(r.Wallet, r.Round), Step: r.Step, RoundOpen: r.RoundOpen, RoundWinMinor: r.RoundWinMinor,
 		NextActions: r.NextActions, ModuleDigest: r.Digest.String(), DrawsDigest: r.DrawsDigest.String(),
-		Presentation: presentation, Incident: r.Incident, FreeRound: freeRoundMessage(&r.Free),
+		Jackpot: jackpot.PrizeMessage(r.Jackpot), Incident: r.Incident, FreeRound: freeRoundMessage(&r.Free),
 		UnitStake: r.Carry.UnitStake, StakeMinor: r.Carry.StakeMinor, RoundWinFraction: r.Carry.RoundWinFraction,
 		CarriedMinor: r.Carry.CarriedMinor, CarryFraction: r.Carry.Fraction, CasinoRound: casinoRound(r.Casino.Bet),
+	}
+	if play, ok := op.(*wallet.Play); ok {
+		both.response.Presentation = play.Presentation
+		both.response.JackpotTerms = append([]byte(nil), play.Jackpot.Terms...)
 	}
 	if r.Reality.Valid {
 		both.reality.NetMinor, both.reality.ElapsedMs = r.Reality.NetMinor, r.Reality.ElapsedMS

@@ -193,7 +193,7 @@ func (p *outboxPass) run(ctx context.Context) {
 	}
 	// A new leader that is still replaying its log could send an item that staff have settled since.
 	if p.reason != afterCommit {
-		if s.commitOutbox(ctx, p.id, &wallet.Read{Wallet: p.id}) != nil {
+		if s.commitUrgent(ctx, p.id, &wallet.Read{Wallet: p.id}) != nil {
 			return
 		}
 		box = s.outboxOf(p.id)
@@ -305,11 +305,11 @@ func unmatchedOutcome(box *wallet.Outbox, item *wallet.OutboxItem, repeat time.D
 }
 
 func (s *Service) recordDelivery(ctx context.Context, id wallet.ID, item wallet.ItemID, outcome wallet.DeliveryOutcome, code pam.Code) error {
-	return s.commitOutbox(ctx, id, &wallet.Delivery{Meta: wallet.Meta{Actor: s.cfg.Node}, Wallet: id, Item: item, Outcome: outcome, Code: string(code)})
+	return s.commitUrgent(ctx, id, &wallet.Delivery{Meta: wallet.Meta{Actor: s.cfg.Node}, Wallet: id, Item: item, Outcome: outcome, Code: string(code)})
 }
 
-// commitOutbox commits an operation for the sender. It is not shed, because it ends work.
-func (s *Service) commitOutbox(ctx context.Context, id wallet.ID, op wallet.Op) error {
+// commitUrgent commits an operation of the leader itself. It is not shed, because it ends work.
+func (s *Service) commitUrgent(ctx context.Context, id wallet.ID, op wallet.Op) error {
 	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
 	defer cancel()
 	_, err := s.commit(ctx, &Call{Request: &emptypb.Empty{}, urgent: true}, id, undecided, func() (wallet.Op, error) { return op, nil })

@@ -35,6 +35,7 @@ func (s *Service) getWallet(ctx context.Context, call *Call, req *edgereelv1.Get
 		if err := s.awaitBet(ctx, id); err != nil {
 			return nil, err
 		}
+		s.awaitClaims(ctx, id)
 	}
 	res, err := read(ctx, call, req.GetWallet())
 	if err != nil {

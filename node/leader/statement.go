@@ -12,6 +12,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/casino/amounts"
+	"github.com/edgereel/edgereel/internal/casino/jackpot"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -194,7 +195,7 @@ func (p *pager) fill(res *edgereelv1.GetStatementResponse, lines []*wallet.Resul
 }
 
 // voidWins makes a refund's line take back the wins that the round's steps showed. They are
-// what left escrow besides the cost. If the previous record predates ledger version 5, no
+// what left escrow besides the cost and a jackpot's prize. If the previous record predates ledger version 5, no
 // statement lists those steps.
 func (p *pager) voidWins(line *edgereelv1.StatementLine, r *wallet.Result) error {
 	if line.GetCostMinor() >= 0 && line.GetFreeStakeMinor() >= 0 {
@@ -202,7 +203,7 @@ func (p *pager) voidWins(line *edgereelv1.StatementLine, r *wallet.Result) error
 	}
 	previous, err := p.before(r)
 	if previous != nil {
-		line.WinMinor = r.HeldMinor - previous.HeldMinor - line.GetCostMinor() - r.Carry.CarriedMinor
+		line.WinMinor = r.HeldMinor - previous.HeldMinor - line.GetCostMinor() - r.Carry.CarriedMinor + r.Jackpot.PrizeMinor
 	}
 	return err
 }
@@ -233,6 +234,7 @@ func lineOf(rec *wallet.Record) (*edgereelv1.StatementLine, error) {
 		WalletSeq: r.WalletSeq, TimeMs: r.TimeMS, Kind: r.Kind.String(), ChangeMinor: r.BalanceMinor - r.BalanceBeforeMinor, BalanceMinor: r.BalanceMinor,
 		HeldMinor: r.HeldMinor, DebtMinor: r.DebtMinor, Game: r.Game, Step: r.Step, ShardSeq: r.Seq, ShardHash: r.Hash.String(),
 		CarryChangeFraction: money.CarryChangeFraction, CasinoRound: casinoRound(r.Casino.Bet), CasinoBalanceMinor: r.Casino.BalanceMinor,
+		Jackpot: jackpot.PrizeMessage(r.Jackpot),
 	}
 	if r.Session != 0 {
 		l.Session = ref(r.Wallet, r.Session)
@@ -272,7 +274,7 @@ func lineOf(rec *wallet.Record) (*edgereelv1.StatementLine, error) {
 // resolutionOf returns how an operation ended a round without its player, or "".
 func resolutionOf(op wallet.Op, money amounts.Amounts) string {
 	switch play, isPlay := op.(*wallet.Play); {
-	case !money.EndsRound, isPlay && play.Person == "":
+	case !money.EndsRound, op.Kind() == wallet.KindPayJackpot, isPlay && play.Person == "":
 		return ""
 	case isPlay:
 		return "play_on"

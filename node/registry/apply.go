@@ -17,6 +17,9 @@ type editing struct {
 // Apply returns the state after op, and op's result. If op is refused, the returned
 // state is s.
 func (s *State) Apply(op *Op) (*State, Result) {
+	if op.CountPots != nil || op.AwardPot != nil {
+		return s.applyToPots(op)
+	}
 	if before, ok := s.known[op.ID]; ok {
 		if before.Sum != op.sum() {
 			return s, Result{Seq: s.seq, Refusal: refuse(CodeIDReused, "Use a unique id for every operation.", "id %s was already used for a different operation", op.ID)}
@@ -93,6 +96,8 @@ func (e *editing) apply() *Refusal {
 	case op.ReleaseGrant != nil:
 		e.releaseGrant(op.ReleaseGrant)
 		return nil
+	case op.AdjustPot != nil:
+		return e.adjustPot(op.AdjustPot)
 	case op.Overtake != nil:
 		return e.overtake(op.Overtake)
 	default:
@@ -272,6 +277,7 @@ func (e *editing) checkSize() *Refusal {
 	sent.log = auditLog{}   // it is never sent in one message
 	sent.operators = nil    // they have their own limit
 	sent.reservations = nil // they are not sent
+	sent.pots = Pots{}      // they are sent separately
 	b, err := sent.Snapshot()
 	if err != nil || len(b) > maxBytes {
 		return refuse(CodeTooMany, "Use a separate cluster for further games.", "the registry holds %d bytes; the limit is %d", len(b), maxBytes)

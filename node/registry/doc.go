@@ -1,5 +1,5 @@
-// Package registry stores studios, their signing keys, the history of every release and
-// the audit log. It is one small state machine for the whole cluster. Its voters replicate
+// Package registry stores studios, their signing keys, the history of every release, jackpots
+// and the audit log. It is one small state machine for the whole cluster. Its voters replicate
 // it with Raft, and all other nodes poll the voters for a copy.
 //
 // [State.Apply] is a pure function of a state and an operation, with no clock,

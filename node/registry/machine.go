@@ -37,13 +37,16 @@ func (m *Machine) Changed() (*State, <-chan struct{}) {
 	return m.state, m.changed
 }
 
-func (m *Machine) set(next *State) {
+func (m *Machine) set(next *State) { m.update(func(*State) *State { return next }) }
+
+// update replaces the state. It wakes no listener if only the pots have changed.
+func (m *Machine) update(change func(current *State) *State) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if next == m.state {
+	before := m.state
+	if m.state = change(before); m.state.seq == before.seq {
 		return
 	}
-	m.state = next
 	close(m.changed)
 	m.changed = make(chan struct{})
 }
@@ -78,8 +81,12 @@ func (m *Machine) learn(snapshot []byte) error {
 	if err != nil {
 		return fmt.Errorf("learn the registry: %w", err)
 	}
-	if next.Seq() > m.State().Seq() {
-		m.set(next)
-	}
+	m.update(func(current *State) *State {
+		if next.seq <= current.seq {
+			return current
+		}
+		next.pots = current.pots
+		return next
+	})
 	return nil
 }

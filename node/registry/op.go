@@ -7,6 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+
+	"github.com/edgereel/edgereel/internal/casino/jackpot"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // docVersion is the format version of encoded results. Snapshots use it too while the
@@ -53,6 +56,10 @@ type Op struct {
 	// ReserveGrant and ReleaseGrant require version 5.
 	ReserveGrant *ReserveGrant `json:"reserve_grant,omitempty"`
 	ReleaseGrant *ReleaseGrant `json:"release_grant,omitempty"`
+	// CountPots, AwardPot and AdjustPot also require version 5. AwardPot decides a report's first claim.
+	CountPots *CountPots            `json:"count_pots,omitempty"`
+	AwardPot  *wallet.JackpotReport `json:"award_pot,omitempty"`
+	AdjustPot *AdjustPot            `json:"adjust_pot,omitempty"`
 }
 
 // Found is the operation that initializes (founds) the registry by recording the
@@ -123,7 +130,7 @@ func (op *Op) Encode() ([]byte, error) {
 // rulesNeeded returns the first version of the rules that has all the fields in use.
 func (op *Op) rulesNeeded() int {
 	switch {
-	case op.ReserveGrant != nil || op.ReleaseGrant != nil:
+	case op.ReserveGrant != nil || op.ReleaseGrant != nil, op.CountPots != nil || op.AwardPot != nil || op.AdjustPot != nil:
 		return pinRules
 	case op.usesAlarms():
 		return alarmRules
@@ -166,6 +173,8 @@ type Result struct {
 	// Repeated is true if the operation had already been applied.
 	Repeated bool     `json:"repeated,omitempty"`
 	Refusal  *Refusal `json:"refusal,omitempty"`
+	// Award is the result of AwardPot.
+	Award *jackpot.Award `json:"award,omitempty"`
 }
 
 // Encode returns the result as JSON.

@@ -28,8 +28,8 @@ import (
 // Rules 4 added RTP alarms and the profiles of ledger version 7.
 // Voters report them separately from their ledger version.
 //
-// Rules 5 added the profiles of ledger version 8, the retirement of a replaced release, and the
-// count of unsigned grants.
+// Rules 5 added the profiles of ledger version 8, the retirement of a replaced release, the
+// count of unsigned grants, and jackpots.
 const (
 	firstRules  = 1
 	actorRules  = 3
@@ -141,8 +141,13 @@ func checkPerson(name string) *Refusal {
 // asRecorded returns the name to record for op, which is normally op.Person. If op
 // approves a release that the same person pushed, it returns the name as spelled in
 // the release's history, so that Apply detects the self-approval. Apply itself
-// cannot use Unicode tables to compare them.
+// cannot use Unicode tables to compare them. The same holds for the approvers of an adjustment.
 func (s *State) asRecorded(op *Op) string {
+	if op.AdjustPot != nil {
+		if first := s.pots.Adjustment(op.AdjustPot.PotTransfer); first != nil && person.Same(first.Approvers[0], op.Person) {
+			return first.Approvers[0]
+		}
+	}
 	if op.Move == nil || op.Move.To != Approved {
 		return op.Person
 	}

@@ -83,6 +83,8 @@ type Config struct {
 	// Rules returns the newest rules that a voter, which may be this node, allows. If it is
 	// nil or returns 0, they are inferred from the voter's ledger version.
 	Rules func(ctx context.Context, voter string) (uint32, error)
+	// OnJackpotStep may be nil. See node.Options.
+	OnJackpotStep func(ctx context.Context, step string, shard uint32)
 	// Rand generates operation IDs.
 	Rand   io.Reader
 	Logger *slog.Logger
@@ -345,6 +347,7 @@ func (s *Service) lead(ctx context.Context, op *Op) (Result, string, error) {
 	if err != nil {
 		return Result{}, "", err
 	}
+	s.awardStep(ctx, "awarding", op)
 	answer, err := s.cfg.Group.Submit(ctx, command)
 	if err != nil {
 		var own *consensus.Error
@@ -354,6 +357,7 @@ func (s *Service) lead(ctx context.Context, op *Op) (Result, string, error) {
 		}
 		return Result{}, leader, err
 	}
+	s.awardStep(ctx, "recorded", op)
 	res, err := DecodeResult(answer)
 	return res, "", err
 }

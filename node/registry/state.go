@@ -32,6 +32,7 @@ type State struct {
 	placement *placement.Placement
 	// reservations holds each operator's unsigned grants. It is shared like operators.
 	reservations map[string][]reservation
+	pots         Pots
 	// recent are the last applied operations, oldest first.
 	recent []applied
 	known  map[string]applied
@@ -50,7 +51,8 @@ func NewState() *State {
 	return &State{rules: firstRules, studios: map[string]*Studio{}, games: map[string]*Game{}, known: map[string]applied{}}
 }
 
-// Seq returns the sequence number, which increases with each applied operation.
+// Seq returns the sequence number, which increases with each applied operation other than
+// CountPots and AwardPot.
 func (s *State) Seq() uint64 { return s.seq }
 
 // AtMS is the time of the last applied operation.
@@ -240,6 +242,7 @@ type document struct {
 	Placement *placement.Placement `json:"placement,omitempty"`
 	// Reservations is encoded in the order of its keys.
 	Reservations map[string][]reservation `json:"reservations,omitempty"`
+	Pots         Pots                     `json:"pots,omitzero"`
 }
 
 // Snapshot encodes the state. Equal states produce identical bytes.
@@ -249,7 +252,7 @@ func (s *State) Snapshot() ([]byte, error) {
 		doc.Version, doc.Rules = min(s.rules, newestDoc), s.rules
 	}
 	doc.Log, doc.ByToken, doc.Operators = slices.Collect(s.Events(0)), s.byToken, s.encodeOperators()
-	doc.Reservations = s.reservations
+	doc.Reservations, doc.Pots = s.reservations, s.pots
 	b, err := json.Marshal(doc)
 	if err != nil {
 		return nil, fmt.Errorf("encode registry: %w", err)
@@ -258,10 +261,10 @@ func (s *State) Snapshot() ([]byte, error) {
 }
 
 // forLearner encodes the registry for a non-voter that supports the given rules. It omits
-// the trust record, the audit log, the reservations and whatever that node could not decode.
+// the trust record, the audit log, the reservations, the pots and whatever that node could not decode.
 func (s *State) forLearner(rules uint32) ([]byte, error) {
 	c := *s
-	c.trust, c.log, c.reservations = nil, auditLog{}, nil
+	c.trust, c.log, c.reservations, c.pots = nil, auditLog{}, nil, Pots{}
 	if rules < pinRules {
 		c.rules, c.operators = min(c.rules, alarmRules), c.olderOperators((*wallet.Operator).AtVersion7)
 	}
@@ -288,7 +291,7 @@ func Restore(b []byte) (*State, error) {
 	s := NewState()
 	s.rules, s.seq, s.atMS, s.recent = max(doc.Rules, firstRules), doc.Seq, doc.AtMS, doc.Recent
 	s.trust, s.log, s.byToken = doc.Trust, s.log.with(doc.Log...), doc.ByToken
-	s.placement, s.reservations = doc.Placement, doc.Reservations
+	s.placement, s.reservations, s.pots = doc.Placement, doc.Reservations, doc.Pots
 	if err := s.restoreOperators(doc.Operators); err != nil {
 		return nil, fmt.Errorf("read registry: %w", err)
 	}

@@ -43,6 +43,7 @@ type Metrics struct {
 	canaryRollbacks          *prometheus.CounterVec
 	keyProviders             *prometheus.GaugeVec
 	alarms                   alarmMetrics
+	jackpots                 jackpotMetrics
 	liveAlarms               *prometheus.CounterVec
 	authorityEnd, tokenEnds  *prometheus.GaugeVec
 	browserEnd, browserLife  *prometheus.GaugeVec
@@ -114,6 +115,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, damaged, segments, free, m.journal, m.stateBudget, m.missing, m.lost, trust, clock, build,
 		m.canaryRounds, m.canaryReturn, m.canaryRollbacks, m.liveAlarms, m.keyProviders, m.authorityEnd, m.browserEnd, m.browserLife, m.tokenEnds, m.addressFailures, calls)
 	all = append(all, m.alarms.create()...)
+	all = append(all, m.jackpots.create()...)
 	m.verdict = new(verdictMetrics) // a pointer keeps Metrics comparable
 	all = append(all, m.verdict.create()...)
 	all = append(all, m.sweep.create()...)

@@ -39,11 +39,14 @@ var table = map[string]Rule{
 	"testify": Limited, // whether this node leads a shard
 	"trust":   Limited, // the trust record and the edge's own renewal, but no secrets
 
+	"jackpot-pots": Limited, // the amounts, but no winners
+
 	"backup-end":       Voters,
 	"compare":          Voters,
 	"has":              Voters,
 	"health":           Voters,
 	"history":          Voters,
+	"jackpot-reports":  Voters,
 	"lineage":          Voters,
 	"marks":            Voters,
 	"member":           Voters,

@@ -1,0 +1,101 @@
+package pots
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/edgereel/edgereel/internal/casino/jackpot"
+	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/node/registry"
+)
+
+// MethodPots is the mesh call that returns a node's pots and their age.
+const MethodPots = "jackpot-pots"
+
+const applyPoll = 20 * time.Millisecond
+
+type potsRequest struct {
+	// AfterSeq is the Seq of the pots that the caller has.
+	AfterSeq uint64 `json:"after_seq"`
+}
+
+type potsReply struct {
+	Leads bool   `json:"leads"`
+	AgeMS int64  `json:"age_ms"`
+	Seq   uint64 `json:"seq"`
+	// Pots is omitted unless it is newer than the caller's.
+	Pots registry.Pots `json:"pots,omitzero"`
+}
+
+// ServePots handles a [MethodPots] call. An edge gets neither winners nor adjustments.
+func (s *Service) ServePots(body []byte, toVoter bool) ([]byte, error) {
+	var req potsRequest
+	if err := json.Unmarshal(body, &req); err != nil {
+		return nil, fmt.Errorf("read the request for pots: %w", err)
+	}
+	age, pots := s.age(), s.cfg.Registry.State().Pots()
+	reply := potsReply{Leads: s.cfg.Registry.Leads(), AgeMS: age.Milliseconds(), Seq: pots.Seq}
+	switch {
+	case pots.Seq <= req.AfterSeq:
+	case toVoter:
+		reply.Pots = pots
+	default:
+		reply.Pots.Seq, reply.Pots.Book.Cluster = pots.Seq, pots.Book.Cluster
+		for _, pot := range pots.Book.Pots {
+			reply.Pots.Book.Pots = append(reply.Pots.Book.Pots, jackpot.Pot{ID: pot.ID, Total: pot.Total, PaidMinor: pot.PaidMinor, Wins: pot.Wins})
+		}
+	}
+	return json.Marshal(reply)
+}
+
+// Current returns the pots of the registry's leader, or this node's if it cannot be reached.
+func (s *Service) Current(ctx context.Context) registry.Pots {
+	pots, _ := s.Confirmed(ctx)
+	return pots
+}
+
+// Confirmed is like [Service.Current], and also reports whether the pots are the leader's.
+func (s *Service) Confirmed(ctx context.Context) (_ registry.Pots, ok bool) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	ok = !hasPools(s.cfg.Registry.State()) || s.cfg.Registry.Leads() || s.follow(ctx)
+	return s.cfg.Registry.State().Pots(), ok
+}
+
+// follow catches up with the registry's leader, and adopts the age of its pots.
+func (s *Service) follow(ctx context.Context) (ok bool) {
+	reg := s.cfg.Registry
+	req, nodes := potsRequest{AfterSeq: math.MaxUint64}, []string{reg.Leader()}
+	if !reg.HasReplica() {
+		req.AfterSeq = reg.State().Pots().Seq
+		nodes = slices.Compact(append([]string{cmp.Or(*s.source.Load(), reg.Leader())}, reg.Presumed()...))
+	}
+	for _, node := range nodes {
+		var reply potsReply
+		asked := time.Now()
+		if node == "" || node == s.cfg.Node || !s.ask(ctx, node, MethodPots, req, &reply) {
+			continue
+		}
+		if reg.LearnPots(reply.Pots); reply.Leads && s.awaitSeq(ctx, reply.Seq) {
+			s.source.Store(&node)
+			s.counted.Store(new(asked.Add(-time.Duration(reply.AgeMS) * time.Millisecond)))
+			return true
+		}
+	}
+	return false
+}
+
+// awaitSeq reports whether this node's pots soon reach a sequence number.
+func (s *Service) awaitSeq(ctx context.Context, seq uint64) bool {
+	for began := time.Now(); s.cfg.Registry.State().Pots().Seq < seq; {
+		if time.Since(began) > callTimeout || !wait.For(ctx, applyPoll) {
+			return false
+		}
+	}
+	return true
+}

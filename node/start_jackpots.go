@@ -1,0 +1,24 @@
+package node
+
+import (
+	"github.com/edgereel/edgereel/internal/cluster/replica"
+	"github.com/edgereel/edgereel/node/internal/casino/pots"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+func (n *Node) newPots() *pots.Service {
+	return pots.New(pots.Config{
+		Cluster: n.cfg.Cluster, Node: n.cfg.Node, Registry: n.registry, Mesh: n.rpc, Shards: n.shardIDs, Voters: n.roster.AlivePeers, Reports: n.jackpotReports,
+		Fenced:  func() bool { return n.fence.ReplacedBy() != "" || n.fence.Refusal(replica.RegistryGroup) != nil },
+		ByToken: n.approvals().ByToken, OnStep: n.opts.OnJackpotStep, Metrics: n.tel.Metrics, Now: n.now, Log: n.log,
+	})
+}
+
+func (n *Node) jackpotReports() (reports []wallet.JackpotReport) {
+	for _, r := range n.replicas.All() {
+		if r.Group.Leads() {
+			r.Group.View(func(sh *wallet.Shard) { reports = append(reports, sh.JackpotReport()) })
+		}
+	}
+	return reports
+}
