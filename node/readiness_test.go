@@ -107,6 +107,7 @@ type pods struct {
 	logs    [3]*nodes.Log
 	games   []games.Game // built in; the default is none
 	binary  string       // if set, the nodes record their digests
+	options func(*node.Options)
 }
 
 // withPods makes the first nodes voters and the others edges. It starts none.
@@ -135,7 +136,12 @@ func (p *pods) start(t *testing.T, indexes ...int) {
 	launcher := nodes.Launcher{
 		Network:   p.network,
 		Telemetry: func(cfg *telemetry.Config) { cfg.LogLevel = "warn" },
-		Options:   func(opts *node.Options) { opts.Games, opts.Binary = append([]games.Game{}, p.games...), p.binary },
+		Options: func(opts *node.Options) {
+			opts.Games, opts.Binary = append([]games.Game{}, p.games...), p.binary
+			if p.options != nil {
+				p.options(opts)
+			}
+		},
 	}
 	for _, i := range indexes {
 		n := launcher.Start(t, p.configs[i])[0]
