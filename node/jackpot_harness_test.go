@@ -30,7 +30,7 @@ import (
 
 const (
 	// tableGame is an imported table, which needs no compilation.
-	tableGame     = "held"
+	tableGame     = "copper-well"
 	startingMinor = 1_000_000
 	// bareMinor is the prize of an empty pot: the seed, and 1% of the winner's own stake of 100.
 	bareMinor = pools.SeedMinor + 1
@@ -70,10 +70,10 @@ func registryApart(p *pods) {
 func withPots(t *testing.T, layOut func(*pods), test func(*potCluster)) {
 	t.Helper()
 	withPods(t, 3, func(t *testing.T, p *pods) {
-		const key = "the key of the casino's wallet"
+		const key = "casino-key"
 		c, keyFile := &potCluster{pods: p, T: t, casino: sandbox.New(key), via: 2}, filepath.Join(t.TempDir(), "key")
 		must(t, os.WriteFile(keyFile, []byte(key), 0o600))
-		p.games = []games.Game{{TablePath: "../gamelogic/table/testdata/held-v2.table"}}
+		p.games = []games.Game{{TablePath: "../gamelogic/table/testdata/copper-well-v1.table"}}
 		p.options = func(opts *node.Options) {
 			cfg := &opts.Config
 			cfg.SlotsPerShard, cfg.Limits.RatePerSecond, cfg.Limits.Burst, cfg.Browser.GamesURL = 8, 1e6, 1e6, "https://*.games.example"
