@@ -24,9 +24,9 @@ func TestBrands_PinAndOneGameAtATime(t *testing.T) {
 		c := newCluster(t)
 		set := edgereelv1connect.NewBrandServiceClient(c.client(1, c.operator)).SetBrand
 		pin := func(version string) *setBrand {
-			catalogue, err := brandfile.ReadCatalogue(strings.NewReader(fmt.Sprintf("games: [{game: harbor-lines}, {game: %s, version: %s}]", releaseGame, version)))
+			req, err := brandfile.ReadCatalogue(strings.NewReader(fmt.Sprintf("games: [{game: harbor-lines}, {game: %s, version: %s}]", releaseGame, version)))
 			must(t, err)
-			return &setBrand{Operator: "acme", Catalogue: catalogue}
+			return &setBrand{Operator: "acme", Catalogue: req.GetCatalogue()}
 		}
 		profile, err := brandfile.ReadProfile(strings.NewReader("{name: one, game_switch_ms: 10000}"))
 		must(t, err)

@@ -8,6 +8,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/casino/brands"
 	"github.com/edgereel/edgereel/node/internal/cluster/settingsync"
 	"github.com/edgereel/edgereel/node/internal/games/catalog"
+	"github.com/edgereel/edgereel/node/internal/games/review"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -18,11 +19,15 @@ const profilesTimeout = time.Second
 func (n *Node) startBrands() *brands.Store {
 	store := &brands.Store{
 		Cluster: n.cfg.Cluster, IsCopy: n.isCopy, Node: n.cfg.Node, Registry: n.registry, InShards: n.profilesInShards, Configured: n.cfg.Operators, Now: n.now,
-		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Stakes: catalog.StakeLimits(n.cfg.Limits), LedgerVersion: n.lowestActiveVersion,
+		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Stakes: catalog.StakeLimits(n.cfg.Limits), LedgerVersion: n.lowestActiveVersion, Returns: n.bestReturns(),
 	}
 	reconciler := settingsync.Reconciler{Node: n.cfg.Node, Registry: n.registry.Changed, ByToken: n.approvals().ByToken, Overtake: store.Overtake, Log: n.log}
 	n.forEachReplica("shard settings", func(ctx context.Context, r *replica.Replica) { reconciler.Run(ctx, r.Group) })
 	return store
+}
+
+func (n *Node) bestReturns() brands.Returns {
+	return (&review.BestPlay{Blobs: n.blobs, Fetch: n.releases.Ensure}).Returns
 }
 
 func (n *Node) lowestActiveVersion() uint8 {

@@ -235,7 +235,7 @@ func (n *Node) newStudioService() (*catalog.StudioService, error) {
 	n.checks.Store(runner)
 	n.runUntilClose("release checks", runner.Run)
 	return &catalog.StudioService{
-		ByToken: n.approvals().ByToken, Progress: runner.Progress,
+		ByToken: n.approvals().ByToken, Progress: runner.Progress, Returns: n.bestReturns(),
 		Service: p, Registry: n.registry, Releases: n.releases, Blobs: n.blobs, Tallies: n.tallies, Distribution: n.distribution(), Log: n.log,
 	}, nil
 }

@@ -149,7 +149,7 @@ func (l *lobby) GetModule(_ context.Context, req *edgereelv1.GetModuleRequest) (
 	return &edgereelv1.GetModuleResponse{Wasm: wasm}, err
 }
 
-func (l *lobby) GetRules(_ context.Context, req *edgereelv1.GetRulesRequest) (*edgereelv1.GetRulesResponse, error) {
+func (l *lobby) GetRules(ctx context.Context, req *edgereelv1.GetRulesRequest) (*edgereelv1.GetRulesResponse, error) {
 	switch {
 	case l.cfg.Rules == nil:
 		return nil, absent("serve the rules of games")
@@ -157,5 +157,8 @@ func (l *lobby) GetRules(_ context.Context, req *edgereelv1.GetRulesRequest) (*e
 		return nil, invalid("language may have at most %d bytes", maxLanguageBytes)
 	}
 	rules, err := l.cfg.Rules(req.GetDigest(), req.GetLanguage())
+	if err == nil {
+		rules, err = l.withJackpotRules(ctx, req, rules)
+	}
 	return &edgereelv1.GetRulesResponse{RulesJson: rules}, err
 }

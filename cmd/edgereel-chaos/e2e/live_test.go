@@ -33,7 +33,7 @@ type devCluster struct {
 func startDev(t *testing.T, program string) *devCluster {
 	d := &devCluster{t: t, bin: binaries.Dir(t, "edgereel-chaos", "edgereel", program), dir: t.TempDir()}
 	d.file, d.tokenFile = filepath.Join(d.dir, "cluster.json"), filepath.Join(d.dir, "chaos.token")
-	dev := exec.CommandContext(context.Background(), filepath.Join(d.bin, program), "dev", "--data", d.dir)
+	dev := exec.CommandContext(context.Background(), filepath.Join(d.bin, program), "dev", "--no-jackpot", "--data", d.dir)
 	dev.Stdout = os.Stderr
 	if err := dev.Start(); err != nil {
 		t.Fatal(err)

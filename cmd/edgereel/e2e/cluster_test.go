@@ -52,7 +52,10 @@ func startClusterWith(t *testing.T, dir string, env []string) *cluster {
 func startClusterOf(t *testing.T, bin, dir string, env []string, devFlags ...string) *cluster {
 	t.Helper()
 	c := &cluster{t: t, bin: bin, dir: dir, home: t.TempDir(), hand: map[string]*process{}}
-	t.Cleanup(c.showLogs) // after dev has ended
+	t.Cleanup(c.showLogs)                                      // after dev has ended
+	if bin == program(t) && !contains(devFlags, "--jackpot") { // most tests expect only the games' own wins
+		devFlags = append([]string{"--no-jackpot"}, devFlags...)
+	}
 	dev := c.command(append([]string{"dev", "--data", dir}, devFlags...)...)
 	dev.Env = append(dev.Env, env...)
 	c.nodeEnv, c.dev = env, launch(t, dev, syscall.SIGINT)

@@ -28,7 +28,7 @@ func TestRead_AcceptsWhatIsShown(t *testing.T) {
 	bets := []*edgereelv1.Bets{{Currency: "IDR", LevelsMinor: []int64{20, 1<<53 + 1}, DefaultMinor: 20, MaxRoundCostMinor: 500}}
 	for _, want := range []*edgereelv1.Catalogue{{}, {Bets: bets, Games: []*edgereelv1.CatalogueGame{{Game: "777"}, {Game: "null", Modes: []string{"no"}, Bets: bets}}}} {
 		for _, text := range savedForms(t, CatalogueOf(want)) {
-			if got, err := ReadCatalogue(strings.NewReader(text)); err != nil || !proto.Equal(got, want) {
+			if got, err := ReadCatalogue(strings.NewReader(text)); err != nil || !proto.Equal(got, &edgereelv1.SetBrandRequest{Catalogue: want}) {
 				t.Errorf("%q was read as {%v}: %v", text, got, err)
 			}
 		}
@@ -54,6 +54,9 @@ func TestReadCatalogue_NamesTheCause(t *testing.T) {
 		{"games:\n- game:\u00a0a", "line 2 has a non-breaking space"},
 		{"```yaml\ngames: []\n```", "line 1 is a Markdown fence"},
 		{"// spring\n{\"games\":[]}", "use # for comments"},
+		{"jackpots:\n", "lists no games"},
+		{"jackpots: []\nbets: []", "lists no games"},
+		{"jackpots:\n- tiers:\n  - rate_ppm: 0.5%", "5000 for 0.5%"},
 		{"games: [a]", "line 1: the value has the wrong form"},
 		{"games: []\ngames: []", "already defined"},
 		{"games: []\n---\ngames: []", "more than one document"},
@@ -62,6 +65,21 @@ func TestReadCatalogue_NamesTheCause(t *testing.T) {
 	} {
 		if _, err := ReadCatalogue(strings.NewReader(test[0])); err == nil || !strings.Contains(err.Error(), test[1]) {
 			t.Errorf("%.50q returned %v, want %q", test[0], err, test[1])
+		}
+	}
+}
+
+func TestReadCatalogue_Jackpots(t *testing.T) {
+	pool := &edgereelv1.JackpotPool{Id: "777", Name: "Gold: #1", Currency: "EUR", Games: []string{"no"}, Paused: true, Tiers: []*edgereelv1.JackpotTier{
+		{Name: "mini", RatePpm: 1, SeedMinor: 2, OddsMinor: 1<<53 + 1}, {Name: "grand", RatePpm: 3, CapMinor: 4},
+	}}
+	files := map[string]*edgereelv1.SetBrandRequest{"jackpots: []": {Jackpots: &edgereelv1.JackpotPools{}}}
+	for _, text := range savedForms(t, CatalogueOf(nil, pool)) {
+		files[text] = &edgereelv1.SetBrandRequest{Catalogue: &edgereelv1.Catalogue{}, Jackpots: &edgereelv1.JackpotPools{Pools: []*edgereelv1.JackpotPool{pool}}}
+	}
+	for text, want := range files {
+		if got, err := ReadCatalogue(strings.NewReader(text)); err != nil || !proto.Equal(got, want) {
+			t.Errorf("%q was read as {%v}: %v", text, got, err)
 		}
 	}
 }

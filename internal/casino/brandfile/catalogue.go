@@ -15,6 +15,8 @@ type Catalogue struct {
 	Schema int    `json:"schema" yaml:"schema"`
 	Bets   []Bets `json:"bets" yaml:"bets,omitempty"` // the bets of all games, by currency
 	Games  []Game `json:"games" yaml:"games"`
+
+	Jackpots []Pool `json:"jackpots,omitempty" yaml:"jackpots,omitempty"`
 }
 
 // Game is one game of a catalogue.
@@ -33,23 +35,35 @@ type Bets struct {
 	MaxRoundCostMinor Integer   `json:"max_round_cost_minor" yaml:"max_round_cost_minor,omitempty"` // 0 for no limit
 }
 
-// ReadCatalogue parses a catalogue file.
-func ReadCatalogue(r io.Reader) (*edgereelv1.Catalogue, error) {
+// ReadCatalogue parses a catalogue file into the request that sets it. A file without jackpots
+// keeps the current ones, and a file with nothing else keeps the games and bets.
+func ReadCatalogue(r io.Reader) (*edgereelv1.SetBrandRequest, error) {
 	c := Catalogue{Schema: schema}
 	switch err := decode(r, &c); {
 	case err != nil:
 		return nil, err
 	case c.Schema != schema:
 		return nil, fmt.Errorf("the file has schema %d, and this program reads %d", c.Schema, schema)
-	case c.Games == nil:
+	case c.Games == nil && (c.Jackpots == nil || c.Bets != nil):
 		return nil, errors.New(`the file lists no games: write "games: []" if you want to offer none`)
 	}
+	req := &edgereelv1.SetBrandRequest{}
+	if c.Games != nil {
+		req.Catalogue = c.message()
+	}
+	if c.Jackpots != nil {
+		req.Jackpots = &edgereelv1.JackpotPools{Pools: convert(c.Jackpots, Pool.message)}
+	}
+	return req, nil
+}
+
+func (c *Catalogue) message() *edgereelv1.Catalogue {
 	return &edgereelv1.Catalogue{
 		Bets: convert(c.Bets, Bets.message),
 		Games: convert(c.Games, func(g Game) *edgereelv1.CatalogueGame {
 			return &edgereelv1.CatalogueGame{Game: g.Game, Version: g.Version, Modes: g.Modes, Bets: convert(g.Bets, Bets.message)}
 		}),
-	}, nil
+	}
 }
 
 func (b Bets) message() *edgereelv1.Bets {
@@ -59,10 +73,10 @@ func (b Bets) message() *edgereelv1.Bets {
 	}
 }
 
-// CatalogueOf converts an API message to its file form.
-func CatalogueOf(m *edgereelv1.Catalogue) *Catalogue {
+// CatalogueOf converts API messages to their file form.
+func CatalogueOf(m *edgereelv1.Catalogue, pools ...*edgereelv1.JackpotPool) *Catalogue {
 	return &Catalogue{
-		Schema: schema, Bets: convert(m.GetBets(), betsOf),
+		Schema: schema, Bets: convert(m.GetBets(), betsOf), Jackpots: convert(pools, poolOf),
 		Games: convert(m.GetGames(), func(g *edgereelv1.CatalogueGame) Game {
 			return Game{Game: g.GetGame(), Version: g.GetVersion(), Modes: append([]string{}, g.GetModes()...), Bets: convert(g.GetBets(), betsOf)}
 		}),

@@ -92,14 +92,17 @@ func Decode(text []byte) (*Rules, error) {
 	return rules, err
 }
 
+// localized is the rules in one language.
+type localized struct {
+	Language string `json:"language"`
+	Maths
+	Texts
+}
+
 // In returns the maths and the texts of the closest language as one JSON object.
 func (r *Rules) In(language string) (string, error) {
 	language = r.closest(language)
-	text, err := json.Marshal(struct {
-		Language string `json:"language"`
-		Maths
-		Texts
-	}{language, r.Maths, r.Languages[language]})
+	text, err := json.Marshal(localized{language, r.Maths, r.Languages[language]})
 	return string(text), err
 }
 

@@ -55,7 +55,8 @@ type brandFlags struct {
 
 type operatorSet struct {
 	brandFlags
-	ResumeOutbox bool `help:"Let this cluster call a seamless operator's wallet after a restore or a recovery."`
+	ResumeOutbox   bool `help:"Let this cluster call a seamless operator's wallet after a restore or a recovery."`
+	ResumeJackpots bool `help:"Let the operator's jackpots take rounds after a restore or a recovery."`
 }
 
 // operatorReport is the --json output of the commands that change an operator.
@@ -63,6 +64,8 @@ type operatorReport struct {
 	Schema   int    `json:"schema"`
 	Operator string `json:"operator"`
 	Shards   int    `json:"shards"` // the number of shards that have the new profile, which is all of them
+
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 const brandExitCodes = `Exit codes: 0 all shards updated, 1 rejected or some shards remain (run it again), 2
@@ -71,11 +74,12 @@ usage.`
 // Help is shown by --help.
 func (*operatorSet) Help() string {
 	return `Changes only the settings that you pass, without a restart. The profile, jurisdiction,
-minimum cycle, second approver, currencies and --resume-outbox need the admin role. An
+minimum cycle, second approver, currencies and the --resume flags need the admin role. An
 operator may change its own other settings.
 
 Pass --resume-outbox only after the old cluster has stopped for good, because both would
-otherwise take bets; see docs/casino/seamless-wallet.md.
+otherwise take bets; see docs/casino/seamless-wallet.md. Before --resume-jackpots, correct
+the pots for prizes that the restore has lost; see docs/casino/jackpots.md.
 
 ` + brandExitCodes + `
 
@@ -84,12 +88,13 @@ Examples:
   edgereel operator set demo --min-cycle-ms 2500 --reason "new licence" --json
   edgereel operator set demo --currency BTC --decimals 8 --max-stake-minor 1000000 --reason "new market"
   edgereel operator set demo --frame-origin https://casino.example --time-zone Europe/Malta --reason "new site"
-  edgereel operator set acme-se --resume-outbox --reason "restored as prod-2"`
+  edgereel operator set acme-se --resume-outbox --reason "restored as prod-2"
+  edgereel operator set demo --resume-jackpots --reason "pots reconciled"`
 }
 
 // Run changes the operator's profile in every shard.
 func (o *operatorSet) Run(ctx context.Context, std *streams) error {
-	req, err := o.request(o.ResumeOutbox)
+	req, err := o.request(o.ResumeOutbox, o.ResumeJackpots)
 	if err != nil {
 		return err
 	}
@@ -99,10 +104,10 @@ func (o *operatorSet) Run(ctx context.Context, std *streams) error {
 	return o.setBrand(ctx, std, req, "updated the profile of")
 }
 
-func (o *brandFlags) request(resumeOutbox bool) (req *edgereelv1.SetBrandRequest, err error) {
+func (o *brandFlags) request(resumeOutbox, resumeJackpots bool) (req *edgereelv1.SetBrandRequest, err error) {
 	req = &edgereelv1.SetBrandRequest{
 		ProfileName: o.Profile, Jurisdiction: o.Jurisdiction, MinCycleMs: o.MinCycleMS, FrameOrigins: o.FrameOrigin, TimeZone: o.TimeZone,
-		ResumeOutbox: resumeOutbox,
+		ResumeOutbox: resumeOutbox, ResumeJackpots: resumeJackpots,
 	}
 	if yes, err := strconv.ParseBool(o.SecondApprover); err == nil {
 		req.SecondApprover = &yes
@@ -158,7 +163,7 @@ func (o *operatorCreate) Run(ctx context.Context, std *streams) error {
 	if o.Jurisdiction == nil && o.Profile == "" && o.ProfileFile == "" {
 		return usage("pass --jurisdiction, --profile or --profile-file")
 	}
-	req, err := o.request(false)
+	req, err := o.request(false, false)
 	if err != nil {
 		return err
 	}
@@ -176,13 +181,16 @@ func (r reachFlags) setBrand(ctx context.Context, std *streams, req *edgereelv1.
 		return err
 	}
 	defer closeClient(c)
-	positions, err := sendBrandChange(ctx, c.Operator(file.OperatorToken), req)
+	res, err := sendBrandChange(ctx, c.Operator(file.OperatorToken), req)
 	if err != nil {
 		return err
 	}
-	report := &operatorReport{Schema: 1, Operator: req.GetOperator(), Shards: len(positions)}
+	report := &operatorReport{Schema: 1, Operator: req.GetOperator(), Shards: len(res.GetPositions()), Warnings: res.GetWarnings()}
 	if r.JSON {
 		return printJSON(std.out, report)
+	}
+	for _, warning := range report.Warnings {
+		fmt.Fprintln(std.err, "warning:", warning)
 	}
 	_, err = fmt.Fprintf(std.out, "%s %s in %d shards\n", done, report.Operator, report.Shards)
 	return err
@@ -190,7 +198,7 @@ func (r reachFlags) setBrand(ctx context.Context, std *streams, req *edgereelv1.
 
 // sendBrandChange uses SetOperator if that can express the change, because nodes of v0.2.0
 // serve it too.
-func sendBrandChange(ctx context.Context, as *client.Operator, req *edgereelv1.SetBrandRequest) ([]*edgereelv1.Position, error) {
+func sendBrandChange(ctx context.Context, as *client.Operator, req *edgereelv1.SetBrandRequest) (*edgereelv1.SetBrandResponse, error) {
 	rest := proto.CloneOf(req)
 	rest.Operator, rest.Reason, rest.Jurisdiction, rest.MinCycleMs, rest.SecondApprover = "", "", nil, nil, nil
 	if proto.Size(rest) > 0 {
@@ -199,14 +207,14 @@ func sendBrandChange(ctx context.Context, as *client.Operator, req *edgereelv1.S
 			return nil, errors.New("the currency was not set, because the node is too old: upgrade every node, and run the command again")
 		}
 		if err == nil && dropsVersion8Keys(req, res.GetBrand()) {
-			return nil, errors.New("the change was stored without its version and game_switch_ms keys, because the node is too old: finish the upgrade, and run the command again")
+			return nil, errors.New("the change was stored without its jackpots, version and game_switch_ms keys, because the node is too old: finish the upgrade, and run the command again")
 		}
-		return res.GetPositions(), err
+		return res, err
 	}
 	res, err := as.SetOperator(ctx, &edgereelv1.SetOperatorRequest{
 		Operator: req.GetOperator(), Reason: req.GetReason(), Jurisdiction: req.Jurisdiction, MinCycleMs: req.MinCycleMs, SecondApprover: req.SecondApprover,
 	})
-	return res.GetPositions(), err
+	return &edgereelv1.SetBrandResponse{Positions: res.GetPositions()}, err
 }
 
 // dropsVersion8Keys reports whether a node has ignored the fields that v0.4.0 does not know.
@@ -215,6 +223,7 @@ func dropsVersion8Keys(req *edgereelv1.SetBrandRequest, stored *edgereelv1.Brand
 		return slices.ContainsFunc(c.GetGames(), func(g *edgereelv1.CatalogueGame) bool { return g.GetVersion() != "" })
 	}
 	return hasPins(req.GetCatalogue()) && !hasPins(stored.GetCatalogue()) ||
+		len(req.GetJackpots().GetPools()) > 0 && len(stored.GetJackpots()) == 0 ||
 		req.GetProfile().GetGameSwitchMs() != 0 && stored.GetProfile().GetGameSwitchMs() == 0
 }
 

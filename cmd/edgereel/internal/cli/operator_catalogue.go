@@ -43,7 +43,7 @@ func (s *catalogueShow) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	catalogue := brandfile.CatalogueOf(brand.GetCatalogue())
+	catalogue := brandfile.CatalogueOf(brand.GetCatalogue(), brand.GetJackpots()...)
 	if s.JSON {
 		return printJSON(std.out, catalogue)
 	}
@@ -79,6 +79,9 @@ games and 100 bet levels per currency. Amounts are in minor units:
 
 Add "version: 1.2.0" to a game to keep it on that release when another goes live.
 
+The key "jackpots" replaces all pools; see docs/casino/jackpots.md. A file without it keeps
+them, and a file with only that key keeps the games and bets.
+
 ` + brandExitCodes + `
 
 Examples:
@@ -87,15 +90,16 @@ Examples:
 
 // Run replaces the catalogue.
 func (s *catalogueSet) Run(ctx context.Context, std *streams) (err error) {
-	req := &edgereelv1.SetBrandRequest{Operator: s.Operator, IfRevision: s.IfRevision, Reason: s.Reason}
+	var req *edgereelv1.SetBrandRequest
 	if s.File == "-" {
-		req.Catalogue, err = brandfile.ReadCatalogue(std.in)
+		req, err = brandfile.ReadCatalogue(std.in)
 	} else {
-		req.Catalogue, err = readBrandFile(s.File, brandfile.ReadCatalogue)
+		req, err = readBrandFile(s.File, brandfile.ReadCatalogue)
 	}
 	if err != nil {
 		return err
 	}
+	req.Operator, req.IfRevision, req.Reason = s.Operator, s.IfRevision, s.Reason
 	return s.setBrand(ctx, std, req, "updated the catalogue of")
 }
 
@@ -107,7 +111,7 @@ type catalogueRemove struct {
 
 // Help is shown by --help.
 func (*catalogueRemove) Help() string {
-	return `The operator's jurisdiction profile and the cluster's stake limits still apply.
+	return `The operator's jurisdiction profile, its jackpots and the cluster's stake limits still apply.
 
 ` + brandExitCodes + `
 

@@ -30,6 +30,7 @@ type Options struct {
 	RTT       string `help:"Emulated round-trip times between regions, such as eu-west/us-east=80ms,eu-west/ap-south=120ms. Only traffic between nodes is delayed. Pairs that are not listed get no delay." placeholder:"PAIR=TIME,..."`
 	Reports   bool   `help:"Run the analytics service, with SQLite." default:"true" negatable:""`
 	Analytics string `help:"Add the sinks in this configuration file to the analytics service." placeholder:"FILE" type:"path"`
+	Jackpot   bool   `help:"Give the built-in games of a new cluster a progressive jackpot." default:"true" negatable:""`
 	Seamless  bool   `help:"Play as a brand whose balances are kept by a sandbox of a casino's wallet server."`
 
 	Wallet OwnWallet `embed:"" prefix:"wallet-"`

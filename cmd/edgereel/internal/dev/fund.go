@@ -64,7 +64,7 @@ func (c *cluster) fund(ctx context.Context) error {
 		return err
 	}
 	c.findGames(ctx)
-	return nil
+	return c.addJackpot(ctx)
 }
 
 // demoPlayer is a player of the cluster file. Only a seamless brand uses casinoToken.

@@ -20,7 +20,7 @@ const none = "none"
 
 // ownFields lists what an operator may change itself. A new field of SetBrandRequest needs
 // an administrator until it is listed.
-var ownFields = []string{"frame_origins", "time_zone", "abandoned_after_ms", "reality_check_interval_ms", "catalogue", "remove_catalogue"}
+var ownFields = []string{"frame_origins", "time_zone", "abandoned_after_ms", "reality_check_interval_ms", "catalogue", "remove_catalogue", "jackpots"}
 
 // changedFields returns the sorted names of the settings in a request.
 func changedFields(req *edgereelv1.SetBrandRequest) (names []string) {
@@ -58,6 +58,11 @@ func summary(req *edgereelv1.SetBrandRequest) string {
 			parts = append(parts, "pin="+g.GetGame()+"@"+g.GetVersion())
 		}
 	}
+	for _, pool := range req.GetJackpots().GetPools() {
+		if parts = append(parts, "pool="+pool.GetId()); pool.GetPaused() {
+			parts = append(parts, "(paused)")
+		}
+	}
 	text := cmp.Or(strings.Join(parts, " "), "no change")
 	return strings.ToValidUTF8(text[:min(len(text), registry.MaxNoteBytes)], "")
 }
@@ -73,7 +78,7 @@ func editable(o *wallet.Operator) *wallet.Operator {
 func (s *Store) changed(current *wallet.Operator, req *edgereelv1.SetBrandRequest) (next *wallet.Operator, err error) {
 	next = editable(current)
 	set := next.Settings
-	if err := cmp.Or(setCurrencies(next, req.GetCurrencies()), setRules(next, req), s.setSeamless(next, req)); err != nil {
+	if err := cmp.Or(setCurrencies(next, req.GetCurrencies()), setRules(next, req), s.setSeamless(next, req), s.setJackpots(current, next, req)); err != nil {
 		return nil, err
 	}
 	assign(&next.Jurisdiction, req.Jurisdiction)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/casino/jackpot"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -15,12 +16,12 @@ func AddRules(shard *wallet.Shard, id wallet.ID, sessions []*edgereelv1.Session)
 		session.Rules = &edgereelv1.GameRules{
 			BetLevelsMinor: r.LevelsMinor, DefaultBetMinor: r.DefaultMinor, MinStakeMinor: r.MinStakeMinor, MaxStakeMinor: r.MaxStakeMinor,
 			MaxRoundCostMinor: r.MaxRoundCostMinor, Modes: r.Modes, MinCycleMs: r.MinCycleMS, RealityCheckIntervalMs: r.RealityCheckIntervalMS,
-			Presentation: presentationMessage(r.Presentation),
+			Presentation: presentationMessage(r.Presentation), Jackpot: jackpot.Describe(r.Pool),
 		}
 	}
 }
 
-// Summary converts a profile to its API message, without the catalogue.
+// Summary converts a profile to its API message, without the catalogue and the jackpots.
 func (s *Store) Summary(o *wallet.Operator) *edgereelv1.Brand {
 	set := cmp.Or(o.Settings, &wallet.OperatorSettings{})
 	return &edgereelv1.Brand{
@@ -28,7 +29,7 @@ func (s *Store) Summary(o *wallet.Operator) *edgereelv1.Brand {
 		Revision: set.Revision, ChangedAtMs: set.ChangedAtMS, Profile: rulesMessage(set.Rules), HasCatalogue: set.Catalogue != nil,
 		FrameOrigins: set.FrameOrigins, TimeZone: cmp.Or(set.TimeZone, "UTC"),
 		AbandonedAfterMs: set.AbandonedAfterMS, RealityCheckIntervalMs: o.RealityCheckIntervalMS(), Currencies: currencyMessages(set.Currencies),
-		Seamless: o.Seamless(), OutboxHeld: o.Seamless() && set.SeamlessCluster != s.Cluster,
+		Seamless: o.Seamless(), OutboxHeld: o.Seamless() && set.SeamlessCluster != s.Cluster, JackpotsHeld: o.JackpotsHeld(s.Cluster),
 	}
 }
 
@@ -36,6 +37,9 @@ func (s *Store) Summary(o *wallet.Operator) *edgereelv1.Brand {
 // message has one with every released game.
 func (s *Store) Message(o *wallet.Operator) *edgereelv1.Brand {
 	m := s.Summary(o)
+	for _, pool := range o.Jackpots() {
+		m.Jackpots = append(m.Jackpots, jackpot.PoolMessage(&pool))
+	}
 	m.Catalogue = &edgereelv1.Catalogue{}
 	if !m.GetHasCatalogue() {
 		for _, released := range s.Registry.State().AllDesired() {

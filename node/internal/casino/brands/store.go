@@ -50,6 +50,8 @@ type Store struct {
 	LedgerVersion func() uint8
 	// IsCopy reports whether the cluster is a test copy. It may be nil.
 	IsCopy func() bool
+	// Returns is needed only for operators with jackpots.
+	Returns Returns
 
 	quota quota
 }
@@ -94,7 +96,8 @@ type Change struct {
 
 // Committed is the result of a change in the registry.
 type Committed struct {
-	Profile *wallet.Operator
+	Profile  *wallet.Operator
+	Warnings []string
 	// unchanged is true if this node's copy of the registry already had the profile.
 	unchanged bool
 }
@@ -123,8 +126,12 @@ func (s *Store) Commit(ctx context.Context, c Change) (_ Committed, err error) {
 	for {
 		stored := s.Registered(c.Operator)
 		next, err := s.next(cmp.Or(stored, inShards), c)
+		if err != nil {
+			return Committed{}, err
+		}
+		warnings, err := s.reviewJackpots(ctx, stored, next, c.Request)
 		if err != nil || next == stored {
-			return Committed{Profile: next, unchanged: true}, err
+			return Committed{Profile: next, Warnings: warnings, unchanged: true}, err
 		}
 		if err := s.checkVersion(next); err != nil {
 			return Committed{}, err
@@ -134,7 +141,7 @@ func (s *Store) Commit(ctx context.Context, c Change) (_ Committed, err error) {
 			PutOperator: &registry.PutOperator{Profile: wallet.EncodeOp(next), Replaces: stored.Revision(), Summary: summary(c.Request)},
 		})
 		if api.DetailOf(err).GetCode() != string(registry.CodeStale) {
-			return Committed{Profile: next}, err
+			return Committed{Profile: next, Warnings: warnings}, err
 		}
 		if s.Registry.CatchUp(ctx); ctx.Err() != nil {
 			return Committed{}, api.Refuse("registry_unavailable", "other changes to the operator kept committing first")

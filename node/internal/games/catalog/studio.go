@@ -14,6 +14,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/node/internal/casino/brands"
 	"github.com/edgereel/edgereel/node/internal/games/review"
 	"github.com/edgereel/edgereel/node/internal/games/tally"
 	"github.com/edgereel/edgereel/node/push"
@@ -38,6 +39,7 @@ type StudioService struct {
 	Progress func(*registry.Release) *edgereelv1.CheckProgress
 	// ByToken reports whether the cluster is meant to require approvals by token.
 	ByToken func() bool
+	Returns brands.Returns
 }
 
 var _ edgereelv1connect.StudioServiceHandler = (*StudioService)(nil)
@@ -194,9 +196,31 @@ func (s *StudioService) GetRelease(ctx context.Context, req *edgereelv1.GetRelea
 	if !r.InPlay() {
 		if report := s.Report(ctx, r); report != nil {
 			m.Review = review.Of(state.Game(r.Game), r, report)
+			s.addJackpots(ctx, state, r, m.GetReview())
 		}
 	}
 	return &edgereelv1.GetReleaseResponse{Release: m, Shards: shards, SilentShards: silent}, nil
+}
+
+// addJackpots shows an approver what operators' pools add to a release's RTP. A studio may not
+// read their settings.
+func (s *StudioService) addJackpots(ctx context.Context, state *registry.State, r *registry.Release, m *edgereelv1.ReleaseReview) {
+	if callerOf(ctx, state).Tenant != "" && !gateway.ClaimsOf(ctx).AuditsCluster() {
+		return
+	}
+	lines, err := s.Returns.CheckRelease(ctx, state, r)
+	if m.Shown = append(m.Shown, lines...); err != nil {
+		m.Warnings = append(m.Warnings, "the release cannot go into play until its RTP with every jackpot is known to be at most 100%")
+	}
+}
+
+// checkJackpots refuses to move a release towards play if a pool would raise its RTP above 100%.
+func (s *StudioService) checkJackpots(ctx context.Context, move *registry.Move) (err error) {
+	state := s.Registry.State()
+	if r := state.Release(move.Game, move.Version); r != nil && slices.Contains([]registry.Phase{registry.Approved, registry.Canary, registry.Live}, move.To) {
+		_, err = s.Returns.CheckRelease(ctx, state, r)
+	}
+	return err
 }
 
 // releasesIn returns the versions of a game that each shard runs. If some shards have
@@ -299,6 +323,9 @@ func (s *StudioService) MoveRelease(ctx context.Context, req *edgereelv1.MoveRel
 	}
 	if (to == registry.Rejected || !move.Accept.IsZero()) && !s.Registry.State().AtLedger6() {
 		return nil, api.Refuse("not_activated", "reviews of releases need ledger version 6")
+	}
+	if err := s.checkJackpots(ctx, move); err != nil {
+		return nil, err
 	}
 	return s.change(ctx, req, registry.Op{Move: move})
 }
