@@ -41,6 +41,11 @@ func (r *Reports) GetReconciliation(ctx context.Context, req *edgereelv1.GetReco
 	return invoke(ctx, &r.handle, operation{kind: "get_reconciliation", timeout: reportCall}, (*node).GetReconciliation, req)
 }
 
+// GetJackpotReport returns each day's change in the jackpots.
+func (r *Reports) GetJackpotReport(ctx context.Context, req *edgereelv1.GetJackpotReportRequest) (*edgereelv1.GetJackpotReportResponse, error) {
+	return invoke(ctx, &r.handle, operation{kind: "get_jackpot_report", timeout: reportCall}, (*node).GetJackpotReport, req)
+}
+
 // ListTransactions returns a page of payments.
 func (r *Reports) ListTransactions(ctx context.Context, req *edgereelv1.ListTransactionsRequest) (*edgereelv1.ListTransactionsResponse, error) {
 	return invoke(ctx, &r.handle, operation{kind: "list_transactions", timeout: reportCall}, (*node).ListTransactions, req)

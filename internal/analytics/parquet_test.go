@@ -192,6 +192,8 @@ func TestParquet_NeedsConditionalWrites(t *testing.T) {
 
 func TestParquet_DuckDB(t *testing.T) {
 	store, h := newDir(t), newHistory(30)
+	part := &edgereelv1.JackpotContribution{Pool: "gold", Amount: &edgereelv1.JackpotAmount{Minor: 1, Micros: 750_000}}
+	h.events[0].JackpotContributions, h.events[2].Jackpot = []*edgereelv1.JackpotContribution{part, part}, &edgereelv1.JackpotPrize{Pool: "gold", Tier: "mini", PrizeMinor: 9}
 	query := func(sql string) string {
 		command := exec.CommandContext(t.Context(), servers.DuckDB(t), "-csv", "-noheader", "-c", sql)
 		command.Dir, command.Stderr = store.Root, t.Output()
@@ -207,12 +209,18 @@ func TestParquet_DuckDB(t *testing.T) {
 	if want := "1970-01-01,23,276,0,82800000,a 1970-01-02,7,189,0,108000000,a"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
+	got = query(`SELECT sum(jackpot_contribution_minor + jackpot_contribution_micros / 1e6), max(jackpot_tier), sum(jackpot_prize_minor)
+		FROM 'events/*/*.parquet' WHERE jackpot_pool = 'gold'`)
+	if want := "3.5,mini,9"; got != want {
+		t.Errorf("the pool has %s, want %s", got, want)
+	}
 
 	columns := strings.Fields(query(`SELECT column_name FROM (DESCRIBE FROM 'events/*/*.parquet')`))
+	renamed := map[string]string{"time_ms": "time", "grant": "grant_id", "jackpot": "jackpot_prize_minor", "jackpot_contributions": "jackpot_contribution_minor"}
 	fields := h.events[0].ProtoReflect().Descriptor().Fields()
 	for i := range fields.Len() {
 		name := string(fields.Get(i).Name())
-		if name != "output" && !slices.Contains(columns, cmp.Or(map[string]string{"time_ms": "time", "grant": "grant_id"}[name], name)) {
+		if name != "output" && !slices.Contains(columns, cmp.Or(renamed[name], name)) {
 			t.Errorf("the field %s has no column", name)
 		}
 	}

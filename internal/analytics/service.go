@@ -74,6 +74,9 @@ func (p Pipeline) claimScope(ctx context.Context) error {
 	return err
 }
 
+// balancesInterval is how often a sink is asked again, because events of other shards can change its need.
+const balancesInterval = 30 * time.Second
+
 func (p Pipeline) needsBalances(ctx context.Context, shard uint32) (bool, error) {
 	sink, ok := p.Sink.(Accounting)
 	if !ok {
@@ -230,7 +233,7 @@ func (s *Service) copyShard(ctx context.Context, p Pipeline, key progressKey, kn
 	if err != nil {
 		return err
 	}
-	claim := sync.OnceValue(func() error { return p.claimScope(ctx) })
+	claim, asked := sync.OnceValue(func() error { return p.claimScope(ctx) }), time.Now()
 	for res, err := range p.Feed.Follow(ctx, &edgereelv1.FollowRequest{After: from, Operator: p.Operator, WithBalances: withBalances}) {
 		if isPruned(err) {
 			return fmt.Errorf("%w: the sink has stopped, because the cluster has pruned events after sequence %d that it lacks; "+
@@ -248,7 +251,8 @@ func (s *Service) copyShard(ctx context.Context, p Pipeline, key progressKey, kn
 			return err
 		}
 		from = res.GetCursor()
-		if res.GetGap() != nil || res.GetRewind() != nil || res.GetBalances() != nil {
+		if res.GetGap() != nil || res.GetRewind() != nil || res.GetBalances() != nil || time.Since(asked) > balancesInterval {
+			asked = time.Now()
 			if needs, err := p.needsBalances(ctx, key.shard); err != nil || needs != withBalances {
 				return cmp.Or(err, errRequestChanged)
 			}

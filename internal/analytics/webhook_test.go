@@ -119,6 +119,14 @@ func TestWebhook(t *testing.T) {
 	}
 }
 
+func TestWebhook_SelectsJackpotPrizes(t *testing.T) {
+	h, r := newHistory(6), newReceiver(t, nil)
+	h.events[2].Jackpot = &edgereelv1.JackpotPrize{Pool: "gold", Tier: "mini", PrizeMinor: 9}
+	check(t, h.copyTo(t.Context(), r.sink(t, newDir(t), "jackpot")))
+	got, _ := r.take()
+	wantIDs(t, "deliveries", got, h.ids()[2:3])
+}
+
 // The instance is killed just after a restore, and a second restore goes to a later time.
 func TestWebhook_StoresARewindBeforeItIsSent(t *testing.T) {
 	ctx, store, a := t.Context(), newDir(t), newHistory(20)

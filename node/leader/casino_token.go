@@ -106,6 +106,7 @@ func (s *Service) bookWithAnyToken(ctx context.Context, casino CasinoWallet, box
 		return err
 	}
 	transaction := pam.Transaction{ItemID: item.ItemID, Game: item.Game, GrantID: item.GrantID, AmountMinor: item.AmountMinor, Time: time.UnixMilli(item.TimeMS)}
+	transaction.Prize = pam.Prize{Pool: item.Jackpot.Pool, Tier: item.Jackpot.Tier, AmountMinor: item.Jackpot.PrizeMinor}
 	_, err = casino.Book(ctx, player, transaction)
 	tried := []pam.Player{player}
 	for sealed, wrapped := range box.Tokens() {

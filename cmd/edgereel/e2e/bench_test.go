@@ -47,7 +47,7 @@ func TestBench_Spins(t *testing.T) {
 		P99MS      float64 `json:"p99_ms"`
 		Verified   int     `json:"verified"`
 	}
-	bench(t, &r, "spins", "--players", "3", "--seconds", "1", "--replay")
+	bench(t, &r, "spins", "--players", "3", "--seconds", "1", "--replay", "--jackpot")
 	if r.Schema != 1 || r.Rounds < 1 || r.RoundsPerS <= 0 || r.P50MS <= 0 || r.P99MS < r.P50MS || r.Verified < r.Rounds {
 		t.Errorf("%+v", r)
 	}

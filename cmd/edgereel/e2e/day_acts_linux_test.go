@@ -50,6 +50,7 @@ var dayActs = actList{
 	{name: "isolation", run: (*day).checkBrandIsolation, check: (*day).checkBrandIsolation, repeatable: true},
 	{name: "brand", run: (*day).addBrand, check: (*day).checkAddedBrand},
 	{name: "seamless", run: (*day).addSeamlessBrand, needs: "backup", check: (*day).checkSeamlessBrand},
+	{name: "jackpots", run: (*day).offerJackpots, needs: "seamless staff", check: (*day).winJackpots},
 	{name: "currency", run: (*day).addCurrency, needs: "backup", check: (*day).checkAddedCurrency},
 	{name: "bulk-credit", run: (*day).bulkCredit},
 	{name: "kill-analytics", run: (*day).killAnalytics, needs: "analytics", repeatable: true},

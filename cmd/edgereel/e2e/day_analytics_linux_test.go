@@ -35,5 +35,8 @@ func (d *day) restartAnalytics(signal syscall.Signal) {
 func (d *day) checkSinks(v verdict) {
 	if d.done.has("analytics") {
 		d.sinks.awaitLedger(v, d.analytics)
+		if d.done.has("jackpots") {
+			d.closeJackpots()
+		}
 	}
 }

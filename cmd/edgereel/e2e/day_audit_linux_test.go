@@ -20,7 +20,8 @@ func (d *day) finalAudit() {
 // reconcile compares every wallet with its account, and checks that there are no others.
 func (d *day) reconcile() {
 	var debtors atomic.Int64
-	d.forEach(d.accounts, func(op *client.Operator, a *account) error {
+	accounts := slices.DeleteFunc(slices.Concat(d.accounts, d.winners), func(a *account) bool { return a.casinoToken != "" })
+	d.forEach(accounts, func(op *client.Operator, a *account) error {
 		res, err := op.GetWallet(d.ctx, a.wallet, false)
 		if err != nil {
 			return err
@@ -44,11 +45,11 @@ func (d *day) reconcile() {
 		for _, head := range heads.GetShards() {
 			wallets += int(head.GetWallets())
 		}
-		if want := len(d.accounts) + len(d.seamlessAccounts()) + len(d.erased); wallets != want {
+		if want := len(accounts) + len(d.seamlessAccounts()) + len(d.erased); wallets != want {
 			d.t.Errorf("%s has %d wallets, want %d", node, wallets, want)
 		}
 	}
-	d.t.Logf("%d wallets match the books, %d of them in debt", len(d.accounts), debtors.Load())
+	d.t.Logf("%d wallets match the books, %d of them in debt", len(accounts), debtors.Load())
 	d.reconcileCasino()
 	d.reconcileExport()
 }

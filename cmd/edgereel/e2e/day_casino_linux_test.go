@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/edgereel/edgereel/internal/casino/pam"
@@ -29,6 +30,8 @@ type dayCasino struct {
 	// requestsAtRestore is the value of requests when the current cluster was restored.
 	requestsAtRestore int64
 
+	// prizes maps the id of a round to the pam.Prize that its player was shown.
+	prizes   sync.Map
 	requests atomic.Int64
 	// refusing makes the wallet fail when it is asked to pay a win to dayOwedPlayer.
 	refusing atomic.Bool

@@ -22,22 +22,28 @@ func (d *day) erasePlayers() {
 		}
 		a := wallets[0]
 		d.must(d.credit(d.clerk(a), a, "first", 500))
-		_, err := d.support(a).BlockPlayer(d.ctx, &edgereelv1.BlockPlayerRequest{Player: a.player, Key: "last", Reason: "her request", SelfExclusion: true})
-		d.must(err)
-		approval, err := d.approve(a, &edgereelv1.ApprovePaymentRequest{TransactionId: "last", AmountMinor: 500, Currency: a.currency})
-		d.must(err)
-		_, err = d.clerk(a).Withdraw(d.ctx, &edgereelv1.WithdrawRequest{Wallet: a.wallet, TransactionId: "last", AmountMinor: 500, Currency: a.currency, Approval: approval})
-		d.must(err)
-		approved, err := d.office.Operator(d.brands[brand].approver).ApprovePayment(d.ctx, &edgereelv1.ApprovePaymentRequest{ErasedPlayer: a.player})
-		d.must(err)
-		for range 2 {
-			_, err = d.clerk(a).ErasePlayer(d.ctx, &edgereelv1.ErasePlayerRequest{Player: a.player, Approval: approved.GetApproval()})
-			d.must(err)
-		}
-		d.erased = append(d.erased, wallets...)
-		d.expectAudit(dayBrands[brand] + "/clerk: ErasePlayer")
+		d.erase(wallets...)
 	}
 	d.checkErased()
+}
+
+// erase excludes a player, pays out their first wallet, and erases them.
+func (d *day) erase(wallets ...*account) {
+	a := wallets[0]
+	_, err := d.support(a).BlockPlayer(d.ctx, &edgereelv1.BlockPlayerRequest{Player: a.player, Key: "last", Reason: "her request", SelfExclusion: true})
+	d.must(err)
+	approval, err := d.approve(a, &edgereelv1.ApprovePaymentRequest{TransactionId: "last", AmountMinor: a.netMinor.Load(), Currency: a.currency})
+	d.must(err)
+	_, err = d.clerk(a).Withdraw(d.ctx, &edgereelv1.WithdrawRequest{Wallet: a.wallet, TransactionId: "last", AmountMinor: a.netMinor.Load(), Currency: a.currency, Approval: approval})
+	d.must(err)
+	approved, err := d.office.Operator(d.brands[a.brand].approver).ApprovePayment(d.ctx, &edgereelv1.ApprovePaymentRequest{ErasedPlayer: a.player})
+	d.must(err)
+	for range 2 {
+		_, err = d.clerk(a).ErasePlayer(d.ctx, &edgereelv1.ErasePlayerRequest{Player: a.player, Approval: approved.GetApproval()})
+		d.must(err)
+	}
+	d.erased = append(d.erased, wallets...)
+	d.expectAudit(dayBrands[a.brand] + "/clerk: ErasePlayer")
 }
 
 func (d *day) checkErased() {

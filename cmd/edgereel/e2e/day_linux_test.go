@@ -200,6 +200,8 @@ type day struct {
 
 	// erased holds the closed wallets of erased players.
 	erased []*account
+	// winners are reserved for the act "jackpots". Those of the transfer brand are not in accounts.
+	winners []*account
 
 	// casino is nil until the act "seamless".
 	casino *dayCasino

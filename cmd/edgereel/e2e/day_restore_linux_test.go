@@ -77,6 +77,7 @@ func (d *day) startRestored(observe func(client.Call)) {
 	d.issueStaffTokens()
 	d.office = d.signingClient(observe, d.voters...)
 	d.resumeOutbox()
+	d.resumeJackpots()
 }
 
 // checkAcknowledged looks for the chain hash of every operation from the last seconds.

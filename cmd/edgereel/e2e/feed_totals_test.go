@@ -54,7 +54,7 @@ func (s *feedSinks) checkTotals(totals []ledgerTotal) {
 			"SELECT currency, 1, 0, 0, 0, 0, 0 FROM rounds")),
 		"daily_returns": s.psql(sumByCurrency(open, payments,
 			"SELECT currency, rounds, turnover_minor, wins_minor, 0, 0, 0 FROM daily_returns",
-			"SELECT currency, free_rounds + refunded_rounds, 0, free_wins_minor, 0, 0, 0 FROM daily_totals")),
+			"SELECT currency, free_rounds + refunded_rounds, 0, free_wins_minor + jackpot_wins_minor, 0, 0, 0 FROM daily_totals")),
 	} {
 		if !slices.Equal(got, want) {
 			s.t.Errorf("the totals in %s are %v, but ledger verify reports %v", source, got, want)

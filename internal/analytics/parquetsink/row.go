@@ -46,10 +46,18 @@ type row struct {
 	CarryChangeFraction   int64             `parquet:"carry_change_fraction"`
 	UnitStake             int64             `parquet:"unit_stake"`
 	CasinoRound           string            `parquet:"casino_round,optional"`
+
+	JackpotPool               string `parquet:"jackpot_pool,optional,dict"`
+	JackpotContributionMinor  int64  `parquet:"jackpot_contribution_minor"`
+	JackpotContributionMicros int64  `parquet:"jackpot_contribution_micros"`
+	JackpotPrizeMinor         int64  `parquet:"jackpot_prize_minor"`
+	JackpotTier               string `parquet:"jackpot_tier,optional,dict"`
+	JackpotSeedMinor          int64  `parquet:"jackpot_seed_minor"`
+	JackpotWinMinor           int64  `parquet:"jackpot_win_minor"`
 }
 
 func rowOf(e *edgereelv1.FeedEvent) row {
-	return row{
+	r := row{
 		Version: int32(e.GetVersion()), ID: e.GetId(), Shard: int32(e.GetShard()),
 		Epoch: int32(e.GetEpoch()), Seq: int64(e.GetSeq()), TimeMS: e.GetTimeMs(),
 		Kind: e.GetKind(), Actor: e.GetActor(), Operator: e.GetOperator(),
@@ -64,5 +72,13 @@ func rowOf(e *edgereelv1.FeedEvent) row {
 		Resolution: e.GetResolution(), Grant: e.GetGrant(), PromotionMinor: e.GetPromotionMinor(),
 		Details: e.GetDetails(), CappedMinor: e.GetCappedMinor(), CarryChangeFraction: e.GetCarryChangeFraction(), UnitStake: e.GetUnitStake(),
 		CasinoRound: e.GetCasinoRound(),
+		JackpotPool: e.GetJackpot().GetPool(), JackpotTier: e.GetJackpot().GetTier(), JackpotPrizeMinor: e.GetJackpot().GetPrizeMinor(),
+		JackpotSeedMinor: e.GetJackpotSeedMinor(), JackpotWinMinor: e.GetJackpotWinMinor(),
 	}
+	for _, c := range e.GetJackpotContributions() {
+		r.JackpotPool = c.GetPool()
+		r.JackpotContributionMinor += c.GetAmount().GetMinor()
+		r.JackpotContributionMicros += c.GetAmount().GetMicros()
+	}
+	return r
 }

@@ -78,6 +78,14 @@ func (s *Service) GetReconciliation(ctx context.Context, req *edgereelv1.GetReco
 	})
 }
 
+// GetJackpotReport implements ReportService.
+func (s *Service) GetJackpotReport(ctx context.Context, req *edgereelv1.GetJackpotReportRequest) (*edgereelv1.GetJackpotReportResponse, error) {
+	q := query{filter: req.GetFilter(), maxDays: maxDays, cumulative: true, withoutGames: true, uncached: true}
+	return serve(ctx, s, req, q, func(v *sqlstore.View, f sqlstore.Filter) (*edgereelv1.GetJackpotReportResponse, error) {
+		return v.Jackpots(ctx, f, req.GetAccounts(), req.GetByMonth())
+	})
+}
+
 // ListTransactions implements ReportService.
 func (s *Service) ListTransactions(ctx context.Context, req *edgereelv1.ListTransactionsRequest) (*edgereelv1.ListTransactionsResponse, error) {
 	q := query{filter: req.GetFilter(), limit: cmp.Or(req.GetLimit(), defaultPage), withoutGames: true, uncached: true}

@@ -58,7 +58,7 @@ func (q query) filterFor(scope reportscope.Scope) (sqlstore.Filter, error) {
 	case q.filter.GetOperator() != "" && q.filter.GetOperator() != f.Operator:
 		return f, api.RefuseWithHint("wrong_operator", "Omit the operator, or use the token of an auditor of the whole cluster.", "the token is limited to operator %s", scope.Operator)
 	case q.withoutGames && f.Game != "":
-		return f, api.Refuse("invalid", "payments belong to no game, so this report cannot be filtered by one")
+		return f, api.Refuse("invalid", "payments and pots belong to no game, so this report cannot be filtered by one")
 	case q.limit > maxLimit:
 		return f, api.Refuse("invalid", "the limit must be at most %d", maxLimit)
 	case q.page.Limit < 0 || q.page.Limit > sqlstore.MaxRows:

@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -28,6 +29,9 @@ const Path = "/" + edgereelv1connect.ReportServiceName + "/"
 // maxTenantReports is how many of the database's connections one tenant can use.
 const maxTenantReports = 2
 
+// maxRequestBytes leaves room for the adjustments of all jackpots, which a node adds to a request.
+const maxRequestBytes = 4 << 20
+
 // Service implements ReportService. All exported fields are required.
 type Service struct {
 	Store *sqlstore.Store
@@ -43,7 +47,11 @@ type Service struct {
 func (s *Service) Handler() http.Handler {
 	server := connect.NewServer(api.Effects())
 	edgereelv1connect.RegisterReportServiceHandler(server, s)
-	return api.Handler(server)
+	handler := api.Handler(server, connecthttp.WithReadMaxBytes(maxRequestBytes))
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r.ContentLength = -1 // api.Handler would compare it with the limit for clients
+		handler.ServeHTTP(w, r)
+	})
 }
 
 // serve computes a report or reads it from the cache, and sets its coverage.

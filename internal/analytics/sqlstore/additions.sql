@@ -26,3 +26,59 @@ CREATE TABLE IF NOT EXISTS daily_corrections (
     reversed_withdrawals_minor NUMERIC NOT NULL,
     PRIMARY KEY (day, operator, currency, exponent)
 );
+
+CREATE TABLE IF NOT EXISTS jackpot_prizes (
+    shard BIGINT NOT NULL,
+    seq BIGINT NOT NULL,
+    time_ms BIGINT NOT NULL,
+    day TEXT NOT NULL,
+    operator TEXT NOT NULL,
+    currency TEXT NOT NULL,
+    exponent BIGINT NOT NULL,
+    round TEXT NOT NULL,
+    pool TEXT NOT NULL,
+    tier TEXT NOT NULL,
+    prize_minor BIGINT NOT NULL,
+    seed_minor BIGINT NOT NULL,
+    PRIMARY KEY (shard, seq)
+);
+
+-- The contributions are contributions_minor + contributions_micros / 1,000,000.
+CREATE TABLE IF NOT EXISTS daily_jackpots (
+    day TEXT NOT NULL,
+    operator TEXT NOT NULL,
+    currency TEXT NOT NULL,
+    exponent BIGINT NOT NULL,
+    shard BIGINT NOT NULL,
+    pool TEXT NOT NULL,
+    tier TEXT NOT NULL,
+    contributions_minor NUMERIC NOT NULL,
+    contributions_micros NUMERIC NOT NULL,
+    wins BIGINT NOT NULL,
+    prizes_minor NUMERIC NOT NULL,
+    seeds_minor NUMERIC NOT NULL,
+    PRIMARY KEY (day, operator, currency, exponent, shard, pool, tier)
+);
+
+-- What each shard has left in a pot before the events that daily_jackpots has.
+CREATE TABLE IF NOT EXISTS opening_jackpots (
+    shard BIGINT NOT NULL,
+    operator TEXT NOT NULL,
+    pool TEXT NOT NULL,
+    currency TEXT NOT NULL,
+    tier TEXT NOT NULL,
+    fund_minor BIGINT NOT NULL,
+    fund_micros BIGINT NOT NULL,
+    PRIMARY KEY (shard, operator, pool, currency, tier)
+);
+
+-- v0.4.0 ignores jackpots, and does not move this cursor. It has copied events up to ignored_until_ms.
+-- compared is 1 if opening_jackpots makes up for them.
+CREATE TABLE IF NOT EXISTS jackpot_cursors (
+    shard BIGINT PRIMARY KEY,
+    cursor TEXT NOT NULL,
+    ignored_until_ms BIGINT NOT NULL,
+    compared BIGINT NOT NULL
+);
+
+CREATE TABLE IF NOT EXISTS added_columns (name TEXT PRIMARY KEY);

@@ -95,7 +95,7 @@ func (w *winsCheck) add(ctx context.Context, c cell) error {
 	tx, args := w.view.tx, []any{c.day, c.operator, c.game, c.currency}
 	var rounds int64
 	var paid, free, kept bigTotal
-	err := scan(ctx, tx, fmt.Sprintf("SELECT COALESCE(SUM(rounds + free_rounds), 0), %[1]s(wins_minor), %[1]s(free_wins_minor) FROM daily_totals%[2]s", tx.exactSum(), inCell),
+	err := scan(ctx, tx, fmt.Sprintf("SELECT COALESCE(SUM(rounds + free_rounds + refunded_rounds), 0), %[1]s(wins_minor), %[1]s(free_wins_minor) FROM daily_totals%[2]s", tx.exactSum(), inCell),
 		args, &rounds, &paid, &free)
 	expected := new(big.Int).Add(&paid.n, &free.n)
 	if err != nil || expected.Sign() == 0 {

@@ -169,7 +169,7 @@ func (f *fixture) everything() (all []any) {
 			must(v.Revenue(ctx, march, Grouping{Day: true, Operator: true, Game: true})), must(v.Revenue(ctx, march, Grouping{Hour: true})),
 			must(v.Returns(ctx, march)), must(v.Reconciliation(ctx, march)), must(v.LargeWins(ctx, march, 0, 2)),
 			must(v.Revenue(ctx, spring, Grouping{Month: true, Game: true})), must(v.Revenue(ctx, spring, Grouping{Day: true})), must(v.MonthlyReconciliation(ctx, spring)),
-			must(v.Liability(ctx, Filter{ToDay: "2026-03-10"})),
+			must(v.Liability(ctx, Filter{ToDay: "2026-03-10"})), must(v.Jackpots(ctx, spring, nil, false)),
 			fmt.Sprint(must(selectRows[transaction](ctx, v.tx, "SELECT * FROM transactions ORDER BY shard, seq"))),
 			fmt.Sprint(must(selectRows[step](ctx, v.tx, "SELECT * FROM steps ORDER BY shard, seq"))),
 			fmt.Sprint(must(selectRows[round](ctx, v.tx, "SELECT * FROM rounds UNION ALL SELECT * FROM open_rounds ORDER BY shard, seq"))),

@@ -17,6 +17,7 @@ type changes struct {
 	rounds       []round
 	steps        []step
 	transactions []transaction
+	prizes       []prize
 	// openBefore and openAfter have the steps' rounds that are open before the first step and after the last.
 	openBefore, openAfter []round
 }
@@ -76,6 +77,9 @@ func (s *Store) ingest(ctx context.Context, tx dbTx, shard int64, events []*edge
 	if err := insertRows(ctx, tx, "transactions", transactionColumns, c.transactions); err != nil {
 		return err
 	}
+	if err := insertRows(ctx, tx, "jackpot_prizes", prizeColumns, c.prizes); err != nil {
+		return err
+	}
 	if err := noteSeamless(ctx, tx, events); err != nil {
 		return err
 	}
@@ -127,9 +131,13 @@ func (c *changes) addStep(open map[string]round, e *edgereelv1.FeedEvent, op ope
 	if played {
 		r.winMinor = e.GetRoundWinMinor()
 	}
+	if won := e.GetJackpot(); won != nil {
+		r.jackpot.pool, r.jackpot.winMinor = won.GetPool(), won.GetPrizeMinor()
+		c.prizes = append(c.prizes, prize{op, r.id, won.GetPool(), won.GetTier(), won.GetPrizeMinor(), e.GetJackpotSeedMinor()})
+	}
 	s := step{op, r.id, e.GetCostMinor(), e.GetWinMinor(), r.winMinor}
 	if e.GetClosesRound() {
-		r.status, r.winMinor, r.resolution = statusClosed, e.GetWinMinor(), e.GetResolution()
+		r.status, r.winMinor, r.jackpot.winMinor, r.resolution = statusClosed, e.GetWinMinor(), e.GetJackpotWinMinor(), e.GetResolution()
 		if r.resolution == "refund" {
 			r.status, r.costMinor = statusRefunded, cmp.Or(r.costMinor, -e.GetCostMinor())
 		}
@@ -150,7 +158,7 @@ func newRound(e *edgereelv1.FeedEvent) round {
 		id: e.GetRound(), number: number, openedSeq: int64(e.GetSeq()), openedMS: e.GetTimeMs(), status: statusOpen,
 		betMinor: e.GetBetMinor(), costMinor: max(0, e.GetCostMinor()), freeStakeMinor: max(0, e.GetPromotionMinor()),
 		session: e.GetSession(), game: storable(e.GetGame()), moduleDigest: e.GetModuleDigest(), mode: storable(e.GetMode()),
-		jurisdiction: e.GetJurisdiction(), grant: e.GetGrant(),
+		jurisdiction: e.GetJurisdiction(), grant: e.GetGrant(), jackpot: jackpotOf(e),
 	}
 }
 

@@ -61,5 +61,33 @@ func migrate(ctx context.Context, tx dbTx) error {
 			return err
 		}
 	}
-	return tx.exec(ctx, additions)
+	if err := tx.exec(ctx, additions); err != nil {
+		return err
+	}
+	return addJackpotColumns(ctx, tx)
+}
+
+// addJackpotColumns is not a migration, so that v0.4.0 can still use the database. It rewrites no row.
+func addJackpotColumns(ctx context.Context, tx dbTx) error {
+	var added int
+	if err := scan(ctx, tx, "SELECT COUNT(*) FROM added_columns WHERE name = 'jackpots'", nil, &added); err != nil || added > 0 {
+		return err
+	}
+	// Waiting for the batches of other instances avoids a deadlock with them.
+	if err := scan(ctx, tx, "SELECT shard FROM cursors ORDER BY shard FOR UPDATE", nil, new(int64)); err != nil {
+		return err
+	}
+	statements := []string{"INSERT INTO added_columns VALUES ('jackpots')"}
+	addTo := func(tables, definition string, columns ...string) {
+		for table := range strings.FieldsSeq(tables) {
+			for _, column := range columns {
+				statements = append(statements, "ALTER TABLE "+table+" ADD COLUMN "+column+" "+definition)
+			}
+		}
+	}
+	const rounds = "rounds open_rounds void_rounds"
+	addTo(rounds, "TEXT NOT NULL DEFAULT ''", "jackpot_pool", "jackpot_contributions")
+	addTo(rounds, "BIGINT NOT NULL DEFAULT 0", "jackpot_win_minor")
+	addTo("daily_brand_totals monthly_totals daily_totals hourly_totals", "NUMERIC NOT NULL DEFAULT 0", "jackpot_wins_minor")
+	return tx.exec(ctx, strings.Join(statements, "; "))
 }

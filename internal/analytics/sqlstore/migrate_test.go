@@ -22,7 +22,7 @@ func releasedDatabase(t *testing.T, database newDatabase, events ...*event) *fix
 	f.execute("DROP TABLE store_state; CREATE TABLE store_state (revision TEXT NOT NULL, wallets BIGINT NOT NULL, only_operator TEXT NOT NULL)")
 	for table := range strings.FieldsSeq(`store_state cursors time_zones rounds open_rounds steps transactions daily_totals hourly_totals daily_returns
 		daily_balances win_bounds wallet_numbers daily_players`) {
-		columns := source.rowsOf("SELECT name FROM pragma_table_info('" + table + "')")
+		columns := source.rowsOf("SELECT name FROM pragma_table_info('" + table + "') WHERE name NOT LIKE 'jackpot%'")
 		if table == "store_state" {
 			columns = columns[:3]
 		}

@@ -29,16 +29,24 @@ func pendingGap(ctx context.Context, tx dbTx, shard int64) (lastSeq int64, _ err
 // NeedsBalances implements [analytics.Accounting].
 func (s *Store) NeedsBalances(ctx context.Context, shard uint32) (bool, error) {
 	var gapSeq int64
+	var counters bool
 	err := s.db.write(ctx, func(tx dbTx) (err error) {
-		gapSeq, err = pendingGap(ctx, tx, int64(shard))
+		if gapSeq, err = pendingGap(ctx, tx, int64(shard)); err == nil {
+			counters, err = needsCounters(ctx, tx, int64(shard))
+		}
 		return err
 	})
-	return gapSeq != 0, err
+	return gapSeq != 0 || counters, err
 }
 
 // storeBalances stores a page of balances, unless another instance has stored all of them.
 func (s *Store) storeBalances(ctx context.Context, tx dbTx, batch analytics.Batch, currentZones map[string]Zone) error {
 	shard, seq, b := int64(batch.From.GetShard()), batch.GetCursor().GetSeq(), batch.GetBalances()
+	if !b.GetMore() {
+		if err := storeOpeningJackpots(ctx, tx, shard, b.GetJackpots()); err != nil {
+			return err
+		}
+	}
 	gapSeq, err := pendingGap(ctx, tx, shard)
 	if err != nil || gapSeq == 0 {
 		return err

@@ -21,7 +21,7 @@ func (f *fixture) sendBalances(events []*event, prunedSeq uint64) {
 		if r := open[e.GetRound()]; e.GetClosesRound() {
 			delete(open, e.GetRound())
 		} else if r != nil && e.GetKind() == "play" {
-			r.RoundWinMinor, r.Seq, r.ChangeMinor = e.GetRoundWinMinor(), 0, 0
+			r.RoundWinMinor, r.Seq, r.ChangeMinor, r.JackpotContributions = e.GetRoundWinMinor(), 0, 0, nil
 		}
 	}
 	send := func(b *edgereelv1.ShardBalances) {
@@ -31,7 +31,7 @@ func (f *fixture) sendBalances(events []*event, prunedSeq uint64) {
 	for _, r := range open {
 		send(&edgereelv1.ShardBalances{OldRounds: []*event{r}, More: true})
 	}
-	b := &edgereelv1.ShardBalances{}
+	b := &edgereelv1.ShardBalances{Jackpots: countersAfter(events, "2026-12-31")}
 	for a := range accounts {
 		state := stateAfter(events, "2026-12-31", a[0], a[1])
 		b.Totals = append(b.Totals, &edgereelv1.BalanceTotal{Operator: a[0], Currency: a[1], BalanceMinor: state[0], DebtMinor: state[2]})

@@ -129,6 +129,7 @@ func revenueRow(month string, key totalKey, s sums) *edgereelv1.RevenueRow {
 	row := &edgereelv1.RevenueRow{
 		Month: month, Day: key.day, HourMs: key.hourMS, Operator: key.operator, Game: key.game, Currency: key.currency, Exponent: uint32(key.exponent),
 		Rounds: s[0], TurnoverMinor: s[1], WinsMinor: s[2], FreeRounds: s[3], FreeStakesMinor: s[4], FreeWinsMinor: s[5], RefundedRounds: s[6], RefundsMinor: s[7],
+		JackpotWinsMinor: s[8],
 	}
 	row.GgrMinor = row.GetTurnoverMinor() - row.GetWinsMinor()
 	row.NetMinor = row.GetGgrMinor() - row.GetFreeWinsMinor()

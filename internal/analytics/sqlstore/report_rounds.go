@@ -19,7 +19,7 @@ func (r *round) reported() *edgereelv1.ReportedRound {
 	out := &edgereelv1.ReportedRound{
 		Round: r.id, Operator: r.operator, Wallet: r.wallet, Session: r.session, Game: r.game, ModuleDigest: r.moduleDigest, Mode: r.mode,
 		Currency: r.currency, Exponent: uint32(r.exponent), BetMinor: r.betMinor, CostMinor: r.costMinor, WinMinor: r.winMinor, BalanceMinor: r.balanceMinor,
-		Grant: r.grant, Status: r.status, Resolution: r.resolution, OpenedAtMs: r.openedMS, Shard: uint32(r.shard),
+		Grant: r.grant, Status: r.status, Resolution: r.resolution, OpenedAtMs: r.openedMS, Shard: uint32(r.shard), JackpotMinor: r.jackpot.winMinor,
 	}
 	if r.status != statusOpen {
 		out.ClosedAtMs, out.Day = r.timeMS, r.day

@@ -84,7 +84,10 @@ func (l lostRange) undo(ctx context.Context, tx dbTx, watermarkMS int64) (err er
 	if c.openAfter, err = selectRows[round](ctx, tx, "DELETE FROM open_rounds"+inLostRange+" RETURNING "+roundColumns, l.args()...); err != nil {
 		return err
 	}
-	if c.openBefore, err = l.reopen(ctx, tx, slices.Concat(c.openAfter, c.rounds)); err != nil {
+	if c.prizes, err = selectRows[prize](ctx, tx, "DELETE FROM jackpot_prizes"+inLostRange+" RETURNING "+prizeColumns, l.args()...); err != nil {
+		return err
+	}
+	if c.openBefore, err = l.reopen(ctx, tx, withoutPrizes(slices.Concat(c.openAfter, c.rounds), c.prizes)); err != nil {
 		return err
 	}
 	departed, err := lastInTheirCells(ctx, tx, c.rounds)
@@ -115,6 +118,9 @@ func (l lostRange) forgetProgress(ctx context.Context, tx dbTx) error {
 		if err := tx.exec(ctx, statement, l.shard, l.afterSeq); err != nil {
 			return err
 		}
+	}
+	if err := tx.exec(ctx, "UPDATE jackpot_cursors SET compared = 0 WHERE shard = $1", l.shard); err != nil {
+		return err
 	}
 	return publishZones(ctx, tx, l.shard)
 }

@@ -6,7 +6,8 @@ import "context"
 const (
 	operationColumns = "shard, epoch, seq, time_ms, day, kind, operator, wallet, currency, exponent, change_minor, balance_minor"
 	roundColumns     = operationColumns + ", round, round_number, opened_seq, opened_ms, bet_minor, cost_minor, free_stake_minor, win_minor" +
-		", session, game, module_digest, mode, jurisdiction, grant_id, status, resolution"
+		", session, game, module_digest, mode, jurisdiction, grant_id, status, resolution" +
+		", jackpot_pool, jackpot_contributions, jackpot_win_minor"
 	stepColumns        = operationColumns + ", round, cost_minor, win_minor, round_win_minor"
 	transactionColumns = operationColumns + ", amount_minor, transaction_id, original_transaction_id, actor"
 	timeZoneColumns    = "shard, operator, seq, since_ms, time_zone, first_day"
@@ -40,11 +41,13 @@ type round struct {
 	betMinor, costMinor, freeStakeMinor, winMinor   int64
 	session, game, moduleDigest, mode, jurisdiction string
 	grant, status, resolution                       string
+	jackpot                                         roundJackpot
 }
 
 func (r *round) fields() []any {
 	return r.fieldsAnd(&r.id, &r.number, &r.openedSeq, &r.openedMS, &r.betMinor, &r.costMinor, &r.freeStakeMinor, &r.winMinor,
-		&r.session, &r.game, &r.moduleDigest, &r.mode, &r.jurisdiction, &r.grant, &r.status, &r.resolution)
+		&r.session, &r.game, &r.moduleDigest, &r.mode, &r.jurisdiction, &r.grant, &r.status, &r.resolution,
+		&r.jackpot.pool, &r.jackpot.contributions, &r.jackpot.winMinor)
 }
 
 // onlyStep returns the step of a round that opened and closed at once, as most do. Such a

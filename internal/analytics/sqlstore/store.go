@@ -196,6 +196,9 @@ func moveCursor(ctx context.Context, tx dbTx, from, to *edgereelv1.Cursor, water
 	if stored != api.FormatCursor(from) {
 		return 0, analytics.ErrCursorMoved
 	}
+	if err := moveJackpotCursor(ctx, tx, from.GetShard(), stored, api.FormatCursor(to), previousMS); err != nil {
+		return 0, err
+	}
 	return previousMS, tx.exec(ctx, "UPDATE cursors SET cursor = $2, watermark_ms = $3 WHERE shard = $1", from.GetShard(), api.FormatCursor(to), watermarkMS)
 }
 

@@ -69,6 +69,7 @@ func testStore(t *testing.T, database newDatabase) {
 		"restatement after an added shard": testRestatementAfterAddedShard, "opening balances": testOpeningBalances, "write-off before the balances": testWriteOffBeforeBalances,
 		"restatement from the ledger": testRestatementFromTheLedger, "days of a lost interval": testLostIntervalDays,
 		"corrections": testCorrections, "corrections of earlier releases": testCorrectionsOfEarlierReleases,
+		"jackpots": testJackpots, "jackpot changes": testJackpotChanges, "pruned jackpots": testPrunedJackpots, "jackpots after a migration": testJackpotsAfterMigration,
 	} {
 		t.Run(name, func(t *testing.T) {
 			if name == "opening balances" || name == "months" {

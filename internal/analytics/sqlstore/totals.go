@@ -27,6 +27,7 @@ type totalKey struct {
 
 	exponent, hourMS, epoch, shard   int64
 	moduleDigest, mode, lastFinalDay string
+	pool, tier                       string
 }
 
 // totalsTable describes a table of sums.
@@ -40,7 +41,7 @@ type totalsTable struct {
 const (
 	accountKeys = "day, operator, currency, exponent"
 	gameKeys    = "day, operator, game, currency, exponent"
-	revenueSums = "rounds, turnover_minor, wins_minor, free_rounds, free_stakes_minor, free_wins_minor, refunded_rounds, refunds_minor"
+	revenueSums = "rounds, turnover_minor, wins_minor, free_rounds, free_stakes_minor, free_wins_minor, refunded_rounds, refunds_minor, jackpot_wins_minor"
 	noRounds    = "rounds + free_rounds + refunded_rounds = 0"
 )
 
@@ -68,7 +69,7 @@ var (
 )
 
 // sums holds the values of a table's sums, in their order.
-type sums [8]int64
+type sums [9]int64
 
 // plus returns false if a sum overflows.
 func (s sums) plus(other sums) (sums, bool) {
@@ -100,19 +101,20 @@ func (in increments) add(table *totalsTable, key totalKey, s sums) {
 
 func (in increments) addRound(r *round) {
 	key := totalKey{cell: r.cell(), exponent: r.exponent}
+	prizeMinor, gameWinMinor := r.jackpot.winMinor, r.winMinor-r.jackpot.winMinor
 	var revenue sums
 	switch {
 	case r.status == statusRefunded:
-		revenue = sums{6: 1, r.costMinor}
+		revenue = sums{2: prizeMinor, 6: 1, r.costMinor, prizeMinor}
 	case r.grant != "":
 		revenue = sums{3: 1, r.freeStakeMinor, r.winMinor}
 	default:
-		revenue = sums{1, r.costMinor, r.winMinor}
+		revenue = sums{1, r.costMinor, r.winMinor, 8: prizeMinor}
 		if r.costMinor > 0 {
 			// A fractional cost is debited now rounded up and now down, so dividing by it would be biased.
 			betMinor := cmp.Or(r.betMinor, r.costMinor)
-			returned := min(math.Round(1e6*float64(r.winMinor)/float64(betMinor)), 1<<62)
-			in.add(dailyReturns, totalKey{cell: key.cell, exponent: r.exponent, moduleDigest: r.moduleDigest, mode: r.mode}, sums{1, r.costMinor, r.winMinor, int64(returned), betMinor})
+			returned := min(math.Round(1e6*float64(gameWinMinor)/float64(betMinor)), 1<<62)
+			in.add(dailyReturns, totalKey{cell: key.cell, exponent: r.exponent, moduleDigest: r.moduleDigest, mode: r.mode}, sums{1, r.costMinor, gameWinMinor, int64(returned), betMinor})
 		}
 	}
 	in.addPartial(r, key)
@@ -158,6 +160,7 @@ func (c *changes) updateTotals(ctx context.Context, tx dbTx, sign int64, players
 		in.addStep(s)
 	}
 	in.addEscrow(c)
+	in.addJackpots(c)
 	if err := findReversedKinds(ctx, tx, c.transactions); err != nil {
 		return err
 	}

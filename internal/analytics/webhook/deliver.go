@@ -40,7 +40,7 @@ func (s *Sink) Write(ctx context.Context, batch analytics.Batch) error {
 		return err
 	}
 	for _, e := range batch.Messages() {
-		if len(s.cfg.Kinds) > 0 && !slices.Contains(s.cfg.Kinds, e.GetKind()) && !slices.Contains(alwaysSent, e.GetKind()) {
+		if !selects(s.cfg.Kinds, e) {
 			continue
 		}
 		if err := s.notePending(ctx, p, e.GetTimeMs()); err != nil {
@@ -187,4 +187,10 @@ func (s *Sink) advance(ctx context.Context, p *position, to *edgereelv1.Cursor, 
 	}
 	p.seq, p.state.Cursor, p.state.Failing = to.GetSeq(), api.FormatCursor(to), delivery{}
 	return nil
+}
+
+// selects reports whether a webhook with these kinds gets an event.
+func selects(kinds []string, e *edgereelv1.FeedEvent) bool {
+	return len(kinds) == 0 || slices.Contains(kinds, e.GetKind()) || slices.Contains(alwaysSent, e.GetKind()) ||
+		e.GetJackpot() != nil && slices.Contains(kinds, "jackpot")
 }

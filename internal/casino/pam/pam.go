@@ -33,6 +33,14 @@ type Transaction struct {
 	GrantID     string
 	AmountMinor int64
 	Time        time.Time
+	// Prize is the part of a win's amount that came from a jackpot.
+	Prize Prize
+}
+
+// Prize is a jackpot prize, or zero.
+type Prize struct {
+	Pool, Tier  string
+	AmountMinor int64
 }
 
 // Receipt confirms a transaction. The protocol does not require it to have the balance.

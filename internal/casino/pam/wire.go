@@ -38,6 +38,14 @@ type Request struct {
 	Time          time.Time   `json:"transactionDateTime"`
 	GameOver      bool        `json:"isGameOver"`
 	Promos        []Promo     `json:"promos,omitempty"`
+	Jackpots      []Jackpot   `json:"jackpots,omitempty"`
+}
+
+// Jackpot names a prize that is included in the cash of a win.
+type Jackpot struct {
+	Pool   string      `json:"jackpotId"`
+	Tier   string      `json:"jackpotReference"`
+	Amount json.Number `json:"jackpotAmount"`
 }
 
 // Promo marks the transactions of a free round.
@@ -90,6 +98,9 @@ func newRequest(provider string, currency wallet.Currency, t *Transaction) *Requ
 		Type: types[t.Kind], Provider: provider, TransactionID: round + "-" + t.Kind.String(), BetRef: round, RoundID: round, GameID: t.Game,
 		Currency: currency.Code, Cash: FormatAmount(t.AmountMinor, currency.Exponent), Bonus: "0", Promo: "0",
 		Time: t.Time.UTC(), GameOver: t.Kind != wallet.ItemBet,
+	}
+	if p := t.Prize; p.AmountMinor != 0 {
+		r.Jackpots = []Jackpot{{p.Pool, p.Tier, FormatAmount(p.AmountMinor, currency.Exponent)}}
 	}
 	if t.GrantID != "" {
 		if bytes.HasSuffix(t.Bet[:], promoSuffix) {

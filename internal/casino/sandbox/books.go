@@ -11,9 +11,9 @@ import (
 // Round is what the ledger says about a round that a seamless wallet has played.
 type Round struct {
 	CostMinor int64
-	// PaidMinor is valid unless the round is open.
-	PaidMinor int64
-	Open      bool
+	// PaidMinor is valid unless the round is open. PrizeMinor is the part that came from a jackpot.
+	PaidMinor, PrizeMinor int64
+	Open                  bool
 }
 
 // Differences compares a wallet's books with the ledger's rounds, which are keyed by the id that
@@ -29,6 +29,9 @@ func Differences(entries []Entry, ledger map[string]Round) (found []string) {
 			books[e.RoundID] = map[string]int64{}
 		}
 		books[e.RoundID][e.Type] += e.AmountMinor
+		if wantMinor := ledger[e.RoundID].PrizeMinor; e.Type == pam.TypeDeposit && e.Prize.AmountMinor != wantMinor {
+			found = append(found, fmt.Sprintf("casino round %s: the win names a jackpot prize of %d instead of %d", e.RoundID, e.Prize.AmountMinor, wantMinor))
+		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(books)) {
 		booked := books[id]

@@ -75,7 +75,14 @@ func (w *Wallet) respond(r *http.Request, player string, req *pam.Request) (res 
 	if err != nil || !exact {
 		return res, pam.BetNotAllowed
 	}
-	code = w.book(a, req, amountMinor)
+	var prize pam.Prize
+	for _, j := range req.Jackpots {
+		prizeMinor, exact, err := pam.ParseAmount(j.Amount, a.currency.Exponent)
+		if prize = (pam.Prize{Pool: j.Pool, Tier: j.Tier, AmountMinor: prize.AmountMinor + prizeMinor}); err != nil || !exact || prize.AmountMinor > amountMinor {
+			return res, pam.BetNotAllowed
+		}
+	}
+	code = w.book(a, req, amountMinor, prize)
 	res.Result = &pam.Result{Balance: a.balance()}
 	return res, code
 }

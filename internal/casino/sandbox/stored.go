@@ -70,7 +70,7 @@ func (w *Wallet) replay(journal []byte) error {
 			return err
 		}
 		req := &pam.Request{Type: e.Type, TransactionID: e.TransactionID, RoundID: e.RoundID, GameID: e.Game, Currency: e.Currency.Code, Time: e.Time}
-		if a := w.accounts[Token(e.Player, e.Currency.Code)]; a == nil || w.book(a, req, e.AmountMinor) != "" {
+		if a := w.accounts[Token(e.Player, e.Currency.Code)]; a == nil || w.book(a, req, e.AmountMinor, e.Prize) != "" {
 			return fmt.Errorf("transaction %q cannot be booked again", e.TransactionID)
 		}
 	}

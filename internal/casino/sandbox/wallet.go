@@ -26,6 +26,8 @@ type Entry struct {
 	Currency                     wallet.Currency
 	AmountMinor                  int64
 	Time                         time.Time
+	// Prize is the part of a win that was named as a jackpot.
+	Prize pam.Prize `json:",omitzero"`
 }
 
 type account struct {
@@ -124,7 +126,7 @@ func (w *Wallet) Requests() int {
 }
 
 // book applies a transaction, or returns the code of its refusal. The caller holds w.mu.
-func (w *Wallet) book(a *session, req *pam.Request, amountMinor int64) pam.Code {
+func (w *Wallet) book(a *session, req *pam.Request, amountMinor int64, prize pam.Prize) pam.Code {
 	round := w.rounds[req.RoundID]
 	bet, hasBet := round[pam.TypeWithdraw]
 	_, repeated := round[req.Type]
@@ -160,7 +162,7 @@ func (w *Wallet) book(a *session, req *pam.Request, amountMinor int64) pam.Code 
 	default:
 		a.balanceMinor += amountMinor
 	}
-	entry := Entry{req.Type, req.TransactionID, req.RoundID, req.GameID, a.player, a.currency, amountMinor, req.Time}
+	entry := Entry{req.Type, req.TransactionID, req.RoundID, req.GameID, a.player, a.currency, amountMinor, req.Time, prize}
 	w.rounds[req.RoundID][req.Type], w.entries = entry, append(w.entries, entry)
 	return ""
 }

@@ -40,6 +40,7 @@ var checks = []check{
 		"put a unique index on providerTransactionId, in the database transaction that changes the balance", (*run).checkConcurrentWins,
 	},
 	{"zero win", "a win of zero ends a round", "accept a DEPOSIT of 0: it ends every round that the player loses", (*run).checkZeroWin},
+	{"jackpot", "a win with a jackpot prize is credited exactly", "before you offer a jackpot, accept a DEPOSIT with jackpots, and credit only its cashAmount, which includes the prize", (*run).checkJackpot},
 	{"free round", "a bet of zero starts a round whose win is paid", "accept a WITHDRAW of 0 with a FREEROUNDS promo, and pay its win as cash; with --promo-types, each type starts with PROMO", (*run).checkFreeRound},
 	{"cancellation", "a cancellation refunds its bet once", "refund the bet with the same providerBetRef once, and acknowledge every repeat of the CANCEL", (*run).checkCancellation},
 	{
@@ -170,6 +171,19 @@ func (r *run) checkConcurrentWins(ctx context.Context) *problem {
 
 func (r *run) checkZeroWin(ctx context.Context) *problem {
 	return r.withBet(ctx, func(bet pam.Transaction) *problem { return r.expect("a win of zero", r.send(ctx, winOf(bet, 0)), 0) })
+}
+
+// checkJackpot only warns, because a brand without a pool is never sent such a win.
+func (r *run) checkJackpot(ctx context.Context) *problem {
+	return r.withBet(ctx, func(bet pam.Transaction) *problem {
+		win := winOf(bet, 2*bet.AmountMinor)
+		win.Prize = pam.Prize{Pool: "verify", Tier: "mini", AmountMinor: bet.AmountMinor}
+		p := r.expect("a win with a jackpot prize", r.send(ctx, win), win.AmountMinor)
+		if p != nil {
+			p.warning = true
+		}
+		return p
+	})
 }
 
 func (r *run) checkFreeRound(ctx context.Context) *problem {

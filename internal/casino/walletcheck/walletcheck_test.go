@@ -80,7 +80,7 @@ func TestRun_NamesEachFault(t *testing.T) {
 	for name, test := range map[string]struct {
 		applies func(*call) bool
 		fault   func(*call)
-		// failed lists the checks that must fail, and cure is part of the first one's advice.
+		// failed lists the checks that must fail, or warn in the case of "jackpot", and cure is part of the first one's advice.
 		failed, cure string
 	}{
 		"the sandbox": {func(*call) bool { return false }, nil, "", ""},
@@ -122,6 +122,12 @@ func TestRun_NamesEachFault(t *testing.T) {
 		"a zero win is refused": {
 			func(c *call) bool { return c.Type == pam.TypeDeposit && c.amountMinor == 0 }, func(c *call) { c.refuse(pam.NegativeStake) }, "zero win", "DEPOSIT of 0",
 		},
+		"a prize is added to the cash": {
+			func(c *call) bool { return len(c.Jackpots) > 0 }, func(c *call) { c.credit(101) }, "jackpot", "includes the prize",
+		},
+		"a prize is refused": {
+			func(c *call) bool { return len(c.Jackpots) > 0 }, func(c *call) { c.refuse("PAM_ERR_UNDEFINED") }, "jackpot", "accept a DEPOSIT with jackpots",
+		},
 		"a zero bet is refused": {
 			func(c *call) bool { return c.Type == "PROMOWITHDRAW" && c.amountMinor == 0 }, func(c *call) { c.refuse(pam.BetNotAllowed) }, "free round", "WITHDRAW of 0",
 		},
@@ -162,7 +168,7 @@ func TestRun_NamesEachFault(t *testing.T) {
 			for _, f := range found {
 				failed = append(failed, f.Check)
 			}
-			if strings.Join(failed, ",") != test.failed || len(found) > 0 && (found[0].State != Failed || !strings.Contains(found[0].Do, test.cure)) {
+			if strings.Join(failed, ",") != test.failed || len(found) > 0 && ((found[0].State == Failed) == (test.failed == "jackpot") || !strings.Contains(found[0].Do, test.cure)) {
 				t.Errorf("got %+v, want the failures %q with the cure %q", found, test.failed, test.cure)
 			}
 			if got := books.BalanceMinor(cfg.Player.Token); got != openingMinor {

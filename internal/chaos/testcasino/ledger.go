@@ -62,14 +62,14 @@ func (l *Ledger) add(entry *edgereelv1.JournalEntry) error {
 	}
 	id := res.Casino.Bet.String()
 	switch o := op.(type) {
-	case *wallet.Play:
+	case *wallet.Play, *wallet.PayJackpot:
 		round := sandbox.Round{CostMinor: l.Rounds[id].CostMinor + res.CostMinor, Open: res.RoundOpen}
 		if !round.Open {
-			round.PaidMinor = res.RoundWinMinor
+			round.PaidMinor, round.PrizeMinor = res.RoundWinMinor, res.Jackpot.PrizeMinor
 		}
 		l.Rounds[id] = round
 	case *wallet.Resolve:
-		l.Rounds[id] = sandbox.Round{CostMinor: l.Rounds[id].CostMinor, PaidMinor: res.WinMinor}
+		l.Rounds[id] = sandbox.Round{CostMinor: l.Rounds[id].CostMinor, PaidMinor: res.WinMinor, PrizeMinor: res.Jackpot.PrizeMinor}
 	case *wallet.Delivery:
 		if o.Outcome == wallet.BetUncertain || o.Outcome == wallet.BetDeclined {
 			l.Cancellations++

@@ -21,6 +21,8 @@ type SpinsConfig struct {
 	Duration time.Duration
 	// Replay makes the final verification re-evaluate every outcome.
 	Replay bool
+	// Jackpot puts the game into a pool.
+	Jackpot bool
 }
 
 // SpinsReport holds the throughput, latency and CPU cost of complete rounds over the
@@ -57,6 +59,11 @@ func Spins(ctx context.Context, cfg SpinsConfig) (_ *SpinsReport, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, p.close()) }()
+	if cfg.Jackpot {
+		if err := p.addJackpot(ctx); err != nil {
+			return nil, err
+		}
+	}
 	g, err := p.play(ctx, cfg.Players)
 	if err != nil {
 		return nil, err
@@ -85,6 +92,11 @@ func Spins(ctx context.Context, cfg SpinsConfig) (_ *SpinsReport, err error) {
 	report.NodesUSPerRound, report.PlayersUSPerRound = float64(nodes.Nanoseconds())/1e3/n, float64(own.Nanoseconds())/1e3/n
 	if g.result.Unknown > 0 {
 		return nil, fmt.Errorf("%d operations ended with an unknown outcome", g.result.Unknown)
+	}
+	if cfg.Jackpot {
+		if err := p.checkJackpot(ctx); err != nil {
+			return nil, err
+		}
 	}
 	return report, p.verify(ctx, records, cfg.Replay)
 }

@@ -28,6 +28,7 @@ type benchSpins struct {
 	Seconds float64 `help:"How long to measure (default ${default})." default:"10" placeholder:"N"`
 	Shards  int     `help:"Number of shards (default 3)." placeholder:"N"`
 	Replay  bool    `help:"Re-evaluate every outcome at the end."`
+	Jackpot bool    `help:"Put the game into a jackpot pool with four tiers."`
 }
 
 // Help is shown by --help.
@@ -63,7 +64,7 @@ func (b *benchSpins) Run(ctx context.Context, std *streams) error {
 	}
 	cluster.Shards = b.Shards
 	r, err := bench.Spins(ctx, bench.SpinsConfig{
-		ClusterConfig: cluster, Players: b.Players, Duration: seconds(b.Seconds), Replay: b.Replay,
+		ClusterConfig: cluster, Players: b.Players, Duration: seconds(b.Seconds), Replay: b.Replay, Jackpot: b.Jackpot,
 	})
 	if err = errors.Join(err, end()); err != nil {
 		return stopped(err)

@@ -21,6 +21,7 @@ type reportGroup struct {
 	Liability      reportLiability      `cmd:"" help:"Show the money in open rounds and in undelivered transactions."`
 	LargeWins      reportLargeWins      `cmd:"" help:"List the largest wins."`
 	Reconciliation reportReconciliation `cmd:"" help:"Close a day or a month: balances, escrow, debt and revenue."`
+	Jackpots       reportJackpots       `cmd:"" help:"Explain the change in each jackpot over a day or a month."`
 	Transactions   reportTransactions   `cmd:"" help:"List payments, or find one by its id."`
 	Rounds         reportRounds         `cmd:"" help:"List a wallet's newest rounds."`
 	Round          reportRound          `cmd:"" help:"Show a round and its steps."`
@@ -114,6 +115,7 @@ type reportRevenue struct {
 // Help is shown by --help.
 func (*reportRevenue) Help() string {
 	return reportHelp(`Gross gaming revenue (GGR) is turnover less wins, without free and refunded rounds.
+Wins include jackpot prizes.
 A round counts on the day on which it closes, in its brand's time zone.`,
 		`  edgereel report revenue --day yesterday --by game
   edgereel report revenue --month 2026-11 --by brand --csv
@@ -127,7 +129,7 @@ func (c *reportRevenue) Run(ctx context.Context, std *streams) error {
 
 func (c *reportRevenue) show(ctx context.Context, std *streams, columns string) error {
 	req := &edgereelv1.GetRevenueRequest{Filter: c.filter(c.Game), Limit: totalsPerPage, OmitPlayers: c.NoPlayers}
-	layout := reportLayout{list: "rows", columns: "month day hour_ms operator game " + columns}
+	layout := reportLayout{list: "rows", columns: "month day hour_ms operator game " + columns, added: []string{"jackpot_wins_minor"}, ifAny: "jackpot_wins_minor"}
 	if slices.Contains(c.By, "brand") {
 		c.By = append(c.By, "operator")
 	}
@@ -171,7 +173,8 @@ type reportRTP struct {
 // Help is shown by --help.
 func (*reportRTP) Help() string {
 	return reportHelp(`The actual RTP is wins divided by turnover. The mean RTP gives every round the same
-weight, and a correct game's is within the band at least 99% of the time.`, "  edgereel report rtp --game comet-spins")
+weight, and a correct game's is within the band at least 99% of the time.
+All figures are the game's own, without jackpots.`, "  edgereel report rtp --game comet-spins")
 }
 
 // Run prints the report.
@@ -201,7 +204,7 @@ func (*reportLargeWins) Help() string {
 
 // Run prints the report.
 func (c *reportLargeWins) Run(ctx context.Context, std *streams) error {
-	layout := reportLayout{list: "rounds", columns: "closed_at_ms operator game round currency bet_minor win_minor"}
+	layout := reportLayout{list: "rounds", columns: "closed_at_ms operator game round currency bet_minor win_minor", added: []string{"jackpot_minor"}, ifAny: "jackpot_minor"}
 	req := &edgereelv1.ListLargeWinsRequest{Filter: c.filter(c.Game), MinWinMinor: c.MinWinMinor, Limit: c.Limit}
 	return c.run(ctx, std, c.Final, layout, func(r *reportRun) error {
 		res, err := r.ListLargeWins(ctx, req)
@@ -267,7 +270,7 @@ func (*reportRounds) Help() string {
 
 // Run prints the rounds.
 func (c *reportRounds) Run(ctx context.Context, std *streams) error {
-	layout := reportLayout{list: "rounds", columns: "opened_at_ms round game mode status currency cost_minor win_minor balance_minor"}
+	layout := reportLayout{list: "rounds", columns: "opened_at_ms round game mode status currency cost_minor win_minor balance_minor", added: []string{"jackpot_minor"}, ifAny: "jackpot_minor"}
 	return c.run(ctx, std, false, layout, func(r *reportRun) error {
 		return r.printPage(r.ListRounds(ctx, &edgereelv1.ListRoundsRequest{Wallet: r.file.Wallet(c.Wallet), Limit: c.Limit}))
 	})
@@ -285,7 +288,7 @@ func (*reportRound) Help() string {
 
 // Run prints the round.
 func (c *reportRound) Run(ctx context.Context, std *streams) error {
-	layout := reportLayout{list: "steps", columns: "time_ms kind step action choice round_win_minor balance_minor"}
+	layout := reportLayout{list: "steps", columns: "time_ms kind step action choice round_win_minor balance_minor", omitted: []string{"jackpot"}}
 	req := &edgereelv1.GetRoundRequest{Round: c.Round}
 	return c.run(ctx, std, false, layout, func(r *reportRun) error {
 		return r.printPages(nil, func(token string) (pagedReport, error) {

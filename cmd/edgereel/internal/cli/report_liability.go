@@ -24,7 +24,8 @@ type reportLiability struct {
 func (*reportLiability) Help() string {
 	return reportHelp(`Liability is the stakes of the rounds that are open now, plus their wins so far.
 A second table has what seamless wallets have not acknowledged, in all games. It is read from
-the shards' leaders. With --csv or --json, it is printed only with --undelivered.`,
+the shards' leaders. With --csv or --json, it is printed only with --undelivered.
+Another table has the jackpots, which "report jackpots" also prints as CSV or JSON.`,
 		`  edgereel report liability --currency EUR
   edgereel report liability --day 2026-11-30 --final
   edgereel report liability --undelivered --csv`)
@@ -59,7 +60,10 @@ func (c *reportLiability) Run(ctx context.Context, std *streams) error {
 		if err == nil && c.Day != "" && res.GetCoverage().GetToDay() == "" {
 			return errServiceTooOld
 		}
-		if err := r.printPage(res, err); err != nil || c.Day != "" {
+		if err := r.printPage(res, err); err != nil {
+			return err
+		}
+		if err := c.addJackpots(ctx, r, res.GetCoverage().GetToDay()); err != nil || c.Day != "" {
 			return err
 		}
 		return c.addUndelivered(ctx, r)

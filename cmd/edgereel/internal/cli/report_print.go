@@ -34,6 +34,8 @@ type reportLayout struct {
 	list protoreflect.Name
 	// columns lists the fields of the table, separated by spaces. CSV has all fields.
 	columns string
+	// ifAny is an amount that ends the table unless it is 0 in every row.
+	ifAny string
 	// moreTables lists the columns of further tables of the same rows.
 	moreTables []string
 	omitted    []string
@@ -139,6 +141,13 @@ func (p *reportPrinter) printCSV(page protoreflect.Message, withHeader bool) err
 }
 
 func (p *reportPrinter) printTable(page protoreflect.Message, columns string) error {
+	list := page.Get(page.Descriptor().Fields().ByName(p.layout.list)).List()
+	for i := 0; i < list.Len() && p.layout.ifAny != ""; i++ {
+		if row := list.Get(i).Message(); row.Has(row.Descriptor().Fields().ByName(protoreflect.Name(p.layout.ifAny))) {
+			columns += " " + p.layout.ifAny
+			break
+		}
+	}
 	header, rows := p.cells(page, p.layout.list, strings.Fields(columns))
 	if p.layout.withTotals {
 		_, totals := p.cells(page, "totals", strings.Fields(columns))
@@ -234,6 +243,10 @@ func plainObject(message protoreflect.Message) map[string]any {
 
 func describeReportedRound(r *edgereelv1.ReportedRound) string {
 	money := func(minor int64) string { return amount(minor, r.GetExponent(), printable(r.GetCurrency())) }
-	return fmt.Sprintf("Round %s of %s at %s is %s.\nMode %s, bet %s, cost %s, win %s.", r.GetRound(), printable(r.GetGame()), printable(r.GetOperator()),
+	text := fmt.Sprintf("Round %s of %s at %s is %s.\nMode %s, bet %s, cost %s, win %s.", r.GetRound(), printable(r.GetGame()), printable(r.GetOperator()),
 		r.GetStatus(), printable(r.GetMode()), money(r.GetBetMinor()), money(r.GetCostMinor()), money(r.GetWinMinor()))
+	if prizeMinor := r.GetJackpotMinor(); prizeMinor != 0 {
+		text += " The win includes a jackpot prize of " + money(prizeMinor) + "."
+	}
+	return text
 }

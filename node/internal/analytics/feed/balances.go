@@ -3,9 +3,11 @@ package feed
 import (
 	"errors"
 	"math"
+	"slices"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/casino/jackpot"
 	"github.com/edgereel/edgereel/node/audit"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -15,6 +17,7 @@ type balances struct {
 	head      wallet.Head
 	oldRounds []*edgereelv1.FeedEvent
 	totals    []*edgereelv1.BalanceTotal
+	jackpots  []*edgereelv1.JackpotCounter
 }
 
 // countBalances reads a frozen copy of the state, so that play continues meanwhile.
@@ -46,6 +49,7 @@ func (r *reader) countBalances() (*balances, error) {
 	if refusal, ok := errors.AsType[*wallet.Refusal](err); ok {
 		return nil, api.Refuse("unsupported_version", "%s", refusal)
 	}
+	b.jackpots = slices.DeleteFunc(jackpot.CounterMessages(state.JackpotReport()), func(c *edgereelv1.JackpotCounter) bool { return !r.selects(c.GetPot().GetOperator()) })
 	return b, err
 }
 
@@ -55,7 +59,7 @@ func (r *reader) openingOf(h wallet.Holdings, open wallet.OpenRound) *edgereelv1
 		Operator: h.Operator, Jurisdiction: h.Jurisdiction, Wallet: open.Wallet.String(), Currency: h.Currency.Code, Exponent: uint32(h.Currency.Exponent),
 		Session: wallet.Ref{Wallet: open.Wallet, Number: open.Session}.String(), Round: wallet.Ref{Wallet: open.Wallet, Number: open.Round}.String(),
 		Game: open.Game, ModuleDigest: open.Digest.String(), Mode: open.Mode, Grant: open.GrantID,
-		BetMinor: open.StakeMinor, CostMinor: open.HeldMinor - open.WinMinor, RoundWinMinor: open.WinMinor,
+		BetMinor: open.StakeMinor, CostMinor: open.HeldMinor - open.WinMinor, RoundWinMinor: open.WinMinor, Jackpot: jackpot.PrizeMessage(open.Jackpot),
 	}
 	if open.GrantID != "" {
 		e.PromotionMinor = open.StakeMinor
@@ -71,7 +75,7 @@ func (b *balances) nextPage() *edgereelv1.ShardBalances {
 	n := min(len(b.oldRounds), batchRecords)
 	page := &edgereelv1.ShardBalances{OldRounds: b.oldRounds[:n], More: n < len(b.oldRounds)}
 	if b.oldRounds = b.oldRounds[n:]; !page.GetMore() {
-		page.Totals = b.totals
+		page.Totals, page.Jackpots = b.totals, b.jackpots
 	}
 	return page
 }

@@ -75,6 +75,8 @@ var audiences = map[wallet.Kind]audience{
 	wallet.KindEraseReasons: nobody,
 	wallet.KindOffloadKeys:  nobody,
 	wallet.KindChecked:      nobody,
+
+	wallet.KindPayJackpot: walletOwner,
 }
 
 var resolutions = map[wallet.Resolution]string{wallet.Refund: "refund", wallet.PayWinSoFar: "pay_win_so_far", wallet.PlayOn: "play_on"}

@@ -206,6 +206,9 @@ func (r *reader) visit(response *edgereelv1.FollowResponse, rec *storage.Record)
 	e := eventOf(op, res, operator)
 	e.Shard, e.Exponent = r.shard, uint32(currency.Exponent)
 	r.addMode(e, res)
+	if err := addJackpot(e, op, res); err != nil {
+		return fmt.Errorf("decode the jackpot in record %d of shard %d: %w", rec.Seq, r.shard, err)
+	}
 	if res.Kind == wallet.KindNewEpoch {
 		if err := r.addLostInterval(e, watermarkMS); err != nil {
 			return err

@@ -5,6 +5,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/casino/jackpot"
 	meshrelay "github.com/edgereel/edgereel/node/internal/mesh/relay"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
@@ -47,13 +48,20 @@ func addOutput(journal *storage.Journal, res *edgereelv1.GetRoundResponse, step 
 		return err
 	}
 	// Just after a restore, the database can name a sequence that another round now has.
-	play, ok := op.(*wallet.Play)
-	if ok && result.Epoch == step.GetEpoch() && (wallet.Ref{Wallet: result.Wallet, Number: result.Round}).String() == res.GetRound().GetRound() {
-		step.Step, step.Action, step.Choice, step.Output = play.Step, play.Action, play.Choice, play.Presentation
-		step.UnitStake, step.RoundWinFraction, step.CarriedMinor = play.UnitStake, result.Carry.RoundWinFraction, result.Carry.CarriedMinor
-		if !result.Casino.Bet.IsZero() {
-			res.CasinoRound = result.Casino.Bet.String()
-		}
+	if result.Epoch != step.GetEpoch() || (wallet.Ref{Wallet: result.Wallet, Number: result.Round}).String() != res.GetRound().GetRound() {
+		return nil
+	}
+	switch o := op.(type) {
+	case *wallet.Play:
+		step.Step, step.Action, step.Choice, step.Output, step.UnitStake = o.Step, o.Action, o.Choice, o.Presentation, o.UnitStake
+	case *wallet.PayJackpot:
+		step.Kind, step.Jackpot = result.Kind.String(), jackpot.PrizeMessage(result.Jackpot) // the feed calls it a play
+	default:
+		return nil
+	}
+	step.RoundWinFraction, step.CarriedMinor = result.Carry.RoundWinFraction, result.Carry.CarriedMinor
+	if !result.Casino.Bet.IsZero() {
+		res.CasinoRound = result.Casino.Bet.String()
 	}
 	return nil
 }
