@@ -16,7 +16,7 @@ func (p *processes) addJackpot(ctx context.Context) error {
 		oddsMinor *= 10
 	}
 	_, err := p.client.Operator(p.file.OperatorToken).SetBrand(ctx, &edgereelv1.SetBrandRequest{
-		Operator: p.file.Operator, Jackpots: &edgereelv1.JackpotPools{Pools: []*edgereelv1.JackpotPool{pool}}, Reason: "benchmark",
+		Operator: "demo", Jackpots: &edgereelv1.JackpotPools{Pools: []*edgereelv1.JackpotPool{pool}}, Reason: "benchmark",
 	})
 	if err != nil {
 		return fmt.Errorf("create the jackpot: %w", err)
@@ -26,7 +26,11 @@ func (p *processes) addJackpot(ctx context.Context) error {
 
 // checkJackpot fails a measurement in which the rounds have not contributed.
 func (p *processes) checkJackpot(ctx context.Context) error {
-	heads, err := p.client.Auditor(p.file.OperatorToken).GetShards(ctx)
+	node, err := p.client.Node(p.file.Nodes[0].Node, p.file.OperatorToken)
+	if err != nil {
+		return err
+	}
+	heads, err := node.GetShards(ctx)
 	for _, head := range heads.GetShards() {
 		if len(head.GetJackpots()) > 0 {
 			return nil
