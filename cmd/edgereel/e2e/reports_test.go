@@ -108,9 +108,12 @@ func TestReports(t *testing.T) {
 	wantReport(t, brand("liability --undelivered --currency EURO"), 1, "unknown_currency")
 
 	c.checkCorrections(brand)
+	c.checkJackpotReports(brand)
 
 	other := c.reportsAs("omar --operator zenith --role auditor")
 	wantReport(t, other("revenue"), 0, "No activity")
+	wantReport(t, other("jackpots"), 0, "No activity")
+	wantReport(t, other("jackpots --operator demo"), 1, "wrong_operator")
 	wantReport(t, other("reconciliation --currency BTC"), 0, "No activity")
 	wantReport(t, other("liability --undelivered --currency btc"), 0, "Nothing is undelivered")
 	wantReport(t, c.run("report", "revenue", "--currency", "BTC"), 0, "No activity")
@@ -127,6 +130,40 @@ func TestReports(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantReport(t, brand("transactions --csv"), 11, "were deleted")
+}
+
+// checkJackpotReports plays two rounds that are certain to win, and then funds the pot.
+func (c *cluster) checkJackpotReports(report func(args string) result) {
+	path := filepath.Join(c.home, "jackpots.yaml")
+	write(c.t, path, []byte("jackpots: [{id: sure, currency: EUR, games: [harbor-lines], tiers: [{name: mini, rate_ppm: 15000, seed_minor: 1, odds_minor: 100}]}]"))
+	c.ask(new(any), "operator", "catalogue", "set", "demo", path, "--reason", "test")
+	var played reportedPlay
+	c.ask(&played, "play", "--game", "harbor-lines", "--stake", "100", "--rounds", "2")
+	for _, person := range []string{"ann", "ben"} {
+		_, err := c.client.Operator(c.file.OperatorToken).AdjustJackpot(c.t.Context(), &edgereelv1.AdjustJackpotRequest{Person: person, Reason: "test", Adjustment: &edgereelv1.JackpotAdjustment{
+			Id: "launch", AmountMinor: 5000, To: &edgereelv1.JackpotPotId{Operator: "demo", Pool: "sure", Currency: "EUR", Tier: "mini"},
+		}})
+		if err != nil {
+			c.t.Fatal(err)
+		}
+	}
+	var last result
+	eventually(c.t, time.Minute, func() string { return fmt.Sprintf("the jackpots are %+v", last) }, func() bool {
+		var res edgereelv1.GetJackpotReportResponse
+		var sum [4]int64
+		last = report("jackpots --json")
+		err := json.Unmarshal([]byte(last.stdout), &res)
+		for _, r := range res.GetRows() { // midnight may pass
+			sum = [4]int64{sum[0] + r.GetContributionsMinor(), sum[1] + r.GetSeedsMinor(), sum[2] + r.GetPrizesMinor(), r.GetClosingMinor()}
+		}
+		return err == nil && sum == [4]int64{3, 2, -5, 5000}
+	})
+	wantReport(c.t, report("jackpots --by month --csv"), 0, ",50.00,0.00,50.00,")
+	wantReport(c.t, report("jackpots --day 2024-02-01 --final"), 0, "No activity")
+	wantReport(c.t, report("liability"), 0, "50.00")
+	wantReport(c.t, report("revenue"), 0, "JACKPOT WINS")
+	wantReport(c.t, report("round "+played.LastRound), 0, "jackpot prize of 0.03")
+	wantReport(c.t, report("round --csv "+played.LastRound), 0, ",pay_jackpot,")
 }
 
 // checkCorrections books each kind of correction. The won dispute exceeds the balance, so it leaves a debt at first.

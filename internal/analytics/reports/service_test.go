@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net/http/httptest"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -281,5 +282,20 @@ func TestPrunedLedger(t *testing.T) {
 		if c := balances.GetCoverage(); err != nil || c.GetMissingRecords() != 101 || fmt.Sprint(c.GetDeletedDays()) != "[2026-03-06]" {
 			t.Errorf("the %s reconciliation has the coverage %v: %v", source, c, err)
 		}
+	}
+}
+
+func TestJackpotReport_TakesYearsOfAdjustments(t *testing.T) {
+	f, req := newFixture(t, NewMemoryCache()), &edgereelv1.GetJackpotReportRequest{}
+	change := &edgereelv1.JackpotChange{TimeMs: today.UnixMilli(), Kind: "adjust", Total: &edgereelv1.JackpotAmount{Minor: 1}}
+	for _, operator := range []string{"acme", "rival"} {
+		f.spin(today, operator, "comet", 10)
+		req.Accounts = append(req.Accounts, &edgereelv1.JackpotAccount{
+			Pot: &edgereelv1.JackpotPotId{Operator: operator, Pool: "gold", Currency: "EUR", Tier: "mini"}, Changes: slices.Repeat([]*edgereelv1.JackpotChange{change}, 10_000),
+		})
+	}
+	res, err := f.GetJackpotReport(f.as(reportscope.Scope{Operator: "acme"}), req)
+	if rows := res.GetRows(); len(rows) != 1 || rows[0].GetOperator() != "acme" || rows[0].GetClosingMinor() != 10_000 {
+		t.Errorf("a brand gets %v, %v", rows, err)
 	}
 }

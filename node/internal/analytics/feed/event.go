@@ -89,7 +89,7 @@ func eventOf(op wallet.Op, res *wallet.Result, operator string) *edgereelv1.Feed
 		Kind: res.Kind.String(), Actor: wallet.MetaOf(op).Actor, Operator: operator,
 		WalletSeq: res.WalletSeq, Currency: res.Currency, Jurisdiction: res.Jurisdiction,
 		ChangeMinor: res.BalanceMinor - res.BalanceBeforeMinor, BalanceMinor: res.BalanceMinor, HeldMinor: res.HeldMinor, DebtMinor: res.DebtMinor,
-		AmountMinor: a.PaymentMinor, CostMinor: a.StakeMinor, WinMinor: a.PaidMinor, RoundWinMinor: res.RoundWinMinor,
+		AmountMinor: a.PaymentMinor, CostMinor: a.StakeMinor, WinMinor: a.PaidMinor, JackpotWinMinor: a.JackpotMinor, RoundWinMinor: res.RoundWinMinor,
 		Game: res.Game, Step: res.Step, OpensRound: a.OpensRound, ClosesRound: a.EndsRound,
 		Grant: a.GrantID, PromotionMinor: a.FreeStakeMinor, CappedMinor: a.CappedMinor, CarryChangeFraction: a.CarryChangeFraction,
 	}

@@ -8,9 +8,6 @@ import (
 
 // addJackpot adds what an operation has put into a pool or won from it.
 func addJackpot(e *edgereelv1.FeedEvent, op wallet.Op, res *wallet.Result) (err error) {
-	if e.GetClosesRound() {
-		e.JackpotWinMinor = res.Jackpot.PrizeMinor
-	}
 	switch o := op.(type) {
 	case *wallet.Play:
 		e.JackpotContributions, err = jackpot.Contributions(o.Jackpot.Terms, res.CostMinor)

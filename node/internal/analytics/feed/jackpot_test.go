@@ -43,7 +43,7 @@ func winJackpot(t *testing.T, seamless bool, ending string) *ledger {
 		play(&wallet.Play{PlayRequest: wallet.PlayRequest{Wallet: id, Session: 1, Step: 2, Action: 1}, Closed: true})
 	case "refund":
 		for i, resolution := range []wallet.Resolution{wallet.Freeze, wallet.Refund, wallet.Refund} {
-			l.apply(&wallet.Resolve{Meta: wallet.Meta{Reason: "stuck"}, Wallet: id, Session: 1, Round: 1, Resolution: resolution, Approver: fmt.Sprint("approver-", i)})
+			l.apply(&wallet.Resolve{Meta: wallet.Meta{Reason: "stuck"}, Wallet: id, Round: 1, Resolution: resolution, Approver: fmt.Sprint("approver-", i)})
 		}
 	}
 	return l
