@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"math/bits"
 	"path/filepath"
 	"slices"
 	"syscall"
@@ -115,7 +116,7 @@ func (d *day) playForJackpot(a *account) (prizeMinor int64, _ error) {
 	}
 	step, err := session.Play(d.ctx, client.Bet{Mode: "base", StakeMinor: dayStakeMinor, Action: 1})
 	for err == nil && step.GetRoundOpen() {
-		step, err = session.Play(d.ctx, client.Bet{Action: step.GetNextActions() & -step.GetNextActions()})
+		step, err = session.Play(d.ctx, client.Bet{Action: uint32(bits.TrailingZeros32(step.GetNextActions()))})
 	}
 	if err != nil {
 		return 0, err

@@ -40,10 +40,11 @@ func winJackpot(t *testing.T, seamless bool, ending string) *ledger {
 	l.apply(&wallet.PayJackpot{Wallet: id, Claim: l.shard.JackpotReport().Claims[0].ID, SeedMinor: 1000, ToMinor: 2, Number: 1})
 	switch ending {
 	case "second":
-		play(&wallet.Play{PlayRequest: wallet.PlayRequest{Wallet: id, Session: 1, Step: 2, Action: 1}, Closed: true})
+		play(&wallet.Play{PlayRequest: wallet.PlayRequest{Wallet: id, Session: 1, Step: 2}, Closed: true})
 	case "refund":
-		for i, resolution := range []wallet.Resolution{wallet.Freeze, wallet.Refund, wallet.Refund} {
-			l.apply(&wallet.Resolve{Meta: wallet.Meta{Reason: "stuck"}, Wallet: id, Round: 1, Resolution: resolution, Approver: fmt.Sprint("approver-", i)})
+		l = l.restored(len(l.ops), "b") // this freezes the round
+		for i := range 2 {
+			l.apply(&wallet.Resolve{Meta: wallet.Meta{Reason: "stuck"}, Wallet: id, Round: 1, Resolution: wallet.Refund, Approver: fmt.Sprint("approver-", i)})
 		}
 	}
 	return l
@@ -53,7 +54,7 @@ func TestFollow_JackpotPrizeIsPartOfTheWin(t *testing.T) {
 	for ending, want := range map[string]string{
 		"first":  "play 200 0 0 put 2.500000; play 0 1032 1002 won 1002 1000 ends buy",
 		"second": "play 200 0 0 put 2.500000; play 0 0 0 won 1002 1000; play 0 1032 1002 ends buy",
-		"refund": "play 200 0 0 put 2.500000; play 0 0 0 won 1002 1000; freeze 0 0 0; resolve 0 0 0; resolve -200 1002 1002 ends buy",
+		"refund": "play 200 0 0 put 2.500000; play 0 0 0 won 1002 1000; resolve 0 0 0; resolve -200 1002 1002 ends buy",
 	} {
 		var got []string
 		var unexplainedMinor int64
