@@ -45,9 +45,9 @@ type Relay struct {
 	Replica  func(shard uint32) *replica.Replica
 	// Replicas returns all replicas that serve on this node.
 	Replicas func() []*replica.Replica
-	// JackpotAccounts returns the current pots of one operator or of all. It fails if they may be out of date.
-	JackpotAccounts func(ctx context.Context, operator string) ([]*edgereelv1.JackpotAccount, error)
-	Log             *slog.Logger
+	// Pots returns false if the registry's leader has not confirmed them.
+	Pots func(context.Context) (registry.Pots, bool)
+	Log  *slog.Logger
 
 	cfg        config.Analytics
 	transport  *http.Transport
