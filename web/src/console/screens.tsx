@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 import { clock, money } from "../common/format";
 import { outcomeOf } from "../play/outcome";
 import { readRound } from "../screen/presentation";
-import { ScreenView } from "../screen/view";
+import { ScreenView, WinList } from "../screen/view";
 import type { GetRoundResponse, StatementLine } from "./schema";
 
 const stepsPerPage = 24;
@@ -23,6 +23,7 @@ export function Screens({ report: { round, steps }, lines }: { report: GetRoundR
         step,
         line,
         winMinor,
+        stakeMinor: BigInt(round.betMinor),
         unitStake: BigInt(step.unitStake ?? 0),
         roundWinFraction: BigInt(step.roundWinFraction ?? 0),
         carriedMinor: BigInt(step.carriedMinor ?? 0),
@@ -40,16 +41,18 @@ export function Screens({ report: { round, steps }, lines }: { report: GetRoundR
       roundOpen: round.status === "open" || step !== steps.at(-1),
       freeRound: { roundCappedMinor: BigInt(line?.cappedMinor ?? 0) },
     };
-    const { text, won } = outcomeOf(result, BigInt(round.costMinor), format);
+    const { text, won } = outcomeOf(result, BigInt(round.costMinor), format, shown.atRisk);
     const notes = [text, shown.feature, line?.person && "played without the player"].filter(Boolean).join(" · ");
     const count = Math.max(1, shown.screens.length);
+    const view = (n: number) => ({ shown: { ...shown, screens: shown.screens.slice(n, n + 1) }, won, money: format });
     return Array.from({ length: count }, (_, n) => (
       <figure key={`${step.seq}/${n}`}>
         {step.output ? (
-          <ScreenView game={round.game} shown={{ ...shown, screens: shown.screens.slice(n, n + 1) }} won={won} />
+          <ScreenView game={round.game} bonus={number > 1} {...view(n)} />
         ) : (
           <p class="held">The node has no game output for this step.</p>
         )}
+        <WinList {...view(n)} />
         <figcaption>
           <b>
             Step {number}

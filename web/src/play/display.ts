@@ -13,22 +13,24 @@ interface Display {
   shown?: Presentation | undefined;
   text: string;
   won: boolean;
+  /** Whether the round on the screen has more than one step. */
+  bonus?: boolean;
 }
 
 /** Keeps the reels and the outcome line in step with the session, including after a reload. */
 export function useDisplay(state: PlayState, game: Game, session: Session) {
   const reels = useRef<Reels | null>(null);
-  const displayOf = (steps: PlayResponse[], played: PlayResponse, costMinor: Amount): Display => ({
-    steps,
-    shown: readRound(game.id, steps, isWhole(steps) ? state.money : undefined),
-    ...outcomeOf(played, costMinor, state.money),
-  });
+  const displayOf = (steps: PlayResponse[], played: PlayResponse, costMinor: Amount): Display => {
+    const shown = readRound(game.id, steps, isWhole(steps) ? state.money : undefined);
+    const bonus = played.roundOpen || steps.length > 1;
+    return { steps, shown, bonus, ...outcomeOf(played, costMinor, state.money, shown.atRisk) };
+  };
   const resumed = (): Display | undefined => {
     const { openRound, last } = session;
     if (!openRound) return undefined;
     if (last) return displayOf([last], last, openRound.grantId ? 0n : exactCostOf(game, openRound));
     const win = amountOf(openRound.winSoFarMinor, openRound.winSoFarFraction);
-    return { steps: [], won: false, text: t("resume", { win: state.money(win) }) };
+    return { steps: [], won: false, bonus: true, text: t("resume", { win: state.money(win) }) };
   };
   const [display, setDisplay] = useState<Display>(() => resumed() ?? { steps: [], won: false, text: t("prompt") });
 
@@ -44,7 +46,8 @@ export function useDisplay(state: PlayState, game: Game, session: Session) {
   // Fetch the earlier steps of a resumed round one by one, if its screen needs them.
   useEffect(() => {
     const [oldest] = display.steps;
-    if (!oldest || !display.shown?.holds || isWhole(display.steps) || state.busy) return;
+    const needed = display.shown?.holds || (display.shown?.atRisk && display.shown.screens.length === 0);
+    if (!oldest || !needed || isWhole(display.steps) || state.busy) return;
     const abort = new AbortController();
     void session.lookUp(oldest.step - 1n, abort).then((read) => {
       if (abort.signal.aborted || state.busy || read.effect !== "applied" || read.value.round !== oldest.round) return;
@@ -58,12 +61,13 @@ export function useDisplay(state: PlayState, game: Game, session: Session) {
     ...display,
     reels,
     spin() {
-      reels.current?.spin();
-      setDisplay({ ...display, text: "", won: false });
+      const bonus = Boolean(session.openRound);
+      reels.current?.spin(bonus);
+      setDisplay({ ...display, text: "", won: false, bonus });
     },
     async stop(played: PlayResponse | undefined, costMinor: Amount) {
       const earlier = display.steps.filter(({ round }) => round === played?.round);
-      const unchanged = session.openRound ? display : { ...display, text: "", won: false };
+      const unchanged = session.openRound ? display : { ...display, text: "", won: false, bonus: false };
       const next = played ? displayOf([...earlier, played], played, costMinor) : unchanged;
       await reels.current?.stop((played && next.shown?.screens) ?? [], next.won);
       setDisplay(next);

@@ -1,6 +1,7 @@
 import type { Game } from "@edgereel/client";
 import { count, percent } from "../common/format";
-import { lookOf, symbolsOf } from "../screen/symbols";
+import { Icon } from "../screen/icon";
+import { hueOf, symbolsOf } from "../screen/symbols";
 
 export function Lobby({ games }: { games: Game[] }) {
   return (
@@ -15,14 +16,11 @@ export function Lobby({ games }: { games: Game[] }) {
         {games.map((game) => (
           <li key={game.id}>
             <a href={`#${game.id}`}>
-              <span class="art">
+              <span class="art" style={{ "--hue": String(hueOf(game.id)) }}>
                 {symbolsOf(game.id)
                   .slice(0, 3)
-                  .map(lookOf)
-                  .map(([path, colour]) => (
-                    <svg key={path} viewBox="0 0 24 24" aria-hidden="true">
-                      <path d={path} fill={colour} />
-                    </svg>
+                  .map((symbol) => (
+                    <Icon key={symbol} symbol={symbol} />
                   ))}
               </span>
               <b>{game.name || game.id}</b>

@@ -1,7 +1,7 @@
 // The dialogs that interrupt play.
 
 import type { FreeRounds, PlayerRound, Session } from "@edgereel/client";
-import type { Wager } from "@edgereel/client/game";
+import type { Controls, Wager } from "@edgereel/client/game";
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
 import { Dialog } from "./dialog";
@@ -14,6 +14,7 @@ import { localTime, t } from "./texts";
 export function useNotice(
   state: PlayState,
   session: Session,
+  controls: Controls,
   wager: Wager,
   showHistory: () => void,
 ): VNode | undefined {
@@ -21,7 +22,7 @@ export function useNotice(
   /** The grant whose rounds the player has begun, until they have seen its total. */
   const begun = useRef("");
   begun.current ||= session.openRound?.grantId ?? "";
-  const notice = (title: string, texts: string[], proceed?: [label: string, action: () => void]) => {
+  const notice = (title: string, texts: string[], proceed?: [label: string, action: () => void], other?: VNode) => {
     const close = () => {
       proceed?.[1]();
       state.onChange();
@@ -34,6 +35,7 @@ export function useNotice(
             {t("history")}
           </button>
         )}
+        {other}
       </>
     );
     return (
@@ -58,6 +60,7 @@ export function useNotice(
       [t("continue"), () => state.dismissFinished()],
     );
   if (session.openRound) return undefined;
+  if (controls.freeRoundsPostponed) begun.current = "";
   if (begun.current && begun.current !== wager.grantId) {
     const ended = session.grant(begun.current);
     const total = ended ? t("freeTotal", { win: money(ended.wonMinor) }) : t("finishedUnknown");
@@ -66,15 +69,32 @@ export function useNotice(
   }
   const grant = !begun.current && wager.grantId && session.grant(wager.grantId);
   if (grant)
-    return notice(t("freeTitle", { count: grant.roundsLeft }), termsOf(state, grant), [
-      t("continue"),
-      begin(grant.grantId),
-    ]);
+    return notice(
+      t("freeTitle", { count: grant.roundsLeft }),
+      termsOf(state, grant),
+      [t("continue"), begin(grant.grantId)],
+      <Postpone state={state} controls={controls} />,
+    );
   const { due, netMinor, elapsedMS } = session.realityCheck;
   if (!due) return undefined;
   const figures = { time: minutes(elapsedMS), amount: money(netMinor < 0n ? -netMinor : netMinor) };
   const text = t(netMinor > 0n ? "realityWon" : "realityLost", figures);
   return notice(t("realityCheck"), [text], [t("keepPlaying"), () => session.realityCheck.acknowledge()]);
+}
+
+/** Switches between the player's free rounds and paid ones. */
+export function Postpone({ state, controls }: { state: PlayState; controls: Controls }) {
+  const toggle = () => {
+    if (state.busy) return;
+    controls.stopAutoplay();
+    controls.freeRoundsPostponed = !controls.freeRoundsPostponed;
+    state.onChange();
+  };
+  return (
+    <button type="button" aria-disabled={state.busy} onClick={toggle}>
+      {t(controls.freeRoundsPostponed ? "playNow" : "playLater")}
+    </button>
+  );
 }
 
 function termsOf({ money }: PlayState, { stakeMinor, maxWinMinor, expiresAtMs }: FreeRounds): string[] {

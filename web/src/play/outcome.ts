@@ -11,11 +11,14 @@ export function outcomeOf(
   played: Played,
   costMinor: Amount,
   money: (minor: Amount) => string,
+  atRisk?: Amount,
 ): { text: string; won: boolean } {
   if (played.incident) return { won: false, text: t("incident") };
   const win = roundWinOf(played);
   const [sum, won] = [money(win), fractionsOf(win) > fractionsOf(costMinor)];
   if (played.freeRound?.roundCappedMinor) return { won, text: t("capped", { win: sum }) };
+  if (played.roundOpen && atRisk)
+    return { won, text: t(win ? "atRiskAndKept" : "atRisk", { amount: money(atRisk), win: sum }) };
   if (played.roundOpen) return { won, text: t("soFar", { win: sum }) };
   if (won) return { won, text: t("won", { win: sum }) };
   return { won, text: win ? t("returned", { win: sum, cost: money(costMinor) }) : t("noWin") };

@@ -3,7 +3,8 @@ import { loadRules, modeLabel, payOf, type Rules } from "@edgereel/client/game";
 import { exactCostOf } from "@edgereel/client/page";
 import { Fragment } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { lookOf } from "../screen/symbols";
+import { Icon } from "../screen/icon";
+import { type Roles, symbolsOf } from "../screen/symbols";
 import type { PlayState } from "./state";
 import { language, t } from "./texts";
 
@@ -35,17 +36,23 @@ export function useRules({ player, launched }: PlayState, game: Game, session: S
 }
 
 interface Priced {
+  game: Game;
+  roles: Roles;
   stakeMinor: bigint;
   money: PlayState["money"];
 }
 
-export function RulesText({ game, rules, absence, stakeMinor, money }: Loaded & Priced & { game: Game }) {
+export function RulesText({ game, rules, roles, absence, stakeMinor, money }: Loaded & Priced) {
   const choices = [...(rules?.actions.values() ?? [])]
     .flatMap((action) => [action, ...(action.choices ?? [])])
     .filter(({ description }) => description);
   return (
     <>
-      {rules ? <PayTable rules={rules} stakeMinor={stakeMinor} money={money} /> : <p>{t(absence)}</p>}
+      {rules ? (
+        <PayTable game={game} rules={rules} roles={roles} stakeMinor={stakeMinor} money={money} />
+      ) : (
+        <p>{t(absence)}</p>
+      )}
       {rules?.sections.map(({ title, paragraphs }, i) => (
         <div key={i} lang={rules.language} dir="auto">
           <h3>{title}</h3>
@@ -80,19 +87,25 @@ export function RulesText({ game, rules, absence, stakeMinor, money }: Loaded & 
   );
 }
 
-function PayTable({ rules, stakeMinor, money }: Priced & { rules: Rules }) {
+function PayTable({ game, rules, roles, stakeMinor, money }: Priced & { rules: Rules }) {
   if (rules.payTable.length === 0) return null;
+  const unpaid = [...new Set([...symbolsOf(game.id), ...rules.symbols.keys()])].filter(
+    (s) => roles.has(s) && !rules.payTable.some(({ symbol }) => symbol === s),
+  );
+  const entries = [...unpaid.map((symbol) => ({ symbol, pays: [] })), ...rules.payTable].map((entry) => ({
+    ...entry,
+    role: roles.get(entry.symbol),
+  }));
   return (
     <>
       <h3>{t("payTable", { stake: money(stakeMinor) })}</h3>
       <ul class="pays">
-        {rules.payTable.map(({ symbol, pays }, i) => (
+        {entries.map(({ symbol, pays, role }, i) => (
           <li key={i}>
             <span>
-              <svg viewBox="0 0 24 24" aria-hidden="true">
-                <path d={lookOf(symbol)[0]} fill={lookOf(symbol)[1]} />
-              </svg>
+              <Icon symbol={symbol} name={rules.symbols.get(symbol)} />
               {rules.symbols.get(symbol) ?? symbol}
+              {role && <b>{t(role)}</b>}
             </span>
             <dl>
               {pays.map((pay, n) => (
@@ -117,16 +130,18 @@ function Paylines({ lines }: { lines: number[][] }) {
       <h3>{t("paylines")}</h3>
       <div class="paylines">
         {lines.map((rows, i) => (
-          <svg
-            key={i}
-            role="img"
-            viewBox={`0 0 ${rows.length} ${height}`}
-            aria-label={t("payline", { number: i + 1, rows: rows.map((row) => row + 1).join(", ") })}
-          >
-            {rows.map((row, reel) => (
-              <rect key={reel} x={reel + 0.1} y={row + 0.1} width="0.8" height="0.8" rx="0.15" />
-            ))}
-          </svg>
+          <div key={i}>
+            {i + 1}
+            <svg
+              role="img"
+              viewBox={`0 0 ${rows.length} ${height}`}
+              aria-label={t("payline", { number: i + 1, rows: rows.map((row) => row + 1).join(", ") })}
+            >
+              {rows.map((row, reel) => (
+                <rect key={reel} x={reel + 0.1} y={row + 0.1} width="0.8" height="0.8" rx="0.15" />
+              ))}
+            </svg>
+          </div>
         ))}
       </div>
     </>

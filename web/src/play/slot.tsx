@@ -1,16 +1,18 @@
-import type { Bet, Game, Session } from "@edgereel/client";
+import type { Bet, Game, PlayResponse, Session } from "@edgereel/client";
 import { type AutoplayLimits, Controls, choicesOf, modeLabel, type Purchase, type Rules } from "@edgereel/client/game";
-import { exactCostOf } from "@edgereel/client/page";
+import { actionsOf, exactCostOf } from "@edgereel/client/page";
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Presentation } from "../screen/presentation";
-import { ScreenView } from "../screen/view";
+import { hueOf, rolesOf } from "../screen/symbols";
+import { ScreenView, WinList } from "../screen/view";
+import { Banner, useBonus } from "./bonus";
 import { AutoplayDialog, PurchaseDialog } from "./confirm";
 import { Trouble } from "./connection";
 import { Dialog } from "./dialog";
 import { useDisplay } from "./display";
 import { useSpaceBar, useStrayClickFilter } from "./input";
-import { useNotice } from "./notices";
+import { Postpone, useNotice } from "./notices";
 import { Limits, Position, useSeconds } from "./protection";
 import { Rounds } from "./rounds";
 import { RulesText, useRules } from "./rules";
@@ -20,6 +22,8 @@ import { WagerFields } from "./wager";
 
 /** How long Autoplay shows each result. */
 const autoPauseMS = 500;
+/** How long a bonus shows a step that pays. */
+const bonusWinPauseMS = 1400;
 
 interface Props {
   state: PlayState;
@@ -65,7 +69,7 @@ export function Slot(props: Props) {
     state.refresh();
     setPanel("history");
   };
-  const notice = useNotice(state, session, wager, () => setPanel("history"));
+  const notice = useNotice(state, session, controls, wager, () => setPanel("history"));
   const covered = Boolean(panel || notice);
   const dropStrayClick = useStrayClickFilter(covered);
   const buttons = useRef<HTMLDivElement>(null);
@@ -76,14 +80,22 @@ export function Slot(props: Props) {
   useSeconds();
   state.current = { game, session };
 
-  const step = async (bet: Bet) => {
+  const step = async (bet: Bet): Promise<PlayResponse | undefined> => {
     if (!state.canPlay) return undefined;
     const charged = "action" in bet ? wager : bet;
     display.spin();
-    return state.step(session, bet, charged.grantId ? 0n : exactCostOf(game, charged), display.stop);
+    bonus.setStarted(true);
+    const played = await state.step(session, bet, charged.grantId ? 0n : exactCostOf(game, charged), display.stop);
+    if (!played) bonus.setStarted(false);
+    return played;
   };
+  const mayAutoplay = !session.rules?.presentation?.noAutoplay;
+  const freeStep = mayAutoplay && round && !round.frozen && !autoplayLeft ? spinBet : undefined;
+  const pauseMS = round && session.last?.winMinor ? bonusWinPauseMS : autoPauseMS;
+  const bonus = useBonus(freeStep && state.canPlay && !covered ? () => void step(freeStep) : undefined, pauseMS);
   const stopAutoplay = () => {
     controls.stopAutoplay();
+    bonus.setStarted(false);
     state.onChange();
   };
   const spin = () => {
@@ -111,6 +123,7 @@ export function Slot(props: Props) {
     closePanel();
   };
   state.lobby.onFollow = stopAutoplay;
+  controls.onAutoplayEnd = (reason) => state.tell(t(`autoplay_${reason}`));
   useSpaceBar(spin);
   useLayoutEffect(() => {
     if (autoplayLeft && (covered || state.lobby.paused)) stopAutoplay();
@@ -118,12 +131,15 @@ export function Slot(props: Props) {
   // useEffect would clear the timer one frame after Stop is pressed, which could let another spin start.
   useLayoutEffect(() => {
     const play = () => controls.autoplayStep(step).then(() => state.onChange());
-    const timer = autoplayLeft > 0 && !state.busy ? setTimeout(play, autoPauseMS) : 0;
+    const timer = autoplayLeft > 0 && !state.busy ? setTimeout(play, pauseMS) : 0;
     return () => clearTimeout(timer);
   }, [autoplayLeft, state.busy, round]);
 
+  const look = { won: display.won, money, names: rules?.symbols };
+  const mayGamble = actionsOf(game, round).some(({ name }) => name === "gamble");
+  const hasFree = Boolean(wager.grantId) || (controls.freeRoundsPostponed && freeLeft > 0);
   return (
-    <section class="stage" aria-label={t("game")}>
+    <section class="stage" aria-label={t("game")} style={{ "--hue": String(hueOf(game.id, display.bonus)) }}>
       <div class="top">
         {children}
         <button type="button" onClick={() => setPanel("rules")}>
@@ -135,13 +151,24 @@ export function Slot(props: Props) {
           </button>
         )}
       </div>
-      <ScreenView
-        game={game.id}
-        shown={display.shown}
-        won={display.won}
-        reels={display.reels}
-        words={{ reels: t("reels"), reel: t("reel"), symbols: rules?.symbols }}
-      />
+      <div class="machine">
+        {display.bonus && (
+          <Banner
+            shown={display.shown}
+            open={display.steps.at(-1)?.roundOpen ?? true}
+            mayGamble={mayGamble}
+            money={money}
+          />
+        )}
+        <ScreenView
+          {...look}
+          game={game.id}
+          shown={display.shown}
+          bonus={Boolean(display.bonus)}
+          reels={display.reels}
+        />
+        <WinList {...look} shown={display.text ? display.shown : undefined} />
+      </div>
       <p role="status" class={display.won ? "outcome won" : "outcome"}>
         {round || spinBet || purchases.length > 0 ? display.text : t("noBets")}
         {/* Preact recreates empty text nodes on each render, which can make a screen reader repeat the result. */}
@@ -149,7 +176,8 @@ export function Slot(props: Props) {
       </p>
       <p class="facts">
         {state.launched?.demo && <span class="badge">{t("demo")}</span>}
-        {wager.grantId ? <span class="badge">{t("freeRoundsLeft", { count: freeLeft })}</span> : null}
+        {hasFree && <span class="badge">{t("freeRoundsLeft", { count: freeLeft })}</span>}
+        {hasFree && !round && !notice && <Postpone state={state} controls={controls} />}
         <Position state={state} session={session} netMinor={netMinor} />
       </p>
       <div class="controls" ref={buttons} onClickCapture={dropStrayClick}>
@@ -173,7 +201,12 @@ export function Slot(props: Props) {
           </button>
         ))}
         <div class="actions">
-          {!session.rules?.presentation?.noAutoplay && (
+          {freeStep && (
+            <button type="button" class="auto" onClick={bonus.toggle}>
+              {t(bonus.running ? "pause" : "playOn")}
+            </button>
+          )}
+          {mayAutoplay && !freeStep && (
             <button
               type="button"
               class="auto"
@@ -192,7 +225,14 @@ export function Slot(props: Props) {
       {notice}
       {panel === "rules" && (
         <Dialog title={t("rules")} close={[t("close"), closePanel]}>
-          <RulesText game={game} rules={rules} absence={absence} stakeMinor={wager.stakeMinor} money={money} />
+          <RulesText
+            game={game}
+            roles={display.shown?.screens[0]?.roles ?? rolesOf(game.id)}
+            rules={rules}
+            absence={absence}
+            stakeMinor={wager.stakeMinor}
+            money={money}
+          />
         </Dialog>
       )}
       {panel === "history" && (

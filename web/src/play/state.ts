@@ -21,6 +21,7 @@ import {
   roundWinOf,
 } from "@edgereel/client/page";
 import type { Step } from "../verify/replay";
+import { describeLossLimit } from "./advice";
 import { saveProof } from "./proof";
 import { describeFailure, language } from "./texts";
 import { type Verdict, verify } from "./verify";
@@ -70,7 +71,7 @@ export class PlayState {
   /** When the pending step was sent, and how long the previous step took. */
   waitingSinceMS: number | undefined;
   tookMS: number | undefined;
-  /** Why the last step was not played. */
+  /** Why the last step was not played, or why Autoplay stopped. */
   trouble = "";
   needsDeposit = false;
   /** Why this page cannot continue, or "" if it can. */
@@ -108,6 +109,10 @@ export class PlayState {
 
   get canPlay(): boolean {
     return !this.busy && !this.ended && !this.finished && !this.lobby.paused;
+  }
+
+  tell(trouble: string): void {
+    this.#set({ trouble, needsDeposit: false });
   }
 
   dismissFinished(): void {
@@ -153,6 +158,8 @@ export class PlayState {
     if (result.effect !== "applied") this.#fail(result, listedCostMinor);
     // After a rejection, the rules or the open round may differ from what the page shows.
     if (result.effect === "not_applied" && !this.ended) await this.#reread(openBefore);
+    if (result.effect === "not_applied" && result.limit?.endsWith("_loss") && this.current)
+      this.#set({ trouble: describeLossLimit(result, this.current, listedCostMinor, this.money) });
     const played = result.effect === "applied" ? result.value : undefined;
     const round = played && this.#roundOf(game, session, played, listedCostMinor);
     if (played) this.lobby.played(played);

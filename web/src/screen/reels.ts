@@ -1,56 +1,79 @@
-import type { Cell, Screen } from "./presentation";
-import { lookOf } from "./symbols";
+import type { Amount } from "@edgereel/client/page";
+import { t } from "../play/texts";
+import { drawCabinet, drawWins, type Layout, layoutOf } from "./cabinet";
+import type { Screen } from "./presentation";
+import { drawSprite, type Pen } from "./sprite";
+import { hueOf, rolesOf, sampleOf, symbolsOf } from "./symbols";
 
 /** The first reel spins for at least leastSpinMS. Each following reel stops nextReelMS later. */
 const leastSpinMS = 600;
 const nextReelMS = 120;
 const landMS = 260;
-const fallMS = 700;
+/** How long each screen of a cascade is shown, including its landing. */
+const fallMS = 900;
 const cellsPerMS = 0.012;
+const mostSprites = 200;
 
 const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+
+export interface Style {
+  bonus: boolean;
+  money: (minor: Amount) => string;
+  /** The symbols' names in the player's language. */
+  names?: ReadonlyMap<string, string> | undefined;
+}
 
 /** Draws reels on a canvas. It requests animation frames only while the reels move. */
 export class Reels {
   readonly #canvas: HTMLCanvasElement;
+  readonly #game: string;
+  readonly #high: string[];
   readonly #still = matchMedia("(prefers-reduced-motion: reduce)");
   readonly #resized = new ResizeObserver(() => this.#redraw());
   readonly #sprites = new Map<string, HTMLCanvasElement>();
+  #style: Style;
   #screen: Screen;
   /** The symbols that scroll past during a spin. They are decoration and do not affect the outcome. */
   #strip: string[];
-  #names: ReadonlyMap<string, string> | undefined;
-  #gold = false;
+  /** The screen whose held symbols stay in place during a respin. */
+  #held: Screen | undefined;
+  /** The last cascade: when it began, and which rows of each reel survived it. */
+  #fall = { atMS: -Infinity, kept: [] as number[][] };
+  #won = false;
   #beganMS = 0;
   /** The time at which the first reel stops, or Infinity while the outcome is unknown. */
   #stopMS = -Infinity;
   #frame = 0;
 
-  constructor(canvas: HTMLCanvasElement, symbols: string[]) {
+  constructor(canvas: HTMLCanvasElement, game: string, style: Style) {
     this.#canvas = canvas;
-    this.#strip = symbols;
-    this.#screen = { grid: [0, 3, 6, 9, 12].map((at) => [0, 1, 2].map((row) => this.#passing(at + row))), wins: [] };
+    this.#game = game;
+    this.#style = style;
+    this.#strip = symbolsOf(game);
+    this.#high = this.#strip.slice(0, this.#strip.length / 2);
+    this.#screen = { grid: sampleOf(game), wins: [], roles: rolesOf(game) };
     this.#resized.observe(canvas);
   }
 
   /** Shows a screen without animation. */
-  show(screen: Screen, gold: boolean): void {
+  show(screen: Screen, won: boolean): void {
     this.#screen = screen;
-    this.#gold = gold;
+    this.#won = won;
     this.#stopMS = -Infinity;
-    this.#strip = [...new Set(screen.grid.flat())];
     this.#redraw();
   }
 
-  /** Sets the names that are written below the symbols. */
-  setNames(names: ReadonlyMap<string, string> | undefined): void {
-    this.#names = names;
-    this.#sprites.clear();
+  setStyle(style: Style): void {
+    this.#style = style;
     this.#redraw();
   }
 
-  spin(): void {
+  /** Starts the reels. If the step continues a round, held symbols do not move. */
+  spin(continues: boolean): void {
     this.#screen = { ...this.#screen, wins: [] };
+    this.#held = continues && this.#screen.captions ? this.#screen : undefined;
+    const known = this.#high.length > 0 && !this.#held;
+    this.#strip = known ? symbolsOf(this.#game) : [...new Set(this.#screen.grid.flat())];
     this.#beganMS = performance.now();
     if (!this.#still.matches) this.#stopMS = Infinity;
     this.#redraw();
@@ -60,30 +83,25 @@ export class Reels {
    * Stops the reels on the first screen, then shows the others in turn. If `screens` is empty, the current
    * screen stays.
    */
-  async stop(screens: Screen[], gold: boolean): Promise<void> {
+  async stop(screens: Screen[], won: boolean): Promise<void> {
     const [first = this.#screen, ...falls] = screens;
     const stopMS = Math.max(this.#beganMS + leastSpinMS, performance.now() + landMS);
-    this.#screen = first;
-    this.#gold = gold;
-    this.#stopMS = this.#still.matches ? -Infinity : stopMS;
-    this.#redraw();
+    this.show(first, won);
+    if (!this.#still.matches) this.#stopMS = stopMS;
     // Wait even if reduced motion is on, because that setting must not speed up betting.
     await pause(stopMS + nextReelMS * (first.grid.length - 1) - performance.now());
-    this.#strip = [...new Set(first.grid.flat())];
     for (const screen of falls) {
       await pause(fallMS);
-      this.#screen = screen;
-      this.#redraw();
+      const gone = new Set(this.#screen.wins.flatMap(({ cells }) => cells.map(String)));
+      const kept = this.#screen.grid.map((rows, reel) => [...rows.keys()].filter((row) => !gone.has(`${reel},${row}`)));
+      if (!this.#still.matches) this.#fall = { atMS: performance.now(), kept };
+      this.show(screen, won);
     }
   }
 
   close(): void {
     this.#resized.disconnect();
     cancelAnimationFrame(this.#frame);
-  }
-
-  #passing(at: number): string {
-    return this.#strip[Math.abs(at) % this.#strip.length] ?? "";
   }
 
   #redraw(): void {
@@ -93,81 +111,67 @@ export class Reels {
 
   #draw(nowMS: number): void {
     const canvas = this.#canvas;
-    const pen = canvas.getContext("2d", { alpha: false });
-    const [width, height] = [
-      Math.round(canvas.clientWidth * devicePixelRatio),
-      Math.round(canvas.clientHeight * devicePixelRatio),
-    ];
+    const pen = canvas.getContext("2d");
+    const width = Math.round(canvas.clientWidth * devicePixelRatio);
+    const height = Math.round(canvas.clientHeight * devicePixelRatio);
     if (!pen || width === 0) return;
     if (canvas.width !== width || canvas.height !== height) {
       Object.assign(canvas, { width, height });
       this.#sprites.clear();
     }
-    const { grid, wins, captions } = this.#screen;
-    const rows = Math.max(...grid.map((reel) => reel.length));
-    const size = Math.floor(Math.min(width / grid.length, height / rows));
-    const moving = nowMS < this.#stopMS + nextReelMS * (grid.length - 1);
-    pen.fillStyle = "#10162b";
-    pen.fillRect(0, 0, width, height);
+    const { grid } = this.#screen;
+    const layout = layoutOf(canvas, grid.length, Math.max(...grid.map((reel) => reel.length)));
+    pen.clearRect(0, 0, width, height);
     pen.save();
-    pen.translate((width - size * grid.length) >> 1, (height - size * rows) >> 1);
+    pen.translate(layout.left, layout.top);
+    drawCabinet(pen, layout, hueOf(this.#game, this.#style.bonus));
     pen.beginPath();
-    pen.rect(0, 0, size * grid.length, size * rows);
+    pen.rect(0, 0, layout.width * layout.reels, layout.height * layout.rows);
     pen.clip();
-    pen.fillStyle = "#1b2442";
-    for (const reel of grid.keys()) pen.fillRect(reel * size + 3, 0, size - 6, size * rows);
-    if (!moving) this.#mark(pen, wins, size);
-    for (const [reel, symbols] of grid.entries()) {
-      const leftMS = Math.max(0, this.#stopMS + nextReelMS * reel - nowMS);
-      const landing = leftMS < landMS;
-      const shift = landing ? (-cellsPerMS * leftMS ** 2) / (2 * landMS) : nowMS * cellsPerMS + reel * 2.4;
-      for (let at = Math.floor(-shift); at + shift < (leftMS > 0 ? rows : symbols.length); at++) {
-        const symbol = (landing ? symbols[at] : undefined) ?? this.#passing(at);
-        const caption = landing ? captions?.get(String([reel, at])) : undefined;
-        pen.drawImage(this.#sprite(symbol, caption, size), reel * size, Math.round((at + shift) * size));
-      }
-    }
+    for (const reel of grid.keys()) this.#drawReel(pen, layout, reel, nowMS);
+    if (nowMS < Math.max(this.#stopMS + nextReelMS * (grid.length - 1), this.#fall.atMS + landMS)) this.#redraw();
+    else drawWins(pen, layout, this.#screen, this.#won, this.#style.money);
     pen.restore();
-    if (moving) this.#redraw();
   }
 
-  /** Draws the paylines and frames of wins behind the symbols. */
-  #mark(pen: CanvasRenderingContext2D, wins: Screen["wins"], size: number): void {
-    const middle = ([reel, row]: Cell): Cell => [(reel + 0.5) * size, (row + 0.5) * size];
-    pen.strokeStyle = this.#gold ? "#ffd25e" : "#7f8db3";
-    pen.lineWidth = size / (this.#gold ? 30 : 70);
-    pen.fillStyle = "#28345c";
-    for (const { cells } of wins.filter(({ line }) => line)) {
-      pen.beginPath();
-      for (const cell of cells) pen.lineTo(...middle(cell));
-      pen.stroke();
+  #drawReel(pen: Pen, layout: Layout, reel: number, nowMS: number): void {
+    const { grid, captions, wildReel } = this.#screen;
+    const symbols = grid[reel] ?? [];
+    const put = (symbol: string, row: number, ribbon?: string) =>
+      pen.drawImage(this.#sprite(symbol, ribbon, layout), reel * layout.width, Math.round(row * layout.height));
+    const leftMS = this.#stopMS + nextReelMS * reel - nowMS;
+    if (leftMS <= 0) {
+      const kept = this.#fall.kept[reel] ?? [];
+      const remaining = Math.max(0, 1 - ((nowMS - this.#fall.atMS) / landMS) ** 2);
+      for (const [row, symbol] of symbols.entries()) {
+        const above = row - (symbols.length - kept.length);
+        const ribbon = reel === wildReel ? t("wild").toUpperCase() : captions?.get(`${reel},${row}`);
+        put(symbol, row + ((kept[above] ?? above) - row) * remaining, ribbon);
+      }
+      return;
     }
-    for (const [reel, row] of wins.flatMap(({ cells }) => cells)) {
-      pen.beginPath();
-      pen.roundRect((reel + 0.1) * size, (row + 0.07) * size, size * 0.8, size * 0.86, size * 0.1);
-      pen.fill();
-      pen.stroke();
+    const landing = leftMS < landMS;
+    const shift = landing ? (-cellsPerMS * leftMS ** 2) / (2 * landMS) : nowMS * cellsPerMS + reel * 2.4;
+    pen.globalAlpha = this.#held ? 0.35 : 1;
+    for (let at = Math.floor(-shift); at + shift < layout.rows; at++) {
+      put((landing ? symbols[at] : undefined) ?? this.#strip[Math.abs(at) % this.#strip.length] ?? "", at + shift);
+    }
+    pen.globalAlpha = 1;
+    for (const [row, symbol] of this.#held?.grid[reel]?.entries() ?? []) {
+      const value = this.#held?.captions?.get(`${reel},${row}`);
+      if (value) put(symbol, row, value);
     }
   }
 
-  #sprite(symbol: string, caption: string | undefined, size: number): HTMLCanvasElement {
-    const key = String([symbol, caption]);
-    const known = this.#sprites.get(key);
-    if (known?.width === size) return known;
-    const sprite = Object.assign(document.createElement("canvas"), { width: size, height: size });
-    const pen = sprite.getContext("2d");
-    const [path, colour] = lookOf(symbol);
-    if (pen && path) {
-      pen.fillStyle = caption ? "#eef1fa" : "#aab5d1";
-      pen.font = `${Math.max(size / (caption ? 7 : 11), 9 * devicePixelRatio)}px system-ui, sans-serif`;
-      pen.textAlign = "center";
-      if (symbol !== "?")
-        pen.fillText(caption ?? this.#names?.get(symbol) ?? symbol, size / 2, size * 0.85, size * 0.74);
-      pen.setTransform(size / 44, 0, 0, size / 44, (size * 10) / 44, size * 0.15);
-      pen.fillStyle = colour;
-      pen.fill(new Path2D(path));
-    }
-    this.#sprites.set(key, sprite);
-    return sprite;
+  #sprite(symbol: string, text: string | undefined, { width, height }: Layout): HTMLCanvasElement {
+    const role = this.#screen.roles.get(symbol);
+    const ribbon = text ?? (role ? t(role).toUpperCase() : "");
+    const name = this.#style.names?.get(symbol) ?? symbol;
+    const sprite = { symbol, name, high: this.#high.includes(symbol), ribbon, width, height };
+    const key = JSON.stringify(sprite);
+    const drawn = this.#sprites.get(key) ?? drawSprite(sprite);
+    if (this.#sprites.size > mostSprites) this.#sprites.clear();
+    this.#sprites.set(key, drawn);
+    return drawn;
   }
 }

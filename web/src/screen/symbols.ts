@@ -1,21 +1,15 @@
 import * as mdi from "@mdi/js";
+import { type Fields, listOf, wordOf } from "./fields";
 
-// No symbol is gold, because that colour is reserved for wins.
-const [coral, sky, mint, violet, pink, teal, sand, steel] = [
-  "#ff8a75",
-  "#6cb8ff",
-  "#7ee0a0",
-  "#b99cff",
-  "#ff9ad1",
-  "#5fdcdc",
-  "#d9b99b",
-  "#bcc7dc",
-] as const;
+/** A hue and a saturation. No symbol is gold, because that colour is reserved for wins. */
+type Tint = string;
+const [coral, sky, mint, violet] = ["8 95%", "212 95%", "135 65%", "268 90%"];
+const [pink, teal, sand, steel] = ["325 90%", "180 80%", "27 65%", "222 25%"];
 
-/** An SVG path of 24 by 24, and its colour. */
-export type Look = readonly [path: string, colour: string];
+export const shade = (tint: Tint, lightness: number, alpha = 1) => `hsl(${tint} ${lightness}% / ${alpha})`;
 
-const themes = new Map<string, Record<string, Look>>([
+/** The symbols of each reference game, the most valuable first. */
+const themes = new Map<string, Record<string, [path: string, tint: Tint]>>([
   [
     "harbor-lines",
     {
@@ -38,8 +32,8 @@ const themes = new Map<string, Record<string, Look>>([
       ring: [mdi.mdiOrbit, pink],
       moon: [mdi.mdiMoonWaningCrescent, steel],
       probe: [mdi.mdiSatelliteVariant, sky],
-      dish: [mdi.mdiSatelliteUplink, steel],
-      ice: [mdi.mdiSnowflake, sky],
+      dish: [mdi.mdiSatelliteUplink, mint],
+      ice: [mdi.mdiSnowflake, teal],
       rock: [mdi.mdiTerrain, sand],
     },
   ],
@@ -106,20 +100,71 @@ const shapes = [
   mdi.mdiCardsSpade,
   mdi.mdiTriangle,
 ];
-const colours = [coral, sky, mint, violet, pink, teal, sand, steel];
+const tints = [coral, sky, mint, violet, pink, teal, sand, steel];
 const looks = new Map([...themes.values()].flatMap((theme) => Object.entries(theme)));
 looks.set("empty", ["", steel]).set("", ["", steel]).set("?", [mdi.mdiHelp, steel]);
+
+export interface Look {
+  /** An SVG path of 24 by 24, or "" for an empty cell. */
+  path: string;
+  tint: Tint;
+  /** Whether the path is unrelated to the symbol, so that only its name identifies it. */
+  generic: boolean;
+}
+
+const hashOf = (name: string) => [...name].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) >>> 0, 0);
 
 /**
  * Returns a symbol's icon and colour. A symbol that is in no reference game gets a generic look that depends only
  * on its name, so that it is the same after a reload and in the console.
  */
 export function lookOf(symbol: string): Look {
-  const hash = [...symbol].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) >>> 0, 0);
-  return looks.get(symbol) ?? [shapes[hash % shapes.length] ?? "", colours[hash % colours.length] ?? steel];
+  const hash = hashOf(symbol);
+  const [path = "", tint = steel] = looks.get(symbol) ?? [shapes[hash % shapes.length], tints[hash % tints.length]];
+  return { path, tint, generic: !looks.has(symbol) };
 }
+
+/** Returns a game's id without the number of its variant. */
+export const familyOf = (game: string) => game.replace(/-\d+$/, "");
 
 /** Returns the symbols to display before the first spin of a game. */
 export function symbolsOf(game: string): string[] {
-  return Object.keys(themes.get(game.replace(/-\d+$/, "")) ?? { "?": 0 });
+  return Object.keys(themes.get(familyOf(game)) ?? { "?": 0 });
+}
+
+const traits = new Map<string, { hue: number; reels?: number; rows?: number; wild?: string; scatter?: string }>([
+  ["harbor-lines", { hue: 208 }],
+  ["comet-spins", { hue: 245, wild: "comet", scatter: "portal" }],
+  ["ember-vault", { hue: 262, reels: 3, scatter: "ember" }],
+  ["lantern-ways", { hue: 178, wild: "beacon", scatter: "moth" }],
+  ["quarry-falls", { hue: 195, rows: 4 }],
+  ["storm-peak", { hue: 225, rows: 4, scatter: "bolt" }],
+]);
+
+/** Returns the hue of a game's background. Base games are cool, and a bonus is warm. */
+export function hueOf(game: string, bonus = false): number {
+  return bonus ? 338 : (traits.get(familyOf(game))?.hue ?? 180 + (hashOf(game) % 80));
+}
+
+/** Returns the reels to display before the first spin. Neighbouring reels share no symbol, so it shows no win. */
+export function sampleOf(game: string): string[][] {
+  const [{ reels = 5, rows = 3 } = {}, symbols] = [traits.get(familyOf(game)), symbolsOf(game)];
+  return Array.from({ length: reels }, (_, reel) =>
+    Array.from({ length: rows }, (_, row) => symbols[(reel * rows + ((row + reel) % rows)) % symbols.length] ?? ""),
+  );
+}
+
+export type Role = "wild" | "scatter";
+export type Roles = ReadonlyMap<string, Role>;
+
+/** Finds the wilds and scatters: those that the record names, those of a reference game, and those called so. */
+export function rolesOf(game: string, record: Fields = {}): Roles {
+  const roles = new Map<string, Role>();
+  for (const role of ["wild", "scatter"] as const) {
+    const named = listOf(record[`${role}_symbols`], 20).map(wordOf);
+    for (const symbol of [role, role.toUpperCase(), traits.get(familyOf(game))?.[role], ...named]) {
+      if (symbol) roles.set(symbol, role);
+    }
+  }
+  return roles;
 }

@@ -20,6 +20,9 @@ export interface AutoplayLimits {
   readonly lossLimitMinor: bigint;
 }
 
+/** Why Autoplay stopped by itself. */
+export type AutoplayEnd = "rounds" | "loss_limit" | "choice" | "bet_changed" | "reality_check";
+
 interface Autoplay {
   readonly wager: Wager;
   roundsLeft: number;
@@ -33,6 +36,11 @@ interface Autoplay {
  * selected, only bought for one round.
  */
 export class Controls {
+  /** While this is true, Spin plays paid rounds and the player keeps their free rounds. */
+  freeRoundsPostponed = false;
+  /** Runs when Autoplay stops by itself, except after a failed step. Tell the player why. */
+  onAutoplayEnd: (reason: AutoplayEnd) => void = () => {};
+
   readonly #game: Game;
   readonly #session: Session;
   #selected: Wager;
@@ -128,25 +136,31 @@ export class Controls {
    */
   async autoplayStep(play: (bet: Bet) => Promise<PlayResponse | undefined>): Promise<boolean> {
     const [run, bet] = [this.#autoplay, this.spin()];
-    const played = run && bet && this.#mayContinue(run) ? await play(bet) : undefined;
+    let end = run && this.#endOf(run);
+    const played = run && bet && !end ? await play(bet) : undefined;
     if (run && played) {
       run.lossLeftMinor -= played.costMinor;
       if (!played.roundOpen) run.roundsLeft--;
       if (!played.roundOpen && played.round !== run.earlierRound) run.lossLeftMinor += played.roundWinMinor;
+      if (!played.incident) end = this.#endOf(run);
     }
-    if (run && run === this.#autoplay && (!played || played.incident || !this.#mayContinue(run))) this.stopAutoplay();
+    if (run && run === this.#autoplay && (!played || played.incident || end)) {
+      this.stopAutoplay();
+      if (end) this.onAutoplayEnd(end);
+    }
     return played !== undefined;
   }
 
-  #mayContinue({ wager, roundsLeft, lossLeftMinor }: Autoplay): boolean {
+  #endOf({ wager, roundsLeft, lossLeftMinor }: Autoplay): AutoplayEnd | undefined {
     const { openRound, rules, realityCheck } = this.#session;
-    if (rules?.presentation?.noAutoplay || !this.spin()) return false;
-    if (openRound) return true;
+    if (rules?.presentation?.noAutoplay) return "bet_changed";
+    if (openRound) return this.spin() ? undefined : "choice";
+    if (roundsLeft <= 0) return "rounds";
     const next = this.#nextWager;
     const same = next.mode === wager.mode && next.stakeMinor === wager.stakeMinor && next.grantId === wager.grantId;
-    return (
-      same && roundsLeft > 0 && !realityCheck.due && (next.grantId ? 0n : costOf(this.#game, next)) <= lossLeftMinor
-    );
+    if (!same || !next.mode) return "bet_changed";
+    if (realityCheck.due) return "reality_check";
+    return (next.grantId ? 0n : costOf(this.#game, next)) > lossLeftMinor ? "loss_limit" : undefined;
   }
 
   /** If the rules no longer allow the selected stake, the lowest one replaces it. */
@@ -163,6 +177,7 @@ export class Controls {
   get #nextWager(): Wager {
     const { modes } = this;
     const mode = modes.find(({ name }) => name === this.#selected.mode) ?? modes[0];
-    return freeBet(this.#game, this.#session) ?? { mode: mode?.name ?? "", stakeMinor: this.#stakeMinor };
+    const free = this.freeRoundsPostponed ? undefined : freeBet(this.#game, this.#session);
+    return free ?? { mode: mode?.name ?? "", stakeMinor: this.#stakeMinor };
   }
 }

@@ -38,13 +38,15 @@ export const english = {
   stake_limit: "This stake is not allowed. Please choose another one.",
   step_pending: "Please wait for the current spin to finish.",
   time_limit: "You have reached your time limit.",
+  token_revoked:
+    "Your casino has ended this session, for example because you signed out, took a break or excluded yourself. Any unfinished round is saved. For details, see your casino account or contact support.",
   too_fast: "Please wait a moment before the next spin.",
   too_many_sessions: "You have too many games open. Finish one of them first.",
   unknown_game: "This game is not available. Please choose another one.",
 };
 
 /** Newer sentences are optional, so that an existing translation still compiles. */
-export type Sentences = Omit<typeof english, "cluster_replaced" | `other_${string}` | `casino_${string}`> &
+export type Sentences = Omit<typeof english, "cluster_replaced" | "token_revoked" | `other_${string}` | `casino_${string}`> &
   Partial<typeof english>;
 
 export interface ExplainOptions {
