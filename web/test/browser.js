@@ -45,13 +45,16 @@ export async function operate(procedure, request, token = demo.token) {
 }
 
 /** A new tab. The test fails if it logs an error, but for the browser's own lines about refused or lost requests. */
-export async function tab(t, options = {}) {
+export async function tab(t, { bonusPlaysOn = false, ...options } = {}) {
   const context = await browser.newContext({
     viewport: { width: 1280, height: 800 },
     timezoneId: "Asia/Kolkata",
     ...options,
   });
   context.setDefaultTimeout(60_000);
+  // Most tests count their steps, so they are players who have chosen to tap through a bonus.
+  if (!bonusPlaysOn)
+    await context.addInitScript(`try { localStorage.setItem("edgereel.bonusPlaysOn", "false") } catch {}`);
   const page = await context.newPage();
   const errors = [];
   page.on("pageerror", (error) => errors.push(error.stack));

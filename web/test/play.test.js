@@ -20,6 +20,7 @@ import {
   tab,
   verifyNewest,
 } from "./browser.js";
+import { load } from "./load.js";
 
 async function sit(page, url, game) {
   await page.goto(url);
@@ -120,28 +121,34 @@ async function sitAtRecord(page, game, reports) {
 
 /**
  * Reads the pixels of five reels of three rows, in half rows from the top. "#" is a cell with a frame, "." one without,
- * and "-" a line that crosses from one reel to the next. Gold says whether all of that is gold.
+ * and "-" a line that crosses from one reel to the next. Gold says whether all of that is celebrated.
  */
-const marks = (page) =>
-  page.locator("canvas").evaluate(async (canvas) => {
-    await new Promise(requestAnimationFrame);
-    const { width, height } = canvas;
-    const { data } = canvas.getContext("2d").getImageData(0, 0, width, height);
-    const size = Math.floor(Math.min(width / 5, height / 3));
-    const found = [];
-    const marked = (x, y) => {
-      const [left, top] = [(width - 5 * size) / 2 + x * size, (height - 3 * size) / 2 + y * size].map(Math.floor);
-      const red = data[4 * (top * width + left)];
-      return red > 70 && found.push(red);
-    };
-    const sign = (x, y) => {
-      if (x % 2 === 1) return marked((x + 1) / 2, (y + 1) / 2) ? "-" : " ";
-      if (y % 2 === 1) return " ";
-      return marked(x / 2 + 0.1, y / 2 + 0.3) ? "#" : ".";
-    };
-    const picture = [0, 1, 2, 3, 4].map((y) => Array.from({ length: 9 }, (_, x) => sign(x, y)).join(""));
-    return { picture: picture.join("|"), gold: found.length > 0 && found.every((red) => red > 200) };
+async function marks(page) {
+  const { layoutOf, colourOf } = await load("screen/cabinet");
+  const size = await page.locator("canvas").evaluate(async (canvas) => {
+    await new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn)));
+    return { width: canvas.width, height: canvas.height };
   });
+  const [festive, muted] = [true, false].map((won) => [0, 1, 2].map((n) => colourOf(n, won)));
+  return page.locator("canvas").evaluate(readMarks, { ...layoutOf(size, 5, 3), festive, muted });
+}
+
+function readMarks(canvas, { left, top, width, height, festive, muted }) {
+  const { data } = canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height);
+  const found = [];
+  const marked = (x, y) => {
+    const at = 4 * (Math.floor(top + y * height) * canvas.width + Math.floor(left + x * width));
+    const colour = `#${[...data.slice(at, at + 3)].map((part) => part.toString(16)).join("")}`;
+    return [...festive, ...muted].includes(colour) && found.push(colour);
+  };
+  const sign = (x, y) => {
+    if (x % 2 === 1) return marked((x + 1) / 2, (y + 1) / 2) ? "-" : " ";
+    if (y % 2 === 1) return " ";
+    return marked(x / 2 + 0.05 * Math.min(1, height / width), y / 2 + 0.3) ? "#" : ".";
+  };
+  const picture = [0, 1, 2, 3, 4].map((y) => Array.from({ length: 9 }, (_, x) => sign(x, y)).join(""));
+  return { picture: picture.join("|"), gold: found.length > 0 && found.every((colour) => festive.includes(colour)) };
+}
 
 test("free spins are counted down aloud, and the lines that paid are drawn", async (t) => {
   // edgereel studio try games/comet-spins/comet-spins.wasm --seed 3 --json: --round 18, then steps 1, 7, 10 and 11
@@ -150,8 +157,8 @@ test("free spins are counted down aloud, and the lines that paid are drawn", asy
   const steps = [
     // Line 5, three long, returns less than the stake.
     ["€0.06 of €0.10 returned", false, ". . # . .|   -     |. # . . .| -       |# . . . ."],
-    // Line 3, two long, and line 7, four long.
-    ["€1.72 so far · 10 free spins left", true, ". . . # .|     -   |. . # . .|   -     |#-# . . ."],
+    // Line 3, two long, and line 7, four long. Three scatters pay too.
+    ["€1.72 so far · 10 free spins left", true, ". . . # .|     -   |# . # . #|   -     |#-# # . ."],
     // Line 2, four long, and line 8, three long. Both have wilds.
     ["€7.12 so far · 4 free spins left", true, "#-#-#-# .| -       |# . . . .|         |. . . . ."],
     ["€7.12 so far · 1 free spin left", true, ". . . . .|         |. . . . .|         |. . . . ."],
@@ -171,6 +178,7 @@ test("free spins are counted down aloud, and the lines that paid are drawn", asy
       presentation.grid.map((reel, n) => `Reel ${n + 1}: ${reel.join(", ")}.`).join(" "),
     );
     assert.equal(await page.getByLabel("Stake").isEnabled(), closed, text);
+    if (i === 0) assert.match(await page.locator(".wins").textContent(), /^Line 5 · 3 \w+ €0.06$/);
     if (i === 2) await audit(page, "slot-win");
   }
   assert.deepEqual(

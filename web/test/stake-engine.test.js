@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { audit, button, dev, nodes, operate, origin, reloadFrame, sees, serve, startBrowser, tab } from "./browser.js";
+import { certainPool } from "./pool.js";
 
 const [home] = nodes;
 const base = { mode: "BASE", amount: 100_000 };
@@ -206,6 +207,23 @@ test("a reality check holds the next bet, and the token is renewed", async (t) =
   assert.equal(await player.rounds(), 1);
   await button(page, "Keep playing").click();
   assert.deepEqual([(await page.evaluate("played")).status, await player.rounds()], [200, 2]);
+});
+
+test("a jackpot is shown and paid on top of the book", async (t) => {
+  await certainPool(t, ["held", "unheld"]);
+  for (const game of ["held", "unheld"]) {
+    const [page, player] = [await tab(t), await newPlayer()];
+    await open(page, await player.launch(game));
+    await button(page, /^Jackpot: grand €0.01/).click();
+    await sees(page.getByRole("dialog"), /grand/i);
+    await button(page, "Close").click();
+    const { round, balance } = await play(page, bonus);
+    assert.equal(balance.amount, 100e6 - bonusCost);
+    const ended = endRound(page);
+    await sees(page, "The grand jackpot has paid you €0.02");
+    await button(page, "Continue").click();
+    assert.deepEqual([await ended, await player.micros()], Array(2).fill(balance.amount + round.payout + 20_000));
+  }
 });
 
 test("a preview plays, and replays a book", async (t) => {

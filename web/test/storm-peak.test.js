@@ -8,6 +8,7 @@ test("a bought round offers its plans and the gamble, and is verified", async (t
   await buy(page);
   await page.getByText("An even chance").waitFor();
   assert.deepEqual(await page.locator(".choice b").allTextContents(), ["Squall", "Drizzle", "Tempest", "Gamble"]);
+  await page.getByText("A gamble risks 4–12 free spins").waitFor();
   await audit(page, "storm-peak");
   await spin(page, () => page.getByRole("button", { name: "gamble" }).click());
   await audit(page, "storm-peak-gamble");

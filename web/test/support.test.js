@@ -130,6 +130,13 @@ test("a round shows each tumble, and says if it was free or ended without the pl
   await search(page, played.round);
   await sees(page, `screen ${count} of ${count}`);
   assert.equal(new Set(await screens(page)).size, count);
+  const paid = (await page.locator(".wins b").allInnerTexts()).map((text) =>
+    text.replace(/\D/g, "").replace(/^0+/, ""),
+  );
+  assert.deepEqual(
+    paid,
+    JSON.parse(atob(played.presentation)).wins.map(({ win }) => win),
+  );
 
   const { round, session } = await (await openSession("comet-spins"))({ mode: "buy" });
   await search(page, round);

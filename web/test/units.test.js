@@ -78,7 +78,10 @@ test("a presentation may be anything", async () => {
   const read = (text) => readPresentation("harbor-lines", Buffer.from(text)).screens;
   for (const text of ["", "null", "7", '{"grid":7,"lines":[null],"falls":[null]}', '{"grid":[[]]}'])
     assert.deepEqual(read(text), []);
-  assert.equal(String(read('{"grid":[["a"]],"lines":[{"line":4,"count":3}]}')[0].wins[0].cells), "0,0,1,1,2,2");
+  assert.equal(
+    String(read('{"grid":[["a"],["b","a"],["b","b","a"]],"lines":[{"line":4,"count":3}]}')[0].wins[0].cells),
+    "0,0,1,1,2,2",
+  );
 });
 
 test("rates and quantiles survive a node's restart", async () => {

@@ -79,6 +79,16 @@ func TestLong_PagesVisit(t *testing.T) {
 	run(c.dev, "random-input.test.js")
 }
 
+// TestLong_PagesPrizes covers bonuses that play on, the reasons for a stop, and jackpots.
+func TestLong_PagesPrizes(t *testing.T) {
+	tier.Long(t)
+	run := pageTests(t)
+	c := startCluster(t, t.TempDir())
+	eventually(t, time.Minute, text("the ledger version is not active"), func() bool { return c.risen() >= len(c.file.Nodes) })
+	run(c.dev, "bonus.test.js")
+	run(c.dev, "jackpot.test.js")
+}
+
 func pages(t *testing.T, rounds string) {
 	run := pageTests(t)
 	c := startCluster(t, t.TempDir())

@@ -53,6 +53,7 @@ function run({ session, game, wallet, money, language, demo, followRelease }) {
     if (played.incident) ui.outcome.textContent = "The game failed in this round. Please contact support.";
     else if (played.roundOpen) ui.outcome.textContent = `${sum} so far · Bonus spins left: ${screen.free_spins_left}`;
     else ui.outcome.textContent = won ? `Won ${sum}` : win ? `${sum} returned` : "No win";
+    if (played.jackpot) ui.outcome.append(` · Including a jackpot of ${money(played.jackpot.prizeMinor)}`);
   }
 
   /** Draws the round that was open before a reload, or that another window has started. */

@@ -9,7 +9,7 @@ import { describeResolution, statusOf } from "./marks";
 import { Missing } from "./missing";
 import { Replay } from "./replay";
 import { walletLink } from "./route";
-import type { GetRoundResponse, GetStatementResponse, ReportedRound } from "./schema";
+import type { GetRoundResponse, GetStatementResponse, ReportedRound, StatementLine } from "./schema";
 import { Screens } from "./screens";
 
 /** The number of wallet entries that are searched for the round's steps. */
@@ -62,6 +62,8 @@ function Summary({ report: { round, casinoRound } }: { report: GetRoundResponse 
         Stake: money(round.betMinor, round),
         Cost: round.grant ? `free round, grant ${round.grant}` : money(round.costMinor, round),
         [round.status === "open" ? "Win so far" : "Win"]: money(round.winMinor, round),
+        "Of which jackpot":
+          round.jackpotTier && `${money(round.jackpotMinor, round)} (${round.jackpotPool}, ${round.jackpotTier})`,
         Status: <State tone={statusOf(round) === "closed" ? "good" : "held"}>{statusOf(round)}</State>,
         Brand: round.operator,
         Module: <code title={round.moduleDigest}>{round.moduleDigest.slice(0, 16)}</code>,
@@ -72,6 +74,11 @@ function Summary({ report: { round, casinoRound } }: { report: GetRoundResponse 
       }}
     />
   );
+}
+
+function describeClaim({ kind, jackpot }: StatementLine): string {
+  if (kind !== "pay_jackpot") return "";
+  return jackpot ? `${jackpot.tier} jackpot of the pool ${jackpot.pool}` : "the jackpot did not drop";
 }
 
 function Steps({ page, complete }: { page: GetStatementResponse; complete: boolean }) {
@@ -88,7 +95,7 @@ function Steps({ page, complete }: { page: GetStatementResponse; complete: boole
           s.grantId ? "free" : amount(s.costMinor, page),
           amount(s.winMinor, page),
           <span class="prose">
-            {[describeResolution(s.resolution), s.reason, actedBy(s)].filter(Boolean).join("; ")}
+            {[describeResolution(s.resolution), describeClaim(s), s.reason, actedBy(s)].filter(Boolean).join("; ")}
           </span>,
           count(s.shardSeq),
           <code title={s.shardHash}>{s.shardHash.slice(0, 16)}</code>,

@@ -1,7 +1,7 @@
 import type { Amount } from "@edgereel/client/page";
 import { useState } from "preact/hooks";
 import { clock, money } from "../common/format";
-import { outcomeOf } from "../play/outcome";
+import { describePrize, outcomeOf } from "../play/outcome";
 import { readRound } from "../screen/presentation";
 import { ScreenView, WinList } from "../screen/view";
 import type { GetRoundResponse, StatementLine } from "./schema";
@@ -14,15 +14,21 @@ export function Screens({ report: { round, steps }, lines }: { report: GetRoundR
   const end = first + stepsPerPage;
   const format = (minor: Amount) => money(minor, round);
   const lineAt = new Map(lines.map((line) => [line.shardSeq, line]));
+  // The player saw the first step and its jackpot's decision as one result.
+  const decision = steps.find(({ kind }) => kind === "pay_jackpot");
+  const prizeMinor = BigInt(round.jackpotMinor ?? 0);
+  const jackpot = prizeMinor ? { pool: round.jackpotPool, tier: round.jackpotTier, prizeMinor } : undefined;
   const played = steps
     .filter(({ kind }) => kind === "play")
+    .map((step, i) => (i === 0 && decision ? { ...decision, output: step.output, unitStake: step.unitStake } : step))
     .map((step, i, all) => {
       const line = lineAt.get(step.seq);
-      const winMinor = BigInt(line?.winMinor ?? BigInt(step.roundWinMinor) - BigInt(all[i - 1]?.roundWinMinor ?? 0));
+      const growthMinor = BigInt(step.roundWinMinor) - BigInt(all[i - 1]?.roundWinMinor ?? 0);
       return {
         step,
         line,
-        winMinor,
+        jackpot,
+        winMinor: line && step.kind === "play" ? BigInt(line.winMinor) : growthMinor,
         stakeMinor: BigInt(round.betMinor),
         unitStake: BigInt(step.unitStake ?? 0),
         roundWinFraction: BigInt(step.roundWinFraction ?? 0),
@@ -38,11 +44,13 @@ export function Screens({ report: { round, steps }, lines }: { report: GetRoundR
       roundWinMinor: BigInt(step.roundWinMinor),
       roundWinFraction,
       carriedMinor,
-      roundOpen: round.status === "open" || step !== steps.at(-1),
+      roundOpen: round.status === "open" || step.seq !== steps.at(-1)?.seq,
       freeRound: { roundCappedMinor: BigInt(line?.cappedMinor ?? 0) },
     };
     const { text, won } = outcomeOf(result, BigInt(round.costMinor), format, shown.atRisk);
-    const notes = [text, shown.feature, line?.person && "played without the player"].filter(Boolean).join(" · ");
+    const notes = [text, shown.feature, describePrize(jackpot, format), line?.person && "played without the player"]
+      .filter(Boolean)
+      .join(" · ");
     const count = Math.max(1, shown.screens.length);
     const view = (n: number) => ({ shown: { ...shown, screens: shown.screens.slice(n, n + 1) }, won, money: format });
     return Array.from({ length: count }, (_, n) => (

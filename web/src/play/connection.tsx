@@ -36,7 +36,11 @@ export function Connection({ state: { player, waitingSinceMS, tookMS } }: { stat
 }
 
 /** Shows why a step was not played, or that its response is overdue. */
-export function Trouble({ state: { trouble, needsDeposit, lobby, wallet, waitingSinceMS } }: { state: PlayState }) {
+export function Trouble({
+  state: { trouble, needsDeposit, lobby, wallet, waitingSinceMS, current },
+}: {
+  state: PlayState;
+}) {
   const [overdue, setOverdue] = useState<number>();
   useEffect(() => {
     const timer = setTimeout(setOverdue, wallet.seamless ? seamlessOverdueMS : overdueMS, waitingSinceMS);
@@ -44,7 +48,9 @@ export function Trouble({ state: { trouble, needsDeposit, lobby, wallet, waiting
   }, [waitingSinceMS]);
   return (
     <p role="alert" class="trouble">
-      {(waitingSinceMS && overdue === waitingSinceMS ? sentences().unknown : trouble) || null}
+      {(waitingSinceMS && overdue === waitingSinceMS
+        ? sentences()[current?.session.jackpotPending ? "jackpot_pending" : "unknown"]
+        : trouble) || null}
       {trouble && needsDeposit ? <LobbyLink lobby={lobby} to="cashier" text={t("deposit")} /> : null}
     </p>
   );

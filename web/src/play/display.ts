@@ -7,6 +7,9 @@ import { outcomeOf } from "./outcome";
 import type { PlayState } from "./state";
 import { t } from "./texts";
 
+/** How long a prize stays on the screen at least, so that a quick tap cannot skip it. */
+const prizeMS = 2000;
+
 interface Display {
   /** The steps of the round on the screen, oldest first. */
   steps: PlayResponse[];
@@ -32,7 +35,12 @@ export function useDisplay(state: PlayState, game: Game, session: Session) {
     const win = amountOf(openRound.winSoFarMinor, openRound.winSoFarFraction);
     return { steps: [], won: false, bonus: true, text: t("resume", { win: state.money(win) }) };
   };
-  const [display, setDisplay] = useState<Display>(() => resumed() ?? { steps: [], won: false, text: t("prompt") });
+  const [display, setDisplay] = useState<Display>(() => {
+    // A round that was waiting for its jackpot may have closed while the page loaded.
+    const { last } = session;
+    const decided = last?.jackpot && last.costMinor ? displayOf([last], last, last.costMinor) : undefined;
+    return resumed() ?? decided ?? { steps: [], won: false, text: t("prompt") };
+  });
 
   // Another window may have advanced the open round.
   useEffect(() => {
@@ -71,6 +79,7 @@ export function useDisplay(state: PlayState, game: Game, session: Session) {
       const next = played ? displayOf([...earlier, played], played, costMinor) : unchanged;
       await reels.current?.stop((played && next.shown?.screens) ?? [], next.won);
       setDisplay(next);
+      if (played?.jackpot && played.costMinor) await new Promise((seen) => setTimeout(seen, prizeMS));
     },
   };
 }

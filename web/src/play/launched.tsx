@@ -27,6 +27,7 @@ export async function startLaunched(): Promise<void> {
     document.title = game.name || game.id;
     const state = new PlayState(player, wallet, result.value);
     render(<Page state={state} launched={result.value} />, document.body);
+    if (!result.value.demo) void state.pots.follow();
     state.lobby.ready();
     return state.lobby.balance(state.balanceMinor);
   }

@@ -1,9 +1,14 @@
-import type { Game } from "@edgereel/client";
+import type { Game, Jackpot } from "@edgereel/client";
+import { Fragment } from "preact";
 import { count, percent } from "../common/format";
 import { Icon } from "../screen/icon";
 import { hueOf, symbolsOf } from "../screen/symbols";
+import { PotBar } from "./jackpot";
+import type { PlayState } from "./state";
 
-export function Lobby({ games }: { games: Game[] }) {
+const titleOf = (jackpot?: Jackpot) => jackpot && (jackpot.pool?.name || `Jackpot ${jackpot.pool?.id}`);
+
+export function Lobby({ state, games }: { state: PlayState; games: Game[] }) {
   return (
     <main>
       <h1>Choose a game</h1>
@@ -12,6 +17,12 @@ export function Lobby({ games }: { games: Game[] }) {
           ? "Each spin is settled exactly once, even if a region fails during the spin."
           : "No games are available."}
       </p>
+      {state.pots.jackpots.map((jackpot) => (
+        <Fragment key={jackpot.pool?.id}>
+          <h2>{titleOf(jackpot)}</h2>
+          <PotBar state={state} jackpot={jackpot} />
+        </Fragment>
+      ))}
       <ul class="lobby">
         {games.map((game) => (
           <li key={game.id}>
@@ -27,6 +38,7 @@ export function Lobby({ games }: { games: Game[] }) {
               <span class="quiet">
                 RTP {percent(game.rtp)} · <span class="whole">up to {count(game.modes[0]?.maxWinX ?? 0n)} ×</span>
               </span>
+              <small>{titleOf(state.jackpotOf(game))}</small>
             </a>
           </li>
         ))}

@@ -12,6 +12,7 @@ import { PlayState } from "./state";
 import { setLanguage } from "./texts";
 import { loadVerifier } from "./verify";
 import "./play.css";
+import "./jackpot.css";
 
 function Page({ site, state, games }: { site: Site; state: PlayState; games: Game[] }) {
   const [, redraw] = useState({});
@@ -36,7 +37,7 @@ function Page({ site, state, games }: { site: Site; state: PlayState; games: Gam
           {!game && <code>{state.money(state.balanceMinor)}</code>}
         </span>
       </Header>
-      {game ? <Room key={game.id} site={site} state={state} game={game} /> : <Lobby games={games} />}
+      {game ? <Room key={game.id} site={site} state={state} game={game} /> : <Lobby state={state} games={games} />}
     </>
   );
 }
@@ -87,7 +88,9 @@ async function withLobby(site: Site) {
   const playable = games.value.filter(
     ({ id, enabled }) => enabled || read.value.sessions.some((s) => s.game === id && s.openRound),
   );
-  return <Page site={site} state={new PlayState(player, read.value)} games={playable} />;
+  const state = new PlayState(player, read.value);
+  void state.pots.follow();
+  return <Page site={site} state={state} games={playable} />;
 }
 
 setLanguage(new URLSearchParams(location.search).get("language"));

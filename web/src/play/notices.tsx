@@ -6,6 +6,7 @@ import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
 import { Dialog } from "./dialog";
 import { Exit } from "./exit";
+import { describePrize } from "./outcome";
 import { minutes } from "./protection";
 import type { PlayState } from "./state";
 import { localTime, t } from "./texts";
@@ -56,7 +57,7 @@ export function useNotice(
   if (state.finished)
     return notice(
       t("finished"),
-      [resultOf(state, state.finished.result)],
+      [resultOf(state, state.finished.result), describePrize(state.finished.result?.jackpot, money)],
       [t("continue"), () => state.dismissFinished()],
     );
   if (session.openRound) return undefined;

@@ -1,10 +1,14 @@
-import type { PlayResponse } from "@edgereel/client";
+import type { JackpotPrize, PlayResponse } from "@edgereel/client";
 import { type Amount, fractionsOf, roundWinOf } from "@edgereel/client/page";
 import { t } from "./texts";
 
 type Played = Pick<PlayResponse, "incident" | "roundWinMinor" | "roundWinFraction" | "carriedMinor" | "roundOpen"> & {
   freeRound?: { roundCappedMinor: bigint } | undefined;
 };
+
+export function describePrize(prize: JackpotPrize | undefined, money: (minor: Amount) => string): string {
+  return prize ? t("withPrize", { tier: prize.tier, prize: money(prize.prizeMinor) }) : "";
+}
 
 /** Describes the outcome of a step. A round counts as a win only if it returns more than it cost. */
 export function outcomeOf(

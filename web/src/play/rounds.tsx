@@ -23,10 +23,19 @@ function useHistory({ player }: PlayState, game: Game) {
 export function Rounds({ state, game, session }: { state: PlayState; game: Game; session: Session }) {
   const { history, status, more } = useHistory(state, game);
   const own = state.rounds.filter((round) => round.session === session);
-  const listed = new Map<string, Pick<Round, "timeMS" | "costMinor" | "winMinor"> & { note?: string; own?: Round }>();
+  const listed = new Map<
+    string,
+    Pick<Round, "timeMS" | "costMinor" | "winMinor" | "jackpot"> & { note?: string; own?: Round }
+  >();
   for (const past of [...history.rounds, ...state.finishedElsewhere.filter((round) => round.game === game.id)]) {
     const note = past.resolution && t(past.resolution === "refund" ? "refunded" : "resolved");
-    listed.set(past.round, { timeMS: past.timeMs, costMinor: past.costMinor, winMinor: past.paidMinor, note });
+    listed.set(past.round, {
+      timeMS: past.timeMs,
+      costMinor: past.costMinor,
+      winMinor: past.paidMinor,
+      jackpot: past.jackpot,
+      note,
+    });
   }
   for (const round of own) listed.set(round.id, { ...round, own: round });
   const [asked, setAsked] = useState<Pick<Round, "id" | "verdict">>();
@@ -54,7 +63,7 @@ export function Rounds({ state, game, session }: { state: PlayState; game: Game;
         empty={history.complete ? t("noRounds") : ""}
         rows={[...listed]
           .sort(([a], [b]) => numberOf(b) - numberOf(a))
-          .map(([id, { timeMS, costMinor, winMinor, note, own }]) => {
+          .map(([id, { timeMS, costMinor, winMinor, jackpot, note, own }]) => {
             const number = numberOf(id);
             const details = (
               <>
@@ -89,7 +98,14 @@ export function Rounds({ state, game, session }: { state: PlayState; game: Game;
                 {number} <small>{localTime(timeMS, "short")}</small>
               </>,
               costMinor ? state.money(costMinor) : t("free"),
-              state.money(winMinor),
+              <>
+                {state.money(winMinor)}
+                {jackpot && (
+                  <small>
+                    {t("jackpotTier", { tier: jackpot.tier })} {state.money(jackpot.prizeMinor)}
+                  </small>
+                )}
+              </>,
               (own?.open ?? id === session.openRound?.round) ? t("open") : details,
             ];
           })}

@@ -16,8 +16,11 @@ interface Loaded {
 
 const retryMS = 5000;
 
-/** Loads the rules, and again whenever another release plays a step. */
-export function useRules({ player, launched }: PlayState, game: Game, session: Session): Loaded {
+/** Loads the rules, and again whenever another release plays a step or the jackpot's terms change. */
+export function useRules(state: PlayState, game: Game, session: Session): Loaded {
+  const { player, launched } = state;
+  const { status, pool } = state.jackpotOf(game) ?? {};
+  const terms = String([status, pool?.tiers.map(Object.values)]);
   const [loaded, setLoaded] = useState<Loaded>({ absence: "loading" });
   const moduleDigest = (session.openRound ?? session.last ?? launched)?.moduleDigest || game.digest;
   useEffect(() => {
@@ -31,7 +34,7 @@ export function useRules({ player, launched }: PlayState, game: Game, session: S
     };
     void load();
     return () => abort.abort();
-  }, [moduleDigest]);
+  }, [moduleDigest, terms]);
   return loaded;
 }
 

@@ -12,7 +12,9 @@ import { Trouble } from "./connection";
 import { Dialog } from "./dialog";
 import { useDisplay } from "./display";
 import { useSpaceBar, useStrayClickFilter } from "./input";
+import { PotBar, Prize } from "./jackpot";
 import { Postpone, useNotice } from "./notices";
+import { describePrize } from "./outcome";
 import { Limits, Position, useSeconds } from "./protection";
 import { Rounds } from "./rounds";
 import { RulesText, useRules } from "./rules";
@@ -135,6 +137,8 @@ export function Slot(props: Props) {
     return () => clearTimeout(timer);
   }, [autoplayLeft, state.busy, round]);
 
+  const [jackpot, latest] = [state.jackpotOf(game), display.steps.at(-1)];
+  const prize = display.text ? latest?.jackpot : undefined;
   const look = { won: display.won, money, names: rules?.symbols };
   const mayGamble = actionsOf(game, round).some(({ name }) => name === "gamble");
   const hasFree = Boolean(wager.grantId) || (controls.freeRoundsPostponed && freeLeft > 0);
@@ -152,27 +156,22 @@ export function Slot(props: Props) {
         )}
       </div>
       <div class="machine">
+        {jackpot && <PotBar state={state} jackpot={jackpot} free={Boolean(wager.grantId)} />}
         {display.bonus && (
-          <Banner
-            shown={display.shown}
-            open={display.steps.at(-1)?.roundOpen ?? true}
-            mayGamble={mayGamble}
-            money={money}
-          />
+          <Banner shown={display.shown} open={latest?.roundOpen ?? true} mayGamble={mayGamble} money={money} />
         )}
-        <ScreenView
-          {...look}
-          game={game.id}
-          shown={display.shown}
-          bonus={Boolean(display.bonus)}
-          reels={display.reels}
-        />
+        <ScreenView {...look} game={game.id} shown={display.shown} bonus={Boolean(display.bonus)} reels={display.reels}>
+          {prize && display.won && latest?.costMinor ? (
+            <Prize prize={prize} open={latest.roundOpen} money={money} />
+          ) : null}
+        </ScreenView>
         <WinList {...look} shown={display.text ? display.shown : undefined} />
       </div>
       <p role="status" class={display.won ? "outcome won" : "outcome"}>
         {round || spinBet || purchases.length > 0 ? display.text : t("noBets")}
         {/* Preact recreates empty text nodes on each render, which can make a screen reader repeat the result. */}
         {display.text && display.shown?.feature ? <small> · {featureOf(display.shown, rules)}</small> : null}
+        {prize && <small class="with-prize"> {describePrize(prize, money)}</small>}
       </p>
       <p class="facts">
         {state.launched?.demo && <span class="badge">{t("demo")}</span>}

@@ -2,6 +2,8 @@ import type {
   Bet,
   Failure,
   Game,
+  Jackpot,
+  JackpotPrize,
   Player,
   PlayerRound,
   PlayResponse,
@@ -9,7 +11,7 @@ import type {
   Wallet,
   WalletChange,
 } from "@edgereel/client";
-import { CasinoBalance, Lobby, RoundHistory } from "@edgereel/client/game";
+import { CasinoBalance, Lobby, Pots, RoundHistory } from "@edgereel/client/game";
 import {
   type Amount,
   formatMoney,
@@ -42,6 +44,7 @@ export interface Round {
   steps: Step[];
   costMinor: Amount;
   winMinor: Amount;
+  jackpot?: JackpotPrize | undefined;
   open: boolean;
   verdict?: Verdict;
 }
@@ -82,6 +85,7 @@ export class PlayState {
   /** The game on the screen. */
   current: { game: Game; session: Session } | undefined;
   readonly lobby: Lobby;
+  readonly pots: Pots;
   onChange = () => {};
 
   #newest: { walletSeq: bigint; balanceMinor: bigint };
@@ -100,6 +104,8 @@ export class PlayState {
     this.balanceMinor = wallet.balanceMinor;
     this.lobby = new Lobby(launched ?? { lobbyURL: "#lobby" });
     this.lobby.onChange = () => this.onChange();
+    this.pots = new Pots(player, { currency: wallet.currency, game: launched?.game.id });
+    this.pots.onChange = () => this.onChange();
     if (wallet.seamless) this.#casino = new CasinoBalance(player, (read) => this.#sawCasino(read));
     this.lobby.onCashier = () => void this.#casino?.expectDeposit();
     if (!launched?.demo) void this.#follow();
@@ -109,6 +115,10 @@ export class PlayState {
 
   get canPlay(): boolean {
     return !this.busy && !this.ended && !this.finished && !this.lobby.paused;
+  }
+
+  jackpotOf(game: Game): Jackpot | undefined {
+    return this.pots.jackpots.find(({ pool }) => pool?.games.includes(game.id));
   }
 
   tell(trouble: string): void {
@@ -163,6 +173,8 @@ export class PlayState {
     const played = result.effect === "applied" ? result.value : undefined;
     const round = played && this.#roundOf(game, session, played, listedCostMinor);
     if (played) this.lobby.played(played);
+    // A prize resets its pot, and a draw can reveal a new pool.
+    if (played?.jackpotTerms?.length && (played.jackpot || this.pots.jackpots.length === 0)) void this.pots.follow();
     await show(played, round?.costMinor ?? 0n);
     if (round) this.#record(round, { bet, played, before });
     while (session.waitMS > 0) await new Promise((resolve) => setTimeout(resolve, session.waitMS));
@@ -204,7 +216,8 @@ export class PlayState {
     this.lobby.shown({
       round: open,
       roundOpen: false,
-      roundWinMinor: result.resolution === "refund" ? 0n : result.paidMinor,
+      roundWinMinor: result.resolution === "refund" ? (result.jackpot?.prizeMinor ?? 0n) : result.paidMinor,
+      jackpot: result.jackpot,
     });
   }
 
@@ -240,6 +253,7 @@ export class PlayState {
     if (!this.rounds.includes(round)) this.rounds = [round, ...this.rounds].slice(0, historyLimit);
     round.steps.push(step);
     round.winMinor = roundWinOf(played);
+    round.jackpot = played.jackpot;
     round.open = played.roundOpen;
     this.lobby.shown(played);
     this.#saw({ walletSeq: played.position.walletSeq, balanceMinor: played.balanceMinor });
@@ -268,7 +282,7 @@ export class PlayState {
         return;
       }
       const { value } = change;
-      if (value.kind !== "play" && value.changeMinor !== 0n) {
+      if (value.kind !== "play" && value.kind !== "pay_jackpot" && value.changeMinor !== 0n) {
         this.payments = [value, ...this.payments].slice(0, historyLimit);
         this.trouble = ""; // it may name the old balance
       }

@@ -94,6 +94,8 @@ export interface ShownStep extends Scale {
   readonly winMinor: bigint;
   readonly roundWinFraction?: bigint;
   readonly carriedMinor?: bigint;
+  /** The prize is part of the first step's win. */
+  readonly jackpot?: { readonly prizeMinor: bigint } | undefined;
 }
 
 /**
@@ -113,8 +115,9 @@ export function readRound(game: string, steps: readonly ShownStep[], format?: (m
   }
   if (!screen || !shown.holds || !format) return shown;
   const captions = new Map<string, string>();
-  for (const [i, { winMinor, carriedMinor = 0n, roundWinFraction = 0n }] of steps.entries()) {
-    const win = fractionsOf(winMinor - carriedMinor) + roundWinFraction - (steps[i - 1]?.roundWinFraction ?? 0n);
+  for (const [i, { winMinor, jackpot, carriedMinor = 0n, roundWinFraction = 0n }] of steps.entries()) {
+    const gameMinor = winMinor - carriedMinor - (i === 0 && jackpot ? jackpot.prizeMinor : 0n);
+    const win = fractionsOf(gameMinor) + roundWinFraction - (steps[i - 1]?.roundWinFraction ?? 0n);
     const grid = read(steps[i]).screens[0]?.grid ?? [];
     const landed = cellsOf(grid, (symbol) => symbol === "ember").filter((cell) => !captions.has(String(cell)));
     for (const cell of landed) captions.set(String(cell), format(amountOf(0n, win / BigInt(landed.length))));

@@ -135,18 +135,19 @@ export class Reels {
   }
 
   #drawReel(pen: Pen, layout: Layout, reel: number, nowMS: number): void {
-    const { grid, captions, wildReel } = this.#screen;
+    const { grid, captions, roles, wildReel } = this.#screen;
     const symbols = grid[reel] ?? [];
     const put = (symbol: string, row: number, ribbon?: string) =>
       pen.drawImage(this.#sprite(symbol, ribbon, layout), reel * layout.width, Math.round(row * layout.height));
     const leftMS = this.#stopMS + nextReelMS * reel - nowMS;
     if (leftMS <= 0) {
+      const wild = reel === wildReel && symbols.find((symbol) => roles.get(symbol) === "wild");
       const kept = this.#fall.kept[reel] ?? [];
       const remaining = Math.max(0, 1 - ((nowMS - this.#fall.atMS) / landMS) ** 2);
       for (const [row, symbol] of symbols.entries()) {
         const above = row - (symbols.length - kept.length);
         const ribbon = reel === wildReel ? t("wild").toUpperCase() : captions?.get(`${reel},${row}`);
-        put(symbol, row + ((kept[above] ?? above) - row) * remaining, ribbon);
+        put(wild && !roles.has(symbol) ? wild : symbol, row + ((kept[above] ?? above) - row) * remaining, ribbon);
       }
       return;
     }

@@ -8,6 +8,13 @@ const [pink, teal, sand, steel] = ["325 90%", "180 80%", "27 65%", "222 25%"];
 
 export const shade = (tint: Tint, lightness: number, alpha = 1) => `hsl(${tint} ${lightness}% / ${alpha})`;
 
+const comet = "M22 2L15.5 12.5L20 10.5L12.2 20.2A6 6 0 0 1 3.8 11.8L13.5 4L11.5 8.5ZM8 12.5a3.5 3.5 0 1 0 .01 0Z";
+const beacon = "M12 1l2 6.5L19 5l-2.5 5L23 12l-6.5 2L19 19l-5-2.5L12 23l-2-6.5L5 19l2.5-5L1 12l6.5-2L5 5l5 2.5Z";
+const lantern =
+  "M9 1.5h6V4H9ZM9 18h6v2h-2v3h-2v-3H9ZM10.5 5h3q3 6 0 12h-3q-3-6 0-12ZM9 5q-3 6 0 12C1 17 1 5 9 5ZM15 5c8 0 8 12 0 12q3-6 0-12Z";
+const harp = "M4 2c8-2 9 6 17 3L11 22H4ZM6.5 4.5V20H8.5V5ZM9.5 5.5V20l2-3.5V6.5ZM12.5 7v7.8L16.5 8Z";
+const coin = "M12 2a10 10 0 1 1-.01 0ZM12 4a8 8 0 1 0 .01 0ZM12 5a7 7 0 1 1-.01 0ZM12 8l-4 4 4 4 4-4Z";
+
 /** The symbols of each reference game, the most valuable first. */
 const themes = new Map<string, Record<string, [path: string, tint: Tint]>>([
   [
@@ -25,7 +32,7 @@ const themes = new Map<string, Record<string, [path: string, tint: Tint]>>([
   [
     "comet-spins",
     {
-      comet: [mdi.mdiMeteor, teal],
+      comet: [comet, teal],
       portal: [mdi.mdiWeatherHurricane, violet],
       sun: [mdi.mdiWhiteBalanceSunny, coral],
       giant: [mdi.mdiEarth, mint],
@@ -45,16 +52,16 @@ const themes = new Map<string, Record<string, [path: string, tint: Tint]>>([
       hammer: [mdi.mdiHammer, sky],
       lamp: [mdi.mdiOilLamp, violet],
       key: [mdi.mdiKeyVariant, mint],
-      coin: [mdi.mdiCircleMultiple, sand],
+      coin: [coin, sand],
     },
   ],
   [
     "lantern-ways",
     {
-      beacon: [mdi.mdiFlare, teal],
+      beacon: [beacon, teal],
       moth: [mdi.mdiButterfly, violet],
-      lantern: [mdi.mdiCoachLamp, coral],
-      harp: [mdi.mdiMusicClefTreble, pink],
+      lantern: [lantern, coral],
+      harp: [harp, pink],
       kite: [mdi.mdiKite, sky],
       bell: [mdi.mdiBell, sand],
       fern: [mdi.mdiSprout, teal],

@@ -3,6 +3,7 @@
 import type { Failure, PlayResponse, Wallet } from "@edgereel/client";
 import { CasinoBalance, Lobby } from "@edgereel/client/game";
 import {
+  english,
   explain,
   fractionsOf,
   freeBet,
@@ -50,6 +51,8 @@ interface ShownRound {
 const slowCallMS = 5000;
 
 export class Adapter {
+  onPrize = () => {};
+
   readonly #launched: LaunchedGame;
   readonly #settings: Settings;
   readonly #screen: Screen;
@@ -127,7 +130,7 @@ export class Adapter {
       this.#untoldMinor !== undefined && `Balance at your casino ${money(this.#untoldMinor)}`,
       showNetPosition && `Net position ${money(netMinor - (this.#paidEarly?.roundWinMinor ?? 0n))}`,
       showElapsedTime && `Time ${new Date(elapsedMS).toISOString().slice(11, 19)}`,
-      performance.now() > this.#slowAtMS && "Reconnecting. You will not be charged twice.",
+      performance.now() > this.#slowAtMS && (session.jackpotPending ? english.jackpot_pending : english.unknown),
     ].filter((text) => typeof text === "string");
   }
 
@@ -206,7 +209,10 @@ export class Adapter {
       const amount = toMicros(fractionsOf(open.stakeMinor), wallet);
       bookmark = { round: open.round, mode: fromMode(open.mode, this.#settings), amount, event: null };
     }
-    if (!bookmark) return undefined;
+    if (!bookmark) {
+      if (!this.#authenticated) await this.#announce(session.last); // it was decided while the page loaded
+      return undefined;
+    }
     try {
       const step = (sessions.find((s) => s.session === session.id)?.nextStep ?? 1n) - 1n;
       const latest = session.last ?? unwrap(await persist(() => session.lookUp(step)));
@@ -226,6 +232,7 @@ export class Adapter {
     if (paid) {
       this.#funds = paid;
       await this.#ask("Your last round", `It cannot be shown again. It paid ${money(roundWinOf(paid))}.`);
+      await this.#announce(paid);
     }
     return undefined;
   }
@@ -315,9 +322,21 @@ export class Adapter {
     if (!last) return;
     const paid = last.roundOpen ? await finish(this.#launched.session, last.round) : last;
     if (last.roundOpen) this.#funds = paid ?? (await this.#readWallet());
+    await this.#announce(last);
     if (paid) this.#lobby.shown(paid);
     this.#active = undefined;
     this.#bookmarks.save(undefined);
+  }
+
+  /** A game knows only its book's payout, so the adapter explains the rest of the balance. */
+  async #announce(step: PlayResponse | undefined): Promise<void> {
+    if (!step?.jackpot) return;
+    this.onPrize();
+    const { tier, prizeMinor } = step.jackpot;
+    await this.#ask(
+      "Jackpot",
+      `The ${tier} jackpot has paid you ${this.#launched.money(prizeMinor)}, in addition to what the game shows.`,
+    );
   }
 
   /** Holds a bet while the lobby has paused the game. The adapter cannot stop the game's autoplay, so it then asks. */

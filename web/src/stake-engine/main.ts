@@ -1,12 +1,13 @@
 // Starts a Stake Engine front end. Such a page reads its language and currency from the query as soon as it loads,
 // so this script completes the launch first, and then replaces its own document with the studio's.
 
-import { Lobby } from "@edgereel/client/game";
+import { Lobby, Pots } from "@edgereel/client/game";
 import { english, explain, type LaunchedGame, launch, needsRelaunch } from "@edgereel/client/page";
 import { Adapter } from "./adapter";
 import { browserBookmarks, protectHistoryState } from "./bookmark";
 import { numberFormatFor } from "./currency";
 import { intercept } from "./intercept";
+import { describePots, showJackpotRules } from "./jackpot";
 import { Overlay } from "./overlay";
 import type { Settings } from "./protocol";
 import { serveReplays } from "./replay";
@@ -31,7 +32,7 @@ async function start(): Promise<void> {
     lobby.stopped(launched.code);
     return fail(explain(launched), lobby, !needsRelaunch(launched));
   }
-  const { wallet, game } = launched.value;
+  const { player, wallet, game, demo, money } = launched.value;
   const lobby = new Lobby(launched.value);
   if (page === undefined) return fail(english.no_answer, lobby, true);
 
@@ -49,7 +50,11 @@ async function start(): Promise<void> {
   });
   lobby.ready();
   adapter.followCasino(); // document.open has removed all listeners
-  setInterval(() => overlay.showStatus(adapter.status), statusEveryMS);
+  const pots = new Pots(player, { currency: wallet.currency, game: game.id });
+  if (!demo) void pots.follow();
+  adapter.onPrize = () => void pots.follow();
+  overlay.onPots = () => void showJackpotRules(launched.value, overlay);
+  setInterval(() => overlay.showStatus(adapter.status, describePots(pots, money)), statusEveryMS);
 }
 
 function queryOf({ language, wallet, demo }: LaunchedGame): URLSearchParams {

@@ -9,10 +9,11 @@ dialog, [role=status] { font: 16px/1.5 system-ui, sans-serif; color: #f2f4f8; ba
 dialog { box-sizing: border-box; width: min(416px, 100vw - 32px); padding: 24px; border: 1px solid #4a5266; border-radius: 12px; }
 dialog::backdrop { background: #000b; }
 h2 { margin: 0; font-size: 20px; outline: none; }
-p { margin: 8px 0 20px; }
+p { margin: 8px 0 20px; white-space: pre-line; }
 dialog div { display: flex; flex-wrap: wrap; gap: 12px; }
 button, a { flex: 1; padding: 10px 16px; border: 1px solid #8791a8; border-radius: 8px; background: #2b3142; color: inherit; font: inherit; text-align: center; text-decoration: none; white-space: nowrap; cursor: pointer; }
 [role=status] { position: fixed; z-index: 2147483647; inset: 0 0 auto; width: fit-content; margin: auto; padding: 2px 12px; border-radius: 0 0 8px 8px; font-size: 13px; text-align: center; pointer-events: none; }
+[role=status] button { display: block; margin: auto; padding: 2px 0; border: 0; background: none; color: #ffd25e; text-decoration: underline; white-space: normal; pointer-events: auto; }
 [role=status]:empty { display: none; }`;
 
 function element<K extends keyof HTMLElementTagNameMap>(tag: K, fields: Partial<HTMLElementTagNameMap[K]> = {}) {
@@ -20,9 +21,13 @@ function element<K extends keyof HTMLElementTagNameMap>(tag: K, fields: Partial<
 }
 
 export class Overlay implements Screen {
+  onPots = () => {};
+
   readonly #host = document.createElement("edgereel-overlay");
   readonly #root = this.#host.attachShadow({ mode: "open" });
   readonly #status = element("div", { role: "status", ariaLive: "off" }); // its clock changes every second
+  readonly #text = element("span");
+  readonly #pots = element("button", { title: "Jackpot rules", onclick: () => this.onPots() });
   readonly #lobby: Lobby;
 
   constructor(lobby: Lobby) {
@@ -35,10 +40,20 @@ export class Overlay implements Screen {
     }
   }
 
-  showStatus(items: string[]): void {
+  get asking(): boolean {
+    return this.#root.querySelector("dialog") !== null;
+  }
+
+  showStatus(items: string[], pots: string): void {
     this.#attach();
-    const text = items.join(" · ");
-    if (this.#status.textContent !== text) this.#status.textContent = text;
+    this.#show(this.#text, items.join(" · "));
+    this.#show(this.#pots, pots);
+  }
+
+  #show(part: HTMLElement, text: string): void {
+    if (part.textContent !== text) part.textContent = text;
+    if (!text) part.remove();
+    else if (!part.parentNode) this.#status.append(part);
   }
 
   ask(title: string, text: string, buttons: string[], link: "exit" | "cashier" = "exit"): Promise<number> {

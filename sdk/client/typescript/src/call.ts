@@ -110,7 +110,8 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
       if (leader && !request.reads) nodes.ledBy(leader);
       return result;
     }
-    last = result;
+    // That a round waits for its jackpot says more than a later attempt that got no response.
+    if (last.code !== "jackpot_pending" || result.code !== "no_answer") last = result;
     failedWith.set(node, result.code);
     if (decidedCodes.includes(result.code)) {
       unsure = true; // the request was committed so long ago that its result is no longer stored

@@ -7,6 +7,8 @@ export type {
   FreeRounds,
   Game,
   GameRules,
+  Jackpot,
+  JackpotPrize,
   Mode,
   PlayerLimit,
   PlayerRound,

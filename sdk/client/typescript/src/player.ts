@@ -1,12 +1,19 @@
 import { busyCodes, call } from "./call.js";
 import { type Node, Nodes } from "./nodes.js";
 import { encode } from "./protobuf.js";
-import { type Applied, applied, asNotApplied, type NotApplied, type Options } from "./result.js";
-import { type Game, type ListPlayerRoundsResponse, procedures, type Wallet, type WalletChange } from "./schema.js";
+import { type Applied, applied, asNotApplied, type Failure, type NotApplied, type Options, refusal } from "./result.js";
+import {
+  type Game,
+  type GetJackpotsResponse,
+  type ListPlayerRoundsResponse,
+  procedures,
+  type Wallet,
+  type WalletChange,
+} from "./schema.js";
 import { type Ask, Session } from "./session.js";
 import { Stream } from "./stream.js";
 import { first, jitter, within } from "./time.js";
-import { checkStep, fromFrame, type Procedure, post, type RequestOf } from "./wire.js";
+import { checkStep, fromFrame, noAnswer, type Procedure, post, type RequestOf } from "./wire.js";
 
 export interface PlayerConfig {
   /** The cluster's nodes. The first one is used until their latencies have been measured. */
@@ -25,6 +32,7 @@ export interface PlayerConfig {
 const probeLimitMS = 10_000;
 /** If there is no healthy standby to hedge to, a request on the stream is retried over HTTPS after this time. */
 const streamLimitMS = 1000;
+const jackpotsLimitMS = 3000;
 const reopenAfterMS = 10_000;
 /** How much longer a response can take if the node has to call a casino's wallet. */
 const casinoLimitMS = 4000;
@@ -94,6 +102,23 @@ export class Player {
   async rules(digest: string, language: string, options: Options = {}): Promise<Applied<string> | NotApplied> {
     const read = await this.#ask("GetRules", { digest, language }, options);
     return read.effect === "applied" ? applied(read.value.rulesJson) : asNotApplied(read);
+  }
+
+  /** Reads the pots. A display must not steer failovers, so it asks each connected node at most once. `Pots` repeats it. */
+  async jackpots(
+    filter: RequestOf<"GetJackpots"> = {},
+    { signal }: Options = {},
+  ): Promise<Applied<GetJackpotsResponse> | NotApplied> {
+    const signals = [signal, this.#closed.signal];
+    let failure: Failure = noAnswer("no node responded in time");
+    for (const node of this.#nodes.connected(true)) {
+      const read = await within(jackpotsLimitMS, signals, (limit) => this.#post(node, "GetJackpots", filter, limit));
+      if (read.effect === "applied") return read;
+      if (signals.some((s) => s?.aborted)) return refusal("aborted", "the call was aborted", "Retry the same call.");
+      failure = read;
+      if (read.effect === "not_applied" || busyCodes.includes(read.code)) break;
+    }
+    return asNotApplied(failure);
   }
 
   /** Returns one page of the wallet's rounds in a game. `RoundHistory` joins the pages. */

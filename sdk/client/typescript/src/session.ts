@@ -48,6 +48,12 @@ export interface Reveal {
   readonly committedFirst: boolean;
 }
 
+interface Pending {
+  step: RequestOf<"Play">;
+  unsure: boolean;
+  jackpot?: boolean;
+}
+
 /** The error codes that mean that the session accepts no more steps. */
 const endedCodes = ["session_expired", "unknown_session"];
 /** The error codes that mean that this client's copy of the session is stale, and that the step can never apply. */
@@ -73,7 +79,7 @@ export class Session {
   /** What has to happen before the next step: nothing, reading the wallet, or closing the session first. */
   #due: "step" | "read" | "close" = "read";
   /** The step whose outcome is unknown, and whether an earlier attempt may still reach the cluster. */
-  #pending: { step: RequestOf<"Play">; unsure: boolean } | undefined;
+  #pending: Pending | undefined;
   #busy = false;
   #last: PlayResponse | undefined;
   #rules: GameRules | undefined;
@@ -138,6 +144,11 @@ export class Session {
     return this.#pending !== undefined;
   }
 
+  /** Whether the pending step is known to wait for a jackpot's decision. That does not mean that it has won. */
+  get jackpotPending(): boolean {
+    return Boolean(this.#pending?.jackpot);
+  }
+
   /** Plays the next step. If the result is "unknown", further steps are rejected until `settle` returns the outcome. */
   async play(bet: Bet, options: Options = {}): Promise<Result<PlayResponse>> {
     if (this.#busy || this.#pending) return stepPending;
@@ -185,7 +196,7 @@ export class Session {
     if (this.#busy) return { ...stepPending, effect: "not_applied_retryable" };
     if (this.#due === "step") this.#due = "read";
     return this.#exclusively(async () => {
-      const failed = await this.#prepare(options);
+      const failed = (await this.#prepare(options)) ?? (await this.#awaitJackpot(options));
       if (!failed) await this.#restoreLast(options);
       return failed;
     });
@@ -195,6 +206,16 @@ export class Session {
   async lookUp(step: bigint, options: Options = {}): Promise<Applied<PlayResponse> | NotApplied> {
     const read = await this.#ask("LookUpStep", { wallet: this.#wallet, session: this.id, step }, options);
     return read.effect === "applied" ? read : asNotApplied(read);
+  }
+
+  /** A round that waits for a jackpot has no result to show and takes no step. Looking it up waits for the decision. */
+  async #awaitJackpot(options: Options): Promise<NotApplied | undefined> {
+    if (!this.#state?.openRound?.jackpotPending) return undefined;
+    this.#due = "read";
+    const read = await this.lookUp(this.#state.nextStep - 1n, options);
+    if (read.effect !== "applied") return read;
+    this.#last = read.value;
+    return this.#prepare(options);
   }
 
   /** A failure is ignored, because the player must be able to finish a round even without its screen. */
@@ -286,15 +307,13 @@ export class Session {
     return applied({ ...opened.value.session, clientSeed });
   }
 
-  async #decide(
-    pending: { step: RequestOf<"Play">; unsure: boolean },
-    options: Options,
-  ): Promise<Result<PlayResponse>> {
+  async #decide(pending: Pending, options: Options): Promise<Result<PlayResponse>> {
     const { step, unsure } = pending;
     let played = await this.#ask("Play", step, { ...options, unsure, inRound: this.openRound !== undefined });
     if (played.effect === "unknown" && played.refused) played = await this.#resolveRejected(step, played, options);
     if (played.effect === "unknown") {
       pending.unsure = true;
+      pending.jackpot ||= played.code === "jackpot_pending";
       return { ...played, hint: played.code.startsWith("token_") ? "Call renew, then settle." : "Call settle." };
     }
     this.#pending = undefined;
@@ -351,6 +370,8 @@ export class Session {
       nextActions,
       frozen: played.incident !== "",
       casinoRound: played.casinoRound,
+      jackpot: played.jackpot,
+      jackpotPending: false,
     };
     this.#state &&= { ...this.#state, nextStep: played.step + 1n, openRound: played.roundOpen ? open : undefined };
   }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Controls, payOf, RoundHistory } from "../dist/game/index.js";
+import { Controls, Pots, payOf, RoundHistory } from "../dist/game/index.js";
 import { readCode } from "../dist/page/code.js";
 import { explain, needsRelaunch } from "../dist/page/index.js";
 
@@ -98,4 +98,34 @@ test("a replaced cluster sends the player to the lobby", () => {
     assert.ok(needsRelaunch({ effect, code: "cluster_replaced" }));
     assert.match(explain({ effect, code: "cluster_replaced" }), /lobby, and check your balance/);
   }
+});
+
+test("Autoplay says why it stopped", async () => {
+  for (const [want, limits, change] of [
+    ["rounds", {}],
+    ["loss_limit", { lossLimitMinor: 299n }],
+    ["loss_limit", { lossLimitMinor: 1n }],
+    ["choice", {}, (session) => Object.assign(session, { openRound: { nextActions: 1 << 2 } })],
+    ["bet_changed", {}, (session) => session.rules.betLevelsMinor.pop()],
+  ]) {
+    const [seat, reasons] = [sit(), []];
+    seat.controls.onAutoplayEnd = (reason) => reasons.push(reason);
+    await autoplay(seat, limits, [], change);
+    assert.deepEqual(reasons, [want]);
+  }
+});
+
+test("pots are stale if the node says so, or if they cannot be read", async (t) => {
+  let [nowMS, read] = [0];
+  t.mock.method(Date, "now", () => nowMS);
+  const pots = new Pots({ jackpots: async () => read }, {});
+  t.after(() => pots.stop());
+  const answer = (stale) => ({ effect: "applied", value: { jackpots: ["pool"], stale } });
+  const [lost, seen] = [{ effect: "not_applied_retryable", code: "no_answer" }, []];
+  for (read of [answer(false), lost, lost, answer(false), answer(true)]) {
+    nowMS += 10_000;
+    await pots.follow();
+    seen.push(pots.stale);
+  }
+  assert.deepEqual([seen, pots.jackpots], [[false, false, true, false, true], ["pool"]]);
 });

@@ -150,3 +150,32 @@ test("only a retry repeats a request id, and an older node gets the step without
   assert.deepEqual(ids.slice(1, 3), [ids[0], undefined]);
   assert.equal(new Set(ids).size, 3);
 });
+
+test("a winner's step is repeated until it has its prize", async (t) => {
+  const s = scripted(t);
+  const session = await s.sit();
+  const bodies = new Set();
+  const waiting = (_, { body }) => bodies.add(body) && refuse("jackpot_pending", 3);
+  s.next.Play = [waiting, waiting, waiting, () => answer({ step: "1", jackpot: { prizeMinor: "500" } })];
+  assert.deepEqual([(await session.play(spin)).value.jackpot.prizeMinor, bodies.size], [500n, 1]);
+});
+
+test("a reload waits for the jackpot of its round", async (t) => {
+  const s = scripted(t);
+  s.sessions = [{ game: "game", session: "s", nextStep: "2", openRound: { round: "r", jackpotPending: true } }];
+  const paid = () => {
+    s.sessions[0].openRound = undefined;
+    return answer({ step: "1", round: "r", jackpot: { prizeMinor: "500" } });
+  };
+  s.next.LookUpStep = [() => refuse("jackpot_pending", 3), paid];
+  const { openRound, last } = await s.sit();
+  assert.deepEqual([openRound, last.jackpot.prizeMinor], [undefined, 500n]);
+});
+
+test("reading the pots from a standby does not move the player", async (t) => {
+  const s = scripted(t);
+  await s.sit();
+  const { node } = s.player;
+  s.next.GetJackpots = [lose, () => answer({ stale: true })];
+  assert.deepEqual([(await s.player.jackpots()).value.stale, s.player.node], [true, node]);
+});

@@ -21,7 +21,7 @@ export interface AutoplayLimits {
 }
 
 /** Why Autoplay stopped by itself. */
-export type AutoplayEnd = "rounds" | "loss_limit" | "choice" | "bet_changed" | "reality_check";
+export type AutoplayEnd = "rounds" | "loss_limit" | "choice" | "bet_changed" | "reality_check" | "jackpot";
 
 interface Autoplay {
   readonly wager: Wager;
@@ -132,7 +132,8 @@ export class Controls {
 
   /**
    * Plays Autoplay's next step with `play`, which returns the response or undefined after a failure. It returns false
-   * if nothing was played. Autoplay stops at its limits, a choice, a reality check, a failure or a change of the bet.
+   * if nothing was played. Autoplay stops at its limits, a choice, a jackpot, a reality check, a failure or a change
+   * of the bet.
    */
   async autoplayStep(play: (bet: Bet) => Promise<PlayResponse | undefined>): Promise<boolean> {
     const [run, bet] = [this.#autoplay, this.spin()];
@@ -142,7 +143,7 @@ export class Controls {
       run.lossLeftMinor -= played.costMinor;
       if (!played.roundOpen) run.roundsLeft--;
       if (!played.roundOpen && played.round !== run.earlierRound) run.lossLeftMinor += played.roundWinMinor;
-      if (!played.incident) end = this.#endOf(run);
+      if (!played.incident) end = played.jackpot && played.costMinor ? "jackpot" : this.#endOf(run);
     }
     if (run && run === this.#autoplay && (!played || played.incident || end)) {
       this.stopAutoplay();

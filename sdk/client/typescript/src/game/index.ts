@@ -4,4 +4,5 @@ export { CasinoBalance } from "./balance.js";
 export { type AutoplayEnd, type AutoplayLimits, Controls, type Purchase, type Wager } from "./controls.js";
 export { RoundHistory } from "./history.js";
 export { type GameMessage, Lobby, type LobbyMessage } from "./lobby.js";
+export { Pots } from "./pots.js";
 export { type Choice, choicesOf, type Label, loadRules, modeLabel, payOf, type Rules } from "./rules.js";

@@ -7,6 +7,7 @@ export type GameMessage =
   | { type: "edgereel.balance"; balanceMinor: string; currency: string; exponent: number; demo: boolean }
   | { type: "edgereel.round"; state: "started"; round: string; costMinor: string }
   | { type: "edgereel.round"; state: "ended"; round: string; winMinor: string }
+  | { type: "edgereel.jackpot"; round: string; pool: string; tier: string; prizeMinor: string }
   | { type: "edgereel.paused"; paused: boolean }
   | { type: "edgereel.stopped"; code: string }
   | { type: "edgereel.exit" | "edgereel.cashier" };
@@ -70,8 +71,15 @@ export class Lobby {
   }
 
   /** Call it when the player has seen a step, so that the lobby reveals no win early. It reports the end of a round. */
-  shown({ round, roundOpen, roundWinMinor }: Pick<PlayResponse, "round" | "roundOpen" | "roundWinMinor">): void {
-    if (!roundOpen) this.#post({ type: "edgereel.round", state: "ended", round, winMinor: String(roundWinMinor) });
+  shown({
+    round,
+    roundOpen,
+    roundWinMinor,
+    jackpot,
+  }: Pick<PlayResponse, "round" | "roundOpen" | "roundWinMinor" | "jackpot">): void {
+    if (roundOpen) return;
+    if (jackpot) this.#post({ type: "edgereel.jackpot", round, ...jackpot, prizeMinor: String(jackpot.prizeMinor) });
+    this.#post({ type: "edgereel.round", state: "ended", round, winMinor: String(roundWinMinor) });
   }
 
   /** Reports the error code because of which the game cannot start or continue. */

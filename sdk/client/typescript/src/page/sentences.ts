@@ -23,6 +23,8 @@ export const english = {
   commitment_broken: "A fairness check failed, so no bet was placed. Please contact support.",
   game_disabled: "This game is closed at the moment. Please choose another one.",
   insufficient_funds: "Your balance is too low for this bet.",
+  jackpot_busy: "The jackpot is busy. You were not charged. Please try again.",
+  jackpot_pending: "Your round is saved, and is waiting for the jackpot's draw. Any win is yours even if you leave.",
   key_reused: "This game was played in another window. You were not charged here.",
   loss_limit: "This bet could take you over your loss limit.",
   mode_suspended: "This bet is suspended. You were not charged.",
@@ -46,7 +48,10 @@ export const english = {
 };
 
 /** Newer sentences are optional, so that an existing translation still compiles. */
-export type Sentences = Omit<typeof english, "cluster_replaced" | "token_revoked" | `other_${string}` | `casino_${string}`> &
+export type Sentences = Omit<
+  typeof english,
+  "cluster_replaced" | "token_revoked" | `${"other" | "casino" | "jackpot"}_${string}`
+> &
   Partial<typeof english>;
 
 export interface ExplainOptions {
@@ -63,6 +68,7 @@ export function explain(failure: Failure, { language, sentences, amounts }: Expl
   const text = { ...english, ...sentences };
   const { code, resumeAtMS } = failure;
   if (code === "cluster_replaced") return text.cluster_replaced; // it promises nothing about the last round
+  if (code === "jackpot_pending") return text.jackpot_pending;
   // The sentences for error codes say that no money has moved, which is not known here.
   if (failure.effect === "unknown") return needsRelaunch(failure) ? text.ended_unknown : text.unknown;
   if (code === "loss_limit" && failure.limit === "other_currency") return text.other_currency;
