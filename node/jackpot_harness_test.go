@@ -77,7 +77,7 @@ func withPots(t *testing.T, layOut func(*pods), test func(*potCluster)) {
 		p.options = func(opts *node.Options) {
 			cfg := &opts.Config
 			cfg.SlotsPerShard, cfg.Limits.RatePerSecond, cfg.Limits.Burst, cfg.Browser.GamesURL = 8, 1e6, 1e6, "https://*.games.example"
-			cfg.Raft.HeartbeatMS, cfg.Raft.SnapshotEntries, cfg.Raft.SnapshotCheckMS = 500, 40, 1000
+			cfg.Raft.SnapshotEntries, cfg.Raft.SnapshotCheckMS = 40, 1000
 			cfg.SeamlessWallets = []config.SeamlessWallet{{Operator: "lumen", URL: "http://127.0.0.1", KeyFile: keyFile}}
 			opts.CasinoTransport = sandbox.InProcess{Handler: c.casino}
 			opts.OnJackpotStep = func(ctx context.Context, step string, _ uint32) {
