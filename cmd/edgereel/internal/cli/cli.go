@@ -58,7 +58,7 @@ type commands struct {
 	Player   playerGroup   `cmd:"" role:"Operators" help:"Launch games, and block or exclude players."`
 	Round    roundGroup    `cmd:"" role:"Operators" help:"List, verify, freeze and resolve rounds."`
 	Report   reportGroup   `cmd:"" role:"Operators" help:"Show revenue, RTP and reconciliation."`
-	Operator operatorGroup `cmd:"" role:"Operators" help:"Manage brands and their catalogues."`
+	Operator operatorGroup `cmd:"" role:"Operators" help:"Manage brands, catalogues and jackpots."`
 
 	Ledger ledgerGroup `cmd:"" role:"Auditors" help:"Verify the ledger and export rounds."`
 

@@ -31,7 +31,8 @@ type modeReport struct {
 
 // Help is shown by --help.
 func (*gamesCommand) Help() string {
-	return `A game that your operator's catalogue does not offer is shown as disabled.
+	return `A game that your operator's catalogue does not offer is shown as disabled. With an operator's
+token, the RTP excludes jackpots, whose share edgereel operator jackpots list shows.
 
 Examples:
   edgereel games

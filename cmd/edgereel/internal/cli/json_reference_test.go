@@ -97,6 +97,8 @@ func jsonOutputs() []jsonOutput {
 		{"operator set", "`operator create`, `operator catalogue set` and `operator catalogue remove` print the same.", cli, "operatorReport"},
 		{"operator list", "`operator show` prints the same, with one operator.", cli, "brandsReport"},
 		{"operator catalogue show", "`operator catalogue set` accepts this output.", "internal/casino/brandfile", "Catalogue"},
+		{"operator jackpots list", "", cli, "potsReport"},
+		{"operator jackpots adjust", "", cli, "potAdjustmentReport"},
 		{"operator access", "", cli, "accessReport"},
 		{"operator outbox", "", cli, "outboxReport"},
 		{"operator settle", "", cli, "settleReport"},

@@ -25,6 +25,7 @@ type operatorGroup struct {
 	Show      operatorShow   `cmd:"" help:"Show an operator's settings."`
 	List      operatorList   `cmd:"" help:"List the operators."`
 	Catalogue catalogueGroup `cmd:"" help:"Show or change the games and bets that an operator offers."`
+	Jackpots  jackpotsGroup  `cmd:"" help:"List and adjust the pots of progressive jackpots."`
 	Access    operatorAccess `cmd:"" help:"Show or change an operator's signing keys and allowed networks."`
 
 	Verify    operatorVerify    `cmd:"" help:"Test a casino's wallet server for use as a seamless wallet."`

@@ -40,7 +40,7 @@ type playCommand struct {
 	Pause        time.Duration `help:"How long a player waits between two rounds." placeholder:"DURATION"`
 	KeepSessions bool          `help:"Leave the sessions open, so that their seeds are not revealed."`
 
-	depositedMinor atomic.Int64
+	depositedMinor, jackpotMinor atomic.Int64
 }
 
 // Help is shown by --help.
@@ -64,6 +64,8 @@ type playReport struct {
 	load.Result
 	// DepositedMinor is the money that the command has created for its players.
 	DepositedMinor int64 `json:"deposited_minor"`
+	// JackpotMinor is the part of the wins that jackpots have paid.
+	JackpotMinor int64 `json:"jackpot_minor,omitempty"`
 }
 
 // Run plays the rounds and prints a summary.
@@ -102,7 +104,7 @@ func (p *playCommand) Run(ctx context.Context, std *streams) error {
 	result, err := load.Run(ctx, load.Config{
 		Client: cfg, Seats: seats, Game: p.Game, Mode: p.Mode, StakeMinor: p.Stake, Rounds: p.Rounds, Seed: p.LoadSeed,
 		OperatorToken: file.OperatorToken, TopUpMinor: p.fundsMinor(), Currency: playCurrency,
-		History: lines, Record: p.countDeposit, Think: p.Pause, KeepSessions: p.KeepSessions, Progress: progress.add,
+		History: lines, Record: p.count, Think: p.Pause, KeepSessions: p.KeepSessions, Progress: progress.add,
 	})
 	progress.end()
 	if result.Steps+result.Unknown > 0 { // only game steps count as changes; opening a session moves no money
@@ -131,7 +133,10 @@ func (p *playCommand) fundsMinor() int64 {
 	return p.Stake * min(int64(p.Rounds), max(playFundsMinor/max(p.Stake, 1), 100))
 }
 
-func (p *playCommand) countDeposit(r history.Record) {
+func (p *playCommand) count(r history.Record) {
+	if r.Effect == history.Applied && r.CostMinor > 0 { // the round's later steps repeat the prize
+		p.jackpotMinor.Add(r.PrizeMinor)
+	}
 	if r.Kind == history.KindDeposit && r.Effect == history.Applied {
 		p.depositedMinor.Add(r.AmountMinor)
 	}
@@ -183,13 +188,13 @@ func createHistory(path string) (io.Writer, func() error, error) {
 
 func (p *playCommand) print(out io.Writer, r load.Result) error {
 	if p.JSON {
-		return printJSON(out, playReport{Schema: 1, Result: r, DepositedMinor: p.depositedMinor.Load()})
+		return printJSON(out, playReport{Schema: 1, Result: r, DepositedMinor: p.depositedMinor.Load(), JackpotMinor: p.jackpotMinor.Load()})
 	}
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(table, "rounds\t%d in %d steps\n", r.Rounds, r.Steps)
 	fmt.Fprintf(table, "operations\t%d acknowledged, %d refused, %d unknown\n", r.Acknowledged, r.Refused, r.Unknown)
 	fmt.Fprintf(table, "staked\t%s\n", amount(r.StakeTotalMinor, 2, playCurrency))
-	fmt.Fprintf(table, "won\t%s\n", amount(r.WinTotalMinor, 2, playCurrency))
+	fmt.Fprintf(table, "won\t%s\n", amount(r.WinTotalMinor, 2, playCurrency)+roundPrize{PrizeMinor: p.jackpotMinor.Load()}.suffix(2, playCurrency))
 	fmt.Fprintf(table, "latency\tp50 %.1f ms, p99 %.1f ms\n", r.P50MS, r.P99MS)
 	fmt.Fprintf(table, "failovers\t%d\n", r.Failovers)
 	fmt.Fprintf(table, "longest gap\t%.0f ms\n", r.LongestGapMS)

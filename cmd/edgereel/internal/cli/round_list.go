@@ -35,6 +35,9 @@ type openRoundReport struct {
 	SessionOpenedAtMS int64  `json:"session_opened_at_ms"`
 	State             string `json:"state"`    // open, abandoned or frozen
 	Approver          string `json:"approver"` // the first approver of a resolution; empty if there is none
+
+	Jackpot        roundPrize `json:"jackpot,omitzero"`          // part of win_so_far_minor; it is paid however the round ends
+	JackpotPending bool       `json:"jackpot_pending,omitempty"` // true while the round waits for a jackpot's decision
 }
 
 // Help is shown by --help.
@@ -88,6 +91,7 @@ func newRoundListReport(found *edgereelv1.ListOpenRoundsResponse) *roundListRepo
 			Round: o.GetRound().GetRound(), Game: o.GetGame(), Currency: o.GetCurrency(), Exponent: o.GetExponent(),
 			StakeMinor: o.GetRound().GetStakeMinor(), WinSoFarMinor: o.GetRound().GetWinSoFarMinor(), HeldMinor: o.GetHeldMinor(),
 			SessionOpenedAtMS: o.GetSessionOpenedAtMs(), State: state, Approver: o.GetApprover(),
+			Jackpot: newRoundPrize(o.GetRound().GetJackpot()), JackpotPending: o.GetRound().GetJackpotPending(),
 		})
 	}
 	return report
@@ -102,11 +106,14 @@ func (r *roundListReport) print(out io.Writer) error {
 	fmt.Fprintln(table, "ROUND\tGAME\tSTAKE\tWON SO FAR\tHELD\tSESSION OPENED\tSTATE")
 	for _, o := range r.Rounds {
 		state := o.State
+		if o.JackpotPending {
+			state += ", waiting for a jackpot"
+		}
 		if o.Approver != "" {
 			state += fmt.Sprintf(", resolution requested by %q", o.Approver)
 		}
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", o.Round, o.Game, amount(o.StakeMinor, o.Exponent, o.Currency),
-			amount(o.WinSoFarMinor, o.Exponent, o.Currency), amount(o.HeldMinor, o.Exponent, o.Currency),
+			amount(o.WinSoFarMinor, o.Exponent, o.Currency)+o.Jackpot.suffix(o.Exponent, o.Currency), amount(o.HeldMinor, o.Exponent, o.Currency),
 			time.UnixMilli(o.SessionOpenedAtMS).UTC().Format(time.DateTime), state)
 	}
 	if r.Total > uint64(len(r.Rounds)) {

@@ -94,6 +94,8 @@ type roundReport struct {
 	WinSoFarMinor int64  `json:"win_so_far_minor"`
 	NextActions   uint32 `json:"next_actions"` // a bit mask of the allowed actions
 	Frozen        bool   `json:"frozen"`       // true if the round waits for two approvers to resolve it
+
+	Jackpot roundPrize `json:"jackpot,omitzero"` // part of win_so_far_minor; it is paid however the round ends
 }
 
 // Run shows a wallet.
@@ -154,7 +156,7 @@ func newWalletReport(found *edgereelv1.OperatorGetWalletResponse) walletReport {
 		if o := s.GetOpenRound(); o != nil {
 			session.OpenRound = &roundReport{
 				Round: o.GetRound(), ModuleDigest: o.GetModuleDigest(), Mode: o.GetMode(), StakeMinor: o.GetStakeMinor(),
-				WinSoFarMinor: o.GetWinSoFarMinor(), NextActions: o.GetNextActions(), Frozen: o.GetFrozen(),
+				WinSoFarMinor: o.GetWinSoFarMinor(), NextActions: o.GetNextActions(), Frozen: o.GetFrozen(), Jackpot: newRoundPrize(o.GetJackpot()),
 			}
 		}
 		r.Sessions = append(r.Sessions, session)
@@ -182,7 +184,7 @@ func (r *walletReport) print(out io.Writer) error {
 		fmt.Fprintf(table, "session\t%s of %s, next step %d, %d rounds\n", s.Session, s.Game, s.NextStep, s.Rounds)
 		if s.OpenRound != nil {
 			fmt.Fprintf(table, "open round\t%s in mode %s, stake %s, won so far %s\n", s.OpenRound.Round, s.OpenRound.Mode,
-				amount(s.OpenRound.StakeMinor, r.Exponent, r.Currency), amount(s.OpenRound.WinSoFarMinor, r.Exponent, r.Currency))
+				amount(s.OpenRound.StakeMinor, r.Exponent, r.Currency), amount(s.OpenRound.WinSoFarMinor, r.Exponent, r.Currency)+s.OpenRound.Jackpot.suffix(r.Exponent, r.Currency))
 		}
 	}
 	if r.LastRound != "" {

@@ -82,6 +82,8 @@ type operationReport struct {
 
 	CarryChangeFraction int64 `json:"carry_change_fraction,omitempty"` // the change in the wallet's carry_fraction
 
+	Jackpot roundPrize `json:"jackpot,omitzero"` // the round's prize, which is part of paid_minor, and of win_minor on the pay_jackpot line
+
 	Resolution          string `json:"resolution"` // refund, pay_win_so_far or play_on, if the line ends a round without its player
 	Transaction         string `json:"transaction"`
 	OriginalTransaction string `json:"original_transaction"` // the transaction that a reversal or chargeback names
@@ -117,7 +119,7 @@ func newOperationReport(l *edgereelv1.StatementLine) *operationReport {
 		Transaction: l.GetTransactionId(), OriginalTransaction: l.GetOriginalTransactionId(), Game: l.GetGame(), Session: l.GetSession(),
 		Round: l.GetRound(), Step: l.GetStep(), Reason: l.GetReason(), Person: l.GetPerson(), ShardSeq: l.GetShardSeq(), ShardHash: l.GetShardHash(),
 		Actor: l.GetActor(), PersonVerified: l.GetPersonVerified(), Resolution: l.GetResolution(),
-		CasinoRound: l.GetCasinoRound(), CasinoBalanceMinor: l.GetCasinoBalanceMinor(),
+		CasinoRound: l.GetCasinoRound(), CasinoBalanceMinor: l.GetCasinoBalanceMinor(), Jackpot: newRoundPrize(l.GetJackpot()),
 	}
 }
 
@@ -293,6 +295,9 @@ func (o *operationReport) amounts(money func(int64) string) string {
 	add("win", o.WinMinor)
 	if o.PaidMinor != o.WinMinor {
 		add("paid", o.PaidMinor)
+	}
+	if o.Kind == "pay_jackpot" || o.PaidMinor != 0 {
+		add("of which jackpot "+o.Jackpot.Pool+"/"+o.Jackpot.Tier, o.Jackpot.PrizeMinor)
 	}
 	add("capped", o.CappedMinor)
 	add("debt", o.DebtMinor)

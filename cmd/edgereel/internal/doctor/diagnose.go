@@ -41,6 +41,7 @@ func Diagnose(nodes []Node, revoked []string) []finding.Finding {
 		c.warn("cluster file", "it lists nodes that were revoked or replaced: "+strings.Join(revoked, ", "), updateFile)
 	}
 	c.wideTokens()
+	c.jackpots()
 	c.narrowToken()
 	c.approvals() // last, because it explains no fault
 	slices.SortStableFunc(c.found, func(a, b finding.Finding) int { return cmp.Compare(rank(a), rank(b)) })

@@ -31,6 +31,9 @@ type Node struct {
 	// on the same node as Keys.
 	WideTokens    []*edgereelv1.IssuedToken
 	WideTokensErr error
+	// Jackpots is also set on that node.
+	Jackpots    *edgereelv1.ListJackpotsResponse
+	JackpotsErr error
 	// Backup is a voter's view of the backup, or BackupErr is the reason why it is unknown.
 	// Both are nil for an edge.
 	Backup    *edgereelv1.GetBackupResponse
@@ -61,6 +64,7 @@ func Look(ctx context.Context, c *admin.Client) []Node {
 		}
 	}
 	if i := slices.IndexFunc(c.Nodes, func(n admin.Node) bool { return n.Status != nil }); i >= 0 {
+		work.Go(func() { nodes[i].Jackpots, nodes[i].JackpotsErr = readJackpots(ctx, c) })
 		nodes[i].Keys, nodes[i].KeysErr = readKeys(ctx, c, c.Nodes[i].Name)
 		within, cancel := context.WithTimeout(ctx, responseTimeout)
 		defer cancel()

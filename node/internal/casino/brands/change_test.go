@@ -32,7 +32,7 @@ func change(t *testing.T, current *wallet.Operator, fields string) (*wallet.Oper
 	if err := protojson.Unmarshal([]byte("{"+fields+"}"), req); err != nil || res.Refusal != nil {
 		t.Fatal(err, res.Refusal)
 	}
-	return (&Store{Registry: fixedRegistry{state: state}, Now: time.Now, MaxStakeMinor: 1_000_000}).next(current, Change{Operator: "acme", Request: req})
+	return (&Store{Cluster: "prod", Registry: fixedRegistry{state: state}, Now: time.Now, MaxStakeMinor: 1_000_000}).next(current, Change{Operator: "acme", Request: req})
 }
 
 func TestChange_NamesWhatIsWrong(t *testing.T) {

@@ -12,6 +12,9 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
+// maxPots limits the registry, which keeps the accounts of ended pots.
+const maxPots = 256
+
 const moveHint = "have two approvers move the money with `edgereel operator jackpots adjust`"
 
 // setJackpots replaces the pools if the request has any list of them. Only resume_jackpots lifts
@@ -52,13 +55,29 @@ func (s *Store) checkTerms(current *wallet.Operator, pot wallet.PotID, tier wall
 	if old.CapMinor == 0 { // with a cap, the rate also sets the odds
 		old.RatePPM = tier.RatePPM
 	}
-	switch fundMinor := (jackpot.Book{}).Pot(pot).FundMinor(); {
+	book := s.Registry.State().Jackpots()
+	switch fundMinor := book.Pot(pot).FundMinor(); {
 	case exists && old != tier:
 		return fmt.Errorf("jackpot %s/%s cannot change its seed, odds or cap, or its rate if it has a cap: use a new pool id or tier name, and %s", pot.Pool, pot.Tier, moveHint)
 	case !exists && fundMinor > 0:
 		return fmt.Errorf("jackpot %s/%s has ended with %s in its pot: use a new pool id or tier name, and %s", pot.Pool, pot.Tier, money(current, fundMinor, pot.Currency), moveHint)
+	case !exists && !hasRoom(book, pot):
+		return fmt.Errorf("jackpot %s/%s would exceed the operator's limit of %d pots: reuse the pool id and tier name of an empty pot that has ended", pot.Pool, pot.Tier, maxPots)
 	}
 	return nil
+}
+
+func hasRoom(book jackpot.Book, pot wallet.PotID) bool {
+	used := 0
+	for _, p := range book.Pots {
+		if p.ID == pot {
+			return true
+		}
+		if p.ID.Operator == pot.Operator {
+			used++
+		}
+	}
+	return used < maxPots
 }
 
 func potOf(o *wallet.Operator, pool *wallet.JackpotPool, tier wallet.JackpotTier) wallet.PotID {

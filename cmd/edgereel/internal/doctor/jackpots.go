@@ -1,0 +1,72 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
+	"github.com/edgereel/edgereel/internal/casino/jackpot"
+	"github.com/edgereel/edgereel/internal/casino/moneytext"
+)
+
+// longClaimWait is more than an election of the registry takes.
+const longClaimWait = 10 * time.Second
+
+// readJackpots returns nil, nil if the node is too old to have jackpots.
+func readJackpots(ctx context.Context, c *admin.Client) (*edgereelv1.ListJackpotsResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, 2*responseTimeout)
+	defer cancel()
+	found, err := c.Operator(c.Token).ListJackpots(ctx, &edgereelv1.ListJackpotsRequest{})
+	if client.CodeOf(err) == "unknown_procedure" {
+		return nil, nil
+	}
+	return found, err
+}
+
+// jackpots reports winners who wait, and pots that players cannot win or see grow.
+func (c *cluster) jackpots() {
+	for _, n := range c.nodes {
+		c.waitingWinners(n)
+		if n.JackpotsErr != nil && len(c.found) == 0 { // otherwise the cause has been reported
+			c.warn("jackpots", fmt.Sprintf("they were not checked: %v", n.JackpotsErr), "run `edgereel operator jackpots list`")
+		}
+		if len(n.Jackpots.GetJackpots()) > 0 && n.Jackpots.GetStale() {
+			c.fail("jackpots", "the displayed pots are frozen, although shards still count contributions", "make sure that the registry and every shard have a leader; the pots then catch up")
+		}
+		c.stoppedPools(n.Jackpots)
+	}
+}
+
+func (c *cluster) waitingWinners(n Node) {
+	if n.Metrics == nil {
+		return
+	}
+	for _, m := range n.Metrics.after["edgereel_jackpot_claim_wait_seconds"].GetMetric() {
+		if wait := time.Duration(m.GetGauge().GetValue()) * time.Second; wait >= longClaimWait {
+			c.fail("jackpots", fmt.Sprintf("a winner in shard %s has waited %s for the prize", labelOf(m, "shard"), wait),
+				"make sure that "+n.Name+" can reach a quorum of the registry; the prize is then paid, so do not pay it by hand")
+		}
+	}
+}
+
+func (c *cluster) stoppedPools(found *edgereelv1.ListJackpotsResponse) {
+	for _, j := range found.GetJackpots() {
+		switch check := "jackpot " + j.GetPool().GetId() + " of " + j.GetOperator(); j.GetStatus() {
+		case jackpot.StatusHeld:
+			c.warn(check, "it has been held since a restore, so its games are played without it",
+				"unless this is a test copy, reconcile its pots and run `edgereel operator set "+j.GetOperator()+" --resume-jackpots`; see docs/casino/jackpots.md")
+		case jackpot.StatusPaused:
+			c.warn(check, "it is paused, so its games are played without it", "to resume it, remove `paused` from the operator's catalogue")
+		}
+	}
+	for _, a := range found.GetAccounts() {
+		if pot := a.GetPot(); a.GetEnded() && a.GetFundMinor() > 0 {
+			c.warn("jackpot "+pot.GetPool()+" of "+pot.GetOperator(),
+				fmt.Sprintf("tier %s has ended with %s that players cannot win", pot.GetTier(), moneytext.OfCode(a.GetFundMinor(), pot.GetCurrency())),
+				"move the money to another pot with `edgereel operator jackpots adjust`")
+		}
+	}
+}

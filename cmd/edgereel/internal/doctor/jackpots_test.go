@@ -1,0 +1,37 @@
+package doctor
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	dto "github.com/prometheus/client_model/go"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+)
+
+func TestJackpots(t *testing.T) {
+	node := func(status string, stale bool, endedMinor int64, waitSeconds float64) Node {
+		return Node{
+			Metrics: &Metrics{after: map[string]*dto.MetricFamily{"edgereel_jackpot_claim_wait_seconds": {Metric: []*dto.Metric{{Gauge: &dto.Gauge{Value: &waitSeconds}}}}}},
+			Jackpots: &edgereelv1.ListJackpotsResponse{Stale: stale, Jackpots: []*edgereelv1.Jackpot{{Status: status}}, Accounts: []*edgereelv1.JackpotAccount{
+				{FundMinor: 7}, {Pot: &edgereelv1.JackpotPotId{Currency: "EUR"}, Ended: true, FundMinor: endedMinor},
+			}},
+		}
+	}
+	for want, n := range map[string]Node{
+		"":                    node("active", false, 0, 1),
+		"frozen":              node("active", true, 0, 0),
+		"waited 1m0s":         node("active", false, 0, 60),
+		"ended with 2.50 EUR": node("active", false, 250, 0),
+		"is paused":           node("paused", false, 0, 0),
+		"--resume-jackpots":   node("held", false, 0, 0),
+		"not checked":         {JackpotsErr: errors.New("timeout")},
+	} {
+		c := &cluster{nodes: []Node{n}}
+		if c.jackpots(); len(c.found) != min(len(want), 1) || !strings.Contains(fmt.Sprint(c.found), want) {
+			t.Errorf("got %v, want %q", c.found, want)
+		}
+	}
+}

@@ -1,0 +1,128 @@
+package node_test
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/gamelogic/gate"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/pools"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/registry"
+)
+
+func TestJackpotTerms_BestPlayStaysWithinTheStake(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
+	loopback.Simulate(t, func(t *testing.T) {
+		c := newClusterWith(t, func(cfg *config.Config) { cfg.Limits.RatePerSecond, cfg.Limits.Burst = 1e6, 1e6 })
+		set := edgereelv1connect.NewBrandServiceClient(c.client(1, c.operator)).SetBrand
+		offer := func(game, version string, modes ...string) *setBrand {
+			return &setBrand{Catalogue: &edgereelv1.Catalogue{Games: []*edgereelv1.CatalogueGame{{Game: game, Version: version, Modes: modes}}}}
+		}
+		// Ember Vault's buy declares 95.9%, but its best strategy returns 96.7%.
+		pool := pools.Rare("gold", "ember-vault", releaseGame)
+		eventually(t, "ledger version 8", func(ctx context.Context) (*edgereelv1.SetBrandResponse, error) { return set(ctx, pools.Set(pool)) })
+		pool.Tiers[0].RatePpm = 34_000
+		if _, err := set(t.Context(), pools.Set(pool)); !strings.Contains(fmt.Sprint(err), "ember-vault@1.0.0 returns up to 100.0792%") {
+			t.Fatalf("the pool got %v", err)
+		}
+		returns(t, "", set, offer("ember-vault", "", "base"))
+		returns(t, "", set, pools.Set(pool))
+		returns(t, "invalid", set, offer("ember-vault", ""))
+		returns(t, "invalid", set, &setBrand{RemoveCatalogue: true})
+		returns(t, "", set, offer(releaseGame, ""))
+
+		first := c.nodes[0].Registry().State().Releases(releaseGame)[0]
+		c.pushGenerousMode(t, first)
+		studioToken, err := c.issuer(t, cluster1, 0).Operator(first.Studio, []string{"studio"}, time.Hour)
+		must(t, err)
+		get := &edgereelv1.GetReleaseRequest{Game: releaseGame, Version: nextVersion}
+		toStudio := returns(t, "", edgereelv1connect.NewStudioServiceClient(c.client(0, studioToken)).GetRelease, get).String()
+		toApprover := returns(t, "", c.studio(t, 0).GetRelease, get).String()
+		if !strings.Contains(toApprover, "jackpot gold of acme adds 3.4%") || strings.Contains(toStudio, "gold") {
+			t.Errorf("the approver sees %s, and the studio %s", toApprover, toStudio)
+		}
+		returns(t, "invalid", c.studio(t, 2).MoveRelease, &edgereelv1.MoveReleaseRequest{Game: releaseGame, Version: nextVersion, To: "approved", Person: "ben"})
+		returns(t, "", set, offer(releaseGame, first.Version))
+		c.move(t, 1, "approved")
+		returns(t, "invalid", set, offer(releaseGame, ""))
+		c.move(t, 1, "live")
+
+		// After the first release returns, a rollback could still bring the generous one back.
+		for _, to := range []string{"approved", "live"} {
+			returns(t, "", c.studio(t, 1).MoveRelease, &edgereelv1.MoveReleaseRequest{Game: releaseGame, Version: first.Version, To: to, Person: "ben"})
+		}
+		returns(t, "invalid", set, offer(releaseGame, ""))
+		c.move(t, 1, "retired")
+		returns(t, "", set, offer(releaseGame, ""))
+
+		pool.Tiers = []*edgereelv1.JackpotTier{{Name: "capped", RatePpm: 10_000, SeedMinor: 1000, CapMinor: 100_000}}
+		warnings := strings.Join(returns(t, "", set, pools.Set(pool)).GetWarnings(), "\n")
+		for _, want := range []string{"near its cap", "gold/grand has ended", "only the first 990.00 EUR", "ember-vault, which the operator does not offer"} {
+			if !strings.Contains(warnings, want) {
+				t.Errorf("want %q in the warnings:\n%s", want, warnings)
+			}
+		}
+	})
+}
+
+// pushGenerousMode records a checked release whose added mode returns 99%.
+func (c *cluster) pushGenerousMode(t *testing.T, first *registry.Release) {
+	t.Helper()
+	store := func(data []byte) registry.Digest {
+		digest := sha256.Sum256(data)
+		must(t, c.nodes[0].Blobs().Put(digest, int64(len(data)), bytes.NewReader(data)))
+		return digest
+	}
+	wasm, _ := rebuilt(t, releaseGame, "generous")
+	report := fmt.Appendf(nil, `{"kind":%q,"schema":%d}`, gate.ReportKind, gate.ReportVersion)
+	key, r := bytes.Repeat([]byte{7}, 32), *first
+	r.Version, r.KeyID, r.Module, r.ModuleBytes, r.Envelope = nextVersion, registry.KeyID(key), store(wasm), int64(len(wasm)), store(key)
+	r.Modes = append(slices.Clone(r.Modes), registry.Mode{ID: 9, Name: "ante", CostX100: 200, RTP: "0.99", MaxWinX: 100})
+	for _, op := range []registry.Op{
+		{Person: "root", AddKey: &registry.AddKey{Studio: r.Studio, PublicKey: key}},
+		{ID: "push", Person: "ann", Draft: &registry.DraftOp{Release: r}},
+		{Person: "ann", Verdict: &registry.Verdict{Game: r.Game, Version: r.Version, Attempt: "push", Passed: true, Report: store(report)}},
+	} {
+		_, err := c.nodes[0].Registry().Submit(t.Context(), op)
+		must(t, err)
+	}
+}
+
+// testJackpotTerms checks, at the edge, that only those who can win a pool see its RTP and rules.
+func (c launchCluster) testJackpotTerms(t *testing.T) {
+	c.newPlayer(t, "hopeful", "us-east", 100)
+	paying := c.enter(t, c.operator, realLaunch("hopeful", launchGame))
+	demo := c.enter(t, c.operator, &edgereelv1.LaunchRequest{Currency: "EUR", Game: launchGame, Mode: "demo"})
+	expect := func(p player, inPool bool) {
+		t.Helper()
+		want := map[bool]string{false: "0.958113698171", true: "0.968113698171"}[inPool]
+		eventually(t, "the RTP and the rules follow the pool", func(ctx context.Context) (bool, error) {
+			game := retried(t, c.plays(launchEdge, p).ListGames, &edgereelv1.ListGamesRequest{}).GetGames()[0]
+			rules, err := edgereelv1connect.NewLobbyServiceClient(c.client(launchEdge, p.token)).GetRules(ctx, &edgereelv1.GetRulesRequest{Digest: game.GetDigest()})
+			if game.GetRtp() != want || game.GetModes()[0].GetRtp() != want || strings.Contains(rules.GetRulesJson(), "It adds 1% ") != inPool {
+				err = fmt.Errorf("got %s with the rules %s", game, rules)
+			}
+			return true, err
+		})
+	}
+	euros, dollars := pools.Rare("euros", launchGame), pools.Rare("dollars", launchGame)
+	dollars.Currency = "USD"
+	c.setBrand(t, pools.Set(euros, dollars))
+	expect(paying, true)
+	expect(demo, false)
+	euros.Paused = true
+	c.setBrand(t, pools.Set(euros, dollars))
+	expect(paying, false)
+	c.setBrand(t, pools.Set())
+}
