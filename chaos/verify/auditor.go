@@ -31,6 +31,7 @@ type auditor struct {
 	local  *evaluator // nil until a seed is revealed
 	remote nodeReplay
 
+	jackpots Jackpots
 	problems []check.Problem
 	// unrevealed counts this run's steps whose sessions are not closed, and notReplayed
 	// those whose session's opening was not read.
@@ -53,6 +54,7 @@ type auditState struct {
 	LastSession map[wallet.ID]uint64
 	// FirstSession holds the first session that each wallet opened after skipped operations.
 	FirstSession map[wallet.ID]uint64
+	Jackpots     jackpotState
 }
 
 func newAuditor(x *inspection, node Node, chain *check.ChainReader) *auditor {
@@ -60,6 +62,7 @@ func newAuditor(x *inspection, node Node, chain *check.ChainReader) *auditor {
 		auditState: auditState{
 			FirstMoved: map[string]uint64{}, Releases: map[wallet.Hash]uint64{},
 			Sessions: map[wallet.Ref]*session{}, LastSession: map[wallet.ID]uint64{}, FirstSession: map[wallet.ID]uint64{},
+			Jackpots: jackpotState{Owners: map[wallet.ID]string{}, Pools: map[string]poolSettings{}, Pots: map[wallet.PotID]*potHistory{}},
 		},
 		shard: x.result.Shard, modules: x.cfg.Modules, tables: x.cfg.tables, replayFrom: x.replayFrom(), chain: chain, ledger: check.NewLedger(x.keep),
 		steps: stepLog{spool: spool{dir: x.cfg.TempDir}}, totals: totals{},
@@ -79,6 +82,7 @@ func newAuditor(x *inspection, node Node, chain *check.ChainReader) *auditor {
 func (a *auditor) skip() {
 	a.Partial, a.seeds.partial = true, true
 	a.ledger.Skip()
+	a.Jackpots.skip()
 	clear(a.seeds.next)
 	clear(a.Releases)
 	clear(a.FirstSession)
@@ -119,6 +123,11 @@ func (a *auditor) add(ctx context.Context, entry *edgereelv1.JournalEntry, f *ch
 			a.Releases[o.Canary.Digest] = seq
 		}
 	}
+	res, err := wallet.DecodeResult(entry.GetResult())
+	if err != nil {
+		return fmt.Errorf("record %d: %w", seq, err)
+	}
+	a.Jackpots.followSettings(seq, op)
 	opened, err := a.seeds.follow(seq, op, entry.GetResult())
 	if err != nil || f == nil {
 		return err
@@ -126,8 +135,9 @@ func (a *auditor) add(ctx context.Context, entry *edgereelv1.JournalEntry, f *ch
 	if opened != nil && opened.fault != "" {
 		a.faultIn(f, check.ReplayMismatch, opened.fault)
 	}
+	a.followJackpots(f, op, res)
 	a.ledger.Add(f)
-	a.totals.add(f, op)
+	a.totals.add(f, op, res.Jackpot.PrizeMinor)
 	if f.AmountMinor != 0 && a.FirstMoved[f.Currency] == 0 {
 		a.FirstMoved[f.Currency] = seq
 	}

@@ -74,7 +74,7 @@ func (x *extract) mayOverlap(lost *edgereelv1.SequenceRange) bool {
 	if len(steps) == 0 || lost.GetToSeq() < x.round.OpenedSeq {
 		return false
 	}
-	ended := x.round.Closed || x.round.Resolution != ""
+	ended := x.round.Closed && !x.round.Jackpot.IsPending() || x.round.Resolution != ""
 	return !ended || lost.GetFromSeq() < steps[len(steps)-1].ShardSeq
 }
 
@@ -108,6 +108,10 @@ func (x *extract) next(entry *edgereelv1.JournalEntry) error {
 	case *wallet.Play:
 		if o.Wallet == x.want.Wallet && o.Round == x.want.Number {
 			return x.play(entry, o)
+		}
+	case *wallet.PayJackpot:
+		if o.Wallet == x.want.Wallet {
+			return x.prize(entry, o)
 		}
 	case *wallet.Incident:
 		if o.Wallet == x.want.Wallet && o.Round == x.want.Number {
@@ -143,7 +147,7 @@ func (x *extract) keep(entry *edgereelv1.JournalEntry) {
 // alone, because the verifier of v0.2.0 rejects unknown fields.
 func (x *extract) paid(res *wallet.Result, amountMinor int64) {
 	carried := res.Carry.CarriedMinor != 0 || res.Carry.Fraction != res.Carry.BeforeFraction
-	if (res.Free.GrantID != "" || carried) && (amountMinor != x.round.WinMinor || x.round.Refunded()) {
+	if (res.Free.GrantID != "" || carried || res.Jackpot.PrizeMinor != 0) && (amountMinor != x.round.WinMinor || x.round.Refunded()) {
 		x.round.PaidMinor = &amountMinor
 	}
 }
@@ -156,14 +160,42 @@ func (x *extract) play(entry *edgereelv1.JournalEntry, o *wallet.Play) error {
 	total := gamelogic.Step{WonMinor: x.round.WinMinor, WonFraction: x.round.WinFraction}
 	total.AddWin(o.WinMinor, o.WinFraction)
 	x.round.WinMinor, x.round.WinFraction = total.WonMinor, total.WonFraction
-	if x.round.Closed = o.Closed; !o.Closed {
-		return nil
-	}
 	res, err := wallet.DecodeResult(entry.GetResult())
 	if err != nil {
 		return fmt.Errorf("record %d: %w", entry.GetShardSeq(), err)
 	}
-	x.paid(res, res.RoundWinMinor)
+	if x.round.Closed = o.Closed; o.Closed && o.Jackpot.Tier == 0 {
+		x.paid(res, res.RoundWinMinor)
+	}
+	if o.Jackpot.Terms == "" {
+		return nil
+	}
+	pool, err := o.Jackpot.Terms.Pool()
+	if err != nil {
+		return fmt.Errorf("record %d: %w", entry.GetShardSeq(), err)
+	}
+	x.round.Jackpot = &record.Jackpot{Pool: pool.ID, CostMinor: res.CostMinor, Hit: o.Jackpot.Tier, Roll: fmt.Sprint(o.Jackpot.Roll), Pending: o.Jackpot.Tier != 0}
+	for _, t := range pool.Tiers {
+		x.round.Jackpot.Tiers = append(x.round.Jackpot.Tiers, record.JackpotTier(t))
+	}
+	return nil
+}
+
+// prize adds the payment of a jackpot claim, if it belongs to the round.
+func (x *extract) prize(entry *edgereelv1.JournalEntry, o *wallet.PayJackpot) error {
+	res, err := wallet.DecodeResult(entry.GetResult())
+	if err != nil {
+		return fmt.Errorf("record %d: %w", entry.GetShardSeq(), err)
+	}
+	if res.Round != x.want.Number {
+		return nil
+	}
+	if j := x.round.Jackpot; j != nil {
+		j.Pending, j.PrizeMinor = false, o.PrizeMinor()
+	}
+	if x.keep(entry); !res.RoundOpen {
+		x.paid(res, res.RoundWinMinor)
+	}
 	return nil
 }
 

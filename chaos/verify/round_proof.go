@@ -94,6 +94,8 @@ func checkWhole(r *record.Round) error {
 	switch {
 	case r.StakeMinor == 0:
 		return errors.New("the proof lacks the round's first step")
+	case r.Jackpot.IsPending():
+		return errors.New("the proof lacks the payment of the round's jackpot claim")
 	case !r.Closed && r.Resolution == "" && first.Incident == "":
 		return errors.New("the proof lacks the end of the round")
 	}

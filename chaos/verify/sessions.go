@@ -42,9 +42,16 @@ func (a *auditor) followSession(ctx context.Context, f *check.Fact, op wallet.Op
 			OpenedSeq: f.Seq, Commitment: o.Commitment, ClientSeed: o.ClientSeed, Algorithm: o.Algorithm,
 		}
 	case *wallet.Play:
+		if o.Jackpot.Terms != "" {
+			input = withCost(input, f.CostMinor)
+		}
 		return a.step(f, &o.PlayRequest, &o.Basis, input)
 	case *wallet.Incident:
 		return a.step(f, &o.PlayRequest, &o.Basis, input)
+	case *wallet.PayJackpot:
+		if ref, _ := wallet.ParseRef(f.Session); a.Sessions[ref] != nil && !f.RoundOpen {
+			a.Sessions[ref].RoundSeqs = nil
+		}
 	case *wallet.Resolve:
 		ref, _ := wallet.ParseRef(f.Session) // the zero value matches no session
 		if s := a.Sessions[ref]; s != nil && f.Resolved {
@@ -122,9 +129,11 @@ func (a *auditor) closeSession(ctx context.Context, f *check.Fact, o *wallet.Clo
 	steps := make([]recorded, len(stored))
 	for i, step := range stored {
 		steps[i].seq = step.seq
-		if steps[i].op, err = wallet.DecodeOp(step.input); err != nil {
+		input, costMinor := cutCost(step.input)
+		if steps[i].op, err = wallet.DecodeOp(input); err != nil {
 			return err
 		}
+		a.redraw(s, steps[i], costMinor, o.Seed)
 	}
 	if a.local == nil {
 		if a.local, err = newEvaluator(ctx, a.modules, a.tables); err != nil {

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"sync"
 
+	"google.golang.org/protobuf/proto"
+
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/chaos/check"
 )
@@ -239,6 +241,9 @@ func (x *inspection) compareStates(replicas []*replica) {
 		}
 		if peer == nil || x.seq(peer) != x.seq(r) {
 			peer = r
+		}
+		if !slices.EqualFunc(head.GetJackpots(), peer.heads[shard].GetJackpots(), func(a, b *edgereelv1.JackpotCounter) bool { return proto.Equal(a, b) }) {
+			x.fault(jackpotCheck, head.GetShardSeq(), fmt.Sprintf("nodes %s and %s have different jackpot counters", r.node.Name(), peer.node.Name()))
 		}
 		if other := peer.heads[shard]; head.GetWallets() != other.GetWallets() || head.GetOpenRounds() != other.GetOpenRounds() || head.GetEpoch() != other.GetEpoch() {
 			x.fault(check.Chain, head.GetShardSeq(), fmt.Sprintf("node %s has %d wallets and %d open rounds in epoch %d, node %s %d and %d in epoch %d", r.node.Name(),

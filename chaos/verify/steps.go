@@ -27,6 +27,21 @@ type stepLog struct {
 // stepLink locates a stored step. The zero value ends a list.
 type stepLink struct{ Offset, Bytes int64 }
 
+// withCost prefixes a step that has a jackpot draw with its cost, which only its result records.
+// No operation begins with a zero byte.
+func withCost(input []byte, costMinor int64) []byte {
+	return append(binary.BigEndian.AppendUint64([]byte{0}, uint64(costMinor)), input...)
+}
+
+// cutCost reverses withCost, and returns other steps unchanged.
+func cutCost(b []byte) (input []byte, costMinor int64) {
+	const prefixBytes = 1 + 8
+	if len(b) < prefixBytes || b[0] != 0 {
+		return b, 0
+	}
+	return b[prefixBytes:], int64(binary.BigEndian.Uint64(b[1:]))
+}
+
 // storedStep is an encoded operation.
 type storedStep struct {
 	seq   uint64

@@ -24,6 +24,9 @@ type replica struct {
 	heads map[uint32]*edgereelv1.ShardHead
 	// others lists the shards of which the node has no replica.
 	others []uint32
+	// pots are those in its registry. restoring is true if they are still those from before a restore.
+	pots      []*edgereelv1.JackpotAccount
+	restoring bool
 }
 
 // barrier returns, for each shard in the history, the sequence number that a replica
@@ -143,6 +146,7 @@ func (r *replica) refresh(ctx context.Context) error {
 		return err
 	}
 	r.heads, r.others = map[uint32]*edgereelv1.ShardHead{}, shards.GetOtherShards()
+	r.pots, r.restoring = shards.GetJackpots(), shards.GetJackpotsRestoring()
 	for _, head := range shards.GetShards() {
 		r.heads[head.GetShard()] = head
 	}

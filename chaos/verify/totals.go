@@ -31,7 +31,7 @@ func (all totals) of(currency string) *Total {
 	return all[currency]
 }
 
-func (all totals) add(f *check.Fact, op wallet.Op) {
+func (all totals) add(f *check.Fact, op wallet.Op, prizeMinor int64) {
 	var rounds, stakeMinor, winMinor, payments, paymentMinor int64
 	switch o := op.(type) {
 	case *wallet.Deposit, *wallet.Correction:
@@ -40,7 +40,7 @@ func (all totals) add(f *check.Fact, op wallet.Op) {
 		payments, paymentMinor = 1, -f.AmountMinor
 	case *wallet.Reverse:
 		payments, paymentMinor = 1, f.WinMinor-f.CostMinor-f.ShortfallMinor
-	case *wallet.Play:
+	case *wallet.Play, *wallet.PayJackpot:
 		if stakeMinor = f.CostMinor; !f.RoundOpen {
 			rounds, winMinor = 1, f.RoundWinMinor
 		}
@@ -49,7 +49,7 @@ func (all totals) add(f *check.Fact, op wallet.Op) {
 		case !f.Resolved:
 			return
 		case o.Resolution == wallet.Refund:
-			rounds, stakeMinor = 1, -f.WinMinor
+			rounds, stakeMinor, winMinor = 1, prizeMinor-f.WinMinor, prizeMinor
 		default:
 			rounds, winMinor = 1, f.WinMinor
 		}

@@ -2,6 +2,7 @@
 // modifying it. Every replica's journal must be a prefix of the most advanced one, the
 // hash chain must be intact, and all accounts must sum to zero. Replayed game steps
 // must give the recorded outcomes, and every acknowledged operation must be present.
+// Jackpots must agree between the journals, the shards' counters and the registry.
 //
 // Report.OK is true if all checks passed and every shard was read completely, that is,
 // up to its highest known sequence number when the verification began. An unreachable
@@ -15,7 +16,7 @@
 // # Large ledgers
 //
 // Each journal is read once, as a stream. Memory grows with the wallets, the open
-// sessions, the history and the findings, but not with the operations: transaction IDs
+// sessions, the jackpot wins, the history and the findings, but not with the operations: transaction IDs
 // and the steps of open sessions go to temporary files. Config.Ranges and
 // Config.Checkpoint limit what is read. Report.OK then applies only to Report.Coverage.
 //
@@ -67,6 +68,8 @@ type Config struct {
 	Client *client.Client
 	// Nodes are the names of all nodes of the cluster.
 	Nodes []string
+	// Unreachable names further nodes, which the caller has already failed to reach.
+	Unreachable []string
 	// Heads maps each shard that must be verified to the minimum sequence number to
 	// read. Other shards are discovered from the nodes, but a node of v0.2.0 or older
 	// reports only those of which it has a replica.
@@ -138,6 +141,8 @@ type Report struct {
 	CheckpointSaved bool       `json:"checkpoint_saved"` // the checkpoint file was written
 
 	Totals []Total `json:"totals"` // the money in the operations that this run read, by currency; a sum can exceed 64 bits
+
+	Jackpots *Jackpots `json:"jackpots,omitempty"` // absent if there is no pot
 
 	Acknowledged int `json:"acknowledged"` // acknowledged operations in the history, counting each idempotency key once
 	Missing      int `json:"missing"`      // of those, how many are not in the journal
@@ -230,7 +235,7 @@ func verifyOnce(ctx context.Context, cfg Config) (*Report, error) {
 	}
 	defer cfg.tables.close()
 	cfg.CatchUp = cmp.Or(cfg.CatchUp, 10*time.Second)
-	report := &Report{Schema: 1, Shards: []Shard{}, Replicas: []Replica{}, Nodes: []string{}, Unreachable: []string{}, Problems: []check.Problem{}, Compared: map[uint32][]string{}}
+	report := &Report{Schema: 1, Shards: []Shard{}, Replicas: []Replica{}, Nodes: []string{}, Unreachable: append([]string{}, cfg.Unreachable...), Problems: []check.Problem{}, Compared: map[uint32][]string{}}
 	goal, err := barrier(ctx, cfg)
 	if err != nil {
 		return nil, err
@@ -262,7 +267,11 @@ func verifyOnce(ctx context.Context, cfg Config) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	report.conclude(shards, report.compareHistory(cfg, shards))
+	inPots, err := report.checkJackpots(ctx, &cfg, replicas, shards, goal)
+	if err != nil {
+		return nil, err
+	}
+	report.conclude(shards, append(report.compareHistory(cfg, shards), inPots...))
 	report.cover(shards, goal)
 	report.Totals = sumTotals(shards)
 	if cfg.Checkpoint != "" && report.balanced() && check.Count(report.Found, check.WrittenOff) == len(report.Found) {

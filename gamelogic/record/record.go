@@ -44,13 +44,15 @@ type Round struct {
 	// otherwise empty.
 	Resolution string `json:"resolution,omitempty"`
 	// PaidMinor is what the ledger paid for a free round that was capped or refunded, or for a
-	// round whose payout the wallet's carry changed. It is omitted for all other rounds.
+	// round whose payout the wallet's carry or a jackpot changed. It is omitted for all other rounds.
 	PaidMinor *int64 `json:"paid_minor,omitempty"`
 	// SeedDiscarded is true if a recovery ended the session without revealing its seed.
 	SeedDiscarded bool   `json:"seed_discarded,omitempty"`
 	Steps         []Step `json:"steps"`
 	// WinFraction is the win beyond WinMinor, over gamelogic.FractionsPerMinor.
 	WinFraction int64 `json:"win_fraction,omitempty"`
+	// Jackpot is omitted unless the round took part in a pool.
+	Jackpot *Jackpot `json:"jackpot,omitempty"`
 }
 
 // Refunded reports whether staff returned the round's cost and voided its wins.
@@ -78,7 +80,7 @@ func (r *Round) Paid(costMinor int64) int64 {
 		return *r.PaidMinor
 	case r.Refunded():
 		return costMinor
-	case r.Closed || r.Resolution != "":
+	case r.Closed && !r.Jackpot.IsPending() || r.Resolution != "":
 		return r.WinMinor
 	}
 	return 0

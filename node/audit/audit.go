@@ -19,6 +19,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/casino/jackpot"
 	"github.com/edgereel/edgereel/internal/proofs/tree"
 	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node/internal/mesh/relay"
@@ -85,6 +86,9 @@ type Service struct {
 	// service signs nothing.
 	Tree func(shard uint32) *tree.Tree
 	Keys CheckpointKeys
+	// Jackpots, if set, returns the pots in this node's replica of the registry, and whether they
+	// are still those from before a restore.
+	Jackpots func() (accounts []*edgereelv1.JackpotAccount, restoring bool)
 }
 
 var _ edgereelv1connect.AuditServiceHandler = (*Service)(nil)
@@ -109,23 +113,26 @@ func (s *Service) replica(shard uint32) (Replica, error) {
 func (s *Service) GetShards(ctx context.Context, _ *edgereelv1.GetShardsRequest) (*edgereelv1.GetShardsResponse, error) {
 	local, others := s.shards()
 	res := &edgereelv1.GetShardsResponse{Node: s.Node, OtherShards: others}
+	if s.Jackpots != nil && !s.scopeOf(ctx, Replica{}).limited() {
+		res.Jackpots, res.JackpotsRestoring = s.Jackpots()
+	}
 	patience := journalWait
 	for _, r := range local {
-		head, sums, err := r.State.Sums()
+		head, sums, pots, err := sumsAndPots(r.State)
 		if err != nil {
 			return nil, fmt.Errorf("sum shard %d: %w", r.Shard, err)
 		}
 		patience = awaitJournal(ctx, r.Journal, head.Seq, patience)
 		m := &edgereelv1.ShardHead{
 			Shard: r.Shard, Epoch: head.Epoch, ShardSeq: head.Seq, ShardHash: head.Hash.String(),
-			Wallets: uint64(head.Wallets), OpenRounds: uint64(head.OpenRounds),
+			Wallets: uint64(head.Wallets), OpenRounds: uint64(head.OpenRounds), Jackpots: jackpot.CounterMessages(pots),
 		}
 		if last, _ := r.Journal.Last(); last > 0 {
 			b := BoundaryOf(r.Journal)
 			m.FirstSeq, m.Pruned = b.Seq+1, PrunedHistory(b)
 		}
 		if s.scopeOf(ctx, r).limited() {
-			m.Wallets, m.OpenRounds, sums = 0, 0, nil // they include other operators
+			m.Wallets, m.OpenRounds, m.Jackpots, sums = 0, 0, nil, nil // they include other operators
 		}
 		if j, ok := r.Journal.(interface{ WrittenOff() storage.Ranges }); ok {
 			m.WrittenOff = SequenceRanges(j.WrittenOff())

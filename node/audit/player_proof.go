@@ -49,5 +49,5 @@ func (s *Service) proveToPlayer(ctx context.Context, ref wallet.Ref, game string
 
 func byStaff(o *operation) bool {
 	actor := wallet.MetaOf(o.op).Actor
-	return actor != playerActor && actor != wallet.ExpiryActor
+	return actor != playerActor && actor != wallet.ExpiryActor && o.res.Kind != wallet.KindPayJackpot
 }

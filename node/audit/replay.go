@@ -213,20 +213,20 @@ func (p *Replayer) Next(seq uint64, input, result []byte) (func(context.Context)
 			p.budgets[b.Digest] = budget{b.MeterVersion, b.FuelPerStep}
 		}
 	case *wallet.Play:
-		check, err := p.step(seq, o.PlayRequest, o.Basis, op, o)
+		check, err := p.step(seq, o.PlayRequest, o.Basis, op, o, res.CostMinor)
 		if check != nil && o.Round != res.Round { // the draws would not show it
 			check = func(context.Context) string { return "the step and its result name different rounds" }
 		}
 		return check, err
 	case *wallet.Incident:
-		return p.step(seq, o.PlayRequest, o.Basis, op, nil)
+		return p.step(seq, o.PlayRequest, o.Basis, op, nil, 0)
 	}
 	return nil, nil
 }
 
 // step advances the round's state past one recorded game step. It returns a function
 // that re-evaluates the step and describes any mismatch.
-func (p *Replayer) step(seq uint64, req wallet.PlayRequest, basis wallet.Basis, recorded wallet.Op, play *wallet.Play) (func(context.Context) string, error) {
+func (p *Replayer) step(seq uint64, req wallet.PlayRequest, basis wallet.Basis, recorded wallet.Op, play *wallet.Play, costMinor int64) (func(context.Context) string, error) {
 	ref := wallet.Ref{Wallet: req.Wallet, Number: req.Session}
 	s := p.sessions[ref]
 	switch {
@@ -256,7 +256,7 @@ func (p *Replayer) step(seq uint64, req wallet.PlayRequest, basis wallet.Basis, 
 	ev := wallet.Evaluation{
 		Basis: basis, ModeID: r.mode.ID, StakeMinor: r.stake, WonMinor: r.won, WonFraction: r.wonFraction, Offered: r.next, State: r.state, ClientSeed: s.clientSeed,
 		Sealed: s.sealed, KeyID: s.keyID, Algorithm: s.algorithm, SessionRef: ref,
-		MeterVersion: r.budget.meter, FuelPerStep: r.budget.fuel,
+		MeterVersion: r.budget.meter, FuelPerStep: r.budget.fuel, CostMinor: costMinor,
 	}
 	if play != nil {
 		s.round = nil
@@ -282,6 +282,11 @@ func (p *Replayer) check(ctx context.Context, epoch uint32, req wallet.PlayReque
 	switch o := recorded.(type) {
 	case *wallet.Play:
 		meta = o.Meta
+		if o.Jackpot.Terms != "" {
+			if ev.Pool, err = o.Jackpot.Terms.Pool(); err != nil {
+				return "cannot repeat the jackpot draw: " + err.Error()
+			}
+		}
 	case *wallet.Incident:
 		meta = o.Meta
 	}
@@ -307,6 +312,8 @@ func difference(recorded, again wallet.Op) string {
 		return fmt.Sprintf("recorded as %s, evaluates to %s", recorded.Kind(), again.Kind())
 	case a.DrawsDigest != b.DrawsDigest || a.Draws != b.Draws:
 		return "the draws differ"
+	case a.Jackpot != b.Jackpot:
+		return "the jackpot draw differs"
 	case a.WinMinor != b.WinMinor:
 		return fmt.Sprintf("the win is %d, recorded %d", b.WinMinor, a.WinMinor)
 	case a.WinFraction != b.WinFraction || a.UnitStake != b.UnitStake:

@@ -24,7 +24,7 @@ var errCommitmentUnlinked = errors.New("the session predates ledger version 7, a
 // roundRecords holds the records of one round. Only opening and steps are always set.
 type roundRecords struct {
 	commitment, opening *operation
-	// steps ends with the resolution, if staff ended the round.
+	// steps includes the payment of a jackpot claim. It ends with the resolution, if staff ended the round.
 	steps   []*operation
 	closing *operation
 }
@@ -85,7 +85,7 @@ func (h *history) steps(first *operation) (steps []*operation, err error) {
 		if o, err = h.next(o); err != nil {
 			return nil, err
 		}
-		if o.res.Round == first.res.Round && (o.step() != nil || o.res.Resolved) {
+		if o.res.Round == first.res.Round && (o.step() != nil || o.res.Resolved || o.res.Kind == wallet.KindPayJackpot) {
 			steps = append(steps, o)
 		}
 	}

@@ -53,7 +53,7 @@ type Check struct{ Name, Result, Detail string }
 type Report struct {
 	Verdict string
 	Checks  []Check
-	// Replayed and ReplayErr are the results of record.Replay.
+	// Replayed and ReplayErr are the results of record.Replay. ReplayErr also reports a wrong jackpot draw.
 	Replayed  []record.Replayed
 	ReplayErr error
 	// OrderErr is nil if nothing contradicts that the house committed to its seed first.
@@ -83,6 +83,12 @@ func Judge(ctx context.Context, e Evidence) *Report {
 	r.add("outcome")(outcome(e.Round, r.ReplayErr))
 	r.add("ledger")(r.ledger(e.Records, manifest))
 	r.add("ending")(ending(e.Round))
+	if e.Round.Jackpot != nil {
+		result, detail := redraw(e.Round)
+		if r.add("jackpot")(result, detail); result == Failed && r.ReplayErr == nil {
+			r.ReplayErr = errors.New(detail)
+		}
+	}
 	switch {
 	case len(e.Records) == 0: // anyone can write such a file, so it convicts nobody
 		r.Verdict = Incomplete
@@ -195,6 +201,8 @@ func (r *Report) ledger(entries []*edgereelv1.JournalEntry, manifest *gamelogic.
 func ending(r *record.Round) (result, detail string) {
 	failed := len(r.Steps) > 0 && r.Steps[len(r.Steps)-1].Incident != ""
 	switch {
+	case r.Jackpot.IsPending():
+		return Unchecked, "the round is waiting for its jackpot"
 	case r.Closed && slices.ContainsFunc(r.Steps, func(s record.Step) bool { return s.Person != "" }):
 		return Assumed, "the game's declared strategy played on, which is right only if the player had left the round or was blocked"
 	case r.Closed:

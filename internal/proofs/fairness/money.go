@@ -29,7 +29,7 @@ func statedAmounts(records []decoded) (costMinor, paidMinor int64) {
 		switch costMinor += r.res.CostMinor; {
 		case r.res.Resolved:
 			paidMinor = r.res.WinMinor
-		case r.op.Kind() == wallet.KindPlay && !r.res.RoundOpen:
+		case (r.op.Kind() == wallet.KindPlay || r.op.Kind() == wallet.KindPayJackpot) && !r.res.RoundOpen:
 			paidMinor = r.res.RoundWinMinor
 		}
 	}
@@ -43,6 +43,7 @@ func (a *audit) prefill(got, want *wallet.Result) (carry amount) {
 	if carry.fraction = got.Carry.BeforeFraction; a.followsStep(got) {
 		carry.fraction = a.previous.Carry.Fraction
 	}
+	want.Jackpot = a.jackpot
 	want.Carry = wallet.CarryResult{BeforeFraction: carry.fraction, Fraction: carry.fraction, RoundWinFraction: a.won.fraction}
 	if a.first.GrantID != "" {
 		want.Free = wallet.FreeResult{GrantID: a.first.GrantID, RoundsLeft: got.Free.RoundsLeft, RoundCappedMinor: a.capped.minor}
@@ -57,7 +58,7 @@ func (a *audit) priceOf(o *wallet.Play, got *wallet.Result) (amount, error) {
 	}
 	if a.manifest == nil { // take the price that the result implies
 		left := amount{0, got.Carry.Fraction}
-		if o.Closed {
+		if a.ended {
 			left = left.minus(amount{0, o.WinFraction})
 		}
 		return amount{got.CostMinor, got.Carry.BeforeFraction}.minus(amount{0, left.fraction}), nil
@@ -88,8 +89,17 @@ func (a *audit) postPlay(o *wallet.Play, got, want *wallet.Result) (err error) {
 		a.limitWin(wonBefore, got, want)
 		want.Free.StakeMinor = o.StakeMinor
 	}
+	if o.UnitStake != 0 {
+		want.Carry.UnitStake, want.Carry.StakeMinor = o.UnitStake, a.first.StakeMinor
+	}
+	a.postWin(carry, wonBefore, got, want)
+	return nil
+}
+
+// postWin pays the round's win if the round has ended, and otherwise holds it.
+func (a *audit) postWin(carry, wonBefore amount, got, want *wallet.Result) {
 	var paidMinor int64
-	if o.Closed {
+	if a.ended {
 		carry = carry.plus(amount{0, a.won.fraction})
 		paidMinor = a.won.minor + carry.minor
 	} else {
@@ -98,11 +108,7 @@ func (a *audit) postPlay(o *wallet.Play, got, want *wallet.Result) (err error) {
 	want.RoundWinMinor = a.won.minor + carry.minor
 	want.WinMinor = want.RoundWinMinor - wonBefore.minor
 	want.Carry.Fraction, want.Carry.CarriedMinor, want.Carry.RoundWinFraction = carry.fraction, carry.minor, a.won.fraction
-	if o.UnitStake != 0 {
-		want.Carry.UnitStake, want.Carry.StakeMinor = o.UnitStake, a.first.StakeMinor
-	}
 	a.pay(paidMinor, got, want)
-	return nil
 }
 
 // limitWin accepts that a grant's maximum, which is not in the proof, took a part of a step's win.
@@ -126,7 +132,8 @@ func (a *audit) postResolution(how wallet.Resolution, got, want *wallet.Result) 
 	carry := a.prefill(got, want)
 	due, postedMinor := a.won, a.won.minor
 	if how == wallet.Refund {
-		if due, postedMinor = a.price, a.debitMinor; a.first.GrantID != "" {
+		prize := amount{minor: a.jackpot.PrizeMinor}
+		if due, postedMinor = a.price.plus(prize), a.debitMinor+prize.minor; a.first.GrantID != "" {
 			want.Free.StakeMinor, want.Free.RoundCappedMinor = -a.first.StakeMinor, 0
 		}
 	}
@@ -140,7 +147,7 @@ func (a *audit) postResolution(how wallet.Resolution, got, want *wallet.Result) 
 func (a *audit) pay(paidMinor int64, got, want *wallet.Result) {
 	if debit := a.first.Debit; !debit.Bet.IsZero() {
 		want.Casino = wallet.CasinoResult{Bet: debit.Bet, BalanceMinor: got.Casino.BalanceMinor}
-		if want.Step == a.first.Step {
+		if want.Step == a.first.Step && want.Kind != wallet.KindPayJackpot {
 			want.Casino.BalanceMinor = min(debit.BalanceMinor, math.MaxInt64-paidMinor) + paidMinor
 		} else if a.followsStep(got) {
 			want.Casino.BalanceMinor = min(a.previous.Casino.BalanceMinor, math.MaxInt64-paidMinor) + paidMinor

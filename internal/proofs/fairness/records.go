@@ -2,6 +2,7 @@ package fairness
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"reflect"
@@ -59,6 +60,11 @@ type audit struct {
 	// won is what the player is owed so far, and capped is what a grant's maximum took from it.
 	price, won, capped      amount
 	debitMinor, repaidMinor int64
+
+	// hit is the step that hit tier, and jackpot is the round's claim or prize.
+	hit     *wallet.Play
+	tier    wallet.JackpotTier
+	jackpot wallet.JackpotResult
 }
 
 func (a *audit) run(records []decoded) error {
@@ -142,12 +148,19 @@ func (a *audit) apply(op wallet.Op, got, want *wallet.Result) error {
 		return errors.New("no record opens its session")
 	}
 	want.Game, want.Session = a.opening.Game, a.opening.Session
+	if o, ok := op.(*wallet.PayJackpot); ok {
+		return a.postPrize(o, got, want)
+	}
+	if a.jackpot.Pending {
+		return errors.New("the round's jackpot claim has not been paid")
+	}
 	switch o := op.(type) {
 	case *wallet.Play:
-		if err := a.step(&o.PlayRequest, o.Basis, want); err != nil {
+		if err := cmp.Or(a.step(&o.PlayRequest, o.Basis, want), a.draw(o, got)); err != nil {
 			return err
 		}
-		if a.ended, want.RoundOpen, want.DrawsDigest = o.Closed, !o.Closed, o.DrawsDigest; !o.Closed {
+		a.ended = o.Closed && !a.jackpot.Pending
+		if want.RoundOpen, want.DrawsDigest = !a.ended, o.DrawsDigest; !o.Closed {
 			want.NextActions = o.NextActions
 		}
 		return a.postPlay(o, got, want)

@@ -49,7 +49,8 @@ func (*ledgerVerify) Help() string {
 sequence, with the most up-to-date one. It recomputes every journal's hash chain,
 checks that all entries sum to zero, and re-evaluates the recorded outcomes. With
 --history, every acknowledged operation must be in the journal exactly once, with
-the same win and balance.
+the same win and balance. It also repeats jackpot draws, and compares contributions
+and prizes with the pots, for which it waits up to 30 seconds.
 
 A node that does not respond is listed and does not change the verdict. A corrupt
 journal segment is a finding. History that was pruned after the retention term is not,
@@ -60,7 +61,7 @@ continues the checkpoint. A partial run lists what it did not prove. Large ledge
 need temporary files in TMPDIR.
 
 Exit codes: 0 the ledger is correct, 10 it is not, 1 cluster unreachable or checkpoint
-unusable, 11 nothing wrong was found, but a part was written off, or a shard or a
+unusable, 11 nothing wrong was found, but a part was written off, or a shard, a pot or a
 responding node's journal could not be read completely. In a partial run, they apply
 to the requested part.
 
@@ -96,7 +97,7 @@ func (l *ledgerVerify) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	cfg := verify.Config{Client: cluster.Client, Heads: cluster.View().Heads(), Token: cluster.Token, History: records, Complete: l.Exclusive}
-	cfg.Ranges, cfg.Checkpoint = ranges, l.Checkpoint
+	cfg.Ranges, cfg.Checkpoint, cfg.Unreachable = ranges, l.Checkpoint, status.Unreachable
 	if _, known := cfg.Heads[l.Shard]; l.Shard != 0 && !known {
 		return usage("the cluster has no shard %d; its shards are %v", l.Shard, slices.Sorted(maps.Keys(cfg.Heads)))
 	}
@@ -124,8 +125,6 @@ func (l *ledgerVerify) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	report.Unreachable = append(report.Unreachable, status.Unreachable...)
-	slices.Sort(report.Unreachable)
 	if l.JSON {
 		err = printJSON(std.out, report)
 	} else {
@@ -206,6 +205,7 @@ func printVerdict(out io.Writer, r *verify.Report, headsAtStart map[uint32]uint6
 	}
 	fmt.Fprintf(table, "seeds\t%d sessions committed to the server seed before the client seed was known, %d drew it afterwards; %d from ledger versions before %d have no record of the order\n",
 		r.CommittedFirst, r.DrawnAtOpening, r.NotShown, record.CommittedSince)
+	printJackpotCoverage(table, r.Jackpots)
 	if withHistory {
 		fmt.Fprintf(table, "history\t%d acknowledged: %d missing, %d duplicated, %d mismatched, %d with conflicting results\n",
 			r.Acknowledged, r.Missing, r.Duplicated, r.Mismatched, r.ConflictingResults)

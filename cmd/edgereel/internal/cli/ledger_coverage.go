@@ -24,6 +24,16 @@ func printCoverage(table io.Writer, r *verify.Report) {
 	}
 }
 
+func printJackpotCoverage(table io.Writer, j *verify.Jackpots) {
+	if j == nil {
+		return
+	}
+	fmt.Fprintf(table, "jackpots\t%d pots, %d prizes, %d waiting claims; %d draws, %d repeated here\n", j.Pots, j.Wins, j.Waiting, j.Draws, j.Redrawn)
+	for _, note := range j.Notes {
+		fmt.Fprintf(table, "\t%s\n", note)
+	}
+}
+
 func isPruned(r *verify.Report) bool {
 	return slices.ContainsFunc(r.Coverage, func(c verify.Coverage) bool { return c.PrunedSeq != 0 })
 }

@@ -134,6 +134,9 @@ func printRound(out io.Writer, r *record.Round) error {
 		}
 		fmt.Fprintf(out, "step %-7d action %d, choice %d: %s, %d draws, at sequence %d\n", i+1, s.Action, s.Choice, what, s.Draws, s.ShardSeq)
 	}
+	if r.Jackpot != nil {
+		fmt.Fprintf(out, "jackpot      %s\n", r.Jackpot)
+	}
 	if name := r.ResolutionName(); name != "" {
 		fmt.Fprintf(out, "resolution   %s\n", name)
 	}

@@ -55,6 +55,8 @@ type ReplayReport struct {
 	CostMinor     *int64       `json:"cost_minor,omitempty"`   // only with round verify, unless the record is unsigned: what the ledger debited
 	Verdict       string       `json:"verdict,omitempty"`      // only with round verify: fair, consistent, incomplete or unfair
 	Checks        []RoundCheck `json:"checks,omitempty"`       // only with round verify: what the verdict rests on
+
+	Jackpot *record.Jackpot `json:"jackpot,omitempty"` // the recorded draw, if the round took part in a pool
 }
 
 // ReplayStep is the result of replaying one step.
@@ -222,7 +224,7 @@ func (p *Replay) Do(ctx context.Context, out io.Writer, r *record.Round) error {
 }
 
 func newReplayReport(r *record.Round, list []record.Replayed) *ReplayReport {
-	report := &ReplayReport{Schema: 1, Round: r.Round, Mode: r.Mode, StakeMinor: r.StakeMinor, Steps: []ReplayStep{}}
+	report := &ReplayReport{Schema: 1, Round: r.Round, Mode: r.Mode, StakeMinor: r.StakeMinor, Steps: []ReplayStep{}, Jackpot: r.Jackpot}
 	var total gamelogic.Step
 	for _, x := range list {
 		s := ReplayStep{
@@ -257,6 +259,9 @@ func (r *ReplayReport) printSteps(out io.Writer) {
 		if s.State != "" {
 			fmt.Fprintf(out, "  state     %s\n", s.State)
 		}
+	}
+	if r.Jackpot != nil {
+		fmt.Fprintf(out, "jackpot    %s\n", r.Jackpot)
 	}
 	if r.Resolution != "" {
 		fmt.Fprintf(out, "resolution %s, paid %d\n", oneLine(r.Resolution), r.PaidMinor)

@@ -15,7 +15,7 @@ import (
 
 // RoundCheck is one check of `edgereel round verify`.
 type RoundCheck struct {
-	Name   string `json:"name"`   // signature, seeds, draws, outcome, ledger or ending
+	Name   string `json:"name"`   // signature, seeds, draws, outcome, ledger, ending or jackpot
 	Result string `json:"result"` // passed, assumed, unchecked or failed
 	Detail string `json:"detail"`
 }

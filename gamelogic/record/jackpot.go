@@ -1,0 +1,52 @@
+package record
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Jackpot is a round's draw for a progressive jackpot. The module has no part in it, so [Replay]
+// does not check it; `edgereel round verify` and `edgereel studio replay` do.
+type Jackpot struct {
+	Pool       string        `json:"pool"`
+	Tiers      []JackpotTier `json:"tiers"`
+	CostMinor  int64         `json:"cost_minor"`  // what the round's first step debited
+	Hit        uint8         `json:"hit"`         // the tier that was hit, counted from 1, or 0
+	Roll       string        `json:"roll"`        // the second random value in decimal, or 0 without a hit
+	Pending    bool          `json:"pending"`     // the hit has not been decided yet
+	PrizeMinor int64         `json:"prize_minor"` // part of paid_minor, but not of win_minor
+}
+
+// JackpotTier holds the terms of one pot.
+type JackpotTier struct {
+	Name      string `json:"name"`
+	RatePPM   int64  `json:"rate_ppm"`
+	SeedMinor int64  `json:"seed_minor"`
+	OddsMinor int64  `json:"odds_minor,omitempty"`
+	CapMinor  int64  `json:"cap_minor,omitempty"`
+}
+
+// IsPending reports whether the round is waiting for the decision on a hit. j may be nil.
+func (j *Jackpot) IsPending() bool { return j != nil && j.Pending }
+
+// String describes the outcome and the terms in one line.
+func (j *Jackpot) String() string {
+	outcome, terms := "no hit", make([]string, len(j.Tiers))
+	for i, t := range j.Tiers {
+		limit := fmt.Sprint("odds ", t.OddsMinor)
+		if t.CapMinor != 0 {
+			limit = fmt.Sprint("cap ", t.CapMinor)
+		}
+		terms[i] = fmt.Sprintf("%q has rate %d ppm, seed %d, %s", t.Name, t.RatePPM, t.SeedMinor, limit)
+		switch {
+		case i+1 != int(j.Hit):
+		case j.Pending:
+			outcome = fmt.Sprintf("waiting for %q", t.Name)
+		case j.PrizeMinor == 0:
+			outcome = fmt.Sprintf("%q did not drop", t.Name)
+		default:
+			outcome = fmt.Sprintf("%q paid %d", t.Name, j.PrizeMinor)
+		}
+	}
+	return fmt.Sprintf("%s in pool %q (%s)", outcome, j.Pool, strings.Join(terms, "; "))
+}
