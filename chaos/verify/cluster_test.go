@@ -42,6 +42,7 @@ type copyOf struct {
 	unreadErr  error
 	tree       *tree.Tree
 	boundary   storage.Boundary
+	forged     bool // the head takes its hash from the journal
 }
 
 func (c *copyOf) Boundary() storage.Boundary { return c.boundary }
@@ -50,7 +51,11 @@ func (c *copyOf) View(fn func(*wallet.Shard)) { fn(c.shard) }
 
 func (c *copyOf) Sums() (wallet.Head, []wallet.Sum, error) {
 	sums, err := c.shard.Sums()
-	return c.shard.Head(), sums, err
+	head := c.shard.Head()
+	if c.forged {
+		_, head.Hash = c.Last()
+	}
+	return head, sums, err
 }
 
 func (c *copyOf) Get(seq uint64) (storage.Record, error) {
@@ -107,7 +112,8 @@ func (m modules) Game(digest [32]byte) gamelogic.Game { return m[digest] }
 // world is a cluster of three nodes with one shard and one wallet, played for
 // real. It makes the history that goes with it.
 type world struct {
-	walletReadErr error // returned by GetWallet, if set
+	walletReadErr error                // returned by GetWallet, if set
+	extend        func(*audit.Service) // completes each node's service, if set
 
 	t        *testing.T
 	games    *evaluator
@@ -310,11 +316,15 @@ func (s auditService) ExportRound(ctx context.Context, req *edgereelv1.ExportRou
 }
 
 func (w *world) service(name string) *audit.Service {
-	return &audit.Service{
+	s := &audit.Service{
 		Node: name, Modules: modules(w.games.loaded), Seeds: w.seeds, Operator: func(context.Context) string { return w.operator },
 		Replicas: []audit.Replica{{Shard: 1, State: w.copies[name], Journal: w.copies[name]}},
 		Tree:     func(uint32) *tree.Tree { return w.copies[name].tree }, Keys: voterKey(name),
 	}
+	if w.extend != nil {
+		w.extend(s)
+	}
+	return s
 }
 
 // RoundTrip hands a request to the node its address names.

@@ -82,9 +82,9 @@ func encodeResult(r *wallet.Result) []byte {
 			b = appendValue(b, name, field)
 		}
 	}
-	for i, name := range []string{"Free", "Reality", "Carry", "SeedSeq", "Casino"} {
+	for i, name := range []string{"Free", "Reality", "Carry", "SeedSeq", "Casino", "Jackpot"} {
 		if field := v.FieldByName(name); !field.IsZero() {
-			b = appendValue(append(b, "\x40\x51\x58\x5a\x5c"[i]), name, field)
+			b = appendValue(append(b, "\x40\x51\x58\x5a\x5c\x5e"[i]), name, field)
 		}
 	}
 	return b
@@ -97,6 +97,10 @@ func appendValue(b []byte, name string, v reflect.Value) []byte {
 		return append(b, byte(v.Int()/hundredth))
 	case strings.HasSuffix(name, "Fraction"):
 		return binary.AppendVarint(append(b, 100), v.Int())
+	case name == "Pending" && v.Bool():
+		return append(b, 1)
+	case name == "Pending":
+		return append(b, 0)
 	case v.CanInt():
 		return binary.AppendVarint(b, v.Int())
 	case v.CanUint():

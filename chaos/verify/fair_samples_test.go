@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/internal/casino/jackpot"
 	"github.com/edgereel/edgereel/internal/proofs/fairness"
 	"github.com/edgereel/edgereel/internal/proofs/roundproof"
 	"github.com/edgereel/edgereel/node/rounds"
@@ -31,6 +33,9 @@ type sample struct {
 	uneven bool
 	// fault names a module of the hostile corpus.
 	fault string
+	// tiers puts the game into a jackpot.
+	tiers []wallet.JackpotTier
+	shard uint32
 	// wanted selects the round by its last result.
 	wanted  func(last *wallet.Result) bool
 	verdict string
@@ -41,6 +46,14 @@ func wins(r *wallet.Result) bool { return r.RoundWinMinor > 0 }
 func carries(r *wallet.Result) bool { return r.Carry.CarriedMinor > 0 }
 
 func isResolved(r *wallet.Result) bool { return r.Resolved }
+
+func hasPrize(r *wallet.Result) bool { return r.Jackpot.PrizeMinor > 0 }
+
+// A stake of 20 hits each tier in one of four rounds.
+var miniAndGrand = []wallet.JackpotTier{
+	{Name: "mini", RatePPM: 123_456, SeedMinor: 7, OddsMinor: 80},
+	{Name: "grand", RatePPM: 50_000, SeedMinor: 100, CapMinor: 500},
+}
 
 var samples = []sample{
 	{name: "paid", game: "harbor-lines", mode: "base", stakeMinor: 20, wanted: wins, verdict: fairness.Fair},
@@ -54,6 +67,13 @@ var samples = []sample{
 	{name: "refunded", game: "test-reel", fault: "trap-in-a-later-step", mode: "base", stakeMinor: 7, seamless: true, resolution: wallet.Refund, wanted: isResolved, verdict: fairness.Consistent},
 	{name: "voided", game: "storm-peak", mode: "buy", stakeMinor: 7, uneven: true, resolution: wallet.Refund, wanted: isResolved, verdict: fairness.Incomplete},
 	{name: "stopped", game: "comet-spins", mode: "buy", stakeMinor: 10, resolution: wallet.PayWinSoFar, wanted: isResolved, verdict: fairness.Incomplete},
+	prizeSample,
+	{name: "missed", game: "harbor-lines", mode: "base", stakeMinor: 20, tiers: miniAndGrand, wanted: func(r *wallet.Result) bool { return r.Kind == wallet.KindPlay }, verdict: fairness.Fair},
+	{name: "declined", game: "harbor-lines", mode: "base", stakeMinor: 20, tiers: miniAndGrand, wanted: func(r *wallet.Result) bool { return r.Jackpot.Tier == "grand" && !hasPrize(r) }, verdict: fairness.Consistent},
+	{name: "seamless_drop", game: "harbor-lines", mode: "base", stakeMinor: 100, seamless: true, tiers: miniAndGrand[1:], wanted: hasPrize, verdict: fairness.Consistent},
+	{name: "carry_prize", game: "storm-peak", mode: "base", stakeMinor: 87, tiers: miniAndGrand[:1], wanted: carries, verdict: fairness.Consistent},
+	{name: "steps_prize", game: "storm-peak", mode: "buy", stakeMinor: 7, tiers: miniAndGrand, wanted: hasPrize, verdict: fairness.Consistent},
+	{name: "refunded_prize", game: "test-reel", fault: "trap-in-a-later-step", mode: "base", stakeMinor: 80, tiers: miniAndGrand[:1], resolution: wallet.Refund, wanted: isResolved, verdict: fairness.Consistent},
 }
 
 // house plays the rounds of one sample.
@@ -62,6 +82,7 @@ type house struct {
 	sample
 
 	seed [32]byte
+	book *jackpot.Book
 	// cheat changes the state on which a step is evaluated.
 	cheat func(*wallet.Evaluation)
 }
@@ -78,7 +99,7 @@ func newHouse(t *testing.T, s sample) *house {
 	if s.released {
 		version = 7
 	}
-	h := &house{casino: newCasino(t, version), sample: s, cheat: func(*wallet.Evaluation) {}}
+	h := &house{casino: newCasinoOn(t, version, cmp.Or(s.shard, 1)), sample: s, book: &jackpot.Book{Cluster: "c"}, cheat: func(*wallet.Evaluation) {}}
 	path := "../../games/" + s.game + "/" + s.game
 	if s.fault != "" {
 		path = "../../gamelogic/testdata/hostile/" + s.fault
@@ -94,11 +115,17 @@ func newHouse(t *testing.T, s sample) *house {
 	h.module = loader.module(t.Context(), sha256.Sum256(wasm))
 	succeed(t, loader.failed)
 	h.apply(rounds.Catalogue(h.module, 1000))
+	settings := &wallet.OperatorSettings{Revision: 1}
+	if s.tiers != nil {
+		settings.JackpotCluster, settings.Jackpots = "c", []wallet.JackpotPool{{ID: "gold", Currency: "EUR", Games: []string{s.game}, Tiers: s.tiers}}
+		h.apply(&wallet.Operator{Operator: "acme", Jurisdiction: "test", Settings: settings})
+	}
 	if h.id = (wallet.ID{1, 1}); s.seamless {
-		h.apply(&wallet.Operator{Operator: "hub", Jurisdiction: "test", Settings: &wallet.OperatorSettings{Revision: 1, SeamlessCluster: "c"}})
+		settings.SeamlessCluster = "c"
+		h.apply(&wallet.Operator{Operator: "hub", Jurisdiction: "test", Settings: settings})
 		h.apply(&wallet.OpenWallet{Operator: "hub", Currency: "EUR", Wallet: h.id})
 	} else {
-		h.open("acme", 1)
+		h.id = h.open("acme", byte(cmp.Or(s.shard, 1)))
 	}
 	if s.free {
 		h.apply(&wallet.GrantFreeRounds{Operator: "acme", Wallet: h.id, Currency: "EUR", GrantTerms: wallet.GrantTerms{
@@ -144,8 +171,16 @@ func (h *house) playStep() wallet.Result {
 	if play, ok := op.(*wallet.Play); ok {
 		play.Basis = basis // or the honest ledger would refuse it
 	}
-	return h.apply(op)
+	if res := h.apply(op); !res.Jackpot.Pending {
+		return res
+	}
+	var award jackpot.Award
+	*h.book, award, err = h.book.Award(h.report())
+	succeed(h.t, err)
+	return h.apply(award.Op(wallet.Meta{}))
 }
+
+func (h *house) report() wallet.JackpotReport { return h.copies["eu"].shard.JackpotReport() }
 
 func (h *house) playRound(between func()) wallet.Result {
 	res := h.playStep()

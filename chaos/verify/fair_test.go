@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/edgereel/edgereel/internal/casino/jackpot"
 	"github.com/edgereel/edgereel/internal/proofs/fairness"
 	"github.com/edgereel/edgereel/internal/proofs/roundproof"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
@@ -25,6 +26,8 @@ var immaterial = map[string]string{
 	"result.TimeMS result.Jurisdiction result.Reality.Valid result.Reality.NetMinor result.Reality.ElapsedMS": "shown, but no input of the round",
 	"result.WalletSeq result.Back result.BackFar result.SeedSeq":                                              "pointers for finding records",
 	"input.Meter input.Fuel":              "the replay uses the module's own budget",
+	"input.Number":                        "the order of winners, which ledger verify checks",
+	"missed/input.Jackpot.Terms":          "without them, the round is that of a game without a pool",
 	"input.Person":                        "the replay requires the declared strategy's move",
 	"result.Free.RoundsLeft":              "concerns later rounds",
 	"released/input.Choice":               "the player's choice, which this module ignores",
@@ -55,7 +58,7 @@ type vector struct {
 // page returns the responses that the records lead to, and the honest player's own requests.
 func (h *house) page(honest, list []draft) map[string]string {
 	page := map[string]string{"game": h.game, "clientSeed": h.luck, "commitment": wallet.SeedCommitment(h.seed).String()}
-	for _, d := range list {
+	for at, d := range list {
 		i, r := slices.IndexFunc(honest, func(x draft) bool { return x.ShardSeq == d.ShardSeq }), d.res
 		if d.op.Kind() == wallet.KindCloseSession {
 			page["seed"] = r.Seed.String()
@@ -64,6 +67,10 @@ func (h *house) page(honest, list []draft) map[string]string {
 		if !ok {
 			continue
 		}
+		if at+1 < len(list) && list[at+1].op.Kind() == wallet.KindPayJackpot {
+			r = wallet.JoinPrize(r, list[at+1].res)
+		}
+		prize := jackpot.PrizeMessage(r.Jackpot)
 		bet, casinoRound := honest[i].op.(*wallet.Play), ""
 		if !r.Casino.Bet.IsZero() {
 			casinoRound = r.Casino.Bet.String()
@@ -77,6 +84,7 @@ func (h *house) page(honest, list []draft) map[string]string {
 			"unitStake": r.Carry.UnitStake, "stakeMinor": r.Carry.StakeMinor, "roundWinFraction": r.Carry.RoundWinFraction,
 			"carriedMinor": r.Carry.CarriedMinor, "carryFraction": r.Carry.Fraction, "casinoRound": casinoRound, "grantId": r.Free.GrantID,
 			"freeStakeMinor": r.Free.StakeMinor, "cappedMinor": r.Free.CappedMinor, "roundCappedMinor": r.Free.RoundCappedMinor,
+			"terms": hex.EncodeToString([]byte(play.Jackpot.Terms)), "pool": prize.GetPool(), "tier": prize.GetTier(), "prizeMinor": prize.GetPrizeMinor(),
 		} {
 			page[fmt.Sprint(bet.Step, ".", name)] = fmt.Sprint(value)
 		}

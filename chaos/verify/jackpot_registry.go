@@ -84,27 +84,31 @@ func (v *potView) reading(id wallet.PotID, shard uint32) wallet.PotAmount {
 // at one instant, so it asks again until each pot has agreed once. A lasting difference is a
 // violation only if every node responds, because the newest replicas are then among them.
 func (p *potAudit) compareRegistry(ctx context.Context, cfg *Config, replicas []*replica, everyNode bool) error {
-	first := viewPots(replicas)
-	now, open := first, sortedPots(first.accounts)
-	for deadline := time.Now().Add(potPatience * cfg.CatchUp); ; {
-		open = slices.DeleteFunc(open, func(id wallet.PotID) bool { return len(now.differences(first, id, cfg.Copies != nil)) == 0 })
-		if len(open) == 0 || cfg.Copies != nil || time.Until(deadline) < potPause {
+	first, offline := viewPots(replicas), cfg.Copies != nil
+	before, now, open := first, first, sortedPots(first.accounts)
+	for began := time.Now(); ; {
+		open = slices.DeleteFunc(open, func(id wallet.PotID) bool {
+			read, exact := len(now.compareReadings(first, id, offline)) == 0, now.prizesReach(now, id)
+			bounded := read && !exact && time.Since(began) > cfg.CatchUp/2 && now.prizesReach(before, id)
+			p.note(bounded, "checked only within bounds: the sum that %s has awarded, because a prize was always on its way", id)
+			return read && exact || bounded
+		})
+		if len(open) == 0 || offline || time.Since(began)+potPause > potPatience*cfg.CatchUp {
 			break
 		}
 		if !wait.For(ctx, potPause) {
 			return ctx.Err()
 		}
 		again := askAgain(ctx, replicas)
-		everyNode = everyNode && len(again) == len(replicas)
-		if len(again) > 0 {
-			now = viewPots(again)
+		if everyNode = everyNode && len(again) == len(replicas); len(again) > 0 {
+			before, now = now, viewPots(again)
 		}
 		if first.restoring {
-			first = now
+			first, before = now, now
 		}
 	}
 	for _, id := range open {
-		for _, problem := range now.differences(first, id, cfg.Copies != nil) {
+		for _, problem := range append(now.compareReadings(first, id, offline), now.comparePrizes(before, id)...) {
 			if !everyNode {
 				problem.Check = check.Untold
 			}
@@ -113,7 +117,7 @@ func (p *potAudit) compareRegistry(ctx context.Context, cfg *Config, replicas []
 	}
 	p.Pots = len(now.accounts)
 	p.note(len(now.absent) > 0, "not checked: the registry's sums, because no replica of shards %v responded", now.absent)
-	p.note(cfg.Copies != nil, "not checked: that the registry went on to read the last contributions in these copies")
+	p.note(offline, "not checked: that the registry went on to read the last contributions in these copies")
 	for _, id := range sortedPots(now.accounts) {
 		p.checkAccount(id, now.accounts[id], now.restored)
 	}
@@ -133,9 +137,9 @@ func askAgain(ctx context.Context, replicas []*replica) []*replica {
 	return slices.DeleteFunc(again, func(r *replica) bool { return r == nil })
 }
 
-// differences requires the readings and the counters to have reached each other's first values,
-// which makes them equal in an idle cluster. Paid sums change only with a win, so they must be equal.
-func (v *potView) differences(first *potView, id wallet.PotID, offline bool) (found []check.Problem) {
+// compareReadings requires the readings and the counters to have reached each other's first values,
+// which makes them equal in an idle cluster.
+func (v *potView) compareReadings(first *potView, id wallet.PotID, offline bool) (found []check.Problem) {
 	if v.restoring {
 		return []check.Problem{potProblem(check.Untold, id, 0, 0, "the registry has not read every shard since the restore; run edgereel doctor")}
 	}
@@ -151,15 +155,32 @@ func (v *potView) differences(first *potView, id wallet.PotID, offline bool) (fo
 				"the registry has read contributions of %s, but shard %d has only %s", exactText(read), shard, exactText(counted)))
 		}
 	}
-	a, sums, kind := v.accounts[id], v.sums(id), jackpotCheck
-	if sums.waiting > 0 || sums.paidMinor != first.sums(id).paidMinor || a.GetPaidMinor() != first.accounts[id].GetPaidMinor() {
-		kind = check.Untold // a prize may have been on its way each time
-	}
-	awardedMinor := a.GetPaidMinor() - a.GetRemovedMinor() - a.GetUnpaidMinor()
-	if sums.paidToMinor > a.GetPaidMinor() || sums.paidMinor != awardedMinor && len(v.absent) == 0 {
-		found = append(found, potProblem(kind, id, 0, 0, "the registry has awarded %d in ranges up to %d, but the shards count %v", awardedMinor, a.GetPaidMinor(), sums))
-	}
 	return found
+}
+
+func (v *potView) awardedMinor(id wallet.PotID) int64 {
+	a := v.accounts[id]
+	return a.GetPaidMinor() - a.GetRemovedMinor() - a.GetUnpaidMinor()
+}
+
+// prizesReach reports whether the awarded and the paid sums have reached each other's earlier
+// values. If before is v, they must be equal.
+func (v *potView) prizesReach(before *potView, id wallet.PotID) bool {
+	paid := before.sums(id)
+	return paid.paidToMinor <= v.accounts[id].GetPaidMinor() && paid.paidMinor <= v.awardedMinor(id) &&
+		(len(v.absent) > 0 || before.awardedMinor(id) <= v.sums(id).paidMinor)
+}
+
+func (v *potView) comparePrizes(before *potView, id wallet.PotID) []check.Problem {
+	if v.restoring || v.prizesReach(v, id) {
+		return nil
+	}
+	sums, kind := v.sums(id), jackpotCheck
+	if sums.waiting > 0 || sums.paidMinor != before.sums(id).paidMinor || v.awardedMinor(id) != before.awardedMinor(id) {
+		kind = check.Untold // a prize may be on its way
+	}
+	return []check.Problem{potProblem(kind, id, 0, 0,
+		"the registry has awarded %d in ranges up to %d, but the shards count %v", v.awardedMinor(id), v.accounts[id].GetPaidMinor(), sums)}
 }
 
 // checkAccount checks the equations that hold within the registry at all times. a may be nil.

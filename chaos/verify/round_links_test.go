@@ -29,12 +29,17 @@ type casino struct {
 
 func newCasino(t *testing.T, version uint8) *casino {
 	t.Helper()
+	return newCasinoOn(t, version, 1)
+}
+
+func newCasinoOn(t *testing.T, version uint8, shard uint32) *casino {
+	t.Helper()
 	w := &world{t: t, games: &evaluator{}, copies: map[string]*copyOf{}, down: map[string]bool{}, seeds: openSeeds{}}
 	for _, name := range nodeNames {
 		w.copies[name] = &copyOf{shard: wallet.New()}
 		w.copies[name].tree = memjournal.RunTree(t, tree.Config{Journal: w.copies[name]})
 	}
-	w.apply(&wallet.Genesis{Cluster: "c", Shard: 1, Epoch: 1})
+	w.apply(&wallet.Genesis{Cluster: "c", Shard: shard, Epoch: 1})
 	w.apply(&wallet.Activate{Version: version})
 	w.apply(&wallet.Clock{ReadingsMS: []int64{1_700_000_000_000}})
 	for _, operator := range []string{"acme", "rival"} {
