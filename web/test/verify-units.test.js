@@ -7,13 +7,15 @@ import { load } from "./load.js";
 
 const { replay } = await load("verify/replay");
 const { balanceCheckOf } = await load("verify/balance");
+const { drawJackpot, jackpotCheckOf } = await load("verify/jackpot");
 const { commitmentOf } = await load("../../sdk/client/typescript/src/seed");
 
 /** What a proof contradicts, but the page has nothing to compare with. */
 const unknowable = [
   [/^(?!released|steps)\w+ 1\.(round|casinoRound)$/, "labels, which draw algorithm 2 does not use"],
-  [/^seamless 1\.balanceMinor$/, "the casino keeps the balance"],
+  [/^seamless\w* 1\.balanceMinor$/, "the casino keeps the balance"],
   [/^(?!steps)\w+ 1\.carryFraction$/, "the page does not know the carry before a round, which is below one minor unit"],
+  [/^declined 1\.(terms|balanceMinor)$/, "a declined claim looks like a miss, with another operation in between"],
   [/\.walletSeq$/, "the wallet may have done something else in between"],
 ];
 
@@ -40,6 +42,8 @@ function stepOf(page, number) {
       nextActions: Number(text("nextActions")),
       presentation: Buffer.from(text("presentation"), "hex"),
       position: { walletSeq: big("walletSeq") },
+      jackpotTerms: Buffer.from(text("terms"), "hex"),
+      jackpot: big("prizeMinor") ? { ...all(text, "pool tier"), prizeMinor: big("prizeMinor") } : undefined,
       freeRound: Object.values(free).some(Boolean) ? free : undefined,
     },
   };
@@ -51,6 +55,7 @@ async function problemOf(page) {
   if (!seed || (await commitmentOf(seed)) !== commitment) return "the seed";
   const numbers = Object.keys(page).flatMap((name) => (name.endsWith(".betStep") && page[name] ? [page[name]] : []));
   const steps = numbers.sort((a, b) => a - b).map((number) => stepOf(page, number));
+  if ((await jackpotCheckOf(seed, clientSeed, steps)) === "differs") return "the jackpot";
   return replay({ game, wasm: readFileSync(`../games/${game}/${game}.wasm`), seed, clientSeed, steps }).catch(String);
 }
 
@@ -80,4 +85,14 @@ test("a withheld win never counts as a matching balance", () => {
   assert.equal(check(funded, 3n, 100n), "unexplained");
   assert.equal(check({ walletSeq: 1n, balanceMinor: 0n }, 2n, 0n), "unexplained");
   assert.equal(check(undefined, 2n, 100n), "casino");
+});
+
+test("the guide's jackpot draw hits, so a response without the prize differs", async () => {
+  const example = readFileSync("../docs/data/proofs.md", "utf8").split("## The jackpot draw")[1].split("```")[1];
+  const v = Object.fromEntries(example.split("\n").map((line) => line.split(/ {2,}/)));
+  const seeds = [v["server seed"], v["client seed"]];
+  const played = { step: BigInt(v.step), costMinor: BigInt(v.cost), jackpotTerms: Buffer.from(v.terms, "hex") };
+  const { value, roll, tier } = await drawJackpot(...seeds, played.step, played.costMinor, played.jackpotTerms);
+  assert.deepEqual([value, roll, tier.name], [BigInt(v.value), BigInt(v.roll), v.tier]);
+  assert.equal(await jackpotCheckOf(...seeds, [{ bet: {}, played }]), "differs");
 });

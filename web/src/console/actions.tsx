@@ -19,7 +19,7 @@ interface Props {
 const dayMS = 86_400_000;
 
 /** Parses a decimal into units of 10^-exponent. It takes no commas, which mean different things to different people. */
-function parseDecimal(text: string, exponent: number): bigint {
+export function parseDecimal(text: string, exponent: number): bigint {
   const [, whole, fraction = ""] = /^(\d{1,18})(?:\.(\d+))?$/.exec(text) ?? [];
   if (!whole || fraction.length > exponent)
     throw new Error(`Instead of "${text}", enter a number such as ${(1500).toFixed(exponent)}.`);

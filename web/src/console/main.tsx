@@ -5,6 +5,7 @@ import { type Site, start, useRoute } from "../common/site";
 import type { Api } from "./api";
 import { Claim } from "./claim";
 import { Games } from "./games";
+import { hasJackpots, Jackpots, jackpotRoles } from "./jackpots";
 import { Login } from "./login";
 import { Money } from "./money";
 import { Operations } from "./operations";
@@ -26,6 +27,7 @@ const pages = [
   { name: "Reports", roles: ["reports", "auditor", "studio"], View: Reports },
   { name: "Money", roles: ["cluster auditor", "read-players"], View: Money },
   { name: "Outbox", roles: outboxRoles, View: Outbox },
+  { name: "Jackpots", roles: jackpotRoles, View: Jackpots },
 ] as const;
 
 /** Names the token's holder, and the brand or studio for which it acts. */
@@ -52,12 +54,18 @@ function Console({ site }: { site: Site }) {
     (_, brands) => (brands ? 60_000 : 10_000),
     () => seamlessBrands(api),
   );
+  const jackpots = usePoll<boolean>(
+    token,
+    (_, has) => (has === undefined ? 10_000 : 60_000),
+    () => hasJackpots(api),
+  );
   if (!token) return <Login site={site} notice={notice} takePosted={() => posted.pop()} onToken={keep} />;
   const allowed = pages.filter(({ roles }) => api.can(...roles));
   const isBrandStaff = api.claims.limited && !api.roles.includes("studio");
   const asked = route.page || (isBrandStaff && allowed[0]?.View !== Outbox ? "support" : "");
   const page = pages.find(({ name }) => name.toLowerCase() === asked) ?? allowed[0] ?? pages[0];
-  const tabs = allowed.filter((tab) => tab.View !== Outbox || tab === page || seamless.value?.length);
+  const unused = [!seamless.value?.length && "Outbox", !jackpots.value && "Jackpots"];
+  const tabs = allowed.filter((tab) => tab === page || !unused.includes(tab.name));
   return (
     <>
       <Header>

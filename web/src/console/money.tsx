@@ -87,8 +87,14 @@ function OpenRounds({ api }: { api: Api }) {
             <code>{r.round.round}</code>
           </a>,
           r.game,
-          <State tone={r.round.frozen ? "act" : r.abandoned ? "held" : "good"}>
-            {r.round.frozen ? "frozen" : r.abandoned ? "abandoned" : "in play"}
+          <State tone={r.round.frozen ? "act" : r.abandoned || r.round.jackpotPending ? "held" : "good"}>
+            {r.round.jackpotPending
+              ? "waiting for its jackpot"
+              : r.round.frozen
+                ? "frozen"
+                : r.abandoned
+                  ? "abandoned"
+                  : "in play"}
           </State>,
           moment(r.sessionOpenedAtMs),
           money(r.heldMinor, r),

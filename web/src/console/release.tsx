@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import { moment, plural } from "../common/format";
+import { moment, percent, plural } from "../common/format";
 import { State, Table } from "../common/parts";
 import { usePoll } from "../common/poll";
 import { messageOf } from "../common/site";
@@ -73,6 +73,21 @@ function Acceptance({ api, release: { game, version, report } }: { api: Api; rel
   );
 }
 
+/** Tells the approver of a release what pools add to its RTP. A studio's token may not list them. */
+function JackpotShares({ api, game }: { api: Api; game: string }) {
+  const { value, error } = usePoll("", 60_000, async () =>
+    api.can("admin", "auditor") ? (await api.any("BrandService/ListJackpots", {})).jackpots : [],
+  );
+  const shares = (value ?? [])
+    .filter(({ pool }) => pool.games.includes(game))
+    .map(
+      ({ operator, pool, rtp, status }) =>
+        `${rtp ? percent(rtp) : `a ${status} pool`} at ${operator} in ${pool.currency}`,
+    );
+  if (error) return <p class="quiet">It is not known whether jackpots add to this game's RTP: {error}</p>;
+  return shares.length > 0 ? <p>Jackpots add to this game's RTP: {shares.join(", ")}.</p> : null;
+}
+
 /** One release: the result of its check, its history and, if it needs review, its approval. */
 export function ReleaseView({ api, game, version }: { api: Api; game: string; version: string }) {
   const { value, error } = usePoll(`release ${game} ${version}`, 2000, () =>
@@ -87,6 +102,7 @@ export function ReleaseView({ api, game, version }: { api: Api; game: string; ve
       </h1>
       <p>{release ? <ReleaseState release={release} /> : (error ?? "…")}</p>
       {release && <Alarms release={release} />}
+      <JackpotShares api={api} game={game} />
       {review && (
         <>
           <p>

@@ -14,6 +14,7 @@ function Reference({ line, currency }: { line: StatementLine; currency: Currency
     return (
       <a href={roundLink(line.round, line.walletSeq)}>
         {line.game} round {line.round.split("-")[1]}
+        {line.jackpot && `, ${line.jackpot.tier} jackpot: ${money(line.jackpot.prizeMinor, currency)}`}
       </a>
     );
   return (

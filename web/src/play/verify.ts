@@ -2,6 +2,7 @@ import type { Player } from "@edgereel/client";
 import type { Tone } from "../common/parts";
 import { algorithmOf } from "../verify/algorithm";
 import { balanceCheckOf } from "../verify/balance";
+import { jackpotCheckOf } from "../verify/jackpot";
 import type { Job } from "../verify/replay";
 import type { Round } from "./state";
 import { t } from "./texts";
@@ -26,6 +27,9 @@ export async function verify(player: Player, { session, sessionID, game, afterGa
   if (!reveal) return { tone: "held", text: t("verifyClosed") };
   const { seed, clientSeed } = reveal;
   if (!reveal.matches) return { tone: "act", seed, text: t("verifyMismatch") };
+  const jackpot = await jackpotCheckOf(seed, clientSeed, steps);
+  if (jackpot === "differs")
+    return { tone: "act", seed, text: t("verifyFailed", { reason: "the jackpot draw differs" }) };
 
   const wasm = await player.module(steps[0]?.played.moduleDigest ?? "");
   const { difference, error } =
@@ -41,9 +45,11 @@ export async function verify(player: Player, { session, sessionID, game, afterGa
     afterGap && t("verifiedGap"),
     balances.includes("unexplained") && t("verifiedBalance"),
     steps.some(({ played }) => played.freeRound?.cappedMinor) && t("verifiedCapped"),
+    jackpot === "hit" && t("verifiedPot"),
   ].filter(Boolean);
   const tone = reveal.committedFirst && assumed.length === 0 ? "good" : "none";
   const outside = balances.includes("casino") ? [t("verifiedCasino")] : [];
+  if (jackpot !== "none") outside.push(t("verifiedJackpot"));
   return { tone, seed, text: [t("verified"), order, ...assumed, ...outside].join(" ") };
 }
 

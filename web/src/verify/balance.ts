@@ -8,5 +8,6 @@ export function balanceCheckOf({ played, before }: Step): "matches" | "differs" 
   if (!before) return "casino";
   const paidMinor = played.roundOpen ? 0n : played.roundWinMinor;
   if (played.balanceMinor === before.balanceMinor - played.costMinor + paidMinor) return "matches";
-  return before.balanceMinor && played.position.walletSeq === before.walletSeq + 1n ? "differs" : "unexplained";
+  const records = played.jackpot && played.costMinor ? 2n : 1n; // the prize has its own
+  return before.balanceMinor && played.position.walletSeq === before.walletSeq + records ? "differs" : "unexplained";
 }

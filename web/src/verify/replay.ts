@@ -74,7 +74,11 @@ export async function replay({ game, wasm, seed, clientSeed, steps }: Job): Prom
       draws: (await draws.digest()) === played.drawsDigest,
       stake: played.unitStake === scale.unitStake && played.stakeMinor === (scale.unitStake && scale.stakeMinor),
       cost: charged(played, previous, i === 0 ? (fractionsOf(scale.stakeMinor) * BigInt(mode.cost_x100)) / 100n : 0n),
-      win: paid(played, previous, fractionsOf(scaleAmount(wonUnits, scale))),
+      win: paid(
+        played,
+        previous,
+        fractionsOf(scaleAmount(wonUnits, scale)) + fractionsOf(played.jackpot?.prizeMinor ?? 0n),
+      ),
       screen: equalBytes(out.presentation, played.presentation),
       offer: out.nextActions === played.nextActions && out.closed !== played.roundOpen,
       round: played.round === first.round && played.casinoRound === first.casinoRound,

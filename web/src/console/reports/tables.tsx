@@ -6,6 +6,7 @@ import type { Api } from "../api";
 import { roundLink } from "../route";
 import type { LiabilityRow, ReconciliationRow, ReportedRound, ReportFilter, ReturnRow } from "../schema";
 import { type Column, decimal, fraction, integer, text } from "./columns";
+import { jackpotLiability } from "./jackpots";
 import { Coverage, Sheet } from "./sheet";
 import { undelivered } from "./undelivered";
 
@@ -48,11 +49,16 @@ export async function returns(api: Api, filter: ReportFilter) {
 }
 
 export async function liability(api: Api, filter: ReportFilter) {
-  const parts = await Promise.all([openRounds(api, filter), undelivered(api, filter)]);
+  const parts = await Promise.all([
+    openRounds(api, filter),
+    undelivered(api, filter),
+    jackpotLiability(api, { ...filter, fromDay: "today", toDay: "today" }),
+  ]);
   return (
     <>
       {parts[0]}
       {parts[1]}
+      {parts[2]}
     </>
   );
 }
@@ -109,6 +115,16 @@ export async function largeWins(api: Api, filter: ReportFilter) {
 }
 
 export async function reconciliation(api: Api, filter: ReportFilter) {
+  const parts = await Promise.all([balances(api, filter), jackpotLiability(api, filter)]);
+  return (
+    <>
+      {parts[0]}
+      {parts[1]}
+    </>
+  );
+}
+
+async function balances(api: Api, filter: ReportFilter) {
   const { coverage, rows } = await api.any("ReportService/GetReconciliation", { filter });
   const casinoColumns = [
     decimal<ReconciliationRow>("From casino", (r) => r.fromCasinoMinor),

@@ -1,0 +1,76 @@
+// An independent implementation of the jackpot draw, as specified in docs/data/proofs.md.
+
+import { concatBytes, hexToBytes, numberToBytesBE } from "@noble/ciphers/utils.js";
+import type { Step } from "./replay";
+
+const maxValue = 2n ** 64n - 1n;
+
+function decodeTerms(bytes: Uint8Array) {
+  let at = 0;
+  const unsigned = (): bigint => {
+    const byte = bytes[at++];
+    if (byte === undefined) throw new Error("the jackpot's terms are cut short");
+    return BigInt(byte & 127) + (byte > 127 ? unsigned() << 7n : 0n);
+  };
+  const amount = () => unsigned() / 2n;
+  const text = () => {
+    const length = Number(unsigned());
+    at += length;
+    return new TextDecoder().decode(bytes.subarray(at - length, at));
+  };
+  const pool = text();
+  const tiers = Array.from({ length: Number(unsigned()) }, () => {
+    const [name, ratePPM, seedMinor, oddsMinor, capMinor] = [text(), amount(), amount(), amount(), amount()];
+    const growthMinor = (capMinor - seedMinor) / 100n;
+    const weight = maxValue / (capMinor ? (growthMinor * 1_000_000n) / ratePPM : oddsMinor);
+    return { pool, name, seedMinor, capMinor, growthMinor, weight };
+  });
+  if (at !== bytes.length) throw new Error("the jackpot's terms are too long");
+  return tiers;
+}
+
+/** Returns the two random values, and the tier that they hit, if any. It throws if the terms are malformed. */
+export async function drawJackpot(
+  seed: string,
+  clientSeed: string,
+  step: bigint,
+  costMinor: bigint,
+  terms: Uint8Array,
+) {
+  const utf8 = new TextEncoder();
+  const message = concatBytes(utf8.encode("edgereel/jackpot/1"), numberToBytesBE(step, 8), utf8.encode(clientSeed));
+  const hmac = { name: "HMAC", hash: "SHA-256" };
+  const key = await crypto.subtle.importKey("raw", Uint8Array.from(hexToBytes(seed)), hmac, false, ["sign"]);
+  const random = new DataView(await crypto.subtle.sign("HMAC", key, Uint8Array.from(message)));
+  const [value, roll, tiers] = [random.getBigUint64(0), random.getBigUint64(8), decodeTerms(terms)];
+  const maxCostMinor = maxValue / tiers.reduce((sum, { weight }) => sum + weight, 0n);
+  let end = 0n;
+  for (const tier of tiers) {
+    end += (costMinor < maxCostMinor ? costMinor : maxCostMinor) * tier.weight;
+    if (value < end) return { value, roll, tier };
+  }
+  return { value, roll };
+}
+
+/** Repeats a round's draw. After a "hit", the outcome also depends on the pot, which the page cannot verify. */
+export async function jackpotCheckOf(
+  seed: string,
+  clientSeed: string,
+  steps: Step[],
+): Promise<"none" | "miss" | "hit" | "differs"> {
+  const [first] = steps;
+  if (!first || "action" in first.bet) return "none";
+  const { jackpot, jackpotTerms, step, costMinor } = first.played;
+  const prizes = steps.map(({ played: { jackpot } }) => String([jackpot?.pool, jackpot?.tier, jackpot?.prizeMinor]));
+  if (new Set(prizes).size > 1 || steps.slice(1).some(({ played }) => played.jackpotTerms.length)) return "differs";
+  if (jackpotTerms.length === 0) return jackpot ? "differs" : "none";
+  const drawn = await drawJackpot(seed, clientSeed, step, costMinor, jackpotTerms).catch(() => undefined);
+  if (!drawn?.tier) return jackpot || !drawn ? "differs" : "miss";
+  const { pool, name, seedMinor, capMinor, growthMinor } = drawn.tier;
+  const dropsAt = (potMinor: bigint) =>
+    !capMinor || (potMinor <= capMinor && (drawn.roll * (capMinor - potMinor)) >> 64n < growthMinor);
+  const fits = jackpot
+    ? jackpot.pool === pool && jackpot.tier === name && jackpot.prizeMinor >= seedMinor && dropsAt(jackpot.prizeMinor)
+    : !dropsAt(seedMinor);
+  return fits ? "hit" : "differs";
+}
