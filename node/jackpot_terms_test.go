@@ -16,7 +16,6 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/pools"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
-	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/registry"
 )
 
@@ -24,23 +23,25 @@ func TestJackpotTerms_BestPlayStaysWithinTheStake(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
 	loopback.Simulate(t, func(t *testing.T) {
-		c := newClusterWith(t, func(cfg *config.Config) { cfg.Limits.RatePerSecond, cfg.Limits.Burst = 1e6, 1e6 })
-		set := edgereelv1connect.NewBrandServiceClient(c.client(1, c.operator)).SetBrand
-		offer := func(game, version string, modes ...string) *setBrand {
-			return &setBrand{Catalogue: &edgereelv1.Catalogue{Games: []*edgereelv1.CatalogueGame{{Game: game, Version: version, Modes: modes}}}}
+		c := newCluster(t)
+		set := edgereelv1connect.NewBrandServiceClient(c.client(2, c.operator)).SetBrand
+		offer := func(version string, modes ...string) *setBrand {
+			return &setBrand{Catalogue: &edgereelv1.Catalogue{Games: []*edgereelv1.CatalogueGame{{Game: releaseGame, Version: version, Modes: modes}}}}
 		}
 		// Ember Vault's buy declares 95.9%, but its best strategy returns 96.7%.
-		pool := pools.Rare("gold", "ember-vault", releaseGame)
+		pool := pools.Rare("gold", "harbor-lines", releaseGame)
 		eventually(t, "ledger version 8", func(ctx context.Context) (*edgereelv1.SetBrandResponse, error) { return set(ctx, pools.Set(pool)) })
 		pool.Tiers[0].RatePpm = 34_000
 		if _, err := set(t.Context(), pools.Set(pool)); !strings.Contains(fmt.Sprint(err), "ember-vault@1.0.0 returns up to 100.0792%") {
 			t.Fatalf("the pool got %v", err)
 		}
-		returns(t, "", set, offer("ember-vault", "", "base"))
+		returns(t, "", set, offer("", "base"))
 		returns(t, "", set, pools.Set(pool))
-		returns(t, "invalid", set, offer("ember-vault", ""))
+		returns(t, "invalid", set, offer(""))
 		returns(t, "invalid", set, &setBrand{RemoveCatalogue: true})
-		returns(t, "", set, offer(releaseGame, ""))
+		pool.Tiers[0].RatePpm = 30_000
+		returns(t, "", set, pools.Set(pool))
+		returns(t, "", set, offer(""))
 
 		first := c.nodes[0].Registry().State().Releases(releaseGame)[0]
 		c.pushGenerousMode(t, first)
@@ -49,26 +50,26 @@ func TestJackpotTerms_BestPlayStaysWithinTheStake(t *testing.T) {
 		get := &edgereelv1.GetReleaseRequest{Game: releaseGame, Version: nextVersion}
 		toStudio := returns(t, "", edgereelv1connect.NewStudioServiceClient(c.client(0, studioToken)).GetRelease, get).String()
 		toApprover := returns(t, "", c.studio(t, 0).GetRelease, get).String()
-		if !strings.Contains(toApprover, "jackpot gold of acme adds 3.4%") || strings.Contains(toStudio, "gold") {
+		if !strings.Contains(toApprover, "jackpot gold of acme adds 3%") || strings.Contains(toStudio, "gold") {
 			t.Errorf("the approver sees %s, and the studio %s", toApprover, toStudio)
 		}
 		returns(t, "invalid", c.studio(t, 2).MoveRelease, &edgereelv1.MoveReleaseRequest{Game: releaseGame, Version: nextVersion, To: "approved", Person: "ben"})
-		returns(t, "", set, offer(releaseGame, first.Version))
-		c.move(t, 1, "approved")
-		returns(t, "invalid", set, offer(releaseGame, ""))
-		c.move(t, 1, "live")
+		returns(t, "", set, offer(first.Version))
+		c.move(t, 0, "approved")
+		returns(t, "invalid", set, offer(""))
+		c.move(t, 0, "live")
 
 		// After the first release returns, a rollback could still bring the generous one back.
 		for _, to := range []string{"approved", "live"} {
-			returns(t, "", c.studio(t, 1).MoveRelease, &edgereelv1.MoveReleaseRequest{Game: releaseGame, Version: first.Version, To: to, Person: "ben"})
+			returns(t, "", c.studio(t, 0).MoveRelease, &edgereelv1.MoveReleaseRequest{Game: releaseGame, Version: first.Version, To: to, Person: "ben"})
 		}
-		returns(t, "invalid", set, offer(releaseGame, ""))
-		c.move(t, 1, "retired")
-		returns(t, "", set, offer(releaseGame, ""))
+		returns(t, "invalid", set, offer(""))
+		c.move(t, 0, "retired")
+		returns(t, "", set, offer(""))
 
 		pool.Tiers = []*edgereelv1.JackpotTier{{Name: "capped", RatePpm: 10_000, SeedMinor: 1000, CapMinor: 100_000}}
 		warnings := strings.Join(returns(t, "", set, pools.Set(pool)).GetWarnings(), "\n")
-		for _, want := range []string{"near its cap", "gold/grand has ended", "only the first 990.00 EUR", "ember-vault, which the operator does not offer"} {
+		for _, want := range []string{"near its cap", "gold/grand has ended", "only the first 990.00 EUR", "harbor-lines, which the operator does not offer"} {
 			if !strings.Contains(warnings, want) {
 				t.Errorf("want %q in the warnings:\n%s", want, warnings)
 			}
