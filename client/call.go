@@ -224,7 +224,7 @@ func (h *handle) judge(op operation, p *progress) *Error {
 		p.cause = p.last
 	}
 	switch {
-	case code == codeTooFast: // a rule of the jurisdiction, which every node applies
+	case code == codeTooFast, code == CodeJackpotPending, code == CodeJackpotBusy: // every node would respond alike
 		p.refusals, p.since = 0, h.c.cfg.Now().Add(time.Duration(p.last.detail.GetRetryAfterMs())*time.Millisecond)
 	case (code == codeOverloaded || code == codeRateLimited) && p.last.detail.GetRetryAfterMs() > 0:
 		// The node is healthy and asks the caller to slow down. If that persists, the load

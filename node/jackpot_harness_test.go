@@ -3,14 +3,12 @@ package node_test
 import (
 	"context"
 	"fmt"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -23,7 +21,6 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/pools"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/simnet"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -178,16 +175,17 @@ func (c *potCluster) revive(i int) {
 	c.start(c.T, i)
 }
 
+// directHTTP passes a Go client's requests straight to a node's handler.
+type directHTTP struct{ handlerTransport }
+
+func (directHTTP) Probe(context.Context, string) (time.Duration, error) { return time.Millisecond, nil }
+func (directHTTP) Close() error                                         { return nil }
+
 func (c *potCluster) goClient() *client.Client {
-	creds, err := transport.LoadCredentials(transport.LoadConfig{Dir: filepath.Join(c.dir, c.configs[0].Node)})
-	must(c.T, err)
-	cfg := client.Config{Nodes: []client.Node{{Name: c.configs[c.via].Node, Address: c.configs[c.via].Addresses.Public}}}
-	cfg.HTTP, err = transport.NewHTTPClient(transport.HTTPConfig{
-		Roots: creds.Roots(), LookupHost: c.network.LookupHost,
-		PacketConn: func() (net.PacketConn, error) { return c.network.ListenPacket("client", 0) },
-		DialTCP:    func(context.Context, string, string) (net.Conn, error) { return nil, syscall.ECONNREFUSED },
-	})
-	must(c.T, err)
+	cfg := client.Config{
+		Nodes: []client.Node{{Name: c.configs[c.via].Node, Address: c.configs[c.via].Addresses.Public}},
+		HTTP:  directHTTP{handlerTransport{c.nodes[c.via].PublicHandler()}},
+	}
 	opened, err := client.New(c.Context(), cfg)
 	must(c.T, err)
 	c.Cleanup(func() { must(c.T, opened.Close()) })

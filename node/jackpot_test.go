@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"math/bits"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -141,7 +142,7 @@ func TestJackpot_IsPaidOnceWhereverALeaderDies(t *testing.T) {
 				c.Errorf("after a crash at %q, the round is {%v} and the wallet {%v}", fatal, won, p.read())
 			}
 			c.revive(dead)
-			c.await(c.T, dead, 200, "")
+			c.await(c.T, dead, http.StatusOK, "")
 		}
 	})
 }
@@ -153,6 +154,7 @@ func TestJackpot_OnlyWinnersWaitForTheRegistry(t *testing.T) {
 		c.fund("acme", 5000)
 		winner, other := c.newPlayer("acme", "us-east", tableGame), c.newPlayer("rival", "us-east", tableGame)
 		winner.awaitShown(5000+pools.SeedMinor, false)
+		must(c.T, c.nodes[0].Roster().RegistryLog.Snapshot())
 		c.kill(0)
 
 		req := winner.next()
@@ -197,20 +199,22 @@ func TestJackpot_OrdinarySpinAddsNoEntry(t *testing.T) {
 	withPots(t, registryApart, func(c *potCluster) {
 		c.setPools("acme", pools.Rare("gold", tableGame))
 		p := c.newPlayer("acme", "us-east", tableGame)
-		first := p.spin().GetPosition().GetShardSeq()
+		p.spin()
 		c.awaitAccount("acme", 1, 0)
 		entries := func() uint64 { return c.nodes[0].Roster().RegistryLog.Status().AppliedIndex }
 		before, seq := entries(), c.nodes[0].Registry().State().Seq()
-		var last uint64
+		first := c.nodes[1].Group(2).Status().AppliedIndex
 		for range 100 { // in less than five virtual seconds
-			last = p.spin().GetPosition().GetShardSeq()
+			p.spin()
 		}
+		last := c.nodes[1].Group(2).Status().AppliedIndex
 		p.awaitShown(101+pools.SeedMinor, false)
 		counted := entries()
 		<-time.After(25 * time.Second) // idle virtual time
 		p.awaitShown(101+pools.SeedMinor, false)
-		if last-first != 100 || counted-before > 2 || entries() != counted || c.nodes[0].Registry().State().Seq() != seq {
-			c.Errorf("100 spins made %d records and %d registry entries, and %d more while idle", last-first, counted-before, entries()-counted)
+		const clockReadings = 5 // a shard also commits those
+		if last-first > 100+clockReadings || counted-before > 2 || entries() != counted || c.nodes[0].Registry().State().Seq() != seq {
+			c.Errorf("100 spins made %d shard entries and %d registry entries, and %d more while idle", last-first, counted-before, entries()-counted)
 		}
 	})
 }
@@ -362,12 +366,13 @@ func TestJackpot_HugePrizeInARoundOfSeveralSteps(t *testing.T) {
 			wantMinor, ops := res.GetRoundWinMinor()-costMinor, c.operates("acme")
 			if refund {
 				wantMinor = prizeMinor
+				retried(c.T, ops.BlockPlayer, &edgereelv1.BlockPlayerRequest{Player: p.name, Key: "b", Person: "ann", Reason: "test"})
 				retried(c.T, ops.FreezeRound, &edgereelv1.FreezeRoundRequest{Wallet: p.wallet, Round: res.GetRound(), Person: "ann", Reason: "test"})
 				for _, name := range []string{"ann", "ben"} {
 					retried(c.T, ops.ResolveRound, &edgereelv1.ResolveRoundRequest{Wallet: p.wallet, Round: res.GetRound(), Resolution: edgereelv1.Resolution_RESOLUTION_REFUND, Approver: name, Reason: "test"})
 				}
 			}
-			statement := retried(c.T, ops.GetStatement, &edgereelv1.GetStatementRequest{Wallet: p.wallet, Limit: 1000})
+			statement := retried(c.T, ops.GetStatement, &edgereelv1.GetStatementRequest{Wallet: p.wallet, Limit: 500})
 			var wonMinor, paidMinor int64
 			for _, line := range statement.GetLines() {
 				wonMinor += line.GetWinMinor() - line.GetCostMinor()

@@ -10,8 +10,8 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// codeJackpotPending means that a step is committed, and its response needs a jackpot's decision.
-const codeJackpotPending wallet.Code = "jackpot_pending"
+// CodeJackpotPending means that a step is committed, and its response needs a jackpot's decision.
+const CodeJackpotPending wallet.Code = "jackpot_pending"
 
 // prizePoll is how long a call waits while claims cannot be paid. It is shorter than a router's
 // attempt, so that the caller learns the cause.
@@ -52,7 +52,7 @@ func (s *Service) awaitPayment(ctx context.Context, sess wallet.Ref, step, claim
 		case status.leads == nil || !status.leads():
 			return nil, &consensus.Error{Effect: wallet.Unknown, Code: consensus.CodeUnresolved, Err: errors.New("its leader changed during a jackpot's decision")}
 		case ctx.Err() != nil, waited && status.failing:
-			return nil, &wallet.Refusal{Effect: wallet.Unknown, Code: codeJackpotPending, Detail: "the step was played, and is waiting for a jackpot's decision"}
+			return nil, &wallet.Refusal{Effect: wallet.Unknown, Code: CodeJackpotPending, Detail: "the step was played, and is waiting for a jackpot's decision"}
 		}
 		select {
 		case <-status.attempted:

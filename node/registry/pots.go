@@ -3,6 +3,7 @@ package registry
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/edgereel/edgereel/internal/casino/jackpot"
 	"github.com/edgereel/edgereel/wallet"
@@ -48,7 +49,7 @@ func (s *State) applyToPots(op *Op) (*State, Result) {
 		res.Award = &jackpot.Award{}
 		next.pots.Book, *res.Award, err = book.Award(*op.AwardPot)
 	case op.CountPots.Opens != "" && op.CountPots.Opens != book.Cluster:
-		next.pots.Book, err = book.Open(op.CountPots.Opens, op.CountPots.Reports, op.AtMS)
+		next.pots.Book, err = s.openBook(op.CountPots, op.AtMS)
 	default:
 		next.pots.Book, changed, err = book.Read(op.CountPots.Reports...)
 	}
@@ -60,6 +61,19 @@ func (s *State) applyToPots(op *Op) (*State, Result) {
 	}
 	next.pots.Seq++
 	return &next, res
+}
+
+// openBook refuses the reports of a node that does not know an added shard yet. The book would
+// otherwise count that shard again, and forget the ranges that it has paid.
+func (s *State) openBook(op *CountPots, nowMS int64) (jackpot.Book, error) {
+	if p := s.placement; p != nil {
+		for _, shard := range p.ServingIDs() {
+			if !slices.ContainsFunc(op.Reports, func(r wallet.JackpotReport) bool { return r.Shard == shard }) {
+				return s.pots.Book, jackpot.ErrNotOpen
+			}
+		}
+	}
+	return s.pots.Book.Open(op.Opens, op.Reports, nowMS)
 }
 
 func potRefusal(err error) *Refusal {

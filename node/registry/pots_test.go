@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"testing"
 
+	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -82,4 +83,14 @@ func TestPots_AnAdjustmentNeedsTwoApprovers(t *testing.T) {
 		d.must(t, name, take(name, "a", 100))
 		want(400, 3)
 	}
+}
+
+func TestPots_OpeningNeedsEveryShard(t *testing.T) {
+	d := potDesk(t)
+	d.must(t, "node a", registry.Op{Place: &registry.Place{Next: placement.Placement{Cluster: "c", Seq: 1, Registry: placement.Shard{Voters: []string{"a"}}, Shards: []placement.Shard{
+		{ID: 1, Voters: []string{"a"}}, {ID: 2, Voters: []string{"a"}},
+	}}}})
+	reports := []wallet.JackpotReport{{Cluster: "restored", Shard: 1}, {Cluster: "restored", Shard: 2}}
+	d.refused(t, "node a", registry.Op{CountPots: &registry.CountPots{Opens: "restored", Reports: reports[:1]}}, registry.CodeWrongState)
+	d.must(t, "node a", registry.Op{CountPots: &registry.CountPots{Opens: "restored", Reports: reports}})
 }

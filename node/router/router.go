@@ -207,9 +207,9 @@ func (r *Router) Call(ctx context.Context, shard Shard, procedure string, call l
 // or nil if there was no such attempt.
 //
 // An unknown outcome normally takes precedence, because a rejected retry does not
-// prove that the earlier attempt failed.
+// prove that the earlier attempt failed. A pending jackpot is an unknown outcome that names its cause.
 func worst(err, unknown error) error {
-	if unknown == nil || errors.Is(err, unknown) {
+	if unknown == nil || errors.Is(err, unknown) || api.DetailOf(err).GetCode() == string(leader.CodeJackpotPending) {
 		return err
 	}
 	if d := api.DetailOf(err); api.Final(d.GetCode()) || api.Decided(d.GetCode()) && d.GetEffect() == edgereelv1.Effect_EFFECT_UNKNOWN {
