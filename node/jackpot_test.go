@@ -367,7 +367,6 @@ func TestJackpot_HugePrizeInARoundOfSeveralSteps(t *testing.T) {
 			if refund {
 				wantMinor = prizeMinor
 				retried(c.T, ops.BlockPlayer, &edgereelv1.BlockPlayerRequest{Player: p.name, Key: "b", Person: "ann", Reason: "test"})
-				retried(c.T, ops.FreezeRound, &edgereelv1.FreezeRoundRequest{Wallet: p.wallet, Round: res.GetRound(), Person: "ann", Reason: "test"})
 				for _, name := range []string{"ann", "ben"} {
 					retried(c.T, ops.ResolveRound, &edgereelv1.ResolveRoundRequest{Wallet: p.wallet, Round: res.GetRound(), Resolution: edgereelv1.Resolution_RESOLUTION_REFUND, Approver: name, Reason: "test"})
 				}
