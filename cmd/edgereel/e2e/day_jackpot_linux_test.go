@@ -44,8 +44,8 @@ func (d *day) offerJackpots() {
 	}
 	d.winJackpots()
 
-	for _, token := range []string{d.file.OperatorToken, d.ok(d.run("cluster", "token", "treasurer", "--role", "admin"))} {
-		_, err := d.admin.Operator(token).AdjustJackpot(d.ctx, &edgereelv1.AdjustJackpotRequest{Reason: "launch", Adjustment: &edgereelv1.JackpotAdjustment{
+	for person, token := range map[string]string{"sre": d.file.OperatorToken, "treasurer": d.ok(d.run("cluster", "token", "treasurer", "--role", "admin"))} {
+		_, err := d.admin.Operator(token).AdjustJackpot(d.ctx, &edgereelv1.AdjustJackpotRequest{Person: person, Reason: "launch", Adjustment: &edgereelv1.JackpotAdjustment{
 			Id: "launch", AmountMinor: dayAdjustmentMinor, To: &edgereelv1.JackpotPotId{Operator: "acme", Pool: "sure", Currency: "EUR", Tier: "mini"},
 		}})
 		d.must(err)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/casino/jackpot"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -69,6 +70,7 @@ func (p *Page) AddOutbox(box *wallet.Outbox) {
 			TransactionId: item.String(), CasinoRound: item.Bet.String(), Kind: item.Kind.String(), Status: string(box.Status(item)),
 			Operator: box.Operator, Wallet: box.Wallet.String(), Game: item.Game, Currency: box.Currency.Code, Exponent: uint32(box.Currency.Exponent),
 			AmountMinor: item.AmountMinor, CreatedAtMs: item.TimeMS, Refusal: item.Refusal, Approver: item.Approver, Settlement: settlements[item.Settlement],
+			Jackpot: jackpot.PrizeMessage(item.Jackpot),
 		}
 		if item.Round != 0 {
 			m.Round = wallet.Ref{Wallet: box.Wallet, Number: item.Round}.String()
