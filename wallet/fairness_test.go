@@ -23,7 +23,7 @@ func (a roundAudit) follow(r *wallet.Record) error {
 	if res.Kind == wallet.KindOpenSession {
 		a[session] = []*edgereelv1.JournalEntry{entry}
 	}
-	if a[session] == nil || res.Kind != wallet.KindPlay && res.Kind != wallet.KindIncident && !res.Resolved {
+	if a[session] == nil || res.Kind != wallet.KindPlay && res.Kind != wallet.KindIncident && res.Kind != wallet.KindPayJackpot && !res.Resolved {
 		return nil
 	}
 	round := append(slices.Clone(a[session]), entry)

@@ -26,7 +26,11 @@ func samplesV8() []wallet.Op {
 	profile, game := operatorV7(), samplesV2()[0].(*wallet.Release)
 	profile.Settings.Rules.GameSwitchMS, profile.Settings.Catalogue.Games[0].Version = 10_000, "1.1.0"
 	game.Replaced, game.StakeLimits = []wallet.Build{build("1.1.0", canaryDigest)}, []wallet.StakeLimit{{Currency: "KWD", MinStakeMinor: 10, MaxStakeMinor: 1000}}
-	return []wallet.Op{profile, game, &wallet.CasinoBalance{Meta: personal("bob"), Wallet: walletID(7), WalletSeq: 3, BalanceMinor: 900}}
+	pool, play := goldPool(), samplesSeamless()[0].(*wallet.Play)
+	profile.Settings.Jackpots, profile.Settings.JackpotCluster = []wallet.JackpotPool{pool}, "c1"
+	play.Jackpot = wallet.JackpotDraw{Terms: pool.Terms(), Tier: grand, Roll: 1 << 63}
+	pay := &wallet.PayJackpot{Meta: personal("bob"), Wallet: walletID(7), Claim: wallet.ClaimID{Epoch: 1, Seq: 300}, SeedMinor: 1000, FromMinor: 5, ToMinor: 900, Number: 2}
+	return []wallet.Op{profile, game, play, pay, &wallet.CasinoBalance{Meta: personal("bob"), Wallet: walletID(7), WalletSeq: 3, BalanceMinor: 900}}
 }
 
 // samplesV7 are the operations that version 7 added.
@@ -271,7 +275,7 @@ func TestSamples_AreComplete(t *testing.T) {
 // An operation that says what a build does not know would stop that build's replicas: it may
 // go into an entry only once all of them know it.
 func TestVersionOf_WhatAnOperationSays(t *testing.T) {
-	for version, ops := range map[uint8][]wallet.Op{1: samplesV1(), 2: samplesV2(), 3: samplesV3(), 5: samplesV5(), 6: samplesV6(), 7: slices.Concat(samplesV7(), samplesSeamless(), samplesErasure(), samplesKeyFiles())} {
+	for version, ops := range map[uint8][]wallet.Op{1: samplesV1(), 2: samplesV2(), 3: samplesV3(), 5: samplesV5(), 6: samplesV6(), 7: slices.Concat(samplesV7(), samplesSeamless(), samplesErasure(), samplesKeyFiles()), 8: samplesV8()} {
 		for _, op := range ops {
 			if got := wallet.VersionOf(op); got != version {
 				t.Errorf("%s %+v needs version %d, want %d", op.Kind(), op, got, version)

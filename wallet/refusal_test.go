@@ -298,6 +298,7 @@ var refusals = []struct {
 // elsewhere lists the codes no refusal of Apply carries, and who gives them.
 var elsewhere = map[wallet.Code]string{
 	wallet.CodeOK:                  "no refusal",
+	wallet.CodeJackpotBusy:         "TestJackpot_AFullQueueStopsNewRounds",
 	wallet.CodeUsed:                "TestRedeem_ForgottenCodesStayUsed",
 	wallet.CodeSeamless:            "TestSeamless_OneBetAndOneWinForARound",
 	wallet.CodeWalletInUse:         "TestCloseWallet_NeedsASettledWallet",
@@ -428,7 +429,7 @@ func TestCodes_AllProduced(t *testing.T) {
 		}
 		ast.Inspect(file, visit)
 	}
-	if found != 66 {
-		t.Errorf("%d codes in the source; this test knows 66", found)
+	if found != 67 {
+		t.Errorf("%d codes in the source; this test knows 67", found)
 	}
 }

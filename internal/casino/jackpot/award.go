@@ -13,7 +13,7 @@ var ErrStaleClaim = errors.New("the jackpot claim has already been paid")
 
 const recentWins = 256
 
-// Award is the decision on a claim. Its last four fields are those of [wallet.PayJackpot].
+// Award is the decision on a claim. Its seed, range and number are those of [wallet.PayJackpot].
 type Award struct {
 	Shard     uint32         `json:"shard"`
 	Claim     wallet.ClaimID `json:"claim"`
@@ -25,6 +25,8 @@ type Award struct {
 	FromMinor int64          `json:"from_minor,omitempty"`
 	ToMinor   int64          `json:"to_minor,omitempty"`
 	Number    uint64         `json:"number,omitempty"`
+	// Undone marks a recent win that a restore has removed from its shard.
+	Undone bool `json:"undone,omitempty"`
 }
 
 // PrizeMinor returns what the round wins.

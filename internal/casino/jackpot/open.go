@@ -14,7 +14,7 @@ func (b Book) Open(cluster string, all []wallet.JackpotReport, nowMS int64) (Boo
 	if b.Cluster == cluster {
 		return b, nil
 	}
-	next, _, err := Book{Cluster: cluster, Pots: b.Pots, Recent: b.Recent}.Read(all...)
+	next, _, err := Book{Cluster: cluster, Pots: b.Pots, Recent: slices.Clone(b.Recent)}.Read(all...)
 	if err != nil {
 		return b, err
 	}
@@ -34,6 +34,10 @@ func (b Book) Open(cluster string, all []wallet.JackpotReport, nowMS int64) (Boo
 	}
 	for i, p := range next.Pots {
 		next.Pots[i] = p.restored(counters[p.ID], owedMinor[p.ID], nowMS)
+	}
+	for i, a := range next.Recent {
+		lost := a.Undone || a.Number > counters[a.Pot][a.Shard].LastNumber
+		next.Recent[i].Undone = lost && indexOf(next.Owed, a.Shard, a.Claim) < 0
 	}
 	return next, nil
 }

@@ -37,7 +37,7 @@ func TestEveryKindIsClassified(t *testing.T) {
 			wallet.KindOpenSession, wallet.KindCommitSeed, wallet.KindPlay, wallet.KindCloseSession, wallet.KindResolve,
 			wallet.KindGrantFreeRounds, wallet.KindCancelFreeRounds, wallet.KindRedeem, wallet.KindSetLimits, wallet.KindCorrection, wallet.KindUndonePayment,
 			wallet.KindSignOut, wallet.KindSyncLimits, wallet.KindCasinoToken, wallet.KindIntent, wallet.KindDelivery, wallet.KindSettleItem, wallet.KindCasinoBalance,
-			wallet.KindCloseWallet,
+			wallet.KindCloseWallet, wallet.KindPayJackpot,
 		},
 		// Its result is stored in the form of a Block's Copy.
 		[]wallet.Kind{wallet.KindEraseReasons},
@@ -100,7 +100,7 @@ func TestEveryFieldOfAShardIsClassified(t *testing.T) {
 	for of, known := range map[reflect.Type]struct{ settings, others string }{
 		shard: {
 			"version byTokenSeq operators games quarantined directory",
-			`cluster number epoch epochs seq chain nowMS anchorMS anchorBy setBackMS guessed accounts books cash cashOrder expired checkpoints tallies
+			`cluster number epoch epochs seq chain nowMS anchorMS anchorBy setBackMS guessed accounts books cash cashOrder expired checkpoints tallies pots claims demo
 			openRounds stateBytes stateBytesOf pins packedState applying work pack scratch slot fresh reading proposer sinceMS keysAdded`,
 		},
 		packed.Type:                          {"persons", "generations names wallets cashKeys keyFiles offloadedKeys keyCheck unlinked undone inRound inOutbox cashSinceMS"},
