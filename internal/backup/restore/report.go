@@ -105,6 +105,8 @@ type Result struct {
 	// HeldOperators lists the seamless operators, whose wallets the new cluster does not call
 	// until an administrator resumes them.
 	HeldOperators []string `json:"held_operators,omitempty"`
+	// HeldJackpots lists the operators whose pools take no rounds until an administrator resumes them.
+	HeldJackpots []string `json:"held_jackpots,omitempty"`
 	// Undone names wallets and payments, so it stays out of a drill's report.
 	Undone *Undone `json:"-"`
 }

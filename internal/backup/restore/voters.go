@@ -75,6 +75,11 @@ func (r *run) writeSnapshots(ctx context.Context) error {
 	for _, s := range r.shards {
 		r.result.HeldOperators = append(r.result.HeldOperators, s.state.Shard.SeamlessOperators()...)
 	}
+	for _, profile := range r.shards[0].state.Shard.OperatorProfiles() { // startEpoch gave every shard the same
+		if len(profile.Jackpots()) != 0 {
+			r.result.HeldJackpots = append(r.result.HeldJackpots, profile.Operator)
+		}
+	}
 	slices.Sort(r.result.HeldOperators)
 	r.result.HeldOperators = slices.Compact(r.result.HeldOperators)
 	return r.eachShard(ctx, func(ctx context.Context, s *shard) error {

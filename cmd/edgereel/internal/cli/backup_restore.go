@@ -376,6 +376,9 @@ func (b *backupRestore) printNextSteps(table io.Writer, r *restoreReport, plan p
 	if frozen > 0 {
 		fmt.Fprintf(table, "  - Resolve the frozen rounds (%d): edgereel round list\n", frozen)
 	}
+	for _, operator := range r.Restored.HeldJackpots {
+		fmt.Fprintf(table, "  - Check the pots (docs/operate/reconcile.md), then run: edgereel operator set %s --resume-jackpots --reason TEXT\n", operator)
+	}
 	switch held := strings.Join(r.Restored.HeldOperators, ", "); {
 	case held == "":
 	case isCopy:

@@ -190,6 +190,7 @@ Then, on the administrator's machine:
        edgereel cluster join --config FILE
   5. Resolve the frozen rounds: edgereel round resolve
   6. Resume any seamless operators: edgereel operator set OPERATOR --resume-outbox --reason TEXT
+  7. Check and resume any jackpots: edgereel operator set OPERATOR --resume-jackpots --reason TEXT
 `, report.Node, report.To, report.Kept, r.Config)
 	return err
 }
