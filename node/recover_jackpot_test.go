@@ -49,6 +49,7 @@ func (c *potCluster) playForRecovery() (registry, shard [3]config.Config) {
 
 // recoverAs starts the first node as a new cluster, and returns an administrator's token.
 func (c *potCluster) recoverAs(id string, cfg, other config.Config) string {
+	cfg.Shards[1].Voters = []string{cfg.Node}
 	_, err := node.RecoverFrom(c.Context(), cfg, id, node.RecoverOptions{From: []string{other.Data}, AllowMissing: true})
 	must(c.T, err)
 	ca, err := transport.NewAuthority(transport.AuthorityConfig{Cluster: id, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour)})
@@ -56,7 +57,7 @@ func (c *potCluster) recoverAs(id string, cfg, other config.Config) string {
 	dir := filepath.Join(c.dir, id)
 	c.issue(c.T, ca, dir, transport.Identity{Cluster: id, Region: cfg.Region, Node: cfg.Node, Role: transport.RoleNode}, time.Hour)
 	cfg.Identity.CA, cfg.Identity.Cert, cfg.Identity.Key = filepath.Join(dir, transport.CAFile), filepath.Join(dir, transport.CertFile), filepath.Join(dir, transport.KeyFile)
-	cfg.Cluster, cfg.Shards[1].Voters = id, []string{cfg.Node}
+	cfg.Cluster = id
 	c.configs[0], c.via = cfg, 0
 	c.revive(0)
 	admin, err := c.issuer(c.T, id, 0).Operator("sre", []string{token.RoleAdmin}, time.Hour)

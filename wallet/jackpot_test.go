@@ -45,6 +45,9 @@ func (w *world) drawn(req wallet.PlayRequest, o outcome, tier uint8) *wallet.Pla
 	op := w.play(req, o)
 	if pool := w.inspect(req).Pool; pool != nil {
 		op.Jackpot = wallet.JackpotDraw{Terms: pool.Terms(), Tier: tier}
+		if tier != miss {
+			op.Jackpot.Roll = math.MaxUint64 // a capped pot may decline it
+		}
 	}
 	return op
 }
