@@ -101,8 +101,8 @@ func (m *jackpotModel) takeStep(p *jackpotPlayer) {
 
 func (m *jackpotModel) pay() {
 	p, op := m.queue[0], m.award(m.random.Int64N(9000))
-	if op.SeedMinor == 1000 && m.random.IntN(2) == 0 {
-		op = &wallet.PayJackpot{Wallet: op.Wallet, Claim: op.Claim}
+	if op.SeedMinor == 1000 { // the capped pot is full, or does not drop
+		op = []*wallet.PayJackpot{m.award(12_000), {Wallet: op.Wallet, Claim: op.Claim}}[m.random.IntN(2)]
 	}
 	m.refused(wallet.NotAppliedRetryable, wallet.CodeStaleEvaluation, op, op)
 	m.queue, m.rangesMinor = m.queue[1:], m.rangesMinor+op.ToMinor-op.FromMinor

@@ -780,9 +780,11 @@ type JackpotWin struct {
 	Round  string `protobuf:"bytes,3,opt,name=round,proto3" json:"round,omitempty"`
 	TimeMs int64  `protobuf:"varint,4,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
 	// The seed, plus the range of the pot's total from from_minor to to_minor.
-	PrizeMinor    int64 `protobuf:"varint,5,opt,name=prize_minor,json=prizeMinor,proto3" json:"prize_minor,omitempty"`
-	FromMinor     int64 `protobuf:"varint,6,opt,name=from_minor,json=fromMinor,proto3" json:"from_minor,omitempty"`
-	ToMinor       int64 `protobuf:"varint,7,opt,name=to_minor,json=toMinor,proto3" json:"to_minor,omitempty"`
+	PrizeMinor int64 `protobuf:"varint,5,opt,name=prize_minor,json=prizeMinor,proto3" json:"prize_minor,omitempty"`
+	FromMinor  int64 `protobuf:"varint,6,opt,name=from_minor,json=fromMinor,proto3" json:"from_minor,omitempty"`
+	ToMinor    int64 `protobuf:"varint,7,opt,name=to_minor,json=toMinor,proto3" json:"to_minor,omitempty"`
+	// Set if a restore has undone the win. Its round's id may have been used again.
+	Undone        bool `protobuf:"varint,8,opt,name=undone,proto3" json:"undone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -864,6 +866,13 @@ func (x *JackpotWin) GetToMinor() int64 {
 		return x.ToMinor
 	}
 	return 0
+}
+
+func (x *JackpotWin) GetUndone() bool {
+	if x != nil {
+		return x.Undone
+	}
+	return false
 }
 
 // JackpotContribution is what one round has put into one pot.
@@ -1265,7 +1274,7 @@ const file_edgereel_v1_jackpot_proto_rawDesc = "" +
 	"\n" +
 	"paid_minor\x18\x03 \x01(\x03R\tpaidMinor\x12\"\n" +
 	"\rpaid_to_minor\x18\x04 \x01(\x03R\vpaidToMinor\x12%\n" +
-	"\x0ewaiting_claims\x18\x05 \x01(\rR\rwaitingClaims\"\xdb\x01\n" +
+	"\x0ewaiting_claims\x18\x05 \x01(\rR\rwaitingClaims\"\xf3\x01\n" +
 	"\n" +
 	"JackpotWin\x12+\n" +
 	"\x03pot\x18\x01 \x01(\v2\x19.edgereel.v1.JackpotPotIdR\x03pot\x12\x16\n" +
@@ -1276,7 +1285,8 @@ const file_edgereel_v1_jackpot_proto_rawDesc = "" +
 	"prizeMinor\x12\x1d\n" +
 	"\n" +
 	"from_minor\x18\x06 \x01(\x03R\tfromMinor\x12\x19\n" +
-	"\bto_minor\x18\a \x01(\x03R\atoMinor\"q\n" +
+	"\bto_minor\x18\a \x01(\x03R\atoMinor\x12\x16\n" +
+	"\x06undone\x18\b \x01(\bR\x06undone\"q\n" +
 	"\x13JackpotContribution\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x12\n" +
 	"\x04tier\x18\x02 \x01(\tR\x04tier\x122\n" +

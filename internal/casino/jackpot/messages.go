@@ -107,7 +107,7 @@ func (b Book) Wins(operator string) (list []*edgereelv1.JackpotWin) {
 		if operator == "" || operator == a.Pot.Operator {
 			list = append(list, &edgereelv1.JackpotWin{
 				Pot: PotIDMessage(a.Pot), Number: a.Number, Round: wallet.Ref{Wallet: a.Wallet, Number: a.Round}.String(), TimeMs: a.TimeMS,
-				PrizeMinor: a.PrizeMinor(), FromMinor: a.FromMinor, ToMinor: a.ToMinor,
+				PrizeMinor: a.PrizeMinor(), FromMinor: a.FromMinor, ToMinor: a.ToMinor, Undone: a.Undone,
 			})
 		}
 	}

@@ -95,13 +95,13 @@ function Pots({ api, list }: { api: Api; list: ListJackpotsResponse }) {
         head={["Pot", "#Win", "#Prize", "UTC", "Round"]}
         rows={list.wins
           .slice(0, shownWins)
-          .map(({ pot, number, prizeMinor, timeMs, round }, i) => [
+          .map(({ pot, number, prizeMinor, timeMs, round, undone }, i) => [
             i,
             potName(pot),
-            count(number),
+            undone ? `${count(number)} (undone)` : count(number),
             potMoney(list, pot, prizeMinor),
             moment(timeMs),
-            linked ? <a href={roundLink(round)}>…{round.slice(26)}</a> : <code>{round}</code>,
+            linked && !undone ? <a href={roundLink(round)}>…{round.slice(26)}</a> : <code>{round}</code>,
           ])}
       />
     </>

@@ -62,5 +62,8 @@ func (c *cluster) resumeJackpot(wallet string) {
 	if a := list().GetAccounts()[0]; a.GetPaidMinor() != 4 || a.GetUnpaidMinor() != 1 || a.GetRestored().GetMinor() != 1 || a.GetReadings()[4].GetMinor() != 1 {
 		t.Errorf("the pot is {%v}", a)
 	}
+	if wins := list().GetWins(); len(wins) != 4 || !wins[2].GetUndone() || wins[3].GetUndone() {
+		t.Errorf("the wins are %v", wins)
+	}
 	c.run("ledger", "verify")
 }
