@@ -87,10 +87,11 @@ groups:
       - alert: EdgereelNoLeader
         # If replicas still apply operations, there is a leader that Prometheus cannot
         # scrape. The range keeps a shard whose voters are all down while other shards run.
+        # A region cannot tell with voters of v0.4.0, which do not report a remote leader.
         expr: |
           max by (cluster, shard) (
             last_over_time(edgereel_shard_sequence[1d]) unless on (cluster) edgereel:regional
-              or edgereel_shard_sequence unless edgereel_replica_differs == 1
+              or edgereel_shard_has_leader unless edgereel_replica_differs == 1
           )
             and on (cluster) edgereel_shard_sequence
             unless on (cluster, shard) edgereel_shard_leads == 1
