@@ -10,6 +10,9 @@ export CI=true EDGEREEL_TOOLCHAINS=required GOTOOLCHAIN=local GOFLAGS="${GOFLAGS
 RACE_DIRECTORIES='client|node/(gateway|leader|router|internal/.*)|transport/(play|raftnet)'
 RACE_CONSENSUS_TESTS='^Test(Pipeline|WalletQueues|Machine|Guard)_'
 
+# A step that this host cannot run prints the reason and returns this status.
+SKIPPED=77
+
 # packages DIRECTORIES [EXCEPT] prints the root module's packages that have tests and whose
 # directories match the first regular expression but not the second.
 packages() {
@@ -192,7 +195,7 @@ exit_interrupted() {
 # main runs the named steps, or all of them, and continues after a failure. If RESUME is
 # set, it skips the steps that passed in an interrupted or failed run of the same command.
 main() {
-	local chosen=() failed=() name number=0 began status seconds fresh= progress=/dev/null output= failures= interrupted=
+	local chosen=() failed=() skipped=() name number=0 began status seconds fresh= progress=/dev/null output= failures= interrupted=
 	local -A results=()
 	for name in "$@"; do
 		case $name in
@@ -246,6 +249,9 @@ main() {
 				if [ -n "${RESUME:-}" ] && [ "$(progress_file "${chosen[@]}")" = "$progress" ]; then
 					echo "$name $seconds" >>"$progress"
 				fi
+			elif [ $status -eq $SKIPPED ]; then
+				results[$name]="SKIPPED: $(tail -n 1 "$output")"
+				skipped+=("$name")
 			else
 				results[$name]="FAILED with $status, $seconds s"
 				failed+=("$name")
@@ -262,5 +268,9 @@ main() {
 		exit 1
 	fi
 	[ -z "${RESUME:-}" ] || rm "$progress"
+	if [ ${#skipped[@]} -gt 0 ]; then
+		echo "== SKIPPED: ${skipped[*]}; $((${#chosen[@]} - ${#skipped[@]})) of ${#chosen[@]} steps passed; $SECONDS s in all"
+		return
+	fi
 	echo "== all ${#chosen[@]} steps passed; $SECONDS s in all"
 }

@@ -48,6 +48,8 @@ func TestSteps_Resume(t *testing.T) {
 		{"", "touch edit; false", "one two three", "three ok", 1},
 		{"rm edit", "true", "two three", "all 3 steps passed", 0}, // three passed on another source
 		{"", "echo '--- FAIL: TestX'; echo '{\"time\":1}'; echo why; false", "one two three", "== failed tests --- FAIL: TestX why == results", 1},
+		{"", "echo no root; return $SKIPPED", "two", "== SKIPPED: two; 2 of 3 steps passed", 0},
+		{"", "echo no root; return $SKIPPED", "one two three", "two SKIPPED: no root", 0},
 		{"set -- four", "true", "", "no step named four", 2},
 	} {
 		cmd := exec.CommandContext(t.Context(), "bash", "-c", c.before+"\n"+stepsScript)
