@@ -22,6 +22,9 @@ voters:
   tolerations: []
   # Additional entries for the container's `env`, such as EDGEREEL_TELEMETRY_LOG_LEVEL.
   env: []
+  # Only during a restore: an image with sh and tar, such as BusyBox. A voter with an empty
+  # volume then waits for its data; see docs/operate/kubernetes.md#restore-a-backup.
+  restoreImage: ""
 
 edges:
   # The minimum number of edges. The maximum is the number that the plan has in this region.

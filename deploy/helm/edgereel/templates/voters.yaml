@@ -23,6 +23,24 @@ spec:
         edgereel/node: {{ quote .node }}
     spec:
       {{- include "edgereel.pod" (dict "root" $ "values" $.Values.voters "nodes" (list .) "backupSecret" ($.Values.backup).secret "reports" (include "edgereel.reports" $ | fromJson)) | nindent 6 }}
+      {{- with $.Values.voters.restoreImage }}
+      {{- /* The node's image has no program that could receive files. */}}
+      initContainers:
+        - name: restore
+          image: {{ quote . }}
+          {{- /* The last sleep lets the command that delivered the data exit. */}}
+          command: [sh, -c, "trap 'exit 1' TERM; until [ -d data ]; do sleep 1; done; sleep 2"]
+          workingDir: /var/lib/edgereel
+          resources:
+            requests: {{ toJson $.Values.voters.resources }}
+            limits: {{ toJson $.Values.voters.resources }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/edgereel}
+      {{- end }}
       affinity:
         {{- with .zone }}
         {{- include "edgereel.zones" (list .) | nindent 8 }}
