@@ -37,7 +37,7 @@ func (k kube) testAnalytics(t *testing.T) {
 	const helm = helmWithBackup + "--values - "
 	rendered, err := k.try(t, values, helm+"--set analytics.config.redis.url.env=REDIS_URL --set-json analytics.config.redis.max_length=5000000")
 	if err == nil {
-		_, err = k.try(t, rendered, "kubectl apply --server-side --dry-run=server --validate=strict --filename -")
+		err = k.validate(t, rendered)
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -30,7 +30,7 @@ func (k kube) testBackup(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := k.try(t, rendered+"\n---\n"+string(drill), "kubectl apply --server-side --dry-run=server --validate=strict --filename -"); err != nil {
+	if err := k.validate(t, rendered+"\n---\n"+string(drill)); err != nil {
 		t.Error(err)
 	}
 	var got []string

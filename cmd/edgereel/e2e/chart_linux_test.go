@@ -3,8 +3,6 @@ package e2e
 import (
 	"errors"
 	"fmt"
-	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -18,36 +16,17 @@ const (
 	helmOfPlan   = helmTemplate + "--set-file plan=plan.yaml "
 )
 
-var (
-	installInPage = regexp.MustCompile("(?m)^helm install [^`]+")
-	secretInNotes = regexp.MustCompile(`kubectl .* create secret .*`)
-)
-
-// The chart is installed as docs/operate/kubernetes.md says, with a namespace for each region.
+// TestLong_Kubernetes repeats these checks with an API server.
 func TestChart(t *testing.T) {
 	tier.Long(t)
-	bin, k := program(t), newKube(t)
-	k.serve(t)
-	in(t, k.home, bin, "cluster", "init", "--offline", "--plan", "plan.yaml", "--out", "prod")
-	install := string(installInPage.Find(readFile(t, filepath.Join("..", "..", "..", "docs", "operate", "kubernetes.md"))))
-	var installed []manifest
-	for _, region := range []string{"eu-west", "us-east", "ap-south"} {
-		notes := k.run(t, strings.NewReplacer("eu-west", region, "--namespace edgereel", "--namespace "+region).Replace(install))
-		k.run(t, "cd prod\n"+strings.Join(secretInNotes.FindAllString(notes, -1), "\n"))
-		all := manifests(t, k.run(t, "kubectl get -o yaml statefulsets,hpa,pdb,networkpolicies,services,secrets --namespace "+region))[0].list("items")
-		if err := misfits(all); err != nil {
-			t.Errorf("%s: %v", region, err)
-		}
-		installed = append(installed, all...)
-	}
-	k.run(t, `kubectl label namespace default pod-security.kubernetes.io/enforce=restricted
-		kubectl create serviceaccount edgereel`)
+	newKube(t).testTemplates(t)
+}
+
+func (k kube) testTemplates(t *testing.T) {
 	t.Run("values", k.testValues)
 	t.Run("backup", k.testBackup)
 	t.Run("analytics", k.testAnalytics)
 	t.Run("browser", k.testBrowser)
-	t.Run("defects", k.testDefects)
-	t.Run("play", func(t *testing.T) { playOnPods(t, bin, filepath.Join(k.home, "prod"), installed) })
 }
 
 // judge says what is wrong with a release, and with the pods that would be made for it.
@@ -61,16 +40,17 @@ func (k kube) judge(t *testing.T, rendered string) error {
 		}
 		rendered += "\n---\n" + string(one)
 	}
-	_, err := k.try(t, rendered, "kubectl apply --server-side --dry-run=server --validate=strict --filename -")
+	err := k.validate(t, rendered)
 	return errors.Join(err, misfits(all))
 }
 
 func (k kube) testValues(t *testing.T) {
 	for script, wants := range map[string][]string{
 		helmOfPlan: {`values: ["eu-west-1b"]`, `values: ["eu-west-1a","eu-west-1c"]`},
-		helmOfPlan + "--set region=us-east,service.type=ClusterIP":                                                {`values: ["1"]`, `clusterIP: "192.0.2.21"`},
-		helmTemplate + "--values values.yaml":                                                                     {`hostname":"a.example","pool":"own"`, `loadBalancerIP: "2001:db8::1"`, "{port: 443, protocol: UDP}"},
+		"sed s/192.0.2/198.19.0/ plan.yaml >internal.yaml; " + helmTemplate + "--set-file plan=internal.yaml --set region=us-east,service.type=ClusterIP": {`values: ["1"]`, `clusterIP: "198.19.0.21"`},
+		helmTemplate + "--values values.yaml": {`hostname":"a.example","pool":"own"`, `loadBalancerIP: "2001:db8::1"`, "{port: 443, protocol: UDP}"},
 		"grep -v ^voters plan.yaml >all.yaml; " + helmTemplate + "--set-file plan=all.yaml --set region=ap-south": {"edgereel-voter-ap-1"},
+		helmOfPlan + "--set voters.restoreImage=busybox":                                                          {"name: restore"},
 		helmTemplate + "--set-file plan=grown.yaml":                                                               {"edgereel-voter-eu-3"},
 	} {
 		rendered := k.run(t, script)

@@ -1,10 +1,8 @@
 package e2e
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"runtime"
@@ -90,15 +88,6 @@ func (h netHost) within(do func() error) error {
 	}
 	runtime.UnlockOSThread()
 	return err
-}
-
-// dial opens a connection from the host.
-func (h netHost) dial(ctx context.Context, network, address string) (conn net.Conn, err error) {
-	err = h.within(func() error {
-		conn, err = new(net.Dialer).DialContext(ctx, network, address)
-		return err
-	})
-	return conn, err
 }
 
 func (h netHost) launch(cmd *exec.Cmd) *process {
