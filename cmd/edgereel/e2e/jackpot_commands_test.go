@@ -16,7 +16,7 @@ import (
 func TestJackpotCommands(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	c := startClusterOf(t, program(t), t.TempDir(), nil, "--jackpot", "--no-reports")
+	c := startClusterOf(t, program(t), t.TempDir(), nil, "--jackpot")
 	expect := func(code int, pattern, command string, more ...string) string {
 		t.Helper()
 		r := c.runAny(append(strings.Fields(command), more...)...)

@@ -33,12 +33,12 @@ func cashOutputs() map[string]any {
 
 func TestOperatorSet_Request(t *testing.T) {
 	cycle := int64(0)
-	req, err := (&brandFlags{Operator: "demo", SecondApprover: "false", MinCycleMS: &cycle, Reason: "r"}).request(false)
+	req, err := (&brandFlags{Operator: "demo", SecondApprover: "false", MinCycleMS: &cycle, Reason: "r"}).request(false, false)
 	if err != nil || req.SecondApprover == nil || req.GetSecondApprover() || req.MinCycleMs == nil || req.Jurisdiction != nil {
 		t.Errorf("request %v, %v", req, err)
 	}
 	var failed *failure
-	if _, err := (&brandFlags{Operator: "demo", Reason: "r"}).request(false); !errors.As(err, &failed) || failed.code != ExitUsage {
+	if _, err := (&brandFlags{Operator: "demo", Reason: "r"}).request(false, false); !errors.As(err, &failed) || failed.code != ExitUsage {
 		t.Errorf("nothing to change: %v", err)
 	}
 }

@@ -86,6 +86,7 @@ func Run(ctx context.Context, o Options) error {
 // because its logs explain the error.
 func runIn(ctx context.Context, dir string, o Options, rtt []roundTrip) (keep bool, err error) {
 	began := time.Now()
+	o.Jackpot = o.Jackpot && missing(filepath.Join(dir, stateFile)) // an existing cluster keeps its settings
 	w, err := listenWeb(ctx, o.WebPort)
 	if err != nil {
 		return false, err

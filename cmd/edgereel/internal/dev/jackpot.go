@@ -24,10 +24,9 @@ func demoPool() *edgereelv1.JackpotPool {
 	return pool
 }
 
-// addJackpot gives a new cluster its pool. An existing cluster keeps its settings, and a casino's
-// own wallet server gets no prizes that it has not asked for.
+// addJackpot creates the pool, unless its prizes would be booked in a casino's own wallet server.
 func (c *cluster) addJackpot(ctx context.Context) error {
-	if !c.o.Jackpot || !c.l.isNew || c.o.Wallet.URL != "" {
+	if !c.o.Jackpot || c.o.Wallet.URL != "" {
 		return nil
 	}
 	req := &edgereelv1.SetBrandRequest{Reason: "edgereel dev", Jackpots: &edgereelv1.JackpotPools{Pools: []*edgereelv1.JackpotPool{demoPool()}}}

@@ -68,8 +68,6 @@ type layout struct {
 	configure func(*config.Config) // may be nil
 	// regions lists the node addresses that browsers connect to.
 	regions pages.RegionMap
-	// isNew is true if this run has created the cluster.
-	isNew bool
 }
 
 // Front starts a proxy for the node that listens on the given address, and returns the
@@ -157,7 +155,6 @@ func (l *layout) loadState(basePort, shards int) error {
 	text, err := os.ReadFile(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		l.isNew = true
 		return l.newState(path, basePort, shards)
 	case err != nil:
 		return fmt.Errorf("read %s: %w", stateFile, err)
