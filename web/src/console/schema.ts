@@ -3,14 +3,19 @@
 export interface ListGamesRequest {  }
 export interface Mode { name: string; costX100: number; rtp: string; maxWinX: string }
 export interface Action { id: number; name: string; choices: number }
-export interface Game { id: string; version: string; digest: string; modes: Mode[]; rtp: string; enabled: boolean; name: string; stakeMultipleMinor: string; actions: Action[]; unitStake: string }
+export interface Game { id: string; version: string; digest: string; modes: Mode[]; rtp: string; enabled: boolean; name: string; stakeMultipleMinor: string; actions: Action[]; unitStake: string; jackpotPool: string; jackpotRtp: string }
 export interface ListGamesResponse { games: Game[] }
 export interface LaunchRequest { player: string; currency: string; game: string; language: string; lobbyUrl: string; mode: string; demoRegion: string; cashierUrl: string; casinoToken: string; homeRegion: string }
 export interface LaunchResponse { url: string; expiresAtMs: string }
 export interface OperatorGetWalletRequest { wallet: string; stale: boolean; checkPlay: boolean }
-export interface Round { round: string; moduleDigest: string; mode: string; stakeMinor: string; winSoFarMinor: string; nextActions: number; frozen: boolean; grantId: string; winSoFarFraction: string; casinoRound: string }
+export interface JackpotPrize { pool: string; tier: string; prizeMinor: string }
+export interface Round { round: string; moduleDigest: string; mode: string; stakeMinor: string; winSoFarMinor: string; nextActions: number; frozen: boolean; grantId: string; winSoFarFraction: string; casinoRound: string; jackpot: JackpotPrize; jackpotPending: boolean }
 export interface PresentationRules { noAutoplay: boolean; noTurbo: boolean; noLossCelebration: boolean; showNetPosition: boolean; showElapsedTime: boolean }
-export interface GameRules { betLevelsMinor: string[]; defaultBetMinor: string; minStakeMinor: string; maxStakeMinor: string; maxRoundCostMinor: string; modes: string[]; minCycleMs: string; realityCheckIntervalMs: string; presentation: PresentationRules }
+export interface JackpotTier { name: string; ratePpm: string; seedMinor: string; oddsMinor: string; capMinor: string }
+export interface JackpotPool { id: string; name: string; currency: string; games: string[]; tiers: JackpotTier[]; paused: boolean }
+export interface JackpotPot { tier: string; amountMinor: string; meanOddsMinor: string; wins: string }
+export interface Jackpot { pool: JackpotPool; operator: string; exponent: number; status: string; rtp: string; maxCostMinor: string; pots: JackpotPot[] }
+export interface GameRules { betLevelsMinor: string[]; defaultBetMinor: string; minStakeMinor: string; maxStakeMinor: string; maxRoundCostMinor: string; modes: string[]; minCycleMs: string; realityCheckIntervalMs: string; presentation: PresentationRules; jackpot: Jackpot }
 export interface Session { session: string; game: string; commitment: string; clientSeed: string; nextStep: string; rounds: string; openRound: Round; closed: boolean; rules: GameRules }
 export interface FreeRounds { grantId: string; games: string[]; stakeMinor: string; rounds: number; roundsLeft: number; expiresAtMs: string; maxWinMinor: string; wonMinor: string; state: string; roundsPlayed: number }
 export interface RealityCheck { netMinor: string; elapsedMs: string }
@@ -25,7 +30,7 @@ export interface OperatorGetWalletResponse { wallet: Wallet; position: Position;
 export interface IssuePlayerTokenRequest { player: string; wallet: string; ttlSeconds: string; casinoToken: string }
 export interface IssuePlayerTokenResponse { token: string; expiresAtMs: string }
 export interface LookUpTransactionRequest { wallet: string; transactionId: string }
-export interface StatementLine { walletSeq: string; timeMs: string; kind: string; changeMinor: string; balanceMinor: string; heldMinor: string; debtMinor: string; costMinor: string; winMinor: string; transactionId: string; originalTransactionId: string; game: string; session: string; round: string; step: string; reason: string; person: string; shardSeq: string; shardHash: string; actor: string; personVerified: boolean; amountMinor: string; paidMinor: string; grantId: string; freeStakeMinor: string; cappedMinor: string; resolution: string; carryChangeFraction: string; limits: Record<string, string>; casinoRound: string; casinoBalanceMinor: string }
+export interface StatementLine { walletSeq: string; timeMs: string; kind: string; changeMinor: string; balanceMinor: string; heldMinor: string; debtMinor: string; costMinor: string; winMinor: string; transactionId: string; originalTransactionId: string; game: string; session: string; round: string; step: string; reason: string; person: string; shardSeq: string; shardHash: string; actor: string; personVerified: boolean; amountMinor: string; paidMinor: string; grantId: string; freeStakeMinor: string; cappedMinor: string; resolution: string; carryChangeFraction: string; limits: Record<string, string>; casinoRound: string; casinoBalanceMinor: string; jackpot: JackpotPrize }
 export interface LookUpTransactionResponse { state: string; meaning: string; wallet: string; currency: string; exponent: number; transaction: StatementLine; reversal: StatementLine; position: Position; undone: boolean }
 export interface GetStatementRequest { wallet: string; fromMs: string; toMs: string; limit: number; cursor: string; newestFirst: boolean }
 export interface GetStatementResponse { wallet: string; currency: string; exponent: number; openingMinor: string; closingMinor: string; lines: StatementLine[]; nextCursor: string; earlier: string; position: Position; seamless: boolean; beginsMs: string }
@@ -45,10 +50,21 @@ export interface Bets { currency: string; levelsMinor: string[]; defaultMinor: s
 export interface CatalogueGame { game: string; modes: string[]; bets: Bets[]; version: string }
 export interface Catalogue { bets: Bets[]; games: CatalogueGame[] }
 export interface BrandCurrency { currency: string; exponent: number; minStakeMinor: string; maxStakeMinor: string }
-export interface Brand { operator: string; revision: string; jurisdiction: string; profile: JurisdictionProfile; minCycleMs: string; secondApprover: boolean; frameOrigins: string[]; timeZone: string; abandonedAfterMs: string; realityCheckIntervalMs: string; catalogue: Catalogue; hasCatalogue: boolean; changedAtMs: string; currencies: BrandCurrency[]; seamless: boolean; outboxHeld: boolean }
+export interface Brand { operator: string; revision: string; jurisdiction: string; profile: JurisdictionProfile; minCycleMs: string; secondApprover: boolean; frameOrigins: string[]; timeZone: string; abandonedAfterMs: string; realityCheckIntervalMs: string; catalogue: Catalogue; hasCatalogue: boolean; changedAtMs: string; currencies: BrandCurrency[]; seamless: boolean; outboxHeld: boolean; jackpotsHeld: boolean; jackpots: JackpotPool[] }
 export interface GetBrandResponse { brand: Brand }
 export interface ListBrandsRequest {  }
 export interface ListBrandsResponse { brands: Brand[] }
+export interface ListJackpotsRequest { operator: string; withShards: boolean }
+export interface JackpotPotId { operator: string; pool: string; currency: string; tier: string }
+export interface JackpotAmount { minor: string; micros: string }
+export interface JackpotChange { timeMs: string; kind: string; total: JackpotAmount; paidMinor: string }
+export interface JackpotAccount { pot: JackpotPotId; exponent: number; ended: boolean; fundMinor: string; total: JackpotAmount; paidMinor: string; readings: Record<string, JackpotAmount>; addedMinor: string; removedMinor: string; restored: JackpotAmount; unpaidMinor: string; wins: string; changes: JackpotChange[] }
+export interface JackpotWin { pot: JackpotPotId; number: string; round: string; timeMs: string; prizeMinor: string; fromMinor: string; toMinor: string; undone: boolean }
+export interface JackpotAdjustment { id: string; from: JackpotPotId; to: JackpotPotId; amountMinor: string }
+export interface JackpotAdjustmentStatus { adjustment: JackpotAdjustment; approvers: string[]; reason: string; appliedAtMs: string; expiresAtMs: string }
+export interface ListJackpotsResponse { jackpots: Jackpot[]; accounts: JackpotAccount[]; wins: JackpotWin[]; adjustments: JackpotAdjustmentStatus[]; stale: boolean; restoring: boolean; unreadShards: number[]; waitingClaims: number; oldestClaimAtMs: string }
+export interface AdjustJackpotRequest { adjustment: JackpotAdjustment; person: string; reason: string }
+export interface AdjustJackpotResponse { status: JackpotAdjustmentStatus }
 export interface GetAccessRequest { operator: string }
 export interface SigningKey { keyId: string; addedAtMs: string }
 export interface GrantCeiling { currency: string; dailyStakesMinor: string }
@@ -70,7 +86,7 @@ export interface SetLimitsResponse { wallet: Wallet; position: Position }
 export interface SignOutRequest { player: string; key: string; reason: string }
 export interface SignOutResponse { wallets: string[] }
 export interface ListOutboxRequest { operator: string; limit: number; cursor: string; status: string }
-export interface OutboxItem { transactionId: string; casinoRound: string; kind: string; status: string; operator: string; wallet: string; game: string; round: string; currency: string; exponent: number; amountMinor: string; createdAtMs: string; refusal: string; approver: string; settlement: string; lastError: string }
+export interface OutboxItem { transactionId: string; casinoRound: string; kind: string; status: string; operator: string; wallet: string; game: string; round: string; currency: string; exponent: number; amountMinor: string; createdAtMs: string; refusal: string; approver: string; settlement: string; lastError: string; jackpot: JackpotPrize }
 export interface OutboxTotal { operator: string; currency: string; exponent: number; kind: string; status: string; items: string; amountMinor: string; oldestCreatedAtMs: string }
 export interface ListOutboxResponse { items: OutboxItem[]; totals: OutboxTotal[]; nextCursor: string }
 export interface WalletOfPlayer { wallet: string; player: string; currency: string }
@@ -82,8 +98,9 @@ export interface GetShardsRequest {  }
 export interface CurrencySum { currency: string; sumMinor: string }
 export interface SequenceRange { fromSeq: string; toSeq: string }
 export interface PrunedHistory { toSeq: string; hash: string; beginsMs: string }
-export interface ShardHead { shard: number; epoch: number; shardSeq: string; shardHash: string; sums: CurrencySum[]; wallets: string; openRounds: string; firstSeq: string; writtenOff: SequenceRange[]; pruned: PrunedHistory }
-export interface GetShardsResponse { node: string; shards: ShardHead[]; otherShards: number[] }
+export interface JackpotCounter { pot: JackpotPotId; contributed: JackpotAmount; paidMinor: string; paidToMinor: string; waitingClaims: number }
+export interface ShardHead { shard: number; epoch: number; shardSeq: string; shardHash: string; sums: CurrencySum[]; wallets: string; openRounds: string; firstSeq: string; writtenOff: SequenceRange[]; pruned: PrunedHistory; jackpots: JackpotCounter[] }
+export interface GetShardsResponse { node: string; shards: ShardHead[]; otherShards: number[]; jackpots: JackpotAccount[]; jackpotsRestoring: boolean }
 export interface HashAtRequest { shard: number; shardSeq: string }
 export interface HashAtResponse { shardHash: string }
 export interface ReplayRequest { shard: number; fromSeq: string; toSeq: string; rangeOnly: boolean; contextSeqs: string[] }
@@ -133,7 +150,7 @@ export interface GetRevenueRequest { filter: ReportFilter; groupBy: string[]; li
 export interface Restatement { day: string; epoch: number; operator: string; currency: string; exponent: number; operations: string; paymentsMinor: string; stakesMinor: string; winsMinor: string }
 export interface LostInterval { epoch: number; fromMs: string; untilMs: string }
 export interface ReportCoverage { fromDay: string; toDay: string; provisional: boolean; watermarkMs: string; missingRecords: string; deletedDays: string[]; detailsFromDay: string; restatements: Restatement[]; lostIntervals: LostInterval[] }
-export interface RevenueRow { day: string; hourMs: string; operator: string; game: string; currency: string; exponent: number; players: string; rounds: string; turnoverMinor: string; winsMinor: string; ggrMinor: string; freeRounds: string; freeStakesMinor: string; freeWinsMinor: string; netMinor: string; refundedRounds: string; refundsMinor: string; month: string }
+export interface RevenueRow { day: string; hourMs: string; operator: string; game: string; currency: string; exponent: number; players: string; rounds: string; turnoverMinor: string; winsMinor: string; ggrMinor: string; freeRounds: string; freeStakesMinor: string; freeWinsMinor: string; netMinor: string; refundedRounds: string; refundsMinor: string; month: string; jackpotWinsMinor: string }
 export interface GetRevenueResponse { coverage: ReportCoverage; rows: RevenueRow[]; totals: RevenueRow[]; nextPageToken: string }
 export interface GetReturnsRequest { filter: ReportFilter; limit: number; pageToken: string }
 export interface ReturnRow { game: string; version: string; moduleDigest: string; mode: string; currency: string; exponent: number; rounds: string; turnoverMinor: string; winsMinor: string; actualRtp: string; meanRtp: string; declaredRtp: string; bandLow: string; bandHigh: string; verdict: string }
@@ -142,18 +159,21 @@ export interface GetLiabilityRequest { filter: ReportFilter; day: string }
 export interface LiabilityRow { operator: string; game: string; currency: string; exponent: number; openRounds: string; stakesMinor: string; winsMinor: string; liabilityMinor: string; oldestOpenedAtMs: string }
 export interface GetLiabilityResponse { coverage: ReportCoverage; rows: LiabilityRow[] }
 export interface ListLargeWinsRequest { filter: ReportFilter; minWinMinor: string; limit: number }
-export interface ReportedRound { round: string; operator: string; wallet: string; session: string; game: string; moduleDigest: string; mode: string; currency: string; exponent: number; betMinor: string; costMinor: string; winMinor: string; balanceMinor: string; grant: string; status: string; resolution: string; openedAtMs: string; closedAtMs: string; day: string; shard: number }
+export interface ReportedRound { round: string; operator: string; wallet: string; session: string; game: string; moduleDigest: string; mode: string; currency: string; exponent: number; betMinor: string; costMinor: string; winMinor: string; balanceMinor: string; grant: string; status: string; resolution: string; openedAtMs: string; closedAtMs: string; day: string; shard: number; jackpotMinor: string }
 export interface ListLargeWinsResponse { coverage: ReportCoverage; rounds: ReportedRound[] }
 export interface GetReconciliationRequest { filter: ReportFilter; byMonth: boolean; limit: number; pageToken: string }
 export interface ReconciliationRow { day: string; operator: string; currency: string; exponent: number; openingMinor: string; depositsMinor: string; withdrawalsMinor: string; correctionsMinor: string; stakesMinor: string; winsMinor: string; debtChangeMinor: string; closingMinor: string; transactions: string; fromCasinoMinor: string; toCasinoMinor: string; openingEscrowMinor: string; closingEscrowMinor: string; openingDebtMinor: string; closingDebtMinor: string; turnoverMinor: string; ggrMinor: string; freeWinsMinor: string; openWinsChangeMinor: string; refundRoundingMinor: string; lastDay: string; correctionsSplit: boolean; chargebacksMinor: string; manualCorrectionsMinor: string; reversedDepositsMinor: string; reversedWithdrawalsMinor: string }
 export interface GetReconciliationResponse { coverage: ReportCoverage; rows: ReconciliationRow[]; nextPageToken: string }
+export interface GetJackpotReportRequest { filter: ReportFilter; byMonth: boolean; accounts: JackpotAccount[] }
+export interface JackpotRow { day: string; lastDay: string; operator: string; pool: string; tier: string; currency: string; exponent: number; openingMinor: string; contributionsMinor: string; seedsMinor: string; prizesMinor: string; adjustmentsMinor: string; restoresMinor: string; closingMinor: string; wins: string }
+export interface GetJackpotReportResponse { coverage: ReportCoverage; rows: JackpotRow[] }
 export interface ListTransactionsRequest { filter: ReportFilter; transactionId: string; limit: number; pageToken: string }
 export interface ReportedTransaction { transactionId: string; originalTransactionId: string; kind: string; operator: string; wallet: string; currency: string; exponent: number; amountMinor: string; balanceMinor: string; actor: string; timeMs: string; day: string; shard: number; seq: string; voidedByEpoch: number; reversedKind: string }
 export interface ListTransactionsResponse { coverage: ReportCoverage; transactions: ReportedTransaction[]; nextPageToken: string; voided: ReportedTransaction[] }
 export interface ListRoundsRequest { wallet: string; limit: number; pageToken: string }
 export interface ListRoundsResponse { coverage: ReportCoverage; rounds: ReportedRound[]; nextPageToken: string }
 export interface GetRoundRequest { round: string; pageToken: string }
-export interface ReportedStep { epoch: number; seq: string; kind: string; timeMs: string; roundWinMinor: string; balanceMinor: string; step: string; action: number; choice: number; output: string; unitStake: string; roundWinFraction: string; carriedMinor: string }
+export interface ReportedStep { epoch: number; seq: string; kind: string; timeMs: string; roundWinMinor: string; balanceMinor: string; step: string; action: number; choice: number; output: string; unitStake: string; roundWinFraction: string; carriedMinor: string; jackpot: JackpotPrize }
 export interface GetRoundResponse { coverage: ReportCoverage; round: ReportedRound; steps: ReportedStep[]; nextPageToken: string; casinoRound: string }
 export interface ListWebhooksRequest {  }
 export interface WebhookDelivery { id: string; kind: string; shard: number; seq: string; cursor: string; outcome: string; attempts: number; timeMs: string; durationMs: string; status: number; reason: string; body: string }
@@ -220,6 +240,8 @@ export interface Procedures {
   "OperatorService/ListOpenRounds": [ListOpenRoundsRequest, ListOpenRoundsResponse];
   "BrandService/GetBrand": [GetBrandRequest, GetBrandResponse];
   "BrandService/ListBrands": [ListBrandsRequest, ListBrandsResponse];
+  "BrandService/ListJackpots": [ListJackpotsRequest, ListJackpotsResponse];
+  "BrandService/AdjustJackpot": [AdjustJackpotRequest, AdjustJackpotResponse];
   "AccessService/GetAccess": [GetAccessRequest, GetAccessResponse];
   "PromotionService/GrantFreeRounds": [GrantFreeRoundsRequest, GrantFreeRoundsResponse];
   "PromotionService/ListFreeRounds": [ListFreeRoundsRequest, ListFreeRoundsResponse];
@@ -247,6 +269,7 @@ export interface Procedures {
   "ReportService/GetLiability": [GetLiabilityRequest, GetLiabilityResponse];
   "ReportService/ListLargeWins": [ListLargeWinsRequest, ListLargeWinsResponse];
   "ReportService/GetReconciliation": [GetReconciliationRequest, GetReconciliationResponse];
+  "ReportService/GetJackpotReport": [GetJackpotReportRequest, GetJackpotReportResponse];
   "ReportService/ListTransactions": [ListTransactionsRequest, ListTransactionsResponse];
   "ReportService/ListRounds": [ListRoundsRequest, ListRoundsResponse];
   "ReportService/GetRound": [GetRoundRequest, GetRoundResponse];

@@ -6,6 +6,12 @@ export interface GetWalletRequest {
   readonly commitNext: boolean;
 }
 
+export interface JackpotPrize {
+  readonly pool: string;
+  readonly tier: string;
+  readonly prizeMinor: bigint;
+}
+
 export interface Round {
   readonly round: string;
   readonly moduleDigest: string;
@@ -17,6 +23,8 @@ export interface Round {
   readonly grantId: string;
   readonly winSoFarFraction: bigint;
   readonly casinoRound: string;
+  readonly jackpot?: JackpotPrize;
+  readonly jackpotPending: boolean;
 }
 
 export interface PresentationRules {
@@ -25,6 +33,40 @@ export interface PresentationRules {
   readonly noLossCelebration: boolean;
   readonly showNetPosition: boolean;
   readonly showElapsedTime: boolean;
+}
+
+export interface JackpotTier {
+  readonly name: string;
+  readonly ratePpm: bigint;
+  readonly seedMinor: bigint;
+  readonly oddsMinor: bigint;
+  readonly capMinor: bigint;
+}
+
+export interface JackpotPool {
+  readonly id: string;
+  readonly name: string;
+  readonly currency: string;
+  readonly games: string[];
+  readonly tiers: JackpotTier[];
+  readonly paused: boolean;
+}
+
+export interface JackpotPot {
+  readonly tier: string;
+  readonly amountMinor: bigint;
+  readonly meanOddsMinor: bigint;
+  readonly wins: bigint;
+}
+
+export interface Jackpot {
+  readonly pool?: JackpotPool;
+  readonly operator: string;
+  readonly exponent: number;
+  readonly status: string;
+  readonly rtp: string;
+  readonly maxCostMinor: bigint;
+  readonly pots: JackpotPot[];
 }
 
 export interface GameRules {
@@ -37,6 +79,7 @@ export interface GameRules {
   readonly minCycleMs: bigint;
   readonly realityCheckIntervalMs: bigint;
   readonly presentation?: PresentationRules;
+  readonly jackpot?: Jackpot;
 }
 
 export interface Session {
@@ -141,6 +184,8 @@ export interface Game {
   readonly stakeMultipleMinor: bigint;
   readonly actions: Action[];
   readonly unitStake: bigint;
+  readonly jackpotPool: string;
+  readonly jackpotRtp: string;
 }
 
 export interface ListGamesResponse {
@@ -203,6 +248,8 @@ export interface PlayResponse {
   readonly carriedMinor: bigint;
   readonly carryFraction: bigint;
   readonly casinoRound: string;
+  readonly jackpot?: JackpotPrize;
+  readonly jackpotTerms: Uint8Array;
 }
 
 export interface LookUpStepRequest {
@@ -233,6 +280,7 @@ export interface WalletChange {
   readonly kind: string;
   readonly changeMinor: bigint;
   readonly balanceMinor: bigint;
+  readonly jackpot?: JackpotPrize;
 }
 
 export interface WatchWalletResponse {
@@ -270,6 +318,7 @@ export interface PlayerRound {
   readonly grantId: string;
   readonly resolution: string;
   readonly partial: boolean;
+  readonly jackpot?: JackpotPrize;
 }
 
 export interface ListPlayerRoundsResponse {
@@ -284,6 +333,16 @@ export interface ProveRoundRequest {
 
 export interface ProveRoundResponse {
   readonly proofJson: string;
+}
+
+export interface GetJackpotsRequest {
+  readonly game: string;
+  readonly currency: string;
+}
+
+export interface GetJackpotsResponse {
+  readonly jackpots: Jackpot[];
+  readonly stale: boolean;
 }
 
 export interface RedeemRequest {
@@ -343,6 +402,7 @@ export interface Procedures {
   GetRules: { request: GetRulesRequest; response: GetRulesResponse };
   ListPlayerRounds: { request: ListPlayerRoundsRequest; response: ListPlayerRoundsResponse };
   ProveRound: { request: ProveRoundRequest; response: ProveRoundResponse };
+  GetJackpots: { request: GetJackpotsRequest; response: GetJackpotsResponse };
   Redeem: { request: RedeemRequest; response: RedeemResponse };
   Renew: { request: RenewRequest; response: RenewResponse };
 }
@@ -359,6 +419,7 @@ export const procedures = {
   GetRules: { service: "LobbyService", frame: 0, response: "GetRulesResponse", reads: true },
   ListPlayerRounds: { service: "LobbyService", frame: 0, response: "ListPlayerRoundsResponse", reads: true },
   ProveRound: { service: "LobbyService", frame: 0, response: "ProveRoundResponse", reads: true },
+  GetJackpots: { service: "LobbyService", frame: 0, response: "GetJackpotsResponse", reads: true },
   Redeem: { service: "LaunchService", frame: 0, response: "RedeemResponse", reads: false },
   Renew: { service: "LaunchService", frame: 0, response: "RenewResponse", reads: true },
 } as const;
@@ -368,6 +429,11 @@ export const fields: Record<string, Record<string, string>> = {
     wallet: "string",
     stale: "boolean",
     commitNext: "boolean",
+  },
+  JackpotPrize: {
+    pool: "string",
+    tier: "string",
+    prizeMinor: "bigint",
   },
   Round: {
     round: "string",
@@ -380,6 +446,8 @@ export const fields: Record<string, Record<string, string>> = {
     grantId: "string",
     winSoFarFraction: "bigint",
     casinoRound: "string",
+    jackpot: "JackpotPrize?",
+    jackpotPending: "boolean",
   },
   PresentationRules: {
     noAutoplay: "boolean",
@@ -387,6 +455,36 @@ export const fields: Record<string, Record<string, string>> = {
     noLossCelebration: "boolean",
     showNetPosition: "boolean",
     showElapsedTime: "boolean",
+  },
+  JackpotTier: {
+    name: "string",
+    ratePpm: "bigint",
+    seedMinor: "bigint",
+    oddsMinor: "bigint",
+    capMinor: "bigint",
+  },
+  JackpotPool: {
+    id: "string",
+    name: "string",
+    currency: "string",
+    games: "string[]",
+    tiers: "JackpotTier[]",
+    paused: "boolean",
+  },
+  JackpotPot: {
+    tier: "string",
+    amountMinor: "bigint",
+    meanOddsMinor: "bigint",
+    wins: "bigint",
+  },
+  Jackpot: {
+    pool: "JackpotPool?",
+    operator: "string",
+    exponent: "number",
+    status: "string",
+    rtp: "string",
+    maxCostMinor: "bigint",
+    pots: "JackpotPot[]",
   },
   GameRules: {
     betLevelsMinor: "bigint[]",
@@ -398,6 +496,7 @@ export const fields: Record<string, Record<string, string>> = {
     minCycleMs: "bigint",
     realityCheckIntervalMs: "bigint",
     presentation: "PresentationRules?",
+    jackpot: "Jackpot?",
   },
   Session: {
     session: "string",
@@ -491,6 +590,8 @@ export const fields: Record<string, Record<string, string>> = {
     stakeMultipleMinor: "bigint",
     actions: "Action[]",
     unitStake: "bigint",
+    jackpotPool: "string",
+    jackpotRtp: "string",
   },
   ListGamesResponse: {
     games: "Game[]",
@@ -547,6 +648,8 @@ export const fields: Record<string, Record<string, string>> = {
     carriedMinor: "bigint",
     carryFraction: "bigint",
     casinoRound: "string",
+    jackpot: "JackpotPrize?",
+    jackpotTerms: "Uint8Array",
   },
   LookUpStepRequest: {
     wallet: "string",
@@ -572,6 +675,7 @@ export const fields: Record<string, Record<string, string>> = {
     kind: "string",
     changeMinor: "bigint",
     balanceMinor: "bigint",
+    jackpot: "JackpotPrize?",
   },
   WatchWalletResponse: {
     changes: "WalletChange[]",
@@ -602,6 +706,7 @@ export const fields: Record<string, Record<string, string>> = {
     grantId: "string",
     resolution: "string",
     partial: "boolean",
+    jackpot: "JackpotPrize?",
   },
   ListPlayerRoundsResponse: {
     rounds: "PlayerRound[]",
@@ -613,6 +718,14 @@ export const fields: Record<string, Record<string, string>> = {
   },
   ProveRoundResponse: {
     proofJson: "string",
+  },
+  GetJackpotsRequest: {
+    game: "string",
+    currency: "string",
+  },
+  GetJackpotsResponse: {
+    jackpots: "Jackpot[]",
+    stale: "boolean",
   },
   RedeemRequest: {
     key: "string",
