@@ -134,6 +134,9 @@ func names(node *kong.Node, words []string) error {
 			for _, group := range node.AllFlags(false) {
 				for _, f := range group {
 					known["--"+f.Name] = true
+					if f.Tag.Negatable != "" {
+						known["--no-"+f.Name] = true
+					}
 				}
 			}
 			if !known[flag] {
