@@ -20,7 +20,10 @@ func TestLong_PagesJackpotAudit(t *testing.T) {
 	run := pageTests(t)
 	c := startClusterOf(t, program(t), t.TempDir(), nil, "--jackpot")
 	wins := func() []*edgereelv1.JackpotWin {
-		list, _ := c.client.Operator(c.file.OperatorToken).ListJackpots(t.Context(), &edgereelv1.ListJackpotsRequest{})
+		list, err := c.client.Operator(c.file.OperatorToken).ListJackpots(t.Context(), &edgereelv1.ListJackpotsRequest{})
+		if err != nil || len(list.GetJackpots()) == 0 {
+			t.Fatalf("dev has no jackpot: %v", err)
+		}
 		return list.GetWins()
 	}
 	var round string
