@@ -44,6 +44,9 @@ type PotAdjustment struct {
 	Approvers  []string `json:"approvers"`
 	FirstActor string   `json:"first_actor"`
 	Reason     string   `json:"reason"`
+	// Terms are those of the receiving pot at the first approval, which lapses if they change.
+	// Otherwise one person could make an empty pot easy to win just before the money arrives.
+	Terms wallet.JackpotTier `json:"terms,omitzero"`
 	// ExpiresAtMS is set until the second approval, and AppliedAtMS from then on.
 	ExpiresAtMS int64 `json:"expires_at_ms,omitempty"`
 	AppliedAtMS int64 `json:"applied_at_ms,omitempty"`
@@ -69,7 +72,9 @@ func (e *editing) adjustPot(op *AdjustPot) *Refusal {
 		return r
 	}
 	pots, byToken := e.pots, op.ByToken || e.byToken
-	pots.Adjustments = slices.DeleteFunc(slices.Clone(pots.Adjustments), func(a PotAdjustment) bool { return a.Expired(e.op.AtMS) })
+	pots.Adjustments = slices.DeleteFunc(slices.Clone(pots.Adjustments), func(a PotAdjustment) bool {
+		return a.Expired(e.op.AtMS) || a.ExpiresAtMS != 0 && a.Terms != e.termsOf(a.To)
+	})
 	first := pots.Adjustment(op.PotTransfer)
 	switch {
 	case first == nil:
@@ -97,7 +102,8 @@ func (e *editing) adjustPot(op *AdjustPot) *Refusal {
 	}
 	if first == nil {
 		pots.Adjustments = append(pots.Adjustments[max(len(pots.Adjustments)+1-keptAdjustments, 0):], PotAdjustment{
-			PotTransfer: op.PotTransfer, Approvers: []string{e.op.Person}, FirstActor: e.op.Actor, Reason: e.op.Reason, ExpiresAtMS: e.op.AtMS + approvalLifeMS,
+			PotTransfer: op.PotTransfer, Approvers: []string{e.op.Person}, FirstActor: e.op.Actor, Reason: e.op.Reason,
+			Terms: e.termsOf(op.To), ExpiresAtMS: e.op.AtMS + approvalLifeMS,
 		})
 	} else {
 		first.Approvers, first.ExpiresAtMS, first.AppliedAtMS = []string{first.Approvers[0], e.op.Person}, 0, e.op.AtMS
@@ -113,18 +119,26 @@ func approverOf(actor string) string { return strings.TrimPrefix(subjectOf(actor
 // checkPot refuses a pot that neither the book nor its operator knows, so that a typing error
 // cannot create one.
 func (s *State) checkPot(id wallet.PotID) *Refusal {
-	known := id == wallet.PotID{}
+	known := id == wallet.PotID{} || s.termsOf(id).Name != ""
 	for i := range s.pots.Book.Pots {
 		known = known || s.pots.Book.Pots[i].ID == id
-	}
-	for _, pool := range s.operators[id.Operator].Jackpots() {
-		hasTier := slices.ContainsFunc(pool.Tiers, func(t wallet.JackpotTier) bool { return t.Name == id.Tier })
-		known = known || hasTier && pool.ID == id.Pool && pool.Currency == id.Currency
 	}
 	if !known {
 		return refuse(CodeInvalid, "List the operator's jackpots.", "operator %.64q has no pot %.64q in %.16q", id.Operator, id.Pool+"/"+id.Tier, id.Currency)
 	}
 	return nil
+}
+
+// termsOf returns a pot's current terms, or the zero value if its operator does not list it.
+func (s *State) termsOf(id wallet.PotID) wallet.JackpotTier {
+	for _, pool := range s.operators[id.Operator].Jackpots() {
+		for _, tier := range pool.Tiers {
+			if pool.ID == id.Pool && pool.Currency == id.Currency && tier.Name == id.Tier {
+				return tier
+			}
+		}
+	}
+	return wallet.JackpotTier{}
 }
 
 func (t PotTransfer) describe() string {

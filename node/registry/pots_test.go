@@ -85,6 +85,31 @@ func TestPots_AnAdjustmentNeedsTwoApprovers(t *testing.T) {
 	}
 }
 
+func TestPots_BothApproversAgreeToTheSameTerms(t *testing.T) {
+	d, to := potDesk(t), goldPot()
+	to.Tier = "new"
+	define := func(revision uint64, oddsMinor int64) {
+		pool := wallet.JackpotPool{ID: to.Pool, Currency: to.Currency, Games: []string{"reels"}, Tiers: []wallet.JackpotTier{{Name: to.Tier, RatePPM: 1, SeedMinor: 1, OddsMinor: oddsMinor}}}
+		profile := &wallet.Operator{Operator: to.Operator, Settings: &wallet.OperatorSettings{Revision: revision, JackpotCluster: "c", Jackpots: []wallet.JackpotPool{pool}}}
+		d.must(t, "ben", registry.Op{PutOperator: &registry.PutOperator{Summary: "pool", Replaces: revision - 1, Profile: wallet.EncodeOp(profile)}})
+	}
+	approve := func(name string, wantMinor int64) {
+		t.Helper()
+		d.must(t, name, by(name, registry.Op{AdjustPot: &registry.AdjustPot{PotTransfer: registry.PotTransfer{ID: "a", From: goldPot(), To: to, AmountMinor: 200}}}))
+		if got := d.state.Jackpots().Pot(to).FundMinor(); got != wantMinor {
+			t.Fatalf("after the approval of %s, the pot holds %d, want %d", name, got, wantMinor)
+		}
+	}
+	define(1, 1_000_000)
+	approve("ann", 0)
+	define(2, 100)
+	approve("ben", 0)
+	approve("ann", 200)
+	define(3, 1_000_000) // retries of an applied adjustment still have no effect
+	approve("ben", 200)
+	approve("ann", 200)
+}
+
 func TestPots_OpeningNeedsEveryShard(t *testing.T) {
 	d := potDesk(t)
 	d.must(t, "node a", registry.Op{Place: &registry.Place{Next: placement.Placement{Cluster: "c", Seq: 1, Registry: placement.Shard{Voters: []string{"a"}}, Shards: []placement.Shard{
