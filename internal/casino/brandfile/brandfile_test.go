@@ -54,7 +54,7 @@ func TestReadCatalogue_NamesTheCause(t *testing.T) {
 		{"games:\n- game:\u00a0a", "line 2 has a non-breaking space"},
 		{"```yaml\ngames: []\n```", "line 1 is a Markdown fence"},
 		{"// spring\n{\"games\":[]}", "use # for comments"},
-		{"jackpots:\n", "lists no games"},
+		{"jackpots:\n", `only "jackpots: []"`},
 		{"jackpots: []\nbets: []", "lists no games"},
 		{"jackpots:\n- tiers:\n  - rate_ppm: 0.5%", "5000 for 0.5%"},
 		{"games: [a]", "line 1: the value has the wrong form"},

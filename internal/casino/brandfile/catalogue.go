@@ -45,7 +45,7 @@ func ReadCatalogue(r io.Reader) (*edgereelv1.SetBrandRequest, error) {
 	case c.Schema != schema:
 		return nil, fmt.Errorf("the file has schema %d, and this program reads %d", c.Schema, schema)
 	case c.Games == nil && (c.Jackpots == nil || c.Bets != nil):
-		return nil, errors.New(`the file lists no games: write "games: []" if you want to offer none`)
+		return nil, errors.New(`the file lists no games: write "games: []" if you want to offer none, or only "jackpots: []" to end all jackpots`)
 	}
 	req := &edgereelv1.SetBrandRequest{}
 	if c.Games != nil {
