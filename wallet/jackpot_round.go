@@ -67,6 +67,18 @@ func (s *Shard) poolOf(a *account, game string) *JackpotPool {
 	return s.operators[a.operator].ActivePool(s.cluster, game, a.currency.Code)
 }
 
+// queueHasRoom reports whether the queue has more free places than the operator has claims. A busy
+// operator thus leaves room for the others.
+func (s *Shard) queueHasRoom(operator string) bool {
+	free := maxPendingClaims - len(s.claims)
+	for i := range s.claims {
+		if s.claims[i].Pot.Operator == operator {
+			free--
+		}
+	}
+	return free > 0
+}
+
 // preparePool sets the pool of a new paid round. It refuses a round whose contribution could
 // not be counted or whose prize could not be paid, so that no refusal depends on the draw.
 func (s *Shard) preparePool(ev *Evaluation, a *account, costMinor, maxWinMinor int64) error {
@@ -74,7 +86,7 @@ func (s *Shard) preparePool(ev *Evaluation, a *account, costMinor, maxWinMinor i
 	if pool == nil || costMinor == 0 {
 		return nil
 	}
-	if len(s.claims) >= maxPendingClaims {
+	if !s.queueHasRoom(a.operator) {
 		return refuseRetryable(CodeJackpotBusy, "jackpot %q takes no rounds until its waiting winners are paid", pool.ID)
 	}
 	if most, err := Add(maxWinMinor, MaxPrizeMinor); err != nil || !s.hasRoom(a, costMinor, most) {

@@ -163,15 +163,29 @@ func TestJackpot_NoRoundOpensUnlessItsPrizeFits(t *testing.T) {
 }
 
 func TestJackpot_AFullQueueStopsNewRounds(t *testing.T) {
-	w, id := jackpotWorld(t)
-	for i := range int64(1024) {
-		winner := wallet.ID{2, byte(i), byte(i >> 8)}
-		w.must(&wallet.OpenWallet{Operator: operator, Currency: "EUR", Wallet: winner}, deposit(winner, decimal(i), 10))
-		w.must(w.drawn(spin(winner, w.session(winner, "k", "lines"), 1, 10), outcome{}, mini))
+	w, _ := jackpotWorld(t)
+	profile, _ := w.s.OperatorProfile(operator)
+	w.must(&wallet.Operator{Operator: "rival", Settings: profile.Settings})
+	var players int64
+	round := func(brand string, tier uint8) *wallet.Play {
+		players++
+		id := wallet.ID{2, byte(players), byte(players >> 8)}
+		funds := deposit(id, decimal(players), 10)
+		funds.Operator = brand
+		w.must(&wallet.OpenWallet{Operator: brand, Currency: "EUR", Wallet: id}, funds)
+		return w.drawn(spin(id, w.session(id, "k", "lines"), 1, 10), outcome{}, tier)
 	}
-	w.refused(wallet.NotAppliedRetryable, wallet.CodeJackpotBusy, w.drawn(spin(id, 1, 1, 10), outcome{}, miss))
+	for range 1024 {
+		w.apply(round(operator, mini))
+	}
+	w.must(round("rival", miss))
+	w.refused(wallet.NotAppliedRetryable, wallet.CodeJackpotBusy, round(operator, miss))
 	w.must(w.award(0))
-	w.must(w.drawn(spin(id, 1, 1, 10), outcome{}, miss))
+	w.must(round(operator, mini))
+	for range 256 { // half of what the first operator has left
+		w.must(round("rival", mini))
+	}
+	w.refused(wallet.NotAppliedRetryable, wallet.CodeJackpotBusy, round("rival", miss))
 }
 
 func TestJackpot_InvalidPoolsAreRefused(t *testing.T) {
