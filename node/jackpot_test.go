@@ -19,6 +19,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/internal/testkit/pools"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
@@ -192,6 +193,30 @@ func TestJackpot_OnlyWinnersWaitForTheRegistry(t *testing.T) {
 			c.Errorf("the client is shown {%v}", shown)
 		}
 		c.awaitMetric(1, `jackpot_claims\S* 0`)
+	})
+}
+
+func TestJackpot_ARestartDoesNotMakeOldPotsFresh(t *testing.T) {
+	withPots(t, threeRegions, func(c *potCluster) {
+		c.setPools("acme", certainGold())
+		c.fund("acme", 5000)
+		p := c.newPlayer("acme", "eu-west", tableGame)
+		p.awaitShown(5000+pools.SeedMinor, false)
+		must(c.T, c.nodes[2].Roster().RegistryLog.Snapshot())
+		c.kill(2)
+		c.via = 0
+		p.wins(p.next(), 5000+bareMinor)
+		c.kill(0)
+		c.kill(1)
+		<-time.After(time.Minute) // virtual time
+
+		c.revive(2)
+		c.via = 2
+		if shown := returns(c.T, "", p.lobby().GetJackpots, &edgereelv1.GetJackpotsRequest{}); !shown.GetStale() || !c.list("acme").GetStale() {
+			c.Errorf("a pot that has been won is shown as {%v}", shown)
+		}
+		c.revive(0)
+		p.awaitShown(pools.SeedMinor, false)
 	})
 }
 
@@ -390,21 +415,36 @@ func TestJackpot_TripsNeitherAlarmNorCanary(t *testing.T) {
 		c.setPools("acme", pools.Certain("gold", 100, canaryGame))
 		r, p := c.startCanary(), c.newPlayer("acme", "eu-west", canaryGame)
 		var gameWinsMinor int64
-		for range 20 {
-			c.fund("acme", 1e12)
-			res := p.wins(p.next(), 1e12+bareMinor)
-			gameWinsMinor += res.GetWinMinor() - res.GetJackpot().GetPrizeMinor()
+		for i := range 1000 { // the rounds that a canary's first check needs
+			prizeMinor := int64(bareMinor)
+			if i < 20 {
+				c.fund("acme", 1e12)
+				prizeMinor += 1e12
+			}
+			gameWinsMinor += p.wins(p.next(), prizeMinor).GetWinMinor() - prizeMinor
 		}
+		c.awaitMetric(0, `canary_rounds\S* 1000`)
 		<-time.After(15 * time.Second) // virtual time, in which both watchers run
 		if now := c.nodes[0].Registry().State().Release(canaryGame, r.Version); now.Phase != registry.Canary || len(now.Alarms) != 0 {
 			c.Errorf("the release is %+v", now)
 		}
 		if tallies := c.nodes[0].Builds(1, canaryGame).Tallies; !slices.ContainsFunc(tallies, func(t wallet.Tally) bool {
-			return t.Digest == wallet.Hash(r.Module) && t.Rounds == 20 && t.ReturnX1000000 == uint64(gameWinsMinor)*10_000
+			return t.Digest == wallet.Hash(r.Module) && t.Rounds == 1000 && t.ReturnX1000000 == uint64(gameWinsMinor)*10_000
 		}) {
 			c.Errorf("the game paid %d, but its tallies are %+v", gameWinsMinor, tallies)
 		}
 	})
+}
+
+// lenientReport allows any RTP up to 300%, so that the game's own luck cannot fail a check.
+func (c *potCluster) lenientReport() []byte {
+	r, err := gate.ParseReport(report(c.T, 0.48))
+	must(c.T, err)
+	m := &r.Modes[0]
+	m.Exact.RTPWorst, m.Exact.RTPOptimal, m.Declared.MaxWinX = "0", "3", 10_000
+	b, err := r.JSON()
+	must(c.T, err)
+	return b
 }
 
 // startCanary gives all rounds to a release with a report, which alarms and canaries need.
@@ -420,7 +460,7 @@ func (c *potCluster) startCanary() registry.Release {
 	for _, op := range []registry.Op{
 		{Person: "ann", AddKey: &registry.AddKey{Studio: releases.BuiltinStudio, PublicKey: key}},
 		{ID: "push", Person: "ann", Draft: &registry.DraftOp{Release: r}},
-		{Person: "ann", Verdict: &registry.Verdict{Game: r.Game, Version: r.Version, Attempt: "push", Passed: true, Report: store(report(c.T, 0.48))}},
+		{Person: "ann", Verdict: &registry.Verdict{Game: r.Game, Version: r.Version, Attempt: "push", Passed: true, Report: store(c.lenientReport())}},
 		{Person: "ben", Move: &registry.Move{Game: r.Game, Version: r.Version, To: registry.Approved}},
 		{Person: "ben", Move: &registry.Move{Game: r.Game, Version: r.Version, To: registry.Canary, ShareX10000: wallet.ShareAll}},
 	} {

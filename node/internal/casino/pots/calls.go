@@ -22,7 +22,7 @@ func (s *Service) Show(operator, game, currency string) *edgereelv1.GetJackpotsR
 	shown := slices.DeleteFunc(state.Jackpots().Jackpots(state.Operator(operator), s.cfg.Cluster), func(j *edgereelv1.Jackpot) bool {
 		return game != "" && !slices.Contains(j.GetPool().GetGames(), game) || currency != "" && j.GetPool().GetCurrency() != currency
 	})
-	return &edgereelv1.GetJackpotsResponse{Jackpots: shown, Stale: len(shown) > 0 && s.age() > staleAfter}
+	return &edgereelv1.GetJackpotsResponse{Jackpots: shown, Stale: len(shown) > 0 && s.stale()}
 }
 
 // List returns the jackpots of an operator, or of all if it is "".
@@ -35,7 +35,7 @@ func (s *Service) List(ctx context.Context, operator string, withShards bool) *e
 	visible := func(owner string) bool { return operator == "" || owner == operator }
 	res := &edgereelv1.ListJackpotsResponse{
 		Accounts: pots.Book.Accounts(operator, state.Operator), Wins: pots.Book.Wins(operator),
-		Stale: s.age() > staleAfter, Restoring: pots.Book.Cluster != "" && pots.Book.Cluster != s.cfg.Cluster,
+		Stale: s.stale(), Restoring: pots.Book.Cluster != "" && pots.Book.Cluster != s.cfg.Cluster,
 	}
 	for _, profile := range state.Operators() {
 		if visible(profile.Operator) {

@@ -52,7 +52,7 @@ type Service struct {
 	cfg Config
 	// counted is when this node's pots last included every shard. It is nil until there is a pool.
 	counted atomic.Pointer[time.Time]
-	// source is the leader from which this node last heard.
+	// source is the leader from which this node last heard, which may be itself.
 	source atomic.Pointer[string]
 }
 
@@ -78,6 +78,7 @@ func (s *Service) Run(ctx context.Context) {
 		if !s.cfg.Registry.Leads() {
 			s.follow(ctx)
 		} else if now := time.Now(); now.After(due) || !s.isOpen() {
+			s.source.Store(&s.cfg.Node)
 			due = now.Add(countEvery - followEvery/2)
 			if err := s.count(ctx); err != nil {
 				s.cfg.Log.DebugContext(ctx, "the jackpots were not updated", "error", err)
@@ -99,6 +100,13 @@ func (s *Service) age() time.Duration {
 		return time.Since(*at)
 	}
 	return 0
+}
+
+// stale reports whether the pots may be too old to show. Until a restarted node finds a leader, its
+// pots may be as old as the last operation in its registry.
+func (s *Service) stale() bool {
+	unconfirmed := *s.source.Load() == "" && !s.cfg.Registry.Leads()
+	return s.age() > staleAfter || unconfirmed && s.cfg.Now().Sub(time.UnixMilli(s.cfg.Registry.State().AtMS())) > staleAfter
 }
 
 func (s *Service) publish() {
