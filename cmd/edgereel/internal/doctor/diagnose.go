@@ -195,13 +195,21 @@ func (c *cluster) answers(node string) bool {
 }
 
 // leaders reports Raft groups that have no leader although a quorum of their voters
-// responds.
+// responds, and shards whose responding replicas all wait to join.
 func (c *cluster) leaders() {
+	var empty []uint32
 	for _, s := range c.view.Shards() {
+		if s.GetLeader() == "" && len(s.GetVoters()) == 0 {
+			empty = append(empty, s.GetShard())
+		}
 		if s.GetLeader() == "" && c.majority(s.GetVoters()) {
 			c.fail(fmt.Sprintf("shard %d", s.GetShard()), "it has no leader, although a quorum of its voters responds",
 				"run doctor again in ten seconds; if this persists, check the logs of "+strings.Join(s.GetVoters(), ", ")+" for why elections fail")
 		}
+	}
+	if len(empty) > 0 {
+		c.fail(admin.GroupNames(empty), "there is no leader, and every replica that responds is empty",
+			"start the voters with their data directories; if all of those are lost, see docs/operate/disasters.md#restore-a-backup")
 	}
 	for _, n := range c.nodes {
 		// Check only registry voters. Other nodes learn the leader only when they call

@@ -142,6 +142,11 @@ func TestDiagnose(t *testing.T) {
 				n[i].Status.Shards[1].Leader = ""
 			}
 		}, "shard 2", "no leader", 0},
+		{"restored voters without their data", func(_ *testing.T, n []Node) {
+			for _, node := range n {
+				node.Status.Shards[1] = &edgereelv1.ShardStatus{Shard: 2}
+			}
+		}, "shard 2", "every replica that responds is empty", 0},
 		{"a replica that differs", func(_ *testing.T, n []Node) { n[2].Status.Shards[0].Trouble = "it differs" }, "shard 1 on ap", "differs", 0},
 		{"an unreachable archive", func(t *testing.T, n []Node) {
 			n[1].Metrics = metrics(t, map[string]float64{`edgereel_archive_failing`: 1})
