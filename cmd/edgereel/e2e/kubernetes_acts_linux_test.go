@@ -87,6 +87,7 @@ func (c *kubeCluster) replaceVolume() {
 		c.t.Errorf("doctor passes although a voter has lost its volume:\n%s", out)
 	}
 	c.run(c.guide("Replace a lost volume", 0))
+	c.run(c.guide("Replace a lost volume", 1))
 	c.awaitHealthy()
 }
 
@@ -143,7 +144,7 @@ func (c *kubeCluster) crashVoter() {
 func (c *kubeCluster) loseVolumes() {
 	c.players.stop()
 	c.run("edgereel backup now")
-	// Only voters that all have their original Secrets can form an empty cluster.
+	// Empty voters form a cluster only if their Secrets have the same CA, and us-1 joined after the rotation.
 	c.selectRegion("us")
 	c.run("kubectl delete secret edgereel-voter-us-1; kubectl create secret generic edgereel-voter-us-1 --from-file prod/nodes/us-1")
 	c.run("kubectl delete pvc,pod --all-namespaces --selector app.kubernetes.io/instance=edgereel")
