@@ -204,7 +204,8 @@ func (c *cluster) leaders() {
 		}
 		if s.GetLeader() == "" && c.majority(s.GetVoters()) {
 			c.fail(fmt.Sprintf("shard %d", s.GetShard()), "it has no leader, although a quorum of its voters responds",
-				"run doctor again in ten seconds; if this persists, check the logs of "+strings.Join(s.GetVoters(), ", ")+" for why elections fail")
+				"run doctor again in ten seconds; if this persists, check the logs of "+strings.Join(s.GetVoters(), ", ")+
+					" for why elections fail. If they have lost their disks, see docs/operate/disasters.md")
 		}
 	}
 	if len(empty) > 0 {
