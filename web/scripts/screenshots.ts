@@ -55,13 +55,14 @@ async function capture(url: string): Promise<void> {
   });
   try {
     const page = await browser.newPage({
-      viewport: { width: 1200, height: 700 },
+      viewport: { width: 1200, height: 760 },
       colorScheme: "dark",
       reducedMotion: "reduce",
     });
     page.setDefaultTimeout(timeoutMS);
     await page.goto(url);
-    await page.getByRole("link", { name: "Harbor Lines" }).click();
+    await page.getByRole("link", { name: "Comet Spins" }).click();
+    await page.getByLabel("Stake").selectOption("100");
     await playRound(page);
     await playRound(page);
     await page.getByRole("row", { name: "connected" }).getByRole("button").click();
@@ -69,6 +70,7 @@ async function capture(url: string): Promise<void> {
     await page.getByText("A region is down").waitFor();
     await playRound(page);
     await page.getByText("switched to").first().waitFor();
+    while (!(await page.locator(".stage:has(.won):not(:has(.prize))").count())) await playRound(page);
     await page.screenshot({ path: `${images}/play.png`, caret: "initial" });
 
     await page.goto(new URL("/console", url).href);

@@ -13,10 +13,10 @@ FROM played;
 
 INSERT INTO monthly_totals
 SELECT '2025-06', operator, game, currency, exponent, sum(rounds), sum(turnover_minor), sum(wins_minor),
-    sum(free_rounds), sum(free_stakes_minor), sum(free_wins_minor), 0, 0
+    sum(free_rounds), sum(free_stakes_minor), sum(free_wins_minor), 0, 0, 0
 FROM daily_totals WHERE day LIKE '2025-06-%' GROUP BY operator, game, currency, exponent;
 
 INSERT INTO daily_brand_totals
 SELECT day, operator, currency, exponent, sum(rounds), sum(turnover_minor), sum(wins_minor),
-    sum(free_rounds), sum(free_stakes_minor), sum(free_wins_minor), 0, 0
+    sum(free_rounds), sum(free_stakes_minor), sum(free_wins_minor), 0, 0, 0
 FROM daily_totals WHERE day LIKE '2025-06-%' GROUP BY day, operator, currency, exponent;

@@ -62,8 +62,7 @@ function Summary({ report: { round, casinoRound } }: { report: GetRoundResponse 
         Stake: money(round.betMinor, round),
         Cost: round.grant ? `free round, grant ${round.grant}` : money(round.costMinor, round),
         [round.status === "open" ? "Win so far" : "Win"]: money(round.winMinor, round),
-        "Of which jackpot":
-          round.jackpotTier && `${money(round.jackpotMinor, round)} (${round.jackpotPool}, ${round.jackpotTier})`,
+        "Of which jackpot": Number(round.jackpotMinor) > 0 && money(round.jackpotMinor, round),
         Status: <State tone={statusOf(round) === "closed" ? "good" : "held"}>{statusOf(round)}</State>,
         Brand: round.operator,
         Module: <code title={round.moduleDigest}>{round.moduleDigest.slice(0, 16)}</code>,

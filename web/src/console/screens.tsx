@@ -16,8 +16,7 @@ export function Screens({ report: { round, steps }, lines }: { report: GetRoundR
   const lineAt = new Map(lines.map((line) => [line.shardSeq, line]));
   // The player saw the first step and its jackpot's decision as one result.
   const decision = steps.find(({ kind }) => kind === "pay_jackpot");
-  const prizeMinor = BigInt(round.jackpotMinor ?? 0);
-  const jackpot = prizeMinor ? { pool: round.jackpotPool, tier: round.jackpotTier, prizeMinor } : undefined;
+  const jackpot = decision?.jackpot && { ...decision.jackpot, prizeMinor: BigInt(decision.jackpot.prizeMinor) };
   const played = steps
     .filter(({ kind }) => kind === "play")
     .map((step, i) => (i === 0 && decision ? { ...decision, output: step.output, unitStake: step.unitStake } : step))

@@ -46,6 +46,7 @@ function Room({ site, state, game }: { site: Site; state: PlayState; game: Game 
   const [sat, setSat] = useState<Applied<Session> | NotApplied>();
   const sit = () => void state.player.sit(game.id).then(setSat);
   useEffect(sit, []);
+  useEffect(() => void scrollTo(0, 0), []);
   return (
     <main class="room">
       {sat?.effect === "applied" ? (

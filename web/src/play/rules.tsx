@@ -10,6 +10,8 @@ import { language, t } from "./texts";
 
 interface Loaded {
   rules?: Rules | undefined;
+  /** The game with its current RTP, which includes an active jackpot's share. */
+  current?: Game | undefined;
   /** What to show if there are no rules. */
   absence: "loading" | "notLoaded" | "noRules";
 }
@@ -28,8 +30,12 @@ export function useRules(state: PlayState, game: Game, session: Session): Loaded
     const load = async () => {
       if (abort.signal.aborted) return;
       const read = await loadRules({ player, session, game, language, moduleDigest }, abort);
+      const games = pool || game.jackpotPool ? await player.games(abort) : undefined;
+      const current = games?.effect === "applied" ? games.value.find(({ id }) => id === game.id) : undefined;
       if (abort.signal.aborted) return;
-      setLoaded(read.effect === "applied" ? { rules: read.value, absence: "noRules" } : { absence: "notLoaded" });
+      setLoaded(
+        read.effect === "applied" ? { rules: read.value, current, absence: "noRules" } : { absence: "notLoaded" },
+      );
       if (read.effect === "not_applied_retryable") setTimeout(load, retryMS);
     };
     void load();

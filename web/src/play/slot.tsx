@@ -64,7 +64,7 @@ export function Slot(props: Props) {
   const [controls] = useState(() => new Controls(props));
   const { round, wager, fixed, purchases, spinBet, freeLeft, netMinor } = useSettled(props, controls);
   const display = useDisplay(state, game, session);
-  const { rules, absence } = useRules(state, game, session);
+  const { rules, absence, current = game } = useRules(state, game, session);
   const [panel, setPanel] = useState<Panel>();
   const closePanel = () => setPanel(undefined);
   const showHistory = () => {
@@ -161,7 +161,7 @@ export function Slot(props: Props) {
           <Banner shown={display.shown} open={latest?.roundOpen ?? true} mayGamble={mayGamble} money={money} />
         )}
         <ScreenView {...look} game={game.id} shown={display.shown} bonus={Boolean(display.bonus)} reels={display.reels}>
-          {prize && display.won && latest?.costMinor ? (
+          {prize && display.won && latest?.costMinor && prize.prizeMinor > latest.costMinor ? (
             <Prize prize={prize} open={latest.roundOpen} money={money} />
           ) : null}
         </ScreenView>
@@ -225,7 +225,7 @@ export function Slot(props: Props) {
       {panel === "rules" && (
         <Dialog title={t("rules")} close={[t("close"), closePanel]}>
           <RulesText
-            game={game}
+            game={current}
             roles={display.shown?.screens[0]?.roles ?? rolesOf(game.id)}
             rules={rules}
             absence={absence}

@@ -176,6 +176,7 @@ export class PlayState {
     // A prize resets its pot, and a draw can reveal a new pool.
     if (played?.jackpotTerms?.length && (played.jackpot || this.pots.jackpots.length === 0)) void this.pots.follow();
     await show(played, round?.costMinor ?? 0n);
+    if (played?.jackpot && played.costMinor) void this.pots.follow(); // the node may not have known the award yet
     if (round) this.#record(round, { bet, played, before });
     while (session.waitMS > 0) await new Promise((resolve) => setTimeout(resolve, session.waitMS));
     await this.launched?.followRelease();

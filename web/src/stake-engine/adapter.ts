@@ -334,7 +334,7 @@ export class Adapter {
     this.onPrize();
     const { tier, prizeMinor } = step.jackpot;
     await this.#ask(
-      "Jackpot",
+      "Added to your balance",
       `The ${tier} jackpot has paid you ${this.#launched.money(prizeMinor)}, in addition to what the game shows.`,
     );
   }

@@ -11,11 +11,16 @@ export function describePots({ jackpots: [jackpot], stale }: Pots, money: Launch
   return `Jackpot: ${amounts}${stale ? " (may be out of date)" : ""}`;
 }
 
-/** The node adds the jackpot's rules as the last section of a game's rules. */
+/** The node adds an active jackpot's rules as the last section of a game's rules. */
 export async function showJackpotRules(
+  { jackpots: [jackpot] }: Pots,
   launched: LaunchedGame,
   screen: Pick<Screen, "ask"> & { asking: boolean },
 ): Promise<void> {
+  if (jackpot?.status !== "active") {
+    await screen.ask("The jackpot is paused", "Rounds neither add to it nor win it.", ["Close"]);
+    return;
+  }
   const read = await loadRules(launched);
   const text = read.effect === "applied" ? read.value?.sections.at(-1)?.paragraphs.join("\n\n") : explain(read);
   // The game may be waiting for the answer to a dialog that has opened meanwhile.

@@ -53,7 +53,7 @@ async function start(): Promise<void> {
   const pots = new Pots(player, { currency: wallet.currency, game: game.id });
   if (!demo) void pots.follow();
   adapter.onPrize = () => void pots.follow();
-  overlay.onPots = () => void showJackpotRules(launched.value, overlay);
+  overlay.onPots = () => void showJackpotRules(pots, launched.value, overlay);
   setInterval(() => overlay.showStatus(adapter.status, describePots(pots, money)), statusEveryMS);
 }
 

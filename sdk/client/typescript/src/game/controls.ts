@@ -143,7 +143,8 @@ export class Controls {
       run.lossLeftMinor -= played.costMinor;
       if (!played.roundOpen) run.roundsLeft--;
       if (!played.roundOpen && played.round !== run.earlierRound) run.lossLeftMinor += played.roundWinMinor;
-      if (!played.incident) end = played.jackpot && played.costMinor ? "jackpot" : this.#endOf(run);
+      const wonJackpot = played.jackpot && played.costMinor && played.jackpot.prizeMinor > played.costMinor;
+      if (!played.incident) end = wonJackpot ? "jackpot" : this.#endOf(run);
     }
     if (run && run === this.#autoplay && (!played || played.incident || end)) {
       this.stopAutoplay();
