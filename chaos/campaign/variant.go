@@ -19,6 +19,9 @@ func wholeConfig(p Piece) sim.Config {
 	if p.Seed/32%2 == 1 {
 		cfg.Players, cfg.SeamlessPlayers = 2, 3
 	}
+	if slices.ContainsFunc(p.Faults, func(f sim.Fault) bool { return f.Kind == sim.KillAtWin || f.Kind == sim.UnevenRestore }) {
+		cfg.Players, cfg.SeamlessPlayers, cfg.Think = 4, 4, time.Second // each brand needs winners on each shard
+	}
 	if slices.ContainsFunc(p.Faults, func(f sim.Fault) bool { return f.Kind == sim.Far }) {
 		cfg.Cluster.Heartbeat = 0 // use the default timeouts; long ones would tolerate the added latency
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/chaos/internal/prizes"
 	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/chaos/verify"
@@ -57,6 +58,8 @@ type Timeline struct {
 	BusyPercent float64 `json:"busy_percent,omitempty"`
 	// Clients is set if the scenario has load.own_clients.
 	Clients *load.Clients `json:"clients,omitempty"`
+	// Pots has the jackpots that players saw.
+	Pots []prizes.Display `json:"pots,omitempty"`
 }
 
 // Kinds of events.
@@ -72,6 +75,7 @@ const (
 	EventReturned   = "returned"    // a healed node serves again
 	EventTurnedAway = "turned_away" // a healed node does not serve although its disk is intact
 	EventMoves      = "moves"       // the progress of a rebalance was observed
+	EventWinsHeld   = "wins_held"   // every shard has a jackpot win at the step in Text
 	EventAbort      = "abort"       // the run was ended early
 )
 

@@ -103,7 +103,9 @@ func Check(s *scenario.Scenario) error {
 
 // NeedsFaults reports whether s requires nodes built with -tags faults.
 func NeedsFaults(s *scenario.Scenario) bool {
-	return slices.ContainsFunc(s.Plan(), func(i scenario.Injection) bool { return slices.Contains(i.Fault.Needs, scenario.NeedFaults) })
+	return slices.ContainsFunc(s.Plan(), func(i scenario.Injection) bool {
+		return i.AtWin != "" || slices.Contains(i.Fault.Needs, scenario.NeedFaults)
+	})
 }
 
 func injectKill(in *spawned, ctx context.Context, _ scenario.Injection, nodes []string) (effect, error) {

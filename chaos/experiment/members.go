@@ -96,7 +96,9 @@ func (r *run) members() []scenario.Member {
 	}
 	asking.Wait()
 	votes := map[string][]uint32{}
+	registryVotes := map[string]int{}
 	for _, a := range answers {
+		registryVotes[a.GetRegistry().GetLeader()]++
 		for _, s := range a.GetShards() {
 			for _, v := range s.GetVoters() {
 				if !slices.Contains(votes[v], s.GetShard()) {
@@ -114,6 +116,7 @@ func (r *run) members() []scenario.Member {
 			continue
 		}
 		m := scenario.Member{Node: n.Name, Region: n.Region, Votes: votes[n.Name], Answered: answered[n.Name]}
+		m.LeadsRegistry = registryVotes[n.Name] > len(answers)/2
 		for _, old := range r.seen {
 			if old.Node == n.Name && m.Votes == nil {
 				m.Votes = old.Votes

@@ -116,6 +116,9 @@ func (m *method) fault(id int, i scenario.Injection, began, ended int64) {
 		m.doubt(Aborted, "%s was injected at %s, not between the two observations of the steady state", name, m.at(made))
 	}
 	m.nodes(name, i, made)
+	if held, _ := m.event(EventWinsHeld, id); held.Text != i.AtWin {
+		m.doubt(Aborted, "%s did not hit jackpot wins at the step %q", name, i.AtWin)
+	}
 	if i.DuringMoves {
 		m.duringMoves(name, made)
 	}

@@ -60,14 +60,29 @@ func (r *run) openPlayers(ctx context.Context, group uint64) ([]load.Seat, error
 	if !r.own {
 		return r.openWallets(ctx, fmt.Sprint(group), s.Load.Players, 1, nil)
 	}
-	open := func(batch, size int) ([]load.Seat, error) {
-		return r.openWallets(ctx, fmt.Sprintf("%d-%d", group, batch), size, openAtOnce, r.casino)
+	seats, err := r.openBrand(ctx, group, r.casino)
+	if err != nil || r.casino == nil || !s.Load.Jackpots {
+		return seats, err
 	}
-	return coverage.Choose(s.Load.Players, s.Target.Shards, open, func(seat load.Seat) uint32 {
+	transfer, err := r.openBrand(ctx, r.groups.Add(1), nil)
+	return append(seats, transfer...), err
+}
+
+// openBrand opens the wallets of the seamless brand, or of the transfer brand if keeper is nil.
+func (r *run) openBrand(ctx context.Context, group uint64, keeper *casino) ([]load.Seat, error) {
+	s := r.cfg.Scenario
+	open := func(batch, size int) ([]load.Seat, error) {
+		return r.openWallets(ctx, fmt.Sprintf("%d-%d", group, batch), size, openAtOnce, keeper)
+	}
+	seats, err := coverage.Choose(s.Load.Players, s.Target.Shards, open, func(seat load.Seat) uint32 {
 		value, _ := r.walletShards.Load(seat.Wallet)
 		shard, _ := value.(uint32)
 		return shard
 	})
+	if err == nil && s.Load.Jackpots {
+		err = r.offerJackpots(ctx, seats, keeper != nil)
+	}
+	return seats, err
 }
 
 // openWallets opens and funds wallets. The label makes their players' names unique.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/chaos/internal/prizes"
 	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/client"
@@ -95,6 +96,8 @@ type run struct {
 	absent sync.Map
 	// planID is the latest rebalance. A scenario that has one injects its faults in turn.
 	planID string
+	// potWatchers has the goroutines that read the jackpots.
+	potWatchers sync.WaitGroup
 
 	mu       sync.Mutex
 	timeline Timeline
@@ -184,6 +187,9 @@ func (r *run) perform(ctx context.Context, open func(context.Context) error) (er
 	if played != nil {
 		return played
 	}
+	if r.cfg.Scenario.Load.Jackpots {
+		prizes.AwaitIdle(ctx, r.client, r.names(), r.token)
+	}
 	if r.casino != nil {
 		if err := r.saveCasinoBooks(ctx, f); err != nil {
 			return err
@@ -245,6 +251,7 @@ func (r *run) play(ctx context.Context) error {
 	err := <-done
 	stopLooking()
 	watching.Wait()
+	r.potWatchers.Wait()
 	r.orphans()
 	r.ended()
 	if err != nil {

@@ -74,6 +74,12 @@ func (r *run) guard(ctx context.Context, abort context.CancelCauseFunc, began ti
 // returns the affected nodes. They are selected at the start of the call, so for a
 // fault that needs preparation they are selected some time before the injection.
 func (r *run) fault(ctx context.Context, id int, i scenario.Injection, at time.Time) (nodes []string) {
+	release, err := r.holdWins(ctx, id, i.AtWin)
+	if err != nil {
+		r.event(Event{Kind: EventTrouble, ID: id, Fault: i.Fault.Name, Text: err.Error()})
+		return nil
+	}
+	defer release()
 	nodes = r.choose(i.Whom)
 	event := Event{ID: id, Fault: i.Fault.Name, Nodes: nodes}
 	trouble := func(err error) {
@@ -105,6 +111,7 @@ func (r *run) fault(ctx context.Context, id int, i scenario.Injection, at time.T
 	event.Kind, event.Nodes = EventInject, nodes
 	r.event(event)
 	made, err := r.inject(ctx, id, i, nodes)
+	release()
 	if err != nil {
 		trouble(err)
 	} else {

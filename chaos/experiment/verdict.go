@@ -9,6 +9,7 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/check"
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/chaos/internal/prizes"
 	"github.com/edgereel/edgereel/chaos/internal/stats"
 	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/chaos/scenario"
@@ -71,6 +72,8 @@ type Result struct {
 	Problems   []check.Problem `json:"problems"`
 	// Seamless is set if the scenario has load.seamless.
 	Seamless *Seamless `json:"seamless,omitempty"`
+	// Jackpots is set if the scenario has load.jackpots.
+	Jackpots *prizes.Tally `json:"jackpots,omitempty"`
 	// PerSecond is the activity in each second of the run if the scenario has load.own_clients.
 	PerSecond []load.Activity `json:"per_second,omitempty"`
 
@@ -139,6 +142,11 @@ func (e *evidence) judge(ctx context.Context) (*Result, error) {
 		}
 		r.take(report, e.records)
 		r.untold = append(r.untold, e.missingReplicas(report)...)
+		if e.scenario.Load.Jackpots {
+			if r.Jackpots, err = prizes.Count(ctx, e.copies, report, e.records, e.timeline.Pots); err != nil {
+				return nil, err
+			}
+		}
 		if e.casino != nil {
 			if r.Seamless, err = e.compareCasino(ctx); err != nil {
 				return nil, err
@@ -270,7 +278,7 @@ func (r *Result) conclude(e *evidence) {
 			}
 		}
 	}
-	for _, d := range append(e.doubts(), r.Seamless.doubts(e.scenario)...) {
+	for _, d := range slices.Concat(e.doubts(), r.Seamless.doubts(e.scenario), jackpotDoubts(e.scenario, r.Jackpots)) {
 		worse(d.verdict, "%s", d.text)
 	}
 	if r.AckedPercent < leastAcknowledged {

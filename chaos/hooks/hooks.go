@@ -42,20 +42,26 @@ func (c Caller) Put(ctx context.Context, admin string, f faults.Fault) error {
 	if err != nil {
 		return fmt.Errorf("inject %s: %w", f.Name, err)
 	}
-	return c.call(ctx, http.MethodPut, admin, f.Name, body)
+	return c.call(ctx, http.MethodPut, admin, f.Name, body, nil)
 }
 
 // Heal removes a fault. It is not an error if the fault is not active.
 func (c Caller) Heal(ctx context.Context, admin, name string) error {
-	return c.call(ctx, http.MethodDelete, admin, name, nil)
+	return c.call(ctx, http.MethodDelete, admin, name, nil, nil)
 }
 
 // Ask returns nil if the node accepts faults from this caller.
 func (c Caller) Ask(ctx context.Context, admin string) error {
-	return c.call(ctx, http.MethodGet, admin, "", nil)
+	return c.call(ctx, http.MethodGet, admin, "", nil, nil)
 }
 
-func (c Caller) call(ctx context.Context, method, admin, name string, body []byte) error {
+// List returns the node's active faults.
+func (c Caller) List(ctx context.Context, admin string) (active []faults.Fault, err error) {
+	err = c.call(ctx, http.MethodGet, admin, "", nil, &active)
+	return active, err
+}
+
+func (c Caller) call(ctx context.Context, method, admin, name string, body []byte, result any) error {
 	ctx, cancel := context.WithTimeout(ctx, callTime)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, method, "http://"+admin+faults.Path+name, bytes.NewReader(body))
@@ -69,7 +75,10 @@ func (c Caller) call(ctx context.Context, method, admin, name string, body []byt
 	}
 	defer func() { _ = response.Body.Close() }()
 	if response.StatusCode == http.StatusOK {
-		return nil
+		if result == nil {
+			return nil
+		}
+		return json.NewDecoder(response.Body).Decode(result)
 	}
 	if response.StatusCode == http.StatusNotFound {
 		return fmt.Errorf("%s at %s: %w", name, admin, ErrNoHooks)

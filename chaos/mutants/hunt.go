@@ -72,7 +72,7 @@ func Hunt(ctx context.Context, cfg Config) (*Report, error) {
 	var pieces []campaign.Piece
 	seen := map[string]bool{}
 	for _, c := range r.Catches {
-		if again := fmt.Sprint(c.Piece.Again(), c.Piece.Faults); !seen[again] {
+		if again := fmt.Sprintf("%s %#v", c.Piece.Again(), c.Piece.Faults); !seen[again] {
 			seen[again] = true
 			pieces = append(pieces, c.Piece)
 		}

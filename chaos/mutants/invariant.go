@@ -32,6 +32,10 @@ const (
 	Stays Invariant = "no node stops that kept what it promised"
 	// Casino compares a seamless casino's own books with the ledger.
 	Casino Invariant = "every debit ends in one round or one refund, and every win is delivered"
+	// These are about jackpots.
+	PaidOnce Invariant = "no part of a pot is paid twice"
+	Funded   Invariant = "every contribution is in its pot"
+	Drawn    Invariant = "a jackpot hit depends only on the seeds and the cost"
 )
 
 // signs maps each invariant to the strings that identify its violation messages. A
@@ -45,6 +49,9 @@ var signs = map[Invariant][]string{
 	Rounds:   {"round wallet ", "re-rolled: "},
 	Restored: {"restored: "},
 	Casino:   {"casino round "},
+	PaidOnce: {"overlaps win"},
+	Funded:   {"but contributions, adjustments and restores add up to", "after contributions of at least"},
+	Drawn:    {"but the seeds yield tier", "the jackpot draw differs"},
 	Logs:     {"raft: "},
 	GoesOn:   {"a majority is connected", "although a majority was connected"},
 	Calm:     {"although only processors were slow"},

@@ -9,6 +9,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/plan"
 	"github.com/edgereel/edgereel/chaos/shardsim"
 	"github.com/edgereel/edgereel/chaos/sim"
+	"github.com/edgereel/edgereel/internal/chaos/wintrap"
 )
 
 // Mutant is a deliberate bug and the simulation that should detect it.
@@ -84,6 +85,15 @@ func interruptedMove(bits int64) campaign.Piece {
 	return p
 }
 
+// interruptedWins returns a simulation of two shards in which a leader dies three times at one
+// step of a jackpot win. The victim is 0 for a shard's leader and 1 for the registry's.
+func interruptedWins(step string, victim int) campaign.Piece {
+	selector := slices.Index(wintrap.Steps(), step) + victim*len(wintrap.Steps())
+	return campaign.Piece{Stack: campaign.Whole, Seed: 1, Virtual: time.Minute, Faults: slices.Repeat([]plan.Fault{
+		{Kind: sim.KillAtWin, Shard: 1, Pause: 15 * time.Second, Hold: 15 * time.Second, KeepUnsynced: int64(selector)},
+	}, 3)}
+}
+
 // CPU time budgets.
 const (
 	shardsBudget = 30 * time.Second
@@ -127,6 +137,9 @@ func All() []Mutant {
 		{"play-after-cancellation", "a round is played although its bet was cancelled", seamless, wholeBudget, []Invariant{Casino}},
 		{"bet-id-from-step", "a bet's id comes from the step number, so a retry reuses it", seamless, wholeBudget, []Invariant{Casino}},
 		{"dropped-win", "a new leader takes the wins that it finds as delivered", seamless, wholeBudget, []Invariant{Casino}},
+		{"pot-paid-twice", "a retried claim also gets what has gone into the next pot", interruptedWins(wintrap.Awarded, 0), wholeBudget, []Invariant{PaidOnce}},
+		{"lost-contribution", "a registry leader that took over reads contributions without adding them", interruptedWins(wintrap.Polled, 1), wholeBudget, []Invariant{Funded}},
+		{"redrawn-hit", "a new leader draws an uncommitted jackpot hit again from another seed", interruptedWins(wintrap.Drawn, 0), wholeBudget, []Invariant{Drawn}},
 	}
 }
 

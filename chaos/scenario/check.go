@@ -63,6 +63,7 @@ func (s *Scenario) check() []Problem {
 		c.radius()
 		c.growth()
 		c.seamless()
+		c.jackpots()
 		c.ownClients()
 	}
 	return c.problems
@@ -185,7 +186,7 @@ func (c *checker) most(s Selector) (nodes, regions int) {
 	if s.Region != "" {
 		regions = 1
 	}
-	if s.Node != "" {
+	if s.Node != "" || s.Role == roleRegistry {
 		return 1, 1
 	}
 	if s.Leads() {

@@ -75,7 +75,7 @@ func at(n *yaml.Node, format string, args ...any) error {
 // UnmarshalYAML decodes a step and records its line number.
 func (s *Step) UnmarshalYAML(n *yaml.Node) error {
 	type plain Step
-	if err := known(n, "at", "every", "until", "fault", "with", "select", "peer", "for", "during_moves"); err != nil {
+	if err := known(n, "at", "every", "until", "fault", "with", "select", "peer", "for", "during_moves", "at_win"); err != nil {
 		return err
 	}
 	err := n.Decode((*plain)(s))

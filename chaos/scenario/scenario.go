@@ -59,6 +59,9 @@ type Load struct {
 	// Seamless keeps the players' balances in a casino's wallet that the runner starts. The
 	// run then fails unless its books match the ledger. Players that a fault adds are not affected.
 	Seamless bool `yaml:"seamless"`
+	// Jackpots gives the players' brand a pool that is won often, and checks its pots and prizes.
+	// If the players are seamless, as many play at a transfer brand with its own pool.
+	Jackpots bool `yaml:"jackpots"`
 	// OwnClients gives each player their own client and socket, and varies each pause from 50 % to
 	// 150 % of think. A player's recovery time is then their longest call during the fault or the
 	// 25 s after its start. The run fails if a player gives up or plays no step in that time.
@@ -88,8 +91,8 @@ type Step struct {
 	Fault string            `yaml:"fault"`
 	With  map[string]string `yaml:"with"`
 	// Select chooses the affected nodes, by default all. Its terms are joined by "&":
-	// region=, node=, shard=, count= and role=. A role is leader, follower or busiest
-	// (the leader that acknowledged the most operations in the last two seconds).
+	// region=, node=, shard=, count= and role=. A role is leader, follower, registry (its leader)
+	// or busiest (the leader that acknowledged the most operations in the last two seconds).
 	Select Selector `yaml:"select"`
 	// Peer chooses the other end of a link fault, by default all other nodes.
 	Peer Selector `yaml:"peer"`
@@ -98,6 +101,9 @@ type Step struct {
 	// DuringMoves delays the fault until the rebalance of a grow step has finished one move
 	// and is in the middle of another.
 	DuringMoves bool `yaml:"during_moves"`
+	// AtWin delays the fault until every shard has a jackpot win at this step: polled, drawn,
+	// claimed, awarding, recorded, awarded or paid. It needs nodes built with -tags faults.
+	AtWin string `yaml:"at_win"`
 
 	// line is where the step begins in its file.
 	line int
@@ -165,6 +171,7 @@ type Injection struct {
 	Line  int
 
 	DuringMoves bool
+	AtWin       string
 }
 
 // At returns a copy of the scenario that targets an existing cluster with the layout
@@ -196,7 +203,7 @@ func (s *Scenario) Plan() []Injection {
 		for at := step.At; ; at += step.Every {
 			plan = append(plan, Injection{
 				At: time.Duration(at), For: time.Duration(step.For), Fault: fault, With: step.With, Whom: step.Select, Peer: step.Peer, Line: step.line,
-				DuringMoves: step.DuringMoves,
+				DuringMoves: step.DuringMoves, AtWin: step.AtWin,
 			})
 			if step.Every <= 0 || at+step.Every > step.Until {
 				break

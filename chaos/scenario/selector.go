@@ -10,7 +10,7 @@ import (
 )
 
 // Selector chooses the nodes that a fault affects. Its text form is key=value terms
-// joined by "&". The keys are region, node, role (leader, follower, busiest), shard
+// joined by "&". The keys are region, node, role (leader, follower, busiest, registry), shard
 // and count. Without a count, it selects every matching node.
 type Selector struct {
 	Region string
@@ -30,6 +30,8 @@ type Member struct {
 	Leads, Votes []uint32
 	// Answered counts the operations that the node recently acknowledged.
 	Answered int
+	// LeadsRegistry is true for the registry's leader.
+	LeadsRegistry bool
 }
 
 // Roles.
@@ -37,6 +39,7 @@ const (
 	roleLeader   = "leader"
 	roleFollower = "follower"
 	roleBusiest  = "busiest"
+	roleRegistry = "registry"
 )
 
 // ParseSelector parses a selector such as "region=eu-west & role=leader".
@@ -78,8 +81,8 @@ func (s *Selector) set(key, value string) error {
 	case "node":
 		s.Node = value
 	case "role":
-		if value != roleLeader && value != roleFollower && value != roleBusiest {
-			return fmt.Errorf("role %q is neither leader nor follower nor busiest", value)
+		if value != roleLeader && value != roleFollower && value != roleBusiest && value != roleRegistry {
+			return fmt.Errorf("role %q is neither leader nor follower nor busiest nor registry", value)
 		}
 		s.Role = value
 	case "shard":
@@ -169,6 +172,8 @@ func (s Selector) plays(m Member) bool {
 	switch {
 	case s.Leads():
 		return has(m.Leads)
+	case s.Role == roleRegistry:
+		return m.LeadsRegistry
 	case s.Role == roleFollower:
 		return has(m.Votes) && !has(m.Leads)
 	case s.Shard != 0:

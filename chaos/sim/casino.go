@@ -17,10 +17,10 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/chaos/load"
-	"github.com/edgereel/edgereel/chaos/verify"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/casino/pam"
 	"github.com/edgereel/edgereel/internal/casino/sandbox"
+	"github.com/edgereel/edgereel/internal/chaos/testcasino"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node/config"
@@ -180,34 +180,19 @@ func (r *Result) drainOutboxes(ctx context.Context, c *Cluster) {
 }
 
 // compareCasino compares the casino's own books with the journals.
-func (r *Result) compareCasino(ctx context.Context, c *Cluster, asker *client.Client, report *verify.Report) {
+func (r *Result) compareCasino(ctx context.Context, c *Cluster, asker *client.Client) {
+	var ledger *testcasino.Ledger
 	node, err := asker.Node(c.Members()[0].Name, c.OperatorToken())
-	rounds := map[string]sandbox.Round{}
-	for _, s := range report.Shards {
-		if err != nil {
-			break
-		}
-		err = node.ReadJournal(ctx, s.Shard, 1, s.ShardSeq, func(entry *edgereelv1.JournalEntry) error {
-			res, err := wallet.DecodeResult(entry.GetResult())
-			if err == nil && (res.Kind == wallet.KindPlay || res.Kind == wallet.KindPayJackpot) && !res.Casino.Bet.IsZero() {
-				id := res.Casino.Bet.String()
-				rounds[id] = sandbox.Round{CostMinor: rounds[id].CostMinor + res.CostMinor, PaidMinor: res.RoundWinMinor, Open: res.RoundOpen}
-			}
-			return err
-		})
+	if err == nil {
+		ledger, err = testcasino.ReadLedger(ctx, []*client.NodeCaller{node})
 	}
 	if err != nil {
 		r.violation("the seamless rounds cannot be read: %v", err)
 		return
 	}
-	entries := c.casino.books.Entries()
-	for _, e := range entries {
-		if e.Type == pam.TypeCancel {
-			r.CasinoRefunds++
-		}
-	}
-	if r.CasinoRounds = len(rounds); r.CasinoRounds == 0 {
+	books := ledger.Compare(c.casino.books.Entries())
+	if r.CasinoRounds, r.CasinoRefunds = books.Rounds, books.Refunds; r.CasinoRounds == 0 {
 		r.violation("no seamless round was played")
 	}
-	r.Violations = append(r.Violations, sandbox.Differences(entries, rounds)...)
+	r.Violations = append(r.Violations, books.Differences...)
 }

@@ -71,6 +71,9 @@ type ClusterConfig struct {
 
 	// seamless adds a casino that keeps its players' balances.
 	seamless bool
+	// backedUp adds a backup. restoreFrom, if set, is the backup that the cluster starts from.
+	backedUp    bool
+	restoreFrom *backupDir
 }
 
 func (cfg *ClusterConfig) setDefaults() {
@@ -137,6 +140,10 @@ type Cluster struct {
 	// casino is nil without seamless players. casinoKills counts the kills that hit their step.
 	casino      *casino
 	casinoKills int
+	jackpots    jackpots
+	// cuts has a copy of the backup for each UnevenRestore.
+	backup *backupDir
+	cuts   []*backupDir
 }
 
 // NewCluster lays out the files and starts every node.
@@ -145,7 +152,7 @@ func NewCluster(ctx context.Context, cfg ClusterConfig) (*Cluster, error) {
 	if cfg.Dir == "" {
 		return nil, errors.New("a simulated cluster needs a directory for its files")
 	}
-	c := &Cluster{cfg: cfg, trace: trace.New()}
+	c := &Cluster{cfg: cfg, trace: trace.New(), jackpots: jackpots{began: time.Now()}}
 	c.network = simnet.New(simnet.Config{
 		Rand: rand.New(rand.NewPCG(cfg.Seed, 1)), Default: cfg.Between, //nolint:gosec // not security-sensitive
 		Arrived: func(at time.Time, from, to string, data []byte) { c.trace.Message(at, from, to, data) },
@@ -156,7 +163,7 @@ func NewCluster(ctx context.Context, cfg ClusterConfig) (*Cluster, error) {
 			crashes: rand.New(rand.NewPCG(cfg.Seed, uint64(100+i))), //nolint:gosec // not security-sensitive
 		})
 	}
-	err := c.layout()
+	err := c.layout(ctx)
 	if err == nil && cfg.seamless {
 		c.casino, err = newCasino(&cfg)
 	}
@@ -225,7 +232,12 @@ func (c *Cluster) Start(ctx context.Context, i int) error {
 		CasinoTransport: toCasino,
 		Config:          m.config, Telemetry: tel, Sockets: sockets, Games: trials.Program(), Gate: &seededGate{push.InProcess{Workers: 1}, c.cfg.Seed},
 		SegmentRecords: c.cfg.SegmentRecords, Now: m.clock.now, MeshIdle: 4 * c.cfg.Heartbeat,
-		Storage: func(s *storage.Config) { s.LogFS, s.SegmentBytes, s.Commit = m.logs, segmentBytes, m.disk.commit },
+		OnJackpotStep: func(_ context.Context, step string, shard uint32) { c.jackpots.reach(step, shard, dead) },
+		Storage: func(s *storage.Config) {
+			if c.cfg.restoreFrom == nil { // a restore writes its log to real files
+				s.LogFS, s.SegmentBytes, s.Commit = m.logs, segmentBytes, m.disk.commit
+			}
+		},
 		Logs:    func(log storage.GroupLog) storage.GroupLog { return fence{log, dead} },
 		OnStore: func(store *storage.Store, _ map[uint32]*storage.Journal) { m.store = store },
 	})

@@ -29,9 +29,16 @@ type Injected struct {
 	// Gap is the longest time that a player waited for an acknowledgement during the
 	// fault and recovery, excluding think time.
 	Gap time.Duration
+	// WinStep is the step of a jackpot win that the fault hit, and Winners is the number of
+	// shards that were held at it.
+	WinStep string
+	Winners int
 }
 
 func (i Injected) String() string {
+	if i.WinStep != "" {
+		i.Node += fmt.Sprintf(" with %d held at %q", i.Winners, i.WinStep)
+	}
 	return fmt.Sprintf("%s: %s, led %v; longest gap %s, recovered in %s",
 		i.Fault, i.Node, i.Led, i.Gap.Round(time.Millisecond), i.Recovery.Round(time.Millisecond))
 }
@@ -44,12 +51,22 @@ func (c *Cluster) Inject(ctx context.Context, f Fault) (Injected, error) {
 		return Injected{Fault: f}, err
 	}
 	wait.For(ctx, f.Pause)
+	if err := c.jackpots.checkCalls(c.cfg.Shards); err != nil {
+		return Injected{Fault: f}, err
+	}
 	if c.casino != nil && f.Kind == Kill && c.casino.awaitStep(ctx, max(f.KeepUnsynced, 0)%CasinoSteps) {
 		c.casinoKills++
 	}
 	target := c.target(ctx, f)
 	done := Injected{Fault: f, Node: c.members[target].Name, Led: c.led(target), At: time.Now()}
-	err = c.apply(ctx, f, target)
+	switch f.Kind {
+	case KillAtWin:
+		err = c.killAtWin(ctx, f, &done)
+	case UnevenRestore:
+		err = c.cutBackup(ctx, f, &done)
+	default:
+		err = c.apply(ctx, f, target)
+	}
 	done.Healed = time.Now()
 	if err != nil {
 		return done, fmt.Errorf("%s of %s: %w", f.Kind, done.Node, err)

@@ -1,9 +1,14 @@
 package sim
 
 import (
+	"context"
 	"fmt"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"time"
+
+	"filippo.io/age"
 
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/node/config"
@@ -20,7 +25,18 @@ const (
 )
 
 // layout writes the nodes' configuration, keys and certificates.
-func (c *Cluster) layout() error {
+func (c *Cluster) layout(ctx context.Context) (err error) {
+	var backup config.Backup
+	if c.cfg.backedUp {
+		c.backup = &backupDir{path: filepath.Join(c.cfg.Dir, "backup")}
+		if c.backup.key, err = age.GenerateX25519Identity(); err != nil {
+			return err
+		}
+		if err := os.MkdirAll(c.backup.path, 0o700); err != nil {
+			return err
+		}
+		backup = config.Backup{Target: config.Target{URL: c.backup.path}, Recipients: []string{c.backup.key.Recipient().String()}, IntervalSeconds: 1}
+	}
 	p := provision.Plan{Cluster: clusterName, Shards: c.cfg.Shards, Apart: true}
 	for _, m := range c.members {
 		ip := c.network.AddHost(m.Name)
@@ -32,10 +48,14 @@ func (c *Cluster) layout() error {
 			Addresses: config.Addresses{Public: peer.Public, Mesh: peer.Mesh, Admin: provision.Loopback + ":9"},
 			Operators: []config.Operator{{ID: operatorName, Jurisdiction: "test"}},
 			Limits:    config.Limits{RTPMargin: "0.1"}, // a wide margin makes release checks fast
-			Raft:      c.cfg.Raft, Telemetry: config.Telemetry{LogLevel: c.cfg.LogLevel},
+			Raft:      c.cfg.Raft, Telemetry: config.Telemetry{LogLevel: c.cfg.LogLevel}, Backup: backup,
 		}})
 	}
-	var err error
+	if from := c.cfg.restoreFrom; from != nil {
+		if p, err = from.restore(ctx, p, c.cfg.Dir); err != nil {
+			return fmt.Errorf("restore the backup: %w", err)
+		}
+	}
 	if c.made, err = provision.Prepare(provision.Folder(c.cfg.Dir), p, time.Now()); err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/membership"
+	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/router"
 )
 
@@ -16,5 +17,6 @@ func Mutants() map[string]*bool {
 	all := router.Mutants()
 	maps.Copy(all, membership.Mutants())
 	maps.Copy(all, leader.Mutants())
+	maps.Copy(all, registry.Mutants())
 	return all
 }

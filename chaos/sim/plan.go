@@ -93,6 +93,14 @@ const (
 	// Rewind restarts all nodes on older files, which loses acknowledged operations.
 	// It exists to test that the checks detect the loss, and Plan never draws it.
 	Rewind Kind = "rewind"
+	// KillAtWin waits until every shard has a jackpot win at one of seven steps, which is
+	// Fault.KeepUnsynced modulo 7. The quotient selects what it then kills: the node (0), the
+	// registry's leader (1) or all nodes (2). Plan never draws it.
+	KillAtWin Kind = "kill_at_win"
+	// UnevenRestore cuts a backup around such a step, and runs a cluster from it after the last
+	// fault. The quotient has a digit in base 3 for the registry (the lowest) and for each shard,
+	// which ends that group before (0), at (1) or after (2) the step. Plan never draws it.
+	UnevenRestore Kind = "uneven_restore"
 )
 
 // usualRest is the pause between two faults, on average.

@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/chaos/internal/prizes"
 	"github.com/edgereel/edgereel/chaos/plan"
 	"github.com/edgereel/edgereel/chaos/verify"
 	"github.com/edgereel/edgereel/client"
@@ -44,6 +46,8 @@ type Config struct {
 	// SeamlessPlayers is the number of further players, whose balances a casino keeps. Its wallet
 	// drops, delays, repeats and garbles calls.
 	SeamlessPlayers int
+	// Jackpots gives each brand a pool that is won often. KillAtWin and UnevenRestore imply it.
+	Jackpots bool
 	// History receives the clients' history before it is checked. A test may modify it
 	// to verify that the checks notice.
 	History func([]history.Record)
@@ -74,6 +78,9 @@ type Result struct {
 	// CasinoRounds and CasinoRefunds count what the seamless players' casino has booked, and
 	// CasinoKills the kills that hit one of the CasinoSteps.
 	CasinoRounds, CasinoRefunds, CasinoKills int
+	// Prizes is nil without jackpots. Restored has a result for each UnevenRestore.
+	Prizes   *prizes.Tally
+	Restored []Result
 	// LongestGap is the longest a player waited for an acknowledgement.
 	LongestGap time.Duration
 	// Verdict is the ledger verification report, or nil if verification could not run.
@@ -83,20 +90,32 @@ type Result struct {
 	Trace string
 	// Violations describes every invariant violation. The run passed if it is empty.
 	Violations []string
+
+	cuts []*backupDir
 }
 
 // Run starts a cluster, runs the workload, injects and heals the faults, and checks
 // the outcome. It returns an error if the plan is invalid or the simulation could not
 // run. Misbehavior of the cluster is reported in Result.Violations.
-func Run(ctx context.Context, cfg Config) (result Result, err error) {
+func Run(ctx context.Context, cfg Config) (Result, error) {
 	cfg.setDefaults()
+	defer cfg.pulse(ctx)()
+	result, err := run(ctx, cfg)
+	if err == nil && len(result.Violations) == 0 {
+		for _, cut := range result.cuts {
+			result.runRestored(ctx, cfg, cut)
+		}
+	}
+	return result, err
+}
+
+func run(ctx context.Context, cfg Config) (result Result, err error) {
 	if err := plan.Check(cfg.Faults, stackName, cfg.Cluster.Shards); err != nil {
 		return result, fmt.Errorf("check the plan: %w", err)
 	}
 	began := time.Now()
 	result.Seed = cfg.Seed
 	defer func() { result.Virtual = time.Since(began) }()
-	defer cfg.pulse(ctx)()
 	c, err := NewCluster(ctx, cfg.Cluster)
 	if err != nil {
 		return result, fmt.Errorf("start the cluster: %w", err)
@@ -111,6 +130,9 @@ func Run(ctx context.Context, cfg Config) (result Result, err error) {
 	}
 	defer func() { err = errors.Join(err, people.close()) }()
 
+	if cfg.Cluster.restoreFrom != nil {
+		cfg.quiet = time.Since(began) + restoredSteps*cfg.Think
+	}
 	working, rest := context.WithCancel(ctx)
 	done := make(chan error, 1)
 	go func() { done <- people.work(working) }()
@@ -131,7 +153,7 @@ func Run(ctx context.Context, cfg Config) (result Result, err error) {
 	if err := <-done; err != nil {
 		result.violation("%v", err)
 	}
-	result.Stopped, result.CasinoKills = c.stopped, c.casinoKills
+	result.Stopped, result.CasinoKills, result.cuts = c.stopped, c.casinoKills, c.cuts
 	records := people.history()
 	if cfg.History != nil {
 		cfg.History(records)
@@ -139,7 +161,7 @@ func Run(ctx context.Context, cfg Config) (result Result, err error) {
 	result.count(records)
 	result.waits(records)
 	result.checkPlayContinued(records)
-	result.judge(ctx, c, people.clients[0], records)
+	result.judge(ctx, c, people, records)
 	return result, nil
 }
 
@@ -149,6 +171,10 @@ func (cfg *Config) setDefaults() {
 	cfg.Players = cmp.Or(cfg.Players, 6)
 	cfg.Think = cmp.Or(cfg.Think, 400*time.Millisecond)
 	cfg.Cluster.Seed, cfg.Cluster.seamless = cfg.Seed, cfg.SeamlessPlayers > 0
+	has := func(kind Kind) bool {
+		return slices.ContainsFunc(cfg.Faults, func(f Fault) bool { return f.Kind == kind })
+	}
+	cfg.Jackpots, cfg.Cluster.backedUp = cfg.Jackpots || has(KillAtWin) || has(UnevenRestore), has(UnevenRestore)
 	cfg.Cluster.setDefaults()
 	if cfg.Faults == nil {
 		cfg.quiet = cfg.Duration
@@ -204,7 +230,15 @@ func (r *Result) count(records []history.Record) {
 }
 
 // judge waits for the replicas to converge and verifies the ledger on every node.
-func (r *Result) judge(ctx context.Context, c *Cluster, asker *client.Client, records []history.Record) {
+func (r *Result) judge(ctx context.Context, c *Cluster, people *workload, records []history.Record) {
+	asker := people.clients[0]
+	var names []string
+	for _, m := range c.Members() {
+		names = append(names, m.Name)
+	}
+	if people.jackpots {
+		prizes.AwaitIdle(ctx, asker, names, c.OperatorToken())
+	}
 	if c.casino != nil {
 		r.drainOutboxes(ctx, c)
 	}
@@ -212,10 +246,6 @@ func (r *Result) judge(ctx context.Context, c *Cluster, asker *client.Client, re
 		r.violation("the replicas did not converge: %v", err)
 	}
 	r.Trace = c.Trace()
-	var names []string
-	for _, m := range c.Members() {
-		names = append(names, m.Name)
-	}
 	played, err := modules()
 	if err != nil {
 		r.violation("%v", err)
@@ -230,7 +260,10 @@ func (r *Result) judge(ctx context.Context, c *Cluster, asker *client.Client, re
 	r.Verdict = report
 	r.clocks(ctx, c, asker, report)
 	if c.casino != nil {
-		r.compareCasino(ctx, c, asker, report)
+		r.compareCasino(ctx, c, asker)
+	}
+	if people.jackpots {
+		r.countPrizes(ctx, c, people, records)
 	}
 	for _, name := range report.Unreachable {
 		r.violation("%s was unreachable", name)
@@ -293,6 +326,12 @@ func (r *Result) String() string {
 	}
 	if r.CasinoRounds > 0 {
 		fmt.Fprintf(&b, "  casino: %d rounds, %d refunds\n", r.CasinoRounds, r.CasinoRefunds)
+	}
+	if r.Prizes != nil {
+		fmt.Fprintf(&b, "  jackpots: %s\n", r.Prizes)
+	}
+	for i := range r.Restored {
+		fmt.Fprintf(&b, "  restore %d: %v\n", i+1, r.Restored[i].Prizes)
 	}
 	if v := r.Verdict; v != nil {
 		fmt.Fprintf(&b, "  verdict: ok %v, acknowledged %d, missing %d, duplicated %d, mismatched %d, conflicting %d, replayed %d, replay mismatch %d, other %d\n",

@@ -13,6 +13,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/chaos/internal/prizes"
 	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/util/wait"
@@ -46,6 +47,9 @@ type workload struct {
 	seed       uint64
 	storm      *atomic.Bool // while set, clients send duplicate requests
 	forcedGame *atomic.Pointer[string]
+	// displays has the pots that a transfer and a seamless player saw, if jackpots is set.
+	jackpots bool
+	displays [2][]prizes.Display
 
 	mu      sync.Mutex
 	records []history.Record
@@ -71,11 +75,18 @@ func newWorkload(ctx context.Context, c *Cluster, cfg Config) (*workload, error)
 		w.clients = append(w.clients, reach)
 	}
 	var err error
+	var name string
+	if c.cfg.restoreFrom != nil {
+		name = "restored" // the earlier players may have frozen rounds
+	}
 	w.seats, err = load.OpenSeats(ctx, w.clients[0], w.operator, cfg.Players, load.OpenConfig{
-		Currency: currency, HomeRegions: homes, AmountMinor: fundsMinor, TTLSeconds: int64((24 * time.Hour).Seconds()),
+		Currency: currency, HomeRegions: homes, AmountMinor: fundsMinor, TTLSeconds: int64((24 * time.Hour).Seconds()), Name: name,
 	})
 	if err == nil && c.casino != nil {
 		w.seamless, err = c.casino.openSeats(ctx, c, w.clients[0], cfg.SeamlessPlayers, homes)
+	}
+	if w.jackpots = cfg.Jackpots; err == nil && w.jackpots {
+		err = c.offerJackpots(ctx, w.clients[0])
 	}
 	if err != nil {
 		return nil, errors.Join(err, w.close())
@@ -134,6 +145,12 @@ func (w *workload) work(ctx context.Context) error {
 		all.Go(func() {
 			(&reader{w: w, rng: w.random(5, i), operator: c.Operator(w.operator)}).run(ctx, calls)
 		})
+	}
+	for i, seats := range [][]load.Seat{w.seats, w.seamless} {
+		if w.jackpots && len(seats) > 0 {
+			player := w.clients[i%len(w.clients)].Player(seats[0].Token, seats[0].Wallet)
+			all.Go(func() { w.displays[i] = prizes.Watch(ctx, player, i == 1, w.think) })
+		}
 	}
 	all.Wait()
 	return errors.Join(errs...)

@@ -3,6 +3,8 @@
 package inject
 
 import (
+	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -18,6 +20,7 @@ import (
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/games/trials"
+	"github.com/edgereel/edgereel/internal/chaos/wintrap"
 	"github.com/edgereel/edgereel/internal/util/timetext"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/storage"
@@ -38,6 +41,7 @@ type Set struct {
 	clock clock
 	disk  disk
 	log   *tornFS
+	wins  wintrap.Trap
 
 	mu       sync.Mutex
 	active   map[string]*lease
@@ -81,6 +85,7 @@ func (s *Set) Arm(o *node.Options) {
 		s.log = &tornFS{FS: storage.Dir(dir), die: s.cfg.Die}
 		cfg.LogFS = s.log
 	}
+	o.OnJackpotStep = func(_ context.Context, step string, shard uint32) { s.wins.Reach(step, shard, nil) }
 	o.FreeBytes = s.disk.free
 	o.OnStore = func(_ *storage.Store, journals map[uint32]*storage.Journal) {
 		s.mu.Lock()
@@ -138,6 +143,8 @@ func (s *Set) make(name string, with map[string]string) (heal func(), err error)
 	case faults.FsyncError:
 		s.disk.fail(errSync)
 		return func() { s.disk.fail(nil) }, nil
+	case wintrap.Fault:
+		return s.wins.Set(with["step"]), nil
 	case faults.Snapshot:
 		return nil, s.eachGroup("take a snapshot", (*consensus.Group).Snapshot)
 	case faults.MoveLeader:
@@ -214,7 +221,12 @@ func (s *Set) list() []faults.Fault {
 	all := []faults.Fault{}
 	for _, name := range slices.Sorted(maps.Keys(s.active)) {
 		l := s.active[name]
-		all = append(all, faults.Fault{Name: name, With: l.with, LeftMS: time.Until(l.ends).Milliseconds()})
+		with := l.with
+		if name == wintrap.Fault {
+			shards, _ := json.Marshal(s.wins.Held()) // numbers always encode
+			with = map[string]string{"step": with["step"], "shards": string(shards)}
+		}
+		all = append(all, faults.Fault{Name: name, With: with, LeftMS: time.Until(l.ends).Milliseconds()})
 	}
 	return all
 }

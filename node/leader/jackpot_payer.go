@@ -111,11 +111,7 @@ func (s *Service) payOldest(ctx context.Context, report wallet.JackpotReport) er
 		return err
 	}
 	s.jackpotStep(ctx, "awarded")
-	if err := s.commitUrgent(ctx, award.Wallet, award.Op(wallet.Meta{Actor: s.cfg.Node})); err != nil {
-		return err
-	}
-	s.jackpotStep(ctx, "paid")
-	return nil
+	return s.commitUrgent(ctx, award.Wallet, award.Op(wallet.Meta{Actor: s.cfg.Node}))
 }
 
 func (s *Service) jackpotStep(ctx context.Context, step string) {

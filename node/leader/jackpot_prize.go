@@ -27,12 +27,14 @@ func (s *Service) withPrize(ctx context.Context, res *wallet.Result) (*wallet.Re
 		if err != nil {
 			return nil, err
 		}
+		s.jackpotStep(ctx, "paid")
 		return wallet.JoinPrize(play, res), nil
 	case res.Jackpot.Pending:
 		pay, err := s.awaitPayment(ctx, wallet.Ref{Wallet: res.Wallet, Number: res.Session}, res.Step, res.Seq)
 		if err != nil {
 			return nil, err
 		}
+		s.jackpotStep(ctx, "paid")
 		return wallet.JoinPrize(res, pay), nil
 	}
 	return res, nil

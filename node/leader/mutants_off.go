@@ -10,6 +10,9 @@ const (
 	mutantPlayAfterCancel = false
 	mutantStepID          = false
 	mutantDroppedWin      = false
+	mutantRedrawnHit      = false
 )
 
 func mutantIDOf(*wallet.PlayRequest) wallet.BetID { return wallet.BetID{} }
+
+func mutantRedraw(string, *wallet.Play, *wallet.Evaluation) {}

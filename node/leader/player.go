@@ -119,6 +119,9 @@ func (p *spin) evaluate(ctx context.Context) (wallet.Op, error) {
 	op, err := p.service.evaluate(ctx, meta(p.call, ""), p.step, p.evaluation)
 	p.op = op
 	if play, ok := op.(*wallet.Play); ok && play.Jackpot.Tier != 0 {
+		if mutantRedrawnHit {
+			mutantRedraw(p.service.cfg.Node, play, &p.evaluation)
+		}
 		p.service.jackpotStep(ctx, "drawn")
 	}
 	return op, err

@@ -56,6 +56,9 @@ func (s *State) applyToPots(op *Op) (*State, Result) {
 	if err != nil {
 		return s, Result{Seq: s.seq, Refusal: potRefusal(err)}
 	}
+	if mutantPaidTwice || mutantLostContribution {
+		mutatePots(op, s.pots.Book, next.pots.Book, res.Award)
+	}
 	if !changed {
 		return s, res
 	}

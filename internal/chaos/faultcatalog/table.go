@@ -63,6 +63,8 @@ var table = []Fault{
 	{"certificate_expiry", "expiry", []Runner{Run, Whole}, "lets the node's certificate expire and renews it afterwards"},
 	{"collector_down", "", []Runner{Run}, "makes the trace collector stop responding"},
 	{"unreliable_wallet", "", []Runner{Run}, "drops, delays, repeats or garbles a share of the calls to a seamless operator's wallet"},
+	{"kill_at_win", "", []Runner{Whole}, "kills the node, the registry's leader or all nodes at one step of simultaneous jackpot wins"},
+	{"uneven_restore", "", []Runner{Whole}, "restores a second cluster from a backup whose groups end before, during or after jackpot wins"},
 	{"double_submit", "storm", []Runner{Run, Whole}, "has players send each operation to several nodes at once"},
 
 	// Raft races, which need control over the order of messages.

@@ -160,6 +160,9 @@ func printResult(out io.Writer, dir string, r *experiment.Result) {
 		fmt.Fprintf(out, "%d seamless rounds, %d cancellations and %d refunds; the casino's books differ in %d rounds, and the outbox has %d items.\n",
 			s.Rounds, s.Cancellations, s.Refunds, len(s.Differences), s.OutboxItems)
 	}
+	if r.Jackpots != nil {
+		fmt.Fprintf(out, "The jackpots paid %s.\n", r.Jackpots)
+	}
 	if r.BusyPercent >= busyPercent {
 		fmt.Fprintf(out, "Tasks waited for a CPU during %.0f %% of the run, so the recovery times reflect this machine's load as well as the cluster.\n", r.BusyPercent)
 	}

@@ -2,16 +2,11 @@ package cli
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
-	"math"
-	"time"
 
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/backup/restore"
-	"github.com/edgereel/edgereel/internal/cluster/placement"
-	"github.com/edgereel/edgereel/node/registry"
-	"github.com/edgereel/edgereel/node/router"
+	"github.com/edgereel/edgereel/node/restoring"
 )
 
 // openSource selects the newest state of a backup. The caller closes the result's Store.
@@ -19,8 +14,8 @@ func (f targetFlags) openSource(ctx context.Context, identityFile string) (cfg r
 	if cfg, err = f.connect(); err != nil {
 		return cfg, err
 	}
-	cfg.AtMS, cfg.Now, cfg.Rand, cfg.SlotOwners, cfg.Signer = backup.Latest, time.Now, rand.Reader, slotOwners, f.Signer
-	cfg.NewRegistry = func() restore.Registry { return restoredRegistry{registry.NewMachine()} }
+	restoring.Prepare(&cfg)
+	cfg.Signer = f.Signer
 	if identityFile != "" {
 		cfg.Identities, err = backup.ReadIdentities(identityFile)
 	}
@@ -31,62 +26,4 @@ func (f targetFlags) openSource(ctx context.Context, identityFile string) (cfg r
 		return cfg, errors.Join(err, cfg.Store.Close())
 	}
 	return cfg, nil
-}
-
-func slotOwners(ids []uint32) (owners []uint32, err error) {
-	var shards []router.Shard
-	for _, id := range ids {
-		shards = append(shards, router.Shard{ID: id})
-	}
-	slots, err := router.NewSlotMap(shards)
-	if err != nil {
-		return nil, err
-	}
-	for slot := range math.MaxUint8 + 1 { // a slot is the first byte of an ID
-		owners = append(owners, slots.Of(slot).ID)
-	}
-	return owners, nil
-}
-
-// restoredRegistry implements restore.Registry.
-type restoredRegistry struct{ *registry.Machine }
-
-func (r restoredRegistry) Seq() uint64 { return r.State().Seq() }
-
-func (r restoredRegistry) TrustRecord() []byte {
-	if trust := r.State().Trust(); trust != nil {
-		return trust.Record
-	}
-	return nil
-}
-
-func (r restoredRegistry) Modules() (digests [][32]byte) {
-	for _, digest := range r.State().Hold().Modules {
-		digests = append(digests, digest)
-	}
-	return digests
-}
-
-func (r restoredRegistry) Placement() *placement.Placement { return r.State().Placement() }
-
-func (r restoredRegistry) Place(next *placement.Placement) error {
-	return r.apply(&registry.Op{Place: &registry.Place{Next: *next}})
-}
-
-func (r restoredRegistry) SetTrust(seq uint64, record []byte) error {
-	return r.apply(&registry.Op{Trust: &registry.Trust{Seq: seq, Record: record}})
-}
-
-func (r restoredRegistry) apply(op *registry.Op) error {
-	const firstRulesWithPlacement = 3
-	op.Version, op.ID, op.Person = firstRulesWithPlacement, rand.Text(), "restore"
-	state, result := r.State().Apply(op)
-	if result.Refusal != nil {
-		return result.Refusal
-	}
-	snapshot, err := state.Snapshot()
-	if err != nil {
-		return err
-	}
-	return r.Restore(snapshot)
 }
