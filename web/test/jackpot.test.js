@@ -76,6 +76,13 @@ test("a pot is shown, won, verified and found again", async (t) => {
   await button(page, "Close").click();
   await button(page, "Rules").click();
   await sees(page.getByRole("dialog"), "Gold <i>Rush</i>");
+  await sees(page.getByRole("dialog"), "Return to player: 97.81%");
+  await button(page, "Close").click();
+
+  t.diagnostic("the pool counts only half of this stake, and so adds half of its 2%");
+  await page.getByLabel("Stake").selectOption("200");
+  await button(page, "Rules").click();
+  await sees(page.getByRole("dialog"), "Return to player: 96.81%");
   await button(page, "Close").click();
 
   await pool.pause();

@@ -1,6 +1,6 @@
-import type { Game, Session } from "@edgereel/client";
+import type { Game, Jackpot, Session } from "@edgereel/client";
 import { loadRules, modeLabel, payOf, type Rules } from "@edgereel/client/game";
-import { exactCostOf } from "@edgereel/client/page";
+import { costOf, exactCostOf } from "@edgereel/client/page";
 import { Fragment } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { Icon } from "../screen/icon";
@@ -51,7 +51,16 @@ interface Priced {
   money: PlayState["money"];
 }
 
-export function RulesText({ game, rules, roles, absence, stakeMinor, money }: Loaded & Priced) {
+/** Returns a mode's RTP at a cost. The jackpot adds nothing for the part above its pool's limit. */
+function rtpAt(costMinor: bigint, rtp: string, game: Game, jackpot: Jackpot | undefined): number {
+  const counted = jackpot ? Math.min(1, Number(jackpot.maxCostMinor) / Number(costMinor)) : 1;
+  return Number(rtp) - Number(game.jackpotRtp) * (1 - counted);
+}
+
+type Described = Loaded & Priced & { jackpot: Jackpot | undefined };
+
+export function RulesText({ game, jackpot, rules, roles, absence, stakeMinor, money }: Described) {
+  const percent = new Intl.NumberFormat(language, { style: "percent", minimumFractionDigits: 2 });
   const choices = [...(rules?.actions.values() ?? [])]
     .flatMap((action) => [action, ...(action.choices ?? [])])
     .filter(({ description }) => description);
@@ -85,7 +94,7 @@ export function RulesText({ game, rules, roles, absence, stakeMinor, money }: Lo
           </bdi>{" "}
           {t("modeFigures", {
             cost: money(exactCostOf(game, { mode, stakeMinor })),
-            rtp: Number(rtp).toLocaleString(language, { style: "percent", minimumFractionDigits: 2 }),
+            rtp: percent.format(rtpAt(costOf(game, { mode, stakeMinor }), rtp, game, jackpot)),
             top: maxWinX.toLocaleString(language),
           })}
         </p>

@@ -226,6 +226,7 @@ export function Slot(props: Props) {
         <Dialog title={t("rules")} close={[t("close"), closePanel]}>
           <RulesText
             game={current}
+            jackpot={jackpot}
             roles={display.shown?.screens[0]?.roles ?? rolesOf(game.id)}
             rules={rules}
             absence={absence}
