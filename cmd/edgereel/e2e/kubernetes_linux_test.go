@@ -120,7 +120,7 @@ func (c *kubeCluster) try(script string) (string, error) {
 	for name, value := range c.variables {
 		fmt.Fprintf(&exports, "export %s='%s'\n", name, value)
 	}
-	out, err := c.tools.try(c.t, exports.String()+script, `exec timeout 10m sh -euc "$(cat)" 2>&1`)
+	out, err := c.tools.try(c.t, exports.String()+script, `exec timeout 10m bash -euc "$(cat)" 2>&1`)
 	if err != nil {
 		err = fmt.Errorf("%s\n%w\n%s", script, err, out)
 	}
