@@ -144,11 +144,11 @@ func (c *potCluster) until(what string, met func() (any, bool)) {
 	}
 }
 
-// awaitAccount waits until a brand's first pot has the given sums, and no claim is left.
-func (c *potCluster) awaitAccount(brand string, totalMinor, paidMinor int64) (account *edgereelv1.JackpotAccount) {
+// awaitAccount waits until acme's first pot has the given sums, and no claim is left.
+func (c *potCluster) awaitAccount(totalMinor, paidMinor int64) (account *edgereelv1.JackpotAccount) {
 	c.Helper()
 	c.until(fmt.Sprintf("a total of %d, of which %d is paid", totalMinor, paidMinor), func() (any, bool) {
-		listed := c.list(brand)
+		listed := c.list("acme")
 		account = append(listed.GetAccounts(), nil)[0]
 		return listed, account.GetTotal().GetMinor() == totalMinor && account.GetPaidMinor() == paidMinor && listed.GetWaitingClaims() == 0 && len(listed.GetUnreadShards()) == 0
 	})

@@ -101,7 +101,7 @@ func TestJackpot_SimultaneousWinnersAndAnAddedShard(t *testing.T) {
 		}
 		all.Wait()
 		n := int64(len(players))
-		c.awaitAccount("acme", 5000+n, 5000+n)
+		c.awaitAccount(5000+n, 5000+n)
 		wins := c.list("acme").GetWins()
 		if prizesMinor.Load() != 5000+n*bareMinor || len(wins) != len(players) || wins[n-1].GetPrizeMinor() < 5000+bareMinor {
 			c.Fatalf("%d players won %d: %v", n, prizesMinor.Load(), wins)
@@ -138,7 +138,7 @@ func TestJackpot_IsPaidOnceWhereverALeaderDies(t *testing.T) {
 			dead := slices.IndexFunc(c.configs, func(cfg config.Config) bool { return cfg.Node == name })
 			c.kill(dead)
 			c.via = (dead + 1) % 3
-			c.awaitAccount("acme", int64(i+1)*1001, int64(i+1)*1001) // without the player
+			c.awaitAccount(int64(i+1)*1001, int64(i+1)*1001) // without the player
 			if won := p.wins(req, 1000+bareMinor); p.read().GetBalanceMinor() != startingMinor-100+won.GetWinMinor() {
 				c.Errorf("after a crash at %q, the round is {%v} and the wallet {%v}", fatal, won, p.read())
 			}
@@ -183,7 +183,7 @@ func TestJackpot_OnlyWinnersWaitForTheRegistry(t *testing.T) {
 		c.kill(1)
 		c.revive(1)
 		c.revive(0)
-		c.awaitAccount("acme", 5001, 5001)
+		c.awaitAccount(5001, 5001)
 		winner.wins(req, 5000+bareMinor)
 		other.awaitShown(50+pools.SeedMinor, false)
 		if next, err := session.Play(c.Context(), bet); next.GetJackpot().GetPrizeMinor() != bareMinor {
@@ -225,7 +225,7 @@ func TestJackpot_OrdinarySpinAddsNoEntry(t *testing.T) {
 		c.setPools("acme", pools.Rare("gold", tableGame))
 		p := c.newPlayer("acme", "us-east", tableGame)
 		p.spin()
-		c.awaitAccount("acme", 1, 0)
+		c.awaitAccount(1, 0)
 		entries := func() uint64 { return c.nodes[0].Roster().RegistryLog.Status().AppliedIndex }
 		before, seq := entries(), c.nodes[0].Registry().State().Seq()
 		first := c.nodes[1].Group(2).Status().AppliedIndex
@@ -277,7 +277,7 @@ func TestJackpot_ChangedAndEndedUnderPlay(t *testing.T) {
 		change(0)
 		stop.Store(true)
 		all.Wait()
-		if account := c.awaitAccount("acme", paidInMinor.Load(), 0); !account.GetEnded() {
+		if account := c.awaitAccount(paidInMinor.Load(), 0); !account.GetEnded() {
 			c.Errorf("the account is {%v}", account)
 		}
 
@@ -303,7 +303,7 @@ func TestJackpot_BrandsAreSeparate(t *testing.T) {
 		p := c.newPlayer("rival", "us-east", tableGame)
 		p.wins(p.next(), 900+bareMinor)
 		p.awaitShown(pools.SeedMinor, false)
-		c.awaitAccount("acme", 700, 0)
+		c.awaitAccount(700, 0)
 		for _, role := range token.BrandRoles() {
 			narrow, err := c.issuer(c.T, cluster1, 0).Brand("acme", []string{role}, 0, time.Hour)
 			must(c.T, err)
@@ -367,7 +367,7 @@ func TestJackpot_DropsByItsCap(t *testing.T) {
 				c.Fatalf("with %d in the pot, the round is {%v}", fundMinor, res)
 			}
 		}
-		c.awaitAccount("acme", 251, 251-fundMinor)
+		c.awaitAccount(251, 251-fundMinor)
 	})
 }
 
