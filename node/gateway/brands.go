@@ -78,7 +78,7 @@ func (b brandService) install(ctx context.Context, committed brands.Committed) (
 	profile := committed.Profile
 	sync := &edgereelv1.SyncOperatorRequest{Operator: profile.Operator, Profile: wallet.EncodeOp(profile)}
 	responses, shards, errs := eachShard[edgereelv1.SyncOperatorResponse](ctx, &operators{b.Gateway}, sync)
-	res := &edgereelv1.SetBrandResponse{Brand: b.cfg.Brands.Message(profile), Warnings: committed.Warnings}
+	res := &edgereelv1.SetBrandResponse{Brand: b.cfg.Brands.Message(profile), Warnings: committed.Warnings()}
 	var left []string
 	for i, response := range responses {
 		if held, err := wallet.DecodeOperator(response.GetProfile()); errs[i] != nil || err != nil || !committed.EnforcedBy(held) {

@@ -96,10 +96,19 @@ type Change struct {
 
 // Committed is the result of a change in the registry.
 type Committed struct {
-	Profile  *wallet.Operator
-	Warnings []string
+	Profile *wallet.Operator
+	// warnings is a pointer because the type must stay comparable.
+	warnings *[]string
 	// unchanged is true if this node's copy of the registry already had the profile.
 	unchanged bool
+}
+
+// Warnings returns what the caller should know about the change.
+func (c Committed) Warnings() []string {
+	if c.warnings == nil {
+		return nil
+	}
+	return *c.warnings
 }
 
 // EnforcedBy reports whether a shard's profile is the committed one, or a later change of
@@ -131,7 +140,7 @@ func (s *Store) Commit(ctx context.Context, c Change) (_ Committed, err error) {
 		}
 		warnings, err := s.reviewJackpots(ctx, stored, next, c.Request)
 		if err != nil || next == stored {
-			return Committed{Profile: next, Warnings: warnings, unchanged: true}, err
+			return Committed{Profile: next, warnings: &warnings, unchanged: true}, err
 		}
 		if err := s.checkVersion(next); err != nil {
 			return Committed{}, err
@@ -141,7 +150,7 @@ func (s *Store) Commit(ctx context.Context, c Change) (_ Committed, err error) {
 			PutOperator: &registry.PutOperator{Profile: wallet.EncodeOp(next), Replaces: stored.Revision(), Summary: summary(c.Request)},
 		})
 		if api.DetailOf(err).GetCode() != string(registry.CodeStale) {
-			return Committed{Profile: next, Warnings: warnings}, err
+			return Committed{Profile: next, warnings: &warnings}, err
 		}
 		if s.Registry.CatchUp(ctx); ctx.Err() != nil {
 			return Committed{}, api.Refuse("registry_unavailable", "other changes to the operator kept committing first")
