@@ -92,7 +92,8 @@ func TestReference_Errors(t *testing.T) {
 
 func TestReference_Procedures(t *testing.T) {
 	page := "# Procedures\n\nEach procedure is a POST to `https://NODE/edgereel.v1.PROCEDURE`; [the schema](../../api/proto/edgereel/v1) defines the messages. " +
-		"A token needs one of the roles. A *keyed* call has an idempotency key: once it is committed, a retry returns the original result even if the token has expired. " +
+		"A token needs one of the roles. Once a *keyed* call is committed, a retry with its idempotency key returns the original result, even if the token has expired. " +
+		"Some calls marked *changes*, such as `Correct`, `BlockPlayer` and `SetLimits`, also have an idempotency key, but their retries need a valid token. " +
 		"A number in parentheses is the method number on the play stream. " + written +
 		"\n| procedures | roles | access |\n|---|---|---|\n"
 	var procedures table
