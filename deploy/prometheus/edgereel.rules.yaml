@@ -293,7 +293,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "A holder's last {{ $labels.role }} token for {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}."
-          action: "Find the token's holder with `edgereel cluster trust --json`. If none matches, it is the token in `cluster.json`. Issue a new token with the same roles (`edgereel cluster token --help`), or run `edgereel cluster revoke holder NAME` if it is no longer needed."
+          action: "Find the token's holder with `edgereel cluster trust --json`. If none matches, it is the token in `cluster.json`. Issue a new token with the same roles (`edgereel cluster issue-token --help`), or run `edgereel cluster revoke holder NAME` if it is no longer needed."
 
       - alert: EdgereelTokenEndsNow
         expr: max by (cluster, role) (edgereel_token_expiry_seconds{role=~"admin|operator"}) - time() < 2 * 86400
@@ -301,7 +301,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "A holder's last {{ $labels.role }} token for {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}. An administrator or an operator's players will then be locked out."
-          action: "Replace the token now. If you are locked out, run `edgereel cluster token` with `--config` on a voter's host. Expiry alerts do not track a token issued this way, so use it only to issue a second token through the cluster."
+          action: "Replace the token now. If you are locked out, run `edgereel cluster issue-token` with `--config` on a voter's host. Expiry alerts do not track a token issued this way, so use it only to issue a second token through the cluster."
 
       - alert: EdgereelKeyProviderDown
         expr: edgereel_key_provider_up == 0
@@ -508,14 +508,14 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "The payouts of the live version of {{ $labels.game }} do not match its release report."
-          action: "Find the live version with `edgereel studio releases GAME`, and the evidence with `edgereel studio release GAME@VERSION`. Decide with the studio whether an administrator should roll it back or clear the alarm; see docs/operate/rtp-alarms.md."
+          action: "Find the live version with `edgereel studio releases GAME`, and the evidence with `edgereel studio show GAME@VERSION`. Decide with the studio whether an administrator should roll it back or clear the alarm; see docs/operate/monitoring.md#respond-to-an-rtp-alarm."
 
       - alert: EdgereelModeSuspended
         expr: max by (cluster, game, version, mode) (edgereel_mode_suspended)
         labels: {severity: page}
         annotations:
           summary: "Mode {{ $labels.mode }} of {{ $labels.game }}@{{ $labels.version }} overpays, and takes no new rounds."
-          action: "Read the evidence with `edgereel studio release GAME@VERSION`, and inform the studio. The mode stays closed until an administrator replaces the version or clears the alarm; see docs/operate/rtp-alarms.md."
+          action: "Read the evidence with `edgereel studio show GAME@VERSION`, and inform the studio. The mode stays closed until an administrator replaces the version or clears the alarm; see docs/operate/monitoring.md#respond-to-an-rtp-alarm."
 
       - alert: EdgereelCanaryTakenBack
         expr: |
@@ -526,7 +526,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "A canary release of {{ $labels.game }} was rolled back automatically."
-          action: "Run `edgereel studio release GAME@VERSION` to see the reason, and inform the studio."
+          action: "Run `edgereel studio show GAME@VERSION` to see the reason, and inform the studio."
 
       - alert: EdgereelGameFails
         expr: |
@@ -557,7 +557,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "More than a tenth of the calls from {{ $labels.cluster }} to the wallet of {{ $labels.operator }} fail."
-          action: "Read the cause in the voters' logs, test the wallet with `edgereel operator verify`, and tell the casino. Other operators are not affected."
+          action: "Read the cause in the voters' logs, test the wallet with `edgereel operator test-wallet`, and tell the casino. Other operators are not affected."
 
       - alert: EdgereelCasinoWalletNotConfigured
         expr: edgereel_seamless_wallet_configured == 0 unless edgereel_seamless_outbox_held == 1

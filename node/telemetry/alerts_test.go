@@ -27,7 +27,7 @@ const (
 	podsTest      = "../../deploy/prometheus/edgereel.rules.kubernetes.test.yaml"
 	scrapeFile    = "../../deploy/prometheus/prometheus.yaml"
 	dashboardFile = "../../deploy/grafana/edgereel.json"
-	manualPage    = "../../docs/operate/monitoring.md"
+	manualPage    = "../../docs/reference/monitoring.md"
 )
 
 // rule is an alert, or a series that Prometheus computes.

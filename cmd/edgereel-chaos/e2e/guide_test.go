@@ -31,12 +31,12 @@ func shorten(t *testing.T, script string) string {
 	return script
 }
 
-// TestLong_Guide runs the blocks of docs/operate/chaos.md in one shell that starts in an
+// TestLong_Guide runs the blocks of the command's README in one shell that starts in an
 // empty directory. It skips the blocks that need a clone.
 func TestLong_Guide(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()
-	page, err := os.ReadFile(filepath.Join(root, "docs", "operate", "chaos.md"))
+	page, err := os.ReadFile(filepath.Join(root, "cmd", "edgereel-chaos", "README.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -41,7 +40,10 @@ func TestLong_ScalingCommands(t *testing.T) {
 	}
 	h.awaitVoters(founders...)
 
-	_, guide, _ := strings.Cut(string(readFile(t, filepath.Join("..", "..", "..", "docs", "operate", "members.md"))), "\n## Add voters\n")
+	guide := guideSection(t, "operate/members.md", "Add voters") +
+		guideSection(t, "reference/members.md", "Follow or stop the moves") +
+		guideSection(t, "reference/members.md", "Add a home region") +
+		guideSection(t, "operate/members.md", "Remove voters")
 	commands := regexp.MustCompile(`(?m)^edgereel cluster re.*`).FindAllString(guide, -1)
 	outputs := []string{"Nothing was changed", "Moves made: 3.", "is finished", "is finished", "without free slots", "ap-2, eu-2, us-2", "eu-2"}
 	if len(commands) != len(outputs) {

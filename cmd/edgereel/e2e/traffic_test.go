@@ -45,7 +45,7 @@ func TestTrafficLimits(t *testing.T) {
 		defer res.Body.Close()
 		return res.StatusCode
 	}
-	_, recommended, _ := strings.Cut(string(readFile(t, "../../../docs/operate/traffic.md")), "```yaml\ntraffic:")
+	_, recommended, _ := strings.Cut(string(readFile(t, "../../../docs/reference/traffic.md")), "```yaml\ntraffic:")
 	recommended, _, found := strings.Cut(recommended, "```")
 	if !found {
 		t.Fatal("the guide recommends no values")

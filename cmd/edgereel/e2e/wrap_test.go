@@ -39,7 +39,7 @@ func (r *reader) startVault() *process {
 	return p
 }
 
-// TestWrappedKeys types "Wrapped keys" of docs/operate/keys.md, with all that befalls a key service
+// TestWrappedKeys types "Wrapped keys" of docs/operate/members.md, with all that befalls a key service
 // in between.
 func TestWrappedKeys(t *testing.T) {
 	tier.CI(t)
@@ -48,7 +48,8 @@ func TestWrappedKeys(t *testing.T) {
 	vault := r.startVault()
 	r.drawPorts()
 	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```")
-	page := blocks.FindAllStringSubmatch(guideSection(t, "operate/keys.md", "Wrapped keys"), -1)
+	guide := guideSection(t, "operate/members.md", "Wrapped keys") + guideSection(t, "reference/keys.md", "Key providers")
+	page := blocks.FindAllStringSubmatch(guide, -1)
 	if len(page) != 2 {
 		t.Fatalf("the page has %d blocks, and this test runs 2", len(page))
 	}
