@@ -214,7 +214,7 @@ test("only a node's yes is green, and a money freeze stays without a signature",
 });
 
 test("the guide's sign-in page opens the console, and the token leaves with the session", async (t) => {
-  const [, source] = /```js\n(.*?)```/s.exec(readFileSync("../docs/casino/staff.md", "utf8"));
+  const [, source] = /```js\n(export .*?)```/s.exec(readFileSync("../docs/reference/access.md", "utf8"));
   const { consolePage } = await import(`data:text/javascript,${encodeURIComponent(source)}`);
   const portalToken = process.env.EDGEREEL_PORTAL_TOKEN;
   const settings = { api: nodes[0].url, consoleURL: `${consoleURL}#money`, brand: "demo", portalToken };

@@ -36,7 +36,7 @@ func TestPages_SupportAgent(t *testing.T) {
 	run := pageTests(t)
 	c := startCluster(t, t.TempDir())
 	eventually(t, time.Minute, text("the ledger version is not active"), func() bool { return c.risen() >= len(c.file.Nodes) })
-	inputs.Files(t, "../../../docs/casino/staff.md")
+	inputs.Files(t, "../../../docs/reference/access.md")
 	env := c.consoleTokens(t, map[string]string{
 		"SUPPORT":    "carla --operator demo --role support --login",
 		"PROMOTIONS": "pat --operator demo --role read-players,promotions",

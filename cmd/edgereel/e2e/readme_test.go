@@ -46,7 +46,7 @@ func TestReadmeCommands(t *testing.T) {
 		name := strings.ReplaceAll(page, "/", "-")
 		t.Run(name, func(t *testing.T) {
 			// Other end-to-end tests cover the features of the remaining guides.
-			if !slices.Contains([]string{"README.md", "casino-guide.md", "casino-jackpots.md", "operate-backup.md", "casino-signed-requests.md"}, name) {
+			if !slices.Contains([]string{"README.md", "casino-guide.md", "casino-promotions.md", "operate-backup.md", "reference-access.md"}, name) {
 				tier.Long(t)
 			}
 			if name == "data-reports.md" {

@@ -33,7 +33,7 @@ func runExample(t *testing.T, language, file, interpreter string, probe ...strin
 	if out, err := exec.CommandContext(t.Context(), interpreter, probe...).CombinedOutput(); err != nil && os.Getenv("EDGEREEL_TOOLCHAINS") != "required" {
 		t.Skipf("%s cannot run the example: %v\n%s", interpreter, err, out)
 	}
-	guide, err := os.ReadFile("../../../docs/casino/signed-requests.md")
+	guide, err := os.ReadFile("../../../docs/reference/access.md")
 	must(t, err)
 	_, source, _ := strings.Cut(string(guide), "```"+language+"\n")
 	source, _, _ = strings.Cut(source, "```")

@@ -34,7 +34,7 @@ func must(t *testing.T, err error) {
 
 func readVectors(t *testing.T) (v vectors) {
 	t.Helper()
-	text, err := os.ReadFile("../../../docs/casino/signature-vectors.json")
+	text, err := os.ReadFile("../../../docs/reference/signature-vectors.json")
 	must(t, err)
 	must(t, json.Unmarshal(text, &v))
 	v.key, err = ParsePrivateKey(v.PrivateKey)

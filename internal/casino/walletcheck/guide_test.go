@@ -56,7 +56,7 @@ func TestGuide_AdapterPasses(t *testing.T) {
 	if _, err := exec.LookPath("node"); err != nil && os.Getenv("EDGEREEL_TOOLCHAINS") != "required" {
 		t.Skip(err)
 	}
-	guide, err := os.ReadFile("../../../docs/casino/seamless-wallet.md")
+	guide, err := os.ReadFile("../../../docs/reference/wallets.md")
 	if err != nil {
 		t.Fatal(err)
 	}
