@@ -173,8 +173,8 @@ func TestFormat_WorkedExample(t *testing.T) {
 	text, err := json.MarshalIndent(file, "", "  ")
 	succeed(t, err)
 	golden(t, "../../docs/data/example-proof.json", append(text, '\n'))
-	page, err := os.ReadFile("../../docs/data/proofs.md")
+	page, err := os.ReadFile("../../docs/reference/proofs.md")
 	succeed(t, err)
 	before, _, _ := strings.Cut(string(page), "```text\nkey ")
-	golden(t, "../../docs/data/proofs.md", []byte(before+"```text\n"+strings.Join(s.lines, "\n")+"\n```\n"))
+	golden(t, "../../docs/reference/proofs.md", []byte(before+"```text\n"+strings.Join(s.lines, "\n")+"\n```\n"))
 }

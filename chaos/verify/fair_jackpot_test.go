@@ -62,7 +62,7 @@ func TestFormat_JackpotExample(t *testing.T) {
 	}
 	want := fmt.Sprintf("```text\nserver seed  %x\nclient seed  %s\nstep         1\ncost         20\nterms        %x\nvalue        %d\nroll         %d\ntier         mini\n```",
 		h.seed, h.luck, play.Jackpot.Terms, value, roll)
-	if guide, err := os.ReadFile("../../docs/data/proofs.md"); err != nil || !strings.Contains(string(guide), want) {
-		t.Errorf("docs/data/proofs.md lacks this example (%v):\n%s", err, want)
+	if guide, err := os.ReadFile("../../docs/reference/proofs.md"); err != nil || !strings.Contains(string(guide), want) {
+		t.Errorf("docs/reference/proofs.md lacks this example (%v):\n%s", err, want)
 	}
 }

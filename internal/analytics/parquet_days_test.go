@@ -34,7 +34,7 @@ func TestParquet_BusinessDaysOfTheGuide(t *testing.T) {
 		add(54, "acme", "", 1000)
 		runParquet(t, l, lake, nil)
 	})
-	guide, err := os.ReadFile("../../docs/data/change-feed.md")
+	guide, err := os.ReadFile("../../docs/reference/feed.md")
 	check(t, err)
 	command := exec.CommandContext(t.Context(), duckDB, "-csv", "-noheader", "-c", string(regexp.MustCompile("(?s)```sql\n(.*?)```").FindSubmatch(guide)[1]))
 	command.Dir, command.Stderr = filepath.Dir(lake.Root), t.Output()

@@ -21,7 +21,7 @@ import (
 
 func guide(t *testing.T) string {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/data/analytics.md")
+	text, err := os.ReadFile("../../docs/reference/analytics.md")
 	check(t, err)
 	return string(text)
 }

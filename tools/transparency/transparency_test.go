@@ -1,5 +1,5 @@
 // Package transparency checks Edgereel's proofs with the libraries of transparency.dev. It
-// imports nothing of Edgereel, and follows docs/data/proofs.md. TestProof_Golden in chaos/verify
+// imports nothing of Edgereel, and follows docs/reference/proofs.md. TestProof_Golden in chaos/verify
 // keeps the files equal to what a node produces.
 package transparency
 

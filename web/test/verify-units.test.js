@@ -88,7 +88,7 @@ test("a withheld win never counts as a matching balance", () => {
 });
 
 test("the guide's jackpot draw hits, so a response without the prize differs", async () => {
-  const example = readFileSync("../docs/data/proofs.md", "utf8").split("## The jackpot draw")[1].split("```")[1];
+  const example = readFileSync("../docs/reference/proofs.md", "utf8").split("## The jackpot draw")[1].split("```")[1];
   const v = Object.fromEntries(example.split("\n").map((line) => line.split(/ {2,}/)));
   const seeds = [v["server seed"], v["client seed"]];
   const played = { step: BigInt(v.step), costMinor: BigInt(v.cost), jackpotTerms: Buffer.from(v.terms, "hex") };

@@ -14,7 +14,7 @@ const revenueIsReported = "edgereel report revenue --by game | grep comet-spins"
 
 func analyticsDeploymentGuide(t *testing.T) string {
 	t.Helper()
-	return string(readFile(t, filepath.Join("..", "..", "..", "docs", "data", "analytics.md")))
+	return guideSection(t, "data/reports.md", "Run the service in production") + guideSection(t, "reference/analytics.md", "Compose")
 }
 
 // analyticsBlock returns a shell block of the deployment guide, counted from 0.
@@ -32,7 +32,7 @@ echo "analytics: {url: \"http://127.0.0.1:9480\", secret_file: report.secret}" >
 // The guide's values give a configuration that the service accepts, and only voters get the
 // report secret.
 func (k kube) testAnalytics(t *testing.T) {
-	_, values, _ := strings.Cut(guideSection(t, "data/analytics.md", "Kubernetes"), "```yaml\n")
+	_, values, _ := strings.Cut(guideSection(t, "reference/analytics.md", "Kubernetes"), "```yaml\n")
 	values, _, _ = strings.Cut(values, "```")
 	const helm = helmWithBackup + "--values - "
 	rendered, err := k.try(t, values, helm+"--set analytics.config.redis.url.env=REDIS_URL --set-json analytics.config.redis.max_length=5000000")

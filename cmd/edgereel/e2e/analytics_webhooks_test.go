@@ -81,7 +81,7 @@ webhooks:
 	wantReport(t, brand("replay", "--webhook", "acme", "--after", "1:999999"), 1, "ends at sequence")
 
 	repaired.Store(true)
-	commands := regexp.MustCompile(`(?m)^edgereel analytics (.*)$`).FindAllStringSubmatch(string(readFile(t, "../../../docs/data/webhooks.md")), -1)
+	commands := regexp.MustCompile(`(?m)^edgereel analytics (.*)$`).FindAllStringSubmatch(guideSection(t, "data/change-feed.md", "Operate a webhook"), -1)
 	outputs := []string{"dead_letters", "400 cannot store this id", "continues", "dead_letter", "sent again: 1", "continues after"}
 	if len(commands) != len(outputs) {
 		t.Fatalf("the guide has %d commands, want %d", len(commands), len(outputs))

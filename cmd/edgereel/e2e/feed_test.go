@@ -184,7 +184,8 @@ func (s *feedSinks) restore(target, key string) {
 func TestLong_ChangeFeedGuide(t *testing.T) {
 	tier.Long(t)
 	duckdb, h := servers.DuckDB(t), startHosts(t)
-	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(readFile(t, "../../../docs/data/change-feed.md")), -1)
+	guide := guideSection(t, "data/change-feed.md", "Print events") + guideSection(t, "data/change-feed.md", "Copy events to a sink")
+	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(guide, -1)
 	if len(blocks) != 3 {
 		t.Fatalf("the guide has %d blocks of commands, want 3", len(blocks))
 	}

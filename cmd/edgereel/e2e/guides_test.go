@@ -6,67 +6,97 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
-// TestGuideCommands types the commands of each guide in docs/studio/tutorials one after
-// the other, in one shell that begins in an empty folder. A guide whose
-// compiler is missing is skipped with what the program said, except where all
-// compilers are promised to be there.
+// TestGuideCommands follows docs/studio/tutorial.md in each language, with the replacements from
+// its first table. A language is skipped if its compiler is missing and not required.
 func TestGuideCommands(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	bin := program(t)
-	pages, err := filepath.Glob(filepath.Join("..", "..", "..", "docs", "studio", "tutorials", "*.md"))
-	if err != nil || len(pages) != 4 {
-		t.Fatalf("guides %q, %v", pages, err)
+	bin, page := program(t), string(readFile(t, filepath.Join(docsDir, "studio", "tutorial.md")))
+	languages, sources := tutorialRow(page, "`--lang`"), tutorialRow(page, "Your source file")
+	if len(languages) != 4 || len(sources) != 4 {
+		t.Fatalf("the tutorial has the languages %q and the source files %q, want four of each", languages, sources)
 	}
-	for _, page := range pages {
-		t.Run(strings.TrimSuffix(filepath.Base(page), ".md"), func(t *testing.T) {
-			content, err := os.ReadFile(page)
-			if err != nil {
-				t.Fatal(err)
-			}
-			blocks, err := markedBlocks(content)
-			if err != nil || len(blocks) < 3 || strings.Count(string(content), "```sh") != len(blocks) {
-				t.Fatalf("%d blocks to run, %v: every ```sh block of a guide is run", len(blocks), err)
-			}
-			// The guides differ only in their compiler, and TestInitAndBuild runs all four.
-			if filepath.Base(page) != "rust.md" {
+	for i, lang := range languages {
+		t.Run(lang, func(t *testing.T) {
+			// The languages differ only in their compiler, and TestInitAndBuild runs all four.
+			if i > 0 {
 				tier.Long(t)
 			}
-			script := ""
-			for _, b := range blocks {
-				script += b.script
-			}
-			typeGuide(t, bin, script)
+			followTutorial(t, bin, strings.NewReplacer("--lang "+languages[0], "--lang "+lang, sources[0], sources[i]).Replace(page))
 		})
 	}
 }
 
-func typeGuide(t *testing.T, bin, script string) {
+// tutorialRow returns the one-word cells that follow a row's title.
+func tutorialRow(page, title string) []string {
+	_, row, _ := strings.Cut(page, "\n| "+title+" |")
+	row, _, _ = strings.Cut(row, "\n")
+	return strings.Fields(strings.NewReplacer("|", "", "`", "").Replace(row))
+}
+
+// tutorialStep matches a block of commands, and captures the output that is shown below it.
+var tutorialStep = regexp.MustCompile("(?s)```sh\n.*?```\n(?:```text\n(.*?)```)?")
+
+func followTutorial(t *testing.T, bin, page string) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "sh", "-euc", script)
-	cmd.Dir, cmd.WaitDelay = filepath.Join(borrowCompiler(t), "empty"), 10*time.Second
-	if err := os.Mkdir(cmd.Dir, 0o700); err != nil {
+	blocks, err := markedBlocks([]byte(page))
+	steps := tutorialStep.FindAllStringSubmatch(page, -1)
+	if err != nil || len(blocks) == 0 || len(blocks) != len(steps) {
+		t.Fatalf("%d of the tutorial's %d blocks are marked to run: %v", len(blocks), len(steps), err)
+	}
+	r, dir := newReader(t, bin), filepath.Join(borrowCompiler(t), "empty")
+	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	// Compilers keep their settings and caches at home.
-	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(bin)+string(os.PathListSeparator)+os.Getenv("PATH"))
-	out, err := cmd.CombinedOutput()
-	if err != nil && strings.Contains(string(out), ": no compiler: ") && os.Getenv("EDGEREEL_TOOLCHAINS") != "required" {
-		lines := strings.Split(strings.TrimSpace(string(out)), "\n")
-		t.Skip(lines[len(lines)-1])
+	for i, b := range blocks {
+		cmd := r.command(b)
+		cmd.Dir = dir
+		if strings.Contains(b.script, "studio build") {
+			// Compilers keep their settings and caches in the real home directory.
+			cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(bin)+string(os.PathListSeparator)+os.Getenv("PATH"))
+		}
+		switch {
+		case strings.Contains(b.script, "studio preview"):
+			preview := launch(t, cmd, syscall.SIGINT)
+			eventually(t, 2*time.Minute, preview.stderr.String, func() bool { return strings.Contains(preview.stdout.String(), "Press Ctrl-C") })
+			preview.end(t, syscall.SIGINT)
+		case b.kind == "dev":
+			r.startDev(b)
+		default:
+			runTutorialStep(t, cmd, steps[i][1])
+		}
+		if _, rest, found := strings.Cut(b.script, "\ncd "); found {
+			dir = filepath.Join(dir, strings.Fields(rest)[0])
+		}
 	}
-	if err != nil {
-		t.Fatalf("%v\n%s", err, out)
+	r.stopDev()
+}
+
+// runTutorialStep checks that cmd succeeds and prints the shown lines. "..." marks an omission.
+func runTutorialStep(t *testing.T, cmd *exec.Cmd, shown string) {
+	t.Helper()
+	p := launch(t, cmd, syscall.SIGKILL)
+	ended := p.await(commandLimit)
+	out := p.stdout.String() + p.stderr.String()
+	if strings.Contains(out, ": no compiler: ") && os.Getenv("EDGEREEL_TOOLCHAINS") != "required" {
+		t.Skip(p.stderr.String())
 	}
-	if strings.Count(string(out), "The module PASSES.") != 2 {
-		t.Errorf("the gate does not pass twice:\n%s", out)
+	if !ended || p.code() != 0 {
+		t.Fatalf("%s did not succeed:\n%s", cmd, out)
+	}
+	for line := range strings.Lines(shown) {
+		if line != "...\n" && !strings.Contains(out, line) {
+			t.Errorf("%s did not print %q:\n%s", cmd, line, out)
+		}
 	}
 }
 

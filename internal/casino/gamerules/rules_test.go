@@ -18,7 +18,7 @@ var manifest = &gamelogic.Manifest{Modes: []gamelogic.Mode{{Name: "buy"}}, Actio
 // example returns the rules file in the manual.
 func example(t *testing.T) string {
 	t.Helper()
-	page, err := os.ReadFile("../../../docs/studio/rules.md")
+	page, err := os.ReadFile("../../../docs/reference/game-releases.md")
 	if err != nil {
 		t.Fatal(err)
 	}

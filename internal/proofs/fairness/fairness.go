@@ -1,6 +1,6 @@
 // Package fairness judges one round. It assumes that the house wrote, signed and selected the
 // records, so it recomputes what it can and names what it has to take on trust.
-// docs/data/proofs.md describes the checks.
+// docs/reference/proofs.md describes the checks.
 package fairness
 
 import (

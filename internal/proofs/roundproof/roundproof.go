@@ -1,6 +1,6 @@
 // Package roundproof writes and reads the file that proves that some records are in a shard's
 // journal. It does not interpret the records; verify.CheckProof turns them into a round.
-// docs/data/proofs.md describes the format.
+// docs/reference/proofs.md describes the format.
 package roundproof
 
 import (

@@ -216,7 +216,7 @@ func TestRound_Verify(t *testing.T) {
 }
 
 func TestRound_VerifyTheManualsProof(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join(root, "docs", "data", "proofs.md"))
+	page, err := os.ReadFile(filepath.Join(root, "docs", "reference", "proofs.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

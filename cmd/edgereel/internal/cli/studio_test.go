@@ -179,13 +179,12 @@ func TestStudio_SimulateJSON(t *testing.T) {
 	}
 }
 
-// Every command of the guide is run as it stands there, from the root of the
-// repository. Blocks that need a cluster have a marker above them and are run
-// by the end-to-end tests.
+// The examples of docs/reference/game-checks.md run from the root of the repository.
+// Blocks that need a cluster have a marker, and the end-to-end tests run them.
 func TestStudio_Guide(t *testing.T) {
 	tier.Long(t)
 	t.Chdir(filepath.Join("..", "..", "..", ".."))
-	page, err := os.ReadFile(filepath.Join("docs", "studio", "guide.md"))
+	page, err := os.ReadFile(filepath.Join("docs", "reference", "game-checks.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -210,6 +209,10 @@ func TestStudio_Guide(t *testing.T) {
 		if code, out, errs := studioRun(t, args[2:]...); code != ExitOK {
 			t.Errorf("%s ends with %d: %s%s", line, code, out, errs)
 		}
+	}
+	const published = "gamelogic/testdata/published/"
+	if code, out, errs := studioRun(t, "replay", "--module", published+"choice.wasm", "--record", published+"choice-round.json"); code != ExitOK {
+		t.Errorf("replay exits with %d: %s%s", code, out, errs)
 	}
 	if ran < 4 {
 		t.Errorf("%d commands in the guide", ran)
