@@ -16,14 +16,18 @@ var docsDir = filepath.Join("..", "..", "..", "docs")
 // continuations lists, for a page that creates a cluster, the other pages whose examples use
 // that cluster, in the order in which they run. "PAGE#Title" selects one section of a page.
 var continuations = map[string][]string{
+	"casino/guide.md": {"reference/wallets.md"},
 	"operate/install.md": {
-		"operate/members.md", "operate/keys.md", "operate/monitoring.md", "operate/backup.md#Copy a voter",
-		"operate/disasters.md#Restore a copy of a voter", "operate/disasters.md#Recover from quorum loss",
+		"operate/members.md", "operate/monitoring.md", "reference/backup.md#Copy a voter",
+		"reference/restore.md#Restore a copy of a voter", "operate/disasters.md#Recover from quorum loss",
 	},
-	"operate/backup.md": {runbook, "operate/takeover.md", "operate/reconcile.md"},
+	"operate/backup.md": {runbook, "operate/disasters.md#Reopen", "reference/takeover.md", reconciliation},
 }
 
-const runbook = "operate/disasters.md#Restore a backup"
+const (
+	runbook        = "operate/disasters.md#Restore a backup"
+	reconciliation = "reference/reconcile.md"
+)
 
 // withDisaster surrounds the runbook. Before it, a casino logs in and plays, and the hosts and the
 // administrators' files are lost. After it, the casino plays with that login.
@@ -38,11 +42,41 @@ func withDisaster(t *testing.T, steps []block) []block {
 		t.Errorf("%s takes %d commands up to the first round, want at most 8", runbook, commands)
 	}
 	return slices.Concat([]block{
-		{script: "edgereel cluster token acme --role operator --login --cluster prod/cluster.json | edgereel cluster login - --name casino\n" +
+		{script: "edgereel cluster issue-token acme --role operator --login --cluster prod/cluster.json | edgereel cluster login - --name casino\n" +
 			"edgereel play --cluster casino --game harbor-lines --rounds 10\n" +
 			"edgereel backup now --cluster prod/cluster.json\n"},
 		{kind: "stopped", script: "rm -r prod plan.yaml\n"},
-	}, steps, []block{{script: "edgereel ledger verify --cluster prod-2/cluster.json\n"}})
+	}, steps)
+}
+
+// withMistake prepares what the reconciliation examples assume. A mistaken deposit is followed by
+// a real deposit and a payout, and prod-3 is restored to just before the mistake.
+func withMistake(examples []block) []block {
+	blocks := []block{
+		{script: `export EDGEREEL_CLUSTER=prod-2/cluster.json
+edgereel play --game harbor-lines --rounds 1 --keep-sessions --history played.jsonl
+sed -n 's/.*"round":"\([^"]\{1,\}\)".*/\1/p' played.jsonl | tail -1 > round.txt
+wallet=$(cut -d- -f1 round.txt)
+edgereel wallet deposit "$wallet" --amount 9900000 --transaction typo --reason "bonus"
+edgereel wallet transaction "$wallet" typo --json | sed 's/.*"time_ms":\([0-9]*\).*/\1/' > time.txt
+edgereel wallet deposit "$wallet" --amount 50000 --transaction card-1 --reason "card payment"
+edgereel wallet withdraw "$wallet" --amount 2000 --transaction out-1 --reason "payout"
+edgereel backup now
+`},
+		{kind: "stopped", script: `edgereel backup restore --target backups --identity backup-key.txt --as takeover \
+  --time $(($(cat time.txt) - 1)) --wait 0s --yes --json > restore.json
+grep card-1 prod-3/undone-cash.csv
+`},
+		{kind: "node", script: `edgereel node --config prod-3/nodes/eu-1/node.yaml
+edgereel node --config prod-3/nodes/us-1/node.yaml
+edgereel node --config prod-3/nodes/ap-1/node.yaml
+`},
+	}
+	for _, b := range examples {
+		b.script = "ROUND=$(cat round.txt)\nWALLET=$(cut -d- -f1 round.txt)\n" + b.script
+		blocks = append(blocks, b)
+	}
+	return blocks
 }
 
 // firstPlayers gives the cluster of the installation guide some history.
@@ -60,8 +94,8 @@ func guideSection(t *testing.T, page, title string) string {
 }
 
 // guideBlocks returns the marked blocks of the project's README and of the pages under docs.
-// The blocks of a continuation are listed under the page that it continues. The tutorials are
-// one directory deeper, and TestGuideCommands runs them.
+// The blocks of a continuation are listed under the page that it continues. The tutorial is
+// left out, because TestGuideCommands runs it.
 func guideBlocks(t *testing.T) map[string][]block {
 	t.Helper()
 	pages, err := fs.Glob(os.DirFS(docsDir), "*/*.md")
@@ -70,7 +104,9 @@ func guideBlocks(t *testing.T) map[string][]block {
 	}
 	all := map[string][]block{"README.md": pageBlocks(t, "../README.md", "")}
 	for _, page := range pages {
-		all[page] = pageBlocks(t, page, "")
+		if page != "studio/tutorial.md" {
+			all[page] = pageBlocks(t, page, "")
+		}
 	}
 	continued := map[string][]block{"operate/install.md": {firstPlayers}}
 	for first, parts := range continuations {
@@ -80,11 +116,14 @@ func guideBlocks(t *testing.T) map[string][]block {
 			if len(blocks) == 0 {
 				t.Fatalf("%s has no block to run", part)
 			}
-			if part == runbook {
+			all[page] = slices.DeleteFunc(all[page], func(b block) bool { return slices.Contains(blocks, b) })
+			switch part {
+			case runbook:
 				blocks = withDisaster(t, blocks)
+			case reconciliation:
+				blocks = withMistake(blocks)
 			}
 			continued[first] = append(continued[first], blocks...)
-			all[page] = slices.DeleteFunc(all[page], func(b block) bool { return slices.Contains(blocks, b) })
 		}
 	}
 	for page, blocks := range all {
@@ -116,12 +155,14 @@ func pageBlocks(t *testing.T, page, title string) []block {
 // A guide that is renamed, or loses its markers, must not drop out of TestReadmeCommands unnoticed.
 func TestGuideBlocks(t *testing.T) {
 	all := guideBlocks(t)
-	for _, page := range []string{"README.md", "casino/guide.md", "casino/signed-requests.md", "data/reports.md", "operate/backup.md", "operate/install.md"} {
+	for _, page := range []string{"README.md", "casino/guide.md", "reference/access.md", "data/reports.md", "operate/backup.md", "operate/install.md"} {
 		if len(all[page]) == 0 {
 			t.Errorf("%s has no block to run: put <!-- run: dev --> or <!-- run --> above its ```sh blocks", page)
 		}
 	}
-	if left := all["operate/disasters.md"]; len(left) > 0 {
-		t.Errorf("operate/disasters.md:%d continues no page: add its section to continuations", left[0].line)
+	for _, page := range []string{"operate/disasters.md", "reference/backup.md", "reference/restore.md"} {
+		if left := all[page]; len(left) > 0 {
+			t.Errorf("%s:%d continues no page: add its section to continuations", page, left[0].line)
+		}
 	}
 }
