@@ -13,27 +13,49 @@ import (
 // replace them. Released help texts, errors, deployment files and generated files name these
 // paths, without anchors, and other sites may link to ARCHITECTURE.md and PROTOCOL.md.
 var movedPages = map[string]string{
-	"ARCHITECTURE.md":         "design/ARCHITECTURE.md",
-	"PROTOCOL.md":             "design/PROTOCOL.md",
-	"abi.md":                  "reference/abi.md",
-	"analytics-deployment.md": "data/analytics.md",
-	"backup-schedule.md":      "operate/backup.md",
-	"backup.md":               "operate/backup.md",
-	"brands.md":               "casino/brands.md",
-	"change-feed.md":          "data/change-feed.md",
-	"errors.md":               "reference/errors.md",
-	"free-rounds.md":          "casino/free-rounds.md",
-	"game-checks.md":          "studio/game-checks.md",
-	"kubernetes.md":           "operate/kubernetes.md",
-	"launch.md":               "casino/launch.md",
-	"node-yaml.md":            "reference/node-yaml.md",
-	"operate.md":              "operate/install.md",
-	"report-schema.md":        "reference/report-schema.md",
-	"scaling.md":              "operate/members.md",
-	"signed-requests.md":      "casino/signed-requests.md",
-	"staff.md":                "casino/staff.md",
-	"studio-guide.md":         "studio/guide.md",
-	"wrapped-keys.md":         "operate/keys.md",
+	"ARCHITECTURE.md":           "design/ARCHITECTURE.md",
+	"PROTOCOL.md":               "design/PROTOCOL.md",
+	"abi.md":                    "reference/abi.md",
+	"analytics-deployment.md":   "reference/analytics.md",
+	"backup-schedule.md":        "operate/backup.md",
+	"backup.md":                 "operate/backup.md",
+	"brands.md":                 "reference/brands.md",
+	"casino/brands.md":          "reference/brands.md",
+	"casino/frame-messages.md":  "reference/browser.md",
+	"casino/free-rounds.md":     "casino/promotions.md",
+	"casino/launch.md":          "reference/browser.md",
+	"casino/signed-requests.md": "reference/access.md",
+	"casino/staff.md":           "reference/access.md",
+	"change-feed.md":            "data/change-feed.md",
+	"data/analytics.md":         "reference/analytics.md",
+	"errors.md":                 "reference/errors.md",
+	"free-rounds.md":            "casino/promotions.md",
+	"game-checks.md":            "reference/game-checks.md",
+	"kubernetes.md":             "operate/kubernetes.md",
+	"launch.md":                 "reference/browser.md",
+	"node-yaml.md":              "reference/node-yaml.md",
+	"operate.md":                "operate/install.md",
+	"operate/keys.md":           "operate/members.md",
+	"operate/reconcile.md":      "reference/reconcile.md",
+	"operate/rtp-alarms.md":     "operate/monitoring.md",
+	"operate/takeover.md":       "reference/takeover.md",
+	"report-schema.md":          "reference/report-schema.md",
+	"scaling.md":                "operate/members.md",
+	"signed-requests.md":        "reference/access.md",
+	"staff.md":                  "reference/access.md",
+	"studio-guide.md":           "studio/guide.md",
+	"studio/game-checks.md":     "reference/game-checks.md",
+	"studio/rules.md":           "reference/game-releases.md",
+	"studio/stake-engine.md":    "reference/game-releases.md",
+	"wrapped-keys.md":           "operate/members.md",
+}
+
+// releasedPages are the pages and headings that releases name and that have not moved.
+var releasedPages = []string{
+	"casino/seamless-wallet.md", "data/change-feed.md", "data/proofs.md", "design/ARCHITECTURE.md",
+	"operate/backup.md#schedule-the-drill", "operate/disasters.md", "operate/install.md",
+	"operate/kubernetes.md", "operate/members.md", "operate/monitoring.md",
+	"reference/abi.md", "reference/errors.md", "reference/node-yaml.md", "reference/report-schema.md",
 }
 
 // topPages are the only real pages outside the readers' directories. Released help texts name
@@ -46,8 +68,16 @@ func TestPages_ReleasedPathsResolve(t *testing.T) {
 	files := committedFiles(t)
 	for former, current := range movedPages {
 		pointer := string(files["docs/"+former])
-		if !strings.Contains(pointer, "This page has moved to ["+current+"]("+current) || strings.Count(pointer, "\n") > 3 {
+		if !strings.Contains(pointer, "This page has moved to ["+current+"](") || strings.Count(pointer, "\n") > 3 {
 			t.Errorf("docs/%s must hold only a title and a pointer to %s", former, current)
+		} else if link := pageLink.FindStringSubmatch(pointer); link == nil || linkedFile("docs/"+former, link[1]) != "docs/"+current {
+			t.Errorf("the first link of docs/%s must lead to %s", former, current)
+		}
+	}
+	for _, name := range releasedPages {
+		page, anchor, _ := strings.Cut(name, "#")
+		if content := files["docs/"+page]; content == nil || anchor != "" && !slices.Contains(anchors(string(content)), anchor) {
+			t.Errorf("a release names docs/%s, which no longer exists", name)
 		}
 	}
 	for _, page := range topPages {
@@ -86,8 +116,7 @@ func TestPages_NamedPathsAreCurrent(t *testing.T) {
 			continue
 		}
 		for _, found := range pageLink.FindAllStringSubmatch(string(content), -1) {
-			file, _, _ := strings.Cut(found[1], "#")
-			if dir, page := path.Split(path.Join(path.Dir(name), file)); dir == "docs/" && movedPages[page] != "" {
+			if page, ok := strings.CutPrefix(linkedFile(name, found[1]), "docs/"); ok && movedPages[page] != "" {
 				t.Errorf("%s links to %s, which has moved to docs/%s", name, found[1], movedPages[page])
 			}
 		}
@@ -95,6 +124,12 @@ func TestPages_NamedPathsAreCurrent(t *testing.T) {
 	if named == 0 {
 		t.Error("no file names a page")
 	}
+}
+
+// linkedFile returns the path in the repository to which a page's relative link leads.
+func linkedFile(page, link string) string {
+	file, _, _ := strings.Cut(link, "#")
+	return path.Join(path.Dir(page), file)
 }
 
 // keepsFormerPaths reports whether a file is a recording of a release, a released SQL
