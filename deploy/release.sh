@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
 # Builds a release from HEAD: an archive and a Debian package for each architecture, with a
-# static binary and the docs, and SHA256SUMS. The output is reproducible for the same commit,
-# version and Go toolchain. Needs Go, git, GNU tar and dpkg-deb.
+# static binary and the docs, the TypeScript client as an npm package, and SHA256SUMS. The
+# output is reproducible for the same commit, version and toolchains. Needs Go, git, GNU tar
+# and dpkg-deb, and npm for the client.
 #
-#   deploy/release.sh 1.2.0                 into dist/
+#   deploy/release.sh 1.2.0                 everything, into dist/
 #   deploy/release.sh 1.2.0 amd64           this architecture only
+#   deploy/release.sh 1.2.0 client          the TypeScript client only
 set -euo pipefail
 cd "$(dirname "$0")/.."
 umask 022
@@ -12,11 +14,11 @@ export LC_ALL=C TZ=UTC
 
 version=${1-}
 if [[ ! $version =~ ^[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.]+)?$ ]]; then
-	echo "usage: deploy/release.sh VERSION [ARCHITECTURE...], with a version like 1.2.0 or 1.2.0-rc.1" >&2
+	echo "usage: deploy/release.sh VERSION [ARCHITECTURE...] [client], with a version like 1.2.0 or 1.2.0-rc.1" >&2
 	exit 2
 fi
 shift
-[ $# -gt 0 ] || set -- amd64 arm64
+[ $# -gt 0 ] || set -- client amd64 arm64
 
 commit=$(git rev-parse HEAD)
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct "$commit") # dpkg-deb also uses this
@@ -49,13 +51,14 @@ notices() {
 	done
 }
 
-# install_docs DIR installs the manual and the files that it links to, under the same paths.
+# install_docs DIR installs the manual, the monitoring files, the chart and the files that the
+# manual links to, under the same paths.
 install_docs() {
 	local linked path
 	(
 		cd "$work/source"
 		linked=$(grep -rohP '\]\((\.\./){2,}\K[^)#]+' docs | sort -u)
-		for path in docs $linked; do
+		for path in docs deploy/prometheus deploy/grafana deploy/helm/edgereel $linked; do
 			[ ! -e "$path" ] || find "$path" -type f -exec install -D -m 644 {} "$1/{}" \;
 		done
 	)
@@ -98,13 +101,31 @@ package() {
 	dpkg-deb --root-owner-group -Zgzip --build "$root" "$3" >/dev/null
 }
 
+# pack_client DIR writes the TypeScript client's npm package, with the release's version.
+pack_client() (
+	# Work on a copy, so that install_docs finds no build output.
+	cp -r "$work/source/sdk/client/typescript" "$work/client"
+	cd "$work/client"
+	cp "$work/source/LICENSE" .
+	# The README's relative links would lead nowhere in node_modules.
+	sed -i "s|](\.\./\.\./\.\./|](https://github.com/edgereel/edgereel/blob/$commit/|g" README.md
+	npm ci --ignore-scripts --prefer-offline
+	npm pkg set "version=$version"
+	npm pack --ignore-scripts=false --loglevel=warn --pack-destination "$1" # the prepack script compiles
+)
+
 notices >"$work/NOTICES"
 made=()
-for architecture; do
-	name=edgereel-$version-linux-$architecture
+for target; do
+	if [ "$target" = client ]; then
+		pack_client "$PWD/dist" >&2
+		made+=("edgereel-client-$version.tgz")
+		continue
+	fi
+	name=edgereel-$version-linux-$target
 	folder=$work/$name
 	mkdir -p "$folder/systemd" "$folder/image"
-	build "$architecture" "$folder/edgereel"
+	build "$target" "$folder/edgereel"
 	chmod 755 "$folder/edgereel"
 	install -m 644 "$work/source/LICENSE" "$work/NOTICES" "$work"/source/deploy/compose*.yaml "$work/source/deploy/games.haproxy.cfg" "$folder/"
 	install -m 644 "$work"/source/deploy/systemd/* "$folder/systemd/"
@@ -112,7 +133,7 @@ for architecture; do
 	(cd "$work/source/deploy" && find helm/edgereel -type f -exec install -D -m 644 {} "$folder/{}" \;)
 	install_docs "$folder"
 	archive "$folder" "dist/$name.tar.gz"
-	package "$folder" "$architecture" "dist/edgereel_${version}_$architecture.deb"
-	made+=("$name.tar.gz" "edgereel_${version}_$architecture.deb")
+	package "$folder" "$target" "dist/edgereel_${version}_$target.deb"
+	made+=("$name.tar.gz" "edgereel_${version}_$target.deb")
 done
 (cd dist && sha256sum "${made[@]}" | tee SHA256SUMS)

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/edgereel/edgereel/internal/testkit/inputs"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -50,10 +51,16 @@ func packing(t *testing.T) (dir string) {
 			t.Fatal(err)
 		}
 	}
+	commitAll(t, dir)
+	return dir
+}
+
+// commitAll commits a directory's files, because a release is built from a commit.
+func commitAll(t *testing.T, dir string) {
+	t.Helper()
 	in(t, dir, "git", "init", "-q")
 	in(t, dir, "git", "add", ".")
 	in(t, dir, "git", "-c", "user.name=a", "-c", "user.email=a@example.com", "commit", "-q", "-m", "all")
-	return dir
 }
 
 // in runs a command in a folder and gives what it prints.
@@ -121,6 +128,38 @@ func TestPackages(t *testing.T) {
 	}
 	for _, script := range []string{"postinst", "prerm", "postrm"} {
 		in(t, unpacked, "sh", "-n", filepath.Join("DEBIAN", script))
+	}
+}
+
+// A project can install a release's TypeScript client, and import each of its modules.
+func TestPackages_Client(t *testing.T) {
+	tier.CI(t)
+	if _, err := exec.LookPath("npm"); err != nil {
+		lacking(t, "there is no npm: install Node.js")
+	}
+	dir := packing(t)
+	root := filepath.Join("..", "..", "..")
+	for _, name := range []string{"src", ".npmrc", ".gitignore", "README.md", "package.json", "package-lock.json", "tsconfig.json"} {
+		path := filepath.Join("sdk", "client", "typescript", name)
+		inputs.Files(t, filepath.Join(root, path))
+		in(t, root, "cp", "-r", "--parents", path, dir)
+	}
+	commitAll(t, dir)
+	in(t, dir, "deploy/release.sh", "1.0.0-rc.1", "client")
+	const file = "edgereel-client-1.0.0-rc.1.tgz"
+	if checked := in(t, filepath.Join(dir, "dist"), "sha256sum", "--check", "SHA256SUMS"); !strings.Contains(checked, file) {
+		t.Errorf("SHA256SUMS lacks the client:\n%s", checked)
+	}
+	project := t.TempDir()
+	in(t, project, "npm", "install", "--offline", "--no-audit", "--prefix", ".", filepath.Join(dir, "dist", file))
+	in(t, project, "node", "--input-type=module", "--eval", `
+		import { Player } from "@edgereel/client";
+		import { Controls } from "@edgereel/client/game";
+		import { launch } from "@edgereel/client/page";`)
+	for _, name := range []string{"LICENSE", "README.md", "dist/index.d.ts"} {
+		if _, err := os.Stat(filepath.Join(project, "node_modules/@edgereel/client", name)); err != nil {
+			t.Error(err)
+		}
 	}
 }
 
