@@ -24,6 +24,7 @@ type Help func(verb ...string) string
 var (
 	verbLine = regexp.MustCompile(`(?m)^  ([a-z][a-z0-9-]*(?: [a-z][a-z0-9-]*)*)(?:  .*)?$`)
 	roleLine = regexp.MustCompile(`(?m)^(?:[A-Z][\w ]*:)?  +([a-z][a-z0-9-]*(?: [a-z][a-z0-9-]*)*)  +[A-Z]`)
+	rareLine = regexp.MustCompile(`(?m)^Less common: (.*)\.$`)
 	flagLine = regexp.MustCompile(`(?m)^  (?:(-\w), |    )(--[^\s=]+=?)`)
 	alias    = regexp.MustCompile(`Alias:\s+(--[\w-]+)\.`)
 	optional = regexp.MustCompile(`\[<[^>]+>`)
@@ -58,6 +59,11 @@ func commandsUnder(name string, help Help) (names []string) {
 	}
 	for _, line := range lines {
 		names = append(names, commandsUnder(line[1], help)...)
+	}
+	if line := rareLine.FindStringSubmatch(usage + "\n" + list); line != nil {
+		for rare := range strings.SplitSeq(line[1], ", ") {
+			names = append(names, commandsUnder(strings.TrimSpace(name+" "+rare), help)...)
+		}
 	}
 	return names
 }

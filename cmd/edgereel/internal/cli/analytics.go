@@ -34,13 +34,13 @@ func WithAnalytics(a Analytics) kong.Option { return kong.BindTo(a, (*Analytics)
 
 // analyticsGroup is `edgereel analytics`.
 type analyticsGroup struct {
-	Run        analyticsRun        `cmd:"" help:"Copy the change feed into the configured sinks."`
-	Status     analyticsStatus     `cmd:"" help:"Show the progress of a running service."`
-	Webhooks   analyticsWebhooks   `cmd:"" help:"Show whether a brand's webhooks are delivering."`
-	Deliveries analyticsDeliveries `cmd:"" help:"List a webhook's newest deliveries or its dead letters."`
-	Redeliver  analyticsRedeliver  `cmd:"" help:"Send a webhook's dead letters again, or discard them."`
-	Replay     analyticsReplay     `cmd:"" help:"Send a webhook's events again from a time or a cursor."`
-	Resume     analyticsResume     `cmd:"" help:"Continue a webhook after status 410 or Retry-After."`
+	Run        analyticsRun        `cmd:"" group:"The service, for SREs:" help:"Copy the change feed into the configured sinks."`
+	Status     analyticsStatus     `cmd:"" group:"The service, for SREs:" help:"Show the progress of a running service."`
+	Webhooks   analyticsWebhooks   `cmd:"" group:"Webhooks, for casinos:" help:"Show whether a brand's webhooks are delivering."`
+	Deliveries analyticsDeliveries `cmd:"" group:"Webhooks, for casinos:" help:"List a webhook's newest deliveries or its dead letters."`
+	Redeliver  analyticsRedeliver  `cmd:"" group:"Webhooks, for casinos:" help:"Send a webhook's dead letters again, or discard them."`
+	Replay     analyticsReplay     `cmd:"" group:"Webhooks, for casinos:" help:"Send a webhook's events again from a time or a cursor."`
+	Resume     analyticsResume     `cmd:"" group:"Webhooks, for casinos:" help:"Continue a webhook after status 410 or Retry-After."`
 }
 
 type analyticsRun struct {

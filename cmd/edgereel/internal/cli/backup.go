@@ -20,9 +20,9 @@ type backupGroup struct {
 	List    backupList    `cmd:"" help:"List the backups in a target and their restorable times."`
 	Keygen  backupKeygen  `cmd:"" help:"Create a key pair for encrypting backups."`
 	Verify  backupVerify  `cmd:"" help:"Check that a backup is intact."`
-	Restore backupRestore `cmd:"" role:"Recovery" help:"Create a new cluster from a backup."`
-	Declare backupDeclare `cmd:"" help:"Declare a cluster a takeover or a test copy."`
-	History backupHistory `cmd:"" help:"Copy the journal segments of a backup to an archive directory."`
+	Restore backupRestore `cmd:"" help:"Create a new cluster from a backup."`
+	Declare backupDeclare `cmd:"" rare:"" help:"Declare a cluster a takeover or a test copy."`
+	History backupHistory `cmd:"" rare:"" help:"Copy the journal segments of a backup to an archive directory."`
 	Drill   backupDrill   `cmd:"" help:"Rehearse a restore in a scratch cluster."`
 }
 

@@ -352,14 +352,14 @@ func (b *backupRestore) printResult(out io.Writer, r *restoreReport, plan provis
 func (b *backupRestore) printNextSteps(table io.Writer, r *restoreReport, plan provision.Plan, frozen int) {
 	isCopy := b.As != nil && *b.As == lineage.Copy
 	if isCopy {
-		fmt.Fprintln(table, "\nTo use the test copy:\n  - Issue tokens for your tests: edgereel cluster token --help")
+		fmt.Fprintln(table, "\nTo use the test copy:\n  - Issue tokens for your tests: edgereel cluster issue-token --help")
 	} else {
 		fmt.Fprintln(table, "\nBefore players return:")
 		if b.KeepCredentials {
 			fmt.Fprintf(table, "  - The brands keep their tokens and CA certificate. Repeat any revocation since %s.\n", restore.TimeText(r.Backup.RestorePointMS))
-			fmt.Fprintln(table, "  - Issue new tokens for administrators, auditors and studios: edgereel cluster token --help")
+			fmt.Fprintln(table, "  - Issue new tokens for administrators, auditors and studios: edgereel cluster issue-token --help")
 		} else {
-			fmt.Fprintln(table, "  - Issue new tokens for all clients, and send them out with ca/ca.pem: edgereel cluster token --help")
+			fmt.Fprintln(table, "  - Issue new tokens for all clients, and send them out with ca/ca.pem: edgereel cluster issue-token --help")
 		}
 		b.printReconciliationSteps(table, r)
 	}

@@ -13,17 +13,17 @@ import (
 // benchGroup is `edgereel bench`.
 type benchGroup struct {
 	Suite     benchSuite     `cmd:"" default:"withargs" help:"Run the main benchmarks and compare them with a saved run (the default)."`
-	Wasm      benchWasm      `cmd:"" help:"Measure the overhead of the game sandbox."`
-	Consensus benchConsensus `cmd:"" help:"Measure durable wallet operations on three in-process nodes."`
+	Wasm      benchWasm      `cmd:"" rare:"" help:"Measure the overhead of the game sandbox."`
+	Consensus benchConsensus `cmd:"" rare:"" help:"Measure durable wallet operations on three in-process nodes."`
 	Spins     benchSpins     `cmd:"" help:"Measure complete rounds against three node processes."`
-	Seamless  benchSeamless  `cmd:"" help:"Compare a seamless brand with a transfer brand."`
-	Capacity  benchCapacity  `cmd:"" help:"Measure what a round costs three voters and six."`
-	Overload  benchOverload  `cmd:"" help:"Measure goodput and fairness under a flood."`
+	Seamless  benchSeamless  `cmd:"" rare:"" help:"Compare a seamless brand with a transfer brand."`
+	Capacity  benchCapacity  `cmd:"" rare:"" help:"Measure what a round costs three voters and six."`
+	Overload  benchOverload  `cmd:"" rare:"" help:"Measure goodput and fairness under a flood."`
 	Failover  benchFailover  `cmd:"" help:"Measure how long players wait when a leader fails."`
 	Idle      benchIdle      `cmd:"" help:"Measure what a node uses without requests."`
 	Wallets   benchWallets   `cmd:"" help:"Measure a shard with millions of wallets."`
-	Backup    benchBackup    `cmd:"" help:"Measure the cost of the backup, and a restore."`
-	Analytics benchAnalytics `cmd:"" help:"Measure the analytics service with PostgreSQL."`
+	Backup    benchBackup    `cmd:"" rare:"" help:"Measure the cost of the backup, and a restore."`
+	Analytics benchAnalytics `cmd:"" rare:"" help:"Measure the analytics service with PostgreSQL."`
 }
 
 type benchWasm struct {

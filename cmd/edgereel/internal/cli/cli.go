@@ -7,8 +7,8 @@
 // check.
 //
 // docs/cli-json.md describes the JSON formats, and golden files test them. A source
-// file's name starts with its command group: cluster_token.go implements `edgereel
-// cluster token`.
+// file's name starts with its command group: cluster_login.go implements `edgereel
+// cluster login`.
 package cli
 
 import (
@@ -46,34 +46,34 @@ type streams struct {
 	out, err io.Writer
 }
 
-// commands is the command tree. The "role" struct tag sets the heading under which
-// `edgereel --help` lists a command. The "group" tag sets its heading in the parent
-// command's help.
+// commands is the command tree. The "group" struct tag sets a command's heading in its
+// parent's help. With the "rare" tag, that help only names the command in its last line.
+// A renamed command keeps its released name in the "aliases" tag.
 type commands struct {
-	Dev   devCommand   `cmd:"" role:"Try it" help:"Run a three-region cluster on this machine."`
-	Games gamesCommand `cmd:"" role:"Try it" help:"List the games."`
-	Play  playCommand  `cmd:"" role:"Try it" help:"Play rounds and print a summary."`
+	Dev   devCommand   `cmd:"" help:"Run a three-region cluster on this machine."`
+	Games gamesCommand `cmd:"" rare:"" help:"List the games."`
+	Play  playCommand  `cmd:"" rare:"" help:"Play rounds and print a summary."`
 
-	Wallet   walletGroup   `cmd:"" role:"Operators" help:"Show wallets, deposit and withdraw."`
-	Player   playerGroup   `cmd:"" role:"Operators" help:"Launch games, and block or exclude players."`
-	Round    roundGroup    `cmd:"" role:"Operators" help:"List, verify, freeze and resolve rounds."`
-	Report   reportGroup   `cmd:"" role:"Operators" help:"Show revenue, RTP and reconciliation."`
-	Operator operatorGroup `cmd:"" role:"Operators" help:"Manage brands, catalogues and jackpots."`
+	Wallet   walletGroup   `cmd:"" help:"Show wallets, deposit and withdraw."`
+	Player   playerGroup   `cmd:"" help:"Launch games, and block or exclude players."`
+	Round    roundGroup    `cmd:"" help:"List, verify, freeze and resolve rounds."`
+	Report   reportGroup   `cmd:"" help:"Show revenue, RTP and reconciliation."`
+	Operator operatorGroup `cmd:"" help:"Manage brands, catalogues and jackpots."`
 
-	Ledger ledgerGroup `cmd:"" role:"Auditors" help:"Verify the ledger and export rounds."`
+	Ledger ledgerGroup `cmd:"" help:"Verify the ledger and export rounds."`
 
-	Studio studioGroup `cmd:"" role:"Studios" help:"Build, test and release games."`
+	Studio studioGroup `cmd:"" help:"Build, test and release games."`
 
-	Node          nodeGroup      `cmd:"" role:"SREs" help:"Run and configure a node on this host."`
-	Cluster       clusterGroup   `cmd:"" role:"SREs" help:"Manage members, upgrades, keys and tokens."`
-	Backup        backupGroup    `cmd:"" role:"SREs" help:"List, verify and restore backups."`
-	Analytics     analyticsGroup `cmd:"" role:"SREs" help:"Export events to databases and webhooks."`
-	Doctor        doctorCommand  `cmd:"" role:"SREs" help:"Diagnose problems in the cluster."`
-	SupportBundle supportBundle  `cmd:"" role:"SREs" help:"Collect diagnostics into an archive."`
+	Node          nodeGroup      `cmd:"" help:"Run and configure a node on this host."`
+	Cluster       clusterGroup   `cmd:"" help:"Manage members, upgrades, keys and tokens."`
+	Backup        backupGroup    `cmd:"" help:"List, verify and restore backups."`
+	Analytics     analyticsGroup `cmd:"" help:"Manage webhooks, and export events to databases."`
+	Doctor        doctorCommand  `cmd:"" help:"Diagnose problems in the cluster."`
+	SupportBundle supportBundle  `cmd:"" rare:"" help:"Collect diagnostics into an archive."`
 
-	Bench      benchGroup        `cmd:"" role:"Offline" help:"Run benchmarks on this machine."`
-	Completion completionCommand `cmd:"" role:"Offline" help:"Print a shell completion script."`
-	Version    versionCommand    `cmd:"" role:"Offline" help:"Print the version."`
+	Bench      benchGroup        `cmd:"" rare:"" help:"Run benchmarks on this machine."`
+	Completion completionCommand `cmd:"" rare:"" help:"Print a shell completion script."`
+	Version    versionCommand    `cmd:"" rare:"" help:"Print the version."`
 
 	GateChild gateChildCommand `cmd:"" hidden:"" help:"Check a module under resource limits. Nodes run this internally."`
 }
@@ -162,21 +162,6 @@ func defaultClusterOf(command *kong.Context) string {
 		}
 	}
 	return ""
-}
-
-// helpOf returns the --help command line to suggest to the user. It names the deepest
-// subcommand that the arguments select.
-func helpOf(node *kong.Node, args []string) string {
-	line := "edgereel"
-	for _, arg := range args {
-		next := slices.IndexFunc(node.Children, func(child *kong.Node) bool { return child.Name == arg })
-		if next < 0 {
-			break
-		}
-		node = node.Children[next]
-		line += " " + arg
-	}
-	return line + " --help"
 }
 
 // report prints an error, starting with its effect (such as not_applied), and returns

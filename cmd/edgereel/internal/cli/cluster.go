@@ -16,37 +16,36 @@ import (
 
 // clusterGroup is `edgereel cluster`.
 type clusterGroup struct {
-	Login clusterLogin `cmd:"" group:"Access:" help:"Create a cluster file from a token, or refresh it."`
+	Login clusterLogin `cmd:"" group:"Access:" help:"Sign in to a running cluster with a token."`
 	Use   clusterUse   `cmd:"" group:"Access:" help:"List your clusters and select the default."`
 	Env   clusterEnv   `cmd:"" group:"Access:" help:"Print shell variables for curl and scripts."`
 
-	Throttled clusterBlocks `cmd:"" group:"Access:" help:"List or lift the timed blocks of abusive clients."`
-	Blocks    clusterBlocks `cmd:"" hidden:"" help:"The former name of cluster throttled."`
+	Throttled clusterBlocks `cmd:"" aliases:"blocks" rare:"" help:"List or lift the timed blocks of abusive clients."`
 
 	Status       clusterStatus       `cmd:"" group:"Members and upgrades:" help:"Show members, voters, versions, leaders and lag."`
 	Invite       clusterInvite       `cmd:"" group:"Members and upgrades:" help:"Create a join token for a new or rebuilt node."`
-	Join         clusterJoin         `cmd:"" group:"Members and upgrades:" help:"Add a manually configured node as a voter."`
+	Join         clusterJoin         `cmd:"" rare:"" help:"Add a manually configured node as a voter."`
 	Rebalance    clusterRebalance    `cmd:"" group:"Members and upgrades:" help:"Spread shards over the voters, or drain voters."`
 	Drain        clusterDrain        `cmd:"" group:"Members and upgrades:" help:"Move leadership off a node before stopping it."`
 	Decommission clusterDecommission `cmd:"" group:"Members and upgrades:" help:"Remove a node from all Raft groups."`
 	Upgrade      clusterUpgrade      `cmd:"" group:"Members and upgrades:" help:"Upgrade or roll back the nodes one at a time."`
 	Activate     clusterActivate     `cmd:"" group:"Members and upgrades:" help:"Finalize an upgrade. This prevents rollback."`
 
-	Trust  clusterTrust  `cmd:"" group:"Keys and tokens:" help:"Show certificates, keys, invitations and their history."`
-	Token  clusterToken  `cmd:"" group:"Keys and tokens:" help:"Issue a token for an operator, auditor, admin or studio."`
-	Tokens clusterTokens `cmd:"" group:"Keys and tokens:" help:"List the tokens that the cluster has issued."`
-	Rotate clusterRotate `cmd:"" group:"Keys and tokens:" help:"Replace the CA or a key while the cluster runs."`
-	Revoke clusterRevoke `cmd:"" group:"Keys and tokens:" help:"Revoke a node, a holder's tokens or a token key."`
+	Trust      clusterTrust  `cmd:"" group:"Keys and tokens:" help:"Show certificates, keys, invitations and their history."`
+	IssueToken clusterToken  `cmd:"" aliases:"token" group:"Keys and tokens:" help:"Issue a token for an operator, auditor, admin or studio."`
+	Tokens     clusterTokens `cmd:"" group:"Keys and tokens:" help:"List the tokens that the cluster has issued."`
+	Rotate     clusterRotate `cmd:"" group:"Keys and tokens:" help:"Replace the CA or a key while the cluster runs."`
+	Revoke     clusterRevoke `cmd:"" group:"Keys and tokens:" help:"Revoke a node, a holder's tokens or a token key."`
 
 	Approvals clusterApprovals `cmd:"" group:"Keys and tokens:" help:"Require two people's tokens for dual approval."`
 	AuditLog  clusterAuditLog  `cmd:"" group:"Keys and tokens:" help:"List administrative actions and who took them."`
 
-	Init          clusterInit          `cmd:"" group:"Offline and recovery:" help:"Create the keys and configuration of a new cluster."`
-	Certificate   clusterCertificate   `cmd:"" group:"Offline and recovery:" help:"Issue a node certificate from the CA's files."`
-	SeedKey       clusterSeedKey       `cmd:"" group:"Offline and recovery:" help:"Add a seed key to the key files."`
-	ConfirmClocks clusterConfirmClocks `cmd:"" group:"Offline and recovery:" help:"Accept the nodes' time after a clock jump."`
-	KeepCopy      clusterKeepCopy      `cmd:"" group:"Offline and recovery:" help:"Choose the right replica after a divergence."`
-	Recover       clusterRecover       `cmd:"" group:"Offline and recovery:" role:"Recovery" help:"Rebuild a cluster that has lost its quorum."`
+	Init          clusterInit          `cmd:"" group:"Installation and recovery:" help:"Create the keys and configuration of a new cluster."`
+	Certificate   clusterCertificate   `cmd:"" rare:"" help:"Issue a node certificate from the CA's files."`
+	SeedKey       clusterSeedKey       `cmd:"" rare:"" help:"Add a seed key to the key files."`
+	ConfirmClocks clusterConfirmClocks `cmd:"" rare:"" help:"Accept the nodes' time after a clock jump."`
+	KeepCopy      clusterKeepCopy      `cmd:"" rare:"" help:"Choose the right replica after a divergence."`
+	Recover       clusterRecover       `cmd:"" group:"Installation and recovery:" help:"Rebuild a cluster that has lost its quorum."`
 }
 
 type clusterStatus struct{ reachFlags }

@@ -40,8 +40,7 @@ func (*clusterBlocks) Help() string {
 	return `If traffic.block_after_refusals is set, a node temporarily blocks an address that
 keeps failing to authenticate, or a wallet whose player keeps exceeding the rate
 limit. This command lists or lifts those blocks on every node. It requires the admin
-role and is safe to retry. It does not affect "edgereel player block". The former
-name, "cluster blocks", also works.
+role and is safe to retry. It does not affect "edgereel player block".
 
 Exit codes: 0 done, 1 a node failed (run it again), 10 the target is not blocked.
 

@@ -42,7 +42,7 @@ renews its certificate automatically, with the same validity period.
 If the cluster was stopped until its certificates expired, run this command without
 --authority on each voter's host. That also works after a CA rotation.
 
-Operators, studios and auditors use tokens instead: see edgereel cluster token.
+Operators, studios and auditors use tokens instead: see edgereel cluster issue-token.
 
 Exit codes: 0 issued, 1 rejected (nothing was written), 2 usage.
 

@@ -194,7 +194,7 @@ Next:
 
 Keep %s off the nodes' hosts: anyone who has the CA can add nodes.
 The CA key can be decrypted only with %s: back that file up separately.
-The administrators' token expires on %s: edgereel cluster token --help
+The administrators' token expires on %s: edgereel cluster issue-token --help
 `, r.ClusterFile, r.Authority, provision.Folder(filepath.Dir(r.Authority)).Identity(), dayOf(r.ExpiresAtMS))
 	return table.Flush()
 }

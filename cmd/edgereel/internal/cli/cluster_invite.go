@@ -85,7 +85,7 @@ func (c *clusterInvite) Run(ctx context.Context, std *streams) error {
 // nodeJoin is `edgereel node join`.
 type nodeJoin struct {
 	Token  string        `arg:"" help:"A join token, or - to read it from standard input."`
-	Out    string        `help:"Directory for the node's files." default:"." placeholder:"DIR" type:"path"`
+	Out    string        `help:"Directory for the node's files (default: the current one)." default:"." placeholder:"DIR" type:"path"`
 	Listen string        `help:"Listen address (default: the address in the token)." placeholder:"HOST:PORT"`
 	Admin  string        `help:"Address for metrics (default: the next higher port on loopback)." placeholder:"HOST:PORT"`
 	Within time.Duration `help:"Give up after this time." default:"2m" placeholder:"DURATION" name:"timeout" aliases:"within"`

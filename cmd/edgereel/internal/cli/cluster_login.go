@@ -98,7 +98,7 @@ type loginReport struct {
 
 // Help is shown by --help.
 func (*clusterLogin) Help() string {
-	return `Takes a token from edgereel cluster token --login, writes a cluster file to your
+	return `Takes a token from edgereel cluster issue-token --login, writes a cluster file to your
 configuration directory, and makes that cluster the default. Without a token, it
 refreshes the nodes and CAs in the current cluster file.
 

@@ -180,11 +180,11 @@ Next, on this host and as the node's user:
   2. Copy the CA directory here as DIR, with wrap-key.txt and cluster.json next to
      it. Issue a certificate and a token, then start the node:
        edgereel cluster certificate --config %[4]s --authority DIR --new-authority
-       edgereel cluster token NAME --role operator,auditor,admin,studio --config %[4]s --into DIR/../cluster.json
+       edgereel cluster issue-token NAME --role operator,auditor,admin,studio --config %[4]s --into DIR/../cluster.json
        cp DIR/ca.pem DIR/../cluster-ca.pem
        edgereel node --config %[4]s
 Then, on the administrator's machine:
-  3. Move those files back, and issue all clients new tokens: edgereel cluster token --help
+  3. Move those files back, and issue all clients new tokens: edgereel cluster issue-token --help
   4. Join the other nodes with empty data directories: edgereel cluster invite --help
      Without keys.authority, give each the new cluster id and a certificate, and run:
        edgereel cluster join --config FILE

@@ -18,7 +18,7 @@ import (
 	"github.com/edgereel/edgereel/node/gateway"
 )
 
-// clusterToken is `edgereel cluster token`.
+// clusterToken is `edgereel cluster issue-token`.
 type clusterToken struct {
 	Holder string `arg:"" help:"Holder of the token: a person, a studio, or an operator id."`
 	trustFlags
@@ -31,7 +31,7 @@ type clusterToken struct {
 	Into     string        `help:"Write the token to this cluster file instead of printing it." placeholder:"FILE" type:"path" xor:"out"`
 }
 
-// tokenReport is the --json output of cluster token.
+// tokenReport is the --json output of cluster issue-token.
 type tokenReport struct {
 	Schema      int      `json:"schema"`
 	Holder      string   `json:"holder"`
@@ -76,10 +76,10 @@ If no administrator has a valid token, use --config on a voter's host.
 Exit codes: 0 issued, 1 rejected, 2 usage.
 
 Examples:
-  edgereel cluster token acme --role operator
-  edgereel cluster token carla --operator acme --role support --login
-  edgereel cluster token ann --role auditor --for 8h --login
-  edgereel cluster token acme --role operator,auditor,admin,studio --config node.yaml --into prod/cluster.json`
+  edgereel cluster issue-token acme --role operator
+  edgereel cluster issue-token carla --operator acme --role support --login
+  edgereel cluster issue-token ann --role auditor --for 8h --login
+  edgereel cluster issue-token acme --role operator,auditor,admin,studio --config node.yaml --into prod/cluster.json`
 }
 
 // Run issues an access token.

@@ -75,11 +75,7 @@ func describeCommand(command *kong.Node, path string) string {
 		case flag.Name == "json" || flag.Name == "timeout" && !flag.HasDefault || flag.Name == "cluster" && strings.Contains(flag.Help, "EDGEREEL_CLUSTER"):
 			common = append(common, "`--"+flag.Name+"`")
 		default:
-			help := flag.Help
-			if flag.HasDefault && flag.Default != "" && flag.PlaceHolder != "" {
-				help += " The default is " + flag.Default + "."
-			}
-			rows = append(rows, fmt.Sprintf("| `%s` | %s |\n", strings.ReplaceAll(flag.String(), "|", `\|`), cell(help)))
+			rows = append(rows, fmt.Sprintf("| `%s` | %s |\n", strings.ReplaceAll(flag.String(), "|", `\|`), cell(flag.Help)))
 		}
 	}
 	text := "\n```text\n" + strings.TrimSpace(usage+"\n\n"+command.Detail) + "\n```\n"

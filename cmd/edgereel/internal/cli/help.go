@@ -2,43 +2,117 @@ package cli
 
 import (
 	"fmt"
+	"io"
+	"slices"
+	"strings"
 	"text/tabwriter"
 
 	"github.com/alecthomas/kong"
 )
 
-const overviewFooter = "Start with `edgereel dev`. Add --help to any command for its flags and examples.\n"
+// overview is the content of `edgereel --help`. Each role's list starts with the command
+// that a newcomer runs first.
+var overview = []struct {
+	role     string
+	commands []string
+}{
+	{"Sign in", []string{"cluster login"}},
+	{"Try it", []string{"dev"}},
+	{"Casinos", []string{"player launch", "player", "wallet", "round", "operator", "report", "analytics"}},
+	{"Studios", []string{"studio init", "studio"}},
+	{"Auditors", []string{"ledger verify", "ledger"}},
+	{"SREs", []string{"cluster init", "cluster", "node", "backup", "doctor"}},
+	{"Recovery", []string{"cluster recover", "backup restore"}},
+}
 
 // printHelp prints a one-screen overview for `edgereel --help`, and kong's usual help for
 // a command.
 func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
-	if ctx.Selected() != nil {
-		return kong.DefaultHelpPrinter(options, ctx)
+	// kong would print former names beside the current ones, and list every subcommand.
+	// The tree can be trimmed for it, because no command runs after the help.
+	for _, command := range ctx.Model.Leaves(false) {
+		command.Aliases = nil
 	}
-	table := tabwriter.NewWriter(ctx.Stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(table, "Usage: %s <command> [flags]\n%s\n", ctx.Model.Name, ctx.Model.Help)
-	previous := ""
-	for _, command := range overviewCommands(ctx.Model.Node) {
-		heading := ""
-		if role := command.Tag.Get("role"); role != previous {
-			heading, previous = role+":", role
+	selected := ctx.Selected()
+	if selected == nil {
+		return printOverview(ctx.Stdout, ctx.Model.Node)
+	}
+	footer := rareCommands(selected)
+	selected.Children = slices.DeleteFunc(selected.Children, isRare)
+	if err := kong.DefaultHelpPrinter(options, ctx); err != nil || footer == "" {
+		return err
+	}
+	_, err := fmt.Fprintf(ctx.Stdout, "\n%s\n", footer)
+	return err
+}
+
+func printOverview(out io.Writer, root *kong.Node) error {
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(table, "Usage: %s <command> [flags]\n%s\n", root.Name, root.Help)
+	for _, section := range overview {
+		heading := section.role + ":"
+		for _, path := range section.commands {
+			command, _ := findCommand(root, strings.Fields(path))
+			fmt.Fprintf(table, "%s\t%s\t%s\n", heading, path, command.Help)
+			heading = ""
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\n", heading, command.Path(), command.Help)
 	}
-	fmt.Fprint(table, overviewFooter)
+	fmt.Fprintln(table, rareCommands(root))
+	fmt.Fprintln(table, "Start with your role's first command. Add --help to any command for details.")
 	return table.Flush()
 }
 
-// overviewCommands returns the subcommands to list in the help overview, which are
-// those with a "role" struct tag. It searches recursively, and lists the parent's own
-// subcommands before more deeply nested ones.
-func overviewCommands(parent *kong.Node) []*kong.Node {
-	var direct, nested []*kong.Node
-	for _, child := range parent.Children {
-		if child.Tag.Has("role") {
-			direct = append(direct, child)
+func isRare(command *kong.Node) bool { return command.Tag.Has("rare") }
+
+// rareCommands returns a line that names a group's rare commands, or "" if it has none.
+func rareCommands(group *kong.Node) string {
+	var names []string
+	for _, command := range group.Children {
+		if isRare(command) {
+			names = append(names, command.Name)
 		}
-		nested = append(nested, overviewCommands(child)...)
 	}
-	return append(direct, nested...)
+	if len(names) == 0 {
+		return ""
+	}
+	return "Less common: " + strings.Join(names, ", ") + "."
+}
+
+// findCommand returns the deepest command that the arguments select, and its path by
+// current names.
+func findCommand(root *kong.Node, args []string) (command *kong.Node, path []string) {
+	command = root
+	for _, arg := range args {
+		next := slices.IndexFunc(command.Children, func(child *kong.Node) bool {
+			return child.Name == arg || slices.Contains(child.Aliases, arg)
+		})
+		if next < 0 {
+			break
+		}
+		command = command.Children[next]
+		path = append(path, command.Name)
+	}
+	return command, path
+}
+
+// helpOf returns the --help command line to suggest after a usage error.
+func helpOf(root *kong.Node, args []string) string {
+	_, path := findCommand(root, args)
+	return root.Name + " " + strings.Join(append(path, "--help"), " ")
+}
+
+// completeHelp adds what kong leaves out of a command's help: its former names, its flags'
+// aliases, and the defaults that a placeholder hides.
+func completeHelp(command *kong.Node) {
+	for _, alias := range command.Aliases {
+		command.Detail += fmt.Sprintf("\n\nThe former name, \"%s %s\", also works.", command.Parent.Path(), alias)
+	}
+	for _, flag := range command.Flags {
+		if flag.Default != "" && flag.PlaceHolder != "" && !strings.Contains(flag.Help, "(default") {
+			flag.Help += " The default is " + flag.Default + "."
+		}
+		for _, alias := range flag.Aliases {
+			flag.Help += " Alias: --" + alias + "."
+		}
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -192,7 +193,14 @@ func TestJSON_Golden(t *testing.T) {
 // documented fails for a field, also an inner one, that docs/cli-json.md does not have.
 func documented(t *testing.T, name, document string, golden []byte) {
 	t.Helper()
-	listed := listedFields(document, name)
+	// A golden file keeps the name under which its command was released.
+	anchor := name
+	for _, r := range renamedCommands {
+		if name == strings.ReplaceAll(r.former, " ", "-") {
+			anchor = strings.ReplaceAll(r.current, " ", "-")
+		}
+	}
+	listed := listedFields(document, anchor)
 	var value any
 	if err := json.Unmarshal(golden, &value); err != nil {
 		t.Fatal(err)

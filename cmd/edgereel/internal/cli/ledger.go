@@ -22,13 +22,13 @@ import (
 
 // ledgerGroup is `edgereel ledger`.
 type ledgerGroup struct {
-	Verify ledgerVerify `cmd:"" help:"Verify the ledger on every node."`
-	Round  ledgerRound  `cmd:"" help:"Export one round from the journal, for replay or as a proof."`
-	Watch  ledgerWatch  `cmd:"" help:"Store signed checkpoints, and detect rewritten history."`
-	Follow ledgerFollow `cmd:"" help:"Print the ledger's events as JSON lines."`
+	Verify      ledgerVerify `cmd:"" group:"For auditors:" help:"Verify the ledger on every node."`
+	ExportRound ledgerRound  `cmd:"" aliases:"round" group:"For auditors:" help:"Export a round's record or its signed proof."`
+	Watch       ledgerWatch  `cmd:"" group:"For auditors:" help:"Store signed checkpoints, and detect rewritten history."`
+	Follow      ledgerFollow `cmd:"" group:"For auditors:" help:"Print the ledger's events as JSON lines."`
 
-	Retention retentionGroup `cmd:"" help:"Delete history after a term, and place legal holds."`
-	WriteOff  ledgerWriteOff `cmd:"" help:"Declare journal segments permanently lost."`
+	Retention retentionGroup `cmd:"" group:"For administrators:" help:"Delete history after a term, and place legal holds."`
+	WriteOff  ledgerWriteOff `cmd:"" rare:"" help:"Declare journal segments permanently lost."`
 }
 
 type ledgerVerify struct {

@@ -28,16 +28,16 @@ type ledgerRound struct {
 func (*ledgerRound) Help() string {
 	return `Reads one round from the records of its wallet. It shows the request and outcome of
 every step, and the seed if the session is closed. With --json, it prints a record
-that studio replay can replay offline. With --proof, it prints the round's records
+that round verify can check offline. With --proof, it prints the round's records
 with a voter's signature; see docs/data/proofs.md.
 
 Exit codes: 0 found, 10 no such round, 1 its shard is unreachable or the round has
 no proof.
 
 Examples:
-  edgereel ledger round 0cb30b8a8b7d663d33639ba1b41011ae-41
-  edgereel ledger round 0cb30b8a8b7d663d33639ba1b41011ae-41 --json > round.json
-  edgereel ledger round 0cb30b8a8b7d663d33639ba1b41011ae-41 --proof > proof.json`
+  edgereel ledger export-round 0cb30b8a8b7d663d33639ba1b41011ae-41
+  edgereel ledger export-round 0cb30b8a8b7d663d33639ba1b41011ae-41 --json > round.json
+  edgereel ledger export-round 0cb30b8a8b7d663d33639ba1b41011ae-41 --proof > proof.json`
 }
 
 // Run exports a round.

@@ -36,11 +36,7 @@ func newCommandLine(options ...kong.Option) *commandLine {
 	)...)
 	timeout := kong.Must(&c.shared, flags.Durations(), kong.NoDefaultHelp()).Model.Flags[0]
 	for _, command := range c.Model.Leaves(false) {
-		for _, flag := range command.Flags {
-			for _, alias := range flag.Aliases {
-				flag.Help += " Alias: --" + alias + "."
-			}
-		}
+		completeHelp(command)
 		if waitsForServer(command) && !hasFlag(command, "timeout") {
 			command.Flags = append(command.Flags, timeout)
 		}

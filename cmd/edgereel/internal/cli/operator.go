@@ -20,18 +20,18 @@ import (
 
 // operatorGroup is `edgereel operator`.
 type operatorGroup struct {
-	Create    operatorCreate `cmd:"" help:"Add an operator (a casino brand)."`
-	Set       operatorSet    `cmd:"" help:"Change an operator's settings."`
-	Show      operatorShow   `cmd:"" help:"Show an operator's settings."`
-	List      operatorList   `cmd:"" help:"List the operators."`
-	Catalogue catalogueGroup `cmd:"" help:"Show or change the games and bets that an operator offers."`
-	Jackpots  jackpotsGroup  `cmd:"" help:"List and adjust the pots of progressive jackpots."`
-	Access    operatorAccess `cmd:"" help:"Show or change an operator's signing keys and allowed networks."`
+	Create    operatorCreate `cmd:"" group:"Brands:" help:"Add an operator (a casino brand)."`
+	Set       operatorSet    `cmd:"" group:"Brands:" help:"Change an operator's settings."`
+	Show      operatorShow   `cmd:"" group:"Brands:" help:"Show an operator's settings."`
+	List      operatorList   `cmd:"" group:"Brands:" help:"List the operators."`
+	Catalogue catalogueGroup `cmd:"" group:"Brands:" help:"Show or change the games and bets that an operator offers."`
+	Jackpots  jackpotsGroup  `cmd:"" group:"Brands:" help:"List and adjust the pots of progressive jackpots."`
+	Access    operatorAccess `cmd:"" group:"Brands:" help:"Show or change an operator's signing keys and allowed networks."`
 
-	Verify    operatorVerify    `cmd:"" help:"Test a casino's wallet server for use as a seamless wallet."`
-	Outbox    operatorOutbox    `cmd:"" help:"List the transactions that a casino's wallet has not acknowledged."`
-	Settle    operatorSettle    `cmd:"" help:"End an outbox item that cannot be delivered, with two approvers."`
-	Reconcile operatorReconcile `cmd:"" help:"Compare a casino's transaction file with the ledger."`
+	TestWallet operatorVerify    `cmd:"" aliases:"verify" group:"Seamless wallets:" help:"Test a casino's wallet server for use as a seamless wallet."`
+	Outbox     operatorOutbox    `cmd:"" group:"Seamless wallets:" help:"List the transactions that a casino's wallet has not acknowledged."`
+	Settle     operatorSettle    `cmd:"" group:"Seamless wallets:" help:"End an outbox item that cannot be delivered, with two approvers."`
+	Reconcile  operatorReconcile `cmd:"" group:"Seamless wallets:" help:"Compare a casino's transaction file with the ledger."`
 }
 
 // brandFlags are the flags shared by operator create and operator set.
@@ -145,7 +145,7 @@ type operatorCreate struct {
 // Help is shown by --help.
 func (*operatorCreate) Help() string {
 	return `Needs the admin role, and a jurisdiction or a profile. The operator can open wallets as
-soon as you issue its token with edgereel cluster token. It offers every game until it
+soon as you issue its token with edgereel cluster issue-token. It offers every game until it
 has a catalogue. An operator cannot be deleted.
 
 A seamless operator also needs an entry in seamless_wallets in each voter's node.yaml; see

@@ -156,7 +156,7 @@ func printReconciliation(out io.Writer, r *reconcile.Report) error {
 		fmt.Fprintln(out, reason)
 	}
 	if s := r.Skipped; s != (reconcile.Skipped{}) {
-		fmt.Fprintf(out, "Skipped rows: %d from operator verify, %d declined, %d foreign.\n", s.Test, s.Declined, s.Foreign)
+		fmt.Fprintf(out, "Skipped rows: %d from operator test-wallet, %d declined, %d foreign.\n", s.Test, s.Declined, s.Foreign)
 	}
 	_, err := fmt.Fprintf(out, "Rows: %d. Matching rounds: %d. Differences: %d. Undecided: %d.\n", r.Rows, r.MatchedRounds, len(r.Differences), len(r.Undecided))
 	return err

@@ -16,7 +16,7 @@ import (
 	"github.com/edgereel/edgereel/internal/casino/walletcheck"
 )
 
-// operatorVerify is `edgereel operator verify`.
+// operatorVerify is `edgereel operator test-wallet`.
 type operatorVerify struct {
 	URL          string        `help:"The wallet's URL, up to /players. It must use https, unless its host is a loopback address." required:"" placeholder:"URL"`
 	KeyFile      string        `help:"File with the wallet's bearer key." required:"" placeholder:"FILE" type:"path"`
@@ -35,7 +35,7 @@ type operatorVerify struct {
 	JSON         bool          `help:"Print JSON, see docs/cli-json.md."`
 }
 
-// walletCheckReport is the --json output of operator verify.
+// walletCheckReport is the --json output of operator test-wallet.
 type walletCheckReport struct {
 	Schema   int               `json:"schema"`
 	OK       bool              `json:"ok"`       // true if no check failed; there may be warnings
@@ -56,8 +56,8 @@ last line names what was not tested.
 Exit codes: 0 no check failed, 1 the checks could not start, 2 usage, 10 a check failed.
 
 Examples:
-  edgereel operator verify --url https://wallet.casino.example/pam --key-file wallet.key --player test-1 --casino-token "$TOKEN"
-  edgereel operator verify --url http://localhost:8080 --key-file wallet.key --player test-1 --casino-token "$TOKEN" --balance 100000 --json`
+  edgereel operator test-wallet --url https://wallet.casino.example/pam --key-file wallet.key --player test-1 --casino-token "$TOKEN"
+  edgereel operator test-wallet --url http://localhost:8080 --key-file wallet.key --player test-1 --casino-token "$TOKEN" --balance 100000 --json`
 }
 
 // Run tests the wallet.

@@ -16,13 +16,13 @@ import (
 
 // playerGroup is `edgereel player`.
 type playerGroup struct {
-	Launch  playerLaunch  `cmd:"" help:"Get a single-use URL that opens a game."`
-	SignOut playerSignOut `cmd:"" help:"Sign a player out of all games, and keep open rounds."`
-	Block   playerBlock   `cmd:"" help:"Block a player in all their wallets, immediately."`
-	Unblock playerUnblock `cmd:"" help:"Lift a player's block."`
-	Blocks  playerBlocks  `cmd:"" help:"List a player's blocks."`
-	Exclude playerExclude `cmd:"" help:"Load a list of self-excluded players."`
-	Erase   playerErase   `cmd:"" help:"Close a player's wallets and remove the link to the player, permanently."`
+	Launch           playerLaunch  `cmd:"" help:"Get a single-use URL that opens a game."`
+	SignOut          playerSignOut `cmd:"" help:"Sign a player out of all games, and keep open rounds."`
+	Block            playerBlock   `cmd:"" help:"Block a player in all their wallets, immediately."`
+	Unblock          playerUnblock `cmd:"" help:"Lift a player's block."`
+	Blocks           playerBlocks  `cmd:"" help:"List a player's blocks."`
+	ImportExclusions playerExclude `cmd:"" aliases:"exclude" help:"Load a list of self-excluded players."`
+	Erase            playerErase   `cmd:"" help:"Close a player's wallets and remove the link to the player, permanently."`
 }
 
 // orderFlags are the flags shared by player block and player unblock.

@@ -39,8 +39,8 @@ Exit codes: 0 all excluded, 10 some ids were probably changed (the others are ex
 11 excluded but not compared, 1 rejected or incomplete (run it again), 2 usage.
 
 Examples:
-  edgereel player exclude list.txt --until 2035-01-01 --person ben --reason "register" --dry-run
-  edgereel player exclude list.txt --until 2035-01-01 --person ben --reason "register"`
+  edgereel player import-exclusions list.txt --until 2035-01-01 --person ben --reason "register" --dry-run
+  edgereel player import-exclusions list.txt --until 2035-01-01 --person ben --reason "register"`
 }
 
 // Run excludes the listed players.

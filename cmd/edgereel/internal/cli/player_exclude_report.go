@@ -12,7 +12,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 )
 
-// exclusionReport is the --json output of player exclude.
+// exclusionReport is the --json output of player import-exclusions.
 type exclusionReport struct {
 	Schema           int          `json:"schema"`
 	Players          int          `json:"players"` // the number of ids that were or would be excluded

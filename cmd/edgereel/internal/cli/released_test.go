@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -76,4 +77,41 @@ func examples(t *testing.T, folder string) map[string]any {
 		all[strings.TrimSuffix(filepath.Base(path), ".json")] = released.Decode(t, content)
 	}
 	return all
+}
+
+// renamedCommands lists each renamed command with valid arguments.
+var renamedCommands = []struct{ former, current, args string }{
+	{"cluster blocks", "cluster throttled", "--lift-all"},
+	{"cluster token", "cluster issue-token", "ann --role auditor"},
+	{"ledger round", "ledger export-round", exampleWallet + "-41"},
+	{"operator verify", "operator test-wallet", "--url http://127.0.0.1 --key-file cli.go --player ann --casino-token t"},
+	{"player exclude", "player import-exclusions", "- --until forever --reason register"},
+	{"studio release", "studio show", "comet-spins@1.0.0"},
+}
+
+// Both names must select the same command with the same values, which gives them the same
+// JSON and exit codes. The end-to-end tests run the former names against clusters.
+func TestReleased_FormerNames(t *testing.T) {
+	for _, r := range renamedCommands {
+		var selected []any
+		for _, name := range []string{r.former, r.current} {
+			parsed, err := newCommandLine().Parse(strings.Fields(name + " " + r.args + " --json"))
+			if err != nil {
+				t.Fatalf("%s: %v", name, err)
+			}
+			selected = append(selected, parsed.Selected().Target.Interface())
+		}
+		if !reflect.DeepEqual(selected[0], selected[1]) {
+			t.Errorf("%s runs %#v, but %s runs %#v", r.former, selected[0], r.current, selected[1])
+		}
+		help := outputOf(t, strings.Fields(r.former+" --help")...)
+		if !strings.HasPrefix(help, "Usage: edgereel "+r.current+" ") || !strings.Contains(help, `"`+r.former+`"`) {
+			t.Errorf("the help of %s lacks one of its names:\n%s", r.former, help)
+		}
+		var out bytes.Buffer
+		code := Main(t.Context(), strings.Fields(r.former+" --nonsense"), nil, &out, &out)
+		if code != ExitUsage || !strings.Contains(out.String(), "edgereel "+r.current+" --help") {
+			t.Errorf("%s --nonsense: exit code %d: %s", r.former, code, &out)
+		}
+	}
 }

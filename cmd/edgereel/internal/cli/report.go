@@ -23,7 +23,7 @@ type reportGroup struct {
 	Reconciliation reportReconciliation `cmd:"" help:"Close a day or a month: balances, escrow, debt and revenue."`
 	Jackpots       reportJackpots       `cmd:"" help:"Explain the change in each jackpot over a day or a month."`
 	Transactions   reportTransactions   `cmd:"" help:"List payments, or find one by its id."`
-	Rounds         reportRounds         `cmd:"" help:"List a wallet's newest rounds."`
+	Rounds         reportRounds         `cmd:"" help:"List one wallet's rounds, open and settled."`
 	Round          reportRound          `cmd:"" help:"Show a round and its steps."`
 }
 

@@ -10,12 +10,17 @@ import (
 
 // roundGroup is `edgereel round`.
 type roundGroup struct {
-	List    roundList    `cmd:"" help:"List open rounds, oldest first."`
+	List    roundList    `cmd:"" help:"List a brand's open rounds, oldest first."`
 	Verify  roundVerify  `cmd:"" help:"Verify that a round's seeds and outcomes were fair."`
 	Freeze  roundFreeze  `cmd:"" help:"Freeze a stuck round, so that it can be resolved."`
 	Resolve roundResolve `cmd:"" help:"Settle a frozen or abandoned round."`
-	Reveal  roundReveal  `cmd:"" help:"Reveal the seeds of sessions that a restore ended."`
-	Draws   roundDraws   `cmd:"" help:"Stream random draws for statistical tests."`
+	Reveal  roundReveal  `cmd:"" rare:"" help:"Reveal the seeds of sessions that a restore ended."`
+	Draws   roundDraws   `cmd:"" rare:"" help:"Stream random draws for statistical tests."`
+}
+
+// Help is shown by --help.
+func (*roundGroup) Help() string {
+	return `To look up what a player has played, use edgereel report rounds.`
 }
 
 // roundResolve is `edgereel round resolve`.

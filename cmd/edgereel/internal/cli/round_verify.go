@@ -26,7 +26,7 @@ type roundVerify struct {
 func (*roundVerify) Help() string {
 	return `Checks a round's signature, the order of its seeds, its draws, its outcome, the
 money that the ledger moved and its ending, and prints the result of each check.
-With --keys, it checks a proof from ledger round --proof or the play page offline.
+With --keys, it checks a proof from ledger export-round --proof or the play page offline.
 
 A round is fair if every check passed, which needs --keys, --shown and --client-seed.
 It is consistent if a check rests on an assumption, which the output names. The check
@@ -38,7 +38,7 @@ the proof's key is not in --keys, 12 the round cannot be verified yet because it
 is still sealed, 1 any other error.
 
 Examples:
-  edgereel round verify --module game.wasm --round 0cb30b8a8b7d663d33639ba1b41011ae-41
+  edgereel round verify --round 0cb30b8a8b7d663d33639ba1b41011ae-41
   edgereel round verify --module game.wasm --record proof.json --keys checkpoints/keys`
 }
 
@@ -85,7 +85,7 @@ func (v *roundVerify) openProof(ctx context.Context, std *streams, e *fairness.E
 		return nil, err
 	}
 	if _, err := record.Parse(text); err == nil {
-		return nil, &failure{ExitUnproved, errors.New("the check is incomplete, because the record is unsigned: export a proof with edgereel ledger round --proof")}
+		return nil, &failure{ExitUnproved, errors.New("the check is incomplete, because the record is unsigned: export a proof with edgereel ledger export-round --proof")}
 	}
 	proved, records, err := verify.OpenProof(text, keys)
 	switch {

@@ -15,14 +15,14 @@ import (
 type studioGroup struct {
 	Init     studioInit     `cmd:"" group:"Develop:" help:"Create a project in Rust, AssemblyScript, C or Go."`
 	Build    studioBuild    `cmd:"" group:"Develop:" help:"Compile a project to a module."`
-	Inspect  studioInspect  `cmd:"" group:"Develop:" help:"Describe a module and whether a node would load it."`
+	Inspect  studioInspect  `cmd:"" rare:"" help:"Describe a module and whether a node would load it."`
 	Try      studioTry      `cmd:"" group:"Develop:" help:"Play rounds of a module and show every step."`
 	Preview  studioPreview  `cmd:"" group:"Develop:" help:"Play a module in the browser, with play money."`
 	Simulate studioSimulate `cmd:"" group:"Develop:" help:"Estimate a module's payouts by simulation."`
 	Exact    studioExact    `cmd:"" group:"Develop:" help:"Compute exact payouts by enumerating all draws."`
 	Par      studioPar      `cmd:"" group:"Develop:" help:"Compute and write a module's PAR sheet."`
 	Check    studioCheck    `cmd:"" group:"Develop:" help:"Run all checks that a release must pass."`
-	Replay   studioReplay   `cmd:"" group:"Develop:" help:"Replay a recorded round from its revealed seed."`
+	Replay   studioReplay   `cmd:"" rare:"" help:"Replay a recorded round from its revealed seed."`
 	Import   studioImport   `cmd:"" group:"Develop:" help:"Import games from other platforms."`
 
 	releaseCommands

@@ -21,7 +21,7 @@ import (
 type releaseCommands struct {
 	Push     studioPush          `cmd:"" group:"Release to a cluster:" help:"Upload a module for the cluster to check."`
 	Releases studioReleases      `cmd:"" group:"Release to a cluster:" help:"List the releases."`
-	Release  studioRelease       `cmd:"" group:"Release to a cluster:" help:"Show a release, its history and where it runs."`
+	Show     studioRelease       `cmd:"" aliases:"release" group:"Release to a cluster:" help:"Show a release, its history and where it runs."`
 	Report   studioReportCommand `cmd:"" group:"Release to a cluster:" help:"Show the report of a release's checks."`
 	Approve  studioApprove       `cmd:"" group:"Release to a cluster:" help:"Approve a release that someone else pushed."`
 	Reject   studioReject        `cmd:"" group:"Release to a cluster:" help:"Decline a release, or stop its check."`
@@ -91,7 +91,7 @@ front end gets an adapter; see docs/studio/stake-engine.md.
 An interrupted upload resumes if you run the command again within an hour.
 
 The check continues if you interrupt this command. To reattach, run it again, or run
-edgereel studio release GAME@VERSION --wait.
+edgereel studio show GAME@VERSION --wait.
 
 Exit codes: 0 the checks passed, 10 a check failed or the release needs review (see
 "state" in --json), 1 any other error.
@@ -130,7 +130,7 @@ func (p *studioPush) Run(ctx context.Context, std *streams) error {
 	last, err := s.Push(ctx, parcel.Pushed, show.Tell)
 	show.End()
 	if err != nil && show.Detachable && client.EffectOf(err) != client.NotApplied {
-		fmt.Fprintf(std.err, "The check continues in the cluster. To reattach: edgereel studio release %s@%s --wait\n", parcel.Release.Game, parcel.Release.Version)
+		fmt.Fprintf(std.err, "The check continues in the cluster. To reattach: edgereel studio show %s@%s --wait\n", parcel.Release.Game, parcel.Release.Version)
 	}
 	if err == nil || show.Detachable || client.EffectOf(err) == client.Unknown {
 		noteChange(ctx)

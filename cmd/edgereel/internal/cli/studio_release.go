@@ -269,13 +269,13 @@ func (m *moveFlags) await(ctx context.Context, std *streams, s releaseReader, as
 			return found.GetShards(), nil
 		}
 		if r := found.GetRelease(); err == nil && r.GetRegistrySeq() >= seq && r.GetState() != asked.GetTo() {
-			return nil, fmt.Errorf("%s has since changed to %s: edgereel studio release %s shows why", m.Name, found.GetRelease().GetState(), m.Name)
+			return nil, fmt.Errorf("%s has since changed to %s: edgereel studio show %s shows why", m.Name, found.GetRelease().GetState(), m.Name)
 		}
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
 			return nil, fmt.Errorf("%s is recorded as %s, but not every shard applied that within %s (waiting for %s): the nodes keep trying; "+
-				"see edgereel studio release %s and edgereel cluster status", m.Name, asked.GetTo(), within, strings.Join(append(behind, "a response"), ", "), m.Name)
+				"see edgereel studio show %s and edgereel cluster status", m.Name, asked.GetTo(), within, strings.Join(append(behind, "a response"), ", "), m.Name)
 		}
 	}
 }

@@ -51,15 +51,15 @@ type releaseReport struct {
 	Report            string         `json:"report"`
 	Modes             []modeReport   `json:"modes"`
 	History           []stepReport   `json:"history"`                 // every state change
-	Shards            []shardRelease `json:"shards"`                  // the versions that each shard runs; filled in by --wait and studio release
-	SilentShards      []uint32       `json:"silent_shards,omitempty"` // the shards whose leader did not respond; only in studio release, and only if there are any
+	Shards            []shardRelease `json:"shards"`                  // the versions that each shard runs; filled in by --wait and studio show
+	SilentShards      []uint32       `json:"silent_shards,omitempty"` // the shards whose leader did not respond; only in studio show, and only if there are any
 	Failures          []string       `json:"failures"`                // a sentence for each failed check of this push
 	RegistrySeq       uint64         `json:"registry_seq"`            // the registry's sequence at the time of the read
 
 	Pinned   bool           `json:"pinned,omitempty"`   // true if it was replaced, but a catalogue keeps it in play
 	Unproved bool           `json:"unproved,omitempty"` // true if the check left open points, so that an approval needs --accept
 	Check    *checkProgress `json:"check,omitempty"`    // only while a draft is being checked
-	Review   *releaseReview `json:"review,omitempty"`   // only in studio push, and in studio release unless the release is in play
+	Review   *releaseReview `json:"review,omitempty"`   // only in studio push, and in studio show unless the release is in play
 	Alarms   []alarmReport  `json:"alarms,omitempty"`   // the RTP alarms that have not been cleared
 }
 
@@ -185,8 +185,8 @@ func (*studioRelease) Help() string {
 history, the version that each shard runs, and each shard's round and incident counts.
 
 Examples:
-  edgereel studio release comet-spins@1.1.0
-  edgereel studio release comet-spins@1.1.0 --json | jq '.shards[] | {shard, live_version, canary_version}'`
+  edgereel studio show comet-spins@1.1.0
+  edgereel studio show comet-spins@1.1.0 --json | jq '.shards[] | {shard, live_version, canary_version}'`
 }
 
 // Run shows one release.
@@ -344,7 +344,7 @@ func (r *releaseReport) printPushed(out io.Writer) error {
 	for _, f := range failures {
 		fmt.Fprintf(out, "failed  %s\n", f)
 	}
-	next := "edgereel studio release " + name
+	next := "edgereel studio show " + name
 	switch r.State {
 	case "checked":
 		next = "someone else reviews the report (edgereel studio report " + name + ") and approves it:\n        edgereel studio approve " + name + " --person NAME --reason TEXT"

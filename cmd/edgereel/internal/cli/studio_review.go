@@ -100,7 +100,7 @@ func (m *studioApprove) Run(ctx context.Context, std *streams) error {
 		return m.clearAlarm(ctx, std)
 	case m.Accept == "":
 	case len(m.Accept) < reportDigits:
-		return usage("--accept needs at least %d digits of the report's digest: edgereel studio release %s shows it", reportDigits, m.Name)
+		return usage("--accept needs at least %d digits of the report's digest: edgereel studio show %s shows it", reportDigits, m.Name)
 	case strings.TrimSpace(m.Reason) == "":
 		return usage("--accept needs --reason: say why the open points are acceptable")
 	}
@@ -118,7 +118,7 @@ func (m *studioApprove) Run(ctx context.Context, std *streams) error {
 			fmt.Fprintf(std.err, "next    %s\n", r.acceptCommand()) // the cluster refuses this request
 		case m.Accept == "":
 		case !strings.HasPrefix(r.Report, strings.ToLower(m.Accept)):
-			return fmt.Errorf("%s is not its current report: review it again with edgereel studio release %s", m.Accept, m.Name)
+			return fmt.Errorf("%s is not its current report: review it again with edgereel studio show %s", m.Accept, m.Name)
 		default:
 			request.AcceptReport = r.Report
 		}

@@ -19,7 +19,7 @@ type walletGroup struct {
 	Reverse    walletReverse    `cmd:"" help:"Reverse a deposit, withdrawal or chargeback."`
 	Chargeback walletChargeback `cmd:"" help:"Record a chargeback, which may leave a debt."`
 	Correct    walletCorrect    `cmd:"" help:"Credit or debit any wallet, with two approvers."`
-	Rebook     walletRebook     `cmd:"" help:"Repeat the payments that a restore has undone."`
+	Rebook     walletRebook     `cmd:"" rare:"" help:"Repeat the payments that a restore has undone."`
 	Approve    walletApprove    `cmd:"" help:"Approve a payment or a correction."`
 
 	Transaction walletTransaction `cmd:"" help:"Look up the state of a transaction."`
@@ -66,7 +66,7 @@ type walletReport struct {
 	Node      string          `json:"node"`       // the node that responded
 	Stale     bool            `json:"stale"`      // true if a replica served the read because of --stale
 	Sessions  []sessionReport `json:"sessions"`   // the open sessions
-	LastRound string          `json:"last_round"` // the id of the last round, for ledger round; empty with --stale, or if the last 100 operations include no round
+	LastRound string          `json:"last_round"` // the id of the last round, for ledger export-round; empty with --stale, or if the last 100 operations include no round
 	Blocked   *blockReport    `json:"blocked"`
 
 	CarryFraction int64 `json:"carry_fraction,omitempty"` // the part of a minor unit beyond the balance, over 8799558768000000

@@ -73,7 +73,8 @@ func (c *cursor) advance(word string) {
 		c.enterDefault()
 		c.pending = c.flagWithValue(word)
 	default:
-		if i := slices.IndexFunc(c.command.Children, func(n *kong.Node) bool { return n.Name == word }); i >= 0 {
+		named := func(n *kong.Node) bool { return n.Name == word || slices.Contains(n.Aliases, word) }
+		if i := slices.IndexFunc(c.command.Children, named); i >= 0 {
 			c.command = c.command.Children[i]
 		} else {
 			c.arguments++

@@ -68,7 +68,7 @@ func (w *OwnWallet) settings(ctx context.Context) ([]config.SeamlessWallet, erro
 	}
 	defer client.Close()
 	if _, err := client.Balance(ctx, pam.Player{ID: w.Player, Token: w.Token}); err != nil {
-		return nil, fmt.Errorf("the test player's balance cannot be read: %s\n`edgereel operator verify` says what to fix", pam.Describe(err))
+		return nil, fmt.Errorf("the test player's balance cannot be read: %s\n`edgereel operator test-wallet` says what to fix", pam.Describe(err))
 	}
 	return []config.SeamlessWallet{{
 		Operator: ownWalletOperatorID, URL: w.URL, KeyFile: w.KeyFile, CAFile: w.CAFile, Provider: w.Provider, PromoTypes: w.PromoTypes,

@@ -58,7 +58,7 @@ func (c *cluster) seamlessWallets() {
 				"unless this is a test copy, add it to seamless_wallets in their node.yaml, check key_file and ca_file, and run `edgereel node reload`")
 		}
 		if len(o.failing) > 0 {
-			report(check, "calls to it fail on "+strings.Join(o.failing, ", "), "read the cause in those voters' logs, and test the wallet with `edgereel operator verify`")
+			report(check, "calls to it fail on "+strings.Join(o.failing, ", "), "read the cause in those voters' logs, and test the wallet with `edgereel operator test-wallet`")
 		}
 		if b := o.backlogs["pending"]; b.oldest > oldItemAge {
 			report(check, fmt.Sprintf("it is not acknowledging transactions (%s)", b), "tell the casino; the items are retried until it responds, and "+list+" lists them")

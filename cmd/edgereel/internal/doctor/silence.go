@@ -37,7 +37,7 @@ func whySilent(ctx context.Context, address string, roots *x509.CertPool, failed
 	}
 	if code := client.CodeOf(failed); code != "" && code != client.CodeNoAnswer {
 		return Silence{
-			Says: "it rejects the request: " + failed.Error(), Do: "issue a new token with `edgereel cluster token`, and write it to the cluster file with --into",
+			Says: "it rejects the request: " + failed.Error(), Do: "issue a new token with `edgereel cluster issue-token`, and write it to the cluster file with --into",
 			Ours: true, ByTime: code == "token_expired" || code == "token_not_yet_valid",
 		}
 	}

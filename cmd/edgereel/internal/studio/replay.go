@@ -21,7 +21,7 @@ import (
 // Replay holds the flags of `edgereel studio replay`.
 type Replay struct {
 	Module string `help:"The module the round was played with. A built-in game needs none." placeholder:"M.wasm" type:"existingfile"`
-	Record string `help:"The round's record, as ledger round --json prints it; - is standard input." placeholder:"FILE" xor:"record"`
+	Record string `help:"The round's record, as ledger export-round --json prints it; - is standard input." placeholder:"FILE" xor:"record"`
 	Seed   string `help:"The seed in hexadecimal, if the record was exported before it was revealed." placeholder:"HEX"`
 	JSON   bool   `help:"Print JSON, see docs/cli-json.md."`
 }
@@ -87,14 +87,14 @@ func (*Replay) Help() string {
 win, state and presentation of every step bit for bit. On a mismatch, it prints
 the first step and field that differ, with both values.
 
-Export the record with ledger round --json, or fetch it from the cluster with
+Export the record with ledger export-round --json, or fetch it from the cluster with
 --round. A seed is revealed when its session is closed or expires.
 
 Exit codes: 0 identical, 10 different, 11 the seed awaits round reveal, 12 the seed
 is still sealed, 1 any other error.
 
 Examples:
-  edgereel ledger round 0cb30b8a8b7d663d33639ba1b41011ae-41 --json > round.json
+  edgereel ledger export-round 0cb30b8a8b7d663d33639ba1b41011ae-41 --json > round.json
   edgereel studio replay --module game.wasm --record round.json
   edgereel studio replay --module game.wasm --round 0cb30b8a8b7d663d33639ba1b41011ae-41`
 }
