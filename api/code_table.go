@@ -174,7 +174,7 @@ var codes = []Code{
 	{"journal_corrupt", notApplied, connect.CodeFailedPrecondition, plain, "Ask another voter of the shard. The node replaces a sealed segment by itself if another voter has a good copy."},
 	{"cursor_mismatch", notApplied, connect.CodeFailedPrecondition, plain, "Follow the cluster that issued the cursor, or start again with an empty sink."},
 	{"history_missing", notApplied, connect.CodeFailedPrecondition, plain, "Ask another voter of the shard, or continue after the range that the message names."},
-	{"no_proof", notApplied, connect.CodeFailedPrecondition, plain, "Ask the casino for the round's record, which edgereel ledger round exports."},
+	{"no_proof", notApplied, connect.CodeFailedPrecondition, plain, "Ask the casino for the round's record, which edgereel ledger export-round exports."},
 	{"pruned", notApplied, connect.CodeFailedPrecondition, plain, "The history was deleted after the retention term. Ask only for what follows it; edgereel ledger retention show says where that begins."},
 	{"legal_hold", notApplied, connect.CodeFailedPrecondition, plain, "Ask the cluster's administrators, two of whom can release the hold."},
 	{"not_lost", notApplied, connect.CodeFailedPrecondition, plain, "Start or decommission voters that are down, make the archive available, and name a lost range from the output of edgereel doctor."},

@@ -95,7 +95,7 @@ type Result struct {
 	// LongestGapMS is the longest time between two acknowledgements of a player.
 	LongestGapMS float64 `json:"longest_gap_ms"`
 	// LastRound identifies the round of the last acknowledged step. It can be passed
-	// to the `edgereel ledger round` command.
+	// to the `edgereel ledger export-round` command.
 	LastRound string `json:"last_round"`
 }
 

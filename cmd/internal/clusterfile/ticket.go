@@ -36,7 +36,7 @@ func (t Ticket) Encode() (string, error) {
 func ParseTicket(word string) (t Ticket, err error) {
 	rest, ours := strings.CutPrefix(strings.Join(strings.Fields(strings.TrimPrefix(word, "\ufeff")), ""), ticketPrefix)
 	if !ours {
-		return t, errors.New("the token does not begin with " + ticketPrefix + " (create one with `edgereel cluster invite` or `edgereel cluster token --login`)")
+		return t, errors.New("the token does not begin with " + ticketPrefix + " (create one with `edgereel cluster invite` or `edgereel cluster issue-token --login`)")
 	}
 	head, token, _ := strings.Cut(rest, ".")
 	text, err := base64.RawURLEncoding.DecodeString(head)

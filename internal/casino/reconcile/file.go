@@ -62,7 +62,7 @@ func (f *File) hasColumn(role string) bool {
 
 // Skipped counts the rows that are not compared.
 type Skipped struct {
-	Test     int `json:"test"`     // made by operator verify
+	Test     int `json:"test"`     // made by operator test-wallet
 	Declined int `json:"declined"` // with a status such as failed
 	Foreign  int `json:"foreign"`  // without an id of Edgereel's, if --skip-foreign was passed
 }

@@ -31,18 +31,18 @@ var advice = map[Kind]string{
 	UnknownRound: "Move no money: the player has played and was paid. A restore has probably lost the round, so add it to the revenue reports by hand." + lostPrize,
 	MissingBet:   "Check that the file covers the whole range. If it does, the casino has acknowledged a bet without booking it, and decides whether to debit the player.",
 	MissingWin:   "Check the files from the end of the round until now, because a win is repeated after an outage. If no file has it and it was not paid by hand, have the casino credit the player.",
-	BetDiffers:   "Check the unit and currency of the file's amounts. If they are right, have the casino correct the balance to the ledger's amount, and run `edgereel operator verify`.",
+	BetDiffers:   "Check the unit and currency of the file's amounts. If they are right, have the casino correct the balance to the ledger's amount, and run `edgereel operator test-wallet`.",
 	WinDiffers: "If the round was resolved after a restore, the casino's amount is what the player won, so move no money. " +
 		"Otherwise check the unit of the file's amounts, and have the casino correct the balance to the ledger's amount." + lostPrize,
-	RefundDiffers:    "Have the casino correct the refund to the amount of the bet, and run `edgereel operator verify`.",
-	RefundWithoutBet: "Unless an earlier file has the bet without a win or a refund, this refund was not due. The casino decides whether to debit it. Run `edgereel operator verify`.",
-	MissingRefund:    "Unless staff have settled it by hand, have the casino refund the bet, because Edgereel no longer sends its cancellation. Run `edgereel operator verify`.",
+	RefundDiffers:    "Have the casino correct the refund to the amount of the bet, and run `edgereel operator test-wallet`.",
+	RefundWithoutBet: "Unless an earlier file has the bet without a win or a refund, this refund was not due. The casino decides whether to debit it. Run `edgereel operator test-wallet`.",
+	MissingRefund:    "Unless staff have settled it by hand, have the casino refund the bet, because Edgereel no longer sends its cancellation. Run `edgereel operator test-wallet`.",
 	PlayerDiffers: "Check that the column has the ids with which games are launched, and that no spreadsheet has changed them; --column player=HEADING names another. " +
 		"If it does, have the casino move the transaction to the wallet's player.",
 	CancelledRound: "The player has played without paying. Ask the casino who cancelled the bet; it decides whether to debit the player again.",
 	SettledOpenRound: "The round was finished in history that a restore has lost. End it with `edgereel round resolve`. " +
 		"Its win has the id that the casino has booked, so the player is not paid again." + lostPrize,
-	Duplicate: "Remove the row if exports overlap. If the casino has booked it twice, have it reverse one booking, and run `edgereel operator verify`.",
+	Duplicate: "Remove the row if exports overlap. If the casino has booked it twice, have it reverse one booking, and run `edgereel operator test-wallet`.",
 	Refused: "Have the casino fix the cause, and the item is delivered within ten minutes, unless a settlement has been requested. " +
 		"Or stop the retries with `edgereel operator settle ID --as remove`, check that the casino has not booked the item, " +
 		"have it correct the balance by hand, and then give the second approval.",

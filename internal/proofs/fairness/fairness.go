@@ -164,7 +164,7 @@ func outcome(r *record.Round, replay error) (result, detail string) {
 	case errors.Is(replay, record.ErrSealed) && r.SeedDiscarded:
 		return Unchecked, "a recovery of the cluster ended the session without revealing the seed"
 	case errors.Is(replay, record.ErrModule):
-		return Unchecked, fmt.Sprintf("the module %.64q is missing: pass it with --module; an auditor gets it with ledger round --save-module", r.ModuleDigest)
+		return Unchecked, fmt.Sprintf("the module %.64q is missing: pass it with --module; an auditor gets it with ledger export-round --save-module", r.ModuleDigest)
 	case errors.Is(replay, record.ErrSealed), errors.Is(replay, record.ErrRecord):
 		return Unchecked, replay.Error()
 	}

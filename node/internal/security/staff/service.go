@@ -47,7 +47,7 @@ func (s *Service) ApprovePayment(ctx context.Context, req *edgereelv1.ApprovePay
 	case err != nil:
 		return nil, err
 	case claims.Subject == "":
-		return nil, api.RefuseWithHint("second_approver_required", "Use a token from edgereel cluster token NAME --operator ID --role operator.", "only a personal token can approve a payment")
+		return nil, api.RefuseWithHint("second_approver_required", "Use a token from edgereel cluster issue-token NAME --operator ID --role operator.", "only a personal token can approve a payment")
 	case issuer == nil:
 		return nil, api.Refuse("not_here", "this node holds no key to sign approvals")
 	}

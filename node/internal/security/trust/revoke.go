@@ -32,7 +32,7 @@ func (s *Service) Revoke(ctx context.Context, req *edgereelv1.RevokeRequest) (*e
 }
 
 func errOwnToken() error {
-	return api.Refuse("invalid", "that would revoke the token of this call: make another one with `edgereel cluster token`, and use it")
+	return api.Refuse("invalid", "that would revoke the token of this call: make another one with `edgereel cluster issue-token`, and use it")
 }
 
 // revokeNode first removes the node from its groups, which fails if a group would lose
