@@ -53,7 +53,7 @@ var codes = []Code{
 	{"not_activated", retryable, connect.CodeFailedPrecondition, plain, "Upgrade every voter, then run edgereel cluster activate."},
 	{"token_not_yet_valid", retryable, connect.CodeUnavailable, plain, "Retry the same request, and try another node if the error persists."},
 	{"signature_missing", notApplied, connect.CodeUnauthenticated, plain, "Send the header Edgereel-Signature over HTTP. On the command line, set EDGEREEL_SIGNING_KEY."},
-	{"signature_mismatch", notApplied, connect.CodeUnauthenticated, plain, "Sign the exact request with a registered key; see docs/casino/signed-requests.md."},
+	{"signature_mismatch", notApplied, connect.CodeUnauthenticated, plain, "Sign the exact request with a registered key; see docs/reference/access.md."},
 	{"signature_expired", retryable, connect.CodeUnauthenticated, plain, "Sign the same request again, and check your clock."},
 	{"signature_not_yet_valid", retryable, connect.CodeUnauthenticated, plain, "Sign the same request again, and check your clock."},
 	{"wrong_network", notApplied, connect.CodePermissionDenied, plain, "Call from one of the operator's allowed networks, or ask an administrator to change them."},

@@ -1,5 +1,5 @@
 # Adds one address in front of all nodes to compose.yaml, for browser.games_url. See
-# docs/casino/launch.md, and adapt the ports in games.haproxy.cfg to your plan.
+# docs/reference/browser.md, and adapt the ports in games.haproxy.cfg to your plan.
 services:
   games:
     image: haproxy:lts-alpine

@@ -30,7 +30,7 @@ services:
     <<: *node
     volumes: ["./prod/nodes/ap-south-1:/var/lib/edgereel:Z"]
 
-  # `docker compose --profile analytics up` starts it; see docs/data/analytics.md.
+  # `docker compose --profile analytics up` starts it; see docs/reference/analytics.md.
   analytics:
     <<: *node
     profiles: [analytics]

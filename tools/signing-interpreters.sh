@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs the interpreters for the examples in docs/casino/signed-requests.md from conda-forge
+# Installs the interpreters for the examples in docs/reference/access.md from conda-forge
 # into the user's cache directory, and prints the directory to add to PATH.
 set -eu
 

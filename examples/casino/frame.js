@@ -1,4 +1,4 @@
-// The lobby's side of the messages in docs/casino/frame-messages.md. It runs before the frame loads, so it misses none.
+// The lobby's side of the messages in docs/reference/browser.md#frame-messages. It runs before the frame loads, so it misses none.
 
 const pause = document.getElementById("pause");
 let paused = false;

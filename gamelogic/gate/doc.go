@@ -26,7 +26,7 @@
 // its 99.9% confidence interval, or a chi-square test has p < 1e-6 (with Bonferroni
 // correction over all modes), the mode is simulated again with a new seed. The
 // combined runs decide the verdict: a gap that chance can explain is a warning, and a
-// wider one is a failure. docs/studio/game-checks.md describes the methods and their limits.
+// wider one is a failure. docs/reference/game-checks.md describes the methods and their limits.
 //
 // # Concurrency
 //

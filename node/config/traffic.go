@@ -7,7 +7,7 @@ import (
 )
 
 // Traffic protects the node from abuse and overload. Each node counts separately. A limit
-// without a default is off unless it is set. See [Traffic limits](../operate/traffic.md) for recommended values.
+// without a default is off unless it is set. See [Traffic limits](traffic.md) for recommended values.
 type Traffic struct {
 	// TrustedProxies lists the addresses or CIDR networks of HTTP proxies that append the
 	// client's address to X-Forwarded-For. Never list a load balancer that passes TLS

@@ -119,7 +119,7 @@ func TestAlerts_KnowTheirMetrics(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	analyticsPage, err := os.ReadFile("../../docs/data/analytics.md")
+	analyticsPage, err := os.ReadFile("../../docs/reference/analytics.md")
 	if err != nil {
 		t.Fatal(err)
 	}

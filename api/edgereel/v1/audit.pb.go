@@ -1010,7 +1010,7 @@ type ExportRoundResponse struct {
 	// If not empty, the reason why the links do not lead to all of the round's records. Search
 	// the shard with ReadJournal instead.
 	NeedsScan string `protobuf:"bytes,5,opt,name=needs_scan,json=needsScan,proto3" json:"needs_scan,omitempty"`
-	// The proof file; see docs/data/proofs.md.
+	// The proof file; see docs/reference/proofs.md.
 	ProofJson     string `protobuf:"bytes,6,opt,name=proof_json,json=proofJson,proto3" json:"proof_json,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

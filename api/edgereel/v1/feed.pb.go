@@ -1123,7 +1123,7 @@ type FeedEvent struct {
 	PromotionMinor int64 `protobuf:"varint,36,opt,name=promotion_minor,json=promotionMinor,proto3" json:"promotion_minor,omitempty"`
 	// The game's output for a step, if the request asked for it.
 	Output []byte `protobuf:"bytes,37,opt,name=output,proto3" json:"output,omitempty"`
-	// Further facts about some kinds; see docs/data/change-feed.md.
+	// Further facts about some kinds; see docs/reference/feed.md.
 	Details map[string]string `protobuf:"bytes,38,rep,name=details,proto3" json:"details,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// The part of a free round's win that exceeded the grant's maximum and was not paid.
 	CappedMinor int64 `protobuf:"varint,39,opt,name=capped_minor,json=cappedMinor,proto3" json:"capped_minor,omitempty"`

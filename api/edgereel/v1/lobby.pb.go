@@ -349,7 +349,7 @@ func (x *GetRulesRequest) GetLanguage() string {
 type GetRulesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A JSON object with language, pay_table, lines and that language's texts; see
-	// docs/studio/rules.md. It is empty if the release has no rules.
+	// docs/reference/game-releases.md#rules. It is empty if the release has no rules.
 	RulesJson     string `protobuf:"bytes,1,opt,name=rules_json,json=rulesJson,proto3" json:"rules_json,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -667,7 +667,7 @@ func (x *ProveRoundRequest) GetRound() string {
 
 type ProveRoundResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The proof file; see docs/data/proofs.md.
+	// The proof file; see docs/reference/proofs.md.
 	ProofJson     string `protobuf:"bytes,1,opt,name=proof_json,json=proofJson,proto3" json:"proof_json,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

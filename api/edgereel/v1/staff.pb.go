@@ -29,7 +29,7 @@ type IssuePersonalTokenRequest struct {
 	Operator string `protobuf:"bytes,2,opt,name=operator,proto3" json:"operator,omitempty"`
 	Studio   string `protobuf:"bytes,3,opt,name=studio,proto3" json:"studio,omitempty"`
 	// "studio" for a studio's staff. For an operator's, any of "operator", "auditor", "support"
-	// and the permissions in docs/casino/staff.md.
+	// and the permissions in docs/reference/access.md.
 	Roles         []string `protobuf:"bytes,4,rep,name=roles,proto3" json:"roles,omitempty"`
 	TtlSeconds    uint32   `protobuf:"varint,5,opt,name=ttl_seconds,json=ttlSeconds,proto3" json:"ttl_seconds,omitempty"`
 	Person        string   `protobuf:"bytes,6,opt,name=person,proto3" json:"person,omitempty"`

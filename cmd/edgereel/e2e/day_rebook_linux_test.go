@@ -75,7 +75,7 @@ func (d *day) payAfterMistake(last *disaster) {
 	}
 }
 
-// rebook does what docs/operate/reconcile.md tells the brands to do after a restore.
+// rebook does what docs/reference/reconcile.md tells the brands to do after a restore.
 func (d *day) rebook(last *disaster) {
 	listed := d.readUndoneCash()
 	if rows := listed[last.overpaid.wallet]; len(rows) != 1 || rows[0].id != dayMistakeID || len(listed[last.excluded.wallet]) != len(last.excluded.lastPayments) {

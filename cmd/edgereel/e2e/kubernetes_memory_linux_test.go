@@ -13,7 +13,7 @@ import (
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
-// defaultEdgePlayers is what docs/operate/traffic.md promises for the chart's default memory.
+// defaultEdgePlayers is what docs/reference/traffic.md promises for the chart's default memory.
 const defaultEdgePlayers = 3174
 
 // fillEdge connects more players than an edge takes. It must refuse them instead of running out of memory.

@@ -46,7 +46,7 @@ func stakePublication(t *testing.T) string {
 	return dir
 }
 
-// TestPages_StakeEngine follows docs/studio/stake-engine.md. It plays a table that holds wins and
+// TestPages_StakeEngine follows docs/reference/game-releases.md#stake-engine-games. It plays a table that holds wins and
 // one that does not, on a cluster and in a preview.
 func TestPages_StakeEngine(t *testing.T) {
 	tier.CI(t)

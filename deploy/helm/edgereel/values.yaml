@@ -48,7 +48,7 @@ service:
   # Additional annotations by node name: {eu-west-1: {KEY: VALUE}}.
   nodeAnnotations: {}
 
-# These apply if the plan gives the region's nodes a browser URL; see docs/casino/launch.md.
+# These apply if the plan gives the region's nodes a browser URL; see docs/reference/browser.md.
 browser:
   # Additional annotations for the Service RELEASE-games, to which games_url must resolve.
   gamesAnnotations: {}
@@ -76,7 +76,7 @@ backup:
     tolerations: []
     env: []
 
-# See docs/data/analytics.md.
+# See docs/reference/analytics.md.
 analytics:
   # A Secret with cluster.json, its CA, and the files that config names. It is mounted at
   # /etc/edgereel-analytics and starts the service in this release.

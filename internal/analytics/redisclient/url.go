@@ -66,7 +66,7 @@ func parseURL(text string) (settings, error) {
 	}
 	maps.DeleteFunc(q.values, func(name string, _ []string) bool { return slices.Contains(ignoredOptions, name) })
 	if len(q.values) > 0 { // the name could be the end of a password that contains "?"
-		return settings{}, errors.New("it has an unknown option after the question mark; docs/data/analytics.md lists the options")
+		return settings{}, errors.New("it has an unknown option after the question mark; docs/reference/analytics.md lists the options")
 	}
 	return s, q.err
 }

@@ -26,7 +26,7 @@ const DefaultAdmin = "127.0.0.1:9481"
 // DefaultDatabase is the SQLite file that is used if reports are served or no sink is configured.
 const DefaultDatabase = "analytics.db"
 
-// File is the content of analytics.yaml, which docs/data/analytics.md describes.
+// File is the content of analytics.yaml, which docs/reference/analytics.md describes.
 type File struct {
 	// Cluster is the path of a cluster file. By default it is found as for any command.
 	Cluster string `yaml:"cluster"`

@@ -48,7 +48,7 @@ func decode(r io.Reader, into any) error {
 	err = decoder.Decode(into)
 	if wrong, ok := errors.AsType[*yaml.TypeError](err); ok {
 		message := unknownKey.ReplaceAllString(wrong.Errors[0], `unknown key "$1"`)
-		return errors.New(wrongShape.ReplaceAllString(message, "the value has the wrong form: see the example in docs/casino/brands.md") + likelyCause(text))
+		return errors.New(wrongShape.ReplaceAllString(message, "the value has the wrong form: see the example in docs/reference/brands.md") + likelyCause(text))
 	}
 	var rest any
 	switch {

@@ -1,5 +1,5 @@
 // Package gamerules reads and validates what a release tells its players: its rules, pay table
-// and labels, by language. docs/studio/rules.md describes the format.
+// and labels, by language. docs/reference/game-releases.md#rules describes the format.
 package gamerules
 
 import (

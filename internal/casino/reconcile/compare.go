@@ -32,7 +32,7 @@ type Report struct {
 
 // Entry is one transaction that the two sides do not both have in the same form.
 type Entry struct {
-	// Kind is described in [Seamless wallets](casino/seamless-wallet.md#reconcile).
+	// Kind is described in [Wallets and payments](reference/wallets.md#kinds-of-differences).
 	Kind        Kind   `json:"kind"`
 	Transaction string `json:"transaction"`
 	Line        int    `json:"line"`   // in the file; 0 if it has no such row

@@ -1,5 +1,5 @@
 // Package signing signs and verifies operators' requests. A signature is a short-lived JWT,
-// signed with EdDSA, that describes one request. docs/casino/signed-requests.md specifies it.
+// signed with EdDSA, that describes one request. docs/reference/access.md specifies it.
 package signing
 
 import (

@@ -9,7 +9,7 @@
 //
 // A file is either plaintext or wrapped. A wrapped file is encrypted with a data key
 // that any one of its providers can unwrap. The file lists its providers, so readers
-// need no configuration (docs/operate/keys.md).
+// need no configuration (docs/operate/members.md#wrapped-keys).
 package secretfile
 
 import (

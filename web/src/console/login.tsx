@@ -15,7 +15,7 @@ async function check(api: Api): Promise<void> {
   }
 }
 
-/** A token from `cluster token --login` starts with addresses and certificates, which a browser does not need. */
+/** A token from `cluster issue-token --login` starts with addresses and certificates, which a browser does not need. */
 const accessToken = (text: string) => text.replace(/\s/g, "").split(".").slice(-3).join(".");
 
 interface Props {
@@ -52,7 +52,7 @@ export function Login({ site, notice, takePosted, onToken }: Props) {
     <main class="narrow">
       <h1>Sign in to {site.cluster}</h1>
       <p class="quiet">
-        Open the console from your brand's own sign-in page, or create a token with <code>edgereel cluster token</code>.
+        Open the console from your brand's own sign-in page, or create a token with <code>edgereel cluster issue-token</code>.
         Its roles determine what you can see. The token is stored only in this tab.
       </p>
       <form class="row" onSubmit={submit}>

@@ -102,7 +102,7 @@ function Steps({ page, complete }: { page: GetStatementResponse; complete: boole
       />
       {!complete && (
         <p class="quiet">
-          At most {searchedEntries} of the wallet's entries were searched. <code>edgereel ledger round</code> exports
+          At most {searchedEntries} of the wallet's entries were searched. <code>edgereel ledger export-round</code> exports
           the whole round.
         </p>
       )}

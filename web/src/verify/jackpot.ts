@@ -1,4 +1,4 @@
-// An independent implementation of the jackpot draw, as specified in docs/data/proofs.md.
+// An independent implementation of the jackpot draw, as specified in docs/reference/proofs.md.
 
 import { concatBytes, hexToBytes, numberToBytesBE } from "@noble/ciphers/utils.js";
 import type { Step } from "./replay";

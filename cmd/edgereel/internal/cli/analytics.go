@@ -44,7 +44,7 @@ type analyticsGroup struct {
 }
 
 type analyticsRun struct {
-	Config string `help:"Configuration file, see docs/data/analytics.md." placeholder:"FILE" required:"" type:"path"`
+	Config string `help:"Configuration file, see docs/reference/analytics.md." placeholder:"FILE" required:"" type:"path"`
 	JSON   bool   `help:"Write the log as JSON lines."`
 }
 

@@ -105,7 +105,7 @@ func (b *backupDeclare) checkResumed(warnings io.Writer, f family, next lineage.
 				return fmt.Errorf("cluster %s has run, so its auditors may be able to predict the open sessions of %s: "+
 					"restore %[2]s as a new takeover instead, or pass --allow-known-seeds", successor, old)
 			}
-			fmt.Fprintf(warnings, "If cluster %s was ever started, its auditors may be able to predict the open sessions of %s; see docs/operate/takeover.md.\n", successor, old)
+			fmt.Fprintf(warnings, "If cluster %s was ever started, its auditors may be able to predict the open sessions of %s; see docs/reference/takeover.md.\n", successor, old)
 		}
 	}
 	return nil

@@ -67,7 +67,7 @@ raises an alert, and the new one's player blocks count as real.
 
 Player blocks, the player directory, releases and keys come from the end of the backup,
 even with --time. Later payments, rounds and grants are listed in DIR/undone-*.csv; see
-docs/operate/reconcile.md. Open rounds are frozen. All old tokens become invalid, except
+docs/reference/reconcile.md. Open rounds are frozen. All old tokens become invalid, except
 those of the brands with --keep-credentials; see docs/operate/disasters.md.
 
 With --segments, the time to restore does not depend on the length of the history. After
@@ -240,7 +240,7 @@ func (b *backupRestore) printOutline(out io.Writer, job *restore.Job, plan provi
 	}
 	fmt.Fprintln(table)
 	if *b.Segments == 0 && slices.ContainsFunc(o.Shards, func(s restore.ShardOutline) bool { return s.Segments > manySegments }) {
-		fmt.Fprintln(table, "The journal is long. To serve sooner, pass --segments 16; see docs/operate/disasters.md.")
+		fmt.Fprintln(table, "The journal is long. To serve sooner, pass --segments 16; see docs/reference/restore.md.")
 	}
 	if stored != nil {
 		fmt.Fprintf(table, "The backup has this plan. To change it, save it to a file and pass --plan.\n\n%s\n", stored)
@@ -377,7 +377,7 @@ func (b *backupRestore) printNextSteps(table io.Writer, r *restoreReport, plan p
 		fmt.Fprintf(table, "  - Resolve the frozen rounds (%d): edgereel round list\n", frozen)
 	}
 	for _, operator := range r.Restored.HeldJackpots {
-		fmt.Fprintf(table, "  - Check the pots (docs/operate/reconcile.md), then run: edgereel operator set %s --resume-jackpots --reason TEXT\n", operator)
+		fmt.Fprintf(table, "  - Check the pots (docs/reference/reconcile.md), then run: edgereel operator set %s --resume-jackpots --reason TEXT\n", operator)
 	}
 	switch held := strings.Join(r.Restored.HeldOperators, ", "); {
 	case held == "":

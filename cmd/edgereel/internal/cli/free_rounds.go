@@ -38,7 +38,7 @@ Examples:
 // Help is shown by --help.
 func (*freeRoundsGrant) Help() string {
 	return `Grants rounds whose stakes your promotion account pays. Running the same command again
-is safe: it grants only to those who were left out. See docs/casino/free-rounds.md.` + campaignExits +
+is safe: it grants only to those who were left out. See docs/casino/promotions.md.` + campaignExits +
 		`  edgereel wallet free-rounds grant 00f3a1… --id welcome --game harbor-lines --rounds 10 --stake 20 --expires 2027-03-01 --reason "first deposit"
   edgereel wallet free-rounds grant --players players.txt --id spring --game comet-spins --rounds 5 --stake 10 --max-win 5000 --expires 2027-04-01 --reason "spring offer"`
 }

@@ -29,7 +29,7 @@ Each heading names a command or a format. The fields of a nested object are inde
 | 11 | ` + "`studio check`, `round verify`, `ledger verify`, `ledger watch`" + `: the check found no error, but is inconclusive. |
 | 12 | ` + "`round verify`, `studio replay`" + `: the round cannot be verified yet, because its seed is still sealed. |
 
-The effect is one of ` + "`not_applied`, `not_applied_retryable` and `unknown`" + `; the [operator guide](casino/guide.md#what-to-do-when-a-call-fails) explains how to handle each. If a command fails after it has changed the cluster or a node's files (for example, a deposit that cannot print its result), the effect is ` + "`unknown`" + `. A session that ` + "`play`" + ` opened but never played does not count as a change.
+The effect is one of ` + "`not_applied`, `not_applied_retryable` and `unknown`" + `; the [casino guide](casino/guide.md#what-to-do-when-a-call-fails) explains how to handle each. If a command fails after it has changed the cluster or a node's files (for example, a deposit that cannot print its result), the effect is ` + "`unknown`" + `. A session that ` + "`play`" + ` opened but never played does not count as a change.
 `
 )
 
@@ -151,7 +151,7 @@ func jsonOutputs() []jsonOutput {
 		{"bench-failover-clients", "`edgereel bench failover --own-clients --json`.", bench, "ClientsReport"},
 		{"bench idle", "", bench, "IdleReport"},
 		{"bench wasm", "Times are CPU time.", bench, "Report"},
-		{"chaos-run", "`edgereel-chaos run`, `live` and `verify` with `--json` print `result.json` from the run's directory. [Each verdict has its `exit_code`](operate/chaos.md#kill-the-leader-five-times).", "chaos/experiment", "Result"},
+		{"chaos-run", "`edgereel-chaos run`, `live` and `verify` with `--json` print `result.json` from the run's directory. [Each verdict has its `exit_code`](../cmd/edgereel-chaos/README.md#kill-the-leader-five-times).", "chaos/experiment", "Result"},
 		{"chaos-live", "`edgereel-chaos live SCENARIO --json` without `--confirm` prints the planned actions.", "chaos/experiment", "Rehearsal"},
 		{"chaos-suite", "`edgereel-chaos suite`, and `verify` on its directory, print `suite.json`.", "chaos/suite", "Result"},
 		{"chaos-sim", "`edgereel-chaos sim --json`: a line for each piece ([below](#chaos-sim-piece)), then this line with the totals.", "cmd/edgereel-chaos/internal/cli", "simTotal"},

@@ -42,7 +42,7 @@ type followLine struct {
 	Schema int `json:"schema"`
 	// Cursor is the position after the event.
 	Cursor string `json:"cursor"`
-	// Event is described in [The change feed](data/change-feed.md#events). Its 64-bit integers are strings.
+	// Event is described in [Feed events](reference/feed.md#events). Its 64-bit integers are strings.
 	Event json.RawMessage `json:"event"`
 }
 

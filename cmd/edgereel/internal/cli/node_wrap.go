@@ -57,7 +57,7 @@ replaced until every provider has been tested. Run it as the node's user. The no
 can keep running.
 
 An age identity stored next to the keys protects only backups that exclude it. See
-docs/operate/keys.md.
+docs/operate/members.md#wrapped-keys.
 
 Exit codes: 0 all providers work, 1 rejected, 2 usage, 10 a provider cannot unwrap.
 

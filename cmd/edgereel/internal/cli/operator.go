@@ -80,7 +80,7 @@ operator may change its own other settings.
 
 Pass --resume-outbox only after the old cluster has stopped for good, because both would
 otherwise take bets; see docs/casino/seamless-wallet.md. Before --resume-jackpots, correct
-the pots for prizes that the restore has lost; see docs/casino/jackpots.md.
+the pots for prizes that the restore has lost; see docs/casino/promotions.md.
 
 ` + brandExitCodes + `
 

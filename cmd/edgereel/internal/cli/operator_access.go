@@ -52,7 +52,7 @@ func (*operatorAccess) Help() string {
 	return `Shows an operator's signing keys and allowed networks, after making the changes that
 you pass. Once an operator has a key, it must sign its changes: set
 EDGEREEL_SIGNING_KEY to the private key's file. An administrator needs no signature,
-and can therefore replace a lost key. See docs/casino/signed-requests.md.
+and can therefore replace a lost key. See docs/reference/access.md.
 
 Exit codes: 0 done, 1 rejected or timed out (run it again), 2 usage.
 

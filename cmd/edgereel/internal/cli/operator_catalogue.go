@@ -79,7 +79,7 @@ games and 100 bet levels per currency. Amounts are in minor units:
 
 Add "version: 1.2.0" to a game to keep it on that release when another goes live.
 
-The key "jackpots" replaces all pools; see docs/casino/jackpots.md. A file without it keeps
+The key "jackpots" replaces all pools; see docs/casino/promotions.md. A file without it keeps
 them, and a file with only that key keeps the games and bets.
 
 ` + brandExitCodes + `

@@ -48,7 +48,7 @@ type listedPot struct {
 // Help is shown by --help.
 func (*jackpotsList) Help() string {
 	return `PRIZE is what players see. FUND is the part that contributions and adjustments have paid
-for, without the seed. Pools are defined in the catalogue; see docs/casino/jackpots.md.
+for, without the seed. Pools are defined in the catalogue; see docs/casino/promotions.md.
 
 Exit codes: 0 listed, 1 rejected or cluster unreachable, 2 usage.
 
@@ -112,7 +112,7 @@ func potPath(id *edgereelv1.JackpotPotId) string {
 
 func (r *potsReport) print(out io.Writer) error {
 	if len(r.Pots) == 0 {
-		_, err := fmt.Fprintln(out, "there are no jackpots: docs/casino/jackpots.md shows how to add one")
+		_, err := fmt.Fprintln(out, "there are no jackpots: docs/casino/promotions.md shows how to add one")
 		return err
 	}
 	table, notes := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0), []string{}

@@ -40,7 +40,7 @@ needs the permission reports, and read-players to compare players.
 The file needs the columns transaction_id and amount, and should have currency, player and time.
 If it has statuses, a row counts only if its status is known to mean that it was booked.
 Amounts are in major units, unless their heading ends in minor or cents. Their signs are
-ignored. See docs/casino/seamless-wallet.md for other headings and the kinds of differences.
+ignored. See docs/reference/wallets.md for other headings and the kinds of differences.
 
 Exit codes: 0 no differences, 1 the file or the cluster cannot be read, 2 usage, 10 there
 are differences, 11 there are none but the comparison is incomplete.

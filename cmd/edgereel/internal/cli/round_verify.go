@@ -31,7 +31,7 @@ With --keys, it checks a proof from ledger export-round --proof or the play page
 A round is fair if every check passed, which needs --keys, --shown and --client-seed.
 It is consistent if a check rests on an assumption, which the output names. The check
 is incomplete if evidence is missing, such as the module or a record's signature.
-docs/data/proofs.md says what a proof does not show.
+docs/reference/proofs.md says what a proof does not show.
 
 Exit codes: 0 fair or consistent, 10 not fair or the proof is invalid, 11 incomplete or
 the proof's key is not in --keys, 12 the round cannot be verified yet because its seed

@@ -48,7 +48,7 @@ func (r *releaseReport) printAlarms(table io.Writer) {
 		fmt.Fprintf(table, "alarm\t%s (%s): %s\n", a, timeOf(a.AtMS), a.Reason)
 	}
 	if len(r.Alarms) > 0 && r.State == "live" {
-		fmt.Fprintf(table, "next\tedgereel studio check %s@%s, then roll it back or clear the alarm: see docs/operate/rtp-alarms.md\n", r.Game, r.Version)
+		fmt.Fprintf(table, "next\tedgereel studio check %s@%s, then roll it back or clear the alarm: see docs/operate/monitoring.md#respond-to-an-rtp-alarm\n", r.Game, r.Version)
 	}
 }
 

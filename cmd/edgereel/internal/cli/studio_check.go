@@ -57,7 +57,7 @@ func (s *studioCheck) checkRelease(ctx context.Context, std *streams, name relea
 			"  edgereel studio rollback %[1]s --reason TEXT   returns to the previous version, so check that one first\n"+
 			"  edgereel studio retire %[1]s --reason TEXT     switches the game off\n", name)
 	case errors.Is(err, studio.ErrUnproved):
-		fmt.Fprintf(std.err, "\n%s stays in play. The check found no fault but left points open: review them with the studio, and see docs/operate/rtp-alarms.md.\n", name)
+		fmt.Fprintf(std.err, "\n%s stays in play. The check found no fault but left points open: review them with the studio, and see docs/operate/monitoring.md#respond-to-an-rtp-alarm.\n", name)
 	}
 	return err
 }

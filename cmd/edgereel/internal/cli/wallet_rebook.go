@@ -42,7 +42,7 @@ order. It skips the payments that are booked or cancelled, so it is safe to repe
 First cancel those that must not return, with wallet reverse.
 
 The file may have been filtered, sorted and saved as CSV by a spreadsheet. If a row has an
-id that the ledger does not know, nothing is booked. See docs/operate/reconcile.md.` + cashExits +
+id that the ledger does not know, nothing is booked. See docs/reference/reconcile.md.` + cashExits +
 		`  edgereel wallet rebook prod-2/undone-cash.csv --dry-run
   edgereel wallet rebook prod-2/undone-cash.csv`
 }

@@ -21,7 +21,7 @@ func (c *cluster) rtpAlarms() {
 			says = "overpays, and still takes new rounds because checks.suspend_overpaying is off"
 		}
 		c.fail("RTP of "+release, fmt.Sprintf("mode %s %s", labelOf(alarm, "mode"), says),
-			"read the evidence with `edgereel studio show "+release+"`, then follow docs/operate/rtp-alarms.md")
+			"read the evidence with `edgereel studio show "+release+"`, then follow docs/operate/monitoring.md#respond-to-an-rtp-alarm")
 	}
 }
 

@@ -11,6 +11,6 @@ func (c *cluster) approvals() {
 	}
 	if reported[config.ApprovalsByName] && !reported[config.ApprovalsByToken] {
 		c.warn("approvals", "approvers' names are not verified, so one token can give both approvals",
-			"issue personal tokens, then run `edgereel cluster approvals by-token`; see docs/casino/staff.md")
+			"issue personal tokens, then run `edgereel cluster approvals by-token`; see docs/reference/access.md")
 	}
 }

@@ -21,7 +21,7 @@ const (
 	drillStale  = 50 * time.Hour
 
 	checkTarget   = "check that the target exists and has free space, and that the voters can reach, read and write it"
-	restoreBackup = "its disks were emptied or rolled back: keep the backup, stop the nodes, and run `edgereel backup restore --as takeover`; see docs/operate/backup.md#a-cluster-that-is-behind-its-backup"
+	restoreBackup = "its disks were emptied or rolled back: keep the backup, stop the nodes, and run `edgereel backup restore --as takeover`; see docs/reference/takeover.md#a-cluster-that-is-behind-its-backup"
 )
 
 // readBackup returns a voter's view of the backup.

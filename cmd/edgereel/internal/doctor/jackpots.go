@@ -57,7 +57,7 @@ func (c *cluster) stoppedPools(found *edgereelv1.ListJackpotsResponse) {
 		switch check := "jackpot " + j.GetPool().GetId() + " of " + j.GetOperator(); j.GetStatus() {
 		case jackpot.StatusHeld:
 			c.warn(check, "it has been held since a restore, so its games are played without it",
-				"unless this is a test copy, reconcile its pots and run `edgereel operator set "+j.GetOperator()+" --resume-jackpots`; see docs/casino/jackpots.md")
+				"unless this is a test copy, reconcile its pots and run `edgereel operator set "+j.GetOperator()+" --resume-jackpots`; see docs/casino/promotions.md")
 		case jackpot.StatusPaused:
 			c.warn(check, "it is paused, so its games are played without it", "to resume it, remove `paused` from the operator's catalogue")
 		}

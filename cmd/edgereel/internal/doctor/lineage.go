@@ -21,7 +21,7 @@ func reviewLineage(nodes []Node) (problems []finding.Finding) {
 	}
 	if replacedBy != "" {
 		return []finding.Finding{finding.Fail(check, fmt.Sprintf("cluster %s has taken over, so this cluster refuses writes", replacedBy),
-			"send clients to that cluster and shut this one down, or undo the takeover; see docs/operate/takeover.md")}
+			"send clients to that cluster and shut this one down, or undo the takeover; see docs/reference/takeover.md")}
 	}
 	for _, successor := range slices.Compact(slices.Sorted(slices.Values(successors))) {
 		problems = append(problems, finding.Warn(check, fmt.Sprintf("this ledger was restored as cluster %s, and both can pay out the same money", successor),

@@ -39,7 +39,7 @@ test on the prizes, and checks the use of fuel and draws. If a statistic is
 flagged, the number of rounds is doubled and the combined result decides.
 
 A long check prints an estimate of its duration first. Unless the budget runs
-out, the same flags give the same report. See docs/studio/game-checks.md.
+out, the same flags give the same report. See docs/reference/game-checks.md.
 
 With GAME@VERSION, it downloads a release that has been in play to TMPDIR and
 checks it again. That needs the token of an administrator or of the game's own

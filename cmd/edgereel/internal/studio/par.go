@@ -34,7 +34,7 @@ func (*Par) Help() string {
 mode and records the exact figures and the distribution of wins. Review the
 sheet, and add the game's design data under "design". If a mode is too large to
 enumerate, it is simulated, and the sheet gives the number of rounds as
-sampled_rounds. See docs/studio/game-checks.md.
+sampled_rounds. See docs/reference/game-checks.md.
 
 Exit codes: 0 all modes enumerated, 10 the sheet was written but a mode is too
 large to enumerate, 2 invalid arguments, 1 any other error.

@@ -30,7 +30,7 @@ var securitySchemes = object{
 	"signature": object{
 		"type": "apiKey", "in": "header", "name": "Edgereel-Signature",
 		"description": "Needed if the operator requires signed requests. A JWT for each request, signed with EdDSA, with the claims " +
-			"iss, aud, iat, exp, method, path, body_sha256 and token_sha256. See docs/casino/signed-requests.md.",
+			"iss, aud, iat, exp, method, path, body_sha256 and token_sha256. See docs/reference/access.md.",
 	},
 }
 

@@ -2,7 +2,7 @@ package shipper
 
 import "time"
 
-// This file has the periods that determine the number of requests. docs/operate/backup.md
+// This file has the periods that determine the number of requests. docs/reference/backup.md
 // derives the price from them.
 
 const (
