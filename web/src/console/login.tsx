@@ -52,8 +52,9 @@ export function Login({ site, notice, takePosted, onToken }: Props) {
     <main class="narrow">
       <h1>Sign in to {site.cluster}</h1>
       <p class="quiet">
-        Open the console from your brand's own sign-in page, or create a token with <code>edgereel cluster issue-token</code>.
-        Its roles determine what you can see. The token is stored only in this tab.
+        Open the console from your brand's own sign-in page, or create a token with{" "}
+        <code>edgereel cluster issue-token</code>. Its roles determine what you can see. The token is stored only in
+        this tab.
       </p>
       <form class="row" onSubmit={submit}>
         <label>

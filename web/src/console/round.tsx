@@ -102,8 +102,8 @@ function Steps({ page, complete }: { page: GetStatementResponse; complete: boole
       />
       {!complete && (
         <p class="quiet">
-          At most {searchedEntries} of the wallet's entries were searched. <code>edgereel ledger export-round</code> exports
-          the whole round.
+          At most {searchedEntries} of the wallet's entries were searched. <code>edgereel ledger export-round</code>{" "}
+          exports the whole round.
         </p>
       )}
     </>

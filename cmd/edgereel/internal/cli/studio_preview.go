@@ -23,7 +23,7 @@ func (*studioPreview) Help() string {
 uses play money and keeps no data. It does not run the release checks; use edgereel
 studio check for those. With --front-end, the address launches your own front end,
 whose files are read again whenever you reload the page. A Stake Engine front end gets
-an adapter, and a second address that replays books; see docs/reference/game-releases.md#stake-engine-games.
+an adapter, and a second address that replays books; see docs/reference/game-releases.md.
 
 Examples:
   edgereel studio preview game.wasm

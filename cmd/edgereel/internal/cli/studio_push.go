@@ -86,7 +86,7 @@ func (*studioPush) Help() string {
 nearest node. The node runs the same checks as edgereel studio check, and this
 command shows their progress. The game and version come from the module's manifest.
 Pushing the same files again is safe; changed files need a new version. A Stake Engine
-front end gets an adapter; see docs/reference/game-releases.md#stake-engine-games.
+front end gets an adapter; see docs/reference/game-releases.md.
 
 An interrupted upload resumes if you run the command again within an hour.
 

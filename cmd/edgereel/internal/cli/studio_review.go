@@ -85,7 +85,7 @@ Run it again with --accept and a reason, which stays in the release's history an
 in the audit log. A rejected release cannot be approved.
 
 With --clear-alarm, it approves further play of a mode that has an RTP alarm, and
-leaves the release's state as it is. See docs/operate/monitoring.md#respond-to-an-rtp-alarm.
+leaves the release's state as it is. See docs/operate/monitoring.md.
 
 Examples:
   edgereel studio approve comet-spins@1.1.0 --person Ben --reason "read the report"
