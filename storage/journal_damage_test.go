@@ -398,7 +398,7 @@ func TestJournal_AtOfDamage(t *testing.T) {
 
 func frameAt(t *testing.T, j *Journal, seq uint64) []byte {
 	t.Helper()
-	b, err := j.frameOf(seq)
+	b, err := j.reader.frameOf(seq)
 	if err != nil {
 		t.Fatal(err)
 	}

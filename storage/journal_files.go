@@ -43,16 +43,26 @@ func (d journalDir) Folder(name string, create bool) (FS, error) {
 	return disk.Dir(dir), durable.MakeDirs(dir)
 }
 
+// journalFiles reads and writes the files in a journal's directory. It remembers nothing about
+// them, and its callers hold the lock that guards each file.
+type journalFiles struct {
+	Tree
+	shape     segmentShape
+	status    *journalStatus
+	fsyncHook CommitFunc
+	abandoned chan struct{}
+}
+
 // openToWrite makes a possibly read-only segment writable and opens it.
-func (j *Journal) openToWrite(name string) (File, error) {
-	f, err := j.files.Open(name, false)
+func (jf *journalFiles) openToWrite(name string) (File, error) {
+	f, err := jf.Open(name, false)
 	if err != nil {
 		return nil, err
 	}
 	if err := errors.Join(setMode(f, 0o600), f.Close()); err != nil {
 		return nil, err
 	}
-	return j.files.Open(name, false)
+	return jf.Open(name, false)
 }
 
 // setMode changes a file's permissions if its implementation supports that.
@@ -83,8 +93,8 @@ func bytesOf(f ArchivedSegment) ([]byte, error) {
 	return b, nil
 }
 
-func (j *Journal) readFile(name string) ([]byte, error) {
-	return readAndClose(j.files.Open(name, false))
+func (jf *journalFiles) readFile(name string) ([]byte, error) {
+	return readAndClose(jf.Open(name, false))
 }
 
 // readAndClose reads the whole file that a function has just opened, or returns its error.
@@ -101,24 +111,24 @@ const tempMark = ".tmp-"
 
 // writeFile replaces a file atomically and durably. It waits for space if the disk is
 // full.
-func (j *Journal) writeFile(name string, b []byte) error {
+func (jf *journalFiles) writeFile(name string, b []byte) error {
 	temp := "." + name + tempMark + "new"
-	return disk.WhenFull(j.abandoned, func() error {
-		f, err := j.create(temp)
+	return jf.whenFull(func() error {
+		f, err := jf.create(temp)
 		if err == nil {
 			_, err = f.WriteAt(b, 0)
-			err = j.keep(f, err, temp, name)
+			err = jf.keep(f, err, temp, name)
 		}
 		return err
 	})
 }
 
 // create creates an empty file, replacing any leftover file with that name.
-func (j *Journal) create(name string) (File, error) {
-	f, err := j.files.Open(name, true)
+func (jf *journalFiles) create(name string) (File, error) {
+	f, err := jf.Open(name, true)
 	if errors.Is(err, fs.ErrExist) {
-		if err = j.files.Remove(name); err == nil {
-			f, err = j.files.Open(name, true)
+		if err = jf.Remove(name); err == nil {
+			f, err = jf.Open(name, true)
 		}
 	}
 	return f, err
@@ -126,38 +136,38 @@ func (j *Journal) create(name string) (File, error) {
 
 // keep syncs and closes f and durably renames it from temp to name. If err is not nil
 // or a step fails, it removes temp.
-func (j *Journal) keep(f File, err error, temp, name string) error {
+func (jf *journalFiles) keep(f File, err error, temp, name string) error {
 	if err == nil {
-		err = j.fsync(f.Sync)
+		err = jf.fsync(f.Sync)
 	}
 	if cerr := f.Close(); err == nil {
 		err = cerr
 	}
 	if err == nil {
-		err = j.files.Rename(temp, name)
+		err = jf.Rename(temp, name)
 	}
 	if err != nil {
-		_ = j.files.Remove(temp)
+		_ = jf.Remove(temp)
 		return err
 	}
-	return j.syncNames(path.Dir(name))
+	return jf.syncNames(path.Dir(name))
 }
 
 // syncNames syncs a subdirectory, or the journal's own directory for ".".
-func (j *Journal) syncNames(folder string) error {
+func (jf *journalFiles) syncNames(folder string) error {
 	if folder == "." {
-		return j.fsync(j.files.SyncDir)
+		return jf.fsync(jf.SyncDir)
 	}
-	inside, err := j.files.Folder(folder, false)
+	inside, err := jf.Folder(folder, false)
 	if err != nil {
 		return err
 	}
-	return j.fsync(inside.SyncDir)
+	return jf.fsync(inside.SyncDir)
 }
 
 // drop removes a subdirectory and its files.
-func (j *Journal) drop(folder string) error {
-	inside, err := j.files.Folder(folder, false)
+func (jf *journalFiles) drop(folder string) error {
+	inside, err := jf.Folder(folder, false)
 	if err != nil {
 		return err
 	}
@@ -171,7 +181,7 @@ func (j *Journal) drop(folder string) error {
 	if err != nil {
 		return err
 	}
-	return j.files.Remove(folder)
+	return jf.Remove(folder)
 }
 
 // stream reads a file sequentially from the start.
@@ -184,3 +194,53 @@ func streamOf(f ArchivedSegment) (stream, error) {
 	size, err := f.Size()
 	return stream{io.NewSectionReader(f, 0, size), f}, err
 }
+
+// removeFile removes a file if it exists.
+func (jf *journalFiles) removeFile(name string) error {
+	if err := jf.Remove(name); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// readPart reads part of a file. Bytes that are absent or unreadable are returned as zeros.
+func (jf *journalFiles) readPart(name string, at int64, n uint64) (b []byte, fileSize int64, err error) {
+	b = make([]byte, n)
+	f, err := jf.Open(name, false)
+	if err == nil {
+		if fileSize, err = f.Size(); err == nil && at < fileSize {
+			_, err = f.ReadAt(b[:min(int64(n), fileSize-at)], at)
+		}
+		_ = f.Close() // nothing was written
+	}
+	if isDataLoss(err) {
+		err = nil
+	}
+	return b, fileSize, err
+}
+
+// writeAt writes b at the given offset, and waits for space if the disk is full.
+func (jf *journalFiles) writeAt(f io.WriterAt, b []byte, at int64) error {
+	return jf.whenFull(func() error {
+		_, err := f.WriteAt(b, at)
+		return err
+	})
+}
+
+// whenFull calls write, and retries it for a while if the disk is full.
+func (jf *journalFiles) whenFull(write func() error) error { return disk.WhenFull(jf.abandoned, write) }
+
+// fsync runs a file or directory sync through the fault injection hook.
+func (jf *journalFiles) fsync(sync func() error) error {
+	return jf.fsyncHook(jf.abandoned, func() error {
+		select {
+		case <-jf.abandoned:
+			return ErrClosed
+		default:
+			return sync()
+		}
+	})
+}
+
+// abandon interrupts the waits for disk space, and makes later syncs fail.
+func (jf *journalFiles) abandon() { close(jf.abandoned) }

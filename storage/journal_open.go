@@ -1,114 +1,70 @@
 package storage
 
 import (
-	"bytes"
 	"crypto/sha256"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/edgereel/edgereel/internal/util/durable"
-	"github.com/edgereel/edgereel/storage/internal/disk"
 )
-
-const (
-	markName   = "synced"
-	resetName  = "reset"
-	stagedName = "staged"
-	// incomingMark is the file name prefix of a segment that is being received.
-	incomingMark = "incoming-"
-)
-
-// syncMark is the position up to which the journal is known to be durable. Invalid
-// data before it is corruption. Invalid data after it is a torn write and is
-// truncated.
-type syncMark struct {
-	first  uint64 // first sequence of the segment
-	offset int64
-}
-
-func (j *Journal) writeMark(m syncMark) error {
-	b := binary.BigEndian.AppendUint32(nil, j.cfg.Shard)
-	b = binary.BigEndian.AppendUint64(b, m.first)
-	b = binary.BigEndian.AppendUint64(b, uint64(m.offset))
-	return j.writeFile(markName, seal(markName, b))
-}
-
-func (j *Journal) readMark() (syncMark, error) {
-	raw, err := j.readFile(markName)
-	if errors.Is(err, os.ErrNotExist) {
-		return syncMark{}, nil
-	}
-	if err != nil {
-		return syncMark{}, err
-	}
-	b, err := unseal(markName, raw)
-	if err == nil {
-		d := decoder{b: b}
-		shard := d.uint32()
-		m := syncMark{first: d.uint64(), offset: int64(d.uint64())}
-		if err = d.finish(); err == nil && shard != j.cfg.Shard {
-			err = fmt.Errorf("it belongs to shard %d", shard)
-		}
-		if err == nil {
-			return m, nil
-		}
-	}
-	if errors.Is(err, ErrNewerFormat) {
-		return syncMark{}, err
-	}
-	return syncMark{}, &DamageError{File: markName, Group: j.cfg.Shard, Offset: 0, Reason: err.Error()}
-}
 
 func (j *Journal) open() error {
-	if j.files == nil {
+	if j.cfg.FS == nil {
 		if err := durable.MakeDirs(j.cfg.Dir); err != nil {
 			return err
 		}
-		j.files = journalDir{disk.Dir(j.cfg.Dir)}
 	}
-	if _, err := j.listStaged(); err != nil {
+	if _, err := j.files.listStaged(); err != nil {
 		return err
 	}
-	err := j.finishReset()
+	err := j.resetter.finishReset()
 	var damage *DamageError
 	if j.cfg.SetAside && errors.As(err, &damage) && damage.File == resetName {
 		// Dropping the corrupt plan is safe. The caller will notice that the journal
 		// still lacks data, and will call ResetTo again.
-		j.note(0, "discarding the damaged plan of an interrupted journal reset", "shard", j.cfg.Shard, "error", err)
+		j.status.note(0, "discarding the damaged plan of an interrupted journal reset", "shard", j.cfg.Shard, "error", err)
 		err = j.files.Remove(resetName)
 	}
 	if err != nil {
 		return err
 	}
-	j.localScrubbed = j.readScrubbed()
-	return j.loadFiles(j.cfg.VerifySegments)
+	j.scrubber.loadPosition()
+	return j.loader.loadFiles(j.cfg.VerifySegments)
+}
+
+// journalLoader rebuilds a journal's state from its files, when it is opened and after a reset.
+type journalLoader struct {
+	shape     segmentShape
+	status    *journalStatus
+	files     *journalFiles
+	index     *segmentIndex
+	table     *segmentTable
+	head      *journalHead
+	store     *segmentStore
+	pruner    *pruner
+	setsAside bool // see JournalConfig.SetAside
 }
 
 // loadFiles loads the segments in the directory. It recomputes the digests of the
 // newest verify sealed segments: all if verify is 0, and none if it is negative.
 // Unsynced segments are always verified. The caller must hold syncing or have
 // exclusive access.
-func (j *Journal) loadFiles(verify int) error {
-	firsts, err := j.listSegments()
+func (ld *journalLoader) loadFiles(verify int) error {
+	firsts, err := ld.files.listSegments()
 	if err != nil {
 		return err
 	}
-	l := loading{j: j}
-	if firsts, err = l.index(firsts); err != nil {
+	l := loading{journalLoader: ld}
+	if firsts, err = l.loadIndex(firsts); err != nil {
 		return err
 	}
-	mark, err := j.readMark()
-	if j.cfg.SetAside && (isDataLoss(err) || err == nil && mark.first == 0) {
+	mark, err := ld.files.readMark()
+	if ld.setsAside && (isDataLoss(err) || err == nil && mark.first == 0) {
 		if err != nil {
-			j.note(0, "discarding the journal's damaged sync mark", "shard", j.cfg.Shard, "error", err)
+			ld.status.note(0, "discarding the journal's damaged sync mark", "shard", ld.shape.shard, "error", err)
 		}
-		mark, err = j.guessMark(firsts), nil
+		mark, err = guessMark(firsts), nil
 	}
 	if err != nil {
 		return err
@@ -123,8 +79,8 @@ func (j *Journal) loadFiles(verify int) error {
 		if err == nil && !more {
 			err = l.dropFrom(firsts[i:])
 		}
-		if j.cfg.SetAside && err != nil && isDataLoss(err) {
-			more, err = false, l.setAside(j.shape.end(l.indexed+uint64(i))+1, err)
+		if ld.setsAside && err != nil && isDataLoss(err) {
+			more, err = false, l.setAside(ld.shape.end(l.indexed+uint64(i))+1, err)
 		}
 		if err != nil {
 			l.close()
@@ -135,25 +91,31 @@ func (j *Journal) loadFiles(verify int) error {
 		}
 	}
 	err = l.checkMark()
-	if j.cfg.SetAside && err != nil && isDataLoss(err) {
+	if ld.setsAside && err != nil && isDataLoss(err) {
 		err = l.setAside(l.next(), err)
 	}
 	if err != nil {
 		l.close()
 		return err
 	}
-	l.publish()
-	if a := l.active; a != nil && len(a.offsets) == int(j.cfg.SegmentRecords) {
-		if err := j.seal(a); err != nil { // the crash came between the last record and the trailer
+	missing := ld.head.publish(l.foundFiles)
+	ld.store.setKeepsDamaged(len(missing) > 0)
+	if a := l.active; a != nil && len(a.offsets) == int(ld.shape.records) {
+		if err := ld.head.seal(a); err != nil { // the crash came between the last record and the trailer
 			return err
 		}
 	}
-	return j.syncAll()
+	return ld.head.syncAll()
 }
 
 // loading is the state of loadFiles.
 type loading struct {
-	j        *Journal
+	*journalLoader
+	foundFiles
+}
+
+// foundFiles describes the files that loadFiles has found.
+type foundFiles struct {
 	mark     syncMark
 	sealed   []sealedSegment
 	unsynced []unsyncedSegment
@@ -170,17 +132,16 @@ type loading struct {
 }
 
 // next returns the sequence number after the sealed segments that are loaded so far.
-func (l *loading) next() uint64 { return l.j.shape.end(l.indexed+uint64(len(l.sealed))) + 1 }
+func (l *loading) next() uint64 { return l.shape.end(l.indexed+uint64(len(l.sealed))) + 1 }
 
-// index opens the index and notes which of its segments are among the local files firsts.
+// loadIndex opens the index and notes which of its segments are among the local files firsts.
 // It returns the files that follow the index.
-func (l *loading) index(firsts []uint64) (_ []uint64, err error) {
-	j := l.j
-	if l.indexed, err = j.openIndex(); err != nil {
+func (l *loading) loadIndex(firsts []uint64) (_ []uint64, err error) {
+	if l.indexed, err = l.index.open(); err != nil {
 		return nil, err
 	}
 	for l.indexed > 0 {
-		last, _, err := j.readItems(l.indexed-1, l.indexed)
+		last, _, err := l.index.readItems(l.indexed-1, l.indexed)
 		if err != nil {
 			return nil, err
 		}
@@ -189,17 +150,17 @@ func (l *loading) index(firsts []uint64) (_ []uint64, err error) {
 		}
 		// The last item may be torn. In that case its segment is still on local disk.
 		if !slices.Contains(firsts, last[0].ref.First) {
-			return nil, j.indexDamage(fmt.Sprintf("neither copy of the index has segment %d", l.indexed))
+			return nil, l.shape.indexDamage(fmt.Sprintf("neither copy of the index has segment %d", l.indexed))
 		}
 		l.indexed--
-		if err := j.truncateIndex(l.indexed); err != nil {
+		if err := l.index.truncate(l.indexed); err != nil {
 			return nil, err
 		}
 	}
-	if l.pruning, err = j.readPruning(l.indexed); err != nil {
+	if l.pruning, err = l.pruner.readPruning(l.indexed); err != nil {
 		return nil, err
 	}
-	l.inventory, err = j.readInventory(l.indexed)
+	l.inventory, err = l.store.readInventory(l.indexed)
 	for ; err == nil && len(firsts) > 0 && firsts[0] < l.next(); firsts = firsts[1:] {
 		err = l.indexedFile(firsts[0])
 	}
@@ -212,41 +173,22 @@ func (l *loading) index(firsts []uint64) (_ []uint64, err error) {
 // indexedFile checks a local file's trailer against the index. If the index lacks its
 // reference, the file is left to Repair.
 func (l *loading) indexedFile(first uint64) error {
-	number := l.j.shape.number(first)
-	item, _, err := l.j.readItems(number, number+1)
+	number := l.shape.number(first)
+	item, _, err := l.index.readItems(number, number+1)
 	if err != nil || !item[0].known() {
 		return err
 	}
-	s, err := l.j.loadSealed(first, false)
+	s, err := l.files.loadSealed(first, false)
 	if err != nil && !isDataLoss(err) {
 		return err
 	}
 	ref := item[0].ref
 	if s.ref != ref {
-		l.j.note(0, "journal segment is corrupt or unreadable", "shard", l.j.cfg.Shard, "file", segmentName(first), "error", err)
+		l.status.note(0, "journal segment is corrupt or unreadable", "shard", l.shape.shard, "file", segmentName(first), "error", err)
 		l.inventory.corrupt = l.inventory.corrupt.With(ref.span())
 	}
 	l.loose, l.localBytes = l.loose.With(ref.span()), l.localBytes+ref.Bytes
 	return nil
-}
-
-// publish makes the loaded files the journal's state.
-func (l *loading) publish() {
-	j, v, end := l.j, l.inventory, l.j.shape.end(l.indexed)
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	v.unarchived = v.unarchived.upTo(end)
-	missing := v.unarchived.Without(l.local...)
-	v.corrupt = v.corrupt.upTo(end).With(j.corrupt.upTo(l.next() - 1)...).Without(missing...)
-	j.inventory, j.indexed, j.indexedHash, j.local, j.sealedBytes = v, l.indexed, l.indexedHash, l.local, l.localBytes
-	j.loose, j.packs, j.worn = l.loose, l.packs, j.worn.Within(l.local...)
-	for _, s := range l.sealed {
-		j.sealedBytes += s.ref.Bytes
-	}
-	j.sealed, j.active, j.unsynced, j.marked, j.newNames = l.sealed, l.active, l.unsynced, l.mark, l.changed
-	j.pruning = l.pruning
-	j.forgetPrunedLocked()
-	j.keepsDamaged = len(missing) > 0
 }
 
 // segment loads one segment and reports whether loading should continue. l.mark is the
@@ -254,16 +196,15 @@ func (l *loading) publish() {
 // After that position, a power loss may have dropped any pages or files. The journal
 // then ends at the first defect, and the Raft log still holds the later records.
 func (l *loading) segment(first uint64, check bool) (more bool, err error) {
-	j := l.j
 	want := l.next()
 	sure := want < l.mark.first
 	if first != want {
 		if sure || l.mark.first == want && l.mark.offset > 0 {
-			return false, &DamageError{File: segmentName(want), Group: j.cfg.Shard, Index: want, Offset: -1, Reason: "segment is missing"}
+			return false, &DamageError{File: segmentName(want), Group: l.shape.shard, Index: want, Offset: -1, Reason: "segment is missing"}
 		}
 		return false, nil
 	}
-	s, err := j.loadSealed(first, check || !sure)
+	s, err := l.files.loadSealed(first, check || !sure)
 	var damage *DamageError
 	switch {
 	case err == nil && sure:
@@ -275,7 +216,7 @@ func (l *loading) segment(first uint64, check bool) (more bool, err error) {
 	case sure || !errors.As(err, &damage):
 		return false, err
 	}
-	l.active, err = j.loadActive(first, l.mark)
+	l.active, err = l.loadActive(first, l.mark)
 	l.changed = l.changed || l.active == nil
 	return false, err
 }
@@ -284,7 +225,7 @@ func (l *loading) segment(first uint64, check bool) (more bool, err error) {
 // it to disk. After a failed fsync in an earlier process, the kernel may have marked
 // the cached pages as clean even though they never reached the disk.
 func (l *loading) again(s sealedSegment) error {
-	f, err := l.j.openToWrite(segmentName(s.ref.First))
+	f, err := l.files.openToWrite(segmentName(s.ref.First))
 	if err != nil {
 		return err
 	}
@@ -313,12 +254,12 @@ func (l *loading) dropFrom(firsts []uint64) error {
 	}
 	l.changed = true
 	for _, first := range slices.Backward(firsts) {
-		l.j.note(1, "removed an unsynced journal segment that followed a torn segment", "shard", l.j.cfg.Shard, "file", segmentName(first))
-		if err := l.j.files.Remove(segmentName(first)); err != nil {
+		l.status.note(1, "removed an unsynced journal segment that followed a torn segment", "shard", l.shape.shard, "file", segmentName(first))
+		if err := l.files.Remove(segmentName(first)); err != nil {
 			return err
 		}
 	}
-	return l.j.syncNames(".")
+	return l.files.syncNames(".")
 }
 
 func (l *loading) close() {
@@ -330,97 +271,10 @@ func (l *loading) close() {
 	}
 }
 
-// listSegments returns the first sequences of the segment files in order.
-func (j *Journal) listSegments() ([]uint64, error) {
-	names, err := j.files.List()
-	if err != nil {
-		return nil, fmt.Errorf("list segments: %w", err)
-	}
-	var firsts []uint64
-	for _, name := range names {
-		number, ok := strings.CutSuffix(name, ".seg")
-		if strings.HasPrefix(name, ".") && strings.Contains(name, tempMark) {
-			_ = j.files.Remove(name) // an atomic write that never finished
-			continue
-		}
-		if !ok {
-			continue
-		}
-		first, err := strconv.ParseUint(number, 10, 64)
-		if err != nil || first == 0 || segmentName(first) != name {
-			return nil, &DamageError{File: name, Group: j.cfg.Shard, Offset: -1, Reason: "invalid segment file name"}
-		}
-		firsts = append(firsts, first)
-	}
-	slices.Sort(firsts)
-	return firsts, nil
-}
-
-// loadSealed reads the trailer of a segment and, when asked, recomputes its
-// digest.
-func (j *Journal) loadSealed(first uint64, check bool) (sealedSegment, error) {
-	f, err := j.files.Open(segmentName(first), false)
-	if err != nil {
-		return sealedSegment{}, err
-	}
-	defer func() { _ = f.Close() }() // no unsynced writes
-	size, err := f.Size()
-	if err != nil {
-		return sealedSegment{}, err
-	}
-	return j.readSealed(f, size, first, check)
-}
-
-func (j *Journal) readSealed(f io.ReaderAt, size int64, first uint64, check bool) (sealedSegment, error) {
-	at := size - trailerSize
-	if at < segmentHeader+j.shape.indexSize() {
-		return sealedSegment{}, j.damage(first, first, size, errors.New("segment ends before its trailer"))
-	}
-	b := make([]byte, trailerSize)
-	if _, err := f.ReadAt(b, at); err != nil {
-		return sealedSegment{}, err
-	}
-	t, err := j.shape.trailer(b, first)
-	if err != nil {
-		return sealedSegment{}, j.damage(first, first, at, fmt.Errorf("trailer: %w", err))
-	}
-	head := make([]byte, segmentHeader)
-	if _, err := f.ReadAt(head, 0); err != nil {
-		return sealedSegment{}, err
-	}
-	if err := j.shape.checkHeader(head, first); err != nil {
-		return sealedSegment{}, j.damage(first, first, 0, err)
-	}
-	if check {
-		h := sha256.New()
-		if _, err := io.Copy(h, io.NewSectionReader(f, 0, at)); err != nil {
-			return sealedSegment{}, fmt.Errorf("read segment: %w", err)
-		}
-		if !bytes.Equal(h.Sum(nil), t.digest[:]) {
-			return sealedSegment{}, j.locate(f, at, first)
-		}
-	}
-	return sealedSegment{SegmentRef{t.first, t.last, t.digest, size}, t.before, t.after}, nil
-}
-
-// locate returns an error that identifies the first corrupt record in a segment with a
-// wrong digest.
-func (j *Journal) locate(f io.ReaderAt, size int64, first uint64) error {
-	b := make([]byte, size)
-	if _, err := f.ReadAt(b, 0); err != nil {
-		return fmt.Errorf("read segment: %w", err)
-	}
-	r, err := j.shape.parse(b, segmentHeader, first, nil)
-	if err == nil {
-		return j.damage(first, r.next()-1, r.end, errors.New("digest of the sealed segment does not match; its index is damaged"))
-	}
-	return j.damage(first, r.next(), r.end, fmt.Errorf("digest of the sealed segment does not match: %w", err))
-}
-
 // loadActive reads the last, unsealed segment and cuts off a torn end. It
 // returns nil when not even the header had been written.
-func (j *Journal) loadActive(first uint64, mark syncMark) (a *activeSegment, err error) {
-	f, err := j.openToWrite(segmentName(first)) // an interrupted call to seal may have left the file read-only
+func (ld *journalLoader) loadActive(first uint64, mark syncMark) (a *activeSegment, err error) {
+	f, err := ld.files.openToWrite(segmentName(first)) // an interrupted call to seal may have left the file read-only
 	if err != nil {
 		return nil, err
 	}
@@ -438,22 +292,22 @@ func (j *Journal) loadActive(first uint64, mark syncMark) (a *activeSegment, err
 		synced = mark.offset
 	}
 	if synced > int64(len(b)) {
-		return nil, j.damage(first, 0, int64(len(b)), fmt.Errorf("%d synced bytes are missing from its end", synced-int64(len(b))))
+		return nil, ld.shape.damage(first, 0, int64(len(b)), fmt.Errorf("%d synced bytes are missing from its end", synced-int64(len(b))))
 	}
-	if err := j.shape.checkHeader(b, first); err != nil {
+	if err := ld.shape.checkHeader(b, first); err != nil {
 		if synced > 0 || errors.Is(err, ErrNewerFormat) || len(b) >= segmentHeader && !errors.Is(err, errBadCRC) && string(b[:4]) == segmentMagic {
-			return nil, j.damage(first, first, 0, err)
+			return nil, ld.shape.damage(first, first, 0, err)
 		}
-		j.torn(first, 0, int64(len(b)))
-		return nil, errors.Join(f.Close(), j.files.Remove(segmentName(first)))
+		ld.torn(first, 0, int64(len(b)))
+		return nil, errors.Join(f.Close(), ld.files.Remove(segmentName(first)))
 	}
-	r, err := j.shape.parse(b, segmentHeader, first, nil)
+	r, err := ld.shape.parse(b, segmentHeader, first, nil)
 	if err != nil && (r.end < synced || errors.Is(err, errMisplaced) || errors.Is(err, ErrNewerFormat)) {
-		return nil, j.damage(first, r.next(), r.end, err)
+		return nil, ld.shape.damage(first, r.next(), r.end, err)
 	}
 	a = &activeSegment{file: f, run: r, synced: synced, digest: sha256.New()}
 	_, _ = a.digest.Write(b[:r.end])
-	if err := j.cutTorn(a, b, synced); err != nil {
+	if err := ld.cutTorn(a, b, synced); err != nil {
 		return nil, err
 	}
 	return a, nil
@@ -462,12 +316,10 @@ func (j *Journal) loadActive(first uint64, mark syncMark) (a *activeSegment, err
 // cutTorn truncates the segment after its last complete record. It also rewrites the
 // unsynced part, because after a failed fsync the kernel may consider those pages
 // clean and never write them to disk.
-func (j *Journal) cutTorn(a *activeSegment, b []byte, synced int64) error {
-	j.mu.Lock()
-	j.report.Records += len(a.offsets)
-	j.mu.Unlock()
+func (ld *journalLoader) cutTorn(a *activeSegment, b []byte, synced int64) error {
+	ld.status.countRecords(len(a.offsets))
 	if size := int64(len(b)); size > a.end {
-		j.torn(a.next(), a.end, size)
+		ld.torn(a.next(), a.end, size)
 		if err := truncate(a.file, a.end); err != nil {
 			return fmt.Errorf("truncate torn tail: %w", err)
 		}
@@ -480,16 +332,9 @@ func (j *Journal) cutTorn(a *activeSegment, b []byte, synced int64) error {
 	return nil
 }
 
-func (j *Journal) torn(seq uint64, from, to int64) {
-	j.note(1, "torn unsynced tail of the journal truncated",
-		"shard", j.cfg.Shard, "file", segmentName(j.shape.firstOf(seq)), "sequence", seq, "offset", from, "bytes", to-from)
-}
-
-func (j *Journal) note(torn int, msg string, args ...any) {
-	j.cfg.Logger.Warn(msg, args...) //nolint:sloglint // the callers' messages are constants
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.report.add(torn, msg, args...)
+func (ld *journalLoader) torn(seq uint64, from, to int64) {
+	ld.status.note(1, "torn unsynced tail of the journal truncated",
+		"shard", ld.shape.shard, "file", segmentName(ld.shape.firstOf(seq)), "sequence", seq, "offset", from, "bytes", to-from)
 }
 
 // checkJoin checks that the newest segment continues the previous segment's hash
@@ -507,9 +352,9 @@ func (l *loading) checkJoin() error {
 	case active != nil && len(active.offsets) == 0:
 		active.before, active.after = hashAfter(n), hashAfter(n)
 	case active != nil && !joins(hashAfter(n), active.before):
-		return l.j.damage(active.first, active.first, segmentHeader, broken)
+		return l.shape.damage(active.first, active.first, segmentHeader, broken)
 	case active == nil && n > 0 && !joins(hashAfter(n-1), l.sealed[n-1].before):
-		return l.j.damage(l.sealed[n-1].ref.First, l.sealed[n-1].ref.First, segmentHeader, broken)
+		return l.shape.damage(l.sealed[n-1].ref.First, l.sealed[n-1].ref.First, segmentHeader, broken)
 	}
 	return nil
 }
@@ -521,5 +366,31 @@ func (l *loading) checkMark() error {
 	if m.first < l.next() || m == (syncMark{l.next(), 0}) || l.active != nil && m.first <= l.active.first {
 		return nil
 	}
-	return l.j.damage(m.first, m.first, -1, errors.New("a synced segment is missing"))
+	return l.shape.damage(m.first, m.first, -1, errors.New("a synced segment is missing"))
+}
+
+// packFiles counts the packs as local segments, without opening them.
+func (l *loading) packFiles() error {
+	found, err := l.files.listPacks()
+	if err != nil {
+		return err
+	}
+	var spans []Range
+	l.packs = map[uint64]packFile{}
+	for _, p := range found {
+		if _, twice := l.packs[p.first]; !twice {
+			l.packs[p.first], l.localBytes, spans = p, l.localBytes+p.size, append(spans, l.shape.packOf(p.first))
+			continue
+		}
+		// A crash interrupted the replacement of a pack. Either file will do, because the
+		// repaired segments' own files are removed last.
+		if err := l.files.syncNames("."); err != nil {
+			return err
+		}
+		if err := l.files.keepDamaged(p.name(), p.name()); err != nil {
+			return err
+		}
+	}
+	l.local = l.loose.With(spans...).upTo(l.shape.end(l.indexed))
+	return nil
 }

@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"log/slog"
 	"math"
+	"sync"
 	"time"
 
 	"github.com/edgereel/edgereel/internal/util/wait"
@@ -29,54 +31,75 @@ type SegmentOrigin interface {
 	Segment(ctx context.Context, first uint64) ([]byte, error)
 }
 
-// InOrigin returns the unavailable records that Get and Scan read from JournalConfig.Origin.
-func (j *Journal) InOrigin() Ranges {
-	if j.cfg.Origin == nil {
-		return nil
-	}
-	shared := Range{1, j.cfg.Origin.LastSeq()}
-	j.mu.Lock()
-	absent := j.unarchived.Without(j.local...).Without(j.notInOrigin...).Without(j.prunedLocked())
-	j.mu.Unlock()
-	return absent.Within(shared).Without(j.WrittenOff()...)
+// originClient reads and copies the segments that a restore left in its backup.
+type originClient struct {
+	lifetime context.Context
+	logger   *slog.Logger
+	shape    segmentShape
+	status   *journalStatus
+	table    *segmentTable
+	gaps     *gapReporter
+	store    *segmentStore
+	archive  *archiveClient
+
+	source SegmentOrigin // may be nil
+	cache  [originSlots]chan segmentCopy
+
+	mu      sync.Mutex
+	lacking Ranges // segments that source turned out to lack
 }
 
-// placeAnywhere is like placeOf for a caller that may wait for the archive or the origin.
-func (j *Journal) placeAnywhere(seq uint64) (place, opener, error) {
-	if j.cfg.Origin == nil || j.locationOf(seq) != nowhere || !j.InOrigin().Contains(seq) {
-		p, err := j.placeOf(seq)
-		return p, j.openAnywhere, err
+// InOrigin returns the unavailable records that Get and Scan read from JournalConfig.Origin.
+func (j *Journal) InOrigin() Ranges { return j.origin.remaining() }
+
+func (o *originClient) remaining() Ranges {
+	if o.source == nil {
+		return nil
 	}
-	ctx, cancel := context.WithTimeout(j.lifetime, transferTimeout)
+	shared := Range{1, o.source.LastSeq()}
+	o.mu.Lock()
+	absent := o.table.absent().Without(o.lacking...)
+	o.mu.Unlock()
+	return absent.Within(shared).Without(o.gaps.writtenOff()...)
+}
+
+// mayHave reports whether there is an origin, and seq is neither local nor archived.
+func (o *originClient) mayHave(seq uint64) bool {
+	return o.source != nil && o.table.locationOf(seq) == nowhere
+}
+
+// placeOf downloads the segment of seq for a reader.
+func (o *originClient) placeOf(seq uint64) (place, opener, error) {
+	ctx, cancel := context.WithTimeout(o.lifetime, transferTimeout)
 	defer cancel()
-	s, err := j.cachedFromOrigin(ctx, j.shape.firstOf(seq))
+	s, err := o.cached(ctx, o.shape.firstOf(seq))
 	if err != nil {
-		_ = j.missingError(seq) // has Repair look for it in the archive and on the peers
+		_ = o.gaps.missingError(seq) // has Repair look for it in the archive and on the peers
 	}
 	open := func(uint64) (ArchivedSegment, error) { return downloaded{bytes.NewReader(s.data)}, nil }
 	return place{first: s.ref.First, last: s.ref.Last, size: s.ref.Bytes}, open, err
 }
 
-// cachedFromOrigin holds a segment's slot during its download, which its readers then share.
-func (j *Journal) cachedFromOrigin(ctx context.Context, first uint64) (s segmentCopy, err error) {
-	slot := j.originCache[j.shape.number(first)%originSlots]
+// cached holds a segment's slot during its download, which its readers then share.
+func (o *originClient) cached(ctx context.Context, first uint64) (s segmentCopy, err error) {
+	slot := o.cache[o.shape.number(first)%originSlots]
 	if s = <-slot; s.ref.First != first {
-		s, err = j.fromOrigin(ctx, first)
+		s, err = o.download(ctx, first)
 	}
 	slot <- s
 	return s, err
 }
 
-// fromOrigin downloads and verifies a segment. One that the origin lacks becomes an ordinary
+// download downloads and verifies a segment. One that the origin lacks becomes an ordinary
 // missing segment until the journal is opened again.
-func (j *Journal) fromOrigin(ctx context.Context, first uint64) (s segmentCopy, err error) {
+func (o *originClient) download(ctx context.Context, first uint64) (s segmentCopy, err error) {
 	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
-	if s.data, err = j.cfg.Origin.Segment(ctx, first); err == nil {
-		s.sealedSegment, err = j.checkSegment(s.data, SegmentRef{First: first, Last: j.shape.rangeOf(first).Last})
+	if s.data, err = o.source.Segment(ctx, first); err == nil {
+		s.sealedSegment, err = o.shape.checkSegment(s.data, SegmentRef{First: first, Last: o.shape.rangeOf(first).Last})
 	}
 	if err == nil {
-		err = j.checkLinks(s.sealedSegment)
+		err = o.store.checkLinks(s.sealedSegment)
 	}
 	if err == nil {
 		return s, nil
@@ -84,58 +107,62 @@ func (j *Journal) fromOrigin(ctx context.Context, first uint64) (s segmentCopy, 
 	if !isDataLoss(err) && !isDivergence(err) {
 		return segmentCopy{}, fmt.Errorf("%w: %w", ErrArchived, err)
 	}
-	j.mu.Lock()
-	news := len(j.notInOrigin) == 0
-	j.notInOrigin = j.notInOrigin.With(j.shape.rangeOf(first))
-	j.mu.Unlock()
+	o.mu.Lock()
+	news := len(o.lacking) == 0
+	o.lacking = o.lacking.With(o.shape.rangeOf(first))
+	o.mu.Unlock()
 	if news {
-		j.cfg.Logger.ErrorContext(ctx, "the restored backup cannot supply a journal segment", "shard", j.cfg.Shard, "first_seq", first, "error", err)
+		o.logger.ErrorContext(ctx, "the restored backup cannot supply a journal segment", "shard", o.shape.shard, "first_seq", first, "error", err)
 	}
-	return segmentCopy{}, j.missingError(first)
+	return segmentCopy{}, o.gaps.missingError(first)
 }
 
 // CopyOrigin copies the segments of InOrigin, newest first, until ctx is done. They go to the
 // archive if there is one. Otherwise they go to the disk, provided that room accepts the
 // estimated size of all that are left.
 func (j *Journal) CopyOrigin(ctx context.Context, room func(sizeBytes int64) error) {
+	j.origin.copyAll(ctx, room)
+}
+
+func (o *originClient) copyAll(ctx context.Context, room func(sizeBytes int64) error) {
 	var logged time.Time
 	var segmentBytes int64
 	cursor, pause := uint64(math.MaxUint64), minOriginPause
-	for j.cfg.Origin != nil && ctx.Err() == nil && j.refused() == nil {
-		left := j.InOrigin()
+	for o.source != nil && ctx.Err() == nil && o.status.refused() == nil {
+		left := o.remaining()
 		fits := func() error {
-			if j.archive != nil {
+			if o.archive.configured() {
 				return nil
 			}
-			return room(segmentBytes * int64(left.Count()/uint64(j.cfg.SegmentRecords)))
+			return room(segmentBytes * int64(left.Count()/uint64(o.shape.records)))
 		}
 		untried := left.Within(Range{1, cursor})
 		if len(untried) == 0 { // a snapshot from the leader can make more segments missing
 			cursor = math.MaxUint64
-			j.clearOriginCache()
+			o.clearCache()
 			wait.For(ctx, minOriginPause)
 			continue
 		}
-		first := j.shape.firstOf(untried[len(untried)-1].Last)
+		first := o.shape.firstOf(untried[len(untried)-1].Last)
 		var s segmentCopy
 		err := fits()
 		if cursor = first - 1; err == nil {
-			s, err = j.fromOrigin(ctx, first)
+			s, err = o.download(ctx, first)
 		}
 		if err == nil {
 			segmentBytes = s.ref.Bytes
 			err = fits()
 		}
 		if err == nil {
-			err = j.storeCopy(ctx, s)
+			err = o.storeCopy(ctx, s)
 		}
-		if err == nil || !j.InOrigin().Contains(first) {
+		if err == nil || !o.remaining().Contains(first) {
 			pause = minOriginPause
 			continue
 		}
 		if ctx.Err() == nil && time.Since(logged) > time.Hour {
 			logged = time.Now()
-			j.cfg.Logger.WarnContext(ctx, "old journal segments stay in the restored backup for now", "shard", j.cfg.Shard, "sequences", left.String(), "error", err)
+			o.logger.WarnContext(ctx, "old journal segments stay in the restored backup for now", "shard", o.shape.shard, "sequences", left.String(), "error", err)
 		}
 		wait.For(ctx, pause)
 		pause = min(2*pause, maxOriginPause)
@@ -143,18 +170,26 @@ func (j *Journal) CopyOrigin(ctx context.Context, room func(sizeBytes int64) err
 }
 
 // storeCopy stores a verified segment in the archive, or without one on the disk.
-func (j *Journal) storeCopy(ctx context.Context, s segmentCopy) error {
-	if j.archive == nil {
-		return j.whileInstalling(func() error { return j.installLocal(s.sealedSegment, s.data) })
+func (o *originClient) storeCopy(ctx context.Context, s segmentCopy) error {
+	if !o.archive.configured() {
+		return o.store.whileInstalling(func() error { return o.store.installLocal(s.sealedSegment, s.data) })
 	}
-	if err := j.toArchive(ctx, s.ref, s.data); err != nil {
+	if err := o.archive.putSegment(ctx, s.ref, s.data); err != nil {
 		return err
 	}
-	return j.whileInstalling(func() error { return j.adoptArchived(s.sealedSegment) })
+	return o.store.whileInstalling(func() error { return o.store.adoptArchived(s.sealedSegment) })
 }
 
-func (j *Journal) clearOriginCache() {
-	for _, slot := range j.originCache {
+func newOriginCache() (cache [originSlots]chan segmentCopy) {
+	for i := range cache {
+		cache[i] = make(chan segmentCopy, 1)
+		cache[i] <- segmentCopy{}
+	}
+	return cache
+}
+
+func (o *originClient) clearCache() {
+	for _, slot := range o.cache {
 		select {
 		case <-slot:
 			slot <- segmentCopy{}
@@ -166,5 +201,6 @@ func (j *Journal) clearOriginCache() {
 // downloaded is a segment in memory.
 type downloaded struct{ *bytes.Reader }
 
-func (downloaded) Close() error           { return nil }
+func (downloaded) Close() error { return nil }
+
 func (d downloaded) Size() (int64, error) { return d.Reader.Size(), nil }

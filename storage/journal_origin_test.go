@@ -17,7 +17,7 @@ type journalOrigin struct {
 	requests    int
 }
 
-func (o *journalOrigin) LastSeq() uint64 { return o.journal.shape.end(o.journal.sealedCount()) }
+func (o *journalOrigin) LastSeq() uint64 { return o.journal.shape.end(o.journal.table.sealedCount()) }
 
 func (o *journalOrigin) Segment(_ context.Context, first uint64) ([]byte, error) {
 	switch o.requests++; {
@@ -26,7 +26,7 @@ func (o *journalOrigin) Segment(_ context.Context, first uint64) ([]byte, error)
 	case o.lacks.Contains(first):
 		return nil, fs.ErrNotExist
 	}
-	return o.journal.readFile(segmentName(first))
+	return o.journal.files.readFile(segmentName(first))
 }
 
 const originRecords = 20 * testSegment

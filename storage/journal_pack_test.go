@@ -104,7 +104,7 @@ func TestJournal_PackReproducesSegments(t *testing.T) {
 			t.Fatalf("the segment at %d has other bytes than its original", ref.First)
 		}
 	}
-	sizes := j.localDirectories.get(j.shape.packOf(1)).sizes
+	sizes := j.reader.directories.get(j.shape.packOf(1)).sizes
 	for _, seq := range []uint64{1, blockRecords, blockRecords + 1, segment, segment + 1, PackSegments * segment} {
 		counted.bytes = 0
 		r, err := j.Get(seq)
@@ -354,10 +354,10 @@ func TestJournal_TruncateWhilePacking(t *testing.T) {
 	cfg, other := memoryConfig(nil), otherHistory(shared, 3*testPack)
 	files, j := cfg.FS.(*memfs.FS), openWith(t, cfg, 3*testPack)
 	noError(t, errors.Join(packOnce(j), packOnce(j)))
-	span, _ := j.nextToPack()
-	err := j.withDraft(t.Context(), span, func(d *draft) error {
+	span, _ := j.table.nextToPack()
+	err := j.packer.withDraft(t.Context(), span, func(d *draft) error {
 		noError(t, errors.Join(j.Truncate(shared), j.Append(other)))
-		return j.whileInstalling(func() error { return j.adoptDraft(d, span) })
+		return j.store.whileInstalling(func() error { return j.store.adoptDraft(d, span) })
 	})
 	if err == nil || len(namesIn(files, packSuffix)) > 0 {
 		t.Fatalf("packs of the dropped records remain: %q, %v", namesIn(files, packSuffix), err)
@@ -461,6 +461,6 @@ func TestGolden_Pack1(t *testing.T) {
 	}
 	b, err := os.ReadFile(golden)
 	noError(t, err)
-	_, err = j.verifyPack(t.Context(), j.shape.filePack(golden, j.shape.packOf(1), bytes.NewReader(b)))
+	_, err = j.packer.verifyPack(t.Context(), j.shape.filePack(golden, j.shape.packOf(1), bytes.NewReader(b)))
 	noError(t, err)
 }

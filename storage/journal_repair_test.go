@@ -344,7 +344,7 @@ func TestJournal_CostIsIndependentOfArchivedHistory(t *testing.T) {
 			cfg.SegmentRecords = 1
 			peer := openWith(t, cfg, segments)
 			for _, ref := range peer.Sealed() {
-				data, err := peer.readFile(segmentName(ref.First))
+				data, err := peer.files.readFile(segmentName(ref.First))
 				noError(t, err)
 				archive.files[ref.ArchiveName()] = data
 			}
@@ -362,7 +362,7 @@ func TestJournal_CostIsIndependentOfArchivedHistory(t *testing.T) {
 			j = openWith(t, cfg, 0)
 			tail, err := j.Tail()
 			noError(t, errors.Join(err, j.Restore(nil, tail), j.VerifyLocal(t.Context(), context.Context.Err), repair(j, source)))
-			c.snapshotBytes, c.startBytes, c.itemsInMemory = len(tail), files.bytes, cap(j.sealed)+len(j.local)+len(j.unarchived)
+			c.snapshotBytes, c.startBytes, c.itemsInMemory = len(tail), files.bytes, cap(j.table.sealed)+len(j.table.local)+len(j.table.unarchived)
 			if calls := archive.calls.Load(); calls > 0 {
 				t.Errorf("starting took %d calls to the archive", calls)
 			}
@@ -384,11 +384,11 @@ func TestJournal_RepairAfterRollback(t *testing.T) {
 		j := openArchiving(t, dir, archive)
 		restoreFrom(t, j, peer, last)
 		noError(t, repair(j, &peerSource{peer: peer}))
-		stale, err := j.readFile(inventoryName)
+		stale, err := j.files.readFile(inventoryName)
 		noError(t, err)
 		archiveSome(t, j, 2)
-		noError(t, j.writeFile(inventoryName, stale))
-		noError(t, j.truncateIndex(2)) // v0.2.0 indexes only archived segments
+		noError(t, j.files.writeFile(inventoryName, stale))
+		noError(t, j.index.truncate(2)) // v0.2.0 indexes only archived segments
 		noError(t, j.Close())
 		j = openArchiving(t, dir, archive)
 		noError(t, repair(j, &peerSource{}))

@@ -1,30 +1,25 @@
 package storage
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io/fs"
 	"slices"
-
-	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
 // unopened gives access to the segment files and packs in the directory of a closed journal.
 // It also returns the records that their names stand for.
 func unopened(cfg JournalConfig) (*Journal, Ranges, error) {
-	j := &Journal{
-		cfg: cfg, files: journalDir{disk.Dir(cfg.Dir)}, packs: map[uint64]packFile{},
-		shape: segmentShape{cfg.Shard, cmp.Or(cfg.SegmentRecords, defaultSegmentRecords)},
-	}
-	firsts, listErr := j.listSegments()
-	packs, err := j.listPacks()
+	j := newJournal(JournalConfig{Dir: cfg.Dir, Shard: cfg.Shard, SegmentRecords: cfg.SegmentRecords})
+	firsts, listErr := j.files.listSegments()
+	packs, err := j.files.listPacks()
 	var spans []Range
 	for _, first := range firsts {
 		spans = append(spans, j.shape.rangeOf(first))
 	}
 	for _, p := range packs {
-		j.packs[p.first], spans = p, append(spans, j.shape.packOf(p.first))
+		j.table.addPack(p)
+		spans = append(spans, j.shape.packOf(p.first))
 	}
 	return j, Ranges{}.With(spans...), errors.Join(listErr, err)
 }
@@ -37,11 +32,11 @@ func PeekJournal(cfg JournalConfig) (lastSeq uint64, err error) {
 		return 0, err
 	}
 	end := stored[len(stored)-1].Last
-	if _, packed := j.packFileOf(end); packed {
+	if _, packed := j.table.packFileOf(end); packed {
 		return end, nil
 	}
 	newest := j.shape.firstOf(end)
-	b, err := j.readFile(segmentName(newest))
+	b, err := j.files.readFile(segmentName(newest))
 	if err != nil && !isDataLoss(err) {
 		return 0, err
 	}
@@ -57,13 +52,13 @@ func (j *Journal) Salvage(ctx context.Context, dir string) error {
 		return err
 	}
 	for _, first := range slices.Backward(slices.Collect(j.shape.firsts(j.Unavailable().Within(stored...)))) {
-		want, err := j.segmentOf(first)
+		want, err := j.table.segmentOf(first)
 		if err = errors.Join(err, ctx.Err()); err != nil {
 			return err
 		}
-		found, err := other.findCopy(ctx, want, listing{})
+		found, err := other.repairer.findCopy(ctx, want, listing{})
 		if err == nil {
-			err = j.install(ctx, found.ref, found.data)
+			err = j.repairer.install(ctx, found.ref, found.data)
 		}
 		if err != nil && !errors.Is(err, ErrNotFound) {
 			return err

@@ -5,43 +5,62 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
+	"sync"
+
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
+
+// scrubber verifies sealed segments, and remembers which to verify next.
+type scrubber struct {
+	shape  segmentShape
+	status *journalStatus
+	files  *journalFiles
+	index  *segmentIndex
+	table  *segmentTable
+	gaps   *gapReporter
+	store  *segmentStore
+	reader *journalReader
+
+	mu            sync.Mutex
+	localScrubbed uint64 // the last sequence number that ScrubLocal has checked
+	unverified    Ranges // segments that a reset took from the staging directory unread
+}
 
 // Verify recomputes the digest of every sealed segment, local or archived, oldest
 // first. It continues past corrupt or missing segments and returns their errors joined.
 // next is called before each segment and may block to limit the rate. Verify stops if
 // next returns an error.
 func (j *Journal) Verify(ctx context.Context, next func(context.Context) error) error {
-	return j.VerifyRanges(ctx, Ranges{{1, j.shape.end(j.sealedCount())}}, next)
+	return j.VerifyRanges(ctx, Ranges{{1, j.shape.end(j.table.sealedCount())}}, next)
 }
 
 // VerifyLocal is like Verify for the segments on local disk. Use it to check those that
 // OpenJournal skipped because of VerifySegments.
 func (j *Journal) VerifyLocal(ctx context.Context, next func(context.Context) error) error {
-	j.mu.Lock()
-	local := j.localRangesLocked()
-	j.mu.Unlock()
-	return j.VerifyRanges(ctx, local, next)
+	return j.VerifyRanges(ctx, j.table.localRanges(), next)
 }
 
 // VerifyRanges is like Verify for the segments that hold the given records.
 func (j *Journal) VerifyRanges(ctx context.Context, ranges Ranges, next func(context.Context) error) error {
+	return j.scrubber.verifyRanges(ctx, ranges, next)
+}
+
+func (sc *scrubber) verifyRanges(ctx context.Context, ranges Ranges, next func(context.Context) error) error {
 	const maxErrors = 100
 	var found []error
 	unreachable := false
-	for first := range j.shape.firsts(ranges.Without(Range{1, j.Boundary().Seq})) {
-		if unreachable && j.locationOf(first) == inArchive {
+	for first := range sc.shape.firsts(ranges.Without(Range{1, sc.table.currentBoundary().Seq})) {
+		if unreachable && sc.table.locationOf(first) == inArchive {
 			continue
 		}
 		err := next(ctx)
 		if err == nil {
-			err = j.refused()
+			err = sc.status.refused()
 		}
 		if err != nil {
-			return errors.Join(append(found, fmt.Errorf("verify journal of shard %d: %w", j.cfg.Shard, err))...)
+			return errors.Join(append(found, fmt.Errorf("verify journal of shard %d: %w", sc.shape.shard, err))...)
 		}
-		if err = j.verifyAt(ctx, first); err != nil && len(found) < maxErrors {
+		if err = sc.verifyAt(ctx, first); err != nil && len(found) < maxErrors {
 			found = append(found, err)
 		}
 		unreachable = unreachable || errors.Is(err, ErrArchived)
@@ -66,109 +85,108 @@ const scrubbedName = "scrubbed"
 // ScrubLocal verifies the next local segment. It continues where the previous call stopped.
 // After a restart it repeats at most one pack's segments. One goroutine may call it.
 func (j *Journal) ScrubLocal(ctx context.Context) (ScrubStep, error) {
-	j.mu.Lock()
-	local, position := j.localRangesLocked(), j.localScrubbed
-	j.mu.Unlock()
-	return j.scrubNext(ctx, local, position, func(next uint64, store bool) error {
-		j.mu.Lock()
-		j.localScrubbed = next
-		j.mu.Unlock()
-		if !store || next == j.readScrubbed() {
+	return j.scrubber.scrubLocal(ctx)
+}
+
+func (sc *scrubber) scrubLocal(ctx context.Context) (ScrubStep, error) {
+	sc.mu.Lock()
+	local, position := sc.table.localRanges(), sc.localScrubbed
+	sc.mu.Unlock()
+	return sc.scrubNext(ctx, local, position, func(next uint64, store bool) error {
+		sc.setPosition(next)
+		if !store || next == sc.readScrubbed() {
 			return nil
 		}
 		// Unlike writeFile, this does not wait for disk space. The position is only a hint.
-		return j.writeSegment(scrubbedName, seal(scrubbedName, binary.BigEndian.AppendUint64(nil, next)))
+		return sc.files.writeSegment(scrubbedName, seal(scrubbedName, binary.BigEndian.AppendUint64(nil, next)))
 	})
 }
 
 // readScrubbed returns the stored position of ScrubLocal, or 0 if it cannot be read.
-func (j *Journal) readScrubbed() uint64 {
-	raw, _ := j.readFile(scrubbedName)
+func (sc *scrubber) readScrubbed() uint64 {
+	raw, _ := sc.files.readFile(scrubbedName)
 	payload, _ := unseal(scrubbedName, raw)
 	d := decoder{b: payload}
 	return d.uint64()
 }
 
+// loadPosition makes ScrubLocal continue where the previous process stopped.
+func (sc *scrubber) loadPosition() { sc.setPosition(sc.readScrubbed()) }
+
+func (sc *scrubber) setPosition(seq uint64) {
+	sc.mu.Lock()
+	defer sc.mu.Unlock()
+	sc.localScrubbed = seq
+}
+
 // ScrubArchived is like ScrubLocal for the archived segments. It does not advance while the
 // archive is unreachable.
 func (j *Journal) ScrubArchived(ctx context.Context) (ScrubStep, error) {
-	j.mu.Lock()
-	position := j.scrubbed
-	j.mu.Unlock()
-	return j.scrubNext(ctx, j.archivedRanges(), position, func(next uint64, store bool) error {
-		j.mu.Lock()
-		j.scrubbed = next
-		j.mu.Unlock()
+	return j.scrubber.scrubArchived(ctx)
+}
+
+func (sc *scrubber) scrubArchived(ctx context.Context) (ScrubStep, error) {
+	position := sc.table.currentInventory().scrubbed
+	return sc.scrubNext(ctx, sc.table.archivedRanges(), position, func(next uint64, store bool) error {
+		sc.table.setScrubbed(next)
 		if !store {
 			return nil
 		}
-		return j.saveInventory()
+		return sc.store.saveInventory()
 	})
 }
 
 // ScrubArchive calls ScrubArchived and stores the new position.
 func (j *Journal) ScrubArchive(ctx context.Context) error {
 	_, err := j.ScrubArchived(ctx)
-	return errors.Join(err, j.whileInstalling(j.saveInventory))
+	return errors.Join(err, j.store.whileInstalling(j.store.saveInventory))
 }
 
 // scrubNext verifies the first segment of all after position, or else the oldest. After each
 // pack's worth of segments and at the end of a pass, it also compares their items in the two
 // copies of the index, and asks advance to store the position. advance runs under installing.
-func (j *Journal) scrubNext(ctx context.Context, all Ranges, position uint64, advance func(next uint64, store bool) error) (ScrubStep, error) {
+func (sc *scrubber) scrubNext(ctx context.Context, all Ranges, position uint64, advance func(next uint64, store bool) error) (ScrubStep, error) {
 	left := all.Without(Range{1, position})
 	if len(left) == 0 {
 		left = all
 	}
 	if len(left) == 0 {
-		return ScrubStep{Began: true, Ended: true}, j.refused()
+		return ScrubStep{Began: true, Ended: true}, sc.status.refused()
 	}
-	span := j.shape.rangeOf(left[0].First)
-	err := j.verifyAt(ctx, span.First)
+	span := sc.shape.rangeOf(left[0].First)
+	err := sc.verifyAt(ctx, span.First)
 	if errors.Is(err, ErrArchived) {
 		return ScrubStep{}, err
 	}
-	ref, _ := j.SegmentAt(span.First)
+	ref, _ := sc.table.refAt(span.First)
 	step := ScrubStep{LastSeq: span.Last, Bytes: ref.Bytes, Began: span.First == all[0].First, Ended: span.Last == left[len(left)-1].Last}
-	pack, next := j.shape.packOf(span.First), span.Last
+	pack, next := sc.shape.packOf(span.First), span.Last
 	if step.Ended {
 		next = 0
 	}
-	return step, errors.Join(err, j.whileInstalling(func() error {
+	return step, errors.Join(err, sc.store.whileInstalling(func() error {
 		if !step.Ended && span.Last != pack.Last {
 			return advance(next, false)
 		}
-		if err := j.repairIndex(j.shape.number(pack.First), min(j.shape.number(pack.Last)+1, j.indexedCount())); err != nil {
-			return j.fail(err)
+		if err := sc.index.repair(sc.shape.number(pack.First), min(sc.shape.number(pack.Last)+1, sc.table.indexedCount())); err != nil {
+			return sc.status.fail(err)
 		}
 		return advance(next, true)
 	}))
 }
 
-// ProbeArchive returns an error if the journal has an archive or needs one, and cannot list it.
-func (j *Journal) ProbeArchive(ctx context.Context) error {
-	newest := uint64(1)
-	if archived := j.archivedRanges(); len(archived) > 0 {
-		if newest = archived[len(archived)-1].Last; j.archive == nil {
-			return j.callArchive(ctx, nil)
-		}
-	}
-	_, err := j.listArchive(ctx, newest)
-	return err
-}
-
 // HasArchived reports whether any of the journal's segments is only in the archive.
-func (j *Journal) HasArchived() bool { return len(j.archivedRanges()) > 0 }
+func (j *Journal) HasArchived() bool { return len(j.table.archivedRanges()) > 0 }
 
 // CheckArchive returns an error unless the archive lists at least one of the journal's
 // most recently archived segments. It detects a wrong archive, but tolerates lost files.
 func (j *Journal) CheckArchive(ctx context.Context) error {
-	archived := j.archivedRanges().Without(j.Unavailable()...)
+	archived := j.table.archivedRanges().Without(j.Unavailable()...)
 	if len(archived) == 0 {
 		return nil
 	}
 	newest := archived[len(archived)-1].Last
-	names, err := j.listArchive(ctx, newest)
+	names, err := j.archive.list(ctx, newest)
 	if err != nil {
 		return err
 	}
@@ -180,44 +198,58 @@ func (j *Journal) CheckArchive(ctx context.Context) error {
 			return nil
 		}
 	}
-	return j.verifyAt(ctx, j.shape.firstOf(newest))
+	return j.scrubber.verifyAt(ctx, j.shape.firstOf(newest))
 }
 
 // VerifySegment recomputes the digest of one sealed segment. If a segment that was
 // marked as damaged verifies, the earlier error was transient and the mark is cleared.
-func (j *Journal) VerifySegment(ref SegmentRef) error { return j.verifySegment(j.lifetime, ref) }
+func (j *Journal) VerifySegment(ref SegmentRef) error {
+	return j.scrubber.verifySegment(j.lifetime, ref)
+}
 
-func (j *Journal) verifyAt(ctx context.Context, first uint64) error {
-	s, err := j.describedSegment(first)
+func (sc *scrubber) verifyAt(ctx context.Context, first uint64) error {
+	s, err := sc.gaps.describedSegment(first)
 	if errors.Is(err, ErrNotFound) || IsPruned(err) {
 		return nil // removed by a reset, or pruned
 	}
 	if err != nil {
 		return err
 	}
-	return j.verifySegment(ctx, s.ref)
+	return sc.verifySegment(ctx, s.ref)
 }
 
-func (j *Journal) verifySegment(ctx context.Context, ref SegmentRef) error {
-	f, err := j.openSegment(ctx, ref.First)
+func (sc *scrubber) verifySegment(ctx context.Context, ref SegmentRef) error {
+	f, err := sc.reader.openSegment(ctx, ref.First)
 	if err == nil {
-		err = j.checkDigest(f, ref)
+		err = sc.shape.checkDigest(f, ref)
 		_ = f.Close() // nothing was written
 	}
 	if err == nil {
-		j.markRepaired(ref)
+		sc.table.markRepaired(ref)
 		return nil
 	}
-	if now, _ := j.SegmentAt(ref.First); now != ref && j.locationOf(ref.First) != nowhere || ref.Last <= j.Boundary().Seq {
+	if now, _ := sc.table.refAt(ref.First); now != ref && sc.table.locationOf(ref.First) != nowhere || ref.Last <= sc.table.currentBoundary().Seq {
 		return nil // the segment was replaced or pruned concurrently
 	}
-	return fmt.Errorf("verify journal of shard %d: %w", j.cfg.Shard, j.markCorrupt(ref.First, err))
+	return fmt.Errorf("verify journal of shard %d: %w", sc.shape.shard, sc.gaps.markCorrupt(ref.First, err))
 }
 
-func (j *Journal) checkDigest(f io.ReaderAt, ref SegmentRef) error {
-	s, err := j.readSealed(f, ref.Bytes, ref.First, true)
-	if err == nil && s.ref != ref {
-		err = j.damage(ref.First, ref.First, -1, errors.New("segment digest does not match the journal"))
-	}
-	return err
+// verifyLater leaves a segment for verifyAdopted.
+func (sc *scrubber) verifyLater(span Range) {
+	sc.mu.Lock()
+	defer sc.mu.Unlock()
+	sc.unverified = sc.unverified.With(span)
+}
+
+// verifyAdopted checks the segments that were set aside at startup and then restored. A
+// call of VerifyLocal in between does not see them.
+func (sc *scrubber) verifyAdopted(ctx context.Context) {
+	sc.mu.Lock()
+	unverified := sc.unverified
+	sc.unverified = nil
+	sc.mu.Unlock()
+	_ = sc.verifyRanges(ctx, unverified, func(ctx context.Context) error { // marks what is corrupt
+		wait.For(ctx, minRepairPause)
+		return ctx.Err()
+	})
 }

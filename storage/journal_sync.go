@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"context"
 	"errors"
 	"fmt"
 )
@@ -25,86 +26,87 @@ type unsyncedSegment struct {
 }
 
 // syncBehind syncs sealed segments in the background.
-func (j *Journal) syncBehind() {
+func (h *journalHead) syncBehind(ctx context.Context) {
 	for {
 		select {
-		case <-j.behind:
-			if j.Sync() != nil {
+		case <-h.behind:
+			if h.sync() != nil {
 				return // closed, or failed and already reported
 			}
-		case <-j.lifetime.Done():
+		case <-ctx.Done():
 			return
 		}
 	}
 }
 
 // keepUp applies backpressure by syncing if too many segments are unsynced.
-func (j *Journal) keepUp() error {
-	j.mu.Lock()
-	behind := len(j.unsynced)
-	j.mu.Unlock()
+func (h *journalHead) keepUp() error {
+	h.mu.Lock()
+	behind := len(h.unsynced)
+	h.mu.Unlock()
 	if behind < maxBehind {
 		return nil
 	}
-	return j.Sync()
+	return h.sync()
 }
 
 // Sync makes everything appended before the call durable. It may run at the
 // same time as Append.
-func (j *Journal) Sync() error {
-	j.syncing <- struct{}{}
-	defer func() { <-j.syncing }()
-	if err := j.refused(); err != nil {
+func (j *Journal) Sync() error { return j.head.sync() }
+
+func (h *journalHead) sync() error {
+	h.syncing <- struct{}{}
+	defer func() { <-h.syncing }()
+	if err := h.status.refused(); err != nil {
 		return err
 	}
-	if err := j.syncAll(); err != nil {
-		return fmt.Errorf("sync journal of shard %d: %w", j.cfg.Shard, j.fail(err))
+	if err := h.syncAll(); err != nil {
+		return fmt.Errorf("sync journal of shard %d: %w", h.shape.shard, h.status.fail(err))
 	}
 	return nil
 }
 
 // syncAll syncs the sealed segments, the active segment and the directory, and then
-// records the position up to which the journal is durable. The caller holds the
-// j.syncing lock.
-func (j *Journal) syncAll() error {
-	j.mu.Lock()
-	a, files, names, target := j.active, j.unsynced, j.newNames, syncMark{}
+// records the position up to which the journal is durable. The caller holds syncing.
+func (h *journalHead) syncAll() error {
+	h.mu.Lock()
+	a, files, names, target := h.active, h.unsynced, h.newNames, syncMark{}
 	if a != nil {
 		target = syncMark{a.first, a.end}
-	} else if last, _ := j.lastSealedLocked(); last > 0 {
+	} else if last, _ := h.table.lastSealed(); last > 0 {
 		target.first = last + 1
 	}
-	done := target == j.marked && len(files) == 0 && !names
-	j.newNames = false
-	j.mu.Unlock()
+	done := target == h.marked && len(files) == 0 && !names
+	h.newNames = false
+	h.mu.Unlock()
 	if done {
 		return nil
 	}
 	for _, s := range files {
-		if err := j.fsync(s.file.Sync); err != nil {
+		if err := h.files.fsync(s.file.Sync); err != nil {
 			return err
 		}
 	}
 	if a != nil {
-		if err := j.fsync(a.file.Sync); err != nil {
+		if err := h.files.fsync(a.file.Sync); err != nil {
 			return err
 		}
 	}
 	if names {
-		if err := j.syncNames("."); err != nil {
+		if err := h.files.syncNames("."); err != nil {
 			return err
 		}
 	}
-	if err := j.writeMark(target); err != nil {
+	if err := h.files.writeMark(target); err != nil {
 		return err
 	}
-	j.mu.Lock()
-	j.marked = target
-	j.unsynced = j.unsynced[len(files):]
+	h.mu.Lock()
+	h.marked = target
+	h.unsynced = h.unsynced[len(files):]
 	if a != nil {
 		a.synced = max(a.synced, target.offset)
 	}
-	j.mu.Unlock()
+	h.mu.Unlock()
 	var err error
 	for _, s := range files {
 		err = errors.Join(err, s.file.Close())
@@ -112,58 +114,11 @@ func (j *Journal) syncAll() error {
 	return err
 }
 
-// Close syncs and releases the files. It is idempotent.
-func (j *Journal) Close() error {
-	err := j.Sync()
-	if errors.Is(err, ErrClosed) {
-		return nil
-	}
-	if rerr := j.release(-1); err == nil {
-		err = rerr
-	}
-	return err
-}
-
-// Abandon simulates a crash by closing the journal without syncing. keepUnsynced is
-// the number of bytes that survive from the start of the unsynced data. If it is
-// negative, all data survives. Later operations on the journal fail. The directory can
-// be reopened immediately.
-func (j *Journal) Abandon(keepUnsynced int64) {
-	j.mu.Lock()
-	dead := j.closed
-	j.closed = true
-	j.mu.Unlock()
-	if dead {
-		return
-	}
-	close(j.abandoned)
-	_ = j.release(keepUnsynced)
-}
-
-func (j *Journal) release(keepUnsynced int64) error {
-	j.installing <- struct{}{}
-	j.turn <- struct{}{}
-	j.syncing <- struct{}{}
-	j.mu.Lock()
-	j.closed = true
-	j.mu.Unlock()
-	if keepUnsynced >= 0 {
-		j.lose(keepUnsynced)
-	}
-	err := j.closeFiles()
-	<-j.syncing
-	<-j.turn
-	<-j.installing
-	j.quit()
-	j.worker.Wait()
-	return err
-}
-
-func (j *Journal) closeFiles() error {
-	j.mu.Lock()
-	a, files := j.active, j.unsynced
-	j.active, j.unsynced = nil, nil
-	j.mu.Unlock()
+func (h *journalHead) closeFiles() error {
+	h.mu.Lock()
+	a, files := h.active, h.unsynced
+	h.active, h.unsynced = nil, nil
+	h.mu.Unlock()
 	var err error
 	for _, s := range files {
 		err = errors.Join(err, s.file.Close())
@@ -176,13 +131,13 @@ func (j *Journal) closeFiles() error {
 
 // lose discards the end of the unsynced data, as a crash would. The keep argument is
 // the number of unsynced bytes that survive.
-func (j *Journal) lose(keep int64) {
-	j.mu.Lock()
-	files := j.unsynced
-	if a := j.active; a != nil {
+func (h *journalHead) lose(keep int64) {
+	h.mu.Lock()
+	files := h.unsynced
+	if a := h.active; a != nil {
 		files = append(files[:len(files):len(files)], unsyncedSegment{a.file, a.first, a.end, a.synced})
 	}
-	j.mu.Unlock()
+	h.mu.Unlock()
 	for _, s := range files {
 		size, err := s.file.Size()
 		if err != nil {

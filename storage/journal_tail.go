@@ -10,7 +10,7 @@ import (
 // ResetTo accepts: the sealed segments up to seq, and the remaining records encoded as
 // a tail. Unlike TailAt, it reads the archive if necessary.
 func (j *Journal) At(seq uint64) ([]SegmentRef, []byte, error) {
-	tail, err := j.tailAt(j.openAnywhere, seq)
+	tail, err := j.reader.tailAt(j.reader.openAnywhere, seq)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -21,12 +21,11 @@ func (j *Journal) At(seq uint64) ([]SegmentRef, []byte, error) {
 // RefsAt returns the references of all segments that are sealed as of seq.
 func (j *Journal) RefsAt(seq uint64) ([]SegmentRef, error) {
 	count := j.shape.number(seq + 1)
-	if j.sealedCount() < count {
+	if j.table.sealedCount() < count {
 		// Append makes a segment's last record visible just before it seals the segment.
-		j.turn <- struct{}{}
-		<-j.turn
+		j.head.awaitAppend()
 	}
-	refs, err := j.knownRefs(count)
+	refs, err := j.table.knownRefs(count)
 	if err != nil || uint64(len(refs)) == count {
 		return refs, err
 	}
@@ -34,7 +33,7 @@ func (j *Journal) RefsAt(seq uint64) ([]SegmentRef, error) {
 	for ; len(refs) > 0 && refs[0].First == gap; refs = refs[1:] {
 		gap = refs[0].Last + 1
 	}
-	_, err = j.describedSegment(gap) // makes Repair fetch the reference
+	_, err = j.gaps.describedSegment(gap) // makes Repair fetch the reference
 	return nil, errors.Join(fmt.Errorf("journal of shard %d lacks the reference of the segment at %d", j.cfg.Shard, gap), err)
 }
 
@@ -42,7 +41,7 @@ func (j *Journal) RefsAt(seq uint64) ([]SegmentRef, error) {
 // sealed records and the chain hash after them. That is all that Restore needs. Records
 // are immutable, so a snapshot can save its sequence number first and call TailAt later.
 // It fails if they have been archived since.
-func (j *Journal) TailAt(seq uint64) ([]byte, error) { return j.tailAt(j.openLocal, seq) }
+func (j *Journal) TailAt(seq uint64) ([]byte, error) { return j.reader.tailAt(j.reader.openLocal, seq) }
 
 // Tail returns the unsealed records as one blob.
 func (j *Journal) Tail() ([]byte, error) {
@@ -50,53 +49,53 @@ func (j *Journal) Tail() ([]byte, error) {
 	return j.TailAt(seq)
 }
 
-func (j *Journal) tailAt(open opener, seq uint64) (tail []byte, err error) {
-	if last, _ := j.Last(); seq > last {
-		return nil, fmt.Errorf("journal of shard %d ends at %d, not at %d: %w", j.cfg.Shard, last, seq, ErrNotFound)
+func (rd *journalReader) tailAt(open opener, seq uint64) (tail []byte, err error) {
+	if last, _ := rd.head.last(); seq > last {
+		return nil, fmt.Errorf("journal of shard %d ends at %d, not at %d: %w", rd.shape.shard, last, seq, ErrNotFound)
 	}
-	if first := j.shape.firstOf(seq + 1); first > seq {
-		tail, err = j.emptyTail(open, seq)
+	if first := rd.shape.firstOf(seq + 1); first > seq {
+		tail, err = rd.emptyTail(open, seq)
 	} else {
-		tail, err = j.readTail(open, first, seq)
+		tail, err = rd.readTail(open, first, seq)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read journal of shard %d as of %d: %w", j.cfg.Shard, seq, err)
+		return nil, fmt.Errorf("read journal of shard %d as of %d: %w", rd.shape.shard, seq, err)
 	}
 	return tail, nil
 }
 
 // emptyTail returns the tail at seq, which is 0 or ends a segment.
-func (j *Journal) emptyTail(open opener, seq uint64) ([]byte, error) {
-	s, _ := j.segmentOf(seq)
+func (rd *journalReader) emptyTail(open opener, seq uint64) ([]byte, error) {
+	s, _ := rd.table.segmentOf(seq)
 	if seq > 0 && s.after == [32]byte{} { // the index lacks the hash
-		frame, _, err := j.framesOf(open, seq, seq)
+		frame, _, err := rd.framesOf(open, seq, seq)
 		if err != nil {
 			return nil, err
 		}
-		r, err := j.shape.parse(frame, 0, seq, nil)
+		r, err := rd.shape.parse(frame, 0, seq, nil)
 		if err != nil {
 			return nil, err
 		}
 		s.after = r.after
 	}
-	return j.shape.encodeTail(seq+1, s.after, 0, nil), nil
+	return rd.shape.encodeTail(seq+1, s.after, 0, nil), nil
 }
 
 // readTail encodes the records first through last of the segment that starts at first.
-func (j *Journal) readTail(open opener, first, last uint64) ([]byte, error) {
-	frames, _, err := j.framesOf(open, first, last)
+func (rd *journalReader) readTail(open opener, first, last uint64) ([]byte, error) {
+	frames, _, err := rd.framesOf(open, first, last)
 	if err != nil {
-		return nil, j.markCorrupt(first, err)
+		return nil, rd.gaps.markCorrupt(first, err)
 	}
-	r, err := j.shape.parse(frames, 0, first, nil)
+	r, err := rd.shape.parse(frames, 0, first, nil)
 	if err == nil && r.next() != last+1 {
 		err = errShortRecord
 	}
 	if err != nil { // a corrupt tail would make the snapshot unusable
 		bad := min(r.next(), last)
-		return nil, j.markCorrupt(bad, j.damage(first, bad, -1, err))
+		return nil, rd.gaps.markCorrupt(bad, rd.shape.damage(first, bad, -1, err))
 	}
-	return j.shape.encodeTail(first, r.before, uint32(last-first+1), frames), nil
+	return rd.shape.encodeTail(first, r.before, uint32(last-first+1), frames), nil
 }
 
 func (s segmentShape) encodeTail(first uint64, before [32]byte, count uint32, frames []byte) []byte {

@@ -174,6 +174,9 @@ func (c *directoryCache) put(span Range, pack *openPack) {
 	c.slot(span).Store(&cachedDirectory{span, pack})
 }
 
+// blockCache remembers recently decoded blocks.
+type blockCache [cachedBlocks]atomic.Pointer[cachedBlock]
+
 // cachedBlock is a decoded block of the segment with that digest, and never changes.
 type cachedBlock struct {
 	digest [32]byte
@@ -183,7 +186,6 @@ type cachedBlock struct {
 // packedSegment is a segment in a pack. Its frames method reads only the blocks that it needs,
 // whereas ReadAt and Size reproduce the whole file. One goroutine uses it.
 type packedSegment struct {
-	j      *Journal
 	ref    SegmentRef
 	reader packReader
 	pack   *openPack
@@ -214,16 +216,16 @@ func (s *packedSegment) ReadAt(b []byte, at int64) (int, error) {
 }
 
 // frames returns the stored bytes of the records in [from, to].
-func (s *packedSegment) frames(from, to uint64) ([]byte, error) {
-	shape := s.j.shape
-	slot := &s.j.blocks[shape.partOf(from)%cachedBlocks]
+func (s *packedSegment) frames(cache *blockCache, from, to uint64) ([]byte, error) {
+	shape := s.reader.shape
+	slot := &cache[shape.partOf(from)%cachedBlocks]
 	if b := slot.Load(); b != nil && b.digest == s.ref.Digest && b.first <= from && to < b.next() {
 		return bytes.Clone(b.slice(from, to)), nil
 	}
 	f, err := s.reader.blocks(s.pack, from, to, nil)
 	switch {
 	case isDataLoss(err): // the pack may have been rewritten, or the segment repaired
-		return s.j.readStored(s, place{first: s.ref.First, last: s.ref.Last, size: s.ref.Bytes}, from, to)
+		return shape.readStored(s, place{first: s.ref.First, last: s.ref.Last, size: s.ref.Bytes}, from, to)
 	case err != nil:
 		return nil, err
 	case len(f.offsets) > blockRecords:
