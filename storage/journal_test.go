@@ -546,8 +546,15 @@ func TestJournal_HammerReaders(t *testing.T) {
 	var wg sync.WaitGroup
 	for range 3 {
 		wg.Go(func() {
+			var seenLast uint64
+			var seenBytes int64
 			for {
 				last, hash := j.Last()
+				size := j.Bytes()
+				if last < seenLast || size < seenBytes { // a segment that is being sealed must count exactly once
+					t.Errorf("the journal shrank from %d records in %d bytes to %d in %d", seenLast, seenBytes, last, size)
+				}
+				seenLast, seenBytes = last, size
 				if last > 0 && last < total && hash != all[last].Prev {
 					t.Errorf("Last(%d) has another hash", last)
 				}
