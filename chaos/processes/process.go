@@ -6,9 +6,10 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"runtime"
 	"strings"
 	"syscall"
+
+	"github.com/edgereel/edgereel/internal/util/child"
 )
 
 // Process is one run of a node's binary. When the process exits, a goroutine stores a
@@ -55,44 +56,22 @@ func (c *Cluster) launch(m *member) (*Process, error) {
 		executable = other
 	}
 	cmd := exec.Command(executable, "node", "--config", c.made.Config(m.name)) //nolint:noctx // the binary under test; it outlives the call and is stopped by signals
-	cmd.Stdout, cmd.Stderr, cmd.Env = out, out, environment(os.Environ())
-	detach(cmd)
+	cmd.Stdout, cmd.Stderr, cmd.Env = out, out, child.WithoutSettings(os.Environ())
+	child.Detach(cmd)
+	wait, err := child.Start(cmd, syscall.SIGKILL)
+	_ = out.Close() // the child has its own descriptor
+	if err != nil {
+		return nil, err
+	}
 	p := &Process{cmd: cmd, ended: make(chan struct{})}
-	started := make(chan error)
 	c.exits.Go(func() {
-		// Linux kills the child (Pdeathsig) when the OS thread that started it exits.
-		// Lock this goroutine to its thread so that the thread lives as long as the
-		// child.
-		runtime.LockOSThread()
-		defer runtime.UnlockOSThread()
-		defer func() { _ = out.Close() }()
-		err := cmd.Start()
-		started <- err
-		if err != nil {
-			return
-		}
-		p.how = describe(cmd.Wait())
+		p.how = describe(wait())
 		if err := c.links.Shut(m.name); err != nil {
 			c.cfg.Logger.Warn("cannot close the proxy port of an exited node", "node", m.name, "error", err)
 		}
 		close(p.ended)
 	})
-	if err := <-started; err != nil {
-		return nil, err
-	}
 	return p, nil
-}
-
-// environment returns environ without the EDGEREEL_ variables. If the nodes inherited
-// those, they would all get the same name, port or directory.
-func environment(environ []string) []string {
-	var kept []string
-	for _, v := range environ {
-		if !strings.HasPrefix(v, "EDGEREEL_") {
-			kept = append(kept, v)
-		}
-	}
-	return kept
 }
 
 func describe(err error) string {

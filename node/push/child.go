@@ -21,6 +21,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/table"
+	"github.com/edgereel/edgereel/internal/util/child"
 )
 
 // Limits are the resource limits of the child process that runs one phase.
@@ -185,12 +186,11 @@ func (c *Child) command(ctx context.Context, l Limits) (*exec.Cmd, error) {
 	}
 	line = append(slices.Clip(line), "--cpu-seconds", strconv.FormatInt(int64(l.CPU/time.Second), 10), "--memory-bytes", strconv.FormatInt(l.MemoryBytes, 10))
 	cmd := exec.CommandContext(ctx, line[0], line[1:]...)
-	confine(cmd)
+	child.Detach(cmd)
 	return cmd, nil
 }
 
-// phaseRun tracks one child process. Its start method launches a goroutine, which has
-// exclusive access to the fields until the method returns.
+// phaseRun tracks one child process.
 type phaseRun struct {
 	phase   string
 	limits  Limits
@@ -212,24 +212,16 @@ func (p *phaseRun) start(cmd *exec.Cmd) error {
 	if err != nil {
 		return err
 	}
-	done := make(chan error)
-	go func() {
-		// The kernel sends Pdeathsig when the thread that started the child exits, so
-		// keep this thread until the child is done.
-		runtime.LockOSThread()
-		defer runtime.UnlockOSThread()
-		if err := cmd.Start(); err != nil {
-			done <- err
-			return
-		}
-		p.garbled = p.listen(out, cmd.Process.Pid)
-		if p.garbled != nil {
-			_ = cmd.Process.Kill() // its output is no longer being read
-		}
-		p.waited = cmd.Wait()
-		done <- nil
-	}()
-	return <-done
+	wait, err := child.Start(cmd, syscall.SIGKILL)
+	if err != nil {
+		return err
+	}
+	p.garbled = p.listen(out, cmd.Process.Pid)
+	if p.garbled != nil {
+		_ = cmd.Process.Kill() // its output is no longer being read
+	}
+	p.waited = wait()
+	return nil
 }
 
 // listen reads the child's lines until it closes its output.

@@ -4,19 +4,12 @@ import (
 	"bytes"
 	"fmt"
 	"os"
-	"os/exec"
 	"strconv"
 	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
 )
-
-// confine shields the child from terminal signals and makes the kernel kill it when
-// this process exits. The child applies its other restrictions itself.
-func confine(cmd *exec.Cmd) {
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
-}
 
 // maxRSS returns the peak resident memory of the process in bytes.
 func maxRSS(s *os.ProcessState) int64 {

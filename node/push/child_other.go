@@ -4,11 +4,8 @@ package push
 
 import (
 	"os"
-	"os/exec"
 	"time"
 )
-
-func confine(*exec.Cmd) {}
 
 func maxRSS(*os.ProcessState) int64 { return 0 }
 

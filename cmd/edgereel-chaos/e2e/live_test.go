@@ -18,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/internal/testkit/binaries"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/internal/util/child"
 )
 
 // devCluster is a running `edgereel dev`, which knows nothing of experiments.
@@ -35,12 +36,13 @@ func startDev(t *testing.T, program string) *devCluster {
 	d.file, d.tokenFile = filepath.Join(d.dir, "cluster.json"), filepath.Join(d.dir, "chaos.token")
 	dev := exec.CommandContext(context.Background(), filepath.Join(d.bin, program), "dev", "--no-jackpot", "--data", d.dir)
 	dev.Stdout = os.Stderr
-	if err := dev.Start(); err != nil {
+	wait, err := child.Start(dev, syscall.SIGTERM)
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
 		_ = dev.Process.Signal(syscall.SIGTERM)
-		if err := dev.Wait(); err != nil {
+		if err := wait(); err != nil {
 			t.Errorf("dev: %v", err)
 		}
 	})

@@ -12,6 +12,7 @@ import (
 
 	"github.com/edgereel/edgereel/internal/testkit/binaries"
 	"github.com/edgereel/edgereel/internal/testkit/inputs"
+	"github.com/edgereel/edgereel/internal/util/child"
 )
 
 const programRelease = binaries.Release
@@ -44,9 +45,9 @@ func lacking(t *testing.T, format string, args ...any) {
 // cluster, with extra at the end.
 func environment(home string, extra ...string) []string {
 	var env []string
-	for _, variable := range os.Environ() {
+	for _, variable := range child.WithoutSettings(os.Environ()) {
 		name, _, _ := strings.Cut(variable, "=")
-		if !strings.HasPrefix(name, "EDGEREEL_") && name != "HOME" && name != "XDG_CACHE_HOME" && name != "XDG_CONFIG_HOME" {
+		if name != "HOME" && name != "XDG_CACHE_HOME" && name != "XDG_CONFIG_HOME" {
 			env = append(env, variable)
 		}
 	}

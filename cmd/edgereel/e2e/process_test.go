@@ -6,11 +6,12 @@ import (
 	"bytes"
 	"errors"
 	"os/exec"
-	"runtime"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/util/child"
 )
 
 // commandLimit is how long one command line may take. The check of a pushed game yields the
@@ -58,23 +59,14 @@ func launchBy(t *testing.T, cmd *exec.Cmd, atDeath syscall.Signal, start func() 
 	}
 	// What a killed process started may hold its output open.
 	cmd.WaitDelay = 10 * time.Second
-	tie(cmd, atDeath)
-	started := make(chan error)
-	go func() {
-		// The kernel ties a child to the thread that started it.
-		runtime.LockOSThread()
-		defer runtime.UnlockOSThread()
-		err := start()
-		started <- err
-		if err != nil {
-			return
-		}
-		p.err = cmd.Wait()
-		close(p.done)
-	}()
-	if err := <-started; err != nil {
+	wait, err := child.StartWith(cmd, atDeath, start)
+	if err != nil {
 		t.Fatal(err)
 	}
+	go func() {
+		p.err = wait()
+		close(p.done)
+	}()
 	t.Cleanup(func() { p.end(t, atDeath) })
 	return p
 }

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 
 	"github.com/edgereel/edgereel/internal/cluster/provision"
@@ -36,7 +37,7 @@ server_round_robin = 1
 	}
 	location.Host = net.JoinHostPort(provision.Loopback, port)
 	s := &Server{
-		URL: location.String(), t: t, dir: dir, attributes: unprivileged(t, dir), crash: os.Kill, command: []string{pgbouncer, "pgbouncer.ini"},
+		URL: location.String(), t: t, dir: dir, attributes: unprivileged(t, dir), crash: syscall.SIGKILL, command: []string{pgbouncer, "pgbouncer.ini"},
 		probe: func(ctx context.Context) error {
 			conn, err := new(net.Dialer).DialContext(ctx, "tcp", location.Host)
 			if err != nil {

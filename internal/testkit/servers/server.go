@@ -15,6 +15,7 @@ import (
 
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/internal/util/child"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
@@ -30,7 +31,7 @@ type Server struct {
 	probe      func(context.Context) error
 	attributes *syscall.SysProcAttr
 	// crash is the signal that ends the server and its children without a clean shutdown.
-	crash   os.Signal
+	crash   syscall.Signal
 	process *os.Process
 	exited  chan struct{}
 }
@@ -41,7 +42,8 @@ func (s *Server) Start() {
 	var output strings.Builder
 	cmd := s.prepare(s.command...)
 	cmd.Stdout, cmd.Stderr = &output, &output
-	if err := cmd.Start(); err != nil {
+	awaitExit, err := child.Start(cmd, s.crash)
+	if err != nil {
 		s.t.Fatal(err)
 	}
 	starting, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
@@ -50,7 +52,7 @@ func (s *Server) Start() {
 	go func() {
 		defer close(exited)
 		defer cancel()
-		_ = cmd.Wait() // the output says why it ended
+		_ = awaitExit() // the output says why it ended
 	}()
 	for err := s.probe(starting); err != nil; err = s.probe(starting) {
 		if !wait.For(starting, 20*time.Millisecond) {
@@ -83,7 +85,7 @@ func succeeds(name string, args ...string) func(context.Context) error {
 // Run starts a server in dir, and waits until probe succeeds.
 func Run(t testing.TB, dir string, command []string, probe func(context.Context) error) {
 	t.Helper()
-	s := &Server{t: t, dir: dir, crash: os.Kill, command: command, probe: probe}
+	s := &Server{t: t, dir: dir, crash: syscall.SIGKILL, command: command, probe: probe}
 	t.Cleanup(s.Stop)
 	s.Start()
 }
@@ -131,7 +133,7 @@ func Redis(t testing.TB) *Server {
 	t.Helper()
 	port := freePort(t)
 	s := &Server{
-		URL: "redis://127.0.0.1:" + port, t: t, dir: t.TempDir(), crash: os.Kill,
+		URL: "redis://127.0.0.1:" + port, t: t, dir: t.TempDir(), crash: syscall.SIGKILL,
 		command: []string{program(t, "redis-server"), "--bind", provision.Loopback, "--port", port, "--save", ""},
 		probe:   succeeds(program(t, "redis-cli"), "-h", provision.Loopback, "-p", port, "ping"),
 	}

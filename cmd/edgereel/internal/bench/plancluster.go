@@ -9,12 +9,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/util/child"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
@@ -115,13 +116,14 @@ func (c *planCluster) start(ctx context.Context, nodes []planNode) error {
 		cmd := c.command(ctx, "node", "--config", filepath.Join(n.dir, "node.yaml"))
 		var log strings.Builder
 		cmd.Stderr = &log
-		if err := cmd.Start(); err != nil {
+		awaitExit, err := child.Start(cmd, syscall.SIGKILL)
+		if err != nil {
 			return err
 		}
 		n.pid = cmd.Process.Pid
 		c.nodes = append(c.nodes, n)
 		c.running.Go(func() {
-			err := cmd.Wait()
+			err := awaitExit()
 			c.stop(errors.Join(fmt.Errorf("node %s exited: %s", n.name, log.String()[max(0, log.Len()-2000):]), err))
 		})
 	}
@@ -139,7 +141,7 @@ func (c *planCluster) clusterFile() string { return filepath.Join(c.dir, "bench"
 func (c *planCluster) command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, c.binary, args...)
 	cmd.Dir, cmd.WaitDelay = c.dir, time.Second
-	cmd.Env = slices.DeleteFunc(cmd.Environ(), func(v string) bool { return strings.HasPrefix(v, "EDGEREEL_") })
+	cmd.Env = child.WithoutSettings(cmd.Environ())
 	return cmd
 }
 

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -18,6 +19,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/util/child"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
@@ -117,12 +119,13 @@ func runSelf(ctx context.Context, dir string, args ...string) (peakBytes int64, 
 	cmd := exec.CommandContext(ctx, executable, args...)
 	cmd.Dir, cmd.Stderr, cmd.WaitDelay = dir, &output, time.Second
 	// Overrides of node.yaml, such as EDGEREEL_DATA, are not meant for these nodes.
-	cmd.Env = slices.DeleteFunc(cmd.Environ(), func(v string) bool { return strings.HasPrefix(v, "EDGEREEL_") })
-	if err := cmd.Start(); err != nil {
+	cmd.Env = child.WithoutSettings(cmd.Environ())
+	awaitExit, err := child.Start(cmd, syscall.SIGKILL)
+	if err != nil {
 		return 0, err
 	}
 	exited := make(chan error)
-	go func() { exited <- cmd.Wait() }()
+	go func() { exited <- awaitExit() }()
 	for tick := time.Tick(20 * time.Millisecond); ; {
 		select {
 		case <-tick:

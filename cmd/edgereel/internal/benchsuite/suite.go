@@ -15,7 +15,10 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/util/child"
 )
 
 // A benchmark is a subcommand of `edgereel bench`, and the figures to take from its JSON.
@@ -105,19 +108,19 @@ func (b benchmark) measure(ctx context.Context, program, dataDir string, report 
 	cmd := exec.CommandContext(ctx, program, args...)
 	// Let an interrupted benchmark stop its nodes and remove their files. A second
 	// signal would end it at once, so it must not also get the terminal's.
-	ownProcessGroup(cmd)
+	child.Detach(cmd)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = time.Minute
-	var stderr bytes.Buffer
-	cmd.Stderr = &stderr
-	output, err := cmd.Output()
+	var stdout, stderr bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	err := child.Run(cmd, syscall.SIGKILL)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	if err != nil {
 		return fmt.Errorf("%w\n%s", err, bytes.TrimSpace(stderr.Bytes()))
 	}
-	values, err := numbers(output)
+	values, err := numbers(stdout.Bytes())
 	if err != nil {
 		return fmt.Errorf("read its JSON: %w", err)
 	}

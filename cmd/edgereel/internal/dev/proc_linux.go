@@ -4,15 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"os"
-	"os/exec"
 	"syscall"
 )
-
-// detach shields the child from the terminal's Ctrl-C, because this process stops its
-// children itself. It also makes the kernel kill the child if this process dies.
-func detach(cmd *exec.Cmd) {
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
-}
 
 // thaw resumes a stopped (SIGSTOP) process so that it handles pending signals.
 func thaw(p *os.Process) { _ = p.Signal(syscall.SIGCONT) }

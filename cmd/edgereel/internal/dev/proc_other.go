@@ -2,12 +2,7 @@
 
 package dev
 
-import (
-	"os"
-	"os/exec"
-)
-
-func detach(*exec.Cmd) {}
+import "os"
 
 func thaw(*os.Process) {}
 

@@ -4,15 +4,8 @@ package dev
 
 import (
 	"os"
-	"os/exec"
 	"syscall"
 )
-
-// detach shields the child from the terminal's Ctrl-C, because this process stops its
-// children itself. Unlike on Linux, the child survives if this process is killed.
-func detach(cmd *exec.Cmd) {
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-}
 
 // thaw resumes a stopped (SIGSTOP) process so that it handles pending signals.
 func thaw(p *os.Process) { _ = p.Signal(syscall.SIGCONT) }

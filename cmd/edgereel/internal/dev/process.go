@@ -5,9 +5,10 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"runtime"
 	"strings"
 	"syscall"
+
+	"github.com/edgereel/edgereel/internal/util/child"
 )
 
 // exit describes the termination of a node's process.
@@ -35,29 +36,19 @@ func startChild(cmd *exec.Cmd, logFile string, ended func(reason string)) error 
 		return err
 	}
 	cmd.Stdout, cmd.Stderr = out, out
-	detach(cmd)
-	started := make(chan error)
-	go func() {
-		// The kernel sends Pdeathsig when the thread that started the child exits, so
-		// keep this thread until the child is done.
-		runtime.LockOSThread()
-		defer runtime.UnlockOSThread()
-		err := cmd.Start()
-		started <- err
-		if err != nil {
-			return
-		}
-		reason := "exited with code 0"
-		if err := cmd.Wait(); err != nil {
-			reason = describe(cmd.ProcessState, err)
-		}
-		_ = out.Close()
-		ended(reason)
-	}()
-	if err := <-started; err != nil {
-		_ = out.Close()
+	child.Detach(cmd)
+	wait, err := child.Start(cmd, syscall.SIGKILL)
+	_ = out.Close() // the child has its own descriptor
+	if err != nil {
 		return err
 	}
+	go func() {
+		reason := "exited with code 0"
+		if err := wait(); err != nil {
+			reason = describe(cmd.ProcessState, err)
+		}
+		ended(reason)
+	}()
 	return nil
 }
 
@@ -73,15 +64,7 @@ func describe(s *os.ProcessState, err error) string {
 // are the telemetry, limits, checks and raft settings and browser.games_url, which
 // the nodes can share.
 func nodeEnvironment(environ []string) []string {
-	var kept []string
-	for _, variable := range environ {
-		rest, ours := strings.CutPrefix(variable, "EDGEREEL_")
-		section, _, _ := strings.Cut(rest, "_")
-		if !ours || section == "TELEMETRY" || section == "LIMITS" || section == "CHECKS" || section == "RAFT" || strings.HasPrefix(rest, "BROWSER_GAMES_URL=") {
-			kept = append(kept, variable)
-		}
-	}
-	return kept
+	return child.WithoutSettings(environ, "TELEMETRY_", "LIMITS_", "CHECKS_", "RAFT_", "BROWSER_GAMES_URL=")
 }
 
 // lastLines returns the last n lines of a log file, indented for an error message.

@@ -1,7 +1,0 @@
-//go:build !unix
-
-package benchsuite
-
-import "os/exec"
-
-func ownProcessGroup(*exec.Cmd) {}
