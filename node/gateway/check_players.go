@@ -7,9 +7,8 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/casino/playerid"
 )
-
-const maxCheckedPlayers = 200
 
 // CheckPlayers reads each shard's part of the directory once for the whole request.
 func (o outboxes) CheckPlayers(ctx context.Context, req *edgereelv1.CheckPlayersRequest) (*edgereelv1.CheckPlayersResponse, error) {
@@ -20,8 +19,8 @@ func (o outboxes) CheckPlayers(ctx context.Context, req *edgereelv1.CheckPlayers
 		return nil, notOwnBrand(claims.Operator)
 	case o.cfg.Directory == nil:
 		return nil, absent("the directory of players")
-	case len(asked) > maxCheckedPlayers:
-		return nil, invalid("the request has %d wallets: send at most %d", len(asked), maxCheckedPlayers)
+	case len(asked) > playerid.MaxChecked:
+		return nil, invalid("the request has %d wallets: send at most %d", len(asked), playerid.MaxChecked)
 	case !o.cfg.Brands.IsSeamless(ctx, operator, true):
 		return nil, invalid("operator %.64q is not seamless", operator)
 	}

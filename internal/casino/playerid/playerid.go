@@ -1,4 +1,5 @@
-// Package playerid recognizes player IDs that a spreadsheet has changed.
+// Package playerid recognizes player IDs that a spreadsheet has changed, and limits how many
+// IDs are checked at once.
 package playerid
 
 import (

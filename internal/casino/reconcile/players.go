@@ -8,10 +8,8 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/casino/playerid"
 )
-
-// playersPerCall is the limit of CheckPlayers.
-const playersPerCall = 200
 
 // owner is a row's claim that a wallet belongs to a player.
 type owner struct{ wallet, currency, player string }
@@ -37,7 +35,7 @@ func (c *Comparison) checkPlayers(ctx context.Context, directory Directory) erro
 	if erased > 0 {
 		c.notCompared = append(c.notCompared, fmt.Sprintf("The players of some rows (%d) were not compared, because they have been erased.", erased))
 	}
-	for batch := range slices.Chunk(slices.Collect(maps.Keys(owners)), playersPerCall) {
+	for batch := range slices.Chunk(slices.Collect(maps.Keys(owners)), playerid.MaxChecked) {
 		req := &edgereelv1.CheckPlayersRequest{Operator: c.operator}
 		for _, o := range batch {
 			req.Wallets = append(req.Wallets, &edgereelv1.WalletOfPlayer{Wallet: o.wallet, Currency: o.currency, Player: o.player})
