@@ -1,38 +1,21 @@
-// Package restoring gives a restore the parts of a node that it may not import: the registry and
-// the slot map. It is not meant for other programs.
+// Package restoring gives a restore the registry, which it may not import.
+// It is not meant for other programs.
 package restoring
 
 import (
 	"crypto/rand"
-	"math"
 	"time"
 
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/backup/restore"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/node/registry"
-	"github.com/edgereel/edgereel/node/router"
 )
 
 // Prepare makes cfg restore the newest state of a backup.
 func Prepare(cfg *restore.Config) {
-	cfg.AtMS, cfg.Now, cfg.Rand, cfg.SlotOwners = backup.Latest, time.Now, rand.Reader, slotOwners
+	cfg.AtMS, cfg.Now, cfg.Rand = backup.Latest, time.Now, rand.Reader
 	cfg.NewRegistry = func() restore.Registry { return restoredRegistry{registry.NewMachine()} }
-}
-
-func slotOwners(ids []uint32) (owners []uint32, err error) {
-	var shards []router.Shard
-	for _, id := range ids {
-		shards = append(shards, router.Shard{ID: id})
-	}
-	slots, err := router.NewSlotMap(shards)
-	if err != nil {
-		return nil, err
-	}
-	for slot := range math.MaxUint8 + 1 { // a slot is the first byte of an ID
-		owners = append(owners, slots.Of(slot).ID)
-	}
-	return owners, nil
 }
 
 // restoredRegistry implements restore.Registry.

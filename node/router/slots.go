@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"slices"
 
+	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -43,7 +44,7 @@ func NewSlotMap(shards []Shard) (*SlotMap, error) {
 	}
 	m := &SlotMap{shards: slices.SortedFunc(slices.Values(shards), func(a, b Shard) int { return int(a.ID) - int(b.ID) })}
 	for slot := range m.owner {
-		m.owner[slot] = slot * len(shards) / wallet.Slots
+		m.owner[slot] = placement.FounderIndex(slot, len(shards))
 	}
 	m.founder = m.owner
 	var ids []byte

@@ -43,16 +43,11 @@ func (r *run) reconcilePlacement(context.Context) error {
 // walletOwners returns the shard that stores the wallets of each slot.
 func (r *run) walletOwners() ([]uint32, error) {
 	keys := r.newest.Keys
-	owners, err := r.cfg.SlotOwners(slices.DeleteFunc(slices.Clone(keys.Shards), keys.IsAdded))
-	if err != nil {
-		return nil, err
-	}
+	var added []placement.Shard
 	for _, s := range keys.Added {
-		for _, slot := range s.Slots {
-			owners[slot] = s.ID
-		}
+		added = append(added, placement.Shard{ID: s.ID, Slots: s.Slots})
 	}
-	return owners, nil
+	return placement.WalletOwners(slices.DeleteFunc(slices.Clone(keys.Shards), keys.IsAdded), added)
 }
 
 // emptyShard stands in for an added shard of which a source has no snapshot. The shard must

@@ -77,9 +77,8 @@ type Config struct {
 	Notify func(text string)
 	// Rehearsal leaves no record in the lineage. The result must not serve players.
 	Rehearsal bool
-	// NewRegistry returns an empty registry. SlotOwners returns the shard of each slot.
+	// NewRegistry returns an empty registry.
 	NewRegistry func() Registry
-	SlotOwners  func(shards []uint32) ([]uint32, error)
 	// Progress, if set, receives the number of processed objects from several goroutines.
 	Progress func(done, total uint64)
 	Now      func() time.Time

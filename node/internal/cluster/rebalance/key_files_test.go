@@ -172,7 +172,6 @@ func (c *cluster) startBackup() *backedUp {
 	return &backedUp{c, restore.Config{
 		ReaderConfig: backup.ReaderConfig{Store: store, Cluster: "test", Identities: []age.Identity{key}}, Target: to, AtMS: backup.Latest,
 		NewRegistry: func() restore.Registry { return bareRegistry{registry.NewMachine()} }, Now: time.Now, Rand: rand.Reader,
-		SlotOwners: func([]uint32) ([]uint32, error) { return slices.Repeat([]uint32{1}, 256), nil },
 	}}
 }
 

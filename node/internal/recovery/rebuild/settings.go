@@ -13,7 +13,6 @@ import (
 	"github.com/edgereel/edgereel/node/internal/cluster/settingsync"
 	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
 	"github.com/edgereel/edgereel/node/registry"
-	"github.com/edgereel/edgereel/node/router"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -111,31 +110,19 @@ func (cfg *Config) blockedWallets(
 
 // walletOwners returns the shard that stores the wallets of each slot. It uses the founding
 // shards that the data directory has recorded, because the configuration may omit a lost one.
-func (cfg *Config) walletOwners(dir string) (owners [wallet.Slots]uint32, _ error) {
-	ids, err := datadir.FoundingShards(&cfg.Node)
+func (cfg *Config) walletOwners(dir string) ([]uint32, error) {
+	founding, err := datadir.FoundingShards(&cfg.Node)
 	if err != nil {
-		return owners, err
-	}
-	founders := make([]router.Shard, len(ids))
-	for i, id := range ids {
-		founders[i].ID = id
-	}
-	slots, err := router.NewSlotMap(founders)
-	if err != nil {
-		return owners, err
-	}
-	for slot := range owners {
-		owners[slot] = slots.Of(slot).ID
+		return nil, err
 	}
 	recorded, err := placement.ReadCache(dir)
-	if recorded != nil {
-		for _, s := range recorded.Serving() {
-			for _, slot := range s.Slots {
-				owners[slot] = s.ID
-			}
-		}
+	if err != nil {
+		return nil, err
 	}
-	return owners, err
+	if recorded == nil {
+		return placement.WalletOwners(founding, nil)
+	}
+	return placement.WalletOwners(founding, recorded.Serving())
 }
 
 // supply starts one shard of the new cluster and commits the settings that it lacks.
