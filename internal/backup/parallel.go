@@ -3,7 +3,6 @@ package backup
 import (
 	"context"
 	"iter"
-	"slices"
 	"sync"
 )
 
@@ -12,18 +11,36 @@ const parallelRequests = 16
 
 // inParallel yields the result of request for each item, in order.
 func inParallel[In, Out any](ctx context.Context, items []In, request func(context.Context, In) (Out, error)) iter.Seq2[Out, error] {
-	return func(yield func(Out, error) bool) {
-		for chunk := range slices.Chunk(items, parallelRequests) {
-			results, errs := make([]Out, len(chunk)), make([]error, len(chunk))
-			var running sync.WaitGroup
-			for i, item := range chunk {
-				running.Go(func() { results[i], errs[i] = request(ctx, item) })
+	return Prefetch(ctx, len(items), parallelRequests, func(ctx context.Context, i int) (Out, error) { return request(ctx, items[i]) })
+}
+
+// Prefetch yields the results of fetch for 0 to n-1 in order. At most limit results are being
+// fetched or waiting. Leaving the loop cancels the remaining calls and waits for them.
+func Prefetch[T any](ctx context.Context, n, limit int, fetch func(ctx context.Context, i int) (T, error)) iter.Seq2[T, error] {
+	return func(yield func(T, error) bool) {
+		type result struct {
+			value T
+			err   error
+		}
+		var running sync.WaitGroup
+		defer running.Wait()
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		var queue []chan result
+		for next := 0; next < n || len(queue) > 0; queue = queue[1:] {
+			for ; next < n && len(queue) < limit; next++ {
+				i, done := next, make(chan result, 1)
+				queue = append(queue, done)
+				running.Go(func() {
+					r := result{err: ctx.Err()}
+					if r.err == nil {
+						r.value, r.err = fetch(ctx, i)
+					}
+					done <- r
+				})
 			}
-			running.Wait()
-			for i := range chunk {
-				if !yield(results[i], errs[i]) {
-					return
-				}
+			if r := <-queue[0]; !yield(r.value, r.err) {
+				return
 			}
 		}
 	}

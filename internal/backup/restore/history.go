@@ -63,7 +63,7 @@ func (j *Job) CheckOmitted(ctx context.Context, restored *Result) (sample Sample
 		sample.Listed += len(firsts)
 		rand.Shuffle(len(firsts), func(a, b int) { firsts[a], firsts[b] = firsts[b], firsts[a] }) //nolint:gosec // the sample need not be unpredictable
 		read := func(ctx context.Context, i int) (segment, error) { return j.readSegment(ctx, s.Shard, firsts[i]) }
-		for found, err := range prefetch(ctx, min(len(firsts), sampledSegments), read) {
+		for found, err := range backup.Prefetch(ctx, min(len(firsts), sampledSegments), readAhead, read) {
 			switch {
 			case errors.Is(err, objectstore.ErrCold):
 				sample.Cold++

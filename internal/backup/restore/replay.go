@@ -134,7 +134,7 @@ func (r *run) replay(ctx context.Context, from *source, chain backup.Chain, appl
 	}
 	applied, pending := chain.Snapshot.Position, chain.Entries
 	fetch := func(ctx context.Context, i int) ([]*raft.Log, error) { return from.Entries(ctx, chain.Entries[i]) }
-	for logs, err := range prefetch(ctx, len(chain.Entries), fetch) {
+	for logs, err := range backup.Prefetch(ctx, len(chain.Entries), readAhead, fetch) {
 		if err != nil {
 			r.lowerRestorePoint(from, applied)
 			return r.tolerate(fmt.Errorf("%w, so nothing after entry %d can be replayed", err, applied.Index))

@@ -43,7 +43,7 @@ func (r *run) installSegments(ctx context.Context, shard uint32, journal *storag
 		return r.readSegment(ctx, shard, sealedSeq-uint64(i+1)*records+1)
 	}
 	lastSeq := sealedSeq
-	for s, err := range prefetch(ctx, int(count), fetch) {
+	for s, err := range backup.Prefetch(ctx, int(count), readAhead, fetch) {
 		if err != nil && ctx.Err() == nil && r.omitUnreadable(shard, journal, lastSeq, err) {
 			fromSeq = lastSeq + 1
 			break

@@ -312,7 +312,7 @@ func (v *verifier) checkBatch(ctx context.Context, names []string, visit func(ba
 		}
 		return &m, err
 	}
-	for m, err := range prefetch(ctx, len(names), check) {
+	for m, err := range backup.Prefetch(ctx, len(names), readAhead, check) {
 		if m != nil && m.Kind == backup.KindSegment && errors.Is(err, objectstore.ErrCold) {
 			v.Cold++
 		} else if v.note(err) != nil {

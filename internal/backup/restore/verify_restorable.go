@@ -54,7 +54,7 @@ func (v *verifier) checkAbsent(ctx context.Context, shard uint32, absent storage
 		_, err := v.job.readSegment(ctx, shard, firsts[i])
 		return firsts[i], err
 	}
-	for first, err := range prefetch(ctx, len(firsts), read) {
+	for first, err := range backup.Prefetch(ctx, len(firsts), readAhead, read) {
 		switch v.step(); {
 		case errors.Is(err, backup.ErrMissingManifest):
 			absent = absent.With(storage.Range{First: first, Last: first + v.job.newest.segmentRecords() - 1})
