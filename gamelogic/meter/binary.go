@@ -54,13 +54,13 @@ func decode(wasm []byte, limits Limits, fine grain) (*module, error) {
 		return nil, refuse(RuleFormat, "not a WebAssembly 1 binary")
 	}
 	m := &module{limits: limits, grain: fine, exports: map[string]Export{}}
-	r := &reader{b: wasm[len(magic):]}
+	r := &reader{Data: wasm[len(magic):]}
 	last := -1
-	for r.more() {
-		id := r.byte()
-		body := r.bytes(int(r.u32()))
-		if r.err != nil {
-			return nil, refuse(RuleFormat, "section: %v", r.err)
+	for r.More() {
+		id := r.Byte()
+		body := r.Bytes(int(r.U32()))
+		if r.Err != nil {
+			return nil, refuse(RuleFormat, "section: %v", r.Err)
 		}
 		if id == 0 {
 			continue // drop custom sections, such as names and producers
@@ -71,7 +71,7 @@ func decode(wasm []byte, limits Limits, fine grain) (*module, error) {
 		}
 		last = rank
 		m.sections[id] = body
-		if err := m.section(id, &reader{b: body}); err != nil {
+		if err := m.section(id, &reader{Data: body}); err != nil {
 			return nil, err
 		}
 	}
@@ -119,15 +119,15 @@ func (m *module) section(id byte, r *reader) error {
 	if err != nil {
 		return err
 	}
-	if r.err != nil || r.more() {
-		return refuse(RuleFormat, "section %d: %v", id, r.failure())
+	if r.Err != nil || r.More() {
+		return refuse(RuleFormat, "section %d: %v", id, failureOf(r))
 	}
 	return nil
 }
 
 func (m *module) readTypes(r *reader) error {
-	for range r.count(m.limits.Functions) {
-		if r.byte() != 0x60 {
+	for range r.Count(m.limits.Functions) {
+		if r.Byte() != 0x60 {
 			return refuse(RuleType, "a type is not a function type")
 		}
 		var sig strings.Builder
@@ -135,8 +135,8 @@ func (m *module) readTypes(r *reader) error {
 			if part == 1 {
 				sig.WriteString(">")
 			}
-			for range r.count(100) {
-				v := r.byte()
+			for range r.Count(100) {
+				v := r.Byte()
 				c := m.limits.letter(v)
 				if c == 0 {
 					return refuse(RuleType, "a function type uses value type %#x; %s", v, m.limits.allowed())
@@ -166,14 +166,14 @@ func (m *module) signature(index uint32) string {
 }
 
 func (m *module) readImports(r *reader) error {
-	for range r.count(maxImports) {
-		from, name, kind := r.name(), r.name(), r.byte()
+	for range r.Count(maxImports) {
+		from, name, kind := readName(r), readName(r), r.Byte()
 		sig, ok := m.limits.Imports[from+"."+name]
-		if r.err == nil && (!ok || kind != 0) {
+		if r.Err == nil && (!ok || kind != 0) {
 			return refuse(RuleImport, "it imports %s.%s%s", from, name, importHint(from, name))
 		}
-		t := r.u32()
-		if r.err == nil && m.typeOf(t) != sig {
+		t := r.U32()
+		if r.Err == nil && m.typeOf(t) != sig {
 			return refuse(RuleImport, "import %s.%s has the wrong signature", from, name)
 		}
 		m.funcs = append(m.funcs, t)
@@ -192,13 +192,13 @@ func importHint(from, name string) string {
 }
 
 func (m *module) readFunctions(r *reader) error {
-	n := r.u32()
+	n := r.U32()
 	if uint64(n) > uint64(m.limits.Functions) {
 		return refuse(RuleFunctions, "%d functions, at most %d", n, m.limits.Functions)
 	}
 	for range n {
-		t := r.u32()
-		if r.err == nil && m.typeOf(t) == "?" {
+		t := r.U32()
+		if r.Err == nil && m.typeOf(t) == "?" {
 			return refuse(RuleType, "a function has type index %d, but there are only %d types", t, len(m.types))
 		}
 		m.funcs = append(m.funcs, t)
@@ -207,12 +207,12 @@ func (m *module) readFunctions(r *reader) error {
 }
 
 func (m *module) readTable(r *reader) error {
-	for range r.count(1) {
+	for range r.Count(1) {
 		m.tables++
-		if k := r.byte(); k != 0x70 {
+		if k := r.Byte(); k != 0x70 {
 			return refuse(RuleTable, "a table of type %#x", k)
 		}
-		if low, _ := r.limits(); uint64(low) > uint64(m.limits.TableElements) {
+		if low, _ := readLimits(r); uint64(low) > uint64(m.limits.TableElements) {
 			return refuse(RuleTable, "a table of %d elements, at most %d", low, m.limits.TableElements)
 		}
 	}
@@ -220,8 +220,8 @@ func (m *module) readTable(r *reader) error {
 }
 
 func (m *module) readMemory(r *reader) error {
-	for range r.count(1) {
-		low, flags := r.limits()
+	for range r.Count(1) {
+		low, flags := readLimits(r)
 		if flags > 1 {
 			return refuse(RuleMemory, "memory flags %#x", flags)
 		}
@@ -234,18 +234,18 @@ func (m *module) readMemory(r *reader) error {
 }
 
 func (m *module) readGlobals(r *reader) error {
-	n := r.u32()
+	n := r.U32()
 	if uint64(n) > uint64(m.limits.Globals) {
 		return refuse(RuleGlobals, "%d globals, at most %d", n, m.limits.Globals)
 	}
 	for i := range n {
-		if t := r.byte(); t != valI32 && t != valI64 {
+		if t := r.Byte(); t != valI32 && t != valI64 {
 			return refuse(RuleType, "a global of type %#x; only integers are allowed", t)
 		}
-		if r.byte() == 1 {
+		if r.Byte() == 1 {
 			m.mutable = append(m.mutable, i)
 		}
-		if err := r.constant(); err != nil {
+		if err := skipConstant(r); err != nil {
 			return err
 		}
 		m.globals++
@@ -254,12 +254,12 @@ func (m *module) readGlobals(r *reader) error {
 }
 
 func (m *module) readExports(r *reader) error {
-	for range r.count(m.limits.Functions) {
-		name := r.name()
+	for range r.Count(m.limits.Functions) {
+		name := readName(r)
 		if strings.HasPrefix(name, ReservedPrefix) {
 			return refuse(RuleReserved, "it exports the reserved name %q", name)
 		}
-		m.exports[name] = Export{Kind: r.byte(), Index: r.u32()}
+		m.exports[name] = Export{Kind: r.Byte(), Index: r.U32()}
 	}
 	return nil
 }
@@ -269,24 +269,24 @@ func (m *module) readExports(r *reader) error {
 // other segment, it sets m.escapes to show that the list is incomplete, and leaves
 // validation to the engine.
 func (m *module) readElements(r *reader) error {
-	if m.tables == 0 && r.more() && r.b[r.at] != 0 {
+	if m.tables == 0 && r.More() && r.Data[r.At] != 0 {
 		return refuse(RuleTable, "element segments without a table")
 	}
-	for range r.count(len(m.funcs) + 1) {
-		if r.u32() != 0 || r.byte() != 0x41 {
+	for range r.Count(len(m.funcs) + 1) {
+		if r.U32() != 0 || r.Byte() != 0x41 {
 			m.escapes = true
 			return nil
 		}
-		r.skipSigned(5)
-		if r.byte() != 0x0b {
+		r.Signed(5)
+		if r.Byte() != 0x0b {
 			m.escapes = true
 			return nil
 		}
-		for range r.count(m.limits.TableElements) {
-			m.elements = append(m.elements, r.u32())
+		for range r.Count(m.limits.TableElements) {
+			m.elements = append(m.elements, r.U32())
 		}
 	}
-	m.escapes = m.escapes || r.err != nil || r.more()
+	m.escapes = m.escapes || r.Err != nil || r.More()
 	return nil //nolint:nilerr // the engine reports invalid segments
 }
 
@@ -295,19 +295,19 @@ func (m *module) readElements(r *reader) error {
 // the engine to handle.
 func (m *module) readData(r *reader) {
 	m.attached = m.attached || !m.limits.DetachData
-	for range r.count(m.limits.Bytes) {
-		if m.attached || r.u32() != 0 || r.byte() != 0x41 {
+	for range r.Count(m.limits.Bytes) {
+		if m.attached || r.U32() != 0 || r.Byte() != 0x41 {
 			m.attached = true
 			return
 		}
-		offset := uint32(r.i32())
-		if r.byte() != 0x0b {
+		offset := uint32(r.Signed(5))
+		if r.Byte() != 0x0b {
 			m.attached = true
 			return
 		}
-		m.data = append(m.data, Segment{offset, r.bytes(int(r.u32()))})
+		m.data = append(m.data, Segment{offset, r.Bytes(int(r.U32()))})
 	}
-	m.attached = m.attached || r.err != nil || r.more()
+	m.attached = m.attached || r.Err != nil || r.More()
 }
 
 // detached returns the data segments that are removed from the rewritten module.
@@ -319,12 +319,12 @@ func (m *module) detached() []Segment {
 }
 
 func (m *module) readCode(r *reader) error {
-	for i := range r.count(len(m.funcs) - m.imports) {
-		body := r.bytes(int(r.u32()))
+	for i := range r.Count(len(m.funcs) - m.imports) {
+		body := r.Bytes(int(r.U32()))
 		if len(body) > m.limits.BodyBytes {
 			return refuse(RuleBody, "function %d has %d bytes, at most %d", i, len(body), m.limits.BodyBytes)
 		}
-		f := &function{m: m, sig: m.typeOf(m.funcs[m.imports+i]), r: reader{b: body}}
+		f := &function{m: m, sig: m.typeOf(m.funcs[m.imports+i]), r: reader{Data: body}}
 		if err := f.scan(); err != nil {
 			return fmt.Errorf("function %d: %w", i, err)
 		}

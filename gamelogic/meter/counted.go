@@ -50,7 +50,7 @@ type operand struct {
 // positioned after the loop's block type. It is passed by value, so the caller's
 // position does not advance.
 func countTo(r reader) (c countedLoop, ok bool) {
-	first, second, op := readOperand(&r), readOperand(&r), r.byte()
+	first, second, op := readOperand(&r), readOperand(&r), r.Byte()
 	switch op {
 	case 0x48, 0x49: // lt_s, lt_u
 	case 0x4a, 0x4b: // gt_s, gt_u
@@ -58,20 +58,20 @@ func countTo(r reader) (c countedLoop, ok bool) {
 	default:
 		return countedLoop{}, false
 	}
-	if r.byte() != 0x04 || r.byte() != 0x40 || r.err != nil || !first.local || first == second {
+	if r.Byte() != 0x04 || r.Byte() != 0x40 || r.Err != nil || !first.local || first == second {
 		return countedLoop{}, false
 	}
 	return countedLoop{i: first.index, n: second, signed: op&1 == 0}, true
 }
 
 func readOperand(r *reader) (o operand) {
-	switch r.byte() {
+	switch r.Byte() {
 	case 0x20:
-		return operand{local: true, index: r.u32()}
+		return operand{local: true, index: r.U32()}
 	case 0x41:
-		return operand{value: r.i32()}
+		return operand{value: r.Signed(5)}
 	}
-	r.fail(errExtra)
+	r.Fail(errExtra)
 	return o
 }
 
@@ -110,8 +110,8 @@ func (f *function) rounds(at int, c *countedLoop) (n int64, exact bool) {
 // local has just been set to a constant, or still has its initial zero.
 func (f *function) startsAt(at int, local uint32) (value int32, ok bool) {
 	if f.past[1] >= 0 {
-		r := reader{b: f.r.b[:at], at: f.past[1]}
-		if o := readOperand(&r); !o.local && r.byte() == 0x21 && r.u32() == local && r.err == nil && r.at == at {
+		r := reader{Data: f.r.Data[:at], At: f.past[1]}
+		if o := readOperand(&r); !o.local && r.Byte() == 0x21 && r.U32() == local && r.Err == nil && r.At == at {
 			return o.value, true
 		}
 	}
@@ -130,7 +130,7 @@ func (f *function) assigned(at int, local uint32) {
 			c.broken = true
 		case c.i == local:
 			c.broken = c.broken || c.added != 0 || !f.addsOne(at, local)
-			c.added = f.r.at
+			c.added = f.r.At
 		}
 	}
 }
@@ -138,12 +138,12 @@ func (f *function) assigned(at int, local uint32) {
 // addsOne reports whether the instruction at the given offset completes the sequence
 // local = local + 1.
 func (f *function) addsOne(at int, local uint32) bool {
-	if f.r.b[at] != 0x21 || f.past[0] < 0 {
+	if f.r.Data[at] != 0x21 || f.past[0] < 0 {
 		return false
 	}
-	r := reader{b: f.r.b[:at], at: f.past[0]}
+	r := reader{Data: f.r.Data[:at], At: f.past[0]}
 	from, one := readOperand(&r), readOperand(&r)
-	return from.local && from.index == local && !one.local && one.value == 1 && r.byte() == 0x6a && r.err == nil && r.at == at
+	return from.local && from.index == local && !one.local && one.value == 1 && r.Byte() == 0x6a && r.Err == nil && r.At == at
 }
 
 // branched handles a branch to label at the given offset. For each enclosing "while (i
@@ -156,8 +156,8 @@ func (f *function) branched(at int, label uint32) {
 		case target > int64(c.at)+1: // the branch stays inside the loop body
 		case target != int64(c.at):
 			c.leaves = true // a branch to the end of the "if" also exits the loop
-		case c.added == at && f.r.b[at] == 0x0c && !c.closed:
-			c.added, c.back = 0, f.r.at
+		case c.added == at && f.r.Data[at] == 0x0c && !c.closed:
+			c.added, c.back = 0, f.r.At
 		default:
 			c.broken = true
 		}

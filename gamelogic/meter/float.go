@@ -49,14 +49,14 @@ func (f *function) float(op byte) int64 {
 	r := &f.r
 	switch op {
 	case opF32Load, opF64Load, opF32Store, opF64Store:
-		r.u32()
-		r.u32()
+		r.U32()
+		r.U32()
 		return weightFloatPlain
 	case opF32Const:
-		r.bytes(4)
+		r.Bytes(4)
 		return weightFloatPlain
 	case opF64Const:
-		r.bytes(8)
+		r.Bytes(8)
 		return weightFloatPlain
 	case opF32Abs, opF32Neg, opF32Copysign, opF64Abs, opF64Neg, opF64Copysign:
 		return weightFloatPlain
@@ -66,10 +66,10 @@ func (f *function) float(op byte) int64 {
 		return weightFloatPlain
 	case op < opF64Abs, op == opF32Demote:
 		f.single = true
-		f.edits = append(f.edits, edit{at: r.at, kind: editSingle})
+		f.edits = append(f.edits, edit{at: r.At, kind: editSingle})
 	case op <= opF64Copysign, op == opF64Promote:
 		f.double = true
-		f.edits = append(f.edits, edit{at: r.at, kind: editDouble})
+		f.edits = append(f.edits, edit{at: r.At, kind: editDouble})
 	}
 	f.values += 4
 	f.extra += effortFloat

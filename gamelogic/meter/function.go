@@ -98,35 +98,35 @@ func results(sig string) int { return len(sig) - params(sig) - 1 }
 // instructions up to the function's final end.
 func (f *function) scan() error {
 	r := &f.r
-	f.groups = r.count(1000)
-	from := r.at
+	f.groups = r.Count(1000)
+	from := r.At
 	total := uint64(0)
 	for range f.groups {
-		total += uint64(r.u32())
-		if t := r.byte(); r.err == nil && f.m.limits.letter(t) == 0 {
+		total += uint64(r.U32())
+		if t := r.Byte(); r.Err == nil && f.m.limits.letter(t) == 0 {
 			return refuse(RuleType, "locals of type %#x; %s", t, f.m.limits.allowed())
 		}
 		if total > uint64(f.m.limits.Locals) {
 			return refuse(RuleLocals, "%d locals, at most %d", total, f.m.limits.Locals)
 		}
 	}
-	if r.err != nil {
-		return refuse(RuleFormat, "%v", r.err)
+	if r.Err != nil {
+		return refuse(RuleFormat, "%v", r.Err)
 	}
 	f.locals = int(total)
-	f.decls = r.b[from:r.at]
+	f.decls = r.Data[from:r.At]
 	f.scopes, f.open, f.entered = []scope{{weight: weightEntry + int64(total) + int64(len(f.sig))}}, []int{0}, []int{0}
 	f.past, f.set = [3]int{-1, -1, -1}, map[uint32]bool{}
 	f.moved = []int64{int64(results(f.sig))}
 	f.ends, f.bases = []int{results(f.sig)}, []int{0}
-	f.edits = append(f.edits, edit{at: r.at, kind: editCharge})
-	for r.more() && len(f.open) > 0 {
+	f.edits = append(f.edits, edit{at: r.At, kind: editCharge})
+	for r.More() && len(f.open) > 0 {
 		if err := f.instruction(); err != nil {
 			return err
 		}
 	}
-	if r.err != nil || r.more() || len(f.open) > 0 {
-		return refuse(RuleFormat, "%v", r.failure())
+	if r.Err != nil || r.More() || len(f.open) > 0 {
+		return refuse(RuleFormat, "%v", failureOf(r))
 	}
 	if n := f.merges(); n > f.m.limits.LocalsXBlocks {
 		return refuse(RuleBlocks, "%d locals and parameters in %d blocks make %d, at most %d",
@@ -152,8 +152,8 @@ func (f *function) charge(weight int64) { f.scopes[f.open[len(f.open)-1]].weight
 // not listed here, including vector, reference and table instructions, and floats if
 // the limits forbid them.
 func (f *function) instruction() error {
-	r, at := &f.r, f.r.at
-	op := r.byte()
+	r, at := &f.r, f.r.At
+	op := r.Byte()
 	f.values++
 	weight := int64(1)
 	defer func() { f.past = [3]int{f.past[1], f.past[2], at} }()
@@ -184,13 +184,13 @@ func (f *function) instruction() error {
 		if op == 0x0d {
 			f.meet()
 		}
-		label := r.u32()
+		label := r.U32()
 		f.branched(at, label)
 		weight += f.moves(label)
 	case op == 0x21, op == 0x22:
-		f.assigned(at, r.u32())
+		f.assigned(at, r.U32())
 	case op >= 0x20 && op <= 0x24:
-		r.u32()
+		r.U32()
 	case op == 0x0e:
 		last, err := f.branchTable(at)
 		if err != nil {
@@ -202,25 +202,25 @@ func (f *function) instruction() error {
 	case op == 0x11:
 		weight = weightTable + f.callIndirect(at)
 	case op == 0x28, op == 0x29, op >= 0x2c && op <= 0x37, op >= 0x3a && op <= 0x3e:
-		r.u32()
-		r.u32()
+		r.U32()
+		r.U32()
 	case op == 0x3f:
-		r.zero()
+		readZero(r)
 	case op == 0x40:
 		weight = weightBulk
 		f.length(edit{at: at, kind: editGrow})
-		r.zero()
+		readZero(r)
 	case op == 0x41:
-		r.skipSigned(5)
+		r.Signed(5)
 	case op == 0x42:
-		r.skipSigned(10)
+		r.Signed(10)
 	case op >= 0x6d && op <= 0x70, op >= 0x7f && op <= 0x82:
 		weight = weightDivide
 		f.extra += effortDivide
 	case op >= 0x45 && op <= 0x5a, op >= 0x67 && op <= 0x8a:
 	case op == 0xa7, op == 0xac, op == 0xad, op >= 0xc0 && op <= 0xc4:
-	case op == 0xfc && f.m.limits.Floats && r.at < len(r.b) && r.b[r.at] < 8:
-		r.byte()
+	case op == 0xfc && f.m.limits.Floats && r.At < len(r.Data) && r.Data[r.At] < 8:
+		r.Byte()
 		weight = weightFloat
 		f.extra += effortFloat
 	case op == 0xfc:
@@ -243,21 +243,21 @@ func (f *function) block(at int, op byte) error {
 	r := &f.r
 	sig := ">"
 	c := byte(0)
-	if r.at < len(r.b) {
-		c = r.b[r.at]
+	if r.At < len(r.Data) {
+		c = r.Data[r.At]
 	}
 	switch {
 	case c == 0x40:
-		r.byte()
+		r.Byte()
 		f.values++
 	case f.m.limits.letter(c) != 0:
-		r.byte()
+		r.Byte()
 		sig = ">i" // one result; its type does not matter here
 		f.values++
 	case c&0xc0 == 0x40:
 		return refuse(RuleType, "a block of type %#x; %s", c, f.m.limits.allowed())
 	default:
-		if sig = f.m.typeOf(r.u32()); r.err == nil && sig == "?" {
+		if sig = f.m.typeOf(r.U32()); r.Err == nil && sig == "?" {
 			return refuse(RuleType, "a block of an unknown type")
 		}
 		f.values += 2 * len(sig)
@@ -298,7 +298,7 @@ func (f *function) moves(label uint32) int64 {
 // one.
 func (f *function) branchTable(at int) (last uint32, err error) {
 	r := &f.r
-	n := r.u32()
+	n := r.U32()
 	if uint64(n) > uint64(f.m.limits.BranchTable) {
 		return 0, refuse(RuleBranchTable, "a br_table of %d targets, at most %d", n, f.m.limits.BranchTable)
 	}
@@ -311,14 +311,14 @@ func (f *function) branchTable(at int) (last uint32, err error) {
 		f.extra += (moved - movesAllowed) / effortMoves
 	}
 	for range uint64(n) + 1 {
-		last = r.u32()
+		last = r.U32()
 		f.branched(at, last)
 	}
 	return last, nil
 }
 
 func (f *function) call(at int) int64 {
-	callee := f.r.u32()
+	callee := f.r.U32()
 	sig := f.m.signature(callee)
 	f.values += len(sig)
 	f.height(results(sig) - params(sig))
@@ -327,22 +327,22 @@ func (f *function) call(at int) int64 {
 		return weightImport
 	}
 	f.calls = append(f.calls, callSite{callee, f.open[len(f.open)-1]})
-	f.edits = append(f.edits, edit{at: at, kind: editBefore, what: callee}, edit{at: f.r.at, kind: editAfter, what: callee})
+	f.edits = append(f.edits, edit{at: at, kind: editBefore, what: callee}, edit{at: f.r.At, kind: editAfter, what: callee})
 	return weightCall + int64(len(sig))
 }
 
 func (f *function) callIndirect(at int) int64 {
-	sig := f.m.typeOf(f.r.u32())
+	sig := f.m.typeOf(f.r.U32())
 	// The table index must be 0. Linkers that support multiple tables pad it to five
 	// bytes, so read it as a LEB128 number.
-	if f.r.u32() != 0 {
-		f.r.fail(errors.New("call_indirect refers to a table that does not exist"))
+	if f.r.U32() != 0 {
+		f.r.Fail(errors.New("call_indirect refers to a table that does not exist"))
 	}
 	f.values += len(sig)
 	f.height(results(sig) - params(sig) - 1)
 	f.extra += effortIndirect + effortOperand*int64(len(sig))
 	f.indirect = true
-	f.edits = append(f.edits, edit{at: at, kind: editBeforeAny}, edit{at: f.r.at, kind: editAfterwards})
+	f.edits = append(f.edits, edit{at: at, kind: editBeforeAny}, edit{at: f.r.At, kind: editAfterwards})
 	return weightCall + int64(len(sig))
 }
 
@@ -363,21 +363,21 @@ func (f *function) length(e edit) {
 // bulk scans a bulk memory instruction, after its 0xfc prefix.
 func (f *function) bulk(at int) error {
 	r := &f.r
-	switch sub := r.byte(); sub {
+	switch sub := r.Byte(); sub {
 	case 8: // memory.init
 		f.m.attached = true
 		f.length(edit{at: at, kind: editBulk})
-		r.u32()
-		r.zero()
+		r.U32()
+		readZero(r)
 	case 9:
 		return refuse(RuleInstruction, "data.drop is not allowed, because the segment would be missing in the next step")
 	case 10: // memory.copy
 		f.length(edit{at: at, kind: editBulk})
-		r.zero()
-		r.zero()
+		readZero(r)
+		readZero(r)
 	case 11: // memory.fill
 		f.length(edit{at: at, kind: editBulk})
-		r.zero()
+		readZero(r)
 	default:
 		return refuse(RuleInstruction, "opcode 0xfc %d; only integer instructions are allowed", sub)
 	}
@@ -409,16 +409,16 @@ func (f *function) body() []byte {
 	c.single, c.double = local(f.single, valF32), local(f.double, valF64)
 	at := f.edits[0].at
 	for _, e := range f.edits {
-		c.out = append(c.out, f.r.b[at:e.at]...)
+		c.out = append(c.out, f.r.Data[at:e.at]...)
 		at = e.at
 		f.add(&c, e)
 	}
-	last := len(f.r.b) - 1 // the end of the function
-	c.out = append(c.out, f.r.b[at:last]...)
+	last := len(f.r.Data) - 1 // the end of the function
+	c.out = append(c.out, f.r.Data[at:last]...)
 	if c.cached {
 		c.close()
 	}
-	return append(c.out, f.r.b[last])
+	return append(c.out, f.r.Data[last])
 }
 
 // add emits the metering code that e describes.

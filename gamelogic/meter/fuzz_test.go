@@ -105,12 +105,12 @@ func counted(t testing.TB, wasm []byte) []byte {
 		t.Fatal(err)
 	}
 	for i, f := range m.bodies {
-		again := &function{m: m, sig: f.sig, r: reader{b: f.r.b, at: f.edits[0].at}, locals: f.locals, scopes: []scope{{}}, set: map[uint32]bool{}, past: [3]int{-1, -1, -1}, open: []int{0}, entered: []int{0}, ends: []int{1}, bases: []int{0}, moved: []int64{1}}
+		again := &function{m: m, sig: f.sig, r: reader{Data: f.r.Data, At: f.edits[0].at}, locals: f.locals, scopes: []scope{{}}, set: map[uint32]bool{}, past: [3]int{-1, -1, -1}, open: []int{0}, entered: []int{0}, ends: []int{1}, bases: []int{0}, moved: []int64{1}}
 		sum := again.total
 		c := coder{m: m, out: append(uleb(uint64(f.groups)), f.decls...)}
 		weight := weightEntry + int64(f.locals+len(f.sig))
-		for again.r.more() {
-			at, before := again.r.at, sum()
+		for again.r.More() {
+			at, before := again.r.At, sum()
 			if err := again.instruction(); err != nil {
 				t.Fatal(err)
 			}
@@ -118,10 +118,10 @@ func counted(t testing.TB, wasm []byte) []byte {
 			c.i64(weight + sum() - before)
 			c.out = append(c.out, 0x7c)
 			c.op(0x24, c.fuelGlobal())
-			c.out = append(c.out, f.r.b[at:again.r.at]...)
+			c.out = append(c.out, f.r.Data[at:again.r.At]...)
 			weight = 0
 		}
-		m.bodies[i].r.b = c.out
+		m.bodies[i].r.Data = c.out
 	}
 	out := []byte(magic)
 	for _, id := range order {
@@ -134,7 +134,7 @@ func counted(t testing.TB, wasm []byte) []byte {
 		case 10:
 			var bodies [][]byte
 			for _, f := range m.bodies {
-				bodies = append(bodies, append(uleb(uint64(len(f.r.b))), f.r.b...))
+				bodies = append(bodies, append(uleb(uint64(len(f.r.Data))), f.r.Data...))
 			}
 			body = vec(bodies...)
 		}

@@ -67,7 +67,7 @@ func (m *module) effort() (sum int64) {
 	for _, f := range m.bodies {
 		added := int64(f.payments())
 		blocks := int64(f.blocks+f.exits) + 2*added
-		sum += int64(len(f.r.b))/2 + f.extra + f.crowd + 2*added*int64(f.locals+params(f.sig)+1) + blocks*blocks/effortShare
+		sum += int64(len(f.r.Data))/2 + f.extra + f.crowd + 2*added*int64(f.locals+params(f.sig)+1) + blocks*blocks/effortShare
 	}
 	return sum
 }

@@ -26,10 +26,10 @@ func three(body ...[]byte) []byte { return assemble(code(body...), code(i32c(2))
 func patched(id byte, section []byte) []byte { return replaced(three(i32c(1)), id, section) }
 
 func replaced(wasm []byte, id byte, section []byte) []byte {
-	out, r := []byte(magic), &reader{b: wasm[len(magic):]}
-	for r.more() {
-		at := r.byte()
-		body := r.bytes(int(r.u32()))
+	out, r := []byte(magic), &reader{Data: wasm[len(magic):]}
+	for r.More() {
+		at := r.Byte()
+		body := r.Bytes(int(r.U32()))
 		if at == id {
 			body = section
 		}

@@ -46,7 +46,7 @@ func (m *module) report() Report {
 		rep.Globals = append(rep.Globals, globalName(g))
 	}
 	for _, f := range m.bodies {
-		rep.LargestBody = max(rep.LargestBody, len(f.r.b))
+		rep.LargestBody = max(rep.LargestBody, len(f.r.Data))
 		rep.MostLocals = max(rep.MostLocals, f.locals)
 		rep.LocalsXBlocks = max(rep.LocalsXBlocks, f.merges())
 		rep.LargestFrame = max(rep.LargestFrame, f.frame())
@@ -91,13 +91,13 @@ func (m *module) encode() []byte {
 // extend appends n encoded elements to a vector section. It creates the section if it
 // is nil.
 func extend(section []byte, n int, elements []byte) []byte {
-	r := &reader{b: section}
+	r := &reader{Data: section}
 	count := uint64(0)
 	if section != nil {
-		count = uint64(r.u32())
+		count = uint64(r.U32())
 	}
 	out := binary.AppendUvarint(nil, count+uint64(n))
-	out = append(out, section[r.at:]...)
+	out = append(out, section[r.At:]...)
 	return append(out, elements...)
 }
 
@@ -277,21 +277,21 @@ func ImportsFrom(wasm []byte, name string) bool {
 	if len(wasm) < len(magic) {
 		return false
 	}
-	for r := (&reader{b: wasm[len(magic):]}); r.more(); {
-		id := r.byte()
-		body := reader{b: r.bytes(int(r.u32()))}
+	for r := (&reader{Data: wasm[len(magic):]}); r.More(); {
+		id := r.Byte()
+		body := reader{Data: r.Bytes(int(r.U32()))}
 		if id != 2 {
 			continue
 		}
-		for range body.count(maxImports) {
-			from := body.name()
-			if body.name(); from == name {
+		for range body.Count(maxImports) {
+			from := readName(&body)
+			if readName(&body); from == name {
 				return true
 			}
-			if body.byte() != 0 {
+			if body.Byte() != 0 {
 				return false // only function imports are allowed, so Rewrite will reject the binary
 			}
-			body.u32()
+			body.U32()
 		}
 		return false
 	}

@@ -51,7 +51,7 @@ func grainOf(limits *Limits) grain {
 // fuel is charged all at once. The second argument is the number of enclosing blocks.
 func (f *function) begin(s scope, open int) (index int) {
 	f.scopes = append(f.scopes, s)
-	f.edits = append(f.edits, edit{at: f.r.at, kind: editCharge, what: uint32(len(f.scopes) - 1), open: open})
+	f.edits = append(f.edits, edit{at: f.r.At, kind: editCharge, what: uint32(len(f.scopes) - 1), open: open})
 	return len(f.scopes) - 1
 }
 

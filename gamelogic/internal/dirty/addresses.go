@@ -106,16 +106,16 @@ func (a *addresses) instruction(op byte, r *reader) {
 	case opI32Const, opI64Const:
 		a.push(value{constant, r.signed()})
 	case opF32Const:
-		r.bytes(4)
+		r.Bytes(4)
 		a.compute(0)
 	case opF64Const:
-		r.bytes(8)
+		r.Bytes(8)
 		a.compute(0)
 	case opI32Add, opI64Add, opI32Sub:
 		a.sum(op == opI32Sub)
 	default:
 		if op < opI32Eqz || op > opLastNumeric {
-			r.fail(fmt.Errorf("unknown opcode %#x", op))
+			r.Fail(fmt.Errorf("unknown opcode %#x", op))
 		}
 		a.compute(operands(op))
 	}

@@ -3,65 +3,31 @@ package dirty
 import (
 	"encoding/binary"
 	"errors"
+	"math"
+
+	"github.com/edgereel/edgereel/internal/util/wasmread"
 )
 
 var errMalformed = errors.New("the binary is malformed")
 
-// reader decodes a byte slice. After an error it is empty, and reads return zero.
-type reader struct {
-	rest []byte
-	err  error
-}
+// reader accepts numbers of any length and returns their low 32 bits.
+type reader struct{ wasmread.Reader }
 
-func (r *reader) fail(err error) {
-	if r.err == nil {
-		r.rest, r.err = nil, err
-	}
-}
+func newReader(b []byte) reader { return reader{wasmread.Reader{Data: b}} }
 
-func (r *reader) bytes(n uint32) []byte {
-	if uint64(n) > uint64(len(r.rest)) {
-		r.fail(errMalformed)
-		return nil
-	}
-	b := r.rest[:n]
-	r.rest = r.rest[n:]
-	return b
-}
+func (r *reader) unsigned() uint32 { return uint32(r.Unsigned(math.MaxInt)) }
 
-func (r *reader) byte() byte {
-	if len(r.rest) == 0 {
-		r.fail(errMalformed)
-		return 0
-	}
-	b := r.rest[0]
-	r.rest = r.rest[1:]
-	return b
-}
+func (r *reader) signed() uint32 { return uint32(r.Signed(math.MaxInt)) }
 
 // sized reads a length and that many bytes.
-func (r *reader) sized() []byte { return r.bytes(r.unsigned()) }
+func (r *reader) sized() []byte { return r.Bytes(int(r.unsigned())) }
 
-// unsigned reads an unsigned LEB128 number.
-func (r *reader) unsigned() (v uint32) {
-	for shift := 0; ; shift += 7 {
-		b := r.byte()
-		v |= uint32(b&0x7f) << shift
-		if b < 0x80 {
-			return v
-		}
+// failure returns the reader's error in the words of this package.
+func (r *reader) failure() error {
+	if errors.Is(r.Err, wasmread.ErrShort) {
+		return errMalformed
 	}
-}
-
-// signed reads a signed LEB128 number and returns its low 32 bits.
-func (r *reader) signed() (v uint32) {
-	for shift := 0; ; shift += 7 {
-		b := r.byte()
-		if b < 0x80 {
-			return v | uint32(int8(b<<1)>>1)<<shift
-		}
-		v |= uint32(b&0x7f) << shift
-	}
+	return r.Err
 }
 
 // writer builds part of a binary.

@@ -29,7 +29,7 @@ type function struct {
 
 // rewrite returns the instrumented body, which is valid until the next call.
 func (f *function) rewrite(body []byte, params uint32) []byte {
-	f.in, f.out, f.scratch = reader{rest: body}, f.out[:0], params
+	f.in, f.out, f.scratch = newReader(body), f.out[:0], params
 	added := []byte{3, typeI32, 1, typeI64, 1, typeF32, 1, typeF64}
 	groups := f.in.unsigned()
 	f.out.unsigned(groups + uint32(len(added)/2))
@@ -37,40 +37,40 @@ func (f *function) rewrite(body []byte, params uint32) []byte {
 		n := f.in.unsigned()
 		f.scratch += n
 		f.out.unsigned(n)
-		f.out.bytes(f.in.byte())
+		f.out.bytes(f.in.Byte())
 	}
 	f.out.bytes(added...)
 	f.known = addresses{locals: make([]value, f.scratch)}
 	f.known.forget()
-	for len(f.in.rest) > 0 {
+	for f.in.More() {
 		f.instruction()
 	}
 	return f.out
 }
 
 func (f *function) instruction() {
-	start := f.in.rest
-	switch op := f.in.byte(); {
+	start := f.in.Rest()
+	switch op := f.in.Byte(); {
 	case op >= opI32Load && op < opI32Store:
 		f.access(op, f.in.unsigned(), min(f.in.unsigned(), outOfBounds))
 		f.known.compute(1)
 	case op >= opI32Store && op < opMemorySize:
 		f.store(op, f.in.unsigned(), min(f.in.unsigned(), outOfBounds))
 	case op == opMemorySize:
-		f.out.bytes(op, f.in.byte(), opI32Const, TablePages, opI32Sub)
+		f.out.bytes(op, f.in.Byte(), opI32Const, TablePages, opI32Sub)
 		f.known.compute(0)
 	case op == opMemoryGrow: // returns the previous size, or -1
-		f.out.bytes(op, f.in.byte())
+		f.out.bytes(op, f.in.Byte())
 		f.local(opLocalTee, localLength)
 		f.out.bytes(opI32Const, TablePages, opI32Const, 0)
 		f.local(opLocalGet, localLength)
 		f.out.bytes(opI32Const, 0, opI32GtS, opSelect, opI32Sub)
 		f.known.compute(1)
 	case op == opPrefix:
-		f.prefixed(f.in.byte())
+		f.prefixed(f.in.Byte())
 	default:
 		f.known.instruction(op, &f.in)
-		f.out.bytes(start[:len(start)-len(f.in.rest)]...)
+		f.out.bytes(start[:len(start)-len(f.in.Rest())]...)
 	}
 }
 
@@ -109,7 +109,7 @@ func (f *function) prefixed(op byte) {
 	case op == opMemoryInit, op == opMemoryCopy, op == opMemoryFill:
 		f.bulk(op)
 	default:
-		f.in.fail(fmt.Errorf("unknown opcode %#x %d", opPrefix, op))
+		f.in.Fail(fmt.Errorf("unknown opcode %#x %d", opPrefix, op))
 	}
 }
 
@@ -131,7 +131,7 @@ func (f *function) bulk(op byte) {
 	if op != opMemoryFill {
 		f.out.unsigned(f.in.unsigned())
 	}
-	f.out.bytes(f.in.byte())
+	f.out.bytes(f.in.Byte())
 	switch {
 	case length.base != constant || length.offset == 0 || length.offset > marginBytes:
 		f.local(opLocalGet, localAddress)

@@ -17,18 +17,18 @@ func Instrument(wasm []byte, limitPages uint32) ([]byte, error) {
 	if limitPages > maxPages {
 		return nil, fmt.Errorf("track writes: a memory of %d pages, at most %d", limitPages, maxPages)
 	}
-	m, r, out := &module{limitPages: limitPages}, &reader{rest: wasm}, make(writer, 0, 2*len(wasm))
-	out.bytes(r.bytes(headerBytes)...)
-	for len(r.rest) > 0 {
-		id, section := r.byte(), &reader{rest: r.sized()}
+	m, r, out := &module{limitPages: limitPages}, newReader(wasm), make(writer, 0, 2*len(wasm))
+	out.bytes(r.Bytes(headerBytes)...)
+	for r.More() {
+		id, section := r.Byte(), newReader(r.sized())
 		out.bytes(id)
-		out.sized(m.section(id, section))
-		if section.err != nil {
-			r.fail(fmt.Errorf("section %d: %w", id, section.err))
+		out.sized(m.section(id, &section))
+		if section.Err != nil {
+			r.Fail(fmt.Errorf("section %d: %w", id, section.failure()))
 		}
 	}
-	if r.err != nil {
-		return nil, fmt.Errorf("track writes: %w", r.err)
+	if r.Err != nil {
+		return nil, fmt.Errorf("track writes: %w", r.failure())
 	}
 	return out, nil
 }
@@ -44,15 +44,15 @@ type module struct {
 // section returns a rewritten section. The type, function and code sections each gain
 // an entry for the function markRange.
 func (m *module) section(id byte, r *reader) (out writer) {
-	original := r.rest
+	original := r.Rest()
 	count := r.unsigned()
 	switch id {
 	case sectionType:
 		out.unsigned(count + 1)
-		out.bytes(r.rest...)
+		out.bytes(r.Rest()...)
 		out.bytes(typeFunction, 2, typeI32, typeI32, 0)
 		for range count {
-			r.byte()
+			r.Byte()
 			m.typeParams = append(m.typeParams, uint32(len(r.sized())))
 			r.sized()
 		}
@@ -61,13 +61,13 @@ func (m *module) section(id byte, r *reader) (out writer) {
 		return original
 	case sectionFunction:
 		out.unsigned(count + 1)
-		out.bytes(r.rest...)
+		out.bytes(r.Rest()...)
 		out.unsigned(uint32(len(m.typeParams)))
 		for range count {
 			m.functionParams = append(m.functionParams, m.typeParams[r.unsigned()])
 		}
 	case sectionMemory:
-		hasMaximum, minimum, maximum := r.byte() == 1, r.unsigned(), m.limitPages
+		hasMaximum, minimum, maximum := r.Byte() == 1, r.unsigned(), m.limitPages
 		if hasMaximum {
 			maximum = min(maximum, r.unsigned())
 		}
@@ -79,8 +79,8 @@ func (m *module) section(id byte, r *reader) (out writer) {
 		f := &function{markRange: m.imports + count}
 		for _, params := range m.functionParams {
 			out.sized(f.rewrite(r.sized(), params))
-			if f.in.err != nil {
-				r.fail(f.in.err)
+			if f.in.Err != nil {
+				r.Fail(f.in.Err)
 			}
 		}
 		out.sized(markRange())
@@ -107,9 +107,9 @@ func moveSegment(r *reader, out *writer) {
 	if kind == activeWithIndex {
 		r.unsigned()
 	}
-	op, address, end := r.byte(), r.signed(), r.byte()
+	op, address, end := r.Byte(), r.signed(), r.Byte()
 	if op != opI32Const || end != opEnd {
-		r.fail(errMalformed)
+		r.Fail(errMalformed)
 	}
 	out.bytes(active)
 	out.constant(min(address, outOfBounds) + tableBytes)

@@ -3,67 +3,36 @@ package studio
 import (
 	"errors"
 	"fmt"
+
+	"github.com/edgereel/edgereel/internal/util/wasmread"
 )
 
 var errBinary = errors.New("it ends too early or a number is too long")
 
-// decoder reads a byte slice. After the first error, all reads return zero.
-type decoder struct {
-	b   []byte
-	err error
-}
+// decoder is more lenient than a node, so that it can describe a module that a node refuses.
+type decoder struct{ wasmread.Reader }
 
-func (d *decoder) fail() { d.b, d.err = nil, errBinary }
-
-func (d *decoder) byte() byte {
-	if len(d.b) == 0 {
-		d.fail()
-		return 0
-	}
-	c := d.b[0]
-	d.b = d.b[1:]
-	return c
-}
-
-func (d *decoder) bytes(n uint32) []byte {
-	if uint64(n) > uint64(len(d.b)) {
-		d.fail()
-		return nil
-	}
-	part := d.b[:n]
-	d.b = d.b[n:]
-	return part
-}
+func newDecoder(b []byte) *decoder { return &decoder{wasmread.Reader{Data: b}} }
 
 // u32 reads a LEB128 number. It accepts up to ten bytes, so it can also skip signed
 // and 64-bit numbers.
-func (d *decoder) u32() uint32 {
-	var v uint64
-	for i := range 10 {
-		c := d.byte()
-		if i < 5 {
-			v |= uint64(c&0x7f) << (7 * i)
-		}
-		if c < 0x80 {
-			return uint32(v)
-		}
-	}
-	d.fail()
-	return 0
-}
+func (d *decoder) u32() uint32 { return uint32(d.Unsigned(10)) }
 
-func (d *decoder) name() string { return string(d.bytes(d.u32())) }
+// sized reads a length and that many bytes.
+func (d *decoder) sized() []byte { return d.Bytes(int(d.u32())) }
+
+func (d *decoder) name() string { return string(d.sized()) }
 
 // vector reads the length of a WebAssembly vector and calls f to decode each element.
 // It stops at the first decoding error.
 func (d *decoder) vector(f func()) {
-	for n := d.u32(); n > 0 && d.err == nil; n-- {
+	for n := d.u32(); n > 0 && d.Err == nil; n-- {
 		f()
 	}
 }
 
 func (d *decoder) limits() uint32 {
-	flags, low := d.byte(), d.u32()
+	flags, low := d.Byte(), d.u32()
 	if flags&1 != 0 {
 		d.u32()
 	}
@@ -101,12 +70,12 @@ func decode(wasm []byte) *binary {
 		b.err = errors.New("it is not a WebAssembly 1 binary")
 		return b
 	}
-	d := &decoder{b: wasm[8:]}
-	for len(d.b) > 0 && b.err == nil {
-		id := d.byte()
-		body := d.bytes(d.u32())
-		if d.err != nil {
-			b.err = fmt.Errorf("section %d: %w", id, d.err)
+	d := newDecoder(wasm[8:])
+	for d.More() && b.err == nil {
+		id := d.Byte()
+		body := d.sized()
+		if d.Err != nil {
+			b.err = fmt.Errorf("section %d: %w", id, errBinary)
 			break
 		}
 		name := fmt.Sprintf("section %d", id)
@@ -114,10 +83,10 @@ func decode(wasm []byte) *binary {
 			name = sectionNames[id]
 		}
 		b.Sections = append(b.Sections, Section{name, len(body)})
-		s := &decoder{b: body}
+		s := newDecoder(body)
 		b.section(id, s)
-		if s.err != nil {
-			b.err = fmt.Errorf("section %q: %w", name, s.err)
+		if s.Err != nil {
+			b.err = fmt.Errorf("section %q: %w", name, errBinary)
 		}
 	}
 	return b
@@ -127,55 +96,55 @@ func (b *binary) section(id byte, s *decoder) {
 	switch id {
 	case 1:
 		s.vector(func() {
-			s.byte()
-			s.vector(func() { b.value(s.byte()) })
-			s.vector(func() { b.value(s.byte()) })
+			s.Byte()
+			s.vector(func() { b.value(s.Byte()) })
+			s.vector(func() { b.value(s.Byte()) })
 		})
 	case 2:
 		s.vector(func() { b.readImport(s) })
 	case 3:
 		s.vector(func() { s.u32(); b.Functions++ })
 	case 4:
-		s.vector(func() { s.byte(); b.TableElements += s.limits() })
+		s.vector(func() { s.Byte(); b.TableElements += s.limits() })
 	case 5:
 		s.vector(func() { b.MemoryPages += s.limits() })
 	case 6:
 		s.vector(func() {
-			b.value(s.byte())
-			s.byte()
+			b.value(s.Byte())
+			s.Byte()
 			b.Globals++
 			b.code(s, true)
 		})
 	case 7:
 		s.vector(func() {
-			name, kind := s.name(), s.byte()
+			name, kind := s.name(), s.Byte()
 			s.u32()
 			b.Exports = append(b.Exports, Export{name, kindName(kind)})
 		})
 	case 10:
 		s.vector(func() {
-			f := &decoder{b: s.bytes(s.u32())}
-			f.vector(func() { f.u32(); b.value(f.byte()) })
+			f := newDecoder(s.sized())
+			f.vector(func() { f.u32(); b.value(f.Byte()) })
 			b.code(f, false)
 		})
 	}
 }
 
 func (b *binary) readImport(s *decoder) {
-	module, name, kind := s.name(), s.name(), s.byte()
+	module, name, kind := s.name(), s.name(), s.Byte()
 	switch kind {
 	case 0:
 		s.u32()
 	case 1:
-		s.byte()
+		s.Byte()
 		s.limits()
 	case 2:
 		b.MemoryPages += s.limits()
 	case 3:
-		b.value(s.byte())
-		s.byte()
+		b.value(s.Byte())
+		s.Byte()
 	}
-	if s.err == nil {
+	if s.Err == nil {
 		b.Imports = append(b.Imports, Import{module, name, kindName(kind)})
 	}
 }
@@ -191,8 +160,8 @@ func (b *binary) value(t byte) {
 // stops at the first instruction that it does not know. It knows WebAssembly 1, bulk
 // memory and the saturating conversions.
 func (b *binary) code(d *decoder, constant bool) {
-	for len(d.b) > 0 && d.err == nil {
-		op := d.byte()
+	for d.More() {
+		op := d.Byte()
 		switch {
 		case op == 0x0b && constant:
 			return
@@ -213,16 +182,16 @@ func (b *binary) code(d *decoder, constant bool) {
 			d.u32()
 		case op == 0x43:
 			b.Floats++
-			d.bytes(4)
+			d.Bytes(4)
 		case op == 0x44:
 			b.Floats++
-			d.bytes(8)
+			d.Bytes(8)
 		case op >= 0x5b && op <= 0x66, op >= 0x8b && op <= 0xa6, op >= 0xa8 && op <= 0xab, op >= 0xae && op <= 0xbf:
 			b.Floats++
 		case op == 0xfc:
 			b.prefixed(d)
 		case op > 0xc4 || op >= 0x06 && op <= 0x0a || op >= 0x12 && op <= 0x19 || op >= 0x1c && op <= 0x1f || op >= 0x25 && op <= 0x27:
-			d.b = nil // stop at an unsupported opcode; the sandbox reports it when it rejects the module
+			d.At = len(d.Data) // stop at an unsupported opcode; the sandbox reports it when it rejects the module
 		}
 	}
 }
@@ -237,6 +206,6 @@ func (b *binary) prefixed(d *decoder) {
 		d.u32()
 		d.u32()
 	default:
-		d.b = nil
+		d.At = len(d.Data)
 	}
 }
