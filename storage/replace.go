@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"github.com/edgereel/edgereel/internal/util/durable"
+	"github.com/edgereel/edgereel/internal/util/filelock"
 )
 
 // anewName is the lock file of OpenAnew. Its content records the progress. anewBegun
@@ -88,8 +89,8 @@ func lockAnew(path string) (*os.File, error) {
 		if err != nil {
 			return nil, err
 		}
-		locked, err := tryLock(f)
-		if err == nil && !locked {
+		err = filelock.Try(f)
+		if errors.Is(err, filelock.ErrLocked) {
 			err = ErrLocked
 		}
 		if err != nil {

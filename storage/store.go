@@ -16,6 +16,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/edgereel/edgereel/internal/util/durable"
+	"github.com/edgereel/edgereel/internal/util/filelock"
 	"github.com/edgereel/edgereel/storage/internal/disk"
 	"github.com/edgereel/edgereel/storage/seglog"
 )
@@ -378,15 +379,17 @@ func openVerified(path string, check func(*loaded) error) (db *bbolt.DB, l *load
 	return db, l, err
 }
 
+// lockAndLoad verifies the file under its lock before bbolt maps it. bbolt later takes the
+// same lock, which succeeds because it uses the same file handle.
 func lockAndLoad(f *os.File) (*loaded, error) {
 	const pause = 50 * time.Millisecond
 	for waited := time.Duration(0); ; waited += pause {
-		ok, err := tryLock(f)
-		if err != nil {
-			return nil, fmt.Errorf("lock node file: %w", err)
-		}
-		if ok {
+		err := filelock.Try(f)
+		if err == nil {
 			break
+		}
+		if !errors.Is(err, filelock.ErrLocked) {
+			return nil, fmt.Errorf("lock node file: %w", err)
 		}
 		if waited >= lockWait {
 			return nil, fmt.Errorf("%w: %s; stop the other process or use another data directory", ErrLocked, f.Name())

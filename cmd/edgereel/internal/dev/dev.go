@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/util/filelock"
 	"github.com/edgereel/edgereel/node/config"
 )
 
@@ -181,7 +182,7 @@ func takeLock(dir string) (*os.File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("lock data directory: %w", err)
 	}
-	if !lock(file) {
+	if filelock.Try(file) != nil {
 		return nil, errors.Join(fmt.Errorf("%s is in use by another dev cluster; stop it or choose another --data", dir), file.Close())
 	}
 	return file, nil

@@ -22,9 +22,3 @@ func alive(pid int) bool {
 	name := bytes.LastIndexByte(stat, ')')
 	return err != nil || !bytes.HasPrefix(stat[name+1:], []byte(" Z"))
 }
-
-// lock takes an exclusive lock on file and reports whether it succeeded. Closing the
-// file releases the lock.
-func lock(file *os.File) bool {
-	return syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil
-}

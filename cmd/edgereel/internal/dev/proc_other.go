@@ -10,5 +10,3 @@ func alive(pid int) bool {
 	_, err := os.FindProcess(pid)
 	return err == nil
 }
-
-func lock(*os.File) bool { return true }

@@ -11,9 +11,3 @@ import (
 func thaw(p *os.Process) { _ = p.Signal(syscall.SIGCONT) }
 
 func alive(pid int) bool { return syscall.Kill(pid, 0) == nil }
-
-// lock takes an exclusive lock on file and reports whether it succeeded. Closing the
-// file releases the lock.
-func lock(file *os.File) bool {
-	return syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil
-}

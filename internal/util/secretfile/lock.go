@@ -1,12 +1,10 @@
-//go:build unix
-
 package secretfile
 
 import (
 	"os"
 	"path/filepath"
 
-	"golang.org/x/sys/unix"
+	"github.com/edgereel/edgereel/internal/util/filelock"
 )
 
 // lockFolder locks the directory that contains path, so that Rewrap cannot overwrite a
@@ -17,6 +15,6 @@ func lockFolder(path string) (unlock func()) {
 	if err != nil {
 		return func() {} // the write will report the error
 	}
-	_ = unix.Flock(int(folder.Fd()), unix.LOCK_EX)
+	_ = filelock.Lock(folder)
 	return func() { _ = folder.Close() }
 }

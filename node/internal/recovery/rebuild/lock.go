@@ -1,13 +1,11 @@
-//go:build unix
-
 package rebuild
 
 import (
 	"errors"
 	"fmt"
 	"os"
-	"syscall"
 
+	"github.com/edgereel/edgereel/internal/util/filelock"
 	"github.com/edgereel/edgereel/storage"
 )
 
@@ -16,21 +14,22 @@ import (
 // is on a file that Finish replaces, so it cannot protect a rebuild.
 //
 // Lock does nothing if the directory is missing or its filesystem cannot lock
-// directories.
+// directories. On Windows an open store is still protected, because its files cannot
+// be renamed.
 func Lock(data string, exclusive bool) (unlock func(), err error) {
 	dir, err := os.Open(data)
 	if err != nil {
 		return func() {}, nil //nolint:nilerr // opening the store creates the directory or reports the problem
 	}
-	how := syscall.LOCK_SH
+	try := filelock.TryShared
 	if exclusive {
-		how = syscall.LOCK_EX
+		try = filelock.Try
 	}
-	if errors.Is(syscall.Flock(int(dir.Fd()), how|syscall.LOCK_NB), syscall.EWOULDBLOCK) {
+	if errors.Is(try(dir), filelock.ErrLocked) {
 		return nil, errors.Join(fmt.Errorf("%w: %s is being recovered or opened; wait for that process", storage.ErrLocked, data), dir.Close())
 	}
 	return func() {
-		_ = syscall.Flock(int(dir.Fd()), syscall.LOCK_UN) // Close alone would not unlock if a forked child shares the descriptor
+		_ = filelock.Unlock(dir)
 		_ = dir.Close()
 	}, nil
 }
