@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/raft"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/transport/raftnet"
 	"github.com/edgereel/edgereel/transport/simnet"
 )
@@ -57,21 +58,6 @@ func (c *simCluster) run(t *testing.T) {
 	for _, node := range c.nodes {
 		run(t, node.endpoint)
 	}
-}
-
-// eventually lets virtual time pass until cond holds.
-func eventually(t *testing.T, what string, limit time.Duration, cond func() bool) time.Duration {
-	t.Helper()
-	start := time.Now()
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for !cond() {
-		if time.Since(start) > limit {
-			t.Fatalf("not within %s: %s", limit, what)
-		}
-		<-tick.C
-	}
-	return time.Since(start)
 }
 
 type nullFSM struct{}
@@ -130,7 +116,7 @@ func TestSim_Raft(t *testing.T) {
 			return nil
 		}
 		for group := range uint32(3) {
-			eventually(t, fmt.Sprintf("group %d has a leader", group), 5*time.Second, func() bool { return leader(group, "") != nil })
+			poll.Until(t, fmt.Sprintf("group %d has a leader", group), 5*time.Second, func() bool { return leader(group, "") != nil })
 			if err := leader(group, "").Apply([]byte("x"), time.Second).Error(); err != nil {
 				t.Fatal(err)
 			}
@@ -138,7 +124,7 @@ func TestSim_Raft(t *testing.T) {
 		_, victim := leader(0, "").LeaderWithID()
 		c.net.Isolate(string(victim))
 		for group := range uint32(3) {
-			took := eventually(t, fmt.Sprintf("group %d has a leader again", group), 5*time.Second, func() bool { return leader(group, string(victim)) != nil })
+			took := poll.Until(t, fmt.Sprintf("group %d has a leader again", group), 5*time.Second, func() bool { return leader(group, string(victim)) != nil })
 			t.Logf("group %d has a leader %s after the cut", group, took)
 			if err := leader(group, string(victim)).Apply([]byte("y"), time.Second).Error(); err != nil {
 				t.Fatal(err)
@@ -146,7 +132,7 @@ func TestSim_Raft(t *testing.T) {
 		}
 		c.net.Rejoin(string(victim))
 		for group := range uint32(3) {
-			eventually(t, "the isolated node catches up", 20*time.Second, func() bool {
+			poll.Until(t, "the isolated node catches up", 20*time.Second, func() bool {
 				l := leader(group, "")
 				return l != nil && groups[group][string(victim)].AppliedIndex() >= l.LastIndex()
 			})
@@ -177,22 +163,22 @@ func TestSim_Gossip(t *testing.T) {
 			}
 		}
 		for name, m := range members {
-			eventually(t, name+" sees all", 5*time.Second, func() bool { return m.NumMembers() == 3 })
+			poll.Until(t, name+" sees all", 5*time.Second, func() bool { return m.NumMembers() == 3 })
 		}
 		c.net.Down("ap-south-1")
 		for _, name := range regions[:2] {
-			took := eventually(t, name+" declares the cut host dead", 10*time.Second, func() bool { return members[name].NumMembers() == 2 })
+			took := poll.Until(t, name+" declares the cut host dead", 10*time.Second, func() bool { return members[name].NumMembers() == 2 })
 			t.Logf("%s declared the host dead after %s", name, took)
 		}
 		c.net.Up("ap-south-1")
 		// Asked again, as a node does: the first time may meet a connection
 		// from before the cut, which ends of its silence.
-		eventually(t, "the cut host joins again", 10*time.Second, func() bool {
+		poll.Until(t, "the cut host joins again", 10*time.Second, func() bool {
 			_, err := members["ap-south-1"].Join([]string{must(c.resolve("eu-west-1"))})
 			return err == nil
 		})
 		for name, m := range members {
-			eventually(t, name+" sees all again", 10*time.Second, func() bool { return m.NumMembers() == 3 })
+			poll.Until(t, name+" sees all again", 10*time.Second, func() bool { return m.NumMembers() == 3 })
 		}
 	})
 }

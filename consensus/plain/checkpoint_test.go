@@ -4,8 +4,11 @@ import (
 	"fmt"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 )
 
 func TestCheckpoint_AfterCommandsAndAfterAnInstalledSnapshot(t *testing.T) {
@@ -26,7 +29,7 @@ func TestCheckpoint_AfterCommandsAndAfterAnInstalledSnapshot(t *testing.T) {
 		for name, v := range w.nodes {
 			var index uint64
 			var seen []string
-			eventually(t, "a checkpoint", func() bool {
+			poll.Until(t, "a checkpoint", time.Minute, func() bool {
 				var err error
 				index, _, err = v.group.Checkpoint(t.Context(), func() { seen = v.words.read() })
 				return err == nil

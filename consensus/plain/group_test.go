@@ -20,6 +20,7 @@ import (
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/consensus/plain"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/raftnet"
@@ -182,20 +183,11 @@ func (w *world) close(name string) {
 	must(w.t, errors.Join(v.mesh.Close(), v.endpoint.Close(), <-v.served, v.store.Close()))
 }
 
-func eventually(t *testing.T, what string, cond func() bool) {
-	t.Helper()
-	for start := time.Now(); !cond(); <-time.After(10 * time.Millisecond) {
-		if time.Since(start) > time.Minute {
-			t.Fatalf("not within a minute: %s", what)
-		}
-	}
-}
-
 // leader waits for one that says it leads, other than the named.
 func (w *world) leader(except string) *voter {
 	w.t.Helper()
 	var found *voter
-	eventually(w.t, "a leader", func() bool {
+	poll.Until(w.t, "a leader", time.Minute, func() bool {
 		for name, v := range w.nodes {
 			if name != except && v.group.Leads() {
 				found = v
@@ -211,7 +203,7 @@ func (w *world) leader(except string) *voter {
 func (w *world) say(word string) string {
 	w.t.Helper()
 	var answer []byte
-	eventually(w.t, "an answer to "+word, func() bool {
+	poll.Until(w.t, "an answer to "+word, time.Minute, func() bool {
 		for _, v := range w.nodes {
 			ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 			var err error
@@ -232,7 +224,7 @@ func (w *world) say(word string) string {
 
 func (w *world) agree(want []string) {
 	w.t.Helper()
-	eventually(w.t, "all replicas hold the same", func() bool {
+	poll.Until(w.t, "all replicas hold the same", time.Minute, func() bool {
 		for _, v := range w.nodes {
 			if !slices.Equal(v.words.read(), want) {
 				return false

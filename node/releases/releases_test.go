@@ -21,6 +21,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/meter"
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
 	"github.com/edgereel/edgereel/node/rounds"
@@ -224,16 +225,6 @@ func (d *desk) open() {
 	d.t.Cleanup(func() { must(d.t, d.service.Close()) })
 }
 
-// eventually lets virtual time pass until cond holds.
-func eventually(t *testing.T, what string, cond func() bool) {
-	t.Helper()
-	for start := time.Now(); !cond(); <-time.After(10 * time.Millisecond) {
-		if time.Since(start) > time.Minute {
-			t.Fatalf("not within a minute: %s", what)
-		}
-	}
-}
-
 // put stores a blob at the other node and names it.
 func (d *desk) put(data []byte) registry.Digest {
 	d.t.Helper()
@@ -292,7 +283,7 @@ func (d *desk) loaded(digest registry.Digest) bool { return d.service.Game(diges
 
 func (d *desk) founded() {
 	d.t.Helper()
-	eventually(d.t, "the program's games are recorded", func() bool { return d.ledger.State().Game(d.game.ID) != nil })
+	poll.Until(d.t, "the program's games are recorded", time.Minute, func() bool { return d.ledger.State().Game(d.game.ID) != nil })
 }
 
 // TestService_GoesBeyondAShard: after a recovery a shard can follow a sequence that the
@@ -316,7 +307,7 @@ func TestService_GoesBeyondAShard(t *testing.T) {
 		if b := d.shard.builds(d.game.ID); b.RegistrySeq != 57 {
 			t.Errorf("the registry went beyond the shard at once, to %d", b.RegistrySeq)
 		}
-		eventually(t, "the shard runs what the registry says", func() bool {
+		poll.Until(t, "the shard runs what the registry says", time.Minute, func() bool {
 			b := d.shard.builds(d.game.ID)
 			return b.Live.Digest == wallet.Hash(first.Module) && b.RegistrySeq > 57
 		})
@@ -334,16 +325,16 @@ func TestService_StakeLimits(t *testing.T) {
 		d.multiple = 10 * least
 		d.approved(d.rebuilt("dear"))
 		d.move(registry.Canary, 1)
-		eventually(t, "the shard runs the canary", func() bool { return d.shard.builds(d.game.ID).Canary != nil })
+		poll.Until(t, "the shard runs the canary", time.Minute, func() bool { return d.shard.builds(d.game.ID).Canary != nil })
 		if now := d.shard.builds(d.game.ID).MinStakeMinor; now != least {
 			t.Errorf("the least stake is %d for everybody, it was %d", now, least)
 		}
 		must(t, d.service.Close())
 		d.greatest = 500
 		d.open()
-		eventually(t, "the shard has the limit of the configuration", func() bool { return d.shard.builds(d.game.ID).MaxStakeMinor == 500 })
+		poll.Until(t, "the shard has the limit of the configuration", time.Minute, func() bool { return d.shard.builds(d.game.ID).MaxStakeMinor == 500 })
 		d.shard.apply(t, &wallet.Activate{Version: 5})
-		eventually(t, "the shard has the limit of a currency", func() bool {
+		poll.Until(t, "the shard has the limit of a currency", time.Minute, func() bool {
 			limits := d.shard.builds(d.game.ID).StakeLimits
 			return len(limits) == 1 && limits[0] == wallet.StakeLimit{Currency: "IDR", MinStakeMinor: least, MaxStakeMinor: 50_000_000}
 		})
@@ -365,7 +356,7 @@ func TestService_StakeAboveTheLimit(t *testing.T) {
 		d.multiple = 60_000_000
 		module := d.approved(d.rebuilt("dear"))
 		d.move(registry.Live, 0)
-		eventually(t, "the shard runs the version", func() bool { return d.shard.builds(d.game.ID).Live.Digest == wallet.Hash(module) })
+		poll.Until(t, "the shard runs the version", time.Minute, func() bool { return d.shard.builds(d.game.ID).Live.Digest == wallet.Hash(module) })
 		b := d.shard.builds(d.game.ID)
 		if b.MaxStakeMinor != d.greatest || len(b.StakeLimits) != 1 || b.StakeLimits[0].MaxStakeMinor != 50_000_000 {
 			t.Errorf("the greatest stake is %d, in a currency %+v", b.MaxStakeMinor, b.StakeLimits)
@@ -392,7 +383,7 @@ func TestService_RaisesTheMeter(t *testing.T) {
 			t.Errorf("%d orders at a shard whose voters may be older", n-1)
 		}
 		d.shard.apply(t, &wallet.Activate{Version: wallet.Version})
-		eventually(t, "the module is held to this build's meter", func() bool {
+		poll.Until(t, "the module is held to this build's meter", time.Minute, func() bool {
 			b := d.shard.builds(d.game.ID).Live
 			return b.MeterVersion >= meter.Oldest && b.FuelPerStep != 1000
 		})
@@ -413,7 +404,7 @@ func TestService_CompilesForEarlierMeters(t *testing.T) {
 		wasm, err := os.ReadFile("../../gamelogic/testdata/paid-ahead.wasm")
 		must(t, err)
 		digest := d.approved(wasm)
-		eventually(t, "the module is loaded", func() bool { return d.loaded(digest) })
+		poll.Until(t, "the module is loaded", time.Minute, func() bool { return d.loaded(digest) })
 		m, _ := d.service.Game(digest).(*gamelogic.Module)
 		if now, _ := m.Budget(); now != meter.Version {
 			t.Fatalf("the module is charged by version %d alone", now)
@@ -435,8 +426,8 @@ func TestService_FollowsTheRegistry(t *testing.T) {
 			t.Errorf("founded as %+v", first)
 		}
 		second := d.approved(d.rebuilt("second"))
-		eventually(t, "the module is loaded before anybody plays it", func() bool { return d.loaded(second) })
-		eventually(t, "documents are here", func() bool {
+		poll.Until(t, "the module is loaded before anybody plays it", time.Minute, func() bool { return d.loaded(second) })
+		poll.Until(t, "documents are here", time.Minute, func() bool {
 			for _, digest := range d.ledger.State().Hold().Blobs {
 				if !d.blobs.Has(blobs.Digest(digest)) {
 					return false
@@ -450,12 +441,12 @@ func TestService_FollowsTheRegistry(t *testing.T) {
 			t.Errorf("%d orders at a shard that knows no releases yet", n)
 		}
 		d.shard.apply(t, &wallet.Activate{Version: 2})
-		eventually(t, "the shard runs the canary", func() bool {
+		poll.Until(t, "the shard runs the canary", time.Minute, func() bool {
 			b := d.shard.builds(d.game.ID)
 			return b.Canary != nil && b.Canary.Digest == wallet.Hash(second) && b.CanaryShareX10000 == 500 && b.Live.Digest == wallet.Hash(first.Module)
 		})
 		d.move(registry.Live, 0)
-		eventually(t, "the shard runs the version", func() bool { return d.shard.builds(d.game.ID).Live.Digest == wallet.Hash(second) })
+		poll.Until(t, "the shard runs the version", time.Minute, func() bool { return d.shard.builds(d.game.ID).Live.Digest == wallet.Hash(second) })
 		d.shard.away.Store(true)
 		d.move(registry.RolledBack, 0)
 		<-time.After(3 * time.Second)
@@ -463,7 +454,7 @@ func TestService_FollowsTheRegistry(t *testing.T) {
 			t.Error("a node ordered at a shard it does not lead")
 		}
 		d.shard.away.Store(false)
-		eventually(t, "the shard is back", func() bool { return d.shard.builds(d.game.ID).Live.Digest == wallet.Hash(first.Module) })
+		poll.Until(t, "the shard is back", time.Minute, func() bool { return d.shard.builds(d.game.ID).Live.Digest == wallet.Hash(first.Module) })
 		orders := d.shard.ordered()
 		<-time.After(10 * time.Second)
 		if now := d.shard.ordered(); now != orders {
@@ -489,7 +480,7 @@ func TestService_WaitsForModules(t *testing.T) {
 		if d.loaded(second) || d.shard.builds(d.game.ID).Live.Digest == wallet.Hash(second) {
 			t.Fatal("the shard runs what this node does not have")
 		}
-		eventually(t, "the shard goes on without this node", func() bool { return d.shard.builds(d.game.ID).Live.Digest == wallet.Hash(second) })
+		poll.Until(t, "the shard goes on without this node", time.Minute, func() bool { return d.shard.builds(d.game.ID).Live.Digest == wallet.Hash(second) })
 		trouble := ""
 		for _, m := range d.service.Status() {
 			if m.Digest == blobs.Digest(second) {
@@ -500,7 +491,7 @@ func TestService_WaitsForModules(t *testing.T) {
 			t.Error("the status does not tell what is missing")
 		}
 		d.put(d.rebuilt("second"))
-		eventually(t, "the module arrives", func() bool { return d.loaded(second) })
+		poll.Until(t, "the module arrives", time.Minute, func() bool { return d.loaded(second) })
 		for _, m := range d.service.Status() {
 			if m.Trouble != "" {
 				t.Errorf("still told: %+v", m)
@@ -523,7 +514,7 @@ func TestService_Want(t *testing.T) {
 		}
 		digest := d.put(d.rebuilt("third"))
 		d.service.Want(wallet.Hash(digest))
-		eventually(t, "the module is loaded", func() bool { return d.loaded(digest) })
+		poll.Until(t, "the module is loaded", time.Minute, func() bool { return d.loaded(digest) })
 	})
 }
 
@@ -535,7 +526,7 @@ func TestService_Table(t *testing.T) {
 		d := newDesk(t)
 		digest := d.put(file)
 		d.service.Want(wallet.Hash(digest))
-		eventually(t, "the table is open", func() bool { return d.loaded(digest) })
+		poll.Until(t, "the table is open", time.Minute, func() bool { return d.loaded(digest) })
 		r := releases.ReleaseOf(d.service.Game(digest), int64(len(file)))
 		if r.Kind != "table" || r.Module != digest || r.MeterVersion != 0 || len(r.Modes) == 0 {
 			t.Errorf("a release of it would be %+v", r)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/table"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/node/releases"
 	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/storage/blobs"
@@ -23,7 +24,7 @@ func TestService_ReplacesATableThatFailsInPlay(t *testing.T) {
 		d := newDesk(t)
 		digest := d.put(file)
 		d.service.Want(wallet.Hash(digest))
-		eventually(t, "the table is open", func() bool { return d.loaded(digest) })
+		poll.Until(t, "the table is open", time.Minute, func() bool { return d.loaded(digest) })
 		spin := func() (wallet.Op, error) {
 			ev := wallet.Evaluation{Basis: wallet.Basis{Digest: wallet.Hash(digest), Round: 1, Nonce: 1}, StakeMinor: 100, Algorithm: 1}
 			return rounds.Evaluate(t.Context(), d.service, gamelogic.Game.Play, wallet.Meta{}, wallet.PlayRequest{}, ev, [32]byte{7})
@@ -40,7 +41,7 @@ func TestService_ReplacesATableThatFailsInPlay(t *testing.T) {
 				t.Fatalf("a spin on the corrupt table: %v, %v; want %v", op, err, want)
 			}
 		}
-		eventually(t, "the table is replaced", func() bool { return d.loaded(digest) })
+		poll.Until(t, "the table is replaced", time.Minute, func() bool { return d.loaded(digest) })
 		if op, err := spin(); err != nil || op.Kind() != wallet.KindPlay || d.metrics.damaged.Load() != 1 {
 			t.Errorf("after the repair: %v, %v, %d corrupt files", op, err, d.metrics.damaged.Load())
 		}

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage/blobs"
 )
@@ -20,7 +21,7 @@ func TestService_DailyCheck(t *testing.T) {
 		d.founded()
 		first := d.ledger.State().Releases(d.game.ID)[0].Module
 		second := d.approved(d.rebuilt("second"))
-		eventually(t, "the module is loaded", func() bool { return d.loaded(second) })
+		poll.Until(t, "the module is loaded", time.Minute, func() bool { return d.loaded(second) })
 		for i, digest := range []registry.Digest{first, second} {
 			path := filepath.Join(d.dir, "blobs", digest.String()[:2], digest.String())
 			data, err := os.ReadFile(path)
@@ -32,8 +33,8 @@ func TestService_DailyCheck(t *testing.T) {
 				t.Fatal("found before its time")
 			}
 			d.days.Add(1)
-			eventually(t, "the damage is found", func() bool { return int(d.metrics.damaged.Load()) == i+1 })
-			eventually(t, "the game is back", func() bool { return d.loaded(digest) })
+			poll.Until(t, "the damage is found", time.Minute, func() bool { return int(d.metrics.damaged.Load()) == i+1 })
+			poll.Until(t, "the game is back", time.Minute, func() bool { return d.loaded(digest) })
 			must(t, d.blobs.Verify(blobs.Digest(digest)))
 		}
 	})
@@ -79,11 +80,11 @@ func TestService_ReplacesACorruptDocument(t *testing.T) {
 					data, _ := os.ReadFile(path)
 					return sha256.Sum256(data) == report
 				}
-				eventually(t, "the report is fetched", intact)
+				poll.Until(t, "the report is fetched", time.Minute, intact)
 				synctest.Wait()
 				must(t, os.WriteFile(path, []byte("corrupt"), 0o600))
 				discover(d, report)
-				eventually(t, "the report is replaced", intact)
+				poll.Until(t, "the report is replaced", time.Minute, intact)
 			})
 		})
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/internal/testkit/binaries"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/internal/util/child"
 )
@@ -46,23 +47,12 @@ func startDev(t *testing.T, program string) *devCluster {
 			t.Errorf("dev: %v", err)
 		}
 	})
-	eventually(t, time.Minute, "the cluster is there", func() bool { _, err := os.Stat(d.file); return err == nil })
+	poll.Until(t, "the cluster is there", time.Minute, func() bool { _, err := os.Stat(d.file); return err == nil })
 	token := d.chaos("token", "--keys", filepath.Join(d.dir, "keys", "tokens.json"))
 	if err := os.WriteFile(d.tokenFile, []byte(token), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	return d
-}
-
-func eventually(t *testing.T, limit time.Duration, what string, holds func() bool) {
-	t.Helper()
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for end := time.Now().Add(limit); !holds(); <-tick.C {
-		if time.Now().After(end) {
-			t.Fatalf("not within %s: %s", limit, what)
-		}
-	}
 }
 
 func (d *devCluster) command(args ...string) *exec.Cmd {
@@ -231,12 +221,12 @@ func TestLong_LiveWithin(t *testing.T) {
 		text, _ := io.ReadAll(response.Body)
 		return strings.TrimSpace(string(text))
 	}
-	eventually(t, time.Minute, "the fault is made", func() bool { return strings.Contains(made(), "disk_slow") })
+	poll.Until(t, "the fault is made", time.Minute, func() bool { return strings.Contains(made(), "disk_slow") })
 	if err := runner.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
 	_ = runner.Wait()
-	eventually(t, 11*time.Second, "the fault is healed", func() bool { return made() == "[]" })
+	poll.Until(t, "the fault is healed", 11*time.Second, func() bool { return made() == "[]" })
 }
 
 // begin starts a runner and returns once its fault is made.
@@ -270,12 +260,12 @@ func (d *devCluster) killRunner(t *testing.T, fault string) {
 	before := d.node(name).PID
 	runner := d.begin(fault)
 	runs := func(pid int) bool { return strings.Contains("SRD", state(pid)) && state(pid) != "" }
-	eventually(t, time.Minute, "the fault is made", func() bool { return !runs(before) })
+	poll.Until(t, "the fault is made", time.Minute, func() bool { return !runs(before) })
 	if err := runner.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
 	_ = runner.Wait()
-	eventually(t, 10*time.Second, name+" runs again", func() bool {
+	poll.Until(t, name+" runs again", 10*time.Second, func() bool {
 		now := d.node(name).PID
 		return runs(now) && (now != before) != paused
 	})
