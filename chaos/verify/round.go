@@ -68,8 +68,9 @@ func findRound(ctx context.Context, cfg Config, ref string) (*extract, error) {
 }
 
 type exported struct {
-	res *edgereelv1.ExportRoundResponse
-	err error
+	node string
+	res  *edgereelv1.ExportRoundResponse
+	err  error
 }
 
 // export asks the nodes in turn until one has the whole round and its seed. Otherwise a replica
@@ -81,7 +82,15 @@ func export(ctx context.Context, cfg Config, want wallet.Ref, withProof bool) (*
 	defer cancel()
 	responses := make(chan exported, len(cfg.Nodes))
 	var best *edgereelv1.ExportRoundResponse
+	var bestNode string
 	var failures []error
+	consider := func(got exported) {
+		if got.err != nil {
+			failures = append(failures, got.err)
+		} else if best == nil || got.res.GetHeadSeq() > best.GetHeadSeq() {
+			best, bestNode = got.res, got.node
+		}
+	}
 	for unasked, pending := cfg.Nodes, 0; (len(unasked) > 0 || pending > 0) && !revealsSeed(best); {
 		if len(unasked) > 0 {
 			name := unasked[0]
@@ -90,14 +99,13 @@ func export(ctx context.Context, cfg Config, want wallet.Ref, withProof bool) (*
 		}
 		select {
 		case got := <-responses:
-			if pending--; got.err != nil {
-				failures = append(failures, got.err)
-			} else if best == nil || got.res.GetHeadSeq() > best.GetHeadSeq() {
-				best = got.res
-			}
+			pending--
+			consider(got)
 		case <-time.After(nodePatience):
 			if best != nil && len(unasked) == 0 {
+				// The slow node may be the leader. By now, a follower has had time to catch up.
 				pending = 0
+				consider(exportAt(ctx, cfg, bestNode, want, withProof))
 			}
 		}
 	}
@@ -116,6 +124,7 @@ func export(ctx context.Context, cfg Config, want wallet.Ref, withProof bool) (*
 }
 
 func exportAt(ctx context.Context, cfg Config, name string, want wallet.Ref, withProof bool) (got exported) {
+	got.node = name
 	node, err := cfg.Client.Node(name, cfg.Token)
 	if err == nil {
 		got.res, err = node.ExportRound(ctx, &edgereelv1.ExportRoundRequest{Round: want.String(), WithProof: withProof})

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -16,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/internal/proofs/fairness"
 	"github.com/edgereel/edgereel/internal/proofs/tree"
 	"github.com/edgereel/edgereel/internal/testkit/memjournal"
+	"github.com/edgereel/edgereel/node/audit"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -372,4 +375,43 @@ func TestRound_PrefersTheMostAdvancedReplica(t *testing.T) {
 	if _, err := Proof(t.Context(), c.cfg, ref.String()); err != nil {
 		t.Error(err)
 	}
+}
+
+// A follower learns of a commit shortly after the client does, and a node's first signature
+// takes a second because it publishes its key.
+func TestProof_IsCurrentDespiteASlowLeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCasino(t, wallet.Version)
+		id := c.open("acme", 1)
+		c.sit(id, "a", "mine")
+		ref := c.spin(id, "a", true)
+		lagging, err := wallet.Restore(c.copies["eu"].shard.Snapshot())
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.leave(id, "a")
+		caughtUp := time.Now().Add(nodePatience / 2)
+		c.extend = func(s *audit.Service) {
+			if time.Now().Before(caughtUp) {
+				s.Replicas[0].State = &copyOf{shard: lagging}
+			}
+		}
+		c.down["ap"] = true
+		cfg := client.Config{HTTP: c.world, Budget: time.Minute, AttemptTimeout: time.Minute}
+		for _, name := range nodeNames {
+			cfg.Nodes = append(cfg.Nodes, client.Node{Name: name, Region: name, Address: name + ":1"})
+		}
+		patient, err := client.New(t.Context(), cfg)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer patient.Close()
+		text, err := Proof(t.Context(), Config{Client: patient, Nodes: nodeNames, Token: "t"}, ref.String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if proved, err := CheckProof(text, pinned); err != nil || proved.Round.Seed == "" {
+			t.Errorf("the proof lacks the seed of a closed session: %v", err)
+		}
+	})
 }
