@@ -48,9 +48,12 @@ type journalLoader struct {
 
 // loadFiles loads the segments in the directory. It recomputes the digests of the
 // newest verify sealed segments: all if verify is 0, and none if it is negative.
-// Unsynced segments are always verified. The caller must hold syncing or have
-// exclusive access.
+// Unsynced segments are always verified. The caller must hold installing and syncing
+// or have exclusive access.
 func (ld *journalLoader) loadFiles(verify int) error {
+	if err := ld.files.removeTempFiles(); err != nil {
+		return err
+	}
 	firsts, err := ld.files.listSegments()
 	if err != nil {
 		return err

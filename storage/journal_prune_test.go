@@ -3,6 +3,8 @@ package storage
 import (
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -148,4 +150,45 @@ func TestJournal_NewReplicaFetchesNothingPruned(t *testing.T) {
 			t.Errorf("at the boundary %d, the files are %q", j.Boundary().Seq, files)
 		}
 	})
+}
+
+// Sync and Pack write temporary files without holding installing.
+func TestJournal_PruningKeepsFilesThatAreBeingWritten(t *testing.T) {
+	for name, write := range map[string]func(*Journal) error{"sync": (*Journal).Sync, "pack": packOnce} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				chain, pending := records(1, 2*testPack+1), make(chan *Journal, 1)
+				cfg := JournalConfig{Dir: t.TempDir(), Shard: 3, SegmentRecords: testSegment}
+				cfg.Fsync = func(<-chan struct{}, func() error) error {
+					if len(pending) > 0 && hasTempFile(t, cfg.Dir) {
+						return (<-pending).DeletePruned(t.Context())
+					}
+					return nil
+				}
+				j := openWith(t, cfg, 2*testPack)
+				synctest.Wait() // for the background sync
+				noError(t, errors.Join(j.Prune(boundaryIn(chain, testSegment)), j.Append(chain)))
+				pending <- j
+				if noError(t, write(j)); j.Deleting() {
+					t.Fatal("the pruned files were not deleted during the write")
+				}
+				checkKept(t, j, chain)
+			})
+		})
+	}
+}
+
+func TestJournal_OpenRemovesTemporaryFiles(t *testing.T) {
+	dir := t.TempDir()
+	noError(t, os.WriteFile(filepath.Join(dir, packSuffix+tempMark+"1"), nil, 0o600))
+	if openWith(t, JournalConfig{Dir: dir}, 0); hasTempFile(t, dir) {
+		t.Error("the draft of a pack survived a restart")
+	}
+}
+
+func hasTempFile(t *testing.T, dir string) bool {
+	t.Helper()
+	names, err := filepath.Glob(filepath.Join(dir, "*"+tempMark+"*"))
+	noError(t, err)
+	return len(names) > 0
 }

@@ -63,6 +63,21 @@ func (jf *journalFiles) readMark() (syncMark, error) {
 	return syncMark{}, &DamageError{File: markName, Group: jf.shape.shard, Offset: 0, Reason: err.Error()}
 }
 
+// removeTempFiles removes what unfinished atomic writes have left. The caller must hold installing
+// and syncing or have exclusive access, because a running write would lose its file too.
+func (jf *journalFiles) removeTempFiles() error {
+	names, err := jf.List()
+	if err != nil {
+		return fmt.Errorf("list temporary files: %w", err)
+	}
+	for _, name := range names {
+		if strings.HasPrefix(name, ".") && strings.Contains(name, tempMark) {
+			_ = jf.Remove(name) // a leftover only wastes disk space
+		}
+	}
+	return nil
+}
+
 // listSegments returns the first sequences of the segment files in order.
 func (jf *journalFiles) listSegments() ([]uint64, error) {
 	names, err := jf.List()
@@ -72,10 +87,6 @@ func (jf *journalFiles) listSegments() ([]uint64, error) {
 	var firsts []uint64
 	for _, name := range names {
 		number, ok := strings.CutSuffix(name, ".seg")
-		if strings.HasPrefix(name, ".") && strings.Contains(name, tempMark) {
-			_ = jf.Remove(name) // an atomic write that never finished
-			continue
-		}
 		if !ok {
 			continue
 		}
