@@ -61,6 +61,7 @@ func (c *Par) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	if err := errors.Join(err, host.Close()); err != nil {
 		return err
 	}
+	c.keepStudioData(sheet, p)
 	text, err := json.MarshalIndent(sheet, "", " ")
 	if err != nil {
 		return fmt.Errorf("write the PAR sheet: %w", err)
@@ -79,6 +80,24 @@ func (c *Par) Do(ctx context.Context, out io.Writer, p *Progress) error {
 		return ErrNo
 	}
 	return nil
+}
+
+// keepStudioData copies the design and the rules, which the module cannot supply, from
+// the output file if that is a valid sheet of the same game.
+func (c *Par) keepStudioData(sheet *gate.PAR, p *Progress) {
+	if info, err := os.Stat(c.Out); err != nil || !info.Mode().IsRegular() {
+		return // reading a pipe or a terminal would block
+	}
+	text, err := os.ReadFile(c.Out)
+	if err != nil {
+		return
+	}
+	old, err := gate.ParsePAR(text)
+	if err != nil || old.ID != sheet.ID || old.Design == nil && old.Rules == nil {
+		return
+	}
+	sheet.Design, sheet.Rules = old.Design, old.Rules
+	p.say("the sheet keeps its design and rules: check that they still describe the game")
 }
 
 // sheet enumerates the outcomes of every bet mode and builds the PAR sheet. The

@@ -1,6 +1,7 @@
 package studio
 
 import (
+	"encoding/json"
 	"errors"
 	"io"
 	"math/big"
@@ -49,6 +50,38 @@ func TestPar(t *testing.T) {
 		if failure.Stage == gate.StagePAR {
 			t.Errorf("%s: %s", failure.Name, failure.Detail)
 		}
+	}
+}
+
+// A new sheet keeps what the studio added to the old one, unless that is another game's.
+func TestPar_KeepsStudioData(t *testing.T) {
+	par := Par{
+		Module: filepath.Join("..", "..", "..", "..", "gamelogic", "testdata", "published", "choice.wasm"),
+		Out:    filepath.Join(t.TempDir(), "par.json"), MaxLeaves: 1e8,
+	}
+	replace := func(old *gate.PAR) *gate.PAR {
+		text, err := json.Marshal(old)
+		if err := errors.Join(err, os.WriteFile(par.Out, text, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		if err := par.Do(t.Context(), io.Discard, &Progress{Out: io.Discard, Now: time.Now}); err != nil {
+			t.Fatal(err)
+		}
+		text, readErr := os.ReadFile(par.Out)
+		sheet, err := gate.ParsePAR(text)
+		if err := errors.Join(readErr, err); err != nil {
+			t.Fatal(err)
+		}
+		return sheet
+	}
+	old := replace(&gate.PAR{}) // an invalid sheet is overwritten
+	old.Design, old.Rules = []byte(`{"note":"our reels"}`), []byte(`{"text":"our rules"}`)
+	if got := replace(old); !strings.Contains(string(got.Design), "our reels") || !strings.Contains(string(got.Rules), "our rules") {
+		t.Errorf("the same game has the design %q and the rules %q", got.Design, got.Rules)
+	}
+	old.ID = "another-game"
+	if got := replace(old); got.Design != nil || got.Rules != nil {
+		t.Errorf("the sheet has another game's design %q and rules %q", got.Design, got.Rules)
 	}
 }
 
