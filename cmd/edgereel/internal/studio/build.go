@@ -156,13 +156,14 @@ func detect(dir string) (project, error) {
 			}
 		}
 	}
+	where := cmp.Or(dir, "the current directory")
 	switch {
 	case len(found) == 1:
 		return found[0], nil
 	case len(found) == 0:
-		return project{}, fmt.Errorf("%w: %s is not a project: it contains none of %s; create one with `edgereel studio init`", ErrUsage, dir, strings.Join(names, ", "))
+		return project{}, fmt.Errorf("%w: %s is not a project: it contains none of %s; create one with `edgereel studio init`", ErrUsage, where, strings.Join(names, ", "))
 	}
-	return project{}, fmt.Errorf("%w: %s has project files for several languages: %s", ErrUsage, dir, strings.Join(why, ", "))
+	return project{}, fmt.Errorf("%w: %s has project files for several languages: %s", ErrUsage, where, strings.Join(why, ", "))
 }
 
 // quoted escapes the glob metacharacters in a directory name.

@@ -141,7 +141,8 @@ func (c *compilation) assemblyScript(ctx context.Context) (string, error) {
 		if _, err := os.Stat(filepath.Join(c.dir, "package-lock.json")); err == nil {
 			how = "ci"
 		}
-		if err := c.run(ctx, nil, npm, how, "--ignore-scripts", "--no-fund", "--no-audit"); err != nil {
+		// With NODE_ENV=production, npm would omit the compiler, which is a dev dependency.
+		if err := c.run(ctx, nil, npm, how, "--include=dev", "--ignore-scripts", "--no-fund", "--no-audit"); err != nil {
 			return "", fmt.Errorf("%w: npm could not install it, and the first build needs access to the npm registry: %w", ErrNoCompiler, err)
 		}
 		if asc = c.asc(); asc == "" {

@@ -50,6 +50,7 @@ func buildOrSkip(t *testing.T, b *Build) BuildReport {
 // PAR sheet says.
 func TestInitAndBuild(t *testing.T) {
 	tier.CI(t)
+	t.Setenv("NODE_ENV", "production") // npm then omits dev dependencies by default
 	for _, language := range sdk.Languages() {
 		t.Run(language, func(t *testing.T) {
 			dir := newProject(t, language)
@@ -224,7 +225,11 @@ func TestCompile_NoProject(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for dir, says := range map[string]string{empty: "is not a project: it contains none of Cargo.toml", both: "several languages: Cargo.toml for rust, *.c for c"} {
+	for dir, says := range map[string]string{
+		"":    "the current directory is not a project",
+		empty: "is not a project: it contains none of Cargo.toml",
+		both:  "several languages: Cargo.toml for rust, *.c for c",
+	} {
 		_, err := Compile(t.Context(), dir, filepath.Join(t.TempDir(), "out.wasm"), &bytes.Buffer{})
 		if !errors.Is(err, ErrUsage) || !strings.Contains(err.Error(), says) {
 			t.Errorf("%v, want %q", err, says)
