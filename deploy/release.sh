@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Builds a release from HEAD: an archive and a Debian package for each architecture, with a
 # static binary and the docs, the TypeScript client as an npm package, and SHA256SUMS. The
-# output is reproducible for the same commit, version and toolchains. Needs Go, git, GNU tar
-# and dpkg-deb, and npm for the client.
+# output is reproducible for the same commit, version and toolchains. Needs git and GNU tar,
+# Go and dpkg-deb for an architecture, and npm for the client.
 #
 #   deploy/release.sh 1.2.0                 everything, into dist/
 #   deploy/release.sh 1.2.0 amd64           this architecture only
@@ -109,12 +109,11 @@ pack_client() (
 	cp "$work/source/LICENSE" .
 	# The README's relative links would lead nowhere in node_modules.
 	sed -i "s|](\.\./\.\./\.\./|](https://github.com/edgereel/edgereel/blob/$commit/|g" README.md
-	npm ci --ignore-scripts --prefer-offline
+	npm ci --include=dev --ignore-scripts --prefer-offline # NODE_ENV=production would omit the compiler
 	npm pkg set "version=$version"
 	npm pack --ignore-scripts=false --loglevel=warn --pack-destination "$1" # the prepack script compiles
 )
 
-notices >"$work/NOTICES"
 made=()
 for target; do
 	if [ "$target" = client ]; then
@@ -122,6 +121,7 @@ for target; do
 		made+=("edgereel-client-$version.tgz")
 		continue
 	fi
+	[ -e "$work/NOTICES" ] || notices >"$work/NOTICES"
 	name=edgereel-$version-linux-$target
 	folder=$work/$name
 	mkdir -p "$folder/systemd" "$folder/image"

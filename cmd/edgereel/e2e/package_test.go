@@ -145,7 +145,8 @@ func TestPackages_Client(t *testing.T) {
 		in(t, root, "cp", "-r", "--parents", path, dir)
 	}
 	commitAll(t, dir)
-	in(t, dir, "deploy/release.sh", "1.0.0-rc.1", "client")
+	// The client needs no Go, and builds even if npm omits dev dependencies by default.
+	in(t, dir, "env", "GOROOT=/nonexistent", "NODE_ENV=production", "deploy/release.sh", "1.0.0-rc.1", "client")
 	const file = "edgereel-client-1.0.0-rc.1.tgz"
 	if checked := in(t, filepath.Join(dir, "dist"), "sha256sum", "--check", "SHA256SUMS"); !strings.Contains(checked, file) {
 		t.Errorf("SHA256SUMS lacks the client:\n%s", checked)
