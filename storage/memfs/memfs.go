@@ -21,6 +21,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/edgereel/edgereel/storage/internal/disk"
@@ -216,14 +217,20 @@ func (m *FS) Open(name string, create bool) (disk.File, error) {
 	return &memFile{fs: m, name: name, data: d}, nil
 }
 
-// Rename renames a file.
+// Rename renames a file. It returns os.ErrNotExist if there is none.
 func (m *FS) Rename(from, to string) error {
-	return m.change("rename", to, func(n map[string]*memData) {
+	var found atomic.Bool // a sync or a crash repeats the change in another goroutine
+	err := m.change("rename", to, func(n map[string]*memData) {
 		if d := n[from]; d != nil {
 			n[to] = d
 			delete(n, from)
+			found.Store(true)
 		}
 	}, path.Dir(from))
+	if err == nil && !found.Load() {
+		return os.ErrNotExist
+	}
+	return err
 }
 
 // Remove removes a file.
