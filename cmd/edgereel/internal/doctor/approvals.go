@@ -7,6 +7,9 @@ import "github.com/edgereel/edgereel/node/config"
 func (c *cluster) approvals() {
 	reported := map[string]bool{}
 	for _, status := range c.view {
+		if r := status.GetRegistry(); r != nil && r.GetLeader() == "" && r.GetRegistrySeq() == 0 {
+			continue // an empty replica does not know the policy
+		}
 		reported[status.GetApprovals()] = true
 	}
 	if reported[config.ApprovalsByName] && !reported[config.ApprovalsByToken] {

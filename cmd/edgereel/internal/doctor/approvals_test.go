@@ -19,3 +19,13 @@ func TestApprovals_OnlyWarns(t *testing.T) {
 		}
 	}
 }
+
+func TestApprovals_IgnoresEmptyReplicas(t *testing.T) {
+	for registry, want := range map[*edgereelv1.RegistryStatus]int{{}: 0, {Leader: "eu"}: 1, {RegistrySeq: 7}: 1} {
+		c := &cluster{}
+		c.view = append(c.view, &edgereelv1.StatusResponse{Approvals: "by-name", Registry: registry})
+		if c.approvals(); len(c.found) != want {
+			t.Errorf("registry {%v}: got %v, want %d warnings", registry, c.found, want)
+		}
+	}
+}

@@ -216,7 +216,7 @@ func (c *cluster) leaders() {
 		// Check only registry voters. Other nodes learn the leader only when they call
 		// the registry, so it is normal for them not to know it.
 		if r := n.Status.GetRegistry(); slices.Contains(r.GetVoters(), n.Name) && r.GetLeader() == "" && c.majority(r.GetVoters()) {
-			c.warn("registry", n.Name+" knows no leader of the release registry: play continues, but no game can be released", "run doctor again in ten seconds; if this persists, check the nodes' logs")
+			c.warn("registry", n.Name+" knows no leader of the release registry, so no game can be released", "run doctor again in ten seconds; if this persists, check the nodes' logs")
 			return
 		}
 	}
