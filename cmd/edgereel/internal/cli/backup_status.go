@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"text/tabwriter"
 	"time"
 
@@ -111,10 +113,14 @@ func (r backupStatusReport) write(out io.Writer, asJSON bool) error {
 	for _, g := range r.Groups {
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", backupGroupName(g.Group), cmp.Or(g.Node, "none"), backupTime(g.RestorePointMS), backupTime(g.SnapshotMS), historyState(g.HistoryComplete))
 	}
+	failing := map[string][]uint32{}
 	for _, g := range r.Groups {
 		if g.Error != "" {
-			fmt.Fprintf(table, "Error in %s: %s\n", backupGroupName(g.Group), g.Error)
+			failing[g.Error] = append(failing[g.Error], g.Group)
 		}
+	}
+	for _, cause := range slices.Sorted(maps.Keys(failing)) {
+		fmt.Fprintf(table, "Error in %s: %s\n", admin.GroupNames(failing[cause]), cause)
 	}
 	printDependsOn(table, r.DependsOn)
 	return table.Flush()

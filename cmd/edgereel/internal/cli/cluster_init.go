@@ -192,8 +192,8 @@ Next:
   2. Start each node there: edgereel node --config node.yaml
   3. Check the cluster: edgereel cluster status --cluster %s
 
-Keep %s off the nodes' hosts: anyone who has the CA can add nodes.
-The CA key can be decrypted only with %s: back that file up separately.
+Protect %s and the voters' directories: they hold the CA key, which can add nodes.
+Your copy of that key can be decrypted only with %s: back that file up separately.
 The administrators' token expires on %s: edgereel cluster issue-token --help
 `, r.ClusterFile, r.Authority, provision.Folder(filepath.Dir(r.Authority)).Identity(), dayOf(r.ExpiresAtMS))
 	return table.Flush()
