@@ -10,6 +10,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
 
@@ -149,15 +150,33 @@ func (c *Client) unseenHosts(ctx context.Context, timeout time.Duration) (hosts 
 }
 
 // Responded returns an error unless a node returned its status.
-func (c *Client) Responded() error {
+func (c *Client) Responded() error { return Responded(c.Nodes) }
+
+// Responded returns an error unless one of the nodes returned its status. If all of them
+// rejected the call for the same reason, such as the token's role, it returns that error.
+func Responded(nodes []Node) error {
 	var errs []error
-	for _, n := range c.Nodes {
+	for _, n := range nodes {
 		if n.Status != nil {
 			return nil
 		}
-		errs = append(errs, n.Err)
+		if !slices.ContainsFunc(errs, func(err error) bool { return isSameRejection(err, n.Err) }) {
+			errs = append(errs, n.Err)
+		}
 	}
-	return fmt.Errorf("no node responded: %w", errors.Join(errs...))
+	if len(errs) == 1 && isRejection(errs[0]) {
+		return errs[0]
+	}
+	return fmt.Errorf("no node returned its status: %w", errors.Join(errs...))
+}
+
+func isRejection(err error) bool {
+	code := client.CodeOf(err)
+	return code != "" && code != client.CodeNoAnswer
+}
+
+func isSameRejection(a, b error) bool {
+	return isRejection(a) && client.CodeOf(a) == client.CodeOf(b)
 }
 
 // View returns the status responses of the nodes that responded.

@@ -7,7 +7,25 @@ import (
 	"testing"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
 )
+
+func TestResponded_RejectionIsNoOutage(t *testing.T) {
+	rejects := Node{Err: &client.Error{Effect: client.NotApplied, Code: "wrong_role"}}
+	silent := Node{Err: &client.Error{Effect: client.Unknown, Code: client.CodeNoAnswer}}
+	for want, nodes := range map[string][]Node{
+		"not_applied: wrong_role":                                                  {rejects, rejects, rejects},
+		"no node returned its status: unknown: no_answer":                          {silent},
+		"no node returned its status: not_applied: wrong_role\nunknown: no_answer": {rejects, silent, rejects},
+	} {
+		if err := Responded(nodes); err == nil || err.Error() != want {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+	if err := Responded([]Node{rejects, {Status: &edgereelv1.StatusResponse{}}}); err != nil {
+		t.Errorf("got %v, although a node returned its status", err)
+	}
+}
 
 func TestCluster_MembersComeFromResponses(t *testing.T) {
 	voters := []string{"eu", "stopped-voter", "forgotten-voter"}

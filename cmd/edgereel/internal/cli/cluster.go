@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -181,21 +180,20 @@ func (s *clusterStatus) Run(ctx context.Context, std *streams) error {
 
 // newStatusReport combines the nodes' status responses. It fails if no node responded.
 func newStatusReport(nodes []admin.Node) (*statusReport, error) {
+	if err := admin.Responded(nodes); err != nil {
+		return nil, err
+	}
 	report := &statusReport{
 		Schema: 1, Members: []memberReport{}, Shards: []shardReport{}, Nodes: []nodeReport{}, Unreachable: []string{},
 	}
 	var view admin.View
-	var errs []error
 	for _, n := range nodes {
 		if n.Err != nil {
-			report.Unreachable, errs = append(report.Unreachable, n.Name), append(errs, n.Err)
+			report.Unreachable = append(report.Unreachable, n.Name)
 			continue
 		}
 		view = append(view, n.Status)
 		report.add(n.Status)
-	}
-	if len(view) == 0 {
-		return nil, fmt.Errorf("no node responded: %w", errors.Join(errs...))
 	}
 	report.completeShards(view)
 	report.addHealth(view)
