@@ -207,7 +207,7 @@ func (r *statementReport) print(out io.Writer) error {
 		return table.Flush()
 	}
 	fmt.Fprintln(table, "TIME\tOPERATION\tCHANGE\tBALANCE\tDETAILS")
-	fmt.Fprintf(table, "\topening balance\t\t%s\n", money(r.OpeningMinor))
+	fmt.Fprintf(table, "\topening balance\t\t%s\t\n", money(r.OpeningMinor))
 	for _, l := range r.Lines {
 		change := ""
 		if l.ChangeMinor != 0 {

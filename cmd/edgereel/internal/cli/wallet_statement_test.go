@@ -102,3 +102,15 @@ func TestStatement_Request(t *testing.T) {
 		t.Errorf("%v, %v", req, err)
 	}
 }
+
+func TestStatement_DetailsLineUpWithTheirHeading(t *testing.T) {
+	report := &statementReport{Currency: "EUR", Exponent: 2, Lines: []*operationReport{{Kind: "deposit", BalanceMinor: 200000, Transaction: "pay-1"}}}
+	var out bytes.Buffer
+	if err := report.print(&out); err != nil {
+		t.Fatal(err)
+	}
+	lines := strings.Split(out.String(), "\n")
+	if strings.Index(lines[0], "DETAILS") != strings.Index(lines[2], "pay-1") {
+		t.Errorf("the details are not under their heading:\n%s", &out)
+	}
+}
