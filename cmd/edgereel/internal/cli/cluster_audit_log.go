@@ -49,9 +49,11 @@ type auditEventReport struct {
 
 // Help is shown by --help.
 func (*clusterAuditLog) Help() string {
-	return `Lists who changed keys, tokens, members, upgrades, profiles and releases, and who
-resolved rounds, oldest first. The cluster never removes an event. Requires the auditor
-or admin role.
+	return `Lists who changed keys, tokens, members, upgrades, profiles and releases, oldest
+first. The cluster never removes an event. Requires the auditor or admin role.
+
+Payments, blocks and round resolutions are in the ledger instead: see edgereel wallet
+statement.
 
 The table leaves out the nodes' digests unless --action or --actor selects them.
 
@@ -60,7 +62,7 @@ Exit codes: 0 listed, 1 rejected or cluster unreachable, 2 usage.
 Examples:
   edgereel cluster audit-log --day yesterday
   edgereel cluster audit-log --from 2026-11-01 --to 2026-12-01
-  edgereel cluster audit-log --actor acme/carla --action resolve
+  edgereel cluster audit-log --actor acme/carla --action operator
   edgereel cluster audit-log --after 1200 --limit 100 --json`
 }
 
