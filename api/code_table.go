@@ -58,7 +58,7 @@ var codes = []Code{
 	{"signature_not_yet_valid", retryable, connect.CodeUnauthenticated, plain, "Sign the same request again, and check your clock."},
 	{"wrong_network", notApplied, connect.CodePermissionDenied, plain, "Call from one of the operator's allowed networks, or ask an administrator to change them."},
 	{"stale_revision", notApplied, connect.CodeFailedPrecondition, plain, "Read the access policy again, and send its current revision."},
-	{"wrong_role", notApplied, connect.CodePermissionDenied, plain, "Use a token issued for this wallet and purpose."},
+	{"wrong_role", notApplied, connect.CodePermissionDenied, plain, "Use a token that has the role for this call."},
 	{"wrong_wallet", notApplied, connect.CodePermissionDenied, plain, "Use a token issued for this wallet and purpose."},
 	{"wrong_game", notApplied, connect.CodePermissionDenied, plain, "Launch that game from the lobby."},
 	{"code_used", notApplied, connect.CodeUnauthenticated, plain, "Launch the game again from the lobby."},
@@ -110,7 +110,7 @@ var codes = []Code{
 	{"too_many_grants", notApplied, connect.CodeFailedPrecondition, plain, "Cancel one of the wallet's grants, or wait until one ends."},
 
 	// Sessions and rounds.
-	{"unknown_game", notApplied, connect.CodeNotFound, plain, "List the games with ListGames."},
+	{"unknown_game", notApplied, connect.CodeNotFound, plain, "List the games with ListGames or edgereel games."},
 	{"unknown_mode", notApplied, connect.CodeInvalidArgument, plain, "List the game's modes with ListGames."},
 	{"game_disabled", notApplied, connect.CodeFailedPrecondition, plain, "Choose another game."},
 	{"mode_suspended", notApplied, connect.CodeFailedPrecondition, plain, "Choose another mode or game. Open rounds can still be finished."},

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -38,6 +39,9 @@ Examples:
 func (c *backupNow) Run(ctx context.Context, std *streams) error {
 	return c.within(ctx, std, c.Within, func(ctx context.Context, h *admin.Client) error {
 		request, err := requestBackup(ctx, h)
+		if call, ok := errors.AsType[*client.Error](err); ok && call.Effect == client.Unknown {
+			call.Hint = "Check the target with `edgereel backup status`. It is safe to request the backup again."
+		}
 		if err != nil {
 			return err
 		}

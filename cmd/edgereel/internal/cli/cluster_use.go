@@ -75,7 +75,7 @@ func (c *clusterUse) Run(ctx context.Context, std *streams) error {
 
 func choose(std *streams, path string) error {
 	if other := os.Getenv(clusterfile.EnvName); other != "" {
-		fmt.Fprintf(std.err, "%s=%s overrides the default cluster in this shell: unset it.\n", clusterfile.EnvName, other)
+		fmt.Fprintf(std.err, "%s=%s overrides the default cluster in this shell: unset it, or pass --cluster.\n", clusterfile.EnvName, other)
 	}
 	return clusterfile.Remember(path)
 }

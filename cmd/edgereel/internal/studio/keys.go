@@ -15,7 +15,7 @@ import (
 // KeysNew holds the flags of `edgereel studio keys new`.
 type KeysNew struct {
 	Out    string `help:"File for the private key; the public key is written to FILE.pub." required:"" placeholder:"FILE" type:"path"`
-	Studio string `help:"Studio name to use in the command printed for the administrator." default:"NAME" placeholder:"NAME"`
+	Studio string `help:"Studio name to use in the command printed for the administrator (default: a placeholder)." default:"NAME" placeholder:"NAME"`
 	JSON   bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
