@@ -42,6 +42,8 @@ func (j *Jackpots) add(other *Jackpots) {
 type potAudit struct {
 	Jackpots
 	wins     map[wallet.PotID][]win
+	declined map[wallet.PotID]decline // the claims that no win follows in their shard
+	owners   map[uint32]map[wallet.ID]string
 	problems []check.Problem
 }
 
@@ -65,7 +67,10 @@ func sortedPots[V any](m map[wallet.PotID]V) []wallet.PotID {
 
 // checkJackpots sets r.Jackpots if there are any, and returns the problems that no single record shows.
 func (r *Report) checkJackpots(ctx context.Context, cfg *Config, replicas []*replica, shards []*inspection, goal map[uint32]uint64) ([]check.Problem, error) {
-	p := &potAudit{Jackpots: Jackpots{Notes: []string{}}, wins: map[wallet.PotID][]win{}}
+	p := &potAudit{
+		Jackpots: Jackpots{Notes: []string{}}, owners: map[uint32]map[wallet.ID]string{},
+		wins: map[wallet.PotID][]win{}, declined: map[wallet.PotID]decline{},
+	}
 	unread := maps.Clone(goal)
 	for _, x := range shards {
 		if a := x.first.audit; a != nil {
@@ -76,8 +81,9 @@ func (r *Report) checkJackpots(ctx context.Context, cfg *Config, replicas []*rep
 				delete(unread, a.shard)
 			}
 			p.add(&a.jackpots)
+			p.owners[a.shard] = a.Jackpots.Owners
 			p.Waiting += len(a.Jackpots.Claims)
-			p.compareCounters(&a.Jackpots, head, whole)
+			p.compareCounters(a, head, whole)
 		}
 	}
 	for _, id := range sortedPots(p.wins) {
@@ -90,7 +96,7 @@ func (r *Report) checkJackpots(ctx context.Context, cfg *Config, replicas []*rep
 	p.note(p.termsUnknown > 0, "not checked: whether %d rounds drew under their brand's terms, because this run did not read the brand's settings or the wallet's opening", p.termsUnknown)
 	p.note(p.claimsUnknown > 0, "not checked: the claims of %d payments, which precede what was read", p.claimsUnknown)
 	p.note(p.winsUnknown > 0, "not checked: the ranges of %d prizes, because their wallets' openings were not read and several brands have a pot of that name", p.winsUnknown)
-	p.note(p.Declined > 0, "not checked: the amounts at which capped pots declined %d claims, because no journal records them", p.Declined)
+	p.note(p.Declined > 0, "checked only against a lower bound: the amounts at which capped pots declined %d claims, because the ledger does not record them", p.Declined)
 	if p.Pots > 0 || p.Draws > 0 {
 		r.Jackpots = &p.Jackpots
 	}
@@ -128,7 +134,8 @@ func (s *jackpotState) group(id wallet.PotID) wallet.PotID {
 }
 
 // compareCounters checks a shard's counters, and collects its wins. A part of a journal only sets a lower bound.
-func (p *potAudit) compareCounters(s *jackpotState, head *edgereelv1.ShardHead, whole bool) {
+func (p *potAudit) compareCounters(a *auditor, head *edgereelv1.ShardHead, whole bool) {
+	s := &a.Jackpots
 	read, counted, members := map[wallet.PotID]potSums{}, map[wallet.PotID]potSums{}, map[wallet.PotID][]wallet.PotID{}
 	for _, c := range head.GetJackpots() {
 		id := jackpot.PotIDFrom(c.GetPot())
@@ -149,8 +156,11 @@ func (p *potAudit) compareCounters(s *jackpotState, head *edgereelv1.ShardHead, 
 		}
 		if id.Operator == "" {
 			p.winsUnknown += len(pot.Wins)
-		} else {
-			p.wins[id] = append(p.wins[id], pot.Wins...)
+			continue
+		}
+		p.wins[id] = append(p.wins[id], pot.Wins...)
+		if a.Epoch == head.GetEpoch() {
+			p.declined[id] = p.declined[id].stricter(pot.Declined)
 		}
 	}
 	for _, id := range sortedPots(read) {
@@ -181,6 +191,7 @@ func (p *potAudit) checkWins(id wallet.PotID) {
 		case w.Empties && w.ToMinor < leastMinor:
 			p.fault(id, w.Shard, w.Seq, "win %d is less than the pot: it ends at %d, after contributions of at least %d", w.Number, w.ToMinor, leastMinor)
 		}
+		p.problems = append(p.problems, w.Declined.check(id, w.FromMinor)...)
 		previous = w
 	}
 }

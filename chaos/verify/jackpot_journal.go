@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sort"
 
 	"github.com/edgereel/edgereel/chaos/check"
 	"github.com/edgereel/edgereel/internal/casino/jackpot"
@@ -23,6 +24,10 @@ type jackpotState struct {
 	Claims []claim
 	// FirstSeq is the first operation after those that were skipped.
 	FirstSeq uint64
+	// PaidSeq is the latest claim that was paid. A shard pays its claims in order.
+	PaidSeq uint64
+	// Cluster is the shard's cluster, if a restore or a draw has shown it since operations were skipped.
+	Cluster string
 }
 
 type poolSettings struct {
@@ -33,6 +38,39 @@ type poolSettings struct {
 type potHistory struct {
 	Contributed wallet.PotAmount
 	Wins        []win
+	// OthersMinor is the least by which the pot's total exceeds Contributed.
+	OthersMinor int64
+	// Declined is the claim with the highest bound since the last win.
+	Declined decline
+}
+
+// decline is a claim that got nothing. Its roll had to win unless LeastPaidMinor had left the pot.
+type decline struct {
+	Shard          uint32
+	Seq            uint64
+	LeastPaidMinor int64
+}
+
+func (d decline) stricter(e decline) decline {
+	if e.LeastPaidMinor > d.LeastPaidMinor {
+		return e
+	}
+	return d
+}
+
+// check takes the pot's paid sum at any time after the claim was declined.
+func (d decline) check(id wallet.PotID, paidMinor int64) []check.Problem {
+	if d.Seq == 0 || paidMinor >= d.LeastPaidMinor {
+		return nil
+	}
+	return []check.Problem{potProblem(jackpotCheck, id, d.Shard, d.Seq, "the claim got nothing, but the pot held enough for its roll to win")}
+}
+
+// dropsFromMinor returns the least that a capped pot must hold beyond its seed for the claim to win.
+func (c *claim) dropsFromMinor() int64 {
+	return int64(sort.Search(int(c.Tier.CapMinor-c.Tier.SeedMinor), func(fund int) bool {
+		return fairness.CheckAward(c.Tier, c.Roll, &wallet.PayJackpot{Number: 1, SeedMinor: c.Tier.SeedMinor, ToMinor: int64(fund)}) == nil
+	}))
 }
 
 type claim struct {
@@ -47,6 +85,8 @@ type win struct {
 	FromMinor, ToMinor, ContributedMinor int64
 	// Empties is true if the prize is known to be below the cap, so that it must be the whole pot.
 	Empties bool
+	// Declined precedes the win in its shard.
+	Declined decline
 }
 
 func (s *jackpotState) pot(id wallet.PotID) *potHistory {
@@ -59,6 +99,15 @@ func (s *jackpotState) pot(id wallet.PotID) *potHistory {
 func (s *jackpotState) skip() {
 	clear(s.Pools)
 	s.Claims, s.FirstSeq = nil, 0
+	s.enter("")
+}
+
+// enter follows a possible restore, which can undo other shards' wins and contributions.
+func (s *jackpotState) enter(cluster string) {
+	s.Cluster = cluster
+	for _, pot := range s.Pots {
+		pot.OthersMinor, pot.Declined = 0, decline{}
+	}
 }
 
 func (s *jackpotState) followSettings(seq uint64, op wallet.Op) {
@@ -68,6 +117,8 @@ func (s *jackpotState) followSettings(seq uint64, op wallet.Op) {
 		if s.Pools[o.Operator] = (poolSettings{}); o.Settings != nil {
 			s.Pools[o.Operator] = poolSettings{o.Settings.Jackpots, o.Settings.JackpotCluster}
 		}
+	case *wallet.NewEpoch:
+		s.enter(o.Cluster)
 	case *wallet.OpenWallet:
 		s.Owners[o.Wallet] = o.Operator
 	case *wallet.Deposit:
@@ -109,12 +160,19 @@ func (a *auditor) checkTerms(f *check.Fact, o *wallet.Play, res *wallet.Result) 
 				want = p.Terms()
 			}
 		}
-		// Skipped operations may include a restore, which holds the pools.
-		switch held := settings.Cluster != a.Cluster; {
-		case owner == "", a.Partial && (!known || want != "" && o.Jackpot.Terms == ""):
+		cluster := a.Cluster
+		if a.Partial {
+			// Skipped operations may include a restore, which holds the pools. A draw shows that they run.
+			if o.Jackpot.Terms != "" {
+				a.Jackpots.Cluster = cmp.Or(a.Jackpots.Cluster, settings.Cluster)
+			}
+			cluster = a.Jackpots.Cluster
+		}
+		switch {
+		case owner == "", a.Partial && (!known || want != "" && cluster == ""):
 			a.jackpots.termsUnknown++
 			return
-		case held && !a.Partial:
+		case settings.Cluster != cluster:
 			want = ""
 		}
 	}
@@ -163,12 +221,16 @@ func (a *auditor) countPayment(f *check.Fact, o *wallet.PayJackpot, res *wallet.
 			a.faultIn(f, jackpotCheck, err.Error())
 		}
 		id, paid.ContributedMinor, paid.Empties = c.Pot, c.ContributedMinor, o.PrizeMinor() < cmp.Or(c.Tier.CapMinor, wallet.MaxPrizeMinor)
+		if c.ID.Epoch == f.Epoch { // an older claim may get its award from before the restore
+			s.pot(id).bound(&c, &paid)
+		}
 		s.Claims = slices.Delete(s.Claims, i, i+1)
-	case a.Partial && o.Claim.Seq < s.FirstSeq:
+	case a.Partial && s.PaidSeq < o.Claim.Seq && o.Claim.Seq < s.FirstSeq:
 		a.jackpots.claimsUnknown++
 	default:
 		a.faultIn(f, jackpotCheck, fmt.Sprintf("a jackpot is paid for sequence %d, where this round has no waiting claim", o.Claim.Seq))
 	}
+	s.PaidSeq = max(s.PaidSeq, o.Claim.Seq)
 	if o.Number == 0 {
 		a.jackpots.Declined++
 		return
@@ -176,4 +238,15 @@ func (a *auditor) countPayment(f *check.Fact, o *wallet.PayJackpot, res *wallet.
 	a.jackpots.Wins++
 	pot := s.pot(id)
 	pot.Wins = append(pot.Wins, paid)
+}
+
+// bound follows the least that the pot's total can be: the end of the shard's last prize, plus what
+// the shard has contributed since it paid that prize. The registry reads that with every claim.
+func (p *potHistory) bound(c *claim, paid *win) {
+	if paid.Number == 0 {
+		p.Declined = p.Declined.stricter(decline{paid.Shard, paid.Seq, p.OthersMinor + c.ContributedMinor - c.dropsFromMinor() + 1})
+		return
+	}
+	paid.Declined, p.Declined = p.Declined, decline{}
+	p.OthersMinor = max(p.OthersMinor, paid.ToMinor-p.Contributed.Minor-1) // 1 covers the fractions
 }

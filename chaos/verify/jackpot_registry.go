@@ -26,18 +26,21 @@ type potView struct {
 	// accounts has every pot. The value is nil if only shards know it.
 	accounts map[wallet.PotID]*edgereelv1.JackpotAccount
 	counters map[wallet.PotID]map[uint32]potSums
+	// newest holds the replica that reported each shard's counters.
+	newest map[uint32]*replica
 	// absent lists the shards of which no replica responded.
 	absent              []uint32
 	restored, restoring bool
 }
 
 func viewPots(replicas []*replica) *potView {
-	v := &potView{accounts: map[wallet.PotID]*edgereelv1.JackpotAccount{}, counters: map[wallet.PotID]map[uint32]potSums{}}
+	v := &potView{accounts: map[wallet.PotID]*edgereelv1.JackpotAccount{}, counters: map[wallet.PotID]map[uint32]potSums{}, newest: map[uint32]*replica{}}
 	held := shardsOf(replicas)
 	for _, shard := range held {
-		head := slices.MaxFunc(replicas, func(a, b *replica) int {
+		v.newest[shard] = slices.MaxFunc(replicas, func(a, b *replica) int {
 			return cmp.Compare(a.heads[shard].GetShardSeq(), b.heads[shard].GetShardSeq())
-		}).heads[shard]
+		})
+		head := v.newest[shard].heads[shard]
 		v.restored = v.restored || head.GetEpoch() > 1
 		for _, c := range head.GetJackpots() {
 			id := jackpot.PotIDFrom(c.GetPot())
@@ -85,13 +88,19 @@ func (v *potView) reading(id wallet.PotID, shard uint32) wallet.PotAmount {
 // violation only if every node responds, because the newest replicas are then among them.
 func (p *potAudit) compareRegistry(ctx context.Context, cfg *Config, replicas []*replica, everyNode bool) error {
 	first, offline := viewPots(replicas), cfg.Copies != nil
-	before, now, open := first, first, sortedPots(first.accounts)
+	older, before, now, open := first, first, first, sortedPots(first.accounts)
+	compare := func(id wallet.PotID) []check.Problem {
+		found := now.compareReadings(first, id, offline)
+		if now.restoring {
+			return found
+		}
+		return append(found, p.declined[id].check(id, now.accounts[id].GetPaidMinor())...)
+	}
 	for began := time.Now(); ; {
+		recent := sync.OnceValue(func() []prize { return now.prizesSince(ctx, older, p.owners) })
 		open = slices.DeleteFunc(open, func(id wallet.PotID) bool {
-			read, exact := len(now.compareReadings(first, id, offline)) == 0, now.prizesReach(now, id)
-			bounded := read && !exact && time.Since(began) > cfg.CatchUp/2 && now.prizesReach(before, id)
-			p.note(bounded, "checked only within bounds: the sum that %s has awarded, because a prize was always on its way", id)
-			return read && exact || bounded
+			// The first view can be hours old, so the journals are never read from there.
+			return len(compare(id)) == 0 && (now.awarded(id, now.sums(id)) || older != first && before.awarded(id, before.paidOfAwards(id, older, recent())))
 		})
 		if len(open) == 0 || offline || time.Since(began)+potPause > potPatience*cfg.CatchUp {
 			break
@@ -101,14 +110,14 @@ func (p *potAudit) compareRegistry(ctx context.Context, cfg *Config, replicas []
 		}
 		again := askAgain(ctx, replicas)
 		if everyNode = everyNode && len(again) == len(replicas); len(again) > 0 {
-			before, now = now, viewPots(again)
+			older, before, now = before, now, viewPots(again)
 		}
 		if first.restoring {
-			first, before = now, now
+			first, older, before = now, now, now
 		}
 	}
 	for _, id := range open {
-		for _, problem := range append(now.compareReadings(first, id, offline), now.comparePrizes(before, id)...) {
+		for _, problem := range append(compare(id), now.comparePrizes(before, id)...) {
 			if !everyNode {
 				problem.Check = check.Untold
 			}
@@ -163,16 +172,14 @@ func (v *potView) awardedMinor(id wallet.PotID) int64 {
 	return a.GetPaidMinor() - a.GetRemovedMinor() - a.GetUnpaidMinor()
 }
 
-// prizesReach reports whether the awarded and the paid sums have reached each other's earlier
-// values. If before is v, they must be equal.
-func (v *potView) prizesReach(before *potView, id wallet.PotID) bool {
-	paid := before.sums(id)
-	return paid.paidToMinor <= v.accounts[id].GetPaidMinor() && paid.paidMinor <= v.awardedMinor(id) &&
-		(len(v.absent) > 0 || before.awardedMinor(id) <= v.sums(id).paidMinor)
+// awarded reports whether the registry has awarded exactly what was paid, apart from absent shards.
+func (v *potView) awarded(id wallet.PotID, paid potSums) bool {
+	missingMinor := v.awardedMinor(id) - paid.paidMinor
+	return paid.paidToMinor <= v.accounts[id].GetPaidMinor() && (missingMinor == 0 || missingMinor > 0 && len(v.absent) > 0)
 }
 
 func (v *potView) comparePrizes(before *potView, id wallet.PotID) []check.Problem {
-	if v.restoring || v.prizesReach(v, id) {
+	if v.restoring || v.awarded(id, v.sums(id)) {
 		return nil
 	}
 	sums, kind := v.sums(id), jackpotCheck

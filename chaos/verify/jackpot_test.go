@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"context"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -254,21 +255,95 @@ func TestJackpots_WaitsForTheRegistry(t *testing.T) {
 	})
 }
 
-func TestJackpots_PrizesOnTheirWayAreBounded(t *testing.T) {
-	view := func(awardedMinor, paidMinor int64) *potView {
-		return &potView{
-			accounts: map[wallet.PotID]*edgereelv1.JackpotAccount{miniPot: {PaidMinor: awardedMinor}},
-			counters: map[wallet.PotID]map[uint32]potSums{miniPot: {1: {paidMinor: paidMinor}}},
-		}
+// winningNode lets the players play before each response, and reports older counters than accounts.
+type winningNode struct {
+	Node
+
+	pots *pots
+}
+
+func (n winningNode) GetShards(ctx context.Context) (*edgereelv1.GetShardsResponse, error) {
+	res, err := n.Node.GetShards(ctx)
+	if err != nil {
+		return nil, err
 	}
-	for i, tc := range []struct {
-		before, now *potView
-		agrees      bool
-	}{{view(10, 8), view(20, 15), true}, {view(10, 8), view(10, 8), false}, {view(10, 2), view(15, 7), false}, {view(2, 10), view(7, 15), false}} {
-		if tc.now.prizesReach(tc.before, miniPot) != tc.agrees {
-			t.Errorf("case %d: want %t", i, tc.agrees)
-		}
+	for paidMinor := n.pots.mini().PaidMinor; n.pots.mini().PaidMinor < paidMinor+2; {
+		n.pots.playBoth(2)
 	}
+	res.Jackpots = accountsOf(*n.pots.book)
+	return res, nil
+}
+
+func TestJackpots_APrizeIsAlwaysOnItsWay(t *testing.T) {
+	for _, stolenMinor := range []int64{0, 1, -1} {
+		synctest.Test(t, func(t *testing.T) {
+			p := newPots(t)
+			p.mini().PaidMinor += stolenMinor
+			c := p.reach()
+			defer c.Close()
+			r, err := meet(t.Context(), winningNode{liveNode{c, "eu", "t"}, p})
+			succeed(t, err)
+			var a potAudit
+			succeed(t, a.compareRegistry(t.Context(), &Config{CatchUp: 2 * potPause}, []*replica{r}, true))
+			if want := int(stolenMinor * stolenMinor); len(a.problems) != want || check.Count(a.problems, check.Untold) != want || len(a.Notes) != 0 {
+				t.Errorf("with %d stolen, found %v and the notes %q", stolenMinor, a.problems, a.Notes)
+			}
+		})
+	}
+}
+
+// The registry decides claims as if the capped pot were empty, and all its sums stay right.
+func TestJackpots_ACappedPotIsHeldBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, path := newPots(t), filepath.Join(t.TempDir(), "checkpoint")
+		grand := func() *jackpot.Pot { return &p.book.Pots[0] }
+		playUntilWon := func() {
+			for wins := grand().Wins; grand().Wins == wins; {
+				p.playStep()
+			}
+			p.read()
+		}
+		p.playBoth(200)
+		p.begin()
+		playUntilWon()
+		p.passes(Config{Checkpoint: path}, "lower bound")
+		for range 250 {
+			hiddenMinor := grand().FundMinor()
+			grand().Total.Minor -= hiddenMinor
+			p.playStep()
+			grand().Total.Minor += hiddenMinor
+		}
+		for _, next := range []func(){p.read, playUntilWon} {
+			next()
+			for _, cfg := range []Config{{}, {Checkpoint: path}} {
+				if found := p.run(cfg).Found; !strings.Contains(fmt.Sprint(found), "held enough") || check.Count(found, check.Untold) != 0 {
+					t.Errorf("found %v", found)
+				}
+			}
+		}
+	})
+}
+
+func TestJackpots_PruningExcusesNoLaterLie(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPots(t)
+		var settings *wallet.Operator
+		rewrite(p.house, func(o *wallet.Operator) bool { return o.Operator == "acme" }, func(o *wallet.Operator) { settings = o })
+		p.prune(p.head() - 1)
+		settings.Settings.Revision++
+		p.apply(settings)
+		p.deposit("acme", p.id)
+		p.playBoth(24)
+		p.passes(Config{}, "taken as given")
+		rewrite(p.house, paysMini, func(o *wallet.PayJackpot) { o.Claim.Seq = 1 })
+		rewrite(p.house, func(o *wallet.Play) bool { return o.Jackpot.Tier == 0 }, func(o *wallet.Play) { o.Jackpot.Terms = "" })
+		found := fmt.Sprint(p.run(Config{}).Found)
+		for _, want := range []string{"no waiting claim", "draw is missing"} {
+			if !strings.Contains(found, want) {
+				t.Errorf("found %s, want %q", found, want)
+			}
+		}
+	})
 }
 
 func TestJackpots_AfterAnUnevenRestore(t *testing.T) {
