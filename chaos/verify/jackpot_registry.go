@@ -97,10 +97,10 @@ func (p *potAudit) compareRegistry(ctx context.Context, cfg *Config, replicas []
 		return append(found, p.declined[id].check(id, now.accounts[id].GetPaidMinor())...)
 	}
 	for began := time.Now(); ; {
-		recent := sync.OnceValue(func() []prize { return now.prizesSince(ctx, older, p.owners) })
+		recent := sync.OnceValue(func() map[wallet.PotID][]prize { return now.prizesSince(ctx, older, p.owners) })
 		open = slices.DeleteFunc(open, func(id wallet.PotID) bool {
 			// The first view can be hours old, so the journals are never read from there.
-			return len(compare(id)) == 0 && (now.awarded(id, now.sums(id)) || older != first && before.awarded(id, before.paidOfAwards(id, older, recent())))
+			return len(compare(id)) == 0 && (now.awarded(id, now.sums(id)) || older != first && before.awardsWerePaid(id, older, recent()))
 		})
 		if len(open) == 0 || offline || time.Since(began)+potPause > potPatience*cfg.CatchUp {
 			break

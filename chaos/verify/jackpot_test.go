@@ -292,6 +292,51 @@ func TestJackpots_APrizeIsAlwaysOnItsWay(t *testing.T) {
 	}
 }
 
+// Two brands have busy pots of the same name, whose ranges overlap. If the run has not read the
+// wallets' openings, one brand's prize must not cover an award that the other has lost.
+func TestJackpots_BusyPotsOfTwoBrands(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPots(t)
+		var settings *wallet.Operator
+		rewrite(p.second, func(o *wallet.Operator) bool { return o.Operator == "acme" }, func(o *wallet.Operator) { settings = o })
+		settings.Operator = "rival"
+		p.second.apply(settings)
+		acme, rival := p.second.id, p.second.open("rival", 3)
+		sessions := map[wallet.ID]uint64{acme: p.second.session}
+		play := func(id wallet.ID, rounds int) {
+			p.second.id, p.second.session = id, sessions[id]
+			sessions[id]++
+			p.second.begin()
+			for range rounds {
+				p.second.playStep()
+			}
+			p.second.end()
+			p.read()
+		}
+		play(rival, 48)
+		c := p.reach()
+		defer c.Close()
+		view := func() *potView {
+			play(acme, 24)
+			play(rival, 24)
+			r, err := meet(t.Context(), liveNode{c, "eu", "t"})
+			succeed(t, err)
+			return viewPots([]*replica{r})
+		}
+		older, before, now := view(), view(), view()
+		account := before.accounts[miniPot]
+		for _, owners := range []map[wallet.ID]string{{acme: "acme", rival: "rival"}, {acme: "acme"}, {rival: "rival"}, nil} {
+			recent := now.prizesSince(t.Context(), older, map[uint32]map[wallet.ID]string{2: owners})
+			for stolenMinor := int64(-200); stolenMinor <= 200; stolenMinor++ {
+				account.RemovedMinor = -stolenMinor
+				if agrees := before.awardsWerePaid(miniPot, older, recent); agrees != (stolenMinor == 0 && owners[rival] != "") {
+					t.Errorf("with %d stolen and the owners %v, the sums agree: %t", stolenMinor, owners, agrees)
+				}
+			}
+		}
+	})
+}
+
 // The registry decides claims as if the capped pot were empty, and all its sums stay right.
 func TestJackpots_ACappedPotIsHeldBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
