@@ -164,19 +164,20 @@ func Responded(nodes []Node) error {
 			errs = append(errs, n.Err)
 		}
 	}
-	if len(errs) == 1 && isRejection(errs[0]) {
+	if len(errs) == 1 && IsRejection(errs[0]) {
 		return errs[0]
 	}
 	return fmt.Errorf("no node returned its status: %w", errors.Join(errs...))
 }
 
-func isRejection(err error) bool {
+// IsRejection reports whether err is a node's response, and not a failure to reach the node.
+func IsRejection(err error) bool {
 	code := client.CodeOf(err)
 	return code != "" && code != client.CodeNoAnswer
 }
 
 func isSameRejection(a, b error) bool {
-	return isRejection(a) && client.CodeOf(a) == client.CodeOf(b)
+	return IsRejection(a) && client.CodeOf(a) == client.CodeOf(b)
 }
 
 // View returns the status responses of the nodes that responded.

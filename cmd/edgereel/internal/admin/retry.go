@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/edgereel/edgereel/client"
@@ -47,6 +49,11 @@ func rejected(err error) bool {
 // Step tries a request on each node in turn. It stops when the request succeeds or
 // fails with a non-retryable error.
 func (c *Client) Step(ctx context.Context, do func(n *client.NodeCaller) error) error {
+	return c.step(ctx, nil, do)
+}
+
+// step is Step after an earlier step that failed, or nil.
+func (c *Client) step(ctx context.Context, earlier error, do func(n *client.NodeCaller) error) error {
 	var last error
 	for _, node := range c.order() {
 		caller, err := c.Node(node, c.Token)
@@ -57,7 +64,7 @@ func (c *Client) Step(ctx context.Context, do func(n *client.NodeCaller) error) 
 			return err
 		}
 		if ctx.Err() != nil {
-			return errors.Join(err, ctx.Err())
+			return interrupted(ctx, err, cmp.Or(last, earlier))
 		}
 		// If the node did not respond or cannot serve the request, move it to the end
 		// of the order for later requests. Also prefer the previous node's error, if
@@ -69,6 +76,18 @@ func (c *Client) Step(ctx context.Context, do func(n *client.NodeCaller) error) 
 		last = err
 	}
 	return &retry{cmp.Or(last, errNoMember)}
+}
+
+// interrupted returns the error of an attempt that the end of ctx cut short. The attempt decides
+// the effect, so the earlier failure, which usually names the cause, is added only as text.
+func interrupted(ctx context.Context, err, earlier error) error {
+	if !errors.Is(err, ctx.Err()) {
+		err = errors.Join(err, ctx.Err())
+	}
+	if call, ok := errors.AsType[*client.Error](earlier); ok && IsRejection(call) && !IsRejection(err) {
+		return fmt.Errorf("%w; an earlier attempt failed: %s", err, strings.TrimPrefix(call.Error(), fmt.Sprint(call.Effect, ": ")))
+	}
+	return err
 }
 
 // retry is the error of a step that failed on every node and can be retried.
@@ -93,9 +112,10 @@ func (t *TimeoutError) Unwrap() error { return errors.Join(t.Last, context.Deadl
 // Until calls c.Step repeatedly. It stops when the callback reports completion, a
 // non-retryable error occurs, or ctx expires.
 func (c *Client) Until(ctx context.Context, do func(n *client.NodeCaller) (done bool, err error)) error {
+	var err error
 	for {
 		done := false
-		err := c.Step(ctx, func(n *client.NodeCaller) (err error) {
+		err = c.step(ctx, err, func(n *client.NodeCaller) (err error) {
 			done, err = do(n)
 			return err
 		})

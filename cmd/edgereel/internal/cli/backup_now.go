@@ -39,7 +39,7 @@ Examples:
 func (c *backupNow) Run(ctx context.Context, std *streams) error {
 	return c.within(ctx, std, c.Within, func(ctx context.Context, h *admin.Client) error {
 		request, err := requestBackup(ctx, h)
-		if call, ok := errors.AsType[*client.Error](err); ok && call.Effect == client.Unknown {
+		if call, ok := errors.AsType[*client.Error](err); ok && (call.Effect == client.Unknown || call.Code == "unavailable") {
 			call.Hint = "Check the target with `edgereel backup status`. It is safe to request the backup again."
 		}
 		if err != nil {

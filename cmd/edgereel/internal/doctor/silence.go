@@ -35,7 +35,7 @@ func whySilent(ctx context.Context, address string, roots *x509.CertPool, failed
 	case errors.Is(failed, admin.ErrOtherNode):
 		return Silence{Says: failed.Error(), Do: "give it an address of its own in the cluster file"}
 	}
-	if code := client.CodeOf(failed); code != "" && code != client.CodeNoAnswer {
+	if code := client.CodeOf(failed); admin.IsRejection(failed) {
 		return Silence{
 			Says: "it rejects the request: " + failed.Error(), Do: "issue a new token with `edgereel cluster issue-token`, and write it to the cluster file with --into",
 			Ours: true, ByTime: code == "token_expired" || code == "token_not_yet_valid",
