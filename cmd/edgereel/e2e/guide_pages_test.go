@@ -30,11 +30,12 @@ const (
 )
 
 // withDisaster surrounds the runbook. Before it, a casino logs in and plays, and the hosts and the
-// administrators' files are lost. After it, the casino plays with that login.
+// administrators' files are lost. After it, the wallet of the guide's practice has the same balance,
+// even if its deposit is repeated, and the casino plays with that login.
 func withDisaster(t *testing.T, steps []block) []block {
 	t.Helper()
-	steps = append(steps, block{script: "edgereel play --cluster casino --game harbor-lines --rounds 3\n"})
-	commands := 0
+	const balance = `edgereel wallet show "$(cat wallet.txt)" --cluster casino --json | grep -o '"balance_minor":"*[1-9][0-9]*'`
+	commands := 1 // the last one plays
 	for _, b := range steps {
 		commands += strings.Count(b.script, "\n") + strings.Count(b.script, "&&") + strings.Count(b.script, "|") + strings.Count(b.script, ";")
 	}
@@ -44,9 +45,14 @@ func withDisaster(t *testing.T, steps []block) []block {
 	return slices.Concat([]block{
 		{script: "edgereel cluster issue-token acme --role operator --login --cluster prod/cluster.json | edgereel cluster login - --name casino\n" +
 			"edgereel play --cluster casino --game harbor-lines --rounds 10\n" +
+			balance + " > balance.txt\n" +
 			"edgereel backup now --cluster prod/cluster.json\n"},
 		{kind: "stopped", script: "rm -r prod plan.yaml\n"},
-	}, steps)
+	}, steps, []block{
+		{script: `edgereel wallet deposit "$(cat wallet.txt)" --amount 5000 --transaction test-1 --reason test --cluster prod-2/cluster.json` + "\n" +
+			balance + " | diff balance.txt -\n" +
+			"edgereel play --cluster casino --game harbor-lines --rounds 3\n"},
+	})
 }
 
 // withMistake prepares what the reconciliation examples assume. A mistaken deposit is followed by
