@@ -23,6 +23,8 @@ const (
 	// playFundsMinor limits the balance that a long run starts with, unless the stake is high.
 	playFundsMinor = 10_000_000
 	playTokenTTL   = 24 * 60 * 60
+	// playOpenConcurrency is the number of wallets that are opened at once.
+	playOpenConcurrency = 16
 	// codeSeamless refuses a deposit, because the casino keeps the balance.
 	codeSeamless = "seamless_wallet"
 )
@@ -161,7 +163,7 @@ func (p *playCommand) seats(ctx context.Context, file *clusterfile.File) ([]load
 		return nil, err
 	}
 	defer c.Close()
-	open := load.OpenConfig{Currency: playCurrency, AmountMinor: p.fundsMinor(), TTLSeconds: playTokenTTL}
+	open := load.OpenConfig{Currency: playCurrency, AmountMinor: p.fundsMinor(), TTLSeconds: playTokenTTL, Concurrency: playOpenConcurrency}
 	open.ToppedUp = func(amountMinor int64) { p.depositedMinor.Add(amountMinor) }
 	for _, n := range file.Nodes {
 		open.HomeRegions = append(open.HomeRegions, n.Region)
