@@ -91,6 +91,13 @@ func TestStaffTokens(t *testing.T) {
 	h.ok(h.runAny("cluster", "status"))
 	h.refused(h.runAny("cluster", "rotate", "seeds"), "wrong_role")
 	h.ok(h.runAny("cluster", "login", h.ok(h.run("cluster", "token", "bob", "--role", "admin,auditor", "--login"))))
+	h.refused(h.runAny("cluster", "use", "staging"), "is not one of your clusters")
+	h.refused(h.runAny("cluster", "use", h.path(founders[0])), "give the path of its cluster.json")
+	h.refused(h.runAny("cluster", "use", h.path(founders[0], "node.yaml")), "read cluster file")
+	h.ok(h.runAny("cluster", "use", "audit"))
+	if got := h.ok(h.runAny("cluster", "use", h.readFile().Path)); got != "* "+h.readFile().Path+"\n  audit\n  prod" {
+		t.Errorf("with a file as the default, the clusters are %q", got)
+	}
 	if got := h.ok(h.runAny("cluster", "use", "audit")); got != "* audit\n  prod" {
 		t.Errorf("the clusters are %q", got)
 	}

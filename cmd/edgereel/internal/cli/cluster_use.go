@@ -2,8 +2,11 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
@@ -11,7 +14,7 @@ import (
 
 // clusterUse is `edgereel cluster use`.
 type clusterUse struct {
-	Name string `arg:"" optional:"" help:"A cluster that you have logged in to."`
+	Name string `arg:"" optional:"" help:"A cluster that you have logged in to, or a cluster file."`
 	JSON bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
@@ -24,13 +27,14 @@ type useReport struct {
 
 // Help is shown by --help.
 func (*clusterUse) Help() string {
-	return `Lists the clusters that you have logged in to. With a name, it makes that cluster
-the default until the next login, use or dev. --cluster and EDGEREEL_CLUSTER also
-accept a name, and override the default.
+	return `Lists the clusters that you have logged in to. With a name or a cluster file, such as
+the one that dev prints, it makes that cluster the default until the next login, use or
+dev. --cluster and EDGEREEL_CLUSTER accept the same values, and override the default.
 
 Examples:
   edgereel cluster use
-  edgereel cluster use staging`
+  edgereel cluster use staging
+  edgereel cluster use sandbox/cluster.json`
 }
 
 // Run sets the default cluster if a name is given, and lists the clusters.
@@ -39,17 +43,19 @@ func (c *clusterUse) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	if c.Name != "" && !slices.Contains(names, c.Name) {
-		return fmt.Errorf("%q is not one of your clusters %q: add it with `edgereel cluster login`", c.Name, names)
+	if c.Name != "" {
+		path, err := c.path(names)
+		if err == nil {
+			err = choose(std, path)
+		}
+		if err != nil {
+			return err
+		}
+		noteChange(ctx)
 	}
 	files := map[string]string{}
 	for _, name := range names {
 		path, err := clusterfile.Named(name)
-		if err == nil && name == c.Name {
-			if err = choose(std, path); err == nil {
-				noteChange(ctx)
-			}
-		}
 		if err != nil {
 			return err
 		}
@@ -60,7 +66,9 @@ func (c *clusterUse) Run(ctx context.Context, std *streams) error {
 	if c.JSON {
 		return printJSON(std.out, report)
 	}
-	if len(names) == 0 {
+	if found != "" && report.Chosen == "" {
+		fmt.Fprintln(std.out, "*", found)
+	} else if len(names) == 0 {
 		fmt.Fprintln(std.out, "No cluster yet: `edgereel cluster login` adds one.")
 	}
 	for _, name := range names {
@@ -71,6 +79,18 @@ func (c *clusterUse) Run(ctx context.Context, std *streams) error {
 		fmt.Fprintln(std.out, mark, name)
 	}
 	return nil
+}
+
+// path returns the file of the cluster that the argument names.
+func (c *clusterUse) path(names []string) (string, error) {
+	if slices.Contains(names, c.Name) {
+		return clusterfile.Named(c.Name)
+	}
+	_, err := clusterfile.Read(c.Name)
+	if _, unreadable := errors.AsType[*fs.PathError](err); unreadable && filepath.Ext(c.Name) == "" {
+		return "", fmt.Errorf("%q is not one of your clusters %q: add it with `edgereel cluster login`, or give the path of its cluster.json", c.Name, names)
+	}
+	return c.Name, err
 }
 
 func choose(std *streams, path string) error {
