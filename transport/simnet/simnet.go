@@ -1,12 +1,12 @@
 // Package simnet is an in-memory packet network of named hosts. Each direction between
-// two hosts has a delay, jitter and loss rate, and can be cut. A test may change these
-// while packets are in flight. In a testing/synctest bubble the network uses only
+// two hosts has a delay, jitter, loss rate and bandwidth, and can be cut. A test may change
+// these while packets are in flight. In a testing/synctest bubble the network uses only
 // virtual time, and all randomness comes from Config.Rand.
 //
 // If a packet reaches a host that is up but has no socket on that port, the host sends
 // the equivalent of ICMP "port unreachable". Sockets report it through OnRefused.
 //
-// Bandwidth and fragmentation are not modeled, and only jitter reorders packets.
+// Fragmentation is not modeled, and only jitter reorders packets.
 // Packets over 1500 bytes are dropped.
 //
 // # Concurrency
@@ -41,6 +41,11 @@ type Path struct {
 	Repeat float64       // probability that a packet arrives a second time, later
 	Damage float64       // probability that one bit of a packet is flipped
 	Cut    bool          // nothing arrives, packets in flight included
+	// BandwidthMbit limits the path to that many Mbit/s, or is 0 for no limit. Packets then
+	// wait in a queue of 100 ms, which drops them when it is full. Jitter does not reorder them.
+	BandwidthMbit float64
+	// LossBurst, if set, turns Loss into outages of this length, with the same average rate.
+	LossBurst time.Duration
 }
 
 // Config describes a network.
@@ -67,6 +72,7 @@ type Network struct {
 	byIP    map[netip.Addr]*host
 	sockets map[netip.AddrPort]*socket
 	paths   map[[2]string]Path
+	wires   map[[2]string]*wire
 	flights flights
 	sent    uint64 // orders packets that are due at the same time
 	lost    uint64
@@ -87,7 +93,7 @@ func New(cfg Config) *Network {
 	n := &Network{
 		cfg: cfg, wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
 		hosts: map[string]*host{}, byIP: map[netip.Addr]*host{},
-		sockets: map[netip.AddrPort]*socket{}, paths: map[[2]string]Path{},
+		sockets: map[netip.AddrPort]*socket{}, paths: map[[2]string]Path{}, wires: map[[2]string]*wire{},
 	}
 	go n.deliver()
 	return n
@@ -264,13 +270,14 @@ func (n *Network) send(from, to netip.AddrPort, data []byte) {
 	// Always draw all the random numbers, so that changing one path does not shift the
 	// random sequence for the others.
 	lost, jitter, repeat, damage, bit := n.cfg.Rand.Float64(), n.cfg.Rand.Float64(), n.cfg.Rand.Float64(), n.cfg.Rand.Float64(), n.cfg.Rand.Int()
-	if lost < path.Loss || path.Cut {
+	due, arrives := n.wire(src.name, dst.name).carry(path, time.Now(), len(data), lost, jitter)
+	if !arrives {
 		n.lost++
 		n.mu.Unlock()
 		return
 	}
 	f := flight{
-		due:  time.Now().Add(path.Delay + time.Duration(jitter*float64(path.Jitter))),
+		due:  due,
 		from: from, to: to, src: src, dst: dst, data: append([]byte(nil), data...), reply: reply,
 	}
 	if damage < path.Damage && len(data) > 0 {
