@@ -27,12 +27,15 @@ const (
 // meshVersion is the byte a server sends once it has accepted a peer.
 const meshVersion = 1
 
+// A byte of these flags follows meshVersion. Releases up to v0.5.0 neither send nor read it.
+const featureRaft2 = 1 << 0 // the server reads version 2 of package raftnet's format
+
 // MaxDatagramBytes is the largest datagram payload that fits every path that supports
 // QUIC. quic-go may silently drop a larger one (quic-go issue 4983).
 const MaxDatagramBytes = 1150
 
 // Conn is a connection to a verified peer. Only the side that dialed opens streams.
-// Only writes and the atomic fields change after creation.
+// Only writes, distance and the atomic fields change after creation.
 type Conn struct {
 	endpoint  *Endpoint
 	quic      *quic.Conn
@@ -43,6 +46,10 @@ type Conn struct {
 	expiry    *time.Timer // closes the connection when the peer's certificate expires
 	closeOnce sync.Once
 	writes    sharedWrites // used by Raft's streams
+	distance  distance
+	features  byte // the server's flags, on the side that dialed
+
+	openedStreams, closedStreams atomic.Uint64
 
 	// established is set once both ends have accepted a mesh connection. provenCerts
 	// supersedes peerCerts if the peer has changed its key since the handshake.
@@ -132,32 +139,32 @@ func (c *Conn) sayAccepted() error {
 	if err != nil {
 		return fmt.Errorf("accept connection of %s: %w", c.peer, err)
 	}
-	if _, err := stream.Write([]byte{meshVersion}); err != nil {
+	if _, err := stream.Write([]byte{meshVersion, featureRaft2}); err != nil {
 		return fmt.Errorf("accept connection of %s: %w", c.peer, err)
 	}
-	// The dialer cancels the stream as soon as it has read the byte, so Close may fail
+	// The dialer cancels the stream as soon as it has read the bytes, so Close may fail
 	// harmlessly.
 	_ = stream.Close()
 	return nil
 }
 
-func awaitAccepted(ctx context.Context, qc *quic.Conn) error {
+func awaitAccepted(ctx context.Context, qc *quic.Conn) (features byte, err error) {
 	stream, err := qc.AcceptUniStream(ctx)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	if deadline, ok := ctx.Deadline(); ok {
 		_ = stream.SetReadDeadline(deadline)
 	}
-	var version [1]byte
-	if _, err := io.ReadFull(stream, version[:]); err != nil {
-		return fmt.Errorf("read mesh version: %w", err)
+	var greeting [2]byte
+	if n, err := io.ReadFull(stream, greeting[:]); n == 0 {
+		return 0, fmt.Errorf("read mesh version: %w", err)
 	}
-	if version[0] != meshVersion {
-		return fmt.Errorf("peer speaks mesh version %d, this process %d", version[0], meshVersion)
+	if greeting[0] != meshVersion {
+		return 0, fmt.Errorf("peer speaks mesh version %d, this process %d", greeting[0], meshVersion)
 	}
 	stream.CancelRead(codeDone)
-	return nil
+	return greeting[1], nil
 }
 
 // OpenStream opens a stream to the peer. It blocks while the peer's stream limit is
@@ -227,6 +234,13 @@ func (c *Conn) RemoteAddr() net.Addr { return c.quic.RemoteAddr() }
 func (c *Conn) RTT() time.Duration {
 	s := c.quic.ConnectionStats()
 	return min(s.SmoothedRTT, s.LatestRTT)
+}
+
+// hasRTT is false while quic-go still reports its default instead of a measured round trip.
+func (c *Conn) hasRTT() bool {
+	const fallback, handshakePackets = 100 * time.Millisecond, 20
+	s := c.quic.ConnectionStats()
+	return s.MinRTT != fallback || s.MeanDeviation > 0 || s.PacketsReceived > handshakePackets
 }
 
 // ConnStats holds the statistics of a connection since it was opened.

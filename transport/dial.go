@@ -40,7 +40,8 @@ func (e *Endpoint) Dial(ctx context.Context, addr, alpn string, want Want) (*Con
 	if err != nil {
 		return nil, fmt.Errorf("dial %s for %s: %w", addr, alpn, explain(err))
 	}
-	if err := awaitAccepted(ctx, qc); err != nil {
+	features, err := awaitAccepted(ctx, qc)
+	if err != nil {
 		if closed, ok := errors.AsType[*quic.ApplicationError](err); ok && closed.Remote && closed.ErrorCode == codeRevoked && e.cfg.OnRevoked != nil {
 			e.cfg.OnRevoked()
 		}
@@ -52,6 +53,7 @@ func (e *Endpoint) Dial(ctx context.Context, addr, alpn string, want Want) (*Con
 		_ = qc.CloseWithError(codeUntrusted, "identity refused")
 		return nil, fmt.Errorf("dial %s for %s: %w", addr, alpn, err)
 	}
+	conn.features = features
 	conn.followKeyChanges()
 	e.dialed.Add(1)
 	return conn, nil

@@ -29,9 +29,9 @@ type MeshConfig struct {
 	UseReturnPath bool
 }
 
-// Mesh keeps one connection per peer and protocol. Connections are dialed on demand
+// Mesh keeps one connection per peer, protocol and lane. They are dialed on demand
 // and dropped when they fail, and concurrent callers share one dial. The peer's
-// certificate must name the requested node. The mutex guards groups and raftServed.
+// certificate must name the requested node. The mutex guards the fields below it.
 type Mesh struct {
 	cfg   MeshConfig
 	cache *connCache
@@ -39,6 +39,7 @@ type Mesh struct {
 
 	mu         sync.Mutex
 	groups     map[uint32]*raftLayer
+	pools      map[string]*lanePool
 	raftServed bool
 }
 
@@ -47,7 +48,7 @@ func NewMesh(cfg MeshConfig) (*Mesh, error) {
 	if cfg.Endpoint == nil || cfg.Resolve == nil {
 		return nil, errors.New("open mesh: Endpoint and Resolve are required")
 	}
-	m := &Mesh{cfg: cfg, gone: newExitEvidence(cfg.OnGone), groups: map[uint32]*raftLayer{}}
+	m := &Mesh{cfg: cfg, gone: newExitEvidence(cfg.OnGone), groups: map[uint32]*raftLayer{}, pools: map[string]*lanePool{}}
 	m.cache = newConnCache(m.dial, func(node, alpn string, cause error) {
 		m.gone.ended(node, cause)
 		if cfg.OnDown != nil {
@@ -67,10 +68,10 @@ func (m *Mesh) Conn(ctx context.Context, node, alpn string) (*Conn, error) {
 
 // RTT returns the smallest round-trip time among the open connections to a node. It
 // uses the smallest because a rarely used connection may still report an inflated
-// value from a slow handshake. ok is false if no connection is open.
+// value from a slow handshake. ok is false if no open connection has measured one.
 func (m *Mesh) RTT(node string) (rtt time.Duration, ok bool) {
 	for _, alpn := range MeshALPNs() {
-		if conn := m.cache.live(connKey{peer: node, alpn: alpn}); conn != nil {
+		if conn := m.cache.live(connKey{peer: node, alpn: alpn}); conn != nil && conn.hasRTT() {
 			if d := conn.RTT(); !ok || d < rtt {
 				rtt, ok = d, true
 			}
@@ -119,7 +120,10 @@ func (m *Mesh) resolve(ctx context.Context, node string) (string, error) {
 	return udp.String(), nil
 }
 
-type connKey struct{ peer, alpn string }
+type connKey struct {
+	peer, alpn string
+	lane       int
+}
 
 // connCache keeps one live connection per key and lets concurrent callers share
 // one dial. The mutex guards slots and closed; it is never held while dialing.
@@ -217,9 +221,12 @@ func (c *connCache) fill(key connKey, slot *connSlot) {
 	slot.conn, slot.err = c.dial(c.ctx, key)
 	close(slot.ready)
 	if slot.err == nil {
+		if key.lane != 0 {
+			slot.conn.closeWhenUnused(c.ctx)
+		}
 		select {
 		case <-slot.conn.Done():
-			if c.onDown != nil {
+			if c.onDown != nil && key.lane == 0 {
 				c.onDown(key.peer, key.alpn, slot.conn.Err())
 			}
 		case <-c.ctx.Done():

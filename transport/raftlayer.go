@@ -17,8 +17,8 @@ import (
 
 const (
 	// groupHeaderTimeout limits the wait for the group number at the start of a
-	// stream.
-	groupHeaderTimeout = 2 * time.Second
+	// stream. It allows for repeated loss, because a dead peer's connection ends anyway.
+	groupHeaderTimeout = 30 * time.Second
 	// raftBacklog is how many streams may wait for a group's Accept.
 	raftBacklog = 64
 )
@@ -98,15 +98,19 @@ func (l *raftLayer) Accept() (net.Conn, error) {
 }
 
 func (l *raftLayer) Dial(node raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+	return l.dial(context.Background(), node, 0, timeout)
+}
+
+func (l *raftLayer) dial(ctx context.Context, node raft.ServerAddress, lane int, timeout time.Duration) (net.Conn, error) {
 	if l.broken != nil {
 		return nil, l.broken
 	}
-	ctx, cancel := context.WithCancel(context.Background())
 	if timeout > 0 {
+		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, timeout)
+		defer cancel()
 	}
-	defer cancel()
-	conn, err := l.mesh.Conn(ctx, string(node), ALPNRaft)
+	conn, err := l.mesh.Lane(ctx, string(node), ALPNRaft, lane)
 	if err != nil {
 		return nil, fmt.Errorf("dial raft group %d: %w", l.group, err)
 	}

@@ -26,6 +26,7 @@ var _ net.Conn = (*Stream)(nil)
 func newStream(conn *Conn, stream *quic.Stream) *Stream {
 	s := &Stream{conn: conn, quic: stream, writer: make(chan struct{}, 1)}
 	s.writer <- struct{}{}
+	conn.openedStreams.Add(1)
 	return s
 }
 
@@ -75,6 +76,7 @@ func (s *Stream) Abort(code uint64) {
 }
 
 func (s *Stream) closed() {
+	s.conn.closedStreams.Add(1)
 	if s.onClose != nil {
 		s.onClose()
 	}

@@ -8,10 +8,9 @@
 //
 // The requests on a stream reach the consumer in order, and the responses return in
 // the same order. Any failure closes the stream, so a response is never duplicated or
-// matched to the wrong request. The package inspects requests only to recognize
-// heartbeats.
+// matched to the wrong request.
 //
-// # Wire format, version 1
+// # Wire format
 //
 // A stream begins with the byte 0xE7 and the version. Each frame consists of the
 // length of the rest (uint32, big-endian), the kind (1 byte) and the body. Requests
@@ -21,6 +20,11 @@
 //
 // The streams of [Heartbeats] use the same framing. Each request frame holds a batch of
 // heartbeats, and its response frame holds their responses in the same order.
+//
+// Version 2 adds two things, which are used only if the stream layer says that the peer reads
+// them. If a stream's version byte is 2, its requests are one DEFLATE stream, flushed after
+// each request. And a snapshot can be sent as an offer, numbered pieces on any streams, and
+// an end with its digest (snapshot_wire.go).
 //
 // # Concurrency
 //

@@ -75,7 +75,7 @@ func (l *heartbeatLink) take(ready bool) []*pendingHeartbeat {
 }
 
 func (l *heartbeatLink) run() {
-	if s, err := l.streams.dial(l.target); err == nil {
+	if s, err := l.streams.dial(l.target, route{}); err == nil {
 		l.use(s)
 	}
 	select {
@@ -150,7 +150,7 @@ func (l *heartbeatLink) write(s *stream, batch []*pendingHeartbeat) (err error) 
 	if s.buf, err = encodeHeartbeats(s.buf, batch); err != nil {
 		return err
 	}
-	l.streams.setDeadline(s.conn.SetWriteDeadline, l.streams.cfg.Timeout)
+	setDeadline(s.conn.SetWriteDeadline, l.streams.cfg.Timeout)
 	if _, err := s.conn.Write(s.buf); err != nil {
 		return fmt.Errorf("send heartbeats: %w", err)
 	}
@@ -158,7 +158,7 @@ func (l *heartbeatLink) write(s *stream, batch []*pendingHeartbeat) (err error) 
 }
 
 func (l *heartbeatLink) read(s *stream, batch []*pendingHeartbeat) error {
-	l.streams.setDeadline(s.conn.SetReadDeadline, l.streams.cfg.Timeout)
+	setDeadline(s.conn.SetReadDeadline, l.streams.cfg.Timeout)
 	responses, err := readHeartbeatResponses(s.r, len(batch))
 	if err != nil {
 		return fmt.Errorf("receive heartbeat responses: %w", err)

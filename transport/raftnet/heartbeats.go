@@ -79,8 +79,8 @@ func (t *Transport) BatchHeartbeat(target raft.ServerAddress, due time.Time, wan
 // serve responds to a peer's batches until the stream fails.
 func (h *Heartbeats) serve(conn net.Conn) {
 	defer h.streams.drop(conn)
-	r := bufio.NewReader(conn)
-	if readPreface(r) != nil {
+	r, err := readPreface(bufio.NewReader(conn))
+	if err != nil {
 		return
 	}
 	var frame []byte
@@ -101,7 +101,7 @@ func (h *Heartbeats) serve(conn net.Conn) {
 		if frame, err = encodeHeartbeatResponses(frame, responses); err != nil {
 			return
 		}
-		h.streams.setDeadline(conn.SetWriteDeadline, h.streams.cfg.Timeout)
+		setDeadline(conn.SetWriteDeadline, h.streams.cfg.Timeout)
 		if _, err := conn.Write(frame); err != nil {
 			return
 		}

@@ -2,6 +2,7 @@ package raftnet
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -11,12 +12,24 @@ import (
 // responses. hashicorp/raft calls its AppendEntries method from a single goroutine.
 type pipeline struct {
 	transport *Transport
-	stream    *stream
+	target    raft.ServerAddress
+	stream    atomic.Pointer[stream]
 	sent      chan *future
 	done      chan raft.AppendFuture
 	closed    chan struct{}
 	closing   sync.Once
+
+	// Only AppendEntries uses these fields. last is the newest request, or nil.
+	route  route
+	routed time.Time
+	last   *future
 }
+
+// distantInFlightFactor lengthens the pipeline to a distant peer, where most requests are on the wire.
+const distantInFlightFactor = 4
+
+// rerouteEvery is how often a busy pipeline checks that its route still suits the link.
+const rerouteEvery = 100 * time.Millisecond
 
 // future is the pending result of a pipelined request. Its err field is set before the
 // answered channel is closed.
@@ -40,18 +53,23 @@ func (f *future) answer(err error)                      { f.err = err; close(f.a
 
 // AppendEntriesPipeline opens a pipeline to a replica.
 func (t *Transport) AppendEntriesPipeline(_ raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
-	s, err := t.dial(target)
+	r := t.route(target)
+	s, err := t.dial(target, r)
 	if err != nil {
 		return nil, err
 	}
-	_ = s.conn.SetDeadline(time.Time{})
+	inFlight := t.cfg.MaxInFlight
+	if r.distant {
+		inFlight *= distantInFlightFactor
+	}
 	p := &pipeline{
-		transport: t, stream: s, closed: make(chan struct{}),
-		// The capacity is MaxInFlight-2 because two more requests can be in flight
+		transport: t, target: target, route: r, closed: make(chan struct{}),
+		// The capacity is inFlight-2 because two more requests can be in flight
 		// outside the channel: one that receive is handling, and one that was sent and
 		// is waiting to be queued.
-		sent: make(chan *future, t.cfg.MaxInFlight-2), done: make(chan raft.AppendFuture, t.cfg.MaxInFlight-2),
+		sent: make(chan *future, inFlight-2), done: make(chan raft.AppendFuture, inFlight-2),
 	}
+	p.stream.Store(s)
 	if !t.start(p.receive) {
 		t.drop(s.conn)
 		return nil, ErrClosed
@@ -76,13 +94,13 @@ func (p *pipeline) receive() {
 	for {
 		select {
 		case f := <-p.sent:
-			p.transport.setDeadline(p.stream.conn.SetReadDeadline, p.transport.cfg.Timeout)
-			failed, err := p.stream.receive(f.response)
+			s := p.stream.Load()
+			failed, err := s.receive(f.response, p.transport.cfg.StallTimeout)
 			f.answer(err)
 			if failed {
 				// Close just the stream. hashicorp/raft closes the pipeline when it
 				// sees the error.
-				_ = p.stream.conn.Close()
+				_ = s.conn.Close()
 			}
 			select {
 			case p.done <- f:
@@ -99,21 +117,57 @@ func (p *pipeline) receive() {
 	}
 }
 
-// AppendEntries sends a request. It blocks while MaxInFlight requests await their
-// responses.
+// AppendEntries sends a request. It blocks while the pipeline is full.
 func (p *pipeline) AppendEntries(q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	f := &future{start: time.Now(), request: q, response: a, answered: make(chan struct{})}
-	p.transport.setDeadline(p.stream.conn.SetWriteDeadline, p.transport.cfg.Timeout)
-	if err := p.stream.send(q); err != nil {
+	if f.start.Sub(p.routed) >= rerouteEvery {
+		p.routed = f.start
+		p.reroute()
+	}
+	if err := p.stream.Load().send(q); err != nil {
 		return nil, err
 	}
 	select {
 	case p.sent <- f:
+		p.last = f
 		return f, nil
 	case <-p.closed:
 		return nil, errPipelineDown
 	case <-p.transport.closed:
 		return nil, ErrClosed
+	}
+}
+
+// reroute moves the pipeline to a new stream if its route has changed. It first waits for the
+// requests in flight, so that none is overtaken. After a failure, the old stream stays.
+func (p *pipeline) reroute() {
+	t := p.transport
+	r := t.route(p.target)
+	if r == p.route {
+		return
+	}
+	if p.last != nil {
+		select {
+		case <-p.last.answered:
+		case <-p.closed:
+			return
+		case <-t.closed:
+			return
+		}
+		if p.last.err != nil {
+			return
+		}
+	}
+	s, err := t.dial(p.target, r)
+	if err != nil {
+		return
+	}
+	p.route = r
+	t.drop(p.stream.Swap(s).conn)
+	select {
+	case <-p.closed: // Close may have seen only the old stream
+		t.drop(s.conn)
+	default:
 	}
 }
 
@@ -124,7 +178,7 @@ func (p *pipeline) Consumer() <-chan raft.AppendFuture { return p.done }
 func (p *pipeline) Close() error {
 	p.closing.Do(func() {
 		close(p.closed)
-		p.transport.drop(p.stream.conn)
+		p.transport.drop(p.stream.Load().conn)
 	})
 	return nil
 }

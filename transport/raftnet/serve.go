@@ -2,6 +2,7 @@ package raftnet
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"github.com/klauspost/compress/flate"
 )
 
 // Pauses after a failed Accept.
@@ -78,20 +80,24 @@ func (t *Transport) serve(conn net.Conn) {
 	}
 }
 
-func readPreface(r io.Reader) error {
+// readPreface returns the reader for the stream's requests.
+func readPreface(r *bufio.Reader) (io.Reader, error) {
 	var preface [2]byte
 	if _, err := io.ReadFull(r, preface[:]); err != nil {
-		return fmt.Errorf("read stream preface: %w", err)
+		return nil, fmt.Errorf("read stream preface: %w", err)
 	}
-	if preface != [2]byte{prefaceMagic, wireVersion} {
-		return fmt.Errorf("read stream preface: %x is not version %d of this protocol", preface, wireVersion)
+	switch preface {
+	case [2]byte{prefaceMagic, wireVersion}:
+		return r, nil
+	case [2]byte{prefaceMagic, wireCompressed}:
+		return flate.NewReader(r), nil
 	}
-	return nil
+	return nil, fmt.Errorf("read stream preface: %x is not a known version of this protocol", preface)
 }
 
 func (s *serving) read() error {
-	r := bufio.NewReaderSize(s.conn, readBuffer)
-	if err := readPreface(r); err != nil {
+	r, err := readPreface(bufio.NewReaderSize(s.conn, readBuffer))
+	if err != nil {
 		return err
 	}
 	for {
@@ -109,39 +115,54 @@ func (s *serving) read() error {
 	}
 }
 
-// handle delivers one request. For InstallSnapshot it also waits for the response,
-// because the consumer reads the snapshot from the same stream.
+// handle serves one request. r is the rest of the stream.
 func (s *serving) handle(r io.Reader, request any) error {
 	t := s.t
 	answer := make(chan raft.RPCResponse, 1)
 	rpc := raft.RPC{Command: request, RespChan: answer}
-	taken := answer
-	if q, ok := request.(*raft.InstallSnapshotRequest); ok {
-		rpc.Reader = io.LimitReader(r, q.Size)
-		taken = make(chan raft.RPCResponse, 1)
-	}
 	select {
-	case s.answers <- taken:
+	case s.answers <- answer:
 	case <-s.broken:
 		return io.ErrClosedPipe
 	case <-t.closed:
 		return ErrClosed
 	}
-	if fn := t.heartbeatFn(); fn != nil && isHeartbeat(request) {
+	switch q := request.(type) {
+	case *raft.InstallSnapshotRequest:
+		return t.install(q, io.LimitReader(r, q.Size), answer)
+	case *snapshotOffer:
+		rpc.Respond(t.spool.offer(q))
+	case *snapshotPiece:
+		rpc.Respond(new(storedPieces), t.spool.store(q))
+	case *snapshotEnd:
+		data, err := t.spool.open(q)
+		if err != nil {
+			rpc.Respond(nil, err)
+			return nil
+		}
+		if err := t.install(q.InstallSnapshotRequest, data, answer); err != nil {
+			return err
+		}
+		t.spool.done(data)
+	default:
+		fn := t.heartbeatFn()
+		if fn == nil || !isHeartbeat(request) {
+			return t.Inject(context.Background(), rpc)
+		}
 		fn(rpc)
-		return nil
+	}
+	return nil
+}
+
+// install delivers a snapshot, and waits until the consumer has read it and responded.
+func (t *Transport) install(q *raft.InstallSnapshotRequest, data io.Reader, answer chan<- raft.RPCResponse) error {
+	installed := make(chan raft.RPCResponse, 1)
+	if err := t.Inject(context.Background(), raft.RPC{Command: q, Reader: data, RespChan: installed}); err != nil {
+		return err
 	}
 	select {
-	case t.consumer <- rpc:
-	case <-t.closed:
-		return ErrClosed
-	}
-	if taken == answer {
-		return nil
-	}
-	select {
-	case a := <-answer:
-		taken <- a
+	case a := <-installed:
+		answer <- a
 		return nil
 	case <-t.closed:
 		return ErrClosed
@@ -200,7 +221,7 @@ func (s *serving) flush(w *bufio.Writer) error {
 	if w.Buffered() == 0 {
 		return nil
 	}
-	s.t.setDeadline(s.conn.SetWriteDeadline, s.t.cfg.Timeout)
+	setDeadline(s.conn.SetWriteDeadline, s.t.cfg.StallTimeout)
 	if err := w.Flush(); err != nil {
 		return fmt.Errorf("send response: %w", err)
 	}

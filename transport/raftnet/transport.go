@@ -1,11 +1,10 @@
 package raftnet
 
 import (
-	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
 	"sync"
@@ -21,12 +20,21 @@ type Config struct {
 	// Stream opens and accepts connections to the group's other replicas. The
 	// Transport closes it.
 	Stream raft.StreamLayer
-	// Timeout limits one request and its response. Snapshots get more time in
-	// proportion to their size.
+	// Timeout limits a dial, and the wait for the response to a vote or a heartbeat.
 	Timeout time.Duration
+	// StallTimeout limits the time in which entries or a snapshot make no progress. It defaults
+	// to Timeout, and can be much longer if Stream closes the connections to a dead peer.
+	StallTimeout time.Duration
+	// Compress allows compression on links to distant peers. The sizes of compressed messages
+	// depend on their content, so leave it off if entries hold unencrypted keys.
+	Compress bool
+	// SpoolDir holds a snapshot while it arrives. The default is the temporary directory.
+	// SpoolRoom, if set, is called before each write, and returns an error if the disk is too full.
+	SpoolDir  string
+	SpoolRoom func() error
 	// MaxInFlight limits the AppendEntries requests on a pipeline that await a
 	// response. It also limits how many requests the server reads ahead. The minimum
-	// is 2.
+	// is 2. A pipeline to a distant peer is longer.
 	MaxInFlight int
 	Logger      *slog.Logger
 	// Heartbeats, if set, is shared by the node's groups, and Group is this group's number.
@@ -53,7 +61,11 @@ var (
 type Transport struct {
 	cfg      Config
 	consumer chan raft.RPC
-	closed   chan struct{}
+	router   router // nil if cfg.Stream has no lanes
+	spool    spool
+	ctx      context.Context
+	cancel   context.CancelFunc
+	closed   <-chan struct{}
 	work     sync.WaitGroup
 
 	mu        sync.Mutex
@@ -82,10 +94,15 @@ func newTransport(cfg Config) *Transport {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &Transport{
-		cfg: cfg, consumer: make(chan raft.RPC), closed: make(chan struct{}),
-		spares: map[raft.ServerAddress][]*stream{},
+	cfg.StallTimeout = cmp.Or(cfg.StallTimeout, cfg.Timeout)
+	t := &Transport{
+		cfg: cfg, consumer: make(chan raft.RPC), spares: map[raft.ServerAddress][]*stream{},
+		spool: spool{dir: cfg.SpoolDir, room: cfg.SpoolRoom, turn: make(chan struct{}, 1)},
 	}
+	t.router, _ = cfg.Stream.(router)
+	t.ctx, t.cancel = context.WithCancel(context.Background())
+	t.closed = t.ctx.Done()
+	return t
 }
 
 // Consumer returns the requests of other replicas.
@@ -136,12 +153,13 @@ func (t *Transport) Close() error {
 	t.spares = nil
 	t.mu.Unlock()
 	t.AcceptBatchedHeartbeats(nil)
-	close(t.closed)
+	t.cancel()
 	err := t.cfg.Stream.Close()
 	for _, c := range conns {
 		_ = c.Close()
 	}
 	t.work.Wait()
+	t.spool.close()
 	return err //nolint:wrapcheck // the stream layer's own error
 }
 
@@ -164,14 +182,6 @@ func (t *Transport) drop(c net.Conn) {
 	_ = c.Close()
 }
 
-// stream is the dialing side of one stream. One goroutine writes to it and one
-// reads from it.
-type stream struct {
-	conn net.Conn
-	r    *bufio.Reader
-	buf  []byte // reused by the writer
-}
-
 // spare returns an idle stream to a replica, or nil.
 func (t *Transport) spare(target raft.ServerAddress) *stream {
 	t.mu.Lock()
@@ -182,25 +192,6 @@ func (t *Transport) spare(target raft.ServerAddress) *stream {
 	}
 	t.spares[target] = spares[:len(spares)-1]
 	return spares[len(spares)-1]
-}
-
-// dial returns a new stream to a replica.
-func (t *Transport) dial(target raft.ServerAddress) (*stream, error) {
-	conn, err := t.cfg.Stream.Dial(target, t.cfg.Timeout)
-	if err != nil {
-		return nil, err //nolint:wrapcheck // names the group and the node already
-	}
-	if !t.own(conn) {
-		_ = conn.Close()
-		return nil, ErrClosed
-	}
-	s := &stream{conn: conn, r: bufio.NewReader(conn)}
-	t.setDeadline(conn.SetWriteDeadline, t.cfg.Timeout)
-	if _, err := conn.Write([]byte{prefaceMagic, wireVersion}); err != nil {
-		t.drop(conn)
-		return nil, fmt.Errorf("begin a stream to %s: %w", target, err)
-	}
-	return s, nil
 }
 
 // keep returns an idle stream to the pool, or closes it if the pool is full.
@@ -215,59 +206,21 @@ func (t *Transport) keep(target raft.ServerAddress, s *stream) {
 	t.drop(s.conn)
 }
 
-func (t *Transport) setDeadline(set func(time.Time) error, after time.Duration) {
-	if after > 0 {
-		_ = set(time.Now().Add(after))
-	}
-}
-
-// send writes one request.
-func (s *stream) send(request any) error {
-	frame, err := encodeRequest(s.buf, request)
-	if err != nil {
-		return err
-	}
-	if s.buf = frame; cap(frame) > keptFrame {
-		s.buf = nil
-	}
-	if _, err := s.conn.Write(frame); err != nil {
-		return fmt.Errorf("send request: %w", err)
-	}
-	return nil
-}
-
-// receive reads the response to the oldest request. failed reports that the stream is
-// no longer usable.
-func (s *stream) receive(answer any) (failed bool, err error) {
-	kind, b, err := readFrame(s.r)
-	switch {
-	case err != nil:
-		return true, fmt.Errorf("receive response: %w", err)
-	case kind != kindAnswer:
-		return true, fmt.Errorf("receive response: unexpected message kind %d", kind)
-	}
-	remote, err := decodeAnswer(b, answer)
-	if err != nil {
-		return true, err
-	}
-	return false, remote
-}
-
 // begin sends a request on a pooled or new stream. A pooled stream may have been
 // closed by a restart of the peer or an idle timeout, so begin tries another stream if
 // the write fails. Without that retry, a lost vote request could force another
 // election.
-func (t *Transport) begin(target raft.ServerAddress, request any) (*stream, error) {
+func (t *Transport) begin(target raft.ServerAddress, request any, timeout time.Duration) (*stream, error) {
 	for {
 		s := t.spare(target)
 		fresh := s == nil
 		if fresh {
 			var err error
-			if s, err = t.dial(target); err != nil {
+			if s, err = t.dial(target, route{}); err != nil {
 				return nil, err
 			}
 		}
-		t.setDeadline(s.conn.SetDeadline, t.cfg.Timeout)
+		s.timeout = timeout
 		err := s.send(request)
 		if err == nil {
 			return s, nil
@@ -280,12 +233,12 @@ func (t *Transport) begin(target raft.ServerAddress, request any) (*stream, erro
 }
 
 // call sends a request on an exclusive stream and waits for the response.
-func (t *Transport) call(target raft.ServerAddress, request, answer any) error {
-	s, err := t.begin(target, request)
+func (t *Transport) call(target raft.ServerAddress, request, answer any, timeout time.Duration) error {
+	s, err := t.begin(target, request, timeout)
 	if err != nil {
 		return err
 	}
-	failed, err := s.receive(answer)
+	failed, err := s.receive(answer, timeout)
 	if failed {
 		t.drop(s.conn)
 		return err
@@ -296,51 +249,34 @@ func (t *Transport) call(target raft.ServerAddress, request, answer any) error {
 
 // AppendEntries sends one request and waits for its response.
 func (t *Transport) AppendEntries(_ raft.ServerID, target raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
-	return t.call(target, q, a)
+	if len(q.Entries) == 0 {
+		return t.call(target, q, a, t.cfg.Timeout)
+	}
+	r, size := t.route(target), 0
+	for _, entry := range q.Entries {
+		size += len(entry.Data)
+	}
+	switch {
+	case !r.distant:
+		return t.call(target, q, a, t.cfg.StallTimeout)
+	case size > pieceBytes:
+		return t.callPooled(t.ctx, target, r, q, a)
+	}
+	return t.callRouted(target, r, q, a)
 }
 
 // RequestVote asks a replica for its vote.
 func (t *Transport) RequestVote(_ raft.ServerID, target raft.ServerAddress, q *raft.RequestVoteRequest, a *raft.RequestVoteResponse) error {
-	return t.call(target, q, a)
+	t.route(target) // connects the lane that this replica needs if it wins
+	return t.call(target, q, a, t.cfg.Timeout)
 }
 
 // RequestPreVote asks a replica whether it would vote.
 func (t *Transport) RequestPreVote(_ raft.ServerID, target raft.ServerAddress, q *raft.RequestPreVoteRequest, a *raft.RequestPreVoteResponse) error {
-	return t.call(target, q, a)
+	return t.call(target, q, a, t.cfg.Timeout)
 }
 
 // TimeoutNow makes a replica start an election.
 func (t *Transport) TimeoutNow(_ raft.ServerID, target raft.ServerAddress, q *raft.TimeoutNowRequest, a *raft.TimeoutNowResponse) error {
-	return t.call(target, q, a)
-}
-
-// Sizes that determine the timeouts of a snapshot transfer.
-const (
-	snapshotChunk = 256 << 10
-	// snapshotBytesPerTimeout is the slowest expected rate of restoring a snapshot.
-	// The sender waits Config.Timeout * (1 + size/snapshotBytesPerTimeout) for the
-	// response.
-	snapshotBytesPerTimeout = 4 << 20
-)
-
-// InstallSnapshot sends a request followed by the snapshot. Each chunk must be written
-// within Timeout. The response may take longer, because the replica first restores the
-// snapshot.
-func (t *Transport) InstallSnapshot(_ raft.ServerID, target raft.ServerAddress, q *raft.InstallSnapshotRequest, a *raft.InstallSnapshotResponse, data io.Reader) error {
-	s, err := t.begin(target, q)
-	if err != nil {
-		return err
-	}
-	defer t.drop(s.conn)
-	for left := q.Size; left > 0; {
-		t.setDeadline(s.conn.SetWriteDeadline, t.cfg.Timeout)
-		n, err := io.CopyN(s.conn, data, min(left, snapshotChunk))
-		if err != nil {
-			return fmt.Errorf("send snapshot: %w", err)
-		}
-		left -= n
-	}
-	t.setDeadline(s.conn.SetReadDeadline, t.cfg.Timeout*time.Duration(1+q.Size/snapshotBytesPerTimeout))
-	_, err = s.receive(a)
-	return err
+	return t.call(target, q, a, t.cfg.Timeout)
 }

@@ -192,7 +192,7 @@ func TestTransport_Foreign(t *testing.T) {
 	}
 	preface := []byte{prefaceMagic, wireVersion}
 	for name, b := range map[string][]byte{
-		"another version":    {prefaceMagic, wireVersion + 1, 0, 0},
+		"another version":    {prefaceMagic, wireCompressed + 1, 0, 0},
 		"the library's own":  {0, 0x89, 0xA0, 0xA1},
 		"unknown kind":       append(bytes.Clone(preface), 0, 0, 0, 1, 99),
 		"an answer":          append(bytes.Clone(preface), 0, 0, 0, 1, kindAnswer),

@@ -16,7 +16,9 @@ const (
 	// stream instead of misreading it.
 	prefaceMagic = 0xE7
 	wireVersion  = 1
-	frameHead    = 5
+	// wireCompressed replaces wireVersion on a stream whose requests are compressed.
+	wireCompressed = 2
+	frameHead      = 5
 	// maxFrame is the maximum frame size in bytes. It is well above the few megabytes
 	// of the largest AppendEntries request.
 	maxFrame = 64 << 20
@@ -33,12 +35,21 @@ const (
 
 	kindHeartbeats         = 7
 	kindHeartbeatResponses = 8
+
+	kindOffer = 9
+	kindPiece = 10
+	kindEnd   = 11
 )
 
 var (
 	errShort   = errors.New("message is too short")
 	errTrailer = errors.New("trailing bytes after the message")
 )
+
+// refusal is an error that the peer returned.
+type refusal string
+
+func (r refusal) Error() string { return string(r) }
 
 // message builds one frame. Its finish method fills in the frame header.
 type message struct{ b []byte }
@@ -160,14 +171,17 @@ func encodeRequest(b []byte, request any) ([]byte, error) {
 		m.uint(q.LastLogTerm)
 	case *raft.InstallSnapshotRequest:
 		m = newMessage(b, kindSnapshot)
-		m.header(q.RPCHeader)
-		m.uint(uint64(q.SnapshotVersion))
-		m.uint(q.Term)
-		m.uint(q.LastLogIndex)
-		m.uint(q.LastLogTerm)
-		m.bytes(q.Configuration)
-		m.uint(q.ConfigurationIndex)
-		m.uint(uint64(q.Size))
+		m.snapshot(q)
+	case *snapshotOffer:
+		m = newMessage(b, kindOffer)
+		m.snapshot(q.InstallSnapshotRequest)
+	case *snapshotPiece:
+		m = newMessage(b, kindPiece)
+		m.piece(q)
+	case *snapshotEnd:
+		m = newMessage(b, kindEnd)
+		m.snapshot(q.InstallSnapshotRequest)
+		m.bytes(q.digest)
 	case *raft.TimeoutNowRequest:
 		m = newMessage(b, kindTimeout)
 		m.header(q.RPCHeader)
@@ -212,14 +226,13 @@ func decodeRequest(kind byte, b []byte) (any, error) {
 	case kindPreVote:
 		request = &raft.RequestPreVoteRequest{RPCHeader: r.header(), Term: r.uint(), LastLogIndex: r.uint(), LastLogTerm: r.uint()}
 	case kindSnapshot:
-		q := &raft.InstallSnapshotRequest{
-			RPCHeader: r.header(), SnapshotVersion: raft.SnapshotVersion(r.uint()), Term: r.uint(),
-			LastLogIndex: r.uint(), LastLogTerm: r.uint(), Configuration: r.bytes(), ConfigurationIndex: r.uint(), Size: int64(r.uint()),
-		}
-		if q.Size < 0 {
-			r.fail(errors.New("snapshot of negative size"))
-		}
-		request = q
+		request = r.snapshot()
+	case kindOffer:
+		request = &snapshotOffer{r.snapshot()}
+	case kindPiece:
+		request = r.piece()
+	case kindEnd:
+		request = &snapshotEnd{r.snapshot(), r.bytes()}
 	case kindTimeout:
 		request = &raft.TimeoutNowRequest{RPCHeader: r.header()}
 	default:
@@ -301,6 +314,9 @@ func encodeAnswer(b []byte, answer raft.RPCResponse) ([]byte, error) {
 		m.header(a.RPCHeader)
 		m.uint(a.Term)
 		m.bool(a.Success)
+	case *storedPieces:
+		m.b = append(m.b, kindOffer)
+		m.bytes(*a)
 	case *raft.TimeoutNowResponse:
 		m.b = append(m.b, kindTimeout)
 		m.header(a.RPCHeader)
@@ -315,7 +331,7 @@ func encodeAnswer(b []byte, answer raft.RPCResponse) ([]byte, error) {
 func decodeAnswer(b []byte, answer any) (remote, err error) {
 	r := &body{b: b}
 	if text := r.bytes(); len(text) > 0 {
-		remote = errors.New(string(text))
+		remote = refusal(text)
 	}
 	if len(r.b) == 0 {
 		r.fail(errShort)
@@ -340,6 +356,10 @@ func decodeAnswer(b []byte, answer any) (remote, err error) {
 	case *raft.InstallSnapshotResponse:
 		if want = kindSnapshot; kind == want {
 			*a = raft.InstallSnapshotResponse{RPCHeader: r.header(), Term: r.uint(), Success: r.bool()}
+		}
+	case *storedPieces:
+		if want = kindOffer; kind == want {
+			*a = r.bytes()
 		}
 	case *raft.TimeoutNowResponse:
 		if want = kindTimeout; kind == want {

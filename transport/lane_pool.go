@@ -1,0 +1,134 @@
+package transport
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	// poolLanes fill 50 Mbit/s at a round trip of 300 ms and 0.1% loss.
+	poolLanes = 32
+	// rttPerLane limits the lanes of a short link, which needs fewer.
+	rttPerLane = 5 * time.Millisecond
+	// A link is full if packets queue for fullDelay. One that drops packets instead of queueing
+	// them is full at fullLossPercent, measured over at least lossSample packets.
+	fullDelay       = 25 * time.Millisecond
+	fullLossPercent = 5
+	lossSample      = 200
+	// minAdjustEvery is the shortest interval between changes, which is otherwise a round trip.
+	minAdjustEvery = 50 * time.Millisecond
+)
+
+// lanePool shares the lanes to one peer among the transfers that catch it up. A sender has a
+// lane to itself while it writes one piece. The pool uses more lanes while senders wait and the
+// link has room, and fewer when the link is full, down to one. It thus leaves room for play.
+type lanePool struct {
+	// stats returns false if the lane is not connected.
+	stats func(lane int) (ConnStats, bool)
+
+	mu        sync.Mutex
+	busy      [poolLanes]bool
+	extra     int // the lanes in use beyond the first
+	waiting   []chan int
+	adjusting bool
+	// counted holds the lanes' counters at the last adjustment. sent and lost are the loss sample.
+	counted    [poolLanes]ConnStats
+	sent, lost uint64
+	dropping   bool
+}
+
+// acquire waits for a free lane. Senders are served in order.
+func (p *lanePool) acquire(ctx context.Context) (int, error) {
+	granted := make(chan int, 1)
+	p.mu.Lock()
+	p.waiting = append(p.waiting, granted)
+	if !p.adjusting {
+		p.adjusting = true
+		if _, connected := p.stats(0); !connected {
+			p.extra, p.dropping = 0, false // the link may have changed since the last transfer
+		}
+		time.AfterFunc(minAdjustEvery, p.adjust)
+	}
+	p.grant()
+	p.mu.Unlock()
+	select {
+	case lane := <-granted:
+		return lane, nil
+	case <-ctx.Done():
+	}
+	p.mu.Lock()
+	p.waiting = slices.DeleteFunc(p.waiting, func(c chan int) bool { return c == granted })
+	p.mu.Unlock()
+	if len(granted) > 0 {
+		p.release(<-granted)
+	}
+	return 0, ctx.Err()
+}
+
+func (p *lanePool) release(lane int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.busy[lane] = false
+	p.grant()
+}
+
+func (p *lanePool) grant() {
+	for lane := 0; lane <= p.extra && len(p.waiting) > 0; lane++ {
+		if !p.busy[lane] {
+			p.busy[lane] = true
+			p.waiting[0] <- lane
+			p.waiting = p.waiting[1:]
+		}
+	}
+}
+
+// adjust changes the number of lanes once per round trip, for as long as any is busy.
+func (p *lanePool) adjust() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.adjusting = slices.Contains(p.busy[:], true); !p.adjusting {
+		return
+	}
+	shortest, current, settled := p.measure()
+	switch {
+	case p.dropping || current-shortest > fullDelay:
+		p.extra = p.extra * 7 / 8
+	case settled && len(p.waiting) > 0 && current-shortest < fullDelay/2:
+		p.extra = min(p.extra+1+p.extra/4, int(shortest/rttPerLane), poolLanes-1)
+		p.grant()
+	}
+	time.AfterFunc(max(current, minAdjustEvery), p.adjust)
+}
+
+// measure returns the link's shortest round trip and the busy lanes' mean one. settled is false
+// while a lane is connecting, because its traffic is yet to come.
+func (p *lanePool) measure() (shortest, current time.Duration, settled bool) {
+	var sending time.Duration
+	settled = true
+	for lane, busy := range p.busy {
+		now, connected := p.stats(lane)
+		before := p.counted[lane]
+		p.counted[lane] = now
+		if !connected {
+			settled = settled && !busy
+			continue
+		}
+		if shortest == 0 || now.MinRTT < shortest {
+			shortest = now.MinRTT
+		}
+		if busy {
+			current, sending = current+now.SmoothedRTT, sending+1
+		}
+		// A new lane is skipped, because a distant handshake is retransmitted even without loss.
+		if before.PacketsSent > 0 {
+			p.sent += now.PacketsSent - min(before.PacketsSent, now.PacketsSent)
+			p.lost += now.PacketsLost - min(before.PacketsLost, now.PacketsLost)
+		}
+	}
+	if p.sent >= lossSample {
+		p.dropping, p.sent, p.lost = p.lost*100 > p.sent*fullLossPercent, 0, 0
+	}
+	return shortest, current / max(sending, 1), settled
+}
