@@ -113,7 +113,7 @@ func Open(cfg Config) (*Group, error) {
 	g.raft = r
 	g.machine.raft.Store(r)
 	g.members = &Members{
-		raft: r, transport: t, node: cfg.Node, election: cfg.Timers.Election, giveAway: g.GiveAway,
+		raft: r, transport: t, node: cfg.Node, giveAway: g.GiveAway,
 		up: cfg.Up, turn: make(chan struct{}, 1),
 	}
 	stopped := g.comparison != nil && cfg.Compare.Undecided != nil
@@ -161,7 +161,7 @@ func newRaft(rc *raft.Config, m raft.FSM, cfg *Config, t *strictraft.Transport) 
 	if err = strictraft.CutTail(cfg.Logs, cfg.Snapshots); err != nil {
 		return nil, fmt.Errorf("reconcile the log with the snapshot: %w", err)
 	}
-	return raft.NewRaft(rc, strictraft.Ordered(m), spanning(cfg.Logs, cfg.Snapshots), &strictraft.Votes{StableStore: cfg.Stable, Transport: t}, cfg.Snapshots, t)
+	return raft.NewRaft(rc, strictraft.Ordered(m), spanning(cfg.Logs, cfg.Snapshots, t.Compactable), &strictraft.Votes{StableStore: cfg.Stable, Transport: t}, cfg.Snapshots, t)
 }
 
 // bootstrapRaft writes the initial configuration as the first log entry if there is no

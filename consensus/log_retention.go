@@ -12,11 +12,13 @@ import (
 type spanningLog struct {
 	raft.LogStore
 	snaps raft.SnapshotStore
+	// compactable further limits a deletion, given the end of the log, to what no follower needs.
+	compactable func(end uint64) uint64
 }
 
 // spanning wraps logs in a spanningLog.
-func spanning(logs raft.LogStore, snaps raft.SnapshotStore) raft.LogStore {
-	return &spanningLog{LogStore: logs, snaps: snaps}
+func spanning(logs raft.LogStore, snaps raft.SnapshotStore, compactable func(uint64) uint64) raft.LogStore {
+	return &spanningLog{LogStore: logs, snaps: snaps, compactable: compactable}
 }
 
 // IsMonotonic forwards to the underlying log.
@@ -48,7 +50,7 @@ func (l *spanningLog) DeleteRange(first, last uint64) error {
 	if len(list) > 1 {
 		before = list[1].Index
 	}
-	if last = min(last, before); last < begin {
+	if last = min(last, before, l.compactable(end)); last < begin {
 		return nil
 	}
 	return l.LogStore.DeleteRange(first, last) //nolint:wrapcheck // the store's own error

@@ -32,7 +32,6 @@ type Members struct {
 	raft      *raft.Raft
 	transport *strictraft.Transport
 	node      string
-	election  time.Duration
 	// up reports whether a node is up. giveAway transfers leadership.
 	up       func(node string) bool
 	giveAway func(ctx context.Context) error
@@ -97,9 +96,9 @@ func (m *Members) Admit(ctx context.Context, node string) (Progress, error) {
 // keepsUp reports whether a node acknowledges the current end of the log within one
 // election timeout.
 func (m *Members) keepsUp(ctx context.Context, node string) bool {
-	target := m.raft.LastIndex()
-	for end := time.Now().Add(m.election); m.acknowledged(node) < target; {
-		if time.Now().After(end) || !wait.For(ctx, m.election/20) {
+	target, timeout := m.raft.LastIndex(), m.raft.ReloadableConfig().ElectionTimeout
+	for end := time.Now().Add(timeout); m.acknowledged(node) < target; {
+		if time.Now().After(end) || !wait.For(ctx, timeout/20) {
 			return false
 		}
 	}

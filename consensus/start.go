@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
@@ -59,6 +60,12 @@ func (r *Replica) GiveAway(ctx context.Context) error {
 		errs = errors.Join(errs, fmt.Errorf("to %s: %w", v, err))
 	}
 	return errs
+}
+
+// Retime sets the heartbeat timeout, the election timeout and the leader lease.
+func (r *Replica) Retime(timeout time.Duration) error {
+	_, _, err := r.transport.Retime(timeout)
+	return err
 }
 
 // Stop waits for membership changes and aborts blocked requests. Call it before
@@ -129,7 +136,7 @@ func StartRaft(cfg RaftConfig, fsm raft.FSM) (*Replica, error) {
 	t.Start(r, c.Snapshots)
 	replica := &Replica{Raft: r, node: cfg.Node, transport: t}
 	replica.Members = &Members{
-		raft: r, transport: t, node: cfg.Node, election: c.Timers.Election, up: cfg.Healthy,
+		raft: r, transport: t, node: cfg.Node, up: cfg.Healthy,
 		giveAway: replica.GiveAway, turn: make(chan struct{}, 1),
 	}
 	return replica, nil

@@ -25,9 +25,8 @@ func FitHeartbeat(rtt time.Duration) time.Duration {
 	return max(minHeartbeat, roundUp(4*rtt+stall))
 }
 
-// FitLease returns the leader lease for the round-trip time rtt. The lease is longer
-// than the 1.5 round trips that PROTOCOL 21 requires, because it must also cover the
-// leader's pause between heartbeats.
+// FitLease returns the shortest leader lease for the round-trip time rtt. It covers the pause
+// between heartbeats, but no retransmission, so [Group.Retime] raises it.
 func FitLease(rtt time.Duration) time.Duration {
 	return max(minHeartbeat, roundUp(2*rtt))
 }
@@ -37,8 +36,8 @@ func FitLease(rtt time.Duration) time.Duration {
 // multi-region shard.
 //
 // Short measured round trips never reduce the lease below that of the node's first
-// start. They may come from a quiet period, and the lease cannot be raised at run time
-// when the load returns.
+// start. They may come from a quiet period, and the load can return faster than
+// [Group.Retime] follows it.
 func (t Timers) Fit(last, worst time.Duration, spread bool) Timers {
 	if mutantHalfLease && last > 0 {
 		worst, spread = last, false
@@ -130,8 +129,7 @@ type Timing struct {
 	// Needed is the timeout that the measured round trips require.
 	Needed time.Duration
 	// Shortest and Longest are the extremes of the timeouts that the other voters
-	// report. A voter that reports none is assumed to have the shortest possible
-	// timeout.
+	// report.
 	Shortest, Longest time.Duration
 }
 
@@ -141,7 +139,7 @@ type Timing struct {
 // much longer than a follower's, the follower would time out between heartbeats. So
 // the followers go first when the timeout grows, and the leader goes first when it
 // shrinks. Large changes happen in steps, small ones are ignored, and the timeout
-// never drops below the lease.
+// never drops below Timers.Lease. From the first call on, the lease equals the timeout.
 func (g *Group) Retime(t Timing) {
 	select {
 	case <-g.leaderMonitor.times:
@@ -158,12 +156,6 @@ func (g *Group) Retime(t Timing) {
 // the follower's.
 const timingRatio = 2
 
-// leaseRatio is the largest allowed ratio of the heartbeat timeout to the leader
-// lease, which is fixed when the group opens. The library pauses for up to a fifth of the
-// timeout before a term's first heartbeat, or if its main loop is busy. With a larger
-// ratio, the lease could expire meanwhile, and a healthy leader would step down.
-const leaseRatio = 3
-
 // wanted returns the heartbeat timeout that a replica should use, depending on whether
 // it is the leader.
 func (t Timing) wanted(leads bool, lease time.Duration) time.Duration {
@@ -171,28 +163,20 @@ func (t Timing) wanted(leads bool, lease time.Duration) time.Duration {
 	if leads {
 		wanted = min(t.Needed, timingRatio*max(t.Shortest, lease))
 	}
-	return min(max(wanted, lease), leaseRatio*lease)
+	return max(wanted, lease)
 }
 
-// follow adjusts Raft's heartbeat and election timeouts to this replica's role and the
+// follow adjusts Raft's timeouts and the lease to this replica's role and the
 // latest Timing.
 func (l *leaderMonitor) follow() {
 	if l.timing.Needed == 0 || l.group.usual.Load() != 0 {
 		return
 	}
-	l.group.transport.Settings.Lock()
-	defer l.group.transport.Settings.Unlock()
-	rc := l.group.raft.ReloadableConfig()
-	before := rc.HeartbeatTimeout
-	wanted := l.timing.wanted(l.group.isRaftLeader(), l.group.cfg.Timers.Lease)
-	if wanted*20 <= before*21 && wanted*5 >= before*4 {
-		return
+	g := l.group
+	before, after, err := g.transport.Retime(l.timing.wanted(g.isRaftLeader(), g.cfg.Timers.Lease))
+	if err != nil {
+		g.cfg.Logger.Error("failed to change the Raft timeouts", "shard", g.cfg.Shard, "error", err)
+	} else if after != before {
+		g.cfg.Logger.Info("timers follow the round trip", "shard", g.cfg.Shard, "heartbeat_ms", after.Milliseconds(), "before_ms", before.Milliseconds())
 	}
-	rc.HeartbeatTimeout, rc.ElectionTimeout = wanted, wanted
-	if err := l.group.raft.ReloadConfig(rc); err != nil {
-		l.group.cfg.Logger.Error("failed to change the Raft timeouts", "shard", l.group.cfg.Shard, "error", err)
-		return
-	}
-	l.group.cfg.Logger.Info("timers follow the round trip", "shard", l.group.cfg.Shard,
-		"heartbeat_ms", wanted.Milliseconds(), "before_ms", before.Milliseconds())
 }

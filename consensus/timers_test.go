@@ -83,12 +83,12 @@ func TestTiming_Wanted(t *testing.T) {
 		timing           Timing
 		leader, follower time.Duration
 	}{
-		"all alike":              {Timing{450 * ms, 450 * ms, 450 * ms}, 450 * ms, 450 * ms},
-		"raised on followers":    {Timing{450 * ms, 150 * ms, 150 * ms}, 300 * ms, 450 * ms},
-		"a voter told nothing":   {Timing{450 * ms, 0, 450 * ms}, 300 * ms, 450 * ms},
-		"lowered by the leader":  {Timing{150 * ms, 150 * ms, 450 * ms}, 150 * ms, 225 * ms},
-		"beats within the lease": {Timing{2950 * ms, 2950 * ms, 2950 * ms}, 450 * ms, 450 * ms},
-		"never below the lease":  {Timing{100 * ms, 50 * ms, 100 * ms}, 150 * ms, 150 * ms},
+		"all alike":                  {Timing{450 * ms, 450 * ms, 450 * ms}, 450 * ms, 450 * ms},
+		"raised on followers":        {Timing{450 * ms, 150 * ms, 150 * ms}, 300 * ms, 450 * ms},
+		"a voter told nothing":       {Timing{450 * ms, 0, 450 * ms}, 300 * ms, 450 * ms},
+		"lowered by the leader":      {Timing{150 * ms, 150 * ms, 450 * ms}, 150 * ms, 225 * ms},
+		"far beyond the first lease": {Timing{2950 * ms, 2950 * ms, 2950 * ms}, 2950 * ms, 2950 * ms},
+		"never below the lease":      {Timing{100 * ms, 50 * ms, 100 * ms}, 150 * ms, 150 * ms},
 	} {
 		if got := tc.timing.wanted(true, lease); got != tc.leader {
 			t.Errorf("%s: a leader wants %s, not %s", name, got, tc.leader)

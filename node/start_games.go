@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"github.com/edgereel/edgereel/consensus/plain"
 	"github.com/edgereel/edgereel/gamelogic"
@@ -54,14 +53,10 @@ func (n *Node) startRegistry() error {
 	return nil
 }
 
-// registryHeartbeat is the registry's minimum heartbeat timeout. No ordinary spin waits
-// for the registry, so it can fail over more slowly than a shard.
-const registryHeartbeat = 300 * time.Millisecond
-
 func (n *Node) openRegistryLog(machine *registry.Machine) (err error) {
 	log := n.log.With("group", replica.RegistryGroup)
 	timers := peers.Timers(&n.cfg, n.store)
-	timers.Heartbeat = max(timers.Heartbeat, registryHeartbeat)
+	timers.Heartbeat = max(timers.Heartbeat, peers.RegistryHeartbeat)
 	timers.Election = max(timers.Election, timers.Heartbeat)
 	timers.SnapshotEntries, timers.TrailingEntries = registrySnapshotEntries, registryTrailingEntries
 	n.registryLog, n.registryAtStart, err = n.manager.OpenRegistry(n.cfg.Registry.Voters, n.cfg.Registry.Join, func() plain.Config {

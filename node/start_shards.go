@@ -148,7 +148,7 @@ func (n *Node) stopServing(shard uint32) {
 
 func (n *Node) startTiming() {
 	n.timing = peers.NewTiming(peers.TimingConfig{
-		Config: &n.cfg, Replicas: n.replicas, RegionOf: n.roster.RegionOf, Mesh: n.mesh, RPC: n.rpc, Store: n.store, Now: n.now, Log: n.log,
+		Config: &n.cfg, Replicas: n.replicas, RegionOf: n.roster.RegionOf, Mesh: n.mesh, RPC: n.rpc, Store: n.store, Registry: n.registryLog, Log: n.log,
 	})
 	if n.cfg.HasRole(config.RoleVoter) {
 		n.wg.Go(func() { n.timing.Run(n.ctx) })
@@ -156,11 +156,20 @@ func (n *Node) startTiming() {
 }
 
 func (n *Node) raftTransport(group uint32) *raftnet.Transport {
-	return raftnet.New(raftnet.Config{Stream: n.mesh.RaftLayer(group), Timeout: raftTimeout, MaxInFlight: 4, Heartbeats: n.heartbeats, Group: group})
+	return raftnet.New(raftnet.Config{
+		Stream: n.mesh.RaftLayer(group), Timeout: raftTimeout, StallTimeout: raftStallTimeout, MaxInFlight: 4, Heartbeats: n.heartbeats, Group: group,
+		SpoolDir: n.store.SnapshotDir(group), SpoolRoom: n.disk.AllowSnapshot,
+		Compress: group != replica.RegistryGroup, // the registry's entries are few, and some concern credentials
+	})
 }
 
-// raftTimeout limits one Raft RPC.
-const raftTimeout = 2 * time.Second
+const (
+	// raftTimeout limits a vote or a heartbeat.
+	raftTimeout = 2 * time.Second
+	// raftStallTimeout ends a transfer to a live peer that takes no more bytes. A dead peer's
+	// connections end much sooner, after meshIdle.
+	raftStallTimeout = 30 * time.Second
+)
 
 func (n *Node) startEligibility() error {
 	if !n.cfg.HasRole(config.RoleVoter) && n.registryLog == nil {

@@ -193,6 +193,14 @@ func (g *Group) propose(command []byte) answer {
 	return *a
 }
 
+// Retime sets the heartbeat timeout, the election timeout and the leader lease, but not to
+// less than the configured lease.
+func (g *Group) Retime(timeout time.Duration) {
+	if err := g.replica.Retime(max(timeout, g.cfg.Timers.Lease)); err != nil {
+		g.cfg.Logger.Error("failed to change the Raft timeouts", "error", err)
+	}
+}
+
 // Members returns the handle for changing the group's membership.
 func (g *Group) Members() *consensus.Members { return g.replica.Members }
 

@@ -12,8 +12,8 @@ const (
 	// MessageEntries is the most entries that the library puts into one AppendEntries
 	// request.
 	MessageEntries = 16
-	// fullEntries and fullBytes limit how far fill extends a request. The follower
-	// must receive and process it within one transport timeout, even on a slow link.
+	// fullEntries and fullBytes limit how far fill extends a request. They bound its
+	// memory, and what has to be sent again if its connection fails.
 	fullEntries = 1024
 	fullBytes   = 1 << 20
 	// NearEntries is the largest lag at which a follower counts as caught up and gets

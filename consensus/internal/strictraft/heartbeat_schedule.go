@@ -91,7 +91,7 @@ func (t *Transport) scheduleHeartbeat(id raft.ServerID, term uint64, batched boo
 }
 
 // longestPause returns the longest time from a response to the next heartbeat. The lease must
-// cover this pause and a round trip, which may take two thirds of it (PROTOCOL 21).
+// cover this pause and a round trip with its retransmissions (PROTOCOL 21).
 func (t *Transport) longestPause(timeout time.Duration) time.Duration {
 	return min(timeout/5, cmp.Or(t.lease, timeout)/4)
 }

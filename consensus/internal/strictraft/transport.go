@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -67,6 +66,7 @@ type Transport struct {
 	acked  map[raft.ServerID]acknowledgement
 
 	nextHeartbeats map[raft.ServerID]nextHeartbeat
+	catchUps       map[raft.ServerID]catchUp
 }
 
 // acknowledgement is the last index that a follower has acknowledged as durable, with
@@ -87,7 +87,7 @@ type Config struct {
 	Log *Log
 	// Guard configures the check for lost state. If nil, the check is disabled.
 	Guard *GuardConfig
-	// Lease is the leader lease. If set, it limits the pause between heartbeats.
+	// Lease is the shortest leader lease. If set, it limits the pause between heartbeats.
 	Lease time.Duration
 }
 
@@ -106,7 +106,7 @@ func New(c Config, refuse func(error)) (*Transport, error) {
 		},
 		reserved: make(chan struct{}, 1), beats: make(chan raft.RPC, 1), rpcs: make(chan raft.RPC), stopped: make(chan struct{}),
 		silent: map[raft.ServerID]chan struct{}{}, acked: map[raft.ServerID]acknowledgement{},
-		nextHeartbeats: map[raft.ServerID]nextHeartbeat{},
+		nextHeartbeats: map[raft.ServerID]nextHeartbeat{}, catchUps: map[raft.ServerID]catchUp{},
 	}
 	if c.Guard != nil {
 		var err error
@@ -277,22 +277,6 @@ func (t *Transport) Acknowledged(id raft.ServerID, term uint64) uint64 {
 		return a.index
 	}
 	return 0
-}
-
-// InstallSnapshot sends a snapshot.
-func (t *Transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	if err := t.await(id, args.Term); err != nil {
-		return err
-	}
-	err := t.Transport.InstallSnapshot(id, target, args, resp, data)
-	t.note(id, false, err)
-	if err == nil && resp.Success {
-		t.acknowledge(id, acknowledgement{args.Term, args.LastLogIndex})
-		if t.Guard != nil {
-			t.Guard.recordProgress(string(id), resp.Term, logPosition{args.LastLogTerm, args.LastLogIndex})
-		}
-	}
-	return err //nolint:wrapcheck // the library's own error goes back to it
 }
 
 var errShut = errors.New("this replica has not yet verified its state with a majority of the voters")

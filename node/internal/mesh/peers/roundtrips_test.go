@@ -1,6 +1,8 @@
 package peers
 
 import (
+	"encoding/binary"
+	"slices"
 	"testing"
 	"time"
 
@@ -8,55 +10,41 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 )
 
-// A node that comes back has the lease that the worst hour of the last day needs, and
-// forgets that hour later.
-func TestRoundTrips_WorstOfADay(t *testing.T) {
+func TestRoundTrips_Summarize(t *testing.T) {
 	const ms = time.Millisecond
-	start := time.Date(2026, 7, 1, 8, 0, 0, 0, time.UTC)
-	var trips roundTrips
-	for _, s := range []struct {
-		after      time.Duration
-		trip, want time.Duration
+	many := func(n int, d time.Duration) []time.Duration { return slices.Repeat([]time.Duration{d}, n) }
+	for name, tc := range map[string]struct {
+		samples       []time.Duration
+		typical, peak time.Duration
 	}{
-		{0, 5 * ms, 5 * ms},
-		{time.Hour, 120 * ms, 120 * ms},
-		{2 * time.Hour, 5 * ms, 120 * ms},
-		{25 * time.Hour, 5 * ms, 120 * ms},
-		{50 * time.Hour, 5 * ms, 5 * ms},
-		// A frozen machine counts up to a bound, a far one for what it is.
-		{51 * time.Hour, 3 * time.Second, 3 * time.Second},
-		{52 * time.Hour, 5 * ms, longestStall},
-		{53 * time.Hour, 380 * ms, 380 * ms},
-		// Off for a week.
-		{300 * time.Hour, 5 * ms, 5 * ms},
+		"only the handshake": {many(1, 90*ms), 0, 0},
+		"a busy start":       {[]time.Duration{90 * ms, 2 * ms, 60 * ms}, 2 * ms, 2 * ms},
+		"a load spike":       {append(many(20, 5*ms), 120*ms), 5 * ms, 120 * ms},
+		"a frozen machine":   {append(many(20, 5*ms), 3*time.Second), 5 * ms, 205 * ms},
+		"a longer route":     {append(many(290, 5*ms), many(10, 380*ms)...), 380 * ms, 380 * ms},
 	} {
-		trips = trips.observe(s.trip, start.Add(s.after))
-		stored := trips.marks()
-		trips = readRoundTrips(func(key string) ([]byte, bool) { b, ok := stored[key]; return b, ok })
-		if got := trips.lease(); got != s.want || trips.last != s.trip {
-			t.Errorf("after %s at %s: a lease for %s, want one for %s; last %s", s.after, s.trip, got, s.want, trips.last)
+		if typical, peak := summarize(tc.samples); typical != tc.typical || peak != tc.peak {
+			t.Errorf("%s: got %s and %s, want %s and %s", name, typical, peak, tc.typical, tc.peak)
 		}
 	}
 }
 
-// What an older build stored is a last round trip without a day.
-func TestRoundTrips_OfAnOlderBuild(t *testing.T) {
-	old := roundTrips{last: 80 * time.Millisecond}.marks()[roundTripMark]
-	trips := readRoundTrips(func(key string) ([]byte, bool) { return old, key == roundTripMark })
-	if consensus.FitLease(trips.lease()) != 160*time.Millisecond {
-		t.Errorf("a lease for %s, want one for 80ms", trips.lease())
+func TestRoundTrips_AtStart(t *testing.T) {
+	delays := []config.Delay{{Node: "near", OneWayMS: 10}, {Node: "far", OneWayMS: 150}}
+	if got := startingRoundTrip(func(string) ([]byte, bool) { return nil, false }, delays); got != 300*time.Millisecond {
+		t.Errorf("the first start assumes %s, want the emulated 300ms", got)
+	}
+	stored := func(key string) ([]byte, bool) { return binary.BigEndian.AppendUint64(nil, 80e6), key == "round-trip" }
+	if got := startingRoundTrip(stored, delays); got != 80*time.Millisecond {
+		t.Errorf("a later start assumes %s, want the stored 80ms", got)
 	}
 }
 
-// `dev --rtt` with regions 300 ms apart has a lease that fits from its first start on.
-func TestRoundTrips_Emulated(t *testing.T) {
-	const trip = 300 * time.Millisecond
-	delays := []config.Delay{{Node: "near", OneWayMS: 10}, {Node: "far", OneWayMS: 150}}
-	first := roundTrips{}.orEmulated(delays)
-	if timers := (consensus.Timers{}).Fit(first.last, first.lease(), true); !consensus.FitsLease(timers.Lease, trip) {
-		t.Errorf("a lease of %s for a round trip of %s", timers.Lease, trip)
-	}
-	if later := (roundTrips{last: 2 * trip}).orEmulated(delays); later.last != 2*trip {
-		t.Errorf("the round trip is %s, although %s was measured", later.last, 2*trip)
+func TestTiming_LostVoterDoesNotShortenTheLease(t *testing.T) {
+	const needed = 900 * time.Millisecond
+	reports := map[string]timingReport{"ap": {HeartbeatUS: map[uint32]int64{1: needed.Microseconds()}}}
+	got := timingOf(1, needed, []consensus.Place{{Node: "eu"}, {Node: "us"}, {Node: "ap"}}, "us", reports)
+	if want := (consensus.Timing{Needed: needed, Shortest: needed, Longest: needed}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // Timers returns the Raft timeouts to start with. Those that are not configured are
-// derived from the stored round-trip times. [Timing] adjusts the heartbeat later.
+// derived from the stored round-trip time. [Timing] adjusts them later.
 func Timers(cfg *config.Config, store *storage.Store) consensus.Timers {
 	r := cfg.Raft
 	t := consensus.Timers{
@@ -19,9 +19,12 @@ func Timers(cfg *config.Config, store *storage.Store) consensus.Timers {
 	if t.Commit == 0 {
 		t.Commit = idleCommit
 	}
-	trips := readRoundTrips(store.Mark).orEmulated(cfg.Emulation.Delays)
-	return t.Fit(trips.last, trips.lease(), acrossRegions(cfg))
+	return t.Fit(startingRoundTrip(store.Mark, cfg.Emulation.Delays), 0, acrossRegions(cfg))
 }
+
+// RegistryHeartbeat is the registry's minimum heartbeat timeout. No ordinary spin waits
+// for the registry, so it can fail over more slowly than a shard.
+const RegistryHeartbeat = 300 * time.Millisecond
 
 // idleCommit is how soon an idle leader sends its commit index to the followers. The
 // delay does not slow down requests. The leader responds from its own state, and a

@@ -1,7 +1,9 @@
 package peers
 
 import (
+	"cmp"
 	"context"
+	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"log/slog"
@@ -11,6 +13,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/consensus/plain"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/storage"
@@ -26,13 +29,8 @@ const (
 	sampleEvery     = time.Second
 	exchangeEvery   = 5 * time.Second
 	exchangeTimeout = 2 * time.Second
-	// rttSamples is the number of round-trip samples kept per voter, and covers five
-	// minutes. With a shorter window, timeouts would shrink between load spikes, and
-	// the next spike would cause an election.
-	rttSamples    = 300
-	minRTTSamples = 10
-	reportTTL     = time.Minute
-	timingFormat  = 1
+	reportTTL       = time.Minute
+	timingFormat    = 1
 )
 
 // timingReport is the message of MethodTiming. It holds the sender's p99 round-trip
@@ -52,16 +50,16 @@ type TimingConfig struct {
 	Mesh     *transport.Mesh
 	RPC      *transport.RPC
 	Store    *storage.Store
-	Now      func() time.Time
+	Registry *plain.Group // nil if this node has no replica of it
 	Log      *slog.Logger
 }
 
 // Timing measures round-trip times to the other voters and adjusts the heartbeat
-// timeout of each shard. mu guards the maps. The round-trip history needs no lock,
+// timeout of each shard. mu guards the maps. The stored round trip needs no lock,
 // because only Run uses it.
 type Timing struct {
 	TimingConfig
-	stored roundTrips
+	stored time.Duration
 
 	mu      sync.Mutex
 	samples map[string][]time.Duration
@@ -70,17 +68,19 @@ type Timing struct {
 
 // NewTiming returns a Timing that starts from the stored round-trip times.
 func NewTiming(cfg TimingConfig) *Timing {
-	return &Timing{TimingConfig: cfg, stored: readRoundTrips(cfg.Store.Mark), samples: map[string][]time.Duration{}, reports: map[string]timingReport{}}
+	return &Timing{TimingConfig: cfg, stored: startingRoundTrip(cfg.Store.Mark, cfg.Config.Emulation.Delays), samples: map[string][]time.Duration{}, reports: map[string]timingReport{}}
 }
 
 // Run samples and exchanges round-trip times until ctx is done.
 func (t *Timing) Run(ctx context.Context) {
 	tick := time.NewTicker(sampleEvery)
 	defer tick.Stop()
-	reported := time.Now()
-	for {
+	var reported time.Time
+	t.apply()
+	for round := 0; ; round++ {
 		t.sample()
-		if time.Since(reported) >= exchangeEvery {
+		// A starting node may know nothing about its links, so it asks more often.
+		if round < settledRTTSamples || time.Since(reported) >= exchangeEvery {
 			reported = time.Now()
 			t.exchange(ctx)
 			t.apply()
@@ -93,11 +93,14 @@ func (t *Timing) Run(ctx context.Context) {
 	}
 }
 
-// otherVoters returns the nodes that share a shard with this node.
+// otherVoters returns the nodes that share a group with this node.
 func (t *Timing) otherVoters() []string {
 	var all []string
 	for _, r := range t.Replicas.All() {
 		all = append(all, r.Group.Voters()...)
+	}
+	if t.Registry != nil {
+		all = append(all, t.Registry.Voters()...)
 	}
 	slices.Sort(all)
 	return slices.DeleteFunc(slices.Compact(all), func(v string) bool { return v == t.Config.Node })
@@ -124,10 +127,8 @@ func (t *Timing) localReport() timingReport {
 	r := timingReport{Version: timingFormat, RTTMicros: map[string]int64{}, HeartbeatUS: map[uint32]int64{}, at: time.Now()}
 	t.mu.Lock()
 	for v, samples := range t.samples {
-		// Wait for enough samples, because the first ones only reflect the handshake.
-		if len(samples) >= minRTTSamples {
-			sorted := slices.Sorted(slices.Values(samples))
-			r.RTTMicros[v] = sorted[len(sorted)*99/100].Microseconds()
+		if _, peak := summarize(samples); peak > 0 {
+			r.RTTMicros[v] = peak.Microseconds()
 		}
 	}
 	t.mu.Unlock()
@@ -212,32 +213,46 @@ func (t *Timing) apply() {
 		}
 		needed, ok := consensus.FarthestNeeded(voters, rtt)
 		if !ok {
-			continue
+			needed = max(needed, t.stored) // this node has just started, or a voter has been down since
 		}
 		farthest = max(farthest, needed)
-		if lease := Timers(t.Config, t.Store).Lease; !consensus.FitsLease(lease, needed) {
-			t.Log.Error("the lease is too short for the round trip to the voters: leaders will step down; restart this node, or set raft.lease_ms",
+		if t.Config.Raft.HeartbeatMS == 0 {
+			r.Group.Retime(timingOf(id, consensus.FitHeartbeat(needed), voters, t.Config.Node, reports))
+		} else if lease := t.Config.Raft.Lease(); ok && !consensus.FitsLease(lease, needed) {
+			t.Log.Error("the lease is too short for the round trip to the voters: leaders will step down; remove raft.heartbeat_ms and raft.lease_ms from node.yaml, or raise them",
 				"shard", id, "lease_ms", lease.Milliseconds(), "round_trip_ms", needed.Milliseconds())
 		}
-		if t.Config.Raft.HeartbeatMS != 0 {
-			continue
-		}
-		r.Group.Retime(timingOf(id, consensus.FitHeartbeat(needed), voters, t.Config.Node, reports))
 	}
+	t.retimeRegistry()
 	t.persist(farthest)
+}
+
+// retimeRegistry fits the registry's timeouts to the typical round trip to its farthest voter.
+func (t *Timing) retimeRegistry() {
+	if t.Registry == nil || t.Config.Raft.HeartbeatMS != 0 {
+		return
+	}
+	var farthest time.Duration
+	for _, v := range t.Registry.Voters() {
+		t.mu.Lock()
+		typical, _ := summarize(t.samples[v])
+		t.mu.Unlock()
+		farthest = max(farthest, typical)
+	}
+	t.Registry.Retime(max(consensus.FitHeartbeat(cmp.Or(farthest, t.stored)), RegistryHeartbeat))
 }
 
 // timingOf collects the inputs for choosing a shard's heartbeat timeout. These are the
 // timeout that the measured round trips require, and the range of timeouts that the
-// other voters use. A voter that has not reported counts as 0, because it may have
-// just started with the minimum timeout.
+// other voters use. A voter that has not reported is left out, or a lost region would shorten
+// the lease just when the quorum is farthest away.
 func timingOf(shard uint32, needed time.Duration, voters []consensus.Place, self string, reports map[string]timingReport) consensus.Timing {
 	timing := consensus.Timing{Needed: needed, Shortest: needed, Longest: 0}
 	for _, v := range voters {
-		if v.Node == self {
+		reported := time.Duration(reports[v.Node].HeartbeatUS[shard]) * time.Microsecond
+		if v.Node == self || reported == 0 {
 			continue
 		}
-		reported := time.Duration(reports[v.Node].HeartbeatUS[shard]) * time.Microsecond
 		timing.Shortest, timing.Longest = min(timing.Shortest, reported), max(timing.Longest, reported)
 	}
 	return timing
@@ -254,16 +269,12 @@ func (t *Timing) Serve(peer string, message []byte) ([]byte, error) {
 // persist writes a round-trip time to disk if it would change the Raft timeouts that
 // the node uses after a restart.
 func (t *Timing) persist(trip time.Duration) {
-	if trip <= 0 {
+	if trip <= 0 || consensus.FitHeartbeat(trip) == consensus.FitHeartbeat(t.stored) {
 		return
 	}
-	seen := t.stored.observe(trip, t.Now())
-	if seen.sameTimers(t.stored) {
-		return
-	}
-	if err := t.Store.SetMarks(seen.marks()); err != nil {
+	if err := t.Store.SetMarks(map[string][]byte{roundTripMark: binary.BigEndian.AppendUint64(nil, uint64(trip))}); err != nil {
 		t.Log.Error("could not store the round-trip time for the next start", "error", err)
 		return
 	}
-	t.stored = seen
+	t.stored = trip
 }

@@ -1,0 +1,95 @@
+package sim_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
+)
+
+// These tests run in virtual time, so their durations depend on the links and not on the machine.
+
+// A new cluster, which has never restarted, keeps its leaders on its longest link.
+func TestContinents_LossCausesNoElection(t *testing.T) {
+	tier.CI(t)
+	onContinents(t, 1, func(w *world) {
+		w.offer(10)
+		w.loseEUWest()
+		w.setLoss(0.005)
+		if m := w.measureFor("0.5% loss", 30*time.Second); m.elections > 0 {
+			w.t.Errorf("%d elections", m.elections)
+		}
+	})
+}
+
+func withThreeSeeds(t *testing.T, name string, test func(*world)) {
+	t.Helper()
+	for seed := range uint64(3) {
+		t.Run(fmt.Sprint(name, "-", seed+1), func(t *testing.T) { onContinents(t, seed+1, test) })
+	}
+}
+
+func (w *world) loseEUWest() {
+	w.t.Helper()
+	w.measure("failover", func() {
+		over := time.After(12 * time.Second)
+		w.Kill(0, euWest)
+		<-over
+	})
+}
+
+func (w *world) expect(m interval, stepsPerSecond int, p99 time.Duration) {
+	w.t.Helper()
+	if m.stepsPerSecond < 0.9*float64(stepsPerSecond) || m.p99 > p99 || m.elections > 0 {
+		w.t.Errorf("want %d steps a second, a p99 of at most %s and no election", stepsPerSecond, p99)
+	}
+}
+
+func TestLong_ContinentsRegionLost(t *testing.T) {
+	tier.Long(t)
+	lose := func(w *world, stepsPerSecond int) interval {
+		w.offer(stepsPerSecond)
+		w.measureFor("three regions", 3*time.Second)
+		w.loseEUWest()
+		return w.measureFor("eu-west lost", 10*time.Second)
+	}
+	withThreeSeeds(t, "load", func(w *world) {
+		w.expect(lose(w, 1000), 1000, 600*time.Millisecond)
+		w.setLoss(0.01)
+		w.expect(w.measureFor("1% loss", 20*time.Second), 1000, 1200*time.Millisecond)
+	})
+	withThreeSeeds(t, "peak", func(w *world) {
+		steps := tier.Soak(3000, 10_000)
+		w.expect(lose(w, steps), steps, time.Second)
+	})
+	// With few entries, the lease depends on heartbeats.
+	withThreeSeeds(t, "quiet", func(w *world) {
+		lose(w, 30)
+		w.setLoss(0.01)
+		w.expect(w.measureFor("1% loss", 2*time.Minute), 30, 1200*time.Millisecond)
+	})
+}
+
+func TestLong_ContinentsCatchUp(t *testing.T) {
+	tier.Long(t)
+	miss := func(w *world) {
+		w.offer(1000)
+		noError(w.t, w.Stop(w.ctx, apSouth))
+		w.until("40,000 rounds are played", 2*time.Minute, func() bool { return w.rounds.Load() >= 40_000 })
+	}
+	catchUp := func(w *world, lag uint64) time.Duration {
+		noError(w.t, w.Start(w.ctx, apSouth))
+		return w.until("ap-south catches up", 30*time.Second, func() bool { return w.lag(apSouth) <= lag })
+	}
+	withThreeSeeds(t, "idle", func(w *world) {
+		miss(w)
+		w.paused.Store(true)
+		w.t.Logf("catch-up: %s", catchUp(w, 0))
+	})
+	withThreeSeeds(t, "playing", func(w *world) {
+		miss(w)
+		w.expect(w.measure("catch-up", func() { catchUp(w, 500) }), 1000, time.Second)
+		w.loseEUWest()
+	})
+}
