@@ -40,6 +40,8 @@ const (
 	longestPause   = 100 * time.Millisecond
 	attemptTimeout = 750 * time.Millisecond
 	callTimeout    = 5 * time.Second
+	// attemptRoundTrips extends an attempt for the call, its commit and a retransmission.
+	attemptRoundTrips = 3
 )
 
 // Local handles calls for a shard of which this node has a replica.
@@ -79,6 +81,8 @@ type Config struct {
 	Votes func(shard uint32) bool
 	// Seamless reports whether an operator keeps its players' balances. It may be nil.
 	Seamless func(operator string) bool
+	// RTT returns the round trip to a node, if it is known. It may be nil.
+	RTT func(node string) (time.Duration, bool)
 }
 
 // Router routes calls. The mutex guards shards.
@@ -241,6 +245,10 @@ func (r *Router) attempt(ctx context.Context, node string, local Local, leaderCt
 	}
 	if r.cfg.Seamless != nil && leader.CallsCasino(procedure) && r.cfg.Seamless(call.Principal.GetOperator()) {
 		timeout = callTimeout // a slow wallet must not turn a refusal into an unknown outcome
+	}
+	if r.cfg.RTT != nil {
+		rtt, _ := r.cfg.RTT(node)
+		timeout += attemptRoundTrips * rtt
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -30,7 +30,7 @@ type ClientConfig struct {
 	MaxAnswerBytes int
 	// HelloTimeout limits the wait for the node's welcome frame. The default is 3 s.
 	HelloTimeout time.Duration
-	// WriteTimeout is how long a write may block before the stream is closed. The
+	// WriteTimeout is how long a write may stall before the stream is closed. The
 	// default is 1 s.
 	WriteTimeout time.Duration
 	// Crowd, if not nil, is notified when a request finds the stream at the node's

@@ -1,8 +1,11 @@
 package play
 
 import (
+	"errors"
 	"io"
+	"os"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 )
@@ -16,6 +19,8 @@ const (
 	turns = 4
 	// crowdedCalls is the number of calls in flight from which frames tend to come in bursts.
 	crowdedCalls = 16
+	// progressBytes is the least that a peer must take within the write timeout.
+	progressBytes = 1 << 10
 )
 
 // sink is the sending half of a stream.
@@ -132,8 +137,12 @@ func (o *outbox) flush(batches int) {
 		if renew {
 			_ = o.to.SetWriteDeadline(late) // if the stream is closed, Write reports it
 		}
-		_, err := o.to.Write(batch)
+		n, err := o.to.Write(batch)
 		o.mu.Lock()
+		if n >= progressBytes && errors.Is(err, os.ErrDeadlineExceeded) {
+			// The link is slow, not dead. A background goroutine writes the rest.
+			o.buf, err, batches = slices.Concat(batch[n:], o.buf), nil, 1
+		}
 		if cap(batch) <= keptBytes {
 			o.spare = batch[:0]
 		}

@@ -93,7 +93,7 @@ type ServerConfig struct {
 	// frame. NewcomerTimeout (default 10 s) applies until the stream's first
 	// successful request, and IdleTimeout (default 2 min) applies afterwards.
 	HelloTimeout, NewcomerTimeout, IdleTimeout time.Duration
-	// WriteTimeout is how long a write may block before the stream is aborted. The
+	// WriteTimeout is how long a write may stall before the stream is aborted. The
 	// default is 5 s.
 	WriteTimeout time.Duration
 	// MaxCallTime is the maximum timeout of a request. It is also used for requests

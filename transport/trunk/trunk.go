@@ -1,5 +1,5 @@
 // Package trunk multiplexes small calls between two nodes, mainly forwarded player
-// requests, over one long-lived stream in each direction.
+// requests, over one long-lived stream in each direction, or several to a busy, distant node.
 //
 // [transport.RPC] opens and closes a QUIC stream for every call, which is expensive
 // for a few hundred bytes. On a trunk a call is a frame of package play, and
@@ -22,6 +22,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/edgereel/edgereel/transport"
@@ -32,8 +33,12 @@ const (
 	// maxCallBytes is the largest request body sent on the shared stream. Larger calls
 	// use Config.Calls.
 	maxCallBytes = 64 << 10
-	// maxInFlight limits the calls from one peer that are served concurrently.
+	// maxInFlight limits the calls on one stream that are served concurrently.
 	maxInFlight = 4096
+	// callsPerLine is about what one connection can keep in flight at 1% loss. maxLines limits
+	// the connections to one node.
+	callsPerLine = 24
+	maxLines     = 16
 	// openTimeout limits the time to open a trunk. redialAfter is the backoff after a
 	// failed attempt.
 	openTimeout = 5 * time.Second
@@ -68,13 +73,14 @@ type Trunk struct {
 	work   sync.WaitGroup // counts the goroutines running keep; do not add to it after Close
 
 	mu     sync.Mutex
-	lines  map[string]*line
+	lines  map[string]*[maxLines]line
 	closed bool
 }
 
-// line holds the state of the shared outgoing stream to one node.
+// line holds the state of a shared outgoing stream to one node.
 type line struct {
 	client  *play.Client // nil while there is none
+	calls   atomic.Int32 // in flight; needs no lock
 	opening bool
 	failed  time.Time // time of the last failed attempt to open the stream
 }
@@ -84,7 +90,7 @@ func New(cfg Config) (*Trunk, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	t := &Trunk{cfg: cfg, lines: map[string]*line{}}
+	t := &Trunk{cfg: cfg, lines: map[string]*[maxLines]line{}}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	var err error
 	t.server, err = play.NewServer(play.ServerConfig{
@@ -104,11 +110,12 @@ func (t *Trunk) Call(ctx context.Context, node, method string, body []byte) ([]b
 	if number < 0 || len(body) > maxCallBytes {
 		return t.cfg.Calls.Call(ctx, node, method, body)
 	}
-	client := t.to(node)
+	l, client := t.to(node)
 	if client == nil {
 		return t.cfg.Calls.Call(ctx, node, method, body)
 	}
 	status, answer, err := client.Do(ctx, uint32(number), "", play.TraceOf(ctx), body, nil)
+	l.calls.Add(-1)
 	var lost *play.Error // every error from Do has this type
 	switch {
 	case errors.As(err, &lost) && !lost.Sent && ctx.Err() == nil:
@@ -122,16 +129,36 @@ func (t *Trunk) Call(ctx context.Context, node, method string, body []byte) ([]b
 	return answer, nil
 }
 
-// to returns the client for the shared stream to a node. If no stream is open, it
-// starts opening one in the background and returns nil.
-func (t *Trunk) to(node string) *play.Client {
+// to returns a line to a node and its client, and counts one more call on that line. The client
+// is nil if no stream is open. Calls to a distant node overflow into further lines, each on a
+// connection of its own, because one congestion window cannot carry them all.
+func (t *Trunk) to(node string) (best *line, client *play.Client) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	l := t.lines[node]
-	if l == nil {
-		l = &line{}
-		t.lines[node] = l
+	if t.lines[node] == nil {
+		t.lines[node] = new([maxLines]line)
 	}
+	for lane := range t.lines[node] {
+		l := &t.lines[node][lane]
+		c := t.connect(node, lane, l)
+		if c != nil && (best == nil || l.calls.Load() < best.calls.Load()) {
+			best, client = l, c
+		}
+		// A line that is still opening may be enough, unless the open ones are far over their share.
+		if best == nil || best.calls.Load() < callsPerLine || c == nil && best.calls.Load() < int32(lane+1)*callsPerLine ||
+			lane == 0 && !t.cfg.Mesh.Distant(node, transport.ALPNTrunk) {
+			break
+		}
+	}
+	if best != nil {
+		best.calls.Add(1)
+	}
+	return best, client
+}
+
+// connect returns a line's client. If its stream is not open, it starts opening one in the
+// background and returns nil. The caller holds the mutex.
+func (t *Trunk) connect(node string, lane int, l *line) *play.Client {
 	if l.client != nil {
 		select {
 		case <-l.client.Away():
@@ -142,14 +169,14 @@ func (t *Trunk) to(node string) *play.Client {
 	}
 	if !l.opening && !t.closed && time.Since(l.failed) >= redialAfter {
 		l.opening = true
-		t.work.Go(func() { t.keep(node, l) })
+		t.work.Go(func() { t.keep(node, lane, l) })
 	}
 	return nil
 }
 
 // keep opens the shared stream to a node, waits until the stream ends, and closes it.
-func (t *Trunk) keep(node string, l *line) {
-	client, err := t.open(node)
+func (t *Trunk) keep(node string, lane int, l *line) {
+	client, err := t.open(node, lane)
 	t.mu.Lock()
 	l.opening = false
 	if err != nil {
@@ -169,10 +196,10 @@ func (t *Trunk) keep(node string, l *line) {
 	client.Close()
 }
 
-func (t *Trunk) open(node string) (*play.Client, error) {
+func (t *Trunk) open(node string, lane int) (*play.Client, error) {
 	ctx, cancel := context.WithTimeout(t.ctx, openTimeout)
 	defer cancel()
-	conn, err := t.cfg.Mesh.Conn(ctx, node, transport.ALPNTrunk)
+	conn, err := t.cfg.Mesh.Lane(ctx, node, transport.ALPNTrunk, lane)
 	if err != nil {
 		return nil, err
 	}

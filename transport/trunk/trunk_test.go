@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
+	"net"
 	"reflect"
 	"strings"
 	"sync"
@@ -16,6 +18,7 @@ import (
 
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/transport"
+	"github.com/edgereel/edgereel/transport/simnet"
 	"github.com/edgereel/edgereel/transport/trunk"
 )
 
@@ -33,6 +36,8 @@ type cluster struct {
 	ca    *transport.Authority
 	mu    sync.Mutex
 	addrs map[string]string
+	// network replaces the loopback network.
+	network *simnet.Network
 }
 
 func newCluster(t testing.TB) *cluster {
@@ -77,7 +82,12 @@ func (c *cluster) start(t testing.TB, name string, handler transport.Handler, ol
 	must(t, err)
 	credentials, err := issued.Credentials(nil)
 	must(t, err)
-	socket, err := loopback.Of(t).ListenUDP("127.0.0.1:0")
+	var socket net.PacketConn
+	if c.network != nil {
+		socket, err = c.network.ListenPacket(name, 0)
+	} else {
+		socket, err = loopback.Of(t).ListenUDP("127.0.0.1:0")
+	}
 	must(t, err)
 	cfg := transport.EndpointConfig{PacketConn: socket, Credentials: credentials}
 	if older {
@@ -142,6 +152,36 @@ func echo(ctx context.Context, peer transport.Identity, method string, body []by
 		return nil, errors.New("failed")
 	}
 	return fmt.Appendf(nil, "%s %s %s", peer.Node, trace.SpanContextFromContext(ctx).TraceID(), body), nil
+}
+
+// One connection would carry about 150 of these calls a second on the distant link.
+func TestTrunk_SpreadsCallsOnlyOnALongLink(t *testing.T) {
+	for _, delay := range []time.Duration{time.Millisecond, 105 * time.Millisecond} {
+		loopback.Simulate(t, func(t *testing.T) {
+			c := newCluster(t)
+			c.network = simnet.New(simnet.Config{Rand: rand.New(rand.NewPCG(1, 2)), Default: simnet.Path{Delay: delay, Loss: 0.01}})
+			t.Cleanup(func() { must(t, c.network.Close()) })
+			a := c.start(t, "a", echo, false)
+			c.start(t, "b", echo, false)
+			ctx := testContext(t)
+			laid(t, ctx, a)
+			var calls sync.WaitGroup
+			for range 300 {
+				calls.Go(func() {
+					for range 20 {
+						if _, err := a.trunk.Call(ctx, "b", "echo", make([]byte, 600)); err != nil {
+							t.Error(err)
+							return
+						}
+					}
+				})
+			}
+			calls.Wait()
+			if dialed := a.endpoint.Stats().Dialed; (dialed > 2) != (delay > time.Millisecond) {
+				t.Errorf("%d connections at a delay of %s", dialed, delay)
+			}
+		})
+	}
 }
 
 func TestTrunk_CarriesWhatItMay(t *testing.T) {
