@@ -356,7 +356,7 @@ func (g *Group) campaignAfterSilence(ctx context.Context, s leaderView, raftInpu
 // leader stayed silent. It returns false immediately if more than a quarter of the
 // timeout remains.
 func (g *Group) staysSilent(ctx context.Context, s leaderView) bool {
-	left := g.heartbeat() - time.Since(s.contact)
+	left := g.timeoutFor(s.leader) - time.Since(s.contact)
 	if left > g.heartbeat()/4 {
 		return false
 	}

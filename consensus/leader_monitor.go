@@ -3,6 +3,7 @@ package consensus
 import (
 	"context"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -11,7 +12,7 @@ import (
 )
 
 // leaderMonitor is the goroutine that reacts to a silent leader. It owns all its
-// fields except the channels, and is the only goroutine that chooses Raft's timeouts.
+// fields except the channels and adaptive, and it alone chooses Raft's timeouts.
 //
 // A Raft follower checks for silence at random times, so it needs one to three
 // heartbeat timeouts to notice, and denies votes until then. The monitor instead
@@ -23,6 +24,8 @@ type leaderMonitor struct {
 	raftInput injector // nil disables early elections
 	nudge     chan struct{}
 	times     chan Timing
+	// adaptive is set if the timeouts follow the round trips instead of being configured.
+	adaptive atomic.Bool
 
 	// looked is the time of the last contact with the leader, as of the last call to
 	// triggerCheck. It ensures that each period of silence triggers only one check.
@@ -136,7 +139,7 @@ func (l *leaderMonitor) look(ctx context.Context) time.Duration {
 // them too. It returns true if s is obsolete, because this replica started an election
 // or the view has changed.
 func (l *leaderMonitor) agree(ctx context.Context, s leaderView, timeout, due time.Duration) bool {
-	g, given := l.group, max(timeout, minHeartbeat+stall)
+	g, given := l.group, max(l.group.timeoutFor(s.leader), minHeartbeat+stall)
 	silent := time.Since(s.contact)
 	if silent >= g.maxHealthySilence() && silent < 4*timeout || g.cfg.Witness.Gone(s.leader).After(s.contact) {
 		// Limit the search for evidence of an exit, so that it cannot delay the poll

@@ -124,6 +124,32 @@ func nearest(leader Place, others []Place, n int, rtt func(a, b string) (time.Du
 // Heartbeat returns this replica's present heartbeat timeout.
 func (g *Group) Heartbeat() time.Duration { return g.heartbeat() }
 
+// roundTripper is a Witness that knows the current round trips to other nodes.
+type roundTripper interface {
+	RTT(node string) (time.Duration, bool)
+}
+
+// timeoutFor returns the silence after which this replica agrees that a leader is lost. The
+// heartbeat timeout suits the farthest voter, and a nearer leader is heard from more often.
+func (g *Group) timeoutFor(leader string) time.Duration {
+	timeout := g.heartbeat()
+	links, ok := g.cfg.Witness.(roundTripper)
+	if !ok || !g.leaderMonitor.adaptive.Load() {
+		return timeout
+	}
+	own, ok := links.RTT(leader)
+	if !ok {
+		return timeout
+	}
+	farthest := own
+	for _, v := range g.Voters() {
+		rtt, _ := links.RTT(v)
+		farthest = max(farthest, rtt)
+	}
+	// Only the distance is subtracted, so the allowance for recent stalls remains.
+	return min(timeout, max(timeout-FitHeartbeat(farthest)+FitHeartbeat(own), FitHeartbeat(own), g.cfg.Timers.Lease))
+}
+
 // Timing holds the inputs from which a replica derives its heartbeat timeout.
 type Timing struct {
 	// Needed is the timeout that the measured round trips require.
@@ -141,6 +167,7 @@ type Timing struct {
 // shrinks. Large changes happen in steps, small ones are ignored, and the timeout
 // never drops below Timers.Lease. From the first call on, the lease equals the timeout.
 func (g *Group) Retime(t Timing) {
+	g.leaderMonitor.adaptive.Store(true)
 	select {
 	case <-g.leaderMonitor.times:
 	default:

@@ -149,3 +149,31 @@ func TestGroup_RetimeMovesNoLeader(t *testing.T) {
 		c.agree()
 	})
 }
+
+// The lease grows and shrinks without a restart. However long it is, a leader that is cut off
+// acknowledges nothing, and steps down when it ends.
+func TestGroup_LeaseFollowsTheTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 271)
+		c.allTimers(quick())
+		c.start()
+		id := wallet.ID{1, 1}
+		c.wallet(id)
+		for _, timeout := range []time.Duration{900 * time.Millisecond, 200 * time.Millisecond} {
+			for _, name := range c.names {
+				c.nodes[name].group.Retime(Timing{timeout, timeout, timeout})
+			}
+			settle(5 * time.Second)
+			leader, cut := c.leader(""), time.Now()
+			c.net.Isolate(leader.name)
+			if _, err := leader.group.Submit(t.Context(), deposit(id, "at "+timeout.String(), 1)); err == nil {
+				t.Fatal("a leader without a quorum acknowledged a deposit")
+			}
+			if led := time.Since(cut); leader.group.Leads() || led < timeout/2 || led > timeout+stall {
+				t.Errorf("with a timeout of %s, the leader gave up after %s", timeout, led)
+			}
+			c.net.Rejoin(leader.name)
+		}
+		c.agree()
+	})
+}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/chaos/continents"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -92,4 +93,25 @@ func TestLong_ContinentsCatchUp(t *testing.T) {
 		w.expect(w.measure("catch-up", func() { catchUp(w, 500) }), 1000, time.Second)
 		w.loseEUWest()
 	})
+}
+
+// The interval is so short that over a quarter of the lost region's steps span the failover.
+func TestLong_ContinentsFailover(t *testing.T) {
+	tier.Long(t)
+	for lost, region := range continents.Regions {
+		withThreeSeeds(t, region, func(w *world) {
+			w.perClient = 1
+			w.offer(tier.Soak(200, 1000))
+			<-time.After(3 * time.Second)
+			m := w.measure("failover", func() {
+				over := time.After(4 * time.Second)
+				w.Network().Down(w.Members()[lost].Name)
+				w.t.Logf("elected after %s", w.until("the shards have new leaders", 3*time.Second, func() bool { return w.Leader(uint32(lost+1)) != lost && w.Leader(uint32(lost+1)) >= 0 }))
+				<-over
+			})
+			if after := w.measureFor("afterwards", 3*time.Second); max(m.p99, after.p99) > 3*time.Second {
+				w.t.Error("want a p99 of at most 3 s")
+			}
+		})
+	}
 }

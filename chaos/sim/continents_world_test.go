@@ -23,19 +23,22 @@ import (
 const (
 	euWest, usEast, apSouth = 0, 1, 2
 	// playerCycle is the mean time between the starts of a player's steps.
-	playerCycle = 3 * time.Second
+	playerCycle = 1200 * time.Millisecond
+	// playerTick aligns the steps, because each instant of virtual time costs a pass over all timers.
+	playerTick = 5 * time.Millisecond
 )
 
 // world is three nodes with default settings and 12 shards on the profile continents. Players are
-// in their wallet's home region. Up to 100 share a client, whose links have no loss.
+// in their wallet's home region. Up to perClient share a client, whose links have no loss.
 type world struct {
 	*sim.Cluster
-	t       *testing.T
-	ctx     context.Context
-	seed    uint64
-	players sync.WaitGroup
-	paused  atomic.Bool
-	rounds  atomic.Int64
+	t         *testing.T
+	ctx       context.Context
+	seed      uint64
+	perClient int
+	players   sync.WaitGroup
+	paused    atomic.Bool
+	rounds    atomic.Int64
 
 	mu      sync.Mutex
 	clients []*client.Client
@@ -52,7 +55,7 @@ func onContinents(t *testing.T, seed uint64, test func(*world)) {
 		})
 		noError(t, err)
 		ctx, cancel := context.WithCancel(t.Context())
-		w := &world{Cluster: c, t: t, ctx: ctx, seed: seed}
+		w := &world{Cluster: c, t: t, ctx: ctx, seed: seed, perClient: 100}
 		defer func() {
 			cancel()
 			w.players.Wait()
@@ -82,7 +85,7 @@ func (w *world) setLoss(loss float64) {
 func (w *world) until(what string, limit time.Duration, done func() bool) time.Duration {
 	w.t.Helper()
 	began := time.Now()
-	for ; !done(); <-time.After(250 * time.Millisecond) {
+	for ; !done(); <-time.After(100 * time.Millisecond) {
 		if time.Since(began) > limit {
 			w.t.Fatalf("not within %s: %s", limit, what)
 		}
@@ -95,11 +98,11 @@ func (w *world) offer(stepsPerSecond int) {
 	w.paused.Store(true)
 	defer w.paused.Store(false)
 	var seated sync.WaitGroup
-	for left := stepsPerSecond * int(playerCycle/time.Second) / 3; left > 0; left -= 100 {
+	for left := stepsPerSecond * int(playerCycle.Milliseconds()) / 3000; left > 0; left -= w.perClient {
 		for region := range w.Members() {
-			seated.Go(func() { w.seat(region, left, min(left, 100)) })
+			seated.Go(func() { w.seat(region, left, min(left, w.perClient)) })
 		}
-		<-time.After(400 * time.Millisecond)
+		<-time.After(time.Duration(w.perClient) * 4 * time.Millisecond)
 	}
 	if seated.Wait(); w.t.Failed() {
 		w.t.FailNow()
@@ -140,7 +143,7 @@ func (w *world) seat(region, batch, players int) {
 }
 
 func (w *world) play(s *client.Session, region int, rng *rand.Rand) {
-	for next := time.Now().Add(time.Duration(rng.Int64N(int64(playerCycle)))); wait.For(w.ctx, time.Until(next)); {
+	for next := time.Now().Add(time.Duration(rng.Int64N(int64(playerCycle)))); wait.For(w.ctx, time.Until(next.Truncate(playerTick))); {
 		began := time.Now()
 		next = began.Add(playerCycle/2 + time.Duration(rng.Int64N(int64(playerCycle))))
 		if w.paused.Load() {
@@ -204,10 +207,10 @@ func (w *world) measure(name string, during func()) (m interval) {
 		slices.Sort(took)
 		p99 := took[len(took)*99/100]
 		m.stepsPerSecond, m.p99 = m.stepsPerSecond+float64(len(took))/seconds, max(m.p99, p99)
-		regions += fmt.Sprintf(" %s %d/%d", continents.Regions[region], took[len(took)/2].Milliseconds(), p99.Milliseconds())
+		regions += fmt.Sprintf(" %s %d/%d/%d", continents.Regions[region], took[len(took)/2].Milliseconds(), p99.Milliseconds(), took[len(took)-1].Milliseconds())
 	}
 	m.elections = w.terms() - terms
-	w.t.Logf("%s: %.1f s, %.0f steps/s, %d elections, %.1f Mbit/s from us-east to ap-south; p50/p99 in ms:%s",
+	w.t.Logf("%s: %.1f s, %.0f steps/s, %d elections, %.1f Mbit/s from us-east to ap-south; p50/p99/max in ms:%s",
 		name, seconds, m.stepsPerSecond, m.elections, float64(sent()-bytes)*8/1e6/seconds, regions)
 	return m
 }

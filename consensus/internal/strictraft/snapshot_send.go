@@ -15,7 +15,8 @@ import (
 // catchUp is a follower's way from a snapshot to the end of the log.
 type catchUp struct {
 	term, snapshotIndex uint64
-	// maxLag is the lag at which the follower is evidently not gaining.
+	sending             bool
+	// maxLag is twice the shortest lag since the snapshot. Beyond it, the follower is not gaining.
 	maxLag uint64
 }
 
@@ -24,13 +25,13 @@ func (t *Transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress,
 	if err := t.await(id, args.Term); err != nil {
 		return err
 	}
-	c := catchUp{args.Term, args.LastLogIndex, math.MaxUint64}
+	c := catchUp{args.Term, args.LastLogIndex, true, math.MaxUint64}
 	t.setCatchUp(id, c)
 	err := t.Transport.InstallSnapshot(id, target, args, resp, whileWanted{data, t, id, args.Term})
 	t.note(id, false, err)
-	c.maxLag = 0
+	c.sending, c.maxLag = false, 0
 	if err == nil && resp.Success {
-		c.maxLag = 2 * (max(t.raft.Load().LastIndex(), args.LastLogIndex) - args.LastLogIndex)
+		c.maxLag = math.MaxUint64
 		t.acknowledge(id, acknowledgement{args.Term, args.LastLogIndex})
 		if t.Guard != nil {
 			t.Guard.recordProgress(string(id), resp.Term, logPosition{args.LastLogTerm, args.LastLogIndex})
@@ -59,6 +60,10 @@ func (t *Transport) Compactable(last uint64) uint64 {
 		if t.checkLeads(c.term) != nil || last-has > c.maxLag {
 			delete(t.catchUps, id)
 			continue
+		}
+		if !c.sending {
+			c.maxLag = min(c.maxLag, 2*(last-has))
+			t.catchUps[id] = c
 		}
 		limit = min(limit, has-1) // a request names the term of the entry before it
 	}

@@ -25,6 +25,9 @@ var _ consensus.Witness = Witness{}
 // Gone implements [consensus.Witness].
 func (w Witness) Gone(node string) time.Time { return w.Mesh.Gone(node) }
 
+// RTT returns the current round trip to a node, if it is known.
+func (w Witness) RTT(node string) (time.Duration, bool) { return w.Mesh.RTT(node) }
+
 // Testify implements [consensus.Witness].
 func (w Witness) Testify(ctx context.Context, node string, shard uint32, question []byte) ([]byte, error) {
 	return w.RPC.Call(ctx, node, MethodTestify, append(binary.BigEndian.AppendUint32(nil, shard), question...))
