@@ -1,17 +1,15 @@
 package simnet
 
-import "time"
+import (
+	"time"
 
-const (
-	headerBytes = 28 // IPv4 and UDP
-	queueLimit  = 100 * time.Millisecond
+	"github.com/edgereel/edgereel/internal/util/linkqueue"
 )
 
 // wire is the state of one direction between two hosts.
 type wire struct {
 	sentBytes uint64
-	// free is when the queue is empty, and last is when its newest packet arrives.
-	free, last time.Time
+	queue     linkqueue.Queue
 	// dropping says whether packets are lost until burstEnd.
 	dropping bool
 	burstEnd time.Time
@@ -36,8 +34,7 @@ func (n *Network) SentBytes(from, to string) uint64 {
 
 // carry decides whether and when a packet arrives. lost and jitter are random numbers in [0, 1).
 func (w *wire) carry(path Path, now time.Time, size int, lost, jitter float64) (due time.Time, arrives bool) {
-	size += headerBytes
-	w.sentBytes += uint64(size)
+	w.sentBytes += uint64(size + linkqueue.HeaderBytes)
 	if path.LossBurst == 0 || !now.Before(w.burstEnd) {
 		w.dropping, w.burstEnd = lost < path.Loss, now.Add(path.LossBurst)
 	}
@@ -48,13 +45,8 @@ func (w *wire) carry(path Path, now time.Time, size int, lost, jitter float64) (
 	if path.BandwidthMbit == 0 {
 		return now.Add(delay), true
 	}
-	queued := max(0, w.free.Sub(now))
-	if queued > queueLimit {
+	if w.queue.Full(now) {
 		return due, false
 	}
-	w.free = now.Add(queued + time.Duration(float64(size)*8000/path.BandwidthMbit))
-	if due = w.free.Add(delay); due.After(w.last) {
-		w.last = due
-	}
-	return w.last, true
+	return w.queue.Add(now, size, path.BandwidthMbit, delay), true
 }
