@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-
-	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
 // Cluster describes the cluster of a run, so that the verdict knows which replicas to
@@ -24,27 +22,14 @@ type Voters struct {
 }
 
 // describe asks every node for each shard's voters. It is called after all faults have
-// ended. If the nodes disagree, the response with the highest Raft term wins, and the
-// leader's response breaks a tie.
+// ended.
 func (r *run) describe(ctx context.Context) *Cluster {
 	c := &Cluster{Own: r.own, Nodes: r.names()}
-	latest := map[uint32]*edgereelv1.ShardStatus{}
-	for _, name := range c.Nodes {
-		status, err := r.status(ctx, name)
-		if err != nil {
-			continue // other nodes report the same shards
-		}
-		for _, s := range status.GetShards() {
-			known := latest[s.GetShard()]
-			if known == nil || s.GetTerm() > known.GetTerm() || s.GetTerm() == known.GetTerm() && s.GetLeader() == name {
-				latest[s.GetShard()] = s
-			}
+	for _, g := range r.statuses(ctx, c.Nodes).groups() {
+		if g.shard != registryGroup {
+			c.Shards = append(c.Shards, Voters{Shard: g.shard, Nodes: slices.Sorted(slices.Values(g.voters))})
 		}
 	}
-	for shard, s := range latest {
-		c.Shards = append(c.Shards, Voters{Shard: shard, Nodes: slices.Sorted(slices.Values(s.GetVoters()))})
-	}
-	slices.SortFunc(c.Shards, func(a, b Voters) int { return int(a.Shard) - int(b.Shard) })
 	return c
 }
 

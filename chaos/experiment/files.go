@@ -60,6 +60,8 @@ type Timeline struct {
 	Clients *load.Clients `json:"clients,omitempty"`
 	// Pots has the jackpots that players saw.
 	Pots []prizes.Display `json:"pots,omitempty"`
+	// Lag has a sample for each second of the load. Runs of v0.5.0 and older have none.
+	Lag []LagSample `json:"lag,omitempty"`
 }
 
 // Kinds of events.
@@ -74,6 +76,7 @@ const (
 	EventLeader     = "leader"      // a shard's leader changed
 	EventReturned   = "returned"    // a healed node serves again
 	EventTurnedAway = "turned_away" // a healed node does not serve although its disk is intact
+	EventBehind     = "behind"      // a voter did not catch up after the load had ended
 	EventMoves      = "moves"       // the progress of a rebalance was observed
 	EventWinsHeld   = "wins_held"   // every shard has a jackpot win at the step in Text
 	EventAbort      = "abort"       // the run was ended early

@@ -14,9 +14,6 @@ type linkFaults struct {
 	mu     sync.Mutex
 	next   int
 	active map[int]set
-	// base holds the rules that apply even when no fault is active. They emulate the
-	// round-trip times that the scenario specifies.
-	base map[[2]string]links.Rule
 }
 
 type set struct {
@@ -25,7 +22,7 @@ type set struct {
 }
 
 func newLinkFaults(l *links.Links) *linkFaults {
-	return &linkFaults{links: l, active: map[int]set{}, base: map[[2]string]links.Rule{}}
+	return &linkFaults{links: l, active: map[int]set{}}
 }
 
 // set applies a rule to the given links until unset is called with the returned ID.
@@ -54,10 +51,10 @@ func (w *linkFaults) changed(pairs [][2]string) (n uint64) {
 	return n
 }
 
-// apply sets each link to the combination of its base rule and all active rules.
+// apply sets each link to the combination of its active rules.
 func (w *linkFaults) apply(pairs [][2]string) {
 	for _, pair := range pairs {
-		rule := w.base[pair]
+		var rule links.Rule
 		for _, s := range w.active {
 			for _, p := range s.pairs {
 				if p == pair {

@@ -36,7 +36,11 @@ func (r *run) look(ctx context.Context) {
 
 // status returns a node's status, with a timeout of statusLimit.
 func (r *run) status(ctx context.Context, name string) (*edgereelv1.StatusResponse, error) {
-	ctx, cancel := context.WithTimeout(ctx, statusLimit)
+	return r.statusWithin(ctx, name, statusLimit)
+}
+
+func (r *run) statusWithin(ctx context.Context, name string, limit time.Duration) (*edgereelv1.StatusResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	node, err := r.client.Node(name, r.token)
 	if err != nil {
@@ -53,6 +57,7 @@ func (r *run) ask(name string) *edgereelv1.StatusResponse {
 	if err != nil {
 		return nil
 	}
+	r.remember(name, status)
 	for _, e := range r.learn(name, asked, status.GetShards()) {
 		r.event(e)
 	}

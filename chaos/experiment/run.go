@@ -96,6 +96,8 @@ type run struct {
 	absent sync.Map
 	// planID is the latest rebalance. A scenario that has one injects its faults in turn.
 	planID string
+	// down has the nodes that were not running when the load ended.
+	down map[string]string
 	// potWatchers has the goroutines that read the jackpots.
 	potWatchers sync.WaitGroup
 
@@ -103,6 +105,8 @@ type run struct {
 	timeline Timeline
 	seen     []scenario.Member
 	leaders  map[uint32]leader
+	// latest has the last status of each node that has responded.
+	latest statuses
 	// guestSeats holds the players that faults have yet to add.
 	guestSeats []load.Seat
 }
@@ -195,9 +199,8 @@ func (r *run) perform(ctx context.Context, open func(context.Context) error) (er
 			return err
 		}
 	}
-	if err := r.copyLedgers(context.WithoutCancel(ctx), f); err != nil {
-		return err
-	}
+	r.awaitVoters(context.WithoutCancel(ctx))
+	r.copyLedgers(context.WithoutCancel(ctx), f)
 	r.timeline.Records, r.timeline.Cluster = int(r.written.Load()), r.describe(context.WithoutCancel(ctx))
 	return f.writeJSON(timelineFile, r.timeline)
 }
@@ -241,6 +244,7 @@ func (r *run) play(ctx context.Context) error {
 	looking, stopLooking := context.WithCancel(ctx)
 	var watching sync.WaitGroup
 	watching.Go(func() { r.look(looking) })
+	watching.Go(func() { r.sampleLag(looking) })
 	r.members()
 	done := r.startPlayers(playing)
 	if r.steady(ctx, steadyLimit) {
@@ -265,7 +269,8 @@ func (r *run) play(ctx context.Context) error {
 // ended records the nodes that are down. All faults are healed by now, so these nodes
 // exited on their own.
 func (r *run) ended() {
-	for name, how := range r.stage.ended() {
+	r.down = r.stage.ended()
+	for name, how := range r.down {
 		r.event(Event{Kind: EventTrouble, Nodes: []string{name}, Text: fmt.Sprintf("node %s %s", name, how)})
 	}
 }
@@ -320,6 +325,8 @@ func (r *run) event(e Event) {
 	switch e.Kind {
 	case EventLeader:
 		e.Text = strings.TrimSpace(fmt.Sprintf("of shard %d %s", e.Shard, e.Text))
+	case EventBehind:
+		e.Nodes = nil // the text names the node
 	case EventInject:
 		e.Text = fmt.Sprintf("(%d of %d)", e.ID, len(r.cfg.Scenario.Plan()))
 	}

@@ -115,26 +115,37 @@ func (r *run) connect(ctx context.Context, in *spawned) (err error) {
 	return nil
 }
 
-// stretch adds delays to the network links to emulate the scenario's round-trip times
-// between regions. If the scenario places the players in a region, their links are
-// delayed too.
+// stretch gives the links between regions the properties of the scenario's target. If the
+// scenario places the players in a region, their links are delayed too.
 func (r *run) stretch(in *spawned) {
 	nodes := in.cluster.ClientNodes()
 	if home := r.cfg.Scenario.Load.Region; home != "" {
 		nodes = append(nodes, client.Node{Name: links.Players, Region: home})
 	}
-	for pair, rtt := range r.cfg.Scenario.Target.RTT {
-		a, b, _ := strings.Cut(pair, "/")
-		for _, from := range nodes {
-			for _, to := range nodes {
-				if from.Region == a && to.Region == b || from.Region == b && to.Region == a {
-					way := [2]string{from.Name, to.Name}
-					in.linkFaults.base[way] = links.Rule{Delay: time.Duration(rtt) / 2}
-					in.linkFaults.apply([][2]string{way})
-				}
-			}
+	for _, from := range nodes {
+		for _, to := range nodes {
+			in.cluster.Links().SetBackground(from.Name, to.Name, background(r.cfg.Scenario.Target, from, to))
 		}
 	}
+}
+
+// background returns the healthy state of a link. The players' links are only delayed, because
+// all players and the runner's own calls would share one queue and one congestion window.
+func background(t scenario.Target, from, to client.Node) links.Background {
+	b := links.Background{Delay: time.Duration(max(t.RTT[from.Region+"/"+to.Region], t.RTT[to.Region+"/"+from.Region])) / 2}
+	if from.Region == to.Region || from.Name == links.Players || to.Name == links.Players {
+		return b
+	}
+	if t.Jitter != nil {
+		b.Jitter = time.Duration(*t.Jitter)
+	}
+	if t.LossPercent != nil {
+		b.Loss = *t.LossPercent / 100
+	}
+	if t.BandwidthMbit != nil {
+		b.BandwidthMbit = *t.BandwidthMbit
+	}
+	return b
 }
 
 func (in *spawned) ended() map[string]string {

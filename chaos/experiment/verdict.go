@@ -70,6 +70,8 @@ type Result struct {
 	Unrevealed int             `json:"unrevealed"`
 	Shards     []verify.Shard  `json:"shards"`
 	Problems   []check.Problem `json:"problems"`
+	// Behind has a reason for each voter, by name, that did not catch up after the faults.
+	Behind map[string]string `json:"behind,omitempty"`
 	// Seamless is set if the scenario has load.seamless.
 	Seamless *Seamless `json:"seamless,omitempty"`
 	// Jackpots is set if the scenario has load.jackpots.
@@ -142,6 +144,9 @@ func (e *evidence) judge(ctx context.Context) (*Result, error) {
 		}
 		r.take(report, e.records)
 		r.untold = append(r.untold, e.missingReplicas(report)...)
+		if r.Behind, err = e.votersBehind(ctx); err != nil {
+			return nil, err
+		}
 		if e.scenario.Load.Jackpots {
 			if r.Jackpots, err = prizes.Count(ctx, e.copies, report, e.records, e.timeline.Pots); err != nil {
 				return nil, err
@@ -283,6 +288,9 @@ func (r *Result) conclude(e *evidence) {
 	}
 	if r.AckedPercent < leastAcknowledged {
 		worse(NoSteadyState, "only %.0f %% of the operations were acknowledged, so the run is inconclusive", r.AckedPercent)
+	}
+	for _, node := range slices.Sorted(maps.Keys(r.Behind)) {
+		worse(SLOMissed, "%s", r.Behind[node])
 	}
 	r.expectations(e, worse)
 	if e.scenario.Load.OwnClients {

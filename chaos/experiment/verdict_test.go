@@ -128,7 +128,7 @@ func TestWays_Overlap(t *testing.T) {
 	w := newLinkFaults(links.New(links.Config{}))
 	defer func() { _ = w.links.Close() }()
 	pair := [2]string{"a", "b"}
-	w.base[pair] = links.Rule{Delay: 5}
+	w.set(links.Rule{Delay: 5}, [][2]string{pair})
 	slow := w.set(links.Rule{Delay: 10, Loss: 0.5}, [][2]string{pair})
 	cut := w.set(links.Rule{Cut: true, Loss: 0.5}, [][2]string{pair, {"b", "a"}})
 	if got := w.links.Rule("a", "b"); got != (links.Rule{Cut: true, Delay: 15, Loss: 0.75}) {

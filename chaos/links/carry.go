@@ -21,16 +21,21 @@ type fate struct {
 // untouched reports whether the packet is forwarded immediately and unchanged.
 func (f fate) untouched() bool { return len(f.after) == 1 && f.after[0] == 0 && f.flip < 0 }
 
-// carry forwards a packet according to the rule for its source and destination.
+// carry forwards a packet according to the background and the rule of its link.
 func (l *Links) carry(from, to string, data []byte, out net.PacketConn, dest netip.AddrPort) {
 	now := time.Now()
 	l.mu.Lock()
 	pair := [2]string{from, to}
+	due, arrives := l.wires[pair].cross(l.cfg.Rand, len(data), now)
+	if !arrives {
+		l.mu.Unlock()
+		return
+	}
 	rule, bad := l.rules[pair]
 	f := fate{after: []time.Duration{0}, flip: -1}
 	if bad {
 		var free time.Time
-		f, free = decide(rule, l.cfg.Rand, len(data), now, l.free[pair])
+		f, free = decide(rule, l.cfg.Rand, len(data), due, l.free[pair])
 		if rule.BytesPerSecond > 0 {
 			l.free[pair] = free
 		}
@@ -43,13 +48,13 @@ func (l *Links) carry(from, to string, data []byte, out net.PacketConn, dest net
 		data[f.flip/8] ^= 1 << (f.flip % 8)
 	}
 	for _, after := range f.after {
-		if after == 0 {
+		if after == 0 && due.Equal(now) {
 			// Ignore write errors. As with real UDP, it is up to the original sender
 			// to detect an unreachable peer.
 			_, _ = out.WriteTo(data, net.UDPAddrFromAddrPort(dest))
 			continue
 		}
-		l.line.add(packet{due: now.Add(after), data: slices.Clone(data), out: out, to: dest})
+		l.line.add(packet{due: due.Add(after), data: slices.Clone(data), out: out, to: dest})
 	}
 }
 

@@ -67,6 +67,7 @@ type Links struct {
 	fronts   map[string]*front
 	byReal   map[netip.AddrPort]string // node name by source address
 	rules    map[[2]string]Rule
+	wires    map[[2]string]*wire
 	free     map[[2]string]time.Time // when a rate-limited link becomes idle
 	changed  map[[2]string]uint64    // number of packets affected by a rule
 	sessions map[sessionKey]*session
@@ -108,7 +109,7 @@ func New(cfg Config) *Links {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	l := &Links{
-		cfg: cfg, line: newLine(), fronts: map[string]*front{}, byReal: map[netip.AddrPort]string{},
+		cfg: cfg, line: newLine(), fronts: map[string]*front{}, byReal: map[netip.AddrPort]string{}, wires: map[[2]string]*wire{},
 		rules: map[[2]string]Rule{}, free: map[[2]string]time.Time{}, changed: map[[2]string]uint64{}, sessions: map[sessionKey]*session{},
 	}
 	l.work.Go(l.line.run)
@@ -217,7 +218,7 @@ func (l *Links) Rule(from, to string) Rule {
 }
 
 // Changed returns how many packets from one endpoint to another have been delayed,
-// dropped, duplicated or corrupted.
+// dropped, duplicated or corrupted by a Rule.
 func (l *Links) Changed(from, to string) uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()

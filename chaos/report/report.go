@@ -1,6 +1,7 @@
 // Package report renders the result of a run as an HTML page for non-specialists. The
 // page shows the verdict, throughput and latency over time with the faults marked,
-// leadership changes, recovery times, and counterexamples for violated invariants.
+// elections, the voters' lag, leadership changes, recovery times, and
+// counterexamples for violated invariants.
 //
 // The page is self-contained and loads no scripts, fonts or images. Every number comes
 // from result.json, the history or the timeline.
@@ -34,6 +35,7 @@ var style string
 const (
 	chartWidth  = 960
 	chartHeight = 150
+	lagHeight   = 44
 	laneHeight  = 18
 	// mostBuckets limits the points per chart. Each point covers at least a second.
 	mostBuckets = 240
@@ -68,6 +70,7 @@ type view struct {
 	*experiment.Result
 	Sentence string
 	Charts   []chart
+	Lag      []chart // one for each voter, all on the same scale
 	Lanes    []lane
 	Bands    []band
 	LanesTop int
@@ -118,6 +121,7 @@ func draw(r *experiment.Result) *view {
 	v.lanes(r.Timeline, x)
 	v.charts(r, span)
 	v.clientCharts(r.PerSecond)
+	v.replicaCharts(r.Timeline, span)
 	for i := range 9 {
 		at := span * time.Duration(i) / 8
 		v.Ticks = append(v.Ticks, tick{x(r.Timeline.BeganNS + int64(at)), fmt.Sprintf("%.0f s", at.Seconds())})
@@ -133,10 +137,13 @@ func sentence(r *experiment.Result) string {
 		if len(r.Faults) == 1 {
 			faults = "one fault"
 		}
-		return fmt.Sprintf("%d operations were acknowledged during %s; every one of them is in the ledger as acknowledged, and no invariant was violated.", r.Acknowledged, faults)
+		return fmt.Sprintf("%d operations were acknowledged during %s; every one of them is in the ledger as acknowledged, every voter caught up, and no invariant was violated.", r.Acknowledged, faults)
 	case experiment.MoneyBroken:
 		return "A money invariant was violated. See the table of invariants; the history and the ledgers in this directory are the evidence."
 	case experiment.SLOMissed:
+		if len(r.Behind) > 0 {
+			return "No money was lost, but not every voter caught up, so the next failure could have stopped play."
+		}
 		if r.PerSecond != nil {
 			return "No money was lost, but the players' waits or handshakes exceeded the SLO."
 		}
@@ -208,10 +215,15 @@ func (v *view) lanes(t experiment.Timeline, x func(int64) float64) {
 	v.LanesTop = len(nodes) * laneHeight
 }
 
+// buckets divides a run into the intervals that a chart has a point for.
+func buckets(span time.Duration) (width time.Duration, count int) {
+	width = max(time.Second, span/mostBuckets)
+	return width, int(span/width) + 1
+}
+
 // charts builds the throughput and latency charts from the history.
 func (v *view) charts(result *experiment.Result, span time.Duration) {
-	width := max(time.Second, span/mostBuckets)
-	count := int(span/width) + 1
+	width, count := buckets(span)
 	acked, failed := make([]float64, count), make([]float64, count)
 	times := make([][]float64, count)
 	for i := range result.Records {

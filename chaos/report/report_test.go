@@ -48,9 +48,28 @@ func TestDraw(t *testing.T) {
 	if len(v.Lanes) != 2 || len(v.Lanes[0].Bars) != 1 || v.Lanes[0].Bars[0].Width != 384 || v.Lanes[1].Bars[0].X != 384 || v.Lanes[1].Bars[0].Width != 576 {
 		t.Errorf("lanes %+v", v.Lanes)
 	}
-	if len(v.Charts) != 4 || v.Charts[0].Max != "5 /s" || strings.Count(v.Charts[0].Line, ",") != 11 || v.Charts[1].Max != "10 ms" {
+	if len(v.Charts) != 5 || v.Charts[0].Max != "5 /s" || strings.Count(v.Charts[0].Line, ",") != 11 || v.Charts[1].Max != "10 ms" {
 		t.Errorf("charts %+v", v.Charts)
 	}
+}
+
+func TestWrite_ElectionsAndLag(t *testing.T) {
+	r := example()
+	shows := func(texts ...string) {
+		t.Helper()
+		var b bytes.Buffer
+		err := Write(&b, r)
+		for _, text := range texts {
+			if err != nil || !strings.Contains(b.String(), text) {
+				t.Errorf("the page lacks %q: %v", text, err)
+			}
+		}
+	}
+	shows("1 in all", "did not record")
+	r.Verdict, r.Behind = experiment.SLOMissed, map[string]string{"eu-west-1": "late"}
+	r.Timeline.Events[2].Term = 7
+	r.Timeline.Lag = []experiment.LagSample{{AtNS: r.Timeline.BeganNS + 5e9, Operations: map[string]uint64{"eu-west-1": 200, "us-east-1": 100}}}
+	shows("5 in all", "288.0,150.0 384.0,0.0 480.0,150.0", "200 operations", `points="480.0,0.0 "`, `points="480.0,22.0 "`, "not every voter caught up")
 }
 
 func TestWrite_OwnClients(t *testing.T) {

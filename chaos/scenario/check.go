@@ -91,12 +91,7 @@ func (c *checker) target() {
 	if total > maxNodes {
 		c.bad(0, "target: %d nodes are more than %d", total, maxNodes)
 	}
-	for _, pair := range slices.Sorted(maps.Keys(t.RTT)) {
-		a, b, ok := strings.Cut(pair, "/")
-		if !ok || a == b || !slices.Contains(t.Regions, a) || !slices.Contains(t.Regions, b) {
-			c.bad(0, "target.rtt: %q is not a pair of the target's regions, such as eu-west/us-east", pair)
-		}
-	}
+	c.network()
 }
 
 func (c *checker) step(s *Step) {

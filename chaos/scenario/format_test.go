@@ -21,9 +21,11 @@ Leaders are looked up when a fault is due. A fault that would have no effect is 
 
 Faults that hit more nodes at once than the blast radius allows, or a majority of the (at most five) voters without ` + "`allow_quorum_loss`" + `, are rejected before any node starts. Each selector counts as the maximum number of nodes that it could match.
 
+The target's links are not faults, and do not count toward the blast radius. A fault adds to them, and healing it restores them. The players' links get only the round trips.
+
 Some faults need preparation: a disk is copied ` + "`age`" + ` before it is restored, and a release is checked up to ` + "`check`" + ` before it goes live. Such a step cannot be scheduled earlier than that. Its nodes are selected when its preparation begins.
 
-On an existing cluster, the cluster's regions, nodes and shards replace ` + "`target`" + `, and the file is checked again against them.
+On an existing cluster, the cluster's regions, nodes, shards and real links replace ` + "`target`" + `, and the file is checked again against them.
 `
 
 // TestFormat keeps FORMAT.md with the code.

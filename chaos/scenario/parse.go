@@ -179,6 +179,7 @@ func (s *Scenario) setDefaults() {
 	if len(s.Target.Nodes) == 0 {
 		s.Target.Nodes = slices.Repeat([]int{1}, len(s.Target.Regions))
 	}
+	s.Target.applyProfile()
 	s.Target.Shards = cmp.Or(s.Target.Shards, 1)
 	s.Load.Players = cmp.Or(s.Load.Players, defaultPlayers)
 	s.Load.Think = cmp.Or(s.Load.Think, Duration(defaultThink))

@@ -9,7 +9,7 @@ import (
 // The files state the count as a number, so that a saved run keeps its meaning if the
 // default of "cluster init" changes.
 func TestReady_RegionScenariosUseTheDefaultShards(t *testing.T) {
-	for _, name := range []string{"kill-one-region", "silent-region", "silent-region-many-clients", "slow-region", "region-loss-during-upgrade"} {
+	for _, name := range []string{"continents", "grey-region", "kill-one-region", "silent-region", "silent-region-many-clients", "slow-region", "region-loss-during-upgrade"} {
 		s, _, err := Ready(name)
 		if err != nil {
 			t.Fatal(err)

@@ -44,6 +44,16 @@ type Target struct {
 	Spread bool `yaml:"spread"`
 	// RTT is the round-trip time between two regions, such as "eu-west/us-east": 80ms.
 	RTT map[string]Duration `yaml:"rtt"`
+	// Jitter is the longest random delay that a packet between two regions gets. It reorders no packets.
+	Jitter *Duration `yaml:"jitter"`
+	// LossPercent is the share of the packets between two regions that are lost, such as 0.1.
+	LossPercent *float64 `yaml:"loss_percent"`
+	// BandwidthMbit limits each direction between two nodes of different regions, in Mbit/s. 0 is unlimited.
+	BandwidthMbit *float64 `yaml:"bandwidth_mbit"`
+	// Network names a profile with defaults for the four keys above. The only one is continents:
+	// 80ms for eu-west/us-east, 130ms for eu-west/ap-south, 210ms for us-east/ap-south, 2ms of
+	// jitter, 0.1 % loss and 50 Mbit/s.
+	Network string `yaml:"network"`
 }
 
 // Load is the workload during the run. It uses only test wallets that the runner funds
@@ -127,7 +137,8 @@ type Abort struct {
 	NoAckFor Duration `yaml:"no_ack_for"`
 }
 
-// Heal sets how soon the steady state must return after the last fault.
+// Heal sets how soon the steady state must return after the last fault, and how soon every
+// voter must catch up after the load has ended.
 type Heal struct {
 	Within Duration `yaml:"within"` // default 20s
 }
@@ -178,7 +189,7 @@ type Injection struct {
 // t. It returns an error if the scenario is not valid for that layout.
 func (s *Scenario) At(t Target) (*Scenario, error) {
 	moved := *s
-	t.RTT = nil
+	t.Network, t.RTT, t.Jitter, t.LossPercent, t.BandwidthMbit = "", nil, nil, nil, nil
 	moved.Target = t
 	if problems := moved.problems(); len(problems) > 0 {
 		return nil, &Error{File: s.Name, Problems: problems}

@@ -3,10 +3,10 @@ name: silent-region
 proves: >-
   The cluster fails over from a region that goes silent without rejecting any packets.
   The region acknowledges nothing while it is isolated, and rejoins by itself.
-target: {nodes: [2, 2, 1], shards: 12, rtt: {eu-west/us-east: 80ms, eu-west/ap-south: 100ms, us-east/ap-south: 100ms}}
+target: {nodes: [2, 2, 1], shards: 12, network: continents}
 load: {players: 24, think: 40ms}
-hypothesis: {acked_per_second: 20, p99: 1s}
+hypothesis: {acked_per_second: 20, p99: 1500ms}
 method:
   - {at: 8s, every: 30s, until: 68s, fault: black_hole, select: region=eu-west, for: 12s}
-slo: {rto_p99: 3500ms}
+slo: {rto_p99: 7s}
 blast_radius: {nodes: 2, regions: 1}

@@ -8,6 +8,9 @@ import (
 	"github.com/edgereel/edgereel/transport/simnet"
 )
 
+// Name selects the profile in a scenario.
+const Name = "continents"
+
 // Each direction of every link has these properties.
 const (
 	Jitter        = 2 * time.Millisecond
