@@ -131,7 +131,7 @@ simulate() {
 	while [ $failed = 0 ]; do
 		"$scratch/edgereel-chaos" sim --json --parallel 1 --seed "$seed" "${flags[@]}" >>"$scratch/$1.json" || failed=1
 		awk -F '"cpu_s":' -v budget="$2" '/"stack":/ {spent += $2} END {exit spent >= budget}' "$scratch/$1.json" || break
-		seed=$((seed + 539)) # bits 3 to 12 select the layout and the workload
+		seed=$((seed + 539)) # the bits from 3 up select the layout, the links and the workload
 	done
 	.ci/simulated "$1" "$scratch/$1.json" && return $failed
 }

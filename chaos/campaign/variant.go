@@ -16,6 +16,7 @@ func wholeConfig(p Piece) sim.Config {
 		Seed: p.Seed, Duration: p.Virtual, Faults: p.Faults, Rest: time.Minute, Players: 4, Think: 4 * time.Second,
 		Cluster: sim.ClusterConfig{Shards: 1 + btoi(p.Seed/8%4 == 0), Heartbeat: 4 * time.Second},
 	}
+	cfg.Cluster.Continents = p.onContinents()
 	if p.Seed/32%2 == 1 {
 		cfg.Players, cfg.SeamlessPlayers = 2, 3
 	}
@@ -26,6 +27,14 @@ func wholeConfig(p Piece) sim.Config {
 		cfg.Cluster.Heartbeat = 0 // use the default timeouts; long ones would tolerate the added latency
 	}
 	return cfg
+}
+
+// onContinents selects distant, lossy links for a third of the seeds. The mutants' seeds are
+// below 512, and keep their short links. So do written plans with a fault that no seed draws,
+// because those faults are timed for short links.
+func (p Piece) onContinents() bool {
+	timed := []sim.Kind{sim.Far, sim.KillAtWin, sim.UnevenRestore, shardsim.Beat, shardsim.Quit, shardsim.Refuse, shardsim.Return, shardsim.Silent}
+	return p.Seed/512%3 == 1 && !slices.ContainsFunc(p.Faults, func(f sim.Fault) bool { return slices.Contains(timed, f.Kind) })
 }
 
 func btoi(b bool) int {
@@ -57,6 +66,7 @@ func shardsConfig(p Piece) shardsim.Config {
 	if draw/8%2 == 0 {
 		cfg.Cluster.Build = 1
 	}
+	cfg.Cluster.Continents = p.onContinents()
 	cfg.Cluster.Sparse = draw%3 == 1
 	return cfg
 }

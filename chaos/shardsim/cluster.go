@@ -43,6 +43,9 @@ type ClusterConfig struct {
 	// Between is the link between any two nodes. The default is a delay of 5 ms with 2
 	// ms of jitter.
 	Between Link
+	// Continents puts the nodes on three continents, in turn. They are then 80 to 210 ms apart, on
+	// lossy links of limited bandwidth, and the default Heartbeat is one second.
+	Continents bool
 	// Heartbeat is the Raft heartbeat timeout. The default is that of consensus.LAN. A
 	// larger value makes long simulations cheaper.
 	Heartbeat time.Duration
@@ -77,11 +80,17 @@ func (cfg *ClusterConfig) setDefaults() {
 	if cfg.Between == (Link{}) {
 		cfg.Between = Link{Delay: 5 * time.Millisecond, Jitter: 2 * time.Millisecond}
 	}
+	if cfg.Continents {
+		cfg.Heartbeat = cmp.Or(cfg.Heartbeat, time.Second)
+	}
 	if cfg.Timers == (consensus.Timers{}) {
 		cfg.Timers = consensus.LAN()
 		cfg.Timers.Commit = 200 * time.Millisecond
 		if cfg.Heartbeat > 0 {
 			cfg.Timers.Heartbeat, cfg.Timers.Election, cfg.Timers.Lease = cfg.Heartbeat, cfg.Heartbeat, cfg.Heartbeat/2
+		}
+		if cfg.Continents {
+			cfg.Timers.Lease = cfg.Heartbeat // it must outlast a retransmission
 		}
 		cfg.Timers.SnapshotEntries, cfg.Timers.SnapshotEvery, cfg.Timers.TrailingEntries = 150, 10*time.Second, 40
 	}
@@ -157,6 +166,9 @@ func NewCluster(cfg ClusterConfig) (*Cluster, error) {
 			name: name, number: i, dir: filepath.Join(cfg.Dir, name), build: cfg.Build, began: time.Now().Round(0), c: c,
 			files: memfs.New(), crashes: rand.New(rand.NewPCG(cfg.Seed, uint64(100+i))), //nolint:gosec // not security-sensitive
 		})
+	}
+	if cfg.Continents {
+		c.network.spread(c.hosts)
 	}
 	c.members = c.hosts[:cfg.Nodes:cfg.Nodes]
 	c.hosts[cfg.Nodes].joins = true

@@ -351,7 +351,7 @@ func (p peers) others(voters []string) []*incarnation {
 
 // Clocks reads the clocks of a quorum that includes this node.
 func (p peers) Clocks(ctx context.Context, voters []string) ([]int64, error) {
-	if !pause(2*p.l.c.cfg.Between.Delay, ctx.Done()) {
+	if !p.roundTrip(ctx, voters...) {
 		return nil, ctx.Err()
 	}
 	readings := []int64{p.l.member.now().UnixMilli()}
@@ -368,7 +368,7 @@ func (p peers) Clocks(ctx context.Context, voters []string) ([]int64, error) {
 
 // Segment fetches a journal segment from another node.
 func (p peers) Segment(ctx context.Context, shard uint32, voters []string, ref storage.SegmentRef) (io.ReadCloser, error) {
-	if !pause(2*p.l.c.cfg.Between.Delay, ctx.Done()) {
+	if !p.roundTrip(ctx, voters...) {
 		return nil, ctx.Err()
 	}
 	err := errUnreachable
@@ -384,7 +384,7 @@ func (p peers) Segment(ctx context.Context, shard uint32, voters []string, ref s
 
 // SegmentIndex fetches a page of another node's segment index.
 func (p peers) SegmentIndex(ctx context.Context, shard uint32, voter string, request []byte) ([]byte, error) {
-	if !pause(2*p.l.c.cfg.Between.Delay, ctx.Done()) {
+	if !p.roundTrip(ctx, voter) {
 		return nil, ctx.Err()
 	}
 	for _, other := range p.others([]string{voter}) {
@@ -403,7 +403,7 @@ func (p peers) Healthy(node string) time.Duration {
 // hello exchanges Hello messages with another node. Replicas use them to tell each
 // other how far each member had progressed, which exposes a member that has lost data.
 func (p peers) hello(ctx context.Context, node string, shard uint32, hello consensus.Hello) (consensus.Hello, error) {
-	if !pause(2*p.l.c.cfg.Between.Delay, ctx.Done()) {
+	if !p.roundTrip(ctx, node) {
 		return consensus.Hello{}, ctx.Err()
 	}
 	for _, other := range p.others([]string{node}) {
@@ -414,7 +414,7 @@ func (p peers) hello(ctx context.Context, node string, shard uint32, hello conse
 
 // compare sends a replica comparison request to another node.
 func (p peers) compare(ctx context.Context, shard uint32, node string, question []byte) ([]byte, error) {
-	if !pause(2*p.l.c.cfg.Between.Delay, ctx.Done()) {
+	if !p.roundTrip(ctx, node) {
 		return nil, ctx.Err()
 	}
 	for _, other := range p.others([]string{node}) {
@@ -437,7 +437,7 @@ func (p peers) Gone(node string) time.Time {
 
 // Testify asks another node to confirm that the shard's leader has exited.
 func (p peers) Testify(ctx context.Context, node string, shard uint32, question []byte) ([]byte, error) {
-	if !pause(2*p.l.c.cfg.Between.Delay, ctx.Done()) {
+	if !p.roundTrip(ctx, node) {
 		return nil, ctx.Err()
 	}
 	for _, other := range p.others([]string{node}) {

@@ -24,6 +24,8 @@ type Link struct {
 type network struct {
 	carried sync.WaitGroup // messages in transit
 	course  *trace.Trace
+	// distances is nil unless the hosts are on continents. mu guards only its queues.
+	distances map[[2]string]*distance
 
 	mu    sync.Mutex
 	rng   *rand.Rand
@@ -92,7 +94,7 @@ func (w *network) trip(shard uint32, from, to string, message any) (delay time.D
 	if twice = repeat < link.Repeat; twice {
 		w.copies++
 	}
-	return link.Delay + time.Duration(jitter*float64(link.Jitter)) + lateBy, true, twice
+	return link.Delay + time.Duration(jitter*float64(link.Jitter)) + lateBy + w.distanceLocked(from, to, message), true, twice
 }
 
 // arrives reports whether a message in transit can still be delivered.

@@ -59,6 +59,9 @@ type ClusterConfig struct {
 	// Between is the network path between regions. The default is a delay of 5 ms, 1
 	// ms of jitter and 0.1% packet loss.
 	Between simnet.Path
+	// Continents puts the regions on three continents, in turn. Their nodes and clients are then 80 to
+	// 210 ms apart, on lossy links of limited bandwidth. Between applies only within a continent.
+	Continents bool
 	// Raft holds the shards' Raft settings. By default, snapshots are so frequent that
 	// a node has to catch up from a snapshot after an outage.
 	Raft config.Raft
@@ -126,10 +129,12 @@ type Cluster struct {
 	cfg     ClusterConfig
 	network *simnet.Network
 	members []*Member
-	made    *provision.Cluster
-	trace   *trace.Trace
-	stopped int // nodes that stopped by themselves, because of their disk
-	added   int // voters that joined after the founding
+	// regionOf has the region of every host, including those of clients.
+	regionOf sync.Map
+	made     *provision.Cluster
+	trace    *trace.Trace
+	stopped  int // nodes that stopped by themselves, because of their disk
+	added    int // voters that joined after the founding
 	// storm makes all clients send duplicate requests.
 	storm atomic.Bool
 	// forcedGame, if set, is the game that all players must play.
@@ -359,7 +364,7 @@ func (c *Cluster) clientNodes() (nodes []client.Node) {
 
 // clientTransport adds a host to a region and opens a socket on it.
 func (c *Cluster) clientTransport(host, region string) (*transport.HTTPClient, error) {
-	c.network.AddHost(host)
+	c.addHost(host, region)
 	for _, m := range c.members {
 		if m.Region == region {
 			c.network.SetLink(host, m.Name, simnet.Path{Delay: time.Millisecond, Jitter: 200 * time.Microsecond})

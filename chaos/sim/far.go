@@ -17,11 +17,7 @@ const farthest = 400 * time.Millisecond
 // far delays a node's links as if the node were on another continent. It returns an
 // error unless all members continue to be reported as alive.
 func (c *Cluster) far(ctx context.Context, f Fault, target int) error {
-	link := func(path simnet.Path) {
-		c.others(target, func(other string) { c.network.SetLink(c.members[target].Name, other, path) })
-	}
-	link(simnet.Path{Delay: farthest / 2})
-	defer link(c.cfg.Between)
+	defer c.degrade(func(p *simnet.Path) { *p = simnet.Path{Delay: farthest / 2} }, target)()
 	for began := time.Now(); time.Since(began) < f.Hold && ctx.Err() == nil; wait.For(ctx, look) {
 		for _, status := range c.Statuses() {
 			for _, m := range status.GetMembers() {

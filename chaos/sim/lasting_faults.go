@@ -38,13 +38,11 @@ func (c *Cluster) beginFault(f Fault, target int) (heal func(), err error) {
 		c.both(m.Name, other, c.network.Cut)
 		return func() { c.both(m.Name, other, c.network.Heal) }, nil
 	case Slow:
-		slow := c.cfg.Between
-		slow.Delay, slow.Jitter, slow.Loss = 10*slow.Delay, 20*slow.Jitter, slow.Loss+0.02
-		c.others(target, func(other string) { c.network.SetLink(m.Name, other, slow) })
-		return func() { c.others(target, func(other string) { c.network.SetLink(m.Name, other, c.cfg.Between) }) }, nil
+		return c.degrade(func(p *simnet.Path) { p.Delay, p.Jitter, p.Loss = 10*p.Delay, 20*p.Jitter, p.Loss+0.02 }, target), nil
 	case Lossy:
-		c.everywhere(simnet.Path{Delay: c.cfg.Between.Delay, Jitter: 5 * c.cfg.Between.Delay, Loss: 0.1, Repeat: 0.1, Damage: 0.02})
-		return func() { c.everywhere(c.cfg.Between) }, nil
+		return c.degrade(func(p *simnet.Path) { // a bandwidth limit would keep the packets in order
+			*p = simnet.Path{Delay: p.Delay, Jitter: 5 * c.cfg.Between.Delay, Loss: 0.1, Repeat: 0.1, Damage: 0.02}
+		}, c.everyone()...), nil
 	case SlowDisk:
 		m.disk.setLatency(slowWriteLatency)
 		return m.disk.heal, nil
@@ -86,10 +84,4 @@ func (c *Cluster) around(target int, do func(from, to string)) {
 func (c *Cluster) both(a, b string, do func(from, to string)) {
 	do(a, b)
 	do(b, a)
-}
-
-func (c *Cluster) everywhere(path simnet.Path) {
-	for i, m := range c.members {
-		c.others(i, func(other string) { c.network.SetPath(m.Name, other, path) })
-	}
 }

@@ -39,7 +39,7 @@ func (c *Cluster) layout(ctx context.Context) (err error) {
 	}
 	p := provision.Plan{Cluster: clusterName, Shards: c.cfg.Shards, Apart: true}
 	for _, m := range c.members {
-		ip := c.network.AddHost(m.Name)
+		ip := c.addHost(m.Name, m.Region)
 		c.network.SetForwarder(m.Name, simnet.Forwarding)
 		peer := config.Peer{
 			Node: m.Name, Region: m.Region, Mesh: netip.AddrPortFrom(ip, meshPort).String(), Public: netip.AddrPortFrom(ip, publicPort).String(),

@@ -95,7 +95,7 @@ func (c *Cluster) addVoter(ctx context.Context, admin scale.Admin, region string
 		crashes: rand.New(rand.NewPCG(c.cfg.Seed, uint64(200+c.added))), //nolint:gosec // not security-sensitive
 	}
 	host := keystore.Host{Folder: provision.Folder(c.cfg.Dir).Node(m.Name), Cluster: clusterName, Node: m.Name, LastIndex: node.LastIndex}
-	return admin.Join(ctx, host, region, netip.AddrPortFrom(c.network.AddHost(m.Name), meshPort).String(), func() (err error) {
+	return admin.Join(ctx, host, region, netip.AddrPortFrom(c.addHost(m.Name, region), meshPort).String(), func() (err error) {
 		if m.config, err = config.LoadWith(host.Config(), nil); err != nil {
 			return err
 		}
