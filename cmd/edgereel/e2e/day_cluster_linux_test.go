@@ -43,6 +43,9 @@ func foundDayCluster(t *testing.T, script dayScript) *day {
 	d.configureVoters()
 	d.startVoters()
 	d.addEdge()
+	if script.continents && !d.network.used() {
+		t.Fatal("the nodes' packets bypass the links between continents")
+	}
 	return d
 }
 
@@ -113,7 +116,10 @@ func (d *day) members() []string { return slices.Concat(d.voters, d.edges) }
 
 func (d *day) startForwarder(node string) {
 	d.t.Helper()
-	d.forwarders[node] = startDayForwarder(d.t, d.address(node), d.listenAddress(node))
+	if d.script.continents {
+		d.network.add(node, d.listenAddress(node))
+	}
+	d.forwarders[node] = startDayForwarder(d.t, &d.network, d.address(node), d.listenAddress(node))
 }
 
 // addNode invites a node, starts it with the node.yaml that the join wrote, and waits

@@ -13,16 +13,17 @@ import (
 // like a layer 4 load balancer. The node's outgoing connections bypass it.
 type dayForwarder struct {
 	backend string
+	network *dayNetwork
 	// muted makes the forwarder discard all traffic while its ports stay open.
 	muted   atomic.Bool
 	cancel  context.CancelFunc
 	workers sync.WaitGroup
 }
 
-func startDayForwarder(t *testing.T, address, backend string) *dayForwarder {
+func startDayForwarder(t *testing.T, network *dayNetwork, address, backend string) *dayForwarder {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
-	f := &dayForwarder{backend: backend, cancel: cancel}
+	f := &dayForwarder{backend: backend, network: network, cancel: cancel}
 	t.Cleanup(f.Close)
 	udp, err := net.ListenPacket("udp", address)
 	if err != nil {
@@ -45,30 +46,33 @@ func (f *dayForwarder) Close() {
 
 func (f *dayForwarder) serveUDP(ctx context.Context, front net.PacketConn) {
 	context.AfterFunc(ctx, func() { front.Close() })
-	flows := map[string]net.Conn{}
+	flows := map[string]func([]byte){}
 	packet := make([]byte, 64<<10)
 	for {
 		n, caller, err := front.ReadFrom(packet)
 		if err != nil {
 			return
 		}
-		back := flows[caller.String()]
-		if back == nil {
-			if back, err = new(net.Dialer).DialContext(ctx, "udp", f.backend); err != nil {
+		from := caller.String()
+		if flows[from] == nil {
+			back, err := new(net.Dialer).DialContext(ctx, "udp", f.backend)
+			if err != nil {
 				continue
 			}
-			flows[caller.String()] = back
+			// A failed write is a lost packet.
+			flows[from] = f.network.link(ctx, &f.workers, from, f.backend, func(p []byte) { _, _ = back.Write(p) })
+			reply := f.network.link(ctx, &f.workers, f.backend, from, func(p []byte) { _, _ = front.WriteTo(p, caller) })
 			context.AfterFunc(ctx, func() { back.Close() })
-			f.workers.Go(func() { f.relayReplies(front, back, caller) })
+			f.workers.Go(func() { f.relayReplies(back, reply) })
 		}
 		if !f.muted.Load() {
-			_, _ = back.Write(packet[:n]) // a failed write is a lost packet
+			flows[from](packet[:n])
 		}
 	}
 }
 
 // relayReplies ignores "connection refused", so a flow survives a restart of the node.
-func (f *dayForwarder) relayReplies(front net.PacketConn, back net.Conn, caller net.Addr) {
+func (f *dayForwarder) relayReplies(back net.Conn, reply func([]byte)) {
 	packet := make([]byte, 64<<10)
 	for {
 		n, err := back.Read(packet)
@@ -76,7 +80,7 @@ func (f *dayForwarder) relayReplies(front net.PacketConn, back net.Conn, caller 
 			return
 		}
 		if err == nil && !f.muted.Load() {
-			_, _ = front.WriteTo(packet[:n], caller)
+			reply(packet[:n])
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/chaos/continents"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/servers"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
@@ -21,6 +22,7 @@ import (
 // These variables change the working day; see CONTRIBUTING.md.
 const (
 	dayActsEnv    = "EDGEREEL_DAY_ACTS"
+	dayNetworkEnv = "EDGEREEL_DAY_NETWORK"
 	daySeedEnv    = "EDGEREEL_DAY_SEED"
 	dayWalletsEnv = "EDGEREEL_DAY_WALLETS"
 )
@@ -38,12 +40,14 @@ type dayScript struct {
 	seed uint64
 	// s3 sends the backup to an S3 server instead of a directory.
 	s3 bool
+	// continents puts distant, lossy links between the regions.
+	continents bool
 }
 
 // TestDay is a short day on a default cluster. With EDGEREEL_DAY_SEED it is the whole
 // day in that seed's order, and with EDGEREEL_DAY_ACTS it runs only the named acts.
 func TestDay(t *testing.T) {
-	if os.Getenv(dayActsEnv)+os.Getenv(daySeedEnv) == "" {
+	if os.Getenv(dayActsEnv)+os.Getenv(daySeedEnv)+os.Getenv(dayNetworkEnv) == "" {
 		tier.CI(t)
 	}
 	t.Setenv("EDGEREEL_CI", "1") // the day's servers belong to that tier
@@ -76,11 +80,22 @@ func TestLong_PackingDay(t *testing.T) {
 	runDay(t, chosenScript(t))
 }
 
+// TestLong_ContinentsDay is the short day on distant, lossy links.
+func TestLong_ContinentsDay(t *testing.T) {
+	tier.Long(t)
+	t.Setenv(dayNetworkEnv, continents.Name)
+	runDay(t, chosenScript(t))
+}
+
 func chosenScript(t *testing.T) dayScript {
 	t.Helper()
 	script := dayScript{
 		acts: dayActs.where(func(a dayAct) bool { return !a.slow }), from: released.Latest(),
 		wallets: dayNumber(t, dayWalletsEnv, dayMinWallets, dayMinWallets), seed: uint64(dayNumber(t, daySeedEnv, 0, 1)),
+	}
+	network := os.Getenv(dayNetworkEnv)
+	if script.continents = network == continents.Name; !script.continents && network != "" {
+		t.Fatalf("%s must be %s or empty", dayNetworkEnv, continents.Name)
 	}
 	if names := os.Getenv(dayActsEnv); names != "" {
 		var err error
@@ -124,6 +139,9 @@ func runDay(t *testing.T, script dayScript) {
 	variables := fmt.Sprintf("%s=%s", dayActsEnv, script.acts)
 	if script.seed != 0 { // the seed also chooses the files to corrupt
 		variables += fmt.Sprintf(" %s=%d", daySeedEnv, script.seed)
+	}
+	if script.continents {
+		variables += fmt.Sprintf(" %s=%s", dayNetworkEnv, continents.Name)
 	}
 	t.Log(variables)
 	d := foundDayCluster(t, script)
@@ -182,6 +200,7 @@ type day struct {
 	restores   int
 	voters     []string
 	edges      []string
+	network    dayNetwork
 	forwarders map[string]*dayForwarder
 	disks      map[string]*dayDisk
 	// admin reaches the current members. The brands' clients know only the original ones.
