@@ -3,6 +3,8 @@ package shardsim
 import (
 	"math/bits"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/chaos/continents"
 )
 
 // leaderPollInterval is how often the shards are checked for a leader.
@@ -116,7 +118,11 @@ func (w *network) linksHealthy() bool {
 // within two heartbeat timeouts and retry a failed election within two election
 // timeouts.
 func (cfg *ClusterConfig) elections() time.Duration {
-	return 2*cfg.Timers.Heartbeat + 2*cfg.Timers.Election
+	limit := 2*cfg.Timers.Heartbeat + 2*cfg.Timers.Election
+	if cfg.Continents { // two pre-votes, two votes and the first commit, on the longest link
+		limit += 5 * continents.RTT(1, 2)
+	}
+	return limit
 }
 
 // checkLeaderless reports the shards that had no leader for too long.
