@@ -148,7 +148,8 @@ func (c *Client) measure(ctx context.Context) {
 // nearest returns the shortest round-trip time of up to tries probes, or 0 if the
 // first one fails.
 func (c *Client) nearest(ctx context.Context, n *node, tries int) time.Duration {
-	ctx, cancel := context.WithTimeout(ctx, c.cfg.ProbeWait)
+	// End before New stops waiting, or one slow node would leave the first call without a ranking.
+	ctx, cancel := context.WithTimeout(ctx, c.cfg.ProbeWait-c.cfg.ProbeWait/20)
 	defer cancel()
 	var best time.Duration
 	for range tries {

@@ -52,7 +52,7 @@ type publicHost struct {
 // guards the other fields.
 type h3Slot struct {
 	ready   chan struct{}
-	conn    *quic.Conn
+	conn    *timedConn
 	client  *http3.ClientConn
 	err     error
 	running int
@@ -210,7 +210,7 @@ func (c *HTTPClient) dial(host string, slot *h3Slot) {
 		HandshakeIdleTimeout: time.Second, MaxIdleTimeout: c.cfg.IdleTimeout, KeepAlivePeriod: c.cfg.KeepAlive, MaxIncomingStreams: -1,
 	})
 	if slot.err == nil {
-		slot.client = c.h3.NewClientConn(slot.conn)
+		slot.client = c.h3.NewClientConn(slot.conn.Conn)
 		c.mu.Lock()
 		slot.unused = time.AfterFunc(c.unusedFor(slot), func() { c.closeUnused(slot) })
 		c.mu.Unlock()

@@ -25,7 +25,7 @@ const alertInternalError = 0x100 + 80
 // Link is a dedicated connection to a node's public address, with a single stream.
 // Close may be called concurrently with Read and Write, and unblocks both.
 type Link struct {
-	conn   *quic.Conn
+	conn   *timedConn
 	stream *quic.Stream
 	client *HTTPClient
 	addr   string
@@ -58,7 +58,7 @@ func (c *HTTPClient) DialLink(ctx context.Context, addr, alpn string) (*Link, er
 	return &Link{conn: conn, stream: stream, client: c, addr: addr}, nil
 }
 
-func (c *HTTPClient) linkConn(ctx context.Context, addr, alpn string) (*quic.Conn, error) {
+func (c *HTTPClient) linkConn(ctx context.Context, addr, alpn string) (*timedConn, error) {
 	if spare := c.takeSpare(ctx, addr, alpn); spare != nil {
 		return spare.conn, spare.err
 	}
@@ -77,7 +77,7 @@ func linkConfig() *quic.Config {
 	}
 }
 
-func (c *HTTPClient) dialQUIC(ctx context.Context, host, alpn string, cfg *quic.Config) (*quic.Conn, error) {
+func (c *HTTPClient) dialQUIC(ctx context.Context, host, alpn string, cfg *quic.Config) (*timedConn, error) {
 	name, _, err := net.SplitHostPort(host)
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", host, err)
@@ -94,6 +94,7 @@ func (c *HTTPClient) dialQUIC(ctx context.Context, host, alpn string, cfg *quic.
 		secure.ClientSessionCache = c.host(host).session
 		c.mu.Unlock()
 	}
+	start := time.Now()
 	conn, err := c.quic.Dial(ctx, udp, secure, cfg) // Dial sends no 0-RTT data, which could be replayed
 	var alert *quic.TransportError
 	if errors.As(err, &alert) && alert.ErrorCode == alertNoApplicationProtocol {
@@ -106,7 +107,7 @@ func (c *HTTPClient) dialQUIC(ctx context.Context, host, alpn string, cfg *quic.
 		return nil, fmt.Errorf("connect to %s over QUIC: %w", host, explain(err))
 	}
 	c.throughUDP(host)
-	return conn, nil
+	return &timedConn{conn, max(time.Since(start), 1)}, nil
 }
 
 func (l *Link) Read(p []byte) (int, error)  { return l.stream.Read(p) }
@@ -137,7 +138,7 @@ func (l *Link) Relieve() { l.client.relieve(l.addr) }
 func (l *Link) Received() uint64 { return l.conn.ConnectionStats().PacketsReceived }
 
 // MinRTT returns the shortest round-trip time so far, which queueing has affected least.
-func (l *Link) MinRTT() time.Duration { return l.conn.ConnectionStats().MinRTT }
+func (l *Link) MinRTT() time.Duration { return l.conn.minRTT() }
 
 // RTT returns the smoothed round-trip time.
-func (l *Link) RTT() time.Duration { return l.conn.ConnectionStats().SmoothedRTT }
+func (l *Link) RTT() time.Duration { return l.conn.smoothedRTT() }

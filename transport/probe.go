@@ -54,7 +54,6 @@ func (c *HTTPClient) Probe(ctx context.Context, addr string) (time.Duration, err
 			return 0, fmt.Errorf("probe %s: %w", addr, ctx.Err())
 		}
 	}
-	start := time.Now()
 	waited := time.NewTimer(c.cfg.QUICWait)
 	defer waited.Stop()
 	ready, late := slot.ready, waited.C
@@ -65,7 +64,7 @@ func (c *HTTPClient) Probe(ctx context.Context, addr string) (time.Duration, err
 		select {
 		case <-ready:
 			if slot.err == nil {
-				return c.measured(addr, slot, start), nil
+				return c.measured(addr, slot), nil
 			}
 			if slot.forLink && errors.Is(slot.err, ErrNotServed) {
 				c.withoutLinks(addr)
@@ -130,11 +129,8 @@ func (c *HTTPClient) probeOpen(ctx context.Context, addr string, slot *h3Slot) (
 
 // measured returns the round-trip time of a connection that a probe has just opened.
 // It closes the connection unless the client has stored it for reuse.
-func (c *HTTPClient) measured(addr string, slot *h3Slot, start time.Time) time.Duration {
-	rtt := slot.conn.ConnectionStats().MinRTT
-	if rtt <= 0 {
-		rtt = time.Since(start)
-	}
+func (c *HTTPClient) measured(addr string, slot *h3Slot) time.Duration {
+	rtt := slot.conn.minRTT()
 	c.mu.Lock()
 	c.hosts[addr].greeted, slot.reported = c.cfg.Now(), true
 	kept := c.hosts[addr].holds(slot) || c.hosts[addr].spare == slot || slot.linked

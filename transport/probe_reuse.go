@@ -121,7 +121,7 @@ func (c *HTTPClient) spareTrip(addr string) time.Duration {
 		return 0
 	}
 	known.spare.reported = true
-	return known.spare.conn.ConnectionStats().MinRTT
+	return known.spare.conn.minRTT()
 }
 
 // openLink returns the connection of an open Link to addr, or nil.
@@ -155,7 +155,7 @@ func (s *h3Slot) ping(ctx context.Context) (time.Duration, error) {
 	}
 	// Queueing has affected the minimum least, but it never grows if the client moves.
 	if time.Since(s.began) < time.Minute {
-		return max(s.conn.ConnectionStats().MinRTT, 1), nil
+		return s.conn.minRTT(), nil
 	}
 	return max(time.Since(start), 1), nil
 }

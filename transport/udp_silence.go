@@ -18,7 +18,7 @@ var errUDPSilent = errors.New("no packet received from the node over UDP, not ev
 func (c *HTTPClient) watch(ctx context.Context, slot *h3Slot) (_ context.Context, heard func() bool, end context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	before := slot.conn.ConnectionStats()
-	timer := time.AfterFunc(c.cfg.QUICWait+4*before.SmoothedRTT, func() {
+	timer := time.AfterFunc(c.cfg.QUICWait+4*slot.conn.smoothedRTT(), func() {
 		if slot.conn.ConnectionStats().PacketsReceived == before.PacketsReceived {
 			cancel(errUDPSilent)
 		}
@@ -54,7 +54,7 @@ const pingWait = 300 * time.Millisecond
 // connection, so use it only after a long silence.
 func (c *HTTPClient) UDPBlocked(ctx context.Context, addr string) bool {
 	if link := c.openLink(addr); link != nil {
-		rtt := link.conn.ConnectionStats().MinRTT
+		rtt := link.conn.minRTT()
 		took, err := c.knock(ctx, addr, rtt)
 		if err != nil {
 			return false
