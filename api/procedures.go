@@ -224,6 +224,7 @@ var procedures = []Procedure{
 	{edgereelv1connect.UpgradeServiceHoldProcedure, admins, Changes, 0, Local},
 
 	{edgereelv1connect.TelemetryServiceGetTelemetryProcedure, overseers, Reads, 0, Local},
+	{edgereelv1connect.ProfilingServiceCollectProfilesProcedure, admins, Reads, 0, Local},
 
 	{edgereelv1connect.ReportServiceGetRevenueProcedure, or(auditors, reports, studios), Reads, 0, Costly | PerOperator},
 	{edgereelv1connect.ReportServiceGetReturnsProcedure, or(auditors, reports, studios), Reads, 0, Costly | PerOperator},

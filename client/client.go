@@ -77,6 +77,7 @@ type node struct {
 	edgereelv1connect.ClusterServiceClient
 	edgereelv1connect.TrustServiceClient
 	edgereelv1connect.TrafficServiceClient
+	edgereelv1connect.ProfilingServiceClient
 	edgereelv1connect.StaffServiceClient
 	edgereelv1connect.UpgradeServiceClient
 	edgereelv1connect.TelemetryServiceClient
@@ -160,6 +161,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 			ClusterServiceClient:    edgereelv1connect.NewClusterServiceClient(caller),
 			TrustServiceClient:      edgereelv1connect.NewTrustServiceClient(caller),
 			TrafficServiceClient:    edgereelv1connect.NewTrafficServiceClient(caller),
+			ProfilingServiceClient:  edgereelv1connect.NewProfilingServiceClient(caller),
 			StaffServiceClient:      edgereelv1connect.NewStaffServiceClient(caller),
 			UpgradeServiceClient:    edgereelv1connect.NewUpgradeServiceClient(caller),
 			TelemetryServiceClient:  edgereelv1connect.NewTelemetryServiceClient(caller),

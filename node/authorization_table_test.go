@@ -111,6 +111,7 @@ var permissions = map[string]struct{ allowed, request string }{
 	"WebhookService/ResolveDeadLetters":    {anyOperator, ``},
 	"WebhookService/ResumeWebhook":         {anyOperator, ``},
 
+	"ProfilingService/CollectProfiles": {"admin", ``},
 	"TrafficService/ListTrafficBlocks": {"admin", ``},
 	"TrafficService/LiftTrafficBlocks": {"admin", ``},
 	"BackupService/GetBackup":          {"auditor admin", ``},

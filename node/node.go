@@ -37,6 +37,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/games/catalog"
 	"github.com/edgereel/edgereel/node/internal/games/checks"
 	"github.com/edgereel/edgereel/node/internal/mesh/access"
+	"github.com/edgereel/edgereel/node/internal/mesh/links"
 	"github.com/edgereel/edgereel/node/internal/mesh/peers"
 	"github.com/edgereel/edgereel/node/internal/mesh/relay"
 	"github.com/edgereel/edgereel/node/internal/recovery/history"
@@ -100,6 +101,8 @@ type Node struct {
 	rebalance    *rebalance.Service
 	monitor      *monitor.Monitor
 	health       *healthpoll.Service
+	links        *links.Meter
+	replication  *links.Replication
 	gossip       *membership.Membership
 	store        *storage.Store
 	archive      *archive.Archive
@@ -219,6 +222,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	n.watchLiveness()
 	n.watchReadiness()
 	n.runUntilClose("health reports", n.health.Run)
+	n.wg.Go(func() { n.links.Run(n.ctx, n.tel.Metrics.Links) })
 	n.wg.Go(func() { n.monitor.Run(n.ctx) })
 	if opts.Binary != "" {
 		n.runUntilClose("digests", n.digests.Run)

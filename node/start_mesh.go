@@ -11,6 +11,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/reach"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/mesh/access"
+	"github.com/edgereel/edgereel/node/internal/mesh/links"
 	"github.com/edgereel/edgereel/node/internal/mesh/peers"
 	"github.com/edgereel/edgereel/node/internal/security/identity"
 	"github.com/edgereel/edgereel/node/membership"
@@ -42,6 +43,7 @@ func (n *Node) startTransport() error {
 	if err != nil {
 		return err
 	}
+	n.links = links.NewMeter(endpoint.TakePeerTraffic)
 	public := endpoint
 	if n.opts.Sockets.Public != nil {
 		public, err = n.startEndpoint("public", transport.EndpointConfig{
@@ -162,6 +164,7 @@ func (n *Node) startMembership() error {
 	n.onClose("membership", started.Close)
 	n.gossip = started
 	n.peers = &peers.Client{Node: n.cfg.Node, RPC: n.rpc, Now: n.now, Gossip: n.gossip, MaxVersion: n.hold.MaxVersion, MaxRules: n.hold.MaxRules, MaxTableBytes: n.cfg.Limits.MaxBlobBytes}
+	n.replication = &links.Replication{Up: n.peers.Up, Log: n.log}
 	return nil
 }
 

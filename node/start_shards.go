@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edgereel/edgereel/consensus"
@@ -43,7 +44,7 @@ func (n *Node) startRoster() error {
 	n.roster = members.NewRoster(members.RosterConfig{
 		Config: &n.cfg, Placement: n.placement, Gossip: n.gossip, Replicas: n.replicas, Registry: n.registry, RegistryLog: n.registryLog, Trusts: n.policy.Trusts, Log: n.log,
 	})
-	n.health = &healthpoll.Service{Roster: n.roster, Mesh: n.rpc, DiskLag: n.store.Lag, Interval: n.opts.MeshIdle / 2, Now: n.now}
+	n.health = &healthpoll.Service{Roster: n.roster, Mesh: n.rpc, DiskLag: n.store.Lag, Snapshot: n.replication.Snapshot, Interval: n.opts.MeshIdle / 2, Now: n.now}
 	n.relay = &relay.Relay{
 		Mesh: n.rpc, Edge: func() bool { return !n.policy.IsVoter(n.cfg.Node) }, Voters: n.roster.RelayTargets, NewID: n.registry.NewID, Log: n.log,
 	}
@@ -77,7 +78,7 @@ func (n *Node) startShards() error {
 	n.cluster = &members.Service{
 		Digests: n.digests.Latest,
 		Config:  &n.cfg, Roster: n.roster, Mesh: n.rpc, Releases: n.releases, DrainSelf: n.drainNode, Hold: n.hold, Log: n.log,
-		Build: Build(), Keys: n.keys, Metrics: n.tel.MetricsText, Verdict: n.health.Verdict, NotReady: n.tel.Health.Ready.Failing,
+		Build: Build(), Keys: n.keys, Metrics: n.tel.MetricsText, Verdict: n.health.Verdict, NotReady: n.tel.Health.Ready.Failing, Links: n.links.Links,
 	}
 	followPlacement, err := n.openReplicas(slots.Free())
 	if err != nil {
@@ -155,12 +156,13 @@ func (n *Node) startTiming() {
 	}
 }
 
-func (n *Node) raftTransport(group uint32) *raftnet.Transport {
-	return raftnet.New(raftnet.Config{
+func (n *Node) raftTransport(group uint32) raft.Transport {
+	network := raftnet.New(raftnet.Config{
 		Stream: n.mesh.RaftLayer(group), Timeout: raftTimeout, StallTimeout: raftStallTimeout, MaxInFlight: 4, Heartbeats: n.heartbeats, Group: group,
 		SpoolDir: n.store.SnapshotDir(group), SpoolRoom: n.disk.AllowSnapshot,
 		Compress: group != replica.RegistryGroup, // the registry's entries are few, and some concern credentials
 	})
+	return n.replication.Observe(group, network)
 }
 
 const (

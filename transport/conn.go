@@ -93,6 +93,7 @@ func (e *Endpoint) newConn(qc *quic.Conn, usage x509.ExtKeyUsage) (*Conn, error)
 		}
 	}
 	e.conns.Add(c)
+	e.traffic.track(c)
 	if usage == x509.ExtKeyUsageClientAuth && c.peer.Role == RoleNode {
 		e.inbound.Add(c)
 	}
@@ -237,11 +238,7 @@ func (c *Conn) RTT() time.Duration {
 }
 
 // hasRTT is false while quic-go still reports its default instead of a measured round trip.
-func (c *Conn) hasRTT() bool {
-	const fallback, handshakePackets = 100 * time.Millisecond, 20
-	s := c.quic.ConnectionStats()
-	return s.MinRTT != fallback || s.MeanDeviation > 0 || s.PacketsReceived > handshakePackets
-}
+func (c *Conn) hasRTT() bool { return hasRTT(c.quic.ConnectionStats()) }
 
 // ConnStats holds the statistics of a connection since it was opened.
 type ConnStats struct {

@@ -115,6 +115,7 @@ type Endpoint struct {
 	listener    *quic.Listener // nil when nothing is accepted
 	handshakes  handshakeQueue
 	newcomers   *newcomers
+	traffic     trafficMeter
 	credentials atomic.Pointer[Credentials]
 	keyChanged  atomic.Bool // whether SetCredentials has ever replaced the private key
 	// onRefused is called with an address that reported "port unreachable". The mesh

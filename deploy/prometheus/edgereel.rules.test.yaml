@@ -221,6 +221,17 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="EdgereelRegionAtRisk", alertstate="firing", cluster="prod", severity="ticket"}', value: 1}
 
+  - name: one link keeps losing packets, and another does so for four minutes
+    interval: 30s
+    input_series:
+      - {series: 'edgereel_link_lossy{cluster="prod", node="a", peer="b"}', values: '0x40 1x20 0 1x30'}
+      - {series: 'edgereel_link_lossy{cluster="prod", node="a", peer="c"}', values: '0x20 1x8 0x60'}
+    promql_expr_test:
+      - {eval_time: 16m, expr: 'ALERTS{alertname="EdgereelLinkLossy"}'}
+      - eval_time: 38m
+        expr: 'ALERTS{alertname="EdgereelLinkLossy"}'
+        exp_samples: [{labels: 'ALERTS{alertname="EdgereelLinkLossy", alertstate="firing", cluster="prod", node="a", peer="b", severity="ticket"}', value: 1}]
+
   - name: one replica is a minute behind, one stands still
     interval: 30s
     input_series:

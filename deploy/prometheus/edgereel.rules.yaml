@@ -161,7 +161,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "Shard {{ $labels.shard }} on {{ $labels.node }} is more than two minutes behind."
-          action: "Run `edgereel cluster status` to see whether the replica has stalled. Check the node's disk, CPU and log. If the lag persists, restart the node."
+          action: "Run `edgereel doctor` to see whether the replica is gaining, and whether a link or the node holds it back. Do not restart a node that is gaining."
 
   - name: edgereel-nodes
     rules:
@@ -203,6 +203,15 @@ groups:
         annotations:
           summary: "Node {{ $labels.peer }} of cluster {{ $labels.cluster }} is running, but {{ $value }} voters cannot reach its address."
           action: "Check the load balancer, firewall and DNS name in front of the node, for both UDP and TCP. It still votes, but does not lead while a majority cannot reach it."
+
+      - alert: EdgereelLinkLossy
+        # The average keeps the alert active while the loss hovers around the node's threshold.
+        expr: avg_over_time(edgereel_link_lossy[10m]) > 0.5 and edgereel_link_lossy
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The link from {{ $labels.node }} to {{ $labels.peer }} in cluster {{ $labels.cluster }} keeps losing packets."
+          action: "Run `edgereel doctor` for the link's figures. If it sends at its full bandwidth, add more. Otherwise check the route and the receiving host for dropped UDP packets."
 
       - alert: EdgereelNodeRestarts
         # An edge that the autoscaler stopped had no target meanwhile, so it has fewer samples.

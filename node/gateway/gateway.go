@@ -34,6 +34,7 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/casino/brands"
 	"github.com/edgereel/edgereel/node/internal/casino/pots"
+	"github.com/edgereel/edgereel/node/internal/cluster/profiling"
 	"github.com/edgereel/edgereel/node/internal/cluster/spans"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/router"
@@ -200,6 +201,7 @@ func (g *Gateway) serve() *connect.Server {
 	edgereelv1connect.RegisterLaunchServiceHandler(server, launches{g})
 	edgereelv1connect.RegisterLobbyServiceHandler(server, &lobby{g})
 	edgereelv1connect.RegisterTrafficServiceHandler(server, trafficBlocks{g})
+	edgereelv1connect.RegisterProfilingServiceHandler(server, profiling.Service{})
 	if g.cfg.Telemetry != nil {
 		edgereelv1connect.RegisterTelemetryServiceHandler(server, g.cfg.Telemetry)
 	}

@@ -46,7 +46,8 @@ func slogLevel(level hclog.Level) slog.Level {
 
 // ordinary reports whether msg is one that Raft logs several times a second while a
 // peer is down. These messages are demoted to debug, because the node itself logs each
-// change of membership or leadership once.
+// change of membership or leadership once, and links.Replication warns if appends to a
+// running peer keep failing.
 func ordinary(msg string) bool {
 	for _, start := range []string{
 		"failed to heartbeat to", "failed to appendEntries to", "failed to make requestVote RPC", "failed to make prevote RPC",

@@ -52,6 +52,7 @@ type Metrics struct {
 	lineage  lineageMetrics
 	sweep    sweepMetrics
 	verdict  *verdictMetrics
+	links    *linkMetrics
 	seamless seamlessMetrics
 }
 
@@ -118,6 +119,8 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 	all = append(all, m.jackpots.create()...)
 	m.verdict = new(verdictMetrics) // a pointer keeps Metrics comparable
 	all = append(all, m.verdict.create()...)
+	m.links = new(linkMetrics)
+	all = append(all, m.links.create()...)
 	all = append(all, m.sweep.create()...)
 	all = append(all, m.seamless.create()...)
 	all = append(all, m.lineage.create()...)

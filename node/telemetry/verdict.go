@@ -13,6 +13,8 @@ import (
 type verdictMetrics struct {
 	tolerance, neededRegions, healthy, hasLeader *prometheus.GaugeVec
 
+	catchUp catchUpMetrics
+
 	mu sync.Mutex
 	// voters lists, by shard, the voters that have a series in healthy.
 	voters map[uint32][]string
@@ -27,7 +29,7 @@ func (v *verdictMetrics) create() []prometheus.Collector {
 		hasLeader:     gauge("shard_has_leader", "1 if this node's replica knows a leader of the shard.", "shard"),
 		voters:        map[uint32][]string{},
 	}
-	return []prometheus.Collector{v.tolerance, v.neededRegions, v.healthy, v.hasLeader}
+	return append(v.catchUp.create(), v.tolerance, v.neededRegions, v.healthy, v.hasLeader)
 }
 
 // ShardHealth sets this node's verdict on a shard, which is nil unless it leads the shard.
@@ -50,10 +52,12 @@ func (v *verdictMetrics) setVoters(shard uint32, voters []*edgereelv1.VoterHealt
 	for i, voter := range voters {
 		names[i] = voter.GetNode()
 		v.healthy.WithLabelValues(label(shard), names[i]).Set(oneIf(voter.GetProblem() == ""))
+		v.catchUp.set(label(shard), names[i], voter.GetCatchUp())
 	}
 	for _, name := range v.voters[shard] {
 		if !slices.Contains(names, name) {
 			v.healthy.DeleteLabelValues(label(shard), name)
+			v.catchUp.set(label(shard), name, nil)
 		}
 	}
 	v.voters[shard] = names

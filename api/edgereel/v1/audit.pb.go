@@ -1630,7 +1630,9 @@ type StatusResponse struct {
 	// The reasons why the node's readiness probe fails.
 	NotReady []string `protobuf:"bytes,14,rep,name=not_ready,json=notReady,proto3" json:"not_ready,omitempty"`
 	// Absent until the node has read its binary, or if it runs v0.4.0 or older.
-	Digests       *NodeDigests `protobuf:"bytes,20,opt,name=digests,proto3" json:"digests,omitempty"`
+	Digests *NodeDigests `protobuf:"bytes,20,opt,name=digests,proto3" json:"digests,omitempty"`
+	// The links to the connected nodes. Empty if the node runs v0.5.0 or older.
+	Links         []*MeshLink `protobuf:"bytes,25,rep,name=links,proto3" json:"links,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1766,6 +1768,13 @@ func (x *StatusResponse) GetNotReady() []string {
 func (x *StatusResponse) GetDigests() *NodeDigests {
 	if x != nil {
 		return x.Digests
+	}
+	return nil
+}
+
+func (x *StatusResponse) GetLinks() []*MeshLink {
+	if x != nil {
+		return x.Links
 	}
 	return nil
 }
@@ -1923,7 +1932,9 @@ type VoterHealth struct {
 	// The other voters that it cannot call.
 	Unreached []string `protobuf:"bytes,4,rep,name=unreached,proto3" json:"unreached,omitempty"`
 	// A draining voter votes but does not lead.
-	Draining      bool `protobuf:"varint,5,opt,name=draining,proto3" json:"draining,omitempty"`
+	Draining bool `protobuf:"varint,5,opt,name=draining,proto3" json:"draining,omitempty"`
+	// Set while the voter lags, unless the leader runs v0.5.0 or older.
+	CatchUp       *CatchUp `protobuf:"bytes,6,opt,name=catch_up,json=catchUp,proto3" json:"catch_up,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1993,6 +2004,191 @@ func (x *VoterHealth) GetDraining() bool {
 	return false
 }
 
+func (x *VoterHealth) GetCatchUp() *CatchUp {
+	if x != nil {
+		return x.CatchUp
+	}
+	return nil
+}
+
+// CatchUp is the progress of a lagging voter in one group.
+type CatchUp struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The committed entries that it has not applied, and how many of those it has received.
+	BehindEntries   uint64 `protobuf:"varint,1,opt,name=behind_entries,json=behindEntries,proto3" json:"behind_entries,omitempty"`
+	ReceivedEntries uint64 `protobuf:"varint,2,opt,name=received_entries,json=receivedEntries,proto3" json:"received_entries,omitempty"`
+	// The size of the snapshot that the leader is sending to it, or 0, and the part that is left.
+	SnapshotBytes          uint64 `protobuf:"varint,3,opt,name=snapshot_bytes,json=snapshotBytes,proto3" json:"snapshot_bytes,omitempty"`
+	SnapshotRemainingBytes uint64 `protobuf:"varint,4,opt,name=snapshot_remaining_bytes,json=snapshotRemainingBytes,proto3" json:"snapshot_remaining_bytes,omitempty"`
+	// How much the lag has shrunk in the last observed_ms: in bytes during a snapshot, and
+	// otherwise in entries. It is negative if the lag has grown.
+	Gained        int64 `protobuf:"varint,5,opt,name=gained,proto3" json:"gained,omitempty"`
+	ObservedMs    int64 `protobuf:"varint,6,opt,name=observed_ms,json=observedMs,proto3" json:"observed_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CatchUp) Reset() {
+	*x = CatchUp{}
+	mi := &file_edgereel_v1_audit_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CatchUp) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CatchUp) ProtoMessage() {}
+
+func (x *CatchUp) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_audit_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CatchUp.ProtoReflect.Descriptor instead.
+func (*CatchUp) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *CatchUp) GetBehindEntries() uint64 {
+	if x != nil {
+		return x.BehindEntries
+	}
+	return 0
+}
+
+func (x *CatchUp) GetReceivedEntries() uint64 {
+	if x != nil {
+		return x.ReceivedEntries
+	}
+	return 0
+}
+
+func (x *CatchUp) GetSnapshotBytes() uint64 {
+	if x != nil {
+		return x.SnapshotBytes
+	}
+	return 0
+}
+
+func (x *CatchUp) GetSnapshotRemainingBytes() uint64 {
+	if x != nil {
+		return x.SnapshotRemainingBytes
+	}
+	return 0
+}
+
+func (x *CatchUp) GetGained() int64 {
+	if x != nil {
+		return x.Gained
+	}
+	return 0
+}
+
+func (x *CatchUp) GetObservedMs() int64 {
+	if x != nil {
+		return x.ObservedMs
+	}
+	return 0
+}
+
+// MeshLink describes the responding node's traffic to another node in the last two minutes.
+type MeshLink struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Peer  string                 `protobuf:"bytes,1,opt,name=peer,proto3" json:"peer,omitempty"`
+	// The current round-trip time.
+	RoundTripUs uint32 `protobuf:"varint,2,opt,name=round_trip_us,json=roundTripUs,proto3" json:"round_trip_us,omitempty"`
+	SentPackets uint64 `protobuf:"varint,3,opt,name=sent_packets,json=sentPackets,proto3" json:"sent_packets,omitempty"`
+	// A lower bound, because QUIC does not count every lost packet.
+	LostPackets uint64 `protobuf:"varint,4,opt,name=lost_packets,json=lostPackets,proto3" json:"lost_packets,omitempty"`
+	// The sending rate of the last 10 to 20 s.
+	SentBytesPerSecond uint64 `protobuf:"varint,5,opt,name=sent_bytes_per_second,json=sentBytesPerSecond,proto3" json:"sent_bytes_per_second,omitempty"`
+	// The loss is high, and not only in one short burst.
+	Lossy         bool `protobuf:"varint,6,opt,name=lossy,proto3" json:"lossy,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MeshLink) Reset() {
+	*x = MeshLink{}
+	mi := &file_edgereel_v1_audit_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MeshLink) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MeshLink) ProtoMessage() {}
+
+func (x *MeshLink) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_audit_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MeshLink.ProtoReflect.Descriptor instead.
+func (*MeshLink) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *MeshLink) GetPeer() string {
+	if x != nil {
+		return x.Peer
+	}
+	return ""
+}
+
+func (x *MeshLink) GetRoundTripUs() uint32 {
+	if x != nil {
+		return x.RoundTripUs
+	}
+	return 0
+}
+
+func (x *MeshLink) GetSentPackets() uint64 {
+	if x != nil {
+		return x.SentPackets
+	}
+	return 0
+}
+
+func (x *MeshLink) GetLostPackets() uint64 {
+	if x != nil {
+		return x.LostPackets
+	}
+	return 0
+}
+
+func (x *MeshLink) GetSentBytesPerSecond() uint64 {
+	if x != nil {
+		return x.SentBytesPerSecond
+	}
+	return 0
+}
+
+func (x *MeshLink) GetLossy() bool {
+	if x != nil {
+		return x.Lossy
+	}
+	return false
+}
+
 // ModuleStatus is the state of one game module on the responding node.
 type ModuleStatus struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -2009,7 +2205,7 @@ type ModuleStatus struct {
 
 func (x *ModuleStatus) Reset() {
 	*x = ModuleStatus{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[30]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2021,7 +2217,7 @@ func (x *ModuleStatus) String() string {
 func (*ModuleStatus) ProtoMessage() {}
 
 func (x *ModuleStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[30]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2034,7 +2230,7 @@ func (x *ModuleStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModuleStatus.ProtoReflect.Descriptor instead.
 func (*ModuleStatus) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{30}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ModuleStatus) GetDigest() string {
@@ -2080,7 +2276,7 @@ type RegistryStatus struct {
 
 func (x *RegistryStatus) Reset() {
 	*x = RegistryStatus{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[31]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2092,7 +2288,7 @@ func (x *RegistryStatus) String() string {
 func (*RegistryStatus) ProtoMessage() {}
 
 func (x *RegistryStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[31]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2105,7 +2301,7 @@ func (x *RegistryStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryStatus.ProtoReflect.Descriptor instead.
 func (*RegistryStatus) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{31}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RegistryStatus) GetVoters() []string {
@@ -2161,7 +2357,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[32]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2173,7 +2369,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[32]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2186,7 +2382,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{32}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Member) GetNode() string {
@@ -2298,7 +2494,7 @@ type ShardStatus struct {
 
 func (x *ShardStatus) Reset() {
 	*x = ShardStatus{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[33]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2310,7 +2506,7 @@ func (x *ShardStatus) String() string {
 func (*ShardStatus) ProtoMessage() {}
 
 func (x *ShardStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[33]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2323,7 +2519,7 @@ func (x *ShardStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardStatus.ProtoReflect.Descriptor instead.
 func (*ShardStatus) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{33}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ShardStatus) GetShard() uint32 {
@@ -2445,7 +2641,7 @@ type ShardLoad struct {
 
 func (x *ShardLoad) Reset() {
 	*x = ShardLoad{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[34]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2457,7 +2653,7 @@ func (x *ShardLoad) String() string {
 func (*ShardLoad) ProtoMessage() {}
 
 func (x *ShardLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[34]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2470,7 +2666,7 @@ func (x *ShardLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardLoad.ProtoReflect.Descriptor instead.
 func (*ShardLoad) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{34}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ShardLoad) GetOperationsPerSecond() uint32 {
@@ -2617,7 +2813,7 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"\x0f\n" +
 	"\rDrainResponse\"2\n" +
 	"\rStatusRequest\x12!\n" +
-	"\fwith_metrics\x18\x01 \x01(\bR\vwithMetrics\"\x9e\x04\n" +
+	"\fwith_metrics\x18\x01 \x01(\bR\vwithMetrics\"\xcb\x04\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
@@ -2634,7 +2830,8 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\ametrics\x18\f \x01(\tR\ametrics\x12\x1c\n" +
 	"\tapprovals\x18\r \x01(\tR\tapprovals\x12\x1b\n" +
 	"\tnot_ready\x18\x0e \x03(\tR\bnotReady\x122\n" +
-	"\adigests\x18\x14 \x01(\v2\x18.edgereel.v1.NodeDigestsR\adigests\"\x83\x01\n" +
+	"\adigests\x18\x14 \x01(\v2\x18.edgereel.v1.NodeDigestsR\adigests\x12+\n" +
+	"\x05links\x18\x19 \x03(\v2\x15.edgereel.v1.MeshLinkR\x05links\"\x83\x01\n" +
 	"\vNodeDigests\x12\x16\n" +
 	"\x06binary\x18\x01 \x01(\tR\x06binary\x12\x1a\n" +
 	"\bsettings\x18\x02 \x01(\tR\bsettings\x12$\n" +
@@ -2644,13 +2841,29 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x06voters\x18\x01 \x03(\v2\x18.edgereel.v1.VoterHealthR\x06voters\x12+\n" +
 	"\x11failure_tolerance\x18\x02 \x01(\rR\x10failureTolerance\x12!\n" +
 	"\fneeded_nodes\x18\x03 \x03(\tR\vneededNodes\x12%\n" +
-	"\x0eneeded_regions\x18\x04 \x03(\tR\rneededRegions\"\x8d\x01\n" +
+	"\x0eneeded_regions\x18\x04 \x03(\tR\rneededRegions\"\xbe\x01\n" +
 	"\vVoterHealth\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
 	"\x06region\x18\x02 \x01(\tR\x06region\x12\x18\n" +
 	"\aproblem\x18\x03 \x01(\tR\aproblem\x12\x1c\n" +
 	"\tunreached\x18\x04 \x03(\tR\tunreached\x12\x1a\n" +
-	"\bdraining\x18\x05 \x01(\bR\bdraining\"~\n" +
+	"\bdraining\x18\x05 \x01(\bR\bdraining\x12/\n" +
+	"\bcatch_up\x18\x06 \x01(\v2\x14.edgereel.v1.CatchUpR\acatchUp\"\xf5\x01\n" +
+	"\aCatchUp\x12%\n" +
+	"\x0ebehind_entries\x18\x01 \x01(\x04R\rbehindEntries\x12)\n" +
+	"\x10received_entries\x18\x02 \x01(\x04R\x0freceivedEntries\x12%\n" +
+	"\x0esnapshot_bytes\x18\x03 \x01(\x04R\rsnapshotBytes\x128\n" +
+	"\x18snapshot_remaining_bytes\x18\x04 \x01(\x04R\x16snapshotRemainingBytes\x12\x16\n" +
+	"\x06gained\x18\x05 \x01(\x03R\x06gained\x12\x1f\n" +
+	"\vobserved_ms\x18\x06 \x01(\x03R\n" +
+	"observedMs\"\xd1\x01\n" +
+	"\bMeshLink\x12\x12\n" +
+	"\x04peer\x18\x01 \x01(\tR\x04peer\x12\"\n" +
+	"\rround_trip_us\x18\x02 \x01(\rR\vroundTripUs\x12!\n" +
+	"\fsent_packets\x18\x03 \x01(\x04R\vsentPackets\x12!\n" +
+	"\flost_packets\x18\x04 \x01(\x04R\vlostPackets\x121\n" +
+	"\x15sent_bytes_per_second\x18\x05 \x01(\x04R\x12sentBytesPerSecond\x12\x14\n" +
+	"\x05lossy\x18\x06 \x01(\bR\x05lossy\"~\n" +
 	"\fModuleStatus\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x16\n" +
 	"\x06loaded\x18\x02 \x01(\bR\x06loaded\x12\x18\n" +
@@ -2725,7 +2938,7 @@ func file_edgereel_v1_audit_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_audit_proto_rawDescData
 }
 
-var file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_edgereel_v1_audit_proto_goTypes = []any{
 	(*GetShardsRequest)(nil),      // 0: edgereel.v1.GetShardsRequest
 	(*GetShardsResponse)(nil),     // 1: edgereel.v1.GetShardsResponse
@@ -2757,62 +2970,66 @@ var file_edgereel_v1_audit_proto_goTypes = []any{
 	(*NodeDigests)(nil),           // 27: edgereel.v1.NodeDigests
 	(*GroupHealth)(nil),           // 28: edgereel.v1.GroupHealth
 	(*VoterHealth)(nil),           // 29: edgereel.v1.VoterHealth
-	(*ModuleStatus)(nil),          // 30: edgereel.v1.ModuleStatus
-	(*RegistryStatus)(nil),        // 31: edgereel.v1.RegistryStatus
-	(*Member)(nil),                // 32: edgereel.v1.Member
-	(*ShardStatus)(nil),           // 33: edgereel.v1.ShardStatus
-	(*ShardLoad)(nil),             // 34: edgereel.v1.ShardLoad
-	(*JackpotAccount)(nil),        // 35: edgereel.v1.JackpotAccount
-	(*JackpotCounter)(nil),        // 36: edgereel.v1.JackpotCounter
+	(*CatchUp)(nil),               // 30: edgereel.v1.CatchUp
+	(*MeshLink)(nil),              // 31: edgereel.v1.MeshLink
+	(*ModuleStatus)(nil),          // 32: edgereel.v1.ModuleStatus
+	(*RegistryStatus)(nil),        // 33: edgereel.v1.RegistryStatus
+	(*Member)(nil),                // 34: edgereel.v1.Member
+	(*ShardStatus)(nil),           // 35: edgereel.v1.ShardStatus
+	(*ShardLoad)(nil),             // 36: edgereel.v1.ShardLoad
+	(*JackpotAccount)(nil),        // 37: edgereel.v1.JackpotAccount
+	(*JackpotCounter)(nil),        // 38: edgereel.v1.JackpotCounter
 }
 var file_edgereel_v1_audit_proto_depIdxs = []int32{
 	2,  // 0: edgereel.v1.GetShardsResponse.shards:type_name -> edgereel.v1.ShardHead
-	35, // 1: edgereel.v1.GetShardsResponse.jackpots:type_name -> edgereel.v1.JackpotAccount
+	37, // 1: edgereel.v1.GetShardsResponse.jackpots:type_name -> edgereel.v1.JackpotAccount
 	5,  // 2: edgereel.v1.ShardHead.sums:type_name -> edgereel.v1.CurrencySum
 	4,  // 3: edgereel.v1.ShardHead.written_off:type_name -> edgereel.v1.SequenceRange
 	3,  // 4: edgereel.v1.ShardHead.pruned:type_name -> edgereel.v1.PrunedHistory
-	36, // 5: edgereel.v1.ShardHead.jackpots:type_name -> edgereel.v1.JackpotCounter
+	38, // 5: edgereel.v1.ShardHead.jackpots:type_name -> edgereel.v1.JackpotCounter
 	10, // 6: edgereel.v1.ReadJournalResponse.entries:type_name -> edgereel.v1.JournalEntry
 	13, // 7: edgereel.v1.ReplayResponse.mismatches:type_name -> edgereel.v1.ReplayMismatch
 	10, // 8: edgereel.v1.ExportRoundResponse.entries:type_name -> edgereel.v1.JournalEntry
 	18, // 9: edgereel.v1.GetCheckpointResponse.proofs:type_name -> edgereel.v1.ConsistencyProof
-	32, // 10: edgereel.v1.StatusResponse.members:type_name -> edgereel.v1.Member
-	33, // 11: edgereel.v1.StatusResponse.shards:type_name -> edgereel.v1.ShardStatus
-	30, // 12: edgereel.v1.StatusResponse.modules:type_name -> edgereel.v1.ModuleStatus
-	31, // 13: edgereel.v1.StatusResponse.registry:type_name -> edgereel.v1.RegistryStatus
+	34, // 10: edgereel.v1.StatusResponse.members:type_name -> edgereel.v1.Member
+	35, // 11: edgereel.v1.StatusResponse.shards:type_name -> edgereel.v1.ShardStatus
+	32, // 12: edgereel.v1.StatusResponse.modules:type_name -> edgereel.v1.ModuleStatus
+	33, // 13: edgereel.v1.StatusResponse.registry:type_name -> edgereel.v1.RegistryStatus
 	27, // 14: edgereel.v1.StatusResponse.digests:type_name -> edgereel.v1.NodeDigests
-	29, // 15: edgereel.v1.GroupHealth.voters:type_name -> edgereel.v1.VoterHealth
-	28, // 16: edgereel.v1.RegistryStatus.health:type_name -> edgereel.v1.GroupHealth
-	4,  // 17: edgereel.v1.ShardStatus.missing:type_name -> edgereel.v1.SequenceRange
-	4,  // 18: edgereel.v1.ShardStatus.lost:type_name -> edgereel.v1.SequenceRange
-	4,  // 19: edgereel.v1.ShardStatus.written_off:type_name -> edgereel.v1.SequenceRange
-	34, // 20: edgereel.v1.ShardStatus.load:type_name -> edgereel.v1.ShardLoad
-	28, // 21: edgereel.v1.ShardStatus.health:type_name -> edgereel.v1.GroupHealth
-	0,  // 22: edgereel.v1.AuditService.GetShards:input_type -> edgereel.v1.GetShardsRequest
-	6,  // 23: edgereel.v1.AuditService.HashAt:input_type -> edgereel.v1.HashAtRequest
-	8,  // 24: edgereel.v1.AuditService.ReadJournal:input_type -> edgereel.v1.ReadJournalRequest
-	11, // 25: edgereel.v1.AuditService.Replay:input_type -> edgereel.v1.ReplayRequest
-	14, // 26: edgereel.v1.AuditService.ExportRound:input_type -> edgereel.v1.ExportRoundRequest
-	16, // 27: edgereel.v1.AuditService.GetCheckpoint:input_type -> edgereel.v1.GetCheckpointRequest
-	25, // 28: edgereel.v1.ClusterService.Status:input_type -> edgereel.v1.StatusRequest
-	19, // 29: edgereel.v1.ClusterService.AddVoter:input_type -> edgereel.v1.AddVoterRequest
-	21, // 30: edgereel.v1.ClusterService.RemoveVoter:input_type -> edgereel.v1.RemoveVoterRequest
-	23, // 31: edgereel.v1.ClusterService.Drain:input_type -> edgereel.v1.DrainRequest
-	1,  // 32: edgereel.v1.AuditService.GetShards:output_type -> edgereel.v1.GetShardsResponse
-	7,  // 33: edgereel.v1.AuditService.HashAt:output_type -> edgereel.v1.HashAtResponse
-	9,  // 34: edgereel.v1.AuditService.ReadJournal:output_type -> edgereel.v1.ReadJournalResponse
-	12, // 35: edgereel.v1.AuditService.Replay:output_type -> edgereel.v1.ReplayResponse
-	15, // 36: edgereel.v1.AuditService.ExportRound:output_type -> edgereel.v1.ExportRoundResponse
-	17, // 37: edgereel.v1.AuditService.GetCheckpoint:output_type -> edgereel.v1.GetCheckpointResponse
-	26, // 38: edgereel.v1.ClusterService.Status:output_type -> edgereel.v1.StatusResponse
-	20, // 39: edgereel.v1.ClusterService.AddVoter:output_type -> edgereel.v1.AddVoterResponse
-	22, // 40: edgereel.v1.ClusterService.RemoveVoter:output_type -> edgereel.v1.RemoveVoterResponse
-	24, // 41: edgereel.v1.ClusterService.Drain:output_type -> edgereel.v1.DrainResponse
-	32, // [32:42] is the sub-list for method output_type
-	22, // [22:32] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	31, // 15: edgereel.v1.StatusResponse.links:type_name -> edgereel.v1.MeshLink
+	29, // 16: edgereel.v1.GroupHealth.voters:type_name -> edgereel.v1.VoterHealth
+	30, // 17: edgereel.v1.VoterHealth.catch_up:type_name -> edgereel.v1.CatchUp
+	28, // 18: edgereel.v1.RegistryStatus.health:type_name -> edgereel.v1.GroupHealth
+	4,  // 19: edgereel.v1.ShardStatus.missing:type_name -> edgereel.v1.SequenceRange
+	4,  // 20: edgereel.v1.ShardStatus.lost:type_name -> edgereel.v1.SequenceRange
+	4,  // 21: edgereel.v1.ShardStatus.written_off:type_name -> edgereel.v1.SequenceRange
+	36, // 22: edgereel.v1.ShardStatus.load:type_name -> edgereel.v1.ShardLoad
+	28, // 23: edgereel.v1.ShardStatus.health:type_name -> edgereel.v1.GroupHealth
+	0,  // 24: edgereel.v1.AuditService.GetShards:input_type -> edgereel.v1.GetShardsRequest
+	6,  // 25: edgereel.v1.AuditService.HashAt:input_type -> edgereel.v1.HashAtRequest
+	8,  // 26: edgereel.v1.AuditService.ReadJournal:input_type -> edgereel.v1.ReadJournalRequest
+	11, // 27: edgereel.v1.AuditService.Replay:input_type -> edgereel.v1.ReplayRequest
+	14, // 28: edgereel.v1.AuditService.ExportRound:input_type -> edgereel.v1.ExportRoundRequest
+	16, // 29: edgereel.v1.AuditService.GetCheckpoint:input_type -> edgereel.v1.GetCheckpointRequest
+	25, // 30: edgereel.v1.ClusterService.Status:input_type -> edgereel.v1.StatusRequest
+	19, // 31: edgereel.v1.ClusterService.AddVoter:input_type -> edgereel.v1.AddVoterRequest
+	21, // 32: edgereel.v1.ClusterService.RemoveVoter:input_type -> edgereel.v1.RemoveVoterRequest
+	23, // 33: edgereel.v1.ClusterService.Drain:input_type -> edgereel.v1.DrainRequest
+	1,  // 34: edgereel.v1.AuditService.GetShards:output_type -> edgereel.v1.GetShardsResponse
+	7,  // 35: edgereel.v1.AuditService.HashAt:output_type -> edgereel.v1.HashAtResponse
+	9,  // 36: edgereel.v1.AuditService.ReadJournal:output_type -> edgereel.v1.ReadJournalResponse
+	12, // 37: edgereel.v1.AuditService.Replay:output_type -> edgereel.v1.ReplayResponse
+	15, // 38: edgereel.v1.AuditService.ExportRound:output_type -> edgereel.v1.ExportRoundResponse
+	17, // 39: edgereel.v1.AuditService.GetCheckpoint:output_type -> edgereel.v1.GetCheckpointResponse
+	26, // 40: edgereel.v1.ClusterService.Status:output_type -> edgereel.v1.StatusResponse
+	20, // 41: edgereel.v1.ClusterService.AddVoter:output_type -> edgereel.v1.AddVoterResponse
+	22, // 42: edgereel.v1.ClusterService.RemoveVoter:output_type -> edgereel.v1.RemoveVoterResponse
+	24, // 43: edgereel.v1.ClusterService.Drain:output_type -> edgereel.v1.DrainResponse
+	34, // [34:44] is the sub-list for method output_type
+	24, // [24:34] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_audit_proto_init() }
@@ -2821,14 +3038,14 @@ func file_edgereel_v1_audit_proto_init() {
 		return
 	}
 	file_edgereel_v1_jackpot_proto_init()
-	file_edgereel_v1_audit_proto_msgTypes[32].OneofWrappers = []any{}
+	file_edgereel_v1_audit_proto_msgTypes[34].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_audit_proto_rawDesc), len(file_edgereel_v1_audit_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   35,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -41,6 +41,7 @@ func (c *cluster) namesDead(victim string) {
 			c.t.Errorf("the bundle has no %s, but %v", name, slices.Sorted(maps.Keys(packed)))
 		}
 	}
+	wantOutput(c.t, strings.Join(slices.Sorted(maps.Keys(packed)), " "), `/cpu\.pprof`, `/heap\.pprof`, `/goroutine\.pprof`)
 	secrets := c.secrets()
 	if len(secrets) < 10 {
 		c.t.Fatalf("only %d secrets are known", len(secrets))

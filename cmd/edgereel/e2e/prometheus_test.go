@@ -38,7 +38,7 @@ func TestLong_Prometheus(t *testing.T) {
 	// These have nothing to show while all is well.
 	empty := []string{
 		"Alerts", "Errors per second by code", "Unreachable nodes", "Diverged replicas", "Stalled replicas",
-		"Payout alarms of live versions", "Canary RTP", "Module failures",
+		"Payout alarms of live versions", "Canary RTP", "Module failures", "Time to catch up", "Shards that are not gaining",
 	}
 	var dashboard struct {
 		Panels []struct {

@@ -22,6 +22,15 @@ type Replica struct {
 	DueIndex uint64 `json:"due"`
 }
 
+// Stalled begins the Trouble of a replica that applies nothing. It is a symptom, whose cause can be
+// the network, the node or a snapshot that is still arriving. Every release uses these words.
+const Stalled = "stalled while its leader commits"
+
+// Lags reports whether a replica is too far behind. dueIndex is the leader's DueIndex.
+func (r Replica) Lags(dueIndex uint64) bool {
+	return r.AppliedIndex < dueIndex || r.AppliedIndex+maxBacklogEntries < r.LastIndex
+}
+
 // Problem returns why a replica is unhealthy, or "". dueIndex is the leader's DueIndex.
 func (r Replica) Problem(dueIndex uint64) string {
 	switch {
@@ -29,7 +38,7 @@ func (r Replica) Problem(dueIndex uint64) string {
 		return r.Trouble
 	case r.Leader == "":
 		return "no leader is known"
-	case r.AppliedIndex < dueIndex, r.AppliedIndex+maxBacklogEntries < r.LastIndex:
+	case r.Lags(dueIndex):
 		return fmt.Sprintf("%d entries behind", max(dueIndex, r.LastIndex)-r.AppliedIndex)
 	}
 	return ""

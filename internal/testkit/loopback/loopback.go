@@ -4,7 +4,7 @@
 //
 // Helpers that open their sockets through [Of] or [Context] work both in such a test and in
 // real time. A goroutine that waits for a real socket, a process or a mutex stops the virtual
-// clock. For packet loss and partitions between hosts, use package simnet directly.
+// clock. [SetPath] makes a path slow or lossy. For failures of whole hosts, use package simnet.
 package loopback
 
 import (

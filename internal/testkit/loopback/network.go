@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"sync"
 	"sync/atomic"
+	"testing"
 	"time"
 
 	"github.com/edgereel/edgereel/transport"
@@ -79,6 +80,18 @@ func (n *network) ListenUDP(address string) (net.PacketConn, error) {
 		return nil, err
 	}
 	return &packetConn{conn, n.packets, port}, nil
+}
+
+// SetPath changes how UDP packets travel from one address to another in a simulated test.
+func SetPath(tb testing.TB, from, to string, path simnet.Path) {
+	tb.Helper()
+	value, _ := networks.Load(tb)
+	n, ok := value.(*network)
+	if !ok {
+		tb.Fatal("the test is not simulated")
+	}
+	host := func(address string) string { return strconv.Itoa(int(netip.MustParseAddrPort(address).Port())) }
+	n.packets.SetPath(host(from), host(to), path)
 }
 
 // packetConn translates between loopback addresses and those of simnet's hosts.

@@ -117,13 +117,15 @@ export interface DescribeFeedResponse { shards: number[]; operator: string }
 export interface StatusRequest { withMetrics: boolean }
 export interface Member { node: string; region: string; roles: string[]; state: string; apiAddress: string; meshAddress: string; leads: number[]; loadPercent: number; roundTripUs: number; version: string; draining: boolean }
 export interface ShardLoad { operationsPerSecond: number; wallets: string; journalBytes: string }
-export interface VoterHealth { node: string; region: string; problem: string; unreached: string[]; draining: boolean }
+export interface CatchUp { behindEntries: string; receivedEntries: string; snapshotBytes: string; snapshotRemainingBytes: string; gained: string; observedMs: string }
+export interface VoterHealth { node: string; region: string; problem: string; unreached: string[]; draining: boolean; catchUp: CatchUp }
 export interface GroupHealth { voters: VoterHealth[]; failureTolerance: number; neededNodes: string[]; neededRegions: string[] }
 export interface ShardStatus { shard: number; homeRegion: string; leader: string; term: string; appliedIndex: string; lastIndex: string; shardSeq: string; lag: string; voters: string[]; trouble: string; missing: SequenceRange[]; lost: SequenceRange[]; writtenOff: SequenceRange[]; load: ShardLoad; health: GroupHealth }
 export interface ModuleStatus { digest: string; loaded: boolean; trouble: string; verifiedAtMs: string }
 export interface RegistryStatus { voters: string[]; leader: string; registrySeq: string; health: GroupHealth }
 export interface NodeDigests { binary: string; settings: string; measuredAtMs: string; occasion: string }
-export interface StatusResponse { cluster: string; node: string; region: string; version: string; members: Member[]; shards: ShardStatus[]; modules: ModuleStatus[]; registry: RegistryStatus; held: boolean; shardIds: number[]; revokedNodes: string[]; metrics: string; approvals: string; notReady: string[]; digests: NodeDigests }
+export interface MeshLink { peer: string; roundTripUs: number; sentPackets: string; lostPackets: string; sentBytesPerSecond: string; lossy: boolean }
+export interface StatusResponse { cluster: string; node: string; region: string; version: string; members: Member[]; shards: ShardStatus[]; modules: ModuleStatus[]; registry: RegistryStatus; held: boolean; shardIds: number[]; revokedNodes: string[]; metrics: string; approvals: string; notReady: string[]; digests: NodeDigests; links: MeshLink[] }
 export interface GetRetentionRequest {  }
 export interface RetentionApproval { person: string; expiresAtMs: string }
 export interface LegalHold { name: string; operator: string; wallet: string; fromMs: string; reason: string; person: string; placedAtMs: string; release: RetentionApproval }
@@ -145,6 +147,9 @@ export interface Metric { name: string; labels: Record<string, string>; value: s
 export interface Event { timeMs: string; level: string; message: string; about: string }
 export interface Span { trace: string; name: string; startUs: string; durationUs: string }
 export interface GetTelemetryResponse { node: string; timeMs: string; metrics: Metric[]; events: Event[]; spans: Span[] }
+export interface CollectProfilesRequest { cpuMs: string }
+export interface RuntimeProfile { kind: string; data: string }
+export interface CollectProfilesResponse { profiles: RuntimeProfile[] }
 export interface ReportFilter { fromDay: string; toDay: string; operator: string; game: string; currency: string }
 export interface GetRevenueRequest { filter: ReportFilter; groupBy: string[]; limit: number; pageToken: string; omitPlayers: boolean }
 export interface Restatement { day: string; epoch: number; operator: string; currency: string; exponent: number; operations: string; paymentsMinor: string; stakesMinor: string; winsMinor: string }
@@ -264,6 +269,7 @@ export interface Procedures {
   "PlacementService/GetPlacement": [GetPlacementRequest, GetPlacementResponse];
   "PlacementService/PlanRebalance": [PlanRebalanceRequest, PlanRebalanceResponse];
   "TelemetryService/GetTelemetry": [GetTelemetryRequest, GetTelemetryResponse];
+  "ProfilingService/CollectProfiles": [CollectProfilesRequest, CollectProfilesResponse];
   "ReportService/GetRevenue": [GetRevenueRequest, GetRevenueResponse];
   "ReportService/GetReturns": [GetReturnsRequest, GetReturnsResponse];
   "ReportService/GetLiability": [GetLiabilityRequest, GetLiabilityResponse];

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/doctor"
@@ -20,6 +21,8 @@ type doctorReport struct {
 	// Notes has the ages of the backup and its drill, or advice if they are not set up. It
 	// never affects ok.
 	Notes []finding.Finding `json:"notes"`
+	// Links has the round trip, packet loss and sending rate of each node's links to the voters.
+	Links []finding.Finding `json:"links"`
 	// Health is the same as in cluster status.
 	Health admin.Health `json:"health"`
 }
@@ -32,9 +35,9 @@ each problem with a suggested fix, the most likely cause first. A check that cou
 not run is a warning. The command requires the auditor role, changes nothing and
 takes a few seconds.
 
-It ends with the voters and regions that are safe to lose, and the ages of the backup
-and of the last passed restore drill. A cluster without a backup gets advice, which
-does not change the exit code.
+It ends with the voters and regions that are safe to lose, each link's round trip and
+packet loss, and the ages of the backup and of the last passed restore drill. A cluster
+without a backup gets advice, which does not change the exit code.
 
 Exit codes: 0 no check failed, 1 the checks could not run, 2 usage, 10 a check
 failed.
@@ -54,6 +57,7 @@ func (d *doctorCommand) Run(ctx context.Context, std *streams) error {
 	nodes := doctor.Look(ctx, cluster)
 	report := doctorReport{Schema: 1, Findings: notNil(doctor.Diagnose(nodes, cluster.Revoked))}
 	report.Notes = notNil(doctor.Notes(nodes))
+	report.Links = notNil(doctor.LinkNotes(nodes))
 	report.Health = doctor.View(nodes).Health()
 	report.OK = finding.OK(report.Findings)
 	switch {
@@ -67,9 +71,9 @@ func (d *doctorCommand) Run(ctx context.Context, std *streams) error {
 	if err == nil && !d.JSON {
 		_, err = fmt.Fprintf(std.out, "\n%s\n", report.Health.CanLose())
 	}
-	if err == nil && !d.JSON && len(report.Notes) > 0 {
+	if notes := slices.Concat(report.Links, report.Notes); err == nil && !d.JSON && len(notes) > 0 {
 		fmt.Fprintln(std.out)
-		err = finding.Print(std.out, report.Notes)
+		err = finding.Print(std.out, notes)
 	}
 	if err == nil && !report.OK {
 		return errVerdict

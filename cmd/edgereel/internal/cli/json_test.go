@@ -104,7 +104,7 @@ func outputs() map[string]any {
 		"doctor": &doctorReport{Schema: 1, Health: admin.Health{
 			CanLoseNodes: []string{"us-east-1"}, CanLoseRegions: []string{"us-east"}, Unknown: []uint32{},
 			Unhealthy: []admin.Unhealthy{{Node: "us-east-1", Shards: []uint32{0, 1}, Problem: "it does not respond to the leader"}},
-		}, Notes: []finding.Finding{}, Findings: []finding.Finding{{
+		}, Links: []finding.Finding{finding.Good("links of eu-west-1", "to ap-south-1 131.2 ms, loss >= 0.05%, 1.4 Mbit/s")}, Notes: []finding.Finding{}, Findings: []finding.Finding{{
 			Check: "node us-east-1", State: finding.Failed, Says: "its host is up, but no process listens at 10.0.2.10:7443",
 			Do: "start the node; the end of its log shows why it exited",
 		}}},

@@ -1,14 +1,19 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"os"
+	"sync"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/bundle"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/doctor"
@@ -22,6 +27,8 @@ type supportBundle struct {
 
 	Config string `help:"Configuration of a node on this machine. The node need not be running." placeholder:"FILE" type:"path"`
 	Out    string `help:"The archive to write (default edgereel-support-TIME.tar.gz)." placeholder:"FILE" type:"path"`
+
+	CPUProfile time.Duration `name:"cpu-profile" help:"How long to record each node's CPU use, at most 1m; 0s records none." default:"3s" placeholder:"DURATION"`
 }
 
 // bundleReport is the --json output of support-bundle.
@@ -41,16 +48,23 @@ disk state, and the names and sizes of its files. That part works even if the no
 and the cluster are down. The archive contains no keys, tokens or player data, but
 review it before you send it.
 
+With an administrator's token, it also collects each node's CPU, heap and goroutine
+profiles for "go tool pprof", as nodes/NODE/KIND.pprof. Play continues meanwhile.
+
 Exit codes: 0 written, 1 nothing could be collected, 2 usage.
 
 Examples:
   edgereel support-bundle
   edgereel support-bundle --config /var/lib/edgereel/node.yaml --out help.tar.gz
+  edgereel support-bundle --cpu-profile 30s
   tar -tzf help.tar.gz`
 }
 
 // Run writes the archive.
 func (s *supportBundle) Run(ctx context.Context, std *streams) (err error) {
+	if s.CPUProfile < 0 || s.CPUProfile > time.Minute {
+		return usage("--cpu-profile must be between 0s and 1m")
+	}
 	now := time.Now()
 	if s.Out == "" {
 		s.Out = "edgereel-support-" + now.UTC().Format("20060102T150405Z") + ".tar.gz"
@@ -90,7 +104,7 @@ func (s *supportBundle) Run(ctx context.Context, std *streams) (err error) {
 	return nil
 }
 
-// cluster adds the doctor's findings and each node's status and metrics.
+// cluster adds the doctor's findings and each node's status, metrics and profiles.
 func (s *supportBundle) cluster(ctx context.Context, b *bundle.Bundle) error {
 	cluster, err := s.connect(ctx, admin.Options{Scope: admin.AllNodes})
 	if err != nil {
@@ -114,6 +128,37 @@ func (s *supportBundle) cluster(ctx context.Context, b *bundle.Bundle) error {
 			b.Lacks("the metrics of "+n.Name, n.MetricsErr)
 		} else if err := b.Add("nodes/"+n.Name+"/metrics.txt", n.Metrics.Text); err != nil {
 			return err
+		}
+	}
+	return s.profiles(ctx, cluster, b)
+}
+
+// profiles records all responding nodes at the same time.
+func (s *supportBundle) profiles(ctx context.Context, cluster *admin.Client, b *bundle.Bundle) error {
+	request := &edgereelv1.CollectProfilesRequest{CpuMs: s.CPUProfile.Milliseconds()}
+	profiles, errs := make([][]*edgereelv1.RuntimeProfile, len(cluster.Nodes)), make([]error, len(cluster.Nodes))
+	var calls sync.WaitGroup
+	for i, n := range cluster.Nodes {
+		caller, err := cluster.Node(n.Name, cluster.Token)
+		if errs[i] = cmp.Or(n.Err, err); errs[i] == nil {
+			calls.Go(func() { profiles[i], errs[i] = caller.CollectProfiles(ctx, request) })
+		}
+	}
+	calls.Wait()
+	for i, n := range cluster.Nodes {
+		switch what := "the profiles of " + n.Name; {
+		case client.CodeOf(errs[i]) == "wrong_role":
+			b.Lacks(what, errors.New("they require an administrator's token"))
+		case client.CodeOf(errs[i]) == "unknown_procedure":
+			b.Lacks(what, errors.New("it runs v0.5.0 or older"))
+		case errs[i] != nil:
+			b.Lacks(what, errs[i])
+		}
+		for _, p := range profiles[i] {
+			// An edge is not trusted to choose a path in the archive.
+			if err := b.Add("nodes/"+n.Name+"/"+url.PathEscape(p.GetKind())+".pprof", p.GetData()); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
+	"github.com/edgereel/edgereel/internal/cluster/health"
 )
 
 const (
@@ -31,7 +32,7 @@ func Diagnose(nodes []Node, revoked []string) []finding.Finding {
 		}
 	}
 	for _, look := range []func(){
-		c.access, c.silence, c.addresses, c.unseenShards, c.certificates, c.keyProviders, c.rotations, c.clocks, c.disks, c.links, c.leaders, c.replicas,
+		c.access, c.silence, c.addresses, c.unseenShards, c.certificates, c.keyProviders, c.rotations, c.clocks, c.disks, c.links, c.packetLoss, c.leaders, c.replicas,
 		c.voters, c.voterLinks, c.nonVoters, c.history, c.proofs, c.rebalance, c.voterCounts, c.regions, c.drained,
 		c.modules, c.games, c.rtpAlarms, c.seamlessWallets, c.builds, c.refusals, c.backup, c.unchecked, c.unjudged,
 	} {
@@ -223,10 +224,17 @@ func (c *cluster) leaders() {
 }
 
 func (c *cluster) replicas() {
+	unhealthy := c.view.Health().Unhealthy
 	for _, n := range c.nodes {
 		for _, s := range n.Status.GetShards() {
 			check := fmt.Sprintf("shard %d on %s", s.GetShard(), n.Name)
-			if s.GetTrouble() != "" {
+			isJudged := func(u admin.Unhealthy) bool { return u.Node == n.Name && slices.Contains(u.Shards, s.GetShard()) }
+			switch {
+			case s.GetTrouble() == "":
+			case isStall(s.GetTrouble()) && slices.ContainsFunc(unhealthy, isJudged): // voters reports it with its progress
+			case isStall(s.GetTrouble()):
+				c.fail(check, health.Stalled, cmp.Or(c.knownCause(n.Name), "it may be receiving a snapshot; if this continues, check the node's links and log"))
+			default:
 				c.fail(check, s.GetTrouble(), "in most cases, restart the node so that it rebuilds the replica; then run `edgereel ledger verify`")
 			}
 		}

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
+	"github.com/edgereel/edgereel/internal/cluster/health"
 )
 
 const rejoin = "if it has lost its data or a CA rotation has locked it out, join it again (`edgereel cluster invite --help`)"
@@ -15,9 +17,19 @@ const rejoin = "if it has lost its data or a CA rotation has locked it out, join
 // voters reports the running voters that their leaders find unhealthy.
 func (c *cluster) voters() {
 	for _, u := range c.view.Health().Unhealthy {
-		explained := slices.ContainsFunc(c.view.Status(u.Node).GetShards(), func(s *edgereelv1.ShardStatus) bool { return s.GetTrouble() == u.Problem })
-		if c.answers(u.Node) && !explained {
-			c.fail("node "+u.Node, u.String(), "stop no other voter, and check this one's log, network and disk; "+rejoin)
+		if !c.answers(u.Node) {
+			continue
+		}
+		lagging, rest := c.splitLag(u)
+		if isStall(rest.Problem) {
+			rest.Problem = health.Stalled + "; its leader does not report whether it is gaining"
+		}
+		explained := slices.ContainsFunc(c.view.Status(u.Node).GetShards(), func(s *edgereelv1.ShardStatus) bool { return s.GetTrouble() == rest.Problem })
+		if len(rest.Shards) > 0 && !explained {
+			c.fail("node "+u.Node, rest.String(), "stop no other voter; "+cmp.Or(c.knownCause(u.Node), "check this one's log and links; "+rejoin))
+		}
+		if len(lagging.groups) > 0 {
+			c.reportLag(u.Node, lagging)
 		}
 	}
 }

@@ -35,7 +35,9 @@ type Service struct {
 	Roster *members.Roster
 	Mesh   meshcall.Mesh
 	// DiskLag returns the age of the oldest pending write first.
-	DiskLag  func() (oldest, p99 time.Duration)
+	DiskLag func() (oldest, p99 time.Duration)
+	// Snapshot describes the snapshot that this node is sending to another. Its size is 0 if there is none.
+	Snapshot func(group uint32, node string) (sizeBytes, remainingBytes uint64)
 	Interval time.Duration
 	Now      func() time.Time
 
@@ -48,6 +50,7 @@ type poll struct {
 	// own holds the state of this node's replicas before the recent polls, oldest first.
 	own   []sample
 	peers map[string]peer
+	lags  map[replicaID]lagHistory
 }
 
 // peer is what is known about another voter.
@@ -109,6 +112,7 @@ func (s *Service) poll(ctx context.Context, before *poll) *poll {
 	for i, name := range names {
 		p.peers[name] = results[i]
 	}
+	p.lags = s.trackLags(before, p)
 	return p
 }
 

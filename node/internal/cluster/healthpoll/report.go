@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/edgereel/edgereel/internal/cluster/health"
@@ -11,6 +12,9 @@ import (
 
 // maxPendingWrite is how long a write may wait for a healthy disk.
 const maxPendingWrite = 2 * time.Second
+
+// notInitialized is the trouble of a replica that has applied nothing.
+const notInitialized = "the shard is not initialized yet"
 
 // report is what a node says about itself.
 type report struct {
@@ -68,11 +72,11 @@ func (s *Service) state(group uint32) (st state) {
 		st.Leader, st.AppliedIndex, st.commitIndex = raft.Leader, raft.AppliedIndex, raft.CommitIndex
 		st.LastIndex, st.Trouble = raft.LastIndex, s.Roster.Trouble(group)
 		if raft.Leader != "" && raft.Head.Epoch == 0 {
-			st.Trouble = cmp.Or(st.Trouble, "the shard is not initialized yet")
+			st.Trouble = cmp.Or(st.Trouble, notInitialized)
 		}
 	}
-	if pending, _ := s.DiskLag(); pending > maxPendingWrite {
-		st.Trouble = cmp.Or(st.Trouble, fmt.Sprintf("a write has waited more than %s for the disk", maxPendingWrite))
+	if pending, _ := s.DiskLag(); pending > maxPendingWrite && (st.Trouble == "" || strings.HasPrefix(st.Trouble, health.Stalled)) {
+		st.Trouble = fmt.Sprintf("a write has waited more than %s for the disk", maxPendingWrite)
 	}
 	return st
 }

@@ -27,6 +27,9 @@ func (s *Service) Verdict(group uint32, voters []string) *edgereelv1.GroupHealth
 			heard = peer{}
 		}
 		v := &edgereelv1.VoterHealth{Node: name, Region: s.Roster.RegionOf(name), Problem: heard.problem(group, own.Replicas[group].DueIndex)}
+		if heard.lagExplainsProblem(group) && v.GetProblem() != "" {
+			v.CatchUp = p.lags[replicaID{group, name}].catchUp()
+		}
 		if heard.responded {
 			v.Draining = heard.Draining
 			v.Unreached = slices.DeleteFunc(slices.Clone(voters), func(other string) bool { return other == name || slices.Contains(heard.Reached, other) })

@@ -48,6 +48,8 @@ type Service struct {
 	Load func(shard uint32) *edgereelv1.ShardLoad
 	// Verdict judges a group that this node leads.
 	Verdict func(group uint32, voters []string) *edgereelv1.GroupHealth
+	// Links describes this node's links to the others.
+	Links func() []*edgereelv1.MeshLink
 	// NotReady returns the reasons why the readiness probe fails.
 	NotReady func() []telemetry.Reason
 	// DrainSelf transfers all of this node's leaderships.

@@ -58,6 +58,9 @@ func (s *Service) Status(ctx context.Context, req *edgereelv1.StatusRequest) (*e
 		res.NotReady = append(res.NotReady, r.Name+": "+r.Reason)
 	}
 	res.Digests = s.Digests()
+	if gateway.AuditedOperator(ctx) == "" { // the links carry the traffic of all operators
+		res.Links = s.Links()
+	}
 	res.ShardIds = shards.ServingIDs()
 	res.RevokedNodes = s.Keys.View().RevokedNodes()
 	if req.GetWithMetrics() {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/cluster/health"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/node/internal/mesh/meshcall"
 	"github.com/edgereel/edgereel/node/telemetry"
@@ -63,7 +64,7 @@ func (c *Comparer) Init() *consensus.CompareConfig {
 				return
 			}
 			c.Log.Error("a replica is stalled while its leader commits", "shard", shard, "behind", behind)
-			c.SetTrouble(shard, fmt.Sprintf("stalled while its leader commits, %d operations behind: check this node's disk and log, and restart the node if this continues", behind))
+			c.SetTrouble(shard, fmt.Sprintf("%s, %d operations behind: `edgereel doctor` shows whether it is catching up", health.Stalled, behind))
 		},
 	}
 }

@@ -1,0 +1,50 @@
+package telemetry
+
+import (
+	"sync"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/cluster/health"
+)
+
+// linkMetrics have a series for each connected node.
+type linkMetrics struct {
+	roundTrip, loss, lossy, rate *prometheus.GaugeVec
+
+	mu    sync.Mutex
+	peers map[string]bool
+}
+
+// create initializes the metrics and returns them for registration.
+func (l *linkMetrics) create() []prometheus.Collector {
+	l.roundTrip = gauge("link_round_trip_seconds", "Round-trip time to a connected node.", "peer")
+	l.loss = gauge("link_loss_ratio", "Part of the packets to a connected node that were lost in the last two minutes. It is a lower bound.", "peer")
+	l.lossy = gauge("link_lossy", "1 if the packet loss to a connected node is high, and not only in one short burst.", "peer")
+	l.rate = gauge("link_sent_bytes_per_second", "Rate at which this node has sent to a connected node in the last 20 s.", "peer")
+	return []prometheus.Collector{l.roundTrip, l.loss, l.lossy, l.rate}
+}
+
+// Links sets the figures of this node's links, and removes those of nodes that are not listed.
+func (m *Metrics) Links(links []*edgereelv1.MeshLink) {
+	l := m.links
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	gone := l.peers
+	l.peers = map[string]bool{}
+	for _, link := range links {
+		peer := link.GetPeer()
+		l.peers[peer] = true
+		delete(gone, peer)
+		l.roundTrip.WithLabelValues(peer).Set(float64(link.GetRoundTripUs()) / 1e6)
+		l.loss.WithLabelValues(peer).Set(health.LossRatio(link))
+		l.lossy.WithLabelValues(peer).Set(oneIf(link.GetLossy()))
+		l.rate.WithLabelValues(peer).Set(float64(link.GetSentBytesPerSecond()))
+	}
+	for peer := range gone {
+		for _, g := range []*prometheus.GaugeVec{l.roundTrip, l.loss, l.lossy, l.rate} {
+			g.DeleteLabelValues(peer)
+		}
+	}
+}
