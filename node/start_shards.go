@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"path/filepath"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -159,7 +160,8 @@ func (n *Node) startTiming() {
 func (n *Node) raftTransport(group uint32) raft.Transport {
 	network := raftnet.New(raftnet.Config{
 		Stream: n.mesh.RaftLayer(group), Timeout: raftTimeout, StallTimeout: raftStallTimeout, MaxInFlight: 4, Heartbeats: n.heartbeats, Group: group,
-		SpoolDir: n.store.SnapshotDir(group), SpoolRoom: n.disk.AllowSnapshot,
+		// A moved or replaced replica's own directory is not named after its group.
+		SpoolDir: filepath.Dir(n.store.SnapshotDir(group)), SpoolRoom: n.disk.AllowSnapshot,
 		Compress: group != replica.RegistryGroup, // the registry's entries are few, and some concern credentials
 	})
 	return n.replication.Observe(group, network)
