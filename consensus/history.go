@@ -8,10 +8,11 @@ import (
 	"slices"
 	"time"
 
+	stalls "github.com/edgereel/edgereel/internal/util/stall"
 	"github.com/edgereel/edgereel/storage"
 )
 
-// indexTimeout bounds one request for a page of the segment index.
+// indexTimeout is how long the transfer of a page of the segment index may stall.
 const indexTimeout = 5 * time.Second
 
 // IndexPeers is an optional extension of [Peers]. Without it, every snapshot lists all
@@ -57,7 +58,7 @@ func (o *otherVoters) Index(ctx context.Context, request []byte) iter.Seq2[[]byt
 			return
 		}
 		for _, voter := range o.ordered(0) {
-			call, cancel := context.WithTimeout(ctx, indexTimeout)
+			call, cancel := stalls.WithTimeout(ctx, indexTimeout)
 			response, err := peers.SegmentIndex(call, cfg.Shard, voter, request)
 			cancel()
 			if !yield(response, err) {

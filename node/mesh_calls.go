@@ -150,3 +150,6 @@ func (n *Node) isRaftMember(node string) bool {
 	return n.registryLog != nil && n.registryLog.Members().Lists(node) ||
 		slices.ContainsFunc(*groups, func(g *consensus.Group) bool { return g.Members().Lists(node) })
 }
+
+// transferMethods are the mesh calls that carry files or pages of history.
+var transferMethods = []string{peers.MethodSegment, peers.MethodSegmentIndex, keyfiles.Method, tree.Method, checks.Method, relay.MethodMessage}

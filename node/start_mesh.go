@@ -74,7 +74,7 @@ func (n *Node) startTransport() error {
 		n.onClose("heartbeats", n.heartbeats.Close)
 	}
 	n.wg.Go(func() { identity.WatchKeyProviders(n.ctx, n.cfg.SecretFiles, n.tel.Metrics, n.log) })
-	if n.rpc, err = transport.NewRPC(transport.RPCConfig{Mesh: n.mesh, Handler: n.servePeer, Logger: n.log}); err != nil {
+	if n.rpc, err = transport.NewRPC(transport.RPCConfig{Mesh: n.mesh, Handler: n.servePeer, TransferMethods: transferMethods, Logger: n.log}); err != nil {
 		return err
 	}
 	n.trunk, err = trunk.New(trunk.Config{

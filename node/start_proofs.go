@@ -13,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/internal/proofs/tree"
+	"github.com/edgereel/edgereel/internal/util/stall"
 	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
 	"github.com/edgereel/edgereel/node/internal/recovery/retention"
@@ -98,7 +99,7 @@ func (n *Node) fetchRoots(ctx context.Context, shard uint32, request []byte) []b
 	voters, _ := n.holders(shard)
 	body := append(binary.BigEndian.AppendUint32(nil, shard), request...)
 	for _, voter := range voters {
-		limited, cancel := context.WithTimeout(ctx, rootsTimeout)
+		limited, cancel := stall.WithTimeout(ctx, rootsTimeout)
 		page, err := n.rpc.Call(limited, voter, tree.Method, body)
 		cancel()
 		if err == nil && len(page) > 0 {

@@ -8,9 +8,11 @@ import (
 	"log/slog"
 	"slices"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/util/stall"
 )
 
-// transferTimeout bounds one call to the archive or to a peer.
+// transferTimeout is how long a call to the archive or to a peer may stall.
 const transferTimeout = 30 * time.Second
 
 // archiveClient makes all calls to the archive. It finds a segment in its own object or in a
@@ -41,7 +43,7 @@ func (a *archiveClient) callFor(ctx context.Context, timeout time.Duration, fn f
 	if a.segments == nil {
 		return a.notConfigured()
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := stall.WithTimeout(ctx, timeout)
 	defer cancel()
 	defer context.AfterFunc(a.lifetime, cancel)()
 	err := fn(ctx)

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/util/stall"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
@@ -70,7 +71,7 @@ func (o *originClient) mayHave(seq uint64) bool {
 
 // placeOf downloads the segment of seq for a reader.
 func (o *originClient) placeOf(seq uint64) (place, opener, error) {
-	ctx, cancel := context.WithTimeout(o.lifetime, transferTimeout)
+	ctx, cancel := stall.WithTimeout(o.lifetime, transferTimeout)
 	defer cancel()
 	s, err := o.cached(ctx, o.shape.firstOf(seq))
 	if err != nil {
@@ -93,8 +94,6 @@ func (o *originClient) cached(ctx context.Context, first uint64) (s segmentCopy,
 // download downloads and verifies a segment. One that the origin lacks becomes an ordinary
 // missing segment until the journal is opened again.
 func (o *originClient) download(ctx context.Context, first uint64) (s segmentCopy, err error) {
-	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
-	defer cancel()
 	if s.data, err = o.source.Segment(ctx, first); err == nil {
 		s.sealedSegment, err = o.shape.checkSegment(s.data, SegmentRef{First: first, Last: o.shape.rangeOf(first).Last})
 	}
@@ -147,7 +146,9 @@ func (o *originClient) copyAll(ctx context.Context, room func(sizeBytes int64) e
 		var s segmentCopy
 		err := fits()
 		if cursor = first - 1; err == nil {
-			s, err = o.download(ctx, first)
+			limited, cancel := stall.WithTimeout(ctx, transferTimeout)
+			s, err = o.download(limited, first)
+			cancel()
 		}
 		if err == nil {
 			segmentBytes = s.ref.Bytes

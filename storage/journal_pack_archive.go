@@ -10,9 +10,11 @@ import (
 	"path"
 	"slices"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/util/stall"
 )
 
-// packTimeout bounds the upload of a pack.
+// packTimeout is how long the upload of a pack may stall, which includes syncing it.
 const packTimeout = 10 * time.Minute
 
 // archivedPackName returns the name in the archive of the pack that ends with the segment whose
@@ -39,7 +41,8 @@ func (a *archiveClient) packReader(ctx context.Context, name string, span Range)
 
 func (a *archiveClient) putPack(ctx context.Context, name string, f io.ReaderAt, dir packDirectory) error {
 	return a.callFor(ctx, packTimeout, func(ctx context.Context) error {
-		return a.packs.PutPack(ctx, name, io.NewSectionReader(f, 0, PackSpan{Sizes: dir.sizes}.Bytes()), dir.sizes)
+		pack := io.NewSectionReader(f, 0, PackSpan{Sizes: dir.sizes}.Bytes())
+		return a.packs.PutPack(ctx, name, stall.Reader(pack, func() { stall.Progress(ctx) }), dir.sizes)
 	})
 }
 

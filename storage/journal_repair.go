@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/util/stall"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
@@ -242,14 +243,14 @@ func (r *repairRun) restore(ctx context.Context, first uint64, names listing) er
 	if err := r.checkRoom(s.ref); err != nil {
 		return err
 	}
-	download, cancel := context.WithTimeout(ctx, transferTimeout)
+	download, cancel := stall.WithTimeout(ctx, transferTimeout)
 	defer cancel()
 	body, err := r.source.Segment(download, s.ref)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = body.Close() }()
-	return r.receive(ctx, s.ref, body)
+	return r.receive(ctx, s.ref, stall.Reader(body, func() { stall.Progress(download) }))
 }
 
 // segmentCopy is a verified copy of a segment.

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/util/stall"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
@@ -47,9 +48,9 @@ type BulkConfig struct {
 	Source BulkSource
 	// Policy, if set, limits who gets a blob. Other nodes are told that it is missing.
 	Policy BulkPolicy
-	// Connections is the number of connections per fetch. The default is 4.
+	// Connections is the number of connections to each peer. The default is 4.
 	Connections int
-	// RangeBytes is the size of the range that one stream carries. The default is 512
+	// RangeBytes is the largest range that one stream carries. The default is 512
 	// KiB. A fetch holds at most 16 ranges in memory.
 	RangeBytes int
 	// MaxServing limits the ranges served concurrently to all peers. Further streams
@@ -66,19 +67,24 @@ const (
 	bulkWindow  = 16
 	// maxRangeBytes is the most a peer may ask for at once.
 	maxRangeBytes = 4 << 20
-	bulkTries     = 4 // attempts per range
-	bulkTimeout   = 30 * time.Second
-	bulkRetry     = 100 * time.Millisecond
+	// minRangeBytes is the smallest range into which a blob is split to use all connections.
+	minRangeBytes = 64 << 10
+	// A range fails after bulkTries attempts in a row end at the same byte, and an attempt
+	// fails after bulkStall without a byte.
+	bulkTries = 4
+	bulkStall = 30 * time.Second
+	bulkRetry = 100 * time.Millisecond
 
 	bulkOK, bulkNone, bulkBad = 0, 1, 2
 	bulkRequestBytes          = 1 + 32 + 8 + 4
 	bulkReplyBytes            = 1 + 1 + 8 + 4
 )
 
-// Bulk serves and fetches blobs. It keeps no connection between fetches.
+// Bulk serves and fetches blobs.
 type Bulk struct {
 	cfg   BulkConfig
 	slots chan struct{}
+	lanes *transferLanes
 }
 
 // NewBulk begins to serve cfg.Source on the mesh's endpoint.
@@ -86,7 +92,7 @@ func NewBulk(cfg BulkConfig) (*Bulk, error) {
 	if cfg.Mesh == nil {
 		return nil, errors.New("open bulk transport: Mesh is required")
 	}
-	setDefault(&cfg.Connections, 4)
+	setDefault(&cfg.Connections, transferConnections)
 	setDefault(&cfg.RangeBytes, 512<<10)
 	setDefault(&cfg.MaxServing, 64)
 	if cfg.Logger == nil {
@@ -96,7 +102,7 @@ func NewBulk(cfg BulkConfig) (*Bulk, error) {
 		return nil, fmt.Errorf("open bulk transport: invalid limits: Connections %d, RangeBytes %d, MaxServing %d",
 			cfg.Connections, cfg.RangeBytes, cfg.MaxServing)
 	}
-	b := &Bulk{cfg: cfg, slots: make(chan struct{}, cfg.MaxServing)}
+	b := &Bulk{cfg: cfg, slots: make(chan struct{}, cfg.MaxServing), lanes: newTransferLanes(cfg.Mesh, ALPNBulk, cfg.Connections)}
 	if cfg.Source != nil {
 		cfg.Mesh.cfg.Endpoint.Handle(ALPNBulk, b.serve)
 	}
@@ -154,7 +160,8 @@ func readBulkRequest(in io.Reader) (bulkRequest, error) {
 // serveRange responds with a status, the blob's size, the range's length and then the
 // data.
 func (b *Bulk) serveRange(node string, stream *Stream) error {
-	_ = stream.SetDeadline(time.Now().Add(bulkTimeout))
+	extend := func() { _ = stream.SetDeadline(time.Now().Add(bulkStall)) }
+	extend()
 	req, err := readBulkRequest(stream)
 	if err != nil {
 		return err
@@ -176,7 +183,7 @@ func (b *Bulk) serveRange(node string, stream *Stream) error {
 	if _, err := stream.Write(bulkReply(bulkOK, size, req.length)); err != nil {
 		return err
 	}
-	_, err = io.Copy(stream, io.NewSectionReader(blob, req.offset, int64(req.length)))
+	_, err = io.Copy(stall.Writer(stream, extend), io.NewSectionReader(blob, req.offset, int64(req.length)))
 	return err
 }
 
@@ -209,9 +216,7 @@ func readBulkReply(in io.Reader, want int) (size int64, err error) {
 // Stat asks a node for the size of a blob. It returns ErrNoBlob if the node does not
 // have it.
 func (b *Bulk) Stat(ctx context.Context, node string, digest [32]byte) (int64, error) {
-	l := &bulkLane{bulk: b, node: node}
-	defer l.close()
-	_, size, err := l.fetch(ctx, bulkRequest{digest: digest})
+	_, size, err := b.readAt(ctx, node, digest, nil, 0)
 	if err != nil {
 		return 0, fmt.Errorf("ask %s for a blob: %w", node, err)
 	}
@@ -230,12 +235,7 @@ func (b *Bulk) Fetch(ctx context.Context, node string, digest [32]byte, offset i
 }
 
 func (b *Bulk) fetch(ctx context.Context, node string, digest [32]byte, offset int64, take func(size, offset int64, data []byte) error) error {
-	lanes := make([]*bulkLane, b.cfg.Connections)
-	for i := range lanes {
-		lanes[i] = &bulkLane{bulk: b, node: node}
-		defer lanes[i].close()
-	}
-	_, size, err := lanes[0].fetch(ctx, bulkRequest{digest: digest})
+	_, size, err := b.readAt(ctx, node, digest, nil, 0)
 	if err != nil {
 		return err
 	}
@@ -247,12 +247,12 @@ func (b *Bulk) fetch(ctx context.Context, node string, digest [32]byte, offset i
 	defer work.Wait()
 	defer cancel(nil)
 	f := &bulkFetch{
-		bulk: b, digest: digest, size: size, offset: offset,
+		bulk: b, node: node, digest: digest, size: size, offset: offset,
 		todo: make(chan bulkRequest), room: make(chan struct{}, bulkWindow), done: make(chan bulkPiece), fail: cancel,
 	}
 	work.Go(func() { f.plan(ctx) })
-	for i := range max(bulkStreams, len(lanes)) {
-		work.Go(func() { f.work(ctx, lanes[i%len(lanes)]) })
+	for range max(bulkStreams, b.cfg.Connections) {
+		work.Go(func() { f.work(ctx) })
 	}
 	return f.deliver(ctx, take)
 }
@@ -262,6 +262,7 @@ func (b *Bulk) fetch(ctx context.Context, node string, digest [32]byte, offset i
 // semaphore that limits how many ranges are planned but not yet delivered.
 type bulkFetch struct {
 	bulk         *Bulk
+	node         string
 	digest       [32]byte
 	size, offset int64
 	todo         chan bulkRequest
@@ -277,8 +278,9 @@ type bulkPiece struct {
 
 func (f *bulkFetch) plan(ctx context.Context) {
 	defer close(f.todo)
+	rangeBytes := min(max((f.size-f.offset)/bulkStreams+1, minRangeBytes), int64(f.bulk.cfg.RangeBytes))
 	for at := f.offset; at < f.size; {
-		r := bulkRequest{digest: f.digest, offset: at, length: int(min(int64(f.bulk.cfg.RangeBytes), f.size-at))}
+		r := bulkRequest{digest: f.digest, offset: at, length: int(min(rangeBytes, f.size-at))}
 		select {
 		case f.room <- struct{}{}:
 		case <-ctx.Done():
@@ -293,12 +295,9 @@ func (f *bulkFetch) plan(ctx context.Context) {
 	}
 }
 
-func (f *bulkFetch) work(ctx context.Context, lane *bulkLane) {
+func (f *bulkFetch) work(ctx context.Context) {
 	for r := range f.todo {
-		data, size, err := lane.fetchWithRetry(ctx, r)
-		if err == nil && size != f.size {
-			err = fmt.Errorf("the blob has %d bytes, and had %d before", size, f.size)
-		}
+		data, err := f.download(ctx, r)
 		if err != nil {
 			f.fail(err)
 			return
@@ -339,96 +338,47 @@ func (f *bulkFetch) deliver(ctx context.Context, take func(size, offset int64, d
 	return nil
 }
 
-// bulkLane is one of the parallel connections of a fetch. It is dialed on demand, and
-// again after a failure. mu guards conn. The token channel is a second lock, held
-// during a dial, so that only one worker dials and the others wait.
-type bulkLane struct {
-	bulk *Bulk
-	node string
-
-	once  sync.Once
-	token chan struct{}
-	mu    sync.Mutex
-	conn  *Conn
-}
-
-// fetchWithRetry calls fetch up to bulkTries times. It does not retry after ErrNoBlob.
-func (l *bulkLane) fetchWithRetry(ctx context.Context, r bulkRequest) ([]byte, int64, error) {
-	var err error
-	for range bulkTries {
-		var data []byte
-		var size int64
-		if data, size, err = l.fetch(ctx, r); err == nil || errors.Is(err, ErrNoBlob) || ctx.Err() != nil {
-			return data, size, err
+// download fetches a range. After a failure, it asks only for the bytes that it still lacks.
+func (f *bulkFetch) download(ctx context.Context, r bulkRequest) ([]byte, error) {
+	data := make([]byte, r.length)
+	for have, tries := 0, 1; ; tries++ {
+		n, size, err := f.bulk.readAt(ctx, f.node, f.digest, data[have:], r.offset+int64(have))
+		if n > 0 {
+			have, tries = have+n, 1
 		}
-		wait.For(ctx, bulkRetry)
+		switch {
+		case n > 0 && size != f.size:
+			return nil, fmt.Errorf("the blob has %d bytes, and had %d before", size, f.size)
+		case err == nil:
+			return data, nil
+		case tries == bulkTries || errors.Is(err, ErrNoBlob) || !wait.For(ctx, bulkRetry):
+			return nil, err
+		}
 	}
-	return nil, 0, err
 }
 
-func (l *bulkLane) fetch(ctx context.Context, r bulkRequest) ([]byte, int64, error) {
-	ctx, cancel := context.WithTimeout(ctx, bulkTimeout)
+// readAt fills data from a node's blob. It returns the number of bytes read, also after a
+// failure, and the size of the blob.
+func (b *Bulk) readAt(ctx context.Context, node string, digest [32]byte, data []byte, offset int64) (n int, size int64, err error) {
+	ctx, cancel := stall.WithTimeout(ctx, bulkStall)
 	defer cancel()
-	conn, err := l.dial(ctx)
+	stream, err := b.lanes.open(ctx, node)
 	if err != nil {
-		return nil, 0, err
-	}
-	stream, err := conn.OpenStream(ctx)
-	if err != nil {
-		return nil, 0, err
+		return 0, 0, err
 	}
 	defer func() { _ = stream.Close() }()
 	defer context.AfterFunc(ctx, func() { stream.Abort(codeDone) })()
-	if _, err := stream.Write(r.encode()); err != nil {
-		return nil, 0, errors.Join(ctx.Err(), fmt.Errorf("ask for a range: %w", err))
+	if _, err := stream.Write(bulkRequest{digest, offset, len(data)}.encode()); err != nil {
+		return 0, 0, errors.Join(ctx.Err(), fmt.Errorf("ask for a range: %w", err))
 	}
 	// CloseWrite fails if a fast node has already responded and closed the stream.
 	// Ignore the error: the read below shows whether there is a response.
 	_ = stream.CloseWrite()
-	size, err := readBulkReply(stream, r.length)
-	if err != nil {
-		return nil, 0, errors.Join(ctx.Err(), err)
+	if size, err = readBulkReply(stream, len(data)); err != nil {
+		return 0, 0, errors.Join(ctx.Err(), err)
 	}
-	data := make([]byte, r.length)
-	if _, err := io.ReadFull(stream, data); err != nil {
-		return nil, 0, errors.Join(ctx.Err(), fmt.Errorf("read a range: %w", err))
+	if n, err = io.ReadFull(stall.Reader(stream, func() { stall.Progress(ctx) }), data); err != nil {
+		return n, size, errors.Join(ctx.Err(), fmt.Errorf("read a range: %w", err))
 	}
-	return data, size, nil
-}
-
-// dial returns the open connection, dialing a new one if necessary.
-func (l *bulkLane) dial(ctx context.Context) (*Conn, error) {
-	l.once.Do(func() { l.token = make(chan struct{}, 1) })
-	select {
-	case l.token <- struct{}{}:
-	case <-ctx.Done():
-		return nil, fmt.Errorf("wait for a connection to %s: %w", l.node, ctx.Err())
-	}
-	defer func() { <-l.token }()
-	if conn := l.live(); conn != nil {
-		return conn, nil
-	}
-	conn, err := l.bulk.cfg.Mesh.dial(ctx, connKey{peer: l.node, alpn: ALPNBulk})
-	if err != nil {
-		return nil, err
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.conn = conn
-	return conn, nil
-}
-
-func (l *bulkLane) live() *Conn {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.conn == nil || l.conn.Err() != nil {
-		return nil
-	}
-	return l.conn
-}
-
-func (l *bulkLane) close() {
-	if conn := l.live(); conn != nil {
-		conn.Close(codeDone, "fetched")
-	}
+	return n, size, nil
 }

@@ -6,9 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"go.opentelemetry.io/otel/propagation"
+
+	"github.com/edgereel/edgereel/internal/util/stall"
 )
 
 // Handler handles one call from a verified peer. ctx carries the caller's trace and
@@ -83,8 +86,12 @@ type RPCConfig struct {
 	// MaxInFlight limits the calls served concurrently for all peers. Further calls
 	// are rejected. The default is 4096.
 	MaxInFlight int
-	// MaxCallTime is the timeout for calls without a deadline. The default is 30 s.
+	// MaxCallTime is the handler's timeout for calls without a deadline, and how long a peer
+	// may stall while it sends a request or receives a response. The default is 30 s.
 	MaxCallTime time.Duration
+	// TransferMethods lists the methods with large bodies. Their calls are spread over separate
+	// connections, so that they do not delay other calls.
+	TransferMethods []string
 	// Logger is optional. If nil, nothing is logged.
 	Logger *slog.Logger
 }
@@ -96,6 +103,7 @@ type RPC struct {
 	cfg   RPCConfig
 	slots chan struct{}
 	trace propagation.TraceContext
+	lanes *transferLanes
 }
 
 // NewRPC returns an RPC and registers it to serve calls on the mesh's endpoint. An RPC
@@ -111,7 +119,7 @@ func NewRPC(cfg RPCConfig) (*RPC, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	r := &RPC{cfg: cfg, slots: make(chan struct{}, cfg.MaxInFlight)}
+	r := &RPC{cfg: cfg, slots: make(chan struct{}, cfg.MaxInFlight), lanes: newTransferLanes(cfg.Mesh, ALPNRPC, transferConnections)}
 	cfg.Mesh.cfg.Endpoint.Handle(ALPNRPC, func(ctx context.Context, conn *Conn) { conn.serveStreams(ctx, r.answer) })
 	return r, nil
 }
@@ -127,11 +135,7 @@ func (r *RPC) Call(ctx context.Context, node, method string, body []byte) ([]byt
 	}
 	req := &rpcRequest{method: method, headers: map[string]string{}, body: body}
 	r.trace.Inject(ctx, propagation.MapCarrier(req.headers))
-	conn, err := r.cfg.Mesh.Conn(ctx, node, ALPNRPC)
-	if err != nil {
-		return fail(false, err)
-	}
-	stream, err := conn.OpenStream(ctx)
+	stream, err := r.open(ctx, node, method)
 	if err != nil {
 		return fail(false, err)
 	}
@@ -149,7 +153,7 @@ func (r *RPC) Call(ctx context.Context, node, method string, body []byte) ([]byt
 	if err := ctx.Err(); err != nil {
 		return fail(false, err)
 	}
-	resp, err := exchange(stream, message, r.cfg.MaxBodyBytes)
+	resp, err := exchange(ctx, stream, message, r.cfg.MaxBodyBytes)
 	if err != nil {
 		return fail(true, errors.Join(ctx.Err(), err))
 	}
@@ -159,15 +163,27 @@ func (r *RPC) Call(ctx context.Context, node, method string, body []byte) ([]byt
 	return resp.body, nil
 }
 
+func (r *RPC) open(ctx context.Context, node, method string) (*Stream, error) {
+	if slices.Contains(r.cfg.TransferMethods, method) {
+		return r.lanes.open(ctx, node)
+	}
+	conn, err := r.cfg.Mesh.Conn(ctx, node, ALPNRPC)
+	if err != nil {
+		return nil, err
+	}
+	return conn.OpenStream(ctx)
+}
+
 // exchange writes a request and reads the response. It reads even if the write fails,
 // because a peer can send a rejection and stop reading before the whole request has
 // been written.
-func exchange(stream *Stream, message []byte, maxBody int) (*rpcResponse, error) {
-	_, writeErr := stream.Write(message)
+func exchange(ctx context.Context, stream *Stream, message []byte, maxBody int) (*rpcResponse, error) {
+	moved := func() { stall.Progress(ctx) }
+	_, writeErr := stall.Writer(stream, moved).Write(message)
 	if writeErr == nil {
 		writeErr = stream.CloseWrite()
 	}
-	resp, err := readResponse(stream, maxBody)
+	resp, err := readResponse(stall.Reader(stream, moved), maxBody)
 	if err != nil {
 		return nil, errors.Join(writeErr, err)
 	}
@@ -183,8 +199,9 @@ func (r *RPC) answer(stream *Stream) {
 		r.reply(stream, &rpcResponse{status: statusRefused, code: CodeOverloaded, text: "too many calls at once"})
 		return
 	}
-	_ = stream.SetReadDeadline(time.Now().Add(r.cfg.MaxCallTime))
-	req, err := readRequest(stream, r.cfg.MaxBodyBytes)
+	extend := func() { _ = stream.SetReadDeadline(time.Now().Add(r.cfg.MaxCallTime)) }
+	extend()
+	req, err := readRequest(stall.Reader(stream, extend), r.cfg.MaxBodyBytes)
 	if err != nil {
 		code := CodeMalformed
 		if errors.Is(err, errFrameTooLarge) {
@@ -259,8 +276,8 @@ func ReadFailure(node, method string, answer []byte) *CallError {
 }
 
 func (r *RPC) reply(stream *Stream, resp *rpcResponse) {
-	_ = stream.SetWriteDeadline(time.Now().Add(r.cfg.MaxCallTime))
-	if _, err := stream.Write(resp.encode()); err != nil {
+	extend := func() { _ = stream.SetWriteDeadline(time.Now().Add(r.cfg.MaxCallTime)) }
+	if _, err := stall.Writer(stream, extend).Write(resp.encode()); err != nil {
 		r.cfg.Logger.Debug("failed to send an RPC response", "peer", stream.Peer().Node, "error", err)
 	}
 }

@@ -8,10 +8,11 @@ import (
 )
 
 const (
-	// windowBytes is how far a chunk of a larger blob may be ahead of its upload and still
-	// wait for the chunks before it. It waits for at most earlyWait.
-	windowBytes = 4 << 20
-	earlyWait   = 3 * time.Second
+	// windowBytes is how far a chunk of a blob above orderedBytes may be ahead of its upload
+	// and still wait for the chunks before it. It waits for at most earlyWait.
+	orderedBytes = 512 << 10
+	windowBytes  = 4 << 20
+	earlyWait    = 3 * time.Second
 	// maxChunksInFlight limits the concurrent calls of one upload.
 	maxChunksInFlight = 128
 )
@@ -50,7 +51,7 @@ func (o *chunkOrder) append(key uploadKey, size, offset int64, write appendChunk
 	q.turn <- struct{}{}
 	defer func() { <-q.turn }()
 	next, stored, err = write()
-	if err == nil && size > windowBytes && next > 0 && offset > next && offset < min(next+windowBytes, size) {
+	if err == nil && size > orderedBytes && next > 0 && offset > next && offset < min(next+windowBytes, size) {
 		q.await(offset)
 		next, stored, err = write()
 	}

@@ -17,6 +17,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/util/person"
+	"github.com/edgereel/edgereel/internal/util/stall"
 	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node/internal/mesh/meshcall"
 	"github.com/edgereel/edgereel/transport"
@@ -463,7 +464,7 @@ func (s *Service) learnOnce(ctx context.Context) {
 }
 
 func (s *Service) learnFrom(ctx context.Context, voter string) error {
-	ctx, cancel := context.WithTimeout(ctx, learnTimeout)
+	ctx, cancel := stall.WithTimeout(ctx, learnTimeout)
 	defer cancel()
 	var reply edgereelv1.RegistryStateReply
 	err := meshcall.Ask(ctx, s.cfg.Mesh, voter, MethodState, &edgereelv1.RegistryStateRequest{Version: messageVersion, RegistrySeq: s.State().Seq(), Rules: newestRules}, &reply)

@@ -71,7 +71,7 @@ func openS3(cfg config.Target, stall time.Duration) (*s3, error) {
 		return nil, err
 	}
 	client, err := minio.New(endpoint.Host, &minio.Options{
-		Creds: credentialsOf(cfg), Secure: endpoint.Scheme == "https", Transport: transport, Region: cfg.Region,
+		Creds: credentialsOf(cfg), Secure: endpoint.Scheme == "https", Transport: progressTransport{transport}, Region: cfg.Region,
 		MaxRetries: attempts,
 	})
 	if err != nil {

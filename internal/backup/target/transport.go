@@ -10,11 +10,13 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7"
+
+	"github.com/edgereel/edgereel/internal/util/stall"
 )
 
 // newTransport returns minio-go's default transport with a stall timeout. Without one,
 // a server that stops in the middle of a body would block the caller indefinitely.
-func newTransport(caFile string, stall time.Duration) (*http.Transport, error) {
+func newTransport(caFile string, timeout time.Duration) (*http.Transport, error) {
 	transport, err := minio.DefaultTransport(true)
 	if err != nil {
 		return nil, err
@@ -29,14 +31,14 @@ func newTransport(caFile string, stall time.Duration) (*http.Transport, error) {
 			return nil, fmt.Errorf("ca_file %s contains no PEM certificate", caFile)
 		}
 	}
-	dialer := net.Dialer{Timeout: stall / 3}
-	transport.IdleConnTimeout = stall / 2
+	dialer := net.Dialer{Timeout: timeout / 3}
+	transport.IdleConnTimeout = timeout / 2
 	transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := dialer.DialContext(ctx, network, address)
 		if err != nil {
 			return nil, err
 		}
-		return stallConn{conn, stall}, nil
+		return stallConn{conn, timeout}, nil
 	}
 	return transport, nil
 }
@@ -57,4 +59,21 @@ func (c stallConn) Read(b []byte) (int, error) {
 func (c stallConn) Write(b []byte) (int, error) {
 	_ = c.SetDeadline(time.Now().Add(c.timeout)) // Write reports a closed connection
 	return c.Conn.Write(b)
+}
+
+// progressTransport reports the bytes of uploads and downloads to the caller's stall timeout.
+type progressTransport struct{ next http.RoundTripper }
+
+func (t progressTransport) RoundTrip(request *http.Request) (*http.Response, error) {
+	ctx := request.Context()
+	moved := func() { stall.Progress(ctx) }
+	if request.ContentLength > 0 {
+		request = request.WithContext(ctx) // a RoundTripper must not modify its argument
+		request.Body = stall.ReadCloser(request.Body, moved)
+	}
+	response, err := t.next.RoundTrip(request)
+	if err == nil && response.StatusCode < http.StatusMultipleChoices {
+		response.Body = stall.ReadCloser(response.Body, moved)
+	}
+	return response, err
 }

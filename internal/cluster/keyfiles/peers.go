@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/edgereel/edgereel/internal/util/stall"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -30,7 +31,7 @@ func (k *Keeper) Serve(request []byte) ([]byte, error) {
 }
 
 func (k *Keeper) call(ctx context.Context, voter string, f wallet.KeyFile, content []byte) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := stall.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	response, err := k.cfg.Call(ctx, voter, slices.Concat(binary.BigEndian.AppendUint32(nil, f.Keys), f.Digest[:], content))
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
+	"github.com/edgereel/edgereel/internal/util/stall"
 	"github.com/edgereel/edgereel/node/internal/mesh/meshcall"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -67,7 +68,7 @@ func (s Service) read(ctx context.Context, shards []uint32) ([]shardsettings.Set
 }
 
 func (s Service) ask(ctx context.Context, req request) (ops []wallet.Op, _ error) {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := stall.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	leader := s.LeaderOf(req.Shard)
 	switch leader {

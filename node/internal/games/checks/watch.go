@@ -9,6 +9,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/util/stall"
 	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node/registry"
 )
@@ -65,7 +66,7 @@ func (r *Runner) ask(ctx context.Context, draft *registry.Release, offset *int64
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := stall.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	return r.Mesh.Call(ctx, draft.Check.Node, Method, body)
 }

@@ -24,10 +24,12 @@ import (
 	"github.com/edgereel/edgereel/storage/blobs"
 )
 
-// These limit the memory that anonymous downloads hold.
+// These limit the memory that anonymous downloads hold. A download may take downloadTimeout,
+// and a further second for every minBytesPerSecond that it has delivered.
 const (
-	maxDownloads    = 4096
-	downloadTimeout = 10 * time.Minute
+	maxDownloads      = 4096
+	downloadTimeout   = 10 * time.Minute
+	minBytesPerSecond = 16 << 10
 )
 
 // Site serves the pages of games. All its exported fields are required.
@@ -107,9 +109,33 @@ func (s *Site) serveFrontEnd(w http.ResponseWriter, r *http.Request, seeks chan 
 		http.Error(w, "The game is temporarily unavailable. Please try again.", http.StatusServiceUnavailable)
 		return
 	}
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(downloadTimeout)) // fails only on a closed connection
 	policy := s.Nodes.FrontEndPolicy(s.frameOrigins(r.PathValue("operator")))
-	frontend.Bundle{Archive: archive{s.Blobs, digest}, Index: index, Policy: policy, Immutable: true, Seeks: seeks}.Serve(w, r, r.PathValue("file"))
+	frontend.Bundle{Archive: archive{s.Blobs, digest}, Index: index, Policy: policy, Immutable: true, Seeks: seeks}.Serve(newDownload(w), r, r.PathValue("file"))
+}
+
+// download is a response whose deadline moves as the client receives it.
+type download struct {
+	http.ResponseWriter
+
+	deadline time.Time
+}
+
+func newDownload(w http.ResponseWriter) *download {
+	d := &download{w, time.Now()}
+	d.extend(downloadTimeout)
+	return d
+}
+
+func (d *download) Write(p []byte) (int, error) {
+	n, err := d.ResponseWriter.Write(p)
+	d.extend(time.Duration(n) * time.Second / minBytesPerSecond)
+	return n, err
+}
+
+// extend never allows a stall longer than downloadTimeout, however fast the client was before.
+func (d *download) extend(by time.Duration) {
+	d.deadline = time.Now().Add(min(time.Until(d.deadline)+by, downloadTimeout))
+	_ = http.NewResponseController(d.ResponseWriter).SetWriteDeadline(d.deadline) // fails only on a closed connection
 }
 
 // isPublished reports whether a blob is an approved front end of the host's studio.

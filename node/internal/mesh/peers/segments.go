@@ -8,60 +8,88 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
+	"sync/atomic"
 
+	"golang.org/x/sync/errgroup"
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/node/internal/mesh/meshcall"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/wallet"
 )
 
 // MethodSegment is the mesh call that returns one chunk of a sealed journal segment.
 const MethodSegment = "segment"
 
-const segmentChunkBytes = 1 << 20
+const (
+	// segmentChunkBytes is the same in all releases, so a caller knows the offsets in advance.
+	segmentChunkBytes = 1 << 20
+	chunksInFlight    = 4
+)
 
-// Segment fetches a sealed segment from the first voter that has a good copy.
+// Segment fetches a sealed segment from the first voter that has a good copy. If a connection
+// fails, the next voter supplies only the chunks that are still missing.
 func (p *Client) Segment(ctx context.Context, shard uint32, voters []string, ref storage.SegmentRef) (io.ReadCloser, error) {
 	var failed error
+	chunks := make([][]byte, (ref.Bytes+segmentChunkBytes-1)/segmentChunkBytes)
 	for _, v := range voters {
 		if v == p.Node {
 			continue
 		}
-		data, err := p.segmentFrom(ctx, v, shard, ref)
-		if err == nil {
-			err = ref.Check(data)
+		gained, err := p.fetchChunks(ctx, v, shard, ref, chunks)
+		for gained && interrupted(err) {
+			gained, err = p.fetchChunks(ctx, v, shard, ref, chunks)
 		}
 		if err == nil {
-			return io.NopCloser(bytes.NewReader(data)), nil
+			data := slices.Concat(chunks...)
+			if err = ref.Check(data); err == nil {
+				return io.NopCloser(bytes.NewReader(data)), nil
+			}
+		}
+		if gained && !interrupted(err) { // this voter's copy may be corrupt
+			clear(chunks)
 		}
 		failed = errors.Join(failed, fmt.Errorf("from %s: %w", v, err))
 	}
 	return nil, errors.Join(errors.New("no voter delivered the segment"), failed)
 }
 
-func (p *Client) segmentFrom(ctx context.Context, node string, shard uint32, ref storage.SegmentRef) ([]byte, error) {
-	var data []byte
-	for {
-		var reply edgereelv1.SegmentReply
-		err := meshcall.Ask(ctx, p.RPC, node, MethodSegment, &edgereelv1.SegmentRequest{
-			Version: WireVersion, Shard: shard, FirstSeq: ref.First, Digest: hex.EncodeToString(ref.Digest[:]), Offset: uint64(len(data)),
-		}, &reply)
-		if err != nil {
-			return nil, err
-		}
-		data = append(data, reply.GetData()...)
-		switch {
-		case int64(len(data)) > ref.Bytes:
-			return nil, fmt.Errorf("segment is longer than the %d bytes of its reference", ref.Bytes)
-		case reply.GetLast():
-			return data, nil
-		case len(reply.GetData()) == 0:
-			return nil, io.ErrUnexpectedEOF
-		}
+// interrupted reports whether a call ended without a response.
+func interrupted(err error) bool {
+	failed, ok := errors.AsType[*transport.CallError](err)
+	return ok && !failed.Answered
+}
+
+// fetchChunks downloads the chunks that are nil, and reports whether it got any. After a
+// failure it starts no further call, but lets the running ones finish.
+func (p *Client) fetchChunks(ctx context.Context, node string, shard uint32, ref storage.SegmentRef, chunks [][]byte) (bool, error) {
+	var gained, failed atomic.Bool
+	var calls errgroup.Group
+	calls.SetLimit(chunksInFlight)
+	for i := range chunks {
+		calls.Go(func() error {
+			if chunks[i] != nil || failed.Load() {
+				return nil
+			}
+			var reply edgereelv1.SegmentReply
+			if err := meshcall.Ask(ctx, p.RPC, node, MethodSegment, &edgereelv1.SegmentRequest{
+				Version: WireVersion, Shard: shard, FirstSeq: ref.First, Digest: hex.EncodeToString(ref.Digest[:]), Offset: uint64(i) * segmentChunkBytes,
+			}, &reply); err != nil {
+				failed.Store(true)
+				return err
+			}
+			if chunks[i] = reply.GetData(); chunks[i] != nil {
+				gained.Store(true)
+			}
+			return nil
+		})
 	}
+	err := calls.Wait()
+	return gained.Load(), err
 }
 
 // ServeSegment handles MethodSegment.
