@@ -4,14 +4,21 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
+
+	"github.com/edgereel/edgereel/internal/util/stall"
 )
 
 // attemptLifetime is how long an attempt stays open. It exceeds the 5 s after which a node
 // gives up, because sending a request to a slow node again would only repeat its work.
 const attemptLifetime = 6 * time.Second
+
+// maxBroken is the number of incomplete responses after which a read's budget is no longer
+// extended. Otherwise responses that always break off would be requested forever.
+const maxBroken = 3
 
 // errLate is recorded for an attempt that is overdue but still in flight.
 var errLate = errors.New("the node did not respond in time")
@@ -23,6 +30,8 @@ type flight struct {
 	cancel context.CancelFunc
 	// late is set once the call has stopped waiting for this attempt alone.
 	late bool
+	// heard is when the latest part of a read's response arrived, or nil.
+	heard atomic.Pointer[time.Time]
 
 	// The goroutine sets these fields before it sends the flight to retrier.ended.
 	response proto.Message
@@ -54,6 +63,8 @@ type retrier struct {
 	gone <-chan struct{}
 	// width is the number of attempts that may be in flight at once.
 	width int
+	// broken counts the attempts that failed after a part of their response.
+	broken int
 }
 
 // attempts sends a request until its outcome is known or ctx is done.
@@ -77,7 +88,9 @@ func (h *handle) attempts(ctx context.Context, op operation, p *progress) (proto
 				r.timer.Reset(0) // the hedge no longer waits for the budget
 			}
 		case <-r.timer.C:
-			if r.awaited != nil {
+			if left := r.receivingFor(); left > 0 {
+				r.timer.Reset(left)
+			} else if r.awaited != nil {
 				r.overdue(false)
 			} else if ctx.Err() == nil {
 				r.start(ctx)
@@ -120,13 +133,33 @@ func (r *retrier) start(ctx context.Context) {
 	r.p.attempts++
 	r.p.inFlight, r.awaited = append(r.p.inFlight, f), f
 	r.width = max(r.width, len(r.p.inFlight))
-	ctx, f.cancel = context.WithTimeout(ctx, lifetime)
+	limited, cancel := r.op.withTimeout(ctx, lifetime)
+	if f.cancel = cancel; r.op.read {
+		extendsBudget := r.broken < maxBroken
+		f.receiving = func() {
+			f.heard.Store(new(time.Now()))
+			if stall.Progress(limited); extendsBudget {
+				stall.Progress(ctx)
+			}
+		}
+	}
 	c, send, ended := r.c, r.op.send, r.ended
 	f.token, f.isPlayer = r.token, r.isPlayer
 	go func() {
-		f.response, f.failed = c.send(ctx, f.at, &f.attempt, send, &f.stats)
+		f.response, f.failed = c.send(limited, f.at, &f.attempt, send, &f.stats)
 		ended <- f
 	}()
+}
+
+// receivingFor returns how much longer a hedge waits because a response is arriving. A second
+// copy would only compete with it for the link.
+func (r *retrier) receivingFor() (left time.Duration) {
+	for _, f := range r.p.inFlight {
+		if heard := f.heard.Load(); heard != nil {
+			left = max(left, r.attemptTime(r.p)-time.Since(*heard))
+		}
+	}
+	return left
 }
 
 // overdue schedules a hedge for the awaited attempt, which stays in flight.
@@ -156,6 +189,9 @@ func (r *retrier) land(f *flight) {
 		f.at.setLate(f, false)
 	} else {
 		r.awaited, r.gone = nil, nil
+	}
+	if f.failed != nil && f.heard.Load() != nil {
+		r.broken++
 	}
 	if f.resent.Load() {
 		r.p.attempts++

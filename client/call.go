@@ -9,6 +9,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/util/stall"
 )
 
 const (
@@ -105,6 +106,15 @@ type operation struct {
 	timeout time.Duration
 }
 
+// withTimeout limits a call or an attempt. The response to a read can be large, so its time
+// starts again while that arrives.
+func (op operation) withTimeout(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
+	if op.read {
+		return stall.WithTimeout(ctx, timeout)
+	}
+	return context.WithTimeout(ctx, timeout)
+}
+
 // progress tracks the state of one call across its attempts.
 type progress struct {
 	attempts int
@@ -154,7 +164,7 @@ func invoke[Request, Response proto.Message](ctx context.Context, h *handle, op 
 func (h *handle) run(ctx context.Context, op operation) (proto.Message, error) {
 	op.read = api.AccessOf(op.request) == api.Reads
 	began := h.c.cfg.Now()
-	ctx, cancel := context.WithTimeout(ctx, max(h.c.cfg.Budget, op.timeout))
+	ctx, cancel := op.withTimeout(ctx, max(h.c.cfg.Budget, op.timeout))
 	defer cancel()
 	h.c.wake(began)
 	h.settle(op)

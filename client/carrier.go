@@ -79,11 +79,12 @@ func (c *carrier) overHTTP(ctx context.Context, spec connect.Spec) (connect.Clie
 }
 
 // attempt holds the token and delivery status of one attempt. The caller sets the
-// first three fields. The transport sets the other fields, which the caller reads afterwards.
+// first four fields. The transport sets the other fields, which the caller reads afterwards.
 type attempt struct {
 	token      string
 	isPlayer   bool
 	background bool        // no caller waits for the response
+	receiving  func()      // if set, is called as a successful HTTP response arrives
 	sure       atomic.Bool // the request was definitely not sent
 	resent     atomic.Bool // HTTP repeated a request that may yet arrive over the stream
 	streamed   atomic.Bool // the response came over a play stream

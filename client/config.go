@@ -54,7 +54,8 @@ type Config struct {
 	// The wait is longer if recent responses were slow. It also grows by 50% after
 	// each attempt without a response, up to 3 s.
 	AttemptTimeout time.Duration
-	// Budget is the timeout of a call, including all retries. The default is 15 s.
+	// Budget is the timeout of a call, including all retries. The default is 15 s. A read
+	// continues for as long as its response keeps arriving, unless its context ends.
 	Budget time.Duration
 	// ProbeEvery is the interval between rankings of the nodes (default 5 min).
 	// SuspectTime is the interval between probes of a failed node (default 2 s). It grows

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/util/stall"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -159,8 +160,8 @@ func classify(err error) failure {
 	return f
 }
 
-// watcher records whether an attempt's request was definitely not sent. It wraps the
-// transport because Connect does not always preserve transport errors.
+// watcher records whether an attempt's request was definitely not sent, and reports the progress
+// of its response. It wraps the transport because Connect does not always preserve transport errors.
 type watcher struct{ next http.RoundTripper }
 
 func (w watcher) RoundTrip(request *http.Request) (*http.Response, error) {
@@ -168,6 +169,8 @@ func (w watcher) RoundTrip(request *http.Request) (*http.Response, error) {
 	if err != nil {
 		var failed *transport.HTTPError
 		attemptOf(request.Context()).sure.Store(errors.As(err, &failed) && !failed.Sent)
+	} else if a := attemptOf(request.Context()); a.receiving != nil && response.StatusCode == http.StatusOK {
+		response.Body = stall.ReadCloser(response.Body, a.receiving)
 	}
 	return response, err
 }

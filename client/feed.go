@@ -103,6 +103,7 @@ func (n *node) follow(ctx context.Context, request *edgereelv1.FollowRequest, de
 	defer cancel()
 	silence := time.AfterFunc(feedSilence, cancel)
 	defer silence.Stop()
+	attemptOf(ctx).receiving = func() { silence.Reset(feedSilence) }
 	stream, err := n.Follow(ctx, request)
 	if err != nil {
 		return err

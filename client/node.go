@@ -107,7 +107,10 @@ func (n *NodeCaller) ReplayRange(ctx context.Context, shard uint32, fromSeq, toS
 func (n *NodeCaller) ReadJournal(ctx context.Context, shard uint32, fromSeq, toSeq uint64, visit func(*edgereelv1.JournalEntry) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	ctx, info := connect.NewClientContext(ctx)
+	silence := time.AfterFunc(n.c.cfg.Budget, cancel)
+	defer silence.Stop()
+	restart := func() { silence.Reset(n.c.cfg.Budget) }
+	ctx, info := connect.NewClientContext(context.WithValue(ctx, attemptKey{}, &attempt{receiving: restart}))
 	info.RequestHeader().Set("Authorization", "Bearer "+n.token)
 	fail := func(err error) error {
 		p := &progress{attempts: 1, last: classify(err)}
@@ -119,9 +122,9 @@ func (n *NodeCaller) ReadJournal(ctx context.Context, shard uint32, fromSeq, toS
 	}
 	defer func() { _ = stream.Close() }() // the stream is finished or abandoned
 	for {
-		stall := time.AfterFunc(n.c.cfg.Budget, cancel)
+		restart()
 		chunk, err := stream.Receive()
-		stall.Stop()
+		silence.Stop() // visit may take any time
 		if errors.Is(err, io.EOF) {
 			return nil
 		}

@@ -19,8 +19,9 @@ import (
 const (
 	// pieceBytes is the upload chunk size, which is below a node's request size limit.
 	pieceBytes = 48 << 10
-	// largeBytes is the size from which a file is sent in batches of concurrent chunks, and
-	// from which its upload stays with one node.
+	// batchedBytes is the size above which a file is sent in batches of concurrent chunks.
+	batchedBytes = 512 << 10
+	// largeBytes is the size from which an upload stays with one node.
 	largeBytes = 8 << 20
 	// maxBatch keeps a batch within the 4 MiB that a node puts in order.
 	maxBatch = 80
@@ -98,7 +99,7 @@ func (s *Studio) furthest(ctx context.Context, f File) *node {
 // run sends the file, resuming any earlier partial upload.
 func (u *upload) run(ctx context.Context, tell func(uint64)) error {
 	var offset, reached uint64
-	pieces, setbacks, answered := uint64(1), 0, time.Now()
+	pieces, setbacks, started, answered := uint64(1), 0, time.Now(), time.Now()
 	for {
 		began := time.Now()
 		data := make([]byte, min(pieces*pieceBytes, u.size-offset))
@@ -110,7 +111,7 @@ func (u *upload) run(ctx context.Context, tell func(uint64)) error {
 			tell(u.size)
 			return nil
 		}
-		if u.size >= largeBytes {
+		if u.size > batchedBytes {
 			wait.For(ctx, time.Duration(pieces)*pieceInterval-time.Since(began))
 			pieces = nextBatch(pieces, r.next >= offset+uint64(len(data)), time.Since(began))
 		}
@@ -123,7 +124,8 @@ func (u *upload) run(ctx context.Context, tell func(uint64)) error {
 			offset, answered = r.next, time.Now()
 			tell(min(offset, u.size))
 		}
-		patient := reached >= largeBytes && time.Since(answered) < outageTime
+		// On a slow link, even a small file is worth one reconnection before starting over elsewhere.
+		patient := reached >= largeBytes && time.Since(answered) < outageTime || answered.Sub(started) > studioCall && setbacks <= 1
 		if r.failed != nil && (setbacks > maxSetbacks || !pauseAfter(ctx, r.failed, patient)) {
 			return r.failed.err
 		}

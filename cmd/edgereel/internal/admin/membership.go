@@ -11,6 +11,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/cluster/voters"
+	"github.com/edgereel/edgereel/internal/util/stall"
 )
 
 // progressStatusTimeout limits a status request whose result is needed only for a
@@ -128,11 +129,15 @@ func (c *Client) warnOfGaps(leaving string) {
 // changer returns a voters.Changer that sends membership changes to this cluster and
 // retries them until ctx expires.
 func (c *Client) changer() voters.Changer {
-	return voters.Changer{Cluster: voterCalls{c}, Retry: c.pause}
+	return voters.Changer{Cluster: voterCalls{c, map[uint32]uint64{}}, Retry: c.pause}
 }
 
 // voterCalls implements [voters.Cluster].
-type voterCalls struct{ c *Client }
+type voterCalls struct {
+	c *Client
+	// acked is the highest index that the new node has acknowledged in each group.
+	acked map[uint32]uint64
+}
 
 // AddVoter also prints the progress of a node that is catching up.
 func (v voterCalls) AddVoter(ctx context.Context, req *edgereelv1.AddVoterRequest) (res *edgereelv1.AddVoterResponse, err error) {
@@ -143,6 +148,10 @@ func (v voterCalls) AddVoter(ctx context.Context, req *edgereelv1.AddVoterReques
 		}
 		return err
 	})
+	if res.GetVoter() || res.GetAckedIndex() > v.acked[req.GetShard()] {
+		v.acked[req.GetShard()] = res.GetAckedIndex()
+		stall.Progress(ctx)
+	}
 	if err == nil && !res.GetVoter() {
 		v.c.Tell("%s: %s has replicated %d of %d entries", GroupName(req.GetShard()), req.GetNode(), res.GetAckedIndex(), res.GetLastIndex())
 	}

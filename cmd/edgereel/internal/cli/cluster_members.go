@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/alecthomas/kong"
+
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 )
 
@@ -184,6 +186,8 @@ replaced node, or else those that have lost a voter that the node's region can
 provide. The cluster rejects a vote that would give one region a shard's quorum,
 unless its voters are in only one or two regions.
 
+Without --timeout, it gives up only after 30m in which the node has made no progress.
+
 Exit codes: 0 the node is a voter, 1 rejected or timed out (run it again), 2 usage.
 
 Examples:
@@ -192,13 +196,13 @@ Examples:
 }
 
 // Run adds the node as a voter.
-func (j *clusterJoin) Run(ctx context.Context, std *streams) error {
+func (j *clusterJoin) Run(ctx context.Context, std *streams, parsed *kong.Context) error {
 	h, err := j.connect(ctx, admin.Options{Scope: admin.AllVoters, Progress: std.err})
 	if err != nil {
 		return err
 	}
 	defer h.Close()
-	ctx, cancel := context.WithTimeout(ctx, j.Within)
+	ctx, cancel := withTransferTimeout(ctx, parsed, j.Within)
 	defer cancel()
 	join, err := h.PrepareJoin(ctx, j.Config, j.Shards, j.Replace)
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/edgereel/edgereel/cmd/internal/flags"
+	"github.com/edgereel/edgereel/internal/util/stall"
 )
 
 // commandLine is the tree of commands, with the conventions that apply to all of them.
@@ -66,6 +67,15 @@ func timeoutOf(ctx context.Context) time.Duration {
 // withDefaultTimeout limits ctx to the given time, unless the shared --timeout replaces that.
 func withDefaultTimeout(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, cmp.Or(timeoutOf(ctx), limit))
+}
+
+// withTransferTimeout applies a command's own --timeout. A value that the user gave limits the
+// whole command, and the default limits only the time without progress.
+func withTransferTimeout(ctx context.Context, parsed *kong.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
+	if slices.ContainsFunc(parsed.Path, func(p *kong.Path) bool { return p.Flag != nil && p.Flag.Name == "timeout" }) {
+		return context.WithTimeout(ctx, timeout)
+	}
+	return stall.WithTimeout(ctx, timeout)
 }
 
 // run runs the selected command, within the shared --timeout if one was given.
