@@ -9,13 +9,12 @@ import (
 	"github.com/edgereel/edgereel/api/token"
 )
 
-// moneyCalls holds the procedures that can raise, move, freeze or release a balance, or obtain the
+// moneyCalls holds the procedures that can raise, move or release a balance, or obtain the
 // right to. Each has a request that tries to, or "" if the one in permissions does.
 var moneyCalls = map[string]string{
 	"OpenWallet": "", "Deposit": "", "Withdraw": "", "Reverse": "", "Chargeback": "", "Correct": "", "ApprovePayment": "",
 	"ResolveRound": "", "SettleOutboxItem": "", "ErasePlayer": "", "Launch": "", "IssuePlayerToken": "",
 
-	"BlockPlayer":     `"player":"ann","key":"b","person":"carla","reason":"r","freeze_money":true`,
 	"UnblockPlayer":   `"player":"cleo","key":"u","person":"carla","reason":"r","block_id":"aml"`,
 	"GrantFreeRounds": `"wallet":"$wallet","grant_id":"g","games":["harbor-lines"],"currency":"EUR","rounds":1,"stake_minor":10,"expires_at_ms":$expiry`,
 	"UpdateAccess":    `"revision":1,"unsigned_grants":[{"currency":"EUR","daily_stakes_minor":1000}]`,
@@ -26,7 +25,7 @@ var harmlessCalls = map[string]string{
 	"it only reads": `ListGames GetWallet LookUpTransaction GetStatement ListOpenRounds GetBrand ListBrands GetAccess ListFreeRounds
 		ListBlocks MatchPlayers ListOutbox Follow DescribeFeed GetRevenue GetReturns GetLiability ListLargeWins GetReconciliation GetJackpotReport ListJackpots
 		ListTransactions ListRounds GetRound ListWebhooks ListWebhookDeliveries Login ListTokens CheckPlayers`,
-	"it only stops something":                     "CancelFreeRounds FreezeRound SignOut Revoke",
+	"it only stops something":                     "BlockPlayer CancelFreeRounds FreezeRound SignOut Revoke",
 	"it sets the terms of the players' own bets":  "SetLimits SetBrand",
 	"it delivers events that are already booked":  "ReplayWebhook ResolveDeadLetters ResumeWebhook",
 	"the new token has the same policy and roles": "IssuePersonalToken",

@@ -90,7 +90,10 @@ func (b *signingBrand) everyMoneyCall(t *testing.T) {
 func (b *signingBrand) freezes(t *testing.T) {
 	shorter, exclusion := blockOfCleo("shorter", "aml", true), blockOfCleo("exclusion", "aml", false)
 	shorter.UntilMs, exclusion.SelfExclusion = b.expiryMS, true
-	endsWith(t, "signature_missing", b.unsigned.BlockPlayer, shorter)
+	withDeposits := blockOfCleo("deposits", "aml", true)
+	withDeposits.AllowDeposits = true
+	endsWith(t, "block_exists", b.unsigned.BlockPlayer, shorter)
+	endsWith(t, "block_exists", b.unsigned.BlockPlayer, withDeposits)
 	endsWith(t, "block_exists", b.unsigned.BlockPlayer, exclusion)
 	endsWith(t, "block_exists", b.unsigned.BlockPlayer, blockOfCleo("weaker", "aml", false))
 
@@ -99,7 +102,7 @@ func (b *signingBrand) freezes(t *testing.T) {
 	endsWith(t, "signature_missing", b.unsigned.UnblockPlayer, unblockOfCleo("twin", "aml"))
 	endsWith(t, "", b.unsigned.UnblockPlayer, unblockOfCleo("others", ""))
 
-	endsWith(t, "", b.signed.BlockPlayer, blockOfCleo("unnamed", "", true))
+	endsWith(t, "", b.unsigned.BlockPlayer, blockOfCleo("unnamed", "", true))
 	endsWith(t, "", b.unsigned.BlockPlayer, blockOfCleo("ordinary", "", false))
 	endsWith(t, "signature_missing", b.unsigned.UnblockPlayer, unblockOfCleo("all", ""))
 	left := endsWith(t, "", b.unsigned.UnblockPlayer, unblockOfCleo("one", "ordinary"))

@@ -65,11 +65,11 @@ func (o *operators) order(ctx context.Context, player string, allowUnknown bool,
 			return nil, err
 		}
 	}
-	order.Unsigned = admitted(ctx).unsigned()
+	order.Unsigned = admitted(ctx).unsigned() && mayWeaken(order)
 	decided := &edgereelv1.FindPlayerResponse{}
 	if err := o.routeTo(ctx, home, &edgereelv1.FindPlayerRequest{Player: player, Order: order}, decided); err != nil {
 		if d := api.DetailOf(err); d.GetCode() == "signature_missing" && d.GetEffect() == edgereelv1.Effect_EFFECT_NOT_APPLIED {
-			return nil, unsignedFreeze(order)
+			return nil, unsignedLift()
 		}
 		// An interrupted call with another key may have lifted the block in only some shards.
 		if code := wallet.Code(api.DetailOf(err).GetCode()); newest.GetBlocksNumber() != 0 && (code == wallet.CodeUnknownBlock || code == wallet.CodeSelfExcluded) {
@@ -86,16 +86,18 @@ func (o *operators) order(ctx context.Context, player string, allowUnknown bool,
 	return &edgereelv1.BlockPlayerResponse{Wallets: wallets, Blocks: activeBlocks(decided)}, err
 }
 
-// unsignedFreeze explains the refusal to staff, who have no key to sign with.
-func unsignedFreeze(order *edgereelv1.PlayerOrder) error {
-	if order.GetPlay() {
-		return api.RefuseWithHint("signature_missing",
-			"Block the player without a freeze now, and ask someone with the brand's signing key to run `edgereel player block --freeze-money`.",
-			"the brand requires a signature to freeze a player's money")
-	}
+// mayWeaken reports whether an order could remove a restriction, whatever blocks the player has
+// when it commits. An independent block never replaces an ordinary one that is in force, but a
+// block of ledger version 5 replaces the previous one.
+func mayWeaken(order *edgereelv1.PlayerOrder) bool {
+	return !order.GetPlay() || order.GetChange() == nil && (!order.GetDeposits() || !order.GetWithdrawals())
+}
+
+// unsignedLift explains the refusal to staff, who have no key to sign with.
+func unsignedLift() error {
 	return api.RefuseWithHint("signature_missing",
 		"Ask someone with the brand's signing key to run `edgereel player unblock`. You can lift the player's other blocks by their ids.",
-		"the brand requires a signature to lift a block that freezes money")
+		"the brand requires a signature to lift or weaken a block that freezes money")
 }
 
 // decidingShard returns the index of the shard that numbers the changes to a player's blocks.

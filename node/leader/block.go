@@ -91,7 +91,7 @@ func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.Fi
 func checkUnsigned(sh *wallet.Shard, order *wallet.Block) error {
 	touches, err := sh.TouchesFreeze(order)
 	if touches {
-		return refuse("signature_missing", "placing or lifting a money freeze needs a signature")
+		return refuse("signature_missing", "lifting or weakening a money freeze needs a signature")
 	}
 	return err
 }
