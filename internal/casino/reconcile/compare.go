@@ -72,7 +72,7 @@ type roundCheck struct {
 func (c *Comparison) Report() (*Report, error) {
 	report := &Report{
 		Schema: 1, Operator: c.operator, FromMS: c.period.FromMS, ToMS: c.period.ToMS, Rows: len(c.file.Rows), Skipped: c.file.Skipped,
-		Differences: []Entry{}, Undecided: []Entry{}, NotCompared: append([]string{}, c.notCompared...), Columns: c.file.Columns,
+		Differences: []Entry{}, Undecided: []Entry{}, NotCompared: append([]string{}, slices.Concat(c.file.unread, c.notCompared)...), Columns: c.file.Columns,
 	}
 	if !c.file.hasColumn(roleStatus) {
 		report.NotCompared = append(report.NotCompared, "Every row counts as booked. If the file has statuses, pass --column status=HEADING.")

@@ -50,6 +50,10 @@ type File struct {
 	Skipped Skipped
 	Columns []Column
 
+	// named is Format.Columns. The other roles were guessed from the headings.
+	named map[string]string
+	// unread explains the guessed columns that are ignored.
+	unread []string
 	// betSide is the role of the column with the bets, if the file has debits and credits.
 	betSide string
 	// ownRounds is set only if foreign rows are skipped.
@@ -58,6 +62,25 @@ type File struct {
 
 func (f *File) hasColumn(role string) bool {
 	return slices.ContainsFunc(f.Columns, func(c Column) bool { return c.Role == role })
+}
+
+func (f *File) isGuessed(role string) bool {
+	_, named := f.named[role]
+	return !named
+}
+
+// ignoreColumn drops a guess that the column's values do not support.
+func (f *File) ignoreColumn(i int, why string) {
+	f.Columns[i].Role = ""
+	f.unread = append(f.unread, fmt.Sprintf("The column %q was ignored, because %s.", f.Columns[i].Heading, why))
+}
+
+func (f *File) ignoreRoles(why string, roles ...string) {
+	for i, c := range f.Columns {
+		if slices.Contains(roles, c.Role) {
+			f.ignoreColumn(i, why)
+		}
+	}
 }
 
 // Skipped counts the rows that are not compared.
@@ -92,7 +115,10 @@ func ReadFile(in io.Reader, format Format) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	file := &File{Columns: header.describe()}
+	file := &File{Columns: header.describe(), named: format.Columns}
+	if err := file.ignoreFalseStatuses(text, header, format); err != nil {
+		return nil, err
+	}
 	if format.SkipForeign {
 		if file.ownRounds, err = findOwnRounds(text, format); err != nil {
 			return nil, err
@@ -102,7 +128,7 @@ func ReadFile(in io.Reader, format Format) (*File, error) {
 	for {
 		cells, err := records.Read()
 		if errors.Is(err, io.EOF) {
-			return file, cmp.Or(setAmounts(file.Rows, amounts, format.DecimalMark), setTimes(file.Rows, times, format))
+			return file, cmp.Or(setAmounts(file.Rows, amounts, format.DecimalMark), file.setTimes(times, format))
 		} else if err != nil {
 			return nil, err
 		}

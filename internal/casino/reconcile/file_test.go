@@ -22,17 +22,19 @@ func TestReadFile_UsesRoundAndTypeBesideTheCasinosOwnID(t *testing.T) {
 
 func TestReadFile_StopsWithTheFlag(t *testing.T) {
 	for text, want := range map[string]string{
-		"id,amount,status\n@-win,1,pending\n":        `--not-booked="pending"`,
-		"id,amount,status\n@-win,1,\n":               `--booked=""`,
-		"id,amount,status,result\n@-win,1,ok,7\n":    `--booked="7"`,
-		"id,amount,Ergebnis\n@-win,1,failed\n":       `--column status="Ergebnis"`,
-		"id,amount,Buchungsstatus\n@-win,1,0\n":      `--column status="Buchungsstatus"`,
-		"id,amount,time\n@-win,1,46327.5\n":          "--column time=",
-		"id,amount,time\n@-win,1,31/02/2026 10:00\n": "--column time=",
-		"id,amount,type\n@-win,1,rollback\n":         "--column type=",
-		"id,debit,credit\n@-win,1,2\n":               "--column amount=",
-		"id,debit,credit\n@-bet,1,\n@-win,2,\n":      "wrong direction",
-		"id,amount,currency\n@-win,1.00 USD,EUR\n":   "--column currency=",
+		"id,amount,status\n@-win,1,pending\n":                            `--not-booked="pending"`,
+		"id,amount,status\n@-bet,1,ok\n@-win,1,\n":                       `--booked=""`,
+		"id,amount,status,result\n@-bet,1,ok,ok\n@-win,1,ok,7\n":         `--booked="7"`,
+		"id,amount,Ergebnis\n@-win,1,failed\n":                           `--column status="Ergebnis"`,
+		"id,amount,Buchungsstatus\n@-bet,1,1\n@-win,1,0\n":               `--column status="Buchungsstatus"`,
+		"id,amount,time\n@-bet,1,2026-11-01\n@-win,1,46327.5\n":          "--column time=",
+		"id,amount,time\n@-bet,1,2026-11-01\n@-win,1,31/02/2026 10:00\n": "--column time=",
+		"id,amount,status\n@-bet,1,1\n@-win,1,0\n":                       `--booked="1"`,
+		"id,amount,success\n@-win,1,false\n":                             `--not-booked="false"`,
+		"id,amount,type\n@-win,1,rollback\n":                             "--column type=",
+		"id,debit,credit\n@-win,1,2\n":                                   "--column amount=",
+		"id,debit,credit\n@-bet,1,\n@-win,2,\n":                          "wrong direction",
+		"id,amount,currency\n@-win,1.00 USD,EUR\n":                       "--column currency=",
 	} {
 		if _, err := ReadFile(strings.NewReader(withRound(text)), Format{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", text, err, want)
@@ -57,5 +59,28 @@ func TestReadFile_ListsTheColumns(t *testing.T) {
 	want := []Column{{"ID", ""}, {"External ID", "id"}, {"Betrag", "amount"}, {"Amount", ""}, {"State", "status"}, {"User", ""}}
 	if err != nil || !slices.Equal(file.Columns, want) {
 		t.Errorf("got %+v, %v", file, err)
+	}
+}
+
+func TestReadFile_IgnoresAnUnreadableColumnUnlessItIsNamed(t *testing.T) {
+	for _, c := range []struct{ role, heading, first, second string }{
+		{"status", "state", "NJ", "PA"},
+		{"status", "result", "win", "loss"},
+		{"status", "round_status", "open", "closed"},
+		{"status", "status", "1", "1"},
+		{"time", "time", "02/02/2027 10:00", "03/02/2027 10:00"},
+		{"time", "time", "Sat Jan 02 10:00:00 UTC 2027", ""},
+	} {
+		text := withRound("id,amount," + c.heading + "\n@-bet,1," + c.first + "\n@-win,1," + c.second + "\n")
+		file, err := ReadFile(strings.NewReader(text), Format{})
+		if err != nil || len(file.Rows) != 2 || file.hasColumn(c.role) || len(file.unread) != 1 || !strings.Contains(file.unread[0], `"`+c.heading+`"`) {
+			t.Errorf("%v: got %+v, %v", c, file, err)
+		}
+		if _, err := ReadFile(strings.NewReader(text), Format{Columns: map[string]string{c.role: c.heading}}); err == nil {
+			t.Errorf("%v: the named column was ignored", c)
+		}
+	}
+	if _, err := ReadFile(strings.NewReader(withRound("id,amount,round_status\n@-bet,1,settled\n")), Format{}); err != nil {
+		t.Errorf("a column that calls every row booked gives %v", err)
 	}
 }

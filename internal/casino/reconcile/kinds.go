@@ -49,7 +49,7 @@ var advice = map[Kind]string{
 	InDoubt: "If the file reaches to the time at which the old cluster stopped, refund the bet with `edgereel operator settle ID --as cancel`.",
 
 	InOutbox:    "Nothing, unless it stays there: `edgereel operator outbox` shows its state. A held item needs `edgereel operator set OPERATOR --resume-outbox`.",
-	NearEdge:    "Nothing, if the neighbouring file has it. To be sure, compare a file that spans this edge of the range.",
+	NearEdge:    "Compare a file and a range that span this edge, because two ranges that only adjoin can both pass although money is missing. A daily job does so if its ranges overlap.",
 	NotCompared: "Compare it by hand with the earlier files, or run the command again when all nodes are upgraded and can read that history.",
 }
 

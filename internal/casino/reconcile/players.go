@@ -35,6 +35,7 @@ func (c *Comparison) checkPlayers(ctx context.Context, directory Directory) erro
 	if erased > 0 {
 		c.notCompared = append(c.notCompared, fmt.Sprintf("The players of some rows (%d) were not compared, because they have been erased.", erased))
 	}
+	anyMatches := false
 	for batch := range slices.Chunk(slices.Collect(maps.Keys(owners)), playerid.MaxChecked) {
 		req := &edgereelv1.CheckPlayersRequest{Operator: c.operator}
 		for _, o := range batch {
@@ -54,8 +55,12 @@ func (c *Comparison) checkPlayers(ctx context.Context, directory Directory) erro
 			return fmt.Errorf("check the players: the node has checked %d of %d", len(res.GetMatches()), len(batch))
 		}
 		for i, matches := range res.GetMatches() {
-			c.wrongOwners[batch[i]] = !matches
+			c.wrongOwners[batch[i]], anyMatches = !matches, anyMatches || matches
 		}
+	}
+	if len(owners) > 0 && !anyMatches && c.file.isGuessed(rolePlayer) {
+		clear(c.wrongOwners)
+		c.file.ignoreRoles("it names no round's player. To compare the ids with which games are launched, pass --column player=HEADING", rolePlayer)
 	}
 	return nil
 }

@@ -21,6 +21,10 @@ func hasWord(words []string, word string) bool {
 	return slices.ContainsFunc(words, func(w string) bool { return strings.EqualFold(strings.TrimSpace(w), word) })
 }
 
+func (f *Format) isStatus(word string) bool {
+	return hasWord(bookedStatuses, word) || hasWord(declinedStatuses, word) || hasWord(unclearStatuses, word) || hasWord(f.Booked, word) || hasWord(f.NotBooked, word)
+}
+
 // isBooked reports whether every status of a row is known to mean that the casino has booked it.
 func (f *Format) isBooked(h *header, cells []string) (bool, error) {
 	if _, named := f.Columns[roleStatus]; !named && len(h.statuses) == 0 {
@@ -46,8 +50,7 @@ func (f *Format) isBooked(h *header, cells []string) (bool, error) {
 func (f *Format) checkNoStatus(h *header, cells []string) error {
 	for _, i := range h.ignored {
 		word := cellAt(cells, i)
-		if word != "" && strings.Contains(h.names[i], "status") ||
-			hasWord(bookedStatuses, word) || hasWord(declinedStatuses, word) || hasWord(unclearStatuses, word) || hasWord(f.Booked, word) || hasWord(f.NotBooked, word) {
+		if word != "" && strings.Contains(h.names[i], "status") || f.isStatus(word) {
 			return fmt.Errorf("%[1]q in the column %[2]q looks like a status: pass --column status=%[2]q, or --column status= if every row is booked", word, h.titles[i])
 		}
 	}

@@ -36,24 +36,39 @@ func (h *header) writtenTime(cells []string) string {
 
 // setTimes parses the rows' times. Unless the format has an order, the first date that is valid in
 // only one decides for the whole file, so that 01/02/2026 is never guessed.
-func setTimes(rows []Row, written []string, format Format) error {
+func (f *File) setTimes(written []string, format Format) error {
 	order := format.DateOrder
 	for i := 0; order == "" && i < len(written); i++ {
 		order = orderOf(written[i])
 	}
+	guessed := f.isGuessed(roleTime) && f.isGuessed(roleDate) && format.DateOrder == ""
 	for i, text := range written {
-		if text == "" {
-			continue
-		}
 		if m := yearLast.FindStringSubmatch(text); m != nil && (order == "" && valueOf(m[1]) != valueOf(m[3]) || len(m[4]) == 2 && format.DateOrder == "") {
-			return fmt.Errorf("line %d: %.40q could be more than one date: pass --date-order dmy or --date-order mdy", rows[i].Line, text)
+			return f.withoutTimes(guessed, i, fmt.Sprintf("%.40q could be more than one date: pass --date-order dmy or --date-order mdy", text))
 		}
-		at, hasClock, err := parseTime(text, order, cmp.Or(format.Zone, time.UTC))
-		if err != nil {
-			return fmt.Errorf("line %d: %.40q is not a time like 2026-11-01 08:30: check --date-order, or pass --column time=HEADING, or --column time= for none", rows[i].Line, text)
-		}
-		rows[i].TimeMS, rows[i].hasClock = at.UnixMilli(), hasClock
 	}
+	unreadable, anyRead := -1, false
+	for i, text := range written {
+		if at, hasClock, err := parseTime(text, order, cmp.Or(format.Zone, time.UTC)); err == nil {
+			f.Rows[i].TimeMS, f.Rows[i].hasClock, anyRead = at.UnixMilli(), hasClock, true
+		} else if text != "" && unreadable < 0 {
+			unreadable = i
+		}
+	}
+	if unreadable < 0 {
+		return nil
+	}
+	return f.withoutTimes(guessed && !anyRead, unreadable,
+		fmt.Sprintf("%.40q is not a time like 2026-11-01 08:30: check --date-order, or pass --column time=HEADING, or --column time= for none", written[unreadable]))
+}
+
+// withoutTimes ignores the times if that is allowed. It hides no difference, because the search
+// for a row without a time covers all history.
+func (f *File) withoutTimes(allowed bool, row int, why string) error {
+	if !allowed {
+		return fmt.Errorf("line %d: %s", f.Rows[row].Line, why)
+	}
+	f.ignoreRoles(why, roleTime, roleDate)
 	return nil
 }
 

@@ -33,9 +33,12 @@ type operatorReconcile struct {
 // Help is shown by --help.
 func (*operatorReconcile) Help() string {
 	return `Compares a seamless operator's own list of transactions with the ledger and the outbox,
-and says what to do about each difference. Pass the range that the file covers. The command
+and says what to do about each difference. Pass a range that the file covers. The command
 changes nothing. It reads the history of that range, and more only to explain a row. The token
 needs the permission reports, and read-players to compare players.
+
+Let the ranges of a daily job overlap, as in the first example. Otherwise it can miss a
+stake that was lost at midnight.
 
 The file needs the columns transaction_id and amount, and should have currency, player and time.
 If it has statuses, a row counts only if its status is known to mean that it was booked.
@@ -46,7 +49,7 @@ Exit codes: 0 no differences, 1 the file or the cluster cannot be read, 2 usage,
 are differences, 11 there are none but the comparison is incomplete.
 
 Examples:
-  edgereel operator reconcile transactions.csv --day yesterday
+  edgereel operator reconcile last-3-days.csv --from "2d ago" --to today
   edgereel operator reconcile export.csv --from "2026-11-01 08:00" --column id=Reference --column amount=Value --json`
 }
 

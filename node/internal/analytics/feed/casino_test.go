@@ -279,11 +279,15 @@ func (c *casino) CheckPlayers(_ context.Context, req *edgereelv1.CheckPlayersReq
 
 // compare reconciles the day.
 func (c *casino) compare(text string, format reconcile.Format) (*reconcile.Report, error) {
+	return c.compareRange(text, format, comparedMS, comparedMS+dayMS)
+}
+
+func (c *casino) compareRange(text string, format reconcile.Format, fromMS, toMS int64) (*reconcile.Report, error) {
 	file, err := reconcile.ReadFile(strings.NewReader(text), format)
 	if err != nil {
 		return nil, err
 	}
-	comparison := reconcile.NewComparison(file, &edgereelv1.Brand{Operator: "nova"}, reconcile.Period{FromMS: comparedMS, ToMS: comparedMS + dayMS, Margin: time.Minute})
+	comparison := reconcile.NewComparison(file, &edgereelv1.Brand{Operator: "nova"}, reconcile.Period{FromMS: fromMS, ToMS: toMS, Margin: time.Minute})
 	if err := comparison.AddLedger(c.t.Context(), c, c); err != nil {
 		return nil, err
 	}

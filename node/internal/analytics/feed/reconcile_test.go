@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/internal/casino/reconcile"
@@ -88,8 +89,36 @@ func (c *casino) checkMistake(m mistake, columns []spelling, flag string) {
 	if flag == "" {
 		return
 	}
-	if _, err := c.compare(text, formatFor(columns, flag)); err == nil || !strings.Contains(err.Error(), flag) {
+	r, err = c.compare(text, formatFor(columns, flag))
+	if flag == "--date-order" {
+		if err != nil || len(r.Differences) != 1 || r.Differences[0].Kind != m.want || !strings.Contains(strings.Join(r.NotCompared, ""), flag) {
+			c.t.Fatalf("without times, a %s gives %+v, %v:\n%q", m.want, r, err, text)
+		}
+	} else if err == nil || !strings.Contains(err.Error(), flag) {
 		c.t.Fatalf("without %s, the error is %v:\n%q", flag, err, text)
+	}
+}
+
+func TestReconcile_FindsEveryDifferenceBesideMisleadingHeadings(t *testing.T) {
+	c := newCasino(t, 3)
+	columns := []spelling{
+		spellings[0][0], spellings[1][0], spellings[2][0], times("time", time.UnixDate),
+		spell("user_id|state|result", func(r bookRow) string { return "48213|NJ|" + r.typeIn("loss", "win", "") }),
+	}
+	if r, err := c.compare(c.export(c.books, columns), reconcile.Format{}); err != nil || !r.OK || len(r.NotCompared) != 4 || !strings.Contains(r.NotCompared[3], `"user_id"`) {
+		t.Errorf("the correct file gives %+v, %v", r, err)
+	}
+	if r, err := c.compare(c.export(c.books, columns), reconcile.Format{Columns: map[string]string{"player": "user_id"}}); err != nil || len(r.Differences) != r.Rows {
+		t.Errorf("a named column of other players gives %+v, %v", r, err)
+	}
+	for _, m := range mistakes {
+		if m.want == reconcile.PlayerDiffers { // the file has no players
+			continue
+		}
+		rows, _ := c.plant(m)
+		if r, err := c.compare(c.export(rows, columns), reconcile.Format{}); err != nil || len(r.Differences) != 1 || r.Differences[0].Kind != m.want {
+			t.Errorf("a %s gives %+v, %v", m.want, r, err)
+		}
 	}
 }
 
