@@ -79,6 +79,9 @@ func TestHold(t *testing.T) {
 
 // TestLocal_Step: signals for processes that are nodes, and nothing for others.
 func TestLocal_Step(t *testing.T) {
+	if _, err := os.Stat("/proc/self/cmdline"); err != nil {
+		t.Skipf("local faults identify a process through procfs: %v", err)
+	}
 	sleeper := exec.CommandContext(t.Context(), "sh", "-c", "echo up; sleep 60; : $0", "node")
 	out, err := sleeper.StdoutPipe()
 	if err != nil {

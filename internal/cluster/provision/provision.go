@@ -121,6 +121,14 @@ func (f Folder) Remove() error {
 	return errors.Join(os.RemoveAll(f.Authority()), os.RemoveAll(filepath.Dir(f.Keys().Seeds)), os.RemoveAll(filepath.Dir(f.Node("any"))), os.RemoveAll(f.Identity()))
 }
 
+// IgnoreInGit keeps the directory's keys and tokens out of a repository that contains it.
+func (f Folder) IgnoreInGit() error {
+	if path := filepath.Join(string(f), ".gitignore"); missing(path) {
+		return os.WriteFile(path, []byte("# This directory holds private keys and tokens.\n*\n"), 0o600)
+	}
+	return nil
+}
+
 // Cluster is a cluster whose files have been prepared. It is immutable.
 type Cluster struct {
 	Folder

@@ -167,7 +167,10 @@ func writeClusterFile(made provision.Folder, plan provision.Plan, now time.Time)
 	if err != nil {
 		return nil, fmt.Errorf("issue the administrators' token: %w", err)
 	}
-	return report, clusterfile.Write(report.ClusterFile, file)
+	if err := clusterfile.Write(report.ClusterFile, file); err != nil {
+		return nil, err
+	}
+	return report, made.IgnoreInGit()
 }
 
 // isLoopback reports whether address is a loopback IP address with a port.
