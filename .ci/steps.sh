@@ -252,6 +252,8 @@ main() {
 			elif [ $status -eq $SKIPPED ]; then
 				results[$name]="SKIPPED: $(tail -n 1 "$output")"
 				skipped+=("$name")
+				# GitHub shows a job that exits with 0 as passed.
+				[ -z "${GITHUB_ACTIONS:-}" ] || echo "::warning title=$name examined nothing::${results[$name]}"
 			else
 				results[$name]="FAILED with $status, $seconds s"
 				failed+=("$name")

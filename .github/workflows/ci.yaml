@@ -29,6 +29,11 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/setup
       - run: .ci/run
+      # .ci/run skips its scan without a local database, but a release must be scanned.
+      - if: startsWith(github.ref, 'refs/tags/v')
+        run: go tool -modfile=tools/go.mod govulncheck ./...
+        env:
+          GOFLAGS: -buildvcs=false
 
   build-release:
     if: startsWith(github.ref, 'refs/tags/v')

@@ -50,6 +50,7 @@ func TestSteps_Resume(t *testing.T) {
 		{"", "echo '--- FAIL: TestX'; echo '{\"time\":1}'; echo why; false", "one two three", "== failed tests --- FAIL: TestX why == results", 1},
 		{"", "echo no root; return $SKIPPED", "two", "== SKIPPED: two; 2 of 3 steps passed", 0},
 		{"", "echo no root; return $SKIPPED", "one two three", "two SKIPPED: no root", 0},
+		{"GITHUB_ACTIONS=true", "echo no root; return $SKIPPED", "one two three", "::warning title=two examined nothing::SKIPPED: no root", 0},
 		{"set -- four", "true", "", "no step named four", 2},
 	} {
 		cmd := exec.CommandContext(t.Context(), "bash", "-c", c.before+"\n"+stepsScript)
@@ -65,6 +66,14 @@ func TestSteps_Resume(t *testing.T) {
 		if cmd.ProcessState.ExitCode() != c.code || strings.Join(ran, " ") != c.ran || !strings.Contains(printed, c.prints) {
 			t.Fatalf("run %d: want %+v, got %v and:\n%s", i+1, c, err, out)
 		}
+	}
+}
+
+func TestSteps_ScanWithoutADatabaseIsSkipped(t *testing.T) {
+	cmd := exec.CommandContext(t.Context(), filepath.Join(root(t), ".ci", "run"), "vulnerabilities")
+	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "EDGEREEL_VULNDB=" + filepath.Join(t.TempDir(), "missing")}
+	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "SKIPPED: vulnerabilities; 0 of 1") {
+		t.Errorf("got %v and:\n%s", err, out)
 	}
 }
 
