@@ -17,9 +17,30 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// BlockPlayer blocks a player in all their wallets.
+// BlockPlayer blocks a player, or a list of players, in all their wallets.
 func (o *operators) BlockPlayer(ctx context.Context, req *edgereelv1.BlockPlayerRequest) (*edgereelv1.BlockPlayerResponse, error) {
-	return o.order(ctx, req.GetPlayer(), req.GetAllowUnknownPlayer() || req.GetSelfExclusion(), &edgereelv1.PlayerOrder{
+	if len(req.GetPlayers()) > 0 {
+		return o.blockList(ctx, req)
+	}
+	return blocker{o, o}.block(ctx, req.GetPlayer(), req)
+}
+
+// shardCaller sends a request to a shard's leader.
+type shardCaller interface {
+	routeTo(ctx context.Context, shard router.Shard, req, res proto.Message) error
+	allShards() []router.Shard
+}
+
+func (o *operators) allShards() []router.Shard { return o.cfg.Router.Slots().Shards() }
+
+// blocker changes a player's blocks. It sends every FindPlayerRequest through directory.
+type blocker struct {
+	*operators
+	directory shardCaller
+}
+
+func (o blocker) block(ctx context.Context, player string, req *edgereelv1.BlockPlayerRequest) (*edgereelv1.BlockPlayerResponse, error) {
+	return o.order(ctx, player, req.GetAllowUnknownPlayer() || req.GetSelfExclusion(), &edgereelv1.PlayerOrder{
 		Key: req.GetKey(), Person: req.GetPerson(), Reason: req.GetReason(),
 		Play: true, Deposits: !req.GetAllowDeposits(), Withdrawals: req.GetFreezeMoney(),
 		Change: &edgereelv1.BlockChange{BlockId: req.GetBlockId(), UntilMs: req.GetUntilMs(), SelfExclusion: req.GetSelfExclusion()},
@@ -28,7 +49,7 @@ func (o *operators) BlockPlayer(ctx context.Context, req *edgereelv1.BlockPlayer
 
 // UnblockPlayer lifts a player's block.
 func (o *operators) UnblockPlayer(ctx context.Context, req *edgereelv1.UnblockPlayerRequest) (*edgereelv1.UnblockPlayerResponse, error) {
-	res, err := o.order(ctx, req.GetPlayer(), false, &edgereelv1.PlayerOrder{
+	res, err := blocker{o, o}.order(ctx, req.GetPlayer(), false, &edgereelv1.PlayerOrder{
 		Key: req.GetKey(), Person: req.GetPerson(), Reason: req.GetReason(), Change: &edgereelv1.BlockChange{BlockId: req.GetBlockId()},
 	})
 	return &edgereelv1.UnblockPlayerResponse{Wallets: res.GetWallets(), Blocks: res.GetBlocks()}, err
@@ -36,11 +57,11 @@ func (o *operators) UnblockPlayer(ctx context.Context, req *edgereelv1.UnblockPl
 
 // order places or lifts a block. One shard decides and numbers all such requests for a
 // player, so that a delayed request cannot undo a later one. The others get a copy.
-func (o *operators) order(ctx context.Context, player string, allowUnknown bool, order *edgereelv1.PlayerOrder) (*edgereelv1.BlockPlayerResponse, error) {
+func (o blocker) order(ctx context.Context, player string, allowUnknown bool, order *edgereelv1.PlayerOrder) (*edgereelv1.BlockPlayerResponse, error) {
 	if err := checkPlayer(player); err != nil {
 		return nil, err
 	}
-	found, shards, errs := eachShard[edgereelv1.FindPlayerResponse](ctx, o, &edgereelv1.FindPlayerRequest{Player: player})
+	found, shards, errs := eachShard[edgereelv1.FindPlayerResponse](ctx, o.directory, &edgereelv1.FindPlayerRequest{Player: player})
 	newest, incomplete := newestCopy(found, errs), partialFailure("", shards, errs)
 	if newest == nil {
 		return nil, incomplete
@@ -67,7 +88,7 @@ func (o *operators) order(ctx context.Context, player string, allowUnknown bool,
 	}
 	order.Unsigned = admitted(ctx).unsigned() && mayWeaken(order)
 	decided := &edgereelv1.FindPlayerResponse{}
-	if err := o.routeTo(ctx, home, &edgereelv1.FindPlayerRequest{Player: player, Order: order}, decided); err != nil {
+	if err := o.directory.routeTo(ctx, home, &edgereelv1.FindPlayerRequest{Player: player, Order: order}, decided); err != nil {
 		if d := api.DetailOf(err); d.GetCode() == "signature_missing" && d.GetEffect() == edgereelv1.Effect_EFFECT_NOT_APPLIED {
 			return nil, unsignedLift()
 		}
@@ -107,11 +128,11 @@ func (o *operators) decidingShard(shards []router.Shard, found *edgereelv1.FindP
 }
 
 // catchUp gives the deciding shard the newest blocks, if a disaster recovery has cost it its last changes.
-func (o *operators) catchUp(ctx context.Context, home router.Shard, player string, order *edgereelv1.PlayerOrder, own, newest *edgereelv1.FindPlayerResponse) error {
+func (o blocker) catchUp(ctx context.Context, home router.Shard, player string, order *edgereelv1.PlayerOrder, own, newest *edgereelv1.FindPlayerResponse) error {
 	if newest.GetBlocksNumber() <= own.GetBlocksNumber() {
 		return nil
 	}
-	return o.routeTo(ctx, home, &edgereelv1.FindPlayerRequest{Player: player, Order: repairOrder(order, newest)}, &edgereelv1.FindPlayerResponse{})
+	return o.directory.routeTo(ctx, home, &edgereelv1.FindPlayerRequest{Player: player, Order: repairOrder(order, newest)}, &edgereelv1.FindPlayerResponse{})
 }
 
 // checkUnknownPlayer keeps the block of a mistyped player ID from appearing to succeed.
@@ -154,9 +175,9 @@ func activeBlocks(found *edgereelv1.FindPlayerResponse) []*edgereelv1.BlockRecor
 // spread records a numbered order in every shard's player directory, and then applies it
 // to each of the player's wallets. If some shards are unreachable, it still updates the
 // rest, and returns an error so that the caller retries.
-func (o *operators) spread(ctx context.Context, player string, order *edgereelv1.PlayerOrder) ([]*edgereelv1.BlockedWallet, error) {
+func (o blocker) spread(ctx context.Context, player string, order *edgereelv1.PlayerOrder) ([]*edgereelv1.BlockedWallet, error) {
 	what := "the order about player " + strconv.Quote(player)
-	found, shards, errs := eachShard[edgereelv1.FindPlayerResponse](ctx, o, &edgereelv1.FindPlayerRequest{Player: player, Order: order})
+	found, shards, errs := eachShard[edgereelv1.FindPlayerResponse](ctx, o.directory, &edgereelv1.FindPlayerRequest{Player: player, Order: order})
 	list := walletsOf(found, errs)
 	left := partialFailure(what, shards, errs)
 	if len(list) == 0 {

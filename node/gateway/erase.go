@@ -19,7 +19,8 @@ func (p protection) ErasePlayer(ctx context.Context, req *edgereelv1.ErasePlayer
 	if !p.cfg.Brands.AtLedger7() {
 		return nil, api.Refuse("not_activated", "erasing a player needs ledger version 7")
 	}
-	e := &erasure{operators: &operators{p.Gateway}, req: req}
+	o := &operators{p.Gateway}
+	e := &erasure{blocker: blocker{o, o}, req: req}
 	var errs []error
 	e.found, e.shards, errs = eachShard[edgereelv1.FindPlayerResponse](ctx, e.operators, &edgereelv1.FindPlayerRequest{Player: req.GetPlayer()})
 	if err := cmp.Or(errs...); err != nil {
@@ -50,7 +51,7 @@ func (p protection) ErasePlayer(ctx context.Context, req *edgereelv1.ErasePlayer
 
 // erasure is the state of one ErasePlayer call.
 type erasure struct {
-	*operators
+	blocker
 
 	req *edgereelv1.ErasePlayerRequest
 	// found has the directory entries that each of shards had at the start.

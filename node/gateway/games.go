@@ -78,8 +78,8 @@ func everywhere[T any, R interface {
 func eachShard[T any, R interface {
 	*T
 	proto.Message
-}](ctx context.Context, o *operators, req proto.Message) ([]R, []router.Shard, []error) {
-	shards := o.cfg.Router.Slots().Shards()
+}](ctx context.Context, o shardCaller, req proto.Message) ([]R, []router.Shard, []error) {
+	shards := o.allShards()
 	answers, errs := make([]R, len(shards)), make([]error, len(shards))
 	var work sync.WaitGroup
 	for i, shard := range shards {

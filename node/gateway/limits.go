@@ -22,6 +22,7 @@ type limits struct {
 	rates         *traffic.Limiter
 	http, streams *traffic.Connections
 	gates         sync.Map // *traffic.Gate by shard ID
+	lists         *traffic.Gate
 	settings      atomic.Pointer[limitSettings]
 }
 
@@ -33,6 +34,7 @@ type limitSettings struct {
 
 func (g *Gateway) startLimits() {
 	g.limits.rates = traffic.NewLimiter(g.cfg.Now, g.cfg.Logger)
+	g.limits.lists = traffic.NewGate(g.cfg.Now)
 	g.limits.http = traffic.NewConnections(func() { g.countLimit(traffic.HTTPConnections) })
 	g.limits.streams = traffic.NewConnections(func() { g.countLimit(traffic.StreamConnections) })
 	g.SetLimits(g.cfg.RatePerSecond, g.cfg.Burst, g.cfg.Traffic)

@@ -79,7 +79,8 @@ func (s *Service) matchPlayers(ctx context.Context, call *Call, req *edgereelv1.
 		return nil, unknownProcedure(call)
 	}
 	// This read makes sure that the replica leads, and has every claim from before the call.
-	if _, err := s.findPlayer(ctx, call, &edgereelv1.FindPlayerRequest{}); err != nil {
+	// Reads of one player take turns, so each part of a list reads another.
+	if _, err := s.findPlayer(ctx, call, &edgereelv1.FindPlayerRequest{Player: cmp.Or(req.GetPlayers()...)}); err != nil {
 		return nil, err
 	}
 	select {

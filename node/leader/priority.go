@@ -20,7 +20,7 @@ func PriorityOf(request proto.Message) consensus.Priority {
 			return consensus.PriorityLow
 		}
 		return consensus.PriorityHigh
-	case *edgereelv1.WithdrawRequest, *edgereelv1.ReverseRequest, *edgereelv1.FindPlayerRequest, *edgereelv1.BlockWalletRequest,
+	case *edgereelv1.WithdrawRequest, *edgereelv1.ReverseRequest, *edgereelv1.FindPlayerRequest, *edgereelv1.FindPlayersRequest, *edgereelv1.BlockWalletRequest,
 		*edgereelv1.ResolveRoundRequest, *edgereelv1.FreezeRoundRequest, *edgereelv1.ChargebackRequest, *edgereelv1.CancelFreeRoundsRequest,
 		*edgereelv1.SetLimitsRequest, *edgereelv1.SignOutWalletRequest, *edgereelv1.SettleOutboxItemRequest,
 		*edgereelv1.SetGameRequest, *edgereelv1.SetOperatorRequest, *edgereelv1.SyncOperatorRequest, *edgereelv1.ConfirmClocksRequest:

@@ -57,6 +57,7 @@ var procedures = byName(
 	answers((*Service).lookUpTransaction, searches),
 	answers((*Service).getStatement, searches),
 	answers((*Service).findPlayer, ends),
+	answers((*Service).findPlayers, searches|ends),
 	answers((*Service).matchPlayers, searches|ends),
 	answers((*Service).blockWallet, ends),
 	answers((*Service).setLimits, ends|fansOut),
@@ -111,7 +112,7 @@ func NewRequest(procedure string) proto.Message {
 	return nil
 }
 
-// Searches reports whether a procedure may read much of the journal.
+// Searches reports whether a procedure may read much of the journal or the player directory.
 func Searches(procedure string) bool { return procedures[procedure].traits&searches != 0 }
 
 // FansOut reports whether a procedure may wait for other shards.

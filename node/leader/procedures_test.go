@@ -12,7 +12,7 @@ func TestProcedures_KeepTheirNames(t *testing.T) {
 	for _, name := range []string{
 		"GetWallet", "OperatorGetWallet", "OpenSession", "Play", "LookUpStep", "CloseSession", "Claim",
 		"OpenClaimed", "Deposit", "Withdraw", "Reverse", "SetGame", "SetOperator", "ListOpenRounds",
-		"ResolveRound", "FreezeRound", "LookUpTransaction", "GetStatement", "FindPlayer", "BlockWallet", "ConfirmClocks",
+		"ResolveRound", "FreezeRound", "LookUpTransaction", "GetStatement", "FindPlayer", "FindPlayers", "BlockWallet", "ConfirmClocks",
 	} {
 		if req := leader.NewRequest(name); leader.ProcedureOf(req) != name || !req.ProtoReflect().IsValid() {
 			t.Errorf("%s takes %#v", name, req)

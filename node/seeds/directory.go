@@ -5,7 +5,9 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"hash"
 	"io"
+	"sync"
 )
 
 // Directory pseudonymises players for the journal. It derives a keyed digest for
@@ -17,6 +19,9 @@ type Directory struct {
 	// others holds the inactive wrapping keys. They can decrypt per-player keys but
 	// never encrypt new ones.
 	others [][]byte
+	// macs holds HMACs with the lookup key. Finding a player takes a digest for each currency,
+	// and setting up the key would be most of that work.
+	macs *sync.Pool
 }
 
 type directoryFile struct {
@@ -27,7 +32,7 @@ type directoryFile struct {
 
 // NewDirectory generates new keys. If random is nil, crypto/rand is used.
 func NewDirectory(random io.Reader) (*Directory, error) {
-	d := &Directory{random: orSystem(random), lookup: make([]byte, keyBytes), wrapping: make([]byte, keyBytes)}
+	d := &Directory{random: orSystem(random), lookup: make([]byte, keyBytes), wrapping: make([]byte, keyBytes), macs: new(sync.Pool)}
 	if err := errors.Join(fill(d.random, d.lookup), fill(d.random, d.wrapping)); err != nil {
 		return nil, err
 	}
@@ -43,7 +48,7 @@ func LoadDirectory(path string, random io.Reader) (*Directory, error) {
 	if len(form.Lookup) != keyBytes || len(form.Wrapping) != keyBytes {
 		return nil, fmt.Errorf("key file %s: lookup_key and wrapping_key must have %d bytes each", path, keyBytes)
 	}
-	return &Directory{random: orSystem(random), lookup: form.Lookup, wrapping: form.Wrapping}, nil
+	return &Directory{random: orSystem(random), lookup: form.Lookup, wrapping: form.Wrapping, macs: new(sync.Pool)}, nil
 }
 
 // Save atomically writes the keys to a file that only its owner can read.
@@ -54,7 +59,16 @@ func (d *Directory) Save(path string) error {
 // Lookup returns the HMAC that identifies a player's wallet. Without the key, it
 // cannot be linked to the player, even by trying every player ID.
 func (d *Directory) Lookup(operator, player, currency string) [32]byte {
-	mac := hmac.New(sha256.New, d.lookup)
+	pool := d.macs
+	if pool == nil { // the zero Directory
+		pool = new(sync.Pool)
+	}
+	mac, ok := pool.Get().(hash.Hash)
+	if !ok {
+		mac = hmac.New(sha256.New, d.lookup)
+	}
+	defer pool.Put(mac)
+	mac.Reset()
 	mac.Write(fields("edgereel player lookup", []byte(operator), []byte(player), []byte(currency)))
 	return [32]byte(mac.Sum(nil))
 }

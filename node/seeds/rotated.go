@@ -93,7 +93,7 @@ func (d *Directory) With(k Key) *Directory {
 // ForLookup returns a directory that finds the same wallets but cannot decrypt player
 // identities.
 func (d *Directory) ForLookup() (*Directory, error) {
-	next := &Directory{random: d.random, lookup: d.lookup, wrapping: make([]byte, keyBytes)}
+	next := &Directory{random: d.random, lookup: d.lookup, wrapping: make([]byte, keyBytes), macs: d.macs}
 	return next, fill(d.random, next.wrapping)
 }
 

@@ -583,6 +583,106 @@ func (x *FindPlayerResponse) GetIndependentBlocks() bool {
 	return false
 }
 
+// FindPlayersRequest combines several FindPlayerRequests to one shard.
+type FindPlayersRequest struct {
+	state protoimpl.MessageState     `protogen:"open.v1"`
+	Items []*FindPlayersRequest_Item `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	// The distinct orders, without their numbers.
+	Orders        []*PlayerOrder `protobuf:"bytes,2,rep,name=orders,proto3" json:"orders,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindPlayersRequest) Reset() {
+	*x = FindPlayersRequest{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindPlayersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindPlayersRequest) ProtoMessage() {}
+
+func (x *FindPlayersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindPlayersRequest.ProtoReflect.Descriptor instead.
+func (*FindPlayersRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *FindPlayersRequest) GetItems() []*FindPlayersRequest_Item {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+func (x *FindPlayersRequest) GetOrders() []*PlayerOrder {
+	if x != nil {
+		return x.Orders
+	}
+	return nil
+}
+
+type FindPlayersResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The results by the index of their item. An item without one has an unknown outcome. The
+	// result of a numbered order has only wallets and currencies.
+	Results       map[uint32]*FindPlayerResponse `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindPlayersResponse) Reset() {
+	*x = FindPlayersResponse{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindPlayersResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindPlayersResponse) ProtoMessage() {}
+
+func (x *FindPlayersResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindPlayersResponse.ProtoReflect.Descriptor instead.
+func (*FindPlayersResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *FindPlayersResponse) GetResults() map[uint32]*FindPlayerResponse {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
 // PlayerOrder blocks a player, or unblocks them if no restriction is set.
 type PlayerOrder struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -599,8 +699,8 @@ type PlayerOrder struct {
 	Change *BlockChange `protobuf:"bytes,8,opt,name=change,proto3" json:"change,omitempty"`
 	// Store the result of such a change, in another directory or in a wallet.
 	Copy *BlockRecords `protobuf:"bytes,9,opt,name=copy,proto3" json:"copy,omitempty"`
-	// The request lacks a signature that its operator requires, so it must not place or lift a
-	// money freeze.
+	// The request lacks a signature that its operator requires, and could remove a restriction, so
+	// it must not touch a money freeze.
 	Unsigned      bool `protobuf:"varint,10,opt,name=unsigned,proto3" json:"unsigned,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -608,7 +708,7 @@ type PlayerOrder struct {
 
 func (x *PlayerOrder) Reset() {
 	*x = PlayerOrder{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[8]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -620,7 +720,7 @@ func (x *PlayerOrder) String() string {
 func (*PlayerOrder) ProtoMessage() {}
 
 func (x *PlayerOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[8]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -633,7 +733,7 @@ func (x *PlayerOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlayerOrder.ProtoReflect.Descriptor instead.
 func (*PlayerOrder) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{8}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PlayerOrder) GetKey() string {
@@ -718,7 +818,7 @@ type BlockChange struct {
 
 func (x *BlockChange) Reset() {
 	*x = BlockChange{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[9]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -730,7 +830,7 @@ func (x *BlockChange) String() string {
 func (*BlockChange) ProtoMessage() {}
 
 func (x *BlockChange) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[9]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -743,7 +843,7 @@ func (x *BlockChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockChange.ProtoReflect.Descriptor instead.
 func (*BlockChange) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{9}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *BlockChange) GetBlockId() string {
@@ -777,7 +877,7 @@ type BlockRecords struct {
 
 func (x *BlockRecords) Reset() {
 	*x = BlockRecords{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[10]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -789,7 +889,7 @@ func (x *BlockRecords) String() string {
 func (*BlockRecords) ProtoMessage() {}
 
 func (x *BlockRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[10]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -802,7 +902,7 @@ func (x *BlockRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockRecords.ProtoReflect.Descriptor instead.
 func (*BlockRecords) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{10}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *BlockRecords) GetRecords() []*BlockRecord {
@@ -823,7 +923,7 @@ type BlockWalletRequest struct {
 
 func (x *BlockWalletRequest) Reset() {
 	*x = BlockWalletRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[11]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -835,7 +935,7 @@ func (x *BlockWalletRequest) String() string {
 func (*BlockWalletRequest) ProtoMessage() {}
 
 func (x *BlockWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[11]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -848,7 +948,7 @@ func (x *BlockWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockWalletRequest.ProtoReflect.Descriptor instead.
 func (*BlockWalletRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{11}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *BlockWalletRequest) GetWallet() string {
@@ -881,7 +981,7 @@ type CheckLaunchRequest struct {
 
 func (x *CheckLaunchRequest) Reset() {
 	*x = CheckLaunchRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[12]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -893,7 +993,7 @@ func (x *CheckLaunchRequest) String() string {
 func (*CheckLaunchRequest) ProtoMessage() {}
 
 func (x *CheckLaunchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[12]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -906,7 +1006,7 @@ func (x *CheckLaunchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckLaunchRequest.ProtoReflect.Descriptor instead.
 func (*CheckLaunchRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{12}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CheckLaunchRequest) GetWallet() string {
@@ -955,7 +1055,7 @@ type CheckLaunchResponse struct {
 
 func (x *CheckLaunchResponse) Reset() {
 	*x = CheckLaunchResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[13]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -967,7 +1067,7 @@ func (x *CheckLaunchResponse) String() string {
 func (*CheckLaunchResponse) ProtoMessage() {}
 
 func (x *CheckLaunchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[13]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -980,7 +1080,7 @@ func (x *CheckLaunchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckLaunchResponse.ProtoReflect.Descriptor instead.
 func (*CheckLaunchResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{13}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CheckLaunchResponse) GetModuleDigest() string {
@@ -1027,7 +1127,7 @@ type Principal struct {
 
 func (x *Principal) Reset() {
 	*x = Principal{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1039,7 +1139,7 @@ func (x *Principal) String() string {
 func (*Principal) ProtoMessage() {}
 
 func (x *Principal) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1052,7 +1152,7 @@ func (x *Principal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Principal.ProtoReflect.Descriptor instead.
 func (*Principal) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{14}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Principal) GetOperator() string {
@@ -1130,7 +1230,7 @@ type ForwardedReply struct {
 
 func (x *ForwardedReply) Reset() {
 	*x = ForwardedReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1142,7 +1242,7 @@ func (x *ForwardedReply) String() string {
 func (*ForwardedReply) ProtoMessage() {}
 
 func (x *ForwardedReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1155,7 +1255,7 @@ func (x *ForwardedReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedReply.ProtoReflect.Descriptor instead.
 func (*ForwardedReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{15}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ForwardedReply) GetVersion() uint32 {
@@ -1193,7 +1293,7 @@ type ForwardedError struct {
 
 func (x *ForwardedError) Reset() {
 	*x = ForwardedError{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1205,7 +1305,7 @@ func (x *ForwardedError) String() string {
 func (*ForwardedError) ProtoMessage() {}
 
 func (x *ForwardedError) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1218,7 +1318,7 @@ func (x *ForwardedError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedError.ProtoReflect.Descriptor instead.
 func (*ForwardedError) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{16}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ForwardedError) GetStatus() string {
@@ -1259,7 +1359,7 @@ type ClockRequest struct {
 
 func (x *ClockRequest) Reset() {
 	*x = ClockRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1271,7 +1371,7 @@ func (x *ClockRequest) String() string {
 func (*ClockRequest) ProtoMessage() {}
 
 func (x *ClockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1284,7 +1384,7 @@ func (x *ClockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockRequest.ProtoReflect.Descriptor instead.
 func (*ClockRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{17}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ClockRequest) GetVersion() uint32 {
@@ -1312,7 +1412,7 @@ type ClockReply struct {
 
 func (x *ClockReply) Reset() {
 	*x = ClockReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1324,7 +1424,7 @@ func (x *ClockReply) String() string {
 func (*ClockReply) ProtoMessage() {}
 
 func (x *ClockReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1337,7 +1437,7 @@ func (x *ClockReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockReply.ProtoReflect.Descriptor instead.
 func (*ClockReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{18}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ClockReply) GetVersion() uint32 {
@@ -1407,7 +1507,7 @@ type MarkRequest struct {
 
 func (x *MarkRequest) Reset() {
 	*x = MarkRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1419,7 +1519,7 @@ func (x *MarkRequest) String() string {
 func (*MarkRequest) ProtoMessage() {}
 
 func (x *MarkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1432,7 +1532,7 @@ func (x *MarkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkRequest.ProtoReflect.Descriptor instead.
 func (*MarkRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{19}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *MarkRequest) GetVersion() uint32 {
@@ -1524,7 +1624,7 @@ type MarkReply struct {
 
 func (x *MarkReply) Reset() {
 	*x = MarkReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1536,7 +1636,7 @@ func (x *MarkReply) String() string {
 func (*MarkReply) ProtoMessage() {}
 
 func (x *MarkReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1549,7 +1649,7 @@ func (x *MarkReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkReply.ProtoReflect.Descriptor instead.
 func (*MarkReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{20}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *MarkReply) GetVersion() uint32 {
@@ -1641,7 +1741,7 @@ type MemberMark struct {
 
 func (x *MemberMark) Reset() {
 	*x = MemberMark{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1653,7 +1753,7 @@ func (x *MemberMark) String() string {
 func (*MemberMark) ProtoMessage() {}
 
 func (x *MemberMark) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1666,7 +1766,7 @@ func (x *MemberMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberMark.ProtoReflect.Descriptor instead.
 func (*MemberMark) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{21}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *MemberMark) GetNode() string {
@@ -1741,7 +1841,7 @@ type HasRequest struct {
 
 func (x *HasRequest) Reset() {
 	*x = HasRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1753,7 +1853,7 @@ func (x *HasRequest) String() string {
 func (*HasRequest) ProtoMessage() {}
 
 func (x *HasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1766,7 +1866,7 @@ func (x *HasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HasRequest.ProtoReflect.Descriptor instead.
 func (*HasRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{22}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *HasRequest) GetVersion() uint32 {
@@ -1814,7 +1914,7 @@ type HasReply struct {
 
 func (x *HasReply) Reset() {
 	*x = HasReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1826,7 +1926,7 @@ func (x *HasReply) String() string {
 func (*HasReply) ProtoMessage() {}
 
 func (x *HasReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1839,7 +1939,7 @@ func (x *HasReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HasReply.ProtoReflect.Descriptor instead.
 func (*HasReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{23}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *HasReply) GetVersion() uint32 {
@@ -1870,7 +1970,7 @@ type SegmentRequest struct {
 
 func (x *SegmentRequest) Reset() {
 	*x = SegmentRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1882,7 +1982,7 @@ func (x *SegmentRequest) String() string {
 func (*SegmentRequest) ProtoMessage() {}
 
 func (x *SegmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1895,7 +1995,7 @@ func (x *SegmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SegmentRequest.ProtoReflect.Descriptor instead.
 func (*SegmentRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{24}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SegmentRequest) GetVersion() uint32 {
@@ -1944,7 +2044,7 @@ type SegmentReply struct {
 
 func (x *SegmentReply) Reset() {
 	*x = SegmentReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1956,7 +2056,7 @@ func (x *SegmentReply) String() string {
 func (*SegmentReply) ProtoMessage() {}
 
 func (x *SegmentReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1969,7 +2069,7 @@ func (x *SegmentReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SegmentReply.ProtoReflect.Descriptor instead.
 func (*SegmentReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{25}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SegmentReply) GetVersion() uint32 {
@@ -2005,7 +2105,7 @@ type RegistryCommand struct {
 
 func (x *RegistryCommand) Reset() {
 	*x = RegistryCommand{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2017,7 +2117,7 @@ func (x *RegistryCommand) String() string {
 func (*RegistryCommand) ProtoMessage() {}
 
 func (x *RegistryCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2030,7 +2130,7 @@ func (x *RegistryCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryCommand.ProtoReflect.Descriptor instead.
 func (*RegistryCommand) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{26}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RegistryCommand) GetVersion() uint32 {
@@ -2063,7 +2163,7 @@ type RegistryReply struct {
 
 func (x *RegistryReply) Reset() {
 	*x = RegistryReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2075,7 +2175,7 @@ func (x *RegistryReply) String() string {
 func (*RegistryReply) ProtoMessage() {}
 
 func (x *RegistryReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2088,7 +2188,7 @@ func (x *RegistryReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryReply.ProtoReflect.Descriptor instead.
 func (*RegistryReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{27}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RegistryReply) GetVersion() uint32 {
@@ -2148,7 +2248,7 @@ type RegistryStateRequest struct {
 
 func (x *RegistryStateRequest) Reset() {
 	*x = RegistryStateRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2160,7 +2260,7 @@ func (x *RegistryStateRequest) String() string {
 func (*RegistryStateRequest) ProtoMessage() {}
 
 func (x *RegistryStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2173,7 +2273,7 @@ func (x *RegistryStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryStateRequest.ProtoReflect.Descriptor instead.
 func (*RegistryStateRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{28}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RegistryStateRequest) GetVersion() uint32 {
@@ -2209,7 +2309,7 @@ type RegistryStateReply struct {
 
 func (x *RegistryStateReply) Reset() {
 	*x = RegistryStateReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[29]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2221,7 +2321,7 @@ func (x *RegistryStateReply) String() string {
 func (*RegistryStateReply) ProtoMessage() {}
 
 func (x *RegistryStateReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[29]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2234,7 +2334,7 @@ func (x *RegistryStateReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryStateReply.ProtoReflect.Descriptor instead.
 func (*RegistryStateReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{29}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RegistryStateReply) GetVersion() uint32 {
@@ -2272,7 +2372,7 @@ type TalliesRequest struct {
 
 func (x *TalliesRequest) Reset() {
 	*x = TalliesRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[30]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2284,7 +2384,7 @@ func (x *TalliesRequest) String() string {
 func (*TalliesRequest) ProtoMessage() {}
 
 func (x *TalliesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[30]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2297,7 +2397,7 @@ func (x *TalliesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TalliesRequest.ProtoReflect.Descriptor instead.
 func (*TalliesRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{30}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *TalliesRequest) GetVersion() uint32 {
@@ -2336,7 +2436,7 @@ type TalliesReply struct {
 
 func (x *TalliesReply) Reset() {
 	*x = TalliesReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[31]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2348,7 +2448,7 @@ func (x *TalliesReply) String() string {
 func (*TalliesReply) ProtoMessage() {}
 
 func (x *TalliesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[31]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2361,7 +2461,7 @@ func (x *TalliesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TalliesReply.ProtoReflect.Descriptor instead.
 func (*TalliesReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{31}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *TalliesReply) GetVersion() uint32 {
@@ -2417,7 +2517,7 @@ type ShardTallies struct {
 
 func (x *ShardTallies) Reset() {
 	*x = ShardTallies{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[32]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2429,7 +2529,7 @@ func (x *ShardTallies) String() string {
 func (*ShardTallies) ProtoMessage() {}
 
 func (x *ShardTallies) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[32]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2442,7 +2542,7 @@ func (x *ShardTallies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardTallies.ProtoReflect.Descriptor instead.
 func (*ShardTallies) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{32}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ShardTallies) GetShard() uint32 {
@@ -2510,7 +2610,7 @@ type BucketTally struct {
 
 func (x *BucketTally) Reset() {
 	*x = BucketTally{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[33]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2522,7 +2622,7 @@ func (x *BucketTally) String() string {
 func (*BucketTally) ProtoMessage() {}
 
 func (x *BucketTally) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[33]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2535,7 +2635,7 @@ func (x *BucketTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketTally.ProtoReflect.Descriptor instead.
 func (*BucketTally) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{33}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *BucketTally) GetModuleDigest() string {
@@ -2592,7 +2692,7 @@ type EvaluationTimes struct {
 
 func (x *EvaluationTimes) Reset() {
 	*x = EvaluationTimes{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[34]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2604,7 +2704,7 @@ func (x *EvaluationTimes) String() string {
 func (*EvaluationTimes) ProtoMessage() {}
 
 func (x *EvaluationTimes) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[34]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2617,7 +2717,7 @@ func (x *EvaluationTimes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvaluationTimes.ProtoReflect.Descriptor instead.
 func (*EvaluationTimes) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{34}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *EvaluationTimes) GetModuleDigest() string {
@@ -2660,7 +2760,7 @@ type SyncOperatorRequest struct {
 
 func (x *SyncOperatorRequest) Reset() {
 	*x = SyncOperatorRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[35]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2672,7 +2772,7 @@ func (x *SyncOperatorRequest) String() string {
 func (*SyncOperatorRequest) ProtoMessage() {}
 
 func (x *SyncOperatorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[35]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2685,7 +2785,7 @@ func (x *SyncOperatorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncOperatorRequest.ProtoReflect.Descriptor instead.
 func (*SyncOperatorRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{35}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *SyncOperatorRequest) GetOperator() string {
@@ -2713,7 +2813,7 @@ type SyncOperatorResponse struct {
 
 func (x *SyncOperatorResponse) Reset() {
 	*x = SyncOperatorResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[36]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2725,7 +2825,7 @@ func (x *SyncOperatorResponse) String() string {
 func (*SyncOperatorResponse) ProtoMessage() {}
 
 func (x *SyncOperatorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[36]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2738,7 +2838,7 @@ func (x *SyncOperatorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncOperatorResponse.ProtoReflect.Descriptor instead.
 func (*SyncOperatorResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{36}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *SyncOperatorResponse) GetProfile() []byte {
@@ -2768,7 +2868,7 @@ type ReadDirectoryRequest struct {
 
 func (x *ReadDirectoryRequest) Reset() {
 	*x = ReadDirectoryRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[37]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2780,7 +2880,7 @@ func (x *ReadDirectoryRequest) String() string {
 func (*ReadDirectoryRequest) ProtoMessage() {}
 
 func (x *ReadDirectoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[37]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2793,7 +2893,7 @@ func (x *ReadDirectoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadDirectoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadDirectoryRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{37}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ReadDirectoryRequest) GetLookups() [][]byte {
@@ -2822,7 +2922,7 @@ type ReadDirectoryResponse struct {
 
 func (x *ReadDirectoryResponse) Reset() {
 	*x = ReadDirectoryResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[38]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2834,7 +2934,7 @@ func (x *ReadDirectoryResponse) String() string {
 func (*ReadDirectoryResponse) ProtoMessage() {}
 
 func (x *ReadDirectoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[38]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2847,7 +2947,7 @@ func (x *ReadDirectoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadDirectoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadDirectoryResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{38}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ReadDirectoryResponse) GetWallets() []string {
@@ -2882,7 +2982,7 @@ type LinkWalletsRequest struct {
 
 func (x *LinkWalletsRequest) Reset() {
 	*x = LinkWalletsRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[39]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2894,7 +2994,7 @@ func (x *LinkWalletsRequest) String() string {
 func (*LinkWalletsRequest) ProtoMessage() {}
 
 func (x *LinkWalletsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[39]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2907,7 +3007,7 @@ func (x *LinkWalletsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkWalletsRequest.ProtoReflect.Descriptor instead.
 func (*LinkWalletsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{39}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *LinkWalletsRequest) GetWallet() string {
@@ -2932,7 +3032,7 @@ type LinkWalletsResponse struct {
 
 func (x *LinkWalletsResponse) Reset() {
 	*x = LinkWalletsResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[40]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2944,7 +3044,7 @@ func (x *LinkWalletsResponse) String() string {
 func (*LinkWalletsResponse) ProtoMessage() {}
 
 func (x *LinkWalletsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[40]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2957,7 +3057,7 @@ func (x *LinkWalletsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkWalletsResponse.ProtoReflect.Descriptor instead.
 func (*LinkWalletsResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{40}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{42}
 }
 
 // ExchangeLimitsRequest gives a wallet the state of a sibling, and asks for its own.
@@ -2972,7 +3072,7 @@ type ExchangeLimitsRequest struct {
 
 func (x *ExchangeLimitsRequest) Reset() {
 	*x = ExchangeLimitsRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[41]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2984,7 +3084,7 @@ func (x *ExchangeLimitsRequest) String() string {
 func (*ExchangeLimitsRequest) ProtoMessage() {}
 
 func (x *ExchangeLimitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[41]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2997,7 +3097,7 @@ func (x *ExchangeLimitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExchangeLimitsRequest.ProtoReflect.Descriptor instead.
 func (*ExchangeLimitsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{41}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ExchangeLimitsRequest) GetWallet() string {
@@ -3023,7 +3123,7 @@ type ExchangeLimitsResponse struct {
 
 func (x *ExchangeLimitsResponse) Reset() {
 	*x = ExchangeLimitsResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[42]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3035,7 +3135,7 @@ func (x *ExchangeLimitsResponse) String() string {
 func (*ExchangeLimitsResponse) ProtoMessage() {}
 
 func (x *ExchangeLimitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[42]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3048,7 +3148,7 @@ func (x *ExchangeLimitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExchangeLimitsResponse.ProtoReflect.Descriptor instead.
 func (*ExchangeLimitsResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{42}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ExchangeLimitsResponse) GetLimits() []byte {
@@ -3070,7 +3170,7 @@ type SignOutWalletRequest struct {
 
 func (x *SignOutWalletRequest) Reset() {
 	*x = SignOutWalletRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[43]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3082,7 +3182,7 @@ func (x *SignOutWalletRequest) String() string {
 func (*SignOutWalletRequest) ProtoMessage() {}
 
 func (x *SignOutWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[43]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3095,7 +3195,7 @@ func (x *SignOutWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOutWalletRequest.ProtoReflect.Descriptor instead.
 func (*SignOutWalletRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{43}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SignOutWalletRequest) GetWallet() string {
@@ -3132,7 +3232,7 @@ type CloseWalletRequest struct {
 
 func (x *CloseWalletRequest) Reset() {
 	*x = CloseWalletRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[44]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3144,7 +3244,7 @@ func (x *CloseWalletRequest) String() string {
 func (*CloseWalletRequest) ProtoMessage() {}
 
 func (x *CloseWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[44]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3157,7 +3257,7 @@ func (x *CloseWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseWalletRequest.ProtoReflect.Descriptor instead.
 func (*CloseWalletRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{44}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *CloseWalletRequest) GetWallet() string {
@@ -3189,7 +3289,7 @@ type CloseWalletResponse struct {
 
 func (x *CloseWalletResponse) Reset() {
 	*x = CloseWalletResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[45]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3201,7 +3301,7 @@ func (x *CloseWalletResponse) String() string {
 func (*CloseWalletResponse) ProtoMessage() {}
 
 func (x *CloseWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[45]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3214,7 +3314,7 @@ func (x *CloseWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseWalletResponse.ProtoReflect.Descriptor instead.
 func (*CloseWalletResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{45}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{47}
 }
 
 // EraseReasonsRequest deletes the reasons of a player's blocks in the shard that numbers them.
@@ -3228,7 +3328,7 @@ type EraseReasonsRequest struct {
 
 func (x *EraseReasonsRequest) Reset() {
 	*x = EraseReasonsRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[46]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3240,7 +3340,7 @@ func (x *EraseReasonsRequest) String() string {
 func (*EraseReasonsRequest) ProtoMessage() {}
 
 func (x *EraseReasonsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[46]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3253,7 +3353,7 @@ func (x *EraseReasonsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseReasonsRequest.ProtoReflect.Descriptor instead.
 func (*EraseReasonsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{46}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *EraseReasonsRequest) GetErasure() *ErasePlayerRequest {
@@ -3275,7 +3375,7 @@ type UnlinkWalletRequest struct {
 
 func (x *UnlinkWalletRequest) Reset() {
 	*x = UnlinkWalletRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[47]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3287,7 +3387,7 @@ func (x *UnlinkWalletRequest) String() string {
 func (*UnlinkWalletRequest) ProtoMessage() {}
 
 func (x *UnlinkWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[47]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3300,7 +3400,7 @@ func (x *UnlinkWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlinkWalletRequest.ProtoReflect.Descriptor instead.
 func (*UnlinkWalletRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{47}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *UnlinkWalletRequest) GetWallet() string {
@@ -3332,7 +3432,7 @@ type UnlinkWalletResponse struct {
 
 func (x *UnlinkWalletResponse) Reset() {
 	*x = UnlinkWalletResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[48]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3344,7 +3444,7 @@ func (x *UnlinkWalletResponse) String() string {
 func (*UnlinkWalletResponse) ProtoMessage() {}
 
 func (x *UnlinkWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[48]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3357,7 +3457,7 @@ func (x *UnlinkWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlinkWalletResponse.ProtoReflect.Descriptor instead.
 func (*UnlinkWalletResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{48}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{50}
 }
 
 // SetCasinoTokenRequest stores the player id and the token with which a seamless wallet's
@@ -3375,7 +3475,7 @@ type SetCasinoTokenRequest struct {
 
 func (x *SetCasinoTokenRequest) Reset() {
 	*x = SetCasinoTokenRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[49]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3387,7 +3487,7 @@ func (x *SetCasinoTokenRequest) String() string {
 func (*SetCasinoTokenRequest) ProtoMessage() {}
 
 func (x *SetCasinoTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[49]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3400,7 +3500,7 @@ func (x *SetCasinoTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCasinoTokenRequest.ProtoReflect.Descriptor instead.
 func (*SetCasinoTokenRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{49}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SetCasinoTokenRequest) GetWallet() string {
@@ -3442,7 +3542,7 @@ type SetCasinoTokenResponse struct {
 
 func (x *SetCasinoTokenResponse) Reset() {
 	*x = SetCasinoTokenResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[50]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3454,7 +3554,7 @@ func (x *SetCasinoTokenResponse) String() string {
 func (*SetCasinoTokenResponse) ProtoMessage() {}
 
 func (x *SetCasinoTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[50]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3467,7 +3567,7 @@ func (x *SetCasinoTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCasinoTokenResponse.ProtoReflect.Descriptor instead.
 func (*SetCasinoTokenResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{50}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *SetCasinoTokenResponse) GetSealedToken() []byte {
@@ -3475,6 +3575,68 @@ func (x *SetCasinoTokenResponse) GetSealedToken() []byte {
 		return x.SealedToken
 	}
 	return nil
+}
+
+type FindPlayersRequest_Item struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Player string                 `protobuf:"bytes,1,opt,name=player,proto3" json:"player,omitempty"`
+	// The position in orders, counted from 1, or 0 for a read.
+	Order uint32 `protobuf:"varint,2,opt,name=order,proto3" json:"order,omitempty"`
+	// The order's number for this player.
+	Number        uint64 `protobuf:"varint,3,opt,name=number,proto3" json:"number,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindPlayersRequest_Item) Reset() {
+	*x = FindPlayersRequest_Item{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[53]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindPlayersRequest_Item) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindPlayersRequest_Item) ProtoMessage() {}
+
+func (x *FindPlayersRequest_Item) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[53]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindPlayersRequest_Item.ProtoReflect.Descriptor instead.
+func (*FindPlayersRequest_Item) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{8, 0}
+}
+
+func (x *FindPlayersRequest_Item) GetPlayer() string {
+	if x != nil {
+		return x.Player
+	}
+	return ""
+}
+
+func (x *FindPlayersRequest_Item) GetOrder() uint32 {
+	if x != nil {
+		return x.Order
+	}
+	return 0
+}
+
+func (x *FindPlayersRequest_Item) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
 }
 
 var File_edgereel_v1_mesh_proto protoreflect.FileDescriptor
@@ -3522,7 +3684,19 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\x04slot\x18\x04 \x01(\rR\x04slot\x121\n" +
 	"\x06blocks\x18\x05 \x01(\v2\x19.edgereel.v1.BlockRecordsR\x06blocks\x12#\n" +
 	"\rblocks_number\x18\x06 \x01(\x04R\fblocksNumber\x12-\n" +
-	"\x12independent_blocks\x18\a \x01(\bR\x11independentBlocks\"\xb6\x02\n" +
+	"\x12independent_blocks\x18\a \x01(\bR\x11independentBlocks\"\xd0\x01\n" +
+	"\x12FindPlayersRequest\x12:\n" +
+	"\x05items\x18\x01 \x03(\v2$.edgereel.v1.FindPlayersRequest.ItemR\x05items\x120\n" +
+	"\x06orders\x18\x02 \x03(\v2\x18.edgereel.v1.PlayerOrderR\x06orders\x1aL\n" +
+	"\x04Item\x12\x16\n" +
+	"\x06player\x18\x01 \x01(\tR\x06player\x12\x14\n" +
+	"\x05order\x18\x02 \x01(\rR\x05order\x12\x16\n" +
+	"\x06number\x18\x03 \x01(\x04R\x06number\"\xbb\x01\n" +
+	"\x13FindPlayersResponse\x12G\n" +
+	"\aresults\x18\x01 \x03(\v2-.edgereel.v1.FindPlayersResponse.ResultsEntryR\aresults\x1a[\n" +
+	"\fResultsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\rR\x03key\x125\n" +
+	"\x05value\x18\x02 \x01(\v2\x1f.edgereel.v1.FindPlayerResponseR\x05value:\x028\x01\"\xb6\x02\n" +
 	"\vPlayerOrder\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x16\n" +
 	"\x06person\x18\x02 \x01(\tR\x06person\x12\x16\n" +
@@ -3746,93 +3920,101 @@ func file_edgereel_v1_mesh_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_mesh_proto_rawDescData
 }
 
-var file_edgereel_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
+var file_edgereel_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
 var file_edgereel_v1_mesh_proto_goTypes = []any{
-	(*Forwarded)(nil),              // 0: edgereel.v1.Forwarded
-	(*Credentials)(nil),            // 1: edgereel.v1.Credentials
-	(*RelayedMessage)(nil),         // 2: edgereel.v1.RelayedMessage
-	(*ClaimRequest)(nil),           // 3: edgereel.v1.ClaimRequest
-	(*ClaimResponse)(nil),          // 4: edgereel.v1.ClaimResponse
-	(*OpenClaimedRequest)(nil),     // 5: edgereel.v1.OpenClaimedRequest
-	(*FindPlayerRequest)(nil),      // 6: edgereel.v1.FindPlayerRequest
-	(*FindPlayerResponse)(nil),     // 7: edgereel.v1.FindPlayerResponse
-	(*PlayerOrder)(nil),            // 8: edgereel.v1.PlayerOrder
-	(*BlockChange)(nil),            // 9: edgereel.v1.BlockChange
-	(*BlockRecords)(nil),           // 10: edgereel.v1.BlockRecords
-	(*BlockWalletRequest)(nil),     // 11: edgereel.v1.BlockWalletRequest
-	(*CheckLaunchRequest)(nil),     // 12: edgereel.v1.CheckLaunchRequest
-	(*CheckLaunchResponse)(nil),    // 13: edgereel.v1.CheckLaunchResponse
-	(*Principal)(nil),              // 14: edgereel.v1.Principal
-	(*ForwardedReply)(nil),         // 15: edgereel.v1.ForwardedReply
-	(*ForwardedError)(nil),         // 16: edgereel.v1.ForwardedError
-	(*ClockRequest)(nil),           // 17: edgereel.v1.ClockRequest
-	(*ClockReply)(nil),             // 18: edgereel.v1.ClockReply
-	(*MarkRequest)(nil),            // 19: edgereel.v1.MarkRequest
-	(*MarkReply)(nil),              // 20: edgereel.v1.MarkReply
-	(*MemberMark)(nil),             // 21: edgereel.v1.MemberMark
-	(*HasRequest)(nil),             // 22: edgereel.v1.HasRequest
-	(*HasReply)(nil),               // 23: edgereel.v1.HasReply
-	(*SegmentRequest)(nil),         // 24: edgereel.v1.SegmentRequest
-	(*SegmentReply)(nil),           // 25: edgereel.v1.SegmentReply
-	(*RegistryCommand)(nil),        // 26: edgereel.v1.RegistryCommand
-	(*RegistryReply)(nil),          // 27: edgereel.v1.RegistryReply
-	(*RegistryStateRequest)(nil),   // 28: edgereel.v1.RegistryStateRequest
-	(*RegistryStateReply)(nil),     // 29: edgereel.v1.RegistryStateReply
-	(*TalliesRequest)(nil),         // 30: edgereel.v1.TalliesRequest
-	(*TalliesReply)(nil),           // 31: edgereel.v1.TalliesReply
-	(*ShardTallies)(nil),           // 32: edgereel.v1.ShardTallies
-	(*BucketTally)(nil),            // 33: edgereel.v1.BucketTally
-	(*EvaluationTimes)(nil),        // 34: edgereel.v1.EvaluationTimes
-	(*SyncOperatorRequest)(nil),    // 35: edgereel.v1.SyncOperatorRequest
-	(*SyncOperatorResponse)(nil),   // 36: edgereel.v1.SyncOperatorResponse
-	(*ReadDirectoryRequest)(nil),   // 37: edgereel.v1.ReadDirectoryRequest
-	(*ReadDirectoryResponse)(nil),  // 38: edgereel.v1.ReadDirectoryResponse
-	(*LinkWalletsRequest)(nil),     // 39: edgereel.v1.LinkWalletsRequest
-	(*LinkWalletsResponse)(nil),    // 40: edgereel.v1.LinkWalletsResponse
-	(*ExchangeLimitsRequest)(nil),  // 41: edgereel.v1.ExchangeLimitsRequest
-	(*ExchangeLimitsResponse)(nil), // 42: edgereel.v1.ExchangeLimitsResponse
-	(*SignOutWalletRequest)(nil),   // 43: edgereel.v1.SignOutWalletRequest
-	(*CloseWalletRequest)(nil),     // 44: edgereel.v1.CloseWalletRequest
-	(*CloseWalletResponse)(nil),    // 45: edgereel.v1.CloseWalletResponse
-	(*EraseReasonsRequest)(nil),    // 46: edgereel.v1.EraseReasonsRequest
-	(*UnlinkWalletRequest)(nil),    // 47: edgereel.v1.UnlinkWalletRequest
-	(*UnlinkWalletResponse)(nil),   // 48: edgereel.v1.UnlinkWalletResponse
-	(*SetCasinoTokenRequest)(nil),  // 49: edgereel.v1.SetCasinoTokenRequest
-	(*SetCasinoTokenResponse)(nil), // 50: edgereel.v1.SetCasinoTokenResponse
-	(*BlockRecord)(nil),            // 51: edgereel.v1.BlockRecord
-	(*Position)(nil),               // 52: edgereel.v1.Position
-	(*ErrorDetail)(nil),            // 53: edgereel.v1.ErrorDetail
-	(*ShardRelease)(nil),           // 54: edgereel.v1.ShardRelease
-	(*ErasePlayerRequest)(nil),     // 55: edgereel.v1.ErasePlayerRequest
+	(*Forwarded)(nil),               // 0: edgereel.v1.Forwarded
+	(*Credentials)(nil),             // 1: edgereel.v1.Credentials
+	(*RelayedMessage)(nil),          // 2: edgereel.v1.RelayedMessage
+	(*ClaimRequest)(nil),            // 3: edgereel.v1.ClaimRequest
+	(*ClaimResponse)(nil),           // 4: edgereel.v1.ClaimResponse
+	(*OpenClaimedRequest)(nil),      // 5: edgereel.v1.OpenClaimedRequest
+	(*FindPlayerRequest)(nil),       // 6: edgereel.v1.FindPlayerRequest
+	(*FindPlayerResponse)(nil),      // 7: edgereel.v1.FindPlayerResponse
+	(*FindPlayersRequest)(nil),      // 8: edgereel.v1.FindPlayersRequest
+	(*FindPlayersResponse)(nil),     // 9: edgereel.v1.FindPlayersResponse
+	(*PlayerOrder)(nil),             // 10: edgereel.v1.PlayerOrder
+	(*BlockChange)(nil),             // 11: edgereel.v1.BlockChange
+	(*BlockRecords)(nil),            // 12: edgereel.v1.BlockRecords
+	(*BlockWalletRequest)(nil),      // 13: edgereel.v1.BlockWalletRequest
+	(*CheckLaunchRequest)(nil),      // 14: edgereel.v1.CheckLaunchRequest
+	(*CheckLaunchResponse)(nil),     // 15: edgereel.v1.CheckLaunchResponse
+	(*Principal)(nil),               // 16: edgereel.v1.Principal
+	(*ForwardedReply)(nil),          // 17: edgereel.v1.ForwardedReply
+	(*ForwardedError)(nil),          // 18: edgereel.v1.ForwardedError
+	(*ClockRequest)(nil),            // 19: edgereel.v1.ClockRequest
+	(*ClockReply)(nil),              // 20: edgereel.v1.ClockReply
+	(*MarkRequest)(nil),             // 21: edgereel.v1.MarkRequest
+	(*MarkReply)(nil),               // 22: edgereel.v1.MarkReply
+	(*MemberMark)(nil),              // 23: edgereel.v1.MemberMark
+	(*HasRequest)(nil),              // 24: edgereel.v1.HasRequest
+	(*HasReply)(nil),                // 25: edgereel.v1.HasReply
+	(*SegmentRequest)(nil),          // 26: edgereel.v1.SegmentRequest
+	(*SegmentReply)(nil),            // 27: edgereel.v1.SegmentReply
+	(*RegistryCommand)(nil),         // 28: edgereel.v1.RegistryCommand
+	(*RegistryReply)(nil),           // 29: edgereel.v1.RegistryReply
+	(*RegistryStateRequest)(nil),    // 30: edgereel.v1.RegistryStateRequest
+	(*RegistryStateReply)(nil),      // 31: edgereel.v1.RegistryStateReply
+	(*TalliesRequest)(nil),          // 32: edgereel.v1.TalliesRequest
+	(*TalliesReply)(nil),            // 33: edgereel.v1.TalliesReply
+	(*ShardTallies)(nil),            // 34: edgereel.v1.ShardTallies
+	(*BucketTally)(nil),             // 35: edgereel.v1.BucketTally
+	(*EvaluationTimes)(nil),         // 36: edgereel.v1.EvaluationTimes
+	(*SyncOperatorRequest)(nil),     // 37: edgereel.v1.SyncOperatorRequest
+	(*SyncOperatorResponse)(nil),    // 38: edgereel.v1.SyncOperatorResponse
+	(*ReadDirectoryRequest)(nil),    // 39: edgereel.v1.ReadDirectoryRequest
+	(*ReadDirectoryResponse)(nil),   // 40: edgereel.v1.ReadDirectoryResponse
+	(*LinkWalletsRequest)(nil),      // 41: edgereel.v1.LinkWalletsRequest
+	(*LinkWalletsResponse)(nil),     // 42: edgereel.v1.LinkWalletsResponse
+	(*ExchangeLimitsRequest)(nil),   // 43: edgereel.v1.ExchangeLimitsRequest
+	(*ExchangeLimitsResponse)(nil),  // 44: edgereel.v1.ExchangeLimitsResponse
+	(*SignOutWalletRequest)(nil),    // 45: edgereel.v1.SignOutWalletRequest
+	(*CloseWalletRequest)(nil),      // 46: edgereel.v1.CloseWalletRequest
+	(*CloseWalletResponse)(nil),     // 47: edgereel.v1.CloseWalletResponse
+	(*EraseReasonsRequest)(nil),     // 48: edgereel.v1.EraseReasonsRequest
+	(*UnlinkWalletRequest)(nil),     // 49: edgereel.v1.UnlinkWalletRequest
+	(*UnlinkWalletResponse)(nil),    // 50: edgereel.v1.UnlinkWalletResponse
+	(*SetCasinoTokenRequest)(nil),   // 51: edgereel.v1.SetCasinoTokenRequest
+	(*SetCasinoTokenResponse)(nil),  // 52: edgereel.v1.SetCasinoTokenResponse
+	(*FindPlayersRequest_Item)(nil), // 53: edgereel.v1.FindPlayersRequest.Item
+	nil,                             // 54: edgereel.v1.FindPlayersResponse.ResultsEntry
+	(*BlockRecord)(nil),             // 55: edgereel.v1.BlockRecord
+	(*Position)(nil),                // 56: edgereel.v1.Position
+	(*ErrorDetail)(nil),             // 57: edgereel.v1.ErrorDetail
+	(*ShardRelease)(nil),            // 58: edgereel.v1.ShardRelease
+	(*ErasePlayerRequest)(nil),      // 59: edgereel.v1.ErasePlayerRequest
 }
 var file_edgereel_v1_mesh_proto_depIdxs = []int32{
-	14, // 0: edgereel.v1.Forwarded.principal:type_name -> edgereel.v1.Principal
+	16, // 0: edgereel.v1.Forwarded.principal:type_name -> edgereel.v1.Principal
 	1,  // 1: edgereel.v1.Forwarded.credentials:type_name -> edgereel.v1.Credentials
-	8,  // 2: edgereel.v1.FindPlayerRequest.order:type_name -> edgereel.v1.PlayerOrder
-	10, // 3: edgereel.v1.FindPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecords
-	9,  // 4: edgereel.v1.PlayerOrder.change:type_name -> edgereel.v1.BlockChange
-	10, // 5: edgereel.v1.PlayerOrder.copy:type_name -> edgereel.v1.BlockRecords
-	51, // 6: edgereel.v1.BlockRecords.records:type_name -> edgereel.v1.BlockRecord
-	8,  // 7: edgereel.v1.BlockWalletRequest.order:type_name -> edgereel.v1.PlayerOrder
-	52, // 8: edgereel.v1.CheckLaunchResponse.position:type_name -> edgereel.v1.Position
-	16, // 9: edgereel.v1.ForwardedReply.error:type_name -> edgereel.v1.ForwardedError
-	53, // 10: edgereel.v1.ForwardedError.detail:type_name -> edgereel.v1.ErrorDetail
-	21, // 11: edgereel.v1.MarkRequest.marks:type_name -> edgereel.v1.MemberMark
-	21, // 12: edgereel.v1.MarkReply.marks:type_name -> edgereel.v1.MemberMark
-	53, // 13: edgereel.v1.RegistryReply.refusal:type_name -> edgereel.v1.ErrorDetail
-	32, // 14: edgereel.v1.TalliesReply.shards:type_name -> edgereel.v1.ShardTallies
-	34, // 15: edgereel.v1.TalliesReply.times:type_name -> edgereel.v1.EvaluationTimes
-	54, // 16: edgereel.v1.ShardTallies.release:type_name -> edgereel.v1.ShardRelease
-	33, // 17: edgereel.v1.ShardTallies.buckets:type_name -> edgereel.v1.BucketTally
-	33, // 18: edgereel.v1.ShardTallies.begun:type_name -> edgereel.v1.BucketTally
-	52, // 19: edgereel.v1.SyncOperatorResponse.position:type_name -> edgereel.v1.Position
-	55, // 20: edgereel.v1.CloseWalletRequest.erasure:type_name -> edgereel.v1.ErasePlayerRequest
-	55, // 21: edgereel.v1.EraseReasonsRequest.erasure:type_name -> edgereel.v1.ErasePlayerRequest
-	22, // [22:22] is the sub-list for method output_type
-	22, // [22:22] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	10, // 2: edgereel.v1.FindPlayerRequest.order:type_name -> edgereel.v1.PlayerOrder
+	12, // 3: edgereel.v1.FindPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecords
+	53, // 4: edgereel.v1.FindPlayersRequest.items:type_name -> edgereel.v1.FindPlayersRequest.Item
+	10, // 5: edgereel.v1.FindPlayersRequest.orders:type_name -> edgereel.v1.PlayerOrder
+	54, // 6: edgereel.v1.FindPlayersResponse.results:type_name -> edgereel.v1.FindPlayersResponse.ResultsEntry
+	11, // 7: edgereel.v1.PlayerOrder.change:type_name -> edgereel.v1.BlockChange
+	12, // 8: edgereel.v1.PlayerOrder.copy:type_name -> edgereel.v1.BlockRecords
+	55, // 9: edgereel.v1.BlockRecords.records:type_name -> edgereel.v1.BlockRecord
+	10, // 10: edgereel.v1.BlockWalletRequest.order:type_name -> edgereel.v1.PlayerOrder
+	56, // 11: edgereel.v1.CheckLaunchResponse.position:type_name -> edgereel.v1.Position
+	18, // 12: edgereel.v1.ForwardedReply.error:type_name -> edgereel.v1.ForwardedError
+	57, // 13: edgereel.v1.ForwardedError.detail:type_name -> edgereel.v1.ErrorDetail
+	23, // 14: edgereel.v1.MarkRequest.marks:type_name -> edgereel.v1.MemberMark
+	23, // 15: edgereel.v1.MarkReply.marks:type_name -> edgereel.v1.MemberMark
+	57, // 16: edgereel.v1.RegistryReply.refusal:type_name -> edgereel.v1.ErrorDetail
+	34, // 17: edgereel.v1.TalliesReply.shards:type_name -> edgereel.v1.ShardTallies
+	36, // 18: edgereel.v1.TalliesReply.times:type_name -> edgereel.v1.EvaluationTimes
+	58, // 19: edgereel.v1.ShardTallies.release:type_name -> edgereel.v1.ShardRelease
+	35, // 20: edgereel.v1.ShardTallies.buckets:type_name -> edgereel.v1.BucketTally
+	35, // 21: edgereel.v1.ShardTallies.begun:type_name -> edgereel.v1.BucketTally
+	56, // 22: edgereel.v1.SyncOperatorResponse.position:type_name -> edgereel.v1.Position
+	59, // 23: edgereel.v1.CloseWalletRequest.erasure:type_name -> edgereel.v1.ErasePlayerRequest
+	59, // 24: edgereel.v1.EraseReasonsRequest.erasure:type_name -> edgereel.v1.ErasePlayerRequest
+	7,  // 25: edgereel.v1.FindPlayersResponse.ResultsEntry.value:type_name -> edgereel.v1.FindPlayerResponse
+	26, // [26:26] is the sub-list for method output_type
+	26, // [26:26] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_mesh_proto_init() }
@@ -3849,7 +4031,7 @@ func file_edgereel_v1_mesh_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_mesh_proto_rawDesc), len(file_edgereel_v1_mesh_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   51,
+			NumMessages:   55,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

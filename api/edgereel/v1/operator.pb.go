@@ -2115,8 +2115,11 @@ type BlockPlayerRequest struct {
 	SelfExclusion bool `protobuf:"varint,9,opt,name=self_exclusion,json=selfExclusion,proto3" json:"self_exclusion,omitempty"`
 	// Accept a player who has no wallet. self_exclusion implies this.
 	AllowUnknownPlayer bool `protobuf:"varint,10,opt,name=allow_unknown_player,json=allowUnknownPlayer,proto3" json:"allow_unknown_player,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// Instead of player, up to 100 players who each get this block. Check unconfirmed_players
+	// in the response. Nodes up to v0.5.0 reject such a request.
+	Players       []string `protobuf:"bytes,11,rep,name=players,proto3" json:"players,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *BlockPlayerRequest) Reset() {
@@ -2219,13 +2222,25 @@ func (x *BlockPlayerRequest) GetAllowUnknownPlayer() bool {
 	return false
 }
 
+func (x *BlockPlayerRequest) GetPlayers() []string {
+	if x != nil {
+		return x.Players
+	}
+	return nil
+}
+
 type BlockPlayerResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Wallets []*BlockedWallet       `protobuf:"bytes,1,rep,name=wallets,proto3" json:"wallets,omitempty"`
 	// The player's blocks that are now in force.
-	Blocks        []*BlockRecord `protobuf:"bytes,2,rep,name=blocks,proto3" json:"blocks,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Blocks []*BlockRecord `protobuf:"bytes,2,rep,name=blocks,proto3" json:"blocks,omitempty"`
+	// Those of players who may not be blocked. Repeat the request with each of them as player,
+	// which completes the block or returns the error.
+	UnconfirmedPlayers []string `protobuf:"bytes,3,rep,name=unconfirmed_players,json=unconfirmedPlayers,proto3" json:"unconfirmed_players,omitempty"`
+	// Those of players who are blocked and have no wallet.
+	PlayersWithoutWallet []string `protobuf:"bytes,4,rep,name=players_without_wallet,json=playersWithoutWallet,proto3" json:"players_without_wallet,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *BlockPlayerResponse) Reset() {
@@ -2268,6 +2283,20 @@ func (x *BlockPlayerResponse) GetWallets() []*BlockedWallet {
 func (x *BlockPlayerResponse) GetBlocks() []*BlockRecord {
 	if x != nil {
 		return x.Blocks
+	}
+	return nil
+}
+
+func (x *BlockPlayerResponse) GetUnconfirmedPlayers() []string {
+	if x != nil {
+		return x.UnconfirmedPlayers
+	}
+	return nil
+}
+
+func (x *BlockPlayerResponse) GetPlayersWithoutWallet() []string {
+	if x != nil {
+		return x.PlayersWithoutWallet
 	}
 	return nil
 }
@@ -3536,7 +3565,7 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\vwithdrawals\x18\x03 \x01(\bR\vwithdrawals\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x16\n" +
 	"\x06person\x18\x05 \x01(\tR\x06person\x12\x17\n" +
-	"\atime_ms\x18\x06 \x01(\x03R\x06timeMs\"\xc7\x02\n" +
+	"\atime_ms\x18\x06 \x01(\x03R\x06timeMs\"\xe1\x02\n" +
 	"\x12BlockPlayerRequest\x12\x16\n" +
 	"\x06player\x18\x01 \x01(\tR\x06player\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -3548,10 +3577,13 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\buntil_ms\x18\b \x01(\x03R\auntilMs\x12%\n" +
 	"\x0eself_exclusion\x18\t \x01(\bR\rselfExclusion\x120\n" +
 	"\x14allow_unknown_player\x18\n" +
-	" \x01(\bR\x12allowUnknownPlayer\"}\n" +
+	" \x01(\bR\x12allowUnknownPlayer\x12\x18\n" +
+	"\aplayers\x18\v \x03(\tR\aplayers\"\xe4\x01\n" +
 	"\x13BlockPlayerResponse\x124\n" +
 	"\awallets\x18\x01 \x03(\v2\x1a.edgereel.v1.BlockedWalletR\awallets\x120\n" +
-	"\x06blocks\x18\x02 \x03(\v2\x18.edgereel.v1.BlockRecordR\x06blocks\"\x8b\x01\n" +
+	"\x06blocks\x18\x02 \x03(\v2\x18.edgereel.v1.BlockRecordR\x06blocks\x12/\n" +
+	"\x13unconfirmed_players\x18\x03 \x03(\tR\x12unconfirmedPlayers\x124\n" +
+	"\x16players_without_wallet\x18\x04 \x03(\tR\x14playersWithoutWallet\"\x8b\x01\n" +
 	"\x14UnblockPlayerRequest\x12\x16\n" +
 	"\x06player\x18\x01 \x01(\tR\x06player\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +

@@ -34,10 +34,10 @@ export interface StatementLine { walletSeq: string; timeMs: string; kind: string
 export interface LookUpTransactionResponse { state: string; meaning: string; wallet: string; currency: string; exponent: number; transaction: StatementLine; reversal: StatementLine; position: Position; undone: boolean }
 export interface GetStatementRequest { wallet: string; fromMs: string; toMs: string; limit: number; cursor: string; newestFirst: boolean }
 export interface GetStatementResponse { wallet: string; currency: string; exponent: number; openingMinor: string; closingMinor: string; lines: StatementLine[]; nextCursor: string; earlier: string; position: Position; seamless: boolean; beginsMs: string }
-export interface BlockPlayerRequest { player: string; key: string; person: string; reason: string; allowDeposits: boolean; freezeMoney: boolean; blockId: string; untilMs: string; selfExclusion: boolean; allowUnknownPlayer: boolean }
+export interface BlockPlayerRequest { player: string; key: string; person: string; reason: string; allowDeposits: boolean; freezeMoney: boolean; blockId: string; untilMs: string; selfExclusion: boolean; allowUnknownPlayer: boolean; players: string[] }
 export interface BlockedWallet { wallet: Wallet; position: Position; block: PlayerBlock; sessionsEnded: number }
 export interface BlockRecord { blockId: string; deposits: boolean; withdrawals: boolean; selfExclusion: boolean; untilMs: string; reason: string; person: string; timeMs: string; needsId: boolean; expires: boolean; active: boolean }
-export interface BlockPlayerResponse { wallets: BlockedWallet[]; blocks: BlockRecord[] }
+export interface BlockPlayerResponse { wallets: BlockedWallet[]; blocks: BlockRecord[]; unconfirmedPlayers: string[]; playersWithoutWallet: string[] }
 export interface UnblockPlayerRequest { player: string; key: string; person: string; reason: string; blockId: string }
 export interface UnblockPlayerResponse { wallets: BlockedWallet[]; blocks: BlockRecord[] }
 export interface ListOpenRoundsRequest { minAgeSeconds: string; limit: number }

@@ -89,9 +89,8 @@ func (f *campaignFlags) run(ctx context.Context, std *streams, words progressWor
 // sendAll stops after an error that is not specific to one player, such as an unknown game or
 // an outage, because the rest of the list would fail too.
 func (r *campaignReport) sendAll(ctx context.Context, players []string, send func(player string) (recipientReport, error)) {
-	const concurrentCalls = 16
 	var calls errgroup.Group
-	calls.SetLimit(concurrentCalls)
+	calls.SetLimit(bulkCalls)
 	var failed atomic.Int64
 	var stop atomic.Bool
 	results, sent := make([]recipientReport, len(players)), 0

@@ -28,7 +28,7 @@ func TestReadPlayerList(t *testing.T) {
 }
 
 func TestCampaign_StopsOnlyIfEverybodyWouldFail(t *testing.T) {
-	players := slices.Repeat([]string{"anna"}, 100)
+	players := slices.Repeat([]string{"anna"}, 4*bulkCalls)
 	for code, stops := range map[string]bool{"player_blocked": false, "unknown_game": true} {
 		var r campaignReport
 		r.sendAll(t.Context(), players, func(string) (recipientReport, error) {

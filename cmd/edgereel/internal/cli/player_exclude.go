@@ -3,16 +3,11 @@ package cli
 import (
 	"bufio"
 	"context"
-	"crypto/rand"
 	"fmt"
 	"os"
 	"strconv"
 	"strings"
-	"sync/atomic"
 
-	"golang.org/x/sync/errgroup"
-
-	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 )
 
@@ -32,8 +27,9 @@ type playerExclude struct {
 // Help is shown by --help.
 func (*playerExclude) Help() string {
 	return `Nobody can lift these self-exclusions early. The players need no wallets. The command
-names those without one, and the ids that a spreadsheet has probably changed. Loading a
-list again is safe: it can extend a term, but never shortens one.
+names the ids that a spreadsheet has probably changed, and those that it cannot check
+because they have no wallet. Repeat it daily with --dry-run to check those later. Loading
+a list again is safe: it can extend a term, but never shortens one.
 
 Exit codes: 0 all excluded, 10 some ids were probably changed (the others are excluded),
 11 excluded but not compared, 1 rejected or incomplete (run it again), 2 usage.
@@ -58,7 +54,7 @@ func (p *playerExclude) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	defer closeClient(c)
-	operator := c.Operator(file.OperatorToken)
+	operator := func() *client.Operator { return c.Operator(file.OperatorToken) } // one for each goroutine
 	// A failed comparison must not keep the players from being excluded.
 	matches, err := matchPlayers(ctx, operator, ids)
 	if err != nil && (p.DryRun || ctx.Err() != nil) {
@@ -110,37 +106,6 @@ func confirmExclusion(ctx context.Context, std *streams, preview *exclusionRepor
 	case <-ctx.Done():
 	}
 	return fmt.Errorf("%w: type %d, or pass --yes to run without a prompt", errNotConfirmed, preview.Players)
-}
-
-// exclude blocks the players, and notes which of them have no wallet at that time.
-func (p *playerExclude) exclude(ctx context.Context, std *streams, operator *client.Operator, players []listedPlayer, untilMS int64) error {
-	const concurrentCalls = 16
-	calls, running := errgroup.WithContext(ctx)
-	calls.SetLimit(concurrentCalls)
-	shown := startProgress(std.err, progressWords{"excluding", "excluded", "players"}, len(players), !p.JSON && isTerminal(std.err))
-	defer shown.end()
-	var done atomic.Int64
-	for i, player := range players {
-		calls.Go(func() error {
-			if err := running.Err(); err != nil {
-				return err
-			}
-			res, err := operator.BlockPlayer(ctx, &edgereelv1.BlockPlayerRequest{
-				Player: player.id, Key: rand.Text(), Person: p.Person, Reason: p.Reason, BlockId: p.ID, UntilMs: untilMS, SelfExclusion: true,
-			})
-			if err != nil {
-				return fmt.Errorf("%w (player %q)", err, player.id)
-			}
-			players[i].noWallet = len(res.GetWallets()) == 0
-			done.Add(1)
-			shown.add(1)
-			return nil
-		})
-	}
-	if err := calls.Wait(); err != nil {
-		return fmt.Errorf("%w; %d of %d players were excluded, so load the list again", err, done.Load(), len(players))
-	}
-	return nil
 }
 
 func (p *playerExclude) read(std *streams) ([]string, error) {

@@ -8,6 +8,8 @@ import (
 	"io"
 	"slices"
 
+	"golang.org/x/sync/errgroup"
+
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 )
@@ -17,7 +19,7 @@ type exclusionReport struct {
 	Schema           int          `json:"schema"`
 	Players          int          `json:"players"` // the number of ids that were or would be excluded
 	WithoutWallet    int          `json:"without_wallet"`
-	WithoutWalletIDs []string     `json:"without_wallet_ids"` // in the order of the file
+	WithoutWalletIDs []string     `json:"without_wallet_ids"` // the ids that could not be checked against a wallet, in the order of the file
 	Doubtful         []doubtfulID `json:"doubtful"`           // the ids that a spreadsheet may have changed
 	NotCompared      string       `json:"not_compared"`       // empty, or why similar ids could not be looked for
 	DryRun           bool         `json:"dry_run"`
@@ -43,21 +45,25 @@ type listedPlayer struct {
 	noWallet bool
 }
 
-// matchPlayers returns one element for each id. After an error, the remaining ones are nil.
-func matchPlayers(ctx context.Context, operator *client.Operator, ids []string) ([]*edgereelv1.PlayerMatch, error) {
+// matchPlayers returns one element for each id. After an error, some of them are nil.
+func matchPlayers(ctx context.Context, operator func() *client.Operator, ids []string) ([]*edgereelv1.PlayerMatch, error) {
 	const idsPerCall = 400 // so many of the longest ids fit into a request
-	matches, listID, done := make([]*edgereelv1.PlayerMatch, len(ids)), rand.Text(), 0
-	for part := range slices.Chunk(ids, idsPerCall) {
-		res, err := operator.MatchPlayers(ctx, &edgereelv1.MatchPlayersRequest{Players: part, ListId: listID})
-		if err != nil {
-			return matches, err
-		}
-		if len(res.GetMatches()) != len(part) {
-			return matches, fmt.Errorf("the node compared %d of %d ids", len(res.GetMatches()), len(part))
-		}
-		done += copy(matches[done:], res.GetMatches())
+	const concurrentCalls = 4
+	matches, listID := make([]*edgereelv1.PlayerMatch, len(ids)), rand.Text()
+	calls, ctx := errgroup.WithContext(ctx)
+	calls.SetLimit(concurrentCalls)
+	for first := 0; first < len(ids); first += idsPerCall {
+		part := ids[first:min(first+idsPerCall, len(ids))]
+		calls.Go(func() error {
+			res, err := operator().MatchPlayers(ctx, &edgereelv1.MatchPlayersRequest{Players: part, ListId: listID})
+			if err == nil && len(res.GetMatches()) != len(part) {
+				return fmt.Errorf("the node compared %d of %d ids", len(res.GetMatches()), len(part))
+			}
+			copy(matches[first:], res.GetMatches())
+			return err
+		})
 	}
-	return matches, nil
+	return matches, calls.Wait()
 }
 
 // newExclusionList keeps an id that resembles another player's, because it may be right. It never
@@ -112,6 +118,9 @@ func (r *exclusionReport) print(to io.Writer) error {
 	out := bufio.NewWriter(to)
 	for _, id := range r.WithoutWalletIDs {
 		fmt.Fprintf(out, "No wallet: %s\n", printable(id))
+	}
+	if r.WithoutWallet > 0 {
+		fmt.Fprintln(out, "These ids could not be checked against a wallet. If one is misspelled, its player can open a wallet and play, so repeat this command daily with --dry-run.")
 	}
 	for _, d := range r.Doubtful {
 		for _, other := range d.Similar {

@@ -47,9 +47,6 @@ id that the ledger does not know, nothing is booked. See docs/reference/reconcil
   edgereel wallet rebook prod-2/undone-cash.csv`
 }
 
-// rebookCalls is the number of concurrent calls.
-const rebookCalls = 16
-
 // Run repeats the payments.
 func (w *walletRebook) Run(ctx context.Context, std *streams) error {
 	rows, err := w.read(std.in)
@@ -105,7 +102,7 @@ func (w *walletRebook) read(stdin io.Reader) ([]reconcile.UndonePayment, error) 
 func (r *rebookReport) findDue(ctx context.Context, operator func() *client.Operator, rows []reconcile.UndonePayment) (map[string][]reconcile.UndonePayment, error) {
 	found := make([]*edgereelv1.LookUpTransactionResponse, len(rows))
 	calls, ctx := errgroup.WithContext(ctx)
-	calls.SetLimit(rebookCalls)
+	calls.SetLimit(bulkCalls)
 	for i, p := range rows {
 		if p.Operator == r.Operator {
 			calls.Go(func() (err error) {
@@ -144,7 +141,7 @@ func (r *rebookReport) findDue(ctx context.Context, operator func() *client.Oper
 // rebookAll stops at the first failure, because a wallet's later payments may depend on that one.
 func rebookAll(ctx context.Context, operator func() *client.Operator, due map[string][]reconcile.UndonePayment) error {
 	calls, failed := errgroup.WithContext(ctx)
-	calls.SetLimit(rebookCalls)
+	calls.SetLimit(bulkCalls)
 	for _, payments := range due {
 		calls.Go(func() error {
 			for _, p := range payments {

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/cli"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
@@ -59,7 +61,8 @@ func TestPlayerExclude_ListFromASpreadsheet(t *testing.T) {
 				t.Errorf("with %q, got %s, want %s", flags, got, want)
 			}
 		}
-		wantOutput(0, command("newcomer|1277003"), "No wallet: newcomer\nPlayers excluded: 2 (1 without a wallet).\n")
+		wantOutput(0, command("newcomer|1277003"), "No wallet: newcomer\nThese ids could not be checked")
+		wantOutput(0, command("newcomer|1277003"), "Players excluded: 2 (1 without a wallet).\n")
 		wantOutput(0, command("77001", "--allow-similar"), `NOT EXCLUDED: "0077001"`)
 		run(t, cli.ExitUsage, command("user|1.23457E+11", "--allow-similar")...)
 		var long strings.Builder
@@ -71,5 +74,17 @@ func TestPlayerExclude_ListFromASpreadsheet(t *testing.T) {
 
 		wantOutput(0, command("user|77001|0077001|McKay|José|7"), `means "7" and not "07"`)
 		wantBlocked("1277003", "newcomer", "user", "0077001", "McKay", "José", "7")
+
+		// One player's refusal is named, and does not keep the others of its call from being excluded.
+		c.run("player", "block", "taken", "--id", "exclusion-list", "--allow-unknown-player", "--person", "ben", "--reason", "other terms")
+		if _, errs := run(t, cli.ExitFailed, command("taken|07")...); !strings.Contains(errs, "block_exists") || !strings.Contains(errs, `(player "taken"); at least 1 of 2`) {
+			t.Errorf("got %s", errs)
+		}
+		c.wantExcluded("07", c.open("07", "eu"))
+		for _, req := range []*edgereelv1.BlockPlayerRequest{{Player: "user", Players: players}, {Players: slices.Repeat(players, 15)}} {
+			if _, err := c.BlockPlayer(t.Context(), req); client.CodeOf(err) != "invalid" {
+				t.Errorf("%v: got %v", req, err)
+			}
+		}
 	})
 }
