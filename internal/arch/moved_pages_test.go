@@ -10,44 +10,13 @@ import (
 )
 
 // movedPages maps the former paths under docs that must keep resolving to the pages that
-// replace them. Released help texts, errors, deployment files and generated files name these
-// paths, without anchors, and other sites may link to ARCHITECTURE.md and PROTOCOL.md.
+// replace them. Released files name these paths by a URL of the main branch. A path without a URL
+// resolves in its own release.
 var movedPages = map[string]string{
-	"ARCHITECTURE.md":           "design/ARCHITECTURE.md",
-	"PROTOCOL.md":               "design/PROTOCOL.md",
-	"abi.md":                    "reference/abi.md",
-	"analytics-deployment.md":   "reference/analytics.md",
-	"backup-schedule.md":        "operate/backup.md",
-	"backup.md":                 "operate/backup.md",
-	"brands.md":                 "reference/brands.md",
-	"casino/brands.md":          "reference/brands.md",
-	"casino/frame-messages.md":  "reference/browser.md",
-	"casino/free-rounds.md":     "casino/promotions.md",
-	"casino/launch.md":          "reference/browser.md",
-	"casino/signed-requests.md": "reference/access.md",
-	"casino/staff.md":           "reference/access.md",
-	"change-feed.md":            "data/change-feed.md",
-	"data/analytics.md":         "reference/analytics.md",
-	"errors.md":                 "reference/errors.md",
-	"free-rounds.md":            "casino/promotions.md",
-	"game-checks.md":            "reference/game-checks.md",
-	"kubernetes.md":             "operate/kubernetes.md",
-	"launch.md":                 "reference/browser.md",
-	"node-yaml.md":              "reference/node-yaml.md",
-	"operate.md":                "operate/install.md",
-	"operate/keys.md":           "operate/members.md",
-	"operate/reconcile.md":      "reference/reconcile.md",
-	"operate/rtp-alarms.md":     "operate/monitoring.md",
-	"operate/takeover.md":       "reference/takeover.md",
-	"report-schema.md":          "reference/report-schema.md",
-	"scaling.md":                "operate/members.md",
-	"signed-requests.md":        "reference/access.md",
-	"staff.md":                  "reference/access.md",
-	"studio-guide.md":           "studio/guide.md",
-	"studio/game-checks.md":     "reference/game-checks.md",
-	"studio/rules.md":           "reference/game-releases.md",
-	"studio/stake-engine.md":    "reference/game-releases.md",
-	"wrapped-keys.md":           "operate/members.md",
+	"analytics-deployment.md": "reference/analytics.md",
+	"backup-schedule.md":      "operate/backup.md",
+	"data/analytics.md":       "reference/analytics.md",
+	"operate.md":              "operate/install.md",
 }
 
 // releasedPages are the pages and headings that releases name and that have not moved.
@@ -55,7 +24,7 @@ var releasedPages = []string{
 	"casino/seamless-wallet.md", "data/change-feed.md", "data/proofs.md", "design/ARCHITECTURE.md",
 	"operate/backup.md#schedule-the-drill", "operate/disasters.md", "operate/install.md",
 	"operate/kubernetes.md", "operate/members.md", "operate/monitoring.md",
-	"reference/abi.md", "reference/errors.md", "reference/node-yaml.md", "reference/report-schema.md",
+	"reference/abi.md", "reference/analytics.md", "reference/errors.md", "reference/node-yaml.md", "reference/report-schema.md",
 }
 
 // topPages are the only real pages outside the readers' directories. Released help texts name

@@ -141,3 +141,17 @@ func definedTests(files map[string][]byte) map[string]bool {
 	}
 	return tests
 }
+
+// A second copy of the plan would miss the safe settings that the first one gains.
+func TestPages_OneExamplePlan(t *testing.T) {
+	wholePlan := regexp.MustCompile("\ncluster: [^`]*\nnodes:")
+	var pages []string
+	for name, content := range committedFiles(t) {
+		if strings.HasPrefix(name, "docs/") && wholePlan.Match(content) {
+			pages = append(pages, name)
+		}
+	}
+	if !slices.Equal(pages, []string{"docs/operate/install.md"}) {
+		t.Errorf("%q have a plan: link to that of the installation guide", pages)
+	}
+}

@@ -73,9 +73,9 @@ edgereel backup now
   --time $(($(cat time.txt) - 1)) --wait 0s --yes --json > restore.json
 grep card-1 prod-3/undone-cash.csv
 `},
-		{kind: "node", script: `edgereel node --config prod-3/nodes/eu-1/node.yaml
-edgereel node --config prod-3/nodes/us-1/node.yaml
-edgereel node --config prod-3/nodes/ap-1/node.yaml
+		{kind: "node", script: `edgereel node --config prod-3/nodes/eu-west-1/node.yaml
+edgereel node --config prod-3/nodes/us-east-1/node.yaml
+edgereel node --config prod-3/nodes/ap-south-1/node.yaml
 `},
 	}
 	for _, b := range examples {
@@ -114,6 +114,8 @@ func guideBlocks(t *testing.T) map[string][]block {
 			all[page] = pageBlocks(t, page, "")
 		}
 	}
+	plan, _, _ := strings.Cut(all["operate/install.md"][0].script, "edgereel cluster init")
+	all["operate/backup.md"] = slices.Insert(all["operate/backup.md"], 0, block{script: plan})
 	continued := map[string][]block{"operate/install.md": {firstPlayers}}
 	for first, parts := range continuations {
 		for _, part := range parts {

@@ -34,7 +34,7 @@ import (
 //	<!-- run: node -->  each line runs in the background, as on a host of its own
 //	<!-- run: stopped --> as run, once all those have ended
 //
-// `go run ./cmd/edgereel` stands for the built program. $CA, $NODE, $ADMIN,
+// `go run ./cmd/edgereel` stands for the built program. $CA, $NODE, $NODES, $ADMIN,
 // $TOKEN, $WALLET and $OPERATOR_TOKEN are set as cluster.json has them. A file
 // with neither a dev block nor nodes of its own gets a dev. Ports from 7443 on stand for
 // free ones, and an export holds for the blocks below it.
@@ -159,6 +159,9 @@ func (r *reader) runAll(blocks []block) {
 			if _, err := exec.LookPath(program); err != nil && os.Getenv("EDGEREEL_TOOLCHAINS") != "required" {
 				r.t.Logf("line %d is skipped: there is no %s", b.line, program)
 				continue
+			}
+			if strings.Contains(b.script, "def call(") {
+				r.runRetryExample(b)
 			}
 			r.run(b)
 		case "go":
@@ -292,8 +295,12 @@ func (r *reader) variables(b block) []string {
 		return nil
 	}
 	player := r.file.Players[0]
+	var nodes []string
+	for _, n := range r.file.Nodes {
+		nodes = append(nodes, n.API)
+	}
 	env := []string{
-		"CA=" + r.file.CA, "NODE=" + r.file.Nodes[0].API, "ADMIN=" + r.file.Nodes[0].Admin,
+		"CA=" + r.file.CA, "NODES=" + strings.Join(nodes, " "), "NODE=" + r.file.Nodes[0].API, "ADMIN=" + r.file.Nodes[0].Admin,
 		"TOKEN=" + player.Token, "WALLET=" + player.Wallet, "OPERATOR_TOKEN=" + r.file.OperatorToken,
 	}
 	if b.kind == "python" || b.kind == "go" { // a brand's program has no administrator's token

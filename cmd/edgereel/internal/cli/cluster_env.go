@@ -15,7 +15,8 @@ type clusterEnv struct {
 // Help is shown by --help.
 func (*clusterEnv) Help() string {
 	return `Prints shell variables for curl and scripts. NODE and ADMIN are the addresses of the
-first node, and CA is the path of the CA certificate. If the cluster file has them,
+first node, and NODES lists the addresses of all nodes, separated by spaces.
+CA is the path of the CA certificate. If the cluster file has them,
 it also prints OPERATOR_TOKEN, and the TOKEN and WALLET of the first player. The
 tokens are secrets. OPERATOR_TOKEN is the file's own token, which has every role after
 cluster init or dev: never give that one to a brand. dev also writes operator.json, a
@@ -37,6 +38,11 @@ func (c *clusterEnv) Run(std *streams) error {
 	if len(file.Players) > 0 {
 		variables = append(variables, [2]string{"TOKEN", file.Players[0].Token}, [2]string{"WALLET", file.Players[0].Wallet})
 	}
+	var nodes []string
+	for _, n := range file.Nodes {
+		nodes = append(nodes, n.API)
+	}
+	variables = append(variables, [2]string{"NODES", strings.Join(nodes, " ")})
 	for _, v := range variables {
 		if v[1] != "" {
 			fmt.Fprintf(std.out, "export %s=%s\n", v[0], quoted(v[1]))

@@ -32,7 +32,7 @@ func TestClusterEnv(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "cluster.json")
 	token := `a'b "$(exit 3)" c`
 	err := clusterfile.Write(path, &clusterfile.File{
-		CA: "ca.pem", Nodes: []clusterfile.Node{{Node: "n", API: "localhost:1", Admin: "localhost:2"}},
+		CA: "ca.pem", Nodes: []clusterfile.Node{{Node: "n", API: "localhost:1", Admin: "localhost:2"}, {Node: "m", API: "localhost:3"}},
 		Players: []clusterfile.Player{{Player: "p", Wallet: "w", Token: token}},
 	})
 	if err != nil {
@@ -42,9 +42,9 @@ func TestClusterEnv(t *testing.T) {
 	if code := Main(t.Context(), []string{"cluster", "env", "--cluster", path}, strings.NewReader(""), &out, &stderr); code != ExitOK {
 		t.Fatal(stderr.String())
 	}
-	shell := exec.CommandContext(t.Context(), "sh", "-euc", out.String()+`printf '%s|%s|%s|%s' "$NODE" "$WALLET" "$CA" "$TOKEN"`)
+	shell := exec.CommandContext(t.Context(), "sh", "-euc", out.String()+`printf '%s|%s|%s|%s|%s' "$NODE" "$NODES" "$WALLET" "$CA" "$TOKEN"`)
 	got, err := shell.Output()
-	if want := "localhost:1|w|" + filepath.Join(filepath.Dir(path), "ca.pem") + "|" + token; err != nil || string(got) != want {
+	if want := "localhost:1|localhost:1 localhost:3|w|" + filepath.Join(filepath.Dir(path), "ca.pem") + "|" + token; err != nil || string(got) != want {
 		t.Errorf("the shell has %q, want %q: %v", got, want, err)
 	}
 }
