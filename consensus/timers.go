@@ -72,8 +72,8 @@ type Place struct{ Node, Region string }
 
 // FarthestNeeded returns the longest round trip that any leader would need to reach a
 // quorum after any one region is lost. It skips regions whose loss leaves no quorum.
-// If that skips every region, it considers the loss of a single voter instead. It
-// returns false if too few round trips are known.
+// If that skips every region, it considers the loss of a single voter instead. Two voters
+// need each other. It returns false if too few round trips are known.
 func FarthestNeeded(voters []Place, rtt func(a, b string) (time.Duration, bool)) (time.Duration, bool) {
 	majority := len(voters)/2 + 1
 	var farthest time.Duration
@@ -96,6 +96,9 @@ func FarthestNeeded(voters []Place, rtt func(a, b string) (time.Duration, bool))
 		for _, v := range voters {
 			lose(func(p Place) bool { return p.Node == v.Node })
 		}
+	}
+	if len(voters) == 2 {
+		lose(func(Place) bool { return false })
 	}
 	return farthest, known && looked
 }

@@ -41,6 +41,7 @@ func TestFarthestNeeded(t *testing.T) {
 		"2+1": {places("eu1", "eu2", "us1"), 1, true},
 		// All in one region: any one voter may be lost.
 		"one region":     {places("eu1", "eu2", "eu3"), 1, true},
+		"two voters":     {places("us1", "ap1"), 190, true},
 		"one voter":      {places("eu1"), 0, false},
 		"unknown region": {places("eu1", "xx1", "ap1"), 120, false},
 	} {

@@ -18,6 +18,8 @@ type catchUp struct {
 	sending             bool
 	// maxLag is twice the shortest lag since the snapshot. Beyond it, the follower is not gaining.
 	maxLag uint64
+	// outdated was acknowledged before the transfer, perhaps by a replica that has been replaced since.
+	outdated acknowledgement
 }
 
 // InstallSnapshot sends a snapshot.
@@ -25,7 +27,9 @@ func (t *Transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress,
 	if err := t.await(id, args.Term); err != nil {
 		return err
 	}
-	c := catchUp{args.Term, args.LastLogIndex, true, math.MaxUint64}
+	t.mu.Lock()
+	c := catchUp{args.Term, args.LastLogIndex, true, math.MaxUint64, t.acked[id]}
+	t.mu.Unlock()
 	t.setCatchUp(id, c)
 	err := t.Transport.InstallSnapshot(id, target, args, resp, whileWanted{data, t, id, args.Term})
 	t.note(id, false, err)
@@ -56,7 +60,10 @@ func (t *Transport) Compactable(last uint64) uint64 {
 	defer t.mu.Unlock()
 	limit := last
 	for id, c := range t.catchUps {
-		has := min(max(c.snapshotIndex, t.acked[id].index), last)
+		has := min(c.snapshotIndex, last)
+		if a := t.acked[id]; a != c.outdated {
+			has = min(max(has, a.index), last)
+		}
 		if t.checkLeads(c.term) != nil || last-has > c.maxLag {
 			delete(t.catchUps, id)
 			continue

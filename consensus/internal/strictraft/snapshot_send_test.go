@@ -48,6 +48,10 @@ func TestSnapshot_KeepsTheLogWhileTheFollowerGains(t *testing.T) {
 	tr.acknowledge("b", acknowledgement{1, 5000})
 	expect("gaining", 6000, 4999)
 	expect("no longer gaining", 7100, 7100)
+	if err := send(4000, func() { expect("sending to an emptied replica", 7200, 3999) }); err != nil {
+		t.Fatal(err)
+	}
+	expect("installed on an emptied replica", 7300, 3999)
 	if err := send(7000, func() { term++ }); !errors.Is(err, errDeposed) {
 		t.Errorf("a deposed leader's transfer ended with %v", err)
 	}
