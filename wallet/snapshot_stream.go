@@ -53,6 +53,7 @@ type blockWriter struct {
 	out     io.Writer
 	kind    byte
 	body    writer
+	frame   []byte // reused, or each snapshot would leave its own size in garbage
 	written int64
 }
 
@@ -67,9 +68,9 @@ func (b *blockWriter) flush() error {
 	if len(b.body.b) == 0 {
 		return nil
 	}
-	frame := section(nil, b.kind, func(w *writer) { w.b = b.body.b })
+	b.frame = section(b.frame[:0], b.kind, func(w *writer) { w.b = b.body.b })
 	b.body.b = b.body.b[:0]
-	return b.write(frame)
+	return b.write(b.frame)
 }
 
 func (b *blockWriter) full() error {
