@@ -31,7 +31,7 @@ type lanePool struct {
 	mu        sync.Mutex
 	busy      [poolLanes]bool
 	extra     int // the lanes in use beyond the first
-	waiting   []chan int
+	waiting   []laneRequest
 	adjusting bool
 	// counted holds the lanes' counters at the last adjustment. sent and lost are the loss sample.
 	counted    [poolLanes]ConnStats
@@ -39,11 +39,16 @@ type lanePool struct {
 	dropping   bool
 }
 
-// acquire waits for a free lane. Senders are served in order.
-func (p *lanePool) acquire(ctx context.Context) (int, error) {
+type laneRequest struct {
+	granted chan int
+	urgent  bool
+}
+
+// acquire waits for a free lane. Senders are served in order, the urgent ones first.
+func (p *lanePool) acquire(ctx context.Context, urgent bool) (int, error) {
 	granted := make(chan int, 1)
 	p.mu.Lock()
-	p.waiting = append(p.waiting, granted)
+	p.waiting = append(p.waiting, laneRequest{granted, urgent})
 	if !p.adjusting {
 		p.adjusting = true
 		if _, connected := p.stats(0); !connected {
@@ -59,7 +64,7 @@ func (p *lanePool) acquire(ctx context.Context) (int, error) {
 	case <-ctx.Done():
 	}
 	p.mu.Lock()
-	p.waiting = slices.DeleteFunc(p.waiting, func(c chan int) bool { return c == granted })
+	p.waiting = slices.DeleteFunc(p.waiting, func(r laneRequest) bool { return r.granted == granted })
 	p.mu.Unlock()
 	if len(granted) > 0 {
 		p.release(<-granted)
@@ -78,8 +83,9 @@ func (p *lanePool) grant() {
 	for lane := 0; lane <= p.extra && len(p.waiting) > 0; lane++ {
 		if !p.busy[lane] {
 			p.busy[lane] = true
-			p.waiting[0] <- lane
-			p.waiting = p.waiting[1:]
+			next := max(slices.IndexFunc(p.waiting, func(r laneRequest) bool { return r.urgent }), 0)
+			p.waiting[next].granted <- lane
+			p.waiting = slices.Delete(p.waiting, next, next+1)
 		}
 	}
 }

@@ -14,6 +14,8 @@ const (
 	distantRTT = 20 * time.Millisecond
 	// distanceWindow is how long a short round trip counts, so that a busy CPU does not look like distance.
 	distanceWindow = 5 * time.Second
+	// distanceGap is the longest pause within that window. Callers may ask only when they are busy.
+	distanceGap = time.Second
 	// laneIdle is how long a lane stays open without streams.
 	laneIdle = 15 * time.Second
 )
@@ -24,6 +26,7 @@ type distance struct {
 	mu       sync.Mutex
 	distant  bool
 	longFrom time.Time // since when every sample has been long, or zero
+	sampled  time.Time
 }
 
 func (d *distance) observe(rtt, shortest time.Duration) bool {
@@ -34,11 +37,12 @@ func (d *distance) observe(rtt, shortest time.Duration) bool {
 		d.distant, d.longFrom = d.distant && rtt >= distantRTT/2, time.Time{}
 	case shortest >= distantRTT:
 		d.distant = true
-	case d.longFrom.IsZero():
+	case d.longFrom.IsZero() || time.Since(d.sampled) > distanceGap:
 		d.longFrom = time.Now()
 	case time.Since(d.longFrom) >= distanceWindow:
 		d.distant = true
 	}
+	d.sampled = time.Now()
 	return d.distant
 }
 

@@ -280,3 +280,27 @@ func TestRaftTransfer_PipelineFollowsTheLink(t *testing.T) {
 		}
 	})
 }
+
+// With one region lost, a shard commits nothing until its follower has the backlog.
+func TestRaftTransfer_BacklogOvertakesSnapshots(t *testing.T) {
+	onRaftLink(t, 1, thinLink, func(t *testing.T, l *raftLink) {
+		leader, other, sent := l.group(1), l.group(2), make(chan error)
+		go func() { sent <- sendSnapshot(other, 0, 6e6) }()
+		began := <-time.After(2 * time.Second)
+		err := leader.AppendEntries("b", "b", &raft.AppendEntriesRequest{Term: 1, Entries: []*raft.Log{{Data: make([]byte, 200e3)}}}, &raft.AppendEntriesResponse{})
+		if took := time.Since(began); err != nil || took > 4*time.Second {
+			t.Errorf("the entries took %s: %v", took, err)
+		}
+		l.must(<-sent)
+	})
+}
+
+func TestRaftTransfer_SnapshotOutlivesItsFirstConnection(t *testing.T) {
+	onRaftLink(t, 1, thinLink, func(t *testing.T, l *raftLink) {
+		leader := l.group(1)
+		conn, err := l.a.Conn(t.Context(), "b", ALPNRaft)
+		l.must(err)
+		time.AfterFunc(2*time.Second, func() { conn.Close(codeDone, "") })
+		l.must(sendSnapshot(leader, 0, 1e6))
+	})
+}

@@ -33,10 +33,10 @@ func (l *raftLayer) DialLane(node raft.ServerAddress, timeout time.Duration) (ne
 }
 
 // DialPool waits for a lane of the node's pool and opens a stream on it. The caller calls release
-// when it has written its request.
-func (l *raftLayer) DialPool(ctx context.Context, node raft.ServerAddress, timeout time.Duration) (conn net.Conn, release func(), err error) {
+// when it has written its request. Urgent callers go first.
+func (l *raftLayer) DialPool(ctx context.Context, node raft.ServerAddress, urgent bool, timeout time.Duration) (conn net.Conn, release func(), err error) {
 	pool := l.mesh.pool(string(node))
-	lane, err := pool.acquire(ctx)
+	lane, err := pool.acquire(ctx, urgent)
 	if err != nil {
 		return nil, nil, fmt.Errorf("wait for a connection to %s: %w", node, err)
 	}

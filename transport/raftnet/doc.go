@@ -23,8 +23,8 @@
 //
 // Version 2 adds two things, which are used only if the stream layer says that the peer reads
 // them. If a stream's version byte is 2, its requests are one DEFLATE stream, flushed after
-// each request. And a snapshot can be sent as an offer, numbered pieces on any streams, and
-// an end with its digest (snapshot_wire.go).
+// each request, and the entries' secrets are masked (mask.go). And a snapshot can be sent as an
+// offer, numbered pieces on any streams, and an end with its digest (snapshot_wire.go).
 //
 // # Concurrency
 //

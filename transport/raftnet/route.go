@@ -14,7 +14,7 @@ import (
 type router interface {
 	Route(target raft.ServerAddress) (distant, lane bool)
 	DialLane(target raft.ServerAddress, timeout time.Duration) (net.Conn, error)
-	DialPool(ctx context.Context, target raft.ServerAddress, timeout time.Duration) (conn net.Conn, release func(), err error)
+	DialPool(ctx context.Context, target raft.ServerAddress, urgent bool, timeout time.Duration) (conn net.Conn, release func(), err error)
 	WireVersion(conn net.Conn) byte
 }
 
@@ -57,7 +57,7 @@ func (t *Transport) open(conn net.Conn, r route) (*stream, error) {
 	if r.distant && t.cfg.Compress && t.readsVersion2(conn) {
 		version = wireCompressed
 	}
-	s := &stream{conn: conn, r: bufio.NewReader(conn), timeout: t.cfg.Timeout}
+	s := &stream{conn: conn, r: bufio.NewReader(conn), timeout: t.cfg.Timeout, secrets: t.cfg.Secrets}
 	if _, err := s.Write([]byte{prefaceMagic, version}); err != nil {
 		t.drop(conn)
 		return nil, err
@@ -77,7 +77,9 @@ func (t *Transport) callRouted(target raft.ServerAddress, r route, request, answ
 
 // callPooled is like callRouted for a large request, which takes only the link's spare bandwidth.
 func (t *Transport) callPooled(ctx context.Context, target raft.ServerAddress, r route, request, answer any) error {
-	conn, release, err := t.router.DialPool(ctx, target, t.cfg.Timeout)
+	// A commit may be waiting for entries, and each group has only one such request at a time.
+	_, urgent := request.(*raft.AppendEntriesRequest)
+	conn, release, err := t.router.DialPool(ctx, target, urgent, t.cfg.Timeout)
 	if err != nil {
 		return err //nolint:wrapcheck // names the node already
 	}

@@ -31,7 +31,15 @@ func (t *Transport) InstallSnapshot(_ raft.ServerID, target raft.ServerAddress, 
 	}
 	defer t.drop(s.conn)
 	if q.Size > pieceBytes && t.readsVersion2(s.conn) {
-		err = t.sendPieces(s, target, q, data)
+		var digest []byte
+		if digest, err = t.sendPieces(s, target, q, data); err == nil {
+			// The first stream's connection may have ended while other lanes carried the pieces.
+			s, err = t.dial(target, t.route(target))
+		}
+		if err == nil {
+			defer t.drop(s.conn)
+			err = s.sendLast(&snapshotEnd{q, digest})
+		}
 	} else if err = s.send(q); err == nil {
 		_, err = io.CopyN(s, data, q.Size)
 	}
@@ -42,17 +50,18 @@ func (t *Transport) InstallSnapshot(_ raft.ServerID, target raft.ServerAddress, 
 	return err
 }
 
-func (t *Transport) sendPieces(s *stream, target raft.ServerAddress, q *raft.InstallSnapshotRequest, data io.Reader) error {
+// sendPieces offers a snapshot on s, sends the missing pieces, and returns the digest.
+func (t *Transport) sendPieces(s *stream, target raft.ServerAddress, q *raft.InstallSnapshotRequest, data io.Reader) ([]byte, error) {
 	var stored storedPieces
-	if err := s.send(&snapshotOffer{q}); err != nil {
-		return err
+	if err := s.sendLast(&snapshotOffer{q}); err != nil {
+		return nil, err
 	}
 	if _, err := s.receive(&stored, t.cfg.StallTimeout); err != nil {
-		return err
+		return nil, err
 	}
 	id, digest, r := idOf(q), sha256.New(), t.route(target)
 	if int64(len(stored)) != id.pieces() {
-		return fmt.Errorf("the replica expects %d pieces instead of %d", len(stored), id.pieces())
+		return nil, fmt.Errorf("the replica expects %d pieces instead of %d", len(stored), id.pieces())
 	}
 	sends, ctx := errgroup.WithContext(t.ctx)
 	sends.SetLimit(1 + piecesInFlight)
@@ -69,9 +78,9 @@ func (t *Transport) sendPieces(s *stream, target raft.ServerAddress, q *raft.Ins
 		return ctx.Err()
 	})
 	if err := sends.Wait(); err != nil {
-		return err //nolint:wrapcheck // the first error of the functions above
+		return nil, err //nolint:wrapcheck // the first error of the functions above
 	}
-	return s.sendLast(&snapshotEnd{q, digest.Sum(nil)})
+	return digest.Sum(nil), nil
 }
 
 func (t *Transport) sendPiece(ctx context.Context, target raft.ServerAddress, r route, piece *snapshotPiece) (err error) {

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hashicorp/raft"
 	"github.com/klauspost/compress/flate"
 )
 
@@ -25,6 +26,7 @@ type stream struct {
 	// compress is true if the requests are compressed. The first of them sets compressor.
 	compress   bool
 	compressor *compressor
+	secrets    func(command []byte) [][2]int // may be nil
 }
 
 type compressor struct {
@@ -67,6 +69,9 @@ func (s *stream) Write(b []byte) (int, error) {
 
 // send writes one request.
 func (s *stream) send(request any) error {
+	if q, ok := request.(*raft.AppendEntriesRequest); ok && s.compress && s.secrets != nil {
+		request = maskSecrets(q, s.secrets)
+	}
 	frame, err := encodeRequest(s.buf, request)
 	if err != nil {
 		return err

@@ -26,8 +26,11 @@ type Config struct {
 	// to Timeout, and can be much longer if Stream closes the connections to a dead peer.
 	StallTimeout time.Duration
 	// Compress allows compression on links to distant peers. The sizes of compressed messages
-	// depend on their content, so leave it off if entries hold unencrypted keys.
+	// depend on their content, so leave it off if entries hold secrets that Secrets does not find.
 	Compress bool
+	// Secrets, if set, returns the start and end of each secret in a command, in order. They are
+	// masked before compression. The command must have random bytes before its first secret.
+	Secrets func(command []byte) [][2]int
 	// SpoolDir holds a snapshot while it arrives. The default is the temporary directory.
 	// SpoolRoom, if set, is called before each write, and returns an error if the disk is too full.
 	SpoolDir  string

@@ -39,6 +39,8 @@ const (
 	kindOffer = 9
 	kindPiece = 10
 	kindEnd   = 11
+
+	kindMaskedAppend = 12
 )
 
 var (
@@ -156,6 +158,9 @@ func encodeRequest(b []byte, request any) ([]byte, error) {
 	case *raft.AppendEntriesRequest:
 		m = newMessage(b, kindAppend)
 		m.append(q)
+	case *maskedAppend:
+		m = newMessage(b, kindMaskedAppend)
+		m.maskedAppend(q)
 	case *raft.RequestVoteRequest:
 		m = newMessage(b, kindVote)
 		m.header(q.RPCHeader)
@@ -219,6 +224,8 @@ func decodeRequest(kind byte, b []byte) (any, error) {
 	switch kind {
 	case kindAppend:
 		request = r.append()
+	case kindMaskedAppend:
+		request = r.unmaskedAppend()
 	case kindVote:
 		request = &raft.RequestVoteRequest{
 			RPCHeader: r.header(), Term: r.uint(), LastLogIndex: r.uint(), LastLogTerm: r.uint(), LeadershipTransfer: r.bool(),
