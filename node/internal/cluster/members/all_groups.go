@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/cluster/voters"
@@ -91,11 +92,18 @@ func (g AllGroups) RecordPlacement(ctx context.Context) error { return g.Service
 // the node is not a voter, unless the placement would go on listing it.
 func (g AllGroups) Expel(ctx context.Context, node string) error {
 	change := voters.Changer{Cluster: anyRegion{g.Service}}
+	// Every retry asks these groups again. One after another, their distant leaders would use up
+	// the caller's time on each attempt.
+	var nonVoting sync.WaitGroup
+	defer nonVoting.Wait()
 	for _, group := range g.groups() {
+		if group.ID == voters.Registry {
+			nonVoting.Wait() // the registry stays last
+		}
 		p := g.Service.Roster.Placement.Now()
 		placed := p.Recorded() && p.Group(group.ID) != nil && p.Group(group.ID).Votes(node) || group.ID == voters.Registry && p.Host(node) != nil
 		if !placed && !slices.Contains(group.Voters, node) {
-			_ = change.RemoveNonVoter(ctx, group.ID, node)
+			nonVoting.Go(func() { _ = change.RemoveNonVoter(ctx, group.ID, node) })
 		} else if _, err := change.Remove(ctx, group.ID, node); err != nil {
 			return err
 		}
