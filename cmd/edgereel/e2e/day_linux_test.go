@@ -246,6 +246,9 @@ func (d *day) await(what string, check func() error) {
 
 func (d *day) awaitWithin(timeout time.Duration, what string, check func() error) {
 	d.t.Helper()
+	if d.script.continents {
+		timeout *= 2 // admitting a voter takes many round trips for each shard
+	}
 	ctx, cancel := context.WithTimeout(d.ctx, timeout)
 	defer cancel()
 	for {
