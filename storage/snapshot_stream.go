@@ -9,9 +9,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// syncEvery is the number of snapshot bytes between fsyncs. One large fsync at the end
-// would stall Raft log writes.
-const syncEvery = 8 << 20
+// syncEvery is the number of snapshot bytes between fsyncs. The Raft log's fsyncs wait
+// behind each of them, so a larger number would stall every shard of the node for longer.
+const syncEvery = 1 << 20
 
 // snapshotSink writes one snapshot. It is not safe for concurrent use.
 type snapshotSink struct {
