@@ -17,7 +17,7 @@ import (
 // Timeouts for membership changes.
 const (
 	refusedWithin = 15 * time.Second
-	changedWithin = time.Minute
+	changedWithin = 3 * time.Minute // includes catching up over a slow link
 )
 
 // diskCopy is a copy of all of a node's files.
