@@ -48,6 +48,8 @@ export class Player {
   #token: string;
   #stream: Stream | undefined;
   #reopenAtMS = 0;
+  /** The number of consecutive streams that did not open. A browser does not tell whether the node was full. */
+  #refusals = 0;
   /** How long the last call of each kind took that waited for the casino. It is set once the wallet is known to be seamless. */
   #casinoMS: Partial<Record<Procedure, number>> | undefined;
 
@@ -243,10 +245,11 @@ export class Player {
     const node = this.#nodes.inUse ?? this.#nodes.order(false)[0];
     if (!node?.streamURL || !globalThis.WebTransport || this.#closed.signal.aborted) return;
     const old = this.#stream;
+    const pauseMS = old?.welcomed ? 0 : reopenAfterMS * (2 ** Math.min(this.#refusals, 4) - 1);
     if (
       old?.node === node &&
       old.token === this.#token &&
-      (old.state !== "ended" || performance.now() < this.#reopenAtMS)
+      (old.state !== "ended" || performance.now() < this.#reopenAtMS + pauseMS)
     )
       return;
     // Keep the stream during a detour, unless a probe has confirmed that its node is unreachable.
@@ -254,6 +257,7 @@ export class Player {
       if (old.node.suspect || node !== this.#nodes.order(false)[0]) return;
     }
     old?.close();
+    this.#refusals = old && !old.welcomed ? this.#refusals + 1 : 0;
     this.#stream = new Stream(node, this.#token);
     this.#reopenAtMS = performance.now() + jitter(reopenAfterMS);
   }

@@ -17,6 +17,7 @@ export interface Answer {
  */
 export class Stream {
   state: "waiting" | "open" | "ended" = "waiting";
+  welcomed = false;
 
   readonly #waiting = new Map<number, (answer?: Answer) => void>();
   #transport: WebTransport | undefined;
@@ -106,6 +107,7 @@ export class Stream {
 
   #take(type: number | undefined, payload: Reader): void {
     if (type === frame.welcome) {
+      this.welcomed = true;
       this.state = "open";
     } else if (type === frame.answer) {
       const id = Number(payload.varint());

@@ -164,3 +164,52 @@ test("a slow moment does not delay a failover 20 s later", async (t) => {
   w.silent = ["a1", "a2"];
   assert.ok((await w.run(10_000, "lost later")).longestMS < 1000);
 });
+
+for (const trips of [
+  [80, 130, 210],
+  [210, 80, 130],
+  [130, 210, 80],
+  [280, 230, 210],
+]) {
+  for (const electionMS of [1000, 1200]) {
+    test(`at ${trips} ms, the client picks the nearest node and adds nothing to an election of ${electionMS} ms`, async (t) => {
+      const advance = virtualTime(t);
+      const nodes = trips.map((tripMS, i) => ({
+        name: `n${i}`,
+        region: `r${i}`,
+        url: `https://n${i}.invalid`,
+        tripMS,
+      }));
+      const [nearest, second] = nodes.toSorted((a, b) => a.tripMS - b.tripMS);
+      let [silent, electedAtMS, quorumMS] = [undefined, 0, 130];
+      const fetch = async (url, { body, signal }) => {
+        const [{ step, stale }, node] = [JSON.parse(body), nodes.find((node) => url.startsWith(node.url))];
+        if (node === silent) await new Promise((_, reject) => signal.addEventListener("abort", reject));
+        // The nearest node has the slowest handshake, which must not count as its distance.
+        node.connected ??= delay(node === nearest ? 900 : 2 * node.tripMS);
+        await node.connected;
+        // A node holds a call until there is a leader, whose first commit takes two round trips.
+        const arrivesAtMS = performance.now() + node.tripMS / 2;
+        await delay(node.tripMS + (stale ? 0 : Math.max(electedAtMS + quorumMS - arrivesAtMS, 0) + quorumMS));
+        return { ok: true, json: () => ({ position: {}, realityCheck: {}, wallet, step }) };
+      };
+      const player = new Player({ nodes, wallet: "w", token: "t", fetch });
+      const timed = async (call) => {
+        const beganMS = performance.now();
+        const result = call.then((result) => ({ ...result, tookMS: performance.now() - beganMS }));
+        await new Promise(setImmediate);
+        await advance(5000);
+        assert.equal((await result).effect, "applied");
+        return result;
+      };
+      const session = (await timed(player.sit("g"))).value;
+      for (let i = 0; i < 3; i++) await timed(session.play(spin));
+      assert.equal(player.node, nearest.name);
+
+      [silent, electedAtMS, quorumMS] = [nearest, performance.now() + electionMS, 210];
+      const { tookMS } = await timed(session.play(spin));
+      assert.ok(tookMS <= electionMS + 2 * quorumMS + second.tripMS / 2 + tickMS, `${tookMS} ms`);
+      assert.equal((await timed(session.play(spin))).tookMS, second.tripMS + quorumMS);
+    });
+  }
+}

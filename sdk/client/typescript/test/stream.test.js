@@ -181,3 +181,18 @@ for (const [code, expected] of [
     assert.equal(asked, expected);
   });
 }
+
+test("a refused stream is tried less and less often", async (t) => {
+  const refusal = Promise.reject(new Error("refused"));
+  refusal.catch(() => {});
+  const refused = transports(t, refusal);
+  let nowMS = 0;
+  t.mock.method(performance, "now", () => nowMS);
+  t.mock.method(Math, "random", () => 0.5);
+  const player = playerOf(t);
+  for (; nowMS < 300_000; nowMS += 5000) {
+    assert.equal((await player.wallet()).effect, "applied");
+    await turn();
+  }
+  assert.equal(refused.length, 5);
+});
