@@ -272,7 +272,13 @@ func (c *Client) send(ctx context.Context, n *node, a *attempt, call func(contex
 		c.took(n, began, a.streamed.Load())
 		return response, nil
 	}
+	if refused := a.refused.Load(); refused != nil {
+		err = notAdmitted(refused.Err)
+	}
 	failed := classify(err)
+	if failed.unasked && failed.detail.GetCode() == codeOverloaded {
+		c.suspect(n) // later calls start at a node that has a place for this client
+	}
 	if failed.silent && a.sure.Load() {
 		failed.effect = NotAppliedRetryable
 	}

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/play"
 )
 
@@ -50,7 +51,7 @@ func (c *carrier) NewClientStream(ctx context.Context, spec connect.Spec) (conne
 		return nil, c.drained()
 	case c.lane.mayUseHTTP(a):
 	case isBusy(err):
-		return nil, errors.Join(errNotAsked, api.Refuse(codeOverloaded, "%v", err))
+		return nil, notAdmitted(err)
 	default:
 		a.sure.Store(true)
 		return nil, err
@@ -66,6 +67,11 @@ func (c *carrier) drained() error {
 	return errors.Join(errNotAsked, api.RefuseWithHint(codeDraining, "Retry on another node.", "the node is stopping"))
 }
 
+// notAdmitted returns the error for an attempt whose connection a node has refused.
+func notAdmitted(err error) error {
+	return errors.Join(errNotAsked, api.Refuse(codeOverloaded, "%v", err))
+}
+
 // errNotAsked marks an attempt that was not sent because another node should be used.
 var errNotAsked = errors.New("request not sent")
 
@@ -79,15 +85,18 @@ func (c *carrier) overHTTP(ctx context.Context, spec connect.Spec) (connect.Clie
 }
 
 // attempt holds the token and delivery status of one attempt. The caller sets the
-// first four fields. The transport sets the other fields, which the caller reads afterwards.
+// first five fields. The transport sets the other fields, which the caller reads afterwards.
 type attempt struct {
 	token      string
 	isPlayer   bool
 	background bool        // no caller waits for the response
+	standby    bool        // the request only keeps a standby open
 	receiving  func()      // if set, is called as a successful HTTP response arrives
 	sure       atomic.Bool // the request was definitely not sent
 	resent     atomic.Bool // HTTP repeated a request that may yet arrive over the stream
 	streamed   atomic.Bool // the response came over a play stream
+	// refused is set if the node has refused the HTTP connection.
+	refused atomic.Pointer[transport.HTTPError]
 }
 
 // attemptKey is the context key for the *attempt.
@@ -146,7 +155,11 @@ func (f *frameCall) Receive(message any) error {
 		return fmt.Errorf("encode the request: %w", err)
 	}
 	watched, w := f.carrier.lane.watch(f.ctx)
-	status, body, err := f.stream.Do(watched, f.method, f.attempt.token, play.TraceOf(f.ctx), buffer.request, buffer.answer[:0])
+	do := f.stream.Do
+	if f.attempt.standby {
+		do = f.stream.KeepAlive
+	}
+	status, body, err := do(watched, f.method, f.attempt.token, play.TraceOf(f.ctx), buffer.request, buffer.answer[:0])
 	w.stop()
 	if err != nil && errors.Is(context.Cause(watched), errUDPBlocked) {
 		f.attempt.resent.Store(true)

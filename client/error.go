@@ -168,7 +168,10 @@ func (w watcher) RoundTrip(request *http.Request) (*http.Response, error) {
 	response, err := w.next.RoundTrip(request)
 	if err != nil {
 		var failed *transport.HTTPError
-		attemptOf(request.Context()).sure.Store(errors.As(err, &failed) && !failed.Sent)
+		a, unsent := attemptOf(request.Context()), errors.As(err, &failed) && !failed.Sent
+		if a.sure.Store(unsent); unsent && isBusy(err) {
+			a.refused.Store(failed)
+		}
 	} else if a := attemptOf(request.Context()); a.receiving != nil && response.StatusCode == http.StatusOK {
 		response.Body = stall.ReadCloser(response.Body, a.receiving)
 	}

@@ -85,7 +85,8 @@ const (
 // errUnreachable ends a dial that caused an ICMP "port unreachable".
 var errUnreachable = errors.New("connection refused")
 
-// isBusy reports whether a node has refused a dial because it has no CPU time for new players.
+// isBusy reports whether a node has refused a dial because it is at a connection limit, or has
+// no CPU time for new players.
 func isBusy(err error) bool {
 	var busy interface{ Busy() }
 	return errors.As(err, &busy)
@@ -258,6 +259,15 @@ func (l *lane) hasProbeConnection() bool {
 	}
 	greeter, ok := l.streams.(Greeter)
 	return ok && greeter.Linked(l.address)
+}
+
+// atLimit reports whether the node has recently had no place for this client's stream.
+func (l *lane) atLimit() bool {
+	if l == nil {
+		return false
+	}
+	limited, ok := l.streams.(interface{ AtLimit(address string) bool })
+	return ok && limited.AtLimit(l.address)
 }
 
 // usesHTTP reports whether calls use HTTP while no stream is open.

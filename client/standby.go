@@ -15,8 +15,8 @@ import (
 type playerAuth struct{ token, wallet string }
 
 // read sends a stale wallet read, which the node serves locally.
-func (s playerAuth) read(ctx context.Context, n *node) error {
-	ctx = context.WithValue(ctx, attemptKey{}, &attempt{token: s.token, isPlayer: true, background: true})
+func (s playerAuth) read(ctx context.Context, n *node, standby bool) error {
+	ctx = context.WithValue(ctx, attemptKey{}, &attempt{token: s.token, isPlayer: true, background: true, standby: standby})
 	_, err := n.playerWallet(ctx, &edgereelv1.GetWalletRequest{Wallet: s.wallet, Stale: true})
 	return err
 }
@@ -119,7 +119,7 @@ func (c *Client) keepProbeConnections(ctx context.Context) {
 
 // warm opens or keeps alive the connection to n, in the background.
 func (c *Client) warm(ctx context.Context, n *node) {
-	if !n.warming.CompareAndSwap(false, true) {
+	if n.lane.atLimit() || !n.warming.CompareAndSwap(false, true) {
 		return
 	}
 	c.work.Go(func() {
@@ -147,7 +147,7 @@ func (c *Client) touch(ctx context.Context, n *node) error {
 	defer cancel()
 	if auth := c.playerAuth.Load(); auth != nil && n.lane != nil {
 		began := c.cfg.Now()
-		err := auth.read(ctx, n)
+		err := auth.read(ctx, n, n.index != c.inUse())
 		if err == nil {
 			c.bound(n, c.cfg.Now().Sub(began))
 		}

@@ -26,6 +26,7 @@ func (n *Node) startBrowsers(g *gateway.Gateway, calls http.Handler) error {
 	site := n.startPages()
 	mux.Handle("GET /", site)
 	mux.Handle(pages.SignInRoute, site)
+	n.endpoints.browser.RefuseEarly(transport.ALPNH3, g.StreamConnections()) // UDP carries only play streams here
 	server, err := transport.ServeBrowsers(transport.BrowserConfig{
 		Public: transport.PublicConfig{
 			Endpoint: n.endpoints.browser, Listener: n.opts.Sockets.BrowserTCP, Handler: openapi.Handler("/", mux), MaxBodyBytes: n.cfg.Limits.MaxBodyBytes, Logger: n.log,

@@ -107,7 +107,7 @@ func setDefault[T comparable](value *T, fallback T) {
 }
 
 // Endpoint is one UDP socket that accepts and dials connections. The mutex
-// guards handlers, conns, inbound and closed; everything else is set at the start.
+// guards handlers, limits, conns, inbound and closed; everything else is set at the start.
 type Endpoint struct {
 	cfg         EndpointConfig
 	socket      net.PacketConn
@@ -126,6 +126,7 @@ type Endpoint struct {
 
 	mu       sync.Mutex
 	handlers map[string]func(context.Context, *Conn)
+	limits   map[string][]earlyLimit
 	conns    opened.Set[*Conn]
 	inbound  opened.Set[*Conn] // the subset of conns that other nodes dialed
 	closed   bool
@@ -159,7 +160,7 @@ func NewEndpoint(cfg EndpointConfig) (*Endpoint, error) {
 	}
 	cfg.setDefaults()
 	e := &Endpoint{
-		cfg: cfg, handlers: map[string]func(context.Context, *Conn){},
+		cfg: cfg, handlers: map[string]func(context.Context, *Conn){}, limits: map[string][]earlyLimit{},
 		done: make(chan struct{}), running: make(chan struct{}), handshakes: newHandshakeQueue(), newcomers: newNewcomers(),
 	}
 	e.credentials.Store(cfg.Credentials)

@@ -38,8 +38,10 @@ type publicHost struct {
 	session tls.ClientSessionCache
 	// overHTTP2 is the probe that is running on the TCP connection, or nil.
 	overHTTP2 *tcpProbe
-	// busy is true if the node refused the last dial for a Link.
-	busy bool
+	// fullUntil is when probes may dial again after a limit has refused or evicted a Link.
+	// evictedRTT is the round-trip time of the evicted one.
+	fullUntil  time.Time
+	evictedRTT time.Duration
 	// greeted is the time of the last successful probe handshake.
 	greeted time.Time
 	// tcpUntil is the time at which to try QUIC again after falling back to TCP. It is
@@ -114,7 +116,11 @@ func (c *HTTPClient) slot(host string, fresh bool) (*h3Slot, error) {
 	if !known.slot.usable() {
 		known.slot = slot
 	}
-	c.work.Go(func() { c.dial(host, slot) })
+	if slot.err = c.refusedH3.check(host); slot.err != nil {
+		close(slot.ready)
+	} else {
+		c.work.Go(func() { c.dial(host, slot) })
+	}
 	switch {
 	case fresh:
 	case overTCP:
@@ -186,7 +192,7 @@ func (s *h3Slot) established() bool {
 func (s *h3Slot) answered() bool {
 	select {
 	case <-s.ready:
-		return s.err == nil || errors.Is(s.err, ErrNotServed) || errors.Is(s.err, busyError{})
+		return s.err == nil || errors.Is(s.err, ErrNotServed) || refusalIn(s.err) != nil
 	default:
 		return false
 	}
@@ -209,6 +215,9 @@ func (c *HTTPClient) dial(host string, slot *h3Slot) {
 	slot.conn, slot.err = c.dialQUIC(c.ctx, host, ALPNH3, &quic.Config{
 		HandshakeIdleTimeout: time.Second, MaxIdleTimeout: c.cfg.IdleTimeout, KeepAlivePeriod: c.cfg.KeepAlive, MaxIncomingStreams: -1,
 	})
+	c.mu.Lock()
+	c.refusedH3.record(host, slot.err)
+	c.mu.Unlock()
 	if slot.err == nil {
 		slot.client = c.h3.NewClientConn(slot.conn.Conn)
 		c.mu.Lock()

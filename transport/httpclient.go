@@ -114,8 +114,9 @@ type HTTPClient struct {
 	linkALPN string
 	// udpWorks is true from a response to a QUIC handshake until Muted.
 	udpWorks bool
-	backoff  busyBackoff
 	closed   bool
+
+	refusedLinks, refusedH3, refusedTCP refusals
 }
 
 // NewHTTPClient opens the client's socket.
@@ -208,6 +209,10 @@ func (c *HTTPClient) RoundTrip(req *http.Request) (*http.Response, error) {
 		closeBody(req)
 		return nil, &HTTPError{Err: errors.Join(err, quicErr)}
 	}
+	if refusalIn(quicErr) != nil { // the same limit applies to TCP
+		closeBody(req)
+		return nil, &HTTPError{Err: quicErr}
+	}
 	return c.overTCP(req, host, quicErr)
 }
 
@@ -251,6 +256,12 @@ func (c *HTTPClient) overTCP(req *http.Request, host string, quicErr error) (*ht
 		slow.Store(time.Since(start) > c.cfg.IdleTimeout/2)
 	}}
 	resp, err := c.tcp.RoundTrip(req.WithContext(httptrace.WithClientTrace(req.Context(), trace)))
+	if c.refusedOverTCP(host, err) {
+		if quicErr != nil {
+			c.answeredOverTCP(host)
+		}
+		return nil, &HTTPError{Sent: got.Load(), Err: fmt.Errorf("connect to %s: %w", host, refusalIn(err))}
+	}
 	if err != nil {
 		c.failedOverTCP(host)
 		return nil, &HTTPError{Sent: got.Load(), Err: errors.Join(fmt.Errorf("HTTPS request to %s: %w", req.URL.Host, err), quicErr)}
@@ -267,6 +278,12 @@ func (c *HTTPClient) overTCP(req *http.Request, host string, quicErr error) (*ht
 // connection could otherwise leak, because net/http may finish a dial after the client
 // has been closed.
 func (c *HTTPClient) dialTCP(ctx context.Context, network, addr string) (net.Conn, error) {
+	c.mu.Lock()
+	err := c.refusedTCP.check(addr)
+	c.mu.Unlock()
+	if err != nil {
+		return nil, err
+	}
 	c.tcpDials.Add(1)
 	conn, err := c.cfg.DialTCP(ctx, network, addr)
 	if err != nil {

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -18,8 +19,7 @@ var ErrNotServed = errors.New("the node does not serve this protocol")
 // sends if it supports none of the offered ALPN protocols (RFC 7301).
 const alertNoApplicationProtocol = 0x100 + 120
 
-// alertInternalError is the code with which a busy node refuses a handshake. crypto/tls
-// offers no other.
+// alertInternalError is the code with which a busy node refuses a handshake.
 const alertInternalError = 0x100 + 80
 
 // Link is a dedicated connection to a node's public address, with a single stream.
@@ -53,7 +53,7 @@ func (c *HTTPClient) DialLink(ctx context.Context, addr, alpn string) (*Link, er
 	stream, err := conn.OpenStreamSync(ctx)
 	if err != nil {
 		_ = conn.CloseWithError(codeDone, "")
-		return nil, fmt.Errorf("open stream to %s: %w", addr, err)
+		return nil, fmt.Errorf("open stream to %s: %w", addr, cmp.Or(refusalIn(err), err))
 	}
 	return &Link{conn: conn, stream: stream, client: c, addr: addr}, nil
 }
@@ -88,7 +88,7 @@ func (c *HTTPClient) dialQUIC(ctx context.Context, host, alpn string, cfg *quic.
 	}
 	c.gone.name(udp.AddrPort(), host) // record the address first, so that an ICMP error caused by the dial can be attributed to the host
 	c.quicDials.Add(1)
-	secure := &tls.Config{MinVersion: tls.VersionTLS13, NextProtos: []string{alpn}, ServerName: name, RootCAs: c.cfg.Roots, Time: c.cfg.Now}
+	secure := &tls.Config{MinVersion: tls.VersionTLS13, NextProtos: []string{alpn, alpnLimitAlerts}, ServerName: name, RootCAs: c.cfg.Roots, Time: c.cfg.Now}
 	if alpn == ALPNPlay {
 		c.mu.Lock()
 		secure.ClientSessionCache = c.host(host).session
@@ -104,14 +104,21 @@ func (c *HTTPClient) dialQUIC(ctx context.Context, host, alpn string, cfg *quic.
 		return nil, fmt.Errorf("connect to %s: %w", host, busyError{})
 	}
 	if err != nil {
-		return nil, fmt.Errorf("connect to %s over QUIC: %w", host, explain(err))
+		return nil, fmt.Errorf("connect to %s over QUIC: %w", host, cmp.Or(refusalIn(err), explain(err)))
 	}
 	c.throughUDP(host)
 	return &timedConn{conn, max(time.Since(start), 1)}, nil
 }
 
-func (l *Link) Read(p []byte) (int, error)  { return l.stream.Read(p) }
-func (l *Link) Write(p []byte) (int, error) { return l.stream.Write(p) }
+func (l *Link) Read(p []byte) (int, error) {
+	n, err := l.stream.Read(p)
+	return n, cmp.Or(refusalIn(err), err)
+}
+
+func (l *Link) Write(p []byte) (int, error) {
+	n, err := l.stream.Write(p)
+	return n, cmp.Or(refusalIn(err), err)
+}
 
 // SetReadDeadline sets the deadline for pending and future Read calls.
 func (l *Link) SetReadDeadline(t time.Time) error { return l.stream.SetReadDeadline(t) }

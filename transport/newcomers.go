@@ -112,6 +112,9 @@ func (b *busyBackoff) allow() bool {
 	if time.Now().Before(b.until) {
 		return false
 	}
+	if time.Since(b.until) > refusedPause/4 { // the client has stopped waiting since then
+		b.attempts = 0
+	}
 	b.until = time.Now().Add(spread(time.Second << min(b.attempts, 3)))
 	b.attempts++
 	return true

@@ -57,6 +57,9 @@ func (e *Endpoint) serverTLS() *tls.Config {
 					return mesh, nil
 				}
 			}
+			if err := e.checkLimits(hello); err != nil {
+				return nil, err
+			}
 			return public, e.admitHandshake(hello, publicHandshakeTimeout)
 		},
 	}

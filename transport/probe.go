@@ -32,6 +32,9 @@ func (c *HTTPClient) Probe(ctx context.Context, addr string) (time.Duration, err
 			return 0, fmt.Errorf("probe %s: %w", addr, err)
 		}
 	}
+	if rtt, full, err := c.probeFull(addr); full && !c.UsesTCP(addr) {
+		return rtt, err
+	}
 	if rtt := c.spareTrip(addr); rtt > 0 {
 		return rtt, nil
 	}
@@ -70,7 +73,12 @@ func (c *HTTPClient) Probe(ctx context.Context, addr string) (time.Duration, err
 				c.withoutLinks(addr)
 				return c.Probe(ctx, addr)
 			}
-			if errors.Is(slot.err, busyError{}) {
+			if refusalIn(slot.err) != nil {
+				if !slot.forLink {
+					if open := c.least(addr); open != nil { // this client already has its place
+						return c.probeOpen(ctx, addr, open)
+					}
+				}
 				return 0, fmt.Errorf("probe %s: %w", addr, slot.err)
 			}
 			ready, failed = nil, errors.Join(failed, slot.err)

@@ -3,7 +3,6 @@ package transport
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"time"
 
@@ -72,9 +71,9 @@ func (c *HTTPClient) dialSpare(addr string, known *publicHost) *h3Slot {
 	ctx, cancel := context.WithCancel(c.ctx)
 	spare, alpn := &h3Slot{ready: make(chan struct{}), turn: make(chan struct{}), forLink: true, began: time.Now(), stopDial: cancel}, c.linkALPN
 	known.spare = spare
-	if known.busy && !c.backoff.allow() {
+	if err := c.refusedLinks.check(addr); err != nil {
 		cancel()
-		spare.err, spare.turn = fmt.Errorf("connect to %s: %w", addr, busyError{}), nil
+		spare.err, spare.turn = err, nil
 		close(spare.ready)
 		return spare
 	}
@@ -86,11 +85,9 @@ func (c *HTTPClient) dialSpare(addr string, known *publicHost) *h3Slot {
 		spare.conn, spare.err = c.dialQUIC(ctx, addr, alpn, linkConfig())
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if known.busy = errors.Is(spare.err, busyError{}); known.busy {
-			c.udpWorks = true // but a player who is already on TCP stays there
-			c.backoff.allow() // starts the backoff after a first refusal
-		} else if spare.err == nil {
-			known.greeted, c.backoff.attempts = c.cfg.Now(), 0
+		if c.recordLink(addr, spare.err); spare.err == nil {
+			known.greeted = c.cfg.Now()
+			context.AfterFunc(spare.conn.Context(), func() { c.linkClosed(addr, spare) })
 		}
 		close(spare.ready)
 	})

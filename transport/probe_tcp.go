@@ -106,6 +106,7 @@ func (c *HTTPClient) timeHead(addr string) (time.Duration, error) {
 		return 0, fmt.Errorf("probe %s: %w", addr, err)
 	}
 	response, err := c.tcp.RoundTrip(request)
+	c.refusedOverTCP(addr, err)
 	if err != nil {
 		return 0, fmt.Errorf("probe %s over TCP: %w", addr, err)
 	}
@@ -129,7 +130,8 @@ func (c *HTTPClient) probeTCP(ctx context.Context, addr string) (rtt, queued tim
 	defer func() { _ = raw.Close() }() // the measurement is complete by then
 	connected := time.Now()
 	cfg := &tls.Config{MinVersion: tls.VersionTLS13, NextProtos: []string{"h2"}, ServerName: name, RootCAs: c.cfg.Roots, Time: c.cfg.Now}
-	if err := tls.Client(raw, cfg).HandshakeContext(ctx); err != nil {
+	// A refusal, too, shows that TCP gets through.
+	if err := tls.Client(raw, cfg).HandshakeContext(ctx); !c.refusedOverTCP(addr, err) && err != nil {
 		return 0, 0, fmt.Errorf("probe %s over TCP: %w", addr, err)
 	}
 	handshake := time.Since(connected)

@@ -14,6 +14,7 @@ import (
 	"github.com/quic-go/quic-go"
 	"github.com/quic-go/quic-go/http3"
 
+	"github.com/edgereel/edgereel/internal/util/connlimit"
 	"github.com/edgereel/edgereel/transport/opened"
 )
 
@@ -98,6 +99,7 @@ func newPublic(cfg PublicConfig) *Public {
 
 func (p *Public) start(overQUIC func(*quic.Conn) error, overTCP http.Handler) {
 	cfg := p.cfg
+	cfg.Endpoint.RefuseEarly(ALPNH3, cfg.Connections)
 	cfg.Endpoint.Handle(ALPNH3, func(_ context.Context, conn *Conn) { p.serveH3(conn, overQUIC) })
 	if cfg.Listener == nil {
 		close(p.done)
@@ -128,14 +130,12 @@ func (p *Public) start(overQUIC func(*quic.Conn) error, overTCP http.Handler) {
 }
 
 func (p *Public) serveH3(conn *Conn, serve func(*quic.Conn) error) {
-	if p.cfg.Connections != nil {
-		release, ok := p.cfg.Connections.Admit(conn.RemoteAddr())
-		if !ok {
-			conn.Close(uint64(http3.ErrCodeRequestRejected), "too many connections")
-			return
-		}
-		defer release()
+	slot, err := connlimit.Reserve(p.cfg.Connections, conn.RemoteAddr(), nil)
+	if err != nil {
+		conn.Close(uint64(http3.ErrCodeRequestRejected), err.Error())
+		return
 	}
+	defer slot.Release()
 	p.mu.Lock()
 	p.conns.Add(conn)
 	p.mu.Unlock()
@@ -144,7 +144,7 @@ func (p *Public) serveH3(conn *Conn, serve func(*quic.Conn) error) {
 		defer p.mu.Unlock()
 		p.conns.Remove(conn)
 	}()
-	err := serve(conn.quic)
+	err = serve(conn.quic)
 	if errors.Is(err, http.ErrServerClosed) {
 		// No request on this connection was read. The error code tells the client that
 		// it can safely retry anything it has sent.

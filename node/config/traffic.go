@@ -56,7 +56,7 @@ func (t Traffic) WithDefaults(queue int) Traffic {
 	orDefault(&t.BurstSeconds, 2)
 	orDefault(&t.BlockSeconds, 300)
 	orDefault(&t.StreamConnections, 16384)
-	orDefault(&t.StreamConnectionsPerAddress, 1024)
+	orDefault(&t.StreamConnectionsPerAddress, max(t.StreamConnections/4, 1024))
 	orDefault(&t.HTTPConnections, 65536)
 	orDefault(&t.CallsPerShard, 2*max(queue, DefaultQueue))
 	return t

@@ -11,6 +11,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/util/connlimit"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/security/clientaddr"
 	"github.com/edgereel/edgereel/node/internal/security/traffic"
@@ -20,7 +21,7 @@ import (
 // limits holds the gateway's protection from abuse and overload.
 type limits struct {
 	rates         *traffic.Limiter
-	http, streams *traffic.Connections
+	http, streams *connlimit.Limit
 	gates         sync.Map // *traffic.Gate by shard ID
 	lists         *traffic.Gate
 	settings      atomic.Pointer[limitSettings]
@@ -35,8 +36,8 @@ type limitSettings struct {
 func (g *Gateway) startLimits() {
 	g.limits.rates = traffic.NewLimiter(g.cfg.Now, g.cfg.Logger)
 	g.limits.lists = traffic.NewGate(g.cfg.Now)
-	g.limits.http = traffic.NewConnections(func() { g.countLimit(traffic.HTTPConnections) })
-	g.limits.streams = traffic.NewConnections(func() { g.countLimit(traffic.StreamConnections) })
+	reached := func(limit connlimit.Error) { g.countLimit(traffic.Limit(limit)) }
+	g.limits.http, g.limits.streams = connlimit.New(connlimit.HTTP, reached), connlimit.New(connlimit.Streams, reached)
 	g.SetLimits(g.cfg.RatePerSecond, g.cfg.Burst, g.cfg.Traffic)
 }
 
@@ -51,8 +52,8 @@ func (g *Gateway) SetLimits(perSecond float64, burst int, t config.Traffic) {
 	proxies := t.Proxies()
 	g.limits.settings.Store(&limitSettings{t, proxies})
 	g.limits.rates.Configure(perSecond, burst, t)
-	g.limits.http.Configure(t.HTTPConnections, t.HTTPConnectionsPerAddress, proxies)
-	g.limits.streams.Configure(t.StreamConnections, t.StreamConnectionsPerAddress, proxies)
+	g.limits.http.Configure(traffic.ConnectionLimits(t.HTTPConnections, t.HTTPConnectionsPerAddress, proxies))
+	g.limits.streams.Configure(traffic.ConnectionLimits(t.StreamConnections, t.StreamConnectionsPerAddress, proxies))
 }
 
 // HTTPConnections returns the limit that the node's HTTP servers share.

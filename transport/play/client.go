@@ -210,6 +210,16 @@ func (c *Client) MaxRequestBytes() int { return int(c.limits.maxRequest) }
 // appends the response body to the last argument and returns the extended slice. Every
 // error is an *Error. If ctx is done first, Do sends a cancel frame to the node.
 func (c *Client) Do(ctx context.Context, method uint32, token string, trace Trace, body, into []byte) (Status, []byte, error) {
+	return c.do(ctx, method, token, trace, body, into, false)
+}
+
+// KeepAlive is like Do, for a request that only keeps a standby stream open. Until the next call
+// of Do, a node at its connection limit may close the stream in favor of a new connection.
+func (c *Client) KeepAlive(ctx context.Context, method uint32, token string, trace Trace, body, into []byte) (Status, []byte, error) {
+	return c.do(ctx, method, token, trace, body, into, true)
+}
+
+func (c *Client) do(ctx context.Context, method uint32, token string, trace Trace, body, into []byte, standby bool) (Status, []byte, error) {
 	if len(body) > int(c.limits.maxRequest) || len(token) > maxTokenBytes {
 		return 0, nil, &Error{Err: ErrTooLarge}
 	}
@@ -221,7 +231,7 @@ func (c *Client) Do(ctx context.Context, method uint32, token string, trace Trac
 		}
 	}
 	p := c.free.Get().(*pending)
-	id, err := c.post(ctx, p, method, token, trace, body)
+	id, err := c.post(ctx, p, method, token, trace, body, standby)
 	if err != nil {
 		<-c.slots
 		c.free.Put(p)
@@ -273,7 +283,7 @@ func (c *Client) await(ctx context.Context) error {
 // post queues a request frame and returns the request's ID. Requests refer to bearer
 // tokens by number, so for a new token post first queues an auth frame that assigns it
 // a number.
-func (c *Client) post(ctx context.Context, p *pending, method uint32, token string, trace Trace, body []byte) (uint64, error) {
+func (c *Client) post(ctx context.Context, p *pending, method uint32, token string, trace Trace, body []byte, standby bool) (uint64, error) {
 	var budget uint32
 	if deadline, ok := ctx.Deadline(); ok {
 		// Send a relative timeout, which clock skew does not affect.
@@ -303,6 +313,9 @@ func (c *Client) post(ctx context.Context, p *pending, method uint32, token stri
 	p.sent = o.queued + uint64(len(o.buf)-before)
 	c.pending[id] = p
 	o.buf = appendRequest(o.buf, &requestFrame{id: id, method: method, credential: credential, budgetMS: budget, trace: trace, body: body})
+	if standby && len(c.pending) == 1 {
+		o.buf = appendStandby(o.buf)
+	}
 	o.addedAmong(len(o.buf)-before, len(c.pending))
 	return id, nil
 }

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/util/connlimit"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/opened"
 )
@@ -165,6 +166,7 @@ func NewServer(cfg ServerConfig) (*Server, error) {
 		cfg: cfg, jobs: make(chan *call), peers: map[netip.Addr]int{}, done: make(chan struct{}),
 	}
 	s.free.New = func() any { return new(call) }
+	cfg.Endpoint.RefuseEarly(cfg.ALPN, cfg.Connections)
 	cfg.Endpoint.Handle(cfg.ALPN, s.serveQUIC)
 	return s, nil
 }
@@ -214,17 +216,15 @@ func (s *Server) serveQUIC(ctx context.Context, conn *transport.Conn) {
 
 // serve accepts and serves a connection's streams until the connection closes.
 func (s *Server) serve(conn connection, accept func() (byteStream, error)) {
-	if s.cfg.Connections != nil {
-		release, ok := s.cfg.Connections.Admit(conn.RemoteAddr())
-		if !ok {
-			conn.Close(codeOverload, "too many connections")
-			return
-		}
-		defer release()
+	place, err := connlimit.Reserve(s.cfg.Connections, conn.RemoteAddr(), func() { conn.Close(codeOverload, connlimit.Evicted) })
+	if err != nil {
+		conn.Close(codeOverload, err.Error())
+		return
 	}
+	defer place.Release()
 	peer, ok := s.admit(conn)
 	if !ok {
-		conn.Close(codeOverload, "too many connections")
+		conn.Close(codeOverload, connlimit.Unnamed.Error())
 		return
 	}
 	defer s.leave(conn, peer)
@@ -247,7 +247,7 @@ func (s *Server) serve(conn connection, accept func() (byteStream, error)) {
 		}
 		idle.use(1)
 		work.Go(func() {
-			newStream(s, link, conn.RemoteAddr()).run()
+			newStream(s, link, conn.RemoteAddr(), place).run()
 			<-slots
 			idle.use(-1)
 		})

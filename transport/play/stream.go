@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/util/connlimit"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -24,13 +25,14 @@ type byteStream interface {
 }
 
 // stream is the server side of one play stream. Only the reader goroutine uses the
-// frame reader, the credentials and lastID. out.mu guards the calls, ended, leaving
+// frame reader, the credentials, lastID and standby. out.mu guards the calls, ended, leaving
 // and proven fields.
 type stream struct {
 	server *Server
 	link   byteStream
 	from   transport.Identity
 	peer   net.Addr
+	place  *connlimit.Slot
 	in     *reader
 	out    *outbox
 	ctx    context.Context
@@ -38,6 +40,7 @@ type stream struct {
 
 	credentials []any
 	lastID      uint64
+	standby     bool
 	deadline    time.Time // the current read deadline
 	quiet       time.Time // start of the current idle period
 
@@ -62,9 +65,9 @@ type call struct {
 	request Request
 }
 
-func newStream(s *Server, link byteStream, peer net.Addr) *stream {
+func newStream(s *Server, link byteStream, peer net.Addr, place *connlimit.Slot) *stream {
 	st := &stream{
-		server: s, link: link, peer: peer, calls: map[uint64]*call{},
+		server: s, link: link, peer: peer, place: place, calls: map[uint64]*call{},
 		in: newReader(link, s.cfg.MaxRequestBytes+headBytes+maxTokenBytes),
 	}
 	if proved, ok := link.(*transport.Stream); ok {
@@ -167,7 +170,11 @@ func (st *stream) hello() error {
 func (st *stream) frame(kind byte, payload []byte) error {
 	switch kind {
 	case typeRequest:
+		st.setStandby(false)
 		return st.request(payload)
+	case typeStandby:
+		st.setStandby(true)
+		return nil
 	case typeAuth:
 		return st.auth(payload)
 	case typeCancel:
@@ -188,6 +195,13 @@ func (st *stream) frame(kind byte, payload []byte) error {
 		return nil
 	}
 	return unknownFrame(kind)
+}
+
+func (st *stream) setStandby(standby bool) {
+	if st.standby != standby {
+		st.standby = standby
+		st.place.SetStandby(standby)
+	}
 }
 
 // unknownFrame returns an error unless the frame type may be ignored.

@@ -22,6 +22,7 @@ const Version = 1
 //	0x02 auth     credential token(rest)                  binds, or rebinds, a credential
 //	0x03 request  id method credential budgetMS flags(1) [trace(25)] body(rest)
 //	0x04 cancel   id                                      the caller gave up
+//	0x61 standby                                          until the next request, a full node may close the connection
 //	node to client
 //	0x11 welcome  version(1) maxRequest maxInFlight maxCredentials
 //	0x12 answer   id status(1) body(rest)
@@ -42,6 +43,7 @@ const (
 	typeWelcome = 0x11
 	typeAnswer  = 0x12
 	typeGoaway  = 0x13
+	typeStandby = 0x61
 
 	firstIgnorable = 0x40
 	lastIgnorable  = 0x7f
@@ -129,6 +131,8 @@ func appendHello(b []byte, version byte, token string) []byte {
 	start := len(b)
 	return end(append(append(begin(b, typeHello), version), token...), start)
 }
+
+func appendStandby(b []byte) []byte { return end(begin(b, typeStandby), len(b)) }
 
 func appendAuth(b []byte, credential uint32, token string) []byte {
 	start := len(b)

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -11,6 +12,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/internal/cluster/sockets"
+	"github.com/edgereel/edgereel/internal/util/connlimit"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -39,7 +41,8 @@ func (c *Client) nodesToCall(ctx context.Context) ([]clusterfile.Node, error) {
 	var probes sync.WaitGroup
 	for _, voter := range voters {
 		probes.Go(func() {
-			if _, err := prober.Probe(ctx, voter.API); err == nil {
+			// A full voter is reachable. Otherwise an edge could obtain the token by filling the voters.
+			if _, err := prober.Probe(ctx, voter.API); err == nil || errors.As(err, new(connlimit.Error)) {
 				reachable.Store(true)
 				cancel()
 			}

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"net"
 	"net/netip"
-	"sync"
 
+	"github.com/edgereel/edgereel/internal/util/connlimit"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/security/clientaddr"
 )
@@ -28,49 +28,10 @@ func FitConnections(t config.Traffic, memoryBytes int64) config.Traffic {
 	return t
 }
 
-// Connections caps open connections, in total and by client network. The mutex guards the
-// fields below it.
-type Connections struct {
-	refused func()
-
-	mu                sync.Mutex
-	limit, perNetwork int
-	proxies           clientaddr.Proxies
-	open              int
-	byNetwork         map[netip.Prefix]int
-}
-
-// NewConnections returns a cap that calls refused for each connection that it refuses.
-func NewConnections(refused func()) *Connections {
-	return &Connections{refused: refused, byNetwork: map[netip.Prefix]int{}}
-}
-
-// Configure sets the limits for new connections. perNetwork may be 0 for no limit, and never
-// applies to proxies.
-func (c *Connections) Configure(limit, perNetwork int, proxies clientaddr.Proxies) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.limit, c.perNetwork, c.proxies = limit, perNetwork, proxies
-}
-
-// Admit implements transport.ConnectionLimit.
-func (c *Connections) Admit(peer net.Addr) (release func(), ok bool) {
-	addr := clientaddr.OfPeer(peer)
-	network := clientaddr.Network(addr)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.open >= c.limit || c.perNetwork > 0 && c.byNetwork[network] >= c.perNetwork && !c.proxies.Contains(addr) {
-		c.refused()
-		return nil, false
-	}
-	c.open++
-	c.byNetwork[network]++
-	return func() {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.open--
-		if c.byNetwork[network]--; c.byNetwork[network] == 0 {
-			delete(c.byNetwork, network)
-		}
-	}, true
+// ConnectionLimits returns limits under which perAddress does not apply to proxies.
+func ConnectionLimits(total, perAddress int, proxies clientaddr.Proxies) connlimit.Config {
+	return connlimit.Config{Total: total, PerNetwork: perAddress, NetworkOf: func(peer net.Addr) (netip.Prefix, bool) {
+		addr := clientaddr.OfPeer(peer)
+		return clientaddr.Network(addr), proxies.Contains(addr)
+	}}
 }

@@ -15,16 +15,14 @@ type Limit string
 
 // The limits. All but Blocked are named after their key in node.yaml.
 const (
-	CallerRate        Limit = "rate_per_second"
-	PlayerRate        Limit = "player_per_second"
-	OperatorRate      Limit = "operator_per_second"
-	AddressRate       Limit = "address_per_second"
-	ExpiredRate       Limit = "expired_per_second"
-	FailedAuthRate    Limit = "failed_auth_per_second"
-	StreamConnections Limit = "stream_connections"
-	HTTPConnections   Limit = "http_connections"
-	CallsPerShard     Limit = "calls_per_shard"
-	Blocked           Limit = "blocked"
+	CallerRate     Limit = "rate_per_second"
+	PlayerRate     Limit = "player_per_second"
+	OperatorRate   Limit = "operator_per_second"
+	AddressRate    Limit = "address_per_second"
+	ExpiredRate    Limit = "expired_per_second"
+	FailedAuthRate Limit = "failed_auth_per_second"
+	CallsPerShard  Limit = "calls_per_shard"
+	Blocked        Limit = "blocked"
 )
 
 // Refusal says which limit a call has exceeded and when to retry.

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/util/connlimit"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/security/clientaddr"
 )
@@ -172,8 +173,8 @@ func TestLimiter_IsBounded(t *testing.T) {
 
 func TestConnections(t *testing.T) {
 	refused := 0
-	c := NewConnections(func() { refused++ })
-	c.Configure(3, 1, clientaddr.Proxies{netip.MustParsePrefix("10.0.0.0/8")})
+	c := connlimit.New(connlimit.HTTP, func(connlimit.Error) { refused++ })
+	c.Configure(ConnectionLimits(3, 1, clientaddr.Proxies{netip.MustParsePrefix("10.0.0.0/8")}))
 	var releases []func()
 	var got []bool
 	for _, addr := range []string{"2001:db8::1", "2001:db8::2", "10.0.0.1", "10.0.0.1", "192.0.2.1"} {
@@ -185,7 +186,7 @@ func TestConnections(t *testing.T) {
 	for _, release := range releases {
 		release()
 	}
-	if fmt.Sprint(got) != "[true false true true false]" || refused != 2 || c.open+len(c.byNetwork) != 0 {
-		t.Errorf("admitted %v, counted %d refusals, left %v", got, refused, c.byNetwork)
+	if fmt.Sprint(got) != "[true false true true false]" || refused != 2 || c.Check(&net.TCPAddr{IP: net.ParseIP("2001:db8::1")}) != nil {
+		t.Errorf("admitted %v, counted %d refusals", got, refused)
 	}
 }
