@@ -71,13 +71,9 @@ func (r *run) spawn(ctx context.Context) (err error) {
 		}
 		wallets = r.casino.server.Settings(seamlessOperator)
 	}
-	var traffic config.Traffic
-	if r.cfg.Scenario.Load.OwnClients { // Unlike real players, these share one address.
-		traffic.StreamConnectionsPerAddress = traffic.WithDefaults(0).StreamConnections
-	}
 	in.cluster, err = processes.New(processes.Config{
 		Name: spawnedName, Dir: filepath.Join(in.scratch, "cluster"), Executable: r.cfg.Executable, Regions: t.Regions, Nodes: t.Nodes, Shards: t.Shards,
-		Faults: NeedsFaults(r.cfg.Scenario), Collector: traces, RTPMargin: margin, Spread: t.Spread, TCP: has("block_udp"), Traffic: traffic,
+		Faults: NeedsFaults(r.cfg.Scenario), Collector: traces, RTPMargin: margin, Spread: t.Spread, TCP: has("block_udp"),
 		Apart: has("join_twice") || has("replaced_node") || has("key_service_down") || has(faultGrow), Spares: has(faultGrow), SeamlessWallets: wallets,
 		Rand: rand.New(rand.NewPCG(r.cfg.Seed, 1)), //nolint:gosec // not security-sensitive
 	})

@@ -13,7 +13,6 @@ import (
 	"github.com/edgereel/edgereel/chaos/trio"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/dev"
 	"github.com/edgereel/edgereel/internal/util/wait"
-	"github.com/edgereel/edgereel/node/config"
 )
 
 // FaultFreezeAll suspends every node for FreezeAllTime. Only FailoverClients injects it.
@@ -42,7 +41,7 @@ type ClientsConfig struct {
 // ClientsReport describes one fault as players with their own clients saw it.
 type ClientsReport struct {
 	Schema  int     `json:"schema"`
-	How     string  `json:"how"` // kill, freeze, drain, cut or freeze-all
+	How     string  `json:"how"` // kill, freeze, drain, cut, freeze-all or refuse
 	RTTMS   float64 `json:"rtt_ms"`
 	Players int     `json:"players"`
 	PauseMS float64 `json:"pause_ms"`
@@ -67,10 +66,10 @@ func (r *ClientsReport) Err() error {
 
 // FailoverClients injects one fault while every player plays through their own client.
 func FailoverClients(ctx context.Context, cfg ClientsConfig) (_ *ClientsReport, err error) {
-	options := dev.Options{Restart: true, Configure: func(node *config.Config) {
-		// Unlike real players, these share one address.
-		node.Traffic.StreamConnectionsPerAddress = node.Traffic.WithDefaults(0).StreamConnections
-	}}
+	options := dev.Options{Restart: true}
+	if cfg.How == FaultRefuse {
+		options.Configure = cfg.fitExactly
+	}
 	if cfg.How == FaultKill || cfg.How == FaultDrain {
 		options.RestartDelay = cfg.Duration + clientsTail
 	}
@@ -117,7 +116,7 @@ func (p *processes) playThroughFault(ctx context.Context, cfg ClientsConfig, wor
 	}()
 	<-arrived
 	if wait.For(ctx, min(clientsLead, cfg.Duration)) {
-		faultNS, err = p.failOnce(ctx, cfg)
+		faultNS, err = p.failOnce(ctx, cfg, workload)
 	}
 	stop()
 	if gaveUp := <-done; gaveUp != nil {
@@ -127,7 +126,10 @@ func (p *processes) playThroughFault(ctx context.Context, cfg ClientsConfig, wor
 }
 
 // failOnce injects the fault. It returns when the fault and the measured time are over.
-func (p *processes) failOnce(ctx context.Context, cfg ClientsConfig) (atNS int64, err error) {
+func (p *processes) failOnce(ctx context.Context, cfg ClientsConfig, workload load.Config) (atNS int64, err error) {
+	if cfg.How == FaultRefuse {
+		return p.refuseNewcomers(ctx, cfg, workload)
+	}
 	how, nodes, lasts := cfg.How, p.file.NodeNames()[:1], cfg.Duration+clientsTail
 	if how == FaultFreezeAll {
 		how, nodes, lasts = FaultFreeze, p.file.NodeNames(), FreezeAllTime

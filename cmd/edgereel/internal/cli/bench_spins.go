@@ -77,7 +77,7 @@ func (b *benchSpins) Run(ctx context.Context, std *streams) error {
 type benchFailover struct {
 	benchFlags
 	Kills   int    `help:"Number of leader failures (default ${default})." default:"10" placeholder:"N"`
-	How     string `help:"How the leader fails: kill (SIGKILL), freeze (SIGSTOP), cut (drop all its packets) or drain (planned stop) (default ${default}). With --own-clients, freeze-all suspends every node for 3 s." default:"kill" enum:"kill,freeze,cut,drain,freeze-all" placeholder:"HOW"`
+	How     string `help:"How the leader fails: kill (SIGKILL), freeze (SIGSTOP), cut (drop all its packets) or drain (planned stop) (default ${default}). With --own-clients, freeze-all suspends every node for 3 s, and refuse lowers the connection limit to fit the players and then starts as many again." default:"kill" enum:"kill,freeze,cut,drain,freeze-all,refuse" placeholder:"HOW"`
 	Players int    `help:"Concurrent players (default ${default})." default:"9" placeholder:"N"`
 	Shards  int    `help:"Number of shards (default 3)." placeholder:"N"`
 	Store   string `help:"Raft log store: bolt or segments (default: the same as for a new node)." placeholder:"STORE" enum:",bolt,segments" default:""`
@@ -149,8 +149,8 @@ func (b *benchFailover) checkClients(line *kong.Context) error {
 	}
 	everyonePlays := b.Pause >= 0 && b.Seconds >= 2*b.Pause+bench.FreezeAllTime.Seconds()
 	switch {
-	case !b.OwnClients && (given("pause", "arrivals", "seconds") || b.How == bench.FaultFreezeAll):
-		return usage("--pause, --arrivals, --seconds and --how freeze-all need --own-clients")
+	case !b.OwnClients && (given("pause", "arrivals", "seconds") || b.How == bench.FaultFreezeAll || b.How == bench.FaultRefuse):
+		return usage("--pause, --arrivals, --seconds, --how freeze-all and --how refuse need --own-clients")
 	case b.OwnClients && given("kills") && b.Kills != 1:
 		return usage("--own-clients measures one fault; omit --kills")
 	case b.OwnClients && b.How == bench.FaultCut && b.Players > maxBenchCutClients:

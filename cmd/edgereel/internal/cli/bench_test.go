@@ -105,7 +105,7 @@ func TestBench_RefusesNonsense(t *testing.T) {
 	for _, args := range []string{
 		"consensus --clients 0", "consensus --shards 0", "consensus --seconds 0", "consensus --seconds 999999",
 		"consensus --store paper", "consensus --rtt -1", "consensus --rtt 9999",
-		"failover --pause 1", "failover --how freeze-all", "failover --own-clients --kills 2", "failover --own-clients --arrivals 0",
+		"failover --pause 1", "failover --how freeze-all", "failover --how refuse", "failover --own-clients --kills 2", "failover --own-clients --arrivals 0",
 		"failover --own-clients --pause 20", "failover --own-clients --pause NaN", "failover --own-clients --how cut --players 2000",
 		"spins --players 0", "spins --seconds 0", "spins --rtt -1", "failover --how flood", "failover --kills 0", "failover --players 0", "wallets --wallets 10", "wallets --wallets 20000 --clients 9999",
 		"seamless --players 0", "seamless --stranded 0", "seamless --pairs 0", "seamless --seconds 1",
