@@ -35,6 +35,7 @@ type Traffic struct {
 	BlockSeconds       int `koanf:"block_seconds" yaml:"block_seconds,omitempty"`
 	// StreamConnections limits the connections that carry play streams, and
 	// StreamConnectionsPerAddress those from one address other than a trusted proxy.
+	// The second default is a quarter of the first limit, and at least 1,024.
 	StreamConnections           int `koanf:"stream_connections" yaml:"stream_connections,omitempty"`
 	StreamConnectionsPerAddress int `koanf:"stream_connections_per_address" yaml:"stream_connections_per_address,omitempty"`
 	// HTTPConnections and HTTPConnectionsPerAddress do the same for HTTP/1.1, HTTP/2 and
