@@ -62,6 +62,12 @@ restored_from:
 emulation:`,
 )
 
+// keysV050 adds the keys that v0.5.0 introduced to a file with those of v0.4.0.
+var keysV050 = strings.NewReplacer(
+	"commit_ms: 30", "commit_ms: 30, disk_timeout_ms: 9000",
+	"provider: reels", "provider: reels, promo_types: true",
+)
+
 // askReleased prints a node.yaml as a release parses it.
 const askReleased = `package main
 
@@ -100,6 +106,9 @@ func checkReleasedFiles(t *testing.T, r released.Release) {
 	}
 	if !r.Before(released.V040) {
 		files["all keys"] = keysV040.Replace(files["all keys"])
+	}
+	if !r.Before(released.V050) {
+		files["all keys"] = keysV050.Replace(files["all keys"])
 	}
 	kept := released.Recorded(t, r, r.File("parsed.json"), func() map[string]any {
 		meant := map[string]any{}

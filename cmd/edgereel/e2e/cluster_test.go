@@ -16,6 +16,7 @@ import (
 
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/testkit/released"
 )
 
 // cluster is a running `edgereel dev`.
@@ -52,8 +53,9 @@ func startClusterWith(t *testing.T, dir string, env []string) *cluster {
 func startClusterOf(t *testing.T, bin, dir string, env []string, devFlags ...string) *cluster {
 	t.Helper()
 	c := &cluster{t: t, bin: bin, dir: dir, home: t.TempDir(), hand: map[string]*process{}}
-	t.Cleanup(c.showLogs)                                      // after dev has ended
-	if bin == program(t) && !contains(devFlags, "--jackpot") { // most tests expect only the games' own wins
+	t.Cleanup(c.showLogs) // after dev has ended
+	// Most tests expect only the games' own wins.
+	if !contains(devFlags, "--jackpot") && strings.Contains(released.HelpOf(bin)("dev"), "jackpot") {
 		devFlags = append([]string{"--no-jackpot"}, devFlags...)
 	}
 	dev := c.command(append([]string{"dev", "--data", dir}, devFlags...)...)

@@ -13,7 +13,7 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/unitgame"
 )
 
-// featureCalls leave the state that v0.3.0 and v0.4.0 introduced in a cluster. Each must succeed.
+// featureCalls leave the state that v0.3.0 to v0.5.0 introduced in a cluster. Each must succeed.
 var featureCalls = []question{
 	// A second brand with a profile, a catalogue and an access policy.
 	{call: "BrandService/SetBrand", body: `{"operator":"nova","create":true,"profile_name":"GB","time_zone":"Asia/Tokyo","frame_origins":["https://nova.example"],"abandoned_after_ms":86400000,"reason":"contract"}`},
@@ -65,6 +65,16 @@ var featureCalls = []question{
 	{run: "cluster token demo-seamless --role operator --json", keep: map[string]string{"casino": "prints.token"}},
 	{call: "OperatorService/OpenWallet", as: "casino", body: `{"player":"demo-eu","currency":"EUR","home_region":"eu-west"}`, keep: map[string]string{"seamless": "answer.wallet.wallet"}},
 
+	// A brand with a pin, an adjusted pot and a ceiling for grants, which winJackpots continues with.
+	{call: "BrandService/SetBrand", body: jackpotBrand},
+	{call: "BrandService/AdjustJackpot", body: `{"adjustment":` + potTopUp + `,"person":"ann","reason":"launch"}`},
+	{call: "BrandService/AdjustJackpot", body: `{"adjustment":` + potTopUp + `,"person":"ben","reason":"launch"}`},
+	{call: "AccessService/UpdateAccess", body: `{"operator":"luna","unsigned_grants":[{"currency":"EUR","daily_stakes_minor":5000}],"person":"ann","reason":"staff"}`},
+	{run: "cluster token luna --role operator --json", keep: map[string]string{"luna": "prints.token"}},
+	{call: "OperatorService/OpenWallet", as: "luna", body: `{"player":"lucy","currency":"EUR","home_region":"eu-west"}`, keep: map[string]string{"lucky": "answer.wallet.wallet"}},
+	{call: "OperatorService/Deposit", as: "luna", body: `{"wallet":"$lucky","transaction_id":"in-4","amount_minor":200000,"currency":"EUR"}`},
+	{call: "OperatorService/IssuePlayerToken", as: "luna", body: `{"player":"lucy","wallet":"$lucky","ttl_seconds":3600}`, keep: map[string]string{"winner": "answer.token"}},
+
 	// The wallets that useFeatures continues with.
 	{call: "OperatorService/OpenWallet", body: `{"player":"olga","currency":"EUR","home_region":"us-east"}`, keep: map[string]string{"carrying": "answer.wallet.wallet"}},
 	{call: "OperatorService/Deposit", body: `{"wallet":"$carrying","transaction_id":"in-3","amount_minor":9000,"currency":"EUR"}`},
@@ -72,7 +82,7 @@ var featureCalls = []question{
 	{call: "OperatorService/OpenWallet", body: `{"player":"finn","currency":"USD","home_region":"us-east"}`, keep: map[string]string{"busy": "answer.wallet.wallet"}},
 }
 
-// useFeatures makes featureCalls, leaves a fraction in a wallet, and seals a journal segment.
+// useFeatures makes featureCalls, wins jackpots, leaves a fraction in a wallet, and seals a journal segment.
 // The script that it returns knows the wallets' ids.
 func useFeatures(h *hosts) *script {
 	s := newScript(h.cluster)
@@ -81,6 +91,8 @@ func useFeatures(h *hosts) *script {
 			h.t.Fatalf("%s: %s", q, response)
 		}
 	}
+
+	winJackpots(h, s)
 
 	module, sheet := writeUnitGame(h.t)
 	h.studio("push", module, "--par", sheet, "--person", "ann", "--rounds", checkRounds)
@@ -114,13 +126,14 @@ func storedReads(wallets []string) []question {
 		{call: "BrandService/GetBrand", body: `{"operator":"demo"}`},
 		{call: "HistoryService/GetRetention", body: `{}`},
 		{call: "AccessService/GetAccess", body: `{"operator":"nova"}`},
+		{call: "AccessService/GetAccess", body: `{"operator":"luna"}`},
 		{call: "StaffService/ReadAuditLog", body: `{}`},
 		{call: "PromotionService/ListFreeRounds", as: "nova", body: `{"wallet":"$limited"}`},
 		{call: "ProtectionService/ListBlocks", as: "nova", body: `{"player":"dora"}`},
 		{call: "ProtectionService/ListBlocks", as: "nova", body: `{"player":"erik"}`},
 		{call: "OperatorService/Withdraw", as: "nova", body: `{"wallet":"$blocked","transaction_id":"out-1","amount_minor":1,"currency":"GBP"}`},
 	}
-	for brand, ids := range map[string][]string{"nova": {"$limited", "$blocked", "$erased"}, "demo": append([]string{"$carrying", "$busy", "$corrected"}, wallets...)} {
+	for brand, ids := range map[string][]string{"luna": {"$lucky"}, "nova": {"$limited", "$blocked", "$erased"}, "demo": append([]string{"$carrying", "$busy", "$corrected"}, wallets...)} {
 		for _, id := range ids {
 			body := fmt.Sprintf(`{"wallet":%q}`, id)
 			reads = append(reads, question{call: "OperatorService/GetWallet", as: brand, body: body}, question{call: "OperatorService/GetStatement", as: brand, body: body})
@@ -133,6 +146,8 @@ func storedReads(wallets []string) []question {
 var clusterReads = []question{
 	{call: "PlacementService/GetPlacement", body: `{}`},
 	{call: "BrandService/GetBrand", body: `{"operator":"demo-seamless"}`},
+	{call: "BrandService/GetBrand", body: `{"operator":"luna"}`},
+	{call: "BrandService/ListJackpots", body: `{"operator":"luna"}`},
 }
 
 // storedReports returns a call for each report. They name their days, so that they return
@@ -149,6 +164,7 @@ func storedReports() []question {
 		{call: "ReportService/GetLiability", body: `{}`},
 		{call: "ReportService/ListLargeWins", body: `{` + filter + `}`},
 		{call: "ReportService/GetReconciliation", body: `{` + today + `}`},
+		{call: "ReportService/GetJackpotReport", body: `{` + today + `}`},
 		{call: "ReportService/ListTransactions", as: "nova", body: `{` + filter + `}`},
 		{call: "ReportService/ListRounds", as: "nova", body: `{"wallet":"$limited"}`},
 		{call: "ReportService/GetRound", as: "nova", body: `{"round":"$round"}`},

@@ -41,6 +41,8 @@ var unstable = map[string][]string{
 	"PromotionService/ListFreeRounds": {"state", "roundsLeft"},
 	// What holds pruning back depends on the age of the history.
 	"HistoryService/GetRetention": {"heldBack", "deleting"},
+	// A node that has just started has not heard from the registry's leader.
+	"BrandService/ListJackpots": {"stale"},
 	// Equal wins are listed in any order.
 	"ReportService/ListLargeWins": {"round", "session", "wallet", "shard", "moduleDigest", "balanceMinor", "openedAtMs", "closedAtMs"},
 }
@@ -64,18 +66,18 @@ func lasting(call string, response any) any {
 	return response
 }
 
-// logInBrands issues a token for each brand of the stored data.
-func (s *script) logInBrands() {
+// askAsBrand is ask, and first issues a token for the question's brand if the script has none.
+func (s *script) askAsBrand(q question) any {
 	s.c.t.Helper()
-	for _, brand := range []string{"demo", "nova"} {
-		s.askAndKeep(question{run: "cluster token " + brand + " --role operator --json", keep: map[string]string{brand: "prints.token"}})
+	if q.as != "" && s.names[q.as] == "" {
+		s.askAndKeep(question{run: "cluster token " + q.as + " --role operator --json", keep: map[string]string{q.as: "prints.token"}})
 	}
+	return s.ask(q)
 }
 
 func (s *script) record(questions []question) (reads []keptRead) {
-	s.logInBrands()
 	for _, q := range questions {
-		reads = append(reads, keptRead{Call: q.call, As: q.as, Body: s.fill(q.body), Response: s.ask(q)})
+		reads = append(reads, keptRead{Call: q.call, As: q.as, Body: s.fill(q.body), Response: s.askAsBrand(q)})
 	}
 	return reads
 }
@@ -87,10 +89,9 @@ func (c *cluster) expectReads(reads []keptRead) {
 		c.t.Fatal("no call is recorded")
 	}
 	s := newScript(c)
-	s.logInBrands()
 	for _, read := range reads {
 		q := question{call: read.Call, as: read.As, body: read.Body}
-		expectNoDifferences(c.t, q.String(), released.Differences(lasting(read.Call, read.Response), s.ask(q)))
+		expectNoDifferences(c.t, q.String(), released.Differences(lasting(read.Call, read.Response), s.askAsBrand(q)))
 	}
 }
 

@@ -191,6 +191,9 @@ func TestOpensEarlierFolders(t *testing.T) {
 			h.expectProofs(dir, "consistent")
 			h.expectLineage(dir, k.Lineage) // the target was empty, so the voters have written their own records to it
 		}
+		if !r.Before(released.V050) {
+			(&hosts{cluster: c}).expectJackpots()
+		}
 		c.stop()
 	})
 }

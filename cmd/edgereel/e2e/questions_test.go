@@ -293,3 +293,24 @@ var questionsV040 = []question{
 	{call: "ClusterService/Status", body: `{}`, keep: map[string]string{"cluster": "answer.cluster"}},
 	{run: "backup declare $cluster --as takeover --target $data/dev-backup --identity $data/keys/backup-key.txt --yes --json"},
 }
+
+// questionsV050 are the calls that v0.5.0 added.
+var questionsV050 = []question{
+	// A pinned release and a jackpot. The stored data of a release has its wins.
+	{call: "BrandService/SetBrand", body: jackpotBrand},
+	{run: "cluster issue-token luna --role operator --json", keep: map[string]string{"luna": "prints.token"}},
+	{call: "OperatorService/OpenWallet", as: "luna", body: `{"player":"007","currency":"EUR","home_region":"eu-west"}`, keep: map[string]string{"sixth": "answer.wallet.wallet"}},
+	{call: "OperatorService/IssuePlayerToken", as: "luna", body: `{"player":"007","wallet":"$sixth","ttl_seconds":3600}`, keep: map[string]string{"james": "answer.token"}},
+	{call: "LobbyService/GetJackpots", as: "james", body: `{"game":"harbor-lines","currency":"EUR"}`, until: "capped"},
+	{call: "BrandService/ListJackpots", as: "luna", body: `{"with_shards":true}`},
+	{run: "operator jackpots list luna --json"},
+	{call: "ReportService/GetJackpotReport", as: "luna", body: `{}`},
+	{call: "BrandService/AdjustJackpot", body: `{"adjustment":` + potTopUp + `,"reason":"test"}`},
+
+	// Player ids, a ceiling for unsigned grants, and the new name of a command.
+	{call: "ProtectionService/MatchPlayers", as: "luna", body: `{"players":["007","7","nobody"],"list_id":"list-1"}`},
+	{call: "OutboxService/CheckPlayers", as: "casino", body: `{"wallets":[{"wallet":"$fifth","player":"sara","currency":"EUR"},{"wallet":"$fifth","player":"tom","currency":"EUR"}]}`},
+	{call: "AccessService/UpdateAccess", body: `{"operator":"luna","unsigned_grants":[{"currency":"EUR","daily_stakes_minor":5000}],"person":"ann","reason":"test"}`},
+	{run: "ledger export-round $fair --proof --save-module played.wasm", file: "proof.json"},
+	{run: "round verify --strict --module played.wasm --record proof.json --keys checkpoints/keys"},
+}

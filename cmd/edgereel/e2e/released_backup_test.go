@@ -26,6 +26,9 @@ func TestReleased_Backup(t *testing.T) {
 			h.expectProofs(dir, "restored")
 			h.expectLineage(dir, k.Lineage)
 		}
+		if !r.Before(released.V050) {
+			h.expectJackpots()
+		}
 		h.ok(h.run("play", "--game", releasedGame, "--rounds", "9", "--players", "3", "--history", "history.jsonl"))
 		h.ok(h.run("ledger", "verify", "--history", "history.jsonl"))
 	})

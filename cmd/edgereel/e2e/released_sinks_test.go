@@ -36,6 +36,9 @@ var releasedTables = []string{
 // tablesV040 are the tables that v0.4.0 added.
 var tablesV040 = []string{"monthly_totals", "daily_brand_totals", "daily_escrow", "restatements", "opening_balances", "seamless_operators"}
 
+// tablesV050 are the tables that v0.5.0 added.
+var tablesV050 = []string{"daily_corrections", "jackpot_prizes", "daily_jackpots"}
+
 // TestReleased_Sinks runs the analytics service on the report databases and the Parquet
 // directory of a release. PostgreSQL serves the cluster's reports.
 func TestReleased_Sinks(t *testing.T) {
@@ -75,6 +78,9 @@ func unpackSinks(t *testing.T, r released.Release) (postgres, sqlite storedDatab
 		if _, rows := queryDatabase(t, openDatabase(t, "pgx", url), seamlessInPartitions); len(rows) == 0 {
 			t.Fatal("the stored database has no partition with a seamless round")
 		}
+	}
+	if !r.Before(released.V050) {
+		tables = slices.Concat(tables, tablesV050)
 	}
 	open := func(driver, source string) storedDatabase {
 		d := storedDatabase{source: source, db: openDatabase(t, driver, source), rows: map[string][]string{}}

@@ -36,7 +36,8 @@ var (
 	V020 = Release{Version: "0.2.0", Commit: "d6449d9", LedgerVersion: 5}
 	V030 = Release{Version: "0.3.0", Commit: "abb33be7", LedgerVersion: 6}
 	V040 = Release{Version: "0.4.0", Commit: "30fa98f1", LedgerVersion: 7}
-	All  = []Release{V010, V020, V030, V040}
+	V050 = Release{Version: "0.5.0", Commit: "a93803c4", LedgerVersion: 8}
+	All  = []Release{V010, V020, V030, V040, V050}
 )
 
 // Latest returns the newest release.
