@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/internal/proofs/fairness"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -126,7 +127,7 @@ func (c *ChainReader) Op() wallet.Op { return c.op }
 
 // Read decodes the next journal record and checks that it continues the hash chain. It
 // returns a nil Fact if the operation affects no wallet. After an error, the rest of
-// the journal cannot be trusted.
+// the journal cannot be trusted. A record of a later release causes record.ErrTooOld.
 func (c *ChainReader) Read(r *wallet.Record) (*Fact, error) {
 	if r.Seq != c.next {
 		return nil, fmt.Errorf("sequence %d follows %d", r.Seq, c.next-1)
@@ -137,19 +138,15 @@ func (c *ChainReader) Read(r *wallet.Record) (*Fact, error) {
 	if err := r.Verify(); err != nil {
 		return nil, err
 	}
-	op, err := wallet.DecodeOp(r.Input)
+	op, result, err := fairness.Decode(r.Seq, r.Input, r.Result)
 	if err != nil {
-		return nil, fmt.Errorf("record %d: %w", r.Seq, err)
+		return nil, err
 	}
 	if _, known := rules[op.Kind()]; !known {
 		return nil, fmt.Errorf("record %d: %w", r.Seq, noRule(op.Kind()))
 	}
 	if err := c.checkEpoch(r, op); err != nil {
 		return nil, err
-	}
-	result, err := wallet.DecodeResult(r.Result)
-	if err != nil {
-		return nil, fmt.Errorf("record %d: %w", r.Seq, err)
 	}
 	if result.Seq != r.Seq || result.Epoch != r.Epoch || result.Kind != op.Kind() || result.Effect != wallet.Applied {
 		return nil, fmt.Errorf("record %d: its result belongs to another position or operation", r.Seq)

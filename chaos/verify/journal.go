@@ -10,6 +10,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/chaos/check"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/gamelogic/record"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -28,6 +29,7 @@ type journal struct {
 	pruned     *edgereelv1.PrunedHistory // nil unless the replica has pruned history
 	broken     error                     // the violation found in the journal
 	err        error                     // why it could not be read
+	earlier    []check.Problem           // what the audit found before a record that is too new
 	gone       bool                      // the node stopped responding
 }
 
@@ -68,6 +70,11 @@ func (x *inspection) readJournal(ctx context.Context, r *replica, ends []uint64,
 	}
 	if j.err == nil && audit {
 		j.err = j.retry(ctx, func() error { return j.audit.finish(ctx) })
+	}
+	if j.err == nil && errors.Is(j.broken, record.ErrTooOld) {
+		if j.err, j.broken = j.broken, nil; audit {
+			j.earlier = slices.Concat(j.audit.problems, j.audit.ledger.Problems())
+		}
 	}
 	if j.err != nil {
 		j.audit.close()
@@ -224,15 +231,15 @@ func (j *journalReader) retry(ctx context.Context, call func() error) error {
 }
 
 func readEntry(chain *check.ChainReader, entry *edgereelv1.JournalEntry) (*check.Fact, error) {
-	record := &wallet.Record{Epoch: entry.GetEpoch(), Seq: entry.GetShardSeq(), Input: entry.GetInput(), Result: entry.GetResult()}
+	rec := &wallet.Record{Epoch: entry.GetEpoch(), Seq: entry.GetShardSeq(), Input: entry.GetInput(), Result: entry.GetResult()}
 	for _, field := range []struct {
 		to   *wallet.Hash
 		from []byte
-	}{{&record.Prev, entry.GetPrevHash()}, {&record.Leaf, entry.GetLeaf()}, {&record.Salt, entry.GetSalt()}} {
+	}{{&rec.Prev, entry.GetPrevHash()}, {&rec.Leaf, entry.GetLeaf()}, {&rec.Salt, entry.GetSalt()}} {
 		if len(field.from) != len(field.to) {
-			return nil, fmt.Errorf("entry %d has a digest of %d bytes", record.Seq, len(field.from))
+			return nil, fmt.Errorf("entry %d has a digest of %d bytes", rec.Seq, len(field.from))
 		}
 		copy(field.to[:], field.from)
 	}
-	return chain.Read(record)
+	return chain.Read(rec)
 }

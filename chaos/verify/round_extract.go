@@ -9,6 +9,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/record"
+	"github.com/edgereel/edgereel/internal/proofs/fairness"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -18,9 +19,9 @@ func assemble(want wallet.Ref, entries []*edgereelv1.JournalEntry, epoch uint32)
 	x := &extract{want: want}
 	results := map[uint64]*wallet.Result{}
 	for _, entry := range entries {
-		res, err := wallet.DecodeResult(entry.GetResult())
+		_, res, err := fairness.Decode(entry.GetShardSeq(), entry.GetInput(), entry.GetResult())
 		if err != nil {
-			return nil, nil, fmt.Errorf("record %d: %w", entry.GetShardSeq(), err)
+			return nil, nil, err
 		}
 		if res.Wallet != want.Wallet {
 			return nil, nil, fmt.Errorf("record %d belongs to another wallet than round %s", entry.GetShardSeq(), want)
@@ -80,9 +81,9 @@ func (x *extract) mayOverlap(lost *edgereelv1.SequenceRange) bool {
 
 func (x *extract) next(entry *edgereelv1.JournalEntry) error {
 	seq, result := entry.GetShardSeq(), entry.GetResult()
-	op, err := wallet.DecodeOp(entry.GetInput())
+	op, _, err := fairness.Decode(seq, entry.GetInput(), result)
 	if err != nil {
-		return fmt.Errorf("record %d: %w", seq, err)
+		return err
 	}
 	opened, err := x.seeds.follow(seq, op, result)
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/chaos/check"
+	"github.com/edgereel/edgereel/gamelogic/record"
 )
 
 // inspection holds the verification state of one shard. It is not safe for concurrent
@@ -44,6 +45,7 @@ type inspection struct {
 	gone     []string
 	unread   []Replica // those that are empty or end before the range
 	problems []check.Problem
+	tooOld   bool // a journal has a record that is too new for this build
 }
 
 // inspect reads all replicas of all shards concurrently. A node that stops responding
@@ -191,6 +193,9 @@ func (x *inspection) add(r *replica, j journal) {
 	switch {
 	case j.gone:
 		x.gone = append(x.gone, name)
+	case errors.Is(j.err, record.ErrTooOld):
+		x.tooOld, x.problems = true, append(x.problems, j.earlier...)
+		x.fault(check.Untold, x.seq(r), fmt.Sprintf("node %s: %v", name, j.err))
 	case j.corrupt():
 		x.fault(check.Chain, x.seq(r), fmt.Sprintf("node %s: %v", name, j.err))
 	case j.err != nil:

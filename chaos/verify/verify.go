@@ -140,6 +140,8 @@ type Report struct {
 	Coverage        []Coverage `json:"coverage"`         // one for each shard, including those that were not selected
 	CheckpointSaved bool       `json:"checkpoint_saved"` // the checkpoint file was written
 
+	TooOld bool `json:"too_old,omitempty"` // this binary is too old to judge a record, so ok is false
+
 	Totals []Total `json:"totals"` // the money in the operations that this run read, by currency; a sum can exceed 64 bits
 
 	Jackpots *Jackpots `json:"jackpots,omitempty"` // absent if there is no pot
@@ -355,7 +357,7 @@ func (r *Report) conclude(shards []*inspection, problems []check.Problem) {
 		problems = append(problems, check.Problem{Check: check.Untold, Detail: "no node that responded holds a replica"})
 	}
 	for _, s := range shards {
-		r.Shards = append(r.Shards, s.result)
+		r.Shards, r.TooOld = append(r.Shards, s.result), r.TooOld || s.tooOld
 		for _, holder := range s.holders {
 			r.Compared[s.result.Shard] = append(r.Compared[s.result.Shard], holder.node.Name())
 			r.Replicas = append(r.Replicas, Replica{s.result.Shard, holder.node.Name(), s.seq(holder)})

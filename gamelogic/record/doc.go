@@ -9,7 +9,7 @@
 //
 // # Errors
 //
-//   - ErrRecord: the record is malformed or has a newer version.
+//   - ErrRecord: the record is malformed or has a newer version. A newer one is also ErrTooOld.
 //   - ErrSealed: the seed has not been revealed yet.
 //   - ErrSeed: the seed does not match the commitment.
 //   - ErrChosen: the house could have chosen a seed in its own favor.

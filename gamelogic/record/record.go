@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+
+	"github.com/edgereel/edgereel/internal/util/jsonformat"
 )
 
 // Kind and Version identify the JSON format of a Round.
@@ -116,6 +118,9 @@ type Step struct {
 var (
 	// ErrRecord means the record is malformed or has an unsupported version.
 	ErrRecord = errors.New("record: cannot be read")
+	// ErrTooOld means that the evidence has a format or a draw algorithm that this build does not
+	// know. It says nothing about whether the evidence is honest.
+	ErrTooOld = errors.New("this verifier is too old to judge, so use a newer release of edgereel")
 	// ErrSealed means the session is still open, so its seed is not revealed.
 	ErrSealed = errors.New("record: the seed is still sealed: close the session or wait until it expires, then export the round again")
 	// ErrSeed means the seed is not the one that the session committed to.
@@ -140,6 +145,9 @@ func (e *MismatchError) Error() string {
 // Parse parses the JSON record of a round. It rejects unknown fields, trailing data
 // and unsupported schema versions.
 func Parse(b []byte) (*Round, error) {
+	if err := jsonformat.Newer[Round](b, Kind, Version); err != nil {
+		return nil, fmt.Errorf("%w: %w: %w", ErrRecord, err, ErrTooOld)
+	}
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.DisallowUnknownFields()
 	r := &Round{}

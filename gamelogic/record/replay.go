@@ -27,6 +27,9 @@ const domainState = 0x06
 // Replay replays the round and compares it with the record bit for bit. On error it
 // still returns the steps replayed so far, including the step that differs.
 func Replay(ctx context.Context, g gamelogic.Game, r *Round) ([]Replayed, error) {
+	if err := CheckAlgorithm(r.Algorithm); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrRecord, err)
+	}
 	list, err := r.replay(ctx, g)
 	m, metered := g.(*gamelogic.Module)
 	if other := (*MismatchError)(nil); !metered || !errors.As(err, &other) {
@@ -76,6 +79,14 @@ func (r *Round) replay(ctx context.Context, g gamelogic.Game) ([]Replayed, error
 	return list, nil
 }
 
+// CheckAlgorithm returns ErrTooOld if a draw algorithm is newer than this build.
+func CheckAlgorithm(algorithm uint32) error {
+	if algorithm > uint32(gamelogic.AlgorithmSeedsAndStep) {
+		return fmt.Errorf("the draws have the unknown algorithm %d: %w", algorithm, ErrTooOld)
+	}
+	return nil
+}
+
 // open checks the seed against its commitment and the game against the record.
 func (r *Round) open(g gamelogic.Game) (seed [32]byte, err error) {
 	if r.Seed == "" {
@@ -98,7 +109,7 @@ func (r *Round) open(g gamelogic.Game) (seed [32]byte, err error) {
 	if got := g.Digest(); got != module {
 		return seed, fmt.Errorf("%w: the round was played by %s, this is %x", ErrModule, r.ModuleDigest, got)
 	}
-	if r.Algorithm == 0 || r.Algorithm > uint32(gamelogic.AlgorithmSeedsAndStep) {
+	if r.Algorithm == 0 {
 		return seed, fmt.Errorf("%w: unknown algorithm %d", ErrRecord, r.Algorithm)
 	}
 	if want := gamelogic.AlgorithmOf(seed); r.Algorithm != uint32(want) {

@@ -96,3 +96,15 @@ test("the guide's jackpot draw hits, so a response without the prize differs", a
   assert.deepEqual([value, roll, tier.name], [BigInt(v.value), BigInt(v.roll), v.tier]);
   assert.equal(await jackpotCheckOf(...seeds, [{ bet: {}, played }]), "differs");
 });
+
+test("a newer draw algorithm is neither passed nor accused", async () => {
+  const { verify } = await load("play/verify");
+  const verdictIf = (matches) => {
+    const reveals = [{ session: "s", seed: "4552445241575303".padEnd(64, "0"), clientSeed: "luck", matches }];
+    return verify({}, { session: { reveals }, sessionID: "s", steps: [] });
+  };
+  const { tone, text } = await verdictIf(true);
+  assert.equal(tone, "none");
+  assert.match(text, /too old to judge/);
+  assert.equal((await verdictIf(false)).tone, "act");
+});

@@ -65,6 +65,12 @@ type Report struct {
 // Judge makes every check that the evidence allows. The report is not valid if ctx has ended.
 func Judge(ctx context.Context, e Evidence) *Report {
 	r := &Report{OrderErr: e.order()}
+	records, err := decode(e.Records)
+	if r.ReplayErr = cmp.Or(err, record.CheckAlgorithm(e.Round.Algorithm)); r.ReplayErr != nil {
+		r.Verdict = Incomplete
+		r.add("outcome")(Unchecked, r.ReplayErr.Error())
+		return r
+	}
 	var manifest *gamelogic.Manifest
 	switch {
 	case e.Game != nil:
@@ -81,7 +87,7 @@ func Judge(ctx context.Context, e Evidence) *Report {
 	r.add("seeds")(e.seeds(r.OrderErr))
 	r.add("draws")(draws(e.Round, r.ReplayErr))
 	r.add("outcome")(outcome(e.Round, r.ReplayErr))
-	r.add("ledger")(r.ledger(e.Records, manifest))
+	r.add("ledger")(r.ledger(records, manifest))
 	r.add("ending")(ending(e.Round))
 	if e.Round.Jackpot != nil {
 		result, detail := redraw(e.Round)
@@ -171,14 +177,13 @@ func outcome(r *record.Round, replay error) (result, detail string) {
 	return Failed, replay.Error()
 }
 
-func (r *Report) ledger(entries []*edgereelv1.JournalEntry, manifest *gamelogic.Manifest) (result, detail string) {
-	if len(entries) == 0 {
+func (r *Report) ledger(records []decoded, manifest *gamelogic.Manifest) (result, detail string) {
+	if len(records) == 0 {
 		return Unchecked, "an unsigned record does not show what was debited or paid"
 	}
-	records, err := decode(entries)
 	r.CostMinor, r.PaidMinor = statedAmounts(records)
 	a := &audit{manifest: manifest}
-	switch err := cmp.Or(err, a.run(records)); {
+	switch err := a.run(records); {
 	case err != nil:
 		return Failed, err.Error()
 	case manifest == nil:

@@ -31,10 +31,9 @@ type decoded struct {
 
 func decode(entries []*edgereelv1.JournalEntry) (records []decoded, _ error) {
 	for _, entry := range entries {
-		op, opErr := wallet.DecodeOp(entry.GetInput())
-		res, resErr := wallet.DecodeResult(entry.GetResult())
-		if err := errors.Join(opErr, resErr); err != nil {
-			return nil, fmt.Errorf("record %d: %w", entry.GetShardSeq(), err)
+		op, res, err := Decode(entry.GetShardSeq(), entry.GetInput(), entry.GetResult())
+		if err != nil {
+			return nil, err
 		}
 		records = append(records, decoded{entry.GetEpoch(), entry.GetShardSeq(), op, res})
 	}

@@ -12,7 +12,9 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"github.com/edgereel/edgereel/gamelogic/record"
 	"github.com/edgereel/edgereel/internal/proofs/checkpoint"
+	"github.com/edgereel/edgereel/internal/util/jsonformat"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -70,6 +72,9 @@ func Open(text []byte, keys checkpoint.Keys) (*File, checkpoint.Checkpoint, erro
 }
 
 func parse(text []byte) (*File, error) {
+	if err := jsonformat.Newer[File](text, Kind, Schema); err != nil {
+		return nil, fmt.Errorf("%w: %w", err, record.ErrTooOld)
+	}
 	d, f := json.NewDecoder(bytes.NewReader(text)), &File{}
 	d.DisallowUnknownFields()
 	if err := d.Decode(f); err != nil {

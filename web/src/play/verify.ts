@@ -27,6 +27,7 @@ export async function verify(player: Player, { session, sessionID, game, afterGa
   if (!reveal) return { tone: "held", text: t("verifyClosed") };
   const { seed, clientSeed } = reveal;
   if (!reveal.matches) return { tone: "act", seed, text: t("verifyMismatch") };
+  if (!algorithmOf(seed)) return { tone: "none", seed, text: t("verifyTooOld") };
   const jackpot = await jackpotCheckOf(seed, clientSeed, steps);
   if (jackpot === "differs")
     return { tone: "act", seed, text: t("verifyFailed", { reason: "the jackpot draw differs" }) };

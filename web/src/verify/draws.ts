@@ -33,6 +33,7 @@ export class Draws {
 
   static async of({ seed, clientSeed, module, round, nonce }: Context): Promise<Draws> {
     const algorithm = algorithmOf(bytesToHex(seed));
+    if (!algorithm) throw new Error("this verifier is too old to judge");
     const context = concatBytes(
       field("edgereel/draws/1"),
       numberToBytesBE(algorithm, 2),

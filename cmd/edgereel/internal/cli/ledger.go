@@ -62,8 +62,8 @@ need temporary files in TMPDIR.
 
 Exit codes: 0 the ledger is correct, 10 it is not, 1 cluster unreachable or checkpoint
 unusable, 11 nothing wrong was found, but a part was written off, or a shard, a pot or a
-responding node's journal could not be read completely. In a partial run, they apply
-to the requested part.
+responding node's journal could not be read completely, or this binary is too old to
+judge a record. In a partial run, they apply to the requested part.
 
 Examples:
   edgereel ledger verify
@@ -226,7 +226,9 @@ func printVerdict(out io.Writer, r *verify.Report, headsAtStart map[uint32]uint6
 		fmt.Fprintln(out, "  "+p.String())
 	}
 	verdict := "The ledger is right."
-	if onlyIncomplete(r) {
+	if onlyIncomplete(r) && r.TooOld {
+		verdict = "The ledger is NOT verified: " + record.ErrTooOld.Error() + "."
+	} else if onlyIncomplete(r) {
 		verdict = "The ledger is NOT verified: a part of it could not be checked."
 	} else if !r.OK {
 		verdict = "The ledger is NOT right."

@@ -30,8 +30,8 @@ With --keys, it checks a proof from ledger export-round --proof or the play page
 
 A round is fair if every check passed, which needs --keys, --shown and --client-seed.
 It is consistent if a check rests on an assumption, which the output names. The check
-is incomplete if evidence is missing, such as the module or a record's signature.
-docs/reference/proofs.md says what a proof does not show.
+is incomplete if evidence is missing, such as the module or a record's signature, or if
+this binary is too old to judge. docs/reference/proofs.md says what a proof does not show.
 
 Exit codes: 0 fair or consistent, 10 not fair or the proof is invalid, 11 incomplete or
 the proof's key is not in --keys, 12 the round cannot be verified yet because its seed
@@ -84,11 +84,13 @@ func (v *roundVerify) openProof(ctx context.Context, std *streams, e *fairness.E
 	if err != nil {
 		return nil, err
 	}
-	if _, err := record.Parse(text); err == nil {
+	if _, err := record.Parse(text); err == nil || errors.Is(err, record.ErrTooOld) {
 		return nil, &failure{ExitUnproved, errors.New("the check is incomplete, because the record is unsigned: export a proof with edgereel ledger export-round --proof")}
 	}
 	proved, records, err := verify.OpenProof(text, keys)
 	switch {
+	case errors.Is(err, record.ErrTooOld):
+		return nil, err
 	case errors.Is(err, checkpoint.ErrUnknownKey):
 		return nil, &failure{ExitUnproved, fmt.Errorf("the round is not proved: %w; get the present keys from a source that you trust", err)}
 	case err != nil:

@@ -9,6 +9,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/studio"
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/gate"
+	"github.com/edgereel/edgereel/gamelogic/record"
 )
 
 // studioGroup is `edgereel studio`.
@@ -74,6 +75,8 @@ func studioFailure(err error) error {
 		return errVerdict
 	case errors.Is(err, studio.ErrUnproved):
 		return errUnproved
+	case errors.Is(err, record.ErrTooOld):
+		return &failure{ExitUnproved, err}
 	case errors.Is(err, studio.ErrNotYet):
 		return errNotYet
 	case errors.Is(err, gamelogic.ErrUnknownMode), errors.Is(err, gamelogic.ErrBadStake), errors.Is(err, studio.ErrFlag), errors.Is(err, gate.ErrConfig):

@@ -90,8 +90,8 @@ the first step and field that differ, with both values.
 Export the record with ledger export-round --json, or fetch it from the cluster with
 --round. A seed is revealed when its session is closed or expires.
 
-Exit codes: 0 identical, 10 different, 11 the seed awaits round reveal, 12 the seed
-is still sealed, 1 any other error.
+Exit codes: 0 identical, 10 different, 11 the seed awaits round reveal or this binary
+is too old to judge, 12 the seed is still sealed, 1 any other error.
 
 Examples:
   edgereel ledger export-round 0cb30b8a8b7d663d33639ba1b41011ae-41 --json > round.json
@@ -171,7 +171,7 @@ func (p *Replay) judge(ctx context.Context, e fairness.Evidence) (*ReplayReport,
 	if err := errors.Join(host.Close(), ctx.Err()); err != nil {
 		return nil, nil, err
 	}
-	if len(e.Records) == 0 && errors.Is(judged.ReplayErr, record.ErrRecord) {
+	if errors.Is(judged.ReplayErr, record.ErrTooOld) || len(e.Records) == 0 && errors.Is(judged.ReplayErr, record.ErrRecord) {
 		return nil, nil, judged.ReplayErr
 	}
 	report := newReplayReport(r, judged.Replayed)
