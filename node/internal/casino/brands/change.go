@@ -40,7 +40,7 @@ func AdminFields(req *edgereelv1.SetBrandRequest) []string {
 }
 
 // summary describes a request for the audit log. Each shard's journal has all the values.
-func summary(req *edgereelv1.SetBrandRequest) string {
+func summary(req *edgereelv1.SetBrandRequest, unpinned []string) string {
 	m, parts := req.ProtoReflect(), changedFields(req)
 	for i, name := range parts {
 		switch value := m.Get(m.Descriptor().Fields().ByTextName(name)).Interface().(type) {
@@ -49,6 +49,9 @@ func summary(req *edgereelv1.SetBrandRequest) string {
 		case bool, int64:
 			parts[i] = fmt.Sprintf("%s=%v", name, value)
 		}
+	}
+	if len(unpinned) > 0 { // the count comes first, because a long summary is cut
+		parts = append(parts, fmt.Sprint("removed_pins=", len(unpinned)), "unpin="+strings.Join(unpinned, ","))
 	}
 	for _, c := range req.GetCurrencies() {
 		parts = append(parts, "currency="+c.GetCurrency())

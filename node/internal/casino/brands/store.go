@@ -145,9 +145,11 @@ func (s *Store) Commit(ctx context.Context, c Change) (_ Committed, err error) {
 		if err := s.checkVersion(next); err != nil {
 			return Committed{}, err
 		}
+		unpinned := removedPins(cmp.Or(stored, inShards), next)
+		warnings = append(warnings, unpinWarnings(unpinned)...)
 		err = s.submit(ctx, c, registry.Op{
 			Person: c.Holder, Actor: c.Holder, Reason: printable(next.Reason),
-			PutOperator: &registry.PutOperator{Profile: wallet.EncodeOp(next), Replaces: stored.Revision(), Summary: summary(c.Request)},
+			PutOperator: &registry.PutOperator{Profile: wallet.EncodeOp(next), Replaces: stored.Revision(), Summary: summary(c.Request, unpinned)},
 		})
 		if api.DetailOf(err).GetCode() != string(registry.CodeStale) {
 			return Committed{Profile: next, warnings: &warnings}, err
