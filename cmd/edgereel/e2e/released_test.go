@@ -19,7 +19,7 @@ var moving = []string{
 	"bytes", "fuel", "fuel_per_init", "input", "leaf", "maxWinX", "max_win_x", "moduleBytes", "module_bytes", "result", "rtp", "version",
 	"committed_first", "drawn_at_opening", "last_round", "ledger_version", "opened_seq", "roundTripUs", "shardSeq", "shard_seq",
 	"day", "fromDay", "from_day", "lastDay", "last_day", "month", "resetsAtMs", "toDay", "to_day",
-	"about", "authorities", "checkpoint", "description", "meaning", "problem", "proofJson", "rulesJson", "seed_problem", "token",
+	"about", "authorities", "checkpoint", "description", "explanation", "meaning", "problem", "proofJson", "rulesJson", "seed_problem", "token",
 }
 
 // corrected are the released responses that were wrong.
