@@ -15,6 +15,15 @@ func (n *NodeCaller) Hold(ctx context.Context, held bool) (pending []uint32, err
 	return res.GetPending(), err
 }
 
+// SwitchDraws asks a voter to switch the cluster's new seeds to a draw algorithm, which cannot be
+// undone. The switch is complete once every voter's status has that algorithm. A node up to v0.5.0
+// releases its upgrade hold instead, so call this only after the activation.
+func (n *NodeCaller) SwitchDraws(ctx context.Context, algorithm uint32) error {
+	request := &edgereelv1.HoldRequest{DrawAlgorithm: &algorithm}
+	_, err := invoke(ctx, &n.handle, oneAttempt("switch draws"), (*node).Hold, request)
+	return err
+}
+
 // Telemetry returns the node's metrics and recent events.
 func (n *NodeCaller) Telemetry(ctx context.Context) (*edgereelv1.GetTelemetryResponse, error) {
 	request := &edgereelv1.GetTelemetryRequest{}

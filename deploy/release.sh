@@ -1,23 +1,35 @@
 #!/usr/bin/env bash
 # Builds a release from HEAD: an archive and a Debian package for each architecture, with a
 # static binary and the docs, the TypeScript client as an npm package, and SHA256SUMS. The
-# output is reproducible for the same commit, version and toolchains. Needs git and GNU tar,
+# output is reproducible for the same commit and toolchains. Needs git and GNU tar,
 # Go and dpkg-deb for an architecture, and npm for the client.
 #
-#   deploy/release.sh 1.2.0                 everything, into dist/
-#   deploy/release.sh 1.2.0 amd64           this architecture only
-#   deploy/release.sh 1.2.0 client          the TypeScript client only
+#   deploy/release.sh                 everything, into dist/
+#   deploy/release.sh amd64           this architecture only
+#   deploy/release.sh client          the TypeScript client only
+#   deploy/release.sh VERSION ...     the same, but fails unless the source has that version
 set -euo pipefail
 cd "$(dirname "$0")/.."
 umask 022
 export LC_ALL=C TZ=UTC
 
-version=${1-}
+version_file=internal/util/stamp/stamp.go
+version=$(git show "HEAD:$version_file" | sed -n 's/^const Release = "\(.*\)"$/\1/p')
 if [[ ! $version =~ ^[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.]+)?$ ]]; then
-	echo "usage: deploy/release.sh VERSION [ARCHITECTURE...] [client], with a version like 1.2.0 or 1.2.0-rc.1" >&2
+	echo "nothing was built: $version_file needs a version like 1.2.0 or 1.2.0-rc.1" >&2
 	exit 2
 fi
-shift
+case ${1-} in
+"$version") shift ;;
+-*)
+	echo "usage: deploy/release.sh [VERSION] [ARCHITECTURE...] [client]" >&2
+	exit 2
+	;;
+*.*)
+	echo "nothing was built: this source is version $version, not $1; omit the version, or commit it in $version_file" >&2
+	exit 2
+	;;
+esac
 [ $# -gt 0 ] || set -- client amd64 arm64
 
 commit=$(git rev-parse HEAD)
@@ -33,7 +45,7 @@ git archive "$commit" | tar -x -C "$work/source"
 build() {
 	local stamp=github.com/edgereel/edgereel/internal/util/stamp
 	(cd "$work/source" && CGO_ENABLED=0 GOOS=linux GOARCH=$1 GOAMD64=v1 GOARM64=v8.0 GOEXPERIMENT='' GOFLAGS='' GOWORK=off \
-		go build -trimpath -buildvcs=false -ldflags "-s -w -X $stamp.Release=$version -X $stamp.Revision=${commit:0:12}" -o "$2" ./cmd/edgereel)
+		go build -trimpath -buildvcs=false -ldflags "-s -w -X $stamp.Revision=${commit:0:12}" -o "$2" ./cmd/edgereel)
 }
 
 # notices prints the licences and notices that must accompany the binary's dependencies.

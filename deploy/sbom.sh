@@ -3,7 +3,7 @@
 # and adds it to dist/SHA256SUMS. An SBOM lists the Go modules in the binary.
 # Needs micromamba, to install syft.
 #
-#   deploy/sbom.sh 1.2.0
+#   deploy/sbom.sh VERSION
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export SYFT_CHECK_FOR_APP_UPDATE=false

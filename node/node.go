@@ -36,6 +36,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/games/alarms"
 	"github.com/edgereel/edgereel/node/internal/games/catalog"
 	"github.com/edgereel/edgereel/node/internal/games/checks"
+	"github.com/edgereel/edgereel/node/internal/games/draws"
 	"github.com/edgereel/edgereel/node/internal/mesh/access"
 	"github.com/edgereel/edgereel/node/internal/mesh/links"
 	"github.com/edgereel/edgereel/node/internal/mesh/peers"
@@ -120,6 +121,7 @@ type Node struct {
 	times       *leader.Times
 	blobs       *blobs.Store
 	registry    *registry.Service
+	draws       *draws.Policy
 	registryLog *plain.Group
 	// registryAtStart is the state that the registry's replica was opened with.
 	registryAtStart replica.State

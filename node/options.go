@@ -19,18 +19,11 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// Version is the version that a build from source reports. A build with fault
-// injection adds a suffix to it.
-const Version = "0.5.0-dev" + config.BuildMark
+// Version is the version of this source. A build with fault injection adds a suffix to it.
+const Version = stamp.Release + config.BuildMark
 
-// Build returns the version that a node reports in logs, metrics and status. It is the
-// release number, or Version for a build from source.
-func Build() string {
-	if stamp.Release == "" {
-		return Version
-	}
-	return stamp.Release + config.BuildMark
-}
+// Build returns Version, which a node reports in logs, metrics and status.
+func Build() string { return Version }
 
 // Sockets holds the sockets that a node listens on. New takes ownership of them.
 type Sockets struct {

@@ -15,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/games/alarms"
 	"github.com/edgereel/edgereel/node/internal/games/catalog"
 	"github.com/edgereel/edgereel/node/internal/games/checks"
+	"github.com/edgereel/edgereel/node/internal/games/draws"
 	"github.com/edgereel/edgereel/node/internal/mesh/peers"
 	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
 	"github.com/edgereel/edgereel/node/push"
@@ -50,6 +51,8 @@ func (n *Node) startRegistry() error {
 		return fmt.Errorf("start the registry: %w", err)
 	}
 	n.onClose("registry", n.registry.Close)
+	n.draws = draws.New(n.registry)
+	n.runUntilClose("draw algorithm", func(ctx context.Context) { n.draws.Run(ctx, n.registryCaughtUp) })
 	return nil
 }
 

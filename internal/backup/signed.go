@@ -110,7 +110,7 @@ func (e envelope) open(signer, name string, body any) error {
 	case json.Unmarshal(e.Payload, &doc) != nil:
 		return ErrCorruptManifest.errorf("%s has an invalid payload", name)
 	case doc.Version != firstVersion && doc.Version != sharedVersion:
-		return ErrNewerFormat.errorf("%s has version %d: use a newer build", name, doc.Version)
+		return ErrNewerFormat.errorf("%s has version %d, which this binary is too old to judge: use a newer build", name, doc.Version)
 	case doc.Name != name:
 		return ErrSwappedManifest.errorf("%s was signed as %s", name, doc.Name)
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/internal/casino/jackpot"
 	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/storage"
@@ -112,6 +113,9 @@ type Config struct {
 	// ByToken reports whether the cluster requires approvals by token. It cannot lift that
 	// requirement from a shard that has recorded it. It must not block.
 	ByToken func() bool
+	// DrawAlgorithm returns the cluster's algorithm for new seeds, or 0 if it is not known yet. If it
+	// is nil, they get the newest one that the ledger version allows.
+	DrawAlgorithm func(context.Context) gamelogic.Algorithm
 	// Times records evaluation latency per module.
 	Times *Times
 	// Owns reports whether a slot (a partition of the wallet IDs) belongs to this

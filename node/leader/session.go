@@ -18,8 +18,8 @@ import (
 // versionSeedsAndStep is the first ledger version whose voters all know draw algorithm 2.
 const versionSeedsAndStep = 8
 
-// drawAlgorithm returns the algorithm of a shard's new seeds.
-func drawAlgorithm(sh *wallet.Shard) gamelogic.Algorithm {
+// newestAlgorithm returns the newest draw algorithm that a shard's ledger version allows.
+func newestAlgorithm(sh *wallet.Shard) gamelogic.Algorithm {
 	if sh.Head().Version >= versionSeedsAndStep {
 		return gamelogic.AlgorithmSeedsAndStep
 	}
@@ -73,14 +73,14 @@ func (s *Service) commitNext(ctx context.Context, call *Call, text string) (*wal
 		// call only reads the wallet.
 		if err == nil && sh.Head().Version >= wallet.VersionOf(&wallet.CommitSeed{}) {
 			basis, present, err = sh.PrepareCommit(id)
-			algorithm = drawAlgorithm(sh)
+			algorithm = newestAlgorithm(sh)
 		}
 		return nil, err
 	}, func(id wallet.ID) (wallet.Op, error) {
 		if present {
 			return &wallet.Read{Wallet: id}, nil
 		}
-		seed, err := s.drawSeed(id, basis, algorithm)
+		seed, _, err := s.drawSeed(ctx, id, basis, algorithm)
 		if err != nil {
 			return nil, err
 		}
@@ -124,7 +124,7 @@ func (s *Service) openSession(ctx context.Context, call *Call, req *edgereelv1.O
 	res, err := s.commitWithRoom(ctx, call, id, func(sh *wallet.Shard) (repeat *wallet.Result, err error) {
 		if err = call.own(sh, id); err == nil {
 			basis, repeat, err = sh.PrepareSession(id, req.GetKey(), req.GetGame())
-			algorithm = drawAlgorithm(sh)
+			algorithm = newestAlgorithm(sh)
 		}
 		if repeat == nil && err == nil {
 			err = checkCommitment(req.GetCommitment(), basis.Next)
@@ -133,7 +133,7 @@ func (s *Service) openSession(ctx context.Context, call *Call, req *edgereelv1.O
 			err = siblingsErr
 		}
 		return repeat, err
-	}, func() (wallet.Op, error) { return s.sealSession(call, id, req, basis, algorithm) })
+	}, func() (wallet.Op, error) { return s.sealSession(ctx, call, id, req, basis, algorithm) })
 	if err != nil {
 		return nil, err
 	}
@@ -187,17 +187,17 @@ func (s *Service) reopened(ctx context.Context, res *wallet.Result, req *edgeree
 // sealSession builds an OpenSession operation. It uses the server seed that commitNext
 // fixed in advance. If there is no such seed, it generates one now. In either case,
 // the seed is fixed before the first wager.
-func (s *Service) sealSession(call *Call, id wallet.ID, req *edgereelv1.OpenSessionRequest, basis wallet.SessionBasis, algorithm gamelogic.Algorithm) (wallet.Op, error) {
+func (s *Service) sealSession(ctx context.Context, call *Call, id wallet.ID, req *edgereelv1.OpenSessionRequest, basis wallet.SessionBasis, algorithm gamelogic.Algorithm) (wallet.Op, error) {
 	seed := basis.Next
 	var err error
 	if seed == nil {
-		seed, err = s.drawSeed(id, basis, algorithm)
+		seed, algorithm, err = s.drawSeed(ctx, id, basis, algorithm)
 	} else {
 		// Check that this node can decrypt the seed, or the session could be neither
 		// played nor closed.
 		var plain [32]byte
 		plain, err = s.openSeed(seed.Sealed, seed.KeyID, id, basis.Session, basis.Epoch)
-		algorithm = gamelogic.AlgorithmOf(plain) // the seed may predate an upgrade
+		algorithm = gamelogic.AlgorithmOf(plain) // the seed may predate a switch
 	}
 	if err != nil {
 		return nil, err
@@ -209,18 +209,25 @@ func (s *Service) sealSession(call *Call, id wallet.ID, req *edgereelv1.OpenSess
 	}, nil
 }
 
-// drawSeed generates a random server seed for a session and encrypts it.
-func (s *Service) drawSeed(id wallet.ID, basis wallet.SessionBasis, algorithm gamelogic.Algorithm) (*wallet.Committed, error) {
+// drawSeed generates a random server seed for a session and encrypts it. It also returns the seed's
+// algorithm, which is the cluster's unless that is above newest.
+func (s *Service) drawSeed(ctx context.Context, id wallet.ID, basis wallet.SessionBasis, newest gamelogic.Algorithm) (*wallet.Committed, gamelogic.Algorithm, error) {
+	algorithm := newest
+	if newest > gamelogic.AlgorithmHMACChaCha20 && s.cfg.DrawAlgorithm != nil {
+		if algorithm = min(newest, s.cfg.DrawAlgorithm(ctx)); algorithm == 0 {
+			return nil, 0, notReady(errors.New("this node has not read the draw algorithm from the registry yet"))
+		}
+	}
 	var seed [32]byte
 	if _, err := io.ReadFull(s.cfg.Rand, seed[:]); err != nil {
-		return nil, notReady(errors.New("no entropy for a seed"))
+		return nil, 0, notReady(errors.New("no entropy for a seed"))
 	}
 	seed = algorithm.Seed(seed)
 	sealed, keyID, err := s.cfg.Seeds.Seal(seed, id, basis.Session, basis.Epoch)
 	if err != nil {
-		return nil, notReady(fmt.Errorf("seal seed: %w", err))
+		return nil, 0, notReady(fmt.Errorf("seal seed: %w", err))
 	}
-	return &wallet.Committed{Commitment: wallet.SeedCommitment(seed), Sealed: sealed, KeyID: keyID}, nil
+	return &wallet.Committed{Commitment: wallet.SeedCommitment(seed), Sealed: sealed, KeyID: keyID}, algorithm, nil
 }
 
 func (s *Service) closeSession(ctx context.Context, call *Call, req *edgereelv1.CloseSessionRequest) (proto.Message, error) {

@@ -27,7 +27,7 @@ func (s *State) Apply(op *Op) (*State, Result) {
 		return s, Result{Seq: before.Seq, Repeated: true}
 	}
 	e := &editing{State: s.copy(), op: op}
-	e.rules = max(s.rules, op.Version)
+	e.activate(op.Version)
 	e.seq++
 	e.atMS = max(s.atMS, op.AtMS)
 	if r := e.apply(); r != nil {
@@ -86,6 +86,9 @@ func (e *editing) apply() *Refusal {
 		return nil // it changes only the audit log
 	case op.RequireTokens != nil:
 		e.byToken = true
+		return nil
+	case op.SwitchDraws != nil:
+		e.keepsFirstDraws = false
 		return nil
 	case op.RaiseAlarm != nil:
 		return e.raiseAlarm(op.RaiseAlarm)

@@ -41,6 +41,8 @@ func (e *editing) record(before *State) {
 		event.Action, event.About = actionKeyAdded, op.AddKey.Studio+" "+KeyID(op.AddKey.PublicKey)
 	case op.RevokeKey != nil:
 		event.Action, event.About = actionKeyRevoked, op.RevokeKey.Studio+" "+op.RevokeKey.KeyID
+	case before.keepsFirstDraws && !e.keepsFirstDraws:
+		event.Action, event.About = "draw algorithm changed", "2"
 	case e.byToken != before.byToken:
 		event.Action, event.About = "approvals changed", "by-token"
 	default:

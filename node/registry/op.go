@@ -60,6 +60,8 @@ type Op struct {
 	CountPots *CountPots            `json:"count_pots,omitempty"`
 	AwardPot  *wallet.JackpotReport `json:"award_pot,omitempty"`
 	AdjustPot *AdjustPot            `json:"adjust_pot,omitempty"`
+	// SwitchDraws requires version 6.
+	SwitchDraws *SwitchDraws `json:"switch_draws,omitempty"`
 }
 
 // Found is the operation that initializes (founds) the registry by recording the
@@ -130,6 +132,8 @@ func (op *Op) Encode() ([]byte, error) {
 // rulesNeeded returns the first version of the rules that has all the fields in use.
 func (op *Op) rulesNeeded() int {
 	switch {
+	case op.SwitchDraws != nil:
+		return drawRules
 	case op.ReserveGrant != nil || op.ReleaseGrant != nil, op.CountPots != nil || op.AwardPot != nil || op.AdjustPot != nil:
 		return pinRules
 	case op.usesAlarms():

@@ -30,12 +30,16 @@ import (
 //
 // Rules 5 added the profiles of ledger version 8, the retirement of a replaced release, the
 // count of unsigned grants, and jackpots.
+//
+// Rules 6 let a cluster that comes from rules 2 to 4 keep draw algorithm 1. They change nothing for
+// one that has rules 5, which therefore keeps those, and stays readable for v0.5.0.
 const (
 	firstRules  = 1
 	actorRules  = 3
 	alarmRules  = 4
 	pinRules    = 5
-	newestRules = 5
+	drawRules   = 6
+	newestRules = 6
 )
 
 // SupportedRules returns the newest version of the rules that this build can apply.
@@ -57,8 +61,8 @@ func rulesOf(ledgerVersion uint8) int {
 // are not active.
 const rulesEvery = 10 * time.Second
 
-// Activated reports whether the state uses the newest rules that this build supports.
-func (s *State) Activated() bool { return s.rules >= newestRules }
+// Activated reports whether the state needs no newer rules from this build.
+func (s *State) Activated() bool { return s.rules >= pinRules }
 
 // AtLedger6 reports whether the rules that came with ledger version 6 are active. From
 // then on, no voter of the registry can run v0.2.0.
@@ -87,8 +91,9 @@ func (s *Service) raise(ctx context.Context) {
 // rulesVersion returns the version of the registry's rules to use for a new operation.
 // That is the newest version that is already active or that every voter supports.
 func (s *Service) rulesVersion(ctx context.Context) int {
-	active := s.State().rules
-	if active >= newestRules || s.cfg.LedgerVersion == nil || s.cfg.Members == nil {
+	state := s.State()
+	active := state.rules
+	if state.Activated() || s.cfg.LedgerVersion == nil || s.cfg.Members == nil {
 		return active
 	}
 	ctx, cancel := context.WithTimeout(ctx, tryTimeout/3)

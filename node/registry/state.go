@@ -27,6 +27,8 @@ type State struct {
 	trust   *Trust
 	log     auditLog
 	byToken bool
+	// keepsFirstDraws is true while an upgraded cluster keeps draw algorithm 1.
+	keepsFirstDraws bool
 	// operators is shared between states, so a change replaces the map.
 	operators map[string]*wallet.Operator
 	placement *placement.Placement
@@ -243,6 +245,8 @@ type document struct {
 	// Reservations is encoded in the order of its keys.
 	Reservations map[string][]reservation `json:"reservations,omitempty"`
 	Pots         Pots                     `json:"pots,omitzero"`
+	// KeepsFirstDraws requires rules 6.
+	KeepsFirstDraws bool `json:"keeps_first_draws,omitempty"`
 }
 
 // Snapshot encodes the state. Equal states produce identical bytes.
@@ -252,7 +256,7 @@ func (s *State) Snapshot() ([]byte, error) {
 		doc.Version, doc.Rules = min(s.rules, newestDoc), s.rules
 	}
 	doc.Log, doc.ByToken, doc.Operators = slices.Collect(s.Events(0)), s.byToken, s.encodeOperators()
-	doc.Reservations, doc.Pots = s.reservations, s.pots
+	doc.Reservations, doc.Pots, doc.KeepsFirstDraws = s.reservations, s.pots, s.keepsFirstDraws
 	b, err := json.Marshal(doc)
 	if err != nil {
 		return nil, fmt.Errorf("encode registry: %w", err)
@@ -265,6 +269,9 @@ func (s *State) Snapshot() ([]byte, error) {
 func (s *State) forLearner(rules uint32) ([]byte, error) {
 	c := *s
 	c.trust, c.log, c.reservations, c.pots = nil, auditLog{}, nil, Pots{}
+	if rules < drawRules {
+		c.rules, c.keepsFirstDraws = min(c.rules, pinRules), false
+	}
 	if rules < pinRules {
 		c.rules, c.operators = min(c.rules, alarmRules), c.olderOperators((*wallet.Operator).AtVersion7)
 	}
@@ -291,7 +298,7 @@ func Restore(b []byte) (*State, error) {
 	s := NewState()
 	s.rules, s.seq, s.atMS, s.recent = max(doc.Rules, firstRules), doc.Seq, doc.AtMS, doc.Recent
 	s.trust, s.log, s.byToken = doc.Trust, s.log.with(doc.Log...), doc.ByToken
-	s.placement, s.reservations, s.pots = doc.Placement, doc.Reservations, doc.Pots
+	s.placement, s.reservations, s.pots, s.keepsFirstDraws = doc.Placement, doc.Reservations, doc.Pots, doc.KeepsFirstDraws
 	if err := s.restoreOperators(doc.Operators); err != nil {
 		return nil, fmt.Errorf("read registry: %w", err)
 	}

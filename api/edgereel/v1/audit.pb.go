@@ -1632,7 +1632,12 @@ type StatusResponse struct {
 	// Absent until the node has read its binary, or if it runs v0.4.0 or older.
 	Digests *NodeDigests `protobuf:"bytes,20,opt,name=digests,proto3" json:"digests,omitempty"`
 	// The links to the connected nodes. Empty if the node runs v0.5.0 or older.
-	Links         []*MeshLink `protobuf:"bytes,25,rep,name=links,proto3" json:"links,omitempty"`
+	Links []*MeshLink `protobuf:"bytes,25,rep,name=links,proto3" json:"links,omitempty"`
+	// False up to v0.5.0, whose builds could be given any version.
+	VersionFromSource bool `protobuf:"varint,30,opt,name=version_from_source,json=versionFromSource,proto3" json:"version_from_source,omitempty"`
+	// The draw algorithm of new seeds once the release is activated. It is 0 until the node has read
+	// the registry, and up to v0.5.0.
+	DrawAlgorithm uint32 `protobuf:"varint,31,opt,name=draw_algorithm,json=drawAlgorithm,proto3" json:"draw_algorithm,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1777,6 +1782,20 @@ func (x *StatusResponse) GetLinks() []*MeshLink {
 		return x.Links
 	}
 	return nil
+}
+
+func (x *StatusResponse) GetVersionFromSource() bool {
+	if x != nil {
+		return x.VersionFromSource
+	}
+	return false
+}
+
+func (x *StatusResponse) GetDrawAlgorithm() uint32 {
+	if x != nil {
+		return x.DrawAlgorithm
+	}
+	return 0
 }
 
 // NodeDigests identifies what a node runs. Each digest is a SHA-256 in hexadecimal.
@@ -2813,7 +2832,7 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"\x0f\n" +
 	"\rDrainResponse\"2\n" +
 	"\rStatusRequest\x12!\n" +
-	"\fwith_metrics\x18\x01 \x01(\bR\vwithMetrics\"\xcb\x04\n" +
+	"\fwith_metrics\x18\x01 \x01(\bR\vwithMetrics\"\xa2\x05\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
@@ -2831,7 +2850,9 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\tapprovals\x18\r \x01(\tR\tapprovals\x12\x1b\n" +
 	"\tnot_ready\x18\x0e \x03(\tR\bnotReady\x122\n" +
 	"\adigests\x18\x14 \x01(\v2\x18.edgereel.v1.NodeDigestsR\adigests\x12+\n" +
-	"\x05links\x18\x19 \x03(\v2\x15.edgereel.v1.MeshLinkR\x05links\"\x83\x01\n" +
+	"\x05links\x18\x19 \x03(\v2\x15.edgereel.v1.MeshLinkR\x05links\x12.\n" +
+	"\x13version_from_source\x18\x1e \x01(\bR\x11versionFromSource\x12%\n" +
+	"\x0edraw_algorithm\x18\x1f \x01(\rR\rdrawAlgorithm\"\x83\x01\n" +
 	"\vNodeDigests\x12\x16\n" +
 	"\x06binary\x18\x01 \x01(\tR\x06binary\x12\x1a\n" +
 	"\bsettings\x18\x02 \x01(\tR\bsettings\x12$\n" +

@@ -24,7 +24,10 @@ const (
 type HoldRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// False releases the hold.
-	Held          bool `protobuf:"varint,1,opt,name=held,proto3" json:"held,omitempty"`
+	Held bool `protobuf:"varint,1,opt,name=held,proto3" json:"held,omitempty"`
+	// If this is 2, the call leaves the hold alone, and switches an activated cluster to that draw
+	// algorithm for good. Call a voter. Nodes up to v0.5.0 ignore it, so check their status afterwards.
+	DrawAlgorithm *uint32 `protobuf:"varint,2,opt,name=draw_algorithm,json=drawAlgorithm,proto3,oneof" json:"draw_algorithm,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -64,6 +67,13 @@ func (x *HoldRequest) GetHeld() bool {
 		return x.Held
 	}
 	return false
+}
+
+func (x *HoldRequest) GetDrawAlgorithm() uint32 {
+	if x != nil && x.DrawAlgorithm != nil {
+		return *x.DrawAlgorithm
+	}
+	return 0
 }
 
 type HoldResponse struct {
@@ -116,9 +126,11 @@ var File_edgereel_v1_upgrade_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_upgrade_proto_rawDesc = "" +
 	"\n" +
-	"\x19edgereel/v1/upgrade.proto\x12\vedgereel.v1\"!\n" +
+	"\x19edgereel/v1/upgrade.proto\x12\vedgereel.v1\"`\n" +
 	"\vHoldRequest\x12\x12\n" +
-	"\x04held\x18\x01 \x01(\bR\x04held\"(\n" +
+	"\x04held\x18\x01 \x01(\bR\x04held\x12*\n" +
+	"\x0edraw_algorithm\x18\x02 \x01(\rH\x00R\rdrawAlgorithm\x88\x01\x01B\x11\n" +
+	"\x0f_draw_algorithm\"(\n" +
 	"\fHoldResponse\x12\x18\n" +
 	"\apending\x18\x01 \x03(\rR\apending2M\n" +
 	"\x0eUpgradeService\x12;\n" +
@@ -156,6 +168,7 @@ func file_edgereel_v1_upgrade_proto_init() {
 	if File_edgereel_v1_upgrade_proto != nil {
 		return
 	}
+	file_edgereel_v1_upgrade_proto_msgTypes[0].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

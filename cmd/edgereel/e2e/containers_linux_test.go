@@ -46,9 +46,9 @@ func newSite(t *testing.T, addressOf func(s *site, node, planned string) string)
 	s, source := &site{t: t, hub: newHub(t)}, t.TempDir()
 	inputs.Unknown() // the test builds the last commit
 	in(t, filepath.Join("..", "..", ".."), "git", "clone", "-q", ".", source)
-	in(t, source, "deploy/release.sh", "1.0.0", "amd64")
-	in(t, source, "tar", "-xf", "dist/edgereel-1.0.0-linux-amd64.tar.gz")
-	s.admin = newReader(t, filepath.Join(source, "edgereel-1.0.0-linux-amd64", "edgereel"))
+	in(t, source, "deploy/release.sh", "amd64")
+	in(t, source, "tar", "-xf", "dist/edgereel-"+programRelease+"-linux-amd64.tar.gz")
+	s.admin = newReader(t, filepath.Join(source, "edgereel-"+programRelease+"-linux-amd64", "edgereel"))
 	in(t, source, "cp", "-r", "dist/.", s.admin.home)
 	s.ownPodman()
 
@@ -160,10 +160,10 @@ services: {eu-west-1: *limits, us-east-1: *limits, ap-south-1: *limits, analytic
 	s.hub.launch(s.admin.command(block{kind: "node", script: "podman system service --time 0 unix://" + socket}))
 	s.admin.env = append(s.admin.env, "DOCKER_HOST=unix://"+socket)
 	compose := cached(t, "compose", "bin", "docker-compose") + " -f compose.yaml -f ../limits.yaml"
-	again := "cd edgereel-1.0.0-linux-amd64; EDGEREEL_USER=0:0 " + compose
+	again := "cd edgereel-" + programRelease + "-linux-amd64; EDGEREEL_USER=0:0 " + compose
 	const logs = "podman ps --all; podman logs --tail 10 edgereel-eu-west-1-1"
 	s.await("test -S "+socket, logs)
-	s.sh("tar -xf edgereel-1.0.0-linux-amd64.tar.gz; cd edgereel-1.0.0-linux-amd64; podman build --file image/Containerfile --tag edgereel .")
+	s.sh("tar -xf edgereel-" + programRelease + "-linux-amd64.tar.gz; cd edgereel-" + programRelease + "-linux-amd64; podman build --file image/Containerfile --tag edgereel .")
 	s.sh(strings.Replace(s.blocks[1], "docker compose up", compose+" up --detach --no-build --pull never", 1))
 	s.await("edgereel play --game comet-spins --rounds 1", logs)
 	s.playAndPush()
@@ -175,11 +175,11 @@ services: {eu-west-1: *limits, us-east-1: *limits, ap-south-1: *limits, analytic
 	s.await("edgereel ledger verify --history h.jsonl", logs)
 	s.await("edgereel backup now", logs)
 	s.write(filepath.Join(s.admin.home, "drill.yaml"), "services: {drill: {ulimits: {nofile: 20000, nproc: 1024}}}")
-	s.sh("cp backup-key.txt edgereel-1.0.0-linux-amd64; " + again + " -f ../drill.yaml run --detach --name drill drill")
+	s.sh("cp backup-key.txt edgereel-" + programRelease + "-linux-amd64; " + again + " -f ../drill.yaml run --detach --name drill drill")
 	s.sh(`code=$(podman wait drill); podman logs drill; exit "$code"`)
 	s.await(drillPassed, "edgereel doctor")
 
-	s.sh("cd edgereel-1.0.0-linux-amd64\n" + analyticsBlock(t, 0) + "for node in prod/nodes/*; do\n" + relayReports("$node", "") + "\ndone")
+	s.sh("cd edgereel-" + programRelease + "-linux-amd64\n" + analyticsBlock(t, 0) + "for node in prod/nodes/*; do\n" + relayReports("$node", "") + "\ndone")
 	s.sh(again + " down")
 	s.sh(strings.NewReplacer("docker compose", again, "--detach", "--detach --no-build --pull never").Replace(analyticsBlock(t, 2)))
 	s.await(revenueIsReported, "podman logs edgereel-analytics-1; edgereel report revenue")

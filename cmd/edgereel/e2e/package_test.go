@@ -30,7 +30,7 @@ func packing(t *testing.T) (dir string) {
 	}
 	dir = t.TempDir()
 	root := filepath.Join("..", "..", "..")
-	for _, name := range []string{"deploy", "docs"} {
+	for _, name := range []string{"deploy", "docs", "internal/util/stamp"} {
 		if err := os.CopyFS(filepath.Join(dir, name), os.DirFS(filepath.Join(root, name))); err != nil {
 			t.Fatal(err)
 		}
@@ -81,10 +81,13 @@ var packageInPage = regexp.MustCompile(`[./]*(edgereel[-_]\d\S*(?:deb|tar\.gz))`
 func TestPackages(t *testing.T) {
 	tier.CI(t)
 	dir := packing(t)
-	sums := in(t, dir, "deploy/release.sh", "1.0.0", "amd64")
+	if out := in(t, dir, "sh", "-c", "! deploy/release.sh 77.0.0 amd64"); !strings.Contains(out, "this source is version "+programRelease) {
+		t.Errorf("another version is refused with: %s", out)
+	}
+	sums := in(t, dir, "deploy/release.sh", "amd64")
 	again := filepath.Join(t.TempDir(), "again")
 	in(t, dir, "git", "clone", "-q", dir, again)
-	if other := in(t, again, "deploy/release.sh", "1.0.0", "amd64"); other != sums {
+	if other := in(t, again, "deploy/release.sh", "amd64"); other != sums {
 		t.Errorf("made twice:\n%s%s", sums, other)
 	}
 	page, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "operate", "install.md"))
@@ -101,13 +104,13 @@ func TestPackages(t *testing.T) {
 	if len(named) != 2 {
 		t.Errorf("docs/operate/install.md names %q, want an archive and a package", slices.Sorted(maps.Keys(named)))
 	}
-	files := in(t, filepath.Join(dir, "dist"), "tar", "-tf", "edgereel-1.0.0-linux-amd64.tar.gz")
+	files := in(t, filepath.Join(dir, "dist"), "tar", "-tf", "edgereel-"+programRelease+"-linux-amd64.tar.gz")
 	for _, name := range []string{"edgereel", "LICENSE", "NOTICES", "compose.yaml", "compose.backup.yaml", "image/Containerfile", "systemd/edgereel.service", "helm/edgereel/Chart.yaml"} {
-		if !strings.Contains(files, "edgereel-1.0.0-linux-amd64/"+name+"\n") {
+		if !strings.Contains(files, "edgereel-"+programRelease+"-linux-amd64/"+name+"\n") {
 			t.Errorf("the archive has no %s:\n%s", name, files)
 		}
 	}
-	deb := filepath.Join(dir, "dist", "edgereel_1.0.0_amd64.deb")
+	deb := filepath.Join(dir, "dist", "edgereel_"+programRelease+"_amd64.deb")
 	unpacked := t.TempDir()
 	in(t, dir, "dpkg-deb", "--raw-extract", deb, unpacked)
 	for _, name := range []string{
@@ -120,8 +123,8 @@ func TestPackages(t *testing.T) {
 		}
 	}
 	// Help texts name pages by their paths in the repository.
-	in(t, unpacked, "tar", "-xf", filepath.Join(dir, "dist", "edgereel-1.0.0-linux-amd64.tar.gz"))
-	for _, installed := range []string{"usr/share/doc/edgereel", "edgereel-1.0.0-linux-amd64"} {
+	in(t, unpacked, "tar", "-xf", filepath.Join(dir, "dist", "edgereel-"+programRelease+"-linux-amd64.tar.gz"))
+	for _, installed := range []string{"usr/share/doc/edgereel", "edgereel-" + programRelease + "-linux-amd64"} {
 		for _, name := range []string{"docs", "games/README.md", "deploy/prometheus/prometheus.yaml", "deploy/prometheus/edgereel.rules.yaml", "deploy/grafana", "deploy/helm/edgereel"} {
 			in(t, dir, "diff", "-r", name, filepath.Join(unpacked, installed, name))
 		}
@@ -146,8 +149,8 @@ func TestPackages_Client(t *testing.T) {
 	}
 	commitAll(t, dir)
 	// The client needs no Go, and builds even if npm omits dev dependencies by default.
-	in(t, dir, "env", "GOROOT=/nonexistent", "NODE_ENV=production", "deploy/release.sh", "1.0.0-rc.1", "client")
-	const file = "edgereel-client-1.0.0-rc.1.tgz"
+	in(t, dir, "env", "GOROOT=/nonexistent", "NODE_ENV=production", "deploy/release.sh", programRelease, "client")
+	const file = "edgereel-client-" + programRelease + ".tgz"
 	if checked := in(t, filepath.Join(dir, "dist"), "sha256sum", "--check", "SHA256SUMS"); !strings.Contains(checked, file) {
 		t.Errorf("SHA256SUMS lacks the client:\n%s", checked)
 	}
@@ -175,9 +178,9 @@ func TestPackages_Image(t *testing.T) {
 		t.Skip("makes an image for amd64")
 	}
 	dir := packing(t)
-	in(t, dir, "deploy/release.sh", "1.0.0", "amd64")
-	in(t, dir, "tar", "-xf", "dist/edgereel-1.0.0-linux-amd64.tar.gz")
-	unpacked := filepath.Join(dir, "edgereel-1.0.0-linux-amd64")
+	in(t, dir, "deploy/release.sh", "amd64")
+	in(t, dir, "tar", "-xf", "dist/edgereel-"+programRelease+"-linux-amd64.tar.gz")
+	unpacked := filepath.Join(dir, "edgereel-"+programRelease+"-linux-amd64")
 	// Storage of its own: nothing is left, and this kind works on every file system.
 	run, err := os.MkdirTemp("/tmp", "podman") //nolint:usetesting // podman takes no long path for it
 	if err != nil {

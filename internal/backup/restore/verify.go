@@ -52,10 +52,10 @@ type Finding struct {
 	Detail string `json:"detail"`
 }
 
-// note records a defect. It returns any other error.
+// note records a defect. It returns any other error, and a newer format, which is no fault of the backup.
 func (v *Verification) note(err error) error {
 	defect := backup.DefectOf(err)
-	if defect == "" {
+	if !backup.IsDamage(err) {
 		return err
 	}
 	finding := Finding{string(defect), strings.TrimPrefix(err.Error(), string(defect)+": ")}

@@ -12,10 +12,11 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/internal/testkit/inputs"
+	"github.com/edgereel/edgereel/internal/util/stamp"
 )
 
 // Release is the version that the binaries report.
-const Release = "1.2.3"
+const Release = stamp.Release
 
 const module = "github.com/edgereel/edgereel"
 
@@ -57,8 +58,7 @@ func Path(t *testing.T, name string) string {
 		tags += "faults"
 	}
 	inputs.Packages(t, tags, source)
-	const link = "-ldflags=-w -X " + module + "/internal/util/stamp.Release=" + Release
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", tags, link, "-o", path, source).CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", tags, "-ldflags=-w", "-o", path, source).CombinedOutput(); err != nil {
 		t.Fatalf("build %s: %v\n%s", name, err, out)
 	}
 	return path

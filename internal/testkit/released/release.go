@@ -106,7 +106,8 @@ func (r Release) PatchedProgram(t *testing.T, file, old, replacement string) str
 
 func (r Release) build(t *testing.T, name, path string, flags ...string) {
 	t.Helper()
-	// Up to v0.3.0 the package was internal/stamp. The linker ignores the name that does not exist.
+	// Up to v0.3.0 the package was internal/stamp. After v0.5.0 the version is a constant.
+	// The linker ignores a variable that does not exist.
 	stamp := fmt.Sprintf("-ldflags=-w -X %[1]s/stamp.Release=%[2]s -X %[1]s/util/stamp.Release=%[2]s", "github.com/edgereel/edgereel/internal", r.Version)
 	// With -trimpath, packages that have not changed since the release come from the build cache.
 	args := []string{"-C", r.Source(t), "build", "-trimpath", "-buildvcs=false", stamp, "-o", path}

@@ -12,6 +12,8 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/roll"
+	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/internal/util/stamp"
 )
 
 // rollFlags are the flags shared by cluster upgrade and cluster activate.
@@ -20,9 +22,9 @@ type rollFlags struct {
 	Within time.Duration `help:"How long to wait for a node." default:"2m" placeholder:"DURATION" name:"timeout" aliases:"within"`
 }
 
-// roll prepares a rolling upgrade of all members, including edges. restart is the shell
-// command that restarts one node, and may be empty.
-func (f rollFlags) roll(ctx context.Context, std *streams, to, restart string) (*roll.Roll, func(), error) {
+// roll prepares a rolling upgrade of all members, including edges. restart and check are
+// shell commands for one node, and may be empty.
+func (f rollFlags) roll(ctx context.Context, std *streams, to, restart, check string) (*roll.Roll, func(), error) {
 	h, err := f.connect(ctx, admin.Options{Scope: admin.AllNodes, Progress: std.err})
 	if err != nil {
 		return nil, nil, err
@@ -43,11 +45,16 @@ func (f rollFlags) roll(ctx context.Context, std *streams, to, restart string) (
 	r.Drain = func(ctx context.Context, node string) error {
 		return h.Step(ctx, func(n *client.NodeCaller) error { return n.Drain(ctx, node) })
 	}
-	r.Restart = func(ctx context.Context, node string) error {
-		cmd := exec.CommandContext(ctx, "sh", "-c", restart)
-		cmd.Env = append(os.Environ(), "NODE="+node, "REGION="+regions[node], "RELEASE="+to)
-		cmd.Stdout, cmd.Stderr = std.err, std.err
-		return cmd.Run()
+	shell := func(script string) func(context.Context, string) error {
+		return func(ctx context.Context, node string) error {
+			cmd := exec.CommandContext(ctx, "sh", "-c", script)
+			cmd.Env = append(os.Environ(), "NODE="+node, "REGION="+regions[node], "RELEASE="+to)
+			cmd.Stdout, cmd.Stderr = std.err, std.err
+			return cmd.Run()
+		}
+	}
+	if r.Restart = shell(restart); check != "" {
+		r.Check = shell(check)
 	}
 	return r, h.Close, nil
 }
@@ -55,8 +62,9 @@ func (f rollFlags) roll(ctx context.Context, std *streams, to, restart string) (
 // clusterUpgrade is `edgereel cluster upgrade`.
 type clusterUpgrade struct {
 	rollFlags
-	To      string        `help:"Target release, as cluster status will show it." required:"" placeholder:"RELEASE"`
+	To      string        `help:"Target release, as its edgereel version prints it." required:"" placeholder:"RELEASE"`
 	Restart string        `help:"Shell command that installs the release on one node and restarts it." placeholder:"COMMAND"`
+	Check   string        `help:"Shell command that must first succeed for every node, also with --dry-run." placeholder:"COMMAND"`
 	Pause   time.Duration `help:"How long to watch the cluster after each node." default:"30s" placeholder:"DURATION"`
 	DryRun  bool          `help:"Only check the cluster and print the restart order."`
 }
@@ -83,7 +91,8 @@ func (*clusterUpgrade) Help() string {
 	return `Runs your restart command for one node at a time, edge nodes first and leaders last.
 The command receives NODE, REGION and RELEASE in its environment, and must stop the
 node with SIGTERM. A v0.1.0 node is drained first, and accepts no players until it
-is restarted.
+is restarted. Use --check, which gets the same variables, to test that each host can be
+reached and has the new package.
 
 The upgrade stops if replicas diverge, the cluster causes a round to fail, none of a
 node's key providers responds, or a node does not come back. Run it again to
@@ -95,8 +104,8 @@ release to --to. A rollback starts with any node that did not come back.
 Exit codes: 0 all running nodes have the release, 1 stopped, 2 usage.
 
 Examples:
-  edgereel cluster upgrade --to 1.1.0 --dry-run
-  edgereel cluster upgrade --to 1.1.0 --restart ./restart-node.sh`
+  edgereel cluster upgrade --to "$RELEASE" --dry-run --check ./check-host.sh
+  edgereel cluster upgrade --to "$RELEASE" --restart ./restart-node.sh`
 }
 
 // Run performs the rolling upgrade.
@@ -104,7 +113,7 @@ func (c *clusterUpgrade) Run(ctx context.Context, std *streams) error {
 	if c.Restart == "" && !c.DryRun {
 		return usage("pass --restart COMMAND or --dry-run")
 	}
-	r, done, err := c.roll(ctx, std, c.To, c.Restart)
+	r, done, err := c.roll(ctx, std, c.To, c.Restart, c.Check)
 	if err != nil {
 		return err
 	}
@@ -123,8 +132,13 @@ func (c *clusterUpgrade) Run(ctx context.Context, std *streams) error {
 		}
 	case err != nil:
 	case c.JSON:
+		if len(nodes) == 0 {
+			fmt.Fprintln(std.err, c.nothingRestarted(r))
+		}
 		err = printJSON(std.out, upgradeReport{1, c.To, notNil(nodes), r.Stopped()})
-	case c.DryRun && len(nodes) > 0:
+	case len(nodes) == 0:
+		_, err = fmt.Fprintln(std.out, c.nothingRestarted(r))
+	case c.DryRun:
 		_, err = fmt.Fprintf(std.out, "The cluster is ready. The order is %s.\n", strings.Join(nodes, ", "))
 	default:
 		_, err = fmt.Fprintf(std.out, "%s run %s. Once you are sure that you will not roll back, run: edgereel cluster activate\n", checkedNodes(r), c.To)
@@ -132,10 +146,19 @@ func (c *clusterUpgrade) Run(ctx context.Context, std *streams) error {
 	return err
 }
 
+func (c *clusterUpgrade) nothingRestarted(r *roll.Roll) string {
+	text := fmt.Sprintf("%s run %s already, so this command restarted nothing.", checkedNodes(r), c.To)
+	if roll.IsInvented(c.To) {
+		text += fmt.Sprintf(" Earlier guides gave that number to any release. To upgrade to the release of this command, pass --to %s.", stamp.Release)
+	}
+	return text
+}
+
 // clusterActivate is `edgereel cluster activate`.
 type clusterActivate struct {
 	rollFlags
-	DryRun bool `help:"Only check that all nodes are healthy and run the same release."`
+	DryRun        bool    `help:"Only check that all nodes are healthy and run the same release."`
+	DrawAlgorithm *uint32 `help:"Also switch new seeds to this draw algorithm, which must be 2." placeholder:"N"`
 }
 
 // Help is shown by --help.
@@ -144,25 +167,41 @@ func (*clusterActivate) Help() string {
 new release. You cannot roll back afterwards, and a node that runs the previous
 binary stops.
 
+A cluster that comes from v0.4.0 keeps draw algorithm 1, with which the house could
+choose an outcome through the round number. Pass --draw-algorithm 2, now or later, once
+your auditors and players have verifiers of v0.5.0 or newer. This cannot be undone either.
+
 Exit codes: 0 active, 1 rejected or timed out (run it again), 2 usage.
 
 Examples:
   edgereel cluster activate --dry-run
-  edgereel cluster activate`
+  edgereel cluster activate
+  edgereel cluster activate --draw-algorithm 2`
 }
 
 // Run finalizes the upgrade.
 func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
-	r, done, err := c.roll(ctx, std, "", "")
+	if c.DrawAlgorithm != nil && *c.DrawAlgorithm != uint32(gamelogic.AlgorithmSeedsAndStep) {
+		return usage("--draw-algorithm must be 2; omit it to keep the cluster's algorithm")
+	}
+	r, done, err := c.roll(ctx, std, "", "", "")
 	if err != nil {
 		return err
 	}
 	defer done()
+	if c.DrawAlgorithm != nil {
+		if err := r.CanSwitchDraws(ctx); err != nil {
+			return err
+		}
+	}
 	activate := r.Activate
 	if c.DryRun {
 		activate = r.Release
 	}
 	release, err := activate(ctx)
+	if err == nil && c.DrawAlgorithm != nil && !c.DryRun {
+		err = r.SwitchDraws(ctx, *c.DrawAlgorithm)
+	}
 	if err != nil {
 		return err
 	}
@@ -172,6 +211,8 @@ func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
 	result := "The cluster follows the rules of %s.\n"
 	if c.DryRun {
 		result = checkedNodes(r) + " are healthy and run %s. Nothing was changed.\n"
+	} else if c.DrawAlgorithm != nil {
+		result += "New seeds use draw algorithm 2.\n"
 	}
 	_, err = fmt.Fprintf(std.out, result, release)
 	return err

@@ -265,6 +265,9 @@ func (c *cluster) games() {
 func (c *cluster) builds() {
 	if slices.ContainsFunc(c.nodes, func(n Node) bool { return n.Status.GetHeld() }) {
 		c.warn("upgrade", "it is not activated, so the rules of the previous release still apply", "run `edgereel cluster activate` once you are sure that you will not roll back")
+	} else if slices.ContainsFunc(c.nodes, func(n Node) bool { return n.Status.GetDrawAlgorithm() == 1 }) {
+		c.warn("draws", "new seeds use draw algorithm 1, so a proof cannot show that the house did not choose an outcome through the round number",
+			"run `edgereel cluster activate --draw-algorithm 2` once auditors and players have verifiers of v0.5.0 or newer; older ones reject its rounds, and you cannot switch back")
 	}
 	builds := map[string][]string{}
 	for _, n := range c.nodes {

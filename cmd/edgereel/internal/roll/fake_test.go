@@ -119,3 +119,5 @@ func (n *fakeNode) Hold(_ context.Context, held bool) ([]uint32, error) {
 	}
 	return nil, err
 }
+
+func (n *fakeNode) SwitchDraws(context.Context, uint32) error { return n.answers() }

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -27,6 +28,7 @@ type Caller interface {
 	Telemetry(ctx context.Context) (*edgereelv1.GetTelemetryResponse, error)
 	HashAt(ctx context.Context, shard uint32, seq uint64) (string, error)
 	Hold(ctx context.Context, held bool) (pending []uint32, err error)
+	SwitchDraws(ctx context.Context, algorithm uint32) error
 }
 
 // Roll is one upgrade or rollback. It is not safe for concurrent use.
@@ -35,6 +37,8 @@ type Roll struct {
 	// To is the target release, as nodes report it in their status.
 	To      string
 	Restart func(ctx context.Context, node string) error
+	// Check, if not nil, must succeed for every node but the stopped edges before any is restarted.
+	Check func(ctx context.Context, node string) error
 	// Drain makes a node transfer its leaderships and refuse new ones until it
 	// restarts.
 	Drain func(ctx context.Context, node string) error
@@ -119,6 +123,9 @@ func (r *Roll) drain(ctx context.Context, name string) (nodes, error) {
 // cluster.
 func (r *Roll) begin(ctx context.Context) (nodes, error) {
 	r.touched = nil
+	if err := r.checkHosts(ctx); err != nil {
+		return nil, err
+	}
 	all, err := r.awaitHealthy(ctx, r.retry(), func(all nodes) error { return all.serveButOne(r.To) })
 	if err == nil {
 		err = all.mayGoTo(r.To)
@@ -127,6 +134,29 @@ func (r *Roll) begin(ctx context.Context) (nodes, error) {
 		return nil, err
 	}
 	return all, nil
+}
+
+// checkHosts runs Check, and names every node for which it fails.
+func (r *Roll) checkHosts(ctx context.Context) error {
+	if r.Check == nil {
+		return nil
+	}
+	var all nodes
+	if err := r.retry().until(ctx, func() (err error) { all, err = r.ask(ctx); return err }); err != nil {
+		return err
+	}
+	var failed []string
+	for _, n := range slices.DeleteFunc(all, func(n node) bool { return n.stopped }) {
+		limited, cancel := context.WithTimeout(ctx, r.Within)
+		if err := r.Check(limited, n.GetNode()); err != nil {
+			failed = append(failed, fmt.Sprintf("%s (%v)", n.GetNode(), err))
+		}
+		cancel()
+	}
+	if len(failed) > 0 {
+		return fmt.Errorf("no node was restarted, because --check failed for %s: fix that, and run the command again", strings.Join(failed, ", "))
+	}
+	return nil
 }
 
 // restartNode restarts one node and returns the new status of all nodes. It detects

@@ -3,6 +3,9 @@ package roll
 import (
 	"fmt"
 	"slices"
+	"strings"
+
+	"github.com/edgereel/edgereel/internal/util/stamp"
 )
 
 // serveButOne checks that all nodes are up, but tolerates one down node at the start
@@ -26,7 +29,7 @@ func (all nodes) serveButOne(release string) error {
 // goBackTo reports whether no running node has a release older than the given one.
 func (all nodes) goBackTo(release string) bool {
 	return !slices.ContainsFunc(all, func(n node) bool {
-		return n.down == nil && n.GetVersion() != release && !precedes(release, n.GetVersion())
+		return n.down == nil && n.GetVersion() != release && !n.isNewerThan(release)
 	})
 }
 
@@ -36,11 +39,37 @@ func (all nodes) goBackTo(release string) bool {
 // about to (PROTOCOL 3).
 func (all nodes) mayGoTo(release string) error {
 	voters := slices.DeleteFunc(slices.Clone(all), func(n node) bool { return len(n.GetShards()) == 0 })
-	open := func(n node) bool { return n.GetHeld() || !precedes(release, n.GetVersion()) }
+	open := func(n node) bool { return n.GetHeld() || !n.isNewerThan(release) }
 	if len(voters) == 0 || slices.ContainsFunc(voters, open) {
 		return nil
 	}
+	if !precedes(release, voters[0].GetVersion()) {
+		return fmt.Errorf("%[1]s is activated, and earlier guides gave the number %[2]s to v%[3]s or older, which may be unable to read its data: "+
+			"if %[2]s really is a later release, run this command with its binary", voters[0].GetVersion(), release, lastRenumbered)
+	}
 	return fmt.Errorf("%s is activated, and a node running %s may be unable to read its data: upgrade to a later release instead", voters[0].GetVersion(), release)
+}
+
+// lastRenumbered is the last release whose builds could be given any version. Its guides and
+// the earlier ones used 1.0.0, 1.1.0 and 1.2.0.
+const lastRenumbered = "0.5.0"
+
+// IsInvented reports whether a version is like those of the earlier guides, and no release that
+// this build knows.
+func IsInvented(release string) bool {
+	return strings.HasPrefix(release, "1.") && precedes(stamp.Release, "1.0.0")
+}
+
+// isNewerThan reports whether the node may run a later source than the given release.
+func (n node) isNewerThan(release string) bool {
+	version := n.GetVersion()
+	switch {
+	case n.GetVersionFromSource() && precedes(version, "1.0.0") && IsInvented(release):
+		return true
+	case !n.GetVersionFromSource() && precedes(lastRenumbered, version) && !precedes(stamp.Release, release):
+		version = lastRenumbered
+	}
+	return precedes(release, version)
 }
 
 // precedes reports whether the first release is older than the second. It returns

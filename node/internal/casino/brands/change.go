@@ -51,7 +51,7 @@ func summary(req *edgereelv1.SetBrandRequest, unpinned []string) string {
 		}
 	}
 	if len(unpinned) > 0 { // the count comes first, because a long summary is cut
-		parts = append(parts, fmt.Sprint("removed_pins=", len(unpinned)), "unpin="+strings.Join(unpinned, ","))
+		parts = slices.Concat(parts, []string{fmt.Sprint("removed_pins=", len(unpinned))}, unpinWords(unpinned))
 	}
 	for _, c := range req.GetCurrencies() {
 		parts = append(parts, "currency="+c.GetCurrency())

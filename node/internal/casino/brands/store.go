@@ -151,6 +151,9 @@ func (s *Store) Commit(ctx context.Context, c Change) (_ Committed, err error) {
 			Person: c.Holder, Actor: c.Holder, Reason: printable(next.Reason),
 			PutOperator: &registry.PutOperator{Profile: wallet.EncodeOp(next), Replaces: stored.Revision(), Summary: summary(c.Request, unpinned)},
 		})
+		if err == nil {
+			warnings = append(warnings, s.logUnpinned(ctx, c, unpinned)...)
+		}
 		if api.DetailOf(err).GetCode() != string(registry.CodeStale) {
 			return Committed{Profile: next, warnings: &warnings}, err
 		}

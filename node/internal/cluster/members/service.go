@@ -10,6 +10,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/mesh/forward"
@@ -31,6 +32,8 @@ const operateTimeout = 4 * time.Second
 type Service struct {
 	// Digests returns what this node runs, or nil.
 	Digests func() *edgereelv1.NodeDigests
+	// DrawAlgorithm returns 0 until the node has read the registry.
+	DrawAlgorithm func() gamelogic.Algorithm
 
 	Config   *config.Config
 	Roster   *Roster

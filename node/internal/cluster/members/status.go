@@ -61,6 +61,7 @@ func (s *Service) Status(ctx context.Context, req *edgereelv1.StatusRequest) (*e
 	if gateway.AuditedOperator(ctx) == "" { // the links carry the traffic of all operators
 		res.Links = s.Links()
 	}
+	res.VersionFromSource, res.DrawAlgorithm = true, uint32(s.DrawAlgorithm())
 	res.ShardIds = shards.ServingIDs()
 	res.RevokedNodes = s.Keys.View().RevokedNodes()
 	if req.GetWithMetrics() {

@@ -12,6 +12,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
@@ -76,12 +77,17 @@ type UpgradeService struct {
 	// RestrictEdges completes the activation of ledger version 6, and reports whether it
 	// is complete.
 	RestrictEdges func(context.Context) (bool, error)
-	Log           *slog.Logger
+	// SwitchDraws changes the cluster's draw algorithm.
+	SwitchDraws func(ctx context.Context, algorithm uint32, actor string) error
+	Log         *slog.Logger
 }
 
 // Hold blocks or allows the activation of a newer ledger version, and lists the groups
-// that are not yet on the newest version.
+// that are not yet on the newest version. With a draw algorithm, it switches to that instead.
 func (u UpgradeService) Hold(ctx context.Context, req *edgereelv1.HoldRequest) (*edgereelv1.HoldResponse, error) {
+	if req.DrawAlgorithm != nil {
+		return &edgereelv1.HoldResponse{}, u.SwitchDraws(ctx, req.GetDrawAlgorithm(), gateway.ClaimsOf(ctx).Actor())
+	}
 	before := u.Versions.held()
 	if err := u.Versions.set(req.GetHeld()); err != nil {
 		return nil, api.Refuse("unavailable", "store the upgrade hold: %s", err)

@@ -20,6 +20,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/node/router"
@@ -47,6 +48,8 @@ type Config struct {
 	Modules rounds.Modules
 	Now     func() time.Time
 	Rand    io.Reader
+	// DrawAlgorithm is as in leader.Config.
+	DrawAlgorithm func(context.Context) gamelogic.Algorithm
 }
 
 // Service holds a node's demo wallets.

@@ -55,7 +55,7 @@ func newLedger(cfg *Config, source *wallet.Shard, id wallet.ID, by *edgereelv1.P
 	l := &ledger{wallet: id, state: state}
 	l.service = leader.New(leader.Config{
 		Node: cfg.Node, Group: l, Journal: l, Modules: cfg.Modules, Seeds: plainSeeds{}, Metrics: noMetrics{},
-		Now: cfg.Now, Rand: cfg.Rand, Logger: slog.New(slog.DiscardHandler),
+		DrawAlgorithm: cfg.DrawAlgorithm, Now: cfg.Now, Rand: cfg.Rand, Logger: slog.New(slog.DiscardHandler),
 	})
 	return l, nil
 }

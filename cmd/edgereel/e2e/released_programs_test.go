@@ -1,0 +1,128 @@
+//go:build unix
+
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/edgereel/edgereel/internal/testkit/released"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
+)
+
+// TestReleased_ProgramsAfterUpgrade upgrades and activates a cluster of each release, and then uses
+// that release's verifiers and clients. A casino cannot upgrade those of its auditors and players.
+func TestReleased_ProgramsAfterUpgrade(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
+	released.Since(t, released.V040, func(t *testing.T, r released.Release) {
+		h := &hosts{cluster: startClusterOf(t, r.Program(t), t.TempDir(), nil, "--no-reports", "--shards", "3")}
+		algorithm := 2
+		if r == released.V040 {
+			algorithm = 1
+		}
+		h.playAndAudit(r.Program(t), algorithm)
+
+		h.bin = program(t)
+		h.refused(h.run("cluster", "activate", "--draw-algorithm", "2"), "nothing was changed")
+		h.refused(h.run("cluster", "upgrade", "--to", programRelease, "--dry-run", "--check", `test "$NODE" != us-east-1`), "failed for us-east-1")
+		h.upgrade(programRelease, h.bin, "100ms", false)
+		h.ok(h.run("cluster", "activate"))
+		h.expectOutput("restarted nothing", "cluster", "upgrade", "--to", programRelease, "--restart", "false")
+		h.refused(h.run("cluster", "upgrade", "--to", r.Version, "--dry-run"), "is activated")
+		h.ok(h.run("cluster", "rebalance", "--home", "3=eu-west", "--add-shards", "ap-south=1", "--pause", "1ms", "--yes"))
+
+		h.playAndAudit(h.bin, algorithm)
+		h.playAndAudit(r.Program(t), algorithm)
+		t.Run("TypeScript client", func(t *testing.T) { runReleasedClient(t, r, h.cluster) })
+		if advice := h.run("doctor").stdout; strings.Contains(advice, "--draw-algorithm 2") != (algorithm == 1) {
+			t.Errorf("with draw algorithm %d, doctor reports:\n%s", algorithm, advice)
+		}
+		if r == released.V040 {
+			h.expectLostPinsNamed()
+			h.switchDrawsBetweenRestores()
+		}
+	})
+}
+
+func (h *hosts) expectOutput(want string, args ...string) {
+	h.t.Helper()
+	if out := h.ok(h.run(args...)); !strings.Contains(out, want) {
+		h.t.Errorf("%q does not print %q:\n%s", args, want, out)
+	}
+}
+
+// playAndAudit plays in every region with a binary's Go client, and runs all its verifiers.
+func (h *hosts) playAndAudit(bin string, algorithm int) {
+	h.t.Helper()
+	defer func(own string) { h.bin = own }(h.bin)
+	h.bin = bin
+	dir := h.t.TempDir()
+	history, proof, record := filepath.Join(dir, "history.jsonl"), filepath.Join(dir, "proof.json"), filepath.Join(dir, "round.json")
+	module, err := filepath.Abs("../../../games/harbor-lines/harbor-lines.wasm")
+	h.must(err)
+	h.awaitCheckpoints()
+	var played struct {
+		LastRound string `json:"last_round"`
+	}
+	h.ask(&played, "play", "--game", "harbor-lines", "--rounds", "27", "--players", "9", "--history", history)
+	h.ok(h.run("ledger", "verify"))
+	h.ok(h.run("ledger", "verify", "--history", history))
+	h.ok(h.run("ledger", "watch", filepath.Join(dir, "watch")))
+	h.ok(h.run("round", "verify", "--module", module, "--round", played.LastRound))
+	write(h.t, proof, []byte(h.ok(h.run("ledger", "round", played.LastRound, "--proof"))))
+	h.ok(h.runAny("round", "verify", "--module", module, "--record", proof, "--keys", filepath.Join(dir, "watch", "keys")))
+	write(h.t, record, []byte(h.ok(h.run("ledger", "round", played.LastRound, "--json"))))
+	h.ok(h.runAny("studio", "replay", "--module", module, "--record", record))
+	if got := released.Read[struct{ Algorithm int }](h.t, record).Algorithm; got != algorithm {
+		h.t.Fatalf("round %s has draw algorithm %d, want %d", played.LastRound, got, algorithm)
+	}
+}
+
+// runReleasedClient runs the cluster tests of a release's TypeScript client.
+func runReleasedClient(t *testing.T, r released.Release, c *cluster) {
+	t.Helper()
+	tsc, dir := clientTool(t, typeScriptClient+"/node_modules/.bin/tsc"), t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS(filepath.Join(r.Source(t), "sdk", "client", "typescript"))); err != nil {
+		t.Fatal(err)
+	}
+	runIn(t, dir, nil, tsc)
+	env := []string{"EDGEREEL_CLUSTER=" + c.file.Path, "NODE_EXTRA_CA_CERTS=" + filepath.Join(c.dir, "ca", "ca.pem")}
+	runIn(t, filepath.Join(dir, "test"), env, clientTool(t, "node"), "--test", "cluster.test.js")
+}
+
+// expectLostPinsNamed sends a catalogue as a release without pins would.
+func (h *hosts) expectLostPinsNamed() {
+	s := newScript(h.cluster)
+	const body = `{"operator":"demo","catalogue":{"games":[{"game":"harbor-lines"%s}]},"reason":"edit"}`
+	s.ask(question{call: "BrandService/SetBrand", body: fmt.Sprintf(body, `,"version":"1.0.0"`)})
+	if res := fmt.Sprint(s.ask(question{call: "BrandService/SetBrand", body: fmt.Sprintf(body, "")})); !strings.Contains(res, "harbor-lines@1.0.0 was removed") {
+		h.t.Errorf("the response does not name the pin: %s", res)
+	}
+	h.expectOutput("unpin=harbor-lines@1.0.0", "cluster", "audit-log")
+}
+
+// switchDrawsBetweenRestores checks that a restore keeps algorithm 1, and later keeps the switch.
+func (h *hosts) switchDrawsBetweenRestores() {
+	expectInCopy := func(algorithm int) {
+		h.ok(h.run("backup", "now"))
+		restored := planHosts(h.t, h.bin, fmt.Sprint("copy-", algorithm))
+		restored.restoreFrom(h.dir, "--as", "copy")
+		restored.startRegions()
+		restored.playAndAudit(h.bin, algorithm)
+		for _, node := range restored.hand {
+			node.end(h.t, syscall.SIGTERM)
+		}
+	}
+	expectInCopy(1)
+	for range 2 {
+		h.ok(h.run("cluster", "activate", "--draw-algorithm", "2"))
+	}
+	h.expectOutput("draw algorithm changed", "cluster", "audit-log")
+	h.playAndAudit(released.V050.Program(h.t), 2)
+	expectInCopy(2)
+}
