@@ -17,9 +17,10 @@ import (
 // FaultRefuse makes as many players again arrive at full nodes. Only FailoverClients injects it.
 const FaultRefuse = "refuse"
 
-// fitExactly limits each of the three nodes to its share of the players.
+// fitExactly limits each of the three nodes to its share of the players, plus a stream for the
+// operator who opened their wallets.
 func (cfg ClientsConfig) fitExactly(node *config.Config) {
-	node.Traffic.StreamConnectionsPerAddress = (cfg.Players + 2) / 3
+	node.Traffic.StreamConnectionsPerAddress = (cfg.Players+2)/3 + 1
 }
 
 // refuseNewcomers starts a second client for each player, which keeps trying to connect until
