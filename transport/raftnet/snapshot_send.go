@@ -72,7 +72,11 @@ func (t *Transport) sendPieces(s *stream, target raft.ServerAddress, q *raft.Ins
 				return fmt.Errorf("read piece %d: %w", number, err)
 			}
 			if digest.Write(piece.data); stored[number] == 0 {
-				sends.Go(func() error { return t.sendPiece(ctx, target, r, piece) })
+				addPending(data, len(piece.data))
+				sends.Go(func() error {
+					defer addPending(data, -len(piece.data))
+					return t.sendPiece(ctx, target, r, piece)
+				})
 			}
 		}
 		return ctx.Err()
@@ -81,6 +85,13 @@ func (t *Transport) sendPieces(s *stream, target raft.ServerAddress, q *raft.Ins
 		return nil, err //nolint:wrapcheck // the first error of the functions above
 	}
 	return digest.Sum(nil), nil
+}
+
+// addPending tells a reader that measures progress about the bytes that are read but not delivered.
+func addPending(data io.Reader, bytes int) {
+	if progress, ok := data.(interface{ AddPending(bytes int) }); ok {
+		progress.AddPending(bytes)
+	}
 }
 
 func (t *Transport) sendPiece(ctx context.Context, target raft.ServerAddress, r route, piece *snapshotPiece) (err error) {
