@@ -84,3 +84,28 @@ func TestReadFile_IgnoresAnUnreadableColumnUnlessItIsNamed(t *testing.T) {
 		t.Errorf("a column that calls every row booked gives %v", err)
 	}
 }
+
+func TestReadFile_KeepsAGuessedColumnThatShowsAFailure(t *testing.T) {
+	for _, c := range []struct {
+		heading, bet, win string
+		stops             bool
+	}{
+		{"result", "true", "false", true},
+		{"result", "1", "0", true},
+		{"outcome", "Y", "N", true},
+		{"state", "TX_COMMITTED", "TX_FAILED", true},
+		{"status", "RS_ERROR_UNKNOWN", "RS_ERROR_UNKNOWN", true},
+		{"success", "0", "0", true},
+		{"success", "no", "no", true},
+		{"success", "true", "true", false},
+		{"result_code", "0", "0", false},
+		{"result", "0", "250", false},
+		{"vip_status", "true", "false", false},
+		{"kyc_status", "KYC_PASSED", "KYC_FAILED", false},
+	} {
+		text := withRound("id,amount," + c.heading + "\n@-bet,1," + c.bet + "\n@-win,1," + c.win + "\n")
+		if _, err := ReadFile(strings.NewReader(text), Format{}); (err != nil) != c.stops {
+			t.Errorf("%v: got %v", c, err)
+		}
+	}
+}

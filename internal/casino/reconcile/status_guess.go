@@ -6,10 +6,18 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 )
 
-// otherSubject matches the normalized headings that often describe something else than a booking.
-var otherSubject = regexp.MustCompile(`^(state|result|outcome)$|^(round|game|session|player|user|customer|account|kyc|vip|bonus).*status`)
+var (
+	// otherSubject matches the normalized headings that describe something else than a booking.
+	otherSubject = regexp.MustCompile(`^(round|game|session|player|user|customer|account|kyc|vip|bonus).*status`)
+	// vagueHeadings may describe a booking, but also a round or an address.
+	vagueHeadings = strings.Fields("state result outcome")
+
+	yesWords = strings.Fields("true t yes y 1")
+	noWords  = strings.Fields("false f no n 0")
+)
 
 // statusEvidence summarizes the values of a column that may have statuses.
 type statusEvidence struct {
@@ -17,6 +25,8 @@ type statusEvidence struct {
 	seen, varies bool
 	// known is set if any value is a status, and unsure if any is not that of a booked row.
 	known, unsure bool
+	// failure is set if any value is like TX_FAILED, and nonBoolean if any is neither yes nor no.
+	failure, nonBoolean bool
 }
 
 func (e *statusEvidence) add(word string, format *Format) {
@@ -26,12 +36,29 @@ func (e *statusEvidence) add(word string, format *Format) {
 	e.varies = e.varies || !strings.EqualFold(word, e.first)
 	e.known = e.known || format.isStatus(word)
 	e.unsure = e.unsure || !hasWord(bookedStatuses, word) || hasWord(format.NotBooked, word)
+	e.nonBoolean = e.nonBoolean || word != "" && !hasWord(yesWords, word) && !hasWord(noWords, word)
+	for part := range strings.FieldsFuncSeq(word, func(r rune) bool { return !unicode.IsLetter(r) }) {
+		e.failure = e.failure || hasWord(declinedStatuses, part)
+	}
 }
 
 // refutes reports whether the values show that a column has no statuses. Several unknown values
 // under a heading such as "status" probably tell booked rows from failed ones, so they do not.
 func (e *statusEvidence) refutes(name string) bool {
-	return e.seen && !e.known && (otherSubject.MatchString(name) || !e.varies && !strings.EqualFold(e.first, "false"))
+	switch {
+	case !e.seen || e.known:
+		return false
+	case otherSubject.MatchString(name):
+		return true
+	case e.failure:
+		return false
+	case e.varies:
+		return e.nonBoolean && slices.Contains(vagueHeadings, name)
+	case name == "success":
+		return !hasWord(noWords, e.first)
+	default:
+		return !strings.EqualFold(e.first, "false") // 0 is often the code of success
+	}
 }
 
 // ignoreFalseStatuses removes the columns from h that only seem to have statuses.
