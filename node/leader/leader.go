@@ -114,8 +114,8 @@ type Config struct {
 	// requirement from a shard that has recorded it. It must not block.
 	ByToken func() bool
 	// DrawAlgorithm returns the cluster's algorithm for new seeds, or 0 if it is not known yet. If it
-	// is nil, they get the newest one that the ledger version allows.
-	DrawAlgorithm func(context.Context) gamelogic.Algorithm
+	// is nil, they get the newest one that the ledger version allows. It must not block.
+	DrawAlgorithm func() gamelogic.Algorithm
 	// Times records evaluation latency per module.
 	Times *Times
 	// Owns reports whether a slot (a partition of the wallet IDs) belongs to this

@@ -80,7 +80,7 @@ func (s *Service) commitNext(ctx context.Context, call *Call, text string) (*wal
 		if present {
 			return &wallet.Read{Wallet: id}, nil
 		}
-		seed, _, err := s.drawSeed(ctx, id, basis, algorithm)
+		seed, _, err := s.drawSeed(id, basis, algorithm)
 		if err != nil {
 			return nil, err
 		}
@@ -133,7 +133,7 @@ func (s *Service) openSession(ctx context.Context, call *Call, req *edgereelv1.O
 			err = siblingsErr
 		}
 		return repeat, err
-	}, func() (wallet.Op, error) { return s.sealSession(ctx, call, id, req, basis, algorithm) })
+	}, func() (wallet.Op, error) { return s.sealSession(call, id, req, basis, algorithm) })
 	if err != nil {
 		return nil, err
 	}
@@ -187,11 +187,11 @@ func (s *Service) reopened(ctx context.Context, res *wallet.Result, req *edgeree
 // sealSession builds an OpenSession operation. It uses the server seed that commitNext
 // fixed in advance. If there is no such seed, it generates one now. In either case,
 // the seed is fixed before the first wager.
-func (s *Service) sealSession(ctx context.Context, call *Call, id wallet.ID, req *edgereelv1.OpenSessionRequest, basis wallet.SessionBasis, algorithm gamelogic.Algorithm) (wallet.Op, error) {
+func (s *Service) sealSession(call *Call, id wallet.ID, req *edgereelv1.OpenSessionRequest, basis wallet.SessionBasis, algorithm gamelogic.Algorithm) (wallet.Op, error) {
 	seed := basis.Next
 	var err error
 	if seed == nil {
-		seed, algorithm, err = s.drawSeed(ctx, id, basis, algorithm)
+		seed, algorithm, err = s.drawSeed(id, basis, algorithm)
 	} else {
 		// Check that this node can decrypt the seed, or the session could be neither
 		// played nor closed.
@@ -211,10 +211,10 @@ func (s *Service) sealSession(ctx context.Context, call *Call, id wallet.ID, req
 
 // drawSeed generates a random server seed for a session and encrypts it. It also returns the seed's
 // algorithm, which is the cluster's unless that is above newest.
-func (s *Service) drawSeed(ctx context.Context, id wallet.ID, basis wallet.SessionBasis, newest gamelogic.Algorithm) (*wallet.Committed, gamelogic.Algorithm, error) {
+func (s *Service) drawSeed(id wallet.ID, basis wallet.SessionBasis, newest gamelogic.Algorithm) (*wallet.Committed, gamelogic.Algorithm, error) {
 	algorithm := newest
 	if newest > gamelogic.AlgorithmHMACChaCha20 && s.cfg.DrawAlgorithm != nil {
-		if algorithm = min(newest, s.cfg.DrawAlgorithm(ctx)); algorithm == 0 {
+		if algorithm = min(newest, s.cfg.DrawAlgorithm()); algorithm == 0 {
 			return nil, 0, notReady(errors.New("this node has not read the draw algorithm from the registry yet"))
 		}
 	}

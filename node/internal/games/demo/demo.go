@@ -49,7 +49,7 @@ type Config struct {
 	Now     func() time.Time
 	Rand    io.Reader
 	// DrawAlgorithm is as in leader.Config.
-	DrawAlgorithm func(context.Context) gamelogic.Algorithm
+	DrawAlgorithm func() gamelogic.Algorithm
 }
 
 // Service holds a node's demo wallets.

@@ -14,7 +14,6 @@ import (
 
 const (
 	checkEvery    = 50 * time.Millisecond
-	startTimeout  = 2 * time.Second
 	switchTimeout = 4 * time.Second
 )
 
@@ -56,18 +55,6 @@ func (p *Policy) Known() gamelogic.Algorithm {
 		return gamelogic.AlgorithmSeedsAndStep // no later operation can change this
 	}
 	return 0
-}
-
-// Await is like Known, but waits briefly on a node that has just started.
-func (p *Policy) Await(ctx context.Context) gamelogic.Algorithm {
-	if p.Known() == 0 {
-		select {
-		case <-p.caughtUp:
-		case <-time.After(startTimeout):
-		case <-ctx.Done():
-		}
-	}
-	return p.Known()
 }
 
 // Switch commits an administrator's choice. It returns an API error, and is safe to retry.

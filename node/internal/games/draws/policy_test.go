@@ -34,7 +34,7 @@ func TestPolicy_DoesNotGuessAfterAStart(t *testing.T) {
 		} {
 			step.op.Person = "ann"
 			r.state, _ = r.state.Apply(&step.op)
-			if a, b := starting.Await(t.Context()), running.Await(t.Context()); a != step.starting || b != step.running {
+			if a, b := starting.Known(), running.Known(); a != step.starting || b != step.running {
 				t.Errorf("after %s, a starting node has algorithm %d and a running one %d", step.op.ID, a, b)
 			}
 		}
