@@ -57,6 +57,14 @@ func StdLog(logger *slog.Logger, component string) *log.Logger {
 	return log.New(lineWriter{logger.With("component", component)}, "", 0)
 }
 
+// lostProbe reports whether msg is one that memberlist logs after a single lost packet on a distant
+// link. The metrics count suspicions, and the node itself logs a member that is declared dead.
+func lostProbe(msg string) bool {
+	return strings.HasPrefix(msg, "memberlist: Failed fallback TCP ping: timeout") ||
+		strings.HasPrefix(msg, "memberlist: Suspect ") ||
+		strings.HasPrefix(msg, "memberlist: Refuting a suspect message")
+}
+
 type lineWriter struct{ log *slog.Logger }
 
 func (w lineWriter) Write(line []byte) (int, error) {
@@ -66,6 +74,9 @@ func (w lineWriter) Write(line []byte) (int, error) {
 		if named, known := levelWords[word]; known {
 			level, text = named, strings.TrimSpace(rest)
 		}
+	}
+	if lostProbe(text) {
+		level = slog.LevelDebug
 	}
 	w.log.Log(context.Background(), level, text) //nolint:sloglint // the library chose the text
 	return len(line), nil
