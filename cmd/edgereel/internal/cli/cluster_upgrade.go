@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/alecthomas/kong"
+
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/roll"
@@ -96,7 +98,7 @@ reached and has the new package.
 
 The upgrade stops if replicas diverge, the cluster causes a round to fail, none of a
 node's key providers responds, or a node does not come back. Run it again to
-continue.
+continue. Without --timeout, it keeps waiting for a node whose lag is shrinking.
 
 Until you run edgereel cluster activate, you can roll back by passing the previous
 release to --to. A rollback starts with any node that did not come back.
@@ -109,7 +111,7 @@ Examples:
 }
 
 // Run performs the rolling upgrade.
-func (c *clusterUpgrade) Run(ctx context.Context, std *streams) error {
+func (c *clusterUpgrade) Run(ctx context.Context, std *streams, parsed *kong.Context) error {
 	if c.Restart == "" && !c.DryRun {
 		return usage("pass --restart COMMAND or --dry-run")
 	}
@@ -118,7 +120,7 @@ func (c *clusterUpgrade) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	defer done()
-	r.Pause = c.Pause
+	r.Pause, r.WaitWhileGaining = c.Pause, !timeoutGiven(parsed)
 	run := r.Run
 	if c.DryRun {
 		run = r.Order

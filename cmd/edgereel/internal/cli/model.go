@@ -72,10 +72,14 @@ func withDefaultTimeout(ctx context.Context, limit time.Duration) (context.Conte
 // withTransferTimeout applies a command's own --timeout. A value that the user gave limits the
 // whole command, and the default limits only the time without progress.
 func withTransferTimeout(ctx context.Context, parsed *kong.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
-	if slices.ContainsFunc(parsed.Path, func(p *kong.Path) bool { return p.Flag != nil && p.Flag.Name == "timeout" }) {
+	if timeoutGiven(parsed) {
 		return context.WithTimeout(ctx, timeout)
 	}
 	return stall.WithTimeout(ctx, timeout)
+}
+
+func timeoutGiven(parsed *kong.Context) bool {
+	return slices.ContainsFunc(parsed.Path, func(p *kong.Path) bool { return p.Flag != nil && p.Flag.Name == "timeout" })
 }
 
 // run runs the selected command, within the shared --timeout if one was given.

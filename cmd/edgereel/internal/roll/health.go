@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -44,6 +45,7 @@ type nodes []node
 // number. It then waits for every replica to reach its shard's number.
 func (r *Roll) awaitHealthy(ctx context.Context, w retryPolicy, serve func(nodes) error) (all nodes, err error) {
 	var heads map[uint32]uint64
+	leastLag := uint64(math.MaxUint64)
 	err = w.until(ctx, func() (err error) {
 		if all, err = r.ask(ctx); err == nil {
 			err = serve(all)
@@ -52,16 +54,17 @@ func (r *Roll) awaitHealthy(ctx context.Context, w retryPolicy, serve func(nodes
 			heads = nil
 			return err
 		}
-		if err := all.check(); err != nil {
-			return err
+		if err = cmp.Or(all.check(), all.checkVerdicts()); err == nil {
+			if heads == nil {
+				heads = all.heads()
+			}
+			err = all.agree(ctx, heads)
 		}
-		if err := all.checkVerdicts(); err != nil {
-			return err
+		if lag := all.lag(); err != nil && lag < leastLag {
+			leastLag = lag
+			return gainingError{err}
 		}
-		if heads == nil {
-			heads = all.heads()
-		}
-		return all.agree(ctx, heads)
+		return err
 	})
 	return all, err
 }
@@ -227,6 +230,17 @@ func (all nodes) heads() map[uint32]uint64 {
 		}
 	}
 	return heads
+}
+
+// lag returns the number of operations that the shards' replicas lack in all.
+func (all nodes) lag() (ops uint64) {
+	heads := all.heads()
+	for _, n := range all {
+		for _, s := range n.GetShards() {
+			ops += heads[s.GetShard()] - s.GetShardSeq()
+		}
+	}
+	return ops
 }
 
 // agree checks that every replica has reached its Raft group's target sequence number,

@@ -47,6 +47,9 @@ type Roll struct {
 	// become healthy.
 	Pause, Within time.Duration
 	Tell          func(format string, args ...any)
+	// WaitWhileGaining starts the wait for a healthy cluster again whenever the replicas' lag
+	// reaches a new low.
+	WaitWhileGaining bool
 
 	// touched lists the nodes that this run has restarted, and stopped the edges that it ignores.
 	touched, stopped []string
@@ -252,13 +255,20 @@ func refused(err error) bool {
 // finalError marks an error that must not be retried.
 type finalError struct{ error }
 
+// gainingError marks a failed check after which the replicas lag less than ever before.
+type gainingError struct{ error }
+
+func (e gainingError) Unwrap() error { return e.error }
+
 // retryPolicy holds the timeout and the progress callback of a wait.
 type retryPolicy struct {
 	within time.Duration
 	tell   func(format string, args ...any)
+	// whileGaining starts the timeout again after each gainingError.
+	whileGaining bool
 }
 
-func (r *Roll) retry() retryPolicy { return retryPolicy{r.Within, r.Tell} }
+func (r *Roll) retry() retryPolicy { return retryPolicy{r.Within, r.Tell, r.WaitWhileGaining} }
 
 // until retries a check until it succeeds, it fails permanently, or the timeout
 // expires. It reports each temporary failure as a progress message.
@@ -270,6 +280,9 @@ func (w retryPolicy) until(ctx context.Context, look func() error) error {
 		}
 		if err == nil || refused(err) {
 			return err
+		}
+		if w.whileGaining && errors.As(err, new(gainingError)) {
+			end = time.Now().Add(w.within)
 		}
 		if time.Now().After(end) {
 			return fmt.Errorf("after %s: %w", w.within, err)

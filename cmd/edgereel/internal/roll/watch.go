@@ -34,7 +34,7 @@ var (
 // detects a stalled shard. Error counters cannot show a stall, because a normal
 // leadership transfer causes the same retryable errors.
 func (r *Roll) watch(ctx context.Context, restarted string, last nodes) (nodes, error) {
-	short := retryPolicy{troubleTime, func(string, ...any) {}}
+	short := retryPolicy{within: troubleTime, tell: func(string, ...any) {}}
 	for end := time.Now().Add(r.Pause); ; {
 		if !wait.For(ctx, min(watchEvery, time.Until(end))) {
 			return nil, ctx.Err()
