@@ -40,7 +40,8 @@ func (c *cluster) doctor() string {
 	return said
 }
 
-func (c *cluster) linkMetrics(name string) string {
+func (c *cluster) linkMetrics() string {
+	const name = "eu-1"
 	text, err := c.running[name].Telemetry.MetricsText()
 	c.must(err)
 	return strings.Join(regexp.MustCompile(`(?m)^edgereel_(link|catch_up)_.*\n`).FindAllString(text, -1), "")
@@ -56,7 +57,7 @@ func TestLinks_OnlyALossyLinkIsReported(t *testing.T) {
 		c.stop("ap-1")
 		c.must(c.commit())
 		<-time.After(30 * time.Second)
-		c.match(c.linkMetrics("eu-1"), `round_trip_seconds{peer="us-1"} 0\.0[78]`, "!ap-1")
+		c.match(c.linkMetrics(), `round_trip_seconds{peer="us-1"} 0\.0[78]`, "!ap-1")
 		c.faults.Clear()
 		c.must(c.start("ap-1"))
 		<-time.After(30 * time.Second)
@@ -65,6 +66,6 @@ func TestLinks_OnlyALossyLinkIsReported(t *testing.T) {
 		c.onContinents(func(p *simnet.Path) { p.Loss = 0.1 })
 		<-time.After(2 * time.Minute)
 		c.match(c.doctor(), "losing packets: eu-1 to ap-1 .*; us-1 to ap-1", "!-1 to (eu|us)-1", `!\bdisk\b`)
-		c.match(c.linkMetrics("eu-1"), `lossy{peer="ap-1"} 1`, `lossy{peer="us-1"} 0`, `loss_ratio{peer="ap-1"} 0\.0`)
+		c.match(c.linkMetrics(), `lossy{peer="ap-1"} 1`, `lossy{peer="us-1"} 0`, `loss_ratio{peer="ap-1"} 0\.0`)
 	})
 }

@@ -33,17 +33,17 @@ func TestCatchUp_ASnapshotOnASlowLink(t *testing.T) {
 		<-time.After(10 * time.Second)
 		loopback.SetPath(t, c.address("eu-1"), c.address("ap-1"), simnet.Path{Delay: 20 * time.Millisecond, BandwidthMbit: 0.5})
 		c.must(c.start("ap-1"))
-		for began := time.Now(); !strings.Contains(c.linkMetrics("eu-1"), "catch_up_seconds"); <-time.After(time.Second) {
+		for began := time.Now(); !strings.Contains(c.linkMetrics(), "catch_up_seconds"); <-time.After(time.Second) {
 			if time.Since(began) > time.Minute {
 				t.Fatal("the leader gives no estimate")
 			}
 		}
-		metrics := c.linkMetrics("eu-1")
+		metrics := c.linkMetrics()
 		c.match(c.doctor(), `MB of snapshots sent; it is gaining, and should have them in about \d+s`, `!\bdisk\b`, "!restart the node")
 		series := func(name string) string { return fmt.Sprintf(`catch_up_%s{shard="\d",voter="ap-1"} [1-9]`, name) }
 		c.match(metrics, series("entries"), series("snapshot_bytes"), series("gaining"), series("seconds"))
 		<-time.After(time.Minute)
 		c.match(c.doctor(), "!failed")
-		c.match(c.linkMetrics("eu-1"), "!catch_up")
+		c.match(c.linkMetrics(), "!catch_up")
 	})
 }
