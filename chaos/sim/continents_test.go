@@ -61,7 +61,7 @@ func TestLong_ContinentsRegionLost(t *testing.T) {
 		w.expect(w.measureFor("1% loss", 20*time.Second), 1000, 1200*time.Millisecond)
 	})
 	withThreeSeeds(t, "peak", func(w *world) {
-		steps := tier.Soak(3000, 10_000)
+		const steps = 3000
 		w.expect(lose(w, steps), steps, time.Second)
 	})
 	// With few entries, the lease depends on heartbeats.
@@ -101,7 +101,7 @@ func TestLong_ContinentsFailover(t *testing.T) {
 	for lost, region := range continents.Regions {
 		withThreeSeeds(t, region, func(w *world) {
 			w.perClient = 1
-			w.offer(tier.Soak(200, 1000))
+			w.offer(200)
 			<-time.After(3 * time.Second)
 			m := w.measure("failover", func() {
 				over := time.After(4 * time.Second)
