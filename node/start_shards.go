@@ -161,7 +161,7 @@ func (n *Node) raftTransport(group uint32) raft.Transport {
 	network := raftnet.New(raftnet.Config{
 		Stream: n.mesh.RaftLayer(group), Timeout: raftTimeout, StallTimeout: raftStallTimeout, MaxInFlight: 4, Heartbeats: n.heartbeats, Group: group,
 		// A moved or replaced replica's own directory is not named after its group.
-		SpoolDir: filepath.Dir(n.store.SnapshotDir(group)), SpoolRoom: n.disk.AllowSnapshot, Secrets: wallet.EntrySecrets,
+		SpoolDir: filepath.Dir(n.store.SnapshotDir(group)), Hooks: &raftnet.Hooks{SpoolRoom: n.disk.AllowSnapshot, Secrets: wallet.EntrySecrets},
 		Compress: group != replica.RegistryGroup, // the registry's entries are few, and some concern credentials
 	})
 	return n.replication.Observe(group, network)

@@ -65,7 +65,7 @@ func (l *raftLink) group(id uint32) *raftnet.Transport {
 	dir := l.t.TempDir()
 	open := func(m *Mesh) *raftnet.Transport {
 		tr := raftnet.New(raftnet.Config{
-			Stream: m.RaftLayer(id), Timeout: 2 * time.Second, StallTimeout: 30 * time.Second, MaxInFlight: 4, Compress: true, SpoolDir: dir, SpoolRoom: l.room,
+			Stream: m.RaftLayer(id), Timeout: 2 * time.Second, StallTimeout: 30 * time.Second, MaxInFlight: 4, Compress: true, SpoolDir: dir, Hooks: &raftnet.Hooks{SpoolRoom: l.room},
 		})
 		l.t.Cleanup(func() {
 			tr.Close()

@@ -57,7 +57,7 @@ func (t *Transport) open(conn net.Conn, r route) (*stream, error) {
 	if r.distant && t.cfg.Compress && t.readsVersion2(conn) {
 		version = wireCompressed
 	}
-	s := &stream{conn: conn, r: bufio.NewReader(conn), timeout: t.cfg.Timeout, secrets: t.cfg.Secrets}
+	s := &stream{conn: conn, r: bufio.NewReader(conn), timeout: t.cfg.Timeout, secrets: t.cfg.Hooks.Secrets}
 	if _, err := s.Write([]byte{prefaceMagic, version}); err != nil {
 		t.drop(conn)
 		return nil, err

@@ -26,15 +26,12 @@ type Config struct {
 	// to Timeout, and can be much longer if Stream closes the connections to a dead peer.
 	StallTimeout time.Duration
 	// Compress allows compression on links to distant peers. The sizes of compressed messages
-	// depend on their content, so leave it off if entries hold secrets that Secrets does not find.
+	// depend on their content, so leave it off if entries hold secrets that Hooks does not find.
 	Compress bool
-	// Secrets, if set, returns the start and end of each secret in a command, in order. They are
-	// masked before compression. The command must have random bytes before its first secret.
-	Secrets func(command []byte) [][2]int
 	// SpoolDir holds a snapshot while it arrives. The default is the temporary directory.
-	// SpoolRoom, if set, is called before each write, and returns an error if the disk is too full.
-	SpoolDir  string
-	SpoolRoom func() error
+	SpoolDir string
+	// Hooks may be nil. It is a pointer so that a Config stays comparable.
+	Hooks *Hooks
 	// MaxInFlight limits the AppendEntries requests on a pipeline that await a
 	// response. It also limits how many requests the server reads ahead. The minimum
 	// is 2. A pipeline to a distant peer is longer.
@@ -43,6 +40,15 @@ type Config struct {
 	// Heartbeats, if set, is shared by the node's groups, and Group is this group's number.
 	Heartbeats *Heartbeats
 	Group      uint32
+}
+
+// Hooks are a Transport's optional callbacks.
+type Hooks struct {
+	// Secrets returns the start and end of each secret in a command, in order. They are masked
+	// before compression. The command must have random bytes before its first secret.
+	Secrets func(command []byte) [][2]int
+	// SpoolRoom is called before each write to SpoolDir, and returns an error if the disk is too full.
+	SpoolRoom func() error
 }
 
 const (
@@ -98,9 +104,10 @@ func newTransport(cfg Config) *Transport {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	cfg.StallTimeout = cmp.Or(cfg.StallTimeout, cfg.Timeout)
+	cfg.Hooks = cmp.Or(cfg.Hooks, &Hooks{})
 	t := &Transport{
 		cfg: cfg, consumer: make(chan raft.RPC), spares: map[raft.ServerAddress][]*stream{},
-		spool: spool{dir: cfg.SpoolDir, room: cfg.SpoolRoom, turn: make(chan struct{}, 1)},
+		spool: spool{dir: cfg.SpoolDir, room: cfg.Hooks.SpoolRoom, turn: make(chan struct{}, 1)},
 	}
 	t.router, _ = cfg.Stream.(router)
 	t.ctx, t.cancel = context.WithCancel(context.Background())
