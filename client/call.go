@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -286,14 +287,17 @@ func (c *Client) send(ctx context.Context, n *node, a *attempt, call func(contex
 }
 
 // settle selects the node on which a call starts. It keeps the current node if
-// failover is disabled or a round is open. Otherwise it picks the client's preferred
-// node. If the shard's leader is about as near, it picks the leader, which saves
-// forwarding the request.
+// failover is disabled or a round is open and the node seems to be up. Otherwise it picks
+// the client's preferred node. If the shard's leader is about as near, it picks the leader,
+// which saves forwarding the request.
 func (h *handle) settle(op operation) {
-	if op.pinned || h.inRound && h.at != nil {
+	if op.pinned {
 		return
 	}
-	h.at = h.c.choose(h.leads)
+	if !h.inRound || h.at == nil {
+		h.at = h.c.choose(h.leads)
+	}
+	h.at = cmp.Or(h.c.substitute(h.at), h.at)
 }
 
 // learn records the shard leader named in a response.
@@ -323,7 +327,9 @@ func (h *handle) move(op operation, p *progress) {
 		p.visited = map[*node]bool{}
 	}
 	p.visited[h.at] = true
-	gone := func(n *node) bool { return h.c.cfg.Now().Sub(time.Unix(0, n.goneAt.Load())) < h.c.cfg.SuspectTime }
+	gone := func(n *node) bool {
+		return h.c.cfg.Now().Sub(time.Unix(0, n.goneAt.Load())) < h.c.cfg.SuspectTime || h.c.substitute(n) != nil
+	}
 	var next *node
 	for _, i := range h.c.failoverOrder(p.last.silent) {
 		if n := h.c.nodes[i]; untried(n) && (next == nil || gone(next) && !gone(n)) {

@@ -267,6 +267,21 @@ func (c *Client) avoids(node int) bool {
 	return c.rank.avoided(node, now)
 }
 
+// substitute returns the best node that still acknowledges packets, if n is unresponsive and does
+// not. Otherwise it returns nil. During an election every node is late, so only the packets tell
+// the lost node from those that wait for it.
+func (c *Client) substitute(n *node) *node {
+	if n.lane == nil || !c.doubts(n.index) || n.lane.usesHTTP() || n.lane.acknowledges(c.cfg.AttemptTimeout) {
+		return nil
+	}
+	for _, i := range c.order() {
+		if c.nodes[i].lane.acknowledges(c.cfg.AttemptTimeout) {
+			return c.nodes[i]
+		}
+	}
+	return nil
+}
+
 // roundTrip returns the node's last measured round-trip time, or 0 if it did not
 // respond. struck reports whether its last call had to fail over.
 func (c *Client) roundTrip(n *node) (rtt time.Duration, struck bool) {

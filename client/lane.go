@@ -307,6 +307,17 @@ func (l *lane) silence() (silent, rtt time.Duration, ok bool) {
 	return l.now().Sub(l.asked), rtt, true
 }
 
+// acknowledges reports whether the stream is open, and no request has waited for a packet for
+// longer than a round trip and the given time.
+func (l *lane) acknowledges(within time.Duration) bool {
+	if l == nil {
+		return false
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.isOpen() && (l.link.Received() != l.got || l.now().Sub(l.asked) < within+l.link.MinRTT())
+}
+
 // expectPacket starts to measure silence anew. It returns false if the stream is not open, or if
 // a recent request has already done so.
 func (l *lane) expectPacket() bool {

@@ -33,11 +33,14 @@ func withThreeSeeds(t *testing.T, name string, test func(*world)) {
 
 func (w *world) loseEUWest() {
 	w.t.Helper()
-	w.measure("failover", func() {
+	m := w.measure("failover", func() {
 		over := time.After(12 * time.Second)
 		w.Kill(0, euWest)
 		<-over
 	})
+	if m.p99 > 3*time.Second {
+		w.t.Error("want a p99 of at most 3 s")
+	}
 }
 
 func (w *world) expect(m interval, stepsPerSecond int, p99 time.Duration) {
