@@ -216,6 +216,30 @@ func TestConnectionLimit_AStandbyGivesItsPlaceToAPlayer(t *testing.T) {
 	}
 }
 
+func TestConnectionLimit_AStandbyOverHTTPGivesItsPlaceToAPlayer(t *testing.T) {
+	for _, noUDP := range []bool{false, true} {
+		loopback.Simulate(t, func(t *testing.T) {
+			s := startLimited(t, false)
+			v := s.visit(client.StreamOff, noUDP)
+			for range 20 {
+				_, err := v.player.Play(t.Context(), step(1))
+				s.must(err)
+				pass(3 * time.Second)
+			}
+			admitted := 0
+			for _, limit := range s.set(connlimit.HTTP, 1) {
+				if _, ok := limit.Admit(nil); ok {
+					admitted++
+				}
+			}
+			_, err := v.player.Play(t.Context(), step(1))
+			if stats := v.player.Stats(); admitted != 2 || err != nil || stats.Attempts != stats.Calls {
+				t.Errorf("without UDP %t: %d nodes had a place, and the player got %v with %+v", noUDP, admitted, err, stats)
+			}
+		})
+	}
+}
+
 // A client of v0.5.0 waits after this alert, and tries TCP after any other.
 func TestConnectionLimit_AnOlderClientGetsInternalError(t *testing.T) {
 	loopback.Simulate(t, func(t *testing.T) {

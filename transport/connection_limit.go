@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
 	"net"
@@ -81,9 +82,9 @@ func (l limitedListener) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		slot, err := connlimit.Reserve(l.limit, conn.RemoteAddr(), nil)
+		slot, err := connlimit.Reserve(l.limit, conn.RemoteAddr(), func() { _ = conn.Close() })
 		if err == nil {
-			return &limitedConn{Conn: conn, release: sync.OnceFunc(slot.Release)}, nil
+			return &limitedConn{Conn: conn, slot: slot, release: sync.OnceFunc(slot.Release)}, nil
 		}
 		if alert, ok := alertFor(err); ok {
 			sendAlert(conn, alert)
@@ -102,7 +103,16 @@ func sendAlert(conn net.Conn, alert tls.AlertError) {
 type limitedConn struct {
 	net.Conn
 
+	slot    *connlimit.Slot
 	release func()
+}
+
+// withTCPSlot is the ConnContext of an HTTPS server.
+func withTCPSlot(ctx context.Context, conn net.Conn) context.Context {
+	if limited, ok := conn.(*tls.Conn).NetConn().(*limitedConn); ok {
+		return connlimit.WithSlot(ctx, limited.slot)
+	}
+	return ctx
 }
 
 func (c *limitedConn) Close() error {

@@ -69,6 +69,8 @@ type Public struct {
 	tcp  *http.Server // nil without a listener
 	done chan struct{}
 	err  error // why TCP serving stopped; set before done is closed
+	// slots holds a *connlimit.Slot for each *quic.Conn.
+	slots sync.Map
 
 	mu      sync.Mutex
 	conns   opened.Set[*Conn]
@@ -87,6 +89,10 @@ func ServePublic(cfg PublicConfig) (*Public, error) {
 	}
 	p := newPublic(cfg)
 	p.h3.Handler = p.limit(cfg.Handler)
+	p.h3.ConnContext = func(ctx context.Context, conn *quic.Conn) context.Context {
+		slot, _ := p.slots.Load(conn)
+		return connlimit.WithSlot(ctx, slot.(*connlimit.Slot))
+	}
 	p.start(p.h3.ServeQUICConn, p.announce(p.h3.Handler))
 	return p, nil
 }
@@ -109,7 +115,7 @@ func (p *Public) start(overQUIC func(*quic.Conn) error, overTCP http.Handler) {
 		cfg.Listener = limitedListener{cfg.Listener, cfg.Connections}
 	}
 	p.tcp = &http.Server{
-		Handler: overTCP, MaxHeaderBytes: cfg.MaxHeaderBytes,
+		Handler: overTCP, ConnContext: withTCPSlot, MaxHeaderBytes: cfg.MaxHeaderBytes,
 		ReadHeaderTimeout: cfg.HeaderTimeout, IdleTimeout: cfg.IdleTimeout,
 		ErrorLog: slog.NewLogLogger(cfg.Logger.Handler(), slog.LevelDebug),
 		TLSConfig: &tls.Config{
@@ -130,12 +136,14 @@ func (p *Public) start(overQUIC func(*quic.Conn) error, overTCP http.Handler) {
 }
 
 func (p *Public) serveH3(conn *Conn, serve func(*quic.Conn) error) {
-	slot, err := connlimit.Reserve(p.cfg.Connections, conn.RemoteAddr(), nil)
+	slot, err := connlimit.Reserve(p.cfg.Connections, conn.RemoteAddr(), func() { conn.Close(uint64(http3.ErrCodeNoError), connlimit.Evicted) })
 	if err != nil {
 		conn.Close(uint64(http3.ErrCodeRequestRejected), err.Error())
 		return
 	}
 	defer slot.Release()
+	p.slots.Store(conn.quic, slot)
+	defer p.slots.Delete(conn.quic)
 	p.mu.Lock()
 	p.conns.Add(conn)
 	p.mu.Unlock()
@@ -167,8 +175,10 @@ func (p *Public) admitWeb() bool {
 	return !p.closing
 }
 
-// limit wraps a handler to limit the size of a request body and the time to read it.
+// limit wraps a handler to limit the size of a request body and the time to read it, and to
+// tell the connection limit about standbys.
 func (p *Public) limit(next http.Handler) http.Handler {
+	next = connlimit.FindStandbys(next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.ContentLength != 0 && p.cfg.BodyTimeout > 0 {
 			// If deadlines are not supported, the server's other timeouts still apply.

@@ -39,7 +39,8 @@ type Traffic struct {
 	StreamConnections           int `koanf:"stream_connections" yaml:"stream_connections,omitempty"`
 	StreamConnectionsPerAddress int `koanf:"stream_connections_per_address" yaml:"stream_connections_per_address,omitempty"`
 	// HTTPConnections and HTTPConnectionsPerAddress do the same for HTTP/1.1, HTTP/2 and
-	// HTTP/3 together. An edge lowers both default totals to what its memory holds.
+	// HTTP/3 together. The second has no default if you set the first. An edge lowers the
+	// defaults to what its memory holds.
 	HTTPConnections           int `koanf:"http_connections" yaml:"http_connections,omitempty"`
 	HTTPConnectionsPerAddress int `koanf:"http_connections_per_address" yaml:"http_connections_per_address,omitempty"`
 	// CallsPerShard is the number of calls in flight from this node to one shard at which
@@ -58,7 +59,10 @@ func (t Traffic) WithDefaults(queue int) Traffic {
 	orDefault(&t.BlockSeconds, 300)
 	orDefault(&t.StreamConnections, 16384)
 	orDefault(&t.StreamConnectionsPerAddress, max(t.StreamConnections/4, 1024))
-	orDefault(&t.HTTPConnections, 65536)
+	if t.HTTPConnections == 0 {
+		t.HTTPConnections = 81920
+		orDefault(&t.HTTPConnectionsPerAddress, 65536)
+	}
 	orDefault(&t.CallsPerShard, 2*max(queue, DefaultQueue))
 	return t
 }

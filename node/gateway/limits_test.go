@@ -2,6 +2,8 @@ package gateway_test
 
 import (
 	"context"
+	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -12,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/internal/util/connlimit"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
 )
@@ -40,6 +43,29 @@ func TestLimits_FailedAuthentication(t *testing.T) {
 		d.now = d.now.Add(time.Second)
 		wantResponse(t, list(fresh), "ok")
 	}
+}
+
+func TestLimits_StaleReadsAloneMakeAStandby(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newDoor(t, func(cfg *gateway.Config) { cfg.Traffic.HTTPConnections, cfg.Burst = 1, 10 })
+		limit, peer, handler := d.gate.HTTPConnections().(*connlimit.Limit), &net.TCPAddr{IP: net.IPv6loopback}, connlimit.FindStandbys(d.handler)
+		slot, err := connlimit.Reserve(limit, peer, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		conn := connlimit.WithSlot(t.Context(), slot)
+		d.handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { handler.ServeHTTP(w, r.WithContext(conn)) })
+		for i, c := range []struct {
+			after          time.Duration
+			stale, standby bool
+		}{{0, true, false}, {time.Minute, true, true}, {time.Minute, false, false}, {time.Second, true, false}} {
+			<-time.After(c.after)
+			d.post(t, "PlayerService/GetWallet", d.player(t), fmt.Sprintf(`{"wallet":%q,"stale":%t}`, euWallet, c.stale))
+			if err := limit.Check(peer); (err == nil) != c.standby {
+				t.Errorf("after read %d, a newcomer gets %v", i, err)
+			}
+		}
+	})
 }
 
 func TestLimits_TrustedProxy(t *testing.T) {

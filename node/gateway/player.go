@@ -6,6 +6,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/internal/util/connlimit"
 	"github.com/edgereel/edgereel/node/internal/casino/brands"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/wallet"
@@ -36,6 +37,7 @@ type Mode struct {
 func (p *players) GetWallet(ctx context.Context, req *edgereelv1.GetWalletRequest) (*edgereelv1.GetWalletResponse, error) {
 	res := &edgereelv1.GetWalletResponse{}
 	if req.GetStale() {
+		connlimit.MarkProbe(ctx)
 		if w, pos := p.stale(admitted(ctx).principal, req.GetWallet()); w != nil {
 			hideOtherGames(admitted(ctx).principal, w)
 			return &edgereelv1.GetWalletResponse{Wallet: w, Position: pos, Stale: true}, nil
