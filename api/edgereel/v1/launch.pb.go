@@ -386,9 +386,12 @@ type GameAccess struct {
 	Demo     bool   `protobuf:"varint,8,opt,name=demo,proto3" json:"demo,omitempty"`
 	// The front end and the module of the release that plays the wallet's next step. They
 	// change during a rollout.
-	PageUrl       string `protobuf:"bytes,9,opt,name=page_url,json=pageUrl,proto3" json:"page_url,omitempty"`
-	ModuleDigest  string `protobuf:"bytes,10,opt,name=module_digest,json=moduleDigest,proto3" json:"module_digest,omitempty"`
-	CashierUrl    string `protobuf:"bytes,11,opt,name=cashier_url,json=cashierUrl,proto3" json:"cashier_url,omitempty"`
+	PageUrl      string `protobuf:"bytes,9,opt,name=page_url,json=pageUrl,proto3" json:"page_url,omitempty"`
+	ModuleDigest string `protobuf:"bytes,10,opt,name=module_digest,json=moduleDigest,proto3" json:"module_digest,omitempty"`
+	CashierUrl   string `protobuf:"bytes,11,opt,name=cashier_url,json=cashierUrl,proto3" json:"cashier_url,omitempty"`
+	// That release's live revision, such as "1.0.0+r2", or empty if it has none. If it changes, the
+	// page should reload between rounds to get the revised front end and rules.
+	Revision      string `protobuf:"bytes,12,opt,name=revision,proto3" json:"revision,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -500,6 +503,13 @@ func (x *GameAccess) GetCashierUrl() string {
 	return ""
 }
 
+func (x *GameAccess) GetRevision() string {
+	if x != nil {
+		return x.Revision
+	}
+	return ""
+}
+
 var File_edgereel_v1_launch_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_launch_proto_rawDesc = "" +
@@ -529,7 +539,7 @@ const file_edgereel_v1_launch_proto_rawDesc = "" +
 	"\x06access\x18\x01 \x01(\v2\x17.edgereel.v1.GameAccessR\x06access\"\x0e\n" +
 	"\fRenewRequest\"@\n" +
 	"\rRenewResponse\x12/\n" +
-	"\x06access\x18\x01 \x01(\v2\x17.edgereel.v1.GameAccessR\x06access\"\xbe\x02\n" +
+	"\x06access\x18\x01 \x01(\v2\x17.edgereel.v1.GameAccessR\x06access\"\xda\x02\n" +
 	"\n" +
 	"GameAccess\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\"\n" +
@@ -545,7 +555,8 @@ const file_edgereel_v1_launch_proto_rawDesc = "" +
 	"\rmodule_digest\x18\n" +
 	" \x01(\tR\fmoduleDigest\x12\x1f\n" +
 	"\vcashier_url\x18\v \x01(\tR\n" +
-	"cashierUrl2\xd5\x01\n" +
+	"cashierUrl\x12\x1a\n" +
+	"\brevision\x18\f \x01(\tR\brevision2\xd5\x01\n" +
 	"\rLaunchService\x12A\n" +
 	"\x06Launch\x12\x1a.edgereel.v1.LaunchRequest\x1a\x1b.edgereel.v1.LaunchResponse\x12A\n" +
 	"\x06Redeem\x12\x1a.edgereel.v1.RedeemRequest\x1a\x1b.edgereel.v1.RedeemResponse\x12>\n" +

@@ -1829,12 +1829,14 @@ func (x *MemberMark) GetIndex() uint64 {
 // It checks that the node can run a module with the given meter version and fuel, or
 // decrypt seeds with the given key. Empty fields are not checked.
 type HasRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Version       uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
-	ModuleDigest  []byte                 `protobuf:"bytes,2,opt,name=module_digest,json=moduleDigest,proto3" json:"module_digest,omitempty"`
-	MeterVersion  uint32                 `protobuf:"varint,3,opt,name=meter_version,json=meterVersion,proto3" json:"meter_version,omitempty"`
-	FuelPerStep   uint64                 `protobuf:"varint,4,opt,name=fuel_per_step,json=fuelPerStep,proto3" json:"fuel_per_step,omitempty"`
-	SeedKey       string                 `protobuf:"bytes,5,opt,name=seed_key,json=seedKey,proto3" json:"seed_key,omitempty"`
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Version      uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
+	ModuleDigest []byte                 `protobuf:"bytes,2,opt,name=module_digest,json=moduleDigest,proto3" json:"module_digest,omitempty"`
+	MeterVersion uint32                 `protobuf:"varint,3,opt,name=meter_version,json=meterVersion,proto3" json:"meter_version,omitempty"`
+	FuelPerStep  uint64                 `protobuf:"varint,4,opt,name=fuel_per_step,json=fuelPerStep,proto3" json:"fuel_per_step,omitempty"`
+	SeedKey      string                 `protobuf:"bytes,5,opt,name=seed_key,json=seedKey,proto3" json:"seed_key,omitempty"`
+	// Digests of files that the node must have stored. Nodes up to v0.5.0 ignore them.
+	Blobs         [][]byte `protobuf:"bytes,6,rep,name=blobs,proto3" json:"blobs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1902,6 +1904,13 @@ func (x *HasRequest) GetSeedKey() string {
 		return x.SeedKey
 	}
 	return ""
+}
+
+func (x *HasRequest) GetBlobs() [][]byte {
+	if x != nil {
+		return x.Blobs
+	}
+	return nil
 }
 
 type HasReply struct {
@@ -3791,14 +3800,15 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\x03run\x18\x05 \x01(\tR\x03run\x12\x12\n" +
 	"\x04term\x18\x06 \x01(\x04R\x04term\x12\x19\n" +
 	"\blog_term\x18\a \x01(\x04R\alogTerm\x12\x14\n" +
-	"\x05index\x18\b \x01(\x04R\x05index\"\xaf\x01\n" +
+	"\x05index\x18\b \x01(\x04R\x05index\"\xc5\x01\n" +
 	"\n" +
 	"HasRequest\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12#\n" +
 	"\rmodule_digest\x18\x02 \x01(\fR\fmoduleDigest\x12#\n" +
 	"\rmeter_version\x18\x03 \x01(\rR\fmeterVersion\x12\"\n" +
 	"\rfuel_per_step\x18\x04 \x01(\x04R\vfuelPerStep\x12\x19\n" +
-	"\bseed_key\x18\x05 \x01(\tR\aseedKey\"6\n" +
+	"\bseed_key\x18\x05 \x01(\tR\aseedKey\x12\x14\n" +
+	"\x05blobs\x18\x06 \x03(\fR\x05blobs\"6\n" +
 	"\bHasReply\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x10\n" +
 	"\x03has\x18\x02 \x01(\bR\x03has\"\x8d\x01\n" +

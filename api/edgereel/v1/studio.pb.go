@@ -1082,7 +1082,14 @@ type Release struct {
 	// The RTP alarms that have not been cleared.
 	Alarms []*RtpAlarm `protobuf:"bytes,21,rep,name=alarms,proto3" json:"alarms,omitempty"`
 	// Another release has replaced this one, but a catalogue keeps it in play.
-	Pinned        bool `protobuf:"varint,22,opt,name=pinned,proto3" json:"pinned,omitempty"`
+	Pinned bool `protobuf:"varint,22,opt,name=pinned,proto3" json:"pinned,omitempty"`
+	// Set if this message describes a revision: the version of its release. The state, history, key,
+	// envelope, PAR sheet and front end are then the revision's own.
+	Revises string `protobuf:"bytes,23,opt,name=revises,proto3" json:"revises,omitempty"`
+	// A release's revisions, oldest first. Its own files stay those that were checked.
+	Revisions []*ReleaseRevision `protobuf:"bytes,24,rep,name=revisions,proto3" json:"revisions,omitempty"`
+	// Every change of the front end and rules that this release's players get, oldest first.
+	Switches      []*RevisionSwitch `protobuf:"bytes,25,rep,name=switches,proto3" json:"switches,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1271,6 +1278,136 @@ func (x *Release) GetPinned() bool {
 	return false
 }
 
+func (x *Release) GetRevises() string {
+	if x != nil {
+		return x.Revises
+	}
+	return ""
+}
+
+func (x *Release) GetRevisions() []*ReleaseRevision {
+	if x != nil {
+		return x.Revisions
+	}
+	return nil
+}
+
+func (x *Release) GetSwitches() []*RevisionSwitch {
+	if x != nil {
+		return x.Switches
+	}
+	return nil
+}
+
+// ReleaseRevision is another front end or other rules for the module of a release.
+type ReleaseRevision struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Such as "1.0.0+r2". GetRelease and MoveRelease accept it as a version.
+	Version string `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`
+	// The latest step of its history, which has its state.
+	LastStep      *ReleaseStep `protobuf:"bytes,2,opt,name=last_step,json=lastStep,proto3" json:"last_step,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReleaseRevision) Reset() {
+	*x = ReleaseRevision{}
+	mi := &file_edgereel_v1_studio_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReleaseRevision) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReleaseRevision) ProtoMessage() {}
+
+func (x *ReleaseRevision) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_studio_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReleaseRevision.ProtoReflect.Descriptor instead.
+func (*ReleaseRevision) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *ReleaseRevision) GetVersion() string {
+	if x != nil {
+		return x.Version
+	}
+	return ""
+}
+
+func (x *ReleaseRevision) GetLastStep() *ReleaseStep {
+	if x != nil {
+		return x.LastStep
+	}
+	return nil
+}
+
+// RevisionSwitch records the promotion or rollback of a revision.
+type RevisionSwitch struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The revision that came into force, or the release's own version for its original files.
+	Version       string `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`
+	AtMs          int64  `protobuf:"varint,2,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RevisionSwitch) Reset() {
+	*x = RevisionSwitch{}
+	mi := &file_edgereel_v1_studio_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RevisionSwitch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RevisionSwitch) ProtoMessage() {}
+
+func (x *RevisionSwitch) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_studio_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RevisionSwitch.ProtoReflect.Descriptor instead.
+func (*RevisionSwitch) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *RevisionSwitch) GetVersion() string {
+	if x != nil {
+		return x.Version
+	}
+	return ""
+}
+
+func (x *RevisionSwitch) GetAtMs() int64 {
+	if x != nil {
+		return x.AtMs
+	}
+	return 0
+}
+
 // RtpAlarm reports that the rounds of a mode contradict what its release declares.
 type RtpAlarm struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1289,7 +1426,7 @@ type RtpAlarm struct {
 
 func (x *RtpAlarm) Reset() {
 	*x = RtpAlarm{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[16]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1301,7 +1438,7 @@ func (x *RtpAlarm) String() string {
 func (*RtpAlarm) ProtoMessage() {}
 
 func (x *RtpAlarm) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[16]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1314,7 +1451,7 @@ func (x *RtpAlarm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RtpAlarm.ProtoReflect.Descriptor instead.
 func (*RtpAlarm) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{16}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RtpAlarm) GetMode() string {
@@ -1362,7 +1499,7 @@ type ListReleasesRequest struct {
 
 func (x *ListReleasesRequest) Reset() {
 	*x = ListReleasesRequest{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[17]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1374,7 +1511,7 @@ func (x *ListReleasesRequest) String() string {
 func (*ListReleasesRequest) ProtoMessage() {}
 
 func (x *ListReleasesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[17]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1387,7 +1524,7 @@ func (x *ListReleasesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReleasesRequest.ProtoReflect.Descriptor instead.
 func (*ListReleasesRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{17}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ListReleasesRequest) GetGame() string {
@@ -1407,7 +1544,7 @@ type ListReleasesResponse struct {
 
 func (x *ListReleasesResponse) Reset() {
 	*x = ListReleasesResponse{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[18]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1419,7 +1556,7 @@ func (x *ListReleasesResponse) String() string {
 func (*ListReleasesResponse) ProtoMessage() {}
 
 func (x *ListReleasesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[18]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1432,7 +1569,7 @@ func (x *ListReleasesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReleasesResponse.ProtoReflect.Descriptor instead.
 func (*ListReleasesResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{18}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListReleasesResponse) GetReleases() []*Release {
@@ -1459,7 +1596,7 @@ type GetReleaseRequest struct {
 
 func (x *GetReleaseRequest) Reset() {
 	*x = GetReleaseRequest{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[19]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1471,7 +1608,7 @@ func (x *GetReleaseRequest) String() string {
 func (*GetReleaseRequest) ProtoMessage() {}
 
 func (x *GetReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[19]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1484,7 +1621,7 @@ func (x *GetReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReleaseRequest.ProtoReflect.Descriptor instead.
 func (*GetReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{19}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *GetReleaseRequest) GetGame() string {
@@ -1514,7 +1651,7 @@ type GetReleaseResponse struct {
 
 func (x *GetReleaseResponse) Reset() {
 	*x = GetReleaseResponse{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[20]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1526,7 +1663,7 @@ func (x *GetReleaseResponse) String() string {
 func (*GetReleaseResponse) ProtoMessage() {}
 
 func (x *GetReleaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[20]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1539,7 +1676,7 @@ func (x *GetReleaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReleaseResponse.ProtoReflect.Descriptor instead.
 func (*GetReleaseResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{20}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *GetReleaseResponse) GetRelease() *Release {
@@ -1581,7 +1718,7 @@ type ShardRelease struct {
 
 func (x *ShardRelease) Reset() {
 	*x = ShardRelease{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[21]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1593,7 +1730,7 @@ func (x *ShardRelease) String() string {
 func (*ShardRelease) ProtoMessage() {}
 
 func (x *ShardRelease) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[21]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1606,7 +1743,7 @@ func (x *ShardRelease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardRelease.ProtoReflect.Descriptor instead.
 func (*ShardRelease) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{21}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ShardRelease) GetShard() uint32 {
@@ -1679,7 +1816,7 @@ type ModeTally struct {
 
 func (x *ModeTally) Reset() {
 	*x = ModeTally{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[22]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1691,7 +1828,7 @@ func (x *ModeTally) String() string {
 func (*ModeTally) ProtoMessage() {}
 
 func (x *ModeTally) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[22]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1704,7 +1841,7 @@ func (x *ModeTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModeTally.ProtoReflect.Descriptor instead.
 func (*ModeTally) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{22}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ModeTally) GetVersion() string {
@@ -1752,7 +1889,7 @@ type GetBlobRequest struct {
 
 func (x *GetBlobRequest) Reset() {
 	*x = GetBlobRequest{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[23]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1764,7 +1901,7 @@ func (x *GetBlobRequest) String() string {
 func (*GetBlobRequest) ProtoMessage() {}
 
 func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[23]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1777,7 +1914,7 @@ func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{23}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *GetBlobRequest) GetDigest() string {
@@ -1804,7 +1941,7 @@ type GetBlobResponse struct {
 
 func (x *GetBlobResponse) Reset() {
 	*x = GetBlobResponse{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[24]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1816,7 +1953,7 @@ func (x *GetBlobResponse) String() string {
 func (*GetBlobResponse) ProtoMessage() {}
 
 func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[24]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1829,7 +1966,7 @@ func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobResponse.ProtoReflect.Descriptor instead.
 func (*GetBlobResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{24}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *GetBlobResponse) GetData() []byte {
@@ -1869,7 +2006,7 @@ type MoveReleaseRequest struct {
 
 func (x *MoveReleaseRequest) Reset() {
 	*x = MoveReleaseRequest{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[25]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1881,7 +2018,7 @@ func (x *MoveReleaseRequest) String() string {
 func (*MoveReleaseRequest) ProtoMessage() {}
 
 func (x *MoveReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[25]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1894,7 +2031,7 @@ func (x *MoveReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveReleaseRequest.ProtoReflect.Descriptor instead.
 func (*MoveReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{25}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *MoveReleaseRequest) GetGame() string {
@@ -1962,7 +2099,7 @@ type MoveReleaseResponse struct {
 
 func (x *MoveReleaseResponse) Reset() {
 	*x = MoveReleaseResponse{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[26]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1974,7 +2111,7 @@ func (x *MoveReleaseResponse) String() string {
 func (*MoveReleaseResponse) ProtoMessage() {}
 
 func (x *MoveReleaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[26]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1987,7 +2124,7 @@ func (x *MoveReleaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveReleaseResponse.ProtoReflect.Descriptor instead.
 func (*MoveReleaseResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{26}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *MoveReleaseResponse) GetRelease() *Release {
@@ -2076,7 +2213,7 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\fshare_x10000\x18\x05 \x01(\rR\vshareX10000\x12\x14\n" +
 	"\x05actor\x18\x06 \x01(\tR\x05actor\x12'\n" +
 	"\x0fperson_verified\x18\a \x01(\bR\x0epersonVerified\x12'\n" +
-	"\x0faccepted_report\x18\b \x01(\tR\x0eacceptedReport\"\xd0\x05\n" +
+	"\x0faccepted_report\x18\b \x01(\tR\x0eacceptedReport\"\xdf\x06\n" +
 	"\aRelease\x12\x12\n" +
 	"\x04game\x18\x01 \x01(\tR\x04game\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +
@@ -2100,7 +2237,16 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\x05check\x18\x13 \x01(\v2\x1a.edgereel.v1.CheckProgressR\x05check\x122\n" +
 	"\x06review\x18\x14 \x01(\v2\x1a.edgereel.v1.ReleaseReviewR\x06review\x12-\n" +
 	"\x06alarms\x18\x15 \x03(\v2\x15.edgereel.v1.RtpAlarmR\x06alarms\x12\x16\n" +
-	"\x06pinned\x18\x16 \x01(\bR\x06pinned\"}\n" +
+	"\x06pinned\x18\x16 \x01(\bR\x06pinned\x12\x18\n" +
+	"\arevises\x18\x17 \x01(\tR\arevises\x12:\n" +
+	"\trevisions\x18\x18 \x03(\v2\x1c.edgereel.v1.ReleaseRevisionR\trevisions\x127\n" +
+	"\bswitches\x18\x19 \x03(\v2\x1b.edgereel.v1.RevisionSwitchR\bswitches\"b\n" +
+	"\x0fReleaseRevision\x12\x18\n" +
+	"\aversion\x18\x01 \x01(\tR\aversion\x125\n" +
+	"\tlast_step\x18\x02 \x01(\v2\x18.edgereel.v1.ReleaseStepR\blastStep\"?\n" +
+	"\x0eRevisionSwitch\x12\x18\n" +
+	"\aversion\x18\x01 \x01(\tR\aversion\x12\x13\n" +
+	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\"}\n" +
 	"\bRtpAlarm\x12\x12\n" +
 	"\x04mode\x18\x01 \x01(\tR\x04mode\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +
@@ -2176,7 +2322,7 @@ func file_edgereel_v1_studio_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_studio_proto_rawDescData
 }
 
-var file_edgereel_v1_studio_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_edgereel_v1_studio_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_edgereel_v1_studio_proto_goTypes = []any{
 	(*StudioKey)(nil),               // 0: edgereel.v1.StudioKey
 	(*Studio)(nil),                  // 1: edgereel.v1.Studio
@@ -2194,18 +2340,20 @@ var file_edgereel_v1_studio_proto_goTypes = []any{
 	(*ReleaseReview)(nil),           // 13: edgereel.v1.ReleaseReview
 	(*ReleaseStep)(nil),             // 14: edgereel.v1.ReleaseStep
 	(*Release)(nil),                 // 15: edgereel.v1.Release
-	(*RtpAlarm)(nil),                // 16: edgereel.v1.RtpAlarm
-	(*ListReleasesRequest)(nil),     // 17: edgereel.v1.ListReleasesRequest
-	(*ListReleasesResponse)(nil),    // 18: edgereel.v1.ListReleasesResponse
-	(*GetReleaseRequest)(nil),       // 19: edgereel.v1.GetReleaseRequest
-	(*GetReleaseResponse)(nil),      // 20: edgereel.v1.GetReleaseResponse
-	(*ShardRelease)(nil),            // 21: edgereel.v1.ShardRelease
-	(*ModeTally)(nil),               // 22: edgereel.v1.ModeTally
-	(*GetBlobRequest)(nil),          // 23: edgereel.v1.GetBlobRequest
-	(*GetBlobResponse)(nil),         // 24: edgereel.v1.GetBlobResponse
-	(*MoveReleaseRequest)(nil),      // 25: edgereel.v1.MoveReleaseRequest
-	(*MoveReleaseResponse)(nil),     // 26: edgereel.v1.MoveReleaseResponse
-	(*Mode)(nil),                    // 27: edgereel.v1.Mode
+	(*ReleaseRevision)(nil),         // 16: edgereel.v1.ReleaseRevision
+	(*RevisionSwitch)(nil),          // 17: edgereel.v1.RevisionSwitch
+	(*RtpAlarm)(nil),                // 18: edgereel.v1.RtpAlarm
+	(*ListReleasesRequest)(nil),     // 19: edgereel.v1.ListReleasesRequest
+	(*ListReleasesResponse)(nil),    // 20: edgereel.v1.ListReleasesResponse
+	(*GetReleaseRequest)(nil),       // 21: edgereel.v1.GetReleaseRequest
+	(*GetReleaseResponse)(nil),      // 22: edgereel.v1.GetReleaseResponse
+	(*ShardRelease)(nil),            // 23: edgereel.v1.ShardRelease
+	(*ModeTally)(nil),               // 24: edgereel.v1.ModeTally
+	(*GetBlobRequest)(nil),          // 25: edgereel.v1.GetBlobRequest
+	(*GetBlobResponse)(nil),         // 26: edgereel.v1.GetBlobResponse
+	(*MoveReleaseRequest)(nil),      // 27: edgereel.v1.MoveReleaseRequest
+	(*MoveReleaseResponse)(nil),     // 28: edgereel.v1.MoveReleaseResponse
+	(*Mode)(nil),                    // 29: edgereel.v1.Mode
 }
 var file_edgereel_v1_studio_proto_depIdxs = []int32{
 	0,  // 0: edgereel.v1.Studio.keys:type_name -> edgereel.v1.StudioKey
@@ -2214,39 +2362,42 @@ var file_edgereel_v1_studio_proto_depIdxs = []int32{
 	1,  // 3: edgereel.v1.ListStudiosResponse.studios:type_name -> edgereel.v1.Studio
 	15, // 4: edgereel.v1.PushResponse.release:type_name -> edgereel.v1.Release
 	12, // 5: edgereel.v1.PushResponse.check:type_name -> edgereel.v1.CheckProgress
-	27, // 6: edgereel.v1.Release.modes:type_name -> edgereel.v1.Mode
+	29, // 6: edgereel.v1.Release.modes:type_name -> edgereel.v1.Mode
 	14, // 7: edgereel.v1.Release.history:type_name -> edgereel.v1.ReleaseStep
 	12, // 8: edgereel.v1.Release.check:type_name -> edgereel.v1.CheckProgress
 	13, // 9: edgereel.v1.Release.review:type_name -> edgereel.v1.ReleaseReview
-	16, // 10: edgereel.v1.Release.alarms:type_name -> edgereel.v1.RtpAlarm
-	15, // 11: edgereel.v1.ListReleasesResponse.releases:type_name -> edgereel.v1.Release
-	15, // 12: edgereel.v1.GetReleaseResponse.release:type_name -> edgereel.v1.Release
-	21, // 13: edgereel.v1.GetReleaseResponse.shards:type_name -> edgereel.v1.ShardRelease
-	22, // 14: edgereel.v1.ShardRelease.tallies:type_name -> edgereel.v1.ModeTally
-	15, // 15: edgereel.v1.MoveReleaseResponse.release:type_name -> edgereel.v1.Release
-	2,  // 16: edgereel.v1.StudioService.AddStudioKey:input_type -> edgereel.v1.AddStudioKeyRequest
-	4,  // 17: edgereel.v1.StudioService.RevokeStudioKey:input_type -> edgereel.v1.RevokeStudioKeyRequest
-	6,  // 18: edgereel.v1.StudioService.ListStudios:input_type -> edgereel.v1.ListStudiosRequest
-	8,  // 19: edgereel.v1.StudioService.UploadChunk:input_type -> edgereel.v1.UploadChunkRequest
-	10, // 20: edgereel.v1.StudioService.Push:input_type -> edgereel.v1.PushRequest
-	17, // 21: edgereel.v1.StudioService.ListReleases:input_type -> edgereel.v1.ListReleasesRequest
-	19, // 22: edgereel.v1.StudioService.GetRelease:input_type -> edgereel.v1.GetReleaseRequest
-	23, // 23: edgereel.v1.StudioService.GetBlob:input_type -> edgereel.v1.GetBlobRequest
-	25, // 24: edgereel.v1.StudioService.MoveRelease:input_type -> edgereel.v1.MoveReleaseRequest
-	3,  // 25: edgereel.v1.StudioService.AddStudioKey:output_type -> edgereel.v1.AddStudioKeyResponse
-	5,  // 26: edgereel.v1.StudioService.RevokeStudioKey:output_type -> edgereel.v1.RevokeStudioKeyResponse
-	7,  // 27: edgereel.v1.StudioService.ListStudios:output_type -> edgereel.v1.ListStudiosResponse
-	9,  // 28: edgereel.v1.StudioService.UploadChunk:output_type -> edgereel.v1.UploadChunkResponse
-	11, // 29: edgereel.v1.StudioService.Push:output_type -> edgereel.v1.PushResponse
-	18, // 30: edgereel.v1.StudioService.ListReleases:output_type -> edgereel.v1.ListReleasesResponse
-	20, // 31: edgereel.v1.StudioService.GetRelease:output_type -> edgereel.v1.GetReleaseResponse
-	24, // 32: edgereel.v1.StudioService.GetBlob:output_type -> edgereel.v1.GetBlobResponse
-	26, // 33: edgereel.v1.StudioService.MoveRelease:output_type -> edgereel.v1.MoveReleaseResponse
-	25, // [25:34] is the sub-list for method output_type
-	16, // [16:25] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	18, // 10: edgereel.v1.Release.alarms:type_name -> edgereel.v1.RtpAlarm
+	16, // 11: edgereel.v1.Release.revisions:type_name -> edgereel.v1.ReleaseRevision
+	17, // 12: edgereel.v1.Release.switches:type_name -> edgereel.v1.RevisionSwitch
+	14, // 13: edgereel.v1.ReleaseRevision.last_step:type_name -> edgereel.v1.ReleaseStep
+	15, // 14: edgereel.v1.ListReleasesResponse.releases:type_name -> edgereel.v1.Release
+	15, // 15: edgereel.v1.GetReleaseResponse.release:type_name -> edgereel.v1.Release
+	23, // 16: edgereel.v1.GetReleaseResponse.shards:type_name -> edgereel.v1.ShardRelease
+	24, // 17: edgereel.v1.ShardRelease.tallies:type_name -> edgereel.v1.ModeTally
+	15, // 18: edgereel.v1.MoveReleaseResponse.release:type_name -> edgereel.v1.Release
+	2,  // 19: edgereel.v1.StudioService.AddStudioKey:input_type -> edgereel.v1.AddStudioKeyRequest
+	4,  // 20: edgereel.v1.StudioService.RevokeStudioKey:input_type -> edgereel.v1.RevokeStudioKeyRequest
+	6,  // 21: edgereel.v1.StudioService.ListStudios:input_type -> edgereel.v1.ListStudiosRequest
+	8,  // 22: edgereel.v1.StudioService.UploadChunk:input_type -> edgereel.v1.UploadChunkRequest
+	10, // 23: edgereel.v1.StudioService.Push:input_type -> edgereel.v1.PushRequest
+	19, // 24: edgereel.v1.StudioService.ListReleases:input_type -> edgereel.v1.ListReleasesRequest
+	21, // 25: edgereel.v1.StudioService.GetRelease:input_type -> edgereel.v1.GetReleaseRequest
+	25, // 26: edgereel.v1.StudioService.GetBlob:input_type -> edgereel.v1.GetBlobRequest
+	27, // 27: edgereel.v1.StudioService.MoveRelease:input_type -> edgereel.v1.MoveReleaseRequest
+	3,  // 28: edgereel.v1.StudioService.AddStudioKey:output_type -> edgereel.v1.AddStudioKeyResponse
+	5,  // 29: edgereel.v1.StudioService.RevokeStudioKey:output_type -> edgereel.v1.RevokeStudioKeyResponse
+	7,  // 30: edgereel.v1.StudioService.ListStudios:output_type -> edgereel.v1.ListStudiosResponse
+	9,  // 31: edgereel.v1.StudioService.UploadChunk:output_type -> edgereel.v1.UploadChunkResponse
+	11, // 32: edgereel.v1.StudioService.Push:output_type -> edgereel.v1.PushResponse
+	20, // 33: edgereel.v1.StudioService.ListReleases:output_type -> edgereel.v1.ListReleasesResponse
+	22, // 34: edgereel.v1.StudioService.GetRelease:output_type -> edgereel.v1.GetReleaseResponse
+	26, // 35: edgereel.v1.StudioService.GetBlob:output_type -> edgereel.v1.GetBlobResponse
+	28, // 36: edgereel.v1.StudioService.MoveRelease:output_type -> edgereel.v1.MoveReleaseResponse
+	28, // [28:37] is the sub-list for method output_type
+	19, // [19:28] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_studio_proto_init() }
@@ -2261,7 +2412,7 @@ func file_edgereel_v1_studio_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_studio_proto_rawDesc), len(file_edgereel_v1_studio_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   27,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

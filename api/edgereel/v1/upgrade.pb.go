@@ -26,7 +26,7 @@ type HoldRequest struct {
 	// False releases the hold.
 	Held bool `protobuf:"varint,1,opt,name=held,proto3" json:"held,omitempty"`
 	// If this is 2, the call leaves the hold alone, and switches an activated cluster to that draw
-	// algorithm for good. Call a voter. Nodes up to v0.5.0 ignore it, so check their status afterwards.
+	// algorithm permanently. Call a voter. Nodes up to v0.5.0 ignore it, so check their status afterwards.
 	DrawAlgorithm *uint32 `protobuf:"varint,2,opt,name=draw_algorithm,json=drawAlgorithm,proto3,oneof" json:"draw_algorithm,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

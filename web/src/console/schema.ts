@@ -203,7 +203,9 @@ export interface ReleaseStep { state: string; person: string; reason: string; at
 export interface CheckProgress { node: string; stage: string; done: string; total: string; remainingMs: string; exceedsBudget: boolean }
 export interface ReleaseReview { summary: string; shown: string[]; open: string[]; warnings: string[]; earlier: string[] }
 export interface RtpAlarm { mode: string; kind: string; reason: string; atMs: string; suspended: boolean }
-export interface Release { game: string; version: string; family: string; variant: string; studio: string; keyId: string; state: string; canaryShareX10000: number; module: string; envelope: string; parSheet: string; report: string; moduleBytes: string; modes: Mode[]; history: ReleaseStep[]; registrySeq: string; frontEnd: string; unproved: boolean; check: CheckProgress; review: ReleaseReview; alarms: RtpAlarm[]; pinned: boolean }
+export interface ReleaseRevision { version: string; lastStep: ReleaseStep }
+export interface RevisionSwitch { version: string; atMs: string }
+export interface Release { game: string; version: string; family: string; variant: string; studio: string; keyId: string; state: string; canaryShareX10000: number; module: string; envelope: string; parSheet: string; report: string; moduleBytes: string; modes: Mode[]; history: ReleaseStep[]; registrySeq: string; frontEnd: string; unproved: boolean; check: CheckProgress; review: ReleaseReview; alarms: RtpAlarm[]; pinned: boolean; revises: string; revisions: ReleaseRevision[]; switches: RevisionSwitch[] }
 export interface ListReleasesResponse { releases: Release[]; registrySeq: string }
 export interface GetReleaseRequest { game: string; version: string }
 export interface ModeTally { version: string; mode: string; rounds: string; incidents: string; returnX1000000: string }

@@ -128,6 +128,8 @@ type StudioServiceClient interface {
 	// Push checks the uploaded blobs and records the release. It streams the check's
 	// progress, and the last message contains the release. The check continues if the
 	// caller disconnects, and pushing the same files to any node reattaches to it.
+	// If only the front end or the rules differ from a release that has passed or was approved,
+	// Push records and returns a revision of that release, and does not check the module again.
 	Push(context.Context, *v1.PushRequest) (StudioServicePushClientStream, error)
 	ListReleases(context.Context, *v1.ListReleasesRequest) (*v1.ListReleasesResponse, error)
 	GetRelease(context.Context, *v1.GetReleaseRequest) (*v1.GetReleaseResponse, error)
@@ -182,6 +184,8 @@ type StudioServiceHandler interface {
 	// Push checks the uploaded blobs and records the release. It streams the check's
 	// progress, and the last message contains the release. The check continues if the
 	// caller disconnects, and pushing the same files to any node reattaches to it.
+	// If only the front end or the rules differ from a release that has passed or was approved,
+	// Push records and returns a revision of that release, and does not check the module again.
 	Push(context.Context, *v1.PushRequest, StudioServicePushServerStream) error
 	ListReleases(context.Context, *v1.ListReleasesRequest) (*v1.ListReleasesResponse, error)
 	GetRelease(context.Context, *v1.GetReleaseRequest) (*v1.GetReleaseResponse, error)

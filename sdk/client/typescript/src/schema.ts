@@ -361,6 +361,7 @@ export interface GameAccess {
   readonly pageUrl: string;
   readonly moduleDigest: string;
   readonly cashierUrl: string;
+  readonly revision: string;
 }
 
 export interface RedeemResponse {
@@ -742,6 +743,7 @@ export const fields: Record<string, Record<string, string>> = {
     pageUrl: "string",
     moduleDigest: "string",
     cashierUrl: "string",
+    revision: "string",
   },
   RedeemResponse: {
     access: "GameAccess",
