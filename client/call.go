@@ -72,6 +72,8 @@ type handle struct {
 	isPlayer bool
 	// at is the node in use, nil before the first call.
 	at *node
+	// served is the node that completed the last call.
+	served *node
 	// leads is the shard leader that committed the last operation, or nil if unknown.
 	leads *node
 	// inRound keeps the caller on its node while a game round is open, unless the node
@@ -400,7 +402,7 @@ func (p *progress) fail(effect Effect) *Error {
 func (h *handle) finish(op operation, p *progress, began time.Time, response proto.Message, failed *Error) {
 	ended := h.c.cfg.Now()
 	if !op.pinned && (failed == nil || failed.Effect == NotApplied) {
-		h.c.answered(h.at)
+		h.servedBy(h.at)
 	}
 	h.stats.Calls++
 	h.stats.Attempts += uint64(p.attempts)

@@ -26,6 +26,7 @@ import (
 type limitedNodes struct {
 	t         *testing.T
 	nodes     []client.Node
+	bank      *bank
 	roots     *x509.CertPool
 	listeners []*listener
 	limits    map[connlimit.Error][]*connlimit.Limit
@@ -59,6 +60,7 @@ func startLimited(t *testing.T, late bool) *limitedNodes {
 		t.Cleanup(func() { s.must(l.stop()) })
 		s.nodes, s.listeners, s.roots = append(s.nodes, n), append(s.listeners, l), credentials.Roots()
 	}
+	s.bank = b
 	return s
 }
 
@@ -214,6 +216,31 @@ func TestConnectionLimit_AStandbyGivesItsPlaceToAPlayer(t *testing.T) {
 			playFor(2)
 		})
 	}
+}
+
+func TestConnectionLimit_APlayerWhoMovesHoldsOnePlace(t *testing.T) {
+	loopback.Simulate(t, func(t *testing.T) {
+		s := startLimited(t, false)
+		v := s.visit(client.StreamAuto, false)
+		_, err := v.player.Play(t.Context(), step(1))
+		s.must(err)
+		pass(2 * time.Second) // the standbys open
+		for i, leader := range s.nodes {
+			s.bank.mu.Lock()
+			s.bank.leader = leader.Name
+			s.bank.mu.Unlock()
+			for n := range 2 {
+				_, err := v.player.Play(t.Context(), step(uint64(2*i+n+2)))
+				s.must(err)
+			}
+			pass(100 * time.Millisecond)
+			for j, limit := range s.set(connlimit.Streams, 1) {
+				if err := limit.Check(nil); (err != nil) != (i == j) {
+					t.Errorf("with the player at %s, a newcomer at %s gets %v", leader.Name, s.nodes[j].Name, err)
+				}
+			}
+		}
+	})
 }
 
 func TestConnectionLimit_AStandbyOverHTTPGivesItsPlaceToAPlayer(t *testing.T) {

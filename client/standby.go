@@ -91,6 +91,19 @@ func (c *Client) letGo() {
 	}
 }
 
+// servedBy records the node that completed a call. A stream that the player has left becomes a
+// standby at once. Otherwise each move would take a second place at full nodes until the next
+// keep-alive, and players who move would keep newcomers out.
+func (h *handle) servedBy(n *node) {
+	if left := h.served; h.isPlayer && left != nil && left != n && left.lane != nil {
+		if stream := left.lane.proven.Load(); stream != nil {
+			stream.StandBy()
+		}
+	}
+	h.served = n
+	h.c.answered(n)
+}
+
 // standbyNodes returns the best node of each of the nearest regions, other than the one in use.
 func (c *Client) standbyNodes() (chosen []*node) {
 	regions := []string{c.nodes[c.inUse()].Region}

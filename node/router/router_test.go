@@ -15,6 +15,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/router"
 	"github.com/edgereel/edgereel/transport"
@@ -116,6 +117,28 @@ func deposit(ctx context.Context, r *router.Router) (int64, error) {
 		Principal: &edgereelv1.Principal{Operator: "acme"}, Request: &edgereelv1.DepositRequest{TransactionId: "t"}, UnlessDecided: "token_expired",
 	}, res)
 	return res.GetBalanceMinor(), err
+}
+
+func TestCall_WaitsLongerForADistantLeader(t *testing.T) {
+	slow := func(ctx context.Context) (*edgereelv1.ForwardedReply, error) {
+		if !wait.For(ctx, time.Second) {
+			return silent(ctx)
+		}
+		return answered(ctx)
+	}
+	for rtt, attempts := range map[time.Duration]int{time.Millisecond: 2, 210 * time.Millisecond: 1} {
+		synctest.Test(t, func(t *testing.T) {
+			m := &mesh{turns: []turn{slow, answered}}
+			r := router.New(router.Config{
+				Node: "a", Slots: newRouter(t, m, nil).Slots(), Mesh: m, Logger: slog.New(slog.DiscardHandler),
+				RTT: func(string) (time.Duration, bool) { return rtt, true },
+			})
+			r.Attach(1, nil, &replica{leader: "b"})
+			if _, err := deposit(t.Context(), r); err != nil || len(m.asked) != attempts {
+				t.Errorf("a round trip of %s: got %v after %d attempts, want %d", rtt, err, len(m.asked), attempts)
+			}
+		})
+	}
 }
 
 // TestCall_Attempts drives one call through all an attempt can meet. Asked is

@@ -219,6 +219,18 @@ func (c *Client) KeepAlive(ctx context.Context, method uint32, token string, tra
 	return c.do(ctx, method, token, trace, body, into, true)
 }
 
+// StandBy has the effect of KeepAlive without a request. It does nothing while one is in flight.
+func (c *Client) StandBy() {
+	c.out.mu.Lock()
+	if len(c.pending) > 0 || c.isAway {
+		c.out.mu.Unlock()
+		return
+	}
+	before := len(c.out.buf)
+	c.out.buf = appendStandby(c.out.buf)
+	c.out.addedAsync(len(c.out.buf) - before)
+}
+
 func (c *Client) do(ctx context.Context, method uint32, token string, trace Trace, body, into []byte, standby bool) (Status, []byte, error) {
 	if len(body) > int(c.limits.maxRequest) || len(token) > maxTokenBytes {
 		return 0, nil, &Error{Err: ErrTooLarge}
