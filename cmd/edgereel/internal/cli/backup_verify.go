@@ -23,7 +23,8 @@ Raft entries or journal segments are missing. With --identity, it also decrypts 
 object and rebuilds the newest state like a restore, which needs a voter's memory. It
 writes nothing. Only a drill shows that the backup is recent and that the result serves.
 
-Exit codes: 0 intact, 10 defective, 1 the target could not be read, 2 usage.
+Exit codes: 0 intact, 10 defective, 1 the target could not be read or this binary is too
+old to judge it, 2 usage.
 
 Examples:
   edgereel backup verify --target /mnt/backup

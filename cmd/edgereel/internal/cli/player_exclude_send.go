@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"slices"
 	"sync/atomic"
@@ -40,7 +41,12 @@ func (p *playerExclude) exclude(ctx context.Context, std *streams, operator func
 	defer e.shown.end()
 	parts := slices.Collect(slices.Chunk(players, playerid.MaxBlocked))
 	if err := inWindow(ctx, parts, func(part []listedPlayer) error { return e.sendList(ctx, part) }); err != nil {
-		return fmt.Errorf("%w; at least %d of %d players were excluded, so load the list again", err, e.done.Load(), len(players))
+		next := "load the list again"
+		if call, ok := errors.AsType[*client.Error](err); ok && call.Code == "block_exists" {
+			next += " with another --id"
+			call.Hint = fmt.Sprintf("This list has not excluded that player, whose block %q has other terms. Another --id adds the exclusion, and keeps that block.", p.ID)
+		}
+		return fmt.Errorf("%w; at least %d of %d players were excluded, so %s", err, e.done.Load(), len(players), next)
 	}
 	return nil
 }

@@ -77,10 +77,11 @@ func TestPlayerExclude_ListFromASpreadsheet(t *testing.T) {
 
 		// One player's refusal is named, and does not keep the others of its call from being excluded.
 		c.run("player", "block", "taken", "--id", "exclusion-list", "--allow-unknown-player", "--person", "ben", "--reason", "other terms")
-		if _, errs := run(t, cli.ExitFailed, command("taken|07")...); !strings.Contains(errs, "block_exists") || !strings.Contains(errs, `(player "taken"); at least 1 of 2`) {
+		if _, errs := run(t, cli.ExitFailed, command("taken|07")...); !strings.Contains(errs, "block_exists") || !strings.Contains(errs, `(player "taken"); at least 1 of 2 players were excluded, so load the list again with another --id`) {
 			t.Errorf("got %s", errs)
 		}
 		c.wantExcluded("07", c.open("07", "eu"))
+		wantOutput(0, command("taken|07", "--id", "second-list"), "Players excluded: 2")
 		for _, req := range []*edgereelv1.BlockPlayerRequest{{Player: "user", Players: players}, {Players: slices.Repeat(players, 15)}} {
 			if _, err := c.BlockPlayer(t.Context(), req); client.CodeOf(err) != "invalid" {
 				t.Errorf("%v: got %v", req, err)
