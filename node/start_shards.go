@@ -77,7 +77,7 @@ func (n *Node) startShards() error {
 	n.newDigests()
 	n.pots = n.newPots()
 	n.cluster = &members.Service{
-		Digests: n.digests.Latest, DrawAlgorithm: n.draws.Known,
+		Digests: n.digests.Latest, DrawAlgorithm: n.draws.Known, Snapshot: n.replication.Snapshot,
 		Config: &n.cfg, Roster: n.roster, Mesh: n.rpc, Releases: n.releases, DrainSelf: n.drainNode, Hold: n.hold, Log: n.log,
 		Build: Build(), Keys: n.keys, Metrics: n.tel.MetricsText, Verdict: n.health.Verdict, NotReady: n.tel.Health.Ready.Failing, Links: n.links.Links,
 	}

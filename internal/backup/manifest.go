@@ -171,6 +171,8 @@ type Head struct {
 	// of the last request for which all objects were looked for.
 	CheckedSeq uint64 `json:"checked_seq,omitzero"`
 	CheckedMS  int64  `json:"checked_ms,omitzero"`
+	// SentBytes is the value of [Writer.SentBytes] on Node.
+	SentBytes uint64 `json:"sent_bytes,omitzero"`
 	// Failing names the background task that fails on Node, if any.
 	Failing string `json:"failing,omitzero"`
 }

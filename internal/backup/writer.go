@@ -38,6 +38,8 @@ type Writer struct {
 	recipients []age.Recipient
 	history    historyKey
 	encoders   sync.Pool
+	// sentBytes has a *sharedCount for each group.
+	sentBytes sync.Map
 }
 
 // NewWriter returns a writer for the series that belongs to the signing key and the
@@ -71,7 +73,7 @@ func (w *Writer) Put(ctx context.Context, m Manifest, write func(io.Writer) erro
 	encoded := make(chan error, 1)
 	go func() {
 		var err error
-		m.Object, err = w.encode(to, write, more...)
+		m.Object, err = w.encode(w.counting(to, m), write, more...)
 		to.CloseWithError(err)
 		encoded <- err
 	}()

@@ -1318,11 +1318,14 @@ type AddVoterResponse struct {
 	// The node is a voter in a committed configuration.
 	Voter bool `protobuf:"varint,1,opt,name=voter,proto3" json:"voter,omitempty"`
 	// The last log index that the node has acknowledged, and the leader's last index.
-	AckedIndex    uint64   `protobuf:"varint,2,opt,name=acked_index,json=ackedIndex,proto3" json:"acked_index,omitempty"`
-	LastIndex     uint64   `protobuf:"varint,3,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
-	Voters        []string `protobuf:"bytes,4,rep,name=voters,proto3" json:"voters,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	AckedIndex uint64   `protobuf:"varint,2,opt,name=acked_index,json=ackedIndex,proto3" json:"acked_index,omitempty"`
+	LastIndex  uint64   `protobuf:"varint,3,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
+	Voters     []string `protobuf:"bytes,4,rep,name=voters,proto3" json:"voters,omitempty"`
+	// The size of the snapshot that the node is receiving, or 0, and how much of it is left.
+	SnapshotBytes          uint64 `protobuf:"varint,5,opt,name=snapshot_bytes,json=snapshotBytes,proto3" json:"snapshot_bytes,omitempty"`
+	SnapshotRemainingBytes uint64 `protobuf:"varint,6,opt,name=snapshot_remaining_bytes,json=snapshotRemainingBytes,proto3" json:"snapshot_remaining_bytes,omitempty"`
+	unknownFields          protoimpl.UnknownFields
+	sizeCache              protoimpl.SizeCache
 }
 
 func (x *AddVoterResponse) Reset() {
@@ -1381,6 +1384,20 @@ func (x *AddVoterResponse) GetVoters() []string {
 		return x.Voters
 	}
 	return nil
+}
+
+func (x *AddVoterResponse) GetSnapshotBytes() uint64 {
+	if x != nil {
+		return x.SnapshotBytes
+	}
+	return 0
+}
+
+func (x *AddVoterResponse) GetSnapshotRemainingBytes() uint64 {
+	if x != nil {
+		return x.SnapshotRemainingBytes
+	}
+	return 0
 }
 
 type RemoveVoterRequest struct {
@@ -2815,14 +2832,16 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x0fAddVoterRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x1a\n" +
-	"\breplaces\x18\x03 \x01(\tR\breplaces\"\x80\x01\n" +
+	"\breplaces\x18\x03 \x01(\tR\breplaces\"\xe1\x01\n" +
 	"\x10AddVoterResponse\x12\x14\n" +
 	"\x05voter\x18\x01 \x01(\bR\x05voter\x12\x1f\n" +
 	"\vacked_index\x18\x02 \x01(\x04R\n" +
 	"ackedIndex\x12\x1d\n" +
 	"\n" +
 	"last_index\x18\x03 \x01(\x04R\tlastIndex\x12\x16\n" +
-	"\x06voters\x18\x04 \x03(\tR\x06voters\">\n" +
+	"\x06voters\x18\x04 \x03(\tR\x06voters\x12%\n" +
+	"\x0esnapshot_bytes\x18\x05 \x01(\x04R\rsnapshotBytes\x128\n" +
+	"\x18snapshot_remaining_bytes\x18\x06 \x01(\x04R\x16snapshotRemainingBytes\">\n" +
 	"\x12RemoveVoterRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\"-\n" +

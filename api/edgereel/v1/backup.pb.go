@@ -84,9 +84,12 @@ type GetBackupResponse struct {
 	// The clusters whose backups hold old segments that this backup lacks so far.
 	DependsOn []string `protobuf:"bytes,23,rep,name=depends_on,json=dependsOn,proto3" json:"depends_on,omitempty"`
 	// What this cluster lacks of its own backup, or empty. If it is set, the cluster refuses writes.
-	Behind        string `protobuf:"bytes,24,opt,name=behind,proto3" json:"behind,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Behind string `protobuf:"bytes,24,opt,name=behind,proto3" json:"behind,omitempty"`
+	// True if the backup is still growing although this cluster is behind it. Another cluster then runs
+	// under this ID, and a takeover would stop that one.
+	GrowingElsewhere bool `protobuf:"varint,25,opt,name=growing_elsewhere,json=growingElsewhere,proto3" json:"growing_elsewhere,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *GetBackupResponse) Reset() {
@@ -217,6 +220,13 @@ func (x *GetBackupResponse) GetBehind() string {
 	return ""
 }
 
+func (x *GetBackupResponse) GetGrowingElsewhere() bool {
+	if x != nil {
+		return x.GrowingElsewhere
+	}
+	return false
+}
+
 // BackupGroup is the state of one Raft group's backup.
 type BackupGroup struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -236,7 +246,9 @@ type BackupGroup struct {
 	// modules.
 	HistoryComplete bool `protobuf:"varint,7,opt,name=history_complete,json=historyComplete,proto3" json:"history_complete,omitempty"`
 	// The current failure on the responding node or the uploading node, or empty.
-	LastError     string `protobuf:"bytes,8,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`
+	LastError string `protobuf:"bytes,8,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`
+	// A number that changes while snapshots or history are being uploaded or checked.
+	Progress      uint64 `protobuf:"varint,9,opt,name=progress,proto3" json:"progress,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -325,6 +337,13 @@ func (x *BackupGroup) GetLastError() string {
 		return x.LastError
 	}
 	return ""
+}
+
+func (x *BackupGroup) GetProgress() uint64 {
+	if x != nil {
+		return x.Progress
+	}
+	return 0
 }
 
 // BackupDrill is the result of a restore drill.
@@ -491,7 +510,7 @@ var File_edgereel_v1_backup_proto protoreflect.FileDescriptor
 const file_edgereel_v1_backup_proto_rawDesc = "" +
 	"\n" +
 	"\x18edgereel/v1/backup.proto\x12\vedgereel.v1\"\x12\n" +
-	"\x10GetBackupRequest\"\x92\x04\n" +
+	"\x10GetBackupRequest\"\xbf\x04\n" +
 	"\x11GetBackupResponse\x12\x1e\n" +
 	"\n" +
 	"configured\x18\x01 \x01(\bR\n" +
@@ -515,7 +534,8 @@ const file_edgereel_v1_backup_proto_rawDesc = "" +
 	"\rlineage_error\x18\x16 \x01(\tR\flineageError\x12\x1d\n" +
 	"\n" +
 	"depends_on\x18\x17 \x03(\tR\tdependsOn\x12\x16\n" +
-	"\x06behind\x18\x18 \x01(\tR\x06behind\"\xf4\x01\n" +
+	"\x06behind\x18\x18 \x01(\tR\x06behind\x12+\n" +
+	"\x11growing_elsewhere\x18\x19 \x01(\bR\x10growingElsewhere\"\x90\x02\n" +
 	"\vBackupGroup\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12(\n" +
@@ -526,7 +546,8 @@ const file_edgereel_v1_backup_proto_rawDesc = "" +
 	"snapshotMs\x12)\n" +
 	"\x10history_complete\x18\a \x01(\bR\x0fhistoryComplete\x12\x1d\n" +
 	"\n" +
-	"last_error\x18\b \x01(\tR\tlastError\"\xab\x01\n" +
+	"last_error\x18\b \x01(\tR\tlastError\x12\x1a\n" +
+	"\bprogress\x18\t \x01(\x04R\bprogress\"\xab\x01\n" +
 	"\vBackupDrill\x12\x1f\n" +
 	"\vfinished_ms\x18\x01 \x01(\x03R\n" +
 	"finishedMs\x12\x16\n" +

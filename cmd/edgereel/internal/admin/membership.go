@@ -129,14 +129,15 @@ func (c *Client) warnOfGaps(leaving string) {
 // changer returns a voters.Changer that sends membership changes to this cluster and
 // retries them until ctx expires.
 func (c *Client) changer() voters.Changer {
-	return voters.Changer{Cluster: voterCalls{c, map[uint32]uint64{}}, Retry: c.pause}
+	return voters.Changer{Cluster: voterCalls{c, map[uint32]uint64{}, Snapshots{}}, Retry: c.pause}
 }
 
 // voterCalls implements [voters.Cluster].
 type voterCalls struct {
 	c *Client
 	// acked is the highest index that the new node has acknowledged in each group.
-	acked map[uint32]uint64
+	acked     map[uint32]uint64
+	snapshots Snapshots
 }
 
 // AddVoter also prints the progress of a node that is catching up.
@@ -152,7 +153,13 @@ func (v voterCalls) AddVoter(ctx context.Context, req *edgereelv1.AddVoterReques
 		v.acked[req.GetShard()] = res.GetAckedIndex()
 		stall.Progress(ctx)
 	}
-	if err == nil && !res.GetVoter() {
+	sizeBytes, remainingBytes := res.GetSnapshotBytes(), res.GetSnapshotRemainingBytes()
+	if v.snapshots.Advance(req.GetShard(), req.GetNode(), sizeBytes, remainingBytes) {
+		stall.Progress(ctx)
+	}
+	if sizeBytes > 0 {
+		v.c.Tell("%s: %s has received %d%% of a snapshot of %.1f MB", GroupName(req.GetShard()), req.GetNode(), 100*(sizeBytes-remainingBytes)/sizeBytes, float64(sizeBytes)/1e6)
+	} else if err == nil && !res.GetVoter() {
 		v.c.Tell("%s: %s has replicated %d of %d entries", GroupName(req.GetShard()), req.GetNode(), res.GetAckedIndex(), res.GetLastIndex())
 	}
 	return res, err

@@ -98,7 +98,7 @@ reached and has the new package.
 
 The upgrade stops if replicas diverge, the cluster causes a round to fail, none of a
 node's key providers responds, or a node does not come back. Run it again to
-continue. Without --timeout, it keeps waiting for a node whose lag is shrinking.
+continue. Without --timeout, it keeps waiting for a node that is catching up.
 
 Until you run edgereel cluster activate, you can roll back by passing the previous
 release to --to. A rollback starts with any node that did not come back.

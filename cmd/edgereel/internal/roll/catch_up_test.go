@@ -32,3 +32,31 @@ func TestRun_WaitsWhileAVoterGains(t *testing.T) {
 		})
 	}
 }
+
+func TestRun_WaitsWhileASnapshotAdvances(t *testing.T) {
+	for _, w := range []struct {
+		name           string
+		lastByte       uint64
+		restarts, says string
+	}{
+		{"it takes five minutes", 5, "edge b c a", ""},
+		{"it stalls", 3, "edge b", "it lags"},
+	} {
+		bubble(t, w.name, func(t *testing.T) {
+			c := newFake(later)
+			c.WaitWhileGaining = true
+			c.onRestart = func(n *fakeNode) {
+				if began := time.Now(); n.name == "b" {
+					c.nodes["a"].change = func(s *edgereelv1.StatusResponse) {
+						if left := 5 - min(uint64(time.Since(began)/time.Minute), w.lastByte); left > 0 {
+							s.Shards[0].Health = &edgereelv1.GroupHealth{Voters: []*edgereelv1.VoterHealth{
+								{Node: "b", Problem: "it lags", CatchUp: &edgereelv1.CatchUp{SnapshotBytes: 5, SnapshotRemainingBytes: left}},
+							}}
+						}
+					}
+				}
+			}
+			c.runs(t, w.restarts, w.says)
+		})
+	}
+}

@@ -13,6 +13,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 )
 
@@ -45,7 +46,7 @@ type nodes []node
 // number. It then waits for every replica to reach its shard's number.
 func (r *Roll) awaitHealthy(ctx context.Context, w retryPolicy, serve func(nodes) error) (all nodes, err error) {
 	var heads map[uint32]uint64
-	leastLag := uint64(math.MaxUint64)
+	leastLag, snapshots := uint64(math.MaxUint64), admin.Snapshots{}
 	err = w.until(ctx, func() (err error) {
 		if all, err = r.ask(ctx); err == nil {
 			err = serve(all)
@@ -60,7 +61,8 @@ func (r *Roll) awaitHealthy(ctx context.Context, w retryPolicy, serve func(nodes
 			}
 			err = all.agree(ctx, heads)
 		}
-		if lag := all.lag(); err != nil && lag < leastLag {
+		// The lag grows during a snapshot, so the entries after it are measured from there.
+		if lag := all.lag(); err != nil && (all.advance(snapshots) || lag < leastLag) {
 			leastLag = lag
 			return gainingError{err}
 		}
@@ -241,6 +243,17 @@ func (all nodes) lag() (ops uint64) {
 		}
 	}
 	return ops
+}
+
+// advance reports whether any snapshot transfer has made progress.
+func (all nodes) advance(snapshots admin.Snapshots) (advanced bool) {
+	for group, verdict := range all.view().Verdicts() {
+		for _, voter := range verdict.GetVoters() {
+			p := voter.GetCatchUp()
+			advanced = snapshots.Advance(group, voter.GetNode(), p.GetSnapshotBytes(), p.GetSnapshotRemainingBytes()) || advanced
+		}
+	}
+	return advanced
 }
 
 // agree checks that every replica has reached its Raft group's target sequence number,

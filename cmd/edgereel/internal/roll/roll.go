@@ -255,7 +255,7 @@ func refused(err error) bool {
 // finalError marks an error that must not be retried.
 type finalError struct{ error }
 
-// gainingError marks a failed check after which the replicas lag less than ever before.
+// gainingError marks a failed check after which a snapshot or the replicas have got further than before.
 type gainingError struct{ error }
 
 func (e gainingError) Unwrap() error { return e.error }

@@ -41,7 +41,7 @@ func (s Service) GetBackup(context.Context, *edgereelv1.GetBackupRequest) (*edge
 		uploaded[id] = st.head.HistorySeq
 		group := &edgereelv1.BackupGroup{
 			Group: id, Node: st.head.Node, RestorePointMs: st.head.RestorableMS(), Index: st.head.Index, Seq: st.head.Seq,
-			SnapshotMs: snapshotMS(st.head), HistoryComplete: st.head.HistoryComplete,
+			SnapshotMs: snapshotMS(st.head), HistoryComplete: st.head.HistoryComplete, Progress: st.head.Progress(),
 		}
 		if st.err != nil {
 			group.LastError = fmt.Sprintf("%s: %v", cfg.Node, st.err)

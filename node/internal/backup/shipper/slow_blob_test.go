@@ -53,3 +53,21 @@ func TestShipper_RestorePointWaitsForAnApprovedTable(t *testing.T) {
 		c.playProtected(4)
 	})
 }
+
+func TestShipper_EveryVoterReportsTheProgressOfSnapshots(t *testing.T) {
+	withCluster(t, time.Hour, func(t *testing.T, c *cluster) {
+		progress := func() uint64 {
+			c.play(10)
+			c.status("b") // which makes it read the target
+			c.play(2)
+			return c.status("b").GetProgress()
+		}
+		before := progress()
+		if progress() != before {
+			t.Error("entries count as progress")
+		}
+		if c.backUpNow(); progress() == before {
+			t.Error("a snapshot does not count as progress")
+		}
+	})
+}

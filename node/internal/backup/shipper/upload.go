@@ -53,6 +53,7 @@ func (up *update) prepare(ctx context.Context, source Source) (err error) {
 	}
 	next.Node, next.Keys, next.Position = up.Node, up.keys.Name, up.at
 	next.EntryDigest, _ = backup.EntryDigest(source.Entry, up.at.Index)
+	next.SentBytes = up.Writer.SentBytes(up.id)
 	if up.shared {
 		next.Serial, next.Rank = next.Serial+1, up.rank
 	}

@@ -51,6 +51,8 @@ type Service struct {
 	Load func(shard uint32) *edgereelv1.ShardLoad
 	// Verdict judges a group that this node leads.
 	Verdict func(group uint32, voters []string) *edgereelv1.GroupHealth
+	// Snapshot returns the size of the snapshot that is being sent to a node, or 0, and how much is left.
+	Snapshot func(group uint32, node string) (sizeBytes, remainingBytes uint64)
 	// Links describes this node's links to the others.
 	Links func() []*edgereelv1.MeshLink
 	// NotReady returns the reasons why the readiness probe fails.
@@ -159,7 +161,9 @@ func (s *Service) operate(ctx context.Context, req proto.Message) (proto.Message
 		if err != nil {
 			return nil, err
 		}
-		return &edgereelv1.AddVoterResponse{Voter: p.Voter, AckedIndex: p.AckedIndex, LastIndex: p.LastIndex, Voters: voters()}, nil
+		res := &edgereelv1.AddVoterResponse{Voter: p.Voter, AckedIndex: p.AckedIndex, LastIndex: p.LastIndex, Voters: voters()}
+		res.SnapshotBytes, res.SnapshotRemainingBytes = s.Snapshot(req.GetShard(), req.GetNode())
+		return res, nil
 	case *edgereelv1.RemoveVoterRequest:
 		members, voters, err := s.Roster.MembersOf(req.GetShard())
 		if err != nil {
