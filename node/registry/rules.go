@@ -31,7 +31,7 @@ import (
 // Rules 5 added the profiles of ledger version 8, the retirement of a replaced release, the
 // count of unsigned grants, and jackpots.
 //
-// Rules 6 let a cluster that comes from rules 2 to 4 keep draw algorithm 1. They change nothing for
+// Rules 6 let a cluster that comes from rules 1 to 4 keep draw algorithm 1. They change nothing for
 // one that has rules 5, which therefore keeps those, and stays readable for v0.5.0.
 const (
 	firstRules  = 1

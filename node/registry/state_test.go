@@ -368,6 +368,25 @@ func TestState_FirstVersionInCanary(t *testing.T) {
 	}
 }
 
+// Both clusters start with the first rules.
+func TestState_OnlyAClusterOfV010KeepsItsDraws(t *testing.T) {
+	builtIn := func(game string) registry.Op {
+		r := release(game, 1)
+		r.KeyID = ""
+		return registry.BuiltIn("a", []registry.Release{r})
+	}
+	ofV010 := registry.Op{ID: "1", Person: "node a", Reason: "came with the program", Found: builtIn("reels").Found}
+	for want, founding := range map[int]registry.Op{1: ofV010, 2: builtIn("reels")} {
+		s := registry.NewState()
+		for i, op := range []registry.Op{founding, builtIn("added"), {ID: "2", Version: 6, Person: "node a", Found: &registry.Found{}}} {
+			var res registry.Result
+			if s, res = s.Apply(&op); res.Refusal != nil || int(s.DrawAlgorithm()) != want {
+				t.Errorf("after operation %d: algorithm %d, want %d; %v", i, s.DrawAlgorithm(), want, res.Refusal)
+			}
+		}
+	}
+}
+
 func TestState_Found(t *testing.T) {
 	d := newDesk()
 	builtin := release("reels", 1)

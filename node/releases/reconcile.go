@@ -326,7 +326,7 @@ func (s *Service) foundMissing(ctx context.Context, state *registry.State) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
 	defer cancel()
-	op := registry.Op{Person: "node " + s.cfg.Node, Reason: "came with the program", Found: &registry.Found{Releases: missing}}
+	op := registry.BuiltIn(s.cfg.Node, missing)
 	if _, err := s.cfg.Registry.Submit(ctx, op); err != nil {
 		s.cfg.Logger.Warn("cannot record the built-in games; retrying", "error", err)
 	}

@@ -79,6 +79,9 @@ func rollThrough(t *testing.T, from released.Release, pause string, window time.
 		t.Errorf("the doctor does not name the hold:\n%s", r.stdout)
 	}
 	figures("activate", func() { h.ok(c.run("cluster", "activate")) })
+	if advice := c.run("doctor").stdout; strings.Contains(advice, "--draw-algorithm 2") != from.Before(released.V050) {
+		t.Errorf("only a cluster from before v0.5.0 keeps draw algorithm 1, but doctor reports:\n%s", advice)
+	}
 	c.expectPersonalAuditor("shardSeq")
 	p.logWorst(window)
 	h.rotate("seeds")
