@@ -29,6 +29,8 @@ type Batched struct {
 	// First is the index of the first of them, and FromMS is the ledger's time before it.
 	First  uint64 `json:"first"`
 	FromMS int64  `json:"from_ms"`
+	// PointMS is the last restore point before First, or 0 if v0.5.0 or earlier wrote the head.
+	PointMS int64 `json:"point_ms,omitzero"`
 	// OldestMS and NewestMS bound the times in the names of their batches.
 	OldestMS int64 `json:"oldest_ms"`
 	NewestMS int64 `json:"newest_ms"`

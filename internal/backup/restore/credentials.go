@@ -27,13 +27,22 @@ func cannotKeep(format string, args ...any) error {
 	return fmt.Errorf("the credentials cannot be kept, because %s: omit --keep-credentials, and give the casinos new ones", fmt.Sprintf(format, args...))
 }
 
+// guardRevocations takes an error from a part of the backup that records revocations. If the
+// credentials are to be kept, it turns a defect into an error that AllowMissing does not tolerate.
+func (j *Job) guardRevocations(err error) error {
+	if j.cfg.KeepCredentials && j.cfg.AllowMissing && backup.IsDamage(err) {
+		return cannotKeep("revocations may be among what is missing (%v)", err)
+	}
+	return err
+}
+
 // findCredentials fails unless every revocation in the target can stay in force (PROTOCOL 37).
 func (j *Job) findCredentials(ctx context.Context) error {
 	switch {
 	case !j.cfg.KeepCredentials:
 		return nil
-	case j.cfg.AsOfMS != 0 || j.cfg.AllowMissing:
-		return cannotKeep("--as-of and --allow-missing can lose revocations")
+	case j.cfg.AsOfMS != 0:
+		return cannotKeep("--as-of can lose revocations")
 	case len(j.newest.Keys.Authority) == 0:
 		return cannotKeep("the backup lacks the CA's key (v0.4.0 or an earlier release wrote it, or the voters did not have that key)")
 	}

@@ -62,6 +62,8 @@ type Config struct {
 	AtMS int64
 	// AllowMissing restores as much as possible from a defective backup.
 	AllowMissing bool
+	// MayBeCopy accepts a target that lacks only the newest uploads, like a copy of a live backup.
+	MayBeCopy bool
 	// Segments, if not 0, limits each shard's journal to its newest sealed segments. The voters
 	// read the older ones from the backup.
 	Segments uint64
@@ -123,6 +125,9 @@ type Job struct {
 	needsHistoryCommand bool
 	// downloads is the directory that keeps the objects during Run.
 	downloads string
+
+	// short is set if a group ends before its head, which MayBeCopy allows.
+	short atomic.Bool
 
 	done, total atomic.Uint64
 	mu          sync.Mutex // guards the fields below
@@ -196,7 +201,10 @@ func (j *Job) locate(ctx context.Context, r *backup.Reader, atMS int64) (*source
 func (j *Job) locateGroups(ctx context.Context, r *backup.Reader, atMS int64, groups []uint32) (*source, error) {
 	chains := make([]backup.Chain, len(groups))
 	err := parallel(ctx, len(groups), func(ctx context.Context, i int) error {
-		c, err := r.Chain(ctx, groups[i], atMS)
+		c, err := j.chainOf(ctx, r, groups[i], atMS)
+		if groups[i] == backup.Registry {
+			err = j.guardRevocations(err)
+		}
 		if r.Keys.IsAdded(groups[i]) && errors.Is(err, backup.ErrNoBackup) {
 			return nil // see emptyShard
 		}
@@ -221,6 +229,18 @@ func (j *Job) locateGroups(ctx context.Context, r *backup.Reader, atMS int64, gr
 		}
 	}
 	return s, err
+}
+
+// chainOf is strict about other clusters, because the restore point does not show what they lack.
+func (j *Job) chainOf(ctx context.Context, r *backup.Reader, group uint32, atMS int64) (backup.Chain, error) {
+	if !j.cfg.MayBeCopy || r.Cluster != j.cfg.Cluster {
+		return r.Chain(ctx, group, atMS)
+	}
+	c, short, err := r.CopiedChain(ctx, group, atMS)
+	if short {
+		j.short.Store(true)
+	}
+	return c, err
 }
 
 // earlierChain returns the chain from the newest snapshot that has a valid manifest and,

@@ -37,6 +37,12 @@ func (j *Job) StoredPlan() (provision.Plan, []byte, error) {
 	return plan, text, nil
 }
 
+// ReadsTargetOf reports whether the job reads the backup at the address that a plan's voters use.
+func (j *Job) ReadsTargetOf(plan provision.Plan) bool {
+	theirs := plan.Nodes[0].Config.Backup.Target
+	return theirs.URL == j.cfg.Target.URL && theirs.Endpoint == j.cfg.Target.Endpoint
+}
+
 var numberedID = regexp.MustCompile(`^(.+)-([1-9]\d{0,5})$`)
 
 // nextID turns prod into prod-2, and prod-2 into prod-3.

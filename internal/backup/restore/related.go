@@ -39,7 +39,7 @@ func (j *Job) findRelated(ctx context.Context) (err error) {
 		return err
 	}
 	rel.merged, rel.earlier = rel.tree.Merged(own), append(rel.tree.Ancestors(own), own)
-	if err := j.addLaterSeries(ctx); err != nil {
+	if err := j.guardRevocations(j.addLaterSeries(ctx)); err != nil {
 		if err := j.tolerate(fmt.Errorf("%w (a later backup of this cluster, for other recipients, which may hold newer player blocks)", err)); err != nil {
 			return err
 		}

@@ -111,6 +111,9 @@ func (r *run) readSnapshot(ctx context.Context, from *source, group uint32, load
 			defer r.step()
 			return chain, load(io.LimitReader(file, chain.Snapshot.Object.PlainBytes))
 		}
+		if group == backup.Registry {
+			err = r.guardRevocations(err)
+		}
 		if r.tolerate(err) == nil {
 			chain, err = r.earlierChain(ctx, from.Reader, group, from.atMS, chain.Snapshot.Name, err)
 		}
@@ -136,7 +139,9 @@ func (r *run) replay(ctx context.Context, from *source, chain backup.Chain, appl
 	fetch := func(ctx context.Context, i int) ([]*raft.Log, error) { return from.Entries(ctx, chain.Entries[i]) }
 	for logs, err := range backup.Prefetch(ctx, len(chain.Entries), readAhead, fetch) {
 		if err != nil {
-			r.lowerRestorePoint(from, applied)
+			if r.lowerRestorePoint(from, applied); chain.Snapshot.Group == backup.Registry {
+				err = r.guardRevocations(err)
+			}
 			return r.tolerate(fmt.Errorf("%w, so nothing after entry %d can be replayed", err, applied.Index))
 		}
 		for _, l := range logs {

@@ -28,6 +28,8 @@ type Outline struct {
 	// NeedsHistoryCommand is true if voters cannot decrypt the omitted segments.
 	NeedsHistoryCommand bool  `json:"needs_history_command,omitempty"`
 	AsOfMS              int64 `json:"as_of_ms,omitempty"` // the value of --as-of, if any
+	// LacksNewest is true if the target lacks its newest uploads, like a copy of a live backup.
+	LacksNewest bool `json:"lacks_newest,omitempty"`
 	// Missing describes the defects that --allow-missing let pass.
 	Missing []string `json:"missing"`
 }
@@ -54,6 +56,7 @@ func (j *Job) Outline() Outline {
 		KeyIDs: append([]string{}, j.newest.Keys.KeyIDs...), Related: []string{}, Missing: append([]string{}, j.missing...),
 	}
 	o.DependsOn, o.NeedsHistoryCommand, o.AsOfMS = j.dependsOn(), j.needsHistoryCommand, j.cfg.AsOfMS
+	o.LacksNewest = j.short.Load()
 	slices.Sort(o.Missing)
 	o.Unread, o.ReplacedBy = j.relatives.unread, j.relatives.tree.ReplacedBy(j.cfg.Cluster)
 	if j.cfg.AtMS != backup.Latest {

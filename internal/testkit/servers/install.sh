@@ -1,12 +1,13 @@
 #!/bin/sh
-# Installs the programs that the analytics and backup tests run: PostgreSQL, PgBouncer and Redis from
-# Debian, and DuckDB and SeaweedFS from conda-forge. The tests start their own servers.
+# Installs the programs that the analytics and backup tests run: PostgreSQL, PgBouncer, Redis and rclone
+# from Debian, and DuckDB and SeaweedFS from conda-forge. The tests start their own servers.
 set -eu
 
 missing=
 ls /usr/lib/postgresql/*/bin/postgres >/dev/null 2>&1 || missing=postgresql
 [ -x /usr/sbin/pgbouncer ] || command -v pgbouncer >/dev/null || missing="$missing pgbouncer"
 command -v redis-server >/dev/null || missing="$missing redis-server"
+command -v rclone >/dev/null || missing="$missing rclone"
 if [ -n "$missing" ]; then
   sudo=
   [ "$(id -u)" = 0 ] || sudo=sudo

@@ -158,6 +158,12 @@ func FromConda(t testing.TB, installation, name string) string {
 	return program(t, filepath.Join(cache, "edgereel", installation, "bin", name), name)
 }
 
+// Rclone returns the path of rclone.
+func Rclone(t testing.TB) string {
+	t.Helper()
+	return program(t, "rclone")
+}
+
 // program returns the path of the first candidate that is installed.
 func program(t testing.TB, candidates ...string) string {
 	t.Helper()

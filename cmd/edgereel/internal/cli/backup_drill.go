@@ -25,6 +25,7 @@ type backupDrill struct {
 	Segments uint64        `help:"Restore the newest N journal segments of each shard and sample the older ones; 0 restores all." default:"256" placeholder:"N"`
 	WorkDir  string        `help:"Directory with space for one voter's data (default: the temporary directory)." placeholder:"DIR" type:"path"`
 	Report   string        `help:"Also write the report to this file, as JSON if its name ends in .json." placeholder:"FILE" type:"path"`
+	OffSite  bool          `help:"The target is a copy of a live backup, so it may lack the newest uploads. Implies --no-record."`
 	NoRecord bool          `help:"Do not write the result to the target."`
 	JSON     bool          `help:"Print JSON, see docs/cli-json.md."`
 }
@@ -52,7 +53,7 @@ func (b *backupDrill) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	defer func() { _ = cfg.Store.Close() }()
-	cfg.Segments, cfg.Role, cfg.Rehearsal = b.Segments, lineage.Copy, true
+	cfg.Segments, cfg.Role, cfg.Rehearsal, cfg.MayBeCopy = b.Segments, lineage.Copy, true, b.OffSite
 	words := progressWords{"checking", "checked", "items"}
 	shown := startProgress(std.err, words, 0, false)
 	cfg.Progress = func(done, total uint64) { shown.set(done, total) }
@@ -64,7 +65,7 @@ func (b *backupDrill) Run(ctx context.Context, std *streams) error {
 	if shown.end(); err != nil {
 		return err
 	}
-	if !b.NoRecord && b.AsOf == nil { // an earlier state says nothing about the present backup
+	if !b.NoRecord && !b.OffSite && b.AsOf == nil { // a copy or an earlier state says nothing about the present backup
 		noteChange(ctx)
 		if err = d.Record(ctx); err != nil {
 			err = fmt.Errorf("record the result in the target: %w; allow that write, or pass --no-record", err)

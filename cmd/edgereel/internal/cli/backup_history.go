@@ -38,6 +38,7 @@ func (b *backupHistory) Run(ctx context.Context, std *streams) error {
 	}
 	defer func() { _ = cfg.Store.Close() }()
 	var shown *progress
+	cfg.MayBeCopy = true
 	cfg.AllowMissing, cfg.OnlyHistory, cfg.Progress = b.AllowMissing, true, func(done, total uint64) { shown.set(done, total) }
 	job, err := restore.Open(ctx, cfg)
 	if err != nil {

@@ -111,7 +111,7 @@ func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 	defer func() { _ = cfg.Store.Close() }()
 	var shown *progress
 	endProgress := sync.OnceFunc(func() { shown.end() })
-	cfg.KeepCredentials = b.KeepCredentials
+	cfg.KeepCredentials, cfg.MayBeCopy = b.KeepCredentials, true
 	cfg.Wait, cfg.Notify = b.Wait, func(text string) {
 		endProgress()
 		fmt.Fprintln(std.err, text)
@@ -219,8 +219,9 @@ func confirmCluster(std *streams, which, cluster string) error {
 // manySegments is the number of segments in a shard above which --segments is suggested.
 const manySegments = 1000
 
-// activeBackupAge is the age below which a backup's cluster is probably still running.
-const activeBackupAge = 15 * time.Second
+// activeBackupAge is the age below which a backup's cluster may still be running. An idle one
+// uploads at least once a minute.
+const activeBackupAge = 75 * time.Second
 
 func (b *backupRestore) printOutline(out io.Writer, job *restore.Job, plan provision.Plan, stored []byte) error {
 	o := job.Outline()
@@ -255,6 +256,7 @@ func (b *backupRestore) printOutline(out io.Writer, job *restore.Job, plan provi
 	replaces, unreached := job.Replaces(plan.Cluster)
 	b.printRole(table, o, replaces)
 	printUnreached(table, unreached)
+	b.printOtherTarget(table, job)
 	if !plan.Nodes[0].Config.Backup.Enabled() {
 		fmt.Fprintln(table, "The plan has no backup section, so the new cluster will not be backed up.")
 	}
@@ -288,12 +290,16 @@ func (b *backupRestore) printRole(out io.Writer, o restore.Outline, replaces []s
 	if o.ReplacedBy != "" {
 		fmt.Fprintf(out, "Cluster %s has taken over from %s. To keep its payments, restore it instead: --cluster-id %[1]s\n", o.ReplacedBy, o.Cluster)
 	} else if time.Since(time.UnixMilli(o.RestorePointMS)) < activeBackupAge {
-		fmt.Fprintf(out, "Cluster %s may still be running. Stop it first, or its last payments and blocks may be lost.\n", o.Cluster)
+		fmt.Fprintf(out, "Cluster %s may still be running, because its backup has just grown. If it serves players, it may need no takeover.\nTo replace it, stop it first, or its last payments and blocks may be lost.\n", o.Cluster)
 	}
 }
 
 // printSources explains what is unusual about where the data comes from.
 func printSources(out io.Writer, o restore.Outline) {
+	if o.LacksNewest {
+		fmt.Fprintln(out, "The target lacks its newest uploads, as is usual in a copy of a live backup. If it is the original, they were deleted.")
+	}
+	fmt.Fprintf(out, "Payments, token revocations and self-exclusions after %s may be missing.\n", restore.TimeText(o.RestorePointMS))
 	if o.AsOfMS != 0 {
 		fmt.Fprintf(out, "The bucket is read as of %s (UTC). Later payments and blocks of %s are lost.\n", restore.TimeText(o.AsOfMS), o.Cluster)
 	}

@@ -48,12 +48,18 @@ func (b *backupRestore) open(ctx context.Context, cfg restore.Config, plan *prov
 		return nil, nil, err
 	}
 	// A default must not leave history where the voters may be unable to read it.
-	theirs := plan.Nodes[0].Config.Backup.Target
-	if defaulted && (job.Outline().NeedsHistoryCommand || theirs.URL != cfg.Target.URL || theirs.Endpoint != cfg.Target.Endpoint) {
+	if defaulted && (job.Outline().NeedsHistoryCommand || !job.ReadsTargetOf(*plan)) {
 		cfg.Segments, *b.Segments = 0, 0
 		job, err = restore.Open(ctx, cfg)
 	}
 	return job, stored, err
+}
+
+// printOtherTarget warns that the old voters may never see the record of a takeover.
+func (b *backupRestore) printOtherTarget(out io.Writer, job *restore.Job) {
+	if old, _, err := job.StoredPlan(); err == nil && b.isTakeover() && !job.ReadsTargetOf(old) {
+		fmt.Fprintf(out, "The old voters read %s. If --target is a copy of it, stop them and the copying yourself; see docs/reference/restore.md#restore-an-off-site-copy.\n", old.Nodes[0].Config.Backup.Target.URL)
+	}
 }
 
 // printOmitted names what a takeover with this plan would lose.

@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
+	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/backup/restore"
 )
 
@@ -70,6 +72,9 @@ func (b *backupVerify) print(out io.Writer, v *restore.Verification) error {
 	}
 	if n := v.WithoutHistoryKey; n > 0 {
 		fmt.Fprintf(out, "%d segments have no history key, so a restore with --segments also needs `edgereel backup history`.\n", n)
+	}
+	if slices.ContainsFunc(v.Findings, func(f restore.Finding) bool { return f.Defect == string(backup.ErrTruncatedTail) }) {
+		fmt.Fprintln(out, "A copy of a live backup often has a truncated tail. Test such a copy with `edgereel backup drill --off-site`.")
 	}
 	printDependsOn(out, v.DependsOn)
 	verdict := "The backup is intact."

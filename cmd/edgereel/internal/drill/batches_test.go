@@ -55,7 +55,9 @@ func testDamagedBatches(t *testing.T, l lost) {
 		d := &damage{lost: l.copy(t), t: t}
 		seed(d)
 		wantFinding(t, defect, "backup", "verify", "--target", d.target)
-		d.refuses(t, cli.ExitFailed, defect, "prod-2", "--yes")
+		if defect != "truncated_tail" { // which TestOffSite restores
+			d.refuses(t, cli.ExitFailed, defect, "prod-2", "--yes")
+		}
 	}
 }
 

@@ -79,7 +79,6 @@ func TestTakeover_KeepsCredentials(t *testing.T) {
 		c.stop()
 
 		l.refuses(t, cli.ExitUsage, "needs --as takeover", "staging", "--as", "copy", "--keep-credentials")
-		l.refuses(t, cli.ExitFailed, "can lose revocations", "prod-2", "--as", "takeover", "--keep-credentials", "--allow-missing")
 		old := keysOf(t, first)
 		unknownNumber := must(old.Issuer().Numbered("acme", []string{token.RoleOperator}, 1000, time.Hour))(t)
 		approval := must(old.Issuer().Approval(must(old.Verify(clerk))(t), token.Payment{Wallet: wallet}, time.Hour))(t)

@@ -101,7 +101,7 @@ func (up *update) addEntries(ctx context.Context, source Source) error {
 		return err
 	}
 	if next.Batched.First == 0 {
-		next.Batched, up.batchedFrom = backup.Batched{First: part.First, FromMS: part.FromMS, OldestMS: up.atMS}, up.written
+		next.Batched, up.batchedFrom = backup.Batched{First: part.First, FromMS: part.FromMS, PointMS: next.RestorePointMS, OldestMS: up.atMS}, up.written
 	}
 	next.Batched.OldestMS, next.Batched.NewestMS = min(next.Batched.OldestMS, up.atMS), max(next.Batched.NewestMS, up.atMS)
 	up.part = &part
