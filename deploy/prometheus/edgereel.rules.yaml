@@ -436,7 +436,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.cluster }} refuses writes, because a restored cluster has taken over or it is behind its own backup."
-          action: "Run `edgereel doctor` to see why. After a takeover, send clients to the new cluster and shut this one down, or undo it with `edgereel backup declare`. If the cluster is behind its backup, run `edgereel backup restore`."
+          action: "Run `edgereel doctor` to see why. After a takeover, send clients to the new cluster and shut this one down, or undo a mistaken one with `edgereel backup declare`. A cluster that is behind its backup may be a copy of one that still runs, so restore only if the data is lost."
 
       - alert: EdgereelUndeclaredSuccessor
         expr: max by (cluster) (edgereel_backup_undeclared_successors) > 0
@@ -444,7 +444,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The ledger of {{ $labels.cluster }} was restored as another cluster, and both can pay out the same money."
-          action: "Run `edgereel doctor` to see which one, and declare it a takeover or a test copy with `edgereel backup declare`."
+          action: "Run `edgereel doctor` to see which one, and declare its role with `edgereel backup declare`. It may be a test copy, and declaring it a takeover stops this cluster."
 
       - alert: EdgereelBackupStale
         expr: time() - (edgereel:backup_restore_point:seconds > 0) > 300

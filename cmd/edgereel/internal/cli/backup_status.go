@@ -14,6 +14,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
+	"github.com/edgereel/edgereel/internal/backup"
 )
 
 // backupStatus is `edgereel backup status`.
@@ -32,6 +33,8 @@ type backupStatusReport struct {
 	ReplacedBy        string              `json:"replaced_by,omitempty"` // the cluster that has taken over
 	Successors        []string            `json:"successors,omitempty"`  // later clusters that were not declared
 	Behind            string              `json:"behind,omitempty"`      // what the cluster lacks of its own backup
+	// GrowingElsewhere is true if another cluster still extends the backup that this one is behind.
+	GrowingElsewhere bool `json:"growing_elsewhere,omitempty"`
 	// DependsOn lists the clusters whose backups hold old segments that this one lacks so far.
 	DependsOn []string `json:"depends_on,omitempty"`
 }
@@ -83,7 +86,7 @@ func newBackupStatusReport(res *edgereelv1.GetBackupResponse) backupStatusReport
 	r := backupStatusReport{
 		Schema: 1, Target: res.GetTarget(), Signer: res.GetSigner(), Recipients: res.GetRecipients(), RestorePointMS: res.GetRestorePointMs(),
 		LastDrillMS: res.GetLastDrill().GetFinishedMs(), LastPassedDrillMS: res.GetLastPassedDrill().GetFinishedMs(),
-		ReplacedBy: res.GetReplacedBy(), Successors: res.GetSuccessors(), Behind: res.GetBehind(),
+		ReplacedBy: res.GetReplacedBy(), Successors: res.GetSuccessors(), Behind: res.GetBehind(), GrowingElsewhere: res.GetGrowingElsewhere(),
 	}
 	r.DependsOn = res.GetDependsOn()
 	for _, g := range res.GetGroups() {
@@ -104,7 +107,7 @@ func (r backupStatusReport) write(out io.Writer, asJSON bool) error {
 	if r.ReplacedBy != "" {
 		fmt.Fprintf(table, "Replaced by\t%s; this cluster refuses writes\n", r.ReplacedBy)
 	} else if r.Behind != "" {
-		fmt.Fprintf(table, "Behind the backup\t%s; this cluster refuses writes, see edgereel backup restore --help\n", r.Behind)
+		fmt.Fprintf(table, "Behind the backup\t%s; this cluster refuses writes\nWhat to do\t%s\n", r.Behind, backup.BehindAdvice(r.GrowingElsewhere))
 	}
 	for _, successor := range r.Successors {
 		fmt.Fprintf(table, "Undeclared successor\t%s; see edgereel backup declare --help\n", successor)

@@ -13,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
+	"github.com/edgereel/edgereel/internal/backup"
 )
 
 const (
@@ -20,8 +21,8 @@ const (
 	backupStale = 5 * time.Minute
 	drillStale  = 50 * time.Hour
 
-	checkTarget   = "check that the target exists and has free space, and that the voters can reach, read and write it"
-	restoreBackup = "its disks were emptied or rolled back: keep the backup, stop the nodes, and run `edgereel backup restore --as takeover`; see docs/reference/takeover.md#a-cluster-that-is-behind-its-backup"
+	checkTarget = "check that the target exists and has free space, and that the voters can reach, read and write it"
+	seeBehind   = "; see docs/reference/takeover.md#a-cluster-that-is-behind-its-backup"
 )
 
 // readBackup returns a voter's view of the backup.
@@ -68,7 +69,8 @@ func reviewBackup(nodes []Node) *backupReview {
 		// The backup's age and the upload errors would suggest that the backup is at fault.
 		if lacks := n.Backup.GetBehind(); lacks != "" {
 			if n.Backup.GetReplacedBy() == "" { // otherwise it has been restored, which reviewLineage reports
-				r.problems = append(r.problems, finding.Fail("backup", "this cluster is behind its own backup, so it refuses writes: "+lacks, restoreBackup))
+				growing := slices.ContainsFunc(nodes, func(n Node) bool { return n.Backup.GetGrowingElsewhere() })
+				r.problems = append(r.problems, finding.Fail("backup", "this cluster is behind its own backup, so it refuses writes: "+lacks, backup.BehindAdvice(growing)+seeBehind))
 			}
 			return r
 		}

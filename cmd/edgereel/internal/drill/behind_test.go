@@ -151,6 +151,32 @@ func TestBehind_EmptyDisks(t *testing.T) {
 	})
 }
 
+// The target receives the real cluster's uploads while copies of its voters run.
+func TestBehind_ACopyNoticesThatTheBackupGrows(t *testing.T) {
+	tier.CI(t)
+	withBackedUpCluster(t, func(t *testing.T, l lost, dir string, c *cluster) {
+		w := l.writer(t)
+		heads := must(w.HeadsOf(t.Context(), "ap"))(t)
+		upload := func() {
+			head := heads[1]
+			head.Serial, head.Index, head.Seq = head.Serial+1000, head.Index+1000, head.Seq+1000
+			heads[1] = head
+			check(t, w.PutHeads(t.Context(), heads))
+		}
+		c.stop()
+		upload()
+		c = startCluster(t, dir)
+		c.wantFenced()
+		eventually(t, "the growth", func() bool {
+			upload()
+			return strings.Contains(c.run("backup", "status"), "still growing")
+		})
+		if out, _ := run(t, cli.ExitVerdict, "doctor", "--cluster", c.file); strings.Contains(out, "backup restore") || !strings.Contains(out, "still growing") {
+			t.Errorf("doctor reports:\n%s", out)
+		}
+	})
+}
+
 // The rolled-back cluster plays while its target is away, until every group is longer than its backup.
 func TestBehind_OvertakenOnAnotherHistory(t *testing.T) {
 	tier.CI(t)

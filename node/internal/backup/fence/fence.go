@@ -78,6 +78,8 @@ type State struct {
 	// holdUntil is set by limitHold. olderPeer is true if a voter's build cannot give verdicts.
 	holdUntil time.Time
 	olderPeer bool
+	// growing is true while another cluster extends the backup that this one is behind.
+	growing bool
 }
 
 // Fence is safe for concurrent use.
@@ -162,6 +164,7 @@ func (f *Fence) Run(ctx context.Context) {
 	defer running.Wait()
 	if f.cfg.Store != nil {
 		running.Go(func() { f.watchTarget(ctx) })
+		running.Go(func() { f.watchGrowth(ctx) })
 		running.Go(func() { f.readEnds(ctx, sync.OnceFunc(func() { close(f.endsTried) })) })
 	}
 	running.Go(func() { f.resolveDoubts(ctx) })
@@ -226,8 +229,8 @@ func (f *Fence) publish(ctx context.Context) {
 
 func (f *Fence) report(old, s State) {
 	f.cfg.Metrics.Lineage(s.ReplacedBy != "" || s.Behind != "", len(s.Successors), s.Err != nil)
-	if s.Behind != "" && old.Behind == "" {
-		f.cfg.Log.Error("this cluster is behind its own backup and refuses writes; keep the backup, and run edgereel backup restore", "reason", s.Behind)
+	if s.Behind != "" && (old.Behind == "" || s.growing != old.growing) {
+		f.cfg.Log.Error("this cluster is behind its own backup and refuses writes", "reason", s.Behind, "advice", backup.BehindAdvice(s.growing))
 	} else if s.Behind == "" && old.Behind != "" {
 		f.cfg.Log.Warn("this cluster is no longer behind its backup")
 	}
@@ -237,7 +240,7 @@ func (f *Fence) report(old, s State) {
 		f.cfg.Log.Warn("the takeover was undone; this cluster accepts writes again")
 	}
 	if len(s.Successors) > 0 && !slices.Equal(s.Successors, old.Successors) {
-		f.cfg.Log.Warn("this ledger was restored as another cluster; run edgereel backup declare", "successors", s.Successors)
+		f.cfg.Log.Warn("this ledger was restored as another cluster, which may be only a test; run edgereel doctor", "successors", s.Successors)
 	}
 	if s.Err != nil && old.Err == nil {
 		f.cfg.Log.Warn("the check for a takeover is failing and will be retried", "error", s.Err)

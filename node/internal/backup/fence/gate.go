@@ -20,8 +20,6 @@ const (
 	// awaitTimeout is how long one write waits for the verdicts before it is refused.
 	awaitTimeout = 2 * time.Second
 	awaitPoll    = 10 * time.Millisecond
-
-	behindAdvice = "this cluster is read-only, because it is behind its own backup; replace it with `edgereel backup restore`"
 )
 
 var errComparing = errors.New("this node is still comparing the cluster with its backup")
@@ -66,7 +64,7 @@ func (s State) holds(shard uint32) bool {
 func (f *Fence) Refusal(shard uint32) error {
 	switch s := f.State(); {
 	case s.Behind != "":
-		return &wallet.Refusal{Effect: wallet.NotAppliedRetryable, Code: leader.CodeClusterReplaced, Detail: behindAdvice}
+		return &wallet.Refusal{Effect: wallet.NotAppliedRetryable, Code: leader.CodeClusterReplaced, Detail: s.behindText()}
 	case s.holds(shard):
 		return &wallet.Refusal{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeNotReady, Detail: errComparing.Error()}
 	}
@@ -93,7 +91,7 @@ func (f *Fence) await(ctx context.Context, done func(State) bool) {
 func (s State) uploadErr() error {
 	switch {
 	case s.Behind != "":
-		return fmt.Errorf("%s: %s", s.Behind, behindAdvice)
+		return fmt.Errorf("%s: %s", s.Behind, s.behindText())
 	case s.unread != nil:
 		return s.unread
 	case len(s.doubts) > 0 && s.awaitsOtherGroups():

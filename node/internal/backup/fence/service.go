@@ -22,6 +22,7 @@ func (s Service) GetBackup(ctx context.Context, req *edgereelv1.GetBackupRequest
 	}
 	state := s.Fence.State()
 	res.ReplacedBy, res.Successors, res.Behind = state.ReplacedBy, state.Successors, state.Behind
+	res.GrowingElsewhere = state.Behind != "" && state.growing
 	if state.Err != nil {
 		res.LineageError = state.Err.Error()
 	}
