@@ -131,6 +131,8 @@ func (l Limits) or(d Limits) Limits {
 
 // run runs one phase and returns the child's final output line.
 func (c *Child) run(ctx context.Context, phase string, l Limits, job Job, tell func(string, uint64, uint64)) (*ChildLine, error) {
+	ctx, stopGuard := guardMemory(ctx, os.DirFS("/"))
+	defer stopGuard()
 	timed, cancel := context.WithCancel(ctx)
 	defer cancel()
 	timeout := time.AfterFunc(l.Wall, cancel)

@@ -58,6 +58,9 @@ func TestDeploy_Unit(t *testing.T) {
 	if file := nodeConfig(t, line[1:]...); path.Dir(file) != "/var/lib/"+keys["StateDirectory"] {
 		t.Errorf("the node reads %s, outside of its folder %s", file, keys["StateDirectory"])
 	}
+	if keys["OOMPolicy"] != "continue" {
+		t.Error("the OOM kill of a game check would stop the node")
+	}
 	if keys["RestartPreventExitStatus"] != strconv.Itoa(nodecmd.ExitUsage) {
 		t.Errorf("only a configuration that cannot be used, exit code %d, makes a start useless; the unit says %s", nodecmd.ExitUsage, keys["RestartPreventExitStatus"])
 	}

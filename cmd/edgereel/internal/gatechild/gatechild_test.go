@@ -108,6 +108,9 @@ var misbehaviours = map[string]func(){
 		if !strings.Contains(string(status), "NoNewPrivs:\t1") {
 			found = append(found, "may get new rights")
 		}
+		if score, err := os.ReadFile("/proc/self/oom_score_adj"); err == nil && string(score) != "1000\n" {
+			found = append(found, "OOM score "+string(score))
+		}
 		for _, r := range []int{syscall.RLIMIT_CPU, syscall.RLIMIT_CORE, syscall.RLIMIT_FSIZE} {
 			var l syscall.Rlimit
 			if err := syscall.Getrlimit(r, &l); err != nil || l.Max > 60 {

@@ -20,6 +20,9 @@ const (
 // thread just before the exec makes every thread of the new program inherit them.
 func limitAndStartAgain(o Options, args []string) error {
 	runtime.LockOSThread() // stays locked until the exec
+	// If memory runs out, the kernel must kill this process and not the node. A host without /proc
+	// can still check games.
+	_ = os.WriteFile("/proc/self/oom_score_adj", []byte("1000"), 0)
 	for _, l := range []struct {
 		name     string
 		resource int
