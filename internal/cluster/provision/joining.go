@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -40,6 +41,11 @@ func Joining(member config.Config, alive []config.Peer, self config.Peer, votes 
 	if err != nil {
 		return config.Config{}, err
 	}
+	if former, known := member.Peer(self.Node); known && former.Public == self.Public {
+		if addresses = formerAddresses(&member, former, addresses); addresses.Mesh != "" {
+			self.Mesh = former.Mesh
+		}
+	}
 	cfg := config.Config{
 		Version: config.Version, Cluster: member.Cluster, Node: self.Node, Region: self.Region, Roles: []config.Role{config.RoleEdge}, Data: "data", Addresses: addresses,
 		Identity: config.Identity{CA: transport.CAFile, Cert: transport.CertFile, Key: transport.KeyFile},
@@ -75,6 +81,37 @@ func Joining(member config.Config, alive []config.Peer, self config.Peer, votes 
 	}
 	complete := cfg
 	return cfg, complete.Complete()
+}
+
+// formerAddresses returns where a node listened before it lost its disk. No other node stores that,
+// so they follow the pattern of the member's addresses, as in a restore.
+func formerAddresses(member *config.Config, former config.Peer, usual config.Addresses) config.Addresses {
+	own, self, at := member.Addresses, member.Self(), usual
+	memberUsual, _ := listenAt(self.Public) // the member runs, so its address is valid
+	if own.Public != memberUsual.Public {
+		at.Public = cmp.Or(listenLike(own.Public, self.Public, former.Public, anyHost), at.Public)
+	}
+	if own.Admin != memberUsual.Admin {
+		at.Admin = cmp.Or(listenLike(own.Admin, self.Public, former.Public, Loopback), at.Admin)
+	}
+	if former.Mesh != former.Public {
+		at.Mesh = listenLike(own.Mesh, self.Mesh, former.Mesh, anyHost)
+	}
+	// Nodes that share a host need different ports, and theirs may follow no pattern.
+	ownHost, _ := splitAddress(self.Public)
+	if host, _ := splitAddress(former.Public); host == ownHost {
+		at.Public, at.Admin = ifSamePort(at.Public, usual.Public), ifSamePort(at.Admin, usual.Admin)
+	}
+	return at
+}
+
+// ifSamePort returns address if it has the port of fallback, and otherwise fallback.
+func ifSamePort(address, fallback string) string {
+	_, port := splitAddress(address)
+	if _, usualPort := splitAddress(fallback); port != usualPort {
+		return fallback
+	}
+	return address
 }
 
 // Keys holds a cluster's initial secrets. Authority is the CA key and may be nil.

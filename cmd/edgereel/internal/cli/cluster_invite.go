@@ -108,6 +108,9 @@ writes node.yaml, the certificate and the keys. An existing node.yaml and existi
 data are kept. Start the node afterwards. A voter is promoted automatically once it
 has caught up.
 
+If a node of the plan returns at its address, --listen and --admin default to the pattern
+of another voter's addresses.
+
 If the join is interrupted, run it again with the same directory and token.
 
 Exit codes: 0 joined, 1 rejected, 2 usage.
@@ -137,6 +140,7 @@ func (j *nodeJoin) Run(ctx context.Context, std *streams) error {
 		case err != nil:
 			return partly(err)
 		}
+		fmt.Fprintf(std.err, "This node listens on %s, and serves metrics on %s. To change that, edit addresses in node.yaml.\n", cfg.Addresses.Public, cfg.Addresses.Admin)
 		if url := cfg.Storage.Archive.Target.URL; url != "" {
 			fmt.Fprintf(std.err, "This node archives to %s. Give it access before you start it, or change storage.archive in node.yaml.\n", url)
 		}

@@ -136,3 +136,27 @@ func TestTakeover_NeedsNoPlan(t *testing.T) {
 		}
 	})
 }
+
+// These are the steps of the members guide for a lost disk.
+func TestLostDisk_KeepsTheNodesAddresses(t *testing.T) {
+	tier.CI(t)
+	withBackedUpCluster(t, func(t *testing.T, l lost, dir string, c *cluster) {
+		folder := provision.Folder(dir)
+		old := must(restore.NodeConfig(folder, "us"))(t)
+		admin := fmt.Sprint("127.0.0.1:", must(provision.FreePorts(1))(t))
+		text := strings.Replace(string(must(os.ReadFile(folder.Config("us")))(t)), old.Addresses.Admin, admin, 1)
+		check(t, c.voters["us"].Close())
+		check(t, os.RemoveAll(folder.Node("us")))
+		check(t, os.Mkdir(folder.Node("us"), 0o700))
+		check(t, os.WriteFile(folder.Config("us"), []byte(text), 0o600))
+
+		token := c.run("cluster", "invite", "us", "--role", "voter", "--region", "us", "--address", old.Self().Public)
+		if _, said := run(t, 0, "node", "join", strings.TrimSpace(token), "--out", folder.Node("us")); !strings.Contains(said, "metrics on "+admin) {
+			t.Errorf("the join prints %s", said)
+		}
+		c.start(must(restore.NodeConfig(folder, "us"))(t))
+		eventually(t, "the third vote", func() bool { return strings.Contains(c.run("cluster", "status"), "one voter (ap, eu, us)") })
+		check(t, c.voters["eu"].Close())
+		c.deposit(l.wallets[anna], "card-2", 1)
+	})
+}
